@@ -21,7 +21,6 @@
 
 #include "lsn.h"
 #include "order.h"
-#include "rejoin.h"
 #include "report.h"
 
 /* What is known of the end of a PostgreSQL that is to be started. */
@@ -30,20 +29,22 @@ struct gate_end {
 	bool waited;		/* the list that it ran with was not empty */
 	bool clean;		/* it holds nothing that crashed with a
 				 * primary */
+	bool copied;		/* rewound or copied since */
+	lsn_t fork;		/* where the next primary went on from its
+				 * timeline; 0 = not known */
+	bool beyond;		/* its files may have WAL from there on */
 };
 
 /* Is it to be started behind the gate? */
 bool	gate_is_needed(const struct gate_end *end);
 
 /*
- * Of a running standby that has been at the end of its WAL, and what the
- * planner makes of that: has the next primary gone on from all that is here?
- * Where a stopped one says that it ended, more may lie that was not replayed;
- * and so it may where the last look was taken before the end was reached: the
- * plan has to stand for a while.
+ * Is a standby behind the gate to be started without its TCP port?  libpq gives
+ * up its list of hosts where pg_hba.conf refuses it, and goes on where nobody
+ * listens.  Only a restart brings the port back, so it stays wherever the node
+ * may be promoted or asked for WAL next.  promise: the epoch that it has sealed.
  */
-bool	gate_is_shared(enum rejoin plan, const struct rejoin_found *found,
-	    int64_t plan_age_ms);
+bool	gate_shuts_port(const struct order *order, uint64_t promise);
 
 /*
  * May it open?  recovered: what the server had flushed when it was seen to be

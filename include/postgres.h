@@ -43,6 +43,7 @@ struct postgres {
 	char port[16];
 	unsigned major;			/* 15; 0 = no data directory yet */
 	bool examined;			/* started to show codes of its errors */
+	bool portless;			/* started without listen_addresses */
 };
 
 #define REPLICATION_ROLE "failoverd_replication"
@@ -399,6 +400,15 @@ int	postgres_mend_first_files(const struct postgres *pg,
  */
 int	postgres_cut_wal(const struct postgres *pg, uint64_t segment_bytes,
 	    uint32_t timeline, lsn_t fork, char *errmsg);
+
+/*
+ * Might a recovery of the stopped server replay anything from that place of
+ * its timeline on, where a record ends, or go on to a later timeline?  Whatever
+ * cannot be read might.  [worker]
+ */
+bool	postgres_has_wal_beyond(const struct postgres *pg,
+	    const struct postgres_control *control, uint32_t timeline,
+	    lsn_t fork);
 
 /*
  * Where `timeline` forked from its parent, from its history file in pg_wal;

@@ -71,6 +71,8 @@ struct step_facts {
 				 * gone until its lease is released */
 	uint64_t armed_epoch;
 	uint64_t opened_epoch;
+	bool portless;		/* started without its TCP port, see gate.h */
+	bool gated;		/* of such a one: the gate is still closed */
 
 	/* the stopped server */
 	bool control_known, data_exists, data_foreign;

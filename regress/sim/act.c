@@ -150,9 +150,6 @@ rewrite_effect(struct node *node, uint64_t a)
 	(void)a;
 	pg_write_files(node, node->act.writing_upstream, &node->act.writing,
 	    own_incarnation(node));
-	if (node->act.attaches)
-		node->pg.gated = node->gate_marker = false;
-	node->act.attaches = false;
 	pg_reload(node);
 }
 
@@ -202,6 +199,8 @@ start_done(struct node *node, uint64_t how)
 	guard_begin(node, !standby, standby ? 0 : node->act.start.epoch,
 	    node->act.start.deadline);
 	node->pg.gated = node->gate_marker = node->act.start.gated;
+	node->pg.portless = node->act.start.portless;
+	node->pgdisk.backup_label = false;
 	node->guarded = true;
 	node->died = false;
 	node->ended_at = monotime_never();
@@ -222,8 +221,16 @@ static bool
 gate_for_start(struct node *node, bool standby)
 {
 	const struct pg_disk *control = &node->control;
-	struct gate_end end;
+	const struct wal_record *last = wal_get(node->pgdisk.flushed);
+	struct rejoin_wal wal = { .timeline = last->timeline };
+	struct rejoin_found found;
+	struct gate_end end = { .copied = standby && control->backup_label };
 
+	wal.begin.value = pg_begin_of(&node->pgdisk, wal.timeline);
+	if (node->act.order.kind == ORDER_FOLLOW &&
+	    rejoin_plan(node->state, &wal, &found) == REJOIN_ATTACH)
+		end.fork = found.fork;
+	end.beyond = last->lsn > end.fork.value;
 	end.closed = node->gate_marker;
 	end.waited = node->pgdisk.ssn.kind != SSN_EMPTY;
 	end.clean = node->control_known && (control->shut_down ||
@@ -245,6 +252,8 @@ start_postgres(struct node *node, bool standby, uint32_t upstream)
 	act->start.ssn = standby ? ssn_of_standby() :
 	    ssn_of_order(node);
 	act->start.gated = gate_for_start(node, standby);
+	act->start.portless = standby && act->start.gated &&
+	    gate_shuts_port(&act->order, node->io.disk.promise);
 	act->start.epoch = act->order.epoch;
 	act->start.deadline = node->holder.deadline.ns;
 	begin_op(node, "start", 20 * MS, 300 * MS, NULL, start_done, true,
@@ -294,7 +303,7 @@ rewind_fetched(struct node *node, uint64_t source_index)
 	disk->shut_down = false;
 	disk->shutdown_lsn = 0;
 	disk->crashed = 0;
-	disk->standby_signal = true;
+	disk->standby_signal = disk->backup_label = true;
 	node->pgdisk.broken = true;
 	begin_op(node, "rewind: place", 20 * MS, SECOND, NULL, rewind_placed,
 	    true, 0);
@@ -986,8 +995,8 @@ gather_standby(struct node *node, struct step_facts *f)
 		act->plan_since = node->now.ns;
 	}
 	f->plan_age_ms = (node->now.ns - act->plan_since) / MS;
-	act->shared = f->end_known && gate_is_shared(f->plan, &found,
-	    f->plan_age_ms);
+	f->gated = node->gate_marker;
+	f->portless = node->guarded && node->pg.portless;
 	f->rewind_marked = node->rewind_marker && !f->guarded &&
 	    !act->rewind_judged;
 	f->rewind_unfinished = node->rewind_marker && !f->guarded;
@@ -1090,7 +1099,6 @@ take_step(struct node *node, enum step step, const char *why)
 		break;
 	case STEP_CONFIGURE:
 		run_seal_withdraw(&node->seal);
-		node->act.attaches = upstream != 0 && node->act.shared;
 		begin_rewrite(node, "rewrite", upstream,
 		    ssn_of_standby(), rewrite_done);
 		break;

@@ -328,6 +328,21 @@ check_not_left_behind(const struct node *node, const struct commit *c)
 	}
 }
 
+/* Of whoever wrote what it has replayed, or went on with that commit since. */
+static uint64_t
+epoch_of_standby(const struct node *node, const struct commit *c)
+{
+	uint64_t epoch = wal_get(node->pg.replayed)->epoch;
+	uint32_t i;
+
+	for (i = 0; i < seen.promotion_count; i++)
+		if (seen.promotions[i].epoch > epoch &&
+		    seen.promotions[i].generation == node->io.generation &&
+		    wal_contains(seen.promotions[i].base, c->wal))
+			epoch = seen.promotions[i].epoch;
+	return epoch;
+}
+
 /*
  * What was waiting when it crashed is visible since.  The last of it is
  * enough: whoever has that has all before it.
@@ -350,9 +365,8 @@ check_read(const struct node *node)
 		return;
 	c = &sim.commits[i - 1];
 	c->read_at = sim.now;
-	/* A standby goes by whoever wrote what it has. */
 	c->read_epoch = node->pg.run == PG_RECOVERY ?
-	    wal_get(node->pg.replayed)->epoch : node->pg.epoch;
+	    epoch_of_standby(node, c) : node->pg.epoch;
 	c->generation = node->io.generation;
 	c->lost_allowed = c->generation < sim.generation;
 	sim.counts.shown++;

@@ -36,12 +36,13 @@ arrive(struct sim_event *event)
 		    to->pg.hung_until > sim.now)
 			break;
 		net_send(to, sim.nodes[m->from], NET_PORT_ANSWER, NULL, 0,
-		    to->pg.run == PG_OFF ? PORT_REFUSED : PORT_ANSWERS,
-		    m->b, 0, 0);
+		    to->pg.run == PG_OFF || to->pg.portless ? PORT_REFUSED :
+		    PORT_ANSWERS, m->b, 0, 0);
 		break;
 	default:
 		if (to->pg.run != PG_OFF && !to->port_cut &&
-		    (m->kind != NET_CONNECT || !to->port_shut))
+		    (m->kind != NET_CONNECT ||
+		    (!to->port_shut && !to->pg.portless)))
 			pgstream_message(to, m);
 		break;
 	}

@@ -269,7 +269,8 @@ knock(const struct node *node, const struct node *to)
 	    net_is_cut(node, to) || net_is_cut(to, node) ||
 	    to->pg.hung_until > sim.now)
 		return PORT_SILENT;
-	return to->pg.run == PG_OFF ? PORT_REFUSED : PORT_ANSWERS;
+	return to->pg.run == PG_OFF || to->pg.portless ? PORT_REFUSED :
+	    PORT_ANSWERS;
 }
 
 static bool

@@ -39,7 +39,7 @@
 	X(restarted_standby)						\
 	X(shown_by_a_crash) X(shown_when_it_is_held)			\
 	/* scenario_gate.c */						\
-	X(shown_by_a_return)						\
+	X(shown_by_a_return) X(portless_is_needed)			\
 	/* scenario_refusal.c */					\
 	X(refused_list) X(refused_list_awaited)				\
 	/* scenario_promote.c */					\

@@ -19,6 +19,18 @@ is_streaming_again(void)
 	    lost->pg.receiver == RECEIVER_STREAMING && !lost->pg.gated;
 }
 
+static bool
+is_gated(void)
+{
+	return lost->pg.run != PG_OFF && lost->pg.gated;
+}
+
+static bool
+has_its_port(void)
+{
+	return pg_answers(lost) && !lost->pg.portless;
+}
+
 /*
  * The pair of it, cut off with commits that wait, loses its power and comes
  * back when the other one leads alone: that one waits for nobody, which says
@@ -37,6 +49,8 @@ come_back_with_more(int durability)
 	until(is_led_alone, 15000, "the other one leads, and waits for nobody");
 	isolate(lost, false);
 	node_boot_host(lost);
+	until(is_gated, 30000, "it starts behind the gate");
+	expect(lost->pg.portless, "where clients find nobody, and go on");
 	until(is_streaming_again, 30000, "it follows, and lets readers in");
 	expect(sim.counts.shown == 0, "who have not seen what waited");
 	end_well();
@@ -46,4 +60,26 @@ void
 scenario_shown_by_a_return(void)
 {
 	come_back_with_more(DURABILITY_PREFERRED);
+}
+
+/* It recovers while it is cut off, and is then asked for what it has. */
+void
+scenario_portless_is_needed(void)
+{
+	uint32_t i;
+
+	world_with(3, 1, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	coordinate_from_witness();
+	lost = primary();
+	isolate(lost, true);
+	for (i = 0; i < sim.node_count; i++)
+		if (sim.nodes[i]->has_data && sim.nodes[i] != lost)
+			node_crash_host(sim.nodes[i]);
+	guard_kill(lost);
+	until(is_gated, 30000, "it starts behind the gate");
+	expect(lost->pg.portless, "without its port");
+	isolate(lost, false);
+	until(has_its_port, 30000, "which it gets back");
+	until(is_serving, 30000, "and leads again");
+	end_well();
 }

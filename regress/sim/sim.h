@@ -221,6 +221,7 @@ struct history {		/* where that timeline left its parent */
 struct pg_disk {		/* survives everything but a clone */
 	bool exists, broken;	/* broken: half-written by rewind or clone */
 	bool standby_signal;
+	bool backup_label;	/* rewound, and not started since */
 	uint32_t owner, incarnation;	/* in application_name */
 	uint32_t upstream;	/* member id in primary_conninfo, 0 = none */
 	struct ssn ssn;
@@ -282,6 +283,7 @@ struct pg {
 	bool replay_planned, flush_planned, local_flush_planned;
 	bool promote_asked;
 	bool gated;		/* its pg_hba.conf lets no client in */
+	bool portless;		/* nobody can connect from elsewhere */
 	bool kept;		/* runs with the configuration of before */
 	/* walreceiver and startup process */
 	uint8_t receiver;
@@ -460,7 +462,6 @@ struct act {			/* as struct execute */
 	uint32_t copying;	/* order's reclone, or 0: of a job */
 	lsn_t gate_recovered;		/* 0 = not seen since the start */
 	enum rejoin plan;
-	bool shared, attaches;		/* as gate_attach() */
 	int64_t plan_since;
 	struct rejoin_wal end;		/* timeline 0 = not known */
 	struct ssn writing;	/* by the step under way */
@@ -469,7 +470,7 @@ struct act {			/* as struct execute */
 	uint32_t moved_to;		/* end of its WAL ... */
 	int64_t moved;			/* ... since then, or it streams */
 	struct { struct ssn ssn; uint64_t epoch; int64_t deadline;
-	    bool gated; } start;
+	    bool gated, portless; } start;
 	int last_step;
 	uint64_t again_life;
 	bool again_asked;

@@ -1,6 +1,7 @@
 # 023: the restart gate of a primary that comes back when another one leads: what
 # waited there for a standby, and was never acknowledged, is read by nobody,
-# though the new primary is alone and waits for nobody.
+# though the new primary is alone and waits for nobody.  Clients that know all
+# hosts go on to the next one meanwhile.
 
 use strict;
 use warnings;
@@ -75,5 +76,55 @@ like(substr(slurp($log), $length), qr/started as standby behind the restart gate
     'clients were kept out');
 kill KILL => -$reader;
 waitpid $reader, 0;
+unlike(slurp($t->scratch('read')), qr/pg_hba/,
+    'never in a way at which libpq gives up');
+
+# With that node as the first of all hosts: true, or what libpq says.
+sub finds_primary
+{
+	my ($first) = @_;
+	my @nodes = ($first, grep { $_->name ne $first->name }
+	    map { $t->node("n$_") } 1 .. 3);
+	my ($exit, undef, $err) = $t->run({ timeout => 20 },
+	    $t->{network}->enter('sw'), $psql, '-XAtq', '-d', 'hostaddr='
+	    . join(',', map { $_->address } @nodes) . ' port='
+	    . join(',', map { $_->pg_port } @nodes) . ' user=ledger '
+	    . 'dbname=postgres target_session_attrs=read-write', '-c', '');
+
+	return $exit == 0 || $err;
+}
+
+# One that has nothing of its own is not kept shut at all.
+is(($t->ctl('set', 'n3', 'no_sync=off'))[0], 0, 'n3 counts again');
+$before = $t->wait_settled;
+$old = $t->node($before->{primary});
+$log = $old->state_dir . '/failoverd.log';
+$old->kill9('host');
+ok($t->wait_moved($before), 'an idle primary is lost');
+$length = -s $log;
+$old->boot;
+my @answers;
+ok($t->wait_until(sub {
+	push @answers, finds_primary($old);
+	return (($old->status // {})->{state} // '') eq 'streaming';
+}, 60, 'its return'), 'and comes back');
+is_deeply([ grep { $_ ne 1 } @answers ], [], 'every client finds the primary');
+unlike(substr(slurp($log), $length), qr/to be started with its port/,
+    'it has not had to recover twice for that');
+
+# One that hears no other agent stays behind its gate, for however long.
+$before = $t->wait_settled;
+$old = $t->node($before->{primary});
+$old->cut_port('agent_port');
+$old->kill9('postmaster');
+ok($t->wait_moved($before), 'a primary crashes where no agent hears it');
+ok($t->wait_until(sub { ($old->psql('SELECT pg_is_in_recovery()') // '') eq
+    't' }, 60, 'its recovery'), 'it runs again');
+is(finds_primary($old), 1, 'clients pass it by');
+$old->kill9('agent');
+$old->start;
+$old->heal;
+ok($t->wait_whole(60), 'the cluster is whole again');
+isnt($old->answer('SHOW listen_addresses'), '', 'and the node has its port');
 
 done_testing;

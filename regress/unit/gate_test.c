@@ -67,17 +67,29 @@ test_needed(void)
 static void
 test_shared(void)
 {
-	struct rejoin_found found = { .fork = { 100 } };
+	struct gate_end end = { .closed = true, .fork = { 100 } };
 
-	ok(gate_is_shared(REJOIN_ATTACH, &found, 1000),
-	    "the next primary went on from all of it");
-	ok(!gate_is_shared(REJOIN_ATTACH, &found, 999),
-	    "the last look may have been taken before the end was reached");
-	ok(!gate_is_shared(REJOIN_REWIND, &found, 1000),
-	    "it goes on beyond that");
-	found.fork.value = 0;
-	ok(!gate_is_shared(REJOIN_ATTACH, &found, 1000),
-	    "where another primary went on is not known");
+	ok(!gate_is_needed(&end), "the next primary went on from all of it");
+	end.beyond = true;
+	ok(gate_is_needed(&end), "it goes on beyond that");
+	end.beyond = false;
+	end.fork.value = 0;
+	ok(gate_is_needed(&end), "where another primary went on is not known");
+	end.copied = true;
+	ok(!gate_is_needed(&end), "a rewind has left nothing of its own");
+}
+
+static void
+test_port(void)
+{
+	struct order order = { .kind = ORDER_FOLLOW, .epoch = 5 };
+
+	ok(gate_shuts_port(&order, 5), "another one leads: no port");
+	ok(!gate_shuts_port(&order, 6), "unless its epoch is sealed here");
+	order.kind = ORDER_PRIMARY;
+	ok(gate_shuts_port(&order, 5), "another one may lead, unheard of");
+	order.kind = ORDER_SEAL;
+	ok(!gate_shuts_port(&order, 5), "who may be promoted keeps it");
 }
 
 static void
@@ -116,6 +128,7 @@ main(void)
 #endif
 	test_needed();
 	test_shared();
+	test_port();
 	test_opens();
 	return done_testing();
 }

@@ -998,6 +998,39 @@ put_pages(const char *name, uint64_t begin, unsigned count)
 		fclose(f);
 }
 
+static bool
+has_wal_beyond(const struct postgres *pg, uint64_t offset)
+{
+	struct postgres_control control = { .segment_bytes = 4 * 8192,
+	    .page_bytes = 8192 };
+
+	return postgres_has_wal_beyond(pg, &control, 2,
+	    (lsn_t){ 3 * control.segment_bytes + offset });
+}
+
+static void
+test_wal_beyond(void)
+{
+	const char *name = "data/pg_wal/000000020000000000000003";
+	struct postgres pg;
+
+	reset_scratch();
+	fake(&pg, 15);
+	ok(!has_wal_beyond(&pg, 0), "a file that was never begun has no WAL");
+	put_pages(name, 2 * 4 * 8192, 4);
+	ok(!has_wal_beyond(&pg, 0), "nor has an old one under a new name");
+	put_pages(name, 3 * 4 * 8192, 2);
+	ok(has_wal_beyond(&pg, 8192), "a page has been begun at the fork");
+	ok(!has_wal_beyond(&pg, 2 * 8192), "none has");
+	is_int(truncate(at(name), 9000), 0, "a file that is too short");
+	ok(has_wal_beyond(&pg, 9000), "proves nothing");
+	is_int(truncate(at(name), 4 * 8192), 0, "with zeros behind");
+	ok(!has_wal_beyond(&pg, 9000), "its WAL ends at the fork");
+	ok(has_wal_beyond(&pg, 8999), "and not a byte before");
+	put("data/pg_wal/00000003.history", "2\t0/1A328\treason\n");
+	ok(has_wal_beyond(&pg, 9000), "a later timeline may have more");
+}
+
 static void
 blank_page(const char *name, unsigned number)
 {
@@ -1710,6 +1743,7 @@ main(void)
 	test_dead_ends();
 	test_first_files();
 	test_cut_wal();
+	test_wal_beyond();
 	test_running();
 	test_stray();
 	test_no_descriptors();

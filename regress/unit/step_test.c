@@ -511,6 +511,13 @@ look_at_standby(struct step_facts *f)
 	int wanted, marked;
 
 	look_at(f);
+	if (f->answering && !f->armed) {
+		f->portless = f->gated = true;
+		look_at(f);
+		f->gated = false;
+		look_at(f);
+		f->portless = false;
+	}
 	if (f->rewind_unfinished && !f->guarded) {
 		f->rewind_marked = true;
 		look_at(f);

@@ -294,6 +294,8 @@ gather_standby(struct execute *ex, struct step_facts *f)
 	    ex->in_force.hba_hash == start_hba_hash(ex);
 	f->upstream_other = ex->in_force.sync.known &&
 	    ex->in_force.upstream_id != 0 && !f->upstream_in_force;
+	f->gated = gate_is_closed(ex);
+	f->portless = gate_is_portless(ex);
 	plan_make(ex, f);
 	gather_markers(ex, f);
 	ex->foreign = f->data_foreign;
@@ -756,7 +758,8 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	report->progress_bytes = ex->clone.done_bytes;
 	report->total_bytes = ex->clone.total_bytes;
 	/* Closed before it is in force, and in force until it is open. */
-	report->gated = ex->in_force.gated || ex->gate.closed;
+	report->gated = ex->in_force.gated || ex->gate.closed ||
+	    gate_is_portless(ex);
 	if (ex->message[0] == '\0' && ex->busy != NULL && monotime_diff_ms(
 	    ex->agent->now, ex->busy_since) > BUSY_SAID_MS)
 		snprintf(report->message, sizeof(report->message),

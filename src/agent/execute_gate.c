@@ -15,9 +15,11 @@
 #include <unistd.h>
 
 #include "execute_internal.h"
+#include "fail.h"
 #include "file.h"
 #include "log.h"
 #include "postgres_file.h"
+#include "walend.h"
 
 int
 execute_marker_exists(const struct execute *ex, const char *what, char *errmsg)
@@ -32,86 +34,127 @@ bool
 gate_is_closed(struct execute *ex)
 {
 	char errmsg[ERRMSG_MAX];
-	int found;
+	int found, portless;
 
 	if (!ex->gate.known) {
 		found = execute_marker_exists(ex, "gate", errmsg);
-		ex->gate.known = found >= 0;
+		portless = execute_marker_exists(ex, "portless", errmsg);
+		ex->gate.known = found >= 0 && portless >= 0;
+		ex->gate.portless = portless == 1;
 		ex->gate.closed = found != 0;
 	}
 	return ex->gate.closed;
 }
 
-void
-gate_for_start(struct execute *ex, bool standby, struct gate_end *end)
+bool
+gate_is_portless(const struct execute *ex)
+{
+	return ex->agent->node.guarded && ex->gate.portless;
+}
+
+/* Where the next primary went on, unless pg_control is beyond that already. */
+static bool
+find_fork(struct execute *ex, struct work *work)
+{
+	const struct postgres_control *control = &ex->agent->node.control;
+	struct walend_timelines timelines = { .checkpoint = control->timeline,
+	    .min_recovery = control->min_recovery_timeline };
+	struct rejoin_wal wal = { .timeline = walend_timeline(&timelines) };
+	struct rejoin_found found = { 0 };
+
+	wal.end = lsn_max((lsn_t){ control->checkpoint_lsn.value + 1 },
+	    control->min_recovery_lsn);
+	if (!plan_history(ex, wal.timeline, &wal.begin))
+		return false;
+	if (rejoin_plan(&ex->agent->state, &wal, &found) == REJOIN_ATTACH)
+		work->gate_end.fork = found.fork;
+	work->gate_timeline = wal.timeline;
+	return true;
+}
+
+bool
+gate_for_start(struct execute *ex, struct work *work)
 {
 	const struct node *node = &ex->agent->node;
 	const struct postgres_control *control = &node->control;
+	struct gate_end *end = &work->gate_end;
 
+	execute_marker_path(ex, "portless", work->path, sizeof(work->path));
 	end->closed = gate_is_closed(ex);
 	end->clean = node->control_known && control->shut_down;
+	if (!work->standby || !node->control_known)
+		return true;
 	/* A copy, or a standby that crashed, never was read-write. */
-	if (standby && node->control_known)
-		end->clean = end->clean || control->backup_label ||
-		    strcmp(control->state, "in archive recovery") == 0;
+	end->copied = control->backup_label;
+	end->clean = end->clean ||
+	    strcmp(control->state, "in archive recovery") == 0;
+	work->portless = gate_shuts_port(&ex->order,
+	    raftio_kept_promise(ex->agent->raftio));
+	if (ex->order.kind != ORDER_FOLLOW || end->copied ||
+	    (end->clean && !end->closed))
+		return true;
+	return find_fork(ex, work);
 }
 
-void
+/* Makes it with that text, or removes it. */
+static int
+set_marker(char *path, bool wanted, const char *text, char *errmsg)
+{
+	char *slash = strrchr(path, '/');
+
+	if (!wanted) {
+		if (unlink(path) == 0 || errno == ENOENT || errno == ENOTDIR)
+			return 0;
+		return fail(errmsg, "could not remove file \"%s\": %s", path,
+		    strerror(errno));
+	}
+	*slash = '\0';
+	if (mkdir(path, 0700) != 0 && errno != EEXIST)
+		return fail(errmsg, "could not create directory \"%s\": %s",
+		    path, strerror(errno));
+	*slash = '/';
+	return join_write_file(path, text, errmsg);
+}
+
+int
 gate_judge(struct work *work)
 {
+	struct gate_end *end = &work->gate_end;
+	struct postgres_control control;
 	char names[SYNC_TEXT_MAX];
 
 	/* Its own files still say it.  If they are gone, nobody knows. */
-	work->gate_end.waited = !postgres_find_setting(work->pg.owned_file,
+	end->waited = !postgres_find_setting(work->pg.owned_file,
 	    "synchronous_standby_names", NULL, names, sizeof(names)) ||
 	    names[0] != '\0';
-	work->gated = gate_is_needed(&work->gate_end);
+	if (lsn_is_known(end->fork)) {
+		if (postgres_read_control(&work->pg, &control,
+		    work->errmsg) != 0)
+			return -1;
+		end->beyond = postgres_has_wal_beyond(&work->pg, &control,
+		    work->gate_timeline, end->fork);
+	}
+	work->gated = gate_is_needed(end);
+	work->portless = work->portless && work->gated;
+	return set_marker(work->path, work->portless, "started without TCP\n",
+	    work->errmsg);
 }
 
 void
 gate_started(struct execute *ex, const struct work *work)
 {
-	/* One that did not start may have got as far as the marker. */
+	/* One that did not start may have got as far as the markers. */
 	ex->gate.known = work->result == 0 && !work->blamed;
 	ex->gate.closed = work->gated;
+	ex->gate.portless = work->portless;
 	ex->gate.recovered = (lsn_t){ 0 };
 }
 
 int
 gate_write_marker(struct work *work)
 {
-	char *slash = strrchr(work->gate_marker, '/');
-
-	if (!work->gated) {
-		if (unlink(work->gate_marker) == 0 || errno == ENOENT ||
-		    errno == ENOTDIR)
-			return 0;
-		snprintf(work->errmsg, ERRMSG_MAX, "could not remove file "
-		    "\"%s\": %s", work->gate_marker, strerror(errno));
-		return -1;
-	}
-	*slash = '\0';
-	if (mkdir(work->gate_marker, 0700) != 0 && errno != EEXIST) {
-		snprintf(work->errmsg, ERRMSG_MAX, "could not create "
-		    "directory \"%s\": %s", work->gate_marker,
-		    strerror(errno));
-		return -1;
-	}
-	*slash = '/';
-	return join_write_file(work->gate_marker, "clients stay out\n",
+	return set_marker(work->gate_marker, work->gated, "clients stay out\n",
 	    work->errmsg);
-}
-
-void
-gate_attach(struct execute *ex, uint32_t upstream_id)
-{
-	if (!gate_is_closed(ex) || upstream_id == 0 || !ex->end_known ||
-	    !gate_is_shared(ex->plan, &ex->found,
-	    monotime_diff_ms(ex->agent->now, ex->plan_since)))
-		return;
-	ex->gate.closed = false;
-	log_info("act", "restart gate: open, %s has gone on from all that is "
-	    "here", state_name(upstream_id, &ex->agent->state));
 }
 
 bool

@@ -130,6 +130,7 @@ struct pause_run {
 struct gate_run {
 	bool known;			/* closed has been read */
 	bool closed;
+	bool portless;			/* the last start; a marker as well */
 	lsn_t recovered;		/* flushed when first read-write */
 };
 
@@ -252,7 +253,9 @@ struct work {
 	bool taken_back;		/* settings that others had set */
 	bool delta, send_all, unused;
 	bool suspected, blamed;		/* see relapse.h */
-	struct gate_end gate_end;	/* of the server before */
+	struct gate_end gate_end;	/* of the server before ... */
+	uint32_t gate_timeline;		/* ... and what its fork is of */
+	bool portless;
 	int64_t log_from;
 	char words[TEXT_MAX_LEN + 1];
 	char like[CONF_PATH_MAX];
@@ -332,15 +335,16 @@ void	slots_advance(struct execute *ex);
 
 /* ---- execute_gate.c ---- */
 bool	gate_is_closed(struct execute *ex);
+/* A server runs that was started without its port. */
+bool	gate_is_portless(const struct execute *ex);
 /*
- * Is a start to be behind the gate?  What the loop knows; then, in the worker
- * and before any file is written, the answer; then what came of it.
+ * Is a start to be behind the gate?  What the loop knows (false: not yet, ask
+ * again); then, in the worker and before any other file is written, the answer;
+ * then what came of it.
  */
-void	gate_for_start(struct execute *ex, bool standby, struct gate_end *end);
-void	gate_judge(struct work *work);
+bool	gate_for_start(struct execute *ex, struct work *work);
+int	gate_judge(struct work *work);
 void	gate_started(struct execute *ex, const struct work *work);
-/* A running standby is told whom to follow: is that enough to open it? */
-void	gate_attach(struct execute *ex, uint32_t upstream_id);
 /* A standby that streams: opens it; true while that is being written. */
 bool	gate_follow(struct execute *ex);
 /* In the worker, around the writing of pg_hba.conf. */

@@ -5,6 +5,7 @@
  * which a crash between any two leaves a server that stays a standby.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "check.h"
@@ -268,6 +269,7 @@ fill_argv(struct work *work, struct postgres_argv *argv)
 	if (words[0] != '\0')
 		log_warning("act", "PostgreSQL refuses its configuration and is "
 		    "started with the one of before: %s", words);
+	started.portless = work->portless;
 	return postgres_start_argv(&started, argv, work->errmsg);
 }
 
@@ -293,8 +295,8 @@ start_run(struct work *work)
 		return -1;
 	if (work->standby && drop_dead_ends(work) != 0)
 		return -1;
-	gate_judge(work);
-	if (postgres_open_way_in(&work->pg, work->errmsg) != 0 ||
+	if (gate_judge(work) != 0 ||
+	    postgres_open_way_in(&work->pg, work->errmsg) != 0 ||
 	    postgres_restore_conf(&work->pg, work->errmsg) != 0 ||
 	    start_write_files(work) != 0 || take_back_files(work) != 0)
 		return -1;
@@ -350,9 +352,10 @@ start_done(struct work *work)
 	ex->in_force.fed = false;
 	now_in_force(work);
 	run_sync_started(&ex->in_force.sync, &work->ssn);
-	log_info("act", "PostgreSQL started as %s%s, postmaster %d",
+	log_info("act", "PostgreSQL started as %s%s%s, postmaster %d",
 	    work->standby ? "standby" : "primary", work->gated ?
-	    " behind the restart gate" : "",
+	    " behind the restart gate" : "", work->portless ?
+	    ", without its port" : "",
 	    (int)ex->agent->node.status.postmaster_pid);
 	/* It has begun: a failure of the past is over. */
 	agent_say(ex->agent);
@@ -379,7 +382,10 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 		work->timeline = ex->end.timeline;
 		work->lsn = ex->found.fork;
 	}
-	gate_for_start(ex, standby, &work->gate_end);
+	if (!gate_for_start(ex, work)) {
+		free(work);
+		return;
+	}
 	work->page.margin_ms = fence_margin_ms(agent);
 	work->page.lease_ms = (uint32_t)agent->state.settings.lease_ms;
 	memcpy(work->watchdog, agent->conf.watchdog, sizeof(work->watchdog));
@@ -428,7 +434,6 @@ start_rewrite(struct execute *ex, uint32_t upstream_id, const struct ssn *ssn)
 	if (has_just_failed(ex, ex->rewrite_failed) ||
 	    (work = execute_work_new(ex)) == NULL)
 		return;
-	gate_attach(ex, upstream_id);
 	start_fill(ex, work, upstream_id, ssn != NULL ? ssn :
 	    &ex->in_force.sync.files);
 	/* It may be one that this program did not write. */

@@ -609,6 +609,10 @@ postgres_start_argv(const struct postgres *pg, struct postgres_argv *argv,
 	    errmsg) != 0)
 		return -1;
 	count = add_floors(pg, argv, count, auto_conf);
+	if (pg->portless) {
+		snprintf(argv->storage[count++], size, "-c");
+		snprintf(argv->storage[count++], size, "listen_addresses=");
+	}
 	if (pg->examined)
 		count = add_examination(pg, argv, count);
 	while (count-- > 0)

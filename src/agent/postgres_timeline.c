@@ -312,6 +312,39 @@ postgres_cut_wal(const struct postgres *pg, uint64_t segment_bytes,
 	return result;
 }
 
+/* A primary writes whole pages, with zeros behind its last record. */
+bool
+postgres_has_wal_beyond(const struct postgres *pg,
+    const struct postgres_control *control, uint32_t timeline, lsn_t fork)
+{
+	char path[CONF_PATH_MAX], page[WAL_PAGE_MAX], errmsg[ERRMSG_MAX];
+	uint64_t offset, begin, address;
+	ssize_t len;
+	int fd;
+
+	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
+	    control->page_bytes > WAL_PAGE_MAX ||
+	    history_path(pg, timeline + 1, path, errmsg) != 0 ||
+	    file_exists(path, errmsg) != 0 ||
+	    wal_path(pg, timeline, fork.value / control->segment_bytes,
+	    control->segment_bytes, path, errmsg) != 0)
+		return true;
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd == -1)
+		return errno != ENOENT;
+	offset = fork.value % control->page_bytes;
+	begin = fork.value - offset;
+	len = pread(fd, page, control->page_bytes,
+	    (off_t)(begin % control->segment_bytes));
+	close(fd);
+	if (len != (ssize_t)control->page_bytes)
+		return true;
+	/* With another LSN it is a page of an older file that is used again. */
+	memcpy(&address, page + 8, sizeof(address));
+	return address == begin && is_written(page + offset,
+	    len - (ssize_t)offset);
+}
+
 /* ---- the first file of a timeline ---- */
 
 /*

@@ -9,29 +9,27 @@
 
 #include "mutant.h"
 
-/* A server at rest is looked at as seldom as that, with room to spare. */
-#define END_SURE_MS	1000
-
-bool
-gate_is_shared(enum rejoin plan, const struct rejoin_found *found,
-    int64_t plan_age_ms)
-{
-	if (plan_age_ms < END_SURE_MS && !RULE_OFF("gate-end-sure"))
-		return false;
-	/* A timeline that is its own primary's has no end yet. */
-	return plan == REJOIN_ATTACH && (lsn_is_known(found->fork) ||
-	    RULE_OFF("gate-shared"));
-}
-
 bool
 gate_is_needed(const struct gate_end *end)
 {
 	if (RULE_OFF("gate-needed"))
 		return false;
+	/* Nothing is here that the next primary has not. */
+	if (end->copied || ((lsn_is_known(end->fork) ||
+	    RULE_OFF("gate-shared")) && !end->beyond) ||
+	    (lsn_is_known(end->fork) && RULE_OFF("gate-beyond")))
+		return false;
 	/* What was not acknowledged then is not acknowledged now. */
 	if (end->closed && !RULE_OFF("gate-stays"))
 		return true;
 	return !end->clean && (end->waited || RULE_OFF("gate-waited"));
+}
+
+bool
+gate_shuts_port(const struct order *order, uint64_t promise)
+{
+	return order->kind != ORDER_SEAL && promise <= order->epoch &&
+	    !RULE_OFF("gate-port");
 }
 
 static bool

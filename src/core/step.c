@@ -117,6 +117,20 @@ promised_starting(F *f)
 	return promised_more(f) && f->guarded;
 }
 
+/* Stopped in mid recovery, pg_control would not say how far that has come. */
+static bool
+portless(F *f)
+{
+	return f->guarded && f->answering && f->portless &&
+	    !RULE_OFF("port-comes-back");
+}
+
+static bool
+portless_wanted(F *f)
+{
+	return portless(f) && (!f->gated || promised_more(f));
+}
+
 static bool
 may_rewind_runs(F *f)
 {
@@ -345,6 +359,8 @@ static const struct {
 
 	ROW(ORDER_FOLLOW, armed_runs, STEP_KILL, "another node is primary"),
 	ROW(ORDER_FOLLOW, armed_gone, STEP_RELEASE, ""),
+	ROW(ORDER_FOLLOW, portless_wanted, STEP_STOP,
+	    "to be started with its port"),
 	ROW(ORDER_FOLLOW, promised_runs, STEP_SEAL,
 	    "this node has sealed a later epoch"),
 	ROW(ORDER_FOLLOW, unmet, STEP_WAIT,
@@ -406,6 +422,7 @@ static const struct {
 	    "yet to be heard of again"),
 	ROW(ORDER_SEAL, armed_gone, STEP_RELEASE, ""),
 	ROW(ORDER_SEAL, starting, STEP_WAIT, "PostgreSQL is starting"),
+	ROW(ORDER_SEAL, portless, STEP_STOP, "to be started with its port"),
 	ROW(ORDER_SEAL, guarded, STEP_SEAL, ""),
 	ROW(ORDER_SEAL, rewind_marked, STEP_JUDGE_REWIND, ""),
 	ROW(ORDER_SEAL, control_unknown, STEP_READ_CONTROL, ""),
