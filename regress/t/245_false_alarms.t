@@ -20,8 +20,8 @@ use constant {
 	BUSY => 8,		# processes for each processor
 };
 
-my $t = FaultTest->new(nodes => 3, settings => { detect => '1500ms',
-    lease => '5s', sync_join => '5s', hang => HANG . 's' })->up;
+my $t = FaultTest->new(nodes => 3, defaults => 1,
+    settings => { hang => HANG . 's' })->up;
 $t->ledger({ slots => 1 });
 
 # The crowd takes the reserved ones as well.

@@ -45,6 +45,18 @@ start(void)
 	now = monotime_from_ms(1000000);
 }
 
+static void
+test_set_to_default(void)
+{
+	char errmsg[ERRMSG_MAX];
+
+	ok(settings_set_text(&settings, "detect", "1.5s", errmsg) == 0 &&
+	    settings_set_text(&settings, "hang", "5s", errmsg) == 0,
+	    "the operator asks for the very defaults");
+	is_int(detect(), 1501, "and gets no less");
+	is_int(hang(), 5001, "of either");
+}
+
 int
 main(void)
 {
@@ -92,5 +104,6 @@ main(void)
 	is_int(hang(), 3125, "and says nothing of the other");
 	settings.hang_ms = 8000;
 	is_int(hang(), 8000, "nor is that touched where it is set");
+	test_set_to_default();
 	return done_testing();
 }

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "pace.h"
 #include "state.h"
 #include "typed.h"
 #include "words.h"
@@ -156,5 +157,5 @@ settings_set_text(struct settings *settings, const char *typed,
 		return settings_set_line(settings, name, text, errmsg);
 	if (settings_parse(name, text, &number, errmsg) != 0)
 		return -1;
-	return settings_set(settings, name, number, errmsg);
+	return settings_set(settings, name, pace_as_set(name, number), errmsg);
 }
