@@ -8,7 +8,8 @@
  * connects anew after every error.  There is a conninfo for each server.
  * Several connections (slots) at once, so that one which hangs is not mistaken
  * for an outage; each tries the server that fewest of them are waiting for, so
- * that they do not all hang at the same host.
+ * that they do not all hang at the same host.  LEDGER_PATIENCE_MS in the
+ * environment is how long the answer to a row is waited for.
  *
  * A line of FILE is "NUMBER RESULT START END REALTIME TIMELINE LSN SERVER":
  * the result is ok, warning or unknown; START and END are microseconds of
@@ -36,7 +37,6 @@
 #define SLOTS_MAX	128
 #define SERVERS_MAX	16
 #define CONNECT_US	1000000		/* libpq's own is in whole seconds */
-#define ANSWER_US	1000000
 /*
  * A new attempt for every fourth row that is due, all slots together: each
  * costs every server that is asked a process.
@@ -66,6 +66,7 @@ struct slot {
 
 static struct slot slots[SLOTS_MAX];
 static unsigned slot_count;
+static int64_t patience_ms = 1000;
 static int out_fd;
 static volatile sig_atomic_t stopped;
 
@@ -182,7 +183,7 @@ send_row(struct slot *slot, long number)
 	slot->warned = false;
 	slot->timeline[0] = '\0';
 	slot->began = now_us(CLOCK_MONOTONIC);
-	slot->deadline = slot->began + ANSWER_US;
+	slot->deadline = slot->began + patience_ms * 1000;
 	if (PQsendQueryParams(slot->conn, INSERT, 1, NULL, values, NULL, NULL,
 	    0) == 0)
 		drop(slot);
@@ -344,6 +345,7 @@ int
 main(int argc, char **argv)
 {
 	struct sigaction action = { .sa_handler = on_signal };
+	const char *patience = getenv("LEDGER_PATIENCE_MS");
 	long rate;
 
 	if (argc < 6 || argc > 5 + SERVERS_MAX) {
@@ -351,6 +353,8 @@ main(int argc, char **argv)
 		    "CONNINFO...\n");
 		return 64;
 	}
+	if (patience != NULL)
+		patience_ms = number_of(patience, 1, LONG_MAX / 2000);
 	rate = number_of(argv[2], 1, 10000);
 	slot_count = (unsigned)number_of(argv[3], 1, SLOTS_MAX);
 	out_fd = open(argv[1], O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
