@@ -69,7 +69,7 @@ resolve_target(struct request *r, uint32_t *target)
 		snprintf(text, sizeof(text), "%s is tagged no_failover; end "
 		    "that with \"failoverctl set %s no_failover=off\"", node,
 		    node);
-	if (text[0] != '\0') {
+	if (member == NULL || text[0] != '\0') {
 		request_result(r, EXIT_REFUSED, text, strchr(text, '"') != NULL
 		    && member != NULL ? NULL :
 		    "Run failoverctl status to see the nodes.", NULL);

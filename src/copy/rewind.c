@@ -273,13 +273,13 @@ note_range(struct rewind *rewind, const char *path, uint64_t at, uint64_t len)
 		last->len += len;
 		return 0;
 	}
-	if (rewind->count == rewind->room) {
+	if (rewind->ranges == NULL || rewind->count == rewind->room) {
 		rewind->room = rewind->room * 2 + 1024;
 		more = realloc(rewind->ranges, rewind->room * sizeof(*more));
 		if (more == NULL)
 			return -1;
 		rewind->ranges = more;
-		last = more + rewind->count - 1;
+		last = same ? &more[rewind->count - 1] : NULL;
 	}
 	rewind->ranges[rewind->count] = (struct range){ same ? last->path :
 	    strdup(path), at, len };

@@ -86,7 +86,7 @@ fetch_file(struct copy *copy, uint64_t segment, uint64_t from,
 	const uint64_t begin = from - from % segment;
 	char sql[128], text[LSN_TEXT_MAX], name[64], relative[80];
 	char path[2 * CONF_PATH_MAX];
-	struct stat st;
+	struct stat st = { 0 };
 	uint64_t len;
 	int fd, rc;
 
