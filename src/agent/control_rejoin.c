@@ -5,6 +5,7 @@
  * what an order changes is agreed like anything else.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "control.h"
 #include "control_internal.h"
@@ -142,6 +143,8 @@ plan_json(const struct request *r, const struct report *report,
 
 /* ---- the order ---- */
 
+#define ORDER_TRIES	5
+
 static void
 ordered(void *arg, bool effect, const char *why)
 {
@@ -149,6 +152,16 @@ ordered(void *arg, bool effect, const char *why)
 
 	if (request_release(r))
 		return;
+	/* Something else was agreed first: what it rests on is judged anew. */
+	if (!effect && r->judged_version != r->agent->state.version &&
+	    raftio_is_leader(r->agent->raftio) &&
+	    ++r->committed < ORDER_TRIES) {
+		if (strcmp(r->cmd, "rejoin") == 0)
+			control_rejoin(r);
+		else
+			control_reclone(r);
+		return;
+	}
 	request_result(r, effect ? EXIT_DONE : EXIT_REFUSED, effect ?
 	    "it is cloned again; failoverctl status shows how far it is" :
 	    why, NULL, NULL);
@@ -160,7 +173,7 @@ order_copy(struct request *r, const struct member *member)
 	struct command command;
 
 	request_new_command(&command, CMD_MEMBER_RECLONE);
-	command.based_on = r->agent->state.version;
+	command.based_on = r->judged_version = r->agent->state.version;
 	command.u.reclone.id = member->id;
 	snprintf(command.why, sizeof(command.why), "%s is cloned again, under "
 	    "a new incarnation, by order of the operator", member->name);
