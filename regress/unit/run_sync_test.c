@@ -400,6 +400,10 @@ test_found(void)
 	s = ssn(0, 0);
 	run_sync_learn(&run, &s, &cover);
 	ok(run.lost, "the empty list lets everything through");
+	run_sync_forget(&run);
+	s.list = two;
+	run_sync_learn(&run, &s, &cover);
+	ok(run.lost, "also with the names of the order left beside it");
 	cover.k = 0;
 	run_sync_forget(&run);
 	run_sync_learn(&run, &s, &cover);

@@ -159,10 +159,12 @@ doubt(struct run_sync *run)
 static bool
 is_allowed(const struct ssn *ssn, const struct cover *cover)
 {
+	static const struct sync_list nobody;
+
 	if (ssn->kind == SSN_OTHER)
 		return false;
 	return cover == NULL || ssn->kind == SSN_DUMMY ||
-	    cover_allows(cover, &ssn->list);
+	    cover_allows(cover, ssn->kind == SSN_EMPTY ? &nobody : &ssn->list);
 }
 
 void
