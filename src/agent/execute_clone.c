@@ -64,21 +64,27 @@ execute_marker_path(const struct execute *ex, const char *what, char *path,
 }
 
 int
-execute_make_marker(struct work *work, const char *text)
+execute_write_marker(const char *path, const char *text, char *errmsg)
 {
 	char directory[CONF_PATH_MAX + 64];
 
-	snprintf(directory, sizeof(directory), "%s", work->path);
+	snprintf(directory, sizeof(directory), "%s", path);
 	*strrchr(directory, '/') = '\0';
 	if (mkdir(directory, 0700) == 0) {
-		if (file_sync_parent(directory, work->errmsg) != 0)
+		if (file_sync_parent(directory, errmsg) != 0)
 			return -1;
 	} else if (errno != EEXIST) {
-		snprintf(work->errmsg, ERRMSG_MAX, "could not create "
+		snprintf(errmsg, ERRMSG_MAX, "could not create "
 		    "directory \"%s\": %s", directory, strerror(errno));
 		return -1;
 	}
-	return join_write_file(work->path, text, work->errmsg);
+	return join_write_file(path, text, errmsg);
+}
+
+int
+execute_make_marker(struct work *work, const char *text)
+{
+	return execute_write_marker(work->path, text, work->errmsg);
 }
 
 int

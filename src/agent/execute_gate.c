@@ -11,7 +11,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "execute_internal.h"
@@ -98,22 +97,14 @@ gate_for_start(struct execute *ex, struct work *work)
 
 /* Makes it with that text, or removes it. */
 static int
-set_marker(char *path, bool wanted, const char *text, char *errmsg)
+set_marker(const char *path, bool wanted, const char *text, char *errmsg)
 {
-	char *slash = strrchr(path, '/');
-
-	if (!wanted) {
-		if (unlink(path) == 0 || errno == ENOENT || errno == ENOTDIR)
-			return 0;
-		return fail(errmsg, "could not remove file \"%s\": %s", path,
-		    strerror(errno));
-	}
-	*slash = '\0';
-	if (mkdir(path, 0700) != 0 && errno != EEXIST)
-		return fail(errmsg, "could not create directory \"%s\": %s",
-		    path, strerror(errno));
-	*slash = '/';
-	return join_write_file(path, text, errmsg);
+	if (wanted)
+		return execute_write_marker(path, text, errmsg);
+	if (unlink(path) == 0 || errno == ENOENT || errno == ENOTDIR)
+		return 0;
+	return fail(errmsg, "could not remove file \"%s\": %s", path,
+	    strerror(errno));
 }
 
 int

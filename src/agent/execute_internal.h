@@ -466,6 +466,7 @@ int	execute_marker_exists(const struct execute *ex, const char *what,
 /* markers/WHAT; made with its directory, and removed, in the worker. */
 void	execute_marker_path(const struct execute *ex, const char *what,
 	    char *path, size_t size);
+int	execute_write_marker(const char *path, const char *text, char *errmsg);
 int	execute_make_marker(struct work *work, const char *text);
 int	execute_remove_marker(struct work *work);
 
