@@ -164,7 +164,8 @@ ordered(void *arg, bool effect, const char *why)
 	}
 	request_result(r, effect ? EXIT_DONE : EXIT_REFUSED, effect ?
 	    "it is cloned again; failoverctl status shows how far it is" :
-	    why, NULL, NULL);
+	    why, effect ? NULL : "Run this again unless failoverctl status "
+	    "shows that it is being cloned.", NULL);
 }
 
 static void
