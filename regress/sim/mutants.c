@@ -295,6 +295,8 @@ static const struct {
 	    "altered_list" },
 	{ "list-learned", "... also by an agent that has just begun",
 	    "rules" },
+	{ "empty-names-nobody", "... and an empty one waits for nobody",
+	    "run_sync_test" },
 	{ "standby-waits", "a standby's own list is never empty",
 	    "deaf_standby" },
 	{ "promotion-waits", "... nor is that of one that is promoted",

@@ -164,7 +164,8 @@ is_allowed(const struct ssn *ssn, const struct cover *cover)
 	if (ssn->kind == SSN_OTHER)
 		return false;
 	return cover == NULL || ssn->kind == SSN_DUMMY ||
-	    cover_allows(cover, ssn->kind == SSN_EMPTY ? &nobody : &ssn->list);
+	    cover_allows(cover, ssn->kind == SSN_EMPTY &&
+	    !RULE_OFF("empty-names-nobody") ? &nobody : &ssn->list);
 }
 
 void

@@ -1,0 +1,35 @@
+# 063: synchronous_standby_names is emptied while the primary's agent is down.
+# The next agent has the cluster stop counting on the standbys, and repairs it.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use FailoverdTest qw(slurp);
+
+my $t = FailoverdTest->new(nodes => 3)->up;
+$t->wait_sync(qw(n2 n3)) or die "the standbys do not count\n";
+is(($t->ctl('config', 'set', 'lease=30s'))[0], 0,
+    'the lease outlasts the absence of an agent, on a slow machine too');
+is(($t->ctl('pause'))[0], 0, 'no failover for want of an agent');
+my $n1 = $t->node('n1');
+my $list = sub { $n1->psql('SHOW synchronous_standby_names') // 'no answer' };
+
+$n1->kill9('agent');
+$n1->psql("ALTER SYSTEM SET synchronous_standby_names = ''");
+$n1->psql('SELECT pg_reload_conf()');
+ok($t->wait_until(sub { $list->() eq '' }, 20, 'the reload'),
+    'commits wait for nobody');
+$n1->start;
+ok($t->wait_until(sub { ($t->ctl('events'))[1] =~
+    /n1 had a synchronous_standby_names that is not ours/ }, 30, 'an event'),
+    'the cluster learns that no failover was safe');
+like(slurp($n1->state_dir . '/failoverd.log'),
+    qr/list that was found is not ours: empty/, 'at the first look');
+ok($t->wait_until(sub { $list->() =~ /^ANY 1 \("n/ }, 60, 'the list'),
+    'the list is back');
+
+done_testing;
