@@ -683,6 +683,36 @@ find_command(const char *cmd)
 	return i;
 }
 
+/* Just elected, it has yet to get the first report of somebody who is there. */
+static bool
+awaits_reports(const struct agent *agent)
+{
+	unsigned i;
+
+	if (monotime_diff_ms(agent->now, agent->leader_since) >=
+	    agent->state.settings.election_ms / 2)
+		return false;
+	for (i = 0; i < agent->link_count; i++)
+		if (agent->links[i].member_id != 0 &&
+		    view_of(&agent->view, agent->links[i].member_id) == NULL)
+			return true;
+	return false;
+}
+
+static void
+run_at_coordinator(struct request *r)
+{
+	r->waiting = NULL;
+	if (!raftio_may_decide(r->agent->raftio)) {
+		if (request_forward(r) != 0)
+			control_await_coordinator(r);
+	} else if (awaits_reports(r->agent)) {
+		r->waiting = run_at_coordinator;
+	} else {
+		commands[find_command(r->cmd)].run(r);
+	}
+}
+
 /* It has said already that it is not the one, or has not answered. */
 static bool
 was_asked(const struct request *r)
@@ -707,7 +737,7 @@ watch_coordinator(struct request *r)
 
 	r->waiting = NULL;
 	if (raftio_may_decide(agent->raftio))
-		commands[find_command(r->cmd)].run(r);
+		run_at_coordinator(r);
 	else if ((!late || !was_asked(r)) && request_forward(r) == 0)
 		return;
 	else if (late)
@@ -821,11 +851,8 @@ control_dispatch(struct request *r, json_t *line)
 	snprintf(r->cmd, sizeof(r->cmd), "%s", cmd);
 	log_debug("control", "%s%s%s", cmd, r->remote_node[0] != '\0' ?
 	    ", asked by way of " : "", r->remote_node);
-	if (commands[i].coordinator && !control_rotates_here(r) &&
-	    !raftio_may_decide(r->agent->raftio)) {
-		if (request_forward(r) != 0)
-			control_await_coordinator(r);
-		return;
-	}
-	commands[i].run(r);
+	if (commands[i].coordinator && !control_rotates_here(r))
+		run_at_coordinator(r);
+	else
+		commands[i].run(r);
 }
