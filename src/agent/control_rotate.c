@@ -58,11 +58,15 @@ finish(struct request *r, int exit_status, const char *text,
 }
 
 static void
-watch_keys(struct request *r, const json_t *members)
+watch_keys(struct request *r, const json_t *members, uint64_t entry)
 {
 	char names[128], text[ERRMSG_MAX];
 
-	if (keys_left(&r->agent->state, members, names, sizeof(names)) == 0) {
+	/* The coordinator's answer may be here before the entry that orders. */
+	if (r->agent->state.applied < entry) {
+		snprintf(names, sizeof(names), "each node that is to get one");
+	} else if (keys_left(&r->agent->state, members, names,
+	    sizeof(names)) == 0) {
 		finish(r, EXIT_DONE, json_array_size(members) == 1 ?
 		    "it has a new key and a certificate for it; the old key "
 		    "is accepted no more" : "all that answer have new keys "
@@ -214,7 +218,8 @@ watch(struct request *r)
 	    "kind"));
 
 	if (json_is_array(members))
-		watch_keys(r, members);
+		watch_keys(r, members, (uint64_t)json_integer_value(
+		    json_object_get(rotation, "entry")));
 	else if (kind >= 0 && kind < SECRET_COUNT)
 		watch_secret(r, (unsigned)kind, (uint64_t)json_integer_value(
 		    json_object_get(rotation, "mark")));
@@ -454,7 +459,8 @@ order_next(struct request *r)
 	struct command command;
 
 	if (r->committed == json_array_size(members)) {
-		begun(r, json_pack("{s:O}", "members", members));
+		begun(r, json_pack("{s:O,s:I}", "members", members, "entry",
+		    (json_int_t)r->agent->state.applied));
 		return;
 	}
 	member = state_member(&r->agent->state, (uint32_t)json_integer_value(

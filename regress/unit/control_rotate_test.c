@@ -1,0 +1,50 @@
+/*
+ * control_rotate_test.c - a new key is not called done by a node that has yet
+ * to hear that it was ordered.
+ */
+#define request_progress	test_progress
+#define request_result		test_result
+/* NOLINTNEXTLINE(bugprone-suspicious-include) */
+#include "../../src/agent/control_rotate.c"
+
+#include "tap.h"
+
+static int answered = -1;
+
+void
+test_progress(struct request *r, const char *text)
+{
+	snprintf(r->last_progress, sizeof(r->last_progress), "%.100s", text);
+}
+
+void
+test_result(struct request *r, int exit_status, const char *text,
+    const char *hint, json_t *data)
+{
+	(void)hint;
+	json_decref(data);
+	test_progress(r, text);
+	answered = exit_status;
+}
+
+int
+main(void)
+{
+	static struct agent here;
+	struct request r = { .agent = &here, .args = json_pack(
+	    "{s:{s:[i],s:i}}", "rotation", "members", 2, "entry", 7) };
+	struct member *member = &here.state.members[here.state.member_count++];
+
+	member->id = 2;
+	here.state.applied = 6;
+	watch(&r);
+	is_int(answered, -1, "no answer before the order is applied here");
+	member->key_ordered = here.state.applied = 7;
+	watch(&r);
+	is_int(answered, -1, "nor while it stands");
+	member->key_ordered = 0;
+	watch(&r);
+	is_int(answered, EXIT_DONE, "but when the key is a new one");
+	json_decref(r.args);
+	return done_testing();
+}
