@@ -34,6 +34,17 @@ SCRIPT
 $t->put('began', '', 0666);
 $t->up('--witnesses', 1);
 
+# Until then `failover` takes it for well, and refuses.
+sub
+wait_lost
+{
+	my ($node) = @_;
+
+	$t->wait_status(sub { !$_[0]{stale} &&
+	    ($node->status($_[0])->{state} // 'unknown') eq 'unknown' }, 60,
+	    'the loss of the primary') or die "it is not missed\n";
+}
+
 my $before = $t->wait_healthy or die "not healthy\n";
 my $wide = q{SELECT g, repeat(md5(g::text), 30)};
 
@@ -56,6 +67,7 @@ unlink $t->path('hold') or die;
 ok($t->wait_status(sub { ($old->status($_[0])->{message} // '') =~
     /nothing was changed|has to be known/ }, 60, 'the reason in status'),
     'status says that nothing was changed');
+wait_lost($source);
 my ($exit, $out, $err) = $t->ctl('failover', '--accept-data-loss', '--yes');
 is($exit, 0, 'failover --accept-data-loss') or diag($out, $err);
 ok($t->another_epoch($status), 'there is a primary') or
@@ -101,9 +113,7 @@ for (1 .. 10) {
 ok($copier, 'the copy is in the middle');
 $old->kill9('host');
 kill CONT => $copier;
-$t->wait_status(sub { !$_[0]{stale} &&
-    ($old->status($_[0])->{state} // 'unknown') eq 'unknown' }, 60,
-    'the loss of the primary');
+wait_lost($old);
 ($exit, $out, $err) = $t->ctl('failover', '--accept-data-loss', '--yes');
 is($exit, 0, 'failover --accept-data-loss') or diag($out, $err);
 ok($t->another_epoch($before), 'there is a primary') or

@@ -83,7 +83,10 @@ sub another_epoch
 
 	return $t->wait_status(sub {
 		return !$_[0]{stale} && defined $_[0]{primary} &&
-		    $_[0]{epoch} > $before->{epoch};
+		    $_[0]{epoch} > $before->{epoch} &&
+		    # It is named while it is still being promoted.
+		    ($t->psql($_[0]{primary}, 'SELECT pg_is_in_recovery()') //
+		    '') eq 'f';
 	}, 60, 'a primary of another epoch');
 }
 
