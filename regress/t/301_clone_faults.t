@@ -94,7 +94,9 @@ subtest 'the primary dies when the copy has come to its end' => sub {
 	    'with the copy that it had');
 };
 
-ok($ledger->wait_more(5, 60), 'clients write');
+# The ledger knows the first three hosts alone, and a new one may lead by now.
+ok(defined $t->psql('primary', 'CREATE TABLE at_last ()', 60), 'clients write')
+    or diag($t->{psql_error});
 $ledger->stop;
 is_deeply([ $ledger->lost($t->primary) ], [], 'no acknowledged row is lost');
 
