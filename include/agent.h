@@ -14,9 +14,9 @@
 
 #include "conf.h"
 #include "decide.h"
-#include "guardlink.h"
-#include "hang.h"
-#include "late.h"
+#include "guard_link.h"
+#include "hang_detect.h"
+#include "scheduling_stall.h"
 #include "pace.h"
 #include "lease.h"
 #include "peer.h"
@@ -25,8 +25,8 @@
 #include "probe.h"
 #include "raftio.h"
 #include "report.h"
-#include "run_promote.h"
-#include "run_seal.h"
+#include "promote_steps.h"
+#include "seal_steps.h"
 #include "state.h"
 #include "wire.h"
 

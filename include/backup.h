@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "postgres.h"
-#include "words.h"
+#include "argv_split.h"
 
 struct backup_order {
 	const char *purpose;		/* "clone" or "found" */

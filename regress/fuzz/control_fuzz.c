@@ -7,7 +7,7 @@
  * once, as below.  Every request gets exactly one result, which is a line
  * that a client can read; or it waits for something that will answer it.
  */
-#include "../../src/agent/control.c"
+#include "../../src/control/control.c"
 
 #include "../fixtures/golden.h"
 #include "check.h"

@@ -31,13 +31,13 @@ static const struct store_identity *fuzz_stored(void);
 #define tls_peer_identity(ssl, node, key_hash, errmsg)			\
 	((void)(ssl), (void)(errmsg), fuzz_identity(node, key_hash))
 #define tls_peer_expired(ssl)		((void)(ssl), fuzz_expired())
-#include "../../src/agent/peer_link.c"
-#include "../../src/agent/peer.c"
+#include "../../src/net/peer_link.c"
+#include "../../src/net/peer.c"
 #define raftio_identity(raftio)		((void)(raftio), fuzz_stored())
 #define raftio_join(raftio, wanted, errmsg)				\
 	((void)(raftio), (void)(errmsg), fuzz_join(wanted))
 #define log_error(tag, ...)		((void)(tag))
-#include "../../src/agent/join.c"
+#include "../../src/membership/join.c"
 
 #include "fuzz.h"
 

@@ -5,7 +5,7 @@
  * it: 1 mark and checksum, 2 length and generation.  The rest is the file.
  * Also taken as the name of a file: only one that would be written counts.
  */
-#include "../../src/agent/store.c"
+#include "../../src/consensus/store.c"
 
 #include "fuzz.h"
 

@@ -4,9 +4,9 @@
  *
  * A token that is taken must come back from its own text.
  */
-#include "../../src/lib/tls_sign.c"
+#include "../../src/net/tls_sign.c"
 
-#include "../../src/lib/token.c"
+#include "../../src/net/token.c"
 
 #include "fuzz.h"
 

@@ -16,7 +16,7 @@
 
 #include "gate.h"
 #include "mutant.h"
-#include "stray.h"
+#include "unmanaged_postgres.h"
 
 typedef void done_fn(struct node *node, uint64_t a);
 

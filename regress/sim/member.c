@@ -13,7 +13,7 @@
 
 #include "mutant.h"
 #include "quorum.h"
-#include "welcome.h"
+#include "member_identity.h"
 
 #define HELLO		(1000 * MS)
 #define LINK_DEAD	(2500 * MS)

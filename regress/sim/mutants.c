@@ -278,7 +278,7 @@ static const struct {
 	{ "rise-by-first", "a rise of k goes by way of FIRST",
 	    "k_rises_unseen" },
 	{ "beginner-awaited", "a walsender that has just begun may act on the "
-	    "list before", "run_sync_test" },
+	    "list before", "sync_steps_test" },
 	{ "leave-first", "out of votes and covers before it goes", "growing" },
 	{ "others-suffice", "a vote is taken only if a majority of the rest "
 	    "answers", "removal_needs_others" },
@@ -296,7 +296,7 @@ static const struct {
 	{ "list-learned", "... also by an agent that has just begun",
 	    "rules" },
 	{ "empty-names-nobody", "... and an empty one waits for nobody",
-	    "run_sync_test" },
+	    "sync_steps_test" },
 	{ "standby-waits", "a standby's own list is never empty",
 	    "deaf_standby" },
 	{ "promotion-waits", "... nor is that of one that is promoted",
@@ -340,9 +340,9 @@ static const struct {
 	    "rejoin_test" },
 	{ "lacks-archive", "... nor the archive", "rejoin_test" },
 	{ "wal-begun", "WAL of a timeline that has begun is not touched",
-	    "walend_test" },
+	    "wal_end_test" },
 	{ "wal-longer", "... and of two files the longer one stays",
-	    "walend_test" },
+	    "wal_end_test" },
 
 	{ "gate-needed", "after a crash clients stay out",
 	    "shown_by_a_return" },

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "decide.h"
-#include "ledger.h"
+#include "../../src/core/state/ledger.h"
 #include "step.h"
 
 /* ---- leases ---- */

@@ -5,7 +5,7 @@
 #define control_promote		test_promote
 #define raftio_may_decide	test_may_decide
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/agent/control_commands.c"
+#include "../../src/control/control_commands.c"
 
 #include "tap.h"
 

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "places.h"
+#include "tablespaces.h"
 #include "tap.h"
 
 static struct postgres pg;

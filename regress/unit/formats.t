@@ -14,30 +14,30 @@ my $source = $ENV{FAILOVERD_SRC} || '.';
 
 # What shows the format; .vN is added.
 my %fixtures = (
-	'src/lib/wire_link.c HELLO_VERSION' => [ 'frame-hello' ],
-	'src/lib/wire_link.c REFUSED_VERSION' => [ 'frame-refused' ],
-	'src/lib/wire_link.c WELCOME_VERSION' => [ 'frame-welcome' ],
-	'src/lib/wire_link.c SECRET_VERSION' => [ 'frame-secret' ],
-	'src/lib/wire.c RAFT_VERSION' => [ map { "frame-raft-$_" } qw(vote
+	'src/net/wire_link.c HELLO_VERSION' => [ 'frame-hello' ],
+	'src/net/wire_link.c REFUSED_VERSION' => [ 'frame-refused' ],
+	'src/net/wire_link.c WELCOME_VERSION' => [ 'frame-welcome' ],
+	'src/net/wire_link.c SECRET_VERSION' => [ 'frame-secret' ],
+	'src/net/wire.c RAFT_VERSION' => [ map { "frame-raft-$_" } qw(vote
 	    vote-reply append append-reply snapshot timeout-now) ],
-	'src/lib/wire.c REPORT_VERSION' => [ 'frame-report' ],
-	'src/lib/wire_more.c MORE_VERSION' => [ 'frame-more' ],
-	'src/lib/wire.c LEASE_VERSION' => [ 'frame-lease' ],
-	'src/lib/wire_control.c CONTROL_FRAME_VERSION' => [ 'frame-control' ],
-	'src/lib/wire_control.c REPLY_VERSION' => [ 'frame-control-reply' ],
+	'src/net/wire.c REPORT_VERSION' => [ 'frame-report' ],
+	'src/net/wire_more.c MORE_VERSION' => [ 'frame-more' ],
+	'src/net/wire.c LEASE_VERSION' => [ 'frame-lease' ],
+	'src/net/wire_control.c CONTROL_FRAME_VERSION' => [ 'frame-control' ],
+	'src/net/wire_control.c REPLY_VERSION' => [ 'frame-control-reply' ],
 	'include/control.h CONTROL_VERSION' => [ 'frame-control' ],
 	'include/guard.h GUARD_VERSION' => [ 'guard-page', 'guard-message' ],
-	'src/agent/store.c STORE_VERSION' => [ 'store' ],
-	'src/core/raft_codec.c IMAGE_VERSION' => [ 'raft-image' ],
-	'src/core/raft_codec.c CONFIG_VERSION' => [ 'raft-image',
+	'src/consensus/store.c STORE_VERSION' => [ 'store' ],
+	'src/core/raft/raft_codec.c IMAGE_VERSION' => [ 'raft-image' ],
+	'src/core/raft/raft_codec.c CONFIG_VERSION' => [ 'raft-image',
 	    'frame-raft-append' ],
-	'src/lib/wire_link.c STORE_VERSION' => [ 'frame-store' ],
+	'src/net/wire_link.c STORE_VERSION' => [ 'frame-store' ],
 	'include/state.h LEVEL_NEWEST' => [ 'state', map { s{.*/}{}r =~
 	    s/\.v\d+$//r } glob("$source/regress/fixtures/command-*") ],
 );
 
 my %found;
-for my $file (glob("$source/src/*/*.[ch] $source/include/*.h")) {
+for my $file (glob("$source/{include,src/*,src/*/*}/*.[ch]")) {
 	open my $in, '<', $file or die "could not open \"$file\": $!\n";
 	my $name = $file =~ s{^\Q$source\E/}{}r;
 	while (<$in>) {

@@ -16,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "guardrules.h"
+#include "../../src/guard/guardrules.h"
 #include "procfs.h"
 #include "tap.h"
 #include "watchdog.h"

@@ -4,7 +4,7 @@
  * The programs are scripts in a directory of the test.  The deadline is the
  * real one: a program that ignores it may cost a promotion no more.
  */
-#include "../../src/agent/hooks.c"
+#include "../../src/execute/hooks.c"
 
 #include <signal.h>
 

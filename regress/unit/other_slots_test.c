@@ -2,7 +2,7 @@
  * other_slots_test.c - what the coordinator wants of the replication slots of
  * others, by what the members have.
  */
-#include "other_slots.h"
+#include "../../src/control/other_slots.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  * postgres_access_test.c - who is let in: the user's files in one piece, the
  * agent's own way beside them, and what its sessions bring along.
  */
-#include "postgres_access.h"
+#include "../../src/postgres/postgres_access.h"
 
 #include <ftw.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 #include "postgres_file.h"
 #include "postgres_session.h"
 #include "postgres_way_in.h"
-#include "probe_way.h"
+#include "../../src/postgres/probe_way.h"
 #include "tap.h"
 
 static char scratch[64];

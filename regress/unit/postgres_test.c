@@ -18,8 +18,8 @@
 #include <unistd.h>
 
 #include "file.h"
-#include "guardlink.h"
-#include "places.h"
+#include "guard_link.h"
+#include "tablespaces.h"
 #include "postgres_file.h"
 #include "probe_sql.h"
 #include "tap.h"

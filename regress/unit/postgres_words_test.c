@@ -2,7 +2,7 @@
  * postgres_words_test.c - the last words of a server: which of them counts, and
  * are they about its data?  The lines are PostgreSQL's own.
  */
-#include "postgres_words.h"
+#include "../../src/postgres/postgres_words.h"
 
 #include "tap.h"
 

@@ -26,7 +26,7 @@
 
 #include "child.h"
 #include "postgres_file.h"
-#include "probe_session.h"
+#include "../../src/postgres/probe_session.h"
 #include "probe_sql.h"
 #include "procfs.h"
 #include "tap.h"

@@ -4,7 +4,7 @@
 #
 # Frames, entries and requests are compared with what the program prints of
 # itself (failoverd -D rules); the fields of each frame, in order and with
-# their types, with the encoders in src/lib.  PROTOCOL=print in the
+# their types, with the encoders in src/net.  PROTOCOL=print in the
 # environment prints those, as the page has to have them.
 
 use strict;
@@ -19,7 +19,7 @@ my %of_frame = map { $_ => "wire_put_$_" =~ tr/-/_/r } qw(hello refused raft
 # --- What the encoders write ---------------------------------------------------
 
 my $code = '';
-for my $file (glob "$source/src/lib/wire*.c") {
+for my $file (glob "$source/src/net/wire*.c") {
 	open my $in, '<', $file or die "could not open \"$file\": $!\n";
 	$code .= do { local $/; <$in> };
 	close $in;
@@ -76,7 +76,7 @@ fields
 # --- What the page says -----------------------------------------------------------
 
 my $page = do {
-	open my $in, '<', "$source/src/lib/failover-protocol.7" or
+	open my $in, '<', "$source/src/net/failover-protocol.7" or
 	    die "no page: $!\n";
 	local $/;
 	<$in>;

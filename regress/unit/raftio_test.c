@@ -16,7 +16,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "../../src/agent/raftio_internal.h"
+#include "../../src/consensus/raftio_internal.h"
 #include "log.h"
 
 #include "tap.h"

@@ -19,7 +19,7 @@
 #include "disks.h"
 #include "control_server.h"
 #include "execute.h"
-#include "found.h"
+#include "bootstrap.h"
 #include "hooks.h"
 #include "http.h"
 #include "log.h"

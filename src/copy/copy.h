@@ -18,7 +18,7 @@
 #include "conf.h"
 #include "limits.h"
 #include "lsn.h"
-#include "places.h"
+#include "tablespaces.h"
 #include "stage.h"
 
 #define COPY_CHUNK	(1024 * 1024)	/* is read as a whole */

@@ -22,7 +22,7 @@
 #include "control.h"
 #include "message.h"
 #include "target.h"
-#include "visit.h"
+#include "join_client.h"
 
 #define ROUND_MS	30000	/* until a coordinator must have answered */
 #define AGAIN_MS	500

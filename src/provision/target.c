@@ -30,7 +30,7 @@
 #include "launch.h"
 #include "marker.h"
 #include "message.h"
-#include "places.h"
+#include "tablespaces.h"
 #include "tls.h"
 #include "unused.h"
 

@@ -1,0 +1,351 @@
+/*
+ * leave.c - an agent that was asked to stop, or to become its new version.
+ *
+ * Owns the order of the steps; each is somebody else's: the switchover is a
+ * job of the coordinator, the synchronous set is decided there too, the stop
+ * is execute's.  Must never wait for any of them without a deadline, because
+ * the host may be about to go down.
+ */
+#include "shutdown.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <linux/close_range.h>
+
+#include "agent.h"
+#include "child.h"
+#include "control.h"
+#include "control_server.h"
+#include "execute.h"
+#include "log.h"
+
+#define LOOK_MS			20
+#define HAND_OVER_DEADLINE_MS	45000	/* of the switchover */
+#define SET_DEADLINE_MS		5000	/* to leave the synchronous set */
+#define POOLER_DEADLINE_MS	5000	/* to lead PgBouncers on */
+#define TRANSFER_DEADLINE_MS	1000	/* of the coordinator's office */
+#define STOP_DEADLINE_MS	60000	/* of PostgreSQL */
+#define IDLE_DEADLINE_MS	10000	/* for a step under way */
+#define CHECK_DEADLINE_MS	5000	/* of the new binary with -t */
+
+enum phase { PHASE_NONE, PHASE_HAND_OVER, PHASE_SET, PHASE_STOP,
+	PHASE_CHECK, PHASE_IDLE, PHASE_EXECUTE };
+
+struct leave {
+	struct agent *agent;
+	char **argv;
+	char program[CONF_PATH_MAX];
+	uv_timer_t timer;
+	enum phase phase;
+	monotime_t since;		/* of the phase */
+	bool answered;			/* the switchover has ended or not begun */
+	struct child *child;
+	char failure[ERRMSG_MAX];	/* of the last replacement */
+};
+
+static void
+enter(struct leave *leave, enum phase phase)
+{
+	leave->phase = phase;
+	leave->since = leave->agent->now;
+}
+
+static bool
+is_late(const struct leave *leave, int64_t limit_ms)
+{
+	return monotime_diff_ms(leave->agent->now, leave->since) > limit_ms;
+}
+
+/* ---- leaving ---- */
+
+static bool
+is_serving(const struct agent *agent)
+{
+	const struct reign *reign = state_reign(&agent->state);
+
+	return reign != NULL && reign->primary_id == agent_self(agent) &&
+	    state_phase(&agent->state) == REIGN_OPEN &&
+	    guarded_is_running(agent) && agent->node.armed &&
+	    fence_may_write(agent, reign->epoch);
+}
+
+/* Does the primary wait for this node's acknowledgements, or may it? */
+static bool
+is_in_set(const struct agent *agent)
+{
+	const struct state *state = &agent->state;
+	const struct reign *reign = state_reign(state);
+	uint8_t i;
+
+	if (reign == NULL || reign->primary_id == agent_self(agent) ||
+	    agent_coordinator(agent) == 0)
+		return false;
+	/* Who is to be primary may need this node's answers, or name it. */
+	if (state_phase(state) != REIGN_OPEN)
+		return true;
+	for (i = 0; i < state->sync.count; i++)
+		if (state->sync.names[i].member_id == agent_self(agent))
+			return true;
+	return !state->sync_settled;
+}
+
+static void
+handed_over(void *arg, int exit_status, const char *text)
+{
+	struct leave *leave = arg;
+
+	if (exit_status == EXIT_DONE)
+		log_info("stop", "handed over: %s", text);
+	else
+		log_warning("stop", "no hand-over: %s", text);
+	leave->answered = true;
+}
+
+static void
+look_at_hand_over(struct leave *leave)
+{
+	const struct agent *agent = leave->agent;
+	const struct reign *reign = state_reign(&agent->state);
+	/* It need not be started as a standby only to be stopped again. */
+	bool over = reign != NULL && !agent->node.guarded &&
+	    reign->primary_id != agent_self(agent);
+	/* No majority hears it: nobody could take over, or somebody will. */
+	bool unheard = reign != NULL && reign->primary_id ==
+	    agent_self(agent) && state_phase(&agent->state) == REIGN_OPEN &&
+	    monotime_diff_ms(agent->now, agent->holder.majority_heard) >
+	    agent->state.settings.detect_ms;
+
+	if (!leave->answered && unheard) {
+		log_warning("stop", "no hand-over: no majority answers");
+		leave->answered = true;
+	}
+	if (!leave->answered && !over &&
+	    !is_late(leave, HAND_OVER_DEADLINE_MS))
+		return;
+	if (!leave->answered && !over)
+		log_warning("stop", "the switchover did not end in time");
+	enter(leave, PHASE_SET);
+}
+
+static void
+look_at_set(struct leave *leave)
+{
+	struct agent *agent = leave->agent;
+
+	if (is_in_set(agent) && !is_late(leave, SET_DEADLINE_MS))
+		return;
+	if (is_in_set(agent))
+		log_warning("stop", "this node is still in the synchronous "
+		    "set; commits may wait until it has been taken out");
+	agent_hand_over(agent);
+	enter(leave, PHASE_STOP);
+}
+
+static void
+look_at_stop(struct leave *leave)
+{
+	struct agent *agent = leave->agent;
+	bool down = execute_shut_down(agent->execute);
+
+	/* Clients of a PgBouncer that stays paused would wait for ever. */
+	if (down && !pooler_let_go(agent) &&
+	    !is_late(leave, POOLER_DEADLINE_MS))
+		return;
+	/* The release and the last report must be on their way. */
+	if (down && !agent->say_at_once) {
+		if ((agent->holder.epoch == 0 || !agent->node.armed) &&
+		    (!raftio_is_leader(agent->raftio) ||
+		    is_late(leave, TRANSFER_DEADLINE_MS)))
+			agent_stop(agent, 0);
+		return;
+	}
+	if (down)
+		return;
+	if (is_late(leave, STOP_DEADLINE_MS)) {
+		log_error("stop", "PostgreSQL did not stop in time");
+		guarded_kill(agent, "this node is leaving");
+		agent_stop(agent, 1);
+	}
+}
+
+/* ---- replacing ---- */
+
+static void
+give_up(struct leave *leave, const char *why)
+{
+	log_error("start", "the agent goes on as it is: %s", why);
+	snprintf(leave->failure, sizeof(leave->failure), "%s", why);
+	enter(leave, PHASE_NONE);
+	uv_timer_stop(&leave->timer);
+}
+
+static void
+checked(void *arg, const struct child_result *result)
+{
+	struct leave *leave = arg;
+	char text[ERRMSG_MAX];
+
+	child_free(leave->child);
+	leave->child = NULL;
+	if (leave->phase != PHASE_CHECK)
+		return;
+	if (result->ok) {
+		agent_hand_over(leave->agent);
+		enter(leave, PHASE_IDLE);
+		return;
+	}
+	snprintf(text, sizeof(text), "\"%.200s -t\" says: %.200s",
+	    leave->program, result->last_line[0] != '\0' ?
+	    result->last_line : result->error);
+	give_up(leave, text);
+}
+
+static void
+look_at_idle(struct leave *leave)
+{
+	struct agent *agent = leave->agent;
+	const char *busy = execute_busy(agent->execute);
+	char text[ERRMSG_MAX];
+
+	if (busy != NULL || agent->killing || agent->node.writing_kill_time) {
+		if (!is_late(leave, IDLE_DEADLINE_MS))
+			return;
+		snprintf(text, sizeof(text), "\"%.200s\" is under way; ask "
+		    "again when it has ended", busy != NULL ? busy :
+		    "a kill");
+		give_up(leave, text);
+		return;
+	}
+	if (raftio_is_leader(agent->raftio) &&
+	    !is_late(leave, TRANSFER_DEADLINE_MS))
+		return;
+	/* Stops the loop: run() in failoverd.c comes back to us. */
+	enter(leave, PHASE_EXECUTE);
+	uv_stop(agent->loop);
+}
+
+const char *
+leave_failure(const struct leave *leave)
+{
+	return leave != NULL ? leave->failure : "";
+}
+
+void
+leave_execute(struct leave *leave)
+{
+	char *old = leave->argv[0];
+
+	if (leave->phase != PHASE_EXECUTE)
+		return;
+	log_info("start", "executing \"%s\" in place", leave->program);
+	leave->argv[0] = leave->program;
+	/* Whatever some library has opened stays here. */
+	(void)close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
+	execv(leave->program, leave->argv);
+	leave->argv[0] = old;
+	log_error("start", "could not execute \"%s\": %s", leave->program,
+	    strerror(errno));
+	leave->agent->exit_status = 1;
+}
+
+/* ---- both ---- */
+
+static void
+on_look(uv_timer_t *timer)
+{
+	struct leave *leave = timer->data;
+
+	leave->agent->now = monotime_now();
+	switch (leave->phase) {
+	case PHASE_HAND_OVER:
+		look_at_hand_over(leave);
+		break;
+	case PHASE_SET:
+		look_at_set(leave);
+		break;
+	case PHASE_STOP:
+		look_at_stop(leave);
+		break;
+	case PHASE_IDLE:
+		look_at_idle(leave);
+		break;
+	case PHASE_NONE:
+	case PHASE_CHECK:
+	case PHASE_EXECUTE:
+		break;
+	}
+}
+
+struct leave *
+leave_new(struct agent *agent, char **argv)
+{
+	static const char deleted[] = " (deleted)";
+	struct leave *leave = calloc(1, sizeof(*leave));
+	ssize_t len;
+
+	if (leave == NULL)
+		return NULL;
+	leave->agent = agent;
+	leave->argv = argv;
+	/* Now: once a package has replaced it, the name says "(deleted)". */
+	len = readlink("/proc/self/exe", leave->program,
+	    sizeof(leave->program) - 1);
+	leave->program[len > 0 ? len : 0] = '\0';
+	if (len > (ssize_t)sizeof(deleted) &&
+	    strcmp(leave->program + len - (sizeof(deleted) - 1),
+	    deleted) == 0)
+		leave->program[len - (ssize_t)(sizeof(deleted) - 1)] = '\0';
+	uv_timer_init(agent->loop, &leave->timer);
+	leave->timer.data = leave;
+	return leave;
+}
+
+void
+leave_begin(struct leave *leave, const char *why)
+{
+	struct agent *agent = leave->agent;
+
+	if (agent->leaving)
+		return;
+	log_info("stop", "asked to leave (%s)", why);
+	agent->leaving = true;
+	agent->now = monotime_now();
+	agent_say(agent);
+	leave->answered = true;
+	if (is_serving(agent) && state_data_members(&agent->state) > 1) {
+		leave->answered = false;
+		log_info("stop", "asking for a switchover first");
+		control_ask(agent->control, "switchover", handed_over, leave);
+	}
+	enter(leave, PHASE_HAND_OVER);
+	uv_timer_start(&leave->timer, on_look, 0, LOOK_MS);
+}
+
+void
+leave_replace(struct leave *leave)
+{
+	extern char **environ;
+	const char *argv[] = { leave->program, "-t", "-c",
+		leave->agent->conf.file, NULL };
+	const char *const *env = (const char *const *)environ;
+	struct child_spec spec = { .argv = argv, .env = env,
+	    .timeout_ms = CHECK_DEADLINE_MS, .done = checked, .arg = leave };
+	char errmsg[ERRMSG_MAX];
+
+	if (leave->agent->leaving || leave->phase != PHASE_NONE)
+		return;
+	leave->failure[0] = '\0';
+	log_info("start", "asked to become \"%s\"", leave->program);
+	leave->agent->now = monotime_now();
+	enter(leave, PHASE_CHECK);
+	leave->child = child_start(leave->agent->loop, &spec, errmsg);
+	if (leave->child == NULL) {
+		give_up(leave, errmsg);
+		return;
+	}
+	uv_timer_start(&leave->timer, on_look, LOOK_MS, LOOK_MS);
+}

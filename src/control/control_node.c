@@ -1,0 +1,181 @@
+/*
+ * control_node.c - what one agent answers, whichever agent was asked.
+ *
+ * A request with "node" is handed to the agent of that member and its answer
+ * is given as it came.  Nothing here concerns PostgreSQL or the cluster.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "control.h"
+#include "control_internal.h"
+#include "shutdown.h"
+#include "log.h"
+#include "typed.h"
+
+static const char *
+text_arg(const struct request *r, const char *key)
+{
+	const char *text = json_string_value(json_object_get(r->args, key));
+
+	return text != NULL ? text : "";
+}
+
+/* The other agent's words, or that there are none. */
+static void
+answered(void *arg, json_t *line)
+{
+	struct request *r = arg;
+	const char *text = json_string_value(json_object_get(line, "text"));
+	char silence[NAME_MAX_LEN + 64];
+
+	if (request_release(r))
+		return;
+	if (line == NULL) {
+		snprintf(silence, sizeof(silence), "the agent of %.*s does "
+		    "not answer", NAME_MAX_LEN, text_arg(r, "node"));
+		request_result(r, EXIT_CANNOT_TELL, silence,
+		    "Run failoverctl status to see whether it is heard.",
+		    NULL);
+		return;
+	}
+	request_result(r, (int)json_integer_value(json_object_get(line,
+	    "exit")), text != NULL ? text : "", json_string_value(
+	    json_object_get(line, "hint")), json_incref(json_object_get(line,
+	    "data")));
+}
+
+bool
+request_is_for_another(struct request *r)
+{
+	const char *node = text_arg(r, "node");
+	char text[ERRMSG_MAX];
+
+	if (node[0] == '\0' || strcmp(node, r->agent->conf.node) == 0)
+		return false;
+	if (r->remote_node[0] != '\0' ||
+	    state_member_named(&r->agent->state, node) == NULL) {
+		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
+		    node);
+		request_result(r, EXIT_REFUSED, text,
+		    "Run failoverctl status to see the names.", NULL);
+		return true;
+	}
+	r->pending++;
+	control_ask_node(r->control, node, r->cmd, json_incref(r->args),
+	    answered, r);
+	return true;
+}
+
+void
+control_ping(struct request *r)
+{
+	const struct agent *agent = r->agent;
+	const char *failure;
+
+	if (request_is_for_another(r))
+		return;
+	failure = leave_failure(agent->leave);
+	request_result(r, EXIT_DONE, "", NULL, json_pack(
+	    "{s:s,s:s,s:i,s:b,s:s,s:I,s:o}", "node", agent->conf.node,
+	    "cluster", agent->conf.cluster, "pid", (int)getpid(),
+	    "initialized", agent_self(agent) != 0, "version",
+	    FAILOVERD_VERSION, "start", (json_int_t)agent->start_ns,
+	    "failure", failure[0] != '\0' ? control_text(failure) :
+	    json_null()));
+}
+
+/*
+ * The answer leaves before the program does: what becomes of it is seen by
+ * who asks again.
+ */
+void
+control_agent_restart(struct request *r)
+{
+	char text[NAME_MAX_LEN + 64];
+
+	if (request_is_for_another(r))
+		return;
+	if (r->agent->leaving || r->agent->leave == NULL) {
+		request_result(r, EXIT_REFUSED, r->agent->leaving ?
+		    "this agent is leaving" : "this agent is starting", NULL,
+		    NULL);
+		return;
+	}
+	leave_replace(r->agent->leave);
+	snprintf(text, sizeof(text), "the agent of %s is being restarted",
+	    r->agent->conf.node);
+	request_result(r, EXIT_DONE, text, NULL, NULL);
+}
+
+static bool
+is_of_cluster(const struct settings *settings, const char *key)
+{
+	struct setting_info info;
+	unsigned i;
+
+	if (settings_line_named(settings, key) != NULL)
+		return true;
+	for (i = 0; settings_info(i, &info); i++)
+		if (strcmp(info.name, key) == 0)
+			return true;
+	return false;
+}
+
+static void
+refuse_to_set(struct request *r, const char *key, const char *value)
+{
+	char text[ERRMSG_MAX], hint[ERRMSG_MAX], word[512], pasted[700];
+
+	if (is_of_cluster(&r->agent->state.settings, key)) {
+		snprintf(text, sizeof(text), "\"%.64s\" is a setting of the "
+		    "whole cluster", key);
+		snprintf(word, sizeof(word), "%.64s=%.400s", key, value);
+		snprintf(hint, sizeof(hint), "To change it: failoverctl "
+		    "config set %s", typed_quote(word, pasted,
+		    sizeof(pasted)));
+	} else {
+		snprintf(text, sizeof(text), "\"%.64s\" cannot be set while "
+		    "the agent runs, only log_level and the tags of a node",
+		    key);
+		snprintf(hint, sizeof(hint), "Run failoverctl set --help for "
+		    "the tags; change anything else in failoverd.conf of that "
+		    "node, then run failoverctl agent-restart.");
+	}
+	request_result(r, EXIT_REFUSED, text, hint, NULL);
+}
+
+void
+control_set(struct request *r)
+{
+	struct agent *agent = r->agent;
+	const char *key, *value;
+	enum log_level level;
+	char text[ERRMSG_MAX];
+
+	if (request_is_for_another(r))
+		return;
+	key = text_arg(r, "key");
+	value = text_arg(r, "value");
+	if (strcmp(key, "log_level") != 0) {
+		refuse_to_set(r, key, value);
+		return;
+	}
+	if (log_level_parse(value, &level) != 0) {
+		snprintf(text, sizeof(text), "\"%.64s\" is none of error, "
+		    "warning, info, debug", value);
+		request_result(r, EXIT_REFUSED, text, NULL, NULL);
+		return;
+	}
+	log_set_level(level);
+	/* As the file's would be, so that SIGHUP says that it is another. */
+	snprintf(agent->conf.log_level, sizeof(agent->conf.log_level), "%s",
+	    value);
+	log_info("conf", "log_level is %s, by failoverctl", value);
+	snprintf(text, sizeof(text), "%s: log_level is %s until its agent is "
+	    "restarted or reads its configuration again", agent->conf.node,
+	    value);
+	request_result(r, EXIT_DONE, text, NULL, NULL);
+}

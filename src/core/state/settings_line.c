@@ -1,0 +1,161 @@
+/*
+ * settings_line.c - the replicated settings that are a line of text: the
+ * commands of backup tools.
+ *
+ * What PostgreSQL would refuse or misread is refused here, on whatever version
+ * it runs: an unknown "%x" is an error from 16 on and stays as it is before.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "pace.h"
+#include "state.h"
+#include "typed.h"
+#include "argv_split.h"
+
+struct line_row {
+	const char *name;
+	size_t offset;
+	const char *escapes, *help;
+};
+
+static const struct line_row rows[] = {
+#define X(field, name, escapes, help)					\
+	{ name, offsetof(struct settings, field), escapes, help },
+	SETTING_LINE_LIST(X)
+#undef X
+};
+#define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
+
+static const char *
+value_of(const struct settings *settings, const struct line_row *row)
+{
+	return (const char *)settings + row->offset;
+}
+
+bool
+settings_line(const struct settings *settings, unsigned number,
+    struct setting_line *line)
+{
+	if (number >= ROW_COUNT)
+		return false;
+	line->name = rows[number].name;
+	line->help = rows[number].help;
+	line->value = value_of(settings, &rows[number]);
+	return true;
+}
+
+const char *
+settings_line_named(const struct settings *settings, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < ROW_COUNT; i++)
+		if (strcmp(rows[i].name, name) == 0)
+			return value_of(settings, &rows[i]);
+	return NULL;
+}
+
+static int
+check_escapes(const struct line_row *row, const char *value, char *errmsg)
+{
+	const char *p;
+
+	for (p = strchr(value, '%'); p != NULL; p = strchr(p + 2, '%'))
+		if (p[1] == '\0' || (p[1] != '%' &&
+		    strchr(row->escapes, p[1]) == NULL)) {
+			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" has "
+			    "\"%%%.1s\", which PostgreSQL does not know there; "
+			    "a \"%%\" itself is written \"%%%%\"", row->name,
+			    p + 1);
+			return -1;
+		}
+	return 0;
+}
+
+static int
+check_words(const struct line_row *row, const char *value, char *errmsg)
+{
+	char why[ERRMSG_MAX];
+	struct words words;
+
+	if (value[0] == '\0' || words_split(value, &words, why) == 0)
+		return 0;
+	snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" is no command: %.200s",
+	    row->name, why);
+	return -1;
+}
+
+static int
+check_line(const struct line_row *row, const char *value, char *errmsg)
+{
+	const char *p;
+
+	if (strlen(value) > SETTING_LINE_MAX) {
+		snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" must not be "
+		    "longer than %d bytes; put the command into a script",
+		    row->name, SETTING_LINE_MAX);
+		return -1;
+	}
+	for (p = value; *p != '\0'; p++)
+		if ((unsigned char)*p < ' ' || *p == 0x7f) {
+			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" must be "
+			    "one line, without control characters", row->name);
+			return -1;
+		}
+	return row->escapes != NULL ? check_escapes(row, value, errmsg) :
+	    check_words(row, value, errmsg);
+}
+
+int
+settings_set_line(struct settings *settings, const char *name,
+    const char *value, char *errmsg)
+{
+	char *field;
+	size_t i;
+
+	for (i = 0; i < ROW_COUNT; i++) {
+		if (strcmp(rows[i].name, name) != 0)
+			continue;
+		if (check_line(&rows[i], value, errmsg) != 0)
+			return -1;
+		field = (char *)settings + rows[i].offset;
+		memset(field, 0, SETTING_LINE_MAX + 1);
+		memcpy(field, value, strlen(value));
+		return 0;
+	}
+	snprintf(errmsg, ERRMSG_MAX, "there is no setting \"%.64s\"", name);
+	return -1;
+}
+
+int
+settings_check_lines(const struct settings *settings, char *errmsg)
+{
+	size_t i;
+
+	for (i = 0; i < ROW_COUNT; i++)
+		if (check_line(&rows[i], value_of(settings, &rows[i]),
+		    errmsg) != 0)
+			return -1;
+	return 0;
+}
+
+int
+settings_set_text(struct settings *settings, const char *typed,
+    const char *text, char *errmsg)
+{
+	char name[64], bare[SETTING_LINE_MAX + 64];
+	int64_t number;
+
+	typed_key(typed, name, sizeof(name));
+	/* Longer ones are refused below, as they are. */
+	if (strlen(text) < sizeof(bare)) {
+		strcpy(bare, text);
+		text = typed_bare(bare);
+	}
+	if (settings_line_named(settings, name) != NULL)
+		return settings_set_line(settings, name, text, errmsg);
+	if (settings_parse(name, text, &number, errmsg) != 0)
+		return -1;
+	return settings_set(settings, name, pace_as_set(name, number), errmsg);
+}

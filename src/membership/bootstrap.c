@@ -1,0 +1,584 @@
+/*
+ * found.c - init: a cluster of one.
+ *
+ * PKI, secrets, data directory, in a worker; then the first entry of the log.
+ * What was made is removed again when any of it fails.
+ */
+#include <errno.h>
+#include <ftw.h>
+#include <openssl/rand.h>
+#include <openssl/ssl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "adopt.h"
+#include "agent.h"
+#include "certificate.h"
+#include "child.h"
+#include "fail.h"
+#include "bootstrap.h"
+#include "bootstrap_backup.h"
+#include "log.h"
+#include "look.h"
+#include "postgres_alone.h"
+#include "postgres_way_in.h"
+#include "tls.h"
+#include "untouched.h"
+
+struct found {
+	uv_work_t req;
+	struct agent *agent;
+	struct postgres pg;
+	struct conf conf;
+	bool adopt, made_data, dry_run;
+	bool packaged;		/* adopted unasked: nobody has used it */
+	bool external_ca;
+	bool brought;			/* tls has what is the operator's */
+	bool asked;			/* for a certificate of his CA */
+	monotime_t stopped_at;
+	struct settings settings;
+	char until[RECOVER_MAX + 1];	/* from a backup; "" = not */
+	struct postgres_control control;
+	uint8_t key_hash[KEY_HASH_LEN];
+	char provision_program[CONF_PATH_MAX];
+	int result;
+	struct look look;
+	char errmsg[ERRMSG_MAX], hint[ERRMSG_MAX];
+	char text[LOOK_TEXT_MAX + 4096];	/* dry run, or what is in the way */
+	found_done_fn *done;
+	void *arg;
+};
+
+static int
+make_directory(const struct found *f, const char *name, char *errmsg)
+{
+	char path[CONF_PATH_MAX + 64];
+
+	join_path(f->agent, path, sizeof(path), name);
+	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
+		snprintf(errmsg, ERRMSG_MAX, "could not create directory "
+		    "\"%s\": %s", path, strerror(errno));
+		return -1;
+	}
+	return 0;
+}
+
+static int
+make_pki(struct found *f)
+{
+	char ca_key[CONF_PATH_MAX + 64], ca[CONF_PATH_MAX + 64];
+	char key[CONF_PATH_MAX + 64], cert[CONF_PATH_MAX + 64];
+	char csr[PEM_MAX], pem[PEM_MAX], own_ca[CONF_PATH_MAX + 64];
+
+	join_path(f->agent, own_ca, sizeof(own_ca), "secrets/ca.crt");
+	join_path(f->agent, ca_key, sizeof(ca_key), "secrets/ca.key");
+	join_path(f->agent, ca, sizeof(ca), "tls/ca.crt");
+	join_path(f->agent, key, sizeof(key), "tls/node.key");
+	join_path(f->agent, cert, sizeof(cert), "tls/node.crt");
+	if (tls_make_ca(f->conf.cluster, ca_key, own_ca, f->errmsg) != 0 ||
+	    join_read_file(own_ca, pem, sizeof(pem), f->errmsg) != 0 ||
+	    join_write_file(ca, pem, f->errmsg) != 0 ||
+	    tls_make_request(f->conf.node, key, csr, f->errmsg) != 0 ||
+	    tls_sign_request(ca_key, ca, f->conf.node, csr, pem, f->key_hash,
+	    f->errmsg) != 0)
+		return -1;
+	return join_write_file(cert, pem, f->errmsg);
+}
+
+/* What is missing for a certificate of the operator's own CA. */
+static int
+ask_for_certificate(struct found *f, const char *key, const char *cert,
+    const char *ca)
+{
+	char csr_file[CONF_PATH_MAX + 64], csr[PEM_MAX];
+
+	join_path(f->agent, csr_file, sizeof(csr_file), "tls/node.csr");
+	if ((access(key, F_OK) == 0 ? tls_repeat_request(f->conf.node, key,
+	    csr, f->errmsg) : tls_make_request(f->conf.node, key, csr,
+	    f->errmsg)) != 0 || join_write_file(csr_file, csr, f->errmsg) != 0)
+		return -1;
+	f->brought = f->asked = true;
+	fail(f->hint, "Put it into \"%s\", what stands between it and the CA "
+	    "behind it, and the CA into \"%s\"; then run the same command "
+	    "again.", cert, ca);
+	return fail(f->errmsg, "the certificate is to come: have "
+	    "\"%s\" signed by your CA, as \"%s\" for TLS client and server",
+	    csr_file, f->conf.node);
+}
+
+/* The operator's own: nobody here ever has its key. */
+static int
+take_pki(struct found *f)
+{
+	char ca[CONF_PATH_MAX + 64], key[CONF_PATH_MAX + 64];
+	char cert[CONF_PATH_MAX + 64], own_ca[CONF_PATH_MAX + 64];
+	char ca_key[CONF_PATH_MAX + 64], pem[PEM_MAX], ca_pem[PEM_MAX];
+	char errmsg[ERRMSG_MAX];
+	SSL_CTX *ctx;
+
+	join_path(f->agent, ca, sizeof(ca), "tls/ca.crt");
+	join_path(f->agent, key, sizeof(key), "tls/node.key");
+	join_path(f->agent, cert, sizeof(cert), "tls/node.crt");
+	join_path(f->agent, own_ca, sizeof(own_ca), "secrets/ca.crt");
+	join_path(f->agent, ca_key, sizeof(ca_key), "secrets/ca.key");
+	if (access(key, F_OK) != 0 || access(cert, F_OK) != 0 ||
+	    access(ca, F_OK) != 0)
+		return ask_for_certificate(f, key, cert, ca);
+	f->brought = true;
+	if (join_read_file(cert, pem, sizeof(pem), errmsg) != 0 ||
+	    tls_judge_certificate(ca, f->conf.node, pem, f->key_hash,
+	    errmsg) != 0)
+		return fail(f->errmsg, "\"%s\": %s", cert, errmsg);
+	ctx = tls_context(ca, cert, key, f->conf.node, f->errmsg);
+	if (ctx == NULL || join_read_file(ca, ca_pem, sizeof(ca_pem),
+	    f->errmsg) != 0 || join_write_file(own_ca, ca_pem,
+	    f->errmsg) != 0 || join_write_file(ca_key, CERTIFICATE_ELSEWHERE,
+	    f->errmsg) != 0) {
+		SSL_CTX_free(ctx);
+		return -1;
+	}
+	SSL_CTX_free(ctx);
+	return 0;
+}
+
+static int
+make_secrets(struct found *f)
+{
+	char path[CONF_PATH_MAX + 64], secret[44], comment[64];
+	const char *argv[5];
+	static const char *const env[] = {
+		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
+	};
+
+	join_path(f->agent, path, sizeof(path),
+	    "secrets/replication_password");
+	if (tls_random_secret(secret, f->errmsg) != 0 ||
+	    join_write_file(path, secret, f->errmsg) != 0)
+		return -1;
+	explicit_bzero(secret, sizeof(secret));
+	join_path(f->agent, path, sizeof(path), "secrets/ssh_key");
+	snprintf(comment, sizeof(comment), "failoverd:%s", f->conf.cluster);
+	argv[0] = f->provision_program;
+	argv[1] = "--make-key";
+	argv[2] = path;
+	argv[3] = comment;
+	argv[4] = NULL;
+	return child_run(argv, env, NULL, 20000, NULL, 0, f->errmsg) == 0 ?
+	    0 : -1;
+}
+
+/* Of a server that is adopted: from now on they are the cluster's. */
+static void
+take_commands(struct found *f)
+{
+	static const char *const names[] = { "archive_command",
+		"restore_command" };
+	char value[1024], errmsg[ERRMSG_MAX];
+	size_t i;
+
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		postgres_user_value(&f->pg, names[i], "", value,
+		    sizeof(value));
+		if (value[0] == '\0' || settings_line_named(&f->settings,
+		    names[i])[0] != '\0')
+			continue;
+		if (settings_set_line(&f->settings, names[i], value,
+		    errmsg) != 0)
+			log_warning("init", "%s is not made a setting of the "
+			    "cluster: %s", names[i], errmsg);
+	}
+}
+
+/* ---- the look before anything is touched ---- */
+
+static int
+run_program(const char *const argv[], char *out, size_t size, char *errmsg)
+{
+	static const char *const env[] = {
+		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
+	};
+
+	return child_run(argv, env, NULL, 20000, out, size, errmsg);
+}
+
+/*
+ * A new one needs an empty directory, or one in which nobody has made
+ * anything, as the packages of PostgreSQL leave it: that is used.
+ */
+static void
+look_at_data(struct found *f)
+{
+	char why[ERRMSG_MAX], hint[CONF_PATH_MAX + 128];
+
+	if (!f->adopt && !postgres_is_empty(f->conf.data_dir)) {
+		f->packaged = f->until[0] == '\0' && untouched_look(
+		    f->conf.data_dir, f->pg.bin_dir, f->pg.superuser,
+		    run_program, why);
+		f->adopt = f->packaged;
+		if (!f->packaged) {
+			snprintf(hint, sizeof(hint), "To take over the "
+			    "PostgreSQL that lives there, run failoverctl "
+			    "init --adopt %s.", f->conf.data_dir);
+			look_fail(&f->look, hint, "data directory \"%.300s\" "
+			    "is not empty%s%.300s", f->conf.data_dir,
+			    f->until[0] != '\0' ? "" : ": ",
+			    f->until[0] != '\0' ? "" : why);
+			return;
+		}
+	}
+	if (f->adopt && postgres_is_empty(f->conf.data_dir))
+		look_fail(&f->look, NULL, "data directory \"%.300s\" is "
+		    "empty: there is nothing to adopt", f->conf.data_dir);
+	else if (f->adopt)
+		look_at_adoption(&f->pg, &f->look);
+	else
+		look_at_new(&f->pg, &f->look);
+}
+
+/* -1: something is in the way, and everything that is has been said. */
+static int
+look(struct found *f)
+{
+	char path[CONF_PATH_MAX + 64], hint[CONF_PATH_MAX + 128];
+	char errmsg[ERRMSG_MAX];
+
+	join_path(f->agent, path, sizeof(path), "tls/node.crt");
+	if (access(path, F_OK) == 0 && !f->external_ca) {
+		snprintf(hint, sizeof(hint), "If that cluster is given up, "
+		    "move what is in \"%.300s\" aside.", f->conf.state_dir);
+		look_fail(&f->look, hint, "\"%.300s\" exists: this node has "
+		    "a certificate of a cluster already", path);
+	}
+	/* The agent may have looked before anything was installed. */
+	if (postgres_locate(&f->pg, &f->conf, errmsg) != 0)
+		look_fail(&f->look, NULL, "%s", errmsg);
+	else
+		look_at_data(f);
+	if (f->look.fails == 0)
+		return 0;
+	if (f->look.fails == 1) {
+		memcpy(f->errmsg, f->look.first, sizeof(f->errmsg));
+		memcpy(f->hint, f->look.hint, sizeof(f->hint));
+	} else
+		snprintf(f->text, sizeof(f->text), "%u things are in the way, "
+		    "and nothing was changed\n%s", f->look.fails,
+		    f->look.text);
+	return -1;
+}
+
+/* ---- the data ---- */
+
+/* As one of ours has them. */
+static int
+enable_checksums(struct found *f)
+{
+	char program[CONF_PATH_MAX + 16];
+	const char *const argv[] = { program, "--enable", "-D",
+		f->pg.data_dir, NULL };
+	char output[1024], errmsg[ERRMSG_MAX];
+
+	snprintf(program, sizeof(program), "%s/pg_checksums", f->pg.bin_dir);
+	if (!f->packaged || f->control.checksums ||
+	    run_program(argv, output, sizeof(output), errmsg) == 0)
+		return 0;
+	return fail(f->errmsg, "could not enable checksums: %.600s", errmsg);
+}
+
+static int
+make_data(struct found *f)
+{
+	char changes[2048];
+
+	if (!f->adopt) {
+		f->made_data = true;
+		if (f->until[0] != '\0' ? found_backup(&f->pg, &f->conf,
+		    &f->settings, f->until, f->errmsg) != 0 :
+		    postgres_initdb(&f->pg, f->errmsg) != 0 ||
+		    postgres_locate(&f->pg, &f->conf, f->errmsg) != 0)
+			return -1;
+	} else {
+		take_commands(f);
+		if (adopt_stop(&f->pg, &f->stopped_at, f->errmsg) != 0)
+			return -1;
+	}
+	if (postgres_read_control(&f->pg, &f->control, f->errmsg) != 0)
+		return -1;
+	if (!f->control.shut_down)
+		return fail(f->errmsg, "\"%.300s\" was not stopped cleanly "
+		    "(pg_control says \"%s\")", f->conf.data_dir,
+		    f->control.state);
+	if (enable_checksums(f) != 0)
+		return -1;
+	/* Whoever its users let in, the agent has a role of its own. */
+	if (postgres_make_agent_role(&f->pg, true, f->errmsg) != 0)
+		return -1;
+	return postgres_take_over(&f->pg, false, changes, sizeof(changes),
+	    f->errmsg);
+}
+
+/* ---- the way back ---- */
+
+static int
+remove_entry(const char *path, const struct stat *st, int type,
+    struct FTW *ftw)
+{
+	(void)st;
+	(void)type;
+	(void)ftw;
+	return remove(path);
+}
+
+static void
+undo(struct found *f)
+{
+	static const char *const made[] = { "tls", "secrets" };
+	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX], said[ERRMSG_MAX];
+	size_t i, len = strlen(f->errmsg);
+
+	for (i = f->brought ? 1 : 0; i < sizeof(made) / sizeof(made[0]); i++) {
+		join_path(f->agent, path, sizeof(path), made[i]);
+		nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+	}
+	/* An adoption that failed leaves what was there: a running server. */
+	(void)adopt_undo(&f->pg, said);
+	if (said[0] != '\0')
+		snprintf(f->errmsg + len, sizeof(f->errmsg) - len, "; %s",
+		    said);
+	if (!f->made_data || postgres_is_empty(f->conf.data_dir))
+		return;
+	if (postgres_give_back(&f->pg, f->text, sizeof(f->text),
+	    errmsg) != 0 || postgres_remove_data(&f->pg, errmsg) != 0)
+		log_error("init", "%s", errmsg);
+	f->text[0] = '\0';
+}
+
+/* The interruption in words, as it would be now. */
+static void
+describe_stop(struct found *f, char *text, size_t size)
+{
+	char errmsg[ERRMSG_MAX];
+	struct adopt_cost cost;
+
+	if (adopt_measure(&f->pg, &cost, errmsg) == 0)
+		snprintf(text, size, "would stop PostgreSQL fast and start it "
+		    "again under its guard: this interrupts service for "
+		    "about %.1f s (a checkpoint has just taken %lld ms) and "
+		    "ends %ld session%s of clients\n",
+		    (double)cost.expected_ms / 1000,
+		    (long long)cost.checkpoint_ms, cost.sessions,
+		    cost.sessions == 1 ? "" : "s");
+	else
+		snprintf(text, size, "would stop PostgreSQL fast and start it "
+		    "again under its guard: this interrupts service, how "
+		    "long could not be measured: %.200s\n", errmsg);
+}
+
+/* What init would do, one line a thing; nothing is changed. */
+static int
+list_changes(struct found *f)
+{
+	char changes[2048] = "", stop[ERRMSG_MAX + 256] = "";
+	pid_t pid;
+
+	if (f->adopt && postgres_take_over(&f->pg, true, changes,
+	    sizeof(changes), f->errmsg) != 0)
+		return -1;
+	if (f->adopt && postgres_is_running(&f->pg, &pid))
+		describe_stop(f, stop, sizeof(stop));
+	snprintf(f->text, sizeof(f->text), "%swould make a CA, keys and "
+	    "secrets in \"%s\"\n%s%s%s%snothing was changed", f->look.text,
+	    f->conf.state_dir, f->packaged ? "would use the cluster there, "
+	    "in which nobody has made anything\n" : "", changes,
+	    changes[0] != '\0' && changes[strlen(changes) - 1] != '\n' ?
+	    "\n" : "", f->until[0] != '\0' ? "would fill the data directory "
+	    "by clone_command and recover it\n" :
+	    !f->adopt ? "would make the data directory\n" :
+	    stop[0] != '\0' ? stop :
+	    "would start PostgreSQL under its guard\n");
+	return 0;
+}
+
+static void
+found_run(uv_work_t *req)
+{
+	struct found *f = req->data;
+
+	f->result = -1;
+	if (look(f) != 0)
+		return;
+	if (f->dry_run) {
+		f->result = list_changes(f);
+		return;
+	}
+	if (make_directory(f, "tls", f->errmsg) == 0 &&
+	    make_directory(f, "secrets", f->errmsg) == 0 &&
+	    make_directory(f, "markers", f->errmsg) == 0 &&
+	    (f->external_ca ? take_pki(f) : make_pki(f)) == 0 &&
+	    make_secrets(f) == 0 && make_data(f) == 0)
+		f->result = 0;
+	else
+		undo(f);
+}
+
+static void
+fill_bootstrap(const struct found *f, struct command *command,
+    struct store_identity *identity)
+{
+	struct member *first = &command->u.bootstrap.first;
+
+	memset(command, 0, sizeof(*command));
+	memset(identity, 0, sizeof(*identity));
+	command->type = CMD_BOOTSTRAP;
+	command->time_us = agent_wall_us();
+	snprintf(command->why, sizeof(command->why),
+	    "cluster %s founded by %s", f->conf.cluster, f->conf.node);
+	RAND_bytes(command->u.bootstrap.cluster_id, 16);
+	memcpy(command->u.bootstrap.cluster, f->conf.cluster,
+	    sizeof(command->u.bootstrap.cluster));
+	command->u.bootstrap.system_identifier =
+	    f->control.system_identifier;
+	command->u.bootstrap.pg_major = f->pg.major;
+	command->u.bootstrap.timeline = f->control.timeline;
+	command->u.bootstrap.settings = f->settings;
+	first->has_data = true;
+	memcpy(first->name, f->conf.node, sizeof(first->name));
+	memcpy(first->address, f->conf.advertise, sizeof(first->address));
+	memcpy(first->pg_address, f->conf.pg_advertise,
+	    sizeof(first->pg_address));
+	memcpy(first->key_hash, f->key_hash, sizeof(first->key_hash));
+	memcpy(identity->cluster_id, command->u.bootstrap.cluster_id, 16);
+	identity->generation = 1;
+	identity->member_id = 1;
+	memcpy(identity->cluster, f->conf.cluster,
+	    sizeof(identity->cluster));
+	memcpy(identity->node, f->conf.node, sizeof(identity->node));
+}
+
+static void
+answer(struct found *f)
+{
+	/* The key has been made, so it is begun. */
+	if (f->result == 0)
+		f->done(f->arg, 0, f->text, "");
+	else
+		f->done(f->arg, f->asked ? 4 : 3, f->text[0] != '\0' ?
+		    f->text : f->errmsg, f->hint);
+	agent_wake(f->agent);
+	free(f);
+}
+
+static void
+undo_run(uv_work_t *req)
+{
+	undo(req->data);
+}
+
+static void
+undone(uv_work_t *req, int status)
+{
+	(void)status;
+	answer(req->data);
+}
+
+/* In the loop: the first entry of the log. */
+static int
+begin_log(struct found *f)
+{
+	struct agent *agent = f->agent;
+	struct store_identity identity;
+	struct command *command = malloc(sizeof(*command));
+	int result;
+
+	if (command == NULL)
+		return fail(f->errmsg, "out of memory");
+	agent->pg = f->pg;
+	/* Of one that nobody has used nobody misses anything. */
+	if (!f->packaged)
+		agent->adopt_stopped = f->stopped_at;
+	guarded_forget_control(agent);
+	postgres_take_environment(&agent->pg);
+	fill_bootstrap(f, command, &identity);
+	result = raftio_bootstrap(agent->raftio, &identity, command,
+	    f->errmsg);
+	free(command);
+	if (result != 0)
+		return -1;
+	if (agent_open_links(agent, f->errmsg) != 0)
+		log_error("init", "%s", f->errmsg);
+	/* With a certificate there may have been links before. */
+	agent_set_targets(agent);
+	return 0;
+}
+
+static void
+adoption_ended(void *arg, const char *text)
+{
+	struct found *f = arg;
+
+	if (text != NULL) {
+		f->result = -1;
+		snprintf(f->text, sizeof(f->text), "%s", text);
+	}
+	answer(f);
+}
+
+static void
+found_done(uv_work_t *req, int status)
+{
+	struct found *f = req->data;
+
+	if (status != 0)
+		f->result = -1;
+	if (f->result == 0 && !f->dry_run && begin_log(f) != 0) {
+		f->result = -1;
+		if (uv_queue_work(f->agent->loop, &f->req, undo_run,
+		    undone) == 0)
+			return;
+	}
+	/* Until it serves its clients it may still be given back. */
+	if (f->result != 0 || f->dry_run || !found_watch(f->agent,
+	    adoption_ended, f))
+		answer(f);
+}
+
+void
+found_cluster(struct agent *agent, const struct settings *settings,
+    bool adopt, const char *until, bool external_ca, bool dry_run,
+    found_done_fn *done, void *arg)
+{
+	struct found *f;
+
+	if (agent_self(agent) != 0) {
+		done(arg, 3, "this node is a member of a cluster already",
+		    "");
+		return;
+	}
+	if (!agent->conf.has_postgresql) {
+		done(arg, 3, "failoverd.conf has no postgresql section: the "
+		    "first node of a cluster holds the database", "");
+		return;
+	}
+	f = calloc(1, sizeof(*f));
+	if (f == NULL)
+		return;
+	f->agent = agent;
+	f->pg = agent->pg;
+	f->conf = agent->conf;
+	f->adopt = adopt;
+	snprintf(f->until, sizeof(f->until), "%s", until);
+	f->dry_run = dry_run;
+	f->external_ca = external_ca;
+	f->settings = *settings;
+	memcpy(f->provision_program, agent->provision_program,
+	    sizeof(f->provision_program));
+	f->done = done;
+	f->arg = arg;
+	f->req.data = f;
+	if (uv_queue_work(agent->loop, &f->req, found_run, found_done) != 0) {
+		done(arg, 4, "no worker could be started", "");
+		free(f);
+	}
+}

@@ -1,0 +1,155 @@
+/*
+ * found_backup.c - the data directory of a new cluster, out of a backup.
+ *
+ * Recovery is a single-user run: nobody can connect before the cluster is
+ * founded, and it ends with a clean shutdown.
+ */
+#include "bootstrap_backup.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "backup.h"
+#include "child.h"
+#include "fail.h"
+#include "log.h"
+#include "postgres_file.h"
+
+#define UNTIL_END	"end"
+#define UNTIL_BACKUP	"immediate"
+
+int
+found_backup_check(const char *until, const struct settings *settings,
+    char *errmsg)
+{
+	const char *p;
+
+	if (settings->clone_command[0] == '\0')
+		return fail(errmsg, "--from-backup needs the setting "
+		    "clone_command, which fetches the backup");
+	if (settings->restore_command[0] == '\0')
+		return fail(errmsg, "--from-backup needs the setting "
+		    "restore_command, for the WAL of the backup");
+	for (p = until; *p != '\0'; p++)
+		if ((unsigned char)*p < ' ')
+			break;
+	if (*p != '\0' || until[0] == '\0' || strlen(until) > RECOVER_MAX)
+		return fail(errmsg, "--from-backup takes end, immediate or a "
+		    "time such as \"2026-01-31 12:00:00+00\"");
+	return 0;
+}
+
+static int
+fetch(const struct postgres *pg, const struct conf *conf,
+    const struct settings *settings, char *errmsg)
+{
+	struct backup_order order = { .purpose = "found" };
+	struct backup_child child;
+	char error[ERRMSG_MAX];
+	int result;
+
+	if (mkdir(conf->data_dir, 0700) != 0 && errno != EEXIST)
+		return fail(errmsg, "could not create directory \"%.300s\": "
+		    "%s", conf->data_dir, strerror(errno));
+	order.cluster = conf->cluster;
+	order.node = conf->node;
+	order.data_dir = conf->data_dir;
+	order.major = pg->major;
+	if (backup_child(settings->clone_command, &order, &child, errmsg) != 0)
+		return -1;
+	log_info("init", "the data come from the backup, by %s",
+	    child.words.argv[0]);
+	result = child_run(child.words.argv, child.env, child.request,
+	    (uint32_t)settings->clone_command_timeout_ms, NULL, 0, error);
+	free(child.request);
+	return result == 0 ? 0 : fail(errmsg, "clone_command: %s", error);
+}
+
+/* recovery.signal, and nothing of what the backup tool wrote. */
+static int
+prepare(const struct postgres *pg, char *errmsg)
+{
+	char path[CONF_PATH_MAX], changes[2048];
+
+	if (postgres_take_over(pg, false, changes, sizeof(changes),
+	    errmsg) != 0 || postgres_set_standby(pg, false, errmsg) != 0 ||
+	    postgres_path(path, pg->data_dir, "recovery.signal",
+	    errmsg) != 0)
+		return -1;
+	return postgres_file_write(path, "", 0600, NULL, errmsg);
+}
+
+/* An include of ours stands there already: so has the file to. */
+static int
+write_owned(const struct postgres *pg, const struct conf *conf,
+    const struct settings *settings, const char *until, char *errmsg)
+{
+	struct postgres_owned owned = { 0 };
+	char *text, *whole = NULL, quoted[4 * RECOVER_MAX];
+	int result = -1;
+
+	owned.self_name = conf->node;
+	owned.restore_command = settings->restore_command;
+	owned.archive_command = "";
+	text = postgres_owned_text(pg, &owned, errmsg);
+	if (text == NULL)
+		return -1;
+	if (postgres_quote_setting(until, quoted, sizeof(quoted)) != 0)
+		fail(errmsg, "\"%s\" is no time", until);
+	else if (asprintf(&whole, "%s%s%s\nrecovery_target_action = "
+	    "'promote'\n", text, strcmp(until, UNTIL_END) == 0 ? "" :
+	    strcmp(until, UNTIL_BACKUP) == 0 ? "recovery_target = " :
+	    "recovery_target_time = ", strcmp(until, UNTIL_END) == 0 ? "" :
+	    quoted) < 0)
+		fail(errmsg, "out of memory");
+	else
+		result = postgres_file_write(pg->owned_file, whole, 0600,
+		    NULL, errmsg);
+	free(whole);
+	free(text);
+	return result;
+}
+
+static int
+recover(const struct postgres *pg, const struct settings *settings,
+    char *errmsg)
+{
+	char program[CONF_PATH_MAX], config[CONF_PATH_MAX + 16];
+	char error[ERRMSG_MAX];
+	const char *const argv[] = { program, "--single", "-D", pg->data_dir,
+	    "-c", config, "-c", "synchronous_standby_names=", "template1",
+	    NULL };
+	static const char *const env[] = {
+		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
+	};
+
+	if (postgres_path(program, pg->bin_dir, "postgres", errmsg) != 0)
+		return -1;
+	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
+	return child_run(argv, env, NULL,
+	    (uint32_t)settings->clone_command_timeout_ms, NULL, 0,
+	    error) == 0 ? 0 : fail(errmsg, "recovery from the backup: %s",
+	    error);
+}
+
+int
+found_backup(struct postgres *pg, const struct conf *conf,
+    const struct settings *settings, const char *until, char *errmsg)
+{
+	struct postgres_control control;
+
+	if (fetch(pg, conf, settings, errmsg) != 0 ||
+	    postgres_locate(pg, conf, errmsg) != 0 ||
+	    postgres_read_control(pg, &control, errmsg) != 0)
+		return -1;
+	if (!control.exists)
+		return fail(errmsg, "clone_command has left no data "
+		    "directory in \"%.300s\"", conf->data_dir);
+	if (prepare(pg, errmsg) != 0 || write_owned(pg, conf, settings, until,
+	    errmsg) != 0)
+		return -1;
+	return recover(pg, settings, errmsg);
+}

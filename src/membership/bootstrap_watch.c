@@ -1,0 +1,293 @@
+/*
+ * found_watch.c - an adoption that comes to nothing gives its server back.
+ *
+ * Whoever asked for it may have gone, and the agent may have died meanwhile:
+ * the note on disk says that it is under way.  Must never touch a server that
+ * has accepted writes as a primary of the cluster.
+ */
+#include "bootstrap.h"
+
+#include <dirent.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "adopt.h"
+#include "agent.h"
+#include "certificate.h"
+#include "execute.h"
+#include "log.h"
+#include "postgres_alone.h"
+#include "postgres_file.h"
+
+#define LOOK_MS		50
+#define FAILS_MS	5000	/* cannot be started for so long */
+#define FALLS_MAX	3	/* starts that ended by themselves */
+#define WRITES_MS	60000	/* runs, and accepts no writes */
+#define GOODBYE_MS	500	/* for the answer to be read */
+#define GIVEN_UP	"given-up"
+
+struct found_watch {
+	struct agent *agent;
+	struct postgres pg;
+	uv_timer_t timer;
+	uv_work_t req;
+	monotime_t since, fails_since;
+	bool running;
+	unsigned falls;
+	bool stops;
+	char why[ERRMSG_MAX / 2], said[ERRMSG_MAX];
+	found_ended_fn *ended;
+	void *arg;
+};
+
+static void
+closed(uv_handle_t *handle)
+{
+	free(handle->data);
+}
+
+static void
+end(struct found_watch *watch, const char *text)
+{
+	watch->ended(watch->arg, text);
+	agent_wake(watch->agent);
+	uv_close((uv_handle_t *)&watch->timer, closed);
+}
+
+static void
+keep_run(uv_work_t *req)
+{
+	struct found_watch *watch = req->data;
+	char errmsg[ERRMSG_MAX];
+
+	if (adopt_keep(&watch->pg, errmsg) != 0)
+		log_error("init", "%s", errmsg);
+}
+
+static void
+kept(uv_work_t *req, int status)
+{
+	(void)status;
+	end(req->data, NULL);
+}
+
+static void
+undo_run(uv_work_t *req)
+{
+	struct found_watch *watch = req->data;
+	char errmsg[ERRMSG_MAX];
+
+	(void)adopt_undo(&watch->pg, watch->said);
+	if (found_give_up(&watch->agent->conf, errmsg) != 0)
+		log_error("init", "%s", errmsg);
+}
+
+static void
+undone(uv_work_t *req, int status)
+{
+	struct found_watch *watch = req->data;
+	struct agent *agent = watch->agent;
+	char text[2 * ERRMSG_MAX];
+
+	(void)status;
+	snprintf(text, sizeof(text), "the adoption was taken back: %s; %s",
+	    watch->why, watch->said);
+	agent->now = monotime_now();
+	agent->stop_at = monotime_add_ms(agent->now, GOODBYE_MS);
+	end(watch, text);
+}
+
+/* Why it is given up; NULL: not yet. */
+static const char *
+judge(struct found_watch *watch, const struct report *report)
+{
+	bool running = guarded_is_running(watch->agent);
+	monotime_t now = monotime_now();
+
+	watch->falls += watch->running && !running;
+	watch->running = running;
+	if (running || strncmp(report->message, "could not", 9) != 0)
+		watch->fails_since = now;
+	if (watch->falls < FALLS_MAX &&
+	    monotime_diff_ms(now, watch->fails_since) <= FAILS_MS &&
+	    monotime_diff_ms(now, watch->since) <= WRITES_MS)
+		return NULL;
+	return report->message[0] != '\0' ? report->message :
+	    "PostgreSQL did not become primary in time";
+}
+
+/* Is it over, or to be taken back? */
+static void
+look(struct found_watch *watch)
+{
+	struct agent *agent = watch->agent;
+	struct report report;
+	const char *why;
+
+	execute_fill_report(agent->execute, &report);
+	if (execute_order(agent->execute)->kind == ORDER_PRIMARY &&
+	    report.order_result == ORDER_DONE) {
+		uv_timer_stop(&watch->timer);
+		if (uv_queue_work(agent->loop, &watch->req, keep_run,
+		    kept) != 0)
+			kept(&watch->req, 0);
+		return;
+	}
+	why = judge(watch, &report);
+	if (why == NULL)
+		return;
+	snprintf(watch->why, sizeof(watch->why), "%.500s", why);
+	log_error("init", "the adoption is taken back: %s", watch->why);
+	watch->stops = true;
+}
+
+static void
+on_look(uv_timer_t *timer)
+{
+	struct found_watch *watch = timer->data;
+
+	if (!watch->stops)
+		look(watch);
+	/* Whatever is under way comes to its end first. */
+	if (watch->stops && execute_shut_down(watch->agent->execute) &&
+	    uv_queue_work(watch->agent->loop, &watch->req, undo_run,
+	    undone) == 0)
+		uv_timer_stop(timer);
+}
+
+bool
+found_watch(struct agent *agent, found_ended_fn *ended, void *arg)
+{
+	struct found_watch *watch;
+
+	if (!adopt_is_under_way(&agent->pg))
+		return false;
+	watch = calloc(1, sizeof(*watch));
+	if (watch == NULL)
+		return false;
+	watch->agent = agent;
+	watch->pg = agent->pg;
+	watch->since = watch->fails_since = monotime_now();
+	watch->timer.data = watch->req.data = watch;
+	watch->ended = ended;
+	watch->arg = arg;
+	uv_timer_init(agent->loop, &watch->timer);
+	uv_timer_start(&watch->timer, on_look, LOOK_MS, LOOK_MS);
+	return true;
+}
+
+/* Whoever asked has gone with the agent that died. */
+static void
+nobody_asks(void *arg, const char *text)
+{
+	(void)arg;
+	(void)text;
+}
+
+void
+found_resume(struct agent *agent)
+{
+	char said[ERRMSG_MAX], errmsg[ERRMSG_MAX];
+
+	if (!agent->conf.has_postgresql)
+		return;
+	postgres_take_environment(&agent->pg);
+	if (!adopt_is_under_way(&agent->pg))
+		return;
+	if (agent_self(agent) != 0) {
+		(void)found_watch(agent, nobody_asks, NULL);
+		return;
+	}
+	log_warning("init", "an agent has ended while it adopted PostgreSQL");
+	(void)adopt_undo(&agent->pg, said);
+	/* Whatever it had made for a cluster that was never founded. */
+	if (found_give_up(&agent->conf, errmsg) != 0)
+		log_error("init", "%s", errmsg);
+	found_forget(&agent->conf);
+}
+
+/* ---- a cluster that is no more ---- */
+
+int
+found_give_up(const struct conf *conf, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+
+	return postgres_path(path, conf->state_dir, GIVEN_UP, errmsg) != 0 ?
+	    -1 : postgres_file_write(path, "", 0600, NULL, errmsg);
+}
+
+static int
+remove_entry(const char *path, const struct stat *st, int type,
+    struct FTW *ftw)
+{
+	(void)st;
+	(void)type;
+	(void)ftw;
+	return remove(path);
+}
+
+/* Certificates of another CA were brought here, and are not ours to remove. */
+static bool
+has_foreign_ca(const struct conf *conf)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text;
+	bool foreign;
+
+	if (postgres_path(path, conf->state_dir, "secrets/ca.key",
+	    errmsg) != 0 || postgres_file_read(path, &text, errmsg) != 0)
+		return false;
+	foreign = strcmp(text, CERTIFICATE_ELSEWHERE) == 0;
+	free(text);
+	return foreign;
+}
+
+static void
+forget_entry(const struct conf *conf, const char *name, bool foreign_ca)
+{
+	static const char *const directories[] = { "markers", "secrets",
+		"tls" };
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	struct stat st;
+	size_t i;
+
+	/* The logs say how it came to this. */
+	if (name[0] == '.' || strstr(name, ".log") != NULL ||
+	    strcmp(name, "lock") == 0 || strcmp(name, GIVEN_UP) == 0 ||
+	    postgres_path(path, conf->state_dir, name, errmsg) != 0 ||
+	    lstat(path, &st) != 0)
+		return;
+	if (S_ISREG(st.st_mode))
+		(void)unlink(path);
+	for (i = 0; i < (foreign_ca ? 2 : 3); i++)
+		if (strcmp(name, directories[i]) == 0)
+			(void)nftw(path, remove_entry, 16,
+			    FTW_DEPTH | FTW_PHYS);
+}
+
+void
+found_forget(const struct conf *conf)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const struct dirent *entry;
+	bool foreign_ca;
+	DIR *dir;
+
+	if (postgres_path(path, conf->state_dir, GIVEN_UP, errmsg) != 0 ||
+	    access(path, F_OK) != 0)
+		return;
+	foreign_ca = has_foreign_ca(conf);
+	dir = opendir(conf->state_dir);
+	while (dir != NULL && (entry = readdir(dir)) != NULL)
+		forget_entry(conf, entry->d_name, foreign_ca);
+	if (dir != NULL)
+		closedir(dir);
+	/* Last: until then it is begun again. */
+	if (postgres_file_remove(path, errmsg) == 0)
+		log_info("start", "the cluster that this node was in is "
+		    "forgotten");
+}

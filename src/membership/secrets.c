@@ -1,0 +1,445 @@
+/*
+ * secrets.c - the secrets that every member holds, and their files.
+ *
+ * Secrets travel only inside a link to the pinned key of a member, never on a
+ * command line, in an environment, in the replicated state or in a log.  The
+ * state names each by a mark, so that nobody takes one that was not agreed
+ * upon, whoever sends it.  One that is to come stands beside the one in force,
+ * as FILE.next, until the state says that it has taken its place.
+ */
+#include "secrets.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <openssl/evp.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "authorized.h"
+#include "certificate.h"
+#include "control_server.h"
+#include "file.h"
+#include "log.h"
+#include "member_identity.h"
+
+#define ASK_EVERY_MS	1000
+#define NEXT		".next"
+
+/* In STATE_DIR/secrets.  The mark is that of the first file. */
+static const struct {
+	const char *file[SECRET_FILES];
+	bool needed[SECRET_FILES];	/* also before any of them was changed */
+} kinds[SECRET_COUNT] = {
+	[SECRET_PASSWORD] = { { "replication_password" }, { true } },
+	[SECRET_SSH_KEY] = { { "ssh_key.pub", "ssh_key" }, { true, true } },
+	[SECRET_CA] = { { "ca.crt", "ca.key", "ca.cross" },
+	    { true, true } },
+};
+
+static void
+path_of(const struct agent *agent, char *path, size_t size, unsigned kind,
+    unsigned file, const char *suffix)
+{
+	snprintf(path, size, "%s/secrets/%s%s", agent->conf.state_dir,
+	    kinds[kind].file[file], suffix);
+}
+
+uint64_t
+secrets_mark(const char *text)
+{
+	size_t len = strlen(text);
+	uint8_t hash[EVP_MAX_MD_SIZE];
+	uint64_t mark = 0;
+	int i;
+
+	while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == '\r'))
+		len--;
+	if (len == 0 || EVP_Digest(text, len, hash, NULL, EVP_sha256(),
+	    NULL) != 1)
+		return 0;
+	for (i = 0; i < 8; i++)
+		mark = mark << 8 | hash[i];
+	return mark != 0 ? mark : 1;
+}
+
+/* The files of one, "" where there is none. */
+static void
+read_files(const struct agent *agent, unsigned kind, const char *suffix,
+    struct wire_secret *secret)
+{
+	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
+	unsigned i;
+
+	memset(secret, 0, sizeof(*secret));
+	secret->kind = (uint8_t)kind;
+	for (i = 0; i < SECRET_FILES && kinds[kind].file[i] != NULL; i++) {
+		path_of(agent, path, sizeof(path), kind, i, suffix);
+		(void)join_read_file(path, secret->text[i],
+		    sizeof(secret->text[i]), errmsg);
+	}
+}
+
+/* mark 0: whichever it is. */
+static bool
+is_whole(const struct wire_secret *secret, uint64_t mark)
+{
+	unsigned i;
+
+	for (i = 0; i < SECRET_FILES; i++)
+		if (kinds[secret->kind].needed[i] &&
+		    secret->text[i][0] == '\0')
+			return false;
+	return mark == 0 || secrets_mark(secret->text[0]) == mark;
+}
+
+static bool
+holds(const struct agent *agent, unsigned kind, const char *suffix,
+    uint64_t mark, uint64_t *found)
+{
+	struct wire_secret secret;
+	bool whole;
+
+	read_files(agent, kind, suffix, &secret);
+	whole = is_whole(&secret, mark);
+	if (found != NULL)
+		*found = secrets_mark(secret.text[0]);
+	explicit_bzero(&secret, sizeof(secret));
+	return whole;
+}
+
+/* The entry that changed any of them last. */
+static uint64_t
+last_change(const struct state *state)
+{
+	uint64_t index = 0;
+	unsigned i;
+
+	for (i = 0; i < SECRET_COUNT; i++)
+		if (state->secrets[i].index > index)
+			index = state->secrets[i].index;
+	return index;
+}
+
+void
+secrets_look(struct agent *agent)
+{
+	const struct state *state = &agent->state;
+	unsigned i;
+
+	agent->secrets_missing = agent->next_missing = false;
+	for (i = 0; i < SECRET_COUNT; i++) {
+		const struct secret *agreed = &state->secrets[i];
+
+		if (!holds(agent, i, "", agreed->mark, i == SECRET_PASSWORD ?
+		    &agent->password_mark : NULL))
+			agent->secrets_missing = true;
+		if (agreed->next != 0 && !holds(agent, i, NEXT, agreed->next,
+		    NULL))
+			agent->next_missing = true;
+	}
+	agent->secrets_seen = last_change(state);
+}
+
+/*
+ * Where an operator has let the cluster's SSH key in on this host, the new one
+ * comes in by the same line, and the old one no more.
+ */
+static void
+authorize(const struct agent *agent, const char *new_key)
+{
+	char path[CONF_PATH_MAX + 64], old_key[PEM_MAX], errmsg[ERRMSG_MAX];
+	const struct passwd *home;
+	int result;
+
+	path_of(agent, path, sizeof(path), SECRET_SSH_KEY, 0, "");
+	if (join_read_file(path, old_key, sizeof(old_key), errmsg) != 0)
+		return;		/* it has just joined */
+	snprintf(path, sizeof(path), "%s", agent->conf.authorized_keys);
+	if (path[0] == '\0' && (home = getpwuid(geteuid())) != NULL)
+		snprintf(path, sizeof(path), "%s/.ssh/authorized_keys",
+		    home->pw_dir);
+	result = authorized_replace(path, old_key, new_key, errmsg);
+	if (result > 0)
+		log_info("join", "the new SSH key stands in the place of the "
+		    "old one in \"%s\"", path);
+	else if (result < 0)
+		log_error("join", "the old SSH key is still let in on this "
+		    "host: %s", errmsg);
+}
+
+/* The file with the mark last: until then it is all done again. */
+static void
+take_place(struct agent *agent, unsigned kind)
+{
+	char from[CONF_PATH_MAX + 64], to[CONF_PATH_MAX + 64];
+	char errmsg[ERRMSG_MAX], key[PEM_MAX];
+	unsigned i;
+
+	path_of(agent, from, sizeof(from), SECRET_SSH_KEY, 0, NEXT);
+	if (kind == SECRET_SSH_KEY && join_read_file(from, key, sizeof(key),
+	    errmsg) == 0)
+		authorize(agent, key);
+	for (i = SECRET_FILES; i > 0; i--) {
+		if (kinds[kind].file[i - 1] == NULL)
+			continue;
+		path_of(agent, from, sizeof(from), kind, i - 1, NEXT);
+		path_of(agent, to, sizeof(to), kind, i - 1, "");
+		if (rename(from, to) != 0 && errno != ENOENT)
+			log_error("join", "could not rename \"%s\": %s", from,
+			    strerror(errno));
+	}
+	if (file_sync_parent(to, errmsg) != 0)
+		log_error("join", "%s", errmsg);
+	log_info("join", "the new %s is in use", secret_text(kind));
+}
+
+void
+secrets_remove_next(const struct agent *agent, unsigned kind)
+{
+	char path[CONF_PATH_MAX + 64];
+	unsigned i;
+
+	for (i = 0; i < SECRET_FILES && kinds[kind].file[i] != NULL; i++) {
+		path_of(agent, path, sizeof(path), kind, i, NEXT);
+		unlink(path);
+	}
+}
+
+/* One PEM text behind the others, unless it is among them. */
+static void
+add_anchor(char anchors[4 * PEM_MAX], const char *text)
+{
+	size_t len = strlen(anchors);
+
+	if (text[0] != '\0' && strstr(anchors, text) == NULL)
+		snprintf(anchors + len, 4 * PEM_MAX - len, "%s", text);
+}
+
+/* Each certificate of a text by itself. */
+static void
+add_anchors(char anchors[4 * PEM_MAX], const char *text)
+{
+	static const char end_line[] = "-----END CERTIFICATE-----\n";
+	char one[PEM_MAX];
+	const char *end;
+
+	while ((end = strstr(text, end_line)) != NULL) {
+		end += strlen(end_line);
+		if ((size_t)(end - text) >= sizeof(one))
+			return;
+		memcpy(one, text, (size_t)(end - text));
+		one[end - text] = '\0';
+		add_anchor(anchors, one);
+		text = end;
+	}
+}
+
+/*
+ * Whom this node trusts: the CA in force first, the one to come, and the one
+ * before as long as certificates of it are out.
+ */
+static void
+follow_ca(struct agent *agent)
+{
+	const struct secret *agreed = &agent->state.secrets[SECRET_CA];
+	char wanted[4 * PEM_MAX] = "", present[4 * PEM_MAX], one[PEM_MAX];
+	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
+
+	path_of(agent, path, sizeof(path), SECRET_CA, 0, "");
+	if (join_read_file(path, one, sizeof(one), errmsg) != 0)
+		return;		/* it has not got it yet */
+	add_anchors(wanted, one);
+	path_of(agent, path, sizeof(path), SECRET_CA, 0, NEXT);
+	if (agreed->next != 0 && join_read_file(path, one, sizeof(one),
+	    errmsg) == 0)
+		add_anchors(wanted, one);
+	join_path(agent, path, sizeof(path), "tls/ca.crt");
+	if (join_read_file(path, present, sizeof(present), errmsg) != 0) {
+		log_error("join", "%s", errmsg);
+		return;
+	}
+	if (agreed->fading)
+		add_anchors(wanted, present);
+	if (wanted[0] == '\0' || strcmp(wanted, present) == 0)
+		return;
+	if (join_write_file(path, wanted, errmsg) != 0 ||
+	    certificate_reload(agent, errmsg) != 0)
+		log_error("join", "%s", errmsg);
+}
+
+/* The files follow what has been agreed. */
+void
+secrets_follow(struct agent *agent)
+{
+	unsigned i;
+
+	for (i = 0; i < SECRET_COUNT; i++) {
+		const struct secret *agreed = &agent->state.secrets[i];
+
+		if (agreed->mark != 0 && !holds(agent, i, "", agreed->mark,
+		    NULL) && holds(agent, i, NEXT, agreed->mark, NULL))
+			take_place(agent, i);
+		else if (agreed->next == 0 && !agent->secret_made[i])
+			secrets_remove_next(agent, i);
+	}
+	follow_ca(agent);
+	secrets_look(agent);
+	agent_say(agent);
+}
+
+/* ---- from one to another ---- */
+
+static void
+send_one(struct agent *agent, uint32_t member_id, unsigned kind,
+    const char *suffix)
+{
+	static uint8_t memory[FRAME_MAX];
+	struct wire_secret secret;
+	struct buf buf;
+
+	read_files(agent, kind, suffix, &secret);
+	if (is_whole(&secret, 0)) {
+		buf_init(&buf, memory, sizeof(memory));
+		wire_put_secret(&buf, &secret);
+		if (!buf.failed)
+			(void)agent_send(agent, member_id, FRAME_SECRET,
+			    buf.data, buf.len);
+		explicit_bzero(memory, buf.len);
+	}
+	explicit_bzero(&secret, sizeof(secret));
+}
+
+/* Any member may become a voter, and any voter coordinator: all of them. */
+void
+secrets_send(struct agent *agent, const struct member *member)
+{
+	unsigned i;
+
+	log_info("join", "sending the secrets of the cluster to %s",
+	    member->name);
+	for (i = 0; i < SECRET_COUNT; i++) {
+		send_one(agent, member->id, i, "");
+		if (agent->state.secrets[i].next != 0)
+			send_one(agent, member->id, i, NEXT);
+	}
+}
+
+int
+secrets_write(const struct agent *agent, const struct wire_secret *secret,
+    bool next, char *errmsg)
+{
+	char path[CONF_PATH_MAX + 64];
+	unsigned i;
+
+	join_path(agent, path, sizeof(path), "secrets");
+	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
+		snprintf(errmsg, ERRMSG_MAX, "could not create directory "
+		    "\"%s\": %s", path, strerror(errno));
+		return -1;
+	}
+	for (i = SECRET_FILES; i > 0; i--) {
+		if (kinds[secret->kind].file[i - 1] == NULL ||
+		    secret->text[i - 1][0] == '\0')
+			continue;
+		path_of(agent, path, sizeof(path), secret->kind, i - 1,
+		    next ? NEXT : "");
+		if (join_write_file(path, secret->text[i - 1], errmsg) != 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* Only what is lacking, and only what was agreed upon. */
+static void
+take(struct agent *agent, const char *from, const struct wire_secret *secret)
+{
+	const struct secret *agreed = &agent->state.secrets[secret->kind];
+	bool next = agreed->next != 0 &&
+	    secrets_mark(secret->text[0]) == agreed->next;
+	char errmsg[ERRMSG_MAX];
+
+	if (!is_whole(secret, next ? agreed->next : agreed->mark) ||
+	    holds(agent, secret->kind, next ? NEXT : "", next ? agreed->next :
+	    agreed->mark, NULL))
+		return;
+	if (!next && secret->kind == SECRET_SSH_KEY)
+		authorize(agent, secret->text[0]);
+	if (secrets_write(agent, secret, next, errmsg) != 0) {
+		log_error("join", "%s", errmsg);
+		return;
+	}
+	if (secret->kind == SECRET_CA)
+		follow_ca(agent);
+	log_info("join", "the %s%s received from %s", next ? "new " : "",
+	    secret_text(secret->kind), from);
+	secrets_look(agent);
+	agent_say(agent);
+}
+
+void
+secrets_frame(struct agent *agent, const char *from, const uint8_t *data,
+    size_t len)
+{
+	struct wire_secret secret;
+	struct reader reader;
+
+	reader_init(&reader, data, len);
+	if (wire_get_secret(&reader, &secret) == 0) {
+		if (welcome_takes_secrets(agent->secrets_missing ||
+		    agent->next_missing, state_member(&agent->state,
+		    agent_coordinator(agent)), agent->conf.node, from))
+			take(agent, from, &secret);
+		else
+			log_debug("join", "%s sent a secret that was not "
+			    "asked of it", from);
+	}
+	explicit_bzero(&secret, sizeof(secret));
+}
+
+/* ---- a coordinator that lacks some itself ---- */
+
+static void
+asked(void *arg, struct json_t *line)
+{
+	(void)arg;
+	(void)line;
+}
+
+/* Each of the others in turn: one of them has what a majority agreed to. */
+static void
+ask_a_member(struct agent *agent)
+{
+	if (agent_coordinator(agent) != agent_self(agent) ||
+	    agent->link_count == 0 ||
+	    (!monotime_is_never(agent->secrets_asked) && monotime_diff_ms(
+	    agent->now, agent->secrets_asked) < ASK_EVERY_MS))
+		return;
+	agent->secrets_asked = agent->now;
+	control_ask_node(agent->control, agent->links[
+	    agent->secrets_turns++ % agent->link_count].node, "secrets",
+	    json_object(), asked, NULL);
+}
+
+void
+secrets_turn(struct agent *agent)
+{
+	if (agent_self(agent) == 0 || agent->peers == NULL)
+		return;
+	if (agent->secrets_seen != last_change(&agent->state))
+		secrets_follow(agent);
+	if (agent->secrets_missing || agent->next_missing)
+		ask_a_member(agent);
+}
+
+void
+secrets_fill_report(const struct agent *agent, struct report *report)
+{
+	bool current = agent->secrets_seen == last_change(&agent->state);
+
+	report->secrets_missing = agent->secrets_missing;
+	/* What has just been agreed has not been looked for yet. */
+	report->next_missing = agent->next_missing || !current;
+}

@@ -1,0 +1,194 @@
+/*
+ * postgres_ended.c - a PostgreSQL that ended by itself: for what is in its data
+ * directory, or for something beside it?
+ *
+ * Goes by the files that the server leaves, and by the codes of its errors where
+ * it was started to show them.  Must never change the data.
+ */
+#include "postgres.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "fail.h"
+#include "tablespaces.h"
+#include "postgres_file.h"
+#include "postgres_words.h"
+
+#define LOG_TAIL	16384
+
+/*
+ * The server writes it when its configuration, libraries and memory are as they
+ * should be, just before it turns to the data.
+ */
+#define OPTIONS_FILE	"postmaster.opts"
+
+static int
+options_path(const struct postgres *pg, char *path, char *errmsg)
+{
+	return postgres_path(path, pg->data_dir, OPTIONS_FILE, errmsg);
+}
+
+int
+postgres_note_start(const struct postgres *pg, int64_t *log_from,
+    char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+	struct stat st;
+
+	*log_from = stat(pg->log_file, &st) == 0 ? (int64_t)st.st_size : 0;
+	if (options_path(pg, path, errmsg) != 0)
+		return -1;
+	if (unlink(path) != 0 && errno != ENOENT)
+		return fail(errmsg, "could not remove \"%.300s\": %s", path,
+		    strerror(errno));
+	return 0;
+}
+
+/* ---- its last words ---- */
+
+static void
+read_log(const char *path, int64_t from, struct postgres_words *words)
+{
+	char text[LOG_TAIL + 1];
+	struct stat st;
+	ssize_t n;
+	int fd;
+
+	memset(words, 0, sizeof(*words));
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return;
+	if (fstat(fd, &st) == 0) {
+		/* It may have been rotated. */
+		if (from > st.st_size)
+			from = 0;
+		if (st.st_size - from > LOG_TAIL)
+			from = st.st_size - LOG_TAIL;
+		n = pread(fd, text, LOG_TAIL, (off_t)from);
+		text[n > 0 ? n : 0] = '\0';
+		postgres_find_words(text, words);
+	}
+	close(fd);
+}
+
+/* "stderr log/postgresql-Mon.log": where its logging collector writes. */
+static bool
+find_collected(const struct postgres *pg, char path[CONF_PATH_MAX])
+{
+	char list[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text, *at;
+	bool found;
+
+	if (postgres_path(list, pg->data_dir, "current_logfiles",
+	    errmsg) != 0 || postgres_file_read(list, &text, errmsg) != 0)
+		return false;
+	at = strncmp(text, "stderr ", 7) == 0 ? text + 7 : NULL;
+	if (at != NULL)
+		at[strcspn(at, "\n")] = '\0';
+	found = at != NULL && (at[0] == '/' ? snprintf(path, CONF_PATH_MAX,
+	    "%s", at) < CONF_PATH_MAX : postgres_path(path, pg->data_dir, at,
+	    errmsg) == 0);
+	free(text);
+	return found;
+}
+
+static void
+read_words(const struct postgres *pg, int64_t from,
+    struct postgres_words *words)
+{
+	char path[CONF_PATH_MAX];
+
+	read_log(pg->log_file, from, words);
+	/* Of that file nobody has noted where the start began. */
+	if (words->text[0] == '\0' && find_collected(pg, path))
+		read_log(path, 0, words);
+}
+
+/* ---- what else may be the matter ---- */
+
+/* A disk that is not mounted looks like lost data. */
+static int
+check_places(const struct postgres *pg, char *errmsg)
+{
+	char file[CONF_PATH_MAX], name[PLACE_NAME_MAX], path[CONF_PATH_MAX];
+	const char *rest;
+	char *text;
+	int result;
+
+	if (postgres_path(file, pg->state_dir, "markers/" PLACES_FILE,
+	    errmsg) != 0)
+		return -1;
+	result = postgres_file_read(file, &text, errmsg);
+	if (result != 0)
+		return result > 0 ? 0 : -1;
+	rest = text;
+	while (result == 0 && (rest = places_next(rest, name, path)) != NULL)
+		if (access(path, F_OK) != 0)
+			result = fail(errmsg, "\"%.300s\" of its %s is not "
+			    "there: is a disk not mounted?", path,
+			    strcmp(name, PLACES_WAL) == 0 ? "WAL" :
+			    "tablespaces");
+	free(text);
+	return result;
+}
+
+/* Nothing of ours runs, so nobody should listen there. */
+static int
+check_port(const struct postgres *pg, char *errmsg)
+{
+	struct sockaddr_in address = { .sin_family = AF_INET };
+	int fd, on = 1, result = 0;
+
+	address.sin_port = htons((uint16_t)strtoul(pg->port, NULL, 10));
+	address.sin_addr.s_addr = htonl(INADDR_ANY);
+	fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return 0;
+	/* What lingers is no matter; a listener still is one. */
+	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) != 0 &&
+	    errno == EADDRINUSE)
+		result = fail(errmsg, "another program listens on its port "
+		    "%s", pg->port);
+	close(fd);
+	return result;
+}
+
+/* The directory of a new tablespace, say: it goes on once that is there. */
+static int
+check_missing(const struct postgres *pg, const struct postgres_words *words,
+    char *errmsg)
+{
+	if (strcmp(words->code, "58P01") != 0 || words->path[0] != '/' ||
+	    !postgres_is_of_host(words, pg->data_dir) ||
+	    access(words->path, F_OK) == 0 || errno != ENOENT)
+		return 0;
+	return fail(errmsg, "%s", words->text);
+}
+
+int
+postgres_judge_end(const struct postgres *pg, int64_t log_from, bool *data,
+    char *words, size_t size, char *errmsg)
+{
+	struct postgres_words last;
+	char path[CONF_PATH_MAX];
+
+	*data = false;
+	read_words(pg, log_from, &last);
+	snprintf(words, size, "%s", last.text);
+	if (options_path(pg, path, errmsg) != 0 ||
+	    check_places(pg, errmsg) != 0 || check_port(pg, errmsg) != 0 ||
+	    check_missing(pg, &last, errmsg) != 0)
+		return -1;
+	*data = access(path, F_OK) == 0 &&
+	    !postgres_is_of_host(&last, pg->data_dir);
+	return 0;
+}
