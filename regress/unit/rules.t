@@ -2,9 +2,10 @@
 #
 # rules.t - the manual says what the program does.
 #
-# Compares the tables of failover(7) with those that the program prints of
-# itself (failoverd -D rules): a rule that was changed, moved or added without
-# its line in the manual fails here, and so does the reverse.
+# Compares the tables of failover-rules(7) and the other pages with those that
+# the program prints of itself (failoverd -D rules): a rule that was changed,
+# moved or added without its line in the manual fails here, and so does the
+# reverse.
 
 use strict;
 use warnings;
@@ -102,7 +103,7 @@ sub items
 	return \%items;
 }
 
-my $manual = items("$source/src/core/failover.7");
+my $manual = items("$source/src/core/failover-rules.7");
 
 # tags_of SECTION: the tags alone.
 sub tags_of
@@ -168,6 +169,7 @@ for my $machine (sort keys %machines) {
 	    "every row of: $machine");
 }
 
+$manual = items("$source/src/core/failover-settings.7");
 is_deeply(tags_of('SETTINGS'), [ map { "Ic $_->[0]" } @{ $table{setting} } ],
     'every setting, in order');
 my %said = map { $_->[0] => $_->[1] } @{ $manual->{SETTINGS} };
