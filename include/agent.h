@@ -30,7 +30,7 @@
 #include "state.h"
 #include "wire.h"
 
-/* Does it hang?  See pulse.c. */
+/* Does it hang?  See hang_probe.c. */
 struct pulse {
 	struct hang hang;		/* of this postmaster ... */
 	pid_t postmaster;
@@ -140,7 +140,7 @@ struct agent {
 	monotime_t now;			/* read once a turn */
 	monotime_t turned;		/* the last turn came to its end */
 	bool stopping;
-	bool leaving;			/* asked to: see leave.h */
+	bool leaving;			/* asked to: see shutdown.h */
 	int exit_status;
 
 	struct state state;		/* written by raftio only */
@@ -238,7 +238,7 @@ struct agent {
 	struct disks *disks;		/* disks.c */
 	struct sights *sights;		/* sight.c */
 	struct conf_run *conf_run;	/* check_conf.c, under way */
-	struct found_watch *founding;	/* found_watch.c */
+	struct found_watch *founding;	/* bootstrap_watch.c */
 	uv_timer_t beat;
 	uv_idle_t wake;
 	bool waking;
@@ -303,7 +303,7 @@ int64_t	agent_wall_us(void);
  */
 bool	agent_is_turning(const struct agent *agent, monotime_t now);
 
-/* ---- say.c: reports, and how the primary looks from here ---- */
+/* ---- report_send.c: reports, and how the primary looks from here ---- */
 void	say_report(struct agent *agent, struct report *report);
 void	say_send(struct agent *agent);
 /* The coordinator takes a report into its view. */
@@ -314,7 +314,7 @@ void	say_look_at_primary(struct agent *agent);
 /* Every turn: a primary that has been silent for `detect` is news at once. */
 void	say_silence(struct agent *agent);
 
-/* ---- fence.c: lease as voter and holder, and the guard's page ---- */
+/* ---- lease_client.c: lease as voter and holder, and the guard's page ---- */
 void	fence_renew(struct agent *agent);
 void	fence_message(struct agent *agent, const struct lease_message *m);
 /* An entry has been applied: answers a request that came ahead of it. */
@@ -333,7 +333,7 @@ bool	fence_is_fresh(const struct agent *agent);
 /* How long before the deadline the guard begins to kill. */
 uint32_t fence_margin_ms(const struct agent *agent);
 
-/* ---- guarded.c: the guard as seen by the agent ---- */
+/* ---- guard_watch.c: the guard as seen by the agent ---- */
 /* Attaches to a guard that lives already, if there is one. */
 void	guarded_find(struct agent *agent);
 int	guarded_attach(struct agent *agent, char *errmsg);
@@ -350,7 +350,7 @@ void	guarded_read_control(struct agent *agent);
 /* After every change to the data directory that is not the server's. */
 void	guarded_forget_control(struct agent *agent);
 
-/* ---- pulse.c: hung or busy ---- */
+/* ---- hang_probe.c: hung or busy ---- */
 /* Every beat, after the look. */
 void	pulse_beat(struct agent *agent);
 /* Does the PostgreSQL here hang, and for how long has it? */
@@ -382,7 +382,7 @@ void	join_guest_up(struct agent *agent, const struct peer_hello *hello);
 /* NULL: whoever has a link under that name is none. */
 struct guest *join_guest(struct agent *agent, const char *node);
 
-/* ---- standing.c: stores that went back in time ---- */
+/* ---- state_rollback.c: stores that went back in time ---- */
 #define STANDING_WENT_BACK "has gone back in time"
 /* False, with the reason, when this peer's store was further once. */
 bool	standing_judge(const struct agent *agent,
@@ -429,10 +429,10 @@ int	clone_worker_check(struct agent *agent, const struct job *job,
 /* Has the others know when failoverd.conf says another address. */
 void	address_turn(struct agent *agent);
 
-/* ---- found.c: init ---- */
+/* ---- bootstrap.c: init ---- */
 typedef void found_done_fn(void *arg, int exit_status, const char *text,
 	    const char *hint);
-/* until: from a backup, see found_backup.h; "" = not from one. */
+/* until: from a backup, see bootstrap_backup.h; "" = not from one. */
 void	found_cluster(struct agent *agent, const struct settings *settings,
 	    bool adopt, const char *until, bool external_ca, bool dry_run,
 	    found_done_fn *done, void *arg);

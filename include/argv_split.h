@@ -1,12 +1,12 @@
 /*
- * words.h - a command as one line, split into arguments without a shell.
+ * argv_split.h - a command as one line, split into arguments without a shell.
  *
  * Blanks part the words; "..." keeps them, and there \" and \\ stand for " and
  * \.  Nothing else has a meaning: no variable, no pattern, no redirection.
  * Pure.
  */
-#ifndef FAILOVERD_WORDS_H
-#define FAILOVERD_WORDS_H
+#ifndef FAILOVERD_ARGV_SPLIT_H
+#define FAILOVERD_ARGV_SPLIT_H
 
 #include "limits.h"
 

@@ -1,9 +1,9 @@
 /*
- * found.h - what becomes of the founding of a cluster, and of its traces when
+ * bootstrap.h - what becomes of the founding of a cluster, and of its traces when
  * there is none any more.
  */
-#ifndef FAILOVERD_FOUND_H
-#define FAILOVERD_FOUND_H
+#ifndef FAILOVERD_BOOTSTRAP_H
+#define FAILOVERD_BOOTSTRAP_H
 
 #include <stdbool.h>
 

@@ -1,8 +1,8 @@
 /*
- * found_backup.h - the data directory of a new cluster, out of a backup.
+ * bootstrap_backup.h - the data directory of a new cluster, out of a backup.
  */
-#ifndef FAILOVERD_FOUND_BACKUP_H
-#define FAILOVERD_FOUND_BACKUP_H
+#ifndef FAILOVERD_BOOTSTRAP_BACKUP_H
+#define FAILOVERD_BOOTSTRAP_BACKUP_H
 
 #include "conf.h"
 #include "postgres.h"

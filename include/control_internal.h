@@ -152,7 +152,7 @@ void	control_reclone(struct request *r);
 /* ---- control_restart.c ---- */
 void	control_restart(struct request *r);
 
-/* ---- control_work.c ---- */
+/* ---- control_maintenance.c ---- */
 void	control_maintenance(struct request *r);
 /* Answers when that member may be stopped. */
 void	control_await_maintenance(struct request *r, uint32_t member_id);

@@ -1,12 +1,12 @@
 /*
- * relapse.h - a standby that does not get well.
+ * crash_loop.h - a standby that does not get well.
  *
  * Its PostgreSQL ends by itself again and again, or runs and does not get on
  * though its upstream lets it in.  Counted is what nothing good came after; so
  * many in a row, and the data directory is to blame.  Pure.
  */
-#ifndef FAILOVERD_RELAPSE_H
-#define FAILOVERD_RELAPSE_H
+#ifndef FAILOVERD_CRASH_LOOP_H
+#define FAILOVERD_CRASH_LOOP_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -36,7 +36,7 @@ struct decide_input {
 				 * = it was not there, or came late */
 	monotime_t config_since;	/* the present voters are agreed on */
 	bool late;		/* a turn came far too late just now ... */
-	bool often_late;	/* ... and does time and again (late.h) */
+	bool often_late;	/* ... and does time and again (scheduling_stall.h) */
 	int64_t time_us;	/* wall clock, for event stamps only */
 };
 

@@ -13,7 +13,7 @@
  * copy counts, so a writer that is stopped or killed in the middle of a write
  * never keeps a reader from the last whole value.
  *
- * The agent's side of the socket is in guardlink.h.
+ * The agent's side of the socket is in guard_link.h.
  */
 #ifndef FAILOVERD_GUARD_H
 #define FAILOVERD_GUARD_H

@@ -1,13 +1,13 @@
 /*
- * guardlink.h - the agent's side of the guard.
+ * guard_link.h - the agent's side of the guard.
  *
  * Starting a guard, attaching to it, its messages, and the kill that the
  * agent does itself when the guard died before its work was done.  Nothing
  * here uses an event loop: link->fd (readable: guard_receive()) and
  * link->pidfd (readable: the guard has ended) can be polled by any.
  */
-#ifndef FAILOVERD_GUARDLINK_H
-#define FAILOVERD_GUARDLINK_H
+#ifndef FAILOVERD_GUARD_LINK_H
+#define FAILOVERD_GUARD_LINK_H
 
 #include <stdbool.h>
 #include <stddef.h>

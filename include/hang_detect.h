@@ -1,5 +1,5 @@
 /*
- * hang.h - does a living PostgreSQL hang, or is it merely busy?
+ * hang_detect.h - does a living PostgreSQL hang, or is it merely busy?
  *
  * Three looks, each with a deadline of its own: a session that is there, a
  * new connection, and the WAL that somebody waits for.  Any one of them that
@@ -7,8 +7,8 @@
  * agent was awake itself: a host that was stunned, or has no CPU to give,
  * hears nobody through its own fault.  Pure.
  */
-#ifndef FAILOVERD_HANG_H
-#define FAILOVERD_HANG_H
+#ifndef FAILOVERD_HANG_DETECT_H
+#define FAILOVERD_HANG_DETECT_H
 
 #include <stdbool.h>
 #include <stdint.h>

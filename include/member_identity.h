@@ -1,5 +1,5 @@
 /*
- * welcome.h - what a coordinator does about a link: nothing, welcome the
+ * member_identity.h - what a coordinator does about a link: nothing, welcome the
  * newcomer behind it, or have it made somebody else first.
  *
  * Pure.  A welcome says only who it is; the secrets of the cluster follow
@@ -9,8 +9,8 @@
  * not know it any more has lost what it promised and voted; under its old
  * number it could vote again, and its log ends before what is known of it.
  */
-#ifndef FAILOVERD_WELCOME_H
-#define FAILOVERD_WELCOME_H
+#ifndef FAILOVERD_MEMBER_IDENTITY_H
+#define FAILOVERD_MEMBER_IDENTITY_H
 
 #include "state.h"
 

@@ -429,7 +429,7 @@ struct postgres_mapping {
 };
 struct postgres_copy {
 	const char *host, *port;
-	const char *places;		/* file of places.h; "" = everything is
+	const char *places;		/* file of tablespaces.h; "" = everything is
 					 * to be where the source has it */
 	const char *slot;		/* "" = a temporary one */
 	/* for a clone_command; the others go by the places */
@@ -491,7 +491,7 @@ bool	postgres_parse_progress(const char *line, uint64_t *done_bytes,
 int	postgres_end_copiers(const struct postgres *pg, char *errmsg);
 
 /*
- * Writes STATE_DIR/markers/tablespaces (places.h) by the links in the data
+ * Writes STATE_DIR/markers/tablespaces (tablespaces.h) by the links in the data
  * directory, when that is one.  [worker]
  */
 int	postgres_note_places(const struct postgres *pg, char *errmsg);

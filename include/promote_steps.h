@@ -1,5 +1,5 @@
 /*
- * run_promote.h - how the node that was named becomes primary.
+ * promote_steps.h - how the node that was named becomes primary.
  *
  * Tried once, and only by an agent that sealed this very epoch itself with a
  * position.  The order of things: the lease; the complete synchronous list
@@ -7,8 +7,8 @@
  * guard armed; pg_promote; the new timeline from the WAL, never from
  * pg_control; where that timeline begins.
  */
-#ifndef FAILOVERD_RUN_PROMOTE_H
-#define FAILOVERD_RUN_PROMOTE_H
+#ifndef FAILOVERD_PROMOTE_STEPS_H
+#define FAILOVERD_PROMOTE_STEPS_H
 
 #include "monotime.h"
 #include "run.h"

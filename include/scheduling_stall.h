@@ -1,5 +1,5 @@
 /*
- * late.h - does this host keep time?
+ * scheduling_stall.h - does this host keep time?
  *
  * A coordinator whose turn comes far too late sees a world that is older than
  * it thinks: what it has heard is old through its own fault.  It goes on
@@ -7,8 +7,8 @@
  * anew; and one to which that happens
  * again and again would never decide, so it hands over.  Pure.
  */
-#ifndef FAILOVERD_LATE_H
-#define FAILOVERD_LATE_H
+#ifndef FAILOVERD_SCHEDULING_STALL_H
+#define FAILOVERD_SCHEDULING_STALL_H
 
 #include <stdbool.h>
 #include <stdint.h>

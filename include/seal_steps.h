@@ -1,5 +1,5 @@
 /*
- * run_seal.h - how a running standby seals.
+ * seal_steps.h - how a running standby seals.
  *
  * Its walreceivers end, its files name no upstream, a session says so, no
  * walreceiver is there in two looks with no reload pending, and only then it
@@ -16,8 +16,8 @@
  * first commits are acknowledged at once: the cover of the new epoch is held
  * from the entry on which names its primary.
  */
-#ifndef FAILOVERD_RUN_SEAL_H
-#define FAILOVERD_RUN_SEAL_H
+#ifndef FAILOVERD_SEAL_STEPS_H
+#define FAILOVERD_SEAL_STEPS_H
 
 #include "monotime.h"
 #include "run.h"

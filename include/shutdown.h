@@ -1,5 +1,5 @@
 /*
- * leave.h - an agent that was asked to stop, or to become its new version.
+ * shutdown.h - an agent that was asked to stop, or to become its new version.
  *
  * Leaving (SIGTERM): a primary hands over by switchover if somebody is
  * eligible, a standby leaves the synchronous set, and only then is PostgreSQL
@@ -9,8 +9,8 @@
  * Guard and PostgreSQL notice nothing; the new program attaches to the guard
  * as after any start.
  */
-#ifndef FAILOVERD_LEAVE_H
-#define FAILOVERD_LEAVE_H
+#ifndef FAILOVERD_SHUTDOWN_H
+#define FAILOVERD_SHUTDOWN_H
 
 struct agent;
 struct leave;

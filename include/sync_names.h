@@ -1,12 +1,12 @@
 /*
- * ssn.h - what stands in synchronous_standby_names.
+ * sync_names.h - what stands in synchronous_standby_names.
  *
  * The four forms that this program writes, and whatever else may be found.
  * A name that never connects (the dummy) is in the second, whose commits
  * therefore wait for ever, and in the fourth, where it takes priority 1.
  */
-#ifndef FAILOVERD_SSN_H
-#define FAILOVERD_SSN_H
+#ifndef FAILOVERD_SYNC_NAMES_H
+#define FAILOVERD_SYNC_NAMES_H
 
 #include <stdbool.h>
 #include <stdint.h>

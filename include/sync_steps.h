@@ -1,5 +1,5 @@
 /*
- * run_sync.h - how a synchronous list is taken into force and confirmed.
+ * sync_steps.h - how a synchronous list is taken into force and confirmed.
  *
  * Never by sleeping: every walsender shows in sync_priority which copy of the
  * list it has; a rise of k, which no priority shows, goes by way of FIRST,
@@ -12,8 +12,8 @@
  * the time, and what is not ours is taken back.  From then on, and until ours
  * is confirmed anew, nobody knows who has acknowledged what.
  */
-#ifndef FAILOVERD_RUN_SYNC_H
-#define FAILOVERD_RUN_SYNC_H
+#ifndef FAILOVERD_SYNC_STEPS_H
+#define FAILOVERD_SYNC_STEPS_H
 
 #include "lsn.h"
 #include "quorum.h"

@@ -1,12 +1,12 @@
 /*
- * places.h - what of a node's data is not in its data directory, and where.
+ * tablespaces.h - what of a node's data is not in its data directory, and where.
  *
  * STATE_DIR/markers/tablespaces has a line for each: "OID PATH" for a
  * tablespace, "pg_wal PATH" for the WAL.  Every node has its own; a copy of
  * another one goes there, wherever that one has them.
  */
-#ifndef FAILOVERD_PLACES_H
-#define FAILOVERD_PLACES_H
+#ifndef FAILOVERD_TABLESPACES_H
+#define FAILOVERD_TABLESPACES_H
 
 #include <stdbool.h>
 

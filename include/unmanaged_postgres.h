@@ -1,13 +1,13 @@
 /*
- * stray.h - a PostgreSQL at work in our data directory that this agent has
+ * unmanaged_postgres.h - a PostgreSQL at work in our data directory that this agent has
  * under no guard.
  *
  * Somebody started it by hand, or it outlived guard and agent.  Nobody would
  * end it with its lease, so what it acknowledges may be lost, and another node
  * may be primary beside it.
  */
-#ifndef FAILOVERD_STRAY_H
-#define FAILOVERD_STRAY_H
+#ifndef FAILOVERD_UNMANAGED_POSTGRES_H
+#define FAILOVERD_UNMANAGED_POSTGRES_H
 
 #include <stdbool.h>
 #include <stdint.h>

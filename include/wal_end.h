@@ -1,10 +1,10 @@
 /*
- * walend.h - where the WAL of a node ends, and on which timeline.
+ * wal_end.h - where the WAL of a node ends, and on which timeline.
  *
  * Pure: from what was read of a server or of its pg_control.
  */
-#ifndef FAILOVERD_WALEND_H
-#define FAILOVERD_WALEND_H
+#ifndef FAILOVERD_WAL_END_H
+#define FAILOVERD_WAL_END_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -2,7 +2,7 @@
 # failover-guard: it reports, it fences, it leaves nothing behind.
 #
 # Real PostgreSQL as user postgres, and small programs in its place where the
-# odd moment is wanted.  guard_client is the agent's side (guardlink.c).
+# odd moment is wanted.  guard_client is the agent's side (guard_link.c).
 # Times are printed and never decide.
 use strict;
 use warnings;

@@ -1,5 +1,5 @@
 /*
- * words_test.c - a command as one line, split into arguments.
+ * argv_split_test.c - a command as one line, split into arguments.
  */
 #include "argv_split.h"
 

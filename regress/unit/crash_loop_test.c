@@ -1,5 +1,5 @@
 /*
- * relapse_test.c - a standby that does not get well: an accident, or its data?
+ * crash_loop_test.c - a standby that does not get well: an accident, or its data?
  */
 #include "crash_loop.h"
 

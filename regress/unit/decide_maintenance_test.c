@@ -1,5 +1,5 @@
 /*
- * decide_work_test.c - planned work: maintenance, and what it does to the
+ * decide_maintenance_test.c - planned work: maintenance, and what it does to the
  * synchronous set and to candidates.
  */
 #include "cluster.h"

@@ -1,5 +1,5 @@
 /*
- * hang_test.c - hung, or busy?
+ * hang_detect_test.c - hung, or busy?
  */
 #include "hang_detect.h"
 

@@ -1,5 +1,5 @@
 /*
- * welcome_test.c - who is welcomed, and who gets a new number first.
+ * member_identity_test.c - who is welcomed, and who gets a new number first.
  */
 #include "member_identity.h"
 

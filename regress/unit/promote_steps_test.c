@@ -1,5 +1,5 @@
 /*
- * run_promote_test.c - every transition of a promotion: in this order, with
+ * promote_steps_test.c - every transition of a promotion: in this order, with
  * the lease, once.
  */
 #include "promote_steps.h"

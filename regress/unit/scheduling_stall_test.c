@@ -1,5 +1,5 @@
 /*
- * late_test.c - does this host keep time?
+ * scheduling_stall_test.c - does this host keep time?
  */
 #include "scheduling_stall.h"
 

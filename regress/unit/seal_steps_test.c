@@ -1,5 +1,5 @@
 /*
- * run_seal_test.c - every transition of a seal, and that no answer comes
+ * seal_steps_test.c - every transition of a seal, and that no answer comes
  * before them.
  */
 #include "seal_steps.h"

@@ -1,5 +1,5 @@
 /*
- * run_sync_test.c - every way of taking a list into force, and what does not
+ * sync_steps_test.c - every way of taking a list into force, and what does not
  * count as one.
  */
 #include "sync_steps.h"

@@ -1,5 +1,5 @@
 /*
- * stray_test.c - what becomes of a PostgreSQL without a guard.
+ * unmanaged_postgres_test.c - what becomes of a PostgreSQL without a guard.
  */
 #include "unmanaged_postgres.h"
 

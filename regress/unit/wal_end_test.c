@@ -1,7 +1,7 @@
 /*
- * walend_test.c - where a node's WAL ends, and when that is not known.
+ * wal_end_test.c - where a node's WAL ends, and when that is not known.
  *
- * As `obj/mutants/walend_test` it is what notices a rule that is switched off.
+ * As `obj/mutants/wal_end_test` it is what notices a rule that is switched off.
  */
 #include "wal_end.h"
 

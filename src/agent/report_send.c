@@ -1,5 +1,5 @@
 /*
- * say.c - the report of this node, and how the primary looks from here.
+ * report_send.c - the report of this node, and how the primary looks from here.
  *
  * Collects what probe, guard, lease and execute know into one report and
  * sends it to the coordinator.  Judges nothing.

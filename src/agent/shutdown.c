@@ -1,5 +1,5 @@
 /*
- * leave.c - an agent that was asked to stop, or to become its new version.
+ * shutdown.c - an agent that was asked to stop, or to become its new version.
  *
  * Owns the order of the steps; each is somebody else's: the switchover is a
  * job of the coordinator, the synchronous set is decided there too, the stop

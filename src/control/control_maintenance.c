@@ -1,5 +1,5 @@
 /*
- * control_work.c - planned work on a node, as the operator orders it.
+ * control_maintenance.c - planned work on a node, as the operator orders it.
  *
  * Refuses what would leave nobody to write to, or commits waiting; all the
  * rest is agreed, and the coordinator's to carry through.

@@ -35,7 +35,7 @@ struct copy {
 	const char *data_dir;
 	const char *like;	/* another data directory that may have some of
 				 * it, or NULL */
-	char places[PLACES_SIZE];	/* of what is not in it, places.h */
+	char places[PLACES_SIZE];	/* of what is not in it, tablespaces.h */
 	uint64_t rate_kb;	/* a second; 0 = no limit */
 	struct stage_journal *stage;	/* takes what is to change; NULL = the
 				 * data directory itself */

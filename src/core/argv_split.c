@@ -1,5 +1,5 @@
 /*
- * words.c - a command as one line, split into arguments without a shell.
+ * argv_split.c - a command as one line, split into arguments without a shell.
  */
 #include "argv_split.h"
 

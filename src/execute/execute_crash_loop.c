@@ -1,8 +1,8 @@
 /*
- * execute_relapse.c - a standby whose PostgreSQL ends again and again, or does
+ * execute_crash_loop.c - a standby whose PostgreSQL ends again and again, or does
  * not get on.
  *
- * What an accident is and what is not relapse.c says; whether the data are to
+ * What an accident is and what is not crash_loop.c says; whether the data are to
  * blame, postgres_ended.c.  Never stops one that serves readers for what a
  * start has not helped against before.
  */

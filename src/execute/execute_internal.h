@@ -252,7 +252,7 @@ struct work {
 	bool again, whole, aside, changed, early, unasked;
 	bool taken_back;		/* settings that others had set */
 	bool delta, send_all, unused;
-	bool suspected, blamed;		/* see relapse.h */
+	bool suspected, blamed;		/* see crash_loop.h */
 	struct gate_end gate_end;	/* of the server before ... */
 	uint32_t gate_timeline;		/* ... and what its fork is of */
 	bool portless;
@@ -375,7 +375,7 @@ const char *pause_why(const struct execute *ex);	/* "" = it does */
  */
 bool	successor_answers(struct execute *ex, bool patient);
 
-/* ---- execute_relapse.c ---- */
+/* ---- execute_crash_loop.c ---- */
 /* A standby that follows: true when its PostgreSQL is started again. */
 bool	relapse_turn(struct execute *ex, const struct report *report);
 /* Before a start: is it to be found out whether the data are to blame? */

@@ -2,7 +2,7 @@
  * execute_promote.c - carrying out the steps of a promotion, bringing the
  * facts.
  *
- * run_promote.c says what is to be done and judges what came of it.
+ * promote_steps.c says what is to be done and judges what came of it.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * postgresql.auto.conf beats every file of ours: what stands there is reset,
  * wherever it was found.  What that means for the synchronous list of a
- * primary is run_sync.c's to say.
+ * primary is sync_steps.c's to say.
  */
 #include <stdio.h>
 #include <string.h>

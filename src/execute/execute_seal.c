@@ -1,7 +1,7 @@
 /*
  * execute_seal.c - carrying out the steps of a seal, bringing the facts.
  *
- * run_seal.c says what is to be done and judges what came of it.  The promise
+ * seal_steps.c says what is to be done and judges what came of it.  The promise
  * is execute_turn()'s, which also has a read-write PostgreSQL killed without
  * waiting for the promise.
  */

@@ -2,7 +2,7 @@
  * execute_sync.c - synchronous_standby_names as SQL text, and carrying out
  * the steps by which a list is taken into force.
  *
- * run_sync.c says what is to be done and judges what came of it.
+ * sync_steps.c says what is to be done and judges what came of it.
  */
 #include <stdio.h>
 #include <stdlib.h>

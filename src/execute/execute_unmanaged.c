@@ -1,9 +1,9 @@
 /*
- * execute_stray.c - a PostgreSQL of ours that no guard holds.
+ * execute_unmanaged.c - a PostgreSQL of ours that no guard holds.
  *
  * Somebody started it by hand, or it outlived guard and agent, perhaps without
  * its postmaster: a busy backend goes on committing.  What becomes of it is
- * core/stray.c's to say; it is killed, every process of it, and started again
+ * core/unmanaged_postgres.c's to say; it is killed, every process of it, and started again
  * as the order wants it.
  */
 #include <errno.h>

@@ -1,5 +1,5 @@
 /*
- * guardlink.c - the agent's side of the guard.
+ * guard_link.c - the agent's side of the guard.
  *
  * Owns the connection to the guard and the kill that replaces it when it has
  * died.  Must never kill by number alone: every signal goes to a process

@@ -1,5 +1,5 @@
 /*
- * guarded.c - the guard as the agent sees it.
+ * guard_watch.c - the guard as the agent sees it.
  *
  * Attaches to it, hears of its postmaster's death the moment it happens, and
  * kills what is left itself when the guard is the one that died.

@@ -1,10 +1,10 @@
 /*
- * pulse.c - the looks that tell a hung PostgreSQL from a busy one.
+ * hang_probe.c - the looks that tell a hung PostgreSQL from a busy one.
  *
  * Owns the second of them: a new connection on the server's socket, tried
  * when /proc shows the postmaster stopped or stuck, now and then in any case,
  * and again until it is answered.  The others are probe.c's; the judgement is
- * hang.c's.
+ * hang_detect.c's.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /*
- * fence.c - the lease: asked for by the primary's agent, granted by voters,
+ * lease_client.c - the lease: asked for by the primary's agent, granted by voters,
  * and written into the page that the guard enforces.
  *
  * Judgement is core/lease.c's, killing is the guard's; this only carries.

@@ -1,5 +1,5 @@
 /*
- * places.c - reads where tablespaces and WAL of a node are.
+ * tablespaces.c - reads where tablespaces and WAL of a node are.
  */
 #include "tablespaces.h"
 

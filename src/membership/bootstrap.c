@@ -1,5 +1,5 @@
 /*
- * found.c - init: a cluster of one.
+ * bootstrap.c - init: a cluster of one.
  *
  * PKI, secrets, data directory, in a worker; then the first entry of the log.
  * What was made is removed again when any of it fails.

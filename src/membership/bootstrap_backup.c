@@ -1,5 +1,5 @@
 /*
- * found_backup.c - the data directory of a new cluster, out of a backup.
+ * bootstrap_backup.c - the data directory of a new cluster, out of a backup.
  *
  * Recovery is a single-user run: nobody can connect before the cluster is
  * founded, and it ends with a clean shutdown.

@@ -1,5 +1,5 @@
 /*
- * found_watch.c - an adoption that comes to nothing gives its server back.
+ * bootstrap_watch.c - an adoption that comes to nothing gives its server back.
  *
  * Whoever asked for it may have gone, and the agent may have died meanwhile:
  * the note on disk says that it is under way.  Must never touch a server that

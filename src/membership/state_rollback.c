@@ -1,5 +1,5 @@
 /*
- * standing.c - has the disk of a member gone back in time?
+ * state_rollback.c - has the disk of a member gone back in time?
  *
  * A state directory that was restored from a backup or a snapshot has
  * forgotten votes, promises and entries.  Its store's generation, which rises

@@ -1,5 +1,5 @@
 /*
- * postgres_places.c - notes where the tablespaces and the WAL of the local
+ * postgres_tablespaces.c - notes where the tablespaces and the WAL of the local
  * cluster are, for the day that its data directory has to be copied again.
  *
  * Must never change the data directory.

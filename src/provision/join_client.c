@@ -1,5 +1,5 @@
 /*
- * visit.c - a talk with an agent of the cluster, by a token.
+ * join_client.c - a talk with an agent of the cluster, by a token.
  *
  * Frames of wire.h over TLS, one after the other, each with a deadline.  Must
  * never send the secret itself: it is only what the key is made from.

@@ -1,5 +1,5 @@
 /*
- * visit.h - a talk with an agent of the cluster, by a token.
+ * join_client.h - a talk with an agent of the cluster, by a token.
  */
 #ifndef FAILOVERD_PROVISION_VISIT_H
 #define FAILOVERD_PROVISION_VISIT_H

@@ -38,7 +38,7 @@ typedef bool decide_row_fn(const struct facts *f, struct decision *d,
 decide_row_fn decide_scheduled;				/* decide_job.c */
 decide_row_fn decide_switchover, decide_clone;		/* decide_job.c */
 decide_row_fn decide_sync, decide_cover_drop;		/* decide_sync.c */
-decide_row_fn decide_maintenance;			/* decide_work.c */
+decide_row_fn decide_maintenance;			/* decide_maintenance.c */
 decide_row_fn decide_restart, decide_stuck;		/* decide_restart.c */
 /* decide_member.c */
 decide_row_fn decide_late, decide_membership, decide_learner, decide_renewal,
@@ -106,7 +106,7 @@ uint32_t decide_poolers_left(const struct facts *f, const struct job *job);
 /* Is the list that is wanted now in force, and alone in the cover? */
 bool	decide_sync_stands(const struct facts *f);
 
-/* ---- decide_work.c ---- */
+/* ---- decide_maintenance.c ---- */
 /* The job of a switchover that the operator has not asked for himself. */
 bool	decide_begin_switchover(const struct facts *f, struct decision *d,
 	    uint32_t target, const char *what_for);

@@ -1,5 +1,5 @@
 /*
- * decide_work.c - planned work on nodes: who is worked on, and for how long.
+ * decide_maintenance.c - planned work on nodes: who is worked on, and for how long.
  *
  * Never takes a primary down but by a switchover, and never for longer than
  * was asked for.

@@ -1,5 +1,5 @@
 /*
- * welcome.c - who is welcomed under its number, and who gets a new one.
+ * member_identity.c - who is welcomed under its number, and who gets a new one.
  *
  * It must never give a number a second time to somebody who may have voted,
  * promised or acknowledged under it.

@@ -1,5 +1,5 @@
 /*
- * late.c - does this host keep time?
+ * scheduling_stall.c - does this host keep time?
  *
  * Owns nothing but the memory of the last beats.  It must never call a host
  * late for a gap that agents which share it with a busy server see every day.

@@ -1,5 +1,5 @@
 /*
- * relapse.c - a standby that does not get well: an accident, or its data?
+ * crash_loop.c - a standby that does not get well: an accident, or its data?
  */
 #include "crash_loop.h"
 

@@ -1,5 +1,5 @@
 /*
- * hang.c - does a living PostgreSQL hang, or is it merely busy?
+ * hang_detect.c - does a living PostgreSQL hang, or is it merely busy?
  *
  * Owns three counts of time.  Must never take a refusal for silence, a full
  * queue of a working postmaster for a closed door, uncommitted WAL that

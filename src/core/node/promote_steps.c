@@ -1,5 +1,5 @@
 /*
- * run_promote.c - the table of a promotion.
+ * promote_steps.c - the table of a promotion.
  *
  * Never goes on without the lease once the list is written, never tries a
  * second time, never keeps a primary on a timeline that the ledger did not

@@ -1,5 +1,5 @@
 /*
- * run_seal.c - the table of a seal.
+ * seal_steps.c - the table of a seal.
  *
  * Never gives an answer before every row above it has been passed, and never
  * a position of a server that may have more WAL than it has looked at.

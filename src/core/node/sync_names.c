@@ -1,5 +1,5 @@
 /*
- * ssn.c - comparing and making synchronous_standby_names.
+ * sync_names.c - comparing and making synchronous_standby_names.
  *
  * Knows nothing of SQL text: that is the agent's.
  */

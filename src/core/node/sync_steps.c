@@ -1,5 +1,5 @@
 /*
- * run_sync.c - the table of a synchronous list.
+ * sync_steps.c - the table of a synchronous list.
  *
  * Never confirms what was only written, and never trusts that commits wait
  * because a setting says so.

@@ -1,5 +1,5 @@
 /*
- * stray.c - what becomes of a PostgreSQL that this agent has under no guard.
+ * unmanaged_postgres.c - what becomes of a PostgreSQL that this agent has under no guard.
  *
  * Must never have one killed that a guard answers for, nor one of a host that
  * is no member.

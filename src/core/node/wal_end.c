@@ -1,5 +1,5 @@
 /*
- * walend.c - the end of a node's WAL.
+ * wal_end.c - the end of a node's WAL.
  *
  * Never guesses: after a crash, or before replay has been at the end of what
  * lies there, it is not known.
