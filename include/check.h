@@ -325,7 +325,7 @@ __attribute__((format(printf, 5, 6)))
 void	check_note(struct agent *agent, enum check_id id,
 	    enum check_level level, const char *fix, const char *format, ...);
 /* Puts these among the findings of a look. */
-void	check_put_notes(const struct agent *agent,
+void	check_put_notes(struct agent *agent,
 	    struct check_finding findings[CHECK_COUNT]);
 
 /* Looks at the watched ones when PostgreSQL has started, then every minute. */

@@ -119,4 +119,8 @@ int	conf_split_address(const char *address, const char *default_port,
 int	conf_read_address(const char *text, const char *default_port,
 	    bool listens, char out[ADDRESS_MAX_LEN + 1], char *errmsg);
 
+/* STATE_DIR/below_state_dir; CONF_PATH_MAX + 64 bytes are enough. */
+void	conf_state_path(const struct conf *conf, char *path, size_t size,
+	    const char *below_state_dir);
+
 #endif

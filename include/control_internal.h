@@ -8,6 +8,7 @@
 
 #include "agent.h"
 #include "control_server.h"
+#include "json_text.h"
 
 struct request {
 	struct request *next;
@@ -47,8 +48,6 @@ struct request {
 };
 
 /* ---- control.c ---- */
-/* Text as JSON, whatever its encoding; the caller owns it. */
-json_t	*control_text(const char *text);
 void	request_progress(struct request *r, const char *text);
 /* Answers and ends; data is taken over and may be NULL. */
 void	request_result(struct request *r, int exit_status, const char *text,

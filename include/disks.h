@@ -9,8 +9,7 @@
 #include "conf.h"
 #include "report.h"
 
-struct agent;
-struct disks;
+struct local;
 struct postgres;
 
 struct disks_place {
@@ -32,10 +31,22 @@ struct disks_look {
 void	disks_measure(const struct postgres *pg, bool has_data,
 	    const char *state_dir, struct disks_look *look);
 
+struct disks {
+	struct local *local;
+	const struct postgres *pg;
+	struct disks_run *run;		/* under way */
+	monotime_t asked;
+	struct space space[SPACE_COUNT];
+	struct space_meter meters[SPACE_COUNT];
+	uint64_t wal_needed, hba_stamp;
+	lsn_t wal_from;
+};
+
+/* Both must outlive it. */
+void	disks_init(struct disks *disks, struct local *local,
+	    const struct postgres *pg);
 /* Every turn: begins a look when one is due. */
-void	disks_turn(struct agent *agent);
-/* What the last look saw of the user's pg_hba.conf, see above. */
-uint64_t disks_hba_stamp(const struct agent *agent);
-void	disks_fill_report(const struct agent *agent, struct report *report);
+void	disks_turn(struct disks *disks);
+void	disks_fill_report(const struct disks *disks, struct report *report);
 
 #endif

@@ -12,10 +12,10 @@
 #include "order.h"
 #include "report.h"
 
-struct agent;
 struct execute;
+struct server;
 
-struct execute *execute_new(struct agent *agent);
+struct execute *execute_new(struct server *server);
 void	execute_free(struct execute *execute);
 
 /* Looks again; called every turn. */

@@ -9,6 +9,11 @@
 
 #include "limits.h"
 
+/* At most size - 1 bytes of a file, as a string.  -1 with errmsg. */
+int	file_read_text(const char *path, char *text, size_t size, char *errmsg);
+/* Replaces a file, mode 0600, whole or not at all.  -1 with errmsg. */
+int	file_write_text(const char *path, const char *text, char *errmsg);
+
 /* All of it; -1 with errno. */
 int	file_write_all(int fd, const void *bytes, size_t len);
 

@@ -41,12 +41,12 @@ enum hook {
 
 enum hook_answer { HOOK_ASKING, HOOK_GO, HOOK_VETO };
 
-struct agent;
 struct event;
 struct hooks;
+struct local;
 
 /* NULL: out of memory; every function takes that as "there are none". */
-struct hooks *hooks_new(struct agent *agent);
+struct hooks *hooks_new(struct local *local);
 /* Kills what runs. */
 void	hooks_free(struct hooks *hooks);
 

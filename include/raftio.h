@@ -14,6 +14,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "clock.h"
 #include "raft.h"
 #include "state.h"
 #include "store.h"
@@ -146,8 +147,5 @@ int64_t	raftio_write_ms(const struct raftio *raftio);
 bool	raftio_may_decide(const struct raftio *raftio);
 /* Takes over election and heartbeat times; done after every apply anyway. */
 void	raftio_retime(struct raftio *raftio);
-
-/* CLOCK_BOOTTIME now. */
-monotime_t monotime_now(void);
 
 #endif

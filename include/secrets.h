@@ -20,9 +20,6 @@ void	secrets_send(struct agent *agent, const struct member *member);
 void	secrets_frame(struct agent *agent, const char *from,
 	    const uint8_t *data, size_t len);
 
-/* By this the state knows one: a part of the hash of its first file; 0 = there
- * is nothing. */
-uint64_t secrets_mark(const char *text);
 /* The files of one; next: beside the one in force.  May block on a disk. */
 int	secrets_write(const struct agent *agent,
 	    const struct wire_secret *secret, bool next, char *errmsg);

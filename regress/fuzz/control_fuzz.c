@@ -57,7 +57,7 @@ peers_send(struct peers *peers, const char *node, uint8_t type,
 	reader_init(&reader, data, len);
 	if (type == FRAME_CONTROL) {
 		/* The coordinator, or each member for what it alone knows. */
-		assert(state_member_named(&agent.state, node) != NULL);
+		assert(state_member_named(&agent.local.state, node) != NULL);
 		assert(wire_get_control(&reader, &message) == 0);
 		forwarded++;
 		return 0;
@@ -70,27 +70,27 @@ peers_send(struct peers *peers, const char *node, uint8_t type,
 }
 
 uint32_t
-agent_coordinator(const struct agent *a)
+local_coordinator(const struct local *a)
 {
 	(void)a;
 	return coordinates ? 2 : 1;
 }
 
 uint32_t
-agent_self(const struct agent *a)
+local_self(const struct local *a)
 {
 	(void)a;
 	return 2;
 }
 
 const char *
-agent_member_name(const struct agent *a, uint32_t id)
+local_member_name(const struct local *a, uint32_t id)
 {
 	return state_name(id, &a->state);
 }
 
 int64_t
-agent_wall_us(void)
+clock_wall_us(void)
 {
 	return 1700000000000000;
 }
@@ -146,7 +146,7 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 	command_encode(command, &buf);
 	assert(!buf.failed);
 	entry.len = (uint16_t)buf.len;
-	state = agent.state;
+	state = agent.local.state;
 	effect = state_apply(&state, &entry, state.applied + 1, why,
 	    &unknown);
 	assert(!unknown);
@@ -154,15 +154,15 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 }
 
 void
-coordinate_input(struct agent *a, struct decide_input *in)
+coordinator_input(const struct coordinator *a, struct decide_input *in)
 {
 	memset(in, 0, sizeof(*in));
-	in->state = &a->state;
+	in->state = &agent.local.state;
 	in->view = &a->view;
 	in->config = &raftio_raft(NULL)->snapshot_config;
 	in->self = 2;
-	in->now = in->phase_since = a->now;
-	in->time_us = agent_wall_us();
+	in->now = in->phase_since = agent.local.now;
+	in->time_us = clock_wall_us();
 }
 
 void
@@ -224,13 +224,6 @@ check_node(struct agent *a, bool often, check_done_fn *done, void *arg)
 	done(arg, &facts);
 }
 
-void
-join_path(const struct agent *a, char *path, size_t size, const char *below)
-{
-	(void)a;
-	snprintf(path, size, "/nowhere/%s", below);
-}
-
 /* ---- the run ---- */
 
 static void
@@ -243,23 +236,26 @@ start_once(void)
 	if (started)
 		return;
 	started = true;
-	golden_state(&agent.state);
-	agent.state.seal = agent.state.reigns[2].epoch;
-	for (i = 0; i < agent.state.job_count; i++)
-		agent.state.jobs[i].status = JOB_DONE;
-	golden_text(agent.conf.node, sizeof(agent.conf.node), "n2");
-	golden_text(agent.conf.cluster, sizeof(agent.conf.cluster), "sales");
-	agent.peers = (struct peers *)&agent;	/* asked for NULL only */
+	golden_state(&agent.local.state);
+	agent.local.state.seal = agent.local.state.reigns[2].epoch;
+	for (i = 0; i < agent.local.state.job_count; i++)
+		agent.local.state.jobs[i].status = JOB_DONE;
+	golden_text(agent.local.conf.node, sizeof(agent.local.conf.node), "n2");
+	golden_text(agent.local.conf.cluster, sizeof(agent.local.conf.cluster),
+	    "sales");
+	agent.local.peers = (struct peers *)&agent;	/* asked for NULL only */
+	golden_text(agent.local.conf.state_dir,
+	    sizeof(agent.local.conf.state_dir), "/nowhere");
 	agent.control = &control;
 	control.agent = &agent;
-	agent.now = monotime_now();
+	agent.local.now = monotime_now();
 	golden_report(&report);
 	report.pg_role = PG_ROLE_STANDBY;
 	report.receiver_streaming = true;
-	for (i = 0; i < agent.state.member_count; i++) {
-		report.member_id = agent.state.members[i].id;
-		report.incarnation = agent.state.members[i].incarnation;
-		state_hear(&agent.view, &report, agent.now);
+	for (i = 0; i < agent.local.state.member_count; i++) {
+		report.member_id = agent.local.state.members[i].id;
+		report.incarnation = agent.local.state.members[i].incarnation;
+		state_hear(&agent.coordinator.view, &report, agent.local.now);
 	}
 }
 
@@ -287,8 +283,8 @@ end_requests(void)
 	uint32_t i;
 
 	control_turn(&control);
-	for (i = 0; i < agent.state.member_count; i++)
-		control_link_down(&control, agent.state.members[i].name);
+	for (i = 0; i < agent.local.state.member_count; i++)
+		control_link_down(&control, agent.local.state.members[i].name);
 	for (r = control.requests; r != NULL; r = next) {
 		next = r->next;
 		assert(!r->answered && r->waiting != NULL);

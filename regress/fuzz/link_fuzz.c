@@ -208,14 +208,14 @@ fuzz_join(const struct store_identity *wanted)
 }
 
 uint32_t
-agent_self(const struct agent *a)
+local_self(const struct local *a)
 {
 	(void)a;
 	return identity.member_id;
 }
 
 uint32_t
-agent_coordinator(const struct agent *a)
+local_coordinator(const struct local *a)
 {
 	return a->state.members[0].id;
 }
@@ -228,14 +228,8 @@ agent_lose_state(struct agent *a, char *errmsg)
 	return 0;
 }
 
-void
-agent_say(struct agent *a)
-{
-	(void)a;
-}
-
 int
-agent_send(struct agent *a, uint32_t member_id, uint8_t type,
+local_send(struct local *a, uint32_t member_id, uint8_t type,
     const void *data, size_t len)
 {
 	(void)a;
@@ -260,13 +254,14 @@ agent_set_targets(struct agent *a)
 }
 
 void
-agent_wake(struct agent *a)
+local_ask_turn(struct local *a, enum turn_cause cause)
 {
+	(void)cause;
 	(void)a;
 }
 
 int64_t
-agent_wall_us(void)
+clock_wall_us(void)
 {
 	return 0;
 }
@@ -297,18 +292,19 @@ start_once(void)
 	peers.callbacks = callbacks;
 	golden_hello(&peers.hello);
 	golden_text(peers.hello.node, sizeof(peers.hello.node), "n2");
-	agent.loop = &loop;
-	agent.peers = &peers;
-	golden_text(agent.conf.node, sizeof(agent.conf.node), "n2");
-	golden_text(agent.conf.cluster, sizeof(agent.conf.cluster), "sales");
+	agent.local.loop = &loop;
+	agent.local.peers = &peers;
+	golden_text(agent.local.conf.node, sizeof(agent.local.conf.node), "n2");
+	golden_text(agent.local.conf.cluster, sizeof(agent.local.conf.cluster),
+	    "sales");
 	/* Where nobody can make a directory: no secret reaches a disk. */
-	golden_text(agent.conf.state_dir, sizeof(agent.conf.state_dir),
-	    "/proc/self/attr");
+	golden_text(agent.local.conf.state_dir,
+	    sizeof(agent.local.conf.state_dir), "/proc/self/attr");
 	/* So that secrets of n1 are taken up to there. */
-	agent.state.member_count = 1;
-	agent.state.members[0].id = 1;
-	golden_text(agent.state.members[0].name,
-	    sizeof(agent.state.members[0].name), "n1");
+	agent.local.state.member_count = 1;
+	agent.local.state.members[0].id = 1;
+	golden_text(agent.local.state.members[0].name,
+	    sizeof(agent.local.state.members[0].name), "n1");
 	agent.secrets_missing = true;
 	target.peers = &peers;
 	golden_text(target.want.address, sizeof(target.want.address),

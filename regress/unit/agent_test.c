@@ -69,22 +69,22 @@ open_raft(struct agent *a, const char *name, uint32_t member_id)
 	struct store_identity nobody = { .member_id = 0 };
 	char errmsg[ERRMSG_MAX];
 
-	a->loop = &loop;
-	a->now = monotime_now();
+	wire_parts(a, &loop);
+	a->local.now = monotime_now();
 	a->current_since = monotime_never();
 	uv_idle_init(&loop, &a->wake);
 	a->wake.data = a;
-	snprintf(a->conf.cluster, sizeof(a->conf.cluster), "sales");
-	snprintf(a->conf.node, sizeof(a->conf.node), "%s", name);
-	snprintf(a->conf.state_dir, sizeof(a->conf.state_dir), "%s/%s", root,
-	    name);
+	snprintf(a->local.conf.cluster, sizeof(a->local.conf.cluster), "sales");
+	snprintf(a->local.conf.node, sizeof(a->local.conf.node), "%s", name);
+	snprintf(a->local.conf.state_dir, sizeof(a->local.conf.state_dir),
+	    "%s/%s", root, name);
 	snprintf(identity.node, sizeof(identity.node), "%s", name);
 	identity.member_id = member_id;
-	if (mkdir(a->conf.state_dir, 0700) != 0)
-		bail_out(a->conf.state_dir, strerror(errno));
-	a->raftio = raftio_new(&loop, a->conf.state_dir, &a->state, &nobody,
-	    0, NULL, 0, &none, a, errmsg);
-	if (a->raftio == NULL || raftio_join(a->raftio, &identity,
+	if (mkdir(a->local.conf.state_dir, 0700) != 0)
+		bail_out(a->local.conf.state_dir, strerror(errno));
+	a->local.raftio = raftio_new(&loop, a->local.conf.state_dir,
+	    &a->local.state, &nobody, 0, NULL, 0, &none, a, errmsg);
+	if (a->local.raftio == NULL || raftio_join(a->local.raftio, &identity,
 	    errmsg) != 0)
 		bail_out("raftio", errmsg);
 }
@@ -93,9 +93,9 @@ open_raft(struct agent *a, const char *name, uint32_t member_id)
 static void
 away(uint32_t voters)
 {
-	cluster_of(&agent.state, voters);
+	cluster_of(&agent.local.state, voters);
 	memset(agent.refused_by, 0, sizeof(agent.refused_by));
-	agent.removed = false;
+	agent.local.removed = false;
 }
 
 static struct peer_hello
@@ -116,7 +116,7 @@ answer_to(uint32_t id, const uint8_t *key_hash)
 	struct peer_hello hello = hello_of(id);
 
 	reason[0] = '\0';
-	if (on_accept(&other, &hello, key_hash, reason))
+	if (links_accept(&other, &hello, key_hash, reason))
 		return "";
 	return reason;
 }
@@ -129,20 +129,20 @@ test_who_tells(void)
 {
 	static const uint8_t stranger[KEY_HASH_LEN] = { 8 };
 
-	cluster_of(&other.state, 5);
-	other.state.member_count = 2;
-	other.now = monotime_now();
+	cluster_of(&other.local.state, 5);
+	other.local.state.member_count = 2;
+	other.local.now = monotime_now();
 	other.current_since = monotime_never();
 	is_text(answer_to(SELF, key), "", "one that is behind refuses nobody");
-	other.current_since = other.now;
+	other.current_since = other.local.now;
 	is_text(answer_to(SELF, key), "", "nor one that has just caught up");
-	other.current_since = monotime_add_ms(other.now, -CURRENT_MS - 1);
+	other.current_since = monotime_add_ms(other.local.now, -CURRENT_MS - 1);
 	is_text(answer_to(SELF, key), "\"n3\" is not a member of cluster "
 	    "\"sales\"", "one that has all tells the removed member");
 	is_text(answer_to(2, key), "", "and accepts its members");
 	ok(strstr(answer_to(2, stranger), "not the one pinned") != NULL,
 	    "but not under another key");
-	other.state.member_count = 0;
+	other.local.state.member_count = 0;
 	is_text(answer_to(SELF, key), "",
 	    "a node that is in no cluster yet refuses nobody");
 }
@@ -150,10 +150,10 @@ test_who_tells(void)
 static const char *
 not_a_member(void)
 {
-	cluster_of(&other.state, 2);
-	other.state.member_count = 2;
-	other.now = monotime_now();
-	other.current_since = monotime_add_ms(other.now, -CURRENT_MS - 1);
+	cluster_of(&other.local.state, 2);
+	other.local.state.member_count = 2;
+	other.local.now = monotime_now();
+	other.current_since = monotime_add_ms(other.local.now, -CURRENT_MS - 1);
 	return answer_to(SELF, key);
 }
 
@@ -161,34 +161,35 @@ static void
 test_majority(void)
 {
 	away(3);
-	on_refused(&agent, "n1", not_a_member());
-	ok(!agent.removed, "one of two voters may be wrong");
-	on_refused(&agent, "n1", not_a_member());
-	on_refused(&agent, "n1", not_a_member());
-	ok(!agent.removed, "however often it says so");
-	on_refused(&agent, "n4", not_a_member());
-	on_refused(&agent, "n9", not_a_member());
-	on_refused(&agent, "n3", not_a_member());
-	ok(!agent.removed, "learners, strangers and itself do not count");
-	on_refused(&agent, "n2", not_a_member());
-	ok(agent.removed, "both of the others: it was removed");
+	links_refused(&agent, "n1", not_a_member());
+	ok(!agent.local.removed, "one of two voters may be wrong");
+	links_refused(&agent, "n1", not_a_member());
+	links_refused(&agent, "n1", not_a_member());
+	ok(!agent.local.removed, "however often it says so");
+	links_refused(&agent, "n4", not_a_member());
+	links_refused(&agent, "n9", not_a_member());
+	links_refused(&agent, "n3", not_a_member());
+	ok(!agent.local.removed, "learners, strangers and itself do not count");
+	links_refused(&agent, "n2", not_a_member());
+	ok(agent.local.removed, "both of the others: it was removed");
 
 	away(5);
-	on_refused(&agent, "n1", not_a_member());
-	on_refused(&agent, "n2", not_a_member());
-	ok(!agent.removed, "two of four");
-	on_refused(&agent, "n5", not_a_member());
-	ok(agent.removed, "three of four");
+	links_refused(&agent, "n1", not_a_member());
+	links_refused(&agent, "n2", not_a_member());
+	ok(!agent.local.removed, "two of four");
+	links_refused(&agent, "n5", not_a_member());
+	ok(agent.local.removed, "three of four");
 
 	away(2);
-	agent.state.members[1].id = SELF;
-	on_refused(&agent, "n1", not_a_member());
-	ok(agent.removed, "of two nodes the other is the majority");
+	agent.local.state.members[1].id = SELF;
+	links_refused(&agent, "n1", not_a_member());
+	ok(agent.local.removed, "of two nodes the other is the majority");
 
 	away(1);
-	agent.state.members[0].id = SELF;
-	on_refused(&agent, "n2", not_a_member());
-	ok(!agent.removed, "the only voter cannot be removed by a learner");
+	agent.local.state.members[0].id = SELF;
+	links_refused(&agent, "n2", not_a_member());
+	ok(!agent.local.removed,
+	    "the only voter cannot be removed by a learner");
 }
 
 /* Whatever else a link is refused for is no removal. */
@@ -205,10 +206,10 @@ test_other_reasons(void)
 
 	away(3);
 	for (i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
-		on_refused(&agent, "n1", reasons[i]);
-		on_refused(&agent, "n2", reasons[i]);
+		links_refused(&agent, "n1", reasons[i]);
+		links_refused(&agent, "n2", reasons[i]);
 	}
-	ok(!agent.removed, "refused for another reason by all");
+	ok(!agent.local.removed, "refused for another reason by all");
 }
 
 /* A link that comes up is a proof of membership: counting begins anew. */
@@ -218,15 +219,15 @@ test_accepted_again(void)
 	struct peer_hello hello = hello_of(2);
 
 	away(3);
-	on_refused(&agent, "n1", not_a_member());
-	on_up(&agent, &hello);
-	on_refused(&agent, "n2", not_a_member());
-	ok(!agent.removed, "refusals of before a link do not count");
-	on_refused(&agent, "n1", not_a_member());
-	ok(agent.removed, "those behind it do");
-	on_up(&agent, &hello);
-	ok(!agent.removed, "and a link takes even that back");
-	agent.link_count = 0;
+	links_refused(&agent, "n1", not_a_member());
+	links_up(&agent, &hello);
+	links_refused(&agent, "n2", not_a_member());
+	ok(!agent.local.removed, "refusals of before a link do not count");
+	links_refused(&agent, "n1", not_a_member());
+	ok(agent.local.removed, "those behind it do");
+	links_up(&agent, &hello);
+	ok(!agent.local.removed, "and a link takes even that back");
+	agent.local.link_count = 0;
 }
 
 /* A place in the list that has gone to another counts no more. */
@@ -234,13 +235,14 @@ static void
 test_places(void)
 {
 	away(3);
-	on_refused(&agent, "n1", not_a_member());
-	agent.state.members[0].id = 8;
-	snprintf(agent.state.members[0].name, NAME_MAX_LEN, "n8");
-	on_refused(&agent, "n2", not_a_member());
-	ok(!agent.removed, "the word of a member that left is not another's");
-	on_refused(&agent, "n8", not_a_member());
-	ok(agent.removed, "until that one says it too");
+	links_refused(&agent, "n1", not_a_member());
+	agent.local.state.members[0].id = 8;
+	snprintf(agent.local.state.members[0].name, NAME_MAX_LEN, "n8");
+	links_refused(&agent, "n2", not_a_member());
+	ok(!agent.local.removed,
+	    "the word of a member that left is not another's");
+	links_refused(&agent, "n8", not_a_member());
+	ok(agent.local.removed, "until that one says it too");
 }
 
 /* How many messages the guard got, and of which type the last was. */
@@ -270,43 +272,43 @@ test_leaves(void)
 	away(3);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, fds) != 0)
 		bail_out("socketpair", strerror(errno));
-	snprintf(agent.pg.data_dir, sizeof(agent.pg.data_dir), "%s/data",
-	    root);
+	snprintf(agent.server.pg.data_dir,
+	    sizeof(agent.server.pg.data_dir), "%s/data", root);
 	snprintf(path, sizeof(path), "%s/data/PG_VERSION", root);
-	if (mkdir(agent.pg.data_dir, 0700) != 0 || mknod(path, S_IFREG | 0600,
-	    0) != 0)
+	if (mkdir(agent.server.pg.data_dir, 0700) != 0 ||
+	    mknod(path, S_IFREG | 0600, 0) != 0)
 		bail_out(path, strerror(errno));
-	agent.conf.has_postgresql = true;
-	agent.probe = probe_new(&loop, &agent.pg, member_of_name, probe_done,
-	    &agent);
-	agent.execute = execute_new(&agent);
-	agent.node.guarded = true;
-	agent.node.guard.fd = fds[0];
-	agent.node.status.state = GUARD_RUNNING;
-	agent.node.status.postmaster_pid = 1;
-	on_refused(&agent, "n1", not_a_member());
-	execute_turn(agent.execute);
-	ok(execute_order(agent.execute)->kind != ORDER_LEAVE &&
+	agent.local.conf.has_postgresql = true;
+	agent.server.probe = probe_new(
+	    &loop, &agent.server.pg, member_of_name, probe_done, &agent);
+	agent.server.execute = execute_new(&agent.server);
+	agent.server.guarded = true;
+	agent.server.guard.fd = fds[0];
+	agent.server.status.state = GUARD_RUNNING;
+	agent.server.status.postmaster_pid = 1;
+	links_refused(&agent, "n1", not_a_member());
+	execute_turn(agent.server.execute);
+	ok(execute_order(agent.server.execute)->kind != ORDER_LEAVE &&
 	    guard_got(fds[1], &type) == 0, "refused by one, it stays");
-	on_refused(&agent, "n2", not_a_member());
-	execute_turn(agent.execute);
-	is_int(execute_order(agent.execute)->kind, ORDER_LEAVE,
+	links_refused(&agent, "n2", not_a_member());
+	execute_turn(agent.server.execute);
+	is_int(execute_order(agent.server.execute)->kind, ORDER_LEAVE,
 	    "refused by both, its order is to leave");
 	ok(guard_got(fds[1], &type) > 0, "the guard hears of it");
 	is_int(type, GUARD_STOP, "PostgreSQL is stopped, fast");
 
-	agent.node.guarded = false;
-	agent.node.control_known = true;
-	agent.node.control.exists = true;
-	agent.node.control.shut_down = true;
-	execute_turn(agent.execute);
-	ok(execute_order(agent.execute)->kind == ORDER_LEAVE &&
+	agent.server.guarded = false;
+	agent.server.control_known = true;
+	agent.server.control.exists = true;
+	agent.server.control.shut_down = true;
+	execute_turn(agent.server.execute);
+	ok(execute_order(agent.server.execute)->kind == ORDER_LEAVE &&
 	    guard_got(fds[1], &type) == 0, "stopped, nothing is started");
 	ok(stat(path, &st) == 0, "and its data is kept");
 	close(fds[1]);
 	close(fds[0]);
 	unlink(path);
-	rmdir(agent.pg.data_dir);
+	rmdir(agent.server.pg.data_dir);
 }
 
 static void
@@ -317,13 +319,13 @@ remove_state(const struct agent *a)
 
 	for (n = 1; n < 4; n++) {
 		snprintf(path, sizeof(path), "%s/state.%u",
-		    a->conf.state_dir, n);
+		    a->local.conf.state_dir, n);
 		unlink(path);
 	}
-	snprintf(path, sizeof(path), "%s/incarnation", a->conf.state_dir);
+	snprintf(path, sizeof(path), "%s/incarnation", a->local.conf.state_dir);
 	unlink(path);
-	if (rmdir(a->conf.state_dir) != 0)
-		bail_out(a->conf.state_dir, strerror(errno));
+	if (rmdir(a->local.conf.state_dir) != 0)
+		bail_out(a->local.conf.state_dir, strerror(errno));
 }
 
 /* A peer that was further once: it has forgotten votes and promises. */
@@ -333,38 +335,39 @@ test_went_back(void)
 	struct peer_hello hello = hello_of(2);
 	char reason[ERRMSG_MAX] = "";
 
-	cluster_of(&other.state, 3);
+	cluster_of(&other.local.state, 3);
 	standing_heard(&other, 2, 1, 10);
 	hello.agent_start = 1;
 	hello.store_generation = 5;
-	ok(on_accept(&other, &hello, key, reason),
+	ok(links_accept(&other, &hello, key, reason),
 	    "greetings of one run may overtake each other");
 	hello.agent_start = 2;
 	hello.store_generation = 10;
-	ok(on_accept(&other, &hello, key, reason), "where it was");
+	ok(links_accept(&other, &hello, key, reason), "where it was");
 	hello.store_generation = 9;
-	ok(!on_accept(&other, &hello, key, reason) &&
+	ok(!links_accept(&other, &hello, key, reason) &&
 	    strstr(reason, STANDING_WENT_BACK) != NULL,
 	    "one write less: %s", reason);
 	hello.lost = true;
-	ok(on_accept(&other, &hello, key, reason),
+	ok(links_accept(&other, &hello, key, reason),
 	    "unless it knows that it has lost its state");
 	hello = hello_of(3);
 	hello.store_generation = 19;
-	other.state.members[2].store_generation = 20;
-	ok(!on_accept(&other, &hello, key, reason),
+	other.local.state.members[2].store_generation = 20;
+	ok(!links_accept(&other, &hello, key, reason),
 	    "what was noted counts for whoever has heard nothing");
 	hello.store_generation = 20;
-	ok(on_accept(&other, &hello, key, reason), "it is back where it was");
+	ok(links_accept(&other, &hello, key, reason),
+	    "it is back where it was");
 	hello.level = 0;
-	ok(!on_accept(&other, &hello, key, reason) &&
+	ok(!links_accept(&other, &hello, key, reason) &&
 	    strstr(reason, "install a newer failoverd") != NULL,
 	    "a program below the level of the cluster: %s", reason);
 
 	away(3);
-	on_refused(&agent, "n9", "it " STANDING_WENT_BACK);
+	links_refused(&agent, "n9", "it " STANDING_WENT_BACK);
 	ok(!agent.went_back, "the word of a stranger does not count");
-	on_refused(&agent, "n1", "it " STANDING_WENT_BACK);
+	links_refused(&agent, "n1", "it " STANDING_WENT_BACK);
 	ok(agent.went_back, "that of a member does");
 	agent.went_back = false;
 }
@@ -378,16 +381,18 @@ test_generation(void)
 
 	away(3);
 	hello.generation = 2;
-	on_generation(&agent, &hello, stranger);
-	ok(raftio_superseded_by(agent.raftio) == 0, "another key: no");
+	links_generation(&agent, &hello, stranger);
+	ok(raftio_superseded_by(agent.local.raftio) == 0, "another key: no");
 	hello.generation = 1;
-	on_generation(&agent, &hello, key);
-	ok(raftio_superseded_by(agent.raftio) == 0, "its own generation: no");
+	links_generation(&agent, &hello, key);
+	ok(raftio_superseded_by(agent.local.raftio) == 0,
+	    "its own generation: no");
 	hello.generation = 2;
-	on_generation(&agent, &hello, key);
-	is_int(raftio_superseded_by(agent.raftio), 2,
+	links_generation(&agent, &hello, key);
+	is_int(raftio_superseded_by(agent.local.raftio), 2,
 	    "a later one, from a member");
-	ok(raftio_halted(agent.raftio) != NULL, "it takes part no longer");
+	ok(raftio_halted(agent.local.raftio) != NULL,
+	    "it takes part no longer");
 }
 
 static void
@@ -410,9 +415,9 @@ static void
 test_grants(void)
 {
 	static const uint32_t voters[] = { 2, 3, 4 };
-	struct lease_holder *holder = &other.holder;
+	struct lease_holder *holder = &other.lease.holder;
 
-	cluster_of(&other.state, 4);
+	cluster_of(&other.local.state, 4);
 	lease_holder_set_voters(holder, 5, voters, 3);
 	lease_holder_begin(holder, 7, 1, (monotime_t){ 1 });
 	send_grant("n2", 2);
@@ -432,19 +437,19 @@ test_expired(void)
 	struct peer_hello hello = hello_of(3);
 	char reason[ERRMSG_MAX] = "";
 
-	cluster_of(&other.state, 3);
+	cluster_of(&other.local.state, 3);
 	hello.expired = true;
-	ok(on_accept(&other, &hello, key, reason),
+	ok(links_accept(&other, &hello, key, reason),
 	    "a member with an expired certificate is let in");
-	other.state.members[2].phase = MEMBER_JOINING;
-	ok(!on_accept(&other, &hello, key, reason) &&
+	other.local.state.members[2].phase = MEMBER_JOINING;
+	ok(!links_accept(&other, &hello, key, reason) &&
 	    strstr(reason, "set the clocks") != NULL,
 	    "one that is to be a member is not: %s", reason);
 	hello.expired = false;
-	ok(on_accept(&other, &hello, key, reason), "with a good one it is");
-	memcpy(other.state.members[2].next_key, second, sizeof(second));
-	ok(on_accept(&other, &hello, key, reason) &&
-	    on_accept(&other, &hello, second, reason),
+	ok(links_accept(&other, &hello, key, reason), "with a good one it is");
+	memcpy(other.local.state.members[2].next_key, second, sizeof(second));
+	ok(links_accept(&other, &hello, key, reason) &&
+	    links_accept(&other, &hello, second, reason),
 	    "while its key changes, the old one and the new one");
 }
 
@@ -453,7 +458,7 @@ secret_path(const char *name)
 {
 	static char path[CONF_PATH_MAX + 64];
 
-	join_path(&agent, path, sizeof(path), name);
+	conf_state_path(&agent.local.conf, path, sizeof(path), name);
 	return path;
 }
 
@@ -462,7 +467,7 @@ has_secret(const char *name, const char *text)
 {
 	char found[256], errmsg[ERRMSG_MAX];
 
-	return join_read_file(secret_path(name), found, sizeof(found),
+	return file_read_text(secret_path(name), found, sizeof(found),
 	    errmsg) == 0 && strcmp(found, text) == 0;
 }
 
@@ -510,7 +515,7 @@ test_secrets(void)
 {
 	const char *const *files = secret_files;
 	struct raft *raft =
-	    (struct raft *)(uintptr_t)raftio_raft(agent.raftio);
+	    (struct raft *)(uintptr_t)raftio_raft(agent.local.raftio);
 
 	away(3);
 	secrets_look(&agent);
@@ -523,14 +528,14 @@ test_secrets(void)
 	secrets_from("n9", "false");
 	ok(access(secret_path(files[0]), F_OK) != 0,
 	    "nor from another member, nor from a stranger");
-	agent.state.members[0].id = 8;
-	snprintf(agent.links[0].node, NAME_MAX_LEN, "n1");
-	agent.links[0].member_id = 1;
-	agent.link_count = 1;
+	agent.local.state.members[0].id = 8;
+	snprintf(agent.local.links[0].node, NAME_MAX_LEN, "n1");
+	agent.local.links[0].member_id = 1;
+	agent.local.link_count = 1;
 	secrets_from("n1", "false");
 	ok(access(secret_path(files[0]), F_OK) != 0,
 	    "nor from one that is no member as agreed");
-	agent.link_count = 0;
+	agent.local.link_count = 0;
 	away(3);
 	secrets_from("n1", "true");
 	ok(has_secret(files[0], "true") && has_secret(files[1], "ca") &&
@@ -555,9 +560,9 @@ test_secrets(void)
 static void
 test_new_secret(void)
 {
-	struct secret *agreed = &agent.state.secrets[SECRET_PASSWORD];
+	struct secret *agreed = &agent.local.state.secrets[SECRET_PASSWORD];
 	struct raft *raft =
-	    (struct raft *)(uintptr_t)raftio_raft(agent.raftio);
+	    (struct raft *)(uintptr_t)raftio_raft(agent.local.raftio);
 	char next[] = "secrets/replication_password.next";
 	struct report report;
 	size_t i;
@@ -586,7 +591,7 @@ test_new_secret(void)
 	ok(has_secret(secret_files[0], "second") &&
 	    access(secret_path(next), F_OK) != 0, "in force: it takes its "
 	    "place");
-	is_int(agent.password_mark == agreed->mark, 1, "and is used");
+	is_int(agent.local.password_mark == agreed->mark, 1, "and is used");
 
 	agreed->mark = secrets_mark("fourth");
 	agreed->index = 10;
@@ -627,14 +632,14 @@ control_reads(struct agent *reader, bool changed)
 
 	put_file("reads", 0600, "");
 	uv_idle_stop(&reader->wake);	/* it takes no turns */
-	guarded_forget_control(reader);
-	guarded_read_control(reader);
+	guarded_forget_control(&reader->server);
+	guarded_read_control(&reader->server);
 	if (changed)
-		guarded_forget_control(reader);
-	while (!reader->node.control_known && reader->reading_control)
-		uv_run(reader->loop, UV_RUN_ONCE);
+		guarded_forget_control(&reader->server);
+	while (!reader->server.control_known && reader->server.reading_control)
+		uv_run(reader->local.loop, UV_RUN_ONCE);
 	snprintf(path, sizeof(path), "%s/reads", root);
-	return stat(path, &st) == 0 && reader->node.control_known ?
+	return stat(path, &st) == 0 && reader->server.control_known ?
 	    (long)st.st_size : -1;
 }
 
@@ -651,10 +656,12 @@ test_control(void)
 
 	uv_loop_init(&apart);
 	uv_idle_init(&apart, &reader.wake);
-	reader.loop = &apart;
-	reader.now = monotime_now();
-	snprintf(reader.pg.data_dir, sizeof(reader.pg.data_dir), "%s", root);
-	snprintf(reader.pg.bin_dir, sizeof(reader.pg.bin_dir), "%s", root);
+	wire_parts(&reader, &apart);
+	reader.local.now = monotime_now();
+	snprintf(reader.server.pg.data_dir, sizeof(reader.server.pg.data_dir),
+	    "%s", root);
+	snprintf(reader.server.pg.bin_dir, sizeof(reader.server.pg.bin_dir),
+	    "%s", root);
 	snprintf(path, sizeof(path), "%s/global", root);
 	if (mkdir(path, 0700) != 0)
 		bail_out(path, strerror(errno));
@@ -663,7 +670,7 @@ test_control(void)
 	    "echo 'Database system identifier: 7'\n"
 	    "echo 'Database cluster state: shut down'\n");
 	is_int(control_reads(&reader, false), 1, "pg_control is read once");
-	ok(reader.node.control.system_identifier == 7, "and believed");
+	ok(reader.server.control.system_identifier == 7, "and believed");
 	is_int(control_reads(&reader, true), 2,
 	    "once more when the data changed while it was read");
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
@@ -680,14 +687,14 @@ test_turning(void)
 	monotime_t start = monotime_now();
 
 	agent.turned = start;
-	agent.now = monotime_add_ms(start, 60000);
+	agent.local.now = monotime_add_ms(start, 60000);
 	ok(agent_is_turning(&agent, monotime_add_ms(start, STUCK_MS - 1)),
 	    "a turn has ended lately");
 	ok(!agent_is_turning(&agent, monotime_add_ms(start, STUCK_MS)),
 	    "none has ended for too long");
-	ok(!agent_is_turning(&agent, agent.now),
+	ok(!agent_is_turning(&agent, agent.local.now),
 	    "... whoever else looked at the clock");
-	agent.now = start;
+	agent.local.now = start;
 }
 
 int
@@ -715,8 +722,8 @@ main(void)
 	test_turning();
 	test_control();
 
-	raftio_free(agent.raftio);
-	raftio_free(other.raftio);
+	raftio_free(agent.local.raftio);
+	raftio_free(other.local.raftio);
 	remove_state(&agent);
 	remove_state(&other);
 	if (rmdir(root) != 0)

@@ -16,7 +16,7 @@ static int runs;
 bool
 test_may_decide(const struct raftio *raftio)
 {
-	return raftio == here.raftio;
+	return raftio == here.local.raftio;
 }
 
 void
@@ -31,8 +31,8 @@ ask_after_election(void)
 	json_t *line = json_pack("{s:i,s:s}", "v", CONTROL_VERSION, "cmd",
 	    "promote");
 
-	here.leader_since = here.now = monotime_from_ms(5000);
-	view_reset(&here.view, here.now);
+	here.coordinator.leader_since = here.local.now = monotime_from_ms(5000);
+	view_reset(&here.coordinator.view, here.local.now);
 	json_decref(request.args);
 	request = (struct request){ .agent = &here };
 	runs = 0;
@@ -43,7 +43,7 @@ ask_after_election(void)
 static void
 turn_after(int64_t ms)
 {
-	here.now = monotime_add_ms(here.now, ms);
+	here.local.now = monotime_add_ms(here.local.now, ms);
 	if (request.waiting != NULL)
 		request.waiting(&request);
 }
@@ -53,21 +53,21 @@ main(void)
 {
 	static struct report report = { .member_id = 2 };
 
-	state_init(&here.state);
+	state_init(&here.local.state);
 	ask_after_election();
 	is_int(runs, 1, "a node without a link is not waited for");
 
-	here.links[here.link_count++].member_id = 2;
+	here.local.links[here.local.link_count++].member_id = 2;
 	ask_after_election();
 	turn_after(1);
 	is_int(runs, 0, "one with a link is");
-	state_hear(&here.view, &report, here.now);
+	state_hear(&here.coordinator.view, &report, here.local.now);
 	turn_after(1);
 	turn_after(1);
 	is_int(runs, 1, "until it has reported; the command runs once");
 
 	ask_after_election();
-	turn_after(here.state.settings.election_ms / 2);
+	turn_after(here.local.state.settings.election_ms / 2);
 	is_int(runs, 1, "or for half an election timeout");
 	return done_testing();
 }

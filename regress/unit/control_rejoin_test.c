@@ -22,14 +22,14 @@ static char answer[ERRMSG_MAX];
 bool
 test_is_leader(const struct raftio *raftio)
 {
-	return raftio == agent.raftio;
+	return raftio == agent.local.raftio;
 }
 
 void
 test_propose(struct raftio *raftio, const struct command *command,
     raftio_done_fn *done, void *arg)
 {
-	if (raftio == agent.raftio && done == ordered && arg == &request)
+	if (raftio == agent.local.raftio && done == ordered && arg == &request)
 		proposal = *command;
 }
 
@@ -66,9 +66,9 @@ test_flag_arg(const struct request *r, const char *key)
 static void
 agent_looks(void)
 {
-	agent.state = w.state;
-	agent.view = w.view;
-	agent.now = w.now;
+	agent.local.state = w.state;
+	agent.coordinator.view = w.view;
+	agent.local.now = w.now;
 }
 
 static void

@@ -11,41 +11,37 @@
 #include "tap.h"
 
 static uv_loop_t loop;
-static struct agent agent;
+static struct local local;
 static struct hooks *hooks;
 static char root[] = "/tmp/hooks_test.XXXXXX";
 static unsigned woken;
 
 /* What hooks.c wants of the agent: the test needs no other part of it. */
 void
-agent_wake(struct agent *a)
+local_ask_turn(struct local *a, enum turn_cause cause)
 {
+	(void)cause;
 	(void)a;
 	woken++;
 }
 
 bool
-agent_is_behind(const struct agent *a)
+local_is_behind(const struct local *a)
 {
 	return a->removed;	/* as this test wants it */
 }
 
-uint32_t
-agent_self(const struct agent *a)
-{
-	return (uint32_t)a->start_ns;
-}
-
 int64_t
-agent_wall_us(void)
+local_wall_us(const struct local *a)
 {
+	(void)a;
 	return 1700000000000000;
 }
 
-json_t *
-control_text(const char *text)
+uint32_t
+local_self(const struct local *a)
 {
-	return json_string(text);
+	return (uint32_t)a->start_ns;
 }
 
 static void
@@ -139,11 +135,11 @@ ask(void)
 static void
 test_off(void)
 {
-	agent.conf.hooks[0] = '\0';
+	local.conf.hooks[0] = '\0';
 	is_int(hooks_ask(hooks, 1), HOOK_GO, "no directory is configured: go");
 	is_int(hooks_ask(NULL, 1), HOOK_GO, "nor is there any memory: go");
 	ok(hooks_veto(NULL) == NULL, "and nobody refuses");
-	snprintf(agent.conf.hooks, sizeof(agent.conf.hooks), "%s", root);
+	snprintf(local.conf.hooks, sizeof(local.conf.hooks), "%s", root);
 	is_int(ask(), HOOK_GO, "the directory of the event is missing: go");
 	ok(woken > 0, "the agent is woken when it is answered");
 }
@@ -223,7 +219,7 @@ test_ahead(void)
 	struct reign *next;
 	char out[128];
 
-	state_init(&agent.state);
+	state_init(&local.state);
 	opened(++epoch, 1);
 	snprintf(out, sizeof(out), "cat >>%s/out; echo 'at noon' >&2; exit 1",
 	    root);
@@ -242,7 +238,7 @@ test_ahead(void)
 	is_int(ask_ahead(101), HOOK_GO, "the next one is asked about");
 	is_text(written(), "asked\n", "once");
 	opened(epoch + 1, 2);
-	next = &agent.state.reigns[agent.state.reign_count - 1];
+	next = &local.state.reigns[local.state.reign_count - 1];
 	next->record.cause = CAUSE_SWITCHOVER;
 	is_int(ask(), HOOK_GO, "then it is promoted");
 	is_text(written(), "", "and nobody is asked while clients wait");
@@ -252,7 +248,7 @@ test_ahead(void)
 	turn_until(is_answered);
 	is_text(written(), "asked\n", "which is asked");
 	clear("before-promote");
-	state_init(&agent.state);
+	state_init(&local.state);
 }
 
 /* Deaf to SIGTERM: it is not waited for. */
@@ -283,7 +279,7 @@ test_deadline(void)
 static void
 opened(uint64_t number, uint32_t primary)
 {
-	struct reign *reign = &agent.state.reigns[agent.state.reign_count++];
+	struct reign *reign = &local.state.reigns[local.state.reign_count++];
 
 	memset(reign, 0, sizeof(*reign));
 	record_init(&reign->record, CAUSE_CRASH);
@@ -305,12 +301,12 @@ test_events(void)
 	snprintf(out, sizeof(out), "echo \"$1\" >>%s/out", root);
 	for (i = 0; i < sizeof(events) / sizeof(events[0]); i++)
 		put(events[i], "run", 0755, out);
-	state_init(&agent.state);
-	agent.start_ns = 2;	/* this node */
+	state_init(&local.state);
+	local.start_ns = 2;	/* this node */
 	opened(1, 1);
-	agent.removed = true;	/* behind */
+	local.removed = true;	/* behind */
 	hooks_turn(hooks);
-	agent.removed = false;
+	local.removed = false;
 	hooks_turn(hooks);
 	turn_until(is_idle);
 	is_text(written(), "", "who was primary at the start is no news");
@@ -325,10 +321,10 @@ test_events(void)
 	turn_until(is_idle);
 	is_text(written(), "after-demote\nnew-primary\n", "and is it no more");
 	opened(4, 1);
-	agent.state.reigns[3].opened = false;
+	local.state.reigns[3].opened = false;
 	hooks_turn(hooks);
 	ok(is_idle(), "nobody is primary before it is read-write");
-	agent.state.reigns[3].opened = true;
+	local.state.reigns[3].opened = true;
 	hooks_turn(hooks);
 	turn_until(is_idle);
 	is_text(written(), "new-primary\n", "two others among themselves");
@@ -378,11 +374,11 @@ main(void)
 		return 1;
 	}
 	uv_loop_init(&loop);
-	agent.loop = &loop;
-	snprintf(agent.conf.cluster, sizeof(agent.conf.cluster), "sales");
-	snprintf(agent.conf.node, sizeof(agent.conf.node), "n2");
-	snprintf(agent.conf.file, sizeof(agent.conf.file), "/etc/f.conf");
-	hooks = hooks_new(&agent);
+	local.loop = &loop;
+	snprintf(local.conf.cluster, sizeof(local.conf.cluster), "sales");
+	snprintf(local.conf.node, sizeof(local.conf.node), "n2");
+	snprintf(local.conf.file, sizeof(local.conf.file), "/etc/f.conf");
+	hooks = hooks_new(&local);
 	test_off();
 	test_order();
 	test_veto();

@@ -105,12 +105,13 @@ read_again(void)
 	const char *key;
 	size_t at = 0, changes = 0;
 
-	if (conf_read(&conf, agent.conf.file, errmsg) != 0 ||
+	if (conf_read(&conf, agent.local.conf.file, errmsg) != 0 ||
 	    conf_check(&conf, errmsg) != 0) {
 		log_error("conf", "%s; nothing was changed", errmsg);
 		return;
 	}
-	while ((key = conf_next_change(&agent.conf, &conf, &at)) != NULL) {
+	while (
+	    (key = conf_next_change(&agent.local.conf, &conf, &at)) != NULL) {
 		changes++;
 		if (conf_is_live(key))
 			log_info("conf", "\"%s\" has changed and is in force",
@@ -123,7 +124,7 @@ read_again(void)
 	if (changes == 0)
 		log_info("conf", "\"%s\" was read again, nothing has changed",
 		    conf.file);
-	conf_take_live(&agent.conf, &conf);
+	conf_take_live(&agent.local.conf, &conf);
 	if (log_level_parse(conf.log_level, &level) == 0 && !debugging)
 		log_set_level(level);
 }
@@ -206,9 +207,9 @@ run(const struct conf *conf, char **argv)
 	notify_ready();
 	notify_alive(loop);
 	uv_run(loop, UV_RUN_DEFAULT);
-	peers_flush(agent.peers);
-	hooks_free(agent.hooks);
-	raftio_free(agent.raftio);
+	peers_flush(agent.local.peers);
+	hooks_free(agent.server.hooks);
+	raftio_free(agent.local.raftio);
 	control_stop(agent.control);
 	leave_execute(agent.leave);
 	found_forget(conf);		/* what it was detached from */
@@ -300,12 +301,12 @@ main(int argc, char **argv)
 	}
 	if (take_lock(&conf) != 0)
 		return EXIT_BAD_CONFIG;
-	find_program("failover-guard", agent.guard_program,
-	    sizeof(agent.guard_program));
+	find_program("failover-guard", agent.server.guard_program,
+	    sizeof(agent.server.guard_program));
 	find_program("failover-provision", agent.provision_program,
 	    sizeof(agent.provision_program));
-	find_program("failover-copy", agent.copy_program,
-	    sizeof(agent.copy_program));
+	find_program("failover-copy", agent.server.copy_program,
+	    sizeof(agent.server.copy_program));
 	(void)cgroup_enter();
 	go_first();
 	return run(&conf, argv);

@@ -86,7 +86,7 @@ errand_done(uv_work_t *req, int status)
 		paused(pooler, errand);
 	else {
 		/* What did not succeed is tried again, but not at once. */
-		pooler->retry_at = monotime_add_ms(agent->now, RETRY_MS);
+		pooler->retry_at = monotime_add_ms(agent->local.now, RETRY_MS);
 		pooler->holding = !work->over;
 	}
 	if (work->task == POOLER_POINT && work->reached == work->count) {
@@ -96,15 +96,15 @@ errand_done(uv_work_t *req, int status)
 		    " and go on" : "");
 	}
 	free(errand);
-	agent_say(agent);
+	local_ask_turn(&agent->local, TURN_REPORT);
 }
 
 static void
 begin(struct agent *agent, enum pooler_task task, uint64_t id,
     int64_t timeout_ms, bool take_back)
 {
-	const struct reign *reign = state_reign(&agent->state);
-	const struct member *primary = state_member(&agent->state,
+	const struct reign *reign = state_reign(&agent->local.state);
+	const struct member *primary = state_member(&agent->local.state,
 	    reign->primary_id);
 	struct errand *errand = calloc(1, sizeof(*errand));
 	struct pooler_work *work;
@@ -122,13 +122,14 @@ begin(struct agent *agent, enum pooler_task task, uint64_t id,
 	work->look_ms = task == POOLER_PAUSE && id == 0 ? timeout_ms :
 	    POOLER_CONNECT_MS;
 	snprintf(work->admin, sizeof(work->admin), "%s",
-	    agent->conf.pgbouncer_admin);
+	    agent->local.conf.pgbouncer_admin);
 	snprintf(work->databases, sizeof(work->databases), "%s",
-	    agent->conf.pgbouncer_databases);
+	    agent->local.conf.pgbouncer_databases);
 	snprintf(work->ini, sizeof(work->ini), "%s",
-	    agent->conf.pgbouncer_ini);
-	snprintf(work->node, sizeof(work->node), "%s", agent->conf.node);
-	join_path(agent, work->marker, sizeof(work->marker), MARKER);
+	    agent->local.conf.pgbouncer_ini);
+	snprintf(work->node, sizeof(work->node), "%s", agent->local.conf.node);
+	conf_state_path(
+	    &agent->local.conf, work->marker, sizeof(work->marker), MARKER);
 	if (task == POOLER_POINT && (primary == NULL || conf_split_address(
 	    primary->pg_address, "5432", work->host, sizeof(work->host),
 	    work->port, sizeof(work->port), errmsg) != 0)) {
@@ -136,7 +137,7 @@ begin(struct agent *agent, enum pooler_task task, uint64_t id,
 		return;
 	}
 	errand->req.data = errand;
-	agent->pooler.working = uv_queue_work(agent->loop, &errand->req,
+	agent->pooler.working = uv_queue_work(agent->local.loop, &errand->req,
 	    errand_run, errand_done) == 0;
 	if (!agent->pooler.working)
 		free(errand);
@@ -148,7 +149,7 @@ begin(struct agent *agent, enum pooler_task task, uint64_t id,
 static const struct job *
 switchover_under_way(const struct agent *agent)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	uint32_t i;
 
 	for (i = 0; i < state->job_count; i++)
@@ -169,9 +170,9 @@ look_back(struct agent *agent)
 	if (pooler->looked_back)
 		return;
 	pooler->looked_back = true;
-	join_path(agent, marker, sizeof(marker), MARKER);
+	conf_state_path(&agent->local.conf, marker, sizeof(marker), MARKER);
 	pooler->holding = access(marker, F_OK) == 0;
-	pooler->held_since = agent->now;
+	pooler->held_since = agent->local.now;
 }
 
 static void
@@ -181,8 +182,8 @@ pause_for(struct agent *agent, const struct job *job, int64_t timeout_ms,
 	struct pooler *pooler = &agent->pooler;
 
 	pooler->holding = true;
-	pooler->held_since = agent->now;
-	pooler->pause_at = monotime_add_ms(agent->now, EVERY_MS);
+	pooler->held_since = agent->local.now;
+	pooler->pause_at = monotime_add_ms(agent->local.now, EVERY_MS);
 	begin(agent, POOLER_PAUSE, job->step_index, timeout_ms, take_back);
 }
 
@@ -191,7 +192,7 @@ static bool
 pause_turn(struct agent *agent, const struct job *job)
 {
 	struct pooler *pooler = &agent->pooler;
-	int64_t wait_ms = agent->state.settings.pause_wait_ms, left_ms;
+	int64_t wait_ms = agent->local.state.settings.pause_wait_ms, left_ms;
 	bool news = pooler->pausing_step != job->step_index;
 
 	if (news) {
@@ -201,10 +202,10 @@ pause_turn(struct agent *agent, const struct job *job)
 		    pooler->holding)
 			pooler->paused_step = job->step_index;
 		else if (job->id != pooler->pausing_job)
-			pooler->pause_at = agent->now;
+			pooler->pause_at = agent->local.now;
 		pooler->pausing_job = job->id;
 		pooler->pausing_step = job->step_index;
-		pooler->pausing_since = agent->now;
+		pooler->pausing_since = agent->local.now;
 	}
 	if (job->step == JOB_STEP_STOP) {
 		/* They were let go just when the coordinator had decided. */
@@ -212,17 +213,17 @@ pause_turn(struct agent *agent, const struct job *job)
 			pause_for(agent, job, ATTEMPT_MS, false);
 		return pooler->holding;
 	}
-	left_ms = wait_ms - monotime_diff_ms(agent->now,
+	left_ms = wait_ms - monotime_diff_ms(agent->local.now,
 	    pooler->pausing_since);
 	if (pooler->paused_step == job->step_index) {
-		if (left_ms > ATTEMPT_MS && monotime_diff_ms(agent->now,
+		if (left_ms > ATTEMPT_MS && monotime_diff_ms(agent->local.now,
 		    pooler->held_since) > HOLD_MS) {
 			pooler->paused_step = 0;
 			begin(agent, POOLER_RESUME, 0, POOLER_CONNECT_MS,
 			    false);
 		}
 	} else if (left_ms <= ATTEMPT_MS ||
-	    !monotime_before(agent->now, pooler->pause_at))
+	    !monotime_before(agent->local.now, pooler->pause_at))
 		pause_for(agent, job, wait_ms < ATTEMPT_MS ? wait_ms :
 		    ATTEMPT_MS, left_ms > ATTEMPT_MS);
 	return true;
@@ -237,13 +238,14 @@ hold_for_failover(struct agent *agent)
 {
 	struct pooler *pooler = &agent->pooler;
 
-	if (pooler->holding || agent->leaving || pooler->tried_epoch == 0 ||
+	if (pooler->holding || agent->local.leaving ||
+	    pooler->tried_epoch == 0 ||
 	    pooler->lost_epoch == pooler->tried_epoch ||
-	    agent->state.settings.pause_wait_ms == 0)
+	    agent->local.state.settings.pause_wait_ms == 0)
 		return;
 	pooler->lost_epoch = pooler->tried_epoch;
 	pooler->holding = true;
-	pooler->held_since = agent->now;
+	pooler->held_since = agent->local.now;
 	begin(agent, POOLER_PAUSE, 0, ATTEMPT_MS, false);
 }
 
@@ -251,28 +253,29 @@ void
 pooler_turn(struct agent *agent)
 {
 	struct pooler *pooler = &agent->pooler;
-	const struct settings *settings = &agent->state.settings;
-	const struct reign *reign = state_reign(&agent->state);
+	const struct settings *settings = &agent->local.state.settings;
+	const struct reign *reign = state_reign(&agent->local.state);
 	const struct job *job = switchover_under_way(agent);
 	bool late;
 
-	if (agent->conf.pgbouncer_admin[0] == '\0' || reign == NULL ||
+	if (agent->local.conf.pgbouncer_admin[0] == '\0' || reign == NULL ||
 	    pooler->working)
 		return;
 	look_back(agent);
 	if (job == NULL)
 		memset(pooler->waits_for, 0, sizeof(pooler->waits_for));
-	late = pooler->holding && (monotime_diff_ms(agent->now,
+	late = pooler->holding && (monotime_diff_ms(agent->local.now,
 	    pooler->held_since) >= settings->promote_timeout_ms ||
 	    (!monotime_is_never(pooler->leaving) && monotime_diff_ms(
-	    agent->now, pooler->leaving) >= LEAVING_MS));
+	    agent->local.now, pooler->leaving) >= LEAVING_MS));
 	/* The own log may end at a time when another one was primary. */
-	if (agent_is_behind(agent) || state_phase(&agent->state) !=
-	    REIGN_OPEN) {
-		if (late && !monotime_before(agent->now, pooler->retry_at))
+	if (local_is_behind(&agent->local) ||
+	    state_phase(&agent->local.state) != REIGN_OPEN) {
+		if (late &&
+		    !monotime_before(agent->local.now, pooler->retry_at))
 			begin(agent, POOLER_RESUME, 0, POOLER_CONNECT_MS,
 			    false);
-		else if (!agent_is_behind(agent))
+		else if (!local_is_behind(&agent->local))
 			hold_for_failover(agent);
 		return;
 	}
@@ -280,7 +283,7 @@ pooler_turn(struct agent *agent)
 		return;
 	if ((pooler->holding || pooler->pointed_epoch != reign->epoch) &&
 	    (pooler->tried_epoch != reign->epoch ||
-	    !monotime_before(agent->now, pooler->retry_at))) {
+	    !monotime_before(agent->local.now, pooler->retry_at))) {
 		pooler->tried_epoch = reign->epoch;
 		begin(agent, POOLER_POINT, reign->epoch, POOLER_CONNECT_MS,
 		    false);
@@ -293,7 +296,7 @@ pooler_let_go(struct agent *agent)
 	struct pooler *pooler = &agent->pooler;
 
 	if (pooler->holding && monotime_is_never(pooler->leaving))
-		pooler->leaving = agent->now;
+		pooler->leaving = agent->local.now;
 	return !pooler->holding;
 }
 
@@ -302,7 +305,7 @@ pooler_fill_report(const struct agent *agent, struct report *report)
 {
 	const struct pooler *pooler = &agent->pooler;
 
-	report->has_poolers = agent->conf.pgbouncer_admin[0] != '\0';
+	report->has_poolers = agent->local.conf.pgbouncer_admin[0] != '\0';
 	if (!report->has_poolers)
 		return;
 	report->paused_step = pooler->paused_step;

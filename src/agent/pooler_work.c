@@ -186,7 +186,7 @@ write_marker(struct pooler_work *work, const struct console *consoles,
 		left++;
 	}
 	if (fclose(out) == 0)
-		rc = left > 0 ? join_write_file(work->marker, text,
+		rc = left > 0 ? file_write_text(work->marker, text,
 		    work->errmsg) : unlink(work->marker);
 	free(text);
 	return rc;

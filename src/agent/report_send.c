@@ -21,21 +21,21 @@
 static void
 fill_guard(const struct agent *agent, struct report *report)
 {
-	const struct node *node = &agent->node;
+	const struct server *node = &agent->server;
 
 	report->guard_present = node->guarded;
 	if (node->guarded) {
 		report->guard_features = node->status.features;
-		report->guard_margin_ms = fence_margin_ms(agent);
+		report->guard_margin_ms = fence_margin_ms(&agent->lease);
 		report->watchdog_missing = node->armed &&
-		    agent->conf.watchdog[0] != '\0' &&
+		    agent->local.conf.watchdog[0] != '\0' &&
 		    node->status.state == GUARD_RUNNING &&
 		    (node->status.features & GUARD_HAS_WATCHDOG) == 0;
 	}
-	report->pg_state = (uint8_t)guarded_state(agent);
+	report->pg_state = (uint8_t)guarded_state(&agent->server);
 	report->postmaster_died = node->died;
 	report->died_epoch = node->released_epoch;
-	report->ended_ms = record_elapsed_ms(agent->now, node->ended_at);
+	report->ended_ms = record_elapsed_ms(agent->local.now, node->ended_at);
 	report->ended_hung = node->ended_hung;
 	report->released = node->released_epoch != 0;
 	if (!node->guarded && node->control_known) {
@@ -46,7 +46,7 @@ fill_guard(const struct agent *agent, struct report *report)
 			report->timeline = node->control.timeline;
 	}
 	/* The answer is given only once the promise is on disk. */
-	if (raftio_kept_promise(agent->raftio) >= node->seal.sealed_epoch)
+	if (raftio_kept_promise(agent->local.raftio) >= node->seal.sealed_epoch)
 		report->sealed_epoch = node->seal.sealed_epoch;
 	report->has_position = node->seal.has_position;
 	report->position = node->seal.position;
@@ -58,21 +58,21 @@ fill_guard(const struct agent *agent, struct report *report)
 static void
 fill_lease(const struct agent *agent, struct report *report)
 {
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 
-	if (lease_holder_is_valid(&agent->holder, agent->now)) {
-		report->lease_epoch = agent->holder.epoch;
+	if (lease_holder_is_valid(&agent->lease.holder, agent->local.now)) {
+		report->lease_epoch = agent->lease.holder.epoch;
 		report->lease_left_ms = (uint32_t)monotime_diff_ms(
-		    agent->holder.deadline, agent->now);
+		    agent->lease.holder.deadline, agent->local.now);
 	}
-	report->primary_silence_ms = (uint32_t)monotime_diff_ms(agent->now,
-	    agent->primary_heard);
+	report->primary_silence_ms = (uint32_t)monotime_diff_ms(
+	    agent->local.now, agent->lease.primary_heard);
 	report->primary_port = agent->primary_port;
-	report->primary_heard = agent->voter.heard_position;
+	report->primary_heard = agent->lease.voter.heard_position;
 	/* A state behind the own log may not know of a longer lease. */
-	report->clear = reign != NULL && !agent_is_behind(agent) &&
-	    lease_voter_is_clear(&agent->voter, reign->epoch,
-	    (uint32_t)agent->state.lease_longest_ms, agent->now);
+	report->clear = reign != NULL && !local_is_behind(&agent->local) &&
+	    lease_voter_is_clear(&agent->lease.voter, reign->epoch,
+	    (uint32_t)agent->local.state.lease_longest_ms, agent->local.now);
 }
 
 void
@@ -81,33 +81,34 @@ say_report(struct agent *agent, struct report *report)
 	const struct member *self;
 
 	memset(report, 0, sizeof(*report));
-	if (agent->probe != NULL)
-		probe_fill_report(agent->probe, agent->now, report);
-	report->member_id = agent_self(agent);
-	self = state_member(&agent->state, report->member_id);
+	if (agent->server.probe != NULL)
+		probe_fill_report(
+		    agent->server.probe, agent->local.now, report);
+	report->member_id = local_self(&agent->local);
+	self = state_member(&agent->local.state, report->member_id);
 	report->incarnation = self != NULL ? self->incarnation : 0;
-	report->agent_start_ns = agent->start_ns;
-	report->store_generation = raftio_store_generation(agent->raftio);
+	report->agent_start_ns = agent->local.start_ns;
+	report->store_generation = raftio_store_generation(agent->local.raftio);
 	report->level = LEVEL_NEWEST;
 	snprintf(report->agent_version, sizeof(report->agent_version), "%s",
 	    FAILOVERD_VERSION);
-	report->applied_index = agent->state.applied;
-	report->leaving = agent->leaving;
+	report->applied_index = agent->local.state.applied;
+	report->leaving = agent->local.leaving;
 	pooler_fill_report(agent, report);
 	secrets_fill_report(agent, report);
 	certificate_fill_report(agent, report);
-	report->promise = raftio_kept_promise(agent->raftio);
-	if (agent->conf.has_postgresql)
+	report->promise = raftio_kept_promise(agent->local.raftio);
+	if (agent->local.conf.has_postgresql)
 		fill_guard(agent, report);
 	else
 		report->pg_state = PG_ABSENT;
 	fill_lease(agent, report);
-	execute_fill_report(agent->execute, report);
-	if (raftio_halted(agent->raftio) != NULL)
+	execute_fill_report(agent->server.execute, report);
+	if (raftio_halted(agent->local.raftio) != NULL)
 		snprintf(report->message, sizeof(report->message), "%.200s",
-		    raftio_halted(agent->raftio));
+		    raftio_halted(agent->local.raftio));
 	check_fill_report(agent, report);
-	disks_fill_report(agent, report);
+	disks_fill_report(&agent->server.disks, report);
 	sight_fill_report(agent, &report->more);
 }
 
@@ -121,17 +122,17 @@ note(struct agent *agent, const struct report *report, const char *format,
 	char text[TEXT_MAX_LEN + 1];
 	va_list ap;
 
-	if (!raftio_is_leader(agent->raftio))
+	if (!raftio_is_leader(agent->local.raftio))
 		return;
 	va_start(ap, format);
 	vsnprintf(text, sizeof(text), format, ap);
 	va_end(ap);
 	memset(&command, 0, sizeof(command));
 	command.type = CMD_EVENT;
-	command.time_us = agent_wall_us();
+	command.time_us = clock_wall_us();
 	snprintf(command.why, sizeof(command.why), "%s: %.200s",
-	    state_name(report->member_id, &agent->state), text);
-	raftio_propose(agent->raftio, &command, NULL, NULL);
+	    state_name(report->member_id, &agent->local.state), text);
+	raftio_propose(agent->local.raftio, &command, NULL, NULL);
 }
 
 static void
@@ -179,7 +180,7 @@ static bool
 is_told(const struct agent *agent, const struct report *report,
     const char *what, int64_t within_us)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	char text[EVENT_TEXT_MAX + 1];
 	uint32_t i;
 
@@ -187,7 +188,7 @@ is_told(const struct agent *agent, const struct report *report,
 	    state), what);
 	for (i = 0; i < EVENTS_MAX; i++)
 		if (strcmp(state->events[i].text, text) == 0 &&
-		    state->events[i].time_us > agent_wall_us() - within_us)
+		    state->events[i].time_us > clock_wall_us() - within_us)
 			return true;
 	return false;
 }
@@ -196,7 +197,7 @@ is_told(const struct agent *agent, const struct report *report,
 static void
 note_news(struct agent *agent, const struct report *report)
 {
-	const struct hearing *hearing = view_of(&agent->view,
+	const struct hearing *hearing = view_of(&agent->coordinator.view,
 	    report->member_id);
 	const struct report *before;
 
@@ -227,21 +228,21 @@ void
 say_hear(struct agent *agent, const struct report *report)
 {
 	note_news(agent, report);
-	state_hear(&agent->view, report, agent->now);
+	state_hear(&agent->coordinator.view, report, agent->local.now);
 }
 
 void
 say_send(struct agent *agent)
 {
 	static uint8_t memory[sizeof(struct report) * 2];
-	uint32_t coordinator = agent_coordinator(agent);
+	uint32_t coordinator = local_coordinator(&agent->local);
 	struct report report;
 	struct buf buf;
 
-	if (agent_self(agent) == 0 || coordinator == 0)
+	if (local_self(&agent->local) == 0 || coordinator == 0)
 		return;
 	say_report(agent, &report);
-	if (coordinator == agent_self(agent)) {
+	if (coordinator == local_self(&agent->local)) {
 		say_hear(agent, &report);
 		return;
 	}
@@ -249,20 +250,21 @@ say_send(struct agent *agent)
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_report(&buf, &report);
 	if (!buf.failed)
-		(void)agent_send(agent, coordinator, FRAME_REPORT, buf.data,
-		    buf.len);
+		(void)local_send(&agent->local, coordinator, FRAME_REPORT,
+		    buf.data, buf.len);
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_more(&buf, &report.more);
 	if (!buf.failed)
-		(void)agent_send(agent, coordinator, FRAME_MORE, buf.data,
-		    buf.len);
+		(void)local_send(
+		    &agent->local, coordinator, FRAME_MORE, buf.data, buf.len);
 }
 
 void
 say_heard(struct agent *agent, const char *from, const uint8_t *data,
     size_t len)
 {
-	const struct member *member = state_member_named(&agent->state, from);
+	const struct member *member =
+	    state_member_named(&agent->local.state, from);
 	const struct hearing *hearing;
 	struct report report;
 	struct reader reader;
@@ -277,9 +279,9 @@ say_heard(struct agent *agent, const char *from, const uint8_t *data,
 		return;
 	standing_heard(agent, report.member_id, report.agent_start_ns,
 	    report.store_generation);
-	if (!raftio_is_leader(agent->raftio))
+	if (!raftio_is_leader(agent->local.raftio))
 		return;
-	hearing = view_of(&agent->view, report.member_id);
+	hearing = view_of(&agent->coordinator.view, report.member_id);
 	/* The frame behind this one says what has changed of it. */
 	if (hearing != NULL &&
 	    hearing->report.agent_start_ns == report.agent_start_ns)
@@ -287,7 +289,7 @@ say_heard(struct agent *agent, const char *from, const uint8_t *data,
 	news = hearing == NULL || report_tells_news(&report,
 	    &hearing->report);
 	say_hear(agent, &report);
-	agent_heard(agent, news);
+	local_ask_turn(&agent->local, news ? TURN_STEP : TURN_ROUTINE);
 }
 
 /* ---- the primary, seen from here ---- */
@@ -302,15 +304,15 @@ port_answered(void *arg, int answer)
 		log_info("look", "the primary's PostgreSQL port %s",
 		    port_answer_name((unsigned)answer));
 	agent->primary_port = (uint8_t)answer;
-	agent_say(agent);
+	local_ask_turn(&agent->local, TURN_REPORT);
 }
 
 /* Silence after which the primary is suspected from here. */
 static int64_t
 detect_ms(const struct agent *agent)
 {
-	return pace_detect_ms(&agent->pace, &agent->state.settings,
-	    agent->now);
+	return pace_detect_ms(&agent->lease.pace, &agent->local.state.settings,
+	    agent->local.now);
 }
 
 /* A port that says nothing is known to be silent when its agent is. */
@@ -330,15 +332,15 @@ port_patience_ms(int64_t silence_ms, int64_t most_ms)
 static bool
 has_no_reason_to_look(const struct agent *agent)
 {
-	return !raft_is_voter(&raftio_raft(agent->raftio)->config,
-	    agent_self(agent)) && (agent->probe == NULL ||
-	    agent->looked.receiver_streaming);
+	return !raft_is_voter(&raftio_raft(agent->local.raftio)->config,
+	    local_self(&agent->local)) && (agent->server.probe == NULL ||
+	    agent->server.looked.receiver_streaming);
 }
 
 static void
 look_at_port(struct agent *agent, int64_t silence_ms)
 {
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 	const struct member *primary;
 
 	if (reign == NULL || reign->epoch != agent->primary_heard_epoch)
@@ -348,11 +350,11 @@ look_at_port(struct agent *agent, int64_t silence_ms)
 		agent->primary_port = PORT_NOT_TRIED;
 		return;
 	}
-	primary = state_member(&agent->state, reign->primary_id);
+	primary = state_member(&agent->local.state, reign->primary_id);
 	if (agent->port_asking || primary == NULL ||
-	    primary->id == agent_self(agent))
+	    primary->id == local_self(&agent->local))
 		return;
-	if (probe_port(agent->loop, primary->pg_address, port_patience_ms(
+	if (probe_port(agent->local.loop, primary->pg_address, port_patience_ms(
 	    silence_ms, detect_ms(agent)), port_answered, agent) == 0)
 		agent->port_asking = true;
 }
@@ -360,8 +362,8 @@ look_at_port(struct agent *agent, int64_t silence_ms)
 void
 say_silence(struct agent *agent)
 {
-	int64_t silence_ms = monotime_diff_ms(agent->now,
-	    agent->primary_heard);
+	int64_t silence_ms = monotime_diff_ms(agent->local.now,
+	    agent->lease.primary_heard);
 	bool silent = silence_ms >= detect_ms(agent);
 
 	/* Not with the next beat: by then it may have to be known. */
@@ -376,16 +378,16 @@ say_silence(struct agent *agent)
 void
 say_look_at_primary(struct agent *agent)
 {
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 
 	if (reign == NULL)
 		return;
 	sight_beat(agent);
 	if (reign->epoch != agent->primary_heard_epoch) {
 		agent->primary_heard_epoch = reign->epoch;
-		agent->primary_heard = agent->now;
+		agent->lease.primary_heard = agent->local.now;
 		agent->primary_port = PORT_NOT_TRIED;
 	}
-	look_at_port(agent, monotime_diff_ms(agent->now,
-	    agent->primary_heard));
+	look_at_port(agent, monotime_diff_ms(agent->local.now,
+	    agent->lease.primary_heard));
 }

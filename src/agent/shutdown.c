@@ -51,13 +51,14 @@ static void
 enter(struct leave *leave, enum phase phase)
 {
 	leave->phase = phase;
-	leave->since = leave->agent->now;
+	leave->since = leave->agent->local.now;
 }
 
 static bool
 is_late(const struct leave *leave, int64_t limit_ms)
 {
-	return monotime_diff_ms(leave->agent->now, leave->since) > limit_ms;
+	return monotime_diff_ms(leave->agent->local.now, leave->since) >
+	    limit_ms;
 }
 
 /* ---- leaving ---- */
@@ -65,30 +66,31 @@ is_late(const struct leave *leave, int64_t limit_ms)
 static bool
 is_serving(const struct agent *agent)
 {
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 
-	return reign != NULL && reign->primary_id == agent_self(agent) &&
-	    state_phase(&agent->state) == REIGN_OPEN &&
-	    guarded_is_running(agent) && agent->node.armed &&
-	    fence_may_write(agent, reign->epoch);
+	return reign != NULL &&
+	    reign->primary_id == local_self(&agent->local) &&
+	    state_phase(&agent->local.state) == REIGN_OPEN &&
+	    guarded_is_running(&agent->server) && agent->server.armed &&
+	    fence_may_write(&agent->lease, reign->epoch);
 }
 
 /* Does the primary wait for this node's acknowledgements, or may it? */
 static bool
 is_in_set(const struct agent *agent)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	const struct reign *reign = state_reign(state);
 	uint8_t i;
 
-	if (reign == NULL || reign->primary_id == agent_self(agent) ||
-	    agent_coordinator(agent) == 0)
+	if (reign == NULL || reign->primary_id == local_self(&agent->local) ||
+	    local_coordinator(&agent->local) == 0)
 		return false;
 	/* Who is to be primary may need this node's answers, or name it. */
 	if (state_phase(state) != REIGN_OPEN)
 		return true;
 	for (i = 0; i < state->sync.count; i++)
-		if (state->sync.names[i].member_id == agent_self(agent))
+		if (state->sync.names[i].member_id == local_self(&agent->local))
 			return true;
 	return !state->sync_settled;
 }
@@ -109,15 +111,17 @@ static void
 look_at_hand_over(struct leave *leave)
 {
 	const struct agent *agent = leave->agent;
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 	/* It need not be started as a standby only to be stopped again. */
-	bool over = reign != NULL && !agent->node.guarded &&
-	    reign->primary_id != agent_self(agent);
+	bool over = reign != NULL && !agent->server.guarded &&
+	    reign->primary_id != local_self(&agent->local);
 	/* No majority hears it: nobody could take over, or somebody will. */
-	bool unheard = reign != NULL && reign->primary_id ==
-	    agent_self(agent) && state_phase(&agent->state) == REIGN_OPEN &&
-	    monotime_diff_ms(agent->now, agent->holder.majority_heard) >
-	    agent->state.settings.detect_ms;
+	bool unheard = reign != NULL &&
+	    reign->primary_id == local_self(&agent->local) &&
+	    state_phase(&agent->local.state) == REIGN_OPEN &&
+	    monotime_diff_ms(
+		agent->local.now, agent->lease.holder.majority_heard) >
+		agent->local.state.settings.detect_ms;
 
 	if (!leave->answered && unheard) {
 		log_warning("stop", "no hand-over: no majority answers");
@@ -149,7 +153,7 @@ static void
 look_at_stop(struct leave *leave)
 {
 	struct agent *agent = leave->agent;
-	bool down = execute_shut_down(agent->execute);
+	bool down = execute_shut_down(agent->server.execute);
 
 	/* Clients of a PgBouncer that stays paused would wait for ever. */
 	if (down && !pooler_let_go(agent) &&
@@ -157,8 +161,8 @@ look_at_stop(struct leave *leave)
 		return;
 	/* The release and the last report must be on their way. */
 	if (down && !agent->say_at_once) {
-		if ((agent->holder.epoch == 0 || !agent->node.armed) &&
-		    (!raftio_is_leader(agent->raftio) ||
+		if ((agent->lease.holder.epoch == 0 || !agent->server.armed) &&
+		    (!raftio_is_leader(agent->local.raftio) ||
 		    is_late(leave, TRANSFER_DEADLINE_MS)))
 			agent_stop(agent, 0);
 		return;
@@ -167,7 +171,7 @@ look_at_stop(struct leave *leave)
 		return;
 	if (is_late(leave, STOP_DEADLINE_MS)) {
 		log_error("stop", "PostgreSQL did not stop in time");
-		guarded_kill(agent, "this node is leaving");
+		guarded_kill(&agent->server, "this node is leaving");
 		agent_stop(agent, 1);
 	}
 }
@@ -208,10 +212,11 @@ static void
 look_at_idle(struct leave *leave)
 {
 	struct agent *agent = leave->agent;
-	const char *busy = execute_busy(agent->execute);
+	const char *busy = execute_busy(agent->server.execute);
 	char text[ERRMSG_MAX];
 
-	if (busy != NULL || agent->killing || agent->node.writing_kill_time) {
+	if (busy != NULL || agent->server.killing ||
+	    agent->server.writing_kill_time) {
 		if (!is_late(leave, IDLE_DEADLINE_MS))
 			return;
 		snprintf(text, sizeof(text), "\"%.200s\" is under way; ask "
@@ -220,12 +225,12 @@ look_at_idle(struct leave *leave)
 		give_up(leave, text);
 		return;
 	}
-	if (raftio_is_leader(agent->raftio) &&
+	if (raftio_is_leader(agent->local.raftio) &&
 	    !is_late(leave, TRANSFER_DEADLINE_MS))
 		return;
 	/* Stops the loop: run() in failoverd.c comes back to us. */
 	enter(leave, PHASE_EXECUTE);
-	uv_stop(agent->loop);
+	uv_stop(agent->local.loop);
 }
 
 const char *
@@ -259,7 +264,7 @@ on_look(uv_timer_t *timer)
 {
 	struct leave *leave = timer->data;
 
-	leave->agent->now = monotime_now();
+	leave->agent->local.now = monotime_now();
 	switch (leave->phase) {
 	case PHASE_HAND_OVER:
 		look_at_hand_over(leave);
@@ -299,7 +304,7 @@ leave_new(struct agent *agent, char **argv)
 	    strcmp(leave->program + len - (sizeof(deleted) - 1),
 	    deleted) == 0)
 		leave->program[len - (ssize_t)(sizeof(deleted) - 1)] = '\0';
-	uv_timer_init(agent->loop, &leave->timer);
+	uv_timer_init(agent->local.loop, &leave->timer);
 	leave->timer.data = leave;
 	return leave;
 }
@@ -309,14 +314,14 @@ leave_begin(struct leave *leave, const char *why)
 {
 	struct agent *agent = leave->agent;
 
-	if (agent->leaving)
+	if (agent->local.leaving)
 		return;
 	log_info("stop", "asked to leave (%s)", why);
-	agent->leaving = true;
-	agent->now = monotime_now();
-	agent_say(agent);
+	agent->local.leaving = true;
+	agent->local.now = monotime_now();
+	local_ask_turn(&agent->local, TURN_REPORT);
 	leave->answered = true;
-	if (is_serving(agent) && state_data_members(&agent->state) > 1) {
+	if (is_serving(agent) && state_data_members(&agent->local.state) > 1) {
 		leave->answered = false;
 		log_info("stop", "asking for a switchover first");
 		control_ask(agent->control, "switchover", handed_over, leave);
@@ -330,19 +335,19 @@ leave_replace(struct leave *leave)
 {
 	extern char **environ;
 	const char *argv[] = { leave->program, "-t", "-c",
-		leave->agent->conf.file, NULL };
+		leave->agent->local.conf.file, NULL };
 	const char *const *env = (const char *const *)environ;
 	struct child_spec spec = { .argv = argv, .env = env,
 	    .timeout_ms = CHECK_DEADLINE_MS, .done = checked, .arg = leave };
 	char errmsg[ERRMSG_MAX];
 
-	if (leave->agent->leaving || leave->phase != PHASE_NONE)
+	if (leave->agent->local.leaving || leave->phase != PHASE_NONE)
 		return;
 	leave->failure[0] = '\0';
 	log_info("start", "asked to become \"%s\"", leave->program);
-	leave->agent->now = monotime_now();
+	leave->agent->local.now = monotime_now();
 	enter(leave, PHASE_CHECK);
-	leave->child = child_start(leave->agent->loop, &spec, errmsg);
+	leave->child = child_start(leave->agent->local.loop, &spec, errmsg);
 	if (leave->child == NULL) {
 		give_up(leave, errmsg);
 		return;

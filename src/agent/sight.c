@@ -27,15 +27,15 @@ struct sights {
 static bool
 is_calm(const struct agent *agent)
 {
-	if (state_phase(&agent->state) != REIGN_OPEN)
+	if (state_phase(&agent->local.state) != REIGN_OPEN)
 		return false;
 	/* Who has no vote hears of no lease. */
-	if (!raft_is_voter(&raftio_raft(agent->raftio)->config,
-	    agent_self(agent)))
-		return agent_coordinator(agent) != 0;
+	if (!raft_is_voter(&raftio_raft(agent->local.raftio)->config,
+	    local_self(&agent->local)))
+		return local_coordinator(&agent->local) != 0;
 	return agent->primary_port == PORT_ANSWERS ||
-	    monotime_diff_ms(agent->now, agent->primary_heard) <
-	    agent->state.settings.detect_ms / 2;
+	    monotime_diff_ms(agent->local.now, agent->lease.primary_heard) <
+	    agent->local.state.settings.detect_ms / 2;
 }
 
 static void
@@ -46,13 +46,13 @@ answered(void *arg, int answer)
 	uint32_t asked_id = watch->asked_id;
 
 	watch->asked_id = 0;
-	agent->now = monotime_now();
+	agent->local.now = monotime_now();
 	if (!reach_note(&watch->log, asked_id, (uint8_t)answer,
-	    is_calm(agent), agent->now))
+	    is_calm(agent), agent->local.now))
 		return;
 	log_info("look", "PostgreSQL of %s %s", state_name(asked_id,
-	    &agent->state), port_answer_name((unsigned)answer));
-	agent_say(agent);
+	    &agent->local.state), port_answer_name((unsigned)answer));
+	local_ask_turn(&agent->local, TURN_REPORT);
 }
 
 void
@@ -68,17 +68,17 @@ sight_beat(struct agent *agent)
 		watch->agent = agent;
 		agent->sights = watch;
 	}
-	if (raftio_is_leader(agent->raftio))
-		(void)reach_suspect(&watch->log, &agent->state, &agent->view,
-		    agent->now);
-	if (watch->asked_id != 0 || agent_self(agent) == 0 ||
-	    monotime_diff_ms(agent->now, watch->looked) <
+	if (raftio_is_leader(agent->local.raftio))
+		(void)reach_suspect(&watch->log, &agent->local.state,
+		    &agent->coordinator.view, agent->local.now);
+	if (watch->asked_id != 0 || local_self(&agent->local) == 0 ||
+	    monotime_diff_ms(agent->local.now, watch->looked) <
 	    reach_pause_ms(&watch->log))
 		return;
-	watch->looked = agent->now;
-	member = state_member(&agent->state, reach_next(&watch->log,
-	    &agent->state, agent_self(agent)));
-	if (member != NULL && probe_port(agent->loop, member->pg_address,
+	watch->looked = agent->local.now;
+	member = state_member(&agent->local.state, reach_next(&watch->log,
+	    &agent->local.state, local_self(&agent->local)));
+	if (member != NULL && probe_port(agent->local.loop, member->pg_address,
 	    PATIENCE_MS, answered, watch) == 0)
 		watch->asked_id = member->id;
 }
@@ -87,21 +87,22 @@ void
 sight_fill_report(const struct agent *agent, struct report_more *more)
 {
 	if (agent->sights != NULL)
-		reach_tell(&agent->sights->log, agent->now, more);
+		reach_tell(&agent->sights->log, agent->local.now, more);
 }
 
 void
 sight_heard(struct agent *agent, const char *from, const uint8_t *data,
     size_t len)
 {
-	const struct member *member = state_member_named(&agent->state, from);
+	const struct member *member =
+	    state_member_named(&agent->local.state, from);
 	struct report_more more;
 	struct reader reader;
 
 	reader_init(&reader, data, len);
-	if (member == NULL || !raftio_is_leader(agent->raftio) ||
+	if (member == NULL || !raftio_is_leader(agent->local.raftio) ||
 	    wire_get_more(&reader, &more) != 0)
 		return;
-	if (state_hear_more(&agent->view, member->id, &more))
-		agent_heard(agent, true);
+	if (state_hear_more(&agent->coordinator.view, member->id, &more))
+		local_ask_turn(&agent->local, TURN_STEP);
 }

@@ -26,16 +26,6 @@
 
 #include "raftio_internal.h"
 
-monotime_t
-monotime_now(void)
-{
-	struct timespec ts;
-
-	if (clock_gettime(CLOCK_BOOTTIME, &ts) != 0)
-		abort();	/* no promise can be kept without a clock */
-	return (monotime_t){ (int64_t)ts.tv_sec * 1000000000 + ts.tv_nsec };
-}
-
 void
 raftio_release(struct raftio *raftio)
 {

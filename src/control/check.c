@@ -137,7 +137,7 @@ watch_done(struct agent *agent, const struct check_facts *facts)
 	checker->watched_well = facts->server_answered;
 	if (!facts->server_answered)
 		return;
-	checker->watched = agent->now;
+	checker->watched = agent->local.now;
 	check_judge(facts, findings);
 	checker->dangers = check_dangers(findings);
 	checker->slot_count = facts->slot_count;
@@ -147,7 +147,7 @@ watch_done(struct agent *agent, const struct check_facts *facts)
 			log_warning("check", "%s: %s. %s", check_name(id),
 			    findings[id].text, findings[id].fix);
 	if (checker->dangers != before)
-		agent_say(agent);
+		local_ask_turn(&agent->local, TURN_REPORT);
 }
 
 static void
@@ -263,7 +263,7 @@ rows_answered(void *arg, const char *error, int row_count, int column_count,
 			return;
 		}
 		take_rows(look, row_count, rows);
-		name_slot_member(&look->agent->state, facts);
+		name_slot_member(&look->agent->local.state, facts);
 		if (!look->recalls) {
 			keep_rows(look, row_count, rows);
 			check_conf_take(look->agent, facts, look->kept,
@@ -276,13 +276,13 @@ rows_answered(void *arg, const char *error, int row_count, int column_count,
 static void
 ask_server(struct look *look, bool often)
 {
-	struct probe *probe = look->agent->probe;
+	struct probe *probe = look->agent->server.probe;
 	char kept[CONF_PATH_MAX + 16];
 	const char *params[2] = { look->facts.owned_file, kept };
 
 	snprintf(kept, sizeof(kept), "%s/" POSTGRES_KEPT_CONF,
-	    look->agent->conf.state_dir);
-	look->asked_us = agent_wall_us();
+	    look->agent->local.conf.state_dir);
+	look->asked_us = clock_wall_us();
 	look->loaded_us = probe_loaded_us(probe);
 	look->recalls = often && can_recall(checker_of(look->agent),
 	    look->loaded_us);
@@ -310,12 +310,12 @@ take_disks(const struct agent *agent, struct check_facts *facts,
 	unsigned i;
 
 	memset(&own, 0, sizeof(own));
-	disks_fill_report(agent, &own);
+	disks_fill_report(&agent->server.disks, &own);
 	memcpy(facts->disk, from->disk, sizeof(facts->disk));
 	for (i = 0; i < SPACE_COUNT; i++)
 		facts->disk[i].space.fill_rate = own.space[i].fill_rate;
 	facts->wal_needed = from->wal_needed;
-	facts->disk_warn_ms = agent->state.settings.disk_warn_ms;
+	facts->disk_warn_ms = agent->local.state.settings.disk_warn_ms;
 }
 
 /* It stands still when the next file is the same for a while. */
@@ -423,8 +423,8 @@ start_workers(struct look *look, bool server, bool often)
 	struct checker *checker = checker_of(agent);
 	char errmsg[ERRMSG_MAX];
 
-	look->pg = agent->pg;
-	memcpy(look->state_dir, agent->conf.state_dir,
+	look->pg = agent->server.pg;
+	memcpy(look->state_dir, agent->local.conf.state_dir,
 	    sizeof(look->state_dir));
 	look->files_work.data = look->login_work.data = look;
 	look->files = calloc(1, sizeof(*look->files));
@@ -434,7 +434,7 @@ start_workers(struct look *look, bool server, bool often)
 		    look->facts.archive_command,
 		    sizeof(look->files->archive_command));
 	if (look->files != NULL && !checker->files_busy &&
-	    uv_queue_work(agent->loop, &look->files_work, files_run,
+	    uv_queue_work(agent->local.loop, &look->files_work, files_run,
 	    files_done) == 0) {
 		checker->files_busy = true;
 		look->pending++;
@@ -442,10 +442,10 @@ start_workers(struct look *look, bool server, bool often)
 	if (!server || look->logins == NULL || checker->login_busy ||
 	    (often && knows_logins(checker, &look->facts)))
 		return;
-	if (join_read_password(agent, look->password,
+	if (password_read(&agent->local.conf, look->password,
 	    sizeof(look->password), errmsg) != 0)
 		look->password[0] = '\0';
-	if (uv_queue_work(agent->loop, &look->login_work, login_run,
+	if (uv_queue_work(agent->local.loop, &look->login_work, login_run,
 	    login_done) == 0) {
 		checker->login_busy = true;
 		look->pending++;
@@ -497,7 +497,7 @@ ask_port(struct look *look, const char *node, const char *what,
 	port->look = look;
 	port->number = look->facts.port_count;
 	(void)add_port(look, node, what, address);
-	rc = (postgres ? probe_port : probe_listener)(look->agent->loop,
+	rc = (postgres ? probe_port : probe_listener)(look->agent->local.loop,
 	    address, PORT_MS, port_answered, port);
 	if (rc == 0)
 		look->pending++;
@@ -520,7 +520,7 @@ is_seen(const struct report_more *more, uint32_t member_id)
 static void
 ask_ports(struct look *look, bool often)
 {
-	const struct state *state = &look->agent->state;
+	const struct state *state = &look->agent->local.state;
 	const struct member *member;
 	struct report_more more = { 0 };
 	uint32_t i;
@@ -532,7 +532,7 @@ ask_ports(struct look *look, bool often)
 	for (i = 0; i < state->member_count && look->facts.port_count + 3 <=
 	    CHECK_PORTS_MAX; i++) {
 		member = &state->members[i];
-		if (member->id == agent_self(look->agent))
+		if (member->id == local_self(&look->agent->local))
 			continue;
 		ask_port(look, member->name, "agent", member->address);
 		if (!member->has_data || member->phase != MEMBER_READY)
@@ -544,9 +544,9 @@ ask_ports(struct look *look, bool often)
 			ask_port(look, member->name, "PostgreSQL",
 			    member->pg_address);
 	}
-	if (look->agent->conf.http[0] != '\0')
-		ask_port(look, look->agent->conf.node, "HTTP",
-		    look->agent->conf.http);
+	if (look->agent->local.conf.http[0] != '\0')
+		ask_port(look, look->agent->local.conf.node, "HTTP",
+		    look->agent->local.conf.http);
 }
 
 /* ---- a look ---- */
@@ -555,38 +555,41 @@ static void
 fill_node(struct look *look)
 {
 	struct agent *agent = look->agent;
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	const struct reign *reign = state_reign(state);
-	const struct member *self = state_member(state, agent_self(agent));
+	const struct member *self =
+	    state_member(state, local_self(&agent->local));
 	struct check_facts *facts = &look->facts;
 	struct report own;
 
-	snprintf(facts->node, sizeof(facts->node), "%s", agent->conf.node);
+	snprintf(
+	    facts->node, sizeof(facts->node), "%s", agent->local.conf.node);
 	if (reign != NULL)
 		snprintf(facts->primary, sizeof(facts->primary), "%s",
 		    state_name(reign->primary_id, state));
-	facts->has_data = agent->conf.has_postgresql;
+	facts->has_data = agent->local.conf.has_postgresql;
 	facts->is_primary = reign != NULL &&
-	    reign->primary_id == agent_self(agent);
+	    reign->primary_id == local_self(&agent->local);
 	facts->other_data_members = state_data_members(state);
 	if (self != NULL && self->has_data && facts->other_data_members > 0)
 		facts->other_data_members--;
 	facts->durability = (uint8_t)state->settings.durability;
 	memcpy(facts->archive_command, state->settings.archive_command,
 	    sizeof(facts->archive_command));
-	facts->now_s = agent_wall_us() / 1000000;
+	facts->now_s = clock_wall_us() / 1000000;
 	facts->server_expected = self == NULL || self->phase == MEMBER_READY;
-	facts->guarded = agent->node.guarded;
-	facts->pg_major = agent->pg.major;
-	memcpy(facts->owned_file, agent->pg.owned_file,
+	facts->guarded = agent->server.guarded;
+	facts->pg_major = agent->server.pg.major;
+	memcpy(facts->owned_file, agent->server.pg.owned_file,
 	    sizeof(facts->owned_file));
-	memcpy(facts->config_file, agent->pg.config_file,
+	memcpy(facts->config_file, agent->server.pg.config_file,
 	    sizeof(facts->config_file));
-	memcpy(facts->hba_file, agent->pg.hba_file, sizeof(facts->hba_file));
+	memcpy(facts->hba_file, agent->server.pg.hba_file,
+	    sizeof(facts->hba_file));
 	snprintf(facts->server_error, sizeof(facts->server_error),
-	    "it is %s", pg_state_name(guarded_state(agent)));
+	    "it is %s", pg_state_name(guarded_state(&agent->server)));
 	memset(&own, 0, sizeof(own));
-	execute_fill_report(agent->execute, &own);
+	execute_fill_report(agent->server.execute, &own);
 	memcpy(facts->hba_user_error, own.hba_error,
 	    sizeof(facts->hba_user_error));
 }
@@ -601,7 +604,7 @@ look_new(struct agent *agent, bool watch)
 	look->agent = agent;
 	look->watch = watch;
 	look->pending = 1;		/* the timer's */
-	uv_timer_init(agent->loop, &look->timer);
+	uv_timer_init(agent->local.loop, &look->timer);
 	look->timer.data = look;
 	uv_timer_start(&look->timer, on_timer, CHECK_DEADLINE_MS, 0);
 	fill_node(look);
@@ -632,8 +635,8 @@ check_node(struct agent *agent, bool often, check_done_fn *done, void *arg)
 	if (checker->look == look)
 		return;
 	checker->look = look;
-	server = look->facts.has_data && agent->probe != NULL &&
-	    guarded_is_running(agent);
+	server = look->facts.has_data && agent->server.probe != NULL &&
+	    guarded_is_running(&agent->server);
 	if (server)
 		ask_server(look, often);
 	start_workers(look, server, often);
@@ -660,12 +663,49 @@ check_note(struct agent *agent, enum check_id id, enum check_level level,
 	va_end(ap);
 }
 
+/* What a client would meet, for status and check. */
+static void
+note_clients(struct agent *agent)
+{
+	const char *error;
+	enum client_answer answer = probe_clients(agent->server.probe, &error);
+	char restart[64 + NAME_MAX_LEN];
+
+	snprintf(restart, sizeof(restart), "failoverctl restart %s",
+	    agent->local.conf.node);
+	if (answer == CLIENTS_REFUSED)
+		check_note(agent, CHECK_CLIENTS, CHECK_FAIL, "Install here "
+		    "what the primary has, or take the setting back.",
+		    "PostgreSQL lets no client in: %s", error);
+	else
+		check_note(agent, CHECK_CLIENTS, CHECK_NONE, "", "%s", "");
+	if (answer == CLIENTS_NO_SOCKET)
+		check_note(agent, CHECK_SOCKET, CHECK_WARN, restart, "the "
+		    "socket of PostgreSQL in \"%s\" was removed: clients get "
+		    "in by TCP alone", error);
+	else
+		check_note(agent, CHECK_SOCKET, CHECK_NONE, "", "%s", "");
+}
+
+/* What the agent has met while it was at other work. */
+static void
+note_server(struct agent *agent)
+{
+	const char *error = agent->server.role_error;
+
+	check_note(agent, CHECK_PASSWORD, error[0] != '\0' ? CHECK_FAIL :
+	    CHECK_NONE, "", "%s", error);
+	if (guarded_is_running(&agent->server) && agent->server.was_answering)
+		note_clients(agent);
+}
+
 void
-check_put_notes(const struct agent *agent,
+check_put_notes(struct agent *agent,
     struct check_finding findings[CHECK_COUNT])
 {
 	unsigned id;
 
+	note_server(agent);
 	for (id = 0; id < CHECK_COUNT && agent->checker != NULL; id++)
 		if (agent->checker->notes[id].level > findings[id].level)
 			findings[id] = agent->checker->notes[id];
@@ -681,23 +721,23 @@ check_turn(struct agent *agent)
 	int64_t wait_ms;
 
 	check_watch_turn(agent);
-	if (agent->probe == NULL || agent_self(agent) == 0 ||
-	    !agent->node.was_answering)
+	if (agent->server.probe == NULL || local_self(&agent->local) == 0 ||
+	    !agent->server.was_answering)
 		return;
 	checker = checker_of(agent);
 	if (checker == NULL || checker->watch != NULL)
 		return;
 	wait_ms = checker->watched_well ? WATCH_MS : WATCH_SOON_MS;
 	memset(&report, 0, sizeof(report));
-	probe_fill_report(agent->probe, agent->now, &report);
+	probe_fill_report(agent->server.probe, agent->local.now, &report);
 	if (report.postmaster_start_us == checker->watched_start_us &&
 	    !monotime_is_never(checker->watched) &&
-	    monotime_diff_ms(agent->now, checker->watched) < wait_ms)
+	    monotime_diff_ms(agent->local.now, checker->watched) < wait_ms)
 		return;
 	checker->watch = look_new(agent, true);
 	if (checker->watch == NULL)
 		return;
-	checker->watched = agent->now;
+	checker->watched = agent->local.now;
 	checker->watched_start_us = report.postmaster_start_us;
 	ask_server(checker->watch, false);
 }
@@ -716,5 +756,5 @@ check_slots(const struct agent *agent, unsigned *count)
 
 	*count = checker != NULL ? checker->slot_count : 0;
 	return checker != NULL && checker->watched_well &&
-	    guarded_state(agent) == PG_RUNNING ? checker->slots : NULL;
+	    guarded_state(&agent->server) == PG_RUNNING ? checker->slots : NULL;
 }

@@ -71,7 +71,7 @@ check_conf_take(struct agent *agent, const struct check_facts *facts,
 {
 	struct conf_run *r;
 
-	execute_conf_seen(agent->execute, facts->conf_blocked);
+	execute_conf_seen(agent->server.execute, facts->conf_blocked);
 	if (!facts->runs_with_kept)
 		check_note(agent, CHECK_CONF_ERROR, CHECK_NONE, "", "%s", "");
 	if (agent->conf_run != NULL || (!facts->runs_with_kept &&
@@ -80,11 +80,11 @@ check_conf_take(struct agent *agent, const struct check_facts *facts,
 		return;
 	r->work.data = r;
 	r->agent = agent;
-	r->pg = agent->pg;
+	r->pg = agent->server.pg;
 	r->proven = facts->pending.count == 0;
 	r->asked_us = asked_us;
 	if ((!facts->runs_with_kept && (r->lines = strdup(lines)) == NULL) ||
-	    uv_queue_work(agent->loop, &r->work, run, done) != 0) {
+	    uv_queue_work(agent->local.loop, &r->work, run, done) != 0) {
 		free(r->lines);
 		free(r);
 		return;

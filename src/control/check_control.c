@@ -13,7 +13,7 @@
 
 /* ---- of this node, for whoever asks ---- */
 
-struct local {
+struct asked {
 	struct request *request;
 	int64_t received_us;
 };
@@ -21,31 +21,31 @@ struct local {
 static void
 local_done(void *arg, const struct check_facts *facts)
 {
-	struct local *local = arg;
-	struct request *r = local->request;
+	struct asked *asked = arg;
+	struct request *r = asked->request;
 
 	other_slots_follow(r->agent, facts, json_object_get(r->args,
 	    "orders"));
 	if (!request_release(r))
 		request_result(r, EXIT_DONE, "", NULL, check_answer(r->agent,
-		    facts, local->received_us));
-	free(local);
+		    facts, asked->received_us));
+	free(asked);
 }
 
 static void
 check_local(struct request *r)
 {
-	struct local *local = calloc(1, sizeof(*local));
+	struct asked *asked = calloc(1, sizeof(*asked));
 
-	if (local == NULL) {
+	if (asked == NULL) {
 		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL,
 		    NULL);
 		return;
 	}
-	local->request = r;
-	local->received_us = agent_wall_us();
+	asked->request = r;
+	asked->received_us = clock_wall_us();
 	r->pending++;
-	check_node(r->agent, request_flag_arg(r, "often"), local_done, local);
+	check_node(r->agent, request_flag_arg(r, "often"), local_done, asked);
 }
 
 /* ---- of every member ---- */
@@ -96,7 +96,7 @@ control_check(struct request *r)
 	    "node"));
 	char text[ERRMSG_MAX];
 
-	if (agent_self(r->agent) == 0) {
+	if (local_self(&r->agent->local) == 0) {
 		request_result(r, EXIT_CANNOT_TELL, "this node is not a "
 		    "member of a cluster yet", "Run failoverctl init on the "
 		    "first node, or failoverctl clone-standby on a member.",
@@ -107,7 +107,7 @@ control_check(struct request *r)
 		check_local(r);
 		return;
 	}
-	if (node != NULL && state_member_named(&r->agent->state, node) ==
+	if (node != NULL && state_member_named(&r->agent->local.state, node) ==
 	    NULL) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    node);

@@ -83,7 +83,7 @@ check_answer(struct agent *agent, const struct check_facts *facts,
 	check_put_notes(agent, findings);
 	data = json_pack("{s:o,s:I,s:I,s:s,s:I,s:o,s:o}", "checks",
 	    findings_json(findings), "received_us", (json_int_t)received_us,
-	    "sent_us", (json_int_t)agent_wall_us(), "agent_version",
+	    "sent_us", (json_int_t)clock_wall_us(), "agent_version",
 	    FAILOVERD_VERSION, "server_version",
 	    (json_int_t)report.server_version, "unreached",
 	    unreached_json(facts), "slots", facts->server_answered ?
@@ -182,7 +182,7 @@ take_answer(struct asked *asked, json_t *line)
 	asked->member.archives = !json_is_false(json_object_get(data,
 	    "archives"));
 	take_limits(&asked->member, json_object_get(data, "limits"));
-	take_clock(asked, data, agent_wall_us());
+	take_clock(asked, data, clock_wall_us());
 }
 
 /* That member does not reach the PostgreSQL of these. */
@@ -343,12 +343,12 @@ static void
 fill_member(struct asked *asked, const struct agent *agent,
     const struct member *member)
 {
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 	struct check_member *m = &asked->member;
 
 	memcpy(m->name, member->name, sizeof(m->name));
 	memcpy(m->pg_address, member->pg_address, sizeof(m->pg_address));
-	m->is_self = member->id == agent_self(agent);
+	m->is_self = member->id == local_self(&agent->local);
 	m->has_data = member->has_data;
 	m->is_primary = reign != NULL && reign->primary_id == member->id;
 	snprintf(m->our_version, sizeof(m->our_version), "%s",
@@ -359,7 +359,7 @@ void
 check_round(struct agent *agent, bool often, check_round_fn *done,
     void *arg)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	struct round *round = calloc(1, sizeof(*round));
 	struct asked *asked;
 	uint32_t i;
@@ -379,7 +379,7 @@ check_round(struct agent *agent, bool often, check_round_fn *done,
 	for (i = 0; i < round->count; i++) {
 		asked = &round->asked[i];
 		asked->round = round;
-		asked->sent_us = agent_wall_us();
+		asked->sent_us = clock_wall_us();
 		if (asked->member.is_self)
 			check_node(agent, often, self_done, asked);
 		else

@@ -91,33 +91,34 @@ check_watch_take(struct agent *agent, const json_t *nodes)
 {
 	struct check_watch *watch = agent->check_watch;
 
-	if (watch == NULL || !raftio_may_decide(agent->raftio))
+	if (watch == NULL || !raftio_may_decide(agent->local.raftio))
 		return;
 	log_news(watch->nodes, nodes);
 	json_decref(watch->nodes);
 	watch->nodes = json_deep_copy(nodes);
-	watch->asked = agent->now;
+	watch->asked = agent->local.now;
 }
 
 void
 check_watch_slots(struct agent *agent, const json_t *primary,
     const json_t *left)
 {
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 
 	if (agent->check_watch != NULL && reign != NULL && reign->opened &&
-	    raftio_may_decide(agent->raftio))
+	    raftio_may_decide(agent->local.raftio))
 		other_slots_heard(&agent->check_watch->slots, reign->epoch,
-		    primary, left, reign->record.begun_us > agent_wall_us() -
+		    primary, left, reign->record.begun_us > clock_wall_us() -
 		    FRESH_US);
 }
 
 json_t *
 check_watch_orders(const struct agent *agent, bool primary)
 {
-	return agent->check_watch != NULL && raftio_may_decide(
-	    agent->raftio) ? other_slots_orders(&agent->check_watch->slots,
-	    primary) : json_null();
+	return agent->check_watch != NULL &&
+		raftio_may_decide(agent->local.raftio) ?
+	    other_slots_orders(&agent->check_watch->slots, primary) :
+	    json_null();
 }
 
 static void
@@ -134,7 +135,8 @@ check_watch_turn(struct agent *agent)
 {
 	struct check_watch *watch = agent->check_watch;
 
-	if (agent_self(agent) == 0 || !raftio_may_decide(agent->raftio)) {
+	if (local_self(&agent->local) == 0 ||
+	    !raftio_may_decide(agent->local.raftio)) {
 		if (watch != NULL && watch->nodes != NULL) {
 			json_decref(watch->nodes);
 			watch->nodes = NULL;
@@ -144,11 +146,11 @@ check_watch_turn(struct agent *agent)
 	if (watch == NULL)
 		watch = agent->check_watch = calloc(1, sizeof(*watch));
 	if (watch == NULL || watch->asking || (!monotime_is_never(
-	    watch->asked) && monotime_diff_ms(agent->now, watch->asked) <
+	    watch->asked) && monotime_diff_ms(agent->local.now, watch->asked) <
 	    ROUND_MS))
 		return;
 	watch->asking = true;
-	watch->asked = agent->now;
+	watch->asked = agent->local.now;
 	check_round(agent, true, round_done, agent);
 }
 

@@ -88,8 +88,8 @@ send_text(struct agent *agent, const char *node, uint8_t type, uint32_t id,
 		wire_put_control(&buf, &control);
 	else
 		wire_put_control_reply(&buf, &control);
-	if (!buf.failed && agent->peers != NULL)
-		sent = peers_send(agent->peers, node, type, buf.data,
+	if (!buf.failed && agent->local.peers != NULL)
+		sent = peers_send(agent->local.peers, node, type, buf.data,
 		    buf.len);
 	free(memory);
 	return sent;
@@ -103,7 +103,7 @@ write_line(struct request *r, json_t *line, bool last)
 	json_decref(line);
 	if (text == NULL)
 		return;
-	r->said_at = r->agent->now;
+	r->said_at = r->agent->local.now;
 	if (r->remote_node[0] != '\0')
 		(void)send_text(r->agent, r->remote_node,
 		    FRAME_CONTROL_REPLY, r->remote_id, last, text);
@@ -175,27 +175,6 @@ request_end(struct request *r)
 		uv_close((uv_handle_t *)&r->pipe, pipe_closed);
 }
 
-/*
- * A text that is no UTF-8, because a server writes another encoding or a
- * letter was cut in two, would be no JSON, and the client without an answer.
- */
-json_t *
-control_text(const char *text)
-{
-	json_t *string = json_string(text);
-	char *plain, *at;
-
-	if (string != NULL)
-		return string;
-	plain = strdup(text);
-	for (at = plain; at != NULL && *at != '\0'; at++)
-		if ((unsigned char)*at >= 0x80)
-			*at = '?';
-	string = json_string(plain != NULL ? plain : "");
-	free(plain);
-	return string;
-}
-
 void
 request_progress(struct request *r, const char *text)
 {
@@ -264,7 +243,7 @@ send_request(struct request *r, const char *node)
 		return -1;
 	}
 	snprintf(r->forwarded_to, sizeof(r->forwarded_to), "%s", node);
-	r->forwarded_at = agent->now;
+	r->forwarded_at = agent->local.now;
 	return 0;
 }
 
@@ -272,18 +251,18 @@ send_request(struct request *r, const char *node)
 static bool
 is_silent(const struct agent *agent)
 {
-	return monotime_before(raftio_raft(agent->raftio)->bound_until,
-	    agent->now);
+	return monotime_before(raftio_raft(agent->local.raftio)->bound_until,
+	    agent->local.now);
 }
 
 int
 request_forward(struct request *r)
 {
 	struct agent *agent = r->agent;
-	uint32_t coordinator = agent_coordinator(agent);
-	const char *node = agent_member_name(agent, coordinator);
+	uint32_t coordinator = local_coordinator(&agent->local);
+	const char *node = local_member_name(&agent->local, coordinator);
 
-	if (coordinator == 0 || coordinator == agent_self(agent) ||
+	if (coordinator == 0 || coordinator == local_self(&agent->local) ||
 	    node == NULL || r->remote_node[0] != '\0' || is_silent(agent))
 		return -1;
 	return send_request(r, node);
@@ -344,7 +323,7 @@ take_reply(struct control *control, const char *node,
 	if (line == NULL)
 		return;
 	if (!reply->last) {	/* it is still at it */
-		r->forwarded_at = r->agent->now;
+		r->forwarded_at = r->agent->local.now;
 		if (r->answer == NULL && json_is_string(json_object_get(line,
 		    "text")))
 			request_progress(r, json_string_value(json_object_get(
@@ -377,7 +356,7 @@ take_request(struct control *control, const char *node,
 	r->control = control;
 	r->agent = control->agent;
 	r->remote_id = request->id;
-	r->said_at = r->agent->now;
+	r->said_at = r->agent->local.now;
 	r->closed = true;
 	snprintf(r->remote_node, sizeof(r->remote_node), "%s", node);
 	r->next = control->requests;
@@ -461,7 +440,7 @@ find_forwarded(struct control *control, const char *node)
 	for (r = control->requests; r != NULL; r = r->next)
 		if (r->forward_id != 0 && (node != NULL ?
 		    strcmp(r->forwarded_to, node) == 0 : monotime_diff_ms(
-		    control->agent->now, r->forwarded_at) >
+		    control->agent->local.now, r->forwarded_at) >
 		    FORWARD_DEADLINE_MS))
 			break;
 	return r;
@@ -496,7 +475,8 @@ control_turn(struct control *control)
 	for (r = control->requests; r != NULL; r = next) {
 		next = r->next;
 		if (!r->answered && r->remote_node[0] != '\0' &&
-		    monotime_diff_ms(r->agent->now, r->said_at) > STILL_MS)
+		    monotime_diff_ms(r->agent->local.now, r->said_at) >
+			STILL_MS)
 			write_line(r, json_pack("{s:s,s:o}", "type",
 			    "progress", "text", control_text(
 			    r->last_progress)), false);
@@ -544,8 +524,8 @@ is_permitted(struct agent *agent, uv_pipe_t *pipe)
 		return false;
 	if (peer.uid == 0 || peer.uid == geteuid())
 		return true;
-	return agent->conf.control_group[0] != '\0' &&
-	    is_in_group(fd, &peer, agent->conf.control_group);
+	return agent->local.conf.control_group[0] != '\0' &&
+	    is_in_group(fd, &peer, agent->local.conf.control_group);
 }
 
 static void
@@ -606,7 +586,7 @@ on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buf)
 	if (end == NULL || r->dispatched)
 		return;
 	r->dispatched = true;
-	r->agent->now = monotime_now();
+	r->agent->local.now = monotime_now();
 	take_line(r, r->input, (size_t)(end - r->input));
 }
 
@@ -623,7 +603,7 @@ on_connection(uv_stream_t *server, int status)
 		return;
 	r->control = control;
 	r->agent = control->agent;
-	uv_pipe_init(control->agent->loop, &r->pipe, 0);
+	uv_pipe_init(control->agent->local.loop, &r->pipe, 0);
 	r->pipe.data = r;
 	r->next = control->requests;
 	control->requests = r;
@@ -650,17 +630,18 @@ control_start(struct agent *agent, char *errmsg)
 		return NULL;
 	control->agent = agent;
 	snprintf(control->path, sizeof(control->path), "%s/control.sock",
-	    agent->conf.run_dir);
+	    agent->local.conf.run_dir);
 	/* The lock of the state directory says that no other agent lives. */
 	unlink(control->path);
-	uv_pipe_init(agent->loop, &control->server, 0);
+	uv_pipe_init(agent->local.loop, &control->server, 0);
 	control->server.data = control;
 	rc = uv_pipe_bind(&control->server, control->path);
 	if (rc == 0)
 		rc = uv_listen((uv_stream_t *)&control->server, 16,
 		    on_connection);
-	if (rc == 0 && chmod(control->path, agent->conf.control_group[0] !=
-	    '\0' ? 0666 : 0600) != 0)
+	if (rc == 0 &&
+	    chmod(control->path,
+		agent->local.conf.control_group[0] != '\0' ? 0666 : 0600) != 0)
 		rc = -1;
 	if (rc != 0) {
 		snprintf(errmsg, ERRMSG_MAX, "could not listen on \"%s\": %s",

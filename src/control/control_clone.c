@@ -30,17 +30,19 @@ data_key(const struct request *r)
 static const char *
 hindrance(const struct agent *agent, const struct member *member)
 {
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 	enum liveness liveness;
 
 	if (reign != NULL && reign->primary_id == member->id)
 		return "is the primary";
 	/* A new coordinator has to wait for it first. */
-	liveness = liveness_of(&agent->state, &agent->view, member->id,
-	    agent->now);
-	if (liveness != LIVENESS_SILENT && (liveness != LIVENESS_UNKNOWN ||
-	    monotime_diff_ms(agent->now, agent->leader_since) <
-	    2 * agent->state.settings.detect_ms))
+	liveness = liveness_of(&agent->local.state, &agent->coordinator.view,
+	    member->id, agent->local.now);
+	if (liveness != LIVENESS_SILENT &&
+	    (liveness != LIVENESS_UNKNOWN ||
+		monotime_diff_ms(
+		    agent->local.now, agent->coordinator.leader_since) <
+		    2 * agent->local.state.settings.detect_ms))
 		return "is not known to be gone: its agent answers, or this "
 		    "coordinator has not waited long enough for it";
 	return NULL;
@@ -50,7 +52,7 @@ hindrance(const struct agent *agent, const struct member *member)
 static int
 check_newcomer(struct request *r, const char *name, bool witness)
 {
-	const struct member *known = state_member_named(&r->agent->state,
+	const struct member *known = state_member_named(&r->agent->local.state,
 	    name);
 	const char *key = witness ? data_key(r) : NULL;
 	const char *hint = NULL;
@@ -92,23 +94,27 @@ check_newcomer(struct request *r, const char *name, bool witness)
 static const struct member *
 close_standby(const struct agent *agent)
 {
-	const struct reign *reign = state_reign(&agent->state);
-	const struct hearing *primary = reign != NULL ? view_of(&agent->view,
-	    reign->primary_id) : NULL, *h;
+	const struct reign *reign = state_reign(&agent->local.state);
+	const struct hearing *primary = reign != NULL ?
+	    view_of(&agent->coordinator.view, reign->primary_id) :
+	    NULL,
+			     *h;
 	const struct member *best = NULL;
 	lsn_t best_lsn = { 0 };
 	uint32_t i;
 
-	for (i = 0; i < agent->state.member_count && primary != NULL; i++) {
-		const struct member *m = &agent->state.members[i];
+	for (i = 0; i < agent->local.state.member_count && primary != NULL;
+	     i++) {
+		const struct member *m = &agent->local.state.members[i];
 
-		h = view_of(&agent->view, m->id);
+		h = view_of(&agent->coordinator.view, m->id);
 		if (!m->has_data || m->phase != MEMBER_READY || m->leaving ||
 		    m->id == reign->primary_id || h == NULL ||
 		    !h->report.receiver_streaming || h->report.leaving ||
-		    liveness_of(&agent->state, &agent->view, m->id,
-		    agent->now) > LIVENESS_LATE || h->report.replay_lsn.value +
-		    CLOSE_BYTES < primary->report.flush_lsn.value ||
+		    liveness_of(&agent->local.state, &agent->coordinator.view,
+			m->id, agent->local.now) > LIVENESS_LATE ||
+		    h->report.replay_lsn.value + CLOSE_BYTES <
+			primary->report.flush_lsn.value ||
 		    h->report.replay_lsn.value <= best_lsn.value)
 			continue;
 		best = m;
@@ -123,7 +129,7 @@ choose_source(struct request *r, json_t *copy)
 {
 	const char *wanted = json_string_value(json_object_get(copy,
 	    "source"));
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	const struct member *source;
 	const char *via = json_string_value(json_object_get(copy, "via"));
 	bool via_ssh = via != NULL && strcmp(via, "ssh") == 0;
@@ -132,7 +138,7 @@ choose_source(struct request *r, json_t *copy)
 	/* Below every ephemeral range; not the same twice in a row. */
 	if (via_ssh)
 		json_object_set_new(copy, "tunnel_port", json_integer(
-		    TUNNEL_PORT_FIRST + agent_wall_us() / 1000 %
+		    TUNNEL_PORT_FIRST + clock_wall_us() / 1000 %
 		    TUNNEL_PORTS));
 	if (wanted == NULL || strcmp(wanted, "auto") == 0) {
 		/* Through SSH it has to follow the primary, whoever that is. */
@@ -184,10 +190,10 @@ may_compress(struct request *r, const json_t *copy)
 	char text[120];
 
 	if (how == NULL || strcmp(how, "none") == 0 ||
-	    r->agent->state.pg_major >= 15)
+	    r->agent->local.state.pg_major >= 15)
 		return true;
 	snprintf(text, sizeof(text), "--compress needs PostgreSQL 15, and this "
-	    "cluster runs %u", r->agent->state.pg_major);
+	    "cluster runs %u", r->agent->local.state.pg_major);
 	request_result(r, EXIT_REFUSED, text, "Leave it out; --via ssh does "
 	    "not compress either.", NULL);
 	return false;
@@ -286,7 +292,7 @@ static void
 watch_gone(struct request *r)
 {
 	const struct agent *agent = r->agent;
-	const struct member *member = state_member_named(&agent->state,
+	const struct member *member = state_member_named(&agent->local.state,
 	    request_text_arg(r, "name"));
 	char text[NAME_MAX_LEN + 80];
 
@@ -298,8 +304,9 @@ watch_gone(struct request *r)
 	snprintf(text, sizeof(text), "%s is leaving, to be replaced",
 	    member->name);
 	request_progress(r, text);
-	if (raftio_may_decide(agent->raftio) && monotime_diff_ms(agent->now,
-	    r->waiting_since) < GONE_MS + 3 * agent->state.settings.lease_ms)
+	if (raftio_may_decide(agent->local.raftio) &&
+	    monotime_diff_ms(agent->local.now, r->waiting_since) <
+		GONE_MS + 3 * agent->local.state.settings.lease_ms)
 		return;
 	r->waiting = NULL;
 	request_result(r, EXIT_BEGUN_FAILED, text, "When failoverctl status "
@@ -318,7 +325,7 @@ gone_marked(void *arg, bool effect, const char *why)
 		return;
 	}
 	r->waiting = watch_gone;
-	r->waiting_since = r->agent->now;
+	r->waiting_since = r->agent->local.now;
 }
 
 /* The host is fit: only now something is given up for it. */
@@ -326,7 +333,7 @@ static void
 replace_checked(void *arg, bool good, const char *text, const char *hint)
 {
 	struct request *r = arg;
-	const struct member *member = state_member_named(&r->agent->state,
+	const struct member *member = state_member_named(&r->agent->local.state,
 	    request_text_arg(r, "name"));
 	struct command command;
 
@@ -343,7 +350,7 @@ replace_checked(void *arg, bool good, const char *text, const char *hint)
 	snprintf(command.why, sizeof(command.why), "%s is to be replaced, by "
 	    "order of the operator", member->name);
 	r->pending++;
-	raftio_propose(r->agent->raftio, &command, gone_marked, r);
+	raftio_propose(r->agent->local.raftio, &command, gone_marked, r);
 }
 
 void
@@ -372,7 +379,7 @@ control_clone(struct request *r)
 	free(args);
 	if (request_flag_arg(r, "dry_run"))
 		check_only(r, &command.u.job, check_done);
-	else if (state_member_named(&r->agent->state, name) != NULL)
+	else if (state_member_named(&r->agent->local.state, name) != NULL)
 		check_only(r, &command.u.job, replace_checked);
 	else
 		request_start_job(r, &command);
@@ -384,7 +391,7 @@ control_clone(struct request *r)
 static void
 watch_cancel(struct request *r)
 {
-	const struct job *job = state_job(&r->agent->state, r->job_id);
+	const struct job *job = state_job(&r->agent->local.state, r->job_id);
 	char text[JOB_TEXT_MAX + 64];
 	size_t line;
 
@@ -408,7 +415,7 @@ control_await_cancel(struct request *r, uint32_t job_id)
 {
 	r->job_id = job_id;
 	r->waiting = watch_cancel;
-	r->waiting_since = r->agent->now;
+	r->waiting_since = r->agent->local.now;
 }
 
 static void
@@ -461,7 +468,7 @@ end_job(struct request *r, const struct job *job)
 	snprintf(command.why, sizeof(command.why), "job %u is called off by "
 	    "the operator", job->id);
 	r->pending++;
-	raftio_propose(r->agent->raftio, &command, struck_off, r);
+	raftio_propose(r->agent->local.raftio, &command, struck_off, r);
 }
 
 void
@@ -469,7 +476,7 @@ control_cancel(struct request *r)
 {
 	json_int_t id = json_integer_value(json_object_get(r->args, "job"));
 	const struct job *job = id > 0 && id <= UINT32_MAX ?
-	    state_job(&r->agent->state, (uint32_t)id) : NULL;
+	    state_job(&r->agent->local.state, (uint32_t)id) : NULL;
 	struct command command;
 	char text[160] = "";
 
@@ -498,5 +505,5 @@ control_cancel(struct request *r)
 	    "off by the operator", job->id, job->name);
 	r->job_id = job->id;
 	r->pending++;
-	raftio_propose(r->agent->raftio, &command, called_off, r);
+	raftio_propose(r->agent->local.raftio, &command, called_off, r);
 }

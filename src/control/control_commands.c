@@ -43,12 +43,13 @@ request_flag_arg(const struct request *r, const char *key)
 static void
 watch_job(struct request *r)
 {
-	const struct job *job = state_job(&r->agent->state, r->job_id);
+	const struct job *job = state_job(&r->agent->local.state, r->job_id);
 	char text[JOB_TEXT_MAX + 1], *hint;
 	json_t *data;
 
 	if (job == NULL) {
-		if (monotime_diff_ms(r->agent->now, r->waiting_since) > 5000)
+		if (monotime_diff_ms(r->agent->local.now, r->waiting_since) >
+		    5000)
 			request_result(r, EXIT_BEGUN_FAILED, "the job is not "
 			    "known here any more", "Run failoverctl jobs.",
 			    NULL);
@@ -75,14 +76,14 @@ request_watch_job(struct request *r, uint32_t job_id)
 {
 	r->job_id = job_id;
 	r->waiting = watch_job;
-	r->waiting_since = r->agent->now;
+	r->waiting_since = r->agent->local.now;
 }
 
 /* Others may have begun since: a clone is known by its name. */
 static const struct job *
 job_of(const struct request *r)
 {
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	const char *name = request_text_arg(r, "name");
 	uint32_t i;
 
@@ -129,7 +130,7 @@ void
 request_start_job(struct request *r, const struct command *command)
 {
 	r->pending++;
-	raftio_propose(r->agent->raftio, command, job_started, r);
+	raftio_propose(r->agent->local.raftio, command, job_started, r);
 }
 
 /* ---- init ---- */
@@ -139,8 +140,9 @@ control_authorized_keys(const struct agent *agent)
 {
 	char key[CONF_PATH_MAX + 64], line[2048], errmsg[ERRMSG_MAX];
 
-	join_path(agent, key, sizeof(key), "secrets/ssh_key.pub");
-	if (provision_authorized_keys_line(key, agent->conf.cluster, line,
+	conf_state_path(
+	    &agent->local.conf, key, sizeof(key), "secrets/ssh_key.pub");
+	if (provision_authorized_keys_line(key, agent->local.conf.cluster, line,
 	    sizeof(line), errmsg) != 0) {
 		log_warning("init", "%s", errmsg);
 		return json_null();
@@ -154,17 +156,20 @@ watch_init(struct request *r)
 	struct report report;
 	char text[ERRMSG_MAX];
 
-	execute_fill_report(r->agent->execute, &report);
-	if (execute_order(r->agent->execute)->kind == ORDER_PRIMARY &&
+	execute_fill_report(r->agent->server.execute, &report);
+	if (execute_order(r->agent->server.execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE) {
 		r->waiting = NULL;
 		snprintf(text, sizeof(text), "the cluster is founded and its "
 		    "primary accepts writes");
 		if (!monotime_is_never(r->agent->adopt_stopped))
-			snprintf(text + strlen(text), sizeof(text) -
-			    strlen(text), "; service was interrupted for "
-			    "%.1f s", (double)monotime_diff_ms(r->agent->now,
-			    r->agent->adopt_stopped) / 1000);
+			snprintf(text + strlen(text),
+			    sizeof(text) - strlen(text),
+			    "; service was interrupted for "
+			    "%.1f s",
+			    (double)monotime_diff_ms(
+				r->agent->local.now, r->agent->adopt_stopped) /
+				1000);
 		if (request_text_arg(r, "from_backup")[0] != '\0')
 			snprintf(text + strlen(text), sizeof(text) -
 			    strlen(text), "; its system identifier is that of "
@@ -176,7 +181,7 @@ watch_init(struct request *r)
 		return;
 	}
 	request_progress(r, report.message);
-	if (monotime_diff_ms(r->agent->now, r->waiting_since) >
+	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) >
 	    INIT_DEADLINE_MS) {
 		r->waiting = NULL;
 		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
@@ -198,7 +203,7 @@ founded(void *arg, int exit_status, const char *text, const char *hint)
 		return;
 	}
 	r->waiting = watch_init;
-	r->waiting_since = r->agent->now;
+	r->waiting_since = r->agent->local.now;
 }
 
 static int
@@ -229,9 +234,9 @@ cmd_init(struct request *r)
 	struct settings settings;
 	char errmsg[ERRMSG_MAX];
 
-	if (agent_self(r->agent) != 0) {
+	if (local_self(&r->agent->local) != 0) {
 		snprintf(errmsg, sizeof(errmsg), "this node is a member of "
-		    "cluster \"%s\" already", r->agent->conf.cluster);
+		    "cluster \"%s\" already", r->agent->local.conf.cluster);
 		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
 		return;
 	}
@@ -260,17 +265,20 @@ cmd_lease(struct request *r)
 {
 	const struct agent *agent = r->agent;
 
-	if (!fence_is_fresh(agent)) {
-		request_result(r, EXIT_REFUSED, execute_list_is_lost(
-		    agent->execute) ? "synchronous_standby_names of this "
-		    "node is not that of failoverd" : agent->node.armed ?
-		    "no majority has renewed the lease of this node lately" :
-		    "this node is not the primary", NULL, NULL);
+	if (!fence_is_fresh(&agent->lease)) {
+		request_result(r, EXIT_REFUSED,
+		    execute_list_is_lost(agent->server.execute) ?
+			"synchronous_standby_names of this "
+			"node is not that of failoverd" :
+			agent->server.armed ?
+			"no majority has renewed the lease of this node lately" :
+			"this node is not the primary",
+		    NULL, NULL);
 		return;
 	}
 	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:I,s:I}",
-	    "epoch", (json_int_t)agent->holder.epoch, "left_ms",
-	    (json_int_t)monotime_diff_ms(agent->holder.deadline,
+	    "epoch", (json_int_t)agent->lease.holder.epoch, "left_ms",
+	    (json_int_t)monotime_diff_ms(agent->lease.holder.deadline,
 	    monotime_now())));
 }
 
@@ -288,7 +296,7 @@ cmd_status(struct request *r)
 		    NULL);
 	else if (json_is_true(json_object_get(data, "stale"))) {
 		snprintf(text, sizeof(text), "no coordinator answers; this "
-		    "is what %s itself knows.", r->agent->conf.node);
+		    "is what %s itself knows.", r->agent->local.conf.node);
 		request_result(r, exit_status, text, NULL, data);
 	} else {
 		if (request_flag_arg(r, "verbose"))
@@ -303,7 +311,7 @@ static void
 cmd_explain(struct request *r)
 {
 	const char *node = request_text_arg(r, "node");
-	const struct member *member = state_member_named(&r->agent->state,
+	const struct member *member = state_member_named(&r->agent->local.state,
 	    node);
 	char text[ERRMSG_MAX] = "";
 	json_t *data, *next;
@@ -321,13 +329,14 @@ cmd_explain(struct request *r)
 		    "this node is not a member of a cluster yet", NULL, NULL);
 	else {
 		/* The answer first, then the reasons. */
-		if (member == NULL && state_phase(&r->agent->state) ==
+		if (member == NULL && state_phase(&r->agent->local.state) ==
 		    REIGN_OPEN) {
 			next = explain_next(r->agent, true);
 			snprintf(text, sizeof(text), "If %s died now: %s.",
-			    state_name(state_reign(&r->agent->state)->
-			    primary_id, &r->agent->state), json_string_value(
-			    json_object_get(next, "text")));
+			    state_name(
+				state_reign(&r->agent->local.state)->primary_id,
+				&r->agent->local.state),
+			    json_string_value(json_object_get(next, "text")));
 			json_decref(next);
 		}
 		request_result(r, EXIT_DONE, text, NULL, data);
@@ -337,7 +346,7 @@ cmd_explain(struct request *r)
 static void
 cmd_events(struct request *r)
 {
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	json_int_t after = json_integer_value(json_object_get(r->args,
 	    "after"));
 	json_t *events = json_array();
@@ -382,7 +391,7 @@ job_step_name(unsigned step)
 static void
 cmd_jobs(struct request *r)
 {
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	json_t *jobs = json_array();
 	uint32_t i;
 
@@ -410,7 +419,7 @@ request_new_command(struct command *command, uint8_t type)
 {
 	memset(command, 0, sizeof(*command));
 	command->type = type;
-	command->time_us = agent_wall_us();
+	command->time_us = clock_wall_us();
 }
 
 /* "until 2026-03-01 02:30", in the time zone of this node. */
@@ -429,7 +438,7 @@ static void
 pause_changed(void *arg, bool effect, const char *why)
 {
 	struct request *r = arg;
-	int64_t until_us = r->agent->state.paused_until_us;
+	int64_t until_us = r->agent->local.state.paused_until_us;
 	char until[64], text[128];
 
 	if (request_release(r))
@@ -458,25 +467,26 @@ static void
 watch_removal(struct request *r)
 {
 	const struct agent *agent = r->agent;
-	const struct member *member = state_member(&agent->state, r->job_id);
+	const struct member *member =
+	    state_member(&agent->local.state, r->job_id);
 	const char *stage;
 	char text[ERRMSG_MAX];
 
-	if (member == NULL || agent->removed) {
+	if (member == NULL || agent->local.removed) {
 		r->waiting = NULL;
 		request_result(r, EXIT_DONE, "removed; its data are kept",
 		    NULL, NULL);
 		return;
 	}
 	stage = member->voter ? "it has a vote still, which is taken when "
-	    "enough of the others answer" : state_counts_on(&agent->state,
+	    "enough of the others answer" : state_counts_on(&agent->local.state,
 	    member->id, member->incarnation) ? "what it has acknowledged is "
 	    "counted on still" : "it is taken out now";
 	snprintf(text, sizeof(text), "%s is leaving: %s", member->name,
 	    stage);
 	request_progress(r, text);
-	if (monotime_diff_ms(agent->now, r->waiting_since) <
-	    REMOVAL_GRACE_MS + 3 * agent->state.settings.lease_ms)
+	if (monotime_diff_ms(agent->local.now, r->waiting_since) <
+	    REMOVAL_GRACE_MS + 3 * agent->local.state.settings.lease_ms)
 		return;
 	r->waiting = NULL;
 	request_result(r, EXIT_BEGUN_FAILED, text, "It goes as soon as that "
@@ -488,7 +498,7 @@ await_removal(struct request *r, uint32_t member_id)
 {
 	r->job_id = member_id;
 	r->waiting = watch_removal;
-	r->waiting_since = r->agent->now;
+	r->waiting_since = r->agent->local.now;
 }
 
 static void
@@ -512,7 +522,7 @@ removal_begun(void *arg, bool effect, const char *why)
 static void
 cmd_remove(struct request *r)
 {
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	const struct reign *reign = state_reign(state);
 	const struct member *member = state_member_named(state,
 	    request_text_arg(r, "node"));
@@ -539,7 +549,7 @@ cmd_remove(struct request *r)
 	    "order of the operator", member->name);
 	r->job_id = member->id;
 	r->pending++;
-	raftio_propose(r->agent->raftio, &command, removal_begun, r);
+	raftio_propose(r->agent->local.raftio, &command, removal_begun, r);
 }
 
 static void
@@ -551,7 +561,7 @@ set_pause(struct request *r, int64_t until_us, const char *why)
 	command.u.paused_until_us = until_us;
 	snprintf(command.why, sizeof(command.why), "%s", why);
 	r->pending++;
-	raftio_propose(r->agent->raftio, &command, pause_changed, r);
+	raftio_propose(r->agent->local.raftio, &command, pause_changed, r);
 }
 
 static void
@@ -567,7 +577,7 @@ cmd_pause(struct request *r)
 		    "than 30 days", NULL, NULL);
 		return;
 	}
-	set_pause(r, agent_wall_us() + seconds * 1000000,
+	set_pause(r, clock_wall_us() + seconds * 1000000,
 	    "automatic failover paused");
 }
 
@@ -650,13 +660,13 @@ control_without_coordinator(struct request *r)
 	/* Looking is still possible, and says that it is stale. */
 	if (strcmp(r->cmd, "status") == 0 && r->remote_node[0] == '\0')
 		cmd_status(r);
-	else if (agent_self(r->agent) == 0)
+	else if (local_self(&r->agent->local) == 0)
 		request_result(r, EXIT_CANNOT_TELL, "this node is not a "
 		    "member of a cluster yet", "Run failoverctl init on the "
 		    "first node, or failoverctl clone-standby on a member.",
 		    NULL);
-	else if (r->agent->removed || state_member(&r->agent->state,
-	    agent_self(r->agent)) == NULL)
+	else if (r->agent->local.removed || state_member(&r->agent->local.state,
+	    local_self(&r->agent->local)) == NULL)
 		request_result(r, EXIT_CANNOT_TELL, "this node was removed "
 		    "from the cluster, its data are kept", "Ask a node that "
 		    "is a member, with -S SOCKET or on its host.", NULL);
@@ -689,12 +699,14 @@ awaits_reports(const struct agent *agent)
 {
 	unsigned i;
 
-	if (monotime_diff_ms(agent->now, agent->leader_since) >=
-	    agent->state.settings.election_ms / 2)
+	if (monotime_diff_ms(
+		agent->local.now, agent->coordinator.leader_since) >=
+	    agent->local.state.settings.election_ms / 2)
 		return false;
-	for (i = 0; i < agent->link_count; i++)
-		if (agent->links[i].member_id != 0 &&
-		    view_of(&agent->view, agent->links[i].member_id) == NULL)
+	for (i = 0; i < agent->local.link_count; i++)
+		if (agent->local.links[i].member_id != 0 &&
+		    view_of(&agent->coordinator.view,
+			agent->local.links[i].member_id) == NULL)
 			return true;
 	return false;
 }
@@ -703,7 +715,7 @@ static void
 run_at_coordinator(struct request *r)
 {
 	r->waiting = NULL;
-	if (!raftio_may_decide(r->agent->raftio)) {
+	if (!raftio_may_decide(r->agent->local.raftio)) {
 		if (request_forward(r) != 0)
 			control_await_coordinator(r);
 	} else if (awaits_reports(r->agent)) {
@@ -717,8 +729,8 @@ run_at_coordinator(struct request *r)
 static bool
 was_asked(const struct request *r)
 {
-	const char *node = agent_member_name(r->agent,
-	    agent_coordinator(r->agent));
+	const char *node = local_member_name(&r->agent->local,
+	    local_coordinator(&r->agent->local));
 
 	return node != NULL && strcmp(node, r->forwarded_to) == 0;
 }
@@ -731,12 +743,12 @@ static void
 watch_coordinator(struct request *r)
 {
 	struct agent *agent = r->agent;
-	bool late = monotime_diff_ms(agent->now, r->waiting_since) >=
+	bool late = monotime_diff_ms(agent->local.now, r->waiting_since) >=
 	    (strcmp(r->cmd, "status") == 0 ? 1 : 2) *
-	    agent->state.settings.election_ms;
+	    agent->local.state.settings.election_ms;
 
 	r->waiting = NULL;
-	if (raftio_may_decide(agent->raftio))
+	if (raftio_may_decide(agent->local.raftio))
 		run_at_coordinator(r);
 	else if ((!late || !was_asked(r)) && request_forward(r) == 0)
 		return;
@@ -751,7 +763,7 @@ static bool
 has_majority(const struct agent *agent)
 {
 	return status_linked_voters(agent) >= (int)quorum_majority(
-	    raft_voters(&raftio_raft(agent->raftio)->config));
+	    raft_voters(&raftio_raft(agent->local.raftio)->config));
 }
 
 /*
@@ -761,13 +773,13 @@ has_majority(const struct agent *agent)
 void
 control_await_coordinator(struct request *r)
 {
-	if (r->remote_node[0] != '\0' || agent_self(r->agent) == 0 ||
+	if (r->remote_node[0] != '\0' || local_self(&r->agent->local) == 0 ||
 	    (strcmp(r->cmd, "status") == 0 && !has_majority(r->agent))) {
 		control_without_coordinator(r);
 		return;
 	}
 	if (monotime_is_never(r->waiting_since))
-		r->waiting_since = r->agent->now;
+		r->waiting_since = r->agent->local.now;
 	r->waiting = watch_coordinator;
 }
 

@@ -165,9 +165,9 @@ give_back_done(uv_work_t *req, int status)
 
 	if (status != 0)
 		g->result = -1;
-	agent->now = monotime_now();
+	agent->local.now = monotime_now();
 	if (g->result == 0)
-		agent->stop_at = monotime_add_ms(agent->now, GOODBYE_MS);
+		agent->stop_at = monotime_add_ms(agent->local.now, GOODBYE_MS);
 	if (!request_release(r)) {
 		describe_start(g, hint, sizeof(hint));
 		if (g->changes[0] != '\0')
@@ -199,10 +199,10 @@ give_back(struct request *r)
 	}
 	g->req.data = g;
 	g->request = r;
-	g->pg = r->agent->pg;
-	g->conf = r->agent->conf;
+	g->pg = r->agent->server.pg;
+	g->conf = r->agent->local.conf;
 	r->pending++;
-	if (uv_queue_work(r->agent->loop, &g->req, give_back_run,
+	if (uv_queue_work(r->agent->local.loop, &g->req, give_back_run,
 	    give_back_done) != 0)
 		give_back_done(&g->req, -1);
 }
@@ -211,17 +211,17 @@ static void
 watch_stop(struct request *r)
 {
 	/* From then on nobody would drop what holds back WAL for ever. */
-	if (execute_slots_pending(r->agent->execute) && monotime_diff_ms(
-	    r->agent->now, r->waiting_since) <= SLOTS_LIMIT_MS)
+	if (execute_slots_pending(r->agent->server.execute) && monotime_diff_ms(
+	    r->agent->local.now, r->waiting_since) <= SLOTS_LIMIT_MS)
 		return;
-	if (execute_shut_down(r->agent->execute)) {
+	if (execute_shut_down(r->agent->server.execute)) {
 		r->waiting = NULL;
 		log_info("stop", "PostgreSQL is stopped, to be detached");
 		give_back(r);
 		return;
 	}
 	request_progress(r, "stopping PostgreSQL");
-	if (monotime_diff_ms(r->agent->now, r->waiting_since) <=
+	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) <=
 	    STOP_LIMIT_MS)
 		return;
 	r->waiting = NULL;
@@ -233,12 +233,12 @@ void
 control_detach(struct request *r)
 {
 	struct agent *agent = r->agent;
-	const struct state *state = &agent->state;
-	bool member = !agent->removed && state_member(state,
-	    agent_self(agent)) != NULL;
+	const struct state *state = &agent->local.state;
+	bool member = !agent->local.removed && state_member(state,
+	    local_self(&agent->local)) != NULL;
 	char text[NAME_MAX_LEN + 80], hint[NAME_MAX_LEN + 80];
 
-	if (!agent->conf.has_postgresql) {
+	if (!agent->local.conf.has_postgresql) {
 		request_result(r, EXIT_REFUSED, "a witness has no PostgreSQL "
 		    "that could go on", "Run failoverctl remove, then stop "
 		    "its agent.", NULL);
@@ -246,11 +246,11 @@ control_detach(struct request *r)
 	}
 	if (member && state->member_count > 1) {
 		snprintf(text, sizeof(text), "%s is one of %u members, and "
-		    "the others count on it", agent->conf.node,
+		    "the others count on it", agent->local.conf.node,
 		    state->member_count);
 		snprintf(hint, sizeof(hint), "Run failoverctl remove %s "
 		    "first; the last one can be detached as it is.",
-		    agent->conf.node);
+		    agent->local.conf.node);
 		request_result(r, EXIT_REFUSED, text, hint, NULL);
 		return;
 	}
@@ -261,5 +261,5 @@ control_detach(struct request *r)
 		return;
 	}
 	r->waiting = watch_stop;
-	r->waiting_since = agent->now;
+	r->waiting_since = agent->local.now;
 }

@@ -30,8 +30,8 @@ has_link(const struct agent *agent, const char *node)
 {
 	unsigned i;
 
-	for (i = 0; i < agent->link_count; i++)
-		if (strcmp(agent->links[i].node, node) == 0)
+	for (i = 0; i < agent->local.link_count; i++)
+		if (strcmp(agent->local.links[i].node, node) == 0)
 			return true;
 	return false;
 }
@@ -39,14 +39,14 @@ has_link(const struct agent *agent, const char *node)
 static void
 tell_gone(const struct agent *agent, struct loss *loss)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	size_t len = 0;
 	uint32_t i;
 
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
-		if (member->id == agent_self(agent))
+		if (member->id == local_self(&agent->local))
 			continue;
 		trace_add(&loss->trace, "assumed dead for ever: %s (%s)%s",
 		    member->name, member->address, has_link(agent,
@@ -63,9 +63,9 @@ tell_gone(const struct agent *agent, struct loss *loss)
 static void
 tell_position(struct agent *agent, struct loss *loss)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	const struct reign *reign = state_reign(state);
-	struct position heard = agent->voter.heard_position, own;
+	struct position heard = agent->lease.voter.heard_position, own;
 	char here[LSN_TEXT_MAX], there[LSN_TEXT_MAX];
 	struct report report;
 
@@ -78,13 +78,13 @@ tell_position(struct agent *agent, struct loss *loss)
 		    report.shutdown_lsn));
 	}
 	trace_add(&loss->trace, "%s stands at epoch %llu, %s; the newest "
-	    "epoch it knows is %llu, of %s", agent->conf.node,
+	    "epoch it knows is %llu, of %s", agent->local.conf.node,
 	    (unsigned long long)own.epoch, lsn_is_known(own.lsn) ?
 	    lsn_format(own.lsn, here) : "an unknown place",
 	    (unsigned long long)reign->epoch,
 	    state_name(reign->primary_id, state));
 	snprintf(loss->risk, sizeof(loss->risk), "WAL of unknown length");
-	if (reign->primary_id == agent_self(agent) &&
+	if (reign->primary_id == local_self(&agent->local) &&
 	    state_phase(state) == REIGN_OPEN)
 		snprintf(loss->risk, sizeof(loss->risk), "no WAL of its own");
 	else if (heard.epoch == own.epoch && heard.epoch == reign->epoch &&
@@ -123,15 +123,16 @@ static int
 check_survivor(struct request *r)
 {
 	struct agent *agent = r->agent;
-	const struct member *self = state_member(&agent->state,
-	    agent_self(agent));
-	uint32_t voters = raft_voters(&raftio_raft(agent->raftio)->config);
+	const struct member *self = state_member(&agent->local.state,
+	    local_self(&agent->local));
+	uint32_t voters =
+	    raft_voters(&raftio_raft(agent->local.raftio)->config);
 	int linked = status_linked_voters(agent);
 	char text[ERRMSG_MAX];
 
-	if (raftio_halted(agent->raftio) != NULL)
-		refuse(r, raftio_halted(agent->raftio), NULL);
-	else if (self == NULL || state_reign(&agent->state) == NULL)
+	if (raftio_halted(agent->local.raftio) != NULL)
+		refuse(r, raftio_halted(agent->local.raftio), NULL);
+	else if (self == NULL || state_reign(&agent->local.state) == NULL)
 		refuse(r, "this node is not a member of a cluster",
 		    "Run failoverctl force-quorum on a member that has "
 		    "survived.");
@@ -170,22 +171,25 @@ watch_survivor(struct request *r)
 	struct report report;
 	char text[ERRMSG_MAX];
 
-	execute_fill_report(agent->execute, &report);
-	if (execute_order(agent->execute)->kind == ORDER_PRIMARY &&
-	    report.order_result == ORDER_DONE && agent->state.generation ==
-	    raftio_identity(agent->raftio)->generation &&
-	    state_phase(&agent->state) == REIGN_OPEN) {
+	execute_fill_report(agent->server.execute, &report);
+	if (execute_order(agent->server.execute)->kind == ORDER_PRIMARY &&
+	    report.order_result == ORDER_DONE &&
+	    agent->local.state.generation ==
+		raftio_identity(agent->local.raftio)->generation &&
+	    state_phase(&agent->local.state) == REIGN_OPEN) {
 		r->waiting = NULL;
-		snprintf(text, sizeof(text), "%s is primary of epoch %llu and "
-		    "the only member of generation %llu", agent->conf.node,
-		    (unsigned long long)state_reign(&agent->state)->epoch,
-		    (unsigned long long)agent->state.generation);
+		snprintf(text, sizeof(text),
+		    "%s is primary of epoch %llu and "
+		    "the only member of generation %llu",
+		    agent->local.conf.node,
+		    (unsigned long long)state_reign(&agent->local.state)->epoch,
+		    (unsigned long long)agent->local.state.generation);
 		request_result(r, EXIT_DONE, text, "Run failoverctl "
 		    "clone-standby HOST to have standbys again.", NULL);
 		return;
 	}
 	request_progress(r, report.message);
-	if (monotime_diff_ms(agent->now, r->waiting_since) >
+	if (monotime_diff_ms(agent->local.now, r->waiting_since) >
 	    FORCE_DEADLINE_MS) {
 		r->waiting = NULL;
 		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
@@ -201,13 +205,13 @@ fill_command(struct agent *agent, const struct loss *loss,
 {
 	memset(command, 0, sizeof(*command));
 	command->type = CMD_GENERATION;
-	command->time_us = agent_wall_us();
+	command->time_us = clock_wall_us();
 	command->u.generation.generation =
-	    raftio_identity(agent->raftio)->generation + 1;
-	command->u.generation.survivor_id = agent_self(agent);
+	    raftio_identity(agent->local.raftio)->generation + 1;
+	command->u.generation.survivor_id = local_self(&agent->local);
 	snprintf(command->why, sizeof(command->why), "force-quorum: %s goes "
 	    "on alone in generation %llu; at risk: %.50s; given up: %.70s",
-	    agent->conf.node,
+	    agent->local.conf.node,
 	    (unsigned long long)command->u.generation.generation, loss->risk,
 	    loss->gone);
 }
@@ -219,8 +223,9 @@ end_links(struct agent *agent)
 	unsigned i;
 
 	agent_set_hello(agent);
-	for (i = agent->link_count; agent->peers != NULL && i > 0; i--)
-		peers_drop(agent->peers, agent->links[i - 1].node,
+	for (i = agent->local.link_count; agent->local.peers != NULL && i > 0;
+	     i--)
+		peers_drop(agent->local.peers, agent->local.links[i - 1].node,
 		    "this node goes on alone: failoverctl force-quorum");
 }
 
@@ -239,8 +244,8 @@ force(struct request *r)
 	tell_gone(agent, &loss);
 	tell_position(agent, &loss);
 	fill_command(agent, &loss, &command);
-	rc = raftio_force(agent->raftio, &command, errmsg);
-	if (rc == RAFT_E_BUSY && monotime_diff_ms(agent->now,
+	rc = raftio_force(agent->local.raftio, &command, errmsg);
+	if (rc == RAFT_E_BUSY && monotime_diff_ms(agent->local.now,
 	    r->waiting_since) < FORCE_DEADLINE_MS) {
 		r->waiting = force;
 		return;
@@ -253,7 +258,7 @@ force(struct request *r)
 	log_warning("agree", "%s", command.why);
 	end_links(agent);
 	r->waiting = watch_survivor;
-	agent_wake(agent);
+	local_ask_turn(&agent->local, TURN_NEWS);
 }
 
 void
@@ -273,18 +278,19 @@ control_force_quorum(struct request *r)
 		tell_position(agent, &loss);
 		snprintf(text, sizeof(text), "would make %s the only member "
 		    "of generation %llu; nothing was changed",
-		    agent->conf.node, (unsigned long long)
-		    raftio_identity(agent->raftio)->generation + 1);
+		    agent->local.conf.node, (unsigned long long)
+		    raftio_identity(agent->local.raftio)->generation + 1);
 		request_result(r, EXIT_DONE, text, NULL,
 		    control_trace(&loss.trace));
 		return;
 	}
-	if (cluster == NULL || strcmp(cluster, agent->conf.cluster) != 0) {
+	if (cluster == NULL ||
+	    strcmp(cluster, agent->local.conf.cluster) != 0) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not the name of "
 		    "this cluster", cluster != NULL ? cluster : "");
 		refuse(r, text, "Give its name with --cluster NAME.");
 		return;
 	}
-	r->waiting_since = agent->now;
+	r->waiting_since = agent->local.now;
 	force(r);
 }

@@ -37,8 +37,8 @@ bool
 join_accepts_guest(const struct agent *agent, const struct peer_hello *hello,
     char *errmsg)
 {
-	if (state_invitation(&agent->state, hello->node, hello->key_hash,
-	    agent_wall_us()) != NULL)
+	if (state_invitation(&agent->local.state, hello->node, hello->key_hash,
+	    clock_wall_us()) != NULL)
 		return true;
 	snprintf(errmsg, ERRMSG_MAX, "the token for \"%s\" was used, or is "
 	    "older than an hour", hello->node);
@@ -56,7 +56,8 @@ join_guest_up(struct agent *agent, const struct peer_hello *hello)
 			guest = &agent->guests[i];
 	/* Whoever is not known as a guest would be heard as a member. */
 	if (guest == NULL) {
-		peers_drop(agent->peers, hello->node, "too many hosts are "
+		peers_drop(agent->local.peers, hello->node,
+		    "too many hosts are "
 		    "connected with a token; try again in a moment");
 		return;
 	}
@@ -69,14 +70,14 @@ void
 join_follow_invitations(struct agent *agent)
 {
 	uint8_t keys[GUESTS_MAX][KEY_HASH_LEN];
-	int64_t now_us = agent_wall_us();
+	int64_t now_us = clock_wall_us();
 	unsigned i, count = 0;
 
 	if (agent->ssl == NULL)
 		return;
 	for (i = 0; i < INVITATIONS_MAX && count < GUESTS_MAX; i++) {
 		const struct invitation *invitation =
-		    &agent->state.invitations[i];
+		    &agent->local.state.invitations[i];
 
 		if (invitation->name[0] != '\0' &&
 		    invitation->until_us > now_us)
@@ -108,27 +109,27 @@ is_taken(const struct state *state, const char *name)
 static void
 free_name(const struct agent *agent, char name[NAME_MAX_LEN + 1])
 {
-	const char *own = agent->conf.node;
+	const char *own = agent->local.conf.node;
 	int len = (int)strcspn(own, "0123456789"), number = 1;
 
 	do
 		snprintf(name, NAME_MAX_LEN + 1, "%.*s%d", len < 24 ? len :
 		    24, own, number++);
-	while (is_taken(&agent->state, name));
+	while (is_taken(&agent->local.state, name));
 }
 
 /* The coordinator first: it is the one that answers. */
 static void
 add_addresses(const struct agent *agent, struct token *token)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	uint32_t i;
 
 	snprintf(token->addresses[token->address_count++],
-	    sizeof(token->addresses[0]), "%s", agent->conf.advertise);
+	    sizeof(token->addresses[0]), "%s", agent->local.conf.advertise);
 	for (i = 0; i < state->member_count &&
 	    token->address_count < TOKEN_ADDRESSES_MAX; i++)
-		if (state->members[i].id != agent_self(agent))
+		if (state->members[i].id != local_self(&agent->local))
 			snprintf(token->addresses[token->address_count++],
 			    sizeof(token->addresses[0]), "%s",
 			    state->members[i].address);
@@ -177,11 +178,12 @@ fill_token(struct request *r, struct token *token, char *errmsg)
 	} else
 		snprintf(token->node, sizeof(token->node), "%s",
 		    request_text_arg(r, "name"));
-	memcpy(token->cluster, agent->conf.cluster, sizeof(token->cluster));
+	memcpy(
+	    token->cluster, agent->local.conf.cluster, sizeof(token->cluster));
 	token->witness = request_flag_arg(r, "witness");
-	token->until_s = agent_wall_us() / 1000000 + TOKEN_LIFE_S;
+	token->until_s = clock_wall_us() / 1000000 + TOKEN_LIFE_S;
 	add_addresses(agent, token);
-	join_path(agent, ca, sizeof(ca), "secrets/ca.crt");
+	conf_state_path(&agent->local.conf, ca, sizeof(ca), "secrets/ca.crt");
 	return tls_key_hash(ca, token->ca_hash, errmsg) != 0 ? -1 :
 	    tls_random_secret(token->secret, errmsg);
 }
@@ -209,7 +211,7 @@ control_invite(struct request *r)
 	snprintf(command.why, sizeof(command.why), "%s is invited, by order "
 	    "of the operator", inviting->token.node);
 	r->pending++;
-	raftio_propose(r->agent->raftio, &command, invited, inviting);
+	raftio_propose(r->agent->local.raftio, &command, invited, inviting);
 }
 
 /* ---- join ---- */
@@ -219,8 +221,8 @@ invitation_of(struct request *r)
 {
 	const struct guest *guest = join_guest(r->agent, r->remote_node);
 
-	return guest == NULL ? NULL : state_invitation(&r->agent->state,
-	    guest->node, guest->key_hash, agent_wall_us());
+	return guest == NULL ? NULL : state_invitation(&r->agent->local.state,
+	    guest->node, guest->key_hash, clock_wall_us());
 }
 
 /* What the new host is compared with before anything is put there. */
@@ -235,8 +237,9 @@ tell_facts(void *arg, const json_t *facts)
 	if (request_release(r))
 		return;
 	invitation = invitation_of(r);
-	join_path(r->agent, path, sizeof(path), "tls/ca.crt");
-	if (invitation == NULL || join_read_file(path, ca, sizeof(ca),
+	conf_state_path(
+	    &r->agent->local.conf, path, sizeof(path), "tls/ca.crt");
+	if (invitation == NULL || file_read_text(path, ca, sizeof(ca),
 	    errmsg) != 0) {
 		request_result(r, EXIT_REFUSED, invitation == NULL ?
 		    "the token has run out" : errmsg, NULL, NULL);
@@ -295,7 +298,7 @@ job_begun(void *arg, bool effect, const char *why)
 	snprintf(command.why, sizeof(command.why), "%s is to be a member",
 	    invitation->name);
 	r->pending++;
-	raftio_propose(r->agent->raftio, &command, member_added, r);
+	raftio_propose(r->agent->local.raftio, &command, member_added, r);
 }
 
 /*
@@ -345,7 +348,7 @@ begin(struct request *r, const struct invitation *invitation)
 	snprintf(command.why, sizeof(command.why), "%s joins with a token",
 	    invitation->name);
 	r->pending++;
-	raftio_propose(r->agent->raftio, &command, job_begun, r);
+	raftio_propose(r->agent->local.raftio, &command, job_begun, r);
 }
 
 void

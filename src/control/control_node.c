@@ -53,10 +53,10 @@ request_is_for_another(struct request *r)
 	const char *node = text_arg(r, "node");
 	char text[ERRMSG_MAX];
 
-	if (node[0] == '\0' || strcmp(node, r->agent->conf.node) == 0)
+	if (node[0] == '\0' || strcmp(node, r->agent->local.conf.node) == 0)
 		return false;
 	if (r->remote_node[0] != '\0' ||
-	    state_member_named(&r->agent->state, node) == NULL) {
+	    state_member_named(&r->agent->local.state, node) == NULL) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    node);
 		request_result(r, EXIT_REFUSED, text,
@@ -79,10 +79,10 @@ control_ping(struct request *r)
 		return;
 	failure = leave_failure(agent->leave);
 	request_result(r, EXIT_DONE, "", NULL, json_pack(
-	    "{s:s,s:s,s:i,s:b,s:s,s:I,s:o}", "node", agent->conf.node,
-	    "cluster", agent->conf.cluster, "pid", (int)getpid(),
-	    "initialized", agent_self(agent) != 0, "version",
-	    FAILOVERD_VERSION, "start", (json_int_t)agent->start_ns,
+	    "{s:s,s:s,s:i,s:b,s:s,s:I,s:o}", "node", agent->local.conf.node,
+	    "cluster", agent->local.conf.cluster, "pid", (int)getpid(),
+	    "initialized", local_self(&agent->local) != 0, "version",
+	    FAILOVERD_VERSION, "start", (json_int_t)agent->local.start_ns,
 	    "failure", failure[0] != '\0' ? control_text(failure) :
 	    json_null()));
 }
@@ -98,15 +98,15 @@ control_agent_restart(struct request *r)
 
 	if (request_is_for_another(r))
 		return;
-	if (r->agent->leaving || r->agent->leave == NULL) {
-		request_result(r, EXIT_REFUSED, r->agent->leaving ?
+	if (r->agent->local.leaving || r->agent->leave == NULL) {
+		request_result(r, EXIT_REFUSED, r->agent->local.leaving ?
 		    "this agent is leaving" : "this agent is starting", NULL,
 		    NULL);
 		return;
 	}
 	leave_replace(r->agent->leave);
 	snprintf(text, sizeof(text), "the agent of %s is being restarted",
-	    r->agent->conf.node);
+	    r->agent->local.conf.node);
 	request_result(r, EXIT_DONE, text, NULL, NULL);
 }
 
@@ -129,7 +129,7 @@ refuse_to_set(struct request *r, const char *key, const char *value)
 {
 	char text[ERRMSG_MAX], hint[ERRMSG_MAX], word[512], pasted[700];
 
-	if (is_of_cluster(&r->agent->state.settings, key)) {
+	if (is_of_cluster(&r->agent->local.state.settings, key)) {
 		snprintf(text, sizeof(text), "\"%.64s\" is a setting of the "
 		    "whole cluster", key);
 		snprintf(word, sizeof(word), "%.64s=%.400s", key, value);
@@ -171,11 +171,12 @@ control_set(struct request *r)
 	}
 	log_set_level(level);
 	/* As the file's would be, so that SIGHUP says that it is another. */
-	snprintf(agent->conf.log_level, sizeof(agent->conf.log_level), "%s",
-	    value);
+	snprintf(agent->local.conf.log_level,
+	    sizeof(agent->local.conf.log_level), "%s", value);
 	log_info("conf", "log_level is %s, by failoverctl", value);
-	snprintf(text, sizeof(text), "%s: log_level is %s until its agent is "
-	    "restarted or reads its configuration again", agent->conf.node,
-	    value);
+	snprintf(text, sizeof(text),
+	    "%s: log_level is %s until its agent is "
+	    "restarted or reads its configuration again",
+	    agent->local.conf.node, value);
 	request_result(r, EXIT_DONE, text, NULL, NULL);
 }

@@ -27,10 +27,14 @@ struct restart {
 static const struct report *
 heard(const struct agent *agent, const struct member *member)
 {
-	const struct hearing *hearing = view_of(&agent->view, member->id);
+	const struct hearing *hearing =
+	    view_of(&agent->coordinator.view, member->id);
 
-	return hearing != NULL && liveness_of(&agent->state, &agent->view,
-	    member->id, agent->now) <= LIVENESS_LATE ? &hearing->report : NULL;
+	return hearing != NULL &&
+		liveness_of(&agent->local.state, &agent->coordinator.view,
+		    member->id, agent->local.now) <= LIVENESS_LATE ?
+	    &hearing->report :
+	    NULL;
 }
 
 /* What a restart would change there: by its files, else as it was heard. */
@@ -52,7 +56,8 @@ static const char *
 take_node(const struct agent *agent, struct restart *restart,
     const struct member *member)
 {
-	bool primary = member->id == state_reign(&agent->state)->primary_id;
+	bool primary =
+	    member->id == state_reign(&agent->local.state)->primary_id;
 	const struct report *report = heard(agent, member);
 	const char *error;
 
@@ -86,7 +91,7 @@ static bool
 is_raised_there(const struct agent *agent, const struct restart *restart,
     const struct member *primary)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	bool raises, lowers;
 	uint32_t i;
 
@@ -111,7 +116,7 @@ is_raised_there(const struct agent *agent, const struct restart *restart,
 static const char *
 choose_order(const struct agent *agent, struct restart *restart)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	const struct member *primary = state_member(state,
 	    state_reign(state)->primary_id);
 	const struct report *report = primary != NULL ?
@@ -182,7 +187,7 @@ refuse(struct request *r, const char *node, const char *why, const char *hint)
 static bool
 find_nodes(struct request *r, struct restart *restart)
 {
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	struct decide_input input;
 	const char *why;
 	uint32_t i;
@@ -202,7 +207,7 @@ find_nodes(struct request *r, struct restart *restart)
 		return false;
 	}
 	if (restart->job.left_count > 1 &&
-	    state->paused_until_us > agent_wall_us()) {
+	    state->paused_until_us > clock_wall_us()) {
 		refuse(r, "", "the cluster is paused, and a rolling restart "
 		    "would stand still", "Run failoverctl resume first.");
 		return false;
@@ -212,7 +217,7 @@ find_nodes(struct request *r, struct restart *restart)
 		refuse(r, "", why, "Run failoverctl restart --rolling.");
 		return false;
 	}
-	coordinate_input(r->agent, &input);
+	coordinator_input(&r->agent->coordinator, &input);
 	if (restart->job.primary == RESTART_HAND_OVER &&
 	    decide_successor(&input) == 0) {
 		refuse(r, "", "no standby can take over from the primary",
@@ -235,7 +240,7 @@ begin_restart(struct request *r, const struct restart *restart)
 	command.u.job.step = JOB_STEP_NEXT;
 	if (restart->job.left_count == 1)
 		snprintf(command.u.job.name, sizeof(command.u.job.name), "%s",
-		    state_name(restart->job.left[0], &r->agent->state));
+		    state_name(restart->job.left[0], &r->agent->local.state));
 	snprintf(command.u.job.text, sizeof(command.u.job.text),
 	    "the first node is chosen");
 	snprintf(command.why, sizeof(command.why), "restart of %s begun, by "
@@ -248,7 +253,7 @@ begin_restart(struct request *r, const struct restart *restart)
 static bool
 may_restart(struct request *r, const char *node)
 {
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	const struct member *only = state_member_named(state, node);
 
 	if (node[0] != '\0' && (only == NULL || !only->has_data))
@@ -267,7 +272,7 @@ may_restart(struct request *r, const char *node)
 static void
 restart_told(struct request *r)
 {
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	const char *node = request_text_arg(r, "node");
 	struct restart restart;
 	char text[ERRMSG_MAX];
@@ -299,6 +304,6 @@ control_restart(struct request *r)
 		return;
 	pending_ask(r);
 	r->waiting = restart_told;
-	r->waiting_since = r->agent->now;
-	agent_wake(r->agent);
+	r->waiting_since = r->agent->local.now;
+	local_ask_turn(&r->agent->local, TURN_NEWS);
 }

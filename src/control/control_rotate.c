@@ -63,9 +63,9 @@ watch_keys(struct request *r, const json_t *members, uint64_t entry)
 	char names[128], text[ERRMSG_MAX];
 
 	/* The coordinator's answer may be here before the entry that orders. */
-	if (r->agent->state.applied < entry) {
+	if (r->agent->local.state.applied < entry) {
 		snprintf(names, sizeof(names), "each node that is to get one");
-	} else if (keys_left(&r->agent->state, members, names,
+	} else if (keys_left(&r->agent->local.state, members, names,
 	    sizeof(names)) == 0) {
 		finish(r, EXIT_DONE, json_array_size(members) == 1 ?
 		    "it has a new key and a certificate for it; the old key "
@@ -76,7 +76,7 @@ watch_keys(struct request *r, const json_t *members, uint64_t entry)
 	}
 	snprintf(text, sizeof(text), "waiting for the new key of %s", names);
 	request_progress(r, text);
-	if (monotime_diff_ms(r->agent->now, r->waiting_since) > WATCH_MS)
+	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) > WATCH_MS)
 		finish(r, EXIT_BEGUN_FAILED, text, "It goes on by itself; "
 		    "failoverctl events shows when it is done.");
 }
@@ -126,11 +126,12 @@ ask_primary(struct request *r, const struct member *primary)
 	login->work.data = login;
 	login->r = r;
 	if (conf_split_address(primary->pg_address, "5432", login->pg.host,
-	    sizeof(login->pg.host), login->pg.port, sizeof(login->pg.port),
-	    errmsg) != 0 || join_read_password(r->agent, login->password,
-	    sizeof(login->password), errmsg) != 0 ||
-	    uv_queue_work(r->agent->loop, &login->work, login_run,
-	    login_done) != 0) {
+		sizeof(login->pg.host), login->pg.port, sizeof(login->pg.port),
+		errmsg) != 0 ||
+	    password_read(&r->agent->local.conf, login->password,
+		sizeof(login->password), errmsg) != 0 ||
+	    uv_queue_work(r->agent->local.loop, &login->work, login_run,
+		login_done) != 0) {
 		explicit_bzero(login->password, sizeof(login->password));
 		free(login);
 		return;
@@ -146,14 +147,14 @@ ask_primary(struct request *r, const struct member *primary)
 static bool
 is_taken(struct request *r)
 {
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	const struct reign *reign = state_reign(state);
 	const struct member *primary = reign == NULL ? NULL :
 	    state_member(state, reign->primary_id);
 	char text[ERRMSG_MAX];
 
 	/* A witness is let in by no PostgreSQL. */
-	if (primary == NULL || !r->agent->conf.has_postgresql ||
+	if (primary == NULL || !r->agent->local.conf.has_postgresql ||
 	    json_is_true(json_object_get(r->args, "taken")))
 		return true;
 	if (!json_is_true(json_object_get(r->args, "asking")))
@@ -161,7 +162,8 @@ is_taken(struct request *r)
 	snprintf(text, sizeof(text), "waiting for PostgreSQL of %s to take "
 	    "the new replication password", primary->name);
 	request_progress(r, text);
-	if (monotime_diff_ms(r->agent->now, r->waiting_since) > WATCH_MS) {
+	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) >
+	    WATCH_MS) {
 		snprintf(text, sizeof(text), "PostgreSQL of %s does not take "
 		    "the new replication password: a standby that connects "
 		    "anew is not let in", primary->name);
@@ -176,7 +178,7 @@ is_taken(struct request *r)
 static void
 watch_secret(struct request *r, unsigned kind, uint64_t mark)
 {
-	const struct secret *secret = &r->agent->state.secrets[kind];
+	const struct secret *secret = &r->agent->local.state.secrets[kind];
 	char text[ERRMSG_MAX];
 
 	if (secret->mark == mark && r->agent->secrets_seen >= secret->index) {
@@ -190,7 +192,7 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark)
 		    control_authorized_keys(r->agent)) : NULL);
 		return;
 	}
-	if (secret->next != mark && monotime_diff_ms(r->agent->now,
+	if (secret->next != mark && monotime_diff_ms(r->agent->local.now,
 	    r->waiting_since) > 2000) {
 		snprintf(text, sizeof(text), "another new %s was ordered in "
 		    "the meantime", secret_text(kind));
@@ -200,7 +202,7 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark)
 	snprintf(text, sizeof(text), "handing out the new %s",
 	    secret_text(kind));
 	request_progress(r, text);
-	if (monotime_diff_ms(r->agent->now, r->waiting_since) <= WATCH_MS)
+	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) <= WATCH_MS)
 		return;
 	snprintf(text, sizeof(text), "not every member that answers has the "
 	    "new %s yet, or a data directory is being copied; the old one "
@@ -232,7 +234,7 @@ control_await_rotation(struct request *r, json_t *rotation)
 {
 	json_object_set(r->args, "rotation", rotation);
 	r->waiting = watch;
-	r->waiting_since = r->agent->now;
+	r->waiting_since = r->agent->local.now;
 }
 
 /* It is agreed upon: the rest is seen from anywhere.  Takes rotation over. */
@@ -274,18 +276,19 @@ make_ssh_key(struct making *m)
 	};
 	int rc;
 
-	join_path(m->agent, path, sizeof(path), "secrets/ssh_key.made");
+	conf_state_path(
+	    &m->agent->local.conf, path, sizeof(path), "secrets/ssh_key.made");
 	snprintf(public, sizeof(public), "%s.pub", path);
 	snprintf(comment, sizeof(comment), "failoverd:%s",
-	    m->agent->conf.cluster);
+	    m->agent->local.conf.cluster);
 	unlink(path);
 	unlink(public);
 	rc = child_run(argv, env, NULL, KEYGEN_MS, NULL, 0, m->errmsg);
 	if (rc == 0)
-		rc = join_read_file(public, m->secret.text[0], PEM_MAX,
+		rc = file_read_text(public, m->secret.text[0], PEM_MAX,
 		    m->errmsg);
 	if (rc == 0)
-		rc = join_read_file(path, m->secret.text[1], PEM_MAX,
+		rc = file_read_text(path, m->secret.text[1], PEM_MAX,
 		    m->errmsg);
 	unlink(path);
 	unlink(public);
@@ -300,16 +303,20 @@ make_ca(struct making *m)
 	char old_key[CONF_PATH_MAX + 64], old_cert[CONF_PATH_MAX + 64];
 	int rc = -1;
 
-	join_path(m->agent, key, sizeof(key), "secrets/ca.key.made");
-	join_path(m->agent, cert, sizeof(cert), "secrets/ca.crt.made");
-	join_path(m->agent, old_key, sizeof(old_key), "secrets/ca.key");
-	join_path(m->agent, old_cert, sizeof(old_cert), "secrets/ca.crt");
+	conf_state_path(
+	    &m->agent->local.conf, key, sizeof(key), "secrets/ca.key.made");
+	conf_state_path(
+	    &m->agent->local.conf, cert, sizeof(cert), "secrets/ca.crt.made");
+	conf_state_path(
+	    &m->agent->local.conf, old_key, sizeof(old_key), "secrets/ca.key");
+	conf_state_path(&m->agent->local.conf, old_cert, sizeof(old_cert),
+	    "secrets/ca.crt");
 	unlink(key);
 	unlink(cert);
-	if (tls_make_ca(m->agent->conf.cluster, key, cert, m->errmsg) == 0 &&
-	    join_read_file(cert, m->secret.text[0], PEM_MAX,
-	    m->errmsg) == 0 && join_read_file(key, m->secret.text[1], PEM_MAX,
-	    m->errmsg) == 0)
+	if (tls_make_ca(m->agent->local.conf.cluster, key, cert, m->errmsg) ==
+		0 &&
+	    file_read_text(cert, m->secret.text[0], PEM_MAX, m->errmsg) == 0 &&
+	    file_read_text(key, m->secret.text[1], PEM_MAX, m->errmsg) == 0)
 		rc = tls_cross_sign(old_key, old_cert, cert,
 		    m->secret.text[2], m->errmsg);
 	unlink(key);
@@ -370,7 +377,7 @@ make_done(uv_work_t *req, int status)
 	uint8_t kind = m->secret.kind;
 	uint64_t mark = secrets_mark(m->secret.text[0]);
 
-	agent->now = monotime_now();
+	agent->local.now = monotime_now();
 	if (status != 0 || m->result != 0) {
 		agent->secret_made[kind] = false;
 		secrets_remove_next(agent, kind);
@@ -389,7 +396,7 @@ make_done(uv_work_t *req, int status)
 		snprintf(command.why, sizeof(command.why), "a new %s is "
 		    "handed out, by order of the operator",
 		    secret_text(kind));
-		raftio_propose(agent->raftio, &command, offered, r);
+		raftio_propose(agent->local.raftio, &command, offered, r);
 	}
 	explicit_bzero(&m->secret, sizeof(m->secret));
 	free(m);
@@ -423,7 +430,7 @@ rotate_secret(struct request *r, unsigned kind)
 	    sizeof(m->provision_program));
 	r->pending++;
 	agent->secret_made[kind] = true;
-	if (uv_queue_work(agent->loop, &m->req, make_run, make_done) != 0)
+	if (uv_queue_work(agent->local.loop, &m->req, make_run, make_done) != 0)
 		make_done(&m->req, UV_ENOMEM);
 }
 
@@ -432,9 +439,9 @@ rotate_secret(struct request *r, unsigned kind)
 static bool
 answers(const struct agent *agent, const struct member *member)
 {
-	return view_of(&agent->view, member->id) != NULL &&
-	    liveness_of(&agent->state, &agent->view, member->id,
-	    agent->now) <= LIVENESS_LATE;
+	return view_of(&agent->coordinator.view, member->id) != NULL &&
+	    liveness_of(&agent->local.state, &agent->coordinator.view,
+		member->id, agent->local.now) <= LIVENESS_LATE;
 }
 
 static void	order_next(struct request *r);
@@ -460,11 +467,12 @@ order_next(struct request *r)
 
 	if (r->committed == json_array_size(members)) {
 		begun(r, json_pack("{s:O,s:I}", "members", members, "entry",
-		    (json_int_t)r->agent->state.applied));
+		    (json_int_t)r->agent->local.state.applied));
 		return;
 	}
-	member = state_member(&r->agent->state, (uint32_t)json_integer_value(
-	    json_array_get(members, r->committed++)));
+	member = state_member(&r->agent->local.state,
+	    (uint32_t)json_integer_value(
+		json_array_get(members, r->committed++)));
 	if (member == NULL) {
 		order_next(r);
 		return;
@@ -475,7 +483,7 @@ order_next(struct request *r)
 	snprintf(command.why, sizeof(command.why), "%s is to get a new key, "
 	    "by order of the operator", member->name);
 	r->pending++;
-	raftio_propose(r->agent->raftio, &command, ordered, r);
+	raftio_propose(r->agent->local.raftio, &command, ordered, r);
 }
 
 static void
@@ -487,8 +495,8 @@ rotate_keys(struct request *r)
 	char text[ERRMSG_MAX] = "";
 	uint32_t i;
 
-	for (i = 0; i < agent->state.member_count; i++) {
-		const struct member *member = &agent->state.members[i];
+	for (i = 0; i < agent->local.state.member_count; i++) {
+		const struct member *member = &agent->local.state.members[i];
 
 		if (node[0] != '\0' && strcmp(node, member->name) != 0)
 			continue;
@@ -521,7 +529,7 @@ control_rotates_here(const struct request *r)
 {
 	return strcmp(r->cmd, "rotate") == 0 && strcmp(request_text_arg(r,
 	    "what"), "certificate") == 0 &&
-	    certificate_is_external(r->agent->conf.state_dir);
+	    certificate_is_external(r->agent->local.conf.state_dir);
 }
 
 /* Without a certificate: what is to be signed.  With one: takes it. */
@@ -530,7 +538,7 @@ bring_certificate(struct request *r)
 {
 	const char *cert = request_text_arg(r, "certificate");
 	char text[ERRMSG_MAX], hint[2 * NAME_MAX_LEN + 96], csr[PEM_MAX];
-	const char *node = r->agent->conf.node;
+	const char *node = r->agent->local.conf.node;
 
 	if (request_text_arg(r, "node")[0] == '\0') {
 		request_result(r, EXIT_REFUSED, "the CA of this cluster is "
@@ -572,7 +580,7 @@ control_rotate(struct request *r)
 		return;
 	}
 	if (strcmp(what, "ca") == 0 &&
-	    certificate_is_external(r->agent->conf.state_dir)) {
+	    certificate_is_external(r->agent->local.conf.state_dir)) {
 		request_result(r, EXIT_REFUSED, "the CA of this cluster is "
 		    "kept elsewhere, so nobody here can exchange it", NULL,
 		    NULL);
@@ -603,10 +611,11 @@ control_rotate(struct request *r)
 void
 control_secrets(struct request *r)
 {
-	const struct member *member = state_member_named(&r->agent->state,
+	const struct member *member = state_member_named(&r->agent->local.state,
 	    r->remote_node);
 
-	if (member == NULL || member->id != agent_coordinator(r->agent)) {
+	if (member == NULL ||
+	    member->id != local_coordinator(&r->agent->local)) {
 		request_result(r, EXIT_REFUSED, "secrets are sent to a "
 		    "coordinator that lacks them, and to nobody else", NULL,
 		    NULL);

@@ -118,11 +118,11 @@ control_support(struct request *r)
 		return;
 	}
 	snprintf(part->file, sizeof(part->file), "%s", file);
-	part->conf = r->agent->conf;
+	part->conf = r->agent->local.conf;
 	part->request = r;
 	part->work.data = part;
 	r->pending++;
-	if (uv_queue_work(r->agent->loop, &part->work, prepare, prepared) !=
-	    0)
+	if (uv_queue_work(
+		r->agent->local.loop, &part->work, prepare, prepared) != 0)
 		prepared(&part->work, UV_ENOMEM);
 }

@@ -18,13 +18,14 @@
 static bool
 primary_is_well(struct agent *agent)
 {
-	const struct reign *reign = state_reign(&agent->state);
-	const struct hearing *h = reign != NULL ? view_of(&agent->view,
-	    reign->primary_id) : NULL;
+	const struct reign *reign = state_reign(&agent->local.state);
+	const struct hearing *h = reign != NULL ?
+	    view_of(&agent->coordinator.view, reign->primary_id) :
+	    NULL;
 
-	return h != NULL && state_phase(&agent->state) == REIGN_OPEN &&
-	    liveness_of(&agent->state, &agent->view, reign->primary_id,
-	    agent->now) <= LIVENESS_LATE &&
+	return h != NULL && state_phase(&agent->local.state) == REIGN_OPEN &&
+	    liveness_of(&agent->local.state, &agent->coordinator.view,
+		reign->primary_id, agent->local.now) <= LIVENESS_LATE &&
 	    h->report.pg_state == PG_RUNNING &&
 	    h->report.lease_epoch == reign->epoch;
 }
@@ -33,7 +34,7 @@ primary_is_well(struct agent *agent)
 static int
 resolve_target(struct request *r, uint32_t *target)
 {
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	const struct reign *reign = state_reign(state);
 	const char *node = request_text_arg(r, "node");
 	const struct member *member;
@@ -121,13 +122,13 @@ add_estimate(const struct state *state, bool switchover, char *text,
 static void
 add_pause(const struct agent *agent, char *text, size_t size)
 {
-	long long wait_ms = agent->state.settings.pause_wait_ms;
+	long long wait_ms = agent->local.state.settings.pause_wait_ms;
 	size_t len = strlen(text);
 	uint32_t i;
 
-	for (i = 0; i < agent->state.member_count && wait_ms > 0; i++) {
-		const struct hearing *hearing = view_of(&agent->view,
-		    agent->state.members[i].id);
+	for (i = 0; i < agent->local.state.member_count && wait_ms > 0; i++) {
+		const struct hearing *hearing = view_of(
+		    &agent->coordinator.view, agent->local.state.members[i].id);
 
 		if (hearing == NULL || !hearing->report.has_poolers)
 			continue;
@@ -143,7 +144,7 @@ static int64_t
 time_arg(struct request *r)
 {
 	int64_t at_us = json_integer_value(json_object_get(r->args, "at"));
-	int64_t now_us = agent_wall_us();
+	int64_t now_us = clock_wall_us();
 
 	if (at_us == 0 || (at_us > now_us &&
 	    at_us - now_us <= (int64_t)AHEAD_MAX_S * 1000000))
@@ -158,16 +159,17 @@ static void
 say_hindrance(const struct agent *agent, uint32_t target, bool at_once,
     char *text, char *hint, size_t hint_size)
 {
-	const struct hearing *there = view_of(&agent->view, target);
-	const char *name = state_name(target, &agent->state);
+	const struct hearing *there = view_of(&agent->coordinator.view, target);
+	const char *name = state_name(target, &agent->local.state);
 
 	snprintf(hint, hint_size, "Run failoverctl status to see why.");
 	text[0] = '\0';
 	if (target == 0)
 		snprintf(text, ERRMSG_MAX, "no standby is streaming, there "
 		    "is nobody to switch over to");
-	else if (there == NULL || liveness_of(&agent->state, &agent->view,
-	    target, agent->now) > LIVENESS_LATE)
+	else if (there == NULL ||
+	    liveness_of(&agent->local.state, &agent->coordinator.view, target,
+		agent->local.now) > LIVENESS_LATE)
 		snprintf(text, ERRMSG_MAX, "the agent of %s is not heard",
 		    name);
 	else if (!there->report.receiver_streaming)
@@ -191,29 +193,31 @@ static void
 say_unreached(struct agent *agent, uint32_t target, char *text, char *hint,
     size_t hint_size)
 {
-	const char *name = state_name(target, &agent->state);
+	const char *name = state_name(target, &agent->local.state);
 	char problem[TEXT_MAX_LEN + 1];
 	struct decide_input input;
 	uint32_t other;
 
-	coordinate_input(agent, &input);
+	coordinator_input(&agent->coordinator, &input);
 	other = decide_successor(&input);
-	if (reach_is_settled(&agent->state, &agent->view, target,
-	    agent->now) || other == 0 || !reach_is_settled(&agent->state,
-	    &agent->view, other, agent->now))
+	if (reach_is_settled(&agent->local.state, &agent->coordinator.view,
+		target, agent->local.now) ||
+	    other == 0 ||
+	    !reach_is_settled(&agent->local.state, &agent->coordinator.view,
+		other, agent->local.now))
 		return;
 	snprintf(text, ERRMSG_MAX, "clients cannot reach %s: %s", name,
-	    reach_problem(&agent->state, &agent->view, target, agent->now,
-	    problem));
+	    reach_problem(&agent->local.state, &agent->coordinator.view, target,
+		agent->local.now, problem));
 	snprintf(hint, hint_size, "Run failoverctl switchover %s, or add "
-	    "--force.", state_name(other, &agent->state));
+	    "--force.", state_name(other, &agent->local.state));
 }
 
 static void
 do_switchover(struct request *r, uint32_t target)
 {
 	struct agent *agent = r->agent;
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 	const struct hearing *there;
 	struct decide_input input;
 	struct command command;
@@ -227,14 +231,14 @@ do_switchover(struct request *r, uint32_t target)
 	trace_reset(&trace);
 	if (target != 0)
 		snprintf(named, sizeof(named), "%s", state_name(target,
-		    &agent->state));
+		    &agent->local.state));
 	else {
-		coordinate_input(agent, &input);
+		coordinator_input(&agent->coordinator, &input);
 		target = decide_successor(&input);
 		trace_add(&trace, "best standby: %s", state_name(target,
-		    &agent->state));
+		    &agent->local.state));
 	}
-	there = view_of(&agent->view, target);
+	there = view_of(&agent->coordinator.view, target);
 	say_hindrance(agent, target, at_us == 0, text, hint, sizeof(hint));
 	if (text[0] == '\0' && at_us == 0 && !request_flag_arg(r, "force"))
 		say_unreached(agent, target, text, hint, sizeof(hint));
@@ -244,17 +248,19 @@ do_switchover(struct request *r, uint32_t target)
 		return;
 	}
 	if (request_flag_arg(r, "dry_run")) {
-		snprintf(text, sizeof(text), "would be a switchover from %s "
+		snprintf(text, sizeof(text),
+		    "would be a switchover from %s "
 		    "to %s: checkpoints, clean stop, promotion; %s has %llu "
 		    "bytes of WAL to replay; nothing was changed",
-		    state_name(reign->primary_id, &agent->state),
-		    state_name(target, &agent->state),
-		    state_name(target, &agent->state), (unsigned long long)
-		    (there->report.receive_lsn.value >
-		    there->report.replay_lsn.value ?
-		    there->report.receive_lsn.value -
-		    there->report.replay_lsn.value : 0));
-		add_estimate(&agent->state, true, text, sizeof(text));
+		    state_name(reign->primary_id, &agent->local.state),
+		    state_name(target, &agent->local.state),
+		    state_name(target, &agent->local.state),
+		    (unsigned long long)(there->report.receive_lsn.value >
+				there->report.replay_lsn.value ?
+			    there->report.receive_lsn.value -
+				there->report.replay_lsn.value :
+			    0));
+		add_estimate(&agent->local.state, true, text, sizeof(text));
 		add_pause(agent, text, sizeof(text));
 		request_result(r, EXIT_DONE, text, NULL, control_trace(&trace));
 		return;
@@ -268,11 +274,11 @@ do_switchover(struct request *r, uint32_t target)
 	memcpy(command.u.job.name, named, sizeof(named));
 	snprintf(command.u.job.text, sizeof(command.u.job.text), at_us != 0 ?
 	    "waits for its time" : "checkpoints on %s and %s",
-	    state_name(reign->primary_id, &agent->state),
-	    state_name(target, &agent->state));
+	    state_name(reign->primary_id, &agent->local.state),
+	    state_name(target, &agent->local.state));
 	snprintf(command.why, sizeof(command.why), "switchover from %s to %s "
-	    "%s", state_name(reign->primary_id, &agent->state),
-	    state_name(target, &agent->state), at_us != 0 ?
+	    "%s", state_name(reign->primary_id, &agent->local.state),
+	    state_name(target, &agent->local.state), at_us != 0 ?
 	    "ordered for later" : "begun");
 	request_start_job(r, &command);
 }
@@ -294,7 +300,7 @@ refuse_failover(struct request *r, const struct decide_input *input,
 	}
 	snprintf(text, sizeof(text), "no node that answers can be promoted "
 	    "without risking acknowledged commits; with data loss %s could: "
-	    "%s", state_name(best, &r->agent->state), loss);
+	    "%s", state_name(best, &r->agent->local.state), loss);
 	snprintf(hint, sizeof(hint), "Start the nodes that are missing; if "
 	    "they are lost for good, add --accept-data-loss.");
 	request_result(r, EXIT_REFUSED, text, hint, control_trace(trace));
@@ -312,7 +318,7 @@ do_failover(struct request *r, uint32_t target)
 	uint32_t best;
 
 	trace_reset(&trace);
-	coordinate_input(agent, &input);
+	coordinator_input(&agent->coordinator, &input);
 	best = decide_dry_run(&input, target, accept, &trace);
 	if (best == 0) {
 		refuse_failover(r, &input, target, &trace);
@@ -321,8 +327,8 @@ do_failover(struct request *r, uint32_t target)
 	if (request_flag_arg(r, "dry_run")) {
 		snprintf(text, sizeof(text), "would be a failover: %s would "
 		    "be promoted; nothing was changed",
-		    state_name(best, &agent->state));
-		add_estimate(&agent->state, false, text, sizeof(text));
+		    state_name(best, &agent->local.state));
+		add_estimate(&agent->local.state, false, text, sizeof(text));
 		request_result(r, EXIT_DONE, text, NULL, control_trace(&trace));
 		return;
 	}

@@ -33,9 +33,9 @@ explain_hearing(const struct agent *agent, const struct member *member,
     const struct hearing *hearing, struct trace *trace)
 {
 	const struct report *r = &hearing->report;
-	bool heard = liveness_of(&agent->state, &agent->view, member->id,
-	    agent->now) <= LIVENESS_LATE;
-	long long age_ms = monotime_diff_ms(agent->now, hearing->at);
+	bool heard = liveness_of(&agent->local.state, &agent->coordinator.view,
+			 member->id, agent->local.now) <= LIVENESS_LATE;
+	long long age_ms = monotime_diff_ms(agent->local.now, hearing->at);
 
 	if (!member->has_data) {
 		trace_add(trace, heard ? "  its agent was heard %lld ms ago" :
@@ -62,9 +62,9 @@ explain_copy(const struct agent *agent, const struct member *member,
 		trace_add(trace, "  its data directory is gone, or half a "
 		    "copy");
 	else if (more->copy != COPY_UNKNOWN && more->copy_end.epoch != 0 &&
-	    !copies_is_current(&agent->state, &agent->view, member,
-	    agent->now) &&
-	    member->id != state_reign(&agent->state)->primary_id)
+	    !copies_is_current(&agent->local.state, &agent->coordinator.view,
+		member, agent->local.now) &&
+	    member->id != state_reign(&agent->local.state)->primary_id)
 		trace_add(trace, "  its data could be started alone, up to "
 		    "epoch %llu, %s", (unsigned long long)more->copy_end.epoch,
 		    lsn_format(more->copy_end.lsn, lsn));
@@ -75,7 +75,7 @@ static void
 explain_tags(const struct agent *agent, const struct member *member,
     const struct report *r, struct trace *trace)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	const char *upstream = state_name(member->upstream_id, state);
 	char text[TAG_TEXT_MAX];
 	int64_t value;
@@ -116,12 +116,13 @@ static void
 explain_member(const struct agent *agent, const struct member *member,
     struct trace *trace)
 {
-	const struct hearing *hearing = view_of(&agent->view, member->id);
+	const struct hearing *hearing =
+	    view_of(&agent->coordinator.view, member->id);
 	const struct report *r = hearing != NULL ? &hearing->report : NULL;
 	char problem[TEXT_MAX_LEN + 1];
 	struct order order;
 
-	state_order(&agent->state, member->id, &order);
+	state_order(&agent->local.state, member->id, &order);
 	trace_add(trace, "%s: member %u, incarnation %u, %s%s", member->name,
 	    member->id, member->incarnation, member->has_data ? "" :
 	    "witness, ", member->voter ? "voter" : "without a vote");
@@ -132,8 +133,8 @@ explain_member(const struct agent *agent, const struct member *member,
 		return;
 	}
 	explain_hearing(agent, member, hearing, trace);
-	if (reach_problem(&agent->state, &agent->view, member->id, agent->now,
-	    problem)[0] != '\0')
+	if (reach_problem(&agent->local.state, &agent->coordinator.view,
+		member->id, agent->local.now, problem)[0] != '\0')
 		trace_add(trace, "  %s", problem);
 	trace_add(trace, "  order: %s: %s%s%s", order_name(order.kind),
 	    result_word(r->order_result), r->message[0] != '\0' ? ", " : "",
@@ -188,10 +189,10 @@ seconds_text(uint32_t ms, char text[16])
 static uint64_t
 risk_bytes(const struct agent *agent, uint32_t best)
 {
-	const struct state *state = &agent->state;
-	const struct hearing *primary = view_of(&agent->view,
+	const struct state *state = &agent->local.state;
+	const struct hearing *primary = view_of(&agent->coordinator.view,
 	    state_reign(state)->primary_id);
-	const struct hearing *there = view_of(&agent->view, best);
+	const struct hearing *there = view_of(&agent->coordinator.view, best);
 	lsn_t end, have;
 
 	if (state->settings.durability != DURABILITY_ASYNC)
@@ -215,7 +216,7 @@ struct next {
 static void
 next_make(const struct agent *agent, uint32_t best, struct next *next)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	const struct forecast *f = &next->forecast;
 	char risk[80], time[16];
 
@@ -245,7 +246,7 @@ static void
 explain_forecast(const struct agent *agent, uint32_t best,
     struct trace *trace)
 {
-	const struct settings *settings = &agent->state.settings;
+	const struct settings *settings = &agent->local.state.settings;
 	struct next next;
 	char host[16];
 
@@ -289,12 +290,12 @@ explain_next(struct agent *agent, bool reasons_follow)
 	struct next next;
 	uint32_t best;
 
-	if (state_reign(&agent->state) == NULL)
+	if (state_reign(&agent->local.state) == NULL)
 		return json_null();
 	trace_reset(&trace);
-	coordinate_input(agent, &input);
+	coordinator_input(&agent->coordinator, &input);
 	best = decide_dry_run(&input, 0, false, &trace);
-	if (best == 0 || agent->state.paused_until_us > agent_wall_us())
+	if (best == 0 || agent->local.state.paused_until_us > clock_wall_us())
 		return json_pack("{s:n,s:n,s:n,s:s}", "node", "in_ms",
 		    "lost_bytes", "text", best != 0 ? "nobody would be "
 		    "promoted, automatic failover is paused" : reasons_follow ?
@@ -303,7 +304,7 @@ explain_next(struct agent *agent, bool reasons_follow)
 		    "\"failoverctl explain\" says why");
 	next_make(agent, best, &next);
 	return json_pack("{s:s,s:o,s:o,s:s}", "node", state_name(best,
-	    &agent->state), "in_ms", next.ms != MS_UNKNOWN ?
+	    &agent->local.state), "in_ms", next.ms != MS_UNKNOWN ?
 	    json_integer(next.ms) : json_null(), "lost_bytes",
 	    next.risk != BYTES_UNKNOWN ? json_integer((json_int_t)next.risk) :
 	    json_null(), "text", next.text);
@@ -321,13 +322,13 @@ explain_nobody(const struct agent *agent, const struct decide_input *input,
 	if (best != 0)
 		trace_add(trace, "   \"failoverctl failover "
 		    "--accept-data-loss\" would promote %s: %s",
-		    state_name(best, &agent->state), loss);
+		    state_name(best, &agent->local.state), loss);
 }
 
 json_t *
 explain_json(struct agent *agent, uint32_t member_id)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	const struct member *member = state_member(state, member_id);
 	const struct reign *reign = state_reign(state);
 	struct decide_input input;
@@ -337,7 +338,7 @@ explain_json(struct agent *agent, uint32_t member_id)
 	if (reign == NULL)
 		return NULL;
 	trace_reset(&trace);
-	coordinate_input(agent, &input);
+	coordinator_input(&agent->coordinator, &input);
 	trace_add(&trace, "epoch %llu, primary %s, timeline %u",
 	    (unsigned long long)reign->epoch,
 	    state_name(reign->primary_id, state), reign->timeline);
@@ -349,10 +350,14 @@ explain_json(struct agent *agent, uint32_t member_id)
 		explain_forecast(agent, best, &trace);
 	else
 		explain_nobody(agent, &input, &trace);
-	if (agent->trace.len > 0)
-		trace_add(&trace, "what the coordinator thought of last:\n"
-		    "%.*s", (int)(agent->trace.len < 1500 ?
-		    agent->trace.len - 1 : 1500), agent->trace.text);
+	if (agent->coordinator.trace.len > 0)
+		trace_add(&trace,
+		    "what the coordinator thought of last:\n"
+		    "%.*s",
+		    (int)(agent->coordinator.trace.len < 1500 ?
+			    agent->coordinator.trace.len - 1 :
+			    1500),
+		    agent->coordinator.trace.text);
 	return json_pack("{s:o,s:o}", "trace", control_lines(trace.text), "last",
 	    state->last_decision[0] != '\0' ? json_pack("{s:s,s:o,s:o}",
 	    "what", state->seal_why, "time", decision_time(state), "trace",

@@ -54,8 +54,9 @@ struct http {
 static bool
 is_synchronous(const struct agent *agent)
 {
-	const struct state *state = &agent->state;
-	const struct member *self = state_member(state, agent_self(agent));
+	const struct state *state = &agent->local.state;
+	const struct member *self =
+	    state_member(state, local_self(&agent->local));
 	uint8_t i;
 
 	for (i = 0; self != NULL && i < state->sync.count; i++)
@@ -70,8 +71,8 @@ static void
 find_lag(const struct agent *agent, const struct report *own,
     struct http_facts *f)
 {
-	const struct reign *reign = state_reign(&agent->state);
-	const struct position *heard = &agent->voter.heard_position;
+	const struct reign *reign = state_reign(&agent->local.state);
+	const struct position *heard = &agent->lease.voter.heard_position;
 	const struct hearing *primary;
 	lsn_t end = { 0 };
 
@@ -79,7 +80,7 @@ find_lag(const struct agent *agent, const struct report *own,
 		return;
 	if (heard->epoch == reign->epoch)
 		end = heard->lsn;
-	primary = view_of(&agent->view, reign->primary_id);
+	primary = view_of(&agent->coordinator.view, reign->primary_id);
 	if (primary != NULL)
 		end = lsn_max(end, primary->report.flush_lsn);
 	/* A learner votes for no lease: its walreceiver is all it has. */
@@ -99,7 +100,7 @@ static void
 gather_tags(const struct agent *agent, const struct member *self,
     char tags[HTTP_TAGS_MAX])
 {
-	int len = snprintf(tags, HTTP_TAGS_MAX, "%s", agent->conf.tags);
+	int len = snprintf(tags, HTTP_TAGS_MAX, "%s", agent->local.conf.tags);
 
 	if (self == NULL)
 		return;
@@ -116,8 +117,8 @@ gather_tags(const struct agent *agent, const struct member *self,
 	if (self->upstream_id != 0)
 		(void)snprintf(tags + len, HTTP_TAGS_MAX - (size_t)len,
 		    ", upstream=%s, replicatefrom=%s", state_name(
-		    self->upstream_id, &agent->state), state_name(
-		    self->upstream_id, &agent->state));
+		    self->upstream_id, &agent->local.state), state_name(
+		    self->upstream_id, &agent->local.state));
 }
 
 /*
@@ -127,14 +128,16 @@ gather_tags(const struct agent *agent, const struct member *self,
 static bool
 is_astray(const struct agent *agent, const struct report *own)
 {
-	const struct reign *reign = state_reign(&agent->state);
-	bool heard = monotime_diff_ms(agent->now, agent->primary_heard) <
-	    agent->state.settings.detect_ms;
+	const struct reign *reign = state_reign(&agent->local.state);
+	bool heard =
+	    monotime_diff_ms(agent->local.now, agent->lease.primary_heard) <
+	    agent->local.state.settings.detect_ms;
 
-	if (reign == NULL || state_phase(&agent->state) != REIGN_OPEN)
+	if (reign == NULL || state_phase(&agent->local.state) != REIGN_OPEN)
 		return false;
 	if (!own->receiver_streaming)
-		return heard || agent->now.ns - (int64_t)agent->start_ns <
+		return heard ||
+		    agent->local.now.ns - (int64_t)agent->local.start_ns <
 		    (int64_t)NEWCOMER_MS * 1000000;
 	return heard && own->timeline < reign->timeline;
 }
@@ -142,18 +145,19 @@ is_astray(const struct agent *agent, const struct report *own)
 static void
 gather(const struct agent *agent, struct http_facts *f, struct report *own)
 {
-	const struct member *self = state_member(&agent->state,
-	    agent_self(agent));
+	const struct member *self = state_member(&agent->local.state,
+	    local_self(&agent->local));
 
 	memset(f, 0, sizeof(*f));
 	memset(own, 0, sizeof(*own));
 	gather_tags(agent, self, f->tags);
-	f->max_lag_bytes = (uint64_t)agent->state.settings.max_lag_bytes;
+	f->max_lag_bytes = (uint64_t)agent->local.state.settings.max_lag_bytes;
 	f->looping = agent_is_turning(agent, monotime_now());
-	if (agent->probe == NULL || guarded_state(agent) != PG_RUNNING)
+	if (agent->server.probe == NULL ||
+	    guarded_state(&agent->server) != PG_RUNNING)
 		return;
-	probe_fill_report(agent->probe, agent->now, own);
-	execute_fill_report(agent->execute, own);
+	probe_fill_report(agent->server.probe, agent->local.now, own);
+	execute_fill_report(agent->server.execute, own);
 	f->running = true;
 	f->primary = own->pg_role == PG_ROLE_PRIMARY;
 	f->standby = own->pg_role == PG_ROLE_STANDBY;
@@ -163,9 +167,10 @@ gather(const struct agent *agent, struct http_facts *f, struct report *own)
 	f->delayed = self != NULL && self->apply_delay_ms != 0;
 	f->astray = f->standby && is_astray(agent, own);
 	f->synchronous = is_synchronous(agent);
-	f->green = fence_is_fresh(agent) &&
-	    execute_order(agent->execute)->kind == ORDER_PRIMARY &&
-	    execute_order(agent->execute)->epoch == agent->node.armed_epoch;
+	f->green = fence_is_fresh(&agent->lease) &&
+	    execute_order(agent->server.execute)->kind == ORDER_PRIMARY &&
+	    execute_order(agent->server.execute)->epoch ==
+		agent->server.armed_epoch;
 	find_lag(agent, own, f);
 }
 
@@ -243,11 +248,16 @@ health(struct http *http, struct MHD_Connection *connection,
 	gather(http->agent, &facts, &own);
 	code = http_judge(&facts, path, &query, why);
 	said = json_pack("{s:s,s:s,s:s,s:s,s:o}", "cluster",
-	    http->agent->conf.cluster, "node", http->agent->conf.node, "role",
-	    facts.primary ? "primary" : facts.standby ? "replica" :
-	    http->agent->conf.has_postgresql ? "unknown" : "witness",
-	    "why", why, "lag_bytes", facts.lag_known && !facts.primary ?
-	    json_integer((json_int_t)facts.lag_bytes) : json_null());
+	    http->agent->local.conf.cluster, "node",
+	    http->agent->local.conf.node, "role",
+	    facts.primary			       ? "primary" :
+		facts.standby			       ? "replica" :
+		http->agent->local.conf.has_postgresql ? "unknown" :
+							 "witness",
+	    "why", why, "lag_bytes",
+	    facts.lag_known && !facts.primary ?
+		json_integer((json_int_t)facts.lag_bytes) :
+		json_null());
 	http_add_node(said, &own, &facts);
 	return respond_json(connection, (unsigned)code, said);
 }
@@ -330,7 +340,7 @@ static enum MHD_Result
 cluster(struct http *http, struct MHD_Connection *connection, void **context)
 {
 	struct agent *agent = http->agent;
-	uint32_t coordinator = agent_coordinator(agent);
+	uint32_t coordinator = local_coordinator(&agent->local);
 	struct viewer *viewer = calloc(1, sizeof(*viewer));
 
 	if (viewer == NULL)
@@ -338,13 +348,13 @@ cluster(struct http *http, struct MHD_Connection *connection, void **context)
 	*context = viewer;
 	viewer->http = http;
 	viewer->connection = connection;
-	if (coordinator == 0 || coordinator == agent_self(agent) ||
+	if (coordinator == 0 || coordinator == local_self(&agent->local) ||
 	    agent->control == NULL)
 		viewer->answered = true;
 	else
-		control_ask_node(agent->control, agent_member_name(agent,
-		    coordinator), "status", json_object(),
-		    coordinator_answered, viewer);
+		control_ask_node(agent->control,
+		    local_member_name(&agent->local, coordinator), "status",
+		    json_object(), coordinator_answered, viewer);
 	if (viewer->answered)
 		return show_cluster(viewer);
 	viewer->suspended = true;
@@ -427,7 +437,7 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 		return cluster(http, connection, context);
 	if (strcmp(url, "/history") == 0)
 		return respond_json(connection, MHD_HTTP_OK,
-		    http_history(&http->agent->state));
+		    http_history(&http->agent->local.state));
 	return no_such_path(connection);
 }
 
@@ -500,13 +510,13 @@ listen_on(struct http *http, const struct sockaddr *address)
 	    MHD_OPTION_END);
 	if (http->daemon == NULL) {
 		snprintf(why, sizeof(why), "could not listen on http "
-		    "address \"%s\": %s", http->agent->conf.http,
+		    "address \"%s\": %s", http->agent->local.conf.http,
 		    errno != 0 ? strerror(errno) : "not possible");
 		give_up(http, why);
 		return;
 	}
 	info = MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD);
-	if (info == NULL || uv_poll_init(http->agent->loop, &http->poll,
+	if (info == NULL || uv_poll_init(http->agent->local.loop, &http->poll,
 	    info->epoll_fd) != 0) {
 		MHD_stop_daemon(http->daemon);
 		http->daemon = NULL;
@@ -517,7 +527,7 @@ listen_on(struct http *http, const struct sockaddr *address)
 	http->polling = true;
 	http->error[0] = '\0';
 	uv_poll_start(&http->poll, UV_READABLE, on_readable);
-	log_info("http", "listening on %s", http->agent->conf.http);
+	log_info("http", "listening on %s", http->agent->local.conf.http);
 }
 
 static void
@@ -533,7 +543,7 @@ resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
 		listen_on(http, found->ai_addr);
 	else {
 		snprintf(why, sizeof(why), "could not resolve http address "
-		    "\"%s\": %s", http->agent->conf.http,
+		    "\"%s\": %s", http->agent->local.conf.http,
 		    uv_strerror(status));
 		give_up(http, why);
 	}
@@ -548,7 +558,7 @@ begin(struct http *http)
 		AI_PASSIVE | AI_NUMERICSERV | AI_NUMERICHOST }, *found;
 	char host[ADDRESS_MAX_LEN + 1], port[8], errmsg[ERRMSG_MAX];
 
-	if (conf_split_address(http->agent->conf.http, "8008", host,
+	if (conf_split_address(http->agent->local.conf.http, "8008", host,
 	    sizeof(host), port, sizeof(port), errmsg) != 0) {
 		give_up(http, errmsg);
 		return;
@@ -562,7 +572,7 @@ begin(struct http *http)
 	}
 	hints.ai_flags &= ~AI_NUMERICHOST;
 	http->lookup.data = http;
-	http->resolving = uv_getaddrinfo(http->agent->loop, &http->lookup,
+	http->resolving = uv_getaddrinfo(http->agent->local.loop, &http->lookup,
 	    resolved, host, port, &hints) == 0;
 	if (!http->resolving)
 		give_up(http, "out of memory");
@@ -573,7 +583,7 @@ http_start(struct agent *agent)
 {
 	struct http *http;
 
-	if (agent->conf.http[0] == '\0')
+	if (agent->local.conf.http[0] == '\0')
 		return NULL;
 	http = calloc(1, sizeof(*http));
 	if (http == NULL) {
@@ -581,7 +591,7 @@ http_start(struct agent *agent)
 		return NULL;
 	}
 	http->agent = agent;
-	uv_timer_init(agent->loop, &http->timer);
+	uv_timer_init(agent->local.loop, &http->timer);
 	http->timer.data = http;
 	begin(http);
 	return http;

@@ -46,15 +46,15 @@ position(FILE *out, const char *name, const char *help, lsn_t lsn)
 static void
 put_identity(FILE *out, const struct agent *agent)
 {
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 
 	family(out, "info", "gauge", "1; the labels say which node this is");
 	/* Names are [a-z0-9-]: nothing in them needs escaping. */
 	fprintf(out, "failoverd_info{cluster=\"%s\",node=\"%s\",version=\"%s\""
-	    "} 1\n", agent->conf.cluster, agent->conf.node,
+	    "} 1\n", agent->local.conf.cluster, agent->local.conf.node,
 	    FAILOVERD_VERSION);
 	gauge(out, "start_time_seconds", "Since when the agent has been "
-	    "running, unix time", (double)agent->start_us / 1e6);
+	    "running, unix time", (double)agent->local.start_us / 1e6);
 	if (agent->certificate.ends_s != 0)
 		gauge(out, "certificate_expiry_time_seconds", "When the "
 		    "certificate of this node expires, unix time; it is "
@@ -65,9 +65,9 @@ put_identity(FILE *out, const struct agent *agent)
 	gauge(out, "epoch", "Number of the present primary's reign",
 	    (double)reign->epoch);
 	flag(out, "epoch_open", "1: somebody is primary, 0: sealed or being "
-	    "promoted", state_phase(&agent->state) == REIGN_OPEN);
+	    "promoted", state_phase(&agent->local.state) == REIGN_OPEN);
 	flag(out, "paused", "1: automatic failover is paused",
-	    agent->state.paused_until_us > agent_wall_us());
+	    agent->local.state.paused_until_us > clock_wall_us());
 }
 
 static void
@@ -76,15 +76,15 @@ put_postgres(FILE *out, const struct agent *agent)
 	struct report own;
 	bool running;
 
-	if (agent->probe == NULL)
+	if (agent->server.probe == NULL)
 		return;
-	running = guarded_state(agent) == PG_RUNNING;
+	running = guarded_state(&agent->server) == PG_RUNNING;
 	flag(out, "postgres_running", "1: PostgreSQL of this node answers",
 	    running);
 	if (!running)
 		return;
 	memset(&own, 0, sizeof(own));
-	probe_fill_report(agent->probe, agent->now, &own);
+	probe_fill_report(agent->server.probe, agent->local.now, &own);
 	flag(out, "postgres_primary", "1: read-write, 0: in recovery",
 	    own.pg_role == PG_ROLE_PRIMARY);
 	if (own.timeline != 0)
@@ -120,10 +120,11 @@ put_standbys(FILE *out, const struct agent *agent)
 	struct report own;
 	uint32_t i;
 
-	if (agent->probe == NULL || guarded_state(agent) != PG_RUNNING)
+	if (agent->server.probe == NULL ||
+	    guarded_state(&agent->server) != PG_RUNNING)
 		return;
 	memset(&own, 0, sizeof(own));
-	probe_fill_report(agent->probe, agent->now, &own);
+	probe_fill_report(agent->server.probe, agent->local.now, &own);
 	if (own.pg_role != PG_ROLE_PRIMARY)
 		return;
 #define STANDBYS(name, help, format, condition, value)			\
@@ -135,7 +136,7 @@ put_standbys(FILE *out, const struct agent *agent)
 				continue;				\
 			fprintf(out, "failoverd_" name "{standby=\"%s\"} " \
 			    format "\n", state_name(ws->member_id,	\
-			    &agent->state), value);			\
+			    &agent->local.state), value);			\
 		}							\
 	} while (0)
 	STANDBYS("standby_streaming", "1: that standby streams from here",
@@ -193,7 +194,7 @@ put_disks(FILE *out, const struct agent *agent)
 	unsigned i;
 
 	memset(&own, 0, sizeof(own));
-	disks_fill_report(agent, &own);
+	disks_fill_report(&agent->server.disks, &own);
 #define DISKS(name, help, condition, value)				\
 	do {								\
 		family(out, name, "gauge", help);			\
@@ -223,23 +224,23 @@ static void
 put_lease(FILE *out, const struct agent *agent)
 {
 	monotime_t now = monotime_now();
-	bool held = lease_holder_is_valid(&agent->holder, now);
+	bool held = lease_holder_is_valid(&agent->lease.holder, now);
 
 	flag(out, "lease_held", "1: this node may accept writes", held);
 	gauge(out, "lease_left_seconds", "Until the lease ends; 0 without one",
-	    held ? (double)monotime_diff_ms(agent->holder.deadline, now) /
+	    held ? (double)monotime_diff_ms(agent->lease.holder.deadline, now) /
 	    1e3 : 0);
 	flag(out, "guard_present", "1: PostgreSQL runs inside its guard",
-	    agent->node.guarded);
+	    agent->server.guarded);
 	gauge(out, "guard_kill_seconds", "How long the last kill took",
-	    (double)agent->node.status.kill_ms / 1e3);
+	    (double)agent->server.status.kill_ms / 1e3);
 }
 
 static void
 put_consensus(FILE *out, const struct agent *agent)
 {
-	const struct raft *raft = raftio_raft(agent->raftio);
-	bool leads = raftio_is_leader(agent->raftio);
+	const struct raft *raft = raftio_raft(agent->local.raftio);
+	bool leads = raftio_is_leader(agent->local.raftio);
 
 	gauge(out, "raft_term", "Term of the consensus", (double)raft->term);
 	flag(out, "raft_coordinator", "1: this agent is the coordinator",
@@ -249,23 +250,23 @@ put_consensus(FILE *out, const struct agent *agent)
 	gauge(out, "raft_commit_index", "Newest committed entry",
 	    (double)raft->commit);
 	gauge(out, "raft_applied_index", "Newest entry in effect here",
-	    (double)agent->state.applied);
+	    (double)agent->local.state.applied);
 	gauge(out, "raft_voters", "Agents that vote",
 	    raft_voters(&raft->config));
 	if (leads)
 		gauge(out, "raft_voters_fresh", "Voters that answered lately, "
 		    "the coordinator included",
-		    raft_fresh_voters(raft, agent->now));
+		    raft_fresh_voters(raft, agent->local.now));
 	gauge(out, "links", "Other agents this one is connected to",
-	    agent->link_count);
+	    agent->local.link_count);
 	gauge(out, "sealed_epoch", "Highest epoch this node has sealed",
-	    (double)raftio_kept_promise(agent->raftio));
+	    (double)raftio_kept_promise(agent->local.raftio));
 }
 
 static void
 put_cluster(FILE *out, const struct agent *agent)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	uint32_t i, running = 0, failed = 0;
 	int copies;
 
@@ -284,9 +285,9 @@ put_cluster(FILE *out, const struct agent *agent)
 	gauge(out, "jobs_running", "Jobs under way", running);
 	gauge(out, "jobs_failed", "Jobs that failed, of those still listed",
 	    failed);
-	if (!raftio_may_decide(agent->raftio))
+	if (!raftio_may_decide(agent->local.raftio))
 		return;
-	copies = copies_count(state, &agent->view, monotime_now());
+	copies = copies_count(state, &agent->coordinator.view, monotime_now());
 	if (copies >= 0)
 		gauge(out, "copies", "Coordinator only: data directories that "
 		    "could be started now, alone, with all that was "
@@ -294,8 +295,8 @@ put_cluster(FILE *out, const struct agent *agent)
 	family(out, "member_silence_seconds", "gauge",
 	    "Coordinator only: since when an agent was heard last");
 	for (i = 0; i < state->member_count; i++) {
-		const struct hearing *hearing = view_of(&agent->view,
-		    state->members[i].id);
+		const struct hearing *hearing =
+		    view_of(&agent->coordinator.view, state->members[i].id);
 
 		if (hearing != NULL)
 			fprintf(out, "failoverd_member_silence_seconds"
@@ -351,13 +352,13 @@ put_tallies(FILE *out, const struct state *state)
 static void
 put_failover(FILE *out, const struct agent *agent)
 {
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 	const struct record *record = reign != NULL ? &reign->record : NULL;
 	unsigned phase;
 
 	if (record == NULL)
 		return;
-	put_tallies(out, &agent->state);
+	put_tallies(out, &agent->local.state);
 	if (record->cause == CAUSE_FOUNDED)
 		return;
 	gauge(out, "last_failover_start_time_seconds", "When the last failover "

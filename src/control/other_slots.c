@@ -183,8 +183,9 @@ static void
 write_record(struct follow *f)
 {
 	f->work.data = f;
-	if (!f->changed || uv_queue_work(f->agent->loop, &f->work, write_run,
-	    write_done) != 0)
+	if (!f->changed ||
+	    uv_queue_work(
+		f->agent->local.loop, &f->work, write_run, write_done) != 0)
 		free(f);
 }
 
@@ -258,12 +259,12 @@ other_slots_follow(struct agent *agent, const struct check_facts *facts,
 	unsigned i;
 
 	if (!facts->has_data || !facts->server_answered ||
-	    !facts->files_known || agent->probe == NULL ||
+	    !facts->files_known || agent->server.probe == NULL ||
 	    (f = calloc(1, sizeof(*f))) == NULL)
 		return;
 	f->agent = agent;
 	snprintf(f->path, sizeof(f->path), "%.*s/" CHECK_SLOT_FILE,
-	    CONF_PATH_MAX - 32, agent->conf.state_dir);
+	    CONF_PATH_MAX - 32, agent->local.conf.state_dir);
 	/* On the primary all are the primary's. */
 	for (i = 0; i < facts->other_count; i++)
 		if (facts->is_primary || is_recorded(facts->slot_record,
@@ -280,6 +281,6 @@ other_slots_follow(struct agent *agent, const struct check_facts *facts,
 	if (names[1] == '}' && gone[1] == '}')
 		write_record(f);
 	else
-		probe_command(agent->probe, SQL_FOLLOW, 4, params, SQL_MS,
-		    followed, f);
+		probe_command(agent->server.probe, SQL_FOLLOW, 4, params,
+		    SQL_MS, followed, f);
 }

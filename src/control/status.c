@@ -173,8 +173,8 @@ has_link(const struct agent *agent, const struct member *member)
 {
 	unsigned i;
 
-	for (i = 0; i < agent->link_count; i++)
-		if (strcmp(agent->links[i].node, member->name) == 0)
+	for (i = 0; i < agent->local.link_count; i++)
+		if (strcmp(agent->local.links[i].node, member->name) == 0)
 			return true;
 	return false;
 }
@@ -262,9 +262,9 @@ add_heard(struct status *s, json_t *node, const struct member *member,
     const struct hearing *hearing)
 {
 	const struct report *r = &hearing->report;
-	int64_t age = monotime_diff_ms(s->agent->now, hearing->at);
+	int64_t age = monotime_diff_ms(s->agent->local.now, hearing->at);
 	bool reachable = liveness_of(s->state, s->view, member->id,
-	    s->agent->now) <= LIVENESS_LATE;
+	    s->agent->local.now) <= LIVENESS_LATE;
 	bool standby = r->pg_role == PG_ROLE_STANDBY;
 
 	json_object_set_new(node, "state", json_string(reachable ?
@@ -360,11 +360,11 @@ warn_of_clients(struct status *s, const struct member *member,
 	snprintf(command, sizeof(command), "failoverctl restart %s",
 	    member->name);
 	if (member->id == s->reign->primary_id && reach_is_shut(s->state,
-	    s->view, member->id, s->agent->now))
+	    s->view, member->id, s->agent->local.now))
 		warn(s, true, "failoverctl explain", "%s: clients cannot reach "
 		    "the primary: %s; open its port, or another node takes over "
 		    "where one can", member->name, reach_problem(s->state,
-		    s->view, member->id, s->agent->now, problem));
+		    s->view, member->id, s->agent->local.now, problem));
 	if (report->more.clients == CLIENTS_REFUSED)
 		warn(s, true, NULL, "%s: PostgreSQL lets no client in: %s",
 		    member->name, report->more.clients_error);
@@ -382,8 +382,8 @@ static void
 warn_of_certificate(struct status *s, const struct member *member,
     int64_t ends_s)
 {
-	int64_t left_s = ends_s - agent_wall_us() / 1000000;
-	bool external = certificate_is_external(s->agent->conf.state_dir);
+	int64_t left_s = ends_s - clock_wall_us() / 1000000;
+	bool external = certificate_is_external(s->agent->local.conf.state_dir);
 	time_t when = (time_t)ends_s;
 	char command[NAME_MAX_LEN + 64], date[32];
 
@@ -418,7 +418,7 @@ warn_of_standby(struct status *s, const struct member *member,
 	if (report->replay_paused == REPLAY_NEEDS_RESTART) {
 		warn(s, true, command, "%s: %s; that follows by itself%s",
 		    member->name, report->message, s->state->paused_until_us >
-		    agent_wall_us() ? ", but not while failover is paused" :
+		    clock_wall_us() ? ", but not while failover is paused" :
 		    " as soon as commits can do without it");
 		return;
 	}
@@ -444,8 +444,8 @@ warn_of_standby(struct status *s, const struct member *member,
 		    member->apply_delay_ms, delay));
 		return;
 	}
-	lacks = rejoin_lacks_wal(s->state, s->view, member, s->agent->now,
-	    agent_wall_us());
+	lacks = rejoin_lacks_wal(s->state, s->view, member, s->agent->local.now,
+	    clock_wall_us());
 	if (lacks != NULL) {
 		snprintf(command, sizeof(command), "failoverctl reclone %s",
 		    member->name);
@@ -531,7 +531,7 @@ warn_of_node(struct status *s, const struct member *member,
 	    (member->maintenance_us != 0 || is_restarted(s->state, member)))
 		return;
 	/* Called there as it is here. */
-	launch_unit(s->agent->conf.file, unit);
+	launch_unit(s->agent->local.conf.file, unit);
 	snprintf(start, sizeof(start), "systemctl start %s", unit);
 	if (hearing == NULL) {
 		warn(s, true, start, "%s: its agent has not been heard "
@@ -541,7 +541,7 @@ warn_of_node(struct status *s, const struct member *member,
 	if (json_is_false(json_object_get(node, "reachable"))) {
 		warn(s, true, start, "%s: its agent has not been heard "
 		    "for %lld s" IF_UP, member->name, (long long)(monotime_diff_ms(
-		    s->agent->now, hearing->at) / 1000));
+		    s->agent->local.now, hearing->at) / 1000));
 		return;
 	}
 	if (hearing->report.watchdog_missing)
@@ -654,15 +654,16 @@ int
 status_linked_voters(const struct agent *agent)
 {
 	const struct raft_config *config =
-	    &raftio_raft(agent->raftio)->config;
+	    &raftio_raft(agent->local.raftio)->config;
 	const struct member *member;
 	uint32_t i;
 	int count = 0;
 
 	for (i = 0; i < config->count; i++) {
-		member = state_member(&agent->state, config->servers[i].id);
+		member =
+		    state_member(&agent->local.state, config->servers[i].id);
 		if (config->servers[i].voter && member != NULL &&
-		    (member->id == agent_self(agent) ||
+		    (member->id == local_self(&agent->local) ||
 		    has_link(agent, member)))
 			count++;
 	}
@@ -680,7 +681,7 @@ list_missing(const struct status *s, char *text, size_t size)
 	for (i = 0; i < s->state->member_count; i++) {
 		const struct member *member = &s->state->members[i];
 
-		if (member->id != agent_self(s->agent) &&
+		if (member->id != local_self(&s->agent->local) &&
 		    !has_link(s->agent, member) && len < size)
 			len += (size_t)snprintf(text + len, size - len,
 			    "%s%s", len > 0 ? ", " : "", member->name);
@@ -692,34 +693,36 @@ static void
 warn_of_slow_disk(struct status *s)
 {
 	int64_t election_ms = s->state->settings.election_ms;
-	int64_t write_ms = raftio_write_ms(s->agent->raftio);
+	int64_t write_ms = raftio_write_ms(s->agent->local.raftio);
 
 	if (write_ms > election_ms / 3)
 		warn(s, true, NULL, "%s: the disk of \"%.150s\" takes %lld ms "
 		    "to keep what is agreed upon: while a majority is that "
 		    "slow, an \"election\" of %lld ms may be too short to "
-		    "have a coordinator", s->agent->conf.node,
-		    s->agent->conf.state_dir, (long long)write_ms,
+		    "have a coordinator", s->agent->local.conf.node,
+		    s->agent->local.conf.state_dir, (long long)write_ms,
 		    (long long)election_ms);
 }
 
 static void
 warn_of_missing(struct status *s)
 {
-	const struct hearing *own = view_of(s->view, agent_self(s->agent));
-	uint32_t voters = raft_voters(&raftio_raft(s->agent->raftio)->config);
+	const struct hearing *own =
+	    view_of(s->view, local_self(&s->agent->local));
+	uint32_t voters =
+	    raft_voters(&raftio_raft(s->agent->local.raftio)->config);
 	int linked = status_linked_voters(s->agent);
 	char missing[256];
 
-	if (raftio_halted(s->agent->raftio) != NULL) {
-		warn(s, true, NULL, "%s: %s", s->agent->conf.node,
-		    raftio_halted(s->agent->raftio));
+	if (raftio_halted(s->agent->local.raftio) != NULL) {
+		warn(s, true, NULL, "%s: %s", s->agent->local.conf.node,
+		    raftio_halted(s->agent->local.raftio));
 		return;
 	}
 	if (linked >= (int)quorum_majority(voters)) {
 		warn(s, true, NULL, "%s reaches %d of %u voters: they have "
 		    "no coordinator at the moment, an election is under way",
-		    s->agent->conf.node, linked, voters);
+		    s->agent->local.conf.node, linked, voters);
 		warn_of_slow_disk(s);
 		return;
 	}
@@ -728,7 +731,7 @@ warn_of_missing(struct status *s)
 	    "needed; start the agents that are missing, or their network: "
 	    "%s", own != NULL &&
 	    own->report.pg_state == PG_RUNNING && own->report.pg_role ==
-	    PG_ROLE_STANDBY ? "read-only: " : "", s->agent->conf.node,
+	    PG_ROLE_STANDBY ? "read-only: " : "", s->agent->local.conf.node,
 	    linked, voters, quorum_majority(voters), missing);
 }
 
@@ -762,7 +765,7 @@ static void
 warn_of_two(struct status *s)
 {
 	const struct raft_config *config =
-	    &raftio_raft(s->agent->raftio)->config;
+	    &raftio_raft(s->agent->local.raftio)->config;
 	uint32_t i, voter = 0;
 
 	for (i = 0; i < config->count && raft_voters(config) == 1; i++)
@@ -796,7 +799,7 @@ warn_of_last_copy(struct status *s)
 	char command[NAME_MAX_LEN + 32];
 	uint32_t i;
 
-	if (copies_count(s->state, s->view, s->agent->now) != 1)
+	if (copies_count(s->state, s->view, s->agent->local.now) != 1)
 		return;
 	for (i = 0; i < s->state->member_count; i++) {
 		const struct member *member = &s->state->members[i];
@@ -835,7 +838,7 @@ warn_of_degraded(struct status *s)
 		hearing = view_of(s->view, s->state->members[i].id);
 		if (hearing != NULL && hearing->report.receiver_streaming &&
 		    liveness_of(s->state, s->view, hearing->member_id,
-		    s->agent->now) <= LIVENESS_LATE)
+		    s->agent->local.now) <= LIVENESS_LATE)
 			streaming++;
 	}
 	if (tagged > 0 && streaming < s->state->settings.sync_standbys)
@@ -870,7 +873,7 @@ warn_of_jobs(struct status *s)
 static void
 warn_of_secrets(struct status *s)
 {
-	const struct secret *secrets = s->agent->state.secrets;
+	const struct secret *secrets = s->agent->local.state.secrets;
 	char command[64];
 	unsigned i;
 
@@ -891,11 +894,11 @@ warn_of_cluster(struct status *s)
 {
 	const struct state *state = s->state;
 
-	if (s->stale && (s->agent->removed ||
-	    state_member(state, agent_self(s->agent)) == NULL)) {
+	if (s->stale && (s->agent->local.removed ||
+	    state_member(state, local_self(&s->agent->local)) == NULL)) {
 		warn(s, true, NULL, "%s was removed from the cluster, its data "
 		    "are kept; ask a node that is a member",
-		    s->agent->conf.node);
+		    s->agent->local.conf.node);
 		return;
 	}
 	if (s->stale) {
@@ -914,7 +917,7 @@ warn_of_cluster(struct status *s)
 		warn_of_degraded(s);
 	else if (!state->sync_settled)
 		warn(s, true, NULL, "the synchronous standbys are changing");
-	if (state->paused_until_us > agent_wall_us())
+	if (state->paused_until_us > clock_wall_us())
 		warn(s, true, "failoverctl resume",
 		    "automatic failover is paused");
 	warn_of_jobs(s);
@@ -928,12 +931,12 @@ warn_of_cluster(struct status *s)
 static json_t *
 quorum_json(const struct status *s)
 {
-	const struct raft *raft = raftio_raft(s->agent->raftio);
+	const struct raft *raft = raftio_raft(s->agent->local.raftio);
 	uint32_t voters = raft_voters(&raft->config);
 
 	return json_pack("{s:i,s:o,s:i}", "voters", (int)voters,
 	    "reachable", json_integer(s->stale ? status_linked_voters(s->agent) :
-	    (int)raft_fresh_voters(raft, s->agent->now)),
+	    (int)raft_fresh_voters(raft, s->agent->local.now)),
 	    "needed", (int)quorum_majority(voters));
 }
 
@@ -960,7 +963,7 @@ primary_is_well(const struct status *s)
 
 	return state_phase(s->state) == REIGN_OPEN && primary != NULL &&
 	    liveness_of(s->state, s->view, s->reign->primary_id,
-	    s->agent->now) <= LIVENESS_LATE &&
+	    s->agent->local.now) <= LIVENESS_LATE &&
 	    primary->report.pg_state == PG_RUNNING &&
 	    primary->report.pg_role == PG_ROLE_PRIMARY &&
 	    /* The restart gate lets no client in. */
@@ -994,20 +997,20 @@ own_view(struct agent *agent)
 	static struct view view;
 	struct report own;
 
-	view_reset(&view, agent->now);
+	view_reset(&view, agent->local.now);
 	say_report(agent, &own);
-	state_hear(&view, &own, agent->now);
+	state_hear(&view, &own, agent->local.now);
 	return &view;
 }
 
 json_t *
 status_json(struct agent *agent, int *exit_status)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	struct status s = { .agent = agent, .state = state,
-		.view = &agent->view };
-	const char *coordinator = agent_member_name(agent,
-	    agent_coordinator(agent));
+		.view = &agent->coordinator.view };
+	const char *coordinator = local_member_name(&agent->local,
+	    local_coordinator(&agent->local));
 	json_t *data, *nodes;
 	uint32_t i;
 	int copies;
@@ -1015,7 +1018,7 @@ status_json(struct agent *agent, int *exit_status)
 	s.reign = state_reign(state);
 	if (s.reign == NULL)
 		return NULL;
-	s.stale = !raftio_may_decide(agent->raftio);
+	s.stale = !raftio_may_decide(agent->local.raftio);
 	if (s.stale)
 		s.view = own_view(agent);
 	s.warnings = json_array();
@@ -1041,13 +1044,13 @@ status_json(struct agent *agent, int *exit_status)
 	json_object_set_new(data, "sync_since", state->sync_since_us != 0 ?
 	    json_real((double)state->sync_since_us / 1e6) : json_null());
 	json_object_set_new(data, "quorum", quorum_json(&s));
-	copies = s.stale ? -1 : copies_count(state, s.view, agent->now);
+	copies = s.stale ? -1 : copies_count(state, s.view, agent->local.now);
 	json_object_set_new(data, "copies", copies >= 0 ?
 	    json_integer(copies) : json_null());
 	json_object_set_new(data, "paused",
-	    json_boolean(state->paused_until_us > agent_wall_us()));
+	    json_boolean(state->paused_until_us > clock_wall_us()));
 	json_object_set_new(data, "paused_until", state->paused_until_us >
-	    agent_wall_us() ? json_integer((json_int_t)(
+	    clock_wall_us() ? json_integer((json_int_t)(
 	    state->paused_until_us / 1000000)) : json_null());
 	json_object_set_new(data, "maintenance", maintenance_json(state));
 	json_object_set_new(data, "stale", json_boolean(s.stale));

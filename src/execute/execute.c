@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "execute_internal.h"
+#include "file.h"
 #include "log.h"
 
 #define BUSY_SAID_MS	2000	/* a step that takes longer is named in status */
@@ -26,7 +27,7 @@ on_again(uv_timer_t *timer)
 {
 	struct execute *ex = timer->data;
 
-	ex->agent->now = monotime_now();
+	ex->local->now = monotime_now();
 	execute_turn(ex);
 }
 
@@ -59,7 +60,7 @@ execute_result(struct execute *ex, uint8_t result, const char *format, ...)
 	}
 	ex->result = result;
 	memcpy(ex->message, text, sizeof(text));
-	agent_say(ex->agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 #define LOOK_OFTEN_MS	20
@@ -67,11 +68,9 @@ execute_result(struct execute *ex, uint8_t result, const char *format, ...)
 void
 execute_look_often(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
-
-	agent->look_is_news = true;
-	probe_look(agent->probe, (pid_t)agent->node.status.postmaster_pid,
-	    (uint32_t)agent->state.settings.detect_ms);
+	ex->server->look_is_news = true;
+	probe_look(ex->server->probe, (pid_t)ex->server->status.postmaster_pid,
+	    (uint32_t)ex->local->state.settings.detect_ms);
 	execute_again(ex, LOOK_OFTEN_MS);
 }
 
@@ -107,7 +106,7 @@ execute_work_new(struct execute *ex)
 	}
 	work->ex = ex;
 	work->run = ex->run;
-	work->pg = ex->agent->pg;
+	work->pg = ex->server->pg;
 	work->req.data = work;
 	return work;
 }
@@ -129,7 +128,7 @@ work_done(uv_work_t *req, int status)
 
 	ex->busy = NULL;
 	ex->working = false;
-	ex->agent->now = monotime_now();
+	ex->local->now = monotime_now();
 	ex->again_asked = false;
 	if (status != 0)
 		work->result = -1;
@@ -156,8 +155,8 @@ execute_work(struct work *work, const char *name, int (*run)(struct work *),
 	work->done = done;
 	ex->busy = name;
 	ex->working = true;
-	ex->busy_since = ex->agent->now;
-	if (uv_queue_work(ex->agent->loop, &work->req, work_run,
+	ex->busy_since = ex->local->now;
+	if (uv_queue_work(ex->local->loop, &work->req, work_run,
 	    work_done) != 0) {
 		ex->busy = NULL;
 		ex->working = false;
@@ -179,7 +178,7 @@ sql_done(void *arg, const char *error, int row_count, int column_count,
 	struct execute *ex = sql->ex;
 
 	ex->busy = NULL;
-	ex->agent->now = monotime_now();
+	ex->local->now = monotime_now();
 	ex->again_asked = false;
 	if (sql->run == ex->run)
 		sql->done(ex, error, row_count, column_count, rows);
@@ -202,8 +201,8 @@ execute_sql(struct execute *ex, const char *name, const char *sql_text,
 	sql->run = ex->run;
 	sql->done = done;
 	ex->busy = name;
-	ex->busy_since = ex->agent->now;
-	probe_command(ex->agent->probe, sql_text, param_count, params,
+	ex->busy_since = ex->local->now;
+	probe_command(ex->server->probe, sql_text, param_count, params,
 	    timeout_ms, sql_done, sql);
 }
 
@@ -221,7 +220,7 @@ read_clone_marker(struct execute *ex, char *errmsg)
 	execute_marker_path(ex, "clone", path, sizeof(path));
 	if (!ex->clone_marker)
 		return 0;
-	if (join_read_file(path, text, sizeof(text), errmsg) != 0)
+	if (file_read_text(path, text, sizeof(text), errmsg) != 0)
 		return -1;
 	if (strncmp(text, CLONE_WHOLE, len) == 0) {
 		ex->clone_half = false;
@@ -275,8 +274,8 @@ gather_markers(struct execute *ex, struct step_facts *f)
 static void
 gather_standby(struct execute *ex, struct step_facts *f)
 {
-	const struct state *state = &ex->agent->state;
-	const struct member *self = state_member(state, agent_self(ex->agent));
+	const struct state *state = &ex->local->state;
+	const struct member *self = state_member(state, local_self(ex->local));
 	const struct member *upstream = state_member(state,
 	    ex->order.upstream_id);
 
@@ -304,41 +303,40 @@ gather_standby(struct execute *ex, struct step_facts *f)
 static void
 gather(struct execute *ex, struct step_facts *f)
 {
-	struct agent *agent = ex->agent;
-	const struct node *node = &agent->node;
-	enum pg_state pg = guarded_state(agent);
+	const struct server *server = ex->server;
+	enum pg_state pg = guarded_state(ex->server);
 
 	memset(f, 0, sizeof(*f));
 	f->order = ex->order;
 	f->failed = ex->result == ORDER_FAILED;
-	f->order_age_ms = monotime_diff_ms(agent->now, ex->order_since);
-	f->detect_ms = agent->state.settings.detect_ms;
-	f->guarded = node->guarded;
+	f->order_age_ms = monotime_diff_ms(ex->local->now, ex->order_since);
+	f->detect_ms = ex->local->state.settings.detect_ms;
+	f->guarded = server->guarded;
 	f->answering = pg == PG_RUNNING;
 	f->hung = pg == PG_HUNG;
-	f->armed = node->armed;
-	f->armed_epoch = node->armed_epoch;
-	f->opened_epoch = node->promote.opened_epoch;
-	f->control_known = node->control_known;
-	f->data_exists = node->control.exists;
-	f->data_foreign = node->control_known && node->control.exists &&
-	    node->control.system_identifier !=
-	    agent->state.system_identifier;
-	f->shut_down = node->control.shut_down;
-	f->shutdown_known = lsn_is_known(node->control.shutdown_end_lsn);
-	f->just_gone = !monotime_is_never(node->gone_at) &&
-	    monotime_diff_ms(agent->now, node->gone_at) < STEP_SETTLE_MS;
-	f->others_hold = agent->state.sync.count > 0 &&
-	    agent->state.settings.on_crash != ON_CRASH_RESTART;
-	f->was_standby = node->control.backup_label ||
-	    strcmp(node->control.state, "in archive recovery") == 0;
-	f->given_up = node->released_epoch == ex->order.epoch &&
-	    ex->order.index <= node->released_index;
-	f->may_write = fence_may_write(agent, ex->order.epoch);
-	f->log_applied = !agent_is_behind(agent);
-	f->unmet = !agent_has_looked_around(agent);
-	f->promise = raftio_kept_promise(agent->raftio);
-	if (agent->conf.has_postgresql)
+	f->armed = server->armed;
+	f->armed_epoch = server->armed_epoch;
+	f->opened_epoch = server->promote.opened_epoch;
+	f->control_known = server->control_known;
+	f->data_exists = server->control.exists;
+	f->data_foreign = server->control_known && server->control.exists &&
+	    server->control.system_identifier !=
+	    ex->local->state.system_identifier;
+	f->shut_down = server->control.shut_down;
+	f->shutdown_known = lsn_is_known(server->control.shutdown_end_lsn);
+	f->just_gone = !monotime_is_never(server->gone_at) &&
+	    monotime_diff_ms(ex->local->now, server->gone_at) < STEP_SETTLE_MS;
+	f->others_hold = ex->local->state.sync.count > 0 &&
+	    ex->local->state.settings.on_crash != ON_CRASH_RESTART;
+	f->was_standby = server->control.backup_label ||
+	    strcmp(server->control.state, "in archive recovery") == 0;
+	f->given_up = server->released_epoch == ex->order.epoch &&
+	    ex->order.index <= server->released_index;
+	f->may_write = fence_may_write(ex->lease, ex->order.epoch);
+	f->log_applied = !local_is_behind(ex->local);
+	f->unmet = !local_has_looked_around(ex->local);
+	f->promise = raftio_kept_promise(ex->local->raftio);
+	if (ex->local->conf.has_postgresql)
 		gather_standby(ex, f);
 }
 
@@ -374,16 +372,16 @@ do_fail(struct execute *ex, const char *why)
 static void
 do_kill(struct execute *ex, const char *why)
 {
-	guarded_kill(ex->agent, why);
+	guarded_kill(ex->server, why);
 }
 
 static void
 do_stop(struct execute *ex, const char *why)
 {
-	if (ex->order.kind == ORDER_STOP && guarded_is_running(ex->agent) &&
+	if (ex->order.kind == ORDER_STOP && guarded_is_running(ex->server) &&
 	    !successor_answers(ex, false))
 		return;
-	guarded_stop(ex->agent);
+	guarded_stop(ex->server);
 	execute_result(ex, ORDER_RUNNING, "%s", why);
 }
 
@@ -391,13 +389,13 @@ static void
 do_release(struct execute *ex, const char *why)
 {
 	(void)why;
-	fence_release(ex->agent, ex->agent->node.armed_epoch);
+	fence_release(ex->lease, ex->server->armed_epoch);
 }
 
 static void
 do_read_control(struct execute *ex, const char *why)
 {
-	const char *error = ex->agent->node.control_error;
+	const char *error = ex->server->control_error;
 
 	(void)why;
 	if (ex->markers_error[0] != '\0') {
@@ -408,7 +406,7 @@ do_read_control(struct execute *ex, const char *why)
 		execute_result(ex, ORDER_RUNNING, "%.180s%s", error,
 		    ex->order.kind == ORDER_FOLLOW ? "; if it stays so, move "
 		    "the data directory away, and it is cloned again" : "");
-	guarded_read_control(ex->agent);
+	guarded_read_control(ex->server);
 }
 
 static void
@@ -427,7 +425,7 @@ do_start_standby(struct execute *ex, const char *why)
 
 	(void)why;
 	/* Where it stopped for a switchover is soon not where it is. */
-	run_seal_withdraw(&ex->agent->node.seal);
+	run_seal_withdraw(&ex->server->seal);
 	start_postgres(ex, true, ex->order.upstream_id, &ssn);
 }
 
@@ -446,7 +444,7 @@ do_configure(struct execute *ex, const char *why)
 	struct ssn ssn = ssn_of_standby();
 
 	(void)why;
-	run_seal_withdraw(&ex->agent->node.seal);
+	run_seal_withdraw(&ex->server->seal);
 	start_rewrite(ex, ex->order.upstream_id, &ssn);
 }
 
@@ -454,10 +452,10 @@ do_configure(struct execute *ex, const char *why)
 static bool
 is_overruled(const struct execute *ex)
 {
-	const char *shown = probe_sync_names(ex->agent->probe);
+	const char *shown = probe_sync_names(ex->server->probe);
 
 	return shown != NULL && strcmp(shown, ex->in_force.sync_text) != 0 &&
-	    monotime_diff_ms(ex->agent->now, ex->in_force.written) > TAKEN_MS;
+	    monotime_diff_ms(ex->local->now, ex->in_force.written) > TAKEN_MS;
 }
 
 /* The files still say what was of use while the primary changed. */
@@ -465,8 +463,8 @@ static bool
 is_settled(const struct execute *ex)
 {
 	return ex->in_force.new_timeline &&
-	    monotime_diff_ms(ex->agent->now, ex->order_since) > SETTLED_MS &&
-	    monotime_diff_ms(ex->agent->now, ex->in_force.written) >
+	    monotime_diff_ms(ex->local->now, ex->order_since) > SETTLED_MS &&
+	    monotime_diff_ms(ex->local->now, ex->in_force.written) >
 	    SETTLED_MS;
 }
 
@@ -474,13 +472,12 @@ is_settled(const struct execute *ex)
 static void
 do_follow(struct execute *ex, const char *why)
 {
-	struct agent *agent = ex->agent;
 	struct report report;
 
 	(void)why;
 	memset(&report, 0, sizeof(report));
-	probe_fill_report(agent->probe, agent->now, &report);
-	run_seal_look(&agent->node.seal, report.receiver_streaming, false);
+	probe_fill_report(ex->server->probe, ex->local->now, &report);
+	run_seal_look(&ex->server->seal, report.receiver_streaming, false);
 	if (ex->order.awaited)
 		execute_look_often(ex);
 	if (archive_turn(ex, &report) || pause_turn(ex, &report) ||
@@ -490,7 +487,7 @@ do_follow(struct execute *ex, const char *why)
 		/* Ahead of a switchover to this node. */
 		if (promote_is_agreed(ex))
 			primary_turn(ex);
-	} else if (ex->in_force.password != agent->password_mark)
+	} else if (ex->in_force.password != ex->local->password_mark)
 		start_rewrite(ex, ex->order.upstream_id, NULL);
 	else if (repair_turn(ex))
 		return;
@@ -510,7 +507,7 @@ do_follow(struct execute *ex, const char *why)
 	else if (ex->relapse.stuck)
 		execute_result(ex, ORDER_RUNNING, "it gets none of the WAL of "
 		    "%s, though it is let in, and no start has helped",
-		    state_name(ex->order.upstream_id, &agent->state));
+		    state_name(ex->order.upstream_id, &ex->local->state));
 	else if (report.receiver_streaming || pause_needs_restart(ex))
 		execute_result(ex, report.receiver_streaming ? ORDER_DONE :
 		    ORDER_RUNNING, "%s", pause_why(ex));
@@ -518,12 +515,12 @@ do_follow(struct execute *ex, const char *why)
 		execute_result(ex, ORDER_RUNNING, "replay is paused, and %s "
 		    "is followed only when it goes on: "
 		    "SELECT pg_wal_replay_resume()",
-		    state_name(ex->order.upstream_id, &agent->state));
+		    state_name(ex->order.upstream_id, &ex->local->state));
 	else
 		execute_result(ex, ORDER_RUNNING, "%s %s", ex->archive.feeds ?
 		    "takes WAL from the archive until it can stream from" :
 		    "waiting to stream from", state_name(
-		    ex->order.upstream_id, &agent->state));
+		    ex->order.upstream_id, &ex->local->state));
 }
 
 static void do_seal(struct execute *ex, const char *why)
@@ -558,23 +555,22 @@ static void do_keep_clone(struct execute *ex, const char *why)
 static void
 do_ask_clone(struct execute *ex, const char *why)
 {
-	const struct agent *agent = ex->agent;
-	bool asked = agent->state.settings.reclone == RECLONE_ASK;
+	bool asked = ex->local->state.settings.reclone == RECLONE_ASK;
 	const char *words = relapse_is_resting(ex) ? ex->relapse.words : "";
 
 	execute_result(ex, ORDER_FAILED, "%.150s%s%.80s; %s%.40s",
 	    rewind_is_hopeless(ex) ? ex->rewind.error : why[0] != '\0' ? why :
 	    ex->found.why, words[0] != '\0' ? ": " : "", words,
 	    asked ? "clone it again: failoverctl reclone " :
-	    "it has to be cloned again", asked ? agent->conf.node : "");
+	    "it has to be cloned again", asked ? ex->local->conf.node : "");
 }
 
 static void
 do_undo_clone(struct execute *ex, const char *why)
 {
 	(void)why;
-	if (ex->agent->node.guarded)
-		guarded_stop(ex->agent);
+	if (ex->server->guarded)
+		guarded_stop(ex->server);
 	else
 		end_clone(ex, false);
 }
@@ -620,8 +616,6 @@ same_order(const struct order *a, const struct order *b)
 static void
 take_up(struct execute *ex, const struct order *order)
 {
-	struct agent *agent = ex->agent;
-
 	if (same_order(&ex->order, order)) {
 		ex->order = *order;
 		return;
@@ -636,60 +630,60 @@ take_up(struct execute *ex, const struct order *order)
 	ex->order = *order;
 	ex->run++;
 	/* Nothing that an older order began may delay a seal. */
-	if (agent->probe != NULL && (ex->busy != NULL || ex->checkpointing) &&
+	if (ex->server->probe != NULL &&
+	    (ex->busy != NULL || ex->checkpointing) &&
 	    order->kind == ORDER_SEAL)
-		probe_cancel_commands(agent->probe);
-	ex->order_since = agent->now;
+		probe_cancel_commands(ex->server->probe);
+	ex->order_since = ex->local->now;
 	ex->result = ORDER_RUNNING;
 	ex->message[0] = '\0';
 	run_sync_begin(&ex->in_force.sync);
 	if (order->kind != ORDER_CLONE)
 		clone_interrupt(ex);
-	agent_say(agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 static void
-note_first_answer(struct agent *agent)
+note_first_answer(struct execute *ex)
 {
 	struct report report;
 
-	if (agent->node.was_answering || !guarded_is_running(agent))
+	if (ex->server->was_answering || !guarded_is_running(ex->server))
 		return;
 	memset(&report, 0, sizeof(report));
-	probe_fill_report(agent->probe, agent->now, &report);
+	probe_fill_report(ex->server->probe, ex->local->now, &report);
 	if (report.probe != PROBE_OK)
 		return;
-	agent->node.was_answering = true;
+	ex->server->was_answering = true;
 	log_info("look", "PostgreSQL answers");
-	agent_say(agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 void
 execute_turn(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
 	struct step_facts facts;
 	struct order order;
 	const char *why;
 	enum step step;
 
-	if (agent_self(agent) == 0 || ex->shutting_down)
+	if (local_self(ex->local) == 0 || ex->shutting_down)
 		return;
-	note_first_answer(agent);
-	state_order(&agent->state, agent_self(agent), &order);
-	if (agent->removed) {
+	note_first_answer(ex);
+	state_order(&ex->local->state, local_self(ex->local), &order);
+	if (ex->local->removed) {
 		order.kind = ORDER_LEAVE;
-		order.index = agent->state.applied;
+		order.index = ex->local->state.applied;
 	}
-	if (raftio_superseded_by(agent->raftio) != 0) {
+	if (raftio_superseded_by(ex->local->raftio) != 0) {
 		order.kind = ORDER_RETIRE;
-		order.index = agent->state.applied;
+		order.index = ex->local->state.applied;
 	}
 	take_up(ex, &order);
 	/* The promise is written while the rest goes on; the answer waits. */
 	if ((order.kind == ORDER_SEAL || order.kind == ORDER_WITNESS) &&
-	    raftio_kept_promise(agent->raftio) < order.seal_epoch)
-		raftio_promise(agent->raftio, order.seal_epoch);
+	    raftio_kept_promise(ex->local->raftio) < order.seal_epoch)
+		raftio_promise(ex->local->raftio, order.seal_epoch);
 	stray_turn(ex);
 	rewind_watch(ex);
 	gather(ex, &facts);
@@ -711,16 +705,18 @@ execute_turn(struct execute *ex)
 /* ---- life ---- */
 
 struct execute *
-execute_new(struct agent *agent)
+execute_new(struct server *server)
 {
 	struct execute *ex = calloc(1, sizeof(*ex));
 
 	if (ex == NULL)
 		return NULL;
-	ex->agent = agent;
+	ex->server = server;
+	ex->local = server->local;
+	ex->lease = server->lease;
 	/* A server that runs already may have been, by an earlier agent. */
 	ex->in_force.fed = true;
-	uv_timer_init(agent->loop, &ex->again);
+	uv_timer_init(ex->local->loop, &ex->again);
 	ex->again.data = ex;
 	return ex;
 }
@@ -731,7 +727,6 @@ execute_free(struct execute *ex)
 	if (ex == NULL)
 		return;
 	clone_forget(ex);
-	origins_free(ex->origins);
 	free(ex);
 }
 
@@ -761,7 +756,7 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	report->gated = ex->in_force.gated || ex->gate.closed ||
 	    gate_is_portless(ex);
 	if (ex->message[0] == '\0' && ex->busy != NULL && monotime_diff_ms(
-	    ex->agent->now, ex->busy_since) > BUSY_SAID_MS)
+	    ex->local->now, ex->busy_since) > BUSY_SAID_MS)
 		snprintf(report->message, sizeof(report->message),
 		    "%s is not over yet", ex->busy);
 	else
@@ -826,9 +821,9 @@ execute_shut_down(struct execute *ex)
 	if (!ex->shutting_down)
 		clone_interrupt(ex);
 	ex->shutting_down = true;
-	if (!ex->agent->node.guarded)
+	if (!ex->server->guarded)
 		return ex->busy == NULL;
-	guarded_stop(ex->agent);
+	guarded_stop(ex->server);
 	return false;
 }
 

@@ -163,7 +163,7 @@ adopted(struct work *work)
 	struct execute *ex = work->ex;
 
 	ex->markers_known = false;
-	guarded_forget_control(ex->agent);
+	guarded_forget_control(ex->server);
 	ex->history.known = false;
 	if (work->result == 0)
 		execute_result(ex, ORDER_DONE, "%s", "");
@@ -174,14 +174,13 @@ adopted(struct work *work)
 void
 adopt_begin(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
 	struct ssn ssn = ssn_of_standby();
 	char errmsg[ERRMSG_MAX];
 	struct work *work;
 
 	if (ex->result == ORDER_DONE)
 		return;
-	if (postgres_locate(&agent->pg, &agent->conf, errmsg) != 0) {
+	if (postgres_locate(&ex->server->pg, &ex->local->conf, errmsg) != 0) {
 		execute_result(ex, ORDER_FAILED, "%.250s", errmsg);
 		return;
 	}
@@ -193,10 +192,10 @@ adopt_begin(struct execute *ex)
 		free(work);
 		return;
 	}
-	*work->state = agent->state;
+	*work->state = ex->local->state;
 	start_fill(ex, work, ex->order.upstream_id, &ssn);
 	execute_marker_path(ex, ADOPT_MARKER, work->path, sizeof(work->path));
-	work->system_identifier = agent->state.system_identifier;
+	work->system_identifier = ex->local->state.system_identifier;
 	execute_work(work, "adopt", adopt_run, adopted);
 }
 
@@ -215,7 +214,7 @@ ended(struct work *work)
 	if (work->result != 0)
 		log_error("clone", "%s", work->errmsg);
 	work->ex->markers_known = false;
-	guarded_forget_control(work->ex->agent);
+	guarded_forget_control(work->ex->server);
 }
 
 void

@@ -18,8 +18,8 @@
 static bool
 is_counted(const struct execute *ex)
 {
-	const struct state *state = &ex->agent->state;
-	const struct member *self = state_member(state, agent_self(ex->agent));
+	const struct state *state = &ex->local->state;
+	const struct member *self = state_member(state, local_self(ex->local));
 	const struct cover *cover = state_cover(state);
 
 	return cover != NULL && self != NULL && cover_has(cover, self->id,
@@ -31,22 +31,21 @@ fill_facts(const struct execute *ex, uint32_t timeline,
     struct archive_facts *f)
 {
 	const struct archive_run *run = &ex->archive;
-	const struct agent *agent = ex->agent;
 
-	f->is_set = agent->state.settings.restore_command[0] != '\0';
+	f->is_set = ex->local->state.settings.restore_command[0] != '\0';
 	f->follows = ex->order.kind == ORDER_FOLLOW &&
-	    raftio_kept_promise(agent->raftio) <= ex->order.epoch;
+	    raftio_kept_promise(ex->local->raftio) <= ex->order.epoch;
 	f->feeds = run->feeds;
 	f->counted = is_counted(ex);
 	f->on_timeline = timeline == ex->order.timeline;
-	f->detect_ms = agent->state.settings.detect_ms;
+	f->detect_ms = ex->local->state.settings.detect_ms;
 }
 
 /* Before a start: where its WAL ends is in pg_control. */
 static void
 decide_start(struct execute *ex)
 {
-	const struct postgres_control *control = &ex->agent->node.control;
+	const struct postgres_control *control = &ex->server->control;
 	struct archive_facts facts = { .unfinished = control->backup_label };
 
 	fill_facts(ex, control->timeline, &facts);
@@ -73,39 +72,38 @@ note_progress(struct archive_run *run, const struct report *report,
 
 /* Replay has been at the end of its WAL: not of what has come since. */
 static void
-doubt_end(struct agent *agent)
+doubt_end(struct execute *ex)
 {
-	agent->node.seal.has_parked = false;
-	probe_forget_parked(agent->probe);
+	ex->server->seal.has_parked = false;
+	probe_forget_parked(ex->server->probe);
 }
 
 bool
 archive_turn(struct execute *ex, const struct report *report)
 {
 	struct archive_run *run = &ex->archive;
-	struct agent *agent = ex->agent;
 	struct archive_facts facts = { 0 };
 	lsn_t before = run->end;
 	bool fed = run->feeds;
 
-	note_progress(run, report, agent->now);
+	note_progress(run, report, ex->local->now);
 	facts.streams = monotime_is_never(run->broken) || monotime_diff_ms(
-	    agent->now, run->broken) >= ARCHIVE_STEADY_MS;
+	    ex->local->now, run->broken) >= ARCHIVE_STEADY_MS;
 	if (facts.streams)
-		run->moved = agent->now;
-	facts.still_ms = monotime_diff_ms(agent->now, run->moved);
+		run->moved = ex->local->now;
+	facts.still_ms = monotime_diff_ms(ex->local->now, run->moved);
 	fill_facts(ex, report->timeline, &facts);
 	run->feeds = !report->replay_paused && archive_feeds(&facts);
 	if (fed && !facts.streams && run->end.value != before.value)
-		doubt_end(agent);
+		doubt_end(ex);
 	if (!archive_is_due(ex))
 		return false;
 	if (run->feeds && !fed) {
 		log_info("act", "%s has no more of the WAL that is needed "
 		    "here: it comes from the archive, by restore_command",
-		    state_name(ex->order.upstream_id, &agent->state));
-		if (agent->pg.major < RELOADS_RESTORE) {
-			guarded_stop(agent);
+		    state_name(ex->order.upstream_id, &ex->local->state));
+		if (ex->server->pg.major < RELOADS_RESTORE) {
+			guarded_stop(ex->server);
 			return true;
 		}
 	}
@@ -118,7 +116,7 @@ archive_turn(struct execute *ex, const struct report *report)
 static bool
 archive_line(const struct execute *ex, const char **line)
 {
-	const char *wanted = ex->agent->state.settings.archive_command;
+	const char *wanted = ex->local->state.settings.archive_command;
 
 	*line = ex->order.kind == ORDER_SEAL ||
 	    ex->order.kind == ORDER_PROMOTE ? "" : wanted;
@@ -129,7 +127,7 @@ static const char *
 restore_line(const struct execute *ex, uint32_t upstream_id)
 {
 	return upstream_id != 0 && ex->order.kind == ORDER_FOLLOW &&
-	    ex->archive.feeds ? ex->agent->state.settings.restore_command : "";
+	    ex->archive.feeds ? ex->local->state.settings.restore_command : "";
 }
 
 static uint64_t
@@ -162,7 +160,7 @@ archive_fill(struct execute *ex, struct work *work, uint32_t upstream_id)
 {
 	const char *line;
 
-	if (!ex->agent->node.guarded)
+	if (!ex->server->guarded)
 		decide_start(ex);
 	else if (ex->order.kind != ORDER_FOLLOW || upstream_id == 0)
 		ex->archive.feeds = false;
@@ -207,16 +205,15 @@ bool
 archive_slots_due(struct execute *ex)
 {
 	struct archive_run *run = &ex->archive;
-	struct agent *agent = ex->agent;
 	struct report report;
 	uint32_t i, kept = 0;
 
-	if (agent->state.settings.restore_command[0] == '\0') {
+	if (ex->local->state.settings.restore_command[0] == '\0') {
 		run->lost_count = 0;
 		return false;
 	}
 	memset(&report, 0, sizeof(report));
-	probe_fill_report(agent->probe, agent->now, &report);
+	probe_fill_report(ex->server->probe, ex->local->now, &report);
 	for (i = 0; i < run->lost_count; i++)
 		if (!streams(&report, run->lost[i]))
 			run->lost[kept++] = run->lost[i];
@@ -227,7 +224,7 @@ archive_slots_due(struct execute *ex)
 		    !streams(&report, report.lost_slots[i]))
 			run->lost[run->lost_count++] = report.lost_slots[i];
 	return report.lost_slot_count > 0 && (monotime_is_never(
-	    run->slots_made) || monotime_diff_ms(agent->now,
+	    run->slots_made) || monotime_diff_ms(ex->local->now,
 	    run->slots_made) >= SLOTS_EVERY_MS);
 }
 
@@ -235,16 +232,16 @@ void
 archive_fill_report(const struct execute *ex, struct report *report)
 {
 	const struct archive_run *run = &ex->archive;
-	const struct node *node = &ex->agent->node;
+	const struct server *server = ex->server;
 	uint32_t i;
 
 	/* A copy that is not consistent yet answers nobody; a primary replays
 	 * nothing, and has a hundred children to look at in vain. */
-	if (node->guarded && report->pg_role != PG_ROLE_PRIMARY &&
+	if (server->guarded && report->pg_role != PG_ROLE_PRIMARY &&
 	    !lsn_is_known(report->replay_lsn))
 		report->replay_lsn = postgres_replayed_file(
-		    (pid_t)node->status.postmaster_pid,
-		    node->control.segment_bytes);
+		    (pid_t)server->status.postmaster_pid,
+		    server->control.segment_bytes);
 	if (report->pg_role != PG_ROLE_PRIMARY)
 		return;
 	for (i = 0; i < run->lost_count; i++)

@@ -21,8 +21,8 @@
 bool
 backup_is_wanted(const struct execute *ex)
 {
-	const struct state *state = &ex->agent->state;
-	const struct member *self = state_member(state, agent_self(ex->agent));
+	const struct state *state = &ex->local->state;
+	const struct member *self = state_member(state, local_self(ex->local));
 
 	if (ex->order.kind == ORDER_CLONE)
 		return strcmp(ex->clone.options.source, COMMAND_SOURCE) == 0;
@@ -45,14 +45,12 @@ static void
 fill_order(const struct execute *ex, const char *host, const char *port,
     struct backup_order *order)
 {
-	const struct agent *agent = ex->agent;
-
 	order->purpose = "clone";
-	order->cluster = agent->conf.cluster;
-	order->node = agent->conf.node;
-	order->data_dir = agent->conf.data_dir;
-	order->system_identifier = agent->state.system_identifier;
-	order->major = agent->state.pg_major;
+	order->cluster = ex->local->conf.cluster;
+	order->node = ex->local->conf.node;
+	order->data_dir = ex->local->conf.data_dir;
+	order->system_identifier = ex->local->state.system_identifier;
+	order->major = ex->local->state.pg_major;
 	order->host = host;
 	order->port = port;
 	order->copy = &ex->clone.options.copy;
@@ -61,8 +59,8 @@ fill_order(const struct execute *ex, const char *host, const char *port,
 int
 backup_begin(struct execute *ex, child_done_fn *done, char *errmsg)
 {
-	const struct settings *settings = &ex->agent->state.settings;
-	const struct member *primary = state_member(&ex->agent->state,
+	const struct settings *settings = &ex->local->state.settings;
+	const struct member *primary = state_member(&ex->local->state,
 	    ex->order.source_id);
 	char host[ADDRESS_MAX_LEN + 1], port[16];
 	struct backup_order order = { 0 };
@@ -84,7 +82,7 @@ backup_begin(struct execute *ex, child_done_fn *done, char *errmsg)
 	spec.done = done;
 	spec.arg = ex;
 	ex->clone.error[0] = '\0';
-	ex->clone.child = child_start(ex->agent->loop, &spec, errmsg);
+	ex->clone.child = child_start(ex->local->loop, &spec, errmsg);
 	free(child.request);
 	if (ex->clone.child == NULL)
 		return -1;

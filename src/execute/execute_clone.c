@@ -19,12 +19,13 @@
 #include "execute_internal.h"
 #include "file.h"
 #include "log.h"
-#include "tablespaces.h"
+#include "password.h"
 #include "postgres_others.h"
 #include "postgres_stage.h"
 #include "progress.h"
 #include "provision.h"
 #include "stage.h"
+#include "tablespaces.h"
 
 #define SLOT_WAIT_MS	15000	/* the source makes slot and hba line first */
 #define TUNNEL_WAIT_MS	60000	/* a new coordinator makes another tunnel */
@@ -60,7 +61,7 @@ execute_marker_path(const struct execute *ex, const char *what, char *path,
 	char name[64];
 
 	snprintf(name, sizeof(name), "markers/%s", what);
-	join_path(ex->agent, path, size, name);
+	conf_state_path(&ex->local->conf, path, size, name);
 }
 
 int
@@ -78,7 +79,7 @@ execute_write_marker(const char *path, const char *text, char *errmsg)
 		    "directory \"%s\": %s", directory, strerror(errno));
 		return -1;
 	}
-	return join_write_file(path, text, errmsg);
+	return file_write_text(path, text, errmsg);
 }
 
 int
@@ -111,7 +112,7 @@ clone_forget(struct execute *ex)
 static bool
 is_staged(const struct execute *ex)
 {
-	return strcmp(ex->clone.like, ex->agent->pg.data_dir) == 0;
+	return strcmp(ex->clone.like, ex->server->pg.data_dir) == 0;
 }
 
 void
@@ -122,7 +123,7 @@ clone_interrupt(struct execute *ex)
 		if (is_staged(ex))
 			ex->rewind.judged = false;
 		clone_forget(ex);
-	} else if (!ex->rewind_copies || ex->agent->leaving ||
+	} else if (!ex->rewind_copies || ex->local->leaving ||
 	    ex->order.kind != ORDER_FOLLOW ||
 	    ex->order.source_id != ex->clone.source_id) {
 		log_info("rejoin", "pg_rewind is ended, and has changed "
@@ -143,7 +144,7 @@ give_up(struct execute *ex)
 		run->tries++;
 	run->attempt = 0;
 	run->step = CLONE_BEGIN;
-	run->retry_at = monotime_add_ms(ex->agent->now, 1000 << run->tries);
+	run->retry_at = monotime_add_ms(ex->local->now, 1000 << run->tries);
 }
 
 static void
@@ -160,7 +161,7 @@ fail(struct execute *ex, const char *what, const char *detail)
 static bool
 may_be_last(const struct execute *ex)
 {
-	return state_data_members(&ex->agent->state) <= 2;
+	return state_data_members(&ex->local->state) <= 2;
 }
 
 /* ---- before: the directory must be empty, or a half copy of ours ---- */
@@ -173,7 +174,7 @@ read_aside(struct work *work)
 	const char *at;
 
 	work->slot[0] = '\0';
-	if (join_read_file(work->path, text, sizeof(text), work->errmsg) != 0)
+	if (file_read_text(work->path, text, sizeof(text), work->errmsg) != 0)
 		return -1;
 	at = strstr(text, ASIDE_LINE);
 	if (at != NULL)
@@ -288,7 +289,7 @@ remove_copy(struct work *work)
 	if (work->pg.major == 0)
 		work->pg.major = work->major;
 	noted = file_exists(file, work->errmsg);
-	if (noted < 0 || (noted == 1 && join_read_file(file, text,
+	if (noted < 0 || (noted == 1 && file_read_text(file, text,
 	    sizeof(text), work->errmsg) != 0))
 		return -1;
 	while ((rest = places_next(rest, name, path)) != NULL)
@@ -383,7 +384,7 @@ prepare_run(struct work *work)
 		    "\"%s\": %s", work->rewind_marker, strerror(errno));
 		return -1;
 	}
-	if (work->args[0] != '\0' && join_write_file(work->args_path,
+	if (work->args[0] != '\0' && file_write_text(work->args_path,
 	    work->args, work->errmsg) != 0)
 		return -1;
 	return postgres_write_passfile(&work->pg, work->password,
@@ -415,7 +416,7 @@ static void
 read_options(struct execute *ex)
 {
 	struct clone_options *options = &ex->clone.options;
-	const struct job *job = state_job(&ex->agent->state,
+	const struct job *job = state_job(&ex->local->state,
 	    ex->order.job_id);
 	char path[CONF_PATH_MAX + 64], args[JOB_ARGS_MAX + 1];
 	char errmsg[ERRMSG_MAX];
@@ -425,7 +426,7 @@ read_options(struct execute *ex)
 		return;
 	}
 	execute_marker_path(ex, PLACES_ASKED, path, sizeof(path));
-	if (join_read_file(path, args, sizeof(args), errmsg) != 0)
+	if (file_read_text(path, args, sizeof(args), errmsg) != 0)
 		args[0] = '\0';
 	clone_options_read(args, options);
 	options->source[0] = '\0';
@@ -442,7 +443,7 @@ is_unused(const struct execute *ex)
 
 	execute_marker_path(ex, "unused", path, sizeof(path));
 	return ex->order.kind == ORDER_CLONE && access(path, F_OK) == 0 &&
-	    join_read_file(path, text, sizeof(text), errmsg) == 0 &&
+	    file_read_text(path, text, sizeof(text), errmsg) == 0 &&
 	    strtoul(text, NULL, 10) == ex->order.job_id;
 }
 
@@ -454,7 +455,7 @@ prepare(struct execute *ex)
 	char errmsg[ERRMSG_MAX], password[64];
 
 	/* The coordinator brings it over the link; without it we wait. */
-	if (join_read_password(ex->agent, password, sizeof(password),
+	if (password_read(&ex->local->conf, password, sizeof(password),
 	    errmsg) != 0) {
 		execute_result(ex, ORDER_RUNNING,
 		    "waiting for the replication password");
@@ -464,19 +465,19 @@ prepare(struct execute *ex)
 	if (work == NULL)
 		return;
 	memcpy(work->password, password, sizeof(password));
-	work->major = ex->agent->state.pg_major;
+	work->major = ex->local->state.pg_major;
 	work->replace = ex->clone.options.replace;
 	work->unused = is_unused(ex);
 	snprintf(work->slot, sizeof(work->slot), "before-clone-%u",
 	    ex->order.job_id);
 	work->again = ex->order.kind != ORDER_CLONE;
-	work->system_identifier = ex->agent->state.system_identifier;
+	work->system_identifier = ex->local->state.system_identifier;
 	/* There is a manifest only of what is sent as a whole, and a backup is
 	 * put into an empty place. */
 	work->send_all = ex->clone.whole || ex->clone.options.verify ||
 	    backup_is_wanted(ex) ||
-	    access(ex->agent->copy_program, X_OK) != 0;
-	job = state_job(&ex->agent->state, ex->order.job_id);
+	    access(ex->server->copy_program, X_OK) != 0;
+	job = state_job(&ex->local->state, ex->order.job_id);
 	if (!work->again && job != NULL)
 		snprintf(work->args, sizeof(work->args), "%s", job->args);
 	execute_marker_path(ex, PLACES_ASKED, work->args_path,
@@ -500,10 +501,10 @@ say_progress(struct execute *ex)
 	char text[PROGRESS_TEXT_MAX];
 
 	snprintf(ex->message, sizeof(ex->message), "copying from %s: %s",
-	    state_name(ex->clone.source_id, &ex->agent->state),
+	    state_name(ex->clone.source_id, &ex->local->state),
 	    progress_format(ex->clone.done_bytes, ex->clone.total_bytes,
 	    monotime_diff_ms(monotime_now(), ex->clone.copying_since), text));
-	agent_say(ex->agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 /* The first error is the cause; what follows is what became of it. */
@@ -562,7 +563,26 @@ static const char *
 source_name(const struct execute *ex)
 {
 	return ex->clone.from_backup ? "the backup" : state_name(
-	    ex->clone.source_id, &ex->agent->state);
+	    ex->clone.source_id, &ex->local->state);
+}
+
+/*
+ * Words of a source that has refused this node name the address that it saw,
+ * which may be another one on the way: the agent there is to be told.
+ */
+static void
+note_refusal(struct execute *ex, const char *node, const char *words)
+{
+	struct origin *seen = &ex->server->refused_from;
+	const char *at = strstr(words, " host \"");
+
+	if (at == NULL || strstr(words, "pg_hba.conf") == NULL)
+		return;
+	at += strlen(" host \"");
+	snprintf(seen->number, sizeof(seen->number), "%.*s",
+	    (int)strcspn(at, "\""), at);
+	snprintf(seen->node, sizeof(seen->node), "%s",
+	    origin_is_number(seen->number) ? node : "");
 }
 
 static void
@@ -572,17 +592,17 @@ copy_failed(struct execute *ex, const struct child_result *result)
 	const char *error = clone->error[0] != '\0' ? clone->error :
 	    result->error;
 
-	if (!clone->from_backup && is_early(clone, ex->agent->now)) {
+	if (!clone->from_backup && is_early(clone, ex->local->now)) {
 		clone->refused++;
 		log_info("clone", "not yet: %s", error);
-		origins_refused(ex->agent, source_name(ex), error);
+		note_refusal(ex, source_name(ex), error);
 	} else if (may_try_again(ex, error)) {
 		clone->attempt++;
 		clone->whole = clone->delta && (clone->done_bytes == 0 ||
 		    clone->attempt + 1 == COPY_ATTEMPTS) && !(is_staged(ex) &&
 		    may_be_last(ex));
 		if (clone->done_bytes != 0)
-			clone->begun = ex->agent->now;
+			clone->begun = ex->local->now;
 		log_warning("clone", "the copy from %s broke off: %s; it is "
 		    "begun again%s", source_name(ex), error,
 		    clone->from_backup ? ", from the primary" : "");
@@ -594,7 +614,7 @@ copy_failed(struct execute *ex, const struct child_result *result)
 		give_up(ex);
 		return;
 	}
-	clone->retry_at = monotime_add_ms(ex->agent->now, 500);
+	clone->retry_at = monotime_add_ms(ex->local->now, 500);
 	clone->done_bytes = clone->total_bytes = 0;
 	clone->step = CLONE_BEGIN;
 	execute_again(ex, 500);
@@ -603,7 +623,7 @@ copy_failed(struct execute *ex, const struct child_result *result)
 int64_t
 clone_silence_ms(const struct execute *ex)
 {
-	return ex->agent->state.settings.clone_timeout_ms * COPY_SILENCES;
+	return ex->local->state.settings.clone_timeout_ms * COPY_SILENCES;
 }
 
 /*
@@ -618,11 +638,11 @@ watch_copy(struct execute *ex)
 	    (clone->done_bytes == 0 ? 2 : 1);
 
 	if (clone->from_backup || clone->syncing || monotime_diff_ms(
-	    ex->agent->now, clone->heard) < limit_ms)
+	    ex->local->now, clone->heard) < limit_ms)
 		return;
 	snprintf(clone->error, sizeof(clone->error), "it has sent nothing for "
 	    "%lld s", (long long)limit_ms / 1000);
-	clone->heard = ex->agent->now;
+	clone->heard = ex->local->now;
 	child_stop(clone->child);
 }
 
@@ -634,7 +654,7 @@ copy_done(void *arg, const struct child_result *result)
 	child_free(ex->clone.child);
 	ex->clone.child = NULL;
 	ex->busy = NULL;
-	ex->agent->now = monotime_now();
+	ex->local->now = monotime_now();
 	if (!result->ok) {
 		copy_failed(ex, result);
 		return;
@@ -653,7 +673,7 @@ copy_done(void *arg, const struct child_result *result)
 static const struct member *
 choose_source(const struct execute *ex)
 {
-	const struct state *state = &ex->agent->state;
+	const struct state *state = &ex->local->state;
 	const struct member *named = state_member_named(state,
 	    ex->clone.options.source);
 
@@ -682,7 +702,7 @@ bool
 clone_source(struct execute *ex, char *host, size_t host_size, char *port,
     size_t port_size)
 {
-	return address_of(ex, state_member(&ex->agent->state,
+	return address_of(ex, state_member(&ex->local->state,
 	    ex->order.source_id), host, host_size, port, port_size);
 }
 
@@ -700,7 +720,7 @@ clone_start_child(struct execute *ex, child_line_fn *line,
 	spec.line = line;
 	spec.done = done;
 	spec.arg = ex;
-	ex->clone.child = child_start(ex->agent->loop, &spec, errmsg);
+	ex->clone.child = child_start(ex->local->loop, &spec, errmsg);
 	if (ex->clone.child == NULL)
 		fail(ex, "clone", errmsg);
 	return ex->clone.child != NULL;
@@ -735,16 +755,16 @@ copy(struct execute *ex)
 	 * that of the copy itself. */
 	slot[0] = '\0';
 	if (source->id == ex->order.source_id)
-		postgres_slot_name(ex->agent->conf.node, slot, sizeof(slot));
+		postgres_slot_name(ex->local->conf.node, slot, sizeof(slot));
 	how->host = host;
 	how->port = port;
 	how->slot = slot;
 	execute_marker_path(ex, PLACES_FILE, places, sizeof(places));
 	how->places = access(places, F_OK) == 0 ? places : "";
-	if ((clone->delta ? postgres_delta_child(&ex->agent->pg,
-	    ex->agent->copy_program, how, clone->like[0] != '\0' &&
+	if ((clone->delta ? postgres_delta_child(&ex->server->pg,
+	    ex->server->copy_program, how, clone->like[0] != '\0' &&
 	    !is_staged(ex) ? clone->like : NULL, &clone->spec, errmsg) :
-	    postgres_basebackup_child(&ex->agent->pg, ex->agent->copy_program,
+	    postgres_basebackup_child(&ex->server->pg, ex->server->copy_program,
 	    how, &clone->spec, errmsg)) != 0 || (is_staged(ex) &&
 	    postgres_stage_copy(&clone->spec, errmsg) != 0)) {
 		fail(ex, "clone", errmsg);
@@ -752,13 +772,13 @@ copy(struct execute *ex)
 	}
 	clone->error[0] = '\0';
 	clone->source_id = source->id;
-	clone->copying_since = clone->heard = ex->agent->now;
+	clone->copying_since = clone->heard = ex->local->now;
 	clone->syncing = false;
 	if (!clone_start_child(ex, copy_line, copy_done))
 		return;
 	clone->step = CLONE_COPYING;
 	execute_result(ex, ORDER_RUNNING, "copying from %s",
-	    state_name(clone->source_id, &ex->agent->state));
+	    state_name(clone->source_id, &ex->local->state));
 }
 
 /* ---- the copy against its manifest ---- */
@@ -781,7 +801,7 @@ verified(void *arg, const struct child_result *result)
 	child_free(ex->clone.child);
 	ex->clone.child = NULL;
 	ex->busy = NULL;
-	ex->agent->now = monotime_now();
+	ex->local->now = monotime_now();
 	if (!result->ok) {
 		fail(ex, "the copy is not as its manifest says",
 		    ex->clone.error[0] != '\0' ? ex->clone.error :
@@ -798,7 +818,7 @@ verify(struct execute *ex)
 	char errmsg[ERRMSG_MAX];
 
 	ex->clone.error[0] = '\0';
-	if (postgres_verify_child(&ex->agent->pg, ex->clone.options.verify,
+	if (postgres_verify_child(&ex->server->pg, ex->clone.options.verify,
 	    &ex->clone.spec, errmsg) != 0) {
 		fail(ex, "clone", errmsg);
 		return;
@@ -875,7 +895,7 @@ finish_done(struct work *work)
 		finish_failed(ex, work->errmsg);
 		return;
 	}
-	guarded_forget_control(ex->agent);
+	guarded_forget_control(ex->server);
 	ex->markers_known = false;
 	ex->history.known = false;
 	relapse_forget(ex);
@@ -887,13 +907,12 @@ finish_done(struct work *work)
 void
 clone_finish(struct execute *ex, const char *marker, const char *name)
 {
-	struct agent *agent = ex->agent;
 	char errmsg[ERRMSG_MAX];
 	struct ssn ssn = ssn_of_standby();
 	struct work *work;
 
 	/* Only now is there a version to know, and its configuration. */
-	if (postgres_locate(&agent->pg, &agent->conf, errmsg) != 0) {
+	if (postgres_locate(&ex->server->pg, &ex->local->conf, errmsg) != 0) {
 		fail(ex, name, errmsg);
 		return;
 	}
@@ -902,12 +921,12 @@ clone_finish(struct execute *ex, const char *marker, const char *name)
 		return;
 	start_fill(ex, work, ex->order.upstream_id, &ssn);
 	/* Nobody is to go by what the directory was. */
-	guarded_forget_control(agent);
+	guarded_forget_control(ex->server);
 	execute_marker_path(ex, marker, work->path, sizeof(work->path));
 	execute_marker_path(ex, "rewind", work->rewind_marker,
 	    sizeof(work->rewind_marker));
 	work->keep_marker = ex->clone.step == CLONE_FINISH;
-	work->system_identifier = agent->state.system_identifier;
+	work->system_identifier = ex->local->state.system_identifier;
 	execute_work(work, name, finish_run, finish_done);
 }
 
@@ -915,8 +934,8 @@ clone_finish(struct execute *ex, const char *marker, const char *name)
 static bool
 is_made(const struct execute *ex)
 {
-	const struct member *self = state_member(&ex->agent->state,
-	    agent_self(ex->agent));
+	const struct member *self = state_member(&ex->local->state,
+	    local_self(ex->local));
 
 	return ex->order.kind == ORDER_CLONE && ex->clone.step ==
 	    CLONE_BEGIN && ex->clone_marker && !ex->clone_half &&
@@ -926,7 +945,6 @@ is_made(const struct execute *ex)
 void
 clone_turn(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
 	uint64_t index = ex->order.kind == ORDER_CLONE ? ex->order.index :
 	    ex->order.reclone;
 
@@ -935,10 +953,10 @@ clone_turn(struct execute *ex)
 	if (ex->clone.index != index) {
 		clone_forget(ex);
 		ex->clone.index = index;
-		ex->clone.begun = agent->now;
+		ex->clone.begun = ex->local->now;
 		read_options(ex);
 	}
-	if (monotime_before(agent->now, ex->clone.retry_at))
+	if (monotime_before(ex->local->now, ex->clone.retry_at))
 		return;
 	if (is_made(ex)) {
 		ex->clone.step = CLONE_DONE;
@@ -990,8 +1008,8 @@ remove_done(struct work *work)
 	if (work->result != 0)
 		log_error("clone", "%s", work->errmsg);
 	work->ex->markers_known = false;
-	guarded_forget_control(work->ex->agent);
-	guarded_read_control(work->ex->agent);
+	guarded_forget_control(work->ex->server);
+	guarded_read_control(work->ex->server);
 }
 
 void
@@ -1002,7 +1020,7 @@ clone_end(struct execute *ex, bool keep)
 	if (work == NULL)
 		return;
 	execute_marker_path(ex, "clone", work->path, sizeof(work->path));
-	work->major = ex->agent->state.pg_major;
+	work->major = ex->local->state.pg_major;
 	work->standby = keep;
 	execute_work(work, "clone: end", remove_run, remove_done);
 }

@@ -18,41 +18,39 @@
 void
 execute_ended(struct execute *ex, bool answered)
 {
-	struct agent *agent = ex->agent;
-
 	/* A primary that ends is the cluster's business. */
-	if (!agent->node.armed)
-		relapse_ended(&ex->relapse.count, agent->now);
+	if (!ex->server->armed)
+		relapse_ended(&ex->relapse.count, ex->local->now);
 	/* The next time it says more of why. */
-	agent->pg.examined = !agent->node.armed &&
+	ex->server->pg.examined = !ex->server->armed &&
 	    (!answered || ex->relapse.count.ends >= EXAMINED_ENDS);
 	if (answered)
 		return;
-	ex->start_failed = agent->now;
+	ex->start_failed = ex->local->now;
 	if (ex->relapse.words[0] != '\0')
 		execute_result(ex, ORDER_RUNNING, "PostgreSQL ended while it "
 		    "was starting: %.200s", ex->relapse.words);
 	else
 		execute_result(ex, ORDER_RUNNING, "PostgreSQL ended while it "
 		    "was starting; why stands at the end of \"%.150s\"",
-		    agent->pg.log_file);
+		    ex->server->pg.log_file);
 }
 
 void
 relapse_forget(struct execute *ex)
 {
 	memset(&ex->relapse, 0, sizeof(ex->relapse));
-	ex->agent->pg.examined = false;
+	ex->server->pg.examined = false;
 }
 
 /* Without room no copy helps, and it may start when there is some. */
 static bool
-has_room(const struct agent *agent)
+has_room(const struct execute *ex)
 {
 	struct report report;
 
 	memset(&report, 0, sizeof(report));
-	disks_fill_report(agent, &report);
+	disks_fill_report(&ex->server->disks, &report);
 	return report.space[SPACE_DATA].level != SPACE_OUT &&
 	    report.space[SPACE_WAL].level != SPACE_OUT;
 }
@@ -65,7 +63,7 @@ relapse_is_suspected(const struct execute *ex)
 	/* Under a seal whatever there is may be needed. */
 	return ex->order.kind == ORDER_FOLLOW &&
 	    run->count.ends >= EXAMINED_ENDS &&
-	    run->judged != run->count.ends && has_room(ex->agent);
+	    run->judged != run->count.ends && has_room(ex);
 }
 
 void
@@ -95,29 +93,28 @@ relapse_is_resting(const struct execute *ex)
 	const struct relapse_run *run = &ex->relapse;
 
 	return run->blamed && run->judged == run->count.ends &&
-	    relapse_rests(&run->count, ex->agent->now);
+	    relapse_rests(&run->count, ex->local->now);
 }
 
 bool
 relapse_turn(struct execute *ex, const struct report *report)
 {
 	struct relapse_run *run = &ex->relapse;
-	struct agent *agent = ex->agent;
 	const struct relapse_look look = {
 		.streams = report->receiver_streaming,
 		.end = lsn_max(report->receive_lsn, report->replay_lsn),
-		.there = standing_wal(agent, ex->order.upstream_id),
-		.limit_ms = agent->state.settings.clone_timeout_ms
+		.there = local_heard_wal(ex->local, ex->order.upstream_id),
+		.limit_ms = ex->local->state.settings.clone_timeout_ms
 	};
 
-	run->stuck = relapse_is_stuck(&run->count, &look, agent->now);
+	run->stuck = relapse_is_stuck(&run->count, &look, ex->local->now);
 	if (!run->stuck || relapse_is_hopeless(&run->count))
 		return false;
 	log_warning("rejoin", "%s lets it in, and it has got no WAL for %lld "
 	    "s: PostgreSQL is started again",
-	    state_name(ex->order.upstream_id, &agent->state),
+	    state_name(ex->order.upstream_id, &ex->local->state),
 	    (long long)look.limit_ms / 1000);
-	relapse_ended(&run->count, agent->now);
-	guarded_stop(agent);
+	relapse_ended(&run->count, ex->local->now);
+	guarded_stop(ex->server);
 	return true;
 }

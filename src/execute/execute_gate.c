@@ -48,14 +48,14 @@ gate_is_closed(struct execute *ex)
 bool
 gate_is_portless(const struct execute *ex)
 {
-	return ex->agent->node.guarded && ex->gate.portless;
+	return ex->server->guarded && ex->gate.portless;
 }
 
 /* Where the next primary went on, unless pg_control is beyond that already. */
 static bool
 find_fork(struct execute *ex, struct work *work)
 {
-	const struct postgres_control *control = &ex->agent->node.control;
+	const struct postgres_control *control = &ex->server->control;
 	struct walend_timelines timelines = { .checkpoint = control->timeline,
 	    .min_recovery = control->min_recovery_timeline };
 	struct rejoin_wal wal = { .timeline = walend_timeline(&timelines) };
@@ -65,7 +65,7 @@ find_fork(struct execute *ex, struct work *work)
 	    control->min_recovery_lsn);
 	if (!plan_history(ex, wal.timeline, &wal.begin))
 		return false;
-	if (rejoin_plan(&ex->agent->state, &wal, &found) == REJOIN_ATTACH)
+	if (rejoin_plan(&ex->local->state, &wal, &found) == REJOIN_ATTACH)
 		work->gate_end.fork = found.fork;
 	work->gate_timeline = wal.timeline;
 	return true;
@@ -74,21 +74,21 @@ find_fork(struct execute *ex, struct work *work)
 bool
 gate_for_start(struct execute *ex, struct work *work)
 {
-	const struct node *node = &ex->agent->node;
-	const struct postgres_control *control = &node->control;
+	const struct server *server = ex->server;
+	const struct postgres_control *control = &server->control;
 	struct gate_end *end = &work->gate_end;
 
 	execute_marker_path(ex, "portless", work->path, sizeof(work->path));
 	end->closed = gate_is_closed(ex);
-	end->clean = node->control_known && control->shut_down;
-	if (!work->standby || !node->control_known)
+	end->clean = server->control_known && control->shut_down;
+	if (!work->standby || !server->control_known)
 		return true;
 	/* A copy, or a standby that crashed, never was read-write. */
 	end->copied = control->backup_label;
 	end->clean = end->clean ||
 	    strcmp(control->state, "in archive recovery") == 0;
 	work->portless = gate_shuts_port(&ex->order,
-	    raftio_kept_promise(ex->agent->raftio));
+	    raftio_kept_promise(ex->local->raftio));
 	if (ex->order.kind != ORDER_FOLLOW || end->copied ||
 	    (end->clean && !end->closed))
 		return true;
@@ -157,7 +157,7 @@ gate_follow(struct execute *ex)
 		return false;
 	ex->gate.closed = false;
 	log_info("act", "restart gate: open, it streams from %s",
-	    state_name(ex->order.upstream_id, &ex->agent->state));
+	    state_name(ex->order.upstream_id, &ex->local->state));
 	start_rewrite(ex, ex->order.upstream_id, &ssn);
 	return true;
 }
@@ -165,14 +165,13 @@ gate_follow(struct execute *ex)
 void
 gate_look(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
 	struct report report;
 	char text[LSN_TEXT_MAX];
 
-	if (!gate_is_closed(ex) || agent_is_behind(agent))
+	if (!gate_is_closed(ex) || local_is_behind(ex->local))
 		return;
 	memset(&report, 0, sizeof(report));
-	probe_fill_report(agent->probe, agent->now, &report);
+	probe_fill_report(ex->server->probe, ex->local->now, &report);
 	if (report.probe != PROBE_OK || report.pg_role != PG_ROLE_PRIMARY)
 		return;
 	if (!lsn_is_known(ex->gate.recovered)) {

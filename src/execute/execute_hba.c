@@ -45,7 +45,7 @@ judged(struct execute *ex, const char *error)
 		return;
 	snprintf(run->error, sizeof(run->error), "%.*s", TEXT_MAX_LEN,
 	    error);
-	agent_say(ex->agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 /* ---- the three steps in a worker ---- */
@@ -98,7 +98,7 @@ checked(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
 	struct hba_run *run = &ex->hba;
-	const char *path = ex->agent->pg.user_hba_file;
+	const char *path = ex->server->pg.user_hba_file;
 	unsigned long line;
 	struct work *work;
 
@@ -143,16 +143,16 @@ tried(struct work *work)
 bool
 hba_turn(struct execute *ex)
 {
-	uint64_t stamp = disks_hba_stamp(ex->agent);
+	uint64_t stamp = ex->server->disks.hba_stamp;
 	struct work *work;
 
 	/* Behind the gate the user's part is not in force at all. */
 	if (stamp == 0 || stamp == ex->hba.judged || ex->in_force.gated ||
-	    gate_is_closed(ex) || monotime_diff_ms(ex->agent->now,
+	    gate_is_closed(ex) || monotime_diff_ms(ex->local->now,
 	    ex->hba.tried) < 1000 || (work = work_of(ex)) == NULL)
 		return false;
 	ex->hba.stamp = stamp;
-	ex->hba.tried = ex->agent->now;
+	ex->hba.tried = ex->local->now;
 	execute_work(work, "pg_hba.conf: try", try_run, tried);
 	return true;
 }

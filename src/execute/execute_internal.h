@@ -6,17 +6,16 @@
 
 #include <uv.h>
 
-#include "agent.h"
 #include "child.h"
 #include "clone_options.h"
+#include "crash_loop.h"
 #include "execute.h"
 #include "gate.h"
-#include "origins.h"
+#include "lease_client.h"
 #include "probe.h"
 #include "refusal.h"
-#include "crash_loop.h"
-#include "sync_steps.h"
 #include "step.h"
+#include "sync_steps.h"
 
 #define SYNC_TEXT_MAX	1024
 #define HBA_ADDRESSES_MAX	(MEMBERS_MAX + ORIGINS_MAX)
@@ -148,7 +147,9 @@ typedef void execute_sql_fn(struct execute *ex, const char *error,
 	    int row_count, int column_count, const char *const *rows);
 
 struct execute {
-	struct agent *agent;
+	struct local *local;
+	struct server *server;
+	struct lease_client *lease;
 	struct order order;
 	uint8_t result;			/* enum order_result */
 	char message[TEXT_MAX_LEN + 1];
@@ -165,7 +166,6 @@ struct execute {
 	struct successor_run successor;
 	struct archive_run archive;
 	struct hba_run hba;
-	struct origins *origins;
 	bool checkpointing, checkpoint_error;
 	monotime_t checkpoint_at;	/* not before, after an error */
 	uint64_t checkpoint_asked, checkpoint_index;	/* orders' entries */

@@ -17,8 +17,8 @@
 bool
 pause_needs_restart(const struct execute *ex)
 {
-	return ex->pause.why[0] != '\0' && ex->agent->node.guarded &&
-	    ex->pause.postmaster == ex->agent->node.status.postmaster_pid;
+	return ex->pause.why[0] != '\0' && ex->server->guarded &&
+	    ex->pause.postmaster == ex->server->status.postmaster_pid;
 }
 
 const char *
@@ -56,11 +56,11 @@ compared(struct execute *ex, const char *error, int row_count,
 	if (error != NULL || row_count != 1 || column_count != 1 ||
 	    rows[0] == NULL)
 		return;
-	ex->pause.postmaster = ex->agent->node.status.postmaster_pid;
+	ex->pause.postmaster = ex->server->status.postmaster_pid;
 	snprintf(ex->pause.why, sizeof(ex->pause.why), "its replay stands "
 	    "still until it is restarted: %.150s", rows[0]);
 	log_warning("act", "%s", ex->pause.why);
-	agent_say(ex->agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 static void
@@ -85,10 +85,10 @@ pause_turn(struct execute *ex, const struct report *report)
 	}
 	/* One that somebody has paused may come to such a place later. */
 	if (pause_needs_restart(ex) || (!monotime_is_never(run->looked) &&
-	    monotime_diff_ms(ex->agent->now, run->looked) < LOOK_EVERY_MS) ||
+	    monotime_diff_ms(ex->local->now, run->looked) < LOOK_EVERY_MS) ||
 	    (work = execute_work_new(ex)) == NULL)
 		return false;
-	run->looked = ex->agent->now;
+	run->looked = ex->local->now;
 	execute_work(work, "paused replay", read_needs, needs_read);
 	return true;
 }

@@ -46,22 +46,22 @@ plan_history(struct execute *ex, uint32_t timeline, lsn_t *begin)
 static bool
 known_end(const struct execute *ex, uint32_t *timeline, lsn_t *end)
 {
-	const struct node *node = &ex->agent->node;
-	const struct postgres_control *control = &node->control;
-	struct walend_facts facts = { .running = node->guarded };
+	const struct server *server = ex->server;
+	const struct postgres_control *control = &server->control;
+	struct walend_facts facts = { .running = server->guarded };
 	struct report report;
 
 	memset(&report, 0, sizeof(report));
-	if (node->guarded)
-		probe_fill_report(ex->agent->probe, ex->agent->now, &report);
-	facts.control_known = node->control_known;
+	if (server->guarded)
+		probe_fill_report(ex->server->probe, ex->local->now, &report);
+	facts.control_known = server->control_known;
 	facts.shut_down = control->shut_down;
 	facts.checkpoint_timeline = control->timeline;
 	facts.min_recovery_timeline = control->min_recovery_timeline;
 	facts.shutdown_end = control->shutdown_end_lsn;
 	facts.min_recovery = control->min_recovery_lsn;
 	facts.answered = report.probe == PROBE_OK;
-	facts.has_parked = node->seal.has_parked;
+	facts.has_parked = server->seal.has_parked;
 	facts.timeline = report.timeline;
 	facts.receive = report.receive_lsn;
 	facts.replay = report.replay_lsn;
@@ -71,45 +71,45 @@ known_end(const struct execute *ex, uint32_t *timeline, lsn_t *end)
 void
 plan_make(struct execute *ex, struct step_facts *f)
 {
-	const struct node *node = &ex->agent->node;
-	const struct postgres_control *control = &node->control;
+	const struct server *server = ex->server;
+	const struct postgres_control *control = &server->control;
 
 	memset(&ex->end, 0, sizeof(ex->end));
 	f->end_known = known_end(ex, &ex->end.timeline, &ex->end.end) &&
 	    plan_history(ex, ex->end.timeline, &ex->end.begin);
 	ex->end_known = f->end_known;
-	ex->end.no_rewind = !node->guarded && node->control_known &&
+	ex->end.no_rewind = !server->guarded && server->control_known &&
 	    !control->checksums && !control->wal_log_hints;
 	memset(&ex->found, 0, sizeof(ex->found));
-	f->plan = f->end_known ? rejoin_plan(&ex->agent->state, &ex->end,
+	f->plan = f->end_known ? rejoin_plan(&ex->local->state, &ex->end,
 	    &ex->found) : REJOIN_WAIT;
 	if (f->plan != ex->plan || monotime_is_never(ex->plan_since)) {
 		ex->plan = f->plan;
-		ex->plan_since = ex->agent->now;
+		ex->plan_since = ex->local->now;
 	}
-	f->plan_age_ms = monotime_diff_ms(ex->agent->now, ex->plan_since);
+	f->plan_age_ms = monotime_diff_ms(ex->local->now, ex->plan_since);
 }
 
 /* What is in the data directory, should nobody else come back. */
 static void
 fill_copy(const struct execute *ex, struct report_more *more)
 {
-	const struct node *node = &ex->agent->node;
+	const struct server *server = ex->server;
 
-	if (!node->guarded && (!ex->markers_known || !node->control_known))
+	if (!server->guarded && (!ex->markers_known || !server->control_known))
 		return;
 	/* What a rewind has begun is come to an end without its source. */
-	if (!node->guarded && (ex->clone_half || !node->control.exists ||
+	if (!server->guarded && (ex->clone_half || !server->control.exists ||
 	    (ex->rewind_marker && ex->rewind.changed))) {
 		more->copy = COPY_BROKEN;
 		return;
 	}
 	/* A copy into a stage has the marker of a rewind. */
-	more->copy = !node->guarded && ex->rewind_marker &&
+	more->copy = !server->guarded && ex->rewind_marker &&
 	    ex->last_step == STEP_RECLONE ? COPY_KEPT : COPY_WHOLE;
 	if (ex->end_known)
 		more->copy_end = (struct position){ rejoin_epoch(
-		    &ex->agent->state, ex->end.timeline, ex->end.begin),
+		    &ex->local->state, ex->end.timeline, ex->end.begin),
 		    ex->end.end };
 }
 

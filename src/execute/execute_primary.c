@@ -10,12 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "check.h"
 #include "execute_internal.h"
 #include "log.h"
+#include "password.h"
 #include "postgres_way_in.h"
 #include "probe_sql.h"
-#include "secrets.h"
 
 /* What failed is tried again later, and nothing waits for it meanwhile. */
 #define AGAIN_MS	1000
@@ -24,9 +23,10 @@ static void
 try_later(struct execute *ex, const char *what, const char *error)
 {
 	log_error("act", "%s: %s", what, error);
-	check_note(ex->agent, CHECK_PASSWORD, CHECK_FAIL, "", "%s could not be "
-	    "made or changed, so standbys may not get in: %s", what, error);
-	ex->in_force.retry_at = monotime_add_ms(ex->agent->now, AGAIN_MS);
+	snprintf(ex->server->role_error, sizeof(ex->server->role_error),
+	    "%s could not be made or changed, so standbys may not get in: %s",
+	    what, error);
+	ex->in_force.retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
 	execute_again(ex, 0);
 }
 
@@ -40,8 +40,8 @@ granted(struct execute *ex, const char *error, int row_count,
 	if (error != NULL)
 		try_later(ex, "replication role", error);
 	else {
-		probe_roles_made(ex->agent->probe);
-		check_note(ex->agent, CHECK_PASSWORD, CHECK_NONE, "", "%s", "");
+		probe_roles_made(ex->server->probe);
+		ex->server->role_error[0] = '\0';
 	}
 	ex->in_force.role_made = error == NULL;
 	ex->in_force.role_password = ex->role_password;
@@ -58,7 +58,7 @@ may_connect(struct execute *ex, const char *error, int row_count,
 		try_later(ex, "replication role", error);
 		return;
 	}
-	execute_sql(ex, "replication role: grants", ex->agent->pg.major >= 15 ?
+	execute_sql(ex, "replication role: grants", ex->server->pg.major >= 15 ?
 	    PROBE_SQL_GRANT_REWIND : PROBE_SQL_GRANT_REWIND_14, 0, NULL, 5000,
 	    granted);
 }
@@ -74,7 +74,7 @@ asked_connect(struct execute *ex, const char *error, int row_count,
 
 	if (error != NULL || may)
 		may_connect(ex, error, 0, 0, NULL);
-	else if (probe_sql_grant_connect(probe_database(ex->agent->probe),
+	else if (probe_sql_grant_connect(probe_database(ex->server->probe),
 	    sql, sizeof(sql)) == 0)
 		execute_sql(ex, "replication role: database", sql, 0, NULL,
 		    5000, may_connect);
@@ -142,7 +142,7 @@ make_verifier(struct execute *ex)
 
 	if (work == NULL)
 		return;
-	if (join_read_password(ex->agent, work->password,
+	if (password_read(&ex->local->conf, work->password,
 	    sizeof(work->password), work->errmsg) != 0) {
 		try_later(ex, "replication role", work->errmsg);
 		free(work);
@@ -213,12 +213,12 @@ checkpoint_done(void *arg, const char *error, int row_count,
 	(void)row_count;
 	(void)column_count;
 	(void)rows;
-	ex->agent->now = monotime_now();
+	ex->local->now = monotime_now();
 	ex->checkpointing = false;
 	ex->checkpoint_error = error != NULL;
 	if (error != NULL) {
 		log_warning("act", "checkpoint: %s", error);
-		ex->checkpoint_at = monotime_add_ms(ex->agent->now, AGAIN_MS);
+		ex->checkpoint_at = monotime_add_ms(ex->local->now, AGAIN_MS);
 	} else
 		ex->checkpoint_index = ex->checkpoint_asked;
 	execute_again(ex, 0);
@@ -233,8 +233,8 @@ checkpoint(struct execute *ex)
 	ex->checkpointing = true;
 	ex->checkpoint_error = false;
 	ex->checkpoint_asked = ex->order.index;
-	probe_command_on(ex->agent->probe, PROBE_SLOW, PROBE_SQL_CHECKPOINT,
-	    0, NULL, (uint32_t)ex->agent->state.settings.promote_timeout_ms,
+	probe_command_on(ex->server->probe, PROBE_SLOW, PROBE_SQL_CHECKPOINT,
+	    0, NULL, (uint32_t)ex->local->state.settings.promote_timeout_ms,
 	    checkpoint_done, ex);
 }
 
@@ -263,7 +263,7 @@ await_copies(struct execute *ex)
 {
 	if (ex->result == ORDER_DONE)
 		return;
-	if (ex->agent->pg.major < 17 || monotime_diff_ms(ex->agent->now,
+	if (ex->server->pg.major < 17 || monotime_diff_ms(ex->local->now,
 	    ex->order_since) > COPIES_MS)
 		execute_result(ex, ORDER_DONE, "%s", "");
 	else
@@ -286,16 +286,16 @@ await_copies(struct execute *ex)
 bool
 primary_is_checkpointed(const struct execute *ex)
 {
-	return ex->checkpoint_index >= ex->agent->state.opened_index;
+	return ex->checkpoint_index >= ex->local->state.opened_index;
 }
 
 static bool
 is_under_way(const struct execute *ex)
 {
-	const struct reign *reign = state_reign(&ex->agent->state);
+	const struct reign *reign = state_reign(&ex->local->state);
 
 	return (reign != NULL && reign->record.commit_ms != MS_UNKNOWN) ||
-	    monotime_diff_ms(ex->agent->now, ex->order_since) >=
+	    monotime_diff_ms(ex->local->now, ex->order_since) >=
 	    CHECKPOINT_DELAY_MS;
 }
 
@@ -308,19 +308,19 @@ role_is_due(const struct execute *ex, bool promoted)
 {
 	const struct in_force *in_force = &ex->in_force;
 
-	if ((in_force->role_made && !probe_roles_lack(ex->agent->probe) &&
-	    in_force->role_password == ex->agent->password_mark) ||
-	    monotime_before(ex->agent->now, in_force->retry_at))
+	if ((in_force->role_made && !probe_roles_lack(ex->server->probe) &&
+	    in_force->role_password == ex->local->password_mark) ||
+	    monotime_before(ex->local->now, in_force->retry_at))
 		return false;
 	return !promoted || (is_under_way(ex) &&
-	    ex->agent->state.secrets[SECRET_PASSWORD].mark != 0);
+	    ex->local->state.secrets[SECRET_PASSWORD].mark != 0);
 }
 
 void
 primary_turn(struct execute *ex)
 {
 	struct in_force *in_force = &ex->in_force;
-	bool promoted = ex->agent->node.promote.opened_epoch ==
+	bool promoted = ex->server->promote.opened_epoch ==
 	    ex->order.epoch;
 
 	/* Shared with a standby: the checkpoint ahead of a switchover. */
@@ -376,7 +376,7 @@ primary_turn(struct execute *ex)
 		return;
 	}
 	if (promoted && !primary_is_checkpointed(ex) && is_under_way(ex) &&
-	    !monotime_before(ex->agent->now, ex->checkpoint_at))
+	    !monotime_before(ex->local->now, ex->checkpoint_at))
 		checkpoint(ex);
 	execute_result(ex, ORDER_DONE, "%s", "");
 	/* Until somebody follows: covers rest on it. */

@@ -41,14 +41,13 @@ files_done(struct work *work)
 
 	if (ok)
 		start_wrote(work);
-	judged(ex, run_promote_take_done(&ex->agent->node.promote, ok),
+	judged(ex, run_promote_take_done(&ex->server->promote, ok),
 	    ok ? NULL : work->errmsg);
 }
 
 static void
 write_files(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
 	struct work *work = execute_work_new(ex);
 	struct ssn ssn = ssn_of_promotion(&ex->order.sync);
 	struct report report;
@@ -59,9 +58,9 @@ write_files(struct execute *ex)
 	/* It stands empty since the seal; only the list is another. */
 	work->need_not_last = true;
 	memset(&report, 0, sizeof(report));
-	probe_fill_report(agent->probe, agent->now, &report);
+	probe_fill_report(ex->server->probe, ex->local->now, &report);
 	work->timeline = report.timeline;
-	work->expected = run_promote_histories_below(&agent->node.promote);
+	work->expected = run_promote_histories_below(&ex->server->promote);
 	work->lsn = report.replay_lsn;
 	execute_work(work, "promotion: files", files_run, files_done);
 }
@@ -73,7 +72,7 @@ list_read(struct execute *ex, const char *error, int row_count,
 	bool shows = error == NULL && row_count == 1 && column_count == 1 &&
 	    rows[0] != NULL && strcmp(rows[0], ex->in_force.sync_text) == 0;
 
-	judged(ex, run_promote_take_list(&ex->agent->node.promote, shows),
+	judged(ex, run_promote_take_list(&ex->server->promote, shows),
 	    NULL);
 }
 
@@ -84,7 +83,7 @@ called(struct execute *ex, const char *error, int row_count,
 	(void)row_count;
 	(void)column_count;
 	(void)rows;
-	judged(ex, run_promote_take_done(&ex->agent->node.promote,
+	judged(ex, run_promote_take_done(&ex->server->promote,
 	    error == NULL), error);
 }
 
@@ -92,11 +91,11 @@ called(struct execute *ex, const char *error, int row_count,
 static void
 call_promote(struct execute *ex)
 {
-	struct node *node = &ex->agent->node;
+	struct server *server = ex->server;
 
-	node->armed = true;
-	node->armed_epoch = ex->order.epoch;
-	fence_check(ex->agent);
+	server->armed = true;
+	server->armed_epoch = ex->order.epoch;
+	fence_check(ex->lease);
 	execute_sql(ex, "promotion: call", PROBE_SQL_PROMOTE, 0, NULL, 5000,
 	    called);
 }
@@ -105,7 +104,7 @@ static void
 timeline_read(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
-	struct run_promote *run = &ex->agent->node.promote;
+	struct run_promote *run = &ex->server->promote;
 	const struct run_row *row;
 	uint32_t timeline = 0;
 
@@ -130,7 +129,7 @@ static void
 fork_read(struct work *work)
 {
 	struct execute *ex = work->ex;
-	struct run_promote *run = &ex->agent->node.promote;
+	struct run_promote *run = &ex->server->promote;
 	const struct run_row *row;
 	char text[LSN_TEXT_MAX];
 
@@ -144,13 +143,13 @@ fork_read(struct work *work)
 	log_info("promote", "read-write in epoch %llu on timeline %u from %s, "
 	    "%lld ms after the order", (unsigned long long)run->opened_epoch,
 	    run->opened_timeline, lsn_format(run->opened_lsn, text),
-	    (long long)monotime_diff_ms(ex->agent->now, ex->order_since));
+	    (long long)monotime_diff_ms(ex->local->now, ex->order_since));
 	execute_result(ex, ORDER_DONE, "%s", "");
 	/* The sample of a standby is no news of a primary. */
-	probe_look(ex->agent->probe,
-	    (pid_t)ex->agent->node.status.postmaster_pid,
-	    (uint32_t)ex->agent->state.settings.detect_ms);
-	agent_say(ex->agent);
+	probe_look(ex->server->probe,
+	    (pid_t)ex->server->status.postmaster_pid,
+	    (uint32_t)ex->local->state.settings.detect_ms);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 static void
@@ -160,20 +159,19 @@ find_fork(struct execute *ex)
 
 	if (work == NULL)
 		return;
-	work->timeline = ex->agent->node.promote.opened_timeline;
+	work->timeline = ex->server->promote.opened_timeline;
 	execute_work(work, "promotion: history", fork_run, fork_read);
 }
 
 static void
 take_step(struct execute *ex, enum promote_step step)
 {
-	struct agent *agent = ex->agent;
-	struct run_promote *run = &agent->node.promote;
+	struct run_promote *run = &ex->server->promote;
 
 	switch (step) {
 	case PROMOTE_LEASE:
-		fence_renew(agent);
-		judged(ex, run_promote_take_asked(run, agent->now), NULL);
+		fence_renew(ex->lease);
+		judged(ex, run_promote_take_asked(run, ex->local->now), NULL);
 		break;
 	case PROMOTE_HOLD:
 		execute_again(ex, PROMOTE_ASK_AGAIN_MS);
@@ -201,7 +199,7 @@ take_step(struct execute *ex, enum promote_step step)
 		execute_result(ex, ORDER_FAILED, "%s", run->why);
 		break;
 	case PROMOTE_KILL:
-		guarded_kill(agent, run->why);
+		guarded_kill(ex->server, run->why);
 		execute_result(ex, ORDER_FAILED, "%s", run->why);
 		break;
 	default:
@@ -213,16 +211,15 @@ take_step(struct execute *ex, enum promote_step step)
 static bool
 hooks_allow(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
 	const char *why;
 
-	switch (hooks_ask(agent->hooks, ex->order.epoch)) {
+	switch (hooks_ask(ex->server->hooks, ex->order.epoch)) {
 	case HOOK_ASKING:
 		return false;
 	case HOOK_VETO:
-		why = hooks_veto(agent->hooks);
-		judged(ex, run_promote_take_veto(&agent->node.promote,
-		    ex->order.epoch, agent->now), why);
+		why = hooks_veto(ex->server->hooks);
+		judged(ex, run_promote_take_veto(&ex->server->promote,
+		    ex->order.epoch, ex->local->now), why);
 		return false;
 	default:
 		return true;
@@ -234,7 +231,7 @@ promote_is_agreed(struct execute *ex)
 {
 	const char *why;
 
-	switch (hooks_ask_ahead(ex->agent->hooks, ex->order.index, &why)) {
+	switch (hooks_ask_ahead(ex->server->hooks, ex->order.index, &why)) {
 	case HOOK_ASKING:
 		return false;
 	case HOOK_VETO:
@@ -248,14 +245,13 @@ promote_is_agreed(struct execute *ex)
 void
 promote_turn(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
 	enum promote_step step;
 
 	if (!hooks_allow(ex))
 		return;
-	step = run_promote_next(&agent->node.promote, ex->order.epoch,
-	    ex->order.timeline, &agent->node.seal,
-	    fence_may_write(agent, ex->order.epoch), agent->now);
+	step = run_promote_next(&ex->server->promote, ex->order.epoch,
+	    ex->order.timeline, &ex->server->seal,
+	    fence_may_write(ex->lease, ex->order.epoch), ex->local->now);
 	execute_say_step(ex, &run_promote_table, step, ex->order_since);
 	take_step(ex, step);
 }

@@ -66,8 +66,8 @@ go_back_done(struct work *work)
 	    work->again ? "is started again with" : "goes back to");
 	if (!work->again)
 		return;
-	ex->restarting = (uint32_t)ex->agent->node.status.postmaster_pid;
-	guarded_stop(ex->agent);
+	ex->restarting = (uint32_t)ex->server->status.postmaster_pid;
+	guarded_stop(ex->server);
 }
 
 static void
@@ -98,11 +98,11 @@ answered(struct execute *ex, const char *error, int row_count,
 	answer.shown = strcmp(rows[4], ex->in_force.sync_text) == 0;
 	answer.waiter = mark_of(rows[1]);
 	answer.enough = strtoul(rows[2], NULL, 10) >= ex->order.sync.k;
-	switch (refusal_judge(&ex->refusal, &answer, ex->agent->now)) {
+	switch (refusal_judge(&ex->refusal, &answer, ex->local->now)) {
 	case REFUSAL_OVER:
 		log_info("sync", "PostgreSQL has not read the list, though it "
 		    "would take it: once more");
-		if (postgres_reload_pid((pid_t)ex->agent->node.status.
+		if (postgres_reload_pid((pid_t)ex->server->status.
 		    postmaster_pid, errmsg) != 0)
 			log_error("sync", "%s", errmsg);
 		break;
@@ -124,7 +124,7 @@ refusal_turn(struct execute *ex)
 	struct ssn ssn = sync_of_order(ex);
 
 	if (!refusal_is_due(&ex->refusal, ex->order.sync_version,
-	    ex->agent->now))
+	    ex->local->now))
 		return false;
 	sync_names(ex, &ssn, names, sizeof(names));
 	execute_sql(ex, "synchronous list: refused?", SQL_REFUSAL, 1, params,
@@ -146,10 +146,10 @@ execute_conf_seen(struct execute *ex, bool refused)
 bool
 execute_restarts(const struct execute *ex)
 {
-	const struct node *node = &ex->agent->node;
+	const struct server *server = ex->server;
 
 	/* One that has to stop for want of its lease gives that up. */
 	return ex->restarting != 0 && !ex->shutting_down &&
 	    ex->order.kind == ORDER_PRIMARY &&
-	    (uint32_t)node->fenced_pid != ex->restarting;
+	    (uint32_t)server->fenced_pid != ex->restarting;
 }

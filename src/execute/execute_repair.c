@@ -49,7 +49,7 @@ repaired(struct execute *ex, const char *error, int row_count,
 	if (error != NULL)
 		log_error("repair", "could not take back what stands in "
 		    "postgresql.auto.conf: %s", error);
-	agent_say(ex->agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 	execute_again(ex, error == NULL ? 0 : 1000);
 }
 
@@ -68,17 +68,17 @@ next_name(struct execute *ex, char *name, size_t size)
 bool
 repair_turn(struct execute *ex)
 {
-	const char *shown = probe_sync_names(ex->agent->probe);
+	const char *shown = probe_sync_names(ex->server->probe);
 	char name[64];
 
 	if (ex->altered[0] == '\0')
-		probe_take_altered(ex->agent->probe, ex->altered);
+		probe_take_altered(ex->server->probe, ex->altered);
 	if (ex->altered[0] == '\0')
 		return false;
 	next_name(ex, name, sizeof(name));
 	/* As long as the cluster has none it is the user's. */
 	if (strcmp(name, "archive_command") == 0 &&
-	    ex->agent->state.settings.archive_command[0] == '\0')
+	    ex->local->state.settings.archive_command[0] == '\0')
 		return false;
 	/* A list that is not ours has a procedure of its own. */
 	if (ex->order.kind == ORDER_PRIMARY &&

@@ -13,7 +13,9 @@
 #include <unistd.h>
 
 #include "execute_internal.h"
+#include "file.h"
 #include "log.h"
+#include "password.h"
 #include "postgres_others.h"
 #include "postgres_stage.h"
 #include "progress.h"
@@ -61,7 +63,7 @@ judge_run(struct work *work)
 	int whole;
 
 	if (postgres_end_copiers(&work->pg, work->errmsg) != 0 ||
-	    join_read_file(work->path, text, sizeof(text),
+	    file_read_text(work->path, text, sizeof(text),
 	    work->errmsg) != 0)
 		return -1;
 	whole = stage_is_whole(work->pg.data_dir, work->errmsg);
@@ -100,7 +102,7 @@ judged(struct work *work)
 		clone_finish(ex, "rewind", "rewind: finish");
 		return;
 	}
-	ex->rewind.ended = ex->agent->now;
+	ex->rewind.ended = ex->local->now;
 	if (work->result != 0)
 		execute_result(ex, ORDER_RUNNING, "%s: %.200s", work->whole ?
 		    "what was fetched for its rewind is not in place yet" :
@@ -118,7 +120,7 @@ is_too_early(const struct execute *ex)
 	bool full = strstr(ex->rewind.error, strerror(ENOSPC)) != NULL;
 
 	return !monotime_is_never(ex->rewind.ended) && monotime_diff_ms(
-	    ex->agent->now, ex->rewind.ended) < (full ? ROOM_AGAIN_MS :
+	    ex->local->now, ex->rewind.ended) < (full ? ROOM_AGAIN_MS :
 	    REWIND_AGAIN_MS);
 }
 
@@ -131,7 +133,7 @@ judge(struct execute *ex)
 	if (work == NULL)
 		return;
 	/* Nobody is to go by what the directory was. */
-	guarded_forget_control(ex->agent);
+	guarded_forget_control(ex->server);
 	ex->history.known = false;
 	execute_marker_path(ex, "rewind", work->path, sizeof(work->path));
 	execute_work(work, "rewind: put in place", judge_run, judged);
@@ -169,7 +171,7 @@ rewound(void *arg, const struct child_result *result)
 	ex->clone.child = NULL;
 	ex->rewinding = false;
 	ex->busy = NULL;
-	ex->agent->now = monotime_now();
+	ex->local->now = monotime_now();
 	said = said != NULL ? said + strlen("error: ") : result->error;
 	snprintf(ex->rewind.error, sizeof(ex->rewind.error), "%.200s",
 	    ex->clone.error[0] != '\0' ? ex->clone.error : said);
@@ -205,11 +207,11 @@ rewind_watch(struct execute *ex)
 	int64_t limit_ms = clone_silence_ms(ex);
 
 	if (!ex->rewinding || run->syncing ||
-	    monotime_diff_ms(ex->agent->now, run->heard) < limit_ms)
+	    monotime_diff_ms(ex->local->now, run->heard) < limit_ms)
 		return;
 	snprintf(run->error, sizeof(run->error), "its source has sent nothing "
 	    "for %lld s", (long long)limit_ms / 1000);
-	run->heard = ex->agent->now;
+	run->heard = ex->local->now;
 	child_stop(run->child);
 }
 
@@ -220,22 +222,22 @@ start_child(struct execute *ex)
 
 	if (!clone_source(ex, host, sizeof(host), port, sizeof(port)))
 		return;
-	if (postgres_rewind_child(&ex->agent->pg, host, port,
+	if (postgres_rewind_child(&ex->server->pg, host, port,
 	    ex->rewind.restores, &ex->clone.spec, errmsg) != 0 ||
-	    postgres_stage_child(&ex->agent->pg, ex->agent->copy_program,
+	    postgres_stage_child(&ex->server->pg, ex->server->copy_program,
 	    &ex->clone.spec, errmsg) != 0) {
 		execute_result(ex, ORDER_FAILED, "rewind: %.200s", errmsg);
 		return;
 	}
 	ex->rewind_copies = ex->clone.syncing = false;
 	ex->clone.error[0] = '\0';
-	ex->clone.heard = ex->agent->now;
+	ex->clone.heard = ex->local->now;
 	ex->clone.source_id = ex->order.source_id;
 	if (!clone_start_child(ex, rewind_line, rewound))
 		return;
 	ex->rewinding = true;
 	ex->busy = "pg_rewind";
-	ex->busy_since = ex->agent->now;
+	ex->busy_since = ex->local->now;
 }
 
 /* ---- before: the WAL kept, the marker written ---- */
@@ -324,12 +326,12 @@ source_is_silent(struct execute *ex, const struct work *work)
 	    work->errmsg);
 	if (!is_absence(work->errmsg))
 		ex->rewind.errors++;
-	ex->rewind.ended = ex->agent->now;
+	ex->rewind.ended = ex->local->now;
 	if (!work->again)
 		ex->rewind.kept.timeline = 0;
 	execute_result(ex, ORDER_RUNNING, "before it is rewound, the timeline "
 	    "of %s has to be known: %.120s", state_name(ex->order.source_id,
-	    &ex->agent->state), work->errmsg);
+	    &ex->local->state), work->errmsg);
 }
 
 /* Copying what differs leaves it alone; the operator may rather move it. */
@@ -355,7 +357,7 @@ marked(struct work *work)
 	if (work->result != 0) {
 		execute_result(ex, ORDER_FAILED, "rewind: %.200s",
 		    work->errmsg);
-		ex->rewind.ended = ex->agent->now;
+		ex->rewind.ended = ex->local->now;
 		return;
 	}
 	if (work->like[0] != '\0') {
@@ -365,8 +367,8 @@ marked(struct work *work)
 	if (work->early) {
 		execute_result(ex, ORDER_RUNNING, "it is rewound as soon as "
 		    "%s has written a checkpoint on its timeline",
-		    state_name(ex->order.source_id, &ex->agent->state));
-		ex->rewind.ended = ex->agent->now;
+		    state_name(ex->order.source_id, &ex->local->state));
+		ex->rewind.ended = ex->local->now;
 		if (!work->again)
 			ex->rewind.kept.timeline = 0;
 		return;
@@ -397,7 +399,7 @@ rewind_begin(struct execute *ex)
 	}
 	work->timeline = ex->order.timeline;
 	snprintf(work->restore_command, sizeof(work->restore_command), "%s",
-	    ex->agent->state.settings.restore_command);
+	    ex->local->state.settings.restore_command);
 	/* The same WAL is kept and counted once. */
 	work->again = ex->rewind.kept.timeline == ex->end.timeline &&
 	    ex->rewind.kept.end.value == ex->end.end.value;
@@ -406,9 +408,9 @@ rewind_begin(struct execute *ex)
 	work->divergence.from = ex->found.fork;
 	work->divergence.to = ex->end.end;
 	work->divergence.segment_bytes =
-	    ex->agent->node.control.segment_bytes;
+	    ex->server->control.segment_bytes;
 	execute_marker_path(ex, "rewind", work->path, sizeof(work->path));
-	if (join_read_password(ex->agent, work->password,
+	if (password_read(&ex->local->conf, work->password,
 	    sizeof(work->password), work->errmsg) != 0) {
 		execute_result(ex, ORDER_FAILED, "rewind: %.200s",
 		    work->errmsg);

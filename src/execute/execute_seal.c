@@ -21,7 +21,7 @@
 static void
 answer(struct execute *ex)
 {
-	const char *veto = hooks_veto(ex->agent->hooks);
+	const char *veto = hooks_veto(ex->server->hooks);
 
 	execute_result(ex, veto != NULL ? ORDER_FAILED : ORDER_DONE, "%s",
 	    veto != NULL ? veto : "");
@@ -36,8 +36,8 @@ wrote(struct work *work)
 		start_wrote(work);
 	else
 		log_error("seal", "%s", work->errmsg);
-	execute_row(ex, "seal", run_seal_take_written(&ex->agent->node.seal,
-	    work->result == 0, ex->agent->now));
+	execute_row(ex, "seal", run_seal_take_written(&ex->server->seal,
+	    work->result == 0, ex->local->now));
 }
 
 /* No upstream, or the one that has the rest, or the next primary. */
@@ -61,18 +61,17 @@ write_files(struct execute *ex, uint32_t upstream_id)
 static void
 end_receivers(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
 	char errmsg[ERRMSG_MAX];
 	struct report report;
 
 	memset(&report, 0, sizeof(report));
-	probe_fill_report(agent->probe, agent->now, &report);
-	run_seal_look(&agent->node.seal, report.receiver_streaming, false);
+	probe_fill_report(ex->server->probe, ex->local->now, &report);
+	run_seal_look(&ex->server->seal, report.receiver_streaming, false);
 	(void)postgres_terminate_walreceivers(
-	    (pid_t)agent->node.status.postmaster_pid, errmsg);
-	execute_row(ex, "seal", run_seal_take_ended(&agent->node.seal,
+	    (pid_t)ex->server->status.postmaster_pid, errmsg);
+	execute_row(ex, "seal", run_seal_take_ended(&ex->server->seal,
 	    ex->in_force.sync.known && ex->in_force.upstream_id == 0,
-	    report.timeline, agent->now));
+	    report.timeline, ex->local->now));
 }
 
 static void
@@ -85,7 +84,7 @@ settings_read(struct execute *ex, const char *error, int row_count,
 	if (!answered)
 		log_warning("seal", "settings could not be read: %s",
 		    error != NULL ? error : "no row");
-	execute_row(ex, "seal", run_seal_take_settings(&ex->agent->node.seal,
+	execute_row(ex, "seal", run_seal_take_settings(&ex->server->seal,
 	    answered ? atoi(rows[0]) : -1));
 }
 
@@ -105,7 +104,7 @@ is_unsettled(const struct execute *ex, pid_t postmaster)
 {
 	return postgres_is_unsettled(postmaster) != 0 ||
 	    (ex->in_force.fed && postgres_is_restoring(postmaster) != 0) ||
-	    (monotime_diff_ms(ex->agent->now, ex->agent->node.seal.begun) <
+	    (monotime_diff_ms(ex->local->now, ex->server->seal.begun) <
 	    SETTLE_MS && postgres_is_replaying(postmaster));
 }
 
@@ -116,19 +115,18 @@ is_unsettled(const struct execute *ex, pid_t postmaster)
 static bool
 is_too_early(const struct execute *ex, pid_t postmaster)
 {
-	const struct run_seal *run = &ex->agent->node.seal;
+	const struct run_seal *run = &ex->server->seal;
 
 	return run->step == SEAL_STILL &&
-	    monotime_diff_ms(ex->agent->now, run->begun) < SETTLE_MS &&
+	    monotime_diff_ms(ex->local->now, run->begun) < SETTLE_MS &&
 	    !postgres_has_acted(postmaster, run->quiet_since);
 }
 
 static void
 look_for_receivers(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
-	struct run_seal *run = &agent->node.seal;
-	pid_t postmaster = (pid_t)agent->node.status.postmaster_pid;
+	struct run_seal *run = &ex->server->seal;
+	pid_t postmaster = (pid_t)ex->server->status.postmaster_pid;
 	bool watching = run->step == SEAL_WATCH, unsettled;
 	char errmsg[ERRMSG_MAX];
 	const struct run_row *row;
@@ -141,14 +139,14 @@ look_for_receivers(struct execute *ex)
 	unsettled = !watching && is_unsettled(ex, postmaster);
 	row = run_seal_take_receivers(run,
 	    postgres_terminate_walreceivers(postmaster, errmsg), unsettled,
-	    agent->now);
+	    ex->local->now);
 	if (!watching) {
 		execute_row(ex, "seal", row);
 	} else if (row->next == SEAL_WATCH) {
 		answer(ex);
 	} else {
 		execute_row(ex, "seal", row);
-		agent_say(agent);
+		local_ask_turn(ex->local, TURN_REPORT);
 	}
 }
 
@@ -195,7 +193,7 @@ static void
 position_read(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
-	struct run_seal *run = &ex->agent->node.seal;
+	struct run_seal *run = &ex->server->seal;
 	struct run_seal_place place;
 	const struct run_row *row;
 	char text[LSN_TEXT_MAX];
@@ -204,7 +202,7 @@ position_read(struct execute *ex, const char *error, int row_count,
 	/* Read first; then this step again. */
 	if (!know_begin(ex, &place, run->timeline))
 		return;
-	row = run_seal_take_position(run, &place, &ex->agent->state);
+	row = run_seal_take_position(run, &place, &ex->local->state);
 	execute_row(ex, "seal", row);
 	if (row->next != SEAL_WATCH)
 		return;
@@ -212,9 +210,9 @@ position_read(struct execute *ex, const char *error, int row_count,
 	    (unsigned long long)run->sealed_epoch,
 	    (unsigned long long)run->position.epoch,
 	    lsn_format(run->position.lsn, text),
-	    (long long)monotime_diff_ms(ex->agent->now, run->begun));
+	    (long long)monotime_diff_ms(ex->local->now, run->begun));
 	answer(ex);
-	agent_say(ex->agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 #define BLOCKED_MS	300	/* replay takes no longer if nobody is in its way */
@@ -238,13 +236,13 @@ blockers_ended(void *arg, const char *error, int row_count, int column_count,
 void
 seal_end_blockers(struct execute *ex, monotime_t since)
 {
-	monotime_t now = ex->agent->now;
+	monotime_t now = ex->local->now;
 
 	if (monotime_diff_ms(now, since) < BLOCKED_MS ||
 	    monotime_diff_ms(now, ex->blockers_ended) < BLOCKERS_MS)
 		return;
 	ex->blockers_ended = now;
-	probe_command_on(ex->agent->probe, PROBE_SLOW, PROBE_SQL_END_BLOCKERS,
+	probe_command_on(ex->server->probe, PROBE_SLOW, PROBE_SQL_END_BLOCKERS,
 	    0, NULL, BLOCKERS_MS, blockers_ended, ex);
 }
 
@@ -263,9 +261,9 @@ seal_end_blockers(struct execute *ex, monotime_t since)
 static void
 read_position(struct execute *ex)
 {
-	if (!ex->agent->node.seal.has_parked)
-		seal_end_blockers(ex, ex->agent->node.seal.begun);
-	execute_sql(ex, "seal: position", ex->agent->node.seal.has_parked ?
+	if (!ex->server->seal.has_parked)
+		seal_end_blockers(ex, ex->server->seal.begun);
+	execute_sql(ex, "seal: position", ex->server->seal.has_parked ?
 	    PLACE_SQL "true" :
 	    PLACE_SQL
 	    "coalesce((SELECT wait_event IN ('RecoveryWalStream', "
@@ -282,18 +280,17 @@ static void
 received_read(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
-	struct agent *agent = ex->agent;
 	struct run_seal_place place;
 	const struct run_row *row;
 	struct report report;
 
 	memset(&report, 0, sizeof(report));
-	probe_fill_report(agent->probe, agent->now, &report);
+	probe_fill_report(ex->server->probe, ex->local->now, &report);
 	fill_place(&place, error, row_count, column_count, rows);
 	if (!know_begin(ex, &place, report.timeline))
 		return;
-	row = run_seal_take_received(&agent->node.seal, &place,
-	    report.timeline, ex->order.fetch_to, &agent->state, agent->now);
+	row = run_seal_take_received(&ex->server->seal, &place, report.timeline,
+	    ex->order.fetch_to, &ex->local->state, ex->local->now);
 	execute_row(ex, "seal", row);
 }
 
@@ -305,23 +302,23 @@ fetch(struct execute *ex)
 
 	log_info("seal", "fetches WAL up to %s from %s",
 	    lsn_format(ex->order.fetch_to.lsn, text),
-	    state_name(ex->order.fetch_from, &ex->agent->state));
-	agent_say(ex->agent);
+	    state_name(ex->order.fetch_from, &ex->local->state));
+	local_ask_turn(ex->local, TURN_REPORT);
 	write_files(ex, ex->order.fetch_from);
 }
 
 static enum seal_step
 next_step(struct execute *ex)
 {
-	return run_seal_next(&ex->agent->node.seal, &ex->order,
-	    raftio_kept_promise(ex->agent->raftio), ex->agent->now);
+	return run_seal_next(&ex->server->seal, &ex->order,
+	    raftio_kept_promise(ex->local->raftio), ex->local->now);
 }
 
 void
 seal_deadline(struct execute *ex)
 {
 	if (next_step(ex) == SEAL_KILL)
-		guarded_kill(ex->agent, ex->agent->node.seal.why);
+		guarded_kill(ex->server, ex->server->seal.why);
 }
 
 #define STOP_MS		10000	/* a standby writes what it has replayed */
@@ -330,10 +327,10 @@ seal_deadline(struct execute *ex)
 static void
 restart(struct execute *ex)
 {
-	if (monotime_diff_ms(ex->agent->now, ex->order_since) > STOP_MS)
-		guarded_kill(ex->agent, pause_why(ex));
+	if (monotime_diff_ms(ex->local->now, ex->order_since) > STOP_MS)
+		guarded_kill(ex->server, pause_why(ex));
 	else
-		guarded_stop(ex->agent);
+		guarded_stop(ex->server);
 	execute_result(ex, ORDER_RUNNING, "%s", pause_why(ex));
 }
 
@@ -349,7 +346,7 @@ seal_turn(struct execute *ex)
 	step = next_step(ex);
 
 	execute_say_step(ex, &run_seal_table, step,
-	    ex->agent->node.seal.begun);
+	    ex->server->seal.begun);
 	switch (step) {
 	case SEAL_END_RECEIVERS:
 		end_receivers(ex);
@@ -376,11 +373,11 @@ seal_turn(struct execute *ex)
 		    SEAL_DEADLINE_MS, received_read);
 		break;
 	case SEAL_JOIN:
-		agent_say(ex->agent);
+		local_ask_turn(ex->local, TURN_REPORT);
 		write_files(ex, ex->order.join_id);
 		break;
 	case SEAL_KILL:
-		guarded_kill(ex->agent, ex->agent->node.seal.why);
+		guarded_kill(ex->server, ex->server->seal.why);
 		break;
 	default:
 		break;
@@ -391,14 +388,14 @@ seal_turn(struct execute *ex)
 void
 seal_stopped(struct execute *ex)
 {
-	struct node *node = &ex->agent->node;
+	struct server *server = ex->server;
 	lsn_t begin;
 
-	if (!plan_history(ex, node->control.timeline, &begin) ||
-	    !run_seal_take_stopped(&node->seal, ex->order.seal_epoch,
-	    node->control.timeline, begin, node->control.shutdown_end_lsn,
-	    &ex->agent->state))
+	if (!plan_history(ex, server->control.timeline, &begin) ||
+	    !run_seal_take_stopped(&server->seal, ex->order.seal_epoch,
+	    server->control.timeline, begin, server->control.shutdown_end_lsn,
+	    &ex->local->state))
 		return;
 	execute_result(ex, ORDER_DONE, "%s", "");
-	agent_say(ex->agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }

@@ -21,14 +21,14 @@
 static bool
 has_slot(const struct execute *ex, const struct member *member)
 {
-	return member->has_data && member->id != agent_self(ex->agent) &&
+	return member->has_data && member->id != local_self(ex->local) &&
 	    member->slot != SLOT_DROPPED;
 }
 
 static uint64_t
 slots_hash(const struct execute *ex)
 {
-	const struct state *state = &ex->agent->state;
+	const struct state *state = &ex->local->state;
 	uint64_t hash = 1;
 	uint32_t i;
 
@@ -57,7 +57,7 @@ made(struct execute *ex, const char *error, int row_count, int column_count,
 		    "this node was the primary are dropped: %s", rows[1]);
 	/* Where there is no room for another, the rest goes on meanwhile. */
 	ex->in_force.slots_hash = slots_hash(ex);
-	ex->in_force.slots_again = again ? monotime_add_ms(ex->agent->now,
+	ex->in_force.slots_again = again ? monotime_add_ms(ex->local->now,
 	    error != NULL ? FAILED_AGAIN_MS : AGAIN_MS) : monotime_never();
 	execute_again(ex, 0);
 }
@@ -67,13 +67,13 @@ slots_due(const struct execute *ex)
 {
 	return ex->in_force.slots_hash != slots_hash(ex) ||
 	    (!monotime_is_never(ex->in_force.slots_again) &&
-	    !monotime_before(ex->agent->now, ex->in_force.slots_again));
+	    !monotime_before(ex->local->now, ex->in_force.slots_again));
 }
 
 bool
 execute_slots_pending(const struct execute *ex)
 {
-	return ex->order.kind == ORDER_PRIMARY && ex->agent->node.guarded &&
+	return ex->order.kind == ORDER_PRIMARY && ex->server->guarded &&
 	    (ex->in_force.slots_hash != slots_hash(ex) ||
 	    !monotime_is_never(ex->in_force.slots_again));
 }
@@ -85,7 +85,7 @@ execute_slots_pending(const struct execute *ex)
 static void
 slot_names(const struct execute *ex, bool recloned, char *names, size_t size)
 {
-	const struct state *state = &ex->agent->state;
+	const struct state *state = &ex->local->state;
 	size_t len = (size_t)snprintf(names, size, "{");
 	char slot[80];
 	uint32_t i;
@@ -121,7 +121,7 @@ slots_make(struct execute *ex, bool standby)
 	char names[4096], recloned[4096];
 	const char *params[3] = { names, standby ? "t" : "f", recloned };
 
-	ex->archive.slots_made = ex->agent->now;
+	ex->archive.slots_made = ex->local->now;
 	slot_names(ex, false, names, sizeof(names));
 	slot_names(ex, true, recloned, sizeof(recloned));
 	execute_sql(ex, "replication slots",
@@ -168,7 +168,7 @@ slots_of_list(const struct execute *ex, const struct ssn *ssn, char *text,
 	if (ssn->kind != SSN_ANY && ssn->kind != SSN_FIRST)
 		return;
 	for (i = 0; i < ssn->list.count && len < size; i++) {
-		member = state_member(&ex->agent->state,
+		member = state_member(&ex->local->state,
 		    ssn->list.names[i].member_id);
 		if (member == NULL)
 			continue;
@@ -184,7 +184,7 @@ slots_of_list(const struct execute *ex, const struct ssn *ssn, char *text,
 static bool
 is_moved_on(const struct execute *ex, const struct member *member)
 {
-	const struct state *state = &ex->agent->state;
+	const struct state *state = &ex->local->state;
 	const struct reign *reign = state_reign(state);
 
 	return has_slot(ex, member) && (ex->order.kind != ORDER_PRIMARY ||
@@ -196,13 +196,13 @@ is_moved_on(const struct execute *ex, const struct member *member)
 static uint64_t
 wal_hash(const struct execute *ex)
 {
-	const struct state *state = &ex->agent->state;
+	const struct state *state = &ex->local->state;
 	uint64_t hash = 0;
 	uint32_t i;
 
 	for (i = 0; i < state->member_count; i++)
 		if (is_moved_on(ex, &state->members[i]))
-			hash = hash * 1000003 + standing_wal(ex->agent,
+			hash = hash * 1000003 + local_heard_wal(ex->local,
 			    state->members[i].id).value;
 	return hash;
 }
@@ -218,7 +218,7 @@ is_switch_due(const struct execute *ex)
 {
 	return ex->order.kind == ORDER_PRIMARY &&
 	    primary_is_checkpointed(ex) &&
-	    ex->agent->node.promote.opened_epoch == ex->order.epoch &&
+	    ex->server->promote.opened_epoch == ex->order.epoch &&
 	    ex->in_force.switched_epoch != ex->order.epoch;
 }
 
@@ -228,7 +228,7 @@ slots_advance_due(const struct execute *ex)
 	uint64_t hash = wal_hash(ex);
 
 	return is_switch_due(ex) || (hash != 0 &&
-	    ex->in_force.wal_hash != hash && monotime_diff_ms(ex->agent->now,
+	    ex->in_force.wal_hash != hash && monotime_diff_ms(ex->local->now,
 	    ex->in_force.advanced) >= ADVANCE_MS);
 }
 
@@ -248,18 +248,18 @@ advanced(struct execute *ex, const char *error, int row_count,
 static void
 advance(struct execute *ex)
 {
-	const struct state *state = &ex->agent->state;
+	const struct state *state = &ex->local->state;
 	char names[4096] = "{", lsns[4096] = "{", slot[80];
 	char lsn[LSN_TEXT_MAX];
 	const char *params[2] = { names, lsns };
 	size_t n = 1, l = 1;
 	uint32_t i;
 
-	ex->in_force.advanced = ex->agent->now;
+	ex->in_force.advanced = ex->local->now;
 	ex->in_force.wal_hash = wal_hash(ex);
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
-		lsn_t wal = standing_wal(ex->agent, member->id);
+		lsn_t wal = local_heard_wal(ex->local, member->id);
 
 		if (!is_moved_on(ex, member) || !lsn_is_known(wal))
 			continue;

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "check.h"
 #include "execute_internal.h"
 #include "log.h"
+#include "password.h"
 #include "postgres_good.h"
 #include "postgres_others.h"
 #include "postgres_way_in.h"
@@ -18,7 +18,7 @@
 uint64_t
 start_hba_hash(const struct execute *ex)
 {
-	const struct state *state = &ex->agent->state;
+	const struct state *state = &ex->local->state;
 	uint64_t hash = 14695981039346656037u;
 	const char *p;
 	uint32_t i;
@@ -29,7 +29,7 @@ start_hba_hash(const struct execute *ex)
 			if (*p == '\0')
 				break;
 		}
-	return hash + origins_hash(ex);
+	return hash + ex->server->origins.version;
 }
 
 static void
@@ -53,12 +53,12 @@ add_address(struct work *work, const char *address)
 void
 start_fill_addresses(const struct execute *ex, struct work *work)
 {
-	const struct state *state = &ex->agent->state;
-	const struct origin_table *table = origins_table(ex);
+	const struct state *state = &ex->local->state;
+	const struct origin_table *table = &ex->server->origins;
 	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
 	uint32_t i;
 
-	for (i = 0; table != NULL && i < table->count; i++)
+	for (i = 0; i < table->count; i++)
 		if (state_member_named(state, table->origins[i].node) != NULL)
 			add_address(work, table->origins[i].number);
 	for (i = 0; i < state->member_count; i++)
@@ -75,41 +75,41 @@ void
 start_fill(struct execute *ex, struct work *work, uint32_t upstream_id,
     const struct ssn *ssn)
 {
-	struct agent *agent = ex->agent;
-	const struct member *self = state_member(&agent->state,
-	    agent_self(agent));
-	const struct member *upstream = state_member(&agent->state,
+	const struct member *self = state_member(&ex->local->state,
+	    local_self(ex->local));
+	const struct member *upstream = state_member(&ex->local->state,
 	    upstream_id);
 	char errmsg[ERRMSG_MAX];
 
-	work->self_id = agent_self(agent);
+	work->self_id = local_self(ex->local);
 	work->self_incarnation = self != NULL ? self->incarnation : 0;
 	work->apply_delay_ms = self != NULL ? self->apply_delay_ms : 0;
-	memcpy(work->self_name, agent->conf.node, sizeof(work->self_name));
-	work->member_count = state_data_members(&agent->state);
+	memcpy(work->self_name, ex->local->conf.node, sizeof(work->self_name));
+	work->member_count = state_data_members(&ex->local->state);
 	work->ssn = *ssn;
 	/* Whoever waits for a standby of a new primary waits for this. */
 	work->need_not_last = upstream_id != 0;
 	sync_text(ex, ssn, work->sync_text, sizeof(work->sync_text));
 	slots_of_list(ex, ssn, work->sync_slots, sizeof(work->sync_slots));
-	postgres_slot_name(agent->conf.node, work->slot, sizeof(work->slot));
+	postgres_slot_name(
+	    ex->local->conf.node, work->slot, sizeof(work->slot));
 	work->upstream_id = upstream_id;
 	if (upstream != NULL && conf_split_address(upstream->pg_address,
 	    "5432", work->host, sizeof(work->host), work->port,
 	    sizeof(work->port), errmsg) != 0)
 		log_error("act", "%s", errmsg);
-	if (upstream != NULL && join_read_password(agent, work->password,
+	if (upstream != NULL && password_read(&ex->local->conf, work->password,
 	    sizeof(work->password), errmsg) != 0)
 		log_warning("act", "%s", errmsg);
-	work->password_mark = agent->password_mark;
+	work->password_mark = ex->local->password_mark;
 	start_fill_addresses(ex, work);
 	work->gated = gate_is_closed(ex);
-	work->hba_stands = ex->agent->node.guarded &&
+	work->hba_stands = ex->server->guarded &&
 	    ex->in_force.gated == work->gated &&
 	    ex->in_force.hba_hash == work->hba_hash;
 	archive_fill(ex, work, upstream_id);
-	join_path(agent, work->gate_marker, sizeof(work->gate_marker),
-	    "markers/gate");
+	conf_state_path(&ex->local->conf, work->gate_marker,
+	    sizeof(work->gate_marker), "markers/gate");
 }
 
 /* In the worker: passfile, owned.conf, pg_hba.conf. */
@@ -192,9 +192,9 @@ now_in_force(struct work *work)
 {
 	struct in_force *in_force = &work->ex->in_force;
 	const struct member *upstream = state_member(
-	    &work->ex->agent->state, work->upstream_id);
+	    &work->ex->local->state, work->upstream_id);
 
-	in_force->written = work->ex->agent->now;
+	in_force->written = work->ex->local->now;
 	in_force->upstream_id = work->upstream_id;
 	in_force->incarnation = work->self_incarnation;
 	in_force->apply_delay_ms = work->apply_delay_ms;
@@ -226,7 +226,7 @@ static bool
 has_just_failed(const struct execute *ex, monotime_t failed)
 {
 	return !monotime_is_never(failed) &&
-	    monotime_diff_ms(ex->agent->now, failed) < 1000;
+	    monotime_diff_ms(ex->local->now, failed) < 1000;
 }
 
 /* ---- starting ---- */
@@ -330,7 +330,7 @@ start_done(struct work *work)
 	ex->restarting = 0;
 	ex->refusal.refused = false;
 	if (work->result != 0) {
-		ex->start_failed = ex->agent->now;
+		ex->start_failed = ex->local->now;
 		execute_result(ex, ORDER_RUNNING,
 		    "could not start PostgreSQL: %.200s", work->errmsg);
 		return;
@@ -340,15 +340,15 @@ start_done(struct work *work)
 	if (work->blamed)
 		return;
 	ex->relapse.log_from = work->log_from;
-	if (guarded_attach(ex->agent, errmsg) != 0) {
-		ex->start_failed = ex->agent->now;
+	if (guarded_attach(ex->server, errmsg) != 0) {
+		ex->start_failed = ex->local->now;
 		execute_result(ex, ORDER_RUNNING, "could not reach the guard "
 		    "of PostgreSQL: %.200s", errmsg);
 		return;
 	}
 	/* What the one before could not make, a primary is asked for again; of a
 	 * standby nobody wants it. */
-	check_note(ex->agent, CHECK_PASSWORD, CHECK_NONE, "", "%s", "");
+	ex->server->role_error[0] = '\0';
 	ex->in_force.fed = false;
 	now_in_force(work);
 	run_sync_started(&ex->in_force.sync, &work->ssn);
@@ -356,16 +356,15 @@ start_done(struct work *work)
 	    work->standby ? "standby" : "primary", work->gated ?
 	    " behind the restart gate" : "", work->portless ?
 	    ", without its port" : "",
-	    (int)ex->agent->node.status.postmaster_pid);
+	    (int)ex->server->status.postmaster_pid);
 	/* It has begun: a failure of the past is over. */
-	agent_say(ex->agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 void
 start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
     const struct ssn *ssn)
 {
-	struct agent *agent = ex->agent;
 	struct work *work;
 
 	if (has_just_failed(ex, ex->start_failed))
@@ -386,18 +385,19 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 		free(work);
 		return;
 	}
-	work->page.margin_ms = fence_margin_ms(agent);
-	work->page.lease_ms = (uint32_t)agent->state.settings.lease_ms;
-	memcpy(work->watchdog, agent->conf.watchdog, sizeof(work->watchdog));
+	work->page.margin_ms = fence_margin_ms(ex->lease);
+	work->page.lease_ms = (uint32_t)ex->local->state.settings.lease_ms;
+	memcpy(
+	    work->watchdog, ex->local->conf.watchdog, sizeof(work->watchdog));
 	if (!standby) {
 		work->page.armed = 1;
 		work->page.epoch = ex->order.epoch;
-		work->page.deadline_ns = agent->holder.deadline.ns;
+		work->page.deadline_ns = ex->lease->holder.deadline.ns;
 	}
 	snprintf(work->guard_program, sizeof(work->guard_program), "%s",
-	    agent->guard_program);
+	    ex->server->guard_program);
 	snprintf(work->socket_path, sizeof(work->socket_path),
-	    "%s/guard.sock", agent->conf.run_dir);
+	    "%s/guard.sock", ex->local->conf.run_dir);
 	execute_work(work, "start PostgreSQL", start_run, start_done);
 }
 
@@ -420,10 +420,10 @@ rewrite_done(struct work *work)
 	if (work->result == 0)
 		start_wrote(work);
 	else {
-		work->ex->rewrite_failed = work->ex->agent->now;
+		work->ex->rewrite_failed = work->ex->local->now;
 		log_error("act", "%s", work->errmsg);
 	}
-	agent_wake(work->ex->agent);
+	local_ask_turn(work->ex->local, TURN_NEWS);
 }
 
 void

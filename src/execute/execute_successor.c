@@ -21,7 +21,7 @@
 static const struct member *
 successor_of(const struct execute *ex)
 {
-	const struct state *state = &ex->agent->state;
+	const struct state *state = &ex->local->state;
 	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
 
 	return job != NULL ? state_member(state, job->member_id) : NULL;
@@ -50,7 +50,7 @@ flushed_read(struct execute *ex, const char *error, int row_count,
 	    rows[0] != NULL && lsn_parse(rows[0], &flush) == 0 &&
 	    flush.value > run->flushed.value) {
 		run->flushed = flush;
-		run->moved = ex->agent->now;
+		run->moved = ex->local->now;
 	}
 	if (run->flushed.value <= run->mark.value)
 		execute_again(ex, POLL_MS);
@@ -77,20 +77,19 @@ ask(struct execute *ex, const struct member *member)
 bool
 successor_answers(struct execute *ex, bool patient)
 {
-	const struct agent *agent = ex->agent;
 	const struct member *member = successor_of(ex);
 	struct successor_run *run = &ex->successor;
-	const struct settings *settings = &agent->state.settings;
+	const struct settings *settings = &ex->local->state.settings;
 	int64_t limit_ms = patient ? settings->hang_ms : settings->detect_ms;
 
 	/* A restart in place; or it streams from another one. */
 	if (member == NULL ||
-	    tag_upstream_of(&agent->state, member) != agent_self(agent))
+	    tag_upstream_of(&ex->local->state, member) != local_self(ex->local))
 		return true;
 	if (run->index != ex->order.index) {
 		memset(run, 0, sizeof(*run));
 		run->index = ex->order.index;
-		run->begun = run->moved = agent->now;
+		run->begun = run->moved = ex->local->now;
 	}
 	if (lsn_is_known(run->mark) && run->flushed.value > run->mark.value)
 		return true;
@@ -98,8 +97,8 @@ successor_answers(struct execute *ex, bool patient)
 		return false;
 	if (limit_ms < ANSWER_MS)
 		limit_ms = ANSWER_MS;
-	if (monotime_diff_ms(agent->now, patient ? run->moved : run->begun) >
-	    limit_ms)
+	if (monotime_diff_ms(
+		ex->local->now, patient ? run->moved : run->begun) > limit_ms)
 		execute_result(ex, ORDER_FAILED, "%s has not confirmed within "
 		    "%lld ms the WAL that was written for it", member->name,
 		    (long long)limit_ms);

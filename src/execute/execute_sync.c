@@ -33,7 +33,7 @@ add_names(const struct execute *ex, const struct ssn *ssn, char *text,
 	uint8_t i;
 
 	for (i = 0; i < ssn->list.count && len < size; i++) {
-		member = state_member(&ex->agent->state,
+		member = state_member(&ex->local->state,
 		    ssn->list.names[i].member_id);
 		postgres_application_name(member != NULL ? member->name :
 		    SSN_DUMMY_NAME, ssn->list.names[i].incarnation, name,
@@ -110,7 +110,7 @@ learned(struct execute *ex, const char *error, int row_count,
 	ex->in_force.sync_before[0] = '\0';
 	ex->in_force.hba_hash = 0;
 	run_sync_learn(&ex->in_force.sync, &ssn,
-	    state_cover(&ex->agent->state));
+	    state_cover(&ex->local->state));
 	if (ex->in_force.sync.lost)
 		log_warning("sync", "list that was found is not ours: %s",
 		    rows[0][0] != '\0' ? rows[0] : "empty");
@@ -120,7 +120,7 @@ void
 sync_look(struct execute *ex)
 {
 	struct in_force *in_force = &ex->in_force;
-	const char *text = probe_sync_names(ex->agent->probe);
+	const char *text = probe_sync_names(ex->server->probe);
 	struct ssn shown = { .kind = SSN_OTHER };
 
 	/* A worker may just have written the list. */
@@ -139,7 +139,7 @@ sync_look(struct execute *ex)
 	log_warning("sync", "synchronous_standby_names is not ours: %s%s",
 	    text[0] != '\0' ? text : "empty", in_force->sync.lost ?
 	    "; clients are sent elsewhere until it is" : "");
-	agent_say(ex->agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 void
@@ -222,7 +222,7 @@ watch_waiter(struct execute *ex)
 {
 	if (!ex->waiter_pending) {
 		ex->waiter_pending = true;
-		probe_command_on(ex->agent->probe, PROBE_COMMIT,
+		probe_command_on(ex->server->probe, PROBE_COMMIT,
 		    PROBE_SQL_COMMIT, 0, NULL, WAITER_DEADLINE_MS,
 		    waiter_done, ex);
 	}
@@ -280,7 +280,7 @@ senders_read(struct execute *ex, const char *error, int row_count,
 	log_info("sync", "list %llu is in force: %s",
 	    (unsigned long long)in_force->sync.confirmed,
 	    in_force->sync_text[0] != '\0' ? in_force->sync_text : "empty");
-	agent_say(ex->agent);
+	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 /* One row at least: without a walsender its columns are NULL. */

@@ -57,7 +57,7 @@ kill_run(struct work *work)
 static void
 kill_done(struct work *work)
 {
-	struct agent *agent = work->ex->agent;
+	struct execute *ex = work->ex;
 
 	if (work->result != 0) {
 		log_error("fence", "%s", work->errmsg);
@@ -66,8 +66,8 @@ kill_done(struct work *work)
 		    work->errmsg);
 	} else
 		log_info("fence", "it is gone, no process left");
-	guarded_forget_control(agent);
-	guarded_read_control(agent);
+	guarded_forget_control(ex->server);
+	guarded_read_control(ex->server);
 }
 
 static void
@@ -94,7 +94,7 @@ static void
 fill_facts(const struct execute *ex, struct stray_facts *facts)
 {
 	facts->order = ex->order.kind;
-	facts->guarded = ex->agent->node.guarded;
+	facts->guarded = ex->server->guarded;
 	facts->busy = ex->shutting_down || execute_busy(ex) != NULL;
 }
 
@@ -105,11 +105,11 @@ look_done(uv_work_t *req, int status)
 	struct execute *ex = look->ex;
 
 	ex->stray_looking = false;
-	ex->agent->now = monotime_now();
+	ex->local->now = monotime_now();
 	fill_facts(ex, &look->facts);
 	switch (status == 0 ? stray_judge(&look->facts) : STRAY_LEAVE) {
 	case STRAY_ATTACH:
-		guarded_find(ex->agent);
+		guarded_find(ex->server);
 		break;
 	case STRAY_KILL:
 		end_stray(ex, &look->process);
@@ -123,25 +123,24 @@ look_done(uv_work_t *req, int status)
 void
 stray_turn(struct execute *ex)
 {
-	struct agent *agent = ex->agent;
 	struct stray_facts facts = { 0 };
 	struct look *look;
 
 	fill_facts(ex, &facts);
-	if (!agent->conf.has_postgresql || ex->stray_looking ||
-	    !stray_is_ours(&facts) || monotime_diff_ms(agent->now,
-	    ex->stray_looked) < agent->state.settings.heartbeat_ms)
+	if (!ex->local->conf.has_postgresql || ex->stray_looking ||
+	    !stray_is_ours(&facts) || monotime_diff_ms(ex->local->now,
+	    ex->stray_looked) < ex->local->state.settings.heartbeat_ms)
 		return;
 	look = calloc(1, sizeof(*look));
 	if (look == NULL)
 		return;
 	look->ex = ex;
-	look->pg = agent->pg;
+	look->pg = ex->server->pg;
 	look->req.data = look;
 	snprintf(look->socket_path, sizeof(look->socket_path),
-	    "%s/guard.sock", agent->conf.run_dir);
-	ex->stray_looked = agent->now;
-	ex->stray_looking = uv_queue_work(agent->loop, &look->req, look_run,
+	    "%s/guard.sock", ex->local->conf.run_dir);
+	ex->stray_looked = ex->local->now;
+	ex->stray_looking = uv_queue_work(ex->local->loop, &look->req, look_run,
 	    look_done) == 0;
 	if (!ex->stray_looking)
 		free(look);

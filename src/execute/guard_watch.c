@@ -9,46 +9,46 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent.h"
 #include "execute.h"
+#include "file.h"
+#include "lease_client.h"
+#include "log.h"
 #include "postgres_senders.h"
 #include "watchdog.h"
-#include "log.h"
 
 static void
-socket_path(const struct agent *agent, char *path, size_t size)
+socket_path(const struct server *server, char *path, size_t size)
 {
-	snprintf(path, size, "%s/guard.sock", agent->conf.run_dir);
+	snprintf(path, size, "%s/guard.sock", server->local->conf.run_dir);
 }
 
 bool
-guarded_is_running(const struct agent *agent)
+guarded_is_running(const struct server *server)
 {
-	return agent->node.guarded &&
-	    agent->node.status.state == GUARD_RUNNING &&
-	    agent->node.status.postmaster_pid > 0;
+	return server->guarded &&
+	    server->status.state == GUARD_RUNNING &&
+	    server->status.postmaster_pid > 0;
 }
 
 enum pg_state
-guarded_state(const struct agent *agent)
+guarded_state(const struct server *server)
 {
-	const struct node *node = &agent->node;
 	int64_t hung_ms;
 
-	if (!agent->conf.has_postgresql)
+	if (!server->local->conf.has_postgresql)
 		return PG_ABSENT;
-	if (!node->guarded) {
-		if (!node->control_known)
+	if (!server->guarded) {
+		if (!server->control_known)
 			return PG_UNKNOWN;
-		return node->control.exists ? PG_STOPPED : PG_ABSENT;
+		return server->control.exists ? PG_STOPPED : PG_ABSENT;
 	}
-	switch (node->status.state) {
+	switch (server->status.state) {
 	case GUARD_STARTING:
 		return PG_STARTING;
 	case GUARD_RUNNING:
-		if (!node->was_answering)
+		if (!server->was_answering)
 			return PG_STARTING;
-		return pulse_is_hung(agent, &hung_ms) ? PG_HUNG : PG_RUNNING;
+		return pulse_is_hung(server, &hung_ms) ? PG_HUNG : PG_RUNNING;
 	default:
 		return PG_STOPPING;
 	}
@@ -58,7 +58,7 @@ guarded_state(const struct agent *agent)
 
 struct control_work {
 	uv_work_t req;
-	struct agent *agent;
+	struct server *server;
 	struct postgres pg;
 	struct postgres_control control;
 	uint32_t of;			/* control_changes when it began */
@@ -82,63 +82,63 @@ static void
 control_done(uv_work_t *req, int status)
 {
 	struct control_work *work = req->data;
-	struct agent *agent = work->agent;
+	struct server *server = work->server;
 
-	agent->reading_control = false;
-	if (work->of != agent->node.control_changes) {
+	server->reading_control = false;
+	if (work->of != server->control_changes) {
 		free(work);
-		if (!agent->node.guarded)
-			guarded_read_control(agent);
+		if (!server->guarded)
+			guarded_read_control(server);
 		return;
 	}
-	if (status == 0 && work->result == 0 && !agent->node.guarded) {
-		agent->node.control = work->control;
-		agent->node.control_known = true;
-	} else if (work->result != 0 && strcmp(agent->node.control_error,
+	if (status == 0 && work->result == 0 && !server->guarded) {
+		server->control = work->control;
+		server->control_known = true;
+	} else if (work->result != 0 && strcmp(server->control_error,
 	    work->errmsg) != 0)
 		log_warning("look", "%s", work->errmsg);
-	snprintf(agent->node.control_error,
-	    sizeof(agent->node.control_error), "%s", work->result != 0 ?
+	snprintf(server->control_error,
+	    sizeof(server->control_error), "%s", work->result != 0 ?
 	    work->errmsg : "");
-	agent->node.control_read = monotime_now();
-	agent_say(agent);
+	server->control_read = monotime_now();
+	local_ask_turn(server->local, TURN_REPORT);
 	free(work);
 }
 
 void
-guarded_read_control(struct agent *agent)
+guarded_read_control(struct server *server)
 {
 	struct control_work *work;
 
-	if (agent->reading_control || (agent->node.control_error[0] != '\0' &&
-	    monotime_diff_ms(agent->now, agent->node.control_read) <
+	if (server->reading_control || (server->control_error[0] != '\0' &&
+	    monotime_diff_ms(server->local->now, server->control_read) <
 	    CONTROL_AGAIN_MS))
 		return;
 	work = calloc(1, sizeof(*work));
 	if (work == NULL)
 		return;
-	work->agent = agent;
-	work->pg = agent->pg;
-	work->of = agent->node.control_changes;
+	work->server = server;
+	work->pg = server->pg;
+	work->of = server->control_changes;
 	work->req.data = work;
-	if (uv_queue_work(agent->loop, &work->req, control_run,
+	if (uv_queue_work(server->local->loop, &work->req, control_run,
 	    control_done) == 0)
-		agent->reading_control = true;
+		server->reading_control = true;
 	else
 		free(work);
 }
 
 /* What is being read at this moment may be what was there before. */
 void
-guarded_forget_control(struct agent *agent)
+guarded_forget_control(struct server *server)
 {
-	agent->node.control_known = false;
-	agent->node.control_changes++;
+	server->control_known = false;
+	server->control_changes++;
 }
 
 /* ---- hearing the guard ---- */
 
-static void guard_lost(struct agent *agent);
+static void guard_lost(struct server *server);
 
 static void
 free_poll(uv_handle_t *handle)
@@ -147,13 +147,13 @@ free_poll(uv_handle_t *handle)
 }
 
 static void
-stop_polling(struct agent *agent)
+stop_polling(struct server *server)
 {
-	if (agent->guard_poll != NULL)
-		uv_close((uv_handle_t *)agent->guard_poll, free_poll);
-	if (agent->pidfd_poll != NULL)
-		uv_close((uv_handle_t *)agent->pidfd_poll, free_poll);
-	agent->guard_poll = agent->pidfd_poll = NULL;
+	if (server->guard_poll != NULL)
+		uv_close((uv_handle_t *)server->guard_poll, free_poll);
+	if (server->pidfd_poll != NULL)
+		uv_close((uv_handle_t *)server->pidfd_poll, free_poll);
+	server->guard_poll = server->pidfd_poll = NULL;
 }
 
 /* ---- what a kill takes on this host ---- */
@@ -162,7 +162,7 @@ stop_polling(struct agent *agent)
 
 struct kill_time_work {
 	uv_work_t req;
-	struct agent *agent;
+	struct server *server;
 	char path[CONF_PATH_MAX + 64], text[32];
 	int result;
 	char errmsg[ERRMSG_MAX];
@@ -173,7 +173,7 @@ kill_time_run(uv_work_t *req)
 {
 	struct kill_time_work *work = req->data;
 
-	work->result = join_write_file(work->path, work->text, work->errmsg);
+	work->result = file_write_text(work->path, work->text, work->errmsg);
 }
 
 static void
@@ -181,7 +181,7 @@ kill_time_done(uv_work_t *req, int status)
 {
 	struct kill_time_work *work = req->data;
 
-	work->agent->node.writing_kill_time = false;
+	work->server->writing_kill_time = false;
 	if (status == 0 && work->result != 0)
 		log_warning("guard", "%s", work->errmsg);
 	free(work);
@@ -189,31 +189,33 @@ kill_time_done(uv_work_t *req, int status)
 
 /* Survives the agent, because the next start needs the margin at once. */
 static void
-keep_kill_time(struct agent *agent)
+keep_kill_time(struct server *server)
 {
 	struct kill_time_work *work;
 
-	if (agent->node.writing_kill_time ||
+	if (server->writing_kill_time ||
 	    (work = calloc(1, sizeof(*work))) == NULL)
 		return;
-	work->agent = agent;
+	work->server = server;
 	work->req.data = work;
-	join_path(agent, work->path, sizeof(work->path), KILL_TIME_FILE);
-	snprintf(work->text, sizeof(work->text), "%u\n", agent->node.kill_ms);
-	agent->node.writing_kill_time = uv_queue_work(agent->loop,
+	conf_state_path(&server->local->conf, work->path, sizeof(work->path),
+	    KILL_TIME_FILE);
+	snprintf(work->text, sizeof(work->text), "%u\n", server->kill_ms);
+	server->writing_kill_time = uv_queue_work(server->local->loop,
 	    &work->req, kill_time_run, kill_time_done) == 0;
-	if (!agent->node.writing_kill_time)
+	if (!server->writing_kill_time)
 		free(work);
 }
 
 void
-guarded_recall_kill_time(struct agent *agent)
+guarded_recall_kill_time(struct server *server)
 {
 	char path[CONF_PATH_MAX + 64], text[32], errmsg[ERRMSG_MAX];
 
-	join_path(agent, path, sizeof(path), KILL_TIME_FILE);
-	if (join_read_file(path, text, sizeof(text), errmsg) == 0)
-		agent->node.kill_ms = (uint32_t)strtoul(text, NULL, 10);
+	conf_state_path(
+	    &server->local->conf, path, sizeof(path), KILL_TIME_FILE);
+	if (file_read_text(path, text, sizeof(text), errmsg) == 0)
+		server->kill_ms = (uint32_t)strtoul(text, NULL, 10);
 }
 
 /*
@@ -221,58 +223,58 @@ guarded_recall_kill_time(struct agent *agent)
  * One slow kill is forgotten after a few that were quick.
  */
 static void
-measure_kill(struct agent *agent)
+measure_kill(struct server *server)
 {
-	struct node *node = &agent->node;
-	uint32_t took_ms = node->status.kill_ms, before = node->kill_ms;
+	uint32_t took_ms = server->status.kill_ms, before = server->kill_ms;
 
-	if (node->status.reason != GUARD_REASON_ORDERED &&
-	    node->status.reason != GUARD_REASON_DEADLINE &&
-	    node->status.reason != GUARD_REASON_STANDBY_SIGNAL)
+	if (server->status.reason != GUARD_REASON_ORDERED &&
+	    server->status.reason != GUARD_REASON_DEADLINE &&
+	    server->status.reason != GUARD_REASON_STANDBY_SIGNAL)
 		return;
-	node->kill_ms = took_ms > before / 2 ? took_ms : before / 2;
-	log_info("guard", "the kill took %u ms: from now on it begins %u ms "
-	    "before the end of a lease", took_ms, fence_margin_ms(agent));
-	if (3 * (uint64_t)node->kill_ms > fence_margin_ms(agent))
+	server->kill_ms = took_ms > before / 2 ? took_ms : before / 2;
+	log_info("guard",
+	    "the kill took %u ms: from now on it begins %u ms "
+	    "before the end of a lease",
+	    took_ms, fence_margin_ms(server->lease));
+	if (3 * (uint64_t)server->kill_ms > fence_margin_ms(server->lease))
 		log_warning("guard", "three times the kill time do not fit "
 		    "into a lease of %lld ms: run failoverctl config set "
 		    "lease to a longer one",
-		    (long long)agent->state.settings.lease_ms);
-	if (node->kill_ms != before)
-		keep_kill_time(agent);
+		    (long long)server->local->state.settings.lease_ms);
+	if (server->kill_ms != before)
+		keep_kill_time(server);
 }
 
 /* Every process of the cluster is gone. */
 static void
-none_left(struct agent *agent)
+none_left(struct server *server)
 {
-	struct node *node = &agent->node;
-	uint64_t epoch = node->armed ? node->armed_epoch : 0;
+	uint64_t epoch = server->armed ? server->armed_epoch : 0;
 
 	log_info("guard", "PostgreSQL is gone, no process left (%s)",
-	    guard_reason_name(node->status.reason));
-	node->gone_at = agent->now;
-	node->died = node->status.reason != GUARD_REASON_STOPPED &&
-	    node->status.reason != GUARD_REASON_ORDERED;
-	measure_kill(agent);
-	stop_polling(agent);
-	guard_detach(&node->guard);
-	node->guarded = false;
-	if (node->status.reason == GUARD_REASON_EXITED)
-		execute_ended(agent->execute, node->was_answering);
-	node->was_answering = false;
-	guarded_forget_control(agent);
-	run_seal_forget(&node->seal);
-	run_promote_forget(&node->promote);
-	execute_forget(agent->execute);
-	probe_look(agent->probe, 0, 0);
+	    guard_reason_name(server->status.reason));
+	server->gone_at = server->local->now;
+	server->died = server->status.reason != GUARD_REASON_STOPPED &&
+	    server->status.reason != GUARD_REASON_ORDERED;
+	measure_kill(server);
+	stop_polling(server);
+	guard_detach(&server->guard);
+	server->guarded = false;
+	if (server->status.reason == GUARD_REASON_EXITED)
+		execute_ended(server->execute, server->was_answering);
+	server->was_answering = false;
+	guarded_forget_control(server);
+	run_seal_forget(&server->seal);
+	run_promote_forget(&server->promote);
+	execute_forget(server->execute);
+	probe_look(server->probe, 0, 0);
 	/* An ordered hand-over keeps its lease until the seal. */
-	if (epoch != 0 && !(node->status.reason == GUARD_REASON_STOPPED &&
-	    (execute_order(agent->execute)->kind == ORDER_STOP ||
-	    execute_restarts(agent->execute))))
-		fence_release(agent, epoch);
-	guarded_read_control(agent);
-	agent_say(agent);
+	if (epoch != 0 && !(server->status.reason == GUARD_REASON_STOPPED &&
+	    (execute_order(server->execute)->kind == ORDER_STOP ||
+	    execute_restarts(server->execute))))
+		fence_release(server->lease, epoch);
+	guarded_read_control(server);
+	local_ask_turn(server->local, TURN_REPORT);
 }
 
 /*
@@ -280,41 +282,39 @@ none_left(struct agent *agent)
  * not seen, has no time.
  */
 static void
-note_end(struct agent *agent, uint32_t before)
+note_end(struct server *server, uint32_t before)
 {
-	struct node *node = &agent->node;
 	int64_t hung_ms;
 
-	if (before != GUARD_RUNNING || !node->was_answering)
+	if (before != GUARD_RUNNING || !server->was_answering)
 		return;
-	node->ended_hung = pulse_is_hung(agent, &hung_ms);
-	node->ended_at = monotime_add_ms(agent->now, -hung_ms);
+	server->ended_hung = pulse_is_hung(server, &hung_ms);
+	server->ended_at = monotime_add_ms(server->local->now, -hung_ms);
 }
 
 static void
-on_guard_status(struct agent *agent, const struct guard_page_guard *status)
+on_guard_status(struct server *server, const struct guard_page_guard *status)
 {
-	struct node *node = &agent->node;
-	uint32_t before = node->status.state;
+	uint32_t before = server->status.state;
 
-	node->status = *status;
+	server->status = *status;
 	if (before != status->state)
-		note_end(agent, before);
+		note_end(server, before);
 	if (before != status->state)
 		log_info("guard", "PostgreSQL %s (%s)",
 		    guard_state_name(status->state),
 		    guard_reason_name(status->reason));
 	if (status->state == GUARD_GONE)
-		none_left(agent);
+		none_left(server);
 	else if (before != status->state)
-		agent_say(agent);
+		local_ask_turn(server->local, TURN_REPORT);
 }
 
 /* ---- the kill that the agent does itself ---- */
 
 struct kill_work {
 	uv_work_t req;
-	struct agent *agent;
+	struct server *server;
 	int result;
 	char errmsg[ERRMSG_MAX];
 };
@@ -323,13 +323,13 @@ static void
 kill_run(uv_work_t *req)
 {
 	struct kill_work *work = req->data;
-	const struct guard_page *page = work->agent->node.guard.page;
+	const struct guard_page *page = work->server->guard.page;
 
-	work->result = guard_kill_all(&work->agent->node.guard, 5000,
+	work->result = guard_kill_all(&work->server->guard, 5000,
 	    work->errmsg);
 	/* Its device is still running, and nobody else would stop it. */
 	if (work->result == 0 && page->watchdog[0] != '\0' &&
-	    work->agent->node.armed)
+	    work->server->armed)
 		(void)watchdog_disarm_path(page->watchdog);
 }
 
@@ -337,154 +337,152 @@ static void
 kill_done(uv_work_t *req, int status)
 {
 	struct kill_work *work = req->data;
-	struct agent *agent = work->agent;
+	struct server *server = work->server;
 	struct guard_page_guard last;
 
-	agent->killing = false;
-	agent->now = monotime_now();
+	server->killing = false;
+	server->local->now = monotime_now();
 	if (status == 0 && work->result == 0) {
-		last = agent->node.status;
+		last = server->status;
 		last.state = GUARD_GONE;
 		last.reason = GUARD_REASON_EXITED;
-		on_guard_status(agent, &last);
+		on_guard_status(server, &last);
 	} else {
 		log_error("guard", "%s", work->errmsg);
-		guard_lost(agent);
+		guard_lost(server);
 	}
 	free(work);
 }
 
 /* The guard is gone without having said "none left". */
 static void
-guard_lost(struct agent *agent)
+guard_lost(struct server *server)
 {
-	struct node *node = &agent->node;
 	struct guard_page_guard last;
 	struct kill_work *work;
 
-	if (guard_page_read_guard(node->guard.page, &last) &&
+	if (guard_page_read_guard(server->guard.page, &last) &&
 	    last.state == GUARD_GONE) {
-		on_guard_status(agent, &last);
+		on_guard_status(server, &last);
 		return;
 	}
-	if (agent->killing || !guard_ended(&node->guard))
+	if (server->killing || !guard_ended(&server->guard))
 		return;
 	work = calloc(1, sizeof(*work));
 	if (work == NULL)
 		return;
 	log_error("guard", "the guard died: killing PostgreSQL");
-	work->agent = agent;
+	work->server = server;
 	work->req.data = work;
-	agent->killing = uv_queue_work(agent->loop, &work->req, kill_run,
-	    kill_done) == 0;
-	if (!agent->killing)
+	server->killing = uv_queue_work(server->local->loop, &work->req,
+			      kill_run, kill_done) == 0;
+	if (!server->killing)
 		free(work);
 }
 
 static void
 on_guard_readable(uv_poll_t *poll, int status, int events)
 {
-	struct agent *agent = poll->data;
+	struct server *server = poll->data;
 	struct guard_message message;
 	int got = 0;
 
 	(void)status;
 	(void)events;
-	agent->now = monotime_now();
-	while (agent->node.guarded &&
-	    (got = guard_receive(&agent->node.guard, &message)) > 0)
-		on_guard_status(agent, &message.status);
-	if (agent->node.guarded && got < 0) {
+	server->local->now = monotime_now();
+	while (server->guarded &&
+	    (got = guard_receive(&server->guard, &message)) > 0)
+		on_guard_status(server, &message.status);
+	if (server->guarded && got < 0) {
 		uv_poll_stop(poll);
-		guard_lost(agent);
+		guard_lost(server);
 	}
 }
 
 static void
 on_guard_ended(uv_poll_t *poll, int status, int events)
 {
-	struct agent *agent = poll->data;
+	struct server *server = poll->data;
 
 	(void)status;
 	(void)events;
-	agent->now = monotime_now();
+	server->local->now = monotime_now();
 	uv_poll_stop(poll);
-	if (agent->node.guarded)
-		guard_lost(agent);
+	if (server->guarded)
+		guard_lost(server);
 }
 
 /* Poll handles cannot be used again before they are closed. */
 static uv_poll_t *
-new_poll(struct agent *agent, int fd, uv_poll_cb callback)
+new_poll(struct server *server, int fd, uv_poll_cb callback)
 {
 	uv_poll_t *poll = calloc(1, sizeof(*poll));
 
 	if (poll == NULL)
 		return NULL;
-	if (uv_poll_init(agent->loop, poll, fd) != 0) {
+	if (uv_poll_init(server->local->loop, poll, fd) != 0) {
 		free(poll);
 		return NULL;
 	}
-	poll->data = agent;
+	poll->data = server;
 	uv_poll_start(poll, UV_READABLE, callback);
 	return poll;
 }
 
 int
-guarded_attach(struct agent *agent, char *errmsg)
+guarded_attach(struct server *server, char *errmsg)
 {
-	struct node *node = &agent->node;
 	struct guard_page_agent half;
 	char path[CONF_PATH_MAX + 32];
 
-	socket_path(agent, path, sizeof(path));
-	if (guard_attach(path, &node->guard, errmsg) != 0)
+	socket_path(server, path, sizeof(path));
+	if (guard_attach(path, &server->guard, errmsg) != 0)
 		return -1;
-	node->guarded = true;
-	node->died = false;
-	node->ended_at = monotime_never();
-	node->ended_hung = false;
-	guarded_forget_control(agent);
-	node->status = node->guard.status;
-	guard_page_read_agent(node->guard.page, &half);
-	node->armed = half.armed != 0;
-	node->armed_epoch = half.epoch;
-	agent->guard_poll = new_poll(agent, node->guard.fd,
+	server->guarded = true;
+	server->died = false;
+	server->ended_at = monotime_never();
+	server->ended_hung = false;
+	guarded_forget_control(server);
+	server->status = server->guard.status;
+	guard_page_read_agent(server->guard.page, &half);
+	server->armed = half.armed != 0;
+	server->armed_epoch = half.epoch;
+	server->guard_poll = new_poll(server, server->guard.fd,
 	    on_guard_readable);
-	if (node->guard.pidfd >= 0)
-		agent->pidfd_poll = new_poll(agent, node->guard.pidfd,
+	if (server->guard.pidfd >= 0)
+		server->pidfd_poll = new_poll(server, server->guard.pidfd,
 		    on_guard_ended);
-	if (node->status.state == GUARD_GONE)
-		none_left(agent);
+	if (server->status.state == GUARD_GONE)
+		none_left(server);
 	return 0;
 }
 
 void
-guarded_find(struct agent *agent)
+guarded_find(struct server *server)
 {
 	char errmsg[ERRMSG_MAX];
 
-	if (guarded_attach(agent, errmsg) == 0) {
+	if (guarded_attach(server, errmsg) == 0) {
 		log_info("guard", "found PostgreSQL %s under its guard, "
 		    "postmaster %d", guard_state_name(
-		    agent->node.status.state),
-		    (int)agent->node.status.postmaster_pid);
+		    server->status.state),
+		    (int)server->status.postmaster_pid);
 		return;
 	}
 	if (errno != ENOENT && errno != ECONNREFUSED)
 		log_warning("guard", "%s", errmsg);
-	guarded_read_control(agent);
+	guarded_read_control(server);
 }
 
 void
-guarded_stop(struct agent *agent)
+guarded_stop(struct server *server)
 {
 	char errmsg[ERRMSG_MAX];
 
-	if (!agent->node.guarded || agent->killing ||
-	    agent->node.status.state != GUARD_RUNNING)
+	if (!server->guarded || server->killing ||
+	    server->status.state != GUARD_RUNNING)
 		return;
-	if (guard_send(&agent->node.guard, GUARD_STOP, errmsg) != 0)
+	if (guard_send(&server->guard, GUARD_STOP, errmsg) != 0)
 		log_error("guard", "%s", errmsg);
 }
 
@@ -499,7 +497,7 @@ guarded_stop(struct agent *agent)
  */
 struct stop_work {
 	uv_work_t req;
-	struct agent *agent;
+	struct server *server;
 	struct postgres pg;
 	pid_t postmaster;
 	bool end_holders, end, checkpointed;
@@ -525,12 +523,12 @@ static void
 stop_looked(uv_work_t *req, int status)
 {
 	struct stop_work *work = req->data;
-	struct node *node = &work->agent->node;
+	struct server *server = work->server;
 
-	node->reading_stop = false;
+	server->reading_stop = false;
 	if (status == 0 && work->checkpointed &&
-	    monotime_is_never(node->checkpointed))
-		node->checkpointed = monotime_now();
+	    monotime_is_never(server->checkpointed))
+		server->checkpointed = monotime_now();
 	if (work->holders > 0)
 		log_warning("guard", "%d consumers or standbys have not taken "
 		    "what there is: their walsenders are ended", work->holders);
@@ -547,69 +545,68 @@ stop_looked(uv_work_t *req, int status)
  * has a limit of its own.
  */
 static bool
-stop_is_hung(const struct agent *agent)
+stop_is_hung(const struct server *server)
 {
-	return !agent->leaving && monotime_diff_ms(agent->now,
-	    agent->node.stopping) > agent->state.settings.promote_timeout_ms;
+	return !server->local->leaving &&
+	    monotime_diff_ms(server->local->now, server->stopping) >
+	    server->local->state.settings.promote_timeout_ms;
 }
 
 /* Where there are no pidfds nobody tells that the guard has ended. */
 static void
-look_for_guard(struct agent *agent)
+look_for_guard(struct server *server)
 {
-	struct node *node = &agent->node;
-
-	if (node->guarded && agent->guard_poll != NULL &&
-	    !uv_is_active((uv_handle_t *)agent->guard_poll) &&
-	    guard_ended(&node->guard))
-		guard_lost(agent);
+	if (server->guarded && server->guard_poll != NULL &&
+	    !uv_is_active((uv_handle_t *)server->guard_poll) &&
+	    guard_ended(&server->guard))
+		guard_lost(server);
 }
 
 void
-guarded_beat(struct agent *agent)
+guarded_beat(struct server *server)
 {
-	struct node *node = &agent->node;
-	int64_t patience_ms = agent->state.settings.detect_ms / 2;
+	int64_t patience_ms = server->local->state.settings.detect_ms / 2;
 	struct stop_work *work;
 
-	look_for_guard(agent);
-	if (!node->guarded || node->status.state != GUARD_STOPPING) {
-		node->stopping = node->checkpointed = monotime_never();
+	look_for_guard(server);
+	if (!server->guarded || server->status.state != GUARD_STOPPING) {
+		server->stopping = server->checkpointed = monotime_never();
 		return;
 	}
-	if (monotime_is_never(node->stopping))
-		node->stopping = agent->now;
-	if (stop_is_hung(agent)) {
-		guarded_kill(agent, "its fast stop does not end");
+	if (monotime_is_never(server->stopping))
+		server->stopping = server->local->now;
+	if (stop_is_hung(server)) {
+		guarded_kill(server, "its fast stop does not end");
 		return;
 	}
-	if (node->reading_stop ||
+	if (server->reading_stop ||
 	    (work = calloc(1, sizeof(*work))) == NULL)
 		return;
-	work->agent = agent;
-	work->pg = agent->pg;
-	work->postmaster = (pid_t)node->status.postmaster_pid;
-	work->end_holders = monotime_diff_ms(agent->now, node->stopping) >=
-	    patience_ms;
-	work->end = !monotime_is_never(node->checkpointed) &&
-	    monotime_diff_ms(agent->now, node->checkpointed) >= patience_ms;
+	work->server = server;
+	work->pg = server->pg;
+	work->postmaster = (pid_t)server->status.postmaster_pid;
+	work->end_holders = monotime_diff_ms(server->local->now,
+				server->stopping) >= patience_ms;
+	work->end = !monotime_is_never(server->checkpointed) &&
+	    monotime_diff_ms(server->local->now, server->checkpointed) >=
+		patience_ms;
 	work->req.data = work;
-	node->reading_stop = uv_queue_work(agent->loop, &work->req, stop_run,
-	    stop_looked) == 0;
-	if (!node->reading_stop)
+	server->reading_stop = uv_queue_work(server->local->loop, &work->req,
+				   stop_run, stop_looked) == 0;
+	if (!server->reading_stop)
 		free(work);
 }
 
 void
-guarded_kill(struct agent *agent, const char *why)
+guarded_kill(struct server *server, const char *why)
 {
 	char errmsg[ERRMSG_MAX];
 
 	/* The guard does, or this agent since its guard died. */
-	if (!agent->node.guarded || agent->killing ||
-	    agent->node.status.state == GUARD_KILLING)
+	if (!server->guarded || server->killing ||
+	    server->status.state == GUARD_KILLING)
 		return;
 	log_warning("fence", "killing PostgreSQL: %s", why);
-	if (guard_send(&agent->node.guard, GUARD_KILL, errmsg) != 0)
+	if (guard_send(&server->guard, GUARD_KILL, errmsg) != 0)
 		log_error("guard", "%s", errmsg);
 }

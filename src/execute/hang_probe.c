@@ -11,8 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent.h"
-#include "check.h"
+#include "lease_client.h"
 #include "log.h"
 #include "procfs.h"
 
@@ -25,7 +24,7 @@
 enum { DOOR_OWN, DOOR_USERS, DOOR_ADVERTISED, DOOR_LOOPBACK, DOOR_WAYS };
 
 struct door_look {
-	struct agent *agent;
+	struct server *server;
 	unsigned way;
 };
 
@@ -35,15 +34,15 @@ static void
 door_answered(void *arg, int answer)
 {
 	struct door_look *look = arg;
-	struct agent *agent = look->agent;
-	struct pulse *pulse = &agent->node.pulse;
+	struct server *server = look->server;
+	struct pulse *pulse = &server->pulse;
 
 	if (answer == PORT_REFUSED && pulse->asked_pid ==
-	    agent->node.status.postmaster_pid && knock(look))
+	    server->status.postmaster_pid && knock(look))
 		return;
 	free(look);
 	pulse->asking = false;
-	if (pulse->asked_pid != agent->node.status.postmaster_pid)
+	if (pulse->asked_pid != server->status.postmaster_pid)
 		return;
 	if (answer != PORT_ANSWERS && pulse->door != answer)
 		log_warning("look", "PostgreSQL does not take a new "
@@ -56,14 +55,14 @@ door_answered(void *arg, int answer)
  * lets us in no more can be started again at no cost.
  */
 static bool
-find_door(const struct agent *agent, unsigned way, char *address, size_t size)
+find_door(const struct server *server, unsigned way, char *address, size_t size)
 {
-	const struct postgres *pg = &agent->pg;
+	const struct postgres *pg = &server->pg;
 
 	if (way <= DOOR_USERS)
-		return probe_socket_path(agent->probe, way == DOOR_OWN,
+		return probe_socket_path(server->probe, way == DOOR_OWN,
 		    address, size) == 0;
-	if (!agent->node.armed)
+	if (!server->armed)
 		return false;
 	if (way == DOOR_ADVERTISED)
 		return (size_t)snprintf(address, size, strchr(pg->host,
@@ -77,14 +76,14 @@ find_door(const struct agent *agent, unsigned way, char *address, size_t size)
 static bool
 knock(struct door_look *look)
 {
-	struct agent *agent = look->agent;
+	struct server *server = look->server;
 	char address[CONF_PATH_MAX + 32];
 
 	for (; look->way < DOOR_WAYS; look->way++)
-		if (find_door(agent, look->way, address, sizeof(address)) &&
-		    probe_port(agent->loop, address,
-		    (uint32_t)agent->state.settings.detect_ms, door_answered,
-		    look) == 0) {
+		if (find_door(server, look->way, address, sizeof(address)) &&
+		    probe_port(server->local->loop, address,
+			(uint32_t)server->local->state.settings.detect_ms,
+			door_answered, look) == 0) {
 			look->way++;
 			return true;
 		}
@@ -111,37 +110,37 @@ cannot_run(struct pulse *pulse, pid_t postmaster)
 #define DOOR_MS		30000
 
 static bool
-is_door_due(struct agent *agent, pid_t postmaster)
+is_door_due(struct server *server, pid_t postmaster)
 {
-	struct pulse *pulse = &agent->node.pulse;
-	const struct settings *settings = &agent->state.settings;
-	int64_t since_ms = monotime_diff_ms(agent->now, pulse->asked);
+	struct pulse *pulse = &server->pulse;
+	const struct settings *settings = &server->local->state.settings;
+	int64_t since_ms = monotime_diff_ms(server->local->now, pulse->asked);
 
 	if (since_ms >= DOOR_MS)
 		return true;
 	if (since_ms < settings->heartbeat_ms)
 		return false;
 	if (pulse->door == PORT_SILENT || pulse->door == PORT_REFUSED ||
-	    !monotime_is_never(probe_silent_since(agent->probe)))
+	    !monotime_is_never(probe_silent_since(server->probe)))
 		return true;
 	return cannot_run(pulse, postmaster);
 }
 
 static void
-ask_door(struct agent *agent, pid_t postmaster)
+ask_door(struct server *server, pid_t postmaster)
 {
-	struct pulse *pulse = &agent->node.pulse;
+	struct pulse *pulse = &server->pulse;
 	char path[CONF_PATH_MAX + 32];
 	struct door_look *look;
 
-	if (pulse->asking || !is_door_due(agent, postmaster) ||
-	    probe_socket_path(agent->probe, false, path, sizeof(path)) != 0)
+	if (pulse->asking || !is_door_due(server, postmaster) ||
+	    probe_socket_path(server->probe, false, path, sizeof(path)) != 0)
 		return;
 	look = calloc(1, sizeof(*look));
 	if (look == NULL)
 		return;
-	look->agent = agent;
-	pulse->asked = agent->now;
+	look->server = server;
+	pulse->asked = server->local->now;
 	pulse->asked_pid = postmaster;
 	pulse->asking = knock(look);
 	if (!pulse->asking)
@@ -160,61 +159,35 @@ activity_of(const struct pulse *pulse, pid_t postmaster)
 	return cpu_ticks + switches;
 }
 
-/* What a client would meet, for status and check. */
-static void
-note_clients(struct agent *agent)
-{
-	const char *error;
-	enum client_answer answer = probe_clients(agent->probe, &error);
-	char restart[64 + NAME_MAX_LEN];
-
-	snprintf(restart, sizeof(restart), "failoverctl restart %s",
-	    agent->conf.node);
-	if (answer == CLIENTS_REFUSED)
-		check_note(agent, CHECK_CLIENTS, CHECK_FAIL, "Install here "
-		    "what the primary has, or take the setting back.",
-		    "PostgreSQL lets no client in: %s", error);
-	else
-		check_note(agent, CHECK_CLIENTS, CHECK_NONE, "", "%s", "");
-	if (answer == CLIENTS_NO_SOCKET)
-		check_note(agent, CHECK_SOCKET, CHECK_WARN, restart, "the "
-		    "socket of PostgreSQL in \"%s\" was removed: clients get "
-		    "in by TCP alone", error);
-	else
-		check_note(agent, CHECK_SOCKET, CHECK_NONE, "", "%s", "");
-}
-
 void
-pulse_beat(struct agent *agent)
+pulse_beat(struct server *server)
 {
-	struct node *node = &agent->node;
-	struct pulse *pulse = &node->pulse;
-	pid_t postmaster = (pid_t)node->status.postmaster_pid;
-	const struct settings *settings = &agent->state.settings;
+	struct pulse *pulse = &server->pulse;
+	pid_t postmaster = (pid_t)server->status.postmaster_pid;
+	const struct settings *settings = &server->local->state.settings;
 	enum hang_why before = hang_verdict(&pulse->hang, settings), why;
-	monotime_t silent = probe_silent_since(agent->probe);
+	monotime_t silent = probe_silent_since(server->probe);
 	struct hang_facts facts = { 0 };
 
-	if (!guarded_is_running(agent) || !node->was_answering)
+	if (!guarded_is_running(server) || !server->was_answering)
 		return;
-	note_clients(agent);
 	if (postmaster != pulse->postmaster) {
 		memset(&pulse->hang, 0, sizeof(pulse->hang));
 		pulse->postmaster = postmaster;
 		pulse->door = PORT_NOT_TRIED;
 		/* It has just answered a session. */
-		pulse->asked = agent->now;
+		pulse->asked = server->local->now;
 		before = HANG_NOT;
 	}
-	ask_door(agent, postmaster);
+	ask_door(server, postmaster);
 	facts.silent = !monotime_is_never(silent);
-	facts.silent_ms = monotime_diff_ms(agent->now, silent);
+	facts.silent_ms = monotime_diff_ms(server->local->now, silent);
 	facts.door = pulse->door;
 	facts.activity = activity_of(pulse, postmaster);
-	facts.wal_waits = probe_wal_waits(agent->probe, &facts.flush);
-	pulse->hang.soon_ms = pace_hang_ms(&agent->pace, settings,
-	    agent->now);
-	hang_turn(&pulse->hang, &facts, settings, agent->now);
+	facts.wal_waits = probe_wal_waits(server->probe, &facts.flush);
+	pulse->hang.soon_ms = pace_hang_ms(&server->lease->pace, settings,
+	    server->local->now);
+	hang_turn(&pulse->hang, &facts, settings, server->local->now);
 	why = hang_verdict(&pulse->hang, settings);
 	if (why != before)
 		log_warning("look", why == HANG_NOT ? "PostgreSQL does not "
@@ -223,14 +196,12 @@ pulse_beat(struct agent *agent)
 }
 
 bool
-pulse_is_hung(const struct agent *agent, int64_t *elapsed_ms)
+pulse_is_hung(const struct server *server, int64_t *elapsed_ms)
 {
-	const struct node *node = &agent->node;
-
 	*elapsed_ms = 0;
-	if (node->pulse.postmaster != (pid_t)node->status.postmaster_pid)
+	if (server->pulse.postmaster != (pid_t)server->status.postmaster_pid)
 		return false;
-	*elapsed_ms = hang_elapsed_ms(&node->pulse.hang,
-	    &agent->state.settings);
+	*elapsed_ms = hang_elapsed_ms(&server->pulse.hang,
+	    &server->local->state.settings);
 	return *elapsed_ms > 0;
 }

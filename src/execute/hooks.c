@@ -18,9 +18,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent.h"
 #include "child.h"
-#include "control_internal.h"
+#include "json_text.h"
+#include "local.h"
 #include "log.h"
 
 #define QUEUE_MAX	64
@@ -44,7 +44,7 @@ struct hook_run {
 };
 
 struct hooks {
-	struct agent *agent;
+	struct local *local;
 	struct hook_run *asking;	/* before-promote under way */
 	struct hook_run *queue, **tail;	/* the rest; the first one runs */
 	unsigned queued;
@@ -210,7 +210,7 @@ asked(struct hooks *hooks, struct hook_run *run)
 		log_warning("hook", "epoch %llu: %s",
 		    (unsigned long long)run->epoch, run->veto);
 	}
-	agent_wake(hooks->agent);
+	local_ask_turn(hooks->local, TURN_NEWS);
 }
 
 static void
@@ -279,7 +279,7 @@ next_program(struct hook_run *run)
 		.stdin_text = run->input, .done = ended, .arg = run };
 
 	snprintf(config, sizeof(config), "FAILOVERD_CONFIG=%s",
-	    run->hooks->agent->conf.file);
+	    run->hooks->local->conf.file);
 	for (; run->at < run->count; run->at++) {
 		if (left_ms(run) <= 0) {
 			log_warning("hook", "%s: no time is left for \"%s\"",
@@ -289,7 +289,7 @@ next_program(struct hook_run *run)
 		snprintf(path, sizeof(path), "%s/%s", run->directory,
 		    run->names[run->at]);
 		spec.timeout_ms = (uint32_t)left_ms(run);
-		run->child = child_start(run->hooks->agent->loop, &spec,
+		run->child = child_start(run->hooks->local->loop, &spec,
 		    errmsg);
 		if (run->child != NULL)
 			return;
@@ -319,7 +319,7 @@ begin(struct hook_run *run)
 {
 	run->begun = monotime_now();
 	run->work.data = run;
-	run->listing = uv_queue_work(run->hooks->agent->loop, &run->work,
+	run->listing = uv_queue_work(run->hooks->local->loop, &run->work,
 	    list, listed) == 0;
 	if (!run->listing)
 		end(run);
@@ -329,11 +329,11 @@ begin(struct hook_run *run)
 static struct hook_run *
 new_run(struct hooks *hooks, enum hook hook, json_t *input)
 {
-	const struct agent *agent = hooks->agent;
 	struct hook_run *run = calloc(1, sizeof(*run));
 	json_t *common = json_pack("{s:i,s:s,s:s,s:s,s:f}", "v", 1, "event",
-	    kinds[hook].name, "cluster", agent->conf.cluster, "node",
-	    agent->conf.node, "time", (double)agent_wall_us() / 1e6);
+	    kinds[hook].name, "cluster", hooks->local->conf.cluster, "node",
+	    hooks->local->conf.node, "time",
+	    (double)local_wall_us(hooks->local) / 1e6);
 
 	json_object_update_missing(common, input);
 	json_decref(input);
@@ -349,7 +349,7 @@ new_run(struct hooks *hooks, enum hook hook, json_t *input)
 	run->hook = hook;
 	run->begun = monotime_never();
 	snprintf(run->directory, sizeof(run->directory), "%s/%s",
-	    agent->conf.hooks, kinds[hook].name);
+	    hooks->local->conf.hooks, kinds[hook].name);
 	return run;
 }
 
@@ -382,14 +382,14 @@ enqueue(struct hooks *hooks, enum hook hook, json_t *input)
 
 /* Epoch, who is primary now, who was before, and why. */
 static json_t *
-reign_input(const struct agent *agent, const struct reign *reign)
+reign_input(const struct hooks *hooks, const struct reign *reign)
 {
 	const struct record *record = &reign->record;
 
 	return json_pack("{s:I,s:o,s:o,s:s,s:s}", "epoch",
 	    (json_int_t)reign->epoch, "primary", control_text(reign->name),
 	    "from", record->from_id != 0 ? control_text(state_name_then(
-	    &agent->state, record->from_id)) : json_null(), "cause",
+	    &hooks->local->state, record->from_id)) : json_null(), "cause",
 	    record_cause(record->cause), "why",
 	    record_cause_words(record->cause));
 }
@@ -397,25 +397,24 @@ reign_input(const struct agent *agent, const struct reign *reign)
 static void
 follow_primary(struct hooks *hooks)
 {
-	const struct agent *agent = hooks->agent;
-	const struct reign *reign = state_reign(&agent->state);
-	uint32_t self = agent_self(agent), before = hooks->primary_id;
+	const struct reign *reign = state_reign(&hooks->local->state);
+	uint32_t self = local_self(hooks->local), before = hooks->primary_id;
 	bool news = hooks->primary_known;
 
-	if (reign == NULL || agent_is_behind(agent))
+	if (reign == NULL || local_is_behind(hooks->local))
 		return;
 	hooks->primary_known = true;
 	if (!reign->opened || reign->epoch == hooks->primary_epoch)
 		return;
 	hooks->primary_epoch = reign->epoch;
 	hooks->primary_id = reign->primary_id;
-	if (!news || agent->conf.hooks[0] == '\0')
+	if (!news || hooks->local->conf.hooks[0] == '\0')
 		return;
 	if (reign->primary_id == self)
-		enqueue(hooks, HOOK_AFTER_PROMOTE, reign_input(agent, reign));
+		enqueue(hooks, HOOK_AFTER_PROMOTE, reign_input(hooks, reign));
 	else if (before == self)
-		enqueue(hooks, HOOK_AFTER_DEMOTE, reign_input(agent, reign));
-	enqueue(hooks, HOOK_NEW_PRIMARY, reign_input(agent, reign));
+		enqueue(hooks, HOOK_AFTER_DEMOTE, reign_input(hooks, reign));
+	enqueue(hooks, HOOK_NEW_PRIMARY, reign_input(hooks, reign));
 }
 
 /*
@@ -447,7 +446,7 @@ hooks_turn(struct hooks *hooks)
 void
 hooks_say(struct hooks *hooks, const struct event *event)
 {
-	if (hooks == NULL || hooks->agent->conf.hooks[0] == '\0')
+	if (hooks == NULL || hooks->local->conf.hooks[0] == '\0')
 		return;
 	enqueue(hooks, HOOK_EVENT, json_pack("{s:I,s:o}", "id",
 	    (json_int_t)event->id, "text", control_text(event->text)));
@@ -481,7 +480,7 @@ ask_for(struct hooks *hooks, uint64_t epoch, uint64_t entry,
 		hooks->asking = NULL;
 	}
 	run = new_run(hooks, HOOK_BEFORE_PROMOTE, reign != NULL ?
-	    reign_input(hooks->agent, reign) :
+	    reign_input(hooks, reign) :
 	    json_pack("{s:I}", "epoch", (json_int_t)epoch));
 	if (run == NULL)
 		return HOOK_GO;
@@ -498,9 +497,9 @@ hooks_ask(struct hooks *hooks, uint64_t epoch)
 {
 	const struct reign *reign;
 
-	if (hooks == NULL || hooks->agent->conf.hooks[0] == '\0')
+	if (hooks == NULL || hooks->local->conf.hooks[0] == '\0')
 		return HOOK_GO;
-	reign = state_reign(&hooks->agent->state);
+	reign = state_reign(&hooks->local->state);
 	return ask_for(hooks, epoch, 0, reign != NULL &&
 	    reign->epoch == epoch ? reign : NULL);
 }
@@ -513,12 +512,12 @@ hooks_ask_ahead(struct hooks *hooks, uint64_t entry, const char **why)
 	struct reign next;
 
 	*why = "";
-	if (hooks == NULL || hooks->agent->conf.hooks[0] == '\0')
+	if (hooks == NULL || hooks->local->conf.hooks[0] == '\0')
 		return HOOK_GO;
-	state = &hooks->agent->state;
+	state = &hooks->local->state;
 	memset(&next, 0, sizeof(next));
 	next.epoch = state_next_epoch(state);
-	snprintf(next.name, sizeof(next.name), "%s", hooks->agent->conf.node);
+	snprintf(next.name, sizeof(next.name), "%s", hooks->local->conf.node);
 	record_init(&next.record, CAUSE_SWITCHOVER);
 	next.record.from_id = state_reign(state) != NULL ?
 	    state_reign(state)->primary_id : 0;
@@ -539,7 +538,7 @@ hooks_veto(const struct hooks *hooks)
 /* ---- life ---- */
 
 struct hooks *
-hooks_new(struct agent *agent)
+hooks_new(struct local *local)
 {
 	struct hooks *hooks = calloc(1, sizeof(*hooks));
 
@@ -547,7 +546,7 @@ hooks_new(struct agent *agent)
 		log_error("hook", "out of memory");
 		return NULL;
 	}
-	hooks->agent = agent;
+	hooks->local = local;
 	hooks->tail = &hooks->queue;
 	return hooks;
 }

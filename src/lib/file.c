@@ -9,6 +9,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -157,4 +158,45 @@ file_empty_directory(const char *path, char *errmsg)
 		return fail(errmsg, "could not empty directory "
 		    "\"%.300s\": %s", path, strerror(errno));
 	return file_sync_directory(path, errmsg);
+}
+
+int
+file_read_text(const char *path, char *text, size_t size, char *errmsg)
+{
+	ssize_t got = -1;
+	int fd;
+
+	text[0] = '\0';
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0)
+		got = read(fd, text, size - 1);
+	if (got < 0)
+		snprintf(errmsg, ERRMSG_MAX, "could not read file \"%s\": %s",
+		    path, strerror(errno));
+	else
+		text[got] = '\0';
+	if (fd >= 0)
+		close(fd);
+	return got < 0 ? -1 : 0;
+}
+
+int
+file_write_text(const char *path, const char *text, char *errmsg)
+{
+	char temporary[PATH_MAX];
+	int fd, result = -1;
+
+	snprintf(temporary, sizeof(temporary), "%s.tmp", path);
+	fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0 || file_write_all(fd, text, strlen(text)) != 0 ||
+	    fsync(fd) != 0 || rename(temporary, path) != 0) {
+		fail(errmsg, "could not write file \"%s\": %s", path,
+		    strerror(errno));
+		unlink(temporary);
+	} else {
+		result = file_sync_parent(path, errmsg);
+	}
+	if (fd >= 0)
+		close(fd);
+	return result;
 }

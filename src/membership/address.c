@@ -39,7 +39,7 @@ propose(struct agent *agent, const struct member *member,
 
 	memset(&command, 0, sizeof(command));
 	command.type = CMD_MEMBER_ADDRESS;
-	command.time_us = agent_wall_us();
+	command.time_us = clock_wall_us();
 	command.u.address.id = member->id;
 	snprintf(command.u.address.address,
 	    sizeof(command.u.address.address), "%s", address);
@@ -48,7 +48,7 @@ propose(struct agent *agent, const struct member *member,
 	snprintf(command.why, sizeof(command.why), "%s is reached at %.80s"
 	    "%s%.80s from now on", member->name, address,
 	    pg_address[0] != '\0' ? ", its PostgreSQL at " : "", pg_address);
-	raftio_propose(agent->raftio, &command, done, arg);
+	raftio_propose(agent->local.raftio, &command, done, arg);
 }
 
 static void
@@ -65,29 +65,31 @@ told(void *arg, json_t *line)
 void
 address_turn(struct agent *agent)
 {
-	const struct member *self = state_member(&agent->state,
-	    agent_self(agent));
-	const char *coordinator = agent_member_name(agent,
-	    agent_coordinator(agent));
-	const char *pg = agent->conf.has_postgresql ?
-	    agent->conf.pg_advertise : "";
+	const struct member *self = state_member(&agent->local.state,
+	    local_self(&agent->local));
+	const char *coordinator = local_member_name(&agent->local,
+	    local_coordinator(&agent->local));
+	const char *pg = agent->local.conf.has_postgresql ?
+	    agent->local.conf.pg_advertise : "";
 
 	origins_turn(agent);
-	if (self == NULL || agent->removed || coordinator == NULL ||
-	    agent_is_behind(agent) || (is_same(self->address,
-	    agent->conf.advertise, "7432") && (pg[0] == '\0' ||
+	if (self == NULL || agent->local.removed || coordinator == NULL ||
+	    local_is_behind(&agent->local) || (is_same(self->address,
+	    agent->local.conf.advertise, "7432") && (pg[0] == '\0' ||
 	    is_same(self->pg_address, pg, "5432"))))
 		return;
 	if (!monotime_is_never(agent->address_said) && monotime_diff_ms(
-	    agent->now, agent->address_said) < AGAIN_MS)
+	    agent->local.now, agent->address_said) < AGAIN_MS)
 		return;
-	agent->address_said = agent->now;
-	if (agent_coordinator(agent) != self->id)
+	agent->address_said = agent->local.now;
+	if (local_coordinator(&agent->local) != self->id)
 		control_ask_node(agent->control, coordinator, "address",
-		    json_pack("{s:s,s:s}", "address", agent->conf.advertise,
-		    "pg_address", pg), told, NULL);
-	else if (raftio_may_decide(agent->raftio))
-		propose(agent, self, agent->conf.advertise, pg, NULL, NULL);
+		    json_pack("{s:s,s:s}", "address",
+			agent->local.conf.advertise, "pg_address", pg),
+		    told, NULL);
+	else if (raftio_may_decide(agent->local.raftio))
+		propose(
+		    agent, self, agent->local.conf.advertise, pg, NULL, NULL);
 }
 
 /* ---- the coordinator's half ---- */
@@ -123,7 +125,7 @@ holder_of(const struct state *state, const struct member *but,
 void
 control_address(struct request *r)
 {
-	const struct state *state = &r->agent->state;
+	const struct state *state = &r->agent->local.state;
 	const char *address = request_text_arg(r, "address");
 	const char *pg_address = request_text_arg(r, "pg_address");
 	const struct member *member = state_member_named(state,

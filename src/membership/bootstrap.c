@@ -57,7 +57,7 @@ make_directory(const struct found *f, const char *name, char *errmsg)
 {
 	char path[CONF_PATH_MAX + 64];
 
-	join_path(f->agent, path, sizeof(path), name);
+	conf_state_path(&f->agent->local.conf, path, sizeof(path), name);
 	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
 		snprintf(errmsg, ERRMSG_MAX, "could not create directory "
 		    "\"%s\": %s", path, strerror(errno));
@@ -73,19 +73,23 @@ make_pki(struct found *f)
 	char key[CONF_PATH_MAX + 64], cert[CONF_PATH_MAX + 64];
 	char csr[PEM_MAX], pem[PEM_MAX], own_ca[CONF_PATH_MAX + 64];
 
-	join_path(f->agent, own_ca, sizeof(own_ca), "secrets/ca.crt");
-	join_path(f->agent, ca_key, sizeof(ca_key), "secrets/ca.key");
-	join_path(f->agent, ca, sizeof(ca), "tls/ca.crt");
-	join_path(f->agent, key, sizeof(key), "tls/node.key");
-	join_path(f->agent, cert, sizeof(cert), "tls/node.crt");
+	conf_state_path(
+	    &f->agent->local.conf, own_ca, sizeof(own_ca), "secrets/ca.crt");
+	conf_state_path(
+	    &f->agent->local.conf, ca_key, sizeof(ca_key), "secrets/ca.key");
+	conf_state_path(&f->agent->local.conf, ca, sizeof(ca), "tls/ca.crt");
+	conf_state_path(
+	    &f->agent->local.conf, key, sizeof(key), "tls/node.key");
+	conf_state_path(
+	    &f->agent->local.conf, cert, sizeof(cert), "tls/node.crt");
 	if (tls_make_ca(f->conf.cluster, ca_key, own_ca, f->errmsg) != 0 ||
-	    join_read_file(own_ca, pem, sizeof(pem), f->errmsg) != 0 ||
-	    join_write_file(ca, pem, f->errmsg) != 0 ||
+	    file_read_text(own_ca, pem, sizeof(pem), f->errmsg) != 0 ||
+	    file_write_text(ca, pem, f->errmsg) != 0 ||
 	    tls_make_request(f->conf.node, key, csr, f->errmsg) != 0 ||
 	    tls_sign_request(ca_key, ca, f->conf.node, csr, pem, f->key_hash,
 	    f->errmsg) != 0)
 		return -1;
-	return join_write_file(cert, pem, f->errmsg);
+	return file_write_text(cert, pem, f->errmsg);
 }
 
 /* What is missing for a certificate of the operator's own CA. */
@@ -95,10 +99,11 @@ ask_for_certificate(struct found *f, const char *key, const char *cert,
 {
 	char csr_file[CONF_PATH_MAX + 64], csr[PEM_MAX];
 
-	join_path(f->agent, csr_file, sizeof(csr_file), "tls/node.csr");
+	conf_state_path(
+	    &f->agent->local.conf, csr_file, sizeof(csr_file), "tls/node.csr");
 	if ((access(key, F_OK) == 0 ? tls_repeat_request(f->conf.node, key,
 	    csr, f->errmsg) : tls_make_request(f->conf.node, key, csr,
-	    f->errmsg)) != 0 || join_write_file(csr_file, csr, f->errmsg) != 0)
+	    f->errmsg)) != 0 || file_write_text(csr_file, csr, f->errmsg) != 0)
 		return -1;
 	f->brought = f->asked = true;
 	fail(f->hint, "Put it into \"%s\", what stands between it and the CA "
@@ -119,23 +124,27 @@ take_pki(struct found *f)
 	char errmsg[ERRMSG_MAX];
 	SSL_CTX *ctx;
 
-	join_path(f->agent, ca, sizeof(ca), "tls/ca.crt");
-	join_path(f->agent, key, sizeof(key), "tls/node.key");
-	join_path(f->agent, cert, sizeof(cert), "tls/node.crt");
-	join_path(f->agent, own_ca, sizeof(own_ca), "secrets/ca.crt");
-	join_path(f->agent, ca_key, sizeof(ca_key), "secrets/ca.key");
+	conf_state_path(&f->agent->local.conf, ca, sizeof(ca), "tls/ca.crt");
+	conf_state_path(
+	    &f->agent->local.conf, key, sizeof(key), "tls/node.key");
+	conf_state_path(
+	    &f->agent->local.conf, cert, sizeof(cert), "tls/node.crt");
+	conf_state_path(
+	    &f->agent->local.conf, own_ca, sizeof(own_ca), "secrets/ca.crt");
+	conf_state_path(
+	    &f->agent->local.conf, ca_key, sizeof(ca_key), "secrets/ca.key");
 	if (access(key, F_OK) != 0 || access(cert, F_OK) != 0 ||
 	    access(ca, F_OK) != 0)
 		return ask_for_certificate(f, key, cert, ca);
 	f->brought = true;
-	if (join_read_file(cert, pem, sizeof(pem), errmsg) != 0 ||
+	if (file_read_text(cert, pem, sizeof(pem), errmsg) != 0 ||
 	    tls_judge_certificate(ca, f->conf.node, pem, f->key_hash,
 	    errmsg) != 0)
 		return fail(f->errmsg, "\"%s\": %s", cert, errmsg);
 	ctx = tls_context(ca, cert, key, f->conf.node, f->errmsg);
-	if (ctx == NULL || join_read_file(ca, ca_pem, sizeof(ca_pem),
-	    f->errmsg) != 0 || join_write_file(own_ca, ca_pem,
-	    f->errmsg) != 0 || join_write_file(ca_key, CERTIFICATE_ELSEWHERE,
+	if (ctx == NULL || file_read_text(ca, ca_pem, sizeof(ca_pem),
+	    f->errmsg) != 0 || file_write_text(own_ca, ca_pem,
+	    f->errmsg) != 0 || file_write_text(ca_key, CERTIFICATE_ELSEWHERE,
 	    f->errmsg) != 0) {
 		SSL_CTX_free(ctx);
 		return -1;
@@ -153,13 +162,14 @@ make_secrets(struct found *f)
 		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
 	};
 
-	join_path(f->agent, path, sizeof(path),
+	conf_state_path(&f->agent->local.conf, path, sizeof(path),
 	    "secrets/replication_password");
 	if (tls_random_secret(secret, f->errmsg) != 0 ||
-	    join_write_file(path, secret, f->errmsg) != 0)
+	    file_write_text(path, secret, f->errmsg) != 0)
 		return -1;
 	explicit_bzero(secret, sizeof(secret));
-	join_path(f->agent, path, sizeof(path), "secrets/ssh_key");
+	conf_state_path(
+	    &f->agent->local.conf, path, sizeof(path), "secrets/ssh_key");
 	snprintf(comment, sizeof(comment), "failoverd:%s", f->conf.cluster);
 	argv[0] = f->provision_program;
 	argv[1] = "--make-key";
@@ -245,7 +255,8 @@ look(struct found *f)
 	char path[CONF_PATH_MAX + 64], hint[CONF_PATH_MAX + 128];
 	char errmsg[ERRMSG_MAX];
 
-	join_path(f->agent, path, sizeof(path), "tls/node.crt");
+	conf_state_path(
+	    &f->agent->local.conf, path, sizeof(path), "tls/node.crt");
 	if (access(path, F_OK) == 0 && !f->external_ca) {
 		snprintf(hint, sizeof(hint), "If that cluster is given up, "
 		    "move what is in \"%.300s\" aside.", f->conf.state_dir);
@@ -339,7 +350,8 @@ undo(struct found *f)
 	size_t i, len = strlen(f->errmsg);
 
 	for (i = f->brought ? 1 : 0; i < sizeof(made) / sizeof(made[0]); i++) {
-		join_path(f->agent, path, sizeof(path), made[i]);
+		conf_state_path(
+		    &f->agent->local.conf, path, sizeof(path), made[i]);
 		nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
 	}
 	/* An adoption that failed leaves what was there: a running server. */
@@ -432,7 +444,7 @@ fill_bootstrap(const struct found *f, struct command *command,
 	memset(command, 0, sizeof(*command));
 	memset(identity, 0, sizeof(*identity));
 	command->type = CMD_BOOTSTRAP;
-	command->time_us = agent_wall_us();
+	command->time_us = clock_wall_us();
 	snprintf(command->why, sizeof(command->why),
 	    "cluster %s founded by %s", f->conf.cluster, f->conf.node);
 	RAND_bytes(command->u.bootstrap.cluster_id, 16);
@@ -466,7 +478,7 @@ answer(struct found *f)
 	else
 		f->done(f->arg, f->asked ? 4 : 3, f->text[0] != '\0' ?
 		    f->text : f->errmsg, f->hint);
-	agent_wake(f->agent);
+	local_ask_turn(&f->agent->local, TURN_NEWS);
 	free(f);
 }
 
@@ -494,14 +506,14 @@ begin_log(struct found *f)
 
 	if (command == NULL)
 		return fail(f->errmsg, "out of memory");
-	agent->pg = f->pg;
+	agent->server.pg = f->pg;
 	/* Of one that nobody has used nobody misses anything. */
 	if (!f->packaged)
 		agent->adopt_stopped = f->stopped_at;
-	guarded_forget_control(agent);
-	postgres_take_environment(&agent->pg);
+	guarded_forget_control(&agent->server);
+	postgres_take_environment(&agent->server.pg);
 	fill_bootstrap(f, command, &identity);
-	result = raftio_bootstrap(agent->raftio, &identity, command,
+	result = raftio_bootstrap(agent->local.raftio, &identity, command,
 	    f->errmsg);
 	free(command);
 	if (result != 0)
@@ -534,7 +546,7 @@ found_done(uv_work_t *req, int status)
 		f->result = -1;
 	if (f->result == 0 && !f->dry_run && begin_log(f) != 0) {
 		f->result = -1;
-		if (uv_queue_work(f->agent->loop, &f->req, undo_run,
+		if (uv_queue_work(f->agent->local.loop, &f->req, undo_run,
 		    undone) == 0)
 			return;
 	}
@@ -551,12 +563,12 @@ found_cluster(struct agent *agent, const struct settings *settings,
 {
 	struct found *f;
 
-	if (agent_self(agent) != 0) {
+	if (local_self(&agent->local) != 0) {
 		done(arg, 3, "this node is a member of a cluster already",
 		    "");
 		return;
 	}
-	if (!agent->conf.has_postgresql) {
+	if (!agent->local.conf.has_postgresql) {
 		done(arg, 3, "failoverd.conf has no postgresql section: the "
 		    "first node of a cluster holds the database", "");
 		return;
@@ -565,8 +577,8 @@ found_cluster(struct agent *agent, const struct settings *settings,
 	if (f == NULL)
 		return;
 	f->agent = agent;
-	f->pg = agent->pg;
-	f->conf = agent->conf;
+	f->pg = agent->server.pg;
+	f->conf = agent->local.conf;
 	f->adopt = adopt;
 	snprintf(f->until, sizeof(f->until), "%s", until);
 	f->dry_run = dry_run;
@@ -577,7 +589,8 @@ found_cluster(struct agent *agent, const struct settings *settings,
 	f->done = done;
 	f->arg = arg;
 	f->req.data = f;
-	if (uv_queue_work(agent->loop, &f->req, found_run, found_done) != 0) {
+	if (uv_queue_work(agent->local.loop, &f->req, found_run, found_done) !=
+	    0) {
 		done(arg, 4, "no worker could be started", "");
 		free(f);
 	}

@@ -54,7 +54,7 @@ static void
 end(struct found_watch *watch, const char *text)
 {
 	watch->ended(watch->arg, text);
-	agent_wake(watch->agent);
+	local_ask_turn(&watch->agent->local, TURN_NEWS);
 	uv_close((uv_handle_t *)&watch->timer, closed);
 }
 
@@ -82,7 +82,7 @@ undo_run(uv_work_t *req)
 	char errmsg[ERRMSG_MAX];
 
 	(void)adopt_undo(&watch->pg, watch->said);
-	if (found_give_up(&watch->agent->conf, errmsg) != 0)
+	if (found_give_up(&watch->agent->local.conf, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 }
 
@@ -96,8 +96,8 @@ undone(uv_work_t *req, int status)
 	(void)status;
 	snprintf(text, sizeof(text), "the adoption was taken back: %s; %s",
 	    watch->why, watch->said);
-	agent->now = monotime_now();
-	agent->stop_at = monotime_add_ms(agent->now, GOODBYE_MS);
+	agent->local.now = monotime_now();
+	agent->stop_at = monotime_add_ms(agent->local.now, GOODBYE_MS);
 	end(watch, text);
 }
 
@@ -105,7 +105,7 @@ undone(uv_work_t *req, int status)
 static const char *
 judge(struct found_watch *watch, const struct report *report)
 {
-	bool running = guarded_is_running(watch->agent);
+	bool running = guarded_is_running(&watch->agent->server);
 	monotime_t now = monotime_now();
 
 	watch->falls += watch->running && !running;
@@ -128,11 +128,11 @@ look(struct found_watch *watch)
 	struct report report;
 	const char *why;
 
-	execute_fill_report(agent->execute, &report);
-	if (execute_order(agent->execute)->kind == ORDER_PRIMARY &&
+	execute_fill_report(agent->server.execute, &report);
+	if (execute_order(agent->server.execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE) {
 		uv_timer_stop(&watch->timer);
-		if (uv_queue_work(agent->loop, &watch->req, keep_run,
+		if (uv_queue_work(agent->local.loop, &watch->req, keep_run,
 		    kept) != 0)
 			kept(&watch->req, 0);
 		return;
@@ -153,8 +153,8 @@ on_look(uv_timer_t *timer)
 	if (!watch->stops)
 		look(watch);
 	/* Whatever is under way comes to its end first. */
-	if (watch->stops && execute_shut_down(watch->agent->execute) &&
-	    uv_queue_work(watch->agent->loop, &watch->req, undo_run,
+	if (watch->stops && execute_shut_down(watch->agent->server.execute) &&
+	    uv_queue_work(watch->agent->local.loop, &watch->req, undo_run,
 	    undone) == 0)
 		uv_timer_stop(timer);
 }
@@ -164,18 +164,18 @@ found_watch(struct agent *agent, found_ended_fn *ended, void *arg)
 {
 	struct found_watch *watch;
 
-	if (!adopt_is_under_way(&agent->pg))
+	if (!adopt_is_under_way(&agent->server.pg))
 		return false;
 	watch = calloc(1, sizeof(*watch));
 	if (watch == NULL)
 		return false;
 	watch->agent = agent;
-	watch->pg = agent->pg;
+	watch->pg = agent->server.pg;
 	watch->since = watch->fails_since = monotime_now();
 	watch->timer.data = watch->req.data = watch;
 	watch->ended = ended;
 	watch->arg = arg;
-	uv_timer_init(agent->loop, &watch->timer);
+	uv_timer_init(agent->local.loop, &watch->timer);
 	uv_timer_start(&watch->timer, on_look, LOOK_MS, LOOK_MS);
 	return true;
 }
@@ -193,21 +193,21 @@ found_resume(struct agent *agent)
 {
 	char said[ERRMSG_MAX], errmsg[ERRMSG_MAX];
 
-	if (!agent->conf.has_postgresql)
+	if (!agent->local.conf.has_postgresql)
 		return;
-	postgres_take_environment(&agent->pg);
-	if (!adopt_is_under_way(&agent->pg))
+	postgres_take_environment(&agent->server.pg);
+	if (!adopt_is_under_way(&agent->server.pg))
 		return;
-	if (agent_self(agent) != 0) {
+	if (local_self(&agent->local) != 0) {
 		(void)found_watch(agent, nobody_asks, NULL);
 		return;
 	}
 	log_warning("init", "an agent has ended while it adopted PostgreSQL");
-	(void)adopt_undo(&agent->pg, said);
+	(void)adopt_undo(&agent->server.pg, said);
 	/* Whatever it had made for a cluster that was never founded. */
-	if (found_give_up(&agent->conf, errmsg) != 0)
+	if (found_give_up(&agent->local.conf, errmsg) != 0)
 		log_error("init", "%s", errmsg);
-	found_forget(&agent->conf);
+	found_forget(&agent->local.conf);
 }
 
 /* ---- a cluster that is no more ---- */

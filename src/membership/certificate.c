@@ -39,7 +39,7 @@ static void
 path_of(const struct agent *agent, char path[CONF_PATH_MAX + 64],
     const char *name)
 {
-	join_path(agent, path, CONF_PATH_MAX + 64, name);
+	conf_state_path(&agent->local.conf, path, CONF_PATH_MAX + 64, name);
 }
 
 static bool
@@ -63,7 +63,7 @@ try_pair(const struct agent *agent, const char *cert_name,
 	path_of(agent, ca, CA);
 	path_of(agent, cert, cert_name);
 	path_of(agent, key, key_name);
-	return tls_context(ca, cert, key, agent->conf.node, errmsg);
+	return tls_context(ca, cert, key, agent->local.conf.node, errmsg);
 }
 
 static int
@@ -150,7 +150,7 @@ use(struct agent *agent, SSL_CTX *ctx)
 {
 	SSL_CTX_free(agent->ssl);
 	agent->ssl = ctx;
-	peers_set_context(agent->peers, ctx);
+	peers_set_context(agent->local.peers, ctx);
 	join_follow_invitations(agent);
 	note_dates(agent);
 }
@@ -160,7 +160,7 @@ certificate_reload(struct agent *agent, char *errmsg)
 {
 	SSL_CTX *ctx;
 
-	if (agent->peers == NULL)
+	if (agent->local.peers == NULL)
 		return 0;
 	ctx = try_pair(agent, CERT, KEY, errmsg);
 	if (ctx == NULL)
@@ -186,7 +186,7 @@ take_next(struct agent *agent, char *errmsg)
 	use(agent, ctx);
 	log_info("join", "this node has taken the certificate that was put "
 	    "beside the present one");
-	agent_say(agent);
+	local_ask_turn(&agent->local, TURN_REPORT);
 	return 0;
 }
 
@@ -196,11 +196,11 @@ take_brought(struct agent *agent)
 	struct certificate *own = &agent->certificate;
 	char errmsg[ERRMSG_MAX];
 
-	if (monotime_before(agent->now, own->look_at))
+	if (monotime_before(agent->local.now, own->look_at))
 		return;
-	own->look_at = monotime_add_ms(agent->now, BROUGHT_MS);
+	own->look_at = monotime_add_ms(agent->local.now, BROUGHT_MS);
 	if (!exists(agent, CERT NEXT) ||
-	    !certificate_is_external(agent->conf.state_dir))
+	    !certificate_is_external(agent->local.conf.state_dir))
 		return;
 	if (take_next(agent, errmsg) != 0)
 		log_error("join", "the certificate that was put beside the "
@@ -213,19 +213,19 @@ certificate_bring(struct agent *agent, const char *cert, char *errmsg)
 	char path[CONF_PATH_MAX + 64];
 	uint8_t key_hash[KEY_HASH_LEN];
 
-	if (agent->peers == NULL)
+	if (agent->local.peers == NULL)
 		return fail(errmsg, "this node is not a member yet");
 	path_of(agent, path, CA);
 	if (strlen(cert) >= PEM_MAX)
 		return fail(errmsg, "that is too long for a certificate");
-	if (tls_judge_certificate(path, agent->conf.node, cert, key_hash,
+	if (tls_judge_certificate(path, agent->local.conf.node, cert, key_hash,
 	    errmsg) != 0)
 		return -1;
 	if (memcmp(key_hash, agent->certificate.key_hash, KEY_HASH_LEN) != 0)
 		return fail(errmsg, "the certificate is for another key than "
-		    "that of %s", agent->conf.node);
+		    "that of %s", agent->local.conf.node);
 	path_of(agent, path, CERT NEXT);
-	if (join_write_file(path, cert, errmsg) != 0)
+	if (file_write_text(path, cert, errmsg) != 0)
 		return -1;
 	if (take_next(agent, errmsg) == 0)
 		return 0;
@@ -242,7 +242,7 @@ install(struct agent *agent, const char *cert)
 
 	memcpy(before, agent->certificate.key_hash, sizeof(before));
 	path_of(agent, path, CERT NEXT);
-	if (join_write_file(path, cert, errmsg) != 0 ||
+	if (file_write_text(path, cert, errmsg) != 0 ||
 	    (ctx = exchange(agent, errmsg)) == NULL) {
 		log_error("join", "a new certificate was not taken: %s",
 		    errmsg);
@@ -250,13 +250,15 @@ install(struct agent *agent, const char *cert)
 		return;
 	}
 	use(agent, ctx);
-	agent->certificate.renewed = agent->now;
+	agent->certificate.renewed = agent->local.now;
 	if (memcmp(before, agent->certificate.key_hash, sizeof(before)) != 0)
-		agent->certificate.key_since = agent->now;
+		agent->certificate.key_since = agent->local.now;
 	log_info("join", "this node has a new certificate%s",
-	    monotime_diff_ms(agent->now, agent->certificate.key_since) == 0 ?
-	    " and a new key" : "");
-	agent_say(agent);
+	    monotime_diff_ms(agent->local.now, agent->certificate.key_since) ==
+		    0 ?
+		" and a new key" :
+		"");
+	local_ask_turn(&agent->local, TURN_REPORT);
 }
 
 /* ---- signing, as the coordinator ---- */
@@ -272,7 +274,7 @@ add_cross(const struct agent *agent, char cert[PEM_MAX])
 	size_t len = strlen(cert);
 
 	path_of(agent, path, "secrets/ca.cross");
-	if (agent->state.secrets[SECRET_CA].fading && join_read_file(path,
+	if (agent->local.state.secrets[SECRET_CA].fading && file_read_text(path,
 	    cross, sizeof(cross), errmsg) == 0 &&
 	    strlen(cross) < PEM_MAX - len)
 		strcpy(cert + len, cross);
@@ -285,7 +287,7 @@ certificate_is_external(const char *state_dir)
 	bool external;
 
 	snprintf(path, sizeof(path), "%s/secrets/ca.key", state_dir);
-	external = join_read_file(path, text, sizeof(text), errmsg) == 0 &&
+	external = file_read_text(path, text, sizeof(text), errmsg) == 0 &&
 	    strcmp(text, CERTIFICATE_ELSEWHERE) == 0;
 	explicit_bzero(text, sizeof(text));
 	return external;
@@ -322,7 +324,7 @@ certificate_sign(const struct agent *agent, const char *name, const char *csr,
 {
 	char ca_key[CONF_PATH_MAX + 64], ca[CONF_PATH_MAX + 64];
 
-	if (certificate_is_external(agent->conf.state_dir))
+	if (certificate_is_external(agent->local.conf.state_dir))
 		return take_signed(agent, name, csr, cert, key_hash, errmsg);
 	path_of(agent, ca_key, "secrets/ca.key");
 	path_of(agent, ca, CA_OWN);
@@ -342,14 +344,14 @@ another_is_changing(const struct agent *agent, const struct member *member)
 	static const uint8_t none[KEY_HASH_LEN];
 	uint32_t i;
 
-	for (i = 0; i < agent->state.member_count; i++) {
-		const struct member *other = &agent->state.members[i];
+	for (i = 0; i < agent->local.state.member_count; i++) {
+		const struct member *other = &agent->local.state.members[i];
 
 		if (other->id != member->id &&
 		    memcmp(other->next_key, none, sizeof(none)) != 0 &&
-		    liveness_of(&agent->state, &agent->view, other->id,
-		    agent->now) <= LIVENESS_LATE &&
-		    view_of(&agent->view, other->id) != NULL)
+		    liveness_of(&agent->local.state, &agent->coordinator.view,
+			other->id, agent->local.now) <= LIVENESS_LATE &&
+		    view_of(&agent->coordinator.view, other->id) != NULL)
 			return true;
 	}
 	return false;
@@ -365,7 +367,7 @@ offer_key(struct agent *agent, const struct member *member,
 	command.u.key.id = member->id;
 	command.u.key.change = KEY_OFFER;
 	memcpy(command.u.key.hash, key_hash, KEY_HASH_LEN);
-	raftio_propose(agent->raftio, &command, NULL, NULL);
+	raftio_propose(agent->local.raftio, &command, NULL, NULL);
 }
 
 static void
@@ -376,7 +378,7 @@ say_renewed(struct agent *agent, const struct member *member)
 	request_new_command(&command, CMD_EVENT);
 	snprintf(command.why, sizeof(command.why), "%s has a new certificate",
 	    member->name);
-	raftio_propose(agent->raftio, &command, NULL, NULL);
+	raftio_propose(agent->local.raftio, &command, NULL, NULL);
 }
 
 /* A new key is agreed upon before it gets a certificate. */
@@ -406,7 +408,7 @@ sign(struct agent *agent, const struct member *member, const char *csr,
 void
 control_sign(struct request *r)
 {
-	const struct member *member = state_member_named(&r->agent->state,
+	const struct member *member = state_member_named(&r->agent->local.state,
 	    r->remote_node);
 	char cert[PEM_MAX], errmsg[ERRMSG_MAX];
 
@@ -435,7 +437,7 @@ control_sign(struct request *r)
 static void
 ask_again(struct agent *agent, uint32_t in_ms)
 {
-	agent->certificate.ask_at = monotime_add_ms(agent->now, in_ms);
+	agent->certificate.ask_at = monotime_add_ms(agent->local.now, in_ms);
 }
 
 static void
@@ -447,7 +449,7 @@ answered(void *arg, json_t *line)
 	const char *text = json_string_value(json_object_get(line, "text"));
 
 	agent->certificate.asking = false;
-	agent->now = monotime_now();
+	agent->local.now = monotime_now();
 	if (cert != NULL)
 		install(agent, cert);
 	else if (line != NULL && json_integer_value(json_object_get(line,
@@ -467,8 +469,8 @@ make_request(const struct agent *agent, bool new_key, char csr[PEM_MAX],
 
 	path_of(agent, path, new_key ? KEY NEXT : KEY);
 	return !new_key || access(path, F_OK) == 0 ?
-	    tls_repeat_request(agent->conf.node, path, csr, errmsg) :
-	    tls_make_request(agent->conf.node, path, csr, errmsg);
+	    tls_repeat_request(agent->local.conf.node, path, csr, errmsg) :
+	    tls_make_request(agent->local.conf.node, path, csr, errmsg);
 }
 
 int
@@ -481,12 +483,12 @@ certificate_request(const struct agent *agent, char csr[PEM_MAX],
 static void
 ask(struct agent *agent, const struct member *self, bool new_key)
 {
-	const char *coordinator = agent_member_name(agent,
-	    agent_coordinator(agent));
+	const char *coordinator = local_member_name(&agent->local,
+	    local_coordinator(&agent->local));
 	char csr[PEM_MAX], cert[PEM_MAX], errmsg[ERRMSG_MAX];
 	enum signing done;
 
-	if (certificate_is_external(agent->conf.state_dir)) {
+	if (certificate_is_external(agent->local.conf.state_dir)) {
 		ask_again(agent, ELSEWHERE_MS);
 		return;
 	}
@@ -498,13 +500,13 @@ ask(struct agent *agent, const struct member *self, bool new_key)
 		ask_again(agent, REFUSED_MS);
 		return;
 	}
-	if (agent_coordinator(agent) != self->id) {
+	if (local_coordinator(&agent->local) != self->id) {
 		agent->certificate.asking = true;
 		control_ask_node(agent->control, coordinator, "sign",
 		    json_pack("{s:s}", "csr", csr), answered, agent);
 		return;
 	}
-	if (!raftio_may_decide(agent->raftio))
+	if (!raftio_may_decide(agent->local.raftio))
 		return;
 	done = sign(agent, self, csr, cert, errmsg);
 	if (done == SIGNED)
@@ -531,10 +533,10 @@ old_link(const struct agent *agent)
 {
 	unsigned i;
 
-	for (i = 0; i < agent->link_count; i++)
-		if (monotime_before(agent->links[i].up_since,
+	for (i = 0; i < agent->local.link_count; i++)
+		if (monotime_before(agent->local.links[i].up_since,
 		    agent->certificate.key_since))
-			return &agent->links[i];
+			return &agent->local.links[i];
 	return NULL;
 }
 
@@ -543,34 +545,34 @@ renew_links(struct agent *agent)
 {
 	const struct agent_link *link = old_link(agent);
 
-	if (link == NULL || monotime_before(agent->now,
+	if (link == NULL || monotime_before(agent->local.now,
 	    agent->certificate.link_at))
 		return;
-	agent->certificate.link_at = monotime_add_ms(agent->now, LINK_MS);
-	peers_close(agent->peers, link->node, "this node has a new key");
+	agent->certificate.link_at = monotime_add_ms(agent->local.now, LINK_MS);
+	peers_close(agent->local.peers, link->node, "this node has a new key");
 }
 
 void
 certificate_turn(struct agent *agent)
 {
 	struct certificate *own = &agent->certificate;
-	const struct member *self = state_member(&agent->state,
-	    agent_self(agent));
+	const struct member *self = state_member(&agent->local.state,
+	    local_self(&agent->local));
 	struct renewal_facts facts;
 	enum renewal next;
 
-	if (self == NULL || agent->peers == NULL || agent->removed ||
-	    agent_is_behind(agent))
+	if (self == NULL || agent->local.peers == NULL ||
+	    agent->local.removed || local_is_behind(&agent->local))
 		return;
 	renew_links(agent);
 	take_brought(agent);
-	if (own->asking || monotime_before(agent->now, own->ask_at))
+	if (own->asking || monotime_before(agent->local.now, own->ask_at))
 		return;
 	facts = (struct renewal_facts){
-		.now_s = agent_wall_us() / 1000000,
+		.now_s = clock_wall_us() / 1000000,
 		.begins_s = own->begins_s, .ends_s = own->ends_s,
 		.renewed_ms = monotime_is_never(own->renewed) ? -1 :
-		    monotime_diff_ms(agent->now, own->renewed),
+		    monotime_diff_ms(agent->local.now, own->renewed),
 		.old_issuer = own->old_issuer,
 		.key_ordered = self->key_ordered != 0,
 		.key_is_new = is_new_key(agent, self)
@@ -583,8 +585,8 @@ certificate_turn(struct agent *agent)
 void
 certificate_fill_report(const struct agent *agent, struct report *report)
 {
-	const struct member *self = state_member(&agent->state,
-	    agent_self(agent));
+	const struct member *self = state_member(&agent->local.state,
+	    local_self(&agent->local));
 
 	report->certificate_ends_s = agent->certificate.ends_s;
 	/* Which CA is in force, its files may have yet to follow. */

@@ -85,10 +85,10 @@ answered(void *arg, const char *error, int row_count, int column_count,
 static void
 ask_here(struct agent *agent, clone_facts_fn *done, void *arg)
 {
-	const char *const files[] = { agent->pg.config_file,
-	    agent->pg.user_hba_file, agent->pg.ident_file,
-	    agent->pg.state_dir };
-	struct asking *asking = agent->probe != NULL ?
+	const char *const files[] = { agent->server.pg.config_file,
+	    agent->server.pg.user_hba_file, agent->server.pg.ident_file,
+	    agent->server.pg.state_dir };
+	struct asking *asking = agent->server.probe != NULL ?
 	    calloc(1, sizeof(*asking)) : NULL;
 
 	if (asking == NULL) {
@@ -97,7 +97,7 @@ ask_here(struct agent *agent, clone_facts_fn *done, void *arg)
 	}
 	asking->done = done;
 	asking->arg = arg;
-	probe_command_on(agent->probe, PROBE_SLOW, facts_sql, 4, files,
+	probe_command_on(agent->server.probe, PROBE_SLOW, facts_sql, 4, files,
 	    FACTS_MS, answered, asking);
 }
 
@@ -114,12 +114,12 @@ node_answered(void *arg, json_t *line)
 void
 clone_facts_ask(struct agent *agent, clone_facts_fn *done, void *arg)
 {
-	const struct reign *reign = state_reign(&agent->state);
-	const char *primary = reign != NULL ? agent_member_name(agent,
+	const struct reign *reign = state_reign(&agent->local.state);
+	const char *primary = reign != NULL ? local_member_name(&agent->local,
 	    reign->primary_id) : NULL;
 	struct asking *asking;
 
-	if (reign != NULL && reign->primary_id == agent_self(agent)) {
+	if (reign != NULL && reign->primary_id == local_self(&agent->local)) {
 		ask_here(agent, done, arg);
 		return;
 	}

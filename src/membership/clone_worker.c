@@ -65,13 +65,13 @@ propose_step(struct agent *agent, uint32_t job_id, uint8_t step,
 
 	memset(&command, 0, sizeof(command));
 	command.type = CMD_JOB_STEP;
-	command.time_us = agent_wall_us();
+	command.time_us = clock_wall_us();
 	command.u.job_step.id = job_id;
 	command.u.job_step.step = step;
 	command.u.job_step.member_id = member_id;
 	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
 	    "%s", text);
-	raftio_propose(agent->raftio, &command, done, arg);
+	raftio_propose(agent->local.raftio, &command, done, arg);
 }
 
 static void
@@ -81,7 +81,7 @@ propose_end(struct agent *agent, uint32_t job_id, const char *text)
 
 	memset(&command, 0, sizeof(command));
 	command.type = CMD_JOB_END;
-	command.time_us = agent_wall_us();
+	command.time_us = clock_wall_us();
 	snprintf(command.why, sizeof(command.why), "job %u failed: %.*s",
 	    job_id, strcspn(text, "\n") < 180 ? (int)strcspn(text, "\n") :
 	    180, text);
@@ -89,7 +89,7 @@ propose_end(struct agent *agent, uint32_t job_id, const char *text)
 	command.u.job_step.status = JOB_FAILED;
 	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
 	    "%s", text);
-	raftio_propose(agent->raftio, &command, NULL, NULL);
+	raftio_propose(agent->local.raftio, &command, NULL, NULL);
 }
 
 static void
@@ -120,7 +120,7 @@ end_worker(struct clone_watch *watch)
 	child_free(watch->worker->child);
 	free(watch->worker);
 	watch->worker = NULL;
-	watch->worker_ended = watch->agent->now;
+	watch->worker_ended = watch->agent->local.now;
 }
 
 /* ---- signing: the member is committed before it gets a certificate ---- */
@@ -149,7 +149,7 @@ static bool
 answer_as_agreed(struct clone_worker *worker)
 {
 	const struct member *known = state_member_named(
-	    &worker->agent->state, worker->name);
+	    &worker->agent->local.state, worker->name);
 
 	if (known != NULL)
 		give_certificate(worker, memcmp(known->key_hash,
@@ -172,7 +172,7 @@ member_added(void *arg, bool effect, const char *why)
 	(void)effect;
 	if (!is_signing(worker) || answer_as_agreed(worker))
 		return;
-	if (watch->agent->state.member_count == MEMBERS_MAX) {
+	if (watch->agent->local.state.member_count == MEMBERS_MAX) {
 		give_certificate(worker, false, why);
 		return;
 	}
@@ -206,7 +206,7 @@ sign(struct clone_worker *worker, json_t *line)
 	memset(&command, 0, sizeof(command));
 	memcpy(command.u.member.key_hash, worker->key_hash, KEY_HASH_LEN);
 	command.type = CMD_MEMBER_ADD;
-	command.time_us = agent_wall_us();
+	command.time_us = clock_wall_us();
 	snprintf(command.why, sizeof(command.why), "%s is to be a member",
 	    worker->name);
 	command.u.member.has_data = !worker->witness;
@@ -218,7 +218,8 @@ sign(struct clone_worker *worker, json_t *line)
 		snprintf(command.u.member.pg_address,
 		    sizeof(command.u.member.pg_address), "%s",
 		    text_of(line, "pg_advertise"));
-	raftio_propose(agent->raftio, &command, member_added, worker->watch);
+	raftio_propose(
+	    agent->local.raftio, &command, member_added, worker->watch);
 }
 
 /* ---- what the worker says ---- */
@@ -318,7 +319,7 @@ static void
 provision_ended(struct clone_worker *worker)
 {
 	struct agent *agent = worker->agent;
-	const struct job *job = state_job(&agent->state, worker->job_id);
+	const struct job *job = state_job(&agent->local.state, worker->job_id);
 
 	if (job == NULL || job->status != JOB_RUNNING)
 		return;
@@ -361,11 +362,11 @@ propose_removal(struct agent *agent, const struct job *job)
 
 	memset(&command, 0, sizeof(command));
 	command.type = CMD_MEMBER_REMOVE;
-	command.time_us = agent_wall_us();
+	command.time_us = clock_wall_us();
 	command.u.member_id = job->member_id;
 	snprintf(command.why, sizeof(command.why),
 	    "%s was not made a member", job->name);
-	raftio_propose(agent->raftio, &command, NULL, NULL);
+	raftio_propose(agent->local.raftio, &command, NULL, NULL);
 }
 
 /*
@@ -376,7 +377,7 @@ static void
 undo_ended(struct clone_worker *worker)
 {
 	struct agent *agent = worker->agent;
-	const struct job *job = state_job(&agent->state, worker->job_id);
+	const struct job *job = state_job(&agent->local.state, worker->job_id);
 	char text[JOB_TEXT_MAX + 1];
 
 	if (worker->failed)
@@ -384,8 +385,9 @@ undo_ended(struct clone_worker *worker)
 		    worker->name, worker->text);
 	if (job == NULL || job->status != JOB_RUNNING)
 		return;
-	worker->watch->undo_failed = worker->failed && monotime_diff_ms(
-	    agent->now, view_step_since(&agent->view, job)) < UNDO_LIMIT_MS;
+	worker->watch->undo_failed = worker->failed &&
+	    monotime_diff_ms(agent->local.now,
+		view_step_since(&agent->coordinator.view, job)) < UNDO_LIMIT_MS;
 	if (worker->watch->undo_failed)
 		return;
 	snprintf(text, sizeof(text), "%s", job->text);
@@ -425,10 +427,10 @@ worker_done(void *arg, const struct child_result *result)
 		    "the provision worker ended: %.*s", said != NULL ?
 		    (int)(said - result->error) : 200, result->error);
 	}
-	agent->now = monotime_now();
+	agent->local.now = monotime_now();
 	if (worker->done != NULL)
 		check_ended(worker);
-	else if (raftio_is_leader(agent->raftio)) {
+	else if (raftio_is_leader(agent->local.raftio)) {
 		if (worker->step == JOB_STEP_UNDO)
 			undo_ended(worker);
 		else
@@ -453,12 +455,12 @@ clone_worker_conf(const struct agent *agent, const struct job *job,
 		conf = json_object();
 	}
 	json_object_set_new(conf, "cluster",
-	    json_string(agent->conf.cluster));
+	    json_string(agent->local.conf.cluster));
 	json_object_set_new(conf, "node", json_string(job->name));
-	for (i = 0; i < agent->state.member_count; i++)
-		if (strcmp(agent->state.members[i].name, job->name) != 0)
+	for (i = 0; i < agent->local.state.member_count; i++)
+		if (strcmp(agent->local.state.members[i].name, job->name) != 0)
 			json_array_append_new(peers, json_string(
-			    agent->state.members[i].address));
+			    agent->local.state.members[i].address));
 	json_object_set_new(conf, "peers", peers);
 	return conf;
 }
@@ -479,18 +481,18 @@ clone_worker_facts(const struct agent *agent, const struct job *job,
 	if (config != NULL && strlen(config) > CONFIG_MAX)
 		json_object_del(facts, "config");
 	free(config);
-	for (i = 0; i < agent->state.member_count; i++)
+	for (i = 0; i < agent->local.state.member_count; i++)
 		json_array_append_new(members,
-		    json_string(agent->state.members[i].name));
+		    json_string(agent->local.state.members[i].name));
 	json_object_set_new(facts, "members", members);
 	snprintf(identifier, sizeof(identifier), "%llu",
-	    (unsigned long long)agent->state.system_identifier);
+	    (unsigned long long)agent->local.state.system_identifier);
 	json_object_set_new(facts, "pg_major", json_integer(job->witness ? 0 :
-	    (int)agent->state.pg_major));
+	    (int)agent->local.state.pg_major));
 	json_object_set_new(facts, "system_identifier",
 	    json_string(identifier));
 	json_object_set_new(facts, "external_ca", json_boolean(
-	    certificate_is_external(agent->conf.state_dir)));
+	    certificate_is_external(agent->local.conf.state_dir)));
 	json_object_set_new(facts, "replace", json_boolean(json_is_true(
 	    json_object_get(args, "replace"))));
 	json_object_set_new(facts, "adopt", json_boolean(json_is_true(
@@ -510,15 +512,15 @@ or_null(const json_t *args, const char *key)
 static const struct member *
 tunnel_source(const struct agent *agent, const struct job *job)
 {
-	const struct reign *reign = state_reign(&agent->state);
+	const struct reign *reign = state_reign(&agent->local.state);
 	const struct member *named;
 	struct clone_options options;
 
 	clone_options_read(job->args, &options);
 	if (options.tunnel_port == 0 || reign == NULL)
 		return NULL;
-	named = state_member_named(&agent->state, options.source);
-	return named != NULL ? named : state_member(&agent->state,
+	named = state_member_named(&agent->local.state, options.source);
+	return named != NULL ? named : state_member(&agent->local.state,
 	    reign->primary_id);
 }
 
@@ -566,9 +568,11 @@ worker_request(struct clone_worker *worker, const json_t *known)
 	const struct passwd *home = getpwuid(geteuid());
 	json_t *args = json_loads(job->args, 0, NULL), *line;
 
-	join_path(agent, key, sizeof(key), "secrets/ssh_key");
-	join_path(agent, ca_path, sizeof(ca_path), "tls/ca.crt");
-	if (args == NULL || join_read_file(ca_path, ca, sizeof(ca),
+	conf_state_path(
+	    &agent->local.conf, key, sizeof(key), "secrets/ssh_key");
+	conf_state_path(
+	    &agent->local.conf, ca_path, sizeof(ca_path), "tls/ca.crt");
+	if (args == NULL || file_read_text(ca_path, ca, sizeof(ca),
 	    errmsg) != 0) {
 		json_decref(args);
 		return NULL;
@@ -577,17 +581,15 @@ worker_request(struct clone_worker *worker, const json_t *known)
 	snprintf(own_hosts, sizeof(own_hosts), "%s/.ssh/known_hosts",
 	    home != NULL && home->pw_dir != NULL ? home->pw_dir : "");
 	line = json_pack("{s:s,s:s,s:o,s:o,s:o,s:s,s:[ss],s:o,s:s,s:o,s:o,"
-	    "s:o,s:o}",
-	    "op", operation(worker), "job", id,
-	    "host", or_null(args, "host"),
-	    "port", or_null(args, "port"),
-	    "user", or_null(args, "user"),
-	    "ssh_key", key, "known_hosts", agent->conf.known_hosts, own_hosts,
-	    "accept_host_key", or_null(args, "accept_host_key"),
-	    "ca", ca, "conf", clone_worker_conf(agent, job, args),
-	    "copy", or_null(args, "copy"),
-	    "facts", clone_worker_facts(agent, job, args, known),
-	    "tunnel", make_tunnel(worker));
+			 "s:o,s:o}",
+	    "op", operation(worker), "job", id, "host", or_null(args, "host"),
+	    "port", or_null(args, "port"), "user", or_null(args, "user"),
+	    "ssh_key", key, "known_hosts", agent->local.conf.known_hosts,
+	    own_hosts, "accept_host_key", or_null(args, "accept_host_key"),
+	    "ca", ca, "conf", clone_worker_conf(agent, job, args), "copy",
+	    or_null(args, "copy"), "facts",
+	    clone_worker_facts(agent, job, args, known), "tunnel",
+	    make_tunnel(worker));
 	json_decref(args);
 	return line;
 }
@@ -626,7 +628,7 @@ start_child(struct clone_worker *worker, const json_t *facts)
 	spec.line = worker_line;
 	spec.done = worker_done;
 	spec.arg = worker;
-	worker->child = child_start(agent->loop, &spec, errmsg);
+	worker->child = child_start(agent->local.loop, &spec, errmsg);
 	if (worker->child == NULL) {
 		json_decref(request);
 		worker_fails(worker, errmsg);
@@ -646,7 +648,7 @@ facts_known(void *arg, const json_t *facts)
 	if (watch->worker == NULL || !watch->worker->asking)
 		return;
 	watch->worker->asking = false;
-	watch->agent->now = monotime_now();
+	watch->agent->local.now = monotime_now();
 	start_child(watch->worker, facts);
 }
 
@@ -704,16 +706,16 @@ clone_worker_check(struct agent *agent, const struct job *job,
 static bool
 may_undo(struct agent *agent, const struct job *job)
 {
-	const struct hearing *hearing = view_of(&agent->view,
+	const struct hearing *hearing = view_of(&agent->coordinator.view,
 	    job->member_id);
 
 	/* One that is silent may be back in a moment, with half a copy. */
 	if (job->member_id == 0 || hearing == NULL)
 		return true;
 	return (hearing->report.pg_state == PG_ABSENT &&
-	    monotime_diff_ms(agent->now, hearing->at) <= 2000) ||
-	    monotime_diff_ms(agent->now, view_step_since(&agent->view, job)) >
-	    UNDO_WAIT_MS;
+		   monotime_diff_ms(agent->local.now, hearing->at) <= 2000) ||
+	    monotime_diff_ms(agent->local.now,
+		view_step_since(&agent->coordinator.view, job)) > UNDO_WAIT_MS;
 }
 
 /*
@@ -724,14 +726,15 @@ static void
 note_progress(struct clone_watch *watch, const struct job *job)
 {
 	struct agent *agent = watch->agent;
-	const struct hearing *hearing = view_of(&agent->view,
+	const struct hearing *hearing = view_of(&agent->coordinator.view,
 	    job->member_id);
 	const struct report *report;
 	struct command command;
 	int percent;
 
 	if (hearing == NULL || job->step != JOB_STEP_COPY ||
-	    monotime_diff_ms(agent->now, watch->progress_said) < PROGRESS_MS)
+	    monotime_diff_ms(agent->local.now, watch->progress_said) <
+		PROGRESS_MS)
 		return;
 	report = &hearing->report;
 	if (report->order_index != job->step_index ||
@@ -739,11 +742,11 @@ note_progress(struct clone_watch *watch, const struct job *job)
 	    report->message[0] == '\0' ||
 	    report->progress_bytes == watch->progress_bytes)
 		return;
-	watch->progress_said = agent->now;
+	watch->progress_said = agent->local.now;
 	watch->progress_bytes = report->progress_bytes;
 	memset(&command, 0, sizeof(command));
 	command.type = CMD_JOB_STEP;
-	command.time_us = agent_wall_us();
+	command.time_us = clock_wall_us();
 	command.u.job_step.id = job->id;
 	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
 	    "%s: %s", job->name, report->message);
@@ -757,7 +760,7 @@ note_progress(struct clone_watch *watch, const struct job *job)
 		snprintf(command.why, sizeof(command.why), "job %u: %s: %.180s",
 		    job->id, job->name, report->message);
 	}
-	raftio_propose(agent->raftio, &command, NULL, NULL);
+	raftio_propose(agent->local.raftio, &command, NULL, NULL);
 }
 
 /* Is its tunnel the way to the present source? */
@@ -773,7 +776,7 @@ carries_from(const struct clone_worker *worker, const struct job *job)
 static bool
 is_outdated(const struct clone_worker *worker)
 {
-	const struct job *job = state_job(&worker->agent->state,
+	const struct job *job = state_job(&worker->agent->local.state,
 	    worker->job_id);
 
 	if (worker->done != NULL)
@@ -789,9 +792,9 @@ is_outdated(const struct clone_worker *worker)
 static bool
 is_too_soon(const struct clone_watch *watch)
 {
-	return !monotime_is_never(watch->worker_ended) && monotime_diff_ms(
-	    watch->agent->now, watch->worker_ended) < (watch->undo_failed ?
-	    UNDO_AGAIN_MS : AGAIN_MS);
+	return !monotime_is_never(watch->worker_ended) &&
+	    monotime_diff_ms(watch->agent->local.now, watch->worker_ended) <
+	    (watch->undo_failed ? UNDO_AGAIN_MS : AGAIN_MS);
 }
 
 /*
@@ -803,11 +806,11 @@ static void
 follow_token(struct clone_watch *watch, const struct job *job)
 {
 	struct agent *agent = watch->agent;
-	monotime_t since = view_step_since(&agent->view, job);
+	monotime_t since = view_step_since(&agent->coordinator.view, job);
 	bool undo = job->step == JOB_STEP_UNDO;
 
 	if (job->member_id == 0 && (undo || (!monotime_is_never(since) &&
-	    monotime_diff_ms(agent->now, since) > TOKEN_JOB_MS)))
+	    monotime_diff_ms(agent->local.now, since) > TOKEN_JOB_MS)))
 		propose_end(agent, job->id, undo ? job->text : "the "
 		    "coordinator ended before it had joined\nRun the same "
 		    "command on its host again.");
@@ -815,7 +818,7 @@ follow_token(struct clone_watch *watch, const struct job *job)
 		propose_removal(agent, job);
 	else
 		return;
-	watch->worker_ended = agent->now;
+	watch->worker_ended = agent->local.now;
 }
 
 static void
@@ -866,7 +869,7 @@ watch_of(struct agent *agent, uint32_t job_id)
 void
 clone_worker_turn(struct agent *agent)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	const struct job *job;
 	struct clone_watch *watch;
 	uint32_t i;

@@ -14,81 +14,13 @@
 #include "secrets.h"
 #include "member_identity.h"
 
-void
-join_path(const struct agent *agent, char *path, size_t size,
-    const char *below_state_dir)
-{
-	snprintf(path, size, "%s/%s", agent->conf.state_dir,
-	    below_state_dir);
-}
-
-int
-join_read_file(const char *path, char *text, size_t size, char *errmsg)
-{
-	ssize_t got = -1;
-	int fd;
-
-	text[0] = '\0';
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd >= 0)
-		got = read(fd, text, size - 1);
-	if (got < 0)
-		snprintf(errmsg, ERRMSG_MAX, "could not read file \"%s\": %s",
-		    path, strerror(errno));
-	else
-		text[got] = '\0';
-	if (fd >= 0)
-		close(fd);
-	return got < 0 ? -1 : 0;
-}
-
-int
-join_write_file(const char *path, const char *text, char *errmsg)
-{
-	char temporary[CONF_PATH_MAX + 96];
-	int fd, result = -1;
-
-	snprintf(temporary, sizeof(temporary), "%s.tmp", path);
-	fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (fd < 0 || file_write_all(fd, text, strlen(text)) != 0 ||
-	    fsync(fd) != 0 || rename(temporary, path) != 0) {
-		fail(errmsg, "could not write file \"%s\": %s", path,
-		    strerror(errno));
-		unlink(temporary);
-	} else {
-		result = file_sync_parent(path, errmsg);
-	}
-	if (fd >= 0)
-		close(fd);
-	return result;
-}
-
-int
-join_read_password(const struct agent *agent, char *password, size_t size,
-    char *errmsg)
-{
-	char path[CONF_PATH_MAX + 64];
-	size_t len;
-
-	join_path(agent, path, sizeof(path), "secrets/replication_password");
-	if (join_read_file(path, password, size, errmsg) != 0)
-		return -1;
-	len = strcspn(password, "\r\n");
-	password[len] = '\0';
-	if (len == 0) {
-		snprintf(errmsg, ERRMSG_MAX, "file \"%s\" is empty", path);
-		return -1;
-	}
-	return 0;
-}
-
 /* ---- the coordinator's half ---- */
 
 static void
 send_welcome(struct agent *agent, const struct member *member)
 {
 	const struct store_identity *identity =
-	    raftio_identity(agent->raftio);
+	    raftio_identity(agent->local.raftio);
 	struct wire_welcome welcome;
 	uint8_t memory[128];
 	struct buf buf;
@@ -101,8 +33,8 @@ send_welcome(struct agent *agent, const struct member *member)
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_welcome(&buf, &welcome);
 	if (!buf.failed)
-		(void)agent_send(agent, member->id, FRAME_WELCOME, buf.data,
-		    buf.len);
+		(void)local_send(&agent->local, member->id, FRAME_WELCOME,
+		    buf.data, buf.len);
 }
 
 /* A member whose state is gone: a new identity is committed first. */
@@ -112,29 +44,30 @@ renew(struct agent *agent, struct agent_link *link,
 {
 	struct command command;
 
-	link->renewed = agent->now;
+	link->renewed = agent->local.now;
 	memset(&command, 0, sizeof(command));
 	command.type = CMD_MEMBER_RENEW;
-	command.time_us = agent_wall_us();
+	command.time_us = clock_wall_us();
 	command.u.renew.member_id = member->id;
 	command.u.renew.agent_start = link->agent_start;
 	snprintf(command.why, sizeof(command.why), "%s has lost the state of "
 	    "its agent and becomes a new member", member->name);
-	raftio_propose(agent->raftio, &command, NULL, NULL);
+	raftio_propose(agent->local.raftio, &command, NULL, NULL);
 }
 
 static bool
 is_due(const struct agent *agent, monotime_t last)
 {
 	return monotime_is_never(last) ||
-	    monotime_diff_ms(agent->now, last) >= WELCOME_EVERY_MS;
+	    monotime_diff_ms(agent->local.now, last) >= WELCOME_EVERY_MS;
 }
 
 static void
 look_at_link(struct agent *agent, struct agent_link *link,
     const struct member *member)
 {
-	const struct hearing *hearing = view_of(&agent->view, member->id);
+	const struct hearing *hearing =
+	    view_of(&agent->coordinator.view, member->id);
 	struct welcome_facts facts = {
 		.member = member, .link_id = link->member_id,
 		.lost = link->lost, .agent_start = link->agent_start,
@@ -147,14 +80,14 @@ look_at_link(struct agent *agent, struct agent_link *link,
 		    (hearing->report.next_missing &&
 		    !agent->next_missing)) &&
 		    hearing->report.incarnation != 0,
-		.age_ms = monotime_diff_ms(agent->now, link->up_since)
+		.age_ms = monotime_diff_ms(agent->local.now, link->up_since)
 	};
 	enum welcome next = welcome_next(&facts);
 
 	if (next == WELCOME_RENEW && is_due(agent, link->renewed))
 		renew(agent, link, member);
 	if (next == WELCOME_SEND && is_due(agent, link->welcomed)) {
-		link->welcomed = agent->now;
+		link->welcomed = agent->local.now;
 		log_info("join", "welcoming %s as member %u", member->name,
 		    member->id);
 		/* It ends this link. */
@@ -162,7 +95,7 @@ look_at_link(struct agent *agent, struct agent_link *link,
 	}
 	if (welcome_gives_secrets(&facts) &&
 	    is_due(agent, link->secrets_sent)) {
-		link->secrets_sent = agent->now;
+		link->secrets_sent = agent->local.now;
 		secrets_send(agent, member);
 	}
 }
@@ -173,10 +106,10 @@ join_welcome_members(struct agent *agent)
 	const struct member *member;
 	unsigned i;
 
-	for (i = 0; i < agent->link_count; i++) {
-		struct agent_link *link = &agent->links[i];
+	for (i = 0; i < agent->local.link_count; i++) {
+		struct agent_link *link = &agent->local.links[i];
 
-		member = state_member_named(&agent->state, link->node);
+		member = state_member_named(&agent->local.state, link->node);
 		if (member != NULL)
 			look_at_link(agent, link, member);
 	}
@@ -192,28 +125,28 @@ take_welcome(struct agent *agent, const char *from,
 	char errmsg[ERRMSG_MAX];
 	unsigned i;
 
-	if (agent_self(agent) != 0)
+	if (local_self(&agent->local) != 0)
 		return;		/* told before */
-	identity = *raftio_identity(agent->raftio);
+	identity = *raftio_identity(agent->local.raftio);
 	memcpy(identity.cluster_id, welcome->cluster_id,
 	    sizeof(identity.cluster_id));
 	identity.generation = welcome->generation;
 	identity.member_id = welcome->member_id;
-	memcpy(identity.cluster, agent->conf.cluster,
+	memcpy(identity.cluster, agent->local.conf.cluster,
 	    sizeof(identity.cluster));
-	memcpy(identity.node, agent->conf.node, sizeof(identity.node));
-	if (raftio_join(agent->raftio, &identity, errmsg) != 0) {
+	memcpy(identity.node, agent->local.conf.node, sizeof(identity.node));
+	if (raftio_join(agent->local.raftio, &identity, errmsg) != 0) {
 		log_error("join", "%s", errmsg);
 		return;
 	}
 	log_info("join", "welcomed by %s as member %u", from,
 	    welcome->member_id);
-	agent->lost_state = false;
+	agent->local.lost_state = false;
 	agent_set_targets(agent);
 	/* Links that say "lost", or "no member", are not true any more: they
 	 * are made anew. */
-	for (i = agent->link_count; i > 0; i--)
-		peers_close(agent->peers, agent->links[i - 1].node,
+	for (i = agent->local.link_count; i > 0; i--)
+		peers_close(agent->local.peers, agent->local.links[i - 1].node,
 		    "a new identity was given");
 }
 

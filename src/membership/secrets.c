@@ -43,26 +43,8 @@ static void
 path_of(const struct agent *agent, char *path, size_t size, unsigned kind,
     unsigned file, const char *suffix)
 {
-	snprintf(path, size, "%s/secrets/%s%s", agent->conf.state_dir,
+	snprintf(path, size, "%s/secrets/%s%s", agent->local.conf.state_dir,
 	    kinds[kind].file[file], suffix);
-}
-
-uint64_t
-secrets_mark(const char *text)
-{
-	size_t len = strlen(text);
-	uint8_t hash[EVP_MAX_MD_SIZE];
-	uint64_t mark = 0;
-	int i;
-
-	while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == '\r'))
-		len--;
-	if (len == 0 || EVP_Digest(text, len, hash, NULL, EVP_sha256(),
-	    NULL) != 1)
-		return 0;
-	for (i = 0; i < 8; i++)
-		mark = mark << 8 | hash[i];
-	return mark != 0 ? mark : 1;
 }
 
 /* The files of one, "" where there is none. */
@@ -77,7 +59,7 @@ read_files(const struct agent *agent, unsigned kind, const char *suffix,
 	secret->kind = (uint8_t)kind;
 	for (i = 0; i < SECRET_FILES && kinds[kind].file[i] != NULL; i++) {
 		path_of(agent, path, sizeof(path), kind, i, suffix);
-		(void)join_read_file(path, secret->text[i],
+		(void)file_read_text(path, secret->text[i],
 		    sizeof(secret->text[i]), errmsg);
 	}
 }
@@ -126,7 +108,7 @@ last_change(const struct state *state)
 void
 secrets_look(struct agent *agent)
 {
-	const struct state *state = &agent->state;
+	const struct state *state = &agent->local.state;
 	unsigned i;
 
 	agent->secrets_missing = agent->next_missing = false;
@@ -134,7 +116,7 @@ secrets_look(struct agent *agent)
 		const struct secret *agreed = &state->secrets[i];
 
 		if (!holds(agent, i, "", agreed->mark, i == SECRET_PASSWORD ?
-		    &agent->password_mark : NULL))
+		    &agent->local.password_mark : NULL))
 			agent->secrets_missing = true;
 		if (agreed->next != 0 && !holds(agent, i, NEXT, agreed->next,
 		    NULL))
@@ -155,9 +137,9 @@ authorize(const struct agent *agent, const char *new_key)
 	int result;
 
 	path_of(agent, path, sizeof(path), SECRET_SSH_KEY, 0, "");
-	if (join_read_file(path, old_key, sizeof(old_key), errmsg) != 0)
+	if (file_read_text(path, old_key, sizeof(old_key), errmsg) != 0)
 		return;		/* it has just joined */
-	snprintf(path, sizeof(path), "%s", agent->conf.authorized_keys);
+	snprintf(path, sizeof(path), "%s", agent->local.conf.authorized_keys);
 	if (path[0] == '\0' && (home = getpwuid(geteuid())) != NULL)
 		snprintf(path, sizeof(path), "%s/.ssh/authorized_keys",
 		    home->pw_dir);
@@ -179,7 +161,7 @@ take_place(struct agent *agent, unsigned kind)
 	unsigned i;
 
 	path_of(agent, from, sizeof(from), SECRET_SSH_KEY, 0, NEXT);
-	if (kind == SECRET_SSH_KEY && join_read_file(from, key, sizeof(key),
+	if (kind == SECRET_SSH_KEY && file_read_text(from, key, sizeof(key),
 	    errmsg) == 0)
 		authorize(agent, key);
 	for (i = SECRET_FILES; i > 0; i--) {
@@ -244,20 +226,20 @@ add_anchors(char anchors[4 * PEM_MAX], const char *text)
 static void
 follow_ca(struct agent *agent)
 {
-	const struct secret *agreed = &agent->state.secrets[SECRET_CA];
+	const struct secret *agreed = &agent->local.state.secrets[SECRET_CA];
 	char wanted[4 * PEM_MAX] = "", present[4 * PEM_MAX], one[PEM_MAX];
 	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
 
 	path_of(agent, path, sizeof(path), SECRET_CA, 0, "");
-	if (join_read_file(path, one, sizeof(one), errmsg) != 0)
+	if (file_read_text(path, one, sizeof(one), errmsg) != 0)
 		return;		/* it has not got it yet */
 	add_anchors(wanted, one);
 	path_of(agent, path, sizeof(path), SECRET_CA, 0, NEXT);
-	if (agreed->next != 0 && join_read_file(path, one, sizeof(one),
+	if (agreed->next != 0 && file_read_text(path, one, sizeof(one),
 	    errmsg) == 0)
 		add_anchors(wanted, one);
-	join_path(agent, path, sizeof(path), "tls/ca.crt");
-	if (join_read_file(path, present, sizeof(present), errmsg) != 0) {
+	conf_state_path(&agent->local.conf, path, sizeof(path), "tls/ca.crt");
+	if (file_read_text(path, present, sizeof(present), errmsg) != 0) {
 		log_error("join", "%s", errmsg);
 		return;
 	}
@@ -265,7 +247,7 @@ follow_ca(struct agent *agent)
 		add_anchors(wanted, present);
 	if (wanted[0] == '\0' || strcmp(wanted, present) == 0)
 		return;
-	if (join_write_file(path, wanted, errmsg) != 0 ||
+	if (file_write_text(path, wanted, errmsg) != 0 ||
 	    certificate_reload(agent, errmsg) != 0)
 		log_error("join", "%s", errmsg);
 }
@@ -277,7 +259,7 @@ secrets_follow(struct agent *agent)
 	unsigned i;
 
 	for (i = 0; i < SECRET_COUNT; i++) {
-		const struct secret *agreed = &agent->state.secrets[i];
+		const struct secret *agreed = &agent->local.state.secrets[i];
 
 		if (agreed->mark != 0 && !holds(agent, i, "", agreed->mark,
 		    NULL) && holds(agent, i, NEXT, agreed->mark, NULL))
@@ -287,7 +269,7 @@ secrets_follow(struct agent *agent)
 	}
 	follow_ca(agent);
 	secrets_look(agent);
-	agent_say(agent);
+	local_ask_turn(&agent->local, TURN_REPORT);
 }
 
 /* ---- from one to another ---- */
@@ -305,7 +287,7 @@ send_one(struct agent *agent, uint32_t member_id, unsigned kind,
 		buf_init(&buf, memory, sizeof(memory));
 		wire_put_secret(&buf, &secret);
 		if (!buf.failed)
-			(void)agent_send(agent, member_id, FRAME_SECRET,
+			(void)local_send(&agent->local, member_id, FRAME_SECRET,
 			    buf.data, buf.len);
 		explicit_bzero(memory, buf.len);
 	}
@@ -322,7 +304,7 @@ secrets_send(struct agent *agent, const struct member *member)
 	    member->name);
 	for (i = 0; i < SECRET_COUNT; i++) {
 		send_one(agent, member->id, i, "");
-		if (agent->state.secrets[i].next != 0)
+		if (agent->local.state.secrets[i].next != 0)
 			send_one(agent, member->id, i, NEXT);
 	}
 }
@@ -334,7 +316,7 @@ secrets_write(const struct agent *agent, const struct wire_secret *secret,
 	char path[CONF_PATH_MAX + 64];
 	unsigned i;
 
-	join_path(agent, path, sizeof(path), "secrets");
+	conf_state_path(&agent->local.conf, path, sizeof(path), "secrets");
 	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
 		snprintf(errmsg, ERRMSG_MAX, "could not create directory "
 		    "\"%s\": %s", path, strerror(errno));
@@ -346,7 +328,7 @@ secrets_write(const struct agent *agent, const struct wire_secret *secret,
 			continue;
 		path_of(agent, path, sizeof(path), secret->kind, i - 1,
 		    next ? NEXT : "");
-		if (join_write_file(path, secret->text[i - 1], errmsg) != 0)
+		if (file_write_text(path, secret->text[i - 1], errmsg) != 0)
 			return -1;
 	}
 	return 0;
@@ -356,7 +338,7 @@ secrets_write(const struct agent *agent, const struct wire_secret *secret,
 static void
 take(struct agent *agent, const char *from, const struct wire_secret *secret)
 {
-	const struct secret *agreed = &agent->state.secrets[secret->kind];
+	const struct secret *agreed = &agent->local.state.secrets[secret->kind];
 	bool next = agreed->next != 0 &&
 	    secrets_mark(secret->text[0]) == agreed->next;
 	char errmsg[ERRMSG_MAX];
@@ -376,7 +358,7 @@ take(struct agent *agent, const char *from, const struct wire_secret *secret)
 	log_info("join", "the %s%s received from %s", next ? "new " : "",
 	    secret_text(secret->kind), from);
 	secrets_look(agent);
-	agent_say(agent);
+	local_ask_turn(&agent->local, TURN_REPORT);
 }
 
 void
@@ -388,9 +370,11 @@ secrets_frame(struct agent *agent, const char *from, const uint8_t *data,
 
 	reader_init(&reader, data, len);
 	if (wire_get_secret(&reader, &secret) == 0) {
-		if (welcome_takes_secrets(agent->secrets_missing ||
-		    agent->next_missing, state_member(&agent->state,
-		    agent_coordinator(agent)), agent->conf.node, from))
+		if (welcome_takes_secrets(
+			agent->secrets_missing || agent->next_missing,
+			state_member(&agent->local.state,
+			    local_coordinator(&agent->local)),
+			agent->local.conf.node, from))
 			take(agent, from, &secret);
 		else
 			log_debug("join", "%s sent a secret that was not "
@@ -412,23 +396,23 @@ asked(void *arg, struct json_t *line)
 static void
 ask_a_member(struct agent *agent)
 {
-	if (agent_coordinator(agent) != agent_self(agent) ||
-	    agent->link_count == 0 ||
+	if (local_coordinator(&agent->local) != local_self(&agent->local) ||
+	    agent->local.link_count == 0 ||
 	    (!monotime_is_never(agent->secrets_asked) && monotime_diff_ms(
-	    agent->now, agent->secrets_asked) < ASK_EVERY_MS))
+	    agent->local.now, agent->secrets_asked) < ASK_EVERY_MS))
 		return;
-	agent->secrets_asked = agent->now;
-	control_ask_node(agent->control, agent->links[
-	    agent->secrets_turns++ % agent->link_count].node, "secrets",
+	agent->secrets_asked = agent->local.now;
+	control_ask_node(agent->control, agent->local.links[
+	    agent->secrets_turns++ % agent->local.link_count].node, "secrets",
 	    json_object(), asked, NULL);
 }
 
 void
 secrets_turn(struct agent *agent)
 {
-	if (agent_self(agent) == 0 || agent->peers == NULL)
+	if (local_self(&agent->local) == 0 || agent->local.peers == NULL)
 		return;
-	if (agent->secrets_seen != last_change(&agent->state))
+	if (agent->secrets_seen != last_change(&agent->local.state))
 		secrets_follow(agent);
 	if (agent->secrets_missing || agent->next_missing)
 		ask_a_member(agent);
@@ -437,7 +421,7 @@ secrets_turn(struct agent *agent)
 void
 secrets_fill_report(const struct agent *agent, struct report *report)
 {
-	bool current = agent->secrets_seen == last_change(&agent->state);
+	bool current = agent->secrets_seen == last_change(&agent->local.state);
 
 	report->secrets_missing = agent->secrets_missing;
 	/* What has just been agreed has not been looked for yet. */

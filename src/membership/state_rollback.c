@@ -36,8 +36,8 @@ store_of(const struct agent *agent, uint32_t member_id)
 	unsigned i;
 
 	for (i = 0; i < MEMBERS_MAX; i++)
-		if (agent->stores[i].member_id == member_id)
-			return &agent->stores[i];
+		if (agent->local.stores[i].member_id == member_id)
+			return &agent->local.stores[i];
 	return NULL;
 }
 
@@ -45,7 +45,7 @@ bool
 standing_judge(const struct agent *agent, const struct peer_hello *hello,
     char *errmsg)
 {
-	const struct member *member = state_member(&agent->state,
+	const struct member *member = state_member(&agent->local.state,
 	    hello->member_id);
 	const struct heard_store *heard = store_of(agent, hello->member_id);
 	struct welcome_store store = { 0 };
@@ -94,18 +94,11 @@ free_store(struct agent *agent)
 	unsigned i;
 
 	for (i = 0; i < MEMBERS_MAX; i++)
-		if (agent->stores[i].member_id == 0 || state_member(
-		    &agent->state, agent->stores[i].member_id) == NULL)
-			return &agent->stores[i];
+		if (agent->local.stores[i].member_id == 0 ||
+		    state_member(&agent->local.state,
+			agent->local.stores[i].member_id) == NULL)
+			return &agent->local.stores[i];
 	return NULL;
-}
-
-lsn_t
-standing_wal(const struct agent *agent, uint32_t member_id)
-{
-	const struct heard_store *heard = store_of(agent, member_id);
-
-	return heard != NULL ? heard->wal : (lsn_t){ 0 };
 }
 
 void
@@ -118,8 +111,8 @@ standing_heard(struct agent *agent, uint32_t member_id, uint64_t agent_start,
 	if (member_id == 0)
 		return;
 	for (i = 0; i < MEMBERS_MAX && heard == NULL; i++)
-		if (agent->stores[i].member_id == member_id)
-			heard = &agent->stores[i];
+		if (agent->local.stores[i].member_id == member_id)
+			heard = &agent->local.stores[i];
 	if (heard == NULL && (heard = free_store(agent)) == NULL)
 		return;
 	if (heard->member_id != member_id) {
@@ -147,8 +140,8 @@ standing_frame(struct agent *agent, const struct agent_link *link,
 	standing_heard(agent, link->member_id, link->agent_start,
 	    generation);
 	for (i = 0; i < MEMBERS_MAX && lsn_is_known(wal); i++)
-		if (agent->stores[i].member_id == link->member_id)
-			agent->stores[i].wal = wal;
+		if (agent->local.stores[i].member_id == link->member_id)
+			agent->local.stores[i].wal = wal;
 }
 
 /* What this node would stream from. */
@@ -158,8 +151,9 @@ own_wal(const struct agent *agent)
 	struct report report;
 
 	memset(&report, 0, sizeof(report));
-	if (agent->probe != NULL)
-		probe_fill_report(agent->probe, agent->now, &report);
+	if (agent->server.probe != NULL)
+		probe_fill_report(
+		    agent->server.probe, agent->local.now, &report);
 	return report.pg_role == PG_ROLE_PRIMARY ? report.flush_lsn :
 	    lsn_max(report.receive_lsn, report.replay_lsn);
 }
@@ -174,25 +168,26 @@ tell(struct agent *agent, bool voters_only)
 	/* Whoever hears of it from us must never be greeted with less. */
 	agent_set_hello(agent);
 	buf_init(&buf, memory, sizeof(memory));
-	wire_put_store(&buf, raftio_store_generation(agent->raftio),
+	wire_put_store(&buf, raftio_store_generation(agent->local.raftio),
 	    own_wal(agent));
-	for (i = 0; i < agent->link_count; i++) {
-		const struct member *member = state_member(&agent->state,
-		    agent->links[i].member_id);
+	for (i = 0; i < agent->local.link_count; i++) {
+		const struct member *member = state_member(&agent->local.state,
+		    agent->local.links[i].member_id);
 
 		if (!voters_only || (member != NULL && member->voter))
-			(void)peers_send(agent->peers, agent->links[i].node,
-			    FRAME_STORE, buf.data, buf.len);
+			(void)peers_send(agent->local.peers,
+			    agent->local.links[i].node, FRAME_STORE, buf.data,
+			    buf.len);
 	}
 }
 
 void
 standing_speak(struct agent *agent)
 {
-	if (agent->peers == NULL || agent_self(agent) == 0 ||
-	    raftio_store_generation(agent->raftio) == agent->store_sworn)
+	if (agent->local.peers == NULL || local_self(&agent->local) == 0 ||
+	    raftio_store_generation(agent->local.raftio) == agent->store_sworn)
 		return;
-	agent->store_sworn = raftio_store_generation(agent->raftio);
+	agent->store_sworn = raftio_store_generation(agent->local.raftio);
 	tell(agent, true);
 }
 
@@ -204,38 +199,40 @@ give_up(struct agent *agent)
 	unsigned i;
 
 	agent->went_back = false;
-	if (agent_self(agent) == 0)
+	if (local_self(&agent->local) == 0)
 		return;
 	log_error("store", "the state in \"%s\" " STANDING_WENT_BACK ": a "
 	    "member has heard of a later one; this node takes no part until "
 	    "the coordinator has given it a new identity",
-	    agent->conf.state_dir);
+	    agent->local.conf.state_dir);
 	if (agent_lose_state(agent, errmsg) != 0) {
 		log_error("store", "%s", errmsg);
 		abort();	/* without a store there is nothing to do */
 	}
-	execute_forget(agent->execute);
+	execute_forget(agent->server.execute);
 	agent_set_targets(agent);
-	for (i = agent->link_count; i > 0; i--)
-		peers_drop(agent->peers, agent->links[i - 1].node,
+	for (i = agent->local.link_count; i > 0; i--)
+		peers_drop(agent->local.peers, agent->local.links[i - 1].node,
 		    "it has to be given a new identity");
 }
 
 void
 standing_turn(struct agent *agent)
 {
-	int64_t since_ms = monotime_diff_ms(agent->now, agent->store_told_at);
+	int64_t since_ms =
+	    monotime_diff_ms(agent->local.now, agent->store_told_at);
 
 	if (agent->went_back)
 		give_up(agent);
-	if (agent->peers == NULL || agent_self(agent) == 0 ||
-	    !(raftio_store_generation(agent->raftio) != agent->store_told ?
-	    since_ms >= agent->state.settings.heartbeat_ms :
-	    since_ms >= WAL_TOLD_MS &&
-	    own_wal(agent).value != agent->wal_told.value))
+	if (agent->local.peers == NULL || local_self(&agent->local) == 0 ||
+	    !(raftio_store_generation(agent->local.raftio) !=
+			agent->store_told ?
+		    since_ms >= agent->local.state.settings.heartbeat_ms :
+		    since_ms >= WAL_TOLD_MS &&
+			own_wal(agent).value != agent->wal_told.value))
 		return;
 	agent->wal_told = own_wal(agent);
-	agent->store_told = raftio_store_generation(agent->raftio);
-	agent->store_told_at = agent->now;
+	agent->store_told = raftio_store_generation(agent->local.raftio);
+	agent->store_told_at = agent->local.now;
 	tell(agent, false);
 }

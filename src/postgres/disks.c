@@ -14,26 +14,18 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "agent.h"
+#include "local.h"
 #include "log.h"
+#include "postgres.h"
 #include "postgres_file.h"
 #include "wal_end.h"
 
 #define LOOK_MS		2000
 #define STUCK_MS	10000
 
-struct disks {
-	struct disks_run *run;		/* under way */
-	monotime_t asked;
-	struct space space[SPACE_COUNT];
-	struct space_meter meters[SPACE_COUNT];
-	uint64_t wal_needed, hba_stamp;
-	lsn_t wal_from;
-};
-
 struct disks_run {
 	uv_work_t work;
-	struct agent *agent;
+	struct disks *disks;
 	struct postgres pg;
 	bool has_data;
 	char state_dir[CONF_PATH_MAX];
@@ -160,9 +152,9 @@ run(uv_work_t *work)
 /* ---- in the loop ---- */
 
 static void
-set_level(struct agent *agent, unsigned kind, enum space_level level)
+set_level(struct disks *disks, unsigned kind, enum space_level level)
 {
-	struct space *space = &agent->disks->space[kind];
+	struct space *space = &disks->space[kind];
 	char text[TEXT_MAX_LEN + 1];
 	uint8_t before = space->level;
 
@@ -174,91 +166,87 @@ set_level(struct agent *agent, unsigned kind, enum space_level level)
 		log_warning("look", "%s", text);
 	else
 		log_info("look", "%s", text);
-	agent_say(agent);
+	local_ask_turn(disks->local, TURN_REPORT);
 }
 
 static void
-take(struct agent *agent, unsigned kind, const struct space *found)
+take(struct disks *disks, unsigned kind, const struct space *found)
 {
-	struct disks *disks = agent->disks;
 	struct space *space = &disks->space[kind];
 	uint64_t least = kind == SPACE_WAL ? disks->wal_needed : 0;
 
 	space->free_bytes = found->free_bytes;
 	space->total_bytes = found->total_bytes;
-	space->fill_rate = space_meter_rate(&disks->meters[kind], agent->now,
-	    found->free_bytes);
+	space->fill_rate = space_meter_rate(
+	    &disks->meters[kind], disks->local->now, found->free_bytes);
 	if (found->total_bytes != 0)
-		space_meter_add(&disks->meters[kind], agent->now,
+		space_meter_add(&disks->meters[kind], disks->local->now,
 		    found->free_bytes);
-	set_level(agent, kind, space_judge(space, space->level, least,
-	    agent->state.settings.disk_warn_ms));
+	set_level(disks, kind, space_judge(space, space->level, least,
+	    disks->local->state.settings.disk_warn_ms));
 }
 
 static void
 done(uv_work_t *work, int status)
 {
 	struct disks_run *r = work->data;
-	struct agent *agent = r->agent;
+	struct disks *disks = r->disks;
 	unsigned i;
 
-	agent->disks->run = NULL;
-	agent->now = monotime_now();
-	agent->disks->wal_needed = SPACE_SEGMENTS * r->look.segment_bytes;
-	agent->disks->wal_from = r->look.wal_from;
-	agent->disks->hba_stamp = r->look.hba_stamp;
+	disks->run = NULL;
+	disks->local->now = monotime_now();
+	disks->wal_needed = SPACE_SEGMENTS * r->look.segment_bytes;
+	disks->wal_from = r->look.wal_from;
+	disks->hba_stamp = r->look.hba_stamp;
 	for (i = 0; i < SPACE_COUNT && status == 0; i++)
-		take(agent, i, &r->look.places[i].space);
+		take(disks, i, &r->look.places[i].space);
 	free(r);
 }
 
 static void
-begin(struct agent *agent)
+begin(struct disks *disks)
 {
 	struct disks_run *r = calloc(1, sizeof(*r));
 
 	if (r == NULL)
 		return;
 	r->work.data = r;
-	r->agent = agent;
-	r->pg = agent->pg;
-	r->has_data = agent->conf.has_postgresql;
-	memcpy(r->state_dir, agent->conf.state_dir, sizeof(r->state_dir));
-	if (uv_queue_work(agent->loop, &r->work, run, done) != 0) {
+	r->disks = disks;
+	r->pg = *disks->pg;
+	r->has_data = disks->local->conf.has_postgresql;
+	memcpy(
+	    r->state_dir, disks->local->conf.state_dir, sizeof(r->state_dir));
+	if (uv_queue_work(disks->local->loop, &r->work, run, done) != 0) {
 		free(r);
 		return;
 	}
-	agent->disks->run = r;
-	agent->disks->asked = agent->now;
+	disks->run = r;
+	disks->asked = disks->local->now;
 }
 
 void
-disks_turn(struct agent *agent)
+disks_init(struct disks *disks, struct local *local, const struct postgres *pg)
+{
+	disks->local = local;
+	disks->pg = pg;
+}
+
+void
+disks_turn(struct disks *disks)
 {
 	int64_t since_ms;
 
-	if (agent->disks == NULL &&
-	    (agent->disks = calloc(1, sizeof(*agent->disks))) == NULL)
-		return;
-	since_ms = monotime_diff_ms(agent->now, agent->disks->asked);
-	if (agent->disks->run != NULL && since_ms >= STUCK_MS)
-		set_level(agent, agent->disks->run->look.at, SPACE_STUCK);
-	else if (agent->disks->run == NULL && since_ms >= LOOK_MS)
-		begin(agent);
-}
-
-uint64_t
-disks_hba_stamp(const struct agent *agent)
-{
-	return agent->disks != NULL ? agent->disks->hba_stamp : 0;
+	since_ms = monotime_diff_ms(disks->local->now, disks->asked);
+	if (disks->run != NULL && since_ms >= STUCK_MS)
+		set_level(disks, disks->run->look.at, SPACE_STUCK);
+	else if (disks->run == NULL && since_ms >= LOOK_MS)
+		begin(disks);
 }
 
 void
-disks_fill_report(const struct agent *agent, struct report *report)
+disks_fill_report(const struct disks *disks, struct report *report)
 {
-	if (agent->disks == NULL)
-		return;
-	memcpy(report->space, agent->disks->space, sizeof(report->space));
-	report->wal_needed = agent->disks->wal_needed;
-	report->wal_from = agent->disks->wal_from;
+	memcpy(report->space, disks->space, sizeof(report->space));
+	report->wal_needed = disks->wal_needed;
+	report->wal_from = disks->wal_from;
 }

@@ -1,8 +1,8 @@
 /*
- * origins_test.c - an address that let a member in is not forgotten because
+ * origin_table_test.c - an address that let a member in is not forgotten because
  * names cannot be looked up, and goes when the name leads elsewhere.
  */
-#include "origins.h"
+#include "origin_table.h"
 
 #include <string.h>
 

@@ -1,0 +1,18 @@
+/*
+ * clock.h - the clocks of this host.
+ *
+ * What the simulator runs too asks world.h instead.
+ */
+#ifndef FAILOVERD_CLOCK_H
+#define FAILOVERD_CLOCK_H
+
+#include <stdint.h>
+
+#include "monotime.h"
+
+/* CLOCK_BOOTTIME now. */
+monotime_t monotime_now(void);
+/* Unix time, in microseconds; for records, never for a decision. */
+int64_t	clock_wall_us(void);
+
+#endif

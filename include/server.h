@@ -1,0 +1,111 @@
+/*
+ * server.h - the PostgreSQL of this node under its guard, as the agent knows it.
+ *
+ * A witness has one too, in which nothing ever runs.
+ */
+#ifndef FAILOVERD_SERVER_H
+#define FAILOVERD_SERVER_H
+
+#include "disks.h"
+#include "guard_link.h"
+#include "hang_detect.h"
+#include "local.h"
+#include "origin_table.h"
+#include "postgres.h"
+#include "probe.h"
+#include "promote_steps.h"
+#include "seal_steps.h"
+
+struct execute;
+struct hooks;
+struct lease_client;
+
+/* Does it hang?  See hang_probe.c. */
+struct pulse {
+	struct hang hang;		/* of this postmaster ... */
+	pid_t postmaster;
+	uint8_t door;			/* enum port_answer: its last answer
+					 * to a new connection */
+	bool asking;
+	monotime_t asked;
+	int32_t asked_pid;
+	int stat_fd;			/* its /proc/PID/stat, while ... */
+	pid_t stat_pid;			/* ... this is not 0 */
+};
+
+struct server {
+	struct local *local;
+	struct lease_client *lease;
+	struct execute *execute;
+	struct hooks *hooks;
+	struct disks disks;
+	struct origin_table origins;
+	struct origin refused_from;	/* as the server of that node saw this
+					 * one; node "" = nothing to tell */
+	char guard_program[CONF_PATH_MAX], copy_program[CONF_PATH_MAX];
+
+	struct postgres pg;
+	struct probe *probe;		/* NULL on a witness */
+	struct report looked;		/* what its last look saw */
+	bool look_is_news;		/* the one under way */
+	char role_error[ERRMSG_MAX];	/* of making our roles; "" = none */
+
+	uv_poll_t *guard_poll, *pidfd_poll;
+	bool reading_control;
+	bool killing;			/* the guard died: a worker kills */
+	struct guard_link guard;
+	bool guarded;			/* attached to a living guard */
+	struct guard_page_guard status;	/* last heard of it */
+	bool was_answering;		/* since this postmaster started */
+	bool control_known;		/* control is of the stopped server */
+	uint32_t control_changes;	/* how often it has been forgotten */
+	char control_error[ERRMSG_MAX];	/* why it could not be read, or "" */
+	monotime_t control_read;	/* when that was tried last */
+	struct postgres_control control;
+	bool armed;			/* started or promoted read-write */
+	uint64_t armed_epoch;
+	int32_t fenced_pid;		/* this postmaster's deadline stays */
+	uint32_t kill_ms;		/* what a kill took here; 0 = unknown */
+	struct pulse pulse;
+	bool writing_kill_time;
+
+	/* the end of a read-write PostgreSQL */
+	bool died;			/* none left, without an order */
+	monotime_t ended_at;		/* its last sign of life, or its death */
+	bool ended_hung;		/* killed for not answering */
+	monotime_t gone_at;		/* no process of it was left */
+	monotime_t stopping;		/* a fast stop goes on since then ... */
+	monotime_t checkpointed;	/* ... and its shutdown checkpoint has
+					 * been seen */
+	bool reading_stop;
+	uint64_t released_epoch;	/* the lease of it was given up ... */
+	uint64_t released_index;	/* ... under the order of this entry */
+
+	struct run_seal seal;		/* and the answer to it */
+	struct run_promote promote;	/* and what it opened */
+};
+
+/* ---- guard_watch.c ---- */
+/* Attaches to a guard that lives already, if there is one. */
+void	guarded_find(struct server *server);
+int	guarded_attach(struct server *server, char *errmsg);
+void	guarded_stop(struct server *server);	/* fast */
+/* Every beat: a stop that waits for standbys is not waited for long. */
+void	guarded_beat(struct server *server);
+void	guarded_kill(struct server *server, const char *why);
+enum pg_state guarded_state(const struct server *server);
+bool	guarded_is_running(const struct server *server);
+/* What a kill took on this host, from its file; at the start. */
+void	guarded_recall_kill_time(struct server *server);
+/* Reads pg_control of a stopped server in a worker, then wakes. */
+void	guarded_read_control(struct server *server);
+/* After every change to the data directory that is not the server's. */
+void	guarded_forget_control(struct server *server);
+
+/* ---- hang_probe.c ---- */
+/* Every beat, after the look. */
+void	pulse_beat(struct server *server);
+/* Does the PostgreSQL here hang, and for how long has it? */
+bool	pulse_is_hung(const struct server *server, int64_t *elapsed_ms);
+
+#endif

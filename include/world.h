@@ -1,0 +1,55 @@
+/*
+ * world.h - all that the agent needs of the world, as one table of functions.
+ *
+ * Consensus, the lease, the coordinator and the execution of orders reach
+ * clock, disk, peers, PostgreSQL and guard only through this table.  failoverd
+ * fills it with libuv and libpq (src/agent/host_world.c), the simulator with
+ * its model (regress/sim), and both run the same objects.
+ *
+ * No function here calls back from within: callbacks come from the loop.
+ */
+#ifndef FAILOVERD_WORLD_H
+#define FAILOVERD_WORLD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "limits.h"
+#include "monotime.h"
+#include "task.h"
+
+/* Zeroed but for ring and arg, it is not set. */
+struct alarm {
+	void (*ring)(void *arg);
+	void *arg;
+	void *handle;		/* the world's */
+};
+
+/* As in_ms: as soon as nothing else is to be done. */
+#define ALARM_WHEN_IDLE	(-1)
+
+struct world {
+	/* ---- clock ---- */
+	monotime_t (*now)(struct world *world);
+	int64_t	(*wall_us)(struct world *world);
+	/* Rings once; an alarm that is set already is moved. */
+	void	(*set_alarm)(struct world *world, struct alarm *alarm,
+		    int64_t in_ms);
+	/* It does not ring any more, and its memory may go. */
+	void	(*drop_alarm)(struct world *world, struct alarm *alarm);
+
+	/* ---- disk, and whatever else may block: see task.h ---- */
+	/* Beside the loop.  0: task->done comes once.  -1: it does not. */
+	int	(*begin)(struct world *world, struct task *task);
+	/* Here and now, for what is quick or rare; returns task->result. */
+	int	(*perform)(struct world *world, struct task *task);
+
+	/* ---- peers ---- */
+
+	/* ---- PostgreSQL ---- */
+
+	/* ---- guard ---- */
+};
+
+#endif

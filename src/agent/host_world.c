@@ -1,0 +1,169 @@
+/*
+ * host_world.c - the world of a real host: libuv, libpq, the guard's socket.
+ *
+ * Only carries: whatever decides stands on the other side of world.h, where
+ * the simulator runs it too.
+ */
+#include "host_world.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "clock.h"
+
+static struct host_world *
+host_of(struct world *world)
+{
+	return (struct host_world *)world;
+}
+
+/* ---- clock ---- */
+
+static monotime_t
+host_now(struct world *world)
+{
+	(void)world;
+	return monotime_now();
+}
+
+static int64_t
+host_wall_us(struct world *world)
+{
+	(void)world;
+	return clock_wall_us();
+}
+
+struct bell {
+	struct alarm *alarm;
+	uv_timer_t timer;
+	uv_idle_t idle;
+	unsigned open;		/* handles */
+};
+
+static void
+on_timer(uv_timer_t *timer)
+{
+	const struct bell *bell = timer->data;
+
+	bell->alarm->ring(bell->alarm->arg);
+}
+
+static void
+on_idle(uv_idle_t *idle)
+{
+	const struct bell *bell = idle->data;
+
+	uv_idle_stop(idle);
+	bell->alarm->ring(bell->alarm->arg);
+}
+
+static void
+host_set_alarm(struct world *world, struct alarm *alarm, int64_t in_ms)
+{
+	struct bell *bell = alarm->handle;
+
+	if (bell == NULL) {
+		bell = calloc(1, sizeof(*bell));
+		if (bell == NULL)
+			abort();	/* no lease can be kept without time */
+		uv_timer_init(host_of(world)->loop, &bell->timer);
+		uv_idle_init(host_of(world)->loop, &bell->idle);
+		bell->timer.data = bell->idle.data = bell;
+		bell->open = 2;
+		bell->alarm = alarm;
+		alarm->handle = bell;
+	}
+	if (in_ms == ALARM_WHEN_IDLE) {
+		uv_timer_stop(&bell->timer);
+		uv_idle_start(&bell->idle, on_idle);
+	} else {
+		uv_idle_stop(&bell->idle);
+		uv_timer_start(&bell->timer, on_timer, (uint64_t)in_ms, 0);
+	}
+}
+
+static void
+on_closed(uv_handle_t *handle)
+{
+	struct bell *bell = handle->data;
+
+	if (--bell->open == 0)
+		free(bell);
+}
+
+static void
+host_drop_alarm(struct world *world, struct alarm *alarm)
+{
+	struct bell *bell = alarm->handle;
+
+	(void)world;
+	if (bell == NULL)
+		return;
+	alarm->handle = NULL;
+	uv_close((uv_handle_t *)&bell->timer, on_closed);
+	uv_close((uv_handle_t *)&bell->idle, on_closed);
+}
+
+/* ---- tasks ---- */
+
+static int
+host_perform(struct world *world, struct task *task)
+{
+	(void)world;
+	task->result = task->run(task);
+	return task->result;
+}
+
+static void
+in_worker(uv_work_t *req)
+{
+	(void)host_perform(NULL, req->data);
+}
+
+static void
+after_worker(uv_work_t *req, int status)
+{
+	struct task *task = req->data;
+
+	free(req);
+	if (status != 0) {
+		task->result = -1;
+		snprintf(task->errmsg, sizeof(task->errmsg), "%s",
+		    uv_strerror(status));
+	}
+	task->done(task);
+}
+
+static int
+host_begin(struct world *world, struct task *task)
+{
+	uv_work_t *req = calloc(1, sizeof(*req));
+
+	if (req == NULL)
+		return -1;
+	req->data = task;
+	if (uv_queue_work(host_of(world)->loop, req, in_worker,
+	    after_worker) == 0)
+		return 0;
+	free(req);
+	return -1;
+}
+
+void
+host_world_init(struct host_world *host, uv_loop_t *loop)
+{
+	static const struct world table = {
+		.now = host_now,
+		.wall_us = host_wall_us,
+		.set_alarm = host_set_alarm,
+		.drop_alarm = host_drop_alarm,
+
+		.begin = host_begin,
+		.perform = host_perform,
+	};
+
+	memset(host, 0, sizeof(*host));
+	host->world = table;
+	host->loop = loop;
+}

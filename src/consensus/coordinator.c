@@ -1,0 +1,102 @@
+/*
+ * coordinator.c - what an agent knows as the coordinator, and since when.
+ */
+#include "coordinator.h"
+
+#include <string.h>
+
+void
+coordinator_reset(struct coordinator *coordinator)
+{
+	const struct raft *raft = raftio_raft(coordinator->local->raftio);
+	monotime_t now = local_clock(coordinator->local);
+
+	coordinator->view_term = raft->term;
+	view_reset(&coordinator->view, now);
+	coordinator->leader_since = raft->role == RAFT_LEADER ? now :
+	    monotime_never();
+	coordinator->phase_since = now;
+	coordinator->phase_index = 0;
+}
+
+static uint64_t
+phase_index(const struct state *state)
+{
+	uint64_t index = state->seal_index;
+
+	if (state->promote_index > index)
+		index = state->promote_index;
+	return state->opened_index > index ? state->opened_index : index;
+}
+
+#define MISSED_MS	500	/* an entry may have been on its way so long */
+
+/*
+ * When was the entry of the present phase applied here?  Every agent looks,
+ * because another one may have to say how long the phase took.  What is
+ * found after a start, or by one that was away, has no time.
+ */
+static void
+see_phase(struct coordinator *coordinator)
+{
+	const struct raft *raft = raftio_raft(coordinator->local->raftio);
+	uint64_t index = phase_index(&coordinator->local->state);
+	bool missed = coordinator->seen_index == 0 ||
+	    monotime_is_never(coordinator->current_at) ||
+	    monotime_diff_ms(coordinator->local->now, coordinator->current_at) >
+		MISSED_MS;
+
+	if (raft->leader != RAFT_NOBODY &&
+	    coordinator->local->state.applied == raft_last_index(raft))
+		coordinator->current_at = coordinator->local->now;
+	if (index == coordinator->seen_index)
+		return;
+	coordinator->seen_index = index;
+	coordinator->phase_seen =
+	    missed ? monotime_never() : coordinator->local->now;
+}
+
+/* When did this coordinator first see the present phase and steps? */
+static void
+follow_times(struct coordinator *coordinator)
+{
+	const struct state *state = &coordinator->local->state;
+	uint64_t phase = phase_index(state);
+
+	if (phase != coordinator->phase_index) {
+		coordinator->phase_index = phase;
+		coordinator->phase_since = coordinator->local->now;
+	}
+	view_see_steps(&coordinator->view, state, coordinator->local->now);
+}
+
+void
+coordinator_keep_time(struct coordinator *coordinator)
+{
+	see_phase(coordinator);
+	if (raftio_is_leader(coordinator->local->raftio))
+		follow_times(coordinator);
+}
+
+void
+coordinator_input(
+    const struct coordinator *coordinator, struct decide_input *input)
+{
+	memset(input, 0, sizeof(*input));
+	input->state = &coordinator->local->state;
+	input->view = &coordinator->view;
+	input->config = &raftio_raft(coordinator->local->raftio)->config;
+	input->self = local_self(coordinator->local);
+	input->now = coordinator->local->now;
+	input->leader_since = coordinator->leader_since;
+	input->leader_index =
+	    raftio_raft(coordinator->local->raftio)->term_start_index;
+	input->phase_since = coordinator->phase_since;
+	input->phase_seen = coordinator->phase_seen;
+	input->config_since =
+	    raftio_raft(coordinator->local->raftio)->config_since;
+	input->late =
+	    late_is_holding(&coordinator->late, coordinator->local->now);
+	input->often_late = late_is_often(&coordinator->late);
+	input->time_us = local_wall_us(coordinator->local);
+}

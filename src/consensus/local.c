@@ -1,0 +1,93 @@
+/*
+ * local.c - the local member: what every module of the agent may ask.
+ */
+#include "local.h"
+
+#include "step.h"
+
+#define LOOK_AROUND_MS	2000	/* after a start; far more than a refusal takes */
+
+void
+local_ask_turn(struct local *local, enum turn_cause cause)
+{
+	local->ask_turn(local->ask_arg, cause);
+}
+
+monotime_t
+local_clock(const struct local *local)
+{
+	return local->world->now(local->world);
+}
+
+int64_t
+local_wall_us(const struct local *local)
+{
+	return local->world->wall_us(local->world);
+}
+
+uint32_t
+local_self(const struct local *local)
+{
+	return local->raftio != NULL ?
+	    raftio_identity(local->raftio)->member_id : 0;
+}
+
+uint32_t
+local_coordinator(const struct local *local)
+{
+	return local->raftio != NULL ? raftio_raft(local->raftio)->leader : 0;
+}
+
+const char *
+local_member_name(const struct local *local, uint32_t id)
+{
+	const struct member *member = state_member(&local->state, id);
+	unsigned i;
+
+	if (member != NULL)
+		return member->name;
+	for (i = 0; i < local->link_count; i++)
+		if (local->links[i].member_id == id)
+			return local->links[i].node;
+	return NULL;
+}
+
+int
+local_send(struct local *local, uint32_t member_id, uint8_t type,
+    const void *data, size_t len)
+{
+	const char *name = local_member_name(local, member_id);
+
+	if (local->peers == NULL || name == NULL)
+		return -1;
+	return peers_send(local->peers, name, type, data, len);
+}
+
+bool
+local_is_behind(const struct local *local)
+{
+	const struct raft *raft = raftio_raft(local->raftio);
+
+	return !step_log_applied(local->state.applied,
+	    raft_last_index(raft), local->log_at_start,
+	    raft_current_index(raft));
+}
+
+bool
+local_has_looked_around(const struct local *local)
+{
+	return local->link_count + 1 >= local->state.member_count ||
+	    local->now.ns - (int64_t)local->start_ns >
+	    (int64_t)LOOK_AROUND_MS * 1000000;
+}
+
+lsn_t
+local_heard_wal(const struct local *local, uint32_t member_id)
+{
+	unsigned i;
+
+	for (i = 0; i < MEMBERS_MAX; i++)
+		if (local->stores[i].member_id == member_id)
+			return local->stores[i].wal;
+	return (lsn_t){ 0 };
+}

@@ -1,0 +1,26 @@
+/*
+ * clock.c - the clocks of this host.
+ */
+#include "clock.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+monotime_t
+monotime_now(void)
+{
+	struct timespec ts;
+
+	if (clock_gettime(CLOCK_BOOTTIME, &ts) != 0)
+		abort();	/* no promise can be kept without a clock */
+	return (monotime_t){ (int64_t)ts.tv_sec * 1000000000 + ts.tv_nsec };
+}
+
+int64_t
+clock_wall_us(void)
+{
+	struct timespec ts;
+
+	clock_gettime(CLOCK_REALTIME, &ts);
+	return (int64_t)ts.tv_sec * 1000000 + ts.tv_nsec / 1000;
+}
