@@ -1,7 +1,8 @@
-# 490: README is typed in.  Every command of "The first hour" is typed as it
-# stands there, by the users that README names, at a terminal of three fresh Debian
-# hosts, and prints what stands there; then every row of "At 3 a.m." is brought
-# about and its command shows what the row says.
+# 490: the manual is typed in.  Every command of the first hour in
+# failover-tutorial(7) is typed as it stands there, by the users that it names, at a
+# terminal of three fresh Debian hosts, and prints what stands there; then every
+# row of "At 3 a.m." in failover(7) is brought about and its command shows what the
+# row says.
 #
 # The hosts are as Debian and most clouds make them: the PostgreSQL package's own
 # cluster runs, a host's name leads to 127.0.1.1 on itself, and an address back to
@@ -17,20 +18,29 @@ use Test::More;
 
 use Host;
 
-my $readme = Host::slurp("$FindBin::Bin/../../README");
 my $lan = Host::lan(installed => 0, reverse => 0, own => '127.0.1.1');
 my %host;
 @host{qw(n1 n2 n3)} = $lan->hosts(qw(n1 n2 n3));
 my $key;		# the line for the new hosts, as it was printed
 my $failed_over = 0;	# from then on it is n1 or n3, whichever was better
 
+# section(PAGE, TITLE): its source, up to the next heading of the same rank.
 sub
 section
 {
-	my ($title) = @_;
-	my ($text) = $readme =~ /^\Q$title\E\n-+\n\n(.*?)(?=^\S[^\n]*\n-{5,}\n|\z)/ms;
+	my ($page, $title) = @_;
+	my $source = Host::slurp("$FindBin::Bin/../../src/$page") =~ s/\\&//gr;
+	my (undef, $text) = $source =~ /^(\.S[hs]) \Q$title\E\n(.*?)^\1 /ms;
 
 	return $text // '';
+}
+
+# The literal displays of a section of the tutorial.
+sub
+displays
+{
+	return section('cli/failover-tutorial.7', @_) =~
+	    /^\.Bd [^\n]*\n(.*?)^\.Ed$/msg;
 }
 
 # --- What is not compared by value --------------------------------------------
@@ -100,7 +110,7 @@ my %by_hand = (
 	},
 );
 
-# What is typed at the questions of a command stands in README behind them.
+# What is typed at the questions of a command stands in the page behind them.
 sub
 type_in
 {
@@ -128,11 +138,11 @@ type_in
 
 # --- The first hour ---------------------------------------------------------------
 
-my ($as_root, $as_postgres) = split /^Then, as the user `postgres`/m,
-    section('The first hour');
+my @as_root = map { /^# (.*)$/mg } displays('INSTALL');
+cmp_ok(scalar @as_root, '>=', 2, 'the tutorial says how to install');
 
 # Built it is already; the rest is typed on every host.
-for my $line ($as_root =~ /^    (\S.*)$/mg) {
+for my $line (@as_root) {
 	$line =~ s/^\.\/configure && make && make install$/make install/;
 	for my $host (map { $host{$_} } sort keys %host) {
 		my ($exit, $out, $err) = $host->root("cd '$ENV{FAILOVERD_BUILD}'"
@@ -143,23 +153,21 @@ for my $line ($as_root =~ /^    (\S.*)$/mg) {
 }
 
 my @steps;
-for my $line (split /\n/, $as_postgres) {
-	if ($line =~ /^    (n\d)\$ (.*)$/) {
+for my $line (map { split /\n/ } displays('THE FIRST HOUR')) {
+	if ($line =~ /^(n\d)\$ (.*)$/) {
 		push @steps, [ $1, $2, '' ];
-	} elsif (@steps && $line =~ /^    (.*)$/ && !$steps[-1][3]) {
-		$steps[-1][2] .= "$1\n";
-	} elsif (@steps && $line ne '') {
-		$steps[-1][3] = 1;	# prose
+	} elsif ($line ne '') {
+		$steps[-1][2] .= "$line\n";
 	}
 }
-cmp_ok(scalar @steps, '>=', 8, 'README has a first hour');
+cmp_ok(scalar @steps, '>=', 8, 'the tutorial has a first hour');
 for my $step (@steps) {
 	my ($on, $line, $wanted) = @$step;
 	my $got = type_in($on, $line, $wanted);
 
-	print "    $on\$ $line\n", $got =~ s/^(?=.)/    /mgr
+	print "$on\$ $line\n", $got
 	    if ($ENV{FIRST_HOUR} // '') eq 'print';
-	prints($got, $wanted, '... prints what README says')
+	prints($got, $wanted, '... prints what the tutorial says')
 	    if $wanted ne '';
 }
 
@@ -182,16 +190,16 @@ my %night = (
 	    [ sub { }, 0, qr/n3: member \d.*its agent was heard/s ],
 	'The host of the primary has to be rebooted' =>
 	    [ sub { }, 0, qr/would be a switchover from n\d to n\d/ ],
-	'The network will be worked on: no failover now' =>
+	'Network maintenance is planned: no failover now' =>
 	    [ sub { }, 0, qr/no automatic failover until \d/ ],
 	'status says: automatic failover is paused' =>
 	    [ sub { $lan->wait_until(sub { $host{$primary}->status->{paused} },
 	    20, 'a pause') }, 0, qr/automatic failover again/ ],
-	'Is anything set in a way that will hurt?' =>
+	'Is anything misconfigured?' =>
 	    [ sub { }, undef, qr/\d+ failed, \d+ with a warning/ ],
 	'A new node does not come up' =>
 	    [ sub { }, 0, qr/clone.*n3.*done/ ],
-	'Somebody else is to help' =>
+	'Somebody else needs the logs' =>
 	    [ sub { }, 0, qr/secrets were taken out/ ],
 	'failoverctl says: no agent is listening' =>
 	    [ sub { $host{$others[0]}->root_ok('systemctl stop failoverd') }, 5,
@@ -203,11 +211,12 @@ my %night = (
 		    'failoverctl status'))[1] =~ /no majority/ }, 60,
 		    'no majority');
 	    }, 5, qr/no majority: n\d reaches 1 of 3 voters.*n\d, n\d/s ],
-	'The majority of the hosts is gone for ever' =>
+	'The majority of the hosts is lost for good' =>
 	    [ sub { }, undef, qr/commits|generation|only voter/ ],
 );
 
-my @rows = section('At 3 a.m.') =~ /^  \* (.*?)\n      \$ (.*?)\n/mg;
+my @rows = section('core/failover.7', 'At 3 a.m.') =~
+    /^\.It (.*)\n\.Dl \$ (.*)\n/mg;
 my (@symptoms, %asked);
 while (my ($symptom, $line) = splice @rows, 0, 2) {
 	push @symptoms, $symptom;

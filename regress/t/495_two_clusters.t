@@ -1,5 +1,5 @@
 # 495: two clusters on the same two hosts, the second one made as "two clusters
-# on one host" in failover(7) says: by way of the same sshd, with a
+# on one host" in failover-tutorial(7) says: by way of the same sshd, with a
 # configuration, directories and ports of its own.  Neither notices what becomes
 # of the other.
 

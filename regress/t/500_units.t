@@ -1,7 +1,7 @@
 # 500: the units on hosts with a real systemd.  A package unpacked by root works
 # as it is, and so does a witness on which nobody has heard of PostgreSQL; an
 # agent that is killed comes back while PostgreSQL goes on; a second cluster, made
-# as failover(7) says, is there after a reboot like the first one.
+# as failover-tutorial(7) says, is there after a reboot like the first one.
 
 use strict;
 use warnings;
