@@ -17,30 +17,12 @@
 #include "host_world.h"
 #include "lease_client.h"
 #include "local.h"
+#include "membership.h"
 #include "password.h"
 #include "pooler.h"
 #include "server.h"
 #include "wire.h"
 
-/* The certificate of this node: certificate.c. */
-struct certificate {
-	int64_t begins_s, ends_s;	/* unix time */
-	uint8_t key_hash[KEY_HASH_LEN];
-	bool old_issuer;		/* not of the CA in force */
-	bool asking;
-	monotime_t ask_at;		/* not before */
-	monotime_t look_at;		/* for one that was brought */
-	monotime_t renewed;
-	monotime_t key_since;		/* links made before show the old key */
-	monotime_t link_at;		/* the next of them is made anew then */
-};
-
-struct guest {				/* a link that came with a token */
-	char node[NAME_MAX_LEN + 1];	/* "" = free */
-	uint8_t key_hash[KEY_HASH_LEN];
-};
-
-struct origins;
 struct control;
 struct http;
 struct leave;
@@ -48,20 +30,6 @@ struct checker;
 struct check_watch;
 struct sights;
 struct conf_run;
-struct found_watch;
-struct clone_worker;
-
-/* A clone job, as its coordinator follows it. */
-struct clone_watch {
-	struct agent *agent;
-	uint32_t job_id;		/* 0 = free */
-	struct clone_worker *worker;	/* runs failover-provision */
-	monotime_t worker_ended;
-	bool undo_failed;		/* its host could not be reached */
-	monotime_t progress_said;	/* of the copy, as an entry ... */
-	uint64_t progress_bytes, progress_index;
-	int progress_next;		/* ... and the next as an event, % */
-};
 
 struct agent {
 	struct host_world host;
@@ -69,16 +37,10 @@ struct agent {
 	struct server server;
 	struct lease_client lease;
 	struct coordinator coordinator;
+	struct membership membership;
 
 	monotime_t turned;		/* the last turn came to its end */
 	int exit_status;
-
-	/* see secrets.c */
-	bool secrets_missing, next_missing;
-	bool secret_made[SECRET_COUNT];	/* here, and not agreed upon yet */
-	uint64_t secrets_seen;		/* entry that the files follow */
-	monotime_t secrets_asked;
-	unsigned secrets_turns;		/* whom to ask next */
 
 	/* see links.c and state_rollback.c */
 	monotime_t expired_said;	/* certificate of a peer, as an event */
@@ -90,17 +52,7 @@ struct agent {
 	uint32_t refused_by[MEMBERS_MAX];
 	monotime_t targets_set;
 
-	monotime_t address_said;
 	monotime_t stop_at;		/* detached: the agent ends */
-	monotime_t adopt_stopped;	/* by init --adopt; never = it was not */
-	struct ssl_ctx_st *ssl;
-	struct certificate certificate;
-	struct guest guests[GUESTS_MAX];
-	struct origins *origins;
-	char provision_program[CONF_PATH_MAX];
-	struct clone_watch clones[CLONES_MAX];
-	struct clone_watch clone_look;	/* at a host, before there is a job */
-	struct found_watch *founding;	/* bootstrap_watch.c */
 
 	struct pooler pooler;
 	struct control *control;
@@ -198,15 +150,6 @@ void	join_welcome_members(struct agent *agent);
 void	join_frame(struct agent *agent, const char *from, uint8_t type,
 	    const uint8_t *data, size_t len);
 
-/* ---- control_join.c: guests, who come with a token ---- */
-/* Their keys are let in as long as they are invited. */
-void	join_follow_invitations(struct agent *agent);
-bool	join_accepts_guest(const struct agent *agent,
-	    const struct peer_hello *hello, char *errmsg);
-void	join_guest_up(struct agent *agent, const struct peer_hello *hello);
-/* NULL: whoever has a link under that name is none. */
-struct guest *join_guest(struct agent *agent, const char *node);
-
 /* ---- state_rollback.c: stores that went back in time ---- */
 #define STANDING_WENT_BACK "has gone back in time"
 /* False, with the reason, when this peer's store was further once. */
@@ -225,40 +168,6 @@ void	standing_speak(struct agent *agent);
 /* Tells the others how far our store and our WAL are; gives up a store that
  * went back. */
 void	standing_turn(struct agent *agent);
-
-/* ---- clone_worker.c: the provision worker of a clone job ---- */
-void	clone_worker_turn(struct agent *agent);
-/* The keys of the new node's failoverd.conf, and what is known of the
- * cluster; the caller owns them.  args and known may be NULL. */
-struct json_t;
-struct json_t *clone_worker_conf(const struct agent *agent,
-	    const struct job *job, const struct json_t *args);
-struct json_t *clone_worker_facts(const struct agent *agent,
-	    const struct job *job, const struct json_t *args,
-	    const struct json_t *known);
-/* Not the coordinator any more: the next one starts its own. */
-void	clone_worker_retire(struct agent *agent);
-/*
- * Looks whether that job could be done, and changes nothing.  say gets a line
- * for each finding, done the verdict.  -1: another host is being looked at.
- */
-typedef void clone_say_fn(void *arg, const char *text);
-typedef void clone_done_fn(void *arg, bool good, const char *text,
-	    const char *hint);
-int	clone_worker_check(struct agent *agent, const struct job *job,
-	    clone_say_fn *say, clone_done_fn *done, void *arg);
-
-/* ---- address.c: where this node is reached ---- */
-/* Has the others know when failoverd.conf says another address. */
-void	address_turn(struct agent *agent);
-
-/* ---- bootstrap.c: init ---- */
-typedef void found_done_fn(void *arg, int exit_status, const char *text,
-	    const char *hint);
-/* until: from a backup, see bootstrap_backup.h; "" = not from one. */
-void	found_cluster(struct agent *agent, const struct settings *settings,
-	    bool adopt, const char *until, bool external_ca, bool dry_run,
-	    found_done_fn *done, void *arg);
 
 /* ---- status.c: JSON ---- */
 struct json_t;

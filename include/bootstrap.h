@@ -1,5 +1,5 @@
 /*
- * bootstrap.h - what becomes of the founding of a cluster, and of its traces when
+ * bootstrap.h - the founding of a cluster, and what becomes of its traces when
  * there is none any more.
  */
 #ifndef FAILOVERD_BOOTSTRAP_H
@@ -7,9 +7,26 @@
 
 #include <stdbool.h>
 
-#include "conf.h"
+#include "server.h"
 
-struct agent;
+struct bootstrap {
+	struct local *local;
+	struct server *server;
+	const char *provision_program;	/* makes the SSH key */
+	/* The first entry of the log is there: links may be opened. */
+	void (*founded)(void *arg);
+	/* An adoption was taken back: the agent is to end then. */
+	void (*end_at)(void *arg, monotime_t when);
+	void *arg;
+	monotime_t adopt_stopped;	/* by init --adopt; never = it was not */
+};
+
+typedef void found_done_fn(void *arg, int exit_status, const char *text,
+	    const char *hint);
+/* until: from a backup, see bootstrap_backup.h; "" = not from one. */
+void found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
+    bool adopt, const char *until, bool external_ca, bool dry_run,
+    found_done_fn *done, void *arg);
 
 /*
  * An adoption is over when its primary accepts writes.  Where it does not, the
@@ -18,9 +35,9 @@ struct agent;
  * it was taken back, and how PostgreSQL is now.  False: there is none.
  */
 typedef void found_ended_fn(void *arg, const char *text);
-bool	found_watch(struct agent *agent, found_ended_fn *ended, void *arg);
+bool found_watch(struct bootstrap *bootstrap, found_ended_fn *ended, void *arg);
 /* At the start of an agent: one that died in an adoption left it half done. */
-void	found_resume(struct agent *agent);
+void	found_resume(struct bootstrap *bootstrap);
 
 /*
  * The cluster of this state directory is no more, here at least: found_forget()

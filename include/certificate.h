@@ -5,15 +5,36 @@
 #ifndef FAILOVERD_CERTIFICATE_H
 #define FAILOVERD_CERTIFICATE_H
 
-#include "agent.h"
+#include "coordinator.h"
+#include "node_asker.h"
+#include "tls.h"
+
+struct guests;
+
+struct certificate {
+	struct local *local;
+	const struct coordinator *coordinator;
+	struct guests *guests;		/* come in by the same context */
+	const struct node_asker *asker;
+	struct ssl_ctx_st *ssl;		/* NULL before certificate_open() */
+	int64_t begins_s, ends_s;	/* unix time */
+	uint8_t key_hash[KEY_HASH_LEN];
+	bool old_issuer;		/* not of the CA in force */
+	bool asking;
+	monotime_t ask_at;		/* not before */
+	monotime_t look_at;		/* for one that was brought */
+	monotime_t renewed;
+	monotime_t key_since;		/* links made before show the old key */
+	monotime_t link_at;		/* the next of them is made anew then */
+};
 
 /*
  * A TLS context with the files of this node; one that was being exchanged
  * when the agent ended is there as a whole, or not at all.  -1 with errmsg.
  */
-int	certificate_open(struct agent *agent, char *errmsg);
+int	certificate_open(struct certificate *own, char *errmsg);
 /* Other CAs are trusted now: new links judge by them. */
-int	certificate_reload(struct agent *agent, char *errmsg);
+int	certificate_reload(struct certificate *own, char *errmsg);
 /*
  * Is the CA kept elsewhere (init --external-ca)?  Then certificates are
  * brought, not made: secrets/ca.key says so in the place of a key.
@@ -21,18 +42,26 @@ int	certificate_reload(struct agent *agent, char *errmsg);
 #define CERTIFICATE_ELSEWHERE	"The CA of this cluster is kept elsewhere.\n"
 bool	certificate_is_external(const char *state_dir);
 /* What that CA has to sign for this node: its key stays the same. */
-int	certificate_request(const struct agent *agent, char csr[PEM_MAX],
+int	certificate_request(const struct certificate *own, char csr[PEM_MAX],
 	    char *errmsg);
 /* What it has signed, with what stands between; in use at once. */
-int	certificate_bring(struct agent *agent, const char *cert,
+int	certificate_bring(struct certificate *own, const char *cert,
 	    char *errmsg);
 /* For member `name`; key_hash gets what is to be pinned. */
-int	certificate_sign(const struct agent *agent, const char *name,
+int	certificate_sign(const struct certificate *own, const char *name,
 	    const char *csr, char cert[PEM_MAX],
 	    uint8_t key_hash[KEY_HASH_LEN], char *errmsg);
+/*
+ * The same for a member, by the coordinator.  A new key is agreed upon before
+ * it gets a certificate: SIGN_LATER until then.
+ */
+enum signing { SIGNED, SIGN_LATER, SIGN_REFUSED };
+enum signing certificate_renew(struct certificate *own,
+	    const struct member *member, const char *csr, char cert[PEM_MAX],
+	    char *errmsg);
 /* Every beat: asks for a new one when it is time. */
-void	certificate_turn(struct agent *agent);
-void	certificate_fill_report(const struct agent *agent,
+void	certificate_turn(struct certificate *own);
+void	certificate_fill_report(const struct certificate *own,
 	    struct report *report);
 
 #endif

@@ -6,7 +6,8 @@
 
 #include <jansson.h>
 
-#include "agent.h"
+#include "node_asker.h"
+#include "server.h"
 
 /*
  * Asks the primary, here or on its node: done comes once, from the loop or
@@ -15,6 +16,10 @@
  * "slots_free"}, borrowed, or NULL when it does not answer.
  */
 typedef void clone_facts_fn(void *arg, const json_t *facts);
-void	clone_facts_ask(struct agent *agent, clone_facts_fn *done, void *arg);
+void	clone_facts_ask(struct server *server, const struct node_asker *asker,
+	    clone_facts_fn *done, void *arg);
+/* The same of this node's PostgreSQL. */
+void	clone_facts_here(struct server *server, clone_facts_fn *done,
+	    void *arg);
 
 #endif

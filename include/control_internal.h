@@ -81,16 +81,16 @@ void	control_promote(struct request *r);
 /* {"trace": [lines]}; the caller owns it. */
 json_t	*control_trace(const struct trace *trace);
 
-/* ---- address.c ---- */
-/* Of the node that asks: where it is reached now. */
+/* ---- control_member.c: of the member that asks ---- */
+void	control_sign(struct request *r);
+/* Where it is reached now, and from where it connects to this node. */
 void	control_address(struct request *r);
+void	control_origin(struct request *r);
+/* Of this node's PostgreSQL, for the coordinator. */
+void	control_clone_facts(struct request *r);
 
 /* ---- control_detach.c ---- */
 void	control_detach(struct request *r);
-
-/* ---- clone_facts.c ---- */
-/* Of this node's PostgreSQL, for the coordinator. */
-void	control_clone_facts(struct request *r);
 
 /* ---- control_clone.c ---- */
 /* clone-standby and add-witness: the job of a new node. */
@@ -119,10 +119,6 @@ bool	request_is_for_another(struct request *r);
 void	control_ping(struct request *r);
 void	control_agent_restart(struct request *r);
 void	control_set(struct request *r);
-
-/* ---- certificate.c ---- */
-/* A certificate for the member that asks. */
-void	control_sign(struct request *r);
 
 /* ---- control_join.c ---- */
 void	control_invite(struct request *r);

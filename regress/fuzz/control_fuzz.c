@@ -189,7 +189,7 @@ execute_order(const struct execute *execute)
 }
 
 void
-found_cluster(struct agent *a, const struct settings *settings, bool adopt,
+found_cluster(struct bootstrap *a, const struct settings *settings, bool adopt,
     const char *from_backup, bool external_ca, bool dry_run,
     found_done_fn *done, void *arg)
 {
@@ -201,6 +201,14 @@ found_cluster(struct agent *a, const struct settings *settings, bool adopt,
 	(void)external_ca;
 	assert(settings_check(settings, errmsg) == 0);
 	done(arg, dry_run ? EXIT_DONE : EXIT_REFUSED, "refused", "");
+}
+
+static void
+ask_node(void *arg, const char *node, const char *cmd, json_t *args,
+    node_answer_fn *answer, void *answer_arg)
+{
+	(void)arg;
+	control_ask_node(&control, node, cmd, args, answer, answer_arg);
 }
 
 /* There is no loop: what a worker does is done at once. */
@@ -247,6 +255,9 @@ start_once(void)
 	golden_text(agent.local.conf.state_dir,
 	    sizeof(agent.local.conf.state_dir), "/nowhere");
 	agent.control = &control;
+	agent.server.local = &agent.local;
+	membership_init(&agent.membership, &agent.server, &agent.coordinator);
+	agent.membership.asker.ask = ask_node;
 	control.agent = &agent;
 	agent.local.now = monotime_now();
 	golden_report(&report);

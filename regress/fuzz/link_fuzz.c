@@ -294,6 +294,8 @@ start_once(void)
 	golden_text(peers.hello.node, sizeof(peers.hello.node), "n2");
 	agent.local.loop = &loop;
 	agent.local.peers = &peers;
+	agent.server.local = &agent.local;
+	membership_init(&agent.membership, &agent.server, &agent.coordinator);
 	golden_text(agent.local.conf.node, sizeof(agent.local.conf.node), "n2");
 	golden_text(agent.local.conf.cluster, sizeof(agent.local.conf.cluster),
 	    "sales");
@@ -305,7 +307,7 @@ start_once(void)
 	agent.local.state.members[0].id = 1;
 	golden_text(agent.local.state.members[0].name,
 	    sizeof(agent.local.state.members[0].name), "n1");
-	agent.secrets_missing = true;
+	agent.membership.secrets.missing = true;
 	target.peers = &peers;
 	golden_text(target.want.address, sizeof(target.want.address),
 	    "10.0.0.11:7432");

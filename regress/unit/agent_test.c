@@ -518,7 +518,7 @@ test_secrets(void)
 	    (struct raft *)(uintptr_t)raftio_raft(agent.local.raftio);
 
 	away(3);
-	secrets_look(&agent);
+	secrets_look(&agent.membership.secrets);
 	ok(says_missing(), "a newcomer says that it has no secrets");
 	secrets_from("n2", "false");
 	ok(access(secret_path(files[0]), F_OK) != 0,
@@ -546,12 +546,12 @@ test_secrets(void)
 	ok(has_secret(files[0], "true"), "what is there is not replaced");
 
 	unlink(secret_path(files[2]));
-	secrets_look(&agent);
+	secrets_look(&agent.membership.secrets);
 	ok(says_missing(), "killed in between, it asks again");
 	secrets_from("n1", "true");
 	ok(has_secret(files[2], "ssh"), "and gets them again");
 	ok(truncate(secret_path(files[1]), 0) == 0, "a disk was full");
-	secrets_look(&agent);
+	secrets_look(&agent.membership.secrets);
 	ok(says_missing(), "an empty file is none");
 	secrets_from("n1", "true");
 }
@@ -575,7 +575,7 @@ test_new_secret(void)
 	say_report(&agent, &report);
 	ok(report.next_missing && !report.secrets_missing,
 	    "a new one is agreed upon: it is missing before it is looked for");
-	secrets_look(&agent);
+	secrets_look(&agent.membership.secrets);
 	secrets_from("n1", "third");
 	ok(access(secret_path(next), F_OK) != 0, "another one is not taken");
 	secrets_from("n1", "second");
@@ -587,7 +587,7 @@ test_new_secret(void)
 	agreed->mark = agreed->next;
 	agreed->next = 0;
 	agreed->index = 8;
-	secrets_follow(&agent);
+	secrets_follow(&agent.membership.secrets);
 	ok(has_secret(secret_files[0], "second") &&
 	    access(secret_path(next), F_OK) != 0, "in force: it takes its "
 	    "place");
@@ -595,7 +595,7 @@ test_new_secret(void)
 
 	agreed->mark = secrets_mark("fourth");
 	agreed->index = 10;
-	secrets_follow(&agent);
+	secrets_follow(&agent.membership.secrets);
 	ok(says_missing(), "changed while this node was away: it is missing");
 	secrets_from("n1", "second");
 	ok(says_missing(), "the old one does not help");

@@ -98,9 +98,7 @@ agent_turn(struct agent *agent)
 		fence_renew(&agent->lease);
 		links_follow_currency(agent);
 		links_drop_strangers(agent);
-		certificate_turn(agent);
-		join_follow_invitations(agent);
-		address_turn(agent);
+		membership_beat(&agent->membership);
 		if (agent->local.link_count + 1 <
 			agent->local.state.member_count &&
 		    monotime_diff_ms(agent->local.now, agent->targets_set) >
@@ -108,7 +106,7 @@ agent_turn(struct agent *agent)
 			agent_set_targets(agent);
 	}
 	standing_turn(agent);
-	secrets_turn(agent);
+	secrets_turn(&agent->membership.secrets);
 	say_silence(agent);
 	/* say */
 	if (beat || agent->say_at_once) {
@@ -235,10 +233,8 @@ on_down(void *arg, const char *node, const char *reason)
 {
 	struct agent *agent = arg;
 	struct agent_link *link = links_find(agent, node);
-	struct guest *guest = join_guest(agent, node);
 
-	if (guest != NULL)
-		memset(guest, 0, sizeof(*guest));
+	guests_down(&agent->membership.guests, node);
 	log_info("link", "%s is disconnected: %s", node, reason);
 	if (link != NULL)
 		*link = agent->local.links[--agent->local.link_count];
@@ -284,7 +280,8 @@ on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 
 	agent->local.now = monotime_now();
 	/* Until it is a member it has one thing to say: see control_join(). */
-	if (link == NULL && join_guest(agent, node) != NULL &&
+	if (link == NULL &&
+	    guests_find(&agent->membership.guests, node) != NULL &&
 	    type != FRAME_CONTROL)
 		return;
 	switch (type) {
@@ -328,12 +325,13 @@ agent_open_links(struct agent *agent, char *errmsg)
 
 	if (agent->local.peers != NULL)
 		return 0;
-	secrets_look(agent);
-	if (certificate_open(agent, errmsg) != 0)
+	secrets_look(&agent->membership.secrets);
+	if (certificate_open(&agent->membership.certificate, errmsg) != 0)
 		return -1;
 	links_make_hello(agent, &hello);
-	agent->local.peers = peers_start(agent->local.loop, agent->ssl,
-	    agent->local.conf.listen, &hello, &callbacks, agent, errmsg);
+	agent->local.peers =
+	    peers_start(agent->local.loop, agent->membership.certificate.ssl,
+		agent->local.conf.listen, &hello, &callbacks, agent, errmsg);
 	if (agent->local.peers == NULL)
 		return -1;
 	agent_set_targets(agent);
@@ -380,7 +378,7 @@ raft_applied(void *arg, const struct raft_entry *entry, uint64_t index,
 	}
 	fence_applied(&agent->lease);
 	/* Whoever got the token may be here already. */
-	join_follow_invitations(agent);
+	guests_follow(&agent->membership.guests);
 	agent_set_targets(agent);
 	local_ask_turn(&agent->local, TURN_REPORT);
 }
@@ -579,6 +577,34 @@ probe_done(void *arg)
 }
 
 static void
+ask_node(void *arg, const char *node, const char *cmd, json_t *args,
+    node_answer_fn *answer, void *answer_arg)
+{
+	struct agent *agent = arg;
+
+	control_ask_node(agent->control, node, cmd, args, answer, answer_arg);
+}
+
+static void
+founded(void *arg)
+{
+	char errmsg[ERRMSG_MAX];
+
+	if (agent_open_links(arg, errmsg) != 0)
+		log_error("init", "%s", errmsg);
+	/* With a certificate there may have been links before. */
+	agent_set_targets(arg);
+}
+
+static void
+end_at(void *arg, monotime_t when)
+{
+	struct agent *agent = arg;
+
+	agent->stop_at = when;
+}
+
+static void
 wire_parts(struct agent *agent, uv_loop_t *loop)
 {
 	host_world_init(&agent->host, loop);
@@ -590,6 +616,12 @@ wire_parts(struct agent *agent, uv_loop_t *loop)
 	agent->server.lease = &agent->lease;
 	agent->lease.server = &agent->server;
 	agent->local.loop = loop;
+	membership_init(&agent->membership, &agent->server,
+	    &agent->coordinator);
+	agent->membership.asker = (struct node_asker){ ask_node, agent };
+	agent->membership.bootstrap.founded = founded;
+	agent->membership.bootstrap.end_at = end_at;
+	agent->membership.bootstrap.arg = agent;
 }
 
 int
@@ -617,7 +649,7 @@ agent_start(struct agent *agent, const struct conf *conf, uv_loop_t *loop,
 		return -1;
 	disks_init(&agent->server.disks, &agent->local, &agent->server.pg);
 	agent->server.execute = execute_new(&agent->server);
-	found_resume(agent);
+	found_resume(&agent->membership.bootstrap);
 	agent->control = control_start(agent, errmsg);
 	if (agent->control == NULL)
 		return -1;

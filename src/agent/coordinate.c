@@ -118,14 +118,14 @@ coordinate(struct agent *agent)
 	    agent->local.now);
 	coordinator_keep_time(&agent->coordinator);
 	if (!raftio_is_leader(agent->local.raftio))
-		clone_worker_retire(agent);
+		clone_worker_retire(&agent->membership.clones);
 	if (!raftio_is_leader(agent->local.raftio) || agent->local.stopping)
 		return;
 	join_welcome_members(agent);
 	/* "I am leader" is no permission: a majority must have answered. */
 	if (!raftio_may_decide(agent->local.raftio))
 		return;
-	clone_worker_turn(agent);
+	clone_worker_turn(&agent->membership.clones);
 	if (!may_propose(agent))
 		return;
 	if (agent->view_applied != agent->local.state.applied) {

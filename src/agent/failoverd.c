@@ -303,8 +303,8 @@ main(int argc, char **argv)
 		return EXIT_BAD_CONFIG;
 	find_program("failover-guard", agent.server.guard_program,
 	    sizeof(agent.server.guard_program));
-	find_program("failover-provision", agent.provision_program,
-	    sizeof(agent.provision_program));
+	find_program("failover-provision", agent.membership.provision_program,
+	    sizeof(agent.membership.provision_program));
 	find_program("failover-copy", agent.server.copy_program,
 	    sizeof(agent.server.copy_program));
 	(void)cgroup_enter();

@@ -95,8 +95,8 @@ say_report(struct agent *agent, struct report *report)
 	report->applied_index = agent->local.state.applied;
 	report->leaving = agent->local.leaving;
 	pooler_fill_report(agent, report);
-	secrets_fill_report(agent, report);
-	certificate_fill_report(agent, report);
+	secrets_fill_report(&agent->membership.secrets, report);
+	certificate_fill_report(&agent->membership.certificate, report);
 	report->promise = raftio_kept_promise(agent->local.raftio);
 	if (agent->local.conf.has_postgresql)
 		fill_guard(agent, report);

@@ -275,7 +275,8 @@ static void
 check_only(struct request *r, const struct job *job, clone_done_fn *done)
 {
 	r->pending++;
-	if (clone_worker_check(r->agent, job, say_finding, done, r) == 0)
+	if (clone_worker_check(
+		&r->agent->membership.clones, job, say_finding, done, r) == 0)
 		return;
 	(void)request_release(r);
 	request_result(r, EXIT_REFUSED, "another new node is being looked at "

@@ -162,13 +162,14 @@ watch_init(struct request *r)
 		r->waiting = NULL;
 		snprintf(text, sizeof(text), "the cluster is founded and its "
 		    "primary accepts writes");
-		if (!monotime_is_never(r->agent->adopt_stopped))
+		if (!monotime_is_never(
+			r->agent->membership.bootstrap.adopt_stopped))
 			snprintf(text + strlen(text),
 			    sizeof(text) - strlen(text),
 			    "; service was interrupted for "
 			    "%.1f s",
-			    (double)monotime_diff_ms(
-				r->agent->local.now, r->agent->adopt_stopped) /
+			    (double)monotime_diff_ms(r->agent->local.now,
+				r->agent->membership.bootstrap.adopt_stopped) /
 				1000);
 		if (request_text_arg(r, "from_backup")[0] != '\0')
 			snprintf(text + strlen(text), sizeof(text) -
@@ -252,9 +253,10 @@ cmd_init(struct request *r)
 		return;
 	}
 	r->pending++;
-	found_cluster(r->agent, &settings, request_flag_arg(r, "adopt"),
-	    until, request_flag_arg(r, "external_ca"),
-	    request_flag_arg(r, "dry_run"), founded, r);
+	found_cluster(&r->agent->membership.bootstrap, &settings,
+	    request_flag_arg(r, "adopt"), until,
+	    request_flag_arg(r, "external_ca"), request_flag_arg(r, "dry_run"),
+	    founded, r);
 }
 
 /* ---- looking ---- */
@@ -855,7 +857,7 @@ control_dispatch(struct request *r, json_t *line)
 	}
 	/* Whoever is no member yet may ask to be one, and nothing else. */
 	if (strcmp(cmd, "join") != 0 && r->remote_node[0] != '\0' &&
-	    join_guest(r->agent, r->remote_node) != NULL) {
+	    guests_find(&r->agent->membership.guests, r->remote_node) != NULL) {
 		request_result(r, EXIT_NOT_PERMITTED, "a token is good for "
 		    "joining alone", NULL, NULL);
 		return;

@@ -19,74 +19,6 @@
 #include "tls.h"
 #include "token.h"
 
-/* ---- guests: links of those who were invited ---- */
-
-struct guest *
-join_guest(struct agent *agent, const char *node)
-{
-	unsigned i;
-
-	for (i = 0; i < GUESTS_MAX; i++)
-		if (agent->guests[i].node[0] != '\0' &&
-		    strcmp(agent->guests[i].node, node) == 0)
-			return &agent->guests[i];
-	return NULL;
-}
-
-bool
-join_accepts_guest(const struct agent *agent, const struct peer_hello *hello,
-    char *errmsg)
-{
-	if (state_invitation(&agent->local.state, hello->node, hello->key_hash,
-	    clock_wall_us()) != NULL)
-		return true;
-	snprintf(errmsg, ERRMSG_MAX, "the token for \"%s\" was used, or is "
-	    "older than an hour", hello->node);
-	return false;
-}
-
-void
-join_guest_up(struct agent *agent, const struct peer_hello *hello)
-{
-	struct guest *guest = join_guest(agent, hello->node);
-	unsigned i;
-
-	for (i = 0; guest == NULL && i < GUESTS_MAX; i++)
-		if (agent->guests[i].node[0] == '\0')
-			guest = &agent->guests[i];
-	/* Whoever is not known as a guest would be heard as a member. */
-	if (guest == NULL) {
-		peers_drop(agent->local.peers, hello->node,
-		    "too many hosts are "
-		    "connected with a token; try again in a moment");
-		return;
-	}
-	memcpy(guest->node, hello->node, sizeof(guest->node));
-	memcpy(guest->key_hash, hello->key_hash, KEY_HASH_LEN);
-	log_info("link", "%s is connected, with a token", hello->node);
-}
-
-void
-join_follow_invitations(struct agent *agent)
-{
-	uint8_t keys[GUESTS_MAX][KEY_HASH_LEN];
-	int64_t now_us = clock_wall_us();
-	unsigned i, count = 0;
-
-	if (agent->ssl == NULL)
-		return;
-	for (i = 0; i < INVITATIONS_MAX && count < GUESTS_MAX; i++) {
-		const struct invitation *invitation =
-		    &agent->local.state.invitations[i];
-
-		if (invitation->name[0] != '\0' &&
-		    invitation->until_us > now_us)
-			memcpy(keys[count++], invitation->key_hash,
-			    KEY_HASH_LEN);
-	}
-	tls_set_guests(agent->ssl, keys, count);
-}
-
 /* ---- invite ---- */
 
 struct inviting {
@@ -219,10 +151,7 @@ control_invite(struct request *r)
 static const struct invitation *
 invitation_of(struct request *r)
 {
-	const struct guest *guest = join_guest(r->agent, r->remote_node);
-
-	return guest == NULL ? NULL : state_invitation(&r->agent->local.state,
-	    guest->node, guest->key_hash, clock_wall_us());
+	return guests_invitation(&r->agent->membership.guests, r->remote_node);
 }
 
 /* What the new host is compared with before anything is put there. */
@@ -247,9 +176,12 @@ tell_facts(void *arg, const json_t *facts)
 	}
 	job.witness = invitation->witness;
 	memcpy(job.name, invitation->name, sizeof(job.name));
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s,s:o,s:o}",
-	    "ca", ca, "conf", clone_worker_conf(r->agent, &job, NULL),
-	    "facts", clone_worker_facts(r->agent, &job, NULL, facts)));
+	request_result(r, EXIT_DONE, "", NULL,
+	    json_pack("{s:s,s:o,s:o}", "ca", ca, "conf",
+		clone_worker_conf(&r->agent->membership.clones, &job, NULL),
+		"facts",
+		clone_worker_facts(
+		    &r->agent->membership.clones, &job, NULL, facts)));
 }
 
 static void
@@ -326,8 +258,9 @@ begin(struct request *r, const struct invitation *invitation)
 	struct command command;
 	char *args;
 
-	if (certificate_sign(r->agent, invitation->name, request_text_arg(r,
-	    "csr"), cert, r->key_hash, errmsg) != 0) {
+	if (certificate_sign(&r->agent->membership.certificate,
+		invitation->name, request_text_arg(r, "csr"), cert, r->key_hash,
+		errmsg) != 0) {
 		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
 		return;
 	}
@@ -370,7 +303,8 @@ control_join(struct request *r)
 		if (invitation->witness)
 			tell_facts(r, NULL);
 		else
-			clone_facts_ask(r->agent, tell_facts, r);
+			clone_facts_ask(&r->agent->server,
+			    &r->agent->membership.asker, tell_facts, r);
 	} else if (conf_split_address(request_text_arg(r, "advertise"),
 	    "7432", host, sizeof(host), port, sizeof(port), errmsg) != 0 ||
 	    (!invitation->witness && conf_split_address(request_text_arg(r,

@@ -181,7 +181,8 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark)
 	const struct secret *secret = &r->agent->local.state.secrets[kind];
 	char text[ERRMSG_MAX];
 
-	if (secret->mark == mark && r->agent->secrets_seen >= secret->index) {
+	if (secret->mark == mark &&
+	    r->agent->membership.secrets.seen >= secret->index) {
 		if (kind == SECRET_PASSWORD && !is_taken(r))
 			return;
 		snprintf(text, sizeof(text), "the new %s is in force",
@@ -344,8 +345,8 @@ make_run(uv_work_t *req)
 
 	m->result = make_secret(m);
 	if (m->result == 0)
-		m->result = secrets_write(m->agent, &m->secret, true,
-		    m->errmsg);
+		m->result = secrets_write(
+		    &m->agent->membership.secrets, &m->secret, true, m->errmsg);
 }
 
 static void
@@ -356,9 +357,10 @@ offered(void *arg, bool effect, const char *why)
 	json_int_t kind = json_integer_value(json_object_get(rotation,
 	    "kind"));
 
-	r->agent->secret_made[kind] = false;
+	r->agent->membership.secrets.made[kind] = false;
 	if (!effect)
-		secrets_remove_next(r->agent, (unsigned)kind);
+		secrets_remove_next(
+		    &r->agent->membership.secrets, (unsigned)kind);
 	if (request_release(r))
 		return;
 	if (effect)
@@ -379,8 +381,8 @@ make_done(uv_work_t *req, int status)
 
 	agent->local.now = monotime_now();
 	if (status != 0 || m->result != 0) {
-		agent->secret_made[kind] = false;
-		secrets_remove_next(agent, kind);
+		agent->membership.secrets.made[kind] = false;
+		secrets_remove_next(&agent->membership.secrets, kind);
 		if (!request_release(r))
 			request_result(r, EXIT_REFUSED, status != 0 ?
 			    "no worker could be started" : m->errmsg, NULL,
@@ -409,10 +411,14 @@ rotate_secret(struct request *r, unsigned kind)
 	struct making *m;
 	char text[ERRMSG_MAX];
 
-	if (agent->secret_made[kind] || agent->secrets_missing) {
-		snprintf(text, sizeof(text), agent->secret_made[kind] ?
-		    "a new %s is being made already" : "the coordinator has "
-		    "not got the present %s itself yet", secret_text(kind));
+	if (agent->membership.secrets.made[kind] ||
+	    agent->membership.secrets.missing) {
+		snprintf(text, sizeof(text),
+		    agent->membership.secrets.made[kind] ?
+			"a new %s is being made already" :
+			"the coordinator has "
+			"not got the present %s itself yet",
+		    secret_text(kind));
 		request_result(r, EXIT_REFUSED, text, "Try again in a "
 		    "moment.", NULL);
 		return;
@@ -426,10 +432,10 @@ rotate_secret(struct request *r, unsigned kind)
 	m->r = r;
 	m->agent = agent;
 	m->secret.kind = (uint8_t)kind;
-	memcpy(m->provision_program, agent->provision_program,
+	memcpy(m->provision_program, agent->membership.provision_program,
 	    sizeof(m->provision_program));
 	r->pending++;
-	agent->secret_made[kind] = true;
+	agent->membership.secrets.made[kind] = true;
 	if (uv_queue_work(agent->local.loop, &m->req, make_run, make_done) != 0)
 		make_done(&m->req, UV_ENOMEM);
 }
@@ -551,8 +557,11 @@ bring_certificate(struct request *r)
 		return;
 	snprintf(hint, sizeof(hint), "failoverctl rotate certificate %s "
 	    "prints what your CA has to sign.", node);
-	if (cert[0] != '\0' ? certificate_bring(r->agent, cert, text) != 0 :
-	    certificate_request(r->agent, csr, text) != 0) {
+	if (cert[0] != '\0' ?
+		certificate_bring(
+		    &r->agent->membership.certificate, cert, text) != 0 :
+		certificate_request(
+		    &r->agent->membership.certificate, csr, text) != 0) {
 		request_result(r, EXIT_REFUSED, text, cert[0] != '\0' ? hint :
 		    NULL, NULL);
 		return;
@@ -621,6 +630,6 @@ control_secrets(struct request *r)
 		    NULL);
 		return;
 	}
-	secrets_send(r->agent, member);
+	secrets_send(&r->agent->membership.secrets, member);
 	request_result(r, EXIT_DONE, "", NULL, NULL);
 }

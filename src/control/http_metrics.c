@@ -55,11 +55,11 @@ put_identity(FILE *out, const struct agent *agent)
 	    FAILOVERD_VERSION);
 	gauge(out, "start_time_seconds", "Since when the agent has been "
 	    "running, unix time", (double)agent->local.start_us / 1e6);
-	if (agent->certificate.ends_s != 0)
+	if (agent->membership.certificate.ends_s != 0)
 		gauge(out, "certificate_expiry_time_seconds", "When the "
 		    "certificate of this node expires, unix time; it is "
 		    "renewed at two thirds of its life",
-		    (double)agent->certificate.ends_s);
+		    (double)agent->membership.certificate.ends_s);
 	if (reign == NULL)
 		return;
 	gauge(out, "epoch", "Number of the present primary's reign",

@@ -877,7 +877,9 @@ warn_of_secrets(struct status *s)
 	char command[64];
 	unsigned i;
 
-	for (i = 0; i < SECRET_COUNT && s->agent->next_missing; i++) {
+	for (i = 0;
+	     i < SECRET_COUNT && s->agent->membership.secrets.next_missing;
+	     i++) {
 		if (secrets[i].next == 0)
 			continue;
 		snprintf(command, sizeof(command), "failoverctl rotate %s",

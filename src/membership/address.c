@@ -5,14 +5,13 @@
  * it says so itself, and the coordinator has it agreed.  Nobody can say it for
  * somebody else.
  */
+#include "address.h"
+
 #include <stdio.h>
 #include <string.h>
 
-#include "agent.h"
 #include "control.h"
-#include "control_internal.h"
 #include "log.h"
-#include "origins.h"
 
 #define AGAIN_MS	3000
 
@@ -30,8 +29,8 @@ is_same(const char *a, const char *b, const char *default_port)
 	    port[1]) == 0;
 }
 
-static void
-propose(struct agent *agent, const struct member *member,
+void
+address_propose(struct local *local, const struct member *member,
     const char *address, const char *pg_address, raftio_done_fn *done,
     void *arg)
 {
@@ -48,7 +47,7 @@ propose(struct agent *agent, const struct member *member,
 	snprintf(command.why, sizeof(command.why), "%s is reached at %.80s"
 	    "%s%.80s from now on", member->name, address,
 	    pg_address[0] != '\0' ? ", its PostgreSQL at " : "", pg_address);
-	raftio_propose(agent->local.raftio, &command, done, arg);
+	raftio_propose(local->raftio, &command, done, arg);
 }
 
 static void
@@ -63,46 +62,35 @@ told(void *arg, json_t *line)
 }
 
 void
-address_turn(struct agent *agent)
+address_turn(struct own_address *own)
 {
-	const struct member *self = state_member(&agent->local.state,
-	    local_self(&agent->local));
-	const char *coordinator = local_member_name(&agent->local,
-	    local_coordinator(&agent->local));
-	const char *pg = agent->local.conf.has_postgresql ?
-	    agent->local.conf.pg_advertise : "";
+	const struct member *self = state_member(&own->local->state,
+	    local_self(own->local));
+	const char *coordinator = local_member_name(own->local,
+	    local_coordinator(own->local));
+	const char *pg = own->local->conf.has_postgresql ?
+	    own->local->conf.pg_advertise : "";
 
-	origins_turn(agent);
-	if (self == NULL || agent->local.removed || coordinator == NULL ||
-	    local_is_behind(&agent->local) || (is_same(self->address,
-	    agent->local.conf.advertise, "7432") && (pg[0] == '\0' ||
+	if (self == NULL || own->local->removed || coordinator == NULL ||
+	    local_is_behind(own->local) || (is_same(self->address,
+	    own->local->conf.advertise, "7432") && (pg[0] == '\0' ||
 	    is_same(self->pg_address, pg, "5432"))))
 		return;
-	if (!monotime_is_never(agent->address_said) && monotime_diff_ms(
-	    agent->local.now, agent->address_said) < AGAIN_MS)
+	if (!monotime_is_never(own->said) && monotime_diff_ms(
+	    own->local->now, own->said) < AGAIN_MS)
 		return;
-	agent->address_said = agent->local.now;
-	if (local_coordinator(&agent->local) != self->id)
-		control_ask_node(agent->control, coordinator, "address",
+	own->said = own->local->now;
+	if (local_coordinator(own->local) != self->id)
+		node_ask(own->asker, coordinator, "address",
 		    json_pack("{s:s,s:s}", "address",
-			agent->local.conf.advertise, "pg_address", pg),
+			own->local->conf.advertise, "pg_address", pg),
 		    told, NULL);
-	else if (raftio_may_decide(agent->local.raftio))
-		propose(
-		    agent, self, agent->local.conf.advertise, pg, NULL, NULL);
+	else if (raftio_may_decide(own->local->raftio))
+		address_propose(own->local, self, own->local->conf.advertise,
+		    pg, NULL, NULL);
 }
 
 /* ---- the coordinator's half ---- */
-
-static void
-taken(void *arg, bool effect, const char *why)
-{
-	struct request *r = arg;
-
-	if (!request_release(r))
-		request_result(r, effect ? EXIT_DONE : EXIT_REFUSED,
-		    effect ? "" : why, NULL, NULL);
-}
 
 /* Whose it is already, or NULL: two members at one place are a mistake. */
 static const struct member *
@@ -122,32 +110,24 @@ holder_of(const struct state *state, const struct member *but,
 	return NULL;
 }
 
-void
-control_address(struct request *r)
+const struct member *
+address_judge(const struct state *state, const char *node, const char *address,
+    const char *pg_address, char *errmsg)
 {
-	const struct state *state = &r->agent->local.state;
-	const char *address = request_text_arg(r, "address");
-	const char *pg_address = request_text_arg(r, "pg_address");
-	const struct member *member = state_member_named(state,
-	    r->remote_node), *other;
-	char host[ADDRESS_MAX_LEN + 1], port[16], text[ERRMSG_MAX];
+	const struct member *member = state_member_named(state, node), *other;
+	char host[ADDRESS_MAX_LEN + 1], port[16];
 
 	if (member == NULL || conf_split_address(address, "7432", host,
-	    sizeof(host), port, sizeof(port), text) != 0 ||
+	    sizeof(host), port, sizeof(port), errmsg) != 0 ||
 	    member->has_data != (pg_address[0] != '\0') ||
 	    (member->has_data && conf_split_address(pg_address, "5432", host,
-	    sizeof(host), port, sizeof(port), text) != 0)) {
-		request_result(r, EXIT_REFUSED, "that is no address of a "
-		    "member", NULL, NULL);
-		return;
+	    sizeof(host), port, sizeof(port), errmsg) != 0)) {
+		snprintf(errmsg, ERRMSG_MAX, "that is no address of a member");
+		return NULL;
 	}
 	other = holder_of(state, member, address, pg_address);
-	if (other != NULL) {
-		snprintf(text, sizeof(text), "%s is reached there",
-		    other->name);
-		request_result(r, EXIT_REFUSED, text, NULL, NULL);
-		return;
-	}
-	r->pending++;
-	propose(r->agent, member, address, pg_address, taken, r);
+	if (other == NULL)
+		return member;
+	snprintf(errmsg, ERRMSG_MAX, "%s is reached there", other->name);
+	return NULL;
 }

@@ -4,6 +4,8 @@
  * PKI, secrets, data directory, in a worker; then the first entry of the log.
  * What was made is removed again when any of it fails.
  */
+#include "bootstrap.h"
+
 #include <errno.h>
 #include <ftw.h>
 #include <openssl/rand.h>
@@ -15,12 +17,11 @@
 #include <unistd.h>
 
 #include "adopt.h"
-#include "agent.h"
+#include "bootstrap_backup.h"
 #include "certificate.h"
 #include "child.h"
 #include "fail.h"
-#include "bootstrap.h"
-#include "bootstrap_backup.h"
+#include "file.h"
 #include "log.h"
 #include "look.h"
 #include "postgres_alone.h"
@@ -30,7 +31,7 @@
 
 struct found {
 	uv_work_t req;
-	struct agent *agent;
+	struct bootstrap *bootstrap;
 	struct postgres pg;
 	struct conf conf;
 	bool adopt, made_data, dry_run;
@@ -43,7 +44,6 @@ struct found {
 	char until[RECOVER_MAX + 1];	/* from a backup; "" = not */
 	struct postgres_control control;
 	uint8_t key_hash[KEY_HASH_LEN];
-	char provision_program[CONF_PATH_MAX];
 	int result;
 	struct look look;
 	char errmsg[ERRMSG_MAX], hint[ERRMSG_MAX];
@@ -57,7 +57,7 @@ make_directory(const struct found *f, const char *name, char *errmsg)
 {
 	char path[CONF_PATH_MAX + 64];
 
-	conf_state_path(&f->agent->local.conf, path, sizeof(path), name);
+	conf_state_path(&f->conf, path, sizeof(path), name);
 	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
 		snprintf(errmsg, ERRMSG_MAX, "could not create directory "
 		    "\"%s\": %s", path, strerror(errno));
@@ -73,15 +73,11 @@ make_pki(struct found *f)
 	char key[CONF_PATH_MAX + 64], cert[CONF_PATH_MAX + 64];
 	char csr[PEM_MAX], pem[PEM_MAX], own_ca[CONF_PATH_MAX + 64];
 
-	conf_state_path(
-	    &f->agent->local.conf, own_ca, sizeof(own_ca), "secrets/ca.crt");
-	conf_state_path(
-	    &f->agent->local.conf, ca_key, sizeof(ca_key), "secrets/ca.key");
-	conf_state_path(&f->agent->local.conf, ca, sizeof(ca), "tls/ca.crt");
-	conf_state_path(
-	    &f->agent->local.conf, key, sizeof(key), "tls/node.key");
-	conf_state_path(
-	    &f->agent->local.conf, cert, sizeof(cert), "tls/node.crt");
+	conf_state_path(&f->conf, own_ca, sizeof(own_ca), "secrets/ca.crt");
+	conf_state_path(&f->conf, ca_key, sizeof(ca_key), "secrets/ca.key");
+	conf_state_path(&f->conf, ca, sizeof(ca), "tls/ca.crt");
+	conf_state_path(&f->conf, key, sizeof(key), "tls/node.key");
+	conf_state_path(&f->conf, cert, sizeof(cert), "tls/node.crt");
 	if (tls_make_ca(f->conf.cluster, ca_key, own_ca, f->errmsg) != 0 ||
 	    file_read_text(own_ca, pem, sizeof(pem), f->errmsg) != 0 ||
 	    file_write_text(ca, pem, f->errmsg) != 0 ||
@@ -99,8 +95,7 @@ ask_for_certificate(struct found *f, const char *key, const char *cert,
 {
 	char csr_file[CONF_PATH_MAX + 64], csr[PEM_MAX];
 
-	conf_state_path(
-	    &f->agent->local.conf, csr_file, sizeof(csr_file), "tls/node.csr");
+	conf_state_path(&f->conf, csr_file, sizeof(csr_file), "tls/node.csr");
 	if ((access(key, F_OK) == 0 ? tls_repeat_request(f->conf.node, key,
 	    csr, f->errmsg) : tls_make_request(f->conf.node, key, csr,
 	    f->errmsg)) != 0 || file_write_text(csr_file, csr, f->errmsg) != 0)
@@ -124,15 +119,11 @@ take_pki(struct found *f)
 	char errmsg[ERRMSG_MAX];
 	SSL_CTX *ctx;
 
-	conf_state_path(&f->agent->local.conf, ca, sizeof(ca), "tls/ca.crt");
-	conf_state_path(
-	    &f->agent->local.conf, key, sizeof(key), "tls/node.key");
-	conf_state_path(
-	    &f->agent->local.conf, cert, sizeof(cert), "tls/node.crt");
-	conf_state_path(
-	    &f->agent->local.conf, own_ca, sizeof(own_ca), "secrets/ca.crt");
-	conf_state_path(
-	    &f->agent->local.conf, ca_key, sizeof(ca_key), "secrets/ca.key");
+	conf_state_path(&f->conf, ca, sizeof(ca), "tls/ca.crt");
+	conf_state_path(&f->conf, key, sizeof(key), "tls/node.key");
+	conf_state_path(&f->conf, cert, sizeof(cert), "tls/node.crt");
+	conf_state_path(&f->conf, own_ca, sizeof(own_ca), "secrets/ca.crt");
+	conf_state_path(&f->conf, ca_key, sizeof(ca_key), "secrets/ca.key");
 	if (access(key, F_OK) != 0 || access(cert, F_OK) != 0 ||
 	    access(ca, F_OK) != 0)
 		return ask_for_certificate(f, key, cert, ca);
@@ -162,16 +153,15 @@ make_secrets(struct found *f)
 		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
 	};
 
-	conf_state_path(&f->agent->local.conf, path, sizeof(path),
+	conf_state_path(&f->conf, path, sizeof(path),
 	    "secrets/replication_password");
 	if (tls_random_secret(secret, f->errmsg) != 0 ||
 	    file_write_text(path, secret, f->errmsg) != 0)
 		return -1;
 	explicit_bzero(secret, sizeof(secret));
-	conf_state_path(
-	    &f->agent->local.conf, path, sizeof(path), "secrets/ssh_key");
+	conf_state_path(&f->conf, path, sizeof(path), "secrets/ssh_key");
 	snprintf(comment, sizeof(comment), "failoverd:%s", f->conf.cluster);
-	argv[0] = f->provision_program;
+	argv[0] = f->bootstrap->provision_program;
 	argv[1] = "--make-key";
 	argv[2] = path;
 	argv[3] = comment;
@@ -255,8 +245,7 @@ look(struct found *f)
 	char path[CONF_PATH_MAX + 64], hint[CONF_PATH_MAX + 128];
 	char errmsg[ERRMSG_MAX];
 
-	conf_state_path(
-	    &f->agent->local.conf, path, sizeof(path), "tls/node.crt");
+	conf_state_path(&f->conf, path, sizeof(path), "tls/node.crt");
 	if (access(path, F_OK) == 0 && !f->external_ca) {
 		snprintf(hint, sizeof(hint), "If that cluster is given up, "
 		    "move what is in \"%.300s\" aside.", f->conf.state_dir);
@@ -350,8 +339,7 @@ undo(struct found *f)
 	size_t i, len = strlen(f->errmsg);
 
 	for (i = f->brought ? 1 : 0; i < sizeof(made) / sizeof(made[0]); i++) {
-		conf_state_path(
-		    &f->agent->local.conf, path, sizeof(path), made[i]);
+		conf_state_path(&f->conf, path, sizeof(path), made[i]);
 		nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
 	}
 	/* An adoption that failed leaves what was there: a running server. */
@@ -478,7 +466,7 @@ answer(struct found *f)
 	else
 		f->done(f->arg, f->asked ? 4 : 3, f->text[0] != '\0' ?
 		    f->text : f->errmsg, f->hint);
-	local_ask_turn(&f->agent->local, TURN_NEWS);
+	local_ask_turn(f->bootstrap->local, TURN_NEWS);
 	free(f);
 }
 
@@ -499,29 +487,26 @@ undone(uv_work_t *req, int status)
 static int
 begin_log(struct found *f)
 {
-	struct agent *agent = f->agent;
+	struct bootstrap *bootstrap = f->bootstrap;
 	struct store_identity identity;
 	struct command *command = malloc(sizeof(*command));
 	int result;
 
 	if (command == NULL)
 		return fail(f->errmsg, "out of memory");
-	agent->server.pg = f->pg;
+	bootstrap->server->pg = f->pg;
 	/* Of one that nobody has used nobody misses anything. */
 	if (!f->packaged)
-		agent->adopt_stopped = f->stopped_at;
-	guarded_forget_control(&agent->server);
-	postgres_take_environment(&agent->server.pg);
+		bootstrap->adopt_stopped = f->stopped_at;
+	guarded_forget_control(bootstrap->server);
+	postgres_take_environment(&bootstrap->server->pg);
 	fill_bootstrap(f, command, &identity);
-	result = raftio_bootstrap(agent->local.raftio, &identity, command,
+	result = raftio_bootstrap(bootstrap->local->raftio, &identity, command,
 	    f->errmsg);
 	free(command);
 	if (result != 0)
 		return -1;
-	if (agent_open_links(agent, f->errmsg) != 0)
-		log_error("init", "%s", f->errmsg);
-	/* With a certificate there may have been links before. */
-	agent_set_targets(agent);
+	bootstrap->founded(bootstrap->arg);
 	return 0;
 }
 
@@ -546,29 +531,29 @@ found_done(uv_work_t *req, int status)
 		f->result = -1;
 	if (f->result == 0 && !f->dry_run && begin_log(f) != 0) {
 		f->result = -1;
-		if (uv_queue_work(f->agent->local.loop, &f->req, undo_run,
+		if (uv_queue_work(f->bootstrap->local->loop, &f->req, undo_run,
 		    undone) == 0)
 			return;
 	}
 	/* Until it serves its clients it may still be given back. */
-	if (f->result != 0 || f->dry_run || !found_watch(f->agent,
+	if (f->result != 0 || f->dry_run || !found_watch(f->bootstrap,
 	    adoption_ended, f))
 		answer(f);
 }
 
 void
-found_cluster(struct agent *agent, const struct settings *settings,
+found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
     bool adopt, const char *until, bool external_ca, bool dry_run,
     found_done_fn *done, void *arg)
 {
 	struct found *f;
 
-	if (local_self(&agent->local) != 0) {
+	if (local_self(bootstrap->local) != 0) {
 		done(arg, 3, "this node is a member of a cluster already",
 		    "");
 		return;
 	}
-	if (!agent->local.conf.has_postgresql) {
+	if (!bootstrap->local->conf.has_postgresql) {
 		done(arg, 3, "failoverd.conf has no postgresql section: the "
 		    "first node of a cluster holds the database", "");
 		return;
@@ -576,21 +561,19 @@ found_cluster(struct agent *agent, const struct settings *settings,
 	f = calloc(1, sizeof(*f));
 	if (f == NULL)
 		return;
-	f->agent = agent;
-	f->pg = agent->server.pg;
-	f->conf = agent->local.conf;
+	f->bootstrap = bootstrap;
+	f->pg = bootstrap->server->pg;
+	f->conf = bootstrap->local->conf;
 	f->adopt = adopt;
 	snprintf(f->until, sizeof(f->until), "%s", until);
 	f->dry_run = dry_run;
 	f->external_ca = external_ca;
 	f->settings = *settings;
-	memcpy(f->provision_program, agent->provision_program,
-	    sizeof(f->provision_program));
 	f->done = done;
 	f->arg = arg;
 	f->req.data = f;
-	if (uv_queue_work(agent->local.loop, &f->req, found_run, found_done) !=
-	    0) {
+	if (uv_queue_work(
+		bootstrap->local->loop, &f->req, found_run, found_done) != 0) {
 		done(arg, 4, "no worker could be started", "");
 		free(f);
 	}

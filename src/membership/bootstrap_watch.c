@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #include "adopt.h"
-#include "agent.h"
 #include "certificate.h"
 #include "execute.h"
 #include "log.h"
@@ -31,7 +30,7 @@
 #define GIVEN_UP	"given-up"
 
 struct found_watch {
-	struct agent *agent;
+	struct bootstrap *bootstrap;
 	struct postgres pg;
 	uv_timer_t timer;
 	uv_work_t req;
@@ -54,7 +53,7 @@ static void
 end(struct found_watch *watch, const char *text)
 {
 	watch->ended(watch->arg, text);
-	local_ask_turn(&watch->agent->local, TURN_NEWS);
+	local_ask_turn(watch->bootstrap->local, TURN_NEWS);
 	uv_close((uv_handle_t *)&watch->timer, closed);
 }
 
@@ -82,7 +81,7 @@ undo_run(uv_work_t *req)
 	char errmsg[ERRMSG_MAX];
 
 	(void)adopt_undo(&watch->pg, watch->said);
-	if (found_give_up(&watch->agent->local.conf, errmsg) != 0)
+	if (found_give_up(&watch->bootstrap->local->conf, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 }
 
@@ -90,14 +89,15 @@ static void
 undone(uv_work_t *req, int status)
 {
 	struct found_watch *watch = req->data;
-	struct agent *agent = watch->agent;
+	struct bootstrap *bootstrap = watch->bootstrap;
 	char text[2 * ERRMSG_MAX];
 
 	(void)status;
 	snprintf(text, sizeof(text), "the adoption was taken back: %s; %s",
 	    watch->why, watch->said);
-	agent->local.now = monotime_now();
-	agent->stop_at = monotime_add_ms(agent->local.now, GOODBYE_MS);
+	bootstrap->local->now = monotime_now();
+	bootstrap->end_at(
+	    bootstrap->arg, monotime_add_ms(bootstrap->local->now, GOODBYE_MS));
 	end(watch, text);
 }
 
@@ -105,7 +105,7 @@ undone(uv_work_t *req, int status)
 static const char *
 judge(struct found_watch *watch, const struct report *report)
 {
-	bool running = guarded_is_running(&watch->agent->server);
+	bool running = guarded_is_running(watch->bootstrap->server);
 	monotime_t now = monotime_now();
 
 	watch->falls += watch->running && !running;
@@ -124,15 +124,15 @@ judge(struct found_watch *watch, const struct report *report)
 static void
 look(struct found_watch *watch)
 {
-	struct agent *agent = watch->agent;
+	struct bootstrap *bootstrap = watch->bootstrap;
 	struct report report;
 	const char *why;
 
-	execute_fill_report(agent->server.execute, &report);
-	if (execute_order(agent->server.execute)->kind == ORDER_PRIMARY &&
+	execute_fill_report(bootstrap->server->execute, &report);
+	if (execute_order(bootstrap->server->execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE) {
 		uv_timer_stop(&watch->timer);
-		if (uv_queue_work(agent->local.loop, &watch->req, keep_run,
+		if (uv_queue_work(bootstrap->local->loop, &watch->req, keep_run,
 		    kept) != 0)
 			kept(&watch->req, 0);
 		return;
@@ -153,29 +153,30 @@ on_look(uv_timer_t *timer)
 	if (!watch->stops)
 		look(watch);
 	/* Whatever is under way comes to its end first. */
-	if (watch->stops && execute_shut_down(watch->agent->server.execute) &&
-	    uv_queue_work(watch->agent->local.loop, &watch->req, undo_run,
-	    undone) == 0)
+	if (watch->stops &&
+	    execute_shut_down(watch->bootstrap->server->execute) &&
+	    uv_queue_work(watch->bootstrap->local->loop, &watch->req, undo_run,
+		undone) == 0)
 		uv_timer_stop(timer);
 }
 
 bool
-found_watch(struct agent *agent, found_ended_fn *ended, void *arg)
+found_watch(struct bootstrap *bootstrap, found_ended_fn *ended, void *arg)
 {
 	struct found_watch *watch;
 
-	if (!adopt_is_under_way(&agent->server.pg))
+	if (!adopt_is_under_way(&bootstrap->server->pg))
 		return false;
 	watch = calloc(1, sizeof(*watch));
 	if (watch == NULL)
 		return false;
-	watch->agent = agent;
-	watch->pg = agent->server.pg;
+	watch->bootstrap = bootstrap;
+	watch->pg = bootstrap->server->pg;
 	watch->since = watch->fails_since = monotime_now();
 	watch->timer.data = watch->req.data = watch;
 	watch->ended = ended;
 	watch->arg = arg;
-	uv_timer_init(agent->local.loop, &watch->timer);
+	uv_timer_init(bootstrap->local->loop, &watch->timer);
 	uv_timer_start(&watch->timer, on_look, LOOK_MS, LOOK_MS);
 	return true;
 }
@@ -189,25 +190,25 @@ nobody_asks(void *arg, const char *text)
 }
 
 void
-found_resume(struct agent *agent)
+found_resume(struct bootstrap *bootstrap)
 {
 	char said[ERRMSG_MAX], errmsg[ERRMSG_MAX];
 
-	if (!agent->local.conf.has_postgresql)
+	if (!bootstrap->local->conf.has_postgresql)
 		return;
-	postgres_take_environment(&agent->server.pg);
-	if (!adopt_is_under_way(&agent->server.pg))
+	postgres_take_environment(&bootstrap->server->pg);
+	if (!adopt_is_under_way(&bootstrap->server->pg))
 		return;
-	if (local_self(&agent->local) != 0) {
-		(void)found_watch(agent, nobody_asks, NULL);
+	if (local_self(bootstrap->local) != 0) {
+		(void)found_watch(bootstrap, nobody_asks, NULL);
 		return;
 	}
 	log_warning("init", "an agent has ended while it adopted PostgreSQL");
-	(void)adopt_undo(&agent->server.pg, said);
+	(void)adopt_undo(&bootstrap->server->pg, said);
 	/* Whatever it had made for a cluster that was never founded. */
-	if (found_give_up(&agent->local.conf, errmsg) != 0)
+	if (found_give_up(&bootstrap->local->conf, errmsg) != 0)
 		log_error("init", "%s", errmsg);
-	found_forget(&agent->local.conf);
+	found_forget(&bootstrap->local->conf);
 }
 
 /* ---- a cluster that is no more ---- */

@@ -10,8 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control.h"
-#include "control_internal.h"
 #include "log.h"
 
 #define FACTS_MS	20000	/* directories of many files are summed up */
@@ -82,13 +80,13 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	free(asking);
 }
 
-static void
-ask_here(struct agent *agent, clone_facts_fn *done, void *arg)
+void
+clone_facts_here(struct server *server, clone_facts_fn *done, void *arg)
 {
-	const char *const files[] = { agent->server.pg.config_file,
-	    agent->server.pg.user_hba_file, agent->server.pg.ident_file,
-	    agent->server.pg.state_dir };
-	struct asking *asking = agent->server.probe != NULL ?
+	const char *const files[] = { server->pg.config_file,
+	    server->pg.user_hba_file, server->pg.ident_file,
+	    server->pg.state_dir };
+	struct asking *asking = server->probe != NULL ?
 	    calloc(1, sizeof(*asking)) : NULL;
 
 	if (asking == NULL) {
@@ -97,7 +95,7 @@ ask_here(struct agent *agent, clone_facts_fn *done, void *arg)
 	}
 	asking->done = done;
 	asking->arg = arg;
-	probe_command_on(agent->server.probe, PROBE_SLOW, facts_sql, 4, files,
+	probe_command_on(server->probe, PROBE_SLOW, facts_sql, 4, files,
 	    FACTS_MS, answered, asking);
 }
 
@@ -112,15 +110,16 @@ node_answered(void *arg, json_t *line)
 }
 
 void
-clone_facts_ask(struct agent *agent, clone_facts_fn *done, void *arg)
+clone_facts_ask(struct server *server, const struct node_asker *asker,
+    clone_facts_fn *done, void *arg)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
-	const char *primary = reign != NULL ? local_member_name(&agent->local,
+	const struct reign *reign = state_reign(&server->local->state);
+	const char *primary = reign != NULL ? local_member_name(server->local,
 	    reign->primary_id) : NULL;
 	struct asking *asking;
 
-	if (reign != NULL && reign->primary_id == local_self(&agent->local)) {
-		ask_here(agent, done, arg);
+	if (reign != NULL && reign->primary_id == local_self(server->local)) {
+		clone_facts_here(server, done, arg);
 		return;
 	}
 	asking = primary != NULL ? calloc(1, sizeof(*asking)) : NULL;
@@ -130,30 +129,6 @@ clone_facts_ask(struct agent *agent, clone_facts_fn *done, void *arg)
 	}
 	asking->done = done;
 	asking->arg = arg;
-	control_ask_node(agent->control, primary, "clone-facts",
+	node_ask(asker, primary, "clone-facts",
 	    json_object(), node_answered, asking);
-}
-
-/* ---- the primary's half ---- */
-
-static void
-tell(void *arg, const json_t *facts)
-{
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	if (facts == NULL)
-		request_result(r, EXIT_CANNOT_TELL,
-		    "PostgreSQL does not answer here", NULL, NULL);
-	else
-		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:O}",
-		    "facts", facts));
-}
-
-void
-control_clone_facts(struct request *r)
-{
-	r->pending++;
-	ask_here(r->agent, tell, r);
 }

@@ -5,6 +5,8 @@
  * new coordinator starts a worker of its own: the other half continues what
  * it finds done.
  */
+#include "clone_worker.h"
+
 #include <jansson.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -12,11 +14,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent.h"
 #include "certificate.h"
 #include "child.h"
 #include "clone_facts.h"
 #include "clone_options.h"
+#include "file.h"
 #include "log.h"
 #include "progress.h"
 #include "provision.h"
@@ -34,7 +36,7 @@
 
 struct clone_worker {
 	struct clone_watch *watch;
-	struct agent *agent;
+	struct clones *clones;
 	struct child *child;
 	uint32_t job_id;
 	uint8_t step;
@@ -58,7 +60,7 @@ struct clone_worker {
 };
 
 static void
-propose_step(struct agent *agent, uint32_t job_id, uint8_t step,
+propose_step(struct clones *clones, uint32_t job_id, uint8_t step,
     uint32_t member_id, const char *text, raftio_done_fn *done, void *arg)
 {
 	struct command command;
@@ -71,11 +73,11 @@ propose_step(struct agent *agent, uint32_t job_id, uint8_t step,
 	command.u.job_step.member_id = member_id;
 	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
 	    "%s", text);
-	raftio_propose(agent->local.raftio, &command, done, arg);
+	raftio_propose(clones->local->raftio, &command, done, arg);
 }
 
 static void
-propose_end(struct agent *agent, uint32_t job_id, const char *text)
+propose_end(struct clones *clones, uint32_t job_id, const char *text)
 {
 	struct command command;
 
@@ -89,7 +91,7 @@ propose_end(struct agent *agent, uint32_t job_id, const char *text)
 	command.u.job_step.status = JOB_FAILED;
 	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
 	    "%s", text);
-	raftio_propose(agent->local.raftio, &command, NULL, NULL);
+	raftio_propose(clones->local->raftio, &command, NULL, NULL);
 }
 
 static void
@@ -120,7 +122,7 @@ end_worker(struct clone_watch *watch)
 	child_free(watch->worker->child);
 	free(watch->worker);
 	watch->worker = NULL;
-	watch->worker_ended = watch->agent->local.now;
+	watch->worker_ended = watch->clones->local->now;
 }
 
 /* ---- signing: the member is committed before it gets a certificate ---- */
@@ -149,7 +151,7 @@ static bool
 answer_as_agreed(struct clone_worker *worker)
 {
 	const struct member *known = state_member_named(
-	    &worker->agent->local.state, worker->name);
+	    &worker->clones->local->state, worker->name);
 
 	if (known != NULL)
 		give_certificate(worker, memcmp(known->key_hash,
@@ -172,7 +174,7 @@ member_added(void *arg, bool effect, const char *why)
 	(void)effect;
 	if (!is_signing(worker) || answer_as_agreed(worker))
 		return;
-	if (watch->agent->local.state.member_count == MEMBERS_MAX) {
+	if (watch->clones->local->state.member_count == MEMBERS_MAX) {
 		give_certificate(worker, false, why);
 		return;
 	}
@@ -192,12 +194,13 @@ text_of(json_t *line, const char *key)
 static void
 sign(struct clone_worker *worker, json_t *line)
 {
-	struct agent *agent = worker->agent;
+	struct clones *clones = worker->clones;
 	struct command command;
 	char errmsg[ERRMSG_MAX];
 
-	if (certificate_sign(agent, worker->name, text_of(line, "csr"),
-	    worker->cert, worker->key_hash, errmsg) != 0) {
+	if (certificate_sign(clones->certificate, worker->name,
+		text_of(line, "csr"), worker->cert, worker->key_hash,
+		errmsg) != 0) {
 		give_certificate(worker, false, errmsg);
 		return;
 	}
@@ -219,7 +222,7 @@ sign(struct clone_worker *worker, json_t *line)
 		    sizeof(command.u.member.pg_address), "%s",
 		    text_of(line, "pg_advertise"));
 	raftio_propose(
-	    agent->local.raftio, &command, member_added, worker->watch);
+	    clones->local->raftio, &command, member_added, worker->watch);
 }
 
 /* ---- what the worker says ---- */
@@ -275,7 +278,7 @@ static void
 worker_line(void *arg, const char *text, bool is_error)
 {
 	struct clone_worker *worker = arg;
-	struct agent *agent = worker->agent;
+	struct clones *clones = worker->clones;
 	const char *type;
 	json_t *line;
 
@@ -296,7 +299,7 @@ worker_line(void *arg, const char *text, bool is_error)
 		    text_of(line, "text"));
 		/* Undoing must not overwrite why. */
 		if (worker->step != JOB_STEP_UNDO)
-			propose_step(agent, worker->job_id, 0, 0,
+			propose_step(clones, worker->job_id, 0, 0,
 			    text_of(line, "text"), NULL, NULL);
 	} else if (strcmp(type, "finding") == 0) {
 		log_info("clone", "%s: %s: %s", worker->name,
@@ -305,7 +308,7 @@ worker_line(void *arg, const char *text, bool is_error)
 	} else if (strcmp(type, "tunnel") == 0) {
 		worker->carrying = true;
 		if (worker->step == JOB_STEP_SSH)
-			propose_step(agent, worker->job_id, JOB_STEP_JOIN, 0,
+			propose_step(clones, worker->job_id, JOB_STEP_JOIN, 0,
 			    "agent started, waiting for it to connect", NULL,
 			    NULL);
 	} else if (strcmp(type, "done") == 0)
@@ -318,27 +321,28 @@ worker_line(void *arg, const char *text, bool is_error)
 static void
 provision_ended(struct clone_worker *worker)
 {
-	struct agent *agent = worker->agent;
-	const struct job *job = state_job(&agent->local.state, worker->job_id);
+	struct clones *clones = worker->clones;
+	const struct job *job =
+	    state_job(&clones->local->state, worker->job_id);
 
 	if (job == NULL || job->status != JOB_RUNNING)
 		return;
 	/* Whoever carries the copy ends before it only if it broke. */
 	if (worker->carrying) {
-		propose_step(agent, worker->job_id, JOB_STEP_UNDO, 0,
+		propose_step(clones, worker->job_id, JOB_STEP_UNDO, 0,
 		    worker->text, NULL, NULL);
 		return;
 	}
 	if (!worker->failed) {
-		propose_step(agent, worker->job_id, JOB_STEP_JOIN, 0,
+		propose_step(clones, worker->job_id, JOB_STEP_JOIN, 0,
 		    "agent started, waiting for it to connect", NULL, NULL);
 		return;
 	}
 	if (job->member_id != 0 || worker->changed)
-		propose_step(agent, worker->job_id, JOB_STEP_UNDO, 0,
+		propose_step(clones, worker->job_id, JOB_STEP_UNDO, 0,
 		    worker->text, NULL, NULL);
 	else
-		propose_end(agent, worker->job_id, worker->text);
+		propose_end(clones, worker->job_id, worker->text);
 }
 
 /* Why the job failed stays first; what is left of it there comes behind. */
@@ -356,7 +360,7 @@ add_remains(const struct clone_worker *worker, const struct job *job,
 }
 
 static void
-propose_removal(struct agent *agent, const struct job *job)
+propose_removal(struct clones *clones, const struct job *job)
 {
 	struct command command;
 
@@ -366,7 +370,7 @@ propose_removal(struct agent *agent, const struct job *job)
 	command.u.member_id = job->member_id;
 	snprintf(command.why, sizeof(command.why),
 	    "%s was not made a member", job->name);
-	raftio_propose(agent->local.raftio, &command, NULL, NULL);
+	raftio_propose(clones->local->raftio, &command, NULL, NULL);
 }
 
 /*
@@ -376,8 +380,9 @@ propose_removal(struct agent *agent, const struct job *job)
 static void
 undo_ended(struct clone_worker *worker)
 {
-	struct agent *agent = worker->agent;
-	const struct job *job = state_job(&agent->local.state, worker->job_id);
+	struct clones *clones = worker->clones;
+	const struct job *job =
+	    state_job(&clones->local->state, worker->job_id);
 	char text[JOB_TEXT_MAX + 1];
 
 	if (worker->failed)
@@ -386,20 +391,21 @@ undo_ended(struct clone_worker *worker)
 	if (job == NULL || job->status != JOB_RUNNING)
 		return;
 	worker->watch->undo_failed = worker->failed &&
-	    monotime_diff_ms(agent->local.now,
-		view_step_since(&agent->coordinator.view, job)) < UNDO_LIMIT_MS;
+	    monotime_diff_ms(clones->local->now,
+		view_step_since(&clones->coordinator->view, job)) <
+		UNDO_LIMIT_MS;
 	if (worker->watch->undo_failed)
 		return;
 	snprintf(text, sizeof(text), "%s", job->text);
 	if (worker->failed)
 		add_remains(worker, job, text);
 	if (job->member_id == 0) {
-		propose_end(agent, worker->job_id, text);
+		propose_end(clones, worker->job_id, text);
 		return;
 	}
 	if (worker->failed)
-		propose_step(agent, worker->job_id, 0, 0, text, NULL, NULL);
-	propose_removal(agent, job);
+		propose_step(clones, worker->job_id, 0, 0, text, NULL, NULL);
+	propose_removal(clones, job);
 }
 
 static void
@@ -416,7 +422,7 @@ static void
 worker_done(void *arg, const struct child_result *result)
 {
 	struct clone_worker *worker = arg;
-	struct agent *agent = worker->agent;
+	struct clones *clones = worker->clones;
 	const char *said = strstr(result->error, ": {");	/* last, to us */
 
 	if (!worker->ended) {
@@ -427,10 +433,10 @@ worker_done(void *arg, const struct child_result *result)
 		    "the provision worker ended: %.*s", said != NULL ?
 		    (int)(said - result->error) : 200, result->error);
 	}
-	agent->local.now = monotime_now();
+	clones->local->now = monotime_now();
 	if (worker->done != NULL)
 		check_ended(worker);
-	else if (raftio_is_leader(agent->local.raftio)) {
+	else if (raftio_is_leader(clones->local->raftio)) {
 		if (worker->step == JOB_STEP_UNDO)
 			undo_ended(worker);
 		else
@@ -443,7 +449,7 @@ worker_done(void *arg, const struct child_result *result)
 
 /* The keys of its failoverd.conf: what was asked for, and the cluster's. */
 json_t *
-clone_worker_conf(const struct agent *agent, const struct job *job,
+clone_worker_conf(const struct clones *clones, const struct job *job,
     const json_t *args)
 {
 	json_t *conf = json_deep_copy(json_object_get(args, "conf"));
@@ -455,19 +461,20 @@ clone_worker_conf(const struct agent *agent, const struct job *job,
 		conf = json_object();
 	}
 	json_object_set_new(conf, "cluster",
-	    json_string(agent->local.conf.cluster));
+	    json_string(clones->local->conf.cluster));
 	json_object_set_new(conf, "node", json_string(job->name));
-	for (i = 0; i < agent->local.state.member_count; i++)
-		if (strcmp(agent->local.state.members[i].name, job->name) != 0)
+	for (i = 0; i < clones->local->state.member_count; i++)
+		if (strcmp(clones->local->state.members[i].name, job->name) !=
+		    0)
 			json_array_append_new(peers, json_string(
-			    agent->local.state.members[i].address));
+			    clones->local->state.members[i].address));
 	json_object_set_new(conf, "peers", peers);
 	return conf;
 }
 
 /* What its primary's data need, and what we know of the cluster. */
 json_t *
-clone_worker_facts(const struct agent *agent, const struct job *job,
+clone_worker_facts(const struct clones *clones, const struct job *job,
     const json_t *args, const json_t *known)
 {
 	json_t *facts = known != NULL ? json_deep_copy(known) : json_object();
@@ -481,18 +488,18 @@ clone_worker_facts(const struct agent *agent, const struct job *job,
 	if (config != NULL && strlen(config) > CONFIG_MAX)
 		json_object_del(facts, "config");
 	free(config);
-	for (i = 0; i < agent->local.state.member_count; i++)
+	for (i = 0; i < clones->local->state.member_count; i++)
 		json_array_append_new(members,
-		    json_string(agent->local.state.members[i].name));
+		    json_string(clones->local->state.members[i].name));
 	json_object_set_new(facts, "members", members);
 	snprintf(identifier, sizeof(identifier), "%llu",
-	    (unsigned long long)agent->local.state.system_identifier);
+	    (unsigned long long)clones->local->state.system_identifier);
 	json_object_set_new(facts, "pg_major", json_integer(job->witness ? 0 :
-	    (int)agent->local.state.pg_major));
+	    (int)clones->local->state.pg_major));
 	json_object_set_new(facts, "system_identifier",
 	    json_string(identifier));
 	json_object_set_new(facts, "external_ca", json_boolean(
-	    certificate_is_external(agent->local.conf.state_dir)));
+	    certificate_is_external(clones->local->conf.state_dir)));
 	json_object_set_new(facts, "replace", json_boolean(json_is_true(
 	    json_object_get(args, "replace"))));
 	json_object_set_new(facts, "adopt", json_boolean(json_is_true(
@@ -510,17 +517,17 @@ or_null(const json_t *args, const char *key)
 
 /* From where the copy comes that goes through SSH; NULL = it does not. */
 static const struct member *
-tunnel_source(const struct agent *agent, const struct job *job)
+tunnel_source(const struct clones *clones, const struct job *job)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
+	const struct reign *reign = state_reign(&clones->local->state);
 	const struct member *named;
 	struct clone_options options;
 
 	clone_options_read(job->args, &options);
 	if (options.tunnel_port == 0 || reign == NULL)
 		return NULL;
-	named = state_member_named(&agent->local.state, options.source);
-	return named != NULL ? named : state_member(&agent->local.state,
+	named = state_member_named(&clones->local->state, options.source);
+	return named != NULL ? named : state_member(&clones->local->state,
 	    reign->primary_id);
 }
 
@@ -528,7 +535,7 @@ static json_t *
 make_tunnel(struct clone_worker *worker)
 {
 	const struct member *source = worker->step == JOB_STEP_UNDO ||
-	    worker->done != NULL ? NULL : tunnel_source(worker->agent,
+	    worker->done != NULL ? NULL : tunnel_source(worker->clones,
 	    &worker->job);
 	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
 	struct clone_options options;
@@ -560,7 +567,7 @@ operation(const struct clone_worker *worker)
 static json_t *
 worker_request(struct clone_worker *worker, const json_t *known)
 {
-	struct agent *agent = worker->agent;
+	struct clones *clones = worker->clones;
 	const struct job *job = &worker->job;
 	char key[CONF_PATH_MAX + 64], ca_path[CONF_PATH_MAX + 64];
 	char ca[PEM_MAX], errmsg[ERRMSG_MAX], id[16];
@@ -569,9 +576,9 @@ worker_request(struct clone_worker *worker, const json_t *known)
 	json_t *args = json_loads(job->args, 0, NULL), *line;
 
 	conf_state_path(
-	    &agent->local.conf, key, sizeof(key), "secrets/ssh_key");
+	    &clones->local->conf, key, sizeof(key), "secrets/ssh_key");
 	conf_state_path(
-	    &agent->local.conf, ca_path, sizeof(ca_path), "tls/ca.crt");
+	    &clones->local->conf, ca_path, sizeof(ca_path), "tls/ca.crt");
 	if (args == NULL || file_read_text(ca_path, ca, sizeof(ca),
 	    errmsg) != 0) {
 		json_decref(args);
@@ -584,11 +591,11 @@ worker_request(struct clone_worker *worker, const json_t *known)
 			 "s:o,s:o}",
 	    "op", operation(worker), "job", id, "host", or_null(args, "host"),
 	    "port", or_null(args, "port"), "user", or_null(args, "user"),
-	    "ssh_key", key, "known_hosts", agent->local.conf.known_hosts,
+	    "ssh_key", key, "known_hosts", clones->local->conf.known_hosts,
 	    own_hosts, "accept_host_key", or_null(args, "accept_host_key"),
-	    "ca", ca, "conf", clone_worker_conf(agent, job, args), "copy",
+	    "ca", ca, "conf", clone_worker_conf(clones, job, args), "copy",
 	    or_null(args, "copy"), "facts",
-	    clone_worker_facts(agent, job, args, known), "tunnel",
+	    clone_worker_facts(clones, job, args, known), "tunnel",
 	    make_tunnel(worker));
 	json_decref(args);
 	return line;
@@ -609,8 +616,8 @@ start_child(struct clone_worker *worker, const json_t *facts)
 	static const char *const env[] = {
 		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
 	};
-	struct agent *agent = worker->agent;
-	const char *argv[] = { agent->provision_program, "--worker", NULL };
+	struct clones *clones = worker->clones;
+	const char *argv[] = { clones->program, "--worker", NULL };
 	struct child_spec spec = { 0 };
 	char errmsg[ERRMSG_MAX];
 	json_t *request = worker_request(worker, facts);
@@ -628,7 +635,7 @@ start_child(struct clone_worker *worker, const json_t *facts)
 	spec.line = worker_line;
 	spec.done = worker_done;
 	spec.arg = worker;
-	worker->child = child_start(agent->local.loop, &spec, errmsg);
+	worker->child = child_start(clones->local->loop, &spec, errmsg);
 	if (worker->child == NULL) {
 		json_decref(request);
 		worker_fails(worker, errmsg);
@@ -648,7 +655,7 @@ facts_known(void *arg, const json_t *facts)
 	if (watch->worker == NULL || !watch->worker->asking)
 		return;
 	watch->worker->asking = false;
-	watch->agent->local.now = monotime_now();
+	watch->clones->local->now = monotime_now();
 	start_child(watch->worker, facts);
 }
 
@@ -661,7 +668,7 @@ new_worker(struct clone_watch *watch, const struct job *job)
 	if (worker == NULL)
 		return NULL;
 	worker->watch = watch;
-	worker->agent = watch->agent;
+	worker->clones = watch->clones;
 	worker->job = *job;
 	worker->job_id = job->id;
 	worker->step = job->step;
@@ -680,19 +687,20 @@ begin(struct clone_worker *worker)
 		return;
 	}
 	worker->asking = true;
-	clone_facts_ask(worker->agent, facts_known, worker->watch);
+	clone_facts_ask(worker->clones->server, worker->clones->asker,
+	    facts_known, worker->watch);
 }
 
 int
-clone_worker_check(struct agent *agent, const struct job *job,
+clone_worker_check(struct clones *clones, const struct job *job,
     clone_say_fn *say, clone_done_fn *done, void *arg)
 {
 	struct clone_worker *worker;
 
-	if (agent->clone_look.worker != NULL)
+	if (clones->look.worker != NULL)
 		return -1;
-	agent->clone_look.agent = agent;
-	worker = new_worker(&agent->clone_look, job);
+	clones->look.clones = clones;
+	worker = new_worker(&clones->look, job);
 	if (worker == NULL)
 		return -1;
 	worker->say = say;
@@ -704,18 +712,19 @@ clone_worker_check(struct agent *agent, const struct job *job,
 
 /* Is the new agent done with removing its copy, or beyond asking? */
 static bool
-may_undo(struct agent *agent, const struct job *job)
+may_undo(struct clones *clones, const struct job *job)
 {
-	const struct hearing *hearing = view_of(&agent->coordinator.view,
+	const struct hearing *hearing = view_of(&clones->coordinator->view,
 	    job->member_id);
 
 	/* One that is silent may be back in a moment, with half a copy. */
 	if (job->member_id == 0 || hearing == NULL)
 		return true;
 	return (hearing->report.pg_state == PG_ABSENT &&
-		   monotime_diff_ms(agent->local.now, hearing->at) <= 2000) ||
-	    monotime_diff_ms(agent->local.now,
-		view_step_since(&agent->coordinator.view, job)) > UNDO_WAIT_MS;
+		   monotime_diff_ms(clones->local->now, hearing->at) <= 2000) ||
+	    monotime_diff_ms(clones->local->now,
+		view_step_since(&clones->coordinator->view, job)) >
+	    UNDO_WAIT_MS;
 }
 
 /*
@@ -725,15 +734,15 @@ may_undo(struct agent *agent, const struct job *job)
 static void
 note_progress(struct clone_watch *watch, const struct job *job)
 {
-	struct agent *agent = watch->agent;
-	const struct hearing *hearing = view_of(&agent->coordinator.view,
+	struct clones *clones = watch->clones;
+	const struct hearing *hearing = view_of(&clones->coordinator->view,
 	    job->member_id);
 	const struct report *report;
 	struct command command;
 	int percent;
 
 	if (hearing == NULL || job->step != JOB_STEP_COPY ||
-	    monotime_diff_ms(agent->local.now, watch->progress_said) <
+	    monotime_diff_ms(clones->local->now, watch->progress_said) <
 		PROGRESS_MS)
 		return;
 	report = &hearing->report;
@@ -742,7 +751,7 @@ note_progress(struct clone_watch *watch, const struct job *job)
 	    report->message[0] == '\0' ||
 	    report->progress_bytes == watch->progress_bytes)
 		return;
-	watch->progress_said = agent->local.now;
+	watch->progress_said = clones->local->now;
 	watch->progress_bytes = report->progress_bytes;
 	memset(&command, 0, sizeof(command));
 	command.type = CMD_JOB_STEP;
@@ -760,14 +769,14 @@ note_progress(struct clone_watch *watch, const struct job *job)
 		snprintf(command.why, sizeof(command.why), "job %u: %s: %.180s",
 		    job->id, job->name, report->message);
 	}
-	raftio_propose(agent->local.raftio, &command, NULL, NULL);
+	raftio_propose(clones->local->raftio, &command, NULL, NULL);
 }
 
 /* Is its tunnel the way to the present source? */
 static bool
 carries_from(const struct clone_worker *worker, const struct job *job)
 {
-	const struct member *source = tunnel_source(worker->agent, job);
+	const struct member *source = tunnel_source(worker->clones, job);
 
 	return source != NULL && source->id == worker->source_id;
 }
@@ -776,7 +785,7 @@ carries_from(const struct clone_worker *worker, const struct job *job)
 static bool
 is_outdated(const struct clone_worker *worker)
 {
-	const struct job *job = state_job(&worker->agent->local.state,
+	const struct job *job = state_job(&worker->clones->local->state,
 	    worker->job_id);
 
 	if (worker->done != NULL)
@@ -793,7 +802,7 @@ static bool
 is_too_soon(const struct clone_watch *watch)
 {
 	return !monotime_is_never(watch->worker_ended) &&
-	    monotime_diff_ms(watch->agent->local.now, watch->worker_ended) <
+	    monotime_diff_ms(watch->clones->local->now, watch->worker_ended) <
 	    (watch->undo_failed ? UNDO_AGAIN_MS : AGAIN_MS);
 }
 
@@ -805,26 +814,26 @@ is_too_soon(const struct clone_watch *watch)
 static void
 follow_token(struct clone_watch *watch, const struct job *job)
 {
-	struct agent *agent = watch->agent;
-	monotime_t since = view_step_since(&agent->coordinator.view, job);
+	struct clones *clones = watch->clones;
+	monotime_t since = view_step_since(&clones->coordinator->view, job);
 	bool undo = job->step == JOB_STEP_UNDO;
 
 	if (job->member_id == 0 && (undo || (!monotime_is_never(since) &&
-	    monotime_diff_ms(agent->local.now, since) > TOKEN_JOB_MS)))
-		propose_end(agent, job->id, undo ? job->text : "the "
+	    monotime_diff_ms(clones->local->now, since) > TOKEN_JOB_MS)))
+		propose_end(clones, job->id, undo ? job->text : "the "
 		    "coordinator ended before it had joined\nRun the same "
 		    "command on its host again.");
-	else if (undo && job->member_id != 0 && may_undo(agent, job))
-		propose_removal(agent, job);
+	else if (undo && job->member_id != 0 && may_undo(clones, job))
+		propose_removal(clones, job);
 	else
 		return;
-	watch->worker_ended = agent->local.now;
+	watch->worker_ended = clones->local->now;
 }
 
 static void
 follow(struct clone_watch *watch, const struct job *job)
 {
-	struct agent *agent = watch->agent;
+	struct clones *clones = watch->clones;
 	struct clone_worker *worker = NULL;
 
 	if (watch->worker != NULL && is_outdated(watch->worker)) {
@@ -839,8 +848,8 @@ follow(struct clone_watch *watch, const struct job *job)
 		return;
 	}
 	if (job->step == JOB_STEP_SSH || ((job->step == JOB_STEP_JOIN ||
-	    job->step == JOB_STEP_COPY) && tunnel_source(agent, job) !=
-	    NULL) || (job->step == JOB_STEP_UNDO && may_undo(agent, job)))
+	    job->step == JOB_STEP_COPY) && tunnel_source(clones, job) !=
+	    NULL) || (job->step == JOB_STEP_UNDO && may_undo(clones, job)))
 		worker = new_worker(watch, job);
 	if (worker != NULL)
 		begin(worker);
@@ -848,34 +857,34 @@ follow(struct clone_watch *watch, const struct job *job)
 
 /* NULL: all are taken, which the number of clones does not let happen. */
 static struct clone_watch *
-watch_of(struct agent *agent, uint32_t job_id)
+watch_of(struct clones *clones, uint32_t job_id)
 {
 	struct clone_watch *watch = NULL;
 	int i;
 
 	for (i = 0; i < CLONES_MAX; i++) {
-		if (agent->clones[i].job_id == job_id)
-			return &agent->clones[i];
-		if (agent->clones[i].job_id == 0)
-			watch = &agent->clones[i];
+		if (clones->watches[i].job_id == job_id)
+			return &clones->watches[i];
+		if (clones->watches[i].job_id == 0)
+			watch = &clones->watches[i];
 	}
 	if (watch != NULL) {
-		watch->agent = agent;
+		watch->clones = clones;
 		watch->job_id = job_id;
 	}
 	return watch;
 }
 
 void
-clone_worker_turn(struct agent *agent)
+clone_worker_turn(struct clones *clones)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &clones->local->state;
 	const struct job *job;
 	struct clone_watch *watch;
 	uint32_t i;
 
 	for (i = 0; i < CLONES_MAX; i++) {
-		watch = &agent->clones[i];
+		watch = &clones->watches[i];
 		job = state_job(state, watch->job_id);
 		if (watch->job_id == 0 ||
 		    (job != NULL && job->status == JOB_RUNNING))
@@ -887,18 +896,18 @@ clone_worker_turn(struct agent *agent)
 		job = &state->jobs[i];
 		if (job->kind != JOB_CLONE || job->status != JOB_RUNNING)
 			continue;
-		watch = watch_of(agent, job->id);
+		watch = watch_of(clones, job->id);
 		if (watch != NULL)
 			follow(watch, job);
 	}
 }
 
 void
-clone_worker_retire(struct agent *agent)
+clone_worker_retire(struct clones *clones)
 {
 	int i;
 
 	/* A mere look is its asker's. */
 	for (i = 0; i < CLONES_MAX; i++)
-		end_worker(&agent->clones[i]);
+		end_worker(&clones->watches[i]);
 }

@@ -76,9 +76,9 @@ look_at_link(struct agent *agent, struct agent_link *link,
 		/* Before it knows itself it would not know us either. */
 		.secrets_missing = hearing != NULL &&
 		    ((hearing->report.secrets_missing &&
-		    !agent->secrets_missing) ||
+		    !agent->membership.secrets.missing) ||
 		    (hearing->report.next_missing &&
-		    !agent->next_missing)) &&
+		    !agent->membership.secrets.next_missing)) &&
 		    hearing->report.incarnation != 0,
 		.age_ms = monotime_diff_ms(agent->local.now, link->up_since)
 	};
@@ -96,7 +96,7 @@ look_at_link(struct agent *agent, struct agent_link *link,
 	if (welcome_gives_secrets(&facts) &&
 	    is_due(agent, link->secrets_sent)) {
 		link->secrets_sent = agent->local.now;
-		secrets_send(agent, member);
+		secrets_send(&agent->membership.secrets, member);
 	}
 }
 
@@ -164,7 +164,7 @@ join_frame(struct agent *agent, const char *from, uint8_t type,
 			take_welcome(agent, from, &welcome);
 		break;
 	case FRAME_SECRET:
-		secrets_frame(agent, from, data, len);
+		secrets_frame(&agent->membership.secrets, from, data, len);
 		break;
 	default:
 		log_debug("join", "frame of type %u from %s", type, from);

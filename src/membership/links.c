@@ -96,7 +96,7 @@ links_accept(void *arg, const struct peer_hello *hello,
 	bool sure;
 
 	if (hello->guest)
-		return join_accepts_guest(agent, hello, errmsg);
+		return guests_accept(&agent->membership.guests, hello, errmsg);
 	if (agent->local.state.member_count == 0)
 		return true;	/* no member yet: the CA's word is all */
 	member = state_member_named(&agent->local.state, hello->node);
@@ -173,7 +173,7 @@ links_up(void *arg, const struct peer_hello *hello)
 	struct agent_link *link = links_find(agent, hello->node);
 
 	if (hello->guest) {
-		join_guest_up(agent, hello);
+		guests_up(&agent->membership.guests, hello);
 		return;
 	}
 	if (link == NULL) {

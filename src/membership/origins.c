@@ -14,8 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "control.h"
-#include "control_internal.h"
+#include "file.h"
 #include "log.h"
 
 #define LOOK_AGAIN_MS	30000	/* at one name */
@@ -23,21 +22,6 @@
 #define FILE_NAME	"pg_hba.conf.origins"
 
 /* ---- filling it ---- */
-
-struct origins {
-	struct agent *agent;
-	struct {
-		uint32_t id;
-		char host[ADDRESS_MAX_LEN + 1];
-		monotime_t looked;
-	} names[MEMBERS_MAX];
-	unsigned name_count;
-	uv_getaddrinfo_t lookup;
-	char node[NAME_MAX_LEN + 1];	/* whose name is being looked up */
-	bool looking, saving, unsaved;
-	monotime_t told;		/* the others, when last ... */
-	unsigned told_links;		/* ... and how many were there */
-};
 
 struct saving {
 	uv_work_t req;
@@ -50,9 +34,9 @@ struct saving {
 static void
 changed(struct origins *origins)
 {
-	origins->agent->server.origins.version++;
+	origins->table->version++;
 	origins->unsaved = true;
-	local_ask_turn(&origins->agent->local, TURN_STEP);
+	local_ask_turn(origins->local, TURN_STEP);
 }
 
 static void
@@ -61,14 +45,13 @@ note(struct origins *origins, const char *node, const char *number,
 {
 	monotime_t now = monotime_now();
 
-	if (origin_note(
-		&origins->agent->server.origins, node, number, kind, now)) {
+	if (origin_note(origins->table, node, number, kind, now)) {
 		log_info("act", "%s may connect from %s, %s", node, number,
 		    kind == ORIGIN_NAME ? "where its name leads" :
 		    "where it connects from");
 		changed(origins);
 	}
-	if (origin_expire(&origins->agent->server.origins, node, kind, now))
+	if (origin_expire(origins->table, node, kind, now))
 		changed(origins);
 }
 
@@ -91,7 +74,7 @@ on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
 static bool
 is_due(struct origins *origins, const struct member *member, const char *host)
 {
-	monotime_t now = origins->agent->local.now;
+	monotime_t now = origins->local->now;
 	unsigned i;
 
 	for (i = 0; i < origins->name_count; i++)
@@ -116,7 +99,7 @@ static void
 look_up(struct origins *origins)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
-	const struct state *state = &origins->agent->local.state;
+	const struct state *state = &origins->local->state;
 	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
 	uint32_t i;
 
@@ -130,7 +113,7 @@ look_up(struct origins *origins)
 			continue;
 		memcpy(origins->node, member->name, sizeof(origins->node));
 		origins->lookup.data = origins;
-		origins->looking = uv_getaddrinfo(origins->agent->local.loop,
+		origins->looking = uv_getaddrinfo(origins->local->loop,
 		    &origins->lookup, on_resolved, host, NULL, &hints) == 0;
 	}
 }
@@ -138,35 +121,28 @@ look_up(struct origins *origins)
 static void
 look_at_links(struct origins *origins)
 {
-	const struct agent *agent = origins->agent;
 	char number[ORIGIN_LEN + 1];
 	uint32_t i;
 
-	for (i = 0;
-	     i < agent->local.state.member_count && agent->local.peers != NULL;
+	for (i = 0; i < origins->local->state.member_count &&
+	     origins->local->peers != NULL;
 	     i++)
-		if (agent->local.state.members[i].has_data &&
-		    peers_comes_from(agent->local.peers,
-			agent->local.state.members[i].name, number,
+		if (origins->local->state.members[i].has_data &&
+		    peers_comes_from(origins->local->peers,
+			origins->local->state.members[i].name, number,
 			sizeof(number)))
-			note(origins, agent->local.state.members[i].name,
+			note(origins, origins->local->state.members[i].name,
 			    number, ORIGIN_AGENT);
 }
 
 /* ---- telling the others ---- */
 
 static void
-told(void *arg, json_t *line)
+tell(struct origins *origins, const char *node, const char *number)
 {
-	(void)arg;
-	(void)line;	/* an older agent does not know the word */
-}
-
-static void
-tell(struct agent *agent, const char *node, const char *number)
-{
-	control_ask_node(agent->control, node, "origin", json_pack("{s:s}",
-	    "number", number), told, NULL);
+	/* An older agent does not know the word. */
+	node_ask(origins->asker, node, "origin", json_pack("{s:s}", "number",
+	    number), NULL, NULL);
 }
 
 /* The address that this host would call that one from.  Sends nothing. */
@@ -197,59 +173,44 @@ find_own(const char *to, char number[ORIGIN_LEN + 1])
 static void
 tell_all(struct origins *origins)
 {
-	struct agent *agent = origins->agent;
+	const struct origin_table *table = origins->table;
 	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
 	char number[ORIGIN_LEN + 1];
 	uint32_t i;
 	unsigned k;
 
-	if (agent->local.link_count == origins->told_links &&
+	if (origins->local->link_count == origins->told_links &&
 	    !monotime_is_never(origins->told) &&
-	    monotime_diff_ms(agent->local.now, origins->told) < TELL_AGAIN_MS)
+	    monotime_diff_ms(origins->local->now, origins->told) <
+		TELL_AGAIN_MS)
 		return;
-	origins->told = agent->local.now;
-	origins->told_links = agent->local.link_count;
-	for (i = 0; i < agent->local.state.member_count; i++) {
-		const struct member *member = &agent->local.state.members[i];
+	origins->told = origins->local->now;
+	origins->told_links = origins->local->link_count;
+	for (i = 0; i < origins->local->state.member_count; i++) {
+		const struct member *member = &origins->local->state.members[i];
 
 		if (!member->has_data ||
-		    member->id == local_self(&agent->local) ||
-		    agent->local.peers == NULL ||
-		    !peers_is_up(agent->local.peers, member->name) ||
+		    member->id == local_self(origins->local) ||
+		    origins->local->peers == NULL ||
+		    !peers_is_up(origins->local->peers, member->name) ||
 		    conf_split_address(member->pg_address, "5432", host,
 			sizeof(host), port, sizeof(port), errmsg) != 0)
 			continue;
-		for (k = 0; !origin_is_number(host) &&
-		     k < origins->agent->server.origins.count;
-		     k++)
-			if (origins->agent->server.origins.origins[k].kind ==
-				ORIGIN_NAME &&
-			    strcmp(
-				origins->agent->server.origins.origins[k].node,
-				member->name) == 0)
+		for (k = 0; !origin_is_number(host) && k < table->count; k++)
+			if (table->origins[k].kind == ORIGIN_NAME &&
+			    strcmp(table->origins[k].node, member->name) == 0)
 				snprintf(host, sizeof(host), "%s",
-				    origins->agent->server.origins.origins[k]
-					.number);
+				    table->origins[k].number);
 		if (find_own(host, number))
-			tell(agent, member->name, number);
+			tell(origins, member->name, number);
 	}
 }
 
 void
-control_origin(struct request *r)
+origins_heard(struct origins *origins, const char *node, const char *number)
 {
-	const char *number = request_text_arg(r, "number");
-
-	if (state_member_named(&r->agent->local.state, r->remote_node) ==
-		NULL ||
-	    !origin_is_number(number)) {
-		request_result(r, EXIT_REFUSED, "that is no address of a "
-		    "member", NULL, NULL);
-		return;
-	}
-	if (r->agent->origins != NULL)
-		note(r->agent->origins, r->remote_node, number, ORIGIN_AGENT);
-	request_result(r, EXIT_DONE, "", NULL, NULL);
+	if (origins->begun)
+		note(origins, node, number, ORIGIN_AGENT);
 }
 
 /* ---- the file ---- */
@@ -284,11 +245,11 @@ save(struct origins *origins)
 		return;
 	saving->req.data = saving;
 	saving->origins = origins;
-	conf_state_path(&origins->agent->local.conf, saving->path,
+	conf_state_path(&origins->local->conf, saving->path,
 	    sizeof(saving->path), FILE_NAME);
-	origin_format(&origins->agent->server.origins, saving->text,
+	origin_format(origins->table, saving->text,
 	    sizeof(saving->text));
-	origins->saving = uv_queue_work(origins->agent->local.loop,
+	origins->saving = uv_queue_work(origins->local->loop,
 			      &saving->req, save_run, save_done) == 0;
 	origins->unsaved = false;
 	if (!origins->saving)
@@ -296,39 +257,34 @@ save(struct origins *origins)
 }
 
 /* Read once, at the start of the agent. */
-static struct origins *
-begin(struct agent *agent)
+static void
+begin(struct origins *origins)
 {
-	struct origins *origins = calloc(1, sizeof(*origins));
 	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
 	char text[ORIGINS_MAX * ORIGIN_LINE_MAX];
 
-	if (origins == NULL)
-		return NULL;
-	origins->agent = agent;
-	conf_state_path(&agent->local.conf, path, sizeof(path), FILE_NAME);
+	origins->begun = true;
+	conf_state_path(&origins->local->conf, path, sizeof(path), FILE_NAME);
 	if (file_read_text(path, text, sizeof(text), errmsg) == 0)
-		origin_parse(
-		    &origins->agent->server.origins, text, agent->local.now);
-	return origins;
+		origin_parse(origins->table, text, origins->local->now);
 }
 
 void
-origins_turn(struct agent *agent)
+origins_turn(struct origins *origins)
 {
-	struct origin *refused = &agent->server.refused_from;
+	struct origin *refused = origins->refused;
 
-	if (!agent->local.conf.has_postgresql)
+	if (!origins->local->conf.has_postgresql)
 		return;
-	if (agent->origins == NULL && (agent->origins = begin(agent)) == NULL)
-		return;
-	look_at_links(agent->origins);
-	tell_all(agent->origins);
+	if (!origins->begun)
+		begin(origins);
+	look_at_links(origins);
+	tell_all(origins);
 	if (refused->node[0] != '\0')
-		tell(agent, refused->node, refused->number);
+		tell(origins, refused->node, refused->number);
 	refused->node[0] = '\0';
-	if (!agent->origins->looking)
-		look_up(agent->origins);
-	if (agent->origins->unsaved && !agent->origins->saving)
-		save(agent->origins);
+	if (!origins->looking)
+		look_up(origins);
+	if (origins->unsaved && !origins->saving)
+		save(origins);
 }

@@ -20,10 +20,10 @@
 
 #include "authorized.h"
 #include "certificate.h"
-#include "control_server.h"
 #include "file.h"
 #include "log.h"
 #include "member_identity.h"
+#include "password.h"
 
 #define ASK_EVERY_MS	1000
 #define NEXT		".next"
@@ -40,16 +40,16 @@ static const struct {
 };
 
 static void
-path_of(const struct agent *agent, char *path, size_t size, unsigned kind,
+path_of(const struct held_secrets *held, char *path, size_t size, unsigned kind,
     unsigned file, const char *suffix)
 {
-	snprintf(path, size, "%s/secrets/%s%s", agent->local.conf.state_dir,
+	snprintf(path, size, "%s/secrets/%s%s", held->local->conf.state_dir,
 	    kinds[kind].file[file], suffix);
 }
 
 /* The files of one, "" where there is none. */
 static void
-read_files(const struct agent *agent, unsigned kind, const char *suffix,
+read_files(const struct held_secrets *held, unsigned kind, const char *suffix,
     struct wire_secret *secret)
 {
 	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
@@ -58,7 +58,7 @@ read_files(const struct agent *agent, unsigned kind, const char *suffix,
 	memset(secret, 0, sizeof(*secret));
 	secret->kind = (uint8_t)kind;
 	for (i = 0; i < SECRET_FILES && kinds[kind].file[i] != NULL; i++) {
-		path_of(agent, path, sizeof(path), kind, i, suffix);
+		path_of(held, path, sizeof(path), kind, i, suffix);
 		(void)file_read_text(path, secret->text[i],
 		    sizeof(secret->text[i]), errmsg);
 	}
@@ -78,13 +78,13 @@ is_whole(const struct wire_secret *secret, uint64_t mark)
 }
 
 static bool
-holds(const struct agent *agent, unsigned kind, const char *suffix,
+holds(const struct held_secrets *held, unsigned kind, const char *suffix,
     uint64_t mark, uint64_t *found)
 {
 	struct wire_secret secret;
 	bool whole;
 
-	read_files(agent, kind, suffix, &secret);
+	read_files(held, kind, suffix, &secret);
 	whole = is_whole(&secret, mark);
 	if (found != NULL)
 		*found = secrets_mark(secret.text[0]);
@@ -106,23 +106,23 @@ last_change(const struct state *state)
 }
 
 void
-secrets_look(struct agent *agent)
+secrets_look(struct held_secrets *held)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &held->local->state;
 	unsigned i;
 
-	agent->secrets_missing = agent->next_missing = false;
+	held->missing = held->next_missing = false;
 	for (i = 0; i < SECRET_COUNT; i++) {
 		const struct secret *agreed = &state->secrets[i];
 
-		if (!holds(agent, i, "", agreed->mark, i == SECRET_PASSWORD ?
-		    &agent->local.password_mark : NULL))
-			agent->secrets_missing = true;
-		if (agreed->next != 0 && !holds(agent, i, NEXT, agreed->next,
+		if (!holds(held, i, "", agreed->mark, i == SECRET_PASSWORD ?
+		    &held->local->password_mark : NULL))
+			held->missing = true;
+		if (agreed->next != 0 && !holds(held, i, NEXT, agreed->next,
 		    NULL))
-			agent->next_missing = true;
+			held->next_missing = true;
 	}
-	agent->secrets_seen = last_change(state);
+	held->seen = last_change(state);
 }
 
 /*
@@ -130,16 +130,16 @@ secrets_look(struct agent *agent)
  * comes in by the same line, and the old one no more.
  */
 static void
-authorize(const struct agent *agent, const char *new_key)
+authorize(const struct held_secrets *held, const char *new_key)
 {
 	char path[CONF_PATH_MAX + 64], old_key[PEM_MAX], errmsg[ERRMSG_MAX];
 	const struct passwd *home;
 	int result;
 
-	path_of(agent, path, sizeof(path), SECRET_SSH_KEY, 0, "");
+	path_of(held, path, sizeof(path), SECRET_SSH_KEY, 0, "");
 	if (file_read_text(path, old_key, sizeof(old_key), errmsg) != 0)
 		return;		/* it has just joined */
-	snprintf(path, sizeof(path), "%s", agent->local.conf.authorized_keys);
+	snprintf(path, sizeof(path), "%s", held->local->conf.authorized_keys);
 	if (path[0] == '\0' && (home = getpwuid(geteuid())) != NULL)
 		snprintf(path, sizeof(path), "%s/.ssh/authorized_keys",
 		    home->pw_dir);
@@ -154,21 +154,21 @@ authorize(const struct agent *agent, const char *new_key)
 
 /* The file with the mark last: until then it is all done again. */
 static void
-take_place(struct agent *agent, unsigned kind)
+take_place(struct held_secrets *held, unsigned kind)
 {
 	char from[CONF_PATH_MAX + 64], to[CONF_PATH_MAX + 64];
 	char errmsg[ERRMSG_MAX], key[PEM_MAX];
 	unsigned i;
 
-	path_of(agent, from, sizeof(from), SECRET_SSH_KEY, 0, NEXT);
+	path_of(held, from, sizeof(from), SECRET_SSH_KEY, 0, NEXT);
 	if (kind == SECRET_SSH_KEY && file_read_text(from, key, sizeof(key),
 	    errmsg) == 0)
-		authorize(agent, key);
+		authorize(held, key);
 	for (i = SECRET_FILES; i > 0; i--) {
 		if (kinds[kind].file[i - 1] == NULL)
 			continue;
-		path_of(agent, from, sizeof(from), kind, i - 1, NEXT);
-		path_of(agent, to, sizeof(to), kind, i - 1, "");
+		path_of(held, from, sizeof(from), kind, i - 1, NEXT);
+		path_of(held, to, sizeof(to), kind, i - 1, "");
 		if (rename(from, to) != 0 && errno != ENOENT)
 			log_error("join", "could not rename \"%s\": %s", from,
 			    strerror(errno));
@@ -179,13 +179,13 @@ take_place(struct agent *agent, unsigned kind)
 }
 
 void
-secrets_remove_next(const struct agent *agent, unsigned kind)
+secrets_remove_next(const struct held_secrets *held, unsigned kind)
 {
 	char path[CONF_PATH_MAX + 64];
 	unsigned i;
 
 	for (i = 0; i < SECRET_FILES && kinds[kind].file[i] != NULL; i++) {
-		path_of(agent, path, sizeof(path), kind, i, NEXT);
+		path_of(held, path, sizeof(path), kind, i, NEXT);
 		unlink(path);
 	}
 }
@@ -224,21 +224,21 @@ add_anchors(char anchors[4 * PEM_MAX], const char *text)
  * before as long as certificates of it are out.
  */
 static void
-follow_ca(struct agent *agent)
+follow_ca(struct held_secrets *held)
 {
-	const struct secret *agreed = &agent->local.state.secrets[SECRET_CA];
+	const struct secret *agreed = &held->local->state.secrets[SECRET_CA];
 	char wanted[4 * PEM_MAX] = "", present[4 * PEM_MAX], one[PEM_MAX];
 	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
 
-	path_of(agent, path, sizeof(path), SECRET_CA, 0, "");
+	path_of(held, path, sizeof(path), SECRET_CA, 0, "");
 	if (file_read_text(path, one, sizeof(one), errmsg) != 0)
 		return;		/* it has not got it yet */
 	add_anchors(wanted, one);
-	path_of(agent, path, sizeof(path), SECRET_CA, 0, NEXT);
+	path_of(held, path, sizeof(path), SECRET_CA, 0, NEXT);
 	if (agreed->next != 0 && file_read_text(path, one, sizeof(one),
 	    errmsg) == 0)
 		add_anchors(wanted, one);
-	conf_state_path(&agent->local.conf, path, sizeof(path), "tls/ca.crt");
+	conf_state_path(&held->local->conf, path, sizeof(path), "tls/ca.crt");
 	if (file_read_text(path, present, sizeof(present), errmsg) != 0) {
 		log_error("join", "%s", errmsg);
 		return;
@@ -248,46 +248,46 @@ follow_ca(struct agent *agent)
 	if (wanted[0] == '\0' || strcmp(wanted, present) == 0)
 		return;
 	if (file_write_text(path, wanted, errmsg) != 0 ||
-	    certificate_reload(agent, errmsg) != 0)
+	    certificate_reload(held->certificate, errmsg) != 0)
 		log_error("join", "%s", errmsg);
 }
 
 /* The files follow what has been agreed. */
 void
-secrets_follow(struct agent *agent)
+secrets_follow(struct held_secrets *held)
 {
 	unsigned i;
 
 	for (i = 0; i < SECRET_COUNT; i++) {
-		const struct secret *agreed = &agent->local.state.secrets[i];
+		const struct secret *agreed = &held->local->state.secrets[i];
 
-		if (agreed->mark != 0 && !holds(agent, i, "", agreed->mark,
-		    NULL) && holds(agent, i, NEXT, agreed->mark, NULL))
-			take_place(agent, i);
-		else if (agreed->next == 0 && !agent->secret_made[i])
-			secrets_remove_next(agent, i);
+		if (agreed->mark != 0 && !holds(held, i, "", agreed->mark,
+		    NULL) && holds(held, i, NEXT, agreed->mark, NULL))
+			take_place(held, i);
+		else if (agreed->next == 0 && !held->made[i])
+			secrets_remove_next(held, i);
 	}
-	follow_ca(agent);
-	secrets_look(agent);
-	local_ask_turn(&agent->local, TURN_REPORT);
+	follow_ca(held);
+	secrets_look(held);
+	local_ask_turn(held->local, TURN_REPORT);
 }
 
 /* ---- from one to another ---- */
 
 static void
-send_one(struct agent *agent, uint32_t member_id, unsigned kind,
+send_one(struct held_secrets *held, uint32_t member_id, unsigned kind,
     const char *suffix)
 {
 	static uint8_t memory[FRAME_MAX];
 	struct wire_secret secret;
 	struct buf buf;
 
-	read_files(agent, kind, suffix, &secret);
+	read_files(held, kind, suffix, &secret);
 	if (is_whole(&secret, 0)) {
 		buf_init(&buf, memory, sizeof(memory));
 		wire_put_secret(&buf, &secret);
 		if (!buf.failed)
-			(void)local_send(&agent->local, member_id, FRAME_SECRET,
+			(void)local_send(held->local, member_id, FRAME_SECRET,
 			    buf.data, buf.len);
 		explicit_bzero(memory, buf.len);
 	}
@@ -296,27 +296,27 @@ send_one(struct agent *agent, uint32_t member_id, unsigned kind,
 
 /* Any member may become a voter, and any voter coordinator: all of them. */
 void
-secrets_send(struct agent *agent, const struct member *member)
+secrets_send(struct held_secrets *held, const struct member *member)
 {
 	unsigned i;
 
 	log_info("join", "sending the secrets of the cluster to %s",
 	    member->name);
 	for (i = 0; i < SECRET_COUNT; i++) {
-		send_one(agent, member->id, i, "");
-		if (agent->local.state.secrets[i].next != 0)
-			send_one(agent, member->id, i, NEXT);
+		send_one(held, member->id, i, "");
+		if (held->local->state.secrets[i].next != 0)
+			send_one(held, member->id, i, NEXT);
 	}
 }
 
 int
-secrets_write(const struct agent *agent, const struct wire_secret *secret,
+secrets_write(const struct held_secrets *held, const struct wire_secret *secret,
     bool next, char *errmsg)
 {
 	char path[CONF_PATH_MAX + 64];
 	unsigned i;
 
-	conf_state_path(&agent->local.conf, path, sizeof(path), "secrets");
+	conf_state_path(&held->local->conf, path, sizeof(path), "secrets");
 	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
 		snprintf(errmsg, ERRMSG_MAX, "could not create directory "
 		    "\"%s\": %s", path, strerror(errno));
@@ -326,7 +326,7 @@ secrets_write(const struct agent *agent, const struct wire_secret *secret,
 		if (kinds[secret->kind].file[i - 1] == NULL ||
 		    secret->text[i - 1][0] == '\0')
 			continue;
-		path_of(agent, path, sizeof(path), secret->kind, i - 1,
+		path_of(held, path, sizeof(path), secret->kind, i - 1,
 		    next ? NEXT : "");
 		if (file_write_text(path, secret->text[i - 1], errmsg) != 0)
 			return -1;
@@ -336,33 +336,34 @@ secrets_write(const struct agent *agent, const struct wire_secret *secret,
 
 /* Only what is lacking, and only what was agreed upon. */
 static void
-take(struct agent *agent, const char *from, const struct wire_secret *secret)
+take(struct held_secrets *held, const char *from,
+    const struct wire_secret *secret)
 {
-	const struct secret *agreed = &agent->local.state.secrets[secret->kind];
+	const struct secret *agreed = &held->local->state.secrets[secret->kind];
 	bool next = agreed->next != 0 &&
 	    secrets_mark(secret->text[0]) == agreed->next;
 	char errmsg[ERRMSG_MAX];
 
 	if (!is_whole(secret, next ? agreed->next : agreed->mark) ||
-	    holds(agent, secret->kind, next ? NEXT : "", next ? agreed->next :
+	    holds(held, secret->kind, next ? NEXT : "", next ? agreed->next :
 	    agreed->mark, NULL))
 		return;
 	if (!next && secret->kind == SECRET_SSH_KEY)
-		authorize(agent, secret->text[0]);
-	if (secrets_write(agent, secret, next, errmsg) != 0) {
+		authorize(held, secret->text[0]);
+	if (secrets_write(held, secret, next, errmsg) != 0) {
 		log_error("join", "%s", errmsg);
 		return;
 	}
 	if (secret->kind == SECRET_CA)
-		follow_ca(agent);
+		follow_ca(held);
 	log_info("join", "the %s%s received from %s", next ? "new " : "",
 	    secret_text(secret->kind), from);
-	secrets_look(agent);
-	local_ask_turn(&agent->local, TURN_REPORT);
+	secrets_look(held);
+	local_ask_turn(held->local, TURN_REPORT);
 }
 
 void
-secrets_frame(struct agent *agent, const char *from, const uint8_t *data,
+secrets_frame(struct held_secrets *held, const char *from, const uint8_t *data,
     size_t len)
 {
 	struct wire_secret secret;
@@ -371,11 +372,11 @@ secrets_frame(struct agent *agent, const char *from, const uint8_t *data,
 	reader_init(&reader, data, len);
 	if (wire_get_secret(&reader, &secret) == 0) {
 		if (welcome_takes_secrets(
-			agent->secrets_missing || agent->next_missing,
-			state_member(&agent->local.state,
-			    local_coordinator(&agent->local)),
-			agent->local.conf.node, from))
-			take(agent, from, &secret);
+			held->missing || held->next_missing,
+			state_member(&held->local->state,
+			    local_coordinator(held->local)),
+			held->local->conf.node, from))
+			take(held, from, &secret);
 		else
 			log_debug("join", "%s sent a secret that was not "
 			    "asked of it", from);
@@ -385,45 +386,38 @@ secrets_frame(struct agent *agent, const char *from, const uint8_t *data,
 
 /* ---- a coordinator that lacks some itself ---- */
 
-static void
-asked(void *arg, struct json_t *line)
-{
-	(void)arg;
-	(void)line;
-}
-
 /* Each of the others in turn: one of them has what a majority agreed to. */
 static void
-ask_a_member(struct agent *agent)
+ask_a_member(struct held_secrets *held)
 {
-	if (local_coordinator(&agent->local) != local_self(&agent->local) ||
-	    agent->local.link_count == 0 ||
-	    (!monotime_is_never(agent->secrets_asked) && monotime_diff_ms(
-	    agent->local.now, agent->secrets_asked) < ASK_EVERY_MS))
+	if (local_coordinator(held->local) != local_self(held->local) ||
+	    held->local->link_count == 0 ||
+	    (!monotime_is_never(held->asked) && monotime_diff_ms(
+	    held->local->now, held->asked) < ASK_EVERY_MS))
 		return;
-	agent->secrets_asked = agent->local.now;
-	control_ask_node(agent->control, agent->local.links[
-	    agent->secrets_turns++ % agent->local.link_count].node, "secrets",
-	    json_object(), asked, NULL);
+	held->asked = held->local->now;
+	node_ask(held->asker, held->local->links[
+	    held->turns++ % held->local->link_count].node, "secrets",
+	    json_object(), NULL, NULL);
 }
 
 void
-secrets_turn(struct agent *agent)
+secrets_turn(struct held_secrets *held)
 {
-	if (local_self(&agent->local) == 0 || agent->local.peers == NULL)
+	if (local_self(held->local) == 0 || held->local->peers == NULL)
 		return;
-	if (agent->secrets_seen != last_change(&agent->local.state))
-		secrets_follow(agent);
-	if (agent->secrets_missing || agent->next_missing)
-		ask_a_member(agent);
+	if (held->seen != last_change(&held->local->state))
+		secrets_follow(held);
+	if (held->missing || held->next_missing)
+		ask_a_member(held);
 }
 
 void
-secrets_fill_report(const struct agent *agent, struct report *report)
+secrets_fill_report(const struct held_secrets *held, struct report *report)
 {
-	bool current = agent->secrets_seen == last_change(&agent->local.state);
+	bool current = held->seen == last_change(&held->local->state);
 
-	report->secrets_missing = agent->secrets_missing;
+	report->secrets_missing = held->missing;
 	/* What has just been agreed has not been looked for yet. */
-	report->next_missing = agent->next_missing || !current;
+	report->next_missing = held->next_missing || !current;
 }

@@ -1,0 +1,59 @@
+/*
+ * clone_worker.h - the provision workers of clone jobs, on the coordinator.
+ */
+#ifndef FAILOVERD_CLONE_WORKER_H
+#define FAILOVERD_CLONE_WORKER_H
+
+#include "coordinator.h"
+#include "node_asker.h"
+
+struct certificate;
+struct clone_worker;
+struct clones;
+struct server;
+
+/* A clone job, as its coordinator follows it. */
+struct clone_watch {
+	struct clones *clones;
+	uint32_t job_id;		/* 0 = free */
+	struct clone_worker *worker;	/* runs failover-provision */
+	monotime_t worker_ended;
+	bool undo_failed;		/* its host could not be reached */
+	monotime_t progress_said;	/* of the copy, as an entry ... */
+	uint64_t progress_bytes, progress_index;
+	int progress_next;		/* ... and the next as an event, % */
+};
+
+struct clones {
+	struct local *local;
+	const struct coordinator *coordinator;
+	struct server *server;		/* is asked what its data need */
+	const struct certificate *certificate;
+	const struct node_asker *asker;
+	const char *program;		/* failover-provision */
+	struct clone_watch watches[CLONES_MAX];
+	struct clone_watch look;	/* at a host, before there is a job */
+};
+
+/* Every turn of a coordinator that may decide. */
+void	clone_worker_turn(struct clones *clones);
+/* The keys of the new node's failoverd.conf, and what is known of the
+ * cluster; the caller owns them.  args and known may be NULL. */
+json_t *clone_worker_conf(const struct clones *clones,
+	    const struct job *job, const json_t *args);
+json_t *clone_worker_facts(const struct clones *clones,
+	    const struct job *job, const json_t *args,
+	    const json_t *known);
+/* Not the coordinator any more: the next one starts its own. */
+void	clone_worker_retire(struct clones *clones);
+/*
+ * Looks whether that job could be done, and changes nothing.  say gets a line
+ * for each finding, done the verdict.  -1: another host is being looked at.
+ */
+typedef void clone_say_fn(void *arg, const char *text);
+typedef void clone_done_fn(void *arg, bool good, const char *text,
+	    const char *hint);
+int	clone_worker_check(struct clones *clones, const struct job *job,
+	    clone_say_fn *say, clone_done_fn *done, void *arg);
+
+#endif

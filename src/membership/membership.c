@@ -1,0 +1,36 @@
+/*
+ * membership.c - which part of a member is handed which other.
+ */
+#include "membership.h"
+
+void
+membership_init(struct membership *m, struct server *server,
+    const struct coordinator *coordinator)
+{
+	struct local *local = server->local;
+
+	m->guests = (struct guests){ .local = local };
+	m->certificate = (struct certificate){ .local = local,
+		.coordinator = coordinator, .guests = &m->guests,
+		.asker = &m->asker };
+	m->secrets = (struct held_secrets){ .local = local,
+		.certificate = &m->certificate, .asker = &m->asker };
+	m->address = (struct own_address){ .local = local, .asker = &m->asker };
+	m->origins = (struct origins){ .local = local,
+		.table = &server->origins, .refused = &server->refused_from,
+		.asker = &m->asker };
+	m->clones = (struct clones){ .local = local, .coordinator = coordinator,
+		.server = server, .certificate = &m->certificate,
+		.asker = &m->asker, .program = m->provision_program };
+	m->bootstrap = (struct bootstrap){ .local = local, .server = server,
+		.provision_program = m->provision_program };
+}
+
+void
+membership_beat(struct membership *m)
+{
+	certificate_turn(&m->certificate);
+	guests_follow(&m->guests);
+	origins_turn(&m->origins);
+	address_turn(&m->address);
+}
