@@ -44,7 +44,7 @@ is($status, 0, 'failoverd -D rules ends with 0 and needs no configuration');
 my (%table, @ragged);
 my %fields = (candidate => 3, decision => 4, order => 2, step => 6,
     machine => 8, setting => 7, exit => 3, hook => 4, tag => 3, key => 2,
-    frame => 3, entry => 3, request => 2);
+    frame => 3, entry => 3, request => 2, duty => 7);
 for (split /\n/, $output) {
 	next if /^#/;
 	my ($name, @row) = split /\t/, $_, -1;
@@ -151,6 +151,21 @@ is_deeply(tags_of('The conditions'), [ sort keys %used ],
     'every condition is explained, and no other');
 is_deeply([ grep { $_->[1] eq '' } @{ $manual->{'The conditions'} } ], [],
     '... in words');
+
+for my $role ('standby', 'primary') {
+	my @rows = grep { $_->[0] eq $role } @{ $table{duty} };
+
+	is_deeply($manual->{"Duties of a $role"}, [ map {
+	    my (undef, $number, $condition, $tried, $duty, $why) = @$_;
+
+	    $duty = "(try) $duty" if $tried eq 'yes';
+	    [ "$number $condition", $why eq '-' ? $duty : "$duty: $why" ]
+	    } @rows ], "every duty of a $role");
+}
+%used = map { $_->[2] => 1 } @{ $table{duty} };
+is_deeply([ map { $_->[0] } grep { $_->[1] ne '' }
+    @{ $manual->{'The conditions of duties'} } ], [ sort keys %used ],
+    'every condition of a duty is explained, and no other');
 
 my %machines = map { $_->[0] => 1 } @{ $table{machine} };
 is_deeply([ sort grep { /^Step by step: / } keys %$manual ],

@@ -15,6 +15,7 @@
 #include "control.h"
 #include "control_server.h"
 #include "decide.h"
+#include "duty.h"
 #include "hooks.h"
 #include "log.h"
 #include "run.h"
@@ -92,6 +93,23 @@ print_steps(FILE *out)
 		    order_name(row.order), number, row.condition,
 		    step_name(row.step), or_dash(row.why));
 	}
+}
+
+/* Rows are numbered within their role. */
+static void
+print_duties(FILE *out)
+{
+	const struct duty_row *row;
+	enum duty_role role;
+	uint32_t i;
+
+	fprintf(out, "# duty\trole\trow\tcondition\ttried\tduty\twhy\n");
+	for (role = 0; role < DUTY_ROLE_COUNT; role++)
+		for (i = 0; (row = duty_row(role, i)) != NULL; i++)
+			fprintf(out, "duty\t%s\t%" PRIu32 "\t%s\t%s\t%s\t%s\n",
+			    duty_role_name(role), i + 1, row->condition,
+			    duty_is_tried(row->duty) ? "yes" : "no",
+			    duty_name(row->duty), or_dash(row->why));
 }
 
 /* Rows are numbered within their machine. */
@@ -227,6 +245,7 @@ rules_print(const char *topic, FILE *out, char *errmsg)
 	print_decisions(out);
 	print_orders(out);
 	print_steps(out);
+	print_duties(out);
 	print_machines(out);
 	print_settings(out);
 	print_exits(out);

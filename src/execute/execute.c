@@ -17,8 +17,6 @@
 #include "log.h"
 
 #define BUSY_SAID_MS	2000	/* a step that takes longer is named in status */
-#define TAKEN_MS	5000	/* what was written is in force long before */
-#define SETTLED_MS	10000	/* a standby has WAL of its timeline by then */
 
 /* ---- steps under way ---- */
 
@@ -438,91 +436,19 @@ do_start_alone(struct execute *ex, const char *why)
 	start_postgres(ex, true, 0, &ssn);
 }
 
-static void
-do_configure(struct execute *ex, const char *why)
+void
+execute_configure(struct execute *ex)
 {
 	struct ssn ssn = ssn_of_standby();
 
-	(void)why;
 	run_seal_withdraw(&ex->server->seal);
 	start_rewrite(ex, ex->order.upstream_id, &ssn);
 }
 
-/* A session shows another list than the files: they do not count any more. */
-static bool
-is_overruled(const struct execute *ex)
-{
-	const char *shown = probe_sync_names(ex->server->probe);
-
-	return shown != NULL && strcmp(shown, ex->in_force.sync_text) != 0 &&
-	    monotime_diff_ms(ex->local->now, ex->in_force.written) > TAKEN_MS;
-}
-
-/* The files still say what was of use while the primary changed. */
-static bool
-is_settled(const struct execute *ex)
-{
-	return ex->in_force.new_timeline &&
-	    monotime_diff_ms(ex->local->now, ex->order_since) > SETTLED_MS &&
-	    monotime_diff_ms(ex->local->now, ex->in_force.written) >
-	    SETTLED_MS;
-}
-
-/* A running standby that knows its upstream. */
-static void
-do_follow(struct execute *ex, const char *why)
-{
-	struct report report;
-
-	(void)why;
-	memset(&report, 0, sizeof(report));
-	probe_fill_report(ex->server->probe, ex->local->now, &report);
-	run_seal_look(&ex->server->seal, report.receiver_streaming, false);
-	if (ex->order.awaited)
-		execute_look_often(ex);
-	if (archive_turn(ex, &report) || pause_turn(ex, &report) ||
-	    relapse_turn(ex, &report))
-		return;
-	if (ex->order.checkpoint) {
-		/* Ahead of a switchover to this node. */
-		if (promote_is_agreed(ex))
-			primary_turn(ex);
-	} else if (ex->in_force.password != ex->local->password_mark)
-		start_rewrite(ex, ex->order.upstream_id, NULL);
-	else if (repair_turn(ex))
-		return;
-	else if (is_overruled(ex) || (report.receiver_streaming &&
-	    is_settled(ex)))
-		start_rewrite(ex, ex->order.upstream_id, NULL);
-	else if (archive_is_due(ex))
-		do_configure(ex, why);
-	else if (report.receiver_streaming && gate_follow(ex))
-		return;
-	else if (report.receiver_streaming && slots_due(ex))
-		slots_make(ex, true);
-	else if (report.receiver_streaming && slots_advance_due(ex))
-		slots_advance(ex);
-	else if (report.receiver_streaming && hba_turn(ex))
-		return;
-	else if (ex->relapse.stuck)
-		execute_result(ex, ORDER_RUNNING, "it gets none of the WAL of "
-		    "%s, though it is let in, and no start has helped",
-		    state_name(ex->order.upstream_id, &ex->local->state));
-	else if (report.receiver_streaming || pause_needs_restart(ex))
-		execute_result(ex, report.receiver_streaming ? ORDER_DONE :
-		    ORDER_RUNNING, "%s", pause_why(ex));
-	else if (report.replay_paused)
-		execute_result(ex, ORDER_RUNNING, "replay is paused, and %s "
-		    "is followed only when it goes on: "
-		    "SELECT pg_wal_replay_resume()",
-		    state_name(ex->order.upstream_id, &ex->local->state));
-	else
-		execute_result(ex, ORDER_RUNNING, "%s %s", ex->archive.feeds ?
-		    "takes WAL from the archive until it can stream from" :
-		    "waiting to stream from", state_name(
-		    ex->order.upstream_id, &ex->local->state));
-}
-
+static void do_configure(struct execute *ex, const char *why)
+    { (void)why; execute_configure(ex); }
+static void do_follow(struct execute *ex, const char *why)
+    { (void)why; standby_turn(ex); }
 static void do_seal(struct execute *ex, const char *why)
     { (void)why; seal_turn(ex); }
 static void do_seal_stopped(struct execute *ex, const char *why)

@@ -148,18 +148,15 @@ gate_write_marker(struct work *work)
 	    work->errmsg);
 }
 
-bool
+void
 gate_follow(struct execute *ex)
 {
 	struct ssn ssn = ssn_of_standby();
 
-	if (!gate_is_closed(ex) && !ex->in_force.gated)
-		return false;
 	ex->gate.closed = false;
 	log_info("act", "restart gate: open, it streams from %s",
 	    state_name(ex->order.upstream_id, &ex->local->state));
 	start_rewrite(ex, ex->order.upstream_id, &ssn);
-	return true;
 }
 
 void

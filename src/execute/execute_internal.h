@@ -204,6 +204,7 @@ struct execute {
 	enum rejoin plan;
 	monotime_t plan_since;		/* it is that plan */
 	unsigned last_step;
+	const struct duty_row *last_duty;
 	const char *last_run_step;	/* of the machine under way */
 	bool shutting_down;
 	bool reload_wanted;		/* the user's files may be others */
@@ -221,6 +222,8 @@ void	execute_row(struct execute *ex, const char *tag,
 /* Every look at PostgreSQL is news for the coordinator now: looks again soon,
  * and tells what it saw at once. */
 void	execute_look_often(struct execute *ex);
+/* Names the upstream of the order in the files of a running standby. */
+void	execute_configure(struct execute *ex);
 /* At debug level, once per step. */
 void	execute_say_step(struct execute *ex, const struct run_table *table,
 	    unsigned step, monotime_t begun);
@@ -345,8 +348,8 @@ bool	gate_is_portless(const struct execute *ex);
 bool	gate_for_start(struct execute *ex, struct work *work);
 int	gate_judge(struct work *work);
 void	gate_started(struct execute *ex, const struct work *work);
-/* A standby that streams: opens it; true while that is being written. */
-bool	gate_follow(struct execute *ex);
+/* A standby that streams: opens it. */
+void	gate_follow(struct execute *ex);
 /* In the worker, around the writing of pg_hba.conf. */
 int	gate_write_marker(struct work *work);
 /* Of a running primary: opens it when its rule holds, for primary_turn() to
@@ -416,7 +419,12 @@ void	promote_turn(struct execute *ex);
  * they refuse and the order has failed.
  */
 bool	promote_is_agreed(struct execute *ex);
+void	standby_turn(struct execute *ex);	/* it runs, and has its upstream */
 void	primary_turn(struct execute *ex);	/* of a running primary */
+void	primary_make_roles(struct execute *ex);
+void	primary_checkpoint(struct execute *ex);
+/* The order is done once the copies of logical slots are complete. */
+void	primary_await_copies(struct execute *ex);
 /* Has it had a checkpoint since its epoch was opened? */
 bool	primary_is_checkpointed(const struct execute *ex);
 void	sync_text(const struct execute *ex, const struct ssn *ssn,

@@ -1,9 +1,9 @@
 /*
  * execute_primary.c - what a running primary owes its standbys.
  *
- * The replication role, a pg_hba line for each of them, the synchronous list,
- * and one checkpoint after a promotion, which a rewind of the old primary
- * needs.  One step a turn, the most urgent first.
+ * The roles, a checkpoint after a promotion, and what comes ahead of a
+ * switchover, on either side of it.  When each is due is core/node/duty.c's to
+ * say.
  */
 #include <libpq-fe.h>
 #include <stdio.h>
@@ -197,8 +197,8 @@ role_is_there(struct execute *ex, const char *error, int row_count,
 
 /* One statement at a time, and none that needs a language: a database may have
  * none. */
-static void
-make_roles(struct execute *ex)
+void
+primary_make_roles(struct execute *ex)
 {
 	execute_sql(ex, "replication role", PROBE_SQL_ROLE_CREATE, 0, NULL,
 	    5000, role_is_there);
@@ -225,8 +225,8 @@ checkpoint_done(void *arg, const char *error, int row_count,
 }
 
 /* On its own lane: it may take long, and nothing else waits for it. */
-static void
-checkpoint(struct execute *ex)
+void
+primary_checkpoint(struct execute *ex)
 {
 	if (ex->checkpointing)
 		return;
@@ -238,13 +238,6 @@ checkpoint(struct execute *ex)
 	    checkpoint_done, ex);
 }
 
-/*
- * PostgreSQL 17 drops, when it is promoted, every copy of a logical slot that has
- * yet to get all it needs; a former primary begins its copies anew.  Asked for
- * ahead of a switchover to this node, while the primary serves on; a slot that
- * nobody reads from never gets that far.
- */
-#define COPIES_MS	10000
 #define COPIES_AGAIN_MS	200
 
 static void
@@ -258,128 +251,21 @@ copies_read(struct execute *ex, const char *error, int row_count,
 		execute_result(ex, ORDER_DONE, "%s", "");
 }
 
-static void
-await_copies(struct execute *ex)
+void
+primary_await_copies(struct execute *ex)
 {
-	if (ex->result == ORDER_DONE)
-		return;
-	if (ex->server->pg.major < 17 || monotime_diff_ms(ex->local->now,
-	    ex->order_since) > COPIES_MS)
-		execute_result(ex, ORDER_DONE, "%s", "");
-	else
-		execute_sql(ex, "copies of logical slots", "SELECT "
-		    "current_setting('sync_replication_slots') <> 'on' OR ("
-		    "EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = "
-		    "'slotsync worker' AND wait_event = "
-		    "'ReplicationSlotsyncMain') AND NOT EXISTS (SELECT FROM "
-		    "pg_replication_slots WHERE synced AND temporary))", 0,
-		    NULL, 1000, copies_read);
+	execute_sql(ex, "copies of logical slots", "SELECT "
+	    "current_setting('sync_replication_slots') <> 'on' OR ("
+	    "EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = "
+	    "'slotsync worker' AND wait_event = "
+	    "'ReplicationSlotsyncMain') AND NOT EXISTS (SELECT FROM "
+	    "pg_replication_slots WHERE synced AND temporary))", 0,
+	    NULL, 1000, copies_read);
 }
-
-/*
- * Clients of a new primary wait for its first standby, and both for the disk:
- * the checkpoint that a rewind needs comes after that, or a moment later.
- */
-#define CHECKPOINT_DELAY_MS	1000
 
 /* One ahead of a switchover to this node was on the timeline before. */
 bool
 primary_is_checkpointed(const struct execute *ex)
 {
 	return ex->checkpoint_index >= ex->local->state.opened_index;
-}
-
-static bool
-is_under_way(const struct execute *ex)
-{
-	const struct reign *reign = state_reign(&ex->local->state);
-
-	return (reign != NULL && reign->record.commit_ms != MS_UNKNOWN) ||
-	    monotime_diff_ms(ex->local->now, ex->order_since) >=
-	    CHECKPOINT_DELAY_MS;
-}
-
-/*
- * A promoted standby has the role by replication; but a password that was
- * changed at the last moment may not have got that far.
- */
-static bool
-role_is_due(const struct execute *ex, bool promoted)
-{
-	const struct in_force *in_force = &ex->in_force;
-
-	if ((in_force->role_made && !probe_roles_lack(ex->server->probe) &&
-	    in_force->role_password == ex->local->password_mark) ||
-	    monotime_before(ex->local->now, in_force->retry_at))
-		return false;
-	return !promoted || (is_under_way(ex) &&
-	    ex->local->state.secrets[SECRET_PASSWORD].mark != 0);
-}
-
-void
-primary_turn(struct execute *ex)
-{
-	struct in_force *in_force = &ex->in_force;
-	bool promoted = ex->server->promote.opened_epoch ==
-	    ex->order.epoch;
-
-	/* Shared with a standby: the checkpoint ahead of a switchover. */
-	if (ex->order.checkpoint) {
-		if (ex->result == ORDER_FAILED)
-			return;
-		if (ex->checkpoint_index == ex->order.index) {
-			if (ex->order.kind != ORDER_PRIMARY)
-				await_copies(ex);
-			else if (successor_answers(ex, true))
-				execute_result(ex, ORDER_DONE, "%s", "");
-		}
-		else if (ex->checkpoint_error && ex->checkpoint_asked ==
-		    ex->order.index)
-			execute_result(ex, ORDER_FAILED,
-			    "the checkpoint did not end");
-		else
-			checkpoint(ex);
-		return;
-	}
-	if (!in_force->sync.known) {
-		sync_learn(ex);
-		return;
-	}
-	gate_look(ex);
-	if (in_force->hba_hash != start_hba_hash(ex) ||
-	    in_force->gated != gate_is_closed(ex)) {
-		start_rewrite(ex, 0, NULL);
-		return;
-	}
-	if (role_is_due(ex, promoted)) {
-		make_roles(ex);
-		return;
-	}
-	if (slots_due(ex) || archive_slots_due(ex)) {
-		slots_make(ex, false);
-		return;
-	}
-	if (repair_turn(ex) || (in_force->sync.confirmed ==
-	    ex->order.sync_version && hba_turn(ex)))
-		return;
-	if (in_force->sync.confirmed != ex->order.sync_version) {
-		execute_result(ex, ORDER_RUNNING, "%s", "");
-		sync_turn(ex);
-		return;
-	}
-	if (slots_advance_due(ex)) {
-		slots_advance(ex);
-		return;
-	}
-	if (archive_is_due(ex)) {
-		start_rewrite(ex, 0, NULL);
-		return;
-	}
-	if (promoted && !primary_is_checkpointed(ex) && is_under_way(ex) &&
-	    !monotime_before(ex->local->now, ex->checkpoint_at))
-		checkpoint(ex);
-	execute_result(ex, ORDER_DONE, "%s", "");
-	/* Until somebody follows: covers rest on it. */
-	if (promoted && !is_under_way(ex))
-		execute_look_often(ex);
 }

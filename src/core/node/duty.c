@@ -1,0 +1,251 @@
+/*
+ * duty.c - the tables of a running standby and of a running primary.
+ *
+ * A checkpoint ahead of a switchover excludes all else.  A standby opens its
+ * restart gate only while it streams; a primary does nothing before it knows
+ * its synchronous list, and is never done before that of the order is in force.
+ */
+#include "duty.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+typedef const struct duty_facts F;
+
+#define UPSTREAM	"UPSTREAM"
+
+/* ---- conditions of both ---- */
+
+static bool always(F *f) { (void)f; return true; }
+static bool commands_changed(F *f) { return f->commands_changed; }
+static bool switching(F *f) { return f->checkpoint_ordered; }
+static bool switch_failed(F *f) { return switching(f) && f->failed; }
+static bool switch_flushed(F *f) { return switching(f) && f->checkpoint_made; }
+static bool switch_broke(F *f) { return switching(f) && f->checkpoint_broke; }
+
+/* ---- of a standby ---- */
+
+static bool switch_ready(F *f) { return switch_flushed(f) && f->done; }
+
+/*
+ * PostgreSQL 17 drops, when it is promoted, every copy of a logical slot that
+ * has yet to get all it needs; a former primary begins its copies anew.
+ */
+static bool
+switch_copying(F *f)
+{
+	return switch_flushed(f) && f->copies_slots &&
+	    f->order_age_ms <= DUTY_COPIES_MS;
+}
+
+static bool password_changed(F *f) { return f->password_changed; }
+
+static bool
+overruled(F *f)
+{
+	return f->list_differs && f->written_age_ms > DUTY_TAKEN_MS;
+}
+
+static bool
+settled(F *f)
+{
+	return f->streaming && f->new_timeline &&
+	    f->order_age_ms > DUTY_SETTLED_MS &&
+	    f->written_age_ms > DUTY_SETTLED_MS;
+}
+
+static bool
+streams_gated(F *f)
+{
+	return f->streaming && (f->gate_closed || f->gate_written);
+}
+
+static bool
+streams_slots_changed(F *f)
+{
+	return f->streaming && f->slots_changed;
+}
+
+static bool streams(F *f) { return f->streaming; }
+static bool streams_slots_behind(F *f) { return streams(f) && f->slots_behind; }
+static bool streams_halted(F *f) { return streams(f) && f->halted; }
+static bool stuck(F *f) { return f->stuck; }
+static bool halted(F *f) { return f->halted; }
+static bool paused(F *f) { return f->paused; }
+static bool fed(F *f) { return f->fed; }
+
+/* ---- of a primary ---- */
+
+static bool list_unknown(F *f) { return !f->list_known; }
+static bool list_changed(F *f) { return !f->list_confirmed; }
+static bool gated(F *f) { return f->gate_closed; }
+static bool slots_changed(F *f) { return f->slots_changed; }
+static bool slots_behind(F *f) { return f->slots_behind; }
+
+static bool
+admission_changed(F *f)
+{
+	return f->addresses_changed || f->gate_written != f->gate_closed;
+}
+
+static bool
+just_promoted(F *f)
+{
+	return f->promoted && !f->committed &&
+	    f->order_age_ms < DUTY_FIRST_COMMIT_MS;
+}
+
+/*
+ * A promoted standby has the roles by replication; but a password that was
+ * changed at the last moment may not have got that far.
+ */
+static bool
+roles_due(F *f)
+{
+	return f->roles_stale && !f->roles_resting &&
+	    (!f->promoted || (!just_promoted(f) && f->password_agreed));
+}
+
+static bool
+checkpoint_due(F *f)
+{
+	return f->promoted && !just_promoted(f) && !f->checkpointed &&
+	    !f->checkpoint_resting;
+}
+
+/* ---- the tables ---- */
+
+#define ROW(condition, duty, why)	{ #condition, condition, duty, why }
+
+static const struct duty_row standby_rows[] = {
+	ROW(always, DUTY_WATCH_ARCHIVE, ""),
+	ROW(always, DUTY_WATCH_PAUSE, ""),
+	ROW(always, DUTY_WATCH_PROGRESS, ""),
+	ROW(switching, DUTY_ASK_HOOKS, ""),
+	ROW(switch_failed, DUTY_NONE, ""),
+	ROW(switch_ready, DUTY_NONE, ""),
+	ROW(switch_copying, DUTY_AWAIT_COPIES,
+	    "a promotion drops those that are not complete"),
+	ROW(switch_flushed, DUTY_DONE, ""),
+	ROW(switch_broke, DUTY_FAIL, "the checkpoint did not end"),
+	ROW(switching, DUTY_CHECKPOINT, "it is to be the next primary"),
+	ROW(password_changed, DUTY_REWRITE,
+	    "the replication password has changed"),
+	ROW(always, DUTY_REPAIR, ""),
+	ROW(overruled, DUTY_REWRITE, "what the files say is not in force"),
+	ROW(settled, DUTY_REWRITE, "the change of primary is over"),
+	ROW(commands_changed, DUTY_CONFIGURE,
+	    "the commands of the archive have changed"),
+	ROW(streams_gated, DUTY_OPEN_GATE,
+	    "it has nothing that its upstream lacks"),
+	ROW(streams_slots_changed, DUTY_MAKE_SLOTS, ""),
+	ROW(streams_slots_behind, DUTY_ADVANCE_SLOTS, ""),
+	ROW(streams, DUTY_TAKE_HBA, ""),
+	ROW(stuck, DUTY_WAIT, "it gets none of the WAL of " UPSTREAM
+	    ", though it is let in, and no start has helped"),
+	ROW(streams_halted, DUTY_DONE_HALTED, ""),
+	ROW(streams, DUTY_DONE, ""),
+	ROW(halted, DUTY_WAIT_HALTED, ""),
+	ROW(paused, DUTY_WAIT, "replay is paused, and " UPSTREAM " is followed "
+	    "only when it goes on: SELECT pg_wal_replay_resume()"),
+	ROW(fed, DUTY_WAIT,
+	    "takes WAL from the archive until it can stream from " UPSTREAM),
+	ROW(always, DUTY_WAIT, "waiting to stream from " UPSTREAM),
+};
+
+static const struct duty_row primary_rows[] = {
+	ROW(switch_failed, DUTY_NONE, ""),
+	ROW(switch_flushed, DUTY_ASK_SUCCESSOR, ""),
+	ROW(switch_flushed, DUTY_DONE, ""),
+	ROW(switch_broke, DUTY_FAIL, "the checkpoint did not end"),
+	ROW(switching, DUTY_CHECKPOINT, "it is to stop soon"),
+	ROW(list_unknown, DUTY_LEARN_LIST, ""),
+	ROW(gated, DUTY_WATCH_GATE, ""),
+	ROW(admission_changed, DUTY_REWRITE,
+	    "pg_hba.conf is to let in others than it does"),
+	ROW(roles_due, DUTY_MAKE_ROLES, "standbys need them to connect"),
+	ROW(slots_changed, DUTY_MAKE_SLOTS, ""),
+	ROW(always, DUTY_RENEW_SLOTS, ""),
+	ROW(always, DUTY_REPAIR, ""),
+	ROW(list_changed, DUTY_CHANGE_LIST, ""),
+	ROW(always, DUTY_TAKE_HBA, ""),
+	ROW(slots_behind, DUTY_ADVANCE_SLOTS, ""),
+	ROW(commands_changed, DUTY_REWRITE,
+	    "the commands of the archive have changed"),
+	ROW(checkpoint_due, DUTY_CHECKPOINT_ASIDE,
+	    "a rewind of the former primary needs one"),
+	ROW(just_promoted, DUTY_DONE_WATCHING,
+	    "the cover waits for the first standby"),
+	ROW(always, DUTY_DONE, ""),
+};
+
+#define TABLE(name, rows)	{ name, rows, sizeof(rows) / sizeof((rows)[0]) }
+
+static const struct {
+	const char *name;
+	const struct duty_row *rows;
+	uint32_t count;
+} tables[DUTY_ROLE_COUNT] = {
+	[DUTY_OF_STANDBY] = TABLE("standby", standby_rows),
+	[DUTY_OF_PRIMARY] = TABLE("primary", primary_rows),
+};
+
+static const struct {
+	bool tried;
+	const char *name;
+} duties[DUTY_COUNT] = {
+#define X(name, tried, text) { tried, text },
+	DUTY_TABLE(X)
+#undef X
+};
+
+const struct duty_row *
+duty_next(enum duty_role role, const struct duty_facts *facts,
+    const struct duty_row *after)
+{
+	const struct duty_row *row = after != NULL ? after + 1 :
+	    tables[role].rows;
+
+	assert(after == NULL || duty_is_tried(after->duty));
+	while (!row->holds(facts))
+		row++;
+	return row;
+}
+
+void
+duty_why(const struct duty_row *row, const char *upstream, char *text,
+    size_t size)
+{
+	const char *word = strstr(row->why, UPSTREAM);
+
+	if (word == NULL)
+		snprintf(text, size, "%s", row->why);
+	else
+		snprintf(text, size, "%.*s%s%s", (int)(word - row->why),
+		    row->why, upstream, word + strlen(UPSTREAM));
+}
+
+bool
+duty_is_tried(enum duty duty)
+{
+	return duties[duty].tried;
+}
+
+const char *
+duty_name(enum duty duty)
+{
+	return duties[duty].name;
+}
+
+const struct duty_row *
+duty_row(enum duty_role role, uint32_t number)
+{
+	return number < tables[role].count ? &tables[role].rows[number] : NULL;
+}
+
+const char *
+duty_role_name(enum duty_role role)
+{
+	return tables[role].name;
+}
