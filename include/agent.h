@@ -14,13 +14,14 @@
 
 #include "coordinator.h"
 #include "file.h"
-#include "host_world.h"
 #include "lease_client.h"
 #include "local.h"
 #include "membership.h"
 #include "password.h"
 #include "pooler.h"
+#include "primary_watch.h"
 #include "server.h"
+#include "sight.h"
 #include "wire.h"
 
 struct control;
@@ -28,11 +29,27 @@ struct http;
 struct leave;
 struct checker;
 struct check_watch;
-struct sights;
 struct conf_run;
 
+/*
+ * What the turn calls of the things that only a real host has: commands, HTTP,
+ * checks, poolers, secrets, the workers that bring up new hosts.  failoverd's
+ * are in services.c, the simulator has few.
+ */
+struct agent_services {
+	/* Before the report is made, and at the end of the turn. */
+	void	(*look)(struct agent_services *services, bool beat);
+	void	(*act)(struct agent_services *services);
+	void	(*fill_report)(struct agent_services *services,
+		    struct report *report);
+	/* This agent may decide now; or it is not the coordinator. */
+	void	(*coordinate)(struct agent_services *services);
+	void	(*retire)(struct agent_services *services);
+	/* An entry has been applied. */
+	void	(*applied)(struct agent_services *services);
+};
+
 struct agent {
-	struct host_world host;
 	struct local local;
 	struct server server;
 	struct lease_client lease;
@@ -62,12 +79,6 @@ struct agent {
 	struct check_watch *check_watch;	/* check_watch.c */
 	struct conf_run *conf_run;	/* check_conf.c, under way */
 
-	struct {			/* whose address that is, as of ... */
-		char host[ADDRESS_MAX_LEN + 1], port[16];
-		uint32_t id;
-		uint64_t applied;	/* ... this entry */
-	} upstream;
-
 	/* as the coordinator */
 	bool proposal_pending;
 	uint8_t vain;			/* proposals in a row without effect */
@@ -76,16 +87,11 @@ struct agent {
 	uint64_t view_applied;		/* entry whose members are in it */
 	uint64_t last_event_said;	/* logged */
 
-	/* how the primary looks from here */
-	uint64_t primary_heard_epoch;
-	uint8_t primary_port;
-	bool port_asking;
-	bool silence_said;		/* of the primary, for `detect` */
-	monotime_t port_asked;
-	struct sights *sights;		/* sight.c */
+	struct primary_watch primary;
+	struct sights sights;
+	struct agent_services *services;
 
-	uv_timer_t beat;
-	uv_idle_t wake;
+	struct alarm beat, wake;
 	bool waking;
 	monotime_t beaten, next_beat;	/* the last and the next */
 	bool following;			/* the coordinator's heartbeat */
@@ -94,8 +100,16 @@ struct agent {
 };
 
 /* ---- agent.c ---- */
-int	agent_start(struct agent *agent, const struct conf *conf,
-	    uv_loop_t *loop, char *errmsg);
+/*
+ * Puts the parts of a zeroed agent together; nothing happens yet.  World and
+ * services must outlive it.
+ */
+void	agent_init(struct agent *agent, const struct conf *conf,
+	    struct world *world, struct agent_services *services);
+/* Reads its store.  -1 with errmsg. */
+int	agent_open(struct agent *agent, char *errmsg);
+/* Looks for a guard that lives already, and takes the first turn soon. */
+void	agent_start(struct agent *agent);
 /* SIGTERM: leave as operations.md section 3 says; the loop then ends. */
 void	agent_stop(struct agent *agent, int exit_status);
 /* Starts the peer links once the PKI is there. */
@@ -130,16 +144,9 @@ void	links_generation(void *arg, const struct peer_hello *hello,
 	    const uint8_t key_hash[KEY_HASH_LEN]);
 void	links_make_hello(const struct agent *agent, struct peer_hello *hello);
 
-/* ---- report_send.c: reports, and how the primary looks from here ---- */
+/* ---- report_send.c ---- */
 void	say_report(struct agent *agent, struct report *report);
 void	say_send(struct agent *agent);
-/* The coordinator takes a report into its view. */
-void	say_hear(struct agent *agent, const struct report *report);
-void	say_heard(struct agent *agent, const char *from, const uint8_t *data,
-	    size_t len);
-void	say_look_at_primary(struct agent *agent);
-/* Every turn: a primary that has been silent for `detect` is news at once. */
-void	say_silence(struct agent *agent);
 
 /* ---- coordinate.c ---- */
 void	coordinate(struct agent *agent);

@@ -76,6 +76,10 @@ void	local_ask_turn(struct local *local, enum turn_cause cause);
 monotime_t local_clock(const struct local *local);
 int64_t	local_wall_us(const struct local *local);
 
+/* Begins a task beside the loop; false: done does not come. */
+bool	local_begin(struct local *local, struct task *task, enum task_kind kind,
+	    int (*run)(struct task *), void (*done)(struct task *));
+
 /* Member ids of this node and of the coordinator; 0 = none. */
 uint32_t local_self(const struct local *local);
 uint32_t local_coordinator(const struct local *local);

@@ -59,7 +59,7 @@ void	probe_look(struct probe *probe, pid_t postmaster_pid,
  * before saw, and a cluster in which everybody has everything.
  */
 bool	probe_rests(const struct probe *probe, pid_t postmaster_pid,
-	    int64_t ms);
+	    monotime_t now, int64_t ms);
 
 /* Copies what the last answered look saw into the PostgreSQL part of report
  * (pg_role, LSNs, walsenders, ..., probe, sample_age_ms).  Values of an

@@ -14,6 +14,7 @@
 #include "postgres.h"
 #include "probe.h"
 #include "promote_steps.h"
+#include "reach.h"
 #include "seal_steps.h"
 
 struct execute;
@@ -27,10 +28,9 @@ struct pulse {
 	uint8_t door;			/* enum port_answer: its last answer
 					 * to a new connection */
 	bool asking;
+	unsigned way;			/* the next one to be tried */
 	monotime_t asked;
 	int32_t asked_pid;
-	int stat_fd;			/* its /proc/PID/stat, while ... */
-	pid_t stat_pid;			/* ... this is not 0 */
 };
 
 struct server {
@@ -48,9 +48,14 @@ struct server {
 	struct probe *probe;		/* NULL on a witness */
 	struct report looked;		/* what its last look saw */
 	bool look_is_news;		/* the one under way */
+	struct {			/* whose address that is, as of ... */
+		char host[ADDRESS_MAX_LEN + 1], port[16];
+		uint32_t id;
+		uint64_t applied;	/* ... this entry */
+	} upstream;
+	struct reach_log reach;		/* the others, as seen from here */
 	char role_error[ERRMSG_MAX];	/* of making our roles; "" = none */
 
-	uv_poll_t *guard_poll, *pidfd_poll;
 	bool reading_control;
 	bool killing;			/* the guard died: a worker kills */
 	struct guard_link guard;
@@ -85,10 +90,21 @@ struct server {
 	struct run_promote promote;	/* and what it opened */
 };
 
+/* ---- server_look.c ---- */
+/* On a real host: sessions by libpq.  -1 with errmsg. */
+int	server_open_probe(struct server *server, char *errmsg);
+/* Begins a look, unless one is under way. */
+void	server_look(struct server *server);
+/* The probe of this server (arg) has a new result: a probe_done_fn. */
+void	server_looked(void *arg);
+
 /* ---- guard_watch.c ---- */
 /* Attaches to a guard that lives already, if there is one. */
 void	guarded_find(struct server *server);
+/* 0; else errmsg, and 1 when there is no guard, -1 otherwise. */
 int	guarded_attach(struct server *server, char *errmsg);
+/* Sends an enum guard_message_type.  -1 with errmsg. */
+int	guarded_tell(struct server *server, unsigned type, char *errmsg);
 void	guarded_stop(struct server *server);	/* fast */
 /* Every beat: a stop that waits for standbys is not waited for long. */
 void	guarded_beat(struct server *server);

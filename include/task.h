@@ -15,7 +15,12 @@ enum task_kind {
 	/* consensus */
 
 	/* the server and its guard */
-	TASK_READ_CONTROL,
+	TASK_READ_CONTROL,	/* see server_tasks.h */
+	TASK_KEEP_KILL_TIME,
+	TASK_RECALL_KILL_TIME,
+	TASK_KILL_ALL,
+	TASK_WATCH_STOP,
+	TASK_READ_ACTIVITY,
 
 	/* orders */
 };

@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "limits.h"
 #include "monotime.h"
@@ -28,6 +29,16 @@ struct alarm {
 
 /* As in_ms: as soon as nothing else is to be done. */
 #define ALARM_WHEN_IDLE	(-1)
+
+struct guard_link;
+struct guard_page_guard;
+struct probe;
+
+struct guard_callbacks {
+	void (*status)(void *arg, const struct guard_page_guard *status);
+	/* Its connection has ended; ended: and so has its process. */
+	void (*lost)(void *arg, bool ended);
+};
 
 struct world {
 	/* ---- clock ---- */
@@ -48,8 +59,27 @@ struct world {
 	/* ---- peers ---- */
 
 	/* ---- PostgreSQL ---- */
+	/* As probe_look(): the result is in the probe, server_looked() comes. */
+	void	(*look)(struct world *world, struct probe *probe,
+		    pid_t postmaster, uint32_t timeout_ms);
+	/* As probe_port(): does a PostgreSQL answer there? */
+	int	(*knock)(struct world *world, const char *address,
+		    uint32_t timeout_ms, void (*done)(void *arg, int answer),
+		    void *arg);
+	/* Is that process stopped, dead, or waiting for a disk? */
+	bool	(*is_stuck)(struct world *world, pid_t pid);
 
 	/* ---- guard ---- */
+	/* As guard_attach(), but 1 when there is none; callbacks must stay. */
+	int	(*attach_guard)(struct world *world, const char *socket_path,
+		    struct guard_link *link,
+		    const struct guard_callbacks *callbacks, void *arg,
+		    char *errmsg);
+	/* As guard_send(). */
+	int	(*tell_guard)(struct world *world, struct guard_link *link,
+		    unsigned type, char *errmsg);
+	/* Nothing is called back any more. */
+	void	(*detach_guard)(struct world *world, struct guard_link *link);
 };
 
 #endif

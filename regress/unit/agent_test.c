@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
+#include "../../src/agent/host_world.h"
 #include "tap.h"
 
 #define SELF	3u		/* n3 was away */
@@ -58,6 +59,44 @@ cluster_of(struct state *state, uint32_t voters)
 }
 
 static void
+report_secrets(struct agent_services *services, struct report *report)
+{
+	(void)services;
+	secrets_fill_report(&agent.membership.secrets, report);
+}
+
+static void
+no_service(struct agent_services *services)
+{
+	(void)services;
+}
+
+static void
+no_look(struct agent_services *services, bool beat)
+{
+	(void)services;
+	(void)beat;
+}
+
+/* The world of this host, and of its services the secrets. */
+static void
+wire_parts(struct agent *a, uv_loop_t *in)
+{
+	static struct agent_services none = { no_look, no_service, report_secrets,
+	    no_service, no_service, no_service };
+	static struct host_world worlds[4];
+	static const struct conf conf;
+	static size_t used;
+
+	if (used == sizeof(worlds) / sizeof(worlds[0]))
+		bail_out("agents", "too many");
+	host_world_init(&worlds[used], in);
+	agent_init(a, &conf, &worlds[used++].world, &none);
+	a->local.loop = in;
+	membership_init(&a->membership, &a->server, &a->coordinator);
+}
+
+static void
 open_raft(struct agent *a, const char *name, uint32_t member_id)
 {
 	static const struct raftio_callbacks none = {
@@ -72,8 +111,6 @@ open_raft(struct agent *a, const char *name, uint32_t member_id)
 	wire_parts(a, &loop);
 	a->local.now = monotime_now();
 	a->current_since = monotime_never();
-	uv_idle_init(&loop, &a->wake);
-	a->wake.data = a;
 	snprintf(a->local.conf.cluster, sizeof(a->local.conf.cluster), "sales");
 	snprintf(a->local.conf.node, sizeof(a->local.conf.node), "%s", name);
 	snprintf(a->local.conf.state_dir, sizeof(a->local.conf.state_dir),
@@ -265,6 +302,7 @@ static void
 test_leaves(void)
 {
 	char path[CONF_PATH_MAX + 16];
+	char errmsg[ERRMSG_MAX];
 	struct stat st;
 	uint32_t type = 0;
 	int fds[2];
@@ -279,8 +317,7 @@ test_leaves(void)
 	    mknod(path, S_IFREG | 0600, 0) != 0)
 		bail_out(path, strerror(errno));
 	agent.local.conf.has_postgresql = true;
-	agent.server.probe = probe_new(
-	    &loop, &agent.server.pg, member_of_name, probe_done, &agent);
+	(void)server_open_probe(&agent.server, errmsg);
 	agent.server.execute = execute_new(&agent.server);
 	agent.server.guarded = true;
 	agent.server.guard.fd = fds[0];
@@ -631,7 +668,8 @@ control_reads(struct agent *reader, bool changed)
 	struct stat st;
 
 	put_file("reads", 0600, "");
-	uv_idle_stop(&reader->wake);	/* it takes no turns */
+	reader->local.world->drop_alarm(reader->local.world,
+	    &reader->wake);	/* it takes no turns */
 	guarded_forget_control(&reader->server);
 	guarded_read_control(&reader->server);
 	if (changed)
@@ -655,7 +693,6 @@ test_control(void)
 	size_t i;
 
 	uv_loop_init(&apart);
-	uv_idle_init(&apart, &reader.wake);
 	wire_parts(&reader, &apart);
 	reader.local.now = monotime_now();
 	snprintf(reader.server.pg.data_dir, sizeof(reader.server.pg.data_dir),

@@ -3,6 +3,7 @@
  */
 #include "../../src/agent/coordinate.c"
 
+#include "../../src/agent/host_world.h"
 #include "tap.h"
 
 static void
@@ -16,9 +17,12 @@ int
 main(void)
 {
 	static struct agent agent;
+	struct host_world host;
 	int i;
 
 	log_init("coordinate_test", LOG_LEVEL_ERROR);
+	host_world_init(&host, NULL);
+	agent.local.world = &host.world;
 	agent.local.ask_turn = ignore_turn;
 	settings_init(&agent.local.state.settings);
 	agent.proposal_pending = true;

@@ -27,6 +27,7 @@
 #include "child.h"
 #include "postgres_file.h"
 #include "../../src/postgres/probe_session.h"
+#include "clock.h"
 #include "probe_sql.h"
 #include "procfs.h"
 #include "tap.h"
@@ -184,7 +185,8 @@ on_look(void *arg)
 	struct timespec now;
 
 	server->looks++;
-	server->rests = probe_rests(server->probe, server->pid, PATIENCE_MS);
+	server->rests = probe_rests(
+	    server->probe, server->pid, monotime_now(), PATIENCE_MS);
 	clock_gettime(CLOCK_BOOTTIME, &now);
 	probe_fill_report(server->probe, (monotime_t){ (int64_t)now.tv_sec *
 	    1000000000 + now.tv_nsec }, &server->report);
@@ -1029,9 +1031,10 @@ test_rest(void)
 
 	ok(until(n1.rests), "a primary that nobody uses is at rest");
 	ok(until(n2.rests), "and so is its standby");
-	ok(!probe_rests(n1.probe, n1.pid + 1, PATIENCE_MS),
+	ok(!probe_rests(n1.probe, n1.pid + 1, monotime_now(), PATIENCE_MS),
 	    "another postmaster is looked at at once");
-	ok(!probe_rests(n1.probe, n1.pid, 0), "the same one when it is time");
+	ok(!probe_rests(n1.probe, n1.pid, monotime_now(), 0),
+	    "the same one when it is time");
 	ok(run(&n2, &reply, "SELECT pg_wal_replay_pause()", 0, NULL) &&
 	    until(n2.report.replay_paused), "replay is paused");
 	ok(run(&n1, &reply, "CREATE TABLE public.rest (i int)", 0, NULL),

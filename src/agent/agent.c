@@ -15,17 +15,13 @@
 #include <unistd.h>
 
 #include "certificate.h"
-#include "check.h"
-#include "disks.h"
 #include "control_server.h"
 #include "execute.h"
-#include "bootstrap.h"
+#include "fail.h"
 #include "hooks.h"
-#include "http.h"
 #include "log.h"
-#include "pooler.h"
+#include "report_hear.h"
 #include "secrets.h"
-#include "sight.h"
 #include "step.h"
 #include "tls.h"
 
@@ -68,10 +64,11 @@ look(struct agent *agent)
 	pid_t postmaster = guarded_is_running(&agent->server) ?
 	    (pid_t)agent->server.status.postmaster_pid : 0;
 
-	if (!is_idle(agent) || !probe_rests(agent->server.probe, postmaster,
-	    settings->heartbeat_ms * REST_BEATS - settings->heartbeat_ms / 2))
-		probe_look(agent->server.probe, postmaster,
-		    (uint32_t)settings->detect_ms);
+	if (!is_idle(agent) ||
+	    !probe_rests(agent->server.probe, postmaster, agent->local.now,
+		settings->heartbeat_ms * REST_BEATS -
+		    settings->heartbeat_ms / 2))
+		server_look(&agent->server);
 	pulse_beat(&agent->server);
 }
 
@@ -80,7 +77,7 @@ agent_turn(struct agent *agent)
 {
 	bool beat;
 
-	agent->local.now = monotime_now();
+	agent->local.now = local_clock(&agent->local);
 	beat = !monotime_before(agent->local.now, agent->next_beat);
 	/* Before anybody hears which leases are clear here. */
 	lease_voter_votes(&agent->lease.voter,
@@ -94,11 +91,12 @@ agent_turn(struct agent *agent)
 		if (agent->server.probe != NULL)
 			look(agent);
 		guarded_beat(&agent->server);
-		say_look_at_primary(agent);
+		if (state_reign(&agent->local.state) != NULL)
+			sight_beat(&agent->sights);
+		primary_watch_beat(&agent->primary);
 		fence_renew(&agent->lease);
 		links_follow_currency(agent);
 		links_drop_strangers(agent);
-		membership_beat(&agent->membership);
 		if (agent->local.link_count + 1 <
 			agent->local.state.member_count &&
 		    monotime_diff_ms(agent->local.now, agent->targets_set) >
@@ -106,8 +104,9 @@ agent_turn(struct agent *agent)
 			agent_set_targets(agent);
 	}
 	standing_turn(agent);
-	secrets_turn(&agent->membership.secrets);
-	say_silence(agent);
+	agent->services->look(agent->services, beat);
+	if (primary_watch_turn(&agent->primary))
+		agent->say_at_once = true;
 	/* say */
 	if (beat || agent->say_at_once) {
 		agent->say_at_once = false;
@@ -119,15 +118,9 @@ agent_turn(struct agent *agent)
 	fence_check(&agent->lease);
 	/* act */
 	execute_turn(agent->server.execute);
-	pooler_turn(agent);
-	control_turn(agent->control);
 	hooks_turn(agent->server.hooks);
-	check_turn(agent);
-	disks_turn(&agent->server.disks);
-	if (!monotime_is_never(agent->stop_at) &&
-	    !monotime_before(agent->local.now, agent->stop_at))
-		agent_stop(agent, 0);
-	agent->turned = monotime_now();
+	agent->services->act(agent->services);
+	agent->turned = local_clock(&agent->local);
 }
 
 bool
@@ -151,7 +144,7 @@ patience_ms(const struct agent *agent)
 static void
 follow_heartbeat(struct agent *agent)
 {
-	agent->local.now = monotime_now();
+	agent->local.now = local_clock(&agent->local);
 	agent->following = is_calm(agent);
 	if (!agent->following)
 		return;
@@ -165,8 +158,6 @@ follow_heartbeat(struct agent *agent)
 	local_ask_turn(&agent->local, TURN_STEP);
 }
 
-static void on_beat(uv_timer_t *timer);
-
 /* Then the next one: with the beat, when nothing else is to be watched. */
 static void
 turn(struct agent *agent)
@@ -179,25 +170,24 @@ turn(struct agent *agent)
 	if (is_calm(agent))
 		wait_ms = monotime_diff_ms(agent->next_beat, agent->local.now) +
 		    1 + (agent->following ? patience_ms(agent) : 0);
-	uv_timer_start(&agent->beat, on_beat, wait_ms < 1 ? 1 :
-	    (uint64_t)wait_ms, 0);
+	agent->local.world->set_alarm(agent->local.world, &agent->beat,
+	    wait_ms < 1 ? 1 : wait_ms);
 }
 
 static void
-on_beat(uv_timer_t *timer)
+on_beat(void *arg)
 {
-	struct agent *agent = timer->data;
+	struct agent *agent = arg;
 
 	agent->following = false;
 	turn(agent);
 }
 
 static void
-on_wake(uv_idle_t *idle)
+on_wake(void *arg)
 {
-	struct agent *agent = idle->data;
+	struct agent *agent = arg;
 
-	uv_idle_stop(idle);
 	agent->waking = false;
 	turn(agent);
 }
@@ -208,7 +198,7 @@ ask_turn(void *arg, enum turn_cause cause)
 	struct agent *agent = arg;
 
 	if (cause == TURN_ROUTINE)
-		agent->local.now = monotime_now();
+		agent->local.now = local_clock(&agent->local);
 	if (cause == TURN_ROUTINE && is_idle(agent)) {
 		/* As a turn that has nothing to do, but comes in time. */
 		late_turn(&agent->coordinator.late,
@@ -218,12 +208,13 @@ ask_turn(void *arg, enum turn_cause cause)
 	if (cause >= TURN_REPORT)
 		agent->say_at_once = true;
 	if (cause >= TURN_NEWS)
-		agent->lively_until = monotime_add_ms(monotime_now(),
-		    LIVELY_MS);
+		agent->lively_until =
+		    monotime_add_ms(local_clock(&agent->local), LIVELY_MS);
 	if (agent->waking || agent->local.stopping)
 		return;
 	agent->waking = true;
-	uv_idle_start(&agent->wake, on_wake);
+	agent->local.world->set_alarm(agent->local.world, &agent->wake,
+	    ALARM_WHEN_IDLE);
 }
 
 /* ---- links ---- */
@@ -272,13 +263,34 @@ on_lease(struct agent *agent, uint32_t from, const uint8_t *data, size_t len)
 }
 
 static void
+on_report(struct agent *agent, const char *from, const uint8_t *data,
+    size_t len)
+{
+	const struct member *member = state_member_named(&agent->local.state,
+	    from);
+	struct report report;
+	struct reader reader;
+
+	reader_init(&reader, data, len);
+	if (wire_get_report(&reader, &report) != 0) {
+		log_warning("say", "report of %s is damaged", from);
+		return;
+	}
+	if (member == NULL || member->id != report.member_id)
+		return;
+	standing_heard(agent, report.member_id, report.agent_start_ns,
+	    report.store_generation);
+	report_hear_frame(&agent->coordinator, &report);
+}
+
+static void
 on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
     size_t len)
 {
 	struct agent *agent = arg;
 	const struct agent_link *link = links_find(agent, node);
 
-	agent->local.now = monotime_now();
+	agent->local.now = local_clock(&agent->local);
 	/* Until it is a member it has one thing to say: see control_join(). */
 	if (link == NULL &&
 	    guests_find(&agent->membership.guests, node) != NULL &&
@@ -293,10 +305,10 @@ on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 			follow_heartbeat(agent);
 		break;
 	case FRAME_REPORT:
-		say_heard(agent, node, data, len);
+		on_report(agent, node, data, len);
 		break;
 	case FRAME_MORE:
-		sight_heard(agent, node, data, len);
+		report_hear_more(&agent->coordinator, node, data, len);
 		break;
 	case FRAME_LEASE:
 		on_lease(agent, sender_of(agent, link, node), data, len);
@@ -377,8 +389,7 @@ raft_applied(void *arg, const struct raft_entry *entry, uint64_t index,
 		}
 	}
 	fence_applied(&agent->lease);
-	/* Whoever got the token may be here already. */
-	guests_follow(&agent->membership.guests);
+	agent->services->applied(agent->services);
 	agent_set_targets(agent);
 	local_ask_turn(&agent->local, TURN_REPORT);
 }
@@ -510,173 +521,55 @@ out:
 	return result;
 }
 
-static uint32_t
-member_of_name(void *arg, const char *node)
+void
+agent_init(struct agent *agent, const struct conf *conf, struct world *world,
+    struct agent_services *services)
 {
-	const struct agent *agent = arg;
-	const struct member *member =
-	    state_member_named(&agent->local.state, node);
+	struct local *local = &agent->local;
 
-	return member != NULL ? member->id : 0;
-}
-
-static uint32_t
-find_address(const struct agent *agent, const char *host, const char *port)
-{
-	char h[ADDRESS_MAX_LEN + 1], p[16], errmsg[ERRMSG_MAX];
-	uint32_t i;
-
-	for (i = 0; i < agent->local.state.member_count; i++)
-		if (conf_split_address(agent->local.state.members[i].pg_address,
-		    "5432", h, sizeof(h), p, sizeof(p), errmsg) == 0 &&
-		    strcmp(h, host) == 0 && strcmp(p, port) == 0)
-			return agent->local.state.members[i].id;
-	return 0;
-}
-
-/* Asked after every look, and hardly ever another. */
-static uint32_t
-member_of_address(void *arg, const char *host, const char *port)
-{
-	struct agent *agent = arg;
-
-	if (agent->upstream.applied == agent->local.state.applied &&
-	    strcmp(agent->upstream.host, host) == 0 &&
-	    strcmp(agent->upstream.port, port) == 0)
-		return agent->upstream.id;
-	agent->upstream.applied = agent->local.state.applied;
-	snprintf(agent->upstream.host, sizeof(agent->upstream.host), "%s",
-	    host);
-	snprintf(agent->upstream.port, sizeof(agent->upstream.port), "%s",
-	    port);
-	agent->upstream.id = find_address(agent, host, port);
-	return agent->upstream.id;
-}
-
-static void
-probe_done(void *arg)
-{
-	struct agent *agent = arg;
-	struct report seen;
-	bool news;
-
-	run_seal_look(&agent->server.seal, false,
-	    probe_has_parked(agent->server.probe));
-	execute_look(agent->server.execute);
-	memset(&seen, 0, sizeof(seen));
-	probe_fill_report(agent->server.probe, agent->local.now, &seen);
-	news = report_tells_news(&seen, &agent->server.looked);
-	memcpy(&agent->server.looked, &seen, sizeof(seen));
-	if (agent->server.look_is_news) {
-		agent->server.look_is_news = false;
-		local_ask_turn(&agent->local, TURN_REPORT);
-	} else if (!monotime_is_never(probe_silent_since(agent->server.probe)))
-		local_ask_turn(&agent->local, TURN_NEWS);
-	else
-		local_ask_turn(&agent->local, news ? TURN_STEP : TURN_ROUTINE);
-}
-
-static void
-ask_node(void *arg, const char *node, const char *cmd, json_t *args,
-    node_answer_fn *answer, void *answer_arg)
-{
-	struct agent *agent = arg;
-
-	control_ask_node(agent->control, node, cmd, args, answer, answer_arg);
-}
-
-static void
-founded(void *arg)
-{
-	char errmsg[ERRMSG_MAX];
-
-	if (agent_open_links(arg, errmsg) != 0)
-		log_error("init", "%s", errmsg);
-	/* With a certificate there may have been links before. */
-	agent_set_targets(arg);
-}
-
-static void
-end_at(void *arg, monotime_t when)
-{
-	struct agent *agent = arg;
-
-	agent->stop_at = when;
-}
-
-static void
-wire_parts(struct agent *agent, uv_loop_t *loop)
-{
-	host_world_init(&agent->host, loop);
-	agent->local.world = &agent->host.world;
-	agent->local.ask_turn = ask_turn;
-	agent->local.ask_arg = agent;
-	agent->coordinator.local = agent->server.local = agent->lease.local =
-	    &agent->local;
+	local->world = world;
+	local->conf = *conf;
+	local->ask_turn = ask_turn;
+	local->ask_arg = agent;
+	local->now = agent->turned = local_clock(local);
+	local->start_ns = (uint64_t)local->now.ns;
+	local->start_us = local_wall_us(local) - EVENT_NEWS_US;
+	state_init(&local->state);
+	agent->services = services;
+	agent->beat = (struct alarm){ .ring = on_beat, .arg = agent };
+	agent->wake = (struct alarm){ .ring = on_wake, .arg = agent };
+	agent->coordinator.local = local;
+	agent->server.local = local;
 	agent->server.lease = &agent->lease;
+	disks_init(&agent->server.disks, local, &agent->server.pg);
+	agent->lease.local = local;
 	agent->lease.server = &agent->server;
-	agent->local.loop = loop;
-	membership_init(&agent->membership, &agent->server,
-	    &agent->coordinator);
-	agent->membership.asker = (struct node_asker){ ask_node, agent };
-	agent->membership.bootstrap.founded = founded;
-	agent->membership.bootstrap.end_at = end_at;
-	agent->membership.bootstrap.arg = agent;
+	agent->lease.primary_heard = local->now;
+	lease_voter_init(&agent->lease.voter, local->now);
+	agent->primary.local = local;
+	agent->primary.lease = &agent->lease;
+	agent->sights.local = local;
+	agent->sights.coordinator = &agent->coordinator;
+	agent->sights.log = &agent->server.reach;
+	agent->sights.primary = &agent->primary;
 }
 
 int
-agent_start(struct agent *agent, const struct conf *conf, uv_loop_t *loop,
-    char *errmsg)
+agent_open(struct agent *agent, char *errmsg)
 {
-	char path[CONF_PATH_MAX + 64];
-
-	wire_parts(agent, loop);
-	agent->local.conf = *conf;
-	agent->local.now = agent->turned = monotime_now();
-	agent->local.start_ns = (uint64_t)agent->local.now.ns;
-	agent->local.start_us = clock_wall_us() - EVENT_NEWS_US;
-	agent->lease.primary_heard = agent->local.now;
-	state_init(&agent->local.state);
-	lease_voter_init(&agent->lease.voter, agent->local.now);
-	uv_timer_init(loop, &agent->beat);
-	uv_idle_init(loop, &agent->wake);
-	agent->beat.data = agent->wake.data = agent;
-	if (conf->has_postgresql && postgres_locate(&agent->server.pg, conf,
-	    errmsg) != 0)
-		return -1;
-	found_forget(conf);
 	if (open_store(agent, errmsg) != 0)
 		return -1;
-	disks_init(&agent->server.disks, &agent->local, &agent->server.pg);
 	agent->server.execute = execute_new(&agent->server);
-	found_resume(&agent->membership.bootstrap);
-	agent->control = control_start(agent, errmsg);
-	if (agent->control == NULL)
-		return -1;
-	conf_state_path(&agent->local.conf, path, sizeof(path), "tls/node.crt");
-	if ((local_self(&agent->local) != 0 || access(path, F_OK) == 0) &&
-	    agent_open_links(agent, errmsg) != 0)
-		return -1;
-	if (conf->has_postgresql) {
-		agent->server.probe = probe_new(
-		    loop, &agent->server.pg, member_of_name, probe_done, agent);
-		probe_set_upstream(agent->server.probe, member_of_address);
-		guarded_recall_kill_time(&agent->server);
-		guarded_find(&agent->server);
-	}
-	agent->server.hooks = hooks_new(&agent->local);
-	agent->http = http_start(agent);
-	uv_timer_start(&agent->beat, on_beat, 0, 0);
-	return 0;
+	return agent->server.execute != NULL ? 0 :
+	    fail(errmsg, "out of memory");
 }
 
 void
-agent_stop(struct agent *agent, int exit_status)
+agent_start(struct agent *agent)
 {
-	if (!agent->local.stopping) {
-		agent->local.stopping = true;
-		agent->exit_status = exit_status;
-		log_info("stop", "leaving");
+	if (agent->local.conf.has_postgresql) {
+		guarded_recall_kill_time(&agent->server);
+		guarded_find(&agent->server);
 	}
-	uv_stop(agent->local.loop);
+	agent->local.world->set_alarm(agent->local.world, &agent->beat, 0);
 }

@@ -7,6 +7,7 @@
 
 #include "agent.h"
 #include "log.h"
+#include "report_hear.h"
 
 void
 coordinate_reset(struct agent *agent)
@@ -25,7 +26,7 @@ proposed(void *arg, bool effect, const char *why)
 	struct agent *agent = arg;
 
 	agent->proposal_pending = false;
-	agent->proposed = monotime_now();
+	agent->proposed = local_clock(&agent->local);
 	if (effect)
 		agent->vain = 0;
 	else {
@@ -118,14 +119,14 @@ coordinate(struct agent *agent)
 	    agent->local.now);
 	coordinator_keep_time(&agent->coordinator);
 	if (!raftio_is_leader(agent->local.raftio))
-		clone_worker_retire(&agent->membership.clones);
+		agent->services->retire(agent->services);
 	if (!raftio_is_leader(agent->local.raftio) || agent->local.stopping)
 		return;
 	join_welcome_members(agent);
 	/* "I am leader" is no permission: a majority must have answered. */
 	if (!raftio_may_decide(agent->local.raftio))
 		return;
-	clone_worker_turn(&agent->membership.clones);
+	agent->services->coordinate(agent->services);
 	if (!may_propose(agent))
 		return;
 	if (agent->view_applied != agent->local.state.applied) {
@@ -134,7 +135,7 @@ coordinate(struct agent *agent)
 		    &agent->coordinator.view, &agent->local.state);
 	}
 	say_report(agent, &own);
-	say_hear(agent, &own);
+	report_hear(&agent->coordinator, &own);
 	follow_pace(agent);
 	coordinator_input(&agent->coordinator, &input);
 	trace_reset(&agent->coordinator.trace);

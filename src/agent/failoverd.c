@@ -14,23 +14,22 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "agent.h"
+#include "bootstrap.h"
 #include "cgroup.h"
 #include "conf.h"
 #include "control.h"
-#include "control_server.h"
 #include "directories.h"
-#include "bootstrap.h"
-#include "hooks.h"
-#include "shutdown.h"
 #include "log.h"
 #include "notify.h"
 #include "process_one.h"
 #include "rules.h"
+#include "services.h"
+#include "shutdown.h"
 
 #define NICENESS	(-10)
 
-static struct agent agent;
+static struct services services;
+static struct agent *const agent = &services.agent;
 static bool debugging;			/* -d: whatever log_level says */
 static int lock_fd = -1;
 
@@ -105,13 +104,13 @@ read_again(void)
 	const char *key;
 	size_t at = 0, changes = 0;
 
-	if (conf_read(&conf, agent.local.conf.file, errmsg) != 0 ||
+	if (conf_read(&conf, agent->local.conf.file, errmsg) != 0 ||
 	    conf_check(&conf, errmsg) != 0) {
 		log_error("conf", "%s; nothing was changed", errmsg);
 		return;
 	}
 	while (
-	    (key = conf_next_change(&agent.local.conf, &conf, &at)) != NULL) {
+	    (key = conf_next_change(&agent->local.conf, &conf, &at)) != NULL) {
 		changes++;
 		if (conf_is_live(key))
 			log_info("conf", "\"%s\" has changed and is in force",
@@ -124,7 +123,7 @@ read_again(void)
 	if (changes == 0)
 		log_info("conf", "\"%s\" was read again, nothing has changed",
 		    conf.file);
-	conf_take_live(&agent.local.conf, &conf);
+	conf_take_live(&agent->local.conf, &conf);
 	if (log_level_parse(conf.log_level, &level) == 0 && !debugging)
 		log_set_level(level);
 }
@@ -136,9 +135,9 @@ on_signal(uv_signal_t *handle, int signum)
 	if (signum == SIGHUP)
 		read_again();
 	else if (signum == SIGUSR2)
-		leave_replace(agent.leave);
+		leave_replace(agent->leave);
 	else
-		leave_begin(agent.leave, strsignal(signum));
+		leave_begin(agent->leave, strsignal(signum));
 }
 
 static int
@@ -193,12 +192,12 @@ run(const struct conf *conf, char **argv)
 	char errmsg[ERRMSG_MAX];
 	uv_loop_t *loop = uv_default_loop();
 
-	if (agent_start(&agent, conf, loop, errmsg) != 0) {
+	if (services_start(&services, conf, loop, errmsg) != 0) {
 		fprintf(stderr, "failoverd: %s\n", errmsg);
 		return EXIT_BAD_CONFIG;
 	}
-	agent.leave = leave_new(&agent, argv);
-	if (agent.leave == NULL || watch_signals(loop) != 0) {
+	agent->leave = leave_new(agent, argv);
+	if (agent->leave == NULL || watch_signals(loop) != 0) {
 		fprintf(stderr, "failoverd: could not watch for signals\n");
 		return EXIT_FAILURE;
 	}
@@ -207,14 +206,11 @@ run(const struct conf *conf, char **argv)
 	notify_ready();
 	notify_alive(loop);
 	uv_run(loop, UV_RUN_DEFAULT);
-	peers_flush(agent.local.peers);
-	hooks_free(agent.server.hooks);
-	raftio_free(agent.local.raftio);
-	control_stop(agent.control);
-	leave_execute(agent.leave);
+	services_stop(&services);
+	leave_execute(agent->leave);
 	found_forget(conf);		/* what it was detached from */
 	log_info("stop", "left");
-	return agent.exit_status;
+	return agent->exit_status;
 }
 
 int
@@ -301,12 +297,12 @@ main(int argc, char **argv)
 	}
 	if (take_lock(&conf) != 0)
 		return EXIT_BAD_CONFIG;
-	find_program("failover-guard", agent.server.guard_program,
-	    sizeof(agent.server.guard_program));
-	find_program("failover-provision", agent.membership.provision_program,
-	    sizeof(agent.membership.provision_program));
-	find_program("failover-copy", agent.server.copy_program,
-	    sizeof(agent.server.copy_program));
+	find_program("failover-guard", agent->server.guard_program,
+	    sizeof(agent->server.guard_program));
+	find_program("failover-provision", agent->membership.provision_program,
+	    sizeof(agent->membership.provision_program));
+	find_program("failover-copy", agent->server.copy_program,
+	    sizeof(agent->server.copy_program));
 	(void)cgroup_enter();
 	go_first();
 	return run(&conf, argv);

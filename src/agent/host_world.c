@@ -9,8 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "clock.h"
+#include "probe.h"
+#include "procfs.h"
 
 static struct host_world *
 host_of(struct world *world)
@@ -150,6 +153,44 @@ host_begin(struct world *world, struct task *task)
 	return -1;
 }
 
+/* ---- PostgreSQL ---- */
+
+static void
+host_look(struct world *world, struct probe *probe, pid_t postmaster,
+    uint32_t timeout_ms)
+{
+	(void)world;
+	probe_look(probe, postmaster, timeout_ms);
+}
+
+static int
+host_knock(struct world *world, const char *address, uint32_t timeout_ms,
+    probe_port_fn *done, void *arg)
+{
+	return probe_port(host_of(world)->loop, address, timeout_ms, done, arg);
+}
+
+#define CANNOT_RUN	"TtDZX"		/* states in /proc/PID/stat */
+
+/* Asked every beat, so the file stays open. */
+static bool
+host_is_stuck(struct world *world, pid_t pid)
+{
+	struct host_world *host = host_of(world);
+	char state;
+
+	if (host->stat_pid != pid) {
+		if (host->stat_pid != 0)
+			close(host->stat_fd);
+		host->stat_fd = procfs_open(pid);
+		host->stat_pid = host->stat_fd == -1 ? 0 : pid;
+	}
+	if (host->stat_pid == 0)
+		return false;
+	state = procfs_state(host->stat_fd);
+	return state != 0 && strchr(CANNOT_RUN, state) != NULL;
+}
+
 void
 host_world_init(struct host_world *host, uv_loop_t *loop)
 {
@@ -161,6 +202,14 @@ host_world_init(struct host_world *host, uv_loop_t *loop)
 
 		.begin = host_begin,
 		.perform = host_perform,
+
+		.look = host_look,
+		.knock = host_knock,
+		.is_stuck = host_is_stuck,
+
+		.attach_guard = host_attach_guard,
+		.tell_guard = host_tell_guard,
+		.detach_guard = host_detach_guard,
 	};
 
 	memset(host, 0, sizeof(*host));

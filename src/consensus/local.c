@@ -25,6 +25,16 @@ local_wall_us(const struct local *local)
 	return local->world->wall_us(local->world);
 }
 
+bool
+local_begin(struct local *local, struct task *task, enum task_kind kind,
+    int (*run)(struct task *), void (*done)(struct task *))
+{
+	task->kind = kind;
+	task->run = run;
+	task->done = done;
+	return local->world->begin(local->world, task) == 0;
+}
+
 uint32_t
 local_self(const struct local *local)
 {

@@ -20,7 +20,6 @@
 #include "log.h"
 #include "postgres_file.h"
 #include "postgres_good.h"
-#include "sight.h"
 
 #define SQL_MS		1000
 #define PORT_MS		1500
@@ -526,7 +525,8 @@ ask_ports(struct look *look, bool often)
 	uint32_t i;
 
 	if (often)
-		sight_fill_report(look->agent, &more);
+		reach_tell(
+		    &look->agent->server.reach, look->agent->local.now, &more);
 
 	/* Two of each member, and our own HTTP. */
 	for (i = 0; i < state->member_count && look->facts.port_count + 3 <=

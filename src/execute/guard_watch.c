@@ -4,7 +4,6 @@
  * Attaches to it, hears of its postmaster's death the moment it happens, and
  * kills what is left itself when the guard is the one that died.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include "lease_client.h"
 #include "log.h"
 #include "postgres_senders.h"
+#include "server_tasks.h"
 #include "watchdog.h"
 
 static void
@@ -56,32 +56,22 @@ guarded_state(const struct server *server)
 
 /* ---- pg_control of a stopped server ---- */
 
-struct control_work {
-	uv_work_t req;
-	struct server *server;
-	struct postgres pg;
-	struct postgres_control control;
-	uint32_t of;			/* control_changes when it began */
-	int result;
-	char errmsg[ERRMSG_MAX];
-};
-
 /* One that could not be read is not likely to be whole at once. */
 #define CONTROL_AGAIN_MS	1000
 
-static void
-control_run(uv_work_t *req)
+static int
+control_run(struct task *task)
 {
-	struct control_work *work = req->data;
+	struct control_work *work = (struct control_work *)task;
 
-	work->result = postgres_read_control(&work->pg, &work->control,
-	    work->errmsg);
+	return postgres_read_control(&work->pg, &work->control,
+	    task->errmsg);
 }
 
 static void
-control_done(uv_work_t *req, int status)
+control_done(struct task *task)
 {
-	struct control_work *work = req->data;
+	struct control_work *work = (struct control_work *)task;
 	struct server *server = work->server;
 
 	server->reading_control = false;
@@ -91,16 +81,16 @@ control_done(uv_work_t *req, int status)
 			guarded_read_control(server);
 		return;
 	}
-	if (status == 0 && work->result == 0 && !server->guarded) {
+	if (task->result == 0 && !server->guarded) {
 		server->control = work->control;
 		server->control_known = true;
-	} else if (work->result != 0 && strcmp(server->control_error,
-	    work->errmsg) != 0)
-		log_warning("look", "%s", work->errmsg);
+	} else if (task->result != 0 && strcmp(server->control_error,
+	    task->errmsg) != 0)
+		log_warning("look", "%s", task->errmsg);
 	snprintf(server->control_error,
-	    sizeof(server->control_error), "%s", work->result != 0 ?
-	    work->errmsg : "");
-	server->control_read = monotime_now();
+	    sizeof(server->control_error), "%s", task->result != 0 ?
+	    task->errmsg : "");
+	server->control_read = local_clock(server->local);
 	local_ask_turn(server->local, TURN_REPORT);
 	free(work);
 }
@@ -120,9 +110,8 @@ guarded_read_control(struct server *server)
 	work->server = server;
 	work->pg = server->pg;
 	work->of = server->control_changes;
-	work->req.data = work;
-	if (uv_queue_work(server->local->loop, &work->req, control_run,
-	    control_done) == 0)
+	if (local_begin(server->local, &work->task, TASK_READ_CONTROL,
+		control_run, control_done))
 		server->reading_control = true;
 	else
 		free(work);
@@ -138,52 +127,26 @@ guarded_forget_control(struct server *server)
 
 /* ---- hearing the guard ---- */
 
-static void guard_lost(struct server *server);
-
-static void
-free_poll(uv_handle_t *handle)
-{
-	free(handle);
-}
-
-static void
-stop_polling(struct server *server)
-{
-	if (server->guard_poll != NULL)
-		uv_close((uv_handle_t *)server->guard_poll, free_poll);
-	if (server->pidfd_poll != NULL)
-		uv_close((uv_handle_t *)server->pidfd_poll, free_poll);
-	server->guard_poll = server->pidfd_poll = NULL;
-}
-
 /* ---- what a kill takes on this host ---- */
 
 #define KILL_TIME_FILE "kill_time"	/* in STATE_DIR, in milliseconds */
 
-struct kill_time_work {
-	uv_work_t req;
-	struct server *server;
-	char path[CONF_PATH_MAX + 64], text[32];
-	int result;
-	char errmsg[ERRMSG_MAX];
-};
-
-static void
-kill_time_run(uv_work_t *req)
+static int
+kill_time_run(struct task *task)
 {
-	struct kill_time_work *work = req->data;
+	struct kill_time_work *work = (struct kill_time_work *)task;
 
-	work->result = file_write_text(work->path, work->text, work->errmsg);
+	return file_write_text(work->path, work->text, task->errmsg);
 }
 
 static void
-kill_time_done(uv_work_t *req, int status)
+kill_time_done(struct task *task)
 {
-	struct kill_time_work *work = req->data;
+	struct kill_time_work *work = (struct kill_time_work *)task;
 
 	work->server->writing_kill_time = false;
-	if (status == 0 && work->result != 0)
-		log_warning("guard", "%s", work->errmsg);
+	if (task->result != 0)
+		log_warning("guard", "%s", task->errmsg);
 	free(work);
 }
 
@@ -197,25 +160,36 @@ keep_kill_time(struct server *server)
 	    (work = calloc(1, sizeof(*work))) == NULL)
 		return;
 	work->server = server;
-	work->req.data = work;
 	conf_state_path(&server->local->conf, work->path, sizeof(work->path),
 	    KILL_TIME_FILE);
 	snprintf(work->text, sizeof(work->text), "%u\n", server->kill_ms);
-	server->writing_kill_time = uv_queue_work(server->local->loop,
-	    &work->req, kill_time_run, kill_time_done) == 0;
+	server->writing_kill_time = local_begin(server->local, &work->task,
+	    TASK_KEEP_KILL_TIME, kill_time_run, kill_time_done);
 	if (!server->writing_kill_time)
 		free(work);
+}
+
+static int
+recall_run(struct task *task)
+{
+	struct kill_time_work *work = (struct kill_time_work *)task;
+
+	return file_read_text(work->path, work->text, sizeof(work->text),
+	    task->errmsg);
 }
 
 void
 guarded_recall_kill_time(struct server *server)
 {
-	char path[CONF_PATH_MAX + 64], text[32], errmsg[ERRMSG_MAX];
+	struct world *world = server->local->world;
+	struct kill_time_work work = {
+		.task = { .kind = TASK_RECALL_KILL_TIME, .run = recall_run }
+	};
 
-	conf_state_path(
-	    &server->local->conf, path, sizeof(path), KILL_TIME_FILE);
-	if (file_read_text(path, text, sizeof(text), errmsg) == 0)
-		server->kill_ms = (uint32_t)strtoul(text, NULL, 10);
+	conf_state_path(&server->local->conf, work.path, sizeof(work.path),
+	    KILL_TIME_FILE);
+	if (world->perform(world, &work.task) == 0)
+		server->kill_ms = (uint32_t)strtoul(work.text, NULL, 10);
 }
 
 /*
@@ -257,8 +231,8 @@ none_left(struct server *server)
 	server->died = server->status.reason != GUARD_REASON_STOPPED &&
 	    server->status.reason != GUARD_REASON_ORDERED;
 	measure_kill(server);
-	stop_polling(server);
-	guard_detach(&server->guard);
+	server->local->world->detach_guard(
+	    server->local->world, &server->guard);
 	server->guarded = false;
 	if (server->status.reason == GUARD_REASON_EXITED)
 		execute_ended(server->execute, server->was_answering);
@@ -267,7 +241,7 @@ none_left(struct server *server)
 	run_seal_forget(&server->seal);
 	run_promote_forget(&server->promote);
 	execute_forget(server->execute);
-	probe_look(server->probe, 0, 0);
+	server_look(server);
 	/* An ordered hand-over keeps its lease until the seal. */
 	if (epoch != 0 && !(server->status.reason == GUARD_REASON_STOPPED &&
 	    (execute_order(server->execute)->kind == ORDER_STOP ||
@@ -293,10 +267,12 @@ note_end(struct server *server, uint32_t before)
 }
 
 static void
-on_guard_status(struct server *server, const struct guard_page_guard *status)
+on_guard_status(void *arg, const struct guard_page_guard *status)
 {
+	struct server *server = arg;
 	uint32_t before = server->status.state;
 
+	server->local->now = local_clock(server->local);
 	server->status = *status;
 	if (before != status->state)
 		note_end(server, before);
@@ -312,132 +288,86 @@ on_guard_status(struct server *server, const struct guard_page_guard *status)
 
 /* ---- the kill that the agent does itself ---- */
 
-struct kill_work {
-	uv_work_t req;
-	struct server *server;
-	int result;
-	char errmsg[ERRMSG_MAX];
-};
+static void	guard_lost(void *arg, bool ended);
 
-static void
-kill_run(uv_work_t *req)
+static int
+kill_run(struct task *task)
 {
-	struct kill_work *work = req->data;
+	struct kill_work *work = (struct kill_work *)task;
 	const struct guard_page *page = work->server->guard.page;
 
-	work->result = guard_kill_all(&work->server->guard, 5000,
-	    work->errmsg);
+	if (guard_kill_all(&work->server->guard, 5000, task->errmsg) != 0)
+		return -1;
 	/* Its device is still running, and nobody else would stop it. */
-	if (work->result == 0 && page->watchdog[0] != '\0' &&
-	    work->server->armed)
+	if (page->watchdog[0] != '\0' && work->server->armed)
 		(void)watchdog_disarm_path(page->watchdog);
+	return 0;
 }
 
 static void
-kill_done(uv_work_t *req, int status)
+kill_done(struct task *task)
 {
-	struct kill_work *work = req->data;
+	struct kill_work *work = (struct kill_work *)task;
 	struct server *server = work->server;
 	struct guard_page_guard last;
 
 	server->killing = false;
-	server->local->now = monotime_now();
-	if (status == 0 && work->result == 0) {
+	server->local->now = local_clock(server->local);
+	if (task->result == 0) {
 		last = server->status;
 		last.state = GUARD_GONE;
 		last.reason = GUARD_REASON_EXITED;
 		on_guard_status(server, &last);
 	} else {
-		log_error("guard", "%s", work->errmsg);
-		guard_lost(server);
+		log_error("guard", "%s", task->errmsg);
+		guard_lost(server, true);
 	}
 	free(work);
 }
 
 /* The guard is gone without having said "none left". */
 static void
-guard_lost(struct server *server)
+guard_lost(void *arg, bool ended)
 {
+	struct server *server = arg;
 	struct guard_page_guard last;
 	struct kill_work *work;
 
+	server->local->now = local_clock(server->local);
 	if (guard_page_read_guard(server->guard.page, &last) &&
 	    last.state == GUARD_GONE) {
 		on_guard_status(server, &last);
 		return;
 	}
-	if (server->killing || !guard_ended(&server->guard))
+	if (server->killing || !ended)
 		return;
 	work = calloc(1, sizeof(*work));
 	if (work == NULL)
 		return;
 	log_error("guard", "the guard died: killing PostgreSQL");
 	work->server = server;
-	work->req.data = work;
-	server->killing = uv_queue_work(server->local->loop, &work->req,
-			      kill_run, kill_done) == 0;
+	server->killing = local_begin(
+	    server->local, &work->task, TASK_KILL_ALL, kill_run, kill_done);
 	if (!server->killing)
 		free(work);
-}
-
-static void
-on_guard_readable(uv_poll_t *poll, int status, int events)
-{
-	struct server *server = poll->data;
-	struct guard_message message;
-	int got = 0;
-
-	(void)status;
-	(void)events;
-	server->local->now = monotime_now();
-	while (server->guarded &&
-	    (got = guard_receive(&server->guard, &message)) > 0)
-		on_guard_status(server, &message.status);
-	if (server->guarded && got < 0) {
-		uv_poll_stop(poll);
-		guard_lost(server);
-	}
-}
-
-static void
-on_guard_ended(uv_poll_t *poll, int status, int events)
-{
-	struct server *server = poll->data;
-
-	(void)status;
-	(void)events;
-	server->local->now = monotime_now();
-	uv_poll_stop(poll);
-	if (server->guarded)
-		guard_lost(server);
-}
-
-/* Poll handles cannot be used again before they are closed. */
-static uv_poll_t *
-new_poll(struct server *server, int fd, uv_poll_cb callback)
-{
-	uv_poll_t *poll = calloc(1, sizeof(*poll));
-
-	if (poll == NULL)
-		return NULL;
-	if (uv_poll_init(server->local->loop, poll, fd) != 0) {
-		free(poll);
-		return NULL;
-	}
-	poll->data = server;
-	uv_poll_start(poll, UV_READABLE, callback);
-	return poll;
 }
 
 int
 guarded_attach(struct server *server, char *errmsg)
 {
+	static const struct guard_callbacks callbacks = {
+		on_guard_status, guard_lost
+	};
+	struct world *world = server->local->world;
 	struct guard_page_agent half;
 	char path[CONF_PATH_MAX + 32];
+	int found;
 
 	socket_path(server, path, sizeof(path));
-	if (guard_attach(path, &server->guard, errmsg) != 0)
-		return -1;
+	found = world->attach_guard(world, path, &server->guard, &callbacks,
+	    server, errmsg);
+	if (found != 0)
+		return found;
 	server->guarded = true;
 	server->died = false;
 	server->ended_at = monotime_never();
@@ -447,11 +377,6 @@ guarded_attach(struct server *server, char *errmsg)
 	guard_page_read_agent(server->guard.page, &half);
 	server->armed = half.armed != 0;
 	server->armed_epoch = half.epoch;
-	server->guard_poll = new_poll(server, server->guard.fd,
-	    on_guard_readable);
-	if (server->guard.pidfd >= 0)
-		server->pidfd_poll = new_poll(server, server->guard.pidfd,
-		    on_guard_ended);
 	if (server->status.state == GUARD_GONE)
 		none_left(server);
 	return 0;
@@ -461,17 +386,25 @@ void
 guarded_find(struct server *server)
 {
 	char errmsg[ERRMSG_MAX];
+	int found = guarded_attach(server, errmsg);
 
-	if (guarded_attach(server, errmsg) == 0) {
+	if (found == 0) {
 		log_info("guard", "found PostgreSQL %s under its guard, "
-		    "postmaster %d", guard_state_name(
-		    server->status.state),
+		    "postmaster %d", guard_state_name(server->status.state),
 		    (int)server->status.postmaster_pid);
 		return;
 	}
-	if (errno != ENOENT && errno != ECONNREFUSED)
+	if (found < 0)
 		log_warning("guard", "%s", errmsg);
 	guarded_read_control(server);
+}
+
+int
+guarded_tell(struct server *server, unsigned type, char *errmsg)
+{
+	struct world *world = server->local->world;
+
+	return world->tell_guard(world, &server->guard, type, errmsg);
 }
 
 void
@@ -482,7 +415,7 @@ guarded_stop(struct server *server)
 	if (!server->guarded || server->killing ||
 	    server->status.state != GUARD_RUNNING)
 		return;
-	if (guard_send(&server->guard, GUARD_STOP, errmsg) != 0)
+	if (guarded_tell(server, GUARD_STOP, errmsg) != 0)
 		log_error("guard", "%s", errmsg);
 }
 
@@ -495,19 +428,10 @@ guarded_stop(struct server *server)
  * that confirms only changes of its own tables never does.  Those that answer are
  * done within a round trip; the others go on later from what they have confirmed.
  */
-struct stop_work {
-	uv_work_t req;
-	struct server *server;
-	struct postgres pg;
-	pid_t postmaster;
-	bool end_holders, end, checkpointed;
-	int holders, ended;
-};
-
-static void
-stop_run(uv_work_t *req)
+static int
+stop_run(struct task *task)
 {
-	struct stop_work *work = req->data;
+	struct stop_work *work = (struct stop_work *)task;
 	struct postgres_control control;
 	char errmsg[ERRMSG_MAX];
 
@@ -517,18 +441,19 @@ stop_run(uv_work_t *req)
 		work->ended = postgres_end_walsenders(work->postmaster);
 	else if (!work->checkpointed && work->end_holders)
 		work->holders = postgres_end_holders(work->postmaster);
+	return 0;
 }
 
 static void
-stop_looked(uv_work_t *req, int status)
+stop_looked(struct task *task)
 {
-	struct stop_work *work = req->data;
+	struct stop_work *work = (struct stop_work *)task;
 	struct server *server = work->server;
 
 	server->reading_stop = false;
-	if (status == 0 && work->checkpointed &&
+	if (work->checkpointed &&
 	    monotime_is_never(server->checkpointed))
-		server->checkpointed = monotime_now();
+		server->checkpointed = local_clock(server->local);
 	if (work->holders > 0)
 		log_warning("guard", "%d consumers or standbys have not taken "
 		    "what there is: their walsenders are ended", work->holders);
@@ -552,23 +477,12 @@ stop_is_hung(const struct server *server)
 	    server->local->state.settings.promote_timeout_ms;
 }
 
-/* Where there are no pidfds nobody tells that the guard has ended. */
-static void
-look_for_guard(struct server *server)
-{
-	if (server->guarded && server->guard_poll != NULL &&
-	    !uv_is_active((uv_handle_t *)server->guard_poll) &&
-	    guard_ended(&server->guard))
-		guard_lost(server);
-}
-
 void
 guarded_beat(struct server *server)
 {
 	int64_t patience_ms = server->local->state.settings.detect_ms / 2;
 	struct stop_work *work;
 
-	look_for_guard(server);
 	if (!server->guarded || server->status.state != GUARD_STOPPING) {
 		server->stopping = server->checkpointed = monotime_never();
 		return;
@@ -590,9 +504,8 @@ guarded_beat(struct server *server)
 	work->end = !monotime_is_never(server->checkpointed) &&
 	    monotime_diff_ms(server->local->now, server->checkpointed) >=
 		patience_ms;
-	work->req.data = work;
-	server->reading_stop = uv_queue_work(server->local->loop, &work->req,
-				   stop_run, stop_looked) == 0;
+	server->reading_stop = local_begin(
+	    server->local, &work->task, TASK_WATCH_STOP, stop_run, stop_looked);
 	if (!server->reading_stop)
 		free(work);
 }
@@ -607,6 +520,6 @@ guarded_kill(struct server *server, const char *why)
 	    server->status.state == GUARD_KILLING)
 		return;
 	log_warning("fence", "killing PostgreSQL: %s", why);
-	if (guard_send(&server->guard, GUARD_KILL, errmsg) != 0)
+	if (guarded_tell(server, GUARD_KILL, errmsg) != 0)
 		log_error("guard", "%s", errmsg);
 }

@@ -7,15 +7,11 @@
  * hang_detect.c's.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "lease_client.h"
 #include "log.h"
-#include "procfs.h"
-
-#define CANNOT_RUN	"TtDZX"		/* states in /proc/PID/stat */
+#include "server_tasks.h"
 
 /*
  * The ways a new connection comes in, one after the other as long as they are
@@ -23,24 +19,17 @@
  */
 enum { DOOR_OWN, DOOR_USERS, DOOR_ADVERTISED, DOOR_LOOPBACK, DOOR_WAYS };
 
-struct door_look {
-	struct server *server;
-	unsigned way;
-};
-
-static bool	knock(struct door_look *look);
+static bool	knock(struct server *server);
 
 static void
 door_answered(void *arg, int answer)
 {
-	struct door_look *look = arg;
-	struct server *server = look->server;
+	struct server *server = arg;
 	struct pulse *pulse = &server->pulse;
 
 	if (answer == PORT_REFUSED && pulse->asked_pid ==
-	    server->status.postmaster_pid && knock(look))
+	    server->status.postmaster_pid && knock(server))
 		return;
-	free(look);
 	pulse->asking = false;
 	if (pulse->asked_pid != server->status.postmaster_pid)
 		return;
@@ -74,36 +63,20 @@ find_door(const struct server *server, unsigned way, char *address, size_t size)
 
 /* At the next way that there is. */
 static bool
-knock(struct door_look *look)
+knock(struct server *server)
 {
-	struct server *server = look->server;
+	struct pulse *pulse = &server->pulse;
 	char address[CONF_PATH_MAX + 32];
 
-	for (; look->way < DOOR_WAYS; look->way++)
-		if (find_door(server, look->way, address, sizeof(address)) &&
-		    probe_port(server->local->loop, address,
+	for (; pulse->way < DOOR_WAYS; pulse->way++)
+		if (find_door(server, pulse->way, address, sizeof(address)) &&
+		    server->local->world->knock(server->local->world, address,
 			(uint32_t)server->local->state.settings.detect_ms,
-			door_answered, look) == 0) {
-			look->way++;
+			door_answered, server) == 0) {
+			pulse->way++;
 			return true;
 		}
 	return false;
-}
-
-/* Every beat, so the file stays open. */
-static bool
-cannot_run(struct pulse *pulse, pid_t postmaster)
-{
-	char state;
-
-	if (pulse->stat_pid != postmaster) {
-		if (pulse->stat_pid != 0)
-			close(pulse->stat_fd);
-		pulse->stat_fd = procfs_open(postmaster);
-		pulse->stat_pid = pulse->stat_fd == -1 ? 0 : postmaster;
-	}
-	state = pulse->stat_pid != 0 ? procfs_state(pulse->stat_fd) : 0;
-	return state != 0 && strchr(CANNOT_RUN, state) != NULL;
 }
 
 /* The server makes a process for each look: while nothing is wrong, seldom. */
@@ -123,7 +96,7 @@ is_door_due(struct server *server, pid_t postmaster)
 	if (pulse->door == PORT_SILENT || pulse->door == PORT_REFUSED ||
 	    !monotime_is_never(probe_silent_since(server->probe)))
 		return true;
-	return cannot_run(pulse, postmaster);
+	return server->local->world->is_stuck(server->local->world, postmaster);
 }
 
 static void
@@ -131,32 +104,42 @@ ask_door(struct server *server, pid_t postmaster)
 {
 	struct pulse *pulse = &server->pulse;
 	char path[CONF_PATH_MAX + 32];
-	struct door_look *look;
 
 	if (pulse->asking || !is_door_due(server, postmaster) ||
 	    probe_socket_path(server->probe, false, path, sizeof(path)) != 0)
 		return;
-	look = calloc(1, sizeof(*look));
-	if (look == NULL)
-		return;
-	look->server = server;
+	pulse->way = DOOR_OWN;
 	pulse->asked = server->local->now;
 	pulse->asked_pid = postmaster;
-	pulse->asking = knock(look);
-	if (!pulse->asking)
-		free(look);
+	pulse->asking = knock(server);
+}
+
+static int
+activity_run(struct task *task)
+{
+	struct activity_work *work = (struct activity_work *)task;
+	uint64_t cpu_ticks, switches;
+
+	if (postgres_read_activity(work->pid, &cpu_ticks, &switches) != 0)
+		return -1;
+	work->activity = cpu_ticks + switches;
+	return 0;
 }
 
 /* Asked only where it matters: it costs two files. */
 static uint64_t
-activity_of(const struct pulse *pulse, pid_t postmaster)
+activity_of(const struct server *server, pid_t postmaster)
 {
-	uint64_t cpu_ticks, switches;
+	struct world *world = server->local->world;
+	struct activity_work work = {
+		.task = { .kind = TASK_READ_ACTIVITY, .run = activity_run },
+		.pid = postmaster
+	};
 
-	if ((pulse->door != PORT_SILENT && pulse->door != PORT_REFUSED) ||
-	    postgres_read_activity(postmaster, &cpu_ticks, &switches) != 0)
-		return 0;
-	return cpu_ticks + switches;
+	if (server->pulse.door == PORT_SILENT ||
+	    server->pulse.door == PORT_REFUSED)
+		(void)world->perform(world, &work.task);
+	return work.activity;
 }
 
 void
@@ -183,7 +166,7 @@ pulse_beat(struct server *server)
 	facts.silent = !monotime_is_never(silent);
 	facts.silent_ms = monotime_diff_ms(server->local->now, silent);
 	facts.door = pulse->door;
-	facts.activity = activity_of(pulse, postmaster);
+	facts.activity = activity_of(server, postmaster);
 	facts.wal_waits = probe_wal_waits(server->probe, &facts.flush);
 	pulse->hang.soon_ms = pace_hang_ms(&server->lease->pace, settings,
 	    server->local->now);

@@ -1,6 +1,6 @@
 /*
- * lease_client.c - the lease: asked for by the primary's agent, granted by voters,
- * and written into the page that the guard enforces.
+ * lease_client.c - the lease: asked for by the primary's agent, granted by
+ * voters, and written into the page that the guard enforces.
  *
  * Judgement is core/lease.c's, killing is the guard's; this only carries.
  */
@@ -95,7 +95,7 @@ fill_message(const struct lease_client *lease, uint8_t type,
 		message->lsn = report.flush_lsn;
 	}
 	/* Read anew, and before anything is sent. */
-	message->stamp_ns = monotime_now().ns;
+	message->stamp_ns = local_clock(lease->local).ns;
 }
 
 void
@@ -113,7 +113,7 @@ fence_renew(struct lease_client *lease)
 			log_info("lease", "asking for the lease of epoch %llu",
 			    (unsigned long long)epoch);
 		lease_holder_begin(&lease->holder, epoch,
-		    lease->local->start_ns, monotime_now());
+		    lease->local->start_ns, local_clock(lease->local));
 	}
 	/* A kill that a stuck disk holds up must not hold the lease as well. */
 	if (epoch == 0 || lease->server->killing || (lease->server->guarded &&
@@ -136,7 +136,7 @@ voter_requested(struct lease_client *lease, const struct lease_message *request)
 	    /* Whoever takes no part in the log has no vote here either. */
 	    raftio_halted(lease->local->raftio) == NULL && reign != NULL ?
 	    reign->epoch : 0, (uint32_t)lease->local->state.lease_longest_ms,
-	    monotime_now(), &reply);
+	    local_clock(lease->local), &reply);
 	if (reign != NULL && request->epoch == reign->epoch &&
 	    request->holder_id == reign->primary_id) {
 		/* Who has not voted until now has not been asked. */
@@ -204,7 +204,7 @@ fence_may_write(const struct lease_client *lease, uint64_t epoch)
 {
 	return lease->holder.epoch == epoch &&
 	    (lease->server->armed || local_has_looked_around(lease->local)) &&
-	    lease_holder_is_valid(&lease->holder, monotime_now());
+	    lease_holder_is_valid(&lease->holder, local_clock(lease->local));
 }
 
 bool
@@ -215,7 +215,8 @@ fence_is_fresh(const struct lease_client *lease)
 	return server->guarded && server->armed &&
 	    !execute_list_is_lost(lease->server->execute) &&
 	    fence_may_write(lease, server->armed_epoch) &&
-	    monotime_diff_ms(monotime_now(), lease->holder.majority_heard) <
+	    monotime_diff_ms(
+		local_clock(lease->local), lease->holder.majority_heard) <
 	    lease->local->state.settings.detect_ms;
 }
 
@@ -255,7 +256,7 @@ write_page(struct lease_client *lease)
 		if (before.armed != half.armed) {
 			char errmsg[ERRMSG_MAX];
 
-			(void)guard_send(&lease->server->guard, GUARD_POKE,
+			(void)guarded_tell(lease->server, GUARD_POKE,
 			    errmsg);
 		}
 	}
@@ -265,7 +266,7 @@ void
 fence_check(struct lease_client *lease)
 {
 	struct server *server = lease->server;
-	monotime_t now = monotime_now();
+	monotime_t now = local_clock(lease->local);
 	int64_t left_ms;
 
 	if (!server->guarded || server->guard.page == NULL)
@@ -305,7 +306,7 @@ fence_release(struct lease_client *lease, uint64_t epoch)
 		fill_message(lease, LEASE_RELEASE, &release);
 		send_to_voters(lease, &release);
 		lease_holder_begin(&lease->holder, 0, lease->local->start_ns,
-		    monotime_now());
+		    local_clock(lease->local));
 	}
 	local_ask_turn(lease->local, TURN_REPORT);
 }

@@ -12,56 +12,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
+#include "clock.h"
 #include "postgres_way_in.h"
-#include "probe_ask.h"
-#include "probe_door.h"
-#include "probe_lane.h"
-#include "probe_session.h"
-
-enum look { LOOK_NONE, LOOK_UNDER_WAY, LOOK_TO_TELL };
-
-struct probe {
-	uv_loop_t *loop;
-	const struct postgres *pg;
-	probe_done_fn *done;
-	void *arg;
-	unsigned handles;
-	bool freed;
-
-	pid_t postmaster;		/* 0 = known not to run */
-	bool located, locating;
-	struct way way;
-
-	struct session session;
-	uv_timer_t timer;
-	enum look look;
-	struct ask ask;
-	enum question question;		/* under way; QUESTIONS: none */
-	unsigned prepared;		/* in this session, a bit for each */
-	bool is_preparing;		/* it, else asking it */
-	bool in_call;			/* of probe_look(): tell later */
-	monotime_t look_began, session_opened;
-
-	enum probe_layer layer;		/* of the last look */
-	char error[ERRMSG_MAX];
-	monotime_t silent_since;
-
-	struct lane lanes[PROBE_LANES];
-	struct door door;
-};
+#include "probe_internal.h"
 
 static void	go_on(struct probe *probe);
-
-static monotime_t
-boottime_now(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_BOOTTIME, &now);
-	return (monotime_t){ (int64_t)now.tv_sec * 1000000000 + now.tv_nsec };
-}
 
 struct lane *
 probe_lane(struct probe *probe, enum probe_lane which)
@@ -260,7 +216,7 @@ send_question(struct probe *probe)
 
 	if (question == QUESTIONS) {
 		ask_begin(&probe->ask, way_is_home(&probe->way),
-		    boottime_now());
+		    monotime_now());
 		question = probe->question = ask_next(&probe->ask);
 	}
 	text = &ask_texts[question];
@@ -280,7 +236,7 @@ go_on(struct probe *probe)
 	case SESSION_CLOSED:
 		probe->prepared = 0;
 		probe->question = QUESTIONS;
-		probe->session_opened = boottime_now();
+		probe->session_opened = monotime_now();
 		(void)probe_open_session(probe, &probe->session, &kind);
 		break;
 	case SESSION_IDLE:
@@ -310,7 +266,7 @@ take_answer(struct probe *probe, const PGresult *result)
 	if (probe->question != QUESTIONS)
 		return true;
 	door_turn(&probe->door, &probe->way, ask->sample.loaded_us,
-	    boottime_now());
+	    monotime_now());
 	follow_way(probe);
 	finish_look(probe, PROBE_OK, NULL);
 	return false;
@@ -330,7 +286,7 @@ on_session(void *arg, struct session *session, int layer,
 			session_close(session);
 		if (probe->way.refused)
 			door_turn(&probe->door, &probe->way, 0,
-			    boottime_now());
+			    monotime_now());
 		finish_look(probe, (enum probe_layer)layer, error);
 		/* A late refusal, after its look was given up, is life. */
 		if (layer == PROBE_REFUSED || layer == PROBE_QUERY)
@@ -364,7 +320,7 @@ on_timer(uv_timer_t *timer)
 		    "08006: no answer to a connection");
 		return;
 	}
-	age_ms = monotime_diff_ms(boottime_now(), probe->session_opened);
+	age_ms = monotime_diff_ms(monotime_now(), probe->session_opened);
 	/* Where queries hang, every session given up leaves a backend behind
 	 * for a while. */
 	if (age_ms >= SESSION_KEEP_MS)
@@ -391,7 +347,7 @@ probe_look(struct probe *probe, pid_t postmaster_pid, uint32_t timeout_ms)
 	}
 	if (probe->look != LOOK_NONE)
 		return;
-	probe->look_began = boottime_now();
+	probe->look_began = monotime_now();
 	probe->look = LOOK_UNDER_WAY;
 	/* What an earlier look had begun to see is too old. */
 	if (probe->session.state == SESSION_IDLE)
@@ -404,183 +360,6 @@ probe_look(struct probe *probe, pid_t postmaster_pid, uint32_t timeout_ms)
 	else
 		go_on(probe);
 	probe->in_call = false;
-}
-
-bool
-probe_rests(const struct probe *probe, pid_t postmaster_pid, int64_t ms)
-{
-	return postmaster_pid == probe->postmaster &&
-	    probe->layer == PROBE_OK && probe->ask.at_rest &&
-	    probe->look == LOOK_NONE &&
-	    monotime_diff_ms(boottime_now(), probe->look_began) < ms;
-}
-
-/* --- Asking what was seen ------------------------------------------------- */
-
-static uint32_t
-age_of(monotime_t then, monotime_t now)
-{
-	int64_t ms = monotime_diff_ms(now, then);
-
-	if (ms < 0)
-		return 0;
-	return ms >= UINT32_MAX ? UINT32_MAX - 1 : (uint32_t)ms;
-}
-
-void
-probe_fill_report(const struct probe *probe, monotime_t now,
-    struct report *report)
-{
-	const struct sample *sample = &probe->ask.sample;
-
-	report->probe = (uint8_t)probe->layer;
-	report->pg_role = (uint8_t)sample->role;
-	report->sample_age_ms = sample->known ? age_of(sample->sent, now) :
-	    UINT32_MAX;
-	report->server_version = sample->server_version;
-	report->pending_restart = sample->pending_restart;
-	memcpy(report->pending, sample->pending, sizeof(report->pending));
-	if (sample->system_identifier != 0)
-		report->system_identifier = sample->system_identifier;
-	report->postmaster_start_us = sample->postmaster_start_us;
-	report->timeline = sample->timeline;
-	report->insert_lsn = sample->insert_lsn;
-	report->flush_lsn = sample->flush_lsn;
-	report->receive_lsn = sample->receive_lsn;
-	report->replay_lsn = sample->replay_lsn;
-	report->replay_time_us = sample->replay_time_us;
-	report->replay_paused = sample->replay_paused;
-	report->receiver_streaming = sample->receiver_streaming;
-	report->upstream_id = sample->upstream_id;
-	report->in_archive_recovery = sample->in_archive_recovery;
-	memcpy(report->logical, sample->logical, sizeof(report->logical));
-	report->lost_slot_count = sample->lost_slot_count;
-	memcpy(report->lost_slots, sample->lost_slots,
-	    sizeof(report->lost_slots));
-	report->walsender_count = sample->walsender_count;
-	memcpy(report->walsenders, sample->walsenders,
-	    sizeof(report->walsenders));
-	report->more.clients = (uint8_t)probe->door.answer;
-	memcpy(report->more.clients_error, probe->door.error,
-	    sizeof(report->more.clients_error));
-}
-
-monotime_t
-probe_silent_since(const struct probe *probe)
-{
-	return probe->silent_since;
-}
-
-bool
-probe_wal_waits(const struct probe *probe, lsn_t *flush)
-{
-	bool waits = probe->layer == PROBE_OK && probe->ask.sample.known &&
-	    probe->ask.sample.wal_waits;
-
-	*flush = waits ? probe->ask.sample.flush_lsn : (lsn_t){ 0 };
-	return waits;
-}
-
-int
-probe_socket_path(const struct probe *probe, bool own, char *path,
-    size_t size)
-{
-	int len;
-
-	path[0] = '\0';
-	if (!probe->located)
-		return -1;
-	len = snprintf(path, size, "%s/.s.PGSQL.%s", probe->way.sockets[own ?
-	    0 : 1], probe->way.port);
-	return len > 0 && (size_t)len < size ? 0 : -1;
-}
-
-const char *
-probe_database(const struct probe *probe)
-{
-	return way_database(&probe->way);
-}
-
-bool
-probe_roles_lack(const struct probe *probe)
-{
-	return probe->ask.sample.roles_lack;
-}
-
-enum client_answer
-probe_clients(const struct probe *probe, const char **error)
-{
-	*error = probe->door.error;
-	return probe->door.answer;
-}
-
-void
-probe_roles_made(struct probe *probe)
-{
-	probe->ask.sample.roles_lack = probe->ask.next.roles_lack = false;
-}
-
-const char *
-probe_error(const struct probe *probe)
-{
-	return probe->error;
-}
-
-bool
-probe_error_is(const char *error, const char *sqlstate)
-{
-	return error != NULL && strncmp(error, sqlstate, 5) == 0 &&
-	    error[5] == ':';
-}
-
-bool
-probe_has_parked(const struct probe *probe)
-{
-	return probe->ask.parked >= 2;
-}
-
-void
-probe_forget_parked(struct probe *probe)
-{
-	probe->ask.parked = 0;
-}
-
-const char *
-probe_receiver_host(const struct probe *probe)
-{
-	return probe->ask.sample.receiver_host;
-}
-
-const char *
-probe_receiver_port(const struct probe *probe)
-{
-	return probe->ask.sample.receiver_port;
-}
-
-int64_t
-probe_loaded_us(const struct probe *probe)
-{
-	return probe->ask.sample.loaded_us;
-}
-
-const char *
-probe_sync_names(const struct probe *probe)
-{
-	return probe->layer == PROBE_OK && probe->ask.sample.known ?
-	    probe->ask.sample.sync_names : NULL;
-}
-
-void
-probe_take_altered(struct probe *probe, char names[PROBE_ALTERED_MAX])
-{
-	memcpy(names, probe->ask.sample.altered, PROBE_ALTERED_MAX);
-	probe->ask.sample.altered[0] = probe->ask.next.altered[0] = '\0';
-}
-
-const char *
-probe_receiver_slot(const struct probe *probe)
-{
-	return probe->ask.sample.receiver_slot;
 }
 
 /* --- Beginning and end ---------------------------------------------------- */

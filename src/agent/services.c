@@ -1,0 +1,178 @@
+/*
+ * services.c - the agent on a real host: its world, and all that the
+ * simulator has no model of.
+ *
+ * Only wiring: each service decides for itself.
+ */
+#include "services.h"
+
+#include <unistd.h>
+
+#include "bootstrap.h"
+#include "certificate.h"
+#include "check.h"
+#include "control_server.h"
+#include "hooks.h"
+#include "http.h"
+#include "log.h"
+#include "pooler.h"
+#include "secrets.h"
+
+static struct services *
+services_of(struct agent_services *table)
+{
+	return (struct services *)table;
+}
+
+static void
+look(struct agent_services *table, bool beat)
+{
+	struct agent *agent = &services_of(table)->agent;
+
+	if (beat)
+		membership_beat(&agent->membership);
+	secrets_turn(&agent->membership.secrets);
+}
+
+static void
+act(struct agent_services *table)
+{
+	struct agent *agent = &services_of(table)->agent;
+
+	pooler_turn(agent);
+	control_turn(agent->control);
+	check_turn(agent);
+	disks_turn(&agent->server.disks);
+	if (!monotime_is_never(agent->stop_at) &&
+	    !monotime_before(agent->local.now, agent->stop_at))
+		agent_stop(agent, 0);
+}
+
+static void
+fill_report(struct agent_services *table, struct report *report)
+{
+	struct agent *agent = &services_of(table)->agent;
+
+	pooler_fill_report(agent, report);
+	secrets_fill_report(&agent->membership.secrets, report);
+	certificate_fill_report(&agent->membership.certificate, report);
+	check_fill_report(agent, report);
+}
+
+static void
+lead_clones(struct agent_services *table)
+{
+	clone_worker_turn(&services_of(table)->agent.membership.clones);
+}
+
+static void
+retire(struct agent_services *table)
+{
+	clone_worker_retire(&services_of(table)->agent.membership.clones);
+}
+
+/* Whoever got the token may be here already. */
+static void
+applied(struct agent_services *table)
+{
+	guests_follow(&services_of(table)->agent.membership.guests);
+}
+
+static void
+ask_node(void *arg, const char *node, const char *cmd, json_t *args,
+    node_answer_fn *answer, void *answer_arg)
+{
+	struct agent *agent = arg;
+
+	control_ask_node(agent->control, node, cmd, args, answer, answer_arg);
+}
+
+static void
+founded(void *arg)
+{
+	char errmsg[ERRMSG_MAX];
+
+	if (agent_open_links(arg, errmsg) != 0)
+		log_error("init", "%s", errmsg);
+	/* With a certificate there may have been links before. */
+	agent_set_targets(arg);
+}
+
+static void
+end_at(void *arg, monotime_t when)
+{
+	struct agent *agent = arg;
+
+	agent->stop_at = when;
+}
+
+static void
+wire_membership(struct agent *agent)
+{
+	membership_init(&agent->membership, &agent->server,
+	    &agent->coordinator);
+	agent->membership.asker = (struct node_asker){ ask_node, agent };
+	agent->membership.bootstrap.founded = founded;
+	agent->membership.bootstrap.end_at = end_at;
+	agent->membership.bootstrap.arg = agent;
+}
+
+int
+services_start(struct services *services, const struct conf *conf,
+    uv_loop_t *loop, char *errmsg)
+{
+	struct agent *agent = &services->agent;
+	char path[CONF_PATH_MAX + 64];
+
+	services->table = (struct agent_services){
+		.look = look, .act = act, .fill_report = fill_report,
+		.coordinate = lead_clones, .retire = retire, .applied = applied
+	};
+	host_world_init(&services->host, loop);
+	agent_init(agent, conf, &services->host.world, &services->table);
+	agent->local.loop = loop;
+	wire_membership(agent);
+	if (conf->has_postgresql &&
+	    postgres_locate(&agent->server.pg, conf, errmsg) != 0)
+		return -1;
+	found_forget(conf);
+	if (agent_open(agent, errmsg) != 0)
+		return -1;
+	found_resume(&agent->membership.bootstrap);
+	agent->control = control_start(agent, errmsg);
+	if (agent->control == NULL)
+		return -1;
+	conf_state_path(conf, path, sizeof(path), "tls/node.crt");
+	if ((local_self(&agent->local) != 0 || access(path, F_OK) == 0) &&
+	    agent_open_links(agent, errmsg) != 0)
+		return -1;
+	if (conf->has_postgresql &&
+	    server_open_probe(&agent->server, errmsg) != 0)
+		return -1;
+	agent->server.hooks = hooks_new(&agent->local);
+	agent->http = http_start(agent);
+	agent_start(agent);
+	return 0;
+}
+
+void
+agent_stop(struct agent *agent, int exit_status)
+{
+	if (!agent->local.stopping) {
+		agent->local.stopping = true;
+		agent->exit_status = exit_status;
+		log_info("stop", "leaving");
+	}
+	uv_stop(agent->local.loop);
+}
+
+void
+services_stop(struct services *services)
+{
+	struct agent *agent = &services->agent;
+
+	peers_flush(agent->local.peers);
+	hooks_free(agent->server.hooks);
+	raftio_free(agent->local.raftio);
+	control_stop(agent->control);
+}

@@ -1,0 +1,23 @@
+/*
+ * services.h - the agent on a real host: its world, and all that the
+ * simulator has no model of.
+ */
+#ifndef FAILOVERD_SERVICES_H
+#define FAILOVERD_SERVICES_H
+
+#include "agent.h"
+#include "host_world.h"
+
+struct services {
+	struct agent_services table;	/* first: its functions get this */
+	struct host_world host;
+	struct agent agent;
+};
+
+/* Starts a zeroed one in that loop.  -1 with errmsg. */
+int	services_start(struct services *services, const struct conf *conf,
+	    uv_loop_t *loop, char *errmsg);
+/* The loop has ended: what is queued leaves, the store is closed. */
+void	services_stop(struct services *services);
+
+#endif

@@ -1,0 +1,185 @@
+/*
+ * probe_seen.c - what the looks at the local PostgreSQL have seen.
+ *
+ * Asks nobody: probe.c does.
+ */
+#include "probe_internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+bool
+probe_rests(const struct probe *probe, pid_t postmaster_pid, monotime_t now,
+    int64_t ms)
+{
+	return postmaster_pid == probe->postmaster &&
+	    probe->layer == PROBE_OK && probe->ask.at_rest &&
+	    probe->look == LOOK_NONE &&
+	    monotime_diff_ms(now, probe->look_began) < ms;
+}
+
+static uint32_t
+age_of(monotime_t then, monotime_t now)
+{
+	int64_t ms = monotime_diff_ms(now, then);
+
+	if (ms < 0)
+		return 0;
+	return ms >= UINT32_MAX ? UINT32_MAX - 1 : (uint32_t)ms;
+}
+
+void
+probe_fill_report(const struct probe *probe, monotime_t now,
+    struct report *report)
+{
+	const struct sample *sample = &probe->ask.sample;
+
+	report->probe = (uint8_t)probe->layer;
+	report->pg_role = (uint8_t)sample->role;
+	report->sample_age_ms = sample->known ? age_of(sample->sent, now) :
+	    UINT32_MAX;
+	report->server_version = sample->server_version;
+	report->pending_restart = sample->pending_restart;
+	memcpy(report->pending, sample->pending, sizeof(report->pending));
+	if (sample->system_identifier != 0)
+		report->system_identifier = sample->system_identifier;
+	report->postmaster_start_us = sample->postmaster_start_us;
+	report->timeline = sample->timeline;
+	report->insert_lsn = sample->insert_lsn;
+	report->flush_lsn = sample->flush_lsn;
+	report->receive_lsn = sample->receive_lsn;
+	report->replay_lsn = sample->replay_lsn;
+	report->replay_time_us = sample->replay_time_us;
+	report->replay_paused = sample->replay_paused;
+	report->receiver_streaming = sample->receiver_streaming;
+	report->upstream_id = sample->upstream_id;
+	report->in_archive_recovery = sample->in_archive_recovery;
+	memcpy(report->logical, sample->logical, sizeof(report->logical));
+	report->lost_slot_count = sample->lost_slot_count;
+	memcpy(report->lost_slots, sample->lost_slots,
+	    sizeof(report->lost_slots));
+	report->walsender_count = sample->walsender_count;
+	memcpy(report->walsenders, sample->walsenders,
+	    sizeof(report->walsenders));
+	report->more.clients = (uint8_t)probe->door.answer;
+	memcpy(report->more.clients_error, probe->door.error,
+	    sizeof(report->more.clients_error));
+}
+
+monotime_t
+probe_silent_since(const struct probe *probe)
+{
+	return probe->silent_since;
+}
+
+bool
+probe_wal_waits(const struct probe *probe, lsn_t *flush)
+{
+	bool waits = probe->layer == PROBE_OK && probe->ask.sample.known &&
+	    probe->ask.sample.wal_waits;
+
+	*flush = waits ? probe->ask.sample.flush_lsn : (lsn_t){ 0 };
+	return waits;
+}
+
+int
+probe_socket_path(const struct probe *probe, bool own, char *path,
+    size_t size)
+{
+	int len;
+
+	path[0] = '\0';
+	if (!probe->located)
+		return -1;
+	len = snprintf(path, size, "%s/.s.PGSQL.%s", probe->way.sockets[own ?
+	    0 : 1], probe->way.port);
+	return len > 0 && (size_t)len < size ? 0 : -1;
+}
+
+const char *
+probe_database(const struct probe *probe)
+{
+	return way_database(&probe->way);
+}
+
+bool
+probe_roles_lack(const struct probe *probe)
+{
+	return probe->ask.sample.roles_lack;
+}
+
+enum client_answer
+probe_clients(const struct probe *probe, const char **error)
+{
+	*error = probe->door.error;
+	return probe->door.answer;
+}
+
+void
+probe_roles_made(struct probe *probe)
+{
+	probe->ask.sample.roles_lack = probe->ask.next.roles_lack = false;
+}
+
+const char *
+probe_error(const struct probe *probe)
+{
+	return probe->error;
+}
+
+bool
+probe_error_is(const char *error, const char *sqlstate)
+{
+	return error != NULL && strncmp(error, sqlstate, 5) == 0 &&
+	    error[5] == ':';
+}
+
+bool
+probe_has_parked(const struct probe *probe)
+{
+	return probe->ask.parked >= 2;
+}
+
+void
+probe_forget_parked(struct probe *probe)
+{
+	probe->ask.parked = 0;
+}
+
+const char *
+probe_receiver_host(const struct probe *probe)
+{
+	return probe->ask.sample.receiver_host;
+}
+
+const char *
+probe_receiver_port(const struct probe *probe)
+{
+	return probe->ask.sample.receiver_port;
+}
+
+int64_t
+probe_loaded_us(const struct probe *probe)
+{
+	return probe->ask.sample.loaded_us;
+}
+
+const char *
+probe_sync_names(const struct probe *probe)
+{
+	return probe->layer == PROBE_OK && probe->ask.sample.known ?
+	    probe->ask.sample.sync_names : NULL;
+}
+
+void
+probe_take_altered(struct probe *probe, char names[PROBE_ALTERED_MAX])
+{
+	memcpy(names, probe->ask.sample.altered, PROBE_ALTERED_MAX);
+	probe->ask.sample.altered[0] = probe->ask.next.altered[0] = '\0';
+}
+
+const char *
+probe_receiver_slot(const struct probe *probe)
+{
+	return probe->ask.sample.receiver_slot;
+}
