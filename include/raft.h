@@ -325,5 +325,9 @@ int	raft_decode(struct raft *raft, struct reader *reader, char *errmsg);
  */
 void	raft_config_encode(const struct raft_config *config, struct buf *buf);
 int	raft_config_decode(struct raft_config *config, struct reader *reader);
+/* For formats that contain them (codec.h).  An entry is not judged. */
+struct codec;
+void	format_raft_config(struct codec *codec, struct raft_config *config);
+void	format_raft_entry(struct codec *codec, struct raft_entry *entry);
 
 #endif

@@ -4,7 +4,7 @@
 #
 # Frames, entries and requests are compared with what the program prints of
 # itself (failoverd -D rules); the fields of each frame, in order and with
-# their types, with the encoders in src/net.  PROTOCOL=print in the
+# their types, with the formats in src/net.  PROTOCOL=print in the
 # environment prints those, as the page has to have them.
 
 use strict;
@@ -13,20 +13,30 @@ use Test::More;
 
 my $build = $ENV{FAILOVERD_BUILD} || '.';
 my $source = $ENV{FAILOVERD_SRC} || '.';
-my %of_frame = map { $_ => "wire_put_$_" =~ tr/-/_/r } qw(hello refused raft
+my %of_frame = map { $_ => tr/-/_/r } qw(hello refused raft
     report lease welcome secret control control-reply store more);
 
-# --- What the encoders write ---------------------------------------------------
+# --- What the formats hold ----------------------------------------------------
 
 my $code = '';
-for my $file (glob "$source/src/net/wire*.c") {
+for my $file (glob("$source/src/net/wire*.c"),
+    "$source/src/core/raft/raft_codec.c") {
 	open my $in, '<', $file or die "could not open \"$file\": $!\n";
 	$code .= do { local $/; <$in> };
 	close $in;
 }
 
-my %plain = (bool => 'bool', lsn => 'lsn', i64 => 'i64',
-    position => 'position');
+# The calls of codec.h that the page has another name for, or that are no field.
+my %type_of = (version => 'u8', enum => 'u8', count8 => 'u8');
+my %no_field = map { $_ => 1 } qw(expect fail has_failed);
+
+sub
+body_of
+{
+	my ($function) = @_;
+
+	return $code =~ /^\Q$function\E\([^{;]*\n\{\n(.*?)^\}$/ms ? $1 : undef;
+}
 
 sub
 name_of
@@ -34,43 +44,46 @@ name_of
 	my ($expression) = @_;
 
 	return 'version' if $expression =~ /_VERSION$/;
-	$expression =~ s/ \? 1 : 0$//;
 	$expression =~ s/\[\w+\]$//;
-	return $1 if $expression =~ /([a-z_]+)\)?$/;
-	return $expression;
+	return $expression =~ /([a-z_]+)$/ ? $1 : $expression;
 }
 
-# fields(FUNCTION, INDENT): lines of "type name", in the order of the code.
+# fields(FORMAT, INDENT): lines of "type name", in the order of the code.
 sub
 fields
 {
-	my ($function, $indent) = @_;
-	my ($body) = $code =~ /^\Q$function\E\(struct buf \*\w+[^{;]*\n\{\n(.*?)^\}$/ms
-	    or return ("no $function");
+	my ($format, $indent) = @_;
+	my $body = body_of($format) // return ("no $format");
 	my @lines;
 
-	while ($body =~ /\b(buf_put_(\w+)|put_(\w+)|raft_config_encode)\(
-	    ([^;]*)\);/gx) {
-		my ($call, $basic, $other, $arguments) = ($1, $2, $3, $4);
-		my @arguments = split /,\s*/, $arguments;
+	while ($body =~ /\b(codec|format|buf_put|reader_get)_(\w+)\(
+	    ([^;()]*(?:\([^;()]*\)[^;()]*)*)\)/gx) {
+		my ($family, $name) = ($1, $2);
+		my (undef, $field, $width) = split /,\s*/, $3;
 
-		if ($call eq 'raft_config_encode') {
-			push @lines, "${indent}config configuration";
-		} elsif (defined $basic) {
-			push @lines, "$indent$basic " . name_of($arguments[1]);
-		} elsif ($plain{$other}) {
-			push @lines, "$indent$plain{$other} " .
-			    name_of($arguments[1]);
-		} elsif ($code =~ /^put_\Q$other\E\(struct buf/m) {
-			my $deeper = $arguments[1] =~ /\[/ ? "$indent  " :
-			    $indent;
+		if ($family eq 'format') {
+			push @lines, fields("format_$name",
+			    $field =~ /\[/ ? "$indent  " : $indent);
+		} elsif ($family ne 'codec') {
+			push @lines, "one direction alone: ${family}_$name";
+		} elsif (!$no_field{$name}) {
+			my $type = $name eq 'count' ? 'u' . 8 * $width :
+			    $type_of{$name} // $name;
 
-			push @lines, fields("put_$other", $deeper);
-		} else {
-			push @lines, "$indent$other";
+			push @lines, "$indent$type " . name_of($field);
 		}
 	}
 	return @lines;
+}
+
+# What a function hands its buffer to: formats, and anything else of buf.h.
+sub
+formats_in
+{
+	my ($function) = @_;
+
+	return [ (body_of($function) // '') =~
+	    /\b((?:format|buf_put|reader_get)_\w+)/g ];
 }
 
 # --- What the page says -----------------------------------------------------------
@@ -92,11 +105,14 @@ block_of
 }
 
 for my $frame (sort keys %of_frame) {
-	my @fields = fields($of_frame{$frame}, '');
+	my $name = $of_frame{$frame};
+	my @fields = fields("format_$name", '');
 
 	print "# $frame\n", map { "#   $_\n" } @fields
 	    if ($ENV{PROTOCOL} // '') eq 'print';
 	cmp_ok(scalar @fields, '>', 0, "frame $frame is encoded");
+	is_deeply(formats_in("wire_${_}_$name"), [ "format_$name" ],
+	    "... wire_${_}_$name() uses that format alone") for qw(put get);
 	is_deeply(block_of("Frame: $frame"), \@fields,
 	    "... as the page has it");
 }

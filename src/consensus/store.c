@@ -27,7 +27,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "buf.h"
+#include "codec.h"
 #include "fail.h"
 #include "file.h"
 
@@ -71,6 +71,22 @@ store_crc(const void *bytes, size_t len)
 	return ~crc_add(~0u, bytes, len);
 }
 
+/* ---- the identity ---- */
+
+static void
+format_identity(struct codec *codec, void *value)
+{
+	struct store_identity *identity = value;
+
+	codec_bytes(codec, identity->cluster_id, sizeof(identity->cluster_id));
+	codec_u64(codec, &identity->generation);
+	codec_u32(codec, &identity->member_id);
+	codec_u64(codec, &identity->promise);
+	codec_u64(codec, &identity->superseded_by);
+	codec_string(codec, identity->cluster, sizeof(identity->cluster));
+	codec_string(codec, identity->node, sizeof(identity->node));
+}
+
 /* ---- writing ---- */
 
 /* Everything before the body; the checksum is put in afterwards. */
@@ -86,13 +102,7 @@ put_head(struct buf *buf, const struct store_identity *identity,
 	buf_put_u32(buf, STORE_VERSION);
 	buf_put_u64(buf, 0);
 	buf_put_u64(buf, store_generation);
-	buf_put_bytes(buf, identity->cluster_id, sizeof(identity->cluster_id));
-	buf_put_u64(buf, identity->generation);
-	buf_put_u32(buf, identity->member_id);
-	buf_put_u64(buf, identity->promise);
-	buf_put_u64(buf, identity->superseded_by);
-	buf_put_string(buf, identity->cluster);
-	buf_put_string(buf, identity->node);
+	codec_write(buf, format_identity, identity);
 	buf_put_u32(buf, (uint32_t)body_len);
 	if (buf->failed)
 		return;
@@ -464,15 +474,7 @@ parse_file(const char *path, uint64_t generation, void *body, size_t len,
 	rc = check_head(&reader, path, generation, errmsg);
 	if (rc != 0)
 		return rc;
-	reader_get_bytes(&reader, identity->cluster_id,
-	    sizeof(identity->cluster_id));
-	identity->generation = reader_get_u64(&reader);
-	identity->member_id = reader_get_u32(&reader);
-	identity->promise = reader_get_u64(&reader);
-	identity->superseded_by = reader_get_u64(&reader);
-	reader_get_string(&reader, identity->cluster,
-	    sizeof(identity->cluster));
-	reader_get_string(&reader, identity->node, sizeof(identity->node));
+	format_identity(&(struct codec){ .reader = &reader }, identity);
 	bytes = reader_get_blob(&reader, body_len);
 	if (!reader_is_done(&reader)) {
 		fail(errmsg, "\"%s\" is damaged: its identity cannot be read",

@@ -23,18 +23,14 @@ buf_reserve(struct buf *buf, size_t len)
 	return at;
 }
 
-/* The low count bytes of value, most significant first. */
+/* Written out, so that the compiler makes one store of it. */
 static void
-buf_put_number(struct buf *buf, uint64_t value, size_t count)
+store_u32(uint8_t *at, uint32_t value)
 {
-	uint8_t *at = buf_reserve(buf, count);
-
-	if (at == NULL)
-		return;
-	while (count-- > 0) {
-		at[count] = (uint8_t)(value & 0xff);
-		value >>= 8;
-	}
+	at[0] = (uint8_t)(value >> 24);
+	at[1] = (uint8_t)(value >> 16);
+	at[2] = (uint8_t)(value >> 8);
+	at[3] = (uint8_t)value;
 }
 
 void
@@ -49,25 +45,41 @@ buf_init(struct buf *buf, void *memory, size_t size)
 void
 buf_put_u8(struct buf *buf, uint8_t value)
 {
-	buf_put_number(buf, value, 1);
+	uint8_t *at = buf_reserve(buf, 1);
+
+	if (at != NULL)
+		at[0] = value;
 }
 
 void
 buf_put_u16(struct buf *buf, uint16_t value)
 {
-	buf_put_number(buf, value, 2);
+	uint8_t *at = buf_reserve(buf, 2);
+
+	if (at == NULL)
+		return;
+	at[0] = (uint8_t)(value >> 8);
+	at[1] = (uint8_t)value;
 }
 
 void
 buf_put_u32(struct buf *buf, uint32_t value)
 {
-	buf_put_number(buf, value, 4);
+	uint8_t *at = buf_reserve(buf, 4);
+
+	if (at != NULL)
+		store_u32(at, value);
 }
 
 void
 buf_put_u64(struct buf *buf, uint64_t value)
 {
-	buf_put_number(buf, value, 8);
+	uint8_t *at = buf_reserve(buf, 8);
+
+	if (at == NULL)
+		return;
+	store_u32(at, (uint32_t)(value >> 32));
+	store_u32(at + 4, (uint32_t)value);
 }
 
 void
@@ -121,18 +133,12 @@ reader_take(struct reader *reader, size_t len)
 	return at;
 }
 
-static uint64_t
-reader_get_number(struct reader *reader, size_t count)
+/* Written out, so that the compiler makes one load of it. */
+static uint32_t
+load_u32(const uint8_t *at)
 {
-	const uint8_t *at = reader_take(reader, count);
-	uint64_t value = 0;
-	size_t i;
-
-	if (at == NULL)
-		return 0;
-	for (i = 0; i < count; i++)
-		value = value << 8 | at[i];
-	return value;
+	return (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 |
+	    (uint32_t)at[2] << 8 | at[3];
 }
 
 void
@@ -147,25 +153,33 @@ reader_init(struct reader *reader, const void *bytes, size_t size)
 uint8_t
 reader_get_u8(struct reader *reader)
 {
-	return (uint8_t)reader_get_number(reader, 1);
+	const uint8_t *at = reader_take(reader, 1);
+
+	return at == NULL ? 0 : at[0];
 }
 
 uint16_t
 reader_get_u16(struct reader *reader)
 {
-	return (uint16_t)reader_get_number(reader, 2);
+	const uint8_t *at = reader_take(reader, 2);
+
+	return at == NULL ? 0 : (uint16_t)(at[0] << 8 | at[1]);
 }
 
 uint32_t
 reader_get_u32(struct reader *reader)
 {
-	return (uint32_t)reader_get_number(reader, 4);
+	const uint8_t *at = reader_take(reader, 4);
+
+	return at == NULL ? 0 : load_u32(at);
 }
 
 uint64_t
 reader_get_u64(struct reader *reader)
 {
-	return reader_get_number(reader, 8);
+	const uint8_t *at = reader_take(reader, 8);
+
+	return at == NULL ? 0 : (uint64_t)load_u32(at) << 32 | load_u32(at + 4);
 }
 
 void

@@ -9,7 +9,7 @@
 #include <openssl/evp.h>
 #include <string.h>
 
-#include "buf.h"
+#include "codec.h"
 #include "conf.h"
 #include "fail.h"
 
@@ -75,6 +75,26 @@ decode(const char *text, size_t text_len, uint8_t bytes[BYTES_MAX])
 	return (bits & ((1u << have) - 1)) == 0 ? n : 0;
 }
 
+/* All that stands before the sum. */
+static void
+format_fields(struct codec *codec, void *value)
+{
+	struct token *token = value;
+	uint32_t count;
+
+	codec_version(codec, VERSION);
+	codec_string(codec, token->cluster, sizeof(token->cluster));
+	codec_string(codec, token->node, sizeof(token->node));
+	codec_bool(codec, &token->witness);
+	codec_i64(codec, &token->until_s);
+	codec_bytes(codec, token->ca_hash, sizeof(token->ca_hash));
+	codec_string(codec, token->secret, sizeof(token->secret));
+	count = codec_count8(codec, &token->address_count, TOKEN_ADDRESSES_MAX);
+	for (uint32_t i = 0; i < count; i++)
+		codec_string(codec, token->addresses[i],
+		    sizeof(token->addresses[i]));
+}
+
 int
 token_format(const struct token *token, char text[TOKEN_TEXT_MAX])
 {
@@ -84,16 +104,7 @@ token_format(const struct token *token, char text[TOKEN_TEXT_MAX])
 
 	text[0] = '\0';
 	buf_init(&buf, bytes, sizeof(bytes));
-	buf_put_u8(&buf, VERSION);
-	buf_put_string(&buf, token->cluster);
-	buf_put_string(&buf, token->node);
-	buf_put_u8(&buf, token->witness);
-	buf_put_u64(&buf, (uint64_t)token->until_s);
-	buf_put_bytes(&buf, token->ca_hash, sizeof(token->ca_hash));
-	buf_put_string(&buf, token->secret);
-	buf_put_u8(&buf, token->address_count);
-	for (uint8_t i = 0; i < token->address_count; i++)
-		buf_put_string(&buf, token->addresses[i]);
+	codec_write(&buf, format_fields, token);
 	sum_of(bytes, buf.len, sum);
 	buf_put_bytes(&buf, sum, sizeof(sum));
 	if (!buf.failed) {
@@ -124,25 +135,10 @@ static int
 read_token(const uint8_t *bytes, size_t len, struct token *token)
 {
 	struct reader reader;
-	uint8_t witness;
 
 	reader_init(&reader, bytes, len);
-	if (reader_get_u8(&reader) != VERSION)
-		return -1;
-	reader_get_string(&reader, token->cluster, sizeof(token->cluster));
-	reader_get_string(&reader, token->node, sizeof(token->node));
-	witness = reader_get_u8(&reader);
-	token->witness = witness == 1;
-	token->until_s = (int64_t)reader_get_u64(&reader);
-	reader_get_bytes(&reader, token->ca_hash, sizeof(token->ca_hash));
-	reader_get_string(&reader, token->secret, sizeof(token->secret));
-	token->address_count = reader_get_u8(&reader);
-	if (witness > 1 || token->address_count > TOKEN_ADDRESSES_MAX)
-		return -1;
-	for (uint8_t i = 0; i < token->address_count; i++)
-		reader_get_string(&reader, token->addresses[i],
-		    sizeof(token->addresses[i]));
-	return reader_is_done(&reader) && is_sound(token) ? 0 : -1;
+	return codec_read(&reader, format_fields, token, sizeof(*token)) == 0 &&
+	    is_sound(token) ? 0 : -1;
 }
 
 /* Without the blanks and line ends that a terminal or a mail put into it. */

@@ -6,7 +6,7 @@
  */
 #include "wire.h"
 
-#include <string.h>
+#include "codec.h"
 
 #define CONTROL_FRAME_VERSION	1u
 #define REPLY_VERSION		1u
@@ -23,46 +23,48 @@ frame_name(uint8_t type)
 	}
 }
 
+static void
+format_control(struct codec *codec, void *value)
+{
+	struct wire_control *control = value;
+
+	codec_version(codec, CONTROL_FRAME_VERSION);
+	codec_u32(codec, &control->id);
+	codec_blob(codec, &control->text, &control->len);
+}
+
 void
 wire_put_control(struct buf *buf, const struct wire_control *control)
 {
-	buf_put_u8(buf, CONTROL_FRAME_VERSION);
-	buf_put_u32(buf, control->id);
-	buf_put_blob(buf, control->text, control->len);
+	codec_write(buf, format_control, control);
 }
 
 int
 wire_get_control(struct reader *reader, struct wire_control *control)
 {
-	memset(control, 0, sizeof(*control));
-	if (reader_get_u8(reader) != CONTROL_FRAME_VERSION)
-		return -1;
-	control->id = reader_get_u32(reader);
-	control->text = reader_get_blob(reader, &control->len);
-	return reader_is_done(reader) ? 0 : -1;
+	return codec_read(reader, format_control, control, sizeof(*control));
+}
+
+static void
+format_control_reply(struct codec *codec, void *value)
+{
+	struct wire_control *control = value;
+
+	codec_version(codec, REPLY_VERSION);
+	codec_u32(codec, &control->id);
+	codec_bool(codec, &control->last);
+	codec_blob(codec, &control->text, &control->len);
 }
 
 void
 wire_put_control_reply(struct buf *buf, const struct wire_control *control)
 {
-	buf_put_u8(buf, REPLY_VERSION);
-	buf_put_u32(buf, control->id);
-	buf_put_u8(buf, control->last);
-	buf_put_blob(buf, control->text, control->len);
+	codec_write(buf, format_control_reply, control);
 }
 
 int
 wire_get_control_reply(struct reader *reader, struct wire_control *control)
 {
-	uint8_t last;
-
-	memset(control, 0, sizeof(*control));
-	if (reader_get_u8(reader) != REPLY_VERSION)
-		return -1;
-	control->id = reader_get_u32(reader);
-	last = reader_get_u8(reader);
-	reader->failed = reader->failed || last > 1;
-	control->last = last == 1;
-	control->text = reader_get_blob(reader, &control->len);
-	return reader_is_done(reader) ? 0 : -1;
+	return codec_read(reader, format_control_reply, control,
+	    sizeof(*control));
 }

@@ -9,49 +9,49 @@
 
 #include <string.h>
 
+#include "codec.h"
+
 #define HELLO_VERSION	1u
 #define REFUSED_VERSION	1u
 #define WELCOME_VERSION	1u
 #define SECRET_VERSION	1u
 #define STORE_VERSION	1u
 
+static void
+format_hello(struct codec *codec, void *value)
+{
+	struct peer_hello *hello = value;
+
+	codec_version(codec, HELLO_VERSION);
+	codec_string(codec, hello->node, sizeof(hello->node));
+	codec_string(codec, hello->cluster, sizeof(hello->cluster));
+	codec_bytes(codec, hello->cluster_id, sizeof(hello->cluster_id));
+	codec_u64(codec, &hello->generation);
+	codec_u32(codec, &hello->level);
+	codec_u32(codec, &hello->member_id);
+	codec_u64(codec, &hello->agent_start);
+	codec_u64(codec, &hello->store_generation);
+	codec_bool(codec, &hello->lost);
+	codec_string(codec, hello->advertise, sizeof(hello->advertise));
+}
+
 void
 wire_put_hello(struct buf *buf, const struct peer_hello *hello)
 {
-	buf_put_u8(buf, HELLO_VERSION);
-	buf_put_string(buf, hello->node);
-	buf_put_string(buf, hello->cluster);
-	buf_put_bytes(buf, hello->cluster_id, sizeof(hello->cluster_id));
-	buf_put_u64(buf, hello->generation);
-	buf_put_u32(buf, hello->level);
-	buf_put_u32(buf, hello->member_id);
-	buf_put_u64(buf, hello->agent_start);
-	buf_put_u64(buf, hello->store_generation);
-	buf_put_u8(buf, hello->lost);
-	buf_put_string(buf, hello->advertise);
+	codec_write(buf, format_hello, hello);
 }
 
 int
 wire_get_hello(struct reader *reader, struct peer_hello *hello)
 {
-	uint8_t lost;
+	return codec_read(reader, format_hello, hello, sizeof(*hello));
+}
 
-	memset(hello, 0, sizeof(*hello));
-	if (reader_get_u8(reader) != HELLO_VERSION)
-		return -1;
-	reader_get_string(reader, hello->node, sizeof(hello->node));
-	reader_get_string(reader, hello->cluster, sizeof(hello->cluster));
-	reader_get_bytes(reader, hello->cluster_id, sizeof(hello->cluster_id));
-	hello->generation = reader_get_u64(reader);
-	hello->level = reader_get_u32(reader);
-	hello->member_id = reader_get_u32(reader);
-	hello->agent_start = reader_get_u64(reader);
-	hello->store_generation = reader_get_u64(reader);
-	lost = reader_get_u8(reader);
-	reader->failed = reader->failed || lost > 1;
-	hello->lost = lost == 1;
-	reader_get_string(reader, hello->advertise, sizeof(hello->advertise));
-	return reader_is_done(reader) ? 0 : -1;
+static void
+format_refused(struct codec *codec, void *text)
+{
+	codec_version(codec, REFUSED_VERSION);
+	codec_string(codec, text, ERRMSG_MAX);
 }
 
 void
@@ -62,88 +62,95 @@ wire_put_refused(struct buf *buf, const char *reason)
 
 	memcpy(text, reason, len);
 	text[len] = '\0';
-	buf_put_u8(buf, REFUSED_VERSION);
-	buf_put_string(buf, text);
+	codec_write(buf, format_refused, text);
 }
 
 int
 wire_get_refused(struct reader *reader, char *reason)
 {
-	reason[0] = '\0';
-	if (reader_get_u8(reader) != REFUSED_VERSION)
-		return -1;
-	reader_get_string(reader, reason, ERRMSG_MAX);
-	return reader_is_done(reader) ? 0 : -1;
+	return codec_read(reader, format_refused, reason, ERRMSG_MAX);
+}
+
+static void
+format_welcome(struct codec *codec, void *value)
+{
+	struct wire_welcome *welcome = value;
+
+	codec_version(codec, WELCOME_VERSION);
+	codec_bytes(codec, welcome->cluster_id, sizeof(welcome->cluster_id));
+	codec_u64(codec, &welcome->generation);
+	codec_u32(codec, &welcome->member_id);
 }
 
 void
 wire_put_welcome(struct buf *buf, const struct wire_welcome *welcome)
 {
-	buf_put_u8(buf, WELCOME_VERSION);
-	buf_put_bytes(buf, welcome->cluster_id, sizeof(welcome->cluster_id));
-	buf_put_u64(buf, welcome->generation);
-	buf_put_u32(buf, welcome->member_id);
+	codec_write(buf, format_welcome, welcome);
 }
 
 int
 wire_get_welcome(struct reader *reader, struct wire_welcome *welcome)
 {
-	memset(welcome, 0, sizeof(*welcome));
-	if (reader_get_u8(reader) != WELCOME_VERSION)
-		return -1;
-	reader_get_bytes(reader, welcome->cluster_id,
-	    sizeof(welcome->cluster_id));
-	welcome->generation = reader_get_u64(reader);
-	welcome->member_id = reader_get_u32(reader);
-	return reader_is_done(reader) ? 0 : -1;
+	return codec_read(reader, format_welcome, welcome, sizeof(*welcome));
+}
+
+struct wire_store {
+	uint64_t store_generation;
+	lsn_t wal_end;
+};
+
+static void
+format_store(struct codec *codec, void *value)
+{
+	struct wire_store *store = value;
+
+	codec_version(codec, STORE_VERSION);
+	codec_u64(codec, &store->store_generation);
+	codec_lsn(codec, &store->wal_end);
 }
 
 void
 wire_put_store(struct buf *buf, uint64_t store_generation, lsn_t wal)
 {
-	const uint64_t wal_end = wal.value;
+	const struct wire_store store = { store_generation, wal };
 
-	buf_put_u8(buf, STORE_VERSION);
-	buf_put_u64(buf, store_generation);
-	buf_put_u64(buf, wal_end);
+	codec_write(buf, format_store, &store);
 }
 
 int
 wire_get_store(struct reader *reader, uint64_t *store_generation, lsn_t *wal)
 {
-	*store_generation = 0;
-	wal->value = 0;
-	if (reader_get_u8(reader) != STORE_VERSION)
-		return -1;
-	*store_generation = reader_get_u64(reader);
-	wal->value = reader_get_u64(reader);
-	return reader_is_done(reader) ? 0 : -1;
+	struct wire_store store;
+	int rc = codec_read(reader, format_store, &store, sizeof(store));
+
+	*store_generation = store.store_generation;
+	*wal = store.wal_end;
+	return rc;
+}
+
+static void
+format_secret(struct codec *codec, void *value)
+{
+	struct wire_secret *secret = value;
+
+	codec_version(codec, SECRET_VERSION);
+	codec_enum(codec, &secret->kind, SECRET_COUNT - 1);
+	codec_string(codec, secret->text[0], sizeof(secret->text[0]));
+	codec_string(codec, secret->text[1], sizeof(secret->text[1]));
+	codec_string(codec, secret->text[2], sizeof(secret->text[2]));
 }
 
 void
 wire_put_secret(struct buf *buf, const struct wire_secret *secret)
 {
-	buf_put_u8(buf, SECRET_VERSION);
-	buf_put_u8(buf, secret->kind);
-	buf_put_string(buf, secret->text[0]);
-	buf_put_string(buf, secret->text[1]);
-	buf_put_string(buf, secret->text[2]);
+	codec_write(buf, format_secret, secret);
 }
 
 int
 wire_get_secret(struct reader *reader, struct wire_secret *secret)
 {
-	unsigned i;
-
-	memset(secret, 0, sizeof(*secret));
-	if (reader_get_u8(reader) == SECRET_VERSION) {
-		secret->kind = reader_get_u8(reader);
-		for (i = 0; i < SECRET_FILES; i++)
-			reader_get_string(reader, secret->text[i],
-			    sizeof(secret->text[i]));
-		if (secret->kind < SECRET_COUNT && reader_is_done(reader))
-			return 0;
-	}
+	if (codec_read(reader, format_secret, secret, sizeof(*secret)) == 0)
+		return 0;
 	explicit_bzero(secret, sizeof(*secret));
 	return -1;
 }

@@ -6,67 +6,42 @@
  */
 #include "wire.h"
 
-#include <string.h>
+#include "codec.h"
 
 #define MORE_VERSION	1u
 
 static void
-put_sight(struct buf *buf, const struct sight *sight)
+format_sight(struct codec *codec, struct sight *sight)
 {
-	buf_put_u32(buf, sight->member_id);
-	buf_put_u8(buf, sight->reach);
+	codec_u32(codec, &sight->member_id);
+	codec_enum(codec, &sight->reach, REACH_NOT);
+}
+
+static void
+format_more(struct codec *codec, void *value)
+{
+	struct report_more *more = value;
+	uint32_t i, count;
+
+	codec_version(codec, MORE_VERSION);
+	codec_enum(codec, &more->clients, CLIENTS_NO_SOCKET);
+	codec_string(codec, more->clients_error, sizeof(more->clients_error));
+	count = codec_count(codec, &more->sight_count, 1, MEMBERS_MAX);
+	for (i = 0; i < count; i++)
+		format_sight(codec, &more->sights[i]);
+	codec_enum(codec, &more->copy, COPY_BROKEN);
+	codec_position(codec, &more->copy_end);
+	codec_string(codec, more->waits_for, sizeof(more->waits_for));
 }
 
 void
 wire_put_more(struct buf *buf, const struct report_more *more)
 {
-	uint32_t i;
-
-	if (more->sight_count > MEMBERS_MAX) {
-		buf->failed = true;
-		return;
-	}
-	buf_put_u8(buf, MORE_VERSION);
-	buf_put_u8(buf, more->clients);
-	buf_put_string(buf, more->clients_error);
-	buf_put_u8(buf, (uint8_t)more->sight_count);
-	for (i = 0; i < more->sight_count; i++)
-		put_sight(buf, &more->sights[i]);
-	buf_put_u8(buf, more->copy);
-	buf_put_u64(buf, more->copy_end.epoch);
-	buf_put_u64(buf, more->copy_end.lsn.value);
-	buf_put_string(buf, more->waits_for);
+	codec_write(buf, format_more, more);
 }
 
 int
 wire_get_more(struct reader *reader, struct report_more *more)
 {
-	uint32_t i;
-
-	memset(more, 0, sizeof(*more));
-	if (reader_get_u8(reader) != MORE_VERSION)
-		return -1;
-	more->clients = reader_get_u8(reader);
-	reader_get_string(reader, more->clients_error,
-	    sizeof(more->clients_error));
-	more->sight_count = reader_get_u8(reader);
-	if (more->clients > CLIENTS_NO_SOCKET ||
-	    more->sight_count > MEMBERS_MAX)
-		reader->failed = true;
-	for (i = 0; i < more->sight_count && !reader->failed; i++) {
-		more->sights[i].member_id = reader_get_u32(reader);
-		more->sights[i].reach = reader_get_u8(reader);
-		if (more->sights[i].reach > REACH_NOT)
-			reader->failed = true;
-	}
-	more->copy = reader_get_u8(reader);
-	more->copy_end.epoch = reader_get_u64(reader);
-	more->copy_end.lsn.value = reader_get_u64(reader);
-	reader_get_string(reader, more->waits_for, sizeof(more->waits_for));
-	if (more->copy > COPY_BROKEN)
-		reader->failed = true;
-	if (reader_is_done(reader))
-		return 0;
-	memset(more, 0, sizeof(*more));
-	return -1;
+	return codec_read(reader, format_more, more, sizeof(*more));
 }

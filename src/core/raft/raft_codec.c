@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "codec.h"
+
 #define IMAGE_MAGIC	0x52414654u	/* "RAFT" */
 #define IMAGE_END	0x54464152u
 #define IMAGE_VERSION	1
@@ -19,20 +21,6 @@
 
 _Static_assert(RAFT_CONFIG_IMAGE_MAX <= ENTRY_DATA_MAX,
     "a configuration fits in an entry");
-
-void
-raft_config_encode(const struct raft_config *config, struct buf *buf)
-{
-	uint32_t i;
-
-	buf_put_u8(buf, CONFIG_VERSION);
-	buf_put_u64(buf, config->index);
-	buf_put_u16(buf, (uint16_t)config->count);
-	for (i = 0; i < config->count; i++) {
-		buf_put_u32(buf, config->servers[i].id);
-		buf_put_u8(buf, config->servers[i].voter ? 1 : 0);
-	}
-}
 
 bool
 raft_config_is_sound(const struct raft_config *config)
@@ -52,40 +40,55 @@ raft_config_is_sound(const struct raft_config *config)
 	return config->index > 0 && voters > 0 && voters <= VOTERS_MAX;
 }
 
-static bool
-read_config(struct raft_config *config, struct reader *reader)
+void
+format_raft_config(struct codec *codec, struct raft_config *config)
 {
-	uint32_t i;
+	uint32_t i, count;
 
-	if (reader_get_u8(reader) != CONFIG_VERSION)
-		return false;
-	config->index = reader_get_u64(reader);
-	config->count = reader_get_u16(reader);
-	if (reader->failed || config->count > MEMBERS_MAX)
-		return false;
-	for (i = 0; i < config->count; i++) {
-		struct raft_server *server = &config->servers[i];
-		uint8_t voter;
-
-		server->id = reader_get_u32(reader);
-		voter = reader_get_u8(reader);
-		if (voter > 1)
-			return false;
-		server->voter = voter == 1;
+	codec_version(codec, CONFIG_VERSION);
+	codec_u64(codec, &config->index);
+	count = codec_count(codec, &config->count, 2, MEMBERS_MAX);
+	for (i = 0; i < count; i++) {
+		codec_u32(codec, &config->servers[i].id);
+		codec_bool(codec, &config->servers[i].voter);
 	}
-	return !reader->failed && raft_config_is_sound(config);
+	if (codec->reader != NULL)
+		codec_expect(codec, raft_config_is_sound(config));
+}
+
+void
+format_raft_entry(struct codec *codec, struct raft_entry *entry)
+{
+	codec_u64(codec, &entry->term);
+	codec_u8(codec, &entry->type);
+	codec_u16(codec, &entry->len);
+	if (entry->len > ENTRY_DATA_MAX)
+		codec_fail(codec);
+	else
+		codec_bytes(codec, entry->data, entry->len);
+}
+
+void
+raft_config_encode(const struct raft_config *config, struct buf *buf)
+{
+	format_raft_config(&(struct codec){ .buf = buf }, codec_source(config));
 }
 
 int
 raft_config_decode(struct raft_config *config, struct reader *reader)
 {
 	memset(config, 0, sizeof(*config));
-	if (read_config(config, reader))
+	format_raft_config(&(struct codec){ .reader = reader }, config);
+	if (!reader->failed)
 		return 0;
 	memset(config, 0, sizeof(*config));
 	return -1;
 }
 
+/*
+ * The image itself has a writer and a reader: the reader judges each part as
+ * it goes, and says which one is wrong.
+ */
 void
 raft_encode(const struct raft *raft, struct buf *buf)
 {
@@ -102,12 +105,9 @@ raft_encode(const struct raft *raft, struct buf *buf)
 	raft_config_encode(&raft->snapshot_config, buf);
 	buf_put_blob(buf, raft->snapshot, raft->snapshot_len);
 	buf_put_u32(buf, raft->log_count);
-	for (i = 0; i < raft->log_count; i++) {
-		buf_put_u64(buf, raft->log[i].term);
-		buf_put_u8(buf, raft->log[i].type);
-		buf_put_u16(buf, raft->log[i].len);
-		buf_put_bytes(buf, raft->log[i].data, raft->log[i].len);
-	}
+	for (i = 0; i < raft->log_count; i++)
+		format_raft_entry(&(struct codec){ .buf = buf },
+		    codec_source(&raft->log[i]));
 	buf_put_u32(buf, IMAGE_END);
 }
 
@@ -198,12 +198,7 @@ read_entry(struct raft *raft, struct reader *reader)
 {
 	struct raft_entry *entry = &raft->log[raft->log_count];
 
-	entry->term = reader_get_u64(reader);
-	entry->type = reader_get_u8(reader);
-	entry->len = reader_get_u16(reader);
-	if (reader->failed || entry->len > ENTRY_DATA_MAX)
-		return false;
-	reader_get_bytes(reader, entry->data, entry->len);
+	format_raft_entry(&(struct codec){ .reader = reader }, entry);
 	if (reader->failed || entry->term > raft->term ||
 	    entry->term < raft_last_term(raft) ||
 	    !raft_entry_is_sound(entry, raft_last_index(raft) + 1))
