@@ -6,7 +6,7 @@
 
 #include "conf.h"
 #include "postgres.h"
-#include "state.h"
+#include "settings.h"
 
 /* How far it is recovered: "end" of the archive, "immediate" (the end of the
  * backup), else a time as PostgreSQL reads it. */

@@ -8,6 +8,7 @@
 #define FAILOVERD_COPIES_H
 
 #include "state.h"
+#include "view.h"
 
 /*
  * Does that standby keep up with the primary of the present epoch?  Then what

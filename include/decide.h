@@ -8,9 +8,11 @@
 #ifndef FAILOVERD_DECIDE_H
 #define FAILOVERD_DECIDE_H
 
+#include "command.h"
 #include "monotime.h"
 #include "state.h"
 #include "trace.h"
+#include "view.h"
 
 enum decision_action {
 	DECIDE_NOTHING,

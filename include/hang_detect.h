@@ -15,7 +15,7 @@
 
 #include "lsn.h"
 #include "monotime.h"
-#include "state.h"
+#include "settings.h"
 
 /* Where sessions are silent and a new connection is still taken, it may only
  * be starved: so many times `hang`. */

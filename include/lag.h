@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "state.h"
+#include "view.h"
 
 struct lag_part {
 	uint64_t bytes;

@@ -8,6 +8,7 @@
 #define FAILOVERD_LIVENESS_H
 
 #include "state.h"
+#include "view.h"
 
 enum liveness {
 	LIVENESS_UNKNOWN,	/* never heard by this coordinator */

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "monotime.h"
-#include "state.h"
+#include "settings.h"
 
 #define PACE_MINUTES	10	/* that a gap is remembered */
 #define PACE_LEARN_MS	10000	/* nothing is concluded from less */

@@ -63,7 +63,7 @@ enum raft_role {
 
 enum raft_entry_type {
 	RAFT_ENTRY_NOOP = 1,
-	RAFT_ENTRY_COMMAND,	/* data is a state command (state.h) */
+	RAFT_ENTRY_COMMAND,	/* data is a state command (command.h) */
 	RAFT_ENTRY_CONFIG	/* data is an encoded struct raft_config */
 };
 

@@ -15,6 +15,7 @@
 #include <uv.h>
 
 #include "clock.h"
+#include "command.h"
 #include "raft.h"
 #include "state.h"
 #include "store.h"

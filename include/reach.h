@@ -14,6 +14,7 @@
 #define FAILOVERD_REACH_H
 
 #include "state.h"
+#include "view.h"
 
 /* An agent looks at one of the others each time: for all together, that is
  * about so often for each PostgreSQL, however many there are.  Each look costs

@@ -10,6 +10,7 @@
 #define FAILOVERD_REJOIN_H
 
 #include "state.h"
+#include "view.h"
 
 #define REJOIN_LIST(X)							\
 	X(REJOIN_ATTACH, "attach")	/* its WAL lies on the chain */	\

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "monotime.h"
-#include "state.h"
+#include "settings.h"
 
 #define LATE_BEATS	10	/* beats that are looked at ... */
 #define LATE_OFTEN	3	/* ... and so many late ones are too many */

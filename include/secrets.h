@@ -1,6 +1,6 @@
 /*
  * secrets.h - the secrets that every member holds: their files, and how they
- * get from one member to another.  What is agreed about them: state.h.
+ * get from one member to another.  What is agreed: state_secret.h.
  */
 #ifndef FAILOVERD_SECRETS_H
 #define FAILOVERD_SECRETS_H

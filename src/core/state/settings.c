@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state.h"
+#include "settings.h"
 #include "typed.h"
 
 struct setting_row {

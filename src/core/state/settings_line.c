@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "pace.h"
-#include "state.h"
+#include "settings.h"
 #include "typed.h"
 #include "argv_split.h"
 

@@ -1,6 +1,6 @@
 /*
  * state_codec.h - parts of the state that stand in commands as well, as
- * bytes.  Shared by command_codec.c and state_codec.c alone.
+ * bytes.  Shared by command.c and state_codec.c alone.
  */
 #ifndef FAILOVERD_STATE_CODEC_H
 #define FAILOVERD_STATE_CODEC_H

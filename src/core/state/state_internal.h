@@ -4,6 +4,7 @@
 #ifndef FAILOVERD_STATE_INTERNAL_H
 #define FAILOVERD_STATE_INTERNAL_H
 
+#include "command.h"
 #include "state.h"
 
 /*

@@ -1,6 +1,8 @@
 /*
  * view.c - the coordinator's soft view: what it has heard lately.
  */
+#include "view.h"
+
 #include <string.h>
 
 #include "mutant.h"

@@ -1,10 +1,12 @@
 /*
- * command_codec.c - commands as bytes.
+ * command.c - commands as bytes.
  *
  * Every one begins with the level it was written at.  A command of a type or
  * level that is not known fails to decode: the binary is too old for this
  * cluster.
  */
+#include "command.h"
+
 #include "state_codec.h"
 
 const char *
