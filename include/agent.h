@@ -137,9 +137,10 @@ struct agent_link *links_find(struct agent *agent, const char *node);
 void	links_follow_currency(struct agent *agent);
 void	links_drop_strangers(struct agent *agent);
 bool	links_accept(void *arg, const struct peer_hello *hello,
-	    const uint8_t key_hash[KEY_HASH_LEN], char *errmsg);
+	    const uint8_t key_hash[KEY_HASH_LEN], struct peer_refusal *refusal);
 void	links_up(void *arg, const struct peer_hello *hello);
-void	links_refused(void *arg, const char *node, const char *reason);
+void	links_refused(void *arg, const char *node,
+	    const struct peer_refusal *refusal);
 void	links_generation(void *arg, const struct peer_hello *hello,
 	    const uint8_t key_hash[KEY_HASH_LEN]);
 void	links_make_hello(const struct agent *agent, struct peer_hello *hello);
@@ -158,10 +159,9 @@ void	join_frame(struct agent *agent, const char *from, uint8_t type,
 	    const uint8_t *data, size_t len);
 
 /* ---- state_rollback.c: stores that went back in time ---- */
-#define STANDING_WENT_BACK "has gone back in time"
-/* False, with the reason, when this peer's store was further once. */
+/* False, with the refusal, when this peer's store was further once. */
 bool	standing_judge(const struct agent *agent,
-	    const struct peer_hello *hello, char *errmsg);
+	    const struct peer_hello *hello, struct peer_refusal *refusal);
 /* The highest generation heard of that member's store; 0 = none. */
 uint64_t standing_known(const struct agent *agent, uint32_t member_id);
 /* The run of the agent that was heard last as that member; 0 = none. */

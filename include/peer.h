@@ -49,6 +49,28 @@ struct peer_hello {
 	bool lost;
 };
 
+/* Why a link is refused, for the other agent.  Numbers stay for ever. */
+enum peer_refusal_code {
+	REFUSED_NO_CODE = 0,		/* only in a frame of an older agent */
+	REFUSED_OTHER = 1,		/* nothing to act upon */
+	REFUSED_NOT_A_MEMBER = 2,	/* no member has its name */
+	REFUSED_ANOTHER_MEMBER = 3,	/* its name has another member id now */
+	REFUSED_WENT_BACK = 4		/* its store was further once */
+};
+
+/*
+ * Older agents know no codes and search the text for these words.  So the text
+ * of a refusal with one of these codes must contain them, and no other may.
+ */
+#define WORDS_NOT_A_MEMBER	"is not a member of cluster"
+#define WORDS_ANOTHER_MEMBER	"is no longer member"
+#define WORDS_WENT_BACK		"has gone back in time"
+
+struct peer_refusal {
+	uint8_t code;		/* a newer agent may send any other number */
+	char text[ERRMSG_MAX];	/* for people; nothing is decided by it */
+};
+
 struct peers;
 
 /*
@@ -60,21 +82,23 @@ struct peer_callbacks {
 	/*
 	 * May this peer talk to us?  Called with the verified certificate's
 	 * name and key hash and the hello, before the link is up.  Returns
-	 * true, or false with the reason in errmsg (logged, and sent to the
-	 * peer as its last frame, so that it can say why).
+	 * true, or false with the refusal, which is logged and sent to the
+	 * peer as its last frame.  It comes as REFUSED_OTHER without a text.
 	 */
 	bool (*accept)(void *arg, const struct peer_hello *hello,
-	    const uint8_t key_hash[KEY_HASH_LEN], char *errmsg);
+	    const uint8_t key_hash[KEY_HASH_LEN],
+	    struct peer_refusal *refusal);
 	void (*up)(void *arg, const struct peer_hello *hello);
 	void (*down)(void *arg, const char *node, const char *reason);
 	/* data is borrowed for the duration of the call */
 	void (*frame)(void *arg, const char *node, uint8_t type,
 	    const uint8_t *data, size_t len);
 	/*
-	 * That node, known by its certificate, would not have us.  May be
-	 * NULL.
+	 * That node, known by its certificate, would not have us.  The code is
+	 * never REFUSED_NO_CODE.  May be NULL.
 	 */
-	void (*refused)(void *arg, const char *node, const char *reason);
+	void (*refused)(void *arg, const char *node,
+	    const struct peer_refusal *refusal);
 	/*
 	 * That node, of this name by a certificate with that key, is of
 	 * another generation of this very cluster; it is being refused.  May
@@ -129,8 +153,9 @@ bool	peers_comes_from(const struct peers *peers, const char *node,
 /* As if the connection had broken: it is made anew.  down follows. */
 void	peers_close(struct peers *peers, const char *node,
 	    const char *reason);
-/* The peer is told the reason; down follows. */
-void	peers_drop(struct peers *peers, const char *node, const char *reason);
+/* The peer is told the code and the reason; down follows. */
+void	peers_drop(struct peers *peers, const char *node,
+	    enum peer_refusal_code code, const char *reason);
 
 /* Closes everything; the loop must run on until the handles are closed. */
 void	peers_stop(struct peers *peers);

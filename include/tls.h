@@ -115,6 +115,8 @@ int	tls_validity(const char *cert_file, int64_t *not_before,
  * error queue.
  */
 void	tls_explain(const struct ssl_st *ssl, char *errmsg);
+/* Before that: did the other side end it because of our certificate? */
+bool	tls_certificate_was_refused(void);
 
 /* After the handshake: who is it?  0, or -1 when it has no single name. */
 int	tls_peer_identity(struct ssl_st *ssl, char name[NAME_MAX_LEN + 1],

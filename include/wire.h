@@ -23,7 +23,7 @@
 #define FRAME_LIST(X)							\
 	/* struct peer_hello, peer.c's own */				\
 	X(FRAME_HELLO, 1, "hello")					\
-	/* text: why the link is being closed */			\
+	/* struct peer_refusal: why the link is being closed */		\
 	X(FRAME_REFUSED, 2, "refused")					\
 	X(FRAME_RAFT, 3, "raft")		/* struct raft_message */ \
 	X(FRAME_REPORT, 4, "report")		/* struct report */	\
@@ -77,9 +77,11 @@ const char *frame_name(uint8_t type);
 
 void	wire_put_hello(struct buf *buf, const struct peer_hello *hello);
 int	wire_get_hello(struct reader *reader, struct peer_hello *hello);
-/* reason has room for ERRMSG_MAX bytes; a longer one is cut when put. */
-void	wire_put_refused(struct buf *buf, const char *reason);
-int	wire_get_refused(struct reader *reader, char *reason);
+/* A text that does not fit beside its code is cut. */
+void	wire_put_refused(struct buf *buf, const struct peer_refusal *refusal);
+int	wire_get_refused(struct reader *reader, struct peer_refusal *refusal);
+/* Its code; for one that came without, the code that its words stand for. */
+uint8_t	wire_refusal_code(const struct peer_refusal *refusal);
 void	wire_put_raft(struct buf *buf, const struct raft_message *message);
 /*
  * entries (RAFT_BATCH_MAX of them) and config receive what the message

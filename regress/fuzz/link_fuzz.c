@@ -86,7 +86,7 @@ fuzz_write(const void *bytes, int len)
 {
 	const uint8_t *frame = bytes;
 	struct peer_hello hello;
-	char text[ERRMSG_MAX];
+	struct peer_refusal refusal;
 	struct reader reader;
 
 	assert(len > LINK_HEAD && frame[0] == 0 && frame[1] == 0);
@@ -96,7 +96,8 @@ fuzz_write(const void *bytes, int len)
 		assert(wire_get_hello(&reader, &hello) == 0);
 	else
 		assert(frame[4] == FRAME_REFUSED &&
-		    wire_get_refused(&reader, text) == 0);
+		    wire_get_refused(&reader, &refusal) == 0 &&
+		    refusal.code == REFUSED_OTHER);
 	return len;
 }
 
@@ -148,13 +149,13 @@ is_frame_left(void)
 
 static bool
 fuzz_accept(void *arg, const struct peer_hello *hello,
-    const uint8_t key_hash[KEY_HASH_LEN], char *errmsg)
+    const uint8_t key_hash[KEY_HASH_LEN], struct peer_refusal *refusal)
 {
 	(void)arg;
 	assert(strcmp(hello->node, "n1") == 0);
 	assert(strcmp(hello->cluster, "sales") == 0);
 	assert(key_hash[0] == 5 && hello->expired == expired);
-	snprintf(errmsg, ERRMSG_MAX, "not this one");
+	snprintf(refusal->text, sizeof(refusal->text), "not this one");
 	return !refuses;
 }
 
@@ -187,11 +188,12 @@ fuzz_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 }
 
 static void
-fuzz_refused(void *arg, const char *node, const char *reason)
+fuzz_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 {
 	(void)arg;
 	assert(strcmp(node, "n1") == 0);
-	assert(strlen(reason) < ERRMSG_MAX);
+	assert(strlen(refusal->text) < ERRMSG_MAX);
+	assert(refusal->code != REFUSED_NO_CODE);
 }
 
 /* It is told once who it is, and by somebody who knows. */

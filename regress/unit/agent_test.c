@@ -145,17 +145,33 @@ hello_of(uint32_t id)
 	return hello;
 }
 
+static struct peer_refusal refusal;	/* the last one of `other` */
+
+/* Asks `other` as peer.c does. */
+static bool
+accepts(const struct peer_hello *hello, const uint8_t *key_hash)
+{
+	refusal = (struct peer_refusal){ .code = REFUSED_OTHER };
+	return links_accept(&other, hello, key_hash, &refusal);
+}
+
+/* Has it this code, and would its words say the same without one? */
+static bool
+refused_as(uint8_t code)
+{
+	struct peer_refusal words = refusal;
+
+	words.code = REFUSED_NO_CODE;
+	return refusal.code == code && wire_refusal_code(&words) == code;
+}
+
 /* What `other` answers a caller; "" when it accepts. */
 static const char *
 answer_to(uint32_t id, const uint8_t *key_hash)
 {
-	static char reason[ERRMSG_MAX];
 	struct peer_hello hello = hello_of(id);
 
-	reason[0] = '\0';
-	if (links_accept(&other, &hello, key_hash, reason))
-		return "";
-	return reason;
+	return accepts(&hello, key_hash) ? "" : refusal.text;
 }
 
 /* ---- the tests ---- */
@@ -176,22 +192,25 @@ test_who_tells(void)
 	other.current_since = monotime_add_ms(other.local.now, -CURRENT_MS - 1);
 	is_text(answer_to(SELF, key), "\"n3\" is not a member of cluster "
 	    "\"sales\"", "one that has all tells the removed member");
+	ok(refused_as(REFUSED_NOT_A_MEMBER), "by a code as well");
 	is_text(answer_to(2, key), "", "and accepts its members");
 	ok(strstr(answer_to(2, stranger), "not the one pinned") != NULL,
 	    "but not under another key");
+	ok(refused_as(REFUSED_OTHER), "which is no removal");
 	other.local.state.member_count = 0;
 	is_text(answer_to(SELF, key), "",
 	    "a node that is in no cluster yet refuses nobody");
 }
 
-static const char *
+static const struct peer_refusal *
 not_a_member(void)
 {
 	cluster_of(&other.local.state, 2);
 	other.local.state.member_count = 2;
 	other.local.now = monotime_now();
 	other.current_since = monotime_add_ms(other.local.now, -CURRENT_MS - 1);
-	return answer_to(SELF, key);
+	(void)answer_to(SELF, key);
+	return &refusal;
 }
 
 static void
@@ -233,20 +252,39 @@ test_majority(void)
 static void
 test_other_reasons(void)
 {
-	static const char *const reasons[] = {
-		"the key of \"n3\" is not the one pinned for that member",
-		"\"n3\" is member 9 of cluster \"sales\", not 3",
-		"node \"n3\" belongs to another cluster that is also named "
-		"\"sales\"", "no reason given", "",
+	static const struct peer_refusal reasons[] = {
+		{ REFUSED_OTHER, "the key of \"n3\" is not the one pinned" },
+		{ REFUSED_OTHER, "\"n3\" " WORDS_NOT_A_MEMBER " \"sales\"" },
+		{ REFUSED_OTHER, "\"n3\" " WORDS_ANOTHER_MEMBER " 3" },
+		{ REFUSED_OTHER, "the state of \"n3\" " WORDS_WENT_BACK ":" },
+		{ UINT8_MAX, "a code of a newer agent" },
 	};
 	size_t i;
 
 	away(3);
 	for (i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
-		links_refused(&agent, "n1", reasons[i]);
-		links_refused(&agent, "n2", reasons[i]);
+		links_refused(&agent, "n1", &reasons[i]);
+		links_refused(&agent, "n2", &reasons[i]);
 	}
-	ok(!agent.local.removed, "refused for another reason by all");
+	ok(!agent.local.removed && !agent.went_back,
+	    "refused for another reason by all, whatever the words");
+}
+
+/* Its name was given again while it was away. */
+static void
+test_another_member(void)
+{
+	struct peer_hello hello = hello_of(SELF);
+
+	cluster_of(&other.local.state, 3);
+	other.local.state.members[SELF - 1].id =
+	    other.local.state.next_member_id++;
+	ok(!accepts(&hello, key) && refused_as(REFUSED_ANOTHER_MEMBER),
+	    "an id that is over: %s", refusal.text);
+	away(3);
+	links_refused(&agent, "n1", &refusal);
+	links_refused(&agent, "n2", &refusal);
+	ok(agent.local.removed, "from a majority that is a removal too");
 }
 
 /* A link that comes up is a proof of membership: counting begins anew. */
@@ -369,42 +407,43 @@ remove_state(const struct agent *a)
 static void
 test_went_back(void)
 {
+	static const struct peer_refusal went_back = { REFUSED_WENT_BACK, "" };
 	struct peer_hello hello = hello_of(2);
-	char reason[ERRMSG_MAX] = "";
 
 	cluster_of(&other.local.state, 3);
 	standing_heard(&other, 2, 1, 10);
 	hello.agent_start = 1;
 	hello.store_generation = 5;
-	ok(links_accept(&other, &hello, key, reason),
+	ok(accepts(&hello, key),
 	    "greetings of one run may overtake each other");
 	hello.agent_start = 2;
 	hello.store_generation = 10;
-	ok(links_accept(&other, &hello, key, reason), "where it was");
+	ok(accepts(&hello, key), "where it was");
 	hello.store_generation = 9;
-	ok(!links_accept(&other, &hello, key, reason) &&
-	    strstr(reason, STANDING_WENT_BACK) != NULL,
-	    "one write less: %s", reason);
+	ok(!accepts(&hello, key) &&
+	    refused_as(REFUSED_WENT_BACK),
+	    "one write less: %s", refusal.text);
 	hello.lost = true;
-	ok(links_accept(&other, &hello, key, reason),
+	ok(accepts(&hello, key),
 	    "unless it knows that it has lost its state");
 	hello = hello_of(3);
 	hello.store_generation = 19;
 	other.local.state.members[2].store_generation = 20;
-	ok(!links_accept(&other, &hello, key, reason),
+	ok(!accepts(&hello, key),
 	    "what was noted counts for whoever has heard nothing");
 	hello.store_generation = 20;
-	ok(links_accept(&other, &hello, key, reason),
+	ok(accepts(&hello, key),
 	    "it is back where it was");
 	hello.level = 0;
-	ok(!links_accept(&other, &hello, key, reason) &&
-	    strstr(reason, "install a newer failoverd") != NULL,
-	    "a program below the level of the cluster: %s", reason);
+	ok(!accepts(&hello, key) &&
+	    refused_as(REFUSED_OTHER) &&
+	    strstr(refusal.text, "install a newer failoverd") != NULL,
+	    "a program below the level of the cluster: %s", refusal.text);
 
 	away(3);
-	links_refused(&agent, "n9", "it " STANDING_WENT_BACK);
+	links_refused(&agent, "n9", &went_back);
 	ok(!agent.went_back, "the word of a stranger does not count");
-	links_refused(&agent, "n1", "it " STANDING_WENT_BACK);
+	links_refused(&agent, "n1", &went_back);
 	ok(agent.went_back, "that of a member does");
 	agent.went_back = false;
 }
@@ -472,21 +511,21 @@ test_expired(void)
 {
 	static const uint8_t second[KEY_HASH_LEN] = { 9 };
 	struct peer_hello hello = hello_of(3);
-	char reason[ERRMSG_MAX] = "";
 
 	cluster_of(&other.local.state, 3);
 	hello.expired = true;
-	ok(links_accept(&other, &hello, key, reason),
+	ok(accepts(&hello, key),
 	    "a member with an expired certificate is let in");
 	other.local.state.members[2].phase = MEMBER_JOINING;
-	ok(!links_accept(&other, &hello, key, reason) &&
-	    strstr(reason, "set the clocks") != NULL,
-	    "one that is to be a member is not: %s", reason);
+	ok(!accepts(&hello, key) &&
+	    refused_as(REFUSED_OTHER) &&
+	    strstr(refusal.text, "set the clocks") != NULL,
+	    "one that is to be a member is not: %s", refusal.text);
 	hello.expired = false;
-	ok(links_accept(&other, &hello, key, reason), "with a good one it is");
+	ok(accepts(&hello, key), "with a good one it is");
 	memcpy(other.local.state.members[2].next_key, second, sizeof(second));
-	ok(links_accept(&other, &hello, key, reason) &&
-	    links_accept(&other, &hello, second, reason),
+	ok(accepts(&hello, key) &&
+	    accepts(&hello, second),
 	    "while its key changes, the old one and the new one");
 }
 
@@ -747,6 +786,7 @@ main(void)
 	test_who_tells();
 	test_majority();
 	test_other_reasons();
+	test_another_member();
 	test_accepted_again();
 	test_places();
 	test_leaves();

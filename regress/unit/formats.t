@@ -15,7 +15,8 @@ my $source = $ENV{FAILOVERD_SRC} || '.';
 # What shows the format; .vN is added.
 my %fixtures = (
 	'src/net/wire_link.c HELLO_VERSION' => [ 'frame-hello' ],
-	'src/net/wire_link.c REFUSED_VERSION' => [ 'frame-refused' ],
+	'src/net/wire_refused.c REFUSED_VERSION' => [ 'frame-refused',
+	    'frame-refused-code' ],
 	'src/net/wire_link.c WELCOME_VERSION' => [ 'frame-welcome' ],
 	'src/net/wire_link.c SECRET_VERSION' => [ 'frame-secret' ],
 	'src/net/wire.c RAFT_VERSION' => [ map { "frame-raft-$_" } qw(vote

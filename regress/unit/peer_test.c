@@ -178,6 +178,7 @@ struct agent {
 	unsigned next_number;
 	char last_node[NAME_MAX_LEN + 1];
 	char reason[ERRMSG_MAX];	/* of the last down */
+	struct peer_refusal refusal;	/* the last that it got */
 	struct peer_hello seen;
 	uint8_t key_hash[KEY_HASH_LEN];
 	uint64_t other_generation;	/* last heard of */
@@ -192,7 +193,7 @@ struct agent {
 
 static bool
 on_accept(void *arg, const struct peer_hello *hello,
-    const uint8_t key_hash[KEY_HASH_LEN], char *errmsg)
+    const uint8_t key_hash[KEY_HASH_LEN], struct peer_refusal *refusal)
 {
 	struct agent *a = arg;
 
@@ -205,8 +206,9 @@ on_accept(void *arg, const struct peer_hello *hello,
 	}
 	memcpy(a->key_hash, key_hash, KEY_HASH_LEN);
 	if (a->refuses || (a->refuses_expired && hello->expired)) {
-		snprintf(errmsg, ERRMSG_MAX, "%s is no member here",
-		    hello->node);
+		refusal->code = REFUSED_NOT_A_MEMBER;
+		snprintf(refusal->text, sizeof(refusal->text),
+		    "%s is no member here", hello->node);
 		return false;
 	}
 	return true;
@@ -271,9 +273,18 @@ on_generation(void *arg, const struct peer_hello *hello,
 	memcpy(a->key_hash, key_hash, KEY_HASH_LEN);
 }
 
+static void
+on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
+{
+	struct agent *a = arg;
+
+	(void)node;
+	a->refusal = *refusal;
+}
+
 static const struct peer_callbacks callbacks = {
 	.accept = on_accept, .up = on_up, .down = on_down, .frame = on_frame,
-	.generation = on_generation,
+	.refused = on_refused, .generation = on_generation,
 };
 
 static void
@@ -561,7 +572,7 @@ raw_steps(void)
 static bool
 got_refused(const struct raw *r, const char *want)
 {
-	char reason[ERRMSG_MAX];
+	struct peer_refusal refusal;
 	struct reader reader;
 	size_t len, at = 0;
 
@@ -574,11 +585,14 @@ got_refused(const struct raw *r, const char *want)
 	if (r->total != at + len + 4)
 		return false;
 	reader_init(&reader, r->got + at + 5, len - 1);
-	if (wire_get_refused(&reader, reason) != 0)
+	if (wire_get_refused(&reader, &refusal) != 0)
 		return false;
-	if (strstr(reason, want) == NULL)
-		printf("# refused with \"%s\"\n", reason);
-	return strstr(reason, want) != NULL;
+	if (strstr(refusal.text, want) == NULL)
+		printf("# refused with \"%s\"\n", refusal.text);
+	/* All that peer.c refuses by itself is nothing to act upon. */
+	return strstr(refusal.text, want) != NULL && refusal.code ==
+	    (strstr(want, "no member here") != NULL ? REFUSED_NOT_A_MEMBER :
+	    REFUSED_OTHER);
 }
 
 static struct peer_hello
@@ -658,12 +672,16 @@ test_link(void)
 	ok(number == 2000 && b.next_number == 2000 && b.order_good,
 	    "2000 frames in order");
 
-	peers_drop(a.peers, "n2", "n2 was removed from the cluster");
+	peers_drop(a.peers, "n2", REFUSED_ANOTHER_MEMBER,
+	    "n2 was removed from the cluster");
 	ok(!peers_is_up(a.peers, "n2"), "dropped at once");
 	is_int(a.downs, 0, "down is told later");
 	until(a.downs == 1 && b.downs == 1);
 	ok(strstr(b.reason, "n2 was removed from the cluster") != NULL,
 	    "the peer learns why");
+	is_int(b.refusal.code, REFUSED_ANOTHER_MEMBER, "with the code");
+	is_text(b.refusal.text, "n2 was removed from the cluster",
+	    "which is no part of the text");
 	agent_end(&a);
 	agent_end(&b);
 }
@@ -1035,9 +1053,11 @@ test_servers(void)
 	until(r.got_len > 5);
 	ok(r.got_len > 5 && r.got[4] == FRAME_HELLO,
 	    "a seed gets the hello first");
-	raw_send(&r, FRAME_REFUSED, "\1\0\5go on", 8);
+	raw_send(&r, FRAME_REFUSED, "\1\0\32\"n1\" is no longer member 5", 29);
 	until(r.ended);
 	ok(r.ended && a.ups == 0, "and may refuse us");
+	is_int(a.refusal.code, REFUSED_ANOTHER_MEMBER,
+	    "the words of an older agent arrive as a code");
 	raw_close(&r);
 	agent_end(&a);
 	SSL_CTX_free(foreign);
@@ -1101,7 +1121,7 @@ test_restart(void)
 	b.ctx = context("ca", "n2b", "n2");
 	peers_set_context(b.peers, b.ctx);
 	ok(both_up(&a, &b), "a new context leaves the link alone");
-	peers_drop(b.peers, "n1", "test");
+	peers_drop(b.peers, "n1", REFUSED_OTHER, "test");
 	until(a.downs == 4 && both_up(&a, &b));
 	uint8_t hash[KEY_HASH_LEN];
 	tls_key_hash(at("n2b", ".crt"), hash, errmsg);
@@ -1240,7 +1260,7 @@ test_targets(void)
 	is_int(send_from(&a, "n2", 70, 1), 0, "and it works");
 	until(b.frames == 1);
 	is_int(b.frames, 1, "indeed");
-	peers_drop(a.peers, "n2", "test");
+	peers_drop(a.peers, "n2", REFUSED_OTHER, "test");
 	until(a.downs == 1 && b.downs == 1);
 	ok(!peers_is_up(a.peers, "n2"), "until it is dropped");
 	dial(&b, "n1", "127.0.0.1", a.port);
@@ -1285,7 +1305,7 @@ test_expired(void)
 	ok(both_up(&a, &b), "an expired certificate can be accepted");
 	ok(a.seen.expired && !b.seen.expired, "by who is told of it");
 	a.refuses_expired = true;
-	peers_drop(b.peers, "n1", "test");
+	peers_drop(b.peers, "n1", REFUSED_OTHER, "test");
 	until(a.downs == 1 && a.accepts >= 2);
 	ok(a.ups == 1 && !peers_is_up(a.peers, "n2"), "or refused");
 	agent_end(&a);

@@ -106,18 +106,19 @@ test_hello(void)
 static void
 test_refused(void)
 {
-	char in[2 * ERRMSG_MAX], out[ERRMSG_MAX];
+	struct peer_refusal in = { REFUSED_OTHER, "n3 is no member here" }, out;
 	struct buf buf;
 
 	buf_init(&buf, memory, sizeof(memory));
-	wire_put_refused(&buf, "n3 is no member here");
-	strict("refused", 1, buf.len, out);
-	is_text(out, "n3 is no member here", "comes back the same");
-	fill(in, sizeof(in));
+	wire_put_refused(&buf, &in);
+	strict("refused", 1, buf.len, &out);
+	is_text(out.text, "n3 is no member here", "comes back the same");
+	fill(in.text, sizeof(in.text));
 	buf_init(&buf, memory, sizeof(memory));
-	wire_put_refused(&buf, in);
-	is_int(get_any(1, memory, buf.len, out), 0, "a long one");
-	is_int(strlen(out), ERRMSG_MAX - 1, "is cut");
+	wire_put_refused(&buf, &in);
+	is_int(get_any(1, memory, buf.len, &out), 0, "a long one");
+	is_int(strlen(out.text), ERRMSG_MAX - 1 - strlen("[001] "), "is cut");
+	is_int(out.code, REFUSED_OTHER, "and keeps its code");
 }
 
 static void

@@ -226,6 +226,7 @@ end_links(struct agent *agent)
 	for (i = agent->local.link_count; agent->local.peers != NULL && i > 0;
 	     i--)
 		peers_drop(agent->local.peers, agent->local.links[i - 1].node,
+		    REFUSED_OTHER,
 		    "this node goes on alone: failoverctl force-quorum");
 }
 

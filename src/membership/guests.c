@@ -47,7 +47,7 @@ guests_up(struct guests *guests, const struct peer_hello *hello)
 			guest = &guests->links[i];
 	/* Whoever is not known as a guest would be heard as a member. */
 	if (guest == NULL) {
-		peers_drop(guests->local->peers, hello->node,
+		peers_drop(guests->local->peers, hello->node, REFUSED_OTHER,
 		    "too many hosts are "
 		    "connected with a token; try again in a moment");
 		return;

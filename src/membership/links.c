@@ -8,8 +8,6 @@
 #include "agent.h"
 #include "log.h"
 
-#define NOT_A_MEMBER	"is not a member of cluster"
-#define ANOTHER_MEMBER	"is no longer member"
 #define OTHER_KEY	"the key of \"%s\" is not the one pinned for that " \
 	"member"
 
@@ -81,17 +79,19 @@ links_drop_strangers(struct agent *agent)
 			    link->node);
 		else
 			snprintf(reason, sizeof(reason), "\"%s\" "
-			    NOT_A_MEMBER " \"%s\"", link->node,
+			    WORDS_NOT_A_MEMBER " \"%s\"", link->node,
 			    agent->local.state.cluster);
-		peers_drop(agent->local.peers, link->node, reason);
+		peers_drop(agent->local.peers, link->node, member != NULL ?
+		    REFUSED_OTHER : REFUSED_NOT_A_MEMBER, reason);
 	}
 }
 
 bool
 links_accept(void *arg, const struct peer_hello *hello,
-    const uint8_t key_hash[KEY_HASH_LEN], char *errmsg)
+    const uint8_t key_hash[KEY_HASH_LEN], struct peer_refusal *refusal)
 {
 	struct agent *agent = arg;
+	char *errmsg = refusal->text;
 	const struct member *member;
 	bool sure;
 
@@ -106,14 +106,16 @@ links_accept(void *arg, const struct peer_hello *hello,
 	if (member == NULL && !sure)
 		return true;
 	if (member == NULL) {
-		snprintf(errmsg, ERRMSG_MAX, "\"%s\" " NOT_A_MEMBER
+		refusal->code = REFUSED_NOT_A_MEMBER;
+		snprintf(errmsg, ERRMSG_MAX, "\"%s\" " WORDS_NOT_A_MEMBER
 		    " \"%s\"", hello->node, agent->local.state.cluster);
 		return false;
 	}
 	/* Another number than ours is believed only when we may be behind. */
 	if (hello->member_id != 0 && hello->member_id != member->id &&
 	    hello->member_id < agent->local.state.next_member_id) {
-		snprintf(errmsg, ERRMSG_MAX, "\"%s\" " ANOTHER_MEMBER
+		refusal->code = REFUSED_ANOTHER_MEMBER;
+		snprintf(errmsg, ERRMSG_MAX, "\"%s\" " WORDS_ANOTHER_MEMBER
 		    " %u of cluster \"%s\", but %u", hello->node,
 		    hello->member_id, agent->local.state.cluster, member->id);
 		return false;
@@ -141,7 +143,7 @@ links_accept(void *arg, const struct peer_hello *hello,
 		    agent->local.state.level);
 		return false;
 	}
-	return standing_judge(agent, hello, errmsg);
+	return standing_judge(agent, hello, refusal);
 }
 
 #define EXPIRED_MS	3600000
@@ -204,19 +206,19 @@ links_up(void *arg, const struct peer_hello *hello)
  * given again.  One alone may merely be behind.
  */
 void
-links_refused(void *arg, const char *node, const char *reason)
+links_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 {
 	struct agent *agent = arg;
 	const struct state *state = &agent->local.state;
 	uint32_t i, voters = 0, refusing = 0;
 
-	if (strstr(reason, STANDING_WENT_BACK) != NULL &&
+	if (refusal->code == REFUSED_WENT_BACK &&
 	    state_member_named(state, node) != NULL) {
 		agent->went_back = true;
 		local_ask_turn(&agent->local, TURN_NEWS);
 	}
-	if ((strstr(reason, NOT_A_MEMBER) == NULL &&
-	    strstr(reason, ANOTHER_MEMBER) == NULL) || agent->local.removed)
+	if ((refusal->code != REFUSED_NOT_A_MEMBER &&
+	    refusal->code != REFUSED_ANOTHER_MEMBER) || agent->local.removed)
 		return;
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];

@@ -43,7 +43,7 @@ store_of(const struct agent *agent, uint32_t member_id)
 
 bool
 standing_judge(const struct agent *agent, const struct peer_hello *hello,
-    char *errmsg)
+    struct peer_refusal *refusal)
 {
 	const struct member *member = state_member(&agent->local.state,
 	    hello->member_id);
@@ -63,8 +63,9 @@ standing_judge(const struct agent *agent, const struct peer_hello *hello,
 	known = welcome_went_back(&store);
 	if (known == 0)
 		return true;
-	snprintf(errmsg, ERRMSG_MAX, "the state of \"%s\" "
-	    STANDING_WENT_BACK ": it is at write %llu and was at %llu; it "
+	refusal->code = REFUSED_WENT_BACK;
+	snprintf(refusal->text, sizeof(refusal->text), "the state of \"%s\" "
+	    WORDS_WENT_BACK ": it is at write %llu and was at %llu; it "
 	    "needs a new identity", hello->node,
 	    (unsigned long long)hello->store_generation,
 	    (unsigned long long)known);
@@ -201,7 +202,7 @@ give_up(struct agent *agent)
 	agent->went_back = false;
 	if (local_self(&agent->local) == 0)
 		return;
-	log_error("store", "the state in \"%s\" " STANDING_WENT_BACK ": a "
+	log_error("store", "the state in \"%s\" has gone back in time: a "
 	    "member has heard of a later one; this node takes no part until "
 	    "the coordinator has given it a new identity",
 	    agent->local.conf.state_dir);
@@ -213,7 +214,7 @@ give_up(struct agent *agent)
 	agent_set_targets(agent);
 	for (i = agent->local.link_count; i > 0; i--)
 		peers_drop(agent->local.peers, agent->local.links[i - 1].node,
-		    "it has to be given a new identity");
+		    REFUSED_OTHER, "it has to be given a new identity");
 }
 
 void

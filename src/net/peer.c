@@ -23,7 +23,7 @@
 #include "log.h"
 #include "wire.h"
 
-#define HELLO_SIZE	1024	/* more than any hello or refusal needs */
+#define HELLO_SIZE	2048	/* more than any hello or refusal needs */
 #define COLLISION_MS	2000	/* two links this close called each other */
 #define LINES_MAX	60	/* refusals logged in a minute, of all peers */
 #define BACKLOG		128
@@ -125,19 +125,27 @@ say_refused(struct link *link, const char *verb, const char *reason)
 
 /* With the reason as last frame, which is all that this peer ever gets. */
 static void
-refuse(struct link *link, const char *reason)
+refuse_with(struct link *link, uint8_t code, const char *reason)
 {
+	struct peer_refusal refusal = { .code = code };
 	uint8_t memory[HELLO_SIZE];
 	struct buf buf;
 
+	snprintf(refusal.text, sizeof(refusal.text), "%s", reason);
 	say_refused(link, "refused the link with", reason);
 	buf_init(&buf, memory, sizeof(memory));
-	wire_put_refused(&buf, reason);
+	wire_put_refused(&buf, &refusal);
 	if (!buf.failed && link_send(link, FRAME_REFUSED, buf.data,
 	    buf.len) == 0)
 		link_linger(link, reason);
 	else
 		link_close(link, reason);
+}
+
+static void
+refuse(struct link *link, const char *reason)
+{
+	refuse_with(link, REFUSED_OTHER, reason);
 }
 
 static int
@@ -386,6 +394,7 @@ static void
 on_hello(struct link *link, const uint8_t *data, size_t len)
 {
 	struct peers *peers = link->peers;
+	struct peer_refusal refusal = { .code = REFUSED_OTHER };
 	char errmsg[ERRMSG_MAX] = "";
 	struct reader reader;
 
@@ -419,8 +428,9 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 		return;
 	}
 	if (!peers->callbacks.accept(peers->arg, &link->hello,
-	    link->key_hash, errmsg)) {
-		refuse(link, errmsg[0] != '\0' ? errmsg : "not accepted");
+	    link->key_hash, &refusal)) {
+		refuse_with(link, refusal.code,
+		    refusal.text[0] != '\0' ? refusal.text : "not accepted");
 		return;
 	}
 	if (link->state != LINK_SECURE)
@@ -439,18 +449,20 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 static void
 on_refused(struct link *link, const uint8_t *data, size_t len)
 {
-	char reason[ERRMSG_MAX], text[ERRMSG_MAX + 32];
+	struct peer_refusal refusal;
+	char text[ERRMSG_MAX + 32];
 	struct reader reader;
 
 	reader_init(&reader, data, len);
-	if (wire_get_refused(&reader, reason) != 0)
-		snprintf(reason, sizeof(reason), "no reason given");
-	say_refused(link, "this node is refused by", reason);
+	if (wire_get_refused(&reader, &refusal) != 0)
+		snprintf(refusal.text, sizeof(refusal.text), "no reason given");
+	refusal.code = wire_refusal_code(&refusal);
+	say_refused(link, "this node is refused by", refusal.text);
 	if (link->node[0] != '\0' &&
 	    link->peers->callbacks.refused != NULL)
 		link->peers->callbacks.refused(link->peers->arg, link->node,
-		    reason);
-	snprintf(text, sizeof(text), "it refuses this node: %s", reason);
+		    &refusal);
+	snprintf(text, sizeof(text), "it refuses this node: %s", refusal.text);
 	link_close(link, text);
 }
 
@@ -689,12 +701,13 @@ peers_close(struct peers *peers, const char *node, const char *reason)
 }
 
 void
-peers_drop(struct peers *peers, const char *node, const char *reason)
+peers_drop(struct peers *peers, const char *node, enum peer_refusal_code code,
+    const char *reason)
 {
 	struct link *link = peers_find_up(peers, node);
 
 	if (link != NULL)
-		refuse(link, reason);
+		refuse_with(link, (uint8_t)code, reason);
 }
 
 void

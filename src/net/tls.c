@@ -183,6 +183,21 @@ static const struct {
 	    "of its cluster" },
 };
 
+bool
+tls_certificate_was_refused(void)
+{
+	unsigned long error = ERR_peek_error();
+	int code = ERR_GET_REASON(error);
+
+	return ERR_GET_LIB(error) == ERR_LIB_SSL &&
+	    (code == SSL_R_TLSV1_ALERT_UNKNOWN_CA ||
+	    code == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED ||
+	    code == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE ||
+	    code == SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN ||
+	    code == SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE ||
+	    code == SSL_R_TLSV1_ALERT_DECRYPT_ERROR);
+}
+
 void
 tls_explain(const SSL *ssl, char *errmsg)
 {

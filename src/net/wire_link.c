@@ -1,6 +1,6 @@
 /*
- * wire_link.c - the frames that make a link and a member: hello, refused,
- * welcome, secrets.
+ * wire_link.c - the frames that make a link and a member: hello, welcome,
+ * store, secrets.
  *
  * Pure over a buffer; decides nothing about who may talk to whom.  A secret
  * that could not be decoded whole must not stay in memory.
@@ -12,7 +12,6 @@
 #include "codec.h"
 
 #define HELLO_VERSION	1u
-#define REFUSED_VERSION	1u
 #define WELCOME_VERSION	1u
 #define SECRET_VERSION	1u
 #define STORE_VERSION	1u
@@ -45,30 +44,6 @@ int
 wire_get_hello(struct reader *reader, struct peer_hello *hello)
 {
 	return codec_read(reader, format_hello, hello, sizeof(*hello));
-}
-
-static void
-format_refused(struct codec *codec, void *text)
-{
-	codec_version(codec, REFUSED_VERSION);
-	codec_string(codec, text, ERRMSG_MAX);
-}
-
-void
-wire_put_refused(struct buf *buf, const char *reason)
-{
-	char text[ERRMSG_MAX];
-	size_t len = strnlen(reason, sizeof(text) - 1);
-
-	memcpy(text, reason, len);
-	text[len] = '\0';
-	codec_write(buf, format_refused, text);
-}
-
-int
-wire_get_refused(struct reader *reader, char *reason)
-{
-	return codec_read(reader, format_refused, reason, ERRMSG_MAX);
 }
 
 static void

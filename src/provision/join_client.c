@@ -140,6 +140,7 @@ read_bytes(struct visit *visit, uint8_t *bytes, size_t len,
 			done += (size_t)n;
 			continue;
 		}
+		visit->refused = tls_certificate_was_refused();
 		tls_explain(visit->ssl, errmsg);
 		return problem_set(problem, "the cluster closed the "
 		    "connection: %s", errmsg);
@@ -151,7 +152,7 @@ read_bytes(struct visit *visit, uint8_t *bytes, size_t len,
 static int
 read_frame(struct visit *visit, size_t *len, struct problem *problem)
 {
-	char reason[ERRMSG_MAX];
+	struct peer_refusal refusal;
 	struct reader reader;
 	uint8_t head[HEAD];
 	uint32_t size;
@@ -169,10 +170,10 @@ read_frame(struct visit *visit, size_t *len, struct problem *problem)
 	if (head[4] != FRAME_REFUSED)
 		return head[4];
 	reader_init(&reader, visit->frame, *len);
-	if (wire_get_refused(&reader, reason) != 0)
-		snprintf(reason, sizeof(reason), "no reason given");
-	message_clean(reason);
-	return problem_set(problem, "the cluster refuses: %s", reason);
+	if (wire_get_refused(&reader, &refusal) != 0)
+		snprintf(refusal.text, sizeof(refusal.text), "no reason given");
+	message_clean(refusal.text);
+	return problem_set(problem, "the cluster refuses: %s", refusal.text);
 }
 
 static int
@@ -195,10 +196,8 @@ greet(struct visit *visit, struct problem *problem)
 		return 0;
 	case -1:
 		/* Their first word after a handshake that we believed in. */
-		if (strstr(problem->text, "not accept our certificate") ==
-		    NULL)
+		if (!visit->refused)
 			return -1;
-		visit->refused = true;
 		problem_set(problem, "the cluster does not know this token: "
 		    "it was used already, or has expired, or is of another "
 		    "cluster");
