@@ -18,18 +18,12 @@
 #include "local.h"
 #include "membership.h"
 #include "password.h"
-#include "pooler.h"
 #include "primary_watch.h"
 #include "server.h"
 #include "sight.h"
 #include "wire.h"
 
 struct control;
-struct http;
-struct leave;
-struct checker;
-struct check_watch;
-struct conf_run;
 
 /*
  * What the turn calls of the things that only a real host has: commands, HTTP,
@@ -69,15 +63,7 @@ struct agent {
 	uint32_t refused_by[MEMBERS_MAX];
 	monotime_t targets_set;
 
-	monotime_t stop_at;		/* detached: the agent ends */
-
-	struct pooler pooler;
 	struct control *control;
-	struct leave *leave;
-	struct http *http;
-	struct checker *checker;	/* check.c */
-	struct check_watch *check_watch;	/* check_watch.c */
-	struct conf_run *conf_run;	/* check_conf.c, under way */
 
 	/* as the coordinator */
 	bool proposal_pending;
@@ -175,25 +161,5 @@ void	standing_speak(struct agent *agent);
 /* Tells the others how far our store and our WAL are; gives up a store that
  * went back. */
 void	standing_turn(struct agent *agent);
-
-/* ---- status.c: JSON ---- */
-struct json_t;
-struct json_t *status_json(struct agent *agent, int *exit_status);
-/* Voters that this node can talk to, itself included. */
-int	status_linked_voters(const struct agent *agent);
-
-/* ---- explain.c: JSON; member_id 0: of no node in particular ---- */
-struct json_t *explain_json(struct agent *agent, uint32_t member_id);
-/*
- * If the primary died now: {"node","in_ms","lost_bytes","text"}, null where
- * it is not known.  Of a coordinator.
- */
-struct json_t *explain_next(struct agent *agent, bool reasons_follow);
-/*
- * Who would be promoted with --accept-data-loss, 0 = nobody, and what it would
- * cost, as a sentence.
- */
-uint32_t explain_loss(const struct decide_input *input, uint32_t target,
-	    char text[TEXT_MAX_LEN + 1]);
 
 #endif

@@ -299,9 +299,15 @@ void	check_try_logins(const struct postgres *pg, const char *password,
 
 /* ---- check.c ---- */
 
-struct agent;
+struct checker;
+struct control_calls;
+struct node_asker;
 struct report;
-struct request;
+struct server;
+
+/* All three must outlive it; NULL when there is no memory. */
+struct checker *checker_new(struct server *server, const struct node_asker *asker,
+	    const struct control_calls *calls);
 
 /*
  * Looks at everything of this node, within CHECK_DEADLINE_MS.  done is called
@@ -311,7 +317,7 @@ struct request;
  */
 #define CHECK_DEADLINE_MS	3500
 typedef void check_done_fn(void *arg, const struct check_facts *facts);
-void	check_node(struct agent *agent, bool often, check_done_fn *done,
+void	check_node(struct checker *checker, bool often, check_done_fn *done,
 	    void *arg);
 
 /*
@@ -322,19 +328,22 @@ void	check_node(struct agent *agent, bool often, check_done_fn *done,
  * one.
  */
 __attribute__((format(printf, 5, 6)))
-void	check_note(struct agent *agent, enum check_id id,
+void	check_note(struct checker *checker, enum check_id id,
 	    enum check_level level, const char *fix, const char *format, ...);
 /* Puts these among the findings of a look. */
-void	check_put_notes(struct agent *agent,
+void	check_put_notes(struct checker *checker,
 	    struct check_finding findings[CHECK_COUNT]);
 
-/* Looks at the watched ones when PostgreSQL has started, then every minute. */
-void	check_turn(struct agent *agent);
+/*
+ * Looks at the watched ones when PostgreSQL has started, then every minute.  A
+ * coordinator asks all members.
+ */
+void	check_turn(struct checker *checker);
 /* Puts the dangers that were found into the report. */
-void	check_fill_report(const struct agent *agent, struct report *report);
+void	check_fill_report(const struct checker *checker, struct report *report);
 /* The slots as that watch saw them last; NULL: PostgreSQL does not run, or
  * has not been looked at since it started. */
-const struct check_slot *check_slots(const struct agent *agent,
+const struct check_slot *check_slots(const struct checker *checker,
 	    unsigned *count);
 
 /*
@@ -349,11 +358,8 @@ const struct check_slot *check_slots(const struct agent *agent,
 
 /* A look has been answered.  lines: the settings of its own files, as
  * postgres_keep_conf() wants them, or NULL; asked_us: unix time in us. */
-void	check_conf_take(struct agent *agent, const struct check_facts *facts,
+void	check_conf_take(struct checker *checker,
+	    const struct check_facts *facts,
 	    const char *lines, int64_t asked_us);
-
-/* ---- check_control.c ---- */
-
-void	control_check(struct request *r);
 
 #endif

@@ -7,17 +7,47 @@
 #ifndef FAILOVERD_CONTROL_SERVER_H
 #define FAILOVERD_CONTROL_SERVER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-struct agent;
+#include "monotime.h"
+
 struct control;
+struct report;
+
+/* What commands, checks and HTTP need of the program around them. */
+struct control_calls {
+	void *arg;
+	/* What this node would tell the coordinator now. */
+	void (*report)(void *arg, struct report *report);
+	/* What new links are told of this node has changed. */
+	void (*set_hello)(void *arg);
+	/* Has a whole turn ended lately, by the caller's clock? */
+	bool (*is_turning)(void *arg, monotime_t now);
+	/* Begins to become the installed binary; false: still starting. */
+	bool (*replace)(void *arg);
+	/* Why that came to nothing the last time; "" = it did not. */
+	const char *(*replace_failure)(void *arg);
+	/* Ends the agent at that time, with status 0. */
+	void (*stop_at)(void *arg, monotime_t when);
+};
+
+/* What the commands look at and act on; all of it outlives the server. */
+struct control_parts {
+	struct local *local;
+	struct server *server;
+	struct coordinator *coordinator;
+	struct membership *membership;
+	struct checker *checker;
+	const struct control_calls *calls;
+};
 
 /* Each command it knows, by number from 0 on; NULL behind the last. */
 const char *control_command(unsigned number);
 
-/* Listens on RUN_DIR/control.sock; NULL with errmsg. */
-struct control *control_start(struct agent *agent, char *errmsg);
+/* Listens on RUN_DIR/control.sock; parts is copied.  NULL with errmsg. */
+struct control *control_start(const struct control_parts *parts, char *errmsg);
 void	control_stop(struct control *control);
 
 /* FRAME_CONTROL and FRAME_CONTROL_REPLY of that node. */

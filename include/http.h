@@ -30,7 +30,7 @@ struct http_facts {
 	bool astray;		/* there is a primary, and it does not stream
 				 * what that one writes */
 	bool synchronous;	/* in the list that is in force */
-	bool looping;		/* agent_is_turning() */
+	bool looping;		/* a whole turn has ended lately */
 	bool lag_known;
 	uint64_t lag_bytes;	/* replay behind the primary's flush */
 	uint64_t write_lag_bytes;	/* what it has received, behind that */
@@ -100,7 +100,7 @@ int	http_judge(const struct http_facts *facts, enum http_path path,
 /* Does the list, "region=eu, noloadbalance", have that tag? */
 bool	http_has_tag(const char *tags, const char *name, const char *value);
 
-struct agent;
+struct control_parts;
 struct http;
 struct json_t;
 
@@ -109,7 +109,7 @@ struct json_t;
  * tried again every few seconds: a database is not stopped for it.  NULL
  * when it is switched off or there is no memory; http_stop(NULL) is legal.
  */
-struct http *http_start(struct agent *agent);
+struct http *http_start(const struct control_parts *parts);
 void	http_stop(struct http *http);
 
 /*
@@ -128,6 +128,6 @@ struct json_t *http_history(const struct state *state);
 void	http_add_members(struct json_t *status);
 
 /* http_metrics.c: what /metrics answers (Prometheus text format 0.0.4). */
-void	http_put_metrics(FILE *out, const struct agent *agent);
+void	http_put_metrics(FILE *out, const struct control_parts *parts);
 
 #endif

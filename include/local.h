@@ -90,6 +90,8 @@ int	local_send(struct local *local, uint32_t member_id, uint8_t type,
 	    const void *data, size_t len);
 /* Where the WAL of that member ended when it said so last; 0 = unknown. */
 lsn_t	local_heard_wal(const struct local *local, uint32_t member_id);
+/* The highest generation heard of that member's store; 0 = none. */
+uint64_t local_heard_generation(const struct local *local, uint32_t member_id);
 
 /*
  * Every other member has been met, or had time to be: whoever knows that the

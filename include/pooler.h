@@ -14,11 +14,12 @@
 #include "limits.h"
 #include "monotime.h"
 
-struct agent;
+struct local;
 struct report;
 
-/* One member of struct agent; pooler.c alone changes it. */
+/* Begins as zeroes and local; pooler.c alone changes it. */
 struct pooler {
+	struct local *local;
 	bool working;
 	bool looked_back;		/* at what an earlier life has left */
 	bool holding;			/* may be paused by us */
@@ -38,16 +39,16 @@ struct pooler {
 };
 
 /* Every turn. */
-void	pooler_turn(struct agent *agent);
+void	pooler_turn(struct pooler *pooler);
 
 /* This agent is about to end: true once nothing is paused that only it would
  * resume, which it does within seconds. */
-bool	pooler_let_go(struct agent *agent);
+bool	pooler_let_go(struct pooler *pooler);
 
 /*
  * The job's step (the index of its entry) for which they have been paused, or
  * were given up; and what keeps them from it.
  */
-void	pooler_fill_report(const struct agent *agent, struct report *report);
+void	pooler_fill_report(const struct pooler *pooler, struct report *report);
 
 #endif

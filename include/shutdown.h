@@ -14,9 +14,11 @@
 
 struct agent;
 struct leave;
+struct pooler;
 
 /* argv is main()'s and must stay; NULL when there is no memory. */
-struct leave *leave_new(struct agent *agent, char **argv);
+struct leave *leave_new(struct agent *agent, struct pooler *pooler,
+	    char **argv);
 
 /* Begins; a second call, and one after leave_replace(), changes nothing
  * (replacing is given up for it). */

@@ -15,7 +15,11 @@
 #include "fuzz.h"
 #include "provision.h"
 
-static struct agent agent;
+static struct local local;
+static struct server server;
+static struct lease_client lease;
+static struct coordinator coordinator;
+static struct membership membership;
 static struct control control;
 static bool coordinates;
 static unsigned results, progresses, forwarded;
@@ -57,7 +61,7 @@ peers_send(struct peers *peers, const char *node, uint8_t type,
 	reader_init(&reader, data, len);
 	if (type == FRAME_CONTROL) {
 		/* The coordinator, or each member for what it alone knows. */
-		assert(state_member_named(&agent.local.state, node) != NULL);
+		assert(state_member_named(&local.state, node) != NULL);
 		assert(wire_get_control(&reader, &message) == 0);
 		forwarded++;
 		return 0;
@@ -146,7 +150,7 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 	command_encode(command, &buf);
 	assert(!buf.failed);
 	entry.len = (uint16_t)buf.len;
-	state = agent.local.state;
+	state = local.state;
 	effect = state_apply(&state, &entry, state.applied + 1, why,
 	    &unknown);
 	assert(!unknown);
@@ -157,16 +161,16 @@ void
 coordinator_input(const struct coordinator *a, struct decide_input *in)
 {
 	memset(in, 0, sizeof(*in));
-	in->state = &agent.local.state;
+	in->state = &local.state;
 	in->view = &a->view;
 	in->config = &raftio_raft(NULL)->snapshot_config;
 	in->self = 2;
-	in->now = in->phase_since = agent.local.now;
+	in->now = in->phase_since = local.now;
 	in->time_us = clock_wall_us();
 }
 
-void
-say_report(struct agent *a, struct report *report)
+static void
+own_report(void *a, struct report *report)
 {
 	(void)a;
 	golden_report(report);
@@ -223,7 +227,7 @@ uv_queue_work(uv_loop_t *loop, uv_work_t *work, uv_work_cb run,
 }
 
 void
-check_node(struct agent *a, bool often, check_done_fn *done, void *arg)
+check_node(struct checker *a, bool often, check_done_fn *done, void *arg)
 {
 	static const struct check_facts facts;
 
@@ -231,6 +235,23 @@ check_node(struct agent *a, bool often, check_done_fn *done, void *arg)
 	(void)often;
 	done(arg, &facts);
 }
+
+static bool
+replace(void *arg)
+{
+	(void)arg;
+	return false;
+}
+
+static const char *
+replace_failure(void *arg)
+{
+	(void)arg;
+	return "";
+}
+
+static const struct control_calls calls = { .report = own_report,
+	.replace = replace, .replace_failure = replace_failure };
 
 /* ---- the run ---- */
 
@@ -244,29 +265,33 @@ start_once(void)
 	if (started)
 		return;
 	started = true;
-	golden_state(&agent.local.state);
-	agent.local.state.seal = agent.local.state.reigns[2].epoch;
-	for (i = 0; i < agent.local.state.job_count; i++)
-		agent.local.state.jobs[i].status = JOB_DONE;
-	golden_text(agent.local.conf.node, sizeof(agent.local.conf.node), "n2");
-	golden_text(agent.local.conf.cluster, sizeof(agent.local.conf.cluster),
+	golden_state(&local.state);
+	local.state.seal = local.state.reigns[2].epoch;
+	for (i = 0; i < local.state.job_count; i++)
+		local.state.jobs[i].status = JOB_DONE;
+	golden_text(local.conf.node, sizeof(local.conf.node), "n2");
+	golden_text(local.conf.cluster, sizeof(local.conf.cluster),
 	    "sales");
-	agent.local.peers = (struct peers *)&agent;	/* asked for NULL only */
-	golden_text(agent.local.conf.state_dir,
-	    sizeof(agent.local.conf.state_dir), "/nowhere");
-	agent.control = &control;
-	agent.server.local = &agent.local;
-	membership_init(&agent.membership, &agent.server, &agent.coordinator);
-	agent.membership.asker.ask = ask_node;
-	control.agent = &agent;
-	agent.local.now = monotime_now();
+	local.peers = (struct peers *)&local;	/* asked for NULL only */
+	golden_text(local.conf.state_dir,
+	    sizeof(local.conf.state_dir), "/nowhere");
+	coordinator.local = server.local = &local;
+	server.lease = &lease;
+	membership_init(&membership, &server, &coordinator);
+	membership.asker.ask = ask_node;
+	control.parts = (struct control_parts){
+		.local = &local, .server = &server, .coordinator = &coordinator,
+		.membership = &membership, .calls = &calls,
+		.checker = checker_new(&server, &membership.asker, &calls)
+	};
+	local.now = monotime_now();
 	golden_report(&report);
 	report.pg_role = PG_ROLE_STANDBY;
 	report.receiver_streaming = true;
-	for (i = 0; i < agent.local.state.member_count; i++) {
-		report.member_id = agent.local.state.members[i].id;
-		report.incarnation = agent.local.state.members[i].incarnation;
-		state_hear(&agent.coordinator.view, &report, agent.local.now);
+	for (i = 0; i < local.state.member_count; i++) {
+		report.member_id = local.state.members[i].id;
+		report.incarnation = local.state.members[i].incarnation;
+		state_hear(&coordinator.view, &report, local.now);
 	}
 }
 
@@ -277,12 +302,9 @@ new_request(void)
 	struct request *r = calloc(1, sizeof(*r));
 
 	assert(r != NULL);
-	r->control = &control;
-	r->agent = &agent;
+	request_link(r, &control);
 	r->closed = true;
 	golden_text(r->remote_node, sizeof(r->remote_node), "n3");
-	r->next = control.requests;
-	control.requests = r;
 	return r;
 }
 
@@ -294,8 +316,8 @@ end_requests(void)
 	uint32_t i;
 
 	control_turn(&control);
-	for (i = 0; i < agent.local.state.member_count; i++)
-		control_link_down(&control, agent.local.state.members[i].name);
+	for (i = 0; i < local.state.member_count; i++)
+		control_link_down(&control, local.state.members[i].name);
 	for (r = control.requests; r != NULL; r = next) {
 		next = r->next;
 		assert(!r->answered && r->waiting != NULL);

@@ -9,14 +9,15 @@
 
 #include "tap.h"
 
-static struct agent here;
+static struct local local;
+static struct coordinator coordinator = { .local = &local };
 static struct request request;
 static int runs;
 
 bool
 test_may_decide(const struct raftio *raftio)
 {
-	return raftio == here.local.raftio;
+	return raftio == local.raftio;
 }
 
 void
@@ -31,10 +32,11 @@ ask_after_election(void)
 	json_t *line = json_pack("{s:i,s:s}", "v", CONTROL_VERSION, "cmd",
 	    "promote");
 
-	here.coordinator.leader_since = here.local.now = monotime_from_ms(5000);
-	view_reset(&here.coordinator.view, here.local.now);
+	coordinator.leader_since = local.now = monotime_from_ms(5000);
+	view_reset(&coordinator.view, local.now);
 	json_decref(request.args);
-	request = (struct request){ .agent = &here };
+	request = (struct request){ .local = &local,
+		.coordinator = &coordinator };
 	runs = 0;
 	control_dispatch(&request, line);
 	json_decref(line);
@@ -43,7 +45,7 @@ ask_after_election(void)
 static void
 turn_after(int64_t ms)
 {
-	here.local.now = monotime_add_ms(here.local.now, ms);
+	local.now = monotime_add_ms(local.now, ms);
 	if (request.waiting != NULL)
 		request.waiting(&request);
 }
@@ -53,21 +55,21 @@ main(void)
 {
 	static struct report report = { .member_id = 2 };
 
-	state_init(&here.local.state);
+	state_init(&local.state);
 	ask_after_election();
 	is_int(runs, 1, "a node without a link is not waited for");
 
-	here.local.links[here.local.link_count++].member_id = 2;
+	local.links[local.link_count++].member_id = 2;
 	ask_after_election();
 	turn_after(1);
 	is_int(runs, 0, "one with a link is");
-	state_hear(&here.coordinator.view, &report, here.local.now);
+	state_hear(&coordinator.view, &report, local.now);
 	turn_after(1);
 	turn_after(1);
 	is_int(runs, 1, "until it has reported; the command runs once");
 
 	ask_after_election();
-	turn_after(here.local.state.settings.election_ms / 2);
+	turn_after(local.state.settings.election_ms / 2);
 	is_int(runs, 1, "or for half an election timeout");
 	return done_testing();
 }

@@ -13,8 +13,10 @@
 
 #include "cluster.h"
 
-static struct agent agent;
-static struct request request = { .agent = &agent, .cmd = "reclone" };
+static struct local local;
+static struct coordinator coordinator = { .local = &local };
+static struct request request = { .local = &local,
+	.coordinator = &coordinator, .cmd = "reclone" };
 static struct command proposal;
 static int answered;
 static char answer[ERRMSG_MAX];
@@ -22,14 +24,14 @@ static char answer[ERRMSG_MAX];
 bool
 test_is_leader(const struct raftio *raftio)
 {
-	return raftio == agent.local.raftio;
+	return raftio == local.raftio;
 }
 
 void
 test_propose(struct raftio *raftio, const struct command *command,
     raftio_done_fn *done, void *arg)
 {
-	if (raftio == agent.local.raftio && done == ordered && arg == &request)
+	if (raftio == local.raftio && done == ordered && arg == &request)
 		proposal = *command;
 }
 
@@ -66,9 +68,9 @@ test_flag_arg(const struct request *r, const char *key)
 static void
 agent_looks(void)
 {
-	agent.local.state = w.state;
-	agent.coordinator.view = w.view;
-	agent.local.now = w.now;
+	local.state = w.state;
+	coordinator.view = w.view;
+	local.now = w.now;
 }
 
 static void

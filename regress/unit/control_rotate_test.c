@@ -30,17 +30,16 @@ test_result(struct request *r, int exit_status, const char *text,
 int
 main(void)
 {
-	static struct agent here;
-	struct request r = { .agent = &here, .args = json_pack(
+	static struct local here;
+	struct request r = { .local = &here, .args = json_pack(
 	    "{s:{s:[i],s:i}}", "rotation", "members", 2, "entry", 7) };
-	struct member *member =
-	    &here.local.state.members[here.local.state.member_count++];
+	struct member *member = &here.state.members[here.state.member_count++];
 
 	member->id = 2;
-	here.local.state.applied = 6;
+	here.state.applied = 6;
 	watch(&r);
 	is_int(answered, -1, "no answer before the order is applied here");
-	member->key_ordered = here.local.state.applied = 7;
+	member->key_ordered = here.state.applied = 7;
 	watch(&r);
 	is_int(answered, -1, "nor while it stands");
 	member->key_ordered = 0;

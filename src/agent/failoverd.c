@@ -135,9 +135,9 @@ on_signal(uv_signal_t *handle, int signum)
 	if (signum == SIGHUP)
 		read_again();
 	else if (signum == SIGUSR2)
-		leave_replace(agent->leave);
+		leave_replace(services.leave);
 	else
-		leave_begin(agent->leave, strsignal(signum));
+		leave_begin(services.leave, strsignal(signum));
 }
 
 static int
@@ -196,8 +196,8 @@ run(const struct conf *conf, char **argv)
 		fprintf(stderr, "failoverd: %s\n", errmsg);
 		return EXIT_BAD_CONFIG;
 	}
-	agent->leave = leave_new(agent, argv);
-	if (agent->leave == NULL || watch_signals(loop) != 0) {
+	services.leave = leave_new(agent, &services.pooler, argv);
+	if (services.leave == NULL || watch_signals(loop) != 0) {
 		fprintf(stderr, "failoverd: could not watch for signals\n");
 		return EXIT_FAILURE;
 	}
@@ -207,7 +207,7 @@ run(const struct conf *conf, char **argv)
 	notify_alive(loop);
 	uv_run(loop, UV_RUN_DEFAULT);
 	services_stop(&services);
-	leave_execute(agent->leave);
+	leave_execute(services.leave);
 	found_forget(conf);		/* what it was detached from */
 	log_info("stop", "left");
 	return agent->exit_status;

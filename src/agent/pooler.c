@@ -17,9 +17,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent.h"
+#include "local.h"
 #include "log.h"
 #include "pooler_work.h"
+#include "report.h"
 
 #define RETRY_MS	1000
 #define LEAVING_MS	1500		/* an agent that ends waits no longer */
@@ -35,7 +36,7 @@
 
 struct errand {
 	uv_work_t req;
-	struct agent *agent;
+	struct pooler *pooler;
 	uint64_t id;			/* job step, or epoch */
 	struct pooler_work work;
 };
@@ -72,8 +73,7 @@ errand_done(uv_work_t *req, int status)
 {
 	struct errand *errand = req->data;
 	const struct pooler_work *work = &errand->work;
-	struct agent *agent = errand->agent;
-	struct pooler *pooler = &agent->pooler;
+	struct pooler *pooler = errand->pooler;
 
 	(void)status;
 	pooler->working = false;
@@ -86,7 +86,8 @@ errand_done(uv_work_t *req, int status)
 		paused(pooler, errand);
 	else {
 		/* What did not succeed is tried again, but not at once. */
-		pooler->retry_at = monotime_add_ms(agent->local.now, RETRY_MS);
+		pooler->retry_at = monotime_add_ms(pooler->local->now,
+		    RETRY_MS);
 		pooler->holding = !work->over;
 	}
 	if (work->task == POOLER_POINT && work->reached == work->count) {
@@ -96,15 +97,15 @@ errand_done(uv_work_t *req, int status)
 		    " and go on" : "");
 	}
 	free(errand);
-	local_ask_turn(&agent->local, TURN_REPORT);
+	local_ask_turn(pooler->local, TURN_REPORT);
 }
 
 static void
-begin(struct agent *agent, enum pooler_task task, uint64_t id,
+begin(struct pooler *pooler, enum pooler_task task, uint64_t id,
     int64_t timeout_ms, bool take_back)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
-	const struct member *primary = state_member(&agent->local.state,
+	const struct reign *reign = state_reign(&pooler->local->state);
+	const struct member *primary = state_member(&pooler->local->state,
 	    reign->primary_id);
 	struct errand *errand = calloc(1, sizeof(*errand));
 	struct pooler_work *work;
@@ -112,7 +113,7 @@ begin(struct agent *agent, enum pooler_task task, uint64_t id,
 
 	if (errand == NULL)
 		return;
-	errand->agent = agent;
+	errand->pooler = pooler;
 	errand->id = id;
 	work = &errand->work;
 	work->task = (uint8_t)task;
@@ -122,14 +123,15 @@ begin(struct agent *agent, enum pooler_task task, uint64_t id,
 	work->look_ms = task == POOLER_PAUSE && id == 0 ? timeout_ms :
 	    POOLER_CONNECT_MS;
 	snprintf(work->admin, sizeof(work->admin), "%s",
-	    agent->local.conf.pgbouncer_admin);
+	    pooler->local->conf.pgbouncer_admin);
 	snprintf(work->databases, sizeof(work->databases), "%s",
-	    agent->local.conf.pgbouncer_databases);
+	    pooler->local->conf.pgbouncer_databases);
 	snprintf(work->ini, sizeof(work->ini), "%s",
-	    agent->local.conf.pgbouncer_ini);
-	snprintf(work->node, sizeof(work->node), "%s", agent->local.conf.node);
-	conf_state_path(
-	    &agent->local.conf, work->marker, sizeof(work->marker), MARKER);
+	    pooler->local->conf.pgbouncer_ini);
+	snprintf(work->node, sizeof(work->node), "%s",
+	    pooler->local->conf.node);
+	conf_state_path(&pooler->local->conf, work->marker,
+	    sizeof(work->marker), MARKER);
 	if (task == POOLER_POINT && (primary == NULL || conf_split_address(
 	    primary->pg_address, "5432", work->host, sizeof(work->host),
 	    work->port, sizeof(work->port), errmsg) != 0)) {
@@ -137,9 +139,9 @@ begin(struct agent *agent, enum pooler_task task, uint64_t id,
 		return;
 	}
 	errand->req.data = errand;
-	agent->pooler.working = uv_queue_work(agent->local.loop, &errand->req,
+	pooler->working = uv_queue_work(pooler->local->loop, &errand->req,
 	    errand_run, errand_done) == 0;
-	if (!agent->pooler.working)
+	if (!pooler->working)
 		free(errand);
 }
 
@@ -147,9 +149,9 @@ begin(struct agent *agent, enum pooler_task task, uint64_t id,
 
 /* A switchover that is before its seal; what follows is another reign. */
 static const struct job *
-switchover_under_way(const struct agent *agent)
+switchover_under_way(const struct pooler *pooler)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &pooler->local->state;
 	uint32_t i;
 
 	for (i = 0; i < state->job_count; i++)
@@ -162,37 +164,33 @@ switchover_under_way(const struct agent *agent)
 
 /* An earlier life of this agent may have paused them, and then ended. */
 static void
-look_back(struct agent *agent)
+look_back(struct pooler *pooler)
 {
-	struct pooler *pooler = &agent->pooler;
 	char marker[CONF_PATH_MAX + 64];
 
 	if (pooler->looked_back)
 		return;
 	pooler->looked_back = true;
-	conf_state_path(&agent->local.conf, marker, sizeof(marker), MARKER);
+	conf_state_path(&pooler->local->conf, marker, sizeof(marker), MARKER);
 	pooler->holding = access(marker, F_OK) == 0;
-	pooler->held_since = agent->local.now;
+	pooler->held_since = pooler->local->now;
 }
 
 static void
-pause_for(struct agent *agent, const struct job *job, int64_t timeout_ms,
+pause_for(struct pooler *pooler, const struct job *job, int64_t timeout_ms,
     bool take_back)
 {
-	struct pooler *pooler = &agent->pooler;
-
 	pooler->holding = true;
-	pooler->held_since = agent->local.now;
-	pooler->pause_at = monotime_add_ms(agent->local.now, EVERY_MS);
-	begin(agent, POOLER_PAUSE, job->step_index, timeout_ms, take_back);
+	pooler->held_since = pooler->local->now;
+	pooler->pause_at = monotime_add_ms(pooler->local->now, EVERY_MS);
+	begin(pooler, POOLER_PAUSE, job->step_index, timeout_ms, take_back);
 }
 
 /* True while the job is to be waited for. */
 static bool
-pause_turn(struct agent *agent, const struct job *job)
+pause_turn(struct pooler *pooler, const struct job *job)
 {
-	struct pooler *pooler = &agent->pooler;
-	int64_t wait_ms = agent->local.state.settings.pause_wait_ms, left_ms;
+	int64_t wait_ms = pooler->local->state.settings.pause_wait_ms, left_ms;
 	bool news = pooler->pausing_step != job->step_index;
 
 	if (news) {
@@ -202,29 +200,29 @@ pause_turn(struct agent *agent, const struct job *job)
 		    pooler->holding)
 			pooler->paused_step = job->step_index;
 		else if (job->id != pooler->pausing_job)
-			pooler->pause_at = agent->local.now;
+			pooler->pause_at = pooler->local->now;
 		pooler->pausing_job = job->id;
 		pooler->pausing_step = job->step_index;
-		pooler->pausing_since = agent->local.now;
+		pooler->pausing_since = pooler->local->now;
 	}
 	if (job->step == JOB_STEP_STOP) {
 		/* They were let go just when the coordinator had decided. */
 		if (news && !pooler->holding && wait_ms > 0)
-			pause_for(agent, job, ATTEMPT_MS, false);
+			pause_for(pooler, job, ATTEMPT_MS, false);
 		return pooler->holding;
 	}
-	left_ms = wait_ms - monotime_diff_ms(agent->local.now,
+	left_ms = wait_ms - monotime_diff_ms(pooler->local->now,
 	    pooler->pausing_since);
 	if (pooler->paused_step == job->step_index) {
-		if (left_ms > ATTEMPT_MS && monotime_diff_ms(agent->local.now,
+		if (left_ms > ATTEMPT_MS && monotime_diff_ms(pooler->local->now,
 		    pooler->held_since) > HOLD_MS) {
 			pooler->paused_step = 0;
-			begin(agent, POOLER_RESUME, 0, POOLER_CONNECT_MS,
+			begin(pooler, POOLER_RESUME, 0, POOLER_CONNECT_MS,
 			    false);
 		}
 	} else if (left_ms <= ATTEMPT_MS ||
-	    !monotime_before(agent->local.now, pooler->pause_at))
-		pause_for(agent, job, wait_ms < ATTEMPT_MS ? wait_ms :
+	    !monotime_before(pooler->local->now, pooler->pause_at))
+		pause_for(pooler, job, wait_ms < ATTEMPT_MS ? wait_ms :
 		    ATTEMPT_MS, left_ms > ATTEMPT_MS);
 	return true;
 }
@@ -234,78 +232,71 @@ pause_turn(struct agent *agent, const struct job *job)
  * while it is paused they wait.  Once for each primary that is lost.
  */
 static void
-hold_for_failover(struct agent *agent)
+hold_for_failover(struct pooler *pooler)
 {
-	struct pooler *pooler = &agent->pooler;
-
-	if (pooler->holding || agent->local.leaving ||
+	if (pooler->holding || pooler->local->leaving ||
 	    pooler->tried_epoch == 0 ||
 	    pooler->lost_epoch == pooler->tried_epoch ||
-	    agent->local.state.settings.pause_wait_ms == 0)
+	    pooler->local->state.settings.pause_wait_ms == 0)
 		return;
 	pooler->lost_epoch = pooler->tried_epoch;
 	pooler->holding = true;
-	pooler->held_since = agent->local.now;
-	begin(agent, POOLER_PAUSE, 0, ATTEMPT_MS, false);
+	pooler->held_since = pooler->local->now;
+	begin(pooler, POOLER_PAUSE, 0, ATTEMPT_MS, false);
 }
 
 void
-pooler_turn(struct agent *agent)
+pooler_turn(struct pooler *pooler)
 {
-	struct pooler *pooler = &agent->pooler;
-	const struct settings *settings = &agent->local.state.settings;
-	const struct reign *reign = state_reign(&agent->local.state);
-	const struct job *job = switchover_under_way(agent);
+	const struct settings *settings = &pooler->local->state.settings;
+	const struct reign *reign = state_reign(&pooler->local->state);
+	const struct job *job = switchover_under_way(pooler);
 	bool late;
 
-	if (agent->local.conf.pgbouncer_admin[0] == '\0' || reign == NULL ||
+	if (pooler->local->conf.pgbouncer_admin[0] == '\0' || reign == NULL ||
 	    pooler->working)
 		return;
-	look_back(agent);
+	look_back(pooler);
 	if (job == NULL)
 		memset(pooler->waits_for, 0, sizeof(pooler->waits_for));
-	late = pooler->holding && (monotime_diff_ms(agent->local.now,
+	late = pooler->holding && (monotime_diff_ms(pooler->local->now,
 	    pooler->held_since) >= settings->promote_timeout_ms ||
 	    (!monotime_is_never(pooler->leaving) && monotime_diff_ms(
-	    agent->local.now, pooler->leaving) >= LEAVING_MS));
+	    pooler->local->now, pooler->leaving) >= LEAVING_MS));
 	/* The own log may end at a time when another one was primary. */
-	if (local_is_behind(&agent->local) ||
-	    state_phase(&agent->local.state) != REIGN_OPEN) {
-		if (late &&
-		    !monotime_before(agent->local.now, pooler->retry_at))
-			begin(agent, POOLER_RESUME, 0, POOLER_CONNECT_MS,
+	if (local_is_behind(pooler->local) ||
+	    state_phase(&pooler->local->state) != REIGN_OPEN) {
+		if (late && !monotime_before(pooler->local->now,
+		    pooler->retry_at))
+			begin(pooler, POOLER_RESUME, 0, POOLER_CONNECT_MS,
 			    false);
-		else if (!local_is_behind(&agent->local))
-			hold_for_failover(agent);
+		else if (!local_is_behind(pooler->local))
+			hold_for_failover(pooler);
 		return;
 	}
-	if (job != NULL && !late && pause_turn(agent, job))
+	if (job != NULL && !late && pause_turn(pooler, job))
 		return;
 	if ((pooler->holding || pooler->pointed_epoch != reign->epoch) &&
 	    (pooler->tried_epoch != reign->epoch ||
-	    !monotime_before(agent->local.now, pooler->retry_at))) {
+	    !monotime_before(pooler->local->now, pooler->retry_at))) {
 		pooler->tried_epoch = reign->epoch;
-		begin(agent, POOLER_POINT, reign->epoch, POOLER_CONNECT_MS,
+		begin(pooler, POOLER_POINT, reign->epoch, POOLER_CONNECT_MS,
 		    false);
 	}
 }
 
 bool
-pooler_let_go(struct agent *agent)
+pooler_let_go(struct pooler *pooler)
 {
-	struct pooler *pooler = &agent->pooler;
-
 	if (pooler->holding && monotime_is_never(pooler->leaving))
-		pooler->leaving = agent->local.now;
+		pooler->leaving = pooler->local->now;
 	return !pooler->holding;
 }
 
 void
-pooler_fill_report(const struct agent *agent, struct report *report)
+pooler_fill_report(const struct pooler *pooler, struct report *report)
 {
-	const struct pooler *pooler = &agent->pooler;
-
-	report->has_poolers = agent->local.conf.pgbouncer_admin[0] != '\0';
+	report->has_poolers = pooler->local->conf.pgbouncer_admin[0] != '\0';
 	if (!report->has_poolers)
 		return;
 	report->paused_step = pooler->paused_step;

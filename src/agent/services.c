@@ -12,11 +12,13 @@
 #include "certificate.h"
 #include "check.h"
 #include "control_server.h"
+#include "fail.h"
 #include "hooks.h"
 #include "http.h"
 #include "log.h"
 #include "pooler.h"
 #include "secrets.h"
+#include "shutdown.h"
 
 static struct services *
 services_of(struct agent_services *table)
@@ -37,26 +39,28 @@ look(struct agent_services *table, bool beat)
 static void
 act(struct agent_services *table)
 {
-	struct agent *agent = &services_of(table)->agent;
+	struct services *services = services_of(table);
+	struct agent *agent = &services->agent;
 
-	pooler_turn(agent);
+	pooler_turn(&services->pooler);
 	control_turn(agent->control);
-	check_turn(agent);
+	check_turn(services->checker);
 	disks_turn(&agent->server.disks);
-	if (!monotime_is_never(agent->stop_at) &&
-	    !monotime_before(agent->local.now, agent->stop_at))
+	if (!monotime_is_never(services->stop_at) &&
+	    !monotime_before(agent->local.now, services->stop_at))
 		agent_stop(agent, 0);
 }
 
 static void
 fill_report(struct agent_services *table, struct report *report)
 {
-	struct agent *agent = &services_of(table)->agent;
+	struct services *services = services_of(table);
+	struct agent *agent = &services->agent;
 
-	pooler_fill_report(agent, report);
+	pooler_fill_report(&services->pooler, report);
 	secrets_fill_report(&agent->membership.secrets, report);
 	certificate_fill_report(&agent->membership.certificate, report);
-	check_fill_report(agent, report);
+	check_fill_report(services->checker, report);
 }
 
 static void
@@ -90,38 +94,102 @@ ask_node(void *arg, const char *node, const char *cmd, json_t *args,
 static void
 founded(void *arg)
 {
+	struct agent *agent = &((struct services *)arg)->agent;
 	char errmsg[ERRMSG_MAX];
 
-	if (agent_open_links(arg, errmsg) != 0)
+	if (agent_open_links(agent, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 	/* With a certificate there may have been links before. */
-	agent_set_targets(arg);
+	agent_set_targets(agent);
 }
 
 static void
 end_at(void *arg, monotime_t when)
 {
-	struct agent *agent = arg;
+	struct services *services = arg;
 
-	agent->stop_at = when;
+	services->stop_at = when;
 }
 
 static void
-wire_membership(struct agent *agent)
+wire_membership(struct services *services)
 {
+	struct agent *agent = &services->agent;
+
 	membership_init(&agent->membership, &agent->server,
 	    &agent->coordinator);
 	agent->membership.asker = (struct node_asker){ ask_node, agent };
 	agent->membership.bootstrap.founded = founded;
 	agent->membership.bootstrap.end_at = end_at;
-	agent->membership.bootstrap.arg = agent;
+	agent->membership.bootstrap.arg = services;
 }
+
+/* ---- what src/control asks of the agent ---- */
+
+static void
+own_report(void *arg, struct report *report)
+{
+	say_report(&((struct services *)arg)->agent, report);
+}
+
+static bool
+is_turning(void *arg, monotime_t now)
+{
+	return agent_is_turning(&((struct services *)arg)->agent, now);
+}
+
+static void
+set_hello(void *arg)
+{
+	agent_set_hello(&((struct services *)arg)->agent);
+}
+
+static bool
+replace(void *arg)
+{
+	struct services *services = arg;
+
+	if (services->leave == NULL)
+		return false;
+	leave_replace(services->leave);
+	return true;
+}
+
+static const char *
+replace_failure(void *arg)
+{
+	return leave_failure(((struct services *)arg)->leave);
+}
+
+static int
+wire_control(struct services *services, struct control_parts *parts)
+{
+	struct agent *agent = &services->agent;
+
+	services->calls = (struct control_calls){
+		.arg = services, .report = own_report, .is_turning = is_turning,
+		.set_hello = set_hello, .replace = replace,
+		.replace_failure = replace_failure, .stop_at = end_at
+	};
+	services->checker = checker_new(&agent->server,
+	    &agent->membership.asker, &services->calls);
+	*parts = (struct control_parts){
+		.local = &agent->local, .server = &agent->server,
+		.coordinator = &agent->coordinator,
+		.membership = &agent->membership, .checker = services->checker,
+		.calls = &services->calls
+	};
+	return services->checker != NULL ? 0 : -1;
+}
+
+/* ---- start and end ---- */
 
 int
 services_start(struct services *services, const struct conf *conf,
     uv_loop_t *loop, char *errmsg)
 {
 	struct agent *agent = &services->agent;
+	struct control_parts parts;
 	char path[CONF_PATH_MAX + 64];
 
 	services->table = (struct agent_services){
@@ -131,7 +199,10 @@ services_start(struct services *services, const struct conf *conf,
 	host_world_init(&services->host, loop);
 	agent_init(agent, conf, &services->host.world, &services->table);
 	agent->local.loop = loop;
-	wire_membership(agent);
+	wire_membership(services);
+	services->pooler.local = &agent->local;
+	if (wire_control(services, &parts) != 0)
+		return fail(errmsg, "out of memory");
 	if (conf->has_postgresql &&
 	    postgres_locate(&agent->server.pg, conf, errmsg) != 0)
 		return -1;
@@ -139,7 +210,7 @@ services_start(struct services *services, const struct conf *conf,
 	if (agent_open(agent, errmsg) != 0)
 		return -1;
 	found_resume(&agent->membership.bootstrap);
-	agent->control = control_start(agent, errmsg);
+	agent->control = control_start(&parts, errmsg);
 	if (agent->control == NULL)
 		return -1;
 	conf_state_path(conf, path, sizeof(path), "tls/node.crt");
@@ -150,7 +221,7 @@ services_start(struct services *services, const struct conf *conf,
 	    server_open_probe(&agent->server, errmsg) != 0)
 		return -1;
 	agent->server.hooks = hooks_new(&agent->local);
-	agent->http = http_start(agent);
+	services->http = http_start(&parts);
 	agent_start(agent);
 	return 0;
 }

@@ -6,12 +6,21 @@
 #define FAILOVERD_SERVICES_H
 
 #include "agent.h"
+#include "control_server.h"
 #include "host_world.h"
+#include "pooler.h"
 
 struct services {
 	struct agent_services table;	/* first: its functions get this */
 	struct host_world host;
 	struct agent agent;
+
+	struct control_calls calls;
+	struct checker *checker;
+	struct http *http;
+	struct pooler pooler;
+	struct leave *leave;		/* NULL until the start is over */
+	monotime_t stop_at;		/* detached: the agent ends */
 };
 
 /* Starts a zeroed one in that loop.  -1 with errmsg. */

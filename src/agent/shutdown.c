@@ -22,6 +22,7 @@
 #include "control_server.h"
 #include "execute.h"
 #include "log.h"
+#include "pooler.h"
 
 #define LOOK_MS			20
 #define HAND_OVER_DEADLINE_MS	45000	/* of the switchover */
@@ -37,6 +38,7 @@ enum phase { PHASE_NONE, PHASE_HAND_OVER, PHASE_SET, PHASE_STOP,
 
 struct leave {
 	struct agent *agent;
+	struct pooler *pooler;
 	char **argv;
 	char program[CONF_PATH_MAX];
 	uv_timer_t timer;
@@ -57,8 +59,8 @@ enter(struct leave *leave, enum phase phase)
 static bool
 is_late(const struct leave *leave, int64_t limit_ms)
 {
-	return monotime_diff_ms(leave->agent->local.now, leave->since) >
-	    limit_ms;
+	return monotime_diff_ms(leave->agent->local.now,
+	    leave->since) > limit_ms;
 }
 
 /* ---- leaving ---- */
@@ -116,12 +118,12 @@ look_at_hand_over(struct leave *leave)
 	bool over = reign != NULL && !agent->server.guarded &&
 	    reign->primary_id != local_self(&agent->local);
 	/* No majority hears it: nobody could take over, or somebody will. */
-	bool unheard = reign != NULL &&
-	    reign->primary_id == local_self(&agent->local) &&
+	bool unheard = reign != NULL && reign->primary_id ==
+	    local_self(&agent->local) &&
 	    state_phase(&agent->local.state) == REIGN_OPEN &&
-	    monotime_diff_ms(
-		agent->local.now, agent->lease.holder.majority_heard) >
-		agent->local.state.settings.detect_ms;
+	    monotime_diff_ms(agent->local.now,
+	    agent->lease.holder.majority_heard) >
+	    agent->local.state.settings.detect_ms;
 
 	if (!leave->answered && unheard) {
 		log_warning("stop", "no hand-over: no majority answers");
@@ -156,7 +158,7 @@ look_at_stop(struct leave *leave)
 	bool down = execute_shut_down(agent->server.execute);
 
 	/* Clients of a PgBouncer that stays paused would wait for ever. */
-	if (down && !pooler_let_go(agent) &&
+	if (down && !pooler_let_go(leave->pooler) &&
 	    !is_late(leave, POOLER_DEADLINE_MS))
 		return;
 	/* The release and the last report must be on their way. */
@@ -286,7 +288,7 @@ on_look(uv_timer_t *timer)
 }
 
 struct leave *
-leave_new(struct agent *agent, char **argv)
+leave_new(struct agent *agent, struct pooler *pooler, char **argv)
 {
 	static const char deleted[] = " (deleted)";
 	struct leave *leave = calloc(1, sizeof(*leave));
@@ -295,6 +297,7 @@ leave_new(struct agent *agent, char **argv)
 	if (leave == NULL)
 		return NULL;
 	leave->agent = agent;
+	leave->pooler = pooler;
 	leave->argv = argv;
 	/* Now: once a package has replaced it, the name says "(deleted)". */
 	len = readlink("/proc/self/exe", leave->program,

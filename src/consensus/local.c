@@ -101,3 +101,14 @@ local_heard_wal(const struct local *local, uint32_t member_id)
 			return local->stores[i].wal;
 	return (lsn_t){ 0 };
 }
+
+uint64_t
+local_heard_generation(const struct local *local, uint32_t member_id)
+{
+	unsigned i;
+
+	for (i = 0; i < MEMBERS_MAX; i++)
+		if (local->stores[i].member_id == member_id)
+			return local->stores[i].generation;
+	return 0;
+}

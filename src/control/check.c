@@ -13,11 +13,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent.h"
 #include "check_round.h"
 #include "check_rows.h"
+#include "checker.h"
 #include "execute.h"
 #include "log.h"
+#include "password.h"
 #include "postgres_file.h"
 #include "postgres_good.h"
 
@@ -35,7 +36,9 @@ struct asker {
 };
 
 struct look {
-	struct agent *agent;
+	struct checker *checker;
+	struct local *local;
+	struct server *server;
 	bool watch;			/* SQL alone */
 	bool told;
 	unsigned pending;		/* callbacks that still point here */
@@ -55,33 +58,19 @@ struct look {
 	struct check_facts *files, *logins;
 };
 
-struct checker {
-	struct look *look;		/* that can still be joined */
-	struct look *watch;
-	bool files_busy, login_busy;
-	monotime_t logged_in;		/* with these answers: */
-	uint8_t login_without, login_with;
-	monotime_t watched;
-	int64_t watched_start_us;	/* postmaster it was done for */
-	bool watched_well;		/* and it answered */
-	struct check_kept kept;		/* of a server without fault */
-	monotime_t kept_since;
-	int64_t kept_loaded_us;		/* when the server had read it */
-	uint32_t dangers;
-	unsigned slot_count;
-	struct check_slot slots[CHECK_SLOTS_MAX];
-	struct check_finding notes[CHECK_COUNT];
-	char archive_command[SETTING_LINE_MAX + 1];	/* with this one ... */
-	char unarchived[64];		/* ... the next to be archived ... */
-	monotime_t unarchived_since;	/* ... was first seen then */
-};
-
-static struct checker *
-checker_of(struct agent *agent)
+struct checker *
+checker_new(struct server *server, const struct node_asker *asker,
+    const struct control_calls *calls)
 {
-	if (agent->checker == NULL)
-		agent->checker = calloc(1, sizeof(*agent->checker));
-	return agent->checker;
+	struct checker *checker = calloc(1, sizeof(*checker));
+
+	if (checker == NULL)
+		return NULL;
+	checker->local = server->local;
+	checker->server = server;
+	checker->asker = asker;
+	checker->calls = calls;
+	return checker;
 }
 
 /* By its name: whoever is to put it right thinks of nodes. */
@@ -126,9 +115,8 @@ on_timer_closed(uv_handle_t *handle)
 }
 
 static void
-watch_done(struct agent *agent, const struct check_facts *facts)
+watch_done(struct checker *checker, const struct check_facts *facts)
 {
-	struct checker *checker = checker_of(agent);
 	struct check_finding findings[CHECK_COUNT];
 	uint32_t before = checker->dangers;
 	unsigned id;
@@ -136,7 +124,7 @@ watch_done(struct agent *agent, const struct check_facts *facts)
 	checker->watched_well = facts->server_answered;
 	if (!facts->server_answered)
 		return;
-	checker->watched = agent->local.now;
+	checker->watched = checker->local->now;
 	check_judge(facts, findings);
 	checker->dangers = check_dangers(findings);
 	checker->slot_count = facts->slot_count;
@@ -146,13 +134,13 @@ watch_done(struct agent *agent, const struct check_facts *facts)
 			log_warning("check", "%s: %s. %s", check_name(id),
 			    findings[id].text, findings[id].fix);
 	if (checker->dangers != before)
-		local_ask_turn(&agent->local, TURN_REPORT);
+		local_ask_turn(checker->local, TURN_REPORT);
 }
 
 static void
 look_tell(struct look *look)
 {
-	struct checker *checker = checker_of(look->agent);
+	struct checker *checker = look->checker;
 	struct asker *asker;
 
 	if (look->told)
@@ -164,7 +152,7 @@ look_tell(struct look *look)
 		checker->watch = NULL;
 	uv_close((uv_handle_t *)&look->timer, on_timer_closed);
 	if (look->watch || look->facts.server_answered)
-		watch_done(look->agent, &look->facts);
+		watch_done(look->checker, &look->facts);
 	while ((asker = look->askers) != NULL) {
 		look->askers = asker->next;
 		asker->done(asker->arg, &look->facts);
@@ -226,7 +214,7 @@ can_recall(const struct checker *checker, int64_t loaded_us)
 static void
 keep_rows(struct look *look, int row_count, const char *const *rows)
 {
-	struct checker *checker = checker_of(look->agent);
+	struct checker *checker = look->checker;
 	struct check_finding findings[CHECK_COUNT];
 	unsigned id;
 
@@ -256,16 +244,16 @@ rows_answered(void *arg, const char *error, int row_count, int column_count,
 		facts->server_answered = true;
 		/* Another look may just have found a fault. */
 		if (look->recalls && !check_rows_recall(
-		    &checker_of(look->agent)->kept, facts)) {
+		    &look->checker->kept, facts)) {
 			ask_server(look, false);
 			part_done(look);
 			return;
 		}
 		take_rows(look, row_count, rows);
-		name_slot_member(&look->agent->local.state, facts);
+		name_slot_member(&look->local->state, facts);
 		if (!look->recalls) {
 			keep_rows(look, row_count, rows);
-			check_conf_take(look->agent, facts, look->kept,
+			check_conf_take(look->checker, facts, look->kept,
 			    look->asked_us);
 		}
 	}
@@ -275,15 +263,15 @@ rows_answered(void *arg, const char *error, int row_count, int column_count,
 static void
 ask_server(struct look *look, bool often)
 {
-	struct probe *probe = look->agent->server.probe;
+	struct probe *probe = look->server->probe;
 	char kept[CONF_PATH_MAX + 16];
 	const char *params[2] = { look->facts.owned_file, kept };
 
 	snprintf(kept, sizeof(kept), "%s/" POSTGRES_KEPT_CONF,
-	    look->agent->local.conf.state_dir);
+	    look->local->conf.state_dir);
 	look->asked_us = clock_wall_us();
 	look->loaded_us = probe_loaded_us(probe);
-	look->recalls = often && can_recall(checker_of(look->agent),
+	look->recalls = often && can_recall(look->checker,
 	    look->loaded_us);
 	look->pending++;
 	probe_command(probe, look->recalls ? check_rows_often :
@@ -302,28 +290,26 @@ files_run(uv_work_t *work)
 
 /* How fast they fill only whoever looks all the time knows. */
 static void
-take_disks(const struct agent *agent, struct check_facts *facts,
+take_disks(const struct server *server, struct check_facts *facts,
     const struct check_facts *from)
 {
 	struct report own;
 	unsigned i;
 
 	memset(&own, 0, sizeof(own));
-	disks_fill_report(&agent->server.disks, &own);
+	disks_fill_report(&server->disks, &own);
 	memcpy(facts->disk, from->disk, sizeof(facts->disk));
 	for (i = 0; i < SPACE_COUNT; i++)
 		facts->disk[i].space.fill_rate = own.space[i].fill_rate;
 	facts->wal_needed = from->wal_needed;
-	facts->disk_warn_ms = agent->local.state.settings.disk_warn_ms;
+	facts->disk_warn_ms = server->local->state.settings.disk_warn_ms;
 }
 
 /* It stands still when the next file is the same for a while. */
 static void
-take_archive(struct agent *agent, struct check_facts *facts,
+take_archive(struct checker *checker, struct check_facts *facts,
     const struct check_facts *from)
 {
-	struct checker *checker = checker_of(agent);
-
 	memcpy(facts->no_program, from->no_program,
 	    sizeof(facts->no_program));
 	if (strcmp(checker->unarchived, from->unarchived_first) != 0 ||
@@ -349,11 +335,11 @@ files_done(uv_work_t *work, int status)
 	struct look *look = work->data;
 	struct check_facts *facts = &look->facts, *from = look->files;
 
-	checker_of(look->agent)->files_busy = false;
+	look->checker->files_busy = false;
 	if (status == 0 && !look->told) {
 		facts->files_known = from->files_known;
-		take_disks(look->agent, facts, from);
-		take_archive(look->agent, facts, from);
+		take_disks(look->server, facts, from);
+		take_archive(look->checker, facts, from);
 		memcpy(facts->start_conf, from->start_conf,
 		    sizeof(facts->start_conf));
 		memcpy(facts->start_word, from->start_word,
@@ -388,7 +374,7 @@ static void
 login_done(uv_work_t *work, int status)
 {
 	struct look *look = work->data;
-	struct checker *checker = checker_of(look->agent);
+	struct checker *checker = look->checker;
 
 	checker->login_busy = false;
 	checker->logged_in = monotime_now();
@@ -418,12 +404,11 @@ knows_logins(const struct checker *checker, struct check_facts *facts)
 static void
 start_workers(struct look *look, bool server, bool often)
 {
-	struct agent *agent = look->agent;
-	struct checker *checker = checker_of(agent);
+	struct checker *checker = look->checker;
 	char errmsg[ERRMSG_MAX];
 
-	look->pg = agent->server.pg;
-	memcpy(look->state_dir, agent->local.conf.state_dir,
+	look->pg = look->server->pg;
+	memcpy(look->state_dir, look->local->conf.state_dir,
 	    sizeof(look->state_dir));
 	look->files_work.data = look->login_work.data = look;
 	look->files = calloc(1, sizeof(*look->files));
@@ -433,7 +418,7 @@ start_workers(struct look *look, bool server, bool often)
 		    look->facts.archive_command,
 		    sizeof(look->files->archive_command));
 	if (look->files != NULL && !checker->files_busy &&
-	    uv_queue_work(agent->local.loop, &look->files_work, files_run,
+	    uv_queue_work(look->local->loop, &look->files_work, files_run,
 	    files_done) == 0) {
 		checker->files_busy = true;
 		look->pending++;
@@ -441,10 +426,10 @@ start_workers(struct look *look, bool server, bool often)
 	if (!server || look->logins == NULL || checker->login_busy ||
 	    (often && knows_logins(checker, &look->facts)))
 		return;
-	if (password_read(&agent->local.conf, look->password,
+	if (password_read(&look->local->conf, look->password,
 	    sizeof(look->password), errmsg) != 0)
 		look->password[0] = '\0';
-	if (uv_queue_work(agent->local.loop, &look->login_work, login_run,
+	if (uv_queue_work(look->local->loop, &look->login_work, login_run,
 	    login_done) == 0) {
 		checker->login_busy = true;
 		look->pending++;
@@ -496,7 +481,7 @@ ask_port(struct look *look, const char *node, const char *what,
 	port->look = look;
 	port->number = look->facts.port_count;
 	(void)add_port(look, node, what, address);
-	rc = (postgres ? probe_port : probe_listener)(look->agent->local.loop,
+	rc = (postgres ? probe_port : probe_listener)(look->local->loop,
 	    address, PORT_MS, port_answered, port);
 	if (rc == 0)
 		look->pending++;
@@ -519,20 +504,19 @@ is_seen(const struct report_more *more, uint32_t member_id)
 static void
 ask_ports(struct look *look, bool often)
 {
-	const struct state *state = &look->agent->local.state;
+	const struct state *state = &look->local->state;
 	const struct member *member;
 	struct report_more more = { 0 };
 	uint32_t i;
 
 	if (often)
-		reach_tell(
-		    &look->agent->server.reach, look->agent->local.now, &more);
+		reach_tell(&look->server->reach, look->local->now, &more);
 
 	/* Two of each member, and our own HTTP. */
 	for (i = 0; i < state->member_count && look->facts.port_count + 3 <=
 	    CHECK_PORTS_MAX; i++) {
 		member = &state->members[i];
-		if (member->id == local_self(&look->agent->local))
+		if (member->id == local_self(look->local))
 			continue;
 		ask_port(look, member->name, "agent", member->address);
 		if (!member->has_data || member->phase != MEMBER_READY)
@@ -544,9 +528,9 @@ ask_ports(struct look *look, bool often)
 			ask_port(look, member->name, "PostgreSQL",
 			    member->pg_address);
 	}
-	if (look->agent->local.conf.http[0] != '\0')
-		ask_port(look, look->agent->local.conf.node, "HTTP",
-		    look->agent->local.conf.http);
+	if (look->local->conf.http[0] != '\0')
+		ask_port(look, look->local->conf.node, "HTTP",
+		    look->local->conf.http);
 }
 
 /* ---- a look ---- */
@@ -554,22 +538,21 @@ ask_ports(struct look *look, bool often)
 static void
 fill_node(struct look *look)
 {
-	struct agent *agent = look->agent;
-	const struct state *state = &agent->local.state;
+	const struct state *state = &look->local->state;
 	const struct reign *reign = state_reign(state);
-	const struct member *self =
-	    state_member(state, local_self(&agent->local));
+	const struct member *self = state_member(state,
+	    local_self(look->local));
 	struct check_facts *facts = &look->facts;
 	struct report own;
 
-	snprintf(
-	    facts->node, sizeof(facts->node), "%s", agent->local.conf.node);
+	snprintf(facts->node, sizeof(facts->node), "%s",
+	    look->local->conf.node);
 	if (reign != NULL)
 		snprintf(facts->primary, sizeof(facts->primary), "%s",
 		    state_name(reign->primary_id, state));
-	facts->has_data = agent->local.conf.has_postgresql;
+	facts->has_data = look->local->conf.has_postgresql;
 	facts->is_primary = reign != NULL &&
-	    reign->primary_id == local_self(&agent->local);
+	    reign->primary_id == local_self(look->local);
 	facts->other_data_members = state_data_members(state);
 	if (self != NULL && self->has_data && facts->other_data_members > 0)
 		facts->other_data_members--;
@@ -578,33 +561,35 @@ fill_node(struct look *look)
 	    sizeof(facts->archive_command));
 	facts->now_s = clock_wall_us() / 1000000;
 	facts->server_expected = self == NULL || self->phase == MEMBER_READY;
-	facts->guarded = agent->server.guarded;
-	facts->pg_major = agent->server.pg.major;
-	memcpy(facts->owned_file, agent->server.pg.owned_file,
+	facts->guarded = look->server->guarded;
+	facts->pg_major = look->server->pg.major;
+	memcpy(facts->owned_file, look->server->pg.owned_file,
 	    sizeof(facts->owned_file));
-	memcpy(facts->config_file, agent->server.pg.config_file,
+	memcpy(facts->config_file, look->server->pg.config_file,
 	    sizeof(facts->config_file));
-	memcpy(facts->hba_file, agent->server.pg.hba_file,
+	memcpy(facts->hba_file, look->server->pg.hba_file,
 	    sizeof(facts->hba_file));
 	snprintf(facts->server_error, sizeof(facts->server_error),
-	    "it is %s", pg_state_name(guarded_state(&agent->server)));
+	    "it is %s", pg_state_name(guarded_state(look->server)));
 	memset(&own, 0, sizeof(own));
-	execute_fill_report(agent->server.execute, &own);
+	execute_fill_report(look->server->execute, &own);
 	memcpy(facts->hba_user_error, own.hba_error,
 	    sizeof(facts->hba_user_error));
 }
 
 static struct look *
-look_new(struct agent *agent, bool watch)
+look_new(struct checker *checker, bool watch)
 {
 	struct look *look = calloc(1, sizeof(*look));
 
 	if (look == NULL)
 		return NULL;
-	look->agent = agent;
+	look->checker = checker;
+	look->local = checker->local;
+	look->server = checker->server;
 	look->watch = watch;
 	look->pending = 1;		/* the timer's */
-	uv_timer_init(agent->local.loop, &look->timer);
+	uv_timer_init(checker->local->loop, &look->timer);
 	look->timer.data = look;
 	uv_timer_start(&look->timer, on_timer, CHECK_DEADLINE_MS, 0);
 	fill_node(look);
@@ -612,17 +597,16 @@ look_new(struct agent *agent, bool watch)
 }
 
 void
-check_node(struct agent *agent, bool often, check_done_fn *done, void *arg)
+check_node(struct checker *checker, bool often, check_done_fn *done, void *arg)
 {
 	static const struct check_facts nothing;
-	struct checker *checker = checker_of(agent);
 	struct asker *asker = calloc(1, sizeof(*asker));
 	struct look *look = NULL;
 	bool server;
 
-	if (checker != NULL && asker != NULL)
+	if (asker != NULL)
 		look = checker->look != NULL ? checker->look :
-		    look_new(agent, false);
+		    look_new(checker, false);
 	if (look == NULL) {
 		free(asker);
 		done(arg, &nothing);
@@ -635,8 +619,8 @@ check_node(struct agent *agent, bool often, check_done_fn *done, void *arg)
 	if (checker->look == look)
 		return;
 	checker->look = look;
-	server = look->facts.has_data && agent->server.probe != NULL &&
-	    guarded_is_running(&agent->server);
+	server = look->facts.has_data && checker->server->probe != NULL &&
+	    guarded_is_running(checker->server);
 	if (server)
 		ask_server(look, often);
 	start_workers(look, server, often);
@@ -646,15 +630,12 @@ check_node(struct agent *agent, bool often, check_done_fn *done, void *arg)
 /* ---- what others have met ---- */
 
 void
-check_note(struct agent *agent, enum check_id id, enum check_level level,
+check_note(struct checker *checker, enum check_id id, enum check_level level,
     const char *fix, const char *format, ...)
 {
-	struct checker *checker = checker_of(agent);
 	struct check_finding *note;
 	va_list ap;
 
-	if (checker == NULL)
-		return;
 	note = &checker->notes[id];
 	note->level = level;
 	snprintf(note->fix, sizeof(note->fix), "%s", fix);
@@ -665,96 +646,95 @@ check_note(struct agent *agent, enum check_id id, enum check_level level,
 
 /* What a client would meet, for status and check. */
 static void
-note_clients(struct agent *agent)
+note_clients(struct checker *checker)
 {
 	const char *error;
-	enum client_answer answer = probe_clients(agent->server.probe, &error);
+	enum client_answer answer = probe_clients(checker->server->probe,
+	    &error);
 	char restart[64 + NAME_MAX_LEN];
 
 	snprintf(restart, sizeof(restart), "failoverctl restart %s",
-	    agent->local.conf.node);
+	    checker->local->conf.node);
 	if (answer == CLIENTS_REFUSED)
-		check_note(agent, CHECK_CLIENTS, CHECK_FAIL, "Install here "
+		check_note(checker, CHECK_CLIENTS, CHECK_FAIL, "Install here "
 		    "what the primary has, or take the setting back.",
 		    "PostgreSQL lets no client in: %s", error);
 	else
-		check_note(agent, CHECK_CLIENTS, CHECK_NONE, "", "%s", "");
+		check_note(checker, CHECK_CLIENTS, CHECK_NONE, "", "%s", "");
 	if (answer == CLIENTS_NO_SOCKET)
-		check_note(agent, CHECK_SOCKET, CHECK_WARN, restart, "the "
+		check_note(checker, CHECK_SOCKET, CHECK_WARN, restart, "the "
 		    "socket of PostgreSQL in \"%s\" was removed: clients get "
 		    "in by TCP alone", error);
 	else
-		check_note(agent, CHECK_SOCKET, CHECK_NONE, "", "%s", "");
+		check_note(checker, CHECK_SOCKET, CHECK_NONE, "", "%s", "");
 }
 
 /* What the agent has met while it was at other work. */
 static void
-note_server(struct agent *agent)
+note_server(struct checker *checker)
 {
-	const char *error = agent->server.role_error;
+	const char *error = checker->server->role_error;
 
-	check_note(agent, CHECK_PASSWORD, error[0] != '\0' ? CHECK_FAIL :
+	check_note(checker, CHECK_PASSWORD, error[0] != '\0' ? CHECK_FAIL :
 	    CHECK_NONE, "", "%s", error);
-	if (guarded_is_running(&agent->server) && agent->server.was_answering)
-		note_clients(agent);
+	if (guarded_is_running(checker->server) &&
+	    checker->server->was_answering)
+		note_clients(checker);
 }
 
 void
-check_put_notes(struct agent *agent,
+check_put_notes(struct checker *checker,
     struct check_finding findings[CHECK_COUNT])
 {
 	unsigned id;
 
-	note_server(agent);
-	for (id = 0; id < CHECK_COUNT && agent->checker != NULL; id++)
-		if (agent->checker->notes[id].level > findings[id].level)
-			findings[id] = agent->checker->notes[id];
+	note_server(checker);
+	for (id = 0; id < CHECK_COUNT; id++)
+		if (checker->notes[id].level > findings[id].level)
+			findings[id] = checker->notes[id];
 }
 
 /* ---- the watch ---- */
 
 void
-check_turn(struct agent *agent)
+check_turn(struct checker *checker)
 {
-	struct checker *checker;
 	struct report report;
 	int64_t wait_ms;
 
-	check_watch_turn(agent);
-	if (agent->server.probe == NULL || local_self(&agent->local) == 0 ||
-	    !agent->server.was_answering)
+	check_watch_turn(checker);
+	if (checker->server->probe == NULL || local_self(checker->local) == 0 ||
+	    !checker->server->was_answering)
 		return;
-	checker = checker_of(agent);
-	if (checker == NULL || checker->watch != NULL)
+	if (checker->watch != NULL)
 		return;
 	wait_ms = checker->watched_well ? WATCH_MS : WATCH_SOON_MS;
 	memset(&report, 0, sizeof(report));
-	probe_fill_report(agent->server.probe, agent->local.now, &report);
+	probe_fill_report(checker->server->probe, checker->local->now, &report);
 	if (report.postmaster_start_us == checker->watched_start_us &&
 	    !monotime_is_never(checker->watched) &&
-	    monotime_diff_ms(agent->local.now, checker->watched) < wait_ms)
+	    monotime_diff_ms(checker->local->now, checker->watched) < wait_ms)
 		return;
-	checker->watch = look_new(agent, true);
+	checker->watch = look_new(checker, true);
 	if (checker->watch == NULL)
 		return;
-	checker->watched = agent->local.now;
+	checker->watched = checker->local->now;
 	checker->watched_start_us = report.postmaster_start_us;
 	ask_server(checker->watch, false);
 }
 
 void
-check_fill_report(const struct agent *agent, struct report *report)
+check_fill_report(const struct checker *checker, struct report *report)
 {
-	if (agent->checker != NULL && report->pg_state == PG_RUNNING)
-		report->dangers = agent->checker->dangers;
+	if (report->pg_state == PG_RUNNING)
+		report->dangers = checker->dangers;
 }
 
 const struct check_slot *
-check_slots(const struct agent *agent, unsigned *count)
+check_slots(const struct checker *checker, unsigned *count)
 {
-	const struct checker *checker = agent->checker;
-
-	*count = checker != NULL ? checker->slot_count : 0;
-	return checker != NULL && checker->watched_well &&
-	    guarded_state(&agent->server) == PG_RUNNING ? checker->slots : NULL;
+	*count = checker->slot_count;
+	return checker->watched_well &&
+	    guarded_state(checker->server) == PG_RUNNING ? checker->slots :
+	    NULL;
 }

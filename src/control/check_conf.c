@@ -11,14 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent.h"
+#include "checker.h"
 #include "execute.h"
 #include "log.h"
 #include "postgres_good.h"
 
 struct conf_run {
 	uv_work_t work;
-	struct agent *agent;
+	struct checker *checker;
 	struct postgres pg;
 	char *lines;			/* NULL: back to the user's files */
 	bool proven;
@@ -47,17 +47,18 @@ static void
 done(uv_work_t *work, int status)
 {
 	struct conf_run *r = work->data;
-	struct agent *agent = r->agent;
 
-	agent->conf_run = NULL;
+	r->checker->conf_run = NULL;
 	if (status != 0 || r->result < 0)
 		log_warning("check", "configuration: %s", r->errmsg);
 	else if (r->lines == NULL && r->result == 0) {
 		log_info("check", "\"%s\" is right again, and in force",
 		    r->pg.config_file);
-		check_note(agent, CHECK_CONF_ERROR, CHECK_NONE, "", "%s", "");
+		check_note(r->checker, CHECK_CONF_ERROR, CHECK_NONE, "", "%s",
+		    "");
 	} else if (r->lines == NULL)
-		check_note(agent, CHECK_CONF_ERROR, CHECK_WARN, "Correct it, "
+		check_note(r->checker, CHECK_CONF_ERROR, CHECK_WARN,
+		    "Correct it, "
 		    "and it is taken over by itself.", "PostgreSQL refused "
 		    "its configuration and was started with the one of "
 		    "before: %.180s", r->words);
@@ -66,28 +67,28 @@ done(uv_work_t *work, int status)
 }
 
 void
-check_conf_take(struct agent *agent, const struct check_facts *facts,
+check_conf_take(struct checker *checker, const struct check_facts *facts,
     const char *lines, int64_t asked_us)
 {
 	struct conf_run *r;
 
-	execute_conf_seen(agent->server.execute, facts->conf_blocked);
+	execute_conf_seen(checker->server->execute, facts->conf_blocked);
 	if (!facts->runs_with_kept)
-		check_note(agent, CHECK_CONF_ERROR, CHECK_NONE, "", "%s", "");
-	if (agent->conf_run != NULL || (!facts->runs_with_kept &&
+		check_note(checker, CHECK_CONF_ERROR, CHECK_NONE, "", "%s", "");
+	if (checker->conf_run != NULL || (!facts->runs_with_kept &&
 	    (facts->conf_error.count > 0 || lines == NULL)) ||
 	    (r = calloc(1, sizeof(*r))) == NULL)
 		return;
 	r->work.data = r;
-	r->agent = agent;
-	r->pg = agent->server.pg;
+	r->checker = checker;
+	r->pg = checker->server->pg;
 	r->proven = facts->pending.count == 0;
 	r->asked_us = asked_us;
 	if ((!facts->runs_with_kept && (r->lines = strdup(lines)) == NULL) ||
-	    uv_queue_work(agent->local.loop, &r->work, run, done) != 0) {
+	    uv_queue_work(checker->local->loop, &r->work, run, done) != 0) {
 		free(r->lines);
 		free(r);
 		return;
 	}
-	agent->conf_run = r;
+	checker->conf_run = r;
 }

@@ -24,11 +24,11 @@ local_done(void *arg, const struct check_facts *facts)
 	struct asked *asked = arg;
 	struct request *r = asked->request;
 
-	other_slots_follow(r->agent, facts, json_object_get(r->args,
+	other_slots_follow(r->server, facts, json_object_get(r->args,
 	    "orders"));
 	if (!request_release(r))
-		request_result(r, EXIT_DONE, "", NULL, check_answer(r->agent,
-		    facts, asked->received_us));
+		request_result(r, EXIT_DONE, "", NULL,
+		    check_answer(r->parts->checker, facts, asked->received_us));
 	free(asked);
 }
 
@@ -45,7 +45,8 @@ check_local(struct request *r)
 	asked->request = r;
 	asked->received_us = clock_wall_us();
 	r->pending++;
-	check_node(r->agent, request_flag_arg(r, "often"), local_done, asked);
+	check_node(r->parts->checker, request_flag_arg(r, "often"), local_done,
+	    asked);
 }
 
 /* ---- of every member ---- */
@@ -96,7 +97,7 @@ control_check(struct request *r)
 	    "node"));
 	char text[ERRMSG_MAX];
 
-	if (local_self(&r->agent->local) == 0) {
+	if (local_self(r->local) == 0) {
 		request_result(r, EXIT_CANNOT_TELL, "this node is not a "
 		    "member of a cluster yet", "Run failoverctl init on the "
 		    "first node, or failoverctl clone-standby on a member.",
@@ -107,7 +108,7 @@ control_check(struct request *r)
 		check_local(r);
 		return;
 	}
-	if (node != NULL && state_member_named(&r->agent->local.state, node) ==
+	if (node != NULL && state_member_named(&r->local->state, node) ==
 	    NULL) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    node);
@@ -116,5 +117,5 @@ control_check(struct request *r)
 		return;
 	}
 	r->pending++;
-	check_round(r->agent, false, round_done, r);
+	check_round(r->parts->checker, false, round_done, r);
 }

@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control_internal.h"
+#include "checker.h"
+#include "json_text.h"
 #include "other_slots.h"
 
 /* ---- of this node ---- */
@@ -70,17 +71,17 @@ unreached_json(const struct check_facts *facts)
 }
 
 json_t *
-check_answer(struct agent *agent, const struct check_facts *facts,
+check_answer(struct checker *checker, const struct check_facts *facts,
     int64_t received_us)
 {
 	struct check_finding findings[CHECK_COUNT];
 	struct report report;
 	json_t *data;
 
-	say_report(agent, &report);
+	checker->calls->report(checker->calls->arg, &report);
 	memset(findings, 0, sizeof(findings));
 	check_judge(facts, findings);
-	check_put_notes(agent, findings);
+	check_put_notes(checker, findings);
 	data = json_pack("{s:o,s:I,s:I,s:s,s:I,s:o,s:o}", "checks",
 	    findings_json(findings), "received_us", (json_int_t)received_us,
 	    "sent_us", (json_int_t)clock_wall_us(), "agent_version",
@@ -107,7 +108,7 @@ struct asked {
 };
 
 struct round {
-	struct agent *agent;
+	struct checker *checker;
 	check_round_fn *done;
 	void *arg;
 	unsigned count, waiting;
@@ -288,7 +289,7 @@ hear_slots(struct round *round)
 			primary = round->asked[i].slots;
 		else if (json_is_object(round->asked[i].slots))
 			json_object_update(left, round->asked[i].slots);
-	check_watch_slots(round->agent, primary, left);
+	check_watch_slots(round->checker, primary, left);
 	json_decref(left);
 }
 
@@ -306,7 +307,7 @@ round_end(struct round *round)
 		json_decref(round->asked[i].unreached);
 		json_decref(round->asked[i].slots);
 	}
-	check_watch_take(round->agent, nodes);
+	check_watch_take(round->checker, nodes);
 	round->done(round->arg, nodes);
 	free(round);
 }
@@ -329,26 +330,26 @@ self_done(void *arg, const struct check_facts *facts)
 {
 	struct asked *asked = arg;
 	json_t *line = json_pack("{s:o}", "data", check_answer(
-	    asked->round->agent, facts, asked->sent_us));
-	json_t *orders = check_watch_orders(asked->round->agent,
+	    asked->round->checker, facts, asked->sent_us));
+	json_t *orders = check_watch_orders(asked->round->checker,
 	    asked->member.is_primary);
 
-	other_slots_follow(asked->round->agent, facts, orders);
+	other_slots_follow(asked->round->checker->server, facts, orders);
 	json_decref(orders);
 	round_answered(asked, line);
 	json_decref(line);
 }
 
 static void
-fill_member(struct asked *asked, const struct agent *agent,
+fill_member(struct asked *asked, const struct local *local,
     const struct member *member)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
+	const struct reign *reign = state_reign(&local->state);
 	struct check_member *m = &asked->member;
 
 	memcpy(m->name, member->name, sizeof(m->name));
 	memcpy(m->pg_address, member->pg_address, sizeof(m->pg_address));
-	m->is_self = member->id == local_self(&agent->local);
+	m->is_self = member->id == local_self(local);
 	m->has_data = member->has_data;
 	m->is_primary = reign != NULL && reign->primary_id == member->id;
 	snprintf(m->our_version, sizeof(m->our_version), "%s",
@@ -356,10 +357,10 @@ fill_member(struct asked *asked, const struct agent *agent,
 }
 
 void
-check_round(struct agent *agent, bool often, check_round_fn *done,
+check_round(struct checker *checker, bool often, check_round_fn *done,
     void *arg)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &checker->local->state;
 	struct round *round = calloc(1, sizeof(*round));
 	struct asked *asked;
 	uint32_t i;
@@ -368,25 +369,26 @@ check_round(struct agent *agent, bool often, check_round_fn *done,
 		done(arg, NULL);
 		return;
 	}
-	round->agent = agent;
+	round->checker = checker;
 	round->done = done;
 	round->arg = arg;
 	/* An answer may come from within: the last one must find them all. */
 	round->starting = true;
 	round->count = round->waiting = state->member_count;
 	for (i = 0; i < round->count; i++)
-		fill_member(&round->asked[i], agent, &state->members[i]);
+		fill_member(&round->asked[i], checker->local,
+		    &state->members[i]);
 	for (i = 0; i < round->count; i++) {
 		asked = &round->asked[i];
 		asked->round = round;
 		asked->sent_us = clock_wall_us();
 		if (asked->member.is_self)
-			check_node(agent, often, self_done, asked);
+			check_node(checker, often, self_done, asked);
 		else
-			control_ask_node(agent->control, asked->member.name,
+			node_ask(checker->asker, asked->member.name,
 			    "check", json_pack("{s:b,s:b,s:o}", "local", 1,
 			    "often", (int)often, "orders",
-			    check_watch_orders(agent,
+			    check_watch_orders(checker,
 			    asked->member.is_primary)),
 			    round_answered, asked);
 	}

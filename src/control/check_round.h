@@ -20,25 +20,25 @@
  * out of memory.
  */
 typedef void check_round_fn(void *arg, json_t *nodes);
-void	check_round(struct agent *agent, bool often, check_round_fn *done,
+void	check_round(struct checker *checker, bool often, check_round_fn *done,
 	    void *arg);
 /* What this node answers when it is asked; the caller owns it. */
-json_t	*check_answer(struct agent *agent, const struct check_facts *facts,
+json_t	*check_answer(struct checker *checker, const struct check_facts *facts,
 	    int64_t received_us);
 /* How many of each level are in an array of findings, added to counts. */
 void	check_count(const json_t *checks, int counts[CHECK_FAIL + 1]);
 
 /* ---- check_watch.c: the coordinator's own rounds ---- */
 
-void	check_watch_turn(struct agent *agent);
+void	check_watch_turn(struct checker *checker);
 /* A round is over: until the next one, this is how the members are. */
-void	check_watch_take(struct agent *agent, const json_t *nodes);
+void	check_watch_take(struct checker *checker, const json_t *nodes);
 /* The same of the replication slots of others, see other_slots.h. */
-void	check_watch_slots(struct agent *agent, const json_t *primary,
+void	check_watch_slots(struct checker *checker, const json_t *primary,
 	    const json_t *left);
 /* What to tell a member of them, or null; the caller owns it. */
-json_t	*check_watch_orders(const struct agent *agent, bool primary);
+json_t	*check_watch_orders(const struct checker *checker, bool primary);
 /* The findings of that member, or NULL; for the coordinator alone. */
-const json_t *check_watch_of(const struct agent *agent, const char *node);
+const json_t *check_watch_of(const struct checker *checker, const char *node);
 
 #endif

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent.h"
+#include "checker.h"
 #include "log.h"
 #include "other_slots.h"
 
@@ -87,56 +87,55 @@ log_news(const json_t *before, const json_t *nodes)
 }
 
 void
-check_watch_take(struct agent *agent, const json_t *nodes)
+check_watch_take(struct checker *checker, const json_t *nodes)
 {
-	struct check_watch *watch = agent->check_watch;
+	struct check_watch *watch = checker->rounds;
 
-	if (watch == NULL || !raftio_may_decide(agent->local.raftio))
+	if (watch == NULL || !raftio_may_decide(checker->local->raftio))
 		return;
 	log_news(watch->nodes, nodes);
 	json_decref(watch->nodes);
 	watch->nodes = json_deep_copy(nodes);
-	watch->asked = agent->local.now;
+	watch->asked = checker->local->now;
 }
 
 void
-check_watch_slots(struct agent *agent, const json_t *primary,
+check_watch_slots(struct checker *checker, const json_t *primary,
     const json_t *left)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
+	const struct reign *reign = state_reign(&checker->local->state);
 
-	if (agent->check_watch != NULL && reign != NULL && reign->opened &&
-	    raftio_may_decide(agent->local.raftio))
-		other_slots_heard(&agent->check_watch->slots, reign->epoch,
+	if (checker->rounds != NULL && reign != NULL && reign->opened &&
+	    raftio_may_decide(checker->local->raftio))
+		other_slots_heard(&checker->rounds->slots, reign->epoch,
 		    primary, left, reign->record.begun_us > clock_wall_us() -
 		    FRESH_US);
 }
 
 json_t *
-check_watch_orders(const struct agent *agent, bool primary)
+check_watch_orders(const struct checker *checker, bool primary)
 {
-	return agent->check_watch != NULL &&
-		raftio_may_decide(agent->local.raftio) ?
-	    other_slots_orders(&agent->check_watch->slots, primary) :
-	    json_null();
+	return checker->rounds != NULL && raftio_may_decide(
+	    checker->local->raftio) ?
+	    other_slots_orders(&checker->rounds->slots, primary) : json_null();
 }
 
 static void
 round_done(void *arg, json_t *nodes)
 {
-	struct agent *agent = arg;
+	struct checker *checker = arg;
 
-	agent->check_watch->asking = false;
+	checker->rounds->asking = false;
 	json_decref(nodes);
 }
 
 void
-check_watch_turn(struct agent *agent)
+check_watch_turn(struct checker *checker)
 {
-	struct check_watch *watch = agent->check_watch;
+	struct check_watch *watch = checker->rounds;
 
-	if (local_self(&agent->local) == 0 ||
-	    !raftio_may_decide(agent->local.raftio)) {
+	if (local_self(checker->local) == 0 ||
+	    !raftio_may_decide(checker->local->raftio)) {
 		if (watch != NULL && watch->nodes != NULL) {
 			json_decref(watch->nodes);
 			watch->nodes = NULL;
@@ -144,19 +143,19 @@ check_watch_turn(struct agent *agent)
 		return;
 	}
 	if (watch == NULL)
-		watch = agent->check_watch = calloc(1, sizeof(*watch));
+		watch = checker->rounds = calloc(1, sizeof(*watch));
 	if (watch == NULL || watch->asking || (!monotime_is_never(
-	    watch->asked) && monotime_diff_ms(agent->local.now, watch->asked) <
-	    ROUND_MS))
+	    watch->asked) && monotime_diff_ms(checker->local->now,
+	    watch->asked) < ROUND_MS))
 		return;
 	watch->asking = true;
-	watch->asked = agent->local.now;
-	check_round(agent, true, round_done, agent);
+	watch->asked = checker->local->now;
+	check_round(checker, true, round_done, checker);
 }
 
 const json_t *
-check_watch_of(const struct agent *agent, const char *node)
+check_watch_of(const struct checker *checker, const char *node)
 {
-	return agent->check_watch != NULL ? checks_of(
-	    agent->check_watch->nodes, node) : NULL;
+	return checker->rounds != NULL ? checks_of(
+	    checker->rounds->nodes, node) : NULL;
 }

@@ -16,16 +16,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent.h"
 #include "control.h"
 #include "control_internal.h"
 #include "log.h"
+#include "wire.h"
 
 #define FORWARD_DEADLINE_MS	5000
 #define STILL_MS	1500	/* of silence to the node that asked */
 
 struct control {
-	struct agent *agent;
+	struct control_parts parts;
 	uv_pipe_t server;
 	char path[CONF_PATH_MAX + 32];
 	uint32_t next_id;
@@ -72,7 +72,7 @@ write_pipe(struct request *r, const char *text)
 
 /* As the frame of that kind; -1: it does not fit, or nobody is there. */
 static int
-send_text(struct agent *agent, const char *node, uint8_t type, uint32_t id,
+send_text(struct local *local, const char *node, uint8_t type, uint32_t id,
     bool last, const char *text)
 {
 	const struct wire_control control = { .id = id, .last = last,
@@ -88,8 +88,8 @@ send_text(struct agent *agent, const char *node, uint8_t type, uint32_t id,
 		wire_put_control(&buf, &control);
 	else
 		wire_put_control_reply(&buf, &control);
-	if (!buf.failed && agent->local.peers != NULL)
-		sent = peers_send(agent->local.peers, node, type, buf.data,
+	if (!buf.failed && local->peers != NULL)
+		sent = peers_send(local->peers, node, type, buf.data,
 		    buf.len);
 	free(memory);
 	return sent;
@@ -103,13 +103,26 @@ write_line(struct request *r, json_t *line, bool last)
 	json_decref(line);
 	if (text == NULL)
 		return;
-	r->said_at = r->agent->local.now;
+	r->said_at = r->local->now;
 	if (r->remote_node[0] != '\0')
-		(void)send_text(r->agent, r->remote_node,
+		(void)send_text(r->local, r->remote_node,
 		    FRAME_CONTROL_REPLY, r->remote_id, last, text);
 	else if (!r->closed)
 		write_pipe(r, text);
 	free(text);
+}
+
+static void
+request_link(struct request *r, struct control *control)
+{
+	r->control = control;
+	r->parts = &control->parts;
+	r->local = control->parts.local;
+	r->server = control->parts.server;
+	r->coordinator = control->parts.coordinator;
+	r->membership = control->parts.membership;
+	r->next = control->requests;
+	control->requests = r;
 }
 
 static void
@@ -223,7 +236,6 @@ request_release(struct request *r)
 static int
 send_request(struct request *r, const char *node)
 {
-	struct agent *agent = r->agent;
 	json_t *line;
 	char *text;
 	int sent = -1;
@@ -234,7 +246,7 @@ send_request(struct request *r, const char *node)
 	json_decref(line);
 	if (text != NULL) {
 		r->forward_id = ++r->control->next_id;
-		sent = send_text(agent, node, FRAME_CONTROL, r->forward_id,
+		sent = send_text(r->local, node, FRAME_CONTROL, r->forward_id,
 		    false, text);
 	}
 	free(text);
@@ -243,27 +255,26 @@ send_request(struct request *r, const char *node)
 		return -1;
 	}
 	snprintf(r->forwarded_to, sizeof(r->forwarded_to), "%s", node);
-	r->forwarded_at = agent->local.now;
+	r->forwarded_at = r->local->now;
 	return 0;
 }
 
 /* Nothing is heard of it for an election timeout: others may follow it soon. */
 static bool
-is_silent(const struct agent *agent)
+is_silent(const struct local *local)
 {
-	return monotime_before(raftio_raft(agent->local.raftio)->bound_until,
-	    agent->local.now);
+	return monotime_before(raftio_raft(local->raftio)->bound_until,
+	    local->now);
 }
 
 int
 request_forward(struct request *r)
 {
-	struct agent *agent = r->agent;
-	uint32_t coordinator = local_coordinator(&agent->local);
-	const char *node = local_member_name(&agent->local, coordinator);
+	uint32_t coordinator = local_coordinator(r->local);
+	const char *node = local_member_name(r->local, coordinator);
 
-	if (coordinator == 0 || coordinator == local_self(&agent->local) ||
-	    node == NULL || r->remote_node[0] != '\0' || is_silent(agent))
+	if (coordinator == 0 || coordinator == local_self(r->local) ||
+	    node == NULL || r->remote_node[0] != '\0' || is_silent(r->local))
 		return -1;
 	return send_request(r, node);
 }
@@ -323,7 +334,7 @@ take_reply(struct control *control, const char *node,
 	if (line == NULL)
 		return;
 	if (!reply->last) {	/* it is still at it */
-		r->forwarded_at = r->agent->local.now;
+		r->forwarded_at = r->local->now;
 		if (r->answer == NULL && json_is_string(json_object_get(line,
 		    "text")))
 			request_progress(r, json_string_value(json_object_get(
@@ -353,14 +364,11 @@ take_request(struct control *control, const char *node,
 		free(r);
 		return;
 	}
-	r->control = control;
-	r->agent = control->agent;
+	request_link(r, control);
 	r->remote_id = request->id;
-	r->said_at = r->agent->local.now;
+	r->said_at = r->local->now;
 	r->closed = true;
 	snprintf(r->remote_node, sizeof(r->remote_node), "%s", node);
-	r->next = control->requests;
-	control->requests = r;
 	control_dispatch(r, line);
 	json_decref(line);
 }
@@ -379,13 +387,10 @@ control_ask(struct control *control, const char *cmd, control_done_fn *done,
 		done(arg, EXIT_CANNOT_TELL, "out of memory");
 		return;
 	}
-	r->control = control;
-	r->agent = control->agent;
+	request_link(r, control);
 	r->closed = true;
 	r->done = done;
 	r->done_arg = arg;
-	r->next = control->requests;
-	control->requests = r;
 	control_dispatch(r, line);
 	json_decref(line);
 }
@@ -402,15 +407,12 @@ control_ask_node(struct control *control, const char *node, const char *cmd,
 		answer(arg, NULL);
 		return;
 	}
-	r->control = control;
-	r->agent = control->agent;
+	request_link(r, control);
 	r->args = args;
 	r->closed = true;
 	r->answer = answer;
 	r->answer_arg = arg;
 	snprintf(r->cmd, sizeof(r->cmd), "%s", cmd);
-	r->next = control->requests;
-	control->requests = r;
 	if (send_request(r, node) != 0)
 		give_answer(r, NULL);
 }
@@ -440,7 +442,7 @@ find_forwarded(struct control *control, const char *node)
 	for (r = control->requests; r != NULL; r = r->next)
 		if (r->forward_id != 0 && (node != NULL ?
 		    strcmp(r->forwarded_to, node) == 0 : monotime_diff_ms(
-		    control->agent->local.now, r->forwarded_at) >
+		    control->parts.local->now, r->forwarded_at) >
 		    FORWARD_DEADLINE_MS))
 			break;
 	return r;
@@ -462,7 +464,7 @@ static bool
 has_lost_coordinator(const struct request *r)
 {
 	return r->forward_id != 0 && r->answer == NULL && only_looks(r) &&
-	    is_silent(r->agent);
+	    is_silent(r->local);
 }
 
 void
@@ -475,8 +477,7 @@ control_turn(struct control *control)
 	for (r = control->requests; r != NULL; r = next) {
 		next = r->next;
 		if (!r->answered && r->remote_node[0] != '\0' &&
-		    monotime_diff_ms(r->agent->local.now, r->said_at) >
-			STILL_MS)
+		    monotime_diff_ms(r->local->now, r->said_at) > STILL_MS)
 			write_line(r, json_pack("{s:s,s:o}", "type",
 			    "progress", "text", control_text(
 			    r->last_progress)), false);
@@ -513,7 +514,7 @@ is_in_group(int fd, const struct ucred *peer, const char *name)
 }
 
 static bool
-is_permitted(struct agent *agent, uv_pipe_t *pipe)
+is_permitted(struct local *local, uv_pipe_t *pipe)
 {
 	struct ucred peer;
 	socklen_t len = sizeof(peer);
@@ -524,8 +525,8 @@ is_permitted(struct agent *agent, uv_pipe_t *pipe)
 		return false;
 	if (peer.uid == 0 || peer.uid == geteuid())
 		return true;
-	return agent->local.conf.control_group[0] != '\0' &&
-	    is_in_group(fd, &peer, agent->local.conf.control_group);
+	return local->conf.control_group[0] != '\0' &&
+	    is_in_group(fd, &peer, local->conf.control_group);
 }
 
 static void
@@ -586,7 +587,7 @@ on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buf)
 	if (end == NULL || r->dispatched)
 		return;
 	r->dispatched = true;
-	r->agent->local.now = monotime_now();
+	r->local->now = monotime_now();
 	take_line(r, r->input, (size_t)(end - r->input));
 }
 
@@ -601,17 +602,14 @@ on_connection(uv_stream_t *server, int status)
 	r = calloc(1, sizeof(*r));
 	if (r == NULL)
 		return;
-	r->control = control;
-	r->agent = control->agent;
-	uv_pipe_init(control->agent->local.loop, &r->pipe, 0);
+	request_link(r, control);
+	uv_pipe_init(r->local->loop, &r->pipe, 0);
 	r->pipe.data = r;
-	r->next = control->requests;
-	control->requests = r;
 	if (uv_accept(server, (uv_stream_t *)&r->pipe) != 0) {
 		uv_close((uv_handle_t *)&r->pipe, pipe_closed);
 		return;
 	}
-	if (!is_permitted(control->agent, &r->pipe)) {
+	if (!is_permitted(r->local, &r->pipe)) {
 		request_result(r, EXIT_NOT_PERMITTED, "only root, the agent's "
 		    "own user and control_group may use failoverctl here",
 		    NULL, NULL);
@@ -621,27 +619,26 @@ on_connection(uv_stream_t *server, int status)
 }
 
 struct control *
-control_start(struct agent *agent, char *errmsg)
+control_start(const struct control_parts *parts, char *errmsg)
 {
 	struct control *control = calloc(1, sizeof(*control));
 	int rc;
 
 	if (control == NULL)
 		return NULL;
-	control->agent = agent;
+	control->parts = *parts;
 	snprintf(control->path, sizeof(control->path), "%s/control.sock",
-	    agent->local.conf.run_dir);
+	    parts->local->conf.run_dir);
 	/* The lock of the state directory says that no other agent lives. */
 	unlink(control->path);
-	uv_pipe_init(agent->local.loop, &control->server, 0);
+	uv_pipe_init(parts->local->loop, &control->server, 0);
 	control->server.data = control;
 	rc = uv_pipe_bind(&control->server, control->path);
 	if (rc == 0)
 		rc = uv_listen((uv_stream_t *)&control->server, 16,
 		    on_connection);
-	if (rc == 0 &&
-	    chmod(control->path,
-		agent->local.conf.control_group[0] != '\0' ? 0666 : 0600) != 0)
+	if (rc == 0 && chmod(control->path,
+	    parts->local->conf.control_group[0] != '\0' ? 0666 : 0600) != 0)
 		rc = -1;
 	if (rc != 0) {
 		snprintf(errmsg, ERRMSG_MAX, "could not listen on \"%s\": %s",

@@ -28,21 +28,21 @@ data_key(const struct request *r)
 
 /* Why this member must not be taken for one that is gone; NULL = it may. */
 static const char *
-hindrance(const struct agent *agent, const struct member *member)
+hindrance(const struct coordinator *coordinator, const struct member *member)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
+	const struct reign *reign = state_reign(&coordinator->local->state);
 	enum liveness liveness;
 
 	if (reign != NULL && reign->primary_id == member->id)
 		return "is the primary";
 	/* A new coordinator has to wait for it first. */
-	liveness = liveness_of(&agent->local.state, &agent->coordinator.view,
-	    member->id, agent->local.now);
+	liveness = liveness_of(&coordinator->local->state, &coordinator->view,
+	    member->id, coordinator->local->now);
 	if (liveness != LIVENESS_SILENT &&
 	    (liveness != LIVENESS_UNKNOWN ||
 		monotime_diff_ms(
-		    agent->local.now, agent->coordinator.leader_since) <
-		    2 * agent->local.state.settings.detect_ms))
+		    coordinator->local->now, coordinator->leader_since) <
+		    2 * coordinator->local->state.settings.detect_ms))
 		return "is not known to be gone: its agent answers, or this "
 		    "coordinator has not waited long enough for it";
 	return NULL;
@@ -52,7 +52,7 @@ hindrance(const struct agent *agent, const struct member *member)
 static int
 check_newcomer(struct request *r, const char *name, bool witness)
 {
-	const struct member *known = state_member_named(&r->agent->local.state,
+	const struct member *known = state_member_named(&r->local->state,
 	    name);
 	const char *key = witness ? data_key(r) : NULL;
 	const char *hint = NULL;
@@ -67,9 +67,9 @@ check_newcomer(struct request *r, const char *name, bool witness)
 		    name, known->has_data ? "" : ", a witness");
 		hint = "If that node is gone for good, add --replace-node; "
 		    "else run failoverctl remove first.";
-	} else if (known != NULL && hindrance(r->agent, known) != NULL) {
+	} else if (known != NULL && hindrance(r->coordinator, known) != NULL) {
 		snprintf(text, sizeof(text), "%s %s", name,
-		    hindrance(r->agent, known));
+		    hindrance(r->coordinator, known));
 		hint = "--replace-node is for a node that is gone for good.";
 	} else if (key != NULL) {
 		snprintf(text, sizeof(text), "a witness runs no PostgreSQL "
@@ -92,27 +92,28 @@ check_newcomer(struct request *r, const char *name, bool witness)
  * peace: the one with the most WAL, the smallest id among equals; 0 = none.
  */
 static const struct member *
-close_standby(const struct agent *agent)
+close_standby(const struct coordinator *coordinator)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
+	const struct reign *reign = state_reign(&coordinator->local->state);
 	const struct hearing *primary = reign != NULL ?
-	    view_of(&agent->coordinator.view, reign->primary_id) :
+	    view_of(&coordinator->view, reign->primary_id) :
 	    NULL,
 			     *h;
 	const struct member *best = NULL;
 	lsn_t best_lsn = { 0 };
 	uint32_t i;
 
-	for (i = 0; i < agent->local.state.member_count && primary != NULL;
+	for (i = 0; i < coordinator->local->state.member_count &&
+	    primary != NULL;
 	     i++) {
-		const struct member *m = &agent->local.state.members[i];
+		const struct member *m = &coordinator->local->state.members[i];
 
-		h = view_of(&agent->coordinator.view, m->id);
+		h = view_of(&coordinator->view, m->id);
 		if (!m->has_data || m->phase != MEMBER_READY || m->leaving ||
 		    m->id == reign->primary_id || h == NULL ||
 		    !h->report.receiver_streaming || h->report.leaving ||
-		    liveness_of(&agent->local.state, &agent->coordinator.view,
-			m->id, agent->local.now) > LIVENESS_LATE ||
+		    liveness_of(&coordinator->local->state, &coordinator->view,
+			m->id, coordinator->local->now) > LIVENESS_LATE ||
 		    h->report.replay_lsn.value + CLOSE_BYTES <
 			primary->report.flush_lsn.value ||
 		    h->report.replay_lsn.value <= best_lsn.value)
@@ -129,7 +130,7 @@ choose_source(struct request *r, json_t *copy)
 {
 	const char *wanted = json_string_value(json_object_get(copy,
 	    "source"));
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	const struct member *source;
 	const char *via = json_string_value(json_object_get(copy, "via"));
 	bool via_ssh = via != NULL && strcmp(via, "ssh") == 0;
@@ -142,7 +143,7 @@ choose_source(struct request *r, json_t *copy)
 		    TUNNEL_PORTS));
 	if (wanted == NULL || strcmp(wanted, "auto") == 0) {
 		/* Through SSH it has to follow the primary, whoever that is. */
-		source = via_ssh ? NULL : close_standby(r->agent);
+		source = via_ssh ? NULL : close_standby(r->coordinator);
 		json_object_set_new(copy, "source", json_string(source !=
 		    NULL ? source->name : ""));
 		return 0;
@@ -190,10 +191,10 @@ may_compress(struct request *r, const json_t *copy)
 	char text[120];
 
 	if (how == NULL || strcmp(how, "none") == 0 ||
-	    r->agent->local.state.pg_major >= 15)
+	    r->local->state.pg_major >= 15)
 		return true;
 	snprintf(text, sizeof(text), "--compress needs PostgreSQL 15, and this "
-	    "cluster runs %u", r->agent->local.state.pg_major);
+	    "cluster runs %u", r->local->state.pg_major);
 	request_result(r, EXIT_REFUSED, text, "Leave it out; --via ssh does "
 	    "not compress either.", NULL);
 	return false;
@@ -240,7 +241,8 @@ make_args(struct request *r, bool witness)
 
 	if (copy == NULL)
 		return NULL;
-	return control_job_args(r, json_pack("{s:O,s:O,s:O,s:o,s:o,s:o,s:o,s:o}",
+	return control_job_args(r,
+	    json_pack("{s:O,s:O,s:O,s:o,s:o,s:o,s:o,s:o}",
 	    "host", json_object_get(r->args, "host"),
 	    "port", json_object_get(r->args, "port"),
 	    "user", json_object_get(r->args, "user"),
@@ -276,7 +278,7 @@ check_only(struct request *r, const struct job *job, clone_done_fn *done)
 {
 	r->pending++;
 	if (clone_worker_check(
-		&r->agent->membership.clones, job, say_finding, done, r) == 0)
+		&r->membership->clones, job, say_finding, done, r) == 0)
 		return;
 	(void)request_release(r);
 	request_result(r, EXIT_REFUSED, "another new node is being looked at "
@@ -292,8 +294,7 @@ check_only(struct request *r, const struct job *job, clone_done_fn *done)
 static void
 watch_gone(struct request *r)
 {
-	const struct agent *agent = r->agent;
-	const struct member *member = state_member_named(&agent->local.state,
+	const struct member *member = state_member_named(&r->local->state,
 	    request_text_arg(r, "name"));
 	char text[NAME_MAX_LEN + 80];
 
@@ -305,9 +306,9 @@ watch_gone(struct request *r)
 	snprintf(text, sizeof(text), "%s is leaving, to be replaced",
 	    member->name);
 	request_progress(r, text);
-	if (raftio_may_decide(agent->local.raftio) &&
-	    monotime_diff_ms(agent->local.now, r->waiting_since) <
-		GONE_MS + 3 * agent->local.state.settings.lease_ms)
+	if (raftio_may_decide(r->local->raftio) &&
+	    monotime_diff_ms(r->local->now, r->waiting_since) <
+		GONE_MS + 3 * r->local->state.settings.lease_ms)
 		return;
 	r->waiting = NULL;
 	request_result(r, EXIT_BEGUN_FAILED, text, "When failoverctl status "
@@ -326,7 +327,7 @@ gone_marked(void *arg, bool effect, const char *why)
 		return;
 	}
 	r->waiting = watch_gone;
-	r->waiting_since = r->agent->local.now;
+	r->waiting_since = r->local->now;
 }
 
 /* The host is fit: only now something is given up for it. */
@@ -334,7 +335,7 @@ static void
 replace_checked(void *arg, bool good, const char *text, const char *hint)
 {
 	struct request *r = arg;
-	const struct member *member = state_member_named(&r->agent->local.state,
+	const struct member *member = state_member_named(&r->local->state,
 	    request_text_arg(r, "name"));
 	struct command command;
 
@@ -351,7 +352,7 @@ replace_checked(void *arg, bool good, const char *text, const char *hint)
 	snprintf(command.why, sizeof(command.why), "%s is to be replaced, by "
 	    "order of the operator", member->name);
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, gone_marked, r);
+	raftio_propose(r->local->raftio, &command, gone_marked, r);
 }
 
 void
@@ -380,7 +381,7 @@ control_clone(struct request *r)
 	free(args);
 	if (request_flag_arg(r, "dry_run"))
 		check_only(r, &command.u.job, check_done);
-	else if (state_member_named(&r->agent->local.state, name) != NULL)
+	else if (state_member_named(&r->local->state, name) != NULL)
 		check_only(r, &command.u.job, replace_checked);
 	else
 		request_start_job(r, &command);
@@ -392,7 +393,7 @@ control_clone(struct request *r)
 static void
 watch_cancel(struct request *r)
 {
-	const struct job *job = state_job(&r->agent->local.state, r->job_id);
+	const struct job *job = state_job(&r->local->state, r->job_id);
 	char text[JOB_TEXT_MAX + 64];
 	size_t line;
 
@@ -416,7 +417,7 @@ control_await_cancel(struct request *r, uint32_t job_id)
 {
 	r->job_id = job_id;
 	r->waiting = watch_cancel;
-	r->waiting_since = r->agent->local.now;
+	r->waiting_since = r->local->now;
 }
 
 static void
@@ -469,7 +470,7 @@ end_job(struct request *r, const struct job *job)
 	snprintf(command.why, sizeof(command.why), "job %u is called off by "
 	    "the operator", job->id);
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, struck_off, r);
+	raftio_propose(r->local->raftio, &command, struck_off, r);
 }
 
 void
@@ -477,7 +478,7 @@ control_cancel(struct request *r)
 {
 	json_int_t id = json_integer_value(json_object_get(r->args, "job"));
 	const struct job *job = id > 0 && id <= UINT32_MAX ?
-	    state_job(&r->agent->local.state, (uint32_t)id) : NULL;
+	    state_job(&r->local->state, (uint32_t)id) : NULL;
 	struct command command;
 	char text[160] = "";
 
@@ -506,5 +507,5 @@ control_cancel(struct request *r)
 	    "off by the operator", job->id, job->name);
 	r->job_id = job->id;
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, called_off, r);
+	raftio_propose(r->local->raftio, &command, called_off, r);
 }

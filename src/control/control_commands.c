@@ -9,15 +9,17 @@
 #include <string.h>
 #include <time.h>
 
+#include "bootstrap_backup.h"
 #include "check.h"
 #include "control.h"
-#include "bootstrap_backup.h"
 #include "control_internal.h"
 #include "control_pending.h"
 #include "execute.h"
+#include "explain.h"
 #include "log.h"
 #include "origins.h"
 #include "provision.h"
+#include "status.h"
 
 #define INIT_DEADLINE_MS 60000
 #define PAUSE_MAX_S	(30 * 24 * 3600)
@@ -43,13 +45,12 @@ request_flag_arg(const struct request *r, const char *key)
 static void
 watch_job(struct request *r)
 {
-	const struct job *job = state_job(&r->agent->local.state, r->job_id);
+	const struct job *job = state_job(&r->local->state, r->job_id);
 	char text[JOB_TEXT_MAX + 1], *hint;
 	json_t *data;
 
 	if (job == NULL) {
-		if (monotime_diff_ms(r->agent->local.now, r->waiting_since) >
-		    5000)
+		if (monotime_diff_ms(r->local->now, r->waiting_since) > 5000)
 			request_result(r, EXIT_BEGUN_FAILED, "the job is not "
 			    "known here any more", "Run failoverctl jobs.",
 			    NULL);
@@ -76,14 +77,14 @@ request_watch_job(struct request *r, uint32_t job_id)
 {
 	r->job_id = job_id;
 	r->waiting = watch_job;
-	r->waiting_since = r->agent->local.now;
+	r->waiting_since = r->local->now;
 }
 
 /* Others may have begun since: a clone is known by its name. */
 static const struct job *
 job_of(const struct request *r)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	const char *name = request_text_arg(r, "name");
 	uint32_t i;
 
@@ -130,19 +131,18 @@ void
 request_start_job(struct request *r, const struct command *command)
 {
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, command, job_started, r);
+	raftio_propose(r->local->raftio, command, job_started, r);
 }
 
 /* ---- init ---- */
 
 json_t *
-control_authorized_keys(const struct agent *agent)
+control_authorized_keys(const struct local *local)
 {
 	char key[CONF_PATH_MAX + 64], line[2048], errmsg[ERRMSG_MAX];
 
-	conf_state_path(
-	    &agent->local.conf, key, sizeof(key), "secrets/ssh_key.pub");
-	if (provision_authorized_keys_line(key, agent->local.conf.cluster, line,
+	conf_state_path(&local->conf, key, sizeof(key), "secrets/ssh_key.pub");
+	if (provision_authorized_keys_line(key, local->conf.cluster, line,
 	    sizeof(line), errmsg) != 0) {
 		log_warning("init", "%s", errmsg);
 		return json_null();
@@ -156,21 +156,17 @@ watch_init(struct request *r)
 	struct report report;
 	char text[ERRMSG_MAX];
 
-	execute_fill_report(r->agent->server.execute, &report);
-	if (execute_order(r->agent->server.execute)->kind == ORDER_PRIMARY &&
+	execute_fill_report(r->server->execute, &report);
+	if (execute_order(r->server->execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE) {
 		r->waiting = NULL;
 		snprintf(text, sizeof(text), "the cluster is founded and its "
 		    "primary accepts writes");
-		if (!monotime_is_never(
-			r->agent->membership.bootstrap.adopt_stopped))
-			snprintf(text + strlen(text),
-			    sizeof(text) - strlen(text),
-			    "; service was interrupted for "
-			    "%.1f s",
-			    (double)monotime_diff_ms(r->agent->local.now,
-				r->agent->membership.bootstrap.adopt_stopped) /
-				1000);
+		if (!monotime_is_never(r->membership->bootstrap.adopt_stopped))
+			snprintf(text + strlen(text), sizeof(text) -
+			    strlen(text), "; service was interrupted for "
+			    "%.1f s", (double)monotime_diff_ms(r->local->now,
+			    r->membership->bootstrap.adopt_stopped) / 1000);
 		if (request_text_arg(r, "from_backup")[0] != '\0')
 			snprintf(text + strlen(text), sizeof(text) -
 			    strlen(text), "; its system identifier is that of "
@@ -178,11 +174,11 @@ watch_init(struct request *r)
 			    "lives on, let the two never archive to the same "
 			    "place, nor a standby of one follow the other");
 		request_result(r, EXIT_DONE, text, NULL, json_pack("{s:o}",
-		    "authorized_keys", control_authorized_keys(r->agent)));
+		    "authorized_keys", control_authorized_keys(r->local)));
 		return;
 	}
 	request_progress(r, report.message);
-	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) >
+	if (monotime_diff_ms(r->local->now, r->waiting_since) >
 	    INIT_DEADLINE_MS) {
 		r->waiting = NULL;
 		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
@@ -204,7 +200,7 @@ founded(void *arg, int exit_status, const char *text, const char *hint)
 		return;
 	}
 	r->waiting = watch_init;
-	r->waiting_since = r->agent->local.now;
+	r->waiting_since = r->local->now;
 }
 
 static int
@@ -235,9 +231,9 @@ cmd_init(struct request *r)
 	struct settings settings;
 	char errmsg[ERRMSG_MAX];
 
-	if (local_self(&r->agent->local) != 0) {
+	if (local_self(r->local) != 0) {
 		snprintf(errmsg, sizeof(errmsg), "this node is a member of "
-		    "cluster \"%s\" already", r->agent->local.conf.cluster);
+		    "cluster \"%s\" already", r->local->conf.cluster);
 		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
 		return;
 	}
@@ -253,10 +249,9 @@ cmd_init(struct request *r)
 		return;
 	}
 	r->pending++;
-	found_cluster(&r->agent->membership.bootstrap, &settings,
-	    request_flag_arg(r, "adopt"), until,
-	    request_flag_arg(r, "external_ca"), request_flag_arg(r, "dry_run"),
-	    founded, r);
+	found_cluster(&r->membership->bootstrap, &settings, request_flag_arg(r,
+	    "adopt"), until, request_flag_arg(r, "external_ca"),
+	    request_flag_arg(r, "dry_run"), founded, r);
 }
 
 /* ---- looking ---- */
@@ -265,22 +260,17 @@ cmd_init(struct request *r)
 static void
 cmd_lease(struct request *r)
 {
-	const struct agent *agent = r->agent;
-
-	if (!fence_is_fresh(&agent->lease)) {
-		request_result(r, EXIT_REFUSED,
-		    execute_list_is_lost(agent->server.execute) ?
-			"synchronous_standby_names of this "
-			"node is not that of failoverd" :
-			agent->server.armed ?
-			"no majority has renewed the lease of this node lately" :
-			"this node is not the primary",
-		    NULL, NULL);
+	if (!fence_is_fresh(r->server->lease)) {
+		request_result(r, EXIT_REFUSED, execute_list_is_lost(
+		    r->server->execute) ? "synchronous_standby_names of this "
+		    "node is not that of failoverd" : r->server->armed ?
+		    "no majority has renewed the lease of this node lately" :
+		    "this node is not the primary", NULL, NULL);
 		return;
 	}
 	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:I,s:I}",
-	    "epoch", (json_int_t)agent->lease.holder.epoch, "left_ms",
-	    (json_int_t)monotime_diff_ms(agent->lease.holder.deadline,
+	    "epoch", (json_int_t)r->server->lease->holder.epoch, "left_ms",
+	    (json_int_t)monotime_diff_ms(r->server->lease->holder.deadline,
 	    monotime_now())));
 }
 
@@ -288,7 +278,7 @@ static void
 cmd_status(struct request *r)
 {
 	int exit_status = EXIT_CANNOT_TELL;
-	json_t *data = status_json(r->agent, &exit_status);
+	json_t *data = status_json(r->parts, &exit_status);
 	char text[NAME_MAX_LEN + 80];
 
 	if (data == NULL)
@@ -298,12 +288,12 @@ cmd_status(struct request *r)
 		    NULL);
 	else if (json_is_true(json_object_get(data, "stale"))) {
 		snprintf(text, sizeof(text), "no coordinator answers; this "
-		    "is what %s itself knows.", r->agent->local.conf.node);
+		    "is what %s itself knows.", r->local->conf.node);
 		request_result(r, exit_status, text, NULL, data);
 	} else {
 		if (request_flag_arg(r, "verbose"))
 			json_object_set_new(data, "next",
-			    explain_next(r->agent, false));
+			    explain_next(r->coordinator, false));
 		request_result(r, exit_status, json_string_value(
 		    json_object_get(data, "health")), NULL, data);
 	}
@@ -313,7 +303,7 @@ static void
 cmd_explain(struct request *r)
 {
 	const char *node = request_text_arg(r, "node");
-	const struct member *member = state_member_named(&r->agent->local.state,
+	const struct member *member = state_member_named(&r->local->state,
 	    node);
 	char text[ERRMSG_MAX] = "";
 	json_t *data, *next;
@@ -325,20 +315,19 @@ cmd_explain(struct request *r)
 		    "Run failoverctl status to see the names.", NULL);
 		return;
 	}
-	data = explain_json(r->agent, member != NULL ? member->id : 0);
+	data = explain_json(r->coordinator, member != NULL ? member->id : 0);
 	if (data == NULL)
 		request_result(r, EXIT_CANNOT_TELL,
 		    "this node is not a member of a cluster yet", NULL, NULL);
 	else {
 		/* The answer first, then the reasons. */
-		if (member == NULL && state_phase(&r->agent->local.state) ==
+		if (member == NULL && state_phase(&r->local->state) ==
 		    REIGN_OPEN) {
-			next = explain_next(r->agent, true);
+			next = explain_next(r->coordinator, true);
 			snprintf(text, sizeof(text), "If %s died now: %s.",
-			    state_name(
-				state_reign(&r->agent->local.state)->primary_id,
-				&r->agent->local.state),
-			    json_string_value(json_object_get(next, "text")));
+			    state_name(state_reign(&r->local->state)->
+			    primary_id, &r->local->state), json_string_value(
+			    json_object_get(next, "text")));
 			json_decref(next);
 		}
 		request_result(r, EXIT_DONE, text, NULL, data);
@@ -348,7 +337,7 @@ cmd_explain(struct request *r)
 static void
 cmd_events(struct request *r)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	json_int_t after = json_integer_value(json_object_get(r->args,
 	    "after"));
 	json_t *events = json_array();
@@ -393,7 +382,7 @@ job_step_name(unsigned step)
 static void
 cmd_jobs(struct request *r)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	json_t *jobs = json_array();
 	uint32_t i;
 
@@ -440,7 +429,7 @@ static void
 pause_changed(void *arg, bool effect, const char *why)
 {
 	struct request *r = arg;
-	int64_t until_us = r->agent->local.state.paused_until_us;
+	int64_t until_us = r->local->state.paused_until_us;
 	char until[64], text[128];
 
 	if (request_release(r))
@@ -468,27 +457,25 @@ pause_changed(void *arg, bool effect, const char *why)
 static void
 watch_removal(struct request *r)
 {
-	const struct agent *agent = r->agent;
-	const struct member *member =
-	    state_member(&agent->local.state, r->job_id);
+	const struct member *member = state_member(&r->local->state, r->job_id);
 	const char *stage;
 	char text[ERRMSG_MAX];
 
-	if (member == NULL || agent->local.removed) {
+	if (member == NULL || r->local->removed) {
 		r->waiting = NULL;
 		request_result(r, EXIT_DONE, "removed; its data are kept",
 		    NULL, NULL);
 		return;
 	}
 	stage = member->voter ? "it has a vote still, which is taken when "
-	    "enough of the others answer" : state_counts_on(&agent->local.state,
+	    "enough of the others answer" : state_counts_on(&r->local->state,
 	    member->id, member->incarnation) ? "what it has acknowledged is "
 	    "counted on still" : "it is taken out now";
 	snprintf(text, sizeof(text), "%s is leaving: %s", member->name,
 	    stage);
 	request_progress(r, text);
-	if (monotime_diff_ms(agent->local.now, r->waiting_since) <
-	    REMOVAL_GRACE_MS + 3 * agent->local.state.settings.lease_ms)
+	if (monotime_diff_ms(r->local->now, r->waiting_since) <
+	    REMOVAL_GRACE_MS + 3 * r->local->state.settings.lease_ms)
 		return;
 	r->waiting = NULL;
 	request_result(r, EXIT_BEGUN_FAILED, text, "It goes as soon as that "
@@ -500,7 +487,7 @@ await_removal(struct request *r, uint32_t member_id)
 {
 	r->job_id = member_id;
 	r->waiting = watch_removal;
-	r->waiting_since = r->agent->local.now;
+	r->waiting_since = r->local->now;
 }
 
 static void
@@ -524,7 +511,7 @@ removal_begun(void *arg, bool effect, const char *why)
 static void
 cmd_remove(struct request *r)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	const struct reign *reign = state_reign(state);
 	const struct member *member = state_member_named(state,
 	    request_text_arg(r, "node"));
@@ -551,7 +538,7 @@ cmd_remove(struct request *r)
 	    "order of the operator", member->name);
 	r->job_id = member->id;
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, removal_begun, r);
+	raftio_propose(r->local->raftio, &command, removal_begun, r);
 }
 
 static void
@@ -563,7 +550,7 @@ set_pause(struct request *r, int64_t until_us, const char *why)
 	command.u.paused_until_us = until_us;
 	snprintf(command.why, sizeof(command.why), "%s", why);
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, pause_changed, r);
+	raftio_propose(r->local->raftio, &command, pause_changed, r);
 }
 
 static void
@@ -662,13 +649,13 @@ control_without_coordinator(struct request *r)
 	/* Looking is still possible, and says that it is stale. */
 	if (strcmp(r->cmd, "status") == 0 && r->remote_node[0] == '\0')
 		cmd_status(r);
-	else if (local_self(&r->agent->local) == 0)
+	else if (local_self(r->local) == 0)
 		request_result(r, EXIT_CANNOT_TELL, "this node is not a "
 		    "member of a cluster yet", "Run failoverctl init on the "
 		    "first node, or failoverctl clone-standby on a member.",
 		    NULL);
-	else if (r->agent->local.removed || state_member(&r->agent->local.state,
-	    local_self(&r->agent->local)) == NULL)
+	else if (r->local->removed || state_member(&r->local->state,
+	    local_self(r->local)) == NULL)
 		request_result(r, EXIT_CANNOT_TELL, "this node was removed "
 		    "from the cluster, its data are kept", "Ask a node that "
 		    "is a member, with -S SOCKET or on its host.", NULL);
@@ -697,18 +684,18 @@ find_command(const char *cmd)
 
 /* Just elected, it has yet to get the first report of somebody who is there. */
 static bool
-awaits_reports(const struct agent *agent)
+awaits_reports(const struct coordinator *coordinator)
 {
+	const struct local *local = coordinator->local;
 	unsigned i;
 
-	if (monotime_diff_ms(
-		agent->local.now, agent->coordinator.leader_since) >=
-	    agent->local.state.settings.election_ms / 2)
+	if (monotime_diff_ms(local->now, coordinator->leader_since) >=
+	    local->state.settings.election_ms / 2)
 		return false;
-	for (i = 0; i < agent->local.link_count; i++)
-		if (agent->local.links[i].member_id != 0 &&
-		    view_of(&agent->coordinator.view,
-			agent->local.links[i].member_id) == NULL)
+	for (i = 0; i < local->link_count; i++)
+		if (local->links[i].member_id != 0 &&
+		    view_of(&coordinator->view,
+		    local->links[i].member_id) == NULL)
 			return true;
 	return false;
 }
@@ -717,10 +704,10 @@ static void
 run_at_coordinator(struct request *r)
 {
 	r->waiting = NULL;
-	if (!raftio_may_decide(r->agent->local.raftio)) {
+	if (!raftio_may_decide(r->local->raftio)) {
 		if (request_forward(r) != 0)
 			control_await_coordinator(r);
-	} else if (awaits_reports(r->agent)) {
+	} else if (awaits_reports(r->coordinator)) {
 		r->waiting = run_at_coordinator;
 	} else {
 		commands[find_command(r->cmd)].run(r);
@@ -731,8 +718,8 @@ run_at_coordinator(struct request *r)
 static bool
 was_asked(const struct request *r)
 {
-	const char *node = local_member_name(&r->agent->local,
-	    local_coordinator(&r->agent->local));
+	const char *node = local_member_name(r->local,
+	    local_coordinator(r->local));
 
 	return node != NULL && strcmp(node, r->forwarded_to) == 0;
 }
@@ -744,13 +731,12 @@ was_asked(const struct request *r)
 static void
 watch_coordinator(struct request *r)
 {
-	struct agent *agent = r->agent;
-	bool late = monotime_diff_ms(agent->local.now, r->waiting_since) >=
+	bool late = monotime_diff_ms(r->local->now, r->waiting_since) >=
 	    (strcmp(r->cmd, "status") == 0 ? 1 : 2) *
-	    agent->local.state.settings.election_ms;
+	    r->local->state.settings.election_ms;
 
 	r->waiting = NULL;
-	if (raftio_may_decide(agent->local.raftio))
+	if (raftio_may_decide(r->local->raftio))
 		run_at_coordinator(r);
 	else if ((!late || !was_asked(r)) && request_forward(r) == 0)
 		return;
@@ -762,10 +748,10 @@ watch_coordinator(struct request *r)
 
 /* Can one be elected, by those that this node is connected to? */
 static bool
-has_majority(const struct agent *agent)
+has_majority(const struct local *local)
 {
-	return status_linked_voters(agent) >= (int)quorum_majority(
-	    raft_voters(&raftio_raft(agent->local.raftio)->config));
+	return status_linked_voters(local) >= (int)quorum_majority(
+	    raft_voters(&raftio_raft(local->raftio)->config));
 }
 
 /*
@@ -775,13 +761,13 @@ has_majority(const struct agent *agent)
 void
 control_await_coordinator(struct request *r)
 {
-	if (r->remote_node[0] != '\0' || local_self(&r->agent->local) == 0 ||
-	    (strcmp(r->cmd, "status") == 0 && !has_majority(r->agent))) {
+	if (r->remote_node[0] != '\0' || local_self(r->local) == 0 ||
+	    (strcmp(r->cmd, "status") == 0 && !has_majority(r->local))) {
 		control_without_coordinator(r);
 		return;
 	}
 	if (monotime_is_never(r->waiting_since))
-		r->waiting_since = r->agent->local.now;
+		r->waiting_since = r->local->now;
 	r->waiting = watch_coordinator;
 }
 
@@ -857,7 +843,7 @@ control_dispatch(struct request *r, json_t *line)
 	}
 	/* Whoever is no member yet may ask to be one, and nothing else. */
 	if (strcmp(cmd, "join") != 0 && r->remote_node[0] != '\0' &&
-	    guests_find(&r->agent->membership.guests, r->remote_node) != NULL) {
+	    guests_find(&r->membership->guests, r->remote_node) != NULL) {
 		request_result(r, EXIT_NOT_PERMITTED, "a token is good for "
 		    "joining alone", NULL, NULL);
 		return;

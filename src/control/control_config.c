@@ -18,7 +18,7 @@ static void	change_next(struct request *r);
 void
 control_config_show(struct request *r)
 {
-	const struct settings *settings = &r->agent->local.state.settings;
+	const struct settings *settings = &r->local->state.settings;
 	char value[SETTING_TEXT_MAX], def[SETTING_TEXT_MAX];
 	char min[SETTING_TEXT_MAX], max[SETTING_TEXT_MAX];
 	json_t *list = json_array();
@@ -27,7 +27,7 @@ control_config_show(struct request *r)
 	unsigned i;
 	bool word;
 
-	if (state_reign(&r->agent->local.state) == NULL) {
+	if (state_reign(&r->local->state) == NULL) {
 		json_decref(list);
 		control_without_coordinator(r);
 		return;
@@ -94,7 +94,7 @@ read_wanted(const struct request *r, struct settings *wanted, char *errmsg)
 	const char *name;
 	size_t i;
 
-	*wanted = r->agent->local.state.settings;
+	*wanted = r->local->state.settings;
 	/* A name for several, which those given beside it overrule. */
 	value = json_object_get(set, "profile");
 	if (value != NULL && settings_set_profile(wanted,
@@ -161,7 +161,7 @@ changed(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	/* Another one has the office now: the rest is for it. */
-	if (!effect && !raftio_may_decide(r->agent->local.raftio)) {
+	if (!effect && !raftio_may_decide(r->local->raftio)) {
 		control_await_coordinator(r);
 		return;
 	}
@@ -271,17 +271,17 @@ archive_checked(void *arg, json_t *nodes)
 static void
 await_archive(struct request *r)
 {
-	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) < APPLY_MS)
+	if (monotime_diff_ms(r->local->now, r->waiting_since) < APPLY_MS)
 		return;
 	r->waiting = NULL;
 	r->pending++;
-	check_round(r->agent, true, archive_checked, r);
+	check_round(r->parts->checker, true, archive_checked, r);
 }
 
 static bool
 sets_archive(const struct request *r)
 {
-	return r->agent->local.state.settings.archive_command[0] != '\0' &&
+	return r->local->state.settings.archive_command[0] != '\0' &&
 	    json_object_get(json_object_get(r->args, "set"),
 	    "archive_command") != NULL;
 }
@@ -301,10 +301,10 @@ change_next(struct request *r)
 		    "for the settings and their bounds.", NULL);
 		return;
 	}
-	step = next_change(&r->agent->local.state.settings, &wanted, &command);
+	step = next_change(&r->local->state.settings, &wanted, &command);
 	if (step == 0 && r->committed > 0 && sets_archive(r)) {
 		r->waiting = await_archive;
-		r->waiting_since = r->agent->local.now;
+		r->waiting_since = r->local->now;
 		return;
 	}
 	if (step <= 0) {
@@ -315,7 +315,7 @@ change_next(struct request *r)
 		return;
 	}
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, changed, r);
+	raftio_propose(r->local->raftio, &command, changed, r);
 }
 
 void
@@ -331,7 +331,7 @@ control_config_set(struct request *r)
 	}
 	if (json_is_true(json_object_get(r->args, "dry_run"))) {
 		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}",
-		    "changes", changes_json(&r->agent->local.state.settings,
+		    "changes", changes_json(&r->local->state.settings,
 		    &wanted)));
 		return;
 	}

@@ -160,14 +160,14 @@ give_back_done(uv_work_t *req, int status)
 {
 	struct giving *g = req->data;
 	struct request *r = g->request;
-	struct agent *agent = r->agent;
 	char hint[ERRMSG_MAX * 2], text[ERRMSG_MAX];
 
 	if (status != 0)
 		g->result = -1;
-	agent->local.now = monotime_now();
+	r->local->now = monotime_now();
 	if (g->result == 0)
-		agent->stop_at = monotime_add_ms(agent->local.now, GOODBYE_MS);
+		r->parts->calls->stop_at(r->parts->calls->arg,
+		    monotime_add_ms(r->local->now, GOODBYE_MS));
 	if (!request_release(r)) {
 		describe_start(g, hint, sizeof(hint));
 		if (g->changes[0] != '\0')
@@ -199,10 +199,10 @@ give_back(struct request *r)
 	}
 	g->req.data = g;
 	g->request = r;
-	g->pg = r->agent->server.pg;
-	g->conf = r->agent->local.conf;
+	g->pg = r->server->pg;
+	g->conf = r->local->conf;
 	r->pending++;
-	if (uv_queue_work(r->agent->local.loop, &g->req, give_back_run,
+	if (uv_queue_work(r->local->loop, &g->req, give_back_run,
 	    give_back_done) != 0)
 		give_back_done(&g->req, -1);
 }
@@ -211,17 +211,17 @@ static void
 watch_stop(struct request *r)
 {
 	/* From then on nobody would drop what holds back WAL for ever. */
-	if (execute_slots_pending(r->agent->server.execute) && monotime_diff_ms(
-	    r->agent->local.now, r->waiting_since) <= SLOTS_LIMIT_MS)
+	if (execute_slots_pending(r->server->execute) && monotime_diff_ms(
+	    r->local->now, r->waiting_since) <= SLOTS_LIMIT_MS)
 		return;
-	if (execute_shut_down(r->agent->server.execute)) {
+	if (execute_shut_down(r->server->execute)) {
 		r->waiting = NULL;
 		log_info("stop", "PostgreSQL is stopped, to be detached");
 		give_back(r);
 		return;
 	}
 	request_progress(r, "stopping PostgreSQL");
-	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) <=
+	if (monotime_diff_ms(r->local->now, r->waiting_since) <=
 	    STOP_LIMIT_MS)
 		return;
 	r->waiting = NULL;
@@ -232,13 +232,12 @@ watch_stop(struct request *r)
 void
 control_detach(struct request *r)
 {
-	struct agent *agent = r->agent;
-	const struct state *state = &agent->local.state;
-	bool member = !agent->local.removed && state_member(state,
-	    local_self(&agent->local)) != NULL;
+	const struct state *state = &r->local->state;
+	bool member = !r->local->removed && state_member(state,
+	    local_self(r->local)) != NULL;
 	char text[NAME_MAX_LEN + 80], hint[NAME_MAX_LEN + 80];
 
-	if (!agent->local.conf.has_postgresql) {
+	if (!r->local->conf.has_postgresql) {
 		request_result(r, EXIT_REFUSED, "a witness has no PostgreSQL "
 		    "that could go on", "Run failoverctl remove, then stop "
 		    "its agent.", NULL);
@@ -246,11 +245,11 @@ control_detach(struct request *r)
 	}
 	if (member && state->member_count > 1) {
 		snprintf(text, sizeof(text), "%s is one of %u members, and "
-		    "the others count on it", agent->local.conf.node,
+		    "the others count on it", r->local->conf.node,
 		    state->member_count);
 		snprintf(hint, sizeof(hint), "Run failoverctl remove %s "
 		    "first; the last one can be detached as it is.",
-		    agent->local.conf.node);
+		    r->local->conf.node);
 		request_result(r, EXIT_REFUSED, text, hint, NULL);
 		return;
 	}
@@ -261,5 +260,5 @@ control_detach(struct request *r)
 		return;
 	}
 	r->waiting = watch_stop;
-	r->waiting_since = agent->local.now;
+	r->waiting_since = r->local->now;
 }

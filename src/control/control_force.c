@@ -10,11 +10,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent.h"
 #include "control.h"
 #include "control_internal.h"
 #include "execute.h"
 #include "log.h"
+#include "status.h"
 
 #define FORCE_DEADLINE_MS	120000
 
@@ -26,30 +26,30 @@ struct loss {
 };
 
 static bool
-has_link(const struct agent *agent, const char *node)
+has_link(const struct local *local, const char *node)
 {
 	unsigned i;
 
-	for (i = 0; i < agent->local.link_count; i++)
-		if (strcmp(agent->local.links[i].node, node) == 0)
+	for (i = 0; i < local->link_count; i++)
+		if (strcmp(local->links[i].node, node) == 0)
 			return true;
 	return false;
 }
 
 static void
-tell_gone(const struct agent *agent, struct loss *loss)
+tell_gone(const struct local *local, struct loss *loss)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &local->state;
 	size_t len = 0;
 	uint32_t i;
 
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
-		if (member->id == local_self(&agent->local))
+		if (member->id == local_self(local))
 			continue;
 		trace_add(&loss->trace, "assumed dead for ever: %s (%s)%s",
-		    member->name, member->address, has_link(agent,
+		    member->name, member->address, has_link(local,
 		    member->name) ? "; it answers now, and will have to be "
 		    "cloned again" : "");
 		if (len < sizeof(loss->gone))
@@ -61,15 +61,15 @@ tell_gone(const struct agent *agent, struct loss *loss)
 
 /* Where this node stands, against what it heard of the primary last. */
 static void
-tell_position(struct agent *agent, struct loss *loss)
+tell_position(struct request *r, struct loss *loss)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &r->local->state;
 	const struct reign *reign = state_reign(state);
-	struct position heard = agent->lease.voter.heard_position, own;
+	struct position heard = r->server->lease->voter.heard_position, own;
 	char here[LSN_TEXT_MAX], there[LSN_TEXT_MAX];
 	struct report report;
 
-	say_report(agent, &report);
+	r->parts->calls->report(r->parts->calls->arg, &report);
 	own = report.position;
 	if (!report.has_position) {
 		own.epoch = state_epoch_of_timeline(state, report.timeline);
@@ -78,13 +78,13 @@ tell_position(struct agent *agent, struct loss *loss)
 		    report.shutdown_lsn));
 	}
 	trace_add(&loss->trace, "%s stands at epoch %llu, %s; the newest "
-	    "epoch it knows is %llu, of %s", agent->local.conf.node,
+	    "epoch it knows is %llu, of %s", r->local->conf.node,
 	    (unsigned long long)own.epoch, lsn_is_known(own.lsn) ?
 	    lsn_format(own.lsn, here) : "an unknown place",
 	    (unsigned long long)reign->epoch,
 	    state_name(reign->primary_id, state));
 	snprintf(loss->risk, sizeof(loss->risk), "WAL of unknown length");
-	if (reign->primary_id == local_self(&agent->local) &&
+	if (reign->primary_id == local_self(r->local) &&
 	    state_phase(state) == REIGN_OPEN)
 		snprintf(loss->risk, sizeof(loss->risk), "no WAL of its own");
 	else if (heard.epoch == own.epoch && heard.epoch == reign->epoch &&
@@ -110,11 +110,11 @@ refuse(struct request *r, const char *text, const char *hint)
 
 /* Data that could be started, as far as is known. */
 static bool
-has_copy(struct agent *agent)
+has_copy(struct request *r)
 {
 	struct report report;
 
-	say_report(agent, &report);
+	r->parts->calls->report(r->parts->calls->arg, &report);
 	return report.more.copy != COPY_BROKEN;
 }
 
@@ -122,17 +122,15 @@ has_copy(struct agent *agent)
 static int
 check_survivor(struct request *r)
 {
-	struct agent *agent = r->agent;
-	const struct member *self = state_member(&agent->local.state,
-	    local_self(&agent->local));
-	uint32_t voters =
-	    raft_voters(&raftio_raft(agent->local.raftio)->config);
-	int linked = status_linked_voters(agent);
+	const struct member *self = state_member(&r->local->state,
+	    local_self(r->local));
+	uint32_t voters = raft_voters(&raftio_raft(r->local->raftio)->config);
+	int linked = status_linked_voters(r->local);
 	char text[ERRMSG_MAX];
 
-	if (raftio_halted(agent->local.raftio) != NULL)
-		refuse(r, raftio_halted(agent->local.raftio), NULL);
-	else if (self == NULL || state_reign(&agent->local.state) == NULL)
+	if (raftio_halted(r->local->raftio) != NULL)
+		refuse(r, raftio_halted(r->local->raftio), NULL);
+	else if (self == NULL || state_reign(&r->local->state) == NULL)
 		refuse(r, "this node is not a member of a cluster",
 		    "Run failoverctl force-quorum on a member that has "
 		    "survived.");
@@ -148,8 +146,9 @@ check_survivor(struct request *r)
 		    "has no whole copy of the data", self->name);
 		refuse(r, text, "Run failoverctl force-quorum on another "
 		    "node.");
-	} else if (!has_copy(agent)) {
-		snprintf(text, sizeof(text), "the data directory of %s is gone, "
+	} else if (!has_copy(r)) {
+		snprintf(text, sizeof(text),
+		    "the data directory of %s is gone, "
 		    "or half a copy: nothing could be started from it",
 		    self->name);
 		refuse(r, text, "Run failoverctl force-quorum on a node whose "
@@ -167,29 +166,25 @@ check_survivor(struct request *r)
 static void
 watch_survivor(struct request *r)
 {
-	struct agent *agent = r->agent;
 	struct report report;
 	char text[ERRMSG_MAX];
 
-	execute_fill_report(agent->server.execute, &report);
-	if (execute_order(agent->server.execute)->kind == ORDER_PRIMARY &&
-	    report.order_result == ORDER_DONE &&
-	    agent->local.state.generation ==
-		raftio_identity(agent->local.raftio)->generation &&
-	    state_phase(&agent->local.state) == REIGN_OPEN) {
+	execute_fill_report(r->server->execute, &report);
+	if (execute_order(r->server->execute)->kind == ORDER_PRIMARY &&
+	    report.order_result == ORDER_DONE && r->local->state.generation ==
+	    raftio_identity(r->local->raftio)->generation &&
+	    state_phase(&r->local->state) == REIGN_OPEN) {
 		r->waiting = NULL;
-		snprintf(text, sizeof(text),
-		    "%s is primary of epoch %llu and "
-		    "the only member of generation %llu",
-		    agent->local.conf.node,
-		    (unsigned long long)state_reign(&agent->local.state)->epoch,
-		    (unsigned long long)agent->local.state.generation);
+		snprintf(text, sizeof(text), "%s is primary of epoch %llu and "
+		    "the only member of generation %llu", r->local->conf.node,
+		    (unsigned long long)state_reign(&r->local->state)->epoch,
+		    (unsigned long long)r->local->state.generation);
 		request_result(r, EXIT_DONE, text, "Run failoverctl "
 		    "clone-standby HOST to have standbys again.", NULL);
 		return;
 	}
 	request_progress(r, report.message);
-	if (monotime_diff_ms(agent->local.now, r->waiting_since) >
+	if (monotime_diff_ms(r->local->now, r->waiting_since) >
 	    FORCE_DEADLINE_MS) {
 		r->waiting = NULL;
 		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
@@ -200,32 +195,31 @@ watch_survivor(struct request *r)
 }
 
 static void
-fill_command(struct agent *agent, const struct loss *loss,
+fill_command(struct local *local, const struct loss *loss,
     struct command *command)
 {
 	memset(command, 0, sizeof(*command));
 	command->type = CMD_GENERATION;
 	command->time_us = clock_wall_us();
 	command->u.generation.generation =
-	    raftio_identity(agent->local.raftio)->generation + 1;
-	command->u.generation.survivor_id = local_self(&agent->local);
+	    raftio_identity(local->raftio)->generation + 1;
+	command->u.generation.survivor_id = local_self(local);
 	snprintf(command->why, sizeof(command->why), "force-quorum: %s goes "
 	    "on alone in generation %llu; at risk: %.50s; given up: %.70s",
-	    agent->local.conf.node,
+	    local->conf.node,
 	    (unsigned long long)command->u.generation.generation, loss->risk,
 	    loss->gone);
 }
 
 /* Nobody of the old generation is heard from the moment it is durable. */
 static void
-end_links(struct agent *agent)
+end_links(struct request *r)
 {
 	unsigned i;
 
-	agent_set_hello(agent);
-	for (i = agent->local.link_count; agent->local.peers != NULL && i > 0;
-	     i--)
-		peers_drop(agent->local.peers, agent->local.links[i - 1].node,
+	r->parts->calls->set_hello(r->parts->calls->arg);
+	for (i = r->local->link_count; r->local->peers != NULL && i > 0; i--)
+		peers_drop(r->local->peers, r->local->links[i - 1].node,
 		    REFUSED_OTHER,
 		    "this node goes on alone: failoverctl force-quorum");
 }
@@ -233,7 +227,6 @@ end_links(struct agent *agent)
 static void
 force(struct request *r)
 {
-	struct agent *agent = r->agent;
 	struct command command;
 	char errmsg[ERRMSG_MAX];
 	struct loss loss;
@@ -242,11 +235,11 @@ force(struct request *r)
 	if (check_survivor(r) != 0)
 		return;
 	memset(&loss, 0, sizeof(loss));
-	tell_gone(agent, &loss);
-	tell_position(agent, &loss);
-	fill_command(agent, &loss, &command);
-	rc = raftio_force(agent->local.raftio, &command, errmsg);
-	if (rc == RAFT_E_BUSY && monotime_diff_ms(agent->local.now,
+	tell_gone(r->local, &loss);
+	tell_position(r, &loss);
+	fill_command(r->local, &loss, &command);
+	rc = raftio_force(r->local->raftio, &command, errmsg);
+	if (rc == RAFT_E_BUSY && monotime_diff_ms(r->local->now,
 	    r->waiting_since) < FORCE_DEADLINE_MS) {
 		r->waiting = force;
 		return;
@@ -257,15 +250,14 @@ force(struct request *r)
 		return;
 	}
 	log_warning("agree", "%s", command.why);
-	end_links(agent);
+	end_links(r);
 	r->waiting = watch_survivor;
-	local_ask_turn(&agent->local, TURN_NEWS);
+	local_ask_turn(r->local, TURN_NEWS);
 }
 
 void
 control_force_quorum(struct request *r)
 {
-	struct agent *agent = r->agent;
 	const char *cluster = json_string_value(json_object_get(r->args,
 	    "cluster"));
 	char text[ERRMSG_MAX];
@@ -275,23 +267,22 @@ control_force_quorum(struct request *r)
 		return;
 	if (json_is_true(json_object_get(r->args, "dry_run"))) {
 		memset(&loss, 0, sizeof(loss));
-		tell_gone(agent, &loss);
-		tell_position(agent, &loss);
+		tell_gone(r->local, &loss);
+		tell_position(r, &loss);
 		snprintf(text, sizeof(text), "would make %s the only member "
 		    "of generation %llu; nothing was changed",
-		    agent->local.conf.node, (unsigned long long)
-		    raftio_identity(agent->local.raftio)->generation + 1);
+		    r->local->conf.node, (unsigned long long)
+		    raftio_identity(r->local->raftio)->generation + 1);
 		request_result(r, EXIT_DONE, text, NULL,
 		    control_trace(&loss.trace));
 		return;
 	}
-	if (cluster == NULL ||
-	    strcmp(cluster, agent->local.conf.cluster) != 0) {
+	if (cluster == NULL || strcmp(cluster, r->local->conf.cluster) != 0) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not the name of "
 		    "this cluster", cluster != NULL ? cluster : "");
 		refuse(r, text, "Give its name with --cluster NAME.");
 		return;
 	}
-	r->waiting_since = agent->local.now;
+	r->waiting_since = r->local->now;
 	force(r);
 }

@@ -117,7 +117,7 @@ add_details(const struct state *state, json_t *item, uint64_t first,
 void
 control_history(struct request *r)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	json_int_t epoch = json_integer_value(json_object_get(r->args,
 	    "epoch"));
 	uint64_t end = UINT64_MAX;

@@ -15,6 +15,7 @@
 #include "clone_facts.h"
 #include "control.h"
 #include "control_internal.h"
+#include "file.h"
 #include "log.h"
 #include "tls.h"
 #include "token.h"
@@ -39,29 +40,29 @@ is_taken(const struct state *state, const char *name)
 
 /* "n4" where there are n1, n2 and n3. */
 static void
-free_name(const struct agent *agent, char name[NAME_MAX_LEN + 1])
+free_name(const struct local *local, char name[NAME_MAX_LEN + 1])
 {
-	const char *own = agent->local.conf.node;
+	const char *own = local->conf.node;
 	int len = (int)strcspn(own, "0123456789"), number = 1;
 
 	do
 		snprintf(name, NAME_MAX_LEN + 1, "%.*s%d", len < 24 ? len :
 		    24, own, number++);
-	while (is_taken(&agent->local.state, name));
+	while (is_taken(&local->state, name));
 }
 
 /* The coordinator first: it is the one that answers. */
 static void
-add_addresses(const struct agent *agent, struct token *token)
+add_addresses(const struct local *local, struct token *token)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &local->state;
 	uint32_t i;
 
 	snprintf(token->addresses[token->address_count++],
-	    sizeof(token->addresses[0]), "%s", agent->local.conf.advertise);
+	    sizeof(token->addresses[0]), "%s", local->conf.advertise);
 	for (i = 0; i < state->member_count &&
 	    token->address_count < TOKEN_ADDRESSES_MAX; i++)
-		if (state->members[i].id != local_self(&agent->local))
+		if (state->members[i].id != local_self(local))
 			snprintf(token->addresses[token->address_count++],
 			    sizeof(token->addresses[0]), "%s",
 			    state->members[i].address);
@@ -97,11 +98,10 @@ invited(void *arg, bool effect, const char *why)
 static int
 fill_token(struct request *r, struct token *token, char *errmsg)
 {
-	const struct agent *agent = r->agent;
 	char ca[CONF_PATH_MAX + 64];
 
 	if (request_text_arg(r, "name")[0] == '\0')
-		free_name(agent, token->node);
+		free_name(r->local, token->node);
 	else if (!conf_is_name(request_text_arg(r, "name"))) {
 		snprintf(errmsg, ERRMSG_MAX, "\"%.64s\" cannot be a node "
 		    "name: a letter, then letters, digits and \"-\", at most "
@@ -111,11 +111,11 @@ fill_token(struct request *r, struct token *token, char *errmsg)
 		snprintf(token->node, sizeof(token->node), "%s",
 		    request_text_arg(r, "name"));
 	memcpy(
-	    token->cluster, agent->local.conf.cluster, sizeof(token->cluster));
+	    token->cluster, r->local->conf.cluster, sizeof(token->cluster));
 	token->witness = request_flag_arg(r, "witness");
 	token->until_s = clock_wall_us() / 1000000 + TOKEN_LIFE_S;
-	add_addresses(agent, token);
-	conf_state_path(&agent->local.conf, ca, sizeof(ca), "secrets/ca.crt");
+	add_addresses(r->local, token);
+	conf_state_path(&r->local->conf, ca, sizeof(ca), "secrets/ca.crt");
 	return tls_key_hash(ca, token->ca_hash, errmsg) != 0 ? -1 :
 	    tls_random_secret(token->secret, errmsg);
 }
@@ -143,7 +143,7 @@ control_invite(struct request *r)
 	snprintf(command.why, sizeof(command.why), "%s is invited, by order "
 	    "of the operator", inviting->token.node);
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, invited, inviting);
+	raftio_propose(r->local->raftio, &command, invited, inviting);
 }
 
 /* ---- join ---- */
@@ -151,7 +151,7 @@ control_invite(struct request *r)
 static const struct invitation *
 invitation_of(struct request *r)
 {
-	return guests_invitation(&r->agent->membership.guests, r->remote_node);
+	return guests_invitation(&r->membership->guests, r->remote_node);
 }
 
 /* What the new host is compared with before anything is put there. */
@@ -167,7 +167,7 @@ tell_facts(void *arg, const json_t *facts)
 		return;
 	invitation = invitation_of(r);
 	conf_state_path(
-	    &r->agent->local.conf, path, sizeof(path), "tls/ca.crt");
+	    &r->local->conf, path, sizeof(path), "tls/ca.crt");
 	if (invitation == NULL || file_read_text(path, ca, sizeof(ca),
 	    errmsg) != 0) {
 		request_result(r, EXIT_REFUSED, invitation == NULL ?
@@ -178,10 +178,10 @@ tell_facts(void *arg, const json_t *facts)
 	memcpy(job.name, invitation->name, sizeof(job.name));
 	request_result(r, EXIT_DONE, "", NULL,
 	    json_pack("{s:s,s:o,s:o}", "ca", ca, "conf",
-		clone_worker_conf(&r->agent->membership.clones, &job, NULL),
+		clone_worker_conf(&r->membership->clones, &job, NULL),
 		"facts",
 		clone_worker_facts(
-		    &r->agent->membership.clones, &job, NULL, facts)));
+		    &r->membership->clones, &job, NULL, facts)));
 }
 
 static void
@@ -230,7 +230,7 @@ job_begun(void *arg, bool effect, const char *why)
 	snprintf(command.why, sizeof(command.why), "%s is to be a member",
 	    invitation->name);
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, member_added, r);
+	raftio_propose(r->local->raftio, &command, member_added, r);
 }
 
 /*
@@ -258,7 +258,7 @@ begin(struct request *r, const struct invitation *invitation)
 	struct command command;
 	char *args;
 
-	if (certificate_sign(&r->agent->membership.certificate,
+	if (certificate_sign(&r->membership->certificate,
 		invitation->name, request_text_arg(r, "csr"), cert, r->key_hash,
 		errmsg) != 0) {
 		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
@@ -281,7 +281,7 @@ begin(struct request *r, const struct invitation *invitation)
 	snprintf(command.why, sizeof(command.why), "%s joins with a token",
 	    invitation->name);
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, job_begun, r);
+	raftio_propose(r->local->raftio, &command, job_begun, r);
 }
 
 void
@@ -303,8 +303,8 @@ control_join(struct request *r)
 		if (invitation->witness)
 			tell_facts(r, NULL);
 		else
-			clone_facts_ask(&r->agent->server,
-			    &r->agent->membership.asker, tell_facts, r);
+			clone_facts_ask(r->server,
+			    &r->membership->asker, tell_facts, r);
 	} else if (conf_split_address(request_text_arg(r, "advertise"),
 	    "7432", host, sizeof(host), port, sizeof(port), errmsg) != 0 ||
 	    (!invitation->witness && conf_split_address(request_text_arg(r,

@@ -65,10 +65,9 @@ say_time(int64_t seconds, char *text, size_t size)
 static void
 watch_maintenance(struct request *r)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	const struct member *member = state_member(state, r->job_id);
-	int64_t waited_ms =
-	    monotime_diff_ms(r->agent->local.now, r->waiting_since);
+	int64_t waited_ms = monotime_diff_ms(r->local->now, r->waiting_since);
 	char text[ERRMSG_MAX];
 
 	if (member == NULL || (member->maintenance_us == 0 &&
@@ -108,7 +107,7 @@ control_await_maintenance(struct request *r, uint32_t member_id)
 	r->job_id = member_id;
 	r->committed = 0;
 	r->waiting = watch_maintenance;
-	r->waiting_since = r->agent->local.now;
+	r->waiting_since = r->local->now;
 }
 
 static void
@@ -146,11 +145,11 @@ maintenance_ended(void *arg, bool effect, const char *why)
 static bool
 may_hand_over(struct request *r, const struct member *member)
 {
-	const struct job *job = state_running_job(&r->agent->local.state, 0);
+	const struct job *job = state_running_job(&r->local->state, 0);
 	struct decide_input input;
 	char text[ERRMSG_MAX];
 
-	coordinator_input(&r->agent->coordinator, &input);
+	coordinator_input(r->coordinator, &input);
 	if (job != NULL) {
 		snprintf(text, sizeof(text), "%s is the primary, and no other "
 		    "can take over while job %u is running", member->name,
@@ -173,7 +172,7 @@ static void
 answer_preview(struct request *r, const struct member *member,
     const char *time)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	bool few = leaves_too_few(state, member);
 	char text[ERRMSG_MAX];
 
@@ -189,7 +188,7 @@ answer_preview(struct request *r, const struct member *member,
 static void
 begin_maintenance(struct request *r, const struct member *member)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	int64_t seconds = json_integer_value(json_object_get(r->args, "for"));
 	struct command command;
 	char time[32], text[ERRMSG_MAX];
@@ -224,14 +223,14 @@ begin_maintenance(struct request *r, const struct member *member)
 	    "%s, by order of the operator", member->name, time);
 	r->job_id = member->id;
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, maintenance_begun, r);
+	raftio_propose(r->local->raftio, &command, maintenance_begun, r);
 }
 
 void
 control_maintenance(struct request *r)
 {
 	const char *node = request_text_arg(r, "node");
-	const struct member *member = state_member_named(&r->agent->local.state,
+	const struct member *member = state_member_named(&r->local->state,
 	    node);
 	struct command command;
 	char text[ERRMSG_MAX];
@@ -252,5 +251,5 @@ control_maintenance(struct request *r)
 	snprintf(command.why, sizeof(command.why), "maintenance of %s is over, "
 	    "by order of the operator", member->name);
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, maintenance_ended, r);
+	raftio_propose(r->local->raftio, &command, maintenance_ended, r);
 }

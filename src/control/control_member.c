@@ -9,7 +9,7 @@
 void
 control_sign(struct request *r)
 {
-	const struct member *member = state_member_named(&r->agent->local.state,
+	const struct member *member = state_member_named(&r->local->state,
 	    r->remote_node);
 	char cert[PEM_MAX], errmsg[ERRMSG_MAX];
 
@@ -18,7 +18,7 @@ control_sign(struct request *r)
 		    "alone", NULL, NULL);
 		return;
 	}
-	switch (certificate_renew(&r->agent->membership.certificate, member,
+	switch (certificate_renew(&r->membership->certificate, member,
 	    request_text_arg(r, "csr"), cert, errmsg)) {
 	case SIGNED:
 		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s}",
@@ -49,7 +49,7 @@ control_address(struct request *r)
 	const char *address = request_text_arg(r, "address");
 	const char *pg_address = request_text_arg(r, "pg_address");
 	char errmsg[ERRMSG_MAX];
-	const struct member *member = address_judge(&r->agent->local.state,
+	const struct member *member = address_judge(&r->local->state,
 	    r->remote_node, address, pg_address, errmsg);
 
 	if (member == NULL) {
@@ -57,7 +57,7 @@ control_address(struct request *r)
 		return;
 	}
 	r->pending++;
-	address_propose(&r->agent->local, member, address, pg_address, taken,
+	address_propose(r->local, member, address, pg_address, taken,
 	    r);
 }
 
@@ -66,14 +66,14 @@ control_origin(struct request *r)
 {
 	const char *number = request_text_arg(r, "number");
 
-	if (state_member_named(&r->agent->local.state, r->remote_node) ==
+	if (state_member_named(&r->local->state, r->remote_node) ==
 		NULL ||
 	    !origin_is_number(number)) {
 		request_result(r, EXIT_REFUSED, "that is no address of a "
 		    "member", NULL, NULL);
 		return;
 	}
-	origins_heard(&r->agent->membership.origins, r->remote_node, number);
+	origins_heard(&r->membership->origins, r->remote_node, number);
 	request_result(r, EXIT_DONE, "", NULL, NULL);
 }
 
@@ -96,5 +96,5 @@ void
 control_clone_facts(struct request *r)
 {
 	r->pending++;
-	clone_facts_here(&r->agent->server, tell_facts, r);
+	clone_facts_here(r->server, tell_facts, r);
 }

@@ -11,7 +11,6 @@
 
 #include "control.h"
 #include "control_internal.h"
-#include "shutdown.h"
 #include "log.h"
 #include "typed.h"
 
@@ -53,10 +52,10 @@ request_is_for_another(struct request *r)
 	const char *node = text_arg(r, "node");
 	char text[ERRMSG_MAX];
 
-	if (node[0] == '\0' || strcmp(node, r->agent->local.conf.node) == 0)
+	if (node[0] == '\0' || strcmp(node, r->local->conf.node) == 0)
 		return false;
 	if (r->remote_node[0] != '\0' ||
-	    state_member_named(&r->agent->local.state, node) == NULL) {
+	    state_member_named(&r->local->state, node) == NULL) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    node);
 		request_result(r, EXIT_REFUSED, text,
@@ -72,17 +71,16 @@ request_is_for_another(struct request *r)
 void
 control_ping(struct request *r)
 {
-	const struct agent *agent = r->agent;
 	const char *failure;
 
 	if (request_is_for_another(r))
 		return;
-	failure = leave_failure(agent->leave);
+	failure = r->parts->calls->replace_failure(r->parts->calls->arg);
 	request_result(r, EXIT_DONE, "", NULL, json_pack(
-	    "{s:s,s:s,s:i,s:b,s:s,s:I,s:o}", "node", agent->local.conf.node,
-	    "cluster", agent->local.conf.cluster, "pid", (int)getpid(),
-	    "initialized", local_self(&agent->local) != 0, "version",
-	    FAILOVERD_VERSION, "start", (json_int_t)agent->local.start_ns,
+	    "{s:s,s:s,s:i,s:b,s:s,s:I,s:o}", "node", r->local->conf.node,
+	    "cluster", r->local->conf.cluster, "pid", (int)getpid(),
+	    "initialized", local_self(r->local) != 0, "version",
+	    FAILOVERD_VERSION, "start", (json_int_t)r->local->start_ns,
 	    "failure", failure[0] != '\0' ? control_text(failure) :
 	    json_null()));
 }
@@ -94,19 +92,19 @@ control_ping(struct request *r)
 void
 control_agent_restart(struct request *r)
 {
+	const struct control_calls *calls = r->parts->calls;
 	char text[NAME_MAX_LEN + 64];
 
 	if (request_is_for_another(r))
 		return;
-	if (r->agent->local.leaving || r->agent->leave == NULL) {
-		request_result(r, EXIT_REFUSED, r->agent->local.leaving ?
+	if (r->local->leaving || !calls->replace(calls->arg)) {
+		request_result(r, EXIT_REFUSED, r->local->leaving ?
 		    "this agent is leaving" : "this agent is starting", NULL,
 		    NULL);
 		return;
 	}
-	leave_replace(r->agent->leave);
 	snprintf(text, sizeof(text), "the agent of %s is being restarted",
-	    r->agent->local.conf.node);
+	    r->local->conf.node);
 	request_result(r, EXIT_DONE, text, NULL, NULL);
 }
 
@@ -129,7 +127,7 @@ refuse_to_set(struct request *r, const char *key, const char *value)
 {
 	char text[ERRMSG_MAX], hint[ERRMSG_MAX], word[512], pasted[700];
 
-	if (is_of_cluster(&r->agent->local.state.settings, key)) {
+	if (is_of_cluster(&r->local->state.settings, key)) {
 		snprintf(text, sizeof(text), "\"%.64s\" is a setting of the "
 		    "whole cluster", key);
 		snprintf(word, sizeof(word), "%.64s=%.400s", key, value);
@@ -150,7 +148,6 @@ refuse_to_set(struct request *r, const char *key, const char *value)
 void
 control_set(struct request *r)
 {
-	struct agent *agent = r->agent;
 	const char *key, *value;
 	enum log_level level;
 	char text[ERRMSG_MAX];
@@ -171,12 +168,11 @@ control_set(struct request *r)
 	}
 	log_set_level(level);
 	/* As the file's would be, so that SIGHUP says that it is another. */
-	snprintf(agent->local.conf.log_level,
-	    sizeof(agent->local.conf.log_level), "%s", value);
+	snprintf(r->local->conf.log_level, sizeof(r->local->conf.log_level),
+	    "%s", value);
 	log_info("conf", "log_level is %s, by failoverctl", value);
-	snprintf(text, sizeof(text),
-	    "%s: log_level is %s until its agent is "
-	    "restarted or reads its configuration again",
-	    agent->local.conf.node, value);
+	snprintf(text, sizeof(text), "%s: log_level is %s until its agent is "
+	    "restarted or reads its configuration again", r->local->conf.node,
+	    value);
 	request_result(r, EXIT_DONE, text, NULL, NULL);
 }

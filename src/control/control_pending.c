@@ -63,14 +63,12 @@ files_read(void *arg, const char *error, int row_count, int column_count,
 static bool
 ask_here(struct request *r, probe_result_fn *done)
 {
-	struct agent *agent = r->agent;
-
-	if (agent->server.probe == NULL || !guarded_is_running(&agent->server))
+	if (r->server->probe == NULL || !guarded_is_running(r->server))
 		return false;
 	r->pending += 2;
-	probe_command_on(agent->server.probe, PROBE_SLOW, read_sql, 0, NULL,
+	probe_command_on(r->server->probe, PROBE_SLOW, read_sql, 0, NULL,
 	    LOOK_MS, files_read, r);
-	probe_command_on(agent->server.probe, PROBE_SLOW, pending_sql, 0, NULL,
+	probe_command_on(r->server->probe, PROBE_SLOW, pending_sql, 0, NULL,
 	    LOOK_MS, done, r);
 	return true;
 }
@@ -89,9 +87,8 @@ tell(void *arg, const char *error, int row_count, int column_count,
 		request_result(r, EXIT_CANNOT_TELL,
 		    "PostgreSQL does not answer here", NULL, NULL);
 	else
-		request_result(r, EXIT_DONE, "", NULL,
-		    json_pack("{s:s,s:o}", "node", r->agent->local.conf.node,
-			"told", told_json(rows)));
+		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s,s:o}",
+		    "node", r->local->conf.node, "told", told_json(rows)));
 }
 
 void
@@ -116,7 +113,7 @@ node_told(void *arg, json_t *line)
 		json_object_set(json_object_get(r->args, TOLD), node,
 		    json_object_get(data, "told"));
 	if (!request_release(r))
-		local_ask_turn(&r->agent->local, TURN_NEWS);
+		local_ask_turn(r->local, TURN_NEWS);
 }
 
 static void
@@ -127,22 +124,22 @@ told_here(void *arg, const char *error, int row_count, int column_count,
 
 	if (error == NULL && row_count == 1 && column_count == 2)
 		json_object_set_new(json_object_get(r->args, TOLD),
-		    r->agent->local.conf.node, told_json(rows));
+		    r->local->conf.node, told_json(rows));
 	if (!request_release(r))
-		local_ask_turn(&r->agent->local, TURN_NEWS);
+		local_ask_turn(r->local, TURN_NEWS);
 }
 
 void
 pending_ask(struct request *r)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	uint32_t i;
 
 	json_object_set_new(r->args, TOLD, json_object());
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
-		if (member->id == local_self(&r->agent->local))
+		if (member->id == local_self(r->local))
 			(void)ask_here(r, told_here);
 		else if (member->has_data && !member->leaving) {
 			r->pending++;
@@ -155,7 +152,7 @@ pending_ask(struct request *r)
 bool
 pending_is_told(const struct request *r)
 {
-	return r->pending == 0 || monotime_diff_ms(r->agent->local.now,
+	return r->pending == 0 || monotime_diff_ms(r->local->now,
 	    r->waiting_since) > LOOK_MS;
 }
 

@@ -16,7 +16,7 @@
 static const struct member *
 member_asked(struct request *r)
 {
-	const struct member *member = state_member_named(&r->agent->local.state,
+	const struct member *member = state_member_named(&r->local->state,
 	    request_text_arg(r, "node"));
 	char text[160];
 
@@ -32,14 +32,12 @@ member_asked(struct request *r)
 static const struct report *
 fresh_report(struct request *r, const struct member *member)
 {
-	const struct agent *agent = r->agent;
-	const struct hearing *hearing =
-	    view_of(&agent->coordinator.view, member->id);
+	const struct hearing *hearing = view_of(&r->coordinator->view,
+	    member->id);
 	char text[160];
 
-	if (hearing != NULL &&
-	    liveness_of(&agent->local.state, &agent->coordinator.view,
-		member->id, agent->local.now) <= LIVENESS_LATE)
+	if (hearing != NULL && liveness_of(&r->local->state,
+	    &r->coordinator->view, member->id, r->local->now) <= LIVENESS_LATE)
 		return &hearing->report;
 	snprintf(text, sizeof(text), "the agent of %s does not answer",
 	    member->name);
@@ -51,7 +49,7 @@ fresh_report(struct request *r, const struct member *member)
 static bool
 is_primary(const struct request *r, const struct member *member)
 {
-	const struct reign *reign = state_reign(&r->agent->local.state);
+	const struct reign *reign = state_reign(&r->local->state);
 
 	return reign != NULL && reign->primary_id == member->id;
 }
@@ -132,7 +130,7 @@ plan_json(const struct request *r, const struct report *report,
 
 	trace_reset(&trace);
 	say_wal(report, &trace);
-	say_ledger(&r->agent->local.state, report, &trace);
+	say_ledger(&r->local->state, report, &trace);
 	if (lacks != NULL)
 		trace_add(&trace, "%s", lacks);
 	if (report->message[0] != '\0')
@@ -155,8 +153,8 @@ ordered(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	/* Something else was agreed first: what it rests on is judged anew. */
-	if (!effect && r->judged_version != r->agent->local.state.version &&
-	    raftio_is_leader(r->agent->local.raftio) &&
+	if (!effect && r->judged_version != r->local->state.version &&
+	    raftio_is_leader(r->local->raftio) &&
 	    ++r->committed < ORDER_TRIES) {
 		if (strcmp(r->cmd, "rejoin") == 0)
 			control_rejoin(r);
@@ -176,12 +174,12 @@ order_copy(struct request *r, const struct member *member)
 	struct command command;
 
 	request_new_command(&command, CMD_MEMBER_RECLONE);
-	command.based_on = r->judged_version = r->agent->local.state.version;
+	command.based_on = r->judged_version = r->local->state.version;
 	command.u.reclone.id = member->id;
 	snprintf(command.why, sizeof(command.why), "%s is cloned again, under "
 	    "a new incarnation, by order of the operator", member->name);
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, ordered, r);
+	raftio_propose(r->local->raftio, &command, ordered, r);
 }
 
 /*
@@ -201,12 +199,12 @@ may_copy(struct request *r, const struct member *member,
 		    "to see how far it is.", NULL);
 		return false;
 	}
-	if (copies_hold_copy(&r->agent->local.state,
-		&r->agent->coordinator.view, member, r->agent->local.now,
-		hold)[0] != '\0') {
+	if (copies_hold_copy(&r->local->state, &r->coordinator->view, member,
+	    r->local->now, hold)[0] != '\0') {
 		snprintf(text, sizeof(text), "the data of %s may be needed: %s",
 		    member->name, hold);
-		request_result(r, EXIT_REFUSED, text, "Run this again when that "
+		request_result(r, EXIT_REFUSED, text,
+		    "Run this again when that "
 		    "is over; failoverctl status shows it.", NULL);
 		return false;
 	}
@@ -236,9 +234,8 @@ control_rejoin(struct request *r)
 		request_result(r, EXIT_DONE, text, NULL, NULL);
 		return;
 	}
-	lacks = rejoin_lacks_wal(&r->agent->local.state,
-	    &r->agent->coordinator.view, member, r->agent->local.now,
-	    clock_wall_us());
+	lacks = rejoin_lacks_wal(&r->local->state, &r->coordinator->view,
+	    member, r->local->now, clock_wall_us());
 	plan = plan_of(report, lacks);
 	verdict = verdict_text(report, plan);
 	if (request_flag_arg(r, "dry_run") || verdict[0] != '\0') {

@@ -66,24 +66,24 @@ reload_looked(void *arg, const char *error, int row_count, int column_count,
 		return;
 	}
 	memset(&own, 0, sizeof(own));
-	execute_fill_report(r->agent->server.execute, &own);
+	execute_fill_report(r->server->execute, &own);
 	/* Not in force, so that PostgreSQL knows nothing of it. */
 	if (row_count == 1 && own.hba_error[0] != '\0') {
-		snprintf(text, sizeof(text), "%s: %s",
-		    r->agent->local.conf.node, own.hba_error);
+		snprintf(text, sizeof(text), "%s: %s", r->local->conf.node,
+		    own.hba_error);
 		request_result(r, EXIT_BEGUN_FAILED, text, "Correct that line; "
 		    "the file is taken over by itself.", NULL);
 		return;
 	}
 	if (row_count == 1) {
 		snprintf(text, sizeof(text), "%s has read its configuration",
-		    r->agent->local.conf.node);
+		    r->local->conf.node);
 		request_result(r, EXIT_DONE, text, NULL, NULL);
 		return;
 	}
 	snprintf(text, sizeof(text), "%s: %s, line %s: %.400s%s",
-	    r->agent->local.conf.node, rows[3], rows[4], rows[5],
-	    row_count > 2 ? "; and more" : "");
+	    r->local->conf.node, rows[3], rows[4], rows[5], row_count > 2 ?
+	    "; and more" : "");
 	request_result(r, EXIT_BEGUN_FAILED, text, "What is wrong is not in "
 	    "force; correct it and run failoverctl reload again.",
 	    json_pack("{s:o}", "errors", errors_json(row_count, rows)));
@@ -93,44 +93,40 @@ reload_looked(void *arg, const char *error, int row_count, int column_count,
 static void
 await_reload(struct request *r)
 {
-	struct agent *agent = r->agent;
 	char begun[32];
 	const char *params[1] = { begun };
 
-	if (monotime_diff_ms(agent->local.now, r->waiting_since) > RELOAD_MS) {
+	if (monotime_diff_ms(r->local->now, r->waiting_since) > RELOAD_MS) {
 		r->waiting = NULL;
 		request_result(r, EXIT_BEGUN_FAILED, "PostgreSQL has not read "
 		    "its configuration in time", "Run failoverctl status to "
 		    "see how it is.", NULL);
 		return;
 	}
-	if (!execute_is_reloaded(agent->server.execute))
+	if (!execute_is_reloaded(r->server->execute))
 		return;
 	r->waiting = NULL;
 	snprintf(begun, sizeof(begun), "%lld", (long long)json_integer_value(
 	    json_object_get(r->args, "begun")));
 	r->pending++;
-	probe_command_on(agent->server.probe, PROBE_SLOW, SQL_LOADED, 1, params,
+	probe_command_on(r->server->probe, PROBE_SLOW, SQL_LOADED, 1, params,
 	    RELOAD_MS, reload_looked, r);
 }
 
 void
 control_reload(struct request *r)
 {
-	struct agent *agent = r->agent;
-
 	if (request_is_for_another(r))
 		return;
-	if (agent->server.probe == NULL ||
-	    !guarded_is_running(&agent->server)) {
-		request_result(r, EXIT_REFUSED, agent->server.probe == NULL ?
+	if (r->server->probe == NULL || !guarded_is_running(r->server)) {
+		request_result(r, EXIT_REFUSED, r->server->probe == NULL ?
 		    "this node is a witness and runs no PostgreSQL" :
 		    "PostgreSQL does not run here", NULL, NULL);
 		return;
 	}
 	json_object_set_new(r->args, "begun", json_integer(clock_wall_us()));
-	execute_reload(agent->server.execute);
+	execute_reload(r->server->execute);
 	r->waiting = await_reload;
-	r->waiting_since = agent->local.now;
-	local_ask_turn(&agent->local, TURN_NEWS);
+	r->waiting_since = r->local->now;
+	local_ask_turn(r->local, TURN_NEWS);
 }

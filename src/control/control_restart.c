@@ -25,24 +25,21 @@ struct restart {
 };
 
 static const struct report *
-heard(const struct agent *agent, const struct member *member)
+heard(const struct coordinator *coordinator, const struct member *member)
 {
-	const struct hearing *hearing =
-	    view_of(&agent->coordinator.view, member->id);
+	const struct local *local = coordinator->local;
+	const struct hearing *hearing = view_of(&coordinator->view, member->id);
 
-	return hearing != NULL &&
-		liveness_of(&agent->local.state, &agent->coordinator.view,
-		    member->id, agent->local.now) <= LIVENESS_LATE ?
-	    &hearing->report :
-	    NULL;
+	return hearing != NULL && liveness_of(&local->state, &coordinator->view,
+	    member->id, local->now) <= LIVENESS_LATE ? &hearing->report : NULL;
 }
 
 /* What a restart would change there: by its files, else as it was heard. */
 static const char *
-pending_there(const struct agent *agent, const struct restart *restart,
-    const struct member *member)
+pending_there(const struct coordinator *coordinator,
+    const struct restart *restart, const struct member *member)
 {
-	const struct report *report = heard(agent, member);
+	const struct report *report = heard(coordinator, member);
 	const char *error;
 	const char *pending = pending_of(restart->request, member->name,
 	    &error);
@@ -53,12 +50,12 @@ pending_there(const struct agent *agent, const struct restart *restart,
 
 /* A refusal, or NULL with that node taken in or left out. */
 static const char *
-take_node(const struct agent *agent, struct restart *restart,
+take_node(const struct coordinator *coordinator, struct restart *restart,
     const struct member *member)
 {
-	bool primary =
-	    member->id == state_reign(&agent->local.state)->primary_id;
-	const struct report *report = heard(agent, member);
+	bool primary = member->id ==
+	    state_reign(&coordinator->local->state)->primary_id;
+	const struct report *report = heard(coordinator, member);
 	const char *error;
 
 	if (!member->has_data || member->leaving || (restart->only != NULL &&
@@ -69,7 +66,7 @@ take_node(const struct agent *agent, struct restart *restart,
 		return "is still being cloned";
 	if (report == NULL)
 		return "is not heard";
-	if (restart->pending && pending_there(agent, restart,
+	if (restart->pending && pending_there(coordinator, restart,
 	    member)[0] == '\0')
 		return NULL;
 	(void)pending_of(restart->request, member->name, &error);
@@ -88,17 +85,17 @@ take_node(const struct agent *agent, struct restart *restart,
 
 /* Does a setting that standbys must have as much of rise on any of them? */
 static bool
-is_raised_there(const struct agent *agent, const struct restart *restart,
-    const struct member *primary)
+is_raised_there(const struct coordinator *coordinator,
+    const struct restart *restart, const struct member *primary)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &coordinator->local->state;
 	bool raises, lowers;
 	uint32_t i;
 
 	for (i = 0; i < state->member_count; i++) {
 		if (primary == &state->members[i])
 			continue;
-		pending_direction(pending_there(agent, restart,
+		pending_direction(pending_there(coordinator, restart,
 		    &state->members[i]), &raises, &lowers);
 		if (raises)
 			return true;
@@ -114,20 +111,20 @@ is_raised_there(const struct agent *agent, const struct restart *restart,
  * on a standby until its turn comes.  NULL, or why not like this.
  */
 static const char *
-choose_order(const struct agent *agent, struct restart *restart)
+choose_order(const struct coordinator *coordinator, struct restart *restart)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &coordinator->local->state;
 	const struct member *primary = state_member(state,
 	    state_reign(state)->primary_id);
 	const struct report *report = primary != NULL ?
-	    heard(agent, primary) : NULL;
+	    heard(coordinator, primary) : NULL;
 	bool raises, lowers, there;
 
 	if (report == NULL || !restart->with_primary)
 		return NULL;
-	pending_direction(pending_there(agent, restart, primary), &raises,
+	pending_direction(pending_there(coordinator, restart, primary), &raises,
 	    &lowers);
-	there = raises && is_raised_there(agent, restart, primary);
+	there = raises && is_raised_there(coordinator, restart, primary);
 	if (there && restart->only != NULL)
 		return "a setting is raised that standbys must not have less "
 		    "of than their primary, and they have to be restarted "
@@ -187,13 +184,13 @@ refuse(struct request *r, const char *node, const char *why, const char *hint)
 static bool
 find_nodes(struct request *r, struct restart *restart)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	struct decide_input input;
 	const char *why;
 	uint32_t i;
 
 	for (i = 0; i < state->member_count; i++) {
-		why = take_node(r->agent, restart, &state->members[i]);
+		why = take_node(r->coordinator, restart, &state->members[i]);
 		if (why == NULL)
 			continue;
 		refuse(r, state->members[i].name, why, why == restart->error ?
@@ -212,12 +209,12 @@ find_nodes(struct request *r, struct restart *restart)
 		    "would stand still", "Run failoverctl resume first.");
 		return false;
 	}
-	why = choose_order(r->agent, restart);
+	why = choose_order(r->coordinator, restart);
 	if (why != NULL) {
 		refuse(r, "", why, "Run failoverctl restart --rolling.");
 		return false;
 	}
-	coordinator_input(&r->agent->coordinator, &input);
+	coordinator_input(r->coordinator, &input);
 	if (restart->job.primary == RESTART_HAND_OVER &&
 	    decide_successor(&input) == 0) {
 		refuse(r, "", "no standby can take over from the primary",
@@ -240,7 +237,7 @@ begin_restart(struct request *r, const struct restart *restart)
 	command.u.job.step = JOB_STEP_NEXT;
 	if (restart->job.left_count == 1)
 		snprintf(command.u.job.name, sizeof(command.u.job.name), "%s",
-		    state_name(restart->job.left[0], &r->agent->local.state));
+		    state_name(restart->job.left[0], &r->local->state));
 	snprintf(command.u.job.text, sizeof(command.u.job.text),
 	    "the first node is chosen");
 	snprintf(command.why, sizeof(command.why), "restart of %s begun, by "
@@ -253,7 +250,7 @@ begin_restart(struct request *r, const struct restart *restart)
 static bool
 may_restart(struct request *r, const char *node)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	const struct member *only = state_member_named(state, node);
 
 	if (node[0] != '\0' && (only == NULL || !only->has_data))
@@ -272,7 +269,7 @@ may_restart(struct request *r, const char *node)
 static void
 restart_told(struct request *r)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	const char *node = request_text_arg(r, "node");
 	struct restart restart;
 	char text[ERRMSG_MAX];
@@ -304,6 +301,6 @@ control_restart(struct request *r)
 		return;
 	pending_ask(r);
 	r->waiting = restart_told;
-	r->waiting_since = r->agent->local.now;
-	local_ask_turn(&r->agent->local, TURN_NEWS);
+	r->waiting_since = r->local->now;
+	local_ask_turn(r->local, TURN_NEWS);
 }

@@ -16,7 +16,9 @@
 #include "child.h"
 #include "control.h"
 #include "control_internal.h"
+#include "file.h"
 #include "liveness.h"
+#include "password.h"
 #include "secrets.h"
 #include "tls.h"
 
@@ -63,9 +65,9 @@ watch_keys(struct request *r, const json_t *members, uint64_t entry)
 	char names[128], text[ERRMSG_MAX];
 
 	/* The coordinator's answer may be here before the entry that orders. */
-	if (r->agent->local.state.applied < entry) {
+	if (r->local->state.applied < entry) {
 		snprintf(names, sizeof(names), "each node that is to get one");
-	} else if (keys_left(&r->agent->local.state, members, names,
+	} else if (keys_left(&r->local->state, members, names,
 	    sizeof(names)) == 0) {
 		finish(r, EXIT_DONE, json_array_size(members) == 1 ?
 		    "it has a new key and a certificate for it; the old key "
@@ -76,7 +78,7 @@ watch_keys(struct request *r, const json_t *members, uint64_t entry)
 	}
 	snprintf(text, sizeof(text), "waiting for the new key of %s", names);
 	request_progress(r, text);
-	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) > WATCH_MS)
+	if (monotime_diff_ms(r->local->now, r->waiting_since) > WATCH_MS)
 		finish(r, EXIT_BEGUN_FAILED, text, "It goes on by itself; "
 		    "failoverctl events shows when it is done.");
 }
@@ -126,12 +128,11 @@ ask_primary(struct request *r, const struct member *primary)
 	login->work.data = login;
 	login->r = r;
 	if (conf_split_address(primary->pg_address, "5432", login->pg.host,
-		sizeof(login->pg.host), login->pg.port, sizeof(login->pg.port),
-		errmsg) != 0 ||
-	    password_read(&r->agent->local.conf, login->password,
-		sizeof(login->password), errmsg) != 0 ||
-	    uv_queue_work(r->agent->local.loop, &login->work, login_run,
-		login_done) != 0) {
+	    sizeof(login->pg.host), login->pg.port, sizeof(login->pg.port),
+	    errmsg) != 0 || password_read(&r->local->conf, login->password,
+	    sizeof(login->password), errmsg) != 0 ||
+	    uv_queue_work(r->local->loop, &login->work, login_run,
+	    login_done) != 0) {
 		explicit_bzero(login->password, sizeof(login->password));
 		free(login);
 		return;
@@ -147,14 +148,14 @@ ask_primary(struct request *r, const struct member *primary)
 static bool
 is_taken(struct request *r)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	const struct reign *reign = state_reign(state);
 	const struct member *primary = reign == NULL ? NULL :
 	    state_member(state, reign->primary_id);
 	char text[ERRMSG_MAX];
 
 	/* A witness is let in by no PostgreSQL. */
-	if (primary == NULL || !r->agent->local.conf.has_postgresql ||
+	if (primary == NULL || !r->local->conf.has_postgresql ||
 	    json_is_true(json_object_get(r->args, "taken")))
 		return true;
 	if (!json_is_true(json_object_get(r->args, "asking")))
@@ -162,8 +163,7 @@ is_taken(struct request *r)
 	snprintf(text, sizeof(text), "waiting for PostgreSQL of %s to take "
 	    "the new replication password", primary->name);
 	request_progress(r, text);
-	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) >
-	    WATCH_MS) {
+	if (monotime_diff_ms(r->local->now, r->waiting_since) > WATCH_MS) {
 		snprintf(text, sizeof(text), "PostgreSQL of %s does not take "
 		    "the new replication password: a standby that connects "
 		    "anew is not let in", primary->name);
@@ -178,11 +178,11 @@ is_taken(struct request *r)
 static void
 watch_secret(struct request *r, unsigned kind, uint64_t mark)
 {
-	const struct secret *secret = &r->agent->local.state.secrets[kind];
+	const struct secret *secret = &r->local->state.secrets[kind];
 	char text[ERRMSG_MAX];
 
 	if (secret->mark == mark &&
-	    r->agent->membership.secrets.seen >= secret->index) {
+	    r->membership->secrets.seen >= secret->index) {
 		if (kind == SECRET_PASSWORD && !is_taken(r))
 			return;
 		snprintf(text, sizeof(text), "the new %s is in force",
@@ -190,10 +190,10 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark)
 		r->waiting = NULL;
 		request_result(r, EXIT_DONE, text, NULL, kind ==
 		    SECRET_SSH_KEY ? json_pack("{s:o}", "authorized_keys",
-		    control_authorized_keys(r->agent)) : NULL);
+		    control_authorized_keys(r->local)) : NULL);
 		return;
 	}
-	if (secret->next != mark && monotime_diff_ms(r->agent->local.now,
+	if (secret->next != mark && monotime_diff_ms(r->local->now,
 	    r->waiting_since) > 2000) {
 		snprintf(text, sizeof(text), "another new %s was ordered in "
 		    "the meantime", secret_text(kind));
@@ -203,7 +203,7 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark)
 	snprintf(text, sizeof(text), "handing out the new %s",
 	    secret_text(kind));
 	request_progress(r, text);
-	if (monotime_diff_ms(r->agent->local.now, r->waiting_since) <= WATCH_MS)
+	if (monotime_diff_ms(r->local->now, r->waiting_since) <= WATCH_MS)
 		return;
 	snprintf(text, sizeof(text), "not every member that answers has the "
 	    "new %s yet, or a data directory is being copied; the old one "
@@ -235,7 +235,7 @@ control_await_rotation(struct request *r, json_t *rotation)
 {
 	json_object_set(r->args, "rotation", rotation);
 	r->waiting = watch;
-	r->waiting_since = r->agent->local.now;
+	r->waiting_since = r->local->now;
 }
 
 /* It is agreed upon: the rest is seen from anywhere.  Takes rotation over. */
@@ -257,7 +257,8 @@ begun(struct request *r, json_t *rotation)
 struct making {
 	uv_work_t req;
 	struct request *r;
-	struct agent *agent;
+	struct held_secrets *secrets;
+	struct local *local;
 	char provision_program[CONF_PATH_MAX];
 	struct wire_secret secret;
 	int result;
@@ -277,11 +278,11 @@ make_ssh_key(struct making *m)
 	};
 	int rc;
 
-	conf_state_path(
-	    &m->agent->local.conf, path, sizeof(path), "secrets/ssh_key.made");
+	conf_state_path(&m->local->conf, path, sizeof(path),
+	    "secrets/ssh_key.made");
 	snprintf(public, sizeof(public), "%s.pub", path);
 	snprintf(comment, sizeof(comment), "failoverd:%s",
-	    m->agent->local.conf.cluster);
+	    m->local->conf.cluster);
 	unlink(path);
 	unlink(public);
 	rc = child_run(argv, env, NULL, KEYGEN_MS, NULL, 0, m->errmsg);
@@ -304,20 +305,20 @@ make_ca(struct making *m)
 	char old_key[CONF_PATH_MAX + 64], old_cert[CONF_PATH_MAX + 64];
 	int rc = -1;
 
-	conf_state_path(
-	    &m->agent->local.conf, key, sizeof(key), "secrets/ca.key.made");
-	conf_state_path(
-	    &m->agent->local.conf, cert, sizeof(cert), "secrets/ca.crt.made");
-	conf_state_path(
-	    &m->agent->local.conf, old_key, sizeof(old_key), "secrets/ca.key");
-	conf_state_path(&m->agent->local.conf, old_cert, sizeof(old_cert),
+	conf_state_path(&m->local->conf, key, sizeof(key),
+	    "secrets/ca.key.made");
+	conf_state_path(&m->local->conf, cert, sizeof(cert),
+	    "secrets/ca.crt.made");
+	conf_state_path(&m->local->conf, old_key, sizeof(old_key),
+	    "secrets/ca.key");
+	conf_state_path(&m->local->conf, old_cert, sizeof(old_cert),
 	    "secrets/ca.crt");
 	unlink(key);
 	unlink(cert);
-	if (tls_make_ca(m->agent->local.conf.cluster, key, cert, m->errmsg) ==
-		0 &&
-	    file_read_text(cert, m->secret.text[0], PEM_MAX, m->errmsg) == 0 &&
-	    file_read_text(key, m->secret.text[1], PEM_MAX, m->errmsg) == 0)
+	if (tls_make_ca(m->local->conf.cluster, key, cert, m->errmsg) == 0 &&
+	    file_read_text(cert, m->secret.text[0], PEM_MAX,
+	    m->errmsg) == 0 && file_read_text(key, m->secret.text[1], PEM_MAX,
+	    m->errmsg) == 0)
 		rc = tls_cross_sign(old_key, old_cert, cert,
 		    m->secret.text[2], m->errmsg);
 	unlink(key);
@@ -345,8 +346,8 @@ make_run(uv_work_t *req)
 
 	m->result = make_secret(m);
 	if (m->result == 0)
-		m->result = secrets_write(
-		    &m->agent->membership.secrets, &m->secret, true, m->errmsg);
+		m->result = secrets_write(m->secrets, &m->secret, true,
+		    m->errmsg);
 }
 
 static void
@@ -357,10 +358,9 @@ offered(void *arg, bool effect, const char *why)
 	json_int_t kind = json_integer_value(json_object_get(rotation,
 	    "kind"));
 
-	r->agent->membership.secrets.made[kind] = false;
+	r->membership->secrets.made[kind] = false;
 	if (!effect)
-		secrets_remove_next(
-		    &r->agent->membership.secrets, (unsigned)kind);
+		secrets_remove_next(&r->membership->secrets, (unsigned)kind);
 	if (request_release(r))
 		return;
 	if (effect)
@@ -374,15 +374,14 @@ make_done(uv_work_t *req, int status)
 {
 	struct making *m = req->data;
 	struct request *r = m->r;
-	struct agent *agent = m->agent;
 	struct command command;
 	uint8_t kind = m->secret.kind;
 	uint64_t mark = secrets_mark(m->secret.text[0]);
 
-	agent->local.now = monotime_now();
+	m->local->now = monotime_now();
 	if (status != 0 || m->result != 0) {
-		agent->membership.secrets.made[kind] = false;
-		secrets_remove_next(&agent->membership.secrets, kind);
+		m->secrets->made[kind] = false;
+		secrets_remove_next(m->secrets, kind);
 		if (!request_release(r))
 			request_result(r, EXIT_REFUSED, status != 0 ?
 			    "no worker could be started" : m->errmsg, NULL,
@@ -398,7 +397,7 @@ make_done(uv_work_t *req, int status)
 		snprintf(command.why, sizeof(command.why), "a new %s is "
 		    "handed out, by order of the operator",
 		    secret_text(kind));
-		raftio_propose(agent->local.raftio, &command, offered, r);
+		raftio_propose(m->local->raftio, &command, offered, r);
 	}
 	explicit_bzero(&m->secret, sizeof(m->secret));
 	free(m);
@@ -407,18 +406,14 @@ make_done(uv_work_t *req, int status)
 static void
 rotate_secret(struct request *r, unsigned kind)
 {
-	struct agent *agent = r->agent;
 	struct making *m;
 	char text[ERRMSG_MAX];
 
-	if (agent->membership.secrets.made[kind] ||
-	    agent->membership.secrets.missing) {
-		snprintf(text, sizeof(text),
-		    agent->membership.secrets.made[kind] ?
-			"a new %s is being made already" :
-			"the coordinator has "
-			"not got the present %s itself yet",
-		    secret_text(kind));
+	if (r->membership->secrets.made[kind] ||
+	    r->membership->secrets.missing) {
+		snprintf(text, sizeof(text), r->membership->secrets.made[kind] ?
+		    "a new %s is being made already" : "the coordinator has "
+		    "not got the present %s itself yet", secret_text(kind));
 		request_result(r, EXIT_REFUSED, text, "Try again in a "
 		    "moment.", NULL);
 		return;
@@ -430,24 +425,27 @@ rotate_secret(struct request *r, unsigned kind)
 	}
 	m->req.data = m;
 	m->r = r;
-	m->agent = agent;
+	m->secrets = &r->membership->secrets;
+	m->local = r->local;
 	m->secret.kind = (uint8_t)kind;
-	memcpy(m->provision_program, agent->membership.provision_program,
+	memcpy(m->provision_program, r->membership->provision_program,
 	    sizeof(m->provision_program));
 	r->pending++;
-	agent->membership.secrets.made[kind] = true;
-	if (uv_queue_work(agent->local.loop, &m->req, make_run, make_done) != 0)
+	r->membership->secrets.made[kind] = true;
+	if (uv_queue_work(r->local->loop, &m->req, make_run, make_done) != 0)
 		make_done(&m->req, UV_ENOMEM);
 }
 
 /* ---- new keys of nodes ---- */
 
 static bool
-answers(const struct agent *agent, const struct member *member)
+answers(const struct coordinator *coordinator, const struct member *member)
 {
-	return view_of(&agent->coordinator.view, member->id) != NULL &&
-	    liveness_of(&agent->local.state, &agent->coordinator.view,
-		member->id, agent->local.now) <= LIVENESS_LATE;
+	const struct local *local = coordinator->local;
+
+	return view_of(&coordinator->view, member->id) != NULL &&
+	    liveness_of(&local->state, &coordinator->view, member->id,
+	    local->now) <= LIVENESS_LATE;
 }
 
 static void	order_next(struct request *r);
@@ -473,12 +471,11 @@ order_next(struct request *r)
 
 	if (r->committed == json_array_size(members)) {
 		begun(r, json_pack("{s:O,s:I}", "members", members, "entry",
-		    (json_int_t)r->agent->local.state.applied));
+		    (json_int_t)r->local->state.applied));
 		return;
 	}
-	member = state_member(&r->agent->local.state,
-	    (uint32_t)json_integer_value(
-		json_array_get(members, r->committed++)));
+	member = state_member(&r->local->state, (uint32_t)json_integer_value(
+	    json_array_get(members, r->committed++)));
 	if (member == NULL) {
 		order_next(r);
 		return;
@@ -489,24 +486,23 @@ order_next(struct request *r)
 	snprintf(command.why, sizeof(command.why), "%s is to get a new key, "
 	    "by order of the operator", member->name);
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, ordered, r);
+	raftio_propose(r->local->raftio, &command, ordered, r);
 }
 
 static void
 rotate_keys(struct request *r)
 {
-	const struct agent *agent = r->agent;
 	const char *node = request_text_arg(r, "node");
 	json_t *members = json_array();
 	char text[ERRMSG_MAX] = "";
 	uint32_t i;
 
-	for (i = 0; i < agent->local.state.member_count; i++) {
-		const struct member *member = &agent->local.state.members[i];
+	for (i = 0; i < r->local->state.member_count; i++) {
+		const struct member *member = &r->local->state.members[i];
 
 		if (node[0] != '\0' && strcmp(node, member->name) != 0)
 			continue;
-		if (answers(agent, member))
+		if (answers(r->coordinator, member))
 			json_array_append_new(members,
 			    json_integer(member->id));
 		else
@@ -535,7 +531,7 @@ control_rotates_here(const struct request *r)
 {
 	return strcmp(r->cmd, "rotate") == 0 && strcmp(request_text_arg(r,
 	    "what"), "certificate") == 0 &&
-	    certificate_is_external(r->agent->local.conf.state_dir);
+	    certificate_is_external(r->local->conf.state_dir);
 }
 
 /* Without a certificate: what is to be signed.  With one: takes it. */
@@ -544,7 +540,7 @@ bring_certificate(struct request *r)
 {
 	const char *cert = request_text_arg(r, "certificate");
 	char text[ERRMSG_MAX], hint[2 * NAME_MAX_LEN + 96], csr[PEM_MAX];
-	const char *node = r->agent->local.conf.node;
+	const char *node = r->local->conf.node;
 
 	if (request_text_arg(r, "node")[0] == '\0') {
 		request_result(r, EXIT_REFUSED, "the CA of this cluster is "
@@ -557,11 +553,9 @@ bring_certificate(struct request *r)
 		return;
 	snprintf(hint, sizeof(hint), "failoverctl rotate certificate %s "
 	    "prints what your CA has to sign.", node);
-	if (cert[0] != '\0' ?
-		certificate_bring(
-		    &r->agent->membership.certificate, cert, text) != 0 :
-		certificate_request(
-		    &r->agent->membership.certificate, csr, text) != 0) {
+	if (cert[0] != '\0' ? certificate_bring(&r->membership->certificate,
+	    cert, text) != 0 :
+	    certificate_request(&r->membership->certificate, csr, text) != 0) {
 		request_result(r, EXIT_REFUSED, text, cert[0] != '\0' ? hint :
 		    NULL, NULL);
 		return;
@@ -589,7 +583,7 @@ control_rotate(struct request *r)
 		return;
 	}
 	if (strcmp(what, "ca") == 0 &&
-	    certificate_is_external(r->agent->local.conf.state_dir)) {
+	    certificate_is_external(r->local->conf.state_dir)) {
 		request_result(r, EXIT_REFUSED, "the CA of this cluster is "
 		    "kept elsewhere, so nobody here can exchange it", NULL,
 		    NULL);
@@ -620,16 +614,15 @@ control_rotate(struct request *r)
 void
 control_secrets(struct request *r)
 {
-	const struct member *member = state_member_named(&r->agent->local.state,
+	const struct member *member = state_member_named(&r->local->state,
 	    r->remote_node);
 
-	if (member == NULL ||
-	    member->id != local_coordinator(&r->agent->local)) {
+	if (member == NULL || member->id != local_coordinator(r->local)) {
 		request_result(r, EXIT_REFUSED, "secrets are sent to a "
 		    "coordinator that lacks them, and to nobody else", NULL,
 		    NULL);
 		return;
 	}
-	secrets_send(&r->agent->membership.secrets, member);
+	secrets_send(&r->membership->secrets, member);
 	request_result(r, EXIT_DONE, "", NULL, NULL);
 }

@@ -13,6 +13,7 @@
 #include "control.h"
 #include "control_internal.h"
 #include "log.h"
+#include "status.h"
 #include "support.h"
 
 /* Escaped for JSON it may be twice as long, and has to fit into a frame. */
@@ -103,7 +104,7 @@ control_support(struct request *r)
 	if (request_is_for_another(r))
 		return;
 	if (strcmp(file, "status.json") == 0) {
-		json_t *status = status_json(r->agent, &ignored);
+		json_t *status = status_json(r->parts, &ignored);
 
 		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}",
 		    "status", status != NULL ? status : json_null()));
@@ -118,11 +119,11 @@ control_support(struct request *r)
 		return;
 	}
 	snprintf(part->file, sizeof(part->file), "%s", file);
-	part->conf = r->agent->local.conf;
+	part->conf = r->local->conf;
 	part->request = r;
 	part->work.data = part;
 	r->pending++;
-	if (uv_queue_work(
-		r->agent->local.loop, &part->work, prepare, prepared) != 0)
+	if (uv_queue_work(r->local->loop, &part->work, prepare, prepared) !=
+	    0)
 		prepared(&part->work, UV_ENOMEM);
 }

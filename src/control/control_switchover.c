@@ -9,6 +9,7 @@
 
 #include "control.h"
 #include "control_internal.h"
+#include "explain.h"
 #include "liveness.h"
 #include "reach.h"
 
@@ -16,16 +17,16 @@
 
 /* Is the primary heard, running and leased? */
 static bool
-primary_is_well(struct agent *agent)
+primary_is_well(struct coordinator *coordinator)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
-	const struct hearing *h = reign != NULL ?
-	    view_of(&agent->coordinator.view, reign->primary_id) :
-	    NULL;
+	const struct local *local = coordinator->local;
+	const struct reign *reign = state_reign(&local->state);
+	const struct hearing *h = reign != NULL ? view_of(&coordinator->view,
+	    reign->primary_id) : NULL;
 
-	return h != NULL && state_phase(&agent->local.state) == REIGN_OPEN &&
-	    liveness_of(&agent->local.state, &agent->coordinator.view,
-		reign->primary_id, agent->local.now) <= LIVENESS_LATE &&
+	return h != NULL && state_phase(&local->state) == REIGN_OPEN &&
+	    liveness_of(&local->state, &coordinator->view, reign->primary_id,
+	    local->now) <= LIVENESS_LATE &&
 	    h->report.pg_state == PG_RUNNING &&
 	    h->report.lease_epoch == reign->epoch;
 }
@@ -34,7 +35,7 @@ primary_is_well(struct agent *agent)
 static int
 resolve_target(struct request *r, uint32_t *target)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	const struct reign *reign = state_reign(state);
 	const char *node = request_text_arg(r, "node");
 	const struct member *member;
@@ -120,15 +121,16 @@ add_estimate(const struct state *state, bool switchover, char *text,
 
 /* Whom it would end: that is known only when it comes to it. */
 static void
-add_pause(const struct agent *agent, char *text, size_t size)
+add_pause(const struct coordinator *coordinator, char *text, size_t size)
 {
-	long long wait_ms = agent->local.state.settings.pause_wait_ms;
+	const struct local *local = coordinator->local;
+	long long wait_ms = local->state.settings.pause_wait_ms;
 	size_t len = strlen(text);
 	uint32_t i;
 
-	for (i = 0; i < agent->local.state.member_count && wait_ms > 0; i++) {
-		const struct hearing *hearing = view_of(
-		    &agent->coordinator.view, agent->local.state.members[i].id);
+	for (i = 0; i < local->state.member_count && wait_ms > 0; i++) {
+		const struct hearing *hearing = view_of(&coordinator->view,
+		    local->state.members[i].id);
 
 		if (hearing == NULL || !hearing->report.has_poolers)
 			continue;
@@ -156,20 +158,20 @@ time_arg(struct request *r)
 
 /* Why nobody can switch over to it now; "" = it can take over. */
 static void
-say_hindrance(const struct agent *agent, uint32_t target, bool at_once,
-    char *text, char *hint, size_t hint_size)
+say_hindrance(const struct coordinator *coordinator, uint32_t target,
+    bool at_once, char *text, char *hint, size_t hint_size)
 {
-	const struct hearing *there = view_of(&agent->coordinator.view, target);
-	const char *name = state_name(target, &agent->local.state);
+	const struct local *local = coordinator->local;
+	const struct hearing *there = view_of(&coordinator->view, target);
+	const char *name = state_name(target, &local->state);
 
 	snprintf(hint, hint_size, "Run failoverctl status to see why.");
 	text[0] = '\0';
 	if (target == 0)
 		snprintf(text, ERRMSG_MAX, "no standby is streaming, there "
 		    "is nobody to switch over to");
-	else if (there == NULL ||
-	    liveness_of(&agent->local.state, &agent->coordinator.view, target,
-		agent->local.now) > LIVENESS_LATE)
+	else if (there == NULL || liveness_of(&local->state, &coordinator->view,
+	    target, local->now) > LIVENESS_LATE)
 		snprintf(text, ERRMSG_MAX, "the agent of %s is not heard",
 		    name);
 	else if (!there->report.receiver_streaming)
@@ -190,34 +192,32 @@ say_hindrance(const struct agent *agent, uint32_t target, bool at_once,
 
 /* Clients would have no primary, while another standby could be theirs. */
 static void
-say_unreached(struct agent *agent, uint32_t target, char *text, char *hint,
-    size_t hint_size)
+say_unreached(struct coordinator *coordinator, uint32_t target, char *text,
+    char *hint, size_t hint_size)
 {
-	const char *name = state_name(target, &agent->local.state);
+	const struct local *local = coordinator->local;
+	const char *name = state_name(target, &local->state);
 	char problem[TEXT_MAX_LEN + 1];
 	struct decide_input input;
 	uint32_t other;
 
-	coordinator_input(&agent->coordinator, &input);
+	coordinator_input(coordinator, &input);
 	other = decide_successor(&input);
-	if (reach_is_settled(&agent->local.state, &agent->coordinator.view,
-		target, agent->local.now) ||
-	    other == 0 ||
-	    !reach_is_settled(&agent->local.state, &agent->coordinator.view,
-		other, agent->local.now))
+	if (reach_is_settled(&local->state, &coordinator->view, target,
+	    local->now) || other == 0 || !reach_is_settled(&local->state,
+	    &coordinator->view, other, local->now))
 		return;
 	snprintf(text, ERRMSG_MAX, "clients cannot reach %s: %s", name,
-	    reach_problem(&agent->local.state, &agent->coordinator.view, target,
-		agent->local.now, problem));
+	    reach_problem(&local->state, &coordinator->view, target, local->now,
+	    problem));
 	snprintf(hint, hint_size, "Run failoverctl switchover %s, or add "
-	    "--force.", state_name(other, &agent->local.state));
+	    "--force.", state_name(other, &local->state));
 }
 
 static void
 do_switchover(struct request *r, uint32_t target)
 {
-	struct agent *agent = r->agent;
-	const struct reign *reign = state_reign(&agent->local.state);
+	const struct reign *reign = state_reign(&r->local->state);
 	const struct hearing *there;
 	struct decide_input input;
 	struct command command;
@@ -231,37 +231,36 @@ do_switchover(struct request *r, uint32_t target)
 	trace_reset(&trace);
 	if (target != 0)
 		snprintf(named, sizeof(named), "%s", state_name(target,
-		    &agent->local.state));
+		    &r->local->state));
 	else {
-		coordinator_input(&agent->coordinator, &input);
+		coordinator_input(r->coordinator, &input);
 		target = decide_successor(&input);
 		trace_add(&trace, "best standby: %s", state_name(target,
-		    &agent->local.state));
+		    &r->local->state));
 	}
-	there = view_of(&agent->coordinator.view, target);
-	say_hindrance(agent, target, at_us == 0, text, hint, sizeof(hint));
+	there = view_of(&r->coordinator->view, target);
+	say_hindrance(r->coordinator, target, at_us == 0, text, hint,
+	    sizeof(hint));
 	if (text[0] == '\0' && at_us == 0 && !request_flag_arg(r, "force"))
-		say_unreached(agent, target, text, hint, sizeof(hint));
+		say_unreached(r->coordinator, target, text, hint, sizeof(hint));
 	if (text[0] != '\0') {
 		request_result(r, EXIT_REFUSED, text, hint,
 		    control_trace(&trace));
 		return;
 	}
 	if (request_flag_arg(r, "dry_run")) {
-		snprintf(text, sizeof(text),
-		    "would be a switchover from %s "
+		snprintf(text, sizeof(text), "would be a switchover from %s "
 		    "to %s: checkpoints, clean stop, promotion; %s has %llu "
 		    "bytes of WAL to replay; nothing was changed",
-		    state_name(reign->primary_id, &agent->local.state),
-		    state_name(target, &agent->local.state),
-		    state_name(target, &agent->local.state),
-		    (unsigned long long)(there->report.receive_lsn.value >
-				there->report.replay_lsn.value ?
-			    there->report.receive_lsn.value -
-				there->report.replay_lsn.value :
-			    0));
-		add_estimate(&agent->local.state, true, text, sizeof(text));
-		add_pause(agent, text, sizeof(text));
+		    state_name(reign->primary_id, &r->local->state),
+		    state_name(target, &r->local->state),
+		    state_name(target, &r->local->state), (unsigned long long)
+		    (there->report.receive_lsn.value >
+		    there->report.replay_lsn.value ?
+		    there->report.receive_lsn.value -
+		    there->report.replay_lsn.value : 0));
+		add_estimate(&r->local->state, true, text, sizeof(text));
+		add_pause(r->coordinator, text, sizeof(text));
 		request_result(r, EXIT_DONE, text, NULL, control_trace(&trace));
 		return;
 	}
@@ -274,11 +273,11 @@ do_switchover(struct request *r, uint32_t target)
 	memcpy(command.u.job.name, named, sizeof(named));
 	snprintf(command.u.job.text, sizeof(command.u.job.text), at_us != 0 ?
 	    "waits for its time" : "checkpoints on %s and %s",
-	    state_name(reign->primary_id, &agent->local.state),
-	    state_name(target, &agent->local.state));
+	    state_name(reign->primary_id, &r->local->state),
+	    state_name(target, &r->local->state));
 	snprintf(command.why, sizeof(command.why), "switchover from %s to %s "
-	    "%s", state_name(reign->primary_id, &agent->local.state),
-	    state_name(target, &agent->local.state), at_us != 0 ?
+	    "%s", state_name(reign->primary_id, &r->local->state),
+	    state_name(target, &r->local->state), at_us != 0 ?
 	    "ordered for later" : "begun");
 	request_start_job(r, &command);
 }
@@ -300,7 +299,7 @@ refuse_failover(struct request *r, const struct decide_input *input,
 	}
 	snprintf(text, sizeof(text), "no node that answers can be promoted "
 	    "without risking acknowledged commits; with data loss %s could: "
-	    "%s", state_name(best, &r->agent->local.state), loss);
+	    "%s", state_name(best, &r->local->state), loss);
 	snprintf(hint, sizeof(hint), "Start the nodes that are missing; if "
 	    "they are lost for good, add --accept-data-loss.");
 	request_result(r, EXIT_REFUSED, text, hint, control_trace(trace));
@@ -309,7 +308,6 @@ refuse_failover(struct request *r, const struct decide_input *input,
 static void
 do_failover(struct request *r, uint32_t target)
 {
-	struct agent *agent = r->agent;
 	struct decide_input input;
 	struct command command;
 	struct trace trace;
@@ -318,7 +316,7 @@ do_failover(struct request *r, uint32_t target)
 	uint32_t best;
 
 	trace_reset(&trace);
-	coordinator_input(&agent->coordinator, &input);
+	coordinator_input(r->coordinator, &input);
 	best = decide_dry_run(&input, target, accept, &trace);
 	if (best == 0) {
 		refuse_failover(r, &input, target, &trace);
@@ -327,8 +325,8 @@ do_failover(struct request *r, uint32_t target)
 	if (request_flag_arg(r, "dry_run")) {
 		snprintf(text, sizeof(text), "would be a failover: %s would "
 		    "be promoted; nothing was changed",
-		    state_name(best, &agent->local.state));
-		add_estimate(&agent->local.state, false, text, sizeof(text));
+		    state_name(best, &r->local->state));
+		add_estimate(&r->local->state, false, text, sizeof(text));
 		request_result(r, EXIT_DONE, text, NULL, control_trace(&trace));
 		return;
 	}
@@ -351,7 +349,7 @@ control_switchover(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (!primary_is_well(r->agent)) {
+	if (!primary_is_well(r->coordinator)) {
 		request_result(r, EXIT_REFUSED, "the primary is not well: a "
 		    "switchover needs it to stop cleanly",
 		    "Run failoverctl failover instead.", NULL);
@@ -367,7 +365,7 @@ control_failover(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (primary_is_well(r->agent)) {
+	if (primary_is_well(r->coordinator)) {
 		request_result(r, EXIT_REFUSED, "the primary is well: it "
 		    "answers and holds its lease", "Run failoverctl "
 		    "switchover instead.", NULL);
@@ -383,7 +381,7 @@ control_promote(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (primary_is_well(r->agent) ||
+	if (primary_is_well(r->coordinator) ||
 	    json_object_get(r->args, "at") != NULL)
 		do_switchover(r, target);
 	else

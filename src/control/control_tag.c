@@ -70,15 +70,15 @@ member_asked(struct request *r)
 
 	if (node[0] == '\0')
 		node = r->remote_node[0] != '\0' ? r->remote_node :
-		    r->agent->local.conf.node;
-	return state_member_named(&r->agent->local.state, node);
+		    r->local->conf.node;
+	return state_member_named(&r->local->state, node);
 }
 
 static void
 tagged(void *arg, bool effect, const char *why)
 {
 	struct request *r = arg;
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	const struct member *member;
 	char text[ERRMSG_MAX], value[TAG_TEXT_MAX];
 	unsigned tag = tag_find(request_text_arg(r, "tag"));
@@ -109,16 +109,16 @@ propose(struct request *r, const struct member *member, unsigned tag,
 	command.u.tag.tag = (uint8_t)tag;
 	command.u.tag.value = value;
 	snprintf(command.why, sizeof(command.why), "tag %s of %s is now %s",
-	    tag_name(tag), member->name, tag_format(&r->agent->local.state, tag,
+	    tag_name(tag), member->name, tag_format(&r->local->state, tag,
 	    value, text));
 	r->pending++;
-	raftio_propose(r->agent->local.raftio, &command, tagged, r);
+	raftio_propose(r->local->raftio, &command, tagged, r);
 }
 
 void
 control_tag(struct request *r)
 {
-	const struct state *state = &r->agent->local.state;
+	const struct state *state = &r->local->state;
 	const struct member *member = member_asked(r);
 	unsigned tag = tag_find(request_text_arg(r, "tag"));
 	char errmsg[ERRMSG_MAX];

@@ -4,11 +4,12 @@
  * What it knows of a node and wants of it, who would be next and how soon,
  * and the trace of its last decision.  Only the coordinator can say.
  */
+#include "explain.h"
+
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "agent.h"
 #include "control_internal.h"
 #include "copies.h"
 #include "forecast.h"
@@ -29,13 +30,15 @@ result_word(unsigned result)
 }
 
 static void
-explain_hearing(const struct agent *agent, const struct member *member,
+explain_hearing(const struct coordinator *coordinator,
+    const struct member *member,
     const struct hearing *hearing, struct trace *trace)
 {
+	const struct local *local = coordinator->local;
 	const struct report *r = &hearing->report;
-	bool heard = liveness_of(&agent->local.state, &agent->coordinator.view,
-			 member->id, agent->local.now) <= LIVENESS_LATE;
-	long long age_ms = monotime_diff_ms(agent->local.now, hearing->at);
+	bool heard = liveness_of(&local->state, &coordinator->view, member->id,
+	    local->now) <= LIVENESS_LATE;
+	long long age_ms = monotime_diff_ms(local->now, hearing->at);
 
 	if (!member->has_data) {
 		trace_add(trace, heard ? "  its agent was heard %lld ms ago" :
@@ -53,18 +56,19 @@ explain_hearing(const struct agent *agent, const struct member *member,
 
 /* What would be left of the cluster if only that one came back. */
 static void
-explain_copy(const struct agent *agent, const struct member *member,
+explain_copy(const struct coordinator *coordinator, const struct member *member,
     const struct report_more *more, struct trace *trace)
 {
+	const struct local *local = coordinator->local;
 	char lsn[LSN_TEXT_MAX];
 
 	if (more->copy == COPY_BROKEN)
 		trace_add(trace, "  its data directory is gone, or half a "
 		    "copy");
 	else if (more->copy != COPY_UNKNOWN && more->copy_end.epoch != 0 &&
-	    !copies_is_current(&agent->local.state, &agent->coordinator.view,
-		member, agent->local.now) &&
-	    member->id != state_reign(&agent->local.state)->primary_id)
+	    !copies_is_current(&local->state, &coordinator->view, member,
+	    local->now) &&
+	    member->id != state_reign(&local->state)->primary_id)
 		trace_add(trace, "  its data could be started alone, up to "
 		    "epoch %llu, %s", (unsigned long long)more->copy_end.epoch,
 		    lsn_format(more->copy_end.lsn, lsn));
@@ -72,10 +76,10 @@ explain_copy(const struct agent *agent, const struct member *member,
 
 /* Why no commit waits for it, and why it streams from where it does. */
 static void
-explain_tags(const struct agent *agent, const struct member *member,
+explain_tags(const struct local *local, const struct member *member,
     const struct report *r, struct trace *trace)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &local->state;
 	const char *upstream = state_name(member->upstream_id, state);
 	char text[TAG_TEXT_MAX];
 	int64_t value;
@@ -113,16 +117,16 @@ explain_tags(const struct agent *agent, const struct member *member,
 
 /* What the coordinator knows of one node, and what it wants of it. */
 static void
-explain_member(const struct agent *agent, const struct member *member,
-    struct trace *trace)
+explain_member(const struct coordinator *coordinator,
+    const struct member *member, struct trace *trace)
 {
-	const struct hearing *hearing =
-	    view_of(&agent->coordinator.view, member->id);
+	const struct local *local = coordinator->local;
+	const struct hearing *hearing = view_of(&coordinator->view, member->id);
 	const struct report *r = hearing != NULL ? &hearing->report : NULL;
 	char problem[TEXT_MAX_LEN + 1];
 	struct order order;
 
-	state_order(&agent->local.state, member->id, &order);
+	state_order(&local->state, member->id, &order);
 	trace_add(trace, "%s: member %u, incarnation %u, %s%s", member->name,
 	    member->id, member->incarnation, member->has_data ? "" :
 	    "witness, ", member->voter ? "voter" : "without a vote");
@@ -132,23 +136,23 @@ explain_member(const struct agent *agent, const struct member *member,
 		trace_add(trace, "  order: %s", order_name(order.kind));
 		return;
 	}
-	explain_hearing(agent, member, hearing, trace);
-	if (reach_problem(&agent->local.state, &agent->coordinator.view,
-		member->id, agent->local.now, problem)[0] != '\0')
+	explain_hearing(coordinator, member, hearing, trace);
+	if (reach_problem(&local->state, &coordinator->view, member->id,
+	    local->now, problem)[0] != '\0')
 		trace_add(trace, "  %s", problem);
 	trace_add(trace, "  order: %s: %s%s%s", order_name(order.kind),
 	    result_word(r->order_result), r->message[0] != '\0' ? ", " : "",
 	    r->message);
 	if (member->has_data)
-		explain_copy(agent, member, &r->more, trace);
-	explain_tags(agent, member, r, trace);
+		explain_copy(coordinator, member, &r->more, trace);
+	explain_tags(local, member, r, trace);
 	if (r->lease_epoch != 0)
 		trace_add(trace, "  it holds the lease of epoch %llu, %u ms "
 		    "are left", (unsigned long long)r->lease_epoch,
 		    r->lease_left_ms);
-	if (standing_known(agent, member->id) != 0)
+	if (local_heard_generation(local, member->id) != 0)
 		trace_add(trace, "  the state of its agent had come to write "
-		    "%llu", (unsigned long long)standing_known(agent,
+		    "%llu", (unsigned long long)local_heard_generation(local,
 		    member->id));
 	if (r->promise != 0)
 		trace_add(trace, "  it has promised to have nothing to do "
@@ -187,12 +191,12 @@ seconds_text(uint32_t ms, char text[16])
  * go, unless durability is async.
  */
 static uint64_t
-risk_bytes(const struct agent *agent, uint32_t best)
+risk_bytes(const struct coordinator *coordinator, uint32_t best)
 {
-	const struct state *state = &agent->local.state;
-	const struct hearing *primary = view_of(&agent->coordinator.view,
+	const struct state *state = &coordinator->local->state;
+	const struct hearing *primary = view_of(&coordinator->view,
 	    state_reign(state)->primary_id);
-	const struct hearing *there = view_of(&agent->coordinator.view, best);
+	const struct hearing *there = view_of(&coordinator->view, best);
 	lsn_t end, have;
 
 	if (state->settings.durability != DURABILITY_ASYNC)
@@ -214,14 +218,15 @@ struct next {
 };
 
 static void
-next_make(const struct agent *agent, uint32_t best, struct next *next)
+next_make(const struct coordinator *coordinator, uint32_t best,
+    struct next *next)
 {
-	const struct state *state = &agent->local.state;
+	const struct state *state = &coordinator->local->state;
 	const struct forecast *f = &next->forecast;
 	char risk[80], time[16];
 
 	forecast_make(state, &next->forecast);
-	next->risk = risk_bytes(agent, best);
+	next->risk = risk_bytes(coordinator, best);
 	next->ms = f->count == 0 ? MS_UNKNOWN : record_add_ms(f->act_ms,
 	    f->notice_ms != MS_UNKNOWN ? f->notice_ms : 0);
 	if (next->risk == BYTES_UNKNOWN)
@@ -243,14 +248,14 @@ next_make(const struct agent *agent, uint32_t best, struct next *next)
 }
 
 static void
-explain_forecast(const struct agent *agent, uint32_t best,
+explain_forecast(const struct coordinator *coordinator, uint32_t best,
     struct trace *trace)
 {
-	const struct settings *settings = &agent->local.state.settings;
+	const struct settings *settings = &coordinator->local->state.settings;
 	struct next next;
 	char host[16];
 
-	next_make(agent, best, &next);
+	next_make(coordinator, best, &next);
 	trace_add(trace, "-> %s", next.text);
 	if (next.ms == MS_UNKNOWN)
 		return;
@@ -283,28 +288,29 @@ explain_loss(const struct decide_input *input, uint32_t target,
 }
 
 json_t *
-explain_next(struct agent *agent, bool reasons_follow)
+explain_next(struct coordinator *coordinator, bool reasons_follow)
 {
+	const struct local *local = coordinator->local;
 	struct decide_input input;
 	struct trace trace;
 	struct next next;
 	uint32_t best;
 
-	if (state_reign(&agent->local.state) == NULL)
+	if (state_reign(&local->state) == NULL)
 		return json_null();
 	trace_reset(&trace);
-	coordinator_input(&agent->coordinator, &input);
+	coordinator_input(coordinator, &input);
 	best = decide_dry_run(&input, 0, false, &trace);
-	if (best == 0 || agent->local.state.paused_until_us > clock_wall_us())
+	if (best == 0 || local->state.paused_until_us > clock_wall_us())
 		return json_pack("{s:n,s:n,s:n,s:s}", "node", "in_ms",
 		    "lost_bytes", "text", best != 0 ? "nobody would be "
 		    "promoted, automatic failover is paused" : reasons_follow ?
 		    "nobody would be promoted by itself, as the rules below "
 		    "have it" : "nobody would be promoted by itself, "
 		    "\"failoverctl explain\" says why");
-	next_make(agent, best, &next);
+	next_make(coordinator, best, &next);
 	return json_pack("{s:s,s:o,s:o,s:s}", "node", state_name(best,
-	    &agent->local.state), "in_ms", next.ms != MS_UNKNOWN ?
+	    &local->state), "in_ms", next.ms != MS_UNKNOWN ?
 	    json_integer(next.ms) : json_null(), "lost_bytes",
 	    next.risk != BYTES_UNKNOWN ? json_integer((json_int_t)next.risk) :
 	    json_null(), "text", next.text);
@@ -312,7 +318,7 @@ explain_next(struct agent *agent, bool reasons_follow)
 
 /* Nobody by itself; and by order of the operator? */
 static void
-explain_nobody(const struct agent *agent, const struct decide_input *input,
+explain_nobody(const struct local *local, const struct decide_input *input,
     struct trace *trace)
 {
 	char loss[TEXT_MAX_LEN + 1];
@@ -322,13 +328,14 @@ explain_nobody(const struct agent *agent, const struct decide_input *input,
 	if (best != 0)
 		trace_add(trace, "   \"failoverctl failover "
 		    "--accept-data-loss\" would promote %s: %s",
-		    state_name(best, &agent->local.state), loss);
+		    state_name(best, &local->state), loss);
 }
 
 json_t *
-explain_json(struct agent *agent, uint32_t member_id)
+explain_json(struct coordinator *coordinator, uint32_t member_id)
 {
-	const struct state *state = &agent->local.state;
+	const struct local *local = coordinator->local;
+	const struct state *state = &local->state;
 	const struct member *member = state_member(state, member_id);
 	const struct reign *reign = state_reign(state);
 	struct decide_input input;
@@ -338,28 +345,25 @@ explain_json(struct agent *agent, uint32_t member_id)
 	if (reign == NULL)
 		return NULL;
 	trace_reset(&trace);
-	coordinator_input(&agent->coordinator, &input);
+	coordinator_input(coordinator, &input);
 	trace_add(&trace, "epoch %llu, primary %s, timeline %u",
 	    (unsigned long long)reign->epoch,
 	    state_name(reign->primary_id, state), reign->timeline);
 	if (member != NULL)
-		explain_member(agent, member, &trace);
+		explain_member(coordinator, member, &trace);
 	trace_add(&trace, "if the primary died now:");
 	best = decide_dry_run(&input, 0, false, &trace);
 	if (best != 0)
-		explain_forecast(agent, best, &trace);
+		explain_forecast(coordinator, best, &trace);
 	else
-		explain_nobody(agent, &input, &trace);
-	if (agent->coordinator.trace.len > 0)
-		trace_add(&trace,
-		    "what the coordinator thought of last:\n"
-		    "%.*s",
-		    (int)(agent->coordinator.trace.len < 1500 ?
-			    agent->coordinator.trace.len - 1 :
-			    1500),
-		    agent->coordinator.trace.text);
-	return json_pack("{s:o,s:o}", "trace", control_lines(trace.text), "last",
-	    state->last_decision[0] != '\0' ? json_pack("{s:s,s:o,s:o}",
+		explain_nobody(local, &input, &trace);
+	if (coordinator->trace.len > 0)
+		trace_add(&trace, "what the coordinator thought of last:\n"
+		    "%.*s", (int)(coordinator->trace.len < 1500 ?
+		    coordinator->trace.len - 1 : 1500),
+		    coordinator->trace.text);
+	return json_pack("{s:o,s:o}", "trace", control_lines(trace.text),
+	    "last", state->last_decision[0] != '\0' ? json_pack("{s:s,s:o,s:o}",
 	    "what", state->seal_why, "time", decision_time(state), "trace",
 	    control_lines(state->last_decision)) : json_null());
 }

@@ -15,11 +15,14 @@
 #include <string.h>
 #include <uv.h>
 
-#include "agent.h"
 #include "control.h"
 #include "control_server.h"
+#include "coordinator.h"
 #include "execute.h"
+#include "lease_client.h"
 #include "log.h"
+#include "membership.h"
+#include "status.h"
 
 #define CONNECTIONS_MAX	64
 #define ADDRESS_MAX	16	/* of them from one: the others must get in */
@@ -39,7 +42,8 @@ struct viewer {
 };
 
 struct http {
-	struct agent *agent;
+	struct control_parts parts;
+	struct local *local;
 	struct viewer *viewers;		/* suspended */
 	struct MHD_Daemon *daemon;
 	uv_poll_t poll;
@@ -52,11 +56,10 @@ struct http {
 /* ---- facts ---- */
 
 static bool
-is_synchronous(const struct agent *agent)
+is_synchronous(const struct local *local)
 {
-	const struct state *state = &agent->local.state;
-	const struct member *self =
-	    state_member(state, local_self(&agent->local));
+	const struct state *state = &local->state;
+	const struct member *self = state_member(state, local_self(local));
 	uint8_t i;
 
 	for (i = 0; self != NULL && i < state->sync.count; i++)
@@ -68,11 +71,12 @@ is_synchronous(const struct agent *agent)
 
 /* How far replay is behind what the primary last said of itself. */
 static void
-find_lag(const struct agent *agent, const struct report *own,
+find_lag(const struct http *http, const struct report *own,
     struct http_facts *f)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
-	const struct position *heard = &agent->lease.voter.heard_position;
+	const struct reign *reign = state_reign(&http->local->state);
+	const struct position *heard =
+	    &http->parts.server->lease->voter.heard_position;
 	const struct hearing *primary;
 	lsn_t end = { 0 };
 
@@ -80,7 +84,7 @@ find_lag(const struct agent *agent, const struct report *own,
 		return;
 	if (heard->epoch == reign->epoch)
 		end = heard->lsn;
-	primary = view_of(&agent->coordinator.view, reign->primary_id);
+	primary = view_of(&http->parts.coordinator->view, reign->primary_id);
 	if (primary != NULL)
 		end = lsn_max(end, primary->report.flush_lsn);
 	/* A learner votes for no lease: its walreceiver is all it has. */
@@ -97,10 +101,10 @@ find_lag(const struct agent *agent, const struct report *own,
 
 /* As Patroni names them too, whose tags most checks were written for. */
 static void
-gather_tags(const struct agent *agent, const struct member *self,
+gather_tags(const struct local *local, const struct member *self,
     char tags[HTTP_TAGS_MAX])
 {
-	int len = snprintf(tags, HTTP_TAGS_MAX, "%s", agent->local.conf.tags);
+	int len = snprintf(tags, HTTP_TAGS_MAX, "%s", local->conf.tags);
 
 	if (self == NULL)
 		return;
@@ -117,8 +121,8 @@ gather_tags(const struct agent *agent, const struct member *self,
 	if (self->upstream_id != 0)
 		(void)snprintf(tags + len, HTTP_TAGS_MAX - (size_t)len,
 		    ", upstream=%s, replicatefrom=%s", state_name(
-		    self->upstream_id, &agent->local.state), state_name(
-		    self->upstream_id, &agent->local.state));
+		    self->upstream_id, &local->state), state_name(
+		    self->upstream_id, &local->state));
 }
 
 /*
@@ -126,38 +130,38 @@ gather_tags(const struct agent *agent, const struct member *self,
  * nobody yet: until it has, or nobody is there to be heard, the others serve.
  */
 static bool
-is_astray(const struct agent *agent, const struct report *own)
+is_astray(const struct server *server, const struct report *own)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
-	bool heard =
-	    monotime_diff_ms(agent->local.now, agent->lease.primary_heard) <
-	    agent->local.state.settings.detect_ms;
+	const struct local *local = server->local;
+	const struct reign *reign = state_reign(&local->state);
+	bool heard = monotime_diff_ms(local->now,
+	    server->lease->primary_heard) < local->state.settings.detect_ms;
 
-	if (reign == NULL || state_phase(&agent->local.state) != REIGN_OPEN)
+	if (reign == NULL || state_phase(&local->state) != REIGN_OPEN)
 		return false;
 	if (!own->receiver_streaming)
-		return heard ||
-		    agent->local.now.ns - (int64_t)agent->local.start_ns <
+		return heard || local->now.ns - (int64_t)local->start_ns <
 		    (int64_t)NEWCOMER_MS * 1000000;
 	return heard && own->timeline < reign->timeline;
 }
 
 static void
-gather(const struct agent *agent, struct http_facts *f, struct report *own)
+gather(const struct http *http, struct http_facts *f, struct report *own)
 {
-	const struct member *self = state_member(&agent->local.state,
-	    local_self(&agent->local));
+	struct server *server = http->parts.server;
+	const struct member *self = state_member(&http->local->state,
+	    local_self(http->local));
 
 	memset(f, 0, sizeof(*f));
 	memset(own, 0, sizeof(*own));
-	gather_tags(agent, self, f->tags);
-	f->max_lag_bytes = (uint64_t)agent->local.state.settings.max_lag_bytes;
-	f->looping = agent_is_turning(agent, monotime_now());
-	if (agent->server.probe == NULL ||
-	    guarded_state(&agent->server) != PG_RUNNING)
+	gather_tags(http->local, self, f->tags);
+	f->max_lag_bytes = (uint64_t)http->local->state.settings.max_lag_bytes;
+	f->looping = http->parts.calls->is_turning(http->parts.calls->arg,
+	    monotime_now());
+	if (server->probe == NULL || guarded_state(server) != PG_RUNNING)
 		return;
-	probe_fill_report(agent->server.probe, agent->local.now, own);
-	execute_fill_report(agent->server.execute, own);
+	probe_fill_report(server->probe, http->local->now, own);
+	execute_fill_report(server->execute, own);
 	f->running = true;
 	f->primary = own->pg_role == PG_ROLE_PRIMARY;
 	f->standby = own->pg_role == PG_ROLE_STANDBY;
@@ -165,13 +169,12 @@ gather(const struct agent *agent, struct http_facts *f, struct report *own)
 	f->gated = own->gated;
 	f->paused = own->replay_paused;
 	f->delayed = self != NULL && self->apply_delay_ms != 0;
-	f->astray = f->standby && is_astray(agent, own);
-	f->synchronous = is_synchronous(agent);
-	f->green = fence_is_fresh(&agent->lease) &&
-	    execute_order(agent->server.execute)->kind == ORDER_PRIMARY &&
-	    execute_order(agent->server.execute)->epoch ==
-		agent->server.armed_epoch;
-	find_lag(agent, own, f);
+	f->astray = f->standby && is_astray(server, own);
+	f->synchronous = is_synchronous(http->local);
+	f->green = fence_is_fresh(server->lease) &&
+	    execute_order(server->execute)->kind == ORDER_PRIMARY &&
+	    execute_order(server->execute)->epoch == server->armed_epoch;
+	find_lag(http, own, f);
 }
 
 /* ---- answers ---- */
@@ -245,19 +248,14 @@ health(struct http *http, struct MHD_Connection *connection,
 
 	(void)MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND,
 	    take_tag, &query);
-	gather(http->agent, &facts, &own);
+	gather(http, &facts, &own);
 	code = http_judge(&facts, path, &query, why);
 	said = json_pack("{s:s,s:s,s:s,s:s,s:o}", "cluster",
-	    http->agent->local.conf.cluster, "node",
-	    http->agent->local.conf.node, "role",
-	    facts.primary			       ? "primary" :
-		facts.standby			       ? "replica" :
-		http->agent->local.conf.has_postgresql ? "unknown" :
-							 "witness",
-	    "why", why, "lag_bytes",
-	    facts.lag_known && !facts.primary ?
-		json_integer((json_int_t)facts.lag_bytes) :
-		json_null());
+	    http->local->conf.cluster, "node", http->local->conf.node, "role",
+	    facts.primary ? "primary" : facts.standby ? "replica" :
+	    http->local->conf.has_postgresql ? "unknown" : "witness",
+	    "why", why, "lag_bytes", facts.lag_known && !facts.primary ?
+	    json_integer((json_int_t)facts.lag_bytes) : json_null());
 	http_add_node(said, &own, &facts);
 	return respond_json(connection, (unsigned)code, said);
 }
@@ -271,7 +269,7 @@ metrics(struct http *http, struct MHD_Connection *connection)
 
 	if (out == NULL)
 		return MHD_NO;
-	http_put_metrics(out, http->agent);
+	http_put_metrics(out, &http->parts);
 	if (fclose(out) != 0) {
 		free(text);
 		return MHD_NO;
@@ -320,14 +318,13 @@ coordinator_answered(void *arg, json_t *line)
 static enum MHD_Result
 show_cluster(struct viewer *viewer)
 {
-	struct agent *agent = viewer->http->agent;
 	json_t *status = json_incref(viewer->status);
 	int exit_status;
 
 	viewer->served = true;
 	/* Where it does not answer: what this node knows, "stale". */
 	if (status == NULL)
-		status = status_json(agent, &exit_status);
+		status = status_json(&viewer->http->parts, &exit_status);
 	if (status == NULL)
 		return respond_json(viewer->connection, 503, json_pack(
 		    "{s:s}", "why", "this agent belongs to no cluster yet; "
@@ -339,8 +336,7 @@ show_cluster(struct viewer *viewer)
 static enum MHD_Result
 cluster(struct http *http, struct MHD_Connection *connection, void **context)
 {
-	struct agent *agent = http->agent;
-	uint32_t coordinator = local_coordinator(&agent->local);
+	uint32_t coordinator = local_coordinator(http->local);
 	struct viewer *viewer = calloc(1, sizeof(*viewer));
 
 	if (viewer == NULL)
@@ -348,12 +344,11 @@ cluster(struct http *http, struct MHD_Connection *connection, void **context)
 	*context = viewer;
 	viewer->http = http;
 	viewer->connection = connection;
-	if (coordinator == 0 || coordinator == local_self(&agent->local) ||
-	    agent->control == NULL)
+	if (coordinator == 0 || coordinator == local_self(http->local))
 		viewer->answered = true;
 	else
-		control_ask_node(agent->control,
-		    local_member_name(&agent->local, coordinator), "status",
+		node_ask(&http->parts.membership->asker,
+		    local_member_name(http->local, coordinator), "status",
 		    json_object(), coordinator_answered, viewer);
 	if (viewer->answered)
 		return show_cluster(viewer);
@@ -437,7 +432,7 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 		return cluster(http, connection, context);
 	if (strcmp(url, "/history") == 0)
 		return respond_json(connection, MHD_HTTP_OK,
-		    http_history(&http->agent->local.state));
+		    http_history(&http->local->state));
 	return no_such_path(connection);
 }
 
@@ -510,13 +505,13 @@ listen_on(struct http *http, const struct sockaddr *address)
 	    MHD_OPTION_END);
 	if (http->daemon == NULL) {
 		snprintf(why, sizeof(why), "could not listen on http "
-		    "address \"%s\": %s", http->agent->local.conf.http,
+		    "address \"%s\": %s", http->local->conf.http,
 		    errno != 0 ? strerror(errno) : "not possible");
 		give_up(http, why);
 		return;
 	}
 	info = MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD);
-	if (info == NULL || uv_poll_init(http->agent->local.loop, &http->poll,
+	if (info == NULL || uv_poll_init(http->local->loop, &http->poll,
 	    info->epoll_fd) != 0) {
 		MHD_stop_daemon(http->daemon);
 		http->daemon = NULL;
@@ -527,7 +522,7 @@ listen_on(struct http *http, const struct sockaddr *address)
 	http->polling = true;
 	http->error[0] = '\0';
 	uv_poll_start(&http->poll, UV_READABLE, on_readable);
-	log_info("http", "listening on %s", http->agent->local.conf.http);
+	log_info("http", "listening on %s", http->local->conf.http);
 }
 
 static void
@@ -543,7 +538,7 @@ resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
 		listen_on(http, found->ai_addr);
 	else {
 		snprintf(why, sizeof(why), "could not resolve http address "
-		    "\"%s\": %s", http->agent->local.conf.http,
+		    "\"%s\": %s", http->local->conf.http,
 		    uv_strerror(status));
 		give_up(http, why);
 	}
@@ -558,7 +553,7 @@ begin(struct http *http)
 		AI_PASSIVE | AI_NUMERICSERV | AI_NUMERICHOST }, *found;
 	char host[ADDRESS_MAX_LEN + 1], port[8], errmsg[ERRMSG_MAX];
 
-	if (conf_split_address(http->agent->local.conf.http, "8008", host,
+	if (conf_split_address(http->local->conf.http, "8008", host,
 	    sizeof(host), port, sizeof(port), errmsg) != 0) {
 		give_up(http, errmsg);
 		return;
@@ -572,26 +567,27 @@ begin(struct http *http)
 	}
 	hints.ai_flags &= ~AI_NUMERICHOST;
 	http->lookup.data = http;
-	http->resolving = uv_getaddrinfo(http->agent->local.loop, &http->lookup,
+	http->resolving = uv_getaddrinfo(http->local->loop, &http->lookup,
 	    resolved, host, port, &hints) == 0;
 	if (!http->resolving)
 		give_up(http, "out of memory");
 }
 
 struct http *
-http_start(struct agent *agent)
+http_start(const struct control_parts *parts)
 {
 	struct http *http;
 
-	if (agent->local.conf.http[0] == '\0')
+	if (parts->local->conf.http[0] == '\0')
 		return NULL;
 	http = calloc(1, sizeof(*http));
 	if (http == NULL) {
 		log_error("http", "out of memory");
 		return NULL;
 	}
-	http->agent = agent;
-	uv_timer_init(agent->local.loop, &http->timer);
+	http->parts = *parts;
+	http->local = parts->local;
+	uv_timer_init(parts->local->loop, &http->timer);
 	http->timer.data = http;
 	begin(http);
 	return http;

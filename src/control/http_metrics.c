@@ -9,11 +9,14 @@
 
 #include <string.h>
 
-#include "agent.h"
 #include "check.h"
+#include "control_server.h"
+#include "coordinator.h"
 #include "copies.h"
 #include "disks.h"
 #include "execute.h"
+#include "lease_client.h"
+#include "membership.h"
 
 /* One family: its two lines of head, then values follow. */
 static void
@@ -44,47 +47,47 @@ position(FILE *out, const char *name, const char *help, lsn_t lsn)
 }
 
 static void
-put_identity(FILE *out, const struct agent *agent)
+put_identity(FILE *out, const struct control_parts *parts)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
+	const struct reign *reign = state_reign(&parts->local->state);
 
 	family(out, "info", "gauge", "1; the labels say which node this is");
 	/* Names are [a-z0-9-]: nothing in them needs escaping. */
 	fprintf(out, "failoverd_info{cluster=\"%s\",node=\"%s\",version=\"%s\""
-	    "} 1\n", agent->local.conf.cluster, agent->local.conf.node,
+	    "} 1\n", parts->local->conf.cluster, parts->local->conf.node,
 	    FAILOVERD_VERSION);
 	gauge(out, "start_time_seconds", "Since when the agent has been "
-	    "running, unix time", (double)agent->local.start_us / 1e6);
-	if (agent->membership.certificate.ends_s != 0)
+	    "running, unix time", (double)parts->local->start_us / 1e6);
+	if (parts->membership->certificate.ends_s != 0)
 		gauge(out, "certificate_expiry_time_seconds", "When the "
 		    "certificate of this node expires, unix time; it is "
 		    "renewed at two thirds of its life",
-		    (double)agent->membership.certificate.ends_s);
+		    (double)parts->membership->certificate.ends_s);
 	if (reign == NULL)
 		return;
 	gauge(out, "epoch", "Number of the present primary's reign",
 	    (double)reign->epoch);
 	flag(out, "epoch_open", "1: somebody is primary, 0: sealed or being "
-	    "promoted", state_phase(&agent->local.state) == REIGN_OPEN);
+	    "promoted", state_phase(&parts->local->state) == REIGN_OPEN);
 	flag(out, "paused", "1: automatic failover is paused",
-	    agent->local.state.paused_until_us > clock_wall_us());
+	    parts->local->state.paused_until_us > clock_wall_us());
 }
 
 static void
-put_postgres(FILE *out, const struct agent *agent)
+put_postgres(FILE *out, const struct server *server)
 {
 	struct report own;
 	bool running;
 
-	if (agent->server.probe == NULL)
+	if (server->probe == NULL)
 		return;
-	running = guarded_state(&agent->server) == PG_RUNNING;
+	running = guarded_state(server) == PG_RUNNING;
 	flag(out, "postgres_running", "1: PostgreSQL of this node answers",
 	    running);
 	if (!running)
 		return;
 	memset(&own, 0, sizeof(own));
-	probe_fill_report(agent->server.probe, agent->local.now, &own);
+	probe_fill_report(server->probe, server->local->now, &own);
 	flag(out, "postgres_primary", "1: read-write, 0: in recovery",
 	    own.pg_role == PG_ROLE_PRIMARY);
 	if (own.timeline != 0)
@@ -115,16 +118,15 @@ put_postgres(FILE *out, const struct agent *agent)
 
 /* What the primary sees of its standbys. */
 static void
-put_standbys(FILE *out, const struct agent *agent)
+put_standbys(FILE *out, const struct server *server)
 {
 	struct report own;
 	uint32_t i;
 
-	if (agent->server.probe == NULL ||
-	    guarded_state(&agent->server) != PG_RUNNING)
+	if (server->probe == NULL || guarded_state(server) != PG_RUNNING)
 		return;
 	memset(&own, 0, sizeof(own));
-	probe_fill_report(agent->server.probe, agent->local.now, &own);
+	probe_fill_report(server->probe, server->local->now, &own);
 	if (own.pg_role != PG_ROLE_PRIMARY)
 		return;
 #define STANDBYS(name, help, format, condition, value)			\
@@ -136,7 +138,7 @@ put_standbys(FILE *out, const struct agent *agent)
 				continue;				\
 			fprintf(out, "failoverd_" name "{standby=\"%s\"} " \
 			    format "\n", state_name(ws->member_id,	\
-			    &agent->local.state), value);			\
+			    &server->local->state), value);			\
 		}							\
 	} while (0)
 	STANDBYS("standby_streaming", "1: that standby streams from here",
@@ -166,12 +168,12 @@ put_standbys(FILE *out, const struct agent *agent)
 
 /* Each of them may hold WAL back until the disk is full. */
 static void
-put_slots(FILE *out, const struct agent *agent)
+put_slots(FILE *out, const struct checker *checker)
 {
 	const struct check_slot *slots;
 	unsigned count, i;
 
-	slots = check_slots(agent, &count);
+	slots = check_slots(checker, &count);
 	if (slots == NULL)
 		return;
 	family(out, "slot_retained_bytes", "gauge", "WAL that a replication "
@@ -188,13 +190,13 @@ put_slots(FILE *out, const struct agent *agent)
 
 /* The disks of this node, by what is on them. */
 static void
-put_disks(FILE *out, const struct agent *agent)
+put_disks(FILE *out, const struct server *server)
 {
 	struct report own;
 	unsigned i;
 
 	memset(&own, 0, sizeof(own));
-	disks_fill_report(&agent->server.disks, &own);
+	disks_fill_report(&server->disks, &own);
 #define DISKS(name, help, condition, value)				\
 	do {								\
 		family(out, name, "gauge", help);			\
@@ -221,26 +223,26 @@ put_disks(FILE *out, const struct agent *agent)
 }
 
 static void
-put_lease(FILE *out, const struct agent *agent)
+put_lease(FILE *out, const struct server *server)
 {
 	monotime_t now = monotime_now();
-	bool held = lease_holder_is_valid(&agent->lease.holder, now);
+	bool held = lease_holder_is_valid(&server->lease->holder, now);
 
 	flag(out, "lease_held", "1: this node may accept writes", held);
 	gauge(out, "lease_left_seconds", "Until the lease ends; 0 without one",
-	    held ? (double)monotime_diff_ms(agent->lease.holder.deadline, now) /
-	    1e3 : 0);
+	    held ? (double)monotime_diff_ms(server->lease->holder.deadline,
+	    now) / 1e3 : 0);
 	flag(out, "guard_present", "1: PostgreSQL runs inside its guard",
-	    agent->server.guarded);
+	    server->guarded);
 	gauge(out, "guard_kill_seconds", "How long the last kill took",
-	    (double)agent->server.status.kill_ms / 1e3);
+	    (double)server->status.kill_ms / 1e3);
 }
 
 static void
-put_consensus(FILE *out, const struct agent *agent)
+put_consensus(FILE *out, const struct local *local)
 {
-	const struct raft *raft = raftio_raft(agent->local.raftio);
-	bool leads = raftio_is_leader(agent->local.raftio);
+	const struct raft *raft = raftio_raft(local->raftio);
+	bool leads = raftio_is_leader(local->raftio);
 
 	gauge(out, "raft_term", "Term of the consensus", (double)raft->term);
 	flag(out, "raft_coordinator", "1: this agent is the coordinator",
@@ -250,23 +252,24 @@ put_consensus(FILE *out, const struct agent *agent)
 	gauge(out, "raft_commit_index", "Newest committed entry",
 	    (double)raft->commit);
 	gauge(out, "raft_applied_index", "Newest entry in effect here",
-	    (double)agent->local.state.applied);
+	    (double)local->state.applied);
 	gauge(out, "raft_voters", "Agents that vote",
 	    raft_voters(&raft->config));
 	if (leads)
 		gauge(out, "raft_voters_fresh", "Voters that answered lately, "
 		    "the coordinator included",
-		    raft_fresh_voters(raft, agent->local.now));
+		    raft_fresh_voters(raft, local->now));
 	gauge(out, "links", "Other agents this one is connected to",
-	    agent->local.link_count);
+	    local->link_count);
 	gauge(out, "sealed_epoch", "Highest epoch this node has sealed",
-	    (double)raftio_kept_promise(agent->local.raftio));
+	    (double)raftio_kept_promise(local->raftio));
 }
 
 static void
-put_cluster(FILE *out, const struct agent *agent)
+put_cluster(FILE *out, const struct coordinator *coordinator)
 {
-	const struct state *state = &agent->local.state;
+	const struct local *local = coordinator->local;
+	const struct state *state = &local->state;
 	uint32_t i, running = 0, failed = 0;
 	int copies;
 
@@ -285,9 +288,9 @@ put_cluster(FILE *out, const struct agent *agent)
 	gauge(out, "jobs_running", "Jobs under way", running);
 	gauge(out, "jobs_failed", "Jobs that failed, of those still listed",
 	    failed);
-	if (!raftio_may_decide(agent->local.raftio))
+	if (!raftio_may_decide(local->raftio))
 		return;
-	copies = copies_count(state, &agent->coordinator.view, monotime_now());
+	copies = copies_count(state, &coordinator->view, monotime_now());
 	if (copies >= 0)
 		gauge(out, "copies", "Coordinator only: data directories that "
 		    "could be started now, alone, with all that was "
@@ -295,8 +298,8 @@ put_cluster(FILE *out, const struct agent *agent)
 	family(out, "member_silence_seconds", "gauge",
 	    "Coordinator only: since when an agent was heard last");
 	for (i = 0; i < state->member_count; i++) {
-		const struct hearing *hearing =
-		    view_of(&agent->coordinator.view, state->members[i].id);
+		const struct hearing *hearing = view_of(&coordinator->view,
+		    state->members[i].id);
 
 		if (hearing != NULL)
 			fprintf(out, "failoverd_member_silence_seconds"
@@ -350,15 +353,15 @@ put_tallies(FILE *out, const struct state *state)
 
 /* The last one by itself; what was not measured has no line. */
 static void
-put_failover(FILE *out, const struct agent *agent)
+put_failover(FILE *out, const struct local *local)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
+	const struct reign *reign = state_reign(&local->state);
 	const struct record *record = reign != NULL ? &reign->record : NULL;
 	unsigned phase;
 
 	if (record == NULL)
 		return;
-	put_tallies(out, &agent->local.state);
+	put_tallies(out, &local->state);
 	if (record->cause == CAUSE_FOUNDED)
 		return;
 	gauge(out, "last_failover_start_time_seconds", "When the last failover "
@@ -377,15 +380,15 @@ put_failover(FILE *out, const struct agent *agent)
 }
 
 void
-http_put_metrics(FILE *out, const struct agent *agent)
+http_put_metrics(FILE *out, const struct control_parts *parts)
 {
-	put_identity(out, agent);
-	put_postgres(out, agent);
-	put_standbys(out, agent);
-	put_slots(out, agent);
-	put_disks(out, agent);
-	put_lease(out, agent);
-	put_consensus(out, agent);
-	put_cluster(out, agent);
-	put_failover(out, agent);
+	put_identity(out, parts);
+	put_postgres(out, parts->server);
+	put_standbys(out, parts->server);
+	put_slots(out, parts->checker);
+	put_disks(out, parts->server);
+	put_lease(out, parts->server);
+	put_consensus(out, parts->local);
+	put_cluster(out, parts->coordinator);
+	put_failover(out, parts->local);
 }

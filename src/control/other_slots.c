@@ -11,11 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent.h"
 #include "check.h"
 #include "log.h"
 #include "postgres_file.h"
 #include "probe.h"
+#include "server.h"
 
 #define SQL_MS		2000
 
@@ -145,7 +145,7 @@ other_slots_answer(const struct check_facts *facts)
 
 struct follow {
 	uv_work_t work;
-	struct agent *agent;
+	uv_loop_t *loop;
 	char path[CONF_PATH_MAX];
 	char record[CHECK_SLOT_RECORD];	/* as it is to be */
 	bool changed;
@@ -183,9 +183,8 @@ static void
 write_record(struct follow *f)
 {
 	f->work.data = f;
-	if (!f->changed ||
-	    uv_queue_work(
-		f->agent->local.loop, &f->work, write_run, write_done) != 0)
+	if (!f->changed || uv_queue_work(f->loop, &f->work, write_run,
+	    write_done) != 0)
 		free(f);
 }
 
@@ -249,7 +248,7 @@ put_names(const json_t *object, char *names, char *lsns, size_t size)
 }
 
 void
-other_slots_follow(struct agent *agent, const struct check_facts *facts,
+other_slots_follow(struct server *server, const struct check_facts *facts,
     const json_t *orders)
 {
 	char names[CHECK_SLOT_RECORD], lsns[CHECK_SLOT_RECORD];
@@ -259,12 +258,12 @@ other_slots_follow(struct agent *agent, const struct check_facts *facts,
 	unsigned i;
 
 	if (!facts->has_data || !facts->server_answered ||
-	    !facts->files_known || agent->server.probe == NULL ||
+	    !facts->files_known || server->probe == NULL ||
 	    (f = calloc(1, sizeof(*f))) == NULL)
 		return;
-	f->agent = agent;
+	f->loop = server->local->loop;
 	snprintf(f->path, sizeof(f->path), "%.*s/" CHECK_SLOT_FILE,
-	    CONF_PATH_MAX - 32, agent->local.conf.state_dir);
+	    CONF_PATH_MAX - 32, server->local->conf.state_dir);
 	/* On the primary all are the primary's. */
 	for (i = 0; i < facts->other_count; i++)
 		if (facts->is_primary || is_recorded(facts->slot_record,
@@ -281,6 +280,6 @@ other_slots_follow(struct agent *agent, const struct check_facts *facts,
 	if (names[1] == '}' && gone[1] == '}')
 		write_record(f);
 	else
-		probe_command(agent->server.probe, SQL_FOLLOW, 4, params,
-		    SQL_MS, followed, f);
+		probe_command(server->probe, SQL_FOLLOW, 4, params, SQL_MS,
+		    followed, f);
 }

@@ -16,8 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct agent;
 struct check_facts;
+struct server;
 
 /* ---- of the coordinator ---- */
 
@@ -43,7 +43,7 @@ json_t	*other_slots_orders(const struct other_slots *slots, bool primary);
 /* {name: LSN}; the caller owns it. */
 json_t	*other_slots_answer(const struct check_facts *facts);
 /* Does what it was told; orders may be NULL. */
-void	other_slots_follow(struct agent *agent,
+void	other_slots_follow(struct server *server,
 	    const struct check_facts *facts, const json_t *orders);
 
 #endif

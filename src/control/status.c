@@ -4,6 +4,8 @@
  * Only the coordinator sees the whole; another node shows what it knows of
  * itself and whom it can reach, marked stale.  null means unknown, never 0.
  */
+#include "status.h"
+
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,7 +13,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "agent.h"
 #include "certificate.h"
 #include "check_round.h"
 #include "control.h"
@@ -27,7 +28,8 @@
 #include "tags.h"
 
 struct status {
-	struct agent *agent;
+	const struct control_parts *parts;
+	const struct local *local;
 	const struct state *state;
 	const struct reign *reign;
 	const struct view *view;
@@ -53,8 +55,8 @@ warn(struct status *s, bool degrades, const char *command,
 	if (degrades)
 		s->degraded = true;
 	json_array_append_new(s->warnings, json_pack("{s:o,s:o}", "text",
-	    control_text(text), "command", command != NULL ? json_string(command) :
-	    json_null()));
+	    control_text(text), "command", command != NULL ?
+	    json_string(command) : json_null()));
 }
 
 static json_t *
@@ -169,12 +171,12 @@ add_lag(const struct status *s, json_t *node, const struct member *member,
 
 /* Without a coordinator: is there a link to that agent? */
 static bool
-has_link(const struct agent *agent, const struct member *member)
+has_link(const struct local *local, const struct member *member)
 {
 	unsigned i;
 
-	for (i = 0; i < agent->local.link_count; i++)
-		if (strcmp(agent->local.links[i].node, member->name) == 0)
+	for (i = 0; i < local->link_count; i++)
+		if (strcmp(local->links[i].node, member->name) == 0)
 			return true;
 	return false;
 }
@@ -262,9 +264,9 @@ add_heard(struct status *s, json_t *node, const struct member *member,
     const struct hearing *hearing)
 {
 	const struct report *r = &hearing->report;
-	int64_t age = monotime_diff_ms(s->agent->local.now, hearing->at);
+	int64_t age = monotime_diff_ms(s->local->now, hearing->at);
 	bool reachable = liveness_of(s->state, s->view, member->id,
-	    s->agent->local.now) <= LIVENESS_LATE;
+	    s->local->now) <= LIVENESS_LATE;
 	bool standby = r->pg_role == PG_ROLE_STANDBY;
 
 	json_object_set_new(node, "state", json_string(reachable ?
@@ -324,7 +326,8 @@ warn_of_dangers(struct status *s, const struct member *member,
 static void
 warn_of_findings(struct status *s, const struct member *member)
 {
-	const json_t *checks = check_watch_of(s->agent, member->name), *check;
+	const json_t *checks = check_watch_of(s->parts->checker, member->name),
+	    *check;
 	const char *name, *level, *text, *fix;
 	char command[CHECK_FIX_MAX + 1];
 	size_t i;
@@ -360,11 +363,11 @@ warn_of_clients(struct status *s, const struct member *member,
 	snprintf(command, sizeof(command), "failoverctl restart %s",
 	    member->name);
 	if (member->id == s->reign->primary_id && reach_is_shut(s->state,
-	    s->view, member->id, s->agent->local.now))
+	    s->view, member->id, s->local->now))
 		warn(s, true, "failoverctl explain", "%s: clients cannot reach "
 		    "the primary: %s; open its port, or another node takes over "
 		    "where one can", member->name, reach_problem(s->state,
-		    s->view, member->id, s->agent->local.now, problem));
+		    s->view, member->id, s->local->now, problem));
 	if (report->more.clients == CLIENTS_REFUSED)
 		warn(s, true, NULL, "%s: PostgreSQL lets no client in: %s",
 		    member->name, report->more.clients_error);
@@ -383,7 +386,7 @@ warn_of_certificate(struct status *s, const struct member *member,
     int64_t ends_s)
 {
 	int64_t left_s = ends_s - clock_wall_us() / 1000000;
-	bool external = certificate_is_external(s->agent->local.conf.state_dir);
+	bool external = certificate_is_external(s->local->conf.state_dir);
 	time_t when = (time_t)ends_s;
 	char command[NAME_MAX_LEN + 64], date[32];
 
@@ -444,7 +447,7 @@ warn_of_standby(struct status *s, const struct member *member,
 		    member->apply_delay_ms, delay));
 		return;
 	}
-	lacks = rejoin_lacks_wal(s->state, s->view, member, s->agent->local.now,
+	lacks = rejoin_lacks_wal(s->state, s->view, member, s->local->now,
 	    clock_wall_us());
 	if (lacks != NULL) {
 		snprintf(command, sizeof(command), "failoverctl reclone %s",
@@ -531,7 +534,7 @@ warn_of_node(struct status *s, const struct member *member,
 	    (member->maintenance_us != 0 || is_restarted(s->state, member)))
 		return;
 	/* Called there as it is here. */
-	launch_unit(s->agent->local.conf.file, unit);
+	launch_unit(s->local->conf.file, unit);
 	snprintf(start, sizeof(start), "systemctl start %s", unit);
 	if (hearing == NULL) {
 		warn(s, true, start, "%s: its agent has not been heard "
@@ -540,8 +543,9 @@ warn_of_node(struct status *s, const struct member *member,
 	}
 	if (json_is_false(json_object_get(node, "reachable"))) {
 		warn(s, true, start, "%s: its agent has not been heard "
-		    "for %lld s" IF_UP, member->name, (long long)(monotime_diff_ms(
-		    s->agent->local.now, hearing->at) / 1000));
+		    "for %lld s" IF_UP, member->name,
+		    (long long)(monotime_diff_ms(
+		    s->local->now, hearing->at) / 1000));
 		return;
 	}
 	if (hearing->report.watchdog_missing)
@@ -623,7 +627,7 @@ node_json(struct status *s, const struct member *member)
 	    json_integer(member->incarnation));
 	json_object_set_new(node, "voter", json_boolean(member->voter));
 	if (hearing == NULL)
-		add_unheard(node, s->stale && has_link(s->agent, member));
+		add_unheard(node, s->stale && has_link(s->local, member));
 	else
 		add_heard(s, node, member, hearing);
 	if (!s->stale)
@@ -651,20 +655,19 @@ warn_of_voters(struct status *s)
 }
 
 int
-status_linked_voters(const struct agent *agent)
+status_linked_voters(const struct local *local)
 {
 	const struct raft_config *config =
-	    &raftio_raft(agent->local.raftio)->config;
+	    &raftio_raft(local->raftio)->config;
 	const struct member *member;
 	uint32_t i;
 	int count = 0;
 
 	for (i = 0; i < config->count; i++) {
-		member =
-		    state_member(&agent->local.state, config->servers[i].id);
+		member = state_member(&local->state, config->servers[i].id);
 		if (config->servers[i].voter && member != NULL &&
-		    (member->id == local_self(&agent->local) ||
-		    has_link(agent, member)))
+		    (member->id == local_self(local) ||
+		    has_link(local, member)))
 			count++;
 	}
 	return count;
@@ -681,8 +684,8 @@ list_missing(const struct status *s, char *text, size_t size)
 	for (i = 0; i < s->state->member_count; i++) {
 		const struct member *member = &s->state->members[i];
 
-		if (member->id != local_self(&s->agent->local) &&
-		    !has_link(s->agent, member) && len < size)
+		if (member->id != local_self(s->local) &&
+		    !has_link(s->local, member) && len < size)
 			len += (size_t)snprintf(text + len, size - len,
 			    "%s%s", len > 0 ? ", " : "", member->name);
 	}
@@ -693,36 +696,34 @@ static void
 warn_of_slow_disk(struct status *s)
 {
 	int64_t election_ms = s->state->settings.election_ms;
-	int64_t write_ms = raftio_write_ms(s->agent->local.raftio);
+	int64_t write_ms = raftio_write_ms(s->local->raftio);
 
 	if (write_ms > election_ms / 3)
 		warn(s, true, NULL, "%s: the disk of \"%.150s\" takes %lld ms "
 		    "to keep what is agreed upon: while a majority is that "
 		    "slow, an \"election\" of %lld ms may be too short to "
-		    "have a coordinator", s->agent->local.conf.node,
-		    s->agent->local.conf.state_dir, (long long)write_ms,
+		    "have a coordinator", s->local->conf.node,
+		    s->local->conf.state_dir, (long long)write_ms,
 		    (long long)election_ms);
 }
 
 static void
 warn_of_missing(struct status *s)
 {
-	const struct hearing *own =
-	    view_of(s->view, local_self(&s->agent->local));
-	uint32_t voters =
-	    raft_voters(&raftio_raft(s->agent->local.raftio)->config);
-	int linked = status_linked_voters(s->agent);
+	const struct hearing *own = view_of(s->view, local_self(s->local));
+	uint32_t voters = raft_voters(&raftio_raft(s->local->raftio)->config);
+	int linked = status_linked_voters(s->local);
 	char missing[256];
 
-	if (raftio_halted(s->agent->local.raftio) != NULL) {
-		warn(s, true, NULL, "%s: %s", s->agent->local.conf.node,
-		    raftio_halted(s->agent->local.raftio));
+	if (raftio_halted(s->local->raftio) != NULL) {
+		warn(s, true, NULL, "%s: %s", s->local->conf.node,
+		    raftio_halted(s->local->raftio));
 		return;
 	}
 	if (linked >= (int)quorum_majority(voters)) {
 		warn(s, true, NULL, "%s reaches %d of %u voters: they have "
 		    "no coordinator at the moment, an election is under way",
-		    s->agent->local.conf.node, linked, voters);
+		    s->local->conf.node, linked, voters);
 		warn_of_slow_disk(s);
 		return;
 	}
@@ -731,7 +732,7 @@ warn_of_missing(struct status *s)
 	    "needed; start the agents that are missing, or their network: "
 	    "%s", own != NULL &&
 	    own->report.pg_state == PG_RUNNING && own->report.pg_role ==
-	    PG_ROLE_STANDBY ? "read-only: " : "", s->agent->local.conf.node,
+	    PG_ROLE_STANDBY ? "read-only: " : "", s->local->conf.node,
 	    linked, voters, quorum_majority(voters), missing);
 }
 
@@ -765,7 +766,7 @@ static void
 warn_of_two(struct status *s)
 {
 	const struct raft_config *config =
-	    &raftio_raft(s->agent->local.raftio)->config;
+	    &raftio_raft(s->local->raftio)->config;
 	uint32_t i, voter = 0;
 
 	for (i = 0; i < config->count && raft_voters(config) == 1; i++)
@@ -799,7 +800,7 @@ warn_of_last_copy(struct status *s)
 	char command[NAME_MAX_LEN + 32];
 	uint32_t i;
 
-	if (copies_count(s->state, s->view, s->agent->local.now) != 1)
+	if (copies_count(s->state, s->view, s->local->now) != 1)
 		return;
 	for (i = 0; i < s->state->member_count; i++) {
 		const struct member *member = &s->state->members[i];
@@ -838,7 +839,7 @@ warn_of_degraded(struct status *s)
 		hearing = view_of(s->view, s->state->members[i].id);
 		if (hearing != NULL && hearing->report.receiver_streaming &&
 		    liveness_of(s->state, s->view, hearing->member_id,
-		    s->agent->local.now) <= LIVENESS_LATE)
+		    s->local->now) <= LIVENESS_LATE)
 			streaming++;
 	}
 	if (tagged > 0 && streaming < s->state->settings.sync_standbys)
@@ -873,13 +874,13 @@ warn_of_jobs(struct status *s)
 static void
 warn_of_secrets(struct status *s)
 {
-	const struct secret *secrets = s->agent->local.state.secrets;
+	const struct secret *secrets = s->local->state.secrets;
 	char command[64];
 	unsigned i;
 
-	for (i = 0;
-	     i < SECRET_COUNT && s->agent->membership.secrets.next_missing;
-	     i++) {
+	if (!s->parts->membership->secrets.next_missing)
+		return;
+	for (i = 0; i < SECRET_COUNT; i++) {
 		if (secrets[i].next == 0)
 			continue;
 		snprintf(command, sizeof(command), "failoverctl rotate %s",
@@ -896,11 +897,11 @@ warn_of_cluster(struct status *s)
 {
 	const struct state *state = s->state;
 
-	if (s->stale && (s->agent->local.removed ||
-	    state_member(state, local_self(&s->agent->local)) == NULL)) {
+	if (s->stale && (s->local->removed ||
+	    state_member(state, local_self(s->local)) == NULL)) {
 		warn(s, true, NULL, "%s was removed from the cluster, its data "
 		    "are kept; ask a node that is a member",
-		    s->agent->local.conf.node);
+		    s->local->conf.node);
 		return;
 	}
 	if (s->stale) {
@@ -933,12 +934,13 @@ warn_of_cluster(struct status *s)
 static json_t *
 quorum_json(const struct status *s)
 {
-	const struct raft *raft = raftio_raft(s->agent->local.raftio);
+	const struct raft *raft = raftio_raft(s->local->raftio);
 	uint32_t voters = raft_voters(&raft->config);
 
 	return json_pack("{s:i,s:o,s:i}", "voters", (int)voters,
-	    "reachable", json_integer(s->stale ? status_linked_voters(s->agent) :
-	    (int)raft_fresh_voters(raft, s->agent->local.now)),
+	    "reachable", json_integer(s->stale ?
+	    status_linked_voters(s->local) :
+	    (int)raft_fresh_voters(raft, s->local->now)),
 	    "needed", (int)quorum_majority(voters));
 }
 
@@ -965,7 +967,7 @@ primary_is_well(const struct status *s)
 
 	return state_phase(s->state) == REIGN_OPEN && primary != NULL &&
 	    liveness_of(s->state, s->view, s->reign->primary_id,
-	    s->agent->local.now) <= LIVENESS_LATE &&
+	    s->local->now) <= LIVENESS_LATE &&
 	    primary->report.pg_state == PG_RUNNING &&
 	    primary->report.pg_role == PG_ROLE_PRIMARY &&
 	    /* The restart gate lets no client in. */
@@ -994,25 +996,25 @@ put_health(struct status *s, json_t *data, int *exit_status)
 
 /* What this node can see without a coordinator: itself. */
 static const struct view *
-own_view(struct agent *agent)
+own_view(const struct control_parts *parts)
 {
 	static struct view view;
 	struct report own;
 
-	view_reset(&view, agent->local.now);
-	say_report(agent, &own);
-	state_hear(&view, &own, agent->local.now);
+	view_reset(&view, parts->local->now);
+	parts->calls->report(parts->calls->arg, &own);
+	state_hear(&view, &own, parts->local->now);
 	return &view;
 }
 
 json_t *
-status_json(struct agent *agent, int *exit_status)
+status_json(const struct control_parts *parts, int *exit_status)
 {
-	const struct state *state = &agent->local.state;
-	struct status s = { .agent = agent, .state = state,
-		.view = &agent->coordinator.view };
-	const char *coordinator = local_member_name(&agent->local,
-	    local_coordinator(&agent->local));
+	const struct state *state = &parts->local->state;
+	struct status s = { .parts = parts, .local = parts->local,
+		.state = state, .view = &parts->coordinator->view };
+	const char *coordinator = local_member_name(parts->local,
+	    local_coordinator(parts->local));
 	json_t *data, *nodes;
 	uint32_t i;
 	int copies;
@@ -1020,9 +1022,9 @@ status_json(struct agent *agent, int *exit_status)
 	s.reign = state_reign(state);
 	if (s.reign == NULL)
 		return NULL;
-	s.stale = !raftio_may_decide(agent->local.raftio);
+	s.stale = !raftio_may_decide(parts->local->raftio);
 	if (s.stale)
-		s.view = own_view(agent);
+		s.view = own_view(parts);
 	s.warnings = json_array();
 	data = json_object();
 	nodes = json_array();
@@ -1046,7 +1048,7 @@ status_json(struct agent *agent, int *exit_status)
 	json_object_set_new(data, "sync_since", state->sync_since_us != 0 ?
 	    json_real((double)state->sync_since_us / 1e6) : json_null());
 	json_object_set_new(data, "quorum", quorum_json(&s));
-	copies = s.stale ? -1 : copies_count(state, s.view, agent->local.now);
+	copies = s.stale ? -1 : copies_count(state, s.view, parts->local->now);
 	json_object_set_new(data, "copies", copies >= 0 ?
 	    json_integer(copies) : json_null());
 	json_object_set_new(data, "paused",

@@ -73,14 +73,6 @@ standing_judge(const struct agent *agent, const struct peer_hello *hello,
 }
 
 uint64_t
-standing_known(const struct agent *agent, uint32_t member_id)
-{
-	const struct heard_store *heard = store_of(agent, member_id);
-
-	return heard != NULL ? heard->generation : 0;
-}
-
-uint64_t
 standing_start(const struct agent *agent, uint32_t member_id)
 {
 	const struct heard_store *heard = store_of(agent, member_id);

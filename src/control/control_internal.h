@@ -6,14 +6,21 @@
 
 #include <jansson.h>
 
-#include "agent.h"
 #include "control_server.h"
+#include "coordinator.h"
 #include "json_text.h"
+#include "lease_client.h"
+#include "membership.h"
+#include "server.h"
 
 struct request {
 	struct request *next;
 	struct control *control;
-	struct agent *agent;
+	const struct control_parts *parts;
+	struct local *local;		/* these four are those of parts */
+	struct server *server;
+	struct coordinator *coordinator;
+	struct membership *membership;
 	uv_pipe_t pipe;
 	uv_shutdown_t shutdown;
 	char *input;
@@ -66,7 +73,7 @@ void	request_start_job(struct request *r, const struct command *command);
 /* Answers with the end of that job, as this node learns of it. */
 void	request_watch_job(struct request *r, uint32_t job_id);
 /* The line for hosts that are to become nodes; the caller owns it. */
-json_t	*control_authorized_keys(const struct agent *agent);
+json_t	*control_authorized_keys(const struct local *local);
 void	control_dispatch(struct request *r, json_t *line);
 void	control_forward_answered(struct request *r, json_t *line);
 void	control_without_coordinator(struct request *r);
@@ -105,6 +112,9 @@ void	control_await_cancel(struct request *r, uint32_t job_id);
 /* ---- status.c ---- */
 /* The lines of a text, an array; the caller owns it. */
 json_t	*control_lines(const char *text);
+
+/* ---- check_control.c ---- */
+void	control_check(struct request *r);
 
 /* ---- control_support.c ---- */
 /* A part of what this node gives to a support bundle. */

@@ -1,0 +1,17 @@
+/*
+ * status.h - the cluster as `failoverctl status` and /cluster show it.
+ */
+#ifndef FAILOVERD_STATUS_H
+#define FAILOVERD_STATUS_H
+
+#include <jansson.h>
+
+#include "control_server.h"
+#include "local.h"
+
+/* The caller owns it.  NULL: this node is no member of a cluster yet. */
+json_t	*status_json(const struct control_parts *parts, int *exit_status);
+/* Voters that this node can talk to, itself included. */
+int	status_linked_voters(const struct local *local);
+
+#endif
