@@ -30,9 +30,12 @@ struct alarm {
 /* As in_ms: as soon as nothing else is to be done. */
 #define ALARM_WHEN_IDLE	(-1)
 
+struct child;
 struct guard_link;
 struct guard_page_guard;
 struct probe;
+struct spawn;
+struct statement;
 
 struct guard_callbacks {
 	void (*status)(void *arg, const struct guard_page_guard *status);
@@ -68,6 +71,19 @@ struct world {
 		    void *arg);
 	/* Is that process stopped, dead, or waiting for a disk? */
 	bool	(*is_stuck)(struct world *world, pid_t pid);
+	/* See statement.h; all of it is copied, and its done comes once. */
+	void	(*sql)(struct world *world, struct probe *probe,
+		    const struct statement *statement);
+	/* Gives up all statements.  The one exception: each done gets its error
+	 * from within this call. */
+	void	(*cancel_sql)(struct world *world, struct probe *probe);
+	/* See work_copy.h.  NULL with errmsg: it could not be started. */
+	struct child *(*spawn)(struct world *world, const struct spawn *spawn,
+		    char *errmsg);
+	/* Asks it to end, and its done comes.  With forget it is killed, nothing
+	 * comes any more and it is freed; every child ends with that. */
+	void	(*stop_child)(struct world *world, struct child *child,
+		    bool forget);
 
 	/* ---- guard ---- */
 	/* As guard_attach(), but 1 when there is none; callbacks must stay. */

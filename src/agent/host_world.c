@@ -14,6 +14,8 @@
 #include "clock.h"
 #include "probe.h"
 #include "procfs.h"
+#include "statement.h"
+#include "work_copy.h"
 
 static struct host_world *
 host_of(struct world *world)
@@ -191,6 +193,50 @@ host_is_stuck(struct world *world, pid_t pid)
 	return state != 0 && strchr(CANNOT_RUN, state) != NULL;
 }
 
+/* ---- statements and children ---- */
+
+/* What takes its time, or is to wait, holds up no other statement. */
+static enum probe_lane
+lane_of(enum statement_kind kind)
+{
+	if (kind == SQL_CHECKPOINT || kind == SQL_END_BLOCKERS)
+		return PROBE_SLOW;
+	return kind == SQL_COMMIT ? PROBE_COMMIT : PROBE_QUICK;
+}
+
+static void
+host_sql(struct world *world, struct probe *probe,
+    const struct statement *statement)
+{
+	(void)world;
+	probe_command_on(probe, lane_of(statement->kind),
+	    statement->text, statement->param_count, statement->params,
+	    statement->timeout_ms, statement->done, statement->arg);
+}
+
+static void
+host_cancel_sql(struct world *world, struct probe *probe)
+{
+	(void)world;
+	probe_cancel_commands(probe);
+}
+
+static struct child *
+host_spawn(struct world *world, const struct spawn *spawn, char *errmsg)
+{
+	return work_spawn(host_of(world)->loop, spawn, errmsg);
+}
+
+static void
+host_stop_child(struct world *world, struct child *child, bool forget)
+{
+	(void)world;
+	if (forget)
+		child_free(child);
+	else
+		child_stop(child);
+}
+
 void
 host_world_init(struct host_world *host, uv_loop_t *loop)
 {
@@ -206,6 +252,10 @@ host_world_init(struct host_world *host, uv_loop_t *loop)
 		.look = host_look,
 		.knock = host_knock,
 		.is_stuck = host_is_stuck,
+		.sql = host_sql,
+		.cancel_sql = host_cancel_sql,
+		.spawn = host_spawn,
+		.stop_child = host_stop_child,
 
 		.attach_guard = host_attach_guard,
 		.tell_guard = host_tell_guard,

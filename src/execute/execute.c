@@ -10,31 +10,28 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "execute_internal.h"
-#include "file.h"
 #include "log.h"
+#include "mutant.h"
 
 #define BUSY_SAID_MS	2000	/* a step that takes longer is named in status */
 
 /* ---- steps under way ---- */
 
 static void
-on_again(uv_timer_t *timer)
+on_again(void *arg)
 {
-	struct execute *ex = timer->data;
+	struct execute *ex = arg;
 
-	ex->local->now = monotime_now();
-	execute_turn(ex);
+	local_ask_turn(ex->local, TURN_STEP);
 }
 
 void
 execute_again(struct execute *ex, uint32_t in_ms)
 {
 	ex->again_asked = true;
-	if (!uv_is_closing((uv_handle_t *)&ex->again))
-		uv_timer_start(&ex->again, on_again, in_ms, 0);
+	ex->local->world->set_alarm(ex->local->world, &ex->again, in_ms);
 }
 
 void
@@ -67,8 +64,7 @@ void
 execute_look_often(struct execute *ex)
 {
 	ex->server->look_is_news = true;
-	probe_look(ex->server->probe, (pid_t)ex->server->status.postmaster_pid,
-	    (uint32_t)ex->local->state.settings.detect_ms);
+	server_look(ex->server);
 	execute_again(ex, LOOK_OFTEN_MS);
 }
 
@@ -90,169 +86,36 @@ execute_say_step(struct execute *ex, const struct run_table *table,
 		return;
 	ex->last_run_step = name;
 	log_debug("act", "%s: %s, after %lld ms", table->name, name,
-	    (long long)monotime_diff_ms(monotime_now(), begun));
-}
-
-struct work *
-execute_work_new(struct execute *ex)
-{
-	struct work *work = calloc(1, sizeof(*work));
-
-	if (work == NULL) {
-		log_error("act", "out of memory");
-		return NULL;
-	}
-	work->ex = ex;
-	work->run = ex->run;
-	work->pg = ex->server->pg;
-	work->req.data = work;
-	return work;
-}
-
-static void
-work_run(uv_work_t *req)
-{
-	struct work *work = req->data;
-
-	work->result = work->work(work);
-}
-
-static void
-work_done(uv_work_t *req, int status)
-{
-	struct work *work = req->data;
-	struct execute *ex = work->ex;
-	bool wanted;
-
-	ex->busy = NULL;
-	ex->working = false;
-	ex->local->now = monotime_now();
-	ex->again_asked = false;
-	if (status != 0)
-		work->result = -1;
-	wanted = work->run == ex->run || work->start;
-	if (wanted)
-		work->done(work);
-	else
-		ex->markers_known = false;
-	/* The files may have been written, whoever asked for it. */
-	if (work->self_id != 0 && (!wanted || work->result != 0))
-		run_sync_lost(&ex->in_force.sync);
-	free(work);
-	if (!ex->again_asked)
-		execute_again(ex, 0);
-}
-
-void
-execute_work(struct work *work, const char *name, int (*run)(struct work *),
-    void (*done)(struct work *))
-{
-	struct execute *ex = work->ex;
-
-	work->work = run;
-	work->done = done;
-	ex->busy = name;
-	ex->working = true;
-	ex->busy_since = ex->local->now;
-	if (uv_queue_work(ex->local->loop, &work->req, work_run,
-	    work_done) != 0) {
-		ex->busy = NULL;
-		ex->working = false;
-		free(work);
-	}
-}
-
-struct sql {
-	struct execute *ex;
-	uint64_t run;
-	execute_sql_fn *done;
-};
-
-static void
-sql_done(void *arg, const char *error, int row_count, int column_count,
-    const char *const *rows)
-{
-	struct sql *sql = arg;
-	struct execute *ex = sql->ex;
-
-	ex->busy = NULL;
-	ex->local->now = monotime_now();
-	ex->again_asked = false;
-	if (sql->run == ex->run)
-		sql->done(ex, error, row_count, column_count, rows);
-	free(sql);
-	/* The next step follows at once, unless this one is to be repeated. */
-	if (!ex->again_asked)
-		execute_again(ex, 0);
-}
-
-void
-execute_sql(struct execute *ex, const char *name, const char *sql_text,
-    int param_count, const char *const *params, uint32_t timeout_ms,
-    execute_sql_fn *done)
-{
-	struct sql *sql = malloc(sizeof(*sql));
-
-	if (sql == NULL)
-		return;
-	sql->ex = ex;
-	sql->run = ex->run;
-	sql->done = done;
-	ex->busy = name;
-	ex->busy_since = ex->local->now;
-	probe_command(ex->server->probe, sql_text, param_count, params,
-	    timeout_ms, sql_done, sql);
+	    (long long)monotime_diff_ms(local_clock(ex->local), begun));
 }
 
 /* ---- facts ---- */
 
-/* Written again, with that in it, when the copy has come to its end. */
-static int
-read_clone_marker(struct execute *ex, char *errmsg)
+static void
+read_markers(struct execute *ex)
 {
-	char path[CONF_PATH_MAX + 64], text[64];
-	size_t len = strlen(CLONE_WHOLE);
+	struct markers_look found = { 0 };
 
-	ex->clone_half = ex->clone_marker;
-	ex->cloned = 0;
-	execute_marker_path(ex, "clone", path, sizeof(path));
-	if (!ex->clone_marker)
-		return 0;
-	if (file_read_text(path, text, sizeof(text), errmsg) != 0)
-		return -1;
-	if (strncmp(text, CLONE_WHOLE, len) == 0) {
-		ex->clone_half = false;
-		ex->cloned = (uint32_t)strtoul(text + len, NULL, 10);
-	}
-	return 0;
-}
-
-static int
-read_markers(struct execute *ex, char *errmsg)
-{
-	int clone = execute_marker_exists(ex, "clone", errmsg);
-	int rewind = clone < 0 ? -1 : execute_marker_exists(ex, "rewind",
-	    errmsg);
-	int adopt = rewind < 0 ? -1 : execute_marker_exists(ex, ADOPT_MARKER,
-	    errmsg);
-
-	if (adopt < 0)
-		return -1;
-	ex->clone_marker = clone == 1;
-	ex->rewind_marker = rewind == 1;
-	ex->adopt_marker = adopt == 1;
-	return read_clone_marker(ex, errmsg);
+	ex->markers_run = ex->run;
+	ex->markers_known = execute_perform(ex, TASK_READ_MARKERS,
+	    &found.look) == 0;
+	snprintf(ex->markers_error, sizeof(ex->markers_error), "%s",
+	    ex->markers_known ? "" : found.look.task.errmsg);
+	if (!ex->markers_known)
+		return;
+	ex->clone_marker = found.clone;
+	ex->clone_half = found.clone_half;
+	ex->cloned = found.cloned;
+	ex->rewind_marker = found.rewind;
+	ex->adopt_marker = found.adopt;
 }
 
 static void
 gather_markers(struct execute *ex, struct step_facts *f)
 {
 	/* The disk is asked only when the answer can have changed. */
-	if (ex->markers_run != ex->run || !ex->markers_known) {
-		ex->markers_error[0] = '\0';
-		ex->markers_known = read_markers(ex, ex->markers_error) == 0;
-		ex->markers_run = ex->run;
-	}
+	if (ex->markers_run != ex->run || !ex->markers_known)
+		read_markers(ex);
 	/* What a stopped server is, pg_control alone does not say. */
 	if (!ex->markers_known) {
 		f->control_known = false;
@@ -285,7 +148,8 @@ gather_standby(struct execute *ex, struct step_facts *f)
 	    self->incarnation);
 	f->upstream_in_force = upstream != NULL && ex->in_force.sync.known &&
 	    ex->in_force.upstream_id == upstream->id && self != NULL &&
-	    ex->in_force.incarnation == self->incarnation &&
+	    (ex->in_force.incarnation == self->incarnation ||
+	    RULE_OFF("name-as-agreed")) &&
 	    ex->in_force.apply_delay_ms == self->apply_delay_ms &&
 	    strcmp(ex->in_force.upstream, upstream->pg_address) == 0 &&
 	    ex->in_force.hba_hash == start_hba_hash(ex);
@@ -423,7 +287,8 @@ do_start_standby(struct execute *ex, const char *why)
 
 	(void)why;
 	/* Where it stopped for a switchover is soon not where it is. */
-	run_seal_withdraw(&ex->server->seal);
+	if (!RULE_OFF("stop-is-past"))
+		run_seal_withdraw(&ex->server->seal);
 	start_postgres(ex, true, ex->order.upstream_id, &ssn);
 }
 
@@ -556,10 +421,10 @@ take_up(struct execute *ex, const struct order *order)
 	ex->order = *order;
 	ex->run++;
 	/* Nothing that an older order began may delay a seal. */
-	if (ex->server->probe != NULL &&
-	    (ex->busy != NULL || ex->checkpointing) &&
-	    order->kind == ORDER_SEAL)
-		probe_cancel_commands(ex->server->probe);
+	if (ex->server->probe != NULL && order->kind == ORDER_SEAL &&
+	    (ex->busy != NULL || ex->checkpointing))
+		ex->local->world->cancel_sql(ex->local->world,
+		    ex->server->probe);
 	ex->order_since = ex->local->now;
 	ex->result = ORDER_RUNNING;
 	ex->message[0] = '\0';
@@ -601,7 +466,8 @@ execute_turn(struct execute *ex)
 		order.kind = ORDER_LEAVE;
 		order.index = ex->local->state.applied;
 	}
-	if (raftio_superseded_by(ex->local->raftio) != 0) {
+	if (raftio_superseded_by(ex->local->raftio) != 0 &&
+	    !RULE_OFF("superseded-stops")) {
 		order.kind = ORDER_RETIRE;
 		order.index = ex->local->state.applied;
 	}
@@ -642,8 +508,8 @@ execute_new(struct server *server)
 	ex->lease = server->lease;
 	/* A server that runs already may have been, by an earlier agent. */
 	ex->in_force.fed = true;
-	uv_timer_init(ex->local->loop, &ex->again);
-	ex->again.data = ex;
+	ex->again.ring = on_again;
+	ex->again.arg = ex;
 	return ex;
 }
 
@@ -653,6 +519,7 @@ execute_free(struct execute *ex)
 	if (ex == NULL)
 		return;
 	clone_forget(ex);
+	ex->local->world->drop_alarm(ex->local->world, &ex->again);
 	free(ex);
 }
 

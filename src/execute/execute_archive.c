@@ -156,7 +156,7 @@ archive_is_due(const struct execute *ex)
 }
 
 void
-archive_fill(struct execute *ex, struct work *work, uint32_t upstream_id)
+archive_fill(struct execute *ex, struct files *files, uint32_t upstream_id)
 {
 	const char *line;
 
@@ -164,12 +164,12 @@ archive_fill(struct execute *ex, struct work *work, uint32_t upstream_id)
 		decide_start(ex);
 	else if (ex->order.kind != ORDER_FOLLOW || upstream_id == 0)
 		ex->archive.feeds = false;
-	work->archives = archive_line(ex, &line);
-	snprintf(work->archive_command, sizeof(work->archive_command), "%s",
+	files->archives = archive_line(ex, &line);
+	snprintf(files->archive_command, sizeof(files->archive_command), "%s",
 	    line);
-	snprintf(work->restore_command, sizeof(work->restore_command), "%s",
+	snprintf(files->restore_command, sizeof(files->restore_command), "%s",
 	    restore_line(ex, upstream_id));
-	work->lines_hash = lines_hash(ex, upstream_id);
+	files->lines_hash = lines_hash(ex, upstream_id);
 }
 
 /* ---- slots that were lost ---- */
@@ -238,10 +238,13 @@ archive_fill_report(const struct execute *ex, struct report *report)
 	/* A copy that is not consistent yet answers nobody; a primary replays
 	 * nothing, and has a hundred children to look at in vain. */
 	if (server->guarded && report->pg_role != PG_ROLE_PRIMARY &&
-	    !lsn_is_known(report->replay_lsn))
-		report->replay_lsn = postgres_replayed_file(
-		    (pid_t)server->status.postmaster_pid,
-		    server->control.segment_bytes);
+	    !lsn_is_known(report->replay_lsn)) {
+		struct postmaster_look ask = {
+		    .segment_bytes = server->control.segment_bytes };
+
+		(void)execute_ask_postmaster(ex, TASK_READ_REPLAYED, &ask);
+		report->replay_lsn = ask.replayed;
+	}
 	if (report->pg_role != PG_ROLE_PRIMARY)
 		return;
 	for (i = 0; i < run->lost_count; i++)

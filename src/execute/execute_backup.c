@@ -1,11 +1,10 @@
 /*
  * execute_backup.c - a copy that comes from a backup, by clone_command.
  *
- * Only starts the program; what became of the copy is execute_clone.c's to
+ * Only starts the program; what became of the copy is execute_copy.c's to
  * judge, as with any other.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "backup.h"
@@ -64,29 +63,21 @@ backup_begin(struct execute *ex, child_done_fn *done, char *errmsg)
 	    ex->order.source_id);
 	char host[ADDRESS_MAX_LEN + 1], port[16];
 	struct backup_order order = { 0 };
-	struct child_spec spec = { 0 };
-	struct backup_child child;
+	struct spawn spawn = { .kind = SPAWN_BACKUP, .order = &order,
+	    .source_id = ex->order.source_id, .line = backup_line,
+	    .done = done };
+	struct words words;
 
 	if (conf_split_address(primary != NULL ? primary->pg_address : "",
 	    "5432", host, sizeof(host), port, sizeof(port), errmsg) != 0)
 		return -1;
 	fill_order(ex, host, port, &order);
-	if (backup_child(settings->clone_command, &order, &child,
-	    errmsg) != 0)
+	spawn.command = settings->clone_command;
+	spawn.timeout_ms = (uint32_t)settings->clone_command_timeout_ms;
+	if (clone_spawn(ex, &spawn, errmsg) != 0)
 		return -1;
-	spec.argv = child.words.argv;
-	spec.env = child.env;
-	spec.stdin_text = child.request;
-	spec.timeout_ms = (uint32_t)settings->clone_command_timeout_ms;
-	spec.line = backup_line;
-	spec.done = done;
-	spec.arg = ex;
-	ex->clone.error[0] = '\0';
-	ex->clone.child = child_start(ex->local->loop, &spec, errmsg);
-	free(child.request);
-	if (ex->clone.child == NULL)
-		return -1;
-	execute_result(ex, ORDER_RUNNING, "copying from the backup, by %.150s",
-	    child.words.argv[0]);
+	if (words_split(spawn.command, &words, errmsg) == 0)
+		execute_result(ex, ORDER_RUNNING, "copying from the backup, by "
+		    "%.150s", words.argv[0]);
 	return 0;
 }

@@ -67,22 +67,22 @@ relapse_is_suspected(const struct execute *ex)
 }
 
 void
-relapse_judged(struct execute *ex, const struct work *work)
+relapse_judged(struct execute *ex, const struct start_work *start)
 {
 	struct relapse_run *run = &ex->relapse;
 	bool hopeless = relapse_is_hopeless(&run->count);
 
 	/* Data are to blame only when there was time for an accident to pass. */
-	if ((hopeless || !work->blamed) && (work->words[0] == '\0' ||
-	    strcmp(run->words, work->words) != 0))
+	if ((hopeless || !start->blamed) && (start->words[0] == '\0' ||
+	    strcmp(run->words, start->words) != 0))
 		log_warning("rejoin", "PostgreSQL has ended %u times and was "
 		    "never well for long: its data are %sto blame%s%s",
-		    run->count.ends, work->blamed ? "" : "not ",
-		    work->words[0] != '\0' ? ": " : "", work->words);
-	run->blamed = work->blamed && hopeless;
-	snprintf(run->words, sizeof(run->words), "%s", work->words);
+		    run->count.ends, start->blamed ? "" : "not ",
+		    start->words[0] != '\0' ? ": " : "", start->words);
+	run->blamed = start->blamed && hopeless;
+	snprintf(run->words, sizeof(run->words), "%s", start->words);
 	/* What was not for its data says nothing of them. */
-	if (!work->blamed && hopeless)
+	if (!start->blamed && hopeless)
 		run->count.ends = EXAMINED_ENDS;
 	run->judged = run->count.ends;
 }

@@ -8,39 +8,22 @@
  */
 #include "gate.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "execute_internal.h"
-#include "fail.h"
-#include "file.h"
 #include "log.h"
-#include "postgres_file.h"
 #include "wal_end.h"
-
-int
-execute_marker_exists(const struct execute *ex, const char *what, char *errmsg)
-{
-	char path[CONF_PATH_MAX + 64];
-
-	execute_marker_path(ex, what, path, sizeof(path));
-	return file_exists(path, errmsg);
-}
 
 bool
 gate_is_closed(struct execute *ex)
 {
-	char errmsg[ERRMSG_MAX];
-	int found, portless;
-
 	if (!ex->gate.known) {
-		found = execute_marker_exists(ex, "gate", errmsg);
-		portless = execute_marker_exists(ex, "portless", errmsg);
-		ex->gate.known = found >= 0 && portless >= 0;
-		ex->gate.portless = portless == 1;
-		ex->gate.closed = found != 0;
+		struct gate_look found = { 0 };
+
+		ex->gate.known = execute_perform(ex, TASK_READ_GATE,
+		    &found.look) == 0;
+		ex->gate.portless = found.portless;
+		ex->gate.closed = found.closed;
 	}
 	return ex->gate.closed;
 }
@@ -53,7 +36,7 @@ gate_is_portless(const struct execute *ex)
 
 /* Where the next primary went on, unless pg_control is beyond that already. */
 static bool
-find_fork(struct execute *ex, struct work *work)
+find_fork(struct execute *ex, struct start_work *start)
 {
 	const struct postgres_control *control = &ex->server->control;
 	struct walend_timelines timelines = { .checkpoint = control->timeline,
@@ -66,86 +49,42 @@ find_fork(struct execute *ex, struct work *work)
 	if (!plan_history(ex, wal.timeline, &wal.begin))
 		return false;
 	if (rejoin_plan(&ex->local->state, &wal, &found) == REJOIN_ATTACH)
-		work->gate_end.fork = found.fork;
-	work->gate_timeline = wal.timeline;
+		start->gate_end.fork = found.fork;
+	start->gate_timeline = wal.timeline;
 	return true;
 }
 
 bool
-gate_for_start(struct execute *ex, struct work *work)
+gate_for_start(struct execute *ex, struct start_work *start)
 {
 	const struct server *server = ex->server;
 	const struct postgres_control *control = &server->control;
-	struct gate_end *end = &work->gate_end;
+	struct gate_end *end = &start->gate_end;
 
-	execute_marker_path(ex, "portless", work->path, sizeof(work->path));
 	end->closed = gate_is_closed(ex);
 	end->clean = server->control_known && control->shut_down;
-	if (!work->standby || !server->control_known)
+	if (!start->files.standby || !server->control_known)
 		return true;
 	/* A copy, or a standby that crashed, never was read-write. */
 	end->copied = control->backup_label;
 	end->clean = end->clean ||
 	    strcmp(control->state, "in archive recovery") == 0;
-	work->portless = gate_shuts_port(&ex->order,
+	start->portless = gate_shuts_port(&ex->order,
 	    raftio_kept_promise(ex->local->raftio));
 	if (ex->order.kind != ORDER_FOLLOW || end->copied ||
 	    (end->clean && !end->closed))
 		return true;
-	return find_fork(ex, work);
-}
-
-/* Makes it with that text, or removes it. */
-static int
-set_marker(const char *path, bool wanted, const char *text, char *errmsg)
-{
-	if (wanted)
-		return execute_write_marker(path, text, errmsg);
-	if (unlink(path) == 0 || errno == ENOENT || errno == ENOTDIR)
-		return 0;
-	return fail(errmsg, "could not remove file \"%s\": %s", path,
-	    strerror(errno));
-}
-
-int
-gate_judge(struct work *work)
-{
-	struct gate_end *end = &work->gate_end;
-	struct postgres_control control;
-	char names[SYNC_TEXT_MAX];
-
-	/* Its own files still say it.  If they are gone, nobody knows. */
-	end->waited = !postgres_find_setting(work->pg.owned_file,
-	    "synchronous_standby_names", NULL, names, sizeof(names)) ||
-	    names[0] != '\0';
-	if (lsn_is_known(end->fork)) {
-		if (postgres_read_control(&work->pg, &control,
-		    work->errmsg) != 0)
-			return -1;
-		end->beyond = postgres_has_wal_beyond(&work->pg, &control,
-		    work->gate_timeline, end->fork);
-	}
-	work->gated = gate_is_needed(end);
-	work->portless = work->portless && work->gated;
-	return set_marker(work->path, work->portless, "started without TCP\n",
-	    work->errmsg);
+	return find_fork(ex, start);
 }
 
 void
-gate_started(struct execute *ex, const struct work *work)
+gate_started(struct execute *ex, const struct start_work *start)
 {
 	/* One that did not start may have got as far as the markers. */
-	ex->gate.known = work->result == 0 && !work->blamed;
-	ex->gate.closed = work->gated;
-	ex->gate.portless = work->portless;
+	ex->gate.known = start->work.task.result == 0 && !start->blamed;
+	ex->gate.closed = start->files.gated;
+	ex->gate.portless = start->portless;
 	ex->gate.recovered = (lsn_t){ 0 };
-}
-
-int
-gate_write_marker(struct work *work)
-{
-	return set_marker(work->gate_marker, work->gated, "clients stay out\n",
-	    work->errmsg);
 }
 
 void

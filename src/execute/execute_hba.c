@@ -14,24 +14,15 @@
 #include "log.h"
 #include "probe_sql.h"
 
-static unsigned
-addresses_of(const struct work *work, const char *addresses[HBA_ADDRESSES_MAX])
-{
-	uint32_t i;
-
-	for (i = 0; i < work->address_count; i++)
-		addresses[i] = work->addresses[i];
-	return work->address_count;
-}
-
 static struct work *
-work_of(struct execute *ex)
+work_of(struct execute *ex, enum task_kind kind)
 {
-	struct work *work = execute_work_new(ex);
+	struct hba_work *hba = execute_work_new(ex, kind, sizeof(*hba));
 
-	if (work != NULL)
-		start_fill_addresses(ex, work);
-	return work;
+	if (hba == NULL)
+		return NULL;
+	start_fill_addresses(ex, &hba->addresses);
+	return &hba->work;
 }
 
 /* Judged: until the file changes again nothing is to be done. */
@@ -50,20 +41,13 @@ judged(struct execute *ex, const char *error)
 
 /* ---- the three steps in a worker ---- */
 
-static int
-keep_run(struct work *work)
-{
-	return postgres_keep_hba(&work->pg, work->errmsg) != 0 ? -1 :
-	    postgres_reload(&work->pg, work->errmsg);
-}
-
 static void
 kept(struct work *work)
 {
 	struct execute *ex = work->ex;
 
-	if (work->result != 0) {
-		log_error("act", "%s", work->errmsg);
+	if (work->task.result != 0) {
+		log_error("act", "%s", work->task.errmsg);
 		return;
 	}
 	log_info("act", "what has changed in \"%s\" is in force",
@@ -71,22 +55,13 @@ kept(struct work *work)
 	judged(ex, "");
 }
 
-static int
-back_run(struct work *work)
-{
-	const char *addresses[HBA_ADDRESSES_MAX];
-
-	return postgres_write_hba(&work->pg, addresses, addresses_of(work,
-	    addresses), false, work->errmsg);
-}
-
 static void
 back_done(struct work *work)
 {
 	struct execute *ex = work->ex;
 
-	if (work->result != 0) {
-		log_error("act", "%s", work->errmsg);
+	if (work->task.result != 0) {
+		log_error("act", "%s", work->task.errmsg);
 		return;
 	}
 	log_error("act", "%s", ex->hba.found);
@@ -103,11 +78,11 @@ checked(struct execute *ex, const char *error, int row_count,
 	struct work *work;
 
 	/* It is tried again: nobody has judged it. */
-	if (error != NULL || column_count != 3 ||
-	    (work = work_of(ex)) == NULL)
+	if (error != NULL || column_count != 3 || (work = work_of(ex,
+	    row_count == 0 ? TASK_KEEP_HBA : TASK_RESTORE_HBA)) == NULL)
 		return;
 	if (row_count == 0) {
-		execute_work(work, "pg_hba.conf: keep", keep_run, kept);
+		execute_work(work, "pg_hba.conf: keep", kept);
 		return;
 	}
 	line = rows[0] != NULL ? strtoul(rows[0], NULL, 10) : 0;
@@ -116,16 +91,7 @@ checked(struct execute *ex, const char *error, int row_count,
 	snprintf(run->found, sizeof(run->found), "line %lu of \"%.120s\" is "
 	    "wrong (%.60s): the pg_hba.conf of before stays in force", line,
 	    path, rows[1] != NULL ? rows[1] : "");
-	execute_work(work, "pg_hba.conf: take back", back_run, back_done);
-}
-
-static int
-try_run(struct work *work)
-{
-	const char *addresses[HBA_ADDRESSES_MAX];
-
-	return postgres_try_hba(&work->pg, addresses, addresses_of(work,
-	    addresses), &work->first_line, work->errmsg);
+	execute_work(work, "pg_hba.conf: take back", back_done);
 }
 
 static void
@@ -133,11 +99,11 @@ tried(struct work *work)
 {
 	struct execute *ex = work->ex;
 
-	if (work->result != 0)
-		judged(ex, work->result < 0 ? work->errmsg : "");
+	if (work->task.result != 0)
+		judged(ex, work->task.result < 0 ? work->task.errmsg : "");
 	else
-		execute_sql(ex, "pg_hba.conf: look", PROBE_SQL_HBA_ERRORS, 0,
-		    NULL, 5000, checked);
+		execute_sql(ex, "pg_hba.conf: look", SQL_HBA_ERRORS,
+		    PROBE_SQL_HBA_ERRORS, 0, NULL, 5000, checked);
 }
 
 bool
@@ -149,10 +115,10 @@ hba_turn(struct execute *ex)
 	/* Behind the gate the user's part is not in force at all. */
 	if (stamp == 0 || stamp == ex->hba.judged || ex->in_force.gated ||
 	    gate_is_closed(ex) || monotime_diff_ms(ex->local->now,
-	    ex->hba.tried) < 1000 || (work = work_of(ex)) == NULL)
+	    ex->hba.tried) < 1000 || (work = work_of(ex, TASK_TRY_HBA)) == NULL)
 		return false;
 	ex->hba.stamp = stamp;
 	ex->hba.tried = ex->local->now;
-	execute_work(work, "pg_hba.conf: try", try_run, tried);
+	execute_work(work, "pg_hba.conf: try", tried);
 	return true;
 }

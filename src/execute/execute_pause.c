@@ -27,28 +27,6 @@ pause_why(const struct execute *ex)
 	return pause_needs_restart(ex) ? ex->pause.why : "";
 }
 
-/* What the WAL asks for is in pg_control as soon as replay has come to it. */
-static int
-read_needs(struct work *work)
-{
-	struct postgres_control control;
-
-	if (postgres_read_control(&work->pg, &control, work->errmsg) != 0)
-		return -1;
-	snprintf(work->sql, sizeof(work->sql),
-	    "SELECT string_agg(format('%%s is %%s here and %%s on the "
-	    "primary', name, current_setting(name), needed), ', ') "
-	    "FROM (VALUES ('max_connections', %u), "
-	    "('max_worker_processes', %u), ('max_wal_senders', %u), "
-	    "('max_prepared_transactions', %u), "
-	    "('max_locks_per_transaction', %u)) AS needs (name, needed) "
-	    "WHERE current_setting(name)::bigint < needed",
-	    control.max_connections, control.max_worker_processes,
-	    control.max_wal_senders, control.max_prepared_transactions,
-	    control.max_locks_per_transaction);
-	return 0;
-}
-
 static void
 compared(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
@@ -63,14 +41,31 @@ compared(struct execute *ex, const char *error, int row_count,
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
+/* What the WAL asks for is in pg_control as soon as replay has come to it. */
 static void
 needs_read(struct work *work)
 {
-	if (work->result != 0)
-		log_warning("act", "%s", work->errmsg);
-	else
-		execute_sql(work->ex, "paused replay", work->sql, 0, NULL,
-		    2000, compared);
+	const struct postgres_control *control =
+	    &((struct needs_work *)work)->control;
+	char sql[1024];
+
+	if (work->task.result != 0) {
+		log_warning("act", "%s", work->task.errmsg);
+		return;
+	}
+	snprintf(sql, sizeof(sql),
+	    "SELECT string_agg(format('%%s is %%s here and %%s on the "
+	    "primary', name, current_setting(name), needed), ', ') "
+	    "FROM (VALUES ('max_connections', %u), "
+	    "('max_worker_processes', %u), ('max_wal_senders', %u), "
+	    "('max_prepared_transactions', %u), "
+	    "('max_locks_per_transaction', %u)) AS needs (name, needed) "
+	    "WHERE current_setting(name)::bigint < needed",
+	    control->max_connections, control->max_worker_processes,
+	    control->max_wal_senders, control->max_prepared_transactions,
+	    control->max_locks_per_transaction);
+	execute_sql(work->ex, "paused replay", SQL_SETTINGS_LACK, sql, 0, NULL,
+	    2000, compared);
 }
 
 bool
@@ -86,9 +81,10 @@ pause_turn(struct execute *ex, const struct report *report)
 	/* One that somebody has paused may come to such a place later. */
 	if (pause_needs_restart(ex) || (!monotime_is_never(run->looked) &&
 	    monotime_diff_ms(ex->local->now, run->looked) < LOOK_EVERY_MS) ||
-	    (work = execute_work_new(ex)) == NULL)
+	    (work = execute_work_new(ex, TASK_READ_NEEDS,
+	    sizeof(struct needs_work))) == NULL)
 		return false;
 	run->looked = ex->local->now;
-	execute_work(work, "paused replay", read_needs, needs_read);
+	execute_work(work, "paused replay", needs_read);
 	return true;
 }

@@ -8,37 +8,31 @@
 
 #include "execute_internal.h"
 
-static int
-history_run(struct work *work)
-{
-	/* Of a file that is not there nothing is known: 0. */
-	(void)postgres_timeline_begin(&work->pg, work->timeline,
-	    &work->parent, &work->begin_lsn, work->errmsg);
-	return 0;
-}
-
+/* Of a file that is not there nothing is known: 0. */
 static void
 history_done(struct work *work)
 {
+	const struct history_work *history = (struct history_work *)work;
 	struct execute *ex = work->ex;
 
 	ex->history.known = true;
-	ex->history.timeline = work->timeline;
-	ex->history.begin = work->begin_lsn;
+	ex->history.timeline = history->timeline;
+	ex->history.begin = history->begin;
 }
 
 bool
 plan_history(struct execute *ex, uint32_t timeline, lsn_t *begin)
 {
-	struct work *work;
+	struct history_work *history;
 
 	*begin = ex->history.begin;
 	if (ex->history.known && ex->history.timeline == timeline)
 		return true;
-	if (ex->busy != NULL || (work = execute_work_new(ex)) == NULL)
+	if (ex->busy != NULL || (history = execute_work_new(ex,
+	    TASK_READ_HISTORY, sizeof(*history))) == NULL)
 		return false;
-	work->timeline = timeline;
-	execute_work(work, "timeline history", history_run, history_done);
+	history->timeline = timeline;
+	execute_work(&history->work, "timeline history", history_done);
 	return false;
 }
 

@@ -5,7 +5,6 @@
  * switchover, on either side of it.  When each is due is core/node/duty.c's to
  * say.
  */
-#include <libpq-fe.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,9 +57,9 @@ may_connect(struct execute *ex, const char *error, int row_count,
 		try_later(ex, "replication role", error);
 		return;
 	}
-	execute_sql(ex, "replication role: grants", ex->server->pg.major >= 15 ?
-	    PROBE_SQL_GRANT_REWIND : PROBE_SQL_GRANT_REWIND_14, 0, NULL, 5000,
-	    granted);
+	execute_sql(ex, "replication role: grants", SQL_CHANGE_ROLE,
+	    ex->server->pg.major >= 15 ? PROBE_SQL_GRANT_REWIND :
+	    PROBE_SQL_GRANT_REWIND_14, 0, NULL, 5000, granted);
 }
 
 /* Everybody may, unless somebody has taken that from PUBLIC. */
@@ -76,8 +75,8 @@ asked_connect(struct execute *ex, const char *error, int row_count,
 		may_connect(ex, error, 0, 0, NULL);
 	else if (probe_sql_grant_connect(probe_database(ex->server->probe),
 	    sql, sizeof(sql)) == 0)
-		execute_sql(ex, "replication role: database", sql, 0, NULL,
-		    5000, may_connect);
+		execute_sql(ex, "replication role: database", SQL_CHANGE_ROLE,
+		    sql, 0, NULL, 5000, may_connect);
 }
 
 static void
@@ -90,67 +89,42 @@ role_made(struct execute *ex, const char *error, int row_count,
 	if (error != NULL)
 		try_later(ex, "replication role", error);
 	else
-		execute_sql(ex, "replication role: database",
+		execute_sql(ex, "replication role: database", SQL_MAY_CONNECT,
 		    PROBE_SQL_MAY_CONNECT, 0, NULL, 5000, asked_connect);
-}
-
-/*
- * The verifier is made here, so that neither the server nor its log sees the
- * password.  libpq wants a connection object for it, but no connection.
- */
-static int
-verifier_run(struct work *work)
-{
-	PGconn *conn = PQconnectStart("host=/nonexistent port=1");
-	char *verifier;
-	int result = -1;
-
-	verifier = PQencryptPasswordConn(conn, work->password,
-	    REPLICATION_ROLE, "scram-sha-256");
-	explicit_bzero(work->password, sizeof(work->password));
-	if (verifier == NULL)
-		snprintf(work->errmsg, ERRMSG_MAX, "could not make the "
-		    "verifier of the replication password: %.200s",
-		    PQerrorMessage(conn));
-	else
-		result = probe_sql_replication_role(verifier, work->sql,
-		    sizeof(work->sql), work->errmsg);
-	PQfreemem(verifier);
-	PQfinish(conn);
-	return result;
 }
 
 static void
 verifier_done(struct work *work)
 {
+	struct verifier_work *role = (struct verifier_work *)work;
 	struct execute *ex = work->ex;
 
-	if (work->result != 0) {
-		try_later(ex, "replication role", work->errmsg);
+	if (work->task.result != 0) {
+		try_later(ex, "replication role", work->task.errmsg);
 		return;
 	}
-	ex->role_password = work->password_mark;
-	execute_sql(ex, "replication role", work->sql, 0, NULL, 5000,
-	    role_made);
-	explicit_bzero(work->sql, sizeof(work->sql));
+	ex->role_password = role->password_mark;
+	execute_sql(ex, "replication role", SQL_CHANGE_ROLE, role->sql, 0, NULL,
+	    5000, role_made);
+	explicit_bzero(role->sql, sizeof(role->sql));
 }
 
 static void
 make_verifier(struct execute *ex)
 {
-	struct work *work = execute_work_new(ex);
+	struct verifier_work *role = execute_work_new(ex, TASK_MAKE_VERIFIER,
+	    sizeof(*role));
+	char errmsg[ERRMSG_MAX];
 
-	if (work == NULL)
+	if (role == NULL)
 		return;
-	if (password_read(&ex->local->conf, work->password,
-	    sizeof(work->password), work->errmsg) != 0) {
-		try_later(ex, "replication role", work->errmsg);
-		free(work);
+	if (execute_read_password(ex, role->password, errmsg) != 0) {
+		try_later(ex, "replication role", errmsg);
+		free(role);
 		return;
 	}
-	work->password_mark = secrets_mark(work->password);
-	execute_work(work, "replication role: verifier", verifier_run,
-	    verifier_done);
+	role->password_mark = secrets_mark(role->password);
+	execute_work(&role->work, "replication role: verifier", verifier_done);
 }
 
 static void
@@ -177,8 +151,8 @@ agent_is_there(struct execute *ex, const char *error, int row_count,
 	if (error != NULL && !probe_error_is(error, PROBE_DUPLICATE))
 		try_later(ex, "role " AGENT_ROLE, error);
 	else
-		execute_sql(ex, "role " AGENT_ROLE, AGENT_ROLE_ALTER, 0, NULL,
-		    5000, agent_is_whole);
+		execute_sql(ex, "role " AGENT_ROLE, SQL_CHANGE_ROLE,
+		    AGENT_ROLE_ALTER, 0, NULL, 5000, agent_is_whole);
 }
 
 static void
@@ -191,8 +165,8 @@ role_is_there(struct execute *ex, const char *error, int row_count,
 	if (error != NULL && !probe_error_is(error, PROBE_DUPLICATE))
 		try_later(ex, "replication role", error);
 	else
-		execute_sql(ex, "role " AGENT_ROLE, AGENT_ROLE_CREATE, 0,
-		    NULL, 5000, agent_is_there);
+		execute_sql(ex, "role " AGENT_ROLE, SQL_CHANGE_ROLE,
+		    AGENT_ROLE_CREATE, 0, NULL, 5000, agent_is_there);
 }
 
 /* One statement at a time, and none that needs a language: a database may have
@@ -200,8 +174,8 @@ role_is_there(struct execute *ex, const char *error, int row_count,
 void
 primary_make_roles(struct execute *ex)
 {
-	execute_sql(ex, "replication role", PROBE_SQL_ROLE_CREATE, 0, NULL,
-	    5000, role_is_there);
+	execute_sql(ex, "replication role", SQL_CHANGE_ROLE,
+	    PROBE_SQL_ROLE_CREATE, 0, NULL, 5000, role_is_there);
 }
 
 static void
@@ -213,7 +187,7 @@ checkpoint_done(void *arg, const char *error, int row_count,
 	(void)row_count;
 	(void)column_count;
 	(void)rows;
-	ex->local->now = monotime_now();
+	ex->local->now = local_clock(ex->local);
 	ex->checkpointing = false;
 	ex->checkpoint_error = error != NULL;
 	if (error != NULL) {
@@ -233,9 +207,9 @@ primary_checkpoint(struct execute *ex)
 	ex->checkpointing = true;
 	ex->checkpoint_error = false;
 	ex->checkpoint_asked = ex->order.index;
-	probe_command_on(ex->server->probe, PROBE_SLOW, PROBE_SQL_CHECKPOINT,
-	    0, NULL, (uint32_t)ex->local->state.settings.promote_timeout_ms,
-	    checkpoint_done, ex);
+	execute_sql_beside(ex, SQL_CHECKPOINT, PROBE_SQL_CHECKPOINT,
+	    (uint32_t)ex->local->state.settings.promote_timeout_ms,
+	    checkpoint_done);
 }
 
 #define COPIES_AGAIN_MS	200
@@ -254,13 +228,13 @@ copies_read(struct execute *ex, const char *error, int row_count,
 void
 primary_await_copies(struct execute *ex)
 {
-	execute_sql(ex, "copies of logical slots", "SELECT "
+	execute_sql(ex, "copies of logical slots", SQL_SLOTS_COPIED, "SELECT "
 	    "current_setting('sync_replication_slots') <> 'on' OR ("
 	    "EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = "
 	    "'slotsync worker' AND wait_event = "
 	    "'ReplicationSlotsyncMain') AND NOT EXISTS (SELECT FROM "
-	    "pg_replication_slots WHERE synced AND temporary))", 0,
-	    NULL, 1000, copies_read);
+	    "pg_replication_slots WHERE synced AND temporary))", 0, NULL, 1000,
+	    copies_read);
 }
 
 /* One ahead of a switchover to this node was on the timeline before. */

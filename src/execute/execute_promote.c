@@ -22,47 +22,37 @@ judged(struct execute *ex, const struct run_row *row, const char *error)
 	execute_again(ex, row->wait_ms);
 }
 
-static int
-files_run(struct work *work)
-{
-	if (start_write_files(work) != 0)
-		return -1;
-	if (work->expected != 0 && postgres_plant_histories(&work->pg,
-	    work->timeline, work->expected, work->lsn, work->errmsg) != 0)
-		return -1;
-	return postgres_reload(&work->pg, work->errmsg);
-}
-
 static void
 files_done(struct work *work)
 {
 	struct execute *ex = work->ex;
-	bool ok = work->result == 0;
+	bool ok = work->task.result == 0;
 
 	if (ok)
-		start_wrote(work);
+		start_wrote(ex, &((struct promotion_work *)work)->files);
 	judged(ex, run_promote_take_done(&ex->server->promote, ok),
-	    ok ? NULL : work->errmsg);
+	    ok ? NULL : work->task.errmsg);
 }
 
 static void
 write_files(struct execute *ex)
 {
-	struct work *work = execute_work_new(ex);
+	struct promotion_work *promotion = execute_work_new(ex,
+	    TASK_PREPARE_PROMOTION, sizeof(*promotion));
 	struct ssn ssn = ssn_of_promotion(&ex->order.sync);
 	struct report report;
 
-	if (work == NULL)
+	if (promotion == NULL)
 		return;
-	start_fill(ex, work, 0, &ssn);
+	start_fill(&promotion->work, &promotion->files, 0, &ssn);
 	/* It stands empty since the seal; only the list is another. */
-	work->need_not_last = true;
+	promotion->files.need_not_last = true;
 	memset(&report, 0, sizeof(report));
 	probe_fill_report(ex->server->probe, ex->local->now, &report);
-	work->timeline = report.timeline;
-	work->expected = run_promote_histories_below(&ex->server->promote);
-	work->lsn = report.replay_lsn;
-	execute_work(work, "promotion: files", files_run, files_done);
+	promotion->timeline = report.timeline;
+	promotion->expected = run_promote_histories_below(&ex->server->promote);
+	promotion->replayed = report.replay_lsn;
+	execute_work(&promotion->work, "promotion: files", files_done);
 }
 
 static void
@@ -96,8 +86,8 @@ call_promote(struct execute *ex)
 	server->armed = true;
 	server->armed_epoch = ex->order.epoch;
 	fence_check(ex->lease);
-	execute_sql(ex, "promotion: call", PROBE_SQL_PROMOTE, 0, NULL, 5000,
-	    called);
+	execute_sql(ex, "promotion: call", SQL_PROMOTE, PROBE_SQL_PROMOTE, 0,
+	    NULL, 5000, called);
 }
 
 static void
@@ -118,24 +108,18 @@ timeline_read(struct execute *ex, const char *error, int row_count,
 		    timeline, run->expected);
 }
 
-static int
-fork_run(struct work *work)
-{
-	return postgres_timeline_begin(&work->pg, work->timeline,
-	    &work->parent, &work->begin_lsn, work->errmsg);
-}
-
 static void
 fork_read(struct work *work)
 {
+	const struct history_work *history = (struct history_work *)work;
 	struct execute *ex = work->ex;
 	struct run_promote *run = &ex->server->promote;
 	const struct run_row *row;
 	char text[LSN_TEXT_MAX];
 
-	row = run_promote_take_fork(run, work->result == 0 ?
-	    work->begin_lsn : (lsn_t){ 0 });
-	judged(ex, row, work->result == 0 ? NULL : work->errmsg);
+	row = run_promote_take_fork(run, work->task.result == 0 ?
+	    history->begin : (lsn_t){ 0 });
+	judged(ex, row, work->task.result == 0 ? NULL : work->task.errmsg);
 	if (row->next != PROMOTE_OPEN)
 		return;
 	run_sync_opened(&ex->in_force.sync, ex->order.sync_version,
@@ -146,21 +130,20 @@ fork_read(struct work *work)
 	    (long long)monotime_diff_ms(ex->local->now, ex->order_since));
 	execute_result(ex, ORDER_DONE, "%s", "");
 	/* The sample of a standby is no news of a primary. */
-	probe_look(ex->server->probe,
-	    (pid_t)ex->server->status.postmaster_pid,
-	    (uint32_t)ex->local->state.settings.detect_ms);
+	server_look(ex->server);
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 static void
 find_fork(struct execute *ex)
 {
-	struct work *work = execute_work_new(ex);
+	struct history_work *history = execute_work_new(ex, TASK_READ_HISTORY,
+	    sizeof(*history));
 
-	if (work == NULL)
+	if (history == NULL)
 		return;
-	work->timeline = ex->server->promote.opened_timeline;
-	execute_work(work, "promotion: history", fork_run, fork_read);
+	history->timeline = ex->server->promote.opened_timeline;
+	execute_work(&history->work, "promotion: history", fork_read);
 }
 
 static void
@@ -180,17 +163,16 @@ take_step(struct execute *ex, enum promote_step step)
 		write_files(ex);
 		break;
 	case PROMOTE_LIST:
-		execute_sql(ex, "promotion: list",
-		    "SHOW synchronous_standby_names", 0, NULL, 1000,
-		    list_read);
+		execute_sql(ex, "promotion: list", SQL_SHOW_LIST,
+		    "SHOW synchronous_standby_names", 0, NULL, 1000, list_read);
 		break;
 	case PROMOTE_CALL:
 		call_promote(ex);
 		break;
 	case PROMOTE_POLL:
 		seal_end_blockers(ex, run->begun);
-		execute_sql(ex, "promotion: timeline", PROBE_SQL_IS_OPEN, 0,
-		    NULL, 1000, timeline_read);
+		execute_sql(ex, "promotion: timeline", SQL_IS_OPEN,
+		    PROBE_SQL_IS_OPEN, 0, NULL, 1000, timeline_read);
 		break;
 	case PROMOTE_FORK:
 		find_fork(ex);

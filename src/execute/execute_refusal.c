@@ -10,12 +10,11 @@
 
 #include "execute_internal.h"
 #include "log.h"
-#include "postgres_good.h"
 
 #define COLUMNS 5
 
 /* A transaction waits once, at its end: the oldest of them is the stuck one. */
-#define SQL_REFUSAL							\
+#define REFUSAL_SQL							\
 	"SELECT NOT EXISTS (SELECT FROM pg_file_settings WHERE applied),"	\
 	" (SELECT concat(pid, ' ', xact_start) FROM pg_stat_activity"	\
 	"  WHERE wait_event = 'SyncRep'"				\
@@ -39,32 +38,22 @@ mark_of(const char *text)
 	return hash | 1;
 }
 
-static int
-go_back_run(struct work *work)
-{
-	int result = postgres_go_back(&work->pg, work->path, work->errmsg);
-
-	if (result < 0)
-		return -1;
-	work->again = result > 0;
-	return work->again ? 0 : postgres_reload(&work->pg, work->errmsg);
-}
-
 static void
 go_back_done(struct work *work)
 {
+	const struct go_back_work *back = (struct go_back_work *)work;
 	struct execute *ex = work->ex;
 
-	if (work->result != 0) {
+	if (work->task.result != 0) {
 		log_error("sync", "commits wait for standbys that are gone, "
 		    "because PostgreSQL refuses its configuration; correct "
-		    "it: %s", work->errmsg);
+		    "it: %s", work->task.errmsg);
 		return;
 	}
 	log_warning("sync", "commits wait for standbys that are gone, because "
 	    "PostgreSQL refuses its configuration: it %s the one of before",
-	    work->again ? "is started again with" : "goes back to");
-	if (!work->again)
+	    back->needs_restart ? "is started again with" : "goes back to");
+	if (!back->needs_restart)
 		return;
 	ex->restarting = (uint32_t)ex->server->status.postmaster_pid;
 	guarded_stop(ex->server);
@@ -73,13 +62,14 @@ go_back_done(struct work *work)
 static void
 go_back(struct execute *ex, const char *config_file)
 {
-	struct work *work = execute_work_new(ex);
+	struct go_back_work *back = execute_work_new(ex, TASK_GO_BACK,
+	    sizeof(*back));
 
-	if (work == NULL)
+	if (back == NULL)
 		return;
-	snprintf(work->path, sizeof(work->path), "%s", config_file);
-	execute_work(work, "configuration of before", go_back_run,
-	    go_back_done);
+	snprintf(back->config_file, sizeof(back->config_file), "%s",
+	    config_file);
+	execute_work(&back->work, "configuration of before", go_back_done);
 }
 
 static void
@@ -88,7 +78,7 @@ answered(struct execute *ex, const char *error, int row_count,
 {
 	struct refusal_answer answer = { 0 };
 	bool before = ex->refusal.refused;
-	char errmsg[ERRMSG_MAX];
+	struct postmaster_look reload = { 0 };
 
 	if (error != NULL || row_count != 1 || column_count != COLUMNS ||
 	    rows[0] == NULL || rows[2] == NULL || rows[3] == NULL ||
@@ -102,9 +92,8 @@ answered(struct execute *ex, const char *error, int row_count,
 	case REFUSAL_OVER:
 		log_info("sync", "PostgreSQL has not read the list, though it "
 		    "would take it: once more");
-		if (postgres_reload_pid((pid_t)ex->server->status.
-		    postmaster_pid, errmsg) != 0)
-			log_error("sync", "%s", errmsg);
+		if (execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0)
+			log_error("sync", "%s", reload.look.task.errmsg);
 		break;
 	case REFUSAL_GO_ROUND:
 		go_back(ex, rows[3]);
@@ -127,8 +116,8 @@ refusal_turn(struct execute *ex)
 	    ex->local->now))
 		return false;
 	sync_names(ex, &ssn, names, sizeof(names));
-	execute_sql(ex, "synchronous list: refused?", SQL_REFUSAL, 1, params,
-	    2000, answered);
+	execute_sql(ex, "synchronous list: refused?", SQL_REFUSAL, REFUSAL_SQL,
+	    1, params, 2000, answered);
 	return true;
 }
 

@@ -21,8 +21,8 @@ reset_done(struct execute *ex, const char *error, int row_count,
 		return;
 	}
 	ex->taken_back++;
-	execute_sql(ex, "altered setting: reload", PROBE_SQL_RELOAD, 0, NULL,
-	    2000, ex->after_reload);
+	execute_sql(ex, "altered setting: reload", SQL_RELOAD, PROBE_SQL_RELOAD,
+	    0, NULL, 2000, ex->after_reload);
 }
 
 void
@@ -35,8 +35,8 @@ repair_setting(struct execute *ex, const char *name, execute_sql_fn *done)
 		return;
 	}
 	ex->after_reload = done;
-	execute_sql(ex, "altered setting: reset", sql, 0, NULL, 2000,
-	    reset_done);
+	execute_sql(ex, "altered setting: reset", SQL_RESET_SETTING, sql, 0,
+	    NULL, 2000, reset_done);
 }
 
 static void

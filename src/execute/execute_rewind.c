@@ -3,23 +3,17 @@
  *
  * What a rewind changes is fetched before anything is overwritten, so that the
  * directory is what it was for as long as its source is needed.  Then it is put
- * in place, which may be broken off and gone on with at any time.  A marker
- * outside PGDATA stands from before the first until after the second.
+ * in place, which may be broken off and gone on with at any time.
  */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "execute_internal.h"
-#include "file.h"
 #include "log.h"
-#include "password.h"
-#include "postgres_others.h"
-#include "postgres_stage.h"
+#include "mutant.h"
 #include "progress.h"
-#include "stage.h"
 
 #define REWIND_AGAIN_MS	2000
 #define ROOM_AGAIN_MS	30000	/* after the disk was full */
@@ -35,79 +29,34 @@ rewind_is_hopeless(const struct execute *ex)
 
 /* ---- what has become of it? ---- */
 
-/* The marker's second line is what the directory looked like. */
-static bool
-is_as_before(struct work *work, const char *marker)
-{
-	char look[POSTGRES_LOOK_MAX], others[CONF_PATH_MAX];
-	const char *before = strchr(marker, '\n');
-
-	return postgres_look_of(&work->pg, look, others, work->errmsg) == 0 &&
-	    before != NULL && strncmp(before + 1, look, strlen(look)) == 0 &&
-	    strcmp(before + 1 + strlen(look), "\n") == 0;
-}
-
-/* Half of what is put in place is gone on with when it is asked again. */
-static bool
-may_go_on(void *arg)
-{
-	const struct execute *ex = arg;
-
-	return !__atomic_load_n(&ex->shutting_down, __ATOMIC_RELAXED);
-}
-
-static int
-judge_run(struct work *work)
-{
-	char text[2 * POSTGRES_LOOK_MAX];
-	int whole;
-
-	if (postgres_end_copiers(&work->pg, work->errmsg) != 0 ||
-	    file_read_text(work->path, text, sizeof(text),
-	    work->errmsg) != 0)
-		return -1;
-	whole = stage_is_whole(work->pg.data_dir, work->errmsg);
-	if (whole < 0)
-		return -1;
-	work->whole = whole == 1;
-	if (work->whole)
-		return stage_put_in_place(work->pg.data_dir, may_go_on,
-		    work->ex, work->errmsg);
-	if (strstr(text, STAGE_MARK) == NULL && !is_as_before(work, text)) {
-		work->changed = true;
-		return 0;
-	}
-	return stage_forget(work->pg.data_dir, work->errmsg) != 0 ? -1 :
-	    execute_remove_marker(work);
-}
-
 static void
 judged(struct work *work)
 {
+	const struct stage_work *stage = (struct stage_work *)work;
 	struct execute *ex = work->ex;
 	const char *error = ex->rewind.error;
 
 	ex->markers_known = false;
-	ex->rewind.judged = work->changed;
-	ex->rewind.changed = work->changed;
-	if (work->changed) {
+	ex->rewind.judged = stage->changed;
+	ex->rewind.changed = stage->changed;
+	if (stage->changed) {
 		log_warning("rejoin", "the rewind that broke off had begun to "
-		    "write%s%s", work->errmsg[0] != '\0' ? ", or may have: " :
-		    "", work->errmsg);
+		    "write%s%s", work->task.errmsg[0] != '\0' ?
+		    ", or may have: " : "", work->task.errmsg);
 		return;
 	}
-	if (work->result == 0 && work->whole) {
+	if (work->task.result == 0 && stage->whole) {
 		log_info("rejoin", "rewound");
 		ex->rewind.errors = 0;
-		clone_finish(ex, "rewind", "rewind: finish");
+		clone_finish(ex, "rewind: finish");
 		return;
 	}
 	ex->rewind.ended = ex->local->now;
-	if (work->result != 0)
-		execute_result(ex, ORDER_RUNNING, "%s: %.200s", work->whole ?
+	if (work->task.result != 0)
+		execute_result(ex, ORDER_RUNNING, "%s: %.200s", stage->whole ?
 		    "what was fetched for its rewind is not in place yet" :
 		    "a rewind that broke off is still in the way",
-		    work->errmsg);
+		    work->task.errmsg);
 	else
 		execute_result(ex, ORDER_RUNNING, "pg_rewind: %.120s; nothing "
 		    "was changed, it is tried again", error[0] != '\0' ?
@@ -128,15 +77,16 @@ is_too_early(const struct execute *ex)
 static void
 judge(struct execute *ex)
 {
-	struct work *work = execute_work_new(ex);
+	struct stage_work *stage = execute_work_new(ex, TASK_PLACE_STAGE,
+	    sizeof(*stage));
 
-	if (work == NULL)
+	if (stage == NULL)
 		return;
 	/* Nobody is to go by what the directory was. */
 	guarded_forget_control(ex->server);
 	ex->history.known = false;
-	execute_marker_path(ex, "rewind", work->path, sizeof(work->path));
-	execute_work(work, "rewind: put in place", judge_run, judged);
+	stage->stop = &ex->shutting_down;
+	execute_work(&stage->work, "rewind: put in place", judged);
 }
 
 void
@@ -167,11 +117,9 @@ rewound(void *arg, const struct child_result *result)
 	struct execute *ex = arg;
 	const char *said = strstr(result->error, "error: ");
 
-	child_free(ex->clone.child);
-	ex->clone.child = NULL;
+	clone_child_ended(ex);
 	ex->rewinding = false;
 	ex->busy = NULL;
-	ex->local->now = monotime_now();
 	said = said != NULL ? said + strlen("error: ") : result->error;
 	snprintf(ex->rewind.error, sizeof(ex->rewind.error), "%.200s",
 	    ex->clone.error[0] != '\0' ? ex->clone.error : said);
@@ -195,7 +143,7 @@ rewind_line(void *arg, const char *line, bool is_error)
 	ex->clone.syncing = strstr(line, "servers diverged") != NULL ||
 	    strstr(line, "target") != NULL ||
 	    strstr(line, PROGRESS_SYNCING) != NULL;
-	ex->clone.heard = monotime_now();
+	ex->clone.heard = local_clock(ex->local);
 	log_info("rejoin", "%s", line);
 }
 
@@ -212,77 +160,32 @@ rewind_watch(struct execute *ex)
 	snprintf(run->error, sizeof(run->error), "its source has sent nothing "
 	    "for %lld s", (long long)limit_ms / 1000);
 	run->heard = ex->local->now;
-	child_stop(run->child);
+	clone_stop_child(ex);
 }
 
 static void
-start_child(struct execute *ex)
+start_child(struct execute *ex, bool restores)
 {
 	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+	const struct postgres_copy from = { .host = host, .port = port };
+	struct spawn spawn = { .kind = SPAWN_REWIND, .copy = &from,
+	    .source_id = ex->order.source_id, .restores = restores,
+	    .staged = !RULE_OFF("rewind-fetched-first"),
+	    .line = rewind_line, .done = rewound };
 
 	if (!clone_source(ex, host, sizeof(host), port, sizeof(port)))
 		return;
-	if (postgres_rewind_child(&ex->server->pg, host, port,
-	    ex->rewind.restores, &ex->clone.spec, errmsg) != 0 ||
-	    postgres_stage_child(&ex->server->pg, ex->server->copy_program,
-	    &ex->clone.spec, errmsg) != 0) {
+	ex->rewind_copies = false;
+	if (clone_spawn(ex, &spawn, errmsg) != 0) {
 		execute_result(ex, ORDER_FAILED, "rewind: %.200s", errmsg);
 		return;
 	}
-	ex->rewind_copies = ex->clone.syncing = false;
-	ex->clone.error[0] = '\0';
-	ex->clone.heard = ex->local->now;
-	ex->clone.source_id = ex->order.source_id;
-	if (!clone_start_child(ex, rewind_line, rewound))
-		return;
 	ex->rewinding = true;
 	ex->busy = "pg_rewind";
 	ex->busy_since = ex->local->now;
 }
 
-/* ---- before: the WAL kept, the marker written ---- */
-
-/*
- * Until its checkpoint after the promotion is over, the new primary has the
- * timeline before in pg_control, and pg_rewind would make this one end there.
- */
-static int
-ask_source(struct work *work)
-{
-	uint32_t timeline;
-
-	if (postgres_source_timeline(&work->pg, work->host, work->port,
-	    &timeline, work->errmsg) != 0) {
-		work->unasked = true;
-		return -1;
-	}
-	work->early = timeline != work->timeline;
-	return 0;
-}
-
-static int
-mark_run(struct work *work)
-{
-	char look[POSTGRES_LOOK_MAX], text[2 * POSTGRES_LOOK_MAX];
-
-	if (postgres_write_passfile(&work->pg, work->password,
-	    work->errmsg) != 0 || postgres_write_rewind_conf(&work->pg,
-	    work->restore_command, work->errmsg) != 0)
-		return -1;
-	if (ask_source(work) != 0)
-		return -1;
-	if (work->early)
-		return 0;
-	postgres_tidy(&work->pg);
-	if (postgres_look_of(&work->pg, look, work->like, work->errmsg) != 0)
-		return -1;
-	if (work->like[0] != '\0')
-		return 0;
-	if (!work->again)
-		postgres_keep_wal(&work->pg, &work->divergence);
-	snprintf(text, sizeof(text), STAGE_MARK "\n%s\n", look);
-	return execute_make_marker(work, text);
-}
+/* ---- before it ---- */
 
 static void
 note_divergence(struct execute *ex, const struct postgres_divergence *d)
@@ -320,18 +223,19 @@ say_rewinding(struct execute *ex)
 
 /* Nothing was kept, marked or begun: it is asked again. */
 static void
-source_is_silent(struct execute *ex, const struct work *work)
+source_is_silent(struct execute *ex, const struct rewind_work *rewind)
 {
-	snprintf(ex->rewind.error, sizeof(ex->rewind.error), "%.200s",
-	    work->errmsg);
-	if (!is_absence(work->errmsg))
+	const char *errmsg = rewind->work.task.errmsg;
+
+	snprintf(ex->rewind.error, sizeof(ex->rewind.error), "%.200s", errmsg);
+	if (!is_absence(errmsg))
 		ex->rewind.errors++;
 	ex->rewind.ended = ex->local->now;
-	if (!work->again)
+	if (!rewind->again)
 		ex->rewind.kept.timeline = 0;
 	execute_result(ex, ORDER_RUNNING, "before it is rewound, the timeline "
 	    "of %s has to be known: %.120s", state_name(ex->order.source_id,
-	    &ex->local->state), work->errmsg);
+	    &ex->local->state), errmsg);
 }
 
 /* Copying what differs leaves it alone; the operator may rather move it. */
@@ -347,75 +251,73 @@ cannot_pass(struct execute *ex, const char *directory)
 static void
 marked(struct work *work)
 {
+	const struct rewind_work *rewind = (struct rewind_work *)work;
 	struct execute *ex = work->ex;
 
 	ex->markers_known = false;
-	if (work->unasked) {
-		source_is_silent(ex, work);
+	if (rewind->unasked) {
+		source_is_silent(ex, rewind);
 		return;
 	}
-	if (work->result != 0) {
+	if (work->task.result != 0) {
 		execute_result(ex, ORDER_FAILED, "rewind: %.200s",
-		    work->errmsg);
+		    work->task.errmsg);
 		ex->rewind.ended = ex->local->now;
 		return;
 	}
-	if (work->like[0] != '\0') {
-		cannot_pass(ex, work->like);
+	if (rewind->foreign[0] != '\0') {
+		cannot_pass(ex, rewind->foreign);
 		return;
 	}
-	if (work->early) {
+	if (rewind->early) {
 		execute_result(ex, ORDER_RUNNING, "it is rewound as soon as "
 		    "%s has written a checkpoint on its timeline",
 		    state_name(ex->order.source_id, &ex->local->state));
 		ex->rewind.ended = ex->local->now;
-		if (!work->again)
+		if (!rewind->again)
 			ex->rewind.kept.timeline = 0;
 		return;
 	}
 	say_rewinding(ex);
-	if (!work->again)
-		note_divergence(ex, &work->divergence);
+	if (!rewind->again)
+		note_divergence(ex, &rewind->divergence);
 	ex->rewind.judged = ex->rewind.changed = false;
-	ex->rewind.restores = postgres_rewind_restores(&work->pg,
-	    work->restore_command);
-	start_child(ex);
+	start_child(ex, postgres_rewind_restores(&work->pg,
+	    rewind->restore_command));
 }
 
 void
 rewind_begin(struct execute *ex)
 {
-	struct work *work;
+	struct rewind_work *rewind;
+	char errmsg[ERRMSG_MAX];
 
 	if (is_too_early(ex))
 		return;
-	work = execute_work_new(ex);
-	if (work == NULL)
+	rewind = execute_work_new(ex, TASK_PREPARE_REWIND, sizeof(*rewind));
+	if (rewind == NULL)
 		return;
-	if (!clone_source(ex, work->host, sizeof(work->host), work->port,
-	    sizeof(work->port))) {
-		free(work);
+	if (!clone_source(ex, rewind->host, sizeof(rewind->host), rewind->port,
+	    sizeof(rewind->port))) {
+		free(rewind);
 		return;
 	}
-	work->timeline = ex->order.timeline;
-	snprintf(work->restore_command, sizeof(work->restore_command), "%s",
+	rewind->source_id = ex->order.source_id;
+	rewind->timeline = ex->order.timeline;
+	snprintf(rewind->restore_command, sizeof(rewind->restore_command), "%s",
 	    ex->local->state.settings.restore_command);
 	/* The same WAL is kept and counted once. */
-	work->again = ex->rewind.kept.timeline == ex->end.timeline &&
+	rewind->again = ex->rewind.kept.timeline == ex->end.timeline &&
 	    ex->rewind.kept.end.value == ex->end.end.value;
 	ex->rewind.kept = ex->end;
-	work->divergence.timeline = ex->end.timeline;
-	work->divergence.from = ex->found.fork;
-	work->divergence.to = ex->end.end;
-	work->divergence.segment_bytes =
-	    ex->server->control.segment_bytes;
-	execute_marker_path(ex, "rewind", work->path, sizeof(work->path));
-	if (password_read(&ex->local->conf, work->password,
-	    sizeof(work->password), work->errmsg) != 0) {
-		execute_result(ex, ORDER_FAILED, "rewind: %.200s",
-		    work->errmsg);
-		free(work);
+	rewind->divergence.timeline = ex->end.timeline;
+	rewind->divergence.from = ex->found.fork;
+	rewind->divergence.to = ex->end.end;
+	rewind->divergence.segment_bytes = ex->server->control.segment_bytes;
+	if (execute_read_password(ex, rewind->password, errmsg) != 0) {
+		execute_result(ex, ORDER_FAILED, "rewind: %.200s", errmsg);
+		free(rewind);
 		return;
 	}
-	execute_work(work, "rewind: marker", mark_run, marked);
+	execute_work(&rewind->work, "rewind: marker", marked);
 }

@@ -32,43 +32,50 @@ wrote(struct work *work)
 {
 	struct execute *ex = work->ex;
 
-	if (work->result == 0)
-		start_wrote(work);
+	if (work->task.result == 0)
+		start_wrote(ex, &((struct files_work *)work)->files);
 	else
-		log_error("seal", "%s", work->errmsg);
+		log_error("seal", "%s", work->task.errmsg);
 	execute_row(ex, "seal", run_seal_take_written(&ex->server->seal,
-	    work->result == 0, ex->local->now));
+	    work->task.result == 0, ex->local->now));
 }
 
 /* No upstream, or the one that has the rest, or the next primary. */
 static void
 write_files(struct execute *ex, uint32_t upstream_id)
 {
-	struct work *work = execute_work_new(ex);
 	struct ssn ssn = ssn_of_standby();
+	struct files_work *rewrite = start_rewrite_new(ex, upstream_id, &ssn);
 
-	if (work == NULL)
+	if (rewrite == NULL)
 		return;
-	start_fill(ex, work, upstream_id, &ssn);
-	work->new_timeline = true;
+	rewrite->files.new_timeline = true;
 	/* There may be no slot, and under a seal no WAL is removed. */
 	if (upstream_id != 0 && upstream_id != ex->order.join_id)
-		work->slot[0] = '\0';
-	execute_work(work, "seal", start_rewrite_files, wrote);
+		rewrite->files.slot[0] = '\0';
+	execute_work(&rewrite->work, "seal", wrote);
+}
+
+/* How many there were; -1 = not known. */
+static int
+terminate_receivers(const struct execute *ex)
+{
+	struct postmaster_look ask = { 0 };
+
+	(void)execute_ask_postmaster(ex, TASK_END_RECEIVERS, &ask);
+	return ask.receivers;
 }
 
 /* The timeline it received last is read before the receiver ends. */
 static void
 end_receivers(struct execute *ex)
 {
-	char errmsg[ERRMSG_MAX];
 	struct report report;
 
 	memset(&report, 0, sizeof(report));
 	probe_fill_report(ex->server->probe, ex->local->now, &report);
 	run_seal_look(&ex->server->seal, report.receiver_streaming, false);
-	(void)postgres_terminate_walreceivers(
-	    (pid_t)ex->server->status.postmaster_pid, errmsg);
+	(void)terminate_receivers(ex);
 	execute_row(ex, "seal", run_seal_take_ended(&ex->server->seal,
 	    ex->in_force.sync.known && ex->in_force.upstream_id == 0,
 	    report.timeline, ex->local->now));
@@ -91,7 +98,8 @@ settings_read(struct execute *ex, const char *error, int row_count,
 static void
 read_settings(struct execute *ex)
 {
-	execute_sql(ex, "seal: settings", "SELECT count(*) FROM pg_settings "
+	execute_sql(ex, "seal: settings", SQL_COUNT_SOURCES,
+	    "SELECT count(*) FROM pg_settings "
 	    "WHERE name IN ('primary_conninfo', 'restore_command') "
 	    "AND setting <> ''", 0, NULL, SEAL_DEADLINE_MS, settings_read);
 }
@@ -100,12 +108,14 @@ read_settings(struct execute *ex)
 
 /* What was asked for or forked before may be no walreceiver yet. */
 static bool
-is_unsettled(const struct execute *ex, pid_t postmaster)
+is_unsettled(const struct execute *ex)
 {
-	return postgres_is_unsettled(postmaster) != 0 ||
-	    (ex->in_force.fed && postgres_is_restoring(postmaster) != 0) ||
-	    (monotime_diff_ms(ex->local->now, ex->server->seal.begun) <
-	    SETTLE_MS && postgres_is_replaying(postmaster));
+	struct postmaster_look ask = { .restoring_counts = ex->in_force.fed };
+
+	ask.replaying_counts = monotime_diff_ms(ex->local->now,
+	    ex->server->seal.begun) < SETTLE_MS;
+	return execute_ask_postmaster(ex, TASK_IS_UNSETTLED, &ask) != 0 ||
+	    ask.unsettled;
 }
 
 /*
@@ -113,32 +123,30 @@ is_unsettled(const struct execute *ex, pid_t postmaster)
  * told by the first.
  */
 static bool
-is_too_early(const struct execute *ex, pid_t postmaster)
+is_too_early(const struct execute *ex)
 {
 	const struct run_seal *run = &ex->server->seal;
+	struct postmaster_look ask = { .since = run->quiet_since };
 
-	return run->step == SEAL_STILL &&
-	    monotime_diff_ms(ex->local->now, run->begun) < SETTLE_MS &&
-	    !postgres_has_acted(postmaster, run->quiet_since);
+	return run->step == SEAL_STILL && monotime_diff_ms(ex->local->now,
+	    run->begun) < SETTLE_MS && (execute_ask_postmaster(ex,
+	    TASK_HAS_ACTED, &ask) != 0 || !ask.acted);
 }
 
 static void
 look_for_receivers(struct execute *ex)
 {
 	struct run_seal *run = &ex->server->seal;
-	pid_t postmaster = (pid_t)ex->server->status.postmaster_pid;
 	bool watching = run->step == SEAL_WATCH, unsettled;
-	char errmsg[ERRMSG_MAX];
 	const struct run_row *row;
 
-	if (is_too_early(ex, postmaster)) {
+	if (is_too_early(ex)) {
 		execute_again(ex, 2);
 		return;
 	}
 	/* First, or it could become one between the two looks. */
-	unsettled = !watching && is_unsettled(ex, postmaster);
-	row = run_seal_take_receivers(run,
-	    postgres_terminate_walreceivers(postmaster, errmsg), unsettled,
+	unsettled = !watching && is_unsettled(ex);
+	row = run_seal_take_receivers(run, terminate_receivers(ex), unsettled,
 	    ex->local->now);
 	if (!watching) {
 		execute_row(ex, "seal", row);
@@ -242,8 +250,8 @@ seal_end_blockers(struct execute *ex, monotime_t since)
 	    monotime_diff_ms(now, ex->blockers_ended) < BLOCKERS_MS)
 		return;
 	ex->blockers_ended = now;
-	probe_command_on(ex->server->probe, PROBE_SLOW, PROBE_SQL_END_BLOCKERS,
-	    0, NULL, BLOCKERS_MS, blockers_ended, ex);
+	execute_sql_beside(ex, SQL_END_BLOCKERS, PROBE_SQL_END_BLOCKERS,
+	    BLOCKERS_MS, blockers_ended);
 }
 
 /*
@@ -258,19 +266,22 @@ seal_end_blockers(struct execute *ex, monotime_t since)
 	"(SELECT max(name) FROM pg_ls_waldir() "			\
 	"WHERE name ~ '^[0-9A-F]{24}$'), "
 
+#define PARKED_SQL							\
+	"coalesce((SELECT wait_event IN ('RecoveryWalStream', "		\
+	"'RecoveryRetrieveRetryInterval') FROM pg_stat_activity "	\
+	"WHERE backend_type = 'startup'), false) "			\
+	"FROM (SELECT CASE WHEN pg_is_wal_replay_paused() "		\
+	"THEN pg_wal_replay_resume() END OFFSET 0) AS resumed"
+
 static void
 read_position(struct execute *ex)
 {
-	if (!ex->server->seal.has_parked)
+	bool parked = ex->server->seal.has_parked;
+
+	if (!parked)
 		seal_end_blockers(ex, ex->server->seal.begun);
-	execute_sql(ex, "seal: position", ex->server->seal.has_parked ?
-	    PLACE_SQL "true" :
-	    PLACE_SQL
-	    "coalesce((SELECT wait_event IN ('RecoveryWalStream', "
-	    "'RecoveryRetrieveRetryInterval') FROM pg_stat_activity "
-	    "WHERE backend_type = 'startup'), false) "
-	    "FROM (SELECT CASE WHEN pg_is_wal_replay_paused() "
-	    "THEN pg_wal_replay_resume() END OFFSET 0) AS resumed", 0, NULL,
+	execute_sql(ex, "seal: position", parked ? SQL_PLACE : SQL_PLACE_PARKED,
+	    parked ? PLACE_SQL "true" : PLACE_SQL PARKED_SQL, 0, NULL,
 	    SEAL_DEADLINE_MS, position_read);
 }
 
@@ -369,8 +380,8 @@ seal_turn(struct execute *ex)
 		fetch(ex);
 		break;
 	case SEAL_RECEIVE:
-		execute_sql(ex, "seal: rest", PLACE_SQL "true", 0, NULL,
-		    SEAL_DEADLINE_MS, received_read);
+		execute_sql(ex, "seal: rest", SQL_PLACE, PLACE_SQL "true", 0,
+		    NULL, SEAL_DEADLINE_MS, received_read);
 		break;
 	case SEAL_JOIN:
 		local_ask_turn(ex->local, TURN_REPORT);

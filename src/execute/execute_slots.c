@@ -124,7 +124,7 @@ slots_make(struct execute *ex, bool standby)
 	ex->archive.slots_made = ex->local->now;
 	slot_names(ex, false, names, sizeof(names));
 	slot_names(ex, true, recloned, sizeof(recloned));
-	execute_sql(ex, "replication slots",
+	execute_sql(ex, "replication slots", SQL_MAKE_SLOTS,
 	    "WITH ours AS MATERIALIZED (SELECT slot_name::text AS slot_name, "
 	    "active_pid, NOT slot_name::text = ANY ($1::text[]) AS strange, "
 	    "CASE WHEN wal_status IS NOT DISTINCT FROM 'lost' THEN $2::bool "
@@ -151,8 +151,8 @@ slots_make(struct execute *ex, bool standby)
 	    "(to_jsonb(s) ->> 'failover' = 'true' AND "
 	    "to_jsonb(s) ->> 'synced' = 'false'))) "
 	    "SELECT (SELECT count(*) FROM ended) + 0 * (SELECT count(*) FROM "
-	    "made), (SELECT string_agg(slot_name, ', ') FROM left_over)",
-	    3, params, 5000, made);
+	    "made), (SELECT string_agg(slot_name, ', ') FROM left_over)", 3,
+	    params, 5000, made);
 }
 
 void
@@ -272,14 +272,14 @@ advance(struct execute *ex)
 	snprintf(names + n, sizeof(names) - n, "}");
 	snprintf(lsns + l, sizeof(lsns) - l, "}");
 	/* Its own WAL may end before that of the others. */
-	execute_sql(ex, "replication slots: advance",
+	execute_sql(ex, "replication slots: advance", SQL_ADVANCE_SLOTS,
 	    "SELECT count(pg_replication_slot_advance(slot_name, upto)) "
 	    "FROM (SELECT s.slot_name, s.restart_lsn, least(t.lsn::pg_lsn, "
 	    "pg_last_wal_replay_lsn()) AS upto "
 	    "FROM unnest($1::text[], $2::text[]) AS t (name, lsn) "
 	    "JOIN pg_replication_slots s ON s.slot_name = t.name "
-	    "WHERE s.active_pid IS NULL) AS behind WHERE restart_lsn < upto",
-	    2, params, 5000, advanced);
+	    "WHERE s.active_pid IS NULL) AS behind WHERE restart_lsn < upto", 2,
+	    params, 5000, advanced);
 }
 
 static void
@@ -299,8 +299,8 @@ slots_advance(struct execute *ex)
 {
 	if (is_switch_due(ex)) {
 		ex->in_force.switched_epoch = ex->order.epoch;
-		execute_sql(ex, "WAL: next file", "SELECT pg_switch_wal()", 0,
-		    NULL, 2000, switched);
+		execute_sql(ex, "WAL: next file", SQL_SWITCH_WAL,
+		    "SELECT pg_switch_wal()", 0, NULL, 2000, switched);
 		return;
 	}
 	advance(ex);

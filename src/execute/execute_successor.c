@@ -63,13 +63,14 @@ ask(struct execute *ex, const struct member *member)
 	const char *params[1] = { name };
 
 	if (!lsn_is_known(ex->successor.mark)) {
-		execute_sql(ex, "next primary: mark", MARK_SQL, 0, NULL, 1000,
-		    marked);
+		execute_sql(ex, "next primary: mark", SQL_MARK_WAL, MARK_SQL, 0,
+		    NULL, 1000, marked);
 		return;
 	}
 	postgres_application_name(member->name, member->incarnation, name,
 	    sizeof(name));
-	execute_sql(ex, "next primary: answer", "SELECT max(flush_lsn) FROM "
+	execute_sql(ex, "next primary: answer", SQL_FLUSHED_BY,
+	    "SELECT max(flush_lsn) FROM "
 	    "pg_stat_replication WHERE application_name = $1 AND "
 	    "state = 'streaming'", 1, params, 1000, flushed_read);
 }

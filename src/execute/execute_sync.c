@@ -145,7 +145,7 @@ sync_look(struct execute *ex)
 void
 sync_learn(struct execute *ex)
 {
-	execute_sql(ex, "synchronous list: read",
+	execute_sql(ex, "synchronous list: read", SQL_SHOW_LIST,
 	    "SHOW synchronous_standby_names", 0, NULL, 2000, learned);
 }
 
@@ -156,12 +156,12 @@ written(struct work *work)
 {
 	struct execute *ex = work->ex;
 
-	if (work->result == 0)
-		start_wrote(work);
+	if (work->task.result == 0)
+		start_wrote(ex, &((struct files_work *)work)->files);
 	else
-		log_error("sync", "%s", work->errmsg);
+		log_error("sync", "%s", work->task.errmsg);
 	execute_row(ex, "sync", run_sync_take_written(&ex->in_force.sync,
-	    work->result == 0));
+	    work->task.result == 0));
 }
 
 static void
@@ -181,14 +181,13 @@ repaired(struct execute *ex, const char *error, int row_count,
 static void
 write_list(struct execute *ex)
 {
-	struct work *work = execute_work_new(ex);
+	struct files_work *rewrite;
 	struct ssn ssn;
 
-	if (work == NULL)
-		return;
 	run_sync_setting(&ex->in_force.sync, &ssn);
-	start_fill(ex, work, 0, &ssn);
-	execute_work(work, "synchronous list", start_rewrite_files, written);
+	rewrite = start_rewrite_new(ex, 0, &ssn);
+	if (rewrite != NULL)
+		execute_work(&rewrite->work, "synchronous list", written);
 }
 
 static void
@@ -222,12 +221,11 @@ watch_waiter(struct execute *ex)
 {
 	if (!ex->waiter_pending) {
 		ex->waiter_pending = true;
-		probe_command_on(ex->server->probe, PROBE_COMMIT,
-		    PROBE_SQL_COMMIT, 0, NULL, WAITER_DEADLINE_MS,
-		    waiter_done, ex);
+		execute_sql_beside(ex, SQL_COMMIT, PROBE_SQL_COMMIT,
+		    WAITER_DEADLINE_MS, waiter_done);
 	}
-	execute_sql(ex, "synchronous list: waiter", PROBE_SQL_COMMIT_WAITS, 0,
-	    NULL, 1000, waiting_read);
+	execute_sql(ex, "synchronous list: waiter", SQL_COMMIT_WAITS,
+	    PROBE_SQL_COMMIT_WAITS, 0, NULL, 1000, waiting_read);
 }
 
 #define COLUMNS 7
@@ -291,13 +289,14 @@ read_senders(struct execute *ex)
 	const char *params[1] = { names };
 
 	sync_names(ex, &ex->in_force.sync.want, names, sizeof(names));
-	execute_sql(ex, "synchronous list: confirm",
+	execute_sql(ex, "synchronous list: confirm", SQL_SENDERS,
 	    "SELECT current_setting('synchronous_standby_names'), "
 	    "pg_current_wal_flush_lsn(), state = 'streaming', "
 	    "array_position($1::text[], application_name), sync_priority, "
 	    "flush_lsn, usename = '" REPLICATION_ROLE "' AND "
 	    "application_name <> '" CLONE_NAME "' "
-	    "FROM (SELECT) AS one LEFT JOIN pg_stat_replication ON true", 1, params, 1000, senders_read);
+	    "FROM (SELECT) AS one LEFT JOIN pg_stat_replication ON true", 1,
+	    params, 1000, senders_read);
 }
 
 void

@@ -1,0 +1,137 @@
+/*
+ * work.c - the tasks of orders on a real host: which function does which, and
+ * the small ones.  Runs beside the loop, and touches only the task's struct.
+ */
+#include "work.h"
+
+#include <errno.h>
+#include <libpq-fe.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "fail.h"
+#include "guard_link.h"
+#include "postgres_good.h"
+#include "work_internal.h"
+
+#define KILL_MS		5000
+
+static int
+read_history(const struct postgres *pg, struct history_work *history,
+    char *errmsg)
+{
+	uint32_t parent;
+
+	return postgres_timeline_begin(pg, history->timeline, &parent,
+	    &history->begin, errmsg);
+}
+
+static int
+go_back(const struct postgres *pg, struct go_back_work *back, char *errmsg)
+{
+	int result = postgres_go_back(pg, back->config_file, errmsg);
+
+	if (result < 0)
+		return -1;
+	back->needs_restart = result > 0;
+	return back->needs_restart ? 0 : postgres_reload(pg, errmsg);
+}
+
+/*
+ * The verifier is made here, so that neither the server nor its log sees the
+ * password.  libpq wants a connection object for it, but no connection.
+ */
+static int
+make_verifier(struct verifier_work *role, char *errmsg)
+{
+	PGconn *conn = PQconnectStart("host=/nonexistent port=1");
+	char *verifier;
+	int result;
+
+	verifier = PQencryptPasswordConn(conn, role->password,
+	    REPLICATION_ROLE, "scram-sha-256");
+	explicit_bzero(role->password, sizeof(role->password));
+	if (verifier == NULL)
+		result = fail(errmsg, "could not make the verifier of the "
+		    "replication password: %.200s", PQerrorMessage(conn));
+	else
+		result = probe_sql_replication_role(verifier, role->sql,
+		    sizeof(role->sql), errmsg);
+	PQfreemem(verifier);
+	PQfinish(conn);
+	return result;
+}
+
+static int
+find_stray(const struct postgres *pg, struct stray_work *stray)
+{
+	struct stray_facts *facts = &stray->facts;
+	char path[CONF_PATH_MAX + 32], errmsg[ERRMSG_MAX];
+	struct guard_link link;
+	pid_t pid;
+
+	facts->at_work = postgres_is_running(pg, &pid) ? postgres_is_at_work(pg,
+	    pid, &stray->process) : postgres_find_orphan(pg, &stray->process);
+	if (!facts->at_work)
+		return 0;
+	snprintf(path, sizeof(path), "%s/guard.sock", pg->run_dir);
+	facts->guard_answers = guard_attach(path, &link, errmsg) == 0;
+	if (facts->guard_answers)
+		guard_detach(&link);
+	else
+		facts->guard_absent = errno == ENOENT || errno == ECONNREFUSED;
+	return 0;
+}
+
+int
+work_run(struct task *task)
+{
+	const struct postgres *pg = &((struct work *)task)->pg;
+	char *errmsg = task->errmsg;
+	void *work = task;
+
+	switch (task->kind) {
+	case TASK_START:
+		return work_start(pg, work, errmsg);
+	case TASK_REWRITE:
+		return work_rewrite(pg, &((struct files_work *)work)->files,
+		    errmsg);
+	case TASK_PREPARE_PROMOTION:
+		return work_prepare_promotion(pg, work, errmsg);
+	case TASK_TRY_HBA:
+	case TASK_KEEP_HBA:
+	case TASK_RESTORE_HBA:
+		return work_hba(pg, work, errmsg);
+	case TASK_PREPARE_CLONE:
+		return work_prepare_clone(pg, work, errmsg);
+	case TASK_FINISH_COPY:
+		return work_finish_copy(pg, work, errmsg);
+	case TASK_END_CLONE:
+		return work_end_clone(pg, work, errmsg);
+	case TASK_ADOPT:
+		return work_adopt(pg, work, errmsg);
+	case TASK_END_ADOPTION:
+		return work_end_adoption(pg, work, errmsg);
+	case TASK_PREPARE_REWIND:
+		return work_prepare_rewind(pg, work, errmsg);
+	case TASK_PLACE_STAGE:
+		return work_place_stage(pg, work, errmsg);
+	case TASK_READ_HISTORY:
+		return read_history(pg, work, errmsg);
+	case TASK_READ_NEEDS:
+		return postgres_read_control(pg,
+		    &((struct needs_work *)work)->control, errmsg);
+	case TASK_GO_BACK:
+		return go_back(pg, work, errmsg);
+	case TASK_MAKE_VERIFIER:
+		return make_verifier(work, errmsg);
+	case TASK_FIND_STRAY:
+		return find_stray(pg, work);
+	case TASK_KILL_STRAY:
+		return guard_kill_stray(&((struct stray_work *)work)->process,
+		    KILL_MS, errmsg);
+	default:
+		return fail(errmsg, "task %d is no work of an order",
+		    (int)task->kind);
+	}
+}

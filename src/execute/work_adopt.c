@@ -1,0 +1,161 @@
+/*
+ * work_adopt.c - takes over a standby that is there already, on a real host.
+ *
+ * No byte is copied: the planner says whether its WAL lies on the cluster's
+ * chain, twice, since only a stopped server shows where it ends.  A marker
+ * outside PGDATA keeps what is changed in it.  Must never remove data, and
+ * leaves the server as it was, running, when anything is in the way.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fail.h"
+#include "log.h"
+#include "postgres_file.h"
+#include "rejoin.h"
+#include "work_internal.h"
+
+#define RAN		"it was running\n"
+#define RAN_NOT		"it was stopped\n"
+#define AUTO_CONF	"postgresql.auto.conf"
+
+/* ---- may it be? ---- */
+
+/*
+ * Of a running server pg_control names an earlier end: enough to see most of
+ * what cannot be before it is stopped.
+ */
+static int
+plan(const struct postgres *pg, const struct state *state,
+    const struct postgres_control *control, char *errmsg)
+{
+	struct rejoin_found found = { .why = "" };
+	struct rejoin_wal wal = { 0 };
+	char unread[ERRMSG_MAX];
+	enum rejoin plan;
+	uint32_t parent;
+
+	wal.timeline = control->min_recovery_timeline > control->timeline ?
+	    control->min_recovery_timeline : control->timeline;
+	wal.end = lsn_max(control->min_recovery_lsn, control->checkpoint_lsn);
+	/* Of a file that is not there nothing is known: 0. */
+	(void)postgres_timeline_begin(pg, wal.timeline, &parent,
+	    &wal.begin, unread);
+	plan = rejoin_plan(state, &wal, &found);
+	if (plan == REJOIN_ATTACH)
+		return 0;
+	return fail(errmsg, "\"%.200s\" cannot be attached as it is (%s): %s",
+	    pg->data_dir, rejoin_name(plan), found.why);
+}
+
+/* Changes nothing. */
+static int
+check(const struct postgres *pg, const struct state *state, char *errmsg)
+{
+	const char *dir = pg->data_dir;
+	struct postgres_control control;
+
+	if (postgres_read_control(pg, &control, errmsg) != 0)
+		return -1;
+	if (!control.exists)
+		return fail(errmsg, "\"%.300s\" is no data directory: there "
+		    "is nothing to adopt", dir);
+	if (control.system_identifier != state->system_identifier)
+		return fail(errmsg, "\"%.300s\" belongs to another database "
+		    "system (identifier %llu)", dir,
+		    (unsigned long long)control.system_identifier);
+	if (!postgres_is_standby_configured(pg))
+		return fail(errmsg, "\"%.300s\" is no standby: it has no "
+		    "standby.signal", dir);
+	return plan(pg, state, &control, errmsg);
+}
+
+/* ---- what is changed, and how it is taken back ---- */
+
+static int
+auto_conf(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
+{
+	return postgres_path(path, pg->data_dir, AUTO_CONF, errmsg);
+}
+
+/* What it is now, for give_back(). */
+static int
+note(const struct postgres *pg, bool running, char *errmsg)
+{
+	char path[CONF_PATH_MAX], *text = NULL, *marker = NULL;
+	int result;
+
+	if (auto_conf(pg, path, errmsg) != 0 ||
+	    postgres_file_read(path, &text, errmsg) < 0)
+		return -1;
+	if (asprintf(&marker, "%s%s", running ? RAN : RAN_NOT,
+	    text != NULL ? text : "") < 0)
+		result = fail(errmsg, "out of memory");
+	else
+		result = marker_write(pg, MARKER_ADOPT, marker, errmsg);
+	free(marker);
+	free(text);
+	return result;
+}
+
+/* The server is stopped. */
+static int
+give_back(const struct postgres *pg, char *errmsg)
+{
+	char path[MARKER_PATH_MAX], changes[2048], *text = NULL;
+	const char *before;
+	int result = -1;
+	bool ran;
+
+	marker_path(pg, MARKER_ADOPT, path);
+	if (postgres_file_read(path, &text, errmsg) != 0)
+		return -1;
+	ran = strncmp(text, RAN, strlen(RAN)) == 0;
+	before = strchr(text, '\n');
+	if (before != NULL && auto_conf(pg, path, errmsg) == 0 &&
+	    postgres_file_write(path, before + 1, 0600, NULL, errmsg) == 0 &&
+	    postgres_give_back(pg, changes, sizeof(changes), errmsg) == 0 &&
+	    (!ran || postgres_start_alone(pg, errmsg) == 0))
+		result = marker_remove(pg, MARKER_ADOPT, errmsg);
+	free(text);
+	return result;
+}
+
+static int
+take(const struct postgres *pg, const struct files *files, char *errmsg)
+{
+	char changes[2048];
+
+	if (work_write_files(pg, files, errmsg) != 0 || postgres_take_over(pg,
+	    false, changes, sizeof(changes), errmsg) != 0)
+		return -1;
+	log_info("clone", "adopted: %s", changes);
+	return 0;
+}
+
+int
+work_adopt(const struct postgres *pg, const struct adopt_work *adopt,
+    char *errmsg)
+{
+	int begun = marker_exists(pg, MARKER_ADOPT, errmsg);
+	char why[ERRMSG_MAX];
+
+	if (begun < 0 || (begun == 0 && (check(pg, &adopt->state, errmsg) !=
+	    0 || note(pg, postgres_is_running(pg, NULL), errmsg) != 0)))
+		return -1;
+	if (postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg) == 0 && check(pg,
+	    &adopt->state, errmsg) == 0 && take(pg, &adopt->files, errmsg) == 0)
+		return 0;
+	if (give_back(pg, why) != 0)
+		log_error("clone", "the standby is not as it was: %s", why);
+	return -1;
+}
+
+int
+work_end_adoption(const struct postgres *pg, const struct end_work *end,
+    char *errmsg)
+{
+	return end->keep ? marker_remove(pg, MARKER_ADOPT, errmsg) :
+	    give_back(pg, errmsg);
+}

@@ -1,0 +1,77 @@
+/*
+ * work_child.c - starts the programs that copy, check or rewind a data
+ * directory on a real host.
+ */
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "postgres_stage.h"
+#include "tablespaces.h"
+#include "work_internal.h"
+
+static int
+fill_copy(const struct spawn *spawn, struct postgres_child *child, char *errmsg)
+{
+	struct postgres_copy copy = *spawn->copy;
+	char places[MARKER_PATH_MAX];
+
+	marker_path(spawn->pg, PLACES_FILE, places);
+	copy.places = access(places, F_OK) == 0 ? places : "";
+	if ((spawn->kind == SPAWN_DELTA ? postgres_delta_child(spawn->pg,
+	    spawn->copy_program, &copy, spawn->like, child, errmsg) :
+	    postgres_basebackup_child(spawn->pg, spawn->copy_program, &copy,
+	    child, errmsg)) != 0)
+		return -1;
+	return spawn->staged ? postgres_stage_copy(child, errmsg) : 0;
+}
+
+static int
+fill_child(const struct spawn *spawn, struct postgres_child *child,
+    char *errmsg)
+{
+	if (spawn->kind == SPAWN_VERIFY)
+		return postgres_verify_child(spawn->pg, spawn->every_byte,
+		    child, errmsg);
+	if (spawn->kind != SPAWN_REWIND)
+		return fill_copy(spawn, child, errmsg);
+	if (postgres_rewind_child(spawn->pg, spawn->copy->host,
+	    spawn->copy->port, spawn->restores, child, errmsg) != 0)
+		return -1;
+	return spawn->staged ? postgres_stage_child(spawn->pg,
+	    spawn->copy_program, child, errmsg) : 0;
+}
+
+static struct child *
+start_backup(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
+    char *errmsg)
+{
+	struct backup_child backup;
+	struct child *child;
+
+	if (backup_child(spawn->command, spawn->order, &backup, errmsg) != 0)
+		return NULL;
+	spec.argv = backup.words.argv;
+	spec.env = backup.env;
+	spec.stdin_text = backup.request;
+	child = child_start(loop, &spec, errmsg);
+	free(backup.request);
+	return child;
+}
+
+struct child *
+work_spawn(uv_loop_t *loop, const struct spawn *spawn, char *errmsg)
+{
+	struct child_spec spec = { .timeout_ms = spawn->timeout_ms,
+	    .line = spawn->line, .done = spawn->done, .arg = spawn->arg };
+	struct postgres_child program = { 0 };
+
+	if (spawn->kind == SPAWN_BACKUP)
+		return start_backup(loop, spawn, spec, errmsg);
+	if (fill_child(spawn, &program, errmsg) != 0)
+		return NULL;
+	spec.argv = program.args.argv;
+	spec.env = program.env;
+	/* A line a second, for days. */
+	spec.output_max = SIZE_MAX;
+	return child_start(loop, &spec, errmsg);
+}

@@ -1,0 +1,44 @@
+/*
+ * work_internal.h - one function for each of the larger tasks, as a real host
+ * does them.  All may block; 0, or -1 with errmsg.
+ */
+#ifndef FAILOVERD_WORK_INTERNAL_H
+#define FAILOVERD_WORK_INTERNAL_H
+
+#include "work_copy.h"
+#include "work_marker.h"
+
+/* ---- work_start.c ---- */
+/* The passfile, owned.conf and pg_hba.conf. */
+int	work_write_files(const struct postgres *pg, const struct files *files,
+	    char *errmsg);
+int	work_rewrite(const struct postgres *pg, const struct files *files,
+	    char *errmsg);
+int	work_prepare_promotion(const struct postgres *pg,
+	    const struct promotion_work *promotion, char *errmsg);
+int	work_start(const struct postgres *pg, struct start_work *start,
+	    char *errmsg);
+int	work_hba(const struct postgres *pg, const struct hba_work *hba,
+	    char *errmsg);
+
+/* ---- work_copy.c ---- */
+int	work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
+	    char *errmsg);
+int	work_finish_copy(const struct postgres *pg,
+	    const struct finish_work *finish, char *errmsg);
+int	work_end_clone(const struct postgres *pg, const struct end_work *end,
+	    char *errmsg);
+
+/* ---- work_adopt.c ---- */
+int	work_adopt(const struct postgres *pg, const struct adopt_work *adopt,
+	    char *errmsg);
+int	work_end_adoption(const struct postgres *pg, const struct end_work *end,
+	    char *errmsg);
+
+/* ---- work_rewind.c ---- */
+int	work_prepare_rewind(const struct postgres *pg,
+	    struct rewind_work *rewind, char *errmsg);
+int	work_place_stage(const struct postgres *pg, struct stage_work *stage,
+	    char *errmsg);
+
+#endif

@@ -1,0 +1,107 @@
+/*
+ * work_look.c - the looks of orders on a real host: small files, /proc and
+ * signals.  They run in the loop, so nothing here may wait for PostgreSQL.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "fail.h"
+#include "password.h"
+#include "work.h"
+#include "work_marker.h"
+
+static int
+read_markers(const struct postgres *pg, struct markers_look *found,
+    char *errmsg)
+{
+	int clone = marker_exists(pg, MARKER_CLONE, errmsg);
+	int rewind = clone < 0 ? -1 : marker_exists(pg, MARKER_REWIND, errmsg);
+	int adopt = rewind < 0 ? -1 : marker_exists(pg, MARKER_ADOPT, errmsg);
+	size_t len = strlen(CLONE_WHOLE);
+	char text[64];
+
+	if (adopt < 0)
+		return -1;
+	found->clone = found->clone_half = clone == 1;
+	found->rewind = rewind == 1;
+	found->adopt = adopt == 1;
+	if (!found->clone)
+		return 0;
+	if (marker_read(pg, MARKER_CLONE, text, sizeof(text), errmsg) != 0)
+		return -1;
+	if (strncmp(text, CLONE_WHOLE, len) == 0) {
+		found->clone_half = false;
+		found->cloned = (uint32_t)strtoul(text + len, NULL, 10);
+	}
+	return 0;
+}
+
+static int
+read_gate(const struct postgres *pg, struct gate_look *found, char *errmsg)
+{
+	int closed = marker_exists(pg, MARKER_GATE, errmsg);
+	int portless = marker_exists(pg, MARKER_PORTLESS, errmsg);
+
+	found->closed = closed != 0;
+	found->portless = portless == 1;
+	return closed < 0 || portless < 0 ? -1 : 0;
+}
+
+static int
+ask_postmaster(struct postmaster_look *ask, char *errmsg)
+{
+	pid_t pid = ask->pid;
+
+	switch (ask->look.task.kind) {
+	case TASK_RELOAD:
+		return postgres_reload_pid(pid, errmsg);
+	case TASK_END_RECEIVERS:
+		ask->receivers = postgres_terminate_walreceivers(pid, errmsg);
+		return ask->receivers < 0 ? -1 : 0;
+	case TASK_IS_UNSETTLED:
+		ask->unsettled = postgres_is_unsettled(pid) != 0 ||
+		    (ask->restoring_counts && postgres_is_restoring(pid) !=
+		    0) || (ask->replaying_counts && postgres_is_replaying(pid));
+		return 0;
+	case TASK_HAS_ACTED:
+		ask->acted = postgres_has_acted(pid, ask->since);
+		return 0;
+	case TASK_READ_REPLAYED:
+		ask->replayed = postgres_replayed_file(pid, ask->segment_bytes);
+		return 0;
+	default:
+		return fail(errmsg, "task %d is no look of an order",
+		    (int)ask->look.task.kind);
+	}
+}
+
+static int
+read_text(struct text_look *found, char *errmsg)
+{
+	if (found->look.task.kind == TASK_READ_PASSWORD)
+		return password_read(found->look.conf, found->text, found->size,
+		    errmsg);
+	return marker_read(found->look.pg, MARKER_ARGS, found->text,
+	    found->size, errmsg);
+}
+
+int
+work_look(struct task *task)
+{
+	const struct work_look *look = (struct work_look *)task;
+	void *found = task;
+
+	switch (task->kind) {
+	case TASK_LOCATE:
+		return postgres_locate(look->pg, look->conf, task->errmsg);
+	case TASK_READ_MARKERS:
+		return read_markers(look->pg, found, task->errmsg);
+	case TASK_READ_GATE:
+		return read_gate(look->pg, found, task->errmsg);
+	case TASK_READ_PASSWORD:
+	case TASK_READ_CLONE_ARGS:
+		return read_text(found, task->errmsg);
+	default:
+		return ask_postmaster(found, task->errmsg);
+	}
+}

@@ -1,0 +1,108 @@
+/*
+ * work_rewind.c - before and after pg_rewind, on a real host.
+ *
+ * A marker outside PGDATA stands from before anything is fetched until all of it
+ * is in place.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "postgres_others.h"
+#include "postgres_stage.h"
+#include "stage.h"
+#include "work_internal.h"
+
+/* ---- before: the WAL kept, the marker written ---- */
+
+/*
+ * Until its checkpoint after the promotion is over, the new primary has the
+ * timeline before in pg_control, and pg_rewind would make this one end there.
+ */
+static int
+ask_source(const struct postgres *pg, struct rewind_work *rewind,
+    char *errmsg)
+{
+	uint32_t timeline;
+
+	if (postgres_source_timeline(pg, rewind->host, rewind->port,
+	    &timeline, errmsg) != 0) {
+		rewind->unasked = true;
+		return -1;
+	}
+	rewind->early = timeline != rewind->timeline;
+	return 0;
+}
+
+int
+work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
+    char *errmsg)
+{
+	char look[POSTGRES_LOOK_MAX], text[2 * POSTGRES_LOOK_MAX];
+
+	if (postgres_write_passfile(pg, rewind->password,
+	    errmsg) != 0 || postgres_write_rewind_conf(pg,
+	    rewind->restore_command, errmsg) != 0)
+		return -1;
+	if (ask_source(pg, rewind, errmsg) != 0)
+		return -1;
+	if (rewind->early)
+		return 0;
+	postgres_tidy(pg);
+	if (postgres_look_of(pg, look, rewind->foreign, errmsg) != 0)
+		return -1;
+	if (rewind->foreign[0] != '\0')
+		return 0;
+	if (!rewind->again)
+		postgres_keep_wal(pg, &rewind->divergence);
+	snprintf(text, sizeof(text), STAGE_MARK "\n%s\n", look);
+	return marker_write(pg, MARKER_REWIND, text, errmsg);
+}
+
+/* ---- what has become of it? ---- */
+
+/* The marker's second line is what the directory looked like. */
+static bool
+is_as_before(const struct postgres *pg, const char *marker, char *errmsg)
+{
+	char look[POSTGRES_LOOK_MAX], others[CONF_PATH_MAX];
+	const char *before = strchr(marker, '\n');
+
+	return postgres_look_of(pg, look, others, errmsg) == 0 &&
+	    before != NULL && strncmp(before + 1, look, strlen(look)) == 0 &&
+	    strcmp(before + 1 + strlen(look), "\n") == 0;
+}
+
+/* Half of what is put in place is gone on with when it is asked again. */
+static bool
+may_go_on(void *arg)
+{
+	const struct stage_work *stage = arg;
+
+	return !__atomic_load_n(stage->stop, __ATOMIC_RELAXED);
+}
+
+int
+work_place_stage(const struct postgres *pg, struct stage_work *stage,
+    char *errmsg)
+{
+	char text[2 * POSTGRES_LOOK_MAX];
+	int whole;
+
+	if (postgres_end_copiers(pg, errmsg) != 0 || marker_read(pg,
+	    MARKER_REWIND, text, sizeof(text), errmsg) != 0)
+		return -1;
+	whole = stage_is_whole(pg->data_dir, errmsg);
+	if (whole < 0)
+		return -1;
+	stage->whole = whole == 1;
+	if (stage->whole)
+		return stage_put_in_place(pg->data_dir, may_go_on,
+		    stage, errmsg);
+	if (strstr(text, STAGE_MARK) == NULL &&
+	    !is_as_before(pg, text, errmsg)) {
+		stage->changed = true;
+		return 0;
+	}
+	return stage_forget(pg->data_dir, errmsg) != 0 ? -1 :
+	    marker_remove(pg, MARKER_REWIND, errmsg);
+}

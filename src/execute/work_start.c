@@ -1,0 +1,284 @@
+/*
+ * work_start.c - writes the files of PostgreSQL and starts it, on a real host.
+ *
+ * Everything a start needs is written in one task, in an order in which a crash
+ * between any two leaves a server that stays a standby.  The gate's marker is
+ * made before the gate closes, so a crash between the two leaves it closed.
+ */
+#include "work_start.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "guard_link.h"
+#include "log.h"
+#include "postgres_file.h"
+#include "postgres_good.h"
+#include "postgres_others.h"
+#include "postgres_way_in.h"
+#include "work_internal.h"
+
+static unsigned
+list_addresses(const struct hba_addresses *addresses,
+    const char *list[HBA_ADDRESSES_MAX])
+{
+	uint32_t i;
+
+	for (i = 0; i < addresses->count; i++)
+		list[i] = addresses->list[i];
+	return addresses->count;
+}
+
+/* Makes it with that text, or removes it. */
+static int
+set_marker(const struct postgres *pg, const char *name, bool wanted,
+    const char *text, char *errmsg)
+{
+	return wanted ? marker_write(pg, name, text, errmsg) :
+	    marker_remove(pg, name, errmsg);
+}
+
+int
+work_write_files( const struct postgres *pg, const struct files *files,
+    char *errmsg)
+{
+	struct postgres_owned owned = { 0 };
+	struct postgres_control control;
+	const char *addresses[HBA_ADDRESSES_MAX];
+
+	owned.self_id = files->self_id;
+	owned.self_incarnation = files->self_incarnation;
+	owned.self_name = files->self_name;
+	owned.upstream_host = files->host;
+	owned.upstream_port = files->port;
+	owned.slot_name = files->slot;
+	owned.apply_delay_ms = files->apply_delay_ms;
+	owned.synchronous_standby_names = files->sync_text;
+	owned.archive_command = files->archives ? files->archive_command : NULL;
+	owned.restore_command = files->restore_command;
+	owned.synchronized_slots = files->sync_slots;
+	owned.max_members = files->member_count;
+	owned.slot_keep_mb = postgres_slot_keep_mb(pg);
+	/* A standby is never given less than its WAL needs. */
+	if (files->standby || files->host[0] != '\0') {
+		if (postgres_read_control(pg, &control,
+		    errmsg) != 0 && files->standby)
+			return -1;
+		if (control.exists)
+			owned.control = &control;
+	}
+	if (files->host[0] == '\0') {
+		if (postgres_remove_passfile(pg, errmsg) != 0)
+			return -1;
+	} else if (files->password[0] != '\0' && postgres_write_passfile(pg,
+	    files->password, errmsg) != 0)
+		return -1;
+	owned.new_timeline = files->new_timeline;
+	owned.need_not_last = files->need_not_last;
+	if (postgres_write_owned(pg, &owned, errmsg) != 0)
+		return -1;
+	/* What stands there already costs no disk write during a failover. */
+	if (files->hba_stands)
+		return 0;
+	if (set_marker(pg, MARKER_GATE, files->gated, "clients stay out\n",
+	    errmsg) != 0)
+		return -1;
+	return postgres_write_hba(pg, addresses,
+	    list_addresses(&files->addresses, addresses), files->gated, errmsg);
+}
+
+/*
+ * Others may have changed the user's files since: without its include nothing
+ * of ours is in force, and postgresql.auto.conf beats what is.
+ */
+static int
+take_back_files(const struct postgres *pg, bool *taken_back, char *errmsg)
+{
+	char changes[2048];
+	const char *line;
+
+	if (postgres_take_over(pg, false, changes, sizeof(changes),
+	    errmsg) != 0)
+		return -1;
+	for (line = changes; *line != '\0'; line += strspn(line, "\n")) {
+		log_warning("act", "configuration of others: %.*s",
+		    (int)strcspn(line, "\n"), line);
+		line += strcspn(line, "\n");
+	}
+	/* Of a running server they are taken back in a session. */
+	*taken_back = strstr(changes, POSTGRES_REMOVED) != NULL;
+	return 0;
+}
+
+/* ---- under a running server ---- */
+
+int
+work_rewrite(const struct postgres *pg, const struct files *files, char *errmsg)
+{
+	bool taken_back;
+
+	if (work_write_files(pg, files, errmsg) != 0)
+		return -1;
+	/* Whoever needs to know what is in force asks a session. */
+	if (take_back_files(pg, &taken_back, errmsg) != 0)
+		log_error("act", "%s", errmsg);
+	return postgres_reload(pg, errmsg);
+}
+
+int
+work_prepare_promotion(const struct postgres *pg,
+    const struct promotion_work *promotion, char *errmsg)
+{
+	if (work_write_files(pg, &promotion->files, errmsg) != 0)
+		return -1;
+	if (promotion->expected != 0 &&
+	    postgres_plant_histories(pg, promotion->timeline,
+		promotion->expected, promotion->replayed, errmsg) != 0)
+		return -1;
+	return postgres_reload(pg, errmsg);
+}
+
+int
+work_hba(const struct postgres *pg, const struct hba_work *hba, char *errmsg)
+{
+	const char *addresses[HBA_ADDRESSES_MAX];
+	unsigned count = list_addresses(&hba->addresses, addresses), first_line;
+
+	switch (hba->work.task.kind) {
+	case TASK_TRY_HBA:
+		return postgres_try_hba(pg, addresses, count, &first_line,
+		    errmsg);
+	case TASK_KEEP_HBA:
+		return postgres_keep_hba(pg, errmsg) != 0 ? -1 :
+		    postgres_reload(pg, errmsg);
+	default:
+		return postgres_write_hba(pg, addresses, count, false, errmsg);
+	}
+}
+
+/* ---- starting ---- */
+
+void
+work_judge_gate(struct start_work *start, bool waited, bool beyond)
+{
+	start->gate_end.waited = waited;
+	start->gate_end.beyond = beyond;
+	start->files.gated = gate_is_needed(&start->gate_end);
+	start->portless = start->portless && start->files.gated;
+}
+
+/* Before any other file is written. */
+static int
+find_gate(const struct postgres *pg, struct start_work *start, char *errmsg)
+{
+	struct postgres_control control;
+	char names[SYNC_TEXT_MAX];
+	bool waited, beyond = false;
+
+	/* Its own files still say it.  If they are gone, nobody knows. */
+	waited = !postgres_find_setting(pg->owned_file,
+	    "synchronous_standby_names", NULL, names, sizeof(names)) ||
+	    names[0] != '\0';
+	if (lsn_is_known(start->gate_end.fork)) {
+		if (postgres_read_control(pg, &control, errmsg) != 0)
+			return -1;
+		beyond = postgres_has_wal_beyond(pg, &control,
+		    start->gate_timeline, start->gate_end.fork);
+	}
+	work_judge_gate(start, waited, beyond);
+	return set_marker(pg, MARKER_PORTLESS, start->portless,
+	    "started without TCP\n", errmsg);
+}
+
+/* What PostgreSQL would follow, and not the upstream. */
+static int
+drop_dead_ends(const struct postgres *pg, const struct start_work *start,
+    char *errmsg)
+{
+	struct postgres_control control;
+
+	/* One that could not be read this time is asked for again. */
+	if (postgres_read_control(pg, &control, errmsg) != 0)
+		return -1;
+	/* Without one PostgreSQL says what is wrong. */
+	if (!control.exists)
+		return 0;
+	if (lsn_is_known(start->cut) && postgres_cut_wal(pg,
+	    control.segment_bytes, start->cut_timeline, start->cut,
+	    errmsg) != 0)
+		return -1;
+	if (postgres_drop_dead_ends(pg, &control, errmsg) != 0)
+		return -1;
+	/* PostgreSQL may start all the same. */
+	if (postgres_mend_first_files(pg, &control, errmsg) != 0)
+		log_warning("act", "%s", errmsg);
+	return 0;
+}
+
+/* Its own files, or what it ran with before where it refuses them. */
+static int
+fill_argv(const struct postgres *pg, const struct start_work *start,
+    struct postgres_argv *argv, char *errmsg)
+{
+	char words[TEXT_MAX_LEN + 1];
+	struct postgres started;
+
+	if (postgres_pick_conf(pg, start->log_from, &started, words,
+	    sizeof(words), errmsg) != 0)
+		return -1;
+	if (words[0] != '\0')
+		log_warning("act",
+		    "PostgreSQL refuses its configuration and is "
+		    "started with the one of before: %s", words);
+	started.portless = start->portless;
+	return postgres_start_argv(&started, argv, errmsg);
+}
+
+int
+work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
+{
+	struct postgres_argv argv;
+	struct guard_options options = { 0 };
+	char socket_path[CONF_PATH_MAX + 32];
+	bool standby = start->files.standby;
+
+	/* One that this agent does not know of may be streaming into the very
+	 * files that are put in order here. */
+	if (postgres_check_stopped(pg, errmsg) != 0)
+		return -1;
+	postgres_tidy(pg);
+	if (start->suspected && postgres_judge_end(pg, start->log_from,
+	    &start->blamed, start->words, sizeof(start->words), errmsg) != 0)
+		return -1;
+	if (start->blamed)
+		return 0;
+	/* standby.signal first: whatever else is lost, it stays a standby. */
+	if (postgres_set_standby(pg, standby, errmsg) != 0)
+		return -1;
+	if (standby && drop_dead_ends(pg, start, errmsg) != 0)
+		return -1;
+	if (find_gate(pg, start, errmsg) != 0 || postgres_open_way_in(pg,
+	    errmsg) != 0 || postgres_restore_conf(pg, errmsg) != 0 ||
+	    work_write_files(pg, &start->files, errmsg) != 0 ||
+	    take_back_files(pg, &start->taken_back, errmsg) != 0)
+		return -1;
+	/* Of use when it has to be copied again, and to nobody before. */
+	if (postgres_note_places(pg, errmsg) != 0)
+		log_warning("act", "%s", errmsg);
+	if (postgres_free_pidfile(pg, errmsg) != 0)
+		return -1;
+	if (fill_argv(pg, start, &argv, errmsg) != 0 || postgres_note_start(pg,
+	    &start->log_from, errmsg) != 0)
+		return -1;
+	snprintf(socket_path, sizeof(socket_path), "%s/guard.sock",
+	    pg->run_dir);
+	options.program = start->guard_program;
+	options.socket_path = socket_path;
+	options.log_file = pg->log_file;
+	options.data_dir = pg->data_dir;
+	options.agent = start->page;
+	options.watch_standby_signal = standby;
+	options.watchdog = start->watchdog;
+	options.postgres_argv = argv.argv;
+	return guard_start(&options, errmsg);
+}
