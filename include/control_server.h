@@ -21,8 +21,6 @@ struct control_calls {
 	void *arg;
 	/* What this node would tell the coordinator now. */
 	void (*report)(void *arg, struct report *report);
-	/* What new links are told of this node has changed. */
-	void (*set_hello)(void *arg);
 	/* Has a whole turn ended lately, by the caller's clock? */
 	bool (*is_turning)(void *arg, monotime_t now);
 	/* Begins to become the installed binary; false: still starting. */

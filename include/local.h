@@ -58,16 +58,31 @@ struct local {
 
 	struct state state;		/* written by raftio only */
 	struct raftio *raftio;
+	const struct raftio_callbacks *raft_callbacks;
+	void *raft_arg;
 	uint64_t log_at_start;		/* last entry in the own log then */
 	bool lost_state;		/* was a member: needs a new identity */
 	bool removed;			/* a majority says "not a member" */
 	uint64_t password_mark;		/* of the file in force */
 
-	struct peers *peers;		/* NULL before init or without PKI */
+	struct peers *peers;		/* a real host's, once it has a PKI */
 	unsigned link_count;
 	struct agent_link links[MEMBERS_MAX];
 	struct heard_store stores[MEMBERS_MAX];
 };
+
+/*
+ * Reads the store and starts local->raftio, which calls back with arg; a
+ * damaged store sets lost_state.  -1 with errmsg.  [blocking; at start only]
+ */
+int	local_open_store(struct local *local,
+	    const struct raftio_callbacks *callbacks, void *arg, char *errmsg);
+/*
+ * Forgets who this node was, as if its store had been found damaged: it takes
+ * no part until it has been given a new identity.  -1: out of memory, and
+ * local->raftio is gone.
+ */
+int	local_lose_state(struct local *local, char *errmsg);
 
 /* The one way to have the agent take another turn. */
 void	local_ask_turn(struct local *local, enum turn_cause cause);

@@ -71,6 +71,13 @@ struct peer_refusal {
 	char text[ERRMSG_MAX];	/* for people; nothing is decided by it */
 };
 
+/* Rules about the cluster, once the name is sure.  -1 with the reason. */
+int	peer_judge_cluster(const struct peer_hello *own,
+	    const struct peer_hello *hello, char *errmsg);
+/* Of this very cluster, but from before or after a force-quorum. */
+bool	peer_is_other_generation(const struct peer_hello *own,
+	    const struct peer_hello *hello);
+
 struct peers;
 
 /*

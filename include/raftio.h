@@ -2,7 +2,7 @@
  * raftio.h - the glue between raft.c and the world.
  *
  * Carries out effects in the fixed order persist, send, restore, apply,
- * notify.  While a write is under way (store_save() in a libuv worker) the
+ * notify.  While a write is under way (a task of the world) the
  * core is frozen: events queue, bounded; ticks are merged, messages beyond
  * the bound are dropped (consensus survives loss), proposals are answered
  * with RAFT_E_BUSY.  Decides nothing.
@@ -12,13 +12,12 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <uv.h>
 
-#include "clock.h"
 #include "command.h"
 #include "raft.h"
 #include "state.h"
 #include "store.h"
+#include "world.h"
 
 struct raftio;
 
@@ -57,14 +56,14 @@ struct raftio_callbacks {
  * within the functions below, except that raftio_free() ends proposals; they
  * may call any of these but raftio_free().
  */
-struct raftio *raftio_new(uv_loop_t *loop, const char *state_dir,
+struct raftio *raftio_new(struct world *world, const char *state_dir,
 	    struct state *state, const struct store_identity *identity,
 	    uint64_t store_generation, const void *body, size_t body_len,
 	    const struct raftio_callbacks *callbacks, void *arg,
 	    char *errmsg);
 /*
  * Waits for the write under way; afterwards nothing is called back.  Ends
- * every proposal.  The memory goes when the loop has run once more.
+ * every proposal.
  */
 void	raftio_free(struct raftio *raftio);
 

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "limits.h"
+#include "task.h"
 
 #define STORE_MAX	(1024u * 1024u)	/* one file */
 
@@ -55,6 +56,26 @@ int	store_load(const char *state_dir, struct store_identity *identity,
 int	store_save(const char *state_dir,
 	    const struct store_identity *identity, uint64_t store_generation,
 	    const void *body, size_t body_len, char *errmsg);
+
+/* The two as tasks, TASK_LOAD_STORE and TASK_SAVE_STORE: their arguments. */
+struct store_load_task {
+	struct task task;
+	const char *state_dir;
+	struct store_identity identity;
+	uint64_t generation;
+	enum store_found found;
+	size_t len;
+	uint8_t body[STORE_MAX];
+};
+
+struct store_save_task {
+	struct task task;
+	const char *state_dir;
+	struct store_identity identity;
+	uint64_t generation;
+	const void *body;
+	size_t len;
+};
 
 /* CRC-32C (Castagnoli), as in the file's header. */
 uint32_t store_crc(const void *bytes, size_t len);

@@ -13,6 +13,8 @@
 
 enum task_kind {
 	/* consensus */
+	TASK_LOAD_STORE,	/* struct store_load_task */
+	TASK_SAVE_STORE,	/* struct store_save_task */
 
 	/* the server and its guard */
 	TASK_READ_CONTROL,	/* see server_tasks.h */
@@ -63,6 +65,7 @@ struct task {
 	void (*done)(struct task *task);
 	int result;			/* of run */
 	char errmsg[ERRMSG_MAX];
+	void *handle;			/* the world's, while it is under way */
 };
 
 #endif

@@ -31,6 +31,8 @@ struct alarm {
 #define ALARM_WHEN_IDLE	(-1)
 
 struct child;
+struct peer_hello;
+struct peer_target;
 struct guard_link;
 struct guard_page_guard;
 struct probe;
@@ -44,9 +46,14 @@ struct guard_callbacks {
 };
 
 struct world {
+	/* The highest level that the program on this host understands. */
+	uint32_t level;
+
 	/* ---- clock ---- */
 	monotime_t (*now)(struct world *world);
 	int64_t	(*wall_us)(struct world *world);
+	/* For timeouts that must differ between nodes; not for secrets. */
+	uint64_t (*random)(struct world *world);
 	/* Rings once; an alarm that is set already is moved. */
 	void	(*set_alarm)(struct world *world, struct alarm *alarm,
 		    int64_t in_ms);
@@ -58,8 +65,23 @@ struct world {
 	int	(*begin)(struct world *world, struct task *task);
 	/* Here and now, for what is quick or rare; returns task->result. */
 	int	(*perform)(struct world *world, struct task *task);
+	/*
+	 * Of a task that was begun: calls it off, or blocks until it has run.
+	 * task->done does not come, and its memory may go.
+	 */
+	void	(*abandon)(struct world *world, struct task *task);
 
-	/* ---- peers ---- */
+	/* ---- peers: as in peer.h; without links they do nothing ---- */
+	int	(*send)(struct world *world, const char *node, uint8_t type,
+		    const void *data, size_t len);
+	void	(*close_link)(struct world *world, const char *node,
+		    const char *reason);
+	void	(*drop_link)(struct world *world, const char *node,
+		    uint8_t code, const char *reason);
+	void	(*set_hello)(struct world *world,
+		    const struct peer_hello *hello);
+	void	(*set_targets)(struct world *world,
+		    const struct peer_target *targets, unsigned count);
 
 	/* ---- PostgreSQL ---- */
 	/* As probe_look(): the result is in the probe, server_looked() comes. */

@@ -13,7 +13,7 @@
 
 #include "../fixtures/golden.h"
 #include "agent.h"
-#include "execute.h"
+#include "secrets.h"
 #include "tls.h"
 
 static int	fuzz_read(void *to, int size);
@@ -37,7 +37,7 @@ static const struct store_identity *fuzz_stored(void);
 #define raftio_join(raftio, wanted, errmsg)				\
 	((void)(raftio), (void)(errmsg), fuzz_join(wanted))
 #define log_error(tag, ...)		((void)(tag))
-#include "../../src/membership/join.c"
+#include "../../src/membership/welcome.c"
 
 #include "fuzz.h"
 
@@ -184,7 +184,10 @@ fuzz_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	assert(ups == 1 && downs == 0 && strcmp(node, "n1") == 0);
 	assert(len <= FRAME_MAX && type != FRAME_HELLO);
 	check_next(type, data, len);
-	join_frame(&agent, node, type, data, len);
+	if (type == FRAME_WELCOME)
+		welcome_frame(&agent.links, node, data, len);
+	else if (type == FRAME_SECRET)
+		secrets_frame(&agent.membership.secrets, node, data, len);
 }
 
 static void
@@ -223,14 +226,6 @@ local_coordinator(const struct local *a)
 }
 
 int
-agent_lose_state(struct agent *a, char *errmsg)
-{
-	(void)a;
-	errmsg[0] = '\0';
-	return 0;
-}
-
-int
 local_send(struct local *a, uint32_t member_id, uint8_t type,
     const void *data, size_t len)
 {
@@ -244,15 +239,9 @@ local_send(struct local *a, uint32_t member_id, uint8_t type,
 }
 
 void
-agent_set_hello(struct agent *a)
+links_set_targets(struct links *links)
 {
-	(void)a;
-}
-
-void
-agent_set_targets(struct agent *a)
-{
-	(void)a;
+	(void)links;
 }
 
 void
@@ -260,18 +249,6 @@ local_ask_turn(struct local *a, enum turn_cause cause)
 {
 	(void)cause;
 	(void)a;
-}
-
-int64_t
-clock_wall_us(void)
-{
-	return 0;
-}
-
-void
-execute_forget(struct execute *ex)
-{
-	(void)ex;
 }
 
 /* ---- the run ---- */
@@ -295,6 +272,7 @@ start_once(void)
 	golden_hello(&peers.hello);
 	golden_text(peers.hello.node, sizeof(peers.hello.node), "n2");
 	agent.local.loop = &loop;
+	agent.links.local = &agent.local;
 	agent.local.peers = &peers;
 	agent.server.local = &agent.local;
 	membership_init(&agent.membership, &agent.server, &agent.coordinator);

@@ -16,6 +16,7 @@
 
 #define SELF	3u		/* n3 was away */
 
+static const struct peer_callbacks *const peer = &links_peer_callbacks;
 static uv_loop_t loop;
 static struct agent agent;	/* of the node that was removed */
 static struct agent other;	/* of a node that stayed */
@@ -83,7 +84,7 @@ static void
 wire_parts(struct agent *a, uv_loop_t *in)
 {
 	static struct agent_services none = { no_look, no_service, report_secrets,
-	    no_service, no_service, no_service };
+	    no_service, no_service, NULL, no_service };
 	static struct host_world worlds[4];
 	static const struct conf conf;
 	static size_t used;
@@ -110,7 +111,7 @@ open_raft(struct agent *a, const char *name, uint32_t member_id)
 
 	wire_parts(a, &loop);
 	a->local.now = monotime_now();
-	a->current_since = monotime_never();
+	a->links.current_since = monotime_never();
 	snprintf(a->local.conf.cluster, sizeof(a->local.conf.cluster), "sales");
 	snprintf(a->local.conf.node, sizeof(a->local.conf.node), "%s", name);
 	snprintf(a->local.conf.state_dir, sizeof(a->local.conf.state_dir),
@@ -119,7 +120,7 @@ open_raft(struct agent *a, const char *name, uint32_t member_id)
 	identity.member_id = member_id;
 	if (mkdir(a->local.conf.state_dir, 0700) != 0)
 		bail_out(a->local.conf.state_dir, strerror(errno));
-	a->local.raftio = raftio_new(&loop, a->local.conf.state_dir,
+	a->local.raftio = raftio_new(a->local.world, a->local.conf.state_dir,
 	    &a->local.state, &nobody, 0, NULL, 0, &none, a, errmsg);
 	if (a->local.raftio == NULL || raftio_join(a->local.raftio, &identity,
 	    errmsg) != 0)
@@ -131,7 +132,7 @@ static void
 away(uint32_t voters)
 {
 	cluster_of(&agent.local.state, voters);
-	memset(agent.refused_by, 0, sizeof(agent.refused_by));
+	memset(agent.links.refused_by, 0, sizeof(agent.links.refused_by));
 	agent.local.removed = false;
 }
 
@@ -152,7 +153,7 @@ static bool
 accepts(const struct peer_hello *hello, const uint8_t *key_hash)
 {
 	refusal = (struct peer_refusal){ .code = REFUSED_OTHER };
-	return links_accept(&other, hello, key_hash, &refusal);
+	return peer->accept(&other.links, hello, key_hash, &refusal);
 }
 
 /* Has it this code, and would its words say the same without one? */
@@ -185,11 +186,12 @@ test_who_tells(void)
 	cluster_of(&other.local.state, 5);
 	other.local.state.member_count = 2;
 	other.local.now = monotime_now();
-	other.current_since = monotime_never();
+	other.links.current_since = monotime_never();
 	is_text(answer_to(SELF, key), "", "one that is behind refuses nobody");
-	other.current_since = other.local.now;
+	other.links.current_since = other.local.now;
 	is_text(answer_to(SELF, key), "", "nor one that has just caught up");
-	other.current_since = monotime_add_ms(other.local.now, -CURRENT_MS - 1);
+	other.links.current_since =
+	    monotime_add_ms(other.local.now, -CURRENT_MS - 1);
 	is_text(answer_to(SELF, key), "\"n3\" is not a member of cluster "
 	    "\"sales\"", "one that has all tells the removed member");
 	ok(refused_as(REFUSED_NOT_A_MEMBER), "by a code as well");
@@ -208,7 +210,8 @@ not_a_member(void)
 	cluster_of(&other.local.state, 2);
 	other.local.state.member_count = 2;
 	other.local.now = monotime_now();
-	other.current_since = monotime_add_ms(other.local.now, -CURRENT_MS - 1);
+	other.links.current_since =
+	    monotime_add_ms(other.local.now, -CURRENT_MS - 1);
 	(void)answer_to(SELF, key);
 	return &refusal;
 }
@@ -217,33 +220,33 @@ static void
 test_majority(void)
 {
 	away(3);
-	links_refused(&agent, "n1", not_a_member());
+	peer->refused(&agent.links, "n1", not_a_member());
 	ok(!agent.local.removed, "one of two voters may be wrong");
-	links_refused(&agent, "n1", not_a_member());
-	links_refused(&agent, "n1", not_a_member());
+	peer->refused(&agent.links, "n1", not_a_member());
+	peer->refused(&agent.links, "n1", not_a_member());
 	ok(!agent.local.removed, "however often it says so");
-	links_refused(&agent, "n4", not_a_member());
-	links_refused(&agent, "n9", not_a_member());
-	links_refused(&agent, "n3", not_a_member());
+	peer->refused(&agent.links, "n4", not_a_member());
+	peer->refused(&agent.links, "n9", not_a_member());
+	peer->refused(&agent.links, "n3", not_a_member());
 	ok(!agent.local.removed, "learners, strangers and itself do not count");
-	links_refused(&agent, "n2", not_a_member());
+	peer->refused(&agent.links, "n2", not_a_member());
 	ok(agent.local.removed, "both of the others: it was removed");
 
 	away(5);
-	links_refused(&agent, "n1", not_a_member());
-	links_refused(&agent, "n2", not_a_member());
+	peer->refused(&agent.links, "n1", not_a_member());
+	peer->refused(&agent.links, "n2", not_a_member());
 	ok(!agent.local.removed, "two of four");
-	links_refused(&agent, "n5", not_a_member());
+	peer->refused(&agent.links, "n5", not_a_member());
 	ok(agent.local.removed, "three of four");
 
 	away(2);
 	agent.local.state.members[1].id = SELF;
-	links_refused(&agent, "n1", not_a_member());
+	peer->refused(&agent.links, "n1", not_a_member());
 	ok(agent.local.removed, "of two nodes the other is the majority");
 
 	away(1);
 	agent.local.state.members[0].id = SELF;
-	links_refused(&agent, "n2", not_a_member());
+	peer->refused(&agent.links, "n2", not_a_member());
 	ok(!agent.local.removed,
 	    "the only voter cannot be removed by a learner");
 }
@@ -263,10 +266,10 @@ test_other_reasons(void)
 
 	away(3);
 	for (i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
-		links_refused(&agent, "n1", &reasons[i]);
-		links_refused(&agent, "n2", &reasons[i]);
+		peer->refused(&agent.links, "n1", &reasons[i]);
+		peer->refused(&agent.links, "n2", &reasons[i]);
 	}
-	ok(!agent.local.removed && !agent.went_back,
+	ok(!agent.local.removed && !agent.links.went_back,
 	    "refused for another reason by all, whatever the words");
 }
 
@@ -282,8 +285,8 @@ test_another_member(void)
 	ok(!accepts(&hello, key) && refused_as(REFUSED_ANOTHER_MEMBER),
 	    "an id that is over: %s", refusal.text);
 	away(3);
-	links_refused(&agent, "n1", &refusal);
-	links_refused(&agent, "n2", &refusal);
+	peer->refused(&agent.links, "n1", &refusal);
+	peer->refused(&agent.links, "n2", &refusal);
 	ok(agent.local.removed, "from a majority that is a removal too");
 }
 
@@ -294,13 +297,13 @@ test_accepted_again(void)
 	struct peer_hello hello = hello_of(2);
 
 	away(3);
-	links_refused(&agent, "n1", not_a_member());
-	links_up(&agent, &hello);
-	links_refused(&agent, "n2", not_a_member());
+	peer->refused(&agent.links, "n1", not_a_member());
+	peer->up(&agent.links, &hello);
+	peer->refused(&agent.links, "n2", not_a_member());
 	ok(!agent.local.removed, "refusals of before a link do not count");
-	links_refused(&agent, "n1", not_a_member());
+	peer->refused(&agent.links, "n1", not_a_member());
 	ok(agent.local.removed, "those behind it do");
-	links_up(&agent, &hello);
+	peer->up(&agent.links, &hello);
 	ok(!agent.local.removed, "and a link takes even that back");
 	agent.local.link_count = 0;
 }
@@ -310,13 +313,13 @@ static void
 test_places(void)
 {
 	away(3);
-	links_refused(&agent, "n1", not_a_member());
+	peer->refused(&agent.links, "n1", not_a_member());
 	agent.local.state.members[0].id = 8;
 	snprintf(agent.local.state.members[0].name, NAME_MAX_LEN, "n8");
-	links_refused(&agent, "n2", not_a_member());
+	peer->refused(&agent.links, "n2", not_a_member());
 	ok(!agent.local.removed,
 	    "the word of a member that left is not another's");
-	links_refused(&agent, "n8", not_a_member());
+	peer->refused(&agent.links, "n8", not_a_member());
 	ok(agent.local.removed, "until that one says it too");
 }
 
@@ -361,11 +364,11 @@ test_leaves(void)
 	agent.server.guard.fd = fds[0];
 	agent.server.status.state = GUARD_RUNNING;
 	agent.server.status.postmaster_pid = 1;
-	links_refused(&agent, "n1", not_a_member());
+	peer->refused(&agent.links, "n1", not_a_member());
 	execute_turn(agent.server.execute);
 	ok(execute_order(agent.server.execute)->kind != ORDER_LEAVE &&
 	    guard_got(fds[1], &type) == 0, "refused by one, it stays");
-	links_refused(&agent, "n2", not_a_member());
+	peer->refused(&agent.links, "n2", not_a_member());
 	execute_turn(agent.server.execute);
 	is_int(execute_order(agent.server.execute)->kind, ORDER_LEAVE,
 	    "refused by both, its order is to leave");
@@ -411,7 +414,7 @@ test_went_back(void)
 	struct peer_hello hello = hello_of(2);
 
 	cluster_of(&other.local.state, 3);
-	standing_heard(&other, 2, 1, 10);
+	standing_heard(&other.local, 2, 1, 10);
 	hello.agent_start = 1;
 	hello.store_generation = 5;
 	ok(accepts(&hello, key),
@@ -441,11 +444,11 @@ test_went_back(void)
 	    "a program below the level of the cluster: %s", refusal.text);
 
 	away(3);
-	links_refused(&agent, "n9", &went_back);
-	ok(!agent.went_back, "the word of a stranger does not count");
-	links_refused(&agent, "n1", &went_back);
-	ok(agent.went_back, "that of a member does");
-	agent.went_back = false;
+	peer->refused(&agent.links, "n9", &went_back);
+	ok(!agent.links.went_back, "the word of a stranger does not count");
+	peer->refused(&agent.links, "n1", &went_back);
+	ok(agent.links.went_back, "that of a member does");
+	agent.links.went_back = false;
 }
 
 /* Told of a later generation, by a member under its own key. */
@@ -457,14 +460,14 @@ test_generation(void)
 
 	away(3);
 	hello.generation = 2;
-	links_generation(&agent, &hello, stranger);
+	peer->generation(&agent.links, &hello, stranger);
 	ok(raftio_superseded_by(agent.local.raftio) == 0, "another key: no");
 	hello.generation = 1;
-	links_generation(&agent, &hello, key);
+	peer->generation(&agent.links, &hello, key);
 	ok(raftio_superseded_by(agent.local.raftio) == 0,
 	    "its own generation: no");
 	hello.generation = 2;
-	links_generation(&agent, &hello, key);
+	peer->generation(&agent.links, &hello, key);
 	is_int(raftio_superseded_by(agent.local.raftio), 2,
 	    "a later one, from a member");
 	ok(raftio_halted(agent.local.raftio) != NULL,
@@ -561,7 +564,7 @@ secret_from(const char *node, uint8_t kind, const char *first,
 	snprintf(secret.text[1], PEM_MAX, "%s", second);
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_secret(&buf, &secret);
-	on_frame(&agent, node, FRAME_SECRET, buf.data, buf.len);
+	secrets_frame(&agent.membership.secrets, node, buf.data, buf.len);
 }
 
 static void

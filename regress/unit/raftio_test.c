@@ -16,9 +16,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "../../src/agent/host_world.h"
 #include "../../src/consensus/raftio_internal.h"
 #include "log.h"
 
+#include "clock.h"
 #include "tap.h"
 
 #define NODES		5
@@ -43,6 +45,7 @@ struct frame {
 };
 
 static uv_loop_t loop;
+static struct host_world host;
 static uv_timer_t bell;
 static struct node nodes[NODES + 1];	/* by member id */
 static struct frame *frames, **frames_end = &frames;
@@ -341,7 +344,7 @@ open_node(uint32_t id)
 	if (mkdir(node->dir, 0700) != 0 && errno != EEXIST)
 		bail_out(node->dir, strerror(errno));
 	read_disk(node);
-	node->raftio = raftio_new(&loop, node->dir, &node->state,
+	node->raftio = raftio_new(&host.world, node->dir, &node->state,
 	    &disk.identity, disk.generation,
 	    disk.found == STORE_WHOLE ? disk.body : NULL, disk.len,
 	    &callbacks, node, errmsg);
@@ -1472,6 +1475,7 @@ main(void)
 	if (sem_init(&sick.go_on, 0, 0) != 0)
 		bail_out("sem_init", strerror(errno));
 	uv_loop_init(&loop);
+	host_world_init(&host, &loop);
 	uv_timer_init(&loop, &bell);
 	uv_timer_start(&bell, on_bell, 5, 5);
 

@@ -29,7 +29,6 @@
 #define LIVELY_MS	1000	/* something is, so long after news */
 #define STUCK_MS	10000	/* no turn has ended for so long */
 #define EVENT_NEWS_US	10000000	/* an event this old is still news */
-#define TARGETS_MS	3000	/* whom to dial, while somebody is missing */
 #define REST_BEATS	3	/* between two looks at a server at rest */
 
 /* ---- the turn ---- */
@@ -95,15 +94,9 @@ agent_turn(struct agent *agent)
 			sight_beat(&agent->sights);
 		primary_watch_beat(&agent->primary);
 		fence_renew(&agent->lease);
-		links_follow_currency(agent);
-		links_drop_strangers(agent);
-		if (agent->local.link_count + 1 <
-			agent->local.state.member_count &&
-		    monotime_diff_ms(agent->local.now, agent->targets_set) >
-			TARGETS_MS)
-			agent_set_targets(agent);
+		links_beat(&agent->links);
 	}
-	standing_turn(agent);
+	standing_turn(&agent->standing);
 	agent->services->look(agent->services, beat);
 	if (primary_watch_turn(&agent->primary))
 		agent->say_at_once = true;
@@ -219,20 +212,6 @@ ask_turn(void *arg, enum turn_cause cause)
 
 /* ---- links ---- */
 
-static void
-on_down(void *arg, const char *node, const char *reason)
-{
-	struct agent *agent = arg;
-	struct agent_link *link = links_find(agent, node);
-
-	guests_down(&agent->membership.guests, node);
-	log_info("link", "%s is disconnected: %s", node, reason);
-	if (link != NULL)
-		*link = agent->local.links[--agent->local.link_count];
-	control_link_down(agent->control, node);
-	local_ask_turn(&agent->local, TURN_NEWS);
-}
-
 /* What it says of itself counts: our state may be behind.  0 = nobody. */
 static uint32_t
 sender_of(const struct agent *agent, const struct agent_link *link,
@@ -278,7 +257,7 @@ on_report(struct agent *agent, const char *from, const uint8_t *data,
 	}
 	if (member == NULL || member->id != report.member_id)
 		return;
-	standing_heard(agent, report.member_id, report.agent_start_ns,
+	standing_heard(&agent->local, report.member_id, report.agent_start_ns,
 	    report.store_generation);
 	report_hear_frame(&agent->coordinator, &report);
 }
@@ -288,7 +267,7 @@ on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
     size_t len)
 {
 	struct agent *agent = arg;
-	const struct agent_link *link = links_find(agent, node);
+	const struct agent_link *link = links_find(&agent->local, node);
 
 	agent->local.now = local_clock(&agent->local);
 	/* Until it is a member it has one thing to say: see control_join(). */
@@ -314,41 +293,43 @@ on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 		on_lease(agent, sender_of(agent, link, node), data, len);
 		break;
 	case FRAME_STORE:
-		standing_frame(agent, link, data, len);
+		standing_frame(&agent->local, link, data, len);
 		break;
-	case FRAME_CONTROL:
-	case FRAME_CONTROL_REPLY:
-		control_frame(agent->control, node, type, data, len);
+	case FRAME_WELCOME:
+		welcome_frame(&agent->links, node, data, len);
 		break;
 	default:
-		join_frame(agent, node, type, data, len);
+		agent->services->frame(agent->services, node, type, data, len);
 		break;
 	}
 }
 
-int
-agent_open_links(struct agent *agent, char *errmsg)
+static lsn_t
+own_wal(void *arg)
 {
-	static const struct peer_callbacks callbacks = {
-		links_accept, links_up, on_down, on_frame, links_refused,
-		links_generation
-	};
-	struct peer_hello hello;
+	const struct agent *agent = arg;
+	struct report report;
 
-	if (agent->local.peers != NULL)
-		return 0;
-	secrets_look(&agent->membership.secrets);
-	if (certificate_open(&agent->membership.certificate, errmsg) != 0)
-		return -1;
-	links_make_hello(agent, &hello);
-	agent->local.peers =
-	    peers_start(agent->local.loop, agent->membership.certificate.ssl,
-		agent->local.conf.listen, &hello, &callbacks, agent, errmsg);
-	if (agent->local.peers == NULL)
-		return -1;
-	agent_set_targets(agent);
-	return 0;
+	memset(&report, 0, sizeof(report));
+	if (agent->server.probe != NULL)
+		probe_fill_report(agent->server.probe, agent->local.now,
+		    &report);
+	return report.pg_role == PG_ROLE_PRIMARY ? report.flush_lsn :
+	    lsn_max(report.receive_lsn, report.replay_lsn);
 }
+
+static void
+forget_state(void *arg)
+{
+	struct agent *agent = arg;
+
+	agent->coordinator.current_at = monotime_never();
+	execute_forget(agent->server.execute);
+}
+
+static const struct standing_callbacks standing_callbacks = {
+	own_wal, forget_state
+};
 
 /* ---- what raftio tells ---- */
 
@@ -357,7 +338,7 @@ raft_send(void *arg, uint32_t member_id, const void *frame, size_t len)
 {
 	struct agent *agent = arg;
 
-	standing_speak(arg);
+	standing_speak(&agent->standing);
 	(void)local_send(&agent->local, member_id, FRAME_RAFT, frame, len);
 	if (raftio_is_leader(agent->local.raftio))
 		follow_heartbeat(agent);
@@ -390,7 +371,7 @@ raft_applied(void *arg, const struct raft_entry *entry, uint64_t index,
 	}
 	fence_applied(&agent->lease);
 	agent->services->applied(agent->services);
-	agent_set_targets(agent);
+	links_set_targets(&agent->links);
 	local_ask_turn(&agent->local, TURN_REPORT);
 }
 
@@ -401,7 +382,7 @@ raft_restored(void *arg)
 
 	log_info("agree", "state of entry %llu taken over",
 	    (unsigned long long)agent->local.state.applied);
-	agent_set_targets(agent);
+	links_set_targets(&agent->links);
 	local_ask_turn(&agent->local, TURN_REPORT);
 }
 
@@ -450,77 +431,6 @@ static const struct raftio_callbacks raft_callbacks = {
 	raft_disk_failed, raft_promise_kept
 };
 
-int
-agent_lose_state(struct agent *agent, char *errmsg)
-{
-	const struct store_identity nobody = { 0 };
-	uint64_t generation = raftio_store_generation(agent->local.raftio);
-	uint64_t promise = raftio_kept_promise(agent->local.raftio);
-	struct raftio *fresh;
-
-	raftio_free(agent->local.raftio);
-	fresh = raftio_new(agent->local.loop, agent->local.conf.state_dir,
-	    &agent->local.state, &nobody, generation, NULL, 0, &raft_callbacks,
-	    agent, errmsg);
-	if (fresh == NULL)
-		return -1;
-	agent->local.raftio = fresh;
-	agent->local.lost_state = true;
-	agent->local.log_at_start = 0;
-	agent->current_since = agent->coordinator.current_at = monotime_never();
-	raftio_promise(agent->local.raftio, promise);
-	return 0;
-}
-
-static int
-open_store(struct agent *agent, char *errmsg)
-{
-	struct store_identity identity;
-	enum store_found found;
-	uint64_t generation;
-	size_t len;
-	void *body;
-	int result = -1;
-
-	body = malloc(STORE_MAX);
-	if (body == NULL) {
-		snprintf(errmsg, ERRMSG_MAX, "out of memory");
-		return -1;
-	}
-	if (store_load(agent->local.conf.state_dir, &identity, &generation,
-		&found, body, &len, errmsg) != 0)
-		goto out;
-	if (found == STORE_DAMAGED) {
-		/* It would vote twice: it takes no part until it rejoins. */
-		log_error("store", "%s", errmsg);
-		log_error("store", "this node takes no part until the "
-		    "coordinator has given it a new identity");
-		agent->local.lost_state = true;
-		memset(&identity, 0, sizeof(identity));
-	}
-	if (found == STORE_WHOLE && strcmp(identity.cluster,
-	    agent->local.conf.cluster) != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "\"%s\" belongs to cluster "
-		    "\"%s\", but failoverd.conf says \"%s\"",
-		    agent->local.conf.state_dir, identity.cluster,
-		    agent->local.conf.cluster);
-		goto out;
-	}
-	agent->local.raftio = raftio_new(agent->local.loop,
-	    agent->local.conf.state_dir, &agent->local.state, &identity,
-	    generation, found == STORE_WHOLE ? body : NULL, len,
-	    &raft_callbacks, agent, errmsg);
-	if (agent->local.raftio == NULL)
-		goto out;
-	agent->lease.voter.promise = raftio_kept_promise(agent->local.raftio);
-	agent->local.log_at_start =
-	    raft_last_index(raftio_raft(agent->local.raftio));
-	result = 0;
-out:
-	free(body);
-	return result;
-}
-
 void
 agent_init(struct agent *agent, const struct conf *conf, struct world *world,
     struct agent_services *services)
@@ -546,6 +456,13 @@ agent_init(struct agent *agent, const struct conf *conf, struct world *world,
 	agent->lease.server = &agent->server;
 	agent->lease.primary_heard = local->now;
 	lease_voter_init(&agent->lease.voter, local->now);
+	agent->links = (struct links){ .local = local, .frame = on_frame,
+	    .arg = agent };
+	agent->standing = (struct standing){ .local = local,
+	    .links = &agent->links, .callbacks = &standing_callbacks,
+	    .arg = agent };
+	agent->welcomer = (struct welcomer){ .local = local,
+	    .coordinator = &agent->coordinator, .arg = agent };
 	agent->primary.local = local;
 	agent->primary.lease = &agent->lease;
 	agent->sights.local = local;
@@ -557,8 +474,10 @@ agent_init(struct agent *agent, const struct conf *conf, struct world *world,
 int
 agent_open(struct agent *agent, char *errmsg)
 {
-	if (open_store(agent, errmsg) != 0)
+	if (local_open_store(&agent->local, &raft_callbacks, agent,
+	    errmsg) != 0)
 		return -1;
+	agent->lease.voter.promise = raftio_kept_promise(agent->local.raftio);
 	agent->server.execute = execute_new(&agent->server);
 	return agent->server.execute != NULL ? 0 :
 	    fail(errmsg, "out of memory");

@@ -122,7 +122,7 @@ coordinate(struct agent *agent)
 		agent->services->retire(agent->services);
 	if (!raftio_is_leader(agent->local.raftio) || agent->local.stopping)
 		return;
-	join_welcome_members(agent);
+	welcome_members(&agent->welcomer);
 	/* "I am leader" is no permission: a majority must have answered. */
 	if (!raftio_may_decide(agent->local.raftio))
 		return;

@@ -9,13 +9,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #include "clock.h"
+#include "peer.h"
 #include "probe.h"
 #include "procfs.h"
 #include "statement.h"
 #include "work_copy.h"
+#include "state.h"
 
 static struct host_world *
 host_of(struct world *world)
@@ -37,6 +40,16 @@ host_wall_us(struct world *world)
 {
 	(void)world;
 	return clock_wall_us();
+}
+
+static uint64_t
+host_random(struct world *world)
+{
+	uint64_t value;
+
+	if (getrandom(&value, sizeof(value), GRND_NONBLOCK) != sizeof(value))
+		value = (uint64_t)host_now(world).ns * 0x9e3779b97f4a7c15u;
+	return value;
 }
 
 struct bell {
@@ -84,6 +97,7 @@ host_set_alarm(struct world *world, struct alarm *alarm, int64_t in_ms)
 		uv_idle_start(&bell->idle, on_idle);
 	} else {
 		uv_idle_stop(&bell->idle);
+		uv_update_time(host_of(world)->loop);
 		uv_timer_start(&bell->timer, on_timer, (uint64_t)in_ms, 0);
 	}
 }
@@ -120,18 +134,32 @@ host_perform(struct world *world, struct task *task)
 	return task->result;
 }
 
+struct errand {
+	uv_work_t req;
+	uv_sem_t over;		/* the worker has let go of the task */
+	struct task *task;	/* NULL = abandoned */
+};
+
 static void
 in_worker(uv_work_t *req)
 {
-	(void)host_perform(NULL, req->data);
+	struct errand *errand = req->data;
+
+	(void)host_perform(NULL, errand->task);
+	uv_sem_post(&errand->over);
 }
 
 static void
 after_worker(uv_work_t *req, int status)
 {
-	struct task *task = req->data;
+	struct errand *errand = req->data;
+	struct task *task = errand->task;
 
-	free(req);
+	uv_sem_destroy(&errand->over);
+	free(errand);
+	if (task == NULL)
+		return;
+	task->handle = NULL;
 	if (status != 0) {
 		task->result = -1;
 		snprintf(task->errmsg, sizeof(task->errmsg), "%s",
@@ -143,16 +171,76 @@ after_worker(uv_work_t *req, int status)
 static int
 host_begin(struct world *world, struct task *task)
 {
-	uv_work_t *req = calloc(1, sizeof(*req));
+	struct errand *errand = calloc(1, sizeof(*errand));
 
-	if (req == NULL)
+	if (errand == NULL || uv_sem_init(&errand->over, 0) != 0) {
+		free(errand);
 		return -1;
-	req->data = task;
-	if (uv_queue_work(host_of(world)->loop, req, in_worker,
+	}
+	errand->req.data = task->handle = errand;
+	errand->task = task;
+	if (uv_queue_work(host_of(world)->loop, &errand->req, in_worker,
 	    after_worker) == 0)
 		return 0;
-	free(req);
+	task->handle = NULL;
+	uv_sem_destroy(&errand->over);
+	free(errand);
 	return -1;
+}
+
+static void
+host_abandon(struct world *world, struct task *task)
+{
+	struct errand *errand = task->handle;
+
+	(void)world;
+	if (errand == NULL)
+		return;
+	if (uv_cancel((uv_req_t *)&errand->req) != 0)
+		uv_sem_wait(&errand->over);
+	errand->task = NULL;
+	task->handle = NULL;
+}
+
+/* ---- peers ---- */
+
+static int
+host_send(struct world *world, const char *node, uint8_t type,
+    const void *data, size_t len)
+{
+	struct peers *peers = host_of(world)->peers;
+
+	return peers != NULL ? peers_send(peers, node, type, data, len) : -1;
+}
+
+static void
+host_close_link(struct world *world, const char *node, const char *reason)
+{
+	if (host_of(world)->peers != NULL)
+		peers_close(host_of(world)->peers, node, reason);
+}
+
+static void
+host_drop_link(struct world *world, const char *node, uint8_t code,
+    const char *reason)
+{
+	if (host_of(world)->peers != NULL)
+		peers_drop(host_of(world)->peers, node, code, reason);
+}
+
+static void
+host_set_hello(struct world *world, const struct peer_hello *hello)
+{
+	if (host_of(world)->peers != NULL)
+		peers_set_hello(host_of(world)->peers, hello);
+}
+
+static void
+host_set_targets(struct world *world, const struct peer_target *targets,
+    unsigned count)
+{
+	if (host_of(world)->peers != NULL)
+		peers_set_targets(host_of(world)->peers, targets, count);
 }
 
 /* ---- PostgreSQL ---- */
@@ -241,13 +329,23 @@ void
 host_world_init(struct host_world *host, uv_loop_t *loop)
 {
 	static const struct world table = {
+		.level = LEVEL_NEWEST,
+
 		.now = host_now,
 		.wall_us = host_wall_us,
+		.random = host_random,
 		.set_alarm = host_set_alarm,
 		.drop_alarm = host_drop_alarm,
 
 		.begin = host_begin,
 		.perform = host_perform,
+		.abandon = host_abandon,
+
+		.send = host_send,
+		.close_link = host_close_link,
+		.drop_link = host_drop_link,
+		.set_hello = host_set_hello,
+		.set_targets = host_set_targets,
 
 		.look = host_look,
 		.knock = host_knock,

@@ -9,10 +9,12 @@
 #include "world.h"
 
 struct guard_polls;
+struct peers;
 
 struct host_world {
 	struct world world;	/* first: its functions are given this */
 	uv_loop_t *loop;
+	struct peers *peers;		/* NULL until the links are opened */
 	struct guard_polls *guard;	/* NULL: not attached */
 	pid_t stat_pid;			/* not 0: whose /proc/PID/stat ... */
 	int stat_fd;			/* ... this is */

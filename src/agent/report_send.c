@@ -118,7 +118,7 @@ say_send(struct agent *agent)
 		report_hear(&agent->coordinator, &report);
 		return;
 	}
-	standing_speak(agent);
+	standing_speak(&agent->standing);
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_report(&buf, &report);
 	if (!buf.failed)

@@ -83,6 +83,86 @@ applied(struct agent_services *table)
 }
 
 static void
+frame(struct agent_services *table, const char *node, uint8_t type,
+    const uint8_t *data, size_t len)
+{
+	struct agent *agent = &services_of(table)->agent;
+
+	if (type == FRAME_CONTROL || type == FRAME_CONTROL_REPLY)
+		control_frame(agent->control, node, type, data, len);
+	else if (type == FRAME_SECRET)
+		secrets_frame(&agent->membership.secrets, node, data, len);
+	else
+		log_debug("join", "frame of type %u from %s", type, node);
+}
+
+static void
+link_down(void *arg, const char *node)
+{
+	struct agent *agent = arg;
+
+	guests_down(&agent->membership.guests, node);
+	control_link_down(agent->control, node);
+}
+
+static bool
+accepts_guest(void *arg, const struct peer_hello *hello, char *errmsg)
+{
+	struct agent *agent = arg;
+
+	return guests_accept(&agent->membership.guests, hello, errmsg);
+}
+
+static void
+guest_up(void *arg, const struct peer_hello *hello)
+{
+	struct agent *agent = arg;
+
+	guests_up(&agent->membership.guests, hello);
+}
+
+static bool
+has_secrets_for(void *arg, const struct report *report)
+{
+	const struct agent *agent = arg;
+	const struct held_secrets *held = &agent->membership.secrets;
+
+	return (report->secrets_missing && !held->missing) ||
+	    (report->next_missing && !held->next_missing);
+}
+
+static void
+send_secrets(void *arg, const struct member *member)
+{
+	struct agent *agent = arg;
+
+	secrets_send(&agent->membership.secrets, member);
+}
+
+/* Once the PKI is there. */
+static int
+open_links(struct agent *agent, char *errmsg)
+{
+	struct local *local = &agent->local;
+	struct peer_hello hello;
+
+	if (local->peers != NULL)
+		return 0;
+	secrets_look(&agent->membership.secrets);
+	if (certificate_open(&agent->membership.certificate, errmsg) != 0)
+		return -1;
+	links_make_hello(local, &hello);
+	local->peers = peers_start(local->loop,
+	    agent->membership.certificate.ssl, local->conf.listen, &hello,
+	    &links_peer_callbacks, &agent->links, errmsg);
+	if (local->peers == NULL)
+		return -1;
+	services_of(agent->services)->host.peers = local->peers;
+	links_set_targets(&agent->links);
+	return 0;
+}
+
+static void
 ask_node(void *arg, const char *node, const char *cmd, json_t *args,
     node_answer_fn *answer, void *answer_arg)
 {
@@ -97,10 +177,10 @@ founded(void *arg)
 	struct agent *agent = &((struct services *)arg)->agent;
 	char errmsg[ERRMSG_MAX];
 
-	if (agent_open_links(agent, errmsg) != 0)
+	if (open_links(agent, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 	/* With a certificate there may have been links before. */
-	agent_set_targets(agent);
+	links_set_targets(&agent->links);
 }
 
 static void
@@ -114,8 +194,16 @@ end_at(void *arg, monotime_t when)
 static void
 wire_membership(struct services *services)
 {
+	static const struct links_callbacks links = {
+		link_down, accepts_guest, guest_up
+	};
+	static const struct welcomer_callbacks welcomer = {
+		has_secrets_for, send_secrets
+	};
 	struct agent *agent = &services->agent;
 
+	agent->links.callbacks = &links;
+	agent->welcomer.callbacks = &welcomer;
 	membership_init(&agent->membership, &agent->server,
 	    &agent->coordinator);
 	agent->membership.asker = (struct node_asker){ ask_node, agent };
@@ -136,12 +224,6 @@ static bool
 is_turning(void *arg, monotime_t now)
 {
 	return agent_is_turning(&((struct services *)arg)->agent, now);
-}
-
-static void
-set_hello(void *arg)
-{
-	agent_set_hello(&((struct services *)arg)->agent);
 }
 
 static bool
@@ -168,7 +250,7 @@ wire_control(struct services *services, struct control_parts *parts)
 
 	services->calls = (struct control_calls){
 		.arg = services, .report = own_report, .is_turning = is_turning,
-		.set_hello = set_hello, .replace = replace,
+		.replace = replace,
 		.replace_failure = replace_failure, .stop_at = end_at
 	};
 	services->checker = checker_new(&agent->server,
@@ -194,7 +276,8 @@ services_start(struct services *services, const struct conf *conf,
 
 	services->table = (struct agent_services){
 		.look = look, .act = act, .fill_report = fill_report,
-		.coordinate = lead_clones, .retire = retire, .applied = applied
+		.coordinate = lead_clones, .retire = retire, .applied = applied,
+		.frame = frame
 	};
 	host_world_init(&services->host, loop);
 	agent_init(agent, conf, &services->host.world, &services->table);
@@ -215,7 +298,7 @@ services_start(struct services *services, const struct conf *conf,
 		return -1;
 	conf_state_path(conf, path, sizeof(path), "tls/node.crt");
 	if ((local_self(&agent->local) != 0 || access(path, F_OK) == 0) &&
-	    agent_open_links(agent, errmsg) != 0)
+	    open_links(agent, errmsg) != 0)
 		return -1;
 	if (conf->has_postgresql &&
 	    server_open_probe(&agent->server, errmsg) != 0)
@@ -245,5 +328,6 @@ services_stop(struct services *services)
 	peers_flush(agent->local.peers);
 	hooks_free(agent->server.hooks);
 	raftio_free(agent->local.raftio);
+	agent->local.raftio = NULL;
 	control_stop(agent->control);
 }

@@ -147,7 +147,7 @@ look_at_set(struct leave *leave)
 	if (is_in_set(agent))
 		log_warning("stop", "this node is still in the synchronous "
 		    "set; commits may wait until it has been taken out");
-	agent_hand_over(agent);
+	links_hand_over(&agent->local);
 	enter(leave, PHASE_STOP);
 }
 
@@ -200,7 +200,7 @@ checked(void *arg, const struct child_result *result)
 	if (leave->phase != PHASE_CHECK)
 		return;
 	if (result->ok) {
-		agent_hand_over(leave->agent);
+		links_hand_over(&leave->agent->local);
 		enter(leave, PHASE_IDLE);
 		return;
 	}

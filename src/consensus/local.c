@@ -3,6 +3,7 @@
  */
 #include "local.h"
 
+#include "mutant.h"
 #include "step.h"
 
 #define LOOK_AROUND_MS	2000	/* after a start; far more than a refusal takes */
@@ -68,9 +69,9 @@ local_send(struct local *local, uint32_t member_id, uint8_t type,
 {
 	const char *name = local_member_name(local, member_id);
 
-	if (local->peers == NULL || name == NULL)
+	if (name == NULL)
 		return -1;
-	return peers_send(local->peers, name, type, data, len);
+	return local->world->send(local->world, name, type, data, len);
 }
 
 bool
@@ -86,7 +87,8 @@ local_is_behind(const struct local *local)
 bool
 local_has_looked_around(const struct local *local)
 {
-	return local->link_count + 1 >= local->state.member_count ||
+	return RULE_OFF("looked-around") ||
+	    local->link_count + 1 >= local->state.member_count ||
 	    local->now.ns - (int64_t)local->start_ns >
 	    (int64_t)LOOK_AROUND_MS * 1000000;
 }

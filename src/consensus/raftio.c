@@ -9,7 +9,7 @@
  *
  *	raftio_receive(), raftio_propose(), timer ...
  *	    -> queue -> raftio_pump() -> raft_step()
- *	    -> store_save() in a worker -> raftio_carry_out() -> callbacks
+ *	    -> the write, a task -> raftio_carry_out() -> callbacks
  *
  * Whatever is asked for only queues and wakes the loop, so no step begins
  * before the last one is finished and nobody is called back before his own
@@ -21,22 +21,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-#include <time.h>
 
 #include "raftio_internal.h"
 
-void
-raftio_release(struct raftio *raftio)
+static void
+release(struct raftio *raftio)
 {
-	struct item *item;
-
-	if (--raftio->handles > 0)
-		return;
-	while ((item = raftio_dequeue(raftio)) != NULL)
-		if (item != raftio->tick)
-			free(item);
-	uv_sem_destroy(&raftio->written);
 	free(raftio->tick);
 	free(raftio->scratch);
 	free(raftio->state_dir);
@@ -46,12 +36,8 @@ raftio_release(struct raftio *raftio)
 static void
 start(struct raftio *raftio, uint32_t election_ms, uint32_t heartbeat_ms)
 {
-	monotime_t now = monotime_now();
-	uint64_t seed;
-
-	if (getrandom(&seed, sizeof(seed), GRND_NONBLOCK) != sizeof(seed))
-		seed = (uint64_t)now.ns * 0x9e3779b97f4a7c15u;
-	raft_start(&raftio->raft, election_ms, heartbeat_ms, seed, now);
+	raft_start(&raftio->raft, election_ms, heartbeat_ms,
+	    raftio->world->random(raftio->world), raftio_now(raftio));
 	raftio->role = raftio->raft.role;
 	raftio->leader = raftio->raft.leader;
 	raftio->term = raftio->raft.term;
@@ -80,7 +66,8 @@ longest_election_ms(struct raftio *raftio, int64_t *heartbeat_ms)
 	state_init(state);
 	reader_init(&reader, raft->snapshot, raft->snapshot_len);
 	if (raft->snapshot_index > 0 &&
-	    state_decode(state, &reader, errmsg) != 0) {
+	    state_decode_at(state, raftio->world->level, &reader, errmsg) !=
+		0) {
 		state_init(state);	/* the first step says so and halts */
 		unknown = true;
 	}
@@ -88,8 +75,8 @@ longest_election_ms(struct raftio *raftio, int64_t *heartbeat_ms)
 	*heartbeat_ms = state->settings.heartbeat_ms;
 	for (index = raft->snapshot_index + 1;
 	    index <= raft_last_index(raft) && !unknown; index++) {
-		state_apply(state, raft_entry_at(raft, index), index, why,
-		    &unknown);
+		state_apply_at(state, raft_entry_at(raft, index), index,
+		    raftio->world->level, why, &unknown);
 		if (state->settings.election_ms > longest)
 			longest = state->settings.election_ms;
 		if (index <= raft->commit)
@@ -133,17 +120,14 @@ allocate(const char *state_dir)
 	raftio->scratch = calloc(1, sizeof(*raftio->scratch));
 	raftio->tick = raftio_item_new(ITEM_TICK, NULL, 0);
 	if (raftio->state_dir != NULL && raftio->scratch != NULL &&
-	    raftio->tick != NULL && uv_sem_init(&raftio->written, 0) == 0)
+	    raftio->tick != NULL)
 		return raftio;
-	free(raftio->tick);
-	free(raftio->scratch);
-	free(raftio->state_dir);
-	free(raftio);
+	release(raftio);
 	return NULL;
 }
 
 struct raftio *
-raftio_new(uv_loop_t *loop, const char *state_dir, struct state *state,
+raftio_new(struct world *world, const char *state_dir, struct state *state,
     const struct store_identity *identity, uint64_t store_generation,
     const void *body, size_t body_len,
     const struct raftio_callbacks *callbacks, void *arg, char *errmsg)
@@ -158,7 +142,7 @@ raftio_new(uv_loop_t *loop, const char *state_dir, struct state *state,
 		snprintf(errmsg, ERRMSG_MAX, "out of memory");
 		return NULL;
 	}
-	raftio->loop = loop;
+	raftio->world = world;
 	raftio->state = state;
 	raftio->identity = *identity;
 	raftio->promise_wanted = identity->promise;
@@ -175,14 +159,12 @@ raftio_new(uv_loop_t *loop, const char *state_dir, struct state *state,
 	    errmsg) == 0)
 		errmsg[0] = '\0';
 	if (errmsg[0] != '\0') {
-		raftio->handles = 1;
-		raftio_release(raftio);
+		release(raftio);
 		return NULL;
 	}
-	uv_timer_init(loop, &raftio->timer);
-	uv_idle_init(loop, &raftio->wakeup);
-	raftio->timer.data = raftio->wakeup.data = raftio;
-	raftio->handles = 2;
+	raftio->timer.ring = raftio_on_timer;
+	raftio->wakeup.ring = raftio_on_wakeup;
+	raftio->timer.arg = raftio->wakeup.arg = raftio;
 	if (body != NULL && identity->superseded_by > identity->generation) {
 		raftio_begin_superseded(raftio);
 	} else if (body != NULL) {
@@ -190,12 +172,6 @@ raftio_new(uv_loop_t *loop, const char *state_dir, struct state *state,
 		start(raftio, election_ms, (uint32_t)heartbeat_ms);
 	}
 	return raftio;
-}
-
-static void
-on_closed(uv_handle_t *handle)
-{
-	raftio_release(handle->data);
 }
 
 void
@@ -207,18 +183,22 @@ raftio_free(struct raftio *raftio)
 		return;
 	assert(!raftio->stepping && !raftio->closed);
 	raftio->closed = true;
-	/* One that has not begun never will. */
-	if (raftio->writing &&
-	    uv_cancel((uv_req_t *)&raftio->work) != 0)
-		uv_sem_wait(&raftio->written);
+	if (raftio->writing)
+		raftio->world->abandon(raftio->world, &raftio->write.task);
 	raftio_give_up(raftio, "outcome unknown: this agent is stopping");
 	while ((item = raftio_dequeue(raftio)) != NULL)
 		if (item != raftio->tick)
 			raftio_item_finish(item, false,
 			    "not proposed: this agent is stopping");
 	raftio_tell_refused(raftio);
-	uv_close((uv_handle_t *)&raftio->timer, on_closed);
-	uv_close((uv_handle_t *)&raftio->wakeup, on_closed);
+	/* Whoever was told may have asked again, and would for ever. */
+	while ((item = raftio->refused) != NULL) {
+		raftio->refused = item->next;
+		free(item);
+	}
+	raftio->world->drop_alarm(raftio->world, &raftio->timer);
+	raftio->world->drop_alarm(raftio->world, &raftio->wakeup);
+	release(raftio);
 }
 
 /* Stored as the only member, but stopped before it was a cluster. */
@@ -359,5 +339,5 @@ bool
 raftio_may_decide(const struct raftio *raftio)
 {
 	return raftio_is_leader(raftio) &&
-	    raft_may_decide(&raftio->raft, monotime_now());
+	    raft_may_decide(&raftio->raft, raftio_now(raftio));
 }

@@ -62,7 +62,8 @@ restore_state(struct raftio *raftio)
 	struct reader reader;
 
 	reader_init(&reader, raft->snapshot, raft->snapshot_len);
-	if (state_decode(raftio->scratch, &reader, errmsg) != 0) {
+	if (state_decode_at(
+		raftio->scratch, raftio->world->level, &reader, errmsg) != 0) {
 		snprintf(why, sizeof(why), "snapshot at entry %llu: %.400s",
 		    ull(raft->snapshot_index), errmsg);
 		halt(raftio, why);
@@ -97,8 +98,8 @@ apply_entries(struct raftio *raftio)
 
 		entry = raft_entry_at(&raftio->raft, index);
 		assert(entry != NULL);
-		effect = state_apply(raftio->state, entry, index, why,
-		    &unknown);
+		effect = state_apply_at(raftio->state, entry, index,
+		    raftio->world->level, why, &unknown);
 		if (unknown) {
 			halt(raftio, why);
 			return;

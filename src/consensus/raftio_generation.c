@@ -8,12 +8,12 @@
  */
 #include "raftio.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "log.h"
+#include "mutant.h"
 #include "raftio_internal.h"
 
 static unsigned long long
@@ -31,21 +31,14 @@ raftio_store_superseded(struct raftio *raftio)
 {
 	struct store_identity mine = raftio->identity;
 	char errmsg[ERRMSG_MAX];
-	struct buf buf;
 
 	if (raftio->superseded_by <= mine.superseded_by || raftio->writing ||
-	    raftio->stepping || raftio->closed)
+	    raftio->stepping || raftio->closed || RULE_OFF("superseded-stored"))
 		return;
 	mine.superseded_by = raftio->superseded_by;
-	buf_init(&buf, raftio->image, sizeof(raftio->image));
-	raft_encode(&raftio->raft, &buf);
-	if (store_save(raftio->state_dir, &mine, raftio->store_generation + 1,
-	    buf.data, buf.len, errmsg) != 0) {
+	/* If not, it is heard again at the next contact. */
+	if (raftio_store(raftio, &mine, &raftio->raft, errmsg) != 0)
 		log_error("store", "%s", errmsg);
-		return;		/* heard again at the next contact */
-	}
-	raftio->store_generation++;
-	raftio->identity = mine;
 }
 
 /*
@@ -63,15 +56,16 @@ load_committed(struct raftio *raftio)
 
 	reader_init(&reader, raft->snapshot, raft->snapshot_len);
 	if (raft->snapshot_index > 0 &&
-	    state_decode(raftio->state, &reader, errmsg) != 0) {
+	    state_decode_at(
+		raftio->state, raftio->world->level, &reader, errmsg) != 0) {
 		log_error("raft", "%s", errmsg);
 		state_init(raftio->state);
 		return;
 	}
 	for (index = raft->snapshot_index + 1; index <= raft->commit &&
 	    !unknown; index++)
-		state_apply(raftio->state, raft_entry_at(raft, index), index,
-		    why, &unknown);
+		state_apply_at(raftio->state, raft_entry_at(raft, index), index,
+		    raftio->world->level, why, &unknown);
 }
 
 static void
@@ -131,8 +125,8 @@ check_forced(struct raftio *raftio, const struct raft *forced, char *errmsg)
 	*state = *raftio->state;
 	for (index = state->applied + 1; index <= raft_last_index(forced) &&
 	    !unknown; index++)
-		effect = state_apply(state, raft_entry_at(forced, index),
-		    index, why, &unknown);
+		effect = state_apply_at(state, raft_entry_at(forced, index),
+		    index, raftio->world->level, why, &unknown);
 	if (effect && !unknown)
 		return 0;
 	snprintf(errmsg, ERRMSG_MAX, "%s", why);
@@ -209,15 +203,9 @@ raftio_force(struct raftio *raftio, const struct command *command,
 		goto out;
 	mine.generation = command->u.generation.generation;
 	mine.promise = raftio->promise_wanted;
-	buf_init(&buf, raftio->image, sizeof(raftio->image));
-	raft_encode(forced, &buf);
-	assert(!buf.failed);
-	rc = store_save(raftio->state_dir, &mine,
-	    raftio->store_generation + 1, buf.data, buf.len, errmsg);
+	rc = raftio_store(raftio, &mine, forced, errmsg);
 	if (rc != 0)
 		goto out;
-	raftio->store_generation++;
-	raftio->identity = mine;
 	raftio->raft = *forced;
 	drop_requests(raftio);
 	raftio_enqueue_tick(raftio);

@@ -12,8 +12,6 @@
 #ifndef FAILOVERD_RAFTIO_INTERNAL_H
 #define FAILOVERD_RAFTIO_INTERNAL_H
 
-#include <uv.h>
-
 #include "raftio.h"
 #include "wire.h"
 
@@ -39,9 +37,9 @@ struct item {
 };
 
 struct raftio {
-	uv_loop_t *loop;
-	uv_timer_t timer;	/* the core's next deadline */
-	uv_idle_t wakeup;	/* something was asked for */
+	struct world *world;
+	struct alarm timer;	/* the core's next deadline */
+	struct alarm wakeup;	/* something was asked for */
 	struct raftio_callbacks callbacks;
 	void *arg;
 	char *state_dir;
@@ -51,7 +49,6 @@ struct raftio {
 	bool is_member;		/* raft has been started */
 	bool stepping;		/* a step is being carried out */
 	bool closed;
-	int handles;		/* that libuv still knows */
 	char halted[ERRMSG_MAX];	/* "" = takes part */
 
 	struct item *first, **end;
@@ -79,14 +76,9 @@ struct raftio {
 	uint64_t promise_wanted;
 	uint64_t superseded_by;		/* to be stored, when above it */
 
-	/* the write under way; the worker's until `written` is posted */
-	uv_work_t work;
-	uv_sem_t written;
+	/* the write under way: the world's, as is image, until it is done */
+	struct store_save_task write;
 	bool writing;
-	struct store_identity writing_identity;
-	size_t image_len;
-	int write_rc;
-	char write_errmsg[ERRMSG_MAX];
 	monotime_t write_began;
 	int64_t write_ms;		/* what the last one took */
 	bool disk_failing;
@@ -101,6 +93,12 @@ struct raftio {
 	struct raft_effects effects;
 	struct raft raft;
 };
+
+static inline monotime_t
+raftio_now(const struct raftio *raftio)
+{
+	return raftio->world->now(raftio->world);
+}
 
 /* ---- raftio_queue.c ---- */
 
@@ -145,6 +143,9 @@ void	raftio_propose_founding(struct raftio *raftio);
 void	raftio_pump(struct raftio *raftio);
 /* Has the loop do so before it waits for anything. */
 void	raftio_wake(struct raftio *raftio);
+/* What timer and wakeup ring; arg is the raftio. */
+void	raftio_on_timer(void *arg);
+void	raftio_on_wakeup(void *arg);
 
 /* ---- raftio_store.c ---- */
 
@@ -153,6 +154,14 @@ void	raftio_wake(struct raftio *raftio);
  * say is carried out when they are on the disk, and never if they are not.
  */
 void	raftio_start_write(struct raftio *raftio);
+/*
+ * That identity and that consensus state to the disk, while no other write is
+ * under way; the identity is this node's then.  [blocking]
+ * -1 with errmsg: nothing has changed.
+ */
+int	raftio_store(struct raftio *raftio,
+	    const struct store_identity *identity, const struct raft *raft,
+	    char *errmsg);
 /*
  * Identity and consensus state, as they are now, to the disk.  [blocking]
  * -1 with errmsg: this node is nobody, as it was before.
@@ -176,10 +185,5 @@ void	raftio_notify(struct raftio *raftio);
 void	raftio_store_superseded(struct raftio *raftio);
 /* Started with a store that says so: shows its state, and does no more. */
 void	raftio_begin_superseded(struct raftio *raftio);
-
-/* ---- raftio.c ---- */
-
-/* One handle of libuv less; the last one takes the memory with it. */
-void	raftio_release(struct raftio *raftio);
 
 #endif

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "log.h"
+#include "mutant.h"
 #include "raftio_internal.h"
 
 #define REQUESTS_QUEUED_MAX	128
@@ -134,7 +135,8 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 
 	buf_init(&buf, data, sizeof(data));
 	/* Nothing above the level of all members. */
-	command_encode_at(command, raftio->state->level, &buf);
+	command_encode_at(command, RULE_OFF("level-of-cluster") ?
+	    raftio->world->level : raftio->state->level, &buf);
 	if (why == NULL && buf.failed)
 		why = raft_strerror(RAFT_E_TOO_LARGE);
 	item = why == NULL ? raftio_item_new(ITEM_PROPOSE, data, buf.len) :

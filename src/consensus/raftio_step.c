@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "log.h"
+#include "mutant.h"
 #include "raftio_internal.h"
 
 /* In one turn of the loop: callbacks may go on asking for ever. */
@@ -40,12 +41,13 @@ step(struct raftio *raftio, const struct raft_event *event,
     struct item *request, bool must_store)
 {
 	raftio->stepping = true;
-	raft_step(&raftio->raft, event, monotime_now(), &raftio->effects);
+	raft_step(&raftio->raft, event, raftio_now(raftio), &raftio->effects);
 	log_trace(&raftio->raft.trace);
 	if (request != NULL)
 		raftio_settle_request(raftio, request);
 	raftio_send(raftio, true);
-	if (raftio->effects.persist || must_store)
+	if ((raftio->effects.persist && !RULE_OFF("stored-first")) ||
+	    must_store)
 		raftio_start_write(raftio);
 	else
 		raftio_carry_out(raftio);
@@ -146,13 +148,13 @@ may_step(const struct raftio *raftio)
 	return raftio->is_member && !raftio->closed && !raftio->writing &&
 	    !raftio->stepping && raftio->halted[0] == '\0' &&
 	    (!raftio->disk_failing ||
-	    !monotime_before(monotime_now(), raftio->retry_due));
+	    !monotime_before(raftio_now(raftio), raftio->retry_due));
 }
 
-static void
-on_timer(uv_timer_t *timer)
+void
+raftio_on_timer(void *arg)
 {
-	struct raftio *raftio = timer->data;
+	struct raftio *raftio = arg;
 
 	raftio_enqueue_tick(raftio);
 	raftio_pump(raftio);
@@ -167,18 +169,17 @@ arm_timer(struct raftio *raftio)
 	/* A write that ends, or a step that is finished, comes here again. */
 	if (!raftio->is_member || raftio->closed || raftio->writing ||
 	    raftio->stepping || raftio->halted[0] != '\0') {
-		uv_timer_stop(&raftio->timer);
+		raftio->world->drop_alarm(raftio->world, &raftio->timer);
 		return;
 	}
 	due = raftio->disk_failing ? raftio->retry_due :
 	    raft_next_deadline(&raftio->raft);
-	ms = monotime_diff_ms(due, monotime_now()) + 1;
+	ms = monotime_diff_ms(due, raftio_now(raftio)) + 1;
 	if (ms < 1)
 		ms = 1;
 	if (ms > TIMER_MAX_MS)
 		ms = TIMER_MAX_MS;
-	uv_update_time(raftio->loop);
-	uv_timer_start(&raftio->timer, on_timer, (uint64_t)ms, 0);
+	raftio->world->set_alarm(raftio->world, &raftio->timer, ms);
 }
 
 void
@@ -213,12 +214,11 @@ raftio_pump(struct raftio *raftio)
 	arm_timer(raftio);
 }
 
-static void
-on_wakeup(uv_idle_t *wakeup)
+void
+raftio_on_wakeup(void *arg)
 {
-	struct raftio *raftio = wakeup->data;
+	struct raftio *raftio = arg;
 
-	uv_idle_stop(wakeup);
 	raftio->stepping = true;
 	raftio_tell_refused(raftio);
 	if (raftio->kept_due) {
@@ -234,5 +234,6 @@ void
 raftio_wake(struct raftio *raftio)
 {
 	if (!raftio->closed)
-		uv_idle_start(&raftio->wakeup, on_wakeup);
+		raftio->world->set_alarm(raftio->world, &raftio->wakeup,
+		    ALARM_WHEN_IDLE);
 }

@@ -1,7 +1,7 @@
 /*
  * raftio_store.c - the write, and what may follow only behind it.
  *
- * Owns the worker that stores identity, promise and consensus state in one
+ * Owns the task that stores identity, promise and consensus state in one
  * file.  While it writes, the core is frozen.  A write that fails costs the
  * leadership: the core goes back to what the disk holds, nothing of that step
  * leaves this node, and the disk is asked again until it takes it.
@@ -9,6 +9,8 @@
 #include "raftio.h"
 
 #include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "log.h"
 #include "raftio_internal.h"
@@ -18,32 +20,51 @@
 /* Said, because nothing is sent meanwhile: it may cost the leadership. */
 #define SLOW_WRITE_MS		500
 
-static void
-write_in_worker(uv_work_t *work)
+static int
+save(struct task *task)
 {
-	struct raftio *raftio = work->data;
+	const struct store_save_task *write = (struct store_save_task *)task;
 
-	raftio->write_rc = store_save(raftio->state_dir,
-	    &raftio->writing_identity, raftio->store_generation + 1,
-	    raftio->image, raftio->image_len, raftio->write_errmsg);
-	uv_sem_post(&raftio->written);
+	return store_save(write->state_dir, &write->identity, write->generation,
+	    write->body, write->len, task->errmsg);
+}
+
+static struct task *
+prepare_write(struct raftio *raftio, const struct store_identity *identity,
+    const struct raft *raft)
+{
+	struct store_save_task *write = &raftio->write;
+	struct buf buf;
+
+	assert(!raftio->writing);
+	buf_init(&buf, raftio->image, sizeof(raftio->image));
+	raft_encode(raft, &buf);
+	assert(!buf.failed);
+	write->task.kind = TASK_SAVE_STORE;
+	write->task.run = save;
+	write->state_dir = raftio->state_dir;
+	write->identity = *identity;
+	write->generation = raftio->store_generation + 1;
+	write->body = buf.data;
+	write->len = buf.len;
+	return &write->task;
 }
 
 static void
 on_written(struct raftio *raftio)
 {
-	bool kept = raftio->writing_identity.promise >
+	bool kept = raftio->write.identity.promise >
 	    raftio->identity.promise;
-	int64_t took_ms = monotime_diff_ms(monotime_now(),
+	int64_t took_ms = monotime_diff_ms(raftio_now(raftio),
 	    raftio->write_began);
 
 	raftio->write_ms = took_ms;
 	if (took_ms >= SLOW_WRITE_MS)
 		log_warning("store", "it took %lld ms to store %zu bytes in "
-		    "\"%s\"", (long long)took_ms, raftio->image_len,
+		    "\"%s\"", (long long)took_ms, raftio->write.len,
 		    raftio->state_dir);
 	raftio->store_generation++;
-	raftio->identity = raftio->writing_identity;
+	raftio->identity = raftio->write.identity;
 	if (raftio->disk_failing) {
 		raftio->disk_failing = false;
 		log_info("store", "state is stored in \"%s\" again",
@@ -62,31 +83,25 @@ on_write_failed(struct raftio *raftio)
 	bool first = !raftio->disk_failing;
 
 	raftio->disk_failing = true;
-	raftio->retry_due = monotime_add_ms(monotime_now(), DISK_RETRY_MS);
-	raft_step(&raftio->raft, &event, monotime_now(), &raftio->effects);
+	raftio->retry_due = monotime_add_ms(raftio_now(raftio), DISK_RETRY_MS);
+	raft_step(&raftio->raft, &event, raftio_now(raftio), &raftio->effects);
 	if (first)
-		log_error("store", "%s", raftio->write_errmsg);
+		log_error("store", "%s", raftio->write.task.errmsg);
 	raftio_notify(raftio);
 	if (first)
 		raftio->callbacks.disk_failed(raftio->arg,
-		    raftio->write_errmsg);
+		    raftio->write.task.errmsg);
 }
 
 static void
-after_write(uv_work_t *work, int status)
+after_write(struct task *task)
 {
-	struct raftio *raftio = work->data;
+	struct raftio *raftio = (struct raftio *)(void *)((char *)task -
+	    offsetof(struct raftio, write));
 
 	raftio->writing = false;
-	if (raftio->closed) {
-		raftio_release(raftio);
-		return;
-	}
-	assert(status == 0);
-	raftio->handles--;
-	uv_sem_wait(&raftio->written);
 	raftio->stepping = true;
-	if (raftio->write_rc == 0)
+	if (task->result == 0)
 		on_written(raftio);
 	else
 		on_write_failed(raftio);
@@ -97,32 +112,41 @@ after_write(uv_work_t *work, int status)
 void
 raftio_start_write(struct raftio *raftio)
 {
-	struct buf buf;
-	int rc;
+	struct task *task = prepare_write(raftio, &raftio->identity,
+	    &raftio->raft);
 
-	buf_init(&buf, raftio->image, sizeof(raftio->image));
-	raft_encode(&raftio->raft, &buf);
-	assert(!buf.failed);
-	raftio->image_len = buf.len;
-	raftio->writing_identity = raftio->identity;
-	raftio->writing_identity.promise = raftio->promise_wanted;
-	raftio->work.data = raftio;
-	raftio->write_began = monotime_now();
+	raftio->write.identity.promise = raftio->promise_wanted;
+	task->done = after_write;
+	raftio->write_began = raftio_now(raftio);
 	raftio->writing = true;
-	raftio->handles++;
-	rc = uv_queue_work(raftio->loop, &raftio->work, write_in_worker,
-	    after_write);
-	assert(rc == 0);
-	(void)rc;
+	if (raftio->world->begin(raftio->world, task) != 0) {
+		log_error("store", "out of memory");
+		abort();	/* the core is ahead of the disk */
+	}
 }
 
 int64_t
 raftio_write_ms(const struct raftio *raftio)
 {
 	int64_t ms = !raftio->writing ? 0 :
-	    monotime_diff_ms(monotime_now(), raftio->write_began);
+	    monotime_diff_ms(raftio_now(raftio), raftio->write_began);
 
 	return ms > raftio->write_ms ? ms : raftio->write_ms;
+}
+
+int
+raftio_store(struct raftio *raftio, const struct store_identity *identity,
+    const struct raft *raft, char *errmsg)
+{
+	struct task *task = prepare_write(raftio, identity, raft);
+
+	if (raftio->world->perform(raftio->world, task) != 0) {
+		snprintf(errmsg, ERRMSG_MAX, "%s", task->errmsg);
+		return -1;
+	}
+	raftio->store_generation++;
+	raftio->identity = *identity;
+	return 0;
 }
 
 int
@@ -130,20 +154,13 @@ raftio_store_now(struct raftio *raftio, const struct store_identity *identity,
     char *errmsg)
 {
 	struct store_identity mine = *identity;
-	struct buf buf;
 
 	if (mine.promise < raftio->promise_wanted)
 		mine.promise = raftio->promise_wanted;
-	buf_init(&buf, raftio->image, sizeof(raftio->image));
-	raft_encode(&raftio->raft, &buf);
-	assert(!buf.failed);
-	if (store_save(raftio->state_dir, &mine, raftio->store_generation + 1,
-	    buf.data, buf.len, errmsg) != 0) {
+	if (raftio_store(raftio, &mine, &raftio->raft, errmsg) != 0) {
 		raft_init(&raftio->raft, RAFT_NOBODY);
 		return -1;
 	}
-	raftio->store_generation++;
-	raftio->identity = mine;
 	raftio->promise_wanted = mine.promise;
 	return 0;
 }

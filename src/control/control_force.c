@@ -13,6 +13,7 @@
 #include "control.h"
 #include "control_internal.h"
 #include "execute.h"
+#include "links.h"
 #include "log.h"
 #include "status.h"
 
@@ -211,19 +212,6 @@ fill_command(struct local *local, const struct loss *loss,
 	    loss->gone);
 }
 
-/* Nobody of the old generation is heard from the moment it is durable. */
-static void
-end_links(struct request *r)
-{
-	unsigned i;
-
-	r->parts->calls->set_hello(r->parts->calls->arg);
-	for (i = r->local->link_count; r->local->peers != NULL && i > 0; i--)
-		peers_drop(r->local->peers, r->local->links[i - 1].node,
-		    REFUSED_OTHER,
-		    "this node goes on alone: failoverctl force-quorum");
-}
-
 static void
 force(struct request *r)
 {
@@ -250,7 +238,9 @@ force(struct request *r)
 		return;
 	}
 	log_warning("agree", "%s", command.why);
-	end_links(r);
+	/* Nobody of the old generation is heard now that it is durable. */
+	links_drop_all(r->local,
+	    "this node goes on alone: failoverctl force-quorum");
 	r->waiting = watch_survivor;
 	local_ask_turn(r->local, TURN_NEWS);
 }

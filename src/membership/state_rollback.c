@@ -19,35 +19,37 @@
  * Within one run of an agent the store is only written: greetings of one run
  * may overtake each other and prove nothing.
  */
+#include "state_rollback.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent.h"
-#include "execute.h"
 #include "log.h"
 #include "member_identity.h"
+#include "mutant.h"
+#include "wire.h"
 
 #define WAL_TOLD_MS	10000
 
 static const struct heard_store *
-store_of(const struct agent *agent, uint32_t member_id)
+store_of(const struct local *local, uint32_t member_id)
 {
 	unsigned i;
 
 	for (i = 0; i < MEMBERS_MAX; i++)
-		if (agent->local.stores[i].member_id == member_id)
-			return &agent->local.stores[i];
+		if (local->stores[i].member_id == member_id)
+			return &local->stores[i];
 	return NULL;
 }
 
 bool
-standing_judge(const struct agent *agent, const struct peer_hello *hello,
+standing_judge(const struct local *local, const struct peer_hello *hello,
     struct peer_refusal *refusal)
 {
-	const struct member *member = state_member(&agent->local.state,
+	const struct member *member = state_member(&local->state,
 	    hello->member_id);
-	const struct heard_store *heard = store_of(agent, hello->member_id);
+	const struct heard_store *heard = store_of(local, hello->member_id);
 	struct welcome_store store = { 0 };
 	uint64_t known;
 
@@ -73,29 +75,29 @@ standing_judge(const struct agent *agent, const struct peer_hello *hello,
 }
 
 uint64_t
-standing_start(const struct agent *agent, uint32_t member_id)
+standing_start(const struct local *local, uint32_t member_id)
 {
-	const struct heard_store *heard = store_of(agent, member_id);
+	const struct heard_store *heard = store_of(local, member_id);
 
 	return heard != NULL ? heard->agent_start : 0;
 }
 
 /* Room for one more: members that are gone leave theirs. */
 static struct heard_store *
-free_store(struct agent *agent)
+free_store(struct local *local)
 {
 	unsigned i;
 
 	for (i = 0; i < MEMBERS_MAX; i++)
-		if (agent->local.stores[i].member_id == 0 ||
-		    state_member(&agent->local.state,
-			agent->local.stores[i].member_id) == NULL)
-			return &agent->local.stores[i];
+		if (local->stores[i].member_id == 0 ||
+		    state_member(&local->state,
+			local->stores[i].member_id) == NULL)
+			return &local->stores[i];
 	return NULL;
 }
 
 void
-standing_heard(struct agent *agent, uint32_t member_id, uint64_t agent_start,
+standing_heard(struct local *local, uint32_t member_id, uint64_t agent_start,
     uint64_t generation)
 {
 	struct heard_store *heard = NULL;
@@ -104,9 +106,9 @@ standing_heard(struct agent *agent, uint32_t member_id, uint64_t agent_start,
 	if (member_id == 0)
 		return;
 	for (i = 0; i < MEMBERS_MAX && heard == NULL; i++)
-		if (agent->local.stores[i].member_id == member_id)
-			heard = &agent->local.stores[i];
-	if (heard == NULL && (heard = free_store(agent)) == NULL)
+		if (local->stores[i].member_id == member_id)
+			heard = &local->stores[i];
+	if (heard == NULL && (heard = free_store(local)) == NULL)
 		return;
 	if (heard->member_id != member_id) {
 		heard->generation = 0;
@@ -119,7 +121,7 @@ standing_heard(struct agent *agent, uint32_t member_id, uint64_t agent_start,
 }
 
 void
-standing_frame(struct agent *agent, const struct agent_link *link,
+standing_frame(struct local *local, const struct agent_link *link,
     const uint8_t *data, size_t len)
 {
 	struct reader reader;
@@ -130,102 +132,97 @@ standing_frame(struct agent *agent, const struct agent_link *link,
 	reader_init(&reader, data, len);
 	if (link == NULL || wire_get_store(&reader, &generation, &wal) != 0)
 		return;
-	standing_heard(agent, link->member_id, link->agent_start,
+	standing_heard(local, link->member_id, link->agent_start,
 	    generation);
 	for (i = 0; i < MEMBERS_MAX && lsn_is_known(wal); i++)
-		if (agent->local.stores[i].member_id == link->member_id)
-			agent->local.stores[i].wal = wal;
+		if (local->stores[i].member_id == link->member_id)
+			local->stores[i].wal = wal;
 }
 
-/* What this node would stream from. */
 static lsn_t
-own_wal(const struct agent *agent)
+own_wal(const struct standing *standing)
 {
-	struct report report;
-
-	memset(&report, 0, sizeof(report));
-	if (agent->server.probe != NULL)
-		probe_fill_report(
-		    agent->server.probe, agent->local.now, &report);
-	return report.pg_role == PG_ROLE_PRIMARY ? report.flush_lsn :
-	    lsn_max(report.receive_lsn, report.replay_lsn);
+	return standing->callbacks->own_wal(standing->arg);
 }
 
 static void
-tell(struct agent *agent, bool voters_only)
+tell(struct standing *standing, bool voters_only)
 {
+	struct local *local = standing->local;
 	uint8_t memory[32];
 	struct buf buf;
 	unsigned i;
 
 	/* Whoever hears of it from us must never be greeted with less. */
-	agent_set_hello(agent);
+	links_set_hello(local);
 	buf_init(&buf, memory, sizeof(memory));
-	wire_put_store(&buf, raftio_store_generation(agent->local.raftio),
-	    own_wal(agent));
-	for (i = 0; i < agent->local.link_count; i++) {
-		const struct member *member = state_member(&agent->local.state,
-		    agent->local.links[i].member_id);
+	wire_put_store(&buf, raftio_store_generation(local->raftio),
+	    own_wal(standing));
+	for (i = 0; i < local->link_count; i++) {
+		const struct member *member = state_member(&local->state,
+		    local->links[i].member_id);
 
 		if (!voters_only || (member != NULL && member->voter))
-			(void)peers_send(agent->local.peers,
-			    agent->local.links[i].node, FRAME_STORE, buf.data,
+			(void)local->world->send(local->world,
+			    local->links[i].node, FRAME_STORE, buf.data,
 			    buf.len);
 	}
 }
 
 void
-standing_speak(struct agent *agent)
+standing_speak(struct standing *standing)
 {
-	if (agent->local.peers == NULL || local_self(&agent->local) == 0 ||
-	    raftio_store_generation(agent->local.raftio) == agent->store_sworn)
+	struct local *local = standing->local;
+	if (local_self(local) == 0 ||
+	    raftio_store_generation(local->raftio) == standing->store_sworn ||
+	    RULE_OFF("store-sworn"))
 		return;
-	agent->store_sworn = raftio_store_generation(agent->local.raftio);
-	tell(agent, true);
+	standing->store_sworn = raftio_store_generation(local->raftio);
+	tell(standing, true);
 }
 
 /* As with a damaged store, but found out while running. */
 static void
-give_up(struct agent *agent)
+give_up(struct standing *standing)
 {
+	struct local *local = standing->local;
 	char errmsg[ERRMSG_MAX];
-	unsigned i;
 
-	agent->went_back = false;
-	if (local_self(&agent->local) == 0)
+	standing->links->went_back = false;
+	if (local_self(local) == 0)
 		return;
 	log_error("store", "the state in \"%s\" has gone back in time: a "
 	    "member has heard of a later one; this node takes no part until "
 	    "the coordinator has given it a new identity",
-	    agent->local.conf.state_dir);
-	if (agent_lose_state(agent, errmsg) != 0) {
+	    local->conf.state_dir);
+	if (local_lose_state(local, errmsg) != 0) {
 		log_error("store", "%s", errmsg);
 		abort();	/* without a store there is nothing to do */
 	}
-	execute_forget(agent->server.execute);
-	agent_set_targets(agent);
-	for (i = agent->local.link_count; i > 0; i--)
-		peers_drop(agent->local.peers, agent->local.links[i - 1].node,
-		    REFUSED_OTHER, "it has to be given a new identity");
+	standing->links->current_since = monotime_never();
+	standing->callbacks->forget(standing->arg);
+	links_set_targets(standing->links);
+	links_drop_all(local, "it has to be given a new identity");
 }
 
 void
-standing_turn(struct agent *agent)
+standing_turn(struct standing *standing)
 {
+	struct local *local = standing->local;
 	int64_t since_ms =
-	    monotime_diff_ms(agent->local.now, agent->store_told_at);
+	    monotime_diff_ms(local->now, standing->store_told_at);
 
-	if (agent->went_back)
-		give_up(agent);
-	if (agent->local.peers == NULL || local_self(&agent->local) == 0 ||
-	    !(raftio_store_generation(agent->local.raftio) !=
-			agent->store_told ?
-		    since_ms >= agent->local.state.settings.heartbeat_ms :
+	if (standing->links->went_back)
+		give_up(standing);
+	if (local_self(local) == 0 ||
+	    !(raftio_store_generation(local->raftio) !=
+			standing->store_told ?
+		    since_ms >= local->state.settings.heartbeat_ms :
 		    since_ms >= WAL_TOLD_MS &&
-			own_wal(agent).value != agent->wal_told.value))
+			own_wal(standing).value != standing->wal_told.value))
 		return;
-	agent->wal_told = own_wal(agent);
-	agent->store_told = raftio_store_generation(agent->local.raftio);
-	agent->store_told_at = agent->local.now;
-	tell(agent, false);
+	standing->wal_told = own_wal(standing);
+	standing->store_told = raftio_store_generation(local->raftio);
+	standing->store_told_at = local->now;
+	tell(standing, false);
 }

@@ -241,54 +241,6 @@ on_secure(struct link *link)
 	(void)send_hello(link);
 }
 
-static bool
-is_zero(const uint8_t id[16])
-{
-	static const uint8_t zero[16];
-
-	return memcmp(id, zero, sizeof(zero)) == 0;
-}
-
-/* Rules about the cluster, once the name is sure.  -1 with the reason. */
-static int
-judge_cluster(const struct peer_hello *own, const struct peer_hello *hello,
-    char *errmsg)
-{
-	if (strcmp(hello->cluster, own->cluster) != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "node \"%s\" belongs to cluster "
-		    "\"%s\", node \"%s\" to cluster \"%s\"", hello->node,
-		    hello->cluster, own->node, own->cluster);
-		return -1;
-	}
-	if (is_zero(hello->cluster_id) || is_zero(own->cluster_id))
-		return 0;
-	if (memcmp(hello->cluster_id, own->cluster_id, 16) != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "node \"%s\" belongs to another "
-		    "cluster that is also named \"%s\"", hello->node,
-		    hello->cluster);
-		return -1;
-	}
-	if (hello->generation != own->generation) {
-		snprintf(errmsg, ERRMSG_MAX, "node \"%s\" is of generation "
-		    "%llu of this cluster, node \"%s\" of generation %llu; "
-		    "after \"failoverctl force-quorum\" the members of the "
-		    "older generation must be removed and cloned again",
-		    hello->node, (unsigned long long)hello->generation,
-		    own->node, (unsigned long long)own->generation);
-		return -1;
-	}
-	return 0;
-}
-
-static bool
-is_other_generation(const struct peer_hello *own,
-    const struct peer_hello *hello)
-{
-	return !is_zero(own->cluster_id) &&
-	    memcmp(hello->cluster_id, own->cluster_id, 16) == 0 &&
-	    hello->generation != own->generation;
-}
-
 static int
 judge(const struct link *link, const struct peer_hello *hello, char *errmsg)
 {
@@ -313,7 +265,7 @@ judge(const struct link *link, const struct peer_hello *hello, char *errmsg)
 	if (hello->advertise[0] != '\0' && conf_split_address(hello->advertise,
 	    "7432", host, sizeof(host), port, sizeof(port), errmsg) != 0)
 		return -1;
-	return judge_cluster(own, hello, errmsg);
+	return peer_judge_cluster(own, hello, errmsg);
 }
 
 /*
@@ -417,7 +369,7 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 	if (judge(link, &link->hello, errmsg) != 0) {
 		/* The older of two generations must learn that it is over. */
 		if (strcmp(link->hello.node, link->node) == 0 &&
-		    is_other_generation(&peers->hello, &link->hello)) {
+		    peer_is_other_generation(&peers->hello, &link->hello)) {
 			if (!link->dialled && send_hello(link) != 0)
 				return;
 			if (peers->callbacks.generation != NULL)

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "child.h"
+#include "clock.h"
 #include "fail.h"
 #include "file.h"
 #include "postgres_file.h"

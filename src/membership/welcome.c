@@ -1,0 +1,162 @@
+/*
+ * welcome.c - who a new member is, and when it gets the secrets of the cluster.
+ */
+#include "welcome.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "log.h"
+#include "member_identity.h"
+#include "state_rollback.h"
+#include "wire.h"
+
+/* ---- the coordinator's half ---- */
+
+static void
+send_welcome(struct local *local, const struct member *member)
+{
+	const struct store_identity *identity =
+	    raftio_identity(local->raftio);
+	struct wire_welcome welcome;
+	uint8_t memory[128];
+	struct buf buf;
+
+	memset(&welcome, 0, sizeof(welcome));
+	memcpy(welcome.cluster_id, identity->cluster_id,
+	    sizeof(welcome.cluster_id));
+	welcome.generation = identity->generation;
+	welcome.member_id = member->id;
+	buf_init(&buf, memory, sizeof(memory));
+	wire_put_welcome(&buf, &welcome);
+	if (!buf.failed)
+		(void)local_send(local, member->id, FRAME_WELCOME,
+		    buf.data, buf.len);
+}
+
+/* A member whose state is gone: a new identity is committed first. */
+static void
+renew(struct local *local, struct agent_link *link,
+    const struct member *member)
+{
+	struct command command;
+
+	link->renewed = local->now;
+	memset(&command, 0, sizeof(command));
+	command.type = CMD_MEMBER_RENEW;
+	command.time_us = local_wall_us(local);
+	command.u.renew.member_id = member->id;
+	command.u.renew.agent_start = link->agent_start;
+	snprintf(command.why, sizeof(command.why), "%s has lost the state of "
+	    "its agent and becomes a new member", member->name);
+	raftio_propose(local->raftio, &command, NULL, NULL);
+}
+
+static bool
+is_due(const struct local *local, monotime_t last)
+{
+	return monotime_is_never(last) ||
+	    monotime_diff_ms(local->now, last) >= WELCOME_EVERY_MS;
+}
+
+static void
+look_at_link(const struct welcomer *welcomer, struct agent_link *link,
+    const struct member *member)
+{
+	struct local *local = welcomer->local;
+	const struct hearing *hearing =
+	    view_of(&welcomer->coordinator->view, member->id);
+	struct welcome_facts facts = {
+		.member = member, .link_id = link->member_id,
+		.lost = link->lost, .agent_start = link->agent_start,
+		.heard_start = standing_start(local, member->id),
+		.heard = hearing != NULL,
+		/* Before it knows itself it would not know us either. */
+		.secrets_missing = hearing != NULL &&
+		    hearing->report.incarnation != 0 &&
+		    welcomer->callbacks != NULL &&
+		    welcomer->callbacks->has_secrets_for(welcomer->arg,
+		    &hearing->report),
+		.age_ms = monotime_diff_ms(local->now, link->up_since)
+	};
+	enum welcome next = welcome_next(&facts);
+
+	if (next == WELCOME_RENEW && is_due(local, link->renewed))
+		renew(local, link, member);
+	if (next == WELCOME_SEND && is_due(local, link->welcomed)) {
+		link->welcomed = local->now;
+		log_info("join", "welcoming %s as member %u", member->name,
+		    member->id);
+		/* It ends this link. */
+		send_welcome(local, member);
+	}
+	if (welcomer->callbacks != NULL && welcome_gives_secrets(&facts) &&
+	    is_due(local, link->secrets_sent)) {
+		link->secrets_sent = local->now;
+		welcomer->callbacks->send_secrets(welcomer->arg, member);
+	}
+}
+
+void
+welcome_members(const struct welcomer *welcomer)
+{
+	struct local *local = welcomer->local;
+	const struct member *member;
+	unsigned i;
+
+	for (i = 0; i < local->link_count; i++) {
+		struct agent_link *link = &local->links[i];
+
+		member = state_member_named(&local->state, link->node);
+		if (member != NULL)
+			look_at_link(welcomer, link, member);
+	}
+}
+
+/* ---- the new member's half ---- */
+
+static void
+take_welcome(struct links *links, const char *from,
+    const struct wire_welcome *welcome)
+{
+	struct local *local = links->local;
+	struct store_identity identity;
+	char errmsg[ERRMSG_MAX];
+	unsigned i;
+
+	if (local_self(local) != 0)
+		return;		/* told before */
+	identity = *raftio_identity(local->raftio);
+	memcpy(identity.cluster_id, welcome->cluster_id,
+	    sizeof(identity.cluster_id));
+	identity.generation = welcome->generation;
+	identity.member_id = welcome->member_id;
+	memcpy(identity.cluster, local->conf.cluster,
+	    sizeof(identity.cluster));
+	memcpy(identity.node, local->conf.node, sizeof(identity.node));
+	if (raftio_join(local->raftio, &identity, errmsg) != 0) {
+		log_error("join", "%s", errmsg);
+		return;
+	}
+	log_info("join", "welcomed by %s as member %u", from,
+	    welcome->member_id);
+	local->lost_state = false;
+	links_set_targets(links);
+	/* Links that say "lost", or "no member", are not true any more: they
+	 * are made anew. */
+	for (i = local->link_count; i > 0; i--)
+		local->world->close_link(local->world, local->links[i - 1].node,
+		    "a new identity was given");
+}
+
+void
+welcome_frame(struct links *links, const char *from, const uint8_t *data,
+    size_t len)
+{
+	struct wire_welcome welcome;
+	struct reader reader;
+
+	reader_init(&reader, data, len);
+	if (wire_get_welcome(&reader, &welcome) == 0)
+		take_welcome(links, from, &welcome);
+}

@@ -1,0 +1,60 @@
+/*
+ * peer_cluster.c - do two hellos belong to one cluster, and one generation?
+ *
+ * Only compares: the links of a real host and those of the simulator are
+ * judged here alike.
+ */
+#include "peer.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "mutant.h"
+
+static bool
+is_zero(const uint8_t id[16])
+{
+	static const uint8_t zero[16];
+
+	return memcmp(id, zero, sizeof(zero)) == 0;
+}
+
+int
+peer_judge_cluster(const struct peer_hello *own,
+    const struct peer_hello *hello, char *errmsg)
+{
+	if (strcmp(hello->cluster, own->cluster) != 0) {
+		snprintf(errmsg, ERRMSG_MAX, "node \"%s\" belongs to cluster "
+		    "\"%s\", node \"%s\" to cluster \"%s\"", hello->node,
+		    hello->cluster, own->node, own->cluster);
+		return -1;
+	}
+	if (is_zero(hello->cluster_id) || is_zero(own->cluster_id))
+		return 0;
+	if (memcmp(hello->cluster_id, own->cluster_id, 16) != 0) {
+		snprintf(errmsg, ERRMSG_MAX, "node \"%s\" belongs to another "
+		    "cluster that is also named \"%s\"", hello->node,
+		    hello->cluster);
+		return -1;
+	}
+	if (hello->generation != own->generation &&
+	    !RULE_OFF("generation-refused")) {
+		snprintf(errmsg, ERRMSG_MAX, "node \"%s\" is of generation "
+		    "%llu of this cluster, node \"%s\" of generation %llu; "
+		    "after \"failoverctl force-quorum\" the members of the "
+		    "older generation must be removed and cloned again",
+		    hello->node, (unsigned long long)hello->generation,
+		    own->node, (unsigned long long)own->generation);
+		return -1;
+	}
+	return 0;
+}
+
+bool
+peer_is_other_generation(const struct peer_hello *own,
+    const struct peer_hello *hello)
+{
+	return !is_zero(own->cluster_id) &&
+	    memcmp(hello->cluster_id, own->cluster_id, 16) == 0 &&
+	    hello->generation != own->generation;
+}
