@@ -98,10 +98,7 @@ control_check(struct request *r)
 	char text[ERRMSG_MAX];
 
 	if (local_self(r->local) == 0) {
-		request_result(r, EXIT_CANNOT_TELL, "this node is not a "
-		    "member of a cluster yet", "Run failoverctl init on the "
-		    "first node, or failoverctl clone-standby on a member.",
-		    NULL);
+		request_not_member(r);
 		return;
 	}
 	if (json_is_true(json_object_get(r->args, "local"))) {

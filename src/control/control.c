@@ -1,9 +1,7 @@
 /*
  * control.c - the control socket: sessions, permission, forwarding.
  *
- * What a command does is in control_commands.c.  Jobs are watched in the
- * replicated state of this node, so that a change of coordinator loses no
- * answer.
+ * Which command is run, and where, is in control_dispatch.c.
  */
 #include "control_server.h"
 

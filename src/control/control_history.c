@@ -1,5 +1,5 @@
 /*
- * control_history.c - the reigns that the cluster remembers, newest first.
+ * control_history.c - the epochs and the events that the cluster remembers.
  *
  * Shows what is in the replicated state, so any agent can answer.  null is
  * what nobody measured; it is never shown as 0.
@@ -165,4 +165,27 @@ control_history(struct request *r)
 	}
 	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}", "history",
 	    list));
+}
+
+void
+control_events(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	json_int_t after = json_integer_value(json_object_get(r->args,
+	    "after"));
+	json_t *events = json_array();
+	uint32_t i;
+
+	for (i = 0; i < state->event_count; i++) {
+		const struct event *event = &state->events[
+		    (state->event_first + i) % EVENTS_MAX];
+
+		if ((json_int_t)event->id > after)
+			json_array_append_new(events, json_pack(
+			    "{s:I,s:f,s:o}", "id", (json_int_t)event->id,
+			    "time", (double)event->time_us / 1e6, "text",
+			    control_text(event->text)));
+	}
+	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}", "events",
+	    events));
 }

@@ -63,30 +63,56 @@ void	request_result(struct request *r, int exit_status, const char *text,
 int	request_forward(struct request *r);
 bool	request_release(struct request *r);
 
-/* ---- control_commands.c ---- */
+/* ---- request.c ---- */
 /* An argument of the request; "" or false when it is missing. */
 const char *request_text_arg(const struct request *r, const char *key);
 bool	request_flag_arg(const struct request *r, const char *key);
 void	request_new_command(struct command *command, uint8_t type);
-/* Proposes a job; answers with it, or with its end. */
-void	request_start_job(struct request *r, const struct command *command);
-/* Answers with the end of that job, as this node learns of it. */
-void	request_watch_job(struct request *r, uint32_t job_id);
-/* The line for hosts that are to become nodes; the caller owns it. */
-json_t	*control_authorized_keys(const struct local *local);
+/* Answers that this node belongs to no cluster yet. */
+void	request_not_member(struct request *r);
+/* The lines of a text, an array; the caller owns it. */
+json_t	*control_lines(const char *text);
+/* {"trace": [lines]}; the caller owns it. */
+json_t	*control_trace(const struct trace *trace);
+
+/* ---- control_dispatch.c ---- */
 void	control_dispatch(struct request *r, json_t *line);
 void	control_forward_answered(struct request *r, json_t *line);
 void	control_without_coordinator(struct request *r);
 /* Asks the next coordinator, or answers without one after a moment. */
 void	control_await_coordinator(struct request *r);
 
+/* ---- control_jobs.c ---- */
+/* Proposes a job; answers with it, or with its end. */
+void	request_start_job(struct request *r, const struct command *command);
+/* Answers with the end of that job, as this node learns of it. */
+void	request_watch_job(struct request *r, uint32_t job_id);
+void	control_jobs(struct request *r);
+
+/* ---- control_init.c ---- */
+void	control_init(struct request *r);
+/* The line for hosts that are to become nodes; the caller owns it. */
+json_t	*control_authorized_keys(const struct local *local);
+
+/* ---- control_status.c ---- */
+void	control_status(struct request *r);
+void	control_explain(struct request *r);
+void	control_lease(struct request *r);
+
+/* ---- control_pause.c ---- */
+void	control_pause(struct request *r);
+void	control_resume(struct request *r);
+
+/* ---- control_remove.c ---- */
+void	control_remove(struct request *r);
+/* Answers when that member is none any more. */
+void	control_await_removal(struct request *r, uint32_t member_id);
+
 /* ---- control_switchover.c ---- */
 void	control_switchover(struct request *r);
 void	control_failover(struct request *r);
 /* Whichever of the two the primary is in a state for. */
 void	control_promote(struct request *r);
-/* {"trace": [lines]}; the caller owns it. */
-json_t	*control_trace(const struct trace *trace);
 
 /* ---- control_member.c: of the member that asks ---- */
 void	control_sign(struct request *r);
@@ -108,10 +134,6 @@ json_t	*control_copy_options(struct request *r, bool witness);
 char	*control_job_args(struct request *r, json_t *args);
 void	control_cancel(struct request *r);
 void	control_await_cancel(struct request *r, uint32_t job_id);
-
-/* ---- status.c ---- */
-/* The lines of a text, an array; the caller owns it. */
-json_t	*control_lines(const char *text);
 
 /* ---- check_control.c ---- */
 void	control_check(struct request *r);
@@ -146,6 +168,7 @@ void	control_secrets(struct request *r);
 
 /* ---- control_history.c ---- */
 void	control_history(struct request *r);
+void	control_events(struct request *r);
 
 /* ---- control_force.c ---- */
 void	control_force_quorum(struct request *r);

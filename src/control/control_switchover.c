@@ -81,20 +81,6 @@ resolve_target(struct request *r, uint32_t *target)
 	return 0;
 }
 
-json_t *
-control_trace(const struct trace *trace)
-{
-	json_t *array = json_array();
-	const char *line = trace->text, *end;
-
-	while (*line != '\0' && (end = strchr(line, '\n')) != NULL) {
-		json_array_append_new(array, json_stringn(line,
-		    (size_t)(end - line)));
-		line = end + 1;
-	}
-	return json_pack("{s:o}", "trace", array);
-}
-
 /* What the last one like it has cost, as its own record says. */
 static void
 add_estimate(const struct state *state, bool switchover, char *text,

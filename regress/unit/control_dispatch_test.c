@@ -1,11 +1,11 @@
 /*
- * control_commands_test.c - a coordinator that has just been elected does not
+ * control_dispatch_test.c - a coordinator that has just been elected does not
  * take nodes for missing whose first report is on its way.
  */
 #define control_promote		test_promote
 #define raftio_may_decide	test_may_decide
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/control/control_commands.c"
+#include "../../src/control/control_dispatch.c"
 
 #include "tap.h"
 

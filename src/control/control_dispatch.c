@@ -1,0 +1,292 @@
+/*
+ * control_dispatch.c - the table of commands, and where each is run.
+ *
+ * What only the coordinator can answer is forwarded to it, or waits until there
+ * is one.  What a command does is in the file that is named after it.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "control.h"
+#include "control_internal.h"
+#include "control_pending.h"
+#include "log.h"
+#include "status.h"
+
+typedef void command_fn(struct request *r);
+
+/* In an answer to another agent: ask whoever is coordinator now. */
+#define NOT_HERE	"not_coordinator"
+
+static const struct {
+	const char *cmd;
+	command_fn *run;
+	bool coordinator;	/* only it can answer */
+} commands[] = {
+	{ "ping", control_ping, false },
+	{ "agent-restart", control_agent_restart, false },
+	{ "set", control_set, false },
+	{ "support", control_support, false },
+	{ "tag", control_tag, true },
+	{ "lease", control_lease, false },
+	{ "status", control_status, true },
+	{ "explain", control_explain, true },
+	{ "events", control_events, false },
+	{ "history", control_history, false },
+	{ "jobs", control_jobs, false },
+	{ "init", control_init, false },
+	{ "clone-standby", control_clone, true },
+	{ "add-witness", control_clone, true },
+	{ "cancel", control_cancel, true },
+	{ "clone-facts", control_clone_facts, false },
+	{ "detach", control_detach, false },
+	{ "address", control_address, true },
+	{ "origin", control_origin, false },
+	{ "promote", control_promote, true },
+	{ "switchover", control_switchover, true },
+	{ "failover", control_failover, true },
+	{ "remove", control_remove, true },
+	{ "rejoin", control_rejoin, true },
+	{ "reclone", control_reclone, true },
+	{ "invite", control_invite, true },
+	{ "join", control_join, true },
+	{ "rotate", control_rotate, true },
+	{ "sign", control_sign, false },
+	{ "secrets", control_secrets, false },
+	{ "pause", control_pause, true },
+	{ "resume", control_resume, true },
+	{ "maintenance", control_maintenance, true },
+	{ "restart", control_restart, true },
+	{ "pending", control_pending, false },
+	{ "reload", control_reload, false },
+	{ "check", control_check, false },
+	{ "config-show", control_config_show, false },
+	{ "config-set", control_config_set, true },
+	{ "force-quorum", control_force_quorum, false },
+};
+
+const char *
+control_command(unsigned number)
+{
+	return number < sizeof(commands) / sizeof(commands[0]) ?
+	    commands[number].cmd : NULL;
+}
+
+/* Settings are changed one by one, here or by the coordinator that was asked. */
+static bool
+may_be_half_done(const struct request *r)
+{
+	return strcmp(r->cmd, "config-set") == 0 &&
+	    (r->committed > 0 || r->forwarded_to[0] != '\0');
+}
+
+void
+control_without_coordinator(struct request *r)
+{
+	/* Looking is still possible, and says that it is stale. */
+	if (strcmp(r->cmd, "status") == 0 && r->remote_node[0] == '\0')
+		control_status(r);
+	else if (local_self(r->local) == 0)
+		request_not_member(r);
+	else if (r->local->removed || state_member(&r->local->state,
+	    local_self(r->local)) == NULL)
+		request_result(r, EXIT_CANNOT_TELL, "this node was removed "
+		    "from the cluster, its data are kept", "Ask a node that "
+		    "is a member, with -S SOCKET or on its host.", NULL);
+	else
+		request_result(r, EXIT_CANNOT_TELL, "no coordinator with a "
+		    "majority can be reached from this node",
+		    may_be_half_done(r) ? "Some of the settings may have been "
+		    "changed: run failoverctl config show once failoverctl "
+		    "status names a coordinator." :
+		    "Run failoverctl status to see which agents are missing; "
+		    "failover(7) says what to do if they are lost for ever.",
+		    r->remote_node[0] != '\0' ? json_pack("{s:b}", NOT_HERE,
+		    1) : NULL);
+}
+
+static size_t
+find_command(const char *cmd)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
+		if (strcmp(commands[i].cmd, cmd) == 0)
+			break;
+	return i;
+}
+
+/* Just elected, it has yet to get the first report of somebody who is there. */
+static bool
+awaits_reports(const struct coordinator *coordinator)
+{
+	const struct local *local = coordinator->local;
+	unsigned i;
+
+	if (monotime_diff_ms(local->now, coordinator->leader_since) >=
+	    local->state.settings.election_ms / 2)
+		return false;
+	for (i = 0; i < local->link_count; i++)
+		if (local->links[i].member_id != 0 &&
+		    view_of(&coordinator->view,
+		    local->links[i].member_id) == NULL)
+			return true;
+	return false;
+}
+
+static void
+run_at_coordinator(struct request *r)
+{
+	r->waiting = NULL;
+	if (!raftio_may_decide(r->local->raftio)) {
+		if (request_forward(r) != 0)
+			control_await_coordinator(r);
+	} else if (awaits_reports(r->coordinator)) {
+		r->waiting = run_at_coordinator;
+	} else {
+		commands[find_command(r->cmd)].run(r);
+	}
+}
+
+/* It has said already that it is not the one, or has not answered. */
+static bool
+was_asked(const struct request *r)
+{
+	const char *node = local_member_name(r->local,
+	    local_coordinator(r->local));
+
+	return node != NULL && strcmp(node, r->forwarded_to) == 0;
+}
+
+/*
+ * The office changes hands in a moment, an election takes a little longer.
+ * Whoever has just given it away, or has not quite got it, is asked again.
+ */
+static void
+watch_coordinator(struct request *r)
+{
+	bool late = monotime_diff_ms(r->local->now, r->waiting_since) >=
+	    (strcmp(r->cmd, "status") == 0 ? 1 : 2) *
+	    r->local->state.settings.election_ms;
+
+	r->waiting = NULL;
+	if (raftio_may_decide(r->local->raftio))
+		run_at_coordinator(r);
+	else if ((!late || !was_asked(r)) && request_forward(r) == 0)
+		return;
+	else if (late)
+		control_without_coordinator(r);
+	else
+		r->waiting = watch_coordinator;
+}
+
+/* Can one be elected, by those that this node is connected to? */
+static bool
+has_majority(const struct local *local)
+{
+	return status_linked_voters(local) >= (int)quorum_majority(
+	    raft_voters(&raftio_raft(local->raftio)->config));
+}
+
+/*
+ * Nothing has been done yet.  Whoever only looks is kept waiting for the
+ * moment of a hand-over, not for agents that are missing.
+ */
+void
+control_await_coordinator(struct request *r)
+{
+	if (r->remote_node[0] != '\0' || local_self(r->local) == 0 ||
+	    (strcmp(r->cmd, "status") == 0 && !has_majority(r->local))) {
+		control_without_coordinator(r);
+		return;
+	}
+	if (monotime_is_never(r->waiting_since))
+		r->waiting_since = r->local->now;
+	r->waiting = watch_coordinator;
+}
+
+void
+control_forward_answered(struct request *r, json_t *line)
+{
+	json_t *data = json_object_get(line, "data");
+	json_t *job = json_object_get(data, "job");
+	json_t *leaving = json_object_get(data, "leaving");
+	json_t *cancelled = json_object_get(data, "cancelled");
+	json_t *rotation = json_object_get(data, "rotation");
+	json_t *maintenance = json_object_get(data, "maintenance");
+	int exit_status = (int)json_integer_value(json_object_get(line,
+	    "exit"));
+	const char *text = json_string_value(json_object_get(line, "text"));
+	const char *hint = json_string_value(json_object_get(line, "hint"));
+
+	if (json_is_true(json_object_get(data, NOT_HERE))) {
+		control_await_coordinator(r);
+		return;
+	}
+	if (exit_status == EXIT_DONE &&
+	    !json_is_false(json_object_get(r->args, "wait"))) {
+		if (json_is_integer(job)) {
+			request_watch_job(r, (uint32_t)json_integer_value(job));
+			return;
+		}
+		if (json_is_integer(cancelled)) {
+			control_await_cancel(r,
+			    (uint32_t)json_integer_value(cancelled));
+			return;
+		}
+		if (json_is_object(rotation)) {
+			control_await_rotation(r, rotation);
+			return;
+		}
+		if (json_is_integer(maintenance)) {
+			control_await_maintenance(r,
+			    (uint32_t)json_integer_value(maintenance));
+			return;
+		}
+		if (json_is_integer(leaving)) {
+			control_await_removal(r,
+			    (uint32_t)json_integer_value(leaving));
+			return;
+		}
+	}
+	request_result(r, exit_status, text != NULL ? text : "", hint,
+	    json_incref(data));
+}
+
+void
+control_dispatch(struct request *r, json_t *line)
+{
+	const char *cmd = json_string_value(json_object_get(line, "cmd"));
+	json_t *args = json_object_get(line, "args");
+	char text[ERRMSG_MAX];
+	size_t i;
+
+	r->args = json_is_object(args) ? json_incref(args) : json_object();
+	if (json_integer_value(json_object_get(line, "v")) !=
+	    CONTROL_VERSION) {
+		request_result(r, EXIT_USAGE_ERROR, "this agent speaks "
+		    "version 1 of the control protocol", NULL, NULL);
+		return;
+	}
+	i = find_command(cmd != NULL ? cmd : "");
+	if (i == sizeof(commands) / sizeof(commands[0])) {
+		snprintf(text, sizeof(text), "this agent does not know the "
+		    "command \"%.40s\"", cmd != NULL ? cmd : "");
+		request_result(r, EXIT_USAGE_ERROR, text, NULL, NULL);
+		return;
+	}
+	/* Whoever is no member yet may ask to be one, and nothing else. */
+	if (strcmp(cmd, "join") != 0 && r->remote_node[0] != '\0' &&
+	    guests_find(&r->membership->guests, r->remote_node) != NULL) {
+		request_result(r, EXIT_NOT_PERMITTED, "a token is good for "
+		    "joining alone", NULL, NULL);
+		return;
+	}
+	snprintf(r->cmd, sizeof(r->cmd), "%s", cmd);
+	log_debug("control", "%s%s%s", cmd, r->remote_node[0] != '\0' ?
+	    ", asked by way of " : "", r->remote_node);
+	if (commands[i].coordinator && !control_rotates_here(r))
+		run_at_coordinator(r);
+	else
+		commands[i].run(r);
+}

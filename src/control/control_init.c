@@ -1,0 +1,133 @@
+/*
+ * control_init.c - the command `init`: founds the cluster, and answers when its
+ * primary accepts writes.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "bootstrap_backup.h"
+#include "control.h"
+#include "control_internal.h"
+#include "execute.h"
+#include "log.h"
+#include "provision.h"
+
+#define INIT_DEADLINE_MS 60000
+
+json_t *
+control_authorized_keys(const struct local *local)
+{
+	char key[CONF_PATH_MAX + 64], line[2048], errmsg[ERRMSG_MAX];
+
+	conf_state_path(&local->conf, key, sizeof(key), "secrets/ssh_key.pub");
+	if (provision_authorized_keys_line(key, local->conf.cluster, line,
+	    sizeof(line), errmsg) != 0) {
+		log_warning("init", "%s", errmsg);
+		return json_null();
+	}
+	return json_string(line);
+}
+
+static void
+watch_init(struct request *r)
+{
+	struct report report;
+	char text[ERRMSG_MAX];
+
+	execute_fill_report(r->server->execute, &report);
+	if (execute_order(r->server->execute)->kind == ORDER_PRIMARY &&
+	    report.order_result == ORDER_DONE) {
+		r->waiting = NULL;
+		snprintf(text, sizeof(text), "the cluster is founded and its "
+		    "primary accepts writes");
+		if (!monotime_is_never(r->membership->bootstrap.adopt_stopped))
+			snprintf(text + strlen(text), sizeof(text) -
+			    strlen(text), "; service was interrupted for "
+			    "%.1f s", (double)monotime_diff_ms(r->local->now,
+			    r->membership->bootstrap.adopt_stopped) / 1000);
+		if (request_text_arg(r, "from_backup")[0] != '\0')
+			snprintf(text + strlen(text), sizeof(text) -
+			    strlen(text), "; its system identifier is that of "
+			    "the database which was backed up: if that one "
+			    "lives on, let the two never archive to the same "
+			    "place, nor a standby of one follow the other");
+		request_result(r, EXIT_DONE, text, NULL, json_pack("{s:o}",
+		    "authorized_keys", control_authorized_keys(r->local)));
+		return;
+	}
+	request_progress(r, report.message);
+	if (monotime_diff_ms(r->local->now, r->waiting_since) >
+	    INIT_DEADLINE_MS) {
+		r->waiting = NULL;
+		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
+		    ? report.message : "PostgreSQL did not become primary in "
+		    "time", "Look at its log file and run failoverctl "
+		    "status.", NULL);
+	}
+}
+
+static void
+founded(void *arg, int exit_status, const char *text, const char *hint)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (exit_status != 0 || request_flag_arg(r, "dry_run")) {
+		request_result(r, exit_status, text, hint, NULL);
+		return;
+	}
+	r->waiting = watch_init;
+	r->waiting_since = r->local->now;
+}
+
+static int
+read_settings(struct request *r, struct settings *settings, char *errmsg)
+{
+	const char *name;
+	json_t *value;
+
+	settings_init(settings);
+	json_object_foreach(json_object_get(r->args, "settings"), name,
+	    value) {
+		if (!json_is_string(value)) {
+			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" must be "
+			    "text", name);
+			return -1;
+		}
+		if (settings_set_text(settings, name,
+		    json_string_value(value), errmsg) != 0)
+			return -1;
+	}
+	return settings_check(settings, errmsg);
+}
+
+void
+control_init(struct request *r)
+{
+	const char *until = request_text_arg(r, "from_backup");
+	struct settings settings;
+	char errmsg[ERRMSG_MAX];
+
+	if (local_self(r->local) != 0) {
+		snprintf(errmsg, sizeof(errmsg), "this node is a member of "
+		    "cluster \"%s\" already", r->local->conf.cluster);
+		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		return;
+	}
+	if (read_settings(r, &settings, errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		return;
+	}
+	if (until[0] != '\0' && found_backup_check(until, &settings,
+	    errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg, "Add --set "
+		    "clone_command=... and --set restore_command=...; see "
+		    "failover(7), THE ARCHIVE.", NULL);
+		return;
+	}
+	r->pending++;
+	found_cluster(&r->membership->bootstrap, &settings, request_flag_arg(r,
+	    "adopt"), until, request_flag_arg(r, "external_ca"),
+	    request_flag_arg(r, "dry_run"), founded, r);
+}

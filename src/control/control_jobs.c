@@ -1,0 +1,148 @@
+/*
+ * control_jobs.c - jobs: begun, watched to their end, and listed.
+ *
+ * The node that was asked watches a job in its own copy of the state, so that a
+ * change of coordinator loses no answer.
+ */
+#include <string.h>
+
+#include "control.h"
+#include "control_internal.h"
+
+static void
+watch_job(struct request *r)
+{
+	const struct job *job = state_job(&r->local->state, r->job_id);
+	char text[JOB_TEXT_MAX + 1], *hint;
+	json_t *data;
+
+	if (job == NULL) {
+		if (monotime_diff_ms(r->local->now, r->waiting_since) > 5000)
+			request_result(r, EXIT_BEGUN_FAILED, "the job is not "
+			    "known here any more", "Run failoverctl jobs.",
+			    NULL);
+		return;
+	}
+	/* A second line is the hint. */
+	memcpy(text, job->text, sizeof(text));
+	hint = strchr(text, '\n');
+	if (hint != NULL)
+		*hint++ = '\0';
+	if (job->status == JOB_RUNNING) {
+		request_progress(r, text);
+		return;
+	}
+	r->waiting = NULL;
+	data = json_pack("{s:i}", "job", (int)job->id);
+	request_result(r, job->status == JOB_DONE ? EXIT_DONE :
+	    job->kind == JOB_CLONE && job->member_id == 0 ? EXIT_REFUSED :
+	    EXIT_BEGUN_FAILED, text, hint, data);
+}
+
+void
+request_watch_job(struct request *r, uint32_t job_id)
+{
+	r->job_id = job_id;
+	r->waiting = watch_job;
+	r->waiting_since = r->local->now;
+}
+
+/* Others may have begun since: a clone is known by its name. */
+static const struct job *
+job_of(const struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const char *name = request_text_arg(r, "name");
+	uint32_t i;
+
+	for (i = state->job_count; i > 0; i--) {
+		const struct job *job = &state->jobs[i - 1];
+
+		if (job->kind == JOB_CLONE ? strcmp(job->name, name) == 0 :
+		    name[0] == '\0')
+			return job;
+	}
+	return NULL;
+}
+
+/* The job's entry was applied, or had no effect. */
+static void
+job_started(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+	const struct job *job;
+	json_t *data;
+
+	if (request_release(r))
+		return;
+	if (!effect) {
+		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		return;
+	}
+	job = job_of(r);
+	if (job == NULL) {
+		request_result(r, EXIT_BEGUN_FAILED, "outcome unknown", NULL,
+		    NULL);
+		return;
+	}
+	if (r->remote_node[0] == '\0' && !json_is_false(json_object_get(
+	    r->args, "wait"))) {
+		request_watch_job(r, job->id);
+		return;
+	}
+	data = json_pack("{s:i}", "job", (int)job->id);
+	request_result(r, EXIT_DONE, job->text, NULL, data);
+}
+
+void
+request_start_job(struct request *r, const struct command *command)
+{
+	r->pending++;
+	raftio_propose(r->local->raftio, command, job_started, r);
+}
+
+static const char *
+job_kind_name(const struct job *job)
+{
+	if (job->kind == JOB_CLONE)
+		return job->witness ? "witness" : "clone";
+	if (job->kind == JOB_RESTART)
+		return "restart";
+	return job->kind == JOB_SWITCHOVER ? "switchover" : "failover";
+}
+
+static const char *
+job_step_name(unsigned step)
+{
+	static const char *const names[] = {
+		"", "ssh", "join", "copy", "stream", "undo", "at",
+		"prepare", "pause", "stop", "seal", "promote", "next",
+		"leave", "down", "back", "hand-over", "end"
+	};
+
+	return step < sizeof(names) / sizeof(names[0]) ? names[step] : "";
+}
+
+void
+control_jobs(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	json_t *jobs = json_array();
+	uint32_t i;
+
+	for (i = 0; i < state->job_count; i++) {
+		const struct job *job = &state->jobs[i];
+
+		json_array_append_new(jobs, json_pack(
+		    "{s:i,s:s,s:s,s:s,s:s,s:o,s:I}", "id", (int)job->id, "kind",
+		    job_kind_name(job), "node", job->kind == JOB_CLONE ?
+		    job->name : state_name(job->member_id, state), "step",
+		    job_step_name(job->step), "state", job->step ==
+		    JOB_STEP_AT ? "waiting" : job->status ==
+		    JOB_RUNNING ? "running" : job->status == JOB_DONE ?
+		    "done" : "failed", "text", control_text(job->text),
+		    "at_us", (json_int_t)job->at_us));
+	}
+	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}", "jobs",
+	    jobs));
+}

@@ -1,0 +1,69 @@
+/*
+ * request.c - what many commands do with a request: read its arguments, begin
+ * an entry for it, put lines of text into its answer.
+ */
+#include <string.h>
+
+#include "control.h"
+#include "control_internal.h"
+
+const char *
+request_text_arg(const struct request *r, const char *key)
+{
+	const char *text = json_string_value(json_object_get(r->args, key));
+
+	return text != NULL ? text : "";
+}
+
+bool
+request_flag_arg(const struct request *r, const char *key)
+{
+	return json_is_true(json_object_get(r->args, key));
+}
+
+void
+request_new_command(struct command *command, uint8_t type)
+{
+	memset(command, 0, sizeof(*command));
+	command->type = type;
+	command->time_us = clock_wall_us();
+}
+
+void
+request_not_member(struct request *r)
+{
+	request_result(r, EXIT_CANNOT_TELL, "this node is not a member of a "
+	    "cluster yet", "Run failoverctl init on the first node, or "
+	    "failoverctl clone-standby on a member.", NULL);
+}
+
+json_t *
+control_lines(const char *text)
+{
+	json_t *array = json_array();
+	const char *end;
+
+	while (*text != '\0') {
+		end = strchr(text, '\n');
+		if (end == NULL)
+			end = text + strlen(text);
+		json_array_append_new(array, json_stringn(text,
+		    (size_t)(end - text)));
+		text = *end == '\n' ? end + 1 : end;
+	}
+	return array;
+}
+
+json_t *
+control_trace(const struct trace *trace)
+{
+	json_t *array = json_array();
+	const char *line = trace->text, *end;
+
+	while (*line != '\0' && (end = strchr(line, '\n')) != NULL) {
+		json_array_append_new(array, json_stringn(line,
+		    (size_t)(end - line)));
+		line = end + 1;
+	}
+	return json_pack("{s:o}", "trace", array);
+}

@@ -1,0 +1,40 @@
+/*
+ * status_internal.h - one status while it is made, shared by status*.c.
+ */
+#ifndef FAILOVERD_STATUS_INTERNAL_H
+#define FAILOVERD_STATUS_INTERNAL_H
+
+#include "status.h"
+
+struct status {
+	const struct control_parts *parts;
+	const struct local *local;
+	const struct state *state;
+	const struct reign *reign;
+	const struct view *view;
+	bool stale;			/* no coordinator: view is of this node */
+	bool degraded;			/* by one of the warnings */
+	json_t *warnings;
+};
+
+/* ---- status.c ---- */
+/* Adds a warning; command, what to run about it, may be NULL. */
+__attribute__((format(printf, 4, 5)))
+void	status_warn(struct status *s, bool degrades, const char *command,
+	    const char *format, ...);
+/* Without a coordinator: is there a link to that agent? */
+bool	status_has_link(const struct local *local, const struct member *member);
+
+/* ---- status_node.c ---- */
+/* Adds the member's warnings, too; the caller owns it. */
+json_t	*status_node_json(struct status *s, const struct member *member);
+
+/* ---- status_warn_node.c ---- */
+/* hearing is NULL when it was never heard; node is its JSON. */
+void	status_warn_of_node(struct status *s, const struct member *member,
+	    const struct hearing *hearing, json_t *node);
+
+/* ---- status_warn_cluster.c ---- */
+void	status_warn_of_cluster(struct status *s);
+
+#endif
