@@ -36,6 +36,14 @@ take_answer(struct cli *cli, const char *node, const struct answer *answer,
 		    json_object_get(error, "error")));
 }
 
+static bool
+is_witness(const json_t *node)
+{
+	const char *role = json_string_value(json_object_get(node, "role"));
+
+	return role != NULL && strcmp(role, "witness") == 0;
+}
+
 /* The nodes that run PostgreSQL, or that one; -1 with the answer set. */
 static int
 find_nodes(struct cli *cli, const char *node, json_t *names,
@@ -53,9 +61,7 @@ find_nodes(struct cli *cli, const char *node, json_t *names,
 		return -1;
 	json_array_foreach(json_object_get(answer_data(answer), "nodes"), i,
 	    row)
-		if (json_is_string(json_object_get(row, "slot")) ||
-		    json_equal(json_object_get(row, "name"), json_object_get(
-		    answer_data(answer), "primary")))
+		if (!is_witness(row))
 			json_array_append(names, json_object_get(row, "name"));
 	answer_clear(answer);
 	return 0;

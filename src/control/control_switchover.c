@@ -11,24 +11,16 @@
 #include "control_internal.h"
 #include "explain.h"
 #include "liveness.h"
+#include "primary_health.h"
 #include "reach.h"
 
 #define AHEAD_MAX_S	(30 * 24 * 3600)
 
-/* Is the primary heard, running and leased? */
 static bool
-primary_is_well(struct coordinator *coordinator)
+finds_primary_well(const struct request *r)
 {
-	const struct local *local = coordinator->local;
-	const struct reign *reign = state_reign(&local->state);
-	const struct hearing *h = reign != NULL ? view_of(&coordinator->view,
-	    reign->primary_id) : NULL;
-
-	return h != NULL && state_phase(&local->state) == REIGN_OPEN &&
-	    liveness_of(&local->state, &coordinator->view, reign->primary_id,
-	    local->now) <= LIVENESS_LATE &&
-	    h->report.pg_state == PG_RUNNING &&
-	    h->report.lease_epoch == reign->epoch;
+	return primary_is_well(&r->local->state, &r->coordinator->view,
+	    r->local->now);
 }
 
 /* 0 and target, or the request has been refused. */
@@ -38,6 +30,7 @@ resolve_target(struct request *r, uint32_t *target)
 	const struct state *state = &r->local->state;
 	const struct reign *reign = state_reign(state);
 	const char *node = request_text_arg(r, "node");
+	const char *hint = "Run failoverctl status to see the nodes.";
 	const struct member *member;
 	char text[ERRMSG_MAX];
 
@@ -50,7 +43,6 @@ resolve_target(struct request *r, uint32_t *target)
 	if (node[0] == '\0')
 		return 0;
 	member = state_member_named(state, node);
-	text[0] = '\0';
 	if (member == NULL)
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member of "
 		    "cluster \"%s\"", node, state->cluster);
@@ -64,21 +56,21 @@ resolve_target(struct request *r, uint32_t *target)
 	else if (member->phase != MEMBER_READY)
 		snprintf(text, sizeof(text), "%s is still being cloned",
 		    node);
-	else if (member->maintenance_us != 0)
+	else if (member->maintenance_us != 0) {
 		snprintf(text, sizeof(text), "%s is in maintenance; end that "
 		    "with \"failoverctl maintenance %s off\"", node, node);
-	else if (member->no_failover)
+		hint = NULL;
+	} else if (member->no_failover) {
 		snprintf(text, sizeof(text), "%s is tagged no_failover; end "
 		    "that with \"failoverctl set %s no_failover=off\"", node,
 		    node);
-	if (member == NULL || text[0] != '\0') {
-		request_result(r, EXIT_REFUSED, text, strchr(text, '"') != NULL
-		    && member != NULL ? NULL :
-		    "Run failoverctl status to see the nodes.", NULL);
-		return -1;
+		hint = NULL;
+	} else {
+		*target = member->id;
+		return 0;
 	}
-	*target = member->id;
-	return 0;
+	request_result(r, EXIT_REFUSED, text, hint, NULL);
+	return -1;
 }
 
 /* What the last one like it has cost, as its own record says. */
@@ -335,13 +327,36 @@ control_switchover(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (!primary_is_well(r->coordinator)) {
+	if (!finds_primary_well(r)) {
 		request_result(r, EXIT_REFUSED, "the primary is not well: a "
 		    "switchover needs it to stop cleanly",
 		    "Run failoverctl failover instead.", NULL);
 		return;
 	}
 	do_switchover(r, target);
+}
+
+/* Whoever has just seen its host die is told why that is not believed yet. */
+static void
+refuse_while_well(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const struct view *view = &r->coordinator->view;
+	uint32_t primary = state_reign(state)->primary_id;
+	char text[ERRMSG_MAX];
+
+	if (liveness_of(state, view, primary, r->local->now) ==
+	    LIVENESS_FRESH) {
+		request_result(r, EXIT_REFUSED, "the primary is well: it "
+		    "answers and holds its lease", "Run failoverctl "
+		    "switchover instead.", NULL);
+		return;
+	}
+	snprintf(text, sizeof(text), "the primary is well as far as is known: "
+	    "its agent has been silent for %lld ms, and counts as lost after "
+	    "%lld ms", (long long)monotime_diff_ms(r->local->now,
+	    view_of(view, primary)->at), (long long)state->settings.detect_ms);
+	request_result(r, EXIT_REFUSED, text, "Try again in a moment.", NULL);
 }
 
 void
@@ -351,10 +366,8 @@ control_failover(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (primary_is_well(r->coordinator)) {
-		request_result(r, EXIT_REFUSED, "the primary is well: it "
-		    "answers and holds its lease", "Run failoverctl "
-		    "switchover instead.", NULL);
+	if (finds_primary_well(r)) {
+		refuse_while_well(r);
 		return;
 	}
 	do_failover(r, target);
@@ -367,7 +380,7 @@ control_promote(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (primary_is_well(r->coordinator) ||
+	if (finds_primary_well(r) ||
 	    json_object_get(r->args, "at") != NULL)
 		do_switchover(r, target);
 	else

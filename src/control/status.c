@@ -15,7 +15,7 @@
 #include "coordinator.h"
 #include "copies.h"
 #include "json_text.h"
-#include "liveness.h"
+#include "primary_health.h"
 #include "status_internal.h"
 
 void
@@ -96,22 +96,6 @@ maintenance_json(const struct state *state)
 	return until;
 }
 
-static bool
-primary_is_well(const struct status *s)
-{
-	const struct hearing *primary = view_of(s->view,
-	    s->reign->primary_id);
-
-	return state_phase(s->state) == REIGN_OPEN && primary != NULL &&
-	    liveness_of(s->state, s->view, s->reign->primary_id,
-	    s->local->now) <= LIVENESS_LATE &&
-	    primary->report.pg_state == PG_RUNNING &&
-	    primary->report.pg_role == PG_ROLE_PRIMARY &&
-	    /* The restart gate lets no client in. */
-	    !primary->report.gated &&
-	    primary->report.lease_epoch == s->reign->epoch;
-}
-
 static void
 put_health(struct status *s, json_t *data, int *exit_status)
 {
@@ -121,7 +105,7 @@ put_health(struct status *s, json_t *data, int *exit_status)
 	if (s->stale) {
 		health = "unknown";
 		*exit_status = EXIT_CANNOT_TELL;
-	} else if (!primary_is_well(s)) {
+	} else if (!primary_is_well(s->state, s->view, s->local->now)) {
 		health = "no-primary";
 		*exit_status = EXIT_NO_PRIMARY;
 	} else if (s->degraded) {
@@ -177,8 +161,8 @@ status_json(const struct control_parts *parts, int *exit_status)
 	    json_integer((json_int_t)s.reign->epoch));
 	json_object_set_new(data, "coordinator", coordinator != NULL ?
 	    json_string(coordinator) : json_null());
-	json_object_set_new(data, "primary", state_phase(state) ==
-	    REIGN_SEALING ? json_null() :
+	json_object_set_new(data, "primary", state_phase(state) !=
+	    REIGN_OPEN ? json_null() :
 	    json_string(state_name(s.reign->primary_id, state)));
 	json_object_set_new(data, "durability",
 	    json_string(durability_name(state->settings.durability)));

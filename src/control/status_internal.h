@@ -5,6 +5,7 @@
 #define FAILOVERD_STATUS_INTERNAL_H
 
 #include "status.h"
+#include "view.h"
 
 struct status {
 	const struct control_parts *parts;

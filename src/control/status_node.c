@@ -74,7 +74,7 @@ role_word(const struct status *s, const struct member *member)
 	if (!member->has_data)
 		return "witness";
 	return member->id == s->reign->primary_id &&
-	    state_phase(s->state) != REIGN_SEALING ? "primary" : "standby";
+	    state_phase(s->state) == REIGN_OPEN ? "primary" : "standby";
 }
 
 static json_t *

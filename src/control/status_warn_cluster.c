@@ -9,6 +9,7 @@
 #include "copies.h"
 #include "liveness.h"
 #include "membership.h"
+#include "primary_health.h"
 #include "tags.h"
 
 /* Voters are added one at a time, a lease apart. */
@@ -97,30 +98,37 @@ warn_of_missing(struct status *s)
 	    linked, voters, quorum_majority(voters), missing);
 }
 
-/* The headline says that there is no primary: why, if it is known. */
+/*
+ * The headline says that there is no primary: why.  A seal, a silent agent and
+ * the restart gate have warnings of their own.
+ */
 static void
 warn_of_primary(struct status *s)
 {
-	const struct hearing *primary = view_of(s->view,
-	    s->reign->primary_id);
+	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
 	const char *name = state_name(s->reign->primary_id, s->state);
-	const struct report *r = primary != NULL ? &primary->report : NULL;
+	unsigned long long epoch = s->reign->epoch;
+	enum primary_health health = primary_health(s->state, s->view,
+	    s->local->now);
 
-	if (state_phase(s->state) == REIGN_PROMOTING)
-		status_warn(s, true, "failoverctl explain",
-		    "%s is being promoted " "to primary of epoch %llu", name,
-		    (unsigned long long)s->reign->epoch);
-	else if (r == NULL || state_phase(s->state) != REIGN_OPEN)
-		return;
-	else if (r->pg_state != PG_RUNNING || r->pg_role != PG_ROLE_PRIMARY)
-		status_warn(s, true, "failoverctl explain",
-		    "PostgreSQL on %s does "
-		    "not take writes (%s)", name, r->pg_state == PG_RUNNING ?
-		    "read-only" : pg_state_name(r->pg_state));
-	else if (r->lease_epoch != s->reign->epoch)
-		status_warn(s, true, "failoverctl explain",
-		    "%s does not hold the " "lease of epoch %llu", name,
-		    (unsigned long long)s->reign->epoch);
+	if (health == PRIMARY_UNHEARD && liveness_of(s->state, s->view,
+	    s->reign->primary_id, s->local->now) == LIVENESS_LATE)
+		status_warn(s, true, "failoverctl explain", "a majority of the "
+		    "voters does not hear %s any more", name);
+	/* What it said last may tell why it is silent. */
+	if (health == PRIMARY_UNHEARD && primary != NULL)
+		health = primary_health_reported(&primary->report, epoch);
+	if (health == PRIMARY_PROMOTING)
+		status_warn(s, true, "failoverctl explain", "%s is being "
+		    "promoted to primary of epoch %llu", name, epoch);
+	else if (health == PRIMARY_NOT_WRITING && primary != NULL)
+		status_warn(s, true, "failoverctl explain", "PostgreSQL on %s "
+		    "does not take writes (%s)", name,
+		    primary->report.pg_state == PG_RUNNING ? "read-only" :
+		    pg_state_name(primary->report.pg_state));
+	else if (health == PRIMARY_NO_LEASE)
+		status_warn(s, true, "failoverctl explain", "%s does not hold "
+		    "the lease of epoch %llu", name, epoch);
 }
 
 /* One voter is a majority of its own, as long as it is there. */

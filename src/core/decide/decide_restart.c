@@ -11,6 +11,7 @@
 
 #include "decide_internal.h"
 #include "mutant.h"
+#include "primary_health.h"
 #include "tags.h"
 
 /* PostgreSQL has paused its replay, and would end if it were to go on. */
@@ -240,9 +241,8 @@ is_back(const struct facts *f, const struct member *member)
 		return false;
 	report = &hearing->report;
 	if (member->id == f->reign->primary_id)
-		return report->pg_state == PG_RUNNING && !report->gated &&
-		    report->pg_role == PG_ROLE_PRIMARY &&
-		    report->lease_epoch == f->reign->epoch;
+		return primary_health_reported(report, f->reign->epoch) ==
+		    PRIMARY_WELL;
 	/* First it replays what it has, as late as its tag says. */
 	if (member->apply_delay_ms != 0)
 		return report->pg_state == PG_RUNNING &&
