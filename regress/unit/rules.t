@@ -44,7 +44,7 @@ is($status, 0, 'failoverd -D rules ends with 0 and needs no configuration');
 my (%table, @ragged);
 my %fields = (candidate => 3, decision => 4, order => 2, step => 6,
     machine => 8, setting => 7, exit => 3, hook => 4, tag => 3, key => 2,
-    frame => 3, entry => 3, request => 2, duty => 7);
+    frame => 3, entry => 3, request => 2, duty => 7, news => 3);
 for (split /\n/, $output) {
 	next if /^#/;
 	my ($name, @row) = split /\t/, $_, -1;
@@ -133,6 +133,9 @@ is_deeply(tags_of('WHAT THE COORDINATOR DECIDES'),
 	$phases =~ tr/,/ /;
 	"$number ($phases) $what" } @{ $table{decision} } ],
     'every row of the decision, in order');
+
+is_deeply($manual->{'Events from reports'}, $table{news},
+    'everything in a report that becomes an event');
 
 is_deeply([ sort grep { /^Order: / } keys %$manual ],
     [ sort map { "Order: $_->[0]" } @{ $table{order} } ],

@@ -18,6 +18,7 @@
 #include "duty.h"
 #include "hooks.h"
 #include "log.h"
+#include "news.h"
 #include "run.h"
 #include "step.h"
 #include "wire.h"
@@ -64,6 +65,16 @@ print_decisions(FILE *out)
 		}
 		fprintf(out, "\t%s\n", row.what);
 	}
+}
+
+static void
+print_news(FILE *out)
+{
+	uint32_t i;
+
+	fprintf(out, "# news\trow\tfact\n");
+	for (i = 0; news_row(i) != NULL; i++)
+		fprintf(out, "news\t%" PRIu32 "\t%s\n", i + 1, news_row(i));
 }
 
 static void
@@ -243,6 +254,7 @@ rules_print(const char *topic, FILE *out, char *errmsg)
 	}
 	print_candidates(out);
 	print_decisions(out);
+	print_news(out);
 	print_orders(out);
 	print_steps(out);
 	print_duties(out);

@@ -1,0 +1,174 @@
+/*
+ * news_test.c - which reports become events, and with which words.
+ */
+#include "news.h"
+
+#include "tap.h"
+
+#define NOW_US	1700000000000000
+
+#define KILLED	"n2: a PostgreSQL without a guard, started outside failoverd " \
+	"or left over, was killed"
+#define TAKEN	"n2: what was set by ALTER SYSTEM, where failoverd's own " \
+	"settings stand, was taken back"
+
+static struct state state;
+static struct view view;
+static struct report report;
+static struct news news;
+
+/* A coordinator that has heard nothing yet. */
+static void
+begin(void)
+{
+	memset(&state, 0, sizeof(state));
+	memset(&view, 0, sizeof(view));
+	memset(&report, 0, sizeof(report));
+	state.member_count = 1;
+	state.members[0].id = report.member_id = 2;
+	snprintf(state.members[0].name, sizeof(state.members[0].name), "n2");
+	report.agent_start_ns = 1;
+}
+
+static void
+hear(void)
+{
+	news_of_report(&state, &view, &report, NOW_US, &news);
+	state_hear(&view, &report, (monotime_t){ 1 });
+}
+
+/* want: the only event, or "" for none. */
+static void
+expect(const char *want, const char *name)
+{
+	hear();
+	is_text(news.count == 0 ? "" : news.count == 1 ? news.texts[0] :
+	    "several", want, name);
+}
+
+static void
+told(const char *text, int64_t ago_us)
+{
+	snprintf(state.events[7].text, sizeof(state.events[7].text), "%s",
+	    text);
+	state.events[7].time_us = NOW_US - ago_us;
+}
+
+static void
+test_strays(void)
+{
+	begin();
+	expect("", "a first report with nothing in it");
+	report.strays = 1;
+	expect(KILLED, "a server was killed");
+	expect("", "... is told once");
+	report.strays = 2;
+	expect(KILLED, "another one");
+	report.strays = 0;
+	expect("", "a new agent counts from 0");
+
+	begin();
+	report.strays = 1;
+	told(KILLED, NEWS_TOLD_US - 1);
+	expect("", "a new coordinator does not repeat it");
+	begin();
+	report.strays = 1;
+	told(KILLED, NEWS_TOLD_US);
+	expect(KILLED, "... unless that was long ago");
+}
+
+static void
+test_taken_back(void)
+{
+	begin();
+	report.taken_back = 1;
+	expect(TAKEN, "taken back before the first report");
+	expect("", "... is told once");
+	report.agent_start_ns++;
+	expect(TAKEN, "the same count of another agent is news");
+	report.taken_back++;
+	expect(TAKEN, "and so is a higher one");
+
+	begin();
+	report.taken_back = 1;
+	told(TAKEN, 1000 * (int64_t)NEWS_TOLD_US);
+	expect("", "a new coordinator never repeats it");
+}
+
+static void
+test_divergence_and_hba(void)
+{
+	begin();
+	report.divergences = 1;
+	report.divergent_bytes = 4096;
+	report.divergent_commits = 3;
+	report.space[SPACE_WAL].level = SPACE_STUCK;
+	snprintf(report.hba_error, sizeof(report.hba_error), "line 3");
+	expect("", "without a report before, nothing has changed");
+	report.divergences++;
+	expect("n2: 3 transactions, 4096 bytes of WAL were never on the new "
+	    "primary and are rewound", "a rewind");
+	report.divergences++;
+	report.divergent_commits = UINT64_MAX;
+	expect("n2: 4096 bytes of WAL were never on the new primary and are "
+	    "rewound", "one whose commits were not counted");
+	report.divergences = 0;
+	expect("", "a new agent counts from 0");
+	snprintf(report.hba_error, sizeof(report.hba_error), "line 4");
+	expect("n2: line 4", "another error in pg_hba.conf");
+	report.hba_error[0] = '\0';
+	expect("n2: pg_hba.conf is right again, and in force", "none");
+	memset(report.hba_error, 'x', TEXT_MAX_LEN);
+	hear();
+	is_int(strlen(news.texts[0]), strlen("n2: ") + 200, "a long one is cut");
+}
+
+static void
+test_disks(void)
+{
+	struct space *data = &report.space[SPACE_DATA];
+	struct space *wal = &report.space[SPACE_WAL];
+
+	begin();
+	hear();
+	wal->level = SPACE_STUCK;
+	expect("n2: the disk of its WAL does not answer", "a disk gets worse");
+	wal->level = SPACE_LOW;
+	expect("", "better, but not well");
+	wal->level = SPACE_ENOUGH;
+	hear();
+	ok(news.count == 1 && strstr(news.texts[0], "WAL is well again") !=
+	    NULL, "well again");
+	data->total_bytes = wal->total_bytes = 1000;
+	data->level = wal->level = SPACE_STUCK;
+	expect("n2: the disk of its data directory does not answer",
+	    "one disk for both is told once");
+}
+
+static void
+test_all_at_once(void)
+{
+	uint32_t i;
+
+	begin();
+	hear();
+	report.strays = report.taken_back = report.divergences = 1;
+	snprintf(report.hba_error, sizeof(report.hba_error), "line 3");
+	for (i = 0; i < SPACE_COUNT; i++)
+		report.space[i].level = SPACE_STUCK;
+	hear();
+	ok(news.count > 0 && news_row(news.count - 1) != NULL &&
+	    news_row(news.count) == NULL, "every row may hold at once");
+	is_text(news.texts[0], KILLED, "in the order of the table");
+}
+
+int
+main(void)
+{
+	test_strays();
+	test_taken_back();
+	test_divergence_and_hba();
+	test_disks();
+	test_all_at_once();
+	return done_testing();
+}

@@ -1,0 +1,175 @@
+/*
+ * news.c - the table of events that come from reports.
+ *
+ * News is a difference to the member's last report.  A new coordinator has
+ * none to compare with: it must not tell again what the events say already.
+ */
+#include "news.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define WHAT_MAX	200	/* of an event, behind the name of the node */
+
+#define STRAY_KILLED	"a PostgreSQL without a guard, started outside " \
+	"failoverd or left over, was killed"
+#define TAKEN_BACK	"what was set by ALTER SYSTEM, where failoverd's own " \
+	"settings stand, was taken back"
+
+struct heard {
+	const struct state *state;
+	const struct report *report;
+	const struct report *before;	/* NULL = this is its first */
+	int64_t wall_us;
+};
+
+static void
+name_node(const struct heard *h, const char *what, char *text, size_t size)
+{
+	snprintf(text, size, "%s: %.*s", state_name(h->report->member_id,
+	    h->state), WHAT_MAX, what);
+}
+
+static bool
+is_told(const struct heard *h, const char *what, int64_t since_us)
+{
+	char text[TEXT_MAX_LEN + 1];
+	uint32_t i;
+
+	name_node(h, what, text, sizeof(text));
+	for (i = 0; i < EVENTS_MAX; i++)
+		if (strcmp(h->state->events[i].text, text) == 0 &&
+		    h->state->events[i].time_us > since_us)
+			return true;
+	return false;
+}
+
+/* ---- facts: true, and what is to be said in WHAT_MAX + 1 bytes ---- */
+
+static bool
+say(char *what, const char *words)
+{
+	snprintf(what, WHAT_MAX + 1, "%.*s", WHAT_MAX, words);
+	return true;
+}
+
+static bool
+stray_killed(const struct heard *h, char *what)
+{
+	if (h->report->strays == 0 || (h->before == NULL ?
+	    is_told(h, STRAY_KILLED, h->wall_us - NEWS_TOLD_US) :
+	    h->before->strays == h->report->strays))
+		return false;
+	return say(what, STRAY_KILLED);
+}
+
+/* Found before a start, it may have been taken back before anybody heard of
+ * this agent. */
+static bool
+taken_back(const struct heard *h, char *what)
+{
+	if (h->report->taken_back == 0 || (h->before == NULL ?
+	    is_told(h, TAKEN_BACK, INT64_MIN) :
+	    h->before->taken_back == h->report->taken_back &&
+	    h->before->agent_start_ns == h->report->agent_start_ns))
+		return false;
+	return say(what, TAKEN_BACK);
+}
+
+static bool
+diverged(const struct heard *h, char *what)
+{
+	const struct report *report = h->report;
+	char commits[48] = "";
+
+	if (h->before == NULL || report->divergences == 0 ||
+	    h->before->divergences == report->divergences)
+		return false;
+	if (report->divergent_commits != UINT64_MAX)
+		snprintf(commits, sizeof(commits), "%llu transactions, ",
+		    (unsigned long long)report->divergent_commits);
+	snprintf(what, WHAT_MAX + 1, "%s%llu bytes of WAL were never on the "
+	    "new primary and are rewound", commits,
+	    (unsigned long long)report->divergent_bytes);
+	return true;
+}
+
+static bool
+hba_changed(const struct heard *h, char *what)
+{
+	const char *error = h->report->hba_error;
+
+	if (h->before == NULL || strcmp(error, h->before->hba_error) == 0)
+		return false;
+	return say(what, error[0] != '\0' ? error :
+	    "pg_hba.conf is right again, and in force");
+}
+
+/* Every time that it gets worse, and when it is over; once for a disk. */
+static bool
+disk_changed(const struct heard *h, enum space_kind kind, char *what)
+{
+	const struct space *space = &h->report->space[kind];
+	uint8_t was;
+
+	if (h->before == NULL)
+		return false;
+	was = h->before->space[kind].level;
+	if (space->level == was ||
+	    (space->level < was && space->level != SPACE_ENOUGH) ||
+	    space_is_repeated(h->report->space, kind))
+		return false;
+	space_sentence(kind, space, what, WHAT_MAX + 1);
+	return true;
+}
+
+#define X(symbol, name, words)						\
+	static bool							\
+	disk_##symbol(const struct heard *h, char *what)		\
+	{								\
+		return disk_changed(h, symbol, what);			\
+	}
+SPACE_LIST(X)
+#undef X
+
+/* ---- the table ---- */
+
+static const struct {
+	bool (*holds)(const struct heard *h, char *what);
+	const char *fact;
+} rows[] = {
+	{ stray_killed, "it has killed a PostgreSQL that had no guard" },
+	{ taken_back, "it has taken back a setting of ALTER SYSTEM" },
+	{ diverged, "it rewinds WAL that the new primary never had" },
+	{ hba_changed, "its pg_hba.conf has a new error, or none any more" },
+#define X(symbol, name, words) { disk_##symbol,				\
+	    "the disk of its " words " is worse, or well again" },
+	SPACE_LIST(X)
+#undef X
+};
+#define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
+_Static_assert(ROW_COUNT <= NEWS_MAX, "every row may hold at once");
+
+void
+news_of_report(const struct state *state, const struct view *view,
+    const struct report *report, int64_t wall_us, struct news *news)
+{
+	const struct hearing *hearing = view_of(view, report->member_id);
+	const struct heard heard = { .state = state, .report = report,
+	    .before = hearing != NULL ? &hearing->report : NULL,
+	    .wall_us = wall_us };
+	char what[WHAT_MAX + 1];
+	uint32_t i;
+
+	news->count = 0;
+	for (i = 0; i < ROW_COUNT; i++)
+		if (rows[i].holds(&heard, what))
+			name_node(&heard, what, news->texts[news->count++],
+			    sizeof(news->texts[0]));
+}
+
+const char *
+news_row(uint32_t number)
+{
+	return number < ROW_COUNT ? rows[number].fact : NULL;
+}
