@@ -70,7 +70,7 @@ one_of_two(uint32_t point)
 	lost = lose_primary();
 	node_boot_host(lost);
 	until(is_being_rewound, 20000, "a rewind");
-	run_ms(100 * point);
+	run_ms(100 * (int64_t)point);
 	node_crash_host(primary());
 	run_ms(4000);
 	if (epoch_now() == 2)
@@ -104,7 +104,7 @@ static void
 two_of_three(uint32_t point)
 {
 	until(waits_or_is_rewound, 20000, "both are back, to be rewound");
-	run_ms(100 * point);
+	run_ms(100 * (int64_t)point);
 	node_crash_host(primary());
 	until(is_led_anew, 40000, "one of the two can prove that it has all");
 	end_well();
@@ -171,7 +171,7 @@ one_by_one(uint32_t point)
 	node_crash_host(other);
 	diverge(other);
 	until(is_being_rewound, 20000, "it is, to the third one");
-	run_ms(50 * point);
+	run_ms(50 * (int64_t)point);
 	node_boot_host(other);
 	run_ms(100);
 	node_crash_host(primary());

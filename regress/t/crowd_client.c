@@ -154,7 +154,7 @@ main(int argc, char **argv)
 		return 64;
 	}
 	client_count = (unsigned)atoi(argv[1]);
-	pause_us = atoi(argv[2]) * 1000;
+	pause_us = (int64_t)atoi(argv[2]) * 1000;
 	for (i = 3; i < argc; i += 2) {
 		struct sockaddr_in *server = &servers[server_count++];
 

@@ -33,17 +33,16 @@ static int
 be_a_child(char **argv)
 {
 	char title[128], file[CONF_PATH_MAX];
-	ssize_t n;
 
 	snprintf(title, sizeof(title), "%s", getenv("TITLE"));
 	snprintf(file, sizeof(file), "%s", getenv("FILE"));
 	if (file[0] != '\0' && open(file, O_RDONLY | O_CREAT, 0600) == -1)
 		return 1;
 	show_title(argv, title);
-	n = write(1, "!", 1);
-	while (n == 1)
+	if (write(1, "!", 1) != 1)
+		return 1;
+	for (;;)
 		pause();
-	return 1;
 }
 
 static pid_t

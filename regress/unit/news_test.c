@@ -120,7 +120,8 @@ test_divergence_and_hba(void)
 	expect("n2: pg_hba.conf is right again, and in force", "none");
 	memset(report.hba_error, 'x', TEXT_MAX_LEN);
 	hear();
-	is_int(strlen(news.texts[0]), strlen("n2: ") + 200, "a long one is cut");
+	is_int(
+	    strlen(news.texts[0]), strlen("n2: ") + 200, "a long one is cut");
 }
 
 static void

@@ -22,7 +22,7 @@
 
 #define POOLERS_MAX	16
 #define DATABASES_MAX	32
-#define CONSOLES_MAX	(POOLERS_MAX * DATABASES_MAX)
+#define CONSOLES_MAX	((size_t)POOLERS_MAX * DATABASES_MAX)
 
 struct database {
 	char name[64];

@@ -45,7 +45,7 @@ paste_options(const char *text, const char *options, char *out, size_t size)
 		memcpy(out + len, from, part);
 		len += part;
 		if (is_command(at + program + 1)) {
-			memcpy(out + len, options, strlen(options));
+			memcpy(out + len, options, strlen(options) + 1);
 			len += strlen(options);
 		}
 		from = at + program;

@@ -242,9 +242,9 @@ put_names(const json_t *object, char *names, char *lsns, size_t size)
 			l += (size_t)sprintf(lsns + l, "%s%s", l > 1 ? "," :
 			    "", text);
 	}
-	strcat(names, "}");
+	snprintf(names + n, size - n, "}");
 	if (lsns != NULL)
-		strcat(lsns, "}");
+		snprintf(lsns + l, size - l, "}");
 }
 
 void
@@ -272,7 +272,7 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
 			sprintf(ours + strlen(ours), "%s%s", ours[1] != '\0' ?
 			    "," : "", facts->others[i].name);
 		}
-	strcat(ours, "}");
+	snprintf(ours + strlen(ours), sizeof(ours) - strlen(ours), "}");
 	f->changed = strcmp(f->record, facts->slot_record) != 0;
 	put_names(json_object_get(orders, "slots"), names, lsns,
 	    sizeof(names));

@@ -194,21 +194,23 @@ conf_read_address(const char *text, const char *default_port, bool listens,
 	if (strlen(text) > ADDRESS_MAX_LEN)
 		return fail(errmsg, "must not be longer than %d bytes",
 		    ADDRESS_MAX_LEN);
-	typed_bare(strcpy(typed, text));
+	memcpy(typed, text, strlen(text) + 1);
+	typed_bare(typed);
 	if (is_port_alone(typed, default_port, form, sizeof(form))) {
 		if (!listens)
 			return fail(errmsg, "address \"%s\" has no host; "
 			    "write \"HOST:%s\", with the name or address by "
 			    "which others reach this one", typed,
 			    strrchr(form, ':') + 1);
-		strcpy(out, form);
+		snprintf(out, ADDRESS_MAX_LEN + 1, "%.*s", ADDRESS_MAX_LEN,
+		    form);
 		return 0;
 	}
 	if (conf_split_address(typed, default_port, host, sizeof(host), port,
 	    sizeof(port), why) == 0 && !is_broken_ipv4(host) &&
 	    (strchr(host, ':') == NULL || is_ipv6(host)) &&
 	    host[0] != '.' && strstr(host, "..") == NULL) {
-		strcpy(out, typed);
+		memcpy(out, typed, strlen(typed) + 1);
 		return 0;
 	}
 	if (host[0] != '\0' && is_broken_ipv4(host))

@@ -20,7 +20,8 @@
 #define JOURNAL		"journal"
 #define UNFINISHED	"journal.new"
 #define LAST_LINE	"end\n"
-#define BLOCK		(1024 * 1024)
+#define PATH_SIZE	((size_t)2 * CONF_PATH_MAX)
+#define BLOCK		((size_t)1024 * 1024)
 
 static int
 give_up(const char *what, const char *path, char *errmsg)
@@ -32,14 +33,14 @@ give_up(const char *what, const char *path, char *errmsg)
 static void
 path_of(const char *data_dir, const char *name, char *path)
 {
-	snprintf(path, 2 * CONF_PATH_MAX, "%s/" STAGE_NAME "%s%s", data_dir,
+	snprintf(path, PATH_SIZE, "%s/" STAGE_NAME "%s%s", data_dir,
 	    name[0] != '\0' ? "/" : "", name);
 }
 
 void
 stage_path(const char *data_dir, const char *relative, char *path)
 {
-	snprintf(path, 2 * CONF_PATH_MAX, "%s/" STAGE_NAME "/" STAGE_TREE
+	snprintf(path, PATH_SIZE, "%s/" STAGE_NAME "/" STAGE_TREE
 	    "%s%s", data_dir, relative[0] != '\0' ? "/" : "", relative);
 }
 

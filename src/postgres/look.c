@@ -132,7 +132,7 @@ look_at_room(const char *path, unsigned long least_mb, struct look *look)
 
 	if (statvfs(path, &fs) != 0)
 		return;
-	mb = (uint64_t)fs.f_bavail * fs.f_frsize / (1024 * 1024);
+	mb = (uint64_t)fs.f_bavail * fs.f_frsize / 1024 / 1024;
 	if (mb < least_mb)
 		look_fail(look, "Make room there.", "the disk of \"%.300s\" "
 		    "has %llu MB left", path, (unsigned long long)mb);

@@ -280,7 +280,7 @@ kill_copiers(const struct postgres *pg, char *errmsg)
 int
 postgres_end_copiers(const struct postgres *pg, char *errmsg)
 {
-	const struct timespec pause = { 0, 10 * 1000 * 1000 };
+	const struct timespec pause = { 0, 10L * 1000 * 1000 };
 	int count, looks;
 
 	for (looks = 0; looks < 500; looks++) {

@@ -324,7 +324,7 @@ postgres_slot_keep_mb(const struct postgres *pg)
 	if (postgres_path(path, pg->data_dir, "pg_wal", errmsg) != 0 ||
 	    statvfs(path, &fs) == -1)
 		return 0;
-	mb = (uint64_t)fs.f_blocks * fs.f_frsize / 2 / (1024 * 1024);
+	mb = (uint64_t)fs.f_blocks * fs.f_frsize / 2 / 1024 / 1024;
 	/* It is an int of PostgreSQL's, in megabytes. */
 	if (mb > INT_MAX)
 		mb = INT_MAX;

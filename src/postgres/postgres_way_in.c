@@ -81,7 +81,7 @@ built_in_directories(const struct postgres *pg, char *value, size_t size)
 	static const char name[] = "\nunix_socket_directories\t";
 	char program[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	const char *const argv[] = { program, "--describe-config", NULL };
-	const size_t output_size = 1024 * 1024;
+	const size_t output_size = (size_t)1024 * 1024;
 	char *output = malloc(output_size);
 	const char *at;
 	int i;

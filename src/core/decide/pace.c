@@ -10,7 +10,7 @@
 
 #include "mutant.h"
 
-#define MINUTE_MS	60000
+#define MINUTE_MS	INT64_C(60000)
 
 void
 pace_note(struct pace *pace, int64_t gap_ms, monotime_t now)

@@ -218,7 +218,7 @@ reach_is_given(const struct state *state, const struct view *view,
 }
 
 /* Every agent has had its turn by then, in clusters of the usual size. */
-#define SETTLED_MS	(5 * REACH_LOOK_MS)
+#define SETTLED_MS	(5 * (int64_t)REACH_LOOK_MS)
 
 bool
 reach_is_settled(const struct state *state, const struct view *view,
