@@ -1,0 +1,111 @@
+#!/usr/bin/perl
+#
+# lint.t - clang-tidy and shellcheck find nothing in what is new.
+#
+#   make lint [FILES='src/lib/file.c ...']
+#
+# Without FILES it takes the C files, headers and shell scripts that were added
+# after the first release; regress/new-files says which those are.  The checks
+# are in .clang-tidy.  Each tool is first shown a known fault, so that it cannot
+# pass by looking at nothing.  One file at a time: tests that keep time run
+# beside it.
+
+use strict;
+use warnings;
+use Cwd qw(abs_path);
+use File::Basename qw(basename dirname);
+use File::Temp qw(tempdir);
+use Test::More;
+
+my $released = '1f9e58d';
+my $source = abs_path($ENV{FAILOVERD_SRC} // dirname($0) . '/..');
+my $build = abs_path($ENV{FAILOVERD_BUILD} // "$source/build");
+
+delete @ENV{qw(MAKEFLAGS MFLAGS MAKELEVEL SHELLCHECK_OPTS)};
+setpriority 0, 0, 10;
+
+# run DIRECTORY, COMMAND...: whether it succeeded, and both its streams.
+sub run
+{
+	my ($directory, @command) = @_;
+	my $pid = open(my $pipe, '-|') // die "could not fork: $!\n";
+
+	if ($pid == 0) {
+		open STDERR, '>&', \*STDOUT or die "could not dup: $!\n";
+		chdir $directory or die "could not enter \"$directory\": $!\n";
+		exec { $command[0] } @command
+		    or die "could not run \"$command[0]\": $!\n";
+	}
+	my $output = join '', <$pipe>;
+	return (close($pipe), $output);
+}
+
+sub output_of
+{
+	my ($good, $output) = run($build, @_);
+
+	$good or die $output;
+	return $output;
+}
+
+sub is_script
+{
+	my ($path) = @_;
+
+	open my $file, '<', "$source/$path"
+	    or die "could not open \"$path\": $!\n";
+	return $path =~ /\.(?:ba)?sh$/ ||
+	    (<$file> // '') =~ m{^#!.*[/ ](?:ba|da)?sh\b};
+}
+
+my @files = @ARGV ? @ARGV :
+    split /\n/, output_of("$source/regress/new-files", $source, $released);
+my @flags = split ' ', output_of(qw(make -s lint-flags));
+# A header is looked at with the files that include it.
+my $headers = join '|', 'NONE',
+    map { basename($_) =~ s/\./[.]/gr } grep { /\.h$/ } @files;
+
+sub tidy
+{
+	my ($path) = @_;
+
+	return run($build, 'clang-tidy', '--quiet',
+	    "--config-file=$source/.clang-tidy",
+	    "--header-filter=/($headers)\$", $path, '--', @flags);
+}
+
+sub shellcheck
+{
+	my ($path) = @_;
+
+	return run($source, qw(shellcheck --norc --external-sources), $path);
+}
+
+# finds TOOL, NAME, TEXT, FINDING...: it refuses a file with that text.
+sub finds
+{
+	my ($tool, $name, $text, @findings) = @_;
+	my $path = tempdir(CLEANUP => 1) . "/$name";
+
+	open my $file, '>', $path or die "could not create \"$path\": $!\n";
+	print $file $text;
+	close $file or die "could not write \"$path\": $!\n";
+	my ($good, $output) = $tool->($path);
+	ok(!$good && $output =~ /\Q$_\E/, "a known fault is found: $_")
+	    or diag($output) for @findings;
+}
+
+finds(\&tidy, 'fault.c', "#define TWICE(x) x * 2\n" .
+    "int f(void) { int *p = 0; return TWICE(*p); }\n",
+    'bugprone-macro-parentheses', 'clang-analyzer-core.NullDereference');
+finds(\&shellcheck, 'fault', "#!/bin/sh\nls \$1\n", 'SC2086');
+
+for my $path (@files) {
+	my $tool = $path =~ /\.c$/ ? \&tidy : is_script($path) ? \&shellcheck :
+	    next;
+	my ($good, $output) = $tool->("$source/$path");
+
+	ok($good, $path) or diag($output =~ s/^\d+ \w+ generated\.\n//mgr);
+}
+
+done_testing();
