@@ -5,13 +5,46 @@
 #ifndef FAILOVERD_FILE_H
 #define FAILOVERD_FILE_H
 
+#include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 #include "limits.h"
 
 /* At most size - 1 bytes of a file, as a string.  -1 with errmsg. */
 int	file_read_text(const char *path, char *text, size_t size, char *errmsg);
-/* Replaces a file, mode 0600, whole or not at all.  -1 with errmsg. */
+
+enum file_sync {
+	FILE_SYNC_ALL,		/* the file, then its name */
+	FILE_SYNC_DATA,		/* the same without mode, owner and times */
+	FILE_SYNC_NONE		/* for readers now; a crash may leave anything */
+};
+
+struct file_writing {
+	const void *head;	/* may be NULL, and stands before ... */
+	size_t head_len;
+	const void *bytes;	/* ... these */
+	size_t len;
+	mode_t mode;		/* whatever the umask is */
+	bool inherit;		/* a file that is there hands on its mode and,
+				 * as far as we may set it, its owner */
+	bool exclusive;		/* what is there stays, and it is an error */
+	bool unique;		/* others may write path at the same time: the
+				 * temporary name is one that nobody else has */
+	const char *temporary;	/* else this one, on the same file system;
+				 * NULL: path and ".tmp" */
+	enum file_sync sync;
+};
+
+/*
+ * Writes a file under a temporary name and then names it path, so that path is
+ * the whole of it or what it was.  Follows no link at either name.  -1 with
+ * errmsg and errno, and no temporary file is left; if only the fsync of the
+ * directory failed, the file has its name, but may lose it in a crash.
+ */
+int	file_write(const char *path, const struct file_writing *how,
+	    char *errmsg);
+/* The same with mode 0600 and FILE_SYNC_ALL. */
 int	file_write_text(const char *path, const char *text, char *errmsg);
 
 /* All of it; -1 with errno. */

@@ -22,6 +22,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -40,7 +41,7 @@
 #define HEAD_MAX	(FIXED_LEN + 16 + 8 + 4 + 8 + 8 + 2 * (2 + NAME_MAX_LEN) + 4)
 
 #define WITNESS		"incarnation"
-#define TMP_SUFFIX	".tmp"
+#define TMP_SUFFIX	".tmp"	/* of file_write() */
 #define FILE_NAME_MAX	48	/* "state.", 20 digits, ".tmp" */
 
 /* ---- CRC-32C ---- */
@@ -123,58 +124,18 @@ set_crc(uint8_t *head, size_t head_len, const void *body, size_t body_len)
 	buf_put_u32(&at, crc);
 }
 
-/*
- * Puts two pieces into `name` by way of a temporary name: afterwards there is
- * the whole of it, on the disk, or what was there before.
- */
+/* Afterwards `name` is both pieces, on the disk, or what it was before. */
 static int
-put_file(int dir, const char *state_dir, const char *name, const void *head,
+put_file(const char *state_dir, const char *name, const void *head,
     size_t head_len, const void *body, size_t body_len, char *errmsg)
 {
-	char tmp[FILE_NAME_MAX];
-	int fd, saved;
+	const struct file_writing how = { .head = head, .head_len = head_len,
+	    .bytes = body, .len = body_len, .mode = 0600,
+	    .sync = FILE_SYNC_DATA };
+	char path[PATH_MAX + FILE_NAME_MAX];
 
-	snprintf(tmp, sizeof(tmp), "%s" TMP_SUFFIX, name);
-	if (unlinkat(dir, tmp, 0) != 0 && errno != ENOENT)
-		return fail(errmsg, "could not remove file \"%s/%s\": %s",
-		    state_dir, tmp, strerror(errno));
-	fd = openat(dir, tmp, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW |
-	    O_CLOEXEC, 0600);
-	if (fd < 0)
-		return fail(errmsg, "could not create file \"%s/%s\": %s",
-		    state_dir, tmp, strerror(errno));
-	if (fchmod(fd, 0600) != 0 || file_write_all(fd, head, head_len) != 0 ||
-	    file_write_all(fd, body, body_len) != 0) {
-		fail(errmsg, "could not write file \"%s/%s\": %s",
-		    state_dir, tmp, strerror(errno));
-		goto failed;
-	}
-	if (fdatasync(fd) != 0) {
-		fail(errmsg, "could not fsync file \"%s/%s\": %s",
-		    state_dir, tmp, strerror(errno));
-		goto failed;
-	}
-	saved = fd;
-	fd = -1;
-	if (close(saved) != 0) {
-		fail(errmsg, "could not close file \"%s/%s\": %s",
-		    state_dir, tmp, strerror(errno));
-		goto failed;
-	}
-	if (renameat(dir, tmp, dir, name) != 0) {
-		fail(errmsg, "could not rename file \"%s/%s\" to \"%s\": %s",
-		    state_dir, tmp, name, strerror(errno));
-		goto failed;
-	}
-	if (fsync(dir) != 0)
-		return fail(errmsg, "could not fsync directory \"%s\": %s",
-		    state_dir, strerror(errno));
-	return 0;
-failed:
-	if (fd >= 0)
-		close(fd);
-	unlinkat(dir, tmp, 0);
-	return -1;
+	snprintf(path, sizeof(path), "%s/%s", state_dir, name);
+	return file_write(path, &how, errmsg);
 }
 
 /* Without it a lost state.N would look like a node that never was anybody. */
@@ -197,7 +158,7 @@ put_witness(int dir, const char *state_dir,
 	    "tells that\nsomething was forgotten: the node does not vote and "
 	    "comes back as a new\nmember.  Do not remove this file.\n",
 	    identity->node, identity->cluster);
-	return put_file(dir, state_dir, WITNESS, text, (size_t)len, "", 0,
+	return put_file(state_dir, WITNESS, text, (size_t)len, "", 0,
 	    errmsg);
 }
 
@@ -247,7 +208,7 @@ store_save(const char *state_dir, const struct store_identity *identity,
 	if (dir < 0)
 		return -1;
 	file_name(name, store_generation);
-	rc = put_file(dir, state_dir, name, head, buf.len, body, body_len,
+	rc = put_file(state_dir, name, head, buf.len, body, body_len,
 	    errmsg);
 	/*
 	 * After the file: in the other order a crash between the two would

@@ -929,46 +929,27 @@ conf_take_live(struct conf *conf, const struct conf *after)
 int
 conf_write(const struct conf *conf, const char *path, char *errmsg)
 {
-	char temporary[CONF_PATH_MAX + 16];
-	FILE *file = NULL;
-	int fd;
+	/* No secret is in it, and control_group has to find run_dir. */
+	struct file_writing how = { .mode = 0644, .unique = true };
+	char *text = NULL;
+	FILE *memory;
+	bool failed;
+	int result;
 
 	if (strlen(path) >= CONF_PATH_MAX)
 		return fail(errmsg, "path \"%.200s...\" is too long", path);
-	snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
-	fd = mkostemp(temporary, O_CLOEXEC);
-	if (fd < 0)
-		return fail(errmsg, "could not create file \"%s\": %s",
-		    temporary, strerror(errno));
-	/* No secret is in it, and control_group has to find run_dir. */
-	if (fchmod(fd, 0644) != 0 || (file = fdopen(fd, "w")) == NULL) {
-		fail(errmsg, "could not set up file \"%s\": %s", temporary,
-		    strerror(errno));
-		close(fd);
-		goto failed;
-	}
-	fputs("# failoverd.conf(5); all keys: failoverd -T\n", file);
-	print_keys(file, conf, false);
-	if (fflush(file) != 0 || ferror(file) || fsync(fd) != 0) {
-		fail(errmsg, "could not write file \"%s\": %s", temporary,
-		    strerror(errno));
-		fclose(file);
-		goto failed;
-	}
-	if (fclose(file) != 0) {
-		fail(errmsg, "could not close file \"%s\": %s", temporary,
-		    strerror(errno));
-		goto failed;
-	}
-	if (rename(temporary, path) != 0) {
-		fail(errmsg, "could not rename file \"%s\" to \"%s\": %s",
-		    temporary, path, strerror(errno));
-		goto failed;
-	}
-	return file_sync_parent(path, errmsg);
-failed:
-	unlink(temporary);
-	return -1;
+	memory = open_memstream(&text, &how.len);
+	if (memory == NULL)
+		return fail(errmsg, "out of memory");
+	fputs("# failoverd.conf(5); all keys: failoverd -T\n", memory);
+	print_keys(memory, conf, false);
+	failed = ferror(memory) != 0;
+	failed = fclose(memory) != 0 || failed || text == NULL;
+	how.bytes = text;
+	result = failed ? fail(errmsg, "out of memory") :
+	    file_write(path, &how, errmsg);
+	free(text);
+	return result;
 }
 
 const char *

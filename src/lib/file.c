@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -180,23 +181,116 @@ file_read_text(const char *path, char *text, size_t size, char *errmsg)
 	return got < 0 ? -1 : 0;
 }
 
+static int
+could_not(const char *verb, const char *path, char *errmsg)
+{
+	return fail(errmsg, "could not %s file \"%.600s\": %s", verb, path,
+	    strerror(errno));
+}
+
+/* Its name goes into temporary[PATH_MAX].  Nobody else may read it yet. */
+static int
+create_temporary(const char *path, const struct file_writing *how,
+    char *temporary, char *errmsg)
+{
+	const int flags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC;
+	bool named = how->temporary != NULL && !how->unique;
+	int fd;
+
+	if (snprintf(temporary, PATH_MAX, "%s%s", named ? how->temporary : path,
+	    named ? "" : how->unique ? ".XXXXXX" : ".tmp") >= PATH_MAX) {
+		errno = ENAMETOOLONG;
+		return could_not("create", path, errmsg);
+	}
+	fd = how->unique ? mkostemp(temporary, O_CLOEXEC) :
+	    open(temporary, flags, 0600);
+	/* Left over from a crash: it may be a link, or open to others. */
+	if (fd < 0 && errno == EEXIST && !how->unique) {
+		if (unlink(temporary) != 0 && errno != ENOENT)
+			return could_not("remove", temporary, errmsg);
+		fd = open(temporary, flags, 0600);
+	}
+	return fd < 0 ? could_not("create", temporary, errmsg) : fd;
+}
+
+static int
+set_access(int fd, const char *path, const struct file_writing *how)
+{
+	struct stat st;
+
+	if (!how->inherit || stat(path, &st) != 0)
+		return fchmod(fd, how->mode);
+	if (fchmod(fd, st.st_mode & 07777) != 0)
+		return -1;
+	if (st.st_uid == geteuid() && st.st_gid == getegid())
+		return 0;
+	return fchown(fd, st.st_uid, st.st_gid) == 0 || errno == EPERM ? 0 : -1;
+}
+
+/* Closes fd. */
+static int
+fill_temporary(int fd, const char *temporary, const char *path,
+    const struct file_writing *how, char *errmsg)
+{
+	int error;
+
+	if (set_access(fd, path, how) != 0 ||
+	    file_write_all(fd, how->head, how->head_len) != 0 ||
+	    file_write_all(fd, how->bytes, how->len) != 0)
+		could_not("write", temporary, errmsg);
+	else if ((how->sync == FILE_SYNC_ALL && fsync(fd) != 0) ||
+	    (how->sync == FILE_SYNC_DATA && fdatasync(fd) != 0))
+		could_not("fsync", temporary, errmsg);
+	else
+		return close(fd) == 0 ? 0 :
+		    could_not("close", temporary, errmsg);
+	error = errno;
+	close(fd);
+	errno = error;
+	return -1;
+}
+
+static int
+name_temporary(const char *temporary, const char *path, bool exclusive,
+    char *errmsg)
+{
+	if (exclusive)
+		return link(temporary, path) == 0 ? 0 :
+		    could_not("create", path, errmsg);
+	if (renameat(AT_FDCWD, temporary, AT_FDCWD, path) != 0)
+		return fail(errmsg, "could not rename file \"%.400s\" to "
+		    "\"%.400s\": %s", temporary, path, strerror(errno));
+	return 0;
+}
+
+int
+file_write(const char *path, const struct file_writing *how, char *errmsg)
+{
+	char temporary[PATH_MAX];
+	int fd, result, error;
+
+	fd = create_temporary(path, how, temporary, errmsg);
+	if (fd < 0)
+		return -1;
+	result = fill_temporary(fd, temporary, path, how, errmsg);
+	if (result == 0)
+		result = name_temporary(temporary, path, how->exclusive,
+		    errmsg);
+	if (result != 0 || how->exclusive) {
+		error = errno;
+		unlink(temporary);
+		errno = error;
+	}
+	if (result != 0 || how->sync == FILE_SYNC_NONE)
+		return result;
+	return file_sync_parent(path, errmsg);
+}
+
 int
 file_write_text(const char *path, const char *text, char *errmsg)
 {
-	char temporary[PATH_MAX];
-	int fd, result = -1;
+	const struct file_writing how = { .bytes = text, .len = strlen(text),
+	    .mode = 0600 };
 
-	snprintf(temporary, sizeof(temporary), "%s.tmp", path);
-	fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (fd < 0 || file_write_all(fd, text, strlen(text)) != 0 ||
-	    fsync(fd) != 0 || rename(temporary, path) != 0) {
-		fail(errmsg, "could not write file \"%s\": %s", path,
-		    strerror(errno));
-		unlink(temporary);
-	} else {
-		result = file_sync_parent(path, errmsg);
-	}
-	if (fd >= 0)
-		close(fd);
-	return result;
+	return file_write(path, &how, errmsg);
 }

@@ -112,32 +112,17 @@ tls_read_bio(const char *path, bool secret, char *errmsg)
 	return bio;
 }
 
-/* link(2), not rename(2): what exists already must stay. */
 int
 tls_write_new(const char *path, BIO *content, char *errmsg)
 {
-	char temporary[CONF_PATH_MAX + 16], *data;
+	char *data;
 	long len = BIO_get_mem_data(content, &data);
-	int fd, rc = -1;
+	const struct file_writing how = { .bytes = data, .len = (size_t)len,
+	    .mode = 0600, .exclusive = true, .unique = true };
 
 	if (strlen(path) > CONF_PATH_MAX)
 		return fail(errmsg, "path \"%.200s...\" is too long", path);
-	snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
-	fd = mkostemp(temporary, O_CLOEXEC);	/* mode 0600 */
-	if (fd < 0)
-		return fail(errmsg, "could not create file \"%s\": %s",
-		    temporary, strerror(errno));
-	if (file_write_all(fd, data, (size_t)len) != 0 || fsync(fd) != 0)
-		fail(errmsg, "could not write file \"%s\": %s", temporary,
-		    strerror(errno));
-	else if (link(temporary, path) != 0)
-		fail(errmsg, "could not create file \"%s\": %s", path,
-		    strerror(errno));
-	else
-		rc = 0;
-	close(fd);
-	unlink(temporary);
-	return rc == 0 ? file_sync_parent(path, errmsg) : -1;
+	return file_write(path, &how, errmsg);
 }
 
 int

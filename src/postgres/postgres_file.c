@@ -89,64 +89,34 @@ fail:
 
 static int
 write_file(const char *path, const char *text, mode_t mode,
-    const char *temporary, bool durable, char *errmsg)
+    const char *temporary, enum file_sync sync, char *errmsg)
 {
-	char name[CONF_PATH_MAX + 16];
-	struct stat st;
-	bool exists;
-	int fd, error;
+	const struct file_writing how = { .bytes = text, .len = strlen(text),
+	    .mode = mode, .inherit = true, .temporary = temporary,
+	    .sync = sync };
 
-	if (temporary == NULL) {
-		snprintf(name, sizeof(name), "%s.tmp", path);
-		temporary = name;
-	}
-	exists = stat(path, &st) == 0;
-	/* Left over from a crash, perhaps with a mode that is too open. */
-	(void)unlink(temporary);
-	fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd == -1)
-		return fail(errmsg, "could not create file "
-		    "\"%.300s\": %s", temporary, strerror(errno));
-	if (fchmod(fd, exists ? st.st_mode & 07777 : mode) == -1 ||
-	    (exists && (st.st_uid != geteuid() || st.st_gid != getegid()) &&
-	    fchown(fd, st.st_uid, st.st_gid) == -1 && errno != EPERM) ||
-	    file_write_all(fd, text, strlen(text)) == -1 ||
-	    (durable && fsync(fd) == -1)) {
-		error = errno;
-		close(fd);
-		unlink(temporary);
-		return fail(errmsg, "could not write file "
-		    "\"%.300s\": %s", temporary, strerror(error));
-	}
-	close(fd);
-	if (rename(temporary, path) == -1) {
-		error = errno;
-		unlink(temporary);
-		return fail(errmsg, "could not rename file to "
-		    "\"%.300s\": %s", path, strerror(error));
-	}
-	return durable ? file_sync_parent(path, errmsg) : 0;
+	return file_write(path, &how, errmsg);
 }
 
 int
 postgres_file_write(const char *path, const char *text, mode_t mode,
     const char *temporary, char *errmsg)
 {
-	return write_file(path, text, mode, temporary, true, errmsg);
+	return write_file(path, text, mode, temporary, FILE_SYNC_ALL, errmsg);
 }
 
 int
 postgres_file_show(const char *path, const char *text, mode_t mode,
     char *errmsg)
 {
-	return write_file(path, text, mode, NULL, false, errmsg);
+	return write_file(path, text, mode, NULL, FILE_SYNC_NONE, errmsg);
 }
 
 int
 postgres_file_share(const char *path, const char *text, mode_t mode,
     const char *temporary, char *errmsg)
 {
-	return write_file(path, text, mode, temporary, false, errmsg);
+	return write_file(path, text, mode, temporary, FILE_SYNC_NONE, errmsg);
 }
 
 int

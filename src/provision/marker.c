@@ -18,6 +18,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "file.h"
+
 #define LOCK_MS		45000	/* longer than the start of an agent */
 #define LOCK_LOOK_MS	50
 #define DEPTH_MAX	32	/* directories made for one path */
@@ -38,63 +40,26 @@ static const char *const agent_dirs[] = { "secrets", "tls", "markers" };
 
 #define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
 
-static int
-sync_directory(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = fd < 0 ? -1 : fsync(fd);
-
-	if (fd >= 0)
-		close(fd);
-	return rc;
-}
-
+/* -1 with errno. */
 static int
 sync_parent(const char *path)
 {
-	char dir[CONF_PATH_MAX + 32];
-	char *slash;
+	char errmsg[ERRMSG_MAX];
 
-	snprintf(dir, sizeof(dir), "%s", path);
-	slash = strrchr(dir, '/');
-	if (slash == NULL)
-		return -1;
-	slash[slash == dir ? 1 : 0] = '\0';
-	return sync_directory(dir);
+	return file_sync_parent(path, errmsg);
 }
 
 static int
 write_file(const char *path, const char *text, struct problem *problem)
 {
-	char temporary[CONF_PATH_MAX + 32];
-	size_t len = strlen(text), done = 0;
-	ssize_t n = 0;
-	int fd, rc = -1;
+	char temporary[CONF_PATH_MAX + 32], errmsg[ERRMSG_MAX];
+	const struct file_writing how = { .bytes = text, .len = strlen(text),
+	    .mode = 0600, .temporary = temporary };
 
 	snprintf(temporary, sizeof(temporary), "%s.new", path);
-	fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC |
-	    O_NOFOLLOW, 0600);
-	if (fd < 0)
-		return problem_set(problem, "could not create file \"%s\": %s",
-		    temporary, strerror(errno));
-	while (done < len && ((n = write(fd, text + done, len - done)) > 0 ||
-	    (n < 0 && errno == EINTR)))
-		done += n > 0 ? (size_t)n : 0;
-	if (done < len || fsync(fd) != 0)
-		problem_set(problem, "could not write file \"%s\": %s",
-		    temporary, strerror(errno));
-	else if (rename(temporary, path) != 0)
-		problem_set(problem, "could not rename file \"%s\" to "
-		    "\"%s\": %s", temporary, path, strerror(errno));
-	else if (sync_parent(path) != 0)
-		problem_set(problem, "could not fsync the directory of "
-		    "\"%s\": %s", path, strerror(errno));
-	else
-		rc = 0;
-	close(fd);
-	if (rc != 0)
-		unlink(temporary);
-	return rc;
+	if (file_write(path, &how, errmsg) != 0)
+		return problem_set(problem, "%s", errmsg);
+	return 0;
 }
 
 static int

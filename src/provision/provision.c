@@ -15,6 +15,7 @@
 #include "argv.h"
 #include "conf.h"
 #include "fail.h"
+#include "file.h"
 #include "join.h"
 #include "limits.h"
 #include "target.h"
@@ -59,7 +60,6 @@ make_request(const char *node, const char *state_dir)
 {
 	char dir[CONF_PATH_MAX], key[CONF_PATH_MAX], csr_file[CONF_PATH_MAX];
 	char csr[PEM_MAX], errmsg[ERRMSG_MAX];
-	FILE *file = NULL;
 	int rc = -1;
 
 	umask(077);
@@ -72,12 +72,8 @@ make_request(const char *node, const char *state_dir)
 	else
 		rc = access(key, F_OK) == 0 ? tls_repeat_request(node, key,
 		    csr, errmsg) : tls_make_request(node, key, csr, errmsg);
-	if (rc == 0 && ((file = fopen(csr_file, "we")) == NULL ||
-	    fputs(csr, file) < 0 || fflush(file) != 0))
-		rc = fail(errmsg, "could not write file \"%s\": %s", csr_file,
-		    strerror(errno));
-	if (file != NULL)
-		fclose(file);
+	if (rc == 0)
+		rc = file_write_text(csr_file, csr, errmsg);
 	if (rc != 0) {
 		fprintf(stderr, "failover-provision: %s\n", errmsg);
 		return 1;
