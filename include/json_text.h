@@ -1,5 +1,5 @@
 /*
- * json_text.h - text of any encoding as a JSON string.
+ * json_text.h - text of any encoding as JSON, and JSON as a line.
  */
 #ifndef FAILOVERD_JSON_TEXT_H
 #define FAILOVERD_JSON_TEXT_H
@@ -8,5 +8,11 @@
 
 /* What is no UTF-8 becomes question marks; the caller owns the result. */
 json_t	*control_text(const char *text);
+
+/*
+ * Compact, with a newline; the caller frees it.  Takes the reference.  NULL of
+ * NULL, and when out of memory.
+ */
+char	*json_line(json_t *value);
 
 #endif

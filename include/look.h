@@ -11,42 +11,24 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "findings.h"
 #include "postgres.h"
-
-#define LOOK_TEXT_MAX	6144
-
-struct look {
-	unsigned fails, warns;
-	char first[ERRMSG_MAX], hint[ERRMSG_MAX];	/* what fails first */
-	char text[LOOK_TEXT_MAX];	/* a line for each, "" = none */
-	size_t len;
-};
-
-/* In the way.  hint: a sentence with the command that helps, or NULL. */
-void	look_fail(struct look *look, const char *hint, const char *format, ...)
-	    __attribute__((format(printf, 3, 4)));
-/* Not in the way, and better known before than after. */
-void	look_warn(struct look *look, const char *hint, const char *format, ...)
-	    __attribute__((format(printf, 3, 4)));
-/* What will be otherwise, and is meant to. */
-void	look_note(struct look *look, const char *format, ...)
-	    __attribute__((format(printf, 2, 3)));
 
 /* ---- look.c: everything ---- */
 /* The PostgreSQL in pg->data_dir that is to be adopted. */
-void	look_at_adoption(const struct postgres *pg, struct look *look);
+void	look_at_adoption(const struct postgres *pg, struct findings *look);
 /* A new one is to be made there. */
-void	look_at_new(const struct postgres *pg, struct look *look);
+void	look_at_new(const struct postgres *pg, struct findings *look);
 
 /* ---- look_config.c: would it start again as it is configured now? ---- */
-void	look_at_config(const struct postgres *pg, struct look *look);
+void	look_at_config(const struct postgres *pg, struct findings *look);
 
 /* ---- look_server.c: what only the running server knows ---- */
-void	look_at_server(const struct postgres *pg, struct look *look);
+void	look_at_server(const struct postgres *pg, struct findings *look);
 
 /* ---- look_manager.c: does something else decide who is primary? ---- */
 void	look_at_managers(const struct postgres *pg, PGconn *conn,
-	    struct look *look);
+	    struct findings *look);
 
 /* ---- starters.c ---- */
 /*

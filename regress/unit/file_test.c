@@ -135,7 +135,8 @@ test_access(void)
 	    "mode and owner are handed on");
 	PUT("a", "z", .inherit = false);
 	ok((stat_of("a").st_mode & 07777) == 0600 &&
-	    stat_of("a").st_uid == geteuid(), "... only when that is asked for");
+		stat_of("a").st_uid == geteuid(),
+	    "... only when that is asked for");
 	PUT("b", "x", .mode = 0640, .inherit = true);
 	is_int(stat_of("b").st_mode & 07777, 0640, "a new one gets the mode");
 }

@@ -327,22 +327,27 @@ print_answer(const struct cli *cli, const struct answer *answer)
 	fprintf(out, "HINT: %s\n", line);
 }
 
+void
+cli_print_json(const json_t *value)
+{
+	char *text = json_dumps(value, JSON_COMPACT);
+
+	puts(text != NULL ? text : "{}");
+	free(text);
+}
+
 int
 cli_finish(struct cli *cli, struct answer *answer)
 {
 	int status = answer->exit, signal_number = answer->signal;
-	char *json;
 
 	if (status == ANSWER_INTERRUPTED) {
 		answer_clear(answer);
 		fflush(stdout);
 		interrupt_die(signal_number);
 	}
-	if (cli->json && (json = json_dumps(answer->object,
-	    JSON_COMPACT)) != NULL) {
-		printf("%s\n", json);
-		free(json);
-	}
+	if (cli->json && answer->object != NULL)
+		cli_print_json(answer->object);
 	if (!cli->json || status != EXIT_DONE) {
 		fflush(stdout);
 		print_answer(cli, answer);

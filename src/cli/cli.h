@@ -108,6 +108,9 @@ bool	cli_node(struct cli *cli, unsigned number, const char **node);
 int	cli_call(struct cli *cli, const char *cmd, json_t *args,
 	    const char *look, struct answer *answer);
 
+/* One line on stdout. */
+void	cli_print_json(const json_t *value);
+
 /*
  * Reports an answer: JSON on stdout with --format json; text on stdout when
  * it was done; "failoverctl: ..." and "HINT: ..." on stderr when not.

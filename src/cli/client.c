@@ -21,6 +21,7 @@
 
 #include "control.h"
 #include "interrupt.h"
+#include "json_text.h"
 #include "launch.h"
 #include "text.h"
 
@@ -276,23 +277,19 @@ static int
 send_request(struct conversation *conv)
 {
 	const struct client_request *request = conv->request;
-	json_t *object = json_pack("{s:i, s:s, s:O}", "v", CONTROL_VERSION,
-	    "cmd", request->cmd, "args", request->args);
-	char *text = object != NULL ? json_dumps(object, JSON_COMPACT) :
-	    NULL;
+	char *text = json_line(json_pack("{s:i, s:s, s:O}", "v",
+	    CONTROL_VERSION, "cmd", request->cmd, "args", request->args));
 	size_t len, done = 0;
 	ssize_t n;
 	int rc = -1;
 
-	json_decref(object);
-	if (text == NULL || strlen(text) >= CONTROL_LINE_MAX) {
+	if (text == NULL || strlen(text) > CONTROL_LINE_MAX) {
 		answer_set(conv->answer, EXIT_USAGE_ERROR, NULL,
 		    text == NULL ? "an argument is not UTF-8" :
 		    "the arguments are too long");
 		goto out;
 	}
 	len = strlen(text);
-	text[len++] = '\n';	/* in the place of the NUL */
 	while (done < len) {
 		n = send(conv->fd, text + done, len - done, MSG_NOSIGNAL);
 		if (n > 0) {

@@ -29,7 +29,6 @@ cmd_check(struct cli *cli)
 	struct answer answer;
 	json_t *args, *data;
 	const char *node;
-	char *json;
 	int status;
 
 	if (nagios && cli->json)
@@ -45,11 +44,9 @@ cmd_check(struct cli *cli)
 	if (!json_is_array(json_object_get(data, "nodes")))
 		return nagios ? say_unknown(&answer) :
 		    cli_finish(cli, &answer);
-	if (cli->json) {
-		json = json_dumps(answer.object, JSON_COMPACT);
-		printf("%s\n", json != NULL ? json : "{}");
-		free(json);
-	} else if (nagios)
+	if (cli->json)
+		cli_print_json(answer.object);
+	else if (nagios)
 		table_check_line(stdout, data);
 	else {
 		table_check(stdout, data, &style);

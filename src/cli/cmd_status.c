@@ -33,7 +33,6 @@ status_once(struct cli *cli)
 	struct answer answer;
 	int status = ask_status(cli, &answer);
 	json_t *data = answer_data(&answer);
-	char *json;
 
 	if (data == NULL) {
 		/* A monitor that reads .health must not find nothing. */
@@ -42,10 +41,7 @@ status_once(struct cli *cli)
 		return cli_finish(cli, &answer);
 	}
 	if (cli->json) {
-		json = json_dumps(data, JSON_COMPACT);
-		if (json != NULL)
-			printf("%s\n", json);
-		free(json);
+		cli_print_json(data);
 	} else {
 		table_status(stdout, data, answer_text(&answer), &style);
 		if (answer_hint(&answer) != NULL)

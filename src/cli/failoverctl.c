@@ -357,7 +357,6 @@ cmd_version(struct cli *cli)
 {
 	struct answer answer = { 0 };
 	json_t *data = NULL, *object;
-	char *json;
 
 	if (cli->timeout_ms == 0)
 		cli->timeout_ms = PING_MS;
@@ -368,9 +367,7 @@ cmd_version(struct cli *cli)
 		    EXIT_DONE, "text", "failoverctl " FAILOVERD_VERSION,
 		    "hint", "data", "version", FAILOVERD_VERSION, "agent",
 		    data);
-		json = json_dumps(object, JSON_COMPACT);
-		printf("%s\n", json != NULL ? json : "{}");
-		free(json);
+		cli_print_json(object);
 		json_decref(object);
 	} else {
 		printf("failoverctl %s\n", FAILOVERD_VERSION);

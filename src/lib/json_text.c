@@ -1,5 +1,5 @@
 /*
- * json_text.c - text of any encoding as a JSON string.
+ * json_text.c - text of any encoding as JSON, and JSON as a line.
  */
 #include "json_text.h"
 
@@ -25,4 +25,24 @@ control_text(const char *text)
 	string = json_string(plain != NULL ? plain : "");
 	free(plain);
 	return string;
+}
+
+char *
+json_line(json_t *value)
+{
+	char *text = json_dumps(value, JSON_COMPACT);
+	char *line;
+	size_t len;
+
+	json_decref(value);
+	if (text == NULL)
+		return NULL;
+	len = strlen(text);
+	line = realloc(text, len + 2);
+	if (line == NULL) {
+		free(text);
+		return NULL;
+	}
+	memcpy(line + len, "\n", 2);
+	return line;
 }

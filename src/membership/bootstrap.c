@@ -45,9 +45,9 @@ struct found {
 	struct postgres_control control;
 	uint8_t key_hash[KEY_HASH_LEN];
 	int result;
-	struct look look;
+	struct findings look;
 	char errmsg[ERRMSG_MAX], hint[ERRMSG_MAX];
-	char text[LOOK_TEXT_MAX + 4096];	/* dry run, or what is in the way */
+	char text[FINDINGS_TEXT_MAX + 4096];	/* dry run, or what is in the way */
 	found_done_fn *done;
 	void *arg;
 };
@@ -222,15 +222,16 @@ look_at_data(struct found *f)
 			snprintf(hint, sizeof(hint), "To take over the "
 			    "PostgreSQL that lives there, run failoverctl "
 			    "init --adopt %s.", f->conf.data_dir);
-			look_fail(&f->look, hint, "data directory \"%.300s\" "
-			    "is not empty%s%.300s", f->conf.data_dir,
-			    f->until[0] != '\0' ? "" : ": ",
+			finding_fail(&f->look, hint,
+			    "data directory \"%.300s\" "
+			    "is not empty%s%.300s",
+			    f->conf.data_dir, f->until[0] != '\0' ? "" : ": ",
 			    f->until[0] != '\0' ? "" : why);
 			return;
 		}
 	}
 	if (f->adopt && postgres_is_empty(f->conf.data_dir))
-		look_fail(&f->look, NULL, "data directory \"%.300s\" is "
+		finding_fail(&f->look, NULL, "data directory \"%.300s\" is "
 		    "empty: there is nothing to adopt", f->conf.data_dir);
 	else if (f->adopt)
 		look_at_adoption(&f->pg, &f->look);
@@ -249,22 +250,23 @@ look(struct found *f)
 	if (access(path, F_OK) == 0 && !f->external_ca) {
 		snprintf(hint, sizeof(hint), "If that cluster is given up, "
 		    "move what is in \"%.300s\" aside.", f->conf.state_dir);
-		look_fail(&f->look, hint, "\"%.300s\" exists: this node has "
+		finding_fail(&f->look, hint, "\"%.300s\" exists: this node has "
 		    "a certificate of a cluster already", path);
 	}
 	/* The agent may have looked before anything was installed. */
 	if (postgres_locate(&f->pg, &f->conf, errmsg) != 0)
-		look_fail(&f->look, NULL, "%s", errmsg);
+		finding_fail(&f->look, NULL, "%s", errmsg);
 	else
 		look_at_data(f);
-	if (f->look.fails == 0)
+	if (f->look.failed == 0)
 		return 0;
-	if (f->look.fails == 1) {
+	if (f->look.failed == 1) {
 		memcpy(f->errmsg, f->look.first, sizeof(f->errmsg));
-		memcpy(f->hint, f->look.hint, sizeof(f->hint));
+		snprintf(f->hint, sizeof(f->hint), "%.*s",
+		    (int)sizeof(f->hint) - 1, f->look.hint);
 	} else
 		snprintf(f->text, sizeof(f->text), "%u things are in the way, "
-		    "and nothing was changed\n%s", f->look.fails,
+		    "and nothing was changed\n%s", f->look.failed,
 		    f->look.text);
 	return -1;
 }

@@ -19,6 +19,7 @@
 #include "clone_facts.h"
 #include "clone_options.h"
 #include "file.h"
+#include "json_text.h"
 #include "log.h"
 #include "progress.h"
 #include "provision.h"
@@ -97,20 +98,11 @@ propose_end(struct clones *clones, uint32_t job_id, const char *text)
 static void
 say_to_worker(struct clone_worker *worker, json_t *line)
 {
-	char *text = json_dumps(line, JSON_COMPACT);
-	char *with_end;
+	char *text = json_line(line);
 
-	json_decref(line);
-	if (text == NULL || worker->child == NULL)
-		goto out;
-	with_end = malloc(strlen(text) + 2);
-	if (with_end != NULL) {
-		sprintf(with_end, "%s\n", text);
-		if (child_write(worker->child, with_end) != 0)
-			log_warning("clone", "the worker does not listen");
-		free(with_end);
-	}
-out:
+	if (text != NULL && worker->child != NULL &&
+	    child_write(worker->child, text) != 0)
+		log_warning("clone", "the worker does not listen");
 	free(text);
 }
 

@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <pwd.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,82 +24,24 @@
 #define ROOM_MIN_MB	64ul	/* for some WAL */
 #define STATE_MIN_MB	8ul	/* failoverd's own files */
 
-/* ---- findings ---- */
-
-static void
-add(struct look *look, const char *level, const char *hint, const char *text)
-{
-	size_t left = sizeof(look->text) - look->len;
-	int n = snprintf(look->text + look->len, left, "%s: %s%s%s\n", level,
-	    text, hint != NULL ? ". " : "", hint != NULL ? hint : "");
-
-	/* A line that does not fit whole is left out. */
-	if (n > 0 && (size_t)n < left)
-		look->len += (size_t)n;
-	else
-		look->text[look->len] = '\0';
-}
-
-void
-look_fail(struct look *look, const char *hint, const char *format, ...)
-{
-	char text[ERRMSG_MAX];
-	va_list ap;
-
-	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
-	va_end(ap);
-	if (look->fails++ == 0) {
-		memcpy(look->first, text, sizeof(text));
-		snprintf(look->hint, sizeof(look->hint), "%s", hint != NULL ?
-		    hint : "");
-	}
-	add(look, "fail", hint, text);
-}
-
-void
-look_warn(struct look *look, const char *hint, const char *format, ...)
-{
-	char text[ERRMSG_MAX];
-	va_list ap;
-
-	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
-	va_end(ap);
-	look->warns++;
-	add(look, "warn", hint, text);
-}
-
-void
-look_note(struct look *look, const char *format, ...)
-{
-	char text[ERRMSG_MAX];
-	va_list ap;
-
-	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
-	va_end(ap);
-	add(look, "note", NULL, text);
-}
-
 /* ---- files ---- */
 
 static void
 look_at_mode(const struct postgres *pg, const struct stat *st,
-    struct look *look)
+    struct findings *look)
 {
 	char hint[CONF_PATH_MAX + 64];
 	const struct passwd *owner;
 
 	if (st->st_uid != geteuid()) {
 		owner = getpwuid(st->st_uid);
-		look_fail(look, "Run failoverctl and failoverd as the user "
+		finding_fail(look, "Run failoverctl and failoverd as the user "
 		    "that owns it.", "\"%.300s\" belongs to %s",
 		    pg->data_dir, owner != NULL ? owner->pw_name :
 		    "an unknown user");
 	} else if ((st->st_mode & 027) != 0) {
 		snprintf(hint, sizeof(hint), "Run: chmod 700 %s", pg->data_dir);
-		look_fail(look, hint, "\"%.300s\" has mode %04o: PostgreSQL "
+		finding_fail(look, hint, "\"%.300s\" has mode %04o: PostgreSQL "
 		    "would not start again", pg->data_dir,
 		    (unsigned)st->st_mode & 07777);
 	}
@@ -108,7 +49,7 @@ look_at_mode(const struct postgres *pg, const struct stat *st,
 
 /* What is written there has to be put back beside it, and renamed. */
 static void
-look_at_writable(const char *file, struct look *look)
+look_at_writable(const char *file, struct findings *look)
 {
 	char dir[CONF_PATH_MAX], hint[CONF_PATH_MAX + 64], *real;
 
@@ -120,12 +61,14 @@ look_at_writable(const char *file, struct look *look)
 	if (access(dir, W_OK | X_OK) == 0)
 		return;
 	snprintf(hint, sizeof(hint), "As root: \"chown postgres %s\".", dir);
-	look_fail(look, hint, "\"%.300s\" gets a line of failoverd's, and this "
-	    "user cannot write to its directory", file);
+	finding_fail(look, hint,
+	    "\"%.300s\" gets a line of failoverd's, and this "
+	    "user cannot write to its directory",
+	    file);
 }
 
 static void
-look_at_room(const char *path, unsigned long least_mb, struct look *look)
+look_at_room(const char *path, unsigned long least_mb, struct findings *look)
 {
 	struct statvfs fs;
 	uint64_t mb;
@@ -134,12 +77,12 @@ look_at_room(const char *path, unsigned long least_mb, struct look *look)
 		return;
 	mb = (uint64_t)fs.f_bavail * fs.f_frsize / 1024 / 1024;
 	if (mb < least_mb)
-		look_fail(look, "Make room there.", "the disk of \"%.300s\" "
+		finding_fail(look, "Make room there.", "the disk of \"%.300s\" "
 		    "has %llu MB left", path, (unsigned long long)mb);
 }
 
 static void
-look_at_files(const struct postgres *pg, struct look *look)
+look_at_files(const struct postgres *pg, struct findings *look)
 {
 	char wal[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
@@ -147,7 +90,7 @@ look_at_files(const struct postgres *pg, struct look *look)
 	look_at_writable(pg->start_conf, look);
 	look_at_writable(pg->log_file, look);
 	if (access(pg->user_hba_file, R_OK) != 0)
-		look_fail(look, "Make it readable for this user.",
+		finding_fail(look, "Make it readable for this user.",
 		    "could not read \"%.300s\": %s", pg->user_hba_file,
 		    strerror(errno));
 	look_at_room(pg->state_dir, STATE_MIN_MB, look);
@@ -178,7 +121,7 @@ port_error(int family, const void *address, socklen_t len)
 }
 
 static void
-look_at_port(const struct postgres *pg, struct look *look)
+look_at_port(const struct postgres *pg, struct findings *look)
 {
 	char socket_dir[CONF_PATH_MAX], port[16] = "", errmsg[ERRMSG_MAX];
 	in_port_t number = htons((uint16_t)strtoul(pg->port, NULL, 10));
@@ -193,7 +136,7 @@ look_at_port(const struct postgres *pg, struct look *look)
 	if (strcmp(port, pg->port) == 0)
 		return;
 	if (port[0] != '\0')
-		look_warn(look, "Leave the port of --pg-advertise, or of "
+		finding_warn(look, "Leave the port of --pg-advertise, or of "
 		    "postgresql.advertise, as it is.", "PostgreSQL listens on "
 		    "port %s now, and on %s from then on", port, pg->port);
 	any.sin_port = any6.sin6_port = number;
@@ -201,23 +144,26 @@ look_at_port(const struct postgres *pg, struct look *look)
 	if (error == 0)
 		error = port_error(AF_INET6, &any6, sizeof(any6));
 	if (error == EACCES)
-		look_fail(look, "Give another one with --pg-advertise "
+		finding_fail(look, "Give another one with --pg-advertise "
 		    "HOST:PORT.", "this user may not listen on port %s",
 		    pg->port);
 	else if (error == EADDRINUSE)
-		look_fail(look, "\"ss -ltnp\" shows by which; stop it, or give "
-		    "another port with --pg-advertise HOST:PORT.", "port %s is "
-		    "in use by another program", pg->port);
+		finding_fail(look,
+		    "\"ss -ltnp\" shows by which; stop it, or give "
+		    "another port with --pg-advertise HOST:PORT.",
+		    "port %s is "
+		    "in use by another program",
+		    pg->port);
 }
 
 static void
-look_at_listening(const struct postgres *pg, struct look *look)
+look_at_listening(const struct postgres *pg, struct findings *look)
 {
 	struct postgres_listen listen;
 
 	postgres_listen(pg, &listen);
 	if (listen.list[0] != '\0')
-		look_note(look, "listen_addresses \"%.300s\" becomes "
+		finding_note(look, "listen_addresses \"%.300s\" becomes "
 		    "\"%.300s\", so that the other nodes reach it",
 		    listen.users[0] != '\0' ? listen.users : "localhost",
 		    listen.list);
@@ -226,7 +172,7 @@ look_at_listening(const struct postgres *pg, struct look *look)
 /* ---- the server ---- */
 
 static void
-look_at_state(const struct postgres *pg, struct look *look)
+look_at_state(const struct postgres *pg, struct findings *look)
 {
 	char command[2 * CONF_PATH_MAX], hint[2 * CONF_PATH_MAX + 128];
 	char errmsg[ERRMSG_MAX], recovery[CONF_PATH_MAX];
@@ -235,7 +181,7 @@ look_at_state(const struct postgres *pg, struct look *look)
 
 	if (postgres_read_control(pg, &control, errmsg) != 0 ||
 	    !control.exists) {
-		look_fail(look, NULL, "%.600s", control.exists ? errmsg :
+		finding_fail(look, NULL, "%.600s", control.exists ? errmsg :
 		    "there is no pg_control in it");
 		return;
 	}
@@ -243,29 +189,31 @@ look_at_state(const struct postgres *pg, struct look *look)
 	    strstr(control.state, "recovery") != NULL ||
 	    (postgres_path(recovery, pg->data_dir, "recovery.signal",
 	    errmsg) == 0 && access(recovery, F_OK) == 0)) {
-		look_fail(look, "Run this on its primary; then make this one a "
+		finding_fail(look,
+		    "Run this on its primary; then make this one a "
 		    "member by \"failoverctl clone-standby HOST --adopt DIR\".",
 		    "\"%.300s\" is a standby; a cluster is founded on its "
-		    "primary", pg->data_dir);
+		    "primary",
+		    pg->data_dir);
 		return;
 	}
 	if (running)
 		return;
 	if (postgres_check_stopped(pg, errmsg) != 0)
-		look_fail(look, "Wait until it has ended, or end it.", "%.600s",
-		    errmsg);
+		finding_fail(look, "Wait until it has ended, or end it.",
+		    "%.600s", errmsg);
 	if (!control.shut_down) {
 		postgres_start_command(pg, command, sizeof(command));
 		snprintf(hint, sizeof(hint), "Start it once, so that it "
 		    "recovers: %.1500s", command);
-		look_fail(look, hint, "\"%.300s\" was not stopped cleanly "
+		finding_fail(look, hint, "\"%.300s\" was not stopped cleanly "
 		    "(pg_control says \"%.60s\")", pg->data_dir,
 		    control.state);
 	}
 }
 
 static void
-look_at_starters(const struct postgres *pg, struct look *look)
+look_at_starters(const struct postgres *pg, struct findings *look)
 {
 	char name[256], hint[512], unit[ALONE_UNIT_MAX];
 	pid_t pid;
@@ -275,8 +223,10 @@ look_at_starters(const struct postgres *pg, struct look *look)
 		if (unit[0] != '\0' && postgres_unit_restarts(unit)) {
 			snprintf(hint, sizeof(hint), "As root: \"systemctl "
 			    "disable --now %s\"; then run this again.", unit);
-			look_fail(look, hint, "%s would start this PostgreSQL "
-			    "again at once when it is stopped", unit);
+			finding_fail(look, hint,
+			    "%s would start this PostgreSQL "
+			    "again at once when it is stopped",
+			    unit);
 			return;
 		}
 	}
@@ -290,24 +240,24 @@ look_at_starters(const struct postgres *pg, struct look *look)
 	else
 		snprintf(hint, sizeof(hint), "Take it out of the start of "
 		    "this host.");
-	look_warn(look, hint, "%s would start this PostgreSQL without its "
+	finding_warn(look, hint, "%s would start this PostgreSQL without its "
 	    "guard when the host boots", name);
 }
 
 void
-look_at_adoption(const struct postgres *pg, struct look *look)
+look_at_adoption(const struct postgres *pg, struct findings *look)
 {
 	struct stat st;
 
 	if (stat(pg->data_dir, &st) != 0) {
-		look_fail(look, "\"SHOW data_directory\" says where it is.",
+		finding_fail(look, "\"SHOW data_directory\" says where it is.",
 		    "could not open data directory \"%.300s\": %s",
 		    pg->data_dir, strerror(errno));
 		return;
 	}
 	look_at_mode(pg, &st, look);
 	if (pg->major == 0) {
-		look_fail(look, "\"SHOW data_directory\" says where it is.",
+		finding_fail(look, "\"SHOW data_directory\" says where it is.",
 		    "\"%.300s\" is no data directory of PostgreSQL: there is "
 		    "nothing to adopt", pg->data_dir);
 		return;
@@ -322,7 +272,7 @@ look_at_adoption(const struct postgres *pg, struct look *look)
 }
 
 void
-look_at_new(const struct postgres *pg, struct look *look)
+look_at_new(const struct postgres *pg, struct findings *look)
 {
 	char dir[CONF_PATH_MAX], hint[2 * CONF_PATH_MAX];
 	struct stat st;
@@ -337,7 +287,7 @@ look_at_new(const struct postgres *pg, struct look *look)
 	if (access(dir, W_OK | X_OK) != 0) {
 		snprintf(hint, sizeof(hint), "As root: \"install -d -o "
 		    "postgres -g postgres -m 700 %s\".", pg->data_dir);
-		look_fail(look, hint, "this user cannot write to \"%.300s\"",
+		finding_fail(look, hint, "this user cannot write to \"%.300s\"",
 		    dir);
 	} else
 		look_at_room(dir, ROOM_MIN_MB, look);

@@ -87,7 +87,7 @@ no_passphrase(char *buf, int size, int writing, void *arg)
 
 /* As be_tls_init() of PostgreSQL does it at a start. */
 static void
-look_at_key_pair(const char *cert, const char *key, struct look *look)
+look_at_key_pair(const char *cert, const char *key, struct findings *look)
 {
 	SSL_CTX *ctx = SSL_CTX_new(TLS_method());
 	bool encrypted = false;
@@ -98,28 +98,31 @@ look_at_key_pair(const char *cert, const char *key, struct look *look)
 	SSL_CTX_set_default_passwd_cb(ctx, no_passphrase);
 	SSL_CTX_set_default_passwd_cb_userdata(ctx, &encrypted);
 	if (SSL_CTX_use_certificate_chain_file(ctx, cert) != 1)
-		look_fail(look, "Put a certificate there, or set ssl = off.",
+		finding_fail(look, "Put a certificate there, or set ssl = off.",
 		    "ssl is on, and \"%.300s\" is no certificate that can be "
 		    "read: PostgreSQL would not start again", cert);
 	else if (stat(key, &st) != 0 || access(key, R_OK) != 0)
-		look_fail(look, "Put the key there, or set ssl = off.",
+		finding_fail(look, "Put the key there, or set ssl = off.",
 		    "ssl is on, and the key \"%.300s\" cannot be read: %s: "
 		    "PostgreSQL would not start again", key, strerror(errno));
 	else if ((st.st_mode & (st.st_uid == 0 ? 027 : 077)) != 0)
-		look_fail(look, "Run \"chmod 600\" on it.", "the key "
+		finding_fail(look, "Run \"chmod 600\" on it.", "the key "
 		    "\"%.300s\" is open to others: PostgreSQL would not start "
 		    "again", key);
 	else if (SSL_CTX_use_PrivateKey_file(ctx, key, SSL_FILETYPE_PEM) !=
 	    1 && !encrypted)
-		look_fail(look, "Put the key that belongs to it there; pg_ctl "
-		    "reload says in the log whether it is right.", "the key "
+		finding_fail(look,
+		    "Put the key that belongs to it there; pg_ctl "
+		    "reload says in the log whether it is right.",
+		    "the key "
 		    "\"%.300s\" is not that of the certificate \"%.300s\": "
-		    "PostgreSQL would not start again", key, cert);
+		    "PostgreSQL would not start again",
+		    key, cert);
 	SSL_CTX_free(ctx);
 }
 
 static void
-look_at_tls(const struct postgres *pg, struct look *look)
+look_at_tls(const struct postgres *pg, struct findings *look)
 {
 	static const char *const optional[] = { "ssl_ca_file",
 		"ssl_crl_file", "ssl_dh_params_file" };
@@ -139,7 +142,7 @@ look_at_tls(const struct postgres *pg, struct look *look)
 		if (ask_config(pg, optional[i], value, sizeof(value),
 		    errmsg) == 0 && value[0] != '\0' &&
 		    access(from_data_dir(pg, value, key), R_OK) != 0)
-			look_fail(look, "Put the file there, or reset the "
+			finding_fail(look, "Put the file there, or reset the "
 			    "setting.", "%s \"%.300s\" cannot be read: %s: "
 			    "PostgreSQL would not start again", optional[i],
 			    key, strerror(errno));
@@ -166,7 +169,7 @@ find_libraries(const struct postgres *pg, char *dir, size_t size)
 }
 
 static void
-look_at_libraries(const struct postgres *pg, struct look *look)
+look_at_libraries(const struct postgres *pg, struct findings *look)
 {
 	char value[VALUE_MAX], search[VALUE_MAX], errmsg[ERRMSG_MAX];
 	char dir[CONF_PATH_MAX], path[PATH_SIZE], *name, *rest = value;
@@ -191,7 +194,7 @@ look_at_libraries(const struct postgres *pg, struct look *look)
 		strncat(path, ".so", sizeof(path) - strlen(path) - 1);
 		if (access(path, R_OK) == 0)
 			continue;
-		look_fail(look, "Install its package, or take it out of the "
+		finding_fail(look, "Install its package, or take it out of the "
 		    "setting.", "shared_preload_libraries names "
 		    "\"%.200s\", which is not installed: PostgreSQL would not "
 		    "start again", name);
@@ -210,7 +213,7 @@ meminfo(const char *text, const char *label)
 }
 
 static void
-look_at_memory(const struct postgres *pg, struct look *look)
+look_at_memory(const struct postgres *pg, struct findings *look)
 {
 	char value[VALUE_MAX], errmsg[ERRMSG_MAX], text[8192];
 	unsigned long long buffers, pages, all;
@@ -226,7 +229,7 @@ look_at_memory(const struct postgres *pg, struct look *look)
 	buffers = strtoull(value, NULL, 10) * 8;	/* pages of 8 kB */
 	all = meminfo(text, "MemTotal:") + meminfo(text, "SwapTotal:");
 	if (all > 0 && buffers > all)
-		look_fail(look, "Set shared_buffers to a quarter of the "
+		finding_fail(look, "Set shared_buffers to a quarter of the "
 		    "memory.", "shared_buffers is %llu MB, and this host has "
 		    "%llu MB: PostgreSQL would not start again",
 		    buffers / 1024, all / 1024);
@@ -236,7 +239,7 @@ look_at_memory(const struct postgres *pg, struct look *look)
 	pages = meminfo(text, "HugePages_Total:") *
 	    meminfo(text, "Hugepagesize:");
 	if (pages < buffers)
-		look_fail(look, "Set vm.nr_hugepages, or huge_pages = try.",
+		finding_fail(look, "Set vm.nr_hugepages, or huge_pages = try.",
 		    "huge_pages is on, and this host has %llu MB of them for "
 		    "%llu MB of shared_buffers: PostgreSQL would not start "
 		    "again", pages / 1024, buffers / 1024);
@@ -245,7 +248,7 @@ look_at_memory(const struct postgres *pg, struct look *look)
 /* ---- directories ---- */
 
 static void
-look_at_log_directory(const struct postgres *pg, struct look *look)
+look_at_log_directory(const struct postgres *pg, struct findings *look)
 {
 	char value[VALUE_MAX], errmsg[ERRMSG_MAX], path[PATH_SIZE];
 	char hint[PATH_SIZE + 64];
@@ -261,19 +264,21 @@ look_at_log_directory(const struct postgres *pg, struct look *look)
 		return;
 	snprintf(hint, sizeof(hint), "As root: \"install -d -o postgres "
 	    "%.800s\".", path);
-	look_fail(look, hint, "log_directory \"%.300s\" cannot be written to: "
-	    "%s: PostgreSQL would not start again", path, strerror(errno));
+	finding_fail(look, hint,
+	    "log_directory \"%.300s\" cannot be written to: "
+	    "%s: PostgreSQL would not start again",
+	    path, strerror(errno));
 }
 
 void
-look_at_config(const struct postgres *pg, struct look *look)
+look_at_config(const struct postgres *pg, struct findings *look)
 {
 	char output[VALUE_MAX], errmsg[ERRMSG_MAX];
 	const char *said;
 
 	if (ask_config(pg, "port", output, sizeof(output), errmsg) != 0) {
 		said = complaint_in(output);
-		look_fail(look, "Correct it; \"pg_ctl reload\" then says in "
+		finding_fail(look, "Correct it; \"pg_ctl reload\" then says in "
 		    "the log whether it is right.", "PostgreSQL would not "
 		    "start again: %.600s", said != NULL ? said : errmsg);
 		return;

@@ -122,7 +122,7 @@ is_of_directory(const struct process *process, const char *data_dir)
 }
 
 static void
-look_at_processes(const struct postgres *pg, struct look *look)
+look_at_processes(const struct postgres *pg, struct findings *look)
 {
 	struct process *process = malloc(sizeof(*process));
 	const struct manager *manager;
@@ -140,7 +140,7 @@ look_at_processes(const struct postgres *pg, struct look *look)
 		if (manager == NULL || !is_of_directory(process,
 		    pg->data_dir))
 			continue;
-		look_fail(look, manager->hint, "%s manages this PostgreSQL "
+		finding_fail(look, manager->hint, "%s manages this PostgreSQL "
 		    "(process %d), and would promote another node",
 		    manager->name, (int)pid);
 		break;
@@ -204,7 +204,7 @@ patroni_answers(const char *host)
 }
 
 static void
-ask_the_others(PGconn *conn, struct look *look)
+ask_the_others(PGconn *conn, struct findings *look)
 {
 	PGresult *result = PQexec(conn, "SELECT DISTINCT "
 	    "pg_catalog.host(client_addr) FROM pg_catalog.pg_stat_replication "
@@ -213,9 +213,10 @@ ask_the_others(PGconn *conn, struct look *look)
 
 	for (i = 0; i < PQntuples(result) && i < ASKED_MAX; i++)
 		if (patroni_answers(PQgetvalue(result, i, 0)))
-			look_fail(look, managers[0].hint, "a Patroni runs on "
-			    "%s, and would promote it", PQgetvalue(result, i,
-			    0));
+			finding_fail(look, managers[0].hint,
+			    "a Patroni runs on "
+			    "%s, and would promote it",
+			    PQgetvalue(result, i, 0));
 	PQclear(result);
 }
 
@@ -235,7 +236,7 @@ is_paused(const char *text)
 }
 
 void
-look_at_managers(const struct postgres *pg, PGconn *conn, struct look *look)
+look_at_managers(const struct postgres *pg, PGconn *conn, struct findings *look)
 {
 	char path[CONF_PATH_MAX], hint[CONF_PATH_MAX + 160];
 	char errmsg[ERRMSG_MAX], *text;
@@ -248,7 +249,7 @@ look_at_managers(const struct postgres *pg, PGconn *conn, struct look *look)
 		snprintf(hint, sizeof(hint), "Run \"patronictl pause --wait\" "
 		    "and end it on every node; if there is none any more, "
 		    "remove \"%s\".", path);
-		look_fail(look, hint, "a Patroni that was not paused has "
+		finding_fail(look, hint, "a Patroni that was not paused has "
 		    "managed this PostgreSQL; one of its other nodes may be "
 		    "promoted");
 	}

@@ -13,10 +13,10 @@
 #include "postgres_way_in.h"
 
 /* Calls tell for each row, the first columns as text. */
-typedef void row_fn(struct look *look, const char *const column[4]);
+typedef void row_fn(struct findings *look, const char *const column[4]);
 
 static void
-each_row(PGconn *conn, const char *sql, row_fn *tell, struct look *look)
+each_row(PGconn *conn, const char *sql, row_fn *tell, struct findings *look)
 {
 	PGresult *result = PQexec(conn, sql);
 	const char *column[4];
@@ -34,22 +34,25 @@ each_row(PGconn *conn, const char *sql, row_fn *tell, struct look *look)
 /* ---- its files ---- */
 
 static void
-bad_hba(struct look *look, const char *const column[4])
+bad_hba(struct findings *look, const char *const column[4])
 {
-	look_fail(look, "Correct it; \"SELECT * FROM pg_hba_file_rules\" shows "
-	    "what PostgreSQL reads.", "line %s of pg_hba.conf has an error: "
-	    "%.300s: PostgreSQL would not start again", column[0], column[1]);
+	finding_fail(look,
+	    "Correct it; \"SELECT * FROM pg_hba_file_rules\" shows "
+	    "what PostgreSQL reads.",
+	    "line %s of pg_hba.conf has an error: "
+	    "%.300s: PostgreSQL would not start again",
+	    column[0], column[1]);
 }
 
 /* Its options are those of failoverd from then on. */
 static void
-lost_option(struct look *look, const char *const column[4])
+lost_option(struct findings *look, const char *const column[4])
 {
 	char hint[ERRMSG_MAX];
 
 	snprintf(hint, sizeof(hint), "Run: ALTER SYSTEM SET %.64s = '%.200s'.",
 	    column[0], column[1]);
-	look_fail(look, hint, "%s = %.200s stands on the server's command "
+	finding_fail(look, hint, "%s = %.200s stands on the server's command "
 	    "line alone, and would be %s after the restart", column[0],
 	    column[1], column[2][0] != '\0' ? column[2] : "the default");
 }
@@ -57,7 +60,7 @@ lost_option(struct look *look, const char *const column[4])
 /* It may have been told on its command line where that is. */
 static void
 look_at_config_file(const struct postgres *pg, PGconn *conn,
-    struct look *look)
+    struct findings *look)
 {
 	PGresult *result = PQexec(conn, "SHOW config_file");
 	char hint[CONF_PATH_MAX + 80];
@@ -71,7 +74,7 @@ look_at_config_file(const struct postgres *pg, PGconn *conn,
 		    ours.st_dev != its.st_dev)) {
 			snprintf(hint, sizeof(hint), "Add --conf "
 			    "postgresql.config_file=%.500s.", file);
-			look_fail(look, hint, "the server runs with "
+			finding_fail(look, hint, "the server runs with "
 			    "\"%.300s\", and would be started with "
 			    "\"%.300s\"", file, pg->config_file);
 		}
@@ -82,35 +85,37 @@ look_at_config_file(const struct postgres *pg, PGconn *conn,
 /* ---- who rests on it ---- */
 
 static void
-base_backup(struct look *look, const char *const column[4])
+base_backup(struct findings *look, const char *const column[4])
 {
-	look_fail(look, "Wait for its end, or end it.", "a base backup is "
+	finding_fail(look, "Wait for its end, or end it.", "a base backup is "
 	    "running (process %s), and would be cut off by the restart",
 	    column[0]);
 }
 
 static void
-prepared(struct look *look, const char *const column[4])
+prepared(struct findings *look, const char *const column[4])
 {
 	if (strcmp(column[0], "0") != 0)
-		look_warn(look, "SELECT * FROM pg_prepared_xacts shows them.",
+		finding_warn(look,
+		    "SELECT * FROM pg_prepared_xacts shows them.",
 		    "%s prepared transaction%s, the oldest of %s: kept with "
-		    "the locks that they hold", column[0],
-		    strcmp(column[0], "1") == 0 ? "" : "s", column[1]);
+		    "the locks that they hold",
+		    column[0], strcmp(column[0], "1") == 0 ? "" : "s",
+		    column[1]);
 }
 
 static void
-old_transaction(struct look *look, const char *const column[4])
+old_transaction(struct findings *look, const char *const column[4])
 {
-	look_warn(look, NULL, "the restart ends a transaction of \"%.64s\" "
+	finding_warn(look, NULL, "the restart ends a transaction of \"%.64s\" "
 	    "that has run for %s (process %s)", column[1], column[2],
 	    column[0]);
 }
 
 static void
-logical_slot(struct look *look, const char *const column[4])
+logical_slot(struct findings *look, const char *const column[4])
 {
-	look_warn(look, "From PostgreSQL 17 on, slots that are made with "
+	finding_warn(look, "From PostgreSQL 17 on, slots that are made with "
 	    "failover = true are kept.", "the logical slot \"%.64s\" is not "
 	    "on the next primary: after a failover its consumer begins anew",
 	    column[0]);
@@ -151,21 +156,21 @@ read_standbys(PGconn *conn, struct standbys *standbys)
 }
 
 static void
-look_at_standbys(PGconn *conn, struct look *look)
+look_at_standbys(PGconn *conn, struct findings *look)
 {
 	struct standbys standbys;
 
 	read_standbys(conn, &standbys);
 	if (standbys.count == 0)
 		return;
-	look_warn(look, "Make each a member, without a copy, by "
+	finding_warn(look, "Make each a member, without a copy, by "
 	    "\"failoverctl clone-standby HOST --adopt DIR\".", "%d standby%s "
 	    "made by hand: %s: %s on, and %s never promoted",
 	    standbys.count, standbys.count == 1 ? " was" : "s were",
 	    standbys.names, standbys.count == 1 ? "it streams" :
 	    "they stream", standbys.count == 1 ? "is" : "are");
 	if (standbys.synchronous > 0)
-		look_warn(look, NULL, "commits wait for %d of them now, and "
+		finding_warn(look, NULL, "commits wait for %d of them now, and "
 		    "for none until a standby is a member: "
 		    "synchronous_standby_names is failoverd's from then on",
 		    standbys.synchronous);
@@ -174,7 +179,7 @@ look_at_standbys(PGconn *conn, struct look *look)
 /* ---- all of it ---- */
 
 static void
-ask_server(const struct postgres *pg, PGconn *conn, struct look *look)
+ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 {
 	look_at_config_file(pg, conn, look);
 	each_row(conn, "SELECT line_number, error FROM "
@@ -212,7 +217,7 @@ ask_server(const struct postgres *pg, PGconn *conn, struct look *look)
 }
 
 void
-look_at_server(const struct postgres *pg, struct look *look)
+look_at_server(const struct postgres *pg, struct findings *look)
 {
 	char errmsg[ERRMSG_MAX];
 	PGconn *conn = NULL;
@@ -220,8 +225,10 @@ look_at_server(const struct postgres *pg, struct look *look)
 	if (postgres_is_running(pg, NULL)) {
 		conn = postgres_connect(pg, errmsg);
 		if (conn == NULL)
-			look_warn(look, NULL, "the running server could not be asked who uses "
-			    "it: %.300s", errmsg);
+			finding_warn(look, NULL,
+			    "the running server could not be asked who uses "
+			    "it: %.300s",
+			    errmsg);
 		else
 			ask_server(pg, conn, look);
 	}

@@ -8,7 +8,6 @@
 #include <limits.h>
 #include <netdb.h>
 #include <netinet/in.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,72 +17,6 @@
 
 #define PORT_AGENT	"7432"
 #define PORT_POSTGRES	"5432"
-
-static void
-report(struct findings *findings, const char *level, const char *hint,
-    const char *text)
-{
-	json_t *message;
-
-	if (findings->plain) {
-		if (findings->fd >= 0 && strcmp(level, "pass") != 0)
-			dprintf(findings->fd, "%s: %s%s%s\n", level, text,
-			    hint != NULL ? ". " : "", hint != NULL ? hint :
-			    "");
-		return;
-	}
-	message = json_pack("{s:s, s:s, s:s}", "type", "finding", "level",
-	    level, "text", text);
-	if (hint != NULL && message != NULL)
-		json_object_set_new(message, "hint", json_string(hint));
-	if (findings->fd >= 0 && message != NULL)
-		message_write(findings->fd, message);
-	else
-		json_decref(message);
-}
-
-void
-finding_pass(struct findings *findings, const char *format, ...)
-{
-	char text[1024];
-	va_list ap;
-
-	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
-	va_end(ap);
-	report(findings, "pass", NULL, text);
-}
-
-void
-finding_warn(struct findings *findings, const char *hint,
-    const char *format, ...)
-{
-	char text[1024];
-	va_list ap;
-
-	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
-	va_end(ap);
-	findings->warned++;
-	report(findings, "warn", hint, text);
-}
-
-void
-finding_fail(struct findings *findings, const char *hint,
-    const char *format, ...)
-{
-	char text[1024];
-	va_list ap;
-
-	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
-	va_end(ap);
-	if (findings->failed++ == 0) {
-		problem_set(&findings->first, "%s", text);
-		problem_hint(&findings->first, "%s", hint == NULL ? "" : hint);
-	}
-	report(findings, "fail", hint, text);
-}
 
 /* conf_set() takes lists as "a, b". */
 static int

@@ -10,28 +10,9 @@
 #include <jansson.h>
 
 #include "conf.h"
+#include "findings.h"
 #include "marker.h"
 #include "message.h"
-
-/*
- * Where findings go: each is written as a line to fd (-1 = to nobody), and
- * the first that fails is kept as the problem.
- */
-struct findings {
-	int fd;
-	bool plain;		/* in words, and only what is not as it should
-				 * be */
-	unsigned failed, warned;
-	struct problem first;
-};
-
-void	finding_pass(struct findings *findings, const char *format, ...)
-	    __attribute__((format(printf, 2, 3)));
-/* The hint may be NULL. */
-void	finding_warn(struct findings *findings, const char *hint,
-	    const char *format, ...) __attribute__((format(printf, 3, 4)));
-void	finding_fail(struct findings *findings, const char *hint,
-	    const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 struct job {
 	struct marker_owner owner;
@@ -44,6 +25,7 @@ struct job {
 	const json_t *facts, *copy;	/* inside the request, may be NULL */
 	int64_t now_us;			/* the coordinator's clock; 0 = ? */
 	bool replace;
+	bool by_person;		/* no worker is at the other end */
 	bool unused;		/* the data directory is a cluster that nobody
 				 * has used, see unused.h */
 	bool adopt;		/* the data directory is a standby's, and stays */

@@ -14,6 +14,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "json_text.h"
+
 #define WRITE_TIMEOUT_MS	30000
 
 int64_t
@@ -147,31 +149,11 @@ message_parse(const char *line, struct problem *problem)
 	return message;
 }
 
-char *
-message_format(json_t *message)
-{
-	char *text = json_dumps(message, JSON_COMPACT);
-	char *line;
-	size_t len;
-
-	json_decref(message);
-	if (text == NULL)
-		return NULL;
-	len = strlen(text);
-	line = realloc(text, len + 2);
-	if (line == NULL) {
-		free(text);
-		return NULL;
-	}
-	memcpy(line + len, "\n", 2);
-	return line;
-}
-
 int
 message_write(int fd, json_t *message)
 {
 	const int64_t deadline = message_now_ms() + WRITE_TIMEOUT_MS;
-	char *line = message_format(message);
+	char *line = json_line(message);
 	size_t len, done = 0;
 	ssize_t n;
 

@@ -50,9 +50,6 @@ int	message_read_line(int fd, struct line_buffer *buffer,
 /* A JSON object out of a line; the caller's reference.  NULL with problem. */
 json_t	*message_parse(const char *line, struct problem *problem);
 
-/* Compact, with a newline; the caller frees it.  Takes the reference. */
-char	*message_format(json_t *message);
-
 /* Writes one message and takes the reference.  -1: nobody reads any more. */
 int	message_write(int fd, json_t *message);
 

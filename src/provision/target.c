@@ -239,11 +239,12 @@ do_request(struct job *job, const json_t *request, struct findings *findings,
 	json_t *left;
 	int rc;
 
+	(void)findings;
 	(void)request;
 	if (marker_lock(&job->marker, problem) != 0)
 		return NULL;
 	/* What it had to wait for may have been the undoing of this job. */
-	if (!findings->plain && is_abandoned()) {
+	if (!job->by_person && is_abandoned()) {
 		problem_set(problem, "nobody waits for this any more");
 		return NULL;
 	}
@@ -501,11 +502,31 @@ static const struct {
 	{ "hold", true, do_hold }
 };
 
+static void
+tell_person(const struct finding *finding)
+{
+	fputs(finding->line, stderr);
+}
+
+static void
+tell_worker(const struct finding *finding)
+{
+	json_t *message = json_pack("{s:s, s:s, s:s}", "type", "finding",
+	    "level", finding->level, "text", finding->text);
+
+	if (message == NULL)
+		return;
+	if (finding->hint != NULL)
+		json_object_set_new(message, "hint",
+		    json_string(finding->hint));
+	message_write(STDOUT_FILENO, message);
+}
+
 json_t *
 target_serve(const json_t *request, bool plain, struct problem *problem)
 {
 	const char *op = message_text(request, "op", "");
-	struct findings findings = { .fd = -1, .plain = plain };
+	struct findings findings = { 0 };
 	json_t *answer = NULL;
 	struct job *job;
 
@@ -519,11 +540,13 @@ target_serve(const json_t *request, bool plain, struct problem *problem)
 			return NULL;
 		}
 		if (operations[i].act == do_check)
-			findings.fd = plain ? STDERR_FILENO : STDOUT_FILENO;
+			findings.tell = plain ? tell_person : tell_worker;
 		job_load(job, request, &findings);
-		if (findings.failed > 0 && !operations[i].tolerant)
-			*problem = findings.first;
-		else
+		job->by_person = plain;
+		if (findings.failed > 0 && !operations[i].tolerant) {
+			problem_set(problem, "%s", findings.first);
+			problem_hint(problem, "%s", findings.hint);
+		} else
 			answer = operations[i].act(job, request, &findings,
 			    problem);
 		job_free(job);

@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "json_text.h"
 #include "message.h"
 #include "ssh.h"
 #include "target.h"
@@ -321,7 +322,7 @@ ask(struct worker *worker, const char *op, const char *cert,
 	json_object_del(request, "known_hosts");
 	if (cert != NULL)
 		json_object_set_new(request, "cert", json_string(cert));
-	text = message_format(request);
+	text = json_line(request);
 	rc = text == NULL ? problem_set(problem, "out of memory") :
 	    ssh_write(worker->ssh, text, strlen(text), timeout_ms, problem);
 	free(text);

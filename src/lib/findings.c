@@ -1,0 +1,79 @@
+/*
+ * findings.c - counts findings, and words them.
+ */
+#include "findings.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+__attribute__((format(printf, 4, 0)))
+static void
+add(struct findings *findings, const char *level, const char *hint,
+    const char *format, va_list ap)
+{
+	char text[ERRMSG_MAX], line[ERRMSG_MAX + FINDING_HINT_MAX + 16] = "";
+	const struct finding finding = { level, text, hint, line };
+	size_t len;
+
+	vsnprintf(text, sizeof(text), format, ap);
+	if (strcmp(level, "pass") != 0)
+		snprintf(line, sizeof(line), "%.4s: %s%s%.*s\n", level, text,
+		    hint != NULL ? ". " : "", FINDING_HINT_MAX,
+		    hint != NULL ? hint : "");
+	if (strcmp(level, "fail") == 0 && findings->failed++ == 0) {
+		snprintf(findings->first, sizeof(findings->first), "%s", text);
+		snprintf(findings->hint, sizeof(findings->hint), "%s",
+		    hint != NULL ? hint : "");
+	}
+	len = strlen(line);
+	if (len < sizeof(findings->text) - findings->len) {
+		memcpy(findings->text + findings->len, line, len + 1);
+		findings->len += len;
+	}
+	if (findings->tell != NULL)
+		findings->tell(&finding);
+}
+
+void
+finding_fail(struct findings *findings, const char *hint, const char *format,
+    ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	add(findings, "fail", hint, format, ap);
+	va_end(ap);
+}
+
+void
+finding_warn(struct findings *findings, const char *hint, const char *format,
+    ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	add(findings, "warn", hint, format, ap);
+	va_end(ap);
+	findings->warned++;
+}
+
+void
+finding_note(struct findings *findings, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	add(findings, "note", NULL, format, ap);
+	va_end(ap);
+}
+
+void
+finding_pass(struct findings *findings, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	add(findings, "pass", NULL, format, ap);
+	va_end(ap);
+}
