@@ -34,13 +34,6 @@ void	pace_note(struct pace *pace, int64_t gap_ms, monotime_t now);
  */
 void	pace_hear(struct pace *pace, uint64_t whom, monotime_t now);
 
-/*
- * What is stored when the operator gives a setting that value.  The state has no
- * place for whether it was given, so the default of `detect` or `hang` becomes a
- * millisecond more, which agents of every version wait for in full.
- */
-int64_t	pace_as_set(const char *name, int64_t value);
-
 /* Silence after which a primary is suspected. */
 int64_t	pace_detect_ms(const struct pace *pace,
 	    const struct settings *settings, monotime_t now);

@@ -52,14 +52,6 @@ default_of(const char *name)
 	return 0;
 }
 
-int64_t
-pace_as_set(const char *name, int64_t value)
-{
-	bool learned = strcmp(name, "detect") == 0 || strcmp(name, "hang") == 0;
-
-	return learned && value == default_of(name) ? value + 1 : value;
-}
-
 /* Where two beats are lost on the way the third one is still awaited. */
 static int64_t
 least_ms(const struct settings *settings)

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "pace.h"
 #include "settings.h"
 #include "typed.h"
 #include "argv_split.h"
@@ -140,6 +139,26 @@ settings_check_lines(const struct settings *settings, char *errmsg)
 	return 0;
 }
 
+/*
+ * What is stored when the operator gives a setting that value.  The agent learns
+ * `detect` and `hang` only while they have their defaults (pace.h), and the state
+ * has no place for whether a value was given.  So a default that is given
+ * becomes a millisecond more, which agents of every version wait for in full.
+ */
+static int64_t
+as_set(const char *name, int64_t value)
+{
+	struct setting_info info;
+	unsigned i;
+
+	if (strcmp(name, "detect") != 0 && strcmp(name, "hang") != 0)
+		return value;
+	for (i = 0; settings_info(i, &info); i++)
+		if (strcmp(info.name, name) == 0 && info.def == value)
+			return value + 1;
+	return value;
+}
+
 int
 settings_set_text(struct settings *settings, const char *typed,
     const char *text, char *errmsg)
@@ -157,5 +176,5 @@ settings_set_text(struct settings *settings, const char *typed,
 		return settings_set_line(settings, name, text, errmsg);
 	if (settings_parse(name, text, &number, errmsg) != 0)
 		return -1;
-	return settings_set(settings, name, pace_as_set(name, number), errmsg);
+	return settings_set(settings, name, as_set(name, number), errmsg);
 }

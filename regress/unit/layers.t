@@ -1,0 +1,190 @@
+#!/usr/bin/perl
+#
+# layers.t - a folder of src uses only those that stand before it.
+#
+# Read off the includes, the prototypes and the objects.  A header in include/
+# counts as the folder of its .c, so putting one there hides nothing.
+
+use strict;
+use warnings;
+use Cwd qw(abs_path);
+use File::Basename qw(basename dirname);
+use File::Find qw(find);
+use Test::More;
+
+my $build = abs_path($ENV{FAILOVERD_BUILD} || '.');
+my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
+
+my @layers = qw(core core/raft core/state core/decide core/node lib guard net
+    consensus postgres execute membership control agent);
+# Programs of their own: they may use every layer, and nothing may use them.
+my @programs = qw(provision cli copy archive);
+
+# The folder of each header in include/ whose name does not tell its .c.  It
+# cannot be put too early: what it includes and what it declares must be within
+# the reach of that folder.
+my %home = (
+	'check.h' => 'control',
+	'control_server.h' => 'control',
+	'limits.h' => 'core',
+	'monotime.h' => 'core',
+	'mutant.h' => 'core',
+	'postgres_stage.h' => 'postgres',
+	'provision.h' => 'lib',
+	'server.h' => 'execute',
+	'task.h' => 'lib',
+	'tunables.h' => 'lib',
+	'world.h' => 'consensus',
+);
+
+# Faults that are known, in the words of this test.
+my %excepted = map { $_ => 0 } grep { $_ ne '' } split /\n/, <<'END';
+control includes agent.h
+control includes shutdown.h
+membership includes agent.h
+membership includes control.h
+control calls agent_is_turning
+control calls leave_failure
+control calls leave_replace
+control calls say_report
+membership calls agent_lose_state
+pooler.h is not shared
+shutdown.h is not shared
+END
+
+my %rank = map({ $layers[$_] => $_ } 0 .. $#layers);
+$rank{$_} = @layers for @programs;
+
+sub may_use
+{
+	my ($user, $used) = @_;
+
+	return 1 if $user eq $used;
+	# The guard must survive what breaks the others.
+	return $user ne 'guard' && $rank{$used} < $rank{$user};
+}
+
+# none NAME, FAULT => WHERE...: a test that there is none but the excepted.
+sub none
+{
+	my ($name, %faults) = @_;
+
+	$excepted{$_}++ for grep { exists $excepted{$_} } keys %faults;
+	my @left = grep { !exists $excepted{$_} } sort keys %faults;
+	ok(!@left, $name) or diag(map { "$_ ($faults{$_})\n" } @left);
+}
+
+# --- the files ----------------------------------------------------------------
+
+chdir $source or die "could not enter \"$source\": $!\n";
+my %text;
+find({ no_chdir => 1, wanted => sub {
+	return if !/\.[ch]$/;
+	open my $file, '<', $_ or die "could not open \"$_\": $!\n";
+	$text{$_} = do { local $/; <$file> } =~ s{/\*.*?\*/}{}gsr;
+} }, qw(src include regress/sim));
+
+my %folder = map { $_ => dirname($_) =~ s{^src/}{}r } grep { /^src/ } keys %text;
+my @sources = sort grep { /\.c$/ } keys %folder;
+my @shared = sort grep { /^include/ } keys %text;
+my %seen = map { $_ => 1 } values %folder;
+is_deeply([ sort keys %seen ], [ sort keys %rank ],
+    'every folder has its place in the order') or die "cannot go on\n";
+
+my %homeless;
+for my $header (@shared) {
+	my $name = basename($header);
+	my @own = grep { basename($_) eq $name =~ s/h$/c/r } @sources;
+	my $by_name = @own == 1 ? $folder{ $own[0] } : '';
+
+	$folder{$header} = ($home{$name} // $by_name) ne $by_name ?
+	    delete $home{$name} : $by_name;
+	next if defined $rank{ $folder{$header} };
+	$homeless{"$name has no folder"} = 'name one in %home';
+	delete $folder{$header};
+}
+none('every shared header has a folder', %homeless,
+    map { ("$_ needs no entry" => 'remove it from %home') } keys %home);
+
+# --- includes -----------------------------------------------------------------
+
+# As the compiler finds them: beside the file, then in include/.
+my (%includes, %faults);
+for my $path (sort keys %text) {
+	for my $name ($text{$path} =~ /^\s*#\s*include\s*"([^"]+)"/mg) {
+		my ($found) = grep { -e } dirname($path) . "/$name",
+		    "include/$name";
+
+		next if !defined $found && $name eq 'config.h';
+		$found = abs_path($found) =~ s{^\Q$source\E/}{}r if $found;
+		push @{ $includes{$path} }, $found if $found;
+		next if !$folder{$path} || ($found && $found =~ /^include/ &&
+		    !$folder{$found});
+		# Numbers only, which the guard shares with the agent.
+		next if $found && $found eq 'include/limits.h';
+		$faults{"$folder{$path} includes $name"} = $path
+		    if !$found || !$folder{$found} ||
+		    !may_use($folder{$path}, $folder{$found});
+	}
+}
+cmp_ok(scalar keys %includes, '>=', scalar @sources, 'the includes are read');
+none('no folder includes a later one', %faults);
+
+my %users;
+for my $path (grep { /\.c$/ } keys %text) {
+	my @left = ($path);
+
+	while (defined(my $next = pop @left)) {
+		push @left, grep { !$users{$_}{ dirname($path) }++ }
+		    @{ $includes{$next} };
+	}
+}
+none('a header that one folder uses stands beside its .c', map {
+    (basename($_) . ' is not shared' => join ' ', keys %{ $users{$_} }) }
+    grep { keys %{ $users{$_} } < 2 } @shared);
+
+# --- symbols ------------------------------------------------------------------
+
+my %source_of = map { ("$build/obj/" . s/c$/o/r => $_) } @sources;
+my (%definers, %wanted, %declared);
+open my $pipe, '-|', 'nm', '-A', '-g', sort keys %source_of
+    or die "could not run nm: $!\n";
+while (<$pipe>) {
+	my ($object, $type, $name) = /^(.*):[0-9a-f ]* (\w) (\S+)$/ or next;
+	my $path = $source_of{$object};
+
+	if ($type =~ /^[Uwv]$/) {
+		push @{ $wanted{$path} }, $name;
+	} else {
+		push @{ $definers{$name} }, $folder{$path};
+	}
+}
+close $pipe or die "nm did not succeed; run \"make\"\n";
+$declared{$_} = [ $text{$_} =~
+    /^(?!static|typedef)(?:[a-z][\w \t*]*?[ \t*])?(\w+)\(/mg ]
+    for grep { /\.h$/ } keys %folder;
+
+# beyond VERB, PATH => [SYMBOL...]...: those that only later folders define.
+sub beyond
+{
+	my ($verb, %symbols) = @_;
+	my ($count, %found) = (0);
+
+	for my $path (sort keys %symbols) {
+		for my $name (grep { $definers{$_} } @{ $symbols{$path} }) {
+			my @folders = @{ $definers{$name} };
+
+			$count++;
+			$found{"$folder{$path} $verb $name"} =
+			    "$path; it is in @folders"
+			    if !grep { may_use($folder{$path}, $_) } @folders;
+		}
+	}
+	cmp_ok($count, '>', scalar @sources, "what each file $verb is read");
+	return %found;
+}
+none('no folder calls into a later one', beyond('calls', %wanted));
+none('no header declares what a later folder defines',
+    beyond('declares', %declared));
+
+done_testing();
