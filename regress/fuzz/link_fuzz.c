@@ -12,7 +12,9 @@
 #include <stdlib.h>
 
 #include "../fixtures/golden.h"
-#include "agent.h"
+#include "../../src/agent/agent.h"
+#include "membership.h"
+#include "wire.h"
 #include "secrets.h"
 #include "tls.h"
 
@@ -45,6 +47,7 @@ static uv_loop_t loop;
 static struct peers peers;
 static struct target target;
 static struct agent agent;
+static struct membership membership;
 static struct store_identity identity;
 static unsigned ups, downs, joined;
 static bool expired, refuses;
@@ -187,7 +190,7 @@ fuzz_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	if (type == FRAME_WELCOME)
 		welcome_frame(&agent.links, node, data, len);
 	else if (type == FRAME_SECRET)
-		secrets_frame(&agent.membership.secrets, node, data, len);
+		secrets_frame(&membership.secrets, node, data, len);
 }
 
 static void
@@ -275,7 +278,7 @@ start_once(void)
 	agent.links.local = &agent.local;
 	agent.local.peers = &peers;
 	agent.server.local = &agent.local;
-	membership_init(&agent.membership, &agent.server, &agent.coordinator);
+	membership_init(&membership, &agent.server, &agent.coordinator);
 	golden_text(agent.local.conf.node, sizeof(agent.local.conf.node), "n2");
 	golden_text(agent.local.conf.cluster, sizeof(agent.local.conf.cluster),
 	    "sales");
@@ -287,7 +290,7 @@ start_once(void)
 	agent.local.state.members[0].id = 1;
 	golden_text(agent.local.state.members[0].name,
 	    sizeof(agent.local.state.members[0].name), "n1");
-	agent.membership.secrets.missing = true;
+	membership.secrets.missing = true;
 	target.peers = &peers;
 	golden_text(target.want.address, sizeof(target.want.address),
 	    "10.0.0.11:7432");

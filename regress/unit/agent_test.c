@@ -5,20 +5,29 @@
  * callbacks of the other, as a link would.  The store is a real one, the
  * guard is the other end of a socket.
  */
-#include "../../src/agent/agent.c"
+#include "../../src/agent/agent.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "../../src/agent/host_world.h"
+#include "execute.h"
+#include "file.h"
+#include "log.h"
+#include "membership.h"
+#include "password.h"
 #include "tap.h"
+#include "wire.h"
 
 #define SELF	3u		/* n3 was away */
 
 static const struct peer_callbacks *const peer = &links_peer_callbacks;
 static uv_loop_t loop;
 static struct agent agent;	/* of the node that was removed */
+static struct membership membership;	/* ... and its secrets */
 static struct agent other;	/* of a node that stayed */
 static char root[] = "/tmp/agent_test.XXXXXX";
 static const uint8_t key[KEY_HASH_LEN] = { 7 };
@@ -63,7 +72,7 @@ static void
 report_secrets(struct agent_services *services, struct report *report)
 {
 	(void)services;
-	secrets_fill_report(&agent.membership.secrets, report);
+	secrets_fill_report(&membership.secrets, report);
 }
 
 static void
@@ -94,16 +103,13 @@ wire_parts(struct agent *a, uv_loop_t *in)
 	host_world_init(&worlds[used], in);
 	agent_init(a, &conf, &worlds[used++].world, &none);
 	a->local.loop = in;
-	membership_init(&a->membership, &a->server, &a->coordinator);
+	if (a == &agent)
+		membership_init(&membership, &a->server, &a->coordinator);
 }
 
 static void
 open_raft(struct agent *a, const char *name, uint32_t member_id)
 {
-	static const struct raftio_callbacks none = {
-		raft_send, raft_applied, raft_restored, raft_role,
-		raft_disk_failed, raft_promise_kept
-	};
 	struct store_identity identity = { .cluster_id = { 1 },
 	    .generation = 1, .cluster = "sales" };
 	struct store_identity nobody = { .member_id = 0 };
@@ -120,8 +126,9 @@ open_raft(struct agent *a, const char *name, uint32_t member_id)
 	identity.member_id = member_id;
 	if (mkdir(a->local.conf.state_dir, 0700) != 0)
 		bail_out(a->local.conf.state_dir, strerror(errno));
-	a->local.raftio = raftio_new(a->local.world, a->local.conf.state_dir,
-	    &a->local.state, &nobody, 0, NULL, 0, &none, a, errmsg);
+	a->local.raftio =
+	    raftio_new(a->local.world, a->local.conf.state_dir, &a->local.state,
+		&nobody, 0, NULL, 0, &agent_raft_callbacks, a, errmsg);
 	if (a->local.raftio == NULL || raftio_join(a->local.raftio, &identity,
 	    errmsg) != 0)
 		bail_out("raftio", errmsg);
@@ -486,7 +493,7 @@ send_grant(const char *node, uint32_t voter_id)
 
 	buf_init(&buf, frame, sizeof(frame));
 	wire_put_lease(&buf, &grant);
-	on_frame(&other, node, FRAME_LEASE, frame, buf.len);
+	agent_frame(&other, node, FRAME_LEASE, frame, buf.len);
 }
 
 /* n1 asks for a lease; three vote, and one of them says more than it may. */
@@ -499,6 +506,11 @@ test_grants(void)
 	cluster_of(&other.local.state, 4);
 	lease_holder_set_voters(holder, 5, voters, 3);
 	lease_holder_begin(holder, 7, 1, (monotime_t){ 1 });
+	other.local.link_count = 0;
+	send_grant("n2", 2);
+	ok(holder->voters[0].stamp_ns == 0, "a guest grants nothing");
+	other.local.links[other.local.link_count++] =
+	    (struct agent_link){ .node = "n2", .member_id = 2 };
 	send_grant("n2", 2);
 	ok(holder->voters[0].stamp_ns != 0, "a voter grants");
 	send_grant("n2", 3);
@@ -564,7 +576,7 @@ secret_from(const char *node, uint8_t kind, const char *first,
 	snprintf(secret.text[1], PEM_MAX, "%s", second);
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_secret(&buf, &secret);
-	secrets_frame(&agent.membership.secrets, node, buf.data, buf.len);
+	secrets_frame(&membership.secrets, node, buf.data, buf.len);
 }
 
 static void
@@ -597,7 +609,7 @@ test_secrets(void)
 	    (struct raft *)(uintptr_t)raftio_raft(agent.local.raftio);
 
 	away(3);
-	secrets_look(&agent.membership.secrets);
+	secrets_look(&membership.secrets);
 	ok(says_missing(), "a newcomer says that it has no secrets");
 	secrets_from("n2", "false");
 	ok(access(secret_path(files[0]), F_OK) != 0,
@@ -625,12 +637,12 @@ test_secrets(void)
 	ok(has_secret(files[0], "true"), "what is there is not replaced");
 
 	unlink(secret_path(files[2]));
-	secrets_look(&agent.membership.secrets);
+	secrets_look(&membership.secrets);
 	ok(says_missing(), "killed in between, it asks again");
 	secrets_from("n1", "true");
 	ok(has_secret(files[2], "ssh"), "and gets them again");
 	ok(truncate(secret_path(files[1]), 0) == 0, "a disk was full");
-	secrets_look(&agent.membership.secrets);
+	secrets_look(&membership.secrets);
 	ok(says_missing(), "an empty file is none");
 	secrets_from("n1", "true");
 }
@@ -654,7 +666,7 @@ test_new_secret(void)
 	say_report(&agent, &report);
 	ok(report.next_missing && !report.secrets_missing,
 	    "a new one is agreed upon: it is missing before it is looked for");
-	secrets_look(&agent.membership.secrets);
+	secrets_look(&membership.secrets);
 	secrets_from("n1", "third");
 	ok(access(secret_path(next), F_OK) != 0, "another one is not taken");
 	secrets_from("n1", "second");
@@ -666,7 +678,7 @@ test_new_secret(void)
 	agreed->mark = agreed->next;
 	agreed->next = 0;
 	agreed->index = 8;
-	secrets_follow(&agent.membership.secrets);
+	secrets_follow(&membership.secrets);
 	ok(has_secret(secret_files[0], "second") &&
 	    access(secret_path(next), F_OK) != 0, "in force: it takes its "
 	    "place");
@@ -674,7 +686,7 @@ test_new_secret(void)
 
 	agreed->mark = secrets_mark("fourth");
 	agreed->index = 10;
-	secrets_follow(&agent.membership.secrets);
+	secrets_follow(&membership.secrets);
 	ok(says_missing(), "changed while this node was away: it is missing");
 	secrets_from("n1", "second");
 	ok(says_missing(), "the old one does not help");

@@ -7,6 +7,7 @@
 
 #include "agent.h"
 #include "log.h"
+#include "mutant.h"
 #include "report_hear.h"
 
 void
@@ -62,16 +63,17 @@ log_trace(const struct trace *trace)
 static void
 act_on(struct agent *agent, const struct decision *decision)
 {
+	struct local *local = &agent->local;
 	enum raft_change change;
 
 	switch (decision->action) {
 	case DECIDE_PROPOSE:
 		agent->proposal_pending = true;
 		raftio_propose(
-		    agent->local.raftio, &decision->command, proposed, agent);
+		    local->raftio, &decision->command, proposed, agent);
 		return;
 	case DECIDE_TRANSFER:
-		raftio_transfer(agent->local.raftio, decision->member_id);
+		raftio_transfer(local->raftio, decision->member_id);
 		return;
 	case DECIDE_ADD_LEARNER:
 		change = RAFT_ADD_LEARNER;
@@ -88,7 +90,7 @@ act_on(struct agent *agent, const struct decision *decision)
 	default:
 		return;
 	}
-	raftio_change(agent->local.raftio, change, decision->member_id);
+	raftio_change(local->raftio, change, decision->member_id);
 }
 
 /* What is concluded now from how regularly others are heard. */
@@ -107,32 +109,32 @@ follow_pace(struct agent *agent)
 void
 coordinate(struct agent *agent)
 {
+	struct local *local = &agent->local;
 	struct decide_input input;
 	struct decision decision;
 	struct report own;
 
 	/* Turns come with every beat: a gap is this host's own. */
 	if (!monotime_is_never(agent->coordinator.late.turn))
-		pace_note(&agent->lease.pace, monotime_diff_ms(agent->local.now,
-		    agent->coordinator.late.turn), agent->local.now);
-	late_turn(&agent->coordinator.late, &agent->local.state.settings,
-	    agent->local.now);
+		pace_note(&agent->lease.pace, monotime_diff_ms(local->now,
+		    agent->coordinator.late.turn), local->now);
+	late_turn(&agent->coordinator.late, &local->state.settings,
+	    local->now);
 	coordinator_keep_time(&agent->coordinator);
-	if (!raftio_is_leader(agent->local.raftio))
+	if (!raftio_is_leader(local->raftio))
 		agent->services->retire(agent->services);
-	if (!raftio_is_leader(agent->local.raftio) || agent->local.stopping)
+	if (!raftio_is_leader(local->raftio) || local->stopping)
 		return;
 	welcome_members(&agent->welcomer);
 	/* "I am leader" is no permission: a majority must have answered. */
-	if (!raftio_may_decide(agent->local.raftio))
+	if (!raftio_may_decide(local->raftio) && !RULE_OFF("may-decide"))
 		return;
 	agent->services->coordinate(agent->services);
 	if (!may_propose(agent))
 		return;
-	if (agent->view_applied != agent->local.state.applied) {
-		agent->view_applied = agent->local.state.applied;
-		view_keep_members(
-		    &agent->coordinator.view, &agent->local.state);
+	if (agent->view_applied != local->state.applied) {
+		agent->view_applied = local->state.applied;
+		view_keep_members(&agent->coordinator.view, &local->state);
 	}
 	say_report(agent, &own);
 	report_hear(&agent->coordinator, &own);
@@ -144,10 +146,10 @@ coordinate(struct agent *agent)
 		return;
 	if (decision.action != DECIDE_PROPOSE) {
 		/* The consensus answers a change by its log, not to us. */
-		if (monotime_diff_ms(agent->local.now, agent->changed) <
-		    agent->local.state.settings.election_ms)
+		if (monotime_diff_ms(local->now, agent->changed) <
+		    local->state.settings.election_ms)
 			return;
-		agent->changed = agent->local.now;
+		agent->changed = local->now;
 	}
 	log_trace(&agent->coordinator.trace);
 	act_on(agent, &decision);

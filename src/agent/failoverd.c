@@ -196,7 +196,7 @@ run(const struct conf *conf, char **argv)
 		fprintf(stderr, "failoverd: %s\n", errmsg);
 		return EXIT_BAD_CONFIG;
 	}
-	services.leave = leave_new(agent, &services.pooler, argv);
+	services.leave = leave_new(&services, argv);
 	if (services.leave == NULL || watch_signals(loop) != 0) {
 		fprintf(stderr, "failoverd: could not watch for signals\n");
 		return EXIT_FAILURE;
@@ -210,7 +210,7 @@ run(const struct conf *conf, char **argv)
 	leave_execute(services.leave);
 	found_forget(conf);		/* what it was detached from */
 	log_info("stop", "left");
-	return agent->exit_status;
+	return services.exit_status;
 }
 
 int
@@ -299,8 +299,9 @@ main(int argc, char **argv)
 		return EXIT_BAD_CONFIG;
 	find_program("failover-guard", agent->server.guard_program,
 	    sizeof(agent->server.guard_program));
-	find_program("failover-provision", agent->membership.provision_program,
-	    sizeof(agent->membership.provision_program));
+	find_program("failover-provision",
+	    services.membership.provision_program,
+	    sizeof(services.membership.provision_program));
 	find_program("failover-copy", agent->server.copy_program,
 	    sizeof(agent->server.copy_program));
 	(void)cgroup_enter();

@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "agent.h"
+#include "file.h"
 #include "pooler_console.h"
 #include "postgres_file.h"
 

@@ -11,10 +11,12 @@
 #include "disks.h"
 #include "execute.h"
 #include "report_hear.h"
+#include "wire.h"
 
 static void
 fill_guard(const struct agent *agent, struct report *report)
 {
+	const struct local *local = &agent->local;
 	const struct server *node = &agent->server;
 
 	report->guard_present = node->guarded;
@@ -22,14 +24,14 @@ fill_guard(const struct agent *agent, struct report *report)
 		report->guard_features = node->status.features;
 		report->guard_margin_ms = fence_margin_ms(&agent->lease);
 		report->watchdog_missing = node->armed &&
-		    agent->local.conf.watchdog[0] != '\0' &&
+		    local->conf.watchdog[0] != '\0' &&
 		    node->status.state == GUARD_RUNNING &&
 		    (node->status.features & GUARD_HAS_WATCHDOG) == 0;
 	}
 	report->pg_state = (uint8_t)guarded_state(&agent->server);
 	report->postmaster_died = node->died;
 	report->died_epoch = node->released_epoch;
-	report->ended_ms = record_elapsed_ms(agent->local.now, node->ended_at);
+	report->ended_ms = record_elapsed_ms(local->now, node->ended_at);
 	report->ended_hung = node->ended_hung;
 	report->released = node->released_epoch != 0;
 	if (!node->guarded && node->control_known) {
@@ -40,7 +42,7 @@ fill_guard(const struct agent *agent, struct report *report)
 			report->timeline = node->control.timeline;
 	}
 	/* The answer is given only once the promise is on disk. */
-	if (raftio_kept_promise(agent->local.raftio) >= node->seal.sealed_epoch)
+	if (raftio_kept_promise(local->raftio) >= node->seal.sealed_epoch)
 		report->sealed_epoch = node->seal.sealed_epoch;
 	report->has_position = node->seal.has_position;
 	report->position = node->seal.position;
@@ -52,69 +54,71 @@ fill_guard(const struct agent *agent, struct report *report)
 static void
 fill_lease(const struct agent *agent, struct report *report)
 {
-	const struct reign *reign = state_reign(&agent->local.state);
+	const struct local *local = &agent->local;
+	const struct reign *reign = state_reign(&local->state);
 
-	if (lease_holder_is_valid(&agent->lease.holder, agent->local.now)) {
+	if (lease_holder_is_valid(&agent->lease.holder, local->now)) {
 		report->lease_epoch = agent->lease.holder.epoch;
 		report->lease_left_ms = (uint32_t)monotime_diff_ms(
-		    agent->lease.holder.deadline, agent->local.now);
+		    agent->lease.holder.deadline, local->now);
 	}
-	report->primary_silence_ms = (uint32_t)monotime_diff_ms(
-	    agent->local.now, agent->lease.primary_heard);
+	report->primary_silence_ms =
+	    (uint32_t)monotime_diff_ms(local->now, agent->lease.primary_heard);
 	report->primary_port = agent->primary.port;
 	report->primary_heard = agent->lease.voter.heard_position;
 	/* A state behind the own log may not know of a longer lease. */
-	report->clear = reign != NULL && !local_is_behind(&agent->local) &&
+	report->clear = reign != NULL && !local_is_behind(local) &&
 	    lease_voter_is_clear(&agent->lease.voter, reign->epoch,
-	    (uint32_t)agent->local.state.lease_longest_ms, agent->local.now);
+	    (uint32_t)local->state.lease_longest_ms, local->now);
 }
 
 void
 say_report(struct agent *agent, struct report *report)
 {
+	struct local *local = &agent->local;
 	const struct member *self;
 
 	memset(report, 0, sizeof(*report));
 	if (agent->server.probe != NULL)
-		probe_fill_report(
-		    agent->server.probe, agent->local.now, report);
-	report->member_id = local_self(&agent->local);
-	self = state_member(&agent->local.state, report->member_id);
+		probe_fill_report(agent->server.probe, local->now, report);
+	report->member_id = local_self(local);
+	self = state_member(&local->state, report->member_id);
 	report->incarnation = self != NULL ? self->incarnation : 0;
-	report->agent_start_ns = agent->local.start_ns;
-	report->store_generation = raftio_store_generation(agent->local.raftio);
+	report->agent_start_ns = local->start_ns;
+	report->store_generation = raftio_store_generation(local->raftio);
 	report->level = LEVEL_NEWEST;
 	snprintf(report->agent_version, sizeof(report->agent_version), "%s",
 	    FAILOVERD_VERSION);
-	report->applied_index = agent->local.state.applied;
-	report->leaving = agent->local.leaving;
-	report->promise = raftio_kept_promise(agent->local.raftio);
-	if (agent->local.conf.has_postgresql)
+	report->applied_index = local->state.applied;
+	report->leaving = local->leaving;
+	report->promise = raftio_kept_promise(local->raftio);
+	if (local->conf.has_postgresql)
 		fill_guard(agent, report);
 	else
 		report->pg_state = PG_ABSENT;
 	fill_lease(agent, report);
 	execute_fill_report(agent->server.execute, report);
-	if (raftio_halted(agent->local.raftio) != NULL)
+	if (raftio_halted(local->raftio) != NULL)
 		snprintf(report->message, sizeof(report->message), "%.200s",
-		    raftio_halted(agent->local.raftio));
+		    raftio_halted(local->raftio));
 	disks_fill_report(&agent->server.disks, report);
-	reach_tell(&agent->server.reach, agent->local.now, &report->more);
+	reach_tell(&agent->server.reach, local->now, &report->more);
 	agent->services->fill_report(agent->services, report);
 }
 
 void
 say_send(struct agent *agent)
 {
+	struct local *local = &agent->local;
 	uint8_t memory[sizeof(struct report) * 2];
-	uint32_t coordinator = local_coordinator(&agent->local);
+	uint32_t coordinator = local_coordinator(local);
 	struct report report;
 	struct buf buf;
 
-	if (local_self(&agent->local) == 0 || coordinator == 0)
+	if (local_self(local) == 0 || coordinator == 0)
 		return;
 	say_report(agent, &report);
-	if (coordinator == local_self(&agent->local)) {
+	if (coordinator == local_self(local)) {
 		report_hear(&agent->coordinator, &report);
 		return;
 	}
@@ -122,11 +126,11 @@ say_send(struct agent *agent)
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_report(&buf, &report);
 	if (!buf.failed)
-		(void)local_send(&agent->local, coordinator, FRAME_REPORT,
+		(void)local_send(local, coordinator, FRAME_REPORT,
 		    buf.data, buf.len);
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_more(&buf, &report.more);
 	if (!buf.failed)
 		(void)local_send(
-		    &agent->local, coordinator, FRAME_MORE, buf.data, buf.len);
+		    local, coordinator, FRAME_MORE, buf.data, buf.len);
 }

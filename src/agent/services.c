@@ -19,6 +19,7 @@
 #include "pooler.h"
 #include "secrets.h"
 #include "shutdown.h"
+#include "wire.h"
 
 static struct services *
 services_of(struct agent_services *table)
@@ -26,14 +27,20 @@ services_of(struct agent_services *table)
 	return (struct services *)table;
 }
 
+static struct services *
+services_of_agent(const struct agent *agent)
+{
+	return services_of(agent->services);
+}
+
 static void
 look(struct agent_services *table, bool beat)
 {
-	struct agent *agent = &services_of(table)->agent;
+	struct services *services = services_of(table);
 
 	if (beat)
-		membership_beat(&agent->membership);
-	secrets_turn(&agent->membership.secrets);
+		membership_beat(&services->membership);
+	secrets_turn(&services->membership.secrets);
 }
 
 static void
@@ -43,55 +50,54 @@ act(struct agent_services *table)
 	struct agent *agent = &services->agent;
 
 	pooler_turn(&services->pooler);
-	control_turn(agent->control);
+	control_turn(services->control);
 	check_turn(services->checker);
 	disks_turn(&agent->server.disks);
 	if (!monotime_is_never(services->stop_at) &&
 	    !monotime_before(agent->local.now, services->stop_at))
-		agent_stop(agent, 0);
+		services_end(services, 0);
 }
 
 static void
 fill_report(struct agent_services *table, struct report *report)
 {
 	struct services *services = services_of(table);
-	struct agent *agent = &services->agent;
 
 	pooler_fill_report(&services->pooler, report);
-	secrets_fill_report(&agent->membership.secrets, report);
-	certificate_fill_report(&agent->membership.certificate, report);
+	secrets_fill_report(&services->membership.secrets, report);
+	certificate_fill_report(&services->membership.certificate, report);
 	check_fill_report(services->checker, report);
 }
 
 static void
 lead_clones(struct agent_services *table)
 {
-	clone_worker_turn(&services_of(table)->agent.membership.clones);
+	clone_worker_turn(&services_of(table)->membership.clones);
 }
 
 static void
 retire(struct agent_services *table)
 {
-	clone_worker_retire(&services_of(table)->agent.membership.clones);
+	clone_worker_retire(&services_of(table)->membership.clones);
 }
 
 /* Whoever got the token may be here already. */
 static void
 applied(struct agent_services *table)
 {
-	guests_follow(&services_of(table)->agent.membership.guests);
+	guests_follow(&services_of(table)->membership.guests);
 }
 
 static void
 frame(struct agent_services *table, const char *node, uint8_t type,
     const uint8_t *data, size_t len)
 {
-	struct agent *agent = &services_of(table)->agent;
+	struct services *services = services_of(table);
 
 	if (type == FRAME_CONTROL || type == FRAME_CONTROL_REPLY)
-		control_frame(agent->control, node, type, data, len);
+		control_frame(services->control, node, type, data, len);
 	else if (type == FRAME_SECRET)
-		secrets_frame(&agent->membership.secrets, node, data, len);
+		secrets_frame(&services->membership.secrets, node, data, len);
 	else
 		log_debug("join", "frame of type %u from %s", type, node);
 }
@@ -99,33 +105,33 @@ frame(struct agent_services *table, const char *node, uint8_t type,
 static void
 link_down(void *arg, const char *node)
 {
-	struct agent *agent = arg;
+	struct services *services = services_of_agent(arg);
 
-	guests_down(&agent->membership.guests, node);
-	control_link_down(agent->control, node);
+	guests_down(&services->membership.guests, node);
+	control_link_down(services->control, node);
 }
 
 static bool
 accepts_guest(void *arg, const struct peer_hello *hello, char *errmsg)
 {
-	struct agent *agent = arg;
+	struct services *services = services_of_agent(arg);
 
-	return guests_accept(&agent->membership.guests, hello, errmsg);
+	return guests_accept(&services->membership.guests, hello, errmsg);
 }
 
 static void
 guest_up(void *arg, const struct peer_hello *hello)
 {
-	struct agent *agent = arg;
+	struct services *services = services_of_agent(arg);
 
-	guests_up(&agent->membership.guests, hello);
+	guests_up(&services->membership.guests, hello);
 }
 
 static bool
 has_secrets_for(void *arg, const struct report *report)
 {
-	const struct agent *agent = arg;
-	const struct held_secrets *held = &agent->membership.secrets;
+	const struct services *services = services_of_agent(arg);
+	const struct held_secrets *held = &services->membership.secrets;
 
 	return (report->secrets_missing && !held->missing) ||
 	    (report->next_missing && !held->next_missing);
@@ -134,30 +140,31 @@ has_secrets_for(void *arg, const struct report *report)
 static void
 send_secrets(void *arg, const struct member *member)
 {
-	struct agent *agent = arg;
+	struct services *services = services_of_agent(arg);
 
-	secrets_send(&agent->membership.secrets, member);
+	secrets_send(&services->membership.secrets, member);
 }
 
 /* Once the PKI is there. */
 static int
-open_links(struct agent *agent, char *errmsg)
+open_links(struct services *services, char *errmsg)
 {
+	struct agent *agent = &services->agent;
 	struct local *local = &agent->local;
 	struct peer_hello hello;
 
 	if (local->peers != NULL)
 		return 0;
-	secrets_look(&agent->membership.secrets);
-	if (certificate_open(&agent->membership.certificate, errmsg) != 0)
+	secrets_look(&services->membership.secrets);
+	if (certificate_open(&services->membership.certificate, errmsg) != 0)
 		return -1;
 	links_make_hello(local, &hello);
 	local->peers = peers_start(local->loop,
-	    agent->membership.certificate.ssl, local->conf.listen, &hello,
+	    services->membership.certificate.ssl, local->conf.listen, &hello,
 	    &links_peer_callbacks, &agent->links, errmsg);
 	if (local->peers == NULL)
 		return -1;
-	services_of(agent->services)->host.peers = local->peers;
+	services->host.peers = local->peers;
 	links_set_targets(&agent->links);
 	return 0;
 }
@@ -166,21 +173,22 @@ static void
 ask_node(void *arg, const char *node, const char *cmd, json_t *args,
     node_answer_fn *answer, void *answer_arg)
 {
-	struct agent *agent = arg;
+	struct services *services = services_of_agent(arg);
 
-	control_ask_node(agent->control, node, cmd, args, answer, answer_arg);
+	control_ask_node(
+	    services->control, node, cmd, args, answer, answer_arg);
 }
 
 static void
 founded(void *arg)
 {
-	struct agent *agent = &((struct services *)arg)->agent;
+	struct services *services = arg;
 	char errmsg[ERRMSG_MAX];
 
-	if (open_links(agent, errmsg) != 0)
+	if (open_links(services, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 	/* With a certificate there may have been links before. */
-	links_set_targets(&agent->links);
+	links_set_targets(&services->agent.links);
 }
 
 static void
@@ -204,12 +212,13 @@ wire_membership(struct services *services)
 
 	agent->links.callbacks = &links;
 	agent->welcomer.callbacks = &welcomer;
-	membership_init(&agent->membership, &agent->server,
+	membership_init(&services->membership, &agent->server,
 	    &agent->coordinator);
-	agent->membership.asker = (struct node_asker){ ask_node, agent };
-	agent->membership.bootstrap.founded = founded;
-	agent->membership.bootstrap.end_at = end_at;
-	agent->membership.bootstrap.arg = services;
+	services->membership.asker =
+	    (struct node_asker){ ask_node, &services->agent };
+	services->membership.bootstrap.founded = founded;
+	services->membership.bootstrap.end_at = end_at;
+	services->membership.bootstrap.arg = services;
 }
 
 /* ---- what src/control asks of the agent ---- */
@@ -254,13 +263,13 @@ wire_control(struct services *services, struct control_parts *parts)
 		.replace_failure = replace_failure, .stop_at = end_at
 	};
 	services->checker = checker_new(&agent->server,
-	    &agent->membership.asker, &services->calls);
-	*parts = (struct control_parts){
-		.local = &agent->local, .server = &agent->server,
+	    &services->membership.asker, &services->calls);
+	*parts = (struct control_parts){ .local = &agent->local,
+		.server = &agent->server,
 		.coordinator = &agent->coordinator,
-		.membership = &agent->membership, .checker = services->checker,
-		.calls = &services->calls
-	};
+		.membership = &services->membership,
+		.checker = services->checker,
+		.calls = &services->calls };
 	return services->checker != NULL ? 0 : -1;
 }
 
@@ -292,13 +301,13 @@ services_start(struct services *services, const struct conf *conf,
 	found_forget(conf);
 	if (agent_open(agent, errmsg) != 0)
 		return -1;
-	found_resume(&agent->membership.bootstrap);
-	agent->control = control_start(&parts, errmsg);
-	if (agent->control == NULL)
+	found_resume(&services->membership.bootstrap);
+	services->control = control_start(&parts, errmsg);
+	if (services->control == NULL)
 		return -1;
 	conf_state_path(conf, path, sizeof(path), "tls/node.crt");
 	if ((local_self(&agent->local) != 0 || access(path, F_OK) == 0) &&
-	    open_links(agent, errmsg) != 0)
+	    open_links(services, errmsg) != 0)
 		return -1;
 	if (conf->has_postgresql &&
 	    server_open_probe(&agent->server, errmsg) != 0)
@@ -310,11 +319,13 @@ services_start(struct services *services, const struct conf *conf,
 }
 
 void
-agent_stop(struct agent *agent, int exit_status)
+services_end(struct services *services, int exit_status)
 {
+	struct agent *agent = &services->agent;
+
 	if (!agent->local.stopping) {
 		agent->local.stopping = true;
-		agent->exit_status = exit_status;
+		services->exit_status = exit_status;
 		log_info("stop", "leaving");
 	}
 	uv_stop(agent->local.loop);
@@ -329,5 +340,5 @@ services_stop(struct services *services)
 	hooks_free(agent->server.hooks);
 	raftio_free(agent->local.raftio);
 	agent->local.raftio = NULL;
-	control_stop(agent->control);
+	control_stop(services->control);
 }

@@ -8,6 +8,7 @@
 #include "agent.h"
 #include "control_server.h"
 #include "host_world.h"
+#include "membership.h"
 #include "pooler.h"
 
 struct services {
@@ -15,17 +16,22 @@ struct services {
 	struct host_world host;
 	struct agent agent;
 
+	struct membership membership;
+	struct control *control;
 	struct control_calls calls;
 	struct checker *checker;
 	struct http *http;
 	struct pooler pooler;
 	struct leave *leave;		/* NULL until the start is over */
 	monotime_t stop_at;		/* detached: the agent ends */
+	int exit_status;
 };
 
 /* Starts a zeroed one in that loop.  -1 with errmsg. */
 int	services_start(struct services *services, const struct conf *conf,
 	    uv_loop_t *loop, char *errmsg);
+/* Ends the loop; the first exit status counts. */
+void	services_end(struct services *services, int exit_status);
 /* The loop has ended: what is queued leaves, the store is closed. */
 void	services_stop(struct services *services);
 

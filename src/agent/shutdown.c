@@ -16,13 +16,13 @@
 
 #include <linux/close_range.h>
 
-#include "agent.h"
 #include "child.h"
 #include "control.h"
 #include "control_server.h"
 #include "execute.h"
 #include "log.h"
 #include "pooler.h"
+#include "services.h"
 
 #define LOOK_MS			20
 #define HAND_OVER_DEADLINE_MS	45000	/* of the switchover */
@@ -37,8 +37,8 @@ enum phase { PHASE_NONE, PHASE_HAND_OVER, PHASE_SET, PHASE_STOP,
 	PHASE_CHECK, PHASE_IDLE, PHASE_EXECUTE };
 
 struct leave {
+	struct services *services;
 	struct agent *agent;
-	struct pooler *pooler;
 	char **argv;
 	char program[CONF_PATH_MAX];
 	uv_timer_t timer;
@@ -158,7 +158,7 @@ look_at_stop(struct leave *leave)
 	bool down = execute_shut_down(agent->server.execute);
 
 	/* Clients of a PgBouncer that stays paused would wait for ever. */
-	if (down && !pooler_let_go(leave->pooler) &&
+	if (down && !pooler_let_go(&leave->services->pooler) &&
 	    !is_late(leave, POOLER_DEADLINE_MS))
 		return;
 	/* The release and the last report must be on their way. */
@@ -166,7 +166,7 @@ look_at_stop(struct leave *leave)
 		if ((agent->lease.holder.epoch == 0 || !agent->server.armed) &&
 		    (!raftio_is_leader(agent->local.raftio) ||
 		    is_late(leave, TRANSFER_DEADLINE_MS)))
-			agent_stop(agent, 0);
+			services_end(leave->services, 0);
 		return;
 	}
 	if (down)
@@ -174,7 +174,7 @@ look_at_stop(struct leave *leave)
 	if (is_late(leave, STOP_DEADLINE_MS)) {
 		log_error("stop", "PostgreSQL did not stop in time");
 		guarded_kill(&agent->server, "this node is leaving");
-		agent_stop(agent, 1);
+		services_end(leave->services, 1);
 	}
 }
 
@@ -256,7 +256,7 @@ leave_execute(struct leave *leave)
 	leave->argv[0] = old;
 	log_error("start", "could not execute \"%s\": %s", leave->program,
 	    strerror(errno));
-	leave->agent->exit_status = 1;
+	leave->services->exit_status = 1;
 }
 
 /* ---- both ---- */
@@ -288,7 +288,7 @@ on_look(uv_timer_t *timer)
 }
 
 struct leave *
-leave_new(struct agent *agent, struct pooler *pooler, char **argv)
+leave_new(struct services *services, char **argv)
 {
 	static const char deleted[] = " (deleted)";
 	struct leave *leave = calloc(1, sizeof(*leave));
@@ -296,8 +296,8 @@ leave_new(struct agent *agent, struct pooler *pooler, char **argv)
 
 	if (leave == NULL)
 		return NULL;
-	leave->agent = agent;
-	leave->pooler = pooler;
+	leave->services = services;
+	leave->agent = &services->agent;
 	leave->argv = argv;
 	/* Now: once a package has replaced it, the name says "(deleted)". */
 	len = readlink("/proc/self/exe", leave->program,
@@ -307,7 +307,7 @@ leave_new(struct agent *agent, struct pooler *pooler, char **argv)
 	    strcmp(leave->program + len - (sizeof(deleted) - 1),
 	    deleted) == 0)
 		leave->program[len - (ssize_t)(sizeof(deleted) - 1)] = '\0';
-	uv_timer_init(agent->local.loop, &leave->timer);
+	uv_timer_init(leave->agent->local.loop, &leave->timer);
 	leave->timer.data = leave;
 	return leave;
 }
@@ -327,7 +327,8 @@ leave_begin(struct leave *leave, const char *why)
 	if (is_serving(agent) && state_data_members(&agent->local.state) > 1) {
 		leave->answered = false;
 		log_info("stop", "asking for a switchover first");
-		control_ask(agent->control, "switchover", handed_over, leave);
+		control_ask(
+		    leave->services->control, "switchover", handed_over, leave);
 	}
 	enter(leave, PHASE_HAND_OVER);
 	uv_timer_start(&leave->timer, on_look, 0, LOOK_MS);

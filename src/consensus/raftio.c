@@ -22,6 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mutant.h"
 #include "raftio_internal.h"
 
 static void
@@ -300,6 +301,9 @@ raftio_retime(struct raftio *raftio)
 uint64_t
 raftio_kept_promise(const struct raftio *raftio)
 {
+	if (RULE_OFF("promise-durable") &&
+	    raftio->promise_wanted > raftio->identity.promise)
+		return raftio->promise_wanted;
 	return raftio->identity.promise;
 }
 

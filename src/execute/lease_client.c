@@ -10,6 +10,7 @@
 #include "execute.h"
 #include "lease_client.h"
 #include "log.h"
+#include "mutant.h"
 #include "wire.h"
 
 /* The epoch this node is ordered to hold the lease of; 0 = none. */
@@ -18,7 +19,8 @@ wanted_epoch(const struct lease_client *lease)
 {
 	struct order order;
 
-	if (raftio_superseded_by(lease->local->raftio) != 0)
+	if (raftio_superseded_by(lease->local->raftio) != 0 &&
+	    !RULE_OFF("superseded-stops"))
 		return 0;
 	state_order(&lease->local->state, local_self(lease->local), &order);
 	if (order.kind != ORDER_PRIMARY && order.kind != ORDER_PROMOTE &&
@@ -96,6 +98,8 @@ fill_message(const struct lease_client *lease, uint8_t type,
 	}
 	/* Read anew, and before anything is sent. */
 	message->stamp_ns = local_clock(lease->local).ns;
+	if (RULE_OFF("lease-stamp-at-send"))
+		message->stamp_ns += (int64_t)message->lease_ms * 1000000 / 2;
 }
 
 void
@@ -117,7 +121,8 @@ fence_renew(struct lease_client *lease)
 	}
 	/* A kill that a stuck disk holds up must not hold the lease as well. */
 	if (epoch == 0 || lease->server->killing || (lease->server->guarded &&
-	    lease->server->status.state == GUARD_KILLING))
+	    lease->server->status.state == GUARD_KILLING &&
+	    !RULE_OFF("killed-asks-not")))
 		return;
 	fill_message(lease, LEASE_REQUEST, &request);
 	lease->renewed = lease->local->now;
@@ -134,8 +139,12 @@ voter_requested(struct lease_client *lease, const struct lease_message *request)
 	    raftio_raft(lease->local->raftio)->config.index,
 	    reign != NULL ? reign->primary_id : 0,
 	    /* Whoever takes no part in the log has no vote here either. */
-	    raftio_halted(lease->local->raftio) == NULL && reign != NULL ?
-	    reign->epoch : 0, (uint32_t)lease->local->state.lease_longest_ms,
+	    (raftio_halted(lease->local->raftio) == NULL ||
+		RULE_OFF("halted-silent")) &&
+		    reign != NULL ?
+		reign->epoch :
+		0,
+	    (uint32_t)lease->local->state.lease_longest_ms,
 	    local_clock(lease->local), &reply);
 	if (reign != NULL && request->epoch == reign->epoch &&
 	    request->holder_id == reign->primary_id) {

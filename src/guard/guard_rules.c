@@ -6,6 +6,7 @@
  * arrives later changes nothing.
  */
 #include "guardrules.h"
+#include "mutant.h"
 
 #include <stddef.h>
 
@@ -79,6 +80,11 @@ guard_rule_find(unsigned state, unsigned event)
 {
 	size_t i;
 
+	if (event == GUARD_EV_DEADLINE && RULE_OFF("guard-deadline"))
+		return NULL;
+	if (state == GUARD_KILLING && event == GUARD_EV_STOP &&
+	    RULE_OFF("guard-finishes"))
+		state = GUARD_RUNNING;
 	for (i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
 		if ((unsigned)rules[i].state == state &&
 		    (unsigned)rules[i].event == event)

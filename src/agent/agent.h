@@ -1,32 +1,27 @@
 /*
- * agent.h - the one agent of this node: what its modules share.
+ * agent.h - the agent of this node: its parts, and the turn that ties them
+ * together.
  *
  * Every turn: look (probe, guard), say (report), agree (raftio, on its own
  * timer), decide (coordinate.c, only the coordinator), fence (lease), act
- * (execute).  All of it runs in one libuv loop that never blocks.
+ * (execute).  All of it runs in one loop that never blocks, in the world that
+ * it is given: that of a host, or of the simulator.
  */
 #ifndef FAILOVERD_AGENT_H
 #define FAILOVERD_AGENT_H
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <uv.h>
 
 #include "coordinator.h"
-#include "file.h"
 #include "lease_client.h"
 #include "links.h"
 #include "local.h"
-#include "membership.h"
-#include "password.h"
 #include "primary_watch.h"
 #include "server.h"
 #include "sight.h"
 #include "state_rollback.h"
 #include "welcome.h"
-#include "wire.h"
-
-struct control;
 
 /*
  * What the turn calls of the things that only a real host has: commands, HTTP,
@@ -54,15 +49,11 @@ struct agent {
 	struct server server;
 	struct lease_client lease;
 	struct coordinator coordinator;
-	struct membership membership;
 	struct links links;
 	struct standing standing;
 	struct welcomer welcomer;
 
 	monotime_t turned;		/* the last turn came to its end */
-	int exit_status;
-
-	struct control *control;
 
 	/* as the coordinator */
 	bool proposal_pending;
@@ -95,13 +86,19 @@ void	agent_init(struct agent *agent, const struct conf *conf,
 int	agent_open(struct agent *agent, char *errmsg);
 /* Looks for a guard that lives already, and takes the first turn soon. */
 void	agent_start(struct agent *agent);
-/* SIGTERM: leave as operations.md section 3 says; the loop then ends. */
-void	agent_stop(struct agent *agent, int exit_status);
 /*
  * Has a whole turn ended lately?  now is the caller's own look at the clock:
- * agent->now stands still with the turns.
+ * local.now stands still with the turns.
  */
+#define STUCK_MS	10000	/* no turn has ended for so long */
 bool	agent_is_turning(const struct agent *agent, monotime_t now);
+/* The coordinator's heartbeat has come or gone: in calm times, the beat. */
+void	agent_follow_heartbeat(struct agent *agent);
+
+/* ---- agent_frames.c, agent_consensus.c: arg is the agent ---- */
+void	agent_frame(void *arg, const char *node, uint8_t type,
+	    const uint8_t *data, size_t len);
+extern const struct raftio_callbacks agent_raft_callbacks;
 
 /* ---- report_send.c ---- */
 void	say_report(struct agent *agent, struct report *report);
@@ -110,6 +107,5 @@ void	say_send(struct agent *agent);
 /* ---- coordinate.c ---- */
 void	coordinate(struct agent *agent);
 void	coordinate_reset(struct agent *agent);
-
 
 #endif

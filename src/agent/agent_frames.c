@@ -1,0 +1,98 @@
+/*
+ * agent_frames.c - which part of the agent gets a frame from a peer.
+ */
+#include "agent.h"
+
+#include "log.h"
+#include "report_hear.h"
+#include "wire.h"
+
+/* What it says of itself counts: our state may be behind.  0 = nobody. */
+static uint32_t
+sender_of(const struct agent *agent, const struct agent_link *link,
+    const char *node)
+{
+	const struct member *member =
+	    state_member_named(&agent->local.state, node);
+
+	if (link != NULL && link->member_id != 0)
+		return link->member_id;
+	return member != NULL ? member->id : 0;
+}
+
+/* Nobody speaks for another: one voter could make a majority. */
+static void
+on_lease(struct agent *agent, uint32_t from, const uint8_t *data, size_t len)
+{
+	struct lease_message message;
+	struct reader reader;
+	bool is_answer;
+
+	reader_init(&reader, data, len);
+	if (wire_get_lease(&reader, &message) != 0)
+		return;
+	is_answer = message.type == LEASE_GRANT || message.type == LEASE_DENY;
+	if (from == (is_answer ? message.voter_id : message.holder_id))
+		fence_message(&agent->lease, &message);
+}
+
+static void
+on_report(struct agent *agent, const char *from, const uint8_t *data,
+    size_t len)
+{
+	const struct member *member = state_member_named(&agent->local.state,
+	    from);
+	struct report report;
+	struct reader reader;
+
+	reader_init(&reader, data, len);
+	if (wire_get_report(&reader, &report) != 0) {
+		log_warning("say", "report of %s is damaged", from);
+		return;
+	}
+	if (member == NULL || member->id != report.member_id)
+		return;
+	standing_heard(&agent->local, report.member_id, report.agent_start_ns,
+	    report.store_generation);
+	report_hear_frame(&agent->coordinator, &report);
+}
+
+void
+agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
+    size_t len)
+{
+	struct agent *agent = arg;
+	struct local *local = &agent->local;
+	const struct agent_link *link = links_find(local, node);
+
+	local->now = local_clock(local);
+	/* Until a guest is a member it has one thing to say. */
+	if (link == NULL && type != FRAME_CONTROL)
+		return;
+	switch (type) {
+	case FRAME_RAFT:
+		raftio_receive(local->raftio,
+		    sender_of(agent, link, node), data, len);
+		if (link != NULL && link->member_id == local_coordinator(local))
+			agent_follow_heartbeat(agent);
+		break;
+	case FRAME_REPORT:
+		on_report(agent, node, data, len);
+		break;
+	case FRAME_MORE:
+		report_hear_more(&agent->coordinator, node, data, len);
+		break;
+	case FRAME_LEASE:
+		on_lease(agent, sender_of(agent, link, node), data, len);
+		break;
+	case FRAME_STORE:
+		standing_frame(local, link, data, len);
+		break;
+	case FRAME_WELCOME:
+		welcome_frame(&agent->links, node, data, len);
+		break;
+	default:
+		agent->services->frame(agent->services, node, type, data, len);
+		break;
+	}
+}
