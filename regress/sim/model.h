@@ -1,0 +1,75 @@
+/*
+ * model.h - the model's side of what orders ask of the world: the tasks of
+ * work.h, the statements of statement.h, the children of work_copy.h.
+ *
+ * Takes the time that a host would, makes it true and brings the facts.  Decides
+ * nothing.  Its events end with the agent that caused them.
+ */
+#ifndef FAILOVERD_MODEL_H
+#define FAILOVERD_MODEL_H
+
+#include "sim.h"
+#include "statement.h"
+#include "work_copy.h"
+
+/* What every node reads as the replication password. */
+#define MODEL_PASSWORD		"simulated"
+#define MODEL_STATEMENTS_MAX	16
+
+struct model_statement {
+	uint64_t number;		/* 0 = none */
+	uint64_t agent_life, pg_life;
+	enum statement_kind kind;
+	char argument[SYNC_TEXT_MAX];	/* $1, or else the text */
+	int64_t deadline;
+	statement_done_fn *done;
+	void *arg;
+};
+
+struct model_child {
+	uint64_t number;		/* events of another are void */
+	struct spawn spawn;		/* what it points to is gone */
+	const struct node *source;
+};
+
+/* What a host has besides struct node. */
+struct model_host {
+	bool clone_whole;		/* says node->clone_marker */
+	bool portless_marker;
+	bool restores;			/* its files have a restore_command */
+	uint64_t restoring_life;	/* of the PostgreSQL that asks for WAL */
+	uint64_t numbers;		/* given to statements and children */
+	struct model_statement statements[MODEL_STATEMENTS_MAX];
+	struct model_child child;
+};
+
+/* ---- model_tasks.c ---- */
+/* Before every run. */
+void	model_reset(void);
+struct model_host *model_host(const struct node *node);
+/* How long a task takes that is begun beside the loop. */
+int64_t	model_task_ns(struct node *node, const struct task *task);
+/* Its effect, at the end of that time; sets and returns task->result. */
+int	model_task(struct node *node, struct task *task);
+void	model_write_files(struct node *node, const struct files *files);
+/* 0, or -1 with errmsg: a PostgreSQL is at work in its data. */
+int	model_check_stopped(const struct node *node, char *errmsg);
+/* Does something go wrong by chance, so many times in a thousand? */
+bool	model_slips(uint32_t permille);
+
+/* ---- model_sql.c: as the entries of world.h ---- */
+void	model_sql(struct node *node, const struct statement *statement);
+void	model_cancel(struct node *node);
+/* synchronous_standby_names as a session shows that list. */
+void	model_sync_text(struct node *node, const struct ssn *ssn, char *text,
+	    size_t size);
+
+/* ---- model_copy.c ---- */
+/* As the entries of world.h. */
+struct child *model_spawn(struct node *node, const struct spawn *spawn,
+	    char *errmsg);
+void	model_stop(struct node *node, struct child *child, bool forget);
+/* For model_task(): those of work_copy.h. */
+int	model_copy_task(struct node *node, struct task *task);
+
+#endif

@@ -1,0 +1,296 @@
+/*
+ * model_copy.c - clone and rewind, done to the model: the tasks before and after
+ * them, and the children that fetch.
+ *
+ * A data directory is broken from its first overwritten byte until the last task
+ * has made it whole; what is fetched into node->stage leaves it alone until all
+ * of that is there.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "fail.h"
+#include "model.h"
+
+#define NO_SOURCE	"connection to server failed"
+#define BROKE_OFF	"server closed the connection unexpectedly"
+
+static bool
+is_readable(const struct node *source, const struct node *node)
+{
+	return source != NULL && source->pg.run == PG_OPEN &&
+	    pg_answers(source) && !net_is_cut(source, node) &&
+	    !net_is_cut(node, source);
+}
+
+static void
+place_stage(struct node *node)
+{
+	node->pgdisk = node->stage;
+	node->stage.exists = false;
+	node->rewound_at = sim.now;
+}
+
+/* ---- tasks ---- */
+
+static int
+prepare_clone(struct node *node, struct clone_work *clone, char *errmsg)
+{
+	struct pg_disk *disk = &node->pgdisk;
+	bool has_own;
+
+	if (model_check_stopped(node, errmsg) != 0)
+		return -1;
+	if (node->stage.exists)
+		place_stage(node);
+	has_own = disk->exists && !node->clone_marker;
+	if (has_own && !clone->again && !clone->replace)
+		return fail(errmsg, "the data directory is not empty");
+	check_copied_over(node);
+	if (has_own && clone->again && !clone->aside && !clone->send_all) {
+		clone->delta = true;
+		memcpy(clone->like, clone->work.pg.data_dir,
+		    sizeof(clone->like));
+		node->rewind_marker = true;
+		return 0;
+	}
+	if (has_own)
+		sim_say(node, "sets an older data directory aside");
+	check_overwritten(node);
+	node->clone_marker = true;
+	node->rewind_marker = model_host(node)->clone_whole = false;
+	pg_no_data(disk);
+	disk->exists = disk->broken = true;
+	return 0;
+}
+
+static int
+finish_copy(struct node *node, const struct finish_work *finish)
+{
+	if (node->stage.exists)
+		place_stage(node);
+	node->pgdisk.standby_signal = true;
+	model_write_files(node, &finish->files);
+	node->rewind_marker = false;
+	if (!finish->cloned)
+		return 0;
+	node->pgdisk.broken = false;
+	node->clone_marker = model_host(node)->clone_whole = true;
+	node->cloned = finish->files.self_incarnation;
+	return 0;
+}
+
+static int
+end_clone(struct node *node, const struct end_work *end, char *errmsg)
+{
+	if (!end->keep) {
+		if (!node->clone_marker)
+			return fail(errmsg, "there is no marker of a copy");
+		if (model_check_stopped(node, errmsg) != 0)
+			return -1;
+		pg_no_data(&node->pgdisk);
+		sim_say(node, "removes its copy");
+	}
+	node->clone_marker = false;
+	return 0;
+}
+
+static int
+prepare_rewind(struct node *node, struct rewind_work *rewind, char *errmsg)
+{
+	const struct node *source = node_of(rewind->source_id);
+
+	rewind->unasked = !is_readable(source, node);
+	if (rewind->unasked)
+		return fail(errmsg, NO_SOURCE);
+	rewind->early = source->pgdisk.timeline != rewind->timeline;
+	if (!rewind->early)
+		node->rewind_marker = true;
+	return 0;
+}
+
+static int
+judge_stage(struct node *node, struct stage_work *stage, char *errmsg)
+{
+	if (!node->rewind_marker)
+		return fail(errmsg, "there is no marker of a rewind");
+	stage->whole = node->stage.exists;
+	if (stage->whole)
+		place_stage(node);
+	else if (node->pgdisk.broken)
+		stage->changed = true;
+	else
+		node->rewind_marker = false;
+	return 0;
+}
+
+int
+model_copy_task(struct node *node, struct task *task)
+{
+	void *work = task;
+
+	switch (task->kind) {
+	case TASK_PREPARE_CLONE:
+		return prepare_clone(node, work, task->errmsg);
+	case TASK_FINISH_COPY:
+		return finish_copy(node, work);
+	case TASK_END_CLONE:
+		return end_clone(node, work, task->errmsg);
+	case TASK_PREPARE_REWIND:
+		return prepare_rewind(node, work, task->errmsg);
+	case TASK_PLACE_STAGE:
+		return judge_stage(node, work, task->errmsg);
+	default:
+		sim_fail("model", "n%u: task %d is not modelled",
+		    node->index + 1, (int)task->kind);
+		return -1;
+	}
+}
+
+/* ---- children ---- */
+
+static void
+plan(struct node *node, int64_t in, void (*run)(struct sim_event *))
+{
+	sim_plan(in, run, node, LAYER_AGENT)->a =
+	    model_host(node)->child.number;
+}
+
+/* NULL: it has been stopped since. */
+static struct model_child *
+child_of(const struct sim_event *event)
+{
+	struct model_child *child = &model_host(event->node)->child;
+
+	return child->number == event->a ? child : NULL;
+}
+
+/* error NULL: it has done its work. */
+static void
+end_child(struct model_child *child, int exit_status, const char *error)
+{
+	struct child_result result = { .ok = error == NULL,
+	    .exit_status = exit_status };
+
+	if (error != NULL)
+		snprintf(result.error, sizeof(result.error), "%s", error);
+	child->number = 0;
+	child->spawn.done(child->spawn.arg, &result);
+}
+
+/* All of it, the source's WAL included, up to where that is by now. */
+static void
+take_from(struct pg_disk *disk, const struct pg_disk *source)
+{
+	disk->flushed = disk->min_recovery = source->flushed;
+	disk->timeline = source->timeline;
+	disk->min_recovery_timeline = wal_get(disk->flushed)->timeline;
+	disk->history_count = source->history_count;
+	memcpy(disk->histories, source->histories, sizeof(disk->histories));
+	disk->exists = disk->standby_signal = disk->backup_label = true;
+	disk->broken = disk->shut_down = false;
+	disk->shutdown_lsn = 0;
+	disk->crashed = 0;
+}
+
+static void
+fetched(struct sim_event *event)
+{
+	struct model_child *child = child_of(event);
+	struct node *node = event->node;
+	struct pg_disk *disk = &node->stage;
+	bool rewinds;
+
+	if (child == NULL)
+		return;
+	rewinds = child->spawn.kind == SPAWN_REWIND;
+	if (!is_readable(child->source, node) ||
+	    (!rewinds && model_slips(150))) {
+		end_child(child, 1, BROKE_OFF);
+		return;
+	}
+	if (!rewinds && !child->spawn.staged) {
+		disk = &node->pgdisk;
+		node->rewound_at = sim.now;
+	}
+	if (rewinds)
+		*disk = node->pgdisk;
+	else
+		memset(disk, 0, sizeof(*disk));
+	take_from(disk, &child->source->pgdisk);
+	node->pgdisk.broken = true;
+	sim_say(node, "has fetched all from n%u", child->source->index + 1);
+	end_child(child, 0, NULL);
+}
+
+static void
+connected(struct sim_event *event)
+{
+	struct model_child *child = child_of(event);
+	struct node *node = event->node;
+	const struct spawn *spawn;
+
+	if (child == NULL)
+		return;
+	spawn = &child->spawn;
+	if (!is_readable(child->source, node)) {
+		end_child(child, 1, NO_SOURCE);
+		return;
+	}
+	if (spawn->kind != SPAWN_REWIND) {
+		plan(node, sim_delay(300 * MS, 4 * SECOND), fetched);
+		spawn->line(spawn->arg, "1/1000 kB (0%), 0/1 tablespace", true);
+		return;
+	}
+	if (!spawn->staged || node->rewinds_in_place) {
+		node->pgdisk.broken = true;
+		check_overwritten(node);
+	}
+	plan(node, sim_delay(400 * MS, 4 * SECOND), fetched);
+	spawn->line(spawn->arg, "need to copy 1 MB", true);
+}
+
+static void
+verified(struct sim_event *event)
+{
+	struct model_child *child = child_of(event);
+
+	if (child != NULL)
+		end_child(child, 0, NULL);
+}
+
+static void
+stopped(struct sim_event *event)
+{
+	struct model_child *child = child_of(event);
+
+	if (child != NULL)
+		end_child(child, -1, "it was ended by a signal");
+}
+
+struct child *
+model_spawn(struct node *node, const struct spawn *spawn, char *errmsg)
+{
+	struct model_host *host = model_host(node);
+
+	if (spawn->kind == SPAWN_BACKUP) {
+		(void)fail(errmsg, "the model has no backups");
+		return NULL;
+	}
+	host->child.number = ++host->numbers;
+	host->child.spawn = *spawn;
+	host->child.source = node_of(spawn->source_id);
+	plan(node, sim_delay(2 * MS, 50 * MS),
+	    spawn->kind == SPAWN_VERIFY ? verified : connected);
+	return (struct child *)&host->child;
+}
+
+void
+model_stop(struct node *node, struct child *child, bool forget)
+{
+	struct model_child *own = (struct model_child *)child;
+
+	own->number = forget ? 0 : ++model_host(node)->numbers;
+	if (!forget)
+		plan(node, sim_delay(MS, 50 * MS), stopped);
+}

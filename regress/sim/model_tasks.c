@@ -1,0 +1,356 @@
+/*
+ * model_tasks.c - the tasks and looks of orders, done to the model: files,
+ * the start, the archive, what /proc would show.
+ */
+#include "model.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "fail.h"
+
+#define RESTORE_EVERY	(50 * MS)
+
+static struct model_host hosts[NODES_MAX];
+
+void
+model_reset(void)
+{
+	memset(hosts, 0, sizeof(hosts));
+}
+
+struct model_host *
+model_host(const struct node *node)
+{
+	return &hosts[node->index];
+}
+
+bool
+model_slips(uint32_t permille)
+{
+	return !sim.calm && !sim.options.quiet && sim_chance(permille);
+}
+
+static bool
+has_guard(const struct node *node)
+{
+	return node->guard.run != GUARD_NONE &&
+	    node->guard.run != GUARD_IS_GONE;
+}
+
+int
+model_check_stopped(const struct node *node, char *errmsg)
+{
+	if (node->pg.run != PG_OFF || has_guard(node))
+		return fail(errmsg, "the data directory is in use");
+	return 0;
+}
+
+/* ---- the archive ---- */
+
+/*
+ * It holds whatever its last primary wrote, also what no standby ever had.  The
+ * startup process takes all of it at once, as restore_command would bring it
+ * file by file.
+ */
+static void
+restore(struct sim_event *event)
+{
+	struct node *node = event->node;
+	struct pg *pg = &node->pg;
+
+	if (!model_host(node)->restores) {
+		model_host(node)->restoring_life = 0;
+		return;
+	}
+	sim_plan(RESTORE_EVERY, restore, node, LAYER_PG);
+	if (sim.archive == 0 || !pg_is_parked(node) ||
+	    pg->receiver == RECEIVER_STREAMING || pg->written == sim.archive ||
+	    !wal_contains(sim.archive, pg->written))
+		return;
+	sim_say(node, "takes WAL from the archive, up to %llu",
+	    (unsigned long long)wal_lsn(sim.archive));
+	check_archived(node, sim.archive);
+	pgstream_drop_receiver(node);
+	pg->written = sim.archive;
+	pg_take_flushed(node, sim.archive);
+}
+
+static void
+begin_restoring(struct node *node)
+{
+	struct model_host *host = model_host(node);
+
+	if (!host->restores || host->restoring_life == node->pg.life)
+		return;
+	host->restoring_life = node->pg.life;
+	sim_plan(MS, restore, node, LAYER_PG);
+}
+
+/* ---- files ---- */
+
+/* One that the agent has found in force, it writes back by its text alone. */
+static struct ssn
+list_of(struct node *node, const struct files *files)
+{
+	const struct ssn lists[] = { files->ssn, node->pg.session_ssn,
+	    node->pgdisk.ssn, node->pgdisk.altered.list };
+	char text[SYNC_TEXT_MAX];
+	size_t i;
+
+	for (i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+		model_sync_text(node, &lists[i], text, sizeof(text));
+		if (strcmp(text, files->sync_text) == 0)
+			return lists[i];
+	}
+	sim_fail("files", "n%u writes a list that nobody has made: %s",
+	    node->index + 1, files->sync_text);
+	return files->ssn;
+}
+
+void
+model_write_files(struct node *node, const struct files *files)
+{
+	struct ssn ssn = list_of(node, files);
+
+	pg_write_files(node, files->host[0] != '\0' ? files->upstream_id : 0,
+	    &ssn, files->self_incarnation);
+	model_host(node)->restores = files->restore_command[0] != '\0';
+	if (!files->hba_stands)
+		node->gate_marker = files->gated;
+}
+
+static int
+reload(struct node *node, char *errmsg)
+{
+	if (node->pg.run == PG_OFF)
+		return fail(errmsg, "PostgreSQL is not running");
+	node->pg.gated = node->gate_marker;
+	pg_reload(node);
+	begin_restoring(node);
+	return 0;
+}
+
+static int
+rewrite(struct node *node, struct files_work *work, char *errmsg)
+{
+	const struct files *files = &work->files;
+
+	/* Under a seal only the next primary is followed by a slot. */
+	if (files->new_timeline && files->upstream_id != 0 &&
+	    files->slot[0] != '\0')
+		check_joins(node, node_of(files->upstream_id));
+	model_write_files(node, files);
+	return reload(node, errmsg);
+}
+
+static int
+prepare_promotion(struct node *node, const struct promotion_work *promotion,
+    char *errmsg)
+{
+	model_write_files(node, &promotion->files);
+	/* PostgreSQL would step over a timeline that has a history. */
+	if (promotion->expected != 0 && pg_has_history(&node->pgdisk,
+	    promotion->expected))
+		return fail(errmsg, "timeline %u has a history already",
+		    promotion->expected);
+	pg_plant_histories(node, promotion->expected);
+	return reload(node, errmsg);
+}
+
+static int
+go_back(struct node *node, struct go_back_work *back, char *errmsg)
+{
+	back->needs_restart = !node->pg.kept;
+	return back->needs_restart ? 0 : reload(node, errmsg);
+}
+
+static int
+read_history(const struct node *node, struct history_work *history,
+    char *errmsg)
+{
+	if (!pg_has_history(&node->pgdisk, history->timeline))
+		return fail(errmsg, "timeline %u has no history file",
+		    history->timeline);
+	history->begin.value = pg_begin_of(&node->pgdisk, history->timeline);
+	return 0;
+}
+
+/* ---- the start, and a server that no start of ours has made ---- */
+
+/* The page was filled when the task began: its lease may be over by now. */
+static int
+start(struct node *node, struct start_work *work, char *errmsg)
+{
+	struct pg_disk *disk = &node->pgdisk;
+	bool standby = work->files.standby;
+
+	if (model_check_stopped(node, errmsg) != 0)
+		return -1;
+	if (!disk->exists)
+		return fail(errmsg, "there is no data directory");
+	if (model_slips(20))
+		return fail(errmsg, "a file could not be written");
+	work->blamed = work->suspected && disk->damaged;
+	if (work->blamed)
+		return 0;
+	disk->standby_signal = standby;
+	if (standby)
+		pg_drop_dead_ends(disk);
+	work_judge_gate(work, disk->ssn.kind != SSN_EMPTY,
+	    lsn_is_known(work->gate_end.fork) &&
+	    wal_lsn(disk->flushed) > work->gate_end.fork.value);
+	model_host(node)->portless_marker = work->portless;
+	work->taken_back = disk->altered.has_upstream || disk->altered.has_list;
+	model_write_files(node, &work->files);
+	guard_begin(node, work->page.armed != 0, work->page.epoch,
+	    work->page.deadline_ns);
+	node->pg.gated = node->gate_marker;
+	node->pg.portless = work->portless;
+	disk->backup_label = false;
+	begin_restoring(node);
+	return 0;
+}
+
+static int
+find_stray(const struct node *node, struct stray_work *stray)
+{
+	stray->facts.at_work = node->pg.run != PG_OFF;
+	stray->facts.guard_answers = stray->facts.at_work && has_guard(node);
+	stray->facts.guard_absent = stray->facts.at_work && !has_guard(node);
+	return 0;
+}
+
+/* ---- looks ---- */
+
+static int
+read_markers(const struct node *node, struct markers_look *found)
+{
+	found->clone = node->clone_marker;
+	found->clone_half = found->clone && !model_host(node)->clone_whole;
+	found->cloned = found->clone && !found->clone_half ? node->cloned : 0;
+	found->rewind = node->rewind_marker;
+	return 0;
+}
+
+static int
+read_gate(const struct node *node, struct gate_look *found)
+{
+	found->closed = node->gate_marker;
+	found->portless = model_host(node)->portless_marker;
+	return 0;
+}
+
+static int
+read_text(struct text_look *found, const char *text)
+{
+	snprintf(found->text, found->size, "%s", text);
+	return 0;
+}
+
+static int
+ask_postmaster(struct node *node, struct postmaster_look *ask)
+{
+	switch (ask->look.task.kind) {
+	case TASK_END_RECEIVERS:
+		ask->receivers = pgstream_terminate_receivers(node);
+		break;
+	case TASK_IS_UNSETTLED:
+		ask->unsettled = node->pg.startup_reloads > 0;
+		break;
+	case TASK_HAS_ACTED:
+		/* The model's passes a signal on at once. */
+		ask->acted = true;
+		break;
+	default:
+		/* Its processes have no titles: nothing is known. */
+		break;
+	}
+	return 0;
+}
+
+/* ---- all kinds ---- */
+
+int64_t
+model_task_ns(struct node *node, const struct task *task)
+{
+	switch (task->kind) {
+	case TASK_START:
+		return sim_delay(20 * MS, 300 * MS);
+	case TASK_PREPARE_PROMOTION:
+		return sim_delay(3 * MS, 60 * MS);
+	case TASK_READ_HISTORY:
+	case TASK_FIND_STRAY:
+		return sim_delay(MS, 60 * MS);
+	case TASK_KILL_STRAY:
+		return sim_delay(5 * MS, 100 * MS);
+	case TASK_PLACE_STAGE:
+	case TASK_FINISH_COPY:
+		if (node->stage.exists)
+			return sim_delay(20 * MS, SECOND);
+		return sim_delay(2 * MS, 300 * MS);
+	case TASK_END_CLONE:
+		return sim_delay(2 * MS, 300 * MS);
+	default:
+		return sim_delay(2 * MS, 50 * MS);
+	}
+}
+
+static int
+carry_out(struct node *node, struct task *task)
+{
+	char *errmsg = task->errmsg;
+	void *work = task;
+
+	switch (task->kind) {
+	case TASK_START:
+		return start(node, work, errmsg);
+	case TASK_REWRITE:
+		return rewrite(node, work, errmsg);
+	case TASK_PREPARE_PROMOTION:
+		return prepare_promotion(node, work, errmsg);
+	case TASK_TRY_HBA:
+		/* Nobody edits the user's file. */
+		return 1;
+	case TASK_KEEP_HBA:
+	case TASK_RELOAD:
+		return reload(node, errmsg);
+	case TASK_READ_HISTORY:
+		return read_history(node, work, errmsg);
+	case TASK_GO_BACK:
+		return go_back(node, work, errmsg);
+	case TASK_FIND_STRAY:
+		return find_stray(node, work);
+	case TASK_KILL_STRAY:
+		pg_kill(node);
+		return 0;
+	case TASK_READ_MARKERS:
+		return read_markers(node, work);
+	case TASK_READ_GATE:
+		return read_gate(node, work);
+	case TASK_READ_PASSWORD:
+		return read_text(work, MODEL_PASSWORD);
+	case TASK_READ_CLONE_ARGS:
+		return read_text(work, "");
+	case TASK_END_RECEIVERS:
+	case TASK_IS_UNSETTLED:
+	case TASK_HAS_ACTED:
+	case TASK_READ_REPLAYED:
+		return ask_postmaster(node, work);
+	case TASK_RESTORE_HBA:
+	case TASK_READ_NEEDS:
+	case TASK_MAKE_VERIFIER:
+	case TASK_LOCATE:
+		/* What they find is only ever part of a text. */
+		return 0;
+	default:
+		return model_copy_task(node, task);
+	}
+}
+
+int
+model_task(struct node *node, struct task *task)
+{
+	task->result = carry_out(node, task);
+	return task->result;
+}
