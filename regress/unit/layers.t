@@ -32,6 +32,7 @@ my %home = (
 	'postgres_stage.h' => 'postgres',
 	'provision.h' => 'lib',
 	'server.h' => 'execute',
+	'statement.h' => 'consensus',
 	'task.h' => 'lib',
 	'tunables.h' => 'lib',
 	'world.h' => 'consensus',
@@ -48,8 +49,11 @@ control calls leave_failure
 control calls leave_replace
 control calls say_report
 membership calls agent_lose_state
+agent.h is not shared
 pooler.h is not shared
+primary_watch.h is not shared
 shutdown.h is not shared
+sight.h is not shared
 END
 
 my %rank = map({ $layers[$_] => $_ } 0 .. $#layers);
@@ -120,8 +124,8 @@ for my $path (sort keys %text) {
 		push @{ $includes{$path} }, $found if $found;
 		next if !$folder{$path} || ($found && $found =~ /^include/ &&
 		    !$folder{$found});
-		# Numbers only, which the guard shares with the agent.
-		next if $found && $found eq 'include/limits.h';
+		# Macros only, which the guard shares with the agent.
+		next if $found && $found =~ m{^include/(?:limits|mutant)\.h$};
 		$faults{"$folder{$path} includes $name"} = $path
 		    if !$found || !$folder{$found} ||
 		    !may_use($folder{$path}, $folder{$found});
