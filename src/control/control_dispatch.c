@@ -268,10 +268,12 @@ control_dispatch(struct request *r, json_t *line)
 		    "version 1 of the control protocol", NULL, NULL);
 		return;
 	}
-	i = find_command(cmd != NULL ? cmd : "");
+	if (cmd == NULL)
+		cmd = "";
+	i = find_command(cmd);
 	if (i == sizeof(commands) / sizeof(commands[0])) {
 		snprintf(text, sizeof(text), "this agent does not know the "
-		    "command \"%.40s\"", cmd != NULL ? cmd : "");
+		    "command \"%.40s\"", cmd);
 		request_result(r, EXIT_USAGE_ERROR, text, NULL, NULL);
 		return;
 	}

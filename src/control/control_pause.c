@@ -7,7 +7,7 @@
 #include "control.h"
 #include "control_internal.h"
 
-#define PAUSE_MAX_S	(30 * 24 * 3600)
+#define PAUSE_MAX_S	(30LL * 24 * 3600)
 
 /* "until 2026-03-01 02:30", in the time zone of this node. */
 static void
@@ -62,7 +62,7 @@ control_pause(struct request *r)
 	    "for"));
 
 	if (seconds <= 0)
-		seconds = 2 * 3600;
+		seconds = 2LL * 3600;
 	if (seconds > PAUSE_MAX_S) {
 		request_result(r, EXIT_REFUSED, "a pause must not be longer "
 		    "than 30 days", NULL, NULL);

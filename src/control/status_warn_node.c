@@ -93,7 +93,7 @@ warn_of_clients(struct status *s, const struct member *member,
 		    member->name);
 }
 
-#define DAY_S		86400
+#define DAY_S		INT64_C(86400)
 #define CERTIFICATE_WARN_DAYS	60
 
 /* By then it should have been renewed long ago. */
