@@ -36,7 +36,7 @@
  *                                                      or one of support.c's list.
  *                                                      "status.json": {"status"}, as that
  *                                                      node itself sees the cluster
- * status           {"verbose":bool}                   operations.md section 5 (+ "stale");
+ * status           {"verbose":bool}                   see failoverctl(1), JSON OUTPUT;
  *                                                      verbose: "next" = {"node","in_ms",
  *                                                      "lost_bytes","text"}, if the primary
  *                                                      died now

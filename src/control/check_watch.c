@@ -115,9 +115,10 @@ check_watch_slots(struct checker *checker, const json_t *primary,
 json_t *
 check_watch_orders(const struct checker *checker, bool primary)
 {
-	return checker->rounds != NULL && raftio_may_decide(
-	    checker->local->raftio) ?
-	    other_slots_orders(&checker->rounds->slots, primary) : json_null();
+	if (checker->rounds == NULL ||
+	    !raftio_may_decide(checker->local->raftio))
+		return json_null();
+	return other_slots_orders(&checker->rounds->slots, primary);
 }
 
 static void
@@ -156,6 +157,6 @@ check_watch_turn(struct checker *checker)
 const json_t *
 check_watch_of(const struct checker *checker, const char *node)
 {
-	return checker->rounds != NULL ? checks_of(
-	    checker->rounds->nodes, node) : NULL;
+	return checker->rounds != NULL ?
+	    checks_of(checker->rounds->nodes, node) : NULL;
 }

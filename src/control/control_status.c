@@ -34,9 +34,9 @@ control_status(struct request *r)
 void
 control_explain(struct request *r)
 {
+	const struct state *state = &r->local->state;
 	const char *node = request_text_arg(r, "node");
-	const struct member *member = state_member_named(&r->local->state,
-	    node);
+	const struct member *member = state_member_named(state, node);
 	char text[ERRMSG_MAX] = "";
 	json_t *data, *next;
 
@@ -53,13 +53,11 @@ control_explain(struct request *r)
 		    "this node is not a member of a cluster yet", NULL, NULL);
 	else {
 		/* The answer first, then the reasons. */
-		if (member == NULL && state_phase(&r->local->state) ==
-		    REIGN_OPEN) {
+		if (member == NULL && state_phase(state) == REIGN_OPEN) {
 			next = explain_next(r->coordinator, true);
 			snprintf(text, sizeof(text), "If %s died now: %s.",
-			    state_name(state_reign(&r->local->state)->
-			    primary_id, &r->local->state), json_string_value(
-			    json_object_get(next, "text")));
+			    state_name(state_reign(state)->primary_id, state),
+			    json_string_value(json_object_get(next, "text")));
 			json_decref(next);
 		}
 		request_result(r, EXIT_DONE, text, NULL, data);
@@ -71,9 +69,10 @@ void
 control_lease(struct request *r)
 {
 	if (!fence_is_fresh(r->server->lease)) {
-		request_result(r, EXIT_REFUSED, execute_list_is_lost(
-		    r->server->execute) ? "synchronous_standby_names of this "
-		    "node is not that of failoverd" : r->server->armed ?
+		request_result(r, EXIT_REFUSED,
+		    execute_list_is_lost(r->server->execute) ?
+		    "synchronous_standby_names of this node is not that of "
+		    "failoverd" : r->server->armed ?
 		    "no majority has renewed the lease of this node lately" :
 		    "this node is not the primary", NULL, NULL);
 		return;

@@ -180,9 +180,9 @@ warn_of_standby(struct status *s, const struct member *member,
 	snprintf(command, sizeof(command), "failoverctl rejoin %s --dry-run",
 	    member->name);
 	if (says)
-		status_warn(s, true, report->receiver_streaming || strstr(
-		    report->message, "failoverctl") != NULL ? NULL : command,
-		    "%s: %s", member->name, report->message);
+		status_warn(s, true, report->receiver_streaming ||
+		    strstr(report->message, "failoverctl") != NULL ? NULL :
+		    command, "%s: %s", member->name, report->message);
 	else
 		status_warn(s, true, command, "%s does not stream (%s)",
 		    member->name, state);
@@ -264,8 +264,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (json_is_false(json_object_get(node, "reachable"))) {
 		status_warn(s, true, start, "%s: its agent has not been heard "
 		    "for %lld s" IF_UP, member->name,
-		    (long long)(monotime_diff_ms(
-		    s->local->now, hearing->at) / 1000));
+		    (long long)(monotime_diff_ms(s->local->now, hearing->at) /
+		    1000));
 		return;
 	}
 	if (hearing->report.watchdog_missing)
