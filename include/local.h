@@ -33,6 +33,7 @@ struct agent_link {			/* one link that is up */
 	uint64_t agent_start;
 	uint8_t key_hash[KEY_HASH_LEN];
 	monotime_t up_since, welcomed;
+	bool heard;			/* a frame came: it has accepted us */
 	bool lost;			/* it says that its state is gone */
 	monotime_t renewed;		/* when that was proposed last */
 	monotime_t secrets_sent;

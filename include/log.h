@@ -11,6 +11,7 @@
 #ifndef FAILOVERD_LOG_H
 #define FAILOVERD_LOG_H
 
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -62,6 +63,9 @@ void	log_init(const char *who, enum log_level level);
 int	log_level_parse(const char *text, enum log_level *level);
 void	log_set_level(enum log_level level);
 bool	log_is_enabled(enum log_level level);
+/* From now on lines go there, not yet formatted, and nowhere else. */
+typedef void log_sink_fn(const char *tag, const char *format, va_list ap);
+void	log_set_sink(log_sink_fn *sink);
 
 /*
  * The last lines, with their dates: copies whole ones from *from on (a count

@@ -57,7 +57,14 @@ int	store_save(const char *state_dir,
 	    const struct store_identity *identity, uint64_t store_generation,
 	    const void *body, size_t body_len, char *errmsg);
 
-/* The two as tasks, TASK_LOAD_STORE and TASK_SAVE_STORE: their arguments. */
+/*
+ * Writes a generation that holds nothing, so that store_load() finds
+ * STORE_DAMAGED.  The older one stays, and counts no more.  [blocking]
+ */
+int	store_give_up(const char *state_dir, uint64_t store_generation,
+	    char *errmsg);
+
+/* These as tasks: their arguments. */
 struct store_load_task {
 	struct task task;
 	const char *state_dir;

@@ -15,6 +15,7 @@ enum task_kind {
 	/* consensus */
 	TASK_LOAD_STORE,	/* struct store_load_task */
 	TASK_SAVE_STORE,	/* struct store_save_task */
+	TASK_GIVE_UP_STORE,	/* the same, without identity and body */
 
 	/* the server and its guard */
 	TASK_READ_CONTROL,	/* see server_tasks.h */

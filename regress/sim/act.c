@@ -253,7 +253,7 @@ start_postgres(struct node *node, bool standby, uint32_t upstream)
 	    ssn_of_order(node);
 	act->start.gated = gate_for_start(node, standby);
 	act->start.portless = standby && act->start.gated &&
-	    gate_shuts_port(&act->order, node->io.disk.promise);
+	    gate_shuts_port(&act->order, node->disk.identity.promise);
 	act->start.epoch = act->order.epoch;
 	act->start.deadline = node->holder.deadline.ns;
 	begin_op(node, "start", 20 * MS, 300 * MS, NULL, start_done, true,
@@ -275,6 +275,15 @@ rewind_placed(struct node *node, uint64_t a)
 	sim_say(node, "rewound");
 }
 
+static void
+rewind_failed(struct node *node, uint64_t a)
+{
+	(void)a;
+	sim_say(node, "pg_rewind finds no source");
+	node->act.rewind_judged = false;
+	result(node, ORDER_RUNNING, "pg_rewind failed");
+}
+
 /*
  * All of it, the source's WAL included, up to where that is by then, before
  * anything is overwritten.
@@ -285,11 +294,15 @@ rewind_fetched(struct node *node, uint64_t source_index)
 	struct node *source = sim.nodes[source_index];
 	struct pg_disk *disk = &node->stage;
 
+	/* That a source is silent shows only by a timeout. */
 	if (net_is_cut(source, node) || net_is_cut(node, source) ||
-	    source->pg.run != PG_OPEN) {
-		sim_say(node, "pg_rewind finds no source");
-		node->act.rewind_judged = false;
-		result(node, ORDER_RUNNING, "pg_rewind failed");
+	    !source->host_up) {
+		begin_op(node, "rewind", SECOND, 4 * SECOND, NULL,
+		    rewind_failed, false, 0);
+		return;
+	}
+	if (source->pg.run != PG_OPEN) {
+		rewind_failed(node, 0);
 		return;
 	}
 	*disk = node->pgdisk;
@@ -599,7 +612,7 @@ gate_look(struct node *node)
 	const struct sample *s = &node->sample;
 	struct act *act = &node->act;
 
-	if (!node->gate_marker || consensus_is_behind(node) ||
+	if (!node->gate_marker || local_is_behind(&node->agent->local) ||
 	    s->layer != PROBE_OK || s->role != PG_ROLE_PRIMARY)
 		return false;
 	if (!lsn_is_known(act->gate_recovered))
@@ -649,7 +662,7 @@ follow(struct node *node)
 
 	(void)relapse_is_stuck(&node->act.relapse, &look, node->now);
 	run_seal_look(&node->seal, node->sample.streaming, false);
-	archive_turn(node);
+	archive_fetch(node);
 	if (node->act.order.checkpoint)
 		primary_turn(node);
 	else if (node->sample.streaming && node->gate_marker)
@@ -772,7 +785,7 @@ static enum seal_step
 seal_next(struct node *node)
 {
 	return run_seal_next(&node->seal, &node->act.order,
-	    node->io.disk.promise, node->now);
+	    node->disk.identity.promise, node->now);
 }
 
 static void
@@ -1033,9 +1046,9 @@ gather(struct node *node, struct step_facts *f)
 	f->given_up = node->released_epoch == act->order.epoch &&
 	    act->order.index <= node->released_index;
 	f->may_write = node_may_write(node, act->order.epoch);
-	f->log_applied = !consensus_is_behind(node);
-	f->unmet = !member_has_looked_around(node);
-	f->promise = node->io.disk.promise;
+	f->log_applied = !local_is_behind(&node->agent->local);
+	f->unmet = !local_has_looked_around(&node->agent->local);
+	f->promise = node->disk.identity.promise;
 	if (node->has_data)
 		gather_standby(node, f);
 }
@@ -1202,8 +1215,8 @@ act_turn(struct node *node)
 	act_member_order(node, &order);
 	take_up(node, &order);
 	if ((order.kind == ORDER_SEAL || order.kind == ORDER_WITNESS) &&
-	    node->io.disk.promise < order.seal_epoch)
-		consensus_promise(node, order.seal_epoch);
+	    node->disk.identity.promise < order.seal_epoch)
+		raftio_promise(node->agent->local.raftio, order.seal_epoch);
 	if (stray_turn(node))
 		return;
 	gather(node, &facts);

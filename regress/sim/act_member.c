@@ -33,9 +33,9 @@ act_member_facts(struct node *node, struct step_facts *f)
 void
 act_member_order(const struct node *node, struct order *order)
 {
-	if (node->io.superseded_by != 0 && !RULE_OFF("superseded-stops"))
+	if (node->superseded_by != 0 && !RULE_OFF("superseded-stops"))
 		order->kind = ORDER_RETIRE;
-	else if (node->removed)
+	else if (node->agent->local.removed)
 		order->kind = ORDER_LEAVE;
 	else
 		return;
@@ -101,7 +101,7 @@ is_made(const struct node *node)
 }
 
 static void
-clone(struct node *node)
+copy_data(struct node *node)
 {
 	struct node *source = node_of(node->act.order.source_id);
 	bool again = node->act.order.kind != ORDER_CLONE;
@@ -168,7 +168,7 @@ act_member_step(struct node *node, unsigned step)
 	switch (step) {
 	case STEP_CLONE:
 	case STEP_RECLONE:
-		clone(node);
+		copy_data(node);
 		return true;
 	case STEP_KEEP_CLONE:
 		end_clone(node, true);

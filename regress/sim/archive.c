@@ -18,7 +18,7 @@ fill_facts(const struct node *node, struct archive_facts *f)
 
 	f->is_set = node->state->settings.restore_command[0] != '\0';
 	f->follows = node->act.order.kind == ORDER_FOLLOW &&
-	    node->io.disk.promise <= node->act.order.epoch;
+	    node->disk.identity.promise <= node->act.order.epoch;
 	f->streams = node->sample.streaming;
 	f->counted = cover != NULL && self != NULL && cover_has(cover,
 	    self->id, self->incarnation);
@@ -28,7 +28,7 @@ fill_facts(const struct node *node, struct archive_facts *f)
 }
 
 void
-archive_turn(struct node *node)
+archive_fetch(struct node *node)
 {
 	struct archive_facts facts = { 0 };
 	struct pg *pg = &node->pg;

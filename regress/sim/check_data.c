@@ -33,7 +33,7 @@ check_data_reset(void)
 const struct state *
 check_truth_of(const struct node *node)
 {
-	return node->io.generation == sim.generation || sim.bygone == NULL ?
+	return node_generation(node) == sim.generation || sim.bygone == NULL ?
 	    sim.truth : sim.bygone;
 }
 
@@ -58,8 +58,8 @@ is_async(void)
 static bool
 has_promised(const struct node *node, uint32_t member_id, uint64_t epoch)
 {
-	return node->io.disk.id != member_id ||
-	    node->io.disk.promise >= epoch ||
+	return node->disk.identity.member_id != member_id ||
+	    node->disk.identity.promise >= epoch ||
 	    /* While the entry was on its way; it has yet to speak again. */
 	    (node->forgotten >= epoch &&
 	    sim.now - node->set_back_at < 100 * MS);
@@ -109,7 +109,7 @@ check_sealed_in_fact(const struct state *before, const struct state *now)
 void
 check_truth(struct node *node)
 {
-	struct state *before = node->io.generation == sim.generation ?
+	struct state *before = node_generation(node) == sim.generation ?
 	    sim.truth : sim.bygone;
 	const struct state *now = node->state;
 	const struct reign *reign = state_reign(now);
@@ -156,7 +156,7 @@ check_holds_all(const struct node *node, uint64_t epoch, uint32_t tip,
 
 		/* One that comes late for a burnt epoch can harm nobody. */
 		if ((c->acked_at == 0 && c->read_at == 0) ||
-		    c->lost_allowed || c->generation > node->io.generation ||
+		    c->lost_allowed || c->generation > node_generation(node) ||
 		    c->epoch > epoch || c->read_epoch > epoch ||
 		    wal_contains(tip, c->wal))
 			continue;
@@ -214,7 +214,7 @@ check_promoted(const struct node *node, uint32_t timeline, uint32_t record)
 	if (seen.promotion_count < PROMOTIONS_MAX) {
 		i = seen.promotion_count++;
 		seen.promotions[i].epoch = epoch;
-		seen.promotions[i].generation = node->io.generation;
+		seen.promotions[i].generation = node_generation(node);
 		seen.promotions[i].lossy = is_lossy(node, epoch);
 		seen.promotions[i].node = node->index;
 		seen.promotions[i].timeline = timeline;
@@ -240,7 +240,7 @@ could_have_heard(const struct node *node)
 	for (i = 0; i < sim.node_count; i++) {
 		const struct node *other = sim.nodes[i];
 
-		if (other->io.generation > node->io.generation &&
+		if (node_generation(other) > node_generation(node) &&
 		    node_agent_runs(other) && sim.now - other->started_at >
 		    2 * SECOND && !net_is_cut(other, node) &&
 		    !net_is_cut(node, other))
@@ -257,20 +257,20 @@ could_have_heard(const struct node *node)
 static void
 check_not_over(const struct node *node, const char *what)
 {
-	const struct consensus *io = &node->io;
+	uint64_t generation = node_generation(node);
 
-	if (io->generation == 0 || io->generation >= sim.generation)
+	if (generation == 0 || generation >= sim.generation)
 		return;
-	if (io->superseded_by != 0 &&
-	    sim.now - io->superseded_at > KILL_TAKES)
+	if (node->superseded_by != 0 &&
+	    sim.now - node->superseded_at > KILL_TAKES)
 		sim_fail("generation", "n%u %s %lld ms after it heard that "
 		    "generation %llu is over", node->index + 1, what,
-		    (long long)((sim.now - io->superseded_at) / MS),
-		    (unsigned long long)io->generation);
+		    (long long)((sim.now - node->superseded_at) / MS),
+		    (unsigned long long)generation);
 	else if (could_have_heard(node))
 		sim_fail("generation", "n%u %s in generation %llu beside one "
 		    "of generation %llu", node->index + 1, what,
-		    (unsigned long long)io->generation,
+		    (unsigned long long)generation,
 		    (unsigned long long)sim.generation);
 }
 
@@ -283,7 +283,7 @@ check_forced(struct node *node)
 		abort();
 	*sim.bygone = *sim.truth;
 	*sim.truth = *node->state;
-	sim.generation = node->io.generation;
+	sim.generation = node_generation(node);
 	sim.forced_at = sim.now;
 	/* What the others had besides cannot be known here. */
 	forgive(node->pgdisk.flushed);
@@ -337,7 +337,7 @@ epoch_of_standby(const struct node *node, const struct commit *c)
 
 	for (i = 0; i < seen.promotion_count; i++)
 		if (seen.promotions[i].epoch > epoch &&
-		    seen.promotions[i].generation == node->io.generation &&
+		    seen.promotions[i].generation == node_generation(node) &&
 		    wal_contains(seen.promotions[i].base, c->wal))
 			epoch = seen.promotions[i].epoch;
 	return epoch;
@@ -367,7 +367,7 @@ check_read(const struct node *node)
 	c->read_at = sim.now;
 	c->read_epoch = node->pg.run == PG_RECOVERY ?
 	    epoch_of_standby(node, c) : node->pg.epoch;
-	c->generation = node->io.generation;
+	c->generation = node_generation(node);
 	c->lost_allowed = c->generation < sim.generation;
 	sim.counts.shown++;
 	sim_say(node, "shows commit %u, which was waiting when it crashed",
@@ -454,7 +454,7 @@ check_acknowledged(struct node *node, uint32_t number, bool waited)
 	struct commit *c = &sim.commits[number - 1];
 
 	c->acked_at = sim.now;
-	c->generation = node->io.generation;
+	c->generation = node_generation(node);
 	/* Nobody was there to keep it for, if the survivor goes on already. */
 	c->lost_allowed = is_async() || c->generation < sim.generation;
 	check_not_over(node, "acknowledges");

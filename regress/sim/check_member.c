@@ -25,12 +25,20 @@ check_member_reset(void)
 }
 
 void
-check_changed(const struct node *leader, uint64_t index)
+check_changed(const struct node *node)
 {
-	uint32_t slot = seen.changed_count++ % CHANGES_MAX;
+	const struct raft *raft = node_raft(node);
+	uint64_t index = raft->config.index;
+	uint32_t slot = (seen.changed_count - 1) % CHANGES_MAX;
 
+	if (raft->role != RAFT_LEADER || index != raft_last_index(raft) ||
+	    index <= raft->term_start_index ||
+	    (seen.changed[slot].index == index &&
+	    seen.changed[slot].term == raft->term))
+		return;
+	slot = seen.changed_count++ % CHANGES_MAX;
 	seen.changed[slot].index = index;
-	seen.changed[slot].term = leader->io.raft->term;
+	seen.changed[slot].term = raft->term;
 	seen.changed[slot].at = sim.now;
 }
 
@@ -167,14 +175,14 @@ check_config(const struct node *node, const struct raft_entry *entry,
 	}
 	config.index = index;
 	/* Who was given up is judged no more; force-quorum leaves one. */
-	if (node->io.generation < seen.generation)
+	if (node_generation(node) < seen.generation)
 		return;
-	if (node->io.generation > 1 &&
-	    node->io.generation > seen.generation)
+	if (node_generation(node) > 1 &&
+	    node_generation(node) > seen.generation)
 		seen.last = config;
-	seen.generation = node->io.generation;
+	seen.generation = node_generation(node);
 	if (seen.last.count == 0)	/* what it was founded with */
-		seen.last = node->io.raft->snapshot_config;
+		seen.last = node_raft(node)->snapshot_config;
 	if (seen.last.count != 0 && difference(&seen.last, &config) > 0)
 		check_voters(node, &config, entry->term);
 	seen.last = config;

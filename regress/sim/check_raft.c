@@ -51,7 +51,7 @@ begin_life(struct life *life)
 static struct life *
 life_of(const struct node *node)
 {
-	uint64_t generation = node->io.generation;
+	uint64_t generation = node_generation(node);
 
 	if (generation > LIVES) {
 		sim_fail("raft", "more than %d generations", LIVES);
@@ -83,7 +83,7 @@ check_reset(void)
 void
 check_leader(const struct node *node)
 {
-	uint64_t term = node->io.raft->term;
+	uint64_t term = node_raft(node)->term;
 	uint32_t *leaders = life_of(node)->leaders;
 
 	if (term >= TERMS_MAX)
@@ -98,11 +98,11 @@ check_leader(const struct node *node)
 static void
 check_vote(const struct node *node)
 {
-	const struct raft *raft = node->io.raft;
+	const struct raft *raft = node_raft(node);
 	uint16_t *voter, *vote;
 
 	if (raft->voted_for == RAFT_NOBODY || raft->term >= TERMS_MAX ||
-	    node->io.generation != 1)
+	    node_generation(node) != 1)
 		return;
 	if (raft->term > seen.newest_term)
 		seen.newest_term = raft->term;
@@ -128,7 +128,7 @@ check_match(const struct node *node, uint64_t index,
 {
 	uint64_t hash = hash_entry(entry);
 	/* Two lives of a cluster count their terms apart. */
-	uint64_t life = seen.run * LIVES + node->io.generation - 1;
+	uint64_t life = seen.run * LIVES + node_generation(node) - 1;
 	uint64_t slot = (index * 0x9e3779b97f4a7c15u + entry->term) *
 	    0xbf58476d1ce4e5b9u >> 49;
 	uint32_t tries;
@@ -157,7 +157,7 @@ check_match(const struct node *node, uint64_t index,
 void
 check_entries(struct node *node)
 {
-	const struct raft *raft = node->io.raft;
+	const struct raft *raft = node_raft(node);
 	uint64_t index, last = raft_last_index(raft);
 
 	check_vote(node);
@@ -178,6 +178,8 @@ hash_state(const struct state *state)
 
 	buf_init(&buf, memory, sizeof(memory));
 	state_encode(state, &buf);
+	if (buf.failed)
+		sim_fail("state", "a state does not fit in a snapshot");
 	for (i = 0; i + 8 <= buf.len; i += 8) {
 		memcpy(&word, memory + i, 8);
 		hash = (hash ^ word) * 0x9e3779b97f4a7c15u;
@@ -238,12 +240,12 @@ check_decides(const struct node *node)
 		const struct node *other = sim.nodes[i];
 
 		if (other != node && other->agent_up &&
-		    other->io.generation == node->io.generation &&
+		    node_generation(other) == node_generation(node) &&
 		    consensus_may_decide(other))
 			sim_fail("raft", "n%u decides in term %llu while n%u "
 			    "may in term %llu", node->id,
-			    (unsigned long long)node->io.raft->term,
+			    (unsigned long long)node_raft(node)->term,
 			    other->id,
-			    (unsigned long long)other->io.raft->term);
+			    (unsigned long long)node_raft(other)->term);
 	}
 }

@@ -83,10 +83,12 @@ choose_settings(struct settings *s)
 static void
 name_member(struct member *member, uint32_t id)
 {
-	snprintf(member->name, sizeof(member->name), "n%u", id);
-	snprintf(member->address, sizeof(member->address), "10.0.0.%u:8632",
-	    id);
-	member->has_data = sim.nodes[id - 1]->has_data;
+	const struct node *node = sim.nodes[id - 1];
+
+	memcpy(member->name, node->name, sizeof(node->name));
+	memcpy(member->address, node->address, sizeof(node->address));
+	memcpy(member->key_hash, node->key_hash, KEY_HASH_LEN);
+	member->has_data = node->has_data;
 	if (member->has_data)
 		snprintf(member->pg_address, sizeof(member->pg_address),
 		    "10.0.0.%u:5432", id);
@@ -149,13 +151,15 @@ new_node(uint32_t index, bool has_data)
 	node->index = index;
 	node->has_data = has_data;
 	node->level = LEVEL_NEWEST;
-	node->io.raft = calloc(1, sizeof(*node->io.raft));
-	node->io.effects = calloc(1, sizeof(*node->io.effects));
-	node->state = calloc(1, sizeof(*node->state));
-	node->view = calloc(1, sizeof(*node->view));
-	if (node->io.raft == NULL || node->io.effects == NULL ||
-	    node->state == NULL || node->view == NULL)
+	snprintf(node->name, sizeof(node->name), "n%u", (uint8_t)(index + 1));
+	snprintf(node->address, sizeof(node->address), "10.0.0.%u:8632",
+	    (uint8_t)(index + 1));
+	node->key_hash[0] = (uint8_t)(index + 1);
+	node->agent = calloc(1, sizeof(*node->agent));
+	if (node->agent == NULL)
 		abort();
+	node->state = &node->agent->local.state;
+	node->view = &node->agent->coordinator.view;
 	node->clock_ppm = (int32_t)sim_between(-20000, 20000);
 	node->wall_us = sim_between(-2000000, 2000000);
 	node->pgdisk.exists = has_data;
@@ -174,7 +178,10 @@ static void
 store(struct node *node, const struct state *state,
     const struct raft_config *config)
 {
-	struct raft *raft = node->io.raft;
+	static struct raft founded;
+	static uint8_t image[RAFT_IMAGE_MAX];
+	struct store_save_task write = { .generation = 1, .body = image };
+	struct raft *raft = &founded;
 	struct buf buf;
 
 	raft_init(raft, node->index + 1);
@@ -186,8 +193,16 @@ store(struct node *node, const struct state *state,
 	buf_init(&buf, raft->snapshot, sizeof(raft->snapshot));
 	state_encode(state, &buf);
 	raft->snapshot_len = buf.len;
-	node->io.generation = state->generation;
-	consensus_store_now(node);
+	buf_init(&buf, image, sizeof(image));
+	raft_encode(raft, &buf);
+	write.len = buf.len;
+	memcpy(write.identity.cluster_id, state->cluster_id,
+	    sizeof(state->cluster_id));
+	memcpy(write.identity.cluster, state->cluster, sizeof(state->cluster));
+	memcpy(write.identity.node, node->name, sizeof(node->name));
+	write.identity.generation = state->generation;
+	write.identity.member_id = raft->self;
+	store_model_save(node, &write);
 }
 
 void
@@ -224,13 +239,13 @@ cluster_found(void)
 	for (i = 0; i < count; i++) {
 		sim.nodes[i]->installed = true;
 		store(sim.nodes[i], state, &config);
-		node_boot_host(sim.nodes[i]);
 	}
 	/* Hosts that may become members later. */
 	for (; i < sim.options.hosts && i < NODES_MAX; i++) {
 		sim.nodes[sim.node_count++] = new_node(i,
 		    sim.options.quiet || !sim_chance(200));
 		pg_no_data(&sim.nodes[i]->pgdisk);
-		node_boot_host(sim.nodes[i]);
 	}
+	for (i = 0; i < sim.node_count; i++)
+		node_boot_host(sim.nodes[i]);
 }

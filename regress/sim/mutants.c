@@ -331,6 +331,10 @@ static const struct {
 	{ "store-noted", "how far it was is noted", "store_went_back_unseen" },
 	{ "store-sworn", "the voters hear of a write before anybody counts on "
 	    "it", "store_forgets_last_write" },
+	{ "give-up-stored", "a store that was given up stays so",
+	    "given_up_and_restarted" },
+	{ "accepted-when-heard", "a caller's link does not undo a removal",
+	    "removed_returns" },
 	{ "follow-when-met", "nobody is followed before the others were met",
 	    "seal_forgotten" },
 

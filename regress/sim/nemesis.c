@@ -335,7 +335,7 @@ order_job(void)
 	sim_say(leader, "operator orders a %s to n%u",
 	    c.u.job.kind == JOB_SWITCHOVER ? "switchover" : "failover",
 	    target->id);
-	consensus_propose(leader, &c, false);
+	consensus_propose(leader, &c, NULL);
 }
 
 static void
@@ -362,7 +362,7 @@ change_setting(void)
 	}
 	sim_say(leader, "operator sets %s = %lld", c.u.setting.name,
 	    (long long)c.u.setting.value);
-	consensus_propose(leader, &c, false);
+	consensus_propose(leader, &c, NULL);
 }
 
 /* NULL: everybody may lead. */
@@ -393,7 +393,7 @@ tag(const struct member *member, uint8_t tag, int64_t value)
 	c.u.tag.value = value;
 	sim_say(leader, "operator: %s of %s is %s", tag_name(tag),
 	    member->name, tag_format(sim.truth, tag, value, text));
-	consensus_propose(leader, &c, false);
+	consensus_propose(leader, &c, NULL);
 }
 
 /* Refused where it would be a circle. */
@@ -441,7 +441,7 @@ set_maintenance(const struct member *member, int64_t until_us)
 	c.u.maintenance.until_us = until_us;
 	sim_say(leader, "operator: maintenance of %s %s", member->name,
 	    until_us != 0 ? "begins" : "ends");
-	consensus_propose(leader, &c, false);
+	consensus_propose(leader, &c, NULL);
 }
 
 static void
@@ -485,7 +485,7 @@ restart_all(void)
 			c.u.job.left[c.u.job.left_count++] =
 			    sim.truth->members[i].id;
 	sim_say(leader, "operator orders a restart");
-	consensus_propose(leader, &c, false);
+	consensus_propose(leader, &c, NULL);
 }
 
 /* ---- members come and go, and lose what they knew ---- */
@@ -582,7 +582,8 @@ goes_back(struct sim_event *event)
 {
 	struct node *node = event->node;
 
-	if (sim.calm || node->backup.id != node->io.disk.id)
+	if (sim.calm ||
+	    node->backup.identity.member_id != node->disk.identity.member_id)
 		return;
 	if (!is_seen_by_all(node)) {
 		sim_plan(SECOND / 4, goes_back, node, LAYER_WORLD);
@@ -591,7 +592,7 @@ goes_back(struct sim_event *event)
 	if (sim_chance(300))
 		node_crash_host(node);
 	node_kill_agent(node);
-	consensus_roll_back(node);
+	store_model_roll_back(node);
 	node_boot_host(node);
 	node_start_agent(node);
 	delicate_until = sim.now + LEARNS;
@@ -606,10 +607,10 @@ roll_back(void)
 	 * Whoever voted alone in it asks nobody, and leads before anybody
 	 * can tell him: that nothing notices.
 	 */
-	if (!node->joined || node->io.writing ||
-	    raft_voters(&node->io.raft->config) < 3)
+	if (!node->joined || node->writing != NULL ||
+	    raft_voters(&node_raft(node)->config) < 3)
 		return;
-	consensus_back_up(node);
+	store_model_back_up(node);
 	sim_say(node, "its store is backed up");
 	sim_plan(sim_between(SECOND / 2, 10 * SECOND), goes_back, node,
 	    LAYER_WORLD);

@@ -1,7 +1,8 @@
 /*
  * net.c - messages between hosts: lost, doubled, late, overtaken; links cut
  * in one direction or both.  A message to a host that is down is lost, one to
- * a process that stands still waits.
+ * a process that stands still waits.  What begins or ends a connection between
+ * agents is only lost to a cut, and neither overtakes nor is overtaken.
  */
 #include "sim.h"
 
@@ -17,14 +18,13 @@ arrive(struct sim_event *event)
 	if (!to->host_up || sim.cut[m->from][m->to])
 		return;
 	switch (m->kind) {
-	case NET_RAFT:
-	case NET_REPORT:
-	case NET_LEASE:
+	case NET_DIAL:
+	case NET_ANSWER:
+	case NET_FRAME:
+	case NET_RESET:
+		peers_model_message(to, m);
+		break;
 	case NET_PORT_ANSWER:
-	case NET_HELLO:
-	case NET_REFUSED:
-	case NET_WELCOME:
-	case NET_STORE:
 		if (to->agent_up)
 			node_message(to, m);
 		break;
@@ -52,14 +52,11 @@ static uint8_t
 layer_of(uint8_t kind)
 {
 	switch (kind) {
-	case NET_RAFT:
-	case NET_REPORT:
-	case NET_LEASE:
+	case NET_DIAL:
+	case NET_ANSWER:
+	case NET_FRAME:
+	case NET_RESET:
 	case NET_PORT_ANSWER:
-	case NET_HELLO:
-	case NET_REFUSED:
-	case NET_WELCOME:
-	case NET_STORE:
 		return LAYER_AGENT;
 	case NET_PORT_ASK:
 		return LAYER_HOST;
@@ -78,18 +75,42 @@ latency(void)
 	return sim_between(MS / 10, 2 * MS);
 }
 
+static bool
+is_in_order(uint8_t kind, uint64_t type)
+{
+	return kind <= NET_RESET && (kind != NET_FRAME ||
+	    type == FRAME_HELLO || type == FRAME_REFUSED);
+}
+
+static int64_t
+arrival(const struct net_message *m)
+{
+	int64_t *ordered = &sim.ordered_at[m->from][m->to];
+	int64_t *last = &sim.last_at[m->from][m->to];
+	int64_t at = sim.now + latency();
+
+	if (m->kind > NET_RESET)
+		return at;
+	if (at < *ordered)
+		at = *ordered;
+	if (at > *last)
+		*last = at;
+	if (is_in_order(m->kind, m->b))
+		at = *ordered = *last;
+	return at;
+}
+
 static void
-put_on_wire(struct node *to, const void *message, size_t len)
+put_on_wire(struct node *to, const struct net_message *m)
 {
 	struct sim_event *event;
 
-	event = sim_plan(latency(), arrive, to,
-	    layer_of(((const struct net_message *)message)->kind));
+	event = sim_plan(arrival(m) - sim.now, arrive, to, layer_of(m->kind));
 	event->life = LIFE_ANY;	/* the receiver decides when it arrives */
-	event->data = malloc(len);
+	event->data = malloc(sizeof(*m) + m->len);
 	if (event->data == NULL)
 		abort();
-	memcpy(event->data, message, len);
+	memcpy(event->data, m, sizeof(*m) + m->len);
 }
 
 bool
@@ -106,7 +127,7 @@ net_send(struct node *from, struct node *to, uint8_t kind, const void *data,
 	struct net_message *m;
 
 	if (from != to && (sim.cut[from->index][to->index] ||
-	    sim_chance(sim.loss_permille)))
+	    (!is_in_order(kind, b) && sim_chance(sim.loss_permille))))
 		return;
 	m = calloc(1, size);
 	if (m == NULL)
@@ -114,8 +135,6 @@ net_send(struct node *from, struct node *to, uint8_t kind, const void *data,
 	m->kind = kind;
 	m->from = from->index;
 	m->to = to->index;
-	m->from_id = from->id;
-	m->generation = from->io.generation;
 	m->a = a;
 	m->b = b;
 	m->c = c;
@@ -127,9 +146,9 @@ net_send(struct node *from, struct node *to, uint8_t kind, const void *data,
 		free(m);
 		return;
 	}
-	put_on_wire(to, m, size);
-	if (sim_chance(sim.dup_permille))
-		put_on_wire(to, m, size);
+	put_on_wire(to, m);
+	if (!is_in_order(kind, b) && sim_chance(sim.dup_permille))
+		put_on_wire(to, m);
 	free(m);
 }
 

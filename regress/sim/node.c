@@ -34,12 +34,6 @@ node_until(const struct node *node, int64_t local)
 	return left - left / 1000000 * node->clock_ppm + MS / 100;
 }
 
-static int64_t
-wall_us(const struct node *node)
-{
-	return 1700000000000000 + node->wall_us + sim.now / 1000;
-}
-
 bool
 node_agent_runs(const struct node *node)
 {
@@ -244,7 +238,7 @@ look_at_primary(struct node *node)
 		node->primary_port = PORT_NOT_TRIED;
 	}
 	if (node->now.ns - node->primary_heard < detect / 2 ||
-	    (!raft_is_voter(&node->io.raft->config, node->id) &&
+	    (!raft_is_voter(&node_raft(node)->config, node->id) &&
 	    (!node->has_data || node->sample.streaming))) {
 		node->primary_port = PORT_NOT_TRIED;
 		return;
@@ -278,8 +272,8 @@ is_calm(const struct node *node)
 {
 	if (state_phase(node->state) != REIGN_OPEN)
 		return false;
-	if (!raft_is_voter(&node->io.raft->config, node->id))
-		return node->io.raft->leader != RAFT_NOBODY;
+	if (!raft_is_voter(&node_raft(node)->config, node->id))
+		return node_raft(node)->leader != RAFT_NOBODY;
 	return node->primary_port == PORT_ANSWERS || node->now.ns -
 	    node->primary_heard < node->state->settings.detect_ms * MS / 2;
 }
@@ -308,7 +302,7 @@ wanted_epoch(const struct node *node)
 {
 	struct order order;
 
-	if (node->io.superseded_by != 0 && !RULE_OFF("superseded-stops"))
+	if (node->superseded_by != 0 && !RULE_OFF("superseded-stops"))
 		return 0;
 	state_order(node->state, node->id, &order);
 	if (order.kind != ORDER_PRIMARY && order.kind != ORDER_PROMOTE &&
@@ -317,7 +311,7 @@ wanted_epoch(const struct node *node)
 	if (node->released_epoch == order.epoch &&
 	    order.index <= node->released_index)
 		return 0;
-	if (node->io.disk.promise > order.epoch)
+	if (node->disk.identity.promise > order.epoch)
 		return 0;
 	return order.epoch;
 }
@@ -328,12 +322,17 @@ static void
 send_lease(struct node *node, uint32_t member_id,
     const struct lease_message *m)
 {
-	struct node *to = node_of(member_id);
+	uint8_t memory[256];
+	struct buf buf;
 
-	if (to == node)
+	if (member_id == node->id) {
 		take_lease(node, m);
-	else if (to != NULL)
-		net_send(node, to, NET_LEASE, m, sizeof(*m), 0, 0, 0, 0);
+		return;
+	}
+	buf_init(&buf, memory, sizeof(memory));
+	wire_put_lease(&buf, m);
+	(void)local_send(&node->agent->local, member_id, FRAME_LEASE, buf.data,
+	    buf.len);
 }
 
 static void
@@ -367,7 +366,7 @@ fill_lease(const struct node *node, uint8_t type, struct lease_message *m)
 void
 node_renew(struct node *node)
 {
-	const struct raft_config *config = &node->io.raft->config;
+	const struct raft_config *config = &node_raft(node)->config;
 	uint32_t ids[VOTERS_MAX], count = 0, i;
 	struct lease_message request;
 	uint64_t epoch = wanted_epoch(node);
@@ -395,11 +394,13 @@ take_request(struct node *node, const struct lease_message *request)
 	struct lease_message reply;
 
 	lease_voter_request(&node->voter, request, node->id,
-	    node->io.raft->config.index,
+	    node_raft(node)->config.index,
 	    reign != NULL ? reign->primary_id : 0,
 	    /* Whoever takes no part in the log has no vote here either. */
-	    reign != NULL && (!node->io.halted || RULE_OFF("halted-silent")) ?
-	    reign->epoch : 0,
+	    reign != NULL &&
+		    (!node_is_halted(node) || RULE_OFF("halted-silent")) ?
+		reign->epoch :
+		0,
 	    (uint32_t)node->state->lease_longest_ms,
 	    (monotime_t){ node_local(node) }, &reply);
 	if (reign != NULL && request->epoch == reign->epoch &&
@@ -440,9 +441,10 @@ take_lease(struct node *node, const struct lease_message *m)
 bool
 node_may_write(const struct node *node, uint64_t epoch)
 {
-	return node->holder.epoch == epoch && (node->armed ||
-	    member_has_looked_around(node)) && lease_holder_is_valid(
-	    &node->holder, (monotime_t){ node_local(node) });
+	return node->holder.epoch == epoch &&
+	    (node->armed || local_has_looked_around(&node->agent->local)) &&
+	    lease_holder_is_valid(
+		&node->holder, (monotime_t){ node_local(node) });
 }
 
 void
@@ -580,11 +582,10 @@ make_report(struct node *node, struct report *r)
 	r->member_id = node->id;
 	r->incarnation = self != NULL ? self->incarnation : 0;
 	r->agent_start_ns = node->start_ns;
-	r->store_generation = node->io.disk.generation;
+	r->store_generation = node->disk.generation;
 	r->level = node->level;
 	r->applied_index = node->state->applied;
-	r->promise = RULE_OFF("promise-durable") ? node->io.promise_wanted :
-	    node->io.disk.promise;
+	r->promise = raftio_kept_promise(node->agent->local.raftio);
 	if (node->has_data)
 		fill_node(node, r);
 	else
@@ -598,9 +599,9 @@ make_report(struct node *node, struct report *r)
 	    node->primary_heard) / MS);
 	r->primary_port = node->primary_port;
 	r->primary_heard = node->voter.heard_position;
-	lease_voter_votes(&node->voter, raft_is_voter(&node->io.raft->config,
+	lease_voter_votes(&node->voter, raft_is_voter(&node_raft(node)->config,
 	    node->id), now);
-	r->clear = reign != NULL && !consensus_is_behind(node) &&
+	r->clear = reign != NULL && !local_is_behind(&node->agent->local) &&
 	    lease_voter_is_clear(&node->voter, reign->epoch,
 	    (uint32_t)node->state->lease_longest_ms, now);
 	act_fill_report(node, r);
@@ -612,18 +613,18 @@ make_report(struct node *node, struct report *r)
 static void
 send_report(struct node *node)
 {
-	struct node *to = node_of(node->io.raft->leader);
+	struct node *to = node_of(node_raft(node)->leader);
 	struct report report;
 
 	if (to == NULL)
 		return;
 	make_report(node, &report);
-	member_speak(node);
+	standing_speak(&node->agent->standing);
 	if (to == node)
 		state_hear(node->view, &report, node->now);
 	else
-		net_send(node, to, NET_REPORT, &report, sizeof(report), 0, 0,
-		    0, 0);
+		(void)local_send(&node->agent->local, node_raft(node)->leader,
+		    FRAME_REPORT, &report, sizeof(report));
 }
 
 /* ---- decide ---- */
@@ -633,10 +634,10 @@ reset_coordinator(struct node *node)
 {
 	monotime_t now = { node_local(node) };
 
-	node->view_term = node->io.raft->term;
+	node->view_term = node_raft(node)->term;
 	view_reset(node->view, now);
 	node->proposal_pending = false;
-	node->leader_since = node->io.raft->role == RAFT_LEADER ? now :
+	node->leader_since = node_raft(node)->role == RAFT_LEADER ? now :
 	    monotime_never();
 	node->phase_since = now;
 	node->phase_index = 0;
@@ -678,12 +679,23 @@ follow_times(struct node *node)
 }
 
 static void
+proposal_over(void *arg, bool effect, const char *why)
+{
+	struct node *node = arg;
+
+	(void)effect;
+	(void)why;
+	node->proposal_pending = false;
+	node_wake(node);
+}
+
+static void
 act_on(struct node *node, const struct decision *d)
 {
 	switch (d->action) {
 	case DECIDE_PROPOSE:
 		node->proposal_pending = true;
-		consensus_propose(node, &d->command, true);
+		consensus_propose(node, &d->command, proposal_over);
 		return;
 	case DECIDE_TRANSFER:
 		consensus_transfer(node, d->member_id);
@@ -719,7 +731,7 @@ say_trace(const struct node *node, const struct trace *trace)
 }
 
 static void
-coordinate(struct node *node)
+lead(struct node *node)
 {
 	struct decide_input input;
 	struct decision decision;
@@ -745,17 +757,17 @@ coordinate(struct node *node)
 	memset(&input, 0, sizeof(input));
 	input.state = node->state;
 	input.view = node->view;
-	input.config = &node->io.raft->config;
+	input.config = &node_raft(node)->config;
 	input.self = node->id;
 	input.now = node->now;
 	input.leader_since = node->leader_since;
-	input.leader_index = node->io.raft->term_start_index;
+	input.leader_index = node_raft(node)->term_start_index;
 	input.phase_since = node->phase_since;
 	input.phase_seen = node->phase_seen;
-	input.config_since = node->io.raft->config_since;
+	input.config_since = node_raft(node)->config_since;
 	input.late = late_is_holding(&node->late, node->now);
 	input.often_late = late_is_often(&node->late);
-	input.time_us = wall_us(node);
+	input.time_us = local_wall_us(&node->agent->local);
 	trace_reset(&node->trace);
 	decide(&input, &decision, &node->trace);
 	if (decision.action == DECIDE_NOTHING)
@@ -778,9 +790,12 @@ turn(struct node *node)
 {
 	bool beat;
 
-	if (!node->joined)
-		return;
 	node->now.ns = node_local(node);
+	node->agent->local.now = node->now;
+	if (!node->joined) {
+		links_beat(&node->agent->links);
+		return;
+	}
 	beat = node->now.ns >= node->next_beat;
 	if (beat) {
 		node->next_beat = node->now.ns +
@@ -789,16 +804,16 @@ turn(struct node *node)
 		look_at_primary(node);
 		look_at_others(node);
 		node_renew(node);
-		member_follow_currency(node);
-		member_tell_store(node);
+		links_beat(&node->agent->links);
 	}
-	if (member_gives_up(node))
+	standing_turn(&node->agent->standing);
+	if (!node->joined)
 		return;
 	if (beat || node->say_at_once) {
 		node->say_at_once = false;
 		send_report(node);
 	}
-	coordinate(node);
+	lead(node);
 	node_fence_check(node);
 	act_turn(node);
 }
@@ -838,44 +853,39 @@ node_say(struct node *node)
 /* ---- what comes in ---- */
 
 void
-node_message(struct node *node, const struct net_message *m)
+node_frame(struct node *node, const struct member *from, uint8_t type,
+    const uint8_t *data, size_t len)
 {
-	const struct member *from;
+	const struct report *report = (const void *)data;
+	struct lease_message lease;
+	struct reader reader;
 
 	node->now.ns = node_local(node);
-	if (m->kind == NET_HELLO || m->kind == NET_REFUSED ||
-	    m->kind == NET_WELCOME || m->kind == NET_STORE) {
-		member_message(node, m);
+	if (!node->joined)
 		return;
-	}
-	if (!node->joined || (m->kind != NET_PORT_ANSWER &&
-	    !member_is_linked(node, m)))
+	reader_init(&reader, data, len);
+	if (type == FRAME_LEASE && wire_get_lease(&reader, &lease) == 0)
+		take_lease(node, &lease);
+	if (type != FRAME_REPORT || from == NULL ||
+	    from->id != report->member_id)
 		return;
-	switch (m->kind) {
-	case NET_RAFT:
-		consensus_receive(node, m);
-		break;
-	case NET_REPORT:
-		from = state_member(node->state,
-		    ((const struct report *)(const void *)m->data)->
-		    member_id);
-		if (from == NULL || member_node(from->name) !=
-		    sim.nodes[m->from] || !consensus_is_leader(node))
-			return;
-		state_hear(node->view, (const void *)m->data, node->now);
-		node_wake(node);
-		break;
-	case NET_LEASE:
-		take_lease(node, (const void *)m->data);
-		break;
-	default:
-		if (!node->port_asking || node->port_life != m->b)
-			return;
-		node->port_asking = false;
-		node->primary_port = (uint8_t)m->a;
-		node_say(node);
-		break;
-	}
+	standing_heard(&node->agent->local, from->id, report->agent_start_ns,
+	    report->store_generation);
+	if (!consensus_is_leader(node))
+		return;
+	state_hear(node->view, report, node->now);
+	node_wake(node);
+}
+
+void
+node_message(struct node *node, const struct net_message *m)
+{
+	node->now.ns = node_local(node);
+	if (!node->joined || !node->port_asking || node->port_life != m->b)
+		return;
+	node->port_asking = false;
+	node->primary_port = (uint8_t)m->a;
+	node_say(node);
 }
 
 void
@@ -897,7 +907,7 @@ node_restored(struct node *node)
 void
 node_role(struct node *node)
 {
-	const struct raft *raft = node->io.raft;
+	const struct raft *raft = node_raft(node);
 
 	if (raft->term != node->view_term ||
 	    monotime_is_never(node->leader_since) ==
@@ -920,12 +930,11 @@ node_promise_kept(struct node *node, uint64_t promise)
 static void
 forget(struct node *node)
 {
-	struct node kept = *node;
+	struct view *view = node->view;
 
 	memset((char *)node + offsetof(struct node, guarded), 0,
 	    sizeof(*node) - offsetof(struct node, guarded));
-	node->view = kept.view;
-	memset(node->view, 0, sizeof(*node->view));
+	node->view = view;
 	node->turn_planned = node->say_at_once = false;
 	node->next_beat = 0;
 }
@@ -952,6 +961,7 @@ node_start_agent(struct node *node)
 	if (!node->host_up || node->agent_up || !node->installed)
 		return;
 	sim_say(node, "agent starts");
+	consensus_free(node);
 	node->agent_up = true;
 	node->agent_life++;
 	node->agent_frozen = 0;
@@ -961,10 +971,8 @@ node_start_agent(struct node *node)
 	node->started_at = sim.now;
 	node->primary_heard = node->now.ns;
 	lease_voter_init(&node->voter, node->now);
-	node->voter.promise = node->io.disk.promise;
+	node->voter.promise = node->disk.identity.promise;
 	consensus_start(node);
-	node->lost = node->store_lost;
-	member_start(node);
 	find_guard(node);
 	sim_plan(MS, on_beat, node, LAYER_AGENT);
 }
@@ -986,8 +994,8 @@ node_crash_host(struct node *node)
 	if (!node->host_up)
 		return;
 	sim_say(node, "host crashes");
-	node_kill_agent(node);
 	node->host_up = false;
+	node_kill_agent(node);
 	node->host_life++;
 	node->host_frozen = 0;
 	pg_power_cut(node);

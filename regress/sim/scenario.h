@@ -121,6 +121,7 @@
 	X(store_went_back) X(store_went_back_unseen)			\
 	X(primary_store_went_back) X(list_of_an_old_store)		\
 	X(store_forgets_last_write) X(seal_forgotten)			\
+	X(given_up_and_restarted)					\
 	/* scenario_promote.c */					\
 	X(burnt_twice) X(no_room_for_wal) X(burnt_for_nobody)
 
@@ -186,7 +187,12 @@ void	coordinate_from(const struct node *node);
 /* The coordinator lives on a witness. */
 void	coordinate_from_witness(void);
 /* For sim.script; NULL: it is another kind of message. */
-struct raft_message *raft_in(struct net_message *m);
+struct raft_message *raft_in(const struct net_message *m);
+/* What the script has made of it goes on in its place. */
+void	raft_rewrite(struct net_message *m, const struct raft_message *raft);
+/* A frame on the link between them, as if the agent had sent it. */
+void	send_as(struct node *from, const struct node *to, uint8_t type,
+	    const struct buf *buf);
 const struct lease_message *lease_in(const struct net_message *m);
 
 #endif

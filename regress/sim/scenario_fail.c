@@ -234,7 +234,7 @@ scenario_two_nodes(void)
 	world(2, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
 	a = primary();
 	b = standby(0);
-	expect(raft_voters(&a->io.raft->config) == 1, "one voter");
+	expect(raft_voters(&node_raft(a)->config) == 1, "one voter");
 	node_crash_host(b);
 	run_ms(3000);
 	expect(is_serving() && is_degraded(),
@@ -251,7 +251,7 @@ scenario_two_nodes(void)
 static bool
 is_vote_of_primary(void)
 {
-	const struct raft_config *config = &primary()->io.raft->config;
+	const struct raft_config *config = &node_raft(primary())->config;
 
 	return is_serving() && raft_voters(config) == 1 &&
 	    raft_is_voter(config, primary()->id);

@@ -80,8 +80,8 @@ acknowledged_by(const struct node *node)
 static bool
 are_out(void)
 {
-	return dead[0]->io.superseded_by == 2 &&
-	    dead[1]->io.superseded_by == 2 && dead[0]->pg.run == PG_OFF &&
+	return dead[0]->superseded_by == 2 &&
+	    dead[1]->superseded_by == 2 && dead[0]->pg.run == PG_OFF &&
 	    dead[1]->pg.run == PG_OFF;
 }
 
@@ -157,7 +157,7 @@ scenario_dead_look_around(void)
 	isolate(survivor, true);
 	boot();
 	run_ms(950);
-	expect(dead[0]->io.superseded_by == 0 &&
+	expect(dead[0]->superseded_by == 0 &&
 	    (consensus_may_decide(dead[0]) || consensus_may_decide(dead[1])),
 	    "they have a coordinator");
 	isolate(survivor, false);
@@ -237,7 +237,7 @@ static struct node *writer, *hearer;
 static bool
 one_is_out(void)
 {
-	return hearer->io.superseded_by == 2 && writer->pg.run != PG_OPEN;
+	return hearer->superseded_by == 2 && writer->pg.run != PG_OPEN;
 }
 
 /* One of them hears of it: the other has no majority, and no lease. */
@@ -255,7 +255,7 @@ scenario_one_hears(void)
 	    sim.cut[hearer->index][survivor->index] = false;
 	until(one_is_out, 8000, "the primary is fenced as well");
 	run_ms(3000);
-	expect(one_is_out() && writer->io.superseded_by == 0,
+	expect(one_is_out() && writer->superseded_by == 0,
 	    "which has heard nothing");
 	net_heal();
 	stay_out();
@@ -294,8 +294,10 @@ hide_commits(struct net_message *m)
 	struct raft_message *raft = raft_in(m);
 
 	if (raft != NULL && m->to == uninformed->index &&
-	    raft->commit > uninformed->io.raft->commit)
-		raft->commit = uninformed->io.raft->commit;
+	    raft->commit > node_raft(uninformed)->commit) {
+		raft->commit = node_raft(uninformed)->commit;
+		raft_rewrite(m, raft);
+	}
 	return true;
 }
 
@@ -324,7 +326,7 @@ scenario_promotion_in_the_tail(void)
 	until(another_is_primary, 15000, "another primary");
 	epoch = epoch_now();
 	expect(state_reign(survivor->state)->epoch < epoch &&
-	    raft_last_index(survivor->io.raft) > survivor->io.raft->commit,
+	    raft_last_index(node_raft(survivor)) > node_raft(survivor)->commit,
 	    "the survivor has not heard that it was agreed");
 	crash();
 	sim.script = NULL;
@@ -397,7 +399,7 @@ scenario_promoted_survivor(void)
 
 static bool is_level_2(void) { return sim.truth->level == 2; }
 static struct node *old;
-static bool is_halted(void) { return old->io.halted; }
+static bool is_halted(void) { return node_is_halted(old); }
 
 static void
 upgrade(struct node *node, uint32_t level)
@@ -446,7 +448,7 @@ scenario_levels(void)
 			run_ms(3000);
 		}
 	write_entries(8);
-	expect(sim.truth->level == 1 && !old->io.halted,
+	expect(sim.truth->level == 1 && !node_is_halted(old),
 	    "nothing is above what one does not understand");
 	/* Nor when that one is away, and the coordinator is new. */
 	node_kill_agent(old);
@@ -466,7 +468,7 @@ scenario_levels(void)
 	until(is_halted, 5000, "it takes no part");
 	write_entries(8);
 	expect(coordinator() != NULL && is_serving(), "the others go on");
-	expect(old->io.halted && old->state->level == 1, "it stays out");
+	expect(node_is_halted(old) && old->state->level == 1, "it stays out");
 	upgrade(old, 2);
 	end_well();
 }
@@ -488,7 +490,7 @@ static void
 roll_back(void)
 {
 	node_kill_agent(old);
-	consensus_roll_back(old);
+	store_model_roll_back(old);
 	node_start_agent(old);
 }
 
@@ -537,11 +539,11 @@ divide(void)
 			leader = sim.nodes[i];
 	}
 	old_id = old->id;
-	consensus_back_up(old);
+	store_model_back_up(old);
 	sim.script = only_old_follows;
 	until(leads, 5000, "another coordinator, by the vote of the one");
-	expect(leader->io.raft->term == old->io.raft->term &&
-	    old->io.raft->voted_for == leader->id, "which it has given");
+	expect(node_raft(leader)->term == node_raft(old)->term &&
+	    node_raft(old)->voted_for == leader->id, "which it has given");
 }
 
 /*
@@ -581,7 +583,7 @@ last_write_forgotten_at(uint32_t point)
 	divide();
 	write_entries(3);
 	run_ms(200 + point * 10);
-	consensus_back_up(old);
+	store_model_back_up(old);
 	set("clone_timeout", 9000);
 	until(is_last_agreed, 200, "one more entry is agreed on");
 	roll_back();
@@ -628,7 +630,7 @@ scenario_seal_forgotten(void)
 	for (i = 0; i < sim.node_count; i++)
 		if (sim.nodes[i] != before && sim.nodes[i] != old)
 			cut_link(before, sim.nodes[i]);
-	consensus_back_up(old);
+	store_model_back_up(old);
 	order_failover(next->id);
 	until(has_sealed, 800, "the standby has sealed");
 	until(is_promoting, 200, "the other one is named");
@@ -653,12 +655,12 @@ scenario_store_went_back_unseen(void)
 	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
 	old = spare_standby();
 	old_id = old->id;
-	consensus_back_up(old);
-	while (!sim.failed && old->io.disk.generation <
+	store_model_back_up(old);
+	while (!sim.failed && old->disk.generation <
 	    old->backup.generation + 1200) {
 		if (coordinator() != NULL)
 			set("clone_timeout", 8000 +
-			    (int64_t)(old->io.disk.generation % 100));
+			    (int64_t)(old->disk.generation % 100));
 		run_ms(3);
 	}
 	expect(state_member(sim.truth, old_id)->store_generation >
@@ -666,7 +668,7 @@ scenario_store_went_back_unseen(void)
 	for (i = 0; i < 3; i++)
 		node_crash_host(sim.nodes[i]);
 	run_ms(500);
-	consensus_roll_back(old);
+	store_model_roll_back(old);
 	for (i = 0; i < 3; i++)
 		node_boot_host(sim.nodes[i]);
 	until(is_new_identity, 30000, "it is another member");
@@ -679,10 +681,41 @@ scenario_primary_store_went_back(void)
 	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
 	old = primary();
 	old_id = old->id;
-	consensus_back_up(old);
+	store_model_back_up(old);
 	write_entries(5);
 	roll_back();
 	until(is_new_identity, 60000, "it is another member");
+	end_well();
+}
+
+static bool
+no_welcome(struct net_message *m)
+{
+	return m->kind != NET_FRAME || m->b != FRAME_WELCOME;
+}
+
+static bool
+is_renewed(void)
+{
+	return member_of_node(old)->id != old_id;
+}
+
+/* Its agent ends between the loss of one identity and the news of the next. */
+void
+scenario_given_up_and_restarted(void)
+{
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = spare_standby();
+	old_id = old->id;
+	store_model_back_up(old);
+	write_entries(5);
+	sim.script = no_welcome;
+	roll_back();
+	until(is_renewed, 15000, "a new identity is agreed");
+	node_kill_agent(old);
+	sim.script = NULL;
+	node_start_agent(old);
+	until(is_new_identity, 15000, "it is that member");
 	end_well();
 }
 
@@ -712,9 +745,9 @@ back_up_with_vote(void)
 	sim.script = only_votes_reach_it;
 	coordinate_from(next);
 	sim.script = NULL;
-	consensus_back_up(old);
-	expect(old->io.raft->voted_for == next->id && old->state->applied ==
-	    raft_last_index(old->io.raft), "a vote is all that is new");
+	store_model_back_up(old);
+	expect(node_raft(old)->voted_for == next->id && old->state->applied ==
+	    raft_last_index(node_raft(old)), "a vote is all that is new");
 }
 
 static bool is_list_settled(void) { return sim.truth->sync_settled; }

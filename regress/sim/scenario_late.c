@@ -108,7 +108,7 @@ scenario_new_name(void)
 	c.u.phase.id = id;
 	c.u.phase.phase = MEMBER_READY;
 	c.u.phase.new_incarnation = true;
-	consensus_propose(coordinator(), &c, false);
+	consensus_propose(coordinator(), &c, NULL);
 	sim_run_until(sim.now + 500 * MS);
 	expect(!state_counts_on(sim.truth, id, state_member(sim.truth,
 	    id)->incarnation), "nothing rests on the new one yet");

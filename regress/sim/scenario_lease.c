@@ -135,6 +135,8 @@ hold_grants(struct net_message *m)
 void
 scenario_guard_finishes(void)
 {
+	uint8_t memory[256];
+	struct buf buf;
 	struct node *old;
 	uint64_t life;
 
@@ -148,8 +150,9 @@ scenario_guard_finishes(void)
 	while (!sim.failed && old->guard.run != GUARD_KILLS)
 		run_ms(1);
 	sim.script = NULL;
-	net_send(sim.nodes[held.from], old, NET_LEASE, &held.lease,
-	    sizeof(held.lease), 0, 0, 0, 0);
+	buf_init(&buf, memory, sizeof(memory));
+	wire_put_lease(&buf, &held.lease);
+	send_as(sim.nodes[held.from], old, FRAME_LEASE, &buf);
 	run_ms(50);
 	expect(lease_holder_is_valid(&old->holder, old->now),
 	    "the lease is valid again");

@@ -114,7 +114,7 @@ scenario_growing(void)
 static bool
 are_two(void)
 {
-	return raft_voters(&primary()->io.raft->config) > 1;
+	return raft_voters(&node_raft(primary())->config) > 1;
 }
 
 /*
@@ -137,7 +137,7 @@ third_voter_at(uint32_t point)
 	while (!sim.failed && !are_two())
 		run_ms(1);
 	run_ms(point * 25);
-	are_three = raft_voters(&old->io.raft->committed_config) == 3;
+	are_three = raft_voters(&node_raft(old)->committed_config) == 3;
 	expect(point < 19 || are_three, "the third comes right after");
 	isolate(old, true);
 	run_ms(1000);
@@ -221,7 +221,7 @@ scenario_removal_under_seal(void)
 	c.type = CMD_JOB_START;
 	c.u.job.kind = JOB_FAILOVER;
 	c.u.job.step = JOB_STEP_SEAL;
-	consensus_propose(member_coordinator(), &c, false);
+	consensus_propose(member_coordinator(), &c, NULL);
 	until(is_sealing, 2000, "a seal");
 	awaited = spare();
 	expect(member_order_remove(awaited), "a removal under the seal");
@@ -247,7 +247,7 @@ scenario_removed_returns(void)
 	drop(gone);
 	node_boot_host(gone);
 	run_ms(6000);
-	expect(gone->removed && gone->pg.run == PG_OFF &&
+	expect(gone->agent->local.removed && gone->pg.run == PG_OFF &&
 	    gone->pgdisk.exists, "it stops, and keeps its data");
 	add(gone);
 	until(has_three_voters, 10000, "three voters again");
@@ -329,7 +329,7 @@ scenario_clone_called_off(void)
 	c.type = CMD_MEMBER_PHASE;
 	c.u.phase.id = member_of_node(host)->id;
 	c.u.phase.phase = MEMBER_READY;
-	consensus_propose(member_coordinator(), &c, false);
+	consensus_propose(member_coordinator(), &c, NULL);
 	until(is_no_member, 60000, "it is taken back");
 	expect(!host->pgdisk.exists && !host->clone_marker &&
 	    !host->installed, "and nothing of it is left");
@@ -451,11 +451,11 @@ newcomer_goes_back_at(uint32_t point)
 		run_ms(1);
 	propose_settings(member_coordinator(), RAFT_LOG_COMPACT);
 	run_ms(50);
-	consensus_back_up(host);
+	store_model_back_up(host);
 	until(is_member_now, 40000, "it is a member");
 	copied_at = host->rewound_at;
 	node_crash_host(host);
-	consensus_roll_back(host);
+	store_model_roll_back(host);
 	isolate(host, true);
 	node_boot_host(host);
 	run_ms(500 + point * 500);

@@ -42,10 +42,11 @@ play(struct net_message *m)
 	if (raft->type != RAFT_MSG_APPEND || script.mute == NULL ||
 	    m->from != script.mute->index)
 		return true;
-	entries = (const void *)(raft + 1);
+	entries = raft->entries;
 	while (raft->entry_count > 0 && (!script.own_term_only ||
 	    entries[raft->entry_count - 1].term == raft->term))
 		raft->entry_count--;
+	raft_rewrite(m, raft);
 	return true;
 }
 
@@ -59,14 +60,13 @@ begin_script(void)
 static bool
 leads(void)
 {
-	return script.leader->agent_up &&
-	    script.leader->io.role == RAFT_LEADER;
+	return consensus_is_leader(script.leader);
 }
 
 static uint64_t
 last_index(const struct node *node)
 {
-	return raft_last_index(node->io.raft);
+	return raft_last_index(node_raft(node));
 }
 
 static struct node *
@@ -168,6 +168,18 @@ scenario_false_acknowledgement(void)
 	end_well();
 }
 
+static void
+hand_over(struct node *from, const struct node *to, struct raft_message *m)
+{
+	uint8_t memory[256];
+	struct buf buf;
+
+	m->to = to->id;
+	buf_init(&buf, memory, sizeof(memory));
+	wire_put_raft(&buf, m);
+	send_as(from, to, FRAME_RAFT, &buf);
+}
+
 /* Two handovers of one term, the first of them late: each voter has one. */
 void
 scenario_double_vote(void)
@@ -182,13 +194,11 @@ scenario_double_vote(void)
 	memset(&m, 0, sizeof(m));
 	m.type = RAFT_MSG_TIMEOUT_NOW;
 	m.from = old->id;
-	m.term = old->io.raft->term;
-	m.to = x->id;
-	net_send(old, x, NET_RAFT, &m, sizeof(m), 0, 0, 0, 0);
-	m.to = y->id;
-	net_send(old, y, NET_RAFT, &m, sizeof(m), 0, 0, 0, 0);
+	m.term = node_raft(old)->term;
+	hand_over(old, x, &m);
+	hand_over(old, y, &m);
 	run_ms(20);
-	expect(x->io.raft->term > m.term && y->io.raft->term > m.term,
+	expect(node_raft(x)->term > m.term && node_raft(y)->term > m.term,
 	    "both have asked for votes");
 	until(has_coordinator, 3000, "one of them leads");
 	end_well();
@@ -214,7 +224,7 @@ snapshot_at(uint32_t point)
 	run_ms(1500);
 	expect(epoch_now() == 2 && is_open(), "a failover without it");
 	expect(coordinator() != NULL &&
-	    coordinator()->io.raft->snapshot_index > last,
+	    node_raft(coordinator())->snapshot_index > last,
 	    "what it lacks is in no log");
 	isolate(behind, false);
 	if (point > 0) {
@@ -247,15 +257,15 @@ scenario_configuration_rolled_back(void)
 	isolate(old, true);
 	consensus_change(old, RAFT_DEMOTE_VOTER, out->id);
 	run_ms(20);
-	expect(raft_voters(&old->io.raft->config) == 4,
+	expect(raft_voters(&node_raft(old)->config) == 4,
 	    "it is in force where it was made");
 	run_ms(2000);
 	expect(coordinator() != NULL && coordinator() != old,
 	    "the others have a leader");
 	isolate(old, false);
 	run_ms(1000);
-	expect(raft_voters(&old->io.raft->config) == 5 &&
-	    raft_is_voter(&old->io.raft->config, out->id),
+	expect(raft_voters(&node_raft(old)->config) == 5 &&
+	    raft_is_voter(&node_raft(old)->config, out->id),
 	    "it is taken back");
 	end_well();
 }
@@ -277,7 +287,7 @@ frozen_at(uint32_t point)
 		node_freeze_agent(old, 2 * SECOND);
 	else
 		node_freeze_host(old, 2 * SECOND, point == 3);
-	consensus_propose(old, &c, false);
+	consensus_propose(old, &c, NULL);
 	if (point >= 2)
 		kill_postgres(primary());
 	run_ms(1800);
@@ -310,14 +320,14 @@ scenario_voter_set_changes(void)
 	c = coordinator();
 	d = sim.nodes[3];
 	b = another(a, c, d);
-	expect(!raft_is_voter(&c->io.raft->config, d->id),
+	expect(!raft_is_voter(&node_raft(c)->config, d->id),
 	    "the fourth one is no voter");
 	begin_script();
 	script.deaf[0] = a;
 	consensus_change(c, RAFT_PROMOTE_VOTER, d->id);
 	run_ms(100);
-	expect(raft_is_voter(&b->io.raft->config, d->id) &&
-	    !raft_is_voter(&a->io.raft->config, d->id),
+	expect(raft_is_voter(&node_raft(b)->config, d->id) &&
+	    !raft_is_voter(&node_raft(a)->config, d->id),
 	    "b knows of the new voter, the primary does not");
 	run_ms(1800);
 	/* It has moved to b, which hears the primary. */
@@ -326,8 +336,8 @@ scenario_voter_set_changes(void)
 	consensus_change(c, RAFT_DEMOTE_VOTER, b->id);
 	run_ms(20);
 	script.deaf[1] = b;
-	expect(!raft_is_voter(&c->io.raft->config, b->id) &&
-	    raft_voters(&c->io.raft->config) == 3, "b votes no more");
+	expect(!raft_is_voter(&node_raft(c)->config, b->id) &&
+	    raft_voters(&node_raft(c)->config) == 3, "b votes no more");
 	/* The new voter has heard of no position: nobody may by himself. */
 	order_lossy_failover();
 	run_ms(6000);
@@ -347,10 +357,10 @@ scenario_voters_stand_apart(void)
 	run_ms(3000);
 	consensus_change(leader, RAFT_PROMOTE_VOTER, 4);
 	run_ms(2000);
-	expect(raft_voters(&leader->io.raft->config) == 4,
+	expect(raft_voters(&node_raft(leader)->config) == 4,
 	    "an even number of voters, for as long as a lease may last");
 	run_ms(2000);
-	expect(raft_voters(&leader->io.raft->config) == 3,
+	expect(raft_voters(&node_raft(leader)->config) == 3,
 	    "then an odd one");
 	end_well();
 }

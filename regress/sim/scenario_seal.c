@@ -100,6 +100,7 @@ scenario_seal_that_could_not_succeed(void)
 	set("sync_leave", 600000);
 	run_ms(200);
 	node_kill_agent(down);
+	run_ms(200);	/* its last report is older than the primary's */
 	node_freeze_host(primary(), 900 * MS, false);
 	run_ms(3000);
 	expect(sim.truth->seal == 0, "no seal that nobody could follow");
@@ -258,11 +259,11 @@ scenario_seal_hangs(void)
 static void
 order_until_stored(const struct node *node)
 {
-	uint64_t last = raft_last_index(node->io.raft);
+	uint64_t last = raft_last_index(node_raft(node));
 
 	order_failover(0);
-	while (!sim.failed && (raft_last_index(node->io.raft) < last + 2 ||
-	    node->io.writing))
+	while (!sim.failed && (raft_last_index(node_raft(node)) < last + 2 ||
+	    node->writing != NULL))
 		sim_run_until(sim.now + MS / 20);
 }
 

@@ -112,7 +112,7 @@ propose(struct command *c)
 
 	expect(leader != NULL, "a coordinator");
 	if (leader != NULL)
-		consensus_propose(leader, c, false);
+		consensus_propose(leader, c, NULL);
 }
 
 static void
@@ -247,22 +247,56 @@ propose_settings(struct node *node, uint32_t count)
 	memcpy(c.u.setting.name, "sync_leave", sizeof("sync_leave"));
 	while (count-- > 0) {
 		c.u.setting.value = 5000 + count;
-		consensus_propose(node, &c, false);
+		consensus_propose(node, &c, NULL);
 	}
 }
 
 /* ---- messages ---- */
 
 struct raft_message *
-raft_in(struct net_message *m)
+raft_in(const struct net_message *m)
 {
-	return m->kind == NET_RAFT ? (void *)m->data : NULL;
+	static struct raft_entry entries[RAFT_BATCH_MAX];
+	static struct raft_config config;
+	static struct raft_message message;
+	struct reader reader;
+
+	reader_init(&reader, m->data, m->len);
+	return m->kind == NET_FRAME && m->b == FRAME_RAFT &&
+	    wire_get_raft(&reader, &message, entries, &config) == 0 ?
+	    &message : NULL;
+}
+
+void
+raft_rewrite(struct net_message *m, const struct raft_message *raft)
+{
+	static uint8_t memory[FRAME_MAX];
+	struct buf buf;
+
+	buf_init(&buf, memory, m->len);
+	wire_put_raft(&buf, raft);
+	expect(!buf.failed, "a message that a script changes does not grow");
+	memcpy(m->data, buf.data, buf.len);
+	m->len = buf.len;
 }
 
 const struct lease_message *
 lease_in(const struct net_message *m)
 {
-	return m->kind == NET_LEASE ? (const void *)m->data : NULL;
+	static struct lease_message message;
+	struct reader reader;
+
+	reader_init(&reader, m->data, m->len);
+	return m->kind == NET_FRAME && m->b == FRAME_LEASE &&
+	    wire_get_lease(&reader, &message) == 0 ? &message : NULL;
+}
+
+void
+send_as(struct node *from, const struct node *to, uint8_t type,
+    const struct buf *buf)
+{
+	expect(peers_model_send(&from->world, to->name, type, buf->data,
+	    buf->len) == 0, "a link between them");
 }
 
 static const struct node *deaf;

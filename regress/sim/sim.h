@@ -3,17 +3,18 @@
  *
  * One world at a time.  Everything that happens is an event at a point of
  * virtual time; all chance comes from one seed, so a seed is a run.  The real
- * raft, state, decide, order, step, the machines of run.h, lease, liveness and
- * rejoin run here; around them stand models of clock, network, disk, guard,
+ * core, raftio, links, welcome and the watch for stores that went back run
+ * here; around them stand models of clock, network, disk, guard,
  * PostgreSQL and of the agent's glue.  Checkers look at the models, never at
  * what the core says of itself.
  *
  *	world.c   time, events, chance, the verdict
  *	net.c     messages that get lost, doubled, late; cut links
- *	consensus.c  as raftio: persist, send, restore, apply, notify
+ *	agent_world.c, store_model.c, peers_model.c  the table of world.h
+ *	consensus.c  the real consensus and links of a node: life, and looks
  *	node.c    the agent: look, say, decide, fence; crash and freeze
  *	act.c, act_member.c  as execute: carry steps out and bring the facts
- *	member.c  links, welcomes, removal; the worker of a clone; the operator
+ *	member.c  the worker of a clone; the operator
  *	wal.c     the tree of all WAL ever written
  *	pgmodel.c, pgsync.c, pgstream.c  PostgreSQL
  *	guard.c   the kill switch
@@ -27,21 +28,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "../../src/agent/agent.h"
+#include "crash_loop.h"
 #include "decide.h"
 #include "hang_detect.h"
-#include "scheduling_stall.h"
-#include "pace.h"
 #include "lease.h"
+#include "pace.h"
+#include "promote_steps.h"
 #include "raft.h"
 #include "reach.h"
 #include "refusal.h"
-#include "crash_loop.h"
 #include "report.h"
-#include "promote_steps.h"
+#include "scheduling_stall.h"
 #include "seal_steps.h"
-#include "sync_steps.h"
 #include "state.h"
 #include "step.h"
+#include "wire.h"
+#include "sync_steps.h"
 
 #define NODES_MAX	12
 #define MS		INT64_C(1000000)
@@ -67,6 +70,7 @@ struct sim_event {
 	uint8_t layer;
 	uint64_t life;		/* of that layer, when it was planned */
 	uint64_t a, b, c;
+	void *subject;
 	void *data;		/* freed after run */
 };
 
@@ -115,6 +119,10 @@ struct sim {
 	uint32_t owners[IDS_MAX];	/* of a member number: index + 1 */
 	uint32_t ids_known;
 	bool cut[NODES_MAX][NODES_MAX];	/* from, to */
+	/* from, to: when the last in order, and the last of all, arrives */
+	int64_t ordered_at[NODES_MAX][NODES_MAX], last_at[NODES_MAX][NODES_MAX];
+	uint64_t connections;	/* made so far */
+	struct node *running;	/* whose agent has the event */
 	uint32_t loss_permille, dup_permille, slow_permille;
 	/* of a scenario: may change a message; false = it is lost */
 	bool (*script)(struct net_message *m);
@@ -143,6 +151,8 @@ void	sim_reset(const struct sim_options *options);
 /* Plans an event after `in` ns; the event can be filled further. */
 struct sim_event *sim_plan(int64_t in, void (*run)(struct sim_event *),
 	    struct node *node, uint8_t layer);
+/* Of an event that is still to come. */
+void	sim_cancel(struct sim_event *event);
 /* Runs until virtual time `until`, or a failure.  */
 void	sim_run_until(int64_t until);
 void	sim_free(void);
@@ -163,15 +173,13 @@ uint64_t sim_hash(const void *bytes, size_t len);
 
 /* ---- net.c ---- */
 
-enum net_kind { NET_RAFT = 1, NET_REPORT, NET_LEASE, NET_PORT_ASK,
+enum net_kind { NET_DIAL = 1, NET_ANSWER, NET_FRAME, NET_RESET, NET_PORT_ASK,
 	NET_PORT_ANSWER, NET_CONNECT, NET_ACCEPT, NET_REFUSE, NET_WAL,
-	NET_REPLY, NET_HELLO, NET_REFUSED, NET_WELCOME, NET_STORE };
+	NET_REPLY };
 
 struct net_message {
 	uint8_t kind;
 	uint32_t from, to;	/* node indexes */
-	uint32_t from_id;	/* who the sender says it is */
-	uint64_t generation;	/* of the cluster that it belongs to */
 	uint64_t a, b, c, d;
 	size_t len;		/* of what follows */
 	uint8_t data[];
@@ -363,7 +371,7 @@ void	pgstream_drop_receiver(struct node *node);
 /* ---- archive.c ---- */
 
 /* A standby that follows: takes what the archive has, if it may. */
-void	archive_turn(struct node *node);
+void	archive_fetch(struct node *node);
 
 /* ---- guard.c ---- */
 
@@ -397,38 +405,10 @@ void	guard_child_ended(struct node *node, bool as_asked);
 /* ---- node.c, consensus.c, act.c ---- */
 
 struct disk_image {
+	struct store_identity identity;	/* member 0: there is none */
+	uint64_t generation;
 	uint8_t *bytes;
-	size_t len;
-	uint64_t promise, generation;
-	uint64_t cluster_generation, superseded_by;
-	uint32_t id;		/* member number, 0 = never a member */
-};
-
-struct item;
-struct consensus {
-	struct raft *raft;
-	struct raft_effects *effects;
-	bool stepping, writing, disk_failing, tick_queued;
-	struct item *first, **end;
-	uint32_t messages, requests;
-	uint64_t timer_life;
-	int64_t retry_at;	/* local clock */
-	struct disk_image disk;		/* durable */
-	struct disk_image image;	/* being written */
-	uint64_t promise_wanted;
-	uint64_t generation;		/* of the cluster; 0 = no member */
-	uint64_t superseded_by;		/* it went on with that one */
-	int64_t superseded_at;		/* which was heard then */
-	bool halted;			/* takes part in nothing any more */
-	bool kept_due;
-	uint8_t role;
-	uint32_t leader;
-	uint64_t term;
-	uint64_t compacted_at;
-	uint64_t stored_last;	/* of the log when this agent began */
-	/* the one proposal of the coordinator, and who waits for it */
-	uint64_t pending_index, pending_term;
-	uint32_t checked_count;		/* check_raft's */
+	size_t len, room;
 };
 
 struct sample {			/* what the last probe saw */
@@ -476,17 +456,25 @@ struct act {			/* as struct execute */
 	bool again_asked;
 };
 
-struct link {			/* to another agent, as a coordinator has it */
+struct peer_end {		/* an agent's side of what leads to another */
+	uint64_t up, call, taken;	/* connections: the link, its own call
+					 * and the other's; 0 = none */
+	bool wanted;			/* a target */
+	struct sim_event *dial;		/* the next call */
+	int64_t backoff, called_at;
+	bool answered;
+	uint32_t greeted_as;
+	bool dialled;			/* of the link */
 	uint64_t agent_start;
-	uint32_t id;
-	bool up, lost;
-	int64_t up_since, heard, welcomed, renewed;
-	/* as struct heard_store: how far its store was, whatever the link */
-	uint32_t store_id;
-	uint64_t store_start, store;
+	int64_t up_at, carried_at;
+	bool down_due;			/* has ended, and that is not told yet */
+	char reason[128];
 };
 
 struct node {
+	struct world world;		/* first: see world_node() */
+	char name[8], address[24];
+	uint8_t key_hash[KEY_HASH_LEN];
 	uint32_t index;
 	uint32_t id;			/* member number; 0 = none (yet) */
 	bool has_data;
@@ -508,7 +496,9 @@ struct node {
 	uint32_t cloned;		/* incarnation in the latter */
 	bool installed;			/* there is an agent to start */
 	uint32_t level;			/* that the program understands */
-	struct disk_image backup;	/* of its store, from some time ago */
+	struct disk_image disk;		/* its store */
+	struct sim_event *writing;	/* the end of a write to it */
+	struct disk_image backup;	/* of it, from some time ago */
 	int64_t set_back_at;		/* it was put in place then ... */
 	uint64_t forgotten;		/* ... of one with this promise */
 	bool rewinds_in_place;		/* as a program of before: half a rewind
@@ -524,8 +514,14 @@ struct node {
 	int64_t rewound_at;
 
 	/* the agent; all of it is lost with the process */
-	struct consensus io;
-	struct state *state;
+	struct agent *agent;		/* to be looked at until the next starts */
+	struct state *state;		/* its */
+	struct {
+		struct peer_hello hello;
+		struct peer_end ends[NODES_MAX];
+	} peers;
+	uint64_t superseded_by;		/* the cluster went on with that ... */
+	int64_t superseded_at;		/* ... which was heard then */
 	uint64_t start_ns;
 	int64_t started_at;		/* virtual time */
 	monotime_t now;
@@ -567,14 +563,7 @@ struct node {
 	uint64_t port_life;
 	struct reach_log reach;
 	int64_t sighted;		/* last look at another's port */
-	bool lost;			/* began without its state */
-	bool removed;			/* a majority says so */
-	bool went_back;			/* somebody knows a later store */
-	uint64_t store_told, store_sworn;
 	bool newcomer;			/* was no full member when last one */
-	bool refused_by[NODES_MAX];
-	int64_t current_since;		/* caught up; 0 = behind */
-	struct link links[NODES_MAX];
 	struct {
 		uint32_t job;		/* 0 = none */
 		int64_t ended;		/* 0 = is at work */
@@ -597,6 +586,9 @@ void	node_freeze_host(struct node *node, int64_t duration, bool clock_too);
 void	node_wake(struct node *node);
 void	node_say(struct node *node);
 void	node_message(struct node *node, const struct net_message *m);
+/* from: NULL when the sender is no member here. */
+void	node_frame(struct node *node, const struct member *from, uint8_t type,
+	    const uint8_t *data, size_t len);
 enum pg_state node_pg_state(const struct node *node);
 /* From the guard: every process is gone. */
 void	node_none_left(struct node *node);
@@ -611,47 +603,64 @@ void	node_role(struct node *node);
 void	node_promise_kept(struct node *node, uint64_t promise);
 void	node_restored(struct node *node);
 
+/* agent_world.c */
+void	agent_world_init(struct node *node);
+struct node *world_node(struct world *world);
+
+/* store_model.c */
+void	store_model_begin(struct node *node, struct store_save_task *write);
+/* The write under way, if any, has reached the disk or never will. */
+void	store_model_cut_short(struct node *node);
+int	store_model_perform(struct node *node, struct task *task);
+void	store_model_save(struct node *node,
+	    const struct store_save_task *write);
+/* noticed: something is left that says it was a member. */
+void	store_model_wipe(struct node *node, bool noticed);
+/* A copy of the store, and the return to it while the agent is down. */
+void	store_model_back_up(struct node *node);
+void	store_model_roll_back(struct node *node);
+
+/* peers_model.c: with the agent's start and death; the entries of world.h */
+void	peers_model_start(struct node *node);
+void	peers_model_stop(struct node *node);
+void	peers_model_message(struct node *node, const struct net_message *m);
+int	peers_model_send(struct world *world, const char *name, uint8_t type,
+	    const void *data, size_t len);
+void	peers_model_close(struct world *world, const char *name,
+	    const char *reason);
+void	peers_model_drop(struct world *world, const char *name, uint8_t code,
+	    const char *reason);
+void	peers_model_set_hello(struct world *world,
+	    const struct peer_hello *hello);
+void	peers_model_set_targets(struct world *world,
+	    const struct peer_target *targets, unsigned count);
+
 /* consensus.c */
 void	consensus_start(struct node *node);
 void	consensus_stop(struct node *node);	/* the process is gone */
-void	consensus_receive(struct node *node, const struct net_message *m);
-void	consensus_propose(struct node *node, const struct command *command,
-	    bool from_decide);
-void	consensus_change(struct node *node, uint8_t change, uint32_t id);
-void	consensus_transfer(struct node *node, uint32_t id);
-void	consensus_promise(struct node *node, uint64_t epoch);
+void	consensus_free(struct node *node);	/* and so is its memory */
+/* After each event of an agent: who it is now, and whether it takes part. */
+void	consensus_observe(struct node *node);
+/* Of its agent, or of the last one it had. */
+const struct raft *node_raft(const struct node *node);
+uint64_t node_generation(const struct node *node);	/* 0 = no member */
+bool	node_is_halted(const struct node *node);
 bool	consensus_is_leader(const struct node *node);
 bool	consensus_may_decide(const struct node *node);
-/* Not all that the log held when this agent began has been applied yet. */
-bool	consensus_is_behind(const struct node *node);
-void	consensus_store_now(struct node *node);	/* before the start */
-/* As raftio_join(): an empty log under that number. */
-void	consensus_join(struct node *node, uint32_t id, uint64_t generation);
-/* As raftio_force(): the node goes on alone; false: it cannot just now. */
+/* done is given the node, and may be NULL. */
+void	consensus_propose(struct node *node, const struct command *command,
+	    raftio_done_fn *done);
+void	consensus_change(struct node *node, uint8_t change, uint32_t id);
+void	consensus_transfer(struct node *node, uint32_t id);
+/* force-quorum: the node goes on alone; false: it cannot just now. */
 bool	consensus_force(struct node *node);
-/* As raftio_supersede(). */
-void	consensus_supersede(struct node *node, uint64_t generation);
-/* A copy of the store, and the return to it while the agent is down. */
-void	consensus_back_up(struct node *node);
-void	consensus_roll_back(struct node *node);
 
 /* member.c */
 struct node *member_node(const char *name);
 void	member_learn(const struct state *state);	/* who has which number */
-void	member_start(struct node *node);
 void	member_turn(struct node *node);	/* as the coordinator */
-void	member_follow_currency(struct node *node);
-/* As standing_speak(): before what may rest on a write is said. */
-void	member_speak(struct node *node);
-/* As standing_turn(); true: the store was given up, the agent is another. */
-void	member_tell_store(struct node *node);
-bool	member_gives_up(struct node *node);
-bool	member_is_linked(struct node *node, const struct net_message *m);
-/* As agent_has_looked_around(). */
-bool	member_has_looked_around(const struct node *node);
 /* Has everybody else heard how far its store is? */
 bool	member_is_remembered(const struct node *node);
-void	member_message(struct node *node, const struct net_message *m);
 struct node *member_coordinator(void);
 /*
  * The operator, by way of the coordinator; false: it is refused.  A clone of
@@ -706,7 +715,8 @@ void	check_applied(struct node *node, const struct raft_entry *entry,
 void	check_decides(const struct node *node);
 /* check_member.c */
 void	check_member_reset(void);
-void	check_changed(const struct node *leader, uint64_t index);
+/* It begins a write: has it, as leader, taken other voters into force? */
+void	check_changed(const struct node *node);
 void	check_config(const struct node *node,
 	    const struct raft_entry *entry, uint64_t index);
 void	check_acknowledged(struct node *node, uint32_t commit, bool waited);

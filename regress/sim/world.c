@@ -1,6 +1,7 @@
 /*
  * world.c - virtual time, the queue of events, chance, the verdict.
  */
+#include "log.h"
 #include "sim.h"
 
 #include <stdarg.h>
@@ -141,6 +142,12 @@ sim_plan(int64_t in, void (*run)(struct sim_event *), struct node *node,
 	return event;
 }
 
+void
+sim_cancel(struct sim_event *event)
+{
+	event->run = NULL;
+}
+
 /* Until when that layer of the node stands still; 0 = it runs. */
 static int64_t
 frozen_until(const struct node *node, uint8_t layer)
@@ -163,6 +170,8 @@ run_one(struct sim_event *event)
 	int64_t until;
 
 	sim.now = event->at;
+	if (event->run == NULL)
+		goto done;
 	if (event->node != NULL && event->life != LIFE_ANY &&
 	    event->life != life_of(event->node, event->layer))
 		goto done;
@@ -173,7 +182,11 @@ run_one(struct sim_event *event)
 		return;
 	}
 	sim.counts.events++;
+	sim.running = event->layer == LAYER_AGENT ? event->node : NULL;
 	event->run(event);
+	if (sim.running != NULL)
+		consensus_observe(sim.running);
+	sim.running = NULL;
 done:
 	free(event->data);
 	free(event);
@@ -193,14 +206,10 @@ sim_run_until(int64_t until)
 static void
 free_node(struct node *node)
 {
-	consensus_stop(node);
-	free(node->io.disk.bytes);
-	free(node->io.image.bytes);
+	consensus_free(node);
+	free(node->disk.bytes);
 	free(node->backup.bytes);
-	free(node->io.raft);
-	free(node->io.effects);
-	free(node->state);
-	free(node->view);
+	free(node->agent);
 	free(node);
 }
 
@@ -224,11 +233,24 @@ sim_free(void)
 	queue.order = 0;
 }
 
+__attribute__((format(printf, 2, 0)))
+static void
+say_logged(const char *tag, const char *format, va_list ap)
+{
+	char text[1024];
+
+	if (!sim.options.verbose)
+		return;
+	vsnprintf(text, sizeof(text), format, ap);
+	sim_say(sim.running, "%s: %s", tag, text);
+}
+
 void
 sim_reset(const struct sim_options *options)
 {
 	sim_free();
 	sim.options = *options;
+	log_set_sink(say_logged);
 	sim.random = sim_hash(&options->seed, sizeof(options->seed));
 	sim.now = SECOND;
 	sim.truth = calloc(1, sizeof(*sim.truth));

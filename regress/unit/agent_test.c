@@ -306,12 +306,15 @@ test_accepted_again(void)
 	away(3);
 	peer->refused(&agent.links, "n1", not_a_member());
 	peer->up(&agent.links, &hello);
+	peer->frame(&agent.links, "n2", FRAME_STORE, key, 0);
 	peer->refused(&agent.links, "n2", not_a_member());
 	ok(!agent.local.removed, "refusals of before a link do not count");
 	peer->refused(&agent.links, "n1", not_a_member());
 	ok(agent.local.removed, "those behind it do");
 	peer->up(&agent.links, &hello);
-	ok(!agent.local.removed, "and a link takes even that back");
+	ok(agent.local.removed, "a caller may refuse when its link is up here");
+	peer->frame(&agent.links, "n2", FRAME_STORE, key, 0);
+	ok(!agent.local.removed, "its first frame takes even that back");
 	agent.local.link_count = 0;
 }
 

@@ -565,6 +565,24 @@ test_rename_fails(void)
 	remove_dir();
 }
 
+static void
+test_given_up(void)
+{
+	fresh_dir();
+	if (save(1) != 0)
+		bail_out(errmsg);
+	ok(store_give_up(dir, 2, errmsg) == 0, "a store is given up");
+	load();
+	ok(got.rc == 0 && got.found == STORE_DAMAGED && got.generation == 2 &&
+	    got.identity.member_id == 0, "its identity does not come back");
+	if (save(3) != 0)
+		bail_out(errmsg);
+	load();
+	ok(is_as_stored() && !exists("state.1") && !exists("state.2"),
+	    "a new one takes its place");
+	remove_dir();
+}
+
 int
 main(void)
 {
@@ -580,5 +598,6 @@ main(void)
 	test_full_disk();
 	test_order();
 	test_rename_fails();
+	test_given_up();
 	return done_testing();
 }

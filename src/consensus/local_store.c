@@ -12,6 +12,7 @@
 
 #include "fail.h"
 #include "log.h"
+#include "mutant.h"
 
 static int
 load(struct task *task)
@@ -71,6 +72,34 @@ local_open_store(struct local *local, const struct raftio_callbacks *callbacks,
 	return result;
 }
 
+static int
+give_up(struct task *task)
+{
+	const struct store_save_task *write = (struct store_save_task *)task;
+
+	return store_give_up(write->state_dir, write->generation, task->errmsg);
+}
+
+/*
+ * Or a restart would bring the old identity back, which the others may have
+ * replaced by then.  Returns the generation that the store has now.
+ */
+static uint64_t
+store_loss(struct local *local, uint64_t generation)
+{
+	struct store_save_task write = {
+		.task = { .kind = TASK_GIVE_UP_STORE, .run = give_up },
+		.state_dir = local->conf.state_dir, .generation = generation + 1
+	};
+
+	if (RULE_OFF("give-up-stored"))
+		return generation;
+	if (local->world->perform(local->world, &write.task) == 0)
+		return write.generation;
+	log_error("store", "%s", write.task.errmsg);
+	return generation;
+}
+
 int
 local_lose_state(struct local *local, char *errmsg)
 {
@@ -79,6 +108,7 @@ local_lose_state(struct local *local, char *errmsg)
 	uint64_t promise = raftio_kept_promise(local->raftio);
 
 	raftio_free(local->raftio);
+	generation = store_loss(local, generation);
 	local->raftio = raftio_new(local->world, local->conf.state_dir,
 	    &local->state, &nobody, generation, NULL, 0, local->raft_callbacks,
 	    local->raft_arg, errmsg);

@@ -225,6 +225,17 @@ store_save(const char *state_dir, const struct store_identity *identity,
 	return rc;
 }
 
+int
+store_give_up(const char *state_dir, uint64_t store_generation, char *errmsg)
+{
+	static const char text[] = "The state of this node had gone back in "
+	    "time and was given up.\nThe node comes back as a new member.\n";
+	char name[FILE_NAME_MAX];
+
+	file_name(name, store_generation);
+	return put_file(state_dir, name, text, sizeof(text) - 1, "", 0, errmsg);
+}
+
 /* ---- reading ---- */
 
 /* "state.17" -> 17; 0 for every other name. */

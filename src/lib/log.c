@@ -42,6 +42,7 @@ static const struct {
 
 static char log_who[NAME_MAX_LEN + 33] = "failoverd";
 static enum log_level log_limit = LOG_LEVEL_INFO;
+static log_sink_fn *log_sink;
 static bool log_to_journal;
 static bool log_to_file;	/* of a disk that may hang: log_file.c */
 static const char *log_journal = "/run/systemd/journal/socket";
@@ -119,6 +120,12 @@ bool
 log_is_enabled(enum log_level level)
 {
 	return level <= log_limit;
+}
+
+void
+log_set_sink(log_sink_fn *sink)
+{
+	log_sink = sink;
 }
 
 void
@@ -281,6 +288,10 @@ log_line(enum log_level level, const char *tag, const char *format, va_list ap)
 
 	if (!log_is_enabled(level))
 		return;
+	if (log_sink != NULL) {
+		log_sink(tag, format, ap);
+		goto out;
+	}
 
 	/* A worker may log too: whoever takes the count says it. */
 	lost = __atomic_exchange_n(&log_lost, 0, __ATOMIC_RELAXED);

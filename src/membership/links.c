@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "log.h"
+#include "mutant.h"
 #include "state_rollback.h"
 
 #define TARGETS_MS	3000	/* whom to dial, while somebody is missing */
@@ -181,6 +182,13 @@ say_expired(struct links *links, const char *node)
 }
 
 static void
+forget_refusals(struct links *links)
+{
+	memset(links->refused_by, 0, sizeof(links->refused_by));
+	links->local->removed = false;
+}
+
+static void
 on_up(void *arg, const struct peer_hello *hello)
 {
 	struct links *links = arg;
@@ -205,8 +213,8 @@ on_up(void *arg, const struct peer_hello *hello)
 	link->up_since = local->now;
 	standing_heard(local, hello->member_id, hello->agent_start,
 	    hello->store_generation);
-	memset(links->refused_by, 0, sizeof(links->refused_by));
-	local->removed = false;
+	if (RULE_OFF("accepted-when-heard"))
+		forget_refusals(links);
 	log_info("link", "%s is connected", hello->node);
 	if (hello->expired)
 		say_expired(links, hello->node);
@@ -288,8 +296,14 @@ static void
 on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
     size_t len)
 {
-	const struct links *links = arg;
+	struct links *links = arg;
+	struct agent_link *link = links_find(links->local, node);
 
+	/* A link is up here before a caller has judged us, and may refuse. */
+	if (link != NULL && !link->heard) {
+		link->heard = true;
+		forget_refusals(links);
+	}
 	links->frame(links->arg, node, type, data, len);
 }
 
