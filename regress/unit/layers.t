@@ -40,14 +40,8 @@ my %home = (
 
 # Faults that are known, in the words of this test.
 my %excepted = map { $_ => 0 } grep { $_ ne '' } split /\n/, <<'END';
-control includes agent.h
-control includes shutdown.h
 membership includes agent.h
 membership includes control.h
-control calls agent_is_turning
-control calls leave_failure
-control calls leave_replace
-control calls say_report
 membership calls agent_lose_state
 agent.h is not shared
 pooler.h is not shared
