@@ -580,12 +580,17 @@ is_last_agreed(void)
 static void
 last_write_forgotten_at(uint32_t point)
 {
+	uint32_t i;
+
 	divide();
 	write_entries(3);
 	run_ms(200 + point * 10);
 	store_model_back_up(old);
 	set("clone_timeout", 9000);
-	until(is_last_agreed, 200, "one more entry is agreed on");
+	/* To the moment: its next report would tell of the write. */
+	for (i = 0; i < 2000 && !is_last_agreed(); i++)
+		sim_run_until(sim.now + MS / 10);
+	expect(is_last_agreed(), "one more entry is agreed on");
 	roll_back();
 	sim.script = leader_is_deaf;
 	run_ms(3000);
@@ -604,6 +609,13 @@ scenario_store_forgets_last_write(void)
 }
 
 static bool
+only_wal_reaches_it(struct net_message *m)
+{
+	return (m->to != old->index && m->from != old->index) ||
+	    (m->kind >= NET_CONNECT && m->kind <= NET_REPLY);
+}
+
+static bool
 has_sealed(void)
 {
 	return old->seal.sealed_epoch == 2 && old->seal.has_position;
@@ -611,7 +623,7 @@ has_sealed(void)
 
 /*
  * A standby forgets that it has sealed, and nobody reaches it but the old
- * primary: it must not go back to that one and acknowledge for it.
+ * primary's PostgreSQL: it must not go back to that one and acknowledge for it.
  */
 void
 scenario_seal_forgotten(void)
@@ -637,10 +649,12 @@ scenario_seal_forgotten(void)
 	for (i = 0; i < sim.node_count; i++)
 		if (sim.nodes[i] != before && sim.nodes[i] != old)
 			cut_link(old, sim.nodes[i]);
+	sim.script = only_wal_reaches_it;
 	roll_back();
 	sim.clients_rest = false;
 	run_ms(3000);
 	expect(before->pg.run != PG_OPEN, "the old primary is fenced");
+	sim.script = NULL;
 	net_heal();
 	until(is_new_identity, 30000, "it is another member");
 	end_well();
@@ -717,13 +731,6 @@ scenario_given_up_and_restarted(void)
 	node_start_agent(old);
 	until(is_new_identity, 15000, "it is that member");
 	end_well();
-}
-
-static bool
-only_wal_reaches_it(struct net_message *m)
-{
-	return (m->to != old->index && m->from != old->index) ||
-	    (m->kind >= NET_CONNECT && m->kind <= NET_REPLY);
 }
 
 static bool
