@@ -134,12 +134,23 @@ scenario_copies_of_three(void)
 	sweep(20, two_staged);
 }
 
+static bool
+is_to_be_rewound(void)
+{
+	return lost->act.plan == REJOIN_REWIND;
+}
+
 /* As programs of before do it, half a rewind is nothing. */
 static void
 two_in_place(uint32_t point)
 {
 	lose_two();
 	lost->rewinds_in_place = other->rewinds_in_place = true;
+	/* The one that holds more is the first to have stopped. */
+	if (point % 2 == 1) {
+		until(is_to_be_rewound, 20000, "the first is to be rewound");
+		hang_postgres(lost, 100);
+	}
 	two_of_three(point);
 }
 
@@ -147,12 +158,6 @@ void
 scenario_copies_in_place(void)
 {
 	sweep(20, two_in_place);
-}
-
-static bool
-is_to_be_rewound(void)
-{
-	return lost->act.plan == REJOIN_REWIND;
 }
 
 /*
