@@ -37,13 +37,14 @@ struct clones {
 
 /* Every turn of a coordinator that may decide. */
 void	clone_worker_turn(struct clones *clones);
-/* The keys of the new node's failoverd.conf, and what is known of the
- * cluster; the caller owns them.  args and known may be NULL. */
-json_t *clone_worker_conf(const struct clones *clones,
-	    const struct job *job, const json_t *args);
-json_t *clone_worker_facts(const struct clones *clones,
-	    const struct job *job, const json_t *args,
-	    const json_t *known);
+/*
+ * What a new host is told of the cluster: {"ca","conf","facts"} of provision.h,
+ * the caller's, or NULL with errmsg.  args (of the job) and known
+ * (clone_facts.h) may be NULL.
+ */
+json_t	*clone_worker_describe(const struct clones *clones,
+	    const struct job *job, const json_t *args, const json_t *known,
+	    char *errmsg);
 /* Not the coordinator any more: the next one starts its own. */
 void	clone_worker_retire(struct clones *clones);
 /*

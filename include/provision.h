@@ -36,8 +36,8 @@
  *   {"type":"finding","level":"pass|warn|fail","text":...,"hint":...}
  *   {"type":"sign","node":"n2","csr":"PEM","advertise":"host:port",
  *    "pg_advertise":"host:port","data_dir":...,"known_host_line":...}
- *	then the agent answers on stdin {"type":"certificate","cert":"PEM"}
- *	or {"type":"refused","text":...}
+ *	see admission.h; the agent answers on stdin
+ *	{"type":"certificate","cert":"PEM"} or {"type":"refused","text":...}
  *   {"type":"done","text":...}				exit 0
  *   {"type":"error","text":...,"hint":...,"changed":bool}	exit 1; changed
  *	is false when the host is as it was before; else "undo" is to follow.

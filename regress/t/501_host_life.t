@@ -13,27 +13,9 @@ use Test::More;
 
 use Host;
 
-# --- The first release, built once ----------------------------------------------
+# --- A cluster of the first release ---------------------------------------------
 
-my $released = '1f9e58d';
-my $old = Host::CACHE . "/$released";
-
-# Whole or not there, as the trees of the hosts.
-system('flock', Host::CACHE . "/$released.lock", 'sh', '-ec', <<'END',
-	[ ! -e "$1" ] || exit 0
-	rm -rf "$1.part"
-	mkdir -p "$1.part/source" "$1.part/build"
-	git -c safe.directory="$2" -C "$2" archive "$3" |
-	    tar -x -C "$1.part/source"
-	cd "$1.part/build"
-	{ ../source/configure CFLAGS=-O0 && make -j2; } >"$1.log" 2>&1
-	mv "$1.part" "$1"
-END
-    'sh', $old, $ENV{FAILOVERD_SRC}, $released) == 0 or
-    BAIL_OUT("could not build $released, see $old.log");
-
-# --- A cluster of it ------------------------------------------------------------
-
+my $old = Host::first_release();
 my $lan = Host::lan(main => 0, installed => 0, sees => [$old]);
 my @hosts = my ($n1, $n2, $n3) = $lan->hosts(qw(n1 n2 n3));
 for my $host (@hosts) {

@@ -171,17 +171,6 @@ choose_source(struct request *r, json_t *copy)
 
 /* ---- the job ---- */
 
-static json_t *
-or_else(const struct request *r, const char *key, json_t *fallback)
-{
-	json_t *value = json_object_get(r->args, key);
-
-	if (value == NULL)
-		return fallback;
-	json_decref(fallback);
-	return json_incref(value);
-}
-
 /* An older server would copy all the same, but not compress. */
 static bool
 may_compress(struct request *r, const json_t *copy)
@@ -241,15 +230,15 @@ make_args(struct request *r, bool witness)
 
 	if (copy == NULL)
 		return NULL;
-	return control_job_args(r,
-	    json_pack("{s:O,s:O,s:O,s:o,s:o,s:o,s:o,s:o}",
+	return control_job_args(r, json_pack(
+	    "{s:O,s:O,s:O,s:O?,s:O?,s:o,s:b,s:b}",
 	    "host", json_object_get(r->args, "host"),
 	    "port", json_object_get(r->args, "port"),
 	    "user", json_object_get(r->args, "user"),
-	    "accept_host_key", or_else(r, "accept_host_key", json_null()),
-	    "conf", or_else(r, "conf", json_null()), "copy", copy,
-	    "replace", or_else(r, "replace", json_false()),
-	    "adopt", or_else(r, "adopt", json_false())));
+	    "accept_host_key", json_object_get(r->args, "accept_host_key"),
+	    "conf", json_object_get(r->args, "conf"), "copy", copy,
+	    "replace", request_flag_arg(r, "replace"),
+	    "adopt", request_flag_arg(r, "adopt")));
 }
 
 static void

@@ -51,7 +51,6 @@ struct request {
 	uint32_t job_id;
 	uint64_t judged_version;	/* of the state, for what it proposed */
 	unsigned committed;	/* entries of this request */
-	uint8_t key_hash[KEY_HASH_LEN];	/* join: of the new node */
 };
 
 /* ---- control.c ---- */

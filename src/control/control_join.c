@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "certificate.h"
+#include "admission.h"
 #include "clone_facts.h"
 #include "control.h"
 #include "control_internal.h"
@@ -161,76 +161,34 @@ tell_facts(void *arg, const json_t *facts)
 	struct request *r = arg;
 	const struct invitation *invitation;
 	struct job job = { .id = 0 };
-	char path[CONF_PATH_MAX + 64], ca[4 * PEM_MAX], errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX] = "the token has run out";
+	json_t *data = NULL;
 
 	if (request_release(r))
 		return;
 	invitation = invitation_of(r);
-	conf_state_path(
-	    &r->local->conf, path, sizeof(path), "tls/ca.crt");
-	if (invitation == NULL || file_read_text(path, ca, sizeof(ca),
-	    errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, invitation == NULL ?
-		    "the token has run out" : errmsg, NULL, NULL);
-		return;
+	if (invitation != NULL) {
+		job.witness = invitation->witness;
+		memcpy(job.name, invitation->name, sizeof(job.name));
+		data = clone_worker_describe(&r->membership->clones, &job,
+		    NULL, facts, errmsg);
 	}
-	job.witness = invitation->witness;
-	memcpy(job.name, invitation->name, sizeof(job.name));
-	request_result(r, EXIT_DONE, "", NULL,
-	    json_pack("{s:s,s:o,s:o}", "ca", ca, "conf",
-		clone_worker_conf(&r->membership->clones, &job, NULL),
-		"facts",
-		clone_worker_facts(
-		    &r->membership->clones, &job, NULL, facts)));
+	request_result(r, data != NULL ? EXIT_DONE : EXIT_REFUSED,
+	    data != NULL ? "" : errmsg, NULL, data);
 }
 
 static void
-member_added(void *arg, bool effect, const char *why)
+admitted(void *arg, enum admission_result result, const char *text)
 {
 	struct request *r = arg;
-	const char *cert = json_string_value(json_object_get(r->args,
-	    "cert"));
 
 	if (request_release(r))
 		return;
-	if (effect)
+	if (result == ADMISSION_GRANTED)
 		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s}",
-		    "cert", cert));
+		    "cert", text));
 	else
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
-}
-
-/* A job without a member ends by itself, see clone_worker.c. */
-static void
-job_begun(void *arg, bool effect, const char *why)
-{
-	struct request *r = arg;
-	const struct invitation *invitation;
-	struct command command;
-
-	if (request_release(r))
-		return;
-	invitation = invitation_of(r);
-	if (!effect || invitation == NULL) {
-		request_result(r, EXIT_REFUSED, effect ? "the token has run "
-		    "out" : why, NULL, NULL);
-		return;
-	}
-	request_new_command(&command, CMD_MEMBER_ADD);
-	command.u.member.has_data = !invitation->witness;
-	memcpy(command.u.member.name, invitation->name,
-	    sizeof(command.u.member.name));
-	snprintf(command.u.member.address, sizeof(command.u.member.address),
-	    "%s", request_text_arg(r, "advertise"));
-	if (!invitation->witness)
-		snprintf(command.u.member.pg_address,
-		    sizeof(command.u.member.pg_address), "%s",
-		    request_text_arg(r, "pg_advertise"));
-	memcpy(command.u.member.key_hash, r->key_hash, KEY_HASH_LEN);
-	snprintf(command.why, sizeof(command.why), "%s is to be a member",
-	    invitation->name);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, member_added, r);
+		request_result(r, EXIT_REFUSED, text, NULL, NULL);
 }
 
 /*
@@ -251,66 +209,34 @@ job_args(struct request *r, bool witness)
 	    "adopt")));
 }
 
-static void
-begin(struct request *r, const struct invitation *invitation)
-{
-	char cert[PEM_MAX], errmsg[ERRMSG_MAX];
-	struct command command;
-	char *args;
-
-	if (certificate_sign(&r->membership->certificate,
-		invitation->name, request_text_arg(r, "csr"), cert, r->key_hash,
-		errmsg) != 0) {
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
-		return;
-	}
-	args = job_args(r, invitation->witness);
-	if (args == NULL)
-		return;
-	json_object_set_new(r->args, "cert", json_string(cert));
-	request_new_command(&command, CMD_JOB_START);
-	command.u.job.kind = JOB_CLONE;
-	command.u.job.step = JOB_STEP_JOIN;
-	command.u.job.witness = invitation->witness;
-	memcpy(command.u.job.name, invitation->name,
-	    sizeof(command.u.job.name));
-	snprintf(command.u.job.args, sizeof(command.u.job.args), "%s", args);
-	free(args);
-	snprintf(command.u.job.text, sizeof(command.u.job.text),
-	    "certificate signed, waiting for the agent to connect");
-	snprintf(command.why, sizeof(command.why), "%s joins with a token",
-	    invitation->name);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, job_begun, r);
-}
-
 void
 control_join(struct request *r)
 {
 	const struct invitation *invitation = invitation_of(r);
-	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX], *args;
+	struct job job = { .kind = JOB_CLONE, .step = JOB_STEP_JOIN,
+	    .text = "certificate signed, waiting for the agent to connect" };
+	char *args;
 
-	if (invitation == NULL)
+	if (invitation == NULL) {
 		request_result(r, EXIT_REFUSED, "this is for hosts that come "
 		    "with a token", NULL, NULL);
-	else if (json_object_get(r->args, "csr") == NULL) {
-		/* Refused before anything is put there. */
-		args = job_args(r, invitation->witness);
-		if (args == NULL)
-			return;
-		free(args);
-		r->pending++;
-		if (invitation->witness)
-			tell_facts(r, NULL);
-		else
-			clone_facts_ask(r->server,
-			    &r->membership->asker, tell_facts, r);
-	} else if (conf_split_address(request_text_arg(r, "advertise"),
-	    "7432", host, sizeof(host), port, sizeof(port), errmsg) != 0 ||
-	    (!invitation->witness && conf_split_address(request_text_arg(r,
-	    "pg_advertise"), "5432", host, sizeof(host), port, sizeof(port),
-	    errmsg) != 0))
-		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		return;
+	}
+	/* Also at its first question, before anything is put there. */
+	args = job_args(r, invitation->witness);
+	if (args == NULL)
+		return;
+	job.witness = invitation->witness;
+	memcpy(job.name, invitation->name, sizeof(job.name));
+	snprintf(job.args, sizeof(job.args), "%s", args);
+	free(args);
+	r->pending++;
+	if (json_object_get(r->args, "csr") != NULL)
+		admission_ask(&r->membership->certificate, &job, r->args,
+		    admitted, r);
+	else if (job.witness)
+		tell_facts(r, NULL);
 	else
-		begin(r, invitation);
+		clone_facts_ask(r->server, &r->membership->asker,
+		    tell_facts, r);
 }

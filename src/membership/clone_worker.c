@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "admission.h"
 #include "certificate.h"
 #include "child.h"
 #include "clone_facts.h"
@@ -23,7 +24,6 @@
 #include "log.h"
 #include "progress.h"
 #include "provision.h"
-#include "tls.h"
 
 #define UNDO_WAIT_MS	15000	/* for the new agent to remove its copy */
 #define UNDO_AGAIN_MS	3000	/* a host that could not be reached */
@@ -39,36 +39,28 @@ struct clone_worker {
 	struct clone_watch *watch;
 	struct clones *clones;
 	struct child *child;
-	uint32_t job_id;
-	uint8_t step;
 	bool ended;			/* has said done or error */
 	bool failed, changed;
-	bool witness;
 	char text[JOB_TEXT_MAX + 1];	/* "what was wrong\nwhat to do" */
 	char findings[JOB_TEXT_MAX + 1];	/* every one that failed */
 	struct job job;			/* as it was at the start */
 	bool asking;			/* the primary what its data need */
+	bool admitting;			/* waits for its certificate */
 	bool carrying;			/* the copy, through its connection */
 	uint32_t source_id;		/* ... from there; 0 = no tunnel */
 	/* a check alone, for whoever asked for it */
 	clone_say_fn *say;
 	clone_done_fn *done;
 	void *arg;
-	/* between sign and certificate */
-	char cert[PEM_MAX];
-	uint8_t key_hash[KEY_HASH_LEN];
-	char name[NAME_MAX_LEN + 1];
 };
 
 static void
 propose_step(struct clones *clones, uint32_t job_id, uint8_t step,
     uint32_t member_id, const char *text, raftio_done_fn *done, void *arg)
 {
-	struct command command;
+	struct command command = { .type = CMD_JOB_STEP,
+		.time_us = clock_wall_us() };
 
-	memset(&command, 0, sizeof(command));
-	command.type = CMD_JOB_STEP;
-	command.time_us = clock_wall_us();
 	command.u.job_step.id = job_id;
 	command.u.job_step.step = step;
 	command.u.job_step.member_id = member_id;
@@ -80,11 +72,9 @@ propose_step(struct clones *clones, uint32_t job_id, uint8_t step,
 static void
 propose_end(struct clones *clones, uint32_t job_id, const char *text)
 {
-	struct command command;
+	struct command command = { .type = CMD_JOB_END,
+		.time_us = clock_wall_us() };
 
-	memset(&command, 0, sizeof(command));
-	command.type = CMD_JOB_END;
-	command.time_us = clock_wall_us();
 	snprintf(command.why, sizeof(command.why), "job %u failed: %.*s",
 	    job_id, strcspn(text, "\n") < 180 ? (int)strcspn(text, "\n") :
 	    180, text);
@@ -117,63 +107,7 @@ end_worker(struct clone_watch *watch)
 	watch->worker_ended = watch->clones->local->now;
 }
 
-/* ---- signing: the member is committed before it gets a certificate ---- */
-
-static void
-give_certificate(struct clone_worker *worker, bool good, const char *why)
-{
-	if (good)
-		say_to_worker(worker, json_pack("{s:s,s:s}", "type",
-		    "certificate", "cert", worker->cert));
-	else
-		say_to_worker(worker, json_pack("{s:s,s:s}", "type",
-		    "refused", "text", why));
-	worker->cert[0] = '\0';
-}
-
-/* An answer may come when the worker that waited for it has ended. */
-static bool
-is_signing(const struct clone_worker *worker)
-{
-	return worker != NULL && worker->cert[0] != '\0';
-}
-
-/* What is agreed counts, whichever coordinator has proposed it. */
-static bool
-answer_as_agreed(struct clone_worker *worker)
-{
-	const struct member *known = state_member_named(
-	    &worker->clones->local->state, worker->name);
-
-	if (known != NULL)
-		give_certificate(worker, memcmp(known->key_hash,
-		    worker->key_hash, KEY_HASH_LEN) == 0,
-		    "that name is pinned to another key");
-	return known != NULL;
-}
-
-/*
- * No member yet may mean that it will be one under the next coordinator.  The
- * host must keep its key for that: its worker is ended without a word, and the
- * next one asks for the same key.
- */
-static void
-member_added(void *arg, bool effect, const char *why)
-{
-	struct clone_watch *watch = arg;
-	struct clone_worker *worker = watch->worker;
-
-	(void)effect;
-	if (!is_signing(worker) || answer_as_agreed(worker))
-		return;
-	if (watch->clones->local->state.member_count == MEMBERS_MAX) {
-		give_certificate(worker, false, why);
-		return;
-	}
-	log_info("clone", "job %u: %s is no member yet: %s", worker->job_id,
-	    worker->name, why);
-	end_worker(watch);
-}
+/* ---- what the worker says ---- */
 
 static const char *
 text_of(json_t *line, const char *key)
@@ -183,41 +117,32 @@ text_of(json_t *line, const char *key)
 	return text != NULL ? text : "";
 }
 
+/*
+ * While it is open the host must keep its key: the worker is ended without a
+ * word, and the next one asks for the same key.
+ */
 static void
-sign(struct clone_worker *worker, json_t *line)
+admitted(void *arg, enum admission_result result, const char *text)
 {
-	struct clones *clones = worker->clones;
-	struct command command;
-	char errmsg[ERRMSG_MAX];
+	struct clone_watch *watch = arg;
+	struct clone_worker *worker = watch->worker;
 
-	if (certificate_sign(clones->certificate, worker->name,
-		text_of(line, "csr"), worker->cert, worker->key_hash,
-		errmsg) != 0) {
-		give_certificate(worker, false, errmsg);
+	/* The one that waited for it may have ended. */
+	if (worker == NULL || !worker->admitting)
 		return;
+	worker->admitting = false;
+	if (result == ADMISSION_GRANTED)
+		say_to_worker(worker, json_pack("{s:s,s:s}", "type",
+		    "certificate", "cert", text));
+	else if (result == ADMISSION_REFUSED)
+		say_to_worker(worker, json_pack("{s:s,s:s}", "type", "refused",
+		    "text", text));
+	else {
+		log_info("clone", "job %u: %s is no member yet: %s",
+		    worker->job.id, worker->job.name, text);
+		end_worker(watch);
 	}
-	if (answer_as_agreed(worker))	/* an earlier one got this far */
-		return;
-	memset(&command, 0, sizeof(command));
-	memcpy(command.u.member.key_hash, worker->key_hash, KEY_HASH_LEN);
-	command.type = CMD_MEMBER_ADD;
-	command.time_us = clock_wall_us();
-	snprintf(command.why, sizeof(command.why), "%s is to be a member",
-	    worker->name);
-	command.u.member.has_data = !worker->witness;
-	snprintf(command.u.member.name, sizeof(command.u.member.name), "%s",
-	    worker->name);
-	snprintf(command.u.member.address, sizeof(command.u.member.address),
-	    "%s", text_of(line, "advertise"));
-	if (!worker->witness)
-		snprintf(command.u.member.pg_address,
-		    sizeof(command.u.member.pg_address), "%s",
-		    text_of(line, "pg_advertise"));
-	raftio_propose(
-	    clones->local->raftio, &command, member_added, worker->watch);
 }
-
-/* ---- what the worker says ---- */
 
 /* All that is wrong with a host is said at once, each with what to do. */
 static void
@@ -284,23 +209,25 @@ worker_line(void *arg, const char *text, bool is_error)
 		json_decref(line);
 		return;
 	}
-	if (strcmp(type, "sign") == 0)
-		sign(worker, line);
-	else if (strcmp(type, "progress") == 0) {
-		log_info("clone", "%s: %s", worker->name,
+	if (strcmp(type, "sign") == 0) {
+		worker->admitting = true;
+		admission_ask(clones->certificate, &worker->job, line, admitted,
+		    worker->watch);
+	} else if (strcmp(type, "progress") == 0) {
+		log_info("clone", "%s: %s", worker->job.name,
 		    text_of(line, "text"));
 		/* Undoing must not overwrite why. */
-		if (worker->step != JOB_STEP_UNDO)
-			propose_step(clones, worker->job_id, 0, 0,
+		if (worker->job.step != JOB_STEP_UNDO)
+			propose_step(clones, worker->job.id, 0, 0,
 			    text_of(line, "text"), NULL, NULL);
 	} else if (strcmp(type, "finding") == 0) {
-		log_info("clone", "%s: %s: %s", worker->name,
+		log_info("clone", "%s: %s: %s", worker->job.name,
 		    text_of(line, "level"), text_of(line, "text"));
 		remember_finding(worker, line);
 	} else if (strcmp(type, "tunnel") == 0) {
 		worker->carrying = true;
-		if (worker->step == JOB_STEP_SSH)
-			propose_step(clones, worker->job_id, JOB_STEP_JOIN, 0,
+		if (worker->job.step == JOB_STEP_SSH)
+			propose_step(clones, worker->job.id, JOB_STEP_JOIN, 0,
 			    "agent started, waiting for it to connect", NULL,
 			    NULL);
 	} else if (strcmp(type, "done") == 0)
@@ -315,26 +242,26 @@ provision_ended(struct clone_worker *worker)
 {
 	struct clones *clones = worker->clones;
 	const struct job *job =
-	    state_job(&clones->local->state, worker->job_id);
+	    state_job(&clones->local->state, worker->job.id);
 
 	if (job == NULL || job->status != JOB_RUNNING)
 		return;
 	/* Whoever carries the copy ends before it only if it broke. */
 	if (worker->carrying) {
-		propose_step(clones, worker->job_id, JOB_STEP_UNDO, 0,
+		propose_step(clones, worker->job.id, JOB_STEP_UNDO, 0,
 		    worker->text, NULL, NULL);
 		return;
 	}
 	if (!worker->failed) {
-		propose_step(clones, worker->job_id, JOB_STEP_JOIN, 0,
+		propose_step(clones, worker->job.id, JOB_STEP_JOIN, 0,
 		    "agent started, waiting for it to connect", NULL, NULL);
 		return;
 	}
 	if (job->member_id != 0 || worker->changed)
-		propose_step(clones, worker->job_id, JOB_STEP_UNDO, 0,
+		propose_step(clones, worker->job.id, JOB_STEP_UNDO, 0,
 		    worker->text, NULL, NULL);
 	else
-		propose_end(clones, worker->job_id, worker->text);
+		propose_end(clones, worker->job.id, worker->text);
 }
 
 /* Why the job failed stays first; what is left of it there comes behind. */
@@ -354,11 +281,9 @@ add_remains(const struct clone_worker *worker, const struct job *job,
 static void
 propose_removal(struct clones *clones, const struct job *job)
 {
-	struct command command;
+	struct command command = { .type = CMD_MEMBER_REMOVE,
+		.time_us = clock_wall_us() };
 
-	memset(&command, 0, sizeof(command));
-	command.type = CMD_MEMBER_REMOVE;
-	command.time_us = clock_wall_us();
 	command.u.member_id = job->member_id;
 	snprintf(command.why, sizeof(command.why),
 	    "%s was not made a member", job->name);
@@ -374,12 +299,12 @@ undo_ended(struct clone_worker *worker)
 {
 	struct clones *clones = worker->clones;
 	const struct job *job =
-	    state_job(&clones->local->state, worker->job_id);
+	    state_job(&clones->local->state, worker->job.id);
 	char text[JOB_TEXT_MAX + 1];
 
 	if (worker->failed)
 		log_warning("clone", "%s: not everything was taken back: %s",
-		    worker->name, worker->text);
+		    worker->job.name, worker->text);
 	if (job == NULL || job->status != JOB_RUNNING)
 		return;
 	worker->watch->undo_failed = worker->failed &&
@@ -392,11 +317,11 @@ undo_ended(struct clone_worker *worker)
 	if (worker->failed)
 		add_remains(worker, job, text);
 	if (job->member_id == 0) {
-		propose_end(clones, worker->job_id, text);
+		propose_end(clones, worker->job.id, text);
 		return;
 	}
 	if (worker->failed)
-		propose_step(clones, worker->job_id, 0, 0, text, NULL, NULL);
+		propose_step(clones, worker->job.id, 0, 0, text, NULL, NULL);
 	propose_removal(clones, job);
 }
 
@@ -429,7 +354,7 @@ worker_done(void *arg, const struct child_result *result)
 	if (worker->done != NULL)
 		check_ended(worker);
 	else if (raftio_is_leader(clones->local->raftio)) {
-		if (worker->step == JOB_STEP_UNDO)
+		if (worker->job.step == JOB_STEP_UNDO)
 			undo_ended(worker);
 		else
 			provision_ended(worker);
@@ -440,8 +365,8 @@ worker_done(void *arg, const struct child_result *result)
 /* ---- starting it ---- */
 
 /* The keys of its failoverd.conf: what was asked for, and the cluster's. */
-json_t *
-clone_worker_conf(const struct clones *clones, const struct job *job,
+static json_t *
+make_conf(const struct clones *clones, const struct job *job,
     const json_t *args)
 {
 	json_t *conf = json_deep_copy(json_object_get(args, "conf"));
@@ -465,8 +390,8 @@ clone_worker_conf(const struct clones *clones, const struct job *job,
 }
 
 /* What its primary's data need, and what we know of the cluster. */
-json_t *
-clone_worker_facts(const struct clones *clones, const struct job *job,
+static json_t *
+make_facts(const struct clones *clones, const struct job *job,
     const json_t *args, const json_t *known)
 {
 	json_t *facts = known != NULL ? json_deep_copy(known) : json_object();
@@ -499,12 +424,18 @@ clone_worker_facts(const struct clones *clones, const struct job *job,
 	return facts;
 }
 
-static json_t *
-or_null(const json_t *args, const char *key)
+json_t *
+clone_worker_describe(const struct clones *clones, const struct job *job,
+    const json_t *args, const json_t *known, char *errmsg)
 {
-	json_t *value = json_object_get(args, key);
+	char path[CONF_PATH_MAX + 64], ca[4 * PEM_MAX];
 
-	return value != NULL ? json_incref(value) : json_null();
+	conf_state_path(&clones->local->conf, path, sizeof(path), "tls/ca.crt");
+	if (file_read_text(path, ca, sizeof(ca), errmsg) != 0)
+		return NULL;
+	return json_pack("{s:s,s:o,s:o}", "ca", ca, "conf",
+	    make_conf(clones, job, args), "facts",
+	    make_facts(clones, job, args, known));
 }
 
 /* From where the copy comes that goes through SSH; NULL = it does not. */
@@ -526,7 +457,7 @@ tunnel_source(const struct clones *clones, const struct job *job)
 static json_t *
 make_tunnel(struct clone_worker *worker)
 {
-	const struct member *source = worker->step == JOB_STEP_UNDO ||
+	const struct member *source = worker->job.step == JOB_STEP_UNDO ||
 	    worker->done != NULL ? NULL : tunnel_source(worker->clones,
 	    &worker->job);
 	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
@@ -546,7 +477,7 @@ operation(const struct clone_worker *worker)
 {
 	if (worker->done != NULL)
 		return "check";
-	switch (worker->step) {
+	switch (worker->job.step) {
 	case JOB_STEP_UNDO:
 		return "undo";
 	case JOB_STEP_SSH:
@@ -559,36 +490,29 @@ operation(const struct clone_worker *worker)
 static json_t *
 worker_request(struct clone_worker *worker, const json_t *known)
 {
-	struct clones *clones = worker->clones;
-	const struct job *job = &worker->job;
-	char key[CONF_PATH_MAX + 64], ca_path[CONF_PATH_MAX + 64];
-	char ca[PEM_MAX], errmsg[ERRMSG_MAX], id[16];
-	char own_hosts[CONF_PATH_MAX];
+	const struct conf *conf = &worker->clones->local->conf;
+	char key[CONF_PATH_MAX + 64], own_hosts[CONF_PATH_MAX];
+	char errmsg[ERRMSG_MAX], id[16];
 	const struct passwd *home = getpwuid(geteuid());
-	json_t *args = json_loads(job->args, 0, NULL), *line;
+	json_t *args = json_loads(worker->job.args, 0, NULL);
+	json_t *line = args == NULL ? NULL : clone_worker_describe(
+	    worker->clones, &worker->job, args, known, errmsg);
 
-	conf_state_path(
-	    &clones->local->conf, key, sizeof(key), "secrets/ssh_key");
-	conf_state_path(
-	    &clones->local->conf, ca_path, sizeof(ca_path), "tls/ca.crt");
-	if (args == NULL || file_read_text(ca_path, ca, sizeof(ca),
-	    errmsg) != 0) {
-		json_decref(args);
-		return NULL;
-	}
-	snprintf(id, sizeof(id), "%u", job->id);
+	conf_state_path(conf, key, sizeof(key), "secrets/ssh_key");
+	snprintf(id, sizeof(id), "%u", worker->job.id);
 	snprintf(own_hosts, sizeof(own_hosts), "%s/.ssh/known_hosts",
 	    home != NULL && home->pw_dir != NULL ? home->pw_dir : "");
-	line = json_pack("{s:s,s:s,s:o,s:o,s:o,s:s,s:[ss],s:o,s:s,s:o,s:o,"
-			 "s:o,s:o}",
-	    "op", operation(worker), "job", id, "host", or_null(args, "host"),
-	    "port", or_null(args, "port"), "user", or_null(args, "user"),
-	    "ssh_key", key, "known_hosts", clones->local->conf.known_hosts,
-	    own_hosts, "accept_host_key", or_null(args, "accept_host_key"),
-	    "ca", ca, "conf", clone_worker_conf(clones, job, args), "copy",
-	    or_null(args, "copy"), "facts",
-	    clone_worker_facts(clones, job, args, known), "tunnel",
-	    make_tunnel(worker));
+	if (line != NULL)
+		json_object_update_new(line, json_pack(
+		    "{s:s,s:s,s:O?,s:O?,s:O?,s:s,s:[ss],s:O?,s:O?,s:o}",
+		    "op", operation(worker), "job", id,
+		    "host", json_object_get(args, "host"),
+		    "port", json_object_get(args, "port"),
+		    "user", json_object_get(args, "user"), "ssh_key", key,
+		    "known_hosts", conf->known_hosts, own_hosts,
+		    "accept_host_key", json_object_get(args, "accept_host_key"),
+		    "copy", json_object_get(args, "copy"),
+		    "tunnel", make_tunnel(worker)));
 	json_decref(args);
 	return line;
 }
@@ -633,8 +557,8 @@ start_child(struct clone_worker *worker, const json_t *facts)
 		worker_fails(worker, errmsg);
 		return;
 	}
-	log_info("clone", "job %u: worker for %s started", worker->job_id,
-	    worker->name);
+	log_info("clone", "job %u: worker for %s started", worker->job.id,
+	    worker->job.name);
 	say_to_worker(worker, request);
 }
 
@@ -662,10 +586,6 @@ new_worker(struct clone_watch *watch, const struct job *job)
 	worker->watch = watch;
 	worker->clones = watch->clones;
 	worker->job = *job;
-	worker->job_id = job->id;
-	worker->step = job->step;
-	worker->witness = job->witness;
-	memcpy(worker->name, job->name, sizeof(worker->name));
 	watch->worker = worker;
 	return worker;
 }
@@ -674,7 +594,7 @@ static void
 begin(struct clone_worker *worker)
 {
 	/* Only a new host is compared with it. */
-	if (worker->witness || worker->step != JOB_STEP_SSH) {
+	if (worker->job.witness || worker->job.step != JOB_STEP_SSH) {
 		start_child(worker, NULL);
 		return;
 	}
@@ -730,7 +650,8 @@ note_progress(struct clone_watch *watch, const struct job *job)
 	const struct hearing *hearing = view_of(&clones->coordinator->view,
 	    job->member_id);
 	const struct report *report;
-	struct command command;
+	struct command command = { .type = CMD_JOB_STEP,
+		.time_us = clock_wall_us() };
 	int percent;
 
 	if (hearing == NULL || job->step != JOB_STEP_COPY ||
@@ -745,9 +666,6 @@ note_progress(struct clone_watch *watch, const struct job *job)
 		return;
 	watch->progress_said = clones->local->now;
 	watch->progress_bytes = report->progress_bytes;
-	memset(&command, 0, sizeof(command));
-	command.type = CMD_JOB_STEP;
-	command.time_us = clock_wall_us();
 	command.u.job_step.id = job->id;
 	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
 	    "%s: %s", job->name, report->message);
@@ -778,12 +696,12 @@ static bool
 is_outdated(const struct clone_worker *worker)
 {
 	const struct job *job = state_job(&worker->clones->local->state,
-	    worker->job_id);
+	    worker->job.id);
 
 	if (worker->done != NULL)
 		return false;
 	if (job == NULL || job->status != JOB_RUNNING ||
-	    (job->step == JOB_STEP_UNDO && worker->step != JOB_STEP_UNDO))
+	    (job->step == JOB_STEP_UNDO && worker->job.step != JOB_STEP_UNDO))
 		return true;
 	return worker->carrying && (job->step == JOB_STEP_STREAM ||
 	    !carries_from(worker, job));

@@ -2,9 +2,9 @@
  * join.c - a new node that comes with a token, where SSH between hosts is
  * forbidden.
  *
- * Asks the cluster itself for what the worker would have brought, and then
- * does on this host what the target does.  What it has put here it takes back
- * when the node does not become a member.
+ * Carries the steps of join_steps.c: on this host itself, and to the
+ * coordinator as a guest.  What it has put here it takes back when the node
+ * does not become a member.
  */
 #include "join.h"
 
@@ -20,9 +20,10 @@
 
 #include "conf.h"
 #include "control.h"
+#include "join_client.h"
+#include "join_steps.h"
 #include "message.h"
 #include "target.h"
-#include "join_client.h"
 
 #define ROUND_MS	30000	/* until a coordinator must have answered */
 #define AGAIN_MS	500
@@ -40,9 +41,8 @@ struct joining {
 	struct token token;
 	struct options options;
 	char id[32];			/* of the job, on this host */
-	json_t *request;		/* as the worker would send it */
+	struct join_steps steps;
 	struct visit *visit;
-	bool touched;
 };
 
 static void
@@ -135,19 +135,32 @@ ask(struct joining *j, json_t *args, struct problem *problem)
 	return data;
 }
 
+/* The job begins with it, so it says how the copy is to be made. */
+static json_t *
+ask_admission(void *arg, json_t *request, struct problem *problem)
+{
+	struct joining *j = arg;
+	json_t *answer;
+
+	json_object_update_new(request, json_pack("{s:O,s:b,s:b}", "copy",
+	    j->options.copy, "replace", j->options.replace, "adopt",
+	    j->options.adopt));
+	answer = ask(j, json_incref(request), problem);
+	visit_close(j->visit);
+	j->visit = NULL;
+	return answer;
+}
+
 /* ---- this host ---- */
 
-/* One op of the target; NULL with problem. */
 static json_t *
-act(struct joining *j, const char *op, struct problem *problem)
+ask_host(void *arg, json_t *request, const char *wanted, int timeout_ms,
+    struct problem *problem)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	json_object_set_new(j->request, "op", json_string(op));
-	json_object_set_new(j->request, "now_us", json_integer(
-	    (json_int_t)now.tv_sec * 1000000 + now.tv_nsec / 1000));
-	return target_serve(j->request, true, problem);
+	(void)arg;
+	(void)wanted;
+	(void)timeout_ms;
+	return target_serve(request, true, problem);
 }
 
 /* What the cluster says of itself, with the keys that were given here. */
@@ -171,44 +184,11 @@ make_request(struct joining *j, json_t *look, struct problem *problem)
 	json_object_set_new(facts, "replace",
 	    json_boolean(j->options.replace));
 	json_object_set_new(facts, "adopt", json_boolean(j->options.adopt));
-	j->request = json_pack("{s:s,s:s,s:s,s:O,s:O,s:O}", "job", j->id,
+	j->steps.job = json_pack("{s:s,s:s,s:s,s:O,s:O,s:O}", "job", j->id,
 	    "host", visit_own_host(j->visit), "ca", ca, "conf", conf, "facts",
 	    facts, "copy", j->options.copy);
-	return j->request != NULL ? 0 : problem_set(problem, "the answer of "
+	return j->steps.job != NULL ? 0 : problem_set(problem, "the answer of "
 	    "the cluster is not complete");
-}
-
-static int
-install(struct joining *j, const json_t *checked, struct problem *problem)
-{
-	json_t *answer, *signed_one;
-
-	j->touched = true;
-	answer = act(j, "request", problem);
-	if (answer == NULL)
-		return -1;
-	signed_one = ask(j, json_pack("{s:s,s:s,s:s,s:O,s:b,s:b}", "csr",
-	    message_text(answer, "csr", ""), "advertise",
-	    message_text(checked, "advertise", ""), "pg_advertise",
-	    message_text(checked, "pg_advertise", ""), "copy",
-	    j->options.copy, "replace", j->options.replace, "adopt",
-	    j->options.adopt), problem);
-	json_decref(answer);
-	visit_close(j->visit);
-	j->visit = NULL;
-	if (signed_one == NULL)
-		return -1;
-	json_object_set(j->request, "cert", json_object_get(signed_one,
-	    "cert"));
-	json_decref(signed_one);
-	say("certificate signed; starting the agent");
-	answer = act(j, "install", problem);
-	if (answer != NULL) {
-		json_decref(answer);
-		answer = act(j, "start", problem);
-	}
-	json_decref(answer);
-	return answer != NULL ? 0 : -1;
 }
 
 static void
@@ -217,9 +197,9 @@ take_back(struct joining *j)
 	struct problem problem = { .text = "" };
 	json_t *answer;
 
-	if (!j->touched)
+	if (!j->steps.touched)
 		return;
-	answer = act(j, "undo", &problem);
+	answer = join_undo(&j->steps, &problem);
 	say(answer != NULL ? message_text(answer, "text", "undone") :
 	    "what was put on this host could not be taken back:");
 	if (answer == NULL)
@@ -323,29 +303,18 @@ join_cluster(struct joining *j, struct problem *problem)
 {
 	json_t *look = ask(j, json_pack("{s:O}", "copy", j->options.copy),
 	    problem), *checked;
-	char run_dir[CONF_PATH_MAX];
-	int rc = -1;
+	int rc;
 
 	if (look == NULL)
 		return -1;
 	rc = make_request(j, look, problem);
 	json_decref(look);
-	if (rc != 0)
+	if (rc != 0 || (checked = join_check(&j->steps, problem)) == NULL)
 		return -1;
-	checked = act(j, "check", problem);
-	if (checked == NULL || json_integer_value(json_object_get(checked,
-	    "fails")) > 0) {
-		if (checked != NULL)
-			problem_set(problem, "this host is not fit for %s; "
-			    "nothing was changed", j->token.node);
-		json_decref(checked);
-		return -1;
-	}
-	snprintf(run_dir, sizeof(run_dir), "%s", message_text(checked,
-	    "run_dir", ""));
-	rc = install(j, checked, problem);
+	rc = join_install(&j->steps, checked, problem) != 0 ? -1 :
+	    await_member(j, message_text(checked, "run_dir", ""), problem);
 	json_decref(checked);
-	return rc == 0 ? await_member(j, run_dir, problem) : -1;
+	return rc;
 }
 
 /* ---- the command line ---- */
@@ -429,6 +398,8 @@ join_run(const char *token_file, char *const words[])
 	if (j == NULL)
 		return 1;
 	umask(077);
+	j->steps = (struct join_steps){ .ask_host = ask_host,
+		.ask_admission = ask_admission, .say = say, .arg = j };
 	if (read_words(&j->options, words) != 0)
 		rc = EXIT_USAGE_ERROR;
 	else if (read_token(token_file, &j->token, &problem) != 0) {
@@ -446,7 +417,7 @@ join_run(const char *token_file, char *const words[])
 		}
 	}
 	visit_close(j->visit);
-	json_decref(j->request);
+	json_decref(j->steps.job);
 	json_decref(j->options.copy);
 	json_decref(j->options.conf);
 	explicit_bzero(j, sizeof(*j));

@@ -1,21 +1,20 @@
 /*
  * worker.c - brings an agent to a host: one job, told on stdout as it goes.
  *
- * Decides the order of the steps.  Must never sign anything, never decide who
- * becomes a member or what is taken back, never write a file: the agent and
- * the target do.
+ * Carries the steps of join_steps.c: to the host over SSH, to the coordinator
+ * over stdin and stdout.  Must never decide who becomes a member or what is
+ * taken back: the agent does.
  */
 #include "worker.h"
 
 #include <signal.h>
-#include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "join_steps.h"
 #include "json_text.h"
 #include "message.h"
 #include "ssh.h"
@@ -24,12 +23,7 @@
 
 #define FIRST_MS	30000	/* for the agent's first line */
 #define HELLO_MS	20000
-#define CHECK_MS	60000
-#define REQUEST_MS	30000
 #define SIGN_MS		120000	/* the agent commits the new member first */
-#define INSTALL_MS	30000
-#define START_MS	(TARGET_START_MS + 15000)
-#define UNDO_MS		(TARGET_STOP_MS + 60000)
 
 #define STATUS_NOT_FOUND	127
 #define STATUS_NOT_EXECUTABLE	126
@@ -37,10 +31,9 @@
 static const char remote_command[] = "failover-provision --target";
 
 struct worker {
-	json_t *job;		/* the agent's first line */
+	struct join_steps steps;	/* its job is the agent's first line */
 	struct ssh_destination to;
 	struct ssh *ssh;	/* NULL = no connection */
-	bool touched;		/* the host is no longer as it was */
 	bool undoing;		/* the job is to undo */
 	struct line_buffer input;
 };
@@ -53,16 +46,9 @@ tell(json_t *message)
 		exit(1);
 }
 
-__attribute__((format(printf, 1, 2)))
 static void
-progress(const char *format, ...)
+progress(const char *text)
 {
-	char text[1024];
-	va_list ap;
-
-	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
-	va_end(ap);
 	tell(json_pack("{s:s, s:s}", "type", "progress", "text", text));
 }
 
@@ -112,7 +98,7 @@ is_witness(const json_t *job)
 static int
 read_destination(struct worker *worker, struct problem *problem)
 {
-	const json_t *job = worker->job;
+	const json_t *job = worker->steps.job;
 	const json_t *conf = json_object_get(job, "conf");
 	const json_t *files = json_object_get(job, "known_hosts"), *entry;
 	struct ssh_destination *to = &worker->to;
@@ -268,7 +254,7 @@ take_error(struct worker *worker, const json_t *answer,
     struct problem *problem)
 {
 	problem_set(problem, "%s: %s", message_text(json_object_get(
-	    worker->job, "conf"), "node", worker->to.host),
+	    worker->steps.job, "conf"), "node", worker->to.host),
 	    message_text(answer, "text", "failed without a word"));
 	problem_hint(problem, "%s", message_text(answer, "hint", ""));
 }
@@ -291,37 +277,23 @@ clean_texts(json_t *answer)
 	}
 }
 
-static json_int_t
-wall_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (json_int_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
-
 /*
- * One request to the target and its answer of type `wanted` (the caller's).
- * Findings on the way are passed on.  NULL with problem; the connection is
- * closed when it was that which failed.
+ * Findings on the way are passed on.  The connection is closed when it was that
+ * which failed.
  */
 static json_t *
-ask(struct worker *worker, const char *op, const char *cert,
-    const char *wanted, int timeout_ms, struct problem *problem)
+ask_host(void *arg, json_t *job, const char *wanted, int timeout_ms,
+    struct problem *problem)
 {
-	json_t *request = json_copy(worker->job), *answer;
+	struct worker *worker = arg;
+	json_t *request = json_copy(job), *answer;
 	const char *type;
 	char *text, *line;
 	int rc;
 
-	problem->text[0] = problem->hint[0] = '\0';
-	json_object_set_new(request, "op", json_string(op));
-	json_object_set_new(request, "now_us", json_integer(wall_us()));
 	/* Of no use there: where our key stands. */
 	json_object_del(request, "ssh_key");
 	json_object_del(request, "known_hosts");
-	if (cert != NULL)
-		json_object_set_new(request, "cert", json_string(cert));
 	text = json_line(request);
 	rc = text == NULL ? problem_set(problem, "out of memory") :
 	    ssh_write(worker->ssh, text, strlen(text), timeout_ms, problem);
@@ -357,24 +329,6 @@ ask(struct worker *worker, const char *op, const char *cert,
 	return NULL;
 }
 
-/* Directories that undo had to leave, each in a line. */
-static void
-tell_left(struct worker *worker, const json_t *answer)
-{
-	const json_t *entry;
-	size_t i;
-
-	json_array_foreach(json_object_get(answer, "left"), i, entry) {
-		char path[CONF_PATH_MAX];
-
-		snprintf(path, sizeof(path), "%s", json_is_string(entry) ?
-		    json_string_value(entry) : "?");
-		message_clean(path);
-		progress("%s: \"%s\" is not empty and stays",
-		    worker->to.host, path);
-	}
-}
-
 /*
  * What was put on the host stays until the agent orders "undo".  The next
  * coordinator may be at work there by now, for the same job.
@@ -386,7 +340,8 @@ give_up(struct worker *worker, struct problem *problem)
 
 	close_target(worker);
 	message = json_pack("{s:s, s:s, s:b}", "type", "error", "text",
-	    problem->text, "changed", worker->undoing || worker->touched);
+	    problem->text, "changed", worker->undoing ||
+	    worker->steps.resumed || worker->steps.touched);
 	if (problem->hint[0] != '\0')
 		json_object_set_new(message, "hint",
 		    json_string(problem->hint));
@@ -398,103 +353,29 @@ give_up(struct worker *worker, struct problem *problem)
 	return 1;
 }
 
-/* The agent's answer to "sign": a certificate, the caller's, or NULL. */
-static char *
-await_certificate(struct worker *worker, struct problem *problem)
+static json_t *
+ask_admission(void *arg, json_t *request, struct problem *problem)
 {
-	char *line, *cert = NULL;
+	struct worker *worker = arg;
 	json_t *answer;
+	char *line;
 	int rc;
 
+	json_object_update_new(request, json_pack("{s:s, s:s}", "type", "sign",
+	    "known_host_line", ssh_host_line(worker->ssh)));
+	tell(json_incref(request));
 	rc = message_read_line(STDIN_FILENO, &worker->input, SIGN_MS, &line,
 	    problem);
 	if (rc == 0)
 		problem_set(problem, "the agent has gone away before it "
 		    "signed");
 	answer = rc == 1 ? message_parse(line, problem) : NULL;
-	if (answer == NULL)
-		return NULL;
-	if (strcmp(message_text(answer, "type", ""), "certificate") == 0 &&
-	    message_text(answer, "cert", "")[0] != '\0') {
-		cert = strdup(message_text(answer, "cert", ""));
-	} else {
-		problem_set(problem, "%s", message_text(answer, "text",
-		    "the agent did not sign"));
-		problem_hint(problem, "%s", message_text(answer, "hint", ""));
-	}
+	if (answer == NULL || message_text(answer, "cert", "")[0] != '\0')
+		return answer;
+	problem_set(problem, "%s", message_text(answer, "text",
+	    "the agent did not sign"));
+	problem_hint(problem, "%s", message_text(answer, "hint", ""));
 	json_decref(answer);
-	return cert;
-}
-
-/* What the target said of itself in "checked", for the agent to commit. */
-static json_t *
-sign_message(struct worker *worker, const json_t *checked, const char *csr)
-{
-	const json_t *conf = json_object_get(worker->job, "conf");
-
-	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:s}", "type",
-	    "sign", "node", message_text(conf, "node", ""), "csr", csr,
-	    "advertise", message_text(checked, "advertise", ""),
-	    "pg_advertise", message_text(checked, "pg_advertise", ""),
-	    "data_dir", message_text(checked, "data_dir", ""),
-	    "known_host_line", ssh_host_line(worker->ssh));
-}
-
-static int
-install(struct worker *worker, const json_t *checked,
-    struct problem *problem)
-{
-	const char *host = worker->to.host;
-	json_t *answer;
-	char *cert;
-
-	worker->touched = true;
-	answer = ask(worker, "request", NULL, "request", REQUEST_MS, problem);
-	if (answer == NULL)
-		return -1;
-	progress("%s: key made, asking for its certificate", host);
-	tell(sign_message(worker, checked, message_text(answer, "csr", "")));
-	json_decref(answer);
-	cert = await_certificate(worker, problem);
-	if (cert == NULL)
-		return -1;
-	answer = ask(worker, "install", cert, "installed", INSTALL_MS,
-	    problem);
-	free(cert);
-	if (answer == NULL)
-		return -1;
-	if (message_text(answer, "text", "")[0] != '\0')
-		progress("%s: %s", host, message_text(answer, "text", ""));
-	json_decref(answer);
-	progress("%s: configuration and certificate written", host);
-	answer = ask(worker, "start", NULL, "started", START_MS, problem);
-	if (answer == NULL)
-		return -1;
-	progress("%s: agent started, pid %d", host, (int)json_integer_value(
-	    json_object_get(answer, "pid")));
-	json_decref(answer);
-	return 0;
-}
-
-static json_t *
-check(struct worker *worker, struct problem *problem)
-{
-	json_t *checked = ask(worker, "check", NULL, "checked", CHECK_MS,
-	    problem);
-	int fails;
-
-	if (checked == NULL)
-		return NULL;
-	worker->touched = json_is_true(json_object_get(checked, "touched"));
-	fails = (int)json_integer_value(json_object_get(checked, "fails"));
-	if (fails == 0)
-		return checked;
-	problem_set(problem, "host \"%s\" is not fit for node \"%s\": %d "
-	    "finding%s", worker->to.host, message_text(json_object_get(
-	    worker->job, "conf"), "node", ""), fails, fails == 1 ? "" : "s");
-	problem_hint(problem, "The findings above say what to do about each; "
-	    "then run the command again.");
-	json_decref(checked);
 	return NULL;
 }
 
@@ -510,7 +391,7 @@ finish(struct worker *worker, const char *text)
 static bool
 wants_tunnel(const struct worker *worker, struct way *way)
 {
-	const json_t *wanted = json_object_get(worker->job, "tunnel");
+	const json_t *wanted = json_object_get(worker->steps.job, "tunnel");
 
 	memset(way, 0, sizeof(*way));
 	way->port = (int)json_integer_value(json_object_get(wanted,
@@ -561,7 +442,8 @@ run_job(struct worker *worker, const char *op, struct problem *problem)
 
 	if (strcmp(op, "tunnel") == 0)
 		return run_tunnel(worker, problem);
-	progress("%s: connecting", worker->to.host);
+	snprintf(text, sizeof(text), "%s: connecting", worker->to.host);
+	progress(text);
 	if (open_target(worker, problem) != 0)
 		return give_up(worker, problem);
 	tell(json_pack("{s:s, s:s, s:s}", "type", "host_key", "line",
@@ -570,14 +452,13 @@ run_job(struct worker *worker, const char *op, struct problem *problem)
 	if (ssh_warning(worker->ssh)[0] != '\0')
 		warn(ssh_warning(worker->ssh), "Put the known_hosts file in "
 		    "order.");
-	answer = worker->undoing ? ask(worker, "undo", NULL, "undone",
-	    UNDO_MS, problem) : check(worker, problem);
+	answer = worker->undoing ? join_undo(&worker->steps, problem) :
+	    join_check(&worker->steps, problem);
 	if (strcmp(op, "check") == 0)
-		worker->touched = false;
+		worker->steps.resumed = false;
 	rc = answer == NULL ? -1 : 0;
-	tell_left(worker, answer);
 	if (rc == 0 && strcmp(op, "provision") == 0)
-		rc = install(worker, answer, problem);
+		rc = join_install(&worker->steps, answer, problem);
 	if (rc == 0 && strcmp(op, "provision") == 0 &&
 	    wants_tunnel(worker, &way))
 		rc = carry(worker, &way, problem);
@@ -594,21 +475,25 @@ worker_run(void)
 {
 	struct worker *worker = calloc(1, sizeof(*worker));
 	struct problem problem = { .text = "" };
-	const char *op = "";
+	char op[48] = "";
 	char *line;
 	int rc;
 
 	signal(SIGPIPE, SIG_IGN);
 	if (worker == NULL)
 		return 1;
+	worker->steps = (struct join_steps){ .ask_host = ask_host,
+		.ask_admission = ask_admission, .say = progress,
+		.arg = worker };
 	rc = message_read_line(STDIN_FILENO, &worker->input, FIRST_MS, &line,
 	    &problem);
 	if (rc == 0)
 		problem_set(&problem, "no job arrived");
 	if (rc == 1)
-		worker->job = message_parse(line, &problem);
-	if (worker->job != NULL) {
-		op = message_text(worker->job, "op", "");
+		worker->steps.job = message_parse(line, &problem);
+	if (worker->steps.job != NULL) {
+		snprintf(op, sizeof(op), "%s",
+		    message_text(worker->steps.job, "op", ""));
 		if (strcmp(op, "provision") != 0 && strcmp(op, "undo") != 0 &&
 		    strcmp(op, "check") != 0 && strcmp(op, "tunnel") != 0)
 			problem_set(&problem, "unknown job \"%.40s\"", op);
@@ -618,7 +503,7 @@ worker_run(void)
 	}
 	rc = problem.text[0] != '\0' ? give_up(worker, &problem) :
 	    run_job(worker, op, &problem);
-	json_decref(worker->job);
+	json_decref(worker->steps.job);
 	free(worker);
 	return rc;
 }

@@ -91,6 +91,29 @@ sub layers
 	return "$tree-postgresql:$tree";
 }
 
+# The first release, built once: DIRECTORY/source and DIRECTORY/build.
+sub first_release
+{
+	my $released = '1f9e58d';
+	my $old = CACHE . "/$released";
+
+	mkdir CACHE;
+	# Whole or not there, as the trees of the hosts.
+	system('flock', "$old.lock", 'sh', '-ec', <<'END',
+	[ ! -e "$1" ] || exit 0
+	rm -rf "$1.part"
+	mkdir -p "$1.part/source" "$1.part/build"
+	git -c safe.directory="$2" -C "$2" archive "$3" |
+	    tar -x -C "$1.part/source"
+	cd "$1.part/build"
+	{ ../source/configure CFLAGS=-O0 && make -j2; } >"$1.log" 2>&1
+	mv "$1.part" "$1"
+END
+	    'sh', $old, $source, $released) == 0 or
+	    Test::More::BAIL_OUT("could not build $released, see $old.log");
+	return $old;
+}
+
 # --- The network they share -------------------------------------------------
 
 sub lan

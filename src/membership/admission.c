@@ -1,0 +1,131 @@
+/*
+ * admission.c - a new host becomes a member and gets its certificate.
+ *
+ * Must never hand out a certificate before its key is agreed as that member's.
+ */
+#include "admission.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "guests.h"
+
+struct admission {
+	const struct certificate *signer;
+	struct member member;
+	char cert[PEM_MAX];
+	admission_done_fn *done;
+	void *arg;
+};
+
+static void
+end(struct admission *a, enum admission_result result, const char *text)
+{
+	a->done(a->arg, result, text);
+	free(a);
+}
+
+/* What is agreed counts, whichever coordinator has proposed it. */
+static void
+member_added(void *arg, bool effect, const char *why)
+{
+	struct admission *a = arg;
+	const struct state *state = &a->signer->local->state;
+	const struct member *known = state_member_named(state, a->member.name);
+
+	(void)effect;
+	if (known == NULL)
+		end(a, state->member_count == MEMBERS_MAX ? ADMISSION_REFUSED :
+		    ADMISSION_OPEN, why);
+	else if (memcmp(known->key_hash, a->member.key_hash, KEY_HASH_LEN) != 0)
+		end(a, ADMISSION_REFUSED, "that name is pinned to another key");
+	else
+		end(a, ADMISSION_GRANTED, a->cert);
+}
+
+static void
+add_member(struct admission *a)
+{
+	struct local *local = a->signer->local;
+	struct command command = { .type = CMD_MEMBER_ADD,
+		.time_us = local_wall_us(local) };
+
+	/* An earlier attempt got this far. */
+	if (state_member_named(&local->state, a->member.name) != NULL) {
+		member_added(a, false, "");
+		return;
+	}
+	command.u.member = a->member;
+	snprintf(command.why, sizeof(command.why), "%s is to be a member",
+	    a->member.name);
+	raftio_propose(local->raftio, &command, member_added, a);
+}
+
+/* A job without a member ends by itself, see clone_worker.c. */
+static void
+job_begun(void *arg, bool effect, const char *why)
+{
+	struct admission *a = arg;
+
+	if (!effect)
+		end(a, ADMISSION_REFUSED, why);
+	else if (guests_invitation(a->signer->guests, a->member.name) == NULL)
+		end(a, ADMISSION_REFUSED, "the token has run out");
+	else
+		add_member(a);
+}
+
+static void
+begin_job(struct admission *a, const struct job *job)
+{
+	struct local *local = a->signer->local;
+	struct command command = { .type = CMD_JOB_START,
+		.time_us = local_wall_us(local) };
+
+	command.u.job = *job;
+	snprintf(command.why, sizeof(command.why), "%s joins with a token",
+	    job->name);
+	raftio_propose(local->raftio, &command, job_begun, a);
+}
+
+static int
+take_address(const json_t *request, const char *key,
+    char address[ADDRESS_MAX_LEN + 1], char *errmsg)
+{
+	const char *text = json_string_value(json_object_get(request, key));
+	char host[ADDRESS_MAX_LEN + 1], port[16];
+
+	snprintf(address, ADDRESS_MAX_LEN + 1, "%s", text != NULL ? text : "");
+	return conf_split_address(text != NULL ? text : "", "1", host,
+	    sizeof(host), port, sizeof(port), errmsg);
+}
+
+void
+admission_ask(const struct certificate *signer, const struct job *job,
+    const json_t *request, admission_done_fn *done, void *arg)
+{
+	const char *csr = json_string_value(json_object_get(request, "csr"));
+	struct admission *a = malloc(sizeof(*a));
+	char errmsg[ERRMSG_MAX];
+
+	if (a == NULL) {
+		done(arg, ADMISSION_REFUSED, "out of memory");
+		return;
+	}
+	*a = (struct admission){ .signer = signer, .done = done, .arg = arg,
+		.member.has_data = !job->witness };
+	memcpy(a->member.name, job->name, sizeof(a->member.name));
+	if (take_address(request, "advertise", a->member.address, errmsg) !=
+		0 ||
+	    (!job->witness &&
+		take_address(request, "pg_advertise", a->member.pg_address,
+		    errmsg) != 0) ||
+	    certificate_sign(signer, job->name, csr != NULL ? csr : "", a->cert,
+		a->member.key_hash, errmsg) != 0)
+		end(a, ADMISSION_REFUSED, errmsg);
+	else if (job->id == 0)
+		begin_job(a, job);
+	else
+		add_member(a);
+}

@@ -1,0 +1,133 @@
+/*
+ * join_steps.c - the steps by which a host becomes a node, in their order.
+ *
+ * Must never sign anything or write a file: coordinator and target do.
+ */
+#include "join_steps.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "clock.h"
+#include "target.h"
+
+#define CHECK_MS	60000
+#define REQUEST_MS	30000
+#define INSTALL_MS	30000
+#define START_MS	(TARGET_START_MS + 15000)
+#define UNDO_MS		(TARGET_STOP_MS + 60000)
+
+__attribute__((format(printf, 2, 3)))
+static void
+say(const struct join_steps *steps, const char *format, ...)
+{
+	char text[1024];
+	int len = snprintf(text, sizeof(text), "%.255s: ",
+	    message_text(steps->job, "host", ""));
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(text + len, sizeof(text) - (size_t)len, format, ap);
+	va_end(ap);
+	message_clean(text);
+	steps->say(text);
+}
+
+static json_t *
+act(struct join_steps *steps, const char *op, const char *wanted,
+    int timeout_ms, struct problem *problem)
+{
+	problem->text[0] = problem->hint[0] = '\0';
+	json_object_set_new(steps->job, "op", json_string(op));
+	json_object_set_new(steps->job, "now_us",
+	    json_integer(clock_wall_us()));
+	return steps->ask_host(steps->arg, steps->job, wanted, timeout_ms,
+	    problem);
+}
+
+static const char *
+node_of(const struct join_steps *steps)
+{
+	return message_text(json_object_get(steps->job, "conf"), "node", "");
+}
+
+json_t *
+join_check(struct join_steps *steps, struct problem *problem)
+{
+	json_t *checked = act(steps, "check", "checked", CHECK_MS, problem);
+	int fails = (int)json_integer_value(json_object_get(checked, "fails"));
+
+	steps->resumed = json_is_true(json_object_get(checked, "touched"));
+	if (fails == 0)
+		return checked;
+	problem_set(problem, "host \"%s\" is not fit for node \"%s\": %d "
+	    "finding%s", message_text(steps->job, "host", ""), node_of(steps),
+	    fails, fails == 1 ? "" : "s");
+	problem_hint(problem, "The findings above say what to do about each; "
+	    "then run the command again.");
+	json_decref(checked);
+	return NULL;
+}
+
+/* A key of the host, and the cluster's certificate for it in the job. */
+static int
+get_certificate(struct join_steps *steps, const json_t *checked,
+    struct problem *problem)
+{
+	json_t *answer = act(steps, "request", "request", REQUEST_MS, problem);
+	json_t *request;
+
+	if (answer == NULL)
+		return -1;
+	say(steps, "key made, asking for its certificate");
+	request = json_pack("{s:s, s:s, s:s, s:s, s:s}", "node", node_of(steps),
+	    "csr", message_text(answer, "csr", ""),
+	    "advertise", message_text(checked, "advertise", ""),
+	    "pg_advertise", message_text(checked, "pg_advertise", ""),
+	    "data_dir", message_text(checked, "data_dir", ""));
+	json_decref(answer);
+	answer = steps->ask_admission(steps->arg, request, problem);
+	json_decref(request);
+	if (answer == NULL)
+		return -1;
+	json_object_set(steps->job, "cert", json_object_get(answer, "cert"));
+	json_decref(answer);
+	return 0;
+}
+
+int
+join_install(
+    struct join_steps *steps, const json_t *checked, struct problem *problem)
+{
+	json_t *answer;
+
+	steps->touched = true;
+	if (get_certificate(steps, checked, problem) != 0)
+		return -1;
+	answer = act(steps, "install", "installed", INSTALL_MS, problem);
+	if (answer == NULL)
+		return -1;
+	if (message_text(answer, "text", "")[0] != '\0')
+		say(steps, "%s", message_text(answer, "text", ""));
+	json_decref(answer);
+	say(steps, "configuration and certificate written");
+	answer = act(steps, "start", "started", START_MS, problem);
+	if (answer == NULL)
+		return -1;
+	say(steps, "agent started, pid %d",
+	    (int)json_integer_value(json_object_get(answer, "pid")));
+	json_decref(answer);
+	return 0;
+}
+
+json_t *
+join_undo(struct join_steps *steps, struct problem *problem)
+{
+	json_t *answer = act(steps, "undo", "undone", UNDO_MS, problem), *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "left"), i, entry)
+		say(steps, "\"%s\" is not empty and stays",
+		    json_is_string(entry) ? json_string_value(entry) : "?");
+	return answer;
+}
