@@ -8,6 +8,8 @@
 
 #include <assert.h>
 
+#include "model.h"
+
 struct node *
 world_node(struct world *world)
 {
@@ -63,7 +65,7 @@ set_alarm(struct world *world, struct alarm *alarm, int64_t in_ms)
 	if (!node->agent_up || (idle && event != NULL && event->a != 0))
 		return;
 	drop_alarm(world, alarm);
-	event = sim_plan(idle ? MS / 50 : node_until(node, node_local(node) +
+	event = sim_plan(in_ms <= 0 ? MS / 50 : node_until(node, node_local(node) +
 	    in_ms * MS), ring, node, LAYER_AGENT);
 	event->subject = alarm;
 	event->a = idle;
@@ -73,18 +75,40 @@ set_alarm(struct world *world, struct alarm *alarm, int64_t in_ms)
 /* ---- tasks ---- */
 
 static int
-begin(struct world *world, struct task *task)
+perform(struct world *world, struct task *task)
 {
-	assert(task->kind == TASK_SAVE_STORE);
-	store_model_begin(world_node(world), (struct store_save_task *)task);
-	return 0;
+	struct node *node = world_node(world);
+
+	if (task->kind < TASK_READ_CONTROL)
+		task->result = store_model_perform(node, task);
+	else if (task->kind <= TASK_READ_ACTIVITY)
+		task->result = model_server_task(node, task);
+	else
+		task->result = model_task(node, task);
+	return task->result;
+}
+
+static void
+task_ends(struct sim_event *event)
+{
+	struct task *task = event->data;
+
+	event->data = NULL;	/* done has it now */
+	(void)perform(&event->node->world, task);
+	task->done(task);
 }
 
 static int
-perform(struct world *world, struct task *task)
+begin(struct world *world, struct task *task)
 {
-	task->result = store_model_perform(world_node(world), task);
-	return task->result;
+	struct node *node = world_node(world);
+
+	if (task->kind == TASK_SAVE_STORE)
+		store_model_begin(node, (struct store_save_task *)task);
+	else
+		sim_plan(model_task_ns(node, task), task_ends, node,
+		    LAYER_AGENT)->data = task;
+	return 0;
 }
 
 static void
@@ -92,6 +116,79 @@ abandon(struct world *world, struct task *task)
 {
 	assert(task->kind == TASK_SAVE_STORE);
 	store_model_cut_short(world_node(world));
+}
+
+/* ---- PostgreSQL and the guard ---- */
+
+static void
+look(struct world *world, struct probe *probe, pid_t postmaster,
+    uint32_t timeout_ms)
+{
+	model_look(world_node(world), probe, postmaster, timeout_ms);
+}
+
+static int
+knock(struct world *world, const char *address, uint32_t timeout_ms,
+    probe_port_fn *done, void *arg)
+{
+	return model_knock(world_node(world), address, timeout_ms, done, arg);
+}
+
+static bool
+is_stuck(struct world *world, pid_t pid)
+{
+	(void)pid;
+	return world_node(world)->pg.hung_until > sim.now;
+}
+
+static void
+sql(struct world *world, struct probe *probe, const struct statement *statement)
+{
+	(void)probe;
+	model_sql(world_node(world), statement);
+}
+
+static void
+cancel_sql(struct world *world, struct probe *probe)
+{
+	(void)probe;
+	model_cancel(world_node(world));
+}
+
+static struct child *
+spawn_child(struct world *world, const struct spawn *spawn, char *errmsg)
+{
+	return model_spawn(world_node(world), spawn, errmsg);
+}
+
+static void
+stop_child(struct world *world, struct child *child, bool forget)
+{
+	model_stop(world_node(world), child, forget);
+}
+
+static int
+attach_guard(struct world *world, const char *socket_path,
+    struct guard_link *link, const struct guard_callbacks *callbacks,
+    void *arg, char *errmsg)
+{
+	(void)socket_path;
+	return model_attach_guard(world_node(world), link, callbacks, arg,
+	    errmsg);
+}
+
+static int
+tell_guard(struct world *world, struct guard_link *link, unsigned type,
+    char *errmsg)
+{
+	(void)link;
+	return model_tell_guard(world_node(world), type, errmsg);
+}
+
+static void
+detach_guard(struct world *world, struct guard_link *link)
+{
+	model_detach_guard(world_node(world), link);
 }
 
 void
@@ -115,5 +212,17 @@ agent_world_init(struct node *node)
 		.drop_link = peers_model_drop,
 		.set_hello = peers_model_set_hello,
 		.set_targets = peers_model_set_targets,
+
+		.look = look,
+		.knock = knock,
+		.is_stuck = is_stuck,
+		.sql = sql,
+		.cancel_sql = cancel_sql,
+		.spawn = spawn_child,
+		.stop_child = stop_child,
+
+		.attach_guard = attach_guard,
+		.tell_guard = tell_guard,
+		.detach_guard = detach_guard,
 	};
 }

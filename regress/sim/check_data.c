@@ -472,7 +472,7 @@ check_acknowledged(struct node *node, uint32_t number, bool waited)
 	 * so, nobody could know of; nor before ours is in force again.
 	 */
 	if (node->pgdisk.was_altered && (node->pgdisk.altered.has_list ||
-	    node->act.sync.lost) && is_covered(c->epoch))
+	    node->agent->server.execute->in_force.sync.lost) && is_covered(c->epoch))
 		c->lost_allowed = true;
 	else
 		check_cover(node, c);

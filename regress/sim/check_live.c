@@ -30,7 +30,7 @@ is_following(const struct node *node)
 	return node->pg.run == PG_RECOVERY && node->pg.consistent &&
 	    node->pg.receiver == RECEIVER_STREAMING &&
 	    node->pg.receiver_from == tag_upstream_of(sim.truth, member) &&
-	    node->act.result == ORDER_DONE;
+	    node->agent->server.execute->result == ORDER_DONE;
 }
 
 /* `required`, and fewer standbys than that, by the operator's own doing. */
@@ -107,9 +107,9 @@ check_say_sick(void)
 		len += snprintf(text + len, sizeof(text) - (size_t)len,
 		    "%sn%u (%u): %s, %s, %.60s", i > 0 ? "; " : "", i + 1,
 		    member_of_node(n) != NULL ? member_of_node(n)->id : 0,
-		    order_name(n->act.order.kind), n->has_data ?
-		    pg_state_name(node_pg_state(n)) : "witness",
-		    n->act.message);
+		    order_name(n->agent->server.execute->order.kind), n->has_data ?
+		    pg_state_name(guarded_state(&n->agent->server)) : "witness",
+		    n->agent->server.execute->message);
 	}
 	sim_fail("liveness", "epoch %llu (%s), %u voters, last "
 	    "acknowledgement %.3f s: %s", (unsigned long long)(reign != NULL ? reign->epoch : 0),

@@ -1,157 +1,178 @@
 /*
- * guard.c - the guard as the core needs it: parent of the postmaster, with a
- * page that outlives the agent.  Once it kills it finishes.
+ * guard.c - the guard's process: parent of the postmaster, with a page that
+ * outlives the agent.  What it does about an event is the shipping table's,
+ * guard_rules.c; this takes the time for it.
  */
 #include "sim.h"
 
 #include <assert.h>
+#include <stdio.h>
+#include <string.h>
 
-#include "mutant.h"
+#include "../../src/guard/guardrules.h"
+#include "model.h"
 
-static void	arm(struct node *node);
+#define FIRST_PID	1000
+
+static void	step(struct node *node, enum guard_event event);
+
+static bool
+is_there(const struct guard *guard)
+{
+	return guard->run != GUARD_NONE && guard->run != GUARD_GONE;
+}
+
+/* ---- the agent's connection ---- */
+
+static bool
+is_attached(const struct node *node)
+{
+	return node->agent_up && node->guard.callbacks != NULL &&
+	    node->guard.attached_life == node->agent_life;
+}
 
 static void
 agent_hears(struct sim_event *event)
 {
-	if (event->node->guarded && event->node->guard.run == GUARD_IS_GONE)
-		node_none_left(event->node);
+	struct guard *guard = &event->node->guard;
+	struct guard_page_guard status = guard->status;
+
+	if (!is_attached(event->node))
+		return;
+	if (guard->run == GUARD_NONE)
+		guard->callbacks->lost(guard->arg, true);
+	else
+		guard->callbacks->status(guard->arg, &status);
 }
 
 static void
-tell(struct node *node)
+announce(struct node *node)
 {
-	node->guard.run = GUARD_IS_GONE;
-	if (node->agent_up)
+	struct guard *guard = &node->guard;
+
+	guard_page_write_guard(&guard->page, &guard->status);
+	if (is_attached(node))
 		sim_plan(sim_delay(MS / 5, 5 * MS), agent_hears, node,
 		    LAYER_AGENT);
 }
+
+/* ---- the deadline ---- */
+
+static void	look_at_page(struct node *node);
+
+static void
+on_deadline(struct sim_event *event)
+{
+	if (event->node->guard.timer == event->a)
+		look_at_page(event->node);
+}
+
+static void
+look_at_page(struct node *node)
+{
+	struct guard *guard = &node->guard;
+	struct guard_page_agent half;
+	int64_t kill_time;
+
+	guard->timer++;
+	if (!is_there(guard) || guard->run == GUARD_KILLING ||
+	    !guard_page_read_agent(&guard->page, &half))
+		return;
+	guard->armed = half.armed != 0;
+	guard->epoch = half.epoch;
+	kill_time = guard_kill_time_ns(&half);
+	if (kill_time <= node_local(node))
+		step(node, GUARD_EV_DEADLINE);
+	else if (guard->armed)
+		sim_plan(node_until(node, kill_time), on_deadline, node,
+		    LAYER_HOST)->a = guard->timer;
+}
+
+/* ---- what the table says ---- */
 
 static void
 killed(struct sim_event *event)
 {
 	struct node *node = event->node;
+	struct guard *guard = &node->guard;
 
-	if (node->guard.run != GUARD_KILLS ||
-	    node->guard.life != event->a)
+	if (guard->run != GUARD_KILLING || guard->life != event->a)
 		return;
-	if (node->guard.stuck) {
+	if (guard->stuck) {
 		sim_plan(50 * MS, killed, node, LAYER_HOST)->a = event->a;
 		return;
 	}
 	pg_kill(node);
-	tell(node);
+	guard->status.kill_ms = (uint32_t)((sim.now - guard->decided) / MS);
+	step(node, GUARD_EV_NONE_LEFT);
 }
 
 static void
-kill_all(struct node *node, uint8_t why)
+step(struct node *node, enum guard_event event)
 {
-	struct sim_event *event;
+	struct guard *guard = &node->guard;
+	const struct guard_rule *rule = guard_rule_find(guard->run, event);
 
-	if (node->guard.run != GUARD_RUNS && node->guard.run != GUARD_STOPS)
+	if (rule == NULL || rule->action == GUARD_DO_NOTHING)
 		return;
-	node->guard.run = GUARD_KILLS;
-	node->guard.why = why;
-	node->ended_hung = hang_verdict(&node->hang,
-	    &node->state->settings) != HANG_NOT;
-	sim_say(node, "guard kills PostgreSQL (%s)",
-	    why == WHY_DEADLINE ? "lease" : "ordered");
-	event = sim_plan(sim_delay(3 * MS, 60 * MS), killed, node,
-	    LAYER_HOST);
-	event->a = node->guard.life;
-}
-
-static void
-deadline(struct sim_event *event)
-{
-	struct node *node = event->node;
-
-	if (node->guard.life != event->a || !node->guard.armed ||
-	    (node->guard.run != GUARD_RUNS && node->guard.run != GUARD_STOPS))
-		return;
-	if (node_local(node) < node->guard.deadline -
-	    node->guard.margin_ms * MS) {
-		arm(node);
-		return;
+	guard->status.state = guard->run = rule->next;
+	if (rule->reason != GUARD_REASON_NONE)
+		guard->status.reason = rule->reason;
+	if (rule->action == GUARD_DO_END)
+		guard->status.postmaster_pid = 0;
+	announce(node);
+	switch (rule->action) {
+	case GUARD_DO_INTERRUPT:
+		pg_stop_fast(node);
+		break;
+	case GUARD_DO_KILL:
+	case GUARD_DO_FENCE:
+		sim_say(node, "guard kills PostgreSQL: %s", rule->why);
+		guard->decided = sim.now;
+		sim_plan(sim_delay(3 * MS, 60 * MS), killed, node,
+		    LAYER_HOST)->a = guard->life;
+		break;
+	default:
+		break;
 	}
-	if (!RULE_OFF("guard-deadline"))
-		kill_all(node, WHY_DEADLINE);
 }
 
-static void
-arm(struct node *node)
-{
-	struct sim_event *event;
-
-	if (!node->guard.armed)
-		return;
-	event = sim_plan(node_until(node, node->guard.deadline -
-	    node->guard.margin_ms * MS), deadline, node, LAYER_HOST);
-	event->a = node->guard.life;
-}
+/* ---- what happens to it ---- */
 
 void
 guard_begin(struct node *node, bool armed, uint64_t epoch,
     int64_t deadline_local)
 {
 	struct guard *guard = &node->guard;
+	const struct guard_page_agent half = { .armed = armed, .epoch = epoch,
+	    .deadline_ns = deadline_local, .margin_ms = GUARD_MARGIN_MS };
 
-	assert(guard->run == GUARD_NONE || guard->run == GUARD_IS_GONE);
-	guard->run = GUARD_RUNS;
-	guard->why = WHY_NONE;
+	assert(!is_there(guard));
 	guard->life++;
-	guard->armed = armed;
-	guard->epoch = epoch;
 	guard->holder = node->id;
-	guard->deadline = deadline_local;
-	guard->margin_ms = 300;
-	pg_start(node);
-	arm(node);
-}
-
-void
-guard_page(struct node *node, bool armed, uint64_t epoch,
-    int64_t deadline_local)
-{
-	struct guard *guard = &node->guard;
-	bool newly = armed && !guard->armed;
-
-	/* Half dead it is no server that a new lease could be for. */
-	if (guard->run == GUARD_KILLS && RULE_OFF("guard-finishes"))
-		guard->run = GUARD_RUNS;
-	if (guard->run != GUARD_RUNS && guard->run != GUARD_STOPS)
-		return;
 	guard->armed = armed;
 	guard->epoch = epoch;
-	guard->deadline = deadline_local;
-	if (newly)
-		arm(node);
+	guard->callbacks = NULL;
+	guard->run = GUARD_STARTING;
+	guard->status = (struct guard_page_guard){
+		.postmaster_pid = (int32_t)(FIRST_PID + guard->life)
+	};
+	guard_page_write_agent(&guard->page, &half);
+	pg_start(node);
+	step(node, GUARD_EV_EXECUTED);
+	look_at_page(node);
 }
 
 void
 guard_stop(struct node *node)
 {
-	if (node->guard.run != GUARD_RUNS)
-		return;
-	node->guard.run = GUARD_STOPS;
-	pg_stop_fast(node);
+	step(node, GUARD_EV_STOP);
 }
 
 void
 guard_kill(struct node *node)
 {
-	kill_all(node, WHY_ORDERED);
-}
-
-static void
-agent_kills(struct sim_event *event)
-{
-	struct node *node = event->node;
-
-	if (!node->guarded || node->guard.run != GUARD_NONE)
-		return;
-	pg_kill(node);
-	node->guard.why = WHY_EXITED;
-	node_none_left(node);
+	step(node, GUARD_EV_KILL);
 }
 
 void
@@ -159,7 +180,7 @@ guard_dies(struct node *node)
 {
 	struct guard *guard = &node->guard;
 
-	if (guard->run == GUARD_NONE || guard->run == GUARD_IS_GONE)
+	if (!is_there(guard))
 		return;
 	sim_say(node, "guard dies");
 	guard->run = GUARD_NONE;
@@ -167,19 +188,59 @@ guard_dies(struct node *node)
 	/* A postmaster that stands still does not hear of it. */
 	if (node->pg.hung_until <= sim.now)
 		pg_kill(node);
-	if (node->agent_up)
-		sim_plan(sim_delay(5 * MS, 100 * MS), agent_kills, node,
-		    LAYER_AGENT);
+	announce(node);
 }
 
 void
-guard_child_ended(struct node *node, bool as_asked)
+guard_child_ended(struct node *node)
+{
+	if (node->guard.run != GUARD_RUNNING &&
+	    node->guard.run != GUARD_STOPPING)
+		return;
+	step(node, GUARD_EV_EXITED);
+	step(node, GUARD_EV_NONE_LEFT);
+}
+
+/* ---- its entries in the agent's world ---- */
+
+int
+model_attach_guard(struct node *node, struct guard_link *link,
+    const struct guard_callbacks *callbacks, void *arg, char *errmsg)
 {
 	struct guard *guard = &node->guard;
 
-	if (guard->run != GUARD_RUNS && guard->run != GUARD_STOPS)
-		return;
-	guard->why = as_asked && guard->run == GUARD_STOPS ? WHY_STOPPED :
-	    WHY_EXITED;
-	tell(node);
+	if (!is_there(guard)) {
+		snprintf(errmsg, ERRMSG_MAX, "there is no guard");
+		return 1;
+	}
+	memset(link, 0, sizeof(*link));
+	link->page = &guard->page;
+	link->status = guard->status;
+	guard->callbacks = callbacks;
+	guard->arg = arg;
+	guard->attached_life = node->agent_life;
+	return 0;
+}
+
+int
+model_tell_guard(struct node *node, unsigned type, char *errmsg)
+{
+	if (!is_there(&node->guard)) {
+		snprintf(errmsg, ERRMSG_MAX, "the guard has ended");
+		return -1;
+	}
+	if (type == GUARD_STOP)
+		guard_stop(node);
+	else if (type == GUARD_KILL)
+		guard_kill(node);
+	else
+		look_at_page(node);
+	return 0;
+}
+
+void
+model_detach_guard(struct node *node, struct guard_link *link)
+{
+	node->guard.callbacks = NULL;
+	link->page = NULL;
 }

@@ -1,6 +1,6 @@
 /*
- * member.c - the worker of a clone, as clone_worker.c; the operator who adds
- * and removes members; stores that are lost.
+ * member.c - what a coordinator does to a new host over SSH; the operator who
+ * adds and removes members; stores that are lost.
  */
 #include "sim.h"
 
@@ -198,7 +198,7 @@ worker_ends(struct node *node, uint32_t job_id)
 	int i = worker_of(node, job_id);
 
 	if (i >= 0 && node->workers[i].job == job_id)
-		node->workers[i].ended = node->now.ns;
+		node->workers[i].ended = node_local(node);
 }
 
 static void
@@ -208,7 +208,6 @@ provisioned(struct sim_event *event)
 	const struct job *job = state_job(node->state, (uint32_t)event->a);
 	const struct member *member;
 
-	node->now.ns = node_local(node);
 	worker_ends(node, (uint32_t)event->a);
 	if (job == NULL || job->status != JOB_RUNNING ||
 	    !consensus_is_leader(node))
@@ -266,7 +265,6 @@ undone(struct sim_event *event)
 	const struct job *job = state_job(node->state, (uint32_t)event->a);
 	struct command c;
 
-	node->now.ns = node_local(node);
 	worker_ends(node, (uint32_t)event->a);
 	if (job == NULL || job->status != JOB_RUNNING ||
 	    !consensus_is_leader(node))
@@ -291,10 +289,10 @@ may_undo(const struct node *node, const struct job *job)
 	const struct hearing *hearing = view_of(node->view, job->member_id);
 
 	if (job->member_id == 0 || hearing == NULL ||
-	    monotime_diff_ms(node->now, hearing->at) > 2000)
+	    monotime_diff_ms(node->agent->local.now, hearing->at) > 2000)
 		return true;
 	return hearing->report.pg_state == PG_ABSENT ||
-	    node->now.ns - view_step_since(node->view, job).ns > UNDO_WAIT;
+	    node_local(node) - view_step_since(node->view, job).ns > UNDO_WAIT;
 }
 
 static void
@@ -306,7 +304,7 @@ work(struct node *node, const struct job *job)
 
 	if (i < 0 || (node->workers[i].job == job->id &&
 	    (node->workers[i].ended == 0 ||
-	    node->now.ns - node->workers[i].ended < SECOND)))
+	    node_local(node) - node->workers[i].ended < SECOND)))
 		return;
 	host = member_node(job->name);
 	if (host == NULL || (job->step != JOB_STEP_SSH &&
@@ -325,7 +323,6 @@ member_turn(struct node *node)
 {
 	uint32_t i;
 
-	welcome_members(&node->agent->welcomer);
 	for (i = 0; i < node->state->job_count; i++)
 		if (node->state->jobs[i].kind == JOB_CLONE &&
 		    node->state->jobs[i].status == JOB_RUNNING &&
@@ -369,6 +366,8 @@ member_order_clone(struct node *host)
 	c.u.job.kind = JOB_CLONE;
 	c.u.job.step = JOB_STEP_SSH;
 	memcpy(c.u.job.name, name, sizeof(name));
+	/* What an earlier member left there is set aside. */
+	snprintf(c.u.job.args, sizeof(c.u.job.args), "{\"replace\":true}");
 	c.u.job.witness = !host->has_data;
 	sim_say(leader, "operator: %s n%u", host->has_data ?
 	    "clone-standby" : "add-witness", host->index + 1);

@@ -64,6 +64,22 @@ void	model_cancel(struct node *node);
 void	model_sync_text(struct node *node, const struct ssn *ssn, char *text,
 	    size_t size);
 
+/* ---- model_probe.c: as the entries of world.h ---- */
+void	model_look(struct node *node, struct probe *probe, pid_t postmaster,
+	    uint32_t timeout_ms);
+int	model_knock(struct node *node, const char *address, uint32_t timeout_ms,
+	    void (*done)(void *arg, int answer), void *arg);
+/* One that has seen nothing yet; free() ends it. */
+struct probe *model_probe_new(void);
+/* Carries out a task of server_tasks.h. */
+int	model_server_task(struct node *node, struct task *task);
+
+/* ---- guard.c: as the entries of world.h ---- */
+int	model_attach_guard(struct node *node, struct guard_link *link,
+	    const struct guard_callbacks *callbacks, void *arg, char *errmsg);
+int	model_tell_guard(struct node *node, unsigned type, char *errmsg);
+void	model_detach_guard(struct node *node, struct guard_link *link);
+
 /* ---- model_copy.c ---- */
 /* As the entries of world.h. */
 struct child *model_spawn(struct node *node, const struct spawn *spawn,

@@ -35,7 +35,7 @@ static bool
 has_guard(const struct node *node)
 {
 	return node->guard.run != GUARD_NONE &&
-	    node->guard.run != GUARD_IS_GONE;
+	    node->guard.run != GUARD_GONE;
 }
 
 int

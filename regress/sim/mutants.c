@@ -201,7 +201,7 @@ static const struct {
 	{ "guard-deadline", "the guard kills at the deadline",
 	    "agent_of_primary_dies" },
 	{ "guard-finishes", "... and ends what it has begun",
-	    "primary_hangs" },
+	    "guard_finishes" },
 	{ "stray-killed", "a PostgreSQL without a guard is killed",
 	    "nobody_guards" },
 	{ "killed-asks-not", "a lease ends while a kill hangs", "stuck_disk" },

@@ -113,11 +113,11 @@ kill_postgres(void)
 {
 	struct node *node = somebody();
 
-	if (node->pg.run == PG_OFF || node->guard.run != GUARD_RUNS)
+	if (node->pg.run == PG_OFF || node->guard.run != GUARD_RUNNING)
 		return;
 	sim_say(node, "PostgreSQL dies");
 	pg_kill(node);
-	guard_child_ended(node, false);
+	guard_child_ended(node);
 }
 
 static void
@@ -509,7 +509,7 @@ outsider(void)
 static void
 stop_what_is_left(struct node *host)
 {
-	if (host->has_data && host->guard.run == GUARD_RUNS)
+	if (host->has_data && host->guard.run == GUARD_RUNNING)
 		guard_stop(host);
 }
 
@@ -718,7 +718,7 @@ mend(struct sim_event *event)
 	}
 	if (stray == NULL)
 		return;
-	if (stray->guard.run == GUARD_RUNS)
+	if (stray->guard.run == GUARD_RUNNING)
 		stop_what_is_left(stray);
 	else if (member_order_clone(stray))
 		stray->to_mend = false;

@@ -24,21 +24,6 @@ arrive(struct sim_event *event)
 	case NET_RESET:
 		peers_model_message(to, m);
 		break;
-	case NET_PORT_ANSWER:
-		if (to->agent_up)
-			node_message(to, m);
-		break;
-	case NET_PORT_ASK:
-		/* The kernel refuses; only a living server answers. */
-		if (to->port_shut || to->port_cut)
-			break;
-		if (to->pg.run != PG_OFF && to->pg.run != PG_BOOTING &&
-		    to->pg.hung_until > sim.now)
-			break;
-		net_send(to, sim.nodes[m->from], NET_PORT_ANSWER, NULL, 0,
-		    to->pg.run == PG_OFF || to->pg.portless ? PORT_REFUSED :
-		    PORT_ANSWERS, m->b, 0, 0);
-		break;
 	default:
 		if (to->pg.run != PG_OFF && !to->port_cut &&
 		    (m->kind != NET_CONNECT ||
@@ -56,10 +41,7 @@ layer_of(uint8_t kind)
 	case NET_ANSWER:
 	case NET_FRAME:
 	case NET_RESET:
-	case NET_PORT_ANSWER:
 		return LAYER_AGENT;
-	case NET_PORT_ASK:
-		return LAYER_HOST;
 	default:
 		return LAYER_PG;
 	}

@@ -142,7 +142,7 @@ give_up(struct node *node, const char *why)
 {
 	sim_say(node, "PostgreSQL ends: %s", why);
 	pg_kill(node);
-	guard_child_ended(node, false);
+	guard_child_ended(node);
 }
 
 static void
@@ -439,7 +439,7 @@ closed(struct sim_event *event)
 	disk->shut_down = true;
 	end_processes(node);
 	sim_say(node, "PostgreSQL has stopped");
-	guard_child_ended(node, true);
+	guard_child_ended(node);
 }
 
 void
@@ -453,7 +453,7 @@ pg_stop_fast(struct node *node)
 	if (pg->run == PG_BOOTING) {
 		pg->run = PG_OFF;
 		pg->life++;
-		guard_child_ended(node, true);
+		guard_child_ended(node);
 		return;
 	}
 	pgstream_drop_receiver(node);

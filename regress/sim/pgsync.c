@@ -18,9 +18,7 @@ end_wait(struct node *node, struct waiter *waiter)
 
 	waiter->used = false;
 	node->pg.waiter_count--;
-	if (probe)
-		node->act.waiter_pending = false;
-	else
+	if (!probe)
 		check_acknowledged(node, commit, true);
 }
 
@@ -43,9 +41,7 @@ pgsync_commit_flushed(struct node *node, struct waiter waiter)
 	uint32_t i;
 
 	if (!pg->flag || wal_lsn(waiter.record) <= pg->released) {
-		if (waiter.probe)
-			node->act.waiter_pending = false;
-		else
+		if (!waiter.probe)
 			check_acknowledged(node, waiter.commit, pg->flag);
 		return;
 	}

@@ -156,11 +156,12 @@ scenario_starved_primary(void)
 static bool
 is_ahead(void)
 {
-	const struct sample *sample = &primary()->sample;
+	const struct report *sample = &primary()->agent->server.looked;
 	uint32_t i, behind = 0;
 
-	for (i = 0; i < sample->sender_count; i++)
-		behind += sample->senders[i].flush.value < sample->flush.value;
+	for (i = 0; i < sample->walsender_count; i++)
+		behind += sample->walsenders[i].flush.value <
+		    sample->flush_lsn.value;
 	return behind > 1;
 }
 
@@ -193,35 +194,26 @@ scenario_stuck_disk(void)
 	hang_postgres(old, 60000);
 	run_ms(7000);
 	expect(is_serving() && primary() != old, "another is primary");
-	expect(old->guard.run == GUARD_KILLS, "though it is not dead yet");
+	expect(old->guard.run == GUARD_KILLING, "though it is not dead yet");
 	old->guard.stuck = false;
 	end_well();
-}
-
-static struct node *dead;
-
-static bool
-answer_for_the_dead(struct net_message *m)
-{
-	if (m->kind != NET_PORT_ASK || m->to != dead->index)
-		return true;
-	net_send(dead, sim.nodes[m->from], NET_PORT_ANSWER, NULL, 0,
-	    PORT_ANSWERS, m->b, 0, 0);
-	return false;
 }
 
 /* B3: a proxy answers for a host that is gone: until the lease is over. */
 void
 scenario_port_answers_for_ever(void)
 {
+	struct node *dead;
+
 	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
 	dead = primary();
-	sim.script = answer_for_the_dead;
+	dead->port_proxied = true;
 	node_crash_host(dead);
 	run_ms(1900);
 	expect(sim.truth->seal == 0, "an answer postpones the seal");
 	run_ms(3000);
 	expect(epoch_now() == 2 && is_open(), "but not for ever");
+	dead->port_proxied = false;
 	end_well();
 }
 

@@ -62,7 +62,7 @@ scenario_rest_is_fetched(void)
 	until(is_fetching, 3000, "it streams from the sealed one");
 	expect(target->pg.receiver_from == source->id,
 	    "and from nobody else");
-	expect(target->seal.sealed_epoch == 0,
+	expect(target->agent->server.seal.sealed_epoch == 0,
 	    "its answer does not stand meanwhile");
 	goes_on_by_itself();
 }

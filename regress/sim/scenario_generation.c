@@ -618,7 +618,7 @@ only_wal_reaches_it(struct net_message *m)
 static bool
 has_sealed(void)
 {
-	return old->seal.sealed_epoch == 2 && old->seal.has_position;
+	return old->agent->server.seal.sealed_epoch == 2 && old->agent->server.seal.has_position;
 }
 
 /*
@@ -797,7 +797,7 @@ scenario_list_of_an_old_store(void)
 	run_ms(300);
 	hang_postgres(b, 600);
 	run_ms(500);
-	expect(old->pg.run == PG_OPEN && old->act.order.kind ==
+	expect(old->pg.run == PG_OPEN && old->agent->server.execute->order.kind ==
 	    ORDER_PRIMARY, "it is primary still");
 	expect(acknowledged_without(b) == 0,
 	    "nothing is acknowledged that b does not have");

@@ -147,16 +147,19 @@ scenario_guard_finishes(void)
 	/* It cannot be stopped, and takes its time to die. */
 	hang_postgres(old, 9000);
 	old->guard.stuck = true;
-	while (!sim.failed && old->guard.run != GUARD_KILLS)
+	while (!sim.failed && old->guard.run != GUARD_KILLING)
 		run_ms(1);
 	sim.script = NULL;
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_lease(&buf, &held.lease);
 	send_as(sim.nodes[held.from], old, FRAME_LEASE, &buf);
 	run_ms(50);
-	expect(lease_holder_is_valid(&old->holder, old->now),
+	expect(lease_holder_is_valid(&old->agent->lease.holder,
+	    old->agent->local.now),
 	    "the lease is valid again");
-	expect(old->guard.run == GUARD_KILLS, "the guard goes on");
+	guard_stop(old);
+	expect(old->guard.run == GUARD_KILLING,
+	    "the guard goes on, and takes no other order");
 	old->guard.stuck = false;
 	run_ms(100);
 	expect(old->pg.run != PG_OPEN || old->guard.life > life,

@@ -266,7 +266,7 @@ scenario_clone_breaks_off(void)
 	while (!sim.failed && !host->clone_marker)
 		run_ms(1);
 	pg_kill(primary());
-	guard_child_ended(primary(), false);
+	guard_child_ended(primary());
 	run_ms(5000);
 	until(is_no_member, 40000, "the clone is taken back");
 	expect(!host->pgdisk.exists && !host->clone_marker &&
@@ -291,7 +291,7 @@ primary_dies_after_copy(uint32_t point)
 	copied_at = host->rewound_at;
 	run_ms(point * 40);
 	pg_kill(primary());
-	guard_child_ended(primary(), false);
+	guard_child_ended(primary());
 	until(is_member, 30000, "it becomes a member all the same");
 	expect(host->rewound_at == copied_at, "with the copy that it had");
 	end_well();

@@ -127,9 +127,9 @@ scenario_history_appears(void)
 	node_crash_host(primary());
 	until(is_promoting, 5000, "a promotion");
 	candidate = primary();
-	while (!sim.failed && candidate->promote.step != PROMOTE_CALL)
+	while (!sim.failed && candidate->agent->server.promote.step != PROMOTE_CALL)
 		sim_run_until(sim.now + MS / 10);
-	pg_add_history(&candidate->pgdisk, candidate->promote.expected,
+	pg_add_history(&candidate->pgdisk, candidate->agent->server.promote.expected,
 	    1, 1);
 	run_ms(3000);
 	end_well();
@@ -220,7 +220,7 @@ scenario_burnt_for_nobody(void)
 	named = primary();
 	end = sim.now + SECOND;
 	while (!sim.failed && sim.now < end &&
-	    named->promote.step != PROMOTE_LIST)
+	    named->agent->server.promote.step != PROMOTE_LIST)
 		sim_run_until(sim.now + MS / 10);
 	hang_postgres(named, 3500);
 	node_boot_host(old);

@@ -187,8 +187,8 @@ scenario_false_alarm(void)
 
 static struct node *sealed;
 
-static bool is_sealed(void) { return sealed->seal.sealed_epoch == 2; }
-static bool is_withdrawn(void) { return sealed->seal.sealed_epoch != 2; }
+static bool is_sealed(void) { return sealed->agent->server.seal.sealed_epoch == 2; }
+static bool is_withdrawn(void) { return sealed->agent->server.seal.sealed_epoch != 2; }
 
 /* A3: what an operator has set by ALTER SYSTEM stands above our files. */
 void
@@ -206,7 +206,7 @@ scenario_auto_conf_defeats_seal(void)
 	order_failover(0);
 	until(is_sealing, 2000, "a seal");
 	run_ms(300);
-	expect(is_sealing() && altered->seal.sealed_epoch == 0,
+	expect(is_sealing() && altered->agent->server.seal.sealed_epoch == 0,
 	    "its answer waits for what is in force");
 	until(is_open, 4000, "its guard has made it true");
 	expect(epoch_now() == 2 && !altered->pgdisk.altered.has_upstream,
@@ -299,8 +299,8 @@ scenario_voters_promise_late(void)
 	sim.script = only_entries;
 	until(is_sealing, 2000, "a seal");
 	run_ms(150);
-	expect(is_sealing() && standby(0)->seal.sealed_epoch == 2 &&
-	    standby(1)->seal.sealed_epoch == 2,
+	expect(is_sealing() && standby(0)->agent->server.seal.sealed_epoch == 2 &&
+	    standby(1)->agent->server.seal.sealed_epoch == 2,
 	    "two of five voters are not enough");
 	sim.script = NULL;
 	until(is_open, 3000, "a failover when they have");
@@ -321,7 +321,7 @@ scenario_standby_promises_late(void)
 	b->disk_slow = 600 * MS;
 	until(is_sealing, 2000, "a seal");
 	run_ms(300);
-	expect(is_sealing() && b->seal.sealed_epoch == 2,
+	expect(is_sealing() && b->agent->server.seal.sealed_epoch == 2,
 	    "what a restart would take back is not counted");
 	b->disk_slow = 0;
 	until(is_open, 3000, "a failover when it has promised");

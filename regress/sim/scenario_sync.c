@@ -118,7 +118,7 @@ static bool
 is_list_back(void)
 {
 	return sim.truth->sync.k > 0 &&
-	    primary()->act.sync.confirmed == sim.truth->sync_version;
+	    primary()->agent->server.execute->in_force.sync.confirmed == sim.truth->sync_version;
 }
 
 static bool is_list_settled(void) { return sim.truth->sync_settled; }
@@ -347,7 +347,7 @@ is_alone(void)
 static bool is_covered_again(void)
 {
 	return sim.truth->covers[0].k == 1 && sim.truth->sync_settled &&
-	    !primary()->act.sync.lost;
+	    !primary()->agent->server.execute->in_force.sync.lost;
 }
 
 /* Taken back by itself, and the standbys are counted on again. */

@@ -71,7 +71,7 @@ scenario_upstream_dies(void)
 static bool
 has_sealed(void)
 {
-	return epoch_now() > 1 || below->seal.sealed_epoch == 2;
+	return epoch_now() > 1 || below->agent->server.seal.sealed_epoch == 2;
 }
 
 /* What it answers must be all that it will ever have of that epoch. */

@@ -225,10 +225,10 @@ cut_link(const struct node *a, const struct node *b)
 void
 kill_postgres(struct node *node)
 {
-	if (node->pg.run == PG_OFF || node->guard.run != GUARD_RUNS)
+	if (node->pg.run == PG_OFF || node->guard.run != GUARD_RUNNING)
 		return;
 	pg_kill(node);
-	guard_child_ended(node, false);
+	guard_child_ended(node);
 }
 
 void

@@ -1,25 +1,24 @@
 /*
- * sim.h - whole clusters in one process: the shipping core in a model world.
+ * sim.h - whole clusters in one process: the shipping agent in a model world.
  *
  * One world at a time.  Everything that happens is an event at a point of
- * virtual time; all chance comes from one seed, so a seed is a run.  The real
- * core, raftio, links, welcome and the watch for stores that went back run
- * here; around them stand models of clock, network, disk, guard,
- * PostgreSQL and of the agent's glue.  Checkers look at the models, never at
- * what the core says of itself.
+ * virtual time; all chance comes from one seed, so a seed is a run.  Every node
+ * runs the agent that ships, in a world (world.h) that is made of models.
+ * Checkers look at the models, and never believe what an agent says of itself.
  *
- *	world.c   time, events, chance, the verdict
- *	net.c     messages that get lost, doubled, late; cut links
- *	agent_world.c, store_model.c, peers_model.c  the table of world.h
- *	consensus.c  the real consensus and links of a node: life, and looks
- *	node.c    the agent: look, say, decide, fence; crash and freeze
- *	act.c, act_member.c  as execute: carry steps out and bring the facts
- *	member.c  the worker of a clone; the operator
- *	wal.c     the tree of all WAL ever written
+ *	world.c        time, events, chance, the verdict
+ *	net.c          messages that get lost, doubled, late; cut links
+ *	node.c         a host: its clock, crash and freeze
+ *	node_agent.c   its agent: how it begins and ends, what is seen of it
+ *	agent_world.c  the table of world.h, made of
+ *	  store_model.c, peers_model.c   disk and connections
+ *	  model_*.c                      tasks, statements, looks, copies
+ *	  guard.c                        the guard's process
+ *	member.c       the worker that brings up a host; the operator
+ *	wal.c          the tree of all WAL ever written
  *	pgmodel.c, pgsync.c, pgstream.c  PostgreSQL
- *	guard.c   the kill switch
- *	nemesis.c faults and clients
- *	check_*.c invariants
+ *	nemesis.c      faults and clients
+ *	check_*.c      invariants
  */
 #ifndef FAILOVERD_SIM_H
 #define FAILOVERD_SIM_H
@@ -29,22 +28,8 @@
 #include <stdint.h>
 
 #include "../../src/agent/agent.h"
-#include "crash_loop.h"
-#include "decide.h"
-#include "hang_detect.h"
-#include "lease.h"
-#include "pace.h"
-#include "promote_steps.h"
-#include "raft.h"
-#include "reach.h"
-#include "refusal.h"
-#include "report.h"
-#include "scheduling_stall.h"
-#include "seal_steps.h"
-#include "state.h"
-#include "step.h"
+#include "../../src/execute/execute_internal.h"
 #include "wire.h"
-#include "sync_steps.h"
 
 #define NODES_MAX	12
 #define MS		INT64_C(1000000)
@@ -173,8 +158,7 @@ uint64_t sim_hash(const void *bytes, size_t len);
 
 /* ---- net.c ---- */
 
-enum net_kind { NET_DIAL = 1, NET_ANSWER, NET_FRAME, NET_RESET, NET_PORT_ASK,
-	NET_PORT_ANSWER, NET_CONNECT, NET_ACCEPT, NET_REFUSE, NET_WAL,
+enum net_kind { NET_DIAL = 1, NET_ANSWER, NET_FRAME, NET_RESET, NET_CONNECT, NET_ACCEPT, NET_REFUSE, NET_WAL,
 	NET_REPLY };
 
 struct net_message {
@@ -368,92 +352,41 @@ void	pgstream_push(struct node *node);	/* senders: new WAL */
 int	pgstream_terminate_receivers(struct node *node);
 void	pgstream_drop_receiver(struct node *node);
 
-/* ---- archive.c ---- */
-
-/* A standby that follows: takes what the archive has, if it may. */
-void	archive_fetch(struct node *node);
-
 /* ---- guard.c ---- */
 
-enum guard_run { GUARD_NONE, GUARD_RUNS, GUARD_STOPS, GUARD_KILLS,
-	GUARD_IS_GONE };
-enum guard_why { WHY_NONE, WHY_EXITED, WHY_STOPPED, WHY_ORDERED,
-	WHY_DEADLINE };
+#define GUARD_NONE	0	/* as its state: there is no such process */
 
 struct guard {
-	uint8_t run, why;
-	bool armed;		/* the page */
+	uint8_t run;		/* enum guard_state */
+	struct guard_page page;
+	struct guard_page_guard status;
+	bool armed;		/* as it has read the page last */
 	uint64_t epoch;
 	uint32_t holder;	/* member id that PostgreSQL was started under */
-	int64_t deadline;	/* local clock of the node */
-	uint32_t margin_ms;
-	uint64_t life;
+	uint64_t life, timer;	/* events of others are void */
+	int64_t decided;	/* the kill */
 	bool stuck;		/* of a scenario: the disk lets nobody die */
+	const struct guard_callbacks *callbacks;	/* of the agent ... */
+	void *arg;
+	uint64_t attached_life;				/* ... of this life */
 };
 
 void	guard_begin(struct node *node, bool armed, uint64_t epoch,
-	    int64_t deadline_local);
-void	guard_page(struct node *node, bool armed, uint64_t epoch,
 	    int64_t deadline_local);
 void	guard_stop(struct node *node);
 void	guard_kill(struct node *node);
 /* By SIGKILL: what is left is its agent's, or nobody's. */
 void	guard_dies(struct node *node);
 /* PostgreSQL has ended by itself, or was killed by others. */
-void	guard_child_ended(struct node *node, bool as_asked);
+void	guard_child_ended(struct node *node);
 
-/* ---- node.c, consensus.c, act.c ---- */
+/* ---- a host and its agent ---- */
 
 struct disk_image {
 	struct store_identity identity;	/* member 0: there is none */
 	uint64_t generation;
 	uint8_t *bytes;
 	size_t len, room;
-};
-
-struct sample {			/* what the last probe saw */
-	bool known;
-	uint8_t layer;
-	int64_t taken;		/* local */
-	uint8_t role;
-	uint32_t timeline, received_timeline;
-	lsn_t insert, flush, receive, replay;
-	bool paused, stuck, streaming, parked;
-	uint32_t upstream_id;
-	uint32_t sender_count;
-	struct walsender senders[NODES_MAX];
-};
-
-struct act {			/* as struct execute */
-	struct order order;
-	uint8_t result;
-	char message[TEXT_MAX_LEN + 1];
-	const char *busy;
-	bool working;		/* ... in a worker */
-	uint64_t run;
-	int64_t order_since;
-	uint32_t upstream_id;	/* in its files; as known as the list is */
-	struct run_sync sync;
-	struct refusal refusal;
-	bool restarting;
-	uint64_t checkpoint_index, checkpoint_asked;
-	bool checkpointing, waiter_pending, rewind_judged;
-	struct relapse relapse;
-	uint32_t copying;	/* order's reclone, or 0: of a job */
-	lsn_t gate_recovered;		/* 0 = not seen since the start */
-	enum rejoin plan;
-	int64_t plan_since;
-	struct rejoin_wal end;		/* timeline 0 = not known */
-	struct ssn writing;	/* by the step under way */
-	uint32_t writing_upstream;
-	int64_t start_failed;
-	uint32_t moved_to;		/* end of its WAL ... */
-	int64_t moved;			/* ... since then, or it streams */
-	struct { struct ssn ssn; uint64_t epoch; int64_t deadline;
-	    bool gated, portless; } start;
-	int last_step;
-	uint64_t again_life;
-	bool again_asked;
 };
 
 struct peer_end {		/* an agent's side of what leads to another */
@@ -511,64 +444,28 @@ struct node {
 	bool port_cut;			/* ... and who is there is cut off */
 	bool bars_clients;		/* ... or is let in there */
 	bool ports_cut;			/* it gets to nobody's itself */
+	bool port_proxied;		/* ... or somebody answers in its place */
 	int64_t rewound_at;
+	char kill_time[32];		/* the file of that name */
 
 	/* the agent; all of it is lost with the process */
 	struct agent *agent;		/* to be looked at until the next starts */
 	struct state *state;		/* its */
+	struct view *view;
 	struct {
 		struct peer_hello hello;
 		struct peer_end ends[NODES_MAX];
 	} peers;
 	uint64_t superseded_by;		/* the cluster went on with that ... */
 	int64_t superseded_at;		/* ... which was heard then */
-	uint64_t start_ns;
+	struct agent_services services;
 	int64_t started_at;		/* virtual time */
-	monotime_t now;
-	bool turn_planned, say_at_once;
-	uint64_t beat_life;
-	int64_t next_beat;
-
-	bool guarded, was_answering, control_known;
-	struct pg_disk control;
-	bool armed;
-	uint64_t armed_epoch;
-	bool died;
-	uint64_t released_epoch, released_index;
-	struct run_seal seal;
-	struct run_promote promote;
-	struct sample sample;
-	bool pg_silent;			/* the last look got no answer */
-	struct hang hang;
-	bool probing;
-
-	struct lease_voter voter;
-	struct lease_holder holder;
-	int64_t renewed;
-	struct view *view;
-	struct trace trace;
-	struct pace pace;
-	struct late late;
-	monotime_t leader_since, phase_since;
-	uint64_t phase_index, view_term;
-	monotime_t phase_seen, ended_at;
-	bool ended_hung;
-	uint64_t seen_index;
-	bool proposal_pending;
-	int64_t changed;
-	int64_t primary_heard;
-	uint64_t primary_heard_epoch;
-	uint8_t primary_port;
-	bool port_asking;
-	uint64_t port_life;
-	struct reach_log reach;
-	int64_t sighted;		/* last look at another's port */
-	bool newcomer;			/* was no full member when last one */
+	uint64_t led_term;		/* in which it was seen to lead */
+	uint64_t looks;			/* at its PostgreSQL, begun so far */
 	struct {
 		uint32_t job;		/* 0 = none */
 		int64_t ended;		/* 0 = is at work */
 	} workers[CLONES_MAX];
-	struct act act;
 };
 
 /* node.c */
@@ -583,25 +480,6 @@ void	node_crash_host(struct node *node);
 void	node_boot_host(struct node *node);
 void	node_freeze_agent(struct node *node, int64_t duration);
 void	node_freeze_host(struct node *node, int64_t duration, bool clock_too);
-void	node_wake(struct node *node);
-void	node_say(struct node *node);
-void	node_message(struct node *node, const struct net_message *m);
-/* from: NULL when the sender is no member here. */
-void	node_frame(struct node *node, const struct member *from, uint8_t type,
-	    const uint8_t *data, size_t len);
-enum pg_state node_pg_state(const struct node *node);
-/* From the guard: every process is gone. */
-void	node_none_left(struct node *node);
-void	node_read_control(struct node *node);
-bool	node_may_write(const struct node *node, uint64_t epoch);
-void	node_renew(struct node *node);
-void	node_fence_check(struct node *node);
-void	node_release(struct node *node, uint64_t epoch);
-void	node_applied(struct node *node, const struct raft_entry *entry,
-	    uint64_t index, bool effect, const char *why);
-void	node_role(struct node *node);
-void	node_promise_kept(struct node *node, uint64_t promise);
-void	node_restored(struct node *node);
 
 /* agent_world.c */
 void	agent_world_init(struct node *node);
@@ -635,7 +513,7 @@ void	peers_model_set_hello(struct world *world,
 void	peers_model_set_targets(struct world *world,
 	    const struct peer_target *targets, unsigned count);
 
-/* consensus.c */
+/* node_agent.c */
 void	consensus_start(struct node *node);
 void	consensus_stop(struct node *node);	/* the process is gone */
 void	consensus_free(struct node *node);	/* and so is its memory */
@@ -673,24 +551,6 @@ bool	member_cancel_clone(void);
 void	member_wipe(struct node *node, bool data_too, bool unnoticed);
 bool	member_may_wipe(const struct node *node, bool data_too);
 const struct member *member_of_node(const struct node *node);
-
-/* act.c */
-/* What a look at a primary saw of its list. */
-void	act_look(struct node *node);
-void	act_turn(struct node *node);
-void	act_forget(struct node *node);
-void	act_fill_report(const struct node *node, struct report *report);
-typedef void act_done_fn(struct node *node, uint64_t a);
-void	act_result(struct node *node, uint8_t value, const char *text);
-void	act_begin(struct node *node, const char *name, int64_t usual,
-	    int64_t longest, act_done_fn *effect, act_done_fn *done,
-	    uint64_t a);
-
-/* act_member.c: a copy made, kept, taken back; leaving */
-struct step_facts;
-void	act_member_facts(struct node *node, struct step_facts *facts);
-void	act_member_order(const struct node *node, struct order *order);
-bool	act_member_step(struct node *node, unsigned step);
 
 /* cluster.c: the world's beginning */
 void	cluster_found(void);

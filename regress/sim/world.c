@@ -2,6 +2,7 @@
  * world.c - virtual time, the queue of events, chance, the verdict.
  */
 #include "log.h"
+#include "model.h"
 #include "sim.h"
 
 #include <stdarg.h>
@@ -258,6 +259,7 @@ sim_reset(const struct sim_options *options)
 		abort();
 	wal_reset();
 	check_reset();
+	model_reset();
 }
 
 /* ---- what is said ---- */

@@ -82,6 +82,15 @@ no_service(struct agent_services *services)
 }
 
 static void
+no_entry(struct agent_services *services, const struct raft_entry *entry,
+    uint64_t index)
+{
+	(void)services;
+	(void)entry;
+	(void)index;
+}
+
+static void
 no_look(struct agent_services *services, bool beat)
 {
 	(void)services;
@@ -92,8 +101,11 @@ no_look(struct agent_services *services, bool beat)
 static void
 wire_parts(struct agent *a, uv_loop_t *in)
 {
-	static struct agent_services none = { no_look, no_service, report_secrets,
-	    no_service, no_service, NULL, no_service };
+	static struct agent_services none = {
+		.look = no_look, .act = no_service,
+		.fill_report = report_secrets, .coordinate = no_service,
+		.retire = no_service, .applied = no_entry
+	};
 	static struct host_world worlds[4];
 	static const struct conf conf;
 	static size_t used;

@@ -41,7 +41,8 @@ struct agent_services {
 	void	(*frame)(struct agent_services *services, const char *node,
 		    uint8_t type, const uint8_t *data, size_t len);
 	/* An entry has been applied. */
-	void	(*applied)(struct agent_services *services);
+	void	(*applied)(struct agent_services *services,
+		    const struct raft_entry *entry, uint64_t index);
 };
 
 struct agent {

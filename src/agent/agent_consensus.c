@@ -45,7 +45,7 @@ raft_applied(void *arg, const struct raft_entry *entry, uint64_t index,
 		}
 	}
 	fence_applied(&agent->lease);
-	agent->services->applied(agent->services);
+	agent->services->applied(agent->services, entry, index);
 	links_set_targets(&agent->links);
 	local_ask_turn(local, TURN_REPORT);
 }

@@ -86,7 +86,7 @@ say_report(struct agent *agent, struct report *report)
 	report->incarnation = self != NULL ? self->incarnation : 0;
 	report->agent_start_ns = local->start_ns;
 	report->store_generation = raftio_store_generation(local->raftio);
-	report->level = LEVEL_NEWEST;
+	report->level = local->world->level;
 	snprintf(report->agent_version, sizeof(report->agent_version), "%s",
 	    FAILOVERD_VERSION);
 	report->applied_index = local->state.applied;

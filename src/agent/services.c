@@ -83,8 +83,11 @@ retire(struct agent_services *table)
 
 /* Whoever got the token may be here already. */
 static void
-applied(struct agent_services *table)
+applied(struct agent_services *table, const struct raft_entry *entry,
+    uint64_t index)
 {
+	(void)entry;
+	(void)index;
 	guests_follow(&services_of(table)->membership.guests);
 }
 

@@ -1,12 +1,15 @@
 /*
- * consensus.c - the real agent's consensus and links on a simulated node: how
- * they begin and end, and what checkers and scripts see and ask of them.
+ * node_agent.c - the agent of a simulated node: how it begins and ends, and what
+ * checkers and scripts see and ask of it.
  */
 #include "sim.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "model.h"
+#include "password.h"
 
 /* ---- what is seen ---- */
 
@@ -55,6 +58,13 @@ consensus_observe(struct node *node)
 
 	if (!node->agent_up)
 		return;
+	member_learn(node->state);
+	if (consensus_is_leader(node) &&
+	    node_raft(node)->term != node->led_term) {
+		node->led_term = node_raft(node)->term;
+		check_leader(node);
+		sim.counts.elections++;
+	}
 	superseded_by = raftio_superseded_by(local->raftio);
 	if (node->joined && local->lost_state)
 		sim.counts.went_back++;
@@ -69,118 +79,70 @@ consensus_observe(struct node *node)
 		    node->id, raftio_halted(local->raftio));
 }
 
-/* ---- what raftio tells: to the checkers, then to the node ---- */
-
-static void
-on_send(void *arg, uint32_t member_id, const void *frame, size_t len)
-{
-	struct agent *agent = arg;
-
-	standing_speak(&agent->standing);
-	(void)local_send(&agent->local, member_id, FRAME_RAFT, frame, len);
-}
+/* ---- its services: the checkers, and the few that have a model ---- */
 
 static struct node *
-node_running(struct agent *agent)
+node_served(struct agent_services *services)
 {
-	return world_node(agent->local.world);
+	return (struct node *)((char *)services -
+	    offsetof(struct node, services));
+}
+
+/* As disks.c would find them. */
+static void
+look_at_disks(struct agent_services *services, bool beat)
+{
+	struct node *node = node_served(services);
+	struct disks *disks = &node->agent->server.disks;
+
+	if (!beat || !node->has_data)
+		return;
+	disks->space[SPACE_WAL].total_bytes = 1000;
+	disks->space[SPACE_WAL].free_bytes = node->pgdisk.full ? 9 : 500;
+	disks->wal_needed = 10;
+}
+
+/* A program of before says nothing of its copy. */
+static void
+fill_report(struct agent_services *services, struct report *report)
+{
+	if (!node_served(services)->rewinds_in_place)
+		return;
+	report->more.copy = COPY_UNKNOWN;
+	memset(&report->more.copy_end, 0, sizeof(report->more.copy_end));
 }
 
 static void
-on_applied(void *arg, const struct raft_entry *entry, uint64_t index,
-    bool effect, const char *why)
+decides(struct agent_services *services)
 {
-	struct node *node = node_running(arg);
+	check_decides(node_served(services));
+	member_turn(node_served(services));
+}
+
+static void
+applied(struct agent_services *services, const struct raft_entry *entry,
+    uint64_t index)
+{
+	struct node *node = node_served(services);
 
 	member_learn(node->state);
 	check_applied(node, entry, index);
-	links_set_targets(&node->agent->links);
-	node_applied(node, entry, index, effect, why);
 }
 
 static void
-on_restored(void *arg)
+other_frame(struct agent_services *services, const char *name, uint8_t type,
+    const uint8_t *data, size_t len)
 {
-	struct node *node = node_running(arg);
-
-	member_learn(node->state);
-	links_set_targets(&node->agent->links);
-	node_restored(node);
-}
-
-static void
-on_role(void *arg)
-{
-	struct node *node = node_running(arg);
-
-	if (node_raft(node)->role == RAFT_LEADER) {
-		check_leader(node);
-		sim.counts.elections++;
-	}
-	node_role(node);
-}
-
-/* raftio has said so itself. */
-static void
-on_disk_failed(void *arg, const char *errmsg)
-{
-	(void)arg;
-	(void)errmsg;
-}
-
-static void
-on_promise_kept(void *arg, uint64_t promise)
-{
-	node_promise_kept(node_running(arg), promise);
-}
-
-/* ---- what the links tell ---- */
-
-static void
-ask_turn(void *arg, enum turn_cause cause)
-{
-	if (cause == TURN_REPORT)
-		node_say(node_running(arg));
-	else
-		node_wake(node_running(arg));
-}
-
-static void
-on_frame(void *arg, const char *name, uint8_t type, const uint8_t *data,
-    size_t len)
-{
-	struct agent *agent = arg;
-	const struct agent_link *link = links_find(&agent->local, name);
-	const struct member *member = state_member_named(&agent->local.state,
+	(void)data;
+	sim_fail("peers", "%s gets %zu bytes of type %u from %s, which no "
+	    "simulated agent sends", node_served(services)->name, len, type,
 	    name);
-
-	agent->local.now = local_clock(&agent->local);
-	if (type == FRAME_RAFT)
-		raftio_receive(agent->local.raftio, link->member_id != 0 ?
-		    link->member_id : member != NULL ? member->id : 0, data,
-		    len);
-	else if (type == FRAME_STORE)
-		standing_frame(&agent->local, link, data, len);
-	else if (type == FRAME_WELCOME)
-		welcome_frame(&agent->links, name, data, len);
-	else
-		node_frame(node_running(agent), member, type, data, len);
-}
-
-static lsn_t
-own_wal(void *arg)
-{
-	const struct sample *sample = &node_running(arg)->sample;
-
-	return sample->role == PG_ROLE_PRIMARY ? sample->flush :
-	    lsn_max(sample->receive, sample->replay);
 }
 
 static void
-forget_state(void *arg)
+nothing_to_do(struct agent_services *services)
 {
-	consensus_observe(node_running(arg));
-	act_forget(node_running(arg));
+	(void)services;
 }
 
 /* ---- life ---- */
@@ -207,13 +169,6 @@ configure(const struct node *node, struct conf *conf)
 void
 consensus_start(struct node *node)
 {
-	static const struct raftio_callbacks raft = {
-		on_send, on_applied, on_restored, on_role, on_disk_failed,
-		on_promise_kept
-	};
-	static const struct standing_callbacks standing = {
-		own_wal, forget_state
-	};
 	struct agent *agent = node->agent;
 	char errmsg[ERRMSG_MAX];
 	struct conf conf;
@@ -221,11 +176,18 @@ consensus_start(struct node *node)
 	configure(node, &conf);
 	agent_world_init(node);
 	memset(agent, 0, sizeof(*agent));
-	agent_init(agent, &conf, &node->world, NULL);
-	agent->local.ask_turn = ask_turn;
-	agent->links.frame = on_frame;
-	agent->standing.callbacks = &standing;
-	if (local_open_store(&agent->local, &raft, agent, errmsg) != 0) {
+	node->services = (struct agent_services){
+		.look = look_at_disks, .act = nothing_to_do,
+		.fill_report = fill_report, .coordinate = decides,
+		.retire = nothing_to_do, .frame = other_frame,
+		.applied = applied
+	};
+	agent_init(agent, &conf, &node->world, &node->services);
+	snprintf(agent->server.pg.data_dir, sizeof(agent->server.pg.data_dir),
+	    "data");
+	agent->server.pg.major = 15;
+	agent->local.password_mark = secrets_mark(MODEL_PASSWORD);
+	if (agent_open(agent, errmsg) != 0) {
 		sim_fail("store", "%s cannot read what it stored: %.200s",
 		    node->name, errmsg);
 		node->agent_up = false;
@@ -234,6 +196,9 @@ consensus_start(struct node *node)
 	consensus_observe(node);
 	node->superseded_at = sim.now;
 	peers_model_start(node);
+	if (node->has_data)
+		agent->server.probe = model_probe_new();
+	agent_start(agent);
 }
 
 void
@@ -250,7 +215,11 @@ consensus_free(struct node *node)
 	node->agent_up = false;
 	node->writing = NULL;
 	raftio_free(node->agent->local.raftio);
+	execute_free(node->agent->server.execute);
+	free(node->agent->server.probe);
 	node->agent->local.raftio = NULL;
+	node->agent->server.execute = NULL;
+	node->agent->server.probe = NULL;
 }
 
 /* ---- what is asked ---- */

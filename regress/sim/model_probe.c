@@ -1,0 +1,313 @@
+/*
+ * model_probe.c - what an agent sees when it looks: at its own PostgreSQL, at
+ * a port, at the pg_control of a stopped server.
+ */
+#include "sim.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../../src/execute/server_tasks.h"
+#include "../../src/postgres/probe_internal.h"
+#include "model.h"
+
+#define AGAIN	(25 * MS)	/* whoever stands still is asked that often */
+
+static bool
+stands_still(const struct node *node)
+{
+	return node->host_frozen > sim.now ||
+	    (node->pg.run != PG_OFF && node->pg.hung_until > sim.now);
+}
+
+/* ---- the own server ---- */
+
+static lsn_t
+lsn_of(uint32_t record)
+{
+	return (lsn_t){ record != 0 ? wal_lsn(record) : 0 };
+}
+
+static void
+sample_standby(const struct node *node, struct ask *ask)
+{
+	const struct pg *pg = &node->pg;
+	struct sample *s = &ask->next;
+	struct walend_timelines timelines = {
+		.checkpoint = node->pgdisk.timeline,
+		.min_recovery = node->pgdisk.min_recovery_timeline,
+		.files = wal_get(node->pgdisk.flushed)->timeline
+	};
+
+	s->role = PG_ROLE_STANDBY;
+	s->receive_lsn = lsn_of(pg->received);
+	s->replay_lsn = lsn_of(pg->replayed);
+	s->replay_paused = pg->paused;
+	s->receiver_streaming = pg->receiver == RECEIVER_STREAMING;
+	s->upstream_id = s->receiver_streaming ? pg->receiver_from : 0;
+	if (s->receiver_streaming &&
+	    wal_get(pg->written)->timeline > ask->timeline)
+		ask->timeline = wal_get(pg->written)->timeline;
+	/* An agent that has just begun saw no walreceiver. */
+	timelines.received = ask->timeline;
+	s->timeline = walend_timeline(&timelines);
+	if (ask->parked < 2)
+		ask->parked = pg_is_parked(node) ? ask->parked + 1 : 0;
+}
+
+static void
+sample_primary(const struct node *node, struct sample *s)
+{
+	const struct pg *pg = &node->pg;
+	uint32_t i;
+
+	s->role = PG_ROLE_PRIMARY;
+	s->timeline = wal_get(pg->inserted)->timeline;
+	s->insert_lsn = lsn_of(pg->inserted);
+	s->flush_lsn = lsn_of(node->pgdisk.flushed);
+	for (i = 0; i < NODES_MAX; i++) {
+		const struct sender *sender = &pg->senders[i];
+		struct walsender *w = &s->walsenders[s->walsender_count];
+
+		if (!sender->used)
+			continue;
+		w->member_id = sender->member_id;
+		w->incarnation = sender->incarnation;
+		w->streaming = sender->streaming;
+		w->sent = lsn_of(sender->sent);
+		w->write = w->flush = lsn_of(sender->flush);
+		w->replay = lsn_of(sender->replay);
+		w->sync_priority = sender->priority;
+		s->walsender_count++;
+	}
+}
+
+static void
+take_sample(struct node *node, struct probe *probe)
+{
+	struct sample *s = &probe->ask.next;
+
+	memset(s, 0, sizeof(*s));
+	s->known = true;
+	s->sent = probe->look_began;
+	s->postmaster_start_us = probe->postmaster;
+	model_sync_text(node, &node->pg.session_ssn, s->sync_names,
+	    sizeof(s->sync_names));
+	if (node->pg.run == PG_RECOVERY)
+		sample_standby(node, &probe->ask);
+	else
+		sample_primary(node, s);
+	probe->ask.due = 0;
+	(void)ask_next(&probe->ask);
+	probe->door.answer = node->bars_clients ? CLIENTS_REFUSED :
+	    CLIENTS_LET_IN;
+}
+
+/* a: which look; b: when it is given up. */
+static void
+look_ends(struct sim_event *event)
+{
+	struct node *node = event->node;
+	struct server *server = &node->agent->server;
+	struct probe *probe = server->probe;
+	bool runs = probe->postmaster != 0 && node->pg.run != PG_OFF &&
+	    probe->postmaster == node->guard.status.postmaster_pid;
+	struct sim_event *next;
+
+	if (event->a != node->looks)
+		return;
+	if (runs && stands_still(node) && sim.now < (int64_t)event->b) {
+		next = sim_plan(AGAIN, look_ends, node, LAYER_AGENT);
+		next->a = event->a;
+		next->b = event->b;
+		return;
+	}
+	probe->look = LOOK_NONE;
+	probe->layer = !runs ? PROBE_SOCKET : stands_still(node) ?
+	    PROBE_QUERY_TIMEOUT : pg_answers(node) ? PROBE_OK : PROBE_REFUSED;
+	if (probe->layer == PROBE_OK)
+		take_sample(node, probe);
+	if (probe->layer == PROBE_OK || probe->layer == PROBE_REFUSED)
+		probe_note_answer(probe);
+	else if (probe->postmaster != 0 &&
+	    monotime_is_never(probe->silent_since))
+		probe->silent_since = probe->look_began;
+	server_looked(server);
+}
+
+void
+model_look(struct node *node, struct probe *probe, pid_t postmaster,
+    uint32_t timeout_ms)
+{
+	struct sim_event *event;
+
+	if (postmaster != probe->postmaster) {
+		probe->postmaster = postmaster;
+		probe->look = LOOK_NONE;
+		probe->silent_since = monotime_never();
+		probe->door.answer = CLIENTS_UNKNOWN;
+		ask_forget(&probe->ask);
+		model_cancel(node);
+	}
+	if (probe->look != LOOK_NONE)
+		return;
+	probe->look = LOOK_UNDER_WAY;
+	probe->look_began.ns = node_local(node);
+	event = sim_plan(sim_delay(MS, 50 * MS), look_ends, node, LAYER_AGENT);
+	event->a = ++node->looks;
+	event->b = (uint64_t)(sim.now + (int64_t)timeout_ms * MS);
+}
+
+struct probe *
+model_probe_new(void)
+{
+	struct probe *probe = calloc(1, sizeof(*probe));
+
+	if (probe == NULL)
+		abort();
+	probe->layer = PROBE_NOT_TRIED;
+	probe->located = true;
+	way_found(&probe->way, "/run/failoverd", "/run/postgresql", "5432");
+	return probe;
+}
+
+/* ---- ports ---- */
+
+struct knock {
+	const struct node *to;
+	int64_t deadline;
+	void (*done)(void *arg, int answer);
+	void *arg;
+};
+
+/* The kernel refuses; only a living server answers. */
+static int
+answer_of(const struct node *from, const struct node *to)
+{
+	if (to != NULL && to->port_proxied)
+		return PORT_ANSWERS;
+	if (to == NULL || stands_still(to))
+		return PORT_SILENT;
+	if (to != from && (to->port_shut || to->port_cut || from->ports_cut ||
+	    net_is_cut(from, to) || net_is_cut(to, from) ||
+	    sim_chance(sim.loss_permille)))
+		return PORT_SILENT;
+	return to->pg.run == PG_OFF || (to != from && to->pg.portless) ?
+	    PORT_REFUSED : PORT_ANSWERS;
+}
+
+static void
+knock_ends(struct sim_event *event)
+{
+	const struct knock *knock = event->data;
+	int64_t left = knock->deadline - sim.now;
+	int answer = answer_of(event->node, knock->to);
+
+	if (answer != PORT_SILENT || left <= 0) {
+		knock->done(knock->arg, answer);
+		return;
+	}
+	/* What is not answered is sent again. */
+	sim_plan(left < 4 * AGAIN ? left : 4 * AGAIN, knock_ends, event->node,
+	    LAYER_AGENT)->data = event->data;
+	event->data = NULL;
+}
+
+/* Sockets and loopback are the node's own; the others end in their number. */
+static const struct node *
+node_at(const struct node *node, const char *address)
+{
+	unsigned long number;
+
+	if (address[0] == '/' || strncmp(address, "127.", 4) == 0)
+		return node;
+	number = strtoul(strrchr(address, '.') + 1, NULL, 10);
+	return number >= 1 && number <= sim.node_count ?
+	    sim.nodes[number - 1] : NULL;
+}
+
+int
+model_knock(struct node *node, const char *address, uint32_t timeout_ms,
+    void (*done)(void *arg, int answer), void *arg)
+{
+	struct knock *knock;
+
+	if (strchr(address, '.') == NULL)
+		return -1;
+	knock = malloc(sizeof(*knock));
+	if (knock == NULL)
+		abort();
+	*knock = (struct knock){ node_at(node, address),
+	    sim.now + (int64_t)timeout_ms * MS, done, arg };
+	sim_plan(sim_delay(MS, 20 * MS), knock_ends, node,
+	    LAYER_AGENT)->data = knock;
+	return 0;
+}
+
+/* ---- the tasks of server_tasks.h ---- */
+
+static void
+read_control(const struct pg_disk *disk, struct postgres_control *control)
+{
+	memset(control, 0, sizeof(*control));
+	control->exists = disk->exists;
+	if (!disk->exists)
+		return;
+	control->system_identifier = sim.truth->system_identifier;
+	control->checksums = true;
+	control->shut_down = disk->shut_down;
+	control->backup_label = disk->backup_label;
+	control->timeline = disk->timeline;
+	control->min_recovery_timeline = disk->min_recovery_timeline;
+	control->min_recovery_lsn = lsn_of(disk->min_recovery);
+	control->shutdown_end_lsn.value = disk->shutdown_lsn;
+	snprintf(control->state, sizeof(control->state), "%s", disk->shut_down ?
+	    (disk->standby_signal ? "shut down in recovery" : "shut down") :
+	    disk->standby_signal ? "in archive recovery" : "in production");
+}
+
+/* Its checkpoint is written at once; then it waits for its standbys. */
+static void
+watch_stop(struct node *node, struct stop_work *work)
+{
+	uint32_t i;
+
+	work->checkpointed = node->pg.run == PG_CLOSING && !stands_still(node);
+	for (i = 0; i < NODES_MAX && work->checkpointed && work->end; i++) {
+		work->ended += node->pg.senders[i].used;
+		node->pg.senders[i].used = false;
+	}
+}
+
+int
+model_server_task(struct node *node, struct task *task)
+{
+	switch (task->kind) {
+	case TASK_READ_CONTROL:
+		read_control(&node->pgdisk,
+		    &((struct control_work *)task)->control);
+		break;
+	case TASK_KEEP_KILL_TIME:
+		memcpy(node->kill_time, ((struct kill_time_work *)task)->text,
+		    sizeof(node->kill_time));
+		break;
+	case TASK_RECALL_KILL_TIME:
+		memcpy(((struct kill_time_work *)task)->text, node->kill_time,
+		    sizeof(node->kill_time));
+		break;
+	case TASK_KILL_ALL:
+		pg_kill(node);
+		break;
+	case TASK_WATCH_STOP:
+		watch_stop(node, (struct stop_work *)task);
+		break;
+	case TASK_READ_ACTIVITY:
+		((struct activity_work *)task)->activity = stands_still(node) ?
+		    1 : (uint64_t)sim.now;
+		break;
+	default:
+		abort();
+	}
+	return 0;
+}
