@@ -204,8 +204,8 @@ fetched(struct sim_event *event)
 	if (child == NULL)
 		return;
 	rewinds = child->spawn.kind == SPAWN_REWIND;
-	if (!is_readable(child->source, node) ||
-	    (!rewinds && model_slips(150))) {
+	if (!is_readable(child->source, node) || (!rewinds &&
+	    (model_host(node)->copies_break || model_slips(150)))) {
 		end_child(child, 1, BROKE_OFF);
 		return;
 	}

@@ -94,6 +94,7 @@
 	/* scenario_member.c */						\
 	X(growing) X(third_voter) X(shrinking_at_once)			\
 	X(removal_under_seal)						\
+	X(clone_changes_source)						\
 	X(removed_returns) X(clone_breaks_off) X(clone_called_off)	\
 	X(clone_outlives_primary)					\
 	X(store_lost) X(store_lost_unnoticed) X(primary_loses_store)			\

@@ -1,6 +1,7 @@
 /*
  * scenario_member.c - members that come and go, and stores that are lost.
  */
+#include "model.h"
 #include "scenario.h"
 
 #include <string.h>
@@ -254,24 +255,44 @@ scenario_removed_returns(void)
 	end_well();
 }
 
-/* The source ends while the copy is made: nothing of it is left. */
+/* The source ends while the copy is made. */
+static void
+lose_source_of(struct node *host)
+{
+	awaited = host;
+	expect(member_order_clone(host), "the clone is begun");
+	while (!sim.failed && !host->clone_marker)
+		run_ms(1);
+	pg_kill(primary());
+	guard_child_ended(primary());
+}
+
+void
+scenario_clone_changes_source(void)
+{
+	begin(3, 4);
+	lose_source_of(sim.nodes[3]);
+	until(is_member, 30000, "it is copied from the next primary");
+	expect(epoch_now() > 1, "after a failover");
+	end_well();
+}
+
+/* No copy from the next one comes to its end either: nothing of it is left. */
 void
 scenario_clone_breaks_off(void)
 {
 	struct node *host;
 
 	begin(3, 4);
-	host = awaited = sim.nodes[3];
-	expect(member_order_clone(host), "the clone is begun");
-	while (!sim.failed && !host->clone_marker)
-		run_ms(1);
-	pg_kill(primary());
-	guard_child_ended(primary());
+	host = sim.nodes[3];
+	model_host(host)->copies_break = true;
+	lose_source_of(host);
 	run_ms(5000);
 	until(is_no_member, 40000, "the clone is taken back");
 	expect(!host->pgdisk.exists && !host->clone_marker &&
 	    !host->installed, "and nothing of it is left");
 	until(is_whole, 20000, "a whole cluster");
+	model_host(host)->copies_break = false;
 	add(host);
 	end_well();
 }
