@@ -30,6 +30,7 @@ struct model_child {
 	uint64_t number;		/* events of another are void */
 	struct spawn spawn;		/* what it points to is gone */
 	const struct node *source;
+	uint64_t source_life;		/* of the PostgreSQL that it reads */
 };
 
 /* What a host has besides struct node. */

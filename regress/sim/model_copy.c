@@ -14,6 +14,7 @@
 
 #define NO_SOURCE	"connection to server failed"
 #define BROKE_OFF	"server closed the connection unexpectedly"
+#define LISTEN_EVERY	(100 * MS)
 
 static bool
 is_readable(const struct node *source, const struct node *node)
@@ -21,6 +22,15 @@ is_readable(const struct node *source, const struct node *node)
 	return source != NULL && source->pg.run == PG_OPEN &&
 	    pg_answers(source) && !net_is_cut(source, node) &&
 	    !net_is_cut(node, source);
+}
+
+/* Not even the end of a connection comes from there. */
+static bool
+is_silent(const struct node *source, const struct node *node)
+{
+	return !source->host_up || source->host_frozen > sim.now ||
+	    source->pg.hung_until > sim.now || net_is_cut(source, node) ||
+	    net_is_cut(node, source);
 }
 
 static void
@@ -203,8 +213,13 @@ fetched(struct sim_event *event)
 
 	if (child == NULL)
 		return;
+	if (is_silent(child->source, node)) {
+		plan(node, LISTEN_EVERY, fetched);
+		return;
+	}
 	rewinds = child->spawn.kind == SPAWN_REWIND;
-	if (!is_readable(child->source, node) || (!rewinds &&
+	if (!is_readable(child->source, node) ||
+	    child->source->pg.life != child->source_life || (!rewinds &&
 	    (model_host(node)->copies_break || model_slips(150)))) {
 		end_child(child, 1, BROKE_OFF);
 		return;
@@ -237,6 +252,7 @@ connected(struct sim_event *event)
 		end_child(child, 1, NO_SOURCE);
 		return;
 	}
+	child->source_life = child->source->pg.life;
 	if (spawn->kind != SPAWN_REWIND) {
 		plan(node, sim_delay(300 * MS, 4 * SECOND), fetched);
 		spawn->line(spawn->arg, "1/1000 kB (0%), 0/1 tablespace", true);

@@ -86,12 +86,14 @@ add_list(struct answer *answer, struct node *node)
 
 /* ---- names ---- */
 
-#define QUOTED_MAX	32
+#define QUOTED_MAX	(NAME_MAX_LEN + 16)
 
+/* NULL is nobody. */
 static void
-quote_name(uint32_t index, uint32_t incarnation, char name[QUOTED_MAX])
+quote_name(const struct node *node, uint32_t incarnation, char name[QUOTED_MAX])
 {
-	snprintf(name, QUOTED_MAX, "\"n%u.%u\"", index + 1, incarnation);
+	snprintf(name, QUOTED_MAX, "\"%s.%u\"", node != NULL ? node->name :
+	    SSN_DUMMY_NAME, incarnation);
 }
 
 void
@@ -112,7 +114,7 @@ model_sync_text(struct node *node, const struct ssn *ssn, char *text,
 	len = (size_t)snprintf(text, size, ssn->kind == SSN_ANY ? "ANY %u (" :
 	    "FIRST %u (\"" SSN_DUMMY_NAME "\",", ssn->list.k);
 	for (i = 0; i < ssn->list.count && len < size; i++) {
-		quote_name(node_of(ssn->list.names[i].member_id)->index,
+		quote_name(node_of(ssn->list.names[i].member_id),
 		    ssn->list.names[i].incarnation, name);
 		len += (size_t)snprintf(text + len, size - len, "%s%s",
 		    i > 0 ? "," : "", name);
@@ -129,7 +131,7 @@ place_in(const char *array, const struct sender *sender)
 	uint32_t place = 1;
 	const char *at;
 
-	quote_name(sender->node, sender->incarnation, name);
+	quote_name(sim.nodes[sender->node], sender->incarnation, name);
 	at = strstr(array, name);
 	if (at == NULL)
 		return 0;

@@ -89,11 +89,30 @@ begin_restoring(struct node *node)
 
 /* ---- files ---- */
 
+/* Who is no member any more stands in the text as nobody. */
+static struct ssn
+as_written(const struct files *files)
+{
+	struct ssn ssn = files->ssn;
+	char name[NAME_MAX_LEN + 16];
+	uint8_t i;
+
+	for (i = 0; ssn.kind >= SSN_ANY && i < ssn.list.count; i++) {
+		const struct node *named = node_of(ssn.list.names[i].member_id);
+
+		snprintf(name, sizeof(name), "\"%s.%u\"", named != NULL ?
+		    named->name : "", ssn.list.names[i].incarnation);
+		if (strstr(files->sync_text, name) == NULL)
+			ssn.list.names[i].member_id = 0;
+	}
+	return ssn;
+}
+
 /* One that the agent has found in force, it writes back by its text alone. */
 static struct ssn
 list_of(struct node *node, const struct files *files)
 {
-	const struct ssn lists[] = { files->ssn, node->pg.session_ssn,
+	const struct ssn lists[] = { as_written(files), node->pg.session_ssn,
 	    node->pgdisk.ssn, node->pgdisk.altered.list };
 	char text[SYNC_TEXT_MAX];
 	size_t i;
