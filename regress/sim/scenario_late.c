@@ -112,7 +112,8 @@ scenario_new_name(void)
 	sim_run_until(sim.now + 500 * MS);
 	expect(!state_counts_on(sim.truth, id, state_member(sim.truth,
 	    id)->incarnation), "nothing rests on the new one yet");
-	end = sim.now + 20 * SECOND;
+	/* Long before its files are written anew for any other reason. */
+	end = sim.now + 3 * SECOND;
 	while (!sim.failed && sim.now < end && (!sim.truth->sync_settled ||
 	    sim.truth->sync.count < 2))
 		sim_run_until(sim.now + 10 * MS);

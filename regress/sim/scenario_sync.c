@@ -125,10 +125,12 @@ static bool is_list_settled(void) { return sim.truth->sync_settled; }
 
 /*
  * The primary took a list into force, the cover rests on it, and a restart
- * finds the entry in its log but does not know it to be committed.
+ * finds the entry in its log but does not know it to be committed.  After
+ * a crash the restart gate keeps clients out as well; when only the agent begins
+ * anew, nothing else does.
  */
-void
-scenario_restart_with_an_old_list(void)
+static void
+restart_with_an_old_list(uint32_t point)
 {
 	struct node *old, *list[2];
 	uint32_t i;
@@ -148,14 +150,26 @@ scenario_restart_with_an_old_list(void)
 	for (i = 0; i < sim.node_count; i++)
 		sim.cut[i][old->index] = i != old->index;
 	until(is_list_settled, 1000, "the list is confirmed");
-	node_crash_host(old);
+	if (point == 0)
+		node_crash_host(old);
+	else
+		node_kill_agent(old);
 	net_heal();
 	deafen(old);
-	node_boot_host(old);
+	if (point == 0)
+		node_boot_host(old);
+	else
+		node_start_agent(old);
 	run_ms(3500);	/* until its earlier run's leases are over */
 	sim.script = NULL;
 	run_ms(3000);
 	end_well();
+}
+
+void
+scenario_restart_with_an_old_list(void)
+{
+	sweep(2, restart_with_an_old_list);
 }
 
 static bool

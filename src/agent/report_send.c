@@ -10,6 +10,7 @@
 #include "agent.h"
 #include "disks.h"
 #include "execute.h"
+#include "mutant.h"
 #include "report_hear.h"
 #include "wire.h"
 
@@ -41,8 +42,12 @@ fill_guard(const struct agent *agent, struct report *report)
 		if (report->timeline == 0)
 			report->timeline = node->control.timeline;
 	}
-	/* The answer is given only once the promise is on disk. */
-	if (raftio_kept_promise(local->raftio) >= node->seal.sealed_epoch)
+	/*
+	 * The answer is given only once the promise is on disk; the coordinator
+	 * holds to the same rule.
+	 */
+	if (raftio_kept_promise(local->raftio) >= node->seal.sealed_epoch ||
+	    RULE_OFF("sealed-promised"))
 		report->sealed_epoch = node->seal.sealed_epoch;
 	report->has_position = node->seal.has_position;
 	report->position = node->seal.position;
