@@ -38,6 +38,7 @@ struct model_host {
 	bool clone_whole;		/* says node->clone_marker */
 	bool portless_marker;
 	bool copies_break;		/* of a scenario: each before its end */
+	struct ssn list_before;		/* that its files said last */
 	bool restores;			/* its files have a restore_command */
 	uint64_t restoring_life;	/* of the PostgreSQL that asks for WAL */
 	uint64_t numbers;		/* given to statements and children */

@@ -108,12 +108,16 @@ as_written(const struct files *files)
 	return ssn;
 }
 
-/* One that the agent has found in force, it writes back by its text alone. */
+/*
+ * One that the agent has found in force, it writes back by its text alone.  A
+ * session may have shown it when the files said another one already.
+ */
 static struct ssn
 list_of(struct node *node, const struct files *files)
 {
 	const struct ssn lists[] = { as_written(files), node->pg.session_ssn,
-	    node->pgdisk.ssn, node->pgdisk.altered.list };
+	    node->pgdisk.ssn, model_host(node)->list_before,
+	    node->pgdisk.altered.list };
 	char text[SYNC_TEXT_MAX];
 	size_t i;
 
@@ -132,6 +136,8 @@ model_write_files(struct node *node, const struct files *files)
 {
 	struct ssn ssn = list_of(node, files);
 
+	if (!ssn_equal(&ssn, &node->pgdisk.ssn))
+		model_host(node)->list_before = node->pgdisk.ssn;
 	pg_write_files(node, files->host[0] != '\0' ? files->upstream_id : 0,
 	    &ssn, files->self_incarnation);
 	model_host(node)->restores = files->restore_command[0] != '\0';
