@@ -31,8 +31,10 @@ int
 main(void)
 {
 	static struct local here;
-	struct request r = { .local = &here, .args = json_pack(
-	    "{s:{s:[i],s:i}}", "rotation", "members", 2, "entry", 7) };
+	static struct membership membership;
+	struct request r = { .local = &here, .membership = &membership,
+	    .args = json_pack("{s:{s:[i],s:i}}", "rotation", "members", 2,
+	    "entry", 7) };
 	struct member *member = &here.state.members[here.state.member_count++];
 
 	member->id = 2;
