@@ -25,6 +25,7 @@ my @programs = qw(provision cli copy archive);
 # the reach of that folder.
 my %home = (
 	'check.h' => 'control',
+	'control.h' => 'net',		# only the numbers of the protocol
 	'control_server.h' => 'control',
 	'limits.h' => 'core',
 	'monotime.h' => 'core',
@@ -38,16 +39,8 @@ my %home = (
 	'world.h' => 'consensus',
 );
 
-# Faults that are known, in the words of this test.
+# Faults that are known, one a line, in the words of this test.
 my %excepted = map { $_ => 0 } grep { $_ ne '' } split /\n/, <<'END';
-membership includes agent.h
-membership includes control.h
-membership calls agent_lose_state
-agent.h is not shared
-pooler.h is not shared
-primary_watch.h is not shared
-shutdown.h is not shared
-sight.h is not shared
 END
 
 my %rank = map({ $layers[$_] => $_ } 0 .. $#layers);
@@ -184,5 +177,8 @@ sub beyond
 none('no folder calls into a later one', beyond('calls', %wanted));
 none('no header declares what a later folder defines',
     beyond('declares', %declared));
+
+is(join(', ', grep { !$excepted{$_} } sort keys %excepted), '',
+    'every exception is still needed');
 
 done_testing();
