@@ -20,7 +20,8 @@
  * what happened or was refused and on which facts it rests; hint, if there is
  * one, names the command to run next.  Any agent takes any request: what only
  * the coordinator can answer is forwarded to it, and when none can be reached
- * the answer is exit 5 (status: what this node knows, "stale": true).
+ * the answer is exit 5 (status: what this node knows, "stale": true; explain
+ * on a node that is no member any more: {"removed":true}).
  *
  * cmd              args                               data
  * ping             {"node":"n2"?}                     {"node","cluster","pid","initialized":bool,

@@ -92,7 +92,9 @@ control_without_coordinator(struct request *r)
 	    local_self(r->local)) == NULL)
 		request_result(r, EXIT_CANNOT_TELL, "this node was removed "
 		    "from the cluster, its data are kept", "Ask a node that "
-		    "is a member, with -S SOCKET or on its host.", NULL);
+		    "is a member, with -S SOCKET or on its host.",
+		    strcmp(r->cmd, "explain") == 0 ?
+		    json_pack("{s:b}", "removed", 1) : NULL);
 	else
 		request_result(r, EXIT_CANNOT_TELL, "no coordinator with a "
 		    "majority can be reached from this node",

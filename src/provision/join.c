@@ -280,8 +280,8 @@ await_member(struct joining *j, const char *run_dir, struct problem *problem)
 		json_decref(answer);
 		/* Removed, it is told so, and nothing of its job any more. */
 		answer = ask_here(run_dir, "explain");
-		text = message_text(answer, "text", "");
-		if (strstr(text, "was removed") != NULL ||
+		if (json_is_true(json_object_get(json_object_get(answer,
+		    "data"), "removed")) ||
 		    (job == NULL && message_now_ms() - heard > HEARD_MS)) {
 			problem_set(problem, "%s did not become a member%s%s",
 			    j->token.node, last[0] != '\0' ? ": " : "", last);
