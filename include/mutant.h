@@ -1,10 +1,10 @@
 /*
- * mutant.h - switching one rule of the core off, to see a test fail.
+ * mutant.h - switching one rule off, to see a test fail.
  *
- * Only a build with -DMUTANTS knows this; there, the program that links the
- * core defines `mutant`, the name of the one rule that is switched off (NULL
- * = none).  Everywhere else RULE_OFF() is the constant false and costs
- * nothing.  Names are grepped for: keep them unique over the whole core.
+ * Only a build with -DMUTANTS knows this; there, the test program defines
+ * `mutant`, the name of the one rule that is switched off (NULL = none).
+ * Everywhere else RULE_OFF() is the constant false and costs nothing.  Names
+ * are grepped for: keep them unique over all of src.
  */
 #ifndef FAILOVERD_MUTANT_H
 #define FAILOVERD_MUTANT_H

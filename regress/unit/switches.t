@@ -1,0 +1,43 @@
+#!/usr/bin/perl
+#
+# switches.t - every mutant switches off a rule in code that ships.
+#
+# One that stood in the simulator would prove nothing about failoverd, and one
+# that the list of regress/sim/mutants.c lacks would never be tried.
+
+use strict;
+use warnings;
+use File::Find qw(find);
+use Test::More;
+
+my $source = $ENV{FAILOVERD_SRC} || '.';
+
+sub slurp
+{
+	my ($path) = @_;
+
+	open my $in, '<', $path or die "could not open \"$path\": $!\n";
+	local $/;
+	return <$in>;
+}
+
+# The names that the C files below these folders ask for.
+sub switches
+{
+	my %names;
+
+	find({ no_chdir => 1, wanted => sub {
+		return unless /\.[ch]$/;
+		$names{$_} = 1 for slurp($_) =~ /\bRULE_OFF\(\s*"([^"]+)"/g;
+	} }, map { "$source/$_" } @_);
+	return [ sort keys %names ];
+}
+
+my @listed = slurp("$source/regress/sim/mutants.c") =~ /^\t\{ "([^"]+)",/mg;
+
+cmp_ok(scalar @listed, '>', 0, 'there is a list of mutants');
+is_deeply(switches('regress'), [], 'no rule is switched off in a test');
+is_deeply(switches('src', 'include'), [ sort @listed ],
+    'the switches in src are those of the list');
+
+done_testing();
