@@ -2,7 +2,7 @@
 # upgraded from the first release, agent by agent, with both versions side by side
 # for a while; agents are restarted; hosts are rebooted, that of the primary as
 # well.  No acknowledged row is lost or there twice, the state that the old agents
-# wrote opens, and an upgrade touches no PostgreSQL.
+# wrote opens, and an upgrade touches no PostgreSQL and refuses no write.
 
 use strict;
 use warnings;
@@ -66,6 +66,7 @@ goes_on('a cluster of the first release');
 my $main = 'systemctl show -P MainPID failoverd';
 my %before = map { $_->name => $_->root_ok($main) . $_->sql(
     'SELECT pg_postmaster_start_time()') } @hosts;
+my $last_before = (split /\n/, acknowledged())[-1];
 for my $host (@hosts) {
 	my $name = $host->name;
 
@@ -80,6 +81,9 @@ for my $host (@hosts) {
 	    'SELECT pg_postmaster_start_time()'), $before{$name},
 	    '... in place, and its PostgreSQL noticed nothing');
 }
+my @since = grep { $_ > $last_before } split /\n/, acknowledged();
+is_deeply(\@since, [ $last_before + 1 .. $since[-1] ],
+    'no write was refused during the upgrade');
 
 # --- Restarts and reboots -------------------------------------------------------
 
