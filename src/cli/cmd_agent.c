@@ -163,6 +163,16 @@ await_complete(struct cli *cli, struct answer *answer)
 	return -1;
 }
 
+/* While it is being promoted it is a standby, the only one without a slot. */
+static bool
+is_next_primary(const json_t *node)
+{
+	const char *role = json_string_value(json_object_get(node, "role"));
+
+	return role != NULL && strcmp(role, "standby") == 0 &&
+	    json_is_null(json_object_get(node, "slot"));
+}
+
 static int
 role_rank(const json_t *status, const json_t *node)
 {
@@ -172,7 +182,8 @@ role_rank(const json_t *status, const json_t *node)
 	const char *coordinator = json_string_value(json_object_get(status,
 	    "coordinator"));
 
-	if (primary != NULL && name != NULL && strcmp(primary, name) == 0)
+	if ((primary != NULL && name != NULL && strcmp(primary, name) == 0) ||
+	    is_next_primary(node))
 		return 2;
 	return coordinator != NULL && name != NULL &&
 	    strcmp(coordinator, name) == 0 ? 1 : 0;
