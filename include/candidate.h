@@ -2,7 +2,7 @@
  * candidate.h - who becomes primary: a total order with numbered rules.
  *
  * Two different nodes never compare equal.  The numbers are the same in
- * failover(7), in the trace and in the test.
+ * failover-rules(7), in the trace and in the test.
  */
 #ifndef FAILOVERD_CANDIDATE_H
 #define FAILOVERD_CANDIDATE_H

@@ -26,7 +26,7 @@
 	X(DUTY_WAIT_HALTED, false, "wait; say why replay stands still")	\
 	X(DUTY_FAIL, false, "cannot be carried out")			\
 	X(DUTY_REWRITE, false, "write the files again and reload")	\
-	X(DUTY_CONFIGURE, false, "name the upstream and reload")	\
+	X(DUTY_CONFIGURE, false, "set the upstream and reload")		\
 	X(DUTY_OPEN_GATE, false, "open the restart gate")		\
 	X(DUTY_MAKE_ROLES, false, "make the roles and set the password") \
 	X(DUTY_MAKE_SLOTS, false, "make and drop replication slots")	\
@@ -44,8 +44,8 @@
 	X(DUTY_WATCH_PROGRESS, true, "restart it if it gets no WAL")	\
 	X(DUTY_WATCH_GATE, true, "see whether the restart gate may open") \
 	X(DUTY_RENEW_SLOTS, true, "make lost slots again")		\
-	X(DUTY_REPAIR, true, "take back what ALTER SYSTEM has overridden") \
-	X(DUTY_TAKE_HBA, true, "take over changes of pg_hba.conf")
+	X(DUTY_REPAIR, true, "revert what ALTER SYSTEM has overridden")	\
+	X(DUTY_TAKE_HBA, true, "apply changes of pg_hba.conf")
 
 enum duty {
 #define X(name, tried, text) name,

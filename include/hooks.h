@@ -30,7 +30,7 @@
 	X(HOOK_NEW_PRIMARY, "new-primary", 60000,			\
 	    "some node has become the primary")				\
 	X(HOOK_EVENT, "event", 60000,					\
-	    "whatever failoverctl events shows")
+	    "any event that failoverctl events shows")
 
 enum hook {
 #define X(name, text, deadline_ms, help) name,

@@ -25,7 +25,7 @@
 #define LOG_TAG_LIST(X)							\
 	X("act", "orders of this node and their steps")			\
 	X("agree", "term, coordinator, entries without effect")		\
-	X("check", "what failoverctl check asks")			\
+	X("check", "work for failoverctl check")			\
 	X("clone", "copying a data directory, bringing up a new node")	\
 	X("conf", "the configuration was read again")			\
 	X("control", "requests of failoverctl")				\
@@ -33,24 +33,24 @@
 	X("event", "what was agreed, as failoverctl events shows it")	\
 	X("fence", "the deadline of PostgreSQL on this node")		\
 	X("guard", "failover-guard and its kill switch")		\
-	X("hook", "programs of the user")				\
+	X("hook", "hook programs")					\
 	X("http", "health checks and metrics")				\
-	X("init", "a cluster is founded")				\
+	X("init", "creation of a cluster")				\
 	X("join", "this node and its secrets")				\
 	X("lease", "the permission to accept writes")			\
-	X("link", "other agents come and go")				\
+	X("link", "links to other agents")				\
 	X("log", "lines that were lost")				\
-	X("look", "how PostgreSQL on this node is")			\
+	X("look", "probes of the local PostgreSQL")			\
 	X("peer", "connections: certificates, refusals")		\
-	X("pooler", "PgBouncers that are paused and led to the primary")	\
+	X("pooler", "pausing and redirecting PgBouncer")		\
 	X("promote", "this node becomes the primary")			\
 	X("raft", "elections and the replicated log")			\
 	X("rejoin", "attach, rewind or copy again")			\
-	X("repair", "settings that others have set are taken back")	\
+	X("repair", "reverting outside changes to settings")		\
 	X("say", "reports to the coordinator")				\
 	X("seal", "promises about older epochs")			\
-	X("start", "the agent starts, or becomes a newer one")		\
-	X("stop", "the agent leaves")					\
+	X("start", "agent start and upgrade")				\
+	X("stop", "agent shutdown")					\
 	X("store", "the state file")					\
 	X("sync", "the synchronous list")
 

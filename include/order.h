@@ -19,13 +19,13 @@
 	X(ORDER_WITNESS, "vote, run no PostgreSQL")			\
 	X(ORDER_PRIMARY, "be primary")					\
 	X(ORDER_FOLLOW, "stream from the primary")			\
-	X(ORDER_SEAL, "have nothing more to do with older epochs")	\
+	X(ORDER_SEAL, "seal off older epochs")				\
 	X(ORDER_PROMOTE, "become primary")				\
 	X(ORDER_STOP, "stop fast and hand over")			\
-	X(ORDER_RESTART, "stop, to be started again")			\
+	X(ORDER_RESTART, "stop for a restart")				\
 	X(ORDER_CLONE, "copy the data directory")			\
 	X(ORDER_LEAVE, "removed: stop, keep the data")			\
-	X(ORDER_RETIRE, "of a generation that is over: stop, keep the data")
+	X(ORDER_RETIRE, "obsolete generation: stop, keep the data")
 
 enum order_kind {
 #define X(name, text) name,

@@ -21,13 +21,13 @@
 	X(PROMOTE_LEASE, "ask for the lease")				\
 	X(PROMOTE_HOLD, "wait for the lease")				\
 	X(PROMOTE_FILES, "write the list and history files, reload")	\
-	X(PROMOTE_LIST, "ask a session for the list")			\
+	X(PROMOTE_LIST, "verify the list in a session")			\
 	X(PROMOTE_CALL, "arm the guard, call pg_promote")		\
-	X(PROMOTE_POLL, "ask for the timeline it writes")		\
+	X(PROMOTE_POLL, "query the new timeline")			\
 	X(PROMOTE_FORK, "read where the timeline begins")		\
 	X(PROMOTE_OPEN, "read-write")					\
 	X(PROMOTE_FAILED, "failed")					\
-	X(PROMOTE_KILL, "have the guard end PostgreSQL")
+	X(PROMOTE_KILL, "have the guard kill PostgreSQL")
 
 enum promote_step {
 #define X(name, text) name,
@@ -44,9 +44,9 @@ enum promote_step {
 	X(PROMOTE_UNHEARD, "no answer for a while")			\
 	X(PROMOTE_LOST, "the lease has run out")			\
 	X(PROMOTE_DONE, "done")						\
-	X(PROMOTE_ERROR, "it did not work")				\
+	X(PROMOTE_ERROR, "error")					\
 	X(PROMOTE_NOT_YET, "not yet")					\
-	X(PROMOTE_EXPECTED, "the timeline of the ledger")		\
+	X(PROMOTE_EXPECTED, "the expected timeline")			\
 	X(PROMOTE_UNEXPECTED, "another timeline")			\
 	X(PROMOTE_VETOED, "a hook has refused it")
 

@@ -39,16 +39,16 @@
 	X(SEAL_NONE, "not begun")					\
 	X(SEAL_END_RECEIVERS, "end every walreceiver")			\
 	X(SEAL_CUT, "write files without an upstream, reload")		\
-	X(SEAL_SETTINGS, "ask a session for the settings")		\
-	X(SEAL_QUIET, "look for walreceivers and what may become one")	\
-	X(SEAL_STILL, "look for them again")				\
+	X(SEAL_SETTINGS, "verify the settings in a session")		\
+	X(SEAL_QUIET, "look for running or starting walreceivers")	\
+	X(SEAL_STILL, "look for walreceivers again")			\
 	X(SEAL_POSITION, "read the position")				\
 	X(SEAL_WATCH, "sealed: watch for walreceivers")			\
-	X(SEAL_FETCH, "name the member that has the rest, reload")	\
-	X(SEAL_RECEIVE, "wait for the rest")				\
-	X(SEAL_JOIN, "name the next primary, reload")			\
+	X(SEAL_FETCH, "stream from the member with more WAL")		\
+	X(SEAL_RECEIVE, "wait for the missing WAL")			\
+	X(SEAL_JOIN, "set the next primary as upstream, reload")	\
 	X(SEAL_JOINED, "stream from the next primary")			\
-	X(SEAL_KILL, "have the guard end PostgreSQL")
+	X(SEAL_KILL, "have the guard kill PostgreSQL")
 
 enum seal_step {
 #define X(name, text) name,
@@ -59,22 +59,22 @@ enum seal_step {
 
 #define SEAL_EVENT_LIST(X)						\
 	X(SEAL_ASKED, "a seal is asked for")				\
-	X(SEAL_STANDS, "the files name no upstream already")		\
+	X(SEAL_STANDS, "the files already have no upstream")		\
 	X(SEAL_ENDED, "they were told to end")				\
 	X(SEAL_WRITTEN, "written")					\
-	X(SEAL_ERROR, "it did not work")				\
+	X(SEAL_ERROR, "error")						\
 	X(SEAL_EMPTY, "no upstream, no restore_command")		\
 	X(SEAL_NOT_EMPTY, "not empty yet")				\
 	X(SEAL_FOUND, "there is one")					\
 	X(SEAL_FREE, "there is none")					\
-	X(SEAL_NOT_PARKED, "replay has not been at the end yet")	\
+	X(SEAL_NOT_PARKED, "replay has not reached the end yet")	\
 	X(SEAL_PLACE, "the position is known")				\
-	X(SEAL_REST, "another member has the rest")			\
-	X(SEAL_COMING, "not all is here yet")				\
-	X(SEAL_HERE, "all is here")					\
-	X(SEAL_STOPS, "nothing comes any more")				\
+	X(SEAL_REST, "another member has more WAL")			\
+	X(SEAL_COMING, "still receiving")				\
+	X(SEAL_HERE, "all received")					\
+	X(SEAL_STOPS, "the stream has stalled")				\
 	X(SEAL_NAMED, "the next primary is named")			\
-	X(SEAL_LATE, "too late")
+	X(SEAL_LATE, "timeout")
 
 enum seal_event {
 #define X(name, text) name,

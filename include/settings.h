@@ -20,22 +20,22 @@
 	X(election_ms, "election", 1000, 100, 60000, "ms",		\
 	    "shortest election timeout; the longest is twice that")	\
 	X(lease_ms, "lease", 5000, 2000, 120000, "ms",			\
-	    "how long the primary may go on without a majority")	\
+	    "how long the primary may continue without a majority")	\
 	X(detect_ms, "detect", 1500, 200, 60000, "ms",			\
 	    "silence after which a primary is suspected")		\
 	X(hang_ms, "hang", 5000, 1000, 120000, "ms",			\
-	    "no answer from a living PostgreSQL before it is fenced")	\
+	    "silence after which a running PostgreSQL is fenced")	\
 	X(promote_timeout_ms, "promote_timeout", 30000, 1000, 3600000, "ms",\
 	    "how long a promotion may take before another is tried")	\
 	X(sync_leave_ms, "sync_leave", 2000, 100, 600000, "ms",		\
-	    "a silent standby leaves the synchronous set after")	\
+	    "silence after which a standby leaves the synchronous set")	\
 	X(sync_join_ms, "sync_join", 5000, 100, 600000, "ms",		\
-	    "a healthy standby joins the synchronous set after")	\
+	    "how long a standby must be healthy to become synchronous")	\
 	X(clone_timeout_ms, "clone_timeout", 60000, 5000, 3600000, "ms",\
-	    "a cloned standby must be streaming within")		\
+	    "time within which a cloned standby must be streaming")	\
 	X(clone_command_timeout_ms, "clone_command_timeout", 21600000,	\
 	    1000, 604800000, "ms",				\
-	    "a clone_command that takes longer is ended")		\
+	    "how long clone_command may take")				\
 	X(sync_standbys, "sync_standbys", 1, 1, SYNC_MAX, "",		\
 	    "standbys that must acknowledge a commit")			\
 	X(pause_wait_ms, "pause_wait", 5000, 0, 600000, "ms",		\
@@ -49,18 +49,17 @@
 	X(clones, "clones", 2, 1, CLONES_MAX, "",			\
 	    "new nodes that may be brought up at the same time")	\
 	X(reclone, "reclone", 0, 0, 1, "",				\
-	    "automatic, or ask: a standby that cannot come back otherwise "\
-	    "is copied anew")						\
+	    "automatic or ask: re-cloning of a standby that cannot rejoin") \
 	X(slot_ttl_ms, "slot_ttl", 86400000, 1000, INT64_C(31536000000), "ms", \
-	    "WAL is kept for a member that is away for")		\
+	    "how long WAL is kept for an absent member")		\
 	X(disk_warn_ms, "disk_warn", 14400000, 0, INT64_C(31536000000), "ms",\
-	    "a disk that will be full within this time is warned of")	\
+	    "warn if a disk will be full within this time")		\
 	X(max_lag_bytes, "max_lag_bytes", 1048576, 0, INT64_MAX, "bytes",\
 	    "async: the most a promoted standby may be behind")		\
 	X(lag_warn_bytes, "lag_warn", 67108864, 0, INT64_MAX, "bytes",	\
-	    "a standby that is further behind is an event, unless it is 0")\
+	    "lag in bytes that causes an event; 0 turns it off")	\
 	X(lag_warn_ms, "lag_warn_time", 30000, 0, 86400000, "ms",	\
-	    "a standby that is behind for longer is an event, unless it is 0")
+	    "lag in time that causes an event; 0 turns it off")
 
 /*
  * The commands of backup tools: name, what may follow a "%" (NULL: words that
@@ -69,9 +68,9 @@
 #define SETTING_LINE_MAX	263	/* they fit into one entry together */
 #define SETTING_LINE_LIST(X)						\
 	X(archive_command, "archive_command", "pf",			\
-	    "PostgreSQL archives each finished WAL file by it")		\
+	    "archives each finished WAL file")				\
 	X(restore_command, "restore_command", "pfr",			\
-	    "a standby fetches WAL by it that its upstream has no more") \
+	    "fetches WAL that a standby's upstream no longer has")	\
 	X(clone_command, "clone_command", NULL,				\
 	    "fills the data directory of a new standby from a backup")
 

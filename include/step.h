@@ -26,21 +26,21 @@
 	X(STEP_READ_CONTROL, "read pg_control")				\
 	X(STEP_START_PRIMARY, "start PostgreSQL read-write")		\
 	X(STEP_START_STANDBY, "start PostgreSQL as a standby")		\
-	X(STEP_START_ALONE, "start PostgreSQL as a standby of nobody")	\
-	X(STEP_SEAL, "cut off from older epochs, find the position")	\
-	X(STEP_SEAL_STOPPED, "position from pg_control")		\
+	X(STEP_START_ALONE, "start PostgreSQL as a standby without upstream") \
+	X(STEP_SEAL, "disconnect from older epochs, find the position")	\
+	X(STEP_SEAL_STOPPED, "read the position from pg_control")	\
 	X(STEP_PROMOTE, "become primary")				\
-	X(STEP_SERVE, "primary: role, slots, synchronous list")		\
-	X(STEP_CONFIGURE, "name the upstream and reload")		\
+	X(STEP_SERVE, "maintain role, slots and synchronous list")	\
+	X(STEP_CONFIGURE, "set the upstream and reload")		\
 	X(STEP_FOLLOW, "stream")					\
 	X(STEP_RENEW, "wait for a new incarnation, to be rewound")	\
 	X(STEP_REWIND, "pg_rewind")					\
-	X(STEP_JUDGE_REWIND, "what has a rewind that broke off changed?") \
+	X(STEP_JUDGE_REWIND, "check what the interrupted rewind changed") \
 	X(STEP_ASK_CLONE, "wait to be cloned again")			\
 	X(STEP_RECLONE, "copy the data directory again")		\
 	X(STEP_CLONE, "copy the data directory")			\
-	X(STEP_KEEP_CLONE, "the copy is a member's now")		\
-	X(STEP_UNDO_CLONE, "remove the copy again")
+	X(STEP_KEEP_CLONE, "keep the finished copy")			\
+	X(STEP_UNDO_CLONE, "remove the copy")
 
 enum step {
 #define X(name, text) name,

@@ -22,13 +22,13 @@
 
 #define LIST_STEP_LIST(X)						\
 	X(LIST_NONE, "not begun")					\
-	X(LIST_REPAIR, "take back what others set, reload")		\
+	X(LIST_REPAIR, "revert the outside change, reload")		\
 	X(LIST_DUMMY, "write the dummy list, reload")			\
-	X(LIST_WAITER, "commit and look whether it waits")		\
+	X(LIST_WAITER, "test whether a commit waits")			\
 	X(LIST_RISE, "write FIRST k (dummy, names), reload")		\
-	X(LIST_RISEN, "read the walsenders: their FIRST")		\
+	X(LIST_RISEN, "check walsenders for FIRST")			\
 	X(LIST_WRITE, "write the list, reload")				\
-	X(LIST_CONFIRM, "read the walsenders: their list")		\
+	X(LIST_CONFIRM, "check walsenders for the list")		\
 	X(LIST_IN_FORCE, "in force")
 
 enum list_step {
@@ -39,15 +39,15 @@ enum list_step {
 };
 
 #define LIST_EVENT_LIST(X)						\
-	X(LIST_FOREIGN, "a list that is not ours is in force")		\
+	X(LIST_FOREIGN, "the list was changed outside failoverd")	\
 	X(LIST_UNSEEN, "no commit was seen to wait")			\
 	X(LIST_RISES, "its k is greater than before")			\
 	X(LIST_DIFFERS, "another list is in force")			\
-	X(LIST_STANDS, "it stands in the files already")		\
+	X(LIST_STANDS, "it is already in the files")			\
 	X(LIST_WRITTEN, "written")					\
-	X(LIST_ERROR, "it did not work")				\
-	X(LIST_NOT_TAKEN, "not taken by all yet")			\
-	X(LIST_TAKEN, "taken by all")					\
+	X(LIST_ERROR, "error")						\
+	X(LIST_NOT_TAKEN, "not applied by all yet")			\
+	X(LIST_TAKEN, "applied by all")					\
 	X(LIST_BEHIND, "too few of the list have caught up")		\
 	X(LIST_DONE, "k of the list have caught up")
 

@@ -111,7 +111,7 @@ ok($t->wait_until(sub {
 # libpq 13 gives up at any server that starts, and names no host then.
 is_deeply([ grep { $_ ne 1 && !/error: FATAL: .* starting up/ } @answers ], [],
     'every client finds the primary');
-unlike(substr(slurp($log), $length), qr/to be started with its port/,
+unlike(substr(slurp($log), $length), qr/restarting it to open its TCP port/,
     'it has not had to recover twice for that');
 
 # One that hears no other agent stays behind its gate, for however long.

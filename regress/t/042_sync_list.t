@@ -48,7 +48,8 @@ subtest 'a greater k' => sub {
 	ok($t->wait_until(sub { confirmed('n1') }, 30,
 	    'the list is confirmed'), 'it is confirmed');
 	is(priorities(), '1', 'every walsender has it');
-	like(log_of('n1'), qr/by way of FIRST/, 'it went by way of FIRST');
+	like(log_of('n1'), qr/verified only with FIRST/,
+	    'it went by way of FIRST');
 };
 
 my $ledger = $t->ledger;
@@ -56,7 +57,7 @@ ok($ledger->wait_more(20, 30), 'a client writes');
 
 subtest 'the agent begins anew' => sub {
 	my $before = () = log_of('n1') =~ /is in force/g;
-	my $rises = () = log_of('n1') =~ /by way of FIRST/g;
+	my $rises = () = log_of('n1') =~ /verified only with FIRST/g;
 
 	$t->kill9('n1', 'agent');
 	$t->start('n1');
@@ -65,7 +66,8 @@ subtest 'the agent begins anew' => sub {
 		return $now > $before && confirmed('n1');
 	}, 30, 'the list is confirmed again'), 'the list is confirmed again');
 	like($list->(), qr/^ANY 2 /, 'it is the same');
-	cmp_ok(scalar(() = log_of('n1') =~ /by way of FIRST/g), '>', $rises,
+	cmp_ok(scalar(() = log_of('n1') =~ /verified only with FIRST/g),
+	    '>', $rises,
 	    'by way of FIRST: nobody remembers what the walsenders have');
 	is(priorities(), '1', 'and every walsender has it');
 	is($t->agreed->{primary}, 'n1', 'n1 is still the primary');

@@ -180,7 +180,7 @@ test_switchover(void)
 	expect(DUTY_OF_STANDBY, DUTY_CHECKPOINT, asked, "after its hooks");
 	f.checkpoint_broke = true;
 	expect(DUTY_OF_PRIMARY, DUTY_FAIL, 0, "an error fails the order");
-	expect_why("the checkpoint did not end");
+	expect_why("the checkpoint did not finish");
 	f.checkpoint_made = true;
 	expect(DUTY_OF_PRIMARY, DUTY_DONE, BIT(DUTY_ASK_SUCCESSOR),
 	    "done only after the next primary was asked");

@@ -152,7 +152,7 @@ test_failures(void)
 	    "fails");
 	go(PROMOTE_POLL);
 	obeys(TABLE, run_promote_take_timeline(&run, 8), PROMOTE_POLL,
-	    PROMOTE_UNEXPECTED, PROMOTE_KILL, 0, "another timeline",
+	    PROMOTE_UNEXPECTED, PROMOTE_KILL, 0, "unexpected timeline",
 	    "another timeline is not kept");
 	ok(run.opened_timeline == 8 && run.opened_epoch == 0,
 	    "but it is used, and that is said");

@@ -197,11 +197,12 @@ for (@{ $table{setting} }) {
 	    ($default, $least, 'any number of') : ($default, $least, $most);
 	my $text;
 
-	@values = map { $unit eq 'ms' && /^[1-9]/ && $_ % 3600000 == 0 ?
-	    $_ / 3600000 . ' h' : "$_ $unit" } @values if $unit ne '-';
+	@values = map { $unit ne 'ms' || $_ == 0 || $_ % 1000 ? "$_ $unit" :
+	    $_ % 3600000 ? $_ / 1000 . ' s' : $_ / 3600000 . ' h' } @values
+	    if $unit ne '-';
 	# Words have no range, and the help names them all.
-	$text = ucfirst($help) . ": $values[0]";
-	$text .= ", from $values[1] to $values[2]" if $default =~ /^\d/;
+	$text = ucfirst($help) . ". Default: $values[0]";
+	$text .= "; range: $values[1] to $values[2]" if $default =~ /^\d/;
 	is(substr($said{"Ic $name"} // '', 0, length($text) + 1), "$text.",
 	    "setting $name");
 }

@@ -106,7 +106,7 @@ test_cut(void)
 	start();
 	(void)run_seal_take_ended(&run, false, 3, now);
 	obeys(TABLE, run_seal_take_written(&run, false, now), SEAL_CUT,
-	    SEAL_ERROR, SEAL_CUT, 50, "again", "files that could not be "
+	    SEAL_ERROR, SEAL_CUT, 50, "retrying", "files that could not be "
 	    "written");
 	ok(run_seal_take_settings(&run, 0) == &run_over &&
 	    run.step == SEAL_CUT, "an answer to another step changes "
@@ -391,7 +391,7 @@ test_join(void)
 	name_next(4, 900);
 	(void)next();
 	obeys(TABLE, run_seal_take_written(&run, false, now), SEAL_JOIN,
-	    SEAL_ERROR, SEAL_NONE, 0, "once it is open",
+	    SEAL_ERROR, SEAL_NONE, 0, "the primary later",
 	    "files that cannot be written");
 	is_int(next(), SEAL_END_RECEIVERS, "sealed again");
 	order.join_id = 0;

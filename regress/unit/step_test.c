@@ -353,7 +353,8 @@ holds_standby(enum property p, const struct step_facts *f, enum step step,
 	case P_REWIND_WHOLE:
 		return step != STEP_REWIND || !f->rewind_unfinished;
 	case P_REWIND_JUDGED:
-		return !f->rewind_marked || strstr(why, "did not end") == NULL;
+		return !f->rewind_marked ||
+		    strstr(why, "did not finish") == NULL;
 	default:
 		abort();
 	}
@@ -787,7 +788,7 @@ test_primary(void)
 	f.end_known = false;
 	is_step(f, STEP_WAIT, "given up", "a primary that has just crashed");
 	f.just_gone = false;
-	is_step(f, STEP_START_ALONE, "reads go on", "still nobody is named a "
+	is_step(f, STEP_START_ALONE, "serving reads", "still nobody is named a "
 	    "second later");
 	f.rewind_unfinished = true;
 	is_step(f, STEP_FAIL, "rewind", "half rewound data");
@@ -810,7 +811,7 @@ test_follow(void)
 	f.plan = REJOIN_REWIND;
 	is_step(f, STEP_WAIT, "again", "a standby with WAL too much, once");
 	f.plan_age_ms = STEP_SETTLED_MS;
-	is_step(f, STEP_STOP, "rewound", "a standby with WAL too much");
+	is_step(f, STEP_STOP, "needs a rewind", "a standby with WAL too much");
 	f.plan = REJOIN_WAIT;
 	is_step(f, STEP_WAIT, "not open", "a standby ahead of the ledger");
 	f = running(ORDER_FOLLOW);
@@ -826,7 +827,7 @@ test_follow(void)
 	f = ordinary(ORDER_FOLLOW);
 	is_step(f, STEP_START_STANDBY, "", "a standby that was stopped");
 	f.unmet = true;
-	is_step(f, STEP_WAIT, "yet to be met", "the same, its agent has just "
+	is_step(f, STEP_WAIT, "no contact", "the same, its agent has just "
 	    "begun");
 	f.unmet = false;
 	f.armed = true;
@@ -835,15 +836,15 @@ test_follow(void)
 	f.armed = false;
 	f.plan = REJOIN_REWIND;
 	f.counted_on = true;
-	is_step(f, STEP_RENEW, "counted on", "the same, after release, with "
+	is_step(f, STEP_RENEW, "relies on", "the same, after release, with "
 	    "WAL too much, under a name that a cover rests on");
 	f.counted_on = false;
-	is_step(f, STEP_REWIND, "left the chain", "the same under a new one");
+	is_step(f, STEP_REWIND, "has diverged", "the same under a new one");
 	f.rewind_unfinished = f.rewind_marked = true;
 	is_step(f, STEP_JUDGE_REWIND, "", "an interrupted rewind: what has it "
 	    "changed?");
 	f.rewind_marked = false;
-	is_step(f, STEP_ASK_CLONE, "did not end", "it had begun to write");
+	is_step(f, STEP_ASK_CLONE, "did not finish", "it had begun to write");
 	f.reclone_wanted = true;
 	f.order.reclone = 7;
 	is_step(f, STEP_RECLONE, "", "the coordinator has it cloned again");
@@ -854,11 +855,11 @@ test_follow(void)
 	is_step(f, STEP_START_ALONE, "crash", "a standby that crashed");
 	f = ordinary(ORDER_FOLLOW);
 	f.plan = REJOIN_RECLONE;
-	is_step(f, STEP_WAIT, "not been heard of", "WAL of a timeline whose "
+	is_step(f, STEP_WAIT, "not known yet", "WAL of a timeline whose "
 	    "entry may be on its way");
 	f.plan_age_ms = 2 * DETECT;
 	f.log_applied = false;
-	is_step(f, STEP_WAIT, "not been heard of", "the same, and the own log "
+	is_step(f, STEP_WAIT, "not known yet", "the same, and the own log "
 	    "is not applied");
 	f.log_applied = true;
 	is_step(f, STEP_ASK_CLONE, "", "WAL of an unknown timeline");
@@ -903,7 +904,7 @@ test_seal(void)
 	is_step(f, STEP_RELEASE, "", "the primary, when it is gone");
 	f = primary(ORDER_SEAL);
 	f.armed_epoch = f.order.seal_epoch = EPOCH + 1;
-	is_step(f, STEP_WAIT, "yet to be heard", "its own promotion is not "
+	is_step(f, STEP_WAIT, "has not seen", "its own promotion is not "
 	    "known again yet");
 	f = ordinary(ORDER_SEAL);
 	f.order.seal_epoch = EPOCH + 1;

@@ -190,7 +190,7 @@ test_rise(void)
 	start(1, 3, 2, 3);
 	(void)next();
 	obeys(TABLE, run_sync_take_written(&run, false), LIST_RISE,
-	    LIST_ERROR, LIST_NONE, 50, "again", "it could not be written");
+	    LIST_ERROR, LIST_NONE, 50, "retrying", "it could not be written");
 	ok(!run.known, "nobody knows what the files say");
 }
 
@@ -219,7 +219,7 @@ test_empty(void)
 	version++;
 	is_int(next(), LIST_DUMMY, "and out of it: a waiter again");
 	obeys(TABLE, run_sync_take_written(&run, false), LIST_DUMMY,
-	    LIST_ERROR, LIST_NONE, 50, "again", "it could not be written");
+	    LIST_ERROR, LIST_NONE, 50, "retrying", "it could not be written");
 
 	start(0, 0, 2, 3);
 	(void)next();
@@ -242,7 +242,7 @@ test_failed_write(void)
 	start(1, 2, 1, 3);
 	(void)next();
 	obeys(TABLE, run_sync_take_written(&run, false), LIST_WRITE,
-	    LIST_ERROR, LIST_NONE, 50, "again", "it could not be written");
+	    LIST_ERROR, LIST_NONE, 50, "retrying", "it could not be written");
 	run_sync_learn(&run, &s, NULL);
 	ok(run.known && !run.waits, "after that, what a session shows proves "
 	    "no waiter");
@@ -342,7 +342,7 @@ test_foreign(void)
 	passed(TABLE, LIST_NONE, LIST_FOREIGN);
 	ok(!run_sync_take_look(&run, &empty), "found once");
 	obeys(TABLE, run_sync_take_repaired(&run, false), LIST_REPAIR,
-	    LIST_ERROR, LIST_REPAIR, 1000, "again", "that did not work");
+	    LIST_ERROR, LIST_REPAIR, 1000, "retrying", "that did not work");
 	obeys(TABLE, run_sync_take_repaired(&run, true), LIST_REPAIR,
 	    LIST_WRITTEN, LIST_NONE, 0, "", "taken back");
 	ok(run_sync_take_repaired(&run, true) == &run_over, "once");

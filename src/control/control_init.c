@@ -123,7 +123,7 @@ control_init(struct request *r)
 	    errmsg) != 0) {
 		request_result(r, EXIT_REFUSED, errmsg, "Add --set "
 		    "clone_command=... and --set restore_command=...; see "
-		    "failover(7), THE ARCHIVE.", NULL);
+		    "failover-replication(7).", NULL);
 		return;
 	}
 	r->pending++;

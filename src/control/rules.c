@@ -1,9 +1,9 @@
 /*
  * rules.c - the tables of this program, printed.
  *
- * Only shows what the core decides by; failover(7) explains it, and a test
- * compares the two.  Reads no configuration, so that it answers when nothing
- * else works.
+ * Only shows what the core decides by; failover-rules(7) explains it, and a
+ * test compares the two.  Reads no configuration, so that it answers when
+ * nothing else works.
  */
 #include "rules.h"
 

@@ -1,5 +1,5 @@
 /*
- * decide_rule.c - may somebody be promoted, and who: the rule of failover(7).
+ * decide_rule.c - may somebody be promoted, and who: see failover-rules(7).
  *
  * Never counts a node for what it was in an earlier life, for another seal, or
  * without a position; and never names one that lacks WAL which another sealed

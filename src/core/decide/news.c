@@ -139,11 +139,11 @@ static const struct {
 	const char *fact;
 } rows[] = {
 	{ stray_killed, "it has killed a PostgreSQL that had no guard" },
-	{ taken_back, "it has taken back a setting of ALTER SYSTEM" },
+	{ taken_back, "it has reverted an ALTER SYSTEM setting" },
 	{ diverged, "it rewinds WAL that the new primary never had" },
-	{ hba_changed, "its pg_hba.conf has a new error, or none any more" },
+	{ hba_changed, "its pg_hba.conf has a new error, or is correct again" },
 #define X(symbol, name, words) { disk_##symbol,				\
-	    "the disk of its " words " is worse, or well again" },
+	    "the disk of its " words " fills up, or has recovered" },
 	SPACE_LIST(X)
 #undef X
 };

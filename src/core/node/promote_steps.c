@@ -65,7 +65,7 @@ static const struct run_row rows[] = {
 	{ PROMOTE_POLL, PROMOTE_NOT_YET, PROMOTE_POLL, 2, "" },
 	{ PROMOTE_POLL, PROMOTE_EXPECTED, PROMOTE_FORK, 0, "" },
 	{ PROMOTE_POLL, PROMOTE_UNEXPECTED, PROMOTE_KILL, 0,
-	    "it opened on another timeline than the ledger expects" },
+	    "it opened on an unexpected timeline" },
 	{ PROMOTE_POLL, PROMOTE_LOST, PROMOTE_KILL, 0, RAN_OUT },
 
 	{ PROMOTE_FORK, PROMOTE_DONE, PROMOTE_OPEN, 0, "" },

@@ -45,7 +45,7 @@ static const struct run_row rows[] = {
 
 	{ SEAL_CUT, SEAL_WRITTEN, SEAL_SETTINGS, 0, "" },
 	{ SEAL_CUT, SEAL_ERROR, SEAL_CUT, 50,
-	    "the files could not be written: again" },
+	    "the files could not be written; retrying" },
 	{ SEAL_CUT, SEAL_LATE, SEAL_KILL, 0,
 	    "the files of the seal could not be written in time" },
 
@@ -53,17 +53,20 @@ static const struct run_row rows[] = {
 	{ SEAL_SETTINGS, SEAL_NOT_EMPTY, SEAL_SETTINGS, 2, "" },
 	{ SEAL_SETTINGS, SEAL_ERROR, SEAL_SETTINGS, 10, "" },
 	{ SEAL_SETTINGS, SEAL_LATE, SEAL_KILL, 0,
-	    "the seal could not be verified: the settings" },
+	    "the seal could not be verified: the settings are not confirmed "
+	    "empty" },
 
 	{ SEAL_QUIET, SEAL_FOUND, SEAL_QUIET, 2, "" },
 	{ SEAL_QUIET, SEAL_FREE, SEAL_STILL, SEAL_QUIET_MS, "" },
 	{ SEAL_QUIET, SEAL_LATE, SEAL_KILL, 0,
-	    "the seal could not be verified: a walreceiver or a reload" },
+	    "the seal could not be verified: a walreceiver or a pending reload "
+	    "remains" },
 
 	{ SEAL_STILL, SEAL_FOUND, SEAL_QUIET, 2, "" },
 	{ SEAL_STILL, SEAL_FREE, SEAL_POSITION, 0, "" },
 	{ SEAL_STILL, SEAL_LATE, SEAL_KILL, 0,
-	    "the seal could not be verified: a walreceiver or a reload" },
+	    "the seal could not be verified: a walreceiver or a pending reload "
+	    "remains" },
 
 	{ SEAL_POSITION, SEAL_ERROR, SEAL_POSITION, 10, "" },
 	{ SEAL_POSITION, SEAL_NOT_PARKED, SEAL_POSITION, 5, "" },
@@ -91,7 +94,7 @@ static const struct run_row rows[] = {
 
 	{ SEAL_JOIN, SEAL_WRITTEN, SEAL_JOINED, 0, "" },
 	{ SEAL_JOIN, SEAL_ERROR, SEAL_NONE, 0,
-	    "the files could not be written: it is followed once it is open" },
+	    "the files could not be written; following the primary later" },
 };
 
 const struct run_table run_seal_table = {

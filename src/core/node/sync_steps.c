@@ -36,39 +36,39 @@ event_text(unsigned event)
 
 static const struct run_row rows[] = {
 	{ LIST_NONE, LIST_FOREIGN, LIST_REPAIR, 0,
-	    "a list that is not ours is in force: it is taken back" },
+	    "the list was changed outside failoverd; reverting it" },
 	{ LIST_NONE, LIST_UNSEEN, LIST_DUMMY, 0,
-	    "no commit was seen to wait yet: by way of a list that nobody "
+	    "no commit was seen to wait yet; testing with a list that nobody "
 	    "acknowledges" },
 	{ LIST_NONE, LIST_RISES, LIST_RISE, 0,
-	    "a greater k shows in no priority: by way of FIRST" },
+	    "a greater k can be verified only with FIRST" },
 	{ LIST_NONE, LIST_DIFFERS, LIST_WRITE, 0, "" },
 	{ LIST_NONE, LIST_STANDS, LIST_CONFIRM, 0, "" },
 
 	{ LIST_REPAIR, LIST_WRITTEN, LIST_NONE, 0, "" },
 	{ LIST_REPAIR, LIST_ERROR, LIST_REPAIR, 1000,
-	    "the list of others could not be taken back: again" },
+	    "the outside change could not be reverted; retrying" },
 
 	{ LIST_DUMMY, LIST_WRITTEN, LIST_WAITER, 0, "" },
 	{ LIST_DUMMY, LIST_ERROR, LIST_NONE, 50,
-	    "the list could not be written: again" },
+	    "the list could not be written; retrying" },
 
 	{ LIST_WAITER, LIST_UNSEEN, LIST_WAITER, 5, "" },
 	{ LIST_WAITER, LIST_RISES, LIST_RISE, 0,
-	    "a greater k shows in no priority: by way of FIRST" },
+	    "a greater k can be verified only with FIRST" },
 	{ LIST_WAITER, LIST_DIFFERS, LIST_WRITE, 0, "" },
 	{ LIST_WAITER, LIST_STANDS, LIST_CONFIRM, 0, "" },
 
 	{ LIST_RISE, LIST_WRITTEN, LIST_RISEN, 0, "" },
 	{ LIST_RISE, LIST_ERROR, LIST_NONE, 50,
-	    "the list could not be written: again" },
+	    "the list could not be written; retrying" },
 	{ LIST_RISEN, LIST_ERROR, LIST_RISEN, 20, "" },
 	{ LIST_RISEN, LIST_NOT_TAKEN, LIST_RISEN, 10, "" },
 	{ LIST_RISEN, LIST_TAKEN, LIST_WRITE, 0, "" },
 
 	{ LIST_WRITE, LIST_WRITTEN, LIST_CONFIRM, 0, "" },
 	{ LIST_WRITE, LIST_ERROR, LIST_NONE, 50,
-	    "the list could not be written: again" },
+	    "the list could not be written; retrying" },
 
 	{ LIST_CONFIRM, LIST_ERROR, LIST_CONFIRM, 20, "" },
 	{ LIST_CONFIRM, LIST_NOT_TAKEN, LIST_CONFIRM, 10, "" },

@@ -107,7 +107,7 @@ rejoin_plan(const struct state *state, const struct rejoin_wal *wal,
 
 	if (plan != REJOIN_REWIND || !wal->no_rewind)
 		return plan;
-	found->why = "its WAL has left the chain, and pg_rewind needs data "
+	found->why = "its WAL has diverged, and pg_rewind needs data "
 	    "checksums or wal_log_hints";
 	return REJOIN_RECLONE;
 }
