@@ -1,6 +1,6 @@
 /*
- * scenario.c - scripted schedules: the ones that broke earlier texts of the
- * design, and those that random search finds too seldom.
+ * scenario.c - scripted schedules: known hazards (see regress/README), and
+ * those that random search finds too seldom.
  */
 #include "scenario.h"
 

@@ -49,7 +49,7 @@ scenario_reboot_whole(void)
 	sweep(6, reboot_whole);
 }
 
-/* B11: a seal is open: it is carried through by those who come back. */
+/* A seal is open: it is carried through by those who come back. */
 static void
 reboot_sealed(uint32_t point)
 {
@@ -70,7 +70,7 @@ scenario_reboot_sealed(void)
 	sweep(60, reboot_sealed);
 }
 
-/* B11: a promotion was never confirmed. */
+/* A promotion was never confirmed. */
 static void
 reboot_promoting(uint32_t point)
 {
@@ -91,7 +91,7 @@ scenario_reboot_promoting(void)
 	sweep(90, reboot_promoting);
 }
 
-/* B11: one does not come back, with and without an open seal. */
+/* One does not come back, with and without an open seal. */
 static void
 reboot_two(uint32_t point)
 {

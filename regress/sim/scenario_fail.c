@@ -32,7 +32,7 @@ scenario_host_vanishes(void)
 	end_well();
 }
 
-/* B4: one standby goes, S shrinks, then the primary goes as well. */
+/* One standby goes, S shrinks, then the primary goes as well. */
 void
 scenario_standby_then_primary(void)
 {
@@ -80,7 +80,7 @@ is_readable(void)
 }
 
 /*
- * A6: a standby that restarted has not replayed what it acknowledged, and
+ * A standby that restarted has not replayed what it acknowledged, and
  * the other one lags behind.
  */
 static void
@@ -116,7 +116,7 @@ scenario_restarted_standby(void)
 	sweep(6, restarted_at);
 }
 
-/* B14: no answer of any kind for `hang`: its own agent ends it. */
+/* No answer of any kind for `hang`: its own agent ends it. */
 void
 scenario_primary_hangs(void)
 {
@@ -199,7 +199,7 @@ scenario_stuck_disk(void)
 	end_well();
 }
 
-/* B3: a proxy answers for a host that is gone: until the lease is over. */
+/* A proxy answers for a host that is gone: until the lease is over. */
 void
 scenario_port_answers_for_ever(void)
 {
@@ -217,7 +217,7 @@ scenario_port_answers_for_ever(void)
 	end_well();
 }
 
-/* B7: two data nodes alone have one voter. */
+/* Two data nodes alone have one voter. */
 void
 scenario_two_nodes(void)
 {
@@ -270,7 +270,7 @@ scenario_vote_follows(void)
 	end_well();
 }
 
-/* B7: two data nodes and a witness: every single failure works. */
+/* Two data nodes and a witness: every single failure works. */
 static void
 pair_loses(uint32_t point)
 {
@@ -325,7 +325,7 @@ scenario_pair_unheard(void)
 	end_well();
 }
 
-/* B8: the primary and the coordinator go at once; others have heard, too. */
+/* The primary and the coordinator go at once; others have heard, too. */
 void
 scenario_async_position_kept(void)
 {
@@ -498,7 +498,7 @@ is_back_alone(void)
 static bool has_third(void) { return epoch_now() > 2 && is_open(); }
 
 /*
- * A14: what was waiting when it crashed is visible when it is back, and no
+ * What was waiting when it crashed is visible when it is back, and no
  * standby has it: no client may see it, because it is lost with the next
  * crash.
  */

@@ -52,7 +52,6 @@ goes_on_by_itself(void)
 	end_well();
 }
 
-/* B10 */
 void
 scenario_rest_is_fetched(void)
 {

@@ -71,7 +71,7 @@ scenario_late_coordinator(void)
 	until_settled();
 }
 
-/* B13: late time and again: somebody else is to decide. */
+/* Late time and again: somebody else is to decide. */
 void
 scenario_always_late(void)
 {

@@ -70,7 +70,7 @@ scenario_agent_of_primary_dies(void)
 }
 
 /*
- * A12: guard and agent are killed and the postmaster stands still: it hears
+ * Guard and agent are killed and the postmaster stands still: it hears
  * nobody.  Its agent, back again, ends what nobody guards; otherwise it would
  * go on where it was, beside the next primary.
  */
@@ -93,7 +93,7 @@ scenario_nobody_guards(void)
 	end_well();
 }
 
-/* A12: the guard alone is killed: its agent does what it would have done. */
+/* The guard alone is killed: its agent does what it would have done. */
 void
 scenario_guard_dies(void)
 {
@@ -129,7 +129,7 @@ hold_grants(struct net_message *m)
 }
 
 /*
- * A11: the newest grant comes when the guard has begun to kill: the lease is
+ * The newest grant comes when the guard has begun to kill: the lease is
  * valid again, and what the guard has begun it ends all the same.
  */
 void
@@ -202,7 +202,7 @@ repeat_leases(struct net_message *m)
 	return true;
 }
 
-/* A10: late and doubled releases, grants, requests; there and back again. */
+/* Late and doubled releases, grants, requests; there and back again. */
 static void
 late_releases(uint32_t point)
 {
@@ -238,7 +238,7 @@ scenario_late_releases(void)
 	sweep(2, late_releases);
 }
 
-/* A9: a pause stops failovers, never the lease, the guard or the seal. */
+/* A pause stops failovers, never the lease, the guard or the seal. */
 void
 scenario_paused_cluster(void)
 {

@@ -3,7 +3,7 @@
  */
 #include "scenario.h"
 
-/* B5: the candidate dies after its promotion, before anybody follows it. */
+/* The candidate dies after its promotion, before anybody follows it. */
 void
 scenario_candidate_dies(void)
 {
@@ -79,7 +79,7 @@ scenario_late_with_more(void)
 	end_well();
 }
 
-/* B6, C1: promoted, then restarted: tried once, and a timeline of its own. */
+/* Promoted, then restarted: tried once, and a timeline of its own. */
 void
 scenario_burnt_timeline(void)
 {
@@ -101,7 +101,7 @@ scenario_burnt_timeline(void)
 	expect(epoch_now() >= 3, "the promotion is burnt");
 }
 
-/* C1: a history file that nobody knows of: another timeline is chosen. */
+/* A history file that nobody knows of: another timeline is chosen. */
 void
 scenario_unknown_history(void)
 {
@@ -162,7 +162,7 @@ scenario_joined_ahead(void)
 }
 
 /*
- * B5: the candidate dies when it has just opened; the others hold what it
+ * The candidate dies when it has just opened; the others hold what it
  * held at its seal, and need neither it nor the old primary.
  */
 static void

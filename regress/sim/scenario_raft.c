@@ -307,7 +307,7 @@ scenario_leader_frozen(void)
 }
 
 /*
- * A8: d votes, then b does not; the primary, deaf to all of it, goes on asking
+ * Node d votes, then b does not; the primary, deaf to all of it, goes on asking
  * b and c for leases by the old configuration.
  */
 void
@@ -346,7 +346,7 @@ scenario_voter_set_changes(void)
 	end_well();
 }
 
-/* A8: two changes of the voters are further apart than a lease lasts. */
+/* Two changes of the voters are further apart than a lease lasts. */
 void
 scenario_voters_stand_apart(void)
 {

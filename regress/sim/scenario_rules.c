@@ -61,7 +61,7 @@ voter_rules(void)
 	    "no grant of a lease that is not agreed on here");
 	expect(ask(&voter, &request, 5, 1, 2000).type == LEASE_GRANT,
 	    "a grant");
-	/* A10: the release of before that request comes late. */
+	/* The release of before that request comes late. */
 	request = lease_message(LEASE_RELEASE, 89 * SECOND);
 	lease_voter_release(&voter, &request, now);
 	expect(!lease_voter_is_clear(&voter, 3, 2000, now),

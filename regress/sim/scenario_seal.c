@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-/* A1: "async since" behind the seal, upon the version that the seal made. */
+/* "async since" behind the seal, upon the version that the seal made. */
 void
 scenario_async_since_after_seal(void)
 {
@@ -45,7 +45,7 @@ scenario_stale_decision(void)
 	end_well();
 }
 
-/* A3, A4, B1: replay lags, so a reload alone would go on acknowledging. */
+/* Replay lags, so a reload alone would go on acknowledging. */
 void
 scenario_false_alarm_lagging(void)
 {
@@ -89,7 +89,7 @@ scenario_seal_without_coordinator(void)
 	    "through by the next coordinator");
 }
 
-/* B2: too few answer: the epoch stays open, its primary comes back. */
+/* Too few answer: the epoch stays open, its primary comes back. */
 void
 scenario_seal_that_could_not_succeed(void)
 {
@@ -124,7 +124,7 @@ scenario_slow_promise(void)
 	end_well();
 }
 
-/* A1: in either order, a few moments apart; never both. */
+/* In either order, a few moments apart; never both. */
 static void
 async_since_at(uint32_t point)
 {
@@ -153,7 +153,7 @@ scenario_async_since_races_seal(void)
 /*
  * A false alarm, and the primary lives: nobody reaches its agent, its
  * PostgreSQL goes on asking for acknowledgements; or its agent hears of the
- * seal (A7).
+ * seal.
  */
 static void
 false_alarm_at(uint32_t point)
@@ -190,7 +190,7 @@ static struct node *sealed;
 static bool is_sealed(void) { return sealed->agent->server.seal.sealed_epoch == 2; }
 static bool is_withdrawn(void) { return sealed->agent->server.seal.sealed_epoch != 2; }
 
-/* A3: what an operator has set by ALTER SYSTEM stands above our files. */
+/* What an operator has set by ALTER SYSTEM stands above our files. */
 void
 scenario_auto_conf_defeats_seal(void)
 {
@@ -214,7 +214,7 @@ scenario_auto_conf_defeats_seal(void)
 	end_well();
 }
 
-/* A4: a walreceiver that comes back under a seal takes the answer back. */
+/* A walreceiver that comes back under a seal takes the answer back. */
 void
 scenario_receiver_returns(void)
 {
@@ -237,7 +237,7 @@ scenario_receiver_returns(void)
 	end_well();
 }
 
-/* B9: one PostgreSQL does not answer the seal. */
+/* One PostgreSQL does not answer the seal. */
 void
 scenario_seal_hangs(void)
 {
@@ -344,7 +344,7 @@ clone_again(struct node *node, const struct node *from)
 	node->rewound_at = sim.now;
 }
 
-/* A15: it is in the cover under the name of its earlier life only. */
+/* It is in the cover under the name of its earlier life only. */
 void
 scenario_cloned_again(void)
 {
@@ -368,7 +368,7 @@ scenario_cloned_again(void)
 	expect(primary() == old, "the old primary leads");
 }
 
-/* A15: what it answered to the seal in its earlier life is void. */
+/* What it answered to the seal in its earlier life is void. */
 void
 scenario_cloned_again_under_seal(void)
 {

@@ -225,7 +225,7 @@ scenario_list_shrinks_primary_dies(void)
 
 #define SWITCH_POINTS	120	/* every 3 ms, from the order on */
 
-/* B12: before the seal the old primary goes on in place. */
+/* Before the seal the old primary goes on in place. */
 static void
 switchover_target_dies_early(uint32_t point)
 {

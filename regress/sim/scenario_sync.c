@@ -28,7 +28,7 @@ scenario_set_changes(void)
 	sweep(18, set_changes_at);
 }
 
-/* A2: leaving the empty list under a checkpoint that is deaf to reloads. */
+/* Leaving the empty list under a checkpoint that is deaf to reloads. */
 void
 scenario_deaf_checkpointer(void)
 {
@@ -340,7 +340,7 @@ scenario_new_list_lags(void)
 	end_well();
 }
 
-/* ---- A3: ALTER SYSTEM SET synchronous_standby_names = '' ---- */
+/* ---- ALTER SYSTEM SET synchronous_standby_names = '' ---- */
 
 static void
 alter_list(struct node *node)

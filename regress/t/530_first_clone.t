@@ -1,4 +1,4 @@
-# 530: the first standby as README types it, on hosts as their packages leave
+# 530: the first standby as in the tutorial, on hosts as their packages leave
 # them: PostgreSQL has a cluster that nobody has used, the hosts know each other
 # by names to which no address leads back, and nobody has met sshd yet.
 

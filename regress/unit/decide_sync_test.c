@@ -297,7 +297,7 @@ test_durability(void)
 	is_int(decides(), DECIDE_NOTHING, "a witness is in no list");
 }
 
-/* A3: a list that others set was in force. */
+/* A list that others set was in force. */
 static void
 test_lost(void)
 {

@@ -9,13 +9,13 @@
 #	$n1->postgres('failoverctl switchover n2', terminal => 1, stdin => "y\n",
 #	    timeout => 60);
 #	$n1->sql('SELECT 1');			# undef if there is no answer
-#	$lan->cluster($n1, $n2);		# as README makes it
+#	$lan->cluster($n1, $n2);		# as in the tutorial
 #	$n1->status->{primary};			$lan->healthy($n1);
 #	$n1->write('/etc/motd', "text\n");	$n1->read('/etc/motd');
 #	$lan->wait_until(sub { ... }, 30, 'what is waited for') or ...;
 #
 # A command is typed into a login shell of that user.  A host has what its
-# administrator has after README's first step: PostgreSQL as Debian's package
+# administrator has after the installation: PostgreSQL as Debian's package
 # leaves it (a cluster 15/main that runs), sshd, failoverd by `make install`, its
 # units enabled, and nothing else that is set.  Hosts know each other by name:
 # n1 to n9, w1 and w2, each with .example.org; their addresses are ->address.
@@ -155,7 +155,7 @@ sub hosts
 	return map { $_->ready } map { $self->add($_, %$option) } @names;
 }
 
-# A cluster of hosts that are there, as README makes it: its standbys follow, and
+# A cluster of hosts that are there, as in the tutorial: its standbys follow, and
 # all of them vote.  A last argument { more => OPTIONS } adds to every command.
 sub cluster
 {
@@ -309,7 +309,7 @@ sub ready
 	return $self;
 }
 
-# What Debian's packages do when they are installed, then README's first step.
+# What Debian's packages do when they are installed, then our installation.
 sub settle
 {
 	my ($self) = @_;

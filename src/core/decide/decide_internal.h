@@ -126,7 +126,7 @@ struct ruling {
 };
 
 /*
- * The rule of design section 5, "When may N be promoted", but for the voters.
+ * "When a standby may be promoted" of failover-rules(7), but for the voters.
  * likely: as it would be if all that answered lately were sealed.
  */
 enum ruling_kind decide_rule(const struct facts *f, bool likely,
