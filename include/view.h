@@ -46,6 +46,13 @@ struct hearing {
 	uint32_t wal_from;
 	monotime_t serving_since;	/* it runs read-write; never = not */
 	monotime_t running_since;	/* it runs; never = not */
+	/* It last said then that it is to be rewound, and where its WAL ends;
+	 * never = it has not, or has had another plan since. */
+	struct {
+		monotime_t at;
+		uint32_t timeline;
+		lsn_t begin, end;
+	} diverged;
 	struct report report;
 };
 

@@ -146,10 +146,11 @@ two_in_place(uint32_t point)
 {
 	lose_two();
 	lost->rewinds_in_place = other->rewinds_in_place = true;
-	/* The one that holds more is the first to have stopped. */
+	/* The one that holds more is the first to have stopped: the other
+	 * one stands still when it is told to. */
 	if (point % 2 == 1) {
 		until(is_to_be_rewound, 20000, "the first is to be rewound");
-		hang_postgres(lost, 100);
+		hang_postgres(lost, 300);
 	}
 	two_of_three(point);
 }

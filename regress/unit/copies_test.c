@@ -119,6 +119,31 @@ test_rewind(void)
 }
 
 static void
+first_one_stops(void)
+{
+	both_come_back();
+	report_of(1)->pg_state = PG_STOPPING;
+	report_of(1)->plan = REJOIN_WAIT;
+	report_of(1)->end_timeline = 0;
+	report_of(1)->end_lsn = LSN(0);
+	say(1);
+}
+
+static void
+test_stopping(void)
+{
+	first_one_stops();
+	is_int(allowed(), 0, "the one with less stops, and has no plan");
+	come_back(1, 1);
+	is_int(allowed(), 1, "it has kept its turn");
+
+	first_one_stops();
+	pass_ms(1500);
+	say_all();
+	is_int(allowed(), 2, "but for no longer than `detect`");
+}
+
+static void
 test_whole(void)
 {
 	both_come_back();
@@ -309,6 +334,7 @@ main(void)
 	test_loss();
 	test_copied();
 	test_rewind();
+	test_stopping();
 	test_whole();
 	test_unheard();
 	test_copy();

@@ -126,38 +126,46 @@ can_be_spared(const struct state *state, const struct view *view,
 	    state->settings.sync_standbys);
 }
 
-/* Its WAL has left the chain, and nobody has allowed yet to take it back. */
+/*
+ * Its WAL has left the chain, and nobody has allowed yet to take it back.  It
+ * may be stopping for that, and say nothing of its WAL meanwhile.
+ */
 static bool
 is_to_be_rewound(const struct state *state, const struct member *member,
-    const struct report *report)
+    const struct hearing *hearing, monotime_t now)
 {
-	return report->plan == REJOIN_REWIND && member->reclone == 0 &&
-	    report->incarnation == member->incarnation &&
+	bool is_stopping = !monotime_is_never(hearing->diverged.at) &&
+	    monotime_diff_ms(now, hearing->diverged.at) <
+	    state->settings.detect_ms && !RULE_OFF("stopping-keeps-turn");
+
+	return (hearing->report.plan == REJOIN_REWIND || is_stopping) &&
+	    member->reclone == 0 &&
+	    hearing->report.incarnation == member->incarnation &&
 	    state_counts_on(state, member->id, member->incarnation);
 }
 
 /* Where its WAL ends, in the cluster's epochs. */
 static struct position
-end_of(const struct state *state, const struct report *report)
+end_of(const struct state *state, const struct hearing *hearing)
 {
 	struct position end;
 
-	end.epoch = rejoin_epoch(state, report->end_timeline,
-	    report->end_begin);
-	end.lsn = report->end_lsn;
+	end.epoch = rejoin_epoch(state, hearing->diverged.timeline,
+	    hearing->diverged.begin);
+	end.lsn = hearing->diverged.end;
 	return end;
 }
 
 /* Both are to be rewound: whoever holds more could take over meanwhile. */
 static bool
-comes_first(const struct state *state, const struct report *other,
-    const struct report *report)
+comes_first(const struct state *state, const struct hearing *other,
+    const struct hearing *hearing)
 {
 	int order = position_compare(end_of(state, other),
-	    end_of(state, report));
+	    end_of(state, hearing));
 
 	return (order < 0 || (order == 0 &&
-	    other->member_id < report->member_id)) &&
+	    other->member_id < hearing->member_id)) &&
 	    !RULE_OFF("least-rewound-first");
 }
 
@@ -178,7 +186,7 @@ waits_for(const struct state *state, const struct view *view,
     char text[COPIES_TEXT_MAX])
 {
 	const struct hearing *hearing = view_of(view, member->id);
-	const struct report *report;
+	const struct hearing *others = view_of(view, other->id);
 
 	if (may_be_heard_yet(state, view, other, now)) {
 		snprintf(text, COPIES_TEXT_MAX, "%s has yet to be heard",
@@ -187,15 +195,14 @@ waits_for(const struct state *state, const struct view *view,
 	}
 	if (!answers(state, view, other, now))
 		return false;
-	report = &view_of(view, other->id)->report;
-	if (is_overwritten(state, other, view_of(view, other->id), now))
+	if (is_overwritten(state, other, others, now))
 		snprintf(text, COPIES_TEXT_MAX, "%s is being %s, and too few "
 		    "others keep up with the primary", other->name,
 		    other->reclone != 0 ? "cloned again" : "rewound");
 	else if (hearing != NULL &&
-	    is_to_be_rewound(state, member, &hearing->report) &&
-	    is_to_be_rewound(state, other, report) &&
-	    comes_first(state, report, &hearing->report))
+	    is_to_be_rewound(state, member, hearing, now) &&
+	    is_to_be_rewound(state, other, others, now) &&
+	    comes_first(state, others, hearing))
 		snprintf(text, COPIES_TEXT_MAX, "%s, which holds less, is to be "
 		    "rewound first", other->name);
 	else

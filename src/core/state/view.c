@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mutant.h"
+#include "rejoin.h"
 #include "state.h"
 
 void
@@ -216,6 +217,19 @@ note_serving(struct hearing *slot, const struct report *report,
 		slot->serving_since = now;
 }
 
+/* While its PostgreSQL stops for a rewind, a node has no plan for a moment. */
+static void
+note_diverged(struct hearing *slot, const struct report *report, monotime_t now)
+{
+	if (report->plan == REJOIN_REWIND) {
+		slot->diverged.at = now;
+		slot->diverged.timeline = report->end_timeline;
+		slot->diverged.begin = report->end_begin;
+		slot->diverged.end = report->end_lsn;
+	} else if (report->plan != REJOIN_WAIT || slot->member_id == 0)
+		slot->diverged.at = monotime_never();
+}
+
 void
 state_hear(struct view *view, const struct report *report, monotime_t now)
 {
@@ -255,6 +269,7 @@ state_hear(struct view *view, const struct report *report, monotime_t now)
 	note_primary(slot, report, now);
 	note_idle(slot, report, now);
 	note_serving(slot, report, now);
+	note_diverged(slot, report, now);
 	if (report->replay_lsn.value > slot->report.replay_lsn.value)
 		slot->advanced = now;
 	/* It begins to follow: that it stood still as a primary is no lag. */
