@@ -71,8 +71,8 @@ is($n1->sql($started), $server, '... and PostgreSQL has gone on');
 # --- Two clusters on these hosts ------------------------------------------------
 
 # The commands as the manual on the host has them.
-my ($manual) = $n1->root_ok('MANWIDTH=80 man 7 failover') =~
-    /^TWO CLUSTERS ON ONE HOST\n(.*?)^\S/ms;
+my ($manual) = $n1->root_ok('MANWIDTH=80 man 7 failover-tutorial') =~
+    /^ +Two clusters on one host\n(.*?)^\S/ms;
 my ($once) = $manual =~ /^ +(systemctl enable .*)$/m;
 my ($init) = $manual =~ /^ +(failoverctl -c .*?[^\\])$/ms;
 my $hr = 'failoverctl -c /etc/failoverd/hr.conf';
