@@ -18,11 +18,16 @@ my $conf = $n1->data_dir . '/postgresql.conf';
 my $good = slurp($conf);
 my $ledger = $t->ledger;
 
+# In one step: an agent that found the file empty would put its include there.
 sub put
 {
-	open my $file, '>', $conf or die "could not write $conf: $!\n";
+	my ($mode, $uid, $gid) = (stat $conf)[2, 4, 5];
+
+	open my $file, '>', "$conf.new" or die "could not write $conf: $!\n";
 	print $file $_[0];
-	close $file or die;
+	chown($uid, $gid, $file) && chmod($mode & 07777, $file) &&
+	    close($file) && rename("$conf.new", $conf)
+	    or die "could not write $conf: $!\n";
 }
 
 sub setting { return $t->answer('n1', "SHOW $_[0]") }
