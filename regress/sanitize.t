@@ -23,6 +23,8 @@ delete @ENV{qw(MAKEFLAGS MFLAGS MAKELEVEL HARNESS_ACTIVE HARNESS_VERSION
     HARNESS_OPTIONS PERL5LIB T F S)};
 $ENV{ASAN_OPTIONS} = 'detect_stack_use_after_return=1:strict_string_checks=1';
 $ENV{UBSAN_OPTIONS} = 'print_stacktrace=1';
+# The other build tries every point of a sweep; here that takes minutes.
+$ENV{SIM_SPARSE} = 1;
 
 BAIL_OUT("there is no $build/sanitize: make sanitize-build")
     if !-e "$build/sanitize/Makefile";

@@ -4,7 +4,11 @@
 #include "scenario.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+
+/* With SIM_SPARSE set a sweep takes every fifth point: for sanitizers. */
+#define SPARSE_STRIDE	5
 
 void
 expect(bool good, const char *what)
@@ -379,10 +383,11 @@ void
 sweep(uint32_t points, void (*one)(uint32_t point))
 {
 	struct sim_options options = sim.options;
+	uint32_t stride = getenv("SIM_SPARSE") != NULL ? SPARSE_STRIDE : 1;
 	size_t len;
 	uint32_t i;
 
-	for (i = 0; i < points; i++) {
+	for (i = 0; i < points; i += stride) {
 		if (i > 0)
 			sim_reset(&options);
 		sim_say(NULL, "point %u", i);
