@@ -240,6 +240,21 @@ subtest 'a second witness, as the sandbox adds it' => sub {
 	ok(!$w2->{voter}, 'without a vote: four voters are none better');
 };
 
+subtest 'detached' => sub {
+	my $w2 = $t->node('w2');
+	my ($exit, $out, $err) = $w2->ctl('detach', '--yes');
+	is($exit, 3, 'not while it is a member');
+	like($err, qr/failoverctl remove w2/, '... and what to do');
+	($exit, $out, $err) = $t->ctl('remove', 'w2', '--yes');
+	is($exit, 0, 'remove w2') or diag($out, $err);
+	ok($t->wait_until(sub { ($w2->ctl('detach', '--yes'))[0] == 0 }, 60,
+	    'w2 to be detached'), 'but when it was removed');
+	ok($t->wait_until(sub { !-e $w2->state_dir . '/secrets' &&
+	    !$w2->pids('agent') }, 60, 'its agent to end'),
+	    'its agent ends and forgets the secrets');
+	ok(!-e $w2->conf, 'nothing starts it again');
+};
+
 $ledger->stop;
 is($t->down, 0, 'down');
 ok(!-e $t->dir, 'and away');

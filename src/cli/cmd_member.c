@@ -37,8 +37,8 @@ cmd_detach(struct cli *cli)
 	bool dry_run = cli_has(cli, OPTION_BIT(DRY_RUN));
 	struct answer answer = { 0 };
 
-	if (dry_run || cli_confirm(cli, "PostgreSQL of this node is stopped, "
-	    "and failoverd leaves it for good. Go on?", &answer) == 0)
+	if (dry_run || cli_confirm(cli, "failoverd leaves this node for good, "
+	    "and stops the PostgreSQL that it runs. Go on?", &answer) == 0)
 		cli_call(cli, "detach", json_pack("{s:b}", "dry_run",
 		    dry_run), dry_run ? NULL : "status", &answer);
 	return cli_finish(cli, &answer);

@@ -115,12 +115,9 @@ look_at_slots(struct giving *g)
 	return result;
 }
 
-static void
-give_back_run(uv_work_t *req)
+static int
+give_postgres_back(struct giving *g)
 {
-	struct giving *g = req->data;
-	char away[CONF_PATH_MAX + 16];
-
 	/* How it ran is forgotten with the rest. */
 	postgres_start_command(&g->pg, g->start, sizeof(g->start));
 	postgres_unit_before(&g->pg, g->unit);
@@ -130,18 +127,27 @@ give_back_run(uv_work_t *req)
 		if (postgres_make_agent_role(&g->pg, false, g->errmsg) != 0)
 			log_warning("stop", "%s", g->errmsg);
 	}
-	g->result = postgres_give_back(&g->pg, g->changes,
-	    sizeof(g->changes), g->errmsg) != 0 || look_at_slots(g) != 0 ?
-	    -1 : 0;
+	return postgres_give_back(&g->pg, g->changes, sizeof(g->changes),
+	    g->errmsg) != 0 || look_at_slots(g) != 0 ? -1 : 0;
+}
+
+static void
+give_back_run(uv_work_t *req)
+{
+	struct giving *g = req->data;
+	char away[CONF_PATH_MAX + 16];
+
+	g->result = g->conf.has_postgresql ? give_postgres_back(g) : 0;
 	if (g->result != 0)
 		return;
 	snprintf(away, sizeof(away), "%s.detached", g->conf.file);
 	g->result = rename(g->conf.file, away) == 0 ? 0 : fail(g->errmsg,
 	    "could not rename \"%.200s\" to \"%.200s\": %s", g->conf.file,
 	    away, strerror(errno));
+	if (g->result == 0 && g->conf.has_postgresql)
+		g->result = postgres_forget_alone(&g->pg, g->errmsg);
 	if (g->result == 0)
-		g->result = postgres_forget_alone(&g->pg, g->errmsg) != 0 ||
-		    found_give_up(&g->conf, g->errmsg) != 0 ? -1 : 0;
+		g->result = found_give_up(&g->conf, g->errmsg);
 }
 
 /* How it is started from now on. */
@@ -178,11 +184,16 @@ give_back_done(uv_work_t *req, int status)
 			    "them: %s", g->slots);
 			request_progress(r, text);
 		}
-		request_result(r, g->result == 0 ? EXIT_DONE :
-		    EXIT_BEGUN_FAILED, g->result == 0 ? "detached: PostgreSQL "
-		    "is stopped and is a plain one from now on; failoverd is "
-		    "not started here any more" : g->errmsg, g->result == 0 ?
-		    hint : "Restart failoverd to go on as before.", NULL);
+		if (g->result != 0)
+			request_result(r, EXIT_BEGUN_FAILED, g->errmsg,
+			    "Restart failoverd to go on as before.", NULL);
+		else if (!g->conf.has_postgresql)
+			request_result(r, EXIT_DONE, "detached: failoverd is "
+			    "not started here any more", NULL, NULL);
+		else
+			request_result(r, EXIT_DONE, "detached: PostgreSQL is "
+			    "stopped and is a plain one from now on; failoverd "
+			    "is not started here any more", hint, NULL);
 	}
 	free(g);
 }
@@ -237,12 +248,6 @@ control_detach(struct request *r)
 	    local_self(r->local)) != NULL;
 	char text[NAME_MAX_LEN + 80], hint[NAME_MAX_LEN + 80];
 
-	if (!r->local->conf.has_postgresql) {
-		request_result(r, EXIT_REFUSED, "a witness has no PostgreSQL "
-		    "that could go on", "Run failoverctl remove, then stop "
-		    "its agent.", NULL);
-		return;
-	}
 	if (member && state->member_count > 1) {
 		snprintf(text, sizeof(text), "%s is one of %u members, and "
 		    "the others count on it", r->local->conf.node,
@@ -254,9 +259,15 @@ control_detach(struct request *r)
 		return;
 	}
 	if (request_flag_arg(r, "dry_run")) {
-		request_result(r, EXIT_DONE, "would stop PostgreSQL, take "
-		    "failoverd's line out of its configuration and end the "
-		    "agent; nothing was changed", NULL, NULL);
+		request_result(r, EXIT_DONE, r->local->conf.has_postgresql ?
+		    "would stop PostgreSQL, take failoverd's line out of its "
+		    "configuration and end the agent; nothing was changed" :
+		    "would end the agent of this witness; nothing was changed",
+		    NULL, NULL);
+		return;
+	}
+	if (!r->local->conf.has_postgresql) {
+		give_back(r);
 		return;
 	}
 	r->waiting = watch_stop;
