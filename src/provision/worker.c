@@ -137,7 +137,8 @@ read_destination(struct worker *worker, struct problem *problem)
 		    i >= SSH_KNOWN_HOSTS_MAX)
 			return problem_set(problem, "\"known_hosts\" of the "
 			    "job is too long");
-		strcpy(to->known_hosts[to->known_hosts_count++], file);
+		strcpy(to->known_hosts[i], file);
+		to->known_hosts_count = (unsigned)i + 1;
 	}
 	if (to->port != 22)
 		snprintf(at, sizeof(at), ":%d", to->port);
