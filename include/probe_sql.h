@@ -107,6 +107,15 @@ int	probe_sql_grant_connect(const char *database, char *sql, size_t size);
 #define PROBE_SQL_CHECKPOINT	"CHECKPOINT"
 #define PROBE_SQL_SWITCH_WAL	"SELECT pg_switch_wal()"
 
+/*
+ * Of a logical slot s of a primary: do standbys keep a copy?  From 17 on, of
+ * those with failover = true; but 19 has such slots with wal_level = replica as
+ * well, and then nothing is set for it.
+ */
+#define PROBE_SQL_SLOT_IS_COPIED					\
+	"(coalesce(pg_catalog.to_jsonb(s) ->> 'failover', '') = 'true'"	\
+	" AND pg_catalog.current_setting('wal_level') = 'logical')"
+
 /* --- Settings ------------------------------------------------------------- */
 
 /* From then on, not at once: read PROBE_SQL_SETTINGS until it shows. */

@@ -230,6 +230,8 @@ late_slot(void)
 	remark(&facts.slot_lost, "failoverd_n2", "unreserved");
 }
 static void logical_slot(void) { remark(&facts.logical, "debezium", ""); }
+static void slot_of_17(void) { logical_slot(); facts.pg_major = 17; }
+static void slot_of_19(void) { logical_slot(); facts.pg_major = 19; }
 static void little_wal(void) { set(SETTING_wal_keep_size, "0"); }
 static void no_command(void) { set(SETTING_archive_command, ""); }
 static void
@@ -385,6 +387,10 @@ static const struct {
 	{ "a logical slot", logical_slot, CHECK_LOGICAL, CHECK_WARN,
 	    "logical slot debezium does not survive a failover",
 	    "After a failover make it again" },
+	{ "one of 17", slot_of_17, CHECK_LOGICAL, CHECK_WARN,
+	    "does not survive", "Make it again with failover => true" },
+	{ "one of 19, with wal_level replica", slot_of_19, CHECK_LOGICAL,
+	    CHECK_WARN, "does not survive", "Set wal_level = logical" },
 	{ "no WAL kept", little_wal, CHECK_WAL_KEPT, CHECK_WARN, "is 0 MB",
 	    "RESET wal_keep_size;" },
 	{ "no archive_command", no_command, CHECK_ARCHIVE, CHECK_WARN,

@@ -122,6 +122,9 @@ test_walreceiver(void)
 
 	is_int(postgres_count_walreceivers(getpid()), 1, "one that connects");
 	end(pid);
+	pid = start("postgres: walreceiver connecting", "");
+	is_int(postgres_count_walreceivers(getpid()), 1, "in the word of 19");
+	end(pid);
 	pid = start("postgres: walreceiver streaming 0/3000148", "");
 	is_int(postgres_count_walreceivers(getpid()), 1, "one that streams");
 	end(pid);

@@ -661,6 +661,10 @@ test_statements(struct server *server)
 		ok(run(server, &reply, all[i].sql, 0, NULL) &&
 		    reply.columns == all[i].columns, "%s: %s %s",
 		    server->name, all[i].name, reply.error);
+	ok(run(server, &reply, "SELECT " PROBE_SQL_SLOT_IS_COPIED
+	    " FROM (SELECT true AS failover) s", 0, NULL) &&
+	    strcmp(reply.cells[0], "f") == 0,
+	    "a slot as 19 has it with wal_level = replica is not copied");
 	/* What is in force comes from our file, and nothing is wrong. */
 	ok(run1(server, &reply, "SELECT string_agg(name, ' ') FROM"
 	    " pg_settings WHERE name IN ('primary_conninfo',"

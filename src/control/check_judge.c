@@ -455,7 +455,10 @@ judge_logical(const struct check_facts *f, struct check_finding *finding)
 	pass(finding, "no logical slot would be lost by a failover");
 	if (f->logical.name[0] == '\0')
 		return;
-	say(finding, CHECK_WARN, f->pg_major >= 17 ? "Make it again with "
+	say(finding, CHECK_WARN, f->pg_major >= 19 && !is_set_to(f,
+	    SETTING_wal_level, "logical") ? "Set wal_level = logical on every "
+	    "node and restart them; the slot needs failover => true, too." :
+	    f->pg_major >= 17 ? "Make it again with "
 	    "failover => true (a subscription: ALTER SUBSCRIPTION ... SET "
 	    "(failover = true))." : "After a failover make it again on the "
 	    "new primary, and have its consumer copy the data anew; "

@@ -122,7 +122,7 @@
 	" UNION ALL SELECT 'logical', slot_name, ''"			\
 	"  FROM pg_replication_slots s WHERE slot_type = 'logical'"	\
 	"   AND NOT temporary AND NOT pg_is_in_recovery()"		\
-	"   AND coalesce(to_jsonb(s) ->> 'failover', 'false') = 'false'" \
+	"   AND NOT " PROBE_SQL_SLOT_IS_COPIED				\
 	" UNION ALL SELECT 'archiver', last_failed_wal, ''"		\
 	"  FROM pg_stat_archiver WHERE last_failed_wal IS NOT NULL"	\
 	"   AND last_failed_time > coalesce(last_archived_time,"	\

@@ -295,7 +295,9 @@ status_warn_of_node(struct status *s, const struct member *member,
 		status_warn(s, false, NULL,
 		    "%s: logical replication slots do not "
 		    "survive a failover%s: %s", member->name,
-		    hearing->report.server_version >= 170000 ?
+		    hearing->report.server_version >= 190000 ?
+		    " unless they are made with failover = true and wal_level "
+		    "is logical" : hearing->report.server_version >= 170000 ?
 		    " unless they are made with failover = true" : " before "
 		    "PostgreSQL 17", hearing->report.logical);
 	if (hearing->report.hba_error[0] != '\0')

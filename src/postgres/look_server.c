@@ -11,6 +11,7 @@
 
 #include "look.h"
 #include "postgres_way_in.h"
+#include "probe_sql.h"
 
 /* Calls tell for each row, the first columns as text. */
 typedef void row_fn(struct findings *look, const char *const column[4]);
@@ -116,9 +117,9 @@ static void
 logical_slot(struct findings *look, const char *const column[4])
 {
 	finding_warn(look, "From PostgreSQL 17 on, slots that are made with "
-	    "failover = true are kept.", "the logical slot \"%.64s\" is not "
-	    "on the next primary: after a failover its consumer begins anew",
-	    column[0]);
+	    "failover = true are kept, if wal_level is logical.", "the logical "
+	    "slot \"%.64s\" is not on the next primary: after a failover its "
+	    "consumer begins anew", column[0]);
 }
 
 /* ---- standbys that were made by hand ---- */
@@ -208,11 +209,9 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	    "pg_catalog.pg_backend_pid() AND xact_start < pg_catalog.now() - "
 	    "'5min'::interval ORDER BY xact_start LIMIT 3", old_transaction,
 	    look);
-	each_row(conn, PQserverVersion(conn) >= 170000 ?
-	    "SELECT slot_name FROM pg_catalog.pg_replication_slots WHERE "
-	    "slot_type = 'logical' AND NOT temporary AND NOT failover" :
-	    "SELECT slot_name FROM pg_catalog.pg_replication_slots WHERE "
-	    "slot_type = 'logical' AND NOT temporary", logical_slot, look);
+	each_row(conn, "SELECT slot_name FROM pg_catalog.pg_replication_slots "
+	    "s WHERE slot_type = 'logical' AND NOT temporary AND NOT "
+	    PROBE_SQL_SLOT_IS_COPIED, logical_slot, look);
 	look_at_standbys(conn, look);
 }
 

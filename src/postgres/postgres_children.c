@@ -117,7 +117,8 @@ static bool
 is_walreceiver(const char *title)
 {
 	static const char *const states[] = { "streaming ", "idle ",
-	    "restarting ", "waiting ", "starting ", "stopping " };
+	    "restarting ", "waiting ", "starting ", "stopping ",
+	    "connecting " };
 	const char *rest = title_rest(title, "walreceiver");
 	char word[32];
 	size_t i;

@@ -29,6 +29,7 @@
 #include "postgres_others.h"
 #include "postgres_session.h"
 #include "postgres_stage.h"
+#include "postgres_timeline.h"
 #include "tunables.h"
 
 #define SERVICE		"source"	/* in a file of libpq's services */
@@ -37,12 +38,6 @@
 #define INITDB_TIMEOUT_MS	300000
 #define SOURCE_TIMEOUT_MS	10000
 #define RESTORE_TIMEOUT_S	300		/* one WAL file from an archive */
-
-/* A shutdown checkpoint: header 24, data header 2, struct CheckPoint 88 (the
- * same from 13 to 18), aligned to 8. */
-#define CHECKPOINT_RECORD	120u
-#define SHORT_PAGE_HEADER	24u
-#define LONG_PAGE_HEADER	40u
 
 /* What programs of PostgreSQL get: messages in English, no PG* variables. */
 static const char *const plain_env[] = {
@@ -95,28 +90,6 @@ control_lsn(const char *output, const char *label)
 	return lsn;
 }
 
-/*
- * Where a record of CHECKPOINT_RECORD bytes at start ends, headers of the
- * pages it runs over included.
- */
-static lsn_t
-record_end(lsn_t start, uint64_t page, uint64_t segment)
-{
-	uint64_t at = start.value, left = CHECKPOINT_RECORD, room;
-
-	while (page != 0 && segment != 0 && left > 0) {
-		room = page - at % page;
-		if (room > left)
-			room = left;
-		at += room;
-		left -= room;
-		if (left > 0)
-			at += at % segment == 0 ? LONG_PAGE_HEADER :
-			    SHORT_PAGE_HEADER;
-	}
-	return (lsn_t){ at };
-}
-
 static void
 parse_control(const char *output, struct postgres_control *control)
 {
@@ -155,12 +128,8 @@ parse_control(const char *output, struct postgres_control *control)
 	    "max_prepared_xacts setting");
 	control->max_locks_per_transaction = (unsigned)control_number(output,
 	    "max_locks_per_xact setting");
-	if (strcmp(control->state, "shut down") == 0) {
-		control->shut_down = true;
-		control->shutdown_end_lsn = record_end(control->checkpoint_lsn,
-		    control->page_bytes, control->segment_bytes);
-	} else if (strcmp(control->state, "shut down in recovery") == 0)
-		control->shut_down = true;
+	control->shut_down = strcmp(control->state, "shut down") == 0 ||
+	    strcmp(control->state, "shut down in recovery") == 0;
 }
 
 int
@@ -197,6 +166,9 @@ postgres_read_control(const struct postgres *pg,
 		return -1;
 	control->exists = true;
 	control->backup_label = found == 1;
+	if (strcmp(control->state, "shut down") == 0)
+		control->shutdown_end_lsn = postgres_checkpoint_end(pg,
+		    control);
 	return 0;
 }
 

@@ -292,8 +292,8 @@ put_floors(FILE *out, const struct postgres *pg,
 	    control->max_worker_processes);
 	put_floor(out, pg, "max_prepared_transactions", "0",
 	    control->max_prepared_transactions);
-	put_floor(out, pg, "max_locks_per_transaction", "64",
-	    control->max_locks_per_transaction);
+	put_floor(out, pg, "max_locks_per_transaction",
+	    pg->major >= 19 ? "128" : "64", control->max_locks_per_transaction);
 }
 
 /*
@@ -333,7 +333,8 @@ postgres_slot_keep_mb(const struct postgres *pg)
 
 /*
  * Can a logical slot survive a failover?  From 17 on standbys keep a copy of
- * those that are made for it, if somebody decodes at all.
+ * those that are made for it.  19 has logical slots with a lower wal_level too;
+ * they are said to be lost, by PROBE_SQL_SLOT_IS_COPIED.
  */
 static bool
 syncs_logical_slots(const struct postgres *pg)

@@ -2,10 +2,10 @@
  * postgres_timeline.c - the timeline history files of the local cluster.
  *
  * Reads them, reserves numbers that were given up, and takes away what would
- * lead a standby astray.  Must never touch the history of the timeline that
- * the WAL here is on, nor of one before it.
+ * lead a standby astray; says where the WAL of a timeline ends.  Must never
+ * touch the history of the timeline that the WAL here is on, nor of one before.
  */
-#include "postgres.h"
+#include "postgres_timeline.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -343,6 +343,65 @@ postgres_has_wal_beyond(const struct postgres *pg,
 	memcpy(&address, page + 8, sizeof(address));
 	return address == begin && is_written(page + offset,
 	    len - (ssize_t)offset);
+}
+
+/* ---- the shutdown checkpoint ---- */
+
+/* Header 24, data header 2, struct CheckPoint 88; that has 96 in 19. */
+#define CHECKPOINT_BYTES	114u
+#define CHECKPOINT_BYTES_19	122u
+#define CHECKPOINT_BYTES_MAX	512u
+#define SHORT_PAGE_HEADER	24u
+#define LONG_PAGE_HEADER	40u
+
+/* A record begins with its length, which is always in its first page. */
+static uint32_t
+checkpoint_bytes(const struct postgres *pg,
+    const struct postgres_control *control)
+{
+	const uint64_t at = control->checkpoint_lsn.value;
+	const uint64_t page = at - at % control->page_bytes;
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	uint64_t header[2] = { 0 };
+	uint32_t len = 0;
+	bool known;
+	int fd = -1;
+
+	if (wal_path(pg, control->timeline, at / control->segment_bytes,
+	    control->segment_bytes, path, errmsg) == 0)
+		fd = open(path, O_RDONLY | O_CLOEXEC);
+	known = fd != -1 && pread(fd, header, sizeof(header),
+	    (off_t)(page % control->segment_bytes)) ==
+	    (ssize_t)sizeof(header) && header[1] == page &&
+	    pread(fd, &len, sizeof(len), (off_t)(at %
+	    control->segment_bytes)) == (ssize_t)sizeof(len);
+	if (fd != -1)
+		close(fd);
+	if (known && len >= CHECKPOINT_BYTES && len <= CHECKPOINT_BYTES_MAX)
+		return len;
+	return pg->major >= 19 ? CHECKPOINT_BYTES_19 : CHECKPOINT_BYTES;
+}
+
+lsn_t
+postgres_checkpoint_end(const struct postgres *pg,
+    const struct postgres_control *control)
+{
+	uint64_t at = control->checkpoint_lsn.value, left, room;
+
+	if (control->page_bytes == 0 || control->segment_bytes == 0)
+		return control->checkpoint_lsn;
+	/* Records are aligned to 8. */
+	for (left = (checkpoint_bytes(pg, control) + 7) & ~7u; left > 0;) {
+		room = control->page_bytes - at % control->page_bytes;
+		if (room > left)
+			room = left;
+		at += room;
+		left -= room;
+		if (left > 0)
+			at += at % control->segment_bytes == 0 ?
+			    LONG_PAGE_HEADER : SHORT_PAGE_HEADER;
+	}
+	return (lsn_t){ at };
 }
 
 /* ---- the first file of a timeline ---- */

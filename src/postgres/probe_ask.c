@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "postgres_way_in.h"
+#include "probe_sql.h"
 #include "wal_end.h"
 
 #define RARE_MS		5000
@@ -123,8 +124,7 @@ enum rare { R_LOST_SLOTS, R_LOGICAL, R_DATABASES, R_IDENT, R_ROLE, R_COUNT };
 	"      = 'true' AND (temporary"					\
 	"       OR to_jsonb(s) ->> 'invalidation_reason' IS NOT NULL)"	\
 	"     ELSE NOT temporary"					\
-	"      AND coalesce(to_jsonb(s) ->> 'failover', 'false')"	\
-	"       = 'false' END),"					\
+	"      AND NOT " PROBE_SQL_SLOT_IS_COPIED " END),"		\
 	" (SELECT string_agg(datname, E'\\x1e') FROM (SELECT datname"	\
 	"   FROM pg_database WHERE datallowconn AND NOT datistemplate"	\
 	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"		\
@@ -148,13 +148,17 @@ enum setting { T_SYSTEM, T_STARTED, T_ALTERED, T_PENDING, T_COUNT };
 	"SELECT (pg_control_system()).system_identifier,"		\
 	" (extract(epoch FROM pg_postmaster_start_time())"		\
 	"  * 1000000)::bigint,"						\
-	" (SELECT string_agg(name, ' ') FROM pg_settings"		\
+	/* Eight fit into PROBE_ALTERED_MAX; the rest is for the next look. */ \
+	" (SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_settings" \
 	"  WHERE sourcefile ~ '/postgresql[.]auto[.]conf$'"		\
 	"  AND name IN ('primary_conninfo', 'primary_slot_name',"	\
 	"   'restore_command', 'archive_command',"			\
 	"   'synchronous_standby_names', 'restart_after_crash',"	\
 	"   'recovery_target_timeline', 'wal_receiver_status_interval',"	\
-	"   'wal_retrieve_retry_interval', 'recovery_min_apply_delay')),"	\
+	"   'wal_retrieve_retry_interval', 'recovery_min_apply_delay',"	\
+	"   'promote_trigger_file', 'idle_replication_slot_timeout',"	\
+	"   'sync_replication_slots', 'synchronized_standby_slots')"	\
+	"  LIMIT 8) altered),"						\
 	" (SELECT string_agg(concat(s.name, ' ', s.setting, ' -> ',"	\
 	"   coalesce(f.setting, s.boot_val)), ', '"			\
 	"   ORDER BY s.name NOT IN ('max_connections',"			\
