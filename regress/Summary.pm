@@ -1,6 +1,6 @@
 # Summary.pm - prove's own formatter, with some things before its closing lines,
 # which stay the last: the ten slowest tests, those that failed while this
-# machine stood still, and those that are unsteady.
+# machine stood still, those that are unsteady, and the servers that were tried.
 #
 #   PERL5LIB=regress prove --formatter Summary ...
 #
@@ -9,6 +9,7 @@
 #
 # FAILOVERD_FAILED names a file that gets the tests that failed, a line each.
 # With FAILOVERD_AGAIN set these are tests that have failed before.
+# FAILOVERD_SERVERS names a file that says which PostgreSQL ran which tests.
 
 package Summary;
 
@@ -91,6 +92,14 @@ sub unsteady
 	}
 }
 
+sub servers
+{
+	my ($self) = @_;
+
+	open my $file, '<', $ENV{FAILOVERD_SERVERS} // return or return;
+	$self->_output($_) while <$file>;
+}
+
 sub summary
 {
 	my ($self, $aggregate, @rest) = @_;
@@ -102,6 +111,7 @@ sub summary
 		$self->slowest($aggregate);
 	}
 	$self->stood_still($aggregate);
+	$self->servers;
 	return $self->SUPER::summary($aggregate, @rest);
 }
 

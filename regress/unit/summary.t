@@ -44,4 +44,10 @@ is(said(sprintf("%f %f\n", $now - 60, $now - 50), $bad), '1',
     'one before it began');
 is(said($long, $good), '0', 'nothing has failed');
 
+$ENV{FAILOVERD_SERVERS} = put('servers', "PostgreSQL 15.1: every test\n");
+$ENV{PERL5LIB} = "$FindBin::Bin/..";
+like(`prove --formatter Summary $good`,
+    qr/^PostgreSQL 15\.1: every test\nAll tests successful/m,
+    'the servers are named, also when all is well');
+
 done_testing;
