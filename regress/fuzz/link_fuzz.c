@@ -237,8 +237,8 @@ local_send(struct local *a, uint32_t member_id, uint8_t type,
 	(void)type;
 	(void)data;
 	(void)len;
-	assert(!"a node that joins sends nothing by itself");
-	return -1;
+	/* A node that joins sends nothing by itself. */
+	abort();
 }
 
 void

@@ -377,8 +377,8 @@ write_conf(void)
 		"run_dir = \"/run/failoverd\"; control_group = \"dba\";\n"
 		"http = \"127.0.0.1:8008\"; watchdog = \"/dev/watchdog\";\n"
 		"log_level = \"debug\"; known_hosts = \"/etc/hosts\";\n",
-		"state_dir=/var/lib/x\npostgresql.data_dir=/d\n"
-		"peers=a:1, b:2\nhttp=\n[::1]:5\nhost\nhost:99999\n",
+		("state_dir=/var/lib/x\npostgresql.data_dir=/d\n"
+		"peers=a:1, b:2\nhttp=\n[::1]:5\nhost\nhost:99999\n"),
 		"node = 1;\npeers = ( 1 );\npostgresql = \"x\";\n",
 		"@include \"/etc/passwd\"\n",
 		"nodes = \"n1\";\n# comment\n/* another */ // third\n",

@@ -136,7 +136,7 @@ clean_up(void)
 		printf("# data and logs are kept in %s\n", scratch);
 }
 
-static void
+static _Noreturn void
 bail_out(const char *what)
 {
 	printf("Bail out! %s: %s\n", what, errmsg);

@@ -53,7 +53,7 @@ static size_t undurable, frames_checked;
 static char errmsg[ERRMSG_MAX];
 static char root[] = "/tmp/raftio_test.XXXXXX";
 
-static void
+static _Noreturn void
 bail_out(const char *what, const char *why)
 {
 	printf("Bail out! %s: %s\n", what, why);
