@@ -164,6 +164,10 @@ void	peers_close(struct peers *peers, const char *node,
 void	peers_drop(struct peers *peers, const char *node,
 	    enum peer_refusal_code code, const char *reason);
 
+/* The number in an address of either family.  0, or an error of libuv. */
+int	peer_address_number(const struct sockaddr *address, char *number,
+	    size_t size);
+
 /* Closes everything; the loop must run on until the handles are closed. */
 void	peers_stop(struct peers *peers);
 bool	peers_is_stopped(const struct peers *peers);

@@ -65,7 +65,8 @@ on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
 	origins->looking = false;
 	for (ai = list; status == 0 && ai != NULL;
 	    ai = ai->ai_next)
-		if (uv_ip_name(ai->ai_addr, number, sizeof(number)) == 0)
+		if (peer_address_number(ai->ai_addr, number,
+		    sizeof(number)) == 0)
 			note(origins, origins->node, number, ORIGIN_NAME);
 	uv_freeaddrinfo(list);
 }
@@ -164,7 +165,7 @@ find_own(const char *to, char number[ORIGIN_LEN + 1])
 	found = connect(fd, generic, address.ss_family == AF_INET ?
 	    sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6)) == 0 &&
 	    getsockname(fd, generic, &len) == 0 &&
-	    uv_ip_name(generic, number, ORIGIN_LEN + 1) == 0;
+	    peer_address_number(generic, number, ORIGIN_LEN + 1) == 0;
 	close(fd);
 	return found;
 }

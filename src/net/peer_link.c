@@ -503,13 +503,26 @@ set_options(struct link *link)
 		    &timeout_ms, sizeof(timeout_ms));
 }
 
+/* RHEL 9 has libuv 1.42, which lacks uv_ip_name(). */
+int
+peer_address_number(const struct sockaddr *address, char *number, size_t size)
+{
+	const void *any = address;
+
+	if (address->sa_family == AF_INET)
+		return uv_ip4_name(any, number, size);
+	if (address->sa_family == AF_INET6)
+		return uv_ip6_name(any, number, size);
+	return UV_EAFNOSUPPORT;
+}
+
 static void
 set_address(struct link *link, const struct sockaddr *address)
 {
 	char host[LINK_ADDRESS - 16] = "?";
 	unsigned port = 0;
 
-	(void)uv_ip_name(address, host, sizeof(host));
+	(void)peer_address_number(address, host, sizeof(host));
 	if (address->sa_family == AF_INET6)
 		port = ntohs(((const struct sockaddr_in6 *)
 		    (const void *)address)->sin6_port);
