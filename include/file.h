@@ -62,6 +62,9 @@ void	file_directory_of(const char *path, char *directory, size_t size);
  */
 int	file_exists(const char *path, char *errmsg);
 
+/* Both exist and are the same, or are written alike but for a last slash. */
+bool	file_is_same(const char *a, const char *b);
+
 /* fsync of a directory, and of the one in which path is.  -1 with errmsg. */
 int	file_sync_directory(const char *directory, char *errmsg);
 int	file_sync_parent(const char *path, char *errmsg);

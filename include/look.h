@@ -34,7 +34,7 @@ void	look_at_managers(const struct postgres *pg, PGconn *conn,
 /*
  * A service that starts a server in data_dir when the host boots, by the files
  * below root ("" = this host): its name, or "" .  Debian's own, which go by
- * start.conf, are none.
+ * start.conf, are none, nor is one that package_unit.h has disabled.
  */
 void	starter_find(const char *root, const char *data_dir, char *name,
 	    size_t size);

@@ -141,9 +141,10 @@ int	postgres_initdb(const struct postgres *pg, char *errmsg);
  * bring the source's files: the `include` of owned_file as last line of
  * postgresql.conf (the original kept as .before-failoverd; an include of
  * another node's file, copied with the directory, is taken out), Debian's
- * start.conf set to "disabled", settings of ours removed from
- * postgresql.auto.conf (only while PostgreSQL is stopped; otherwise a line
- * names them, and probe_sql_reset_setting() is the way).  Idempotent.
+ * start.conf set to "disabled", the unit of an RPM disabled as package_unit.h
+ * says, settings of ours removed from postgresql.auto.conf (only while
+ * PostgreSQL is stopped; otherwise a line names them, and
+ * probe_sql_reset_setting() is the way).  Idempotent.
  * PostgreSQL does not start before owned_file is written, too.
  * changes gets one line per thing done; dry_run: that would be done.
  * [worker]
@@ -152,8 +153,8 @@ int	postgres_initdb(const struct postgres *pg, char *errmsg);
 int	postgres_take_over(const struct postgres *pg, bool dry_run,
 	    char *changes, size_t changes_size, char *errmsg);
 /*
- * The way back (detach): the include and start.conf; copies of ours are
- * removed.  The user's postgresql.conf keeps what was edited since.
+ * The way back (detach): the include, start.conf and the unit; copies of ours
+ * are removed.  The user's postgresql.conf keeps what was edited since.
  * [worker]
  */
 int	postgres_give_back(const struct postgres *pg, char *changes,

@@ -11,9 +11,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "package_unit.h"
 #include "postgres.h"
 
-#define ALONE_UNIT_MAX	128
+#define ALONE_UNIT_MAX	PACKAGE_UNIT_MAX
 
 /*
  * Notes program, arguments, environment, log file and systemd unit of the
@@ -29,7 +30,7 @@ bool	postgres_ran_alone(const struct postgres *pg);
 void	postgres_unit_of(pid_t pid, char unit[ALONE_UNIT_MAX]);
 /* Would it start its server again after a stop in order? */
 bool	postgres_unit_restarts(const char *unit);
-/* The one that is noted. */
+/* The one that is noted; without a note, one that we have disabled. */
 void	postgres_unit_before(const struct postgres *pg,
 	    char unit[ALONE_UNIT_MAX]);
 

@@ -1,7 +1,7 @@
 # 502: a server that systemd starts is taken over while systemd watches.  Its old
 # unit has stopped before the guarded PostgreSQL starts, so that no ExecStop can
 # reach that one, and does not come back at a reboot: neither Debian's
-# postgresql@15-main nor a unit as the RPM packages have it.
+# postgresql@15-main nor a unit that somebody has written.
 
 use strict;
 use warnings;
@@ -15,14 +15,14 @@ use Host;
 my $lan = Host::lan();
 my ($n1, $n2) = $lan->hosts('n1', 'n2');
 
-# As on RPM systems: one unit for one data directory, started at boot, whose stop
-# goes to whatever runs there, and takes its time.
+# One unit for one data directory, started at boot, whose stop goes to whatever
+# runs there, and takes its time.  Only root can disable one of such a name.
 my $data = '/var/lib/pgsql/15/data';
 my $bin = '/usr/lib/postgresql/15/bin';
 $n2->root_ok('pg_dropcluster --stop 15 main &&
     install -d -o postgres -m 700 /var/lib/pgsql/15/data');
 $n2->postgres_ok("$bin/initdb -D $data -A peer");
-$n2->write('/etc/systemd/system/postgresql-15.service', <<END);
+$n2->write('/etc/systemd/system/database.service', <<END);
 [Unit]
 Description=PostgreSQL 15 database server
 [Service]
@@ -37,9 +37,9 @@ TimeoutSec=60
 WantedBy=multi-user.target
 END
 $n2->root_ok('systemctl daemon-reload &&
-    systemctl enable --now postgresql-15.service');
+    systemctl enable --now database.service');
 
-my %unit = (n1 => 'postgresql@15-main', n2 => 'postgresql-15');
+my %unit = (n1 => 'postgresql@15-main', n2 => 'database');
 my %data = (n1 => '/var/lib/postgresql/15/main', n2 => $data);
 for my $host ($n1, $n2) {
 	my $name = $host->name;

@@ -1,5 +1,6 @@
 /*
- * starters_test.c - which services would start a data directory at boot.
+ * starters_test.c - which services would start a data directory at boot, how
+ * the units of RPMs are kept from it, and where packages have PostgreSQL.
  */
 #include <ftw.h>
 #include <stdio.h>
@@ -8,11 +9,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "layout.h"
 #include "look.h"
+#include "package_unit.h"
 #include "tap.h"
 
 #define UNITS	"etc/systemd/system/"
 #define WANTS	UNITS "multi-user.target.wants/"
+#define SHIPPED	"usr/lib/systemd/system/"
+#define PGDG	"postgresql-16.service"
+#define DATA	"/var/lib/pgsql/16/data"
+#define RECORDS	FAILOVERD_SYSCONFDIR "/failoverd"
+#define HEED	"[Unit]\nConditionPathExists=!" RECORDS "/%n.disabled\n"
 
 static char root[] = "/tmp/startersXXXXXX";
 
@@ -63,6 +71,109 @@ find(const char *data_dir)
 	return name;
 }
 
+static int
+judge(const char *data_dir)
+{
+	return (int)package_unit_judge(root, PGDG, data_dir);
+}
+
+static void
+test_directory_of_a_unit(void)
+{
+	is_int(judge(DATA), PACKAGE_UNIT_UNKNOWN, "no such unit");
+	put(SHIPPED PGDG, "[Service]\n# Environment=PGDATA=/srv/comment\n"
+	    "Environment=PGDATA=" DATA "/\nEnvironment=OLDPGDATA=/srv/old\n"
+	    "ExecStart=/usr/pgsql-16/bin/postgres -D ${PGDATA}\n");
+	is_int(judge(DATA), PACKAGE_UNIT_DEAF, "without our drop-in");
+	put(SHIPPED "postgresql-.service.d/failoverd.conf", HEED);
+	is_int(judge(DATA), PACKAGE_UNIT_DEAF, "without a place for records");
+	put(RECORDS "/failoverd.conf", "");
+	is_int(judge(DATA), PACKAGE_UNIT_FREE, "with both");
+	is_int(judge("/srv/comment"), PACKAGE_UNIT_ELSEWHERE, "a comment");
+
+	put(UNITS PGDG ".d/b.conf", "Environment=A=1 \"PGDATA=/srv/b\"\n");
+	put(SHIPPED PGDG ".d/a.conf", "Environment=PGDATA=/srv/a\n");
+	put(SHIPPED PGDG ".d/b.conf", "Environment=PGDATA=/srv/hidden\n");
+	is_int(judge("/srv/b"), PACKAGE_UNIT_FREE, "the last drop-in counts");
+	is_int(judge(DATA), PACKAGE_UNIT_ELSEWHERE, "and the default no more");
+	put(UNITS PGDG ".d/b.conf", "EnvironmentFile=-/etc/pg\n");
+	put("etc/pg", "PGDATA='/srv/file'\n#PGDATA=/srv/comment\n");
+	is_int(judge("/srv/file"), PACKAGE_UNIT_FREE, "a file of variables");
+	put(UNITS PGDG ".d/b.conf", "ExecStart=\nExecStart=/p -D /srv/d\n");
+	is_int(judge("/srv/d"), PACKAGE_UNIT_FREE, "a command of its own");
+	is_int(judge("/srv/a"), PACKAGE_UNIT_ELSEWHERE, "needs no PGDATA");
+	put(UNITS PGDG ".d/b.conf", "ExecStart=\nExecStart=/opt/start\n");
+	is_int(
+	    judge("/srv/a"), PACKAGE_UNIT_UNKNOWN, "a script may do anything");
+	drop(SHIPPED PGDG ".d/a.conf");
+	put(UNITS PGDG ".d/b.conf", "");
+	put(UNITS PGDG ".d/z.conf", "[Unit]\nConditionPathExists=\n");
+	is_int(judge(DATA), PACKAGE_UNIT_DEAF, "our condition is taken back");
+	drop(UNITS PGDG ".d/z.conf");
+}
+
+static void
+test_record(void)
+{
+	char unit[PACKAGE_UNIT_MAX] = "", errmsg[ERRMSG_MAX];
+
+	put(WANTS PGDG, "");
+	is_text(find(DATA), PGDG, "an enabled unit is a starter");
+	ok(package_unit_next(root, DATA, PACKAGE_UNIT_FREE, unit), "is found");
+	is_int(package_unit_disable(root, unit, DATA, errmsg), 0, "disabled");
+	is_int(judge(DATA), PACKAGE_UNIT_DISABLED, "which is seen");
+	is_text(find(DATA), "", "and it is no starter");
+	ok(!package_unit_next(root, DATA, PACKAGE_UNIT_FREE, unit), "no other");
+	put(UNITS "postgresql-.service.d/failoverd.conf", "");
+	is_text(find(DATA), PGDG, "a record that is not heeded counts nothing");
+
+	is_int(package_unit_give_back(root, "/srv/b", unit, errmsg), 0,
+	    "another cluster gives nothing back");
+	drop(SHIPPED PGDG);
+	is_int(package_unit_give_back(root, DATA "/", unit, errmsg), 1,
+	    "its own does, even when the unit is gone");
+	is_text(unit, PGDG, "by its name");
+	is_int(package_unit_give_back(root, DATA, unit, errmsg), 0, "once");
+}
+
+static void
+put_server(const char *name)
+{
+	char path[512];
+
+	put(name, "");
+	snprintf(path, sizeof(path), "%s/%s", root, name);
+	chmod(path, 0700);
+}
+
+static const char *
+data_of(unsigned major)
+{
+	static char data_dir[CONF_PATH_MAX];
+
+	return layout_find_data(root, major, data_dir) ?
+	    data_dir + strlen(root) : "";
+}
+
+static void
+test_layout(void)
+{
+	put("usr/lib/postgresql/18/bin/psql", "");
+	put("usr/pgsql-18/bin/psql", "");
+	is_text(data_of(0), "", "clients have no data directory");
+	put_server("usr/bin/postgres");
+	is_text(data_of(0), "", "nor has any server in /usr/bin");
+	put("var/lib/pgsql/.bash_profile", "");
+	is_text(data_of(0), "/var/lib/pgsql/data", "RHEL's own");
+	put_server("usr/pgsql-14/bin/postgres");
+	put_server("usr/pgsql-16/bin/postgres");
+	is_text(data_of(0), "/var/lib/pgsql/16/data", "PGDG's newest");
+	is_text(data_of(14), "/var/lib/pgsql/14/data", "or the one asked for");
+	is_text(data_of(13), "/var/lib/pgsql/data", "which RHEL's may be");
+	put_server("usr/lib/postgresql/15/bin/postgres");
+	is_text(data_of(0), "/var/lib/postgresql/15/main", "Debian's");
+}
+
 int
 main(void)
 {
@@ -91,6 +202,9 @@ main(void)
 	put("etc/rc3.d/K36other", "PGDATA=/srv/gone\n");
 	is_text(find("/srv/old"), "S64postgresql", "a start script");
 	is_text(find("/srv/gone"), "", "one that only stops");
+	test_directory_of_a_unit();
+	test_record();
+	test_layout();
 	nftw(root, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 	return done_testing();
 }

@@ -7,7 +7,6 @@
  * what was started is stopped again; but never once the outcome is unknown.
  */
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <libconfig.h>
 #include <netdb.h>
@@ -23,11 +22,11 @@
 #include "control.h"
 #include "interrupt.h"
 #include "launch.h"
+#include "layout.h"
 #include "argument.h"
 #include "postgres.h"
 #include "postgres_file.h"
 
-#define POSTGRES_DIR	"/usr/lib/postgresql"
 #define START_MS	30000
 #define STOP_MS		15000
 
@@ -63,30 +62,6 @@ find_path(struct init *init)
 		return 0;
 	return fail(init, EXIT_USAGE_ERROR, NULL,
 	    "the path of the configuration file is too long");
-}
-
-/* /var/lib/postgresql/MAJOR/main of the newest version installed. */
-static int
-default_data_dir(char *out, size_t size)
-{
-	DIR *dir = opendir(POSTGRES_DIR);
-	struct dirent *entry;
-	long newest = 0, major;
-	char *end;
-
-	if (dir == NULL)
-		return -1;
-	while ((entry = readdir(dir)) != NULL) {
-		major = isdigit((unsigned char)entry->d_name[0]) ?
-		    strtol(entry->d_name, &end, 10) : 0;
-		if (major > newest && *end == '\0')
-			newest = major;
-	}
-	closedir(dir);
-	if (newest == 0)
-		return -1;
-	snprintf(out, size, "/var/lib/postgresql/%ld/main", newest);
-	return 0;
 }
 
 /* The value of a key as the file has it, for an error message. */
@@ -296,11 +271,12 @@ build_conf(struct init *init)
 		snprintf(data_dir, sizeof(data_dir), "%s",
 		    value[OPTION_ADOPT] != NULL ? value[OPTION_ADOPT] :
 		    value[OPTION_DATA_DIR]);
-	else if (default_data_dir(data_dir, sizeof(data_dir)) == -1 &&
+	else if (!layout_find_data("", 0, data_dir) &&
 	    !cli_has(init->cli, OPTION_BIT(CONF)))
 		return fail(init, EXIT_USAGE_ERROR, "Name the data directory "
 		    "with --data-dir, or install PostgreSQL.",
-		    "could not find PostgreSQL below \"" POSTGRES_DIR "\"");
+		    "could not find PostgreSQL below \"/usr/lib/postgresql\", "
+		    "nor where RPM packages have it");
 	if (conf_set(&init->conf, "cluster", value[OPTION_CLUSTER],
 	    errmsg) == -1 || conf_set(&init->conf, "node",
 	    value[OPTION_NODE], errmsg) == -1 ||

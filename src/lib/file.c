@@ -55,6 +55,28 @@ file_directory_of(const char *path, char *directory, size_t size)
 		snprintf(directory, size, "%.*s", (int)len, path);
 }
 
+static size_t
+length_without_slashes(const char *path)
+{
+	size_t len = strlen(path);
+
+	while (len > 1 && path[len - 1] == '/')
+		len--;
+	return len;
+}
+
+bool
+file_is_same(const char *a, const char *b)
+{
+	const size_t len = length_without_slashes(a);
+	struct stat sa, sb;
+
+	if (len == length_without_slashes(b) && strncmp(a, b, len) == 0)
+		return true;
+	return stat(a, &sa) == 0 && stat(b, &sb) == 0 &&
+	    sa.st_dev == sb.st_dev && sa.st_ino == sb.st_ino;
+}
+
 int
 file_exists(const char *path, char *errmsg)
 {

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "file.h"
+#include "package_unit.h"
 #include "postgres_alone.h"
 #include "postgres_file.h"
 
@@ -232,7 +233,8 @@ look_at_starters(const struct postgres *pg, struct findings *look)
 	}
 
 	starter_find("", pg->data_dir, name, sizeof(name));
-	if (name[0] == '\0')
+	if (name[0] == '\0' || package_unit_judge("", name, pg->data_dir) ==
+	    PACKAGE_UNIT_FREE)
 		return;
 	if (strstr(name, ".service") != NULL)
 		snprintf(hint, sizeof(hint), "As root: \"systemctl disable "

@@ -23,6 +23,8 @@
 #include <unistd.h>
 
 #include "fail.h"
+#include "file.h"
+#include "layout.h"
 #include "postgres_file.h"
 #include "procfs.h"
 
@@ -30,18 +32,6 @@
 #define ROOT_PATH_MAX	(2 * CONF_PATH_MAX)
 
 /* --- Where everything is -------------------------------------------------- */
-
-/* Both exist and are the same directory, or are written alike. */
-static bool
-is_same_path(const char *a, const char *b)
-{
-	struct stat sa, sb;
-
-	if (strcmp(a, b) == 0)
-		return true;
-	return stat(a, &sa) == 0 && stat(b, &sb) == 0 &&
-	    sa.st_dev == sb.st_dev && sa.st_ino == sb.st_ino;
-}
 
 static unsigned
 parse_major(const char *text)
@@ -110,7 +100,7 @@ find_debian(const char *root, const char *data_dir, char *config_dir,
 			if (name->d_name[0] == '.' ||
 			    !postgres_find_setting(file, "data_directory",
 			    NULL, value, sizeof(value)) ||
-			    !is_same_path(value, data_dir))
+			    !file_is_same(value, data_dir))
 				continue;
 			found = snprintf(config_dir, CONF_PATH_MAX, "%s/%s",
 			    version_dir, name->d_name) < CONF_PATH_MAX &&
@@ -127,37 +117,6 @@ find_debian(const char *root, const char *data_dir, char *config_dir,
 }
 
 static bool
-has_postgres(const char *bin_dir)
-{
-	char file[ROOT_PATH_MAX];
-
-	snprintf(file, sizeof(file), "%.900s/postgres", bin_dir);
-	return access(file, X_OK) == 0;
-}
-
-/* The directory DIR/PREFIX<major>SUFFIX with the greatest major. */
-static unsigned
-newest_of(const char *dir, const char *prefix)
-{
-	size_t len = strlen(prefix);
-	unsigned newest = 0, major;
-	struct dirent *entry;
-	DIR *handle;
-
-	handle = opendir(dir);
-	while (handle != NULL && (entry = readdir(handle)) != NULL) {
-		if (strncmp(entry->d_name, prefix, len) != 0)
-			continue;
-		major = parse_major(entry->d_name + len);
-		if (major > newest)
-			newest = major;
-	}
-	if (handle != NULL)
-		closedir(handle);
-	return newest;
-}
-
-static bool
 find_in_path(char *bin_dir)
 {
 	const char *path = getenv("PATH"), *end;
@@ -167,7 +126,7 @@ find_in_path(char *bin_dir)
 		if (*path == '/' && end - path < CONF_PATH_MAX) {
 			snprintf(bin_dir, CONF_PATH_MAX, "%.*s",
 			    (int)(end - path), path);
-			if (has_postgres(bin_dir))
+			if (layout_has_server(bin_dir))
 				return true;
 		}
 	}
@@ -178,24 +137,8 @@ find_in_path(char *bin_dir)
 static int
 find_programs(const char *root, struct postgres *pg, char *errmsg)
 {
-	static const struct { const char *dir, *prefix; } places[] = {
-		{ "/usr/lib/postgresql/", "" },		/* Debian */
-		{ "/usr/", "pgsql-" },			/* PGDG's RPMs */
-	};
-	char dir[CONF_PATH_MAX];
-	unsigned major;
-	size_t i;
-
-	for (i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		snprintf(dir, sizeof(dir), "%.200s%s", root, places[i].dir);
-		major = pg->major != 0 ? pg->major :
-		    newest_of(dir, places[i].prefix);
-		snprintf(pg->bin_dir, sizeof(pg->bin_dir), "%.300s%s%u/bin",
-		    dir, places[i].prefix, major);
-		if (major != 0 && has_postgres(pg->bin_dir))
-			return 0;
-	}
-	if (find_in_path(pg->bin_dir))
+	if (layout_find_programs(root, pg->major, pg->bin_dir) ||
+	    find_in_path(pg->bin_dir))
 		return 0;
 	if (pg->major == 0)
 		return fail(errmsg, "could not find PostgreSQL's "
@@ -285,7 +228,7 @@ postgres_locate_below(const char *root, struct postgres *pg,
 	if (conf->bin_dir[0] == '\0')
 		return find_programs(root, pg, errmsg);
 	memcpy(pg->bin_dir, conf->bin_dir, sizeof(pg->bin_dir));
-	if (!has_postgres(pg->bin_dir))
+	if (!layout_has_server(pg->bin_dir))
 		return fail(errmsg, "there is no program "
 		    "\"%.300s/postgres\"; set postgresql.bin_dir in "
 		    "failoverd.conf", pg->bin_dir);
@@ -367,7 +310,7 @@ may_be_postmaster(const struct postgres *pg, pid_t pid)
 		return false;
 	if (procfs_link(pid, "cwd", cwd, sizeof(cwd)) != 0)
 		return errno != ENOENT && errno != ESRCH;
-	return is_same_path(cwd, pg->data_dir);
+	return file_is_same(cwd, pg->data_dir);
 }
 
 bool
@@ -475,7 +418,7 @@ postgres_is_at_work(const struct postgres *pg, pid_t pid,
 	    procfs_link(pid, "exe", link, sizeof(link)) == 0 &&
 	    is_program_postgres(link) &&
 	    procfs_link(pid, "cwd", link, sizeof(link)) == 0 &&
-	    is_same_path(link, pg->data_dir);
+	    file_is_same(link, pg->data_dir);
 }
 
 bool

@@ -20,6 +20,7 @@
 #include "clock.h"
 #include "fail.h"
 #include "file.h"
+#include "package_unit.h"
 #include "postgres_file.h"
 #include "raftio.h"
 
@@ -280,6 +281,9 @@ postgres_unit_before(const struct postgres *pg, char unit[ALONE_UNIT_MAX])
 	unit[0] = '\0';
 	if (read_before(pg, &before))
 		snprintf(unit, ALONE_UNIT_MAX, "%s", before.unit);
+	else
+		(void)package_unit_next("", pg->data_dir,
+		    PACKAGE_UNIT_DISABLED, unit);
 	free(before.text);
 }
 

@@ -1,9 +1,9 @@
 /*
  * postgres_conf.c - our marks in the user's files.
  *
- * Owns one include in postgresql.conf, Debian's start.conf, and settings of
- * ours in postgresql.auto.conf.  Must never change anything else of the
- * user's.
+ * Owns one include in postgresql.conf, Debian's start.conf, the record that
+ * disables the unit of an RPM, and settings of ours in postgresql.auto.conf.
+ * Must never change anything else of the user's.
  */
 #include "postgres.h"
 
@@ -19,6 +19,7 @@
 
 #include "fail.h"
 #include "log.h"
+#include "package_unit.h"
 #include "postgres_file.h"
 
 #define BEFORE		".before-failoverd"
@@ -293,6 +294,36 @@ make_stats_directory(const struct postgres *pg)
 		    "\"%s\": %s", path, strerror(errno));
 }
 
+/* A failure keeps no server from starting: "check" names the unit. */
+static void
+take_units(const struct postgres *pg, struct changes *changes)
+{
+	char unit[PACKAGE_UNIT_MAX] = "", errmsg[ERRMSG_MAX];
+
+	while (package_unit_next("", pg->data_dir, PACKAGE_UNIT_FREE, unit)) {
+		if (changes->dry_run || package_unit_disable("", unit,
+		    pg->data_dir, errmsg) == 0)
+			changes_add(changes, "%s: is disabled, so that only "
+			    "failoverd starts this cluster", unit);
+		else
+			log_warning("act", "could not disable %s: %s", unit,
+			    errmsg);
+	}
+}
+
+static int
+give_back_units(const struct postgres *pg, struct changes *changes,
+    char *errmsg)
+{
+	char unit[PACKAGE_UNIT_MAX];
+	int result;
+
+	while ((result = package_unit_give_back("", pg->data_dir, unit,
+	    errmsg)) > 0)
+		changes_add(changes, "%s: restored", unit);
+	return result;
+}
+
 int
 postgres_take_over(const struct postgres *pg, bool dry_run, char *changes,
     size_t changes_size, char *errmsg)
@@ -303,7 +334,8 @@ postgres_take_over(const struct postgres *pg, bool dry_run, char *changes,
 		changes[0] = '\0';
 	if (!dry_run)
 		make_stats_directory(pg);
-	/* start.conf first: from here on nobody else starts it. */
+	/* These two first: from here on nobody else starts it. */
+	take_units(pg, &list);
 	if (take_start_conf(pg, &list, errmsg) != 0 ||
 	    take_config(pg, true, &list, errmsg) != 0)
 		return -1;
@@ -485,7 +517,8 @@ postgres_give_back(const struct postgres *pg, char *changes,
 		return -1;
 	say_archive_command(pg, &list);
 	if (take_config(pg, false, &list, errmsg) != 0 ||
-	    give_back_start_conf(pg, &list, errmsg) != 0)
+	    give_back_start_conf(pg, &list, errmsg) != 0 ||
+	    give_back_units(pg, &list, errmsg) != 0)
 		return -1;
 	if (realpath(pg->config_file, path) == NULL)
 		return 0;

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "look.h"
+#include "package_unit.h"
 #include "postgres_file.h"
 
 #define PLACE_MAX	(2 * CONF_PATH_MAX)
@@ -79,8 +80,12 @@ static bool
 unit_names(const char *root, const char *wants, const char *unit,
     const char *data_dir)
 {
+	const enum package_unit_state state = package_unit_judge(root, unit,
+	    data_dir);
 	char path[PLACE_MAX + 600], name[256];
 
+	if (state != PACKAGE_UNIT_UNKNOWN)
+		return state == PACKAGE_UNIT_DEAF || state == PACKAGE_UNIT_FREE;
 	snprintf(path, sizeof(path), "%s/%s", wants, unit);
 	if (file_names(path, data_dir))
 		return true;

@@ -282,13 +282,14 @@ check_postgres(const struct job *job, struct findings *findings)
 {
 	static const char *const names[] = { "pg_basebackup",
 	    "pg_controldata" };
-	char dir[CONF_PATH_MAX], path[CONF_PATH_MAX + 32], hint[160];
+	char dir[CONF_PATH_MAX], path[CONF_PATH_MAX + 32], hint[200];
 	struct problem problem;
 	int major;
 
 	snprintf(hint, sizeof(hint), "As root install PostgreSQL %d, on "
-	    "Debian with \"apt-get install postgresql-%d\".", job->pg_major,
-	    job->pg_major);
+	    "Debian with \"apt-get install postgresql-%d\", on RHEL with "
+	    "\"dnf install postgresql%d-server\".", job->pg_major,
+	    job->pg_major, job->pg_major);
 	if (job->pg_major <= 0) {
 		finding_fail(findings, NULL, "the request does not say which "
 		    "PostgreSQL the cluster runs");

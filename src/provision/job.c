@@ -15,6 +15,8 @@
 
 #include <openssl/sha.h>
 
+#include "layout.h"
+
 #define PORT_AGENT	"7432"
 #define PORT_POSTGRES	"5432"
 
@@ -101,34 +103,6 @@ set_missing(struct conf *conf, const char *key, const char *value,
 		finding_fail(findings, NULL, "%s", errmsg);
 }
 
-/* Where the packages of this host keep a cluster of this version. */
-static int
-default_data_dir(int major, char *path, size_t size)
-{
-	static const struct {
-		const char *programs, *data;
-	} layouts[] = {
-		{ "/usr/lib/postgresql/%d/bin", "/var/lib/postgresql/%d/main" },
-		{ "/usr/pgsql-%d/bin", "/var/lib/pgsql/%d/data" }
-	};
-
-	for (size_t i = 0; i < sizeof(layouts) / sizeof(layouts[0]); i++) {
-		const char *programs = layouts[i].programs;
-		const char *data = layouts[i].data;
-		const char *mark = strstr(programs, "%d");
-
-		snprintf(path, size, "%.*s%d%s", (int)(mark - programs),
-		    programs, major, mark + 2);
-		if (access(path, X_OK) != 0)
-			continue;
-		mark = strstr(data, "%d");
-		snprintf(path, size, "%.*s%d%s", (int)(mark - data), data,
-		    major, mark + 2);
-		return 0;
-	}
-	return -1;
-}
-
 /* Does it lead to an address of IPv6? */
 static bool
 has_v6(const char *host)
@@ -183,8 +157,8 @@ fill_defaults(struct job *job, const json_t *keys, struct findings *findings)
 	fill_addresses(job, keys, findings);
 	if (!conf->has_postgresql && job->pg_major == 0)
 		return;		/* a witness */
-	if (conf->data_dir[0] == '\0' &&
-	    default_data_dir(job->pg_major, text, sizeof(text)) == 0)
+	if (conf->data_dir[0] == '\0' && job->pg_major > 0 &&
+	    layout_find_data("", (unsigned)job->pg_major, text))
 		set_missing(conf, "postgresql.data_dir", text, findings);
 }
 
@@ -398,12 +372,8 @@ job_find_bin_dir(const struct job *job, char dir[CONF_PATH_MAX])
 		snprintf(dir, CONF_PATH_MAX, "%s", job->conf.bin_dir);
 		return access(dir, X_OK);
 	}
-	snprintf(dir, CONF_PATH_MAX, "/usr/lib/postgresql/%d/bin",
-	    job->pg_major);
-	if (access(dir, X_OK) == 0)
-		return 0;
-	snprintf(dir, CONF_PATH_MAX, "/usr/pgsql-%d/bin", job->pg_major);
-	if (access(dir, X_OK) == 0)
+	if (job->pg_major > 0 &&
+	    layout_find_programs("", (unsigned)job->pg_major, dir))
 		return 0;
 	return find_in_path(dir);
 }

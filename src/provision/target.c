@@ -25,11 +25,13 @@
 
 #include <openssl/ssl.h>
 
+#include "check.h"
 #include "config.h"
 #include "job.h"
 #include "launch.h"
 #include "marker.h"
 #include "message.h"
+#include "package_unit.h"
 #include "tablespaces.h"
 #include "tls.h"
 #include "unused.h"
@@ -126,6 +128,22 @@ await_copy(const struct marker *marker)
 		nanosleep(&pause, NULL);
 }
 
+/* The agent disabled them for a copy that is gone now. */
+static int
+give_back_units(const struct job *job, struct problem *problem)
+{
+	char unit[PACKAGE_UNIT_MAX], errmsg[ERRMSG_MAX];
+	int result;
+
+	if (check_count_entries(job->conf.data_dir) > 0)
+		return 0;
+	do
+		result = package_unit_give_back("", job->conf.data_dir, unit,
+		    errmsg);
+	while (result > 0);
+	return result == 0 ? 0 : problem_set(problem, "%s", errmsg);
+}
+
 static int
 undo_marker(struct job *job, json_t *left, struct problem *problem)
 {
@@ -146,6 +164,8 @@ undo_marker(struct job *job, json_t *left, struct problem *problem)
 		return problem_hint(problem, "Stop it with \"pg_ctl stop\" "
 		    "on the host, then repeat.");
 	}
+	if (give_back_units(job, problem) != 0)
+		return -1;
 	unused_put_back(marker);
 	if (marker_remove_all(marker, left, problem) != 0)
 		return -1;

@@ -1,0 +1,105 @@
+# 503: the first hour where PostgreSQL comes from RPM packages, PGDG's or RHEL's
+# own.  Programs and data directories are found without an option.  The unit of
+# the package starts nothing while failoverd has its data directory, neither at
+# a boot nor when it is asked to, and does again after detach.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use Host;
+use RpmHost;
+
+my $lan = Host::lan(main => 0);
+my ($n1, $n2, $n3) = $lan->hosts('n1', 'n2', 'n3');
+my %pg = (n1 => RpmHost::lay_out($n1, 'pgdg'),
+    n2 => RpmHost::lay_out($n2, 'pgdg'), n3 => RpmHost::lay_out($n3, 'rhel'));
+
+# n1 and n2 as the instructions of the packages leave them; n3 only installed.
+for my $host ($n1, $n2) {
+	RpmHost::initdb($host, $pg{$host->name});
+	$host->root_ok("systemctl enable --now $pg{$host->name}{unit}");
+}
+
+sub unit_runs
+{
+	my ($host) = @_;
+
+	return ($host->root("systemctl -q is-active $pg{$host->name}{unit}"))[0]
+	    == 0;
+}
+
+sub check_of { return ($_[0]->postgres('failoverctl check'))[1] =~ s/\s+/ /gr }
+
+# --- init, clone-standby, and a token -------------------------------------
+
+my $plan = $n1->postgres_ok('failoverctl init --cluster sales --node n1 '
+    . '--advertise n1.example.org --dry-run');
+like($plan, qr/\Q$pg{n1}{unit}\E: is disabled/, 'init says what it would do');
+unlike($plan, qr/systemctl disable/, '... and asks nothing of root');
+is($n1->root_ok('find /etc/failoverd -name "*.disabled"'), '',
+    '... and a dry run does not do it');
+
+$lan->cluster($n1, $n2);
+$n3->postgres_ok('umask 077; cat >token',
+    stdin => $n1->postgres_ok('failoverctl invite n3'));
+$n3->postgres_ok('/usr/local/lib/failoverd/failover-provision --target '
+    . '--token-file token advertise=n3.example.org');
+$lan->healthy($n1);
+for my $host ($n1, $n2, $n3) {
+	my $name = $host->name;
+
+	is($host->sql('SHOW data_directory'), $pg{$name}{data},
+	    "$name has the data directory of its package");
+	is($host->root_ok("readlink /proc/\$(head -1 $pg{$name}{data}/"
+	    . 'postmaster.pid)/exe'), "$pg{$name}{bin}/postgres\n",
+	    '... and its programs');
+	like($host->read("/etc/failoverd/$pg{$name}{unit}.disabled"),
+	    qr/^\Q$pg{$name}{data}\E$/m, '... and a record of its unit');
+}
+unlike(check_of($n1), qr/systemctl disable/, 'check has no unit to name');
+$n1->sql('CREATE TABLE kept AS SELECT 42 AS n');
+
+# --- The unit starts nothing ----------------------------------------------
+
+$n1->postgres_ok('failoverctl switchover n2 --yes');
+$lan->healthy($n2);
+# Without its agent, so that the unit would have the directory to itself.
+$n1->root_ok('systemctl disable failoverd.service');
+$n1->reboot;
+ok(!unit_runs($n1), 'the enabled unit starts nothing at a boot');
+$n1->root_ok("systemctl start $pg{n1}{unit}");
+is($n1->sql('SELECT 1'), undef, '... nor when it is asked to');
+$n1->root_ok('systemctl enable --now failoverd.service');
+$lan->healthy($n2);
+is($n1->sql('SELECT n FROM kept'), 42, 'the agent does');
+
+$n1->postgres_ok("rm /etc/failoverd/$pg{n1}{unit}.disabled");
+like(check_of($n2), qr/systemctl disable \Q$pg{n1}{unit}/,
+    'without the record check names the unit');
+$n2->postgres_ok('failoverctl restart n1 --yes');
+$lan->healthy($n2);
+unlike(check_of($n2), qr/systemctl disable/, '... until the next start');
+
+# --- detach ---------------------------------------------------------------
+
+$n2->postgres_ok('failoverctl remove n3 --yes');
+my (undef, @said) = $n3->postgres('failoverctl detach --yes');
+like("@said", qr/systemctl start postgresql\.service/,
+    'detach names the unit, though it never ran');
+$n3->root_ok('systemctl start postgresql.service');
+ok(unit_runs($n3), '... which starts PostgreSQL again');
+is($n3->sql('SELECT n FROM kept'), 42, '... with its data');
+
+# --- init with RHEL's own package -----------------------------------------
+
+$n3->root_ok('systemctl stop postgresql.service && '
+    . "find $pg{n3}{data} /var/lib/failoverd -mindepth 1 -delete");
+$lan->cluster($n3);
+is($n3->sql('SHOW data_directory'), $pg{n3}{data},
+    'init makes the data directory where RHEL has it');
+
+done_testing;
