@@ -29,6 +29,8 @@ struct file_writing {
 	bool inherit;		/* a file that is there hands on its mode and,
 				 * as far as we may set it, its owner */
 	bool exclusive;		/* what is there stays, and it is an error */
+	bool prepare;		/* stop before it is named: the caller does that,
+				 * or removes temporary */
 	bool unique;		/* others may write path at the same time: the
 				 * temporary name is one that nobody else has */
 	const char *temporary;	/* else this one, on the same file system;

@@ -147,11 +147,15 @@ int	postgres_initdb(const struct postgres *pg, char *errmsg);
  * probe_sql_reset_setting() is the way).  Idempotent.
  * PostgreSQL does not start before owned_file is written, too.
  * changes gets one line per thing done; dry_run: that would be done.
- * [worker]
+ * A file that has to change while somebody is saving it is waited for; if that
+ * takes too long, FILE_BEING_SAVED of file_shared.h.  [worker]
  */
 #define POSTGRES_REMOVED "is removed"	/* ends the line of such a setting */
 int	postgres_take_over(const struct postgres *pg, bool dry_run,
 	    char *changes, size_t changes_size, char *errmsg);
+/* The same, waiting for nobody. */
+int	postgres_take_over_now(const struct postgres *pg, char *changes,
+	    size_t changes_size, char *errmsg);
 /*
  * The way back (detach): the include, start.conf and the unit; copies of ours
  * are removed.  The user's postgresql.conf keeps what was edited since.
@@ -252,7 +256,7 @@ int	postgres_write_hba(const struct postgres *pg,
  * Writes it with what the user's file says now, for PROBE_SQL_HBA_ERRORS to
  * look at; the first line of that is *first_line of ours.  Then either that is
  * kept, or postgres_write_hba() takes it back.  1: it says what was kept
- * last, and nothing is written.  [worker]
+ * last, and nothing is written.  FILE_BEING_SAVED: not now.  [worker]
  */
 int	postgres_try_hba(const struct postgres *pg,
 	    const char *const *addresses, unsigned address_count,

@@ -27,8 +27,8 @@ struct postgres;
  * Keeps lines, the settings of a running server's files without failoverd's
  * own, as it says them itself; it found no error there.  proven: all of them
  * are in force, none waits for a restart.  asked_us: unix time in us when it
- * was asked; files that have changed since are another matter, and nothing is
- * kept.  0 or -1.
+ * was asked; files that have changed since, or are open for writing, are
+ * another matter, and nothing is kept.  0 or -1.
  */
 int	postgres_keep_conf(const struct postgres *pg, const char *lines,
 	    bool proven, int64_t asked_us, char *errmsg);

@@ -18,7 +18,7 @@ my $conf = $n1->data_dir . '/postgresql.conf';
 my $good = slurp($conf);
 my $ledger = $t->ledger;
 
-# In one step: an agent that found the file empty would put its include there.
+# In one step: PostgreSQL may read it at any moment.
 sub put
 {
 	my ($mode, $uid, $gid) = (stat $conf)[2, 4, 5];
@@ -56,6 +56,24 @@ sub warned
 my $kept = $n1->state_dir . '/kept.conf';
 ok($t->wait_until(sub { -e $kept }, 60, 'kept.conf'),
     'what the primary runs with is kept');
+
+# --- An editor is half way through saving when the list has to change ---------
+
+my $list = setting('synchronous_standby_names');
+my $saved = "temp_buffers = 9MB\n$good";
+open my $editor, '>', $conf or die "could not write $conf: $!\n";
+syswrite $editor, $saved, 19;
+$n2->kill9('host');
+my $log = $n1->state_dir . '/failoverd.log';
+ok($t->wait_until(sub { slurp($log) =~ /is being written by another/ }, 60,
+    'the agent at the file'), 'the agent finds a save under way');
+is(setting('synchronous_standby_names'), $list, 'half a file is not loaded');
+syswrite $editor, $saved, length $saved, 19;
+close $editor or die "could not write $conf: $!\n";
+shows('synchronous_standby_names', '', 'saved, the list changes');
+is(slurp($conf), $saved, 'the file is what was saved');
+$n2->start;
+ok($t->wait_sync('n2'), 'commits wait for the standby again');
 
 # --- It was started with its own files ----------------------------------------
 

@@ -161,6 +161,10 @@ test_gone(void)
 	unlink(at("user.conf"));
 	is_int(postgres_restore_conf(&pg, errmsg), 0, "one that is gone");
 	ok(has("user.conf", "work_mem = '8MB'"), "... is made again");
+	unlink(at("user.conf"));
+	ok(symlink("nowhere", at("user.conf")) == 0 &&
+	    postgres_restore_conf(&pg, errmsg) == 0 &&
+	    has("user.conf", "work_mem = '8MB'"), "so is a link to nowhere");
 }
 
 /* PostgreSQL reads them, and ends before it turns to its data. */

@@ -11,6 +11,7 @@
 
 #include "disks.h"
 #include "execute_internal.h"
+#include "file_shared.h"
 #include "log.h"
 #include "probe_sql.h"
 
@@ -104,6 +105,9 @@ tried(struct work *work)
 	else
 		execute_sql(ex, "pg_hba.conf: look", SQL_HBA_ERRORS,
 		    PROBE_SQL_HBA_ERRORS, 0, NULL, 5000, checked);
+	/* The writer may leave without changing it again. */
+	if (work->task.result == FILE_BEING_SAVED)
+		ex->hba.judged = 0;
 }
 
 bool

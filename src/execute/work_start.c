@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "file_shared.h"
 #include "guard_link.h"
 #include "log.h"
 #include "postgres_file.h"
@@ -92,14 +93,18 @@ work_write_files( const struct postgres *pg, const struct files *files,
  * of ours is in force, and postgresql.auto.conf beats what is.
  */
 static int
-take_back_files(const struct postgres *pg, bool *taken_back, char *errmsg)
+take_back_files(const struct postgres *pg, bool patient, bool *taken_back,
+    char *errmsg)
 {
 	char changes[2048];
 	const char *line;
+	int result;
 
-	if (postgres_take_over(pg, false, changes, sizeof(changes),
-	    errmsg) != 0)
-		return -1;
+	result = patient ? postgres_take_over(pg, false, changes,
+	    sizeof(changes), errmsg) : postgres_take_over_now(pg, changes,
+	    sizeof(changes), errmsg);
+	if (result != 0)
+		return result;
 	for (line = changes; *line != '\0'; line += strspn(line, "\n")) {
 		log_warning("act", "configuration of others: %.*s",
 		    (int)strcspn(line, "\n"), line);
@@ -112,16 +117,32 @@ take_back_files(const struct postgres *pg, bool *taken_back, char *errmsg)
 
 /* ---- under a running server ---- */
 
+/*
+ * A reload of a file that is being saved and lacks our include would empty the
+ * synchronous list, so nothing is written then.  Only a standby without an
+ * upstream needs nothing of ours: a seal waits for no editor.
+ */
+static int
+write_for_reload(const struct postgres *pg, const struct files *files,
+    bool sealing, char *errmsg)
+{
+	bool taken_back;
+	int result = take_back_files(pg, !sealing, &taken_back, errmsg);
+
+	if (result == FILE_BEING_SAVED && !sealing)
+		return -1;
+	/* Whoever needs to know what is in force asks a session. */
+	if (result != 0)
+		log_error("act", "%s", errmsg);
+	return work_write_files(pg, files, errmsg);
+}
+
 int
 work_rewrite(const struct postgres *pg, const struct files *files, char *errmsg)
 {
-	bool taken_back;
-
-	if (work_write_files(pg, files, errmsg) != 0)
+	if (write_for_reload(pg, files, files->host[0] == '\0' &&
+	    postgres_is_standby_configured(pg), errmsg) != 0)
 		return -1;
-	/* Whoever needs to know what is in force asks a session. */
-	if (take_back_files(pg, &taken_back, errmsg) != 0)
-		log_error("act", "%s", errmsg);
 	return postgres_reload(pg, errmsg);
 }
 
@@ -129,7 +150,7 @@ int
 work_prepare_promotion(const struct postgres *pg,
     const struct promotion_work *promotion, char *errmsg)
 {
-	if (work_write_files(pg, &promotion->files, errmsg) != 0)
+	if (write_for_reload(pg, &promotion->files, false, errmsg) != 0)
 		return -1;
 	if (promotion->expected != 0 &&
 	    postgres_plant_histories(pg, promotion->timeline,
@@ -260,7 +281,7 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	if (find_gate(pg, start, errmsg) != 0 || postgres_open_way_in(pg,
 	    errmsg) != 0 || postgres_restore_conf(pg, errmsg) != 0 ||
 	    work_write_files(pg, &start->files, errmsg) != 0 ||
-	    take_back_files(pg, &start->taken_back, errmsg) != 0)
+	    take_back_files(pg, true, &start->taken_back, errmsg) != 0)
 		return -1;
 	/* Of use when it has to be copied again, and to nobody before. */
 	if (postgres_note_places(pg, errmsg) != 0)

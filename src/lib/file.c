@@ -295,6 +295,8 @@ file_write(const char *path, const struct file_writing *how, char *errmsg)
 	if (fd < 0)
 		return -1;
 	result = fill_temporary(fd, temporary, path, how, errmsg);
+	if (result == 0 && how->prepare)
+		return 0;
 	if (result == 0)
 		result = name_temporary(temporary, path, how->exclusive,
 		    errmsg);

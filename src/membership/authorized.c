@@ -11,8 +11,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "fail.h"
+#include "file_shared.h"
 #include "postgres_file.h"
 
 #define DIGITS	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
@@ -66,6 +68,29 @@ exchange(const char *text, const char *old, size_t old_len, const char *new,
 	return NULL;
 }
 
+static int
+replace_key(const char *file, const char *old, size_t old_len, const char *new,
+    size_t new_len, char *errmsg)
+{
+	char path[PATH_MAX], *text = NULL, *changed = NULL;
+	int result;
+
+	if (realpath(file, path) != NULL && postgres_file_read(path, &text,
+	    errmsg) < 0)
+		return -1;
+	if (text != NULL)
+		changed = exchange(text, old, old_len, new, new_len);
+	/* The old key may be in the part that is yet to be written. */
+	if (changed == NULL)
+		result = file_await_saved(file, 0, errmsg);
+	else if ((result = file_replace_saved(path, text, changed, 0600,
+	    errmsg)) == 0)
+		result = 1;
+	free(changed);
+	free(text);
+	return result;
+}
+
 int
 authorized_replace(const char *file, const char *old_key,
     const char *new_key, char *errmsg)
@@ -73,20 +98,17 @@ authorized_replace(const char *file, const char *old_key,
 	const char *old, *new;
 	size_t old_len = find_key(old_key, &old);
 	size_t new_len = find_key(new_key, &new);
-	char path[PATH_MAX], *text, *changed;
+	unsigned patience_ms = FILE_BRIEFLY_MS;	/* the loop waits for this */
 	int result;
 
 	if (old_len == 0 || new_len == 0 || (old_len == new_len &&
-	    memcmp(old, new, old_len) == 0) || realpath(file, path) == NULL)
+	    memcmp(old, new, old_len) == 0))
 		return 0;
-	result = postgres_file_read(path, &text, errmsg);
-	if (result != 0)
-		return result < 0 ? -1 : 0;
-	changed = exchange(text, old, old_len, new, new_len);
-	free(text);
-	if (changed == NULL)
-		return 0;
-	result = postgres_file_write(path, changed, 0600, NULL, errmsg);
-	free(changed);
-	return result == 0 ? 1 : -1;
+	do
+		result = replace_key(file, old, old_len, new, new_len, errmsg);
+	while (file_try_again(result, &patience_ms));
+	/* One that stays away has let nobody in. */
+	if (result == FILE_BEING_SAVED)
+		return access(file, F_OK) == 0 ? -1 : 0;
+	return result;
 }

@@ -3,7 +3,8 @@
  *
  * Owns one include in postgresql.conf, Debian's start.conf, the record that
  * disables the unit of an RPM, and settings of ours in postgresql.auto.conf.
- * Must never change anything else of the user's.
+ * Must never change anything else of the user's, nor replace a file that
+ * somebody is saving.
  */
 #include "postgres.h"
 
@@ -18,6 +19,7 @@
 #include <unistd.h>
 
 #include "fail.h"
+#include "file_shared.h"
 #include "log.h"
 #include "package_unit.h"
 #include "postgres_file.h"
@@ -34,6 +36,7 @@ struct changes {
 	char *text;
 	size_t size, len;
 	bool dry_run;
+	unsigned patience_ms;		/* what is left of it */
 };
 
 __attribute__((format(printf, 2, 3)))
@@ -54,6 +57,27 @@ changes_add(struct changes *changes, const char *format, ...)
 	changes->len += (size_t)n < left - 1 ? (size_t)n : left - 2;
 	changes->text[changes->len++] = '\n';
 	changes->text[changes->len] = '\0';
+}
+
+typedef int change_fn(const struct postgres *pg, struct changes *changes,
+    char *errmsg);
+
+/* Reads and changes one file, anew for as long as somebody is saving it. */
+static int
+change_file(change_fn *change, const struct postgres *pg,
+    struct changes *changes, char *errmsg)
+{
+	size_t len = changes->len;
+	int result;
+
+	do {
+		result = change(pg, changes, errmsg);
+		if (result != 0 && changes->len > len) {
+			changes->len = len;
+			changes->text[len] = '\0';
+		}
+	} while (file_try_again(result, &changes->patience_ms));
+	return result;
 }
 
 static bool
@@ -103,49 +127,82 @@ edit_config(const struct postgres *pg, const char *text, bool add)
 	return result;
 }
 
-/* Keeps path as path.before-failoverd, unless that is there already. */
+/* Replaces text with edited.  The first original stays as the file before. */
 static int
-keep_before(const char *path, const char *text, char *errmsg)
+replace_and_keep(const char *path, const char *text, const char *edited,
+    const char *before, mode_t mode, char *errmsg)
 {
-	char before[CONF_PATH_MAX + sizeof(BEFORE)];
+	if (file_check_saved(path, text, errmsg) != 0)
+		return FILE_BEING_SAVED;
+	if (text != NULL && access(before, F_OK) != 0 &&
+	    postgres_file_write(before, text, 0600, NULL, errmsg) != 0)
+		return -1;
+	return file_replace_saved(path, text, edited, mode, errmsg);
+}
 
-	snprintf(before, sizeof(before), "%s%s", path, BEFORE);
-	if (access(before, F_OK) == 0)
-		return 0;
-	return postgres_file_write(before, text, 0600, NULL, errmsg);
+/* A rename must replace the file, not a link to it. */
+static int
+read_config(const struct postgres *pg, char path[PATH_MAX], char **text,
+    char *errmsg)
+{
+	int result = 1;
+
+	if (realpath(pg->config_file, path) == NULL)
+		fail(errmsg, "could not find file \"%.300s\": %s",
+		    pg->config_file, strerror(errno));
+	else if (strlen(path) >= CONF_PATH_MAX)
+		result = fail(errmsg, "path \"%.300s\" is too long", path);
+	else
+		result = postgres_file_read(path, text, errmsg);
+	if (result <= 0)
+		return result;
+	/* An editor may have renamed it away. */
+	return file_await_saved(pg->config_file, 0, errmsg) != 0 ?
+	    FILE_BEING_SAVED : -1;
 }
 
 static int
-take_config(const struct postgres *pg, bool add, struct changes *changes,
+set_include(const struct postgres *pg, bool add, struct changes *changes,
     char *errmsg)
 {
-	char path[PATH_MAX], *text, *edited;
-	int result = 0;
+	char path[PATH_MAX], before[PATH_MAX + sizeof(BEFORE)];
+	char *text = NULL, *edited;
+	int result = read_config(pg, path, &text, errmsg);
 
-	/* A rename must replace the file, not a link to it. */
-	if (realpath(pg->config_file, path) == NULL)
-		return fail(errmsg, "could not find file \"%.300s\": "
-		    "%s", pg->config_file, strerror(errno));
-	if (strlen(path) >= CONF_PATH_MAX)
-		return fail(errmsg, "path \"%.300s\" is too long",
-		    path);
-	if (postgres_file_read(path, &text, errmsg) != 0)
-		return -1;
+	if (result != 0)
+		return result;
+	snprintf(before, sizeof(before), "%s%s", path, BEFORE);
 	edited = edit_config(pg, text, add);
 	if (edited == NULL)
 		result = fail(errmsg, "out of memory");
 	else if (strcmp(edited, text) != 0) {
 		changes_add(changes, add ? "%s: the last line includes %s" :
 		    "%s: no longer includes %s", path, pg->owned_file);
-		if (!changes->dry_run && add)
-			result = keep_before(path, text, errmsg);
-		if (!changes->dry_run && result == 0)
-			result = postgres_file_write(path, edited, 0600, NULL,
+		if (!add)
+			result = file_replace_saved(path, text, edited, 0600,
 			    errmsg);
-	}
+		else if (!changes->dry_run)
+			result = replace_and_keep(path, text, edited, before,
+			    0600, errmsg);
+	} else if (!add)
+		/* The include may be in the part that is yet to be written. */
+		result = file_check_saved(path, text, errmsg);
 	free(edited);
 	free(text);
 	return result;
+}
+
+static int
+take_config(const struct postgres *pg, struct changes *changes, char *errmsg)
+{
+	return set_include(pg, true, changes, errmsg);
+}
+
+static int
+give_back_config(const struct postgres *pg, struct changes *changes,
+    char *errmsg)
+{
+	return set_include(pg, false, changes, errmsg);
 }
 
 /* The word of a start.conf: the first that is no comment. */
@@ -183,7 +240,7 @@ static int
 take_start_conf(const struct postgres *pg, struct changes *changes,
     char *errmsg)
 {
-	char word[32], *text = NULL;
+	char before[CONF_PATH_MAX + sizeof(BEFORE)], word[32], *text = NULL;
 	int result;
 
 	if (pg->start_conf[0] == '\0')
@@ -197,12 +254,9 @@ take_start_conf(const struct postgres *pg, struct changes *changes,
 	}
 	changes_add(changes, "%s: \"%s\" becomes \"disabled\", so that only "
 	    "failoverd starts this cluster", pg->start_conf, word);
-	result = 0;
-	if (!changes->dry_run && text != NULL)
-		result = keep_before(pg->start_conf, text, errmsg);
-	if (!changes->dry_run && result == 0)
-		result = postgres_file_write(pg->start_conf, START_TEXT, 0644,
-		    NULL, errmsg);
+	snprintf(before, sizeof(before), "%s%s", pg->start_conf, BEFORE);
+	result = changes->dry_run ? 0 : replace_and_keep(pg->start_conf, text,
+	    START_TEXT, before, 0644, errmsg);
 	free(text);
 	return result;
 }
@@ -219,21 +273,11 @@ auto_conf_before(const struct postgres *pg, char path[CONF_PATH_MAX],
 }
 
 static int
-keep_auto_conf(const struct postgres *pg, const char *text, char *errmsg)
-{
-	char path[CONF_PATH_MAX];
-
-	if (auto_conf_before(pg, path, errmsg) != 0)
-		return -1;
-	return access(path, F_OK) == 0 ? 0 :
-	    postgres_file_write(path, text, 0600, NULL, errmsg);
-}
-
-static int
 take_auto_conf(const struct postgres *pg, struct changes *changes,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX], name[128], *text, *edited = NULL, *line;
+	char path[CONF_PATH_MAX], before[CONF_PATH_MAX], name[128];
+	char *text, *edited = NULL, *line;
 	bool running, changed = false;
 	const char *at, *end;
 	size_t size = 0;
@@ -269,8 +313,8 @@ take_auto_conf(const struct postgres *pg, struct changes *changes,
 	if (out == NULL || fclose(out) != 0 || *at != '\0')
 		result = fail(errmsg, "out of memory");
 	else if (changed && !running && !changes->dry_run)
-		result = keep_auto_conf(pg, text, errmsg) != 0 ? -1 :
-		    postgres_file_write(path, edited, 0600, NULL, errmsg);
+		result = auto_conf_before(pg, before, errmsg) != 0 ? -1 :
+		    replace_and_keep(path, text, edited, before, 0600, errmsg);
 	free(edited);
 	free(text);
 	return result;
@@ -324,55 +368,68 @@ give_back_units(const struct postgres *pg, struct changes *changes,
 	return result;
 }
 
+static int
+take_files(const struct postgres *pg, struct changes *changes, char *errmsg)
+{
+	int result;
+
+	if (changes->size > 0)
+		changes->text[0] = '\0';
+	if (!changes->dry_run)
+		make_stats_directory(pg);
+	/* These two first: from here on nobody else starts it. */
+	take_units(pg, changes);
+	result = change_file(take_start_conf, pg, changes, errmsg);
+	if (result == 0)
+		result = change_file(take_config, pg, changes, errmsg);
+	return result != 0 ? result : change_file(take_auto_conf, pg, changes,
+	    errmsg);
+}
+
 int
 postgres_take_over(const struct postgres *pg, bool dry_run, char *changes,
     size_t changes_size, char *errmsg)
 {
-	struct changes list = { changes, changes_size, 0, dry_run };
+	struct changes list = { changes, changes_size, 0, dry_run,
+	    FILE_PATIENTLY_MS };
 
-	if (changes_size > 0)
-		changes[0] = '\0';
-	if (!dry_run)
-		make_stats_directory(pg);
-	/* These two first: from here on nobody else starts it. */
-	take_units(pg, &list);
-	if (take_start_conf(pg, &list, errmsg) != 0 ||
-	    take_config(pg, true, &list, errmsg) != 0)
-		return -1;
-	return take_auto_conf(pg, &list, errmsg);
+	return take_files(pg, &list, errmsg);
+}
+
+int
+postgres_take_over_now(const struct postgres *pg, char *changes,
+    size_t changes_size, char *errmsg)
+{
+	struct changes list = { changes, changes_size, 0, false, 0 };
+
+	return take_files(pg, &list, errmsg);
 }
 
 static int
 give_back_start_conf(const struct postgres *pg, struct changes *changes,
     char *errmsg)
 {
-	char before[CONF_PATH_MAX + sizeof(BEFORE)], *text;
-	int result;
+	char before[CONF_PATH_MAX + sizeof(BEFORE)], *text, *now = NULL;
+	int result = 0;
 
 	if (pg->start_conf[0] == '\0')
 		return 0;
 	snprintf(before, sizeof(before), "%s%s", pg->start_conf, BEFORE);
-	result = postgres_file_read(before, &text, errmsg);
-	if (result < 0)
-		return -1;
-	if (result > 0) {
+	if (postgres_file_read(before, &text, errmsg) < 0 ||
+	    postgres_file_read(pg->start_conf, &now, errmsg) < 0)
+		result = -1;
+	else if (text != NULL || (now != NULL &&
+	    strcmp(now, START_TEXT) == 0)) {
+		changes_add(changes, "%s: restored", pg->start_conf);
 		/* Without the copy: what Debian gives a new cluster. */
-		result = postgres_file_read(pg->start_conf, &text, errmsg);
-		if (result != 0)
-			return result < 0 ? -1 : 0;
-		if (strcmp(text, START_TEXT) != 0) {
-			free(text);
-			return 0;
-		}
-		free(text);
-		text = strdup("auto\n");
-		if (text == NULL)
-			return fail(errmsg, "out of memory");
+		result = file_replace_saved(pg->start_conf, now,
+		    text != NULL ? text : "auto\n", 0644, errmsg);
+		if (result == 0)
+			result = postgres_file_remove(before, errmsg);
 	}
-	changes_add(changes, "%s: restored", pg->start_conf);
-	result = postgres_file_write(pg->start_conf, text, 0644, NULL, errmsg);
+	free(now);
 	free(text);
-	return result == 0 ? postgres_file_remove(before, errmsg) : -1;
+	return result;
 }
 
 /* The line of text that sets name, to be freed; NULL: none. */
@@ -480,12 +537,12 @@ give_back_auto_conf(const struct postgres *pg, struct changes *changes,
 		result = fail(errmsg, "out of memory");
 	else {
 		changes_add(changes, "%s: its settings are back", path);
-		result = postgres_file_write(path, text, 0600, NULL, errmsg);
+		result = file_replace_saved(path, now, text, 0600, errmsg);
 	}
 	free(text);
 	free(now);
 	free(from);
-	return result == 0 ? postgres_file_remove(kept, errmsg) : -1;
+	return result == 0 ? postgres_file_remove(kept, errmsg) : result;
 }
 
 /* The cluster's goes with owned.conf: nothing would be archived any more. */
@@ -508,16 +565,17 @@ int
 postgres_give_back(const struct postgres *pg, char *changes,
     size_t changes_size, char *errmsg)
 {
-	struct changes list = { changes, changes_size, 0, false };
+	struct changes list = { changes, changes_size, 0, false,
+	    FILE_PATIENTLY_MS };
 	char before[PATH_MAX + sizeof(BEFORE)], path[PATH_MAX];
 
 	if (changes_size > 0)
 		changes[0] = '\0';
-	if (give_back_auto_conf(pg, &list, errmsg) != 0)
+	if (change_file(give_back_auto_conf, pg, &list, errmsg) != 0)
 		return -1;
 	say_archive_command(pg, &list);
-	if (take_config(pg, false, &list, errmsg) != 0 ||
-	    give_back_start_conf(pg, &list, errmsg) != 0 ||
+	if (change_file(give_back_config, pg, &list, errmsg) != 0 ||
+	    change_file(give_back_start_conf, pg, &list, errmsg) != 0 ||
 	    give_back_units(pg, &list, errmsg) != 0)
 		return -1;
 	if (realpath(pg->config_file, path) == NULL)

@@ -21,6 +21,7 @@
 #include "child.h"
 #include "fail.h"
 #include "file.h"
+#include "file_shared.h"
 #include "log.h"
 #include "postgres.h"
 #include "postgres_file.h"
@@ -40,6 +41,8 @@ struct sum {
 	const struct postgres *pg;
 	uint64_t hash;
 	int64_t changed_us;		/* the last time that any of them was */
+	bool wary;			/* it is asked ... */
+	bool written_to;		/* ... whether any is open for writing */
 	int depth;
 };
 
@@ -109,6 +112,8 @@ add_file(struct sum *sum, const char *path)
 	    st.st_ctim.tv_nsec / 1000;
 	if (changed_us > sum->changed_us)
 		sum->changed_us = changed_us;
+	if (sum->wary && file_has_writer(path))
+		sum->written_to = true;
 	add(sum, text);
 	sum->depth++;
 	for (line = text; line != NULL; line = next) {
@@ -122,12 +127,13 @@ add_file(struct sum *sum, const char *path)
 }
 
 static int
-sum_up(const struct postgres *pg, struct sum *sum, char *errmsg)
+sum_up(const struct postgres *pg, bool wary, struct sum *sum, char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 
 	memset(sum, 0, sizeof(*sum));
 	sum->pg = pg;
+	sum->wary = wary;
 	sum->hash = 14695981039346656037u;
 	if (postgres_path(path, pg->data_dir, AUTO_CONF, errmsg) != 0)
 		return -1;
@@ -177,9 +183,9 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF,
 	    errmsg) != 0 || postgres_path(to, pg->state_dir, KEPT_AUTO,
 	    errmsg) != 0 || postgres_path(from, pg->data_dir, AUTO_CONF,
-	    errmsg) != 0 || sum_up(pg, &sum, errmsg) != 0)
+	    errmsg) != 0 || sum_up(pg, true, &sum, errmsg) != 0)
 		return -1;
-	if (sum.changed_us + STAMP_US >= asked_us)
+	if (sum.changed_us + STAMP_US >= asked_us || sum.written_to)
 		return 0;
 	if (asprintf(&text, "# %016" PRIx64 "\n# Written by failoverd: what "
 	    "PostgreSQL runs with, to start it with while\n# it refuses its "
@@ -195,18 +201,25 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 int
 postgres_restore_conf(const struct postgres *pg, char *errmsg)
 {
-	char kept[CONF_PATH_MAX];
+	char kept[CONF_PATH_MAX], *text;
+	int result;
 
 	/* Something else than its absence is for whoever reads it to say. */
 	if (access(pg->config_file, F_OK) == 0 || errno != ENOENT)
 		return 0;
-	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF,
-	    errmsg) != 0 || copy_file(kept, pg->config_file, errmsg) < 0)
+	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) != 0)
 		return -1;
-	if (access(pg->config_file, F_OK) == 0)
+	result = postgres_file_read(kept, &text, errmsg);
+	if (result != 0)
+		return result < 0 ? -1 : 0;
+	/* An editor that has renamed it away is about to create it. */
+	(void)file_await_saved(pg->config_file, FILE_PATIENTLY_MS, errmsg);
+	result = file_replace_saved(pg->config_file, NULL, text, 0600, errmsg);
+	free(text);
+	if (result == 0)
 		log_warning("act", "\"%s\" was gone, and is made again from "
 		    "what PostgreSQL ran with", pg->config_file);
-	return 0;
+	return result == -1 ? -1 : 0;
 }
 
 /* ---- what PostgreSQL says of them ---- */
@@ -331,10 +344,21 @@ static int
 put_system_aside(const char *path, const char *kept, char *errmsg)
 {
 	char aside[CONF_PATH_MAX + sizeof(POSTGRES_REFUSED)];
+	char *refused, *good = NULL;
+	int result = 0;
 
 	snprintf(aside, sizeof(aside), "%s" POSTGRES_REFUSED, path);
-		return copy_file(path, aside, errmsg) < 0 ||
-	    copy_file(kept, path, errmsg) < 0 ? -1 : 0;
+	/* Somebody may be correcting it. */
+	(void)file_await_saved(path, FILE_PATIENTLY_MS, errmsg);
+	if (postgres_file_read(path, &refused, errmsg) < 0 ||
+	    postgres_file_read(kept, &good, errmsg) < 0 ||
+	    (refused != NULL && write_changed(aside, refused, errmsg) != 0) ||
+	    (good != NULL && file_replace_saved(path, refused, good, 0600,
+	    errmsg) != 0))
+		result = -1;
+	free(good);
+	free(refused);
+	return result;
 }
 
 static bool
@@ -436,7 +460,7 @@ postgres_pick_conf(const struct postgres *pg, int64_t log_from,
 	words[0] = '\0';
 	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF,
 	    errmsg) != 0 || postgres_path(tried, pg->state_dir, TRIED,
-	    errmsg) != 0 || sum_up(pg, &sum, errmsg) != 0)
+	    errmsg) != 0 || sum_up(pg, false, &sum, errmsg) != 0)
 		return -1;
 	/* What it ran with before needs no test, nor is there a choice. */
 	if (access(kept, F_OK) != 0 || kept_hash(kept) == sum.hash)
@@ -452,7 +476,7 @@ postgres_pick_conf(const struct postgres *pg, int64_t log_from,
 		words[0] = '\0';
 	}
 	/* What was put aside is no longer among them. */
-	if (sum_up(pg, &sum, errmsg) != 0)
+	if (sum_up(pg, false, &sum, errmsg) != 0)
 		return -1;
 	attempt.hash = sum.hash;
 	attempt.way = way;
@@ -494,7 +518,7 @@ postgres_return_conf(const struct postgres *pg, char *words, size_t size,
 
 	words[0] = '\0';
 	if (postgres_path(tried, pg->state_dir, TRIED, errmsg) != 0 ||
-	    sum_up(pg, &sum, errmsg) != 0)
+	    sum_up(pg, false, &sum, errmsg) != 0)
 		return -1;
 	result = test(pg, pg->config_file, words, size, errmsg);
 	if (result != 0)

@@ -17,6 +17,7 @@
 
 #include "fail.h"
 #include "file.h"
+#include "file_shared.h"
 #include "postgres_access.h"
 #include "postgres_file.h"
 #include "postgres_way_in.h"
@@ -193,12 +194,16 @@ postgres_try_hba(const struct postgres *pg, const char *const *addresses,
 	char path[BESIDE_MAX], *user, *kept = NULL;
 	int result;
 
+	(void)file_await_saved(pg->user_hba_file, FILE_BRIEFLY_MS, errmsg);
 	if (postgres_access_read(pg->user_hba_file, pg->major, &user,
 	    errmsg) != 0)
 		return -1;
 	if (postgres_file_read(beside(pg, "kept", path), &kept,
 	    errmsg) == 0 && strcmp(kept, user) == 0)
 		result = 1;
+	/* Half of it has no error, and would lock clients out. */
+	else if (file_await_saved(pg->user_hba_file, 0, errmsg) != 0)
+		result = FILE_BEING_SAVED;
 	else if (postgres_file_write(beside(pg, "tried", path), user, 0600,
 	    NULL, errmsg) != 0)
 		result = -1;

@@ -1,0 +1,217 @@
+/*
+ * file_shared.c - files that a person or a tool may be saving at any moment.
+ *
+ * Decides whether a file is being saved.  Must never drop a byte that another
+ * process wrote to it, or is about to write to a descriptor that it holds.
+ */
+#include "file_shared.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "fail.h"
+#include "file.h"
+
+/* Not ".tmp": that is a name under which others save. */
+#define NEW		".failoverd-new"
+#define CROSSED		".failoverd-crossed"
+#define PAUSE_MS	10u
+
+static int
+being_saved(const char *path, char *errmsg)
+{
+	fail(errmsg, "file \"%.300s\" is being written by another program",
+	    path);
+	return FILE_BEING_SAVED;
+}
+
+bool
+file_has_writer(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	bool found = false;
+
+	if (fd < 0)
+		return false;
+	/*
+	 * A read lease is refused while there is a writer.  One who comes while
+	 * we hold it sends us a signal: SIGURG is ignored, SIGIO would kill.
+	 */
+	if (fcntl(fd, F_SETSIG, SIGURG) == 0) {
+		if (fcntl(fd, F_SETLEASE, F_RDLCK) == 0)
+			(void)fcntl(fd, F_SETLEASE, F_UNLCK);
+		else
+			found = errno == EAGAIN;
+	}
+	close(fd);
+	return found;
+}
+
+/* A time far ahead is that of another clock, and no reason to wait. */
+static bool
+is_within(const struct timespec *then, int64_t ms)
+{
+	struct timespec now;
+	int64_t age_ms;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	age_ms = (now.tv_sec - then->tv_sec) * INT64_C(1000) +
+	    (now.tv_nsec - then->tv_nsec) / 1000000;
+	return age_ms < ms && age_ms > -ms;
+}
+
+static bool
+is_being_saved(const char *path)
+{
+	char directory[PATH_MAX];
+	struct stat st;
+
+	if (stat(path, &st) == 0)
+		return is_within(&st.st_mtim, st.st_size == 0 ? FILE_GAP_MS :
+		    FILE_QUIET_MS) || file_has_writer(path);
+	file_directory_of(path, directory, sizeof(directory));
+	return stat(directory, &st) == 0 && is_within(&st.st_mtim, FILE_GAP_MS);
+}
+
+/* Read as a string, which ends at a zero byte. */
+static bool
+says(const char *path, const char *text)
+{
+	FILE *file = fopen(path, "re");
+	bool same;
+	int c;
+
+	if (file == NULL)
+		return text == NULL && errno == ENOENT;
+	while ((c = getc(file)) > 0 && text != NULL &&
+	    c == (unsigned char)*text)
+		text++;
+	same = text != NULL && c <= 0 && *text == '\0' && !ferror(file);
+	(void)fclose(file);
+	return same;
+}
+
+bool
+file_try_again(int result, unsigned *patience_ms)
+{
+	const struct timespec pause = { 0, PAUSE_MS * 1000000L };
+
+	if (result != FILE_BEING_SAVED || *patience_ms < PAUSE_MS)
+		return false;
+	*patience_ms -= PAUSE_MS;
+	(void)nanosleep(&pause, NULL);
+	return true;
+}
+
+int
+file_await_saved(const char *path, unsigned patience_ms, char *errmsg)
+{
+	while (is_being_saved(path))
+		if (!file_try_again(FILE_BEING_SAVED, &patience_ms))
+			return being_saved(path, errmsg);
+	return 0;
+}
+
+int
+file_check_saved(const char *path, const char *text, char *errmsg)
+{
+	/* A missing file has nothing to lose, and is created exclusively. */
+	return says(path, text) && (text == NULL || !is_being_saved(path)) ? 0 :
+	    being_saved(path, errmsg);
+}
+
+/* In this order: a writer that has left has written all. */
+static bool
+is_untouched(const char *path, const char *text)
+{
+	return !file_has_writer(path) && says(path, text);
+}
+
+static int
+could_not_name(const char *from, const char *to, char *errmsg)
+{
+	fail(errmsg, "could not rename file \"%.400s\" to \"%.400s\": %s", from,
+	    to, strerror(errno));
+	(void)unlink(from);
+	return -1;
+}
+
+/*
+ * Somebody reached the old file, now called new, between the last look and the
+ * exchange: it gets its name back.  Ours goes, unless that was written to too.
+ */
+static int
+exchange_back(const char *path, const char *new, const char *text, char *errmsg)
+{
+	char crossed[PATH_MAX + sizeof(CROSSED)];
+
+	if (renameat2(AT_FDCWD, new, AT_FDCWD, path, RENAME_EXCHANGE) == 0 &&
+	    is_untouched(new, text)) {
+		(void)unlink(new);
+		return file_sync_parent(path, errmsg) != 0 ? -1 :
+		    being_saved(path, errmsg);
+	}
+	snprintf(crossed, sizeof(crossed), "%s" CROSSED, path);
+	return fail(errmsg, "file \"%.300s\" was saved twice while it was "
+	    "replaced; the other version is \"%.400s\"", path,
+	    rename(new, crossed) == 0 ? crossed : new);
+}
+
+/* No look before a rename can be the last word, so the old file is kept. */
+static int
+exchange(const char *path, const char *new, const char *was, const char *text,
+    char *errmsg)
+{
+	int result;
+
+	if (renameat2(AT_FDCWD, new, AT_FDCWD, path, RENAME_EXCHANGE) != 0) {
+		if (errno == ENOENT) {
+			(void)unlink(new);
+			return being_saved(path, errmsg);
+		}
+		/* Not every file system can. */
+		return rename(new, path) == 0 ? file_sync_parent(path, errmsg) :
+		    could_not_name(new, path, errmsg);
+	}
+	/* First: it gives an open() that has found the old file time to end. */
+	result = file_sync_parent(path, errmsg);
+	if (!is_untouched(new, was))
+		return exchange_back(path, new, text, errmsg);
+	(void)unlink(new);
+	return result;
+}
+
+int
+file_replace_saved(const char *path, const char *was, const char *text,
+    mode_t mode, char *errmsg)
+{
+	char new[PATH_MAX + sizeof(NEW)];
+	struct file_writing how = { .bytes = text, .len = strlen(text),
+	    .mode = mode, .inherit = true, .temporary = new,
+	    .prepare = was != NULL };
+	struct stat st;
+
+	/* A link that leads nowhere is replaced. */
+	how.exclusive = was == NULL && (lstat(path, &st) != 0 ||
+	    !S_ISLNK(st.st_mode));
+	snprintf(new, sizeof(new), "%s" NEW, path);
+	if (file_check_saved(path, was, errmsg) != 0)
+		return FILE_BEING_SAVED;
+	if (file_write(path, &how, errmsg) != 0)
+		return errno == EEXIST ? being_saved(path, errmsg) : -1;
+	if (was == NULL)
+		return 0;
+	/* The disk may have taken long. */
+	if (file_check_saved(path, was, errmsg) == 0)
+		return exchange(path, new, was, text, errmsg);
+	(void)unlink(new);
+	return FILE_BEING_SAVED;
+}
