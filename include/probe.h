@@ -125,6 +125,8 @@ int64_t	probe_loaded_us(const struct probe *probe);
  * not answered. */
 #define PROBE_SYNC_NAMES_MAX	1024
 const char *probe_sync_names(const struct probe *probe);
+/* The next look opens a new session, which has the postmaster's settings. */
+void	probe_renew_session(struct probe *probe);
 
 /*
  * Settings of ours that stand in postgresql.auto.conf, where they beat

@@ -87,13 +87,17 @@ static void
 take_sample(struct node *node, struct probe *probe)
 {
 	struct sample *s = &probe->ask.next;
+	struct pg *pg = &node->pg;
 
 	memset(s, 0, sizeof(*s));
 	s->known = true;
 	s->sent = probe->look_began;
 	s->postmaster_start_us = probe->postmaster;
-	model_sync_text(node, &node->pg.session_ssn, s->sync_names,
-	    sizeof(s->sync_names));
+	if (probe->renews)
+		pg->stale.is = probe->renews = false;
+	s->loaded_us = 1 + (pg->stale.is ? pg->stale.reloads : pg->reloads);
+	model_sync_text(node, pg->stale.is ? &pg->stale.ssn : &pg->session_ssn,
+	    s->sync_names, sizeof(s->sync_names));
 	if (node->pg.run == PG_RECOVERY)
 		sample_standby(node, &probe->ask);
 	else

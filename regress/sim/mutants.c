@@ -362,6 +362,8 @@ static const struct {
 	    "portless_is_needed" },
 	{ "refusal-round", "commits do not wait for a list that is refused",
 	    "refused_list" },
+	{ "reader-believed", "a session that has read another list is believed",
+	    "refused_list_misread" },
 	{ "refusal-stuck", "... and nobody is disturbed for others",
 	    "refusal_test" },
 	{ "gate-k", "... until k standbys", "gate_test" },

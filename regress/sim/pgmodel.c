@@ -542,6 +542,7 @@ startup_reloads(struct sim_event *event)
 static void
 session_reloads(struct sim_event *event)
 {
+	event->node->pg.reloads++;
 	event->node->pg.session_ssn = *pg_list(&event->node->pgdisk);
 	event->node->pg.session_upstream = pg_upstream(&event->node->pgdisk);
 }

@@ -41,7 +41,8 @@
 	/* scenario_gate.c */						\
 	X(shown_by_a_return) X(portless_is_needed)			\
 	/* scenario_refusal.c */					\
-	X(refused_list) X(refused_list_awaited)				\
+	X(refused_list) X(refused_list_awaited) X(refused_list_stale)	\
+	X(refused_list_misread)						\
 	/* scenario_promote.c */					\
 	X(candidate_dies) X(burnt_timeline) X(unknown_history)		\
 	X(history_appears) X(joined_ahead) X(late_with_more)		\

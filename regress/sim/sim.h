@@ -292,6 +292,12 @@ struct pg {
 	/* synchronous replication */
 	struct ssn session_ssn, postmaster_ssn;
 	uint32_t session_upstream;
+	uint32_t reloads;	/* that sessions have taken */
+	struct {		/* the session of the looks takes none */
+		bool is;
+		struct ssn ssn;
+		uint32_t reloads;
+	} stale;
 	bool flag;		/* sync_standbys_defined */
 	int64_t checkpoint_until;	/* the checkpointer is deaf */
 	uint64_t released;	/* LSN up to which waiters may go */

@@ -1100,6 +1100,55 @@ test_synchronous(void)
 	    "a synchronous commit returns: %s", commit.error);
 }
 
+static const char *
+look_once(struct server *server)
+{
+	unsigned looks = server->looks;
+	const char *list;
+
+	probe_look(server->probe, server->pid, PATIENCE_MS);
+	(void)until(server->looks > looks);
+	list = probe_sync_names(server->probe);
+	return list != NULL ? list : "no answer";
+}
+
+/* The files get an error between a reload and the next look. */
+static void
+test_stale_session(void)
+{
+	static const char before[] = "ANY 1 (\"n2.7\")", next[] = "ANY 1 (*)";
+	const char *list;
+	int64_t loaded_us;
+	char *good;
+
+	n1.quiet = true;
+	(void)look_once(&n1);
+	(void)look_once(&n1);
+	loaded_us = probe_loaded_us(n1.probe);
+	write_owned(&n1, NULL, next);
+	reload(&n1);
+	ok(becomes(&n1, "SELECT current_setting('synchronous_standby_names')",
+	    next), "another list is in force");
+	if (postgres_file_read(n1.pg.config_file, &good, errmsg) != 0 ||
+	    postgres_file_write(n1.pg.config_file, "a = b c\n", 0600, NULL,
+	    errmsg) != 0)
+		bail_out("could not break the configuration");
+	list = look_once(&n1);
+	is_text(list, before, "a session that reads too late keeps the old one");
+	ok(probe_loaded_us(n1.probe) == loaded_us, "... and has loaded nothing");
+	probe_renew_session(n1.probe);
+	list = look_once(&n1);
+	is_text(list, next, "a new one shows what is in force");
+
+	if (postgres_file_write(n1.pg.config_file, good, 0600, NULL,
+	    errmsg) != 0)
+		bail_out("could not mend the configuration");
+	free(good);
+	write_owned(&n1, NULL, before);
+	reload(&n1);
+	n1.quiet = false;
+}
+
 static pid_t
 startup_process(pid_t postmaster)
 {
@@ -1439,6 +1488,7 @@ main(void)
 	test_statements(&n2);
 	test_rest();
 	test_synchronous();
+	test_stale_session();
 	test_walreceivers();
 	test_promote();
 	test_follow();

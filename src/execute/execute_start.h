@@ -17,6 +17,8 @@ struct in_force {
 	struct run_sync sync;
 	char sync_text[SYNC_TEXT_MAX];	/* synchronous_standby_names ... */
 	char sync_before[SYNC_TEXT_MAX];	/* ... and before that */
+	int64_t unseen_us;		/* probe_loaded_us() when the list was
+					 * confirmed; 0 after the next look */
 	monotime_t written;
 	uint32_t upstream_id;		/* 0 = none */
 	char upstream[ADDRESS_MAX_LEN + 1];

@@ -10,6 +10,7 @@
 
 #include "execute_internal.h"
 #include "log.h"
+#include "mutant.h"
 #include "probe_sql.h"
 
 #define WAITER_DEADLINE_MS 10000
@@ -116,6 +117,25 @@ learned(struct execute *ex, const char *error, int row_count,
 		    rows[0][0] != '\0' ? rows[0] : "empty");
 }
 
+/*
+ * A session reads the files by itself, at its first query after a reload.  If
+ * they have an error by then it keeps the list of before for good, and tells
+ * nothing about the server: the next look is through a new one.  A session that
+ * has loaded anything since is believed, since what it read the checkpointer
+ * may have read too.  This look counts in either case.
+ */
+static void
+renew_stale_session(struct execute *ex, bool shows_ours)
+{
+	struct probe *probe = ex->server->probe;
+
+	if (!shows_ours && ex->in_force.unseen_us != 0 &&
+	    (ex->in_force.unseen_us == probe_loaded_us(probe) ||
+	    RULE_OFF("reader-believed")))
+		probe_renew_session(probe);
+	ex->in_force.unseen_us = 0;
+}
+
 void
 sync_look(struct execute *ex)
 {
@@ -130,6 +150,7 @@ sync_look(struct execute *ex)
 	/* It takes nobody's list, so this one is of before. */
 	if (ex->refusal.refused)
 		return;
+	renew_stale_session(ex, strcmp(text, in_force->sync_text) == 0);
 	if (strcmp(text, in_force->sync_text) == 0)
 		shown = in_force->sync.files;
 	else if (strcmp(text, in_force->sync_before) == 0)
@@ -275,6 +296,7 @@ senders_read(struct execute *ex, const char *error, int row_count,
 	if (row->next != LIST_IN_FORCE)
 		return;
 	memset(&ex->refusal, 0, sizeof(ex->refusal));
+	in_force->unseen_us = probe_loaded_us(ex->server->probe);
 	log_info("sync", "list %llu is in force: %s",
 	    (unsigned long long)in_force->sync.confirmed,
 	    in_force->sync_text[0] != '\0' ? in_force->sync_text : "empty");

@@ -349,6 +349,9 @@ probe_look(struct probe *probe, pid_t postmaster_pid, uint32_t timeout_ms)
 		return;
 	probe->look_began = monotime_now();
 	probe->look = LOOK_UNDER_WAY;
+	if (probe->renews)
+		session_close(&probe->session);
+	probe->renews = false;
 	/* What an earlier look had begun to see is too old. */
 	if (probe->session.state == SESSION_IDLE)
 		probe->question = QUESTIONS;

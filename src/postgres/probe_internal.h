@@ -34,6 +34,7 @@ struct probe {
 	enum question question;		/* under way; QUESTIONS: none */
 	unsigned prepared;		/* in this session, a bit for each */
 	bool is_preparing;		/* it, else asking it */
+	bool renews;			/* the session, for the next look */
 	bool in_call;			/* of probe_look(): tell later */
 	monotime_t look_began, session_opened;
 

@@ -172,6 +172,12 @@ probe_sync_names(const struct probe *probe)
 }
 
 void
+probe_renew_session(struct probe *probe)
+{
+	probe->renews = true;
+}
+
+void
 probe_take_altered(struct probe *probe, char names[PROBE_ALTERED_MAX])
 {
 	memcpy(names, probe->ask.sample.altered, PROBE_ALTERED_MAX);
