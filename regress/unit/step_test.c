@@ -4,7 +4,7 @@
  * walk() enumerates what gather() can say and more: every order kind that
  * state_order() issues, times the server's life, its pg_control, what it is
  * armed for, the permission, the promise, the plan and the markers, some
- * twenty-five million combinations.  Each property below is asked of all of
+ * two hundred million combinations.  Each property below is asked of all of
  * them.  Where only some can be the case, possible() says so: a row must be
  * reached by one of those.
  */
@@ -453,11 +453,13 @@ describe(const struct step_facts *f, char *text, size_t size)
 /* ---- the walk ---- */
 
 #define ROWS_MAX 256
+_Static_assert(P_COUNT <= 64, "a bit for each property");
 
 static struct {
 	uint64_t combinations;
 	uint64_t broken[P_COUNT];
 	struct step_facts first[P_COUNT];	/* that broke it */
+	struct step_row rows[ROWS_MAX];
 	bool reached[ROWS_MAX];
 	struct step_facts by[ROWS_MAX];		/* the plainest one */
 	int by_weight[ROWS_MAX];
@@ -479,11 +481,29 @@ weight(const struct step_facts *f)
 	    (f->order_age_ms != ages[0]);
 }
 
+/*
+ * A bit for each.  Unrolled and inlined, the switches fold away and every fact
+ * is read once, which is most of what the walk costs.
+ */
+__attribute__((flatten))
+static uint64_t
+broken_by(const struct step_facts *f, const struct step_row *row)
+{
+	uint64_t broken = 0;
+	enum property p;
+
+#pragma GCC unroll 64
+	for (p = 0; p < P_COUNT; p++)
+		if (!holds(p, f, row->step, row->why))
+			broken |= UINT64_C(1) << p;
+	return broken;
+}
+
 static void
 look_at(const struct step_facts *f)
 {
 	uint32_t row = step_find(f);
-	struct step_row found;
+	uint64_t broken;
 	enum property p;
 
 	seen.combinations++;
@@ -492,10 +512,9 @@ look_at(const struct step_facts *f)
 			seen.first[P_ROW] = *f;
 		return;
 	}
-	found = step_row(row);
-	for (p = 0; p < P_COUNT; p++)
-		if (!holds(p, f, found.step, found.why) &&
-		    seen.broken[p]++ == 0)
+	broken = broken_by(f, &seen.rows[row]);
+	for (p = 0; broken != 0; p++, broken >>= 1)
+		if ((broken & 1) != 0 && seen.broken[p]++ == 0)
 			seen.first[p] = *f;
 	if ((seen.reached[row] && seen.by_weight[row] <= weight(f)) ||
 	    !possible(f))
@@ -613,7 +632,10 @@ walk(void)
 {
 	struct step_facts f;
 	size_t order, life, control;
+	uint32_t row;
 
+	for (row = 0; row < step_row_count() && row < ROWS_MAX; row++)
+		seen.rows[row] = step_row(row);
 	memset(&f, 0, sizeof(f));
 	f.detect_ms = DETECT;
 	for (order = 0; order < COUNT(orders); order++)
