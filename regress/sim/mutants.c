@@ -357,6 +357,8 @@ static const struct {
 	{ "gate-stays", "... also when it was then shut down", "gate_test" },
 	{ "gate-shared", "... or the next primary has it all", "gate_test" },
 	{ "gate-beyond", "... by what is in the files", "shown_by_a_return" },
+	{ "gate-streams", "... of a standby, until it streams",
+	    "shown_by_a_return" },
 	{ "gate-port", "clients go on to the next host", "shown_by_a_return" },
 	{ "port-comes-back", "... until its port is needed",
 	    "portless_is_needed" },

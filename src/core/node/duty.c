@@ -11,6 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mutant.h"
+
 typedef const struct duty_facts F;
 
 #define UPSTREAM	"UPSTREAM"
@@ -58,7 +60,8 @@ settled(F *f)
 static bool
 streams_gated(F *f)
 {
-	return f->streaming && (f->gate_closed || f->gate_written);
+	return (f->streaming || RULE_OFF("gate-streams")) &&
+	    (f->gate_closed || f->gate_written);
 }
 
 static bool
