@@ -421,8 +421,7 @@ called_off(void *arg, bool effect, const char *why)
 		request_result(r, EXIT_REFUSED, why, NULL, NULL);
 		return;
 	}
-	if (r->remote_node[0] == '\0' && !json_is_false(json_object_get(
-	    r->args, "wait"))) {
+	if (request_awaits_end(r)) {
 		control_await_cancel(r, r->job_id);
 		return;
 	}

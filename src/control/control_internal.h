@@ -66,6 +66,8 @@ bool	request_release(struct request *r);
 /* An argument of the request; "" or false when it is missing. */
 const char *request_text_arg(const struct request *r, const char *key);
 bool	request_flag_arg(const struct request *r, const char *key);
+/* Whether the client is of this node and waits for the end of the work. */
+bool	request_awaits_end(const struct request *r);
 void	request_new_command(struct command *command, uint8_t type);
 /* Answers that this node belongs to no cluster yet. */
 void	request_not_member(struct request *r);

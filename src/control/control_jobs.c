@@ -85,8 +85,7 @@ job_started(void *arg, bool effect, const char *why)
 		    NULL);
 		return;
 	}
-	if (r->remote_node[0] == '\0' && !json_is_false(json_object_get(
-	    r->args, "wait"))) {
+	if (request_awaits_end(r)) {
 		request_watch_job(r, job->id);
 		return;
 	}

@@ -119,8 +119,7 @@ maintenance_begun(void *arg, bool effect, const char *why)
 		return;
 	if (!effect)
 		request_result(r, EXIT_REFUSED, why, NULL, NULL);
-	else if (r->remote_node[0] != '\0' ||
-	    json_is_false(json_object_get(r->args, "wait")))
+	else if (!request_awaits_end(r))
 		request_result(r, EXIT_DONE, "agreed; \"failoverctl status\" "
 		    "shows when it may be stopped", NULL, json_pack("{s:i}",
 		    "maintenance", (int)r->job_id));

@@ -58,8 +58,7 @@ removal_begun(void *arg, bool effect, const char *why)
 		return;
 	if (!effect)
 		request_result(r, EXIT_REFUSED, why, NULL, NULL);
-	else if (r->remote_node[0] != '\0' ||
-	    json_is_false(json_object_get(r->args, "wait")))
+	else if (!request_awaits_end(r))
 		request_result(r, EXIT_DONE, "it is leaving; \"failoverctl "
 		    "status\" shows when it has gone", NULL,
 		    json_pack("{s:i}", "leaving", (int)r->job_id));

@@ -242,8 +242,7 @@ control_await_rotation(struct request *r, json_t *rotation)
 static void
 begun(struct request *r, json_t *rotation)
 {
-	if (r->remote_node[0] == '\0' &&
-	    !json_is_false(json_object_get(r->args, "wait")))
+	if (request_awaits_end(r))
 		control_await_rotation(r, rotation);
 	else
 		request_result(r, EXIT_DONE, "begun; failoverctl events shows "

@@ -21,6 +21,13 @@ request_flag_arg(const struct request *r, const char *key)
 	return json_is_true(json_object_get(r->args, key));
 }
 
+bool
+request_awaits_end(const struct request *r)
+{
+	return r->remote_node[0] == '\0' &&
+	    !json_is_false(json_object_get(r->args, "wait"));
+}
+
 void
 request_new_command(struct command *command, uint8_t type)
 {
