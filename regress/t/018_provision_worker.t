@@ -117,7 +117,7 @@ sub run {
 	my ($input, @argv) = @_;
 
 	my $pid = open2(my $out, my $in, @argv);
-	print $in $input;
+	print $in $input // '';
 	close $in;
 	my $text = do { local $/; <$out> };
 	waitpid $pid, 0;
