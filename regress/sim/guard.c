@@ -115,8 +115,7 @@ step(struct node *node, enum guard_event event)
 
 	if (rule == NULL || rule->action == GUARD_DO_NOTHING)
 		return;
-	guard->run = rule->next;
-	guard->status.state = (uint8_t)rule->next;
+	guard->status.state = guard->run = (uint8_t)rule->next;
 	if (rule->reason != GUARD_REASON_NONE)
 		guard->status.reason = rule->reason;
 	if (rule->action == GUARD_DO_END)
