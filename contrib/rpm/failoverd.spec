@@ -70,9 +70,9 @@ install -D -m 644 contrib/rpm/protected.conf \
 # which on a primary is a switchover.
 %post
 if [ "$1" -eq 1 ]; then
-	%{helpers}/package-step installed
+    %{helpers}/package-step installed
 else
-	%{helpers}/package-step upgraded
+    %{helpers}/package-step upgraded
 fi
 
 %preun
