@@ -4,9 +4,10 @@
 # row of "At 3 a.m." in failover(7) is brought about and its command shows what the
 # row says.
 #
-# The hosts are as Debian and most clouds make them: the PostgreSQL package's own
-# cluster runs, a host's name leads to 127.0.1.1 on itself, and an address back to
-# another name.  Dates, durations, positions and keys are compared as such, not by
+# The hosts are as Debian and most clouds make them: a host's name leads to
+# 127.0.1.1 on itself, and an address back to another name.  n2 gets PostgreSQL
+# with the package; on the others it is there, and its own cluster runs.
+# Dates, durations, positions and keys are compared as such, not by
 # value.  FIRST_HOUR=print in the environment prints the transcript as it is now.
 
 use strict;
@@ -17,10 +18,12 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use Host;
+use Package;
 
-my $lan = Host::lan(installed => 0, reverse => 0, own => '127.0.1.1');
-my %host;
-@host{qw(n1 n2 n3)} = $lan->hosts(qw(n1 n2 n3));
+my $deb = Package::current();
+my $lan = Host::lan(apt => 1, reverse => 0, own => '127.0.1.1');
+my %host = (n2 => $lan->host('n2', postgresql => 0));
+@host{qw(n1 n3)} = $lan->hosts(qw(n1 n3), { Package::has_postgresql() });
 my $key;		# the line for the new hosts, as it was printed
 my $failed_over = 0;	# from then on it is n1 or n3, whichever was better
 
@@ -139,17 +142,12 @@ type_in
 # --- The first hour ---------------------------------------------------------------
 
 my @as_root = map { /^# (.*)$/mg } displays('INSTALL');
-cmp_ok(scalar @as_root, '>=', 2, 'the tutorial says how to install');
+is(scalar @as_root, 1, 'the tutorial installs with one command');
+for my $host (map { $host{$_} } sort keys %host) {
+	Package::bring($host, $deb);
+	my ($exit, $seen) = Package::apt($host, $as_root[0]);
 
-# Built it is already; the rest is typed on every host.
-for my $line (@as_root) {
-	$line =~ s/^\.\/configure && make && make install$/make install/;
-	for my $host (map { $host{$_} } sort keys %host) {
-		my ($exit, $out, $err) = $host->root("cd '$ENV{FAILOVERD_BUILD}'"
-		    . " && $line");
-
-		is($exit, 0, $host->name . "# $line") or diag($out, $err);
-	}
+	is($exit, 0, $host->name . "# $as_root[0]") or diag($seen);
 }
 
 my @steps;

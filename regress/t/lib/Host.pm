@@ -33,6 +33,9 @@
 #	main => 0		without the cluster 15/main
 #	postgresql => 0		without PostgreSQL and its user, as for a witness
 #	installed => 0		failoverd is only built: the test types the rest
+#	apt => 1		nor is it installed, and apt has what its package
+#				needs; with postgresql => 0 not even a library is there
+#	builder => 1		a host that builds packages, and nothing else
 #	reverse => 0		an address leads back to another name, as in clouds
 #	own => '127.0.1.1'	what its own name leads to, as Debian's installer
 #				writes it
@@ -42,7 +45,8 @@
 #
 # Every host has its own identity: keys, machine-id, system identifier.  The
 # trees below them are made once, from where this machine has its packages, and
-# kept in CACHE.  All names carry the pid, so tests run side by side; when
+# kept in CACHE; they are of this machine's Debian, or of the one that
+# FAILOVERD_TEST_SUITE names.  All names carry the pid, so tests run side by side; when
 # the test ends, however it does, its hosts end.  The disks and journals of one that
 # failed are kept, and it is said where.  Must never touch the machine's own
 # network or services.
@@ -74,21 +78,36 @@ my @lans;
 # --- The trees below them ---------------------------------------------------
 
 my @base = qw(systemd systemd-sysv dbus libpam-systemd openssh-server
-    openssh-client iproute2 nftables procps sudo man-db less make
-    libpq5* libconfig9* libssh2-1* libuv1* libjansson4* libmicrohttpd12*);
+    openssh-client iproute2 nftables procps sudo man-db less make);
+# Every Debian calls some of them otherwise.
+my @libraries = qw{libpq5 libjansson4 ^libconfig[0-9]+$ ^libssh2-1(t64)?$
+    ^libuv1(t64)?$ ^libmicrohttpd12(t64)?$};
+my %layer = (
+	libraries => [ '--over', @libraries ],
+	postgresql => [ '--over', @libraries, 'postgresql' ],
+	fetched => [ '--fetched', @libraries, qw(postgresql logrotate needrestart
+	    bash-completion) ],
+	builder => [ '--over', qw(build-essential debhelper lintian pkgconf
+	    libconfig-dev libjansson-dev libmicrohttpd-dev libpq-dev
+	    libssh2-1-dev libssl-dev libuv1-dev) ],
+);
 
-# The layers of a host, made if they are not there.
+# These layers over the base, the uppermost first; made if they are not there.
 sub layers
 {
-	my ($postgresql) = @_;
-	my ($suite) = slurp('/etc/os-release') =~ /^VERSION_CODENAME=(\w+)/m;
+	my (@names) = @_;
+	my ($suite) = $ENV{FAILOVERD_TEST_SUITE} //
+	    slurp('/etc/os-release') =~ /^VERSION_CODENAME=(\w+)/m;
 	my $make = "$source/regress/debian-tree";
-	my $tree = CACHE . "/$suite";
+	my $tree = CACHE . "/$suite-base";
 
 	command($make, $tree, $suite, @base);
-	return $tree if !$postgresql;
-	command($make, "$tree-postgresql", '--over', $tree, 'postgresql');
-	return "$tree-postgresql:$tree";
+	for my $name (@names) {
+		my ($how, @packages) = @{$layer{$name}};
+
+		command($make, "$tree-$name", $how, $tree, @packages);
+	}
+	return join ':', (map { "$tree-$_" } @names), $tree;
 }
 
 # The first release, built once: DIRECTORY/source and DIRECTORY/build.
@@ -169,8 +188,8 @@ sub cluster
 		my $name = $host->{name};
 
 		$host->postgres_ok("install -d -m 700 ~/.ssh; $line");
-		$first->postgres_ok(($host->{postgresql} ? 'failoverctl '
-		    . 'clone-standby ' : 'failoverctl add-witness ')
+		$first->postgres_ok(($name =~ /^w/ ? 'failoverctl add-witness ' :
+		    'failoverctl clone-standby ')
 		    . "$name.example.org --name $name --accept-host-key "
 		    . $host->fingerprint . " $more");
 	}
@@ -244,12 +263,16 @@ sub new
 {
 	my ($class, $lan, $name, %option) = @_;
 	my $dir = "$lan->{dir}/$name";
-	my $self = bless { main => 1, postgresql => 1, installed => 1,
-	    reverse => 1, %option, lan => $lan, name => $name, dir => $dir,
+	%option = (%option, postgresql => 0) if $option{builder};
+	my $self = bless { main => 1, postgresql => 1, reverse => 1,
+	    installed => !$option{apt} && !$option{builder}, %option,
+	    lan => $lan, name => $name, dir => $dir,
 	    cgroup => cgroups() . "/$lan->{tag}-$name" }, $class;
 
 	$self->{address} = $address{$name} // die "no host is called $name\n";
-	$self->{layers} = layers($self->{postgresql});
+	$self->{layers} = layers($self->{builder} ? 'builder' :
+	    ($self->{apt} ? 'fetched' : (), $self->{postgresql} ? 'postgresql' :
+	    $self->{apt} ? () : 'libraries'));
 	command('mkdir', '-p', map { "$dir/$_" } qw(up/etc/default work root));
 	my $id = slurp('/proc/sys/kernel/random/uuid');
 	$self->on_disk('etc/machine-id', $id =~ tr/-//dr);
@@ -419,7 +442,8 @@ sub power_off
 {
 	my ($self) = @_;
 
-	kill KILL => $self->{pid} if $self->{pid};
+	# Process 1 of one that is still booting ends with its parent.
+	kill KILL => $self->{pid} // $self->{outer} // ();
 	$self->ended;
 }
 

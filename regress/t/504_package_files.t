@@ -1,0 +1,62 @@
+# 504: what packagers rest on: configure takes what they pass, "make uninstall"
+# takes away all that "make install" has put, and lintian finds no fault with the
+# Debian package.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use File::Temp qw(tempdir);
+use Test::More;
+
+use Package;
+
+my ($source, $build) = @ENV{qw(FAILOVERD_SRC FAILOVERD_BUILD)};
+my $dir = tempdir(CLEANUP => 1);
+delete @ENV{qw(MAKEFLAGS MFLAGS MAKELEVEL)};
+
+# (exit status, both streams) of a line of shell.
+sub
+run
+{
+	my ($line) = @_;
+	my $said = qx{cd '$dir' && { $line; } 2>&1};
+
+	return ($? >> 8, $said);
+}
+
+my ($exit, $said) = run("$source/configure " . q{--prefix /opt/x
+    '--mandir=${datarootdir}/manual' '--datarootdir=${prefix}/data'
+    --build=$(uname -m)-redhat-linux-gnu --host=$(uname -m)-pc-linux-gnu
+    --program-prefix= --disable-option-checking --with-pic CXXFLAGS=-O2
+    CPPFLAGS=-D_FORTIFY_SOURCE=3} =~ tr/\n/ /r);
+is($exit, 0, 'configure takes what packagers pass') or diag($said);
+my $makefile = Host::slurp("$dir/Makefile");
+like($makefile, qr{^mandir\s*= /opt/x/data/manual$}m, '... their directories');
+like($makefile, qr/^CPPFLAGS\s*= -D_FORTIFY_SOURCE=3$/m, '... and their flags');
+unlike($makefile, qr/_FORTIFY_SOURCE=2/, '... which ours do not contradict');
+
+for ([ '--enable-weror', qr/unknown argument "--enable-weror"/ ],
+    [ 'prefix=/usr', qr/unknown argument "prefix=\/usr"/ ],
+    [ '--prefix', qr/--prefix needs a value/ ],
+    [ '--host=vax-linux-gnu', qr/"vax-linux-gnu-gcc" is missing/ ]) {
+	my ($argument, $why) = @$_;
+
+	like(join(' ', run("$source/configure $argument")), qr/\A1 .*$why/s,
+	    "it refuses $argument");
+}
+
+($exit, $said) = run("make -sC $build install DESTDIR=$dir/stage &&
+    find stage -type f");
+like($said, qr{^stage/usr/local/sbin/failoverd$}m, 'make install');
+is((run('grep -rIlE "@[a-z]+dir@|^.Os$" stage'))[1], '',
+    '... fills in every directory, and the version');
+is((run("make -sC $build uninstall DESTDIR=$dir/stage &&
+    find stage ! -type d"))[1], '', 'make uninstall leaves no file');
+
+($exit, $said) = run('lintian --allow-root --fail-on error,warning '
+    . Package::current());
+is($exit, 0, 'lintian has no error and no warning') or diag($said);
+
+done_testing;

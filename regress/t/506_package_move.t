@@ -1,0 +1,79 @@
+# 506: a cluster of the first release, installed by "make install", moves to the
+# package host by host while a client writes.  Afterwards nothing of the old
+# installation runs, also after a reboot, and what had named it still works.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use Host;
+use HostClient;
+use Package;
+
+my ($old, $deb) = (Host::first_release(), Package::current());
+my $lan = Host::lan(main => 0, apt => 1, sees => [$old]);
+my @hosts = my ($n1, $n2, $n3) = $lan->hosts(qw(n1 n2 n3));
+$_->root_ok("make -sC $old/build install && systemctl enable --now \\
+    failoverd.path && systemctl enable failoverd") for @hosts;
+# It listened to the outside only where it was told to.
+$lan->cluster(@hosts, { more => "--conf postgresql.listen_addresses='*'" });
+my $client = HostClient->start($lan, $n1, @hosts);
+$client->goes_on('a cluster of the first release');
+
+sub agent { return 0 + $_[0]->root_ok('systemctl show -P MainPID failoverd') }
+sub program { return $_[0]->root_ok('readlink /proc/' . agent($_[0]) . '/exe') }
+
+sub
+lives
+{
+	return [ $lan->healthy($n1)->{epoch}, map { (agent($_),
+	    $_->sql('SELECT pg_postmaster_start_time()')) } @hosts ];
+}
+
+my ($before, $mark) = (lives(), $client->mark);
+for my $host (reverse @hosts) {
+	my $sum = $host->root_ok('cksum </usr/local/sbin/failoverd');
+
+	Package::bring($host, $deb);
+	my ($exit, $seen) = Package::apt($host, 'apt install ./failoverd_*.deb');
+	is($exit, 0, $host->name . ': apt install') or diag($seen);
+	my ($saved) = $seen =~ /are kept in (\S+)/;
+	is($host->root_ok("cksum <$saved/sbin/failoverd"), $sum,
+	    '... says where the old files are');
+	is(program($host), "/usr/sbin/failoverd\n", '... and the package runs');
+	is($host->postgres_ok('readlink -f $(command -v failoverctl);
+	    man -w failoverctl; systemctl show -P FragmentPath failoverd')
+	    =~ s{^/usr}{}mgr, "/bin/failoverctl\n/share/man/man1/"
+	    . "failoverctl.1.gz\n/lib/systemd/system/failoverd.service\n",
+	    '... with its command, manual and unit');
+	$client->goes_on('... and the client goes on');
+}
+is_deeply(lives(), $before, 'no failover, and no process is another');
+$client->none_refused($mark, 'during the move');
+
+$n2->reboot;
+$client->goes_on('a standby was rebooted');
+is(program($n2), "/usr/sbin/failoverd\n", '... and the package has started');
+
+# Its authorized_keys still names the program below /usr/local.
+$n1->postgres_ok('failoverctl remove n3 --yes');
+my ($exit, $out, $err) = $n1->postgres('failoverctl clone-standby '
+    . 'n3.example.org --name n3 --replace --accept-host-key '
+    . $n3->fingerprint);
+is($exit, 0, 'a host is cloned again over SSH') or diag($out, $err);
+$n1->postgres_ok('failoverctl switchover n2 --yes');
+$client->goes_on('a switchover');
+$client->finish;
+
+$n2->postgres_ok('failoverctl remove n3 --yes');
+ok($lan->wait_until(sub { ($n3->postgres('failoverctl detach --yes'))[0] == 0 },
+    30, 'detach'), 'one is detached');
+($exit, $out) = Package::apt($n3, 'apt purge failoverd');
+is($exit, 0, '... and purged') or diag($out);
+is($n3->root_ok('find /etc /usr -name "failover*"'), '',
+    '... with the links that stood in for the old programs');
+
+done_testing;
