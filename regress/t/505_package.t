@@ -151,6 +151,10 @@ type_in
 	}
 }
 
+# As when the next Debian makes "postgresql" another version.
+like($n1->root_ok('apt-get -s remove --autoremove postgresql'),
+    qr/\A(?!.*^Remv postgresql-\d).*^Remv postgresql /ms,
+    'the server that came with it is not removed as unused');
 $mark = $client->mark;
 refused($n1, 'apt purge --autoremove failoverd', qr/member n1 of a cluster/);
 is(($n1->root('test -x /usr/lib/postgresql/*/bin/postgres && apt-get check'))[0],

@@ -343,6 +343,8 @@ sub settle
 	    $(ls /usr/lib/postgresql) main && systemctl daemon-reload &&
 	    systemctl restart postgresql')
 	    if $self->{postgresql} && $self->{main};
+	# Or every package would have the manual's index made again, for seconds.
+	$self->root_ok('rm -f /var/lib/man-db/auto-update') if $self->{apt};
 	return if !$self->{installed};
 	$self->root_ok("make -C $build install");
 	$self->root_ok('systemctl enable --now failoverd.path');
