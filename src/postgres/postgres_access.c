@@ -36,8 +36,10 @@ resolve(const char *path, const char *name, size_t len,
 
 	if (len == 0 || name[0] != '/')
 		file_directory_of(path, directory, sizeof(directory));
-	snprintf(resolved, CONF_PATH_MAX, "%s%s%.*s", directory,
-	    directory[0] != '\0' ? "/" : "", (int)len, name);
+	/* Cut short, it could be the name of another file. */
+	if (snprintf(resolved, CONF_PATH_MAX, "%s%s%.*s", directory,
+	    directory[0] != '\0' ? "/" : "", (int)len, name) >= CONF_PATH_MAX)
+		resolved[0] = '\0';
 }
 
 /* A word, in quotes or not; *end is behind it. */
