@@ -80,8 +80,10 @@ read_file(const char *path, char *text, size_t size, size_t *len,
 	close(fd);
 	if (n < 0)
 		return -1;
-	return *len < size ? 0 : fail(errmsg, "file \"%s\" is longer than "
-	    "%zu bytes", path, size - 1);
+	if (*len < size)
+		return 0;
+	fail(errmsg, "file \"%s\" is longer than %zu bytes", path, size - 1);
+	return -1;
 }
 
 /* Windows ends a line by "\r\n", and others did by "\r". */
