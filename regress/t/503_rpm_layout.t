@@ -44,10 +44,33 @@ is($n1->root_ok('find /etc/failoverd -name "*.disabled"'), '',
     '... and a dry run does not do it');
 
 $lan->cluster($n1, $n2);
-$n3->postgres_ok('umask 077; cat >token',
-    stdin => $n1->postgres_ok('failoverctl invite n3'));
-$n3->postgres_ok('/usr/local/lib/failoverd/failover-provision --target '
-    . '--token-file token advertise=n3.example.org');
+
+sub join_command
+{
+	$n3->postgres_ok('umask 077; cat >token',
+	    stdin => $n1->postgres_ok('failoverctl invite n3'));
+	return '/usr/local/lib/failoverd/failover-provision --target '
+	    . "--token-file token @_ advertise=n3.example.org";
+}
+
+# The agent writes the record between the end of the copy and that of the job,
+# which is too short a time to cancel in; so the test writes it.
+my $record = "/etc/failoverd/$pg{n3}{unit}.disabled";
+$n3->postgres_ok(join_command('--max-rate', '64k')
+    . ' >join.log 2>&1 & echo $! >join.pid');
+$lan->wait_until(sub {
+	return ($n3->root('test -e /var/lib/failoverd/markers/clone'))[0] == 0;
+}, 30, 'the copy to begin');
+$n3->postgres_ok("printf '#\\n%s\\n' $pg{n3}{data} >$record");
+my ($job) = $n1->postgres_ok('failoverctl jobs') =~ /^ *(\d+) .*\bn3\b/m;
+$n1->postgres_ok("failoverctl jobs --cancel $job");
+$lan->wait_until(sub { ($n3->postgres('kill -0 $(cat join.pid)'))[0] != 0 },
+    30, 'the end of the join');
+is($n3->root_ok('find /etc/failoverd -name "*.disabled"'), '',
+    'a join that is cancelled gives the unit back')
+    or diag($n3->postgres_ok('cat join.log'));
+
+$n3->postgres_ok(join_command());
 $lan->healthy($n1);
 for my $host ($n1, $n2, $n3) {
 	my $name = $host->name;
