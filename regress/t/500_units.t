@@ -104,4 +104,9 @@ for my $cluster ('failoverctl', $hr) {
 	}, 60, "$cluster after a reboot"), "$cluster: whole after a reboot");
 }
 
+($exit, $out, $err) = $n2->root("make -sC $ENV{FAILOVERD_BUILD} uninstall");
+like("$exit $err", qr/^2 .*failoverctl remove n2.*\Q$hr\E remove n2/s,
+    'make uninstall is refused on a member, for each of its clusters');
+ok($lan->healthy($n2), '... which goes on');
+
 done_testing;

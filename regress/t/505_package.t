@@ -138,17 +138,20 @@ refused
 	return $seen =~ /^  (failoverctl .*)$/mg;
 }
 
+# What the last of them has said.
 sub
 type_in
 {
 	my ($host, @lines) = @_;
+	my ($exit, $seen);
 
 	for my $line (@lines) {
-		my ($exit, $seen) = $host->root($line, terminal => 1,
+		($exit, $seen) = $host->root($line, terminal => 1,
 		    stdin => "y\n");
 
 		is($exit, 0, $host->name . "# $line") or diag($seen);
 	}
+	return $seen;
 }
 
 # As when the next Debian makes "postgresql" another version.
@@ -168,7 +171,12 @@ apt_ok($n3, 'apt install ./failoverd_*.deb');
 is($n3->root_ok('systemctl is-active failoverd.path'), "active\n",
     'installed again, it waits for a configuration');
 
-$w1->root_ok('systemctl stop failoverd');
+$w1->root_ok('cp -p /etc/failoverd/failoverd.conf .
+    echo typo >>/etc/failoverd/failoverd.conf');
+like((Package::apt($w1, 'apt remove failoverd'))[1],
+    qr/failoverd\.conf.*syntax error.*nothing was removed/s,
+    'a configuration with an error is named');
+$w1->root_ok('cp -p failoverd.conf /etc/failoverd; systemctl stop failoverd');
 like((Package::apt($w1, 'apt remove failoverd'))[1],
     qr/does not answer\. Start it: systemctl start failoverd/,
     'a member whose agent is stopped is one all the same');
@@ -180,7 +188,8 @@ apt_ok($w1, 'apt remove failoverd');
 $client->goes_on('the client goes on');
 $client->finish;
 type_in($n2, refused($n2, 'apt remove failoverd', qr/member n2 of a cluster/));
-type_in($n1, refused($n1, 'apt remove failoverd', qr/give it back/));
+my ($start) = type_in($n1, refused($n1, 'apt remove failoverd',
+    qr/give it back/)) =~ /Start it: (.*)/;
 
 # --- Purged -------------------------------------------------------------------
 
@@ -200,8 +209,8 @@ for my $host (@hosts) {
 }
 is($n2->root_ok('find /var/lib/failoverd -type f'), "$wal\n",
     '... but WAL that a rewind has set aside');
-$n1->postgres_ok('/usr/lib/postgresql/*/bin/pg_ctl -l log -D */main start');
+$n1->postgres_ok($start);
 cmp_ok($n1->sql('SELECT count(*) FROM ledger'), '>=', $client->mark,
-    'the database starts without failoverd, and has every row');
+    'the database starts as detach has said, and has every row');
 
 done_testing;

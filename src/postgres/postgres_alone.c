@@ -521,10 +521,27 @@ debian_name(const struct postgres *pg, char *name, size_t size)
 	return true;
 }
 
+/* Not the one in the state directory, which goes with failoverd. */
+static void
+find_log(const struct postgres *pg, const struct before *before, char *log,
+    size_t size)
+{
+	size_t len = strlen(pg->state_dir);
+
+	if (before->log[0] != '\0')
+		snprintf(log, size, "%s", before->log);
+	else if (strncmp(pg->log_file, pg->state_dir, len) == 0 &&
+	    pg->log_file[len] == '/')
+		snprintf(log, size, "%s/postgresql.log", pg->data_dir);
+	else
+		snprintf(log, size, "%s", pg->log_file);
+}
+
 void
 postgres_start_command(const struct postgres *pg, char *text, size_t size)
 {
 	char name[128], program[CONF_PATH_MAX + 16], *options, *line = NULL;
+	char log[CONF_PATH_MAX + 16];
 	struct before before;
 	size_t line_size = 0;
 	FILE *out;
@@ -546,8 +563,8 @@ postgres_start_command(const struct postgres *pg, char *text, size_t size)
 			put_word(out, options + 1);
 		}
 		fputs(" -l", out);
-		put_word(out, before.log[0] != '\0' ? before.log :
-		    pg->log_file);
+		find_log(pg, &before, log, sizeof(log));
+		put_word(out, log);
 		fputs(" start", out);
 		if (fclose(out) == 0)
 			snprintf(text, size, "%s", line);

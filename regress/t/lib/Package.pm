@@ -59,12 +59,13 @@ sub bring
 	$host->write('/root/' . $deb =~ s{.*/}{}r, Host::slurp($deb));
 }
 
-# What root sees at a terminal, who agrees to what apt asks.
+# What root sees at a terminal, who agrees to what apt asks.  apt 3 forgets an
+# answer that is typed before its question.
 sub apt
 {
 	my ($host, $line) = @_;
 
-	return $host->root($line, terminal => 1, stdin => "y\n", timeout => 900);
+	return $host->root("$line --yes", terminal => 1, timeout => 600);
 }
 
 1;
