@@ -1,0 +1,121 @@
+# matrix.t - regress/matrix chooses servers and says which it cannot get, and
+# the table of versions in failover(7) is the one that it prints.
+
+use strict;
+use warnings;
+
+use Cwd qw(abs_path);
+use File::Basename qw(dirname);
+use File::Path qw(make_path);
+use File::Temp qw(tempdir);
+use Test::More;
+
+my $top = $ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../..');
+my $dir = tempdir(CLEANUP => 1);
+
+sub slurp
+{
+	open my $file, '<', $_[0] or die "$_[0]: $!\n";
+	local $/;
+	return scalar <$file>;
+}
+
+# --- The manual -------------------------------------------------------------
+
+my ($table) = slurp("$top/src/core/failover.7") =~
+    /^\.Sh VERSIONS\n.*?^\.Bd -literal\n(.*?)^\.Ed/ms;
+
+ok($table, 'failover(7) has a table of versions');
+is($table =~ s/^(\d\d)\.\d+ +passed  /$1          untried /mgr,
+    scalar `'$top/regress/matrix' --table`, 'it is that of regress/matrix');
+unlike($table, qr/untried/, 'and every version in it has passed');
+
+# --- Getting servers --------------------------------------------------------
+
+# It has the versions in $HAS, gives the status $FAILS for others, and leaves
+# half of them behind.
+make_path("$dir/bin", "$dir/tools");
+open my $script, '>', "$dir/bin/micromamba" or die "micromamba: $!\n";
+print $script <<'END';
+#!/bin/sh
+for word; do
+	[ "$before" != --prefix ] || prefix=$word
+	before=$word
+done
+version=${word#postgresql=}
+echo "$version" >>"$FAILOVERD_CACHE/asked"
+mkdir -p "$prefix/bin"
+case $HAS in *$version*) ;; *) exit "$FAILS" ;; esac
+echo "echo postgres '(PostgreSQL)' $version.99" >"$prefix/bin/postgres"
+chmod 755 "$prefix/bin/postgres"
+END
+close $script;
+chmod 0755, "$dir/bin/micromamba";
+
+# A PATH without the real one; it does not matter what is installed here.
+for my $tool (qw(bash chmod cut dirname flock mkdir mv rm timeout)) {
+	my ($path) = grep { -x } map { "$_/$tool" } qw(/usr/bin /bin);
+	symlink $path, "$dir/tools/$tool" or die "$tool: $!\n";
+}
+delete $ENV{MATRIX_OFFLINE};
+
+sub said
+{
+	my ($command, %env) = @_;
+
+	local @ENV{keys %env} = values %env;
+	my $said = `'$top/regress'/$command 2>&1`;
+	return ($? >> 8) . " $said";
+}
+
+@ENV{qw(FAILOVERD_CACHE HAS FAILS)} = ("$dir/cache", 98, 1);
+like(said('matrix-server 98', PATH => "$dir/tools"),
+    qr/^1 PostgreSQL 98 cannot be had: .* no micromamba\n\z/,
+    'without micromamba it says so');
+$ENV{PATH} = "$dir/bin:$ENV{PATH}";
+like(said('matrix-server 98', MATRIX_OFFLINE => 1),
+    qr/^1 .*the network is not asked/, 'nothing is fetched if it must not be');
+is(said('matrix-server 98'), "0 98.99\n", "a server is fetched, time $_")
+    for 1, 2;
+is(slurp("$dir/cache/asked"), "98\n", 'and kept');
+like(said('matrix-server 97'),
+    qr/^1 PostgreSQL 97 cannot be had: micromamba did not .*97\.log\n\z/,
+    'one that is not to be had');
+is_deeply([ grep { -d } glob "$dir/cache/postgresql-97*" ], [],
+    'nothing of it stays');
+
+# --- The oldest and the newest ----------------------------------------------
+
+my @installed = sort map { m{/(\d+)/bin} }
+    glob '/usr/lib/postgresql/*/bin/postgres';
+
+# Those that are tried beside the newest installed one, if these can be fetched.
+sub is_tried
+{
+	my ($has, $name) = @_;
+	my @all = sort grep { $_ <= 18 } @installed, split ' ', $has;
+	my %want = map { $_ => 1 } grep { $_ != $installed[-1] } @all[0, -1];
+	my $said = said('matrix --ends', HAS => $has,
+	    FAILOVERD_CACHE => tempdir(DIR => $dir));
+
+	like($said, qr/\A0 .*PostgreSQL $installed[-1]\.\d+: every test$/ms,
+	    "$name: it says what runs every test");
+	is_deeply({ map { $_ => 1 } $said =~ /\.t@(\d+)$/mg }, \%want,
+	    '... which others are tried');
+	is_deeply({ map { $_ => 1 } $said =~ /L (\d+)\.\d+: tests /g }, \%want,
+	    '... and says so');
+}
+
+is_tried('13 14 15 16 17 18', 'all can be had');
+is_tried('14 17', 'some');
+is_tried('', 'none');
+said('matrix --ends', HAS => '', FAILS => 124, FAILOVERD_CACHE => "$dir/slow");
+cmp_ok((-s "$dir/slow/asked") // 0, '<=', length "13\n",
+    'a network that does not answer is waited for once');
+
+like(said('matrix 13 --tests 500'), qr/^1 .*500_units\.t has hosts with a /,
+    'a test that would not see the server is refused');
+like(said('run-version 13 999'), qr/^1 .*no test is called "999"/,
+    'run-version hands on what it is given');
+
+done_testing;
