@@ -223,7 +223,9 @@ subtest 'missing certificate, wrong modes' => sub {
 	ok($t->wait_status(sub { ($_[0]{primary} // '') eq 'n1' &&
 	    $_[0]{nodes}[0]{state} eq 'running' }, 60,
 	    'the primary after the agent came back'), 'it starts again');
-	is($n1->psql('SELECT pg_is_in_recovery()'), 'f', 'and takes writes');
+	# Its lease may run out just now, and it is promoted again.
+	ok($t->wait_until(sub { $n1->in_recovery eq 'f' }, 60, 'a primary'),
+	    'and takes writes');
 };
 
 # A cluster of its own, whose certificates somebody else signs.

@@ -2,6 +2,7 @@
 # replay of standbys that have less; they are restarted by themselves, one
 # after the other, and a switchover works the first time.  When the primary
 # dies before that, the only standby is restarted first and then promoted.
+# Standbys of 13 exit instead, all at once, and are started again with as much.
 
 use strict;
 use warnings;
@@ -26,6 +27,44 @@ sub raise
 	is($t->answer($primary, 'SHOW max_connections'), $to, '... and has it');
 }
 
+sub pauses
+{
+	return $_[0]->answer('n1', 'SHOW server_version_num') >= 140000;
+}
+
+sub comes_along
+{
+	my ($t, $node) = @_;
+
+	ok($t->wait_until(sub { ($t->psql($node, 'SELECT '
+	    . 'current_setting(\'max_connections\') || '
+	    . 'pg_is_wal_replay_paused()') // '') eq '150false' },
+	    60, "$node to be restarted"), "$node has as much, and replays");
+}
+
+sub has_exited
+{
+	my ($t, $node) = @_;
+
+	like(slurp($t->node($node)->state_dir . '/postgresql.log'),
+	    qr/FATAL: .* max_connections = 100 is a lower setting/,
+	    "$node has exited, and its log says why");
+}
+
+sub stands_still
+{
+	my ($t) = @_;
+
+	ok($t->wait_status(sub { grep { $_->{text} =~
+	    /^n2: its replay stands still until it is restarted: max_connections is 100 here and 150 on the primary/
+	    } @{$_[0]{warnings}} }, 30, 'a warning'),
+	    'status says why n2 does not replay');
+	my ($exit, $out, $err) = $t->ctl('switchover', 'n2', '--yes');
+	is($exit, 3, 'a switchover to it is refused');
+	like($err, qr/n2 cannot take over yet.*failoverctl restart n2/s,
+	    '... with the command');
+}
+
 subtest 'standbys come along' => sub {
 	my $t = FailoverdTest->new->up;
 
@@ -36,19 +75,17 @@ subtest 'standbys come along' => sub {
 	ok(defined $t->answer('n2', 'ALTER SYSTEM SET max_connections = 100'),
 	    'n2 has a line of its own');
 	raise($t, 150);
-	for my $node (qw(n2 n3)) {
-		ok($t->wait_until(sub { ($t->psql($node, 'SELECT '
-		    . 'current_setting(\'max_connections\') || '
-		    . 'pg_is_wal_replay_paused()') // '') eq '150false' },
-		    60, "$node to be restarted"), "$node has as much, and "
-		    . 'replays');
-	}
+	comes_along($t, $_) for qw(n2 n3);
 	ok($t->wait_sync(qw(n2 n3)), 'commits wait for both again');
 	my ($exit, $out, $err) = $t->ctl('events');
-	like($out, qr/$_ is restarted, because its\s+primary has\s+more/,
-	    "an event says why $_ was") for qw(n2 n3);
-	unlike($out, qr/synchronous standbys: none/, 'there was always one '
-	    . 'to acknowledge');
+	if (pauses($t)) {
+		like($out, qr/$_ is restarted, because its\s+primary has\s+more/,
+		    "an event says why $_ was") for qw(n2 n3);
+		unlike($out, qr/synchronous standbys: none/, 'there was always '
+		    . 'one to acknowledge');
+	} else {
+		has_exited($t, $_) for qw(n2 n3);
+	}
 	my $epoch = $t->agreed->{epoch};
 	($exit, $out, $err) = $t->ctl('switchover', 'n2', '--yes');
 	is($exit, 0, 'a switchover') or diag("$out$err");
@@ -66,18 +103,17 @@ subtest 'the primary dies before that' => sub {
 	ok($ledger->wait_more(20, 30), 'a client writes');
 	is(($t->ctl('pause'))[0], 0, 'nothing is to happen by itself');
 	raise($t, 150);
-	my $status = $t->wait_status(sub { grep { $_->{text} =~
-	    /^n2: its replay stands still until it is restarted: max_connections is 100 here and 150 on the primary/
-	    } @{$_[0]{warnings}} }, 30, 'a warning');
-	ok($status, 'status says why n2 does not replay');
-	my ($exit, $out, $err) = $t->ctl('switchover', 'n2', '--yes');
-	is($exit, 3, 'a switchover to it is refused');
-	like($err, qr/n2 cannot take over yet.*failoverctl restart n2/s,
-	    '... with the command');
+	if (pauses($t)) {
+		stands_still($t);
+	} else {
+		comes_along($t, 'n2');
+		has_exited($t, 'n2');
+		ok($t->wait_sync('n2'), 'it acknowledges again');
+	}
 	ok($ledger->wait_more(20, 60), 'commits go on, and wait for it');
+	my $epoch = $t->agreed->{epoch};
 	$t->kill9('n1', 'host');
 	is(($t->ctl('resume'))[0], 0, 'a failover may follow');
-	my $epoch = $status->{epoch};
 	ok($t->wait_status(sub { ($_[0]{primary} // '') eq 'n2' &&
 	    $_[0]{epoch} == $epoch + 1 }, 60, 'n2 to lead'),
 	    'n2 is promoted, at the first attempt');

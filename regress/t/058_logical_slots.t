@@ -177,9 +177,9 @@ if ($version < 170000) {
 	is(($t->ctl('switchover', '--yes'))[0], 0, 'another primary');
 	$t->wait_healthy or fail('healthy');
 	is(slot_on('primary'), 0, 'which does not have it');
-	ok($t->wait_until(sub { slot_on($old) eq '0' }, 60,
-	    'the slot to be dropped'), 'nor does the old one keep WAL for it')
-	    if $version < 160000;
+	ok($t->wait_until(sub { slot_on($old) eq ($version < 160000 ? 0 : 1) },
+	    60, 'the slot of the old one'),
+	    'the old one drops it, but for 16, where it may be a standby\'s');
 	done_testing;
 	exit;
 }

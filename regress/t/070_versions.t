@@ -28,7 +28,7 @@ sub known
 
 my %users = known(
 	[ 13, undef, idle_in_transaction_session_timeout => '1ms' ],
-	[ 15, undef, wal_compression => 'lz4' ],
+	[ 15, undef, wal_compression => 'pglz' ],
 	[ 17, undef, summarize_wal => 'on' ],
 	[ 18, undef, idle_replication_slot_timeout => '1s' ],
 );

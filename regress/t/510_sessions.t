@@ -106,7 +106,7 @@ subtest 'the database "postgres"' => sub {
 	$_->freeze_postgres for @standbys;
 	is(sql($old->name, 'app', 'SET synchronous_commit = local; '
 	    . "CREATE TABLE only_here AS SELECT repeat('x', 1000) AS x "
-	    . 'FROM generate_series(1, 20000)'), '', 'commits of its own');
+	    . 'FROM generate_series(1, 40000)'), '', 'commits of its own');
 	$old->kill9('host');
 	$_->thaw for @standbys;
 	ok($t->wait_status(sub { ($_[0]{primary} // $old->name) ne
