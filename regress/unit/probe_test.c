@@ -589,7 +589,8 @@ test_role(void)
 		ok(run(&n1, &reply, sql, 0, NULL), "its password: %s",
 		    reply.error);
 	for (i = 0; i < 2; i++)
-		ok(run(&n1, &reply, PROBE_SQL_GRANT_REWIND, 0, NULL),
+		ok(run(&n1, &reply, n1.pg.major >= 15 ? PROBE_SQL_GRANT_REWIND :
+		    PROBE_SQL_GRANT_REWIND_14, 0, NULL),
 		    "what pg_rewind needs: %s", reply.error);
 	ok(run(&n1, &reply, "SELECT rolsuper, rolreplication, rolcreaterole"
 	    " FROM pg_roles WHERE rolname = 'failoverd_replication'", 0,
