@@ -160,8 +160,13 @@ subtest 'the slot of a node that is away' => sub {
 	sql($n1, 'CHECKPOINT');
 	is($n1->answer("SELECT wal_status $slot"), 'reserved',
 	    'and keeps its WAL');
+	# Until then the cluster is "healthy" by what was said before the kill.
+	ok($t->wait_status(sub { $n2->status($_[0])->{state} eq 'unknown' }, 60,
+	    'n2 to be missed'), 'the node is missed');
 	$n2->start;
-	ok($t->wait_healthy, 'the node is back');
+	ok($t->wait_status(sub { $n2->status($_[0])->{state} eq 'streaming' }, 60,
+	    'n2 to stream') && $t->wait_sync('n2') && $t->wait_healthy,
+	    'the node is back');
 	is($n2->status->{incarnation}, $incarnation, 'without a new copy');
 };
 
