@@ -171,6 +171,17 @@ apt_ok($n3, 'apt install ./failoverd_*.deb');
 is($n3->root_ok('systemctl is-active failoverd.path'), "active\n",
     'installed again, it waits for a configuration');
 
+# Where the state of this one is, only its file can tell.
+my $hr = '/etc/failoverd/hr.conf';
+$n3->root_ok("/usr/lib/failoverd/prepare-host hr; touch /run/failoverd-hr/in-use
+    echo 'state_dir = /srv/hr' >$hr");
+like((Package::apt($n3, 'apt remove failoverd'))[1],
+    qr/hr\.conf.*nothing was removed/s,
+    'a file with an error may be that of a member, wherever its state is');
+$n3->root_ok("mv $hr .");
+apt_ok($n3, 'apt remove failoverd');
+$n3->root_ok("mv hr.conf $hr");
+
 $w1->root_ok('cp -p /etc/failoverd/failoverd.conf .
     echo typo >>/etc/failoverd/failoverd.conf');
 like((Package::apt($w1, 'apt remove failoverd'))[1],
@@ -198,6 +209,9 @@ $n2->postgres_ok("mkdir -p \$(dirname $wal); echo commit >$wal");
 like(apt_ok($n2, 'apt purge failoverd'), qr{kept: /var/lib/failoverd/divergent},
     'purge says what it keeps');
 apt_ok($_, 'apt purge failoverd') for $n1, $n3, $w1;
+is(($n3->root("rm $hr /run/failoverd-hr/in-use && rmdir /etc/failoverd \\
+    /run/failoverd-hr /var/lib/failoverd-hr"))[0], 0,
+    'a cluster that came after the removal is not purged');
 for my $host (@hosts) {
 	$host->reboot if $host == $n2;
 	is($host->root_ok('find /etc /run /usr /var/lib -xdev \
