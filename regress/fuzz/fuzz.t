@@ -61,8 +61,8 @@ for my $name (@names) {
 	my $corpus = "$source/regress/fuzz/corpus/$name";
 
 	if (!-x $program) {
-		fail("$name: not built; on Debian: apt-get install clang-14 " .
-		    'libclang-rt-14-dev, then configure and make fuzz');
+		fail("$name: not built; on Debian: apt-get install clang " .
+		    'libclang-rt-dev, then configure and make fuzz');
 		next;
 	}
 	my @inputs = glob("$corpus/*");
