@@ -437,6 +437,7 @@ struct postgres_copy {
 	const char *places;		/* file of tablespaces.h; "" = everything is
 					 * to be where the source has it */
 	const char *slot;		/* "" = a temporary one */
+	bool archived;			/* what that loses comes from an archive */
 	/* for a clone_command; the others go by the places */
 	char wal_dir[CONF_PATH_MAX];	/* "" = in the data directory */
 	unsigned mapping_count;		/* of tablespaces */

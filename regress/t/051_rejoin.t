@@ -165,8 +165,29 @@ $t->survives('the same without checksums, with an unlogged table' => sub {
 	    'and takes rows');
 });
 
-# What it would go on with was removed to save the primary's disk.
-$t->survives('a standby whose slot was lost' => sub {
+# What it would go on with is removed to save the primary's disk.
+sub
+lose_slot
+{
+	my ($primary, $standby) = @_;
+	my $slot = 'FROM pg_replication_slots WHERE slot_name = '
+	    . "'failoverd_" . $standby->name . "'";
+	my $kept = $t->wait_until(sub {
+		$primary->psql("SELECT restart_lsn $slot", 20);
+	}, 30, 'a slot that keeps WAL') or return;
+
+	return $t->wait_until(sub {
+		$primary->psql("SELECT pg_logical_emit_message(false, 'x', "
+		    . "repeat('x', 20000000))", 30);
+		$primary->psql('SELECT pg_switch_wal()', 20);
+		$primary->psql('CHECKPOINT', 30);
+		return ($primary->psql('SELECT min(name) > '
+		    . "pg_walfile_name('$kept') FROM pg_ls_waldir() "
+		    . 'WHERE length(name) = 24', 20) // '') eq 't';
+	}, 90, 'a lost slot');
+}
+
+$t->survives('a standby whose slot was lost twice' => sub {
 	my ($before) = @_;
 	my ($standby) = $t->standbys($before);
 	my $primary = $t->node($before->{primary});
@@ -178,25 +199,54 @@ $t->survives('a standby whose slot was lost' => sub {
 	}
 	# Its walsender must end: a checkpoint waits for one that hangs.
 	$standby->kill9('host');
-	ok($t->wait_until(sub {
-		$primary->psql("SELECT pg_logical_emit_message(false, 'x', "
-		    . "repeat('x', 20000000))", 30);
-		$primary->psql('SELECT pg_switch_wal()', 20);
-		$primary->psql('CHECKPOINT', 30);
-		return ($primary->psql('SELECT wal_status FROM '
-		    . 'pg_replication_slots WHERE slot_name = '
-		    . "'failoverd_" . $standby->name . "'", 20) // '') eq
-		    'lost';
-	}, 90, 'a lost slot'), 'its slot is lost');
+	ok(lose_slot($primary, $standby), 'its slot is lost');
+	# No copy begins before this is healed.
+	$standby->cut_port('pg_port');
 	$standby->start;
 	ok($t->wait_until(sub { incarnation($standby) != $was }, 90,
 	    'another incarnation'), 'it is cloned again');
+	ok(lose_slot($primary, $standby), 'its new slot is lost too');
+	$standby->heal;
 	$t->is_same_reign($before);
 	like(events(), qr/its replication slot was lost/,
 	    'an event says why');
 	ok(defined $primary->psql($_, 20), $_)
 	    for 'ALTER SYSTEM RESET max_slot_wal_keep_size',
 	    'ALTER SYSTEM RESET wal_keep_size', 'SELECT pg_reload_conf()';
+});
+
+$t->survives('a slot that is made anew in the middle of a copy' => sub {
+	my ($before) = @_;
+	my $primary = $t->node($before->{primary});
+	my $make = "SELECT pg_create_physical_replication_slot('mine', true)";
+	my $drop = "SELECT pg_drop_replication_slot('mine')";
+	my $copy = $primary->dir . '/copy';
+	my $program = $t->box->{bindir} . '/failover-copy';
+	my $source = 'dbname=postgres host=' . $primary->run_dir . ' port='
+	    . $primary->pg_port;
+	# It is held from when it has begun until the slot is another.
+	my $script = <<'END';
+		copy=$1 psql=$2 source=$3 drop=$4 make=$5
+		shift 5
+		rm -rf "$copy" && mkdir "$copy" || exit 2
+		"$@" -D "$copy" -S mine -r 10000 "$source" &
+		until [ -d "$copy/base" ]; do kill -0 $! || exit 2; done
+		kill -STOP $!
+		"$psql" -X "$source" -c "$drop" -c 'SELECT pg_switch_wal()' \
+		    -c CHECKPOINT -c "$make"
+		kill -CONT $!
+		wait $!
+END
+	my @run = $t->as_user('sh', '-c', $script, 'sh', $copy, "$pg_bin/psql",
+	    $source, $drop, $make, $program);
+
+	ok(defined $primary->psql($make, 20), 'a slot');
+	my ($exit, undef, $err) = $t->run({}, @run);
+	is($exit, 1, 'the copy fails');
+	like($err, qr/max_slot_wal_keep_size is too small/, 'and says why');
+	($exit, undef, $err) = $t->run({}, @run, '-a');
+	is($exit, 0, 'not where an archive has the WAL') or diag($err);
+	ok(defined $primary->psql($drop, 20), 'the slot goes');
 });
 
 # Whoever leads now was cloned while it was away, and has nothing so old.

@@ -582,6 +582,38 @@ test_reclone_not(void)
 	ok(wanted() != CMD_MEMBER_RECLONE, "not on news of a minute ago");
 }
 
+/* Its slot is lost once more before it streams. */
+static void
+test_copy_lacks_wal(void)
+{
+	const struct member *n3;
+
+	cluster_start(3);
+	w.state.sync = list_of(1, 2, 0);
+	cover_from_list(&w.state.covers[0], 1, 1, &w.state.sync);
+	leads_nowhere();
+	ok(wanted() == CMD_MEMBER_RECLONE && apply(&w.decision.command),
+	    "a copy is wanted");
+	n3 = state_member(&w.state, 3);
+	report_of(3)->incarnation = report_of(3)->cloned = n3->incarnation;
+	report_of(3)->plan = REJOIN_ATTACH;
+	report_of(3)->receiver_streaming = false;
+	report_of(3)->end_timeline = 1;
+	report_of(3)->end_lsn.value = 0x5000100;
+	report_of(1)->lost_slots[0] = 3;
+	report_of(1)->lost_slot_count = 1;
+	say_all();
+	pass_ms(6000);
+	say_all();
+	w.input.time_us = n3->reclone_us + 20000000;
+	ok(wanted() != CMD_MEMBER_RECLONE, "it is made: a lost slot alone "
+	    "asks for no other");
+	report_of(1)->wal_from.value = 0x6000000;
+	say_all();
+	is_int(wanted(), CMD_MEMBER_RECLONE, "WAL that is gone does");
+	is_int(w.decision.command.u.reclone.done, 0, "  for another one");
+}
+
 /* The new primary was cloned while n3 was away, and has nothing older. */
 static void
 test_wal_gone(void)
@@ -676,6 +708,7 @@ main(void)
 	test_renewal();
 	test_reclone();
 	test_reclone_not();
+	test_copy_lacks_wal();
 	test_wal_gone();
 	test_late();
 	return done_testing();

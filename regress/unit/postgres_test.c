@@ -1559,6 +1559,11 @@ test_copy_options(void)
 	    has_argument(&child, "-l", "/like") &&
 	    has_argument(&child, "-P", "/state/places") &&
 	    has_argument(&child, "-r", "2048"), "with the same places");
+	ok(!has_argument(&child, "-a", NULL), "it needs all WAL from its slot");
+	how.archived = true;
+	ok(postgres_delta_child(&pg, "/lib/failover-copy", &how, "/like",
+	    &child, errmsg) == 0 && has_argument(&child, "-a", NULL),
+	    "unless there is an archive");
 	is_int(postgres_verify_child(&pg, false, &child, errmsg), 0,
 	    "pg_verifybackup");
 	ok(has_argument(&child, "--skip-checksums", NULL), "names and sizes");

@@ -37,6 +37,7 @@ struct copy {
 				 * it, or NULL */
 	char places[PLACES_SIZE];	/* of what is not in it, tablespaces.h */
 	uint64_t rate_kb;	/* a second; 0 = no limit */
+	bool archived;		/* WAL that the slot loses can be had */
 	struct stage_journal *stage;	/* takes what is to change; NULL = the
 				 * data directory itself */
 

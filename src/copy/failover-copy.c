@@ -29,7 +29,7 @@ usage(void)
 {
 	fprintf(stderr, "usage: failover-copy -D DIRECTORY -S SLOT "
 	    "[-l DIRECTORY] [-P FILE]\n"
-	    "                      [-r KB] [-g] CONNINFO\n"
+	    "                      [-r KB] [-ag] CONNINFO\n"
 	    "       failover-copy -b -P FILE CONNINFO PROGRAM "
 	    "[ARGUMENT ...]\n"
 	    "       failover-copy -D DIRECTORY -w FILE CONNINFO PROGRAM\n");
@@ -91,20 +91,6 @@ copy_connect(struct copy *copy, const char *conninfo, char *errmsg)
 	snprintf(database, sizeof(database), "%s", PQgetvalue(res, 0, 0));
 	PQclear(res);
 	return connect_to(copy, conninfo, database, errmsg);
-}
-
-/* A row, or an error in those words. */
-static int
-check(struct copy *copy, const char *sql, const char *param,
-    const char *error, char *errmsg)
-{
-	PGresult *res = copy_ask(copy, sql, 1, &param, false, errmsg);
-	int rows = res != NULL ? PQntuples(res) : 0;
-
-	if (res != NULL && rows == 0)
-		fail(errmsg, "%s", error);
-	PQclear(res);
-	return rows > 0 ? 0 : -1;
 }
 
 /*
@@ -190,23 +176,49 @@ end_stage(struct copy *copy, lsn_t from, char *errmsg)
 	return stage_end(copy->stage, errmsg);
 }
 
+/* A slot that was lost and made anew begins later; from 0: wherever. */
+static int
+check_slot(struct copy *copy, const char *slot, lsn_t from, const char *error,
+    char *errmsg)
+{
+	char text[LSN_TEXT_MAX];
+	const char *const params[] = { slot, lsn_is_known(from) ?
+	    lsn_format(from, text) : "FFFFFFFF/FFFFFFFF" };
+	PGresult *res = copy_ask(copy, "SELECT 1 FROM pg_replication_slots "
+	    "WHERE slot_name = $1::name AND restart_lsn <= $2::pg_lsn AND "
+	    "wal_status IS DISTINCT FROM 'lost' AND NOT pg_is_in_recovery()", 2,
+	    params, false, errmsg);
+	int rows = res != NULL ? PQntuples(res) : 0;
+
+	if (res != NULL && rows == 0)
+		fail(errmsg, "%s", error);
+	PQclear(res);
+	return rows > 0 ? 0 : -1;
+}
+
+static int
+begin_backup(struct copy *copy, char *errmsg)
+{
+	PGresult *res = copy_ask(copy, PQserverVersion(copy->conn) >= 150000 ?
+	    "SELECT pg_backup_start('failover-copy', true)" :
+	    "SELECT pg_start_backup('failover-copy', true, false)", 0, NULL,
+	    false, errmsg);
+	int rc = res != NULL ? 0 : -1;
+
+	PQclear(res);
+	return rc;
+}
+
 static int
 run(struct copy *copy, const char *slot, char *errmsg)
 {
 	static const char lost[] = "the source has not kept the WAL since this "
 	    "copy began: max_slot_wal_keep_size is too small for it";
-	static const char kept_sql[] = "SELECT 1 FROM pg_replication_slots "
-	    "WHERE slot_name = $1::name AND restart_lsn IS NOT NULL AND "
-	    "wal_status IS DISTINCT FROM 'lost' AND NOT pg_is_in_recovery()";
-	static const char begin_sql[] = "SELECT pg_backup_start($1, true)";
-	static const char old_begin_sql[] =
-	    "SELECT pg_start_backup($1, true, false)";
+	const lsn_t anywhere = { 0 };
 	lsn_t from;
 
-	if (check(copy, kept_sql, slot, "the source keeps no WAL for this copy "
-	    "yet", errmsg) != 0 || check(copy, PQserverVersion(copy->conn) >=
-	    150000 ? begin_sql : old_begin_sql, "failover-copy", "",
-	    errmsg) != 0 ||
+	if (check_slot(copy, slot, anywhere, "the source keeps no WAL for this "
+	    "copy yet", errmsg) != 0 || begin_backup(copy, errmsg) != 0 ||
 	    tree_read(copy, errmsg) != 0 || (copy->stage != NULL &&
 	    stage_begin(copy->stage, copy->data_dir, errmsg) != 0) ||
 	    tree_shape(copy, errmsg) != 0 || (copy->stage == NULL &&
@@ -217,7 +229,8 @@ run(struct copy *copy, const char *slot, char *errmsg)
 	    content_copy_last(copy, "global/pg_control", errmsg) != 0 ||
 	    write_label(copy, &from, errmsg) != 0 || (copy->stage == NULL &&
 	    sync_all(copy, errmsg) != 0) ||
-	    check(copy, kept_sql, slot, lost, errmsg) != 0)
+	    check_slot(copy, slot, copy->archived ? anywhere : from, lost,
+	    errmsg) != 0)
 		return -1;
 	return copy->stage != NULL ? end_stage(copy, from, errmsg) : 0;
 }
@@ -307,11 +320,13 @@ main(int argc, char **argv)
 	bool whole = false;
 	int option, rc;
 
-	while ((option = getopt(argc, argv, "+D:S:bgl:r:P:w:")) != -1) {
+	while ((option = getopt(argc, argv, "+D:S:abgl:r:P:w:")) != -1) {
 		if (option == 'D')
 			copy.data_dir = optarg;
 		else if (option == 'S')
 			slot = optarg;
+		else if (option == 'a')
+			copy.archived = true;
 		else if (option == 'b')
 			whole = true;
 		else if (option == 'l')

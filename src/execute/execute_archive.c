@@ -197,35 +197,54 @@ streams(const struct report *report, uint32_t id)
 	return false;
 }
 
+/* That a member lacks WAL is said until it streams again. */
+static void
+remember_lost(struct archive_run *run, const struct report *report)
+{
+	uint32_t i, kept = 0;
+
+	for (i = 0; i < run->lost_count; i++)
+		if (!streams(report, run->lost[i]))
+			run->lost[kept++] = run->lost[i];
+	run->lost_count = kept;
+	for (i = 0; i < report->lost_slot_count; i++)
+		if (run->lost_count < LOST_SLOTS_MAX && !has_member(run->lost,
+		    run->lost_count, report->lost_slots[i]) &&
+		    !streams(report, report->lost_slots[i]))
+			run->lost[run->lost_count++] = report->lost_slots[i];
+}
+
 /*
  * A lost slot is made anew at once, so that it holds back what comes from now
- * on; that its member lacks WAL is said until it streams again.
+ * on, where the archive may have the rest or a copy is to be made anyway.
  */
 bool
 archive_slots_due(struct execute *ex)
 {
+	const struct state *state = &ex->local->state;
+	const bool archived = state->settings.restore_command[0] != '\0';
 	struct archive_run *run = &ex->archive;
 	struct report report;
-	uint32_t i, kept = 0;
+	bool wanted = archived, due = false;
+	uint32_t i;
 
-	if (ex->local->state.settings.restore_command[0] == '\0') {
+	for (i = 0; i < state->member_count; i++)
+		wanted |= state->members[i].reclone != 0;
+	if (!archived)
 		run->lost_count = 0;
+	if (!wanted)
 		return false;
-	}
 	memset(&report, 0, sizeof(report));
 	probe_fill_report(ex->server->probe, ex->local->now, &report);
-	for (i = 0; i < run->lost_count; i++)
-		if (!streams(&report, run->lost[i]))
-			run->lost[kept++] = run->lost[i];
-	run->lost_count = kept;
-	for (i = 0; i < report.lost_slot_count; i++)
-		if (run->lost_count < LOST_SLOTS_MAX && !has_member(run->lost,
-		    run->lost_count, report.lost_slots[i]) &&
-		    !streams(&report, report.lost_slots[i]))
-			run->lost[run->lost_count++] = report.lost_slots[i];
-	return report.lost_slot_count > 0 && (monotime_is_never(
-	    run->slots_made) || monotime_diff_ms(ex->local->now,
-	    run->slots_made) >= SLOTS_EVERY_MS);
+	if (archived)
+		remember_lost(run, &report);
+	for (i = 0; i < state->member_count; i++)
+		due |= (archived || state->members[i].reclone != 0) &&
+		    has_member(report.lost_slots, report.lost_slot_count,
+		    state->members[i].id);
+	return due && (monotime_is_never(run->slots_made) ||
+	    monotime_diff_ms(ex->local->now, run->slots_made) >=
+	    SLOTS_EVERY_MS);
 }
 
 void

@@ -298,6 +298,7 @@ copy_begin(struct execute *ex)
 	how->host = host;
 	how->port = port;
 	how->slot = slot;
+	how->archived = ex->local->state.settings.restore_command[0] != '\0';
 	spawn.kind = clone->delta ? SPAWN_DELTA : SPAWN_BASEBACKUP;
 	spawn.source_id = source->id;
 	spawn.staged = clone_is_staged(ex);

@@ -49,7 +49,7 @@ bool	archive_turn(struct execute *ex, const struct report *report);
 bool	archive_is_due(const struct execute *ex);
 void	archive_fill(struct execute *ex, struct files *files,
 	    uint32_t upstream_id);
-/* On a primary: has a slot been lost whose member the archive may help? */
+/* On a primary: has a slot been lost that is of use when it is made anew? */
 bool	archive_slots_due(struct execute *ex);
 void	archive_fill_report(const struct execute *ex, struct report *report);
 

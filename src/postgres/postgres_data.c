@@ -433,6 +433,8 @@ postgres_delta_child(const struct postgres *pg, const char *program,
 		arguments[count++] = "-r";
 		arguments[count++] = rate;
 	}
+	if (copy->archived)
+		arguments[count++] = "-a";
 	arguments[count++] = conninfo;
 	arguments[count] = NULL;
 	return fill_child(pg, program, arguments, child, errmsg);

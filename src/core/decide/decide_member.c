@@ -429,10 +429,11 @@ want_reclone(const struct facts *f, struct decision *d,
 
 /* The copy is made, and does not get well either. */
 static bool
-is_in_vain(const struct member *member, const struct report *report)
+is_in_vain(const struct member *member, const struct report *report,
+    bool lacks_wal)
 {
 	return report->cloned == member->reclone &&
-	    report->plan == REJOIN_RECLONE &&
+	    (report->plan == REJOIN_RECLONE || lacks_wal) &&
 	    report->pg_state != PG_CLONING && !RULE_OFF("copied-in-vain");
 }
 
@@ -446,7 +447,8 @@ reclone_member(const struct facts *f, struct decision *d,
 	    f->in->now, f->in->time_us);
 	char event[TEXT_MAX_LEN + 1], hold[COPIES_TEXT_MAX];
 
-	if (member->reclone != 0 && !is_in_vain(member, report)) {
+	if (member->reclone != 0 &&
+	    !is_in_vain(member, report, lacks != NULL)) {
 		if (report->cloned != member->reclone ||
 		    !report->receiver_streaming ||
 		    report->timeline != f->reign->timeline)

@@ -221,7 +221,9 @@ rejoin_lacks_wal(const struct state *state, const struct view *view,
 	if (archived && monotime_diff_ms(now, standby->end_since) <
 	    state->settings.clone_timeout_ms && !RULE_OFF("lacks-archive"))
 		return NULL;
-	if (is_slot_lost(state, &primary->report, member, time_us))
+	/* The slot may be the one whose loss has asked for the copy. */
+	if (member->reclone == 0 &&
+	    is_slot_lost(state, &primary->report, member, time_us))
 		return archived ? "its replication slot was lost, and the "
 		    "archive does not have the WAL that it needs" :
 		    "its replication slot was lost, with WAL that it needs";
