@@ -100,6 +100,7 @@ my %by_hand = (
 			return ($s->{primary} // $on) ne $on &&
 			    $s->{health} ne 'no-primary' &&
 			    @{$s->{warnings}} == 1 &&
+			    $s->{warnings}[0]{text} =~ /has not been heard/ &&
 			    $s->{quorum}{reachable} == 2 &&
 			    (grep { $_->{state} eq 'streaming' &&
 			    ($_->{lag_bytes} // 1) == 0 } @{$s->{nodes}}) == 1;
