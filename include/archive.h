@@ -10,7 +10,6 @@
 #define FAILOVERD_ARCHIVE_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 /* So long it must have streamed without a break: one that asks for WAL which
@@ -36,11 +35,5 @@ struct archive_facts {
  * standby with that WAL reports as flushed what it has never seen.
  */
 bool	archive_feeds(const struct archive_facts *facts);
-
-/*
- * The program that a shell runs for that command, to look whether it is there.
- * False where the words alone do not tell, or where the shell does it itself.
- */
-bool	archive_program(const char *command, char *program, size_t size);
 
 #endif

@@ -215,6 +215,8 @@ struct check_facts {
 	unsigned pg_major;
 	struct check_remark archiver;	/* segment that cannot be archived */
 	char archive_command[SETTING_LINE_MAX + 1];	/* the cluster's */
+	char archive_error[ARCHIVE_ERROR_MAX + 1];	/* its last words */
+	bool archive_refuses;		/* a second push of a file */
 	struct check_remark role;	/* "" = missing; value: scram, md5 or
 					 * none, then what else is wrong */
 	int64_t role_until_s;		/* its password's end; 0 = none */
@@ -361,5 +363,8 @@ const struct check_slot *check_slots(const struct checker *checker,
 void	check_conf_take(struct checker *checker,
 	    const struct check_facts *facts,
 	    const char *lines, int64_t asked_us);
+
+/* Files that wait for PostgreSQL's archiver, and for how long the next has. */
+uint32_t check_unarchived(const struct checker *checker, int64_t *still_ms);
 
 #endif

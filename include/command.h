@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "archived.h"
 #include "buf.h"
 #include "limits.h"
 #include "lsn.h"
@@ -51,7 +52,9 @@
 	X(CMD_MEMBER_AWAY, "absence of a member")			\
 	X(CMD_MEMBER_MAINTENANCE, "maintenance of a member")		\
 	X(CMD_INVITE, "invitation")					\
-	X(CMD_MEMBER_MARK, "mark of a member")
+	X(CMD_MEMBER_MARK, "mark of a member")				\
+	X(CMD_ARCHIVED, "archived")					\
+	X(CMD_PUSHER, "pusher")
 
 enum command_type {
 	CMD_NONE,
@@ -92,7 +95,7 @@ struct command {
 			char address[ADDRESS_MAX_LEN + 1];
 			char pg_address[ADDRESS_MAX_LEN + 1];
 		} address;
-		uint32_t member_id;		/* REMOVE */
+		uint32_t member_id;		/* REMOVE, PUSHER */
 		struct {
 			uint32_t member_id;	/* the old one */
 			uint64_t agent_start;	/* run that has no state */
@@ -203,13 +206,14 @@ struct command {
 			uint8_t mark;		/* enum mark */
 			uint8_t value;		/* enum direct; 0 or 1 */
 		} mark;
+		struct archive_notes archived;
 	} u;
 };
 
 /*
  * The first byte of a command is the level that it was written at.  The forms
  * with a level are for a program, or a test of one, of that level.  Of the
- * others, command_encode() writes what any program of level 1 reads, and
+ * others, command_encode() writes the lowest level that has such a command, and
  * command_decode() reads levels up to LEVEL_NEWEST (state.h).
  */
 void	command_encode(const struct command *command, struct buf *buf);

@@ -85,4 +85,11 @@ struct decide_row {
 uint32_t decide_row_count(void);
 struct decide_row decide_row(uint32_t number);
 
+/*
+ * May the level rise, and is that of use with those settings?  Then sets type,
+ * level and why of the command.
+ */
+bool	decide_next_level(const struct state *state, const struct view *view,
+	    const struct settings *settings, struct command *command);
+
 #endif

@@ -44,6 +44,9 @@
 	X(DUTY_WATCH_PROGRESS, true, "restart it if it gets no WAL")	\
 	X(DUTY_WATCH_GATE, true, "see whether the restart gate may open") \
 	X(DUTY_RENEW_SLOTS, true, "make lost slots again")		\
+	X(DUTY_KEEP_WAL, true, "let go of WAL that is archived")	\
+	X(DUTY_TRY_ARCHIVE, true, "switch WAL for a new archive_command") \
+	X(DUTY_EMPTY_ARCHIVE, true, "empty archive_command")		\
 	X(DUTY_REPAIR, true, "revert what ALTER SYSTEM has overridden")	\
 	X(DUTY_TAKE_HBA, true, "apply changes of pg_hba.conf")
 

@@ -38,6 +38,10 @@
 #define RECLONE_HOUR_US		INT64_C(3600000000)	/* copies of one member
 					 * are counted for so long */
 #define LOST_SLOTS_MAX		8	/* lost slots in one report */
+#define ARCHIVED_MAX		32	/* runs of archived files remembered */
+#define ARCHIVE_NOTES_MAX	8	/* of them, in one report */
+#define ARCHIVE_LACKS_MAX	16	/* runs of missing ones looked for */
+#define ARCHIVE_ERROR_MAX	159	/* last words of archive_command; cut */
 #define SLOTS_TEXT_MAX		127	/* names of logical slots; cut */
 #define VERSION_MAX_LEN		31	/* of a program: "0.1" */
 #define PENDING_MAX_LEN		255	/* settings that wait for a restart */

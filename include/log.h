@@ -25,6 +25,7 @@
 #define LOG_TAG_LIST(X)							\
 	X("act", "orders of this node and their steps")			\
 	X("agree", "term, coordinator, entries without effect")		\
+	X("archive", "WAL that the archive lacks")			\
 	X("check", "work for failoverctl check")			\
 	X("clone", "copying a data directory, bringing up a new node")	\
 	X("conf", "the configuration was read again")			\

@@ -46,6 +46,9 @@ struct postgres {
 	bool portless;			/* started without listen_addresses */
 };
 
+/* In owned.conf: the cluster's command, as it was set. */
+#define POSTGRES_ARCHIVE_MARK "failoverd.archive_command"
+
 #define REPLICATION_ROLE "failoverd_replication"
 #define CLONE_NAME	"failoverd_clone"	/* application_name of a copy */
 
@@ -217,6 +220,8 @@ struct postgres_owned {
 	 * logical decoding waits for; NULL or "" = none */
 	const char *synchronized_slots;
 	const char *archive_command;	/* NULL = leave the user's */
+	const char *archive_gate;	/* the program that runs it; NULL or
+					 * "" = PostgreSQL does */
 	const char *restore_command;	/* NULL = none */
 	uint32_t apply_delay_ms;	/* of a standby, 0 = none */
 	uint32_t max_members;		/* for max_wal_senders and slots */

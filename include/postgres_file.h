@@ -48,6 +48,9 @@ int	postgres_file_show(const char *path, const char *text, mode_t mode,
 int	postgres_file_share(const char *path, const char *text, mode_t mode,
 	    const char *temporary, char *errmsg);
 
+/* Over whatever is at to, with mode 0600; its name is not made durable. */
+int	postgres_file_copy(const char *from, const char *to, char *errmsg);
+
 /* Unlinks path and fsyncs its directory.  No such file is success. */
 int	postgres_file_remove(const char *path, char *errmsg);
 

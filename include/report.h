@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "archived.h"
 #include "limits.h"
 #include "lsn.h"
 #include "space.h"
@@ -104,6 +105,17 @@ enum copy_state {
 	COPY_BROKEN		/* half of one, or none */
 };
 
+/* What a node has done for the archive, and could do. */
+struct report_archive {
+	struct archive_notes notes;	/* until the state has them */
+	uint64_t command;	/* archived_command_mark() of their trial */
+	uint64_t looked_for;	/* archived_mark() of overdue files; 0 = none */
+	struct wal_range offer;	/* the first of them that it has; timeline 0 =
+				 * it has none */
+	char error[ARCHIVE_ERROR_MAX + 1];	/* its archiver's last one */
+	char push_error[ARCHIVE_ERROR_MAX + 1];	/* its agent's */
+};
+
 /*
  * What reports have had since version 1 of their frame: it follows in one of
  * its own, which older programs pass over.  All 0: not known.
@@ -118,6 +130,7 @@ struct report_more {
 				 * known */
 	char waits_for[TEXT_MAX_LEN + 1];	/* the transaction that keeps its
 				 * poolers from being paused; or "" */
+	struct report_archive archive;
 };
 
 struct report {

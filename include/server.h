@@ -43,6 +43,7 @@ struct server {
 	struct origin refused_from;	/* as the server of that node saw this
 					 * one; node "" = nothing to tell */
 	char guard_program[CONF_PATH_MAX], copy_program[CONF_PATH_MAX];
+	char archive_program[CONF_PATH_MAX];
 
 	struct postgres pg;
 	struct probe *probe;		/* NULL on a witness */

@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "archived.h"
 #include "buf.h"
 #include "limits.h"
 #include "lsn.h"
@@ -29,7 +30,8 @@
  * The cluster's own level (struct state) is what is written; it rises by an
  * entry once every member understands more, and never falls.
  */
-#define LEVEL_NEWEST	1u
+#define LEVEL_NEWEST	2u
+#define LEVEL_ARCHIVE	2u	/* from here on there is a struct archived */
 
 #define EVENT_TEXT_MAX	191
 
@@ -113,6 +115,8 @@ struct state {
 	uint32_t cover_count;
 	struct cover covers[COVERS_MAX];	/* oldest first */
 
+	struct archived archived;
+
 	uint32_t job_count;
 	struct job jobs[JOBS_MAX];
 	int64_t paused_until_us;	/* unix time, 0 = not paused */
@@ -192,6 +196,10 @@ bool	state_waits_for_lease(const struct state *state);
  */
 bool	state_counts_on(const struct state *state, uint32_t id,
 	    uint32_t incarnation);
+
+/* Is that run of files well formed, and news? */
+bool	state_takes_note(const struct archived *archived,
+	    uint32_t segment_bytes, struct wal_range wal);
 
 /* What is the cluster at, derived: never stored twice. */
 enum reign_phase {

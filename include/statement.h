@@ -52,7 +52,8 @@ enum statement_kind {
 	SQL_MAY_CONNECT,	/* may the replication role? */
 	SQL_MAKE_SLOTS,		/* how many slots of nobody are in use, the
 				 * logical ones that were dropped */
-	SQL_ADVANCE_SLOTS
+	SQL_ADVANCE_SLOTS,
+	SQL_MOVE_ARCHIVE_SLOT	/* $1 LSN.  A row if it is there, and of use */
 };
 
 /*

@@ -40,6 +40,9 @@ enum task_kind {
 	TASK_END_ADOPTION,
 	TASK_PREPARE_REWIND,
 	TASK_PLACE_STAGE,
+	/* ... work_archive.h */
+	TASK_FIND_UNARCHIVED,
+	TASK_GIVE_UP_WAL,
 	/* ... work.h */
 	TASK_READ_HISTORY,
 	TASK_READ_NEEDS,

@@ -7,6 +7,7 @@
 
 #include "backup.h"
 #include "child.h"
+#include "postgres_unarchived.h"
 #include "work_start.h"
 
 /* TASK_PREPARE_CLONE: makes room, and writes the marker. */
@@ -21,6 +22,7 @@ struct clone_work {
 	bool again;
 	bool whole;			/* the marker is of one that has ended */
 	bool aside;			/* the old data need not stay in place */
+	struct unarchived_keep keep;
 	/* a job's */
 	uint32_t job_id;
 	bool replace;			/* old data may be set aside */
@@ -64,6 +66,7 @@ struct rewind_work {
 	char restore_command[SETTING_LINE_MAX + 1];
 	bool again;			/* this WAL has been kept before */
 	struct postgres_divergence divergence;
+	struct unarchived_keep keep;
 	/* found; with any of these nothing was marked */
 	bool unasked;			/* the source did not answer */
 	bool early;			/* its pg_control is not there yet */
@@ -86,7 +89,8 @@ enum spawn_kind {
 	SPAWN_DELTA,		/* failover-copy: only what differs */
 	SPAWN_BACKUP,		/* clone_command */
 	SPAWN_VERIFY,
-	SPAWN_REWIND
+	SPAWN_REWIND,
+	SPAWN_PUSH		/* archive_command, for an overdue file */
 };
 
 /* All that it points to is needed only while it is being started. */
@@ -100,8 +104,11 @@ struct spawn {
 	const char *like;		/* delta: see postgres_delta_child() */
 	bool every_byte;		/* verify */
 	bool restores;			/* rewind: WAL from the archive */
-	const char *command;		/* backup */
+	const char *command;		/* backup, push */
 	const struct backup_order *order;
+	const char *archive_program;	/* push */
+	const char *wal_name;
+	bool wal_is_aside;
 	uint32_t timeout_ms;		/* 0 = none */
 	child_line_fn *line;
 	child_done_fn *done;

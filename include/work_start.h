@@ -38,6 +38,7 @@ struct files {
 
 	bool archives;			/* archive_command is the cluster's */
 	char archive_command[SETTING_LINE_MAX + 1];
+	char archive_gate[CONF_PATH_MAX];	/* "" = it stands as it is */
 	char restore_command[SETTING_LINE_MAX + 1];
 	uint64_t lines_hash;
 

@@ -37,6 +37,16 @@ groups:
         labels: { severity: page }
         annotations:
           summary: a disk is filling up, see "failoverctl check"
+      - alert: ArchiveStandsStill
+        expr: failoverd_archive_waiting_seconds > 30 or failoverd_archive_overdue_seconds > 30
+        labels: { severity: page }
+        annotations:
+          summary: WAL does not reach the archive, see "failoverctl status"
+      - alert: ArchiveHasHole
+        expr: max(increase(failoverd_archive_lost_files_total[1h])) > 0
+        labels: { severity: page }
+        annotations:
+          summary: WAL is missing in the archive for ever, take a new base backup
       - alert: AgentDown
         expr: up{job="failoverd"} == 0
         for: 2m

@@ -72,6 +72,8 @@ choose_settings(struct settings *s)
 		s->sync_join_ms = 500;
 	}
 	s->clone_timeout_ms = 8000;
+	if (sim.options.archives)
+		strcpy(s->archive_command, "push %p");
 	s->durability = sim.options.durability >= 0 ?
 	    sim.options.durability : sim_chance(650) ?
 	    DURABILITY_PREFERRED : sim_chance(700) ? DURABILITY_REQUIRED :

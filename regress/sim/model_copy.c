@@ -11,6 +11,7 @@
 
 #include "fail.h"
 #include "model.h"
+#include "model_archive.h"
 
 #define NO_SOURCE	"connection to server failed"
 #define BROKE_OFF	"server closed the connection unexpectedly"
@@ -39,6 +40,7 @@ place_stage(struct node *node)
 	node->pgdisk = node->stage;
 	node->stage.exists = false;
 	node->rewound_at = sim.now;
+	model_archive_replaced(node);
 }
 
 /* ---- tasks ---- */
@@ -51,6 +53,7 @@ prepare_clone(struct node *node, struct clone_work *clone, char *errmsg)
 
 	if (model_check_stopped(node, errmsg) != 0)
 		return -1;
+	model_archive_keep(node, &clone->keep);
 	if (node->stage.exists)
 		place_stage(node);
 	has_own = disk->exists && !node->clone_marker;
@@ -114,8 +117,10 @@ prepare_rewind(struct node *node, struct rewind_work *rewind, char *errmsg)
 	if (rewind->unasked)
 		return fail(errmsg, NO_SOURCE);
 	rewind->early = source->pgdisk.timeline != rewind->timeline;
-	if (!rewind->early)
-		node->rewind_marker = true;
+	if (rewind->early)
+		return 0;
+	model_archive_keep(node, &rewind->keep);
+	node->rewind_marker = true;
 	return 0;
 }
 
@@ -233,6 +238,8 @@ fetched(struct sim_event *event)
 	else
 		memset(disk, 0, sizeof(*disk));
 	take_from(disk, &child->source->pgdisk);
+	if (disk == &node->pgdisk)
+		model_archive_replaced(node);
 	node->pgdisk.broken = true;
 	sim_say(node, "has fetched all from n%u", child->source->index + 1);
 	end_child(child, 0, NULL);
@@ -289,6 +296,8 @@ model_spawn(struct node *node, const struct spawn *spawn, char *errmsg)
 {
 	struct model_host *host = model_host(node);
 
+	if (spawn->kind == SPAWN_PUSH)
+		return model_archive_spawn(node, spawn);
 	if (spawn->kind == SPAWN_BACKUP) {
 		(void)fail(errmsg, "the model has no backups");
 		return NULL;
@@ -306,6 +315,8 @@ model_stop(struct node *node, struct child *child, bool forget)
 {
 	struct model_child *own = (struct model_child *)child;
 
+	if (model_archive_stop(node, child))
+		return;
 	own->number = forget ? 0 : ++model_host(node)->numbers;
 	if (!forget)
 		plan(node, sim_delay(MS, 50 * MS), stopped);

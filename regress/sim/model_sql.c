@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "model.h"
+#include "model_archive.h"
 
 #define NO_ANSWER	"08006: the server does not answer"
 #define GIVEN_UP	"57014: given up"
@@ -333,7 +334,13 @@ carry_out(struct node *node, const struct model_statement *statement,
 	case SQL_MAY_CONNECT:
 		add_bool(answer, true);
 		break;
+	case SQL_MOVE_ARCHIVE_SLOT:
+		if (model_archive_move_slot(node, statement->argument))
+			add(answer, NULL);
+		break;
 	case SQL_MAKE_SLOTS:
+		model_archive_make_slot(node, strstr(statement->argument,
+		    ARCHIVE_SLOT) != NULL);
 		add(answer, "0");
 		add(answer, NULL);
 		break;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "fail.h"
+#include "model_archive.h"
 
 #define RESTORE_EVERY	(50 * MS)
 
@@ -17,6 +18,7 @@ void
 model_reset(void)
 {
 	memset(hosts, 0, sizeof(hosts));
+	model_archive_reset();
 }
 
 struct model_host *
@@ -141,6 +143,7 @@ model_write_files(struct node *node, const struct files *files)
 	pg_write_files(node, files->host[0] != '\0' ? files->upstream_id : 0,
 	    &ssn, files->self_incarnation);
 	model_host(node)->restores = files->restore_command[0] != '\0';
+	model_archive_files(node, files);
 	if (!files->hba_stands)
 		node->gate_marker = files->gated;
 }
@@ -304,6 +307,8 @@ model_task_ns(struct node *node, const struct task *task)
 		return sim_delay(20 * MS, 300 * MS);
 	case TASK_PREPARE_PROMOTION:
 		return sim_delay(3 * MS, 60 * MS);
+	case TASK_FIND_UNARCHIVED:
+		return 5 * MS;
 	case TASK_READ_HISTORY:
 	case TASK_FIND_STRAY:
 		return sim_delay(MS, 60 * MS);
@@ -342,6 +347,8 @@ carry_out(struct node *node, struct task *task)
 		return reload(node, errmsg);
 	case TASK_READ_HISTORY:
 		return read_history(node, work, errmsg);
+	case TASK_FIND_UNARCHIVED:
+		return model_archive_search(node, work);
 	case TASK_GO_BACK:
 		return go_back(node, work, errmsg);
 	case TASK_FIND_STRAY:

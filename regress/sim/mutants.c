@@ -312,6 +312,18 @@ static const struct {
 	    "archive_test" },
 	{ "archive-timeline", "... nor for whoever is counted on, before it "
 	    "is on the primary's timeline", "archive_test" },
+	{ "archive-under-lease", "no archiving without a fresh lease",
+	    "archive_cut_off" },
+	{ "archive-line-ends", "no file from beyond a fork is asked for",
+	    "archive_rewound" },
+	{ "unarchived-kept", "a standby keeps what the archive lacks",
+	    "archive_primary_lost" },
+	{ "overdue-pushed", "... and pushes it when the primary is lost",
+	    "archive_primary_lost" },
+	{ "unarchived-set-aside", "... and keeps it through a rewind or a copy",
+	    "archive_rewound" },
+	{ "archive-lost-to-all", "no hole while an absent node may fill it",
+	    "archive_awaits_node" },
 
 	{ "generation-refused", "another generation is not listened to",
 	    "dead_return" },

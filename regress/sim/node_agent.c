@@ -183,6 +183,7 @@ consensus_start(struct node *node)
 		.applied = applied
 	};
 	agent_init(agent, &conf, &node->world, &node->services);
+	strcpy(node->agent->server.archive_program, "failoverd-archive");
 	snprintf(agent->server.pg.data_dir, sizeof(agent->server.pg.data_dir),
 	    "data");
 	agent->server.pg.major = 15;

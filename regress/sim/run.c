@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+#include "model_archive.h"
+
 #define STEP		(250 * MS)
 
 /* By when a healed cluster must serve and follow again. */
@@ -33,6 +35,30 @@ choose_hosts(void)
 		sim.options.hosts = NODES_MAX;
 }
 
+static void
+archive_comes_or_goes(struct sim_event *event)
+{
+	(void)event;
+	model_archive.away = !sim.calm && !model_archive.away;
+	if (!sim.calm)
+		sim_plan(sim_between(SECOND, 15 * SECOND),
+		    archive_comes_or_goes, NULL, LAYER_WORLD);
+}
+
+/* Whatever was not given up is there in the end. */
+static void
+check_archive(void)
+{
+	const int64_t end = sim.now + 120 * SECOND;
+
+	model_archive.away = false;
+	while (!sim.failed && sim.now < end && model_archive_lacks(false) > 0)
+		sim_run_until(sim.now + STEP);
+	if (!sim.failed && model_archive_lacks(false) > 0)
+		sim_fail("archive", "%u files are lacking",
+		    model_archive_lacks(false));
+}
+
 bool
 run_random(const struct sim_options *wanted, struct sim_counts *counts,
     char *failure, size_t size)
@@ -53,7 +79,13 @@ run_random(const struct sim_options *wanted, struct sim_counts *counts,
 		sim.options.witnesses = 1;
 	if (!sim.options.plain)
 		choose_hosts();
+	/* By the seed alone, so that the others are the runs that they were. */
+	sim.options.archives = options.seed % 8 == 5;
 	cluster_found();
+	if (sim.options.archives) {
+		model_archive_start();
+		sim_plan(5 * SECOND, archive_comes_or_goes, NULL, LAYER_WORLD);
+	}
 	clients_start();
 	nemesis_start();
 	calm_at = sim.now + sim_between(10 * SECOND,
@@ -68,6 +100,8 @@ run_random(const struct sim_options *wanted, struct sim_counts *counts,
 			check_say_sick();
 		if (!sim.failed)
 			check_end();
+		if (!sim.failed && sim.options.archives)
+			check_archive();
 	}
 	good = !sim.failed;
 	snprintf(failure, size, "%s", sim.failure);

@@ -108,6 +108,10 @@
 	X(reclone_breaks_off) X(reclone_ask) X(reclone_sealed)		\
 	X(rejoin_rules) X(damaged_standby) X(damaged_copy)		\
 	X(archive_goes_beyond) X(archive_helps)				\
+	/* scenario_archive.c */					\
+	X(archive_primary_lost) X(archive_switchover)			\
+	X(archive_copied_over) X(archive_rewound)			\
+	X(archive_awaits_node) X(archive_hole) X(archive_cut_off)	\
 	/* scenario_copy.c */						\
 	X(copy_of_two) X(copies_of_three) X(copies_in_place)		\
 	X(copies_required)						\

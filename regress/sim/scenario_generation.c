@@ -397,7 +397,9 @@ scenario_promoted_survivor(void)
 
 /* ---- levels ---- */
 
-static bool is_level_2(void) { return sim.truth->level == 2; }
+#define LEVEL_NEXT	(LEVEL_NEWEST + 1)
+
+static bool is_level_next(void) { return sim.truth->level == LEVEL_NEXT; }
 static struct node *old;
 static bool is_halted(void) { return node_is_halted(old); }
 
@@ -444,7 +446,7 @@ scenario_levels(void)
 	old = spare_standby();
 	for (i = 0; i < 3; i++)
 		if (sim.nodes[i] != old) {
-			upgrade(sim.nodes[i], 2);
+			upgrade(sim.nodes[i], LEVEL_NEXT);
 			run_ms(3000);
 		}
 	write_entries(8);
@@ -460,16 +462,16 @@ scenario_levels(void)
 	expect(sim.truth->level == 1, "nor is anything while it is away");
 	node_start_agent(old);
 	run_ms(3000);
-	upgrade(old, 2);
-	until(is_level_2, 5000, "the level rises with the last");
+	upgrade(old, LEVEL_NEXT);
+	until(is_level_next, 5000, "the level rises with the last");
 	write_entries(8);
 	/* The old program once more, with a log that it cannot read. */
-	upgrade(old, 1);
+	upgrade(old, LEVEL_NEWEST);
 	until(is_halted, 5000, "it takes no part");
 	write_entries(8);
 	expect(coordinator() != NULL && is_serving(), "the others go on");
 	expect(node_is_halted(old) && old->state->level == 1, "it stays out");
-	upgrade(old, 2);
+	upgrade(old, LEVEL_NEXT);
 	end_well();
 }
 

@@ -13,6 +13,7 @@
  *	agent_world.c  the table of world.h, made of
  *	  store_model.c, peers_model.c   disk and connections
  *	  model_*.c                      tasks, statements, looks, copies
+ *	  model_archive.c                WAL files, the archiver, the archive
  *	  guard.c                        the guard's process
  *	member.c       the worker that brings up a host; the operator
  *	wal.c          the tree of all WAL ever written
@@ -69,6 +70,7 @@ struct sim_options {
 	bool quiet;		/* no random delays */
 	bool quick;		/* the short times, always */
 	bool plain;		/* members stay, stores and clocks are whole */
+	bool archives;		/* see model_archive.h */
 	uint32_t hosts;		/* with those that are no members yet */
 };
 

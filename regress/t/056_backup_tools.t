@@ -105,7 +105,7 @@ subtest 'settings' => sub {
 	(undef, $out) = $t->ctl('config', 'diff');
 	like($out, qr/^restore_command = pgbackrest/m, 'and shown');
 	ok($t->wait_until(sub {
-		($n1->psql('SHOW archive_command') // '') eq
+		($n1->psql('SHOW failoverd.archive_command') // '') eq
 		    $setting{archive_command}
 	}, 60, 'the archive_command'), 'archive_command is in force');
 	is($n1->psql('SHOW restore_command'), '',

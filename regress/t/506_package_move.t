@@ -20,6 +20,13 @@ $_->root_ok("make -sC $old/build install && systemctl enable --now \\
     failoverd.path && systemctl enable failoverd") for @hosts;
 # It listened to the outside only where it was told to.
 $lan->cluster(@hosts, { more => "--conf postgresql.listen_addresses='*'" });
+my $archive = '/var/lib/postgresql/archive';
+$_->postgres_ok("mkdir $archive"), $_->sql('ALTER SYSTEM SET archive_mode = on')
+    for @hosts;
+$n1->postgres_ok('failoverctl restart --rolling --yes && failoverctl config '
+    . "set archive_command='/usr/local/bin/failoverd-archive -d $archive %p %f'");
+$n1->postgres_ok('failoverctl switchover n1 --yes')
+    if $lan->healthy($n1)->{primary} ne 'n1';
 my $client = HostClient->start($lan, $n1, @hosts);
 $client->goes_on('a cluster of the first release');
 
@@ -53,6 +60,8 @@ for my $host (reverse @hosts) {
 }
 is_deeply(lives(), $before, 'no failover, and no process is another');
 $client->none_refused($mark, 'during the move');
+ok($lan->wait_until(sub { (($n1->status // {})->{archive} // {})->{lsn} }, 60,
+    'a file in the archive'), 'its archive_command goes on, behind the gate');
 
 $n2->reboot;
 $client->goes_on('a standby was rebooted');

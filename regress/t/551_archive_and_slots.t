@@ -48,8 +48,9 @@ is(($t->ctl('restart', '--rolling', '--yes'))[0], 0, 'that is mended');
 look();
 warned(qr/^$n2: archive_command cannot work: there is no program "no-such"/,
     'a program that is not there, on each node');
-is(($t->ctl('config', 'set', q{archive_command=sh -c 'exit 127'}))[0], 0,
+is(($t->ctl('config', 'set', q{archive_command=kill -9 $PPID}))[0], 0,
     'one that ends the archiver');
+sql($primary, q{SELECT pg_stat_reset_shared('archiver')});
 sql($primary, 'SELECT pg_switch_wal()');
 
 # --- Slots --------------------------------------------------------------------

@@ -63,43 +63,6 @@ test_safety(void)
 	ok(archive_feeds(&f), "on the primary's timeline it may");
 }
 
-static void
-test_program(void)
-{
-	static const struct {
-		const char *command, *program;	/* NULL: not told */
-	} cases[] = {
-		{ "cp %p /archive/%f", "cp" },
-		{ "  /usr/bin/pgbackrest --stanza=x archive-push %p",
-		    "/usr/bin/pgbackrest" },
-		{ "'cp %p /archive/%f'", "cp %p /archive/%f" },
-		{ "\"/opt/my tools/push\" %p", "/opt/my tools/push" },
-		{ "gzip < %p > /archive/%f", "gzip" },
-		{ "gzip<%p", "gzip" },
-		{ "test ! -f /archive/%f && cp %p /archive/%f", NULL },
-		{ "[ -f %p ] && true", NULL },
-		{ "AWS_PROFILE=x wal-g push %p", NULL },
-		{ "$HOME/push %p", NULL },
-		{ "~/push %p", NULL },
-		{ "(cp %p x)", NULL },
-		{ "'cp %p", NULL },
-		{ "", NULL },
-	};
-	char program[64];
-	size_t i;
-
-	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		if (cases[i].program == NULL)
-			ok(!archive_program(cases[i].command, program,
-			    sizeof(program)), "not told: %s",
-			    cases[i].command);
-		else if (ok(archive_program(cases[i].command, program,
-		    sizeof(program)), "told: %s", cases[i].command))
-			is_text(program, cases[i].program, "... this");
-	ok(!archive_program("cp %p", program, 2), "one that does not fit is "
-	    "none");
-}
-
 int
 main(void)
 {
@@ -108,6 +71,5 @@ main(void)
 #endif
 	test_need();
 	test_safety();
-	test_program();
 	return done_testing();
 }

@@ -59,6 +59,8 @@ expect_why(const char *want)
 
 #define WATCHES	(BIT(DUTY_WATCH_ARCHIVE) | BIT(DUTY_WATCH_PAUSE) |	\
 		    BIT(DUTY_WATCH_PROGRESS))
+#define OF_STREAMING	(BIT(DUTY_TAKE_HBA) | BIT(DUTY_KEEP_WAL))
+#define AT_REST		(BIT(DUTY_KEEP_WAL) | BIT(DUTY_TRY_ARCHIVE))
 
 static void
 test_standby_ladder(void)
@@ -92,12 +94,12 @@ test_standby_ladder(void)
 	f.slots_changed = false;
 	expect(role, DUTY_ADVANCE_SLOTS, tried, "then slots that are behind");
 	f.slots_behind = false;
-	expect(role, DUTY_WAIT, tried | BIT(DUTY_TAKE_HBA),
+	expect(role, DUTY_WAIT, tried | OF_STREAMING,
 	    "one that is stuck is not done");
 	expect_why("it gets none of the WAL of n1, though it is let in, and "
 	    "no start has helped");
 	f.stuck = false;
-	expect(role, DUTY_DONE_HALTED, tried | BIT(DUTY_TAKE_HBA),
+	expect(role, DUTY_DONE_HALTED, tried | OF_STREAMING,
 	    "one that streams is, whatever its replay does");
 	f.streaming = false;
 	expect(role, DUTY_WAIT_HALTED, tried, "else it waits for a restart");
@@ -109,7 +111,7 @@ test_standby_ladder(void)
 	f.fed = false;
 	expect_why("waiting to stream from n1");
 	f.streaming = true;
-	expect(role, DUTY_DONE, tried | BIT(DUTY_TAKE_HBA), "at rest");
+	expect(role, DUTY_DONE, tried | OF_STREAMING, "at rest");
 }
 
 static void
@@ -142,7 +144,7 @@ test_primary_ladder(void)
 	f.slots_behind = false;
 	expect(role, DUTY_REWRITE, tried, "then the archive's commands");
 	f.commands_changed = false;
-	expect(role, DUTY_DONE, tried, "at rest");
+	expect(role, DUTY_DONE, tried | AT_REST, "at rest");
 }
 
 static void
@@ -162,12 +164,13 @@ test_promoted(void)
 	f.committed = true;
 	expect(role, DUTY_MAKE_ROLES, 0, "after it the password is set");
 	f.password_agreed = false;
-	expect(role, DUTY_DONE, tried | aside, "... if it was ever changed");
+	expect(role, DUTY_DONE, tried | aside | AT_REST,
+	    "... if it was ever changed");
 	f.checkpoint_resting = true;
-	expect(role, DUTY_DONE, tried, "a failed checkpoint rests");
+	expect(role, DUTY_DONE, tried | AT_REST, "a failed checkpoint rests");
 	f.checkpoint_resting = false;
 	f.checkpointed = true;
-	expect(role, DUTY_DONE, tried, "one checkpoint is enough");
+	expect(role, DUTY_DONE, tried | AT_REST, "one checkpoint is enough");
 }
 
 static void
@@ -177,6 +180,10 @@ test_switchover(void)
 
 	f = (struct duty_facts){ .checkpoint_ordered = true };
 	expect(DUTY_OF_PRIMARY, DUTY_CHECKPOINT, 0, "ahead of a switchover");
+	f.commands_changed = true;
+	expect(DUTY_OF_PRIMARY, DUTY_CHECKPOINT, BIT(DUTY_EMPTY_ARCHIVE),
+	    "its archiver is left without work, if that can be done");
+	f.commands_changed = false;
 	expect(DUTY_OF_STANDBY, DUTY_CHECKPOINT, asked, "after its hooks");
 	f.checkpoint_broke = true;
 	expect(DUTY_OF_PRIMARY, DUTY_FAIL, 0, "an error fails the order");

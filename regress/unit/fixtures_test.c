@@ -81,11 +81,14 @@ test_version(const struct golden *golden)
 	struct buf buf;
 	size_t len = read_fixture(golden->file);
 
-	is_int(bytes[0], 1, golden->file);
-	bytes[0] = 2;
+	is_int(bytes[0], strrchr(golden->file, 'v')[1] - '0', golden->file);
+	bytes[0] =
+	    golden->frame == 0 && strncmp(golden->file, "guard", 5) != 0 ?
+	    LEVEL_NEWEST + 1 :
+	    2;
 	buf_init(&buf, again, sizeof(again));
 	reader_init(&reader, bytes, len);
-	ok(golden->again(&reader, &buf) != 0, "%s: version 2 is refused",
+	ok(golden->again(&reader, &buf) != 0, "%s: the next version is refused",
 	    golden->file);
 }
 

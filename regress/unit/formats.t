@@ -33,8 +33,8 @@ my %fixtures = (
 	'src/core/raft/raft_codec.c CONFIG_VERSION' => [ 'raft-image',
 	    'frame-raft-append' ],
 	'src/net/wire_link.c STORE_VERSION' => [ 'frame-store' ],
-	'include/state.h LEVEL_NEWEST' => [ 'state', map { s{.*/}{}r =~
-	    s/\.v\d+$//r } glob("$source/regress/fixtures/command-*") ],
+	# A command has that of the level it came with; see fixtures_test.c.
+	'include/state.h LEVEL_NEWEST' => [ 'state' ],
 );
 
 my %found;

@@ -249,6 +249,11 @@ test_level_decided(void)
 
 	cluster_start(3);
 	for (id = 1; id <= 3; id++)
+		report_of(id)->level = 2;
+	say_all();
+	ok(!wants_level(2), "without an archive there is no need of level 2");
+	set_line("archive_command", "push %p");
+	for (id = 1; id <= 3; id++)
 		report_of(id)->level = id == 3 ? 1 : 2;
 	say_all();
 	ok(!wants_level(2), "one member knows level 1 only: not raised");
@@ -262,6 +267,7 @@ test_level_decided(void)
 	cluster_start(3);
 	for (id = 1; id <= 3; id++)
 		report_of(id)->level = 2;
+	set_line("archive_command", "push %p");
 	view_reset(&w.view, w.now);
 	say(1);
 	say(2);

@@ -36,6 +36,7 @@ my %home = (
 	'statement.h' => 'consensus',
 	'task.h' => 'lib',
 	'tunables.h' => 'lib',
+	'work_archive.h' => 'execute',
 	'world.h' => 'consensus',
 );
 

@@ -1433,10 +1433,10 @@ test_state_bytes(void)
 	ok(strncmp(errmsg, "the state is damaged near byte ", 31) == 0,
 	    "with where it is damaged");
 	ok(back.member_count == 0, "and nothing half read is left");
-	copy[0] = 2;
+	copy[0] = 3;
 	ok(decode_state(copy, len, errmsg) != 0, "another format is refused");
-	is_text(errmsg, "the state is of level 2, this failoverd understands "
-	    "levels up to 1", "  with both numbers");
+	is_text(errmsg, "the state is of level 3, this failoverd understands "
+	    "levels up to 2", "  with both numbers");
 }
 
 /* The ring may begin anywhere; what was applied is what is read back. */
@@ -1512,6 +1512,8 @@ test_full_state(void)
 	for (i = 0; i < EVENTS_MAX; i++)
 		longest(w.state.events[i].text,
 		    sizeof(w.state.events[i].text));
+	w.state.level = LEVEL_NEWEST;
+	w.state.archived.count = ARCHIVED_MAX;
 	len = encode_state(&w.state);
 	ok(len > 0 && len <= SNAPSHOT_MAX, "the fullest state fits in a "
 	    "snapshot (%zu of %d bytes)", len, SNAPSHOT_MAX);

@@ -384,21 +384,24 @@ test_report(void)
 	    "a report above the bound is not written");
 }
 
-#define MORE_PADDING (3 * MEMBERS_MAX + 10)
+#define MORE_PADDING (3 * MEMBERS_MAX + 11 * ARCHIVE_NOTES_MAX + 21)
 
 static void
 test_more(void)
 {
-	static uint8_t bytes[1024];
+	static uint8_t bytes[2048];
 	static struct report_more more, empty;
 	size_t len, at, wrong = 0, lost = 0;
 	uint32_t i;
 
 	check_frame(MORE, "nothing more", &empty, bytes, sizeof(bytes), &len);
-	check_length(MORE, "count of sights", bytes, len, len - 20, 1, 0);
+	check_length(MORE, "count of sights", bytes, len, len - 66, 1, 0);
 	memset(&more, 1, sizeof(more));
 	more.clients_error[TEXT_MAX_LEN] = more.waits_for[TEXT_MAX_LEN] = '\0';
 	more.sight_count = MEMBERS_MAX;
+	more.archive.notes.count = ARCHIVE_NOTES_MAX;
+	more.archive.error[ARCHIVE_ERROR_MAX] = '\0';
+	more.archive.push_error[ARCHIVE_ERROR_MAX] = '\0';
 	check_frame(MORE, "all there may be", &more, bytes, sizeof(bytes),
 	    &len);
 	decode(MORE, bytes, len);

@@ -67,9 +67,9 @@ take_lock(const struct conf *conf)
 	return 0;
 }
 
-/* The guard and the worker stand beside this program, or are installed. */
+/* The other programs stand beside this one, or are installed. */
 static void
-find_program(const char *name, char *path, size_t size)
+find_program(const char *installed, const char *name, char *path, size_t size)
 {
 	char self[CONF_PATH_MAX - 64];
 	ssize_t len = readlink("/proc/self/exe", self, sizeof(self) - 1);
@@ -85,7 +85,7 @@ find_program(const char *name, char *path, size_t size)
 				return;
 		}
 	}
-	snprintf(path, size, FAILOVERD_PKGLIBDIR "/%s", name);
+	snprintf(path, size, "%s/%s", installed, name);
 }
 
 /* ---- signals ---- */
@@ -297,13 +297,16 @@ main(int argc, char **argv)
 	}
 	if (take_lock(&conf) != 0)
 		return EXIT_BAD_CONFIG;
-	find_program("failover-guard", agent->server.guard_program,
-	    sizeof(agent->server.guard_program));
-	find_program("failover-provision",
+	find_program(FAILOVERD_BINDIR, "failoverd-archive",
+	    agent->server.archive_program,
+	    sizeof(agent->server.archive_program));
+	find_program(FAILOVERD_PKGLIBDIR, "failover-guard",
+	    agent->server.guard_program, sizeof(agent->server.guard_program));
+	find_program(FAILOVERD_PKGLIBDIR, "failover-provision",
 	    services.membership.provision_program,
 	    sizeof(services.membership.provision_program));
-	find_program("failover-copy", agent->server.copy_program,
-	    sizeof(agent->server.copy_program));
+	find_program(FAILOVERD_PKGLIBDIR, "failover-copy",
+	    agent->server.copy_program, sizeof(agent->server.copy_program));
 	(void)cgroup_enter();
 	go_first();
 	return run(&conf, argv);

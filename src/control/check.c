@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "archiver.h"
 #include "check_round.h"
 #include "check_rows.h"
 #include "checker.h"
@@ -320,6 +321,7 @@ take_archive(struct checker *checker, struct check_facts *facts,
 		    sizeof(checker->unarchived));
 		checker->unarchived_since = monotime_now();
 	}
+	checker->unarchived_count = from->unarchived;
 	if (from->unarchived == 0)
 		return;
 	facts->unarchived = from->unarchived;
@@ -559,6 +561,9 @@ fill_node(struct look *look)
 	facts->durability = (uint8_t)state->settings.durability;
 	memcpy(facts->archive_command, state->settings.archive_command,
 	    sizeof(facts->archive_command));
+	snprintf(facts->archive_error, sizeof(facts->archive_error), "%s",
+	    archiver_error(look->server->execute));
+	facts->archive_refuses = state->archived.trial == TRIAL_REFUSED;
 	facts->now_s = clock_wall_us() / 1000000;
 	facts->server_expected = self == NULL || self->phase == MEMBER_READY;
 	facts->guarded = look->server->guarded;
@@ -737,4 +742,12 @@ check_slots(const struct checker *checker, unsigned *count)
 	return checker->watched_well &&
 	    guarded_state(checker->server) == PG_RUNNING ? checker->slots :
 	    NULL;
+}
+
+uint32_t
+check_unarchived(const struct checker *checker, int64_t *still_ms)
+{
+	*still_ms = checker->unarchived_count == 0 ? 0 :
+	    monotime_diff_ms(checker->local->now, checker->unarchived_since);
+	return checker->unarchived_count;
 }

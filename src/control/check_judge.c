@@ -476,7 +476,10 @@ judge_archiver(const struct check_facts *f, struct check_finding *finding)
 
 	if (!f->is_primary && !is_set_to(f, SETTING_archive_mode, "always"))
 		return;
-	if (f->archiver.name[0] != '\0')
+	if (f->archive_error[0] != '\0')
+		say(finding, CHECK_WARN, fix, "archive_command fails, and WAL "
+		    "piles up until it works: %s", f->archive_error);
+	else if (f->archiver.name[0] != '\0')
 		say(finding, CHECK_WARN, fix, "segment %s could not be "
 		    "archived: WAL piles up until it can", f->archiver.name);
 	else if (f->unarchived_ms >= ARCHIVE_STILL_MS)
@@ -484,6 +487,11 @@ judge_archiver(const struct check_facts *f, struct check_finding *finding)
 		    "been waiting for %lld s, %u files in all",
 		    f->unarchived_first, (long long)f->unarchived_ms / 1000,
 		    f->unarchived);
+	else if (f->archive_refuses)
+		say(finding, CHECK_WARN, "Make it succeed if the same file is "
+		    "there, as failoverd-archive -d does.", "archive_command "
+		    "fails for a file that it has archived already; after a "
+		    "failover the last ones are pushed again");
 }
 
 static void

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "archiver.h"
 #include "postgres_way_in.h"
 #include "probe_sql.h"
 
@@ -119,6 +120,7 @@
 	" UNION ALL SELECT 'slot_lost', slot_name, wal_status"		\
 	"  FROM pg_replication_slots WHERE slot_name ~ '^failoverd_'"	\
 	"   AND wal_status IN ('lost', 'unreserved')"			\
+	"   AND slot_name <> '" ARCHIVE_SLOT "'"			\
 	" UNION ALL SELECT 'logical', slot_name, ''"			\
 	"  FROM pg_replication_slots s WHERE slot_type = 'logical'"	\
 	"   AND NOT temporary AND NOT pg_is_in_recovery()"		\

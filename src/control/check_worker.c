@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "archive.h"
+#include "archive_command.h"
 #include "certificate.h"
 #include "look.h"
 #include "monotime.h"

@@ -37,6 +37,7 @@ struct checker {
 	char archive_command[SETTING_LINE_MAX + 1];	/* with this one ... */
 	char unarchived[64];		/* ... the next to be archived ... */
 	monotime_t unarchived_since;	/* ... was first seen then */
+	uint32_t unarchived_count;
 };
 
 #endif

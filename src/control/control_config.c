@@ -8,10 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "archive.h"
+#include "archive_command.h"
 #include "check_round.h"
 #include "control.h"
 #include "control_internal.h"
+#include "decide.h"
 
 static void	change_next(struct request *r);
 
@@ -267,11 +268,26 @@ archive_checked(void *arg, json_t *nodes)
 }
 
 #define APPLY_MS	500	/* until everybody knows the setting */
+#define TRIAL_MS	4000	/* until the primary has tried it */
+
+static bool
+archive_was_tried(const struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const struct hearing *primary = view_of(&r->coordinator->view,
+	    state_reign(state)->primary_id);
+
+	return state->archived.trial != TRIAL_NOT_YET || (primary != NULL &&
+	    primary->report.more.archive.command ==
+	    archived_command_mark(state) &&
+	    primary->report.more.archive.error[0] != '\0');
+}
 
 static void
 await_archive(struct request *r)
 {
-	if (monotime_diff_ms(r->local->now, r->waiting_since) < APPLY_MS)
+	if (monotime_diff_ms(r->local->now, r->waiting_since) <
+	    (archive_was_tried(r) ? APPLY_MS : TRIAL_MS))
 		return;
 	r->waiting = NULL;
 	r->pending++;
@@ -314,6 +330,9 @@ change_next(struct request *r)
 		    "nothing to change" : "changed", NULL, NULL);
 		return;
 	}
+	/* First, so that an archive_command never runs without the gate. */
+	(void)decide_next_level(&r->local->state, &r->coordinator->view,
+	    &wanted, &command);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, changed, r);
 }

@@ -29,6 +29,8 @@ static const struct {
 	{ "support", control_support, false },
 	{ "tag", control_tag, true },
 	{ "lease", control_lease, false },
+	{ "archive", control_archive, false },
+	{ "archived", control_archived, false },
 	{ "status", control_status, true },
 	{ "explain", control_explain, true },
 	{ "events", control_events, false },

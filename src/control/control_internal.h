@@ -98,7 +98,11 @@ json_t	*control_authorized_keys(const struct local *local);
 /* ---- control_status.c ---- */
 void	control_status(struct request *r);
 void	control_explain(struct request *r);
+
+/* ---- control_archive.c ---- */
 void	control_lease(struct request *r);
+void	control_archive(struct request *r);
+void	control_archived(struct request *r);
 
 /* ---- control_pause.c ---- */
 void	control_pause(struct request *r);

@@ -5,6 +5,7 @@
 
 #include "control.h"
 #include "control_internal.h"
+#include "liveness.h"
 
 /* Voters change a lease apart, and the others must have answered. */
 #define REMOVAL_GRACE_MS	60000
@@ -66,6 +67,44 @@ removal_begun(void *arg, bool effect, const char *why)
 		control_await_removal(r, r->job_id);
 }
 
+/* The first overdue file that it has, if it answers; else timeline 0. */
+static struct wal_range
+offer_of(const struct request *r, const struct member *member)
+{
+	const struct view *view = &r->coordinator->view;
+
+	if (liveness_of(&r->local->state, view, member->id, r->local->now) !=
+	    LIVENESS_FRESH)
+		return (struct wal_range){ 0 };
+	return view_of(view, member->id)->report.more.archive.offer;
+}
+
+/* A node that is gone already is beyond that. */
+static bool
+refuse_for_archive(struct request *r, const struct member *member)
+{
+	const struct state *state = &r->local->state;
+	const struct wal_range offer = offer_of(r, member);
+	char text[ERRMSG_MAX], name[WAL_NAME_MAX];
+	struct wal_range other;
+	uint32_t i;
+
+	if (offer.timeline == 0)
+		return false;
+	for (i = 0; i < state->member_count; i++) {
+		other = offer_of(r, &state->members[i]);
+		if (&state->members[i] != member && other.timeline != 0 &&
+		    !state->members[i].leaving && !wal_is_before(offer, other))
+			return false;
+	}
+	snprintf(text, sizeof(text), "the archive lacks %s, and only %s has it",
+	    wal_name(offer, state->archived.segment_bytes, name), member->name);
+	request_result(r, EXIT_REFUSED, text, "Run this again when failoverctl "
+	    "status no longer says that the archive lacks WAL. To accept the "
+	    "hole, stop failoverd on that node first.", NULL);
+	return true;
+}
+
 void
 control_remove(struct request *r)
 {
@@ -90,6 +129,8 @@ control_remove(struct request *r)
 		    "switchover first.", NULL);
 		return;
 	}
+	if (refuse_for_archive(r, member))
+		return;
 	request_new_command(&command, CMD_MEMBER_REMOVE);
 	command.u.member_id = member->id;
 	snprintf(command.why, sizeof(command.why), "%s is to be removed, by "

@@ -1,11 +1,10 @@
 /*
- * control_status.c - the commands that only look: status, explain, lease.
+ * control_status.c - the commands that only look: status, explain.
  */
 #include <stdio.h>
 
 #include "control.h"
 #include "control_internal.h"
-#include "execute.h"
 #include "explain.h"
 #include "status.h"
 
@@ -62,23 +61,4 @@ control_explain(struct request *r)
 		}
 		request_result(r, EXIT_DONE, text, NULL, data);
 	}
-}
-
-/* May the primary of this node archive?  Of this node alone. */
-void
-control_lease(struct request *r)
-{
-	if (!fence_is_fresh(r->server->lease)) {
-		request_result(r, EXIT_REFUSED,
-		    execute_list_is_lost(r->server->execute) ?
-		    "synchronous_standby_names of this node is not that of "
-		    "failoverd" : r->server->armed ?
-		    "no majority has renewed the lease of this node lately" :
-		    "this node is not the primary", NULL, NULL);
-		return;
-	}
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:I,s:I}",
-	    "epoch", (json_int_t)r->server->lease->holder.epoch, "left_ms",
-	    (json_int_t)monotime_diff_ms(r->server->lease->holder.deadline,
-	    monotime_now())));
 }

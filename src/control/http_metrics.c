@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "archiver.h"
 #include "check.h"
 #include "control_server.h"
 #include "coordinator.h"
@@ -186,6 +187,35 @@ put_slots(FILE *out, const struct checker *checker)
 	for (i = 0; i < count; i++)
 		fprintf(out, "failoverd_slot_active{slot=\"%s\"} %d\n",
 		    slots[i].name, slots[i].active);
+}
+
+static void
+put_archive(FILE *out, const struct control_parts *parts)
+{
+	const struct state *state = &parts->local->state;
+	const struct archive_lacks *overdue;
+	int64_t still_ms;
+	uint32_t waiting;
+
+	if (parts->server->armed) {
+		waiting = check_unarchived(parts->checker, &still_ms);
+		gauge(out, "archive_waiting_files", "Primary only: files that "
+		    "its archiver has yet to push", waiting);
+		gauge(out, "archive_waiting_seconds", "For how long the next "
+		    "of them has been the same", (double)still_ms / 1e3);
+	}
+	if (!archived_is_kept(state))
+		return;
+	overdue = archiver_overdue(parts->server->execute, &still_ms);
+	gauge(out, "archive_overdue_files", "Files that the archive lacks, and "
+	    "that the primary's archiver will not come to",
+	    (double)archived_file_count(overdue));
+	gauge(out, "archive_overdue_seconds", "For how long none of them has "
+	    "been pushed", (double)still_ms / 1e3);
+	family(out, "archive_lost_files_total", "counter", "Files that the "
+	    "archive lacks for ever");
+	fprintf(out, "failoverd_archive_lost_files_total %llu\n",
+	    (unsigned long long)state->archived.lost_files);
 }
 
 /* The disks of this node, by what is on them. */
@@ -386,6 +416,7 @@ http_put_metrics(FILE *out, const struct control_parts *parts)
 	put_postgres(out, parts->server);
 	put_standbys(out, parts->server);
 	put_slots(out, parts->checker);
+	put_archive(out, parts);
 	put_disks(out, parts->server);
 	put_lease(out, parts->server);
 	put_consensus(out, parts->local);

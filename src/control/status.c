@@ -153,6 +153,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 		json_array_append_new(nodes, status_node_json(&s,
 		    &state->members[i]));
 	status_warn_of_cluster(&s);
+	json_object_set_new(data, "archive", status_archive_json(&s));
 	json_object_set_new(data, "cluster", json_string(state->cluster));
 	json_object_set_new(data, "generation",
 	    json_integer((json_int_t)state->generation));

@@ -26,6 +26,10 @@ void	status_warn(struct status *s, bool degrades, const char *command,
 /* Without a coordinator: is there a link to that agent? */
 bool	status_has_link(const struct local *local, const struct member *member);
 
+/* ---- status_archive.c ---- */
+/* Adds its warnings, too; null without an archive. */
+json_t	*status_archive_json(struct status *s);
+
 /* ---- status_node.c ---- */
 /* Adds the member's warnings, too; the caller owns it. */
 json_t	*status_node_json(struct status *s, const struct member *member);

@@ -478,6 +478,7 @@ execute_turn(struct execute *ex)
 		raftio_promise(ex->local->raftio, order.seal_epoch);
 	stray_turn(ex);
 	rewind_watch(ex);
+	archiver_turn(ex);
 	gather(ex, &facts);
 	step = step_next(&facts, &why);
 	if (step != ex->last_step) {
@@ -519,6 +520,7 @@ execute_free(struct execute *ex)
 	if (ex == NULL)
 		return;
 	clone_forget(ex);
+	archiver_end(ex);
 	ex->local->world->drop_alarm(ex->local->world, &ex->again);
 	free(ex);
 }
@@ -531,6 +533,7 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	report->sync_version = ex->in_force.sync.confirmed;
 	report->sync_lost = ex->in_force.sync.lost;
 	archive_fill_report(ex, report);
+	report->more.archive = ex->archiver.report;
 	if (report->replay_paused && pause_needs_restart(ex))
 		report->replay_paused = REPLAY_NEEDS_RESTART;
 	report->taken_back = ex->taken_back;
@@ -591,6 +594,7 @@ execute_forget(struct execute *ex)
 	ex->in_force.hba_hash = hba_hash;
 	ex->gate.recovered = (lsn_t){ 0 };
 	ex->archive.moved = monotime_never();
+	ex->archiver.slot.at = (lsn_t){ 0 };
 	ex->checkpoint_index = 0;
 	ex->checkpoint_error = false;
 }

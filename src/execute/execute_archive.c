@@ -112,14 +112,29 @@ archive_turn(struct execute *ex, const struct report *report)
 
 /* ---- what the files are to say ---- */
 
-/* Of the cluster, or "" under a seal; false: it is the user's. */
+/* A PostgreSQL that is asked to stop waits until its archiver is through. */
+static bool
+is_to_stop(const struct execute *ex)
+{
+	const struct state *state = &ex->local->state;
+	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
+
+	if (job == NULL)
+		job = state_running_job(state, JOB_RESTART);
+	return archived_is_kept(state) && job != NULL &&
+	    (ex->order.kind == ORDER_PRIMARY || ex->order.kind == ORDER_STOP) &&
+	    job->epoch == ex->order.epoch && job->step >= JOB_STEP_PREPARE &&
+	    job->step <= JOB_STEP_STOP;
+}
+
+/* Of the cluster, or "" for now; false: it is the user's. */
 static bool
 archive_line(const struct execute *ex, const char **line)
 {
 	const char *wanted = ex->local->state.settings.archive_command;
 
 	*line = ex->order.kind == ORDER_SEAL ||
-	    ex->order.kind == ORDER_PROMOTE ? "" : wanted;
+	    ex->order.kind == ORDER_PROMOTE || is_to_stop(ex) ? "" : wanted;
 	return wanted[0] != '\0';
 }
 
@@ -144,6 +159,7 @@ lines_hash(const struct execute *ex, uint32_t upstream_id)
 	const char *line;
 	uint64_t hash = archive_line(ex, &line) ? 2 : 1;
 
+	hash += archived_is_kept(&ex->local->state);
 	return hash_line(hash_line(hash, line), restore_line(ex,
 	    upstream_id));
 }
@@ -167,6 +183,9 @@ archive_fill(struct execute *ex, struct files *files, uint32_t upstream_id)
 	files->archives = archive_line(ex, &line);
 	snprintf(files->archive_command, sizeof(files->archive_command), "%s",
 	    line);
+	if (archived_is_kept(&ex->local->state))
+		memcpy(files->archive_gate, ex->server->archive_program,
+		    sizeof(files->archive_gate));
 	snprintf(files->restore_command, sizeof(files->restore_command), "%s",
 	    restore_line(ex, upstream_id));
 	files->lines_hash = lines_hash(ex, upstream_id);

@@ -88,6 +88,7 @@ prepare_done(struct work *work)
 	struct execute *ex = work->ex;
 
 	ex->markers_known = false;
+	archiver_kept(ex, &clone->keep);
 	if (work->task.result != 0) {
 		clone_fail(ex, "clone", work->task.errmsg);
 		return;
@@ -161,6 +162,8 @@ prepare(struct execute *ex)
 	/* Half rewound, by an older program, it is of no use to anybody. */
 	clone->aside = clone->again && !clone_may_be_last(ex) &&
 	    !(ex->rewind_marker && ex->rewind.changed);
+	if (clone->again)
+		archiver_fill_keep(ex, &clone->keep);
 	execute_work(&clone->work, "clone: prepare", prepare_done);
 }
 

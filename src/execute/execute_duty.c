@@ -117,6 +117,14 @@ try_duty(struct turn *turn, enum duty duty)
 		if (begun)
 			slots_make(ex, false);
 		break;
+	case DUTY_KEEP_WAL:
+		return archiver_slot_turn(ex);
+	case DUTY_TRY_ARCHIVE:
+		return archiver_trial_turn(ex);
+	case DUTY_EMPTY_ARCHIVE:
+		/* A disk that takes no file is a reason to hand over. */
+		start_rewrite(ex, 0, NULL);
+		return ex->busy != NULL;
 	case DUTY_REPAIR:
 		return repair_turn(ex);
 	case DUTY_TAKE_HBA:

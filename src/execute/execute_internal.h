@@ -5,6 +5,7 @@
 #ifndef FAILOVERD_EXECUTE_INTERNAL_H
 #define FAILOVERD_EXECUTE_INTERNAL_H
 
+#include "archiver_internal.h"
 #include "execute.h"
 #include "execute_clone.h"
 #include "execute_primary.h"
@@ -37,6 +38,7 @@ struct execute {
 	struct pause_run pause;
 	struct successor_run successor;
 	struct archive_run archive;
+	struct archiver archiver;
 	struct hba_run hba;
 	bool checkpointing, checkpoint_error;
 	monotime_t checkpoint_at;	/* not before, after an error */

@@ -80,6 +80,9 @@ repair_turn(struct execute *ex)
 	if (strcmp(name, "archive_command") == 0 &&
 	    ex->local->state.settings.archive_command[0] == '\0')
 		return false;
+	if (strcmp(name, "archive_library") == 0 &&
+	    !archived_is_kept(&ex->local->state))
+		return false;
 	/* A list that is not ours has a procedure of its own. */
 	if (ex->order.kind == ORDER_PRIMARY &&
 	    strcmp(name, "synchronous_standby_names") == 0 &&

@@ -255,6 +255,7 @@ marked(struct work *work)
 	struct execute *ex = work->ex;
 
 	ex->markers_known = false;
+	archiver_kept(ex, &rewind->keep);
 	if (rewind->unasked) {
 		source_is_silent(ex, rewind);
 		return;
@@ -314,6 +315,7 @@ rewind_begin(struct execute *ex)
 	rewind->divergence.from = ex->found.fork;
 	rewind->divergence.to = ex->end.end;
 	rewind->divergence.segment_bytes = ex->server->control.segment_bytes;
+	archiver_fill_keep(ex, &rewind->keep);
 	if (execute_read_password(ex, rewind->password, errmsg) != 0) {
 		execute_result(ex, ORDER_FAILED, "rewind: %.200s", errmsg);
 		free(rewind);

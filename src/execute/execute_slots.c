@@ -29,7 +29,7 @@ static uint64_t
 slots_hash(const struct execute *ex)
 {
 	const struct state *state = &ex->local->state;
-	uint64_t hash = 1;
+	uint64_t hash = 1 + archiver_has_slot(state);
 	uint32_t i;
 
 	for (i = 0; i < state->member_count; i++)
@@ -57,6 +57,7 @@ made(struct execute *ex, const char *error, int row_count, int column_count,
 		    "this node was the primary are dropped: %s", rows[1]);
 	/* Where there is no room for another, the rest goes on meanwhile. */
 	ex->in_force.slots_hash = slots_hash(ex);
+	ex->archiver.slot.at = (lsn_t){ 0 };
 	ex->in_force.slots_again = again ? monotime_add_ms(ex->local->now,
 	    error != NULL ? FAILED_AGAIN_MS : AGAIN_MS) : monotime_never();
 	execute_again(ex, 0);
@@ -80,13 +81,14 @@ execute_slots_pending(const struct execute *ex)
 
 /*
  * The slots of all others, or of those of them that need no lost one: they are
- * cloned again, or fed from the archive.
+ * cloned again, or fed from the archive.  That of the archive is among both.
  */
 static void
 slot_names(const struct execute *ex, bool recloned, char *names, size_t size)
 {
 	const struct state *state = &ex->local->state;
-	size_t len = (size_t)snprintf(names, size, "{");
+	size_t len = (size_t)snprintf(names, size, "{%s",
+	    archiver_has_slot(state) ? ARCHIVE_SLOT : "");
 	char slot[80];
 	uint32_t i;
 

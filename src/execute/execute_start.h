@@ -26,6 +26,7 @@ struct in_force {
 	uint32_t apply_delay_ms;
 	uint64_t hba_hash;		/* of the members' addresses */
 	uint64_t lines_hash;		/* of the commands of the archive */
+	uint64_t tried_command;		/* WAL was switched for that one */
 	bool fed;			/* this server has had restore_command */
 	bool gated;			/* pg_hba.conf without the user's part */
 	uint64_t slots_hash;

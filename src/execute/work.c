@@ -12,6 +12,7 @@
 #include "fail.h"
 #include "guard_link.h"
 #include "postgres_good.h"
+#include "work_archive.h"
 #include "work_internal.h"
 
 #define KILL_MS		5000
@@ -83,6 +84,24 @@ find_stray(const struct postgres *pg, struct stray_work *stray)
 	return 0;
 }
 
+static int
+find_unarchived(const struct postgres *pg, struct unarchived_work *work,
+    char *errmsg)
+{
+	work->search.has_aside = postgres_tidy_unarchived(pg, &work->lacking,
+	    work->crowded);
+	return work->search.wanted.count == 0 ? 0 :
+	    postgres_find_unarchived(pg, &work->search, errmsg);
+}
+
+static int
+give_up_wal(const struct postgres *pg, const struct give_up_work *work,
+    char *errmsg)
+{
+	return postgres_give_up_archiving(pg, work->end, work->segment_bytes,
+	    errmsg);
+}
+
 int
 work_run(struct task *task)
 {
@@ -116,6 +135,10 @@ work_run(struct task *task)
 		return work_prepare_rewind(pg, work, errmsg);
 	case TASK_PLACE_STAGE:
 		return work_place_stage(pg, work, errmsg);
+	case TASK_FIND_UNARCHIVED:
+		return find_unarchived(pg, work, errmsg);
+	case TASK_GIVE_UP_WAL:
+		return give_up_wal(pg, work, errmsg);
 	case TASK_READ_HISTORY:
 		return read_history(pg, work, errmsg);
 	case TASK_READ_NEEDS:

@@ -1,7 +1,8 @@
 /*
  * work_child.c - starts the programs that copy, check or rewind a data
- * directory on a real host.
+ * directory, or archive a file of it, on a real host.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -58,6 +59,25 @@ start_backup(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
 	return child;
 }
 
+/* With the environment that PostgreSQL would give it. */
+static struct child *
+start_push(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
+    char *errmsg)
+{
+	char path[CONF_PATH_MAX + 64];
+	const char *const argv[] = { spawn->archive_program, "-o",
+	    spawn->pg->data_dir, path, spawn->wal_name, spawn->command, NULL };
+
+	if (spawn->wal_is_aside)
+		snprintf(path, sizeof(path), "%s/" UNARCHIVED_DIRECTORY "/%s",
+		    spawn->pg->state_dir, spawn->wal_name);
+	else
+		snprintf(path, sizeof(path), "pg_wal/%s", spawn->wal_name);
+	spec.argv = argv;
+	spec.env = (const char *const *)environ;
+	return child_start(loop, &spec, errmsg);
+}
+
 struct child *
 work_spawn(uv_loop_t *loop, const struct spawn *spawn, char *errmsg)
 {
@@ -67,6 +87,8 @@ work_spawn(uv_loop_t *loop, const struct spawn *spawn, char *errmsg)
 
 	if (spawn->kind == SPAWN_BACKUP)
 		return start_backup(loop, spawn, spec, errmsg);
+	if (spawn->kind == SPAWN_PUSH)
+		return start_push(loop, spawn, spec, errmsg);
 	if (fill_child(spawn, &program, errmsg) != 0)
 		return NULL;
 	spec.argv = program.args.argv;

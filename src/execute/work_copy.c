@@ -241,6 +241,7 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 		clone->send_all = true;
 	if (postgres_end_copiers(pg, errmsg) != 0)
 		return -1;
+	postgres_keep_unarchived(pg, &clone->keep);
 	begun = marker_exists(pg, MARKER_CLONE, errmsg);
 	if (begun < 0 || place_stage(pg, errmsg) < 0 ||
 	    clear(pg, clone, begun == 1, errmsg) != 0)

@@ -52,6 +52,7 @@ work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
 		return -1;
 	if (rewind->foreign[0] != '\0')
 		return 0;
+	postgres_keep_unarchived(pg, &rewind->keep);
 	if (!rewind->again)
 		postgres_keep_wal(pg, &rewind->divergence);
 	snprintf(text, sizeof(text), STAGE_MARK "\n%s\n", look);

@@ -18,6 +18,39 @@ format_sight(struct codec *codec, struct sight *sight)
 }
 
 static void
+format_wal(struct codec *codec, struct wal_range *wal)
+{
+	codec_u32(codec, &wal->timeline);
+	codec_lsn(codec, &wal->from);
+	codec_lsn(codec, &wal->to);
+}
+
+static void
+format_note(struct codec *codec, struct archive_note *note)
+{
+	format_wal(codec, &note->wal);
+	codec_bool(codec, &note->lost);
+}
+
+static void
+format_archive(struct codec *codec, struct report_archive *archive)
+{
+	struct archive_notes *notes = &archive->notes;
+	uint32_t i, count;
+
+	codec_u32(codec, &notes->segment_bytes);
+	count = codec_count(codec, &notes->count, 1, ARCHIVE_NOTES_MAX);
+	for (i = 0; i < count; i++)
+		format_note(codec, &notes->list[i]);
+	codec_enum(codec, &notes->trial, TRIAL_REFUSED);
+	codec_u64(codec, &archive->command);
+	codec_u64(codec, &archive->looked_for);
+	format_wal(codec, &archive->offer);
+	codec_string(codec, archive->error, sizeof(archive->error));
+	codec_string(codec, archive->push_error, sizeof(archive->push_error));
+}
+
+static void
 format_more(struct codec *codec, void *value)
 {
 	struct report_more *more = value;
@@ -32,6 +65,7 @@ format_more(struct codec *codec, void *value)
 	codec_enum(codec, &more->copy, COPY_BROKEN);
 	codec_position(codec, &more->copy_end);
 	codec_string(codec, more->waits_for, sizeof(more->waits_for));
+	format_archive(codec, &more->archive);
 }
 
 void

@@ -551,8 +551,9 @@ say_archive_command(const struct postgres *pg, struct changes *changes)
 {
 	char ours[1024], users[1024];
 
-	if (!postgres_find_setting(pg->owned_file, "archive_command", NULL,
-	    ours, sizeof(ours)))
+	if (!postgres_find_setting(pg->owned_file, POSTGRES_ARCHIVE_MARK, NULL,
+	    ours, sizeof(ours)) && !postgres_find_setting(pg->owned_file,
+	    "archive_command", NULL, ours, sizeof(ours)))
 		return;
 	postgres_user_value(pg, "archive_command", "", users, sizeof(users));
 	if (strcmp(ours, users) != 0)

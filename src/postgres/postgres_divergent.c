@@ -253,33 +253,6 @@ is_divergent(const struct postgres_divergence *d, const char *name)
 	    number <= d->to.value / d->segment_bytes;
 }
 
-static int
-copy_file(const char *from, const char *to, char *errmsg)
-{
-	char *block = malloc(65536);
-	int in = open(from, O_RDONLY | O_CLOEXEC), result = -1;
-	int out = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	ssize_t n = -1;
-
-	if (block == NULL || in == -1 || out == -1)
-		goto out;
-	while ((n = read(in, block, 65536)) > 0)
-		if (file_write_all(out, block, (size_t)n) != 0)
-			goto out;
-	if (n == 0 && fsync(out) == 0)
-		result = 0;
-out:
-	if (result != 0)
-		fail(errmsg, "could not copy file \"%.300s\": %s", from,
-		    strerror(errno));
-	if (in != -1)
-		close(in);
-	if (out != -1)
-		close(out);
-	free(block);
-	return result;
-}
-
 typedef int wal_file_fn(const char *directory, const char *name,
 	    const char *to, uint64_t *bytes, char *errmsg);
 
@@ -308,7 +281,7 @@ keep_file(const char *directory, const char *name, const char *to,
 	if (postgres_path(path, directory, name, errmsg) != 0 ||
 	    postgres_path(copy, to, name, errmsg) != 0)
 		return -1;
-	return copy_file(path, copy, errmsg);
+	return postgres_file_copy(path, copy, errmsg);
 }
 
 static int

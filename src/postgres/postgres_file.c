@@ -327,3 +327,30 @@ postgres_find_setting(const char *file, const char *name, const char *skip,
 	search_file(&search, file);
 	return search.found;
 }
+
+int
+postgres_file_copy(const char *from, const char *to, char *errmsg)
+{
+	char *block = malloc(65536);
+	int in = open(from, O_RDONLY | O_CLOEXEC), result = -1;
+	int out = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	ssize_t n = -1;
+
+	if (block == NULL || in == -1 || out == -1)
+		goto out;
+	while ((n = read(in, block, 65536)) > 0)
+		if (file_write_all(out, block, (size_t)n) != 0)
+			goto out;
+	if (n == 0 && fsync(out) == 0)
+		result = 0;
+out:
+	if (result != 0)
+		fail(errmsg, "could not copy file \"%.300s\": %s", from,
+		    strerror(errno));
+	if (in != -1)
+		close(in);
+	if (out != -1)
+		close(out);
+	free(block);
+	return result;
+}

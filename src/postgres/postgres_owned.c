@@ -18,6 +18,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "archive_command.h"
 #include "fail.h"
 #include "file.h"
 #include "postgres_conninfo.h"
@@ -27,6 +28,7 @@
 #define SLOT_KEEP_MIN_MB	64ul	/* whatever the disk */
 #define WAL_KEEP_MB	256
 #define WAL_KEEP_MIN_MB	64ul
+#define ARCHIVE_TIMEOUT		"60s"	/* where the user has set none */
 #define SENDERS_MIN	10
 #define SENDERS_MAX	(2 * MEMBERS_MAX + 4)
 
@@ -91,6 +93,7 @@ static const struct owned_setting {
 	{ "promote_trigger_file", OWNED },
 	{ "restore_command", OWNED },
 	{ "archive_command", OWNED },
+	{ "archive_library", OWNED },
 	{ "restart_after_crash", OWNED },
 	{ "wal_log_hints", OWNED },
 	{ "wal_receiver_status_interval", OWNED },
@@ -180,7 +183,7 @@ postgres_defeats_owned(const struct postgres *pg, const char *line, char *name,
 		return !is_enough(setting->name, value,
 		    strcmp(setting->name, "wal_keep_size") == 0 ?
 		    WAL_KEEP_MB : SENDERS_MIN);
-	/* These two are ours only when there is a reason, and these two can
+	/* These two are ours only when there is a reason, and the others can
 	 * stay where they have no effect. */
 	if (strcmp(setting->name, "listen_addresses") == 0)
 		return postgres_find_setting(pg->owned_file, setting->name,
@@ -188,6 +191,7 @@ postgres_defeats_owned(const struct postgres *pg, const char *line, char *name,
 	if (strcmp(setting->name, "unix_socket_directories") == 0)
 		return pg->socket_dir[0] != '\0';
 	return strcmp(setting->name, "archive_command") != 0 &&
+	    strcmp(setting->name, "archive_library") != 0 &&
 	    strcmp(setting->name, "hba_file") != 0;
 }
 
@@ -391,10 +395,35 @@ put_upstream(FILE *out, const struct postgres *pg,
 	    owned->synchronous_standby_names == NULL ? "" :
 	    owned->synchronous_standby_names, errmsg) != 0)
 		return -1;
-	if (owned->archive_command != NULL)
-		return put_setting(out, "archive_command",
-		    owned->archive_command, errmsg);
 	return 0;
+}
+
+static int
+put_archive(FILE *out, const struct postgres *pg,
+    const struct postgres_owned *owned, char *errmsg)
+{
+	const char *command = owned->archive_command;
+	char socket_path[CONF_PATH_MAX], line[4096];
+
+	if (command == NULL)
+		return 0;
+	if (owned->archive_gate == NULL || owned->archive_gate[0] == '\0')
+		return put_setting(out, "archive_command", command, errmsg);
+	postgres_user_value(pg, "archive_timeout", "", line, sizeof(line));
+	if (line[0] == '\0')
+		fputs("archive_timeout = '" ARCHIVE_TIMEOUT "'\n", out);
+	if (pg->major >= 15)
+		fputs("archive_library = ''\n", out);
+	if (command[0] == '\0')
+		return put_setting(out, "archive_command", "", errmsg);
+	if (postgres_path(socket_path, pg->run_dir, "control.sock",
+	    errmsg) != 0 ||
+	    put_setting(out, POSTGRES_ARCHIVE_MARK, command, errmsg) != 0)
+		return -1;
+	if (!archive_behind_gate(owned->archive_gate, socket_path, command,
+	    line, sizeof(line)))
+		return fail(errmsg, "archive_command is too long");
+	return put_setting(out, "archive_command", line, errmsg);
 }
 
 /* What the others have to reach. */
@@ -439,6 +468,8 @@ postgres_owned_text(const struct postgres *pg,
 	put_slot_bound(out, pg, owned);
 	if (result == 0)
 		result = put_upstream(out, pg, owned, errmsg);
+	if (result == 0)
+		result = put_archive(out, pg, owned, errmsg);
 	if (result == 0)
 		result = put_logical(out, pg, owned, errmsg);
 	if (result == 0)

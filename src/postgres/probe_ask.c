@@ -152,7 +152,7 @@ enum setting { T_SYSTEM, T_STARTED, T_ALTERED, T_PENDING, T_COUNT };
 	" (SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_settings" \
 	"  WHERE sourcefile ~ '/postgresql[.]auto[.]conf$'"		\
 	"  AND name IN ('primary_conninfo', 'primary_slot_name',"	\
-	"   'restore_command', 'archive_command',"			\
+	"   'restore_command', 'archive_command', 'archive_library',"	\
 	"   'synchronous_standby_names', 'restart_after_crash',"	\
 	"   'recovery_target_timeline', 'wal_receiver_status_interval',"	\
 	"   'wal_retrieve_retry_interval', 'recovery_min_apply_delay',"	\

@@ -684,6 +684,8 @@ static const struct {
 	    "maintenance begins or expires -> switch over, or end it" },
 	{ IN(REIGN_OPEN), decide_unreached,
 	    "clients cannot reach the primary -> hand over" },
+	{ IN(REIGN_OPEN), decide_archive,
+	    "WAL archived or overdue -> record it, or choose who pushes it" },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
 

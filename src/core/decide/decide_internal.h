@@ -48,6 +48,7 @@ decide_row_fn decide_secret, decide_key;		/* decide_secret.c */
 decide_row_fn decide_upstream, decide_lag;		/* decide_upstream.c */
 decide_row_fn decide_followed;				/* decide_record.c */
 decide_row_fn decide_slots;				/* decide_slot.c */
+decide_row_fn decide_archive;				/* decide_archive.c */
 decide_row_fn decide_unreached;				/* decide_reach.c */
 
 /* ---- decide_sync.c ---- */

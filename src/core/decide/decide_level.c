@@ -2,10 +2,13 @@
  * decide_level.c - what keeps programs and disks of different ages apart.
  *
  * The cluster's level rises once every member has said that it understands
- * more; a member that has not been heard understands nothing new.  And it is
- * noted now and then how far the store of each member has come.
+ * more, and that is of use: until then an upgrade can be taken back.  A member
+ * that has not been heard understands nothing new.  And it is noted now and
+ * then how far the store of each member has come.
  */
 #include "decide_internal.h"
+
+#include <stdio.h>
 
 #include "mutant.h"
 
@@ -16,30 +19,53 @@
  */
 #define STORE_SLACK	256u
 
+/* 0 = not known. */
+static uint32_t
+level_understood(const struct state *state, const struct view *view)
+{
+	const struct hearing *hearing;
+	uint32_t i, level = state->member_count > 0 ? UINT32_MAX : 0;
+
+	for (i = 0; i < state->member_count; i++) {
+		hearing = view_of(view, state->members[i].id);
+		if (hearing == NULL && !RULE_OFF("level-of-all"))
+			return 0;
+		if (hearing != NULL && hearing->report.level < level)
+			level = hearing->report.level;
+	}
+	return level;
+}
+
+bool
+decide_next_level(const struct state *state, const struct view *view,
+    const struct settings *settings, struct command *command)
+{
+	const uint32_t level = level_understood(state, view);
+
+	if (level <= state->level ||
+	    (level == LEVEL_ARCHIVE && settings->archive_command[0] == '\0'))
+		return false;
+	command->type = CMD_LEVEL;
+	command->u.level = level;
+	snprintf(command->why, sizeof(command->why),
+	    "the cluster is at level "
+	    "%u from here on: an older failoverd takes no part any more",
+	    level);
+	return true;
+}
+
 bool
 decide_level(const struct facts *f, struct decision *d, struct trace *trace)
 {
 	const struct state *state = f->state;
-	const struct hearing *hearing;
-	uint32_t i, level = UINT32_MAX;
+	struct command rise;
 
-	for (i = 0; i < state->member_count; i++) {
-		hearing = view_of(f->in->view, state->members[i].id);
-		if (hearing == NULL) {
-			if (RULE_OFF("level-of-all"))
-				continue;
-			return false;
-		}
-		if (hearing->report.level < level)
-			level = hearing->report.level;
-	}
-	if (state->member_count == 0 || level <= state->level)
+	if (!decide_next_level(state, f->in->view, &state->settings, &rise))
 		return false;
 	trace_add(trace, "all %u members understand level %u -> raised from "
-	    "%u", state->member_count, level, state->level);
-	decide_command(f, d, CMD_LEVEL, "the cluster is at level %u from here "
-	    "on: an older failoverd takes no part any more", level);
-	d->command.u.level = level;
+	    "%u", state->member_count, rise.u.level, state->level);
+	decide_command(f, d, CMD_LEVEL, "%s", rise.why);
+	d->command.u.level = rise.u.level;
 	return true;
 }
 

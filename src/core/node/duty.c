@@ -87,6 +87,12 @@ static bool slots_changed(F *f) { return f->slots_changed; }
 static bool slots_behind(F *f) { return f->slots_behind; }
 
 static bool
+switch_archives(F *f)
+{
+	return switching(f) && f->commands_changed;
+}
+
+static bool
 admission_changed(F *f)
 {
 	return f->addresses_changed || f->gate_written != f->gate_closed;
@@ -146,6 +152,7 @@ static const struct duty_row standby_rows[] = {
 	ROW(streams_slots_changed, DUTY_MAKE_SLOTS, ""),
 	ROW(streams_slots_behind, DUTY_ADVANCE_SLOTS, ""),
 	ROW(streams, DUTY_TAKE_HBA, ""),
+	ROW(streams, DUTY_KEEP_WAL, ""),
 	ROW(stuck, DUTY_WAIT, "it gets none of the WAL of " UPSTREAM
 	    ", though it is let in, and no start has helped"),
 	ROW(streams_halted, DUTY_DONE_HALTED, ""),
@@ -160,6 +167,8 @@ static const struct duty_row standby_rows[] = {
 
 static const struct duty_row primary_rows[] = {
 	ROW(switch_failed, DUTY_NONE, ""),
+	ROW(switch_archives, DUTY_EMPTY_ARCHIVE,
+	    "its stop would wait for the archiver"),
 	ROW(switch_flushed, DUTY_ASK_SUCCESSOR, ""),
 	ROW(switch_flushed, DUTY_DONE, ""),
 	ROW(switch_broke, DUTY_FAIL, "the checkpoint did not finish"),
@@ -181,6 +190,8 @@ static const struct duty_row primary_rows[] = {
 	    "a rewind of the former primary needs one"),
 	ROW(just_promoted, DUTY_DONE_WATCHING,
 	    "the cover waits for the first standby"),
+	ROW(always, DUTY_KEEP_WAL, ""),
+	ROW(always, DUTY_TRY_ARCHIVE, ""),
 	ROW(always, DUTY_DONE, ""),
 };
 

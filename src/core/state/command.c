@@ -44,6 +44,7 @@ format_about_member(struct codec *codec, struct command *command)
 		    sizeof(command->u.address.pg_address));
 		return true;
 	case CMD_MEMBER_REMOVE:
+	case CMD_PUSHER:
 		codec_u32(codec, &command->u.member_id);
 		return true;
 	case CMD_MEMBER_RENEW:
@@ -196,6 +197,9 @@ format_about_cluster(struct codec *codec, struct command *command)
 		codec_u8(codec, &command->u.secret.change);
 		codec_u64(codec, &command->u.secret.mark);
 		return true;
+	case CMD_ARCHIVED:
+		format_notes(codec, &command->u.archived);
+		return true;
 	case CMD_INVITE:
 		format_invitation(codec, &command->u.invitation);
 		return true;
@@ -228,7 +232,8 @@ format_command(struct codec *codec, void *value)
 void
 command_encode(const struct command *command, struct buf *buf)
 {
-	command_encode_at(command, LEVEL_FIRST, buf);
+	command_encode_at(command, command->type >= CMD_ARCHIVED ?
+	    LEVEL_ARCHIVE : LEVEL_FIRST, buf);
 }
 
 void

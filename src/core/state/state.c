@@ -152,12 +152,17 @@ apply_setting(struct state *state, const struct command *command,
 {
 	struct settings settings = state->settings;
 	char errmsg[ERRMSG_MAX];
+	bool archives_alike;
 
 	(void)index;
 	if (change_setting(&settings, command, errmsg) != 0 ||
 	    settings_check(&settings, errmsg) != 0)
 		return state_ignored(why, "%.200s", errmsg);
+	archives_alike = strcmp(settings.archive_command,
+	    state->settings.archive_command) == 0;
 	state->settings = settings;
+	if (!archives_alike)
+		state_archive_command_changed(state);
 	/*
 	 * A longer lease may be out until it is known that none is: voters
 	 * that restart keep silent for that one, not for the present one.
@@ -226,6 +231,8 @@ static const struct {
 	[CMD_MEMBER_AWAY] = { state_apply_member_away, false },
 	[CMD_MEMBER_MAINTENANCE] = { state_apply_maintenance, false },
 	[CMD_MEMBER_MARK] = { state_apply_member_mark, false },
+	[CMD_ARCHIVED] = { state_apply_archived, false },
+	[CMD_PUSHER] = { state_apply_pusher, false },
 };
 
 static bool

@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state_internal.h"
+
 /* ---- parts ---- */
 
 void
@@ -105,6 +107,28 @@ format_invitation(struct codec *codec, struct invitation *invitation)
 	codec_bytes(codec, invitation->key_hash, sizeof(invitation->key_hash));
 	codec_bool(codec, &invitation->witness);
 	codec_i64(codec, &invitation->until_us);
+}
+
+static void
+format_range(struct codec *codec, struct wal_range *wal)
+{
+	codec_u32(codec, &wal->timeline);
+	codec_lsn(codec, &wal->from);
+	codec_lsn(codec, &wal->to);
+}
+
+void
+format_notes(struct codec *codec, struct archive_notes *notes)
+{
+	uint32_t i, count;
+
+	codec_u32(codec, &notes->segment_bytes);
+	count = codec_count(codec, &notes->count, 1, ARCHIVE_NOTES_MAX);
+	for (i = 0; i < count; i++) {
+		format_range(codec, &notes->list[i].wal);
+		codec_bool(codec, &notes->list[i].lost);
+	}
+	codec_enum(codec, &notes->trial, TRIAL_REFUSED);
 }
 
 /* ---- the whole state ---- */
@@ -215,7 +239,7 @@ format_events(struct codec *codec, struct state *state)
 	}
 }
 
-/* All that follows the level. */
+/* All that follows the level, at the first one. */
 static void
 format_state(struct codec *codec, void *value)
 {
@@ -270,11 +294,43 @@ format_state(struct codec *codec, void *value)
 	    sizeof(state->last_decision));
 }
 
+static void
+format_archived(struct codec *codec, struct archived *archived)
+{
+	uint32_t i, count;
+
+	codec_u32(codec, &archived->segment_bytes);
+	codec_lsn(codec, &archived->from);
+	count = codec_count(codec, &archived->count, 1, ARCHIVED_MAX);
+	for (i = 0; i < count; i++) {
+		format_range(codec, &archived->ranges[i].wal);
+		codec_i64(codec, &archived->ranges[i].lost_us);
+	}
+	codec_i64(codec, &archived->noted_us);
+	codec_u64(codec, &archived->lost_files);
+	codec_u32(codec, &archived->pusher_id);
+	codec_i64(codec, &archived->pusher_us);
+	codec_enum(codec, &archived->trial, TRIAL_REFUSED);
+}
+
+static void
+format_with_archive(struct codec *codec, void *value)
+{
+	format_state(codec, value);
+	format_archived(codec, &((struct state *)value)->archived);
+}
+
+static codec_format_fn *
+format_of(uint32_t level)
+{
+	return level >= LEVEL_ARCHIVE ? format_with_archive : format_state;
+}
+
 void
 state_encode(const struct state *state, struct buf *buf)
 {
 	buf_put_u8(buf, (uint8_t)state->level);
-	codec_write(buf, format_state, state);
+	codec_write(buf, format_of(state->level), state);
 }
 
 /* What every state that entries have made keeps, and others rely upon. */
@@ -303,7 +359,7 @@ is_sound(const struct state *state)
 			if (state->members[j].id == id)
 				return false;
 	}
-	return true;
+	return state_archived_is_sound(&state->archived);
 }
 
 int
@@ -325,7 +381,7 @@ state_decode_at(struct state *state, uint32_t known, struct reader *reader,
 		state->level = LEVEL_FIRST;
 		return -1;
 	}
-	if (codec_read(reader, format_state, state, sizeof(*state)) != 0 ||
+	if (codec_read(reader, format_of(level), state, sizeof(*state)) != 0 ||
 	    !is_sound(state)) {
 		snprintf(errmsg, ERRMSG_MAX,
 		    "the state is damaged near byte %zu", reader->pos);

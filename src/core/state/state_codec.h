@@ -15,6 +15,7 @@ void	format_list(struct codec *codec, struct sync_list *list);
 void	format_member(struct codec *codec, struct member *member);
 void	format_settings(struct codec *codec, struct settings *settings);
 void	format_job(struct codec *codec, struct job *job);
+void	format_notes(struct codec *codec, struct archive_notes *notes);
 void	format_invitation(struct codec *codec,
 	    struct invitation *invitation);
 

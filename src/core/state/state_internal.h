@@ -26,6 +26,10 @@ apply_fn state_apply_secret, state_apply_member_key, state_apply_invite;
 void	state_end_invitation(struct state *state, const char *name);
 void	state_revoke_keys(struct state *state, const struct member *member);
 void	state_pardon_key(struct state *state, const uint8_t key_hash[32]);
+/* state_archived.c */
+apply_fn state_apply_archived, state_apply_pusher;
+void	state_archive_command_changed(struct state *state);
+bool	state_archived_is_sound(const struct archived *archived);
 /* state_tag.c */
 apply_fn state_apply_member_tag, state_apply_member_mark;
 /* state_reign.c */

@@ -1,0 +1,214 @@
+/*
+ * scenario_archive.c - the archive is away while primaries come and go, and has
+ * no hole afterwards.
+ */
+#include "scenario.h"
+
+#include "model_archive.h"
+
+static struct node *old, *other;
+
+static bool
+is_whole(void)
+{
+	return is_open() && model_archive_lacks(true) == 0;
+}
+
+static bool
+is_behind(void)
+{
+	return model_archive_lacks(true) >= 20;
+}
+
+static bool
+has_begun(void)
+{
+	return model_archive.pushes >= 3 &&
+	    lsn_is_known(sim.truth->archived.from);
+}
+
+static void
+archiving_world(uint32_t nodes, uint32_t witnesses)
+{
+	world_with(nodes, witnesses, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	model_archive_start();
+	set_line("archive_command", "push %p");
+	until(has_begun, 20000, "the first files");
+	run_ms(3000);
+	old = primary();
+}
+
+static void
+fall_behind(void)
+{
+	model_archive.away = true;
+	until(is_behind, 30000, "files that wait");
+}
+
+static bool
+has_failed_over(void)
+{
+	return is_serving() && primary() != old;
+}
+
+static void
+ends_whole(void)
+{
+	model_archive.away = false;
+	until(is_whole, 60000, "an archive without a hole");
+	run_ms(3000);
+	expect(sim.truth->archived.lost_files == 0, "nothing was given up");
+	expect(model_archive.strays == 0, "nothing from beyond a fork");
+	end_well();
+}
+
+/* What it had not archived, the standbys have kept. */
+void
+scenario_archive_primary_lost(void)
+{
+	archiving_world(3, 0);
+	fall_behind();
+	node_crash_host(old);
+	until(has_failed_over, 20000, "a failover");
+	run_ms(5000);
+	ends_whole();
+}
+
+void
+scenario_archive_switchover(void)
+{
+	archiving_world(3, 0);
+	order_switchover(standby(0)->id);
+	until(has_failed_over, 20000, "a switchover");
+	run_ms(3000);
+	expect(model_archive.repeats == 0, "no file is pushed twice");
+	ends_whole();
+}
+
+static bool
+is_copied(void)
+{
+	return other->cloned != 0 && member_of_node(other)->reclone == 0;
+}
+
+static bool
+is_counted_on(void)
+{
+	return is_settled() && !is_degraded();
+}
+
+static void
+copy_again(struct node *node)
+{
+	struct command c = { .type = CMD_MEMBER_RECLONE,
+	    .based_on = sim.truth->version };
+
+	other = node;
+	c.u.reclone.id = node->id;
+	propose(&c);
+	until(is_copied, 60000, "a new copy");
+	sim.clients_rest = false;
+	until(is_counted_on, 60000, "... that acknowledges");
+}
+
+static bool
+is_tidy(void)
+{
+	return model_archive_aside(old) + model_archive_aside(other) == 0;
+}
+
+/* The standby is the last to have them when it is copied over. */
+void
+scenario_archive_copied_over(void)
+{
+	archiving_world(3, 1);
+	fall_behind();
+	/* What is written before its backup begins, a copy never gets. */
+	sim.clients_rest = true;
+	run_ms(100);
+	copy_again(standby(0));
+	node_crash_host(old);
+	until(has_failed_over, 20000, "a failover");
+	model_archive.away = false;
+	until(is_whole, 30000, "all is pushed without the old primary");
+	until(is_tidy, 30000, "and is kept no longer");
+	ends_whole();
+}
+
+/* The new primary is a fresh copy, and has none of the older files. */
+static void
+fail_over_to_a_copy(void)
+{
+	archiving_world(3, 1);
+	fall_behind();
+	other = standby(0);
+	model_archive_replaced(other);
+	run_ms(3000);
+	node_crash_host(old);
+	until(has_failed_over, 20000, "a failover");
+}
+
+static bool
+is_rewound(void)
+{
+	return old->rewound_at != 0 && is_settled();
+}
+
+void
+scenario_archive_rewound(void)
+{
+	fail_over_to_a_copy();
+	old->pgdisk.flushed = wal_append(old->pgdisk.flushed, 1,
+	    (uint64_t)3 * MODEL_SEGMENT, 0, 1);
+	node_boot_host(old);
+	until(is_rewound, 60000, "a rewind");
+	ends_whole();
+}
+
+/* Nothing is given up while the one that has it is away. */
+void
+scenario_archive_awaits_node(void)
+{
+	fail_over_to_a_copy();
+	model_archive.away = false;
+	run_ms(20000);
+	expect(!is_whole(), "files are lacking");
+	node_boot_host(old);
+	ends_whole();
+}
+
+static bool
+has_hole(void)
+{
+	return sim.truth->archived.lost_files > 0 &&
+	    model_archive_lacks(false) == 0;
+}
+
+void
+scenario_archive_hole(void)
+{
+	fail_over_to_a_copy();
+	model_archive_replaced(old);
+	model_archive.away = false;
+	node_boot_host(old);
+	until(has_hole, 60000, "what nobody has is given up, the rest pushed");
+	expect(model_archive_lacks(true) == sim.truth->archived.lost_files,
+	    "and no more than that");
+	end_well();
+}
+
+/* It goes on writing under its lease, and its archive is in reach. */
+void
+scenario_archive_cut_off(void)
+{
+	archiving_world(3, 0);
+	isolate(old, true);
+	until(has_failed_over, 20000, "a failover");
+	expect(old->pg.run == PG_OPEN, "while the old primary runs");
+	old->pg.inserted = old->pg.written = old->pgdisk.flushed =
+	    wal_append(old->pg.inserted, 1, (uint64_t)4 * MODEL_SEGMENT, 0, 1);
+	run_ms(3000);
+	isolate(old, false);
+	run_ms(5000);
+	ends_whole();
+}

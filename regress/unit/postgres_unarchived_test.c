@@ -1,0 +1,256 @@
+/*
+ * postgres_unarchived_test.c - which files of pg_wal are offered to the
+ * archive, and what is set aside.  The segments are small, and made here.
+ */
+#include "postgres_unarchived.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "../../src/postgres/postgres_segment.h"
+#include "file.h"
+#include "tap.h"
+
+#define PAGE		1024U
+#define SEGMENT		4096U
+#define SEGMENTS	8U
+#define SYSTEM		UINT64_C(7300000000000000018)
+
+static char top[] = "/tmp/unarchived.XXXXXX", wal_dir[64], errmsg[ERRMSG_MAX];
+static struct postgres pg;
+static uint8_t wal[SEGMENTS * SEGMENT];
+static uint32_t wal_end;
+
+static uint32_t
+crc_of(uint32_t crc, const uint8_t *bytes, size_t len)
+{
+	int bit;
+
+	while (len-- > 0)
+		for (crc ^= *bytes++, bit = 0; bit < 8; bit++)
+			crc = (crc & 1U) != 0 ? (crc >> 1U) ^ 0x82F63B78U :
+			    crc >> 1U;
+	return crc;
+}
+
+static void
+begin_page(uint32_t rest)
+{
+	const uint64_t address = wal_end, system = SYSTEM;
+	const uint32_t sizes[] = { SEGMENT, PAGE };
+	const bool first = wal_end % SEGMENT == 0;
+
+	wal[wal_end + 2] = (uint8_t)((rest != 0 ? 1U : 0U) | (first ? 2U : 0U));
+	memcpy(wal + wal_end + 8, &address, sizeof(address));
+	memcpy(wal + wal_end + 16, &rest, sizeof(rest));
+	if (first) {
+		memcpy(wal + wal_end + 24, &system, sizeof(system));
+		memcpy(wal + wal_end + 32, sizes, sizeof(sizes));
+	}
+	wal_end += first ? 40 : 24;
+}
+
+/* len 24: a switch to the next segment. */
+static void
+add_record(uint32_t len)
+{
+	uint8_t record[2 * SEGMENT];
+	uint32_t i, crc;
+
+	memset(record, 0x5a, len);
+	memcpy(record, &len, sizeof(len));
+	record[16] = 0x40;
+	record[17] = len == 24 ? 0 : 10;
+	crc = ~crc_of(crc_of(UINT32_MAX, record + 24, len - 24), record, 20);
+	memcpy(record + 20, &crc, sizeof(crc));
+	for (i = 0; i < len; i++) {
+		if (wal_end % PAGE == 0)
+			begin_page(i == 0 ? 0 : len - i);
+		wal[wal_end++] = record[i];
+	}
+	wal_end = len == 24 ? (wal_end + SEGMENT - 1) / SEGMENT * SEGMENT :
+	    (wal_end + 7) / 8 * 8;
+}
+
+static struct wal_range
+segment(uint32_t timeline, uint64_t number)
+{
+	return (struct wal_range){ timeline, { number * SEGMENT },
+	    { (number + 1) * SEGMENT } };
+}
+
+static const char *
+path_of(const char *directory, struct wal_range file, const char *suffix)
+{
+	static char path[256];
+	char name[WAL_NAME_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s/%s%s", top, directory,
+	    wal_name(file, SEGMENT, name), suffix);
+	return path;
+}
+
+static void
+put(const char *path, const void *bytes, size_t len)
+{
+	const struct file_writing how = { .bytes = bytes, .len = len,
+	    .mode = 0600, .sync = FILE_SYNC_NONE };
+
+	if (file_write(path, &how, errmsg) != 0)
+		abort();
+}
+
+/* With the content of that one. */
+static void
+put_segment(struct wal_range file, uint32_t number)
+{
+	put(path_of("pg_wal", file, ""), wal + (size_t)number * SEGMENT,
+	    SEGMENT);
+}
+
+static int
+is_whole(uint32_t number)
+{
+	return postgres_segment_is_whole(wal_dir, segment(1, number), SYSTEM,
+	    errmsg);
+}
+
+/* 1 ends with a switch, a record leads from 2 through 3 into 4; 5 is begun. */
+static void
+write_wal(void)
+{
+	uint32_t i;
+
+	wal_end = SEGMENT;
+	add_record(1500);
+	add_record(24);
+	add_record(975);
+	add_record(2000);
+	add_record(6000);
+	while (wal_end < 5 * SEGMENT + PAGE)
+		add_record(131);
+	for (i = 1; i <= 5; i++)
+		put_segment(segment(1, i), i);
+}
+
+static void
+test_whole(void)
+{
+	const size_t inside = 2 * SEGMENT + 1500;
+
+	ok(is_whole(1) == 1 && is_whole(2) == 1 && is_whole(3) == 1 &&
+	    is_whole(4) == 1, "finished segments");
+	is_int(is_whole(5), 0, "one that is being written");
+	is_int(is_whole(6), 0, "one that is not there");
+	put_segment(segment(1, 6), 1);
+	is_int(is_whole(6), 0, "an old one under a new name");
+	is_int(postgres_segment_is_whole(wal_dir, segment(1, 1), SYSTEM + 1,
+	    errmsg), 0, "one of another system");
+	wal[inside] ^= 1U;
+	put_segment(segment(1, 2), 2);
+	is_int(is_whole(2), 0, "one with a wrong bit");
+	wal[inside] ^= 1U;
+	put_segment(segment(1, 2), 2);
+	unlink(path_of("pg_wal", segment(1, 3), ""));
+	is_int(is_whole(2), 0, "its last record cannot be read to the end");
+	put(path_of("pg_wal", segment(1, 3), ".partial"),
+	    wal + (size_t)3 * SEGMENT, SEGMENT);
+	is_int(is_whole(2), 1, "unless the next one was begun");
+	put(path_of("pg_wal", segment(1, 3), ""), wal + (size_t)3 * SEGMENT,
+	    SEGMENT - PAGE);
+	is_int(is_whole(3), 0, "one that is too short");
+	put_segment(segment(1, 3), 3);
+}
+
+static struct unarchived_search
+search(const struct archive_lacks *wanted, struct wal_range after)
+{
+	struct unarchived_search found = { .system_identifier = SYSTEM,
+	    .wanted = *wanted, .after = after };
+
+	if (postgres_find_unarchived(&pg, &found, errmsg) != 0)
+		abort();
+	return found;
+}
+
+static bool
+is_file(struct wal_range file, uint32_t timeline, uint64_t number)
+{
+	return wal_range_has(segment(timeline, number), file);
+}
+
+static void
+test_aside(void)
+{
+	const struct wal_range none = { 0 };
+	struct unarchived_keep keep = { SYSTEM, { SEGMENT, 1,
+	    { { .wal = { 1, { 2ULL * SEGMENT }, { 7ULL * SEGMENT } } } } }, 0,
+	    "" };
+	struct unarchived_search found = search(&keep.lacking, none);
+	uint32_t i;
+
+	ok(is_file(found.first, 1, 2) && is_file(found.next, 1, 2) &&
+	    !found.next_is_aside && found.needed.value == 2ULL * SEGMENT,
+	    "the first that is wanted");
+	found = search(&keep.lacking, segment(1, 2));
+	ok(is_file(found.first, 1, 2) && is_file(found.next, 1, 3), "the next");
+	is_int(search(&keep.lacking, segment(1, 4)).next.timeline, 0,
+	    "none that is not whole");
+	postgres_keep_unarchived(&pg, &keep);
+	is_int(keep.kept, 3, "the whole ones are set aside");
+	for (i = 1; i <= 6; i++)
+		unlink(path_of("pg_wal", segment(1, i), ""));
+	found = search(&keep.lacking, segment(1, 3));
+	ok(is_file(found.next, 1, 4) && found.next_is_aside &&
+	    !lsn_is_known(found.needed), "and found there");
+	keep.lacking.list[0].wal.from.value = 3ULL * SEGMENT;
+	ok(postgres_tidy_unarchived(&pg, &keep.lacking, false) &&
+	    access(path_of("unarchived", segment(1, 2), ""), F_OK) != 0,
+	    "until they are archived");
+	postgres_tidy_unarchived(&pg, &keep.lacking, true);
+	ok(access(path_of("unarchived", segment(1, 3), ""), F_OK) == 0 &&
+	    access(path_of("unarchived", segment(1, 4), ""), F_OK) != 0,
+	    "the newest goes when the agent needs the room");
+}
+
+static void
+test_another_timeline(void)
+{
+	static const char history[] =
+	    "1\t0/1010\tno recovery target specified\n";
+	const struct wal_range none = { 0 };
+	struct archive_lacks wanted = { SEGMENT, 2, {
+	    { wal_history(2), { 0x1010 }, true },
+	    { segment(2, 1), { 0x1010 }, true } } };
+
+	put_segment(segment(2, 1), 1);
+	is_int(search(&wanted, none).first.timeline, 0, "no history: no trust");
+	put(path_of("pg_wal", wal_history(2), ""), history, strlen(history));
+	ok(wal_is_history(search(&wanted, none).first) &&
+	    is_file(search(&wanted, wal_history(2)).next, 2, 1),
+	    "the history comes first");
+	wanted.list[0].begin.value = wanted.list[1].begin.value = 0x1018;
+	is_int(search(&wanted, none).first.timeline, 0,
+	    "a timeline of that number that began elsewhere");
+}
+
+int
+main(void)
+{
+	if (mkdtemp(top) == NULL)
+		return 1;
+	snprintf(pg.data_dir, sizeof(pg.data_dir), "%s", top);
+	snprintf(pg.state_dir, sizeof(pg.state_dir), "%s", top);
+	snprintf(wal_dir, sizeof(wal_dir), "%s/pg_wal", top);
+	if (mkdir(wal_dir, 0700) != 0)
+		return 1;
+	write_wal();
+	test_whole();
+	test_aside();
+	test_another_timeline();
+	file_empty_directory(top, errmsg);
+	rmdir(top);
+	return done_testing();
+}

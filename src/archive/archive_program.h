@@ -1,0 +1,47 @@
+/*
+ * archive_program.h - what the files of failoverd-archive share.
+ */
+#ifndef FAILOVERD_ARCHIVE_PROGRAM_H
+#define FAILOVERD_ARCHIVE_PROGRAM_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* In the environment of a command that the agent runs: no lease is needed. */
+#define OVERDUE_VARIABLE	"FAILOVERD_ARCHIVE_OVERDUE"
+/* ... and of one that the gate runs. */
+#define SOCKET_VARIABLE		"FAILOVERD_ARCHIVE_SOCKET"
+
+/* ---- agent_ask.c ---- */
+/* Prints one line; -1. */
+__attribute__((format(printf, 1, 2)))
+int	complain(const char *format, ...);
+int64_t	now_ms(void);
+/*
+ * The data of the agent's answer, for the caller to release; takes args.  NULL:
+ * it has said no, or nothing, and that is printed unless it was the last time.
+ */
+json_t	*agent_ask(const char *socket_path, const char *cmd, json_t *args);
+/* The same for news, and in silence. */
+void	agent_tell(const char *socket_path, const char *cmd, json_t *args);
+/* 0: this node may archive now. */
+int	agent_check_lease(const char *socket_path);
+
+/* ---- directory.c ---- */
+/* Never replaces a file; 0 also if the same one is there. */
+int	directory_push(const char *socket_path, const char *directory,
+	    const char *source_path, const char *name);
+/* Are both there and alike?  Then the second is on its disk. */
+bool	directory_has_same(const char *source_path, const char *path);
+
+/* ---- push.c: both return an exit status ---- */
+/* For PostgreSQL's archiver, which has put path and name into command. */
+int	gate_push(const char *socket_path, const char *path, const char *name,
+	    const char *command);
+/* For the agent; command has %p and %f still. */
+int	gate_push_overdue(const char *data_dir, const char *path,
+	    const char *name, const char *command);
+
+#endif

@@ -1,0 +1,193 @@
+/*
+ * directory.c - an archive that is a directory.
+ *
+ * Must never replace a file, nor leave half of one under its name.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "archive_program.h"
+
+#define COPY_SIZE	((size_t)256 * 1024)
+
+static int
+read_block(int fd, char *block, size_t *len)
+{
+	ssize_t got;
+
+	for (*len = 0; *len < COPY_SIZE; *len += (size_t)got) {
+		got = read(fd, block + *len, COPY_SIZE - *len);
+		if (got == -1 && errno == EINTR)
+			got = 0;
+		else if (got == -1)
+			return -1;
+		else if (got == 0)
+			break;
+	}
+	return 0;
+}
+
+/* 1 the same, 0 different, -1 with errno. */
+static int
+compare(int source, int other)
+{
+	static char block[2][COPY_SIZE];
+	size_t len[2];
+
+	if (lseek(source, 0, SEEK_SET) == -1 ||
+	    lseek(other, 0, SEEK_SET) == -1)
+		return -1;
+	do {
+		if (read_block(source, block[0], &len[0]) == -1 ||
+		    read_block(other, block[1], &len[1]) == -1)
+			return -1;
+		if (len[0] != len[1] ||
+		    memcmp(block[0], block[1], len[0]) != 0)
+			return 0;
+	} while (len[0] > 0);
+	return 1;
+}
+
+static int
+copy(int source, int target)
+{
+	static char block[COPY_SIZE];
+	size_t len, done;
+	ssize_t put;
+
+	if (lseek(source, 0, SEEK_SET) == -1)
+		return -1;
+	for (;;) {
+		if (read_block(source, block, &len) == -1)
+			return -1;
+		if (len == 0)
+			return fsync(target);
+		for (done = 0; done < len; done += (size_t)put) {
+			put = write(target, block + done, len - done);
+			if (put == -1 && errno == EINTR)
+				put = 0;
+			else if (put == -1)
+				return -1;
+		}
+	}
+}
+
+/*
+ * The file is there already: after a crash PostgreSQL may offer what has been
+ * archived before.  The same content is a success, once it is on the disk.
+ */
+static int
+accept_existing(int directory, const char *name, int source)
+{
+	int fd = openat(directory, name, O_RDONLY | O_CLOEXEC), same;
+
+	if (fd == -1)
+		return complain("could not open \"%s\" in the archive: %s",
+		    name, strerror(errno));
+	same = compare(source, fd);
+	if (same == -1)
+		complain("could not compare \"%s\": %s", name, strerror(errno));
+	else if (same == 0)
+		complain("\"%s\" is in the archive already, with different "
+		    "content; nothing was changed", name);
+	else if (fsync(fd) == -1 || fsync(directory) == -1) {
+		complain("could not fsync \"%s\": %s", name, strerror(errno));
+		same = 0;
+	}
+	close(fd);
+	return same == 1 ? 0 : -1;
+}
+
+/* -1 with errno EEXIST when somebody was faster. */
+static int
+rename_new(int directory, const char *from, const char *to)
+{
+	if (renameat2(directory, from, directory, to, RENAME_NOREPLACE) == 0)
+		return 0;
+	if (errno != EINVAL && errno != ENOSYS)
+		return -1;
+	/* A file system without it: a link replaces nothing either. */
+	if (linkat(directory, from, directory, to, 0) == -1)
+		return -1;
+	unlinkat(directory, from, 0);
+	return 0;
+}
+
+static int
+push(const char *socket_path, int directory, const char *name, int source)
+{
+	char temporary[512];
+	struct stat st;
+	int fd, result = -1;
+
+	if (fstatat(directory, name, &st, 0) == 0)
+		return accept_existing(directory, name, source);
+	/* Ours alone: host names and pids repeat, the clock's digits hardly. */
+	snprintf(temporary, sizeof(temporary), ".%.200s.%d.%lld", name,
+	    (int)getpid(), (long long)now_ms());
+	fd = openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL |
+	    O_CLOEXEC, 0600);
+	if (fd == -1)
+		return complain("could not create a file in the archive: %s",
+		    strerror(errno));
+	if (copy(source, fd) == -1)
+		complain("could not copy \"%s\": %s", name, strerror(errno));
+	/* It may have taken a while: may we still? */
+	else if (agent_check_lease(socket_path) == 0) {
+		if (rename_new(directory, temporary, name) == 0 &&
+		    fsync(directory) == 0)
+			result = 0;
+		else if (errno == EEXIST)
+			result = accept_existing(directory, name, source);
+		else
+			complain("could not name \"%s\" in the archive: %s",
+			    name, strerror(errno));
+	}
+	if (result == -1)
+		unlinkat(directory, temporary, 0);
+	close(fd);
+	return result;
+}
+
+int
+directory_push(const char *socket_path, const char *path,
+    const char *source_path, const char *name)
+{
+	int directory, source, result = -1;
+
+	if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != NULL)
+		return complain("\"%s\" cannot be the name of a file", name);
+	source = open(source_path, O_RDONLY | O_CLOEXEC);
+	if (source == -1)
+		return complain("could not open \"%s\": %s", source_path,
+		    strerror(errno));
+	directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (directory == -1)
+		complain("could not open directory \"%s\": %s", path,
+		    strerror(errno));
+	else
+		result = push(socket_path, directory, name, source);
+	if (directory != -1)
+		close(directory);
+	close(source);
+	return result;
+}
+
+bool
+directory_has_same(const char *source_path, const char *path)
+{
+	const int source = open(source_path, O_RDONLY | O_CLOEXEC);
+	const int other = open(path, O_RDONLY | O_CLOEXEC);
+	const bool same = source != -1 && other != -1 &&
+	    compare(source, other) == 1 && fsync(other) == 0;
+
+	if (source != -1)
+		close(source);
+	if (other != -1)
+		close(other);
+	return same;
+}

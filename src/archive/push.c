@@ -1,0 +1,167 @@
+/*
+ * push.c - runs the cluster's archive_command for one file, as PostgreSQL
+ * would.
+ *
+ * Must never say that a file is archived unless the command has said so, the
+ * same file is there, or the agent has said that it is not to be pushed from
+ * here.
+ */
+#include <errno.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "archive_command.h"
+#include "archive_program.h"
+#include "conf.h"
+#include "json_text.h"
+
+#define COMMAND_MAX	65536
+#define STATUS_NOT_RUN	126
+#define STATUS_SIGNAL	128
+
+struct outcome {
+	int status;		/* as a shell would have it */
+	int said;		/* a file with its stderr; -1 = that is ours */
+};
+
+/* Not a pipe: a command may leave a process behind that writes on. */
+static struct outcome
+run(const char *command)
+{
+	char shell[] = "sh", option[] = "-c", *text = strdup(command);
+	char *const argv[] = { shell, option, text, NULL };
+	struct outcome outcome = { STATUS_NOT_RUN,
+	    memfd_create("stderr", MFD_CLOEXEC) };
+	posix_spawn_file_actions_t actions;
+	int status;
+	pid_t pid = -1;
+
+	posix_spawn_file_actions_init(&actions);
+	if (outcome.said != -1)
+		posix_spawn_file_actions_adddup2(&actions, outcome.said,
+		    STDERR_FILENO);
+	errno = text == NULL ? ENOMEM :
+	    posix_spawn(&pid, "/bin/sh", &actions, NULL, argv, environ);
+	if (errno != 0 || waitpid(pid, &status, 0) != pid)
+		complain("could not run archive_command: %s", strerror(errno));
+	else
+		outcome.status = WIFEXITED(status) ? WEXITSTATUS(status) :
+		    STATUS_SIGNAL + WTERMSIG(status);
+	posix_spawn_file_actions_destroy(&actions);
+	free(text);
+	return outcome;
+}
+
+/* "test ! -f THERE && cp ...", as in PostgreSQL's manual, refuses its own. */
+static struct outcome
+push(const char *path, const char *command)
+{
+	struct outcome outcome = run(command);
+	char there[CONF_PATH_MAX];
+
+	if (outcome.status == 1 &&
+	    archive_tested_path(command, there, sizeof(there)) &&
+	    directory_has_same(path, there))
+		outcome.status = 0;
+	return outcome;
+}
+
+/* Passes on what it has said, and keeps the last line that is not indented. */
+static void
+pass_on(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
+{
+	FILE *said = outcome.said != -1 ? fdopen(outcome.said, "r") : NULL;
+	char *line = NULL;
+	size_t size = 0;
+
+	snprintf(last, TEXT_MAX_LEN + 1, "exit status %d", outcome.status);
+	if (said == NULL)
+		return;
+	rewind(said);
+	while (getline(&line, &size, said) > 0) {
+		fputs(line, stderr);
+		if (strchr(" \t\r\n", line[0]) == NULL)
+			snprintf(last, TEXT_MAX_LEN + 1, "%.*s",
+			    (int)strcspn(line, "\r\n"), line);
+	}
+	free(line);
+	fclose(said);
+}
+
+int
+gate_push(const char *socket_path, const char *path, const char *name,
+    const char *command)
+{
+	char last[TEXT_MAX_LEN + 1];
+	struct outcome outcome, again;
+	json_t *file, *answer;
+	bool wanted, twice;
+	struct stat st;
+
+	if (stat(path, &st) != 0) {
+		complain("could not find \"%s\": %s", path, strerror(errno));
+		return 1;
+	}
+	file = json_pack("{s:o,s:I}", "file", control_text(name), "bytes",
+	    (json_int_t)st.st_size);
+	answer = agent_ask(socket_path, "archive", json_incref(file));
+	wanted = !json_is_false(json_object_get(answer, "push"));
+	twice = json_is_true(json_object_get(answer, "twice"));
+	if (answer == NULL || !wanted) {
+		json_decref(answer);
+		json_decref(file);
+		return wanted ? 1 : 0;
+	}
+	json_decref(answer);
+	(void)setenv(SOCKET_VARIABLE, socket_path, 1);
+	outcome = push(path, command);
+	pass_on(outcome, last);
+	if (outcome.status != 0)
+		json_object_set_new(file, "error", control_text(last));
+	else if (twice) {
+		again = push(path, command);
+		json_object_set_new(file, "again",
+		    json_boolean(again.status == 0));
+		pass_on(again, last);
+	}
+	agent_tell(socket_path, "archived", file);
+	/* These would end the archiver, which counts no failure then. */
+	return outcome.status < STATUS_NOT_RUN ? outcome.status : 1;
+}
+
+int
+gate_push_overdue(const char *data_dir, const char *path, const char *name,
+    const char *command)
+{
+	static char filled[COMMAND_MAX];
+	char last[TEXT_MAX_LEN + 1];
+	struct outcome outcome;
+
+	if (chdir(data_dir) != 0 || setenv("PWD", data_dir, 1) != 0 ||
+	    setenv(OVERDUE_VARIABLE, name, 1) != 0) {
+		complain("could not enter \"%s\": %s", data_dir,
+		    strerror(errno));
+		return 1;
+	}
+	if (!archive_fill_in(command, path, name, filled, sizeof(filled))) {
+		complain("archive_command is too long with \"%s\"", path);
+		return 1;
+	}
+	outcome = push(path, filled);
+	pass_on(outcome, last);
+	/* PostgreSQL renames a file before it uses it again. */
+	if (outcome.status == 0 && access(path, F_OK) != 0) {
+		complain(
+		    "\"%s\" was removed while it was being archived", name);
+		return 1;
+	}
+	if (outcome.status != 0)
+		fprintf(stderr, "%s\n", last);
+	return outcome.status;
+}

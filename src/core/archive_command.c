@@ -1,0 +1,155 @@
+/*
+ * archive_command.c - the words of an archive_command, as PostgreSQL and a
+ * shell read them.
+ */
+#include "archive_command.h"
+
+#include <string.h>
+
+/* Words that a shell knows by itself, of those that may stand first. */
+static bool
+is_shell_word(const char *word)
+{
+	static const char *const words[] = {
+		".", ":", "[", "!", "{", "case", "cd", "command", "eval",
+		"exec", "exit", "export", "false", "for", "if", "set", "test",
+		"trap", "true", "ulimit", "umask", "until", "wait", "while"
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		if (strcmp(words[i], word) == 0)
+			return true;
+	return false;
+}
+
+/* The first word, without its quotes; *rest is what follows. */
+static bool
+read_word(const char *command, char *word, size_t size, const char **rest)
+{
+	char quote = '\0';
+	size_t len = 0;
+
+	command += strspn(command, " \t");
+	for (; *command != '\0' && len + 1 < size; command++) {
+		if (quote != '\0' && *command == quote)
+			quote = '\0';
+		else if (quote == '\0' && (*command == '\'' ||
+		    *command == '"'))
+			quote = *command;
+		else if (quote == '\0' && strchr(" \t;&|<>", *command) != NULL)
+			break;
+		/* What these mean only the shell can tell. */
+		else if ((quote != '\'' && strchr("$`\\", *command) != NULL) ||
+		    (quote == '\0' && strchr("=*?[]()~#\n", *command) != NULL &&
+		    (*command != '[' || len > 0)))
+			return false;
+		else
+			word[len++] = *command;
+	}
+	word[len] = '\0';
+	*rest = command;
+	return quote == '\0' && len > 0 && len + 1 < size;
+}
+
+bool
+archive_program(const char *command, char *program, size_t size)
+{
+	return read_word(command, program, size, &command) &&
+	    !is_shell_word(program);
+}
+
+/* Passes that word, if it is the next. */
+static bool
+skip_word(const char **command, const char *word)
+{
+	const char *at = *command + strspn(*command, " \t");
+	const size_t len = strlen(word);
+
+	if (strncmp(at, word, len) != 0 || (at[len] != ' ' && at[len] != '\t'))
+		return false;
+	*command = at + len;
+	return true;
+}
+
+bool
+archive_tested_path(const char *command, char *path, size_t size)
+{
+	const bool bracket = skip_word(&command, "[");
+
+	if ((!bracket && !skip_word(&command, "test")) ||
+	    !skip_word(&command, "!") ||
+	    (!skip_word(&command, "-f") && !skip_word(&command, "-e")) ||
+	    !read_word(command, path, size, &command) ||
+	    (bracket && !skip_word(&command, "]")))
+		return false;
+	return strncmp(command + strspn(command, " \t"), "&&", 2) == 0;
+}
+
+/* Text that is being put together; len goes on counting when it is full. */
+struct text {
+	char *bytes;
+	size_t len, size;
+};
+
+static void
+put(struct text *text, const char *bytes, size_t len)
+{
+	if (text->len + len < text->size) {
+		memcpy(text->bytes + text->len, bytes, len);
+		text->bytes[text->len + len] = '\0';
+	}
+	text->len += len;
+}
+
+bool
+archive_fill_in(const char *command, const char *path, const char *name,
+    char *filled, size_t size)
+{
+	struct text text = { filled, 0, size };
+
+	filled[0] = '\0';
+	for (; *command != '\0'; command++) {
+		if (command[0] != '%' || command[1] == '\0' ||
+		    strchr("pf%", command[1]) == NULL)
+			put(&text, command, 1);
+		else if (*++command == 'p')
+			put(&text, path, strlen(path));
+		else if (*command == 'f')
+			put(&text, name, strlen(name));
+		else
+			put(&text, "%", 1);
+	}
+	return text.len < size;
+}
+
+/* One word for a shell; unless it is a command, PostgreSQL leaves it alone. */
+static void
+put_word(struct text *text, const char *word, bool is_command)
+{
+	put(text, "'", 1);
+	for (; *word != '\0'; word++) {
+		if (*word == '\'')
+			put(text, "'\\'", 3);
+		else if (*word == '%' && !is_command)
+			put(text, "%", 1);
+		put(text, word, 1);
+	}
+	put(text, "'", 1);
+}
+
+bool
+archive_behind_gate(const char *program, const char *socket_path,
+    const char *command, char *line, size_t size)
+{
+	static const char arguments[] = " -g %p %f ";
+	struct text text = { line, 0, size };
+
+	line[0] = '\0';
+	put_word(&text, program, false);
+	put(&text, " -S ", 4);
+	put_word(&text, socket_path, false);
+	put(&text, arguments, sizeof(arguments) - 1);
+	put_word(&text, command, true);
+	return text.len < size;
+}

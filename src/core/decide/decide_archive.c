@@ -1,0 +1,242 @@
+/*
+ * decide_archive.c - what is noted of the archive, who pushes what is overdue,
+ * and when that is given up.
+ *
+ * One node pushes at a time: the commands of users need not bear two at once.
+ * Must never give up a file while a node that may have it has not looked.
+ */
+#include "decide_internal.h"
+
+#include <string.h>
+
+#include "mutant.h"
+
+#define NOTE_EVERY_US	INT64_C(1000000)	/* each is a write everywhere */
+#define TRY_OTHER_US	INT64_C(15000000)	/* after pushes that fail */
+
+static bool
+has_passed(const struct facts *f, int64_t since_us, int64_t for_us)
+{
+	return f->in->time_us < since_us || f->in->time_us - since_us >= for_us;
+}
+
+/* NULL: it is not heard. */
+static const struct report_archive *
+heard_of(const struct facts *f, const struct member *member)
+{
+	const struct hearing *hearing = view_of(f->in->view, member->id);
+
+	return hearing != NULL && liveness_of(f->state, f->in->view,
+	    member->id, f->in->now) == LIVENESS_FRESH ?
+	    &hearing->report.more.archive : NULL;
+}
+
+/* ---- notes ---- */
+
+static void
+add_news(const struct state *state, const struct report_archive *heard,
+    struct archive_notes *news)
+{
+	const struct archive_notes *notes = &heard->notes;
+	uint32_t i;
+
+	for (i = 0; i < notes->count && news->count < ARCHIVE_NOTES_MAX; i++) {
+		if (!state_takes_note(&state->archived, notes->segment_bytes,
+		    notes->list[i].wal))
+			continue;
+		news->list[news->count++] = notes->list[i];
+		if (!wal_is_history(notes->list[i].wal))
+			news->segment_bytes = notes->segment_bytes;
+	}
+	if (state->archived.trial == TRIAL_NOT_YET &&
+	    notes->trial != TRIAL_NOT_YET &&
+	    heard->command == archived_command_mark(state))
+		news->trial = notes->trial;
+}
+
+/* The primary last: a busy one always has some, and would leave no room. */
+static bool
+find_news(const struct facts *f, struct archive_notes *news)
+{
+	const struct report_archive *heard, *primary = NULL;
+	uint32_t i;
+
+	memset(news, 0, sizeof(*news));
+	for (i = 0; i < f->state->member_count; i++) {
+		heard = heard_of(f, &f->state->members[i]);
+		if (f->state->members[i].id == f->reign->primary_id)
+			primary = heard;
+		else if (heard != NULL)
+			add_news(f->state, heard, news);
+	}
+	if (primary != NULL)
+		add_news(f->state, primary, news);
+	return news->count > 0 || news->trial != TRIAL_NOT_YET;
+}
+
+static bool
+want_noted(const struct facts *f, struct decision *d,
+    const struct archive_notes *news)
+{
+	char name[WAL_NAME_MAX];
+	uint32_t i;
+
+	decide_command(f, d, CMD_ARCHIVED, "%s", "");
+	for (i = 0; i < news->count; i++)
+		if (news->list[i].lost)
+			decide_command(f, d, CMD_ARCHIVED, "archive_command "
+			    "refuses %s, and is not asked again: see whether "
+			    "the archive has it already", wal_name(
+			    news->list[i].wal, news->segment_bytes, name));
+	d->command.based_on = 0;
+	d->command.u.archived = *news;
+	return true;
+}
+
+/* ---- who pushes ---- */
+
+static bool
+offers(const struct report_archive *heard, const struct archived *archived)
+{
+	return heard != NULL && heard->offer.timeline != 0 &&
+	    !archived_knows(archived, heard->offer);
+}
+
+/* The primary has nothing that is not the cluster's; then oldest first. */
+static uint32_t
+best_pusher(const struct facts *f)
+{
+	const struct report_archive *heard, *best = NULL;
+	const struct member *member;
+	uint32_t i, id = 0;
+
+	for (i = 0; i < f->state->member_count; i++) {
+		member = &f->state->members[i];
+		heard = heard_of(f, member);
+		if (!offers(heard, &f->state->archived))
+			continue;
+		if (member->id == f->reign->primary_id)
+			return member->id;
+		if (best == NULL || wal_is_before(heard->offer, best->offer)) {
+			best = heard;
+			id = member->id;
+		}
+	}
+	return id;
+}
+
+/* The archive may be out of reach of that one alone. */
+static uint32_t
+pusher_after(const struct facts *f, const struct member *pusher)
+{
+	const struct state *state = f->state;
+	const uint32_t first = (uint32_t)(pusher - state->members);
+	const struct member *member;
+	uint32_t i;
+
+	for (i = 1; i < state->member_count; i++) {
+		member = &state->members[(first + i) % state->member_count];
+		if (offers(heard_of(f, member), &state->archived))
+			return member->id;
+	}
+	return pusher->id;
+}
+
+static uint32_t
+choose_pusher(const struct facts *f, uint64_t mark)
+{
+	const struct archived *archived = &f->state->archived;
+	const struct member *pusher = state_member(f->state,
+	    archived->pusher_id);
+	const struct report_archive *heard = pusher != NULL ?
+	    heard_of(f, pusher) : NULL;
+
+	if (heard == NULL ||
+	    (heard->looked_for == mark && !offers(heard, archived)))
+		return best_pusher(f);
+	return heard->push_error[0] != '\0' && has_passed(f,
+	    archived->pusher_us, TRY_OTHER_US) ? pusher_after(f, pusher) :
+	    pusher->id;
+}
+
+/* ---- what nobody has ---- */
+
+/* Of the oldest overdue files; from = to: somebody may have the first. */
+static struct wal_range
+find_lost(const struct facts *f, const struct archive_lacks *overdue)
+{
+	const uint64_t mark = archived_mark(overdue);
+	struct wal_range lost = overdue->list[0].wal;
+	const struct report_archive *heard;
+	const struct member *member;
+	uint32_t i;
+
+	for (i = 0; i < f->state->member_count; i++) {
+		member = &f->state->members[i];
+		if (!member->has_data || member->phase != MEMBER_READY)
+			continue;
+		heard = heard_of(f, member);
+		if (heard == NULL && RULE_OFF("archive-lost-to-all"))
+			continue;
+		if (heard == NULL || heard->looked_for != mark)
+			lost.to = lost.from;
+		else if (wal_range_has(lost, heard->offer))
+			lost.to = heard->offer.from;
+	}
+	return lost;
+}
+
+static bool
+want_lost(const struct facts *f, struct decision *d, struct wal_range lost,
+    struct trace *trace)
+{
+	const uint32_t bytes = f->state->archived.segment_bytes;
+	char first[WAL_NAME_MAX], last[WAL_NAME_MAX];
+
+	wal_name(lost, bytes, first);
+	wal_name(wal_last_file(lost, bytes), bytes, last);
+	trace_add(trace, "the archive lacks %s, and no node has it -> given up",
+	    first);
+	if (wal_file_count(lost, bytes) == 1)
+		decide_command(f, d, CMD_ARCHIVED, "the archive has a hole: no "
+		    "node has %s any more; take a new base backup", first);
+	else
+		decide_command(f, d, CMD_ARCHIVED, "the archive has a hole: no "
+		    "node has %s to %s any more; take a new base backup", first,
+		    last);
+	d->command.based_on = 0;
+	d->command.u.archived = (struct archive_notes){ .segment_bytes = bytes,
+	    .count = 1, .list = { { lost, true } } };
+	return true;
+}
+
+bool
+decide_archive(const struct facts *f, struct decision *d, struct trace *trace)
+{
+	const struct state *state = f->state;
+	struct archive_lacks overdue;
+	struct archive_notes news;
+	struct wal_range lost;
+	uint32_t id;
+
+	if (!archived_is_kept(state))
+		return false;
+	if (find_news(f, &news))
+		return has_passed(f, state->archived.noted_us, NOTE_EVERY_US) &&
+		    want_noted(f, d, &news);
+	archived_overdue(state, &overdue);
+	if (overdue.count == 0)
+		return false;
+	lost = find_lost(f, &overdue);
+	if (lost.from.value < lost.to.value)
+		return want_lost(f, d, lost, trace);
+	id = choose_pusher(f, archived_mark(&overdue));
+	if (id == 0 || id == state->archived.pusher_id)
+		return false;
+	trace_add(trace, "%s has WAL that the archive lacks -> it pushes that",
+	    state_name(id, state));
+	decide_command(f, d, CMD_PUSHER, "%s", "");
+	d->command.based_on = 0;
+	d->command.u.member_id = id;
+	return true;
+}

@@ -1,0 +1,60 @@
+/*
+ * archive_gate.c - which files PostgreSQL's archiver may push, and which a node
+ * lets go.
+ *
+ * Must never let a file be pushed that is not on the line, nor any by a node
+ * that may have been replaced.
+ */
+#include "archive_gate.h"
+
+#include "mutant.h"
+
+#define FULL_SOON_S	300	/* a checkpoint must fit in, to make the room */
+#define ROOM_BYTES	(UINT64_C(20) << 30U)	/* is enough on any disk */
+#define KEPT_PER_FREE	3U
+#define KEPT_LEAST	4U	/* segments: to let fewer go is of no help */
+
+enum archive_verdict
+archive_judge(const struct state *state, const struct archive_ask *ask)
+{
+	if (ask->kind == WAL_PARTIAL || ask->follows)
+		return ARCHIVE_PASS;
+	if (state_phase(state) != REIGN_OPEN ||
+	    (!ask->leads && !RULE_OFF("archive-under-lease")))
+		return ARCHIVE_WAIT;
+	if (ask->kind == WAL_OTHER)
+		return ARCHIVE_PUSH;
+	if (ask->pushed || archived_knows(&state->archived, ask->file) ||
+	    !archived_is_on_line(state, ask->file))
+		return ARCHIVE_PASS;
+	/* Left from an earlier epoch of this node: another may be at it. */
+	if (ask->file.timeline != state_reign(state)->timeline &&
+	    archived_is_tracked(state, ask->file))
+		return ARCHIVE_PASS;
+	return ARCHIVE_PUSH;
+}
+
+/* A disk that is full of other things is not saved by a hole. */
+static bool
+is_pressing(const struct space *wal, uint64_t kept_bytes)
+{
+	if (wal->total_bytes == 0 || wal->free_bytes >= ROOM_BYTES)
+		return false;
+	if (wal->level == SPACE_OUT || space_full_in_s(wal) < FULL_SOON_S)
+		return kept_bytes >= wal->free_bytes;
+	return kept_bytes / KEPT_PER_FREE >= wal->free_bytes;
+}
+
+lsn_t
+archive_keep_from(const struct space *wal, lsn_t kept, lsn_t end,
+    uint32_t segment_bytes)
+{
+	const uint64_t bytes = end.value > kept.value ?
+	    end.value - kept.value : 0;
+
+	if (!is_pressing(wal, bytes) ||
+	    bytes < (uint64_t)KEPT_LEAST * segment_bytes)
+		return kept;
+	return lsn_max(kept, wal_segment_begin((lsn_t){ kept.value +
+	    bytes / 2 }, segment_bytes));
+}

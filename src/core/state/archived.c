@@ -1,0 +1,303 @@
+/*
+ * archived.c - the line of WAL by the ledger, and what the archive lacks of it.
+ *
+ * Must never ask for a file of a timeline from where the next one has taken
+ * over: recovery does not read it, and it may hold WAL that was given up.
+ */
+#include "archived.h"
+
+#include <string.h>
+
+#include "mutant.h"
+#include "state.h"
+
+#define PRIME	UINT64_C(1099511628211)
+
+/* One timeline of the line. */
+struct stretch {
+	uint32_t timeline;
+	bool exact;
+	lsn_t begin, end;	/* begin 0: it is the first */
+};
+
+struct line {
+	uint32_t count;
+	struct stretch stretches[LEDGER_MAX];	/* newest first */
+};
+
+/* Back to the timeline that has the byte at from. */
+static void
+find_line(const struct state *state, lsn_t from, struct line *line)
+{
+	const struct reign *reign = state_reign(state), *parent;
+	lsn_t begin, end = { UINT64_MAX };
+
+	line->count = 0;
+	if (reign == NULL || !reign->opened)
+		return;
+	for (; reign != NULL; reign = parent) {
+		parent = reign->parent < reign->epoch ?
+		    state_reign_of(state, reign->parent) : NULL;
+		if (parent != NULL && parent->timeline == reign->timeline)
+			continue;
+		begin = reign->begin_lsn;
+		if (parent == NULL)
+			begin.value = 0;
+		else if (!lsn_is_known(begin) || begin.value > end.value)
+			begin = end;
+		line->stretches[line->count++] = (struct stretch){
+		    reign->timeline, reign->opened && !reign->begin_moved,
+		    begin, end };
+		if (begin.value < from.value)
+			return;
+		end = begin;
+	}
+}
+
+static struct wal_range
+segments_of(const struct stretch *stretch, uint32_t segment_bytes)
+{
+	struct wal_range wal = { stretch->timeline,
+	    wal_segment_begin(stretch->begin, segment_bytes),
+	    wal_segment_begin(stretch->end, segment_bytes) };
+
+	if (RULE_OFF("archive-line-ends") && stretch->end.value != UINT64_MAX)
+		wal.to.value += segment_bytes;
+	return wal;
+}
+
+static bool
+has_history(const struct stretch *stretch, lsn_t from)
+{
+	return lsn_is_known(stretch->begin) &&
+	    stretch->begin.value >= from.value;
+}
+
+bool
+archived_is_kept(const struct state *state)
+{
+	return state->level >= LEVEL_ARCHIVE &&
+	    state->settings.archive_command[0] != '\0';
+}
+
+uint64_t
+archived_command_mark(const struct state *state)
+{
+	const char *text = state->settings.archive_command;
+	uint64_t mark = 0;
+
+	for (; *text != '\0'; text++)
+		mark = (mark + (uint8_t)*text) * PRIME;
+	return mark != 0 ? mark : 1;
+}
+
+/* The first run of wal that no range has; from = to: there is none. */
+static struct wal_range
+first_gap(const struct archived *archived, struct wal_range wal)
+{
+	const struct wal_range *range;
+	uint32_t i;
+
+	for (i = 0; i < archived->count; i++) {
+		range = &archived->ranges[i].wal;
+		if (range->timeline != wal.timeline ||
+		    range->from.value > wal.from.value ||
+		    range->to.value <= wal.from.value)
+			continue;
+		wal.from = range->to;
+	}
+	if (wal.from.value > wal.to.value)
+		wal.from = wal.to;
+	for (i = 0; i < archived->count; i++) {
+		range = &archived->ranges[i].wal;
+		if (range->timeline == wal.timeline &&
+		    range->from.value > wal.from.value &&
+		    range->from.value < wal.to.value)
+			wal.to = range->from;
+	}
+	return wal;
+}
+
+bool
+archived_knows(const struct archived *archived, struct wal_range wal)
+{
+	if (!wal_is_history(wal) && !lsn_is_known(archived->from))
+		return false;
+	wal = first_gap(archived, wal);
+	return wal.from.value == wal.to.value;
+}
+
+bool
+archived_is_noted(const struct archive_notes *notes, struct wal_range file)
+{
+	uint32_t i;
+
+	for (i = 0; i < notes->count; i++)
+		if (wal_range_has(notes->list[i].wal, file))
+			return true;
+	return false;
+}
+
+/* Where the newest segment of that timeline ends that was pushed; or 0. */
+static lsn_t
+pushed_up_to(const struct archived *archived, uint32_t timeline)
+{
+	const struct wal_range *range;
+	lsn_t end = { 0 };
+	uint32_t i;
+
+	for (i = 0; i < archived->count; i++) {
+		range = &archived->ranges[i].wal;
+		if (range->timeline == timeline && !wal_is_history(*range))
+			end = lsn_max(end, range->to);
+	}
+	return end;
+}
+
+static lsn_t
+due_of(const struct archived *archived, const struct stretch *newest)
+{
+	return lsn_max(lsn_max(archived->from, pushed_up_to(archived,
+	    newest->timeline)), wal_segment_begin(newest->begin,
+	    archived->segment_bytes));
+}
+
+lsn_t
+archived_due(const struct state *state)
+{
+	struct line line;
+
+	find_line(state, (lsn_t){ UINT64_MAX }, &line);
+	if (line.count == 0 || !lsn_is_known(state->archived.from))
+		return (lsn_t){ 0 };
+	return due_of(&state->archived, &line.stretches[0]);
+}
+
+static void
+add_gaps(const struct archived *archived, const struct stretch *stretch,
+    struct wal_range wal, struct archive_lacks *lacks)
+{
+	struct wal_range gap;
+
+	while (wal.from.value < wal.to.value &&
+	    lacks->count < ARCHIVE_LACKS_MAX) {
+		gap = first_gap(archived, wal);
+		if (gap.from.value < gap.to.value)
+			lacks->list[lacks->count++] = (struct archive_lack){
+			    gap, stretch->begin, stretch->exact };
+		wal.from = gap.to;
+	}
+}
+
+static void
+find_lacks(const struct state *state, bool overdue, struct archive_lacks *lacks)
+{
+	const struct archived *archived = &state->archived;
+	const struct stretch *stretch;
+	struct wal_range wal;
+	struct line line;
+	bool archivers;
+
+	memset(lacks, 0, sizeof(*lacks));
+	if (!lsn_is_known(archived->from))
+		return;
+	lacks->segment_bytes = archived->segment_bytes;
+	find_line(state, archived->from, &line);
+	while (line.count > 0) {
+		stretch = &line.stretches[--line.count];
+		archivers = overdue && line.count == 0;
+		wal = segments_of(stretch, archived->segment_bytes);
+		wal.from = lsn_max(wal.from, archived->from);
+		if (archivers)
+			wal.to = due_of(archived, stretch);
+		if (has_history(stretch, archived->from) && (!archivers ||
+		    lsn_is_known(pushed_up_to(archived, wal.timeline))))
+			add_gaps(archived, stretch, wal_history(wal.timeline),
+			    lacks);
+		add_gaps(archived, stretch, wal, lacks);
+	}
+}
+
+void
+archived_overdue(const struct state *state, struct archive_lacks *lacks)
+{
+	find_lacks(state, true, lacks);
+}
+
+void
+archived_lacking(const struct state *state, struct archive_lacks *lacks)
+{
+	find_lacks(state, false, lacks);
+}
+
+uint64_t
+archived_mark(const struct archive_lacks *lacks)
+{
+	const struct wal_range *wal;
+	uint64_t mark = 0;
+	uint32_t i;
+
+	for (i = 0; i < lacks->count; i++) {
+		wal = &lacks->list[i].wal;
+		mark = (mark + wal->timeline) * PRIME;
+		mark = (mark + wal->from.value) * PRIME;
+		mark = (mark + wal->to.value) * PRIME;
+	}
+	return mark != 0 ? mark : 1;
+}
+
+uint64_t
+archived_file_count(const struct archive_lacks *lacks)
+{
+	uint64_t count = 0;
+	uint32_t i;
+
+	for (i = 0; i < lacks->count; i++)
+		count += wal_file_count(lacks->list[i].wal,
+		    lacks->segment_bytes);
+	return count;
+}
+
+/* Of the line as far back as from. */
+static bool
+is_on(const struct line *line, lsn_t from, struct wal_range file)
+{
+	const uint32_t bytes = (uint32_t)(file.to.value - file.from.value);
+	const struct stretch *stretch;
+	uint32_t i;
+
+	for (i = 0; i < line->count; i++) {
+		stretch = &line->stretches[i];
+		if (stretch->timeline != file.timeline)
+			continue;
+		if (wal_is_history(file))
+			return !lsn_is_known(from) ||
+			    has_history(stretch, from);
+		return file.from.value >= from.value &&
+		    wal_range_has(segments_of(stretch, bytes), file);
+	}
+	return false;
+}
+
+bool
+archived_is_on_line(const struct state *state, struct wal_range file)
+{
+	const lsn_t all = { 0 };
+	struct line line;
+
+	find_line(state, all, &line);
+	return line.count > 0 && (is_on(&line, all, file) ||
+	    file.timeline < line.stretches[line.count - 1].timeline);
+}
+
+bool
+archived_is_tracked(const struct state *state, struct wal_range file)
+{
+	const lsn_t from = state->archived.from;
+	struct line line;
+
+	if (!lsn_is_known(from))
+		return false;
+	find_line(state, from, &line);
+	return is_on(&line, from, file);
+}
