@@ -590,6 +590,20 @@ test_archive(void)
 	archived(CHECK_PASS, "", "");
 	set(SETTING_archive_mode, "always");
 	archived(CHECK_WARN, "could not be archived", "log file");
+	strcpy(facts.archive_error, "cp: no space left");
+	archived(CHECK_WARN, "cp: no space left", "log file");
+
+	good_node();
+	facts.is_primary = facts.archive_refuses = true;
+	strcpy(facts.archive_command, "push %p");
+	set(SETTING_archive_mode, "on");
+	archived(CHECK_WARN, "that it has archived already", "same file");
+	facts.archive_refuses = false;
+	facts.archive_command[0] = '\0';
+	set(SETTING_archive_command, "push %p");
+	archived(CHECK_WARN, "not for the cluster", "config set");
+	set(SETTING_archive_command, "/bin/true");
+	archived(CHECK_PASS, "", "");
 }
 
 /* ---- one beside the others ---- */

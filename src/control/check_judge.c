@@ -520,6 +520,14 @@ judge_archive(const struct check_facts *f, struct check_finding *finding)
 		    "archive_command='...'", "archive_command cannot work: "
 		    "there is no program \"%.100s\"", f->no_program);
 	judge_archiver(f, finding);
+	/* "true" is how archiving is held ready, to need no restart later. */
+	if (f->is_primary && f->other_data_members > 0 &&
+	    f->archive_command[0] == '\0' &&
+	    strchr(f->setting[SETTING_archive_command], '%') != NULL)
+		say(finding, CHECK_WARN, "failoverctl config set "
+		    "archive_command='...'", "archive_command is set on this "
+		    "node, not for the cluster: a failover may leave a hole in "
+		    "the archive");
 }
 
 static void

@@ -20,6 +20,9 @@ archiver_note(struct execute *ex, uint32_t segment_bytes, struct wal_range wal,
 	struct archive_notes *notes = &ex->archiver.report.notes;
 	uint32_t i;
 
+	/* The ledger does not say where the timelines before its own end. */
+	if (wal.timeline < ex->local->state.reigns[0].timeline)
+		return;
 	if (!wal_is_history(wal))
 		notes->segment_bytes = segment_bytes;
 	for (i = 0; i < notes->count; i++)
