@@ -43,8 +43,11 @@ $t->survives('the primary is lost with files that only it was to push' => sub {
 	cmp_ok($t->metric($old, 'archive_waiting_files'), '>=', 1, 'a metric');
 	$old->lose_power;
 	ok($t->wait_moved($before), 'a failover') or return;
+	# As if it had been lost in the middle of a cp.
+	$t->run_ok(10, $t->as_user('dd', 'count=9', "of=$archive.away/$files[0]",
+	    'if=' . $old->data_dir . "/pg_wal/$files[0]"));
 	$t->back;
-	ok($t->wait_for_files(@files), 'they are pushed without it');
+	ok($t->wait_complete, 'they are pushed without it');
 	ok(slurp("$archive/$_") eq slurp($old->data_dir . "/pg_wal/$_"),
 	    "$_ is as it was written") for @files;
 	$old->boot;

@@ -33,8 +33,13 @@ int	agent_check_lease(const char *socket_path);
 /* Never replaces a file; 0 also if the same one is there. */
 int	directory_push(const char *socket_path, const char *directory,
 	    const char *source_path, const char *name);
-/* Are both there and alike?  Then the second is on its disk. */
-bool	directory_has_same(const char *source_path, const char *path);
+enum likeness {
+	LIKENESS_UNKNOWN,	/* one of them cannot be read */
+	LIKENESS_SAME,		/* and it is on its disk */
+	LIKENESS_CUT_SHORT,	/* it is the beginning of the source */
+	LIKENESS_OTHER
+};
+enum likeness directory_compare(const char *source_path, const char *path);
 
 /* ---- push.c: both return an exit status ---- */
 /* For PostgreSQL's archiver, which has put path and name into command. */

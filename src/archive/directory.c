@@ -31,8 +31,8 @@ read_block(int fd, char *block, size_t *len)
 	return 0;
 }
 
-/* 1 the same, 0 different, -1 with errno. */
-static int
+/* LIKENESS_UNKNOWN with errno. */
+static enum likeness
 compare(int source, int other)
 {
 	static char block[2][COPY_SIZE];
@@ -40,16 +40,17 @@ compare(int source, int other)
 
 	if (lseek(source, 0, SEEK_SET) == -1 ||
 	    lseek(other, 0, SEEK_SET) == -1)
-		return -1;
+		return LIKENESS_UNKNOWN;
 	do {
 		if (read_block(source, block[0], &len[0]) == -1 ||
 		    read_block(other, block[1], &len[1]) == -1)
-			return -1;
-		if (len[0] != len[1] ||
-		    memcmp(block[0], block[1], len[0]) != 0)
-			return 0;
+			return LIKENESS_UNKNOWN;
+		if (len[0] < len[1] || memcmp(block[0], block[1], len[1]) != 0)
+			return LIKENESS_OTHER;
+		if (len[0] > len[1])
+			return LIKENESS_CUT_SHORT;
 	} while (len[0] > 0);
-	return 1;
+	return LIKENESS_SAME;
 }
 
 static int
@@ -83,23 +84,25 @@ copy(int source, int target)
 static int
 accept_existing(int directory, const char *name, int source)
 {
-	int fd = openat(directory, name, O_RDONLY | O_CLOEXEC), same;
+	const int fd = openat(directory, name, O_RDONLY | O_CLOEXEC);
+	enum likeness likeness;
+	int result = -1;
 
 	if (fd == -1)
 		return complain("could not open \"%s\" in the archive: %s",
 		    name, strerror(errno));
-	same = compare(source, fd);
-	if (same == -1)
+	likeness = compare(source, fd);
+	if (likeness == LIKENESS_UNKNOWN)
 		complain("could not compare \"%s\": %s", name, strerror(errno));
-	else if (same == 0)
+	else if (likeness != LIKENESS_SAME)
 		complain("\"%s\" is in the archive already, with different "
 		    "content; nothing was changed", name);
-	else if (fsync(fd) == -1 || fsync(directory) == -1) {
+	else if (fsync(fd) == -1 || fsync(directory) == -1)
 		complain("could not fsync \"%s\": %s", name, strerror(errno));
-		same = 0;
-	}
+	else
+		result = 0;
 	close(fd);
-	return same == 1 ? 0 : -1;
+	return result;
 }
 
 /* -1 with errno EEXIST when somebody was faster. */
@@ -177,17 +180,19 @@ directory_push(const char *socket_path, const char *path,
 	return result;
 }
 
-bool
-directory_has_same(const char *source_path, const char *path)
+enum likeness
+directory_compare(const char *source_path, const char *path)
 {
 	const int source = open(source_path, O_RDONLY | O_CLOEXEC);
 	const int other = open(path, O_RDONLY | O_CLOEXEC);
-	const bool same = source != -1 && other != -1 &&
-	    compare(source, other) == 1 && fsync(other) == 0;
+	enum likeness likeness = source != -1 && other != -1 ?
+	    compare(source, other) : LIKENESS_UNKNOWN;
 
+	if (likeness == LIKENESS_SAME && fsync(other) != 0)
+		likeness = LIKENESS_UNKNOWN;
 	if (source != -1)
 		close(source);
 	if (other != -1)
 		close(other);
-	return same;
+	return likeness;
 }

@@ -58,17 +58,32 @@ run(const char *command)
 	return outcome;
 }
 
-/* "test ! -f THERE && cp ...", as in PostgreSQL's manual, refuses its own. */
+/*
+ * "test ! -f THERE && cp ...", as in PostgreSQL's manual, refuses its own copy,
+ * and the half of one that a host has left when it was lost.
+ */
 static struct outcome
 push(const char *path, const char *command)
 {
 	struct outcome outcome = run(command);
+	enum likeness likeness = LIKENESS_UNKNOWN;
 	char there[CONF_PATH_MAX];
+	struct stat st;
 
-	if (outcome.status == 1 &&
-	    archive_tested_path(command, there, sizeof(there)) &&
-	    directory_has_same(path, there))
+	/* Not where it was the copying that failed, and has said so. */
+	if (outcome.status == 1 && fstat(outcome.said, &st) == 0 &&
+	    st.st_size == 0 &&
+	    archive_tested_path(command, there, sizeof(there)))
+		likeness = directory_compare(path, there);
+	if (likeness == LIKENESS_SAME)
 		outcome.status = 0;
+	else if (likeness == LIKENESS_CUT_SHORT && unlink(there) == 0) {
+		complain("\"%s\" was cut short, and is made again", there);
+		close(outcome.said);
+		outcome = run(command);
+	} else if (likeness != LIKENESS_UNKNOWN)
+		dprintf(outcome.said, "\"%s\" is there already, and is no "
+		    "plain copy of this file\n", there);
 	return outcome;
 }
 

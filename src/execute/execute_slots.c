@@ -87,8 +87,7 @@ static void
 slot_names(const struct execute *ex, bool recloned, char *names, size_t size)
 {
 	const struct state *state = &ex->local->state;
-	size_t len = (size_t)snprintf(names, size, "{%s",
-	    archiver_has_slot(state) ? ARCHIVE_SLOT : "");
+	size_t len = (size_t)snprintf(names, size, "{");
 	char slot[80];
 	uint32_t i;
 
@@ -102,6 +101,10 @@ slot_names(const struct execute *ex, bool recloned, char *names, size_t size)
 		len += (size_t)snprintf(names + len, size - len, "%s%s",
 		    len > 1 ? "," : "", slot);
 	}
+	/* Last: where slots are scarce, members come first. */
+	if (archiver_has_slot(state) && len < size)
+		len += (size_t)snprintf(names + len, size - len,
+		    "%s" ARCHIVE_SLOT, len > 1 ? "," : "");
 	if (len < size)
 		snprintf(names + len, size - len, "}");
 }
