@@ -238,6 +238,10 @@ may_follow(const struct node *node, uint32_t from, uint32_t timeline)
 	own = wal_at(end, r->lsn);
 	if (wal_get(own)->timeline != timeline)
 		return false;
+	/* Also by less than the first record of the next one is long. */
+	for (t = here; wal_lsn(own) < r->lsn && t > timeline; t--)
+		if (pg_begin_of(&node->pgdisk, t) == wal_lsn(own))
+			return false;
 	for (t = timeline + 1; t <= here; t++)
 		if (!pg_has_history(&node->pgdisk, t))
 			return false;
