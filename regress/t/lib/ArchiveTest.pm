@@ -36,6 +36,7 @@ archive_with
 	chown +(getpwnam $self->{user})[2, 3], $self->archive, $self->{scratch};
 	$self->sql($_->name, "ALTER SYSTEM SET archive_mode = $mode")
 	    for $self->nodes;
+	$self->wait_settled;
 	my ($exit, $out, $err) = $self->ctl('restart', '--rolling', '--yes');
 	die "restart: exit $exit\n$out$err" if $exit != 0;
 	return $self->set_command($command);
