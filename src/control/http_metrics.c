@@ -204,7 +204,7 @@ put_archive(FILE *out, const struct control_parts *parts)
 		gauge(out, "archive_waiting_seconds", "For how long the next "
 		    "of them has been the same", (double)still_ms / 1e3);
 	}
-	if (!archived_is_kept(state))
+	if (state_reign(state) == NULL)
 		return;
 	overdue = archiver_overdue(parts->server->execute, &still_ms);
 	gauge(out, "archive_overdue_files", "Files that the archive lacks, and "
