@@ -97,6 +97,8 @@ $t->wait_until(sub { @{history($t->node("n$_"))} == 3 }, 30,
     "the history of n$_") for 1 .. 3;
 my @kept = map { { %$_{qw(epoch from to cause outage_ms time)} } }
     @{history()};
+# PostgreSQL must outlive them, also on a busy machine.
+is(($t->ctl('config', 'set', 'lease=15s'))[0], 0, 'a lease that lasts');
 $t->kill9("n$_", 'agent') for 1 .. 3;
 $t->start("n$_") for 1 .. 3;
 ok($t->wait_healthy, 'all agents are back');
