@@ -112,4 +112,12 @@ my $rows = q{SELECT count(*), sum(n) FROM ledger};
 is($t->recovered($rows), $t->sql($t->agreed->{primary}, $rows),
     'the first backup is recovered to the last row');
 
+# Its last file is overdue just then.
+my $old = $t->primary_node->name;
+is(($t->ctl('switchover', '--yes'))[0], 0, 'one more switchover');
+my ($exit, $out, $err) = $t->ctl('remove', $old, '--yes');
+is($exit, 0, 'and the former primary is removed at once') or diag($out, $err);
+ok($t->wait_complete, '... which leaves no file behind');
+is_deeply($t->agreed->{archive}{holes}, [], '... and no hole');
+
 done_testing;

@@ -9,6 +9,7 @@
 
 /* Voters change a lease apart, and the others must have answered. */
 #define REMOVAL_GRACE_MS	60000
+#define ARCHIVE_MS		10000
 
 /*
  * Until it is no member any more.  The agent of that very node may never hear
@@ -67,42 +68,82 @@ removal_begun(void *arg, bool effect, const char *why)
 		control_await_removal(r, r->job_id);
 }
 
-/* The first overdue file that it has, if it answers; else timeline 0. */
-static struct wal_range
-offer_of(const struct request *r, const struct member *member)
+/* NULL: it does not answer. */
+static const struct report_archive *
+heard_of(const struct request *r, const struct member *member)
 {
 	const struct view *view = &r->coordinator->view;
 
 	if (liveness_of(&r->local->state, view, member->id, r->local->now) !=
 	    LIVENESS_FRESH)
-		return (struct wal_range){ 0 };
-	return view_of(view, member->id)->report.more.archive.offer;
+		return NULL;
+	return &view_of(view, member->id)->report.more.archive;
 }
 
-/* A node that is gone already is beyond that. */
+/*
+ * May an overdue file be on that member alone?  *file is it, or the first of
+ * all while the member has not looked.  One that is gone already is beyond
+ * that.
+ */
 static bool
-refuse_for_archive(struct request *r, const struct member *member)
+archive_may_need(const struct request *r, const struct member *member,
+    struct wal_range *file)
 {
 	const struct state *state = &r->local->state;
-	const struct wal_range offer = offer_of(r, member);
-	char text[ERRMSG_MAX], name[WAL_NAME_MAX];
-	struct wal_range other;
+	const struct report_archive *own = heard_of(r, member), *other;
+	struct archive_lacks overdue;
 	uint32_t i;
 
-	if (offer.timeline == 0)
+	archived_overdue(state, &overdue);
+	if (overdue.count == 0 || own == NULL || !member->has_data ||
+	    member->phase != MEMBER_READY)
 		return false;
-	for (i = 0; i < state->member_count; i++) {
-		other = offer_of(r, &state->members[i]);
-		if (&state->members[i] != member && other.timeline != 0 &&
-		    !state->members[i].leaving && !wal_is_before(offer, other))
+	*file = own->looked_for == archived_mark(&overdue) ? own->offer :
+	    overdue.list[0].wal;
+	for (i = 0; i < state->member_count && file->timeline != 0; i++) {
+		other = heard_of(r, &state->members[i]);
+		if (other != NULL && other != own &&
+		    !state->members[i].leaving &&
+		    other->looked_for == archived_mark(&overdue) &&
+		    other->offer.timeline != 0 &&
+		    !wal_is_before(*file, other->offer))
 			return false;
 	}
+	return file->timeline != 0;
+}
+
+static void
+judge_again(struct request *r)
+{
+	r->waiting = NULL;
+	if (raftio_may_decide(r->local->raftio))
+		control_remove(r);
+	else {
+		r->waiting_since = monotime_never();
+		control_await_coordinator(r);
+	}
+}
+
+/* After every switchover a file is overdue for a moment. */
+static void
+wait_for_archive(struct request *r, const struct member *member,
+    struct wal_range file)
+{
+	char text[ERRMSG_MAX], name[WAL_NAME_MAX];
+
 	snprintf(text, sizeof(text), "the archive lacks %s, and only %s has it",
-	    wal_name(offer, state->archived.segment_bytes, name), member->name);
+	    wal_name(file, r->local->state.archived.segment_bytes, name),
+	    member->name);
+	if (monotime_is_never(r->waiting_since))
+		r->waiting_since = r->local->now;
+	if (monotime_diff_ms(r->local->now, r->waiting_since) < ARCHIVE_MS) {
+		request_progress(r, "waiting for the last WAL to be archived");
+		r->waiting = judge_again;
+		return;
+	}
 	request_result(r, EXIT_REFUSED, text, "Run this again when failoverctl "
 	    "status no longer says that the archive lacks WAL. To accept the "
 	    "hole, stop failoverd on that node first.", NULL);
-	return true;
 }
 
 void
@@ -113,6 +154,7 @@ control_remove(struct request *r)
 	const struct member *member = state_member_named(state,
 	    request_text_arg(r, "node"));
 	struct command command;
+	struct wal_range file;
 	char text[ERRMSG_MAX];
 
 	if (member == NULL) {
@@ -129,8 +171,10 @@ control_remove(struct request *r)
 		    "switchover first.", NULL);
 		return;
 	}
-	if (refuse_for_archive(r, member))
+	if (archive_may_need(r, member, &file)) {
+		wait_for_archive(r, member, file);
 		return;
+	}
 	request_new_command(&command, CMD_MEMBER_REMOVE);
 	command.u.member_id = member->id;
 	snprintf(command.why, sizeof(command.why), "%s is to be removed, by "
