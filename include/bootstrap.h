@@ -23,10 +23,15 @@ struct bootstrap {
 
 typedef void found_done_fn(void *arg, int exit_status, const char *text,
 	    const char *hint);
-/* until: from a backup, see bootstrap_backup.h; "" = not from one. */
+/* Where the data come from, if not from initdb. */
+struct found_source {
+	const char *until;	/* see bootstrap_backup.h; "" = not so */
+	struct json_t *order;	/* for failover-backup, which ... */
+	const char *argv[3];	/* ... restores from a repository; or NULL */
+};
 void found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
-    bool adopt, const char *until, bool external_ca, bool dry_run,
-    found_done_fn *done, void *arg);
+    bool adopt, const struct found_source *source, bool external_ca,
+    bool dry_run, found_done_fn *done, void *arg);
 
 /*
  * An adoption is over when its primary accepts writes.  Where it does not, the

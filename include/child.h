@@ -46,6 +46,7 @@ struct child_spec {
 	const char *const *env;		/* the whole environment */
 	const char *stdin_text;		/* NULL = /dev/null; copied */
 	bool interactive;		/* stdin is child_write()'s instead */
+	int stdin_fd;			/* or, above 2, a duplicate of this */
 	uint32_t timeout_ms;		/* 0 = none */
 	size_t output_max;		/* bytes handed to `line`, the rest is
 					 * read and dropped; 0 = 1 MiB */

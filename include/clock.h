@@ -14,5 +14,7 @@
 monotime_t monotime_now(void);
 /* Unix time, in microseconds; for records, never for a decision. */
 int64_t	clock_wall_us(void);
+/* How far the local time is ahead of Greenwich then. */
+int32_t	clock_zone_s(int64_t at_us);
 
 #endif

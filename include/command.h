@@ -15,9 +15,11 @@
 #include "limits.h"
 #include "lsn.h"
 #include "order.h"
+#include "repository.h"
 #include "settings.h"
 #include "state_job.h"
 #include "state_member.h"
+#include "state_restore.h"
 #include "state_secret.h"
 
 /* One replicated command. */
@@ -54,7 +56,10 @@
 	X(CMD_INVITE, "invitation")					\
 	X(CMD_MEMBER_MARK, "mark of a member")				\
 	X(CMD_ARCHIVED, "archived")					\
-	X(CMD_PUSHER, "pusher")
+	X(CMD_PUSHER, "pusher")						\
+	X(CMD_REPOSITORY, "repository")					\
+	X(CMD_CHORE, "work on a repository")				\
+	X(CMD_RESTORE, "restore")
 
 enum command_type {
 	CMD_NONE,
@@ -207,6 +212,12 @@ struct command {
 			uint8_t value;		/* enum direct; 0 or 1 */
 		} mark;
 		struct archive_notes archived;
+		struct {
+			uint8_t number;
+			struct repository_spec spec;
+		} repository;
+		struct chore_news chore;
+		struct restore_news restore;
 	} u;
 };
 

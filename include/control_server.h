@@ -38,6 +38,7 @@ struct control_parts {
 	struct coordinator *coordinator;
 	struct membership *membership;
 	struct checker *checker;
+	struct backups *backups;
 	const struct control_calls *calls;
 };
 

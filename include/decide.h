@@ -39,7 +39,8 @@ struct decide_input {
 	monotime_t config_since;	/* the present voters are agreed on */
 	bool late;		/* a turn came far too late just now ... */
 	bool often_late;	/* ... and does time and again (scheduling_stall.h) */
-	int64_t time_us;	/* wall clock, for event stamps only */
+	int64_t time_us;	/* wall clock, for stamps and schedules */
+	int32_t zone_s;		/* how far this host's is ahead of Greenwich */
 };
 
 struct decision {
@@ -85,6 +86,9 @@ struct decide_row {
 uint32_t decide_row_count(void);
 struct decide_row decide_row(uint32_t number);
 
+/* Has every member said that it does? */
+bool	decide_level_is_understood(const struct state *state,
+	    const struct view *view, uint32_t level);
 /*
  * May the level rise, and is that of use with those settings?  Then sets type,
  * level and why of the command.

@@ -9,6 +9,10 @@
 /* What is no UTF-8 becomes question marks; the caller owns the result. */
 json_t	*control_text(const char *text);
 
+/* A member of an object; "" and 0 where there is none, or no object. */
+const char *json_text(const json_t *object, const char *key);
+json_int_t json_number_of(const json_t *object, const char *key);
+
 /*
  * Compact, with a newline; the caller frees it.  Takes the reference.  NULL of
  * NULL, and when out of memory.

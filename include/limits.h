@@ -23,7 +23,7 @@
 #define ENTRY_DATA_MAX		2048	/* one replicated command, bytes */
 #define RAFT_LOG_MAX		256	/* entries kept behind the snapshot */
 #define RAFT_BATCH_MAX		16	/* entries in one append message */
-#define SNAPSHOT_MAX		120832	/* the whole replicated state, bytes */
+#define SNAPSHOT_MAX		128000	/* the whole replicated state, bytes */
 #define FRAME_MAX		131072	/* one frame between agents, bytes */
 
 #define LEDGER_MAX		256	/* epochs remembered */
@@ -42,6 +42,13 @@
 #define ARCHIVE_NOTES_MAX	8	/* of them, in one report */
 #define ARCHIVE_LACKS_MAX	16	/* runs of missing ones looked for */
 #define ARCHIVE_ERROR_MAX	159	/* last words of archive_command; cut */
+#define REPOSITORIES_MAX	2	/* places that keep backups */
+#define PLACE_MAX_LEN		255	/* "s3://bucket/path" */
+#define STANZA_MAX_LEN		63
+#define OPTIONS_MAX_LEN		767	/* of one, all together */
+#define QUERY_MAX_LEN		399	/* that tests a restore */
+#define OUTCOME_MAX_LEN		239	/* what came of a backup; cut */
+#define PLAN_MAX_LEN		1023	/* of a restore */
 #define SLOTS_TEXT_MAX		127	/* names of logical slots; cut */
 #define VERSION_MAX_LEN		31	/* of a program: "0.1" */
 #define PENDING_MAX_LEN		255	/* settings that wait for a restart */

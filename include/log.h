@@ -26,6 +26,7 @@
 	X("act", "orders of this node and their steps")			\
 	X("agree", "term, coordinator, entries without effect")		\
 	X("archive", "WAL that the archive lacks")			\
+	X("backup", "backups, their tests, restores")			\
 	X("check", "work for failoverctl check")			\
 	X("clone", "copying a data directory, bringing up a new node")	\
 	X("conf", "the configuration was read again")			\

@@ -75,6 +75,8 @@ struct order {
 				 * what has been copied, later */
 	uint32_t reclone;	/* FOLLOW: the data directory must be a copy
 				 * made under this incarnation; 0 = any */
+	uint32_t restore;	/* SEAL: the restored copy of this timeline is to
+				 * be the data directory; 0 = none is */
 };
 
 const char *order_name(unsigned kind);

@@ -127,6 +127,14 @@ struct peers *peers_start(uv_loop_t *loop, struct ssl_ctx_st *ctx,
 
 void	peers_set_hello(struct peers *peers, const struct peer_hello *hello);
 
+/*
+ * A caller that begins with this byte alone is no agent but failover-backup.  taker
+ * gets its socket, which is closed after that, and nothing is known of who it is.
+ */
+#define PEER_STREAM	0x02
+void	peers_hand_streams(struct peers *peers, void (*taker)(void *arg, int fd),
+	    void *arg);
+
 /* A renewed certificate: for new links; those that are up keep the old. */
 void	peers_set_context(struct peers *peers, struct ssl_ctx_st *ctx);
 

@@ -220,6 +220,7 @@ struct postgres_owned {
 	 * logical decoding waits for; NULL or "" = none */
 	const char *synchronized_slots;
 	const char *archive_command;	/* NULL = leave the user's */
+	bool archive_mode;		/* on, unless the user's is */
 	const char *archive_gate;	/* the program that runs it; NULL or
 					 * "" = PostgreSQL does */
 	const char *restore_command;	/* NULL = none */

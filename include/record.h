@@ -32,7 +32,8 @@
 	X(CAUSE_BURNT, "burnt", "the promotion before came to nothing")	\
 	X(CAUSE_FORCED, "forced", "force-quorum, by order of the operator") \
 	X(CAUSE_NOT_STARTED, "not started", "its agent could not start its " \
-	    "PostgreSQL")
+	    "PostgreSQL")						\
+	X(CAUSE_RESTORE, "restore", "a restore, by order of the operator")
 
 enum cause {
 #define X(name, code, words) name,

@@ -20,9 +20,11 @@
 #include "quorum.h"
 #include "raft.h"
 #include "record.h"
+#include "repository.h"
 #include "settings.h"
 #include "state_job.h"
 #include "state_member.h"
+#include "state_restore.h"
 #include "state_secret.h"
 
 /*
@@ -30,8 +32,9 @@
  * The cluster's own level (struct state) is what is written; it rises by an
  * entry once every member understands more, and never falls.
  */
-#define LEVEL_NEWEST	2u
+#define LEVEL_NEWEST	3u
 #define LEVEL_ARCHIVE	2u	/* from here on there is a struct archived */
+#define LEVEL_BACKUP	3u	/* ... and repositories, and a restore */
 
 #define EVENT_TEXT_MAX	191
 
@@ -116,6 +119,9 @@ struct state {
 	struct cover covers[COVERS_MAX];	/* oldest first */
 
 	struct archived archived;
+	struct repository repositories[REPOSITORIES_MAX];
+	uint32_t last_run_id;		/* of a chore on either */
+	struct restore restore;
 
 	uint32_t job_count;
 	struct job jobs[JOBS_MAX];

@@ -39,6 +39,7 @@
 	X(STEP_ASK_CLONE, "wait to be cloned again")			\
 	X(STEP_RECLONE, "copy the data directory again")		\
 	X(STEP_CLONE, "copy the data directory")			\
+	X(STEP_TAKE_RESTORED, "put the restored copy in place")		\
 	X(STEP_KEEP_CLONE, "keep the finished copy")			\
 	X(STEP_UNDO_CLONE, "remove the copy")
 
@@ -105,6 +106,7 @@ struct step_facts {
 	bool relapsed;		/* PostgreSQL ends again and again, for what is
 				 * in its data, and is to rest */
 	bool reclone_wanted;	/* the order asks for a copy that is not made */
+	bool restore_wanted;	/* ... or for a restored one, not yet in place */
 	bool clone_marker;	/* a copy of ours that is not yet a member's */
 	bool clone_half;	/* and it did not come to its end */
 	bool newcomer;		/* this node is no full member yet, or left

@@ -97,6 +97,7 @@ struct markers_look {
 	bool clone, rewind, adopt;
 	bool clone_half;	/* that copy has not come to its end ... */
 	uint32_t cloned;	/* ... or it has, under this incarnation */
+	uint32_t restored;	/* timeline of the restored copy taken last */
 };
 
 /* TASK_READ_GATE: fails when either marker cannot be looked for. */

@@ -82,6 +82,12 @@ struct stage_work {
 	bool changed;			/* it was not, and data were written */
 };
 
+/* TASK_TAKE_RESTORED: that copy takes the place of the data directory. */
+struct restored_work {
+	struct work work;
+	struct restore restore;
+};
+
 /* ---- children ---- */
 
 enum spawn_kind {

@@ -37,6 +37,7 @@ struct files {
 	char sync_text[SYNC_TEXT_MAX], sync_slots[SYNC_TEXT_MAX];
 
 	bool archives;			/* archive_command is the cluster's */
+	bool archive_mode;		/* is needed */
 	char archive_command[SETTING_LINE_MAX + 1];
 	char archive_gate[CONF_PATH_MAX];	/* "" = it stands as it is */
 	char restore_command[SETTING_LINE_MAX + 1];

@@ -47,6 +47,17 @@ groups:
         labels: { severity: page }
         annotations:
           summary: WAL is missing in the archive for ever, take a new base backup
+      - alert: BackupFails
+        expr: max(failoverd_backup_failing) > 0
+        for: 30m
+        labels: { severity: page }
+        annotations:
+          summary: a backup fails or is late, see "failoverctl status"
+      - alert: RestoreTestFails
+        expr: max(failoverd_backup_test_failing) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: the last test of a restore has failed, see "failoverctl backup list"
       - alert: AgentDown
         expr: up{job="failoverd"} == 0
         for: 2m

@@ -10,6 +10,7 @@
 #include "../../src/control/control.c"
 
 #include "../fixtures/golden.h"
+#include "backups.h"
 #include "check.h"
 #include "execute.h"
 #include "fuzz.h"
@@ -194,17 +195,45 @@ execute_order(const struct execute *execute)
 
 void
 found_cluster(struct bootstrap *a, const struct settings *settings, bool adopt,
-    const char *from_backup, bool external_ca, bool dry_run,
+    const struct found_source *source, bool external_ca, bool dry_run,
     found_done_fn *done, void *arg)
 {
 	char errmsg[ERRMSG_MAX];
 
 	(void)a;
 	(void)adopt;
-	(void)from_backup;
+	(void)source;
 	(void)external_ca;
 	assert(settings_check(settings, errmsg) == 0);
 	done(arg, dry_run ? EXIT_DONE : EXIT_REFUSED, "refused", "");
+}
+
+int
+backups_prepare(struct backups *backups, const char *argv[2], char *errmsg)
+{
+	(void)backups;
+	argv[0] = argv[1] = "";
+	errmsg[0] = '\0';
+	return 0;
+}
+
+struct errand *
+errand_start(struct backups *backups, json_t *order,
+    const struct errand_callbacks *callbacks, void *arg, char *errmsg)
+{
+	(void)backups;
+	(void)callbacks;
+	(void)arg;
+	json_decref(order);
+	snprintf(errmsg, ERRMSG_MAX, "no program is run here");
+	return NULL;
+}
+
+bool
+backups_has_copy(const struct backups *backups)
+{
+	(void)backups;
+	return false;
 }
 
 static void

@@ -106,6 +106,16 @@ check_sealed_in_fact(const struct state *before, const struct state *now)
 		    (unsigned long long)reign->epoch, holders, cover->count);
 }
 
+/* All commits of before are given up for a restored copy. */
+static void
+give_up_commits(void)
+{
+	uint32_t i;
+
+	for (i = 0; i < sim.commit_count; i++)
+		sim.commits[i].lost_allowed = true;
+}
+
 void
 check_truth(struct node *node)
 {
@@ -132,6 +142,8 @@ check_truth(struct node *node)
 		sim_fail("timelines", "epoch %llu was to open timeline %u, "
 		    "but opened %u", (unsigned long long)reign->epoch,
 		    state_reign(before)->timeline, reign->timeline);
+	if (now->restore.epoch > before->restore.epoch)
+		give_up_commits();
 	if (now->promote_index > before->promote_index)
 		check_sealed_in_fact(before, now);
 	if (before->seal < now->seal)

@@ -44,6 +44,8 @@ struct model_host {
 	uint64_t numbers;		/* given to statements and children */
 	struct model_statement statements[MODEL_STATEMENTS_MAX];
 	struct model_child child;
+	struct pg_disk copy;		/* see model_restore.h */
+	uint32_t restored;		/* timeline of the last one taken */
 };
 
 /* ---- model_tasks.c ---- */

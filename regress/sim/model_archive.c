@@ -262,6 +262,26 @@ model_archive_replaced(const struct node *node)
 }
 
 void
+model_archive_restored(const struct node *node)
+{
+	model_archive_replaced(node);
+	hosts[node->index].wal_from = segment_of(pg_begin_of(&node->pgdisk,
+	    node->pgdisk.timeline));
+}
+
+void
+model_archive_drain(const struct node *node)
+{
+	struct host *host = &hosts[node->index];
+
+	if (!model_archive.on || state_restore_job(sim.truth) == NULL)
+		return;
+	do
+		run_archiver(node, host);
+	while (host->offered.content != 0 && !model_archive.away);
+}
+
+void
 model_archive_make_slot(const struct node *node, bool wanted)
 {
 	struct host *host = &hosts[node->index];

@@ -37,6 +37,10 @@ uint32_t model_archive_aside(const struct node *node);
 void	model_archive_files(const struct node *node, const struct files *files);
 /* Its data directory is another now: a copy has no older WAL, and no slot. */
 void	model_archive_replaced(const struct node *node);
+/* ... a restored one, which has not archived the WAL of its timeline. */
+void	model_archive_restored(const struct node *node);
+/* A primary that is stopped for that archives what it has. */
+void	model_archive_drain(const struct node *node);
 void	model_archive_keep(const struct node *node,
 	    struct unarchived_keep *keep);
 int	model_archive_search(const struct node *node,

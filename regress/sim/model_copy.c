@@ -12,6 +12,7 @@
 #include "fail.h"
 #include "model.h"
 #include "model_archive.h"
+#include "model_restore.h"
 
 #define NO_SOURCE	"connection to server failed"
 #define BROKE_OFF	"server closed the connection unexpectedly"
@@ -155,6 +156,8 @@ model_copy_task(struct node *node, struct task *task)
 		return prepare_rewind(node, work, task->errmsg);
 	case TASK_PLACE_STAGE:
 		return judge_stage(node, work, task->errmsg);
+	case TASK_TAKE_RESTORED:
+		return model_restore_take(node, work, task->errmsg);
 	default:
 		sim_fail("model", "n%u: task %d is not modelled",
 		    node->index + 1, (int)task->kind);

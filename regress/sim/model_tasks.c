@@ -258,6 +258,7 @@ read_markers(const struct node *node, struct markers_look *found)
 	found->clone_half = found->clone && !model_host(node)->clone_whole;
 	found->cloned = found->clone && !found->clone_half ? node->cloned : 0;
 	found->rewind = node->rewind_marker;
+	found->restored = model_host(node)->restored;
 	return 0;
 }
 

@@ -6,7 +6,7 @@
  * the next checkpoint; the new timeline is the newest contiguous history file
  * plus one; a crash makes commits that were waiting visible.
  */
-#include "sim.h"
+#include "model_archive.h"
 
 #include <assert.h>
 #include <string.h>
@@ -429,6 +429,7 @@ closed(struct sim_event *event)
 		disk->flushed = pg->inserted;
 		disk->timeline = wal_get(pg->inserted)->timeline;
 		disk->shutdown_lsn = wal_lsn(pg->inserted);
+		model_archive_drain(node);
 	} else {
 		/* Where its WAL ends is not told, only what was replayed. */
 		note_replayed(node);

@@ -112,6 +112,9 @@
 	X(archive_primary_lost) X(archive_switchover)			\
 	X(archive_copied_over) X(archive_rewound)			\
 	X(archive_awaits_node) X(archive_hole) X(archive_cut_off)	\
+	/* scenario_restore.c */					\
+	X(restore_accepted) X(restore_interrupted)			\
+	X(restore_archive_away) X(restore_outlives_failover)		\
 	/* scenario_copy.c */						\
 	X(copy_of_two) X(copies_of_three) X(copies_in_place)		\
 	X(copies_required)						\

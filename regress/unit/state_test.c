@@ -1433,10 +1433,10 @@ test_state_bytes(void)
 	ok(strncmp(errmsg, "the state is damaged near byte ", 31) == 0,
 	    "with where it is damaged");
 	ok(back.member_count == 0, "and nothing half read is left");
-	copy[0] = 3;
+	copy[0] = 4;
 	ok(decode_state(copy, len, errmsg) != 0, "another format is refused");
-	is_text(errmsg, "the state is of level 3, this failoverd understands "
-	    "levels up to 2", "  with both numbers");
+	is_text(errmsg, "the state is of level 4, this failoverd understands "
+	    "levels up to 3", "  with both numbers");
 }
 
 /* The ring may begin anywhere; what was applied is what is read back. */
@@ -1514,6 +1514,21 @@ test_full_state(void)
 		    sizeof(w.state.events[i].text));
 	w.state.level = LEVEL_NEWEST;
 	w.state.archived.count = ARCHIVED_MAX;
+	for (i = 0; i < REPOSITORIES_MAX; i++) {
+		struct repository *r = &w.state.repositories[i];
+
+		longest(r->spec.place, sizeof(r->spec.place));
+		longest(r->spec.stanza, sizeof(r->spec.stanza));
+		longest(r->spec.options, sizeof(r->spec.options));
+		longest(r->spec.query, sizeof(r->spec.query));
+		longest(r->spec.database, sizeof(r->spec.database));
+		longest(r->backup.text, sizeof(r->backup.text));
+		longest(r->test.text, sizeof(r->test.text));
+		longest(r->walk.text, sizeof(r->walk.text));
+		longest(r->feed_error, sizeof(r->feed_error));
+	}
+	longest(w.state.restore.plan, sizeof(w.state.restore.plan));
+	longest(w.state.restore.text, sizeof(w.state.restore.text));
 	len = encode_state(&w.state);
 	ok(len > 0 && len <= SNAPSHOT_MAX, "the fullest state fits in a "
 	    "snapshot (%zu of %d bytes)", len, SNAPSHOT_MAX);
@@ -1666,7 +1681,7 @@ test_deterministic(void)
 	}
 	ok(len > 0 && encode_state(&w.state) == len && memcmp(first, image,
 	    len) == 0, "the same entries give the same state");
-	ok(effects > 1900, "%d of 10000 random entries had an effect",
+	ok(effects > 1700, "%d of 10000 random entries had an effect",
 	    effects);
 	is_int(broken, 0, "it stays within its bounds, and a cover is "
 	    "always held");

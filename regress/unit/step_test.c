@@ -138,6 +138,8 @@ enum property {
 	P_RECLONE_STARTS,
 	P_REWIND_WHOLE,
 	P_REWIND_JUDGED,
+	P_RESTORE_STOPPED,
+	P_RESTORE_FIRST,
 	P_WAIT_SAYS_WHY,
 	P_COUNT
 };
@@ -202,6 +204,9 @@ static const char *const names[P_COUNT] = {
 	    "left half-way",
 	[P_REWIND_JUDGED] = "no data are given up before somebody has looked "
 	    "what a rewind that broke off has left",
+	[P_RESTORE_STOPPED] = "a restored copy replaces the data only when it is "
+	    "ordered, by a log that is applied, and no guard lives",
+	[P_RESTORE_FIRST] = "until then the old data are not started or sealed",
 	[P_WAIT_SAYS_WHY] = "whoever waits, kills or stops says why",
 };
 
@@ -367,6 +372,12 @@ holds(enum property p, const struct step_facts *f, enum step step,
 	switch (p) {
 	case P_ROW:
 		return true;	/* looked at where the row is found */
+	case P_RESTORE_STOPPED:
+		return step != STEP_TAKE_RESTORED || (f->restore_wanted &&
+		    f->log_applied && !f->guarded && !f->armed);
+	case P_RESTORE_FIRST:
+		return !f->restore_wanted || step == STEP_TAKE_RESTORED ||
+		    step == STEP_WAIT || step == STEP_KILL || step == STEP_RELEASE;
 	case P_WAIT_SAYS_WHY:
 		return why[0] != '\0' || (step != STEP_WAIT &&
 		    step != STEP_KILL && step != STEP_STOP);
@@ -524,6 +535,21 @@ look_at(const struct step_facts *f)
 	seen.by_weight[row] = weight(f);
 }
 
+/* A copy on this node was accepted; it is in place, or not yet. */
+static void
+look_at_restored(struct step_facts *f)
+{
+	f->order.restore = 7;
+	look_at(f);
+	f->restore_wanted = true;
+	look_at(f);
+	f->log_applied = false;
+	look_at(f);
+	f->log_applied = true;
+	f->restore_wanted = false;
+	f->order.restore = 0;
+}
+
 /* What only a standby is asked for. */
 static void
 look_at_standby(struct step_facts *f)
@@ -543,6 +569,9 @@ look_at_standby(struct step_facts *f)
 		look_at(f);
 		f->rewind_marked = false;
 	}
+	if (f->order.kind == ORDER_SEAL && f->order.seal_epoch > EPOCH &&
+	    !f->failed && !f->given_up)
+		look_at_restored(f);
 	if (f->order.kind != ORDER_FOLLOW && f->order.kind != ORDER_CLONE)
 		return;
 	f->unmet = true;

@@ -8,6 +8,7 @@
 
 #include <unistd.h>
 
+#include "backups.h"
 #include "bootstrap.h"
 #include "certificate.h"
 #include "check.h"
@@ -50,6 +51,7 @@ act(struct agent_services *table)
 	struct agent *agent = &services->agent;
 
 	pooler_turn(&services->pooler);
+	backups_turn(services->backups);
 	control_turn(services->control);
 	check_turn(services->checker);
 	disks_turn(&agent->server.disks);
@@ -167,6 +169,7 @@ open_links(struct services *services, char *errmsg)
 	    &links_peer_callbacks, &agent->links, errmsg);
 	if (local->peers == NULL)
 		return -1;
+	peers_hand_streams(local->peers, backups_serve, services->backups);
 	services->host.peers = local->peers;
 	links_set_targets(&agent->links);
 	return 0;
@@ -267,13 +270,16 @@ wire_control(struct services *services, struct control_parts *parts)
 	};
 	services->checker = checker_new(&agent->server,
 	    &services->membership.asker, &services->calls);
+	services->backups = backups_new(&agent->server,
+	    &services->membership.asker, services->backup_program);
 	*parts = (struct control_parts){ .local = &agent->local,
 		.server = &agent->server,
 		.coordinator = &agent->coordinator,
 		.membership = &services->membership,
 		.checker = services->checker,
+		.backups = services->backups,
 		.calls = &services->calls };
-	return services->checker != NULL ? 0 : -1;
+	return services->checker != NULL && services->backups != NULL ? 0 : -1;
 }
 
 /* ---- start and end ---- */

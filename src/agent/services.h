@@ -20,6 +20,8 @@ struct services {
 	struct control *control;
 	struct control_calls calls;
 	struct checker *checker;
+	struct backups *backups;
+	char backup_program[CONF_PATH_MAX];
 	struct http *http;
 	struct pooler pooler;
 	struct leave *leave;		/* NULL until the start is over */

@@ -87,13 +87,16 @@ push(const char *path, const char *command)
 	return outcome;
 }
 
-/* Passes on what it has said, and keeps the last line that is not indented. */
+/*
+ * Passes on what it has said, and keeps the last line that is not indented, or
+ * the one that this announces with a colon.
+ */
 static void
 pass_on(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
 {
 	FILE *said = outcome.said != -1 ? fdopen(outcome.said, "r") : NULL;
 	char *line = NULL;
-	size_t size = 0;
+	size_t size = 0, len;
 
 	snprintf(last, TEXT_MAX_LEN + 1, "exit status %d", outcome.status);
 	if (said == NULL)
@@ -101,9 +104,13 @@ pass_on(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
 	rewind(said);
 	while (getline(&line, &size, said) > 0) {
 		fputs(line, stderr);
-		if (strchr(" \t\r\n", line[0]) == NULL)
-			snprintf(last, TEXT_MAX_LEN + 1, "%.*s",
-			    (int)strcspn(line, "\r\n"), line);
+		line[strcspn(line, "\r\n")] = '\0';
+		len = strlen(last);
+		if (strchr(" \t", line[0]) == NULL)
+			snprintf(last, TEXT_MAX_LEN + 1, "%s", line);
+		else if (len > 0 && last[len - 1] == ':')
+			snprintf(last, TEXT_MAX_LEN + 1, "%s",
+			    line + strspn(line, " \t"));
 	}
 	free(line);
 	fclose(said);

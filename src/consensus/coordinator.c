@@ -99,4 +99,6 @@ coordinator_input(
 	    late_is_holding(&coordinator->late, coordinator->local->now);
 	input->often_late = late_is_often(&coordinator->late);
 	input->time_us = local_wall_us(coordinator->local);
+	if (repository_is_set(input->state, 0))
+		input->zone_s = clock_zone_s(input->time_us);
 }

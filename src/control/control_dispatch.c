@@ -64,6 +64,13 @@ static const struct {
 	{ "check", control_check, false },
 	{ "config-show", control_config_show, false },
 	{ "config-set", control_config_set, true },
+	{ "backup", control_backup, true },
+	{ "backup-set", control_backup_set, true },
+	{ "backup-state", control_backup_state, false },
+	{ "backup-work", control_backup_work, false },
+	{ "backup-secret", control_backup_secret, false },
+	{ "backup-news", control_backup_news, false },
+	{ "restore", control_restore, true },
 	{ "force-quorum", control_force_quorum, false },
 };
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backups.h"
 #include "bootstrap_backup.h"
 #include "control.h"
 #include "control_internal.h"
@@ -45,7 +46,8 @@ watch_init(struct request *r)
 			    strlen(text), "; service was interrupted for "
 			    "%.1f s", (double)monotime_diff_ms(r->local->now,
 			    r->membership->bootstrap.adopt_stopped) / 1000);
-		if (request_text_arg(r, "from_backup")[0] != '\0')
+		if (request_text_arg(r, "from_backup")[0] != '\0' ||
+		    json_object_get(r->args, "from_repository") != NULL)
 			snprintf(text + strlen(text), sizeof(text) -
 			    strlen(text), "; its system identifier is that of "
 			    "the database which was backed up: if that one "
@@ -102,10 +104,35 @@ read_settings(struct request *r, struct settings *settings, char *errmsg)
 	return settings_check(settings, errmsg);
 }
 
+/* False: the request has its answer. */
+static bool
+read_source(struct request *r, struct found_source *source)
+{
+	json_t *given = json_object_get(r->args, "from_repository");
+	char errmsg[ERRMSG_MAX];
+	json_t *repository;
+
+	if (given == NULL)
+		return true;
+	if (backups_prepare(r->parts->backups, source->argv, errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		return false;
+	}
+	repository = request_repository(r, given);
+	if (repository == NULL)
+		return false;
+	source->order = json_pack("{s:s,s:b,s:[o],s:O?,s:O?}", "verb", "found",
+	    "alone", 1, "repositories", repository, "to",
+	    json_object_get(r->args, "to"), "settings",
+	    json_object_get(r->args, "settings"));
+	return true;
+}
+
 void
 control_init(struct request *r)
 {
 	const char *until = request_text_arg(r, "from_backup");
+	struct found_source source = { .until = until };
 	struct settings settings;
 	char errmsg[ERRMSG_MAX];
 
@@ -126,8 +153,11 @@ control_init(struct request *r)
 		    "failover-replication(7).", NULL);
 		return;
 	}
+	if (!read_source(r, &source))
+		return;
 	r->pending++;
 	found_cluster(&r->membership->bootstrap, &settings, request_flag_arg(r,
-	    "adopt"), until, request_flag_arg(r, "external_ca"),
+	    "adopt"), &source, request_flag_arg(r, "external_ca"),
 	    request_flag_arg(r, "dry_run"), founded, r);
+	json_decref(source.order);
 }

@@ -104,6 +104,23 @@ void	control_lease(struct request *r);
 void	control_archive(struct request *r);
 void	control_archived(struct request *r);
 
+/* ---- control_backup.c ---- */
+void	control_backup(struct request *r);
+void	control_backup_set(struct request *r);
+void	control_backup_state(struct request *r);
+void	control_backup_work(struct request *r);
+void	control_backup_secret(struct request *r);
+void	control_backup_news(struct request *r);
+/* True: there is none, and the request has its answer. */
+bool	request_lacks_repository(struct request *r);
+/* As the program wants it, with its secret.  NULL: it was refused. */
+json_t	*request_repository(struct request *r, json_t *given);
+/* Proposes it, and answers when it is applied. */
+void	request_agree(struct request *r, const struct command *command);
+
+/* ---- control_restore.c ---- */
+void	control_restore(struct request *r);
+
 /* ---- control_pause.c ---- */
 void	control_pause(struct request *r);
 void	control_resume(struct request *r);

@@ -171,6 +171,14 @@ control_remove(struct request *r)
 		    "switchover first.", NULL);
 		return;
 	}
+	if (member == repository_keeper(state, 0) ||
+	    member == repository_keeper(state, 1)) {
+		snprintf(text, sizeof(text), "%s keeps the backups",
+		    member->name);
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl backup "
+		    "setup with another repository first, or backup off.", NULL);
+		return;
+	}
 	if (archive_may_need(r, member, &file)) {
 		wait_for_archive(r, member, file);
 		return;

@@ -18,6 +18,7 @@
 #include "execute.h"
 #include "lease_client.h"
 #include "membership.h"
+#include "status.h"
 
 /* One family: its two lines of head, then values follow. */
 static void
@@ -216,6 +217,38 @@ put_archive(FILE *out, const struct control_parts *parts)
 	    "archive lacks for ever");
 	fprintf(out, "failoverd_archive_lost_files_total %llu\n",
 	    (unsigned long long)state->archived.lost_files);
+}
+
+/* The worse of two repositories. */
+static void
+put_backups(FILE *out, const struct state *state)
+{
+	const struct repository *repository;
+	int64_t backup_us = 0, test_us = 0;
+	bool failing = false, test_failing = false;
+	unsigned i;
+
+	for (i = 0; repository_is_set(state, i); i++) {
+		repository = &state->repositories[i];
+		if (i == 0 || repository->backup.good_us < backup_us)
+			backup_us = repository->backup.good_us;
+		if (i == 0 || repository->test.good_us < test_us)
+			test_us = repository->test.good_us;
+		failing = failing || repository->backup.failures > 0 ||
+		    repository->walk.failures > 0 ||
+		    repository->feed_error[0] != '\0' ||
+		    status_backup_is_late(repository);
+		test_failing = test_failing || repository->test.failures > 0;
+	}
+	gauge(out, "backup_repositories", "Places that keep backups", i);
+	gauge(out, "backup_last_timestamp_seconds", "When the last backup "
+	    "began; 0 = there is none", (double)backup_us / 1e6);
+	gauge(out, "backup_failing", "1 when a backup has failed or is late, or "
+	    "a repository lacks WAL", failing);
+	gauge(out, "backup_tested_timestamp_seconds", "When the last good test "
+	    "of a restore began; 0 = there is none", (double)test_us / 1e6);
+	gauge(out, "backup_test_failing", "1 when the last test of a restore "
+	    "has failed", test_failing);
 }
 
 /* The disks of this node, by what is on them. */
@@ -417,6 +450,7 @@ http_put_metrics(FILE *out, const struct control_parts *parts)
 	put_standbys(out, parts->server);
 	put_slots(out, parts->checker);
 	put_archive(out, parts);
+	put_backups(out, &parts->local->state);
 	put_disks(out, parts->server);
 	put_lease(out, parts->server);
 	put_consensus(out, parts->local);

@@ -154,6 +154,9 @@ status_json(const struct control_parts *parts, int *exit_status)
 		    &state->members[i]));
 	status_warn_of_cluster(&s);
 	json_object_set_new(data, "archive", status_archive_json(&s));
+	status_warn_of_backups(&s);
+	json_object_set_new(data, "backups", status_backups_json(state));
+	json_object_del(json_object_get(data, "backups"), "applied");
 	json_object_set_new(data, "cluster", json_string(state->cluster));
 	json_object_set_new(data, "generation",
 	    json_integer((json_int_t)state->generation));

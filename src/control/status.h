@@ -14,4 +14,9 @@ json_t	*status_json(const struct control_parts *parts, int *exit_status);
 /* Voters that this node can talk to, itself included. */
 int	status_linked_voters(const struct local *local);
 
+/* "backups" of it; the caller owns that. */
+json_t	*status_backups_json(const struct state *state);
+/* Has a backup been due for an hour, and nothing is under way? */
+bool	status_backup_is_late(const struct repository *repository);
+
 #endif

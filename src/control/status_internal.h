@@ -30,6 +30,9 @@ bool	status_has_link(const struct local *local, const struct member *member);
 /* Adds its warnings, too; null without an archive. */
 json_t	*status_archive_json(struct status *s);
 
+/* ---- status_backup.c ---- */
+void	status_warn_of_backups(struct status *s);
+
 /* ---- status_node.c ---- */
 /* Adds the member's warnings, too; the caller owns it. */
 json_t	*status_node_json(struct status *s, const struct member *member);

@@ -139,6 +139,24 @@ put_word(struct text *text, const char *word, bool is_command)
 }
 
 bool
+archive_with_run_dir(const char *command, const char *run_dir, char *line,
+    size_t size)
+{
+	static const char before[] = REPOSITORY_VARIABLE "=";
+	static const char after[] = "/" REPOSITORY_DIRECTORY "; ";
+	struct text text = { line, 0, size };
+
+	line[0] = '\0';
+	if (strstr(command, "$" REPOSITORY_VARIABLE) != NULL) {
+		put(&text, before, sizeof(before) - 1);
+		put_word(&text, run_dir, false);
+		put(&text, after, sizeof(after) - 1);
+	}
+	put(&text, command, strlen(command));
+	return text.len < size;
+}
+
+bool
 archive_behind_gate(const char *program, const char *socket_path,
     const char *command, char *line, size_t size)
 {

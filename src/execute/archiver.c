@@ -57,6 +57,12 @@ follow_state(struct execute *ex)
 	const uint64_t command = archived_command_mark(state);
 
 	archiver->applied = state->applied;
+	/* After a restore the same places in the WAL come again. */
+	if (archiver->restore_epoch < state->restore.epoch) {
+		archiver->restore_epoch = state->restore.epoch;
+		archiver->slot.given_up.value = 0;
+		memset(&report->notes, 0, sizeof(report->notes));
+	}
 	drop_known_notes(state, &report->notes);
 	if (report->command != command) {
 		report->command = command;

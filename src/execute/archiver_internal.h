@@ -15,6 +15,7 @@ struct archiver {
 	uint64_t mark;			/* of those, ... */
 	monotime_t marked;		/* ... since then */
 	lsn_t due;
+	uint64_t restore_epoch;		/* the last that it has seen */
 
 	struct {
 		bool under_way;

@@ -106,6 +106,7 @@ read_markers(struct execute *ex)
 	ex->clone_marker = found.clone;
 	ex->clone_half = found.clone_half;
 	ex->cloned = found.cloned;
+	ex->restored = found.restored;
 	ex->rewind_marker = found.rewind;
 	ex->adopt_marker = found.adopt;
 }
@@ -127,6 +128,8 @@ gather_markers(struct execute *ex, struct step_facts *f)
 	    !ex->rewind.judged;
 	f->rewind_unfinished = rewind_is_hopeless(ex) ||
 	    (ex->rewind_marker && !f->guarded);
+	f->restore_wanted = ex->order.restore != 0 && (ex->clone_half ||
+	    ex->restored != ex->order.restore);
 	f->relapsed = relapse_is_resting(ex);
 	f->reclone_wanted = ex->order.reclone != 0 && (ex->clone_half ||
 	    ex->cloned != ex->order.reclone);
@@ -220,6 +223,9 @@ do_done(struct execute *ex, const char *why)
 static void
 do_wait(struct execute *ex, const char *why)
 {
+	/* Nobody else can be promoted, so every moment counts. */
+	if (ex->order.restore != 0 && guarded_is_running(ex->server))
+		execute_look_often(ex);
 	execute_result(ex, ORDER_RUNNING, "%s", why);
 }
 
@@ -328,6 +334,8 @@ static void do_rewind(struct execute *ex, const char *why)
     { (void)why; rewind_begin(ex); }
 static void do_clone(struct execute *ex, const char *why)
     { (void)why; clone_turn(ex); }
+static void do_take_restored(struct execute *ex, const char *why)
+    { (void)why; restored_take(ex); }
 
 /* The copy, or what was adopted instead. */
 static void
@@ -390,6 +398,7 @@ static void (*const steps[STEP_COUNT])(struct execute *, const char *why) = {
 	[STEP_ASK_CLONE] = do_ask_clone,
 	[STEP_RECLONE] = do_clone,
 	[STEP_CLONE] = do_clone,
+	[STEP_TAKE_RESTORED] = do_take_restored,
 	[STEP_KEEP_CLONE] = do_keep_clone,
 	[STEP_UNDO_CLONE] = do_undo_clone,
 };

@@ -121,7 +121,9 @@ is_to_stop(const struct execute *ex)
 
 	if (job == NULL)
 		job = state_running_job(state, JOB_RESTART);
+	/* Before a restore that is just what it is to do. */
 	return archived_is_kept(state) && job != NULL &&
+	    job != state_restore_job(state) &&
 	    (ex->order.kind == ORDER_PRIMARY || ex->order.kind == ORDER_STOP) &&
 	    job->epoch == ex->order.epoch && job->step >= JOB_STEP_PREPARE &&
 	    job->step <= JOB_STEP_STOP;
@@ -159,7 +161,8 @@ lines_hash(const struct execute *ex, uint32_t upstream_id)
 	const char *line;
 	uint64_t hash = archive_line(ex, &line) ? 2 : 1;
 
-	hash += archived_is_kept(&ex->local->state);
+	hash += archived_is_kept(&ex->local->state) +
+	    2U * repository_is_set(&ex->local->state, 0);
 	return hash_line(hash_line(hash, line), restore_line(ex,
 	    upstream_id));
 }
@@ -186,6 +189,7 @@ archive_fill(struct execute *ex, struct files *files, uint32_t upstream_id)
 	if (archived_is_kept(&ex->local->state))
 		memcpy(files->archive_gate, ex->server->archive_program,
 		    sizeof(files->archive_gate));
+	files->archive_mode = repository_is_set(&ex->local->state, 0);
 	snprintf(files->restore_command, sizeof(files->restore_command), "%s",
 	    restore_line(ex, upstream_id));
 	files->lines_hash = lines_hash(ex, upstream_id);

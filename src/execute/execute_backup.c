@@ -25,7 +25,9 @@ backup_is_wanted(const struct execute *ex)
 
 	if (ex->order.kind == ORDER_CLONE)
 		return strcmp(ex->clone.options.source, COMMAND_SOURCE) == 0;
+	/* The last backup is of the database that a restore has given up. */
 	return state->settings.clone_command[0] != '\0' &&
+	    state_reign(state)->record.cause != CAUSE_RESTORE &&
 	    ex->clone.attempt == 0 && self != NULL && self->reclone_tries <= 1;
 }
 

@@ -111,6 +111,10 @@ void	adopt_begin(struct execute *ex);
 /* keep = it is a member's now; else it is given back as it was. */
 void	adopt_end(struct execute *ex, bool keep);
 
+/* ---- execute_restored.c ---- */
+/* The order's restored copy becomes the data directory. */
+void	restored_take(struct execute *ex);
+
 /* ---- execute_rewind.c ---- */
 /* Rewinds a stopped standby to the fork that gather() found. */
 void	rewind_begin(struct execute *ex);

@@ -70,7 +70,9 @@ gather_primary(const struct execute *ex, struct duty_facts *f)
 	    probe_roles_lack(ex->server->probe) ||
 	    in_force->role_password != local->password_mark;
 	f->roles_resting = monotime_before(local->now, in_force->retry_at);
-	f->password_agreed = local->state.secrets[SECRET_PASSWORD].mark != 0;
+	/* A restored database may be from before there was a password. */
+	f->password_agreed = local->state.secrets[SECRET_PASSWORD].mark != 0 ||
+	    local->state.restore.epoch != 0;
 	f->promoted = ex->server->promote.opened_epoch == ex->order.epoch;
 	f->committed = reign != NULL && reign->record.commit_ms != MS_UNKNOWN;
 	f->checkpointed = primary_is_checkpointed(ex);

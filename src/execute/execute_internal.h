@@ -66,6 +66,7 @@ struct execute {
 	bool adopt_marker;
 	char markers_error[ERRMSG_MAX];	/* they cannot be read; "" = they can */
 	uint32_t cloned;		/* incarnation that marker names */
+	uint32_t restored;		/* timeline of the copy taken last */
 	uint64_t markers_run;
 	struct {
 		bool known;

@@ -24,7 +24,8 @@ successor_of(const struct execute *ex)
 	const struct state *state = &ex->local->state;
 	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
 
-	return job != NULL ? state_member(state, job->member_id) : NULL;
+	return job != NULL && job != state_restore_job(state) ?
+	    state_member(state, job->member_id) : NULL;
 }
 
 static void

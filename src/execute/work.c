@@ -135,6 +135,8 @@ work_run(struct task *task)
 		return work_prepare_rewind(pg, work, errmsg);
 	case TASK_PLACE_STAGE:
 		return work_place_stage(pg, work, errmsg);
+	case TASK_TAKE_RESTORED:
+		return work_take_restored(pg, work, errmsg);
 	case TASK_FIND_UNARCHIVED:
 		return find_unarchived(pg, work, errmsg);
 	case TASK_GIVE_UP_WAL:

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "archive_command.h"
 #include "postgres_stage.h"
 #include "tablespaces.h"
 #include "work_internal.h"
@@ -64,10 +65,12 @@ static struct child *
 start_push(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
     char *errmsg)
 {
-	char path[CONF_PATH_MAX + 64];
+	char path[CONF_PATH_MAX + 64], command[4096];
 	const char *const argv[] = { spawn->archive_program, "-o",
-	    spawn->pg->data_dir, path, spawn->wal_name, spawn->command, NULL };
+	    spawn->pg->data_dir, path, spawn->wal_name, command, NULL };
 
+	(void)archive_with_run_dir(spawn->command, spawn->pg->run_dir, command,
+	    sizeof(command));
 	if (spawn->wal_is_aside)
 		snprintf(path, sizeof(path), "%s/" UNARCHIVED_DIRECTORY "/%s",
 		    spawn->pg->state_dir, spawn->wal_name);

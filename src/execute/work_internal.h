@@ -29,6 +29,10 @@ int	work_finish_copy(const struct postgres *pg,
 int	work_end_clone(const struct postgres *pg, const struct end_work *end,
 	    char *errmsg);
 
+/* ---- work_restored.c ---- */
+int	work_take_restored(const struct postgres *pg,
+	    const struct restored_work *work, char *errmsg);
+
 /* ---- work_adopt.c ---- */
 int	work_adopt(const struct postgres *pg, const struct adopt_work *adopt,
 	    char *errmsg);

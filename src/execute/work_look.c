@@ -17,11 +17,15 @@ read_markers(const struct postgres *pg, struct markers_look *found,
 	int clone = marker_exists(pg, MARKER_CLONE, errmsg);
 	int rewind = clone < 0 ? -1 : marker_exists(pg, MARKER_REWIND, errmsg);
 	int adopt = rewind < 0 ? -1 : marker_exists(pg, MARKER_ADOPT, errmsg);
+	int restored = adopt < 0 ? -1 : marker_exists(pg, MARKER_RESTORED,
+	    errmsg);
 	size_t len = strlen(CLONE_WHOLE);
-	char text[64];
+	char text[64] = "";
 
-	if (adopt < 0)
+	if (restored < 0 || (restored == 1 && marker_read(pg, MARKER_RESTORED,
+	    text, sizeof(text), errmsg) != 0))
 		return -1;
+	found->restored = (uint32_t)strtoul(text, NULL, 10);
 	found->clone = found->clone_half = clone == 1;
 	found->rewind = rewind == 1;
 	found->adopt = adopt == 1;

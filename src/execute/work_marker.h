@@ -16,6 +16,7 @@
 #define MARKER_GATE	"gate"		/* the restart gate is closed */
 #define MARKER_PORTLESS	"portless"	/* the last start was without TCP */
 #define MARKER_ARGS	"copy"		/* the job's, for the next copy */
+#define MARKER_RESTORED	"restored"	/* the copy of that timeline is in place */
 #define MARKER_UNUSED	"unused"	/* that job set a new cluster aside */
 
 /* Begins MARKER_CLONE of a copy that has come to its end; then comes the

@@ -56,6 +56,7 @@ work_write_files( const struct postgres *pg, const struct files *files,
 	owned.apply_delay_ms = files->apply_delay_ms;
 	owned.synchronous_standby_names = files->sync_text;
 	owned.archive_command = files->archives ? files->archive_command : NULL;
+	owned.archive_mode = files->archive_mode;
 	owned.archive_gate = files->archive_gate;
 	owned.restore_command = files->restore_command;
 	owned.synchronized_slots = files->sync_slots;

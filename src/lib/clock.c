@@ -24,3 +24,12 @@ clock_wall_us(void)
 	clock_gettime(CLOCK_REALTIME, &ts);
 	return (int64_t)ts.tv_sec * 1000000 + ts.tv_nsec / 1000;
 }
+
+int32_t
+clock_zone_s(int64_t at_us)
+{
+	const time_t seconds = (time_t)(at_us / 1000000);
+	struct tm tm;
+
+	return localtime_r(&seconds, &tm) != NULL ? (int32_t)tm.tm_gmtoff : 0;
+}

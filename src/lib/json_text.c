@@ -46,3 +46,17 @@ json_line(json_t *value)
 	memcpy(line + len, "\n", 2);
 	return line;
 }
+
+const char *
+json_text(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return text != NULL ? text : "";
+}
+
+json_int_t
+json_number_of(const json_t *object, const char *key)
+{
+	return json_integer_value(json_object_get(object, key));
+}

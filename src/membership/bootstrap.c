@@ -18,6 +18,7 @@
 
 #include "adopt.h"
 #include "bootstrap_backup.h"
+#include "bootstrap_repository.h"
 #include "certificate.h"
 #include "child.h"
 #include "fail.h"
@@ -42,6 +43,9 @@ struct found {
 	monotime_t stopped_at;
 	struct settings settings;
 	char until[RECOVER_MAX + 1];	/* from a backup; "" = not */
+	struct found_source source;
+	char restoring[ERRMSG_MAX];	/* what that would bring */
+	bool replaced;		/* a restore takes the place of a packaged one */
 	struct postgres_control control;
 	uint8_t key_hash[KEY_HASH_LEN];
 	int result;
@@ -217,6 +221,11 @@ look_at_data(struct found *f)
 		f->packaged = f->until[0] == '\0' && untouched_look(
 		    f->conf.data_dir, f->pg.bin_dir, f->pg.superuser,
 		    run_program, why);
+		f->replaced = f->packaged && f->source.order != NULL;
+		if (f->replaced) {
+			f->packaged = false;
+			return;
+		}
 		f->adopt = f->packaged;
 		if (!f->packaged) {
 			snprintf(hint, sizeof(hint), "To take over the "
@@ -294,7 +303,16 @@ make_data(struct found *f)
 {
 	char changes[2048];
 
-	if (!f->adopt) {
+	if (f->source.order != NULL) {
+		if (f->replaced && (postgres_stop_alone(&f->pg,
+		    POSTGRES_ALONE_MS, f->errmsg) != 0 ||
+		    postgres_remove_data(&f->pg, f->errmsg) != 0))
+			return -1;
+		f->made_data = true;
+		if (found_repository(&f->source, &f->settings, f->errmsg) != 0 ||
+		    postgres_locate(&f->pg, &f->conf, f->errmsg) != 0)
+			return -1;
+	} else if (!f->adopt) {
 		f->made_data = true;
 		if (f->until[0] != '\0' ? found_backup(&f->pg, &f->conf,
 		    &f->settings, f->until, f->errmsg) != 0 :
@@ -395,7 +413,8 @@ list_changes(struct found *f)
 	    f->conf.state_dir, f->packaged ? "would use the cluster there, "
 	    "in which nobody has made anything\n" : "", changes,
 	    changes[0] != '\0' && changes[strlen(changes) - 1] != '\n' ?
-	    "\n" : "", f->until[0] != '\0' ? "would fill the data directory "
+	    "\n" : "", f->restoring[0] != '\0' ? f->restoring :
+	    f->until[0] != '\0' ? "would fill the data directory "
 	    "by clone_command and recover it\n" :
 	    !f->adopt ? "would make the data directory\n" :
 	    stop[0] != '\0' ? stop :
@@ -410,6 +429,9 @@ found_run(uv_work_t *req)
 
 	f->result = -1;
 	if (look(f) != 0)
+		return;
+	if (f->source.order != NULL && found_repository_look(&f->source,
+	    f->restoring, f->errmsg, f->hint) != 0)
 		return;
 	if (f->dry_run) {
 		f->result = list_changes(f);
@@ -469,6 +491,7 @@ answer(struct found *f)
 		f->done(f->arg, f->asked ? 4 : 3, f->text[0] != '\0' ?
 		    f->text : f->errmsg, f->hint);
 	local_ask_turn(f->bootstrap->local, TURN_NEWS);
+	json_decref(f->source.order);
 	free(f);
 }
 
@@ -545,8 +568,8 @@ found_done(uv_work_t *req, int status)
 
 void
 found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
-    bool adopt, const char *until, bool external_ca, bool dry_run,
-    found_done_fn *done, void *arg)
+    bool adopt, const struct found_source *source, bool external_ca,
+    bool dry_run, found_done_fn *done, void *arg)
 {
 	struct found *f;
 
@@ -567,7 +590,9 @@ found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
 	f->pg = bootstrap->server->pg;
 	f->conf = bootstrap->local->conf;
 	f->adopt = adopt;
-	snprintf(f->until, sizeof(f->until), "%s", until);
+	snprintf(f->until, sizeof(f->until), "%s", source->until);
+	f->source = *source;
+	json_incref(f->source.order);
 	f->dry_run = dry_run;
 	f->external_ca = external_ca;
 	f->settings = *settings;

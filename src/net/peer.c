@@ -436,7 +436,28 @@ on_frame(struct link *link, uint8_t type, const uint8_t *data, size_t len)
 		    len);
 }
 
+static bool
+on_stream(struct link *link, int fd)
+{
+	struct peers *peers = link->peers;
+
+	if (peers->take_stream == NULL)
+		return false;
+	link->logged = true;
+	peers->take_stream(peers->stream_arg, fd);
+	return true;
+}
+
+void
+peers_hand_streams(struct peers *peers, void (*taker)(void *arg, int fd),
+    void *arg)
+{
+	peers->take_stream = taker;
+	peers->stream_arg = arg;
+}
+
 static const struct link_callbacks link_callbacks = {
+	.stream = on_stream,
 	.secure = on_secure,
 	.frame = on_frame,
 	.closed = on_closed,

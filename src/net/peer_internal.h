@@ -43,6 +43,8 @@ struct peers {
 	struct peer_hello hello;
 	struct peer_callbacks callbacks;
 	void *arg;
+	void (*take_stream)(void *arg, int fd);
+	void *stream_arg;
 	uv_tcp_t listeners[LISTENERS_MAX];
 	unsigned listener_count;
 	unsigned open_listeners;

@@ -457,6 +457,19 @@ on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 	*buf = uv_buf_init(bytes, sizeof(bytes));
 }
 
+static bool
+hand_on(struct link *link)
+{
+	uv_os_fd_t fd;
+
+	if (link->dialled || link->callbacks->stream == NULL ||
+	    uv_fileno((uv_handle_t *)&link->tcp, &fd) != 0 ||
+	    !link->callbacks->stream(link, fd))
+		return false;
+	link_close(link, "it is for failover-backup");
+	return true;
+}
+
 static void
 on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
@@ -476,6 +489,8 @@ on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 		/* Strangers who do not speak TLS get no byte at all. */
 		first = (uint8_t)buf->base[0];
 		link->heard = true;
+		if (first == PEER_STREAM && n == 1 && hand_on(link))
+			return;
 		if (first != TLS_HANDSHAKE &&
 		    !(link->dialled && first == TLS_ALERT)) {
 			link_close(link, "what it sent is not TLS; is this "

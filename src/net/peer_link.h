@@ -36,6 +36,8 @@ struct link_callbacks {
 	/* data is borrowed */
 	void (*frame)(struct link *link, uint8_t type, const uint8_t *data,
 	    size_t len);
+	/* it has begun with PEER_STREAM; true: another has its socket now */
+	bool (*stream)(struct link *link, int fd);
 	/* once, last: link->reason says why; the memory goes afterwards */
 	void (*closed)(struct link *link);
 };

@@ -319,6 +319,9 @@ spawn(struct child *child, uv_loop_t *loop, const struct child_spec *spec,
 	if (child->interactive) {
 		stdio[0].flags = UV_CREATE_PIPE | UV_READABLE_PIPE;
 		stdio[0].data.stream = (uv_stream_t *)&child->input;
+	} else if (spec->stdin_fd > STDERR_FILENO) {
+		stdio[0].flags = UV_INHERIT_FD;
+		stdio[0].data.fd = spec->stdin_fd;
 	} else {
 		fd = input_open(spec->stdin_text, errmsg);
 		if (fd == -1)

@@ -20,6 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive_command.h"
 #include "child.h"
 #include "fail.h"
 #include "file.h"
@@ -523,12 +524,16 @@ postgres_write_rewind_conf(const struct postgres *pg,
     const char *restore_command, char *errmsg)
 {
 	char path[CONF_PATH_MAX], command[2048], quoted[4096], text[5000];
+	char here[2048];
 	size_t len;
 
 	if (postgres_path(path, pg->state_dir, "rewind.conf", errmsg) != 0)
 		return -1;
 	if (!postgres_rewind_restores(pg, restore_command))
 		return postgres_file_remove(path, errmsg);
+	if (archive_with_run_dir(restore_command, pg->run_dir, here,
+	    sizeof(here)))
+		restore_command = here;
 	len = (size_t)snprintf(command, sizeof(command), "timeout -k 5 %d "
 	    "sh -c '", RESTORE_TIMEOUT_S);
 	for (; *restore_command != '\0' && len + 6 < sizeof(command);

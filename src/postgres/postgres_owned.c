@@ -370,8 +370,11 @@ static int
 put_upstream(FILE *out, const struct postgres *pg,
     const struct postgres_owned *owned, char *errmsg)
 {
-	char conninfo[POSTGRES_CONNINFO_MAX] = "", name[64];
+	char conninfo[POSTGRES_CONNINFO_MAX] = "", name[64], restore[2048];
 
+	if (!archive_with_run_dir(owned->restore_command == NULL ? "" :
+	    owned->restore_command, pg->run_dir, restore, sizeof(restore)))
+		return fail(errmsg, "restore_command is too long");
 	postgres_application_name(owned->self_name, owned->self_incarnation,
 	    name, sizeof(name));
 	if (owned->upstream_host != NULL && owned->upstream_host[0] != '\0' &&
@@ -389,8 +392,7 @@ put_upstream(FILE *out, const struct postgres *pg,
 	if (put_setting(out, "primary_conninfo", conninfo, errmsg) != 0 ||
 	    put_setting(out, "primary_slot_name",
 	    owned->slot_name == NULL ? "" : owned->slot_name, errmsg) != 0 ||
-	    put_setting(out, "restore_command", owned->restore_command == NULL ?
-	    "" : owned->restore_command, errmsg) != 0 ||
+	    put_setting(out, "restore_command", restore, errmsg) != 0 ||
 	    put_setting(out, "synchronous_standby_names",
 	    owned->synchronous_standby_names == NULL ? "" :
 	    owned->synchronous_standby_names, errmsg) != 0)
@@ -403,10 +405,13 @@ put_archive(FILE *out, const struct postgres *pg,
     const struct postgres_owned *owned, char *errmsg)
 {
 	const char *command = owned->archive_command;
-	char socket_path[CONF_PATH_MAX], line[4096];
+	char socket_path[CONF_PATH_MAX], line[4096], here[2048];
 
 	if (command == NULL)
 		return 0;
+	postgres_user_value(pg, "archive_mode", "", line, sizeof(line));
+	if (owned->archive_mode && strcasecmp(line, "always") != 0)
+		fputs("archive_mode = on\n", out);
 	if (owned->archive_gate == NULL || owned->archive_gate[0] == '\0')
 		return put_setting(out, "archive_command", command, errmsg);
 	postgres_user_value(pg, "archive_timeout", "", line, sizeof(line));
@@ -420,8 +425,9 @@ put_archive(FILE *out, const struct postgres *pg,
 	    errmsg) != 0 ||
 	    put_setting(out, POSTGRES_ARCHIVE_MARK, command, errmsg) != 0)
 		return -1;
-	if (!archive_behind_gate(owned->archive_gate, socket_path, command,
-	    line, sizeof(line)))
+	if (!archive_with_run_dir(command, pg->run_dir, here, sizeof(here)) ||
+	    !archive_behind_gate(owned->archive_gate, socket_path, here, line,
+	    sizeof(line)))
 		return fail(errmsg, "archive_command is too long");
 	return put_setting(out, "archive_command", line, errmsg);
 }

@@ -512,6 +512,11 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 	    !RULE_OFF("loss-waits") &&
 	    !decide_voters_sealed(f, true, trace))
 		return false;
+	/* A copy was accepted while the primary could not be stopped. */
+	if (f->state->restore.step == RESTORE_TAKEN &&
+	    !lsn_is_known(f->state->restore.left_end) &&
+	    !RULE_OFF("restore-waits") && !decide_voters_sealed(f, true, trace))
+		return false;
 	/* The one the operator named is worth a moment's wait. */
 	if (f->named_id != 0 && ruling.best.member_id != f->named_id &&
 	    monotime_diff_ms(f->in->now, f->in->phase_since) <
@@ -637,6 +642,8 @@ static const struct {
 	{ IN(REIGN_OPEN), row_primary_idle, "primary does not start -> seal" },
 	{ IN(REIGN_OPEN), row_failover_ordered,
 	    "operator ordered a failover -> seal" },
+	{ IN(REIGN_OPEN), decide_restore,
+	    "restored copy is accepted -> next step" },
 	{ IN(REIGN_OPEN), decide_switchover,
 	    "switchover in progress -> next step" },
 	{ IN(REIGN_OPEN), decide_scheduled,
@@ -686,6 +693,8 @@ static const struct {
 	    "clients cannot reach the primary -> hand over" },
 	{ IN(REIGN_OPEN), decide_archive,
 	    "WAL archived or overdue -> record it, or choose who pushes it" },
+	{ IN(REIGN_OPEN), decide_backup,
+	    "backup or test is due -> choose who does it" },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
 

@@ -222,7 +222,8 @@ decide_archive(const struct facts *f, struct decision *d, struct trace *trace)
 	if (!archived_is_kept(state))
 		return false;
 	if (find_news(f, &news))
-		return has_passed(f, state->archived.noted_us, NOTE_EVERY_US) &&
+		return (has_passed(f, state->archived.noted_us, NOTE_EVERY_US) ||
+		    state_restore_job(state) != NULL) &&
 		    want_noted(f, d, &news);
 	archived_overdue(state, &overdue);
 	if (overdue.count == 0)

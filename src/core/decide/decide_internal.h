@@ -49,6 +49,8 @@ decide_row_fn decide_upstream, decide_lag;		/* decide_upstream.c */
 decide_row_fn decide_followed;				/* decide_record.c */
 decide_row_fn decide_slots;				/* decide_slot.c */
 decide_row_fn decide_archive;				/* decide_archive.c */
+decide_row_fn decide_backup;				/* decide_backup.c */
+decide_row_fn decide_restore;				/* decide_restore.c */
 decide_row_fn decide_unreached;				/* decide_reach.c */
 
 /* ---- decide_sync.c ---- */

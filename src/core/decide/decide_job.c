@@ -429,7 +429,8 @@ decide_switchover(const struct facts *f, struct decision *d,
 	const struct job *job = f->job;
 	const struct member *target;
 
-	if (job == NULL || job->kind == JOB_CLONE)
+	if (job == NULL || job->kind == JOB_CLONE ||
+	    job == state_restore_job(f->state))
 		return false;
 	if (job->epoch != f->reign->epoch)
 		return switchover_over(f, d);

@@ -37,11 +37,21 @@ level_understood(const struct state *state, const struct view *view)
 }
 
 bool
+decide_level_is_understood(const struct state *state, const struct view *view,
+    uint32_t level)
+{
+	return level_understood(state, view) >= level;
+}
+
+bool
 decide_next_level(const struct state *state, const struct view *view,
     const struct settings *settings, struct command *command)
 {
-	const uint32_t level = level_understood(state, view);
+	uint32_t level = level_understood(state, view);
 
+	/* That of backups comes with the first repository. */
+	if (level == LEVEL_BACKUP)
+		level = LEVEL_ARCHIVE;
 	if (level <= state->level ||
 	    (level == LEVEL_ARCHIVE && settings->archive_command[0] == '\0'))
 		return false;

@@ -27,8 +27,12 @@ archive_judge(const struct state *state, const struct archive_ask *ask)
 	if (ask->pushed || archived_knows(&state->archived, ask->file) ||
 	    !archived_is_on_line(state, ask->file))
 		return ARCHIVE_PASS;
-	/* Left from an earlier epoch of this node: another may be at it. */
+	/*
+	 * Left from an earlier epoch of this node: another may be at it.  Not
+	 * if a restored copy wrote it, whose WAL no slot has kept.
+	 */
 	if (ask->file.timeline != state_reign(state)->timeline &&
+	    ask->file.timeline != state->restore.timeline &&
 	    archived_is_tracked(state, ask->file))
 		return ARCHIVE_PASS;
 	return ARCHIVE_PUSH;

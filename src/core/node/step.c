@@ -283,6 +283,17 @@ opened(F *f)
 	return f->opened_epoch == f->order.epoch;
 }
 
+static bool to_restore(F *f) { return f->restore_wanted; }
+static bool to_restore_runs(F *f) { return to_restore(f) && f->guarded; }
+
+/* In an earlier life it may have been given up, and the data be needed. */
+static bool
+to_restore_perhaps(F *f)
+{
+	return to_restore(f) && !f->log_applied;
+}
+
+static bool restored(F *f) { return f->order.restore != 0 && clean(f); }
 static bool half_copy(F *f) { return f->clone_half; }
 
 static bool
@@ -420,6 +431,11 @@ static const struct {
 	    "it is read-write for the sealed epoch itself; the agent has not "
 	    "seen its promotion again yet"),
 	ROW(ORDER_SEAL, armed_gone, STEP_RELEASE, ""),
+	ROW(ORDER_SEAL, to_restore_perhaps, STEP_WAIT,
+	    "the agent has not applied its own log yet"),
+	ROW(ORDER_SEAL, to_restore_runs, STEP_KILL,
+	    "the restored copy takes its place"),
+	ROW(ORDER_SEAL, to_restore, STEP_TAKE_RESTORED, ""),
 	ROW(ORDER_SEAL, starting, STEP_WAIT, "PostgreSQL is starting"),
 	ROW(ORDER_SEAL, portless, STEP_STOP,
 	    "restarting it to open its TCP port"),
@@ -433,6 +449,7 @@ static const struct {
 	    "a rewind of this data directory did not finish"),
 	ROW(ORDER_SEAL, half_copy, STEP_FAIL,
 	    "the copy of the data directory is incomplete"),
+	ROW(ORDER_SEAL, restored, STEP_START_ALONE, ""),
 	ROW(ORDER_SEAL, resting, STEP_SEAL_STOPPED,
 	    "stopped cleanly for a switchover"),
 	ROW(ORDER_SEAL, crashed_now, STEP_WAIT,

@@ -200,6 +200,17 @@ format_about_cluster(struct codec *codec, struct command *command)
 	case CMD_ARCHIVED:
 		format_notes(codec, &command->u.archived);
 		return true;
+	case CMD_REPOSITORY:
+		codec_enum(codec, &command->u.repository.number,
+		    REPOSITORIES_MAX - 1);
+		format_spec(codec, &command->u.repository.spec);
+		return true;
+	case CMD_CHORE:
+		format_chore_news(codec, &command->u.chore);
+		return true;
+	case CMD_RESTORE:
+		format_restore_news(codec, &command->u.restore);
+		return true;
 	case CMD_INVITE:
 		format_invitation(codec, &command->u.invitation);
 		return true;
@@ -232,8 +243,9 @@ format_command(struct codec *codec, void *value)
 void
 command_encode(const struct command *command, struct buf *buf)
 {
-	command_encode_at(command, command->type >= CMD_ARCHIVED ?
-	    LEVEL_ARCHIVE : LEVEL_FIRST, buf);
+	command_encode_at(command, command->type >= CMD_REPOSITORY ?
+	    LEVEL_BACKUP : command->type >= CMD_ARCHIVED ? LEVEL_ARCHIVE :
+	    LEVEL_FIRST, buf);
 }
 
 void

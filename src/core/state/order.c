@@ -88,7 +88,8 @@ order_open(const struct state *state, const struct member *member,
 	if (job == NULL)
 		job = restart_in(state, JOB_STEP_PREPARE, member->id);
 	if (job != NULL && (member->id == reign->primary_id ||
-	    member->id == job->member_id)) {
+	    (member->id == job->member_id &&
+	    state_restore_job(state) == NULL))) {
 		order->checkpoint = true;
 		order->index = job->step_index;
 	}
@@ -195,6 +196,10 @@ state_order(const struct state *state, uint32_t member_id,
 		order->join_fork.lsn = reign->begin_lsn;
 		return;
 	}
+	if (state->restore.step == RESTORE_TAKEN &&
+	    state->restore.epoch == reign->epoch &&
+	    state->restore.member_id == member->id)
+		order->restore = state->restore.timeline;
 	if (state->fetch.target_id != member->id)
 		return;
 	order->index = state->fetch.index;

@@ -160,6 +160,11 @@ apply_setting(struct state *state, const struct command *command,
 		return state_ignored(why, "%.200s", errmsg);
 	archives_alike = strcmp(settings.archive_command,
 	    state->settings.archive_command) == 0;
+	if (repository_is_set(state, 0) && (!archives_alike ||
+	    strcmp(settings.restore_command,
+	    state->settings.restore_command) != 0))
+		return state_ignored(why, "%s belongs to the repository until "
+		    "\"failoverctl backup off\"", command->u.setting.name);
 	state->settings = settings;
 	if (!archives_alike)
 		state_archive_command_changed(state);
@@ -233,6 +238,9 @@ static const struct {
 	[CMD_MEMBER_MARK] = { state_apply_member_mark, false },
 	[CMD_ARCHIVED] = { state_apply_archived, false },
 	[CMD_PUSHER] = { state_apply_pusher, false },
+	[CMD_REPOSITORY] = { state_apply_repository, false },
+	[CMD_CHORE] = { state_apply_chore, false },
+	[CMD_RESTORE] = { state_apply_restore, false },
 };
 
 static bool

@@ -320,9 +320,18 @@ format_with_archive(struct codec *codec, void *value)
 	format_archived(codec, &((struct state *)value)->archived);
 }
 
+static void
+format_with_backups(struct codec *codec, void *value)
+{
+	format_with_archive(codec, value);
+	format_backups(codec, value);
+}
+
 static codec_format_fn *
 format_of(uint32_t level)
 {
+	if (level >= LEVEL_BACKUP)
+		return format_with_backups;
 	return level >= LEVEL_ARCHIVE ? format_with_archive : format_state;
 }
 

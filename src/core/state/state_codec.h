@@ -1,6 +1,6 @@
 /*
  * state_codec.h - parts of the state that stand in commands as well, as
- * bytes.  Shared by command.c and state_codec.c alone.
+ * bytes.  Shared by command.c and state_codec*.c alone.
  */
 #ifndef FAILOVERD_STATE_CODEC_H
 #define FAILOVERD_STATE_CODEC_H
@@ -18,5 +18,10 @@ void	format_job(struct codec *codec, struct job *job);
 void	format_notes(struct codec *codec, struct archive_notes *notes);
 void	format_invitation(struct codec *codec,
 	    struct invitation *invitation);
+/* state_codec_backup.c */
+void	format_spec(struct codec *codec, struct repository_spec *spec);
+void	format_chore_news(struct codec *codec, struct chore_news *news);
+void	format_restore_news(struct codec *codec, struct restore_news *news);
+void	format_backups(struct codec *codec, struct state *state);
 
 #endif

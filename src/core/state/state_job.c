@@ -267,7 +267,8 @@ state_apply_job_end(struct state *state, const struct command *command,
 	job->status = command->u.job_step.status;
 	job->step = JOB_STEP_END;
 	job->step_index = index;
-	job->args[0] = '\0';
+	if (job->kind != JOB_SWITCHOVER)
+		job->args[0] = '\0';
 	memcpy(job->text, command->u.job_step.text, sizeof(job->text));
 	/* What others wait for is not the one that waits for its own time. */
 	if (job->kind == JOB_SWITCHOVER && job->status == JOB_FAILED && begun)
@@ -342,6 +343,8 @@ leave_out(struct state *state)
 	for (i = 0; i < state->reign_count; i++)
 		if (state->reigns[i].timeline > timeline)
 			timeline = state->reigns[i].timeline;
+	if (state->restore.timeline > timeline)
+		timeline = state->restore.timeline;
 	if (RULE_OFF("forced-step"))
 		return;
 	state->least_epoch = epoch + FORCED_STEP;

@@ -168,12 +168,12 @@ state_apply_promote(struct state *state, const struct command *command,
 	return true;
 }
 
-/* A phase has ended; the founding was neither failover nor switchover. */
+/* A phase has ended; founding and restore are neither failover nor switchover. */
 static void
 count_phase(struct state *state, const struct record *record,
     enum record_phase phase)
 {
-	if (record->cause != CAUSE_FOUNDED)
+	if (record->cause != CAUSE_FOUNDED && record->cause != CAUSE_RESTORE)
 		tally_add(&state->tallies[record->cause == CAUSE_SWITCHOVER]
 		    [phase], phase_ms(record, phase));
 }

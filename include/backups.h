@@ -1,0 +1,63 @@
+/*
+ * backups.h - this node's part in backups and restores.
+ *
+ * All that takes time is done by failover-backup, which this starts when the
+ * agreed state has work for this node, when a command asks, or when the program
+ * of another node calls.  Without a repository a turn costs two comparisons.
+ */
+#ifndef FAILOVERD_BACKUPS_H
+#define FAILOVERD_BACKUPS_H
+
+#include <jansson.h>
+
+#include "conf.h"
+#include "node_asker.h"
+#include "repository_conf.h"
+#include "server.h"
+
+struct backups;
+
+/* NULL: out of memory.  All three must outlive it. */
+struct backups *backups_new(struct server *server,
+	    const struct node_asker *asker, const char *program);
+void	backups_turn(struct backups *backups);
+/* A connection of another node's program, as peers_hand_streams() gives it. */
+void	backups_serve(void *arg, int fd);
+
+/* ---- errands ---- */
+
+/* A line for whoever waits; and once its end, {"data"} or {"error"}, borrowed. */
+struct errand_callbacks {
+	void (*progress)(void *arg, const char *text);
+	void (*done)(void *arg, json_t *result);
+};
+
+struct errand;
+
+/* Takes order.  NULL with errmsg; else it is freed after done. */
+struct errand *errand_start(struct backups *backups, json_t *order,
+	    const struct errand_callbacks *callbacks, void *arg, char *errmsg);
+/* Ends it now; nothing is called any more.  NULL is legal. */
+void	errand_abandon(struct errand *errand);
+/* Writes what the program reads in RUN_DIR/backup; its argv is argv[2]. */
+int	backups_prepare(struct backups *backups, const char *argv[2],
+	    char *errmsg);
+
+/* ---- secrets ---- */
+
+/* Mark 0 is "".  -1 with errmsg: this node does not have it. */
+int	backups_read_secret(const struct conf *conf, uint64_t mark,
+	    char secret[REPOSITORY_SECRET_MAX], char *errmsg);
+int	backups_keep_secret(const struct conf *conf, const char *secret,
+	    uint64_t *mark, char *errmsg);
+/* For an order: the repositories with their secrets.  NULL with errmsg. */
+json_t	*backups_repositories(const struct local *local, char *errmsg);
+
+/* ---- news ---- */
+
+/* On the coordinator: proposes what the program of some node has found. */
+void	backups_hear(struct local *local, const json_t *news);
+/* Is a restored copy on this node, or what is left of one? */
+bool	backups_has_copy(const struct backups *backups);
+
+#endif

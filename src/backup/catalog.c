@@ -1,0 +1,191 @@
+/*
+ * catalog.c - the backups of a repository, and the walk through its archive.
+ *
+ * Believes only the names of the files that are there: the engine's own summary
+ * says nothing of a hole.
+ */
+#include "catalog.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SEGMENT_NAME_LEN	24
+#define USUAL_SEGMENT_BYTES	(UINT32_C(16) * 1024 * 1024)
+
+static const json_t *
+below(const json_t *object, const char *key)
+{
+	return json_object_get(object, key);
+}
+
+/* The size at which the names of all backups' first files fit their places. */
+static uint32_t
+guess_segment_bytes(const json_t *backups)
+{
+	uint32_t bytes = USUAL_SEGMENT_BYTES, tries;
+	struct wal_range file;
+	const json_t *one;
+	lsn_t start;
+	size_t i;
+
+	for (tries = 0; tries < 32; bytes = UINT32_C(1) << tries++) {
+		json_array_foreach(backups, i, one)
+			if (lsn_parse(json_text(below(one, "lsn"), "start"),
+			    &start) == 0 && (!wal_is_segment_size(bytes) ||
+			    wal_parse_name(json_text(below(one, "archive"),
+			    "start"), bytes, &file) != WAL_SEGMENT ||
+			    file.from.value != wal_segment_begin(start,
+			    bytes).value))
+				break;
+		if (i == json_array_size(backups))
+			return bytes;
+	}
+	return USUAL_SEGMENT_BYTES;
+}
+
+/* False: it was made without a server, and has no WAL. */
+static bool
+read_backup(const json_t *one, uint32_t segment_bytes, struct backup *backup)
+{
+	const json_t *files = below(one, "archive"), *info = below(one, "info");
+	struct wal_range first, last;
+
+	if (wal_parse_name(json_text(files, "start"), segment_bytes, &first) !=
+	    WAL_SEGMENT || wal_parse_name(json_text(files, "stop"),
+	    segment_bytes, &last) != WAL_SEGMENT)
+		return false;
+	snprintf(backup->label, sizeof(backup->label), "%s",
+	    json_text(one, "label"));
+	snprintf(backup->kind, sizeof(backup->kind), "%s", json_text(one, "type"));
+	snprintf(backup->node, sizeof(backup->node), "%s",
+	    json_text(below(one, "annotation"), "node"));
+	backup->begun_us = json_number_of(below(one, "timestamp"), "start") *
+	    SECOND_US;
+	/* The engine drops the fraction. */
+	backup->ready_us = (json_number_of(below(one, "timestamp"), "stop") + 1) *
+	    SECOND_US;
+	backup->bytes = json_number_of(info, "size");
+	backup->stored_bytes = json_number_of(below(info, "repository"), "delta");
+	backup->timeline = last.timeline;
+	backup->start = first.from;
+	if (lsn_parse(json_text(below(one, "lsn"), "stop"), &backup->stop) != 0)
+		backup->stop = last.to;
+	return true;
+}
+
+/* Only those of the last database: an upgrade makes another. */
+static int
+read_stanza(struct catalog *catalog, const json_t *stanza)
+{
+	const json_t *list = below(stanza, "db"), *backups = below(stanza, "backup");
+	const json_t *db = json_array_get(list, json_array_size(list) - 1), *one;
+	struct run *run = catalog->engine.run;
+	size_t i;
+
+	catalog->exists = db != NULL;
+	catalog->count = 0;
+	catalog->system_identifier = (uint64_t)json_number_of(db, "system-id");
+	catalog->major = (unsigned)strtoul(json_text(db, "version"), NULL, 10);
+	snprintf(catalog->directory, sizeof(catalog->directory), "%.8s-%d",
+	    json_text(db, "version"), (int)json_number_of(db, "id"));
+	catalog->stock.segment_bytes = (uint32_t)json_number_of(run->cluster,
+	    "segment_bytes");
+	if (catalog->stock.segment_bytes == 0)
+		catalog->stock.segment_bytes = guess_segment_bytes(backups);
+	catalog->backups = calloc(json_array_size(backups) + 1,
+	    sizeof(*catalog->backups));
+	if (catalog->backups == NULL)
+		return fail(run->errmsg, "out of memory");
+	json_array_foreach(backups, i, one)
+		if (json_number_of(below(one, "database"), "id") ==
+		    json_number_of(db, "id") && read_backup(one,
+		    catalog->stock.segment_bytes,
+		    &catalog->backups[catalog->count]))
+			catalog->count++;
+	return 0;
+}
+
+/* ---- the archive ---- */
+
+/* "0000000100000000/000000010000000000000002-CHECKSUM.zst", "00000002.history" */
+static bool
+read_name(char *path, uint32_t segment_bytes, struct wal_range *file)
+{
+	char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+	const size_t len = strlen(name);
+
+	if (len > strlen(".tmp") && strcmp(name + len - strlen(".tmp"),
+	    ".tmp") == 0)
+		return false;
+	if (len <= SEGMENT_NAME_LEN || name[SEGMENT_NAME_LEN] != '-')
+		return wal_parse_name(name, segment_bytes, file) == WAL_HISTORY;
+	name[SEGMENT_NAME_LEN] = '\0';
+	return wal_parse_name(name, segment_bytes, file) == WAL_SEGMENT;
+}
+
+static int
+compare_files(const void *a, const void *b)
+{
+	const struct wal_range *one = a, *other = b;
+
+	return wal_is_before(*other, *one) - wal_is_before(*one, *other);
+}
+
+static int
+read_stock(struct catalog *catalog, char *names)
+{
+	struct wal_stock *stock = &catalog->stock;
+	size_t count = 0, room = 1, i;
+	char *line;
+
+	for (line = names; *line != '\0'; line++)
+		room += *line == '\n';
+	stock->ranges = calloc(room, sizeof(*stock->ranges));
+	if (stock->ranges == NULL)
+		return fail(catalog->engine.run->errmsg, "out of memory");
+	while ((line = strsep(&names, "\n")) != NULL)
+		count += read_name(line, stock->segment_bytes,
+		    &stock->ranges[count]);
+	qsort(stock->ranges, count, sizeof(*stock->ranges), compare_files);
+	for (i = 0; i < count; i++) {
+		catalog->newest = stock->ranges[i].timeline;
+		if (stock->count == 0 || !wal_range_join(
+		    &stock->ranges[stock->count - 1], stock->ranges[i]))
+			stock->ranges[stock->count++] = stock->ranges[i];
+	}
+	return 0;
+}
+
+int
+catalog_read(struct catalog *catalog)
+{
+	json_t *info = engine_info(&catalog->engine);
+	char *names;
+	int result;
+
+	free(catalog->backups);
+	free(catalog->stock.ranges);
+	*catalog = (struct catalog){ .engine = catalog->engine };
+	if (info == NULL)
+		return -1;
+	result = read_stanza(catalog, json_array_get(info, 0));
+	json_decref(info);
+	if (result != 0 || !catalog->exists)
+		return result;
+	names = engine_list(&catalog->engine, catalog->directory);
+	result = names != NULL ? read_stock(catalog, names) : -1;
+	free(names);
+	return result;
+}
+
+int
+catalog_open(struct run *run, size_t number, struct catalog *catalog)
+{
+	if (engine_open(run, number, &catalog->engine) != 0 ||
+	    catalog_read(catalog) != 0)
+		return -1;
+	return catalog->exists ? 0 : run_refuse(run, "Is its disk mounted? If it "
+	    "was emptied, run failoverctl backup setup again.", "%s has no stanza "
+	    "\"%s\"", catalog->engine.spec.place, catalog->engine.spec.stanza);
+}

@@ -1,0 +1,91 @@
+/*
+ * catalog.h - what a repository really has, and to which times that leads back.
+ *
+ * An era is the time between two restores that were accepted.  It has one line of
+ * timelines, and on that one stretch of WAL for each gap and one more.
+ */
+#ifndef FAILOVER_BACKUP_CATALOG_H
+#define FAILOVER_BACKUP_CATALOG_H
+
+#include "engine.h"
+#include "lineage.h"
+
+#define LABEL_SIZE	64
+
+struct backup {
+	char label[LABEL_SIZE], kind[8], node[NAME_MAX_LEN + 1];
+	int64_t begun_us;
+	int64_t ready_us;	/* it leads to no earlier time */
+	int64_t bytes, stored_bytes;
+	uint32_t timeline;
+	lsn_t start, stop;
+};
+
+struct catalog {
+	struct engine engine;
+	bool exists;			/* the stanza */
+	char directory[32];		/* of its archive: "15-1" */
+	uint64_t system_identifier;
+	unsigned major;
+	size_t count;
+	struct backup *backups;		/* oldest first */
+	struct wal_stock stock;		/* history files too */
+	uint32_t newest;		/* timeline; 0 = none */
+};
+
+struct era {
+	struct catalog *catalog;
+	uint32_t timeline;		/* its last */
+	struct lineage lineage;		/* turn: how it began */
+	struct lineage_turn end;	/* at_us 0: it is the present one */
+};
+
+/* A commit or its like; time 0 = it has none. */
+struct wal_record {
+	lsn_t lsn;
+	int64_t at_us;
+};
+
+struct stretch {
+	const struct backup *first;
+	lsn_t reach;			/* where its WAL ends */
+	/* era_measure(): */
+	struct wal_record last;		/* lsn 0: none since the first backup */
+	int64_t from_us, to_us;		/* to_us 0: no time of this era */
+};
+
+/* ---- catalog.c ---- */
+/* Of catalog->engine, which is open. */
+int	catalog_read(struct catalog *catalog);
+/* Opens that of the order, too; the stanza has to be there. */
+int	catalog_open(struct run *run, size_t number, struct catalog *catalog);
+
+/* ---- era.c ---- */
+/* 1 when *era is the present one, or the one before it; 0: there is none. */
+int	era_first(struct catalog *catalog, struct era *era);
+int	era_before(struct era *era);
+/* The one that ends with that timeline, of era->catalog. */
+int	era_read(struct era *era, uint32_t timeline);
+/* Is it of this line, and has the WAL that it needs itself? */
+bool	era_can_use(const struct era *era, const struct backup *backup);
+/* Newest first; stretch->first NULL = begin.  False behind the oldest. */
+bool	era_next_stretch(const struct era *era, struct stretch *stretch);
+/* Reads WAL to find its times. */
+int	era_measure(const struct era *era, struct stretch *stretch);
+
+/* ---- wal_scan.c ---- */
+enum sought { SEEK_LAST, SEEK_XID, SEEK_NAME, SEEK_TABLESPACES };
+/* The last such record of the stretch.  1, or 0: there is none. */
+int	wal_seek(const struct era *era, const struct stretch *stretch,
+	    enum sought sought, const char *which, struct wal_record *found);
+/* Where tablespaces are made in it, as the keys of an object. */
+json_t	*wal_tablespaces(const struct era *era, const struct stretch *stretch);
+
+/* ---- plan.c ---- */
+/*
+ * How to get to {"time_us"|"lsn"|"xid"|"name"}, or without any to the end.  blind:
+ * there is no database here, without which no WAL can be read.
+ */
+json_t	*plan_make(struct catalog *catalog, const json_t *to, bool blind);
+
+#endif

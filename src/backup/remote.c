@@ -1,0 +1,139 @@
+/*
+ * remote.c - the engine on one member talks to the engine on another, as it would
+ * over SSH; and the other end of every channel.
+ *
+ * Must never run anything for a caller but this host's engine as a remote, and
+ * never through a shell.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "channel.h"
+#include "engine.h"
+
+#define WORDS_MAX	128
+#define LOCK_OPTION	"--lock-path="
+
+int
+remote_call(struct run *run, const char *host, const char *command)
+{
+	const char *at = strchr(host, '@');
+	struct channel *channel = channel_dial(run, at != NULL ? at + 1 : host);
+	json_t *answer = NULL;
+	int result = 0;
+
+	if (channel == NULL)
+		return -1;
+	if (channel_send(channel, json_pack("{s:s,s:o}", "verb", "engine",
+	    "command", control_text(command))) == 0)
+		answer = channel_receive(channel);
+	if (answer == NULL || json_object_get(answer, "error") != NULL)
+		result = fail(run->errmsg, "%s: %s", at != NULL ? at + 1 : host,
+		    answer != NULL ? json_text(answer, "error") :
+		    "it does not take this node for a member");
+	else
+		channel_relay(channel, STDIN_FILENO, STDOUT_FILENO);
+	json_decref(answer);
+	channel_close(channel);
+	return result;
+}
+
+/* The engine puts a value that has a blank in double quotes.  In place. */
+static char *
+next_word(char **text)
+{
+	char *word = *text + strspn(*text, " "), *from = word, *to = word;
+	bool quoted = false;
+
+	if (*word == '\0')
+		return NULL;
+	for (; *from != '\0' && (quoted || *from != ' '); from++)
+		if (*from == '"')
+			quoted = !quoted;
+		else
+			*to++ = *from;
+	*text = from + (*from != '\0');
+	*to = '\0';
+	return word;
+}
+
+static bool
+begins(const char *word, const char *with)
+{
+	return strncmp(word, with, strlen(with)) == 0;
+}
+
+/* The caller's paths of configuration and locks mean nothing here. */
+static pid_t
+start_engine(struct run *run, char *command, int fd)
+{
+	const char *argv[WORDS_MAX] = { ENGINE, "--no-config" };
+	const char *word, *name;
+	char lock[PATH_SIZE];
+	size_t count = 2;
+
+	(void)next_word(&command);
+	while ((word = next_word(&command)) != NULL && count + 1 < WORDS_MAX) {
+		name = strrchr(word, '/');
+		if (begins(word, LOCK_OPTION) && name != NULL) {
+			snprintf(lock, sizeof(lock), LOCK_OPTION "%s%s", run->dir,
+			    name);
+			word = lock;
+		}
+		if (!begins(word, "--config") && !begins(word, "--cmd") &&
+		    !begins(word, "--no-config"))
+			argv[count++] = word;
+	}
+	name = strchr(argv[count - 1], ':');
+	if (word != NULL || argv[count - 1][0] == '-' || name == NULL ||
+	    strcmp(name, ":remote") != 0)
+		return fail(run->errmsg, "that is no call of a remote engine");
+	return program_attach(run, argv, fd);
+}
+
+static int
+serve_engine(struct run *run)
+{
+	char *command = strdup(json_text(run->order, "command"));
+	int pair[2] = { -1, -1 };
+	pid_t pid = -1;
+
+	fail(run->errmsg, "out of memory or of files");
+	if (command != NULL && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0,
+	    pair) == 0) {
+		pid = start_engine(run, command, pair[1]);
+		(void)close(pair[1]);
+	}
+	free(command);
+	if (pid == -1)
+		return channel_send(run->caller, json_pack("{s:o}", "error",
+		    control_text(run->errmsg)));
+	if (channel_send(run->caller, json_object()) == 0)
+		channel_relay(run->caller, pair[0], pair[0]);
+	(void)close(pair[0]);
+	/* One that waits for PostgreSQL would keep its lock: the group ends. */
+	(void)alarm(2);
+	(void)waitpid(pid, NULL, 0);
+	return 0;
+}
+
+int
+remote_serve(struct run *run)
+{
+	json_t *answer;
+
+	run->caller = channel_accept(run);
+	if (run->caller == NULL)
+		return -1;
+	run->order = channel_receive(run->caller);
+	if (strcmp(json_text(run->order, "verb"), "engine") == 0)
+		return serve_engine(run);
+	answer = verbs_answer(run);
+	run_end(run);
+	(void)channel_send(run->caller, answer);
+	return 0;
+}

@@ -1,0 +1,232 @@
+/*
+ * saved.c - what a data directory lacks for a new beginning, kept in a folder of
+ * it: the configuration of PostgreSQL and of the agent, settings and ledger.
+ *
+ * Must never take a secret of the agent's along.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "file.h"
+#include "postgres_file.h"
+#include "backup_run.h"
+
+#define PARTS		"conf.d"	/* Debian's include_dir */
+#define KEPT_SUFFIX	".before-restore"
+
+/* One that is not there is no error. */
+static int
+copy_file(struct run *run, const char *from, const char *directory,
+    const char *name)
+{
+	char to[CONF_PATH_MAX];
+
+	if (access(from, R_OK) != 0)
+		return 0;
+	return postgres_path(to, directory, name, run->errmsg) != 0 ? -1 :
+	    postgres_file_copy(from, to, run->errmsg);
+}
+
+static int
+copy_parts(struct run *run, const char *from, const char *to)
+{
+	char source[CONF_PATH_MAX], target[CONF_PATH_MAX], path[CONF_PATH_MAX];
+	const struct dirent *entry;
+	const char *dot;
+	int result = 0;
+	DIR *dir;
+
+	if (postgres_path(source, from, PARTS, run->errmsg) != 0 ||
+	    postgres_path(target, to, PARTS, run->errmsg) != 0)
+		return -1;
+	dir = opendir(source);
+	if (dir == NULL)
+		return 0;
+	(void)mkdir(target, 0700);
+	while (result == 0 && (entry = readdir(dir)) != NULL) {
+		dot = strrchr(entry->d_name, '.');
+		if (dot != NULL && strcmp(dot, ".conf") == 0)
+			result = postgres_path(path, source, entry->d_name,
+			    run->errmsg) != 0 ? -1 : copy_file(run, path, target,
+			    entry->d_name);
+	}
+	closedir(dir);
+	return result;
+}
+
+/* Commands may have a password in them, and are of those hosts. */
+static int
+save_cluster(struct run *run, const char *saved)
+{
+	json_t *cluster = json_deep_copy(run->cluster);
+	char path[CONF_PATH_MAX], *text;
+	int result = -1;
+
+	json_object_del(json_object_get(cluster, "settings"), "archive_command");
+	json_object_del(json_object_get(cluster, "settings"), "restore_command");
+	json_object_del(json_object_get(cluster, "settings"), "clone_command");
+	text = json_dumps(cluster, JSON_INDENT(1));
+	fail(run->errmsg, "out of memory");
+	if (text != NULL && postgres_path(path, saved, "cluster.json",
+	    run->errmsg) == 0)
+		result = postgres_file_show(path, text, 0600, run->errmsg);
+	free(text);
+	json_decref(cluster);
+	return result;
+}
+
+int
+saved_write(struct run *run)
+{
+	char saved[CONF_PATH_MAX], beside[CONF_PATH_MAX], path[CONF_PATH_MAX];
+	const struct postgres *pg = &run->pg;
+	struct conf conf = run->conf;
+
+	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) != 0 ||
+	    postgres_path(path, saved, "failoverd.conf", run->errmsg) != 0 ||
+	    file_empty_directory(saved, run->errmsg) != 0)
+		return -1;
+	if (mkdir(saved, 0700) != 0 && errno != EEXIST)
+		return fail(run->errmsg, "could not create directory \"%s\": %s",
+		    saved, strerror(errno));
+	file_directory_of(pg->config_file, beside, sizeof(beside));
+	conf.pgbouncer_admin[0] = conf.pgbouncer_databases[0] = '\0';
+	if (copy_file(run, pg->config_file, saved, "postgresql.conf") != 0 ||
+	    copy_file(run, pg->user_hba_file, saved, "pg_hba.conf") != 0 ||
+	    copy_file(run, pg->ident_file, saved, "pg_ident.conf") != 0 ||
+	    copy_parts(run, beside, saved) != 0 ||
+	    conf_write(&conf, path, run->errmsg) != 0)
+		return -1;
+	return save_cluster(run, saved);
+}
+
+/* ---- on the new host ---- */
+
+static bool
+is_of_host(const char *name)
+{
+	static const char *const names[] = { "data_directory", "hba_file",
+		"ident_file", "external_pid_file" };
+	size_t i;
+
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	return false;
+}
+
+static bool
+is_missing(const char *beside, const char *name, const char *value)
+{
+	char path[2 * PATH_SIZE];
+
+	snprintf(path, sizeof(path), "%s/%s", value[0] == '/' ? "" : beside, value);
+	return (strcmp(name, "include") == 0 || strcmp(name, "include_dir") == 0) &&
+	    access(path, F_OK) != 0;
+}
+
+/* Either the lines that say where things are on its host, or all the others. */
+static void
+put_lines(FILE *out, char *text, const char *beside, bool of_host)
+{
+	char name[128], value[PATH_SIZE];
+	const char *line;
+	bool sets;
+
+	while (text != NULL && *text != '\0') {
+		line = strsep(&text, "\n");
+		sets = postgres_parse_setting(line, name, sizeof(name), value,
+		    sizeof(value));
+		if (strstr(line, POSTGRES_INCLUDE_MARK) == NULL &&
+		    of_host == (sets && is_of_host(name)))
+			fprintf(out, "%s%s\n", sets && is_missing(beside, name,
+			    value) ? "# not on this host: " : "", line);
+	}
+}
+
+/* What the new host has outside of the data directory is kept beside it. */
+static int
+install(struct run *run, const struct postgres *pg, const char *path,
+    const char *text)
+{
+	char kept[PATH_SIZE], directory[CONF_PATH_MAX];
+
+	snprintf(kept, sizeof(kept), "%s" KEPT_SUFFIX, path);
+	file_directory_of(path, directory, sizeof(directory));
+	if (!file_is_same(directory, pg->data_dir) && access(path, F_OK) == 0 &&
+	    access(kept, F_OK) != 0 &&
+	    postgres_file_copy(path, kept, run->errmsg) != 0)
+		return -1;
+	return postgres_file_write(path, text, 0600, NULL, run->errmsg);
+}
+
+/* The saved file, or for a backup from before failoverd its own; else NULL. */
+static char *
+read_saved(const struct postgres *pg, const char *name)
+{
+	char path[PATH_SIZE], errmsg[ERRMSG_MAX], *text = NULL;
+
+	snprintf(path, sizeof(path), "%s/" SAVED_DIRECTORY "/%s", pg->data_dir,
+	    name);
+	if (postgres_file_read(path, &text, errmsg) == 0)
+		return text;
+	snprintf(path, sizeof(path), "%s/%s", pg->data_dir, name);
+	return postgres_file_read(path, &text, errmsg) == 0 ? text : NULL;
+}
+
+static int
+install_main(struct run *run, const struct postgres *pg, const char *beside)
+{
+	char *saved = read_saved(pg, "postgresql.conf"), *own = NULL, *text = NULL;
+	size_t size = 0;
+	FILE *out = open_memstream(&text, &size);
+	int result = fail(run->errmsg, "out of memory");
+
+	if (saved == NULL || !file_is_same(beside, pg->data_dir))
+		(void)postgres_file_read(pg->config_file, &own, run->errmsg);
+	if (out != NULL) {
+		if (saved == NULL && own != NULL)
+			fputs(own, out);
+		put_lines(out, saved, beside, false);
+		put_lines(out, saved != NULL ? own : NULL, beside, true);
+		if (fclose(out) == 0)
+			result = install(run, pg, pg->config_file, text);
+	}
+	free(saved);
+	free(own);
+	free(text);
+	return result;
+}
+
+static int
+install_plain(struct run *run, const struct postgres *pg, const char *name,
+    const char *path)
+{
+	char *text = read_saved(pg, name);
+	const int result = text == NULL && access(path, F_OK) == 0 ? 0 :
+	    install(run, pg, path, text != NULL ? text : "");
+
+	free(text);
+	return result;
+}
+
+int
+saved_install(struct run *run, const struct postgres *pg)
+{
+	char saved[CONF_PATH_MAX], beside[CONF_PATH_MAX];
+
+	file_directory_of(pg->config_file, beside, sizeof(beside));
+	/* The other two are where the first one says. */
+	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) != 0 ||
+	    copy_parts(run, saved, beside) != 0 ||
+	    install_main(run, pg, beside) != 0 ||
+	    postgres_locate(&run->pg, &run->conf, run->errmsg) != 0 ||
+	    install_plain(run, pg, "pg_hba.conf", run->pg.user_hba_file) != 0)
+		return -1;
+	return install_plain(run, pg, "pg_ident.conf", run->pg.ident_file);
+}

@@ -1,0 +1,127 @@
+/*
+ * status_backup.c - in status: the repositories, how their last backups and tests
+ * went, and the restored copy.
+ */
+#include <stdio.h>
+
+#include "clock.h"
+#include "json_text.h"
+#include "repository_conf.h"
+#include "status_internal.h"
+
+#define LATE_US		INT64_C(3600000000)	/* due, and not even begun */
+
+static json_t *
+time_json(int64_t at_us)
+{
+	return at_us != 0 ? json_real((double)at_us / 1e6) : json_null();
+}
+
+static json_t *
+outcome_json(const struct chore_outcome *outcome)
+{
+	return json_pack("{s:I,s:o,s:I,s:o,s:I,s:o}", "run",
+	    (json_int_t)outcome->good_id, "time", time_json(outcome->good_us),
+	    "seconds", (json_int_t)outcome->took_s, "tried",
+	    time_json(outcome->ended_us), "failures",
+	    (json_int_t)outcome->failures, "text", control_text(outcome->text));
+}
+
+static json_t *
+repository_json(const struct state *state, const struct repository *repository)
+{
+	const struct chore_run *run = &repository->run;
+
+	return json_pack("{s:o,s:o,s:o,s:o,s:o}", "setup",
+	    repository_spec_json(&repository->spec), "backup",
+	    outcome_json(&repository->backup), "test",
+	    outcome_json(&repository->test), "walk",
+	    outcome_json(&repository->walk), "running", run->chore ==
+	    CHORE_NONE ? json_null() : json_pack("{s:s,s:s,s:o}", "what",
+	    chore_name(run->chore), "node", state_name(run->source_id, state),
+	    "since", time_json(run->begun_us)));
+}
+
+static json_t *
+restore_json(const struct state *state)
+{
+	static const char *const steps[] = { "none", "making", "ready",
+		"accepted" };
+	const struct restore *restore = &state->restore;
+
+	return json_pack("{s:s,s:b,s:s,s:I,s:o,s:o?,s:o}", "step",
+	    steps[restore->step], "failed", restore->failed, "node",
+	    state_name(restore->member_id, state), "timeline",
+	    (json_int_t)restore->timeline, "accepted",
+	    time_json(restore->taken_us), "plan", json_loads(restore->plan, 0,
+	    NULL), "text", control_text(restore->text));
+}
+
+json_t *
+status_backups_json(const struct state *state)
+{
+	json_t *list = json_array();
+	unsigned i;
+
+	for (i = 0; repository_is_set(state, i); i++)
+		json_array_append_new(list, repository_json(state,
+		    &state->repositories[i]));
+	return json_pack("{s:o,s:o,s:I}", "repositories", list, "restore",
+	    state->restore.timeline != 0 ? restore_json(state) : json_null(),
+	    "applied", (json_int_t)state->applied);
+}
+
+/* ---- warnings ---- */
+
+bool
+status_backup_is_late(const struct repository *repository)
+{
+	const int64_t then_us = clock_wall_us() - LATE_US;
+	const int32_t zone_s = clock_zone_s(then_us);
+	const int64_t last_us = repository->backup.good_us;
+
+	if (repository->run.chore != CHORE_NONE)
+		return false;
+	if (last_us == 0)
+		return repository->set_us < then_us;
+	return schedule_last_us(repository->spec.full, then_us, zone_s) >
+	    last_us || schedule_last_us(repository->spec.incremental, then_us,
+	    zone_s) > last_us;
+}
+
+static void
+warn_of_repository(struct status *s, const struct repository *repository)
+{
+	const char *place = repository->spec.place;
+
+	if (repository->backup.failures > 0)
+		status_warn(s, false, "failoverctl backup", "the last backup to "
+		    "%s has failed: %s", place, repository->backup.text);
+	else if (status_backup_is_late(repository))
+		status_warn(s, false, "failoverctl backup", "the backup to %s "
+		    "that is due has not begun", place);
+	if (repository->test.failures > 0)
+		status_warn(s, false, "failoverctl backup test", "the last test "
+		    "of a restore from %s has failed: %s", place,
+		    repository->test.text);
+	if (repository->walk.failures > 0)
+		status_warn(s, false, "failoverctl backup list", "%s: %s", place,
+		    repository->walk.text);
+	if (repository->feed_error[0] != '\0')
+		status_warn(s, false, NULL, "WAL does not reach %s: %s", place,
+		    repository->feed_error);
+}
+
+void
+status_warn_of_backups(struct status *s)
+{
+	const struct state *state = s->state;
+	unsigned i;
+
+	for (i = 0; repository_is_set(state, i); i++)
+		warn_of_repository(s, &state->repositories[i]);
+	if (state->restore.step == RESTORE_READY)
+		status_warn(s, false, "failoverctl restore", "a restored copy "
+		    "takes room on %s until it is accepted or cancelled",
+		    state_name(state->restore.member_id, state));
+}

@@ -1,0 +1,209 @@
+/*
+ * decide_backup.c - when a backup, a test or a walk is due, who does it, and when
+ * it is given up.
+ *
+ * The wall clock decides nothing but when.  Spares the primary, and the standby
+ * that would take its place, wherever there is another.
+ */
+#include "decide_internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define RETRY_US	INT64_C(2000000)	/* four times as long each time */
+#define RETRY_STEPS	5U
+#define WALK_US		INT64_C(3600000000)
+
+static bool
+is_over(int64_t now_us, int64_t since_us, int64_t for_us)
+{
+	return now_us < since_us || (uint64_t)now_us - (uint64_t)since_us >=
+	    (uint64_t)for_us;
+}
+
+static bool
+is_heard(const struct facts *f, uint32_t member_id)
+{
+	return liveness_of(f->state, f->in->view, member_id, f->in->now) ==
+	    LIVENESS_FRESH;
+}
+
+/* ---- what is due ---- */
+
+static bool
+has_come(const struct facts *f, struct schedule schedule, int64_t last_us)
+{
+	return schedule_last_us(schedule, f->in->time_us, f->in->zone_s) >
+	    last_us;
+}
+
+/* No older backup can be recovered past one. */
+static bool
+has_new_hole(const struct archived *archived, int64_t backup_us)
+{
+	uint32_t i;
+
+	for (i = 0; i < archived->count; i++)
+		if (archived->ranges[i].lost_us > backup_us)
+			return true;
+	return false;
+}
+
+static bool
+wants(const struct repository *repository, enum chore chore)
+{
+	return (repository->wanted & 1U << chore) != 0;
+}
+
+static enum chore
+due_backup(const struct facts *f, const struct repository *repository)
+{
+	const struct chore_outcome *last = &repository->backup;
+	const uint32_t steps = last->failures < RETRY_STEPS + 1 ?
+	    last->failures - 1 : RETRY_STEPS;
+
+	/* Without its WAL it is none. */
+	if (f->state->archived.trial == TRIAL_NOT_YET && last->good_us == 0)
+		return CHORE_NONE;
+	if (last->failures > 0 && !is_over(f->in->time_us, last->ended_us,
+	    RETRY_US * (int64_t)(1U << 2 * steps)))
+		return CHORE_NONE;
+	if (wants(repository, CHORE_FULL) || repository->full_us == 0 ||
+	    has_come(f, repository->spec.full, repository->full_us))
+		return CHORE_FULL;
+	return wants(repository, CHORE_INCREMENTAL) ||
+	    has_come(f, repository->spec.incremental, last->good_us) ||
+	    has_new_hole(&f->state->archived, last->good_us) ?
+	    CHORE_INCREMENTAL : CHORE_NONE;
+}
+
+static int64_t
+later(int64_t a_us, int64_t b_us)
+{
+	return a_us > b_us ? a_us : b_us;
+}
+
+static enum chore
+due_chore(const struct facts *f, const struct repository *repository)
+{
+	const enum chore backup = due_backup(f, repository);
+
+	if (backup != CHORE_NONE || repository->backup.good_us == 0)
+		return backup;
+	if (wants(repository, CHORE_TEST) || has_come(f, repository->spec.test,
+	    later(repository->test.ended_us, repository->set_us)))
+		return CHORE_TEST;
+	return wants(repository, CHORE_WALK) || is_over(f->in->time_us,
+	    later(repository->walk.ended_us, repository->set_us), WALK_US) ?
+	    CHORE_WALK : CHORE_NONE;
+}
+
+/* ---- who does it ---- */
+
+static bool
+is_fit(const struct facts *f, const struct member *member)
+{
+	const struct hearing *hearing = view_of(f->in->view, member->id);
+
+	return member->has_data && member->phase == MEMBER_READY &&
+	    !member->leaving && member->maintenance_us == 0 &&
+	    member->apply_delay_ms == 0 && member->reclone == 0 &&
+	    !member->lagging && member->id != f->reign->primary_id &&
+	    is_heard(f, member->id) && hearing->report.receiver_streaming &&
+	    hearing->report.timeline == f->reign->timeline &&
+	    hearing->report.replay_paused == REPLAY_GOES_ON;
+}
+
+/* After every failure it is the turn of the next one. */
+static uint32_t
+choose_source(const struct facts *f, uint32_t failures)
+{
+	const uint32_t successor = decide_successor(f->in);
+	const struct member *member = state_member(f->state, successor);
+	const bool successor_fits = member != NULL && is_fit(f, member);
+	uint32_t ids[MEMBERS_MAX + 1], count = 0, i;
+
+	for (i = 0; i < f->state->member_count; i++) {
+		member = &f->state->members[i];
+		if (member->id != successor && is_fit(f, member))
+			ids[count++] = member->id;
+	}
+	if (successor_fits)
+		ids[count++] = successor;
+	ids[count++] = f->reign->primary_id;
+	return ids[failures % count];
+}
+
+static bool
+begin_chore(const struct facts *f, struct decision *d, unsigned number,
+    struct trace *trace)
+{
+	const struct repository *repository = &f->state->repositories[number];
+	const enum chore chore = due_chore(f, repository);
+	const struct member *keeper;
+	struct chore_run run = { .chore = (uint8_t)chore };
+
+	if (chore == CHORE_NONE || !decide_primary_serves(f))
+		return false;
+	keeper = repository_keeper(f->state, number);
+	if (keeper != NULL && !is_heard(f, keeper->id))
+		return false;
+	run.source_id = choose_source(f, chore == CHORE_TEST ?
+	    repository->test.failures : repository->backup.failures);
+	run.runner_id = keeper != NULL && chore != CHORE_TEST ? keeper->id :
+	    run.source_id;
+	trace_add(trace, "%s is due -> %s does it", chore_name(chore),
+	    state_name(run.source_id, f->state));
+	decide_command(f, d, CMD_CHORE, "%s", "");
+	d->command.based_on = 0;
+	d->command.u.chore = (struct chore_news){ .number = (uint8_t)number,
+	    .change = CHORE_BEGIN, .run = run };
+	return true;
+}
+
+/* ---- giving it up ---- */
+
+static bool
+is_gone(const struct facts *f, uint32_t member_id)
+{
+	const struct hearing *hearing = view_of(f->in->view, member_id);
+
+	return monotime_diff_ms(f->in->now, hearing != NULL ? hearing->at :
+	    f->in->leader_since) > f->state->settings.hang_ms;
+}
+
+static bool
+watch_chore(const struct facts *f, struct decision *d, unsigned number)
+{
+	const struct chore_run *run = &f->state->repositories[number].run;
+	const uint32_t gone = is_gone(f, run->runner_id) ? run->runner_id :
+	    run->source_id;
+	const bool deposed = run->epoch != f->reign->epoch &&
+	    run->chore != CHORE_TEST;
+
+	if (!deposed && !is_gone(f, gone))
+		return false;
+	decide_command(f, d, CMD_CHORE, "the %s is begun again: %s%s",
+	    chore_name(run->chore), deposed ? "there is another primary" :
+	    state_name(gone, f->state), deposed ? "" : " is not heard");
+	d->command.based_on = 0;
+	d->command.u.chore = (struct chore_news){ .number = (uint8_t)number,
+	    .change = CHORE_INTERRUPTED, .run = *run };
+	return true;
+}
+
+bool
+decide_backup(const struct facts *f, struct decision *d, struct trace *trace)
+{
+	unsigned i;
+
+	for (i = 0; repository_is_set(f->state, i); i++) {
+		if (f->state->repositories[i].run.chore != CHORE_NONE) {
+			if (watch_chore(f, d, i))
+				return true;
+		} else if (f->restart == NULL && (f->job == NULL ||
+		    f->job->kind == JOB_CLONE) && begin_chore(f, d, i, trace))
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,165 @@
+/*
+ * decide_restore.c - the steps from "restore --accept" to the seal, and the end
+ * of a restore.
+ *
+ * Must never give up the present database before the archive has all of its
+ * commits.  Until then any failure ends with the primary started again.
+ */
+#include "decide_internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "mutant.h"
+
+static struct restore_news *
+propose(const struct facts *f, struct decision *d, enum restore_change change,
+    const char *text)
+{
+	struct restore_news *news = &d->command.u.restore;
+
+	decide_command(f, d, CMD_RESTORE, "%s", text);
+	news->change = (uint8_t)change;
+	news->restore.timeline = f->state->restore.timeline;
+	snprintf(news->restore.text, sizeof(news->restore.text), "%s", text);
+	return news;
+}
+
+static bool
+give_up(const struct facts *f, struct decision *d, const char *why)
+{
+	return decide_job_end(f, d, f->job, JOB_FAILED, "the copy is not "
+	    "accepted, and the database is what it was: %s", why);
+}
+
+static bool
+is_late(const struct facts *f)
+{
+	return decide_step_is_late(f, f->job,
+	    f->state->settings.promote_timeout_ms);
+}
+
+static bool
+stop_primary(const struct facts *f, struct decision *d)
+{
+	return decide_job_step(f, d, f->job, JOB_STEP_STOP, "", "stopping %s, "
+	    "which archives its last WAL", state_name(f->reign->primary_id,
+	    f->state));
+}
+
+static bool
+prepare(const struct facts *f, struct decision *d)
+{
+	const uint8_t result = decide_step_result(f, f->job,
+	    f->reign->primary_id);
+	const bool closed = f->state->restore.closed_for == f->job->id;
+	struct archive_lacks overdue;
+
+	archived_overdue(f->state, &overdue);
+	if (result == ORDER_DONE && closed && overdue.count == 0)
+		return decide_poolers_left(f, f->job) == 0 ||
+		    f->state->settings.pause_wait_ms == 0 ? stop_primary(f, d) :
+		    decide_job_step(f, d, f->job, JOB_STEP_PAUSE, "",
+		    "pausing the poolers of clients");
+	if (result != ORDER_FAILED && !is_late(f))
+		return false;
+	if (!closed)
+		return give_up(f, d, "the server of the copy has not stopped");
+	return give_up(f, d, overdue.count > 0 ? "the archive lacks WAL" :
+	    "the checkpoint of the primary did not end");
+}
+
+/* A server that archives ends its file before its last checkpoint. */
+static bool
+is_archived(const struct state *state, lsn_t end)
+{
+	struct archive_lacks overdue;
+
+	archived_overdue(state, &overdue);
+	return RULE_OFF("restore-old-archived") || (overdue.count == 0 &&
+	    lsn_is_known(archived_due(state)) && archived_due(state).value >=
+	    wal_segment_begin(end, state->archived.segment_bytes).value);
+}
+
+static bool
+stop(const struct facts *f, struct decision *d, struct trace *trace)
+{
+	const struct restore *restore = &f->state->restore;
+	const uint8_t result = decide_step_result(f, f->job,
+	    f->reign->primary_id);
+	struct restore_news *news;
+	lsn_t end;
+
+	if (result == ORDER_FAILED)
+		return give_up(f, d, "the primary did not stop cleanly");
+	if (result != ORDER_DONE || !f->primary->report.stopped_clean)
+		return is_late(f) && give_up(f, d, "the primary did not stop");
+	end = f->primary->report.shutdown_lsn;
+	if (!is_archived(f->state, end))
+		return (is_late(f) ||
+		    f->primary->report.more.archive.error[0] != '\0') &&
+		    give_up(f, d, "its last WAL did not reach the archive");
+	if (liveness_of(f->state, f->in->view, restore->member_id, f->in->now) >
+	    LIVENESS_LATE && !RULE_OFF("restore-node-heard"))
+		return give_up(f, d, "the node of the copy is not heard");
+	trace_add(trace, "the primary has stopped, the archive has all its "
+	    "commits -> the copy takes the place of the database");
+	news = propose(f, d, RESTORE_TAKE, "the cluster goes on from the "
+	    "restored copy, by order of the operator");
+	news->restore.left_end = end;
+	news->stop_ms = decide_stopping_ms(f);
+	news->lost_bytes = end.value > restore->fork.value ?
+	    end.value - restore->fork.value : BYTES_UNKNOWN;
+	return true;
+}
+
+static bool
+end_restore(const struct facts *f, struct decision *d)
+{
+	const struct restore *restore = &f->state->restore;
+	const struct reign *reign = f->reign;
+	const char *primary = state_name(reign->primary_id, f->state);
+	char text[TEXT_MAX_LEN + 1];
+	bool taken;
+
+	while (reign != NULL && reign->epoch > restore->epoch)
+		reign = reign->parent < reign->epoch ?
+		    state_reign_of(f->state, reign->parent) : NULL;
+	taken = reign != NULL && reign->epoch == restore->epoch;
+	snprintf(text, sizeof(text), taken ? "%s is primary, with the restored "
+	    "database" : "%s is primary, with the database of before: the copy "
+	    "was given up", primary);
+	if (state_restore_job(f->state) != NULL)
+		return decide_job_end(f, d, f->job, taken ? JOB_DONE :
+		    JOB_FAILED, "%s", text);
+	propose(f, d, RESTORE_END, text)->restore.failed = !taken;
+	return true;
+}
+
+bool
+decide_restore(const struct facts *f, struct decision *d, struct trace *trace)
+{
+	const struct restore *restore = &f->state->restore;
+
+	if (restore->step == RESTORE_TAKEN)
+		return end_restore(f, d);
+	if (restore->step != RESTORE_NONE &&
+	    state_member(f->state, restore->member_id) == NULL) {
+		propose(f, d, RESTORE_FAIL, "the node of the restored copy is "
+		    "no member any more");
+		return true;
+	}
+	if (state_restore_job(f->state) == NULL)
+		return false;
+	if (restore->step != RESTORE_READY ||
+	    restore->member_id != f->job->member_id)
+		return give_up(f, d, "it has been removed");
+	if (f->job->epoch != f->reign->epoch)
+		return give_up(f, d, "a failover came between");
+	if (f->job->step == JOB_STEP_PREPARE)
+		return prepare(f, d);
+	if (f->job->step == JOB_STEP_STOP)
+		return stop(f, d, trace);
+	return (decide_poolers_left(f, f->job) == 0 || decide_step_is_late(f,
+	    f->job, f->state->settings.pause_wait_ms)) && stop_primary(f, d);
+}

@@ -1,0 +1,195 @@
+/*
+ * state_repository.c - the commands that name a repository, and that begin and
+ * end the work on one.
+ *
+ * While there is one, archive_command and restore_command are the first one's.
+ */
+#include "state_internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define ENGINE	"pgbackrest --config=\"$" REPOSITORY_VARIABLE			\
+	"/repository1.conf\" --stanza=%s "
+
+static void
+set_commands(struct state *state)
+{
+	const char *stanza = state->repositories[0].spec.stanza;
+	struct settings *settings = &state->settings;
+
+	memset(settings->archive_command, 0, sizeof(settings->archive_command));
+	memset(settings->restore_command, 0, sizeof(settings->restore_command));
+	if (repository_is_set(state, 0)) {
+		snprintf(settings->archive_command, SETTING_LINE_MAX + 1,
+		    ENGINE "archive-push %%p", stanza);
+		snprintf(settings->restore_command, SETTING_LINE_MAX + 1,
+		    ENGINE "archive-get %%f \"%%p\"", stanza);
+	}
+	state_archive_command_changed(state);
+	state->version++;
+}
+
+static bool
+is_same(const struct repository_spec *a, const struct repository_spec *b)
+{
+	return strcmp(a->place, b->place) == 0 &&
+	    strcmp(a->stanza, b->stanza) == 0;
+}
+
+/* The second one may lack the last WAL that the first one got. */
+static void
+remove_repository(struct state *state, unsigned number)
+{
+	struct repository *all = state->repositories;
+
+	if (number == 0) {
+		all[0] = all[1];
+		if (repository_is_set(state, 0))
+			all[0].wanted |= 1U << CHORE_INCREMENTAL;
+		all[0].run = (struct chore_run){ 0 };
+		memset(all[0].feed_error, 0, sizeof(all[0].feed_error));
+		set_commands(state);
+	}
+	memset(&all[1], 0, sizeof(all[1]));
+}
+
+bool
+state_apply_repository(struct state *state, const struct command *command,
+    uint64_t index, char *why)
+{
+	const struct repository_spec *spec = &command->u.repository.spec;
+	const unsigned number = command->u.repository.number;
+	struct repository *repository = &state->repositories[number];
+	char errmsg[ERRMSG_MAX];
+	struct place place;
+
+	(void)index;
+	if (state->level < LEVEL_BACKUP || state->reign_count == 0)
+		return state_ignored(why, "not every member knows of backups");
+	if (state->restore.step == RESTORE_MAKING)
+		return state_ignored(why, "a restore is under way");
+	if (spec->place[0] == '\0') {
+		if (!repository_is_set(state, number))
+			return state_ignored(why, "there is no repository");
+		remove_repository(state, number);
+		return true;
+	}
+	if (repository_read_place(spec->place, &place, errmsg) != 0 ||
+	    !repository_is_stanza(spec->stanza))
+		return state_ignored(why, "that is no repository");
+	if (number > 0 && !repository_is_set(state, 0))
+		return state_ignored(why, "there is no first repository yet");
+	if (is_same(spec, &state->repositories[1 - number].spec))
+		return state_ignored(why, "that is the other repository");
+	if (is_same(spec, &repository->spec)) {
+		repository->spec = *spec;
+		repository->backup.failures = 0;
+		return true;
+	}
+	*repository = (struct repository){ .spec = *spec,
+	    .set_us = command->time_us };
+	if (number == 0)
+		set_commands(state);
+	else
+		repository->fed = (struct position){ state_reign(state)->epoch,
+		    archived_due(state) };
+	return true;
+}
+
+/* ---- chores ---- */
+
+static bool
+is_backup(unsigned chore)
+{
+	return chore == CHORE_FULL || chore == CHORE_INCREMENTAL;
+}
+
+static void
+end_run(struct repository *repository, const struct chore_news *news,
+    int64_t time_us)
+{
+	const struct chore_run run = repository->run;
+	struct chore_outcome *outcome = &repository->backup;
+
+	if (!is_backup(run.chore))
+		outcome = run.chore == CHORE_TEST ? &repository->test :
+		    &repository->walk;
+	repository->run = (struct chore_run){ 0 };
+	if (news->change == CHORE_BROKEN)
+		repository->wanted |= 1U << CHORE_INCREMENTAL;
+	else if (news->change == CHORE_INTERRUPTED ||
+	    (news->change == CHORE_FAILED && is_backup(run.chore)))
+		repository->wanted |= (uint8_t)(1U << run.chore);
+	if (news->change == CHORE_INTERRUPTED)
+		return;
+	outcome->ended_us = time_us;
+	memcpy(outcome->text, news->text, sizeof(outcome->text));
+	if (news->change != CHORE_DONE) {
+		outcome->failures++;
+		return;
+	}
+	outcome->failures = 0;
+	outcome->good_id = run.id;
+	outcome->good_us = run.begun_us;
+	outcome->took_s = time_us > run.begun_us ? (uint32_t)(((uint64_t)
+	    time_us - (uint64_t)run.begun_us) / 1000000) : 0;
+	if (news->run.chore == CHORE_FULL)
+		repository->full_us = run.begun_us;
+	/* What that one had found is looked for again. */
+	if (is_backup(run.chore) && repository->walk.failures > 0)
+		repository->wanted |= 1U << CHORE_WALK;
+}
+
+static bool
+begin_run(struct state *state, struct repository *repository,
+    const struct command *command, char *why)
+{
+	struct chore_run run = command->u.chore.run;
+	unsigned met = 1U << run.chore;
+
+	if (repository->run.chore != CHORE_NONE || run.chore == CHORE_NONE)
+		return state_ignored(why, "the %s is under way",
+		    chore_name(repository->run.chore));
+	run.id = ++state->last_run_id;
+	run.epoch = state_reign(state)->epoch;
+	run.begun_us = command->time_us;
+	repository->run = run;
+	if (run.chore == CHORE_FULL)
+		met |= 1U << CHORE_INCREMENTAL;
+	repository->wanted &= (uint8_t)~met;
+	return true;
+}
+
+bool
+state_apply_chore(struct state *state, const struct command *command,
+    uint64_t index, char *why)
+{
+	const struct chore_news *news = &command->u.chore;
+	struct repository *repository = &state->repositories[news->number];
+
+	(void)index;
+	if (!repository_is_set(state, news->number) || state->reign_count == 0)
+		return state_ignored(why, "there is no repository");
+	switch (news->change) {
+	case CHORE_WANT:
+		repository->wanted |= (uint8_t)(1U << news->run.chore);
+		if (is_backup(news->run.chore))
+			repository->backup.failures = 0;
+		return true;
+	case CHORE_BEGIN:
+		return begin_run(state, repository, command, why);
+	case CHORE_FED:
+		if (news->number == 0 || news->fed.epoch < repository->fed.epoch)
+			return state_ignored(why, "that is of an older epoch");
+		repository->fed = news->fed;
+		memcpy(repository->feed_error, news->text, sizeof(news->text));
+		return true;
+	default:
+		if (repository->run.chore == CHORE_NONE ||
+		    repository->run.id != news->run.id)
+			return state_ignored(why, "that run is over");
+		end_run(repository, news, command->time_us);
+		return true;
+	}
+}

@@ -1,0 +1,214 @@
+/*
+ * state_restore.c - the commands about a restored copy: made, given up, or
+ * taken for the cluster's database.
+ *
+ * Must never hand out a timeline twice, nor leave a cover behind by which a node
+ * with the old data could be promoted unasked.
+ */
+#include "state_internal.h"
+
+#include <string.h>
+
+#include "ledger.h"
+#include "mutant.h"
+
+const struct job *
+state_restore_job(const struct state *state)
+{
+	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
+
+	return job != NULL && strcmp(job->args, RESTORE_JOB) == 0 ? job : NULL;
+}
+
+static bool
+begin(struct state *state, const struct restore *wanted, char *why)
+{
+	const struct member *member = state_member(state, wanted->member_id);
+	struct restore *restore = &state->restore;
+	uint32_t i, newest = wanted->timeline;
+
+	if (restore->step != RESTORE_NONE)
+		return state_ignored(why, "there is a restored copy on %s "
+		    "already", state_name(restore->member_id, state));
+	if (member == NULL || !member->has_data ||
+	    member->phase != MEMBER_READY)
+		return state_ignored(why, "that node is no member with data");
+	for (i = 0; i < state->reign_count; i++)
+		if (state->reigns[i].timeline > newest)
+			newest = state->reigns[i].timeline;
+	memset(restore, 0, sizeof(*restore));
+	restore->step = RESTORE_MAKING;
+	restore->member_id = member->id;
+	restore->timeline = newest + 1 > state->least_timeline ? newest + 1 :
+	    state->least_timeline;
+	memcpy(restore->plan, wanted->plan, sizeof(restore->plan));
+	if (!RULE_OFF("restore-timeline-kept"))
+		state->least_timeline = restore->timeline + 1;
+	state->version++;
+	return true;
+}
+
+/* ---- going on from it ---- */
+
+static void
+add_reign(struct state *state, const struct restore_news *news,
+    const struct member *member)
+{
+	struct restore *restore = &state->restore;
+	const uint64_t parent = state_epoch_of_timeline(state, restore->parent);
+	struct reign *reign;
+
+	restore->epoch = state->seal >= state_next_epoch(state) ?
+	    state->seal + 1 : state_next_epoch(state);
+	ledger_fold(state);
+	reign = &state->reigns[state->reign_count++];
+	*reign = (struct reign){ .epoch = restore->epoch,
+	    .primary_id = member->id, .primary_incarnation = member->incarnation,
+	    .timeline = restore->timeline, .parent = parent,
+	    .begin_lsn = restore->fork, .opened = true, .lossy = true,
+	    .record = state->sealing };
+	memcpy(reign->name, member->name, sizeof(reign->name));
+	reign->record.lost_bytes = news->lost_bytes;
+}
+
+/* Nothing that anybody has or has acknowledged counts any more. */
+static void
+renew_members(struct state *state)
+{
+	struct member *member;
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++) {
+		member = &state->members[i];
+		if (!member->has_data || member->phase != MEMBER_READY)
+			continue;
+		member->incarnation = state->next_incarnation++;
+		member->reclone = member->id == state->restore.member_id ||
+		    RULE_OFF("restore-others-copied") ? 0 : member->incarnation;
+	}
+}
+
+static void
+seal_for_copy(struct state *state, const struct command *command,
+    uint64_t index)
+{
+	const struct restore *restore = &state->restore;
+
+	memset(&state->sync, 0, sizeof(state->sync));
+	state->sync_version++;
+	state->sync_settled = true;
+	state->sync_since_us = command->time_us;
+	state->cover_count = RULE_OFF("restore-covered") ? 0 : 1;
+	cover_from_list(&state->covers[0], restore->epoch, restore->member_id,
+	    &state->sync);
+	state->promote_index = state->opened_index = state->seal_index = index;
+	state->seal = state_next_epoch(state);
+	memset(&state->fetch, 0, sizeof(state->fetch));
+	memcpy(state->seal_why, command->why, sizeof(state->seal_why));
+	state->evidence[0] = state->last_decision[0] = '\0';
+}
+
+/* The line of the archive begins anew at the fork. */
+static void
+restart_archive(struct state *state)
+{
+	struct archived *archived = &state->archived;
+	uint32_t i;
+
+	archived->count = archived->pusher_id = 0;
+	memset(archived->ranges, 0, sizeof(archived->ranges));
+	if (lsn_is_known(archived->from))
+		archived->from = wal_segment_begin(state->restore.fork,
+		    archived->segment_bytes);
+	for (i = 0; repository_is_set(state, i); i++)
+		state->repositories[i].wanted |= 1U << CHORE_INCREMENTAL;
+}
+
+static bool
+take(struct state *state, const struct command *command, uint64_t index,
+    char *why)
+{
+	const struct restore_news *news = &command->u.restore;
+	struct restore *restore = &state->restore;
+	const struct member *member = state_member(state, restore->member_id);
+	uint32_t i;
+
+	if (command->based_on != state->version)
+		return state_ignored(why, "the cluster has changed meanwhile");
+	if (member == NULL || member->leaving)
+		return state_ignored(why, "the node of the copy is no member");
+	/* Else the primary may have been started again. */
+	if (lsn_is_known(news->restore.left_end) &&
+	    state_restore_job(state) == NULL && !RULE_OFF("restore-job-runs"))
+		return state_ignored(why, "its job has ended");
+	restore->step = RESTORE_TAKEN;
+	restore->taken_us = command->time_us;
+	restore->left_end = news->restore.left_end;
+	for (i = 0; i < state->reign_count; i++)
+		if (state->reigns[i].opened)
+			restore->left_timeline = state->reigns[i].timeline;
+	state_record_begin(state, command, CAUSE_RESTORE, news->stop_ms);
+	renew_members(state);
+	add_reign(state, news, member);
+	seal_for_copy(state, command, index);
+	restart_archive(state);
+	state->version++;
+	return true;
+}
+
+/* ---- the command ---- */
+
+static bool
+fits_step(const struct restore *restore, unsigned change)
+{
+	switch (change) {
+	case RESTORE_SAY:
+	case RESTORE_MADE:
+		return restore->step == RESTORE_MAKING;
+	case RESTORE_FAIL:
+	case RESTORE_CANCEL:
+		return restore->step == RESTORE_MAKING ||
+		    restore->step == RESTORE_READY;
+	case RESTORE_CLOSE:
+	case RESTORE_TAKE:
+		return restore->step == RESTORE_READY;
+	default:
+		return change == RESTORE_END && restore->step == RESTORE_TAKEN;
+	}
+}
+
+bool
+state_apply_restore(struct state *state, const struct command *command,
+    uint64_t index, char *why)
+{
+	const unsigned change = command->u.restore.change;
+	const struct restore *news = &command->u.restore.restore;
+	struct restore *restore = &state->restore;
+
+	if (state->level < LEVEL_BACKUP || state->reign_count == 0)
+		return state_ignored(why, "there is no repository");
+	if (change == RESTORE_BEGIN)
+		return begin(state, news, why);
+	if (news->timeline != restore->timeline || !fits_step(restore, change))
+		return state_ignored(why, restore->step == RESTORE_TAKEN ?
+		    "the cluster goes on from that copy already" :
+		    "there is no such copy any more");
+	if (change == RESTORE_TAKE)
+		return take(state, command, index, why);
+	if (change == RESTORE_CLOSE) {
+		restore->closed_for = news->closed_for;
+		return true;
+	}
+	if (change == RESTORE_MADE) {
+		if (!lsn_is_known(news->fork))
+			return state_ignored(why, "its timeline has no begin");
+		restore->step = RESTORE_READY;
+		restore->parent = news->parent;
+		restore->fork = news->fork;
+	} else if (change != RESTORE_SAY) {
+		restore->step = RESTORE_NONE;
+		restore->failed = change != RESTORE_END || news->failed;
+	}
+	memcpy(restore->text, news->text, sizeof(restore->text));
+	return true;
+}

@@ -1,0 +1,52 @@
+/*
+ * work_restored.c - the restored copy takes the place of the data directory, on a
+ * real host.
+ *
+ * From before the old data are touched until all is in place the marker of half a
+ * copy stands, so that no server is started in between.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "fail.h"
+#include "postgres_restored.h"
+#include "work_internal.h"
+
+/* A tablespace may be newer than the note; half removed data would tell less. */
+static int
+note_places(const struct postgres *pg, char *errmsg)
+{
+	const int begun = marker_exists(pg, MARKER_CLONE, errmsg);
+
+	if (begun != 0)
+		return begun < 0 ? -1 : 0;
+	return postgres_note_places(pg, errmsg);
+}
+
+int
+work_take_restored(const struct postgres *pg, const struct restored_work *work,
+    char *errmsg)
+{
+	const struct restore *restore = &work->restore;
+	const struct lineage_turn turn = { restore->taken_us,
+	    restore->left_timeline, restore->left_end };
+	struct restored copy;
+	char text[16];
+	const int found = restored_find(pg, RESTORED_COPY, &copy, errmsg);
+
+	if (found < 0)
+		return -1;
+	if (found == 0 || copy.timeline != restore->timeline)
+		return fail(errmsg, "the copy is not on this node any more");
+	snprintf(text, sizeof(text), "%" PRIu32 "\n", restore->timeline);
+	if (postgres_end_copiers(pg, errmsg) != 0 ||
+	    postgres_check_stopped(pg, errmsg) != 0 ||
+	    note_places(pg, errmsg) != 0 ||
+	    restored_prepare(pg, &copy, &turn, errmsg) != 0 ||
+	    marker_write(pg, MARKER_CLONE, "a restored copy is put in place\n",
+	    errmsg) != 0 || restored_put_in_place(pg, &copy, errmsg) != 0 ||
+	    marker_remove(pg, MARKER_REWIND, errmsg) != 0 ||
+	    marker_write(pg, MARKER_RESTORED, text, errmsg) != 0)
+		return -1;
+	return marker_remove(pg, MARKER_CLONE, errmsg);
+}

@@ -1,0 +1,137 @@
+/*
+ * errand.c - one run of failover-backup: for an order, or for a connection from
+ * another node.
+ *
+ * The order is a line on its stdin, which stays open: it ends when that does.  It
+ * prints lines of progress, which begin with "+", and then one JSON object.
+ */
+#include "backups_internal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "child.h"
+#include "fail.h"
+#include "json_text.h"
+#include "log.h"
+
+#define STREAMS_MAX	64U	/* at a time, of members and of strangers */
+
+struct errand {
+	struct backups *backups;
+	struct child *child;
+	const struct errand_callbacks *callbacks;
+	void *arg;
+	FILE *out;
+	char *text;
+	size_t size;
+};
+
+void
+errand_abandon(struct errand *errand)
+{
+	if (errand == NULL)
+		return;
+	child_free(errand->child);
+	if (errand->out != NULL)
+		fclose(errand->out);
+	free(errand->text);
+	free(errand);
+}
+
+static void
+on_line(void *arg, const char *line, bool is_error)
+{
+	struct errand *errand = arg;
+
+	if (is_error || errand->out == NULL)
+		log_warning("backup", "%s", line);
+	else if (line[0] == '+')
+		errand->callbacks->progress(errand->arg, line + 1);
+	else
+		fputs(line, errand->out);
+}
+
+static void
+on_done(void *arg, const struct child_result *ended)
+{
+	struct errand *errand = arg;
+	json_t *result = fflush(errand->out) == 0 ?
+	    json_loadb(errand->text, errand->size, 0, NULL) : NULL;
+
+	if (result == NULL)
+		result = json_pack("{s:o}", "error", control_text(ended->ok ?
+		    "failover-backup has given no answer" : ended->error));
+	errand->callbacks->done(errand->arg, result);
+	json_decref(result);
+	errand_abandon(errand);
+}
+
+struct errand *
+errand_start(struct backups *backups, json_t *order,
+    const struct errand_callbacks *callbacks, void *arg, char *errmsg)
+{
+	struct errand *errand = calloc(1, sizeof(*errand));
+	const char *argv[3] = { NULL };
+	const struct child_spec spec = { .argv = argv,
+	    .env = (const char *const *)environ, .interactive = true,
+	    .line = on_line, .done = on_done, .arg = errand };
+	char *line = json_line(order);
+
+	fail(errmsg, "out of memory");
+	if (errand != NULL && line != NULL) {
+		*errand = (struct errand){ .backups = backups,
+		    .callbacks = callbacks, .arg = arg };
+		errand->out = open_memstream(&errand->text, &errand->size);
+		if (errand->out != NULL &&
+		    backups_prepare(backups, argv, errmsg) == 0)
+			errand->child = child_start(backups->local->loop, &spec,
+			    errmsg);
+	}
+	if (errand != NULL && (errand->child == NULL ||
+	    child_write(errand->child, line) != 0)) {
+		errand_abandon(errand);
+		errand = NULL;
+	}
+	free(line);
+	return errand;
+}
+
+/* ---- for another node ---- */
+
+static void
+on_served(void *arg, const struct child_result *ended)
+{
+	struct errand *errand = arg;
+
+	(void)ended;
+	errand->backups->streams--;
+	errand_abandon(errand);
+}
+
+void
+backups_serve(void *arg, int fd)
+{
+	struct backups *backups = arg;
+	struct errand *errand = backups->streams < STREAMS_MAX ?
+	    calloc(1, sizeof(*errand)) : NULL;
+	const char *argv[4] = { NULL, NULL, "serve", NULL };
+	const struct child_spec spec = { .argv = argv,
+	    .env = (const char *const *)environ, .stdin_fd = fd,
+	    .line = on_line, .done = on_served, .arg = errand };
+	char errmsg[ERRMSG_MAX];
+
+	if (errand == NULL)
+		return;
+	errand->backups = backups;
+	if (backups_prepare(backups, argv, errmsg) == 0)
+		errand->child = child_start(backups->local->loop, &spec, errmsg);
+	if (errand->child != NULL) {
+		backups->streams++;
+		return;
+	}
+	log_warning("backup", "%s", errmsg);
+	errand_abandon(errand);
+}
