@@ -78,6 +78,8 @@ int	cmd_check(struct cli *cli);
 int	cmd_uri(struct cli *cli);
 int	cmd_completion(struct cli *cli);
 int	cmd_force_quorum(struct cli *cli);
+int	cmd_backup(struct cli *cli);
+int	cmd_restore(struct cli *cli);
 
 static inline bool
 cli_has(const struct cli *cli, uint64_t option_bit)

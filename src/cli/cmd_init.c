@@ -17,13 +17,16 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "backup_cli.h"
 #include "cli.h"
+#include "clock.h"
 #include "conf.h"
 #include "control.h"
 #include "interrupt.h"
 #include "launch.h"
 #include "layout.h"
 #include "argument.h"
+#include "point.h"
 #include "postgres.h"
 #include "postgres_file.h"
 
@@ -37,6 +40,7 @@ struct init {
 	bool wrote;			/* we wrote it */
 	bool started;			/* we started the agent, or the
 					 * file we wrote did */
+	json_t *repository, *to;	/* --from-repository */
 	struct answer answer;
 };
 
@@ -407,6 +411,8 @@ request_args(const struct init *init, json_t *settings)
 
 	if (until != NULL)
 		json_object_set_new(args, "from_backup", json_string(until));
+	json_object_set(args, "from_repository", init->repository);
+	json_object_set(args, "to", init->to);
 	if (cli_has(cli, OPTION_BIT(EXTERNAL_CA)))
 		json_object_set_new(args, "external_ca", json_true());
 	return args;
@@ -523,6 +529,30 @@ print_next_steps(const struct init *init)
 	    cli->options.value[OPTION_CONFIG] : "", name);
 }
 
+static int
+read_repository(struct init *init)
+{
+	struct cli *cli = init->cli;
+	const char *const *value = cli->options.value;
+	char errmsg[ERRMSG_MAX];
+
+	if (value[OPTION_FROM_REPOSITORY] == NULL)
+		return !cli_has(cli, OPTION_BIT(TO) | OPTION_BIT(KEY_FILE) |
+		    OPTION_BIT(CREDENTIALS) | OPTION_BIT(OPTION) |
+		    OPTION_BIT(STANZA)) ? 0 : fail(init, EXIT_USAGE_ERROR, NULL,
+		    "--to and the options of a repository need "
+		    "--from-repository");
+	if (cli_has(cli, OPTION_BIT(ADOPT) | OPTION_BIT(FROM_BACKUP)))
+		return fail(init, EXIT_USAGE_ERROR, NULL, "--from-repository "
+		    "goes neither with --adopt nor with --from-backup");
+	if (value[OPTION_TO] != NULL && (init->to = point_read(value[OPTION_TO],
+	    clock_wall_us(), errmsg)) == NULL)
+		return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
+	init->repository = json_pack("{s:o}", "place",
+	    control_text(value[OPTION_FROM_REPOSITORY]));
+	return backup_read_access(cli, init->repository, &init->answer);
+}
+
 /* What the options alone can tell; nothing is touched before it. */
 static int
 check_options(struct init *init)
@@ -548,7 +578,7 @@ check_options(struct init *init)
 	if (value[OPTION_ADOPT] != NULL && !cli->yes &&
 	    !cli_has(cli, OPTION_BIT(DRY_RUN)) && !cli_is_asking(cli))
 		return cli_confirm(cli, "", &init->answer);
-	return find_path(init);
+	return read_repository(init) == 0 ? find_path(init) : -1;
 }
 
 /* As the packages of Debian make one. */
@@ -573,17 +603,22 @@ cmd_init(struct cli *cli)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
 	if (check_options(&init) == -1) {
 		json_decref(settings);
+		json_decref(init.repository);
+		json_decref(init.to);
 		return cli_finish(cli, &init.answer);
 	}
 	/* From the first file on, ^C must find its way through undo(). */
 	interrupt_ignore_reader();
 	interrupt_begin();
 	if (settle_conf(&init) == 0 && ensure_agent(&init) == 0) {
-		used = !cli_has(cli, OPTION_BIT(ADOPT)) &&
+		used = !cli_has(cli, OPTION_BIT(ADOPT) |
+		    OPTION_BIT(FROM_REPOSITORY)) &&
 		    has_cluster(init.conf.data_dir);
 		ask_agent(&init, settings);
 	}
 	json_decref(settings);
+	json_decref(init.repository);
+	json_decref(init.to);
 	/* Unknown outcome: the agent may be at it, so its file must stay. */
 	begun = init.answer.exit == EXIT_BEGUN_FAILED;
 	if (dry_run || (init.answer.exit != EXIT_DONE && !begun))

@@ -31,6 +31,8 @@ static int	cmd_help(struct cli *cli);
 #define NODE_OPTIONS	(OPTION_BIT(ADVERTISE) |			\
 	OPTION_BIT(PG_ADVERTISE) | OPTION_BIT(DATA_DIR) |		\
 	OPTION_BIT(CONF) | OPTION_BIT(DRY_RUN))
+#define ACCESS_OPTIONS	(OPTION_BIT(KEY_FILE) | OPTION_BIT(CREDENTIALS) | \
+	OPTION_BIT(OPTION) | OPTION_BIT(STANZA))
 
 static const struct command commands[] = {
 	{ "init", cmd_init,
@@ -43,6 +45,7 @@ static const struct command commands[] = {
 	    "done, nothing is left behind.",
 	    OPTION_BIT(CLUSTER) | OPTION_BIT(NODE) | OPTION_BIT(ADOPT) |
 	    OPTION_BIT(FROM_BACKUP) | OPTION_BIT(EXTERNAL_CA) |
+	    OPTION_BIT(FROM_REPOSITORY) | OPTION_BIT(TO) | ACCESS_OPTIONS |
 	    OPTION_BIT(SET) | NODE_OPTIONS, 0, 0 },
 	{ "clone-standby", cmd_clone_standby,
 	    "[USER@]HOST[:PORT] [--name NAME] [options]",
@@ -132,6 +135,26 @@ static const struct command commands[] = {
 	    "together; --dry-run says what would change. Settings of one "
 	    "node are in failoverd.conf(5).",
 	    OPTION_BIT(DRY_RUN), 1, ARGUMENTS_MAX - 1 },
+	{ "backup", cmd_backup,
+	    "[full|test|list|off] | setup REPOSITORY [options]",
+	    "take one now, list them, or say where they are kept",
+	    "REPOSITORY is NODE:/directory, a /directory that every data node "
+	    "has mounted, or s3://bucket/path (also azure, gcs, sftp). setup "
+	    "looks at every node, asks before a restart, and takes the first "
+	    "backup; from then on backups run and are tested by themselves. "
+	    "Given again, it changes what is named. See failover-backup(7).",
+	    OPTION_BIT(KEEP) | OPTION_BIT(FULL) | OPTION_BIT(INCREMENTAL) |
+	    OPTION_BIT(TEST) | OPTION_BIT(TEST_QUERY) | OPTION_BIT(DBNAME) |
+	    OPTION_BIT(ENCRYPT) | OPTION_BIT(ALSO) | OPTION_BIT(ADOPT) |
+	    OPTION_BIT(DRY_RUN) | ACCESS_OPTIONS, 0, 3 },
+	{ "restore", cmd_restore, "--to POINT [options] | --accept | --cancel",
+	    "a copy of the database as it was; look, then decide",
+	    "--to takes \"2026-03-01 02:30:07\", 02:30, \"10 min ago\", latest, "
+	    "an LSN or a transaction id (the copy ends just before those), or "
+	    "a restore point. The cluster is not touched before --accept, "
+	    "which asks first. Without options: shows the copy.",
+	    OPTION_BIT(TO) | OPTION_BIT(NODE) | OPTION_BIT(DATA_DIR) |
+	    OPTION_BIT(ACCEPT) | OPTION_BIT(CANCEL) | PROMOTE_OPTIONS, 0, 0 },
 	{ "uri", cmd_uri, "[--read-only] [--dbname NAME]",
 	    "a connection string with every node in it",
 	    "libpq and drivers that understand it find the primary by "

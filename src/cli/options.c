@@ -86,6 +86,8 @@ store(struct options *options, size_t id, const char *value, char *errmsg)
 		list = &options->set;
 	else if (id == OPTION_TABLESPACE_MAPPING)
 		list = &options->mapping;
+	else if (id == OPTION_OPTION)
+		list = &options->engine;
 	rule_name(rule, name, sizeof(name));
 	if (!rule->many && rule->argument != NULL &&
 	    (options->given & UINT64_C(1) << id) != 0) {
@@ -140,6 +142,17 @@ explain_unknown(const char *given, size_t len, char *errmsg)
 		    name);
 }
 
+/* "restore --cancel", "backup --full" */
+static bool
+stands_alone(const struct options *options, size_t id, const char *next)
+{
+	if (id == OPTION_CANCEL)
+		return options->count > 0 &&
+		    typed_is(options->argument[0], "restore");
+	return (id == OPTION_FULL || id == OPTION_INCREMENTAL ||
+	    id == OPTION_TEST) && (next == NULL || next[0] == '-');
+}
+
 /* "--name", "--name=value", "--name value".  Returns words used, or -1. */
 static int
 read_long(struct options *options, const char *word, const char *next,
@@ -163,6 +176,8 @@ read_long(struct options *options, const char *word, const char *next,
 		    rules[i].name);
 		return -1;
 	}
+	if (value == NULL && stands_alone(options, i, next))
+		value = "";
 	if (rules[i].argument != NULL && value == NULL) {
 		/* "--name --dry-run" is a forgotten value, not a name. */
 		if (next == NULL || strncmp(next, "--", 2) == 0) {
@@ -237,6 +252,27 @@ join_next(struct options *options, const char *value, const char *after)
 	return true;
 }
 
+/* "--to 10 min ago": no command that has this option has arguments. */
+static int
+join_point(struct options *options, char *const *words, int count)
+{
+	size_t len;
+	int used;
+
+	if (count < 2 || options->count == 0 ||
+	    options->value[OPTION_TO] != words[0])
+		return 0;
+	len = (size_t)snprintf(options->point, sizeof(options->point), "%s",
+	    words[0]);
+	for (used = 1; used < count && words[used][0] != '-' &&
+	    len + strlen(words[used]) + 1 < sizeof(options->point); used++)
+		len += (size_t)snprintf(options->point + len,
+		    sizeof(options->point) - len, " %s", words[used]);
+	if (used > 1)
+		options->value[OPTION_TO] = options->point;
+	return used - 1;
+}
+
 int
 options_read(struct options *options, int argc, char *const *argv,
     char *errmsg)
@@ -269,6 +305,8 @@ options_read(struct options *options, int argc, char *const *argv,
 		if (used == 2 && i + 2 < argc && join_next(options, next,
 		    argv[i + 2]))
 			used = 3;
+		else if (used == 2)
+			used += join_point(options, argv + i + 1, argc - i - 1);
 	}
 	if ((options->given & OPTION_BIT(WAIT)) != 0 &&
 	    (options->given & OPTION_BIT(NO_WAIT)) != 0) {

@@ -52,7 +52,7 @@
 	X(DATA_DIR, "data-dir", 0, "DIR", false,			\
 	    "data directory of PostgreSQL")				\
 	X(ADOPT, "adopt", 0, "DIR", false,				\
-	    "take over the PostgreSQL of this data directory")		\
+	    "take over this data directory, or pgbackrest.conf")		\
 	X(FROM_BACKUP, "from-backup", 0, "end|immediate|TIME", false,	\
 	    "recover the data from a backup, so far")			\
 	X(EXTERNAL_CA, "external-ca", 0, NULL, false,			\
@@ -84,7 +84,7 @@
 	X(VERIFY, "verify", 0, NULL, false,				\
 	    "compare every byte copied with the manifest")		\
 	X(CANCEL, "cancel", 0, "JOB", false,				\
-	    "call off a clone, or what waits for its time")		\
+	    "call off a clone, what waits, or a restore")		\
 	X(DRY_RUN, "dry-run", 0, NULL, false,				\
 	    "only check, and say what would be done")			\
 	X(ACCEPT_DATA_LOSS, "accept-data-loss", 0, NULL, false,		\
@@ -116,7 +116,35 @@
 	X(NAGIOS, "nagios", 0, NULL, false,				\
 	    "one line and an exit status as monitoring wants them")	\
 	X(VERBOSE, "verbose", 'v', NULL, false,				\
-	    "more about each node")
+	    "more about each node")					\
+	X(KEEP, "keep", 0, "DAYS", false,				\
+	    "how far back a restore can go (14d)")			\
+	X(FULL, "full", 0, "WHEN", false,				\
+	    "full backups (\"sun 02:00\"), or off")			\
+	X(INCREMENTAL, "incremental", 0, "WHEN", false,			\
+	    "incremental backups (\"02:00\"), or off")			\
+	X(TEST, "test", 0, "WHEN", false,				\
+	    "tests of a restore (\"sun 05:00\"), or off")		\
+	X(TEST_QUERY, "test-query", 0, "SQL", false,			\
+	    "a test fails unless this is true, in --dbname")		\
+	X(ENCRYPT, "encrypt", 0, NULL, false,				\
+	    "make a key, and encrypt all with it")			\
+	X(KEY_FILE, "key-file", 0, "FILE", false,			\
+	    "the key of the repository")				\
+	X(CREDENTIALS, "credentials", 0, "FILE", false,			\
+	    "of the object store: s3-key=, s3-key-secret=")		\
+	X(OPTION, "option", 0, "NAME=VALUE", true,			\
+	    "of pgBackRest: endpoint, region, process-max")		\
+	X(STANZA, "stanza", 0, "NAME", false,				\
+	    "name in the repository (else the cluster's)")		\
+	X(ALSO, "also", 0, NULL, false,					\
+	    "it is about the second repository")			\
+	X(FROM_REPOSITORY, "from-repository", 0, "REPOSITORY", false,	\
+	    "data and settings come from these backups")		\
+	X(TO, "to", 0, "POINT", false,					\
+	    "a time, latest, an LSN, a transaction, a name")		\
+	X(ACCEPT, "accept", 0, NULL, false,				\
+	    "the cluster goes on from the restored copy")
 
 enum option {
 #define X(id, name, letter, argument, many, help) OPTION_##id,
@@ -143,11 +171,11 @@ struct settings {
 struct options {
 	uint64_t given;			/* OPTION_BIT()s */
 	const char *value[OPTION_COUNT];
-	struct settings conf, set, mapping;
+	struct settings conf, set, mapping, engine;
 	char word[OPTION_WORDS][64];	/* values that are names or words */
 	unsigned words;
 	char rate[32];
-	char joined[64];
+	char joined[64], point[128];
 	unsigned count;			/* arguments, the command first */
 	const char *argument[ARGUMENTS_MAX];
 };

@@ -1,0 +1,389 @@
+/*
+ * cmd_backup_setup.c - failoverctl backup setup, and off.
+ *
+ * Changes nothing before every node has been looked at and the operator has been
+ * asked.  Wherever it breaks off, the same command goes on from there.  Must never
+ * encrypt with a key that nobody has been given.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup_cli.h"
+#include "file.h"
+#include "repository_conf.h"
+#include "text.h"
+#include "tls.h"
+#include "typed.h"
+
+#define DAY_MS		INT64_C(86400000)
+#define BYTES_A_MS	50000	/* what is expected of a first backup */
+#define KEY_TRIES	3
+
+struct setup {
+	struct cli *cli;
+	unsigned number;
+	json_t *spec, *look;
+	json_t *before;		/* the repository of that number, or NULL */
+	bool same;		/* ... and it stays the same */
+	bool restart;
+	char key[44];		/* a new one; "" = none */
+	struct answer answer;
+};
+
+static int
+misuse(struct setup *s, const char *text)
+{
+	answer_set(&s->answer, EXIT_USAGE_ERROR, NULL, "%s", text);
+	return -1;
+}
+
+/* ---- what is asked for ---- */
+
+/* "14", "14d", "2 weeks"; -1: none of that, or less than a day. */
+static int
+read_days(const char *text, int64_t *ms)
+{
+	char *unit;
+	const long weeks = strtol(text, &unit, 10);
+
+	if (weeks > 0 && weeks < 10000 && (typed_is(unit, "w") ||
+	    typed_is(unit, "week") || typed_is(unit, "weeks")))
+		*ms = weeks * 7 * DAY_MS;
+	else if (typed_time(text, DAY_MS, ms) != 0)
+		return -1;
+	return *ms >= DAY_MS ? 0 : -1;
+}
+
+static int
+read_schedule(struct setup *s)
+{
+	static const struct {
+		enum option option;
+		const char *key, *usual;
+	} texts[] = { { OPTION_FULL, "full", "sun 02:00" },
+		{ OPTION_INCREMENTAL, "incremental", "02:00" },
+		{ OPTION_TEST, "test", "sun 05:00" },
+		{ OPTION_TEST_QUERY, "query", "" },
+		{ OPTION_DBNAME, "database", "" } };
+	const char *const *value = s->cli->options.value, *text;
+	int64_t ms = 14 * DAY_MS;
+	size_t i;
+
+	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		text = value[texts[i].option];
+		if (text != NULL && text[0] == '\0' && texts[i].usual[0] != '\0')
+			return misuse(s, "--full, --incremental and --test need a "
+			    "time here, such as \"sun 02:00\", or \"off\"");
+		if (text != NULL || !s->same)
+			json_object_set_new(s->spec, texts[i].key,
+			    control_text(text != NULL ? text : texts[i].usual));
+	}
+	if (value[OPTION_KEEP] != NULL && read_days(value[OPTION_KEEP], &ms) != 0)
+		return misuse(s, "--keep takes days or weeks, at least one: 14d, 2w");
+	if (value[OPTION_KEEP] != NULL || (!s->same && value[OPTION_ADOPT] == NULL))
+		json_object_set_new(s->spec, "keep_days",
+		    json_integer((ms + DAY_MS - 1) / DAY_MS));
+	return 0;
+}
+
+/* "W1:/srv/backups/" is w1:/srv/backups. */
+static json_t *
+plain_place(const char *text)
+{
+	char place[2 * PLACE_MAX_LEN];
+	const size_t before = strcspn(text, ":/");
+	size_t i, len;
+
+	snprintf(place, sizeof(place), "%s", text);
+	for (len = strlen(place); len > 1 && place[len - 1] == '/' &&
+	    place[len - 2] != ':'; len--)
+		place[len - 1] = '\0';
+	for (i = 0; i < before && i < len && text[before] == ':'; i++)
+		place[i] = (char)tolower((unsigned char)place[i]);
+	return control_text(place);
+}
+
+/* What is not said of a repository that is set stays as it is. */
+static void
+find_before(struct setup *s)
+{
+	json_t *before = json_object_get(s->before, "setup");
+	const char *stanza = json_text(s->spec, "stanza");
+
+	s->same = before != NULL && (json_object_get(s->spec, "place") == NULL ||
+	    json_equal(json_object_get(s->spec, "place"), json_object_get(before,
+	    "place"))) && (stanza[0] == '\0' || strcmp(stanza, json_text(before,
+	    "stanza")) == 0);
+	if (s->same)
+		json_object_update_missing(s->spec, before);
+}
+
+static int
+name_stanza(struct setup *s)
+{
+	if (json_text(s->spec, "stanza")[0] != '\0')
+		return 0;
+	(void)cli_call(s->cli, "status", NULL, NULL, &s->answer);
+	if (json_object_set(s->spec, "stanza", json_object_get(
+	    answer_data(&s->answer), "cluster")) != 0)
+		return -1;
+	answer_clear(&s->answer);
+	return 0;
+}
+
+static int
+read_spec(struct setup *s, const char *place)
+{
+	const char *const *value = s->cli->options.value;
+	json_t *secrets = backup_part(s->spec, "secrets");
+	struct repository_spec spec;
+	char errmsg[ERRMSG_MAX];
+
+	if (value[OPTION_STANZA] != NULL)
+		json_object_set_new(s->spec, "stanza",
+		    control_text(value[OPTION_STANZA]));
+	if (value[OPTION_ADOPT] != NULL &&
+	    backup_read_adopted(value[OPTION_ADOPT], s->spec, &s->answer) != 0)
+		return -1;
+	if (place != NULL || value[OPTION_ADOPT] != NULL)
+		json_object_set_new(s->spec, "place", plain_place(place != NULL ?
+		    place : json_text(s->spec, "place")));
+	find_before(s);
+	if (json_object_get(s->spec, "place") == NULL)
+		return misuse(s, "say where backups are to be kept: NODE:/directory, "
+		    "/directory or s3://bucket/path");
+	if (read_schedule(s) != 0 ||
+	    backup_read_access(s->cli, s->spec, &s->answer) != 0)
+		return -1;
+	if (repository_spec_read(s->spec, &spec, errmsg) != 0)
+		return misuse(s, errmsg);
+	if (cli_has(s->cli, OPTION_BIT(ENCRYPT)) && !s->same &&
+	    json_object_get(secrets, REPOSITORY_KEY) == NULL) {
+		if (tls_random_secret(s->key, errmsg) != 0)
+			return misuse(s, errmsg);
+		json_object_set_new(secrets, REPOSITORY_KEY, json_string(s->key));
+	}
+	return name_stanza(s);
+}
+
+/* ---- what is found ---- */
+
+static void
+tell_of_nodes(struct setup *s, FILE *out)
+{
+	char text[3][TEXT_NUMBER_MAX];
+	json_int_t bytes = 0, room = -1;
+	json_t *facts, *file;
+	const char *node;
+	size_t i;
+
+	json_object_foreach(json_object_get(s->look, "nodes"), node, facts) {
+		s->restart |= json_is_false(json_object_get(facts, "archives"));
+		if (json_number_of(facts, "bytes") > bytes)
+			bytes = json_number_of(facts, "bytes");
+		if (json_object_get(facts, "free_bytes") != NULL)
+			room = json_number_of(facts, "free_bytes");
+		json_array_foreach(json_object_get(facts, "schedules"), i, file)
+			fprintf(out, "pgBackRest is run on %s by %s, too: take that "
+			    "out if it is for this database\n", node,
+			    json_string_value(file));
+	}
+	fprintf(out, "the database has %s; at 50 MB/s a full backup takes %s%s%s%s\n",
+	    text_bytes(text[0], bytes), text_duration(text[1], 1000 + bytes /
+	    BYTES_A_MS), room >= 0 ? "; " : "", room >= 0 ? text_bytes(text[2],
+	    room) : "", room >= 0 ? " are free" : "");
+}
+
+/* Returns what has to be confirmed: "", or sentences with a blank behind each. */
+static const char *
+tell(struct setup *s, FILE *out, char question[ERRMSG_MAX])
+{
+	const json_t *expiring = json_object_get(s->look, "expiring"), *label;
+	const bool replaces = s->number == 0 && s->before == NULL &&
+	    json_text(s->look, "archive_command")[0] != '\0';
+	size_t i;
+
+	tell_of_nodes(s, out);
+	fprintf(out, "%s, stanza %s: %lld backups so far; full: %s, incremental: "
+	    "%s, test: %s\n", json_text(s->spec, "place"), json_text(s->spec,
+	    "stanza"), json_number_of(s->look, "backups"), json_text(s->spec,
+	    "full"), json_text(s->spec, "incremental"), json_text(s->spec, "test"));
+	json_array_foreach(expiring, i, label)
+		fprintf(out, "the next backup deletes %s\n", json_string_value(label));
+	if (replaces)
+		fprintf(out, "archive_command is now: %s\n", json_text(s->look,
+		    "archive_command"));
+	snprintf(question, ERRMSG_MAX, "%s%s%s%s", s->restart ? "archive_mode needs "
+	    "a rolling restart, with one switchover. " : "", replaces ? "The "
+	    "archive_command is not run any more. " : "",
+	    json_array_size(expiring) > 0 ? "Old backups are deleted. " : "",
+	    s->before != NULL && !s->same ? "The repository of before gets "
+	    "nothing more, and is left as it is. " : "");
+	return question;
+}
+
+static int
+look(struct setup *s)
+{
+	char question[ERRMSG_MAX], whole[ERRMSG_MAX + 8];
+
+	s->look = backup_work(s->cli, "look", json_pack("{s:O}", "spec", s->spec),
+	    &s->answer);
+	if (s->look == NULL)
+		return -1;
+	if (cli_has(s->cli, OPTION_BIT(ENCRYPT)) &&
+	    !json_is_true(json_object_get(s->look, "encrypted"))) {
+		answer_set(&s->answer, EXIT_REFUSED, "Name another place.", "a "
+		    "repository that is in use cannot be encrypted afterwards");
+		return -1;
+	}
+	snprintf(whole, sizeof(whole), "%sGo on?", tell(s, stderr, question));
+	if (cli_has(s->cli, OPTION_BIT(DRY_RUN))) {
+		answer_set(&s->answer, EXIT_DONE, NULL, "%sNothing was changed.",
+		    question);
+		json_object_set(s->answer.object, "data", s->look);
+		return -1;
+	}
+	return question[0] != '\0' ? cli_confirm(s->cli, whole, &s->answer) : 0;
+}
+
+/* ---- what is done ---- */
+
+static int
+hand_over_key(struct setup *s)
+{
+	const char *path = s->cli->options.value[OPTION_KEY_FILE];
+	char line[256], errmsg[ERRMSG_MAX];
+	const struct file_writing how = { .head = s->key, .head_len = strlen(s->key),
+	    .bytes = "\n", .len = 1, .mode = 0600, .exclusive = true };
+	int tries;
+
+	if (path != NULL && file_write(path, &how, errmsg) != 0)
+		return misuse(s, errmsg);
+	cli_note("Without the key no backup can be read. Keep it away from these "
+	    "hosts; it is %s\n  %s", path != NULL ? "in" : "shown only now:",
+	    path != NULL ? path : s->key);
+	if (path != NULL || !cli_is_asking(s->cli))
+		return 0;
+	for (tries = 0; tries < KEY_TRIES && cli_ask("The key, from where you "
+	    "have put it: ", line, sizeof(line)) == 0; tries++)
+		if (strcmp(typed_bare(line), s->key) == 0)
+			return 0;
+	answer_set(&s->answer, EXIT_REFUSED, NULL, "that is not the key; nothing "
+	    "was changed");
+	return -1;
+}
+
+static int
+restart_all(struct cli *cli, struct answer *answer)
+{
+	if (cli_call(cli, "restart", json_pack("{s:b}", "wait", 1), "jobs",
+	    answer) != EXIT_DONE)
+		return -1;
+	answer_clear(answer);
+	return 0;
+}
+
+static int
+set(struct setup *s)
+{
+	json_t *made = backup_work(s->cli, "create", json_pack("{s:O}", "spec",
+	    s->spec), &s->answer);
+	struct answer restart = { 0 };
+
+	json_decref(made);
+	if (made == NULL || cli_call(s->cli, "backup-secret", json_incref(s->spec),
+	    NULL, &s->answer) != EXIT_DONE)
+		return -1;
+	json_object_update(s->spec, answer_data(&s->answer));
+	json_object_del(s->spec, "secrets");
+	answer_clear(&s->answer);
+	if (cli_call(s->cli, "backup-set", json_pack("{s:i,s:O}", "number",
+	    (int)s->number, "spec", s->spec), "backup list", &s->answer) != EXIT_DONE)
+		return -1;
+	if (s->restart && restart_all(s->cli, &restart) != 0) {
+		answer_clear(&s->answer);
+		s->answer = restart;
+		return -1;
+	}
+	if (s->same && json_number_of(s->look, "backups") == 0 &&
+	    json_number_of(json_object_get(s->before, "backup"), "run") != 0) {
+		answer_clear(&s->answer);
+		cli_call(s->cli, "backup", json_pack("{s:s,s:i}", "what", "full",
+		    "number", (int)s->number), "backup list", &s->answer);
+	} else if (s->same && json_number_of(s->look, "backups") > 0)
+		return 0;
+	if (!s->cli->wait)
+		return -1;
+	return backup_await(s->cli, "backup", s->number, &s->answer);
+}
+
+/* 0; else the command ends with *status. */
+static int
+set_up(struct cli *cli, unsigned number, const char *place, int *status)
+{
+	struct setup s = { .cli = cli, .number = number, .spec = json_object() };
+	json_t *state = backup_state(cli, NULL, &s.answer);
+	const json_t *all = json_object_get(state, "repositories");
+	int result = state != NULL ? 0 : -1;
+
+	s.before = json_array_get(all, number);
+	if (result == 0 && json_array_size(all) < number)
+		result = misuse(&s, "--also is for a second repository, and there "
+		    "is no first one yet");
+	if (result != 0 || read_spec(&s, place) != 0 || look(&s) != 0 ||
+	    (s.key[0] != '\0' && hand_over_key(&s) != 0) || set(&s) != 0) {
+		result = -1;
+		*status = cli_finish(cli, &s.answer);
+	}
+	answer_clear(&s.answer);
+	json_decref(s.spec);
+	json_decref(s.look);
+	json_decref(state);
+	return result;
+}
+
+int
+backup_setup(struct cli *cli)
+{
+	const char *first = cli_argument(cli, 2), *second = cli_argument(cli, 3);
+	const bool also = cli_has(cli, OPTION_BIT(ALSO));
+	int status = EXIT_DONE;
+
+	if (second != NULL && !also)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "\"%.100s\" is one "
+		    "argument too many; a schedule needs quotes, a second "
+		    "repository --also", second);
+	if (set_up(cli, also && second == NULL, first, &status) != 0 ||
+	    (second != NULL && set_up(cli, 1, second, &status) != 0))
+		return status;
+	return backup_list(cli);
+}
+
+int
+backup_off(struct cli *cli)
+{
+	const unsigned number = cli_has(cli, OPTION_BIT(ALSO));
+	struct answer answer = { 0 };
+	json_t *state = backup_state(cli, NULL, &answer);
+	const json_t *all = json_object_get(state, "repositories");
+	const bool last = json_array_size(all) == 1;
+	char question[ERRMSG_MAX];
+
+	snprintf(question, sizeof(question), "%s gets no backups and no WAL any "
+	    "more; what it has stays.%s Go on?", json_text(json_object_get(
+	    json_array_get(all, number), "setup"), "place"), last ? " archive_mode "
+	    "is taken back by a rolling restart, with one switchover." : "");
+	if (state != NULL && (json_array_size(all) <= number ||
+	    cli_confirm(cli, question, &answer) == 0) &&
+	    cli_call(cli, "backup-set", json_pack("{s:i}", "number", (int)number),
+	    "backup list", &answer) == EXIT_DONE) {
+		answer_clear(&answer);
+		if (!last || restart_all(cli, &answer) == 0)
+			answer_set(&answer, EXIT_DONE, NULL, "%s", last ? "no backups "
+			    "are taken any more" : "one repository is left");
+	}
+	json_decref(state);
+	return cli_finish(cli, &answer);
+}

@@ -1,0 +1,296 @@
+/*
+ * cmd_restore.c - failoverctl restore: a copy to look at, and then --accept or
+ * --cancel.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup_cli.h"
+#include "clock.h"
+#include "point.h"
+#include "postgres_restored.h"
+#include "postgres_way_in.h"
+#include "text.h"
+#include "typed.h"
+
+#define DECIDE		"Run failoverctl restore --accept, or --cancel."
+#define TIDY_LOOKS	600
+
+static bool
+is_at(const json_t *restore, const char *step)
+{
+	return strcmp(json_is_object(restore) ? json_text(restore, "step") : "none",
+	    step) == 0;
+}
+
+/* "as of TIME" */
+static const char *
+point_of(const json_t *plan, char text[ERRMSG_MAX])
+{
+	const bool before = strcmp(json_text(plan, "kind"), "before") == 0;
+	char time[POINT_TEXT_MAX];
+
+	if (json_number_of(plan, "at_us") == 0)
+		snprintf(text, ERRMSG_MAX, "as of %s", json_text(plan, "value"));
+	else
+		snprintf(text, ERRMSG_MAX, "as %s %s", before ? "before the commit "
+		    "of" : "of", point_text(json_number_of(plan, "at_us"), time));
+	return text;
+}
+
+/* As libpq reads it. */
+static void
+conninfo_of(const json_t *plan, char text[ERRMSG_MAX])
+{
+	const char *dir = json_text(plan, "socket");
+	const char *quote = strpbrk(dir, " '\\") != NULL ? "'" : "";
+	size_t len = (size_t)snprintf(text, ERRMSG_MAX, "host=%s", quote);
+
+	for (; *dir != '\0' && len < ERRMSG_MAX - 128; dir++) {
+		if (*dir == '\'' || *dir == '\\')
+			text[len++] = '\\';
+		text[len++] = *dir;
+	}
+	snprintf(text + len, ERRMSG_MAX - len, "%s port=" RESTORED_PORT " user="
+	    AGENT_ROLE " dbname=postgres", quote);
+}
+
+static int
+show(struct cli *cli, json_t *restore)
+{
+	const json_t *plan = json_object_get(restore, "plan");
+	char point[ERRMSG_MAX], conninfo[ERRMSG_MAX], quoted[2 * ERRMSG_MAX];
+	const char *node = json_text(restore, "node");
+	struct answer answer = { 0 };
+
+	conninfo_of(plan, conninfo);
+	json_object_set_new(restore, "conninfo", control_text(conninfo));
+	answer_set(&answer, EXIT_DONE, NULL, "a copy of the database %s is %s on %s",
+	    point_of(plan, point), is_at(restore, "making") ? "being made" :
+	    json_text(restore, "step"), node);
+	json_object_set(answer.object, "data", restore);
+	(void)cli_finish(cli, &answer);
+	if (!cli->json && is_at(restore, "ready"))
+		printf("Look at it on %s, as the user of PostgreSQL:\n  psql %s\n"
+		    "Then take what you need with pg_dump and remove it:\n"
+		    "  failoverctl%s restore --cancel\nOr give up all that was "
+		    "committed since, and go on from it:\n  failoverctl%s restore "
+		    "--accept\n", node, typed_quote(conninfo, quoted,
+		    sizeof(quoted)), cli->paste, cli->paste);
+	return EXIT_DONE;
+}
+
+/* ---- waiting ---- */
+
+/* The restore, once it is no more at that step; of the answer that was agreed. */
+static json_t *
+await(struct cli *cli, const char *step, struct answer *answer)
+{
+	const json_int_t applied = json_number_of(answer_data(answer), "applied");
+	char said[ERRMSG_MAX] = "";
+	json_t *state, *restore;
+	bool known;
+
+	if (answer->exit != EXIT_DONE)
+		return NULL;
+	answer_clear(answer);
+	while ((state = backup_state(cli, NULL, answer)) != NULL) {
+		restore = json_incref(json_object_get(state, "restore"));
+		known = json_number_of(state, "applied") >= applied;
+		json_decref(state);
+		if (known && (!cli->wait || (step != NULL ? !is_at(restore, step) :
+		    is_at(restore, "none"))))
+			return restore;
+		if (known && is_at(restore, "making") && strcmp(said,
+		    json_text(restore, "text")) != 0)
+			cli_note("%s: %s", json_text(restore, "node"),
+			    json_text(restore, "text"));
+		snprintf(said, sizeof(said), "%s", json_text(restore, "text"));
+		json_decref(restore);
+		if (backup_pause(cli, answer) != 0)
+			break;
+	}
+	return NULL;
+}
+
+/* So that the next one finds its directory empty.  A node may be away. */
+static void
+await_removal(struct cli *cli, const json_t *restore)
+{
+	struct answer answer = { 0 };
+	bool there = cli->wait;
+	json_t *state;
+	int looks;
+
+	for (looks = 0; there && looks < TIDY_LOOKS; looks++) {
+		state = backup_state(cli, json_text(restore, "node"), &answer);
+		there = json_is_true(json_object_get(state, "has_copy")) &&
+		    backup_pause(cli, &answer) == 0;
+		json_decref(state);
+	}
+	answer_clear(&answer);
+}
+
+/* ---- the three things that it does ---- */
+
+static json_t *
+make_plan(struct cli *cli, struct answer *answer)
+{
+	const char *const *value = cli->options.value;
+	char errmsg[ERRMSG_MAX];
+	json_t *to = point_read(value[OPTION_TO], clock_wall_us(), errmsg);
+
+	if (to != NULL)
+		return backup_work(cli, "plan", json_pack("{s:o,s:s?,s:s?}", "to", to,
+		    "on", value[OPTION_NODE], "dir", value[OPTION_DATA_DIR]), answer);
+	answer_set(answer, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	return NULL;
+}
+
+static int
+make(struct cli *cli)
+{
+	char point[ERRMSG_MAX], size[TEXT_NUMBER_MAX];
+	struct answer answer = { 0 };
+	json_t *plan = make_plan(cli, &answer), *restore;
+
+	if (plan != NULL && cli_has(cli, OPTION_BIT(DRY_RUN))) {
+		answer_set(&answer, EXIT_DONE, NULL, "would make a copy of the "
+		    "database %s from backup %s (%s) in \"%s\" on %s",
+		    point_of(plan, point), json_text(plan, "label"),
+		    text_bytes(size, json_number_of(plan, "bytes")),
+		    json_text(plan, "dir"), json_text(plan, "node"));
+		json_object_set_new(answer.object, "data", plan);
+		return cli_finish(cli, &answer);
+	}
+	if (plan != NULL)
+		cli_call(cli, "restore", json_pack("{s:s,s:s,s:o}", "what", "begin",
+		    "on", json_text(plan, "node"), "plan", plan), "restore", &answer);
+	restore = await(cli, "making", &answer);
+	if (restore != NULL && is_at(restore, "none")) {
+		await_removal(cli, restore);
+		answer_set(&answer, EXIT_BEGUN_FAILED, NULL, "no copy was made, and "
+		    "the database is what it was: %s", json_text(restore, "text"));
+	} else if (restore != NULL)
+		(void)show(cli, restore);
+	json_decref(restore);
+	return answer.object != NULL ? cli_finish(cli, &answer) : EXIT_DONE;
+}
+
+static int
+cancel(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	json_t *restore;
+
+	cli_call(cli, "restore", json_pack("{s:s}", "what", "cancel"), "restore",
+	    &answer);
+	restore = await(cli, "ready", &answer);
+	if (restore != NULL) {
+		await_removal(cli, restore);
+		answer_set(&answer, EXIT_DONE, NULL, "the copy on %s is removed",
+		    json_text(restore, "node"));
+	}
+	json_decref(restore);
+	return cli_finish(cli, &answer);
+}
+
+static int
+confirm(struct cli *cli, const json_t *restore, struct answer *answer)
+{
+	json_t *cost = backup_work(cli, "weigh", json_object(), answer), *slot;
+	char point[ERRMSG_MAX], question[2 * ERRMSG_MAX];
+	size_t i;
+
+	if (answer->exit == ANSWER_INTERRUPTED)
+		return -1;
+	answer_clear(answer);
+	json_array_foreach(json_object_get(cost, "logical_slots"), i, slot)
+		cli_note("the subscriber of slot \"%s\" has to be copied anew; the "
+		    "slot is not made again", json_string_value(slot));
+	json_decref(cost);
+	snprintf(question, sizeof(question), "%s becomes primary, with the database "
+	    "%s; all that was committed since is given up, and the other nodes are "
+	    "copied from it. Go on?", json_text(restore, "node"),
+	    point_of(json_object_get(restore, "plan"), point));
+	if (!cli_has(cli, OPTION_BIT(DRY_RUN)))
+		return cli_confirm(cli, question, answer);
+	answer_set(answer, EXIT_DONE, NULL, "%.*s Nothing was changed.",
+	    (int)(strlen(question) - strlen(" Go on?")), question);
+	return -1;
+}
+
+static int
+accept_copy(struct cli *cli, const json_t *before)
+{
+	struct answer answer = { 0 };
+	char time[POINT_TEXT_MAX];
+	json_t *restore;
+
+	if (is_at(before, "ready") && confirm(cli, before, &answer) != 0)
+		return cli_finish(cli, &answer);
+	cli_call(cli, "restore", json_pack("{s:s,s:b,s:b}", "what", "accept", "wait",
+	    cli->wait, "accept_data_loss", cli_has(cli,
+	    OPTION_BIT(ACCEPT_DATA_LOSS))), "restore", &answer);
+	restore = cli->wait ? await(cli, NULL, &answer) : NULL;
+	if (restore == NULL)
+		return cli_finish(cli, &answer);
+	await_removal(cli, restore);
+	answer_set(&answer, json_is_true(json_object_get(restore, "failed")) ?
+	    EXIT_BEGUN_FAILED : EXIT_DONE, NULL, "%s", json_text(restore, "text"));
+	json_object_set_new(answer.object, "data", restore);
+	/* Cut to what the number is sure to hold. */
+	point_text((int64_t)(json_number_value(json_object_get(restore,
+	    "accepted")) * 1e3) * 1000, time);
+	json_object_set_new(restore, "before", json_string(time));
+	if (cli_finish(cli, &answer) != EXIT_DONE)
+		return EXIT_BEGUN_FAILED;
+	if (!cli->json)
+		printf("The database of before can be restored, too:\n"
+		    "  failoverctl%s restore --to \"%s\"\n", cli->paste, time);
+	return EXIT_DONE;
+}
+
+static int
+act(struct cli *cli, json_t *restore)
+{
+	char point[ERRMSG_MAX];
+
+	if (cli_has(cli, OPTION_BIT(CANCEL)))
+		return cancel(cli);
+	if (cli_has(cli, OPTION_BIT(ACCEPT)))
+		return accept_copy(cli, restore);
+	if (!cli_has(cli, OPTION_BIT(TO)))
+		return is_at(restore, "none") ? cli_fail(cli, EXIT_REFUSED, "Run "
+		    "failoverctl restore --to TIME to make one.", "there is no "
+		    "restored copy") : show(cli, restore);
+	if (is_at(restore, "none") || cli_has(cli, OPTION_BIT(DRY_RUN)))
+		return make(cli);
+	return cli_fail(cli, EXIT_REFUSED, DECIDE, "there is a copy of the database "
+	    "%s on %s already", point_of(json_object_get(restore, "plan"), point),
+	    json_text(restore, "node"));
+}
+
+int
+cmd_restore(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	json_t *state;
+	int status;
+
+	if (cli_has(cli, OPTION_BIT(TO)) + cli_has(cli, OPTION_BIT(ACCEPT)) +
+	    cli_has(cli, OPTION_BIT(CANCEL)) > 1)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "first --to, then look, "
+		    "then --accept or --cancel: one at a time");
+	if ((!cli_has(cli, OPTION_BIT(TO)) && cli_has(cli, OPTION_BIT(NODE) |
+	    OPTION_BIT(DATA_DIR))) || (cli_has(cli, OPTION_BIT(CANCEL)) &&
+	    cli_has(cli, OPTION_BIT(DRY_RUN))))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--node and --data-dir "
+		    "go with --to, and --dry-run not with --cancel");
+	state = backup_state(cli, NULL, &answer);
+	if (state == NULL)
+		return cli_finish(cli, &answer);
+	status = act(cli, json_object_get(state, "restore"));
+	json_decref(state);
+	return status;
+}
