@@ -187,6 +187,9 @@ my %night = (
 	    [ sub { }, 0, qr/\AIf n\d died now: n\d in about .*, 0 bytes at\s+risk\./ ],
 	'Why is it not n3?' =>
 	    [ sub { }, 0, qr/n3: member \d.*its agent was heard/s ],
+	# t/507 has a repository.
+	'Somebody has dropped a table' =>
+	    [ sub { }, 3, qr/no repository for backups is set.*backup setup/s ],
 	'The host of the primary has to be rebooted' =>
 	    [ sub { }, 0, qr/would be a switchover from n\d to n\d/ ],
 	'Network maintenance is planned: no failover now' =>

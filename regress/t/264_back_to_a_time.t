@@ -1,0 +1,39 @@
+# 264: backups on a witness; three failovers and an archive that is away; copies of
+# five times; one is accepted; all data nodes are lost.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use BackupTest;
+use FailoverdTest qw(slurp);
+
+my $t = BackupTest->new(nodes => 3)->up;
+my $w1 = $t->node('w1');
+my $place = $w1->dir . '/my backups';
+my $ledger = $t->ledger({ rate => 10 });
+
+$t->refused('a restart unasked', qr/rolling restart/, 'backup', 'setup', "w1:$place");
+ok(!-e $place, '... and nothing is made');
+like($t->done('set up', 'backup', 'setup', "w1:$place", '--yes'),
+    qr/restorable from .* full /, '... ends with what can be restored');
+
+$t->story($ledger,
+    away => sub { rename $place, "$place.away" or die "away: $!\n" },
+    back => sub { rename "$place.away", $place or die "back: $!\n" });
+
+# As a person lets a new host in.
+my $key = $t->scratch('key');
+$t->run({}, $t->as_user('ssh-keygen', '-qN', '', '-t', 'ed25519', '-f', $key));
+open my $keys, '>>', $w1->dir . '/authorized_keys' or die "keys: $!\n";
+print $keys slurp("$key.pub");
+close $keys or die "keys: $!\n";
+my $ssh = $t->file('ssh', "#!/bin/sh\nexec ssh -F none -i $key -o "
+    . 'UserKnownHostsFile=' . $t->dir . "/known_hosts \"\$@\"\n", 0755);
+$t->lose_all("127.0.0.1:$place", '--option', 'host-port=' . $w1->ssh_port,
+    '--option', "cmd-ssh=$ssh");
+
+done_testing();
