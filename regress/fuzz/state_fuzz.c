@@ -26,6 +26,9 @@ check_canonical(int (*again)(struct reader *, struct buf *),
 	if (again(&reader, &buf) != 0)
 		return;
 	assert(!buf.failed && buf.len == size);
+	/* An entry is written at the level of its kind, and read at any. */
+	if (again == again_command)
+		memory[0] = data[0];
 	assert(memcmp(memory, data, size) == 0);
 }
 
