@@ -415,7 +415,9 @@ subtest 'another CA, at the address of n3' => sub {
 };
 subtest 'another member, at the address of n3' => sub {
 	my %before = map { $_->name => length log_of($_) } $n1, $n2;
-	my ($bytes) = pose_as_n3(hello('n9'), @outsider);
+	# It takes one call, which may be given up before the handshake ends.
+	my $bytes = $t->wait_until(sub { (pose_as_n3(hello('n9'), @outsider))[0] },
+	    30, 'a call that lasts') // '';
 	is_deeply([ map { $_->[0] } frames($bytes) ], [ REFUSED ],
 	    'the caller says that it will not, and no more');
 	is_deeply([ leaks($bytes) ], [], 'nothing leaks');

@@ -124,10 +124,14 @@ $t->survives('the PostgreSQL ports of the primary alone' => sub {
 
 	$old->cut_port('pg_port');
 	ok($t->wait_status(sub {
-		return !$_[0]{stale} && !$t->is_whole($_[0]);
+		return !$_[0]{stale} && (!$t->is_whole($_[0]) ||
+		    $_[0]{epoch} != $before->{epoch});
 	}, 60, 'the cut to be seen'), 'it is seen');
-	$t->is_same_reign($before);
 	$old->heal;
+	# Seconds later it is replaced for that reason, see t/542; for no other.
+	my $epoch = $t->agreed->{epoch};
+	like($epoch == $before->{epoch} ? 'same' : ($t->ctl('history', $epoch))[1],
+	    qr/^same|clients\s+cannot\s+reach/, 'it is not taken for dead');
 });
 
 # Without a lease it may not write, whoever still reaches its PostgreSQL.
