@@ -19,6 +19,7 @@
 #define DAY_MS		INT64_C(86400000)
 #define BYTES_A_MS	50000	/* what is expected of a first backup */
 #define KEY_TRIES	3
+#define INSIST_MS	10000
 
 struct setup {
 	struct cli *cli;
@@ -275,10 +276,25 @@ hand_over_key(struct setup *s)
 	return -1;
 }
 
+/* The coordinator may just be moving; that is no reason to stop halfway. */
+static int
+insist(struct cli *cli, const char *cmd, json_t *args, const char *look,
+    struct answer *answer)
+{
+	const int64_t until_ms = client_now_ms() + INSIST_MS;
+
+	while ((cli_call(cli, cmd, json_incref(args), look, answer) == EXIT_REFUSED ||
+	    answer->exit == EXIT_CANNOT_TELL) && client_now_ms() < until_ms &&
+	    cli_look_again(cli, BACKUP_POLL_MS))
+		answer_clear(answer);
+	json_decref(args);
+	return answer->exit;
+}
+
 static int
 restart_all(struct cli *cli, struct answer *answer)
 {
-	if (cli_call(cli, "restart", json_pack("{s:b}", "wait", 1), "jobs",
+	if (insist(cli, "restart", json_pack("{s:b}", "wait", 1), "jobs",
 	    answer) != EXIT_DONE)
 		return -1;
 	answer_clear(answer);
@@ -299,7 +315,7 @@ set(struct setup *s)
 	json_object_update(s->spec, answer_data(&s->answer));
 	json_object_del(s->spec, "secrets");
 	answer_clear(&s->answer);
-	if (cli_call(s->cli, "backup-set", json_pack("{s:i,s:O}", "number",
+	if (insist(s->cli, "backup-set", json_pack("{s:i,s:O}", "number",
 	    (int)s->number, "spec", s->spec), "backup list", &s->answer) != EXIT_DONE)
 		return -1;
 	if (s->restart && restart_all(s->cli, &restart) != 0) {
