@@ -33,7 +33,10 @@ print $keys slurp("$key.pub");
 close $keys or die "keys: $!\n";
 my $ssh = $t->file('ssh', "#!/bin/sh\nexec ssh -F none -i $key -o "
     . 'UserKnownHostsFile=' . $t->dir . "/known_hosts \"\$@\"\n", 0755);
-$t->lose_all("127.0.0.1:$place", '--option', 'host-port=' . $w1->ssh_port,
+my $new = $t->lose_all("127.0.0.1:$place", '--option', 'host-port=' . $w1->ssh_port,
     '--option', "cmd-ssh=$ssh");
+my ($exit, $out, $err) = $new->ctl('backup', 'setup', $place, '--stanza', 'sandbox',
+    '--yes');
+is($exit, 0, 'alone, it goes on in the same repository') or diag($out, $err);
 
 done_testing();

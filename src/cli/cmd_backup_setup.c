@@ -216,7 +216,7 @@ tell(struct setup *s, FILE *out, char question[ERRMSG_MAX])
 		fprintf(out, "archive_command is now: %s\n", json_text(s->look,
 		    "archive_command"));
 	snprintf(question, ERRMSG_MAX, "%s%s%s%s", s->restart ? "archive_mode needs "
-	    "a rolling restart, with one switchover. " : "", replaces ? "The "
+	    "a rolling restart, the primary last. " : "", replaces ? "The "
 	    "archive_command is not run any more. " : "",
 	    json_array_size(expiring) > 0 ? "Old backups are deleted. " : "",
 	    s->before != NULL && !s->same ? "The repository of before gets "
@@ -291,11 +291,21 @@ insist(struct cli *cli, const char *cmd, json_t *args, const char *look,
 	return answer->exit;
 }
 
+/* The only data node is restarted in place. */
 static int
 restart_all(struct cli *cli, struct answer *answer)
 {
-	if (insist(cli, "restart", json_pack("{s:b}", "wait", 1), "jobs",
-	    answer) != EXIT_DONE)
+	json_t *args = json_pack("{s:b}", "wait", 1), *node;
+	size_t i, count = 0;
+
+	(void)cli_call(cli, "status", NULL, NULL, answer);
+	json_array_foreach(json_object_get(answer_data(answer), "nodes"), i, node)
+		if (strcmp(json_text(node, "role"), "witness") != 0 && count++ == 0)
+			json_object_set(args, "node", json_object_get(node, "name"));
+	if (count != 1)
+		json_object_del(args, "node");
+	answer_clear(answer);
+	if (insist(cli, "restart", args, "jobs", answer) != EXIT_DONE)
 		return -1;
 	answer_clear(answer);
 	return 0;
@@ -390,7 +400,7 @@ backup_off(struct cli *cli)
 	snprintf(question, sizeof(question), "%s gets no backups and no WAL any "
 	    "more; what it has stays.%s Go on?", json_text(json_object_get(
 	    json_array_get(all, number), "setup"), "place"), last ? " archive_mode "
-	    "is taken back by a rolling restart, with one switchover." : "");
+	    "is taken back by a rolling restart, the primary last." : "");
 	if (state != NULL && (json_array_size(all) <= number ||
 	    cli_confirm(cli, question, &answer) == 0) &&
 	    cli_call(cli, "backup-set", json_pack("{s:i}", "number", (int)number),
