@@ -403,7 +403,7 @@ backup_off(struct cli *cli)
 	    "is taken back by a rolling restart, the primary last." : "");
 	if (state != NULL && (json_array_size(all) <= number ||
 	    cli_confirm(cli, question, &answer) == 0) &&
-	    cli_call(cli, "backup-set", json_pack("{s:i}", "number", (int)number),
+	    insist(cli, "backup-set", json_pack("{s:i}", "number", (int)number),
 	    "backup list", &answer) == EXIT_DONE) {
 		answer_clear(&answer);
 		if (!last || restart_all(cli, &answer) == 0)
