@@ -160,7 +160,10 @@ subtest 'the node that copies dies' => sub {
 	$t->done('a backup is ordered', qw(backup full --no-wait));
 	$t->wait_status(sub { $_[0]{backups}{repositories}[0]{running} }, 30, 'it');
 	$standby->kill9('host');
-	$t->wait_backup($backup, 'another takes it');
+	$t->wait_backup($backup, 'a backup');
+	my $primary = $t->primary;
+	like($t->agreed->{backups}{repositories}[0]{backup}{text}, qr/ from $primary,/,
+	    '... from the node that is left');
 	$standby->start;
 	$t->wait_healthy;
 };

@@ -64,7 +64,9 @@ echo 'host all postgres samenet trust' >>pg_hba.conf
 systemctl restart postgresql
 END
 $n1->postgres_ok('createdb shop && pgbackrest --stanza=main stanza-create && '
-    . 'pgbackrest --stanza=main backup && sleep 1', timeout => 120);
+    . 'pgbackrest --stanza=main backup', timeout => 120);
+my ($ended) = $n1->postgres_ok('pgbackrest info --output=json') =~ /"stop":(\d+)/;
+$lan->wait_until(sub { time > $ended }, 10, 'the second after the backup');
 shop($n1, 'CREATE TABLE orders AS SELECT generate_series(1, 100) AS id');
 my $long_ago = now($n1);
 shop($n1, 'INSERT INTO orders VALUES (101)');
