@@ -372,10 +372,10 @@ subtest 'many who say nothing' => sub {
 
 # --- A stranger at the address of a member --------------------------------
 
-# The next member that calls n3 finds this one there.  What it says is the
-# output; a pipe without an end keeps s_server from leaving first.
+# Takes one connection at the address of n3: what came inside TLS, and whether
+# a handshake began.  A pipe without an end keeps s_server from leaving first.
 sub
-pose_as_n3
+answer_as_n3
 {
 	my ($said, @options) = @_;
 	my $pipe = $t->scratch('say-' . ++$serial);
@@ -384,12 +384,27 @@ pose_as_n3
 	open my $say, '+<:raw', $pipe or die "$pipe: $!";
 	syswrite $say, $said;
 	my ($exit, $out, $err) = $t->run({ timeout => 30, stdin => $pipe },
-	    qw(openssl s_server -brief -quiet -tls1_3 -naccept 1 -Verify 2
-	    -CAfile), $ours->[0], '-accept', "127.0.0.1:$n3->{agent_port}",
-	    @options);
+	    qw(openssl s_server -brief -quiet -state -tls1_3 -naccept 1
+	    -Verify 2 -CAfile), $ours->[0], '-accept',
+	    "127.0.0.1:$n3->{agent_port}", @options);
 
-	isnt($exit, 124, 'it was called, and left alone');
-	return ($out, $err);
+	return { bytes => $out, exit => $exit,
+	    called => scalar $err =~ /read client hello/ };
+}
+
+# What the next member that calls n3 says to this one.  The agents' periodic
+# check connects as well, and leaves without a byte: that is no call.
+sub
+pose_as_n3
+{
+	my (@args) = @_;
+	my $call = $t->wait_until(sub {
+		my $connection = answer_as_n3(@args);
+		return $connection->{called} && $connection;
+	}, 30, 'a call');
+
+	ok($call && $call->{exit} != 124, 'it was called, and left alone');
+	return $call ? $call->{bytes} : '';
 }
 
 # One of the two has called.
@@ -407,7 +422,7 @@ callers_logged
 note($t->sandbox_ok('kill', 'n3', 'agent'));
 subtest 'another CA, at the address of n3' => sub {
 	my %before = map { $_->name => length log_of($_) } $n1, $n2;
-	my ($bytes) = pose_as_n3(hello('n3'),
+	my $bytes = pose_as_n3(hello('n3'),
 	    make_node($foreign, 'n3', 'foreign-n3'));
 	is(unpack('H*', $bytes), '', 'the caller says nothing');
 	ok(callers_logged(qr/n3 at .* was not issued by the CA/, \%before),
@@ -415,9 +430,7 @@ subtest 'another CA, at the address of n3' => sub {
 };
 subtest 'another member, at the address of n3' => sub {
 	my %before = map { $_->name => length log_of($_) } $n1, $n2;
-	# It takes one call, which may be given up before the handshake ends.
-	my $bytes = $t->wait_until(sub { (pose_as_n3(hello('n9'), @outsider))[0] },
-	    30, 'a call that lasts') // '';
+	my $bytes = pose_as_n3(hello('n9'), @outsider);
 	is_deeply([ map { $_->[0] } frames($bytes) ], [ REFUSED ],
 	    'the caller says that it will not, and no more');
 	is_deeply([ leaks($bytes) ], [], 'nothing leaks');
@@ -426,7 +439,7 @@ subtest 'another member, at the address of n3' => sub {
 };
 subtest 'the name of n3 with another key, at its address' => sub {
 	my %before = map { $_->name => length log_of($_) } $n1, $n2;
-	my ($bytes) = pose_as_n3(hello('n3'),
+	my $bytes = pose_as_n3(hello('n3'),
 	    make_node($ours, 'n3', 'impostor-n3'));
 	# The caller introduces itself first; that is where it ends.
 	is_deeply([ grep { $_->[0] != REFUSED && $_->[0] != HELLO }
