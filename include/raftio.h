@@ -118,6 +118,7 @@ void	raftio_receive(struct raftio *raftio, uint32_t from, const void *data,
 typedef void raftio_done_fn(void *arg, bool effect, const char *why);
 void	raftio_propose(struct raftio *raftio, const struct command *command,
 	    raftio_done_fn *done, void *arg);
+bool	raftio_outcome_is_unknown(const char *why);
 void	raftio_change(struct raftio *raftio, enum raft_change change,
 	    uint32_t member_id);
 void	raftio_transfer(struct raftio *raftio, uint32_t member_id);

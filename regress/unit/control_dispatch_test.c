@@ -1,9 +1,14 @@
 /*
  * control_dispatch_test.c - a coordinator that has just been elected does not
- * take nodes for missing whose first report is on its way.
+ * take nodes for missing whose first report is on its way; one that leaves
+ * office passes on what it could not do.
  */
 #define control_promote		test_promote
 #define raftio_may_decide	test_may_decide
+#define request_forward		test_forward
+#define request_result		test_result
+#define local_self		test_self
+#define local_coordinator	test_coordinator
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/control/control_dispatch.c"
 
@@ -12,12 +17,43 @@
 static struct local local;
 static struct coordinator coordinator = { .local = &local };
 static struct request request;
-static int runs;
+static int runs, forwards, answered;
+static bool in_office = true;
 
 bool
 test_may_decide(const struct raftio *raftio)
 {
-	return raftio == local.raftio;
+	return raftio == local.raftio && in_office;
+}
+
+uint32_t
+test_self(const struct local *here)
+{
+	return here == &local;
+}
+
+uint32_t
+test_coordinator(const struct local *here)
+{
+	return here == &local ? 2 : 0;
+}
+
+int
+test_forward(struct request *r)
+{
+	forwards += r == &request;
+	return 0;
+}
+
+void
+test_result(struct request *r, int exit_status, const char *text,
+    const char *hint, json_t *data)
+{
+	(void)r;
+	(void)text;
+	(void)hint;
+	json_decref(data);
+	answered = exit_status;
 }
 
 void
@@ -50,6 +86,29 @@ turn_after(int64_t ms)
 		request.waiting(&request);
 }
 
+static void
+not_agreed(bool office, const char *why)
+{
+	in_office = office;
+	answered = -1;
+	forwards = 0;
+	request_not_agreed(&request, why);
+	turn_after(1);
+}
+
+static void
+test_not_agreed(void)
+{
+	not_agreed(true, "n3 is no member");
+	is_int(answered, EXIT_REFUSED, "what the state ignores is refused");
+	not_agreed(false, raft_strerror(RAFT_E_BUSY));
+	ok(answered == -1 && forwards == 1,
+	    "what meets a transfer goes to the next coordinator");
+	not_agreed(false, "outcome unknown: this node lost the leadership");
+	ok(answered == EXIT_BEGUN_FAILED && forwards == 0,
+	    "what may be in the log is neither refused nor done twice");
+}
+
 int
 main(void)
 {
@@ -71,5 +130,6 @@ main(void)
 	ask_after_election();
 	turn_after(local.state.settings.election_ms / 2);
 	is_int(runs, 1, "or for half an election timeout");
+	test_not_agreed();
 	return done_testing();
 }

@@ -19,7 +19,6 @@
 #define DAY_MS		INT64_C(86400000)
 #define BYTES_A_MS	50000	/* what is expected of a first backup */
 #define KEY_TRIES	3
-#define INSIST_MS	10000
 
 struct setup {
 	struct cli *cli;
@@ -276,21 +275,6 @@ hand_over_key(struct setup *s)
 	return -1;
 }
 
-/* The coordinator may just be moving; that is no reason to stop halfway. */
-static int
-insist(struct cli *cli, const char *cmd, json_t *args, const char *look,
-    struct answer *answer)
-{
-	const int64_t until_ms = client_now_ms() + INSIST_MS;
-
-	while ((cli_call(cli, cmd, json_incref(args), look, answer) == EXIT_REFUSED ||
-	    answer->exit == EXIT_CANNOT_TELL) && client_now_ms() < until_ms &&
-	    cli_look_again(cli, BACKUP_POLL_MS))
-		answer_clear(answer);
-	json_decref(args);
-	return answer->exit;
-}
-
 /* The only data node is restarted in place. */
 static int
 restart_all(struct cli *cli, struct answer *answer)
@@ -305,7 +289,7 @@ restart_all(struct cli *cli, struct answer *answer)
 	if (count != 1)
 		json_object_del(args, "node");
 	answer_clear(answer);
-	if (insist(cli, "restart", args, "jobs", answer) != EXIT_DONE)
+	if (cli_call(cli, "restart", args, "jobs", answer) != EXIT_DONE)
 		return -1;
 	answer_clear(answer);
 	return 0;
@@ -325,7 +309,7 @@ set(struct setup *s)
 	json_object_update(s->spec, answer_data(&s->answer));
 	json_object_del(s->spec, "secrets");
 	answer_clear(&s->answer);
-	if (insist(s->cli, "backup-set", json_pack("{s:i,s:O}", "number",
+	if (cli_call(s->cli, "backup-set", json_pack("{s:i,s:O}", "number",
 	    (int)s->number, "spec", s->spec), "backup list", &s->answer) != EXIT_DONE)
 		return -1;
 	if (s->restart && restart_all(s->cli, &restart) != 0) {
@@ -403,7 +387,7 @@ backup_off(struct cli *cli)
 	    "is taken back by a rolling restart, the primary last." : "");
 	if (state != NULL && (json_array_size(all) <= number ||
 	    cli_confirm(cli, question, &answer) == 0) &&
-	    insist(cli, "backup-set", json_pack("{s:i}", "number", (int)number),
+	    cli_call(cli, "backup-set", json_pack("{s:i}", "number", (int)number),
 	    "backup list", &answer) == EXIT_DONE) {
 		answer_clear(&answer);
 		if (!last || restart_all(cli, &answer) == 0)

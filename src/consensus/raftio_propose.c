@@ -156,6 +156,14 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 	raftio_wake(raftio);
 }
 
+bool
+raftio_outcome_is_unknown(const char *why)
+{
+	static const char words[] = "outcome unknown";
+
+	return strncmp(why, words, sizeof(words) - 1) == 0;
+}
+
 static void
 request(struct raftio *raftio, enum item_kind kind, uint8_t change,
     uint32_t member_id)

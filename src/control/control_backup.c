@@ -205,8 +205,7 @@ agreed(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	if (!effect)
-		request_result(r, strstr(why, "outcome unknown") != NULL ?
-		    EXIT_BEGUN_FAILED : EXIT_REFUSED, why, NULL, NULL);
+		request_not_agreed(r, why);
 	else
 		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:I,s:I}",
 		    "applied", (json_int_t)r->local->state.applied, "last_run",
@@ -230,7 +229,7 @@ level_raised(void *arg, bool effect, const char *why)
 	if (effect || r->local->state.level >= LEVEL_BACKUP)
 		control_backup_set(r);
 	else
-		refuse(r, why);
+		request_not_agreed(r, why);
 }
 
 static void

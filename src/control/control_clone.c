@@ -312,7 +312,7 @@ gone_marked(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	if (!effect) {
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_not_agreed(r, why);
 		return;
 	}
 	r->waiting = watch_gone;
@@ -418,7 +418,7 @@ called_off(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	if (!effect) {
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_not_agreed(r, why);
 		return;
 	}
 	if (request_awaits_end(r)) {
@@ -437,8 +437,10 @@ struck_off(void *arg, bool effect, const char *why)
 
 	if (request_release(r))
 		return;
-	request_result(r, effect ? EXIT_DONE : EXIT_REFUSED, effect ?
-	    "called off" : why, NULL, NULL);
+	if (effect)
+		request_result(r, EXIT_DONE, "called off", NULL, NULL);
+	else
+		request_not_agreed(r, why);
 }
 
 /*

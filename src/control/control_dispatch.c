@@ -217,6 +217,21 @@ control_await_coordinator(struct request *r)
 }
 
 void
+request_not_agreed(struct request *r, const char *why)
+{
+	if (raftio_outcome_is_unknown(why)) {
+		request_result(r, EXIT_BEGUN_FAILED, why, "It may still take "
+		    "effect: look at failoverctl events before you run it "
+		    "again.", NULL);
+	} else if (raftio_may_decide(r->local->raftio)) {
+		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+	} else {
+		r->waiting_since = monotime_never();
+		control_await_coordinator(r);
+	}
+}
+
+void
 control_forward_answered(struct request *r, json_t *line)
 {
 	json_t *data = json_object_get(line, "data");

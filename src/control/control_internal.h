@@ -82,6 +82,11 @@ void	control_forward_answered(struct request *r, json_t *line);
 void	control_without_coordinator(struct request *r);
 /* Asks the next coordinator, or answers without one after a moment. */
 void	control_await_coordinator(struct request *r);
+/*
+ * For an entry of the request that had no effect; why is raftio_propose()'s.
+ * If the office has moved meanwhile, the next coordinator runs the command.
+ */
+void	request_not_agreed(struct request *r, const char *why);
 
 /* ---- control_jobs.c ---- */
 /* Proposes a job; answers with it, or with its end. */

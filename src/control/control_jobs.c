@@ -76,7 +76,7 @@ job_started(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	if (!effect) {
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_not_agreed(r, why);
 		return;
 	}
 	job = job_of(r);

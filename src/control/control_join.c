@@ -78,7 +78,7 @@ invited(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		;
 	else if (!effect)
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_not_agreed(r, why);
 	else if (token_format(&inviting->token, text) != 0)
 		request_result(r, EXIT_REFUSED, "the addresses of the cluster "
 		    "do not fit into a token", NULL, NULL);

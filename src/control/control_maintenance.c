@@ -118,7 +118,7 @@ maintenance_begun(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	if (!effect)
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_not_agreed(r, why);
 	else if (!request_awaits_end(r))
 		request_result(r, EXIT_DONE, "agreed; \"failoverctl status\" "
 		    "shows when it may be stopped", NULL, json_pack("{s:i}",
@@ -134,8 +134,10 @@ maintenance_ended(void *arg, bool effect, const char *why)
 
 	if (request_release(r))
 		return;
-	request_result(r, effect ? EXIT_DONE : EXIT_REFUSED, effect ?
-	    "maintenance is over" : why, NULL, NULL);
+	if (effect)
+		request_result(r, EXIT_DONE, "maintenance is over", NULL, NULL);
+	else
+		request_not_agreed(r, why);
 }
 
 /* ---- ordering it ---- */

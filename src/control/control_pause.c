@@ -31,7 +31,7 @@ pause_changed(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	if (!effect) {
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_not_agreed(r, why);
 		return;
 	}
 	until_text(until_us, until, sizeof(until));

@@ -162,10 +162,11 @@ ordered(void *arg, bool effect, const char *why)
 			control_reclone(r);
 		return;
 	}
-	request_result(r, effect ? EXIT_DONE : EXIT_REFUSED, effect ?
-	    "it is cloned again; failoverctl status shows how far it is" :
-	    why, effect ? NULL : "Run this again unless failoverctl status "
-	    "shows that it is being cloned.", NULL);
+	if (effect)
+		request_result(r, EXIT_DONE, "it is cloned again; failoverctl "
+		    "status shows how far it is", NULL, NULL);
+	else
+		request_not_agreed(r, why);
 }
 
 static void

@@ -59,7 +59,7 @@ removal_begun(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	if (!effect)
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_not_agreed(r, why);
 	else if (!request_awaits_end(r))
 		request_result(r, EXIT_DONE, "it is leaving; \"failoverctl "
 		    "status\" shows when it has gone", NULL,

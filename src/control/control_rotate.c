@@ -365,7 +365,7 @@ offered(void *arg, bool effect, const char *why)
 	if (effect)
 		begun(r, json_incref(rotation));
 	else
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_not_agreed(r, why);
 }
 
 static void
@@ -454,10 +454,15 @@ ordered(void *arg, bool effect, const char *why)
 {
 	struct request *r = arg;
 
-	(void)effect;		/* one that is about to get one is fine */
-	(void)why;
-	if (!request_release(r))
+	if (request_release(r))
+		return;
+	/* One that is about to get a key anyway is no obstacle. */
+	if (effect || raftio_may_decide(r->local->raftio)) {
 		order_next(r);
+		return;
+	}
+	r->committed = 0;
+	request_not_agreed(r, why);
 }
 
 /* Of one member after another; then the request has begun. */

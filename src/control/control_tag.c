@@ -87,7 +87,7 @@ tagged(void *arg, bool effect, const char *why)
 		return;
 	member = member_asked(r);
 	if (!effect || member == NULL) {
-		request_result(r, EXIT_REFUSED, why, NULL, NULL);
+		request_not_agreed(r, why);
 		return;
 	}
 	snprintf(text, sizeof(text), "%s: %s is now %s", member->name,
