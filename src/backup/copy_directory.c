@@ -15,6 +15,7 @@
 
 #include "copy.h"
 #include "file.h"
+#include "mutant.h"
 #include "postgres_file.h"
 
 #define MB		(INT64_C(1024) * 1024)
@@ -102,10 +103,10 @@ copy_check_directory(struct run *run, const char *dir, int64_t bytes)
 	char there[CONF_PATH_MAX];
 
 	nearest_directory(dir, there);
-	if (is_in_use(run, there))
+	if (is_in_use(run, there) && !RULE_OFF("backup-not-in-use"))
 		return run_refuse(run, ELSEWHERE, "\"%s\" is in use by the database "
 		    "of %s", dir, run->conf.node);
-	if (has_entry(dir, NULL))
+	if (has_entry(dir, NULL) && !RULE_OFF("backup-into-empty"))
 		return run_refuse(run, ELSEWHERE, "\"%s\" on %s is no empty "
 		    "directory", dir, run->conf.node);
 	if (access(there, W_OK | X_OK) != 0)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "catalog.h"
+#include "mutant.h"
 
 static bool
 has_history(const struct catalog *catalog, uint32_t timeline)
@@ -62,7 +63,8 @@ reach_of(const struct era *era, const struct backup *backup)
 bool
 era_can_use(const struct era *era, const struct backup *backup)
 {
-	return lineage_has(&era->lineage, backup->timeline, backup->stop) &&
+	return (lineage_has(&era->lineage, backup->timeline, backup->stop) ||
+	    RULE_OFF("backup-of-line")) &&
 	    reach_of(era, backup).value >= backup->stop.value;
 }
 

@@ -14,6 +14,7 @@
 
 #include "catalog.h"
 #include "clock.h"
+#include "mutant.h"
 
 #define SEE_LIST	"Run failoverctl backup list."
 
@@ -35,6 +36,8 @@ choose_backup(const struct search *s, int64_t time_us, lsn_t lsn)
 	const struct catalog *catalog = s->era.catalog;
 	const struct backup *backup = &catalog->backups[catalog->count - 1];
 
+	if (RULE_OFF("backup-before-target"))
+		time_us = INT64_MAX;
 	while (backup > s->stretch.first && (!era_can_use(&s->era, backup) ||
 	    backup->stop.value > lsn.value || backup->ready_us > time_us))
 		backup--;
@@ -92,7 +95,7 @@ try_time(struct search *s)
 	struct stretch *stretch = &s->stretch;
 	const int64_t begin_us = s->era.lineage.turn.at_us;
 
-	if (s->time_us <= begin_us)
+	if (s->time_us <= begin_us && !RULE_OFF("backup-of-era"))
 		return 0;
 	if (s->time_us < stretch->first->ready_us) {
 		s->later_us = stretch->first->ready_us;
@@ -106,7 +109,7 @@ try_time(struct search *s)
 		return -1;
 	if (s->time_us < stretch->last.at_us)
 		return settle_time(s);
-	if (s->time_us > stretch->to_us) {
+	if (s->time_us > stretch->to_us && !RULE_OFF("backup-no-gap")) {
 		s->earlier_us = stretch->to_us;
 		return 0;
 	}

@@ -13,6 +13,7 @@
 #include "catalog.h"
 #include "clock.h"
 #include "file.h"
+#include "mutant.h"
 
 #define DAY_US		(86400 * SECOND_US)
 #define MB		(INT64_C(1024) * 1024)
@@ -105,7 +106,7 @@ check_owner(struct run *run, const struct catalog *catalog)
 	const struct repository_spec *spec = &catalog->engine.spec;
 	const json_t *ledger = json_object_get(run->cluster, "ledger");
 
-	if (!catalog->exists)
+	if (!catalog->exists || RULE_OFF("backup-own-stanza"))
 		return 0;
 	if (catalog->system_identifier != strtoull(json_text(run->cluster,
 	    "system_identifier"), NULL, 10))
