@@ -338,6 +338,8 @@ static const struct {
 	    "decide_restore_test" },
 	{ "backup-of-line", "no backup of WAL that was given up is restored",
 	    "backup_plan_test" },
+	{ "backup-after-point", "... by an accepted restore either",
+	    "backup_plan_test" },
 	{ "backup-before-target", "... nor one that ended after the time",
 	    "backup_plan_test" },
 	{ "backup-no-gap", "a time whose WAL is missing is refused",

@@ -12,6 +12,7 @@
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/backup/era.c"
 #include "../../src/backup/plan.c"
+#include "../../src/lib/lineage.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "tap.h"
@@ -57,6 +58,18 @@ draw(uint64_t below)
 {
 	life.random = life.random * 6364136223846793005U + 1442695040888963407U;
 	return (life.random >> 33) % below;
+}
+
+/* Does the WAL of `line` have what `timeline` wrote before that byte? */
+static bool
+leads_to(uint32_t line, uint32_t timeline, uint64_t end)
+{
+	uint64_t fork = UINT64_MAX;
+
+	for (; line > timeline; line = life.timelines[line].parent)
+		if (life.timelines[line].begin < fork)
+			fork = life.timelines[line].begin;
+	return line == timeline && end <= fork;
 }
 
 /* ---- the life of a database ---- */
@@ -116,17 +129,24 @@ fail_over(void)
 	branch(life.timeline, fork, "");
 }
 
-/* The primary ends its file, which is archived, before its last checkpoint. */
+/*
+ * The primary ends its file, which is archived, before its last checkpoint.  The
+ * parent is the timeline that recovery was to follow, not the one it stopped on.
+ */
 static void
 accept_restore(void)
 {
 	const struct lineage_turn turn = { life.now_us, life.timeline,
 		{ life.timelines[life.timeline].archived + 160 } };
 	char mark[LINEAGE_MARK_MAX];
+	const struct commit *last;
+	uint32_t parent = life.timeline;
 
 	life.newest = (int)draw((uint64_t)life.commit_count);
-	branch(life.commits[life.newest].timeline,
-	    life.commits[life.newest].lsn + 8, lineage_mark(&turn, mark));
+	last = &life.commits[life.newest];
+	while (!leads_to(parent, last->timeline, last->lsn + 8))
+		parent--;
+	branch(parent, last->lsn + 8, lineage_mark(&turn, mark));
 }
 
 static void
@@ -181,17 +201,6 @@ live(uint64_t seed)
 }
 
 /* ---- what the engine and recovery would do ---- */
-
-/* Does the WAL of `line` have what `timeline` wrote before that byte? */
-static bool
-leads_to(uint32_t line, uint32_t timeline, uint64_t end)
-{
-	uint64_t fork = UINT64_MAX;
-
-	for (; line > timeline; line = life.timelines[line].parent)
-		fork = life.timelines[line].begin;
-	return line == timeline && end <= fork;
-}
 
 /* The last commit of a line that is neither later nor further; -1: none. */
 static int

@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mutant.h"
+
 #define MARK	"# failoverd: restored, in the place of timeline "
 
 char *
@@ -39,9 +41,16 @@ read_pair(const char *text, uint32_t *timeline, lsn_t *lsn)
 	return lsn_parse(word, lsn) == 0 ? end + len : NULL;
 }
 
+/*
+ * The parent of a restored copy is the timeline that its recovery followed, which
+ * may begin after the point where it stopped: nothing of such a one is left.
+ */
 static void
 add(struct lineage *lineage, uint32_t timeline, lsn_t begin)
 {
+	while (lineage->count > 0 && !RULE_OFF("backup-after-point") &&
+	    lineage->list[lineage->count - 1].begin.value > begin.value)
+		lineage->count--;
 	if (lineage->count == LINEAGE_MAX)
 		memmove(&lineage->list[0], &lineage->list[1],
 		    --lineage->count * sizeof(lineage->list[0]));
