@@ -103,6 +103,19 @@ test_forks(void)
 	    "do not stand for those of the new timeline");
 }
 
+/* The parent of a restored copy is the timeline that its recovery followed. */
+static void
+test_restored(void)
+{
+	archive_start();
+	note(segments(1, 3, 5), false);
+	fork_from(1, AT(8) + 100);
+	fork_from(2, AT(9) + 50);
+	fork_from(3, AT(6) + 7);
+	is_text(text_of(archived_lacking), "1:5-6 4:h 4:6-",
+	    "timelines that begin after the point of a restore are not asked for");
+}
+
 static void
 test_forgetting(void)
 {
@@ -161,6 +174,7 @@ main(void)
 {
 	test_one_timeline();
 	test_forks();
+	test_restored();
 	test_forgetting();
 	test_any_order();
 	return done_testing();

@@ -41,6 +41,10 @@ find_line(const struct state *state, lsn_t from, struct line *line)
 		if (parent != NULL && parent->timeline == reign->timeline)
 			continue;
 		begin = reign->begin_lsn;
+		/* A restore went back to before it, though by its history. */
+		if (parent != NULL && reign->opened && !reign->begin_moved &&
+		    begin.value > end.value)
+			continue;
 		if (parent == NULL)
 			begin.value = 0;
 		else if (!lsn_is_known(begin) || begin.value > end.value)
