@@ -43,6 +43,10 @@ test_sums(void)
 	record_sentence(&r, "n2", text, sizeof(text));
 	is_text(text, "switchover to n2 took an unknown time: stop 12 ms, "
 	    "seal ?, promote 70, first commit 98", "one part unknown");
+	r.cause = CAUSE_RESTORE;
+	record_sentence(&r, "n2", text, sizeof(text));
+	is_text(text, "restore to n2 took an unknown time: stop 12 ms, "
+	    "seal ?, promote 70, first commit 98", "a restore is no failover");
 	ok(record_add_ms(MS_UNKNOWN - 1, 1) == MS_UNKNOWN &&
 	    record_add_ms(UINT32_MAX - 5, 9) == MS_UNKNOWN,
 	    "a sum that does not fit is unknown");

@@ -131,14 +131,15 @@ record_sentence(const struct record *record, const char *to, char *text,
 {
 	uint32_t total = record_outage_ms(record);
 	char took[32] = "an unknown time", part[4][16];
+	const char *ordered = record->cause == CAUSE_SWITCHOVER ? "switchover" :
+	    record->cause == CAUSE_RESTORE ? "restore" : NULL;
 
 	if (total != MS_UNKNOWN)
 		snprintf(took, sizeof(took), "%u.%02u s", total / 1000,
 		    total % 1000 / 10);
 	snprintf(text, size, "%s to %s took %s: %s %s ms, seal %s, promote "
-	    "%s, first commit %s", record->cause == CAUSE_SWITCHOVER ?
-	    "switchover" : "failover", to, took,
-	    record->cause == CAUSE_SWITCHOVER ? "stop" : "detect",
+	    "%s, first commit %s", ordered != NULL ? ordered : "failover", to,
+	    took, ordered != NULL ? "stop" : "detect",
 	    ms_text(record->detect_ms, part[0]),
 	    ms_text(record->seal_ms, part[1]),
 	    ms_text(record->promote_ms, part[2]),
