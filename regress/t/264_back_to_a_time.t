@@ -21,6 +21,15 @@ ok(!-e $place, '... and nothing is made');
 like($t->done('set up', 'backup', 'setup', "w1:$place", '--yes'),
     qr/restorable from .* full /, '... ends with what can be restored');
 
+# As the agent does when the archive is behind.
+my $n1 = $t->node($t->primary);
+my @files = map { $t->file(sprintf('%08X.history', $_), "1\t0/1\t\n") } 1001 .. 1006;
+my (undef, undef, $said) = $t->run({}, $t->as_user('xargs', '-a', $t->file('pushes',
+    join "\n", @files), qw(-n 1 -P 6 pgbackrest --stanza=sandbox archive-push),
+    '--config=' . $n1->run_dir . '/backup/repository1.conf'));
+is(unlink(glob "'$place'/archive/sandbox/*/000003E?.history"), 6,
+    'several files reach a member at once') or diag($said);
+
 $t->story($ledger,
     away => sub { rename $place, "$place.away" or die "away: $!\n" },
     back => sub { rename "$place.away", $place or die "back: $!\n" });

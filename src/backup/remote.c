@@ -16,7 +16,6 @@
 #include "engine.h"
 
 #define WORDS_MAX	128
-#define LOCK_OPTION	"--lock-path="
 
 int
 remote_call(struct run *run, const char *host, const char *command)
@@ -67,27 +66,28 @@ begins(const char *word, const char *with)
 	return strncmp(word, with, strlen(with)) == 0;
 }
 
-/* The caller's paths of configuration and locks mean nothing here. */
+/*
+ * The caller's paths of configuration and locks mean nothing here.  By default all
+ * remotes of a host share a lock in /tmp, and of two pushes at once one would fail;
+ * the caller holds what has to be exclusive.
+ */
 static pid_t
 start_engine(struct run *run, char *command, int fd)
 {
 	const char *argv[WORDS_MAX] = { ENGINE, "--no-config" };
 	const char *word, *name;
-	char lock[PATH_SIZE];
+	char lock[CONF_PATH_MAX];
 	size_t count = 2;
 
+	/* As an option it would be refused by commands that take no lock. */
+	if (run_scratch(run, "lock", lock) != 0 ||
+	    setenv("PGBACKREST_LOCK_PATH", lock, 1) != 0)
+		return -1;
 	(void)next_word(&command);
-	while ((word = next_word(&command)) != NULL && count + 1 < WORDS_MAX) {
-		name = strrchr(word, '/');
-		if (begins(word, LOCK_OPTION) && name != NULL) {
-			snprintf(lock, sizeof(lock), LOCK_OPTION "%s%s", run->dir,
-			    name);
-			word = lock;
-		}
+	while ((word = next_word(&command)) != NULL && count + 1 < WORDS_MAX)
 		if (!begins(word, "--config") && !begins(word, "--cmd") &&
-		    !begins(word, "--no-config"))
+		    !begins(word, "--no-config") && !begins(word, "--lock-path"))
 			argv[count++] = word;
-	}
 	name = strchr(argv[count - 1], ':');
 	if (word != NULL || argv[count - 1][0] == '-' || name == NULL ||
 	    strcmp(name, ":remote") != 0)
@@ -118,6 +118,7 @@ serve_engine(struct run *run)
 	/* One that waits for PostgreSQL would keep its lock: the group ends. */
 	(void)alarm(2);
 	(void)waitpid(pid, NULL, 0);
+	run_end(run);
 	return 0;
 }
 
