@@ -269,6 +269,27 @@ recover(const json_t *plan, int64_t time_us)
 	return last_commit(line, INT64_MAX, end.value);
 }
 
+/* What the weekly test restores. */
+static void
+test_latest(void)
+{
+	int wrong = 0;
+
+	for (uint64_t seed = 1; seed <= SEEDS; seed += 2) {
+		json_t *plan;
+
+		live(seed);
+		back_up();
+		repository.stock.count = 0;
+		fill_archive();
+		plan = plan_make(&repository, NULL, false);
+		wrong += plan == NULL || recover(plan, 0) != life.newest ||
+		    strtoul(json_text(plan, "label"), NULL, 10) != repository.count - 1;
+		json_decref(plan);
+	}
+	is_int(wrong, 0, "the latest is from the last backup, with no commit since");
+}
+
 int
 main(void)
 {
@@ -301,5 +322,6 @@ main(void)
 	is_int(in_vain, 0, "with a whole archive no time is refused");
 	ok(right > refused && refused > 0, "%d times were restored, %d refused",
 	    right, refused);
+	test_latest();
 	return done_testing();
 }

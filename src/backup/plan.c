@@ -130,6 +130,21 @@ try_lsn(struct search *s, lsn_t lsn)
 	return settle_record(s, (struct wal_record){ lsn, 0 }, "before");
 }
 
+/* A backup with no commit since has the same, and it is the one to be tested. */
+static int
+try_latest(struct search *s)
+{
+	const struct backup *last = choose_backup(s, INT64_MAX, s->stretch.reach);
+
+	if (s->blind)
+		return settle(s, last, "end", "", 0);
+	if (era_measure(&s->era, &s->stretch) != 0)
+		return -1;
+	return s->stretch.last.lsn.value < last->stop.value ?
+	    settle(s, last, "immediate", "", last->ready_us) :
+	    settle_record(s, s->stretch.last, "through");
+}
+
 static int
 try_stretch(struct search *s)
 {
@@ -142,12 +157,8 @@ try_stretch(struct search *s)
 		return try_time(s);
 	if (lsn_parse(json_text(s->to, "lsn"), &lsn) == 0)
 		return try_lsn(s, lsn);
-	if (xid[0] == '\0' && name[0] == '\0' && s->blind)
-		return settle(s, choose_backup(s, INT64_MAX, s->stretch.reach),
-		    "end", "", 0);
 	if (xid[0] == '\0' && name[0] == '\0')
-		return era_measure(&s->era, &s->stretch) != 0 ? -1 :
-		    settle_record(s, s->stretch.last, "through");
+		return try_latest(s);
 	if (s->blind)
 		return fail(s->run->errmsg, "a new cluster is restored to a time, "
 		    "to an LSN or to \"latest\"");
