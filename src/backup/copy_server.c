@@ -23,6 +23,7 @@
 #include "probe_sql.h"
 
 #define POLL_US		10000
+#define FULL_BYTES	(INT64_C(1024) * 1024)
 #define STOP_MS		3600000
 #define CHANGED		"postgresql.auto.conf"
 #define CHANGED_ASIDE	"postgresql.auto.conf.restored"
@@ -133,16 +134,27 @@ write_conf(struct copy *copy, const char *restore_command, const json_t *plan)
 
 /* ---- starting it ---- */
 
-/* The first line of its log that has that word, behind the word. */
+/*
+ * The first line of its log that has that word, behind the word.  The engine gives
+ * its reason on the next, after a colon.
+ */
 static const char *
-logged(const char *log, const char *word, int *len)
+logged(char *log, const char *word, int *len)
 {
-	const char *at = strstr(log, word);
+	char *at = strstr(log, word);
+	size_t end;
 
-	if (at != NULL) {
-		at += strlen(word);
-		*len = (int)strcspn(at, "\n");
+	if (at == NULL)
+		return NULL;
+	at += strlen(word);
+	end = strcspn(at, "\n");
+	if (end > 0 && at[end] == '\n' && at[end - 1] == ':') {
+		const char *reason = at + end + strspn(at + end, "\n ");
+
+		at[end] = ' ';
+		memmove(at + end + 1, reason, strlen(reason) + 1);
 	}
+	*len = (int)strcspn(at, "\n");
 	return at;
 }
 
@@ -151,6 +163,7 @@ explain_end(struct copy *copy, const char *path)
 {
 	static const char *const words[] = { "ERROR: [", "PANIC:  ", "FATAL:  " };
 	const char *const argv[] = { "tail", "-n", "40", "--", path, NULL };
+	const int64_t room = free_bytes(copy->place.dir);
 	const char *said = NULL;
 	struct run *run = copy->run;
 	char *log = NULL;
@@ -164,8 +177,13 @@ explain_end(struct copy *copy, const char *path)
 	copy->blocked = strstr(log, "Tablespace/CREATE: ") != NULL;
 	for (i = 0; i < 3 && said == NULL; i++)
 		said = logged(log, words[i], &len);
-	fail(run->errmsg, "the server of the copy has ended: %s%.*s",
-	    i == 1 ? "[" : "", len, said != NULL ? said : "");
+	/* Its log is on the same disk, and may not say so. */
+	if (strstr(log, strerror(ENOSPC)) != NULL || (room >= 0 && room < FULL_BYTES))
+		fail(run->errmsg, "the disk of \"%s\" is full; make room, or name "
+		    "another place with --data-dir", copy->place.dir);
+	else
+		fail(run->errmsg, "the server of the copy has ended: %s%.*s",
+		    i == 1 ? "[" : "", len, said != NULL ? said : "");
 	free(log);
 	return -1;
 }
