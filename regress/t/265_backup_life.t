@@ -58,6 +58,8 @@ subtest 'what is refused before anything is changed' => sub {
 	    ['a schedule', qr/--full takes a time/, $place, '--full', 'often'],
 	    ['pushing past the gate', qr/no option/, $place, '--option',
 	    'archive-async=y'],
+	    ['a retention that would not count', qr/said by --keep/, $place,
+	    '--option', 'retention-full=2'],
 	    ['a secret on the command line', qr/is a secret/, $place, '--option',
 	    'cipher-pass=x'],
 	    ['a store without credentials', qr/needs credentials/, 's3://b/p'],

@@ -132,6 +132,22 @@ name_stanza(struct setup *s)
 	return 0;
 }
 
+/* --keep says what it would delete before it does; those of the engine do not. */
+static int
+check_retention(struct setup *s)
+{
+	const struct settings *given = &s->cli->options.engine;
+	const char *const name = "retention-full";
+	unsigned i;
+
+	for (i = 0; i < given->count; i++)
+		if (strncmp(given->text[i], name, strlen(name)) == 0 &&
+		    json_number_of(s->spec, "keep_days") != 0)
+			return misuse(s, "how long full backups are kept is said by "
+			    "--keep, such as --keep 30d, not by --option");
+	return 0;
+}
+
 static int
 read_spec(struct setup *s, const char *place)
 {
@@ -153,7 +169,7 @@ read_spec(struct setup *s, const char *place)
 	if (json_object_get(s->spec, "place") == NULL)
 		return misuse(s, "say where backups are to be kept: NODE:/directory, "
 		    "/directory or s3://bucket/path");
-	if (read_schedule(s) != 0 ||
+	if (read_schedule(s) != 0 || check_retention(s) != 0 ||
 	    backup_read_access(s->cli, s->spec, &s->answer) != 0)
 		return -1;
 	if (repository_spec_read(s->spec, &spec, errmsg) != 0)
