@@ -138,6 +138,10 @@ $t->survives('every WAL disk is full' => sub {
 	like(($t->ctl('events'))[1], qr/disk of its\s+WAL\s+is\s+nearly\s+full/,
 	    'so do the events');
 	$old->fill_disk('wal');
+	# Disks are measured every few seconds; until then it seems to have room.
+	$t->wait_status(sub { 3 == grep { $_->{text} =~
+	    /disk of its WAL is nearly full/ } @{ $_[0]{warnings} } }, 60,
+	    'the third warning');
 	ok($t->wait_until(sub {
 		write_much($old);
 		return !-e "/proc/$postmaster";
