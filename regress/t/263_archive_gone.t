@@ -68,7 +68,12 @@ $t->survives('the archive stays away' => sub {
 	ok($t->wait_complete, 'what is left is pushed');
 	$t->warned(qr/^the archive has a hole that ends with/, 'status warns');
 	my $holes = $t->agreed->{archive}{holes};
-	my @lost = grep { !$t->has($_) } @files;
+	# Nobody trusts the copy of a file that was given up while it was read.
+	my $logs = join '', map { FailoverdTest::slurp($_->state_dir .
+	    '/failoverd.log') } $t->nodes;
+	my %torn = map { $_ => 1 } $logs =~ /"(\w+)" was removed while it was/g;
+	delete @torn{$logs =~ /(\w+) was overdue, and is archived/g};
+	my @lost = grep { !$t->has($_) || $torn{$_} } @files;
 	is_deeply([ grep {
 		my $name = $_;
 		grep { $_->{first} le $name && $name le $_->{last} } @$holes;
