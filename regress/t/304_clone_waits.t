@@ -94,8 +94,10 @@ subtest 'the worker is killed' => sub {
 subtest 'the coordinator changes' => sub {
 	my $held = hold_key();
 	my ($job, $node, $log) = begin_at_key();
-	my @others = grep { $_->name ne $node->name } map { $t->node($_) }
-	    qw(n1 n2 n3);
+	# The primary last: whoever misses it would pass the office on first.
+	my $primary = $t->primary;
+	my @others = map { $t->node($_) } grep { $_ ne $node->name }
+	    (grep { $_ ne $primary } qw(n1 n2 n3)), $primary;
 	my $said = length slurp($log);
 
 	$_->freeze('agent') for @others;
