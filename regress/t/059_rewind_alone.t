@@ -114,6 +114,10 @@ ok($copier, 'the copy is in the middle');
 $old->kill9('host');
 kill CONT => $copier;
 wait_lost($old);
+# No person is quicker than the agent, which soon gives the copy up.
+my $ended = $t->wait_status(sub { $source->status($_[0])->{state} =~
+    /^(?:failed|catching-up)$/ }, 60, 'the end of the copy');
+note('it is ', $source->status($ended)->{state}) if $ended;
 ($exit, $out, $err) = $t->ctl('failover', '--accept-data-loss', '--yes');
 is($exit, 0, 'failover --accept-data-loss') or diag($out, $err);
 ok($t->another_epoch($before), 'there is a primary') or

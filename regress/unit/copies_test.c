@@ -322,6 +322,15 @@ test_copied(void)
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "old data that "
 	    "are kept until it is whole do");
+	r->pg_state = PG_FAILED;
+	r->more.copy = COPY_WHOLE;
+	say(2);
+	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 0, "not those of "
+	    "a server that just does not start");
+	w.state.members[1].reclone = w.state.members[1].incarnation;
+	trace_reset(&w.trace);
+	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "but those of "
+	    "one whose copy has broken off");
 }
 
 int

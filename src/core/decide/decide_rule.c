@@ -13,18 +13,31 @@
 #include "reach.h"
 #include "rejoin.h"
 
+/* It is copied anew, into a stage beside its old data; or that has broken off. */
+static bool
+keeps_old_data(const struct state *state, const struct report *report)
+{
+	const struct member *member = state_member(state, report->member_id);
+
+	if (report->more.copy_end.epoch == 0 || RULE_OFF("waits-copied"))
+		return false;
+	if (report->pg_state == PG_CLONING)
+		return report->more.copy == COPY_KEPT;
+	return report->pg_state == PG_FAILED && member != NULL &&
+	    member->reclone != 0 && (report->more.copy == COPY_WHOLE ||
+	    report->more.copy == COPY_KEPT);
+}
+
 /*
  * It is stopped, to be rewound, and that has overwritten nothing yet, or would
  * be ended without its source: under a seal it would be started.
  */
 static bool
-waits_whole(const struct report *report)
+waits_whole(const struct state *state, const struct report *report)
 {
 	uint8_t copy = report->more.copy;
 
-	/* Or copied anew, into a stage beside its old data. */
-	if (report->pg_state == PG_CLONING && copy == COPY_KEPT &&
-	    report->more.copy_end.epoch != 0 && !RULE_OFF("waits-copied"))
+	if (keeps_old_data(state, report))
 		return true;
 	return report->plan == REJOIN_REWIND && report->end_timeline != 0 &&
 	    (report->pg_state == PG_REWINDING ||
@@ -40,8 +53,9 @@ likely_position(const struct state *state, const struct report *report)
 
 	if (report->has_position)
 		return report->position;
-	if (waits_whole(report)) {
-		if (report->more.copy == COPY_KEPT)
+	if (waits_whole(state, report)) {
+		if (report->more.copy == COPY_KEPT ||
+		    keeps_old_data(state, report))
 			return report->more.copy_end;
 		position.epoch = rejoin_epoch(state, report->end_timeline,
 		    report->end_begin);
@@ -89,7 +103,7 @@ would_be_sealed(const struct facts *f, const struct member *member,
 	if (f->phase == REIGN_PROMOTING && report->has_position &&
 	    report->sealed_epoch == f->state->seal)
 		return true;
-	return report->pg_state == PG_RUNNING || waits_whole(report);
+	return report->pg_state == PG_RUNNING || waits_whole(f->state, report);
 }
 
 /* What has been heard of it: is that sealed, or would it be? */
@@ -274,7 +288,7 @@ why_not_candidate(const struct facts *f, bool likely,
     const struct member *member, const struct report *report)
 {
 	const struct state *state = f->state;
-	bool waits = likely && waits_whole(report);
+	bool waits = likely && waits_whole(state, report);
 
 	if (member->no_failover)
 		return "tagged no_failover";
