@@ -25,6 +25,7 @@ typedef void found_done_fn(void *arg, int exit_status, const char *text,
 	    const char *hint);
 /* Where the data come from, if not from initdb. */
 struct found_source {
+	bool observe;		/* they are there, and are only watched */
 	const char *until;	/* see bootstrap_backup.h; "" = not so */
 	struct json_t *order;	/* for failover-backup, which ... */
 	const char *argv[3];	/* ... restores from a repository; or NULL */

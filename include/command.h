@@ -21,6 +21,7 @@
 #include "state_member.h"
 #include "state_restore.h"
 #include "state_secret.h"
+#include "state_watch.h"
 
 /* One replicated command. */
 #define COMMAND_LIST(X)							\
@@ -59,7 +60,9 @@
 	X(CMD_PUSHER, "pusher")						\
 	X(CMD_REPOSITORY, "repository")					\
 	X(CMD_CHORE, "work on a repository")				\
-	X(CMD_RESTORE, "restore")
+	X(CMD_RESTORE, "restore")					\
+	X(CMD_SEEN, "seen while watching")				\
+	X(CMD_HANDOVER, "handover")
 
 enum command_type {
 	CMD_NONE,
@@ -218,6 +221,8 @@ struct command {
 		} repository;
 		struct chore_news chore;
 		struct restore_news restore;
+		struct seen_news seen;
+		struct handover_news handover;
 	} u;
 };
 

@@ -74,6 +74,11 @@
  *                                                      failures.  local: of this node
  *                                                      alone, what only it can see
  * detach           {"dry_run":bool}                    -; of this node
+ * adopt            {"node","undo":bool,"force":bool,   of a refusal {"passes":bool}: by itself
+ *                   "dry_run":bool}
+ * adopt-look       {"node"?,"whole":bool}              see adopt_preview.h
+ * adopt-state      {"node"}                            {"observed","primary","being","index",
+ *                                                      "outcome","nodes":[],"next"}
  * remove           {"node"}
  * invite           {"name"?,"witness":bool}            {"token","node","witness"}
  * join             {} or {"csr","advertise",          {"ca","conf","facts"} or {"cert"};

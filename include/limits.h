@@ -27,6 +27,7 @@
 #define FRAME_MAX		131072	/* one frame between agents, bytes */
 
 #define LEDGER_MAX		256	/* epochs remembered */
+#define OUTAGES_MAX		16	/* of an observed cluster, remembered */
 #define EVENTS_MAX		128	/* entries of the event ring */
 #define COVERS_MAX		8	/* epochs whose cover is still held */
 #define INVITATIONS_MAX		4	/* tokens that are good at a time */

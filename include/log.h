@@ -24,6 +24,7 @@
  */
 #define LOG_TAG_LIST(X)							\
 	X("act", "orders of this node and their steps")			\
+	X("adopt", "the other manager, adoption and the way back")	\
 	X("agree", "term, coordinator, entries without effect")		\
 	X("archive", "WAL that the archive lacks")			\
 	X("backup", "backups, their tests, restores")			\

@@ -12,11 +12,22 @@
 #include <stddef.h>
 
 #include "findings.h"
+#include "manager.h"
 #include "postgres.h"
+
+/* All zero: the primary of a new cluster, to be adopted now. */
+struct look_for {
+	bool standby;
+	bool managers_end;	/* as if other managers had ended */
+	unsigned members;	/* standbys that are known to the cluster */
+};
 
 /* ---- look.c: everything ---- */
 /* The PostgreSQL in pg->data_dir that is to be adopted. */
-void	look_at_adoption(const struct postgres *pg, struct findings *look);
+void	look_at_adoption(const struct postgres *pg, const struct look_for *what,
+	    struct findings *look);
+/* ... or only to be watched: it must run, and let us in. */
+void	look_at_watching(const struct postgres *pg, struct findings *look);
 /* A new one is to be made there. */
 void	look_at_new(const struct postgres *pg, struct findings *look);
 
@@ -24,11 +35,15 @@ void	look_at_new(const struct postgres *pg, struct findings *look);
 void	look_at_config(const struct postgres *pg, struct findings *look);
 
 /* ---- look_server.c: what only the running server knows ---- */
-void	look_at_server(const struct postgres *pg, struct findings *look);
+void	look_at_server(const struct postgres *pg, const struct look_for *what,
+	    struct findings *look);
 
 /* ---- look_manager.c: does something else decide who is primary? ---- */
 void	look_at_managers(const struct postgres *pg, PGconn *conn,
-	    struct findings *look);
+	    const struct look_for *what, struct findings *look);
+/* As those of manager.h, and by the libraries that the server loads. */
+void	look_for_manager(const struct postgres *pg, struct manager *manager);
+enum manager_kind look_for_traces(const struct postgres *pg);
 
 /* ---- starters.c ---- */
 /*

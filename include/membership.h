@@ -8,6 +8,7 @@
 #include "bootstrap.h"
 #include "certificate.h"
 #include "clone_worker.h"
+#include "former_manager.h"
 #include "guests.h"
 #include "origins.h"
 #include "secrets.h"
@@ -22,6 +23,7 @@ struct membership {
 	struct origins origins;
 	struct clones clones;
 	struct bootstrap bootstrap;
+	struct former_manager former;
 };
 
 /*
@@ -30,7 +32,7 @@ struct membership {
  */
 void	membership_init(struct membership *membership, struct server *server,
 	    const struct coordinator *coordinator);
-/* Every beat: the certificate, the invitations, the addresses. */
+/* Every beat: the certificate, the invitations, the addresses, other managers. */
 void	membership_beat(struct membership *membership);
 
 #endif

@@ -25,7 +25,8 @@
 	X(ORDER_RESTART, "stop for a restart")				\
 	X(ORDER_CLONE, "copy the data directory")			\
 	X(ORDER_LEAVE, "removed: stop, keep the data")			\
-	X(ORDER_RETIRE, "obsolete generation: stop, keep the data")
+	X(ORDER_RETIRE, "obsolete generation: stop, keep the data")	\
+	X(ORDER_WATCH, "observe, and change nothing")
 
 enum order_kind {
 #define X(name, text) name,
@@ -77,6 +78,9 @@ struct order {
 				 * made under this incarnation; 0 = any */
 	uint32_t restore;	/* SEAL: the restored copy of this timeline is to
 				 * be the data directory; 0 = none is */
+	uint8_t handover;	/* enum handover */
+	bool leads;		/* WATCH: it is the primary, as far as was seen,
+				 * and asks for a lease that nothing enforces */
 };
 
 const char *order_name(unsigned kind);

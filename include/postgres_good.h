@@ -48,6 +48,14 @@ int	postgres_pick_conf(const struct postgres *pg, int64_t log_from,
 	    struct postgres *started, char *words, size_t size, char *errmsg);
 
 /*
+ * After that.  A Patroni that is started rewrites postgresql.conf without our
+ * line, and reloads: where one has been, *started gets a file of ours that
+ * includes the user's.  0 or -1.
+ */
+int	postgres_shield_conf(const struct postgres *pg, struct postgres *started,
+	    char *errmsg);
+
+/*
  * Of a running server that refuses its files, config_file being what it was
  * started with: 1: a start with what was kept is sure to help.  0: that one has
  * been before, and a reload will do.  -1: no way is known.

@@ -35,6 +35,11 @@ struct probe *probe_new(uv_loop_t *loop, const struct postgres *pg,
 	    probe_member_fn *member, probe_done_fn *done, void *arg);
 /* Without it, report.upstream_id stays 0. */
 void	probe_set_upstream(struct probe *probe, probe_upstream_fn *upstream);
+/*
+ * The server is somebody else's: from the next postmaster on sessions come by the
+ * user's socket and role, and nothing is tried that would be refused.
+ */
+void	probe_be_guest(struct probe *probe, bool guest);
 /* Closes; no callback comes any more; the loop must run on.  NULL is legal. */
 void	probe_free(struct probe *probe);
 

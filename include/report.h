@@ -116,6 +116,33 @@ struct report_archive {
 	char push_error[ARCHIVE_ERROR_MAX + 1];	/* its agent's */
 };
 
+/* What else may manage a data directory. */
+#define MANAGER_LIST(X)							\
+	X(MANAGER_NONE, "")						\
+	X(MANAGER_PATRONI, "Patroni")					\
+	X(MANAGER_AUTO_FAILOVER, "pg_auto_failover")			\
+	X(MANAGER_REPMGR, "repmgrd")					\
+	X(MANAGER_STOLON, "Stolon")
+
+enum manager_kind {
+#define X(name, text) name,
+	MANAGER_LIST(X)
+#undef X
+	MANAGER_COUNT
+};
+
+#define MANAGER_UNIT_MAX	63
+
+struct report_manager {
+	uint8_t kind;		/* enum manager_kind: it does, or it did */
+	bool runs;
+	bool paused;		/* Patroni, by its last word */
+	bool enabled;		/* its unit starts it when the host boots */
+	bool rewrote;		/* postgresql.conf of a server of ours */
+	char unit[MANAGER_UNIT_MAX + 1];	/* "" = not known */
+	uint32_t interrupted_ms;	/* by its adoption; 0 = not known */
+};
+
 /*
  * What reports have had since version 1 of their frame: it follows in one of
  * its own, which older programs pass over.  All 0: not known.
@@ -131,6 +158,7 @@ struct report_more {
 	char waits_for[TEXT_MAX_LEN + 1];	/* the transaction that keeps its
 				 * poolers from being paused; or "" */
 	struct report_archive archive;
+	struct report_manager manager;
 };
 
 struct report {
@@ -268,6 +296,7 @@ enum order_result { ORDER_IDLE, ORDER_RUNNING, ORDER_DONE, ORDER_FAILED };
 
 const char *pg_state_name(unsigned state);
 const char *probe_layer_name(unsigned layer);
+const char *manager_name(unsigned kind);
 const char *port_answer_name(unsigned answer);
 
 #endif

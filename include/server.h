@@ -33,6 +33,13 @@ struct pulse {
 	int32_t asked_pid;
 };
 
+/* A PostgreSQL that is somebody else's.  See execute_watch.c. */
+struct watched {
+	bool on;
+	bool known;			/* whether it has a ... */
+	pid_t postmaster;		/* 0 = it has none */
+};
+
 struct server {
 	struct local *local;
 	struct lease_client *lease;
@@ -57,6 +64,7 @@ struct server {
 	struct reach_log reach;		/* the others, as seen from here */
 	char role_error[ERRMSG_MAX];	/* of making our roles; "" = none */
 
+	struct watched watched;
 	bool reading_control;
 	bool killing;			/* the guard died: a worker kills */
 	struct guard_link guard;
@@ -94,6 +102,8 @@ struct server {
 /* ---- server_look.c ---- */
 /* On a real host: sessions by libpq.  -1 with errmsg. */
 int	server_open_probe(struct server *server, char *errmsg);
+/* Of a server that runs, under our guard or watched; else 0. */
+pid_t	server_postmaster(const struct server *server);
 /* Begins a look, unless one is under way. */
 void	server_look(struct server *server);
 /* The probe of this server (arg) has a new result: a probe_done_fn. */

@@ -26,15 +26,17 @@
 #include "state_member.h"
 #include "state_restore.h"
 #include "state_secret.h"
+#include "state_watch.h"
 
 /*
  * The highest level of formats and entries that this program understands.
  * The cluster's own level (struct state) is what is written; it rises by an
  * entry once every member understands more, and never falls.
  */
-#define LEVEL_NEWEST	3u
+#define LEVEL_NEWEST	4u
 #define LEVEL_ARCHIVE	2u	/* from here on there is a struct archived */
 #define LEVEL_BACKUP	3u	/* ... and repositories, and a restore */
+#define LEVEL_WATCH	4u	/* ... and members that are only watched */
 
 #define EVENT_TEXT_MAX	191
 
@@ -122,6 +124,7 @@ struct state {
 	struct repository repositories[REPOSITORIES_MAX];
 	uint32_t last_run_id;		/* of a chore on either */
 	struct restore restore;
+	struct watch watch;
 
 	uint32_t job_count;
 	struct job jobs[JOBS_MAX];
@@ -203,6 +206,10 @@ bool	state_waits_for_lease(const struct state *state);
 bool	state_counts_on(const struct state *state, uint32_t id,
 	    uint32_t incarnation);
 
+/* NULL, or what is so of that member that this enum handover_change is void. */
+const char *state_cannot_hand_over(const struct state *state,
+	    const struct member *member, unsigned change);
+
 /* Is that run of files well formed, and news? */
 bool	state_takes_note(const struct archived *archived,
 	    uint32_t segment_bytes, struct wal_range wal);
@@ -212,7 +219,8 @@ enum reign_phase {
 	REIGN_NONE,		/* not bootstrapped */
 	REIGN_SEALING,		/* a seal is open, nobody is primary */
 	REIGN_PROMOTING,	/* somebody is named, not confirmed */
-	REIGN_OPEN
+	REIGN_OPEN,
+	REIGN_WATCHED		/* something else says who is primary */
 };
 enum reign_phase state_phase(const struct state *state);
 

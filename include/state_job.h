@@ -74,4 +74,8 @@ struct job {
 	char args[JOB_ARGS_MAX + 1];	/* CLONE: request, JSON */
 };
 
+/* Ends the args of a clone whose new member is only to be watched. */
+#define JOB_OBSERVES	"\"observe\":true}"
+bool	job_observes(const struct job *job);
+
 #endif

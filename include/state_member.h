@@ -21,7 +21,16 @@ enum member_slot {
 enum member_phase {
 	MEMBER_JOINING = 1,	/* named; its agent is not connected yet */
 	MEMBER_CLONING,		/* agent is there; data is being copied */
-	MEMBER_READY		/* has streamed, or needs no data (witness) */
+	MEMBER_READY,		/* has streamed, or needs no data (witness) */
+	MEMBER_WATCHED		/* votes; its PostgreSQL is somebody else's */
+};
+
+/* Between MEMBER_WATCHED and MEMBER_READY. */
+enum handover {
+	HANDOVER_NONE,
+	HANDOVER_TAKE,		/* watched, and being adopted */
+	HANDOVER_LEAVE,		/* ready, until no commit rests on it */
+	HANDOVER_GIVE		/* watched, and being given back */
 };
 
 struct member {
@@ -67,6 +76,8 @@ struct member {
 					 * remade, since; 0 = it is there */
 	int64_t maintenance_us;		/* somebody works on it until then, unix
 					 * time; 0 = nobody does */
+	uint8_t handover;		/* enum handover */
+	uint64_t handover_index;	/* entry of its last step */
 };
 
 /* Why a member with an upstream streams from the primary for now. */

@@ -5,6 +5,7 @@
 #ifndef FAILOVERD_WORK_COPY_H
 #define FAILOVERD_WORK_COPY_H
 
+#include "former_slots.h"
 #include "backup.h"
 #include "child.h"
 #include "postgres_unarchived.h"
@@ -52,6 +53,7 @@ struct adopt_work {
 /* TASK_END_CLONE, TASK_END_ADOPTION: the marker goes. */
 struct end_work {
 	struct work work;
+	struct former_servers servers;	/* of an adoption */
 	bool keep;			/* else all is as it was before */
 	unsigned major;			/* of the cluster */
 };

@@ -130,7 +130,9 @@ check_truth(struct node *node)
 			sim_fail("epochs", "epoch %llu stands before %llu",
 			    (unsigned long long)now->reigns[i].epoch,
 			    (unsigned long long)now->reigns[i + 1].epoch);
-		if (now->reigns[i].timeline == reign->timeline)
+		/* An adoption opens no timeline. */
+		if (now->reigns[i].timeline == reign->timeline &&
+		    reign->record.cause != CAUSE_FOUNDED)
 			sim_fail("timelines", "timeline %u belongs to epoch "
 			    "%llu and %llu", reign->timeline,
 			    (unsigned long long)now->reigns[i].epoch,
@@ -144,7 +146,8 @@ check_truth(struct node *node)
 		    state_reign(before)->timeline, reign->timeline);
 	if (now->restore.epoch > before->restore.epoch)
 		give_up_commits();
-	if (now->promote_index > before->promote_index)
+	if (reign != NULL && now->promote_index > before->promote_index &&
+	    reign->record.cause != CAUSE_FOUNDED)
 		check_sealed_in_fact(before, now);
 	if (before->seal < now->seal)
 		sim.counts.seals++;
@@ -213,6 +216,11 @@ check_promoted(const struct node *node, uint32_t timeline, uint32_t record)
 	    epoch);
 	uint32_t i;
 
+	/* By another manager, who answers for it. */
+	if (node->pg.plain) {
+		forgive(record);
+		return;
+	}
 	if (reign == NULL || !is_its_primary(node, reign)) {
 		sim_fail("orders", "n%u is promoted for epoch %llu, which is "
 		    "not its own", node->id, (unsigned long long)epoch);
@@ -308,7 +316,7 @@ check_opens(const struct node *node)
 	    node->pg.epoch);
 
 	check_not_over(node, "is read-write");
-	if (reign == NULL || !is_its_primary(node, reign))
+	if (!node->pg.plain && (reign == NULL || !is_its_primary(node, reign)))
 		sim_fail("orders", "n%u is read-write for epoch %llu, which "
 		    "is not its own", node->id,
 		    (unsigned long long)node->pg.epoch);

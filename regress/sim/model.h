@@ -37,6 +37,9 @@ struct model_child {
 struct model_host {
 	bool clone_whole;		/* says node->clone_marker */
 	bool portless_marker;
+	bool watched_marker, moving_marker;
+	bool given;			/* its files are not ours */
+	bool manager_runs;		/* of a scenario: somebody else's */
 	bool copies_break;		/* of a scenario: each before its end */
 	struct ssn list_before;		/* that its files said last */
 	bool restores;			/* its files have a restore_command */

@@ -10,7 +10,7 @@
 
 #include "../../src/execute/server_tasks.h"
 #include "../../src/postgres/probe_internal.h"
-#include "model.h"
+#include "model_handover.h"
 
 #define AGAIN	(25 * MS)	/* whoever stands still is asked that often */
 
@@ -116,7 +116,8 @@ look_ends(struct sim_event *event)
 	struct server *server = &node->agent->server;
 	struct probe *probe = server->probe;
 	bool runs = probe->postmaster != 0 && node->pg.run != PG_OFF &&
-	    probe->postmaster == node->guard.status.postmaster_pid;
+	    probe->postmaster == (node->pg.plain ? model_plain_postmaster(node) :
+	    node->guard.status.postmaster_pid);
 	struct sim_event *next;
 
 	if (event->a != node->looks)

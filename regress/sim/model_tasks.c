@@ -9,6 +9,7 @@
 
 #include "fail.h"
 #include "model_archive.h"
+#include "model_handover.h"
 
 #define RESTORE_EVERY	(50 * MS)
 
@@ -308,6 +309,9 @@ model_task_ns(struct node *node, const struct task *task)
 		return sim_delay(20 * MS, 300 * MS);
 	case TASK_PREPARE_PROMOTION:
 		return sim_delay(3 * MS, 60 * MS);
+	case TASK_TAKE:
+		model_take_begins(node);
+		return 200 * MS;
 	case TASK_FIND_UNARCHIVED:
 		return 5 * MS;
 	case TASK_READ_HISTORY:
@@ -370,6 +374,12 @@ carry_out(struct node *node, struct task *task)
 	case TASK_HAS_ACTED:
 	case TASK_READ_REPLAYED:
 		return ask_postmaster(node, work);
+	case TASK_READ_HANDOVER:
+	case TASK_FIND_POSTMASTER:
+	case TASK_TAKE:
+	case TASK_KEEP_TAKEN:
+	case TASK_GIVE_BACK:
+		return model_handover_task(node, task);
 	case TASK_RESTORE_HBA:
 	case TASK_READ_NEEDS:
 	case TASK_MAKE_VERIFIER:

@@ -106,6 +106,9 @@ look_at_disks(struct agent_services *services, bool beat)
 static void
 fill_report(struct agent_services *services, struct report *report)
 {
+	if (model_host(node_served(services))->manager_runs)
+		report->more.manager = (struct report_manager){ .kind = MANAGER_PATRONI,
+		    .runs = true };
 	if (!node_served(services)->rewinds_in_place)
 		return;
 	report->more.copy = COPY_UNKNOWN;

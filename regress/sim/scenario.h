@@ -115,6 +115,10 @@
 	/* scenario_restore.c */					\
 	X(restore_accepted) X(restore_interrupted)			\
 	X(restore_archive_away) X(restore_outlives_failover)		\
+	/* scenario_watch.c */						\
+	X(watch_agents_die) X(watch_their_failover)			\
+	X(take_beside_manager) X(take_without_majority)			\
+	X(take_meets_rival) X(take_interrupted) X(give_interrupted)	\
 	/* scenario_copy.c */						\
 	X(copy_of_two) X(copies_of_three) X(copies_in_place)		\
 	X(copies_required)						\

@@ -278,6 +278,7 @@ struct pg {
 	bool promote_asked;
 	bool gated;		/* its pg_hba.conf lets no client in */
 	bool portless;		/* nobody can connect from elsewhere */
+	bool plain;		/* started without a guard */
 	bool kept;		/* runs with the configuration of before */
 	/* walreceiver and startup process */
 	uint8_t receiver;

@@ -236,7 +236,7 @@ sub terminal_end
 
 # --- Usage ----------------------------------------------------------------
 
-my @commands = qw(init clone-standby add-witness invite status promote
+my @commands = qw(init clone-standby adopt add-witness invite status promote
     switchover
     failover explain events history jobs check config backup restore uri pause resume
     maintenance restart reload

@@ -48,6 +48,9 @@ for my $host (@hosts) {
 	is($host->root_ok($main) . $host->sql(
 	    'SELECT pg_postmaster_start_time()'), $before{$name},
 	    '... in place, and its PostgreSQL noticed nothing');
+	next if $host == $n3;
+	my ($exit, undef, $err) = $n1->postgres('failoverctl clone-standby n4 --observe /x');
+	like("$exit: $err", qr/^3: .*not every member/, '... and nothing is observed yet');
 }
 $client->none_refused($mark, 'during the upgrade');
 

@@ -41,6 +41,7 @@ static const struct { uint8_t kind; uint64_t epoch, seal; } orders[] = {
 	{ ORDER_CLONE, EPOCH, EPOCH },
 	{ ORDER_LEAVE, 0, 0 },
 	{ ORDER_RETIRE, 0, 0 },
+	{ ORDER_WATCH, EPOCH, EPOCH },
 };
 
 static const struct { const char *name; bool guarded, answering, hung; }

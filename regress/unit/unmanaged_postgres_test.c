@@ -42,7 +42,7 @@ main(void)
 		f.order = (uint8_t)order;
 		killed += stray_judge(&f) == STRAY_KILL;
 	}
-	is_int(killed, ORDER_COUNT - 3, "whoever is no member, a newcomer or "
-	    "removed keeps what runs there");
+	is_int(killed, ORDER_COUNT - 4, "whoever is no member, a newcomer, "
+	    "observed or removed keeps what runs there");
 	return done_testing();
 }

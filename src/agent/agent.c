@@ -15,6 +15,7 @@
 #define TURN_MS		50	/* between turns while something is going on */
 #define LIVELY_MS	1000	/* something is, so long after news */
 #define EVENT_NEWS_US	10000000	/* an event this old is still news */
+#define REFUSED_BEATS	5
 #define REST_BEATS	3	/* between two looks at a server at rest */
 
 /* ---- the turn ---- */
@@ -38,7 +39,7 @@ static bool
 is_idle(const struct agent *agent)
 {
 	return is_calm(agent) && execute_is_at_rest(agent->server.execute) &&
-	    state_phase(&agent->local.state) == REIGN_OPEN &&
+	    state_phase(&agent->local.state) >= REIGN_OPEN &&
 	    state_running_job(&agent->local.state, 0) == NULL;
 }
 
@@ -47,9 +48,12 @@ static void
 look(struct agent *agent)
 {
 	const struct settings *settings = &agent->local.state.settings;
-	pid_t postmaster = guarded_is_running(&agent->server) ?
-	    (pid_t)agent->server.status.postmaster_pid : 0;
+	pid_t postmaster = server_postmaster(&agent->server);
 
+	/* Every session that is refused is a line in somebody else's log. */
+	if (agent->server.watched.on && agent->server.looked.probe ==
+	    PROBE_REFUSED && ++agent->refused_beats % REFUSED_BEATS != 0)
+		return;
 	if (!is_idle(agent) ||
 	    !probe_rests(agent->server.probe, postmaster, agent->local.now,
 		settings->heartbeat_ms * REST_BEATS -

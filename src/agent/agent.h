@@ -74,6 +74,7 @@ struct agent {
 	bool following;			/* the coordinator's heartbeat */
 	monotime_t lively_until;	/* turns are frequent */
 	bool say_at_once;
+	unsigned refused_beats;
 };
 
 /* ---- agent.c ---- */

@@ -254,7 +254,7 @@ pooler_turn(struct pooler *pooler)
 	bool late;
 
 	if (pooler->local->conf.pgbouncer_admin[0] == '\0' || reign == NULL ||
-	    pooler->working)
+	    pooler->working || pooler->local->state.watch.on)
 		return;
 	look_back(pooler);
 	if (job == NULL)

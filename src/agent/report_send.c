@@ -34,8 +34,12 @@ fill_guard(const struct agent *agent, struct report *report)
 	report->died_epoch = node->released_epoch;
 	report->ended_ms = record_elapsed_ms(local->now, node->ended_at);
 	report->ended_hung = node->ended_hung;
-	report->released = node->released_epoch != 0;
-	if (!node->guarded && node->control_known) {
+	report->released = node->released_epoch != 0 && !node->watched.on;
+	if (node->watched.on && report->pg_state == PG_HUNG)
+		report->ended_ms = record_elapsed_ms(local->now,
+		    probe_silent_since(node->probe));
+	if (!node->guarded && node->control_known &&
+	    node->watched.postmaster == 0) {
 		report->stopped_clean = node->control.shut_down;
 		report->shutdown_lsn = node->control.shutdown_end_lsn;
 		report->system_identifier = node->control.system_identifier;
@@ -103,6 +107,10 @@ say_report(struct agent *agent, struct report *report)
 		report->pg_state = PG_ABSENT;
 	fill_lease(agent, report);
 	execute_fill_report(agent->server.execute, report);
+	if (agent->server.watched.on && report->pg_state == PG_STARTING &&
+	    report->probe == PROBE_REFUSED && report->message[0] == '\0')
+		snprintf(report->message, sizeof(report->message), "%.250s",
+		    probe_error(agent->server.probe));
 	if (raftio_halted(local->raftio) != NULL)
 		snprintf(report->message, sizeof(report->message), "%.200s",
 		    raftio_halted(local->raftio));

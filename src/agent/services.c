@@ -44,12 +44,32 @@ look(struct agent_services *table, bool beat)
 	secrets_turn(&services->membership.secrets);
 }
 
+/* The address may be that of the manager whose server is only watched. */
+static void
+follow_http(struct services *services)
+{
+	const struct agent *agent = &services->agent;
+	const struct member *self = state_member(&agent->local.state,
+	    local_self(&agent->local));
+	bool wanted = agent->server.guarded || (!agent->server.watched.on &&
+	    (!services->membership.former.foreign ||
+	    (self != NULL && self->phase == MEMBER_CLONING)));
+
+	if (wanted && services->http == NULL)
+		services->http = http_start(&services->parts);
+	else if (!wanted) {
+		http_stop(services->http);
+		services->http = NULL;
+	}
+}
+
 static void
 act(struct agent_services *table)
 {
 	struct services *services = services_of(table);
 	struct agent *agent = &services->agent;
 
+	follow_http(services);
 	pooler_turn(&services->pooler);
 	backups_turn(services->backups);
 	control_turn(services->control);
@@ -69,6 +89,7 @@ fill_report(struct agent_services *table, struct report *report)
 	secrets_fill_report(&services->membership.secrets, report);
 	certificate_fill_report(&services->membership.certificate, report);
 	check_fill_report(services->checker, report);
+	former_fill_report(&services->membership.former, report);
 }
 
 static void
@@ -289,7 +310,6 @@ services_start(struct services *services, const struct conf *conf,
     uv_loop_t *loop, char *errmsg)
 {
 	struct agent *agent = &services->agent;
-	struct control_parts parts;
 	char path[CONF_PATH_MAX + 64];
 
 	services->table = (struct agent_services){
@@ -302,7 +322,7 @@ services_start(struct services *services, const struct conf *conf,
 	agent->local.loop = loop;
 	wire_membership(services);
 	services->pooler.local = &agent->local;
-	if (wire_control(services, &parts) != 0)
+	if (wire_control(services, &services->parts) != 0)
 		return fail(errmsg, "out of memory");
 	if (conf->has_postgresql &&
 	    postgres_locate(&agent->server.pg, conf, errmsg) != 0)
@@ -311,7 +331,7 @@ services_start(struct services *services, const struct conf *conf,
 	if (agent_open(agent, errmsg) != 0)
 		return -1;
 	found_resume(&services->membership.bootstrap);
-	services->control = control_start(&parts, errmsg);
+	services->control = control_start(&services->parts, errmsg);
 	if (services->control == NULL)
 		return -1;
 	conf_state_path(conf, path, sizeof(path), "tls/node.crt");
@@ -322,7 +342,8 @@ services_start(struct services *services, const struct conf *conf,
 	    server_open_probe(&agent->server, errmsg) != 0)
 		return -1;
 	agent->server.hooks = hooks_new(&agent->local);
-	services->http = http_start(&parts);
+	former_open(&services->membership.former);
+	follow_http(services);
 	agent_start(agent);
 	return 0;
 }

@@ -19,6 +19,7 @@ struct services {
 	struct membership membership;
 	struct control *control;
 	struct control_calls calls;
+	struct control_parts parts;
 	struct checker *checker;
 	struct backups *backups;
 	char backup_program[CONF_PATH_MAX];

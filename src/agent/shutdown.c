@@ -86,7 +86,8 @@ is_in_set(const struct agent *agent)
 	uint8_t i;
 
 	if (reign == NULL || reign->primary_id == local_self(&agent->local) ||
-	    local_coordinator(&agent->local) == 0)
+	    local_coordinator(&agent->local) == 0 || state->watch.on ||
+	    agent->server.watched.on)
 		return false;
 	/* Who is to be primary may need this node's answers, or name it. */
 	if (state_phase(state) != REIGN_OPEN)

@@ -61,6 +61,7 @@ int	cmd_history(struct cli *cli);
 int	cli_cancel(struct cli *cli);
 int	cmd_jobs(struct cli *cli);
 int	cmd_pause(struct cli *cli);		/* and resume */
+int	cmd_adopt(struct cli *cli);
 int	cmd_detach(struct cli *cli);
 int	cmd_remove(struct cli *cli);
 int	cmd_invite(struct cli *cli);

@@ -158,6 +158,8 @@ make_conf(const struct cli *cli, bool witness, char *errmsg)
 	    add_key(conf, "postgresql.data_dir", value[OPTION_DATA_DIR],
 	    errmsg) == -1 ||
 	    add_key(conf, "postgresql.data_dir", value[OPTION_ADOPT],
+	    errmsg) == -1 ||
+	    add_key(conf, "postgresql.data_dir", value[OPTION_OBSERVE],
 	    errmsg) == -1 || check_keys(cli, conf, witness, errmsg) == -1)
 		goto failed;
 	return conf;
@@ -326,6 +328,20 @@ call(struct cli *cli, const struct target *target, json_t *args,
 	return cli_finish(cli, answer);
 }
 
+/* A coordinator of before would pass over the option. */
+static bool
+is_too_old_to_observe(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	bool old;
+
+	(void)cli_call(cli, "status", NULL, NULL, &answer);
+	old = json_object_get(answer_data(&answer), "nodes") != NULL &&
+	    json_object_get(answer_data(&answer), "observed") == NULL;
+	answer_clear(&answer);
+	return old;
+}
+
 static int
 ask_for_node(struct cli *cli, bool witness)
 {
@@ -356,6 +372,13 @@ ask_for_node(struct cli *cli, bool witness)
 	if (cli_has(cli, OPTION_BIT(ADOPT)) && cli_has(cli, NO_COPY))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--adopt copies "
 		    "nothing: no option of a copy goes with it");
+	if (cli_has(cli, OPTION_BIT(OBSERVE)) && cli_has(cli, NO_COPY |
+	    OPTION_BIT(ADOPT)))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--observe leaves the "
+		    "data as they are: no other option about them goes with it");
+	if (cli_has(cli, OPTION_BIT(OBSERVE)) && is_too_old_to_observe(cli))
+		return cli_fail(cli, EXIT_REFUSED, "Run failoverctl status --verbose to "
+		    "see which.", "not every member runs this version of failoverd");
 	conf = make_conf(cli, witness, errmsg);
 	if (conf == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
@@ -376,6 +399,8 @@ ask_for_node(struct cli *cli, bool witness)
 		    "the user name is not UTF-8");
 	if (cli_has(cli, OPTION_BIT(ADOPT)))
 		json_object_set_new(args, "adopt", json_true());
+	if (cli_has(cli, OPTION_BIT(OBSERVE)))
+		json_object_set_new(args, "observe", json_true());
 	if (fingerprint != NULL)
 		json_object_set_new(args, "accept_host_key",
 		    json_string(fingerprint));

@@ -121,7 +121,8 @@ put_words(struct cli *cli, const char *const *words, unsigned count)
 		if (words[i][0] != '-')
 			command = named(words[i]);
 	if (strcmp(last, "-c") == 0 || strcmp(last, "-S") == 0 ||
-	    strcmp(last, "--data-dir") == 0 || strcmp(last, "--adopt") == 0) {
+	    strcmp(last, "--data-dir") == 0 || strcmp(last, "--adopt") == 0 ||
+	    strcmp(last, "--observe") == 0) {
 		printf("FILE\n");
 		return EXIT_DONE;
 	}

@@ -12,7 +12,7 @@ cmd_history(struct cli *cli)
 {
 	const char *text = cli_argument(cli, 1);
 	struct table_style style = cli_style(cli, stdout);
-	json_t *args = json_object(), *history;
+	json_t *args = json_object(), *history, *observed;
 	struct answer answer;
 	int64_t epoch;
 
@@ -29,10 +29,18 @@ cmd_history(struct cli *cli)
 	    cli->json)
 		return cli_finish(cli, &answer);
 	history = json_object_get(answer_data(&answer), "history");
-	if (text == NULL)
-		table_history(stdout, history, &style);
-	else
+	observed = json_object_get(answer_data(&answer), "observed");
+	if (text != NULL)
 		table_epoch(stdout, json_array_get(history, 0), &style);
+	else if (json_array_size(history) == 0)
+		table_observed(stdout, observed, &style);
+	else {
+		table_history(stdout, history, &style);
+		if (json_array_size(observed) > 0) {
+			fputs("\nWhile it was only observed:\n", stdout);
+			table_observed(stdout, observed, &style);
+		}
+	}
 	answer_clear(&answer);
 	return EXIT_DONE;
 }

@@ -26,6 +26,7 @@
 #include "launch.h"
 #include "layout.h"
 #include "argument.h"
+#include "patroni.h"
 #include "point.h"
 #include "postgres.h"
 #include "postgres_file.h"
@@ -66,6 +67,18 @@ find_path(struct init *init)
 		return 0;
 	return fail(init, EXIT_USAGE_ERROR, NULL,
 	    "the path of the configuration file is too long");
+}
+
+/* Of the data, by whichever option; NULL: by none. */
+static const char *
+directory_given(const struct init *init)
+{
+	const char *const *value = init->cli->options.value;
+
+	if (value[OPTION_OBSERVE] != NULL)
+		return value[OPTION_OBSERVE];
+	return value[OPTION_ADOPT] != NULL ? value[OPTION_ADOPT] :
+	    value[OPTION_DATA_DIR];
 }
 
 /* The value of a key as the file has it, for an error message. */
@@ -130,8 +143,7 @@ compare_options(struct init *init)
 {
 	const char *const *value = init->cli->options.value;
 	const struct settings *list = &init->cli->options.conf;
-	const char *data_dir = value[OPTION_ADOPT] != NULL ?
-	    value[OPTION_ADOPT] : value[OPTION_DATA_DIR];
+	const char *data_dir = directory_given(init);
 	const char *text;
 	char key[128];
 	unsigned i;
@@ -271,10 +283,8 @@ build_conf(struct init *init)
 		return fail(init, EXIT_USAGE_ERROR, "For example: failoverctl "
 		    "init --cluster sales --node n1 --advertise 10.0.0.11",
 		    "a new cluster needs --cluster, --node and --advertise");
-	if (value[OPTION_DATA_DIR] != NULL || value[OPTION_ADOPT] != NULL)
-		snprintf(data_dir, sizeof(data_dir), "%s",
-		    value[OPTION_ADOPT] != NULL ? value[OPTION_ADOPT] :
-		    value[OPTION_DATA_DIR]);
+	if (directory_given(init) != NULL)
+		snprintf(data_dir, sizeof(data_dir), "%s", directory_given(init));
 	else if (!layout_find_data("", 0, data_dir) &&
 	    !cli_has(init->cli, OPTION_BIT(CONF)))
 		return fail(init, EXIT_USAGE_ERROR, "Name the data directory "
@@ -288,6 +298,7 @@ build_conf(struct init *init)
 	    conf_set(&init->conf, "postgresql.data_dir", data_dir,
 	    errmsg) == -1))
 		return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
+	patroni_keep_http(&init->conf);
 	for (i = 0; i < list->count; i++) {
 		text = argument_split(list->text[i], key, sizeof(key));
 		if (conf_set(&init->conf, key, text, errmsg) == -1)
@@ -409,6 +420,8 @@ request_args(const struct init *init, json_t *settings)
 	    "adopt", cli_has(cli, OPTION_BIT(ADOPT)), "dry_run",
 	    cli_has(cli, OPTION_BIT(DRY_RUN)));
 
+	if (cli_has(cli, OPTION_BIT(OBSERVE)))
+		json_object_set_new(args, "observe", json_true());
 	if (until != NULL)
 		json_object_set_new(args, "from_backup", json_string(until));
 	json_object_set(args, "from_repository", init->repository);
@@ -523,10 +536,12 @@ print_next_steps(const struct init *init)
 	    "  echo '");
 	print_key(init, key, (int)len);
 	printf("' >> ~/.ssh/authorized_keys\n\n"
-	    "Then, here:\n  failoverctl%s%s clone-standby HOST --name %s\n",
+	    "Then, here:\n  failoverctl%s%s clone-standby HOST --name %s%s%s\n",
 	    cli_has(cli, OPTION_BIT(CONFIG)) ? " -c " : "",
 	    cli_has(cli, OPTION_BIT(CONFIG)) ?
-	    cli->options.value[OPTION_CONFIG] : "", name);
+	    cli->options.value[OPTION_CONFIG] : "", name,
+	    cli_has(cli, OPTION_BIT(OBSERVE)) ? " --observe " : "",
+	    cli_has(cli, OPTION_BIT(OBSERVE)) ? init->conf.data_dir : "");
 }
 
 static int
@@ -571,6 +586,11 @@ check_options(struct init *init)
 		return fail(init, EXIT_USAGE_ERROR, NULL, "--adopt takes what "
 		    "is there, --from-backup an empty directory: only one of "
 		    "them");
+	if (value[OPTION_OBSERVE] != NULL && cli_has(cli, OPTION_BIT(ADOPT) |
+	    OPTION_BIT(DATA_DIR) | OPTION_BIT(FROM_BACKUP) |
+	    OPTION_BIT(FROM_REPOSITORY)))
+		return fail(init, EXIT_USAGE_ERROR, NULL, "--observe leaves the data "
+		    "as they are: no other option about them goes with it");
 	if (geteuid() == 0)
 		return fail(init, EXIT_NOT_PERMITTED, "Run \"runuser -u "
 		    "postgres -- failoverctl init ...\".", "init must run as "
@@ -611,7 +631,7 @@ cmd_init(struct cli *cli)
 	interrupt_ignore_reader();
 	interrupt_begin();
 	if (settle_conf(&init) == 0 && ensure_agent(&init) == 0) {
-		used = !cli_has(cli, OPTION_BIT(ADOPT) |
+		used = !cli_has(cli, OPTION_BIT(ADOPT) | OPTION_BIT(OBSERVE) |
 		    OPTION_BIT(FROM_REPOSITORY)) &&
 		    has_cluster(init.conf.data_dir);
 		ask_agent(&init, settings);

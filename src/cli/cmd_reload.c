@@ -44,6 +44,16 @@ is_witness(const json_t *node)
 	return role != NULL && strcmp(role, "witness") == 0;
 }
 
+/* Of an observed primary the refusal is to be heard. */
+static bool
+is_observed_standby(const json_t *node)
+{
+	const char *role = json_string_value(json_object_get(node, "role"));
+
+	return json_is_true(json_object_get(node, "observed")) && role != NULL &&
+	    strcmp(role, "standby") == 0;
+}
+
 /* The nodes that run PostgreSQL, or that one; -1 with the answer set. */
 static int
 find_nodes(struct cli *cli, const char *node, json_t *names,
@@ -61,7 +71,7 @@ find_nodes(struct cli *cli, const char *node, json_t *names,
 		return -1;
 	json_array_foreach(json_object_get(answer_data(answer), "nodes"), i,
 	    row)
-		if (!is_witness(row))
+		if (!is_witness(row) && !is_observed_standby(row))
 			json_array_append(names, json_object_get(row, "name"));
 	answer_clear(answer);
 	return 0;
@@ -85,8 +95,8 @@ cmd_reload(struct cli *cli)
 	json_array_foreach(names, i, name) {
 		failed += cli_call(cli, "reload", json_pack("{s:O}", "node",
 		    name), "status", &answer) != EXIT_DONE;
-		/* There is no such node: nobody was asked anything. */
-		if (node != NULL && answer.exit == EXIT_REFUSED) {
+		/* There is no such node, or it is not ours: nobody was asked. */
+		if (json_array_size(names) == 1 && answer.exit == EXIT_REFUSED) {
 			json_decref(names);
 			json_decref(nodes);
 			return cli_finish(cli, &answer);

@@ -41,10 +41,11 @@ static const struct command commands[] = {
 	    "Writes failoverd.conf if there is none, starts the agent where "
 	    "no service manager does, and creates a new PostgreSQL or, with "
 	    "--adopt, takes over a running primary (one restart, asks "
-	    "first). Run it as the user of PostgreSQL. When it cannot be "
+	    "first); with --observe it only watches one. "
+	    "Run it as the user of PostgreSQL. When it cannot be "
 	    "done, nothing is left behind.",
 	    OPTION_BIT(CLUSTER) | OPTION_BIT(NODE) | OPTION_BIT(ADOPT) |
-	    OPTION_BIT(FROM_BACKUP) | OPTION_BIT(EXTERNAL_CA) |
+	    OPTION_BIT(OBSERVE) | OPTION_BIT(FROM_BACKUP) | OPTION_BIT(EXTERNAL_CA) |
 	    OPTION_BIT(FROM_REPOSITORY) | OPTION_BIT(TO) | ACCESS_OPTIONS |
 	    OPTION_BIT(SET) | NODE_OPTIONS, 0, 0 },
 	{ "clone-standby", cmd_clone_standby,
@@ -57,7 +58,15 @@ static const struct command commands[] = {
 	    OPTION_BIT(NAME) | OPTION_BIT(ACCEPT_HOST_KEY) |
 	    OPTION_BIT(REPLACE) | OPTION_BIT(REPLACE_NODE) |
 	    OPTION_BIT(ADOPT) | OPTION_BIT(CANCEL) | COPY_OPTIONS |
-	    NODE_OPTIONS, 0, 1 },
+	    OPTION_BIT(OBSERVE) | NODE_OPTIONS, 0, 1 },
+	{ "adopt", cmd_adopt, "NODE [--dry-run] [--undo]",
+	    "take over a node that is observed, or give it back",
+	    "The primary first, then each standby; --undo goes the other way. "
+	    "Says what is kept and what is not, asks, waits until the other "
+	    "manager has ended everywhere, and restarts PostgreSQL once. See "
+	    "failover-takeover(7).",
+	    OPTION_BIT(DRY_RUN) | OPTION_BIT(UNDO) | OPTION_BIT(SET) |
+	    OPTION_BIT(FORCE), 1, 1 },
 	{ "add-witness", cmd_add_witness,
 	    "[USER@]HOST[:PORT] [--name NAME] [options]",
 	    "bring up an agent that only votes, over SSH",
@@ -73,8 +82,8 @@ static const struct command commands[] = {
 	    "It is good once, for an hour. On the new host, as the user of "
 	    "PostgreSQL, put it into a file and run failover-provision "
 	    "--target --token-file FILE; it takes the options of "
-	    "clone-standby for the copy, and --adopt. The ports 7432 and 5432 must be open "
-	    "in both directions.",
+	    "clone-standby for the copy, --adopt and --observe. The ports 7432 "
+	    "and 5432 must be open in both directions.",
 	    OPTION_BIT(WITNESS), 0, 1 },
 	{ "status", cmd_status, "[--watch] [--verbose]",
 	    "how the cluster is, and each node of it",

@@ -53,6 +53,10 @@
 	    "data directory of PostgreSQL")				\
 	X(ADOPT, "adopt", 0, "DIR", false,				\
 	    "take over this data directory, or pgbackrest.conf")		\
+	X(OBSERVE, "observe", 0, "DIR", false,				\
+	    "only watch this data directory; see adopt")		\
+	X(UNDO, "undo", 0, NULL, false,					\
+	    "give the node back")					\
 	X(FROM_BACKUP, "from-backup", 0, "end|immediate|TIME", false,	\
 	    "recover the data from a backup, so far")			\
 	X(EXTERNAL_CA, "external-ca", 0, NULL, false,			\
@@ -90,7 +94,7 @@
 	X(ACCEPT_DATA_LOSS, "accept-data-loss", 0, NULL, false,		\
 	    "promote even if commits may be lost")			\
 	X(FORCE, "force", 0, NULL, false,				\
-	    "also to a standby that clients cannot reach")		\
+	    "also to an unreachable standby, or with other roles")	\
 	X(WATCH, "watch", 0, NULL, false,				\
 	    "redraw every second until interrupted")			\
 	X(FOLLOW, "follow", 0, NULL, false,				\

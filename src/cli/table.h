@@ -66,4 +66,8 @@ void	table_decision(FILE *out, const json_t *last,
 void	table_trace(FILE *out, const json_t *trace, size_t indent,
 	    const struct table_style *style);
 
+/* "observed" of history. */
+void	table_observed(FILE *out, const json_t *outages,
+	    const struct table_style *style);
+
 #endif

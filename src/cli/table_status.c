@@ -124,6 +124,8 @@ fill_node(struct cell row[GRID_COLUMNS], const json_t *node, bool with_port)
 	fill_lag(&row[COL_LAG], node);
 	fill_seen(&row[COL_SEEN], node);
 	row[COL_STATE].tone = state_tone(row[COL_STATE].text);
+	if (json_is_true(json_object_get(node, "observed")))
+		snprintf(row[COL_SYNC].text, CELL_MAX, "-");
 	if (role != NULL && strcmp(role, "primary") == 0) {
 		row[COL_ROLE].tone = TONE_BOLD;
 		snprintf(row[COL_LAG].text, CELL_MAX, "-");
@@ -259,6 +261,7 @@ print_headline(FILE *out, const json_t *data,
 		{ "unknown", "health unknown", TONE_ALARM },
 	};
 	const char *health = table_text(data, "health");
+	const json_t *observed = json_object_get(data, "observed");
 	char cluster[NAME_MAX_LEN + 1], primary[NAME_MAX_LEN + 1];
 	char coordinator[NAME_MAX_LEN + 1], epoch[TEXT_NUMBER_MAX];
 	char durability[NAME_MAX_LEN + 1];
@@ -275,6 +278,15 @@ print_headline(FILE *out, const json_t *data,
 	table_value(data, "coordinator", "?", coordinator, sizeof(coordinator));
 	table_value(data, "epoch", "?", epoch, sizeof(epoch));
 	table_value(data, "durability", "?", durability, sizeof(durability));
+	if (json_is_object(observed)) {
+		table_value(observed, "manager", "", durability, sizeof(durability));
+		table_say(out, style, words[i].tone, 2, "%s: observed%s%s%s%s. Primary "
+		    "%s, coordinator %s. failoverd changes nothing.", cluster,
+		    durability[0] != '\0' ? ", run by " : "", durability,
+		    i > 0 ? "; " : "", i > 0 ? words[i].words : "", primary,
+		    coordinator);
+		return;
+	}
 	/* A primary there is, by agreement; it does not take writes. */
 	no_writes = health != NULL && strcmp(health, "no-primary") == 0 &&
 	    table_text(data, "primary") != NULL;

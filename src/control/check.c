@@ -530,7 +530,7 @@ ask_ports(struct look *look, bool often)
 			ask_port(look, member->name, "PostgreSQL",
 			    member->pg_address);
 	}
-	if (look->local->conf.http[0] != '\0')
+	if (look->local->conf.http[0] != '\0' && !look->server->watched.on)
 		ask_port(look, look->local->conf.node, "HTTP",
 		    look->local->conf.http);
 }
@@ -552,7 +552,8 @@ fill_node(struct look *look)
 	if (reign != NULL)
 		snprintf(facts->primary, sizeof(facts->primary), "%s",
 		    state_name(reign->primary_id, state));
-	facts->has_data = look->local->conf.has_postgresql;
+	facts->has_data = look->local->conf.has_postgresql &&
+	    !look->server->watched.on;
 	facts->is_primary = reign != NULL &&
 	    reign->primary_id == local_self(look->local);
 	facts->other_data_members = state_data_members(state);

@@ -105,11 +105,13 @@ check_watch_slots(struct checker *checker, const json_t *primary,
 {
 	const struct reign *reign = state_reign(&checker->local->state);
 
+	/* Those of observed standbys go when these are adopted. */
 	if (checker->rounds != NULL && reign != NULL && reign->opened &&
+	    state_watched_members(&checker->local->state) == 0 &&
 	    raftio_may_decide(checker->local->raftio))
 		other_slots_heard(&checker->rounds->slots, reign->epoch,
-		    primary, left, reign->record.begun_us > clock_wall_us() -
-		    FRESH_US);
+		    primary, left, reign->record.cause != CAUSE_FOUNDED &&
+		    reign->record.begun_us > clock_wall_us() - FRESH_US);
 }
 
 json_t *

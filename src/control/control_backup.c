@@ -219,40 +219,6 @@ request_agree(struct request *r, const struct command *command)
 	raftio_propose(r->local->raftio, command, agreed, r);
 }
 
-static void
-level_raised(void *arg, bool effect, const char *why)
-{
-	struct request *r = arg;
-
-	if (request_release(r))
-		return;
-	if (effect || r->local->state.level >= LEVEL_BACKUP)
-		control_backup_set(r);
-	else
-		request_not_agreed(r, why);
-}
-
-static void
-raise_level(struct request *r)
-{
-	struct command command;
-
-	if (!decide_level_is_understood(&r->local->state, &r->coordinator->view,
-	    LEVEL_BACKUP)) {
-		request_result(r, EXIT_REFUSED, "not every member answers and "
-		    "runs this version of failoverd", "Run failoverctl status "
-		    "--verbose to see which.", NULL);
-		return;
-	}
-	request_new_command(&command, CMD_LEVEL);
-	command.u.level = LEVEL_BACKUP;
-	snprintf(command.why, sizeof(command.why), "the cluster is at level %u "
-	    "from here on: an older failoverd takes no part any more",
-	    LEVEL_BACKUP);
-	r->pending++;
-	raftio_propose(r->local->raftio, &command, level_raised, r);
-}
-
 void
 control_backup_set(struct request *r)
 {
@@ -271,10 +237,8 @@ control_backup_set(struct request *r)
 		refuse(r, errmsg);
 		return;
 	}
-	if (state->level < LEVEL_BACKUP) {
-		raise_level(r);
+	if (request_awaits_level(r, LEVEL_BACKUP))
 		return;
-	}
 	snprintf(command.why, sizeof(command.why), "backups go to %.200s%s",
 	    given != NULL ? spec->place : state->repositories[number].spec.place,
 	    given != NULL ? "" : " no more");

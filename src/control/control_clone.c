@@ -189,12 +189,29 @@ may_compress(struct request *r, const json_t *copy)
 	return false;
 }
 
+/* True: the request has its answer, or is run again. */
+static bool
+minds_watching(struct request *r, bool witness)
+{
+	if (request_flag_arg(r, "observe"))
+		return request_awaits_level(r, LEVEL_WATCH);
+	if (witness || !r->local->state.watch.on)
+		return false;
+	request_result(r, EXIT_REFUSED, "the cluster is only observed: nothing is "
+	    "copied or adopted before its primary is adopted", "A standby that is "
+	    "there joins with --observe DIR.", NULL);
+	return true;
+}
+
 json_t *
 control_copy_options(struct request *r, bool witness)
 {
-	json_t *copy = json_deep_copy(json_object_get(r->args, "copy"));
 	char errmsg[ERRMSG_MAX];
+	json_t *copy;
 
+	if (minds_watching(r, witness))
+		return NULL;
+	copy = json_deep_copy(json_object_get(r->args, "copy"));
 	if (!json_is_object(copy)) {
 		json_decref(copy);
 		copy = json_object();
@@ -211,8 +228,12 @@ control_copy_options(struct request *r, bool witness)
 char *
 control_job_args(struct request *r, json_t *args)
 {
-	char *dump = args != NULL ? json_dumps(args, JSON_COMPACT) : NULL;
+	char *dump;
 
+	/* Last: by that job_observes() knows it. */
+	if (request_flag_arg(r, "observe"))
+		json_object_set_new(args, "observe", json_true());
+	dump = args != NULL ? json_dumps(args, JSON_COMPACT) : NULL;
 	json_decref(args);
 	if (dump != NULL && strlen(dump) <= JOB_ARGS_MAX)
 		return dump;
@@ -238,7 +259,7 @@ make_args(struct request *r, bool witness)
 	    "accept_host_key", json_object_get(r->args, "accept_host_key"),
 	    "conf", json_object_get(r->args, "conf"), "copy", copy,
 	    "replace", request_flag_arg(r, "replace"),
-	    "adopt", request_flag_arg(r, "adopt")));
+	    "adopt", request_flag_arg(r, "adopt") || request_flag_arg(r, "observe")));
 }
 
 static void

@@ -22,56 +22,60 @@ static const struct {
 	const char *cmd;
 	command_fn *run;
 	bool coordinator;	/* only it can answer */
+	bool acts;		/* on a PostgreSQL, which must be ours */
 } commands[] = {
-	{ "ping", control_ping, false },
-	{ "agent-restart", control_agent_restart, false },
-	{ "set", control_set, false },
-	{ "support", control_support, false },
-	{ "tag", control_tag, true },
-	{ "lease", control_lease, false },
-	{ "archive", control_archive, false },
-	{ "archived", control_archived, false },
-	{ "status", control_status, true },
-	{ "explain", control_explain, true },
-	{ "events", control_events, false },
-	{ "history", control_history, false },
-	{ "jobs", control_jobs, false },
-	{ "init", control_init, false },
-	{ "clone-standby", control_clone, true },
-	{ "add-witness", control_clone, true },
-	{ "cancel", control_cancel, true },
-	{ "clone-facts", control_clone_facts, false },
-	{ "detach", control_detach, false },
-	{ "address", control_address, true },
-	{ "origin", control_origin, false },
-	{ "promote", control_promote, true },
-	{ "switchover", control_switchover, true },
-	{ "failover", control_failover, true },
-	{ "remove", control_remove, true },
-	{ "rejoin", control_rejoin, true },
-	{ "reclone", control_reclone, true },
-	{ "invite", control_invite, true },
-	{ "join", control_join, true },
-	{ "rotate", control_rotate, true },
-	{ "sign", control_sign, false },
-	{ "secrets", control_secrets, false },
-	{ "pause", control_pause, true },
-	{ "resume", control_resume, true },
-	{ "maintenance", control_maintenance, true },
-	{ "restart", control_restart, true },
-	{ "pending", control_pending, false },
-	{ "reload", control_reload, false },
-	{ "check", control_check, false },
-	{ "config-show", control_config_show, false },
-	{ "config-set", control_config_set, true },
-	{ "backup", control_backup, true },
-	{ "backup-set", control_backup_set, true },
-	{ "backup-state", control_backup_state, false },
-	{ "backup-work", control_backup_work, false },
-	{ "backup-secret", control_backup_secret, false },
-	{ "backup-news", control_backup_news, false },
-	{ "restore", control_restore, true },
-	{ "force-quorum", control_force_quorum, false },
+	{ "ping", control_ping, false, false },
+	{ "agent-restart", control_agent_restart, false, false },
+	{ "set", control_set, false, false },
+	{ "support", control_support, false, false },
+	{ "tag", control_tag, true, false },
+	{ "lease", control_lease, false, false },
+	{ "archive", control_archive, false, false },
+	{ "archived", control_archived, false, false },
+	{ "status", control_status, true, false },
+	{ "explain", control_explain, true, false },
+	{ "events", control_events, false, false },
+	{ "history", control_history, false, false },
+	{ "jobs", control_jobs, false, false },
+	{ "init", control_init, false, false },
+	{ "clone-standby", control_clone, true, false },
+	{ "add-witness", control_clone, true, false },
+	{ "cancel", control_cancel, true, false },
+	{ "clone-facts", control_clone_facts, false, false },
+	{ "detach", control_detach, false, false },
+	{ "adopt", control_adopt, true, false },
+	{ "adopt-look", control_adopt_look, false, false },
+	{ "adopt-state", control_adopt_state, false, false },
+	{ "address", control_address, true, false },
+	{ "origin", control_origin, false, false },
+	{ "promote", control_promote, true, true },
+	{ "switchover", control_switchover, true, true },
+	{ "failover", control_failover, true, true },
+	{ "remove", control_remove, true, false },
+	{ "rejoin", control_rejoin, true, true },
+	{ "reclone", control_reclone, true, true },
+	{ "invite", control_invite, true, false },
+	{ "join", control_join, true, false },
+	{ "rotate", control_rotate, true, false },
+	{ "sign", control_sign, false, false },
+	{ "secrets", control_secrets, false, false },
+	{ "pause", control_pause, true, true },
+	{ "resume", control_resume, true, false },
+	{ "maintenance", control_maintenance, true, true },
+	{ "restart", control_restart, true, true },
+	{ "pending", control_pending, false, false },
+	{ "reload", control_reload, false, true },
+	{ "check", control_check, false, false },
+	{ "config-show", control_config_show, false, false },
+	{ "config-set", control_config_set, true, false },
+	{ "backup", control_backup, true, true },
+	{ "backup-set", control_backup_set, true, true },
+	{ "backup-state", control_backup_state, false, false },
+	{ "backup-work", control_backup_work, false, false },
+	{ "backup-secret", control_backup_secret, false, false },
+	{ "backup-news", control_backup_news, false, false },
+	{ "restore", control_restore, true, true },
+	{ "force-quorum", control_force_quorum, false, true },
 };
 
 const char *
@@ -146,6 +150,27 @@ awaits_reports(const struct coordinator *coordinator)
 }
 
 static void
+run(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const struct member *member = state_member_named(state,
+	    request_text_arg(r, "node"));
+	char text[NAME_MAX_LEN + 80], hint[NAME_MAX_LEN + 80];
+	size_t i = find_command(r->cmd);
+
+	if (!commands[i].acts || (!state->watch.on && (member == NULL ||
+	    member->phase != MEMBER_WATCHED))) {
+		commands[i].run(r);
+		return;
+	}
+	snprintf(text, sizeof(text), "%s is only observed: failoverd changes "
+	    "nothing there", state->watch.on ? "the cluster" : member->name);
+	snprintf(hint, sizeof(hint), "Ask its manager, or run failoverctl adopt %s "
+	    "first.", state->watch.on ? state_reign(state)->name : member->name);
+	request_result(r, EXIT_REFUSED, text, hint, NULL);
+}
+
+static void
 run_at_coordinator(struct request *r)
 {
 	r->waiting = NULL;
@@ -155,7 +180,7 @@ run_at_coordinator(struct request *r)
 	} else if (awaits_reports(r->coordinator)) {
 		r->waiting = run_at_coordinator;
 	} else {
-		commands[find_command(r->cmd)].run(r);
+		run(r);
 	}
 }
 
@@ -229,6 +254,44 @@ request_not_agreed(struct request *r, const char *why)
 		r->waiting_since = monotime_never();
 		control_await_coordinator(r);
 	}
+}
+
+static void
+level_raised(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (effect || r->local->state.level >= r->job_id)
+		run_at_coordinator(r);
+	else
+		request_not_agreed(r, why);
+}
+
+bool
+request_awaits_level(struct request *r, uint32_t level)
+{
+	struct command command;
+
+	if (r->local->state.level >= level)
+		return false;
+	if (!decide_level_is_understood(&r->local->state, &r->coordinator->view,
+	    level)) {
+		request_result(r, EXIT_REFUSED, "not every member answers and "
+		    "runs this version of failoverd", "Run failoverctl status "
+		    "--verbose to see which.", NULL);
+		return true;
+	}
+	if (request_flag_arg(r, "dry_run"))
+		return false;
+	request_new_command(&command, CMD_LEVEL);
+	r->job_id = command.u.level = level;
+	snprintf(command.why, sizeof(command.why), "the cluster is at level %u "
+	    "from here on: an older failoverd takes no part any more", level);
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, level_raised, r);
+	return true;
 }
 
 void
@@ -316,5 +379,5 @@ control_dispatch(struct request *r, json_t *line)
 	if (commands[i].coordinator && !control_rotates_here(r))
 		run_at_coordinator(r);
 	else
-		commands[i].run(r);
+		run(r);
 }

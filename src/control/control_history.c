@@ -114,6 +114,29 @@ add_details(const struct state *state, json_t *item, uint64_t first,
 	    control_lines(state->last_decision) : json_null());
 }
 
+/* Newest first. */
+static json_t *
+outages_json(const struct watch *watch)
+{
+	json_t *list = json_array();
+	uint32_t i;
+
+	for (i = watch->count; i > 0; i--) {
+		const struct outage *outage = &watch->outages[i - 1];
+
+		json_array_append_new(list, json_pack("{s:f,s:o,s:o,s:s,s:o,s:o,s:o,"
+		    "s:o}", "time", (double)outage->begun_us / 1e6, "from",
+		    control_text(outage->from), "to", outage->to[0] != '\0' ?
+		    control_text(outage->to) : json_null(), "cause",
+		    record_cause(outage->cause), "gone_ms", json_ms(outage->gone_ms),
+		    "would", outage->would[0] != '\0' ?
+		    control_text(outage->would) : json_null(), "detect_ms",
+		    json_ms(outage->detect_ms), "risk_bytes",
+		    json_bytes(outage->risk_bytes)));
+	}
+	return list;
+}
+
 void
 control_history(struct request *r)
 {
@@ -145,7 +168,8 @@ control_history(struct request *r)
 	for (i = state->reign_count; i > 0; i--) {
 		const struct reign *reign = &state->reigns[i - 1];
 
-		if (epoch == 0 || (uint64_t)epoch == reign->epoch) {
+		if (reign->epoch != state->watch.epoch && (epoch == 0 ||
+		    (uint64_t)epoch == reign->epoch)) {
 			item = reign_json(state, reign);
 			if (epoch != 0)
 				add_details(state, item,
@@ -155,7 +179,7 @@ control_history(struct request *r)
 		end = reign->record.event_id;
 		newest = false;
 	}
-	if (json_array_size(list) == 0) {
+	if (json_array_size(list) == 0 && epoch != 0) {
 		json_decref(list);
 		snprintf(text, sizeof(text), "epoch %lld is not remembered",
 		    (long long)epoch);
@@ -163,8 +187,8 @@ control_history(struct request *r)
 		    "Run failoverctl history to see those that are.", NULL);
 		return;
 	}
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}", "history",
-	    list));
+	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o,s:o}", "history",
+	    list, "observed", outages_json(&state->watch)));
 }
 
 void

@@ -36,6 +36,13 @@ watch_init(struct request *r)
 	char text[ERRMSG_MAX];
 
 	execute_fill_report(r->server->execute, &report);
+	if (r->server->watched.on && guarded_state(r->server) == PG_RUNNING) {
+		r->waiting = NULL;
+		request_result(r, EXIT_DONE, "the cluster is observed; nothing of its "
+		    "PostgreSQL was changed", NULL, json_pack("{s:o}",
+		    "authorized_keys", control_authorized_keys(r->local)));
+		return;
+	}
 	if (execute_order(r->server->execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE) {
 		r->waiting = NULL;
@@ -132,7 +139,8 @@ void
 control_init(struct request *r)
 {
 	const char *until = request_text_arg(r, "from_backup");
-	struct found_source source = { .until = until };
+	struct found_source source = { .until = until,
+		.observe = request_flag_arg(r, "observe") };
 	struct settings settings;
 	char errmsg[ERRMSG_MAX];
 

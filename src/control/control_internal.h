@@ -87,6 +87,16 @@ void	control_await_coordinator(struct request *r);
  * If the office has moved meanwhile, the next coordinator runs the command.
  */
 void	request_not_agreed(struct request *r, const char *why);
+/*
+ * False: the cluster is at that level, or for a dry run could be.  Else the request
+ * is refused, or run again once the level has risen.
+ */
+bool	request_awaits_level(struct request *r, uint32_t level);
+
+/* ---- control_adopt.c ---- */
+void	control_adopt(struct request *r);
+void	control_adopt_look(struct request *r);
+void	control_adopt_state(struct request *r);
 
 /* ---- control_jobs.c ---- */
 /* Proposes a job; answers with it, or with its end. */

@@ -52,7 +52,7 @@ control_explain(struct request *r)
 		    "this node is not a member of a cluster yet", NULL, NULL);
 	else {
 		/* The answer first, then the reasons. */
-		if (member == NULL && state_phase(state) == REIGN_OPEN) {
+		if (member == NULL && state_phase(state) >= REIGN_OPEN) {
 			next = explain_next(r->coordinator, true);
 			snprintf(text, sizeof(text), "If %s died now: %s.",
 			    state_name(state_reign(state)->primary_id, state),

@@ -47,6 +47,7 @@ print_decisions(FILE *out)
 		{ REIGN_OPEN, "open" },
 		{ REIGN_SEALING, "sealing" },
 		{ REIGN_PROMOTING, "promoting" },
+		{ REIGN_WATCHED, "observed" },
 	};
 	uint32_t i;
 	size_t j;

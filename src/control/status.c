@@ -105,7 +105,8 @@ put_health(struct status *s, json_t *data, int *exit_status)
 	if (s->stale) {
 		health = "unknown";
 		*exit_status = EXIT_CANNOT_TELL;
-	} else if (!primary_is_well(s->state, s->view, s->local->now)) {
+	} else if (s->state->watch.on ? state_open_outage(s->state) != NULL :
+	    !primary_is_well(s->state, s->view, s->local->now)) {
 		health = "no-primary";
 		*exit_status = EXIT_NO_PRIMARY;
 	} else if (s->degraded) {
@@ -153,7 +154,9 @@ status_json(const struct control_parts *parts, int *exit_status)
 		json_array_append_new(nodes, status_node_json(&s,
 		    &state->members[i]));
 	status_warn_of_cluster(&s);
-	json_object_set_new(data, "archive", status_archive_json(&s));
+	json_object_set_new(data, "observed", status_watch_json(&s));
+	json_object_set_new(data, "archive", state->watch.on ? json_null() :
+	    status_archive_json(&s));
 	status_warn_of_backups(&s);
 	json_object_set_new(data, "backups", status_backups_json(state));
 	json_object_del(json_object_get(data, "backups"), "applied");
@@ -165,15 +168,15 @@ status_json(const struct control_parts *parts, int *exit_status)
 	    json_integer((json_int_t)s.reign->epoch));
 	json_object_set_new(data, "coordinator", coordinator != NULL ?
 	    json_string(coordinator) : json_null());
-	json_object_set_new(data, "primary", state_phase(state) !=
-	    REIGN_OPEN ? json_null() :
+	json_object_set_new(data, "primary", state_phase(state) < REIGN_OPEN ||
+	    state_open_outage(state) != NULL ? json_null() :
 	    json_string(state_name(s.reign->primary_id, state)));
 	json_object_set_new(data, "durability",
 	    json_string(durability_name(state->settings.durability)));
 	json_object_set_new(data, "sync_since", state->sync_since_us != 0 ?
 	    json_real((double)state->sync_since_us / 1e6) : json_null());
 	json_object_set_new(data, "quorum", quorum_json(&s));
-	copies = s.stale ? -1 : copies_count(state, s.view, parts->local->now);
+	copies = s.stale || state->watch.on ? -1 : copies_count(state, s.view, parts->local->now);
 	json_object_set_new(data, "copies", copies >= 0 ?
 	    json_integer(copies) : json_null());
 	json_object_set_new(data, "paused",

@@ -42,6 +42,16 @@ json_t	*status_node_json(struct status *s, const struct member *member);
 void	status_warn_of_node(struct status *s, const struct member *member,
 	    const struct hearing *hearing, json_t *node);
 
+/* ---- status_watch.c ---- */
+/* null unless the primary is only observed. */
+json_t	*status_watch_json(const struct status *s);
+/* Of the cluster; of a node that is observed; of one that is ours. */
+void	status_warn_of_watching(struct status *s);
+void	status_warn_of_watched(struct status *s, const struct member *member,
+	    const struct report *report);
+void	status_warn_of_manager(struct status *s, const struct member *member,
+	    const struct report_manager *manager);
+
 /* ---- status_warn_cluster.c ---- */
 void	status_warn_of_cluster(struct status *s);
 

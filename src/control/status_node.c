@@ -74,7 +74,7 @@ role_word(const struct status *s, const struct member *member)
 	if (!member->has_data)
 		return "witness";
 	return member->id == s->reign->primary_id &&
-	    state_phase(s->state) == REIGN_OPEN ? "primary" : "standby";
+	    state_phase(s->state) >= REIGN_OPEN ? "primary" : "standby";
 }
 
 static json_t *
@@ -82,7 +82,8 @@ sync_word(const struct status *s, const struct member *member)
 {
 	uint8_t i;
 
-	if (!member->has_data || member->id == s->reign->primary_id)
+	if (!member->has_data || member->id == s->reign->primary_id ||
+	    member->phase == MEMBER_WATCHED)
 		return json_null();
 	for (i = 0; i < s->state->sync.count; i++)
 		if (s->state->sync.names[i].member_id == member->id &&
@@ -262,7 +263,10 @@ status_node_json(struct status *s, const struct member *member)
 	    (json_int_t)strtol(port, NULL, 10)));
 	json_object_set_new(node, "role", json_string(role_word(s, member)));
 	json_object_set_new(node, "sync", sync_word(s, member));
+	json_object_set_new(node, "observed", json_boolean(member->phase ==
+	    MEMBER_WATCHED));
 	json_object_set_new(node, "slot", member->has_data &&
+	    member->phase != MEMBER_WATCHED &&
 	    member->id != s->reign->primary_id ? json_string(slot) :
 	    json_null());
 	json_object_set_new(node, "tags", control_tags_json(s->state,

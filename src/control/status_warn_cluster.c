@@ -19,7 +19,7 @@ warn_of_voters(struct status *s)
 	uint32_t i, ready = 0, voters = 0, wanted;
 
 	for (i = 0; i < s->state->member_count; i++) {
-		if (s->state->members[i].phase == MEMBER_READY)
+		if (s->state->members[i].phase >= MEMBER_READY)
 			ready++;
 		if (s->state->members[i].voter)
 			voters++;
@@ -285,6 +285,11 @@ status_warn_of_cluster(struct status *s)
 		warn_of_missing(s);
 		return;
 	}
+	status_warn_of_watching(s);
+	if (state->watch.on) {
+		warn_of_jobs(s);
+		return;
+	}
 	warn_of_primary(s);
 	if (state->member_count > 1 && state_data_members(state) == 1)
 		warn_of_single_copy(s);
@@ -293,7 +298,8 @@ status_warn_of_cluster(struct status *s)
 	warn_of_voters(s);
 	warn_of_last_copy(s);
 	if (state->settings.durability == DURABILITY_PREFERRED &&
-	    state_data_members(state) > 1 && state->sync.k == 0)
+	    state_data_members(state) > 1 + state_watched_members(state) &&
+	    state->sync.k == 0)
 		warn_of_degraded(s);
 	else if (!state->sync_settled)
 		status_warn(s, true, NULL,

@@ -280,8 +280,13 @@ status_warn_of_node(struct status *s, const struct member *member,
 		    "coordinator sends them unless it lacks them too",
 		    member->name);
 	warn_of_certificate(s, member, hearing->report.certificate_ends_s);
-	warn_of_dangers(s, member, &hearing->report);
 	warn_of_space(s, member, &hearing->report);
+	if (member->phase == MEMBER_WATCHED) {
+		status_warn_of_watched(s, member, &hearing->report);
+		return;
+	}
+	status_warn_of_manager(s, member, &hearing->report.more.manager);
+	warn_of_dangers(s, member, &hearing->report);
 	warn_of_findings(s, member);
 	warn_of_clients(s, member, &hearing->report);
 	if (hearing->report.logical[0] != '\0' &&

@@ -55,6 +55,7 @@ execute_result(struct execute *ex, uint8_t result, const char *format, ...)
 	}
 	ex->result = result;
 	memcpy(ex->message, text, sizeof(text));
+	handover_note_result(ex);
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
@@ -482,9 +483,12 @@ execute_turn(struct execute *ex)
 	}
 	take_up(ex, &order);
 	/* The promise is written while the rest goes on; the answer waits. */
-	if ((order.kind == ORDER_SEAL || order.kind == ORDER_WITNESS) &&
+	if ((order.kind == ORDER_SEAL || order.kind == ORDER_WITNESS ||
+	    order.kind == ORDER_WATCH || order.handover == HANDOVER_TAKE) &&
 	    raftio_kept_promise(ex->local->raftio) < order.seal_epoch)
 		raftio_promise(ex->local->raftio, order.seal_epoch);
+	if (handover_turn(ex))
+		return;
 	stray_turn(ex);
 	rewind_watch(ex);
 	archiver_turn(ex);
@@ -543,6 +547,8 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	report->sync_lost = ex->in_force.sync.lost;
 	archive_fill_report(ex, report);
 	report->more.archive = ex->archiver.report;
+	if (ex->order.handover == HANDOVER_TAKE)
+		report->more.manager.interrupted_ms = ex->handover.interrupted_ms;
 	if (report->replay_paused && pause_needs_restart(ex))
 		report->replay_paused = REPLAY_NEEDS_RESTART;
 	report->taken_back = ex->taken_back;

@@ -59,5 +59,6 @@ adopt_end(struct execute *ex, bool keep)
 	if (end == NULL)
 		return;
 	end->keep = keep;
+	handover_fill_servers(ex, &end->servers);
 	execute_work(&end->work, "adopt: end", ended);
 }

@@ -8,6 +8,7 @@
 #include "archiver_internal.h"
 #include "execute.h"
 #include "execute_clone.h"
+#include "execute_handover.h"
 #include "execute_primary.h"
 #include "execute_seal.h"
 #include "execute_standby.h"
@@ -40,6 +41,7 @@ struct execute {
 	struct archive_run archive;
 	struct archiver archiver;
 	struct hba_run hba;
+	struct handover_run handover;
 	bool checkpointing, checkpoint_error;
 	monotime_t checkpoint_at;	/* not before, after an error */
 	uint64_t checkpoint_asked, checkpoint_index;	/* orders' entries */

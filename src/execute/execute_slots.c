@@ -22,7 +22,8 @@ static bool
 has_slot(const struct execute *ex, const struct member *member)
 {
 	return member->has_data && member->id != local_self(ex->local) &&
-	    member->slot != SLOT_DROPPED;
+	    member->slot != SLOT_DROPPED && (member->phase != MEMBER_WATCHED ||
+	    member->handover == HANDOVER_TAKE);
 }
 
 static uint64_t

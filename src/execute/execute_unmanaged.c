@@ -54,7 +54,8 @@ fill_facts(const struct execute *ex, struct stray_facts *facts)
 {
 	facts->order = ex->order.kind;
 	facts->guarded = ex->server->guarded;
-	facts->busy = ex->shutting_down || execute_busy(ex) != NULL;
+	facts->busy = ex->shutting_down || execute_busy(ex) != NULL ||
+	    ex->server->watched.on || !ex->handover.known;
 }
 
 /* It was no step: others have gone on meanwhile. */

@@ -30,6 +30,21 @@ guarded_is_running(const struct server *server)
 	    server->status.postmaster_pid > 0;
 }
 
+static enum pg_state
+watched_state(const struct server *server)
+{
+	monotime_t silent = probe_silent_since(server->probe);
+
+	if (!server->watched.known)
+		return PG_UNKNOWN;
+	if (server->watched.postmaster == 0)
+		return PG_STOPPED;
+	if (server->looked.pg_role == PG_ROLE_UNKNOWN)
+		return PG_STARTING;
+	return !monotime_is_never(silent) && monotime_diff_ms(server->local->now,
+	    silent) > server->local->state.settings.hang_ms ? PG_HUNG : PG_RUNNING;
+}
+
 enum pg_state
 guarded_state(const struct server *server)
 {
@@ -37,6 +52,8 @@ guarded_state(const struct server *server)
 
 	if (!server->local->conf.has_postgresql)
 		return PG_ABSENT;
+	if (server->watched.on)
+		return watched_state(server);
 	if (!server->guarded) {
 		if (!server->control_known)
 			return PG_UNKNOWN;

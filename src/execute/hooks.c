@@ -408,7 +408,7 @@ follow_primary(struct hooks *hooks)
 		return;
 	hooks->primary_epoch = reign->epoch;
 	hooks->primary_id = reign->primary_id;
-	if (!news || hooks->local->conf.hooks[0] == '\0')
+	if (!news || hooks->local->state.watch.on || hooks->local->conf.hooks[0] == '\0')
 		return;
 	if (reign->primary_id == self)
 		enqueue(hooks, HOOK_AFTER_PROMOTE, reign_input(hooks, reign));

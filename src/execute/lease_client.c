@@ -24,7 +24,7 @@ wanted_epoch(const struct lease_client *lease)
 		return 0;
 	state_order(&lease->local->state, local_self(lease->local), &order);
 	if (order.kind != ORDER_PRIMARY && order.kind != ORDER_PROMOTE &&
-	    order.kind != ORDER_STOP)
+	    order.kind != ORDER_STOP && !order.leads)
 		return 0;
 	/* What was given up stays so until a newer entry says otherwise. */
 	if (lease->server->released_epoch == order.epoch &&

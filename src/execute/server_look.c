@@ -9,13 +9,21 @@
 #include "execute.h"
 #include "fail.h"
 
+pid_t
+server_postmaster(const struct server *server)
+{
+	if (server->watched.on)
+		return server->watched.postmaster;
+	return guarded_is_running(server) ?
+	    (pid_t)server->status.postmaster_pid : 0;
+}
+
 void
 server_look(struct server *server)
 {
 	struct world *world = server->local->world;
 
-	world->look(world, server->probe, guarded_is_running(server) ?
-	    (pid_t)server->status.postmaster_pid : 0,
+	world->look(world, server->probe, server_postmaster(server),
 	    (uint32_t)server->local->state.settings.detect_ms);
 }
 

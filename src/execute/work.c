@@ -131,6 +131,14 @@ work_run(struct task *task)
 		return work_adopt(pg, work, errmsg);
 	case TASK_END_ADOPTION:
 		return work_end_adoption(pg, work, errmsg);
+	case TASK_FIND_POSTMASTER:
+		return work_find_postmaster(pg, work, errmsg);
+	case TASK_TAKE:
+		return work_take(pg, work, errmsg);
+	case TASK_KEEP_TAKEN:
+		return work_keep_taken(pg, work, errmsg);
+	case TASK_GIVE_BACK:
+		return work_give_back(pg, work, errmsg);
 	case TASK_PREPARE_REWIND:
 		return work_prepare_rewind(pg, work, errmsg);
 	case TASK_PLACE_STAGE:

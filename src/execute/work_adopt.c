@@ -12,6 +12,8 @@
 
 #include "fail.h"
 #include "log.h"
+#include "manager.h"
+#include "postgres_alone.h"
 #include "postgres_file.h"
 #include "rejoin.h"
 #include "work_internal.h"
@@ -49,9 +51,9 @@ plan(const struct postgres *pg, const struct state *state,
 	    pg->data_dir, rejoin_name(plan), found.why);
 }
 
-/* Changes nothing. */
-static int
-check(const struct postgres *pg, const struct state *state, char *errmsg)
+int
+work_check_standby(const struct postgres *pg, const struct state *state,
+    char *errmsg)
 {
 	const char *dir = pg->data_dir;
 	struct postgres_control control;
@@ -71,6 +73,19 @@ check(const struct postgres *pg, const struct state *state, char *errmsg)
 	return plan(pg, state, &control, errmsg);
 }
 
+/* One may have been started since the host was looked at. */
+static int
+check(const struct postgres *pg, const struct state *state, char *errmsg)
+{
+	struct manager manager = { 0 };
+	struct findings found = { 0 };
+
+	manager_find(pg->data_dir, &manager);
+	manager_judge_now(pg->data_dir, &manager, &found);
+	return found.failed > 0 ? fail(errmsg, "%s", found.first) :
+	    work_check_standby(pg, state, errmsg);
+}
+
 /* ---- what is changed, and how it is taken back ---- */
 
 static int
@@ -86,7 +101,9 @@ note(const struct postgres *pg, bool running, char *errmsg)
 	char path[CONF_PATH_MAX], *text = NULL, *marker = NULL;
 	int result;
 
-	if (auto_conf(pg, path, errmsg) != 0 ||
+	if (postgres_note_alone(pg, errmsg) != 0 ||
+	    former_slots_note(pg, errmsg) != 0 ||
+	    auto_conf(pg, path, errmsg) != 0 ||
 	    postgres_file_read(path, &text, errmsg) < 0)
 		return -1;
 	if (asprintf(&marker, "%s%s", running ? RAN : RAN_NOT,
@@ -116,6 +133,7 @@ give_back(const struct postgres *pg, char *errmsg)
 	if (before != NULL && auto_conf(pg, path, errmsg) == 0 &&
 	    postgres_file_write(path, before + 1, 0600, NULL, errmsg) == 0 &&
 	    postgres_give_back(pg, changes, sizeof(changes), errmsg) == 0 &&
+	    manager_lock_out(pg->data_dir, false, errmsg) == 0 &&
 	    (!ran || postgres_start_alone(pg, errmsg) == 0))
 		result = marker_remove(pg, MARKER_ADOPT, errmsg);
 	free(text);
@@ -127,7 +145,8 @@ take(const struct postgres *pg, const struct files *files, char *errmsg)
 {
 	char changes[2048];
 
-	if (work_write_files(pg, files, errmsg) != 0 || postgres_take_over(pg,
+	if (manager_lock_out(pg->data_dir, true, errmsg) != 0 ||
+	    work_write_files(pg, files, errmsg) != 0 || postgres_take_over(pg,
 	    false, changes, sizeof(changes), errmsg) != 0)
 		return -1;
 	log_info("clone", "adopted: %s", changes);
@@ -156,6 +175,8 @@ int
 work_end_adoption(const struct postgres *pg, const struct end_work *end,
     char *errmsg)
 {
-	return end->keep ? marker_remove(pg, MARKER_ADOPT, errmsg) :
-	    give_back(pg, errmsg);
+	if (!end->keep)
+		return give_back(pg, errmsg);
+	former_slots_drop(pg, &end->servers);
+	return marker_remove(pg, MARKER_ADOPT, errmsg);
 }

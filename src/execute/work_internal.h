@@ -6,6 +6,7 @@
 #define FAILOVERD_WORK_INTERNAL_H
 
 #include "work_copy.h"
+#include "work_handover.h"
 #include "work_marker.h"
 
 /* ---- work_start.c ---- */
@@ -33,7 +34,20 @@ int	work_end_clone(const struct postgres *pg, const struct end_work *end,
 int	work_take_restored(const struct postgres *pg,
 	    const struct restored_work *work, char *errmsg);
 
+/* ---- work_handover.c ---- */
+int	work_find_postmaster(const struct postgres *pg,
+	    struct postmaster_work *found, char *errmsg);
+int	work_take(const struct postgres *pg, struct take_work *take,
+	    char *errmsg);
+int	work_keep_taken(const struct postgres *pg, const struct give_work *keep,
+	    char *errmsg);
+int	work_give_back(const struct postgres *pg, const struct give_work *give,
+	    char *errmsg);
+
 /* ---- work_adopt.c ---- */
+/* Is it a standby whose WAL lies on the cluster's chain?  Changes nothing. */
+int	work_check_standby(const struct postgres *pg, const struct state *state,
+	    char *errmsg);
 int	work_adopt(const struct postgres *pg, const struct adopt_work *adopt,
 	    char *errmsg);
 int	work_end_adoption(const struct postgres *pg, const struct end_work *end,

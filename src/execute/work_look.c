@@ -8,6 +8,7 @@
 #include "fail.h"
 #include "password.h"
 #include "work.h"
+#include "work_handover.h"
 #include "work_marker.h"
 
 static int
@@ -49,6 +50,18 @@ read_gate(const struct postgres *pg, struct gate_look *found, char *errmsg)
 	found->closed = closed != 0;
 	found->portless = portless == 1;
 	return closed < 0 || portless < 0 ? -1 : 0;
+}
+
+static int
+read_handover(const struct postgres *pg, struct handover_look *found,
+    char *errmsg)
+{
+	int watched = marker_exists(pg, MARKER_WATCHED, errmsg);
+	int moving = marker_exists(pg, MARKER_MOVING, errmsg);
+
+	found->watched = watched == 1;
+	found->moving = moving == 1;
+	return watched < 0 || moving < 0 ? -1 : 0;
 }
 
 static int
@@ -102,6 +115,8 @@ work_look(struct task *task)
 		return read_markers(look->pg, found, task->errmsg);
 	case TASK_READ_GATE:
 		return read_gate(look->pg, found, task->errmsg);
+	case TASK_READ_HANDOVER:
+		return read_handover(look->pg, found, task->errmsg);
 	case TASK_READ_PASSWORD:
 	case TASK_READ_CLONE_ARGS:
 		return read_text(found, task->errmsg);

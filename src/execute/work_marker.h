@@ -13,6 +13,7 @@
 #define MARKER_CLONE	"clone"		/* the data are a copy of ours */
 #define MARKER_REWIND	"rewind"	/* a stage is fetched or put in place */
 #define MARKER_ADOPT	"adopted"	/* what an adoption has changed */
+#define MARKER_MOVING	"moving"	/* a handover is under way */
 #define MARKER_GATE	"gate"		/* the restart gate is closed */
 #define MARKER_PORTLESS	"portless"	/* the last start was without TCP */
 #define MARKER_ARGS	"copy"		/* the job's, for the next copy */

@@ -247,7 +247,8 @@ fill_argv(const struct postgres *pg, const struct start_work *start,
 	struct postgres started;
 
 	if (postgres_pick_conf(pg, start->log_from, &started, words,
-	    sizeof(words), errmsg) != 0)
+	    sizeof(words), errmsg) != 0 ||
+	    postgres_shield_conf(pg, &started, errmsg) != 0)
 		return -1;
 	if (words[0] != '\0')
 		log_warning("act",

@@ -17,6 +17,7 @@
 
 #include "clock.h"
 #include "log.h"
+#include "manager.h"
 #include "postgres_alone.h"
 #include "postgres_file.h"
 #include "postgres_way_in.h"
@@ -56,7 +57,7 @@ adopt_measure(const struct postgres *pg, struct adopt_cost *cost,
 		return -1;
 	cost->sessions = ask(conn, "SELECT count(*) FROM pg_stat_activity "
 	    "WHERE backend_type = 'client backend' AND pid <> "
-	    "pg_backend_pid()", errmsg);
+	    "pg_backend_pid() AND application_name <> 'failoverd'", errmsg);
 	if (cost->sessions < 0 || ask(conn, "CHECKPOINT", errmsg) < 0)
 		goto out;
 	begun = monotime_now();
@@ -81,7 +82,8 @@ adopt_stop(const struct postgres *pg, monotime_t *stopped, char *errmsg)
 
 	if (postgres_path(path, pg->state_dir, UNDER_WAY, errmsg) != 0 ||
 	    postgres_note_alone(pg, errmsg) != 0 ||
-	    postgres_file_write(path, "", 0600, NULL, errmsg) != 0)
+	    postgres_file_write(path, "", 0600, NULL, errmsg) != 0 ||
+	    manager_lock_out(pg->data_dir, true, errmsg) != 0)
 		return -1;
 	if (!postgres_is_running(pg, &pid))
 		return 0;
@@ -126,7 +128,8 @@ adopt_undo(const struct postgres *pg, char *said)
 	    (postgres_set_standby(pg, false, errmsg) != 0 ||
 	    postgres_make_agent_role(pg, false, errmsg) != 0))
 		log_warning("init", "%s", errmsg);
-	if (postgres_give_back(pg, changes, sizeof(changes), errmsg) != 0)
+	if (postgres_give_back(pg, changes, sizeof(changes), errmsg) != 0 ||
+	    manager_lock_out(pg->data_dir, false, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 	if (!postgres_ran_alone(pg))
 		snprintf(said, ERRMSG_MAX, "PostgreSQL is as it was");

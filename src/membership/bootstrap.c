@@ -29,6 +29,7 @@
 #include "postgres_way_in.h"
 #include "tls.h"
 #include "untouched.h"
+#include "work_handover.h"
 
 struct found {
 	uv_work_t req;
@@ -243,7 +244,7 @@ look_at_data(struct found *f)
 		finding_fail(&f->look, NULL, "data directory \"%.300s\" is "
 		    "empty: there is nothing to adopt", f->conf.data_dir);
 	else if (f->adopt)
-		look_at_adoption(&f->pg, &f->look);
+		look_at_adoption(&f->pg, &(struct look_for){ 0 }, &f->look);
 	else
 		look_at_new(&f->pg, &f->look);
 }
@@ -265,6 +266,8 @@ look(struct found *f)
 	/* The agent may have looked before anything was installed. */
 	if (postgres_locate(&f->pg, &f->conf, errmsg) != 0)
 		finding_fail(&f->look, NULL, "%s", errmsg);
+	else if (f->source.observe)
+		look_at_watching(&f->pg, &f->look);
 	else
 		look_at_data(f);
 	if (f->look.failed == 0)
@@ -296,6 +299,17 @@ enable_checksums(struct found *f)
 	    run_program(argv, output, sizeof(output), errmsg) == 0)
 		return 0;
 	return fail(f->errmsg, "could not enable checksums: %.600s", errmsg);
+}
+
+/* The marker is there before any order is. */
+static int
+mark_data(struct found *f)
+{
+	char path[CONF_PATH_MAX + 64];
+
+	conf_state_path(&f->conf, path, sizeof(path), "markers/" MARKER_WATCHED);
+	return postgres_read_control(&f->pg, &f->control, f->errmsg) != 0 ? -1 :
+	    file_write_text(path, WATCHED_TEXT, f->errmsg);
 }
 
 static int
@@ -362,6 +376,8 @@ undo(struct found *f)
 		conf_state_path(&f->conf, path, sizeof(path), made[i]);
 		nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
 	}
+	conf_state_path(&f->conf, path, sizeof(path), "markers/" MARKER_WATCHED);
+	(void)unlink(path);
 	/* An adoption that failed leaves what was there: a running server. */
 	(void)adopt_undo(&f->pg, said);
 	if (said[0] != '\0')
@@ -414,7 +430,8 @@ list_changes(struct found *f)
 	    "in which nobody has made anything\n" : "", changes,
 	    changes[0] != '\0' && changes[strlen(changes) - 1] != '\n' ?
 	    "\n" : "", f->restoring[0] != '\0' ? f->restoring :
-	    f->until[0] != '\0' ? "would fill the data directory "
+	    f->source.observe ? "would observe PostgreSQL, and change nothing of "
+	    "it\n" : f->until[0] != '\0' ? "would fill the data directory "
 	    "by clone_command and recover it\n" :
 	    !f->adopt ? "would make the data directory\n" :
 	    stop[0] != '\0' ? stop :
@@ -441,7 +458,8 @@ found_run(uv_work_t *req)
 	    make_directory(f, "secrets", f->errmsg) == 0 &&
 	    make_directory(f, "markers", f->errmsg) == 0 &&
 	    (f->external_ca ? take_pki(f) : make_pki(f)) == 0 &&
-	    make_secrets(f) == 0 && make_data(f) == 0)
+	    make_secrets(f) == 0 && (f->source.observe ? mark_data(f) :
+	    make_data(f)) == 0)
 		f->result = 0;
 	else
 		undo(f);
@@ -468,6 +486,8 @@ fill_bootstrap(const struct found *f, struct command *command,
 	command->u.bootstrap.timeline = f->control.timeline;
 	command->u.bootstrap.settings = f->settings;
 	first->has_data = true;
+	if (f->source.observe)
+		first->phase = MEMBER_WATCHED;
 	memcpy(first->name, f->conf.node, sizeof(first->name));
 	memcpy(first->address, f->conf.advertise, sizeof(first->address));
 	memcpy(first->pg_address, f->conf.pg_advertise,

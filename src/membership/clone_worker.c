@@ -421,6 +421,7 @@ make_facts(const struct clones *clones, const struct job *job,
 	    json_object_get(args, "replace"))));
 	json_object_set_new(facts, "adopt", json_boolean(json_is_true(
 	    json_object_get(args, "adopt"))));
+	json_object_set_new(facts, "observe", json_boolean(job_observes(job)));
 	return facts;
 }
 
@@ -594,7 +595,8 @@ static void
 begin(struct clone_worker *worker)
 {
 	/* Only a new host is compared with it. */
-	if (worker->job.witness || worker->job.step != JOB_STEP_SSH) {
+	if (worker->job.witness || job_observes(&worker->job) ||
+	    worker->job.step != JOB_STEP_SSH) {
 		start_child(worker, NULL);
 		return;
 	}

@@ -24,6 +24,8 @@ membership_init(struct membership *m, struct server *server,
 		.asker = &m->asker, .program = m->provision_program };
 	m->bootstrap = (struct bootstrap){ .local = local, .server = server,
 		.provision_program = m->provision_program };
+	m->former = (struct former_manager){ .local = local, .server = server,
+		.asker = &m->asker };
 }
 
 void
@@ -33,4 +35,5 @@ membership_beat(struct membership *m)
 	guests_follow(&m->guests);
 	origins_turn(&m->origins);
 	address_turn(&m->address);
+	former_beat(&m->former);
 }

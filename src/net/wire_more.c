@@ -51,6 +51,18 @@ format_archive(struct codec *codec, struct report_archive *archive)
 }
 
 static void
+format_manager(struct codec *codec, struct report_manager *manager)
+{
+	codec_enum(codec, &manager->kind, MANAGER_COUNT - 1);
+	codec_bool(codec, &manager->runs);
+	codec_bool(codec, &manager->paused);
+	codec_bool(codec, &manager->enabled);
+	codec_bool(codec, &manager->rewrote);
+	codec_string(codec, manager->unit, sizeof(manager->unit));
+	codec_u32(codec, &manager->interrupted_ms);
+}
+
+static void
 format_more(struct codec *codec, void *value)
 {
 	struct report_more *more = value;
@@ -66,6 +78,11 @@ format_more(struct codec *codec, void *value)
 	codec_position(codec, &more->copy_end);
 	codec_string(codec, more->waits_for, sizeof(more->waits_for));
 	format_archive(codec, &more->archive);
+	/* Where there is nothing to say, programs of before read the rest. */
+	if (codec->reader != NULL ? codec->reader->pos < codec->reader->size :
+	    more->manager.kind != MANAGER_NONE ||
+	    more->manager.interrupted_ms != 0)
+		format_manager(codec, &more->manager);
 }
 
 void

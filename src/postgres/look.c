@@ -21,6 +21,7 @@
 #include "package_unit.h"
 #include "postgres_alone.h"
 #include "postgres_file.h"
+#include "postgres_way_in.h"
 
 #define ROOM_MIN_MB	64ul	/* for some WAL */
 #define STATE_MIN_MB	8ul	/* failoverd's own files */
@@ -173,7 +174,7 @@ look_at_listening(const struct postgres *pg, struct findings *look)
 /* ---- the server ---- */
 
 static void
-look_at_state(const struct postgres *pg, struct findings *look)
+look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 {
 	char command[2 * CONF_PATH_MAX], hint[2 * CONF_PATH_MAX + 128];
 	char errmsg[ERRMSG_MAX], recovery[CONF_PATH_MAX];
@@ -186,13 +187,16 @@ look_at_state(const struct postgres *pg, struct findings *look)
 		    "there is no pg_control in it");
 		return;
 	}
+	if (standby)
+		return;
 	if (postgres_is_standby_configured(pg) ||
 	    strstr(control.state, "recovery") != NULL ||
 	    (postgres_path(recovery, pg->data_dir, "recovery.signal",
 	    errmsg) == 0 && access(recovery, F_OK) == 0)) {
 		finding_fail(look,
 		    "Run this on its primary; then make this one a "
-		    "member by \"failoverctl clone-standby HOST --adopt DIR\".",
+		    "member by \"failoverctl clone-standby HOST --adopt DIR\", or "
+		    "--observe DIR.",
 		    "\"%.300s\" is a standby; a cluster is founded on its "
 		    "primary",
 		    pg->data_dir);
@@ -246,8 +250,8 @@ look_at_starters(const struct postgres *pg, struct findings *look)
 	    "guard when the host boots", name);
 }
 
-void
-look_at_adoption(const struct postgres *pg, struct findings *look)
+static bool
+is_data_directory(const struct postgres *pg, struct findings *look)
 {
 	struct stat st;
 
@@ -255,22 +259,58 @@ look_at_adoption(const struct postgres *pg, struct findings *look)
 		finding_fail(look, "\"SHOW data_directory\" says where it is.",
 		    "could not open data directory \"%.300s\": %s",
 		    pg->data_dir, strerror(errno));
-		return;
+		return false;
 	}
 	look_at_mode(pg, &st, look);
 	if (pg->major == 0) {
 		finding_fail(look, "\"SHOW data_directory\" says where it is.",
 		    "\"%.300s\" is no data directory of PostgreSQL: there is "
 		    "nothing to adopt", pg->data_dir);
+		return false;
+	}
+	return true;
+}
+
+void
+look_at_watching(const struct postgres *pg, struct findings *look)
+{
+	struct manager manager = { 0 };
+	char errmsg[ERRMSG_MAX];
+	PGconn *conn;
+
+	if (!is_data_directory(pg, look))
+		return;
+	look_for_manager(pg, &manager);
+	manager.is.enabled = false;
+	manager_judge_kind(pg->data_dir, &manager, look);
+	if (!postgres_is_running(pg, NULL)) {
+		finding_fail(look, "Start it, or let its manager do so.",
+		    "PostgreSQL does not run in \"%.300s\"", pg->data_dir);
 		return;
 	}
-	look_at_state(pg, look);
+	look_at_state(pg, false, look);
+	look_at_room(pg->state_dir, STATE_MIN_MB, look);
+	conn = postgres_connect(pg, errmsg);
+	if (conn == NULL)
+		finding_fail(look, "Name a superuser with --conf postgresql.user=NAME, "
+		    "and if it needs a password a file for that with --conf "
+		    "postgresql.passfile=FILE.", "%.600s", errmsg);
+	PQfinish(conn);
+}
+
+void
+look_at_adoption(const struct postgres *pg, const struct look_for *what,
+    struct findings *look)
+{
+	if (!is_data_directory(pg, look))
+		return;
+	look_at_state(pg, what->standby, look);
 	look_at_files(pg, look);
 	look_at_config(pg, look);
 	look_at_port(pg, look);
 	look_at_listening(pg, look);
 	look_at_starters(pg, look);
-	look_at_server(pg, look);
+	look_at_server(pg, what, look);
 }
 
 void

@@ -1,259 +1,146 @@
 /*
- * look_manager.c - does something else decide who is primary here?
- *
- * Two that promote make two primaries.  A process that manages this data
- * directory is in the way, paused or not; so is one on another node, as far as
- * it can be asked.  Must never take the manager of another database for one of
- * this.
+ * look_manager.c - what another manager means for the adoption of this server,
+ * as far as only its settings and its sessions tell; the rest is manager.h's.
  */
-#include <ctype.h>
-#include <errno.h>
-#include <netdb.h>
-#include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
+#include "former_slots.h"
 #include "look.h"
-#include "postgres_file.h"
-#include "procfs.h"
+#include "patroni.h"
 
-#define WORDS_MAX	64
-#define CMDLINE_MAX	8192
-#define PATRONI_PORT	"8008"
-#define ASK_MS		1000
 #define ASKED_MAX	8
 
-/* The program is one of the first words: an interpreter may stand before. */
-static const struct manager {
-	const char *program, *name, *hint;
-} managers[] = {
-	{ "patroni", "Patroni", "Run \"patronictl pause --wait\"; then end it "
-	    "on every node, the primary's last, as root: \"systemctl disable "
-	    "--now patroni\"." },
-	{ "pg_autoctl", "pg_auto_failover", "End it on every node, the "
-	    "primary's last, and start PostgreSQL by itself." },
-	{ "repmgrd", "repmgrd", "As root on every node: \"systemctl disable "
-	    "--now repmgrd\"." },
-	{ "stolon-keeper", "Stolon", "End its sentinels and keepers on every "
-	    "node, and start PostgreSQL by itself." },
-};
-
-struct process {
-	char text[CMDLINE_MAX];
-	const char *words[WORDS_MAX];
-	size_t count;
-};
-
-static const char *
-base_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash != NULL ? slash + 1 : path;
-}
-
 static bool
-read_process(pid_t pid, struct process *process)
+preloads(const struct postgres *pg, const char *library)
 {
-	char path[64];
-	size_t len, at;
-	FILE *file;
+	char value[1024], *name, *rest = value;
 
-	process->count = 0;
-	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
-	file = fopen(path, "re");
-	if (file == NULL)
-		return false;
-	len = fread(process->text, 1, sizeof(process->text) - 1, file);
-	fclose(file);
-	process->text[len] = '\0';
-	for (at = 0; at < len && process->count < WORDS_MAX;
-	    at += strlen(process->text + at) + 1)
-		process->words[process->count++] = process->text + at;
-	return process->count > 0;
-}
-
-static const struct manager *
-manager_of(const struct process *process)
-{
-	size_t i, word;
-
-	for (word = 0; word < process->count && word < 3; word++)
-		for (i = 0; i < sizeof(managers) / sizeof(managers[0]); i++)
-			if (strcmp(base_name(process->words[word]),
-			    managers[i].program) == 0)
-				return &managers[i];
-	return NULL;
-}
-
-/*
- * Its configuration, or what it was called with, names the directory that it
- * manages.  One of which nothing can be read may manage ours.
- */
-static bool
-is_of_directory(const struct process *process, const char *data_dir)
-{
-	char errmsg[ERRMSG_MAX], dir[CONF_PATH_MAX], *text;
-	bool knows = false, names = false;
-	size_t i, len;
-
-	snprintf(dir, sizeof(dir), "%s", data_dir);
-	len = strlen(dir);
-	while (len > 1 && dir[len - 1] == '/')
-		dir[--len] = '\0';
-	for (i = 1; i < process->count && !names; i++) {
-		const char *word = process->words[i];
-
-		if (strstr(word, dir) != NULL)
+	postgres_user_value(pg, "shared_preload_libraries", "", value,
+	    sizeof(value));
+	while ((name = strsep(&rest, ", \"/")) != NULL)
+		if (strcmp(name, library) == 0)
 			return true;
-		if (word[0] != '/' || strcmp(base_name(word), base_name(
-		    process->words[0])) == 0 ||
-		    (strstr(word, ".y") == NULL && strstr(word, ".conf") ==
-		    NULL) || postgres_file_read(word, &text, errmsg) != 0)
-			continue;
-		knows = true;
-		names = strstr(text, dir) != NULL;
-		free(text);
-	}
-	return names || !knows;
+	return false;
 }
 
-static void
-look_at_processes(const struct postgres *pg, struct findings *look)
+enum manager_kind
+look_for_traces(const struct postgres *pg)
 {
-	struct process *process = malloc(sizeof(*process));
-	const struct manager *manager;
-	struct procfs_walk walk;
-	pid_t pid;
+	enum manager_kind kind = manager_by_traces(pg->data_dir);
 
-	if (process == NULL || procfs_walk_open(&walk) != 0) {
-		free(process);
-		return;
-	}
-	while ((pid = procfs_walk_next(&walk)) > 0) {
-		if (!read_process(pid, process))
-			continue;
-		manager = manager_of(process);
-		if (manager == NULL || !is_of_directory(process,
-		    pg->data_dir))
-			continue;
-		finding_fail(look, manager->hint, "%s manages this PostgreSQL "
-		    "(process %d), and would promote another node",
-		    manager->name, (int)pid);
-		break;
-	}
-	procfs_walk_close(&walk);
-	free(process);
+	return kind == MANAGER_NONE && preloads(pg, "repmgr") ? MANAGER_REPMGR :
+	    kind;
 }
 
-/* ---- Patroni on the other nodes ---- */
-
-static int
-connect_within(const struct addrinfo *address, int timeout_ms)
+void
+look_for_manager(const struct postgres *pg, struct manager *manager)
 {
-	struct pollfd connected = { .events = POLLOUT };
-	int error = 0;
-	socklen_t len = sizeof(error);
-
-	connected.fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC |
-	    SOCK_NONBLOCK, 0);
-	if (connected.fd == -1)
-		return -1;
-	if (connect(connected.fd, address->ai_addr, address->ai_addrlen) == 0 ||
-	    (errno == EINPROGRESS && poll(&connected, 1, timeout_ms) == 1 &&
-	    getsockopt(connected.fd, SOL_SOCKET, SO_ERROR, &error, &len) == 0 &&
-	    error == 0))
-		return connected.fd;
-	close(connected.fd);
-	return -1;
+	if (manager->is.kind == MANAGER_NONE)
+		manager->is.kind = (uint8_t)look_for_traces(pg);
+	manager_find(pg->data_dir, manager);
 }
 
-/* Does its REST interface answer there? */
-static bool
-patroni_answers(const char *host)
-{
-	static const char request[] = "GET /patroni HTTP/1.0\r\n\r\n";
-	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
-		.ai_flags = AI_NUMERICHOST };
-	struct addrinfo *address = NULL;
-	struct pollfd readable = { .events = POLLIN };
-	char answer[8192];
-	size_t len = 0;
-	ssize_t n = 1;
-
-	if (getaddrinfo(host, PATRONI_PORT, &hints, &address) != 0)
-		return false;
-	readable.fd = connect_within(address, ASK_MS);
-	freeaddrinfo(address);
-	if (readable.fd == -1)
-		return false;
-	if (send(readable.fd, request, sizeof(request) - 1, MSG_NOSIGNAL) ==
-	    (ssize_t)sizeof(request) - 1)
-		while (n > 0 && len < sizeof(answer) - 1 &&
-		    poll(&readable, 1, ASK_MS) == 1) {
-			n = read(readable.fd, answer + len,
-			    sizeof(answer) - 1 - len);
-			len += n > 0 ? (size_t)n : 0;
-		}
-	close(readable.fd);
-	answer[len] = '\0';
-	return strstr(answer, "\"patroni\":") != NULL;
-}
-
+/* Members are asked by their agents; these are the standbys of nobody. */
 static void
 ask_the_others(PGconn *conn, struct findings *look)
 {
 	PGresult *result = PQexec(conn, "SELECT DISTINCT "
 	    "pg_catalog.host(client_addr) FROM pg_catalog.pg_stat_replication "
 	    "WHERE client_addr IS NOT NULL");
+	char address[80];
+	const char *host;
+	json_t *said;
 	int i;
 
-	for (i = 0; i < PQntuples(result) && i < ASKED_MAX; i++)
-		if (patroni_answers(PQgetvalue(result, i, 0)))
-			finding_fail(look, managers[0].hint,
-			    "a Patroni runs on "
-			    "%s, and would promote it",
-			    PQgetvalue(result, i, 0));
+	for (i = 0; i < PQntuples(result) && i < ASKED_MAX; i++) {
+		host = PQgetvalue(result, i, 0);
+		snprintf(address, sizeof(address), strchr(host, ':') != NULL ?
+		    "[%s]" : "%s", host);
+		said = patroni_ask(address);
+		if (said != NULL)
+			finding_fail(look, "Run \"patronictl pause --wait\"; then end "
+			    "it on every node, the primary's last.", "a Patroni runs "
+			    "on %s, and would promote it", host);
+		json_decref(said);
+	}
 	PQclear(result);
 }
 
-/* ---- what they leave behind ---- */
-
-/* "pause": true, as Patroni writes it. */
-static bool
-is_paused(const char *text)
+static void
+look_at_libraries(const struct postgres *pg, const struct manager *manager,
+    struct findings *look)
 {
-	const char *at = strstr(text, "\"pause\"");
+	static const char *const names[] = { "pgautofailover", "repmgr" };
+	size_t i;
 
-	if (at == NULL)
-		return false;
-	at += strlen("\"pause\"");
-	at += strspn(at, ": \t\n");
-	return strncmp(at, "true", 4) == 0;
+	if (manager->is.kind != MANAGER_NONE && preloads(pg, "citus"))
+		finding_fail(look, "Leave it to its manager.", "this is a node of "
+		    "Citus: %s tells the coordinator of every failover, and "
+		    "failoverd would not", manager_name(manager->is.kind));
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (preloads(pg, names[i]))
+			finding_warn(look, "Take it out of the setting before its "
+			    "package is removed.", "shared_preload_libraries names "
+			    "%s: without that PostgreSQL does not start", names[i]);
+}
+
+static void
+look_at_permanent_slots(const struct postgres *pg, const json_t *dynamic,
+    struct findings *look)
+{
+	const char *name;
+	json_t *slot;
+
+	json_object_foreach(json_object_get(dynamic, "slots"), name, slot)
+		if (json_object_get(slot, "plugin") != NULL)
+			finding_warn(look, pg->major >= 17 ? "Make it anew with "
+			    "failover = true." : "From PostgreSQL 17 on such slots "
+			    "can be kept.", "Patroni keeps the permanent logical "
+			    "slot \"%.64s\" across failovers, and failoverd does "
+			    "not", name);
+}
+
+/* The slot of a standby that is adopted goes by itself. */
+static void
+look_at_idle_slots(const json_t *dynamic, PGconn *conn, struct findings *look)
+{
+	PGresult *result = PQexec(conn, "SELECT slot_name FROM "
+	    "pg_catalog.pg_replication_slots WHERE slot_type = 'physical' AND "
+	    "NOT active AND restart_lsn IS NOT NULL AND NOT "
+	    "pg_catalog.pg_is_in_recovery() ORDER BY 1");
+	const char *name;
+	char hint[256];
+	int i;
+
+	for (i = 0; i < PQntuples(result); i++) {
+		name = PQgetvalue(result, i, 0);
+		snprintf(hint, sizeof(hint), "Adopt its standby; if that is gone "
+		    "for good: SELECT pg_drop_replication_slot('%.64s').", name);
+		if (former_slot_is_managers(dynamic, name))
+			finding_warn(look, hint, "nobody streams by the slot "
+			    "\"%.64s\" of the old manager, which holds WAL back", name);
+	}
+	PQclear(result);
 }
 
 void
-look_at_managers(const struct postgres *pg, PGconn *conn, struct findings *look)
+look_at_managers(const struct postgres *pg, PGconn *conn,
+    const struct look_for *what, struct findings *look)
 {
-	char path[CONF_PATH_MAX], hint[CONF_PATH_MAX + 160];
-	char errmsg[ERRMSG_MAX], *text;
+	json_t *dynamic = patroni_dynamic(pg->data_dir);
+	struct manager manager = { 0 };
 
-	look_at_processes(pg, look);
-	if (postgres_path(path, pg->data_dir, "patroni.dynamic.json",
-	    errmsg) != 0 || postgres_file_read(path, &text, errmsg) != 0)
-		return;
-	if (!is_paused(text)) {
-		snprintf(hint, sizeof(hint), "Run \"patronictl pause --wait\" "
-		    "and end it on every node; if there is none any more, "
-		    "remove \"%s\".", path);
-		finding_fail(look, hint, "a Patroni that was not paused has "
-		    "managed this PostgreSQL; one of its other nodes may be "
-		    "promoted");
-	}
+	look_for_manager(pg, &manager);
+	manager_judge_kind(pg->data_dir, &manager, look);
+	look_at_libraries(pg, &manager, look);
+	look_at_permanent_slots(pg, dynamic, look);
 	if (conn != NULL)
-		ask_the_others(conn, look);
-	free(text);
+		look_at_idle_slots(dynamic, conn, look);
+	if (!what->managers_end) {
+		manager_judge_now(pg->data_dir, &manager, look);
+		if (conn != NULL && manager.is.kind == MANAGER_PATRONI)
+			ask_the_others(conn, look);
+	}
+	json_decref(dynamic);
 }

@@ -157,12 +157,12 @@ read_standbys(PGconn *conn, struct standbys *standbys)
 }
 
 static void
-look_at_standbys(PGconn *conn, struct findings *look)
+look_at_standbys(PGconn *conn, unsigned members, struct findings *look)
 {
 	struct standbys standbys;
 
 	read_standbys(conn, &standbys);
-	if (standbys.count == 0)
+	if ((unsigned)standbys.count <= members)
 		return;
 	finding_warn(look, "Make each a member, without a copy, by "
 	    "\"failoverctl clone-standby HOST --adopt DIR\".", "%d standby%s "
@@ -196,6 +196,8 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	    "'data_directory', 'external_pid_file', 'listen_addresses', "
 	    "'unix_socket_directories', 'hot_standby', 'wal_log_hints', "
 	    "'max_wal_senders', 'max_replication_slots', 'wal_level') AND "
+	    /* A standby gets what its primary has of these. */
+	    "NOT (pg_catalog.pg_is_in_recovery() AND s.name ~ '^max_') AND "
 	    "f.setting IS DISTINCT FROM pg_catalog.current_setting(s.name) "
 	    "AND f.setting IS DISTINCT FROM s.setting AND "
 	    "s.setting IS DISTINCT FROM s.boot_val", lost_option, look);
@@ -212,11 +214,11 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	each_row(conn, "SELECT slot_name FROM pg_catalog.pg_replication_slots "
 	    "s WHERE slot_type = 'logical' AND NOT temporary AND NOT "
 	    PROBE_SQL_SLOT_IS_COPIED, logical_slot, look);
-	look_at_standbys(conn, look);
 }
 
 void
-look_at_server(const struct postgres *pg, struct findings *look)
+look_at_server(const struct postgres *pg, const struct look_for *what,
+    struct findings *look)
 {
 	char errmsg[ERRMSG_MAX];
 	PGconn *conn = NULL;
@@ -231,6 +233,8 @@ look_at_server(const struct postgres *pg, struct findings *look)
 		else
 			ask_server(pg, conn, look);
 	}
-	look_at_managers(pg, conn, look);
+	if (conn != NULL)
+		look_at_standbys(conn, what->members, look);
+	look_at_managers(pg, conn, what, look);
 	PQfinish(conn);
 }

@@ -23,6 +23,7 @@
 #include "file.h"
 #include "file_shared.h"
 #include "log.h"
+#include "manager.h"
 #include "postgres.h"
 #include "postgres_file.h"
 
@@ -375,13 +376,13 @@ is_same(const char *path, const char *other)
 
 /* The file that stands for the user's postgresql.conf. */
 static int
-write_started(const struct postgres *pg, const char *includes, char *path,
-    char *errmsg)
+write_instead(const struct postgres *pg, const char *name, const char *because,
+    const char *includes, char *path, char *errmsg)
 {
 	char first[2 * CONF_PATH_MAX], second[2 * CONF_PATH_MAX];
 	char text[4 * CONF_PATH_MAX + 512];
 
-	if (postgres_path(path, pg->state_dir, STARTED, errmsg) != 0)
+	if (postgres_path(path, pg->state_dir, name, errmsg) != 0)
 		return -1;
 	if (postgres_quote_setting(includes, first, sizeof(first)) != 0 ||
 	    postgres_quote_setting(pg->owned_file, second,
@@ -389,10 +390,29 @@ write_started(const struct postgres *pg, const char *includes, char *path,
 		return fail(errmsg, "path \"%.300s\" cannot be included",
 		    includes);
 	snprintf(text, sizeof(text), "# Written by failoverd: PostgreSQL was "
-	    "started with this file, because it\n# refused its own.  From the "
-	    "next restart on that is in force itself.\ninclude %s\n"
-	    "include %s\n", first, second);
+	    "started with this file, because\n# %s.\ninclude %s\ninclude %s\n",
+	    because, first, second);
 	return postgres_file_write(path, text, 0600, NULL, errmsg);
+}
+
+static int
+write_started(const struct postgres *pg, const char *includes, char *path,
+    char *errmsg)
+{
+	return write_instead(pg, STARTED, "it refused its own.  From the next "
+	    "restart on that is in force itself", includes, path, errmsg);
+}
+
+int
+postgres_shield_conf(const struct postgres *pg, struct postgres *started,
+    char *errmsg)
+{
+	if (strcmp(started->config_file, pg->config_file) != 0 ||
+	    manager_by_traces(pg->data_dir) != MANAGER_PATRONI)
+		return 0;
+	return write_instead(pg, "shielded.conf", "a Patroni that comes back "
+	    "rewrites yours.  Edit that one", pg->config_file,
+	    started->config_file, errmsg);
 }
 
 /* 1: this way is none. */

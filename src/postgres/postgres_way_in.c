@@ -289,7 +289,9 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 	    port, sizeof(port), errmsg) != 0)
 		return NULL;
 	for (i = 0; i < 2 * 3 * 2; i++) {
-		if (hosts[i / 6][0] == '\0')
+		/* Who has never been ours would log that role as refused. */
+		if (hosts[i / 6][0] == '\0' || (i / 2 % 3 == 0 &&
+		    access(pg->owned_file, F_OK) != 0))
 			continue;
 		conn = try_session(pg, hosts[i / 6], port, users[i / 2 % 3],
 		    databases[i % 2]);

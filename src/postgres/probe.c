@@ -156,6 +156,8 @@ locate_done(uv_work_t *work, int status)
 		probe->located = true;
 		way_found(&probe->way, probe->pg->run_dir, locate->socket_dir,
 		    locate->port);
+		if (probe->guest)
+			way_as_guest(&probe->way);
 	}
 	free(locate);
 	if (probe->look == LOOK_UNDER_WAY && probe->postmaster != 0) {
@@ -265,8 +267,9 @@ take_answer(struct probe *probe, const PGresult *result)
 	probe->question = ask_next(ask);
 	if (probe->question != QUESTIONS)
 		return true;
-	door_turn(&probe->door, &probe->way, ask->sample.loaded_us,
-	    monotime_now());
+	if (!probe->guest)
+		door_turn(&probe->door, &probe->way, ask->sample.loaded_us,
+		    monotime_now());
 	follow_way(probe);
 	finish_look(probe, PROBE_OK, NULL);
 	return false;
@@ -284,7 +287,7 @@ on_session(void *arg, struct session *session, int layer,
 		if (layer == PROBE_QUERY && (strncmp(error, "42", 2) == 0 ||
 		    strncmp(error, "XX", 2) == 0))
 			session_close(session);
-		if (probe->way.refused)
+		if (probe->way.refused && !probe->guest)
 			door_turn(&probe->door, &probe->way, 0,
 			    monotime_now());
 		finish_look(probe, (enum probe_layer)layer, error);

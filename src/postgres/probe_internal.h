@@ -24,6 +24,7 @@ struct probe {
 	bool freed;
 
 	pid_t postmaster;		/* 0 = known not to run */
+	bool guest;
 	bool located, locating;
 	struct way way;
 

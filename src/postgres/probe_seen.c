@@ -172,6 +172,12 @@ probe_sync_names(const struct probe *probe)
 }
 
 void
+probe_be_guest(struct probe *probe, bool guest)
+{
+	probe->guest = guest;
+}
+
+void
 probe_renew_session(struct probe *probe)
 {
 	probe->renews = true;

@@ -26,6 +26,12 @@ way_found(struct way *way, const char *run_dir, const char *socket_dir,
 	snprintf(way->port, sizeof(way->port), "%s", port);
 }
 
+void
+way_as_guest(struct way *way)
+{
+	way->at[WAY_SOCKET] = way->at[WAY_USER] = 1;
+}
+
 const char *
 way_socket(const struct way *way)
 {

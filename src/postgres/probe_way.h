@@ -39,6 +39,9 @@ struct way {			/* changed by way_*() alone */
 void	way_found(struct way *way, const char *run_dir,
 	    const char *socket_dir, const char *port);
 
+/* One that has no socket and no role of ours. */
+void	way_as_guest(struct way *way);
+
 const char *way_socket(const struct way *way);
 const char *way_database(const struct way *way);
 /* As the role that is ours alone? */

@@ -22,6 +22,8 @@
 
 #include "argv.h"
 #include "check.h"
+
+#include "manager.h"
 #include "config.h"
 #include "launch.h"
 #include "tls.h"
@@ -542,6 +544,18 @@ check_adopted_port(const struct job *job, struct findings *findings)
 	    "%s", running, port);
 }
 
+static void
+check_manager(const struct job *job, struct findings *findings)
+{
+	struct manager manager = { 0 };
+
+	if (job->observe)
+		return;
+	manager_find(job->conf.data_dir, &manager);
+	manager_judge_now(job->conf.data_dir, &manager, findings);
+	manager_judge_kind(job->conf.data_dir, &manager, findings);
+}
+
 /* Whether its WAL leads to the primary's, its agent finds out. */
 static void
 check_adopted(const struct job *job, struct findings *findings)
@@ -562,7 +576,7 @@ check_adopted(const struct job *job, struct findings *findings)
 		    "database system (identifier %" PRIu64 ", this cluster's "
 		    "is %" PRIu64 ")", data_dir, identifier,
 		    job->system_identifier);
-	else if (access(path, F_OK) != 0)
+	else if (!job->observe && access(path, F_OK) != 0)
 		finding_fail(findings, "With --replace instead of --adopt it "
 		    "is set aside and the data are copied.", "\"%s\" is no "
 		    "standby: it has no standby.signal", data_dir);
@@ -570,6 +584,7 @@ check_adopted(const struct job *job, struct findings *findings)
 		finding_pass(findings, "\"%s\" is a standby of this database "
 		    "system", data_dir);
 		check_adopted_port(job, findings);
+		check_manager(job, findings);
 	}
 }
 

@@ -16,6 +16,7 @@
 #include <openssl/sha.h>
 
 #include "layout.h"
+#include "patroni.h"
 
 #define PORT_AGENT	"7432"
 #define PORT_POSTGRES	"5432"
@@ -157,6 +158,8 @@ fill_defaults(struct job *job, const json_t *keys, struct findings *findings)
 	fill_addresses(job, keys, findings);
 	if (!conf->has_postgresql && job->pg_major == 0)
 		return;		/* a witness */
+	if (job->adopt && json_object_get(keys, "http") == NULL)
+		patroni_keep_http(conf);
 	if (conf->data_dir[0] == '\0' && job->pg_major > 0 &&
 	    layout_find_data("", (unsigned)job->pg_major, text))
 		set_missing(conf, "postgresql.data_dir", text, findings);
@@ -269,6 +272,7 @@ job_load(struct job *job, const json_t *request, struct findings *findings)
 	    "external_ca"));
 	job->replace = json_is_true(json_object_get(facts, "replace"));
 	job->adopt = json_is_true(json_object_get(facts, "adopt"));
+	job->observe = json_is_true(json_object_get(facts, "observe"));
 	if (job->owner.job[0] == '\0' || !json_is_object(keys)) {
 		finding_fail(findings, NULL, "the request has no job or no "
 		    "conf");

@@ -29,6 +29,7 @@ struct job {
 	bool unused;		/* the data directory is a cluster that nobody
 				 * has used, see unused.h */
 	bool adopt;		/* the data directory is a standby's, and stays */
+	bool observe;		/* ... and is only watched */
 	bool external_ca;		/* the operator has put a certificate
 					 * of his own CA here */
 	struct marker marker;

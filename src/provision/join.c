@@ -34,7 +34,7 @@
 struct options {
 	json_t *copy;			/* clone_options.h */
 	json_t *conf;			/* keys of failoverd.conf */
-	bool replace, adopt;
+	bool replace, adopt, observe;
 };
 
 struct joining {
@@ -142,9 +142,9 @@ ask_admission(void *arg, json_t *request, struct problem *problem)
 	struct joining *j = arg;
 	json_t *answer;
 
-	json_object_update_new(request, json_pack("{s:O,s:b,s:b}", "copy",
+	json_object_update_new(request, json_pack("{s:O,s:b,s:b,s:b}", "copy",
 	    j->options.copy, "replace", j->options.replace, "adopt",
-	    j->options.adopt));
+	    j->options.adopt, "observe", j->options.observe));
 	answer = ask(j, json_incref(request), problem);
 	visit_close(j->visit);
 	j->visit = NULL;
@@ -180,10 +180,15 @@ make_request(struct joining *j, json_t *look, struct problem *problem)
 	if (!json_is_object(conf) || !json_is_object(facts))
 		return problem_set(problem, "the answer of the cluster is not "
 		    "complete");
+	/* A coordinator of before would adopt it instead. */
+	if (j->options.observe && json_object_get(facts, "observe") == NULL)
+		return problem_set(problem, "the failoverd of the cluster is too old to "
+		    "observe");
 	json_object_update(conf, j->options.conf);
 	json_object_set_new(facts, "replace",
 	    json_boolean(j->options.replace));
 	json_object_set_new(facts, "adopt", json_boolean(j->options.adopt));
+	json_object_set_new(facts, "observe", json_boolean(j->options.observe));
 	j->steps.job = json_pack("{s:s,s:s,s:s,s:O,s:O,s:O}", "job", j->id,
 	    "host", visit_own_host(j->visit), "ca", ca, "conf", conf, "facts",
 	    facts, "copy", j->options.copy);
@@ -301,8 +306,8 @@ await_member(struct joining *j, const char *run_dir, struct problem *problem)
 static int
 join_cluster(struct joining *j, struct problem *problem)
 {
-	json_t *look = ask(j, json_pack("{s:O}", "copy", j->options.copy),
-	    problem), *checked;
+	json_t *look = ask(j, json_pack("{s:O,s:b}", "copy", j->options.copy,
+	    "observe", j->options.observe), problem), *checked;
 	int rc;
 
 	if (look == NULL)
@@ -347,8 +352,9 @@ add_option(struct options *options, const char *name, const char *value)
 		if (strcmp(name, texts[i].name) == 0)
 			return json_object_set_new(options->copy,
 			    texts[i].key, json_string(value));
-	if (strcmp(name, "--adopt") == 0) {
+	if (strcmp(name, "--adopt") == 0 || strcmp(name, "--observe") == 0) {
 		options->adopt = true;
+		options->observe = options->observe || name[2] == 'o';
 		return json_object_set_new(options->conf,
 		    "postgresql.data_dir", json_string(value));
 	}

@@ -58,6 +58,15 @@ join_check(struct join_steps *steps, struct problem *problem)
 	int fails = (int)json_integer_value(json_object_get(checked, "fails"));
 
 	steps->resumed = json_is_true(json_object_get(checked, "touched"));
+	if (checked != NULL && json_is_true(json_object_get(json_object_get(
+	    steps->job, "facts"), "observe")) &&
+	    !json_is_true(json_object_get(checked, "observes"))) {
+		problem_set(problem, "the failoverd of host \"%s\" is too old to "
+		    "observe", message_text(steps->job, "host", ""));
+		problem_hint(problem, "Install this version there.");
+		json_decref(checked);
+		return NULL;
+	}
 	if (fails == 0)
 		return checked;
 	problem_set(problem, "host \"%s\" is not fit for node \"%s\": %d "

@@ -116,7 +116,7 @@ main(int argc, char **argv)
 	    "           [--tablespace-mapping OLD=NEW] [--source NODE] "
 	    "[--max-rate RATE]\n"
 	    "           [--compress zstd|gzip] [--verify] [--replace] | "
-	    "[--adopt DIR]\n"
+	    "[--adopt|--observe DIR]\n"
 	    "           [KEY=VALUE ...]\n"
 	    "       failover-provision --make-request NODE [STATE_DIR]\n"
 	    "       failover-provision --make-key FILE COMMENT\n");

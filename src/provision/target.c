@@ -196,11 +196,12 @@ do_check(struct job *job, const json_t *request, struct findings *findings,
 	(void)problem;
 	if (job->owner.job[0] != '\0')
 		job_check(job, findings);
-	return json_pack("{s:s, s:i, s:b, s:b, s:s, s:s, s:s, s:s}", "type",
+	return json_pack("{s:s, s:i, s:b, s:b, s:s, s:s, s:s, s:s, s:b}", "type",
 	    "checked", "fails", (int)findings->failed, "resumed",
 	    job->resumed, "touched", job->resumed, "advertise",
 	    job->conf.advertise, "pg_advertise", job->conf.pg_advertise,
-	    "data_dir", job->conf.data_dir, "run_dir", job->conf.run_dir);
+	    "data_dir", job->conf.data_dir, "run_dir", job->conf.run_dir,
+	    "observes", job->observe);
 }
 
 static int

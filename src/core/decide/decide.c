@@ -620,14 +620,14 @@ row_promotion_failed(const struct facts *f, struct decision *d,
 /* ---- the table ---- */
 
 #define IN(phase)	(1u << (phase))
+#define CALM		(IN(REIGN_OPEN) | IN(REIGN_WATCHED))
 
 static const struct {
 	unsigned phases;
 	decide_row_fn *row;
 	const char *what;
 } rows[] = {
-	{ IN(REIGN_OPEN) | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
-	    decide_late,
+	{ CALM | IN(REIGN_PROMOTING) | IN(REIGN_SEALING), decide_late,
 	    "coordinator was stalled -> wait, or transfer its role" },
 	{ IN(REIGN_SEALING), row_promote,
 	    "seal is complete -> fetch missing WAL, promote" },
@@ -648,7 +648,7 @@ static const struct {
 	    "switchover in progress -> next step" },
 	{ IN(REIGN_OPEN), decide_scheduled,
 	    "scheduled switchover is due -> begin" },
-	{ IN(REIGN_OPEN) | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
+	{ CALM | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
 	    decide_clone, "clone in progress -> next step" },
 	{ IN(REIGN_OPEN), decide_sync,
 	    "standbys come or go -> update the synchronous set" },
@@ -660,22 +660,22 @@ static const struct {
 	    "node needs a rewind -> new incarnation" },
 	{ IN(REIGN_OPEN), decide_reclone,
 	    "standby cannot rejoin -> clone it again" },
-	{ IN(REIGN_OPEN), decide_membership,
+	{ CALM, decide_membership,
 	    "members changed -> adjust the voters" },
-	{ IN(REIGN_OPEN), decide_transfer,
+	{ CALM, decide_transfer,
 	    "coordinator is on the primary -> transfer its role" },
 	{ IN(REIGN_OPEN) | IN(REIGN_SEALING), decide_pass_on,
 	    "no eligible candidate, a node unreachable -> transfer the "
 	    "coordinator" },
-	{ IN(REIGN_OPEN), decide_level,
+	{ CALM, decide_level,
 	    "all members upgraded -> raise the level" },
-	{ IN(REIGN_OPEN), decide_store,
+	{ CALM, decide_store,
 	    "state files advanced -> record their numbers" },
 	{ IN(REIGN_OPEN), decide_followed,
 	    "all standbys stream -> record the time" },
-	{ IN(REIGN_OPEN), decide_secret,
+	{ CALM, decide_secret,
 	    "all reachable members have a new secret -> activate it" },
-	{ IN(REIGN_OPEN), decide_key,
+	{ CALM, decide_key,
 	    "member uses only its new key -> pin it" },
 	{ IN(REIGN_OPEN), decide_lag,
 	    "standby lags or has caught up -> record an event" },
@@ -695,6 +695,11 @@ static const struct {
 	    "WAL archived or overdue -> record it, or choose who pushes it" },
 	{ IN(REIGN_OPEN), decide_backup,
 	    "backup or test is due -> choose who does it" },
+	{ CALM, decide_handover,
+	    "member is being adopted or given back -> next step" },
+	{ IN(REIGN_WATCHED), decide_seen, "a primary is seen -> record it" },
+	{ IN(REIGN_WATCHED), decide_missed,
+	    "the primary is missed -> record what would be done" },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
 
@@ -742,6 +747,8 @@ decide_dry_run(const struct decide_input *input, uint32_t named_id,
 	gather_facts(input, &facts);
 	if (facts.reign == NULL)
 		return 0;
+	if (facts.phase == REIGN_WATCHED)
+		return decide_as_if_adopted(input, trace);
 	facts.named_id = named_id;
 	facts.accept_loss = accept_data_loss;
 	decide_narrate_others(&facts, facts.phase != REIGN_SEALING, trace);

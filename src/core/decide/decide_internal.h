@@ -52,6 +52,13 @@ decide_row_fn decide_archive;				/* decide_archive.c */
 decide_row_fn decide_backup;				/* decide_backup.c */
 decide_row_fn decide_restore;				/* decide_restore.c */
 decide_row_fn decide_unreached;				/* decide_reach.c */
+decide_row_fn decide_seen, decide_missed;		/* decide_watch.c */
+decide_row_fn decide_handover;				/* decide_handover.c */
+
+/* ---- decide_watch.c ---- */
+/* decide_dry_run() of a watched cluster, with the list that it would have. */
+uint32_t decide_as_if_adopted(const struct decide_input *input,
+	    struct trace *trace);
 
 /* ---- decide_sync.c ---- */
 /* Has a switchover or a restart told it to stop? */

@@ -533,6 +533,16 @@ clone_stream(const struct facts *f, struct decision *d,
 	return false;
 }
 
+/* So that the first status says what its server is. */
+static bool
+has_looked(const struct facts *f, const struct job *job)
+{
+	const struct hearing *hearing = view_of(f->in->view, job->member_id);
+
+	return (hearing != NULL && hearing->report.probe == PROBE_OK) ||
+	    decide_step_is_late(f, job, f->state->settings.hang_ms);
+}
+
 /* The agent is there; what it needs to take anybody's place goes first. */
 static bool
 clone_join(const struct facts *f, struct decision *d, const struct job *job,
@@ -546,6 +556,11 @@ clone_join(const struct facts *f, struct decision *d, const struct job *job,
 			trace_add(trace, "clone: the agent of witness %s "
 			    "answers", job->name);
 			return clone_ready(f, d, job, "is a witness");
+		}
+		if (job_observes(job)) {
+			clone_ready(f, d, job, "is observed");
+			d->command.u.phase.phase = MEMBER_WATCHED;
+			return true;
 		}
 		if (f->phase == REIGN_OPEN)
 			return decide_job_step(f, d, job, JOB_STEP_COPY, "",
@@ -569,6 +584,9 @@ clone_next(const struct facts *f, struct decision *d, const struct job *job,
 	member = state_member(f->state, job->member_id);
 	if (member == NULL)
 		return decide_job_end(f, d, job, JOB_FAILED, "%s", job->text);
+	if (member->phase == MEMBER_WATCHED)
+		return has_looked(f, job) && decide_job_end(f, d, job, JOB_DONE, "%s "
+		    "is observed; nothing of its PostgreSQL was changed", job->name);
 	if (member->phase == MEMBER_READY)
 		return decide_job_end(f, d, job, JOB_DONE, member->has_data ?
 		    "%s is a streaming standby" : "%s is a witness",

@@ -49,8 +49,8 @@ decide_next_level(const struct state *state, const struct view *view,
 {
 	uint32_t level = level_understood(state, view);
 
-	/* That of backups comes with the first repository. */
-	if (level == LEVEL_BACKUP)
+	/* These come with the first repository, or observed member. */
+	if (level == LEVEL_BACKUP || level == LEVEL_WATCH)
 		level = LEVEL_ARCHIVE;
 	if (level <= state->level ||
 	    (level == LEVEL_ARCHIVE && settings->archive_command[0] == '\0'))

@@ -25,7 +25,7 @@ server_action(struct decision *d, uint8_t action, uint32_t member_id)
 static bool
 is_voter_to_be(const struct facts *f, const struct member *member)
 {
-	return member->phase == MEMBER_READY && !member->leaving &&
+	return member->phase >= MEMBER_READY && !member->leaving &&
 	    liveness_of(f->state, f->in->view, member->id, f->in->now) ==
 	    LIVENESS_FRESH;
 }

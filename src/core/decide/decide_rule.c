@@ -141,6 +141,8 @@ why_not_counted(const struct facts *f, bool likely,
 
 	if (!member->has_data)
 		return "a witness has no data";
+	if (member->phase == MEMBER_WATCHED)
+		return "it is only observed";
 	if (member->phase != MEMBER_READY)
 		return "it is not a full member yet";
 	if (hearing == NULL)

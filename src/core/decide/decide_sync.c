@@ -174,7 +174,8 @@ is_away(const struct facts *f, const struct member *member, bool needed)
 	    (f->restart->step == JOB_STEP_LEAVE ||
 	    f->restart->step == JOB_STEP_DOWN) && !needed)
 		return true;
-	return member->maintenance_us != 0 && (!needed ||
+	return (member->maintenance_us != 0 ||
+	    member->handover == HANDOVER_LEAVE) && (!needed ||
 	    f->state->settings.durability == DURABILITY_PREFERRED);
 }
 

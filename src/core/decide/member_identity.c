@@ -17,7 +17,7 @@
 static bool
 is_used(const struct welcome_facts *f)
 {
-	if (f->member->phase == MEMBER_READY)
+	if (f->member->phase >= MEMBER_READY)
 		return !RULE_OFF("ready-renewed");
 	return ((f->heard_start != 0 && f->heard_start != f->agent_start) ||
 	    f->member->store_generation != 0) && !RULE_OFF("newcomer-renewed");

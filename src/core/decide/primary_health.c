@@ -41,7 +41,7 @@ primary_health(const struct state *state, const struct view *view,
 
 	if (reign == NULL || state_phase(state) == REIGN_SEALING)
 		return PRIMARY_NONE;
-	if (state_phase(state) != REIGN_OPEN)
+	if (state_phase(state) == REIGN_PROMOTING)
 		return PRIMARY_PROMOTING;
 	if (is_unheard(state, view, now))
 		return PRIMARY_UNHEARD;

@@ -503,6 +503,8 @@ static const struct {
 	ROW(ORDER_RETIRE, always, STEP_DONE,
 	    "this node belongs to an obsolete generation; its data is kept; "
 	    "clone it again"),
+
+	ROW(ORDER_WATCH, always, STEP_DONE, ""),
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
 

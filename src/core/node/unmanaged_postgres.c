@@ -13,7 +13,8 @@ bool
 stray_is_ours(const struct stray_facts *f)
 {
 	return !f->guarded && !f->busy && f->order != ORDER_NOTHING &&
-	    f->order != ORDER_CLONE && f->order != ORDER_LEAVE;
+	    f->order != ORDER_CLONE && f->order != ORDER_LEAVE &&
+	    f->order != ORDER_WATCH;
 }
 
 enum stray

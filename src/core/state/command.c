@@ -79,6 +79,9 @@ format_about_member(struct codec *codec, struct command *command)
 		codec_u32(codec, &command->u.maintenance.id);
 		codec_i64(codec, &command->u.maintenance.until_us);
 		return true;
+	case CMD_HANDOVER:
+		format_handover_news(codec, &command->u.handover);
+		return true;
 	case CMD_MEMBER_MARK:
 		codec_u32(codec, &command->u.mark.id);
 		codec_u8(codec, &command->u.mark.mark);
@@ -137,6 +140,9 @@ format_about_epoch(struct codec *codec, struct command *command)
 	case CMD_SYNC_DONE:
 		codec_u64(codec, &command->u.sync_done.epoch);
 		codec_u64(codec, &command->u.sync_done.version);
+		return true;
+	case CMD_SEEN:
+		format_seen_news(codec, &command->u.seen);
 		return true;
 	case CMD_COVER_DROP:
 		codec_u64(codec, &command->u.cover_drop.epoch);
@@ -240,12 +246,21 @@ format_command(struct codec *codec, void *value)
 		codec_fail(codec);
 }
 
+static uint32_t
+lowest_level(const struct command *command)
+{
+	if (command->type >= CMD_SEEN || (command->type == CMD_BOOTSTRAP &&
+	    command->u.bootstrap.first.phase == MEMBER_WATCHED))
+		return LEVEL_WATCH;
+	if (command->type >= CMD_REPOSITORY)
+		return LEVEL_BACKUP;
+	return command->type >= CMD_ARCHIVED ? LEVEL_ARCHIVE : LEVEL_FIRST;
+}
+
 void
 command_encode(const struct command *command, struct buf *buf)
 {
-	command_encode_at(command, command->type >= CMD_REPOSITORY ?
-	    LEVEL_BACKUP : command->type >= CMD_ARCHIVED ? LEVEL_ARCHIVE :
-	    LEVEL_FIRST, buf);
+	command_encode_at(command, lowest_level(command), buf);
 }
 
 void

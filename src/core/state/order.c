@@ -134,6 +134,22 @@ order_newcomer(const struct state *state, const struct member *member,
 	order->upstream_id = order->source_id = reign->primary_id;
 }
 
+/* One that is being adopted is told what it will be told afterwards. */
+static void
+order_watched(const struct state *state, const struct member *member,
+    const struct reign *reign, struct order *order)
+{
+	bool leads = member->id == reign->primary_id;
+
+	if (member->handover != HANDOVER_TAKE) {
+		order->kind = ORDER_WATCH;
+		order->leads = leads;
+	} else if (state->watch.on ? leads : state_phase(state) == REIGN_OPEN)
+		order_open(state, member, reign, order);
+	order->index = member->handover_index > state->opened_index ?
+	    member->handover_index : state->opened_index;
+}
+
 void
 state_order(const struct state *state, uint32_t member_id,
     struct order *order)
@@ -162,8 +178,14 @@ state_order(const struct state *state, uint32_t member_id,
 		order->index = state->seal_index;
 		return;
 	}
+	order->handover = member->handover;
+	if (member->phase == MEMBER_WATCHED) {
+		order_watched(state, member, reign, order);
+		return;
+	}
 	switch (state_phase(state)) {
 	case REIGN_NONE:
+	case REIGN_WATCHED:
 		return;
 	case REIGN_PROMOTING:
 		if (member->id == reign->primary_id) {

@@ -33,6 +33,18 @@ probe_layer_name(unsigned layer)
 }
 
 const char *
+manager_name(unsigned kind)
+{
+	static const char *const names[] = {
+#define X(name, text) text,
+		MANAGER_LIST(X)
+#undef X
+	};
+
+	return kind < MANAGER_COUNT ? names[kind] : "";
+}
+
+const char *
 port_answer_name(unsigned answer)
 {
 	switch (answer) {

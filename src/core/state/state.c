@@ -95,7 +95,12 @@ apply_bootstrap(struct state *state, const struct command *command,
 	*first = command->u.bootstrap.first;
 	first->id = state->next_member_id++;
 	first->incarnation = state->next_incarnation++;
-	first->phase = MEMBER_READY;
+	if (first->phase == MEMBER_WATCHED) {
+		state->level = LEVEL_WATCH;
+		state->watch.on = true;
+		state->watch.epoch = 1;
+	} else
+		first->phase = MEMBER_READY;
 	first->ready_index = index;
 	first->voter = true;
 	state->member_count = 1;
@@ -241,6 +246,8 @@ static const struct {
 	[CMD_REPOSITORY] = { state_apply_repository, false },
 	[CMD_CHORE] = { state_apply_chore, false },
 	[CMD_RESTORE] = { state_apply_restore, false },
+	[CMD_SEEN] = { state_apply_seen, true },
+	[CMD_HANDOVER] = { state_apply_handover, true },
 };
 
 static bool

@@ -327,9 +327,18 @@ format_with_backups(struct codec *codec, void *value)
 	format_backups(codec, value);
 }
 
+static void
+format_with_watch(struct codec *codec, void *value)
+{
+	format_with_backups(codec, value);
+	format_watch(codec, value);
+}
+
 static codec_format_fn *
 format_of(uint32_t level)
 {
+	if (level >= LEVEL_WATCH)
+		return format_with_watch;
 	if (level >= LEVEL_BACKUP)
 		return format_with_backups;
 	return level >= LEVEL_ARCHIVE ? format_with_archive : format_state;

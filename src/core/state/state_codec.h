@@ -24,4 +24,9 @@ void	format_chore_news(struct codec *codec, struct chore_news *news);
 void	format_restore_news(struct codec *codec, struct restore_news *news);
 void	format_backups(struct codec *codec, struct state *state);
 
+/* ---- state_codec_watch.c ---- */
+void	format_seen_news(struct codec *codec, struct seen_news *news);
+void	format_handover_news(struct codec *codec, struct handover_news *news);
+void	format_watch(struct codec *codec, struct state *state);
+
 #endif

@@ -155,6 +155,8 @@ state_phase(const struct state *state)
 
 	if (reign == NULL)
 		return REIGN_NONE;
+	if (state->watch.on)
+		return REIGN_WATCHED;
 	if (state->seal > reign->epoch)
 		return REIGN_SEALING;
 	return reign->opened ? REIGN_OPEN : REIGN_PROMOTING;

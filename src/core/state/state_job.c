@@ -10,6 +10,14 @@
 
 #include "mutant.h"
 
+bool
+job_observes(const struct job *job)
+{
+	size_t len = strlen(job->args), end = strlen(JOB_OBSERVES);
+
+	return len >= end && strcmp(job->args + len - end, JOB_OBSERVES) == 0;
+}
+
 struct job *
 state_free_job(struct state *state)
 {
@@ -84,6 +92,8 @@ cannot_start(const struct state *state, const struct job *job)
 	    state->settings.clones)
 		return "as many new nodes are being brought up as the setting "
 		    "\"clones\" allows: wait for one of them, or raise it";
+	if (state->watch.on && job->kind != JOB_CLONE)
+		return "the cluster is only observed";
 	if (job->kind != JOB_SWITCHOVER && job->kind != JOB_RESTART)
 		return NULL;
 	if (state_phase(state) != REIGN_OPEN)
@@ -203,7 +213,7 @@ state_apply_job_step(struct state *state, const struct command *command,
 			return state_ignored(why, "job %u is being undone",
 			    job->id);
 		if (command->u.job_step.step == JOB_STEP_UNDO &&
-		    member != NULL && member->phase == MEMBER_READY)
+		    member != NULL && member->phase >= MEMBER_READY)
 			return state_ignored(why, "%s is a full member "
 			    "already", member->name);
 	}
@@ -371,14 +381,16 @@ state_apply_generation(struct state *state, const struct command *command,
 		return state_ignored(why, "%s is a witness and holds no data",
 		    found->name);
 	if (found->phase != MEMBER_READY)
-		return state_ignored(why, "%s is still being cloned",
-		    found->name);
+		return state_ignored(why, "%s is %s", found->name,
+		    found->phase == MEMBER_WATCHED ? "only observed" :
+		    "still being cloned");
 	for (i = 0; i < state->member_count; i++)
 		if (&state->members[i] != found)
 			state_revoke_keys(state, &state->members[i]);
 	survivor = *found;
 	survivor.voter = true;
 	survivor.leaving = false;
+	survivor.handover = HANDOVER_NONE;
 	survivor.maintenance_us = 0;
 	/* There is nobody else to become primary, or to stream from. */
 	survivor.no_failover = false;

@@ -41,6 +41,8 @@ state_apply_seal(struct state *state, const struct command *command,
 {
 	const struct reign *reign = state_reign(state);
 
+	if (state->watch.on)
+		return state_ignored(why, "the cluster is only observed");
 	if (reign == NULL || command->u.seal.epoch !=
 	    state_next_epoch(state) ||
 	    command->u.seal.epoch <= state->seal)

@@ -197,7 +197,8 @@ check_upstream(const struct state *state, const struct member *member,
 		    "no data to stream");
 	if (upstream->phase != MEMBER_READY || upstream->leaving)
 		return refuse(errmsg, upstream->name, upstream->leaving ?
-		    "is leaving the cluster" : "is still being cloned");
+		    "is leaving the cluster" : upstream->phase == MEMBER_WATCHED ?
+		    "is only observed" : "is still being cloned");
 	/* An older program may have made a circle further up: bounded. */
 	for (i = 0; above != NULL && i < MEMBERS_MAX; i++) {
 		if (above == member) {
@@ -224,7 +225,7 @@ check_enough(const struct state *state, const struct member *member,
 	uint32_t i;
 
 	if (state->settings.durability != DURABILITY_REQUIRED ||
-	    !tag_may_acknowledge(member))
+	    member->phase == MEMBER_WATCHED || !tag_may_acknowledge(member))
 		return 0;
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *other = &state->members[i];

@@ -1,0 +1,181 @@
+/*
+ * text_adopt.c - what `adopt` says before it does anything.
+ */
+#include "text_adopt.h"
+
+#include <string.h>
+
+#include "json_text.h"
+#include "limits.h"
+#include "text.h"
+
+#define LINE_SIZE	2048
+
+const char *
+text_adopt_unpaused(json_t *looks)
+{
+	const char *node;
+	json_t *look;
+
+	json_object_foreach(looks, node, look)
+		if (strcmp(json_text(look, "manager"), "Patroni") == 0 &&
+		    !json_is_true(json_object_get(look, "paused")))
+			return node;
+	return NULL;
+}
+
+static void
+append(char *line, size_t size, const char *first, const char *second)
+{
+	size_t len = strlen(line);
+
+	snprintf(line + len, size - len, "%s%s", first, second);
+}
+
+bool
+text_adopt_running(json_t *looks, char *text, size_t size)
+{
+	const json_t *first = NULL;
+	const char *node;
+	json_t *look;
+
+	json_object_foreach(looks, node, look) {
+		if (!json_is_true(json_object_get(look, "runs")))
+			continue;
+		if (first == NULL) {
+			first = look;
+			snprintf(text, size, "%s to end on", json_text(look, "manager"));
+		}
+		append(text, size, first == look ? " " : ", ", node);
+	}
+	if (first == NULL)
+		return false;
+	append(text, size, strncmp(json_text(first, "end"), "systemctl", 9) == 0 ?
+	    "; as root there: " : "; there: ", json_text(first, "end"));
+	text_clean(text);
+	return true;
+}
+
+static void
+print_line(FILE *out, const char *indent, char *line)
+{
+	text_clean(line);
+	fprintf(out, "%s%s\n", indent, line);
+}
+
+/* whose: stands before each, with a blank; or "". */
+static void
+join(char *line, const char *whose, const json_t *words)
+{
+	size_t i;
+
+	for (i = 0; i < json_array_size(words); i++) {
+		append(line, LINE_SIZE, line[0] != '\0' ? ", " : "", whose);
+		append(line, LINE_SIZE, whose[0] != '\0' ? " " : "",
+		    json_is_string(json_array_get(words, i)) ?
+		    json_string_value(json_array_get(words, i)) : "?");
+	}
+}
+
+/* Those that have not been said. */
+static void
+join_more(char *line, const char *whose, const json_t *words, const json_t *said)
+{
+	json_t *more = json_array(), *word;
+	size_t i, j;
+
+	json_array_foreach(words, i, word) {
+		for (j = 0; j < json_array_size(said) && !json_equal(word,
+		    json_array_get(said, j)); j++)
+			;
+		if (j == json_array_size(said))
+			json_array_append(more, word);
+	}
+	join(line, whose, more);
+	json_decref(more);
+}
+
+static void
+print_list(FILE *out, const char *title, const json_t *words)
+{
+	char line[LINE_SIZE] = "";
+
+	join(line, "", words);
+	if (line[0] != '\0')
+		print_line(out, title, line);
+}
+
+static void
+print_lines(FILE *out, const char *title, const char *text)
+{
+	char line[LINE_SIZE];
+	size_t len;
+
+	for (; *text != '\0'; text += len + (text[len] == '\n')) {
+		len = strcspn(text, "\n");
+		snprintf(line, sizeof(line), "%.*s", (int)len, text);
+		print_line(out, title, line);
+	}
+}
+
+static void
+print_head(FILE *out, const char *node, json_t *looks)
+{
+	const json_t *own = json_object_get(looks, node);
+	char line[LINE_SIZE], running[ERRMSG_MAX];
+
+	snprintf(line, sizeof(line), "%s: %s", node, json_text(own, "manager")[0] !=
+	    '\0' ? json_text(own, "manager") : "no manager was found");
+	if (json_text(own, "version")[0] != '\0')
+		append(line, sizeof(line), " ", json_text(own, "version"));
+	if (text_adopt_unpaused(looks) != NULL)
+		append(line, sizeof(line), "; to do first: ", "patronictl pause --wait");
+	else if (text_adopt_running(looks, running, sizeof(running)))
+		append(line, sizeof(line), "; this waits for ", running);
+	print_line(out, "", line);
+}
+
+void
+text_adopt_preview(FILE *out, const char *node, json_t *looks, bool primary,
+    bool undo)
+{
+	const json_t *own = json_object_get(looks, node);
+	long long sessions = json_number_of(own, "sessions");
+	char tags[LINE_SIZE] = "", lost[LINE_SIZE] = "", title[NAME_MAX_LEN + 8];
+	const char *name;
+	json_t *look;
+
+	if (undo) {
+		fprintf(out, "%s: %sits files become what they were, and PostgreSQL is "
+		    "restarted without a guard, which interrupts %s; its agent "
+		    "goes on observing\n", node, primary ? "" : "it leaves the "
+		    "synchronous standbys, ", primary ? "writes" : "reading there");
+		return;
+	}
+	print_head(out, node, looks);
+	if (json_number_of(own, "interrupt_ms") > 0)
+		fprintf(out, "  interrupts %s for about %.1f s, ends %lld session%s\n",
+		    primary ? "writes" : "reading there", (double)json_number_of(own,
+		    "interrupt_ms") / 1000, sessions, sessions == 1 ? "" : "s");
+	print_list(out, "  kept: ", json_object_get(own, "kept"));
+	json_object_foreach(looks, name, look)
+		if (primary || look == own)
+			join(tags, name, json_object_get(look, "tags"));
+	if (tags[0] != '\0')
+		print_line(out, "  kept as tags: ", tags);
+	print_list(out, "  differs: ", json_object_get(own, "differs"));
+	join(lost, "", json_object_get(own, "not_kept"));
+	json_object_foreach(looks, name, look)
+		join_more(lost, name, json_object_get(look, "not_kept"),
+		    json_object_get(own, "not_kept"));
+	if (lost[0] != '\0')
+		print_line(out, "  not kept: ", lost);
+	print_lines(out, "  changes ", json_text(own, "changes"));
+	print_lines(out, "  ", json_text(own, "findings"));
+	/* What will be in the way there is better known before this one is taken. */
+	json_object_foreach(looks, name, look) {
+		snprintf(title, sizeof(title), "  %s: ", name);
+		if (look != own && json_number_of(look, "failed") > 0)
+			print_lines(out, title, json_text(look, "findings"));
+	}
+}

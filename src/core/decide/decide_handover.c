@@ -1,0 +1,120 @@
+/*
+ * decide_handover.c - the next step of a member that is adopted or given back.
+ *
+ * Between the stop of its PostgreSQL and the start none is needed: a
+ * coordinator that is lost then does not prolong the interruption.
+ */
+#include <stdio.h>
+
+#include "decide_internal.h"
+#include "handover.h"
+#include "mutant.h"
+
+static bool
+change(struct decision *d, const struct member *member, uint8_t next)
+{
+	d->command.u.handover.member_id = member->id;
+	d->command.u.handover.change = next;
+	return true;
+}
+
+/* What it says of the order that it has now; NULL: nothing. */
+static const struct report *
+answer_of(const struct facts *f, const struct member *member)
+{
+	const struct hearing *hearing = view_of(f->in->view, member->id);
+	struct order order;
+
+	state_order(f->state, member->id, &order);
+	return hearing != NULL && hearing->report.order_index == order.index &&
+	    hearing->report.applied_index >= member->handover_index ?
+	    &hearing->report : NULL;
+}
+
+/* Somebody has promoted another one since the adoption was ordered. */
+static const struct member *
+find_rival(const struct facts *f, const struct member *member)
+{
+	uint32_t i;
+
+	for (i = 0; i < f->state->member_count && f->state->watch.on; i++)
+		if (&f->state->members[i] != member && !RULE_OFF("taken-unrivalled") &&
+		    handover_is_read_write(f->in, &f->state->members[i]))
+			return &f->state->members[i];
+	return NULL;
+}
+
+/* One that is delayed streams only when it has replayed what it has. */
+static bool
+serves(const struct member *member, const struct report *report)
+{
+	return report->guard_present && (report->order_result == ORDER_DONE ||
+	    (member->apply_delay_ms != 0 && report->pg_state == PG_RUNNING &&
+	    report->pg_role == PG_ROLE_STANDBY));
+}
+
+static bool
+taken(const struct facts *f, struct decision *d, const struct member *member,
+    uint32_t ms)
+{
+	char words[64] = "";
+
+	if (ms != 0)
+		snprintf(words, sizeof(words), ", %s interrupted for %u.%u s",
+		    f->state->watch.on ? "writes were" : "reading there was",
+		    (ms + 50) / 1000, (ms + 50) % 1000 / 100);
+	decide_command(f, d, CMD_HANDOVER, "%s is adopted%s", member->name, words);
+	return change(d, member, CHANGE_TAKEN);
+}
+
+static bool
+go_on_taking(const struct facts *f, struct decision *d,
+    const struct member *member)
+{
+	const struct report *report = answer_of(f, member);
+	const struct member *rival = find_rival(f, member);
+
+	if (rival != NULL)
+		decide_command(f, d, CMD_HANDOVER, "the adoption of %s is taken "
+		    "back: %s is read-write", member->name, rival->name);
+	else if (f->state->watch.on && f->renewed)
+		decide_command(f, d, CMD_HANDOVER, "the adoption of %s is taken "
+		    "back: its agent has lost its state", member->name);
+	else if (report != NULL && report->order_result == ORDER_FAILED)
+		decide_command(f, d, CMD_HANDOVER, "%s is not adopted: %.200s",
+		    member->name, report->message);
+	else
+		return report != NULL && serves(member, report) && taken(f, d, member,
+		    report->more.manager.interrupted_ms);
+	return change(d, member, CHANGE_GIVE);
+}
+
+bool
+decide_handover(const struct facts *f, struct decision *d, struct trace *trace)
+{
+	const struct member *member = state_handed_over(f->state);
+	const struct report *report;
+
+	(void)trace;
+	if (member == NULL)
+		return false;
+	if (member->handover == HANDOVER_TAKE)
+		return go_on_taking(f, d, member);
+	if (member->handover == HANDOVER_GIVE) {
+		report = answer_of(f, member);
+		if (report == NULL || report->order_result != ORDER_DONE)
+			return false;
+		decide_command(f, d, CMD_HANDOVER, "%s is given back, and only "
+		    "observed from now on", member->name);
+		return change(d, member, CHANGE_GIVEN);
+	}
+	if (member->id == f->reign->primary_id) {
+		decide_command(f, d, CMD_HANDOVER, "%s is not given back: it has "
+		    "become the primary", member->name);
+		return change(d, member, CHANGE_STAY);
+	}
+	if (state_cannot_hand_over(f->state, member, CHANGE_GIVE) != NULL)
+		return false;
+	decide_command(f, d, CMD_HANDOVER, "%s", "");
+	return change(d, member, CHANGE_GIVE);
+}

@@ -1,0 +1,204 @@
+/*
+ * decide_watch.c - a cluster that something else manages: its primary is missed
+ * by the evidence of a failover of ours, and the next one is seen.
+ *
+ * Only notes.  Must never want anything done, nor call a primary gone of which
+ * only the agent is.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "decide_internal.h"
+#include "handover.h"
+
+/* Each standby in the list that it would be in by now. */
+static void
+imagine_list(struct state *state, const struct view *view)
+{
+	const struct reign *reign = state_reign(state);
+	struct sync_list *list = &state->sync;
+	uint32_t i;
+
+	memset(list, 0, sizeof(*list));
+	for (i = 0; i < state->member_count && list->count < SYNC_MAX; i++) {
+		const struct member *member = &state->members[i];
+		const struct hearing *hearing = view_of(view, member->id);
+
+		if (!member->has_data || member->phase != MEMBER_READY ||
+		    member->id == reign->primary_id || hearing == NULL ||
+		    !decide_may_acknowledge(member) ||
+		    hearing->report.pg_role != PG_ROLE_STANDBY)
+			continue;
+		list->names[list->count].member_id = member->id;
+		list->names[list->count++].incarnation = member->incarnation;
+	}
+	if (state->settings.durability != DURABILITY_ASYNC &&
+	    list->count >= state->settings.sync_standbys)
+		list->k = (uint8_t)state->settings.sync_standbys;
+	else
+		memset(list, 0, sizeof(*list));
+	cover_from_list(&state->covers[0], reign->epoch, reign->primary_id, list);
+	state->cover_count = 1;
+}
+
+uint32_t
+decide_as_if_adopted(const struct decide_input *input, struct trace *trace)
+{
+	struct decide_input imagined = *input;
+	struct state state = *input->state;
+	uint32_t i;
+
+	state.watch.on = false;
+	for (i = 0; i < state.member_count; i++)
+		if (state.members[i].phase == MEMBER_WATCHED)
+			state.members[i].phase = MEMBER_READY;
+	imagine_list(&state, input->view);
+	imagined.state = &state;
+	trace_add(trace, "as if every node were adopted:");
+	return decide_dry_run(&imagined, 0, false, trace);
+}
+
+bool
+handover_is_read_write(const struct decide_input *in,
+    const struct member *member)
+{
+	const struct hearing *hearing = view_of(in->view, member->id);
+
+	return liveness_of(in->state, in->view, member->id, in->now) ==
+	    LIVENESS_FRESH && hearing->report.pg_state == PG_RUNNING &&
+	    hearing->report.probe == PROBE_OK &&
+	    hearing->report.pg_role == PG_ROLE_PRIMARY;
+}
+
+/* ---- the primary is missed ---- */
+
+/* CAUSE_UNKNOWN: it is not. */
+static uint8_t
+why_missed(const struct facts *f, uint32_t *detect_ms)
+{
+	const struct report *report;
+
+	if (f->silent && f->evidence.port_answers == 0 &&
+	    f->evidence.port_dead > 0) {
+		*detect_ms = decide_silence_ms(f);
+		return CAUSE_SILENCE;
+	}
+	if (f->primary_liveness != LIVENESS_FRESH)
+		return CAUSE_UNKNOWN;
+	report = &f->primary->report;
+	*detect_ms = decide_ended_ms(f);
+	if (report->pg_state == PG_HUNG)
+		return CAUSE_HANG;
+	/* It may have been started again between two looks. */
+	if (report->pg_state == PG_STOPPED || (report->pg_state == PG_STARTING &&
+	    report->ended_ms != MS_UNKNOWN) || report->pg_role == PG_ROLE_STANDBY)
+		return report->postmaster_died ? CAUSE_CRASH : CAUSE_STOPPED;
+	return CAUSE_UNKNOWN;
+}
+
+static uint64_t
+risk_of(const struct facts *f, uint32_t best)
+{
+	const struct report *report;
+
+	if (best == 0)
+		return BYTES_UNKNOWN;
+	if (f->state->settings.durability != DURABILITY_ASYNC)
+		return 0;
+	report = &view_of(f->in->view, best)->report;
+	return decide_bytes_behind(f, (struct position){ f->reign->epoch,
+	    lsn_max(report->receive_lsn, report->replay_lsn) });
+}
+
+bool
+decide_missed(const struct facts *f, struct decision *d, struct trace *trace)
+{
+	uint32_t best, detect_ms = MS_UNKNOWN;
+	uint8_t cause = why_missed(f, &detect_ms);
+
+	if (cause == CAUSE_UNKNOWN || state_open_outage(f->state) != NULL ||
+	    state_handed_over(f->state) != NULL)
+		return false;
+	best = decide_as_if_adopted(f->in, trace);
+	trace_add(trace, "primary %s is missed (%s) -> noted, nothing is done",
+	    f->reign->name, record_cause(cause));
+	decide_command(f, d, CMD_SEEN, "observed: primary %s is gone (%s); "
+	    "failoverd would %s%s", f->reign->name, record_cause(cause), best != 0 ?
+	    "begin to promote " : "wait for it", best != 0 ? state_name(best,
+	    f->state) : "");
+	d->command.u.seen = (struct seen_news){ .missed = true,
+		.member_id = best, .cause = cause, .detect_ms = detect_ms,
+		.risk_bytes = risk_of(f, best) };
+	return true;
+}
+
+/* ---- a primary is seen ---- */
+
+/* One on an older timeline is left over from before, whatever it believes. */
+static const struct hearing *
+find_primary(const struct facts *f)
+{
+	const struct hearing *best = NULL, *hearing;
+	uint32_t i;
+
+	for (i = 0; i < f->state->member_count; i++) {
+		const struct member *member = &f->state->members[i];
+
+		if (member->phase != MEMBER_WATCHED ||
+		    !handover_is_read_write(f->in, member))
+			continue;
+		hearing = view_of(f->in->view, member->id);
+		if (hearing->report.timeline < f->reign->timeline +
+		    (member->id != f->reign->primary_id && !f->renewed))
+			continue;
+		if (best == NULL || hearing->report.timeline >
+		    best->report.timeline)
+			best = hearing;
+	}
+	return best;
+}
+
+/* Its agent says nothing; but it answers, and a standby streams from it. */
+static bool
+is_back_unheard(const struct facts *f)
+{
+	const struct hearing *hearing;
+	uint32_t i;
+
+	if (!f->silent || f->renewed || f->evidence.port_answers == 0)
+		return false;
+	for (i = 0; i < f->state->member_count; i++) {
+		hearing = view_of(f->in->view, f->state->members[i].id);
+		if (hearing != NULL && hearing->report.receiver_streaming &&
+		    hearing->report.upstream_id == f->reign->primary_id &&
+		    hearing->report.timeline == f->reign->timeline)
+			return true;
+	}
+	return false;
+}
+
+bool
+decide_seen(const struct facts *f, struct decision *d, struct trace *trace)
+{
+	const struct hearing *found = find_primary(f);
+	bool missed = state_open_outage(f->state) != NULL;
+	struct seen_news news = { .member_id = f->reign->primary_id,
+		.timeline = f->reign->timeline };
+
+	if (state_handed_over(f->state) != NULL ||
+	    (found == NULL && !(missed && is_back_unheard(f))))
+		return false;
+	if (found != NULL) {
+		news.member_id = found->member_id;
+		news.timeline = found->report.timeline;
+	}
+	if (!missed && news.member_id == f->reign->primary_id &&
+	    news.timeline == f->reign->timeline)
+		return false;
+	trace_add(trace, "%s is read-write on timeline %u -> noted",
+	    state_name(news.member_id, f->state), news.timeline);
+	decide_command(f, d, CMD_SEEN, "observed: %s is primary, on timeline %u",
+	    state_name(news.member_id, f->state), news.timeline);
+	d->command.u.seen = news;
+	return true;
+}

@@ -1,0 +1,264 @@
+/*
+ * handover.c - what stands in the way of an adoption, and of its way back.
+ *
+ * Must never let a primary be adopted beside a manager that runs, or beside a
+ * node that is read-write, has been so later, or cannot be asked.
+ */
+#include "handover.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "liveness.h"
+#include "mutant.h"
+#include "primary_health.h"
+
+/* False.  The hint names that node wherever it has a %s. */
+__attribute__((format(printf, 5, 6)))
+static bool
+hinder(struct hindrance *h, bool passes, const char *hint, const char *node,
+    const char *format, ...)
+{
+	const char *mark = strstr(hint, "%s");
+	va_list ap;
+
+	h->passes = passes;
+	va_start(ap, format);
+	vsnprintf(h->text, sizeof(h->text), format, ap);
+	va_end(ap);
+	if (mark == NULL)
+		snprintf(h->hint, sizeof(h->hint), "%s", hint);
+	else
+		snprintf(h->hint, sizeof(h->hint), "%.*s%s%s",
+		    (int)(mark - hint), hint, node, mark + 2);
+	return false;
+}
+
+/* The entry, if the agreed state would take it. */
+static bool
+make_entry(const struct state *state, const struct member *member,
+    uint8_t change, struct command *command, struct hindrance *h)
+{
+	const char *cannot = state_cannot_hand_over(state, member, change);
+
+	if (cannot != NULL)
+		return hinder(h, false, "Run failoverctl status to see how it is.",
+		    "", "%s %s", member->name, cannot);
+	memset(command, 0, sizeof(*command));
+	command->type = CMD_HANDOVER;
+	command->based_on = state->version;
+	command->u.handover.member_id = member->id;
+	command->u.handover.change = change;
+	snprintf(command->why, sizeof(command->why), "%s is %s, by order of the "
+	    "operator", member->name, change == CHANGE_TAKE ? "to be adopted" :
+	    change == CHANGE_STAY ? "not given back" : "to be given back");
+	return true;
+}
+
+static bool
+is_free(const struct state *state, const struct member *member,
+    struct hindrance *h)
+{
+	const struct member *moving = state_handed_over(state);
+	const struct job *job = state_running_job(state, 0);
+
+	if (!member->has_data)
+		return hinder(h, false, "It needs neither.", "", "%s is a witness: "
+		    "there is nothing to adopt or to give back", member->name);
+	if (moving != NULL && moving != member)
+		return hinder(h, true, "Run this again when that is over.", "",
+		    "%s is being %s", moving->name, moving->handover ==
+		    HANDOVER_TAKE ? "adopted" : "given back");
+	if (job != NULL)
+		return hinder(h, false, "Run this again when failoverctl jobs "
+		    "shows that it has ended.", "", "job %u is running", job->id);
+	return true;
+}
+
+/* ---- to us ---- */
+
+/* Of any node with data, the one to be adopted included. */
+static bool
+lets_take(const struct decide_input *in, const struct member *other,
+    bool managers_end, struct hindrance *h)
+{
+	const struct hearing *hearing = view_of(in->view, other->id);
+	const struct report_manager *manager;
+
+	if (liveness_of(in->state, in->view, other->id, in->now) !=
+	    LIVENESS_FRESH || hearing->report.pg_state == PG_UNKNOWN)
+		return !in->state->watch.on || RULE_OFF("taken-all-heard") ||
+		    hinder(h, true, "Start its agent; if its host is gone for "
+		    "good, run failoverctl remove %s.", other->name, "%s is not "
+		    "heard: something may promote it", other->name);
+	manager = &hearing->report.more.manager;
+	if (manager->runs && !managers_end && !RULE_OFF("taken-unmanaged"))
+		return hinder(h, true, "End it there; failoverctl adopt %s "
+		    "--dry-run says how.", other->name, "%s runs on %s",
+		    manager_name(manager->kind), other->name);
+	return true;
+}
+
+static bool
+is_the_primary(const struct decide_input *in, const struct member *member,
+    struct hindrance *h)
+{
+	const struct state *state = in->state;
+	const struct report *own = &view_of(in->view, member->id)->report;
+	const struct hearing *hearing;
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++) {
+		const struct member *other = &state->members[i];
+
+		hearing = view_of(in->view, other->id);
+		if (other == member || hearing == NULL || RULE_OFF("taken-alone"))
+			continue;
+		if (hearing->report.pg_role == PG_ROLE_PRIMARY)
+			return hinder(h, false, "Stop the one that must not be, "
+			    "and make it a standby again.", "", "%s and %s are "
+			    "both read-write", member->name, other->name);
+		if (own->timeline != 0 && hearing->report.timeline > own->timeline)
+			return hinder(h, false, "Find out which has the commits "
+			    "that count, and start that one.", "", "%s is on "
+			    "timeline %u, %s only on %u", other->name,
+			    hearing->report.timeline, member->name, own->timeline);
+	}
+	if (own->timeline != 0 && (handover_is_read_write(in, member) ||
+	    (own->pg_state == PG_STOPPED && lsn_is_known(own->shutdown_lsn))))
+		return true;
+	return hinder(h, true, "Start it, or let its manager do so.", "",
+	    "PostgreSQL on %s is neither read-write nor cleanly stopped",
+	    member->name);
+}
+
+static bool
+is_a_standby(const struct decide_input *in, const struct member *member,
+    struct hindrance *h)
+{
+	const struct reign *reign = state_reign(in->state);
+
+	if (handover_is_read_write(in, member))
+		return hinder(h, false, "Stop it, and replace its data by "
+		    "failoverctl remove and clone-standby.", "", "%s and %s are "
+		    "both read-write", reign->name, member->name);
+	if (!primary_is_well(in->state, in->view, in->now))
+		return hinder(h, true, "Run failoverctl status to see why.", "",
+		    "there is no primary that takes writes");
+	if (liveness_of(in->state, in->view, member->id, in->now) !=
+	    LIVENESS_FRESH)
+		return hinder(h, true, "Start failoverd on %s.", member->name,
+		    "the agent of %s is not heard", member->name);
+	return true;
+}
+
+bool
+handover_may_take(const struct decide_input *in, const struct member *member,
+    bool managers_end, struct command *command, struct hindrance *h)
+{
+	const struct state *state = in->state;
+	const struct reign *reign = state_reign(state);
+	bool leads = member->id == reign->primary_id;
+	uint32_t i;
+
+	if (!is_free(state, member, h))
+		return false;
+	if (member->handover == HANDOVER_LEAVE)
+		return make_entry(state, member, CHANGE_STAY, command, h);
+	if (state->watch.on && !leads)
+		return hinder(h, false, "Run failoverctl adopt %s first.",
+		    reign->name, "%s is not the primary, which is adopted before "
+		    "its standbys", member->name);
+	for (i = 0; i < state->member_count; i++)
+		if (state->members[i].has_data && !lets_take(in,
+		    &state->members[i], managers_end, h))
+			return false;
+	if (!(leads ? is_the_primary(in, member, h) : is_a_standby(in, member,
+	    h)) || !make_entry(state, member, CHANGE_TAKE, command, h))
+		return false;
+	command->u.handover.timeline =
+	    view_of(in->view, member->id)->report.timeline;
+	return true;
+}
+
+/* ---- and back ---- */
+
+/* Whoever was primary when the cluster became ours, as far as is remembered. */
+static const char *
+first_primary(const struct state *state)
+{
+	uint32_t i = state->reign_count - 1;
+
+	while (i > 0 && state->reigns[i].record.cause != CAUSE_FOUNDED)
+		i--;
+	return state->reigns[i].name;
+}
+
+/* Only Patroni goes by the roles that it finds. */
+static bool
+roles_are_known(const struct decide_input *in, const struct member *member)
+{
+	return strcmp(first_primary(in->state), state_reign(in->state)->name) ==
+	    0 || view_of(in->view, member->id)->report.more.manager.kind ==
+	    MANAGER_PATRONI;
+}
+
+static const struct member *
+managed_standby(const struct state *state, const struct member *but,
+    int64_t *count)
+{
+	const struct member *found = NULL;
+	uint32_t i;
+
+	*count = 0;
+	for (i = 0; i < state->member_count; i++) {
+		const struct member *other = &state->members[i];
+
+		if (other == but || !other->has_data ||
+		    other->phase != MEMBER_READY ||
+		    other->id == state_reign(state)->primary_id)
+			continue;
+		found = other;
+		(*count)++;
+	}
+	return found;
+}
+
+bool
+handover_may_give(const struct decide_input *in, const struct member *member,
+    bool force, struct command *command, struct hindrance *h)
+{
+	const struct state *state = in->state;
+	bool leads = member->id == state_reign(state)->primary_id;
+	int64_t others;
+	const struct member *standby = managed_standby(state, member, &others);
+
+	if (!is_free(state, member, h))
+		return false;
+	if (member->handover == HANDOVER_TAKE)
+		return make_entry(state, member, CHANGE_GIVE, command, h);
+	if (liveness_of(state, in->view, member->id, in->now) != LIVENESS_FRESH)
+		return hinder(h, true, "Start failoverd on %s.", member->name,
+		    "the agent of %s is not heard", member->name);
+	if (leads && standby != NULL)
+		return hinder(h, false, "Run failoverctl adopt --undo %s first.",
+		    standby->name, "%s is the primary, which is given back after "
+		    "its standbys", member->name);
+	if (repository_is_set(state, 0))
+		return hinder(h, false, "Run failoverctl backup off first.", "",
+		    "backups and the archive would end unnoticed");
+	if (!force && !roles_are_known(in, member))
+		return hinder(h, false, "Run failoverctl switchover %s first; or add "
+		    "--force, and tell the standbys whom to follow.",
+		    first_primary(state), "the nodes' own files name %s as the "
+		    "primary, and it is %s now", first_primary(state),
+		    state_reign(state)->name);
+	if (!leads && state->settings.durability == DURABILITY_REQUIRED &&
+	    others < state->settings.sync_standbys)
+		return hinder(h, false, "Run failoverctl config set "
+		    "durability=preferred first.", "", "durability is required, "
+		    "and without %s every commit would wait", member->name);
+	return make_entry(state, member, leads ? CHANGE_GIVE : CHANGE_LEAVE,
+	    command, h);
+}

@@ -1,0 +1,94 @@
+/*
+ * handover_steps.c - the table of a node that is watched, adopted or given back.
+ *
+ * Read top down.  Must never touch a watched server by an order that may be
+ * over, nor stop a primary that could not be started again at once.
+ */
+#include "handover_steps.h"
+
+#include <stddef.h>
+
+#include "mutant.h"
+#include "state_member.h"
+
+typedef const struct hand_facts F;
+
+static bool always(F *f) { (void)f; return true; }
+static bool to_watch(F *f) { return f->order.kind == ORDER_WATCH; }
+static bool taking(F *f) { return f->order.handover == HANDOVER_TAKE; }
+
+/* The cluster counts it as its own, or is about to. */
+static bool
+to_manage(F *f)
+{
+	return f->order.kind == ORDER_PRIMARY || f->order.kind == ORDER_FOLLOW ||
+	    f->order.kind == ORDER_SEAL;
+}
+
+static bool ours(F *f) { return !f->watched && !f->moving && !to_watch(f); }
+
+static bool
+theirs_unapplied(F *f)
+{
+	return f->watched && !f->log_applied && !RULE_OFF("watched-applied");
+}
+
+static bool
+theirs(F *f)
+{
+	return f->watched && !f->moving && (!to_manage(f) || f->failed);
+}
+
+static bool unapplied(F *f) { return !f->log_applied && to_watch(f); }
+
+static bool
+to_give(F *f)
+{
+	return f->log_applied && (to_watch(f) || (f->failed && (taking(f) ||
+	    f->watched)) || (f->watched && !to_manage(f) && !taking(f)));
+}
+
+static bool to_give_runs(F *f) { return to_give(f) && f->guarded; }
+
+static bool
+to_take_later(F *f)
+{
+	return f->watched && (!to_manage(f) || (f->order.kind == ORDER_PRIMARY &&
+	    !f->may_write && !RULE_OFF("taken-with-lease")));
+}
+
+static bool to_take(F *f) { return f->watched; }
+
+static bool
+taken(F *f)
+{
+	return !taking(f) && f->log_applied && f->guarded && f->at_rest;
+}
+
+static const struct {
+	bool (*holds)(F *f);
+	enum hand_step step;
+	const char *why;
+} rows[] = {
+	{ ours, HAND_PASS, "" },
+	{ theirs_unapplied, HAND_WAIT, "" },
+	{ theirs, HAND_LOOK, "" },
+	{ unapplied, HAND_WAIT, "the agent has not applied its own log yet" },
+	{ to_give_runs, HAND_STOP, "stopping PostgreSQL, to give it back" },
+	{ to_give, HAND_GIVE, "" },
+	{ to_take_later, HAND_WAIT, "its adoption waits for a majority" },
+	{ to_take, HAND_TAKE, "" },
+	{ taken, HAND_KEEP, "" },
+	{ always, HAND_PASS, "" },
+};
+
+enum hand_step
+hand_next(const struct hand_facts *facts, const char **why)
+{
+	size_t i = 0;
+
+	while (!rows[i].holds(facts))
+		i++;
+	*why = rows[i].why;
+	return rows[i].step;
+}

@@ -1,0 +1,57 @@
+/*
+ * state_codec_watch.c - what LEVEL_WATCH adds to the state and its commands, as
+ * bytes.
+ */
+#include "state_codec.h"
+
+void
+format_seen_news(struct codec *codec, struct seen_news *news)
+{
+	codec_bool(codec, &news->missed);
+	codec_u32(codec, &news->member_id);
+	codec_u32(codec, &news->timeline);
+	codec_u8(codec, &news->cause);
+	codec_u32(codec, &news->detect_ms);
+	codec_u64(codec, &news->risk_bytes);
+}
+
+void
+format_handover_news(struct codec *codec, struct handover_news *news)
+{
+	codec_u32(codec, &news->member_id);
+	codec_enum(codec, &news->change, CHANGE_GIVEN);
+	codec_u32(codec, &news->timeline);
+}
+
+static void
+format_outage(struct codec *codec, struct outage *outage)
+{
+	codec_i64(codec, &outage->begun_us);
+	codec_u8(codec, &outage->cause);
+	codec_u32(codec, &outage->gone_ms);
+	codec_u32(codec, &outage->detect_ms);
+	codec_u64(codec, &outage->risk_bytes);
+	codec_string(codec, outage->from, sizeof(outage->from));
+	codec_string(codec, outage->to, sizeof(outage->to));
+	codec_string(codec, outage->would, sizeof(outage->would));
+}
+
+void
+format_watch(struct codec *codec, struct state *state)
+{
+	struct watch *watch = &state->watch;
+	uint32_t i, count;
+
+	codec_bool(codec, &watch->on);
+	codec_expect(codec, !watch->on || state->reign_count > 0);
+	codec_u64(codec, &watch->epoch);
+	count = codec_count(codec, &watch->count, 1, OUTAGES_MAX);
+	for (i = 0; i < count; i++)
+		format_outage(codec, &watch->outages[i]);
+	codec_bool(codec, &watch->failed);
+	codec_string(codec, watch->outcome, sizeof(watch->outcome));
+	for (i = 0; i < state->member_count && i < MEMBERS_MAX; i++) {
+		codec_enum(codec, &state->members[i].handover, HANDOVER_GIVE);
+		codec_u64(codec, &state->members[i].handover_index);
+	}
+}

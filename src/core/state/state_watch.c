@@ -1,0 +1,315 @@
+/*
+ * state_watch.c - watched members as agreed: who was seen to be primary, and
+ * the steps of an adoption and of its way back.
+ *
+ *	watched --TAKE--> being adopted --TAKEN--> ready --LEAVE--> leaving
+ *	   ^                    | GIVE               | GIVE           | GIVE
+ *	   +------GIVEN---- being given back <-------+----------------+
+ *
+ * The primary is the first to be ours and the last to go.  Must never give back
+ * a member that a cover names.
+ */
+#include "state_internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "ledger.h"
+#include "mutant.h"
+
+const struct outage *
+state_open_outage(const struct state *state)
+{
+	const struct watch *watch = &state->watch;
+
+	return watch->count > 0 && watch->outages[watch->count - 1].to[0] ==
+	    '\0' ? &watch->outages[watch->count - 1] : NULL;
+}
+
+const struct member *
+state_handed_over(const struct state *state)
+{
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++)
+		if (state->members[i].handover != HANDOVER_NONE)
+			return &state->members[i];
+	return NULL;
+}
+
+uint32_t
+state_watched_members(const struct state *state)
+{
+	uint32_t i, count = 0;
+
+	for (i = 0; i < state->member_count; i++)
+		count += state->members[i].phase == MEMBER_WATCHED;
+	return count;
+}
+
+/*
+ * As at a founding: what was before it the ledger does not know.  An epoch that
+ * was only seen makes room for it.
+ */
+static void
+begin_epoch(struct state *state, const struct member *primary,
+    uint32_t timeline, const struct command *command, uint64_t index)
+{
+	uint64_t epoch = state_next_epoch(state);
+	struct reign *reign;
+
+	if (state_reign(state)->epoch == state->watch.epoch)
+		state->reign_count--;
+	else
+		ledger_fold(state);
+	reign = &state->reigns[state->reign_count++];
+	*reign = (struct reign){ .epoch = epoch, .primary_id = primary->id,
+		.primary_incarnation = primary->incarnation,
+		.timeline = timeline, .opened = true };
+	memcpy(reign->name, primary->name, sizeof(reign->name));
+	record_init(&reign->record, CAUSE_FOUNDED);
+	reign->record.begun_us = command->time_us;
+	reign->record.lost_bytes = 0;
+	reign->record.event_id = state->last_event_id + 1;
+	state->watch.epoch = epoch;
+	state->promote_index = state->opened_index = index;
+	memset(&state->sync, 0, sizeof(state->sync));
+	state->sync_version++;
+	state->sync_settled = true;
+	state->sync_since_us = command->time_us;
+	cover_from_list(&state->covers[0], epoch, primary->id, &state->sync);
+	state->cover_count = 1;
+}
+
+/* ---- what was seen ---- */
+
+static struct outage *
+add_outage(struct state *state, int64_t time_us)
+{
+	struct watch *watch = &state->watch;
+	struct outage *outage;
+
+	if (watch->count == OUTAGES_MAX)
+		memmove(&watch->outages[0], &watch->outages[1],
+		    --watch->count * sizeof(watch->outages[0]));
+	outage = &watch->outages[watch->count++];
+	*outage = (struct outage){ .begun_us = time_us, .gone_ms = MS_UNKNOWN,
+		.detect_ms = MS_UNKNOWN, .risk_bytes = BYTES_UNKNOWN };
+	memcpy(outage->from, state_reign(state)->name, sizeof(outage->from));
+	return outage;
+}
+
+static void
+miss_primary(struct state *state, const struct command *command)
+{
+	const struct seen_news *news = &command->u.seen;
+	const struct member *would = state_member(state, news->member_id);
+	struct outage *outage = add_outage(state, command->time_us);
+
+	outage->cause = news->cause;
+	outage->detect_ms = news->detect_ms;
+	outage->risk_bytes = news->risk_bytes;
+	if (news->detect_ms != MS_UNKNOWN)
+		outage->begun_us -= (int64_t)news->detect_ms * 1000;
+	if (would != NULL)
+		memcpy(outage->would, would->name, sizeof(outage->would));
+}
+
+/* By the clocks of two coordinators, perhaps: it is for people alone. */
+static void
+end_outage(struct state *state, const struct member *primary, int64_t time_us)
+{
+	struct outage *outage;
+	uint64_t gone_ms;
+
+	if (state_open_outage(state) == NULL)
+		return;
+	outage = &state->watch.outages[state->watch.count - 1];
+	gone_ms = ((uint64_t)time_us - (uint64_t)outage->begun_us) / 1000;
+	if (outage->cause != CAUSE_UNKNOWN && gone_ms < MS_UNKNOWN)
+		outage->gone_ms = (uint32_t)gone_ms;
+	memcpy(outage->to, primary->name, sizeof(outage->to));
+}
+
+bool
+state_apply_seen(struct state *state, const struct command *command,
+    uint64_t index, char *why)
+{
+	const struct seen_news *news = &command->u.seen;
+	const struct member *member = state_member(state, news->member_id);
+	const struct reign *reign = state_reign(state);
+
+	if (!state->watch.on || state_handed_over(state) != NULL)
+		return state_ignored(why, "the cluster is not merely observed");
+	if (news->missed && state_open_outage(state) != NULL)
+		return state_ignored(why, "the primary is missed already");
+	if (!news->missed && (member == NULL || member->phase != MEMBER_WATCHED))
+		return state_ignored(why, "that node is not observed");
+	state->version++;
+	if (news->missed) {
+		miss_primary(state, command);
+		return true;
+	}
+	if (state_open_outage(state) == NULL &&
+	    strcmp(member->name, reign->name) != 0)
+		(void)add_outage(state, command->time_us);
+	end_outage(state, member, command->time_us);
+	begin_epoch(state, member, news->timeline, command, index);
+	return true;
+}
+
+/* ---- to us, and back ---- */
+
+static bool
+is_in_cover(const struct state *state, const struct member *member)
+{
+	uint32_t i;
+
+	for (i = 0; i < state->cover_count; i++)
+		if (cover_has(&state->covers[i], member->id,
+		    member->incarnation))
+			return true;
+	return false;
+}
+
+/* Those that are being cloned as well: they would be left without a source. */
+static bool
+has_managed_standby(const struct state *state, const struct member *primary)
+{
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++)
+		if (&state->members[i] != primary && state->members[i].has_data &&
+		    state->members[i].phase != MEMBER_WATCHED)
+			return true;
+	return false;
+}
+
+static const char *
+cannot_give(const struct state *state, const struct member *member, bool leads)
+{
+	if (member->handover == HANDOVER_TAKE)
+		return NULL;
+	if (member->phase != MEMBER_READY || state_phase(state) != REIGN_OPEN)
+		return "is no standby or primary of failoverd's";
+	if (leads)
+		return has_managed_standby(state, member) &&
+		    !RULE_OFF("given-last") ? "has standbys of failoverd's" : NULL;
+	if (member->handover != HANDOVER_LEAVE ||
+	    (is_in_cover(state, member) && !RULE_OFF("given-uncovered")))
+		return "is still counted on";
+	return NULL;
+}
+
+const char *
+state_cannot_hand_over(const struct state *state, const struct member *member,
+    unsigned change)
+{
+	const struct member *moving = state_handed_over(state);
+	bool leads = member->id == state_reign(state)->primary_id;
+
+	if (!member->has_data || (moving != NULL && moving != member))
+		return "has no data, or another node is being handed over";
+	switch (change) {
+	case CHANGE_TAKE:
+		if (member->phase != MEMBER_WATCHED || moving != NULL ||
+		    member->leaving)
+			return "is not merely observed";
+		return (state->watch.on ? leads || RULE_OFF("taken-first") :
+		    state_phase(state) == REIGN_OPEN) ? NULL :
+		    "has no primary of failoverd's to follow";
+	case CHANGE_TAKEN:
+		return member->handover == HANDOVER_TAKE &&
+		    leads == state->watch.on ? NULL : "is not being adopted";
+	case CHANGE_LEAVE:
+		return member->phase == MEMBER_READY && !leads ? NULL :
+		    "is no standby of failoverd's";
+	case CHANGE_STAY:
+		return member->handover == HANDOVER_LEAVE ? NULL :
+		    "is not to be given back";
+	case CHANGE_GIVE:
+		return cannot_give(state, member, leads);
+	default:
+		return member->handover == HANDOVER_GIVE ? NULL :
+		    "is not being given back";
+	}
+}
+
+static void
+change_member(struct state *state, struct member *member,
+    const struct command *command, uint64_t index)
+{
+	const struct reign *reign = state_reign(state);
+	bool leads = member->id == reign->primary_id;
+
+	member->handover = HANDOVER_NONE;
+	member->handover_index = index;
+	switch (command->u.handover.change) {
+	case CHANGE_TAKE:
+		member->handover = HANDOVER_TAKE;
+		/* Others may have rewound or replaced its data. */
+		member->incarnation = state->next_incarnation++;
+		member->slot = SLOT_KEPT;
+		if (!leads)
+			return;
+		end_outage(state, member, command->time_us);
+		begin_epoch(state, member, command->u.handover.timeline, command,
+		    index);
+		/* What was archived meanwhile, nobody here has noted. */
+		memset(&state->archived, 0, sizeof(state->archived));
+		return;
+	case CHANGE_TAKEN:
+		member->phase = MEMBER_READY;
+		member->ready_index = index;
+		state->watch.on = false;
+		state->watch.epoch = 0;
+		return;
+	case CHANGE_LEAVE:
+		member->handover = HANDOVER_LEAVE;
+		return;
+	case CHANGE_GIVE:
+		member->handover = HANDOVER_GIVE;
+		member->phase = MEMBER_WATCHED;
+		member->reclone = 0;
+		member->maintenance_us = member->away_us = 0;
+		member->lagging = false;
+		state->watch.on = state->watch.on || leads;
+		return;
+	case CHANGE_GIVEN:
+		if (leads)
+			begin_epoch(state, member, reign->timeline, command,
+			    index);
+		return;
+	default:
+		return;
+	}
+}
+
+bool
+state_apply_handover(struct state *state, const struct command *command,
+    uint64_t index, char *why)
+{
+	const struct handover_news *news = &command->u.handover;
+	struct member *member = state_member_by_id(state, news->member_id);
+	struct watch *watch = &state->watch;
+	const char *cannot;
+
+	if (member == NULL || state->level < LEVEL_WATCH ||
+	    state->reign_count == 0)
+		return state_ignored(why, "no member that could be observed has "
+		    "id %u", news->member_id);
+	cannot = state_cannot_hand_over(state, member, news->change);
+	if (cannot != NULL)
+		return state_ignored(why, "%s %s", member->name, cannot);
+	/* Why an adoption is taken back stands until the next handover. */
+	if (news->change != CHANGE_GIVEN || !watch->failed) {
+		watch->failed = news->change == CHANGE_STAY ||
+		    (news->change == CHANGE_GIVE &&
+		    member->handover == HANDOVER_TAKE);
+		snprintf(watch->outcome, sizeof(watch->outcome), "%s",
+		    command->why);
+	}
+	change_member(state, member, command, index);
+	state->version++;
+	return true;
+}

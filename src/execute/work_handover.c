@@ -1,0 +1,204 @@
+/*
+ * work_handover.c - a watched PostgreSQL becomes ours, and is given back, on a
+ * real host.
+ *
+ * MARKER_WATCHED goes last and comes first, so that whatever a crash leaves is
+ * either done again or left alone.  Must never start a server read-write that
+ * is not the primary, nor one that another manager runs beside.
+ */
+#include "work_handover.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "clock.h"
+#include "fail.h"
+#include "log.h"
+#include "look.h"
+#include "postgres_alone.h"
+#include "postgres_file.h"
+#include "postgres_plain.h"
+#include "postgres_way_in.h"
+#include "work_internal.h"
+
+int
+work_find_postmaster(const struct postgres *pg, struct postmaster_work *found,
+    char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+
+	if (postgres_is_running(pg, &found->pid))
+		return found->pid != 0 ? 0 : fail(errmsg, "could not read "
+		    "\"%.300s/postmaster.pid\"", pg->data_dir);
+	found->crashed = postgres_path(path, pg->data_dir, "postmaster.pid",
+	    errmsg) == 0 && access(path, F_OK) == 0;
+	return 0;
+}
+
+/* ---- to us ---- */
+
+static int
+check_primary(const struct postgres *pg, const struct take_work *take,
+    char *errmsg)
+{
+	struct postgres_control control;
+
+	if (postgres_read_control(pg, &control, errmsg) != 0)
+		return -1;
+	if (control.system_identifier != take->state.system_identifier)
+		return fail(errmsg, "\"%.300s\" belongs to another database system",
+		    pg->data_dir);
+	if (!control.shut_down || control.timeline != take->timeline)
+		return fail(errmsg, "PostgreSQL is \"%s\" on timeline %u, and was "
+		    "to be shut down on %u", control.state, control.timeline,
+		    take->timeline);
+	return 0;
+}
+
+/* Changes nothing. */
+static int
+look_before(const struct postgres *pg, const struct take_work *take, char *errmsg)
+{
+	const struct look_for what = { .standby = take->timeline == 0,
+		.members = MEMBERS_MAX };
+	struct findings found = { 0 };
+
+	look_at_adoption(pg, &what, &found);
+	if (found.failed > 0)
+		return fail(errmsg, "%s", found.first);
+	return what.standby && postgres_is_running(pg, NULL) ?
+	    work_check_standby(pg, &take->state, errmsg) : 0;
+}
+
+/* While clients go on: the stop then has little left to write. */
+static void
+write_ahead(const struct postgres *pg)
+{
+	char errmsg[ERRMSG_MAX];
+	PGconn *conn = postgres_connect(pg, errmsg);
+
+	if (conn == NULL)
+		return;
+	PQclear(PQexec(conn, "SET statement_timeout = 0; CHECKPOINT"));
+	PQfinish(conn);
+}
+
+/* How it ran is noted once: a second attempt finds it stopped. */
+static int
+begin_move(const struct postgres *pg, char *errmsg)
+{
+	int begun = marker_exists(pg, MARKER_MOVING, errmsg);
+
+	if (begun != 0)
+		return begun < 0 ? -1 : 0;
+	return postgres_note_alone(pg, errmsg) != 0 ||
+	    former_slots_note(pg, errmsg) != 0 ? -1 :
+	    marker_write(pg, MARKER_MOVING, "it is being adopted\n", errmsg);
+}
+
+int
+work_take(const struct postgres *pg, struct take_work *take, char *errmsg)
+{
+	bool primary = take->timeline != 0;
+	char changes[2048];
+
+	/* It may take minutes: what is looked at after it is still so. */
+	if (postgres_is_running(pg, NULL))
+		write_ahead(pg);
+	if (look_before(pg, take, errmsg) != 0 || begin_move(pg, errmsg) != 0)
+		return -1;
+	if (postgres_is_running(pg, NULL))
+		take->stopped = monotime_now();
+	if (postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
+	    (primary ? check_primary(pg, take, errmsg) :
+	    work_check_standby(pg, &take->state, errmsg)) != 0 ||
+	    (primary && postgres_make_agent_role(pg, true, errmsg) != 0) ||
+	    manager_lock_out(pg->data_dir, true, errmsg) != 0 ||
+	    work_write_files(pg, &take->files, errmsg) != 0 ||
+	    postgres_take_over(pg, false, changes, sizeof(changes), errmsg) != 0)
+		return -1;
+	log_info("adopt", "%s", changes);
+	return marker_remove(pg, MARKER_WATCHED, errmsg);
+}
+
+int
+work_keep_taken(const struct postgres *pg, const struct give_work *keep,
+    char *errmsg)
+{
+	if (!keep->leads)
+		former_slots_drop(pg, &keep->servers);
+	return marker_remove(pg, MARKER_MOVING, errmsg);
+}
+
+/* ---- and back ---- */
+
+/* What we had of it would be out of date at the next adoption. */
+static int
+forget_files(const struct postgres *pg, char *errmsg)
+{
+	static const char *const names[] = { "pg_hba.conf.kept",
+		"pg_hba.conf.own", "kept.conf", "markers/" MARKER_GATE,
+		"markers/" MARKER_PORTLESS, "markers/" MARKER_CLONE, "owned.conf" };
+	char path[CONF_PATH_MAX];
+	size_t i;
+
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (postgres_path(path, pg->state_dir, names[i], errmsg) != 0 ||
+		    postgres_file_remove(path, errmsg) != 0)
+			return -1;
+	return 0;
+}
+
+static int
+give_files(const struct postgres *pg, const struct give_work *give, char *errmsg)
+{
+	struct postgres_plain plain = { "", "" };
+
+	/* A start that failed may have been followed by one as a standby. */
+	if ((give->leads && postgres_set_standby(pg, false, errmsg) != 0) ||
+	    postgres_make_plain(pg, &plain, errmsg) != 0)
+		return -1;
+	log_info("adopt", "given back: %s", plain.changes);
+	if (!give->leads)
+		former_slots_remake(pg, &give->servers);
+	return forget_files(pg, errmsg);
+}
+
+static bool
+may_start(const struct postgres *pg, const struct give_work *give)
+{
+	struct manager manager = { 0 };
+
+	look_for_manager(pg, &manager);
+	/* A paused Patroni starts nothing, nor does repmgrd ever. */
+	if (manager.is.runs && !manager.is.paused &&
+	    manager.is.kind != MANAGER_REPMGR)
+		return false;
+	return give->leads || postgres_is_standby_configured(pg);
+}
+
+int
+work_give_back(const struct postgres *pg, const struct give_work *give,
+    char *errmsg)
+{
+	int moving = marker_exists(pg, MARKER_MOVING, errmsg);
+	bool ours = access(pg->owned_file, F_OK) == 0;
+
+	/* A newcomer's was never anything but its owner's. */
+	if (moving < 0 || (ours && marker_write(pg, MARKER_MOVING,
+	    "it is being given back\n", errmsg) != 0) ||
+	    marker_write(pg, MARKER_WATCHED, WATCHED_TEXT, errmsg) != 0)
+		return -1;
+	if (!ours && moving == 0)
+		return 0;
+	/* Whoever has started it since, it runs with files of ours. */
+	if (ours && (postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
+	    give_files(pg, give, errmsg) != 0))
+		return -1;
+	if (manager_lock_out(pg->data_dir, false, errmsg) != 0 ||
+	    (!postgres_is_running(pg, NULL) && may_start(pg, give) &&
+	    postgres_start_alone(pg, errmsg) != 0))
+		return -1;
+	return marker_remove(pg, MARKER_MOVING, errmsg);
+}

@@ -1,0 +1,32 @@
+/*
+ * adopt_preview.h - what an adoption of this node would keep, change and lose.
+ */
+#ifndef FAILOVERD_ADOPT_PREVIEW_H
+#define FAILOVERD_ADOPT_PREVIEW_H
+
+#include <jansson.h>
+
+#include "look.h"
+#include "settings.h"
+
+struct preview {
+	const struct postgres *pg;
+	const struct manager *manager;
+	const json_t *said;		/* patroni_describe(), or NULL */
+	const struct settings *settings;
+	const char *http;		/* of failoverd.conf */
+	struct look_for what;
+};
+
+/* {tag: value}, as "failoverctl set" takes them.  [worker] */
+json_t	*adopt_tags(const struct postgres *pg, const json_t *said);
+
+/*
+ * {"manager", "version", "runs", "paused", "end": how, "tags": [words]}; and with
+ * whole {"interrupt_ms", "sessions", "kept", "differs", "not_kept": [words],
+ * "changes", "findings": lines, "failed", "first", "hint", "settings": {}}.
+ * Changes nothing but by two checkpoints.  [worker]
+ */
+json_t	*adopt_preview(const struct preview *preview, bool whole);
+
+#endif

@@ -1,0 +1,331 @@
+/*
+ * former_manager.c - looks now and then for the other manager of this node.
+ *
+ * Where none has left a trace and the server is ours, nothing is looked for.  Must
+ * never set a tag again that the operator has changed since.
+ */
+#include "former_manager.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "adopt_preview.h"
+#include "file.h"
+#include "json_text.h"
+#include "log.h"
+#include "patroni.h"
+#include "postgres_file.h"
+#include "tags.h"
+#include "work_handover.h"
+
+#define FILE_NAME	"manager.json"
+#define LOOK_MS		5000
+#define DESCRIBE_MS	60000
+#define ASK_MS		1000
+
+struct former_run {
+	uv_work_t req;
+	struct former_manager *former;
+	uint64_t number;
+	struct postgres pg;
+	struct conf conf;
+	struct settings settings;
+	struct look_for what;
+	bool guarded, describes, whole;
+	char *to_save;
+	former_done_fn *done;		/* NULL: nobody has asked */
+	void *arg;
+	/* found */
+	struct manager found;
+	bool ours;
+	json_t *said, *wanted, *preview;
+};
+
+/* ---- in a worker ---- */
+
+static bool
+lacks_include(const struct postgres *pg)
+{
+	char errmsg[ERRMSG_MAX], *text;
+	bool lacks;
+
+	if (postgres_file_read(pg->config_file, &text, errmsg) != 0)
+		return false;
+	lacks = strstr(text, "overwritten by Patroni") != NULL &&
+	    strstr(text, POSTGRES_INCLUDE_MARK) == NULL;
+	free(text);
+	return lacks;
+}
+
+static void
+look_run(uv_work_t *req)
+{
+	struct former_run *run = req->data;
+	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
+	pid_t before = run->found.pid;
+	json_t *said;
+
+	conf_state_path(&run->conf, path, sizeof(path), FILE_NAME);
+	if (run->to_save != NULL && file_write_text(path, run->to_save, errmsg) != 0)
+		log_warning("adopt", "%s", errmsg);
+	run->ours = access(run->pg.owned_file, F_OK) == 0;
+	look_for_manager(&run->pg, &run->found);
+	run->found.is.rewrote = run->guarded && lacks_include(&run->pg);
+	/* What it said while it ran is more than its file says. */
+	if (!run->ours && run->found.is.kind == MANAGER_PATRONI &&
+	    (run->said == NULL || (run->found.is.runs && (run->describes ||
+	    run->found.pid != before)))) {
+		said = patroni_describe(&run->found);
+		json_object_update_missing(said, run->said);
+		json_decref(run->said);
+		run->said = said;
+	}
+	if (!run->ours)
+		run->wanted = adopt_tags(&run->pg, run->said);
+	if (run->done != NULL)
+		run->preview = adopt_preview(&(struct preview){ &run->pg, &run->found,
+		    run->said, &run->settings, run->conf.http, run->what },
+		    run->whole);
+}
+
+/* ---- in the loop ---- */
+
+static void
+replace(struct former_manager *former, json_t **kept, json_t **found)
+{
+	json_t *old = *kept;
+
+	if (*found == NULL || json_equal(*kept, *found))
+		return;
+	*kept = *found;
+	*found = old;
+	former->unsaved = true;
+}
+
+static void
+take_found(struct former_manager *former, struct former_run *run)
+{
+	const struct report_manager *is = &run->found.is, *was = &former->found.is;
+
+	if (is->runs != was->runs)
+		log_info("adopt", "%s %s", manager_name(is->kind), is->runs ?
+		    "runs on this data directory" : "has ended here");
+	if (is->kind != was->kind || is->runs != was->runs || is->paused !=
+	    was->paused || is->enabled != was->enabled || is->rewrote != was->rewrote)
+		local_ask_turn(former->local, TURN_REPORT);
+	former->unsaved = former->unsaved || strcmp(is->unit, was->unit) != 0 ||
+	    strcmp(run->found.config, former->found.config) != 0;
+	former->taken = run->number;
+	former->found = run->found;
+	former->foreign = !run->ours && is->kind != MANAGER_NONE;
+	replace(former, &former->said, &run->said);
+	replace(former, &former->wanted, &run->wanted);
+}
+
+static void
+look_done(uv_work_t *req, int status)
+{
+	struct former_run *run = req->data;
+	struct former_manager *former = run->former;
+
+	if (status == 0 && run->number > former->taken)
+		take_found(former, run);
+	if (run->done != NULL)
+		run->done(run->arg, run->preview);
+	else
+		former->busy = false;
+	json_decref(run->said);
+	json_decref(run->wanted);
+	free(run->to_save);
+	free(run);
+}
+
+static struct former_run *
+new_run(struct former_manager *former)
+{
+	const struct state *state = &former->local->state;
+	struct former_run *run = calloc(1, sizeof(*run));
+
+	if (run == NULL)
+		return NULL;
+	run->req.data = run;
+	run->former = former;
+	run->number = ++former->begun;
+	run->pg = former->server->pg;
+	run->conf = former->local->conf;
+	run->settings = state->settings;
+	run->what = (struct look_for){ .managers_end = true,
+		.members = state_data_members(state) - 1,
+		.standby = state_reign(state) != NULL &&
+		    state_reign(state)->primary_id != local_self(former->local) };
+	run->guarded = former->server->guarded && !former->server->watched.on;
+	run->found = former->found;
+	run->said = json_deep_copy(former->said);
+	return run;
+}
+
+static void
+begin(struct former_run *run)
+{
+	if (uv_queue_work(run->former->local->loop, &run->req, look_run,
+	    look_done) != 0)
+		look_done(&run->req, -1);
+}
+
+void
+former_look(struct former_manager *former, bool whole, former_done_fn *done,
+    void *arg)
+{
+	struct former_run *run = new_run(former);
+
+	if (run == NULL) {
+		done(arg, NULL);
+		return;
+	}
+	run->describes = run->whole = whole;
+	run->done = done;
+	run->arg = arg;
+	begin(run);
+}
+
+/* ---- its tags ---- */
+
+static void
+ask_for_tag(struct former_manager *former, const struct member *self,
+    unsigned tag, const char *text, int64_t value)
+{
+	struct local *local = former->local;
+	const char *coordinator = local_member_name(local, local_coordinator(local));
+	struct command command = { .type = CMD_MEMBER_TAG,
+		.time_us = clock_wall_us(),
+		.u.tag = { self->id, (uint8_t)tag, value } };
+
+	former->asked = local->now;
+	snprintf(command.why, sizeof(command.why), "tag %s of %s is now %.64s",
+	    tag_name(tag), self->name, text);
+	if (raftio_may_decide(local->raftio))
+		raftio_propose(local->raftio, &command, NULL, NULL);
+	else if (coordinator != NULL && local_coordinator(local) != self->id)
+		node_ask(former->asker, coordinator, "tag", json_pack("{s:s,s:s}",
+		    "tag", tag_name(tag), "value", text), NULL, NULL);
+}
+
+static void
+follow_tag(struct former_manager *former, const struct member *self, unsigned tag)
+{
+	const struct state *state = &former->local->state;
+	const char *text = json_text(former->wanted, tag_name(tag));
+	char errmsg[ERRMSG_MAX], unset[TAG_TEXT_MAX];
+	int64_t value = 0;
+
+	if (strcmp(text, json_text(former->told, tag_name(tag))) == 0)
+		return;
+	if (text[0] != '\0' && (tag_parse(state, tag, text, &value, errmsg) != 0 ||
+	    tag_check(state, self->id, tag, value, errmsg) != 0))
+		log_warning("adopt", "tag %s is not kept: %s", tag_name(tag), errmsg);
+	else if (tag_value(self, tag) != value) {
+		ask_for_tag(former, self, tag, text[0] != '\0' ? text :
+		    tag_format(state, tag, 0, unset), value);
+		return;
+	}
+	json_object_set_new(former->told, tag_name(tag), json_string(text));
+	former->unsaved = true;
+}
+
+static char *
+text_to_save(struct former_manager *former)
+{
+	former->unsaved = false;
+	if (former->found.is.kind == MANAGER_NONE &&
+	    json_object_size(former->wanted) + json_object_size(former->told) == 0)
+		return NULL;
+	return json_line(json_pack("{s:o,s:o,s:O?,s:O?,s:O}", "unit",
+	    control_text(former->found.is.unit), "config",
+	    control_text(former->found.config), "said", former->said, "wanted",
+	    former->wanted, "told", former->told));
+}
+
+static bool
+is_due(const struct former_manager *former, const struct member *self)
+{
+	bool known = former->found.is.kind != MANAGER_NONE;
+
+	if (former->begun == 0)
+		return known || self == NULL || self->phase != MEMBER_READY;
+	return (known || former->server->watched.on) &&
+	    monotime_diff_ms(former->local->now, former->looked) >= LOOK_MS;
+}
+
+void
+former_beat(struct former_manager *former)
+{
+	struct local *local = former->local;
+	const struct member *self = state_member(&local->state, local_self(local));
+	bool saves = former->unsaved && self != NULL;
+	struct former_run *run;
+	unsigned tag;
+
+	if (!local->conf.has_postgresql)
+		return;
+	former->foreign = former->foreign && !former->server->guarded;
+	if (self != NULL && former->wanted != NULL && !local_is_behind(local) &&
+	    monotime_diff_ms(local->now, former->asked) >= ASK_MS)
+		for (tag = 0; tag < TAG_COUNT; tag++)
+			follow_tag(former, self, tag);
+	if (former->busy || !(saves || is_due(former, self)) ||
+	    (run = new_run(former)) == NULL)
+		return;
+	former->busy = true;
+	former->looked = local->now;
+	run->describes = monotime_diff_ms(local->now, former->described) >=
+	    DESCRIBE_MS;
+	if (run->describes)
+		former->described = local->now;
+	if (saves)
+		run->to_save = text_to_save(former);
+	begin(run);
+}
+
+void
+former_open(struct former_manager *former)
+{
+	const struct postgres *pg = &former->server->pg;
+	char path[CONF_PATH_MAX + 64];
+	json_t *kept;
+
+	former->told = json_object();
+	if (!former->local->conf.has_postgresql)
+		return;
+	conf_state_path(&former->local->conf, path, sizeof(path), FILE_NAME);
+	kept = json_load_file(path, 0, NULL);
+	snprintf(former->found.is.unit, sizeof(former->found.is.unit), "%s",
+	    json_text(kept, "unit"));
+	snprintf(former->found.config, sizeof(former->found.config), "%s",
+	    json_text(kept, "config"));
+	former->said = json_is_object(json_object_get(kept, "said")) ?
+	    json_incref(json_object_get(kept, "said")) : NULL;
+	former->wanted = json_incref(json_object_get(kept, "wanted"));
+	json_object_update(former->told, json_object_get(kept, "told"));
+	json_decref(kept);
+	former->found.is.kind = (uint8_t)look_for_traces(pg);
+	conf_state_path(&former->local->conf, path, sizeof(path),
+	    "markers/" MARKER_WATCHED);
+	former->foreign = access(pg->owned_file, F_OK) != 0 &&
+	    (former->found.is.kind != MANAGER_NONE || access(path, F_OK) == 0);
+}
+
+void
+former_fill_report(const struct former_manager *former, struct report *report)
+{
+	uint32_t interrupted_ms = report->more.manager.interrupted_ms;
+
+	/* Until it has been looked for, nobody is to take it for ended. */
+	if (former->taken == 0 && former->server->watched.on)
+		report->pg_state = PG_UNKNOWN;
+	if (former->taken == 0)
+		return;
+	report->more.manager = former->found.is;
+	report->more.manager.interrupted_ms = interrupted_ms;
+}
