@@ -35,6 +35,8 @@
 #	installed => 0		failoverd is only built: the test types the rest
 #	apt => 1		nor is it installed, and apt has what its package
 #				needs; with postgresql => 0 not even a library is there
+#	managers => 1		with the packages of Patroni, etcd, pg_auto_failover
+#				and repmgr, none of them set up
 #	builder => 1		a host that builds packages, and nothing else
 #	reverse => 0		an address leads back to another name, as in clouds
 #	own => '127.0.1.1'	what its own name leads to, as Debian's installer
@@ -87,6 +89,9 @@ my %layer = (
 	postgresql => [ '--over', @libraries, 'postgresql' ],
 	fetched => [ '--fetched', @libraries, qw(postgresql logrotate needrestart
 	    bash-completion) ],
+	managers => [ '--over', @libraries, qw(postgresql patroni python3-etcd
+	    etcd-server repmgr pg-auto-failover-cli
+	    ^postgresql-[0-9]+-auto-failover$ rsync) ],
 	builder => [ '--over', qw(build-essential debhelper lintian pkgconf
 	    libconfig-dev libjansson-dev libmicrohttpd-dev libpq-dev
 	    libssh2-1-dev libssl-dev libuv1-dev) ],
@@ -271,8 +276,8 @@ sub new
 
 	$self->{address} = $address{$name} // die "no host is called $name\n";
 	$self->{layers} = layers($self->{builder} ? 'builder' :
-	    ($self->{apt} ? 'fetched' : (), $self->{postgresql} ? 'postgresql' :
-	    $self->{apt} ? () : 'libraries'));
+	    ($self->{apt} ? 'fetched' : (), $self->{managers} ? 'managers' :
+	    $self->{postgresql} ? 'postgresql' : $self->{apt} ? () : 'libraries'));
 	command('mkdir', '-p', map { "$dir/$_" } qw(up/etc/default work root));
 	my $id = slurp('/proc/sys/kernel/random/uuid');
 	$self->on_disk('etc/machine-id', $id =~ tr/-//dr);

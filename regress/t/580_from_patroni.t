@@ -1,0 +1,189 @@
+# 580: three nodes that a real Patroni runs, under a writer: they are observed while
+# it fails over, adopted while coordinators die, visited by the old manager, and given
+# back to it.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use JSON::PP qw(decode_json);
+use Test::More;
+
+use Host;
+use HostWriter;
+use Managed;
+use Takeover;
+
+my $lan = Host::lan(main => 0, managers => 1);
+my ($w1, @nodes) = $lan->hosts('w1', 'n1', 'n2', 'n3');
+my ($n1, $n2, $n3) = @nodes;
+my $dir = Managed::patroni($lan, $w1, @nodes,
+    { n3 => "tags:\n  nofailover: true\n  clonefrom: true\n" });
+my $unit = 'patroni@' . Managed::version($w1) . '-main';
+my $page = Takeover->new($lan, DIR => $dir, UNIT => $unit);
+my $writer = HostWriter->start($lan, $w1, @nodes);
+my @swapped = (n1 => 'n2', n2 => 'n1');
+
+sub said { return $page->said(@_) }
+sub snapshots { return [ map { $page->snapshot($_) } @nodes ] }
+sub kill_agent { $_[0]->root_ok('kill -9 $(systemctl show -P MainPID failoverd)') }
+
+sub
+outages
+{
+	return decode_json($n3->postgres_ok('failoverctl history --format json'))
+	    ->{data}{observed};
+}
+
+sub
+health_check
+{
+	my ($host) = @_;
+
+	return (said('w1', 'exec 3<>/dev/tcp/' . $host->address . '/8008; '
+	    . q{printf 'GET /primary HTTP/1.0\r\n\r\n' >&3; cat <&3}) =~
+	    /HTTP\S+ (\d+)/)[0];
+}
+
+subtest 'observed, and nothing is touched' => sub {
+	my $before = snapshots();
+
+	like(said('n1', "failoverctl --yes init --adopt $dir --cluster sales --node n1 "
+	    . '--advertise n1'), qr/^3: .*Patroni manages this.*pause.*disable --now $unit/,
+	    'no adoption beside it');
+	like($page->type('WATCHING'), qr/sales: observed, run by Patroni\. Primary n1/,
+	    'status says whose it is');
+	like(said('n1', "failoverctl --yes $_"), qr/^3: .*only observed.*adopt n1/, $_)
+	    for 'switchover n2', 'restart n2', 'failover', 'reload';
+	$lan->wait_until(sub { $n1->status->{quorum}{voters} == 3 }, 30, 'votes');
+	kill_agent($_) for @nodes;
+	$page->says('n2', qr/^0: sales: observed/, 'the agents were killed and are back');
+	$n1->root_ok('systemctl stop failoverd');
+	$page->says('n2', qr/Primary n1.*n1: its agent/, 'an agent is not its server');
+	$n1->root_ok('systemctl start failoverd');
+	$page->says('n2', qr/^0: /, 'it is back');
+	is_deeply(outages(), [], 'none of that is an outage');
+	is_deeply(snapshots(), $before, 'files, roles, slots and processes are untouched');
+};
+
+subtest 'Patroni fails over' => sub {
+	my $mark = $writer->goes_on('before');
+
+	$n1->cut;
+	$n1->power_off;
+	$page->says('n3', qr/^2: .*primary n1 is gone/, 'the primary is missed');
+	is($n2->sql('SELECT pg_is_in_recovery()'), 't', 'we promote nobody');
+	$page->says('n3', qr/Primary n2/, 'its choice is seen');
+	$writer->goes_on('on n2');
+	my $gap = $writer->longest_gap($mark);
+	$n1->power_on;
+	$page->says('n3', qr/^0: /, 'it has brought n1 back');
+	my @outages = @{outages()};
+	is(scalar @outages, 1, 'one line');
+	cmp_ok(abs($outages[0]{gone_ms} / 1000 - $gap), '<', 3, "... of about $gap s");
+	like(said('n1', 'failoverctl history'),
+	    qr/n1 -> n2 [\d.]+ s begun to promote n2 after \d\.\d s, 0 bytes at risk/,
+	    '... with what would have been');
+	# Its replication is asynchronous: what it lost is not counted against us.
+	$writer->forget($n2);
+};
+
+subtest 'what is refused' => sub {
+	like(said('n1', 'failoverctl adopt n2 --dry-run'), qr/^0:\ n2:\ Patroni\ \d.*
+	    pause\ --wait.*interrupts\ writes.*port\ 8008.*n3\ nofailover\ ->\ no_failover.*
+	    synchronous_mode\ off.*not\ kept:\ n3\ tag\ clonefrom/x, 'the dry run');
+	like(said('n1', 'failoverctl --yes adopt n2'),
+	    qr/^3: .*not paused.*patronictl pause --wait/, 'not paused');
+	like(said('n1', 'failoverctl --yes adopt n1'),
+	    qr/^3: .*not the primary.*adopt n2 first/, 'a standby first');
+	like(said('n1', "failoverctl clone-standby w1 --data-dir $dir"),
+	    qr/^3: .*only observed.*--observe DIR/, 'a copy');
+};
+
+# Whoever coordinates is killed when the order is agreed, and again when it is done.
+my $killer = <<'END';
+journalctl -u failoverd -f -n 0 -o cat | while read -r line; do
+	case $line in
+	'event: '*' is adopted'* | 'event: '*' is to be adopted'*)
+		case $(journalctl -u failoverd -o cat -g '^raft: (leads|follows)' -n 1) in
+		*leads*) ;;
+		*) continue ;;
+		esac
+		grep -qsxF "${line%%,*}" /tmp/killed && continue
+		echo "${line%%,*}" >>/tmp/killed
+		kill -9 "$(systemctl show -P MainPID failoverd)" ;;
+	esac
+done
+END
+
+subtest 'adopted, while coordinators are killed' => sub {
+	my $mark = $writer->goes_on('before');
+
+	for my $node (@nodes) {
+		$node->write('/tmp/killer', $killer);
+		$node->root_ok('touch /tmp/killed; systemd-run -q -u killer sh /tmp/killer');
+	}
+	my $seen = $page->type('FROM PATRONI', @swapped, each => sub {
+		if ($_[0] =~ /pause/) {
+			$page->says('n3', qr/no automatic failover: Patroni is paused/, 'said');
+			like(said('n1', 'failoverctl --yes adopt n2 --timeout 2s'),
+			    qr/^3: .*Patroni to end on n\d, n\d, n2; .*disable --now $unit/,
+			    'a pause is not enough');
+		}
+		$page->says('n3', qr/^(?!.*its agent).*Primary n2/, 'all agents are there')
+		    if $_[0] =~ /adopt n\d$/;
+	});
+	my $kills;
+	$lan->wait_until(sub {
+		($kills = join '', map { $_->read('/tmp/killed') } @nodes) =~ /n3 is adopted/;
+	}, 10, 'the last kill');
+	$_->root_ok('systemctl stop killer') for @nodes;
+	like($kills, qr/$_ adopted/, "killed when $_ adopted")
+	    for map { ("$_ is to be", "$_ is") } qw(n2 n1 n3);
+	my $status = $lan->healthy($n3);
+	$writer->goes_on('under failoverd');
+	cmp_ok($writer->longest_gap($mark), '<', 2, 'seconds without a commit');
+	note($writer->longest_gap($mark), " s without a commit; killed at:\n$kills");
+	ok($status->{nodes}[2]{tags}{no_failover}, 'the tag is kept');
+	is(join(' ', map { health_check($_) } @nodes), '503 200 503', '... and the port');
+	is($n2->sql('SELECT string_agg(slot_name, \' \' ORDER BY slot_name) FROM '
+	    . 'pg_replication_slots'), 'failoverd_n1 failoverd_n3', 'its slots are gone');
+};
+
+subtest 'Patroni comes back' => sub {
+	my $mark = $writer->goes_on('before');
+
+	# At its old address it ends at once, for want of the port.
+	$_->root_ok("sed -i s/:8008/:8009/ /etc/patroni/*-main.yml; systemctl start $unit")
+	    for @nodes;
+	$page->says('n3', qr/^1: .*$_: Patroni runs there.*?disable --now $unit/,
+	    "it is named on $_") for qw(n1 n2 n3);
+	$page->says('n3', qr/n2: Patroni was started there and has rewritten/, 'a file');
+	$writer->goes_on('beside it');
+	is($n2->sql("SELECT count(*) FROM pg_stat_replication WHERE sync_state = "
+	    . "'quorum'"), 2, 'both standbys stay synchronous');
+	cmp_ok($writer->longest_gap($mark), '<', 2, 'no client has noticed');
+	$_->root_ok("systemctl stop $unit; sed -i s/:8009/:8008/ /etc/patroni/*-main.yml")
+	    for $n1, $n3, $n2;
+	$n3->postgres_ok('failoverctl reload');
+	$page->says('n3', qr/^(?!.*Patroni)/, 'it is gone');
+};
+
+subtest 'back to Patroni, with another primary' => sub {
+	$n2->postgres_ok('kill -9 $(head -n 1 ' . "$dir/postmaster.pid)");
+	$page->says('n3', qr/^0: sales: healthy. Primary n1/, 'we have failed over');
+	like(said('n1', 'failoverctl --yes adopt --undo n1'),
+	    qr/^3: .*after its standbys.*adopt --undo n\d first/, 'not the primary first');
+	$page->type('Back to Patroni');
+	$page->says('n3', qr/^0: sales: observed, run by Patroni. Primary n1/, 'observed');
+	Managed::streaming($lan, $n1, 2);
+	is(Managed::leader($n2), 'n1', 'Patroni has taken the roles as they are');
+	unlike($page->snapshot($_, 1), qr/failoverd/, 'nothing of ours on ' . $_->name)
+	    for @nodes;
+	is(health_check($n1), 200, 'it has its port');
+	$writer->goes_on('under Patroni');
+	$writer->finish($n1, 2);
+};
+
+done_testing();

@@ -1,0 +1,48 @@
+# 581: from a real pg_auto_failover and back, by the manual and under a writer.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use Host;
+use HostWriter;
+use Managed;
+use Takeover;
+
+my $lan = Host::lan(main => 0, managers => 1);
+my ($w1, @nodes) = $lan->hosts('w1', 'n1', 'n2', 'n3');
+my ($n1, $n2) = @nodes;
+my $page = Takeover->new($lan, DIR => Managed::auto_failover($lan, $w1, @nodes));
+my $writer = HostWriter->start($lan, $w1, @nodes);
+
+like($page->type('WATCHING'), qr/observed, run by pg_auto_failover/, 'whose it is');
+my $mark = $writer->goes_on('while it is observed');
+like($page->type('FROM PG_AUTO_FAILOVER'),
+    qr/nobody streams by the slot "pgautofailover_standby_2".*pg_drop_replication_slot/,
+    'its idle slots are named');
+$lan->healthy($n1);
+$writer->goes_on('under failoverd');
+note($writer->longest_gap($mark), ' s without a commit');
+is($n1->sql("SELECT count(*) FROM pg_replication_slots WHERE slot_name ~ 'auto'"), 0,
+    '... and gone');
+
+my $since = $n1->sql('SELECT pg_postmaster_start_time()');
+$n1->root_ok('systemctl enable --now pgautofailover');
+$page->says('n2', qr/n1: (pg_auto_failover runs|pgautofailover is still enabled)/,
+    'it comes back, and is named');
+$lan->wait_until(sub { $n1->root_ok('systemctl show -P NRestarts pgautofailover') > 0 },
+    30, 'it to give up');
+is($n1->sql('SELECT pg_postmaster_start_time()'), $since, '... and stops nothing');
+$n1->root_ok('systemctl disable --now pgautofailover; systemctl reset-failed');
+$lan->healthy($n1);
+
+$page->type('Back to pg_auto_failover');
+Managed::monitor_is_content($lan, $w1, @nodes);
+$page->says('n2', qr/^0: .*run by pg_auto_failover. Primary n1/, 'it has them again');
+$writer->goes_on('under pg_auto_failover');
+$writer->finish($n1);
+
+done_testing();

@@ -1,0 +1,55 @@
+# 582: from a real repmgr and back, by the manual and under a writer; then the agents
+# are removed.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use Host;
+use HostWriter;
+use Managed;
+use Takeover;
+
+my $lan = Host::lan(main => 0, managers => 1);
+my @nodes = $lan->hosts('n1', 'n2', 'n3');
+my ($n1, $n2, $n3) = @nodes;
+my $page = Takeover->new($lan, DIR => Managed::repmgr($lan, @nodes));
+my $writer = HostWriter->start($lan, $n3, @nodes);
+my @before = map { $page->snapshot($_, 1) } @nodes;
+
+like($page->type('WATCHING'), qr/observed, run by repmgr/, 'whose it is');
+like($page->said('n1', 'failoverctl --yes --no-wait adopt n1'),
+    qr/^3: .*repmgrd to end on n3, n2, n1; .*systemctl kill repmgrd/, 'not beside it');
+my $mark = $writer->goes_on('while it is observed');
+like($page->type('FROM REPMGR'), qr/shared_preload_libraries names repmgr.*Take it out/,
+    'its library is named');
+$lan->healthy($n1);
+$writer->goes_on('under failoverd');
+note($writer->longest_gap($mark), ' s without a commit');
+
+$n2->root_ok('systemctl start repmgrd');
+$page->says('n1', qr/n2: repmgrd runs there.*systemctl kill repmgrd/, 'it is named');
+$n2->root_ok('systemctl kill repmgrd; systemctl stop repmgrd');
+
+$n1->postgres_ok('failoverctl --yes switchover n2');
+$lan->healthy($n1);
+like($page->said('n1', 'failoverctl --yes adopt --undo n3'),
+    qr/^3: .*name n1 as the primary.*switchover n1 first/, 'not with other roles');
+$n1->postgres_ok('failoverctl --yes switchover n1');
+$lan->healthy($n1);
+
+$page->type('Back to repmgr');
+Managed::streaming($lan, $n1, 2);
+like($page->said('n1', 'repmgr cluster show && repmgr node check'), qr/^0: /,
+    'repmgr is content');
+$page->says('n1', qr/^0: sales: observed, run by repmgrd/, '... and runs');
+$page->type('REMOVING THE AGENTS');
+is($page->snapshot($nodes[$_], 1), $before[$_], "$nodes[$_]{name} is as it was")
+    for 0 .. $#nodes;
+$writer->goes_on('under repmgr');
+$writer->finish($n1, 2);
+
+done_testing();

@@ -1,0 +1,115 @@
+# 583: a replication made by hand, by the manual: with watching first and without;
+# what stands in the way of an adoption, and one that fails.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use Host;
+use Managed;
+use Takeover;
+
+my $lan = Host::lan(main => 0, managers => 1);
+my @nodes = $lan->hosts('n1', 'n2', 'n3');
+my ($n1, $n2, $n3) = @nodes;
+my $dir = Managed::by_hand($lan, @nodes);
+my $page = Takeover->new($lan, DIR => $dir);
+my @before = map { $page->snapshot($_, 1) } @nodes;
+my $adopt = 'failoverctl --yes adopt n1';
+
+sub said { return $page->said(@_) }
+sub since { return $n1->sql('SELECT pg_postmaster_start_time()') }
+
+sub
+as_before
+{
+	Managed::streaming($lan, $n1, 2);
+	is($page->snapshot($nodes[$_], 1), $before[$_], "$nodes[$_]{name} is as it was")
+	    for 0 .. $#nodes;
+}
+
+subtest 'without watching first' => sub {
+	$page->type('WITHOUT WATCHING FIRST');
+	$lan->healthy($n1);
+	$page->type('Back to a replication made by hand');
+	as_before();
+};
+
+subtest 'refused' => sub {
+	my $since = since();
+	my $dynamic = "$dir/patroni.dynamic.json";
+
+	# What Patroni leaves in the data directory is all that is read of these.
+	for (['{"pause": true, "standby_cluster": {"host": "far"}}',
+	    qr/^3: .*standby_cluster.*edit-config/],
+	    ['{"ttl": 30}', qr/^3: .*not paused.*patronictl pause/]) {
+		$n1->postgres_ok("cat >$dynamic", stdin => $_->[0]);
+		like(said('n1', $adopt), $_->[1], $_->[0]);
+	}
+	$n1->postgres_ok("cat >$dynamic", stdin => '{"pause": true, "slots": '
+	    . '{"feed": {"type": "logical", "plugin": "pgoutput"}}}');
+	like(said('n1', "$adopt --dry-run"), qr/^0: .*permanent logical slot "feed"/,
+	    'a permanent slot');
+	$n1->postgres_ok("echo \"shared_preload_libraries = 'citus'\" "
+	    . '>"$(echo /etc/postgresql/*/main/conf.d)/citus.conf"');
+	like(said('n1', "$adopt --dry-run"), qr/^3: .*node of Citus/, 'Citus');
+	$n1->postgres_ok("rm $dynamic /etc/postgresql/*/main/conf.d/citus.conf");
+	$n1->postgres_ok('KUBERNETES_SERVICE_HOST=10.77.0.1 bash -c "exec -a patroni '
+	    . 'sleep 600" >/dev/null 2>&1 & echo $! >/tmp/pid');
+	like(said('n1', $adopt), qr/^3: .*runs in Kubernetes.*Move the/, 'Kubernetes');
+	$n1->postgres_ok('kill $(cat /tmp/pid)');
+
+	$n3->root_ok('systemctl stop failoverd');
+	$page->says('n1', qr/n3: its agent/, 'an agent is missed');
+	like(said('n1', $adopt), qr/^3: .*n3 is not heard.*Start its agent/, 'unheard');
+	$n3->root_ok('systemctl start failoverd');
+	is(since(), $since, 'nothing was restarted');
+};
+
+subtest 'one that fails is taken back' => sub {
+	my ($guard) = $n1->root_ok('find /usr -name failover-guard -type f') =~ /(.+)/;
+
+	$page->says('n1', qr/^0: /, 'all is well');
+	$n1->root_ok("mv $guard $guard.away");
+	like(said('n1', $adopt), qr/^4: .*n1 is not adopted: .*guard/, 'no guard');
+	$n1->root_ok("mv $guard.away $guard");
+	as_before();
+};
+
+subtest 'from watching' => sub {
+	$page->says('n1', qr/^0: sales: observed/, 'observed');
+	$page->type('FROM A REPLICATION MADE BY HAND');
+	$lan->healthy($n1);
+	$page->type('Back to a replication made by hand');
+	as_before();
+};
+
+subtest 'observed by a token' => sub {
+	$n1->postgres_ok('failoverctl --yes remove n3');
+	$n3->postgres_ok('failoverctl --yes detach');
+	my $before = $page->snapshot($n3);
+
+	$n3->postgres_ok('umask 077; cat >token',
+	    stdin => $n1->postgres_ok('failoverctl invite n3'));
+	like(said('n3', '/usr/local/lib/failoverd/failover-provision --target --token-file '
+	    . "token --observe $dir advertise=n3"), qr/^0: /, 'it joins again');
+	$lan->wait_until(sub { $n1->status->{quorum}{voters} == 3 }, 30, 'its vote');
+	$page->says('n1', qr/^0: .* n3 n3 standby streaming/, '... and is seen');
+	is($page->snapshot($n3), $before, '... untouched');
+};
+
+subtest 'two that are read-write' => sub {
+	$n1->cut;
+	$page->says('n2', qr/primary n1 is gone/, 'the primary is cut off');
+	$n2->sql('SELECT pg_promote()');
+	$page->says('n2', qr/Primary n2/, 'somebody promotes n2');
+	$n1->heal;
+	$page->says('n2', qr/n1 is read-write beside n2.*stop it/, 'that is said');
+	like(said('n1', 'failoverctl --yes adopt n2'), qr/^3: .*both read-write.*Stop the/,
+	    '... and nothing adopted');
+};
+
+done_testing();

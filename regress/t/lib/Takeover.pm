@@ -1,0 +1,138 @@
+# Takeover.pm - failover-takeover(7), typed as it is printed.
+#
+#	my $page = Takeover->new($lan, DIR => $dir, UNIT => 'patroni@15-main');
+#	$page->type('WATCHING');		# a test for each line
+#	$page->type('FROM PATRONI', n1 => 'n2', n2 => 'n1');	# others lead by now
+#	$page->type('FROM PATRONI', each => sub { my ($line) = @_; ... });	# after it
+#	like($page->said('n1', 'failoverctl adopt n2'), qr/^3: .../);
+#	$page->says('n1', qr/.../, 'what');	# a test: status, sooner or later
+#
+# Questions are answered at a terminal.  type() returns all that was seen there.
+
+package Takeover;
+
+use strict;
+use warnings;
+
+use Test::More;
+
+use Host;
+
+my $asks = qr/^failoverctl (adopt(?!.*dry-run)|init --adopt|clone-standby|remove|detach)/;
+
+sub new
+{
+	my ($class, $lan, %words) = @_;
+
+	return bless { lan => $lan, words => \%words }, $class;
+}
+
+sub host { return $_[0]{lan}{hosts}{$_[1]} }
+
+sub lines
+{
+	my ($title) = @_;
+	my ($text) = Host::slurp("$ENV{FAILOVERD_SRC}/src/membership/failover-takeover.7")
+	    =~ /^\.S[hs] \Q$title\E$(.*?)^\.S[hs] /ms or die "no section $title\n";
+
+	return $text =~ /^(\w+[\$#] .*)/mg;
+}
+
+# "STATUS: what it says", on one line.
+sub said
+{
+	my ($self, $name, $line) = @_;
+	my ($exit, $out, $err) = $self->host($name)->postgres($line);
+
+	return "$exit: $out$err" =~ s/\s+/ /gr;
+}
+
+sub says
+{
+	my ($self, $name, $pattern, $what) = @_;
+	my $said;
+
+	$self->{lan}->wait_until(sub {
+		($said = $self->said($name, 'failoverctl status')) =~ $pattern;
+	}, 30, $what);
+	return like($said, $pattern, $what);
+}
+
+# In a second terminal; the next line is typed when it says that it waits.
+sub begin
+{
+	my ($self, $host, $line) = @_;
+
+	$host->postgres_ok("($line; echo \"exit \$?\") >/tmp/second 2>&1 &");
+	$self->{second} = $host;
+	return $self->second(qr/^waiting for /m);
+}
+
+sub second
+{
+	my ($self, $pattern) = @_;
+	my $text;
+
+	$self->{lan}->wait_until(sub {
+		($text = $self->{second}->read('/tmp/second')) =~ /$pattern|^exit/m;
+	}, 30, 'the second terminal');
+	return ($text =~ $pattern ? 0 : 1, $text);
+}
+
+sub type_line
+{
+	my ($self, $host, $prompt, $line) = @_;
+	my @answer;
+
+	return $self->begin($host, $line) if $line =~ s/ &$//;
+	if ($line =~ /clone-standby (\w+)/) {
+		$self->host($1)->postgres_ok("install -d -m 700 ~/.ssh; $self->{key}");
+	}
+	# Its monitor takes one change at a time; a person is slower than this.
+	$self->{lan}->wait_until(sub {
+		@answer = $host->typed($prompt eq '#' ? 'root' : 'postgres', $line,
+		    $line =~ $asks ? (terminal => 1, stdin => "y\n") : ());
+		return $answer[0] == 0 || $line !~ /^pg_autoctl/;
+	}, 30, $line);
+	$self->{key} = $1 if $answer[1] =~ /^ +(echo 'restrict.*)$/m;
+	return @answer if !$self->{second};
+	@answer = $self->second(qr/^exit 0$/m) if $answer[0] == 0;
+	delete $self->{second};
+	return @answer;
+}
+
+sub type
+{
+	my ($self, $title, %option) = @_;
+	my %words = (%{$self->{words}}, %option);
+	my $seen = '';
+
+	for my $printed (lines($title)) {
+		my $typed = $printed =~ s/\b(DIR|UNIT|n\d)\b/$words{$1} \/\/ $1/ger;
+		my ($name, $prompt, $line) = $typed =~ /^(\w+)(.) (.*)/;
+		my ($exit, @said) = $self->type_line($self->host($name), $prompt, $line);
+		my $out = join '', @said;
+
+		is($exit, 0, $typed) or diag($out);
+		$seen .= $out;
+		$option{each}->($typed) if $option{each};
+	}
+	return $seen;
+}
+
+# Whatever of a node's PostgreSQL an agent could touch; lasting: but its process.
+sub snapshot
+{
+	my ($self, $host, $lasting) = @_;
+	my $dir = $self->{words}{DIR};
+
+	return $host->postgres_ok("cd $dir; echo *.signal; for f in *.conf* /etc/postgresql/"
+	    . '*/*/*; do [ ! -f "$f" ] || ' . ($lasting ? 'md5sum' :
+	    'stat -c "%n %i %z"') . ' "$f"; done') . $host->sql(
+	    "SELECT rolname FROM pg_roles ORDER BY 1;
+	    SELECT slot_name FROM pg_replication_slots ORDER BY 1;
+	    SELECT name, setting FROM pg_settings WHERE source = 'configuration file';"
+	    . ($lasting ? '' : 'SELECT pg_postmaster_start_time(), pg_conf_load_time()'));
+}
+
+1;
