@@ -62,6 +62,12 @@ format_manager(struct codec *codec, struct report_manager *manager)
 	codec_u32(codec, &manager->interrupted_ms);
 }
 
+static bool
+says_nothing(const struct report_manager *manager)
+{
+	return manager->kind == MANAGER_NONE && manager->interrupted_ms == 0;
+}
+
 static void
 format_more(struct codec *codec, void *value)
 {
@@ -79,10 +85,12 @@ format_more(struct codec *codec, void *value)
 	codec_string(codec, more->waits_for, sizeof(more->waits_for));
 	format_archive(codec, &more->archive);
 	/* Where there is nothing to say, programs of before read the rest. */
-	if (codec->reader != NULL ? codec->reader->pos < codec->reader->size :
-	    more->manager.kind != MANAGER_NONE ||
-	    more->manager.interrupted_ms != 0)
-		format_manager(codec, &more->manager);
+	if (codec->reader != NULL ? codec->reader->pos >= codec->reader->size :
+	    says_nothing(&more->manager))
+		return;
+	format_manager(codec, &more->manager);
+	if (says_nothing(&more->manager))
+		codec_fail(codec);
 }
 
 void
