@@ -32,7 +32,11 @@ is(unlink(glob "'$place'/archive/sandbox/*/000003E?.history"), 6,
 
 $t->story($ledger,
     away => sub { rename $place, "$place.away" or die "away: $!\n" },
-    back => sub { rename "$place.away", $place or die "back: $!\n" });
+    back => sub {
+	# A push that was under way has made its directories anew.
+	system 'sh', '-c', 'cp -a "$0/." "$0.away" && rm -r "$0"', $place if -d $place;
+	rename "$place.away", $place or die "back: $!\n";
+    });
 
 # As a person lets a new host in.
 my $key = $t->scratch('key');
