@@ -103,16 +103,16 @@ subtest 'what is refused' => sub {
 
 # Whoever coordinates is killed when the order is agreed, and again when it is done.
 my $killer = <<'END';
+role=$(journalctl -u failoverd -o cat -g '^raft: (leads|follows)' -n 1)
 journalctl -u failoverd -f -n 0 -o cat | while read -r line; do
 	case $line in
+	'raft: leads'* | 'raft: follows'* | 'start: '*) role=$line ;;
 	'event: '*' is adopted'* | 'event: '*' is to be adopted'*)
-		case $(journalctl -u failoverd -o cat -g '^raft: (leads|follows)' -n 1) in
-		*leads*) ;;
-		*) continue ;;
-		esac
+		[ "${role#raft: leads}" != "$role" ] || continue
 		grep -qsxF "${line%%,*}" /tmp/killed && continue
-		echo "${line%%,*}" >>/tmp/killed
-		kill -9 "$(systemctl show -P MainPID failoverd)" ;;
+		pid=$(systemctl show -P MainPID failoverd)
+		[ "$pid" = 0 ] || kill -9 "$pid"
+		echo "${line%%,*}" >>/tmp/killed ;;
 	esac
 done
 END

@@ -88,11 +88,11 @@ sub type_line
 	if ($line =~ /clone-standby (\w+)/) {
 		$self->host($1)->postgres_ok("install -d -m 700 ~/.ssh; $self->{key}");
 	}
-	# Its monitor takes one change at a time; a person is slower than this.
+	# A monitor takes one change at a time; with 5 no agent has answered.
 	$self->{lan}->wait_until(sub {
 		@answer = $host->typed($prompt eq '#' ? 'root' : 'postgres', $line,
 		    $line =~ $asks ? (terminal => 1, stdin => "y\n") : ());
-		return $answer[0] == 0 || $line !~ /^pg_autoctl/;
+		return $line =~ /^pg_autoctl/ ? $answer[0] == 0 : $answer[0] != 5;
 	}, 30, $line);
 	$self->{key} = $1 if $answer[1] =~ /^ +(echo 'restrict.*)$/m;
 	return @answer if !$self->{second};
