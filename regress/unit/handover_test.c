@@ -183,6 +183,27 @@ test_back(void)
 	ok(change(3, CHANGE_GIVE) && member_of(3)->phase == MEMBER_WATCHED, "then it is");
 }
 
+static bool
+stays(uint32_t id, const char *why)
+{
+	struct command c;
+
+	say_all();
+	return !handover_may_give(&w.input, member_of(id), false, &c, &hindrance) &&
+	    strstr(hindrance.text, why) != NULL && hindrance.hint[0] != '\0';
+}
+
+static void
+test_back_refused(void)
+{
+	start_ours();
+	ok(stays(1, "after its standbys"), "not the primary first");
+	set_setting("durability", DURABILITY_REQUIRED);
+	ok(!stays(3, ""), "a standby may go while another acknowledges");
+	set_setting("sync_standbys", 2);
+	ok(stays(3, "every commit would wait"), "... not one that is required");
+}
+
 int
 main(void)
 {
@@ -194,5 +215,6 @@ main(void)
 	test_refusals();
 	test_steps();
 	test_back();
+	test_back_refused();
 	return done_testing();
 }

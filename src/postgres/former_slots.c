@@ -1,8 +1,8 @@
 /*
  * former_slots.c - the slots of a standby from before its adoption.
  *
- * Must never drop one that is in use, that is permanent to Patroni, or that
- * somebody has made for himself.
+ * Must never drop one that is in use.  But for the one that this node has streamed
+ * by, nor one that is permanent to Patroni or that somebody has made for himself.
  */
 #include "former_slots.h"
 
