@@ -102,12 +102,13 @@ warn_of_certificate(struct status *s, const struct member *member,
     int64_t ends_s)
 {
 	int64_t left_s = ends_s - clock_wall_us() / 1000000;
-	bool external = certificate_is_external(s->local->conf.state_dir);
 	time_t when = (time_t)ends_s;
 	char command[NAME_MAX_LEN + 64], date[32];
+	bool external;
 
 	if (ends_s == 0 || left_s >= CERTIFICATE_WARN_DAYS * DAY_S)
 		return;
+	external = certificate_is_external(s->local->conf.state_dir);
 	snprintf(command, sizeof(command), external ? "failoverctl rotate "
 	    "certificate %s" : "failoverctl check %s", member->name);
 	if (left_s <= 0)
