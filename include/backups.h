@@ -24,6 +24,13 @@ void	backups_turn(struct backups *backups);
 /* A connection of another node's program, as peers_hand_streams() gives it. */
 void	backups_serve(void *arg, int fd);
 
+/*
+ * What `backup list` found when it ran last, and runs it again if that is old:
+ * {"time","error","repositories":[{"windows","backups":COUNT,"error"}...]}.  null
+ * until it has.  The caller owns it.
+ */
+json_t	*backups_restorable(struct backups *backups);
+
 /* ---- errands ---- */
 
 /* A line for whoever waits; and once its end, {"data"} or {"error"}, borrowed. */

@@ -15,6 +15,8 @@
 
 #define CONF_PATH_MAX	512
 #define CONF_PEERS_MAX	16
+#define CONF_LIST_MAX	16384
+#define CONF_CLUSTERS_MAX 200
 
 struct conf {
 	char file[CONF_PATH_MAX];	/* where it was read from */
@@ -40,6 +42,8 @@ struct conf {
 	char run_dir[CONF_PATH_MAX];
 	char control_group[64];
 	char http[ADDRESS_MAX_LEN + 1];
+	char http_names[1024];		/* "db.example.org, *.example.net" */
+	char http_clusters[CONF_LIST_MAX];	/* "a:8008 b:8008, c:8008" */
 	char tags[512];			/* "region=eu, noloadbalance" */
 	char watchdog[CONF_PATH_MAX];
 	char log_level[16];

@@ -52,6 +52,7 @@
  *                                                      "first_commit_ms","followers_ms"}}...]},
  *                                                     newest first; of one epoch also "events",
  *                                                      "evidence" and "decision" (lines, or null)
+ * curves           {"minutes":N?}                     see curves_json(); of this agent
  * init             {"settings":{K:V},"adopt":bool,    {"authorized_keys":"line to print"}
  *                   "external_ca":bool,
  *                   "dry_run":bool}

@@ -39,6 +39,7 @@ struct control_parts {
 	struct membership *membership;
 	struct checker *checker;
 	struct backups *backups;
+	struct curve_keeper *curves;
 	const struct control_calls *calls;
 };
 

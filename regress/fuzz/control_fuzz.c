@@ -12,6 +12,7 @@
 #include "../fixtures/golden.h"
 #include "backups.h"
 #include "check.h"
+#include "curves_keep.h"
 #include "execute.h"
 #include "fuzz.h"
 #include "provision.h"
@@ -311,6 +312,7 @@ start_once(void)
 	control.parts = (struct control_parts){
 		.local = &local, .server = &server, .coordinator = &coordinator,
 		.membership = &membership, .calls = &calls,
+		.curves = curve_keeper_new(&coordinator, &membership.asker),
 		.checker = checker_new(&server, &membership.asker, &calls)
 	};
 	local.now = monotime_now();

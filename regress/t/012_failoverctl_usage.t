@@ -238,7 +238,7 @@ sub terminal_end
 
 my @commands = qw(init clone-standby adopt add-witness invite status promote
     switchover
-    failover explain events history jobs check config backup restore uri pause resume
+    failover explain events history graph jobs check config backup restore uri pause resume
     maintenance restart reload
     remove rejoin reclone rotate agent-restart set support-bundle detach
     completion

@@ -13,6 +13,7 @@
 #include "certificate.h"
 #include "check.h"
 #include "control_server.h"
+#include "curves_keep.h"
 #include "fail.h"
 #include "hooks.h"
 #include "http.h"
@@ -20,6 +21,7 @@
 #include "pooler.h"
 #include "secrets.h"
 #include "shutdown.h"
+#include "ui.h"
 #include "wire.h"
 
 static struct services *
@@ -39,8 +41,10 @@ look(struct agent_services *table, bool beat)
 {
 	struct services *services = services_of(table);
 
-	if (beat)
+	if (beat) {
 		membership_beat(&services->membership);
+		curve_keeper_beat(services->parts.curves);
+	}
 	secrets_turn(&services->membership.secrets);
 }
 
@@ -56,7 +60,7 @@ follow_http(struct services *services)
 	    (self != NULL && self->phase == MEMBER_CLONING)));
 
 	if (wanted && services->http == NULL)
-		services->http = http_start(&services->parts);
+		services->http = http_start(&services->parts, services->ui);
 	else if (!wanted) {
 		http_stop(services->http);
 		services->http = NULL;
@@ -73,6 +77,7 @@ act(struct agent_services *table)
 	pooler_turn(&services->pooler);
 	backups_turn(services->backups);
 	control_turn(services->control);
+	ui_turn(services->ui);
 	check_turn(services->checker);
 	disks_turn(&agent->server.disks);
 	if (!monotime_is_never(services->stop_at) &&
@@ -299,8 +304,12 @@ wire_control(struct services *services, struct control_parts *parts)
 		.membership = &services->membership,
 		.checker = services->checker,
 		.backups = services->backups,
+		.curves = curve_keeper_new(&agent->coordinator,
+		    &services->membership.asker),
 		.calls = &services->calls };
-	return services->checker != NULL && services->backups != NULL ? 0 : -1;
+	services->ui = ui_new(parts);
+	return services->checker != NULL && services->backups != NULL &&
+	    parts->curves != NULL && services->ui != NULL ? 0 : -1;
 }
 
 /* ---- start and end ---- */

@@ -24,6 +24,7 @@ struct services {
 	struct backups *backups;
 	char backup_program[CONF_PATH_MAX];
 	struct http *http;
+	struct ui *ui;
 	struct pooler pooler;
 	struct leave *leave;		/* NULL until the start is over */
 	monotime_t stop_at;		/* detached: the agent ends */

@@ -57,6 +57,7 @@ int	cmd_promote(struct cli *cli);		/* switchover, failover too */
 int	cmd_explain(struct cli *cli);
 int	cmd_events(struct cli *cli);
 int	cmd_history(struct cli *cli);
+int	cmd_graph(struct cli *cli);
 /* --cancel of several commands. */
 int	cli_cancel(struct cli *cli);
 int	cmd_jobs(struct cli *cli);

@@ -121,6 +121,11 @@ static const struct command commands[] = {
 	    "Newest first, times in milliseconds; \"?\" was not measured. "
 	    "With EPOCH: all that is known of that one.",
 	    0, 0, 1 },
+	{ "graph", cmd_graph, "",
+	    "lag and outages of the last day, as curves",
+	    "Each column has the highest value of its minutes; a blank is "
+	    "not known. The page /ui on the agent's HTTP port has the same.",
+	    0, 0, 0 },
 	{ "jobs", cmd_jobs, "[--cancel JOB]",
 	    "clones, restarts and switchovers, running and ended",
 	    "A job goes on when the failoverctl that began it is gone. "

@@ -36,6 +36,7 @@ static const struct {
 	{ "explain", control_explain, true, false },
 	{ "events", control_events, false, false },
 	{ "history", control_history, false, false },
+	{ "curves", control_curves, false, false },
 	{ "jobs", control_jobs, false, false },
 	{ "init", control_init, false, false },
 	{ "clone-standby", control_clone, true, false },

@@ -137,25 +137,16 @@ outages_json(const struct watch *watch)
 	return list;
 }
 
-void
-control_history(struct request *r)
+json_t *
+control_history_json(const struct state *state, uint64_t epoch, size_t most)
 {
-	const struct state *state = &r->local->state;
-	json_int_t epoch = json_integer_value(json_object_get(r->args,
-	    "epoch"));
+	json_t *list = json_array(), *item;
 	uint64_t end = UINT64_MAX;
 	bool newest = true;
-	json_t *list, *item;
-	char text[80];
 	uint32_t i;
 
-	if (state_reign(state) == NULL) {
-		control_without_coordinator(r);
-		return;
-	}
-	list = json_array();
-	if (state_phase(state) == REIGN_SEALING) {
-		if (epoch == 0 || (uint64_t)epoch == state->seal) {
+	if (state_reign(state) != NULL && state_phase(state) == REIGN_SEALING) {
+		if (epoch == 0 || epoch == state->seal) {
 			item = sealing_json(state);
 			if (epoch != 0)
 				add_details(state, item,
@@ -165,11 +156,11 @@ control_history(struct request *r)
 		end = state->sealing.event_id;
 		newest = false;
 	}
-	for (i = state->reign_count; i > 0; i--) {
+	for (i = state->reign_count; i > 0 && json_array_size(list) < most; i--) {
 		const struct reign *reign = &state->reigns[i - 1];
 
 		if (reign->epoch != state->watch.epoch && (epoch == 0 ||
-		    (uint64_t)epoch == reign->epoch)) {
+		    epoch == reign->epoch)) {
 			item = reign_json(state, reign);
 			if (epoch != 0)
 				add_details(state, item,
@@ -179,16 +170,33 @@ control_history(struct request *r)
 		end = reign->record.event_id;
 		newest = false;
 	}
-	if (json_array_size(list) == 0 && epoch != 0) {
-		json_decref(list);
+	return json_pack("{s:o,s:o}", "history", list, "observed",
+	    outages_json(&state->watch));
+}
+
+void
+control_history(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	json_int_t epoch = json_integer_value(json_object_get(r->args,
+	    "epoch"));
+	char text[80];
+	json_t *data;
+
+	if (state_reign(state) == NULL) {
+		control_without_coordinator(r);
+		return;
+	}
+	data = control_history_json(state, (uint64_t)epoch, SIZE_MAX);
+	if (json_array_size(json_object_get(data, "history")) == 0 && epoch != 0) {
+		json_decref(data);
 		snprintf(text, sizeof(text), "epoch %lld is not remembered",
 		    (long long)epoch);
 		request_result(r, EXIT_REFUSED, text,
 		    "Run failoverctl history to see those that are.", NULL);
 		return;
 	}
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o,s:o}", "history",
-	    list, "observed", outages_json(&state->watch)));
+	request_result(r, EXIT_DONE, "", NULL, data);
 }
 
 void

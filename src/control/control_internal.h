@@ -112,6 +112,7 @@ json_t	*control_authorized_keys(const struct local *local);
 
 /* ---- control_status.c ---- */
 void	control_status(struct request *r);
+void	control_curves(struct request *r);
 void	control_explain(struct request *r);
 
 /* ---- control_archive.c ---- */
@@ -205,6 +206,9 @@ void	control_secrets(struct request *r);
 
 /* ---- control_history.c ---- */
 void	control_history(struct request *r);
+/* Its data: of one epoch, or (0) of at most so many; the caller owns it. */
+json_t	*control_history_json(const struct state *state, uint64_t epoch,
+	    size_t most);
 void	control_events(struct request *r);
 
 /* ---- control_force.c ---- */

@@ -1,10 +1,11 @@
 /*
- * control_status.c - the commands that only look: status, explain.
+ * control_status.c - the commands that only look: status, explain, curves.
  */
 #include <stdio.h>
 
 #include "control.h"
 #include "control_internal.h"
+#include "curves_keep.h"
 #include "explain.h"
 #include "status.h"
 
@@ -61,4 +62,11 @@ control_explain(struct request *r)
 		}
 		request_result(r, EXIT_DONE, text, NULL, data);
 	}
+}
+
+void
+control_curves(struct request *r)
+{
+	request_result(r, EXIT_DONE, "", NULL, curve_keeper_json(r->parts->curves,
+	    json_number_of(r->args, "minutes")));
 }

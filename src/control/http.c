@@ -1,5 +1,6 @@
 /*
- * http.c - libmicrohttpd in the agent's loop: health, metrics, the cluster.
+ * http.c - libmicrohttpd in the agent's loop: health, metrics, the cluster,
+ * the page.
  *
  * The library's own epoll descriptor is one more descriptor of the loop; it
  * has no thread.  Reads only: nothing here changes anything.
@@ -23,9 +24,11 @@
 #include "log.h"
 #include "membership.h"
 #include "status.h"
+#include "ui.h"
 
 #define CONNECTIONS_MAX	64
 #define ADDRESS_MAX	16	/* of them from one: the others must get in */
+#define CROWD		8	/* more, and no browser keeps its own open */
 #define IDLE_S		10
 #define MEMORY_MAX	(16 * 1024)	/* of one connection */
 #define RETRY_MS	5000
@@ -44,11 +47,13 @@ struct viewer {
 struct http {
 	struct control_parts parts;
 	struct local *local;
+	struct ui *ui;
 	struct viewer *viewers;		/* suspended */
 	struct MHD_Daemon *daemon;
 	uv_poll_t poll;
 	uv_timer_t timer;		/* the library's timeouts, or a retry */
 	uv_getaddrinfo_t lookup;	/* of a name in conf.http */
+	unsigned connections;
 	bool polling, resolving, stopped;
 	char error[ERRMSG_MAX];
 };
@@ -375,12 +380,15 @@ no_such_path(struct MHD_Connection *connection)
 	    "help", "where each timeline ended"));
 	json_array_append_new(list, json_pack("{s:s,s:s}", "path", "/metrics",
 	    "help", "for Prometheus"));
+	json_array_append_new(list, json_pack("{s:s,s:s}", "path", "/ui",
+	    "help", "the cluster at a glance, for a browser"));
 	return respond_json(connection, MHD_HTTP_NOT_FOUND,
 	    json_pack("{s:s,s:o}", "why", "there is no such path", "paths",
 	    list));
 }
 
 static int seen;		/* a request whose headers have come */
+static int waited;		/* ... which the page has had once */
 
 static void
 on_completed(void *arg, struct MHD_Connection *connection, void **context,
@@ -391,10 +399,24 @@ on_completed(void *arg, struct MHD_Connection *connection, void **context,
 	(void)arg;
 	(void)connection;
 	(void)how;
-	if (viewer == NULL || *context == &seen)
+	if (viewer == NULL || *context == &seen || *context == &waited)
 		return;
 	viewer->served = true;
 	viewer_release(viewer);
+}
+
+static void
+on_connection(void *arg, struct MHD_Connection *connection, void **context,
+    enum MHD_ConnectionNotificationCode what)
+{
+	struct http *http = arg;
+
+	(void)connection;
+	(void)context;
+	if (what == MHD_CONNECTION_NOTIFY_STARTED)
+		http->connections++;
+	else
+		http->connections--;
 }
 
 static enum MHD_Result
@@ -403,6 +425,9 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
     size_t *upload_size, void **context)
 {
 	struct http *http = arg;
+	const struct ui_request page = { .connection = connection, .path = url,
+		.resumed = *context == &waited,
+		.crowded = http->connections > CROWD };
 	enum http_path path;
 
 	(void)version;
@@ -416,7 +441,7 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 		*upload_size = 0;
 		return MHD_YES;
 	}
-	if (*context != &seen)
+	if (*context != &seen && *context != &waited)
 		return show_cluster(*context);
 	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0 &&
 	    strcmp(method, "OPTIONS") != 0)
@@ -433,7 +458,10 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 	if (strcmp(url, "/history") == 0)
 		return respond_json(connection, MHD_HTTP_OK,
 		    http_history(&http->local->state));
-	return no_such_path(connection);
+	if (!ui_has_path(url))
+		return no_such_path(connection);
+	*context = &waited;
+	return ui_answer(http->ui, &page);
 }
 
 /* ---- the loop ---- */
@@ -497,6 +525,7 @@ listen_on(struct http *http, const struct sockaddr *address)
 	    MHD_ALLOW_SUSPEND_RESUME | (address->sa_family == AF_INET6 ?
 	    (unsigned)MHD_USE_IPv6 : 0u), 0, NULL, NULL, on_request, http,
 	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL,
+	    MHD_OPTION_NOTIFY_CONNECTION, on_connection, http,
 	    MHD_OPTION_SOCK_ADDR, address,
 	    MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX,
 	    MHD_OPTION_PER_IP_CONNECTION_LIMIT, (unsigned)ADDRESS_MAX,
@@ -574,7 +603,7 @@ begin(struct http *http)
 }
 
 struct http *
-http_start(const struct control_parts *parts)
+http_start(const struct control_parts *parts, struct ui *ui)
 {
 	struct http *http;
 
@@ -587,6 +616,7 @@ http_start(const struct control_parts *parts)
 	}
 	http->parts = *parts;
 	http->local = parts->local;
+	http->ui = ui;
 	uv_timer_init(parts->local->loop, &http->timer);
 	http->timer.data = http;
 	begin(http);
@@ -618,5 +648,6 @@ http_stop(struct http *http)
 		return;
 	while (http->viewers != NULL)
 		viewer_resume(http->viewers);
+	ui_release(http->ui);
 	uv_close((uv_handle_t *)&http->timer, closed);
 }

@@ -14,6 +14,7 @@
 #include "control_server.h"
 #include "coordinator.h"
 #include "copies.h"
+#include "curves_keep.h"
 #include "disks.h"
 #include "execute.h"
 #include "lease_client.h"
@@ -195,7 +196,7 @@ put_archive(FILE *out, const struct control_parts *parts)
 {
 	const struct state *state = &parts->local->state;
 	const struct archive_lacks *overdue;
-	int64_t still_ms;
+	int64_t still_ms, age_us = clock_wall_us() - state->archived.noted_us;
 	uint32_t waiting;
 
 	if (parts->server->armed) {
@@ -207,6 +208,10 @@ put_archive(FILE *out, const struct control_parts *parts)
 	}
 	if (state_reign(state) == NULL)
 		return;
+	if (archived_is_kept(state) && state->archived.noted_us != 0)
+		gauge(out, "archive_age_seconds", "Since the archive last got a "
+		    "file; it grows on a database that writes nothing",
+		    age_us > 0 ? (double)age_us / 1e6 : 0);
 	overdue = archiver_overdue(parts->server->execute, &still_ms);
 	gauge(out, "archive_overdue_files", "Files that the archive lacks, and "
 	    "that the primary's archiver will not come to",
@@ -372,6 +377,32 @@ put_cluster(FILE *out, const struct coordinator *coordinator)
 	}
 }
 
+/* The verdict of status, and what the curves of the page have. */
+static void
+put_verdict(FILE *out, const struct control_parts *parts)
+{
+	int64_t now_ms, peak_ms;
+	int exit_status;
+	json_t *status = raftio_may_decide(parts->local->raftio) ?
+	    status_json(parts, &exit_status) : NULL;
+
+	if (status != NULL) {
+		gauge(out, "health", "Coordinator only: 0 healthy, 1 degraded, 2 no "
+		    "primary", exit_status);
+		gauge(out, "warnings", "Coordinator only: warnings of status",
+		    (double)json_array_size(json_object_get(status, "warnings")));
+		json_decref(status);
+	}
+	curve_keeper_no_commit(parts->curves, &now_ms, &peak_ms);
+	if (now_ms >= 0)
+		gauge(out, "no_commit_seconds", "Coordinator only: for how long no "
+		    "commit could be acknowledged, for want of a primary or of its "
+		    "synchronous standbys", (double)now_ms / 1e3);
+	if (peak_ms >= 0)
+		gauge(out, "no_commit_peak_seconds", "The longest such time in this "
+		    "minute and the one before", (double)peak_ms / 1e3);
+}
+
 /* One phase of one kind: buckets that hold all below them, sum and count. */
 static void
 put_tally(FILE *out, const char *kind, unsigned phase,
@@ -455,5 +486,6 @@ http_put_metrics(FILE *out, const struct control_parts *parts)
 	put_lease(out, parts->server);
 	put_consensus(out, parts->local);
 	put_cluster(out, parts->coordinator);
+	put_verdict(out, parts);
 	put_failover(out, parts->local);
 }

@@ -173,6 +173,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 	    json_string(state_name(s.reign->primary_id, state)));
 	json_object_set_new(data, "durability",
 	    json_string(durability_name(state->settings.durability)));
+	json_object_set_new(data, "sync_needed", json_integer(state->sync.k));
 	json_object_set_new(data, "sync_since", state->sync_since_us != 0 ?
 	    json_real((double)state->sync_since_us / 1e6) : json_null());
 	json_object_set_new(data, "quorum", quorum_json(&s));

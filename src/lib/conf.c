@@ -19,6 +19,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "conf_list.h"
 #include "conf_text.h"
 #include "fail.h"
 #include "file.h"
@@ -48,6 +49,8 @@ enum value_type {
 	TYPE_TEXT,
 	TYPE_LEVEL,		/* of log.h */
 	TYPE_TAGS,		/* "NAME=VALUE, NAME" */
+	TYPE_NAMES,		/* these two: conf_list.h */
+	TYPE_CLUSTERS,
 	TYPE_PEERS		/* list of TYPE_AGENT */
 };
 
@@ -111,7 +114,14 @@ static const struct conf_key keys[] = {
 	    "group that may use failoverctl, besides root and our own user",
 	    AT(control_group) },
 	{ "http", TYPE_HTTP, "127.0.0.1:8008", 0, ADDRESS_MAX_LEN,
-	    "health and metrics, read only; \"\" = off", AT(http) },
+	    "health, metrics and the page /ui, read only; \"\" = off",
+	    AT(http) },
+	{ "http_names", TYPE_NAMES, "", 0, FIT(http_names),
+	    "further host names by which browsers may ask for /ui",
+	    AT(http_names) },
+	{ "http_clusters", TYPE_CLUSTERS, "", 0, FIT(http_clusters),
+	    "clusters to list on /ui, each by the http addresses of its agents",
+	    AT(http_clusters) },
 	{ "tags", TYPE_TAGS, "", 0, FIT(tags),
 	    "what health checks may ask for by ?tag_NAME=VALUE: "
 	    "\"region=eu, noloadbalance\"", AT(tags) },
@@ -367,6 +377,9 @@ read_value(const struct conf_key *key, const char *text,
 		return check_tags(value, errmsg);
 	case TYPE_TEXT:
 		return 0;
+	case TYPE_NAMES:
+	case TYPE_CLUSTERS:
+		break;
 	}
 	return fail(errmsg, "has an unknown type");
 }
@@ -434,6 +447,26 @@ set_peers(struct conf *conf, const struct conf_key *key, const char *text,
 	return 0;
 }
 
+static bool
+is_list(const struct conf_key *key)
+{
+	return key->type == TYPE_NAMES || key->type == TYPE_CLUSTERS;
+}
+
+static int
+set_list(struct conf *conf, const struct conf_key *key, const char *text,
+    char *errmsg)
+{
+	char kept[CONF_LIST_MAX];
+
+	if (check_text(key, text, errmsg) != 0 || (key->type == TYPE_NAMES ?
+	    conf_list_read_names : conf_list_read_clusters)(text, kept,
+	    errmsg) != 0 || check_text(key, kept, errmsg) != 0)
+		return -1;
+	strncpy(slot(conf, key), kept, key->max + 1);
+	return 0;
+}
+
 static int
 set_value(struct conf *conf, const struct conf_key *key, const char *text,
     char *errmsg)
@@ -443,6 +476,8 @@ set_value(struct conf *conf, const struct conf_key *key, const char *text,
 	    is_default(conf, known_hosts);
 	char value[TEXT_SIZE];
 
+	if (is_list(key))
+		return set_list(conf, key, text, errmsg);
 	if (read_value(key, text, value, errmsg) != 0)
 		return -1;
 	memset(slot(conf, key), 0, key->max + 1);
@@ -572,7 +607,7 @@ static int
 load_setting(struct conf *conf, config_setting_t *setting, const char *group,
     char *errmsg)
 {
-	char path[128], inner[ERRMSG_MAX], number[32];
+	char path[128], inner[ERRMSG_MAX], number[32], joined[CONF_LIST_MAX];
 	const struct conf_key *key;
 	const char *text;
 	int rc;
@@ -587,6 +622,10 @@ load_setting(struct conf *conf, config_setting_t *setting, const char *group,
 		return refuse_key(path, errmsg);
 	if (key->type == TYPE_PEERS)
 		rc = load_peers(conf, key, setting, inner);
+	else if (is_list(key) && (config_setting_is_array(setting) ||
+	    config_setting_is_list(setting)))
+		rc = conf_list_join(setting, joined, inner) != 0 ? -1 :
+		    set_list(conf, key, joined, inner);
 	else if ((text = text_of(setting, key, number)) == NULL)
 		rc = fail(inner, "must be text in quotes, not %s",
 		    type_name(setting));
@@ -901,7 +940,8 @@ conf_next_change(const struct conf *before, const struct conf *after,
 
 /* watchdog: of the next PostgreSQL that is started. */
 static const char *const live_keys[] = { "log_level", "watchdog",
-	"known_hosts", "authorized_keys", "hooks", "tags" };
+	"known_hosts", "authorized_keys", "hooks", "tags", "http_names",
+	"http_clusters" };
 
 bool
 conf_is_live(const char *key)

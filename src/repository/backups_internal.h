@@ -22,6 +22,15 @@ struct shift {
 	unsigned number;		/* of the repository */
 };
 
+/* Of backups_restorable(). */
+struct listing {
+	struct errand *errand;
+	monotime_t begun, again;
+	int64_t set_us;			/* these two: another, and it is old */
+	uint64_t runs;
+	json_t *result;
+};
+
 struct backups {
 	struct local *local;
 	struct server *server;
@@ -39,6 +48,7 @@ struct backups {
 
 	struct shift chores[REPOSITORIES_MAX], restore, tidy, feed;
 	bool looked, has_copy, has_test;	/* by their markers */
+	struct listing listing;
 	struct position fed;		/* by this agent */
 };
 

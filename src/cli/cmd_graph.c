@@ -1,0 +1,21 @@
+/*
+ * cmd_graph.c - failoverctl graph: lag and outages of the last day.
+ *
+ * Read only.  Prints what the agent of this node keeps.
+ */
+#include "cli.h"
+#include "control.h"
+
+int
+cmd_graph(struct cli *cli)
+{
+	struct table_style style = cli_style(cli, stdout);
+	struct answer answer;
+
+	if (cli_call(cli, "curves", json_object(), NULL, &answer) != EXIT_DONE ||
+	    cli->json)
+		return cli_finish(cli, &answer);
+	table_curves(stdout, answer_data(&answer), &style);
+	answer_clear(&answer);
+	return EXIT_DONE;
+}
