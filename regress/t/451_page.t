@@ -1,0 +1,200 @@
+# 451: the page in a real browser: a healthy cluster, text that looks like markup,
+# a lost primary, a lost agent; and the day's curves outlive every agent.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use JSON::PP;
+use List::Util qw(max);
+use Test::More;
+
+use PageTest;
+
+my $TAG = '</script><img src=//x onerror=alert(1)>';
+my $t = PageTest->new(nodes => 3)->up;
+my $status = $t->wait_sync(qw(n2 n3)) or BAIL_OUT('not healthy');
+my $browser = $t->browser;
+
+sub streams_from
+{
+	return $browser->js(qq{[...document.querySelectorAll('[data-node="$_[0]"] + }
+	    . qq{ul > li > .node')].map(e => e.dataset.node).join(" ")});
+}
+
+sub highest
+{
+	my ($node, $curve) = @_;
+	my (undef, $out) = $t->node($node)->ctl(qw(graph --format json));
+	my $answer = eval { decode_json($out) } // {};
+
+	return max(0, grep { defined } @{($answer->{data} // $answer)->{$curve} // []});
+}
+
+subtest 'what is served' => sub {
+	my $page = $t->get('n3', '/ui');
+
+	is($page->{status}, 200, '/ui');
+	cmp_ok(length $page->{content}, '<', 60000, '... is under 60 kB');
+	like($page->{headers}{'content-security-policy'}, qr/^default-src 'none';/,
+	    '... and may load nothing');
+	unlike($page->{headers}{'content-security-policy'}, qr/unsafe|\*/,
+	    '... without an exception');
+	is(decode_json($t->get('n1', '/')->{content})->{why}, 'primary',
+	    '/ is still the health check');
+	is($t->get('n1', '/ui/nonsense')->{status}, 404, 'no other path below it');
+	is(HTTP::Tiny->new(proxy => undef)->post($t->origin('n1') . '/ui/data')
+	    ->{status}, 405, 'nothing can be changed');
+
+	my @tabs = map { HTTP::Tiny->new(proxy => undef, keep_alive => 1) } 1 .. 30;
+	is(scalar(grep { $_->get($t->origin('n1') . '/ui/data')->{success} } @tabs), 30,
+	    '30 browsers behind one address are served');
+	is($t->get('n1', '/primary')->{status}, 200, '... and so is a health check');
+};
+
+subtest 'a healthy cluster' => sub {
+	$browser->visit($t->origin('n3') . '/ui');
+	$t->shows('h1', qr/sandbox: healthy/, 'the verdict');
+	$browser->js('window.loadedOnce = true');
+	is($browser->text('h2'), 'Nodes Warnings If the primary died now The last day, '
+	    . 'the highest of each minute Last failovers and switchovers', 'its parts');
+	is(streams_from('n1'), 'n2 n3', 'who streams from whom');
+	$t->shows('#nodes', qr/Commits wait for 1 of: n2, n3\..*synchronous, lag 0 B/,
+	    'what commits wait for, and the lag');
+	$t->shows('#next', qr/^n[23], 0 bytes at risk/, 'who would take over');
+	$t->is_tidy('healthy');
+	$browser->js('document.querySelector("h1").style.marginBottom = "-25px"');
+	ok(@{$t->overlaps}, 'an overlap would be found');
+	$browser->js('document.querySelector("h1").style.marginBottom = ""');
+
+	$browser->press($_) for qw(Tab Enter);
+	$t->shows('#explain', qr/if the primary died now:/, 'the keyboard opens "Why"');
+	$browser->press($_) for qw(Tab End);
+	$t->shows('[data-curve=lag_bytes] small', qr/^\S.* at \d\d:\d\d$/,
+	    '... and reads a curve');
+	my $footer = $browser->text('footer');
+	$t->wait_until(sub { $browser->text('footer') ne $footer }, 20, 'a renewal');
+	is($browser->js('document.activeElement.ariaLabel'), 'Lag in bytes',
+	    '... whose focus outlives a renewal');
+	$browser->js('cursor = null');
+
+	$browser->prefer('prefers-color-scheme' => 'dark');
+	like($browser->js('getComputedStyle(document.body).backgroundColor'),
+	    qr/^rgb\(\d\d, \d\d, \d\d\)$/, 'it is dark in the dark');
+	$browser->prefer;
+};
+
+subtest 'what users name stays text' => sub {
+	my $w1 = $t->bare_host('w1');
+	my @add = ('add-witness', $w1->ssh_target, $w1->witness_place);
+
+	like(($t->ctl(@add, @$_))[2], qr/name|node/, "refused: @$_")
+	    for [ '--name', $TAG ], [ '--conf', "node=$TAG" ];
+	is(($t->ctl(@add, '--name', 'script', '--conf', "tags=note=$TAG"))[0], 0,
+	    'a node is called "script"');
+	$t->psql('n2', $_) for "ALTER SYSTEM SET cluster_name = '/* $TAG */ --'",
+	    'SELECT pg_reload_conf()';
+	$t->shows('[data-node=script]', qr/^script witness, running/, 'it is shown');
+	$t->shows('[data-node=n2]', qr{/\* \Q$TAG\E \*/ --}, 'a setting, as it was set');
+	unlike($t->get('n2', '/metrics')->{content}, qr/</, 'none of it in metrics');
+
+	# Every text but the agent's own words, and long, and below each other.
+	my $drawn = $browser->js(<<"END");
+(() => {
+	const words = /^(role|sync|health|cause)\$/, real = data;
+	data = JSON.parse(JSON.stringify(real), (key, value) => typeof value ===
+	    "string" && !words.test(key) ? value + "x".repeat(60) + '$TAG' : value);
+	const nodes = data.status.nodes;
+	nodes[2].upstream = nodes[1].name;
+	data.status.warnings.push({ text: '$TAG', command: '$TAG' });
+	showAll();
+	window.keepAll = showAll;
+	showAll = () => {};
+	return document.querySelectorAll("li li li .node").length;
+})()
+END
+	is($drawn, 1, 'a standby that streams from a standby stands below it');
+	like($browser->text('#warnings code'), qr/\Q$TAG\E/, 'markup in every text');
+	is($browser->js('document.querySelectorAll("img, script").length'), 1,
+	    '... makes no element');
+	$t->is_tidy('long names');
+	$browser->js('showAll = keepAll; 0');
+};
+
+my $lag;
+subtest 'lag is drawn' => sub {
+	$t->psql('n2', 'SELECT pg_wal_replay_pause()');
+	$t->psql('n1', 'CREATE TABLE t AS SELECT generate_series(1, 100000)');
+	$t->shows('#warnings', qr/n2: its replay is paused.*Run: failoverctl restart n2/,
+	    'a warning, with the command that helps');
+	$t->shows('h1', qr/degraded/, '... and the verdict');
+	$t->shows('#nodes', qr/lag [\d.]+ MB/, 'the lag, on the way to that node');
+	$t->psql('n2', 'SELECT pg_wal_replay_resume()');
+	$t->wait_healthy;
+	$lag = highest($t->coordinator, 'lag_bytes');
+	cmp_ok($lag, '>', 3e6, 'the coordinator has it in its curve');
+	$t->shows('[data-curve=lag_bytes] small', qr/^highest [\d.]+ MB, at/,
+	    "and so has another agent's page, when it is over");
+	ok($t->wait_until(sub { highest($_, 'lag_bytes') >= $lag }, 30, 'the curve'),
+	    "$_ has it") for qw(n1 n2 n3);
+	like(($t->ctl('graph'))[1], qr/^Lag in bytes, highest \S+ MB at .*\n  \|.+\|$/m,
+	    'failoverctl graph');
+};
+
+subtest "the primary's host is lost" => sub {
+	$t->kill9('n1', 'host');
+	$status = $t->wait_status(sub { ($_[0]{primary} // 'n1') ne 'n1' }, 60,
+	    'a failover');
+	my $new = $status->{primary};
+	my $other = $new eq 'n2' ? 'n3' : 'n2';
+
+	$t->shows('.node.primary', qr/^$new primary, running/, 'another primary');
+	$t->shows('[data-node=n1]', qr/not heard/, 'the lost one, also without colour');
+	ok($t->wait_until(sub { streams_from($new) eq $other }, 20, 'the picture'),
+	    'the other standby streams from it');
+	$t->shows('#history', qr/^n1 \x{2192} $new, outage .* Cause: .* Nothing lost/,
+	    'the failover, with its reason');
+	my $phases = $t->ctl_json('history')->{data}{history}[0]{phases};
+	my @ms = grep { defined } @$phases{map { "${_}_ms" }
+	    qw(detect seal promote first_commit)};
+	$t->shows('.phases', qr/^detect .* seal .* promote \d.* first commit/,
+	    '... and its phases');
+	ok($t->wait_until(sub { "@ms" eq $browser->js('[...document.querySelectorAll('
+	    . '".bar i")].map(e => e.style.flexGrow).join(" ")') }, 10, 'the bars'),
+	    "... as bars of the history's @ms ms");
+	$t->shows('[data-curve=no_commit_ms] small', qr/^highest [1-9]/,
+	    'the outage is in its curve');
+	$t->is_tidy('after a failover');
+	ok($browser->js('window.loadedOnce'), 'all without a reload');
+
+	$t->start('n1');
+	ok($t->wait_until(sub { highest('n1', 'lag_bytes') >= $lag }, 60, 'the day'),
+	    'the agent that comes back gets the day from the others');
+};
+
+subtest 'its own agent stands still' => sub {
+	is($browser->text('#stale'), '', 'the page is current');
+	$t->freeze('n3', 'agent');
+	$t->shows('#stale', qr/^OUT OF DATE\. This is how it was at .* on n3/,
+	    'it says that it is out of date');
+	like($browser->js('document.title'), qr/^OUT OF DATE/, '... also on its tab');
+	$t->thaw('n3');
+	$t->shows('#stale', qr/^$/, '... until the agent goes on');
+};
+
+subtest 'no majority' => sub {
+	$t->kill9($_, 'host') for qw(n1 n2);
+	$t->shows('header', qr/health unknown.* this is what n3 itself knows/,
+	    'the page does not guess');
+	$t->shows('#warnings', qr/no majority/, '... and says why');
+};
+
+my $origin = $t->origin('n3');
+my @requests = $browser->requests;
+cmp_ok(scalar @requests, '>', 10, 'its requests were seen');
+is(join(' ', grep { !m{^\Q$origin\E/ui(?:/|$)} } @requests), '',
+    "none has left the agent's own address");
+is(join("\n", $browser->complaints), '', 'no error, dialog or broken policy');
+
+done_testing;

@@ -1,0 +1,122 @@
+# PageTest.pm - a cluster, and a browser that looks at its page.
+
+package PageTest;
+
+use strict;
+use warnings;
+
+use HTTP::Tiny;
+use IO::Socket::INET;
+use Test::More;
+
+use Browser;
+use FailoverdTest;
+
+our @ISA = ('FailoverdTest');
+
+# Texts that cover each other or leave their box, boxes of nodes that touch.
+my $OVERLAPS = <<'END';
+(() => {
+	const found = [], texts = [];
+	const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+	const compare = list => list.forEach((a, i) => list.slice(0, i).forEach(b => {
+		if (Math.min(a.box.right, b.box.right) - Math.max(a.box.left, b.box.left) > 2 &&
+		    Math.min(a.box.bottom, b.box.bottom) - Math.max(a.box.top, b.box.top) > 2)
+			found.push(`${a.name} / ${b.name}`);
+	}));
+
+	for (let text; text = walker.nextNode();) {
+		const range = new Range(), parent = text.parentElement;
+
+		if (!text.data.trim() || !parent.checkVisibility())
+			continue;
+		const room = parent.closest(".node, .edge, figure, section, header, body")
+		    .getBoundingClientRect();
+		range.selectNode(text);
+		for (const box of range.getClientRects()) {
+			texts.push({ box, name: text.data });
+			if (box.right > room.right + 1 || box.bottom > room.bottom + 1)
+				found.push(`${text.data} leaves its box`);
+		}
+	}
+	compare(texts);
+	compare([...document.querySelectorAll(".node, .edge, figure svg, .bar")].map(
+	    e => ({ box: e.getBoundingClientRect(), name: e.textContent })));
+	if (document.documentElement.scrollWidth > innerWidth)
+		found.push("the page is too wide");
+	return found;
+})()
+END
+
+# A browser takes its share of the processors: no failover must come of that.
+sub new
+{
+	my ($class, %option) = @_;
+
+	return $class->SUPER::new(%option, settings => { detect => '2s', lease => '5s' });
+}
+
+# stranger.example stands for a web site that has its name point to the agent.
+sub browser { return $_[0]{browser} //= Browser->new(names => ['stranger.example']) }
+
+sub origin { return 'http://127.0.0.1:' . $_[0]->node($_[1])->{http_port} }
+
+sub get
+{
+	my ($self, $node, $path) = @_;
+
+	return HTTP::Tiny->new(proxy => undef, http_proxy => undef)
+	    ->get($self->origin($node) . $path);
+}
+
+# The status of a request that names another host.
+sub get_as
+{
+	my ($self, $node, $host, $path) = @_;
+	my $socket = IO::Socket::INET->new($self->origin($node) =~ s{http://}{}r)
+	    or return 0;
+
+	print $socket "GET $path HTTP/1.0\r\nHost: $host\r\n\r\n";
+	return (<$socket> // '') =~ m{^HTTP/1\.\d (\d+)} ? $1 : 0;
+}
+
+# shows(SELECTOR, PATTERN, NAME): the present tab comes to show that.
+sub shows
+{
+	my ($self, $selector, $pattern, $name) = @_;
+	my $text;
+
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	$self->wait_until(sub { ($text = $self->browser->text($selector)) =~ $pattern },
+	    20, $name);
+	return like($text, $pattern, $name);
+}
+
+sub overlaps { return $_[0]->browser->js($OVERLAPS) }
+
+# At 900 pixels the picture of the nodes has the least room to the right.
+sub is_tidy
+{
+	my ($self, $name) = @_;
+
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	for my $width (360, 900, 1400) {
+		$self->browser->width($width);
+		is(join("\n", @{$self->overlaps}), '',
+		    "$name: nothing overlaps at $width pixels");
+	}
+}
+
+# Adds a line to failoverd.conf of a node, and has it read.
+sub configure
+{
+	my ($self, $name, $line) = @_;
+	my $node = $self->node($name);
+
+	open my $file, '>>', $node->conf or die "could not open its file: $!\n";
+	print $file "$line\n";
+	close $file or die "could not write its file: $!\n";
+	kill HUP => $node->pids('agent');
+}
+
+1;
