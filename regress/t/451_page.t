@@ -118,8 +118,12 @@ END
 	like($browser->text('#warnings code'), qr/\Q$TAG\E/, 'markup in every text');
 	is($browser->js('document.querySelectorAll("img, script").length'), 1,
 	    '... makes no element');
+	$browser->js('window.oldest = span().last - 1430; minutes.set(oldest, {}); '
+	    . 'showCurves()');
+	like($browser->text('.axis'), qr/^(?:yesterday \d\d:\d\d|00:0\d 23:5\d)/,
+	    'a whole day says where it begins');
 	$t->is_tidy('long names');
-	$browser->js('showAll = keepAll; 0');
+	$browser->js('showAll = keepAll; minutes.delete(oldest)');
 };
 
 my $lag;
