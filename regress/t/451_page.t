@@ -23,6 +23,9 @@ sub streams_from
 	    . qq{ul > li > .node')].map(e => e.dataset.node).join(" ")});
 }
 
+# The node "script" is on the host w1, and may coordinate as well.
+sub host_of { return $_[0] eq 'script' ? 'w1' : $_[0] }
+
 sub highest
 {
 	my ($node, $curve) = @_;
@@ -89,7 +92,7 @@ subtest 'what users name stays text' => sub {
 	my $w1 = $t->bare_host('w1');
 	my @add = ('add-witness', $w1->ssh_target, $w1->witness_place);
 
-	like(($t->ctl(@add, @$_))[2], qr/name|node/, "refused: @$_")
+	like(join(' ', $t->ctl(@add, @$_)), qr/^(?:3|64) .*(?:name|node)/s, "refused: @$_")
 	    for [ '--name', $TAG ], [ '--conf', "node=$TAG" ];
 	is(($t->ctl(@add, '--name', 'script', '--conf', "tags=note=$TAG"))[0], 0,
 	    'a node is called "script"');
@@ -97,7 +100,8 @@ subtest 'what users name stays text' => sub {
 	    'SELECT pg_reload_conf()';
 	$t->shows('[data-node=script]', qr/^script witness, running/, 'it is shown');
 	$t->shows('[data-node=n2]', qr{/\* \Q$TAG\E \*/ --}, 'a setting, as it was set');
-	unlike($t->get('n2', '/metrics')->{content}, qr/</, 'none of it in metrics');
+	like($t->get('n2', '/metrics')->{content}, qr/\A[^<]*pending_restart 1[^<]*\z/,
+	    'none of it in metrics');
 
 	# Every text but the agent's own words, and long, and below each other.
 	my $drawn = $browser->js(<<"END");
@@ -136,7 +140,7 @@ subtest 'lag is drawn' => sub {
 	$t->shows('#nodes', qr/lag [\d.]+ MB/, 'the lag, on the way to that node');
 	$t->psql('n2', 'SELECT pg_wal_replay_resume()');
 	$t->wait_healthy;
-	$lag = highest($t->coordinator, 'lag_bytes');
+	$lag = highest(host_of($t->coordinator), 'lag_bytes');
 	cmp_ok($lag, '>', 3e6, 'the coordinator has it in its curve');
 	$t->shows('[data-curve=lag_bytes] small', qr/^highest [\d.]+ MB, at/,
 	    "and so has another agent's page, when it is over");
@@ -177,8 +181,26 @@ subtest "the primary's host is lost" => sub {
 	    'the agent that comes back gets the day from the others');
 };
 
+subtest 'the coordinator stands still' => sub {
+	my $frozen = $t->wait_healthy->{coordinator};
+	my ($node) = grep { $_ ne $frozen } qw(n1 n2 n3);
+	my $failed = 0;
+
+	$t->freeze(host_of($frozen), 'agent');
+	ok($t->wait_until(sub {
+		my $answer = $t->get($node, '/ui/data');
+
+		$failed++, return 0 if !$answer->{success};
+		my $now = decode_json($answer->{content})->{status};
+		return !$now->{stale} && $now->{coordinator} ne $frozen;
+	}, 30, 'another coordinator'), 'the page gets the word of the next one');
+	is($failed, 0, '... and an answer to every question meanwhile');
+	$t->thaw(host_of($frozen));
+	$t->shows('h1', qr/healthy/, 'all is well again');
+};
+
 subtest 'its own agent stands still' => sub {
-	is($browser->text('#stale'), '', 'the page is current');
+	$t->shows('#stale', qr/^$/, 'the page is current');
 	$t->freeze('n3', 'agent');
 	$t->shows('#stale', qr/^OUT OF DATE\. This is how it was at .* on n3/,
 	    'it says that it is out of date');
@@ -188,10 +210,13 @@ subtest 'its own agent stands still' => sub {
 };
 
 subtest 'no majority' => sub {
-	$t->kill9($_, 'host') for qw(n1 n2);
+	$t->kill9($_, 'host') for qw(n1 n2 w1);
 	$t->shows('header', qr/health unknown.* this is what n3 itself knows/,
 	    'the page does not guess');
 	$t->shows('#warnings', qr/no majority/, '... and says why');
+	is($browser->js('data.status.primary = null; showAll(); document.querySelector('
+	    . '"header").innerText.match(/Primary \S+/)[0]'), 'Primary ?,',
+	    'a primary that it does not know of is not called none');
 };
 
 my $origin = $t->origin('n3');

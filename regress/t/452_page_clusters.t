@@ -89,6 +89,7 @@ like("@lines[1 .. 6]", qr/\Q$_->[0] ? no answer $_->[1]\E/, $_->[1]) for
 like($lines[7], qr/^sandbox . healthy primary n1, 1 of 1 heard/,
     'a cluster of the same name, by name and by its second address');
 like($lines[8], qr/^sandbox \(this one\) . healthy/, 'and the own one');
+like($browser->text('#clusters .hint'), qr/listens on loopback/, 'what to check');
 $t->is_tidy('many clusters');
 
 $other->kill9('n1', 'host');

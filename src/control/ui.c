@@ -203,7 +203,8 @@ ui_answer(struct ui *ui, const struct ui_request *request)
 		return MHD_YES;
 	if (ui->sources[number].text == NULL)
 		return respond(request, MHD_HTTP_SERVICE_UNAVAILABLE,
-		    "text/plain", NULL, "Too many wait for the coordinator.\n");
+		    "text/plain", NULL, "Too many wait for the coordinator; "
+		    "ask again in a moment.\n");
 	return respond(request, MHD_HTTP_OK, "application/json", NULL,
 	    ui->sources[number].text);
 }
