@@ -170,6 +170,27 @@ for my $step (@steps) {
 	    if $wanted ne '';
 }
 
+# --- The page, opened as README says ----------------------------------------------
+
+# What a browser on n1 is answered there; it sends the name that was typed.
+sub
+page_of
+{
+	my ($name) = @_;
+
+	return ($host{n1}->root(qq{bash -c 'exec 3<>/dev/tcp/$name/8008 && printf }
+	    . qq{"GET /ui/data HTTP/1.0\\r\\nHost: $name:8008\\r\\n\\r\\n" >&3 && }
+	    . q{cat <&3' 2>&1}))[1];
+}
+
+my ($file, $command, $opening) = Host::slurp("$FindBin::Bin/../../README") =~
+    /put this into (\S+) and run `([^`]+)`:\n\n +(.*)/ or die "README has changed\n";
+like(page_of('127.0.0.1'), qr/"cluster":"sales"/, 'the page, on the host itself');
+like(page_of('n2.example.org'), qr/refused/, '... and for no other');
+$host{n2}->postgres_ok("echo '$opening' >>$file && " . $command =~ s/\n/ /r);
+ok($lan->wait_until(sub { page_of('n2.example.org') =~ /"health":"healthy"/ }, 60,
+    'the page'), "... until $opening");
+
 # --- At 3 a.m. ------------------------------------------------------------------
 
 # What must be done to get there, exit status, what it shows, where it is typed.
