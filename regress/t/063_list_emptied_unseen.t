@@ -12,7 +12,7 @@ use FailoverdTest qw(slurp);
 
 my $t = FailoverdTest->new(nodes => 3)->up;
 $t->wait_sync(qw(n2 n3)) or die "the standbys do not count\n";
-is(($t->ctl('config', 'set', 'lease=30s'))[0], 0,
+ok($t->lengthen_lease(30),
     'the lease outlasts the absence of an agent, on a slow machine too');
 is(($t->ctl('pause'))[0], 0, 'no failover for want of an agent');
 my $n1 = $t->node('n1');

@@ -98,7 +98,7 @@ $t->wait_until(sub { @{history($t->node("n$_"))} == 3 }, 30,
 my @kept = map { { %$_{qw(epoch from to cause outage_ms time)} } }
     @{history()};
 # PostgreSQL must outlive them, also on a busy machine.
-is(($t->ctl('config', 'set', 'lease=15s'))[0], 0, 'a lease that lasts');
+ok($t->lengthen_lease(15), 'a lease that lasts');
 $t->kill9("n$_", 'agent') for 1 .. 3;
 $t->start("n$_") for 1 .. 3;
 ok($t->wait_healthy, 'all agents are back');
@@ -109,8 +109,7 @@ is_deeply([ map { { %$_{qw(epoch from to cause outage_ms time)} } }
 subtest 'the agent of the primary dies and stays dead' => sub {
 	my $ledger = $t->ledger;
 
-	is(($t->ctl('config', 'set', 'lease=20s', '--yes'))[0], 0,
-	    'a long lease');
+	ok($t->lengthen_lease(20), 'a long lease');
 	$before = $t->wait_healthy or return fail('healthy');
 	my $since = FailoverdTest::now();
 	$t->kill9($before->{primary}, 'agent');

@@ -419,6 +419,20 @@ sub wait_sync
 	    'nobody'));
 }
 
+# True once the primary holds a lease of so many seconds: the setting is agreed
+# a renewal earlier.
+sub lengthen_lease
+{
+	my ($self, $seconds) = @_;
+
+	return ($self->ctl('config', 'set', "lease=${seconds}s", '--yes'))[0] == 0 &&
+	    $self->wait_until(sub {
+		my (undef, $out) = $self->ctl('explain', $self->primary // return 0);
+
+		return $out =~ /(\d+)\s+ms\s+are\s+left/ && $1 > 500 * $seconds;
+	}, 30, 'the longer lease');
+}
+
 # --- Small things for tests -----------------------------------------------
 
 sub slurp
