@@ -423,6 +423,19 @@ write_entries(uint32_t count)
 	}
 }
 
+/* A command that needs the next level, as request_awaits_level() treats it. */
+static void
+use_next_level(void)
+{
+	struct command c = { .type = CMD_LEVEL, .u.level = LEVEL_NEXT };
+	const struct node *leader = coordinator();
+
+	expect(leader != NULL, "a coordinator");
+	if (leader != NULL && decide_level_is_understood(leader->state,
+	    &leader->agent->coordinator.view, LEVEL_NEXT))
+		propose(&c);
+}
+
 /* All hosts run again, but the agent of that one. */
 static void
 boot_but(struct node *away)
@@ -436,7 +449,7 @@ boot_but(struct node *away)
 	run_ms(5000);
 }
 
-/* One member after the other; the last one raises it. */
+/* One member after the other; then the first use raises the level. */
 void
 scenario_levels(void)
 {
@@ -449,6 +462,7 @@ scenario_levels(void)
 			upgrade(sim.nodes[i], LEVEL_NEXT);
 			run_ms(3000);
 		}
+	use_next_level();
 	write_entries(8);
 	expect(sim.truth->level == 1 && !node_is_halted(old),
 	    "nothing is above what one does not understand");
@@ -458,12 +472,16 @@ scenario_levels(void)
 	node_crash_host(coordinator());
 	run_ms(200);
 	boot_but(old);
+	use_next_level();
 	write_entries(8);
 	expect(sim.truth->level == 1, "nor is anything while it is away");
 	node_start_agent(old);
 	run_ms(3000);
 	upgrade(old, LEVEL_NEXT);
-	until(is_level_next, 5000, "the level rises with the last");
+	run_ms(5000);
+	expect(sim.truth->level == 1, "the level does not rise by itself");
+	use_next_level();
+	until(is_level_next, 5000, "the level rises with its first use");
 	write_entries(8);
 	/* The old program once more, with a log that it cannot read. */
 	upgrade(old, LEVEL_NEWEST);

@@ -1,10 +1,11 @@
 /*
  * decide_level.c - what keeps programs and disks of different ages apart.
  *
- * The cluster's level rises once every member has said that it understands
- * more, and that is of use: until then an upgrade can be taken back.  A member
- * that has not been heard understands nothing new.  And it is noted now and
- * then how far the store of each member has come.
+ * An upgrade can be taken back until the cluster's level rises.  So a level
+ * rises only when a command first needs it (request_awaits_level()), unless it
+ * is listed here, and only when every member has said that it understands it.
+ * A member that has not been heard understands nothing new.  And it is noted
+ * now and then how far the store of each member has come.
  */
 #include "decide_internal.h"
 
@@ -43,17 +44,45 @@ decide_level_is_understood(const struct state *state, const struct view *view,
 	return level_understood(state, view) >= level;
 }
 
+static bool
+has_archive_command(const struct settings *settings)
+{
+	return settings->archive_command[0] != '\0';
+}
+
+/* The only levels that rise by themselves, in ascending order, and when. */
+static const struct {
+	uint32_t level;
+	bool (*is_needed)(const struct settings *settings);
+} automatic_levels[] = {
+	{ LEVEL_ARCHIVE, has_archive_command },
+};
+
+/* The highest of those that is needed and understood; 0 = none. */
+static uint32_t
+automatic_level(uint32_t understood, const struct settings *settings)
+{
+	uint32_t level = 0;
+	size_t i;
+
+	if (RULE_OFF("level-on-first-use"))
+		return understood;
+	for (i = 0; i < sizeof(automatic_levels) / sizeof(automatic_levels[0]);
+	    i++)
+		if (automatic_levels[i].level <= understood &&
+		    automatic_levels[i].is_needed(settings))
+			level = automatic_levels[i].level;
+	return level;
+}
+
 bool
 decide_next_level(const struct state *state, const struct view *view,
     const struct settings *settings, struct command *command)
 {
-	uint32_t level = level_understood(state, view);
+	uint32_t level = automatic_level(level_understood(state, view),
+	    settings);
 
-	/* These come with the first repository, or observed member. */
-	if (level == LEVEL_BACKUP || level == LEVEL_WATCH)
-		level = LEVEL_ARCHIVE;
-	if (level <= state->level ||
-	    (level == LEVEL_ARCHIVE && settings->archive_command[0] == '\0'))
+	if (level <= state->level)
 		return false;
 	command->type = CMD_LEVEL;
 	command->u.level = level;
