@@ -11,6 +11,12 @@
 #include "local.h"
 #include "scheduling_stall.h"
 
+/* The parts of a report whose main frame is yet to come. */
+struct early_parts {
+	uint32_t member_id;		/* 0 = free */
+	struct report_more more;
+};
+
 struct coordinator {
 	struct local *local;
 	struct view view;
@@ -22,6 +28,7 @@ struct coordinator {
 	monotime_t phase_seen;		/* coordinator or not; never = late */
 	uint64_t seen_index;
 	monotime_t current_at;		/* nothing of the log was missing */
+	struct early_parts early[MEMBERS_MAX];	/* kept across elections */
 };
 
 /* Another term or role: nothing that was heard counts any more. */

@@ -143,11 +143,33 @@ struct report_manager {
 	uint32_t interrupted_ms;	/* by its adoption; 0 = not known */
 };
 
+/* How much WAL the primary wrote just before this node last heard from it. */
+struct report_writing {
+	uint64_t bytes;
+	uint32_t during_ms;	/* 0 = not known */
+};
+
 /*
- * What reports have had since version 1 of their frame: it follows in one of
- * its own, which older programs pass over.  All 0: not known.
+ * The tagged parts of a report: X(tag, name) makes the member
+ * "struct report_name name" of struct report_more.  Tags ascend and are never
+ * used again.  wire_parts.c says how to add a part.
+ */
+#define REPORT_PART_LIST(X)						\
+	/* 1 and 2: the data directory */				\
+	/* 3: replication slots */					\
+	/* 4: the health of the primary */				\
+	/* 5: disks */							\
+	/* 6: rewinds and copies */					\
+	/* 7 and above: everything else */				\
+	X(7, writing)
+
+/*
+ * The fields that reports have gained since version 1 of their frame.  They
+ * travel in frames of their own, which older programs pass over.  All 0: not
+ * known.
  */
 struct report_more {
+	/* FRAME_MORE carries these, and can take no further field. */
 	uint8_t clients;	/* enum client_answer */
 	char clients_error[TEXT_MAX_LEN + 1];	/* why they are refused */
 	uint32_t sight_count;	/* of others that were looked at */
@@ -159,6 +181,10 @@ struct report_more {
 				 * poolers from being paused; or "" */
 	struct report_archive archive;
 	struct report_manager manager;
+	/* FRAME_PARTS carries these. */
+#define X(tag, name) struct report_##name name;
+	REPORT_PART_LIST(X)
+#undef X
 };
 
 struct report {

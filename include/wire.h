@@ -39,7 +39,9 @@
 	/* u64: how far the sender's store has come */			\
 	X(FRAME_STORE, 10, "store")					\
 	/* struct report_more, after each report */			\
-	X(FRAME_MORE, 11, "more")
+	X(FRAME_MORE, 11, "more")					\
+	/* its tagged parts, before each report */			\
+	X(FRAME_PARTS, 12, "parts")
 
 enum frame_type {
 #define X(symbol, number, name) symbol = (number),
@@ -94,6 +96,15 @@ int	wire_get_report(struct reader *reader, struct report *report);
 /* Of report->more; the report itself is left alone. */
 void	wire_put_more(struct buf *buf, const struct report_more *more);
 int	wire_get_more(struct reader *reader, struct report_more *more);
+/*
+ * The members of report->more that REPORT_PART_LIST names.  Both
+ * wire_get_parts() and wire_get_more() clear the members of the other frame.
+ */
+void	wire_put_parts(struct buf *buf, const struct report_more *more);
+int	wire_get_parts(struct reader *reader, struct report_more *more);
+/* Copies those members, and leaves the others as they are. */
+void	wire_copy_parts(struct report_more *to, const struct report_more *from);
+bool	wire_knows_part(unsigned tag);
 void	wire_put_lease(struct buf *buf, const struct lease_message *message);
 int	wire_get_lease(struct reader *reader, struct lease_message *message);
 void	wire_put_welcome(struct buf *buf, const struct wire_welcome *welcome);

@@ -374,6 +374,19 @@ take_refusal(struct node *node, struct node *other, const struct net_message *m)
 	forget(node, other, m->a, refusal.text);
 }
 
+/* The first m->d bytes are the parts that were sent before a report. */
+static void
+tell_frames(struct node *node, const struct node *other,
+    const struct net_message *m)
+{
+	struct links *links = &node->agent->links;
+
+	if (m->d > 0)
+		tell->frame(links, other->name, FRAME_PARTS, m->data, m->d);
+	tell->frame(links, other->name, (uint8_t)m->b, m->data + m->d,
+	    m->len - m->d);
+}
+
 static void
 take_frame(struct node *node, struct node *other, const struct net_message *m)
 {
@@ -386,8 +399,7 @@ take_frame(struct node *node, struct node *other, const struct net_message *m)
 	    (m->a == end->up || m->a == end->call))
 		take_refusal(node, other, m);
 	else if (m->a == end->up)
-		tell->frame(&node->agent->links, other->name, (uint8_t)m->b,
-		    m->data, m->len);
+		tell_frames(node, other, m);
 	else
 		send_on(node, other, m->a, NET_RESET);
 }
@@ -417,6 +429,27 @@ peers_model_message(struct node *node, const struct net_message *m)
 
 /* ---- what the agent asks for ---- */
 
+/*
+ * This network loses and reorders frames, which TCP does not.  A report relies
+ * on its parts coming just before it, so the two travel as one message.
+ */
+static void
+send_with_parts(struct node *node, struct node *other, uint8_t type,
+    const void *data, size_t len)
+{
+	static uint8_t memory[2 * FRAME_MAX];
+	static size_t parts_len;
+
+	memcpy(memory + parts_len, data, len);
+	if (type == FRAME_PARTS) {
+		parts_len = len;
+		return;
+	}
+	net_send(node, other, NET_FRAME, memory, parts_len + len,
+	    end_of(node, other)->up, type, 0, parts_len);
+	parts_len = 0;
+}
+
 int
 peers_model_send(struct world *world, const char *name, uint8_t type,
     const void *data, size_t len)
@@ -425,8 +458,11 @@ peers_model_send(struct world *world, const char *name, uint8_t type,
 
 	if (other == NULL)
 		return -1;
-	net_send(node, other, NET_FRAME, data, len, end_of(node, other)->up,
-	    type, 0, 0);
+	if (type == FRAME_PARTS || type == FRAME_REPORT)
+		send_with_parts(node, other, type, data, len);
+	else
+		net_send(node, other, NET_FRAME, data, len,
+		    end_of(node, other)->up, type, 0, 0);
 	return 0;
 }
 

@@ -23,6 +23,7 @@ my %fixtures = (
 	    vote-reply append append-reply snapshot timeout-now) ],
 	'src/net/wire.c REPORT_VERSION' => [ 'frame-report' ],
 	'src/net/wire_more.c MORE_VERSION' => [ 'frame-more' ],
+	'src/net/wire_parts.c PARTS_VERSION' => [ 'frame-parts' ],
 	'src/net/wire.c LEASE_VERSION' => [ 'frame-lease' ],
 	'src/net/wire_control.c CONTROL_FRAME_VERSION' => [ 'frame-control' ],
 	'src/net/wire_control.c REPLY_VERSION' => [ 'frame-control-reply' ],
@@ -43,7 +44,7 @@ for my $file (glob("$source/{include,src/*,src/*/*}/*.[ch]")) {
 	my $name = $file =~ s{^\Q$source\E/}{}r;
 	while (<$in>) {
 		$found{"$name $1"} = $2
-		    if /^#define\s+(\w+_VERSION|LEVEL_NEWEST)\s+(\d+)u?\s*(?:\/\*.*)?$/;
+		    if /^#define\s+(\w+_VERSION|LEVEL_NEWEST)\s+(\d+)[uU]?\s*(?:\/\*.*)?$/;
 	}
 	close $in;
 }

@@ -384,7 +384,7 @@ test_report(void)
 	    "a report above the bound is not written");
 }
 
-#define MORE_PADDING (3 * MEMBERS_MAX + 11 * ARCHIVE_NOTES_MAX + 25)
+#define MORE_PADDING (3 * MEMBERS_MAX + 11 * ARCHIVE_NOTES_MAX + 21)
 
 static void
 test_more(void)
@@ -398,7 +398,8 @@ test_more(void)
 	check_length(MORE, "count of sights", bytes, len, len - 66, 1, 0);
 	memset(&more, 1, sizeof(more));
 	/* Cut before that it is a frame too; fixtures_test.c has it. */
-	memset(&more.manager, 0, sizeof(more.manager));
+	memset(&more.manager, 0,
+	    sizeof(more) - offsetof(struct report_more, manager));
 	more.clients_error[TEXT_MAX_LEN] = more.waits_for[TEXT_MAX_LEN] = '\0';
 	more.sight_count = MEMBERS_MAX;
 	more.archive.notes.count = ARCHIVE_NOTES_MAX;

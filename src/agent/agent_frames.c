@@ -82,6 +82,9 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	case FRAME_MORE:
 		report_hear_more(&agent->coordinator, node, data, len);
 		break;
+	case FRAME_PARTS:
+		report_hear_parts(&agent->coordinator, node, data, len);
+		break;
 	case FRAME_LEASE:
 		on_lease(agent, sender_of(agent, link, node), data, len);
 		break;

@@ -40,9 +40,60 @@ report_hear(struct coordinator *coordinator, const struct report *report)
 	state_hear(&coordinator->view, report, coordinator->local->now);
 }
 
+/* The member's slot, or else a slot that no member uses; NULL = none. */
+static struct early_parts *
+early_slot(struct coordinator *coordinator, uint32_t member_id)
+{
+	struct early_parts *unused = NULL;
+	uint32_t i;
+
+	for (i = 0; i < MEMBERS_MAX; i++) {
+		struct early_parts *slot = &coordinator->early[i];
+
+		if (slot->member_id == member_id)
+			return slot;
+		if (unused == NULL && state_member(&coordinator->local->state,
+		    slot->member_id) == NULL)
+			unused = slot;
+	}
+	return unused;
+}
+
+void
+report_hear_parts(struct coordinator *coordinator, const char *from,
+    const uint8_t *data, size_t len)
+{
+	const struct member *member =
+	    state_member_named(&coordinator->local->state, from);
+	struct early_parts *slot;
+	struct reader reader;
+
+	slot = member != NULL ? early_slot(coordinator, member->id) : NULL;
+	if (slot == NULL)
+		return;
+	reader_init(&reader, data, len);
+	slot->member_id = wire_get_parts(&reader, &slot->more) == 0 ?
+	    member->id : 0;
+}
+
+/* Parts count for one report.  The report of an older agent has none. */
+static const struct report_more *
+take_parts(struct coordinator *coordinator, uint32_t member_id)
+{
+	static const struct report_more none;
+	struct early_parts *slot = early_slot(coordinator, member_id);
+
+	if (slot == NULL || slot->member_id != member_id)
+		return &none;
+	slot->member_id = 0;
+	return &slot->more;
+}
+
 void
 report_hear_frame(struct coordinator *coordinator, struct report *report)
 {
+	const struct report_more *parts =
+	    take_parts(coordinator, report->member_id);
 	const struct hearing *hearing;
 	bool news;
 
@@ -53,6 +104,7 @@ report_hear_frame(struct coordinator *coordinator, struct report *report)
 	if (hearing != NULL &&
 	    hearing->report.agent_start_ns == report->agent_start_ns)
 		report->more = hearing->report.more;
+	wire_copy_parts(&report->more, parts);
 	news = hearing == NULL || report_tells_news(report, &hearing->report);
 	report_hear(coordinator, report);
 	local_ask_turn(coordinator->local, news ? TURN_STEP : TURN_ROUTINE);
@@ -64,6 +116,7 @@ report_hear_more(struct coordinator *coordinator, const char *from,
 {
 	const struct member *member =
 	    state_member_named(&coordinator->local->state, from);
+	const struct hearing *hearing;
 	struct report_more more;
 	struct reader reader;
 
@@ -71,6 +124,10 @@ report_hear_more(struct coordinator *coordinator, const char *from,
 	if (member == NULL || !raftio_is_leader(coordinator->local->raftio) ||
 	    wire_get_more(&reader, &more) != 0)
 		return;
+	hearing = view_of(&coordinator->view, member->id);
+	if (hearing == NULL)
+		return;
+	wire_copy_parts(&more, &hearing->report.more);
 	if (state_hear_more(&coordinator->view, member->id, &more))
 		local_ask_turn(coordinator->local, TURN_STEP);
 }

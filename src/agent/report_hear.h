@@ -15,6 +15,9 @@ void	report_hear(struct coordinator *coordinator,
  */
 void	report_hear_frame(struct coordinator *coordinator,
 	    struct report *report);
+/* The frame that precedes a report: FRAME_PARTS.  It is kept until then. */
+void	report_hear_parts(struct coordinator *coordinator, const char *from,
+	    const uint8_t *data, size_t len);
 /* The frame that follows a report: FRAME_MORE. */
 void	report_hear_more(struct coordinator *coordinator, const char *from,
 	    const uint8_t *data, size_t len);

@@ -137,6 +137,11 @@ say_send(struct agent *agent)
 	}
 	standing_speak(&agent->standing);
 	buf_init(&buf, memory, sizeof(memory));
+	wire_put_parts(&buf, &report.more);
+	if (!buf.failed)
+		(void)local_send(local, coordinator, FRAME_PARTS,
+		    buf.data, buf.len);
+	buf_init(&buf, memory, sizeof(memory));
 	wire_put_report(&buf, &report);
 	if (!buf.failed)
 		(void)local_send(local, coordinator, FRAME_REPORT,

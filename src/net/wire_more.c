@@ -1,8 +1,8 @@
 /*
  * wire_more.c - the frame with what reports have had since their version 1.
  *
- * Released programs refuse a report that is longer than theirs, and pass over
- * a frame that they do not know.  So whatever is new goes in here.
+ * Released programs refuse this frame if it is longer than theirs, so it can
+ * take no further field.  New fields go into wire_parts.c.
  */
 #include "wire.h"
 
@@ -68,6 +68,15 @@ says_nothing(const struct report_manager *manager)
 	return manager->kind == MANAGER_NONE && manager->interrupted_ms == 0;
 }
 
+/* The fields about another manager are sent only if there is one. */
+static bool
+has_manager(const struct codec *codec, const struct report_manager *manager)
+{
+	if (codec->reader != NULL)
+		return codec->reader->pos < codec->reader->size;
+	return !says_nothing(manager);
+}
+
 static void
 format_more(struct codec *codec, void *value)
 {
@@ -84,13 +93,10 @@ format_more(struct codec *codec, void *value)
 	codec_position(codec, &more->copy_end);
 	codec_string(codec, more->waits_for, sizeof(more->waits_for));
 	format_archive(codec, &more->archive);
-	/* Where there is nothing to say, programs of before read the rest. */
-	if (codec->reader != NULL ? codec->reader->pos >= codec->reader->size :
-	    says_nothing(&more->manager))
-		return;
-	format_manager(codec, &more->manager);
-	if (says_nothing(&more->manager))
-		codec_fail(codec);
+	if (has_manager(codec, &more->manager)) {
+		format_manager(codec, &more->manager);
+		codec_expect(codec, !says_nothing(&more->manager));
+	}
 }
 
 void

@@ -1,0 +1,169 @@
+/*
+ * wire_parts.c - the frame that carries every new field of a report.
+ *
+ * The frame is a version and a series of parts.  A part is a u8 tag, a u16
+ * length and that many bytes.  An agent passes over a part whose tag it does
+ * not know, and released agents pass over the whole frame.  A value has one
+ * encoding: tags ascend, and a part whose bytes are all zero is not sent.
+ *
+ * The frame is sent just before the report, and the coordinator takes both
+ * into its view together.  A part that is all zero there was either empty or
+ * comes from an older agent, so zero must mean "not known".
+ *
+ * To add a part NAME:
+ *  1. In report.h, declare struct report_NAME and add X(TAG, NAME) to
+ *     REPORT_PART_LIST.  That makes the member report->more.NAME.
+ *  2. Write format_NAME() here.
+ *  3. List its fields under "Part: TAG NAME" in failover-protocol(7).
+ *  4. If a field changes all the time, clear it in leave_out_measures() in
+ *     report.c; otherwise each change makes the coordinator decide at once.
+ * A released part never changes.  Further fields go into a part with a new tag.
+ */
+#include "wire.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "codec.h"
+
+#define PARTS_VERSION	1U
+
+static void
+format_writing(struct codec *codec, struct report_writing *writing)
+{
+	codec_u64(codec, &writing->bytes);
+	codec_u32(codec, &writing->during_ms);
+}
+
+/* ---- the table, made from REPORT_PART_LIST ---- */
+
+#define X(tag, name)							\
+	static void							\
+	part_##name(struct codec *codec, void *value)			\
+	{								\
+		format_##name(codec, value);				\
+	}
+REPORT_PART_LIST(X)
+#undef X
+
+static const struct part {
+	uint8_t tag;
+	size_t offset, size;	/* of the member of struct report_more */
+	codec_format_fn *format;
+} parts[] = {
+#define X(tag, name) { (tag), offsetof(struct report_more, name),	\
+	sizeof(struct report_##name), part_##name },
+	REPORT_PART_LIST(X)
+#undef X
+};
+
+#define PART_COUNT	(sizeof(parts) / sizeof(parts[0]))
+
+/* NULL: this program does not know the tag. */
+static const struct part *
+part_of(unsigned tag)
+{
+	size_t i;
+
+	for (i = 0; i < PART_COUNT; i++)
+		if (parts[i].tag == tag)
+			return &parts[i];
+	return NULL;
+}
+
+static bool
+is_empty(const uint8_t *bytes, size_t len)
+{
+	size_t i;
+
+	for (i = 0; i < len; i++)
+		if (bytes[i] != 0)
+			return false;
+	return true;
+}
+
+static void
+put_part(struct buf *buf, const struct part *part,
+    const struct report_more *more)
+{
+	uint8_t memory[2 * sizeof(*more)];
+	struct buf body;
+
+	buf_init(&body, memory, sizeof(memory));
+	codec_write(&body, part->format, (const uint8_t *)more + part->offset);
+	if (body.failed || body.len > UINT16_MAX) {
+		buf->failed = true;
+		return;
+	}
+	if (is_empty(body.data, body.len))
+		return;
+	buf_put_u8(buf, part->tag);
+	buf_put_u16(buf, (uint16_t)body.len);
+	buf_put_bytes(buf, body.data, body.len);
+}
+
+void
+wire_put_parts(struct buf *buf, const struct report_more *more)
+{
+	size_t i;
+
+	buf_put_u8(buf, PARTS_VERSION);
+	for (i = 0; i < PART_COUNT; i++)
+		put_part(buf, &parts[i], more);
+}
+
+/* Reads one part, whose tag must be above *last_tag.  0 or -1. */
+static int
+get_part(struct reader *reader, uint8_t *last_tag, struct report_more *more)
+{
+	uint8_t tag = reader_get_u8(reader);
+	size_t len = reader_get_u16(reader);
+	const struct part *part = part_of(tag);
+	struct reader body;
+
+	if (reader->failed || tag <= *last_tag ||
+	    len > reader->size - reader->pos)
+		return -1;
+	*last_tag = tag;
+	reader_init(&body, reader->data + reader->pos, len);
+	reader->pos += len;
+	if (is_empty(body.data, len))
+		return -1;
+	if (part == NULL)
+		return 0;
+	return codec_read(&body, part->format, (uint8_t *)more + part->offset,
+	    part->size);
+}
+
+int
+wire_get_parts(struct reader *reader, struct report_more *more)
+{
+	uint8_t last_tag = 0;
+
+	memset(more, 0, sizeof(*more));
+	if (reader_get_u8(reader) != PARTS_VERSION)
+		reader->failed = true;
+	while (!reader->failed && reader->pos < reader->size)
+		if (get_part(reader, &last_tag, more) != 0)
+			reader->failed = true;
+	if (!reader->failed)
+		return 0;
+	memset(more, 0, sizeof(*more));
+	return -1;
+}
+
+void
+wire_copy_parts(struct report_more *to, const struct report_more *from)
+{
+	size_t i;
+
+	for (i = 0; i < PART_COUNT; i++)
+		memcpy((uint8_t *)to + parts[i].offset,
+		    (const uint8_t *)from + parts[i].offset, parts[i].size);
+}
+
+bool
+wire_knows_part(unsigned tag)
+{
+	return part_of(tag) != NULL;
+}
