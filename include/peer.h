@@ -11,7 +11,7 @@
  * The peer module carries frames and judges identities; it does not know
  * what is in a frame.  Queues are bounded: a link whose queue exceeds
  * PEER_QUEUE_MAX bytes is closed, which the sender learns as "not sent".
- * Names are resolved with uv_getaddrinfo, never in the loop.
+ * Names are resolved with workers_resolve(), never in the loop.
  */
 #ifndef FAILOVERD_PEER_H
 #define FAILOVERD_PEER_H

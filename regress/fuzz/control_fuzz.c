@@ -16,6 +16,7 @@
 #include "execute.h"
 #include "fuzz.h"
 #include "provision.h"
+#include "workers.h"
 
 static struct local local;
 static struct server server;
@@ -247,10 +248,11 @@ ask_node(void *arg, const char *node, const char *cmd, json_t *args,
 
 /* There is no loop: what a worker does is done at once. */
 int
-uv_queue_work(uv_loop_t *loop, uv_work_t *work, uv_work_cb run,
-    uv_after_work_cb after)
+workers_queue(uv_loop_t *loop, enum workers_kind kind, uv_work_t *work,
+    uv_work_cb run, uv_after_work_cb after)
 {
 	(void)loop;
+	(void)kind;
 	run(work);
 	after(work, 0);
 	return 0;

@@ -19,14 +19,18 @@
 #include "conf.h"
 #include "control.h"
 #include "directories.h"
+#include "hooks.h"
 #include "log.h"
 #include "notify.h"
+#include "peer.h"
 #include "process_one.h"
 #include "rules.h"
 #include "services.h"
 #include "shutdown.h"
+#include "workers.h"
 
 #define NICENESS	(-10)
+#define DRAIN_MS	5000 /* for the workers, when the agent ends */
 
 static struct services services;
 static struct agent *const agent = &services.agent;
@@ -186,6 +190,34 @@ go_first(void)
 		(void)setpriority(PRIO_PROCESS, 0, NICENESS);
 }
 
+/*
+ * Ends or replaces an agent of which a worker is stuck.  Nothing is freed,
+ * because the worker may still use it, and no file is touched.
+ */
+__attribute__((noreturn)) static void
+end_without_workers(void)
+{
+	enum workers_kind kind;
+
+	for (kind = 0; kind < WORKERS_KIND_COUNT; kind++)
+		if (workers_busy_ms(kind) > 0)
+			log_warning("stop",
+			    "a call has been waiting for %s "
+			    "for %lld s and is abandoned",
+			    workers_resource(kind),
+			    (long long)(workers_busy_ms(kind) / 1000));
+	peers_flush(agent->local.peers);
+	hooks_free(agent->server.hooks);
+	leave_execute(services.leave);
+	log_info("stop", "left");
+	/*
+	 * A thread that the kernel cannot interrupt would keep the lock and the
+	 * ports of this process from the next agent.
+	 */
+	(void)close_range(3, ~0U, 0);
+	_exit(services.exit_status);
+}
+
 static int
 run(const struct conf *conf, char **argv)
 {
@@ -206,6 +238,8 @@ run(const struct conf *conf, char **argv)
 	notify_ready();
 	notify_alive(loop);
 	uv_run(loop, UV_RUN_DEFAULT);
+	if (!workers_drain(DRAIN_MS))
+		end_without_workers();
 	services_stop(&services);
 	leave_execute(services.leave);
 	found_forget(conf);		/* what it was detached from */

@@ -16,9 +16,10 @@
 #include "peer.h"
 #include "probe.h"
 #include "procfs.h"
+#include "state.h"
 #include "statement.h"
 #include "work_copy.h"
-#include "state.h"
+#include "workers.h"
 
 static struct host_world *
 host_of(struct world *world)
@@ -168,6 +169,25 @@ after_worker(uv_work_t *req, int status)
 	task->done(task);
 }
 
+/* Which workers run a task depends on what it may have to wait for. */
+static enum workers_kind
+workers_for(enum task_kind kind)
+{
+	switch (kind) {
+	case TASK_LOAD_STORE:
+	case TASK_SAVE_STORE:
+	case TASK_GIVE_UP_STORE:
+		return WORKERS_STORE;
+	case TASK_KILL_ALL:
+	case TASK_KILL_STRAY:
+		return WORKERS_KILL;
+	case TASK_KEEP_KILL_TIME:
+		return WORKERS_STATE;
+	default:
+		return WORKERS_DATA;
+	}
+}
+
 static int
 host_begin(struct world *world, struct task *task)
 {
@@ -179,8 +199,8 @@ host_begin(struct world *world, struct task *task)
 	}
 	errand->req.data = task->handle = errand;
 	errand->task = task;
-	if (uv_queue_work(host_of(world)->loop, &errand->req, in_worker,
-	    after_worker) == 0)
+	if (workers_queue(host_of(world)->loop, workers_for(task->kind),
+		&errand->req, in_worker, after_worker) == 0)
 		return 0;
 	task->handle = NULL;
 	uv_sem_destroy(&errand->over);
@@ -196,7 +216,7 @@ host_abandon(struct world *world, struct task *task)
 	(void)world;
 	if (errand == NULL)
 		return;
-	if (uv_cancel((uv_req_t *)&errand->req) != 0)
+	if (!workers_cancel(&errand->req))
 		uv_sem_wait(&errand->over);
 	errand->task = NULL;
 	task->handle = NULL;

@@ -21,6 +21,7 @@
 #include "log.h"
 #include "pooler_work.h"
 #include "report.h"
+#include "workers.h"
 
 #define RETRY_MS	1000
 #define LEAVING_MS	1500		/* an agent that ends waits no longer */
@@ -139,8 +140,8 @@ begin(struct pooler *pooler, enum pooler_task task, uint64_t id,
 		return;
 	}
 	errand->req.data = errand;
-	pooler->working = uv_queue_work(pooler->local->loop, &errand->req,
-	    errand_run, errand_done) == 0;
+	pooler->working = workers_queue(pooler->local->loop, WORKERS_NETWORK,
+			      &errand->req, errand_run, errand_done) == 0;
 	if (!pooler->working)
 		free(errand);
 }

@@ -22,6 +22,7 @@
 #include "password.h"
 #include "postgres_file.h"
 #include "postgres_good.h"
+#include "workers.h"
 
 #define SQL_MS		1000
 #define PORT_MS		1500
@@ -420,8 +421,8 @@ start_workers(struct look *look, bool server, bool often)
 		    look->facts.archive_command,
 		    sizeof(look->files->archive_command));
 	if (look->files != NULL && !checker->files_busy &&
-	    uv_queue_work(look->local->loop, &look->files_work, files_run,
-	    files_done) == 0) {
+	    workers_queue(look->local->loop, WORKERS_INSPECT, &look->files_work,
+		files_run, files_done) == 0) {
 		checker->files_busy = true;
 		look->pending++;
 	}
@@ -431,8 +432,8 @@ start_workers(struct look *look, bool server, bool often)
 	if (password_read(&look->local->conf, look->password,
 	    sizeof(look->password), errmsg) != 0)
 		look->password[0] = '\0';
-	if (uv_queue_work(look->local->loop, &look->login_work, login_run,
-	    login_done) == 0) {
+	if (workers_queue(look->local->loop, WORKERS_NETWORK, &look->login_work,
+		login_run, login_done) == 0) {
 		checker->login_busy = true;
 		look->pending++;
 	}

@@ -15,6 +15,7 @@
 #include "execute.h"
 #include "log.h"
 #include "postgres_good.h"
+#include "workers.h"
 
 struct conf_run {
 	uv_work_t work;
@@ -85,7 +86,8 @@ check_conf_take(struct checker *checker, const struct check_facts *facts,
 	r->proven = facts->pending.count == 0;
 	r->asked_us = asked_us;
 	if ((!facts->runs_with_kept && (r->lines = strdup(lines)) == NULL) ||
-	    uv_queue_work(checker->local->loop, &r->work, run, done) != 0) {
+	    workers_queue(
+		checker->local->loop, WORKERS_DATA, &r->work, run, done) != 0) {
 		free(r->lines);
 		free(r);
 		return;

@@ -11,14 +11,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "bootstrap.h"
 #include "control.h"
 #include "control_internal.h"
 #include "execute.h"
 #include "fail.h"
-#include "bootstrap.h"
 #include "log.h"
 #include "postgres_alone.h"
 #include "postgres_plain.h"
+#include "workers.h"
 
 #define STOP_LIMIT_MS	60000
 #define SLOTS_LIMIT_MS	5000
@@ -134,8 +135,8 @@ give_back(struct request *r)
 	g->conf = r->local->conf;
 	g->managed = is_managed(r);
 	r->pending++;
-	if (uv_queue_work(r->local->loop, &g->req, give_back_run,
-	    give_back_done) != 0)
+	if (workers_queue(r->local->loop, WORKERS_DATA, &g->req, give_back_run,
+		give_back_done) != 0)
 		give_back_done(&g->req, -1);
 }
 

@@ -21,6 +21,7 @@
 #include "password.h"
 #include "secrets.h"
 #include "tls.h"
+#include "workers.h"
 
 #define WATCH_MS	60000
 #define KEYGEN_MS	20000
@@ -128,11 +129,12 @@ ask_primary(struct request *r, const struct member *primary)
 	login->work.data = login;
 	login->r = r;
 	if (conf_split_address(primary->pg_address, "5432", login->pg.host,
-	    sizeof(login->pg.host), login->pg.port, sizeof(login->pg.port),
-	    errmsg) != 0 || password_read(&r->local->conf, login->password,
-	    sizeof(login->password), errmsg) != 0 ||
-	    uv_queue_work(r->local->loop, &login->work, login_run,
-	    login_done) != 0) {
+		sizeof(login->pg.host), login->pg.port, sizeof(login->pg.port),
+		errmsg) != 0 ||
+	    password_read(&r->local->conf, login->password,
+		sizeof(login->password), errmsg) != 0 ||
+	    workers_queue(r->local->loop, WORKERS_NETWORK, &login->work,
+		login_run, login_done) != 0) {
 		explicit_bzero(login->password, sizeof(login->password));
 		free(login);
 		return;
@@ -431,7 +433,8 @@ rotate_secret(struct request *r, unsigned kind)
 	    sizeof(m->provision_program));
 	r->pending++;
 	r->membership->secrets.made[kind] = true;
-	if (uv_queue_work(r->local->loop, &m->req, make_run, make_done) != 0)
+	if (workers_queue(r->local->loop, WORKERS_STATE, &m->req, make_run,
+		make_done) != 0)
 		make_done(&m->req, UV_ENOMEM);
 }
 

@@ -15,6 +15,7 @@
 #include "log.h"
 #include "status.h"
 #include "support.h"
+#include "workers.h"
 
 /* Escaped for JSON it may be twice as long, and has to fit into a frame. */
 #define PART_MAX	40000
@@ -123,7 +124,7 @@ control_support(struct request *r)
 	part->request = r;
 	part->work.data = part;
 	r->pending++;
-	if (uv_queue_work(r->local->loop, &part->work, prepare, prepared) !=
-	    0)
+	if (workers_queue(r->local->loop, WORKERS_INSPECT, &part->work, prepare,
+		prepared) != 0)
 		prepared(&part->work, UV_ENOMEM);
 }

@@ -25,6 +25,7 @@
 #include "membership.h"
 #include "status.h"
 #include "ui.h"
+#include "workers.h"
 
 #define CONNECTIONS_MAX	64
 #define ADDRESS_MAX	16	/* of them from one: the others must get in */
@@ -596,8 +597,8 @@ begin(struct http *http)
 	}
 	hints.ai_flags &= ~AI_NUMERICHOST;
 	http->lookup.data = http;
-	http->resolving = uv_getaddrinfo(http->local->loop, &http->lookup,
-	    resolved, host, port, &hints) == 0;
+	http->resolving = workers_resolve(http->local->loop, &http->lookup,
+			      resolved, host, port, &hints) == 0;
 	if (!http->resolving)
 		give_up(http, "out of memory");
 }
@@ -638,7 +639,7 @@ closed(uv_handle_t *handle)
 	if (!http->resolving)
 		finish(http);
 	else
-		(void)uv_cancel((uv_req_t *)&http->lookup);
+		(void)workers_cancel(&http->lookup);
 }
 
 void

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "conf.h"
+#include "workers.h"
 
 #define ANSWER_MAX	1048576		/* the status of 64 members has a tenth */
 #define ANSWER_STEP	16384
@@ -180,9 +181,10 @@ look_up_next(void)
 		.ai_flags = AI_NUMERICSERV };
 	struct get *get;
 
-	while ((get = unnamed) != NULL && (get->done == NULL ||
-	    uv_getaddrinfo(get->timer.loop, &get->lookup, resolved, get->host,
-	    get->port, &hints) != 0)) {
+	while ((get = unnamed) != NULL &&
+	    (get->done == NULL ||
+		workers_resolve(get->timer.loop, &get->lookup, resolved,
+		    get->host, get->port, &hints) != 0)) {
 		unnamed = get->next;
 		release(get);
 	}

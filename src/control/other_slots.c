@@ -16,6 +16,7 @@
 #include "postgres_file.h"
 #include "probe.h"
 #include "server.h"
+#include "workers.h"
 
 #define SQL_MS		2000
 
@@ -183,8 +184,9 @@ static void
 write_record(struct follow *f)
 {
 	f->work.data = f;
-	if (!f->changed || uv_queue_work(f->loop, &f->work, write_run,
-	    write_done) != 0)
+	if (!f->changed ||
+	    workers_queue(
+		f->loop, WORKERS_STATE, &f->work, write_run, write_done) != 0)
 		free(f);
 }
 

@@ -22,6 +22,7 @@
 #include "json_text.h"
 #include "local.h"
 #include "log.h"
+#include "workers.h"
 
 #define QUEUE_MAX	64
 
@@ -319,8 +320,8 @@ begin(struct hook_run *run)
 {
 	run->begun = monotime_now();
 	run->work.data = run;
-	run->listing = uv_queue_work(run->hooks->local->loop, &run->work,
-	    list, listed) == 0;
+	run->listing = workers_queue(run->hooks->local->loop, WORKERS_CONFIG,
+			   &run->work, list, listed) == 0;
 	if (!run->listing)
 		end(run);
 }

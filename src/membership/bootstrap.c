@@ -30,6 +30,7 @@
 #include "tls.h"
 #include "untouched.h"
 #include "work_handover.h"
+#include "workers.h"
 
 struct found {
 	uv_work_t req;
@@ -576,8 +577,8 @@ found_done(uv_work_t *req, int status)
 		f->result = -1;
 	if (f->result == 0 && !f->dry_run && begin_log(f) != 0) {
 		f->result = -1;
-		if (uv_queue_work(f->bootstrap->local->loop, &f->req, undo_run,
-		    undone) == 0)
+		if (workers_queue(f->bootstrap->local->loop, WORKERS_DATA,
+			&f->req, undo_run, undone) == 0)
 			return;
 	}
 	/* Until it serves its clients it may still be given back. */
@@ -619,8 +620,8 @@ found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
 	f->done = done;
 	f->arg = arg;
 	f->req.data = f;
-	if (uv_queue_work(
-		bootstrap->local->loop, &f->req, found_run, found_done) != 0) {
+	if (workers_queue(bootstrap->local->loop, WORKERS_DATA, &f->req,
+		found_run, found_done) != 0) {
 		done(arg, 4, "no worker could be started", "");
 		free(f);
 	}

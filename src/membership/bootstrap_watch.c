@@ -21,6 +21,7 @@
 #include "log.h"
 #include "postgres_alone.h"
 #include "postgres_file.h"
+#include "workers.h"
 
 #define LOOK_MS		50
 #define FAILS_MS	5000	/* cannot be started for so long */
@@ -132,8 +133,8 @@ look(struct found_watch *watch)
 	if (execute_order(bootstrap->server->execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE) {
 		uv_timer_stop(&watch->timer);
-		if (uv_queue_work(bootstrap->local->loop, &watch->req, keep_run,
-		    kept) != 0)
+		if (workers_queue(bootstrap->local->loop, WORKERS_DATA,
+			&watch->req, keep_run, kept) != 0)
 			kept(&watch->req, 0);
 		return;
 	}
@@ -155,8 +156,8 @@ on_look(uv_timer_t *timer)
 	/* Whatever is under way comes to its end first. */
 	if (watch->stops &&
 	    execute_shut_down(watch->bootstrap->server->execute) &&
-	    uv_queue_work(watch->bootstrap->local->loop, &watch->req, undo_run,
-		undone) == 0)
+	    workers_queue(watch->bootstrap->local->loop, WORKERS_DATA,
+		&watch->req, undo_run, undone) == 0)
 		uv_timer_stop(timer);
 }
 

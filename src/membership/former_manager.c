@@ -19,6 +19,7 @@
 #include "postgres_file.h"
 #include "tags.h"
 #include "work_handover.h"
+#include "workers.h"
 
 #define FILE_NAME	"manager.json"
 #define LOOK_MS		5000
@@ -169,8 +170,8 @@ new_run(struct former_manager *former)
 static void
 begin(struct former_run *run)
 {
-	if (uv_queue_work(run->former->local->loop, &run->req, look_run,
-	    look_done) != 0)
+	if (workers_queue(run->former->local->loop, WORKERS_INSPECT, &run->req,
+		look_run, look_done) != 0)
 		look_done(&run->req, -1);
 }
 

@@ -16,6 +16,7 @@
 
 #include "file.h"
 #include "log.h"
+#include "workers.h"
 
 #define LOOK_AGAIN_MS	30000	/* at one name */
 #define TELL_AGAIN_MS	60000
@@ -114,8 +115,9 @@ look_up(struct origins *origins)
 			continue;
 		memcpy(origins->node, member->name, sizeof(origins->node));
 		origins->lookup.data = origins;
-		origins->looking = uv_getaddrinfo(origins->local->loop,
-		    &origins->lookup, on_resolved, host, NULL, &hints) == 0;
+		origins->looking =
+		    workers_resolve(origins->local->loop, &origins->lookup,
+			on_resolved, host, NULL, &hints) == 0;
 	}
 }
 
@@ -250,7 +252,7 @@ save(struct origins *origins)
 	    sizeof(saving->path), FILE_NAME);
 	origin_format(origins->table, saving->text,
 	    sizeof(saving->text));
-	origins->saving = uv_queue_work(origins->local->loop,
+	origins->saving = workers_queue(origins->local->loop, WORKERS_STATE,
 			      &saving->req, save_run, save_done) == 0;
 	origins->unsaved = false;
 	if (!origins->saving)

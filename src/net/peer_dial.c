@@ -15,6 +15,7 @@
 
 #include "conf.h"
 #include "log.h"
+#include "workers.h"
 
 #define BACKOFF_MIN_MS	100u
 #define BACKOFF_MAX_MS	2000u
@@ -65,7 +66,7 @@ forget(struct target *target)
 		target->link = NULL;
 	}
 	if (target->is_resolving)
-		(void)uv_cancel((uv_req_t *)&target->resolving);
+		(void)workers_cancel(&target->resolving);
 	free_addresses(target);
 	uv_close((uv_handle_t *)&target->timer, on_timer_closed);
 }
@@ -192,7 +193,7 @@ resolve(struct target *target)
 	target->addresses = NULL;
 	hints.ai_flags = AI_NUMERICSERV;
 	target->resolving.data = target;
-	rc = uv_getaddrinfo(target->peers->loop, &target->resolving,
+	rc = workers_resolve(target->peers->loop, &target->resolving,
 	    on_resolved, host, port, &hints);
 	if (rc != 0) {
 		say_failed(target, uv_strerror(rc));

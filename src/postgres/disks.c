@@ -19,6 +19,7 @@
 #include "postgres.h"
 #include "postgres_file.h"
 #include "wal_end.h"
+#include "workers.h"
 
 #define LOOK_MS		2000
 #define STUCK_MS	10000
@@ -216,7 +217,8 @@ begin(struct disks *disks)
 	r->has_data = disks->local->conf.has_postgresql;
 	memcpy(
 	    r->state_dir, disks->local->conf.state_dir, sizeof(r->state_dir));
-	if (uv_queue_work(disks->local->loop, &r->work, run, done) != 0) {
+	if (workers_queue(disks->local->loop, WORKERS_INSPECT, &r->work, run,
+		done) != 0) {
 		free(r);
 		return;
 	}

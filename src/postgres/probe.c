@@ -16,6 +16,7 @@
 #include "clock.h"
 #include "postgres_way_in.h"
 #include "probe_internal.h"
+#include "workers.h"
 
 static void	go_on(struct probe *probe);
 
@@ -189,8 +190,8 @@ locate(struct probe *probe)
 	locate->probe = probe;
 	locate->postmaster = probe->postmaster;
 	locate->pg = *probe->pg;
-	if (uv_queue_work(probe->loop, &locate->work, locate_work,
-	    locate_done) != 0)
+	if (workers_queue(probe->loop, WORKERS_DATA, &locate->work, locate_work,
+		locate_done) != 0)
 		free(locate);
 	else
 		probe->locating = true;

@@ -14,6 +14,7 @@
 #include "log.h"
 #include "postgres_way_in.h"
 #include "report.h"
+#include "workers.h"
 
 #define AGAIN_MS	60000	/* at once when the configuration was read */
 #define DOUBT_MS	1000	/* after a refusal that is not certain yet */
@@ -111,8 +112,8 @@ tell_own(struct door *door, bool own)
 	job->work.data = job;
 	job->pg = *door->pg;
 	job->own = own;
-	if (uv_queue_work(door->session.loop, &job->work, own_work,
-	    own_done) != 0)
+	if (workers_queue(door->session.loop, WORKERS_DATA, &job->work,
+		own_work, own_done) != 0)
 		free(job);
 	else
 		door->own = own ? OWN_WORKS : OWN_REFUSED;

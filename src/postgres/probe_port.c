@@ -6,6 +6,7 @@
  * router for a dead host.  Only probe_listener() asks for no more than that.
  */
 #include "probe.h"
+#include "workers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -95,7 +96,7 @@ tell(struct port *port, enum port_answer answer)
 	for (i = 0; i < port->count; i++)
 		end_attempt(&port->attempts[i]);
 	if (port->resolving)
-		(void)uv_cancel((uv_req_t *)&port->resolve);
+		(void)workers_cancel(&port->resolve);
 	port->done(port->arg, (int)answer);
 }
 
@@ -255,8 +256,8 @@ start_resolving(struct port *port, const char *address)
 	memset(&hints, 0, sizeof(hints));
 	hints.ai_socktype = SOCK_STREAM;
 	port->resolve.data = port;
-	if (uv_getaddrinfo(port->loop, &port->resolve, on_resolved, host,
-	    service, &hints) != 0)
+	if (workers_resolve(port->loop, &port->resolve, on_resolved, host,
+		service, &hints) != 0)
 		return -1;
 	port->resolving = true;
 	return 0;
