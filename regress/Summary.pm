@@ -1,14 +1,12 @@
 # Summary.pm - prove's own formatter, with some things before its closing lines,
 # which stay the last: the ten slowest tests, those that failed while this
-# machine stood still, those that are unsteady, and the servers that were tried.
+# machine stood still, and the servers that were tried.
 #
 #   PERL5LIB=regress prove --formatter Summary ...
 #
 # A cluster whose host gives no CPU for seconds has to fail over: where to look
 # first.  It is no excuse, since nothing may be lost then either.
 #
-# FAILOVERD_FAILED names a file that gets the tests that failed, a line each.
-# With FAILOVERD_AGAIN set these are tests that have failed before.
 # FAILOVERD_SERVERS names a file that says which PostgreSQL ran which tests.
 
 package Summary;
@@ -65,33 +63,6 @@ sub stood_still
 	}
 }
 
-sub note_failed
-{
-	my ($aggregate) = @_;
-	my $path = $ENV{FAILOVERD_FAILED} // return;
-
-	open my $file, '>', $path or die "$path: $!\n";
-	for my $test ($aggregate->descriptions) {
-		my ($parser) = $aggregate->parsers($test);
-		print $file "$test\n" if $parser->has_problems;
-	}
-	close $file or die "$path: $!\n";
-}
-
-sub unsteady
-{
-	my ($self, $aggregate) = @_;
-
-	for my $test ($aggregate->descriptions) {
-		my ($parser) = $aggregate->parsers($test);
-		my ($name) = $test =~ m{([^/]+)\z};
-
-		$self->_output($parser->has_problems ? "$test failed again\n" :
-		    "Unsteady: $test failed, then passed alone; see "
-		    . "$ENV{FAILOVERD_LOGS}/$name.log and $name.again.log\n");
-	}
-}
-
 sub servers
 {
 	my ($self) = @_;
@@ -104,12 +75,7 @@ sub summary
 {
 	my ($self, $aggregate, @rest) = @_;
 
-	note_failed($aggregate);
-	if ($ENV{FAILOVERD_AGAIN}) {
-		$self->unsteady($aggregate);
-	} else {
-		$self->slowest($aggregate);
-	}
+	$self->slowest($aggregate);
 	$self->stood_still($aggregate);
 	$self->servers;
 	return $self->SUPER::summary($aggregate, @rest);

@@ -21,6 +21,7 @@ use Time::HiRes qw(clock_gettime sleep CLOCK_MONOTONIC);
 
 use Ledger;
 use Node;
+use Outcome;
 use Secrets;
 
 our @EXPORT_OK = qw(one_line slurp tree);
@@ -397,13 +398,34 @@ sub wait_status
 	return $status;
 }
 
+# After a wait has timed out: whether a second try would hide nothing.  The test
+# may end before its own checks of the data, so they are made here.
+sub has_kept_promises
+{
+	my ($self) = @_;
+	my @ledgers = grep { defined } @{$self->{ledgers} // []};
+	my @writable = grep {
+		($self->psql($_, 'SELECT pg_is_in_recovery()', 15) // '') eq 'f'
+	} grep { !/^w/ } sort keys %{$self->box->{nodes}};
+	my $doubt = @writable > 1 ? "@writable are all read-write" :
+	    @ledgers && !@writable ? 'no primary shows the acknowledged rows' :
+	    (grep { $_->of_two_primaries || $_->lost(@writable) } @ledgers) ?
+	    'the ledger and the primary disagree' : return 1;
+
+	Outcome::forbid_second_try($doubt);
+	return 0;
+}
+
+# The next waits ask for the cluster's state alone.  A test in which only such
+# waits time out may be tried again: see Outcome.pm.
+
 # Every node as it should be, nobody else's node in it.
 sub wait_healthy
 {
 	my ($self, $timeout) = @_;
 
 	return $self->wait_status(sub { $_[0]{health} eq 'healthy' },
-	    $timeout // 60, 'a healthy cluster');
+	    $timeout // 60, 'a healthy cluster') // Outcome::timed_out($self);
 }
 
 # wait_sync(NAME...): the coordinator says that commits wait for these.
@@ -416,7 +438,7 @@ sub wait_sync
 		    join(' ', sort map { $_->{name} }
 		    grep { ($_->{sync} // '') eq 'sync' } @{$_[0]{nodes}});
 	}, 120, 'commits to wait for ' . (join(' and ', @names) ||
-	    'nobody'));
+	    'nobody')) // Outcome::timed_out($self);
 }
 
 # True once the primary holds a lease of so many seconds: the setting is agreed
@@ -513,6 +535,7 @@ END {
 		$_->{secrets}->search for values %living;
 		if (my @leaks = Secrets::found()) {
 			diag("a secret is where it must not be: $_") for @leaks;
+			Outcome::broken('a secret is where it must not be');
 			$status ||= 1;
 		}
 		my $failed = $status != 0 || !Test::More->builder->is_passing;

@@ -17,6 +17,7 @@ use Test::More;
 
 use FailoverdTest qw(slurp);
 use Network;
+use Outcome;
 
 our @ISA = ('FailoverdTest');
 
@@ -251,7 +252,7 @@ sub wait_whole
 	my ($self, $timeout) = @_;
 
 	return $self->wait_status(sub { $self->is_whole($_[0]) },
-	    $timeout // HEAL, 'a whole cluster');
+	    $timeout // HEAL, 'a whole cluster') // Outcome::timed_out($self);
 }
 
 # The same, and the coordinator elsewhere, so that one fault is one fault.
@@ -264,7 +265,7 @@ sub wait_settled
 		    ($_[0]{coordinator} // $_[0]{primary}) ne
 		    $_[0]{primary};
 	}, HEAL, 'a coordinator beside the primary') //
-	    die "the cluster does not settle\n";
+	    Outcome::timed_out($self) // die "the cluster does not settle\n";
 }
 
 # Those that are not primary, the coordinator last.
@@ -289,7 +290,8 @@ sub wait_moved
 		return !$_[0]{stale} && defined $_[0]{primary} &&
 		    $_[0]{primary} ne $before->{primary} &&
 		    $_[0]{epoch} > $before->{epoch};
-	}, $timeout // HEAL, "another primary than $before->{primary}");
+	}, $timeout // HEAL, "another primary than $before->{primary}") //
+	    Outcome::timed_out($self);
 }
 
 # Whatever happened, nobody was deposed.
@@ -328,8 +330,7 @@ sub survives
 		my $before = $self->wait_settled;
 		my $since = FailoverdTest::now();
 		$fault->($before);
-		my $status = $self->wait_whole;
-		ok($status, 'the cluster is whole again') or return;
+		ok($self->wait_whole, 'the cluster is whole again') or return;
 		ok($self->{ledger}->wait_more(3, HEAL),
 		    'every client writes again');
 		$self->is_nothing_lost;
@@ -341,7 +342,7 @@ sub survives
 		note(sprintf '%s: %.2f s without a commit, %.1f s in all',
 		    $what, $self->{ledger}->outage($since),
 		    FailoverdTest::now() - $since);
-	} or die "stopped after: $what\n";
+	} or Outcome::stop("stopped after: $what\n");
 }
 
 1;

@@ -12,6 +12,9 @@ use warnings;
 
 use File::Copy ();
 use POSIX ();
+use Scalar::Util qw(weaken);
+
+use Outcome;
 
 use constant {
 	RATE => 50,		# rows a second of one client
@@ -35,6 +38,8 @@ sub start
 	    die "could not copy ledger_client to $program: $!\n";
 	$self->start_client($option, @$_)
 	    for @clients ? @clients : [ 'beside' ];
+	push @{$cluster->{ledgers}}, $self;
+	weaken($cluster->{ledgers}[-1]);
 	return $self;
 }
 
@@ -126,7 +131,8 @@ sub wait_more
 
 	return $self->{cluster}->wait_until(sub {
 		return !grep { $count->($_) < $wanted{$_->{name}} } @clients;
-	}, $timeout, "$more more rows of the ledger");
+	}, $timeout, "$more more rows of the ledger") //
+	    Outcome::timed_out($self->{cluster});
 }
 
 sub stop
@@ -182,7 +188,9 @@ sub rows_that_are
 	my %there;
 
 	$there{$_}++ for split ' ', $self->ask($node, 'SELECT n FROM ledger');
-	return grep { $fits->($there{$_->{n}} // 0) } @acknowledged;
+	my @found = grep { $fits->($there{$_->{n}} // 0) } @acknowledged;
+	Outcome::suspect('acknowledged rows are lost or doubled') if @found;
+	return @found;
 }
 
 # Where the timelines of a primary's past ended: number => LSN in bytes.
@@ -247,6 +255,7 @@ sub of_two_primaries
 		push @found, $row->{n} if grep { $_ > $row->{timeline} &&
 		    $first{$_} < $row->{start} } keys %first;
 	}
+	Outcome::suspect('two primaries acknowledged commits') if @found;
 	return @found;
 }
 

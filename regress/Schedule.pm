@@ -1,0 +1,86 @@
+# Schedule.pm - decides which test starts next: the longest first.
+#
+# The tests in t/ mostly wait, so two more of them run than there are
+# processors.  The others only compute; one of them at a time uses what the
+# tests in t/ leave idle.  The times are those in regress/durations.
+
+package Schedule;
+
+use strict;
+use warnings;
+
+use File::Basename qw(basename dirname);
+use TAP::Parser::Scheduler::Job;
+
+use constant {
+	EXTRA_WAITING => 2,
+	NEW_TEST_SECONDS => 60,		# assumed for an unlisted test in t/
+};
+
+sub kind { return $_[0] =~ m{(?:^|/)t/[^/]+\z} ? 'waiting' : 'computing' }
+
+sub read_durations
+{
+	my $path = dirname(__FILE__) . '/durations';
+
+	open my $file, '<', $path or die "could not open \"$path\": $!\n";
+	return map { /^ *(\d+) (\S+)$/ ? ($2 => $1) : () } <$file>;
+}
+
+# The most tests that can run at once with so many processors.
+sub most { return 2 * $_[0] + EXTRA_WAITING }
+
+# new(PROCESSORS, [FILE, DESCRIPTION]...)
+sub new
+{
+	my ($class, $processors, @tests) = @_;
+	my %listed = read_durations();
+	my %seconds = map {
+		$_->[0] => $listed{basename($_->[0])} //
+		    (kind($_->[0]) eq 'waiting' ? NEW_TEST_SECONDS : 0)
+	} @tests;
+
+	return bless {
+		processors => $processors,
+		running => { waiting => 0, computing => 0 },
+		pending => [ map { TAP::Parser::Scheduler::Job->new(@$_) }
+		    sort { $seconds{$b->[0]} <=> $seconds{$a->[0]} } @tests ],
+	}, $class;
+}
+
+sub get_all { return @{$_[0]{pending}} }
+
+sub has_room
+{
+	my ($self, $kind) = @_;
+	my ($running, $processors) = @$self{qw(running processors)};
+
+	return $running->{waiting} < $processors + EXTRA_WAITING
+	    if $kind eq 'waiting';
+	return $running->{computing} <
+	    ($running->{waiting} > $processors ? 1 : $processors);
+}
+
+# The next test, or nothing until a running test has ended.
+sub get_job
+{
+	my ($self) = @_;
+	my $pending = $self->{pending};
+
+	return if $self->{stopped};
+	for my $kind (grep { $self->has_room($_) } qw(waiting computing)) {
+		my ($at) = grep { kind($pending->[$_]->filename) eq $kind }
+		    0 .. $#$pending or next;
+		my $job = splice @$pending, $at, 1;
+
+		$self->{running}{$kind}++;
+		$job->on_finish(sub { $self->{running}{$kind}-- });
+		return $job;
+	}
+	return;
+}
+
+# No further test starts; get_all() then returns those that did not.
+sub stop { $_[0]{stopped} = 1 }
+
+1;
