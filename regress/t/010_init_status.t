@@ -11,7 +11,7 @@ use Test::More;
 
 use FailoverdTest qw(one_line slurp tree);
 
-my $t = FailoverdTest->new(nodes => 1)->up;
+my $t = FailoverdTest->new(nodes => 1, initdb => 1)->up;
 my $n1 = $t->node('n1');
 my $failoverd = $t->bin_dir . '/failoverd';
 

@@ -14,11 +14,15 @@ use Cwd qw(abs_path);
 use Exporter 'import';
 use File::Basename qw(basename dirname);
 use File::Path ();
+use IO::Select;
+use IO::Socket::UNIX;
 use JSON::PP;
 use POSIX ();
+use Socket ();
 use Test::More;
 use Time::HiRes qw(clock_gettime sleep CLOCK_MONOTONIC);
 
+use Initdb;
 use Ledger;
 use Node;
 use Outcome;
@@ -36,7 +40,9 @@ my %living;			# clusters to take down
 my $owner = $$;
 
 # new(nodes => N, settings => {...}, conf => {...}): nothing runs yet.
-# Without settings: short times, as tests want them.
+# Detection and lease are short, so that failovers are quick.  A test that does
+# not wait for them says default_times => 1, and a busy machine then causes no
+# failover in it.  With initdb => 1 the agent runs initdb itself.
 sub new
 {
 	my ($class, %option) = @_;
@@ -46,8 +52,10 @@ sub new
 	my $dir = ($top // '/tmp') . "/fo$test-$$-" . ++$serial;
 	my $self = bless {
 		nodes => $option{nodes} // 3,
-		settings => { detect => '500ms', lease => '2s',
-		    sync_join => '300ms', %{$option{settings} // {}} },
+		settings => { sync_join => '300ms', $option{default_times} ? () :
+		    (detect => '500ms', lease => '2s'),
+		    %{$option{settings} // {}} },
+		initdb => $option{initdb},
 		conf => $option{conf} // {},
 		dir => $dir,
 		scratch => "$dir.t",
@@ -154,8 +162,12 @@ sub sandbox_ok
 sub box
 {
 	my ($self) = @_;
+	my $text = slurp("$self->{dir}/sandbox.json");
 
-	return decode_json(slurp("$self->{dir}/sandbox.json"));
+	$self->{box} = decode_json($text)
+	    if !$self->{box} || $text ne $self->{box_text};
+	$self->{box_text} = $text;
+	return $self->{box};
 }
 
 sub bin_dir
@@ -178,9 +190,21 @@ sub as_user
 
 # --- The cluster ----------------------------------------------------------
 
+# For SANDBOX_INITDB.  Further clusters of a test need system identifiers of
+# their own, and the programs of a release make their data as they did then.
+sub initdb_copy
+{
+	my ($self) = @_;
+
+	return '' if $self->{initdb} || $self->{serial} > 1 ||
+	    defined $ENV{FAILOVERD_BINDIR};
+	return Initdb::template() // '';
+}
+
 sub up
 {
 	my ($self, @args) = @_;
+	local $ENV{SANDBOX_INITDB} = $self->initdb_copy;
 	my ($exit, $out, $err) = $self->sandbox({ timeout => 240 }, 'up',
 	    '--nodes', $self->{nodes}, @args,
 	    (map { ('--set', "$_=$self->{settings}{$_}") }
@@ -247,6 +271,30 @@ sub ctl_json
 	return eval { decode_json($out) };
 }
 
+# What "failoverctl --format json status" would print on that node, without the
+# cost of a process for each look; undef without an answer in ten seconds.
+sub status_of
+{
+	my ($self, $node) = @_;
+	my $deadline = now() + 10;
+	my $socket = IO::Socket::UNIX->new(Timeout => 10,
+	    Peer => $node->run_dir . '/control.sock') or return undef;
+	my $text = '';
+
+	send $socket, qq({"v":1,"cmd":"status","args":{"verbose":false}}\n),
+	    Socket::MSG_NOSIGNAL;
+	while ($text !~ /\n/) {
+		my $left = $deadline - now();
+
+		return undef if $left <= 0;
+		next if !IO::Select->new($socket)->can_read($left);
+		sysread $socket, $text, 65536, length $text or return undef;
+	}
+	$self->{secrets}->watch;
+	$self->{secrets}->hear('the status of ' . $node->name, $text);
+	return eval { decode_json($text)->{data} };
+}
+
 # What the first agent says that hears a coordinator; frozen ones are not
 # asked.  Without one, what any says.
 sub status
@@ -255,12 +303,8 @@ sub status
 	my $any;
 
 	for my $node (map { $self->node($_) } sort keys %{$self->box->{nodes}}) {
-		next if @{$node->{frozen} // []} || !-S $node->run_dir
-		    . '/control.sock';
-		my ($exit, $out) = $self->run({ timeout => 10, quiet => 1 },
-		    $self->failoverctl, '-c', $node->conf, '--format', 'json',
-		    'status');
-		my $status = eval { decode_json($out) };
+		next if @{$node->{frozen} // []} || !-e $node->conf;
+		my $status = $self->status_of($node);
 		next if !$status || !$status->{nodes};
 		return $status if !$status->{stale};
 		$any //= $status;

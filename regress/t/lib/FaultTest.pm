@@ -65,6 +65,7 @@ sub up
 	my ($tag) = $self->{dir} =~ m{([^/]+)$};
 	my $settings = $self->{settings};
 	my $conf = $self->{conf};
+	local $ENV{SANDBOX_INITDB} = $self->initdb_copy;
 
 	$self->{network} = Network->new($tag, @{$self->{names}});
 	$self->run_ok(30, $self->sandbox_argv_on($_, 'host', $_, '--address',

@@ -1,0 +1,40 @@
+# Initdb.pm - one run of initdb for the clusters of all tests.
+#
+# "failoverctl init" uses a data directory in which nobody has made anything, as
+# packages leave one, so a copy saves each test its own initdb.  All copies have
+# one system identifier: only one cluster of a test may begin with a copy.
+
+package Initdb;
+
+use strict;
+use warnings;
+
+use constant CACHE => '/var/cache/failoverd-regress';
+
+# The directory to copy, made with the options of postgres_initdb() by the
+# newest installed server.  Undefined for a user who cannot write to the cache.
+sub template
+{
+	my ($initdb) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin/initdb';
+
+	return undef if $> != 0 || !defined $initdb;
+	my ($major) = $initdb =~ /(\d+)/;
+	my $dir = CACHE . "/initdb-$major-" . (stat $initdb)[9];
+
+	mkdir CACHE;
+	-d $dir or system('flock', "$dir.lock", 'sh', '-ec', <<'END',
+	[ ! -e "$1" ] || exit 0
+	rm -rf "$1.part"
+	install -d -o postgres -m 700 "$1.part"
+	cd /
+	runuser -u postgres -- env -i LC_ALL=C "$2" -D "$1.part" -U postgres \
+	    --data-checksums --encoding=UTF8 --locale=C.UTF-8 \
+	    --auth-local=peer --auth-host=scram-sha-256 >"$1.log" 2>&1
+	mv "$1.part" "$1"
+END
+	    'sh', $dir, $initdb) == 0 or
+	    die "initdb did not succeed, see $dir.log\n";
+	return $dir;
+}
+
+1;
