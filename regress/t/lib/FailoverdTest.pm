@@ -234,11 +234,22 @@ sub bare_host
 	return $self->node($name);
 }
 
-# failoverctl through any agent: (exit, stdout, stderr).
+# failoverctl through any agent: (exit, stdout, stderr).  This is "sandbox ctl"
+# without the start of another Perl, which costs five times as much as the rest.
 sub ctl
 {
 	my ($self, @args) = @_;
+	my $box = eval { $self->box } // {};
+	my %env = (HOME => (getpwnam $self->{user})[7], USER => $self->{user},
+	    LOGNAME => $self->{user}, LC_ALL => 'C.UTF-8');
 
+	for my $name ($box->{bindir} ? sort keys %{$box->{nodes}} : ()) {
+		my $node = $self->node($name);
+
+		return $self->run({ timeout => 180, user => 1, env => \%env },
+		    $self->failoverctl, '-c', $node->conf, @args)
+		    if $self->ask_agent($node, 'ping', 2);
+	}
 	return $self->sandbox({ timeout => 180 }, 'ctl', @args);
 }
 
@@ -271,17 +282,17 @@ sub ctl_json
 	return eval { decode_json($out) };
 }
 
-# What "failoverctl --format json status" would print on that node, without the
-# cost of a process for each look; undef without an answer in ten seconds.
-sub status_of
+# The data with which a node's agent answers a command that has no arguments,
+# without the cost of a process; undef without an answer in time.
+sub ask_agent
 {
-	my ($self, $node) = @_;
-	my $deadline = now() + 10;
-	my $socket = IO::Socket::UNIX->new(Timeout => 10,
+	my ($self, $node, $command, $timeout) = @_;
+	my $deadline = now() + $timeout;
+	my $socket = IO::Socket::UNIX->new(Timeout => $timeout,
 	    Peer => $node->run_dir . '/control.sock') or return undef;
 	my $text = '';
 
-	send $socket, qq({"v":1,"cmd":"status","args":{"verbose":false}}\n),
+	send $socket, qq({"v":1,"cmd":"$command","args":{}}\n),
 	    Socket::MSG_NOSIGNAL;
 	while ($text !~ /\n/) {
 		my $left = $deadline - now();
@@ -291,7 +302,7 @@ sub status_of
 		sysread $socket, $text, 65536, length $text or return undef;
 	}
 	$self->{secrets}->watch;
-	$self->{secrets}->hear('the status of ' . $node->name, $text);
+	$self->{secrets}->hear("$command of " . $node->name, $text);
 	return eval { decode_json($text)->{data} };
 }
 
@@ -304,7 +315,7 @@ sub status
 
 	for my $node (map { $self->node($_) } sort keys %{$self->box->{nodes}}) {
 		next if @{$node->{frozen} // []} || !-e $node->conf;
-		my $status = $self->status_of($node);
+		my $status = $self->ask_agent($node, 'status', 10);
 		next if !$status || !$status->{nodes};
 		return $status if !$status->{stale};
 		$any //= $status;

@@ -115,10 +115,13 @@ sub layers
 	return join ':', (map { "$tree-$_" } @names), $tree;
 }
 
-# The first release, built once: DIRECTORY/source and DIRECTORY/build.
-sub first_release
+sub first_release { return release('1f9e58d') }
+sub second_release { return release('292a987') }
+
+# A released commit, built once: DIRECTORY/source and DIRECTORY/build.
+sub release
 {
-	my $released = '1f9e58d';
+	my ($released) = @_;
 	my $old = CACHE . "/$released";
 
 	mkdir CACHE;
@@ -342,8 +345,10 @@ sub settle
 {
 	my ($self) = @_;
 
-	$self->root_ok('rm -f /etc/ssh/ssh_host_*; ssh-keygen -A &&
-	    systemctl restart ssh');
+	# An RSA key of the default length would take seconds to make.
+	$self->root_ok(q{rm -f /etc/ssh/ssh_host_*
+	    ssh-keygen -q -t rsa -b 2048 -N '' -f /etc/ssh/ssh_host_rsa_key &&
+	    ssh-keygen -A && systemctl restart ssh});
 	$self->root_ok('pg_createcluster -u postgres --no-status \
 	    $(ls /usr/lib/postgresql) main && systemctl daemon-reload &&
 	    systemctl restart postgresql')
