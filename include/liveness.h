@@ -20,6 +20,12 @@ enum liveness {
 enum liveness liveness_of(const struct state *state, const struct view *view,
 	    uint32_t member_id, monotime_t now);
 const char *liveness_name(enum liveness liveness);
+/*
+ * Has the primary fallen silent, and that member not been heard since?  Then
+ * the two may have been lost together.  The primary itself is such a member.
+ */
+bool	liveness_is_gone_with_primary(const struct state *state,
+	    const struct view *view, uint32_t member_id, monotime_t now);
 
 /*
  * What the agents say of the primary.  silent: fresh agents that have heard

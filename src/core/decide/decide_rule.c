@@ -132,6 +132,21 @@ why_not_sealed(const struct facts *f, bool likely,
 	return NULL;
 }
 
+/*
+ * The last round before a seal counts only nodes heard since the primary fell
+ * silent.  The voters may have lost the primary later than the coordinator did,
+ * so a seal for silence also needs a fresh report.
+ */
+static bool
+misses_last_round(const struct facts *f, uint32_t member_id)
+{
+	if (f->phase != REIGN_OPEN || RULE_OFF("heard-since"))
+		return false;
+	return liveness_is_gone_with_primary(f->state, f->in->view, member_id,
+	    f->in->now) || (f->silent && liveness_of(f->state, f->in->view,
+	    member_id, f->in->now) != LIVENESS_FRESH);
+}
+
 /* NULL: a member of Q, see decide_collect_sealed(). */
 static const char *
 why_not_counted(const struct facts *f, bool likely,
@@ -150,6 +165,10 @@ why_not_counted(const struct facts *f, bool likely,
 	if (liveness_of(f->state, f->in->view, member->id, f->in->now) >
 	    LIVENESS_LATE)
 		return "its agent is silent";
+	if (likely && misses_last_round(f, member->id))
+		return member->id == f->reign->primary_id ?
+		    "its agent is silent" :
+		    "its agent has not been heard since the primary fell silent";
 	return why_not_sealed(f, likely, member, &hearing->report);
 }
 
@@ -243,7 +262,8 @@ voters_that_heard(const struct facts *f, bool likely, uint64_t epoch)
 		hearing = view_of(f->in->view, config->servers[i].id);
 		if (!config->servers[i].voter || hearing == NULL ||
 		    (likely ? liveness_of(f->state, f->in->view,
-		    config->servers[i].id, f->in->now) > LIVENESS_LATE :
+		    config->servers[i].id, f->in->now) > LIVENESS_LATE ||
+		    misses_last_round(f, config->servers[i].id) :
 		    hearing->report.promise < f->state->seal))
 			continue;
 		count += hearing->report.primary_heard.epoch >= epoch;

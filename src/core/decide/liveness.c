@@ -39,6 +39,25 @@ liveness_of(const struct state *state, const struct view *view,
 	    LIVENESS_SILENT;
 }
 
+/*
+ * Two agents that are cut off together were last heard up to a heartbeat apart.
+ * Half a heartbeat more allows for the time that their reports took.
+ */
+bool
+liveness_is_gone_with_primary(const struct state *state,
+    const struct view *view, uint32_t member_id, monotime_t now)
+{
+	const struct reign *reign = state_reign(state);
+	const struct hearing *primary, *hearing = view_of(view, member_id);
+
+	if (reign == NULL || liveness_of(state, view, reign->primary_id, now) <=
+	    LIVENESS_FRESH)
+		return false;
+	primary = view_of(view, reign->primary_id);
+	return hearing == NULL || 2 * monotime_diff_ms(hearing->at,
+	    primary->at) < 3 * state->settings.heartbeat_ms;
+}
+
 int64_t
 liveness_detect_ms(const struct state *state, const struct view *view)
 {
