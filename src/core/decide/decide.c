@@ -517,11 +517,8 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 	    !lsn_is_known(f->state->restore.left_end) &&
 	    !RULE_OFF("restore-waits") && !decide_voters_sealed(f, true, trace))
 		return false;
-	/* The one the operator named is worth a moment's wait. */
 	if (f->named_id != 0 && ruling.best.member_id != f->named_id &&
-	    monotime_diff_ms(f->in->now, f->in->phase_since) <
-	    (f->crashed ? f->state->settings.promote_timeout_ms :
-	    f->state->settings.detect_ms)) {
+	    decide_awaits_named(f)) {
 		trace_add(trace, "-> waiting for %s, %s",
 		    state_name(f->named_id, f->state), f->crashed ?
 		    "which is to be restarted (on_crash)" :

@@ -89,6 +89,10 @@ uint8_t	decide_death_cause(const struct facts *f);
 /* How much was heard of that this position does not have. */
 uint64_t decide_bytes_behind(const struct facts *f, struct position best);
 
+/* ---- decide_named.c ---- */
+/* Under a seal: is f->named_id still awaited before another is promoted? */
+bool	decide_awaits_named(const struct facts *f);
+
 /* ---- decide_loss.c ---- */
 /* Its last line says what is lost if that one is promoted all the same. */
 void	decide_tell_loss(const struct facts *f, const struct candidate *best,

@@ -1,0 +1,150 @@
+/*
+ * decide_wait_test.c - whom the coordinator counts on before a seal, and how
+ * long it waits for a named node under one.
+ */
+#include "cluster.h"
+
+/* n1 and n3 of five are cut off; n3 was heard that much later than n1. */
+static void
+vanish_together(int64_t later_ms)
+{
+	static const uint32_t others[] = { 2, 4, 5 };
+	size_t i;
+
+	cluster_start(5);
+	pass_ms(later_ms);
+	say(3);
+	pass_ms(w.state.settings.detect_ms - later_ms);
+	for (i = 0; i < 3; i++) {
+		struct report *report = report_of(others[i]);
+
+		report->primary_silence_ms =
+		    (uint32_t)w.state.settings.detect_ms;
+		report->primary_port = PORT_SILENT;
+		report->receiver_streaming = false;
+		say(others[i]);
+	}
+}
+
+static void
+test_last_round(void)
+{
+	int64_t heartbeat_ms;
+
+	cluster_start(5);
+	heartbeat_ms = w.state.settings.heartbeat_ms;
+	vanish_together(heartbeat_ms);
+	is_int(wanted(), CMD_NONE, "a needed standby that vanished with the "
+	    "primary: no seal");
+	ok(strstr(w.trace.text, "not sealed, epoch 1 stays open") != NULL,
+	    "... because no promotion could follow");
+	trace_reset(&w.trace);
+	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0,
+	    "a dry run promotes nobody");
+	ok(strstr(w.trace.text, "n3: its agent has not been heard since the "
+	    "primary fell silent") != NULL, "... and says why");
+	say(3);
+	is_int(wanted(), CMD_SEAL, "the seal begins once the standby is heard");
+
+	vanish_together(2 * heartbeat_ms);
+	is_int(wanted(), CMD_NONE, "a standby that vanished a little later "
+	    "does not count either");
+}
+
+/* The operator does not wait until the primary is suspected. */
+static void
+test_ordered_early(void)
+{
+	cluster_start(3);
+	pass_ms(w.state.settings.detect_ms / 2);
+	say(2);
+	trace_reset(&w.trace);
+	is_int(decide_dry_run(&w.input, 2, false, &w.trace), 0,
+	    "an ordered failover counts neither the silent primary nor the "
+	    "standby that fell silent with it");
+	say(3);
+	trace_reset(&w.trace);
+	is_int(decide_dry_run(&w.input, 2, false, &w.trace), 2,
+	    "... but a standby that has been heard since");
+}
+
+/* n3 is named; n1 and n2 are sealed, and `detect` has passed. */
+static void
+named_is_slow(void)
+{
+	cluster_start(3);
+	start_job(JOB_FAILOVER, JOB_STEP_SEAL, 3, false);
+	carry_out(CMD_SEAL);
+	new_phase();
+	primary_dies();
+	keep_seal(1, 1, HERE);
+	keep_seal(2, 1, HERE);
+	pass_ms(w.state.settings.detect_ms + 1);
+	say_all();
+}
+
+static uint32_t
+promoted(void)
+{
+	return wanted() == CMD_PROMOTE ?
+	    w.decision.command.u.promote.primary_id : 0;
+}
+
+static void
+test_named_awaited(void)
+{
+	named_is_slow();
+	is_int(promoted(), 0, "a named node that answers is awaited");
+	ok(strstr(w.trace.text, "-> waiting for n3") != NULL, "... as is said");
+	report_of(3)->pg_state = PG_STARTING;
+	say(3);
+	is_int(promoted(), 0, "... also while the seal restarts its server");
+	keep_seal(3, 1, HERE);
+	report_of(3)->promise = 0;
+	say(3);
+	is_int(promoted(), 0, "... and until its promise is on disk");
+	keep_seal(3, 1, HERE);
+	is_int(promoted(), 3, "then it is promoted");
+}
+
+static void
+test_named_given_up(void)
+{
+	named_is_slow();
+	pass_ms(w.state.settings.promote_timeout_ms);
+	say_all();
+	is_int(promoted(), 1, "after promote_timeout another is promoted");
+
+	named_is_slow();
+	fall_silent(3, w.state.settings.detect_ms);
+	is_int(promoted(), 1, "a named node that is silent is not awaited");
+
+	named_is_slow();
+	report_of(3)->pg_state = PG_HUNG;
+	say(3);
+	is_int(promoted(), 1, "nor is one whose PostgreSQL hangs");
+
+	named_is_slow();
+	report_of(3)->order_index = w.state.seal_index;
+	report_of(3)->order_result = ORDER_FAILED;
+	say(3);
+	is_int(promoted(), 1, "nor one whose seal has failed");
+
+	named_is_slow();
+	keep_seal(3, 1, HERE - 1);
+	is_int(promoted(), 1, "nor one that is sealed with less WAL");
+
+	named_is_slow();
+	w.state.sealing.cause = CAUSE_BURNT;
+	is_int(promoted(), 1, "nor any after a failed promotion");
+}
+
+int
+main(void)
+{
+	test_last_round();
+	test_ordered_early();
+	test_named_awaited();
+	test_named_given_up();
+	return done_testing();
+}

@@ -1,0 +1,48 @@
+/*
+ * decide_named.c - how long a promotion waits for the node that was named.
+ *
+ * Nobody writes meanwhile, so the wait is long only for a node that answers
+ * and is still working on its seal, and it always ends.
+ */
+#include "decide_internal.h"
+
+#include "mutant.h"
+
+/* A seal stores a promise, syncs files and may restart PostgreSQL. */
+static bool
+is_being_sealed(const struct facts *f)
+{
+	const struct state *state = f->state;
+	const struct hearing *hearing = view_of(f->in->view, f->named_id);
+	const struct report *report;
+
+	if (hearing == NULL || liveness_of(state, f->in->view, f->named_id,
+	    f->in->now) > LIVENESS_LATE)
+		return RULE_OFF("named-answers");
+	report = &hearing->report;
+	if (report->sealed_epoch == state->seal && report->has_position &&
+	    report->promise >= state->seal)
+		return false;
+	if (report->order_index >= state->seal_index &&
+	    report->order_result == ORDER_FAILED)
+		return false;
+	return report->more.copy != COPY_BROKEN &&
+	    (report->pg_state == PG_RUNNING || report->pg_state == PG_STOPPING ||
+	    report->pg_state == PG_STOPPED || report->pg_state == PG_STARTING);
+}
+
+bool
+decide_awaits_named(const struct facts *f)
+{
+	const struct settings *settings = &f->state->settings;
+	int64_t waited_ms = monotime_diff_ms(f->in->now, f->in->phase_since);
+
+	if (f->crashed)
+		return waited_ms < settings->promote_timeout_ms;
+	if (waited_ms < settings->detect_ms)
+		return true;
+	/* After a failed promotion the named node has had its turn. */
+	return f->state->sealing.cause != CAUSE_BURNT &&
+	    waited_ms < settings->promote_timeout_ms && is_being_sealed(f) &&
+	    !RULE_OFF("named-awaited");
+}
