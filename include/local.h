@@ -37,6 +37,10 @@ struct agent_link {			/* one link that is up */
 	bool lost;			/* it says that its state is gone */
 	monotime_t renewed;		/* when that was proposed last */
 	monotime_t secrets_sent;
+	/* See link_ping.h. */
+	monotime_t last_frame;
+	monotime_t unanswered_since;	/* never = no ping is unanswered */
+	bool pinged, knows_pings;
 };
 
 struct heard_store {			/* how far a member was last heard */

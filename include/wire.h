@@ -41,7 +41,8 @@
 	/* struct report_more, after each report */			\
 	X(FRAME_MORE, 11, "more")					\
 	/* its tagged parts, before each report */			\
-	X(FRAME_PARTS, 12, "parts")
+	X(FRAME_PARTS, 12, "parts")					\
+	X(FRAME_PING, 13, "ping")		/* struct wire_ping */
 
 enum frame_type {
 #define X(symbol, number, name) symbol = (number),
@@ -72,6 +73,11 @@ struct wire_control {
 	bool last;		/* of a reply: nothing follows it */
 	const uint8_t *text;	/* from get: in the reader's memory */
 	size_t len;
+};
+
+/* Asks whether the other agent is still there, or answers that it is. */
+struct wire_ping {
+	bool is_answer;
 };
 
 /* "unknown" for a number that is none. */
@@ -113,6 +119,8 @@ int	wire_get_welcome(struct reader *reader, struct wire_welcome *welcome);
 void	wire_put_store(struct buf *buf, uint64_t store_generation, lsn_t wal);
 int	wire_get_store(struct reader *reader, uint64_t *store_generation,
 	    lsn_t *wal);
+void	wire_put_ping(struct buf *buf, const struct wire_ping *ping);
+int	wire_get_ping(struct reader *reader, struct wire_ping *ping);
 void	wire_put_secret(struct buf *buf, const struct wire_secret *secret);
 int	wire_get_secret(struct reader *reader, struct wire_secret *secret);
 void	wire_put_control(struct buf *buf, const struct wire_control *control);

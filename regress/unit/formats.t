@@ -18,6 +18,7 @@ my %fixtures = (
 	'src/net/wire_refused.c REFUSED_VERSION' => [ 'frame-refused',
 	    'frame-refused-code' ],
 	'src/net/wire_link.c WELCOME_VERSION' => [ 'frame-welcome' ],
+	'src/net/wire_link.c PING_VERSION' => [ 'frame-ping' ],
 	'src/net/wire_link.c SECRET_VERSION' => [ 'frame-secret' ],
 	'src/net/wire.c RAFT_VERSION' => [ map { "frame-raft-$_" } qw(vote
 	    vote-reply append append-reply snapshot timeout-now) ],

@@ -3,6 +3,7 @@
  */
 #include "agent.h"
 
+#include "link_ping.h"
 #include "log.h"
 #include "report_hear.h"
 #include "wire.h"
@@ -63,12 +64,14 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 {
 	struct agent *agent = arg;
 	struct local *local = &agent->local;
-	const struct agent_link *link = links_find(local, node);
+	struct agent_link *link = links_find(local, node);
 
 	local->now = local_clock(local);
 	/* Until a guest is a member it has one thing to say. */
 	if (link == NULL && type != FRAME_CONTROL)
 		return;
+	if (link != NULL)
+		link_ping_heard(local, link);
 	switch (type) {
 	case FRAME_RAFT:
 		raftio_receive(local->raftio,
@@ -90,6 +93,9 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 		break;
 	case FRAME_STORE:
 		standing_frame(local, link, data, len);
+		break;
+	case FRAME_PING:
+		link_ping_frame(local, link, data, len);
 		break;
 	case FRAME_WELCOME:
 		welcome_frame(&agent->links, node, data, len);

@@ -15,6 +15,7 @@
 #include "coordinator.h"
 #include "copies.h"
 #include "json_text.h"
+#include "link_ping.h"
 #include "primary_health.h"
 #include "status_internal.h"
 
@@ -41,12 +42,7 @@ status_warn(struct status *s, bool degrades, const char *command,
 bool
 status_has_link(const struct local *local, const struct member *member)
 {
-	unsigned i;
-
-	for (i = 0; i < local->link_count; i++)
-		if (strcmp(local->links[i].node, member->name) == 0)
-			return true;
-	return false;
+	return link_ping_reaches(local, member->name);
 }
 
 int

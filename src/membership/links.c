@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "link_ping.h"
 #include "log.h"
 #include "mutant.h"
 #include "state_rollback.h"
@@ -91,6 +92,7 @@ links_beat(struct links *links)
 
 	follow_currency(links);
 	drop_strangers(links);
+	link_ping_beat(links->local);
 	if (local->link_count + 1 < local->state.member_count &&
 	    monotime_diff_ms(local->now, links->targets_set) > TARGETS_MS)
 		links_set_targets(links);

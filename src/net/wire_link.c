@@ -14,6 +14,7 @@
 #define HELLO_VERSION	1u
 #define WELCOME_VERSION	1u
 #define SECRET_VERSION	1u
+#define PING_VERSION	1u
 #define STORE_VERSION	1u
 
 static void
@@ -101,6 +102,27 @@ wire_get_store(struct reader *reader, uint64_t *store_generation, lsn_t *wal)
 	*store_generation = store.store_generation;
 	*wal = store.wal_end;
 	return rc;
+}
+
+static void
+format_ping(struct codec *codec, void *value)
+{
+	struct wire_ping *ping = value;
+
+	codec_version(codec, PING_VERSION);
+	codec_bool(codec, &ping->is_answer);
+}
+
+void
+wire_put_ping(struct buf *buf, const struct wire_ping *ping)
+{
+	codec_write(buf, format_ping, ping);
+}
+
+int
+wire_get_ping(struct reader *reader, struct wire_ping *ping)
+{
+	return codec_read(reader, format_ping, ping, sizeof(*ping));
 }
 
 static void

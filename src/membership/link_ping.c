@@ -1,0 +1,149 @@
+/*
+ * link_ping.c - does the agent at the other end of an open link still answer?
+ *
+ * Must never call a link silent on which no answer was due: force-quorum would
+ * then be allowed beside a majority that is alive.
+ */
+#include "link_ping.h"
+
+#include <string.h>
+
+#include "mutant.h"
+#include "wire.h"
+
+static void
+send_ping(struct local *local, const struct agent_link *link, bool is_answer)
+{
+	const struct wire_ping ping = { is_answer };
+	uint8_t memory[8];
+	struct buf buf;
+
+	buf_init(&buf, memory, sizeof(memory));
+	wire_put_ping(&buf, &ping);
+	(void)local->world->send(local->world, link->node, FRAME_PING, buf.data,
+	    buf.len);
+}
+
+static void
+ask(struct local *local, struct agent_link *link)
+{
+	link->pinged = true;
+	if (monotime_is_never(link->unanswered_since))
+		link->unanswered_since = local_clock(local);
+	send_ping(local, link, false);
+}
+
+static bool
+is_quiet(const struct local *local, const struct agent_link *link)
+{
+	return monotime_is_never(link->last_frame) ||
+	    2 * monotime_diff_ms(local->now, link->last_frame) >=
+	    local->state.settings.election_ms;
+}
+
+static bool
+misses_coordinator(const struct local *local)
+{
+	uint32_t coordinator = local_coordinator(local);
+	unsigned i;
+
+	if (coordinator == 0)
+		return true;
+	for (i = 0; i < local->link_count; i++)
+		if (local->links[i].member_id == coordinator)
+			return is_quiet(local, &local->links[i]);
+	return coordinator != local_self(local);
+}
+
+void
+link_ping_beat(struct local *local)
+{
+	bool in_doubt = misses_coordinator(local);
+	unsigned i;
+
+	if (local_self(local) == 0)
+		return;
+	for (i = 0; i < local->link_count; i++) {
+		struct agent_link *link = &local->links[i];
+
+		/* The first ping finds out whether that agent knows pings. */
+		if (!link->pinged || (in_doubt && is_quiet(local, link)) ||
+		    (link->knows_pings &&
+		    !monotime_is_never(link->unanswered_since)))
+			ask(local, link);
+	}
+}
+
+void
+link_ping_heard(const struct local *local, struct agent_link *link)
+{
+	link->last_frame = local->now;
+	link->unanswered_since = monotime_never();
+}
+
+void
+link_ping_frame(struct local *local, struct agent_link *link,
+    const uint8_t *data, size_t len)
+{
+	struct wire_ping ping;
+	struct reader reader;
+
+	reader_init(&reader, data, len);
+	if (wire_get_ping(&reader, &ping) != 0)
+		return;
+	link->knows_pings = true;
+	if (!ping.is_answer)
+		send_ping(local, link, true);
+}
+
+void
+link_ping_all(struct local *local)
+{
+	unsigned i;
+
+	for (i = 0; i < local->link_count; i++)
+		ask(local, &local->links[i]);
+}
+
+static bool
+owes_answer(const struct agent_link *link)
+{
+	return !monotime_is_never(link->unanswered_since) &&
+	    (link->knows_pings || RULE_OFF("older-agent-reached"));
+}
+
+static bool
+is_silent(const struct local *local, const struct agent_link *link)
+{
+	const struct settings *settings = &local->state.settings;
+	int64_t waited_ms;
+
+	if (!owes_answer(link) || RULE_OFF("silent-link"))
+		return false;
+	waited_ms = monotime_diff_ms(local->now, link->unanswered_since);
+	return waited_ms >= settings->detect_ms &&
+	    waited_ms >= settings->election_ms;
+}
+
+bool
+link_ping_is_pending(const struct local *local)
+{
+	unsigned i;
+
+	for (i = 0; i < local->link_count; i++)
+		if (owes_answer(&local->links[i]) &&
+		    !is_silent(local, &local->links[i]))
+			return true;
+	return false;
+}
+
+bool
+link_ping_reaches(const struct local *local, const char *node)
+{
+	unsigned i;
+
+	for (i = 0; i < local->link_count; i++)
+		if (strcmp(local->links[i].node, node) == 0)
+			return !is_silent(local, &local->links[i]);
+	return false;
+}
