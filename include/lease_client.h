@@ -7,6 +7,7 @@
 #include "lease.h"
 #include "pace.h"
 #include "server.h"
+#include "write_rate.h"
 
 struct lease_client {
 	struct local *local;
@@ -18,6 +19,7 @@ struct lease_client {
 	monotime_t renewed;		/* last request sent */
 	monotime_t primary_heard;	/* its last request */
 	struct pace pace;		/* how regularly those come */
+	struct write_rate write_rate;	/* by the positions in them */
 };
 
 void	fence_renew(struct lease_client *lease);

@@ -21,7 +21,7 @@ groups:
         annotations:
           summary: nobody accepts writes
       - alert: CommitsMayBeLost
-        expr: max(failoverd_last_failover_lost_bytes) > 0
+        expr: max(failoverd_last_failover_lost_bytes) > 0 or max(failoverd_last_failover_loss_unknown) > 0
         labels: { severity: page }
         annotations:
           summary: the last failover may have lost commits, see "failoverctl history"

@@ -119,6 +119,10 @@
 	X(watch_agents_die) X(watch_their_failover)			\
 	X(take_beside_manager) X(take_without_majority)			\
 	X(take_meets_rival) X(take_interrupted) X(give_interrupted)	\
+	/* scenario_silence.c */					\
+	X(vanished_together) X(target_seals_slowly)			\
+	X(target_lost_under_seal) X(silent_links)			\
+	X(links_of_older_agents) X(loss_after_last_heard)		\
 	/* scenario_copy.c */						\
 	X(copy_of_two) X(copies_of_three) X(copies_in_place)		\
 	X(copies_required)						\

@@ -81,19 +81,23 @@ subtest 'a standby survives' => sub {
 	is($exit, 3, 'refused while a majority is there');
 	like($err, qr/a majority is there/, '... with the reason');
 
+	# Their connections stay open, as those of hosts that lose power do.
+	$_->freeze for @dead;
+	($exit, $out, $err) = $survivor->ctl('force-quorum', '--dry-run');
+	is($exit, 0, 'silent connections are no majority') or diag($err);
+	unlike($out, qr/answers now/, '... and are not said to answer');
+	is((own_status($survivor)->{data} // own_status($survivor))
+	    ->{quorum}{reachable}, 1, '... nor does status count them');
 	$_->kill9('host') for @dead;
-	($exit) = $t->wait_until(sub {
-		($exit, $out, $err) = $survivor->ctl('force-quorum',
-		    '--dry-run');
-		return $exit == 0 ? 'yes' : undef;
-	}, 30, 'a dry run that is not refused');
 	for my $node (@dead) {
 		my $name = $node->name;
 		like($out, qr/assumed dead for ever: $name /,
 		    "$name is listed");
 	}
 	like($out, qr/stands at epoch 1, /, 'its position');
-	like($out, qr/at risk: at least \d+ bytes/, 'the bytes at risk');
+	like($out =~ s/\s+/ /gr,
+	    qr/at risk: (?:an unknown amount|at least [1-9]\d* bytes) of WAL \(the primary was (?:writing|idle)/,
+	    'the WAL at risk, and how fast the primary was writing');
 	like($out, qr/cannot be known here:/, 'what cannot be known');
 
 	($exit, undef, $err) = $survivor->ctl('force-quorum', '--yes');

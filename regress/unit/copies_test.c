@@ -295,7 +295,7 @@ test_loss(void)
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "but by order");
 	ok(strstr(w.trace.text, "n2 was not there in epoch 3 on n3: what was "
-	    "committed then is lost (at least 4096 bytes of WAL)\n") != NULL,
+	    "committed then is lost, at least 4096 bytes of WAL (") != NULL,
 	    "which says what is lost");
 }
 

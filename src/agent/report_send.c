@@ -75,6 +75,8 @@ fill_lease(const struct agent *agent, struct report *report)
 	    (uint32_t)monotime_diff_ms(local->now, agent->lease.primary_heard);
 	report->primary_port = agent->primary.port;
 	report->primary_heard = agent->lease.voter.heard_position;
+	report->more.writing = write_rate_of(&agent->lease.write_rate,
+	    report->primary_heard.epoch);
 	/* A state behind the own log may not know of a longer lease. */
 	report->clear = reign != NULL && !local_is_behind(local) &&
 	    lease_voter_is_clear(&agent->lease.voter, reign->epoch,

@@ -13,9 +13,11 @@
 #include "control.h"
 #include "control_internal.h"
 #include "execute.h"
+#include "link_ping.h"
 #include "links.h"
 #include "log.h"
 #include "status.h"
+#include "write_rate.h"
 
 #define FORCE_DEADLINE_MS	120000
 
@@ -23,19 +25,8 @@
 struct loss {
 	struct trace trace;
 	char gone[96];		/* "n1, n2" */
-	char risk[64];		/* "at most 0 bytes of WAL" */
+	char risk[WRITE_RISK_MAX];
 };
-
-static bool
-has_link(const struct local *local, const char *node)
-{
-	unsigned i;
-
-	for (i = 0; i < local->link_count; i++)
-		if (strcmp(local->links[i].node, node) == 0)
-			return true;
-	return false;
-}
 
 static void
 tell_gone(const struct local *local, struct loss *loss)
@@ -50,7 +41,7 @@ tell_gone(const struct local *local, struct loss *loss)
 		if (member->id == local_self(local))
 			continue;
 		trace_add(&loss->trace, "assumed dead for ever: %s (%s)%s",
-		    member->name, member->address, has_link(local,
+		    member->name, member->address, link_ping_reaches(local,
 		    member->name) ? "; it answers now, and will have to be "
 		    "cloned again" : "");
 		if (len < sizeof(loss->gone))
@@ -84,18 +75,20 @@ tell_position(struct request *r, struct loss *loss)
 	    lsn_format(own.lsn, here) : "an unknown place",
 	    (unsigned long long)reign->epoch,
 	    state_name(reign->primary_id, state));
-	snprintf(loss->risk, sizeof(loss->risk), "WAL of unknown length");
 	if (reign->primary_id == local_self(r->local) &&
 	    state_phase(state) == REIGN_OPEN)
 		snprintf(loss->risk, sizeof(loss->risk), "no WAL of its own");
-	else if (heard.epoch == own.epoch && heard.epoch == reign->epoch &&
-	    lsn_is_known(own.lsn)) {
-		snprintf(loss->risk, sizeof(loss->risk), "at least %llu "
-		    "bytes of WAL", (unsigned long long)(heard.lsn.value >
-		    own.lsn.value ? heard.lsn.value - own.lsn.value : 0));
-		trace_add(&loss->trace, "the primary was last heard at %s",
+	else if (heard.epoch == reign->epoch) {
+		trace_add(&loss->trace, "the primary was last heard %lld s ago, "
+		    "at %s", (long long)report.primary_silence_ms / 1000,
 		    lsn_format(heard.lsn, there));
-	}
+		write_rate_risk(heard.epoch == own.epoch &&
+		    lsn_is_known(own.lsn) && heard.lsn.value > own.lsn.value ?
+		    heard.lsn.value - own.lsn.value : BYTES_UNKNOWN,
+		    report.more.writing, loss->risk);
+	} else
+		write_rate_risk(BYTES_UNKNOWN, (struct report_writing){ 0, 0 },
+		    loss->risk);
 	trace_add(&loss->trace, "at risk: %s, of commits that were "
 	    "acknowledged", loss->risk);
 	trace_add(&loss->trace, "cannot be known here: what was committed "
@@ -206,7 +199,7 @@ fill_command(struct local *local, const struct loss *loss,
 	    raftio_identity(local->raftio)->generation + 1;
 	command->u.generation.survivor_id = local_self(local);
 	snprintf(command->why, sizeof(command->why), "force-quorum: %s goes "
-	    "on alone in generation %llu; at risk: %.50s; given up: %.70s",
+	    "on alone in generation %llu; at risk: %.84s; given up: %.55s",
 	    local->conf.node,
 	    (unsigned long long)command->u.generation.generation, loss->risk,
 	    loss->gone);
@@ -245,14 +238,18 @@ force(struct request *r)
 	local_ask_turn(r->local, TURN_NEWS);
 }
 
-void
-control_force_quorum(struct request *r)
+/* Goes on once every link has answered its ping or is known to be silent. */
+static void
+await_pings(struct request *r)
 {
 	const char *cluster = json_string_value(json_object_get(r->args,
 	    "cluster"));
 	char text[ERRMSG_MAX];
 	struct loss loss;
 
+	if (link_ping_is_pending(r->local))
+		return;
+	r->waiting = NULL;
 	if (check_survivor(r) != 0)
 		return;
 	if (json_is_true(json_object_get(r->args, "dry_run"))) {
@@ -275,4 +272,12 @@ control_force_quorum(struct request *r)
 	}
 	r->waiting_since = r->local->now;
 	force(r);
+}
+
+void
+control_force_quorum(struct request *r)
+{
+	link_ping_all(r->local);
+	r->waiting = await_pings;
+	await_pings(r);
 }

@@ -471,6 +471,9 @@ put_failover(FILE *out, const struct local *local)
 		gauge(out, "last_failover_lost_bytes", "WAL that the last "
 		    "failover may have lost; 0 = none",
 		    (double)record->lost_bytes);
+	gauge(out, "last_failover_loss_unknown", "1 if the last failover may "
+	    "have lost commits and the amount is unknown",
+	    reign->opened && record->lost_bytes == BYTES_UNKNOWN);
 }
 
 void

@@ -152,6 +152,8 @@ voter_requested(struct lease_client *lease, const struct lease_message *request)
 		pace_hear(&lease->pace, request->holder_start_ns +
 		    request->epoch + request->config_index, lease->local->now);
 		lease->primary_heard = lease->local->now;
+		write_rate_note(&lease->write_rate, (struct position){
+		    request->epoch, request->lsn }, lease->local->now);
 	}
 	/* The entry that names it may be a moment behind the request. */
 	if (reply.type == LEASE_DENY && reign != NULL &&

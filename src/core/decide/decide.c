@@ -420,20 +420,6 @@ next_timeline(const struct facts *f)
 	    state->least_timeline;
 }
 
-/* What the covers prove is whole; and so is what the primary itself has. */
-static uint64_t
-lost_bytes(const struct facts *f, const struct candidate *best,
-    bool overridden)
-{
-	struct sealed_node q[MEMBERS_MAX];
-	uint32_t count = decide_collect_sealed(f, false, q);
-
-	if (decide_has_last_open_primary(f, q, count) || (!overridden &&
-	    f->state->settings.durability != DURABILITY_ASYNC))
-		return 0;
-	return decide_bytes_behind(f, best->position);
-}
-
 /* The best candidate lacks WAL that another sealed node has. */
 static bool
 want_fetch(const struct facts *f, struct decision *d,
@@ -463,11 +449,15 @@ fill_promote(const struct facts *f, struct decision *d,
     const struct ruling *ruling, const struct trace *trace)
 {
 	const struct candidate *best = &ruling->best;
+	uint64_t lost = decide_lost_bytes(f, false, best, ruling->overridden);
+	char risk[WRITE_RISK_MAX];
 
-	decide_command(f, d, CMD_PROMOTE, "%s is to be primary of epoch %llu%s",
-	    state_name(best->member_id, f->state),
+	decide_command(f, d, CMD_PROMOTE, "%s is to be primary of epoch "
+	    "%llu%s%s%s", state_name(best->member_id, f->state),
 	    (unsigned long long)f->state->seal,
-	    ruling->overridden ? " (data loss accepted)" : "");
+	    ruling->overridden ? " (data loss accepted)" : "",
+	    lost != 0 ? "; at risk: " : "",
+	    lost != 0 ? decide_risk(f, best, risk) : "");
 	d->command.u.promote.epoch = f->state->seal;
 	d->command.u.promote.primary_id = best->member_id;
 	d->command.u.promote.primary_incarnation =
@@ -476,8 +466,7 @@ fill_promote(const struct facts *f, struct decision *d,
 	d->command.u.promote.lossy = ruling->overridden;
 	d->command.u.promote.position = best->position;
 	d->command.u.promote.seal_ms = decide_phase_ms(f);
-	d->command.u.promote.lost_bytes = lost_bytes(f, best,
-	    ruling->overridden);
+	d->command.u.promote.lost_bytes = lost;
 	next_sync(f, best, &d->command.u.promote.sync);
 	decide_copy_trace(d->command.u.promote.trace,
 	    sizeof(d->command.u.promote.trace), trace);
@@ -752,7 +741,8 @@ decide_dry_run(const struct decide_input *input, uint32_t named_id,
 	if (decide_rule(&facts, facts.phase != REIGN_SEALING, &ruling,
 	    trace) == RULING_REFUSED)
 		return 0;
-	if (ruling.overridden)
+	if (ruling.overridden || (accept_data_loss && decide_lost_bytes(&facts,
+	    facts.phase != REIGN_SEALING, &ruling.best, false) != 0))
 		decide_tell_loss(&facts, &ruling.best, trace);
 	return ruling.best.member_id;
 }

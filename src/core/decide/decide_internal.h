@@ -7,6 +7,7 @@
 #include "candidate.h"
 #include "decide.h"
 #include "liveness.h"
+#include "write_rate.h"
 
 /* Few named facts, gathered once, before any row is read. */
 struct facts {
@@ -94,6 +95,15 @@ uint64_t decide_bytes_behind(const struct facts *f, struct position best);
 bool	decide_awaits_named(const struct facts *f);
 
 /* ---- decide_loss.c ---- */
+/*
+ * WAL that may be lost if best is promoted now: 0 where the sealed nodes prove
+ * that none is, else a lower bound or BYTES_UNKNOWN.  likely: as decide_rule().
+ */
+uint64_t decide_lost_bytes(const struct facts *f, bool likely,
+	    const struct candidate *best, bool overridden);
+/* The same in words, with the rate at which the primary wrote; returns text. */
+const char *decide_risk(const struct facts *f, const struct candidate *best,
+	    char text[WRITE_RISK_MAX]);
 /* Its last line says what is lost if that one is promoted all the same. */
 void	decide_tell_loss(const struct facts *f, const struct candidate *best,
 	    struct trace *trace);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "decide_internal.h"
+#include "mutant.h"
 
 /* "epoch 2 on n2": who has led since, elsewhere. */
 static void
@@ -31,23 +32,67 @@ list_later(const struct state *state, struct position best, char *text,
 	}
 }
 
+uint64_t
+decide_lost_bytes(const struct facts *f, bool likely,
+    const struct candidate *best, bool overridden)
+{
+	struct sealed_node q[MEMBERS_MAX];
+	uint32_t count = decide_collect_sealed(f, likely, q);
+	uint64_t behind;
+
+	/* The covers prove that nothing is lost; so does the primary's WAL. */
+	if (decide_has_last_open_primary(f, q, count) || (!overridden &&
+	    f->state->settings.durability != DURABILITY_ASYNC))
+		return 0;
+	/* The primary may have committed more after it was last heard. */
+	behind = decide_bytes_behind(f, best->position);
+	return behind != 0 || RULE_OFF("loss-unknown") ? behind : BYTES_UNKNOWN;
+}
+
+/* As measured by the voter that heard the primary last. */
+static struct report_writing
+last_writing(const struct view *view)
+{
+	const struct report *latest = &view->hearings[0].report;
+	uint32_t i;
+
+	for (i = 1; i < MEMBERS_MAX; i++) {
+		const struct report *report = &view->hearings[i].report;
+		bool has_rate = report->more.writing.during_ms != 0;
+
+		if (report->primary_heard.epoch != latest->primary_heard.epoch ?
+		    report->primary_heard.epoch > latest->primary_heard.epoch :
+		    has_rate && (latest->more.writing.during_ms == 0 ||
+		    report->primary_heard.lsn.value >
+		    latest->primary_heard.lsn.value))
+			latest = report;
+	}
+	return latest->more.writing;
+}
+
+const char *
+decide_risk(const struct facts *f, const struct candidate *best,
+    char text[WRITE_RISK_MAX])
+{
+	return write_rate_risk(decide_bytes_behind(f, best->position),
+	    last_writing(f->in->view), text);
+}
+
 void
 decide_tell_loss(const struct facts *f, const struct candidate *best,
     struct trace *trace)
 {
 	const char *name = state_name(best->member_id, f->state);
-	uint64_t behind = decide_bytes_behind(f, best->position);
-	char later[160], bytes[48] = "WAL of unknown length";
+	char later[160], risk[WRITE_RISK_MAX];
 
-	if (behind != BYTES_UNKNOWN)
-		snprintf(bytes, sizeof(bytes), "at least %llu bytes of WAL",
-		    (unsigned long long)behind);
+	decide_risk(f, best, risk);
 	list_later(f->state, best->position, later, sizeof(later));
 	if (later[0] != '\0')
 		trace_add(trace, "%s was not there in %s: what was committed "
-		    "then is lost (%s)", name, later, bytes);
+		    "then is lost, %s", name, later, risk);
 	else
-		trace_add(trace, "%s may lack the last commits of epoch %llu: "
-		    "they are lost (%s)", name,
-		    (unsigned long long)best->position.epoch, bytes);
+		trace_add(trace, "%s may lack the last commits of epoch %llu, "
+		    "and what the primary committed after it was last heard "
+		    "cannot be known; at risk: %s", name,
+		    (unsigned long long)best->position.epoch, risk);
 }
