@@ -14,7 +14,7 @@ use Test::More;
 my $build = $ENV{FAILOVERD_BUILD} || '.';
 my $source = $ENV{FAILOVERD_SRC} || '.';
 my %of_frame = map { $_ => tr/-/_/r } qw(hello refused raft
-    report lease welcome secret control control-reply store more);
+    report lease welcome secret control control-reply store more ping);
 
 # --- What the formats hold ----------------------------------------------------
 
@@ -117,6 +117,17 @@ for my $frame (sort keys %of_frame) {
 	    "... as the page has it");
 }
 
+my $header = do {
+	open my $in, '<', "$source/include/report.h" or die "no report.h: $!\n";
+	local $/;
+	<$in>;
+};
+my @parts = map { s/, / /r } $header =~ /^\s*X\((\d+, \w+)\)/mg;
+cmp_ok(scalar @parts, '>', 0, 'reports have parts');
+is_deeply([ $page =~ /^\.Ss Part: (.*)$/mg ], \@parts, 'every part, in order');
+is_deeply(block_of("Part: $_"), [ fields(s/^\d+ /format_/r, '') ],
+    "part $_ is as the page has it") for @parts;
+
 # --- Numbers and names -------------------------------------------------------------
 
 my %table;
@@ -130,8 +141,8 @@ while (<$rules>) {
 	push @{$table{$name}}, $row[0] if $name eq 'request';
 }
 close $rules;
-is_deeply([ sort map { s/^\d+ //r } @{$table{frame}} ], [ sort keys %of_frame ],
-    'every frame has its fields');
+is_deeply([ sort map { s/^\d+ //r } @{$table{frame}} ],
+    [ sort 'parts', keys %of_frame ], 'every frame has its fields');
 for my $case ([ frame => 'FRAMES' ], [ entry => 'ENTRIES' ],
     [ request => 'CONTROL SOCKET' ]) {
 	my ($name, $section) = @$case;
