@@ -1,0 +1,152 @@
+/*
+ * postgres_wal_tail_test.c - the last record in pg_wal, found without PostgreSQL.
+ */
+#include "postgres_wal_tail.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "small_wal.h"
+#include "tap.h"
+
+static char top[] = "/tmp/wal-tail.XXXXXX", errmsg[ERRMSG_MAX];
+static struct postgres pg;
+static uint64_t fork_lsn = UINT64_MAX;	/* where timeline 2 begins */
+
+static const char *
+path_of(uint32_t timeline, uint32_t number)
+{
+	static char path[256];
+	char name[WAL_NAME_MAX];
+
+	snprintf(path, sizeof(path), "%s/pg_wal/%s", top,
+	    wal_name(segment(timeline, number), SEGMENT, name));
+	return path;
+}
+
+/* Writes the segment of that name with the content of segment `content`. */
+static void
+put_segment(uint32_t timeline, uint32_t number, uint32_t content)
+{
+	const int fd = open(path_of(timeline, number), O_WRONLY | O_CREAT, 0600);
+
+	if (fd == -1 || write(fd, wal + (size_t)content * SEGMENT, SEGMENT) !=
+	    SEGMENT || close(fd) != 0)
+		abort();
+}
+
+static void
+put_all(void)
+{
+	uint32_t i;
+
+	for (i = 1; i < SEGMENTS; i++)
+		put_segment(1, i, i);
+}
+
+static struct wal_tail
+tail_of(uint32_t timeline, uint64_t from)
+{
+	struct wal_tail tail;
+
+	if (postgres_find_wal_tail(&pg, SYSTEM, timeline, (lsn_t){ from }, &tail,
+	    errmsg) != 0)
+		abort();
+	return tail;
+}
+
+static struct wal_tail
+record_at(uint64_t limit)
+{
+	const struct wal_chain chain = { 2, { { 2, { fork_lsn } }, { 1, { 0 } } } };
+	struct wal_tail tail;
+
+	if (postgres_find_wal_record(&pg, SYSTEM, &chain, (lsn_t){ limit },
+	    &tail, errmsg) != 0)
+		abort();
+	return tail;
+}
+
+/* Records of many lengths, so that they end anywhere in pages and segments. */
+static void
+test_every_end(void)
+{
+	uint32_t round, count, i, ends[SEGMENTS * SEGMENT / 24], wrong = 0;
+	uint32_t crcs[SEGMENTS * SEGMENT / 24], chance = 1;
+
+	for (round = 0; round < 40; round++) {
+		memset(wal, 0, sizeof(wal));
+		wal_end = SEGMENT;
+		for (count = 0; wal_end < (SEGMENTS - 3) * SEGMENT; count++) {
+			chance = chance * 1103515245U + 12345U;
+			add_record((chance >> 8U) % 23 == 0 ? 24 : 25 +
+			    (chance >> 16U) % (count % 9 == 8 ? 6000 : 300));
+			put_all();
+			ends[count] = wal_end;
+			crcs[count] = tail_of(0, 0).crc;
+			wrong += tail_of(0, 0).end.value != wal_end ||
+			    tail_of(1, SEGMENT + 40).end.value != wal_end;
+		}
+		for (i = 0; i < count; i++)
+			wrong += record_at(ends[i]).end.value != ends[i] ||
+			    record_at(ends[i]).crc != crcs[i] ||
+			    record_at(ends[i] - 8).end.value >= ends[i];
+	}
+	is_int(wrong, 0, "every record is found: as the last one, and by its end");
+}
+
+static void
+test_odd_files(void)
+{
+	uint32_t first, last;
+
+	memset(wal, 0, sizeof(wal));
+	wal_end = SEGMENT;
+	add_record(100);
+	first = wal_end;
+	while (wal_end < 3 * SEGMENT + 100)
+		add_record(500);
+	last = wal_end;
+	add_record(5000);
+	memset(wal + wal_end - 2000, 0, 2000);
+	put_all();
+	is_int(tail_of(0, 0).end.value, last, "half a record does not count");
+	put_segment(1, 6, 1);
+	is_int(tail_of(0, 0).end.value, last, "nor does a recycled segment");
+	put_segment(2, 1, 1);
+	ok(tail_of(0, 0).timeline == 2 && tail_of(1, 0).end.value == last,
+	    "the newest timeline is taken, unless one is named");
+	fork_lsn = SEGMENT + 2000;
+	ok(record_at(first).end.value == first && record_at(first).timeline == 2,
+	    "the segment of a fork is read from the later timeline");
+	fork_lsn = UINT64_MAX;
+	unlink(path_of(2, 1));
+	unlink(path_of(1, 2));
+	ok(tail_of(1, first).end.value <= (uint64_t)2 * SEGMENT &&
+	    tail_of(1, first).end.value > first, "recovery would stop at a gap");
+	is_int(record_at(2 * SEGMENT + 512).end.value, 0,
+	    "nothing is found in a segment that is gone");
+}
+
+int
+main(void)
+{
+	char path[64];
+	uint32_t i;
+
+	if (mkdtemp(top) == NULL)
+		return 1;
+	snprintf(pg.data_dir, sizeof(pg.data_dir), "%s", top);
+	is_int(tail_of(0, 0).timeline, 0, "without pg_wal there is no record");
+	snprintf(path, sizeof(path), "%s/pg_wal", top);
+	if (mkdir(path, 0700) != 0)
+		return 1;
+	test_every_end();
+	test_odd_files();
+	for (i = 1; i < SEGMENTS; i++)
+		unlink(path_of(1, i));
+	ok(rmdir(path) == 0 && rmdir(top) == 0, "nothing else was written");
+	return done_testing();
+}
