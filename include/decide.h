@@ -39,6 +39,8 @@ struct decide_input {
 	monotime_t config_since;	/* the present voters are agreed on */
 	bool late;		/* a turn came far too late just now ... */
 	bool often_late;	/* ... and does time and again (scheduling_stall.h) */
+	struct position acknowledged;	/* the next primary must have reached
+					 * it; 0 = not known */
 	int64_t time_us;	/* wall clock, for stamps and schedules */
 	int32_t zone_s;		/* how far this host's is ahead of Greenwich */
 };

@@ -16,6 +16,7 @@
 #include "peer.h"
 #include "raftio.h"
 #include "state.h"
+#include "wal_memory.h"
 #include "world.h"
 
 /* Why another turn is wanted; each does what the one above it does. */
@@ -25,6 +26,30 @@ enum turn_cause {
 	TURN_STEP,	/* as soon as the loop is idle */
 	TURN_NEWS,	/* and turns are frequent for a while */
 	TURN_REPORT,	/* and the coordinator is told at once */
+};
+
+/* What has been said about WAL over one link; see wal_check.h. */
+struct wal_link {
+	bool greeted;			/* this agent has sent a FRAME_WAL_CHECK */
+	bool understands;		/* the other agent has sent one */
+	struct acknowledged told;	/* as it was sent last */
+	uint64_t told_epoch;		/* of the flush position sent last */
+
+	/* this node as the primary */
+	uint64_t asked, answered;	/* numbers of start checks */
+	struct wal_tail tail;		/* the other node's last record */
+	bool tail_known;		/* it has sent one */
+	bool rejected;			/* it was told not to follow */
+	bool compare_due;
+	uint8_t match;			/* enum wal_match of tail */
+
+	/* this node as a standby */
+	uint64_t question;		/* yet to be answered; 0 = none */
+	struct wal_tail sent;
+	monotime_t sent_at;
+	uint64_t sent_epoch;
+	bool verdict_due;
+	bool agreed;			/* the primary has that record too */
 };
 
 struct agent_link {			/* one link that is up */
@@ -41,6 +66,7 @@ struct agent_link {			/* one link that is up */
 	monotime_t last_frame;
 	monotime_t unanswered_since;	/* never = no ping is unanswered */
 	bool pinged, knows_pings;
+	struct wal_link wal;
 };
 
 struct heard_store {			/* how far a member was last heard */
@@ -68,6 +94,7 @@ struct local {
 	uint64_t log_at_start;		/* last entry in the own log then */
 	bool lost_state;		/* was a member: needs a new identity */
 	bool removed;			/* a majority says "not a member" */
+	struct wal_memory wal_memory;
 	uint64_t password_mark;		/* of the file in force */
 
 	struct peers *peers;		/* a real host's, once it has a PKI */

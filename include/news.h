@@ -13,7 +13,7 @@
 #include "state.h"
 #include "view.h"
 
-#define NEWS_MAX	8	/* one for each row */
+#define NEWS_MAX	12	/* one for each row */
 
 /* A kill that was told longer ago than this is taken for another one. */
 #define NEWS_TOLD_US	60000000

@@ -39,6 +39,7 @@ struct sealed_node {
 	uint32_t member_id, incarnation;
 	bool was_primary;	/* the stopped primary of the last open epoch,
 				 * or of one since that never opened */
+	bool went_back;		/* it may lack what it has acknowledged */
 	struct position position;
 };
 

@@ -143,6 +143,24 @@ struct report_manager {
 	uint32_t interrupted_ms;	/* by its adoption; 0 = not known */
 };
 
+/* What is wrong with a node's data directory; see wal_memory.h. */
+enum wal_fault {
+	WAL_FAULT_NONE,
+	WAL_FAULT_WENT_BACK,	/* it has less WAL than it once had */
+	WAL_FAULT_CONFLICT	/* it has WAL that the cluster's history lacks,
+				 * and that must not be rewound */
+};
+
+/*
+ * A node with a fault never says has_position.  Once it is sealed, its position
+ * is in the report all the same.
+ */
+struct report_wal_state {
+	uint8_t fault;		/* enum wal_fault */
+	lsn_t end;		/* of its WAL */
+	lsn_t expected;		/* WAL_FAULT_WENT_BACK: it has to reach this */
+};
+
 /* How much WAL the primary wrote just before this node last heard from it. */
 struct report_writing {
 	uint64_t bytes;
@@ -155,7 +173,7 @@ struct report_writing {
  * used again.  wire_parts.c says how to add a part.
  */
 #define REPORT_PART_LIST(X)						\
-	/* 1 and 2: the data directory */				\
+	X(1, wal_state)						\
 	/* 3: replication slots */					\
 	/* 4: the health of the primary */				\
 	/* 5: disks */							\

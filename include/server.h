@@ -16,6 +16,7 @@
 #include "promote_steps.h"
 #include "reach.h"
 #include "seal_steps.h"
+#include "wal_check.h"
 
 struct execute;
 struct hooks;
@@ -95,6 +96,7 @@ struct server {
 	uint64_t released_epoch;	/* the lease of it was given up ... */
 	uint64_t released_index;	/* ... under the order of this entry */
 
+	struct wal_check wal;
 	struct run_seal seal;		/* and the answer to it */
 	struct run_promote promote;	/* and what it opened */
 };

@@ -15,6 +15,7 @@
 #include "raft.h"
 #include "report.h"
 #include "state.h"
+#include "wal_memory.h"
 
 /*
  * Symbol, number, name.  Numbers stay for ever; each frame has a fixture in
@@ -42,7 +43,8 @@
 	X(FRAME_MORE, 11, "more")					\
 	/* its tagged parts, before each report */			\
 	X(FRAME_PARTS, 12, "parts")					\
-	X(FRAME_PING, 13, "ping")		/* struct wire_ping */
+	X(FRAME_PING, 13, "ping")		/* struct wire_ping */	\
+	X(FRAME_WAL_CHECK, 14, "wal-check")	/* struct wal_message */
 
 enum frame_type {
 #define X(symbol, number, name) symbol = (number),
@@ -80,6 +82,22 @@ struct wire_ping {
 	bool is_answer;
 };
 
+enum wal_message_type {
+	WAL_ANNOUNCEMENT,	/* nothing but the two positions */
+	WAL_QUESTION,		/* from a primary: what is your last record? */
+	WAL_TAIL,		/* to the primary: this is my last record */
+	WAL_VERDICT		/* from the primary: what I have in its place */
+};
+
+struct wal_message {
+	uint8_t type;		/* enum wal_message_type */
+	struct acknowledged acknowledged;	/* the latest that it knows */
+	struct position flush;	/* of a running primary; else 0 */
+	uint64_t number;	/* of a question, repeated in its answer */
+	struct wal_tail tail;	/* WAL_TAIL, repeated in WAL_VERDICT */
+	uint8_t match;		/* WAL_VERDICT: enum wal_match */
+};
+
 /* "unknown" for a number that is none. */
 const char *frame_name(uint8_t type);
 
@@ -111,6 +129,8 @@ int	wire_get_parts(struct reader *reader, struct report_more *more);
 /* Copies those members, and leaves the others as they are. */
 void	wire_copy_parts(struct report_more *to, const struct report_more *from);
 bool	wire_knows_part(unsigned tag);
+void	wire_put_wal_check(struct buf *buf, const struct wal_message *message);
+int	wire_get_wal_check(struct reader *reader, struct wal_message *message);
 void	wire_put_lease(struct buf *buf, const struct lease_message *message);
 int	wire_get_lease(struct reader *reader, struct lease_message *message);
 void	wire_put_welcome(struct buf *buf, const struct wire_welcome *welcome);

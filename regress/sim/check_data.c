@@ -116,6 +116,22 @@ give_up_commits(void)
 		sim.commits[i].lost_allowed = true;
 }
 
+/* Only a node that was reverted may be said to have gone back. */
+static void
+check_no_false_alarm(const char *event)
+{
+	const char *colon = strchr(event, ':');
+	uint32_t i;
+
+	if (strstr(event, "WAL conflicts") != NULL && !sim.conflict_expected)
+		sim_fail("false alarm", "%s", event);
+	for (i = 0; i < sim.node_count; i++)
+		if (strstr(event, "older than it was") != NULL && colon != NULL &&
+		    strncmp(event, sim.nodes[i]->name,
+		    (size_t)(colon - event)) == 0 && !sim.nodes[i]->was_reverted)
+			sim_fail("false alarm", "%s", event);
+}
+
 void
 check_truth(struct node *node)
 {
@@ -151,6 +167,9 @@ check_truth(struct node *node)
 		check_sealed_in_fact(before, now);
 	if (before->seal < now->seal)
 		sim.counts.seals++;
+	if (now->event_count > 0 && now->last_event_id != before->last_event_id)
+		check_no_false_alarm(now->events[(now->event_first +
+		    now->event_count - 1) % EVENTS_MAX].text);
 	if (sim.options.verbose && now->event_count > 0 &&
 	    now->last_event_id != before->last_event_id)
 		sim_say(NULL, "agreed: %s", now->events[(now->event_first +
@@ -320,6 +339,14 @@ check_opens(const struct node *node)
 		sim_fail("orders", "n%u is read-write for epoch %llu, which "
 		    "is not its own", node->id,
 		    (unsigned long long)node->pg.epoch);
+}
+
+void
+check_resumes(const struct node *node)
+{
+	if (!node->pg.plain)
+		check_holds_all(node, node->pg.epoch, node->pgdisk.flushed,
+		    "resumes");
 }
 
 /* ---- acknowledgements ---- */

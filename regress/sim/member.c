@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "snapshot.h"
+
 #include "quorum.h"
 
 #define UNDO_WAIT	(10 * SECOND)
@@ -470,7 +472,7 @@ member_may_wipe(const struct node *node, bool data_too)
 		if (state->members[i].leaving)
 			return false;
 	}
-	if (voters < 3 || member_of_node(node) == NULL ||
+	if (voters < 3 || member_of_node(node) == NULL || snapshot_is_felt() ||
 	    node->disk.identity.member_id != member_of_node(node)->id)
 		return false;
 	for (i = 0; i < sim.node_count; i++) {

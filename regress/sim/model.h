@@ -82,6 +82,10 @@ struct probe *model_probe_new(void);
 /* Carries out a task of server_tasks.h. */
 int	model_server_task(struct node *node, struct task *task);
 
+/* ---- model_wal.c ---- */
+/* Carries out a task of wal_check.h. */
+void	model_wal_task(struct node *node, struct task *task);
+
 /* ---- guard.c: as the entries of world.h ---- */
 int	model_attach_guard(struct node *node, struct guard_link *link,
 	    const struct guard_callbacks *callbacks, void *arg, char *errmsg);

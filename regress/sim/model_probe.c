@@ -301,6 +301,11 @@ model_server_task(struct node *node, struct task *task)
 		memcpy(((struct kill_time_work *)task)->text, node->kill_time,
 		    sizeof(node->kill_time));
 		break;
+	case TASK_LOAD_WAL_MEMORY:
+	case TASK_SAVE_WAL_MEMORY:
+	case TASK_READ_WAL_TAIL:
+		model_wal_task(node, task);
+		break;
 	case TASK_KILL_ALL:
 		pg_kill(node);
 		break;

@@ -10,6 +10,7 @@
 #include "fail.h"
 #include "model_archive.h"
 #include "model_handover.h"
+#include "snapshot.h"
 
 #define RESTORE_EVERY	(50 * MS)
 
@@ -20,6 +21,7 @@ model_reset(void)
 {
 	memset(hosts, 0, sizeof(hosts));
 	model_archive_reset();
+	snapshot_reset();
 }
 
 struct model_host *
@@ -312,6 +314,8 @@ model_task_ns(struct node *node, const struct task *task)
 	case TASK_TAKE:
 		model_take_begins(node);
 		return 200 * MS;
+	case TASK_SAVE_WAL_MEMORY:
+	case TASK_READ_WAL_TAIL:
 	case TASK_FIND_UNARCHIVED:
 		return 5 * MS;
 	case TASK_READ_HISTORY:

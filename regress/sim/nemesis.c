@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "snapshot.h"
 #include "tags.h"
 
 static int64_t delicate_until;	/* until then nothing goes wrong */
@@ -616,14 +617,35 @@ roll_back(void)
 	    LAYER_WORLD);
 }
 
+static void
+revert_data(void)
+{
+	snapshot_strike(somebody());
+}
+
+/* A level rises with its first use, once every member understands it. */
+static void
+use_next_level(void)
+{
+	struct command c = { .type = CMD_LEVEL, .u.level = LEVEL_NEWEST + 1 };
+	struct node *leader = coordinator();
+
+	if (leader != NULL && leader->state->level < c.u.level &&
+	    decide_level_is_understood(leader->state,
+	    &leader->agent->coordinator.view, c.u.level))
+		consensus_propose(leader, &c, NULL);
+}
+
 /* A new program, understood by those that have it as well. */
 static void
 upgrade_agent(void)
 {
 	struct node *node = somebody();
 
-	if (node->level > LEVEL_NEWEST)
+	if (node->level > LEVEL_NEWEST) {
+		use_next_level();
 		return;
+	}
 	sim_say(node, "its program is upgraded");
 	node_kill_agent(node);
 	node->level = LEVEL_NEWEST + 1;
@@ -743,7 +765,7 @@ static const struct {
 	{ cancel_clone, 3, true }, { wipe, 7, true },
 	{ roll_back, 8, true }, { upgrade_agent, 8, true },
 	{ tag_somebody, 5, true }, { work_on_somebody, 5, true },
-	{ restart_all, 6, true },
+	{ restart_all, 6, true }, { revert_data, 12, true },
 };
 
 static void

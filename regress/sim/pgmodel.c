@@ -312,6 +312,7 @@ recovered(struct sim_event *event)
 	sim_say(node, "PostgreSQL is read-write again on timeline %u",
 	    disk->timeline);
 	check_opens(node);
+	check_resumes(node);
 }
 
 void

@@ -72,6 +72,12 @@
 	/* scenario_cold.c */						\
 	X(reboot_whole) X(reboot_sealed) X(reboot_promoting)		\
 	X(reboot_one_missing) X(reboot_without_data)			\
+	/* scenario_reverted.c */					\
+	X(primary_reverted) X(primary_reverted_a_little)		\
+	X(witness_remembers) X(async_primary_reverted)			\
+	X(primary_replaced) X(running_primary_reverted)			\
+	X(standby_reverted) X(standby_half_restored)			\
+	X(standby_machine_reverted) X(all_reverted) X(late_standby)	\
 	/* scenario_fetch.c */						\
 	X(rest_is_fetched) X(rest_of_a_later_epoch)			\
 	X(fetch_source_dies) X(fetch_target_dies)			\

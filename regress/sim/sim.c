@@ -67,6 +67,7 @@ add(struct sim_counts *sum, const struct sim_counts *one)
 	sum->removals += one->removals;
 	sum->renewals += one->renewals;
 	sum->went_back += one->went_back;
+	sum->reverted += one->reverted;
 	sum->voter_changes += one->voter_changes;
 	sum->virtual_ns += one->virtual_ns;
 }
@@ -163,11 +164,13 @@ say_tally(const struct summary *tally)
 	    (unsigned long long)c->elections,
 	    (unsigned long long)c->stranded);
 	printf("# %llu members to join, %llu removed, %llu lost their store, "
-	    "%llu found it gone back; %llu changes of the voters\n",
+	    "%llu found it gone back; %llu changes of the voters; "
+	    "%llu data directories reverted\n",
 	    (unsigned long long)c->joins, (unsigned long long)c->removals,
 	    (unsigned long long)c->renewals,
 	    (unsigned long long)c->went_back,
-	    (unsigned long long)c->voter_changes);
+	    (unsigned long long)c->voter_changes,
+	    (unsigned long long)c->reverted);
 }
 
 static int

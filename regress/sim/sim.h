@@ -18,6 +18,7 @@
  *	member.c       the worker that brings up a host; the operator
  *	wal.c          the tree of all WAL ever written
  *	pgmodel.c, pgsync.c, pgstream.c  PostgreSQL
+ *	snapshot.c     disks and machines that are reverted
  *	nemesis.c      faults and clients
  *	check_*.c      invariants
  */
@@ -79,6 +80,7 @@ struct sim_counts {
 	uint64_t stranded;	/* standbys left to the operator */
 	uint64_t shown;		/* commits that a crash made visible, read */
 	uint64_t joins, removals, renewals, voter_changes, went_back;
+	uint64_t reverted;	/* data directories */
 	int64_t virtual_ns;
 };
 
@@ -114,6 +116,7 @@ struct sim {
 	/* of a scenario: may change a message; false = it is lost */
 	bool (*script)(struct net_message *m);
 	bool clocks_lie;	/* a clock has stood still: leases are void */
+	bool conflict_expected;	/* a scenario makes two histories of one epoch */
 	bool calm;		/* the faults are over */
 	int64_t calm_since;
 
@@ -455,7 +458,9 @@ struct node {
 	bool ports_cut;			/* it gets to nobody's itself */
 	bool port_proxied;		/* ... or somebody answers in its place */
 	int64_t rewound_at;
+	bool was_reverted;		/* to a snapshot, at any time */
 	char kill_time[32];		/* the file of that name */
+	char wal_position[WAL_MEMORY_TEXT_MAX];	/* and this one */
 
 	/* the agent; all of it is lost with the process */
 	struct agent *agent;		/* to be looked at until the next starts */
@@ -594,6 +599,8 @@ void	check_counted(const struct node *primary, const struct node *standby,
 void	check_promoted(const struct node *node, uint32_t timeline,
 	    uint32_t record);
 void	check_opens(const struct node *node);
+/* It was started read-write, not promoted. */
+void	check_resumes(const struct node *node);
 /* A client that was let in looks at everything there is. */
 void	check_read(const struct node *node);
 /* Its data make room for a copy of the primary's. */

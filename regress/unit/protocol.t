@@ -14,7 +14,8 @@ use Test::More;
 my $build = $ENV{FAILOVERD_BUILD} || '.';
 my $source = $ENV{FAILOVERD_SRC} || '.';
 my %of_frame = map { $_ => tr/-/_/r } qw(hello refused raft
-    report lease welcome secret control control-reply store more ping);
+    report lease welcome secret control control-reply store more ping
+    wal-check);
 
 # --- What the formats hold ----------------------------------------------------
 

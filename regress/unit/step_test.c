@@ -79,6 +79,7 @@ static const struct {
 	{ "reclone, since now", true, REJOIN_RECLONE, 0 },
 	{ "reclone", true, REJOIN_RECLONE, 2 * DETECT },
 	{ "chain open", true, REJOIN_WAIT, 0 },
+	{ "conflict", true, REJOIN_REFUSE, 0 },
 };
 
 static const uint64_t armed_epochs[] = { 0, EPOCH - 1, EPOCH, EPOCH + 1 };

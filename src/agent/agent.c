@@ -89,6 +89,7 @@ agent_turn(struct agent *agent)
 		links_beat(&agent->links);
 	}
 	standing_turn(&agent->standing);
+	wal_announce_turn(&agent->server);
 	agent->services->look(agent->services, beat);
 	if (primary_watch_turn(&agent->primary))
 		agent->say_at_once = true;
@@ -292,6 +293,7 @@ agent_start(struct agent *agent)
 {
 	struct local *local = &agent->local;
 
+	wal_memory_load(&agent->server);
 	if (local->conf.has_postgresql) {
 		guarded_recall_kill_time(&agent->server);
 		guarded_find(&agent->server);

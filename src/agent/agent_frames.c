@@ -88,6 +88,9 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	case FRAME_PARTS:
 		report_hear_parts(&agent->coordinator, node, data, len);
 		break;
+	case FRAME_WAL_CHECK:
+		wal_announce_frame(&agent->server, link, data, len);
+		break;
 	case FRAME_LEASE:
 		on_lease(agent, sender_of(agent, link, node), data, len);
 		break;

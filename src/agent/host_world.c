@@ -182,6 +182,7 @@ workers_for(enum task_kind kind)
 	case TASK_KILL_STRAY:
 		return WORKERS_KILL;
 	case TASK_KEEP_KILL_TIME:
+	case TASK_SAVE_WAL_MEMORY:
 		return WORKERS_STATE;
 	default:
 		return WORKERS_DATA;

@@ -109,6 +109,7 @@ say_report(struct agent *agent, struct report *report)
 		report->pg_state = PG_ABSENT;
 	fill_lease(agent, report);
 	execute_fill_report(agent->server.execute, report);
+	wal_check_fill_report(&agent->server, report);
 	if (agent->server.watched.on && report->pg_state == PG_STARTING &&
 	    report->probe == PROBE_REFUSED && report->message[0] == '\0')
 		snprintf(report->message, sizeof(report->message), "%.250s",

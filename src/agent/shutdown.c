@@ -219,7 +219,7 @@ look_at_idle(struct leave *leave)
 	char text[ERRMSG_MAX];
 
 	if (busy != NULL || agent->server.killing ||
-	    agent->server.writing_kill_time) {
+	    agent->server.writing_kill_time || agent->server.wal.writing) {
 		if (!is_late(leave, IDLE_DEADLINE_MS))
 			return;
 		snprintf(text, sizeof(text), "\"%.200s\" is under way; ask "

@@ -98,6 +98,8 @@ coordinator_input(
 	input->late =
 	    late_is_holding(&coordinator->late, coordinator->local->now);
 	input->often_late = late_is_often(&coordinator->late);
+	input->acknowledged = wal_memory_required(
+	    &coordinator->local->wal_memory, input->state);
 	input->time_us = local_wall_us(coordinator->local);
 	if (repository_is_set(input->state, 0))
 		input->zone_s = clock_zone_s(input->time_us);

@@ -209,8 +209,17 @@ may_copy(struct request *r, const struct member *member,
 		    "is over; failoverctl status shows it.", NULL);
 		return false;
 	}
-	if (report->plan != REJOIN_REFUSE)
+	if (report->plan != REJOIN_REFUSE || (report->more.wal_state.fault ==
+	    WAL_FAULT_CONFLICT && strcmp(r->cmd, "reclone") == 0))
 		return true;
+	if (report->more.wal_state.fault == WAL_FAULT_CONFLICT) {
+		snprintf(text, sizeof(text), "%s has WAL that the primary lacks, "
+		    "and it may hold acknowledged commits", member->name);
+		snprintf(hold, sizeof(hold), "Copy the rows that you need from "
+		    "it, then run failoverctl reclone %s.", member->name);
+		request_result(r, EXIT_REFUSED, text, hold, NULL);
+		return false;
+	}
 	snprintf(text, sizeof(text), "the data directory of %s belongs to "
 	    "another database system", member->name);
 	request_result(r, EXIT_REFUSED, text, "Move it away on that host, then "

@@ -55,4 +55,9 @@ void	status_warn_of_manager(struct status *s, const struct member *member,
 /* ---- status_warn_cluster.c ---- */
 void	status_warn_of_cluster(struct status *s);
 
+/* ---- status_warn_wal.c ---- */
+/* True if this warning says all that there is to say about its replication. */
+bool	status_warn_of_wal(struct status *s, const struct member *member,
+	    const struct report *report);
+
 #endif

@@ -319,6 +319,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 		    "somebody else, clients are sent elsewhere and no failover "
 		    "is safe until failoverd's is in force again",
 		    member->name);
+	if (status_warn_of_wal(s, member, &hearing->report))
+		return;
 	if (hearing->report.gated && member->id != s->reign->primary_id)
 		status_warn(s, true, NULL,
 		    "%s crashed as a primary: readers stay "

@@ -317,8 +317,15 @@ execute_configure(struct execute *ex)
 	start_rewrite(ex, ex->order.upstream_id, &ssn);
 }
 
-static void do_configure(struct execute *ex, const char *why)
-    { (void)why; execute_configure(ex); }
+static void
+do_configure(struct execute *ex, const char *why)
+{
+	(void)why;
+	if (wal_check_may_follow(ex->server, &ex->order,
+	    monotime_diff_ms(ex->local->now, ex->order_since)))
+		execute_configure(ex);
+}
+
 static void do_follow(struct execute *ex, const char *why)
     { (void)why; standby_turn(ex); }
 static void do_seal(struct execute *ex, const char *why)
@@ -332,11 +339,11 @@ static void do_serve(struct execute *ex, const char *why)
 static void do_judge_rewind(struct execute *ex, const char *why)
     { (void)why; rewind_judge(ex); }
 static void do_rewind(struct execute *ex, const char *why)
-    { (void)why; rewind_begin(ex); }
+    { (void)why; wal_check_forget(ex->server); rewind_begin(ex); }
 static void do_clone(struct execute *ex, const char *why)
-    { (void)why; clone_turn(ex); }
+    { (void)why; wal_check_forget(ex->server); clone_turn(ex); }
 static void do_take_restored(struct execute *ex, const char *why)
-    { (void)why; restored_take(ex); }
+    { (void)why; wal_check_forget(ex->server); restored_take(ex); }
 
 /* The copy, or what was adopted instead. */
 static void
@@ -481,6 +488,9 @@ execute_turn(struct execute *ex)
 		order.kind = ORDER_RETIRE;
 		order.index = ex->local->state.applied;
 	}
+	/* Streaming would overwrite WAL that is to be kept. */
+	if (wal_check_has_conflict(ex->server) || wal_check_went_back(ex->server))
+		order.join_id = 0;
 	take_up(ex, &order);
 	/* The promise is written while the rest goes on; the answer waits. */
 	if ((order.kind == ORDER_SEAL || order.kind == ORDER_WITNESS ||

@@ -82,6 +82,15 @@ plan_make(struct execute *ex, struct step_facts *f)
 		ex->plan_since = ex->local->now;
 	}
 	f->plan_age_ms = monotime_diff_ms(ex->local->now, ex->plan_since);
+	if (f->end_known && f->plan != REJOIN_ATTACH &&
+	    (!server->guarded || f->plan_age_ms >= STEP_SETTLED_MS))
+		wal_check_rewind(ex->server, &ex->order, &ex->end,
+		    server->guarded ? server->looked.replay_lsn : ex->end.end);
+	if (!wal_check_has_conflict(server))
+		return;
+	f->plan = REJOIN_REFUSE;
+	/* An earlier run of the agent may have given it an upstream. */
+	f->upstream_other = f->upstream_other || !ex->in_force.sync.known;
 }
 
 /* What is in the data directory, should nobody else come back. */
@@ -115,6 +124,8 @@ plan_fill_report(const struct execute *ex, struct report *report)
 	if (ex->last_step == STEP_ASK_CLONE || ex->last_step == STEP_RECLONE ||
 	    (ex->relapse.stuck && relapse_is_hopeless(&ex->relapse.count)))
 		report->plan = REJOIN_RECLONE;
+	else if (wal_check_has_conflict(ex->server))
+		report->plan = REJOIN_REFUSE;
 	else if (ex->plan == REJOIN_RECLONE)
 		report->plan = REJOIN_WAIT;	/* not for long enough yet */
 	else if (ex->foreign)

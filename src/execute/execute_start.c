@@ -151,6 +151,8 @@ has_just_failed(const struct execute *ex, monotime_t failed)
 
 /* ---- starting ---- */
 
+#define LOOK_AGAIN_MS	50	/* while the WAL is being checked */
+
 static void
 start_done(struct work *work)
 {
@@ -193,13 +195,29 @@ start_done(struct work *work)
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
+static bool
+wal_allows_start(struct execute *ex, bool standby, uint32_t upstream_id)
+{
+	const char *error = ex->server->wal.start.error;
+	const enum start_verdict verdict = wal_check_start(ex->server,
+	    &ex->order, !standby, upstream_id != 0);
+
+	if (verdict == START_WAITS && error[0] != '\0')
+		execute_result(ex, ORDER_RUNNING,
+		    "could not start PostgreSQL: %.200s", error);
+	else if (verdict != START_ALLOWED)
+		execute_again(ex, LOOK_AGAIN_MS);
+	return verdict == START_ALLOWED;
+}
+
 void
 start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
     const struct ssn *ssn)
 {
 	struct start_work *start;
 
-	if (has_just_failed(ex, ex->start_failed))
+	if (has_just_failed(ex, ex->start_failed) ||
+	    !wal_allows_start(ex, standby, upstream_id))
 		return;
 	start = execute_work_new(ex, TASK_START, sizeof(*start));
 	if (start == NULL)
@@ -228,6 +246,7 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	}
 	snprintf(start->guard_program, sizeof(start->guard_program), "%s",
 	    ex->server->guard_program);
+	wal_check_started(ex->server);
 	execute_work(&start->work, "start PostgreSQL", start_done);
 }
 

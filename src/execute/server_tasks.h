@@ -22,6 +22,32 @@ struct kill_time_work {
 	char path[CONF_PATH_MAX + 64], text[32];
 };
 
+/*
+ * TASK_SAVE_WAL_MEMORY writes text to path.  TASK_LOAD_WAL_MEMORY reads it, and
+ * leaves it empty if there is no such file.
+ */
+struct wal_memory_work {
+	struct task task;
+	struct server *server;
+	char path[CONF_PATH_MAX + 64], text[WAL_MEMORY_TEXT_MAX];
+};
+
+/* TASK_READ_WAL_TAIL: the last record in pg_wal, and a standby's, if wanted. */
+struct wal_tail_work {
+	struct task task;
+	struct server *server;
+	struct postgres pg;
+	uint64_t system_identifier;
+	uint32_t member_id;		/* it is read for; 0 = for a start */
+	uint64_t check;			/* number of that start's check */
+	bool as_primary;		/* as a read-write start would see it, */
+	uint32_t timeline;		/* on this timeline, */
+	lsn_t begin;			/* which began here */
+	struct wal_tail wanted;		/* timeline 0 = nothing is looked for */
+	struct wal_chain chain;		/* in which it is looked for */
+	struct wal_tail tail, found;	/* the results */
+};
+
 /* TASK_KILL_ALL: what a guard that died has left. */
 struct kill_work {
 	struct task task;

@@ -243,6 +243,7 @@ static const struct {
 	{ "owned.conf", "owned.conf" },
 	{ "failoverd.log", "failoverd.log" },	/* without systemd */
 	{ "kill_time", "kill_time" },
+	{ "wal_position", "wal_position" },
 	{ "os-release.txt", "/etc/os-release" },
 	{ "kernel.txt", "/proc/version" },
 	{ "loadavg.txt", "/proc/loadavg" },

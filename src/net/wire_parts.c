@@ -29,6 +29,14 @@
 #define PARTS_VERSION	1U
 
 static void
+format_wal_state(struct codec *codec, struct report_wal_state *wal)
+{
+	codec_enum(codec, &wal->fault, WAL_FAULT_CONFLICT);
+	codec_lsn(codec, &wal->end);
+	codec_lsn(codec, &wal->expected);
+}
+
+static void
 format_writing(struct codec *codec, struct report_writing *writing)
 {
 	codec_u64(codec, &writing->bytes);

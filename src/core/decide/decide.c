@@ -213,6 +213,11 @@ row_primary_died(const struct facts *f, struct decision *d,
 		    state_name(f->reign->primary_id, f->state));
 		return false;
 	}
+	if (f->primary->report.more.wal_state.fault != WAL_FAULT_NONE)
+		return decide_seal(f, d, trace, CAUSE_NOT_STARTED,
+		    "the data directory of primary %s lacks WAL that the "
+		    "primary had written, so it has released its lease",
+		    state_name(f->reign->primary_id, f->state));
 	return decide_seal(f, d, trace, decide_death_cause(f),
 	    "PostgreSQL of primary %s has ended, "
 	    "no process is left, its lease is released",
@@ -329,7 +334,7 @@ next_sync(const struct facts *f, const struct candidate *winner,
 	if (f->state->settings.durability == DURABILITY_ASYNC)
 		return;
 	for (i = 0; i < count && list->count < SYNC_MAX; i++) {
-		if (q[i].member_id == winner->member_id ||
+		if (q[i].member_id == winner->member_id || q[i].went_back ||
 		    !decide_may_acknowledge(state_member(f->state,
 		    q[i].member_id)) || (rejoin_has_left(f->state,
 		    q[i].position, winner->position) &&

@@ -90,7 +90,7 @@ decide_death_cause(const struct facts *f)
 uint64_t
 decide_bytes_behind(const struct facts *f, struct position best)
 {
-	struct position known = { 0, { 0 } };
+	struct position known = f->in->acknowledged;
 	uint32_t i;
 
 	for (i = 0; i < MEMBERS_MAX; i++)

@@ -45,13 +45,28 @@ waits_whole(const struct state *state, const struct report *report)
 	    copy == COPY_KEPT))) && !RULE_OFF("waits-whole");
 }
 
+/* A node with a fault in its WAL hides its position from older coordinators. */
+static bool
+has_position(const struct report *report)
+{
+	return report->has_position || (report->more.wal_state.fault !=
+	    WAL_FAULT_NONE && report->position.epoch != 0);
+}
+
+static bool
+has_wal_fault(const struct facts *f, uint32_t member_id)
+{
+	return view_of(f->in->view, member_id)->report.more.wal_state.fault !=
+	    WAL_FAULT_NONE;
+}
+
 /* Where a node that is not sealed yet would stand. */
 static struct position
 likely_position(const struct state *state, const struct report *report)
 {
 	struct position position;
 
-	if (report->has_position)
+	if (has_position(report))
 		return report->position;
 	if (waits_whole(state, report)) {
 		if (report->more.copy == COPY_KEPT ||
@@ -100,7 +115,7 @@ would_be_sealed(const struct facts *f, const struct member *member,
 		/* A primary that lives on is not to be counted. */
 		return f->died || f->named_id != 0 ||
 		    f->phase == REIGN_PROMOTING;
-	if (f->phase == REIGN_PROMOTING && report->has_position &&
+	if (f->phase == REIGN_PROMOTING && has_position(report) &&
 	    report->sealed_epoch == f->state->seal)
 		return true;
 	return report->pg_state == PG_RUNNING || waits_whole(f->state, report);
@@ -115,6 +130,10 @@ why_not_sealed(const struct facts *f, bool likely,
 	if (r->incarnation != member->incarnation &&
 	    !RULE_OFF("report-incarnation"))
 		return "its new incarnation has not been heard yet";
+	/* Its position says nothing about the WAL that the others have. */
+	if (r->more.wal_state.fault == WAL_FAULT_CONFLICT &&
+	    state_data_members(f->state) > 1 && !RULE_OFF("conflict-uncounted"))
+		return "its WAL conflicts with the cluster's";
 	if (likely && !would_be_sealed(f, member, r))
 		return member->id == f->reign->primary_id ?
 		    "it is the primary" : "PostgreSQL is not running";
@@ -123,7 +142,7 @@ why_not_sealed(const struct facts *f, bool likely,
 	if (r->sealed_epoch != f->state->seal &&
 	    !RULE_OFF("sealed-for-this"))
 		return "it has not sealed yet";
-	if (!r->has_position)
+	if (!has_position(r))
 		return "it has sealed, but does not know yet where its WAL "
 		    "ends";
 	/* What is not on its disk a restart takes back. */
@@ -209,7 +228,10 @@ decide_collect_sealed(const struct facts *f, bool likely,
 		q[count].incarnation = member->incarnation;
 		q[count].position = likely_position(state,
 		    &view_of(f->in->view, member->id)->report);
+		q[count].went_back = has_wal_fault(f, member->id) &&
+		    !RULE_OFF("went-back-uncounted");
 		q[count].was_primary = is_last_primary(state, member) &&
+		    !q[count].went_back &&
 		    (likely || knows_own_epoch(state, member,
 		    q[count].position));
 		count++;
@@ -430,14 +452,17 @@ find_greatest(const struct facts *f, const struct candidate *ranked,
  * nobody can.
  */
 static const struct candidate *
-find_fetcher(const struct state *state, const struct candidate *ranked,
+find_fetcher(const struct facts *f, const struct candidate *ranked,
     uint32_t count, const struct candidate *greatest)
 {
+	const struct state *state = f->state;
 	const struct candidate *tried = NULL;
 	uint32_t i;
 
 	for (i = 0; i < count && ranked[i].eligible; i++) {
+		/* A node that went back may have been written to since. */
 		if (ranked[i].member_id == greatest->member_id ||
+		    has_wal_fault(f, ranked[i].member_id) ||
 		    !rejoin_leads_to(state, ranked[i].position,
 		    greatest->position))
 			continue;
@@ -458,12 +483,60 @@ struct sealed_set {
 	bool likely;
 };
 
+/*
+ * A cover trusts every node to have what it once had.  A node that was reverted
+ * together with its agent's state cannot tell, but the other agents remember.
+ */
+static bool
+reaches_acknowledged(const struct facts *f, const struct sealed_set *q,
+    struct trace *trace)
+{
+	const struct position wanted = f->in->acknowledged;
+	char lsn[LSN_TEXT_MAX];
+
+	/* The positions of nodes that are not sealed yet may be outdated. */
+	if (q->likely || q->count == 0 || position_compare(find_greatest(f,
+	    q->ranked, q->count)->position, wanted) >= 0 ||
+	    RULE_OFF("acknowledged-reached"))
+		return true;
+	trace_add(trace, "commits were acknowledged up to %s in epoch %llu, and "
+	    "no sealed node has that much WAL -> not met",
+	    lsn_format(wanted.lsn, lsn), (unsigned long long)wanted.epoch);
+	return false;
+}
+
+/* Names the nodes that went back; true if the last primary is one of them. */
+static bool
+tell_went_back(const struct facts *f, const struct sealed_set *q,
+    struct trace *trace)
+{
+	bool primary = false;
+	uint32_t i;
+
+	for (i = 0; i < q->count; i++) {
+		const uint32_t id = q->nodes[i].member_id;
+
+		if (!q->nodes[i].went_back)
+			continue;
+		trace_add(trace, "the data directory of %s is older than it "
+		    "was, so it proves nothing", state_name(id, f->state));
+		primary = primary || is_last_primary(f->state,
+		    state_member(f->state, id));
+	}
+	return primary;
+}
+
 static bool
 is_durable(const struct facts *f, const struct sealed_set *q,
     struct trace *trace)
 {
+	const bool primary_went_back = tell_went_back(f, q, trace);
+
 	if (f->state->settings.durability != DURABILITY_ASYNC)
-		return covers_met(f, q->nodes, q->count, trace);
+		return covers_met(f, q->nodes, q->count, trace) &&
+		    reaches_acknowledged(f, q, trace);
+	if (primary_went_back && f->in->acknowledged.epoch != 0)
+		return reaches_acknowledged(f, q, trace);
 	return q->count > 0 && (decide_has_last_open_primary(f, q->nodes,
 	    q->count) || lag_allowed(f, q->likely, find_greatest(f, q->ranked,
 	    q->count)->position, trace));
@@ -555,7 +628,7 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 		return RULING_MET;
 	}
 	fetcher = can_send(f, greatest) && !RULE_OFF("rest-fetched") ?
-	    find_fetcher(state, q->ranked, q->count, greatest) : NULL;
+	    find_fetcher(f, q->ranked, q->count, greatest) : NULL;
 	if (fetcher != NULL) {
 		ruling->best = *fetcher;
 		ruling->source_id = greatest->member_id;

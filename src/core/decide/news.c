@@ -15,6 +15,10 @@
 	"failoverd or left over, was killed"
 #define TAKEN_BACK	"what was set by ALTER SYSTEM, where failoverd's own " \
 	"settings stand, was taken back"
+#define WAL_WENT_BACK	"its data directory is older than it was, as after the " \
+	"return to a snapshot or a backup"
+#define WAL_CONFLICTS	"its WAL conflicts with the cluster's and may hold " \
+	"acknowledged commits; its data directory is left as it is"
 
 struct heard {
 	const struct state *state;
@@ -95,6 +99,20 @@ diverged(const struct heard *h, char *what)
 }
 
 static bool
+wal_fault_found(const struct heard *h, char *what)
+{
+	const uint8_t fault = h->report->more.wal_state.fault;
+	const char *words = fault == WAL_FAULT_CONFLICT ? WAL_CONFLICTS :
+	    WAL_WENT_BACK;
+
+	if (fault == WAL_FAULT_NONE || (h->before == NULL ?
+	    is_told(h, words, h->wall_us - NEWS_TOLD_US) :
+	    h->before->more.wal_state.fault == fault))
+		return false;
+	return say(what, words);
+}
+
+static bool
 hba_changed(const struct heard *h, char *what)
 {
 	const char *error = h->report->hba_error;
@@ -141,6 +159,7 @@ static const struct {
 	{ stray_killed, "it has killed a PostgreSQL that had no guard" },
 	{ taken_back, "it has reverted an ALTER SYSTEM setting" },
 	{ diverged, "it rewinds WAL that the new primary never had" },
+	{ wal_fault_found, "its data directory went back, or its WAL conflicts" },
 	{ hba_changed, "its pg_hba.conf has a new error, or is correct again" },
 #define X(symbol, name, words) { disk_##symbol,				\
 	    "the disk of its " words " fills up, or has recovered" },

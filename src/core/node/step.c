@@ -173,6 +173,16 @@ may_reclone(F *f)
 	return f->end_known && f->plan == REJOIN_RECLONE;
 }
 
+/* Its WAL conflicts with the cluster's, and is kept for the operator. */
+static bool conflicts(F *f) { return f->plan == REJOIN_REFUSE; }
+static bool conflicts_runs(F *f) { return conflicts(f) && f->guarded; }
+
+static bool
+conflicts_follows(F *f)
+{
+	return conflicts_runs(f) && (f->upstream_in_force || f->upstream_other);
+}
+
 static bool
 chain_open(F *f)
 {
@@ -387,6 +397,10 @@ static const struct {
 	    "the data directory belongs to another database system; it is "
 	    "not touched"),
 	ROW(ORDER_FOLLOW, to_reclone, STEP_RECLONE, ""),
+	ROW(ORDER_FOLLOW, conflicts_follows, STEP_STOP,
+	    "its WAL conflicts with the primary's, so it must not stream"),
+	ROW(ORDER_FOLLOW, conflicts_runs, STEP_FAIL,
+	    "its WAL conflicts with the primary's; its data is kept"),
 	ROW(ORDER_FOLLOW, starting_astray, STEP_CONFIGURE,
 	    "it may need the WAL of the new upstream to start at all"),
 	ROW(ORDER_FOLLOW, starting, STEP_WAIT, "PostgreSQL is starting"),
@@ -414,6 +428,8 @@ static const struct {
 	    "a rewind of this data directory did not finish"),
 	ROW(ORDER_FOLLOW, promised_more, STEP_START_ALONE,
 	    "this node has sealed a later epoch"),
+	ROW(ORDER_FOLLOW, conflicts, STEP_START_ALONE,
+	    "its WAL conflicts with the primary's; its data can be read"),
 	ROW(ORDER_FOLLOW, must_renew, STEP_RENEW,
 	    "the cluster still relies on what this incarnation acknowledged"),
 	ROW(ORDER_FOLLOW, must_rewind, STEP_REWIND,

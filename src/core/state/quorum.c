@@ -196,7 +196,7 @@ quorum_cover_is_met(const struct cover *cover,
 		    name, arg);
 	for (i = 0; i < count; i++) {
 		if (cover_has(cover, sealed[i].member_id,
-		    sealed[i].incarnation)) {
+		    sealed[i].incarnation) && !sealed[i].went_back) {
 			in_cover++;
 			add_name(present, sizeof(present),
 			    sealed[i].member_id, name, arg);

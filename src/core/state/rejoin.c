@@ -215,6 +215,7 @@ rejoin_lacks_wal(const struct state *state, const struct view *view,
 	if (primary == NULL || standby == NULL || primary == standby ||
 	    standby->report.pg_role != PG_ROLE_STANDBY ||
 	    standby->report.receiver_streaming ||
+	    standby->report.more.wal_state.fault == WAL_FAULT_CONFLICT ||
 	    standby->report.pg_state != PG_RUNNING)
 		return NULL;
 	/* The archive may have what its upstream has no more. */

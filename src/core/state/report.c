@@ -84,7 +84,7 @@ leave_out_measures(struct report *r)
 	r->wal_from.value = r->primary_heard.lsn.value = 0;
 	r->replay_time_us = 0;
 	r->data_bytes = r->wal_needed = 0;
-	r->more.copy_end.lsn.value = 0;
+	r->more.copy_end.lsn.value = r->more.wal_state.end.value = 0;
 	memset(&r->more.writing, 0, sizeof(r->more.writing));
 	for (i = 0; i < SPACE_COUNT; i++) {
 		uint8_t level = r->space[i].level;

@@ -1,0 +1,45 @@
+/*
+ * model_wal.c - the tasks of wal_check.h, done to the model.
+ *
+ * The number of a record in the tree of all WAL stands for its CRC.
+ */
+#include "model.h"
+
+#include <string.h>
+
+#include "../../src/execute/server_tasks.h"
+
+static struct wal_tail
+tail_of(const struct pg_disk *disk, uint32_t record)
+{
+	const uint32_t timeline = wal_get(record)->timeline;
+
+	return (struct wal_tail){ timeline, { pg_begin_of(disk, timeline) },
+	    { wal_lsn(record) }, record };
+}
+
+static void
+read_tail(const struct node *node, struct wal_tail_work *work)
+{
+	const struct pg_disk *disk = &node->pgdisk;
+
+	if (!disk->exists || disk->broken)
+		return;
+	work->tail = tail_of(disk, disk->flushed);
+	if (work->wanted.timeline != 0)
+		work->found = tail_of(disk, wal_at(disk->flushed,
+		    work->wanted.end.value));
+}
+
+void
+model_wal_task(struct node *node, struct task *task)
+{
+	struct wal_memory_work *file = (struct wal_memory_work *)task;
+
+	if (task->kind == TASK_READ_WAL_TAIL)
+		read_tail(node, (struct wal_tail_work *)task);
+	else if (task->kind == TASK_LOAD_WAL_MEMORY)
+		memcpy(file->text, node->wal_position, sizeof(file->text));
+	else if (!node->disk_full)
+		memcpy(node->wal_position, file->text, sizeof(file->text));
+}

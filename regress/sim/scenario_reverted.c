@@ -1,0 +1,418 @@
+/*
+ * scenario_reverted.c - data directories that are older, or other, than the
+ * cluster believes.
+ */
+#include "scenario.h"
+
+#include <string.h>
+
+#include "snapshot.h"
+
+/* Long enough for every agent to have stored the acknowledged position. */
+#define STORED_MS	2500
+
+static struct node *subject;
+
+static void
+power_off(void)
+{
+	uint32_t i;
+
+	for (i = 0; i < sim.node_count; i++)
+		node_crash_host(sim.nodes[i]);
+	run_ms(200);
+	net_heal();
+}
+
+static void
+power_on_but(const struct node *left_off)
+{
+	uint32_t i;
+
+	for (i = 0; i < sim.node_count; i++)
+		if (sim.nodes[i] != left_off)
+			node_boot_host(sim.nodes[i]);
+}
+
+static void
+expect_no_primary(void)
+{
+	uint32_t i, step;
+
+	for (step = 0; step < 200; step++) {
+		run_ms(100);
+		for (i = 0; i < sim.node_count; i++)
+			expect(sim.nodes[i]->pg.run != PG_OPEN,
+			    "no node is read-write");
+	}
+}
+
+static bool
+subject_has_more(void)
+{
+	return acknowledged_without(subject) > 0;
+}
+
+/* Waits for a commit that the node does not have. */
+static void
+commit_without(struct node *node)
+{
+	subject = node;
+	until(subject_has_more, 1000, "a commit that one standby lacks");
+}
+
+static bool
+subject_is_kept(void)
+{
+	return subject->agent_up &&
+	    wal_check_has_conflict(&subject->agent->server) &&
+	    subject->pg.run == PG_RECOVERY && subject->pg.consistent &&
+	    pg_upstream(&subject->pgdisk) == 0;
+}
+
+/* The node is readable and left alone, until the operator has it cloned. */
+static void
+expect_kept(struct node *node)
+{
+	const uint32_t flushed = node->pgdisk.flushed;
+	struct command clone = { .type = CMD_MEMBER_RECLONE };
+
+	subject = node;
+	until(subject_is_kept, 20000, "it runs without an upstream");
+	sim.clients_rest = false;
+	node_kill_agent(node);
+	node_start_agent(node);
+	run_ms(20000);
+	expect(subject_is_kept() && node->pgdisk.flushed == flushed,
+	    "its WAL stays as it is");
+	clone.based_on = sim.truth->version;
+	clone.u.reclone.id = node->id;
+	propose(&clone);
+}
+
+/* ---- the primary ---- */
+
+/* Who boots first, a second before the next; data or machine; durability. */
+static void
+primary_reverted(uint32_t point)
+{
+	struct node *old;
+	uint32_t i;
+
+	world(3, point < 6 ? DURABILITY_PREFERRED : DURABILITY_REQUIRED,
+	    FAILOVER_WAIT_SEAL);
+	old = primary();
+	snapshot_take(old);
+	run_ms(STORED_MS);
+	power_off();
+	if (point / 3 % 2 == 0)
+		snapshot_revert_data(old);
+	else
+		snapshot_revert_machine(old);
+	for (i = 0; i < 3; i++) {
+		node_boot_host(sim.nodes[(point + i) % 3]);
+		run_ms(1000);
+	}
+	until(is_serving, 30000, "a primary");
+	expect(primary() != old, "a standby has taken over");
+	end_well();
+}
+
+void
+scenario_primary_reverted(void)
+{
+	sweep(12, primary_reverted);
+}
+
+/* No agent has stored the last commits yet, but the standbys have them. */
+void
+scenario_primary_reverted_a_little(void)
+{
+	struct node *old;
+	uint64_t acks;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	sim.clients_rest = true;
+	run_ms(STORED_MS);
+	snapshot_take(old);
+	acks = sim.counts.acks;
+	(void)pg_commit(old, false);
+	while (!sim.failed && sim.counts.acks == acks && sim.now < 90 * SECOND)
+		run_ms(1);
+	power_off();
+	snapshot_revert_data(old);
+	sim.clients_rest = false;
+	power_on_but(NULL);
+	until(is_serving, 30000, "a primary");
+	expect(primary() != old, "a standby has taken over");
+	end_well();
+}
+
+/* Only the witness can tell, as long as the standby is off. */
+void
+scenario_witness_remembers(void)
+{
+	struct node *old, *other;
+
+	world_with(3, 1, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	other = standby(0);
+	snapshot_take(old);
+	run_ms(STORED_MS);
+	power_off();
+	snapshot_revert_machine(old);
+	power_on_but(other);
+	expect_no_primary();
+	node_boot_host(other);
+	until(is_serving, 30000, "a primary");
+	expect(primary() == other, "the standby has taken over");
+	end_well();
+}
+
+/* With async the standbys take over as well, if they have all that is known. */
+void
+scenario_async_primary_reverted(void)
+{
+	struct node *old;
+
+	world(3, DURABILITY_ASYNC, FAILOVER_WAIT_SEAL);
+	old = primary();
+	snapshot_take(old);
+	run_ms(STORED_MS);
+	sim.clients_rest = true;
+	run_ms(500);
+	power_off();
+	snapshot_revert_data(old);
+	sim.clients_rest = false;
+	power_on_but(NULL);
+	until(is_serving, 30000, "a primary");
+	expect(acknowledged_without(primary()) == 0, "with every commit");
+	end_well();
+}
+
+/*
+ * A backup was restored and run by hand.  It has more WAL than any standby, on the
+ * cluster's timeline or on one of its own; or it has just one record of its own.
+ */
+static void
+primary_replaced(uint32_t point)
+{
+	struct pg_disk *disk;
+	struct node *old;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	disk = &old->pgdisk;
+	sim.conflict_expected = true;
+	snapshot_take(old);
+	run_ms(STORED_MS);
+	power_off();
+	snapshot_revert_data(old);
+	if (point == 1) {
+		pg_add_history(disk, 7, 1, wal_lsn(disk->flushed));
+		disk->timeline = 7;
+		disk->flushed = wal_append(disk->flushed, 7, 48, 0, 0);
+	}
+	do
+		disk->flushed = wal_append(disk->flushed, disk->timeline, 120,
+		    0, 0);
+	while (point != 2 && wal_lsn(disk->flushed) <
+	    wal_lsn(standby(0)->pgdisk.flushed) + 2400);
+	disk->min_recovery = disk->flushed;
+	disk->min_recovery_timeline = disk->timeline;
+	power_on_but(NULL);
+	until(is_serving, 30000, "a primary");
+	expect(primary() != old, "a standby has taken over");
+	expect_kept(old);
+	end_well();
+}
+
+void
+scenario_primary_replaced(void)
+{
+	sweep(3, primary_replaced);
+}
+
+/* A snapshot with the machine's memory: PostgreSQL runs, and is not started. */
+void
+scenario_running_primary_reverted(void)
+{
+	struct node *old;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	snapshot_take(old);
+	run_ms(STORED_MS);
+	sim.clients_rest = true;
+	run_ms(500);
+	sim.conflict_expected = true;
+	node_kill_agent(old);
+	snapshot_revert_data(old);
+	old->wal_position[0] = '\0';
+	old->pg.inserted = old->pg.written = old->pg.replayed =
+	    old->pgdisk.flushed;
+	memset(old->pg.senders, 0, sizeof(old->pg.senders));
+	node_start_agent(old);
+	run_ms(600);
+	expect(old->pg.run != PG_OPEN, "it is stopped at once");
+	sim.clients_rest = false;
+	until(is_serving, 30000, "a primary");
+	expect_kept(old);
+	end_well();
+}
+
+/* ---- a synchronous standby ---- */
+
+/* The other standby has all that anybody has stored, but not the last commit. */
+void
+scenario_standby_reverted(void)
+{
+	struct node *old, *reverted;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	reverted = standby(0);
+	snapshot_take(reverted);
+	run_ms(STORED_MS);
+	isolate(standby(1), true);
+	commit_without(standby(1));
+	power_off();
+	snapshot_revert_data(reverted);
+	power_on_but(old);
+	expect_no_primary();
+	node_boot_host(old);
+	end_well();
+}
+
+/* It gets back as much as it remembers, which is less than it acknowledged. */
+void
+scenario_standby_half_restored(void)
+{
+	struct node *old, *reverted, *behind;
+	const struct wal_check *check;
+
+	world(3, DURABILITY_REQUIRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	reverted = standby(0);
+	behind = standby(1);
+	snapshot_take(reverted);
+	run_ms(STORED_MS);
+	isolate(behind, true);
+	commit_without(behind);
+	node_crash_host(reverted);
+	old->pg.senders[reverted->index].used = false;
+	snapshot_revert_data(reverted);
+	node_boot_host(reverted);
+	check = &reverted->agent->server.wal;
+	while (!sim.failed && sim.now < 90 * SECOND &&
+	    reverted->pg.run != PG_RECOVERY)
+		run_ms(1);
+	expect(check->primary_flush.epoch != 0, "it has heard the primary");
+	node_crash_host(old);
+	reverted->pg.written = behind->pgdisk.flushed;
+	pg_take_flushed(reverted, behind->pgdisk.flushed);
+	net_heal();
+	expect_no_primary();
+	node_boot_host(old);
+	end_well();
+}
+
+/* It remembers nothing itself, but the agent of the other standby does. */
+void
+scenario_standby_machine_reverted(void)
+{
+	struct node *old, *reverted;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	reverted = standby(0);
+	snapshot_take(reverted);
+	hang_postgres(standby(1), 60000);
+	run_ms(1500);
+	power_off();
+	snapshot_revert_machine(reverted);
+	power_on_but(old);
+	expect_no_primary();
+	node_boot_host(old);
+	end_well();
+}
+
+/* ---- more than one ---- */
+
+/* Every data disk goes back: only the operator can say that this is wanted. */
+void
+scenario_all_reverted(void)
+{
+	uint32_t i;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	for (i = 0; i < 3; i++)
+		snapshot_take(sim.nodes[i]);
+	run_ms(STORED_MS);
+	power_off();
+	for (i = 0; i < 3; i++)
+		snapshot_revert_data(sim.nodes[i]);
+	power_on_but(NULL);
+	expect_no_primary();
+	order_lossy_failover();
+	until(is_serving, 30000, "a primary");
+	expect(state_reign(sim.truth)->lossy, "the loss is on record");
+	end_well();
+}
+
+enum { SHORTER_WAL, LONGER_WAL, AFTER_SWITCHOVER, AFTER_CRASH, LATE_WAYS };
+
+static bool
+has_next_epoch(void)
+{
+	return epoch_now() > 1 && is_open();
+}
+
+/*
+ * The machines of the primary and of one standby go back together, so nobody who
+ * is there can tell.  The other standby comes later, with the commits.
+ */
+static void
+late_standby(uint32_t way)
+{
+	struct node *old, *other, *late;
+	uint32_t i;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	other = standby(0);
+	late = standby(1);
+	sim.conflict_expected = true;
+	if (way == AFTER_CRASH)
+		tag(other, TAG_NO_FAILOVER, 1);
+	run_ms(500);
+	snapshot_take(old);
+	snapshot_take(other);
+	run_ms(STORED_MS);
+	power_off();
+	snapshot_revert_machine(old);
+	snapshot_revert_machine(other);
+	for (i = 0; i < sim.commit_count; i++)
+		sim.commits[i].lost_allowed = true;
+	sim.clients_rest = way != LONGER_WAL;
+	power_on_but(late);
+	run_ms(20000);
+	if (way == AFTER_SWITCHOVER)
+		order_switchover(other->id);
+	if (way == AFTER_CRASH) {
+		kill_postgres(old);
+		late->wal_position[0] = '\0';
+	}
+	if (way >= AFTER_SWITCHOVER)
+		until(has_next_epoch, 20000, "a new epoch");
+	node_boot_host(late);
+	expect_kept(late);
+	end_well();
+}
+
+void
+scenario_late_standby(void)
+{
+	sweep(LATE_WAYS, late_standby);
+}

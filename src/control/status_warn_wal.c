@@ -1,0 +1,60 @@
+/*
+ * status_warn_wal.c - what `status` says about a data directory that is older, or
+ * other, than the cluster believed.
+ */
+#include "status_internal.h"
+
+#include <stdio.h>
+
+static void
+warn_of_conflict(struct status *s, const struct member *member,
+    const struct report_wal_state *wal)
+{
+	const bool has_primary = state_phase(s->state) == REIGN_OPEN &&
+	    member->id != s->reign->primary_id;
+	char command[NAME_MAX_LEN + 32], end[LSN_TEXT_MAX];
+
+	snprintf(command, sizeof(command), "failoverctl reclone %s",
+	    member->name);
+	lsn_format(wal->end, end);
+	if (has_primary)
+		status_warn(s, true, command, "%s has WAL up to %s that the "
+		    "primary lacks, and it may hold acknowledged commits; it is "
+		    "not rewound, so copy the rows that you need from it before "
+		    "you clone it again", member->name, end);
+	else
+		status_warn(s, true, "failoverctl explain", "%s: its WAL, which "
+		    "ends at %s, is not the WAL that the cluster wrote, so it "
+		    "cannot be the primary; its data directory is left as it is",
+		    member->name, end);
+}
+
+static void
+warn_of_going_back(struct status *s, const struct member *member,
+    const struct report_wal_state *wal)
+{
+	const bool has_primary = state_phase(s->state) == REIGN_OPEN &&
+	    member->id != s->reign->primary_id;
+	char end[LSN_TEXT_MAX], expected[LSN_TEXT_MAX];
+
+	status_warn(s, true, has_primary ? NULL : "failoverctl explain",
+	    "%s: its data directory is older than it was, as after the return "
+	    "to a snapshot or a backup: its WAL ends at %s instead of %s; %s",
+	    member->name, lsn_format(wal->end, end),
+	    lsn_format(wal->expected, expected), has_primary ?
+	    "a failover does not count on it until it has caught up" :
+	    "the cluster needs other nodes that have those commits");
+}
+
+bool
+status_warn_of_wal(struct status *s, const struct member *member,
+    const struct report *report)
+{
+	const struct report_wal_state *wal = &report->more.wal_state;
+
+	if (wal->fault == WAL_FAULT_CONFLICT)
+		warn_of_conflict(s, member, wal);
+	else if (wal->fault == WAL_FAULT_WENT_BACK)
+		warn_of_going_back(s, member, wal);
+	return wal->fault == WAL_FAULT_CONFLICT;
+}

@@ -1,0 +1,392 @@
+/*
+ * wal_compare.c - compares the last WAL record of a standby with the primary's WAL.
+ *
+ * A primary asks for those records before it starts.  A standby sends its record
+ * unasked before it starts, and once on every new link to the primary.  PostgreSQL
+ * makes no such comparison: within one timeline it streams from wherever the
+ * standby's WAL ends, and overwrites the standby's last segment.
+ */
+#include "wal_check.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "execute.h"
+#include "mutant.h"
+#include "postgres_wal_tail.h"
+#include "server_tasks.h"
+
+#define SEND_AGAIN_MS	700	/* while the primary cannot tell */
+
+static struct agent_link *
+link_of(struct local *local, uint32_t member_id)
+{
+	unsigned i;
+
+	for (i = 0; i < local->link_count; i++)
+		if (local->links[i].member_id == member_id)
+			return &local->links[i];
+	return NULL;
+}
+
+struct agent_link *
+wal_compare_primary_link(struct server *server)
+{
+	const struct reign *reign = state_reign(&server->local->state);
+
+	return reign != NULL ? link_of(server->local, reign->primary_id) : NULL;
+}
+
+static bool
+is_checking_primary(const struct server *server)
+{
+	const struct start_check *start = &server->wal.start;
+
+	return start->primary && !monotime_is_never(start->begun);
+}
+
+/* True if this node's WAL is the one that the epoch goes on with. */
+static bool
+has_resumed(const struct server *server)
+{
+	const struct order *order = execute_order(server->execute);
+
+	return order->kind == ORDER_PRIMARY && !wal_check_has_conflict(server) &&
+	    (server->guarded ?
+	    server->armed && server->armed_epoch == order->epoch :
+	    server->wal.resuming);
+}
+
+/*
+ * True if this node's WAL should contain that record.  A record beyond a fork is a
+ * matter for a rewind.  Before a start only the newest epoch is of interest.
+ */
+static bool
+should_contain(const struct server *server, const struct wal_tail *tail)
+{
+	const struct state *state = &server->local->state;
+	const struct rejoin_wal wal = { tail->timeline, tail->begin, tail->end,
+	    false };
+	struct rejoin_found found;
+
+	if (tail->timeline == 0 ||
+	    rejoin_plan(state, &wal, &found) != REJOIN_ATTACH)
+		return false;
+	return lsn_is_known(found.fork) ? has_resumed(server) &&
+	    !RULE_OFF("older-compared") :
+	    has_resumed(server) || is_checking_primary(server);
+}
+
+/* ---- reading pg_wal, in a worker ---- */
+
+/*
+ * Where a read-write start would go on.  After a clean shutdown PostgreSQL
+ * replays nothing, whatever else pg_wal holds.
+ */
+static int
+read_as_primary(struct wal_tail_work *work, char *errmsg)
+{
+	struct postgres_control control;
+	uint32_t timeline, parent;
+
+	if (postgres_read_control(&work->pg, &control, errmsg) != 0)
+		return -1;
+	timeline = control.min_recovery_timeline > control.timeline ?
+	    control.min_recovery_timeline : control.timeline;
+	if (!lsn_is_known(control.shutdown_end_lsn) &&
+	    timeline <= work->timeline && postgres_find_wal_tail(&work->pg,
+	    work->system_identifier, work->timeline,
+	    control.timeline == work->timeline ? control.checkpoint_lsn :
+	    work->begin, &work->tail, errmsg) != 0)
+		return -1;
+	if (work->tail.timeline != 0)
+		return 0;
+	work->tail.timeline = timeline;
+	work->tail.end = lsn_max(control.checkpoint_lsn,
+	    control.shutdown_end_lsn);
+	/* Without a history file the beginning is simply not known. */
+	(void)postgres_timeline_begin(&work->pg, timeline, &parent,
+	    &work->tail.begin, errmsg);
+	return 0;
+}
+
+static int
+read_run(struct task *task)
+{
+	struct wal_tail_work *work = (struct wal_tail_work *)task;
+	const int result = work->as_primary ?
+	    read_as_primary(work, task->errmsg) :
+	    postgres_find_wal_tail(&work->pg, work->system_identifier,
+	    work->wanted.timeline != 0 ? work->timeline : 0, (lsn_t){ 0 },
+	    &work->tail, task->errmsg);
+
+	if (result != 0 || work->wanted.timeline == 0)
+		return result;
+	return postgres_find_wal_record(&work->pg, work->system_identifier,
+	    &work->chain, work->wanted.end, &work->found, task->errmsg);
+}
+
+/* ---- what was read, in the loop ---- */
+
+static void
+send_tail(struct server *server, struct agent_link *link,
+    const struct wal_tail *tail)
+{
+	struct wal_message message = { .type = WAL_TAIL,
+	    .number = link->wal.question };
+
+	/* WAL that is known to conflict says nothing about the primary's. */
+	if (!wal_check_has_conflict(server))
+		message.tail = *tail;
+	link->wal.question = 0;
+	link->wal.sent = message.tail;
+	link->wal.sent_at = server->local->now;
+	link->wal.sent_epoch = execute_order(server->execute)->epoch;
+	link->wal.verdict_due = true;
+	link->wal.agreed = false;
+	wal_announce_send(server, link, &message);
+}
+
+static void
+send_verdict(struct server *server, struct agent_link *link,
+    enum wal_match match)
+{
+	struct wal_message message = { .type = WAL_VERDICT,
+	    .tail = link->wal.tail, .match = (uint8_t)match };
+
+	wal_announce_send(server, link, &message);
+}
+
+static void
+start_read(struct server *server, const struct wal_tail_work *work)
+{
+	struct start_check *start = &server->wal.start;
+	struct agent_link *primary = wal_compare_primary_link(server);
+
+	if (monotime_is_never(start->begun) || start->number != work->check)
+		return;
+	start->read = true;
+	start->tail = work->tail;
+	if (work->task.result != 0)
+		memcpy(start->error, work->task.errmsg, sizeof(start->error));
+	else if (!start->primary && start->asks && primary != NULL)
+		send_tail(server, primary, &work->tail);
+}
+
+/*
+ * A virtual machine that resumes from a snapshot of its memory has a running
+ * primary, which no check before a start has seen.
+ */
+static enum wal_response
+respond_to_standbys_ahead(struct server *server)
+{
+	struct local *local = server->local;
+	const struct sync_list *list = &local->state.sync;
+	uint32_t i, ahead = 0, following = 0;
+
+	for (i = 0; i < list->count; i++) {
+		const struct agent_link *link = link_of(local,
+		    list->names[i].member_id);
+
+		if (link == NULL || link->wal.compare_due)
+			continue;
+		if (link->wal.match == WAL_MATCH_MISSING && !link->wal.rejected)
+			ahead++;
+		else if (link->wal.tail_known || !link->wal.understands)
+			following++;
+	}
+	return wal_primary_response(list->count, ahead, following);
+}
+
+/* Until the primary has decided to go on, it is the one that may be wrong. */
+static void
+compared(struct server *server, struct agent_link *link,
+    const struct wal_tail_work *work)
+{
+	enum wal_match match = WAL_MATCH_UNKNOWN;
+	enum wal_response response;
+
+	if (link->wal.tail.end.value != work->wanted.end.value ||
+	    link->wal.tail.crc != work->wanted.crc)
+		return;
+	if (work->task.result == 0 && work->tail.timeline != 0)
+		match = wal_tail_match(&work->wanted, &work->tail, &work->found);
+	link->wal.compare_due = false;
+	link->wal.match = (uint8_t)match;
+	response = has_resumed(server) ? WAL_RESPONSE_GO_ON : WAL_RESPONSE_WAIT;
+	if (response == WAL_RESPONSE_GO_ON && match == WAL_MATCH_MISSING)
+		response = respond_to_standbys_ahead(server);
+	if (response == WAL_RESPONSE_YIELD) {
+		wal_check_conflict(server, work->tail.end, "every synchronous "
+		    "standby has more WAL than this primary");
+		guarded_kill(server, "it lacks acknowledged commits");
+	}
+	if (match != WAL_MATCH_SAME && response != WAL_RESPONSE_GO_ON)
+		match = WAL_MATCH_UNKNOWN;
+	link->wal.rejected = match >= WAL_MATCH_MISSING;
+	send_verdict(server, link, match);
+}
+
+static void
+read_done(struct task *task)
+{
+	struct wal_tail_work *work = (struct wal_tail_work *)task;
+	struct server *server = work->server;
+	struct agent_link *link = link_of(server->local, work->member_id);
+
+	server->wal.reading = false;
+	server->local->now = local_clock(server->local);
+	if (task->result != 0)
+		memset(&work->tail, 0, sizeof(work->tail));
+	if (work->member_id == 0)
+		start_read(server, work);
+	else if (link != NULL && work->wanted.timeline != 0)
+		compared(server, link, work);
+	else if (link != NULL)
+		send_tail(server, link, &work->tail);
+	local_ask_turn(server->local, TURN_STEP);
+	free(work);
+}
+
+/* link: whom the result is for; NULL = the start of PostgreSQL. */
+static void
+begin_read(struct server *server, const struct agent_link *link, bool compare)
+{
+	const struct order *order = execute_order(server->execute);
+	struct wal_tail_work *work = calloc(1, sizeof(*work));
+
+	if (work == NULL)
+		return;
+	work->server = server;
+	work->pg = server->pg;
+	work->system_identifier = server->local->state.system_identifier;
+	work->member_id = link != NULL ? link->member_id : 0;
+	work->check = server->wal.start.number;
+	work->as_primary = is_checking_primary(server) &&
+	    (link == NULL || compare);
+	work->timeline = order->timeline;
+	work->begin = order->begin_lsn;
+	if (compare)
+		work->wanted = link->wal.tail;
+	wal_chain_of(&server->local->state, &work->chain);
+	server->wal.reading = local_begin(server->local, &work->task,
+	    TASK_READ_WAL_TAIL, read_run, read_done);
+	if (!server->wal.reading)
+		free(work);
+}
+
+/* ---- what is due ---- */
+
+/* Once for each link and epoch, and again while nothing comes of it. */
+static bool
+is_tail_due(const struct server *server, const struct agent_link *link)
+{
+	const struct order *order = execute_order(server->execute);
+
+	if (order->kind != ORDER_FOLLOW || !guarded_is_running(server) ||
+	    wal_check_has_conflict(server) || !link->wal.understands)
+		return false;
+	return link->wal.sent_epoch != order->epoch || (!link->wal.agreed &&
+	    !server->looked.receiver_streaming && monotime_diff_ms(
+	    server->local->now, link->wal.sent_at) >= SEND_AGAIN_MS);
+}
+
+static void
+ask_for_tails(struct server *server)
+{
+	struct local *local = server->local;
+	const uint64_t number = server->wal.start.number;
+	unsigned i;
+
+	for (i = 0; i < local->link_count; i++) {
+		struct agent_link *link = &local->links[i];
+		struct wal_message message = { .type = WAL_QUESTION,
+		    .number = number };
+
+		if (link->wal.asked == number || !link->wal.understands)
+			continue;
+		link->wal.asked = number;
+		wal_announce_send(server, link, &message);
+	}
+}
+
+void
+wal_compare_turn(struct server *server)
+{
+	struct local *local = server->local;
+	const struct start_check *start = &server->wal.start;
+	const struct agent_link *primary = wal_compare_primary_link(server);
+	unsigned i;
+
+	if (is_checking_primary(server) && start->asks)
+		ask_for_tails(server);
+	if (!server->wal.reading && !monotime_is_never(start->begun) &&
+	    !start->read)
+		begin_read(server, NULL, false);
+	for (i = 0; i < local->link_count && !server->wal.reading; i++) {
+		const struct agent_link *link = &local->links[i];
+
+		if (link->member_id == 0)
+			continue;
+		if (link->wal.compare_due)
+			begin_read(server, link, true);
+		else if (link->wal.question != 0 ||
+		    (link == primary && is_tail_due(server, link)))
+			begin_read(server, link, false);
+	}
+}
+
+/* ---- messages ---- */
+
+static void
+take_tail(struct server *server, struct agent_link *link,
+    const struct wal_message *message)
+{
+	if (message->number != 0)
+		link->wal.answered = message->number;
+	link->wal.tail = message->tail;
+	link->wal.tail_known = true;
+	link->wal.match = WAL_MATCH_UNKNOWN;
+	link->wal.compare_due = should_contain(server, &message->tail);
+	if (!link->wal.compare_due)
+		send_verdict(server, link, WAL_MATCH_UNKNOWN);
+}
+
+static void
+take_verdict(struct server *server, struct agent_link *link,
+    const struct wal_message *message)
+{
+	if (message->tail.end.value != link->wal.sent.end.value ||
+	    message->tail.crc != link->wal.sent.crc)
+		return;
+	link->wal.verdict_due = false;
+	link->wal.agreed = message->match == WAL_MATCH_SAME;
+	if (message->match >= WAL_MATCH_MISSING &&
+	    !RULE_OFF("late-standby-kept"))
+		wal_check_conflict(server, message->tail.end, "the primary "
+		    "does not have its last WAL record");
+}
+
+void
+wal_compare_message(struct server *server, struct agent_link *link,
+    const struct wal_message *message)
+{
+	static const struct wal_tail none;
+
+	switch (message->type) {
+	case WAL_QUESTION:
+		link->wal.question = message->number;
+		if (!server->local->conf.has_postgresql)
+			send_tail(server, link, &none);
+		break;
+	case WAL_TAIL:
+		take_tail(server, link, message);
+		break;
+	case WAL_VERDICT:
+		take_verdict(server, link, message);
+		break;
+	default:
+		break;
+	}
+	local_ask_turn(server->local, TURN_STEP);
+}

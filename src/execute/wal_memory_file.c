@@ -1,0 +1,216 @@
+/*
+ * wal_memory_file.c - keeps struct wal_memory in the state directory.
+ *
+ * The file is rewritten at most once a second, and nothing waits for it.  An
+ * older or missing file only makes the agent notice less.
+ */
+#include "wal_check.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "file.h"
+#include "log.h"
+#include "mutant.h"
+#include "server_tasks.h"
+
+#define SAVE_EVERY_MS	1000
+#define FILE_VERSION	1U
+
+/* The file has one line for each of these: the name, and a hexadecimal number. */
+#define FIELD_LIST(X)							\
+	X(version) X(cluster_high) X(cluster_low)			\
+	X(acknowledged_epoch) X(acknowledged_lsn) X(acknowledged_promised) \
+	X(acknowledged_revision)					\
+	X(incarnation) X(own_epoch) X(own_lsn) X(own_promised)		\
+	X(needed_epoch) X(needed_lsn) X(conflict_lsn)
+
+struct fields {
+#define X(name) uint64_t name;
+	FIELD_LIST(X)
+#undef X
+};
+
+static uint64_t
+number_of(const uint8_t bytes[8])
+{
+	uint64_t number = 0;
+	int i;
+
+	for (i = 0; i < 8; i++)
+		number = number << 8U | bytes[i];
+	return number;
+}
+
+static void
+bytes_of(uint64_t number, uint8_t bytes[8])
+{
+	int i;
+
+	for (i = 7; i >= 0; i--, number >>= 8U)
+		bytes[i] = (uint8_t)number;
+}
+
+static void
+put_line(char *text, const char *name, uint64_t number)
+{
+	const size_t len = strlen(text);
+
+	snprintf(text + len, WAL_MEMORY_TEXT_MAX - len, "%s %llX\n", name,
+	    (unsigned long long)number);
+}
+
+void
+wal_memory_format(const struct wal_memory *memory,
+    char text[WAL_MEMORY_TEXT_MAX])
+{
+	const struct fields fields = {
+		.version = FILE_VERSION,
+		.cluster_high = number_of(memory->cluster_id),
+		.cluster_low = number_of(memory->cluster_id + 8),
+		.acknowledged_epoch = memory->cluster.position.epoch,
+		.acknowledged_lsn = memory->cluster.position.lsn.value,
+		.acknowledged_promised = memory->cluster.promised,
+		.acknowledged_revision = memory->cluster.revision,
+		.incarnation = memory->incarnation,
+		.own_epoch = memory->own.position.epoch,
+		.own_lsn = memory->own.position.lsn.value,
+		.own_promised = memory->own.promised,
+		.needed_epoch = memory->needed.epoch,
+		.needed_lsn = memory->needed.lsn.value,
+		.conflict_lsn = memory->conflict_end.value
+	};
+
+	text[0] = '\0';
+#define X(name) put_line(text, #name, fields.name);
+	FIELD_LIST(X)
+#undef X
+}
+
+/* Returns where the next line begins; NULL if this is not the expected line. */
+static const char *
+get_line(const char *text, const char *name, uint64_t *number)
+{
+	const size_t len = strlen(name);
+	size_t digits;
+
+	if (text == NULL || strncmp(text, name, len) != 0 || text[len] != ' ')
+		return NULL;
+	text += len + 1;
+	digits = strspn(text, "0123456789ABCDEF");
+	if (digits == 0 || digits > 16 || text[digits] != '\n')
+		return NULL;
+	*number = strtoull(text, NULL, 16);
+	return text + digits + 1;
+}
+
+int
+wal_memory_parse(const char *text, struct wal_memory *memory)
+{
+	struct fields fields = { 0 };
+
+	memset(memory, 0, sizeof(*memory));
+	/* A later program may add lines at the end. */
+#define X(name) text = get_line(text, #name, &fields.name);
+	FIELD_LIST(X)
+#undef X
+	if (text == NULL || fields.version != FILE_VERSION ||
+	    fields.incarnation > UINT32_MAX)
+		return -1;
+	bytes_of(fields.cluster_high, memory->cluster_id);
+	bytes_of(fields.cluster_low, memory->cluster_id + 8);
+	memory->cluster = (struct acknowledged){ { fields.acknowledged_epoch,
+	    { fields.acknowledged_lsn } }, fields.acknowledged_promised != 0,
+	    (uint32_t)fields.acknowledged_revision };
+	memory->incarnation = (uint32_t)fields.incarnation;
+	memory->own = (struct acknowledged){ { fields.own_epoch,
+	    { fields.own_lsn } }, fields.own_promised != 0, 0 };
+	memory->needed = (struct position){ fields.needed_epoch,
+	    { fields.needed_lsn } };
+	memory->conflict_end.value = fields.conflict_lsn;
+	return 0;
+}
+
+static int
+load_run(struct task *task)
+{
+	struct wal_memory_work *work = (struct wal_memory_work *)task;
+	const int exists = file_exists(work->path, task->errmsg);
+
+	return exists <= 0 ? exists : file_read_text(work->path, work->text,
+	    sizeof(work->text), task->errmsg);
+}
+
+void
+wal_memory_load(struct server *server)
+{
+	struct local *local = server->local;
+	struct wal_memory_work work = {
+		.task = { .kind = TASK_LOAD_WAL_MEMORY, .run = load_run }
+	};
+
+	conf_state_path(&local->conf, work.path, sizeof(work.path),
+	    WAL_MEMORY_FILE);
+	if (local->world->perform(local->world, &work.task) != 0) {
+		log_warning("look", "%s", work.task.errmsg);
+		return;
+	}
+	if (work.text[0] == '\0' || RULE_OFF("position-stored"))
+		return;
+	if (wal_memory_parse(work.text, &local->wal_memory) != 0)
+		log_warning("look", "file \"%.300s\" is damaged and will be "
+		    "replaced", work.path);
+	else
+		memcpy(server->wal.written, work.text, sizeof(work.text));
+}
+
+static int
+save_run(struct task *task)
+{
+	struct wal_memory_work *work = (struct wal_memory_work *)task;
+
+	return file_write_text(work->path, work->text, task->errmsg);
+}
+
+static void
+save_done(struct task *task)
+{
+	struct wal_memory_work *work = (struct wal_memory_work *)task;
+	struct wal_check *wal = &work->server->wal;
+
+	wal->writing = false;
+	if (task->result == 0)
+		memcpy(wal->written, work->text, sizeof(wal->written));
+	else if (!wal->write_failed)
+		log_warning("look", "%s", task->errmsg);
+	wal->write_failed = task->result != 0;
+	free(work);
+}
+
+void
+wal_memory_save(struct server *server)
+{
+	struct local *local = server->local;
+	struct wal_check *wal = &server->wal;
+	char text[WAL_MEMORY_TEXT_MAX];
+	struct wal_memory_work *work;
+
+	if (wal->writing || (!wal->urgent && !monotime_is_never(wal->written_at) &&
+	    monotime_diff_ms(local->now, wal->written_at) < SAVE_EVERY_MS))
+		return;
+	wal->urgent = false;
+	wal_memory_format(&local->wal_memory, text);
+	if (strcmp(text, wal->written) == 0 ||
+	    (work = calloc(1, sizeof(*work))) == NULL)
+		return;
+	work->server = server;
+	conf_state_path(&local->conf, work->path, sizeof(work->path),
+	    WAL_MEMORY_FILE);
+	memcpy(work->text, text, sizeof(text));
+	wal->written_at = local->now;
+	wal->writing = local_begin(local, &work->task, TASK_SAVE_WAL_MEMORY,
+	    save_run, save_done);
+	if (!wal->writing)
+		free(work);
+}
