@@ -304,6 +304,48 @@ sub lose_power
 	$self->kill9('host');
 }
 
+# snapshot('data'[, 'state']): copies those directories as they are at one moment.
+sub snapshot
+{
+	my ($self, @directories) = @_;
+	my $snapshot = $self->dir . '/snapshot';
+
+	system('rm', '-rf', $snapshot) == 0 && mkdir $snapshot or
+	    die "could not make $snapshot\n";
+	# The postmaster first, so that it starts no further process.
+	$self->freeze_if_any('postmaster');
+	$self->freeze_postgres;
+	$self->freeze_if_any('agent') if grep { $_ eq 'state' } @directories;
+	my $status = system 'cp', '-a',
+	    (map { $self->dir . "/$_" } @directories), $snapshot;
+	$self->thaw;
+	die "could not take a snapshot of $self->{name}\n" if $status != 0;
+}
+
+# Puts the snapshot in place of those directories; the host has to be off.
+sub revert
+{
+	my ($self) = @_;
+
+	for my $copy (glob $self->dir . '/snapshot/*') {
+		my $path = $copy =~ s{/snapshot/}{/}r;
+
+		system('rm', '-rf', $path) == 0 && rename $copy, $path or
+		    die "could not put $copy in place\n";
+	}
+}
+
+# The LSN, as a number, that its agent has stored as 'own' or 'acknowledged'.
+sub stored_lsn
+{
+	my ($self, $which) = @_;
+
+	open my $file, '<', $self->state_dir . '/wal_position' or return 0;
+	my ($digits) = map { /^${which}_lsn (\w+)$/ } <$file>;
+	no warnings 'portable';
+	return hex($digits // 0);
+}
+
 # The current is back.
 sub boot
 {

@@ -88,6 +88,53 @@ sub new
 
 sub pick { return $_[rand @_] }
 
+sub note_outage
+{
+	my ($self, $since, @names) = @_;
+	my $outage = $self->{ledger}->outage($since);
+
+	for my $name (@names) {
+		my $done = $self->{done}{$name} //= { count => 0,
+		    longest => 0 };
+		$done->{count}++;
+		$done->{longest} = $outage if $outage > $done->{longest};
+	}
+}
+
+# One data disk goes back to a snapshot, with its host or with all hosts off.  The
+# cluster is whole before and after, because the others hold the only copies.
+sub revert_round
+{
+	my ($self) = @_;
+	my $t = $self->{t};
+	my ($of_primary, $all, $other) = ((rand) < 0.6, (rand) < 0.5,
+	    pick($t->nodes));
+
+	$self->heal;
+	my $node = $of_primary ? $t->primary_node : $other;
+	my $since = FailoverdTest::now();
+	$self->say($node->name . ' data disk reverted' .
+	    ($all ? ', all hosts off' : ''));
+	$node->snapshot('data');
+	$self->heal;
+	my $taken = $t->primary_node->answer(
+	    q{SELECT pg_current_wal_lsn() - '0/0'});
+	$t->wait_until(sub { $node->stored_lsn('own') > $taken },
+	    FaultTest::HEAL, 'later commits') or
+	    $self->stop_with('no later position is stored');
+	# With async nobody may take over who is behind the stored position.
+	my @off = $all && $self->{mode} ne 'async' ? $t->nodes : $node;
+	$_->lose_power for @off;
+	$node->revert;
+	$t->wait_status(sub { !$_[0]{stale} && defined $_[0]{primary} &&
+	    $_[0]{primary} ne $node->name }, FaultTest::HEAL, 'another primary')
+	    if $self->{mode} eq 'async';
+	undone($_) for @off;
+	$self->heal;
+	$self->judge;
+	$self->note_outage($since, 'data disk reverted');
+}
+
 # One or two faults, on different nodes, then the end of both.
 sub round
 {
@@ -120,13 +167,7 @@ sub round
 	} else {
 		Time::HiRes::sleep($pauses[2]);
 	}
-	my $outage = $self->{ledger}->outage($since);
-	for my $name (@names) {
-		my $done = $self->{done}{$name} //= { count => 0,
-		    longest => 0 };
-		$done->{count}++;
-		$done->{longest} = $outage if $outage > $done->{longest};
-	}
+	$self->note_outage($since, @names);
 }
 
 # By itself, whatever was done: nobody lends a hand.
@@ -198,7 +239,8 @@ sub run
 	my ($self, $seconds) = @_;
 	my $until = FailoverdTest::now() + $seconds;
 
-	$self->round while FailoverdTest::now() < $until;
+	(rand) < 0.1 ? $self->revert_round : $self->round
+	    while FailoverdTest::now() < $until;
 	$self->say('the end');
 	$self->heal;
 	$self->{ledger}->wait_more(3, FaultTest::HEAL) or

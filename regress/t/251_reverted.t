@@ -1,0 +1,231 @@
+# 251: a data directory is older, or other, than the cluster believes: a disk or a
+# whole machine is reverted to a snapshot, or a backup is put in its place.  No
+# such node is primary, and the commits that it lacks are not destroyed elsewhere.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use FailoverdTest qw(slurp);
+use FaultTest;
+
+my $t = FaultTest->new(nodes => 3, default_times => 1)->up;
+my $rows = 0;
+
+$t->wait_settled;
+$t->primary_node->answer('CREATE TABLE t (i int)');
+
+# Commits 200 rows, and waits until the agents of these nodes have stored that.
+sub
+commit_rows
+{
+	my (@remembering) = @_;
+	my $primary = $t->primary_node;
+
+	is($primary->answer('INSERT INTO t SELECT generate_series(1, 200);'
+	    . 'SELECT count(*) FROM t'), $rows += 200, 'rows are committed');
+	my $lsn = $primary->answer(q{SELECT pg_current_wal_lsn() - '0/0'});
+	$t->wait_until(sub {
+		$primary->psql('SELECT txid_current()');
+		return !grep { $_->stored_lsn('acknowledged') < $lsn }
+		    @remembering;
+	}, 60, 'the position to be stored') or die "no position is stored\n";
+}
+
+sub power_off { $_->cut for $t->nodes; $_->kill9('host') for $t->nodes }
+
+sub
+wait_warning
+{
+	my ($pattern) = @_;
+
+	return $t->wait_status(sub {
+		return grep { $_->{text} =~ $pattern } @{$_[0]{warnings}};
+	}, 60, "the warning $pattern");
+}
+
+# The coordinator has heard these nodes, and has decided against a promotion.
+sub
+is_waiting
+{
+	my ($pattern, @nodes) = @_;
+
+	ok($t->wait_until(sub { $t->explained($nodes[0]->name) =~ $pattern },
+	    60, 'a refusal'), "explain says $pattern") or
+	    diag($t->explained($nodes[0]->name));
+	is($_->answer('SELECT pg_is_in_recovery()'), 't',
+	    $_->name . ' is not read-write') for @nodes;
+}
+
+sub
+is_complete
+{
+	ok($t->wait_whole, 'the cluster is whole again') or
+	    Outcome::stop("the cluster does not heal\n");
+	Outcome::suspect('acknowledged rows are lost');
+	is($t->primary_node->answer('SELECT count(*) FROM t'), $rows,
+	    'the primary has every row');
+}
+
+# Runs a case with the primary and the two standbys of a settled cluster.
+sub
+case
+{
+	my ($what, $code) = @_;
+
+	return if index($what, $ENV{FAULT} // '') < 0;
+	subtest $what => sub {
+		my $before = $t->wait_settled;
+
+		$code->($t->node($before->{primary}), $t->standbys($before));
+	} or Outcome::stop("stopped after: $what\n");
+}
+
+# The node keeps so many rows, until it is cloned again by order.
+sub
+is_kept
+{
+	my ($node, $count) = @_;
+	my $name = $node->name;
+
+	ok(wait_warning(qr/^$name has WAL up to \S+ that the primary lacks/),
+	    'status says what it holds');
+	Outcome::suspect('acknowledged rows are destroyed');
+	is($node->answer('SELECT count(*) FROM t'), $count, 'its rows can be read');
+	is($node->answer('SHOW primary_conninfo'), '', 'it follows nobody');
+	my ($exit, $out, $err) = $t->ctl('rejoin', $name);
+	like($err, qr/may hold acknowledged commits/, 'rejoin is refused');
+	($exit, $out, $err) = $t->ctl('reclone', $name, '--yes');
+	is($exit, 0, 'reclone is not') or diag($out, $err);
+}
+
+case 'an ordinary power cut' => sub {
+	my $before = $t->agreed;
+
+	commit_rows($t->nodes);
+	# The last record then ends a segment.
+	$_[0]->answer('SELECT pg_switch_wal()');
+	power_off;
+	$_->boot for $t->nodes;
+	is_complete;
+	$t->is_same_reign($before);
+};
+
+case "the primary's data disk" => sub {
+	my ($primary, $first, $second) = @_;
+	my $name = $primary->name;
+
+	$primary->snapshot('data');
+	commit_rows($t->nodes);
+	power_off;
+	$primary->revert;
+	$_->boot for $primary, $first;
+	ok(wait_warning(qr/^$name: its data directory is older than it was/),
+	    'status names the node');
+	is_waiting(qr/not met/, $primary, $first);
+	$second->boot;
+	is_complete;
+	isnt($t->primary, $name, 'a standby has taken over');
+	like(($t->ctl('events'))[1], qr/$name: its data directory is older/,
+	    'and an event says why');
+};
+
+case "the primary's machine, and no agent remembers" => sub {
+	my ($primary) = @_;
+
+	$primary->snapshot('data', 'state');
+	commit_rows();
+	power_off;
+	$primary->revert;
+	unlink $_->state_dir . '/wal_position' for $t->nodes;
+	$_->boot for reverse @_;
+	is_complete;
+};
+
+# A snapshot is put in place of the primary, and so many rows are added by hand.
+sub
+written_to
+{
+	my ($primary, $added) = @_;
+	my $data = $primary->data_dir;
+	my $input = $t->scratch('by-hand.sql');
+
+	$primary->snapshot('data');
+	commit_rows($t->nodes);
+	power_off;
+	$primary->revert;
+	my ($postgres) = slurp("$data/postmaster.opts") =~ /^(\S+)/;
+	unlink "$data/postmaster.pid";
+	open my $file, '>', $input or die "$input: $!\n";
+	print $file "INSERT INTO t SELECT generate_series(1, $added)\n";
+	close $file or die "$input: $!\n";
+	my ($exit, $out, $err) = $t->run({ user => 1, timeout => 60,
+	    stdin => $input }, $postgres, '--single', '-D', $data, '-c',
+	    'synchronous_commit=local', 'postgres');
+	is($exit, 0, 'it is run by hand') or diag($out, $err);
+	$_->boot for (grep { $_ != $primary } $t->nodes), $primary;
+	ok($t->wait_status(sub { !$_[0]{stale} && ($_[0]{primary} //
+	    $primary->name) ne $primary->name }, 60, 'another primary'),
+	    'a standby takes over');
+	is_kept($primary, $rows - 200 + $added);
+	is_complete;
+}
+
+case 'a backup with more WAL of its own' => sub { written_to($_[0], 20000) };
+case 'a backup with a little WAL of its own' => sub { written_to($_[0], 1) };
+
+case 'the one standby that has the commits, and the primary is away' => sub {
+	my ($primary, $first, $second) = @_;
+
+	$first->snapshot('data');
+	$second->lose_power;
+	commit_rows($first);
+	power_off;
+	$first->revert;
+	$_->boot for $first, $second;
+	ok(wait_warning(qr/its data directory is older/), 'status says so');
+	is_waiting(qr/older than it was.*not met/s, $first, $second);
+	$primary->boot;
+	is_complete;
+};
+
+case 'two machines, and the standby with the commits comes late' => sub {
+	my ($primary, $first, $late) = @_;
+
+	power_off;
+	$_->snapshot('data', 'state') for $primary, $first;
+	$_->boot for $t->nodes;
+	$t->wait_whole or die "the cluster does not come back\n";
+	commit_rows($t->nodes);
+	power_off;
+	$_->revert for $primary, $first;
+	$_->boot for $primary, $first;
+	ok($t->wait_until(sub { defined $primary->psql('CREATE TABLE later AS '
+	    . 'SELECT generate_series(1, 50000)', 20) }, 90, 'a commit'),
+	    'nobody can tell, and the old primary writes past that standby');
+	$late->boot;
+	is_kept($late, $rows);
+	$rows -= 200;
+	is_complete;
+};
+
+case 'every data disk, on purpose' => sub {
+	power_off;
+	$_->snapshot('data') for $t->nodes;
+	$_->boot for $t->nodes;
+	$t->wait_whole or die "the cluster does not come back\n";
+	commit_rows($t->nodes);
+	power_off;
+	$_->revert for $t->nodes;
+	$_->boot for $t->nodes;
+	is_waiting(qr/(?:older than it was.*){3}not met/s, $t->nodes);
+	my ($exit, $out, $err) = $t->ctl('failover', '--accept-data-loss', '--yes');
+	is($exit, 0, 'the operator accepts the loss') or diag($out, $err);
+	$rows -= 200;
+	is_complete;
+};
+
+done_testing;
