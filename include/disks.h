@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 
 #include "conf.h"
+#include "data_files.h"
 #include "report.h"
 
 struct local;
@@ -40,6 +41,7 @@ struct disks {
 	struct space_meter meters[SPACE_COUNT];
 	uint64_t wal_needed, hba_stamp;
 	lsn_t wal_from;
+	struct data_files files;
 };
 
 /* Both must outlive it. */

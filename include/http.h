@@ -23,6 +23,8 @@ struct http_facts {
 	bool primary;		/* read-write, not in recovery */
 	bool green;		/* primary, fence_is_fresh(), so ordered */
 	bool gated;		/* the restart gate keeps clients out */
+	bool barred;		/* a fault makes new sessions fail */
+	bool damaged;		/* files of the data directory are missing */
 	bool standby;		/* in recovery */
 	bool streaming;		/* from an upstream */
 	bool paused;		/* its replay is */

@@ -18,7 +18,8 @@ enum primary_health {
 	PRIMARY_UNHEARD,	/* its agent: never, or not for too long */
 	PRIMARY_NOT_WRITING,	/* PostgreSQL does not run, or is read-only */
 	PRIMARY_NO_LEASE,	/* of this epoch */
-	PRIMARY_GATED		/* the restart gate lets no client in */
+	PRIMARY_GATED,		/* the restart gate lets no client in */
+	PRIMARY_BARRED		/* a fault makes new sessions fail */
 };
 
 /* By what a coordinator has heard. */
@@ -26,7 +27,10 @@ enum primary_health primary_health(const struct state *state,
 	    const struct view *view, monotime_t now);
 bool	primary_is_well(const struct state *state, const struct view *view,
 	    monotime_t now);
-/* By a report of the primary of that epoch alone, however old it is. */
+/*
+ * By a report of the primary of that epoch alone, however old it is.  Never
+ * PRIMARY_BARRED: a restart has ended even if it did not cure that.
+ */
 enum primary_health primary_health_reported(const struct report *report,
 	    uint64_t epoch);
 

@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <uv.h>
 
+#include "data_files.h"
 #include "monotime.h"
 #include "postgres.h"
 #include "report.h"
@@ -100,6 +101,8 @@ const char *probe_database(const struct probe *probe);
  * or where the socket is gone; borrowed. */
 enum client_answer probe_clients(const struct probe *probe,
 	    const char **error);
+/* The tablespaces and databases that this postmaster listed last; borrowed. */
+const struct data_catalog *probe_catalog(const struct probe *probe);
 /* A role of ours is missing, or a right that it needs; of a primary. */
 bool	probe_roles_lack(const struct probe *probe);
 /* It has been seen to, until a look says otherwise. */

@@ -161,6 +161,24 @@ struct report_wal_state {
 	lsn_t expected;		/* WAL_FAULT_WENT_BACK: it has to reach this */
 };
 
+enum damage_kind {
+	DAMAGE_NONE,
+	DAMAGE_SUSPECTED,	/* a file is missing, perhaps with good reason */
+	DAMAGE_REMOVED,		/* only a new copy helps */
+	DAMAGE_INACCESSIBLE	/* a disk or a permission may come back */
+};
+
+/* Whether a node can serve its clients; see damage.h and login_check.h. */
+struct report_health {
+	uint8_t damage;		/* enum damage_kind */
+	char damage_text[TEXT_MAX_LEN + 1];	/* which file, once certain */
+	bool barred;		/* a fault makes new sessions fail */
+	lsn_t refused_lsn;	/* primary: it has refused clients for long, and
+				 * the cause is not in WAL after this position */
+	lsn_t admitted_lsn;	/* standby: it let clients in after it had
+				 * replayed so far */
+};
+
 /* How much WAL the primary wrote just before this node last heard from it. */
 struct report_writing {
 	uint64_t bytes;
@@ -175,7 +193,7 @@ struct report_writing {
 #define REPORT_PART_LIST(X)						\
 	X(1, wal_state)						\
 	/* 3: replication slots */					\
-	/* 4: the health of the primary */				\
+	X(4, health)							\
 	/* 5: disks */							\
 	/* 6: rewinds and copies */					\
 	/* 7 and above: everything else */				\

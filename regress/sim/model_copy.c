@@ -89,6 +89,7 @@ finish_copy(struct node *node, const struct finish_work *finish)
 	if (!finish->cloned)
 		return 0;
 	node->pgdisk.broken = false;
+	node->damage = DAMAGE_NONE;
 	node->clone_marker = model_host(node)->clone_whole = true;
 	node->cloned = finish->files.self_incarnation;
 	return 0;

@@ -84,6 +84,20 @@ sample_primary(const struct node *node, struct sample *s)
 }
 
 static void
+try_login(const struct node *node, struct probe *probe)
+{
+	const struct sample *s = &probe->ask.sample;
+	struct login_round round = { .role = (uint8_t)s->role,
+		.lsn = s->role == PG_ROLE_PRIMARY ? s->flush_lsn :
+		s->replay_lsn };
+
+	round.count[node->refuses_logins ? LOGIN_BROKEN : LOGIN_ADMITTED] = 1;
+	login_note(&probe->clients.check, &round, s->sent);
+	if (node->bars_clients)
+		probe->clients.check.answer = CLIENTS_REFUSED;
+}
+
+static void
 take_sample(struct node *node, struct probe *probe)
 {
 	struct sample *s = &probe->ask.next;
@@ -104,8 +118,18 @@ take_sample(struct node *node, struct probe *probe)
 		sample_primary(node, s);
 	probe->ask.due = 0;
 	(void)ask_next(&probe->ask);
-	probe->door.answer = node->bars_clients ? CLIENTS_REFUSED :
-	    CLIENTS_LET_IN;
+	try_login(node, probe);
+}
+
+static void
+look_at_files(const struct node *node, struct server *server)
+{
+	struct damage_look look = { .running = guarded_is_running(server),
+		.finding = { .kind = node->damage, .bars_sessions = true,
+		    .text = "a file is missing" } };
+
+	(void)damage_note(&server->disks.files.damage, &look,
+	    (monotime_t){ node_local(node) });
 }
 
 /* a: which look; b: when it is given up. */
@@ -138,6 +162,7 @@ look_ends(struct sim_event *event)
 	else if (probe->postmaster != 0 &&
 	    monotime_is_never(probe->silent_since))
 		probe->silent_since = probe->look_began;
+	look_at_files(node, server);
 	server_looked(server);
 }
 
@@ -151,7 +176,7 @@ model_look(struct node *node, struct probe *probe, pid_t postmaster,
 		probe->postmaster = postmaster;
 		probe->look = LOOK_NONE;
 		probe->silent_since = monotime_never();
-		probe->door.answer = CLIENTS_UNKNOWN;
+		memset(&probe->clients, 0, sizeof(probe->clients));
 		ask_forget(&probe->ask);
 		model_cancel(node);
 	}

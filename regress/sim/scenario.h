@@ -91,6 +91,9 @@
 	X(port_shut) X(clients_barred) X(port_shut_needed)		\
 	X(observer_blind) X(primary_port_shut) X(primary_port_cut)	\
 	X(all_ports_shut) X(primary_seen_by_one)			\
+	/* scenario_damage.c */						\
+	X(files_removed) X(files_removed_everywhere)			\
+	X(files_removed_on_standbys) X(disk_unmounted) X(logins_refused) \
 	/* scenario_sweep.c */						\
 	X(seal_host_dies) X(seal_agent_dies) X(seal_coordinator_dies)	\
 	X(promotion_host_dies) X(promotion_agent_dies)			\

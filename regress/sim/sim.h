@@ -455,6 +455,8 @@ struct node {
 	bool port_shut;			/* nobody new gets to its PostgreSQL */
 	bool port_cut;			/* ... and who is there is cut off */
 	bool bars_clients;		/* ... or is let in there */
+	bool refuses_logins;		/* the same, judged by login_check.c */
+	uint8_t damage;			/* enum damage_kind: of its files */
 	bool ports_cut;			/* it gets to nobody's itself */
 	bool port_proxied;		/* ... or somebody answers in its place */
 	int64_t rewound_at;

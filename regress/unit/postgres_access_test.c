@@ -260,8 +260,8 @@ test_way(void)
 	ok(!way_next(&client, "58P01: no such library", tried),
 	    "and no other way when a library is missing");
 	ok(way_next(&way, "58P01: no such library", tried), "as we have");
-	way_next_client(&client);
-	way_as_client(&client, &way);
+	ok(way_choose_database(&client, 1) && !way_choose_database(&client, 2),
+	    "there is one more database to try");
 	is_text(way_database(&client), "sales", "the next one asks there");
 	ok(way_next(&client, NULL, tried) && way_is_own_socket(&client),
 	    "one whose socket is gone has ours");

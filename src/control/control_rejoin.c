@@ -10,6 +10,7 @@
 #include "control.h"
 #include "control_internal.h"
 #include "copies.h"
+#include "damage.h"
 #include "liveness.h"
 #include "rejoin.h"
 
@@ -191,8 +192,17 @@ static bool
 may_copy(struct request *r, const struct member *member,
     const struct report *report)
 {
+	const struct hearing *primary = view_of(&r->coordinator->view,
+	    state_reign(&r->local->state)->primary_id);
 	char text[300], hold[COPIES_TEXT_MAX];
 
+	if (primary != NULL && damage_is_reported(&primary->report)) {
+		snprintf(text, sizeof(text), "the primary cannot be copied: "
+		    "%.200s", primary->report.more.health.damage_text);
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
+		    "to see what can be done.", NULL);
+		return false;
+	}
 	if (member->reclone != 0) {
 		snprintf(text, sizeof(text), "%s is being cloned again "
 		    "already", member->name);

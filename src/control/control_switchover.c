@@ -10,6 +10,7 @@
 #include "control.h"
 #include "control_internal.h"
 #include "explain.h"
+#include "damage.h"
 #include "liveness.h"
 #include "primary_health.h"
 #include "reach.h"
@@ -152,6 +153,9 @@ say_hindrance(const struct coordinator *coordinator, uint32_t target,
 	    target, local->now) > LIVENESS_LATE)
 		snprintf(text, ERRMSG_MAX, "the agent of %s is not heard",
 		    name);
+	else if (damage_is_reported(&there->report))
+		snprintf(text, ERRMSG_MAX, "%s cannot take over: %.200s", name,
+		    there->report.more.health.damage_text);
 	else if (!there->report.receiver_streaming)
 		snprintf(text, ERRMSG_MAX, "%s does not stream from the "
 		    "primary", name);
@@ -359,6 +363,17 @@ refuse_while_well(struct request *r)
 	request_result(r, EXIT_REFUSED, text, "Try again in a moment.", NULL);
 }
 
+/* The primary may still let clients into its other databases. */
+static bool
+finds_primary_faulty(const struct request *r)
+{
+	const struct hearing *primary = view_of(&r->coordinator->view,
+	    state_reign(&r->local->state)->primary_id);
+
+	return primary != NULL && (damage_is_reported(&primary->report) ||
+	    primary->report.more.clients == CLIENTS_REFUSED);
+}
+
 void
 control_failover(struct request *r)
 {
@@ -366,7 +381,7 @@ control_failover(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (finds_primary_well(r)) {
+	if (finds_primary_well(r) && !finds_primary_faulty(r)) {
 		refuse_while_well(r);
 		return;
 	}

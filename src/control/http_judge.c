@@ -14,6 +14,7 @@
 #include "typed.h"
 
 #define GATED	"the restart gate keeps clients out after a crash"
+#define DAMAGED	"files of the data directory are missing"
 
 static const struct {
 	const char *path, *aliases, *help;
@@ -219,6 +220,12 @@ judge_path(const struct http_facts *f, enum http_path path,
 		    answer(why, 503, "the agent's loop does not turn");
 	if (!f->running)
 		return answer(why, 503, "PostgreSQL does not answer");
+	if (f->barred)
+		return answer(why, 503, f->damaged ? DAMAGED :
+		    "PostgreSQL refuses new sessions");
+	/* A primary that lacks a tablespace serves on until it is replaced. */
+	if (f->damaged && !f->primary)
+		return answer(why, 503, DAMAGED);
 	switch (path) {
 	case HTTP_PRIMARY:
 		return judge_primary(f, why);

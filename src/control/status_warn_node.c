@@ -10,6 +10,7 @@
 
 #include "certificate.h"
 #include "check_round.h"
+#include "damage.h"
 #include "launch.h"
 #include "reach.h"
 #include "rejoin.h"
@@ -91,6 +92,40 @@ warn_of_clients(struct status *s, const struct member *member,
 		    "%s: the socket files of PostgreSQL "
 		    "were removed; clients get in by TCP alone",
 		    member->name);
+}
+
+/* Returns true if files are missing, which explains the node's other troubles. */
+static bool
+warn_of_damage(struct status *s, const struct member *member,
+    const struct report *report)
+{
+	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
+	const struct report_health *health = &report->more.health;
+	const bool removed = health->damage == DAMAGE_REMOVED;
+	char command[NAME_MAX_LEN + 32];
+
+	if (!damage_is_reported(report) || member->reclone != 0)
+		return false;
+	snprintf(command, sizeof(command), "failoverctl reclone %s",
+	    member->name);
+	if (member->id == s->reign->primary_id)
+		status_warn(s, true, "failoverctl explain", "%s: %s; a standby "
+		    "takes over if one can; otherwise %s", member->name,
+		    health->damage_text, removed ? "restore a backup" :
+		    "mount the disk or correct the permissions");
+	else if (!removed)
+		status_warn(s, true, NULL, "%s: %s; mount the disk or correct "
+		    "the permissions, and PostgreSQL starts again; if the files "
+		    "are lost, run %s", member->name, health->damage_text,
+		    command);
+	else if (primary != NULL && damage_is_reported(&primary->report))
+		status_warn(s, true, NULL, "%s: %s; it cannot be cloned again "
+		    "while the primary lacks files too", member->name,
+		    health->damage_text);
+	else
+		status_warn(s, true, command, "%s: %s; it has to be cloned "
+		    "again", member->name, health->damage_text);
+	return true;
 }
 
 #define DAY_S		INT64_C(86400)
@@ -287,6 +322,8 @@ status_warn_of_node(struct status *s, const struct member *member,
 		return;
 	}
 	status_warn_of_manager(s, member, &hearing->report.more.manager);
+	if (warn_of_damage(s, member, &hearing->report))
+		return;
 	warn_of_dangers(s, member, &hearing->report);
 	warn_of_findings(s, member);
 	warn_of_clients(s, member, &hearing->report);

@@ -41,6 +41,7 @@ relapse_forget(struct execute *ex)
 {
 	memset(&ex->relapse, 0, sizeof(ex->relapse));
 	ex->server->pg.examined = false;
+	data_files_forget(&ex->server->disks.files);
 }
 
 /* Without room no copy helps, and it may start when there is some. */

@@ -233,6 +233,8 @@ standby_turn(struct execute *ex)
 	struct turn turn = { .ex = ex, .role = DUTY_OF_STANDBY,
 	    .report = &report };
 
+	if (damaged_standby_stops(ex))
+		return;
 	memset(&report, 0, sizeof(report));
 	probe_fill_report(ex->server->probe, ex->local->now, &report);
 	run_seal_look(&ex->server->seal, report.receiver_streaming, false);

@@ -130,6 +130,7 @@ plan_fill_report(const struct execute *ex, struct report *report)
 		report->plan = REJOIN_WAIT;	/* not for long enough yet */
 	else if (ex->foreign)
 		report->plan = REJOIN_REFUSE;
+	damaged_fill_report(ex, report);
 	if (ex->end_known) {
 		report->end_timeline = ex->end.timeline;
 		report->end_lsn = ex->end.end;

@@ -71,4 +71,12 @@ bool	relapse_is_resting(const struct execute *ex);
 /* Its data are others now. */
 void	relapse_forget(struct execute *ex);
 
+/* ---- execute_damage.c ---- */
+/* Before a start.  True: missing files forbid it, and the report says so. */
+bool	damaged_stays_down(struct execute *ex);
+/* Of a standby that follows.  True: it is being stopped for missing files. */
+bool	damaged_standby_stops(struct execute *ex);
+/* Adds the damage, and asks for a new copy where that is the remedy. */
+void	damaged_fill_report(const struct execute *ex, struct report *report);
+
 #endif

@@ -216,7 +216,7 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 {
 	struct start_work *start;
 
-	if (has_just_failed(ex, ex->start_failed) ||
+	if (has_just_failed(ex, ex->start_failed) || damaged_stays_down(ex) ||
 	    !wal_allows_start(ex, standby, upstream_id))
 		return;
 	start = execute_work_new(ex, TASK_START, sizeof(*start));

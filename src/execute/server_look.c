@@ -37,6 +37,8 @@ server_looked(void *arg)
 	run_seal_look(&server->seal, false,
 	    probe_has_parked(server->probe));
 	execute_look(server->execute);
+	data_files_learn(&server->disks.files, guarded_is_running(server),
+	    probe_catalog(server->probe));
 	memset(&seen, 0, sizeof(seen));
 	probe_fill_report(server->probe, server->local->now, &seen);
 	news = report_tells_news(&seen, &server->looked);

@@ -37,6 +37,16 @@ format_wal_state(struct codec *codec, struct report_wal_state *wal)
 }
 
 static void
+format_health(struct codec *codec, struct report_health *health)
+{
+	codec_enum(codec, &health->damage, DAMAGE_INACCESSIBLE);
+	codec_string(codec, health->damage_text, sizeof(health->damage_text));
+	codec_bool(codec, &health->barred);
+	codec_lsn(codec, &health->refused_lsn);
+	codec_lsn(codec, &health->admitted_lsn);
+}
+
+static void
 format_writing(struct codec *codec, struct report_writing *writing)
 {
 	codec_u64(codec, &writing->bytes);

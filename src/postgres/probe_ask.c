@@ -109,10 +109,29 @@ enum primary { P_TIMELINE = C_COMMON, P_INSERT, P_FLUSH, P_COUNT };
 	"   AND l.objid = d.oid AND d.datname = current_database()"	\
 	"   AND l.pid <> pg_backend_pid() AND l.mode <> 'RowExclusiveLock')"
 
-enum rare { R_LOST_SLOTS, R_LOGICAL, R_DATABASES, R_IDENT, R_ROLE, R_COUNT };
+/*
+ * DROP removes the files before it commits, which a delayed standby replays much
+ * later; xmax shows that the row is being deleted.  A connection limit of -2
+ * marks a DROP DATABASE that was interrupted.  Some people keep tablespaces for
+ * temporary files on disks that a reboot empties.
+ */
+#define SQL_CATALOG							\
+	"(SELECT string_agg(concat(spc, '/', db), ' ') FROM ("		\
+	"  SELECT dattablespace AS spc, oid AS db FROM pg_database"	\
+	"   WHERE datallowconn AND datconnlimit <> -2 AND xmax = '0'"	\
+	"  UNION ALL SELECT oid, 0 FROM pg_tablespace"			\
+	"   WHERE oid >= 16384 AND xmax = '0' AND spcname <> ALL ("	\
+	"    string_to_array(translate(current_setting('temp_tablespaces')," \
+	"     ' \"', ''), ','))"					\
+	"  ORDER BY 2, 1) entries)"
+
+enum rare {
+	R_CATALOG, R_LOST_SLOTS, R_LOGICAL, R_DATABASES, R_IDENT, R_ROLE, R_COUNT
+};
 
 #define SQL_RARE							\
-	"SELECT CASE WHEN NOT pg_is_in_recovery() THEN"			\
+	"SELECT " SQL_CATALOG ","					\
+	" CASE WHEN NOT pg_is_in_recovery() THEN"			\
 	"  (SELECT string_agg(substr(slot_name, 11), ' ')"		\
 	"   FROM pg_replication_slots"					\
 	"   WHERE wal_status = 'lost' AND slot_name LIKE 'failoverd\\_%') END," \
@@ -505,6 +524,8 @@ take_rare(struct ask *ask, const PGresult *result)
 	sample->roles_lack = sample->role == PG_ROLE_PRIMARY &&
 	    (PQgetisnull(result, 0, R_IDENT) || !column_bool(result, R_ROLE));
 	ask->rare_asked = sample->sent;
+	data_catalog_parse(&ask->catalog, column_text(result, R_CATALOG),
+	    sample->sent);
 	ask->has_databases = true;
 	snprintf(ask->databases, sizeof(ask->databases), "%s",
 	    column_text(result, R_DATABASES));

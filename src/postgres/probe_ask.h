@@ -83,6 +83,7 @@ struct ask {
 	uint32_t strangers;		/* walsenders without a name */
 	uint32_t name_count;
 	struct ask_name names[WALSENDERS_MAX];
+	struct data_catalog catalog;
 
 	/* Of the last look, for the way in. */
 	bool is_wanted, has_databases;

@@ -1,5 +1,5 @@
 /*
- * probe_door.h - whether clients are let in, and we as ourselves.
+ * probe_door.h - whether the agent is let in as its own role.
  *
  * For probe*.c: follows every answered look of one probe.
  */
@@ -13,23 +13,16 @@
 
 struct door {			/* read only */
 	const struct postgres *pg;
-	struct session session;		/* as a client's */
-	struct way way;
+	uv_loop_t *loop;
 	monotime_t asked;
-	int64_t loaded_us;
-	unsigned refusals;		/* in a row */
-	enum client_answer answer;
-	char error[TEXT_MAX_LEN + 1];
 	enum { OWN_UNKNOWN, OWN_WORKS, OWN_REFUSED } own;
 };
 
 void	door_init(struct door *door, uv_loop_t *loop,
 	    const struct postgres *pg);
-/* way: that of the session which has just been answered, or refused.
- * loaded_us: when the server has read its configuration last, if known. */
-void	door_turn(struct door *door, const struct way *way,
-	    int64_t loaded_us, monotime_t now);
-/* The server has ended.  What it was like for clients is remembered. */
+/* way: that of the session which has just been answered, or refused. */
+void	door_turn(struct door *door, const struct way *way, monotime_t now);
+/* The server has ended. */
 void	door_forget(struct door *door);
 
 #endif

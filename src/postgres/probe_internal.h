@@ -9,6 +9,7 @@
 
 #include "probe.h"
 #include "probe_ask.h"
+#include "probe_clients.h"
 #include "probe_door.h"
 #include "probe_lane.h"
 #include "probe_session.h"
@@ -45,6 +46,7 @@ struct probe {
 
 	struct lane lanes[PROBE_LANES];
 	struct door door;
+	struct clients clients;
 };
 
 #endif

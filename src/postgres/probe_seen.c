@@ -33,6 +33,7 @@ probe_fill_report(const struct probe *probe, monotime_t now,
     struct report *report)
 {
 	const struct sample *sample = &probe->ask.sample;
+	const char *error;
 
 	report->probe = (uint8_t)probe->layer;
 	report->pg_role = (uint8_t)sample->role;
@@ -61,9 +62,10 @@ probe_fill_report(const struct probe *probe, monotime_t now,
 	report->walsender_count = sample->walsender_count;
 	memcpy(report->walsenders, sample->walsenders,
 	    sizeof(report->walsenders));
-	report->more.clients = (uint8_t)probe->door.answer;
-	memcpy(report->more.clients_error, probe->door.error,
-	    sizeof(report->more.clients_error));
+	login_fill_report(&probe->clients.check, &report->more.health);
+	report->more.clients = (uint8_t)probe_clients(probe, &error);
+	snprintf(report->more.clients_error, sizeof(report->more.clients_error),
+	    "%s", error);
 }
 
 monotime_t
@@ -111,8 +113,20 @@ probe_roles_lack(const struct probe *probe)
 enum client_answer
 probe_clients(const struct probe *probe, const char **error)
 {
-	*error = probe->door.error;
-	return probe->door.answer;
+	const struct clients *clients = &probe->clients;
+	enum client_answer answer = clients->check.answer;
+
+	*error = answer == CLIENTS_REFUSED ? clients->error : "";
+	if (answer != CLIENTS_LET_IN || !clients->socket_missing)
+		return answer;
+	*error = clients->socket_dir;
+	return CLIENTS_NO_SOCKET;
+}
+
+const struct data_catalog *
+probe_catalog(const struct probe *probe)
+{
+	return &probe->ask.catalog;
 }
 
 void

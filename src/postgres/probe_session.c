@@ -197,6 +197,8 @@ go_on_opening(struct session *session)
 	PostgresPollingStatusType status = PQconnectPoll(session->conn);
 	int events = UV_READABLE;
 
+	/* A Unix socket that cannot be connected fails in open_now(). */
+	session->connected = true;
 	if (status == PGRES_POLLING_FAILED) {
 		opening_failed(session);
 		return;
@@ -374,6 +376,7 @@ session_open(struct session *session, const struct postgres *pg,
 	session->pg = pg;
 	session->way = way;
 	session->kind = kind;
+	session->connected = false;
 	memset(session->tried, 0, sizeof(session->tried));
 	open_now(session);
 }

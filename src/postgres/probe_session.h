@@ -46,6 +46,7 @@ struct session {		/* read only; owned by the embedding struct */
 	struct way *way;
 	const struct session_kind *kind;
 	uint8_t tried[WAY_PARTS];
+	bool connected;		/* a socket was connected in that opening */
 	session_done_fn *done;
 	void *arg;
 	char error[ERRMSG_MAX];

@@ -157,12 +157,9 @@ way_try_own(struct way *way)
 void
 way_as_client(struct way *client, const struct way *way)
 {
-	uint8_t database = client->at[WAY_DATABASE];
-
 	*client = *way;
 	client->client = true;
-	client->at[WAY_SOCKET] = 1;
-	client->at[WAY_DATABASE] = database <= way->name_count ? database : 0;
+	(void)way_choose_database(client, 0);
 }
 
 bool
@@ -172,9 +169,12 @@ way_is_own_socket(const struct way *client)
 	    strcmp(client->sockets[0], client->sockets[1]) != 0;
 }
 
-void
-way_next_client(struct way *client)
+bool
+way_choose_database(struct way *client, unsigned number)
 {
-	client->at[WAY_DATABASE] = (uint8_t)((client->at[WAY_DATABASE] + 1u) %
-	    (client->name_count + 1));
+	if (number > client->name_count)
+		return false;
+	client->at[WAY_SOCKET] = 1;
+	client->at[WAY_DATABASE] = (uint8_t)number;
+	return true;
 }

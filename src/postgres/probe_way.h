@@ -74,6 +74,7 @@ void	way_try_own(struct way *way);
  */
 void	way_as_client(struct way *client, const struct way *way);
 bool	way_is_own_socket(const struct way *client);
-void	way_next_client(struct way *client);
+/* Database 0 is "postgres".  False: there are not so many. */
+bool	way_choose_database(struct way *client, unsigned number);
 
 #endif

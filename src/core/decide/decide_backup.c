@@ -5,6 +5,7 @@
  * The wall clock decides nothing but when.  Spares the primary, and the standby
  * that would take its place, wherever there is another.
  */
+#include "damage.h"
 #include "decide_internal.h"
 
 #include <stdio.h>
@@ -110,6 +111,7 @@ is_fit(const struct facts *f, const struct member *member)
 	    member->apply_delay_ms == 0 && member->reclone == 0 &&
 	    !member->lagging && member->id != f->reign->primary_id &&
 	    is_heard(f, member->id) && hearing->report.receiver_streaming &&
+	    !damage_is_reported(&hearing->report) &&
 	    hearing->report.timeline == f->reign->timeline &&
 	    hearing->report.replay_paused == REPLAY_GOES_ON;
 }
@@ -130,8 +132,10 @@ choose_source(const struct facts *f, uint32_t failures)
 	}
 	if (successor_fits)
 		ids[count++] = successor;
-	ids[count++] = f->reign->primary_id;
-	return ids[failures % count];
+	/* A backup that lacks files would make a complete one expire. */
+	if (!damage_is_reported(&f->primary->report))
+		ids[count++] = f->reign->primary_id;
+	return count > 0 ? ids[failures % count] : 0;
 }
 
 static bool
@@ -150,6 +154,8 @@ begin_chore(const struct facts *f, struct decision *d, unsigned number,
 		return false;
 	run.source_id = choose_source(f, chore == CHORE_TEST ?
 	    repository->test.failures : repository->backup.failures);
+	if (run.source_id == 0)
+		return false;
 	run.runner_id = keeper != NULL && chore != CHORE_TEST ? keeper->id :
 	    run.source_id;
 	trace_add(trace, "%s is due -> %s does it", chore_name(chore),

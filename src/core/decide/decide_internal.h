@@ -53,6 +53,7 @@ decide_row_fn decide_archive;				/* decide_archive.c */
 decide_row_fn decide_backup;				/* decide_backup.c */
 decide_row_fn decide_restore;				/* decide_restore.c */
 decide_row_fn decide_unreached;				/* decide_reach.c */
+decide_row_fn decide_damaged;				/* decide_damage.c */
 decide_row_fn decide_seen, decide_missed;		/* decide_watch.c */
 decide_row_fn decide_handover;				/* decide_handover.c */
 
@@ -68,6 +69,12 @@ bool	decide_primary_stops(const struct facts *f);
 bool	decide_primary_serves(const struct facts *f);
 /* May commits wait for it?  Not when its data are to be copied over. */
 bool	decide_may_acknowledge(const struct member *member);
+
+/* ---- decide_reach.c ---- */
+/* Does WAL reach the target, and has no switchover failed in this epoch? */
+bool	decide_may_switch_over(const struct facts *f, uint32_t target);
+/* Is the primary or the coordinator too new for the primary to be replaced? */
+bool	decide_has_just_begun(const struct facts *f);
 
 /* ---- decide_upstream.c ---- */
 /*

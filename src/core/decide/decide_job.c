@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "damage.h"
 #include "decide_internal.h"
 #include "mutant.h"
 #include "reach.h"
@@ -105,6 +106,8 @@ target_flaw(const struct facts *f, const struct job *job)
 	if (there->report.pg_state != PG_RUNNING ||
 	    there->report.sample_age_ms > f->state->settings.detect_ms)
 		return "its PostgreSQL does not answer";
+	if (damage_is_reported(&there->report))
+		return "files of its data directory are missing";
 	if (!there->report.receiver_streaming)
 		return "it does not stream";
 	return NULL;

@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "damage.h"
 #include "decide_internal.h"
 #include "mutant.h"
 #include "reach.h"
@@ -21,7 +22,7 @@ may_succeed(const struct decide_input *input, const struct member *member,
 	    member->apply_delay_ms == 0 && member->maintenance_us == 0 &&
 	    hearing != NULL &&
 	    member->id != state_reign(input->state)->primary_id &&
-	    !hearing->report.leaving &&
+	    !hearing->report.leaving && !damage_is_reported(&hearing->report) &&
 	    space_takes_wal(&hearing->report.space[SPACE_WAL],
 	    hearing->report.wal_needed) && liveness_of(input->state,
 	    input->view, member->id, input->now) <= LIVENESS_LATE;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "copies.h"
+#include "damage.h"
 #include "decide_internal.h"
 #include "liveness.h"
 #include "mutant.h"
@@ -324,6 +325,10 @@ decide_membership(const struct facts *f, struct decision *d,
 static bool
 primary_can_be_copied(const struct facts *f)
 {
+	/* Its standbys may have the only copies of the files that it lacks. */
+	if (f->primary != NULL && damage_is_reported(&f->primary->report) &&
+	    !RULE_OFF("damaged-not-copied"))
+		return false;
 	return f->primary != NULL &&
 	    ((f->primary_liveness == LIVENESS_FRESH &&
 	    f->primary->report.pg_state == PG_RUNNING &&
@@ -477,7 +482,9 @@ reclone_member(const struct facts *f, struct decision *d,
 	trace_add(trace, "%s cannot come back by itself -> cloned again",
 	    member->name);
 	snprintf(event, sizeof(event), "is cloned again, under a new "
-	    "incarnation: %.120s", lacks != NULL ? lacks : report->message);
+	    "incarnation: %.120s", damage_is_reported(report) ?
+	    report->more.health.damage_text :
+	    lacks != NULL ? lacks : report->message);
 	return want_reclone(f, d, member, 0, event);
 }
 

@@ -43,6 +43,22 @@ has_failed(const struct facts *f)
 	return false;
 }
 
+bool
+decide_may_switch_over(const struct facts *f, uint32_t target)
+{
+	return streams_on(f, target) && !has_failed(f);
+}
+
+/* Others may have an answer and not have been heard yet. */
+bool
+decide_has_just_begun(const struct facts *f)
+{
+	return monotime_diff_ms(f->in->now, f->in->leader_since) <
+	    REACH_LOOK_MS || (f->reign->record.cause != CAUSE_FOUNDED &&
+	    monotime_diff_ms(f->in->now, f->in->phase_since) < REST_MS &&
+	    !RULE_OFF("handover-rests"));
+}
+
 static bool
 is_better_off(const struct facts *f, uint32_t member_id)
 {
@@ -58,8 +74,7 @@ hand_over(const struct facts *f, struct decision *d, struct trace *trace)
 	struct ruling ruling;
 	struct trace unsaid;
 
-	if (is_better_off(f, target) && streams_on(f, target) &&
-	    !has_failed(f)) {
+	if (is_better_off(f, target) && decide_may_switch_over(f, target)) {
 		trace_add(trace, "-> switchover to %s", state_name(target,
 		    f->state));
 		return decide_begin_switchover(f, d, target, "clients cannot "
@@ -84,6 +99,8 @@ decide_unreached(const struct facts *f, struct decision *d,
 	uint32_t id = f->reign->primary_id;
 	char problem[TEXT_MAX_LEN + 1];
 
+	if (decide_damaged(f, d, trace))
+		return true;
 	if (!decide_primary_serves(f) || !reach_is_shut(f->state, f->in->view,
 	    id, f->in->now))
 		return false;
@@ -98,11 +115,7 @@ decide_unreached(const struct facts *f, struct decision *d,
 		trace_add(trace, "-> waiting for the job that is running");
 		return false;
 	}
-	/* Others may have an answer and not have been heard yet. */
-	if (monotime_diff_ms(f->in->now, f->in->leader_since) <
-	    REACH_LOOK_MS || (f->reign->record.cause != CAUSE_FOUNDED &&
-	    monotime_diff_ms(f->in->now, f->in->phase_since) < REST_MS &&
-	    !RULE_OFF("handover-rests"))) {
+	if (decide_has_just_begun(f)) {
 		trace_add(trace, "-> waiting: it has led for a moment only");
 		return false;
 	}

@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "damage.h"
 #include "mutant.h"
 #include "reach.h"
 #include "rejoin.h"
@@ -339,6 +340,10 @@ why_not_candidate(const struct facts *f, bool likely,
 	/* Whoever leads still is worked on only when another one does. */
 	if (member->maintenance_us != 0 && !is_last_primary(state, member))
 		return "in maintenance";
+	/* A rewind would then remove those files from the other nodes too. */
+	if (damage_is_reported(report) && !is_last_primary(state, member) &&
+	    !RULE_OFF("damaged-not-promoted"))
+		return "files of its data directory are missing";
 	if (member->apply_delay_ms != 0 && member->id != f->named_id &&
 	    !RULE_OFF("delayed-if-named"))
 		return "its replay is delayed, and nobody has named it";

@@ -38,6 +38,8 @@ primary_health(const struct state *state, const struct view *view,
     monotime_t now)
 {
 	const struct reign *reign = state_reign(state);
+	const struct report *report;
+	enum primary_health health;
 
 	if (reign == NULL || state_phase(state) == REIGN_SEALING)
 		return PRIMARY_NONE;
@@ -45,8 +47,10 @@ primary_health(const struct state *state, const struct view *view,
 		return PRIMARY_PROMOTING;
 	if (is_unheard(state, view, now))
 		return PRIMARY_UNHEARD;
-	return primary_health_reported(
-	    &view_of(view, reign->primary_id)->report, reign->epoch);
+	report = &view_of(view, reign->primary_id)->report;
+	health = primary_health_reported(report, reign->epoch);
+	return health == PRIMARY_WELL && report->more.health.barred ?
+	    PRIMARY_BARRED : health;
 }
 
 bool

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "damage.h"
 #include "liveness.h"
 #include "mutant.h"
 
@@ -205,8 +206,8 @@ refuses_clients(const struct view *view, uint32_t member_id)
 {
 	const struct hearing *hearing = view_of(view, member_id);
 
-	return hearing != NULL &&
-	    hearing->report.more.clients == CLIENTS_REFUSED;
+	return hearing != NULL && (damage_is_reported(&hearing->report) ||
+	    hearing->report.more.clients == CLIENTS_REFUSED);
 }
 
 bool
@@ -422,7 +423,10 @@ reach_problem(const struct state *state, const struct view *view,
 	char names[96];
 
 	text[0] = '\0';
-	if (refuses_clients(view, member_id))
+	if (hearing != NULL && damage_is_reported(&hearing->report))
+		snprintf(text, TEXT_MAX_LEN + 1, "%s",
+		    hearing->report.more.health.damage_text);
+	else if (refuses_clients(view, member_id))
 		snprintf(text, TEXT_MAX_LEN + 1, "its PostgreSQL lets no "
 		    "client in: %.160s", hearing->report.more.clients_error);
 	else if (member != NULL && (!reach_port_answers(state, view,

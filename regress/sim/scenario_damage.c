@@ -1,0 +1,123 @@
+/*
+ * scenario_damage.c - a primary that lacks files or refuses new sessions is
+ * replaced, but only by a standby that is better off.
+ */
+#include "scenario.h"
+
+#include "login_check.h"
+
+static struct node *old, *damaged;
+
+static bool
+is_serving_second(void)
+{
+	return epoch_now() == 2 && is_serving();
+}
+
+static bool
+has_new_copy(void)
+{
+	return damaged->damage == DAMAGE_NONE;
+}
+
+static bool
+is_stopped(void)
+{
+	return damaged->pg.run == PG_OFF;
+}
+
+static void
+begin(int durability)
+{
+	world(3, durability, FAILOVER_WAIT_SEAL);
+	run_ms(3000);
+	old = primary();
+}
+
+static void
+files_removed_at(uint32_t point)
+{
+	static const int modes[] = { DURABILITY_PREFERRED, DURABILITY_REQUIRED,
+		DURABILITY_ASYNC };
+
+	begin(modes[point % 3]);
+	run_ms((int64_t)point * 70);
+	damaged = old;
+	damaged->damage = DAMAGE_REMOVED;
+	until(is_serving_second, 15000, "a second epoch");
+	expect(primary() != old, "is led by a standby");
+	expect(acknowledged_without(primary()) == 0, "which has every commit");
+	until(has_new_copy, 60000, "the old primary is cloned again");
+	end_well();
+}
+
+void
+scenario_files_removed(void)
+{
+	sweep(6, files_removed_at);
+}
+
+/* The standbys notice a moment later than the primary. */
+void
+scenario_files_removed_everywhere(void)
+{
+	begin(DURABILITY_PREFERRED);
+	old->damage = DAMAGE_REMOVED;
+	run_ms(2000);
+	standby(0)->damage = standby(1)->damage = DAMAGE_REMOVED;
+	run_ms(30000);
+	expect(epoch_now() == 1 && is_serving(), "the primary is not stopped");
+	expect(standby(0)->damage == DAMAGE_REMOVED &&
+	    standby(1)->damage == DAMAGE_REMOVED, "and nobody copies it");
+	old->damage = standby(0)->damage = standby(1)->damage = DAMAGE_NONE;
+	end_well();
+}
+
+/* Only the lost primary has the files, so the cluster waits for it. */
+void
+scenario_files_removed_on_standbys(void)
+{
+	begin(DURABILITY_PREFERRED);
+	set("reclone", RECLONE_ASK);
+	standby(0)->damage = standby(1)->damage = DAMAGE_REMOVED;
+	run_ms(6000);
+	node_crash_host(old);
+	run_ms(20000);
+	expect(epoch_now() == 1, "no standby is promoted");
+	standby(0)->damage = standby(1)->damage = DAMAGE_NONE;
+	end_well();
+}
+
+void
+scenario_disk_unmounted(void)
+{
+	uint32_t incarnation;
+
+	begin(DURABILITY_PREFERRED);
+	damaged = standby(0);
+	incarnation = state_member(sim.truth, damaged->id)->incarnation;
+	damaged->damage = DAMAGE_INACCESSIBLE;
+	until(is_stopped, 10000, "the standby stops");
+	run_ms(20000);
+	expect(is_stopped(), "and stays stopped");
+	damaged->damage = DAMAGE_NONE;
+	end_well();
+	expect(state_member(sim.truth, damaged->id)->incarnation == incarnation,
+	    "it goes on with the data that it had");
+}
+
+void
+scenario_logins_refused(void)
+{
+	begin(DURABILITY_PREFERRED);
+	old->refuses_logins = true;
+	run_ms(LOGIN_LASTING_MS - 1000);
+	expect(epoch_now() == 1, "a short refusal changes nothing");
+	until(is_serving_second, 20000, "a second epoch");
+	expect(state_reign(sim.truth)->record.cause == CAUSE_SWITCHOVER,
+	    "by a switchover");
+	run_ms(40000);
+	expect(epoch_now() == 2, "and nobody hands it back");
+	old->refuses_logins = false;
+	end_well();
+}

@@ -1,0 +1,92 @@
+/*
+ * decide_damage_test.c - when a primary that lacks files or refuses sessions is
+ * replaced, and by whom.
+ */
+#include "cluster.h"
+#include "primary_health.h"
+
+static struct report_health *
+health_of(uint32_t id)
+{
+	return &report_of(id)->more.health;
+}
+
+static void
+damage(uint32_t id, enum damage_kind kind)
+{
+	health_of(id)->damage = (uint8_t)kind;
+	health_of(id)->barred = kind != DAMAGE_SUSPECTED;
+	snprintf(health_of(id)->damage_text, TEXT_MAX_LEN, "base is missing");
+	say_all();
+}
+
+static void
+begin(void)
+{
+	cluster_start(3);
+	pass_ms(5000);
+	say_all();
+}
+
+static void
+test_files(void)
+{
+	begin();
+	damage(1, DAMAGE_SUSPECTED);
+	is_int(wanted(), CMD_NONE, "a suspicion changes nothing");
+	damage(1, DAMAGE_REMOVED);
+	is_int(primary_health(&w.state, &w.view, w.now), PRIMARY_BARRED,
+	    "a primary without its files is not well");
+	is_int(wanted(), CMD_SEAL, "... and is replaced by a failover");
+	damage(2, DAMAGE_SUSPECTED);
+	is_int(wanted(), CMD_NONE, "... once the standbys are sure of theirs");
+	damage(2, DAMAGE_REMOVED);
+	damage(3, DAMAGE_INACCESSIBLE);
+	is_int(wanted(), CMD_NONE, "it stays if they are no better off");
+
+	begin();
+	pause_until(INT64_MAX);
+	damage(1, DAMAGE_REMOVED);
+	is_int(wanted(), CMD_NONE, "it stays while failover is paused");
+}
+
+static void
+refuse(void)
+{
+	begin();
+	report_of(1)->more.clients = CLIENTS_REFUSED;
+	health_of(1)->refused_lsn.value = HERE;
+	health_of(2)->admitted_lsn.value = HERE - 1;
+	health_of(3)->admitted_lsn.value = HERE - 1;
+	say_all();
+}
+
+static void
+test_refusals(void)
+{
+	struct command end;
+
+	refuse();
+	is_int(wanted(), CMD_NONE,
+	    "the cause may be in WAL that the standbys have not tried");
+	health_of(3)->admitted_lsn.value = HERE;
+	say_all();
+	ok(carry_out(CMD_JOB_START), "it is not: a switchover begins");
+	end = command_of(CMD_JOB_END);
+	end.u.job_step.id = w.state.jobs[w.state.job_count - 1].id;
+	end.u.job_step.status = JOB_FAILED;
+	apply(&end);
+	say_all();
+	is_int(wanted(), CMD_SEAL, "a failover follows if that fails");
+}
+
+int
+main(void)
+{
+#ifdef MUTANTS
+	mutant = getenv("MUTANT");
+#endif
+	test_files();
+	test_refusals();
+	return done_testing();
+}

@@ -1,0 +1,145 @@
+/*
+ * decide_damage.c - replaces a primary that runs, but lacks files or refuses new
+ * sessions for a fault of its own.
+ *
+ * Must never stop the primary unless a standby without that fault can take
+ * over, and never act on a cause that is replicated.
+ */
+#include "damage.h"
+#include "decide_internal.h"
+#include "mutant.h"
+#include "reach.h"
+
+/* The report of a standby that is heard and runs; otherwise NULL. */
+static const struct report *
+standby_report(const struct facts *f, uint32_t member_id)
+{
+	const struct hearing *hearing = view_of(f->in->view, member_id);
+
+	if (hearing == NULL || member_id == f->reign->primary_id ||
+	    hearing->report.pg_state != PG_RUNNING ||
+	    hearing->report.pg_role != PG_ROLE_STANDBY ||
+	    liveness_of(f->state, f->in->view, member_id, f->in->now) >
+	    LIVENESS_LATE)
+		return NULL;
+	return &hearing->report;
+}
+
+/*
+ * ALTER DATABASE ... SET can name a missing library, for example.  The cause is
+ * not in the WAL if a standby lets clients in after it has replayed as far.
+ */
+static bool
+refusal_is_local(const struct facts *f)
+{
+	const lsn_t refused = f->primary->report.more.health.refused_lsn;
+
+	for (uint32_t i = 0; i < f->state->member_count; i++) {
+		const struct report *report = standby_report(f,
+		    f->state->members[i].id);
+
+		if (report != NULL &&
+		    report->more.health.admitted_lsn.value >= refused.value)
+			return true;
+	}
+	return RULE_OFF("refusal-is-local");
+}
+
+/* The command that removed the primary's files may have run on every host. */
+static bool
+standby_is_suspected(const struct facts *f)
+{
+	for (uint32_t i = 0; i < f->state->member_count; i++) {
+		const struct report *report = standby_report(f,
+		    f->state->members[i].id);
+
+		if (report != NULL && report->probe == PROBE_OK &&
+		    report->more.health.damage == DAMAGE_SUSPECTED)
+			return !RULE_OFF("suspicion-awaited");
+	}
+	return false;
+}
+
+/* Why nothing is done now; NULL: the primary may be replaced. */
+static const char *
+why_wait(const struct facts *f, bool damaged)
+{
+	if (f->paused)
+		return "nothing: automatic failover is paused";
+	if ((f->job != NULL && f->job->kind != JOB_CLONE) || f->restart != NULL)
+		return "waiting for the job that is running";
+	if (decide_has_just_begun(f))
+		return "waiting: the primary or the coordinator is new";
+	if (standby_is_suspected(f))
+		return "waiting: files may be missing on a standby too";
+	if (!damaged && !refusal_is_local(f))
+		return "waiting for a standby that has replayed as far and "
+		    "lets clients in";
+	return NULL;
+}
+
+static bool
+can_serve(const struct facts *f, uint32_t member_id)
+{
+	return member_id != 0 && member_id != f->reign->primary_id &&
+	    reach_is_given(f->state, f->in->view, member_id, f->in->now);
+}
+
+/*
+ * The checkpoints of a switchover are likely to fail where files are missing, so
+ * a switchover is tried there only if a failover could lose commits.  A
+ * switchover that has failed is followed by a failover.
+ */
+static bool
+hand_over(const struct facts *f, struct decision *d, const char *problem,
+    struct trace *trace)
+{
+	const uint32_t target = decide_successor(f->in);
+	struct ruling ruling;
+	struct trace unsaid;
+	bool may_seal, seals_first;
+
+	trace_reset(&unsaid);
+	may_seal = decide_rule(f, true, &ruling, &unsaid) != RULING_REFUSED &&
+	    can_serve(f, ruling.best.member_id);
+	seals_first = may_seal && damage_is_reported(&f->primary->report) &&
+	    f->state->settings.durability != DURABILITY_ASYNC;
+	if (!seals_first && f->job == NULL && can_serve(f, target) &&
+	    decide_primary_serves(f) && decide_may_switch_over(f, target)) {
+		trace_add(trace, "-> switchover to %s",
+		    state_name(target, f->state));
+		return decide_begin_switchover(f, d, target, problem);
+	}
+	if (!may_seal) {
+		trace_add(trace, "-> nothing: no healthy standby may take over");
+		return false;
+	}
+	return decide_seal(f, d, trace, CAUSE_STOPPED, "primary %s: %.180s",
+	    state_name(f->reign->primary_id, f->state), problem);
+}
+
+bool
+decide_damaged(const struct facts *f, struct decision *d, struct trace *trace)
+{
+	const uint32_t id = f->reign->primary_id;
+	char problem[TEXT_MAX_LEN + 1];
+	const struct report *report;
+	const char *wait;
+	bool damaged;
+
+	if (f->primary == NULL || f->primary_liveness != LIVENESS_FRESH ||
+	    !f->primary->report.guard_present || RULE_OFF("damaged-hands-over"))
+		return false;
+	report = &f->primary->report;
+	damaged = damage_is_reported(report);
+	if (!damaged && !lsn_is_known(report->more.health.refused_lsn))
+		return false;
+	reach_problem(f->state, f->in->view, id, f->in->now, problem);
+	trace_add(trace, "primary %s cannot serve its clients: %s",
+	    state_name(id, f->state), problem);
+	wait = why_wait(f, damaged);
+	if (wait == NULL)
+		return hand_over(f, d, problem, trace);
+	trace_add(trace, "-> %s", wait);
+	return false;
+}

@@ -1,0 +1,117 @@
+/*
+ * login_check.c - decides whether PostgreSQL refuses clients for a fault of its
+ * host.
+ *
+ * Must never count a connection limit, an authentication failure or a closed
+ * database: a standby would answer the same.
+ */
+#include "login_check.h"
+
+#include <string.h>
+
+#include "mutant.h"
+
+#define DOUBT_MS	1000	/* between rounds after the first refusal */
+#define REFUSED_MS	5000	/* between rounds while the refusals last */
+
+static bool
+begins(const char *error, const char *code)
+{
+	return strncmp(error, code, strlen(code)) == 0;
+}
+
+/* The codes are those of "PostgreSQL Error Codes" in its documentation. */
+enum login_result
+login_classify(const char *error, bool connected)
+{
+	if (begins(error, "58") || begins(error, "XX"))
+		return LOGIN_BROKEN;
+	if (begins(error, "53000") || begins(error, "53100") ||
+	    begins(error, "53200"))
+		return LOGIN_SHORTAGE;
+	/* A postmaster that cannot fork sends a message without any code. */
+	return connected && begins(error, "08006") ? LOGIN_SHORTAGE :
+	    LOGIN_OTHER;
+}
+
+void
+login_forget(struct login_check *check)
+{
+	check->refused_since = monotime_never();
+	check->excused = check->lasting = check->barred = false;
+	check->refused_lsn = check->admitted_lsn = (lsn_t){ 0 };
+}
+
+/*
+ * Too many clients can exhaust one host after the other.  A new primary must
+ * therefore get through LOGIN_SETTLED_MS without a shortage before a shortage
+ * counts as its own fault.
+ */
+static void
+note_shortage(struct login_check *check, monotime_t now)
+{
+	if (!check->excused && !monotime_before(now, check->settled_at))
+		return;
+	check->excused = !RULE_OFF("shortage-follows-load");
+	check->settled_at = monotime_add_ms(now, LOGIN_SETTLED_MS);
+}
+
+static void
+note_refusal(struct login_check *check, const struct login_round *round,
+    monotime_t now)
+{
+	check->admitted_lsn = (lsn_t){ 0 };
+	if (round->count[LOGIN_SHORTAGE] > 0)
+		note_shortage(check, now);
+	if (monotime_is_never(check->refused_since)) {
+		check->refused_since = now;
+		return;
+	}
+	check->answer = CLIENTS_REFUSED;
+	check->lasting = monotime_diff_ms(now, check->refused_since) >=
+	    LOGIN_LASTING_MS;
+	check->barred = check->lasting && round->count[LOGIN_ADMITTED] == 0;
+	if (check->excused || !check->lasting || round->role == PG_ROLE_STANDBY)
+		check->refused_lsn = (lsn_t){ 0 };
+	else if (!lsn_is_known(check->refused_lsn))
+		/* A server that refuses the agent too has told no position. */
+		check->refused_lsn = lsn_max(round->lsn, (lsn_t){ 1 });
+}
+
+void
+login_note(struct login_check *check, const struct login_round *round,
+    monotime_t now)
+{
+	if (round->role == PG_ROLE_PRIMARY && check->role == PG_ROLE_STANDBY)
+		check->settled_at = monotime_add_ms(now, LOGIN_SETTLED_MS);
+	if (round->role != PG_ROLE_UNKNOWN)
+		check->role = round->role;
+	if (round->count[LOGIN_BROKEN] + round->count[LOGIN_SHORTAGE] > 0) {
+		note_refusal(check, round, now);
+		return;
+	}
+	login_forget(check);
+	if (round->count[LOGIN_ADMITTED] == 0)
+		return;
+	check->answer = CLIENTS_LET_IN;
+	if (round->role == PG_ROLE_STANDBY && round->count[LOGIN_OTHER] == 0)
+		check->admitted_lsn = round->lsn;
+}
+
+int64_t
+login_pause_ms(const struct login_check *check)
+{
+	if (check->lasting)
+		return REFUSED_MS;
+	if (!monotime_is_never(check->refused_since))
+		return DOUBT_MS;
+	return check->answer == CLIENTS_REFUSED ? REFUSED_MS : LOGIN_ROUND_MS;
+}
+
+void
+login_fill_report(const struct login_check *check, struct report_health *health)
+{
+	health->barred = check->barred;
+	health->refused_lsn = check->refused_lsn;
+	health->admitted_lsn = check->admitted_lsn;
+}
