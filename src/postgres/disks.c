@@ -31,6 +31,7 @@ struct disks_run {
 	bool has_data;
 	char state_dir[CONF_PATH_MAX];
 	struct disks_look look;
+	struct data_files_look files;
 };
 
 /* ---- in the worker ---- */
@@ -148,6 +149,7 @@ run(uv_work_t *work)
 	struct disks_run *r = work->data;
 
 	disks_measure(&r->pg, r->has_data, r->state_dir, &r->look);
+	data_files_look(&r->pg, &r->files);
 }
 
 /* ---- in the loop ---- */
@@ -201,6 +203,9 @@ done(uv_work_t *work, int status)
 	disks->hba_stamp = r->look.hba_stamp;
 	for (i = 0; i < SPACE_COUNT && status == 0; i++)
 		take(disks, i, &r->look.places[i].space);
+	if (status == 0 &&
+	    data_files_end(&disks->files, &r->files, disks->local->now))
+		local_ask_turn(disks->local, TURN_REPORT);
 	free(r);
 }
 
@@ -214,6 +219,7 @@ begin(struct disks *disks)
 	r->work.data = r;
 	r->disks = disks;
 	r->pg = *disks->pg;
+	data_files_begin(&disks->files, &r->files);
 	r->has_data = disks->local->conf.has_postgresql;
 	memcpy(
 	    r->state_dir, disks->local->conf.state_dir, sizeof(r->state_dir));

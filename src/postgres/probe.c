@@ -109,6 +109,7 @@ forget(struct probe *probe)
 {
 	session_close(&probe->session);
 	door_forget(&probe->door);
+	clients_forget(&probe->clients);
 	ask_forget(&probe->ask);
 	probe->located = false;
 	probe->silent_since = monotime_never();
@@ -251,6 +252,15 @@ go_on(struct probe *probe)
 	}
 }
 
+static void
+check_logins(struct probe *probe)
+{
+	door_turn(&probe->door, &probe->way, monotime_now());
+	if (!probe->way.refused)
+		clients_turn(&probe->clients, &probe->way, &probe->ask.sample,
+		    monotime_now());
+}
+
 /* True: the look is not over yet. */
 static bool
 take_answer(struct probe *probe, const PGresult *result)
@@ -269,8 +279,7 @@ take_answer(struct probe *probe, const PGresult *result)
 	if (probe->question != QUESTIONS)
 		return true;
 	if (!probe->guest)
-		door_turn(&probe->door, &probe->way, ask->sample.loaded_us,
-		    monotime_now());
+		check_logins(probe);
 	follow_way(probe);
 	finish_look(probe, PROBE_OK, NULL);
 	return false;
@@ -284,13 +293,13 @@ on_session(void *arg, struct session *session, int layer,
 
 	if (layer != PROBE_OK) {
 		probe->question = QUESTIONS;
-		/* The role of this session may have been dropped. */
+		/* The role or the files of this session may be gone. */
 		if (layer == PROBE_QUERY && (strncmp(error, "42", 2) == 0 ||
-		    strncmp(error, "XX", 2) == 0))
+		    login_classify(error, false) == LOGIN_BROKEN))
 			session_close(session);
-		if (probe->way.refused && !probe->guest)
-			door_turn(&probe->door, &probe->way, 0,
-			    monotime_now());
+		if (!probe->guest && (probe->way.refused || login_classify(error,
+		    session->connected) != LOGIN_OTHER))
+			check_logins(probe);
 		finish_look(probe, (enum probe_layer)layer, error);
 		/* A late refusal, after its look was given up, is life. */
 		if (layer == PROBE_REFUSED || layer == PROBE_QUERY)
@@ -393,6 +402,7 @@ probe_new(uv_loop_t *loop, const struct postgres *pg, probe_member_fn *member,
 	probe->timer.data = probe;
 	session_init(&probe->session, loop, on_session, probe);
 	door_init(&probe->door, loop, pg);
+	clients_init(&probe->clients, loop, pg);
 	for (i = 0; i < PROBE_LANES; i++)
 		lane_init(&probe->lanes[i], probe, loop, (enum probe_lane)i);
 	probe->handles = 1 + PROBE_LANES;
@@ -431,7 +441,7 @@ probe_free(struct probe *probe)
 	probe->freed = true;
 	probe->look = LOOK_NONE;
 	session_close(&probe->session);
-	session_close(&probe->door.session);
+	session_close(&probe->clients.session);
 	for (i = 0; i < PROBE_LANES; i++)
 		lane_close(&probe->lanes[i], on_closed);
 	uv_timer_stop(&probe->timer);
