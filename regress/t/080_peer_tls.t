@@ -10,6 +10,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::Bin/lib";
+use IO::Select;
 use IO::Socket::INET;
 use POSIX qw(mkfifo);
 use Socket qw(SHUT_WR);
@@ -18,6 +19,7 @@ use Test::More;
 use FailoverdTest qw(slurp tree);
 
 use constant { HELLO => 1, REFUSED => 2 };	# frames, see wire.h
+use constant STREAM => "\x02";			# PEER_STREAM of peer.h
 
 # At level debug a line is there although the same one was logged just before,
 # and what may not be logged may not be logged there either.
@@ -368,6 +370,86 @@ subtest 'many who say nothing' => sub {
 	my ($bytes) = call($n1, hello('n9'), @outsider);
 	is_deeply([ map { $_->[0] } frames($bytes) ], [ REFUSED ],
 	    'who introduces itself is still answered');
+};
+
+subtest 'a flood from one host' => sub {
+	my @to = (PeerAddr => "127.0.0.1:$n1->{agent_port}");
+	my $early = IO::Socket::INET->new(@to) or die "connect: $!\n";
+	my @flood = map { IO::Socket::INET->new(@to, LocalAddr => '127.0.0.9') }
+	    1 .. 100;
+	local $SIG{PIPE} = 'IGNORE';
+
+	is(sysread($flood[0], my $nothing, 1), 0, 'its first connection is closed');
+	syswrite $early, STREAM;
+	sysread $early, my $answer, 1;
+	is($answer, STREAM, 'an earlier caller from another host is answered');
+};
+
+# --- Streams for failover-backup ------------------------------------------
+
+sub
+backup_processes
+{
+	my ($node) = @_;
+	my $directory = $node->run_dir . '/backup';
+
+	return scalar grep { (eval { slurp($_) } // '') =~
+	    /failover-backup\0\Q$directory\E\0/ } glob '/proc/[0-9]*/cmdline';
+}
+
+# A connection on which the agent has answered the first byte of a stream.
+sub
+begin_stream
+{
+	my ($node) = @_;
+	my $socket = IO::Socket::INET->new(
+	    PeerAddr => "127.0.0.1:$node->{agent_port}") or die "connect: $!\n";
+
+	syswrite $socket, STREAM;
+	sysread $socket, my $answer, 1;
+	die "the agent does not answer a stream\n" if $answer ne STREAM;
+	return $socket;
+}
+
+# stream(NODE, LINE, OPTIONS...): what LINE gets for an answer inside TLS.
+# s_client cannot send the first byte, so a child passes its bytes on.
+sub
+stream
+{
+	my ($node, $line, @options) = @_;
+	my $listener = IO::Socket::INET->new(Listen => 1,
+	    LocalAddr => '127.0.0.1') or die "listen: $!\n";
+	my $agent = begin_stream($node);
+	my $pid = fork // die "fork: $!\n";
+
+	if ($pid == 0) {
+		my $client = $listener->accept;
+		my $select = IO::Select->new($client, $agent);
+
+		while (my ($from) = $select->can_read(20)) {
+			last if !sysread $from, my $bytes, 65536;
+			syswrite $from == $agent ? $client : $agent, $bytes;
+		}
+		POSIX::_exit(0);
+	}
+	my ($answer) = call({ agent_port => $listener->sockport }, $line,
+	    @options);
+	waitpid $pid, 0;
+	return $answer;
+}
+
+subtest 'a stream' => sub {
+	my $order = qq({"verb":"nothing"}\n);
+	my @waiting = map { begin_stream($n1) } 1 .. 5;
+
+	is(backup_processes($n1), 0, 'starts no process before TLS');
+	is(stream($n1, $order), '', 'is closed without a certificate');
+	is(stream($n1, $order, @outsider), '', '... for a name that is no member');
+	is(stream($n1, $order, @impostor), '', '... and for a key not pinned');
+	like(log_of($n1), qr/refused a backup stream of n2 .*not with the key/,
+	    'the log says why');
+	like(stream($n1, $order, own($n2)), qr/n1 knows no order/,
+	    'of a member reaches failover-backup');
 };
 
 # --- A stranger at the address of a member --------------------------------

@@ -131,6 +131,11 @@ ok($t->wait_until(sub { code_of($standbys[0], '/liveness') == 200 }, 20,
 my @idle = map { IO::Socket::INET->new(PeerAddr => '127.0.0.1', LocalAddr =>
     '127.0.0.2', PeerPort => $primary->{http_port}, Timeout => 5) } 1 .. 70;
 is(code_of($primary, '/primary'), 200, 'beside 70 idle connections');
+push @idle, map { IO::Socket::INET->new(PeerAddr => '127.0.0.1', LocalAddr =>
+    '127.0.0.' . (1 + $_ % 5), PeerPort => $primary->{http_port},
+    Timeout => 5) } 1 .. 100;
+is(code_of($primary, '/primary'), 200,
+    '... and beside 100 more from five hosts, its own among them');
 close $_ for grep { defined } @idle;
 
 # --- Metrics ----------------------------------------------------------------

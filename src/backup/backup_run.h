@@ -119,6 +119,7 @@ int	saved_install(struct run *run, const struct postgres *pg);
 /* ---- remote.c ---- */
 /* As the engine's ssh, and at the other end.  Each returns the exit status. */
 int	remote_call(struct run *run, const char *host, const char *command);
-int	remote_serve(struct run *run);
+/* checked: the agent has verified the caller, and stdin carries plain text. */
+int	remote_serve(struct run *run, bool checked);
 
 #endif

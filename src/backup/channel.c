@@ -29,7 +29,7 @@
 
 struct channel {
 	int fd;
-	SSL *ssl;
+	SSL *ssl;	/* NULL: the agent decrypts and encrypts */
 };
 
 void
@@ -169,7 +169,7 @@ connect_to(struct run *run, const char *address)
 	return fd;
 }
 
-/* The byte that comes back says that the agent has let go of the socket. */
+/* The byte that comes back says that the other side is ready for TLS. */
 struct channel *
 channel_dial(struct run *run, const char *node)
 {
@@ -208,13 +208,44 @@ channel_accept(struct run *run)
 	return channel;
 }
 
+struct channel *
+channel_from_agent(struct run *run)
+{
+	struct channel *channel = calloc(1, sizeof(*channel));
+
+	if (channel == NULL) {
+		fail(run->errmsg, "out of memory");
+		return NULL;
+	}
+	channel->fd = STDIN_FILENO;
+	return channel;
+}
+
 /* ---- what it carries ---- */
+
+/* The number of bytes; 0: none yet; -1: the channel has ended. */
+static int
+receive_bytes(struct channel *channel, char *bytes, int size)
+{
+	int len;
+
+	if (channel->ssl == NULL) {
+		len = (int)read(channel->fd, bytes, (size_t)size);
+		return len > 0 ? len : -1;
+	}
+	len = SSL_read(channel->ssl, bytes, size);
+	if (len > 0)
+		return len;
+	return SSL_get_error(channel->ssl, len) == SSL_ERROR_WANT_READ ? 0 : -1;
+}
 
 static int
 send_bytes(struct channel *channel, const char *bytes, size_t len)
 {
 	size_t written;
 
+	if (channel->ssl == NULL)
+		return file_write_all(channel->fd, bytes, len);
 	for (; len > 0; bytes += written, len -= written)
 		if (SSL_write_ex(channel->ssl, bytes, len, &written) != 1)
 			return -1;
@@ -241,7 +272,7 @@ channel_receive(struct channel *channel)
 	size_t len;
 
 	for (len = 0; line != NULL && len < LINE_MAX_BYTES &&
-	    SSL_read(channel->ssl, line + len, 1) == 1; len++)
+	    receive_bytes(channel, line + len, 1) == 1; len++)
 		if (line[len] == '\n') {
 			value = json_loadb(line, len, 0, NULL);
 			break;
@@ -259,16 +290,16 @@ channel_relay(struct channel *channel, int in, int out)
 	bool pending;
 	ssize_t len;
 
-	SSL_clear_mode(channel->ssl, SSL_MODE_AUTO_RETRY);
+	if (channel->ssl != NULL)
+		SSL_clear_mode(channel->ssl, SSL_MODE_AUTO_RETRY);
 	for (;;) {
-		pending = SSL_has_pending(channel->ssl) == 1;
+		pending = channel->ssl != NULL &&
+		    SSL_has_pending(channel->ssl) == 1;
 		if (poll(fds, 2, pending ? 0 : -1) == -1)
 			return;
 		if (pending || fds[0].revents != 0) {
-			len = SSL_read(channel->ssl, bytes, sizeof(bytes));
-			if (len > 0 ? file_write_all(out, bytes, (size_t)len) != 0 :
-			    SSL_get_error(channel->ssl, (int)len) !=
-			    SSL_ERROR_WANT_READ)
+			len = receive_bytes(channel, bytes, sizeof(bytes));
+			if (len < 0 || file_write_all(out, bytes, (size_t)len) != 0)
 				return;
 		}
 		if (fds[1].revents != 0) {

@@ -10,7 +10,12 @@
 #include "backup_run.h"
 
 struct channel *channel_dial(struct run *run, const char *node);
-/* On stdin.  NULL with an empty errmsg: a stranger, who is not worth a line. */
+/* On stdin, from an agent that has checked the caller and does the TLS. */
+struct channel *channel_from_agent(struct run *run);
+/*
+ * On stdin, from an older agent, which runs on after its package was upgraded and
+ * passes the bare socket.  NULL with an empty errmsg: the caller is a stranger.
+ */
 struct channel *channel_accept(struct run *run);
 void	channel_close(struct channel *channel);
 

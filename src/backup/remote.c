@@ -123,11 +123,11 @@ serve_engine(struct run *run)
 }
 
 int
-remote_serve(struct run *run)
+remote_serve(struct run *run, bool checked)
 {
 	json_t *answer;
 
-	run->caller = channel_accept(run);
+	run->caller = checked ? channel_from_agent(run) : channel_accept(run);
 	if (run->caller == NULL)
 		return -1;
 	run->order = channel_receive(run->caller);

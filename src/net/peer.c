@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "conf.h"
 #include "log.h"
@@ -212,6 +213,37 @@ on_closed(struct link *link)
 		dial_wake(link);
 }
 
+/* A stream has no frames, so a refusal is only logged. */
+static void
+pass_stream(struct link *link)
+{
+	struct peers *peers = link->peers;
+	char errmsg[ERRMSG_MAX];
+	const char *refusal;
+	int pair[2];
+
+	if (tls_peer_identity(link->ssl, link->node, link->key_hash,
+	    errmsg) != 0)
+		refusal = errmsg;
+	else if (peers->take_stream == NULL || socketpair(AF_UNIX,
+	    SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
+		refusal = "this agent cannot take a stream now";
+	else {
+		refusal = peers->take_stream(peers->stream_arg, link->node,
+		    link->key_hash, pair[0]);
+		(void)close(pair[0]);
+		if (refusal == NULL && link_relay(link, pair[1]) == 0) {
+			link->logged = true;
+			return;
+		}
+		(void)close(pair[1]);
+	}
+	if (refusal == NULL)
+		refusal = "this agent is out of threads or file descriptors";
+	say_refused(link, "refused a backup stream of", refusal);
+	link_close(link, refusal);
+}
+
 /* TLS is done.  The caller speaks first; the called one waits. */
 static void
 on_secure(struct link *link)
@@ -219,6 +251,10 @@ on_secure(struct link *link)
 	const struct target *target = link->target;
 	char errmsg[ERRMSG_MAX];
 
+	if (link->is_stream) {
+		pass_stream(link);
+		return;
+	}
 	if (tls_peer_identity(link->ssl, link->node, link->key_hash,
 	    errmsg) != 0) {
 		refuse(link, errmsg);
@@ -436,28 +472,14 @@ on_frame(struct link *link, uint8_t type, const uint8_t *data, size_t len)
 		    len);
 }
 
-static bool
-on_stream(struct link *link, int fd)
-{
-	struct peers *peers = link->peers;
-
-	if (peers->take_stream == NULL)
-		return false;
-	link->logged = true;
-	peers->take_stream(peers->stream_arg, fd);
-	return true;
-}
-
 void
-peers_hand_streams(struct peers *peers, void (*taker)(void *arg, int fd),
-    void *arg)
+peers_hand_streams(struct peers *peers, peer_stream_fn *taker, void *arg)
 {
 	peers->take_stream = taker;
 	peers->stream_arg = arg;
 }
 
 static const struct link_callbacks link_callbacks = {
-	.stream = on_stream,
 	.secure = on_secure,
 	.frame = on_frame,
 	.closed = on_closed,
@@ -480,23 +502,64 @@ peers_link_new(struct peers *peers)
 	return link;
 }
 
-/* A flood of callers costs the callers, not the memory of this host. */
+static bool
+is_pending(const struct link *link)
+{
+	return !link->dialled && link->state != LINK_UP &&
+	    link->state != LINK_CLOSED;
+}
+
+static bool
+is_same_host(const struct link *a, const struct link *b)
+{
+	const char *port = strrchr(a->address, ':');
+
+	return port != NULL && strncmp(a->address, b->address,
+	    (size_t)(port - a->address) + 1) == 0;
+}
+
+/*
+ * How soon a pending connection is closed to make room: by how many its host has
+ * pending, and last if a member has a link from that host.
+ */
+static unsigned
+crowding_of(const struct peers *peers, const struct link *link)
+{
+	unsigned pending = 0;
+	bool has_member = false;
+
+	for (const struct link *other = peers->links; other != NULL;
+	    other = other->next) {
+		if (!is_same_host(link, other))
+			continue;
+		pending += is_pending(other);
+		has_member = has_member || other->state == LINK_UP;
+	}
+	return has_member ? pending : pending + PENDING_MAX + 1;
+}
+
+/* A flood of callers costs those callers, not the members or this host. */
 static void
 bound_pending(struct peers *peers)
 {
-	struct link *oldest = NULL;
-	unsigned count = 0;
+	struct link *link, *worst = NULL;
+	unsigned count = 0, most = 0, crowding;
 
-	for (struct link *link = peers->links; link != NULL; link = link->next) {
-		if (link->dialled || link->state == LINK_UP ||
-		    link->state == LINK_CLOSED)
+	for (link = peers->links; link != NULL; link = link->next)
+		count += is_pending(link);
+	if (count <= PENDING_MAX)
+		return;
+	/* The list ends with the oldest, which goes first among equals. */
+	for (link = peers->links; link != NULL; link = link->next) {
+		if (!is_pending(link))
 			continue;
-		count++;
-		oldest = link;
+		crowding = crowding_of(peers, link);
+		if (crowding >= most) {
+			most = crowding;
+			worst = link;
+		}
 	}
-	if (count > PENDING_MAX)
-		link_close(oldest, "too many connections wait to introduce "
-		    "themselves");
+	link_close(worst, "too many connections wait to introduce themselves");
 }
 
 static void

@@ -12,6 +12,7 @@
 #include "peer_link.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
@@ -19,6 +20,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
+
+#include "peer_relay.h"
 
 #define CONNECT_MS	2000	/* for one address */
 #define HANDSHAKE_MS	5000	/* from connected to HELLO */
@@ -457,16 +461,37 @@ on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 	*buf = uv_buf_init(bytes, sizeof(bytes));
 }
 
-static bool
-hand_on(struct link *link)
+int
+link_relay(struct link *link, int inner)
 {
+	SSL *ssl = link->ssl;
 	uv_os_fd_t fd;
+	int outer = -1;
 
-	if (link->dialled || link->callbacks->stream == NULL ||
-	    uv_fileno((uv_handle_t *)&link->tcp, &fd) != 0 ||
-	    !link->callbacks->stream(link, fd))
+	if (uv_fileno((uv_handle_t *)&link->tcp, &fd) == 0)
+		outer = fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+	link_close(link, "its stream could not be passed to failover-backup");
+	if (outer == -1)
+		return -1;
+	if (relay_start(ssl, outer, inner) != 0) {
+		(void)close(outer);
+		return -1;
+	}
+	link->ssl = NULL;
+	return 0;
+}
+
+/* The caller waits for the same byte, and then begins TLS like any other. */
+static bool
+begin_stream(struct link *link)
+{
+	const char byte = PEER_STREAM;
+
+	if (link->dialled || link->is_stream)
 		return false;
-	link_close(link, "it is for failover-backup");
+	link->is_stream = true;
+	link->heard = false;
+	write_bytes(link, &byte, 1);
 	return true;
 }
 
@@ -489,7 +514,7 @@ on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 		/* Strangers who do not speak TLS get no byte at all. */
 		first = (uint8_t)buf->base[0];
 		link->heard = true;
-		if (first == PEER_STREAM && n == 1 && hand_on(link))
+		if (first == PEER_STREAM && n == 1 && begin_stream(link))
 			return;
 		if (first != TLS_HANDSHAKE &&
 		    !(link->dialled && first == TLS_ALERT)) {

@@ -36,8 +36,6 @@ struct link_callbacks {
 	/* data is borrowed */
 	void (*frame)(struct link *link, uint8_t type, const uint8_t *data,
 	    size_t len);
-	/* it has begun with PEER_STREAM; true: another has its socket now */
-	bool (*stream)(struct link *link, int fd);
 	/* once, last: link->reason says why; the memory goes afterwards */
 	void (*closed)(struct link *link);
 };
@@ -55,6 +53,7 @@ struct link {
 	bool dialled;		/* by us */
 	bool connected;		/* TCP came up */
 	bool heard;		/* the other side sent something */
+	bool is_stream;		/* it began with PEER_STREAM */
 	SSL *ssl;
 	BIO *in, *out;
 	size_t queued;		/* bytes that wait for the socket */
@@ -100,6 +99,12 @@ void	link_flush(struct link *link);
 
 /* The HELLO has been accepted: no deadline any more, long frames allowed. */
 void	link_set_up(struct link *link);
+
+/*
+ * For a stream whose TLS is done: closes the link, and a thread carries its bytes
+ * to and from the socket inner, which it takes.  -1: inner remains the caller's.
+ */
+int	link_relay(struct link *link, int inner);
 
 /* What has been sent goes out, what arrives is thrown away, then close. */
 void	link_linger(struct link *link, const char *reason);

@@ -17,7 +17,7 @@
 #include "json_text.h"
 #include "log.h"
 
-#define STREAMS_MAX	64U	/* at a time, of members and of strangers */
+#define STREAMS_MAX	64U	/* at a time */
 
 struct errand {
 	struct backups *backups;
@@ -111,27 +111,44 @@ on_served(void *arg, const struct child_result *ended)
 	errand_abandon(errand);
 }
 
-void
-backups_serve(void *arg, int fd)
+static const char *
+start_serving(struct backups *backups, int fd)
 {
-	struct backups *backups = arg;
-	struct errand *errand = backups->streams < STREAMS_MAX ?
-	    calloc(1, sizeof(*errand)) : NULL;
-	const char *argv[4] = { NULL, NULL, "serve", NULL };
+	struct errand *errand = calloc(1, sizeof(*errand));
+	const char *argv[4] = { NULL, NULL, "answer", NULL };
 	const struct child_spec spec = { .argv = argv,
 	    .env = (const char *const *)environ, .stdin_fd = fd,
 	    .line = on_line, .done = on_served, .arg = errand };
 	char errmsg[ERRMSG_MAX];
 
 	if (errand == NULL)
-		return;
+		return "out of memory";
 	errand->backups = backups;
 	if (backups_prepare(backups, argv, errmsg) == 0)
 		errand->child = child_start(backups->local->loop, &spec, errmsg);
 	if (errand->child != NULL) {
 		backups->streams++;
-		return;
+		return NULL;
 	}
 	log_warning("backup", "%s", errmsg);
 	errand_abandon(errand);
+	return "failover-backup could not be started";
+}
+
+/* Members ask also before there are backups: "backup setup" begins so. */
+const char *
+backups_serve(void *arg, const char *node,
+    const uint8_t key_hash[KEY_HASH_LEN], int fd)
+{
+	struct backups *backups = arg;
+	const struct member *member = state_member_named(&backups->local->state,
+	    node);
+
+	if (member == NULL ||
+	    (memcmp(key_hash, member->key_hash, KEY_HASH_LEN) != 0 &&
+	    memcmp(key_hash, member->next_key, KEY_HASH_LEN) != 0))
+		return "it is no member, or not with the key that it has shown";
+	if (backups->streams >= STREAMS_MAX)
+		return "too many streams are open";
+	return start_serving(backups, fd);
 }
