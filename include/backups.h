@@ -22,7 +22,8 @@ struct backups *backups_new(struct server *server,
 	    const struct node_asker *asker, const char *program);
 void	backups_turn(struct backups *backups);
 /* A connection of another node's program, as peers_hand_streams() gives it. */
-void	backups_serve(void *arg, int fd);
+const char *backups_serve(void *arg, const char *node,
+	    const uint8_t key_hash[KEY_HASH_LEN], int fd);
 
 /*
  * What `backup list` found when it ran last, and runs it again if that is old:

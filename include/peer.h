@@ -128,11 +128,15 @@ struct peers *peers_start(uv_loop_t *loop, struct ssl_ctx_st *ctx,
 void	peers_set_hello(struct peers *peers, const struct peer_hello *hello);
 
 /*
- * A caller that begins with this byte alone is no agent but failover-backup.  taker
- * gets its socket, which is closed after that, and nothing is known of who it is.
+ * A caller that begins with this byte alone is no agent but failover-backup.  The
+ * taker is called only after TLS has verified the caller's certificate, and judges
+ * its name and key.  fd carries the decrypted stream and is closed after the call.
+ * The taker returns NULL, or why it refuses.
  */
 #define PEER_STREAM	0x02
-void	peers_hand_streams(struct peers *peers, void (*taker)(void *arg, int fd),
+typedef const char *peer_stream_fn(void *arg, const char *node,
+	    const uint8_t key_hash[KEY_HASH_LEN], int fd);
+void	peers_hand_streams(struct peers *peers, peer_stream_fn *taker,
 	    void *arg);
 
 /* A renewed certificate: for new links; those that are up keep the old. */

@@ -20,6 +20,7 @@
 #include "control_server.h"
 #include "coordinator.h"
 #include "execute.h"
+#include "http_crowd.h"
 #include "lease_client.h"
 #include "log.h"
 #include "membership.h"
@@ -27,8 +28,6 @@
 #include "ui.h"
 #include "workers.h"
 
-#define CONNECTIONS_MAX	64
-#define ADDRESS_MAX	16	/* of them from one: the others must get in */
 #define CROWD		8	/* more, and no browser keeps its own open */
 #define IDLE_S		10
 #define MEMORY_MAX	(16 * 1024)	/* of one connection */
@@ -54,7 +53,7 @@ struct http {
 	uv_poll_t poll;
 	uv_timer_t timer;		/* the library's timeouts, or a retry */
 	uv_getaddrinfo_t lookup;	/* of a name in conf.http */
-	unsigned connections;
+	struct http_crowd crowd;
 	bool polling, resolving, stopped;
 	char error[ERRMSG_MAX];
 };
@@ -173,6 +172,8 @@ gather(const struct http *http, struct http_facts *f, struct report *own)
 	f->standby = own->pg_role == PG_ROLE_STANDBY;
 	f->streaming = own->receiver_streaming;
 	f->gated = own->gated;
+	f->barred = own->more.health.barred;
+	f->damaged = damage_is_reported(own);
 	f->paused = own->replay_paused;
 	f->delayed = self != NULL && self->apply_delay_ms != 0;
 	f->astray = f->standby && is_astray(server, own);
@@ -411,13 +412,15 @@ on_connection(void *arg, struct MHD_Connection *connection, void **context,
     enum MHD_ConnectionNotificationCode what)
 {
 	struct http *http = arg;
+	const int fd = MHD_get_connection_info(connection,
+	    MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 
-	(void)connection;
 	(void)context;
 	if (what == MHD_CONNECTION_NOTIFY_STARTED)
-		http->connections++;
+		http_crowd_add(&http->crowd, fd, MHD_get_connection_info(
+		    connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr);
 	else
-		http->connections--;
+		http_crowd_remove(&http->crowd, fd);
 }
 
 static enum MHD_Result
@@ -428,7 +431,7 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 	struct http *http = arg;
 	const struct ui_request page = { .connection = connection, .path = url,
 		.resumed = *context == &waited,
-		.crowded = http->connections > CROWD };
+		.crowded = http->crowd.count > CROWD };
 	enum http_path path;
 
 	(void)version;
@@ -528,8 +531,9 @@ listen_on(struct http *http, const struct sockaddr *address)
 	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL,
 	    MHD_OPTION_NOTIFY_CONNECTION, on_connection, http,
 	    MHD_OPTION_SOCK_ADDR, address,
-	    MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX,
-	    MHD_OPTION_PER_IP_CONNECTION_LIMIT, (unsigned)ADDRESS_MAX,
+	    /* Connections that have given way count until they are closed. */
+	    MHD_OPTION_CONNECTION_LIMIT, 2U * HTTP_CONNECTIONS_MAX,
+	    MHD_OPTION_PER_IP_CONNECTION_LIMIT, 4U * HTTP_PER_HOST_MAX,
 	    MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S,
 	    MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_MAX,
 	    MHD_OPTION_END);

@@ -43,7 +43,7 @@ struct peers {
 	struct peer_hello hello;
 	struct peer_callbacks callbacks;
 	void *arg;
-	void (*take_stream)(void *arg, int fd);
+	peer_stream_fn *take_stream;
 	void *stream_arg;
 	uv_tcp_t listeners[LISTENERS_MAX];
 	unsigned listener_count;
