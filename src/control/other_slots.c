@@ -75,9 +75,8 @@ other_slots_orders(const struct other_slots *slots, bool primary)
 
 /* ---- of every node ---- */
 
-/* One line each, see check_facts. */
-static bool
-is_recorded(const char *record, const char *name)
+bool
+other_slots_is_recorded(const char *record, const char *name)
 {
 	size_t len = strlen(name);
 	const char *at;
@@ -96,7 +95,8 @@ other_slots_answer(const struct check_facts *facts)
 	unsigned i;
 
 	for (i = 0; i < facts->other_count; i++)
-		if (facts->is_primary || is_recorded(facts->slot_record,
+		if (facts->is_primary ||
+		    other_slots_is_recorded(facts->slot_record,
 		    facts->others[i].name))
 			json_object_set_new(slots, facts->others[i].name,
 			    json_string(lsn_format(facts->others[i].from,
@@ -175,7 +175,7 @@ record_add(char *record, const char *name)
 {
 	size_t len = strlen(record);
 
-	if (!is_recorded(record, name) &&
+	if (!other_slots_is_recorded(record, name) &&
 	    len + strlen(name) + 2 < CHECK_SLOT_RECORD)
 		sprintf(record + len, "%s\n", name);
 }
@@ -268,7 +268,8 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
 	    CONF_PATH_MAX - 32, server->local->conf.state_dir);
 	/* On the primary all are the primary's. */
 	for (i = 0; i < facts->other_count; i++)
-		if (facts->is_primary || is_recorded(facts->slot_record,
+		if (facts->is_primary ||
+		    other_slots_is_recorded(facts->slot_record,
 		    facts->others[i].name)) {
 			record_add(f->record, facts->others[i].name);
 			sprintf(ours + strlen(ours), "%s%s", ours[1] != '\0' ?

@@ -40,6 +40,8 @@ json_t	*other_slots_orders(const struct other_slots *slots, bool primary);
 
 /* ---- of every node ---- */
 
+/* Is name a line of record, the slot_record of check_facts? */
+bool	other_slots_is_recorded(const char *record, const char *name);
 /* {name: LSN}; the caller owns it. */
 json_t	*other_slots_answer(const struct check_facts *facts);
 /* Does what it was told; orders may be NULL. */
