@@ -15,6 +15,7 @@
 #include "disks.h"
 #include "limits.h"
 #include "state.h"
+#include "xmin_holders.h"
 
 /*
  * Symbol, name, who judges, shown, danger.  NODE: the node itself.  MEMBER:
@@ -72,7 +73,8 @@
 	X(OTHER_SLOTS, "other_slots", NODE, WARN, NULL)			\
 	X(SOCKET, "socket", NODE, NEVER, NULL)				\
 	X(CLIENTS, "clients", NODE, NEVER, NULL)			\
-	X(SERVICE, "service", NODE, WARN, NULL)
+	X(SERVICE, "service", NODE, WARN, NULL)				\
+	X(VACUUM, "vacuum", NODE, WARN, NULL)
 
 enum check_id {
 #define X(symbol, name, who, shown, danger) CHECK_##symbol,
@@ -209,6 +211,8 @@ struct check_facts {
 	unsigned other_count;
 	struct check_other others[CHECK_SLOTS_MAX];
 	char slot_record[CHECK_SLOT_RECORD];
+	struct xmin_holders xmin_holders;
+	bool sends_feedback;		/* a standby with hot_standby_feedback */
 	struct check_remark slot_lost;	/* slot, wal_status */
 	char slot_member[NAME_MAX_LEN + 1];	/* whose that slot is */
 	struct check_remark logical;	/* slot that a failover loses */
@@ -363,6 +367,14 @@ const struct check_slot *check_slots(const struct checker *checker,
 void	check_conf_take(struct checker *checker,
 	    const struct check_facts *facts,
 	    const char *lines, int64_t asked_us);
+
+/* ---- check_xmin.c ---- */
+
+/*
+ * A look is over.  Adds to its facts for how long VACUUM has been held back,
+ * and has stale feedback cleared from the slots that failoverd keeps.
+ */
+void	check_xmin_take(struct checker *checker, struct check_facts *facts);
 
 /* Files that wait for PostgreSQL's archiver, and for how long the next has. */
 uint32_t check_unarchived(const struct checker *checker, int64_t *still_ms);

@@ -103,6 +103,14 @@ good_node(void)
 
 /* ---- what can be wrong with a node ---- */
 
+static void
+old_xmin(void)
+{
+	facts.sends_feedback = true;
+	xmin_holders_add(&facts.xmin_holders, "report", "p f 700 0 750");
+	facts.xmin_holders.each[0].held_ms = 600000;
+}
+
 static void fsync_off(void) { set(SETTING_fsync, "off"); }
 static void pages_off(void) { set(SETTING_full_page_writes, "off"); }
 static void standby_off(void) { set(SETTING_hot_standby, "off"); }
@@ -369,6 +377,9 @@ static const struct {
 	{ "a slot that nobody uses", other_slot, CHECK_OTHER_SLOTS,
 	    CHECK_WARN, "slot barman, which holds back 80 MB",
 	    "pg_drop_replication_slot('barman')" },
+	{ "a slot that stops VACUUM", old_xmin, CHECK_VACUUM, CHECK_WARN,
+	    "slot report has held back VACUUM",
+	    "pg_drop_replication_slot('report')" },
 	{ "what ALTER SYSTEM set was refused", refused_system,
 	    CHECK_CONF_ERROR, CHECK_WARN, "postgresql.auto.conf.refused",
 	    "remove that file" },
@@ -709,6 +720,52 @@ test_members(void)
 	judged(CHECK_VERSION, CHECK_NONE, "", "");
 }
 
+/* A node on which this holder has held back VACUUM for ten minutes. */
+static struct xmin_holder *
+node_with_holder(const char *name, const char *text)
+{
+	good_node();
+	facts.is_primary = true;
+	xmin_holders_add(&facts.xmin_holders, name, text);
+	facts.xmin_holders.each[0].held_ms = 600000;
+	return facts.xmin_holders.each;
+}
+
+static void
+vacuum_says(const char *text, const char *fix)
+{
+	const struct check_finding *finding = &findings[CHECK_VACUUM];
+
+	check_judge(&facts, findings);
+	ok(finding->level == CHECK_WARN && strstr(finding->text, text) != NULL &&
+	    strstr(finding->fix, fix) != NULL, "vacuum: %s", text);
+}
+
+static void
+test_vacuum(void)
+{
+	strcpy(node_with_holder("failoverd_n2", "p t 700 0 750")->member, "n2");
+	vacuum_says("the feedback of standby n2 has held back VACUUM for 10 "
+	    "min, by 50 transactions", "On n2, end the oldest transaction");
+	node_with_holder("4711", "w t 700 0 750");
+	vacuum_says("walsender 4711", "WHERE pid = 4711;");
+	node_with_holder("orders", "l t 0 700 9000");
+	vacuum_says("the logical replication slot orders has held back VACUUM "
+	    "of the system catalogs", "its consumer");
+	node_with_holder("failoverd_n2", "p f 700 0 750")->kept = true;
+	vacuum_says("slot failoverd_n2", "could not clear");
+	node_with_holder("report", "p f 700 0 750");
+	vacuum_says("the inactive physical replication slot report",
+	    "pg_drop_replication_slot('report')");
+	facts.is_primary = false;
+	check_judge(&facts, findings);
+	ok(findings[CHECK_VACUUM].level == CHECK_PASS,
+	    "a slot on a standby without feedback holds back nothing");
+	facts.sends_feedback = true;
+	vacuum_says("slot report", "on this node");
+	ok(check_is_shown("vacuum", "warn"), "status shows the warning");
+}
+
 static void
 test_names(void)
 {
@@ -727,6 +784,7 @@ main(void)
 	test_members();
 	test_reached();
 	test_shown();
+	test_vacuum();
 	test_names();
 	return done_testing();
 }

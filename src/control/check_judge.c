@@ -447,6 +447,63 @@ judge_other_slots(const struct check_facts *f, struct check_finding *finding)
 	}
 }
 
+/* Names a holder of xmin, and says how to release it. */
+static void
+describe_holder(const struct xmin_holder *holder, char name[128],
+    char fix[CHECK_FIX_MAX + 1])
+{
+	const size_t size = CHECK_FIX_MAX + 1;
+
+	snprintf(name, 128, "the %s%s replication slot %s",
+	    holder->active ? "" : "inactive ",
+	    holder->kind == XMIN_LOGICAL ? "logical" : "physical",
+	    holder->name);
+	if (holder->kind == XMIN_WALSENDER) {
+		snprintf(name, 128, "the feedback to walsender %s",
+		    holder->name);
+		snprintf(fix, size, "End the oldest transaction on its "
+		    "standby, or turn hot_standby_feedback off there. To find "
+		    "that standby, on this node: SELECT application_name, "
+		    "client_addr FROM pg_stat_replication WHERE pid = %s;",
+		    holder->name);
+	} else if (holder->active && holder->member[0] != '\0') {
+		snprintf(name, 128, "the feedback of standby %s",
+		    holder->member);
+		snprintf(fix, size, "On %s, end the oldest transaction (see "
+		    "backend_xmin in pg_stat_activity), drop an unused slot "
+		    "(see pg_replication_slots), or let replay catch up.",
+		    holder->member);
+	} else if (holder->active)
+		snprintf(fix, size, "%s", holder->kind == XMIN_LOGICAL ?
+		    "Find out why its consumer does not catch up." :
+		    "End the oldest transaction on the standby that uses it, "
+		    "or turn hot_standby_feedback off there.");
+	else if (holder->kept)
+		snprintf(fix, size, "failoverd could not clear its xmin; the "
+		    "log of this node's agent says why.");
+	else
+		snprintf(fix, size, "Start its consumer; if that is gone for "
+		    "good, on this node: SELECT "
+		    "pg_drop_replication_slot('%s');", holder->name);
+}
+
+/* The slots of a standby reach the primary only by the standby's feedback. */
+static void
+judge_vacuum(const struct check_facts *f, struct check_finding *finding)
+{
+	const struct xmin_holder *holder = xmin_holders_worst(&f->xmin_holders);
+	char name[128], fix[CHECK_FIX_MAX + 1];
+
+	pass(finding, "replication does not hold back VACUUM");
+	if (holder == NULL || (!f->is_primary && !f->sends_feedback))
+		return;
+	describe_holder(holder, name, fix);
+	say(finding, CHECK_WARN, fix, "%s has held back VACUUM%s for %lld min, "
+	    "by %u transactions", name,
+	    holder->xmin == 0 ? " of the system catalogs" : "",
+	    (long long)(holder->held_ms / 60000), xmin_holder_age(holder));
+}
+
 static void
 judge_logical(const struct check_facts *f, struct check_finding *finding)
 {
@@ -776,6 +833,7 @@ judge_server(const struct check_facts *f,
 	judge_senders(f, findings);
 	judge_wal_kept(f, &findings[CHECK_WAL_KEPT]);
 	judge_other_slots(f, &findings[CHECK_OTHER_SLOTS]);
+	judge_vacuum(f, &findings[CHECK_VACUUM]);
 	judge_logical(f, &findings[CHECK_LOGICAL]);
 	judge_archive(f, &findings[CHECK_ARCHIVE]);
 	judge_password(f, &findings[CHECK_PASSWORD]);

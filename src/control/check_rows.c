@@ -103,6 +103,27 @@
 	"   unnest(s.setconfig) c"					\
 	"  WHERE c ~ '^synchronous_commit=(off|local|remote_write)$'"
 
+/*
+ * The rows of xmin_holders_add().  An invalidated slot holds back nothing, and a
+ * synchronized one is named on the primary.
+ */
+#define SQL_XMIN							\
+	"SELECT 'xmin', name, concat_ws(' ', kind, active,"		\
+	"  coalesce(rows_xmin, '0'), coalesce(catalog_xmin, '0'),"	\
+	"  pg_snapshot_xmin(pg_current_snapshot()))"			\
+	" FROM (SELECT slot_name::text, left(slot_type, 1), active, xmin," \
+	"   catalog_xmin FROM pg_replication_slots s"			\
+	"  WHERE coalesce(xmin, catalog_xmin) IS NOT NULL"		\
+	"   AND wal_status IS DISTINCT FROM 'lost'"			\
+	"   AND to_jsonb(s) ->> 'conflicting' IS DISTINCT FROM 'true'"	\
+	"   AND NOT (pg_is_in_recovery()"				\
+	"    AND to_jsonb(s) ->> 'synced' IS NOT DISTINCT FROM 'true')"	\
+	"  UNION ALL SELECT pid::text, 'w', true, backend_xmin, NULL"	\
+	"  FROM pg_stat_replication r WHERE backend_xmin IS NOT NULL"	\
+	"   AND NOT EXISTS (SELECT FROM pg_replication_slots"		\
+	"    WHERE active_pid = r.pid))"				\
+	"  AS holders (name, kind, active, rows_xmin, catalog_xmin)"
+
 /* What changes without anybody having changed a setting. */
 #define SQL_OFTEN							\
 	"SELECT 'slot', slot_name, CASE WHEN active THEN '+'" \
@@ -128,7 +149,10 @@
 	" UNION ALL SELECT 'archiver', last_failed_wal, ''"		\
 	"  FROM pg_stat_archiver WHERE last_failed_wal IS NOT NULL"	\
 	"   AND last_failed_time > coalesce(last_archived_time,"	\
-	"    '-infinity')"
+	"    '-infinity')"						\
+	" UNION ALL SELECT 'feedback', '', '' WHERE pg_is_in_recovery()" \
+	"  AND current_setting('hot_standby_feedback')::bool"		\
+	" UNION ALL " SQL_XMIN
 
 const char check_rows_all[] =
 	"WITH files AS (SELECT * FROM pg_file_settings),"
@@ -232,6 +256,10 @@ check_rows_take(struct check_facts *facts, const char *kind, const char *name,
 		take_slot(facts, name, value);
 	else if (strcmp(kind, "other_slot") == 0)
 		take_other_slot(facts, name, value);
+	else if (strcmp(kind, "xmin") == 0)
+		xmin_holders_add(&facts->xmin_holders, name, value);
+	else if (strcmp(kind, "feedback") == 0)
+		facts->sends_feedback = true;
 	else if (strcmp(kind, "ours") == 0)
 		facts->has_our_file = true;
 	else if (strcmp(kind, "conf_blocked") == 0)
@@ -252,7 +280,7 @@ static bool
 is_often(const char *kind)
 {
 	static const char *const kinds[] = { "slot", "other_slot",
-	    "slot_lost", "logical", "archiver" };
+	    "slot_lost", "logical", "archiver", "feedback", "xmin" };
 	size_t i;
 
 	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)

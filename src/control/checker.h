@@ -38,6 +38,11 @@ struct checker {
 	char unarchived[64];		/* ... the next to be archived ... */
 	monotime_t unarchived_since;	/* ... was first seen then */
 	uint32_t unarchived_count;
+
+	/* check_xmin.c */
+	struct xmin_holders xmin_holders;	/* of the last look ... */
+	monotime_t xmin_seen;			/* ... which was then */
+	bool clearing_xmin;			/* a worker is under way */
 };
 
 #endif
