@@ -153,6 +153,7 @@ look_tell(struct look *look)
 	if (checker->watch == look)
 		checker->watch = NULL;
 	uv_close((uv_handle_t *)&look->timer, on_timer_closed);
+	check_xmin_take(checker, &look->facts);
 	if (look->watch || look->facts.server_answered)
 		watch_done(look->checker, &look->facts);
 	while ((asker = look->askers) != NULL) {
