@@ -14,6 +14,7 @@
 #include "conf.h"
 #include "disks.h"
 #include "limits.h"
+#include "postgres_overrides.h"
 #include "state.h"
 #include "xmin_holders.h"
 
@@ -238,6 +239,8 @@ struct check_facts {
 	int64_t unarchived_ms;		/* ... for so long, as it was seen */
 	char start_conf[CONF_PATH_MAX];	/* "" = not a Debian cluster */
 	char start_word[32];
+	char restore_command[SETTING_LINE_MAX + 1];	/* the cluster's */
+	struct postgres_overrides overrides;
 	bool certificate_known;
 	char certificate_error[TEXT_MAX_LEN + 1];
 	int64_t certificate_begins_s, certificate_ends_s, ca_ends_s;
@@ -375,6 +378,12 @@ void	check_conf_take(struct checker *checker,
  * and has stale feedback cleared from the slots that failoverd keeps.
  */
 void	check_xmin_take(struct checker *checker, struct check_facts *facts);
+
+/* ---- check_senders.c ---- */
+
+/* A look is over.  Ends the walsenders of members that have long been silent. */
+void	check_senders_take(struct checker *checker,
+	    const struct check_facts *facts);
 
 /* Files that wait for PostgreSQL's archiver, and for how long the next has. */
 uint32_t check_unarchived(const struct checker *checker, int64_t *still_ms);

@@ -50,6 +50,7 @@ struct postgres {
 #define POSTGRES_ARCHIVE_MARK "failoverd.archive_command"
 
 #define REPLICATION_ROLE "failoverd_replication"
+#define POSTGRES_SENDER_TIMEOUT_S 20	/* wal_sender_timeout of members */
 #define CLONE_NAME	"failoverd_clone"	/* application_name of a copy */
 
 /*

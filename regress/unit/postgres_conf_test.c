@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "postgres_file.h"
+#include "postgres_overrides.h"
 #include "tap.h"
 
 static char dir[] = "/tmp/postgresconfXXXXXX";
@@ -116,6 +117,71 @@ test_start_conf(void)
 	    "without the copy it is Debian's default, not ours");
 }
 
+static bool
+names(const struct postgres_overrides *overrides, const char *expected)
+{
+	char text[POSTGRES_OVERRIDE_TEXT_MAX];
+	unsigned i;
+
+	for (i = 0; i < overrides->count; i++) {
+		postgres_describe_override(&overrides->each[i], text);
+		if (strstr(text, expected) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* An adoption predicts the same overrides that check finds afterwards. */
+static void
+test_overrides(void)
+{
+	static struct postgres_overrides found;
+	const struct postgres_owned owned = { .self_name = "n1" };
+	unsigned i;
+
+	pg.major = 15;
+	snprintf(pg.port, sizeof(pg.port), "5433");
+	put("data/more.conf", "restart_after_crash = on\n");
+	put("data/postgresql.conf", "include 'more.conf'\nhot_standby = true\n"
+	    "wal_receiver_status_interval = 1000ms\nwal_keep_size = 1GB\n"
+	    "wal_sender_timeout = 1h\nrestore_command = 'cp a b'\n"
+	    "primary_conninfo = 'host=a password=hush'\n");
+	put("data/postgresql.auto.conf", "max_wal_senders = '3'\n"
+	    "port = '5433'\nwal_receiver_timeout = '1h'\n");
+	postgres_predict_overrides(&pg, false, 1, &found);
+	for (i = 0; i < 2; i++) {
+		is_int(found.count, 3, "equal and larger values are not named");
+		ok(names(&found, "restart_after_crash is set to 'on' in your "
+		    "configuration, and failoverd overrides it with 'off'"),
+		    "a setting of an included file is named with both values");
+		ok(names(&found, "max_wal_senders is set to '3' by ALTER SYSTEM, "
+		    "and failoverd overrides it with '10'"),
+		    "so is one of ALTER SYSTEM");
+		ok(names(&found, "primary_conninfo") && !names(&found, "hush"),
+		    "a password is not shown");
+		(void)postgres_take_over(&pg, false, changes, sizeof(changes),
+		    errmsg);
+		(void)postgres_write_owned(&pg, &owned, errmsg);
+		postgres_find_overrides(&pg, "cp a b", &found);
+	}
+	ok(strstr(get("data/postgresql.auto.conf"), "wal_receiver_timeout") !=
+	    NULL, "the user's timeout stays");
+	ok(strstr(get("state/owned.conf"), "_timeout") == NULL &&
+	    strstr(get("state/owned.conf"), "retry_interval") == NULL,
+	    "a primary's subscribers and subscriptions keep their times");
+
+	put("state/postgresql.auto.conf.before-failoverd",
+	    "wal_sender_timeout = '2h'\n");
+	postgres_find_overrides(&pg, "cp a b", &found);
+	ok(names(&found, "wal_sender_timeout was set to '2h'"),
+	    "a timeout that an older agent has removed is named");
+	(void)postgres_give_back(&pg, changes, sizeof(changes), errmsg);
+	ok(strstr(get("data/postgresql.auto.conf"), "'2h'") != NULL,
+	    "... and restored by detach");
+	(void)unlink(path_of("data/more.conf"));
+	(void)unlink(path_of("state/owned.conf"));
+}
+
 int
 main(void)
 {
@@ -138,6 +204,7 @@ main(void)
 	test_same();
 	test_changed();
 	test_start_conf();
+	test_overrides();
 	for (i = 0; i < sizeof(made) / sizeof(made[0]); i++)
 		(void)remove(path_of(made[i]));
 	ok(rmdir(dir) == 0, "nothing of ours was left");

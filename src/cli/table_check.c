@@ -87,6 +87,17 @@ put_checks(FILE *out, const json_t *node, const char *level, const char *word,
 	}
 }
 
+static void
+put_overrides(FILE *out, const json_t *node, const struct table_style *style)
+{
+	const json_t *overrides = json_object_get(node, "overrides");
+	size_t i;
+
+	for (i = 0; i < json_array_size(overrides); i++)
+		put_wrapped(out, style, "note", "",
+		    text_of(json_array_get(overrides, i), "text"));
+}
+
 void
 table_check(FILE *out, const json_t *data, const struct table_style *style)
 {
@@ -108,6 +119,7 @@ table_check(FILE *out, const json_t *data, const struct table_style *style)
 			    "passed\n", failed, warned, passed);
 		put_checks(out, node, "fail", "FAIL", "\033[31m", style);
 		put_checks(out, node, "warn", "WARN", "\033[33m", style);
+		put_overrides(out, node, style);
 		if (style->verbose)
 			put_checks(out, node, "pass", "ok", "", style);
 	}

@@ -70,6 +70,23 @@ unreached_json(const struct check_facts *facts)
 	return array;
 }
 
+/* These are meant to be so, and are not counted as checks. */
+static json_t *
+overrides_json(const struct postgres_overrides *overrides)
+{
+	char text[POSTGRES_OVERRIDE_TEXT_MAX];
+	json_t *array = json_array();
+	unsigned i;
+
+	for (i = 0; i < overrides->count; i++) {
+		postgres_describe_override(&overrides->each[i], text);
+		json_array_append_new(array, json_pack("{s:o,s:o}", "setting",
+		    control_text(overrides->each[i].name), "text",
+		    control_text(text)));
+	}
+	return array;
+}
+
 json_t *
 check_answer(struct checker *checker, const struct check_facts *facts,
     int64_t received_us)
@@ -89,6 +106,8 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	    (json_int_t)report.server_version, "unreached",
 	    unreached_json(facts), "slots", facts->server_answered ?
 	    other_slots_answer(facts) : json_null());
+	json_object_set_new(data, "overrides",
+	    overrides_json(&facts->overrides));
 	if (facts->server_answered) {
 		json_object_set_new(data, "limits", limits_json(facts));
 		json_object_set_new(data, "archives", json_boolean(strcmp(
@@ -103,7 +122,7 @@ struct asked {
 	struct round *round;
 	struct check_member member;
 	json_t *checks;			/* as it answered, or NULL */
-	json_t *unreached, *slots;
+	json_t *unreached, *slots, *overrides;
 	int64_t sent_us;
 };
 
@@ -175,6 +194,7 @@ take_answer(struct asked *asked, json_t *line)
 	asked->checks = json_incref(checks);
 	asked->unreached = json_incref(json_object_get(data, "unreached"));
 	asked->slots = json_incref(json_object_get(data, "slots"));
+	asked->overrides = json_incref(json_object_get(data, "overrides"));
 	asked->member.answers = has_passed(checks, "server");
 	snprintf(asked->member.agent_version,
 	    sizeof(asked->member.agent_version), "%s", version);
@@ -272,10 +292,12 @@ node_json(struct asked *asked)
 	check_count(checks, counts);
 	worst = counts[CHECK_FAIL] > 0 ? CHECK_FAIL :
 	    counts[CHECK_WARN] > 0 ? CHECK_WARN : CHECK_PASS;
-	return json_pack("{s:s,s:s,s:s,s:o}", "name", asked->member.name,
+	return json_pack("{s:s,s:s,s:s,s:o,s:o}", "name", asked->member.name,
 	    "role", !asked->member.has_data ? "witness" :
 	    asked->member.is_primary ? "primary" : "standby", "level",
-	    check_level_name(worst), "checks", checks);
+	    check_level_name(worst), "checks", checks, "overrides",
+	    json_is_array(asked->overrides) ? json_incref(asked->overrides) :
+	    json_array());
 }
 
 static void
@@ -306,6 +328,7 @@ round_end(struct round *round)
 		json_decref(round->asked[i].checks);
 		json_decref(round->asked[i].unreached);
 		json_decref(round->asked[i].slots);
+		json_decref(round->asked[i].overrides);
 	}
 	check_watch_take(round->checker, nodes);
 	round->done(round->arg, nodes);

@@ -15,9 +15,9 @@
 
 /*
  * Asks every member and calls done once, from the loop: an object for each,
- * {name, role, level, checks: [{check, level, text, fix}]}.  One that does not
- * answer is a finding.  often: see check_node().  nodes is the caller's; NULL:
- * out of memory.
+ * {name, role, level, checks: [{check, level, text, fix}], overrides: [{setting,
+ * text}]}.  One that does not answer is a finding.  often: see check_node().
+ * nodes is the caller's; NULL: out of memory.
  */
 typedef void check_round_fn(void *arg, json_t *nodes);
 void	check_round(struct checker *checker, bool often, check_round_fn *done,

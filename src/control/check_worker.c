@@ -136,6 +136,8 @@ check_look_at_files(const struct postgres *pg, bool has_data,
 		postgres_start_word(pg, facts->start_word,
 		    sizeof(facts->start_word));
 		look_at_conf(pg, facts);
+		postgres_find_overrides(pg, facts->restore_command,
+		    &facts->overrides);
 		look_at_archive(pg, facts);
 		look_at_slots(pg, facts);
 		starter_find("", pg->data_dir, facts->service,

@@ -43,6 +43,10 @@ struct checker {
 	struct xmin_holders xmin_holders;	/* of the last look ... */
 	monotime_t xmin_seen;			/* ... which was then */
 	bool clearing_xmin;			/* a worker is under way */
+
+	/* check_senders.c */
+	char replies[MEMBERS_MAX * 32];		/* last replies of standbys ... */
+	monotime_t replies_seen;		/* ... as they were then */
 };
 
 #endif

@@ -21,6 +21,7 @@
 #include "package_unit.h"
 #include "postgres_alone.h"
 #include "postgres_file.h"
+#include "postgres_overrides.h"
 #include "postgres_way_in.h"
 
 #define ROOM_MIN_MB	64ul	/* for some WAL */
@@ -298,6 +299,22 @@ look_at_watching(const struct postgres *pg, struct findings *look)
 	PQfinish(conn);
 }
 
+static void
+look_at_overrides(const struct postgres *pg, const struct look_for *what,
+    struct findings *look)
+{
+	struct postgres_overrides overrides;
+	char text[POSTGRES_OVERRIDE_TEXT_MAX];
+	unsigned i;
+
+	postgres_predict_overrides(pg, what->standby, what->members + 1,
+	    &overrides);
+	for (i = 0; i < overrides.count; i++) {
+		postgres_describe_override(&overrides.each[i], text);
+		finding_note(look, "%s", text);
+	}
+}
+
 void
 look_at_adoption(const struct postgres *pg, const struct look_for *what,
     struct findings *look)
@@ -311,6 +328,7 @@ look_at_adoption(const struct postgres *pg, const struct look_for *what,
 	look_at_listening(pg, look);
 	look_at_starters(pg, look);
 	look_at_server(pg, what, look);
+	look_at_overrides(pg, what, look);
 }
 
 void

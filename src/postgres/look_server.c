@@ -122,6 +122,15 @@ logical_slot(struct findings *look, const char *const column[4])
 	    "consumer begins anew", column[0]);
 }
 
+/* No line of the user's is overridden, but the default protects slots. */
+static void
+unlimited_slots(struct findings *look, const char *const column[4])
+{
+	finding_note(look, "max_slot_wal_keep_size is %s by default, and "
+	    "failoverd sets it to half of the WAL disk: a slot that falls "
+	    "further behind is lost", column[0]);
+}
+
 /* ---- standbys that were made by hand ---- */
 
 struct standbys {
@@ -194,8 +203,10 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	    "ON f.name = s.name WHERE s.source = 'command line' AND s.name "
 	    "NOT IN ('config_file', 'hba_file', 'ident_file', 'port', "
 	    "'data_directory', 'external_pid_file', 'listen_addresses', "
-	    "'unix_socket_directories', 'hot_standby', 'wal_log_hints', "
-	    "'max_wal_senders', 'max_replication_slots', 'wal_level') AND "
+	    "'unix_socket_directories', 'hot_standby', 'wal_log_hints') AND "
+	    /* failoverd gives at least this much of these. */
+	    "NOT (s.name IN ('max_wal_senders', 'max_replication_slots', "
+	    "'wal_level') AND s.setting ~ '^([0-9]|10|minimal|replica)$') AND "
 	    /* A standby gets what its primary has of these. */
 	    "NOT (pg_catalog.pg_is_in_recovery() AND s.name ~ '^max_') AND "
 	    "f.setting IS DISTINCT FROM pg_catalog.current_setting(s.name) "
@@ -214,6 +225,9 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	each_row(conn, "SELECT slot_name FROM pg_catalog.pg_replication_slots "
 	    "s WHERE slot_type = 'logical' AND NOT temporary AND NOT "
 	    PROBE_SQL_SLOT_IS_COPIED, logical_slot, look);
+	each_row(conn, "SELECT setting FROM pg_catalog.pg_settings WHERE name = "
+	    "'max_slot_wal_keep_size' AND source = 'default' AND EXISTS (SELECT "
+	    "FROM pg_catalog.pg_replication_slots)", unlimited_slots, look);
 }
 
 void

@@ -65,9 +65,10 @@ write_text(const char *path, char *text, bool durable, char *errmsg)
 
 /*
  * FLOOR: the user's, unless it is too little.  A user's wal_level=logical,
- * larger wal_keep_size or more walsenders stay.
+ * larger wal_keep_size or more walsenders stay.  USERS: the user's.  Older
+ * agents removed these from postgresql.auto.conf, and detach restores them.
  */
-enum ownership { OWNED, FLOOR };
+enum ownership { OWNED, FLOOR, USERS };
 
 static const struct owned_setting {
 	const char *name;
@@ -97,9 +98,9 @@ static const struct owned_setting {
 	{ "restart_after_crash", OWNED },
 	{ "wal_log_hints", OWNED },
 	{ "wal_receiver_status_interval", OWNED },
-	{ "wal_receiver_timeout", OWNED },
+	{ "wal_receiver_timeout", USERS },
 	{ "wal_retrieve_retry_interval", OWNED },
-	{ "wal_sender_timeout", OWNED },
+	{ "wal_sender_timeout", USERS },
 	{ "idle_replication_slot_timeout", OWNED },
 	{ "wal_level", FLOOR },
 	{ "wal_keep_size", FLOOR },
@@ -177,7 +178,7 @@ postgres_defeats_owned(const struct postgres *pg, const char *line, char *name,
 	if (!postgres_parse_setting(line, name, size, value, sizeof(value)))
 		return false;
 	setting = find_owned(name);
-	if (setting == NULL)
+	if (setting == NULL || setting->ownership == USERS)
 		return false;
 	if (setting->ownership == FLOOR)
 		return !is_enough(setting->name, value,
@@ -237,9 +238,8 @@ put_constants(FILE *out, const struct postgres *pg)
 	    "# So that a former primary can be rewound instead of copied.\n"
 	    "wal_log_hints = on\n"
 	    "\n"
-	    "# Following: the newest timeline, no other end of recovery, a new\n"
-	    "# attempt soon.  A status interval of 0 would make commits wait\n"
-	    "# for the sender's ping.\n"
+	    "# Following: the newest timeline, and no other end of\n"
+	    "# recovery.\n"
 	    "recovery_target_timeline = 'latest'\n"
 	    "recovery_target = ''\n"
 	    "recovery_target_lsn = ''\n"
@@ -252,12 +252,28 @@ put_constants(FILE *out, const struct postgres *pg)
 		fputs("# What a node that is away needs is bounded by\n"
 		    "# max_slot_wal_keep_size alone.\n"
 		    "idle_replication_slot_timeout = 0\n", out);
-	fputs("wal_retrieve_retry_interval = '200ms'\n"
-	    "wal_receiver_status_interval = '1s'\n"
-	    "# A peer that is silent this long is given up; a fast shutdown\n"
-	    "# waits for a hung standby no longer than that.\n"
-	    "wal_receiver_timeout = '20s'\n"
-	    "wal_sender_timeout = '20s'\n", out);
+	fputs("# With 0, commits would wait for the sender's ping.\n"
+	    "wal_receiver_status_interval = '1s'\n", out);
+}
+
+/* On a primary these would apply to the user's subscriptions. */
+static void
+put_receiver(FILE *out, const struct postgres *pg,
+    const struct postgres_owned *owned)
+{
+	bool follows = owned->upstream_host != NULL &&
+	    owned->upstream_host[0] != '\0';
+	char value[64];
+
+	if (follows || owned->new_timeline ||
+	    postgres_is_standby_configured(pg))
+		fputs("wal_retrieve_retry_interval = '200ms'\n", out);
+	if (!follows)
+		return;
+	postgres_user_value(pg, "wal_receiver_timeout", "", value,
+	    sizeof(value));
+	if (value[0] == '\0')
+		fputs("wal_receiver_timeout = '20s'\n", out);
 }
 
 static void
@@ -370,7 +386,7 @@ static int
 put_upstream(FILE *out, const struct postgres *pg,
     const struct postgres_owned *owned, char *errmsg)
 {
-	char conninfo[POSTGRES_CONNINFO_MAX] = "", name[64], restore[2048];
+	char conninfo[POSTGRES_CONNINFO_MAX + 64] = "", name[64], restore[2048];
 
 	if (!archive_with_run_dir(owned->restore_command == NULL ? "" :
 	    owned->restore_command, pg->run_dir, restore, sizeof(restore)))
@@ -383,6 +399,11 @@ put_upstream(FILE *out, const struct postgres *pg,
 	    syncs_logical_slots(pg) ? "postgres" : NULL, conninfo,
 	    errmsg) != 0)
 		return -1;
+	/* For this connection alone: other walsenders keep the user's value. */
+	if (conninfo[0] != '\0')
+		snprintf(conninfo + strlen(conninfo), 64,
+		    " options='-c wal_sender_timeout=%ds'",
+		    POSTGRES_SENDER_TIMEOUT_S);
 	fprintf(out, "\nrecovery_min_apply_delay = %" PRIu32 "\n",
 	    owned->apply_delay_ms);
 	if (owned->new_timeline)
@@ -470,6 +491,7 @@ postgres_owned_text(const struct postgres *pg,
 		result = put_setting(out, "unix_socket_directories",
 		    pg->socket_dir, errmsg);
 	put_constants(out, pg);
+	put_receiver(out, pg, owned);
 	put_floors(out, pg, owned);
 	put_slot_bound(out, pg, owned);
 	if (result == 0)

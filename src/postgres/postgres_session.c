@@ -69,6 +69,7 @@ static const char *const timeouts[] = {
 	[SESSION_SUPERUSER] = " -c statement_timeout=5000"
 	    " -c lock_timeout=1000",
 	[SESSION_REPLICATION] = " -c statement_timeout=0 -c lock_timeout=0"
+	    " -c wal_sender_timeout=20s"
 };
 
 void
