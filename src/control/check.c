@@ -154,6 +154,7 @@ look_tell(struct look *look)
 		checker->watch = NULL;
 	uv_close((uv_handle_t *)&look->timer, on_timer_closed);
 	check_xmin_take(checker, &look->facts);
+	check_senders_take(checker, &look->facts);
 	if (look->watch || look->facts.server_answered)
 		watch_done(look->checker, &look->facts);
 	while ((asker = look->askers) != NULL) {
@@ -353,6 +354,7 @@ files_done(uv_work_t *work, int status)
 		memcpy(facts->slot_record, from->slot_record,
 		    sizeof(facts->slot_record));
 		facts->conf_kept = from->conf_kept;
+		facts->overrides = from->overrides;
 		memcpy(facts->system_refused, from->system_refused,
 		    sizeof(facts->system_refused));
 		facts->certificate_known = from->certificate_known;
@@ -421,6 +423,10 @@ start_workers(struct look *look, bool server, bool often)
 		memcpy(look->files->archive_command,
 		    look->facts.archive_command,
 		    sizeof(look->files->archive_command));
+	if (look->files != NULL)
+		memcpy(look->files->restore_command,
+		    look->local->state.settings.restore_command,
+		    sizeof(look->files->restore_command));
 	if (look->files != NULL && !checker->files_busy &&
 	    workers_queue(look->local->loop, WORKERS_INSPECT, &look->files_work,
 		files_run, files_done) == 0) {
