@@ -197,6 +197,9 @@ struct postgres_listen {
 void	postgres_listen(const struct postgres *pg,
 	    struct postgres_listen *listen);
 
+/* Does this host have any address of that listen_addresses?  [worker] */
+bool	postgres_can_listen(const char *list);
+
 /* Is this a setting that owned.conf may set? */
 bool	postgres_is_owned_setting(const char *name);
 /*

@@ -26,6 +26,13 @@ int	postgres_forget_alone(const struct postgres *pg, char *errmsg);
 /* Is there a note? */
 bool	postgres_ran_alone(const struct postgres *pg);
 
+/* Finds the value that the noted command line gives a setting, if any. */
+bool	postgres_option_before(const struct postgres *pg, const char *name,
+	    char *value, size_t size);
+/* Appends "-c option" to the noted command line, where it beats earlier ones. */
+int	postgres_add_option(const struct postgres *pg, const char *option,
+	    char *errmsg);
+
 /* The systemd unit whose server that process is; "" = of none. */
 void	postgres_unit_of(pid_t pid, char unit[ALONE_UNIT_MAX]);
 /* Would it start its server again after a stop in order? */

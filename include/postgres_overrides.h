@@ -20,7 +20,7 @@ struct postgres;
 struct postgres_override {
 	char name[64];
 	char users[POSTGRES_OVERRIDE_VALUE_MAX];
-	char ours[POSTGRES_OVERRIDE_VALUE_MAX];	/* "" = failoverd sets none */
+	char ours[POSTGRES_OVERRIDE_VALUE_MAX];
 	bool removed;		/* from postgresql.auto.conf, until detach */
 };
 

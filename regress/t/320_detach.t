@@ -25,20 +25,36 @@ sub pg_ctl
 	    $node->data_dir, '-w', @args));
 }
 
-sub start_plain
-{
-	my ($node) = @_;
+# The standby has these only by owned.conf, and its pg_control remembers them.
+my $limits = q{SELECT current_setting('max_wal_senders') || ' ' ||
+    current_setting('max_connections')};
+$n1->psql("ALTER SYSTEM SET $_") // die
+    for 'max_wal_senders = 12', 'max_connections = 120';
+is(($n1->ctl('restart', 'n1', '--yes'))[0], 0, 'the primary gets higher limits');
+ok($t->wait_until(sub { ($n2->psql($limits) // '') eq '12 120' }, 60,
+    'n2 to have them'), '... and so does the standby');
+$t->wait_healthy or BAIL_OUT('not healthy');
 
-	return (pg_ctl($node, '-l', $node->dir . '/plain.log', '-o',
-	    '-c port=' . $node->pg_port . ' -c unix_socket_directories='
-	    . $node->run_dir . ' -c listen_addresses=', 'start'))[0];
-}
+subtest 'check names a setting that is overridden' => sub {
+	my $path = $n2->data_dir . '/postgresql.conf';
+	my $text = slurp($path);
+
+	open my $conf, '>', $path or die;
+	print $conf "restart_after_crash = on\n$text";
+	close $conf;
+	like(($n1->ctl('check', 'n2'))[1] =~ s/\s+/ /gr,
+	    qr/note restart_after_crash is set to 'on' .* with 'off'/,
+	    'with both values');
+};
 
 subtest 'not while others count on it' => sub {
 	my ($exit, $out, $err) = $n2->ctl('detach', '--yes');
 	is($exit, 3, 'refused');
 	like($err, qr/n2 is one of 2 members/, 'it says why');
 	like($err, qr/failoverctl remove n2/, '... and what to do');
+	like(($n1->ctl('detach', '--yes'))[2],
+	    qr/failoverctl switchover and then failoverctl remove n1/,
+	    'a primary cannot be removed as it is');
 	($exit, $out, $err) = $n1->ctl('detach');
 	isnt($exit, 0, 'nor without --yes');
 	ok($n2->is_running && $n1->is_running, 'nothing was stopped');
@@ -58,8 +74,11 @@ for my $node ($n2, $n1) {
 		is($exit, 0, 'a dry run') or diag($out, $err);
 		($exit, $out, $err) = $node->ctl('detach', '--yes');
 		is($exit, 0, 'detached') or diag($out, $err);
-		like("$out$err", qr/pg_ctl(?:cluster)? .*start/,
-		    'it says how to start it');
+		my ($start) = "$out$err" =~ /^HINT: Start it: (.*)$/m;
+		is_deeply([ "$out$err" =~ /added (max_\w+ = '\d+')/g ],
+		    $name eq 'n1' ? [] :
+		    [ "max_connections = '120'", "max_wal_senders = '12'" ],
+		    'it names the limits that it has to keep');
 		ok($t->wait_until(sub { !$node->pids('agent') &&
 		    !$node->pids('guard') }, 20, 'the agent to end'),
 		    'agent and guard have ended');
@@ -67,7 +86,10 @@ for my $node ($n2, $n1) {
 		    'its configuration does not start it again');
 		unlike(slurp($node->data_dir . '/postgresql.conf'),
 		    qr/owned\.conf/, 'no line of ours is left');
-		is(start_plain($node), 0, 'a plain PostgreSQL starts');
+		($exit, $out, $err) = $t->run({ timeout => 60 },
+		    $t->as_user('sh', '-c', $start // 'false'));
+		is($exit, 0, 'the printed command starts a plain PostgreSQL') or
+		    diag($start, $out, $err);
 		is($node->psql('SELECT pg_is_in_recovery()'), $kind{$name},
 		    'as what it was');
 		is($node->psql('SELECT n FROM mine'), '42', 'with its data');

@@ -56,8 +56,8 @@ like($n2->root_ok('pg_lsclusters'), qr/^\d+ +main +5432 online/m,
 $n1->postgres_ok('failoverctl --yes remove n2');
 ($exit, $out, $err) = $n2->postgres('failoverctl --yes detach');
 is($exit, 0, 'sent away') or diag($out, $err);
-# The address of n1 stands there, which is the administrator's own again.
-$n2->root_ok("echo \"listen_addresses = 'localhost'\" >> $etc/postgresql.conf");
+like("$out$err", qr/added listen_addresses = .* none of those addresses/,
+    'the address of n1 in its files would keep it from starting');
 $n2->root_ok("systemctl start postgresql\@$version-main");
 is($n2->sql('SELECT n FROM kept'), 42, 'it is a plain cluster of Debian');
 done_testing();

@@ -1,14 +1,16 @@
 # 553: with hot_standby_feedback, the slots of failoverd hold back only WAL once
 # their standby has left them, and status names another slot that stops VACUUM.
+# Meanwhile, wal_sender_timeout stays the user's.
 
 use strict;
 use warnings;
 
 use FindBin;
 use lib "$FindBin::Bin/lib";
+use POSIX ();
 use Test::More;
 
-use FailoverdTest;
+use FailoverdTest qw(slurp);
 
 # The lease is not under test, and the waits below are long.
 my $t = FailoverdTest->new(nodes => 3,
@@ -48,8 +50,33 @@ sub vacuum_warnings
 	    @{$_[0]{warnings}};
 }
 
+my @receivers;
+END { kill 'KILL', @receivers }
+
+# A client that streams from $new as the members' role, and then hangs.
+sub hung_receiver
+{
+	my ($name) = @_;
+	my $node = $t->node($new);
+	my $dir = $t->scratch($name);
+	my ($program) = glob '/usr/lib/postgresql/*/bin/pg_receivewal';
+	local ($ENV{PGPASSWORD}) = slurp($node->state_dir
+	    . '/secrets/replication_password') =~ /(\S+)/;
+
+	mkdir $dir or die "could not create $dir: $!\n";
+	my $pid = fork // die "could not fork: $!\n";
+	exec $program, '-n', '-s', 1, '-D', $dir, '-d', 'host=127.0.0.1 port='
+	    . $node->pg_port . " user=failoverd_replication "
+	    . "application_name=$name" or POSIX::_exit(1) if $pid == 0;
+	push @receivers, $pid;
+	becomes($new, 'SELECT reply_time IS NOT NULL FROM pg_stat_replication '
+	    . "WHERE application_name = '$name'", 't', "$name streams");
+	kill 'STOP', $pid;
+}
+
 for my $node ($old, $new, $third) {
 	sql($node, 'ALTER SYSTEM SET hot_standby_feedback = on');
+	sql($node, q{ALTER SYSTEM SET wal_sender_timeout = '1h'});
 	sql($node, 'SELECT pg_reload_conf()');
 }
 sql($old, 'CREATE TABLE t (i int) WITH (autovacuum_enabled = off)');
@@ -63,6 +90,10 @@ sql($new, "SELECT pg_copy_physical_replication_slot('failoverd_$third', "
     . "'forgotten')");
 sql($new, 'INSERT INTO t SELECT generate_series(1, 1000)');
 sql($new, 'DELETE FROM t');
+
+# The first has the name of a member, and like an older agent sets no timeout.
+hung_receiver($_) for 'n9.1', 'tool';
+
 becomes($old, $holding, '', 'no slot on the former primary keeps an xmin');
 is_deeply([ vacuum_warnings($t->status) ], [], 'nothing is named early');
 
@@ -91,5 +122,12 @@ ok($t->wait_until(sub {
 	sql($new, 'VACUUM t');
 	sql($new, q{SELECT pg_relation_size('t')}) eq '0';
 }, 30, 'VACUUM'), 'without it, VACUUM removes the dead rows');
+
+is(sql($new, 'SHOW wal_sender_timeout'), '1h', 'the timeout is the user\'s');
+like(sql($old, 'SELECT conninfo FROM pg_stat_wal_receiver'),
+    qr/wal_sender_timeout=20s/, 'a member asks for its own');
+becomes($new, q{SELECT string_agg(split_part(application_name, '.', 1), ' '
+    ORDER BY application_name) FROM pg_stat_replication}, "$old tool",
+    'only the walsender of the silent member is ended');
 
 done_testing;

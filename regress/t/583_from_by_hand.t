@@ -87,6 +87,23 @@ subtest 'from watching' => sub {
 	as_before();
 };
 
+subtest 'given back after the primary has raised a limit' => sub {
+	my $limit = 'SHOW max_connections';
+
+	$page->type('FROM A REPLICATION MADE BY HAND');
+	$lan->healthy($n1);
+	$n1->sql('ALTER SYSTEM SET max_connections = 120');
+	$n1->postgres_ok('failoverctl --yes restart n1');
+	for my $node ($n2, $n3) {
+		ok($lan->wait_until(sub { ($node->sql($limit) // '') eq '120' }, 60,
+		    'the limit'), "$node->{name} has it too");
+	}
+	$lan->healthy($n1);
+	$page->type('Back to a replication made by hand');
+	Managed::streaming($lan, $n1, 2);
+	is($_->sql($limit), 120, "$_->{name} runs with it") for $n2, $n3;
+};
+
 subtest 'observed by a token' => sub {
 	$n1->postgres_ok('failoverctl --yes remove n3');
 	$n3->postgres_ok('failoverctl --yes detach');

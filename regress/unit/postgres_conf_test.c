@@ -11,8 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "postgres_alone.h"
 #include "postgres_file.h"
 #include "postgres_overrides.h"
+#include "postgres_startable.h"
 #include "tap.h"
 
 static char dir[] = "/tmp/postgresconfXXXXXX";
@@ -159,9 +161,9 @@ test_overrides(void)
 		    "so is one of ALTER SYSTEM");
 		ok(names(&found, "primary_conninfo") && !names(&found, "hush"),
 		    "a password is not shown");
-		(void)postgres_take_over(&pg, false, changes, sizeof(changes),
-		    errmsg);
-		(void)postgres_write_owned(&pg, &owned, errmsg);
+		if (i == 0 && postgres_write_owned(&pg, &owned, errmsg) == 0)
+			(void)postgres_take_over(&pg, false, changes,
+			    sizeof(changes), errmsg);
 		postgres_find_overrides(&pg, "cp a b", &found);
 	}
 	ok(strstr(get("data/postgresql.auto.conf"), "wal_receiver_timeout") !=
@@ -173,13 +175,77 @@ test_overrides(void)
 	put("state/postgresql.auto.conf.before-failoverd",
 	    "wal_sender_timeout = '2h'\n");
 	postgres_find_overrides(&pg, "cp a b", &found);
-	ok(names(&found, "wal_sender_timeout was set to '2h'"),
+	ok(names(&found, "wal_sender_timeout is set to '2h' by ALTER SYSTEM, "
+	    "and failoverd overrides it with '1h'"),
 	    "a timeout that an older agent has removed is named");
 	(void)postgres_give_back(&pg, changes, sizeof(changes), errmsg);
 	ok(strstr(get("data/postgresql.auto.conf"), "'2h'") != NULL,
 	    "... and restored by detach");
 	(void)unlink(path_of("data/more.conf"));
 	(void)unlink(path_of("state/owned.conf"));
+}
+
+/* What postgres_make_startable() adds to an empty postgresql.auto.conf. */
+static const char *
+added_for(const char *conf, unsigned senders)
+{
+	const struct postgres_control control = { .exists = true,
+	    .max_connections = 100, .max_wal_senders = senders };
+
+	put("data/postgresql.conf", conf);
+	put("data/postgresql.auto.conf", "");
+	changes[0] = '\0';
+	if (postgres_make_startable(&pg, &control, changes, sizeof(changes),
+	    errmsg) != 0)
+		return errmsg;
+	return get("data/postgresql.auto.conf");
+}
+
+static void
+test_startable(void)
+{
+	char command[ERRMSG_MAX];
+
+	pg.start_conf[0] = '\0';
+	snprintf(pg.port, sizeof(pg.port), "5432");
+	is_text(added_for("recovery_target_name = x\n", 12), "",
+	    "a primary needs nothing of what pg_control remembers");
+	(void)mkdir(path_of("data/pg_replslot"), 0700);
+	put("data/pg_replslot/barman", "");
+	put("data/pg_replslot/failoverd_n2.tmp", "");
+	is_text(added_for("wal_level = minimal\nmax_wal_senders = 0\n"
+	    "max_replication_slots = 0\n", 12),
+	    "max_replication_slots = '1'\nwal_level = 'replica'\n",
+	    "a slot that stays needs room and a wal_level");
+	(void)unlink(path_of("data/pg_replslot/barman"));
+	(void)unlink(path_of("data/pg_replslot/failoverd_n2.tmp"));
+	(void)rmdir(path_of("data/pg_replslot"));
+	put("state/owned.conf", "listen_addresses = '127.0.0.1'\n");
+	is_text(added_for("port = 5433\nlisten_addresses = '192.0.2.1'\n", 10),
+	    "port = '5432'\nlisten_addresses = '127.0.0.1'\n",
+	    "a clone does not fall back on the addresses of its source");
+	is_text(added_for("listen_addresses = '*'\n", 10), "",
+	    "addresses that work stay");
+
+	put("data/standby.signal", "");
+	is_text(added_for("", 10), "", "a standby with enough is left alone");
+	is_text(added_for("wal_level = minimal\nmax_wal_senders = 0\n"
+	    "recovery_target_name = x\n", 12), "max_wal_senders = '12'\n"
+	    "recovery_target_name = ''\nwal_level = 'replica'\n",
+	    "a standby gets its primary's limits, and no recovery target");
+	ok(strstr(changes, "added max_wal_senders = '12' in place of '0'") !=
+	    NULL, "each change is reported with both values");
+
+	put("state/ran.before-failoverd", "arg postgres\n"
+	    "arg --max-wal-senders=10\narg -N\narg 200\n");
+	is_text(added_for("max_connections = 20\nport = 5433\n", 12), "",
+	    "the files of a server with its own command line are left alone");
+	postgres_start_command(&pg, command, sizeof(command));
+	ok(strstr(command, "-N 200 -c max_wal_senders=12'") != NULL,
+	    "... and its command gets the value");
+	(void)unlink(path_of("state/ran.before-failoverd"));
+	(void)unlink(path_of("state/owned.conf"));
+	(void)unlink(path_of("data/standby.signal"));
 }
 
 int
@@ -205,6 +271,7 @@ main(void)
 	test_changed();
 	test_start_conf();
 	test_overrides();
+	test_startable();
 	for (i = 0; i < sizeof(made) / sizeof(made[0]); i++)
 		(void)remove(path_of(made[i]));
 	ok(rmdir(dir) == 0, "nothing of ours was left");

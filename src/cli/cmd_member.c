@@ -38,7 +38,9 @@ cmd_detach(struct cli *cli)
 	struct answer answer = { 0 };
 
 	if (dry_run || cli_confirm(cli, "failoverd leaves this node for good, "
-	    "and stops PostgreSQL unless it only observes it. Go on?", &answer) == 0)
+	    "and stops PostgreSQL unless it only observes it. A setting that "
+	    "PostgreSQL needs to start without failoverd is added to "
+	    "postgresql.auto.conf and printed. Go on?", &answer) == 0)
 		cli_call(cli, "detach", json_pack("{s:b}", "dry_run",
 		    dry_run), dry_run ? NULL : "status", &answer);
 	return cli_finish(cli, &answer);

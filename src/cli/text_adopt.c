@@ -150,6 +150,8 @@ text_adopt_preview(FILE *out, const char *node, json_t *looks, bool primary,
 		    "restarted without a guard, which interrupts %s; its agent "
 		    "goes on observing\n", node, primary ? "" : "it leaves the "
 		    "synchronous standbys, ", primary ? "writes" : "reading there");
+		fputs("  a setting that PostgreSQL now needs to start is added to "
+		    "postgresql.auto.conf, and logged\n", out);
 		return;
 	}
 	print_head(out, node, looks);

@@ -7,6 +7,7 @@
  */
 #include "postgres_alone.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -287,6 +288,63 @@ postgres_unit_before(const struct postgres *pg, char unit[ALONE_UNIT_MAX])
 	free(before.text);
 }
 
+/* The value in "name=value", where a dash stands for an underscore; or NULL. */
+static const char *
+option_value(const char *option, const char *name)
+{
+	for (; *name != '\0'; option++, name++)
+		if (tolower((unsigned char)*option) != *name &&
+		    (*option != '-' || *name != '_'))
+			return NULL;
+	return *option == '=' ? option + 1 : NULL;
+}
+
+bool
+postgres_option_before(const struct postgres *pg, const char *name, char *value,
+    size_t size)
+{
+	const char *arg, *text, *found = NULL;
+	struct before before;
+	size_t i;
+
+	(void)read_before(pg, &before);
+	for (i = 1; i < before.args_count; i++) {
+		arg = before.args[i];
+		if (arg[0] != '-' || arg[1] == '\0')
+			continue;
+		text = arg[2] == '\0' && i + 1 < before.args_count ?
+		    before.args[i + 1] : arg + 2;
+		if (arg[1] == 'N' && strcmp(name, "max_connections") == 0)
+			found = text;
+		else if ((arg[1] == 'c' || arg[1] == '-') &&
+		    option_value(text, name) != NULL)
+			found = option_value(text, name);
+	}
+	if (found != NULL)
+		snprintf(value, size, "%s", found);
+	free(before.text);
+	return found != NULL;
+}
+
+int
+postgres_add_option(const struct postgres *pg, const char *option, char *errmsg)
+{
+	char path[CONF_PATH_MAX], *before, *after;
+	int result;
+
+	if (note_path(pg, path, errmsg) != 0 ||
+	    postgres_file_read(path, &before, errmsg) != 0)
+		return -1;
+	if (asprintf(&after, "%sarg -c\narg %s\n", before, option) < 0)
+		result = fail(errmsg, "out of memory");
+	else {
+		result = postgres_file_write(path, after, 0600, NULL, errmsg);
+		free(after);
+	}
+	free(before);
+	return result;
+}
+
 /* ---- its environment ---- */
 
 /* What is of a session, or would change how the agent itself connects. */
@@ -556,7 +614,8 @@ postgres_start_command(const struct postgres *pg, char *text, size_t size)
 	out = open_memstream(&line, &line_size);
 	if (out != NULL) {
 		find_pg_ctl(pg, &before, program, sizeof(program));
-		fprintf(out, "%s -D", program);
+		put_word(out, program);
+		fputs(" -D", out);
 		put_word(out, pg->data_dir);
 		if (options != NULL && options[0] != '\0') {
 			fputs(" -o", out);
@@ -567,7 +626,7 @@ postgres_start_command(const struct postgres *pg, char *text, size_t size)
 		put_word(out, log);
 		fputs(" start", out);
 		if (fclose(out) == 0)
-			snprintf(text, size, "%s", line);
+			snprintf(text, size, "%s", line + 1);
 	}
 	free(line);
 	free(options);

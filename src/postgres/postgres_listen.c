@@ -221,6 +221,20 @@ make_list(const struct postgres *pg, const char *users, char *list,
 		snprintf(list, size, "%s", j.kept);
 }
 
+bool
+postgres_can_listen(const char *list)
+{
+	struct judging j = { .leads_out = false };
+	char entry[256];
+
+	while ((list = next_entry(list, entry, sizeof(entry))) != NULL) {
+		if (strcmp(entry, EVERYWHERE) == 0)
+			return true;
+		judge_entry(&j, entry);
+	}
+	return j.kept[0] != '\0';
+}
+
 /* ---- what was found before ---- */
 
 /* Has this host still what was added, which stands last? */

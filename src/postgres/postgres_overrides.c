@@ -94,7 +94,7 @@ show_value(const char *name, const char *value,
 		    value, strlen(value) > (size_t)room ? "..." : "");
 }
 
-/* ours is NULL if failoverd sets no value.  Returns NULL if the list is full. */
+/* ours is NULL if no file sets a value.  Returns NULL if the list is full. */
 static struct postgres_override *
 add(struct postgres_overrides *overrides, const char *name, const char *users,
     const char *ours)
@@ -109,6 +109,9 @@ add(struct postgres_overrides *overrides, const char *name, const char *users,
 	show_value(name, users, override->users);
 	if (ours != NULL)
 		show_value(name, ours, override->ours);
+	else
+		snprintf(override->ours, sizeof(override->ours),
+		    "PostgreSQL's default");
 	return override;
 }
 
@@ -197,9 +200,8 @@ compare_setting(const struct postgres *pg, const struct texts *texts,
 	} else if (postgres_is_owned_setting(name) &&
 	    find_in_text(texts->before, name, users))
 		removed = true;
-	else if (ours == NULL ||
-	    !postgres_find_setting(
-		pg->config_file, name, pg->owned_file, users, sizeof(users)))
+	else if (!postgres_find_setting(pg->config_file, name, pg->owned_file,
+		     users, sizeof(users)))
 		return;
 	if (ours != NULL && is_same(name, users, ours))
 		return;
@@ -229,9 +231,18 @@ compare(const struct postgres *pg, struct texts *texts,
 							   ours,
 		    overrides);
 	}
-	for (rest = texts->before; next_setting(&rest, name, ours);)
-		if (!find_in_text(texts->owned, name, later))
-			compare_setting(pg, texts, name, NULL, overrides);
+	/* Where failoverd has only removed a setting, the other files apply. */
+	for (rest = texts->before; next_setting(&rest, name, later);) {
+		if (!postgres_is_owned_setting(name) ||
+		    find_in_text(texts->owned, name, later))
+			continue;
+		compare_setting(pg, texts, name,
+		    postgres_find_setting(pg->config_file, name, pg->owned_file,
+			ours, sizeof(ours)) ?
+			ours :
+			NULL,
+		    overrides);
+	}
 	free(texts->owned);
 	free(texts->system);
 	free(texts->before);
@@ -311,16 +322,9 @@ void
 postgres_describe_override(const struct postgres_override *override,
     char text[POSTGRES_OVERRIDE_TEXT_MAX])
 {
-	const char *where =
-	    override->removed ? "by ALTER SYSTEM" : "in your configuration";
-
-	if (override->ours[0] != '\0')
-		snprintf(text, POSTGRES_OVERRIDE_TEXT_MAX,
-		    "%s is set to %s %s, and failoverd overrides it with %s",
-		    override->name, override->users, where, override->ours);
-	else
-		snprintf(text, POSTGRES_OVERRIDE_TEXT_MAX,
-		    "%s was set to %s by ALTER SYSTEM, and is not in force; "
-		    "failoverctl detach restores it",
-		    override->name, override->users);
+	snprintf(text, POSTGRES_OVERRIDE_TEXT_MAX,
+	    "%s is set to %s %s, and failoverd overrides it with %s",
+	    override->name, override->users,
+	    override->removed ? "by ALTER SYSTEM" : "in your configuration",
+	    override->ours);
 }

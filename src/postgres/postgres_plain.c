@@ -15,6 +15,7 @@
 #include "log.h"
 #include "manager.h"
 #include "postgres_file.h"
+#include "postgres_startable.h"
 #include "postgres_way_in.h"
 
 #define SINGLE_MS	60000	/* a single-user session */
@@ -101,6 +102,8 @@ int
 postgres_make_plain(const struct postgres *pg, struct postgres_plain *plain,
     char *errmsg)
 {
+	struct postgres_control control;
+
 	/* In a standby they stay until that is promoted. */
 	if (!postgres_is_standby_configured(pg)) {
 		drop_replication_role(pg);
@@ -110,5 +113,13 @@ postgres_make_plain(const struct postgres *pg, struct postgres_plain *plain,
 	if (postgres_give_back(pg, plain->changes, sizeof(plain->changes),
 	    errmsg) != 0 || manager_lock_out(pg->data_dir, false, errmsg) != 0)
 		return -1;
-	return look_at_slots(pg, plain->slots, sizeof(plain->slots), errmsg);
+	if (look_at_slots(pg, plain->slots, sizeof(plain->slots), errmsg) != 0)
+		return -1;
+	/* Damaged data are given back too; no setting would make them start. */
+	if (postgres_read_control(pg, &control, errmsg) != 0) {
+		log_warning("stop", "%s", errmsg);
+		return 0;
+	}
+	return postgres_make_startable(pg, &control, plain->changes,
+	    sizeof(plain->changes), errmsg);
 }
