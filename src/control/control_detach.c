@@ -41,9 +41,11 @@ static int
 give_postgres_back(struct giving *g)
 {
 	/* How it ran is forgotten with the rest. */
-	postgres_start_command(&g->pg, g->start, sizeof(g->start));
 	postgres_unit_before(&g->pg, g->unit);
-	return postgres_make_plain(&g->pg, &g->plain, g->errmsg);
+	if (postgres_make_plain(&g->pg, &g->plain, g->errmsg) != 0)
+		return -1;
+	postgres_start_command(&g->pg, g->start, sizeof(g->start));
+	return 0;
 }
 
 static void
@@ -168,15 +170,18 @@ control_detach(struct request *r)
 	const struct state *state = &r->local->state;
 	bool member = !r->local->removed && state_member(state,
 	    local_self(r->local)) != NULL;
-	char text[NAME_MAX_LEN + 80], hint[NAME_MAX_LEN + 80];
+	const struct reign *reign = state_reign(state);
+	char text[NAME_MAX_LEN + 80], hint[NAME_MAX_LEN + 160];
 
 	if (member && state->member_count > 1) {
 		snprintf(text, sizeof(text), "%s is one of %u members, and "
 		    "the others count on it", r->local->conf.node,
 		    state->member_count);
-		snprintf(hint, sizeof(hint), "Run failoverctl remove %s "
+		snprintf(hint, sizeof(hint), "%s failoverctl remove %s "
 		    "first; the last one can be detached as it is.",
-		    r->local->conf.node);
+		    reign != NULL && reign->primary_id == local_self(r->local) ?
+		    "Remove the others, or run failoverctl switchover and then" :
+		    "Run", r->local->conf.node);
 		request_result(r, EXIT_REFUSED, text, hint, NULL);
 		return;
 	}
@@ -188,7 +193,9 @@ control_detach(struct request *r)
 	if (request_flag_arg(r, "dry_run")) {
 		request_result(r, EXIT_DONE, is_managed(r) ?
 		    "would stop PostgreSQL, take failoverd's line out of its "
-		    "configuration and end the agent; nothing was changed" :
+		    "configuration, add to postgresql.auto.conf any setting "
+		    "that it needs to start, and end the agent; nothing was "
+		    "changed" :
 		    r->server->watched.on ? "would end the agent, and leave "
 		    "PostgreSQL alone; nothing was changed" :
 		    "would end the agent of this witness; nothing was changed",
