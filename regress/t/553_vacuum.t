@@ -10,7 +10,7 @@ use lib "$FindBin::Bin/lib";
 use POSIX ();
 use Test::More;
 
-use FailoverdTest qw(slurp);
+use FailoverdTest;
 
 # The lease is not under test, and the waits below are long.
 my $t = FailoverdTest->new(nodes => 3,
@@ -60,8 +60,8 @@ sub hung_receiver
 	my $node = $t->node($new);
 	my $dir = $t->scratch($name);
 	my ($program) = glob '/usr/lib/postgresql/*/bin/pg_receivewal';
-	local ($ENV{PGPASSWORD}) = slurp($node->state_dir
-	    . '/secrets/replication_password') =~ /(\S+)/;
+	local $ENV{PGPASSFILE} = $t->node($old)->state_dir
+	    . '/secrets/replication.pgpass';
 
 	mkdir $dir or die "could not create $dir: $!\n";
 	my $pid = fork // die "could not fork: $!\n";
@@ -90,10 +90,6 @@ sql($new, "SELECT pg_copy_physical_replication_slot('failoverd_$third', "
     . "'forgotten')");
 sql($new, 'INSERT INTO t SELECT generate_series(1, 1000)');
 sql($new, 'DELETE FROM t');
-
-# The first has the name of a member, and like an older agent sets no timeout.
-hung_receiver($_) for 'n9.1', 'tool';
-
 becomes($old, $holding, '', 'no slot on the former primary keeps an xmin');
 is_deeply([ vacuum_warnings($t->status) ], [], 'nothing is named early');
 
@@ -101,6 +97,9 @@ is(($t->ctl('set', $third, "upstream=$old"))[0], 0, 'a standby cascades');
 becomes($old, $holding, ours($third), 'its feedback goes to its upstream');
 becomes($new, $holding, ours($old) . ' forgotten',
     '... and leaves its slot on the primary');
+
+# The first has the name of a member, and like an older agent sets no timeout.
+hung_receiver($_) for 'n9.1', 'failoverd_clone';
 
 $t->kill9($third, 'host');
 my $slot = "FROM pg_replication_slots WHERE slot_name = 'failoverd_$third'";
@@ -127,7 +126,7 @@ is(sql($new, 'SHOW wal_sender_timeout'), '1h', 'the timeout is the user\'s');
 like(sql($old, 'SELECT conninfo FROM pg_stat_wal_receiver'),
     qr/wal_sender_timeout=20s/, 'a member asks for its own');
 becomes($new, q{SELECT string_agg(split_part(application_name, '.', 1), ' '
-    ORDER BY application_name) FROM pg_stat_replication}, "$old tool",
+    ORDER BY application_name) FROM pg_stat_replication}, "failoverd_clone $old",
     'only the walsender of the silent member is ended');
 
 done_testing;
