@@ -230,6 +230,7 @@ struct postgres_owned {
 	const char *restore_command;	/* NULL = none */
 	uint32_t apply_delay_ms;	/* of a standby, 0 = none */
 	uint32_t max_members;		/* for max_wal_senders and slots */
+	bool some_observed;		/* members are yet to be adopted */
 	/* most WAL that slots hold back, where the user has set no bound;
 	 * 0 = no bound */
 	unsigned long slot_keep_mb;

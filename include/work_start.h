@@ -23,6 +23,7 @@ struct hba_addresses {
 /* What owned.conf, the passfile, pg_hba.conf and the gate's marker are to say. */
 struct files {
 	uint32_t self_id, self_incarnation, member_count, apply_delay_ms;
+	bool some_observed;		/* members are yet to be adopted */
 	char self_name[NAME_MAX_LEN + 1];
 	bool standby;			/* it is being started as one */
 	bool new_timeline;		/* it may soon be on another one */

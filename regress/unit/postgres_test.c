@@ -438,6 +438,13 @@ test_owned(void)
 	    "the first WAL file of a new timeline is made quickly");
 	free(text);
 	owned.new_timeline = false;
+	owned.some_observed = true;
+	text = postgres_owned_text(&pg, &owned, errmsg);
+	ok(strstr(text, "max_wal_senders") == NULL &&
+	    strstr(text, "max_replication_slots = 12\n") != NULL,
+	    "standbys that are only observed can go on with their walsenders");
+	free(text);
+	owned.some_observed = false;
 
 	put("data/postgresql.conf", "wal_level = 'minimal'\n"
 	    "max_wal_senders = 30\nwal_keep_size = '1GB'\n");

@@ -61,6 +61,7 @@ work_write_files( const struct postgres *pg, const struct files *files,
 	owned.restore_command = files->restore_command;
 	owned.synchronized_slots = files->sync_slots;
 	owned.max_members = files->member_count;
+	owned.some_observed = files->some_observed;
 	owned.slot_keep_mb = postgres_slot_keep_mb(pg);
 	/* A standby is never given less than its WAL needs. */
 	if (files->standby || files->host[0] != '\0') {

@@ -289,6 +289,9 @@ put_floors(FILE *out, const struct postgres *pg,
 		senders = SENDERS_MAX;
 	/* WAL asks for no slots: while it runs nobody looks at control. */
 	slots = senders;
+	/* An observed standby would stop at a value above its own. */
+	if (owned->some_observed)
+		senders = owned->max_members;
 	if (control != NULL && control->max_wal_senders > senders)
 		senders = control->max_wal_senders;
 	fputs("\n# Only what postgresql.conf has less of.  A walsender and a\n"
