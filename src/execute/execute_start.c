@@ -83,6 +83,7 @@ start_fill(struct work *work, struct files *files, uint32_t upstream_id,
 	memcpy(files->self_name, ex->local->conf.node,
 	    sizeof(files->self_name));
 	files->member_count = state_data_members(&ex->local->state);
+	files->some_observed = state_watched_members(&ex->local->state) > 0;
 	files->ssn = *ssn;
 	/* Whoever waits for a standby of a new primary waits for this. */
 	files->need_not_last = upstream_id != 0;
