@@ -11,10 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../../src/postgres/postgres_startable.h"
 #include "postgres_alone.h"
 #include "postgres_file.h"
 #include "postgres_overrides.h"
-#include "postgres_startable.h"
 #include "tap.h"
 
 static char dir[] = "/tmp/postgresconfXXXXXX";
