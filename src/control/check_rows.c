@@ -39,9 +39,10 @@
 	" UNION ALL SELECT 'ours', '', '' FROM files"			\
 	"  WHERE sourcefile = $1"					\
 	" UNION ALL SELECT 'overridden', name, sourcefile FROM ("	\
-	"  SELECT DISTINCT ON (name) name, sourcefile FROM files"	\
+	"  SELECT DISTINCT ON (name) name, setting, sourcefile FROM files" \
 	"   WHERE name IN (SELECT name FROM files WHERE sourcefile = $1)" \
 	"   ORDER BY name, seqno DESC) l WHERE sourcefile <> $1"	\
+	"   AND (name, setting) <> ('hot_standby_feedback', 'on')"	\
 	"   AND name NOT IN (SELECT name FROM pg_settings"		\
 	"    WHERE source = 'command line')"				\
 	" UNION ALL SELECT 'conf_error', CASE WHEN sourceline IS NULL THEN" \
