@@ -83,7 +83,7 @@ give_back_done(uv_work_t *req, int status)
 {
 	struct giving *g = req->data;
 	struct request *r = g->request;
-	char hint[ERRMSG_MAX * 2], text[ERRMSG_MAX];
+	char hint[ERRMSG_MAX * 2], text[ERRMSG_MAX], *rest = g->plain.changes;
 
 	if (status != 0)
 		g->result = -1;
@@ -93,8 +93,8 @@ give_back_done(uv_work_t *req, int status)
 		    monotime_add_ms(r->local->now, GOODBYE_MS));
 	if (!request_release(r)) {
 		describe_start(g, hint, sizeof(hint));
-		if (g->plain.changes[0] != '\0')
-			request_progress(r, g->plain.changes);
+		while (rest != NULL)
+			request_progress(r, strsep(&rest, "\n"));
 		if (g->plain.slots[0] != '\0') {
 			snprintf(text, sizeof(text), "these replication slots "
 			    "stay, and hold WAL back as long as nobody uses "
