@@ -13,7 +13,7 @@ use Time::HiRes qw(sleep);
 
 use FailoverdTest qw(one_line slurp tree);
 
-my $t = FailoverdTest->new(nodes => 1)->up;
+my $t = FailoverdTest->new(nodes => 1, default_times => 1)->up;
 my $n1 = $t->node('n1');
 my $n2 = $t->bare_host('n2');
 my $known_hosts = $t->dir . '/known_hosts';

@@ -10,7 +10,7 @@ use Test::More;
 
 use FailoverdTest qw(one_line);
 
-my $t = FailoverdTest->new(nodes => 3)->up;
+my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
 my $primary = $t->primary;
 my ($target) = grep { $_ ne $primary } qw(n1 n2 n3);
 

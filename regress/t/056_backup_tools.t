@@ -11,7 +11,7 @@ use Test::More;
 
 use FailoverdTest qw(one_line slurp);
 
-my $t = FailoverdTest->new(nodes => 1)->up;
+my $t = FailoverdTest->new(nodes => 1, default_times => 1)->up;
 my $n1 = $t->node('n1');
 my $conf = $t->scratch('pgbackrest.conf');
 my $script = $t->scratch('restore');

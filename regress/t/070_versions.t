@@ -13,7 +13,7 @@ use Test::More;
 
 use FailoverdTest qw(slurp);
 
-my $t = FailoverdTest->new;
+my $t = FailoverdTest->new(default_times => 1);
 my ($n1, $n2) = map { $t->bare_host($_) } qw(n1 n2);
 my ($major) = sort { $b <=> $a } map { m{/(\d+)/bin} }
     glob '/usr/lib/postgresql/*/bin/postgres';

@@ -13,7 +13,7 @@ use Test::More;
 use CloneTest;
 use FailoverdTest qw(slurp);
 
-my $t = CloneTest->new(nodes => 1)->up;
+my $t = CloneTest->new(nodes => 1, default_times => 1)->up;
 my $n1 = $t->node('n1');
 my $n2 = $t->bare_host('n2');
 $t->make_large;

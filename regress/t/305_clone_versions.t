@@ -63,7 +63,7 @@ brings_up
 	is($n2->status($t->agreed)->{state}, 'streaming', 'n2 streams');
 }
 
-my $today = CloneTest->new(nodes => 1)->up;
+my $today = CloneTest->new(nodes => 1, default_times => 1)->up;
 
 subtest 'a host of the first release' => sub {
 	brings_up($today, $today->bin_dir, $released);
@@ -72,7 +72,8 @@ subtest 'a host of the first release' => sub {
 subtest 'a coordinator of the first release' => sub {
 	local $ENV{FAILOVERD_BINDIR} = $released;
 
-	brings_up(CloneTest->new(nodes => 1)->up, $released, $today->bin_dir);
+	brings_up(CloneTest->new(nodes => 1, default_times => 1)->up,
+	    $released, $today->bin_dir);
 };
 
 done_testing;

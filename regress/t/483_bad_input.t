@@ -15,7 +15,7 @@ use Test::More;
 
 use FailoverdTest qw(one_line);
 
-my $t = FailoverdTest->new(nodes => 3,
+my $t = FailoverdTest->new(nodes => 3, default_times => 1,
     conf => { control_group => 'users' })->up;
 my $status = $t->wait_healthy or BAIL_OUT('not healthy');
 my $primary = $status->{primary};

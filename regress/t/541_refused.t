@@ -11,7 +11,7 @@ use Test::More;
 
 use FailoverdTest qw(slurp);
 
-my $t = FailoverdTest->new(nodes => 3)->up;
+my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
 $t->wait_healthy or BAIL_OUT('not healthy');
 my $ledger = $t->ledger;
 my $n3 = $t->node('n3');

@@ -10,7 +10,7 @@ use Test::More;
 
 use FailoverdTest;
 
-my $t = FailoverdTest->new(nodes => 3)->up;
+my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
 my $primary = ($t->wait_healthy or BAIL_OUT('not healthy'))->{primary};
 my ($n2, $n3) = grep { $_ ne $primary } qw(n1 n2 n3);
 

@@ -11,7 +11,7 @@ use Test::More;
 
 use FailoverdTest qw(slurp one_line);
 
-my $t = FailoverdTest->new(nodes => 2)->up;
+my $t = FailoverdTest->new(nodes => 2, default_times => 1)->up;
 my $status = $t->wait_healthy or BAIL_OUT('not healthy');
 my ($standby) = grep { $_ ne $status->{primary} } qw(n1 n2);
 

@@ -12,7 +12,7 @@ use FailoverdTest;
 
 use constant FILES => 14;	# of WAL, a second each
 
-my $t = FailoverdTest->new(nodes => 1, settings => {
+my $t = FailoverdTest->new(nodes => 1, default_times => 1, settings => {
     clone_timeout => '6s' })->up;
 my $n1 = $t->node('n1');
 my $archive = $t->scratch('archive');
