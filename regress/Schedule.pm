@@ -1,8 +1,8 @@
 # Schedule.pm - decides which test starts next: the longest first.
 #
-# The tests in t/ mostly wait, so two more of them run than there are
-# processors.  The others only compute; one of them at a time uses what the
-# tests in t/ leave idle.  The times are those in regress/durations.
+# A test in t/ mostly waits and needs a quarter of a processor, so three more of
+# them run than there are processors.  The other tests only compute; one of them
+# at a time uses what is left.  The times are those in regress/durations.
 
 package Schedule;
 
@@ -13,7 +13,7 @@ use File::Basename qw(basename dirname);
 use TAP::Parser::Scheduler::Job;
 
 use constant {
-	EXTRA_WAITING => 2,
+	EXTRA_WAITING => 3,
 	NEW_TEST_SECONDS => 60,		# assumed for an unlisted test in t/
 };
 

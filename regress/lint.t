@@ -5,10 +5,12 @@
 #   make lint [FILES='src/lib/file.c ...']
 #
 # Without FILES it takes the C files, headers and shell scripts that were added
-# after the first release; regress/new-files says which those are.  The checks
-# are in .clang-tidy.  Each tool is first shown a known fault, so that it cannot
-# pass by looking at nothing.  One file at a time: tests that keep time run
-# beside it.
+# after the first release; regress/new-files says which those are.  With
+# LINT_CHANGED set it takes only those that regress/changed-files lists too.
+#
+# The checks are in .clang-tidy.  Each tool is first shown a known fault, so that
+# it cannot pass by looking at nothing.  One file at a time: tests that keep time
+# run beside it.
 
 use strict;
 use warnings;
@@ -65,6 +67,13 @@ my @flags = split ' ', output_of(qw(make -s lint-flags));
 my $headers = join '|', 'NONE',
     map { basename($_) =~ s/\./[.]/gr } grep { /\.h$/ } @files;
 
+if ($ENV{LINT_CHANGED}) {
+	my %changed = map { $_ => 1 }
+	    split /\n/, output_of("$source/regress/changed-files", $source);
+
+	@files = grep { $changed{$_} } @files;
+}
+
 sub tidy
 {
 	my ($path) = @_;
@@ -97,7 +106,8 @@ sub finds
 
 finds(\&tidy, 'fault.c', "#define TWICE(x) x * 2\n" .
     "int f(void) { int *p = 0; return TWICE(*p); }\n",
-    'bugprone-macro-parentheses', 'clang-analyzer-core.NullDereference');
+    'bugprone-macro-parentheses', 'clang-analyzer-core.NullDereference')
+    if grep { /\.c$/ } @files;
 finds(\&shellcheck, 'fault', "#!/bin/sh\nls \$1\n", 'SC2086');
 
 for my $path (@files) {

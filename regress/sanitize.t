@@ -3,12 +3,13 @@
 # sanitize.t - unit tests, fuzz corpora and a bounded simulation with
 # AddressSanitizer and UndefinedBehaviorSanitizer.
 #
-# They run in BUILD/sanitize, which `make sanitize-build` makes; each is one
-# run of prove there.  Any report of a sanitizer ends the program that it is
+# They run in BUILD/sanitize, which is built first; each is one run of prove
+# there.  Any report of a sanitizer ends the program that it is
 # about, so it is a failed test.
 
 use strict;
 use warnings;
+use FindBin;
 use Test::More;
 
 my $build = $ENV{FAILOVERD_BUILD} // '.';
@@ -26,10 +27,10 @@ $ENV{UBSAN_OPTIONS} = 'print_stacktrace=1';
 # The other build tries every point of a sweep; here that takes minutes.
 $ENV{SIM_SPARSE} = 1;
 
-BAIL_OUT("there is no $build/sanitize: make sanitize-build")
-    if !-e "$build/sanitize/Makefile";
 # Beside it run tests that keep time.
 setpriority 0, 0, 10;
+system("$FindBin::Bin/build-part", 'sanitize-build') == 0 or
+    die "could not build with sanitizers\n";
 plan tests => scalar @stages;
 
 for my $stage (@stages) {

@@ -27,6 +27,8 @@ BAIL_OUT("there is no fuzz target \"$only\" in $source/regress/fuzz")
     if !@names;
 # Beside it run tests that keep time.
 setpriority 0, 0, 10;
+system("$source/regress/build-part", "F=$only", 'fuzzers') == 0 or
+    die "could not build the fuzzers\n";
 plan tests => scalar @names;
 
 my $found = $only ne '' ? "$build/obj/fuzz/found" : tempdir(CLEANUP => 1);

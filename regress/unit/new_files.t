@@ -53,6 +53,11 @@ like(new_files('shallow'), qr/^failed: .*git fetch --unshallow/,
 like(new_files('full/inner'), qr/^failed: .*no git checkout/,
     'so does a tree without .git, even inside another checkout');
 
+my $changed = $program =~ s/new-files\z/changed-files/r;
+is(join(' ', split /\n/, `'$changed' '$top/full'`),
+    'added2 staged staged2 untracked',
+    'changed files are those of the last commit and those not committed');
+
 # Git's own switch for tests: every checkout is another user's.
 $ENV{GIT_TEST_ASSUME_DIFFERENT_OWNER} = 1;
 shell('touch -d 2001-01-01 full/kept; cp full/.git/index index');
