@@ -164,18 +164,23 @@ my $seen_file = $t->scratch('processes');
 my $watcher = fork // die $!;
 if ($watcher == 0) {
 	my %seen;
+	my $parent = getppid;
 	$t->forget;
+	# Behind the other tests on the processor it would miss short processes.
+	POSIX::setsid();
+	setpriority 0, 0, -10;
 	$SIG{TERM} = sub {
 		write_file($seen_file, join "\n", keys %seen);
 		POSIX::_exit(0);
 	};
-	for (;;) {
+	while (getppid == $parent) {
 		for my $file (glob '/proc/[0-9]*/{cmdline,environ}') {
 			my $text = slurp($file);
 			$seen{$text} = 1 if $text ne '';
 		}
 		sleep 0.02;
 	}
+	POSIX::_exit(0);
 }
 
 $n1->psql('CREATE TABLE before_clone AS SELECT 42 AS n') // die;
@@ -245,10 +250,11 @@ subtest 'the password is nowhere' => sub {
 	}
 	my $any = join '|', map { quotemeta } values %secret;
 
+	# Not like(), which would print the environment of every process.
 	my $shown = slurp($seen_file);
-	like($shown, qr/pg_basebackup/, 'the clone was watched');
-	like($shown, qr/failover-provision\0--target/, 'all of it');
-	unlike($shown, qr/$any/, 'no process showed a secret');
+	ok(scalar($shown =~ /pg_basebackup/), 'the clone was watched');
+	ok(scalar($shown =~ /failover-provision\0--target/), 'all of it');
+	ok($shown !~ /$any/, 'no process showed a secret');
 
 	my @where;
 	find({ no_chdir => 1, wanted => sub {
