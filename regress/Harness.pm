@@ -11,6 +11,7 @@ use warnings;
 use parent 'TAP::Harness';
 
 use File::Basename qw(basename);
+use Scalar::Util qw(weaken);
 use TAP::Parser::Aggregator;
 
 use Schedule;
@@ -82,8 +83,11 @@ sub make_parser
 	my ($self, $job) = @_;
 	my ($parser, $session) = $self->SUPER::make_parser($job);
 
+	weaken(my $watched = $parser);
 	$parser->callback(ALL => sub {
 		$self->watch_promises($job->description, $_[0]->raw);
+		# Otherwise the closing lines could say that all tests passed.
+		$watched->_add_error('The test gave up') if $_[0]->is_bailout;
 	});
 	return ($parser, $session);
 }

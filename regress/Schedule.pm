@@ -1,8 +1,10 @@
 # Schedule.pm - decides which test starts next: the longest first.
 #
-# A test in t/ mostly waits and needs a quarter of a processor, so three more of
-# them run than there are processors.  The other tests only compute; one of them
-# at a time uses what is left.  The times are those in regress/durations.
+# The unit tests come before all others: they are short, and some have deadlines
+# of seconds.  A test in t/ mostly waits and needs a quarter of a processor, so
+# three more of them run than there are processors.  The other tests only
+# compute; one of them at a time uses what is left.  The times are those in
+# regress/durations.
 
 package Schedule;
 
@@ -17,7 +19,12 @@ use constant {
 	NEW_TEST_SECONDS => 60,		# assumed for an unlisted test in t/
 };
 
-sub kind { return $_[0] =~ m{(?:^|/)t/[^/]+\z} ? 'waiting' : 'computing' }
+sub kind
+{
+	my ($folder) = $_[0] =~ m{([^/]*)/[^/]+\z};
+
+	return { unit => 'unit', t => 'waiting' }->{$folder // ''} // 'computing';
+}
 
 sub read_durations
 {
@@ -42,7 +49,7 @@ sub new
 
 	return bless {
 		processors => $processors,
-		running => { waiting => 0, computing => 0 },
+		running => { unit => 0, waiting => 0, computing => 0 },
 		pending => [ map { TAP::Parser::Scheduler::Job->new(@$_) }
 		    sort { $seconds{$b->[0]} <=> $seconds{$a->[0]} } @tests ],
 	}, $class;
@@ -55,6 +62,8 @@ sub has_room
 	my ($self, $kind) = @_;
 	my ($running, $processors) = @$self{qw(running processors)};
 
+	return $running->{unit} <= $processors if $kind eq 'unit';
+	return 0 if grep { kind($_->filename) eq 'unit' } $self->get_all;
 	return $running->{waiting} < $processors + EXTRA_WAITING
 	    if $kind eq 'waiting';
 	return $running->{computing} <
@@ -68,7 +77,7 @@ sub get_job
 	my $pending = $self->{pending};
 
 	return if $self->{stopped};
-	for my $kind (grep { $self->has_room($_) } qw(waiting computing)) {
+	for my $kind (grep { $self->has_room($_) } qw(unit waiting computing)) {
 		my ($at) = grep { kind($pending->[$_]->filename) eq $kind }
 		    0 .. $#$pending or next;
 		my $job = splice @$pending, $at, 1;

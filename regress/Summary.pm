@@ -28,7 +28,8 @@ sub slowest
 
 	for my $test ($aggregate->descriptions) {
 		my ($parser) = $aggregate->parsers($test);
-		$seconds{$test} = $parser->end_time - $parser->start_time;
+		$seconds{$test} = ($parser->end_time // time) -
+		    $parser->start_time;
 	}
 	my @slowest = sort { $seconds{$b} <=> $seconds{$a} || $a cmp $b }
 	    keys %seconds;
@@ -54,7 +55,7 @@ sub stood_still
 
 	for my $test ($aggregate->descriptions) {
 		my ($parser) = $aggregate->parsers($test);
-		my ($at) = grep { $_->[0] < $parser->end_time &&
+		my ($at) = grep { $_->[0] < ($parser->end_time // time) &&
 		    $_->[1] > $parser->start_time } @standstills;
 
 		$self->_output(sprintf "%s failed, and this machine stood "

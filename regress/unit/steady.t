@@ -153,4 +153,14 @@ like($said, qr/^Broken\ promise\ in\ \S+case\.t:.*\n
 	    'a run that is told to keep going fails at its end');
 }
 
+(undef, $said) = steady(mock(case => 'BAIL_OUT("cannot go on");'));
+like($said, qr/^Result: FAIL$/m, 'a test that gives up fails the run');
+
+require "$source/regress/Schedule.pm";
+my $schedule = Schedule->new(2, map { [ $_, $_ ] } 'obj/regress/sim/sim',
+    't/570_container.t', 't/230_standbys.t', 'unit/one_test');
+is(join(' ', map { $schedule->get_job->filename } 1 .. 4),
+    'unit/one_test t/230_standbys.t t/570_container.t obj/regress/sim/sim',
+    'unit tests start first, then the longest tests on PostgreSQL');
+
 done_testing;
