@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "../../src/agent/host_world.h"
+#include "workers.h"
 #include "../../src/consensus/raftio_internal.h"
 #include "log.h"
 
@@ -58,6 +59,20 @@ bail_out(const char *what, const char *why)
 {
 	printf("Bail out! %s: %s\n", what, why);
 	exit(1);
+}
+
+/*
+ * An agent has one thread for its store, but this process holds several agents.
+ * The linker sends their work here, and on to workers with a thread for each.
+ */
+__typeof__(workers_queue) __real_workers_queue, __wrap_workers_queue;
+
+int
+__wrap_workers_queue(uv_loop_t *on, enum workers_kind kind, uv_work_t *request,
+    uv_work_cb run, uv_after_work_cb done)
+{
+	return __real_workers_queue(on,
+	    kind == WORKERS_STORE ? WORKERS_DATA : kind, request, run, done);
 }
 
 /* ---- disks that are full, fail or hang ---- */
