@@ -83,16 +83,21 @@ void	child_free(struct child *child);
 
 /*
  * The same for a worker thread: runs a program to its end and collects what
- * it writes to stdout and stderr, in order, as text in output (cut at
+ * it writes to stdout, and never to stderr, as text in output (cut at
  * output_size - 1; the rest is read and dropped; output may be NULL).  The
  * program gets SIGKILL when the calling thread ends.
  *
  * Returns 0 for exit status 0, the exit status if it is another, -1 if the
  * program could not be run, was ended by a signal or by the deadline; errmsg
- * is "" for 0, else one sentence with the last line of output.
+ * is "" for 0, else one sentence with the last line of stderr that names an
+ * error, or else with the last line of stderr or of stdout.
  */
 int	child_run(const char *const *argv, const char *const *env,
 	    const char *stdin_text, uint32_t timeout_ms, char *output,
 	    size_t output_size, char *errmsg);
+/* The same, and the beginning of stderr is collected in errors. */
+int	child_run_with_stderr(const char *const *argv, const char *const *env,
+	    const char *stdin_text, uint32_t timeout_ms, char *output,
+	    size_t output_size, char *errors, size_t errors_size, char *errmsg);
 
 #endif

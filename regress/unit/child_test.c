@@ -155,6 +155,26 @@ is_gone(pid_t pid)
 /* --- child_run ------------------------------------------------------------ */
 
 static void
+test_run_stderr(void)
+{
+	const char *argv[] = { "/bin/sh", "-c",
+	    "echo 'WARNING:  collation' >&2; echo 7", NULL };
+	char output[64], errors[64], errmsg[ERRMSG_MAX];
+
+	is_int(child_run_with_stderr(argv, environment, NULL, ENOUGH_MS, output,
+	    sizeof(output), errors, sizeof(errors), errmsg), 0,
+	    "a program warns and succeeds");
+	is_text(output, "7\n", "the warning is no part of the answer");
+	is_text(errors, "WARNING:  collation\n", "it is collected apart");
+
+	argv[2] = "echo 'FATAL:  no room' >&2; echo 'HINT:  wait' >&2; exit 1";
+	is_int(child_run(argv, environment, NULL, ENOUGH_MS, NULL, 0, errmsg),
+	    1, "a program fails with a hint");
+	is_text(errmsg, "\"sh\" ended with exit status 1: FATAL:  no room",
+	    "the message has the error, not the hint");
+}
+
+static void
 test_run(void)
 {
 	const char *argv[] = { self, "cat", NULL };
@@ -183,8 +203,9 @@ test_run(void)
 	    sizeof(output), errmsg), 3, "exit status 3");
 	ok(strstr(errmsg, "ended with exit status 3: ") != NULL,
 	    "the message says so: %s", errmsg);
-	ok(strstr(output, "a word of warning") != NULL &&
-	    strstr(output, "first") != NULL, "both streams are there");
+	ok(strstr(errmsg, "a word of warning") != NULL, "with stderr");
+	is_text(output, "first\nsecond\r\nprogress 1\rprogress 2\rlast without "
+	    "end", "the output is stdout alone");
 
 	argv[1] = "abort";
 	is_int(child_run(argv, environment, NULL, ENOUGH_MS, NULL, 0, errmsg), -1,
@@ -432,6 +453,7 @@ main(int argc, char **argv)
 	}
 	self[n] = '\0';
 	test_run();
+	test_run_stderr();
 	test_start();
 	test_certificate_line();
 	test_start_errors();

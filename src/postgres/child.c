@@ -511,7 +511,7 @@ close_from(int first)
  */
 static void
 become(const char *const *argv, const char *const *env, int input, int output,
-    int report_fd)
+    int errors, int report_fd)
 {
 	struct sigaction action;
 	sigset_t none;
@@ -529,9 +529,9 @@ become(const char *const *argv, const char *const *env, int input, int output,
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	memcpy(&args, &argv, sizeof(args));
 	memcpy(&vars, &env, sizeof(vars));
-	/* The four are above 2: see run_open(). */
+	/* The four are above 3: see run_start(). */
 	if (chdir("/") == 0 && dup2(input, 0) == 0 && dup2(output, 1) == 1 &&
-	    dup2(output, 2) == 2 && dup2(report_fd, 3) == 3 &&
+	    dup2(errors, 2) == 2 && dup2(report_fd, 3) == 3 &&
 	    fcntl(3, F_SETFD, FD_CLOEXEC) == 0) {
 		report_fd = 3;
 		close_from(4);
@@ -556,43 +556,57 @@ above_stdio(int fd)
 	return moved;
 }
 
+/* Standard output or standard error of the program. */
+struct collected {
+	int fd;			/* read end */
+	bool open;
+	char *text;		/* the caller's, or NULL */
+	size_t size, len;
+	struct lines lines;
+	char error_line[CHILD_LAST_MAX];	/* the last that names an error */
+};
+
 struct run {
 	pid_t pid;
-	int output;		/* read end */
+	struct collected out, err;
 	int report;		/* read end: errno of a failed exec */
-	struct lines lines;
 };
 
 static int
 run_start(struct run *run, const char *const *argv, const char *const *env,
     const char *stdin_text, char *errmsg)
 {
-	int out[2] = { -1, -1 }, report[2] = { -1, -1 };
+	int out[2] = { -1, -1 }, err[2] = { -1, -1 }, report[2] = { -1, -1 };
 	int input, error = 0, i;
 	ssize_t n;
 
 	run->pid = -1;
-	run->output = run->report = -1;
+	run->out.fd = run->err.fd = run->report = -1;
 	input = input_open(stdin_text, errmsg);
 	if (input == -1)
 		return -1;
-	if (pipe2(out, O_CLOEXEC) == 0 && pipe2(report, O_CLOEXEC) == 0) {
+	if (pipe2(out, O_CLOEXEC) == 0 && pipe2(err, O_CLOEXEC) == 0 &&
+	    pipe2(report, O_CLOEXEC) == 0) {
 		input = above_stdio(input);
 		for (i = 0; i < 2; i++) {
 			out[i] = above_stdio(out[i]);
+			err[i] = above_stdio(err[i]);
 			report[i] = above_stdio(report[i]);
 		}
 		run->pid = fork();
 		if (run->pid == 0)
-			become(argv, env, input, out[1], report[1]);
+			become(argv, env, input, out[1], err[1], report[1]);
 	}
 	error = errno;
 	close(input);
 	if (out[1] != -1)
 		close(out[1]);
+	if (err[1] != -1)
+		close(err[1]);
 	if (report[1] != -1)
 		close(report[1]);
-	run->output = out[0];
+	run->out.fd = out[0];
+	run->err.fd = err[0];
 	run->report = report[0];
 	if (run->pid > 0) {
 		error = 0;
@@ -609,25 +623,63 @@ run_start(struct run *run, const char *const *argv, const char *const *env,
 	return -1;
 }
 
-/* Takes what there is; false at the end of output. */
-static bool
-run_read(struct run *run, char *output, size_t size, size_t *len)
+/* Hints, warnings and the log of a shutdown may follow the line of an error. */
+static void
+collect_line(struct collected *from)
+{
+	static const char *const levels[] = { "error: ", "fatal: ", "ERROR: ",
+	    "FATAL: ", "PANIC: " };
+	size_t i;
+
+	lines_end(&from->lines, NULL, NULL, false);
+	for (i = 0; i < sizeof(levels) / sizeof(levels[0]); i++)
+		if (strstr(from->lines.text, levels[i]) != NULL)
+			memcpy(from->error_line, from->lines.last,
+			    sizeof(from->error_line));
+}
+
+/* Takes what there is, and notes the end of the stream. */
+static void
+collect(struct collected *from)
 {
 	char chunk[4096];
 	ssize_t n, i;
 
-	n = read(run->output, chunk, sizeof(chunk));
-	if (n == -1)
-		return errno == EINTR || errno == EAGAIN;
+	n = read(from->fd, chunk, sizeof(chunk));
+	from->open = n > 0 || (n == -1 && (errno == EINTR || errno == EAGAIN));
 	for (i = 0; i < n; i++) {
-		if (output != NULL && *len + 1 < size)
-			output[(*len)++] = chunk[i] == '\0' ? ' ' : chunk[i];
+		if (from->text != NULL && from->len + 1 < from->size) {
+			from->text[from->len++] = chunk[i] == '\0' ? ' ' :
+			    chunk[i];
+			from->text[from->len] = '\0';
+		}
 		if (chunk[i] == '\n' || chunk[i] == '\r')
-			lines_end(&run->lines, NULL, NULL, false);
-		else if (run->lines.len < CHILD_LINE_MAX - 1)
-			run->lines.text[run->lines.len++] = chunk[i];
+			collect_line(from);
+		else if (from->lines.len < CHILD_LINE_MAX - 1)
+			from->lines.text[from->lines.len++] = chunk[i];
 	}
-	return n > 0;
+}
+
+static void
+collect_into(struct collected *from, char *text, size_t size)
+{
+	from->open = true;
+	from->text = text;
+	from->size = size;
+	if (text != NULL && size > 0)
+		text[0] = '\0';
+}
+
+/* The line that best explains a failure. */
+static const char *
+run_reason(struct run *run)
+{
+	collect_line(&run->out);
+	collect_line(&run->err);
+	if (run->err.error_line[0] != '\0')
+		return run->err.error_line;
+	return run->err.lines.last[0] != '\0' ? run->err.lines.last :
+	    run->out.lines.last;
 }
 
 /*
@@ -646,24 +698,27 @@ has_ended(pid_t pid)
 
 /* Until it has ended and its output too; true if the deadline came first. */
 static bool
-run_wait(struct run *run, uint32_t timeout_ms, char *output, size_t size,
-    size_t *len)
+run_wait(struct run *run, uint32_t timeout_ms)
 {
 	int64_t deadline = timeout_ms == 0 ? INT64_MAX :
 	    now_ms() + timeout_ms;
 	int64_t kill_at = INT64_MAX, drain_until = INT64_MAX, now;
 	bool open = true, timed_out = false, ended = false;
-	struct pollfd pollfd;
 
 	while (!ended || (open && now_ms() < drain_until)) {
-		pollfd.fd = open ? run->output : -1;
-		pollfd.events = POLLIN;
-		pollfd.revents = 0;
+		struct pollfd fds[] = {
+			{ run->out.open ? run->out.fd : -1, POLLIN, 0 },
+			{ run->err.open ? run->err.fd : -1, POLLIN, 0 }
+		};
+
 		/* While output is open its end wakes us; without it, look
 		 * often: there is no descriptor for an exit on old kernels. */
-		poll(&pollfd, 1, open ? 50 : 5);
-		if (pollfd.revents != 0)
-			open = run_read(run, output, size, len);
+		poll(fds, 2, open ? 50 : 5);
+		if (fds[0].revents != 0)
+			collect(&run->out);
+		if (fds[1].revents != 0)
+			collect(&run->err);
+		open = run->out.open || run->err.open;
 		now = now_ms();
 		if (!ended && has_ended(run->pid)) {
 			ended = true;
@@ -684,45 +739,50 @@ run_wait(struct run *run, uint32_t timeout_ms, char *output, size_t size,
 }
 
 int
-child_run(const char *const *argv, const char *const *env,
+child_run_with_stderr(const char *const *argv, const char *const *env,
     const char *stdin_text, uint32_t timeout_ms, char *output,
-    size_t output_size, char *errmsg)
+    size_t output_size, char *errors, size_t errors_size, char *errmsg)
 {
 	struct child_result result;
 	struct run run;
-	size_t len = 0;
 	int status = 0, value = -1;
 
 	errmsg[0] = '\0';
-	if (output != NULL && output_size > 0)
-		output[0] = '\0';
 	memset(&run, 0, sizeof(run));
+	collect_into(&run.out, output, output_size);
+	collect_into(&run.err, errors, errors_size);
 	memset(&result, 0, sizeof(result));
 	if (check_argv(argv, errmsg) != 0)
 		return -1;
 	if (run_start(&run, argv, env, stdin_text, errmsg) != 0)
 		goto out;
-	result.timed_out = run_wait(&run, timeout_ms, output, output_size,
-	    &len);
+	result.timed_out = run_wait(&run, timeout_ms);
 	/* Whatever it left behind goes with it, then the number is free. */
 	kill(-run.pid, SIGKILL);
 	while (waitpid(run.pid, &status, 0) == -1 && errno == EINTR)
 		;
-	if (output != NULL && output_size > 0)
-		output[len] = '\0';
-	if (run.lines.len > 0)
-		lines_end(&run.lines, NULL, NULL, false);
 	result.exit_status = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 	result.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 	snprintf(result.last_line, sizeof(result.last_line), "%s",
-	    run.lines.last);
+	    run_reason(&run));
 	describe(&result, argv[0], timeout_ms);
 	snprintf(errmsg, ERRMSG_MAX, "%s", result.error);
 	value = result.timed_out ? -1 : result.exit_status;
 out:
-	if (run.output > 0)
-		close(run.output);
+	if (run.out.fd > 0)
+		close(run.out.fd);
+	if (run.err.fd > 0)
+		close(run.err.fd);
 	if (run.report > 0)
 		close(run.report);
 	return value;
+}
+
+int
+child_run(const char *const *argv, const char *const *env,
+    const char *stdin_text, uint32_t timeout_ms, char *output,
+    size_t output_size, char *errmsg)
+{
+	return child_run_with_stderr(argv, env, stdin_text, timeout_ms, output,
+	    output_size, NULL, 0, errmsg);
 }

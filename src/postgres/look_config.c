@@ -14,35 +14,13 @@
 #include <unistd.h>
 
 #include "child.h"
+#include "fail.h"
 #include "look.h"
 #include "postgres_file.h"
 
 #define PROGRAM_MS	20000
 #define VALUE_MAX	4096
 #define PATH_SIZE	(CONF_PATH_MAX + VALUE_MAX)
-
-/*
- * The value that a start would have, in PostgreSQL's own units.  -1 with
- * errmsg: it would not start.
- */
-static int
-ask_config(const struct postgres *pg, const char *name, char *value,
-    size_t size, char *errmsg)
-{
-	static const char *const env[] = {
-		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
-	};
-	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
-	const char *const argv[] = { program, "-D", pg->data_dir, "-c", config,
-		"-C", name, NULL };
-
-	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
-	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
-	if (child_run(argv, env, NULL, PROGRAM_MS, value, size, errmsg) != 0)
-		return -1;
-	value[strcspn(value, "\n")] = '\0';
-	return 0;
-}
 
 /* What PostgreSQL says first about its files, without date and process. */
 static const char *
@@ -62,6 +40,34 @@ complaint_in(char *output)
 		return at;
 	}
 	return NULL;
+}
+
+/*
+ * The value that a start would have, in PostgreSQL's own units.  -1 with
+ * errmsg: it would not start.
+ */
+static int
+ask_config(const struct postgres *pg, const char *name, char *value,
+    size_t size, char *errmsg)
+{
+	static const char *const env[] = {
+		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
+	};
+	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
+	const char *const argv[] = { program, "-D", pg->data_dir, "-c", config,
+		"-C", name, NULL };
+	char errors[VALUE_MAX];
+	const char *complaint;
+
+	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
+	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
+	if (child_run_with_stderr(argv, env, NULL, PROGRAM_MS, value, size,
+	    errors, sizeof(errors), errmsg) != 0) {
+		complaint = complaint_in(errors);
+		return complaint != NULL ? fail(errmsg, "%s", complaint) : -1;
+	}
+	value[strcspn(value, "\n")] = '\0';
+	return 0;
 }
 
 /* A path as the server takes it, from its data directory. */
@@ -274,13 +280,11 @@ void
 look_at_config(const struct postgres *pg, struct findings *look)
 {
 	char output[VALUE_MAX], errmsg[ERRMSG_MAX];
-	const char *said;
 
 	if (ask_config(pg, "port", output, sizeof(output), errmsg) != 0) {
-		said = complaint_in(output);
 		finding_fail(look, "Correct it; \"pg_ctl reload\" then says in "
 		    "the log whether it is right.", "PostgreSQL would not "
-		    "start again: %.600s", said != NULL ? said : errmsg);
+		    "start again: %s", errmsg);
 		return;
 	}
 	look_at_tls(pg, look);

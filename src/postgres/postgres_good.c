@@ -248,16 +248,16 @@ test(const struct postgres *pg, const char *config_file, char *words,
 	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
 	const char *const argv[] = { program, "-D", pg->data_dir, "-c",
 		config, "-C", "data_directory", NULL };
-	char output[OUTPUT_MAX];
+	char errors[OUTPUT_MAX];
 	int result;
 
 	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
 	snprintf(config, sizeof(config), "config_file=%s", config_file);
-	result = child_run(argv, env, NULL, TEST_MS, output, sizeof(output),
-	    errmsg);
+	result = child_run_with_stderr(argv, env, NULL, TEST_MS, NULL, 0, errors,
+	    sizeof(errors), errmsg);
 	if (result <= 0)
 		return result;
-	find_words(output, words, size);
+	find_words(errors, words, size);
 	return 1;
 }
 

@@ -195,7 +195,7 @@ postgres_make_agent_role(const struct postgres *pg, bool wanted, char *errmsg)
 	    "\nSELECT 'role ' || count(*) AS found FROM pg_roles"
 	    " WHERE rolname = '" AGENT_ROLE "'\n";
 	char program[CONF_PATH_MAX], config[CONF_PATH_MAX + 16];
-	char output[8192] = "";
+	char output[8192], errors[8192];
 	const char *const argv[] = { program, "--single", "-D", pg->data_dir,
 	    "-c", config, "-c", "synchronous_standby_names=",
 	    "-c", "default_transaction_read_only=off",
@@ -209,13 +209,14 @@ postgres_make_agent_role(const struct postgres *pg, bool wanted, char *errmsg)
 	    postgres_path(program, pg->bin_dir, "postgres", errmsg) != 0)
 		return -1;
 	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
-	if (child_run(argv, plain_env, wanted ? make : drop, SINGLE_USER_MS,
-	    output, sizeof(output), errmsg) != 0)
+	if (child_run_with_stderr(argv, plain_env, wanted ? make : drop,
+	    SINGLE_USER_MS, output, sizeof(output), errors, sizeof(errors),
+	    errmsg) != 0)
 		return -1;
 	if (strstr(output, wanted ? "\"role 1\"" : "\"role 0\"") == NULL)
 		return fail(errmsg, "could not %s role \"%s\" in a "
-		    "single-user session: %.300s", wanted ? "make" : "drop",
-		    AGENT_ROLE, output);
+		    "single-user session: %s", wanted ? "make" : "drop",
+		    AGENT_ROLE, errors);
 	return postgres_own_way(pg, wanted, errmsg);
 }
 

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -22,7 +23,8 @@
 #include "message.h"
 
 static void
-become_program(const char *const argv[], int out_fd, int status_fd)
+become_program(const char *const argv[], int out_fd, int error_fd,
+    int status_fd)
 {
 	int null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	size_t count = 0;
@@ -36,7 +38,7 @@ become_program(const char *const argv[], int out_fd, int status_fd)
 	for (size_t i = 0; copy != NULL && i < count; i++)
 		copy[i] = strdup(argv[i]);
 	if (copy != NULL && null_fd >= 0 && dup2(null_fd, 0) == 0 &&
-	    dup2(out_fd, 1) == 1 && dup2(out_fd, 2) == 2)
+	    dup2(out_fd, 1) == 1 && dup2(error_fd, 2) == 2)
 		execvp(copy[0], copy);
 	if (write(status_fd, &errno, sizeof(errno)) < 0)
 		_exit(126);
@@ -88,16 +90,15 @@ wait_end(pid_t pid, int64_t deadline)
 	return rc == 1 ? 0 : -1;
 }
 
-int
-argv_run(const char *const argv[], char *out, size_t size, int timeout_ms,
-    char *errmsg)
+static int
+run(const char *const argv[], char *out, size_t size, int error_fd,
+    int timeout_ms, char *errmsg)
 {
 	const int64_t deadline = message_now_ms() + timeout_ms;
 	int output[2], status[2], error = 0, wstatus = 0;
 	bool late;
 	pid_t pid;
 
-	out[0] = '\0';
 	if (pipe2(output, O_CLOEXEC) != 0)
 		return fail(errmsg, "could not create a pipe: %s",
 		    strerror(errno));
@@ -109,7 +110,7 @@ argv_run(const char *const argv[], char *out, size_t size, int timeout_ms,
 	}
 	pid = fork();
 	if (pid == 0)
-		become_program(argv, output[1], status[1]);
+		become_program(argv, output[1], error_fd, status[1]);
 	close(output[1]);
 	close(status[1]);
 	late = pid > 0 && (collect(output[0], out, size, deadline) != 0 ||
@@ -134,4 +135,44 @@ argv_run(const char *const argv[], char *out, size_t size, int timeout_ms,
 		return fail(errmsg, "program \"%s\" was ended by signal %d",
 		    argv[0], WTERMSIG(wstatus));
 	return WEXITSTATUS(wstatus);
+}
+
+void
+argv_read_errors(int fd, char *errmsg)
+{
+	const off_t end = lseek(fd, 0, SEEK_END);
+	const off_t from = end < ERRMSG_MAX ? 0 : end - (ERRMSG_MAX - 1);
+	const ssize_t got = pread(fd, errmsg, ERRMSG_MAX - 1, from);
+	size_t len = 0;
+
+	for (ssize_t i = 0; i < got; i++)
+		if ((unsigned char)errmsg[i] > ' ')
+			errmsg[len++] = errmsg[i];
+		else if (len > 0 && errmsg[len - 1] != ' ')
+			errmsg[len++] = ' ';
+	if (len > 0 && errmsg[len - 1] == ' ')
+		len--;
+	errmsg[len] = '\0';
+	message_clean(errmsg);
+}
+
+int
+argv_run(const char *const argv[], char *out, size_t size, int timeout_ms,
+    char *errmsg)
+{
+	const int error_fd = memfd_create("stderr", MFD_CLOEXEC);
+	int status;
+
+	out[0] = '\0';
+	if (error_fd < 0)
+		return fail(errmsg, "could not make a file in memory: %s",
+		    strerror(errno));
+	status = run(argv, out, size, error_fd, timeout_ms, errmsg);
+	if (status > 0)
+		argv_read_errors(error_fd, errmsg);
+	if (status > 0 && errmsg[0] == '\0')
+		fail(errmsg, "program \"%s\" ended with exit status %d",
+		    argv[0], status);
+	close(error_fd);
+	return status;
 }

@@ -267,7 +267,7 @@ program_major(const char *program, struct problem *problem)
 	message_clean(text);
 	if (status != 0) {
 		problem_set(problem, "\"%s --version\" does not work: %s",
-		    program, status < 0 ? errmsg : text);
+		    program, errmsg);
 		return -1;
 	}
 	number = strstr(text, "(PostgreSQL) ");

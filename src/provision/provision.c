@@ -45,9 +45,8 @@ make_key(const char *file, const char *comment)
 	if (status == 0 && chmod(file, 0600) == 0 &&
 	    chmod(public_file, 0600) == 0)
 		return 0;
-	said[strcspn(said, "\r\n")] = '\0';
 	fprintf(stderr, "failover-provision: could not make the SSH key "
-	    "\"%s\": %s\n", file, status < 0 ? errmsg : said);
+	    "\"%s\": %s\n", file, status != 0 ? errmsg : strerror(errno));
 	if (status < 0 && strstr(errmsg, "No such file") != NULL)
 		fprintf(stderr, "HINT: ssh-keygen is missing; as root run "
 		    "\"apt-get install openssh-client\".\n");

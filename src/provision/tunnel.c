@@ -18,6 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "argv.h"
 #include "tunables.h"
 
 #define READY_MS	30000
@@ -29,7 +30,8 @@ static const char ciphers[] = "Ciphers=aes128-gcm@openssh.com,"
 
 struct tunnel {
 	pid_t pid;		/* of ssh */
-	int in_fd, out_fd;	/* its standard input; output and errors */
+	int in_fd, out_fd;	/* its standard input and output */
+	int error_fd;		/* a file in memory, its standard error */
 	struct line_buffer buffer;
 };
 
@@ -89,6 +91,10 @@ start(struct tunnel *tunnel, const struct ssh_destination *to,
 	const pid_t parent = getpid();
 	int in[2], out[2];
 
+	tunnel->error_fd = memfd_create("stderr", MFD_CLOEXEC);
+	if (tunnel->error_fd < 0)
+		return problem_set(problem, "could not make a file in memory: "
+		    "%s", strerror(errno));
 	if (pipe2(in, O_CLOEXEC) != 0)
 		return problem_set(problem, "could not create a pipe: %s",
 		    strerror(errno));
@@ -103,7 +109,7 @@ start(struct tunnel *tunnel, const struct ssh_destination *to,
 	tunnel->pid = fork();
 	if (tunnel->pid == 0) {
 		if (dup2(in[0], 0) != 0 || dup2(out[1], 1) != 1 ||
-		    dup2(out[1], 2) != 2)
+		    dup2(tunnel->error_fd, 2) != 2)
 			_exit(127);
 		become_ssh(to, way, parent, known_fd);
 	}
@@ -122,6 +128,8 @@ end(struct tunnel *tunnel)
 		close(tunnel->in_fd);
 	if (tunnel->out_fd >= 0)
 		close(tunnel->out_fd);
+	if (tunnel->error_fd >= 0)
+		close(tunnel->error_fd);
 	if (tunnel->pid > 0) {
 		kill(tunnel->pid, SIGKILL);
 		while (waitpid(tunnel->pid, NULL, 0) < 0 && errno == EINTR)
@@ -130,8 +138,17 @@ end(struct tunnel *tunnel)
 	free(tunnel);
 }
 
-/* The next line is a message of that type from the new host, or a complaint
- * of ssh. */
+static int
+explain_end(const struct tunnel *tunnel, struct problem *problem)
+{
+	char errors[ERRMSG_MAX];
+
+	argv_read_errors(tunnel->error_fd, errors);
+	return problem_set(problem, "%s", errors[0] != '\0' ? errors :
+	    "it has ended");
+}
+
+/* The next line has to be a message of that type from the new host. */
 static int
 expect(struct tunnel *tunnel, const char *type, struct problem *problem)
 {
@@ -143,14 +160,14 @@ expect(struct tunnel *tunnel, const char *type, struct problem *problem)
 	rc = message_read_line(tunnel->out_fd, &tunnel->buffer, READY_MS,
 	    &line, problem);
 	if (rc <= 0)
-		return rc < 0 ? rc : problem_set(problem, "it has ended");
+		return rc < 0 ? rc : explain_end(tunnel, problem);
 	message = message_parse(line, &ignored);
 	rc = strcmp(message_text(message, "type", ""), type);
 	json_decref(message);
 	if (rc == 0)
 		return 0;
 	message_clean(line);
-	return problem_set(problem, "%.300s", line);
+	return problem_set(problem, "%s", line);
 }
 
 /*
@@ -164,7 +181,7 @@ await(struct tunnel *tunnel, struct problem *problem)
 		return -1;
 	if (message_write(tunnel->in_fd, json_pack("{s:s}", "op",
 	    "hold")) != 0)
-		return problem_set(problem, "it has ended");
+		return explain_end(tunnel, problem);
 	return expect(tunnel, "held", problem);
 }
 
@@ -178,7 +195,7 @@ open_at(const struct ssh_destination *to, const struct way *way,
 		problem_set(problem, "out of memory");
 		return NULL;
 	}
-	tunnel->in_fd = tunnel->out_fd = -1;
+	tunnel->in_fd = tunnel->out_fd = tunnel->error_fd = -1;
 	if (start(tunnel, to, way, known_fd, problem) == 0 &&
 	    await(tunnel, problem) == 0)
 		return tunnel;

@@ -97,12 +97,9 @@ stop(struct job *job, struct problem *problem)
 		return 0;
 	snprintf(program, sizeof(program), "%s/pg_ctl", bin_dir);
 	if (argv_run(argv, said, sizeof(said), STOP_MS, errmsg) != 0 &&
-	    check_postmaster(data_dir) != 0) {
-		message_clean(said);
+	    check_postmaster(data_dir) != 0)
 		return problem_set(problem, "could not stop the unused "
-		    "cluster in \"%s\": %s", data_dir, errmsg[0] != '\0' ?
-		    errmsg : said);
-	}
+		    "cluster in \"%s\": %s", data_dir, errmsg);
 	await_unit(data_dir);
 	return 0;
 }
