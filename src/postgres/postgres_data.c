@@ -139,6 +139,7 @@ postgres_read_control(const struct postgres *pg,
 {
 	char path[CONF_PATH_MAX], program[CONF_PATH_MAX], output[8192];
 	const char *argv[] = { program, "-D", pg->data_dir, NULL };
+	char errors[2048];
 	int found;
 
 	memset(control, 0, sizeof(*control));
@@ -150,12 +151,14 @@ postgres_read_control(const struct postgres *pg,
 	found = file_exists(path, errmsg);
 	if (found <= 0)
 		return found;
-	if (child_run(argv, plain_env, NULL, CONTROL_TIMEOUT_MS, output,
-	    sizeof(output), errmsg) != 0)
+	if (child_run_with_stderr(argv, plain_env, NULL, CONTROL_TIMEOUT_MS,
+	    output, sizeof(output), errors, sizeof(errors), errmsg) != 0)
 		return -1;
 	parse_control(output, control);
-	/* Torn while it is being written, or overwritten by a bad disk. */
-	if (strstr(output, "WARNING") != NULL)
+	/* Torn while it is being written, or overwritten by a bad disk.
+	 * Newer versions of pg_controldata warn on standard error. */
+	if (strstr(output, "WARNING") != NULL ||
+	    strstr(errors, "untrustworthy") != NULL)
 		return fail(errmsg, "file \"%.300s\" is damaged: its "
 		    "checksum does not match", path);
 	if (control->system_identifier == 0 || control->state[0] == '\0')
