@@ -26,4 +26,10 @@ void	postgres_tidy(const struct postgres *pg);
 bool	postgres_is_others(const char *name, const struct stat *st,
 	    dev_t device);
 
+/* Would postgres_remove_data() begin its work?  0, or -1 with errmsg. */
+int	postgres_check_removable(const struct postgres *pg, char *errmsg);
+/* The path that postgres_set_aside() gives the data directory. */
+int	postgres_beside(const struct postgres *pg, const char *suffix,
+	    char aside[CONF_PATH_MAX], char *errmsg);
+
 #endif

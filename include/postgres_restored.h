@@ -37,8 +37,8 @@ int	restored_note_turn(const struct restored *copy,
 	    const struct lineage_turn *turn, char *errmsg);
 /*
  * In two steps it becomes the data directory of pg, which is stopped; each may be
- * repeated from wherever it broke off.  The first touches only the copy, which
- * gets the node's configuration files.
+ * repeated from wherever it broke off.  The first touches only the copy.  The
+ * host's own files stay in the data directory, see data_rule.h.
  */
 int	restored_prepare(const struct postgres *pg, const struct restored *copy,
 	    const struct lineage_turn *turn, char *errmsg);

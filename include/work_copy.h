@@ -39,6 +39,7 @@ struct clone_work {
 struct finish_work {
 	struct work work;
 	struct files files;
+	struct conf conf;		/* to find the host's files again */
 	uint64_t system_identifier;
 	bool cloned;			/* the clone's marker is to say so */
 };

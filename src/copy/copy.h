@@ -16,6 +16,7 @@
 #include <libpq-fe.h>
 
 #include "conf.h"
+#include "data_rule.h"
 #include "limits.h"
 #include "lsn.h"
 #include "tablespaces.h"
@@ -40,6 +41,8 @@ struct copy {
 	bool archived;		/* WAL that the slot loses can be had */
 	struct stage_journal *stage;	/* takes what is to change; NULL = the
 				 * data directory itself */
+	const struct data_rule *rule;	/* tells the host's files, which stay as
+				 * they are; NULL = it has none */
 
 	struct entry *entries;	/* sorted by path */
 	size_t count;
@@ -55,6 +58,8 @@ void	tree_free(struct copy *copy);
 int	tree_shape(struct copy *copy, char *errmsg);
 /* Removes what the source does not have; with a stage, once all is in that. */
 int	tree_prune(struct copy *copy, char *errmsg);
+/* Is that path neither taken from the source nor removed here? */
+bool	tree_is_hosts(const struct copy *copy, const char *relative);
 /* Where one of them is here.  path[CONF_PATH_MAX * 2] */
 void	tree_path(const char *directory, const char *relative, char *path);
 

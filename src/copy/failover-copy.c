@@ -29,10 +29,11 @@ usage(void)
 {
 	fprintf(stderr, "usage: failover-copy -D DIRECTORY -S SLOT "
 	    "[-l DIRECTORY] [-P FILE]\n"
-	    "                      [-r KB] [-ag] CONNINFO\n"
+	    "                      [-k FILE] [-r KB] [-ag] CONNINFO\n"
 	    "       failover-copy -b -P FILE CONNINFO PROGRAM "
 	    "[ARGUMENT ...]\n"
-	    "       failover-copy -D DIRECTORY -w FILE CONNINFO PROGRAM\n");
+	    "       failover-copy -D DIRECTORY [-k FILE] -w FILE CONNINFO "
+	    "PROGRAM\n");
 	exit(EXIT_USAGE_ERROR);
 }
 
@@ -294,33 +295,18 @@ execute_basebackup(struct copy *copy, char **words, int count, char *errmsg)
 	    strerror(errno));
 }
 
-static int
-read_places(struct copy *copy, const char *path, char *errmsg)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? -1 : read(fd, copy->places,
-	    sizeof(copy->places) - 1);
-
-	copy->places[n > 0 ? n : 0] = '\0';
-	if (n < 0)
-		fail(errmsg, "could not read file \"%.300s\": %s", path,
-		    strerror(errno));
-	if (fd >= 0)
-		close(fd);
-	return n < 0 ? -1 : 0;
-}
-
 int
 main(int argc, char **argv)
 {
 	static struct stage_journal stage;
 	static struct copy copy;
-	const char *slot = NULL, *places = NULL, *conf = NULL;
+	static struct data_rule rule;
+	const char *slot = NULL, *places = NULL, *conf = NULL, *keep = NULL;
 	char errmsg[ERRMSG_MAX] = "";
 	bool whole = false;
 	int option, rc;
 
-	while ((option = getopt(argc, argv, "+D:S:abgl:r:P:w:")) != -1) {
+	while ((option = getopt(argc, argv, "+D:S:abgk:l:r:P:w:")) != -1) {
 		if (option == 'D')
 			copy.data_dir = optarg;
 		else if (option == 'S')
@@ -329,6 +315,8 @@ main(int argc, char **argv)
 			copy.archived = true;
 		else if (option == 'b')
 			whole = true;
+		else if (option == 'k')
+			keep = optarg;
 		else if (option == 'l')
 			copy.like = optarg;
 		else if (option == 'r')
@@ -350,7 +338,12 @@ main(int argc, char **argv)
 		usage();
 	signal(SIGPIPE, SIG_IGN);
 	umask(077);
-	rc = places != NULL ? read_places(&copy, places, errmsg) : 0;
+	rc = places != NULL ? file_read_text(places, copy.places,
+	    sizeof(copy.places), errmsg) : 0;
+	if (rc == 0 && keep != NULL) {
+		rc = file_read_text(keep, rule.text, sizeof(rule.text), errmsg);
+		copy.rule = &rule;
+	}
 	if (rc == 0)
 		rc = copy_connect(&copy, argv[optind], errmsg);
 	if (rc == 0)

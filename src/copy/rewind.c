@@ -72,6 +72,7 @@ is_others(const struct rewind *rewind, const char *directory,
 	return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
 	    strcmp(name, "lost+found") == 0 ||
 	    (directory[0] == '\0' && strcmp(name, STAGE_NAME) == 0) ||
+	    (directory[0] == '\0' && tree_is_hosts(rewind->copy, name)) ||
 	    (is_tablespace(directory) &&
 	    strncmp(name, rewind->ours, strlen(rewind->ours)) != 0);
 }

@@ -29,7 +29,8 @@
  */
 static const char list_sql[] =
     "WITH RECURSIVE tree (path, name, size, isdir) AS ("
-    " SELECT n, n, s.size, s.isdir FROM pg_ls_dir('.', true, false) AS n,"
+    " SELECT n, n, s.size, s.isdir"
+    "  FROM unnest(string_to_array($1::text, '/')) AS n,"
     "  pg_stat_file(n, true) AS s"
     " WHERE n !~ '^[.]' AND n <> '" LOST_FOUND "'"
     " UNION ALL"
@@ -56,6 +57,44 @@ tree_path(const char *directory, const char *relative, char *path)
 	snprintf(path, 2 * CONF_PATH_MAX, "%s/%s", directory, relative);
 }
 
+bool
+tree_is_hosts(const struct copy *copy, const char *relative)
+{
+	return copy->rule != NULL && !data_rule_is_copied(copy->rule,
+	    copy->data_dir, relative);
+}
+
+/* The source's own files are not even listed: some may be unreadable. */
+static PGresult *
+list_files(struct copy *copy, char *errmsg)
+{
+	PGresult *res = copy_ask(copy, "SELECT pg_ls_dir('.', true, false)", 0,
+	    NULL, false, errmsg);
+	const char *separator = "";
+	char *names = NULL;
+	size_t size = 0;
+	FILE *out;
+	int i;
+
+	if (res == NULL)
+		return NULL;
+	out = open_memstream(&names, &size);
+	for (i = 0; out != NULL && i < PQntuples(res); i++)
+		if (!tree_is_hosts(copy, PQgetvalue(res, i, 0))) {
+			fprintf(out, "%s%s", separator, PQgetvalue(res, i, 0));
+			separator = "/";
+		}
+	PQclear(res);
+	res = NULL;
+	if (out == NULL || fclose(out) != 0)
+		fail(errmsg, "out of memory");
+	else
+		res = copy_ask(copy, list_sql, 1,
+		    (const char *const[]){ names }, false, errmsg);
+	free(names);
+	return res;
+}
+
 /* Comes from another host: never a way out of the data directory. */
 static bool
 is_inside(const char *path)
@@ -69,7 +108,7 @@ is_inside(const char *path)
 int
 tree_read(struct copy *copy, char *errmsg)
 {
-	PGresult *res = copy_ask(copy, list_sql, 0, NULL, false, errmsg);
+	PGresult *res = list_files(copy, errmsg);
 	int i, rows = res != NULL ? PQntuples(res) : 0;
 
 	if (res == NULL)
@@ -240,6 +279,7 @@ prune_one(struct copy *copy, const char *relative, const char *name,
 	tree_path(copy->data_dir, inside, path);
 	entry = find(copy, inside);
 	if (entry == NULL && (is_others(relative, name) ||
+	    tree_is_hosts(copy, inside) ||
 	    is_foreign(copy, relative, path) || is_staged(copy, inside)))
 		return 0;
 	if (entry == NULL && strcmp(relative, TABLESPACES) == 0 &&

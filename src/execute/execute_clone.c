@@ -187,11 +187,15 @@ static void
 finish_done(struct work *work)
 {
 	struct execute *ex = work->ex;
+	struct work_look locate = { 0 };
 
 	if (work->task.result != 0) {
 		finish_failed(ex, work->task.errmsg);
 		return;
 	}
+	/* The host's own configuration may have replaced the copy's. */
+	if (execute_perform(ex, TASK_LOCATE, &locate) != 0)
+		log_warning("clone", "%s", locate.task.errmsg);
 	guarded_forget_control(ex->server);
 	ex->markers_known = false;
 	ex->history.known = false;
@@ -219,6 +223,7 @@ clone_finish(struct execute *ex, const char *name)
 	start_fill(&finish->work, &finish->files, ex->order.upstream_id, &ssn);
 	/* Nobody is to go by what the directory was. */
 	guarded_forget_control(ex->server);
+	finish->conf = ex->local->conf;
 	finish->cloned = ex->clone.step == CLONE_FINISH;
 	finish->system_identifier = ex->local->state.system_identifier;
 	execute_work(&finish->work, name, finish_done);

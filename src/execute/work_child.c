@@ -4,11 +4,14 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "archive_command.h"
+#include "fail.h"
 #include "postgres_stage.h"
 #include "tablespaces.h"
+#include "work_host_files.h"
 #include "work_internal.h"
 
 static int
@@ -41,6 +44,25 @@ fill_child(const struct spawn *spawn, struct postgres_child *child,
 		return -1;
 	return spawn->staged ? postgres_stage_child(spawn->pg,
 	    spawn->copy_program, child, errmsg) : 0;
+}
+
+/* Inserts "-k FILE" behind "failover-copy -D DIRECTORY". */
+static int
+add_data_rule(const struct postgres *pg, struct postgres_argv *args,
+    char *errmsg)
+{
+	size_t count = 3;
+
+	while (args->argv[count] != NULL)
+		count++;
+	if (count + 2 > POSTGRES_ARGV_MAX)
+		return fail(errmsg, "a copy has too many arguments");
+	memmove(&args->argv[5], &args->argv[3], (count - 2) *
+	    sizeof(args->argv[0]));
+	marker_path(pg, MARKER_DATA_RULE, args->storage[count]);
+	args->argv[3] = "-k";
+	args->argv[4] = args->storage[count];
+	return 0;
 }
 
 static struct child *
@@ -92,7 +114,8 @@ work_spawn(uv_loop_t *loop, const struct spawn *spawn, char *errmsg)
 		return start_backup(loop, spawn, spec, errmsg);
 	if (spawn->kind == SPAWN_PUSH)
 		return start_push(loop, spawn, spec, errmsg);
-	if (fill_child(spawn, &program, errmsg) != 0)
+	if (fill_child(spawn, &program, errmsg) != 0 || (spawn->staged &&
+	    add_data_rule(spawn->pg, &program.args, errmsg) != 0))
 		return NULL;
 	spec.argv = program.args.argv;
 	spec.env = program.env;

@@ -19,14 +19,17 @@
 
 #include "fail.h"
 #include "log.h"
+#include "postgres_host_files.h"
 #include "postgres_others.h"
 #include "postgres_stage.h"
 #include "stage.h"
 #include "tablespaces.h"
+#include "work_host_files.h"
 #include "work_internal.h"
 
 /* In the marker: what DIR.SUFFIX holds was there before, and comes back. */
 #define ASIDE_LINE	"before it: "
+#define HALF_LINE	"a copy of ours is being made\n"
 
 #define ASIDE		"before-reclone"
 
@@ -108,6 +111,18 @@ note_like(const struct postgres *pg, struct clone_work *clone,
 	memcpy(clone->like, other.data_dir, sizeof(clone->like));
 }
 
+/* Without the host's files it is no data directory that may be started. */
+static int
+remove_old(const struct postgres *pg, char *errmsg)
+{
+	if (postgres_check_removable(pg, errmsg) != 0 ||
+	    host_files_note(pg, NULL, errmsg) != 0 ||
+	    write_marker(pg, HALF_LINE, "", errmsg) != 0 ||
+	    host_files_take(pg, true, errmsg) != 0)
+		return -1;
+	return postgres_remove_data(pg, errmsg);
+}
+
 /*
  * A member's own directory, which leads nowhere: the first one is kept, what
  * cannot be set aside is written over once all of the copy is here.
@@ -116,17 +131,18 @@ static int
 clear_away(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 {
 	if (!clone->aside || !postgres_may_set_aside(pg, ASIDE, errmsg) ||
+	    host_files_note(pg, ASIDE, errmsg) != 0 ||
 	    postgres_set_aside(pg, ASIDE, errmsg) != 0) {
 		if (errmsg[0] != '\0')
 			log_info("clone", "the old data directory is not "
 			    "kept: %s", errmsg);
 		errmsg[0] = '\0';
 		return is_worth_it(pg, clone) ? go_on_with(pg, clone, errmsg) :
-		    postgres_remove_data(pg, errmsg);
+		    remove_old(pg, errmsg);
 	}
 	log_warning("clone", "the old data directory is kept as \"%s."
 	    ASIDE "\"", pg->data_dir);
-	return 0;
+	return host_files_take(pg, false, errmsg);
 }
 
 /* Has this job set aside a cluster that nobody has used?  It has the name that
@@ -221,7 +237,8 @@ clear(const struct postgres *pg, struct clone_work *clone, bool begun,
 static int
 mark_stage(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 {
-	if (marker_write(pg, MARKER_REWIND, STAGE_MARK "\n", errmsg) != 0)
+	if (host_files_write_rule(pg, errmsg) != 0 ||
+	    marker_write(pg, MARKER_REWIND, STAGE_MARK "\n", errmsg) != 0)
 		return -1;
 	memcpy(clone->like, pg->data_dir, sizeof(clone->like));
 	return postgres_write_passfile(pg, clone->password, errmsg);
@@ -235,6 +252,7 @@ int
 work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
     char *errmsg)
 {
+	bool is_half;
 	int begun;
 
 	if (access(clone->copy_program, X_OK) != 0)
@@ -243,13 +261,17 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 		return -1;
 	postgres_keep_unarchived(pg, &clone->keep);
 	begun = marker_exists(pg, MARKER_CLONE, errmsg);
+	is_half = begun == 1 && !clone->whole;
 	if (begun < 0 || place_stage(pg, errmsg) < 0 ||
+	    host_files_take(pg, is_half, errmsg) != 0 ||
 	    clear(pg, clone, begun == 1, errmsg) != 0)
 		return -1;
 	if (begun == 0 && clone->delta && is_worth_it(pg, clone))
 		return mark_stage(pg, clone, errmsg);
-	if (write_marker(pg, "a copy of ours is being made\n", clone->suffix,
-	    errmsg) != 0)
+	if ((clone->again && !is_half &&
+	    host_files_note(pg, NULL, errmsg) != 0) ||
+	    write_marker(pg, HALF_LINE, clone->suffix, errmsg) != 0 ||
+	    host_files_take(pg, true, errmsg) != 0)
 		return -1;
 	postgres_tidy(pg);
 	/* For a clone_command, which is given an empty one. */
@@ -267,12 +289,32 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 
 /* ---- after: identity checked, configuration ours ---- */
 
+/* The host's own configuration may name other files than the copy's did. */
+static int
+configure(const struct postgres *pg, const struct finish_work *finish,
+    char *errmsg)
+{
+	const int returned = finish->cloned ? host_files_return(pg, errmsg) : 0;
+	struct postgres here = *pg;
+	char changes[2048];
+
+	if (returned < 0 || (returned == 1 && postgres_locate(&here,
+	    &finish->conf, errmsg) != 0))
+		return -1;
+	host_files_complete(&here);
+	if (postgres_set_standby(&here, true, errmsg) != 0 ||
+	    work_write_files(&here, &finish->files, errmsg) != 0)
+		return -1;
+	return postgres_take_over(&here, false, changes, sizeof(changes),
+	    errmsg);
+}
+
 int
 work_finish_copy(const struct postgres *pg, const struct finish_work *finish,
     char *errmsg)
 {
 	struct postgres_control control;
-	char changes[2048], text[64], suffix[64] = "";
+	char text[64], suffix[64] = "";
 	int staged = place_stage(pg, errmsg);
 
 	if (staged < 0 || postgres_read_control(pg, &control, errmsg) != 0)
@@ -281,9 +323,7 @@ work_finish_copy(const struct postgres *pg, const struct finish_work *finish,
 		return fail(errmsg, "the copy belongs to another database "
 		    "system (identifier %llu)",
 		    (unsigned long long)control.system_identifier);
-	if (postgres_set_standby(pg, true, errmsg) != 0 || work_write_files(pg,
-	    &finish->files, errmsg) != 0 || postgres_take_over(pg, false,
-	    changes, sizeof(changes), errmsg) != 0)
+	if (configure(pg, finish, errmsg) != 0)
 		return -1;
 	/* The clone's own marker goes when the member is one for good. */
 	if (finish->cloned) {
@@ -291,7 +331,7 @@ work_finish_copy(const struct postgres *pg, const struct finish_work *finish,
 		    finish->files.self_incarnation);
 		if ((staged == 0 && read_aside(pg, suffix, sizeof(suffix),
 		    errmsg) != 0) || write_marker(pg, text, suffix,
-		    errmsg) != 0)
+		    errmsg) != 0 || host_files_forget(pg, errmsg) != 0)
 			return -1;
 	}
 	return marker_remove(pg, MARKER_REWIND, errmsg);

@@ -10,6 +10,7 @@
 
 #include "fail.h"
 #include "postgres_restored.h"
+#include "work_host_files.h"
 #include "work_internal.h"
 
 /* A tablespace may be newer than the note; half removed data would tell less. */
@@ -21,6 +22,16 @@ note_places(const struct postgres *pg, char *errmsg)
 	if (begun != 0)
 		return begun < 0 ? -1 : 0;
 	return postgres_note_places(pg, errmsg);
+}
+
+/* A re-clone that the restore interrupts may have moved them away. */
+static int
+return_host_files(const struct postgres *pg, char *errmsg)
+{
+	if (host_files_take(pg, false, errmsg) != 0 ||
+	    host_files_return(pg, errmsg) < 0)
+		return -1;
+	return host_files_forget(pg, errmsg);
 }
 
 int
@@ -41,7 +52,7 @@ work_take_restored(const struct postgres *pg, const struct restored_work *work,
 	snprintf(text, sizeof(text), "%" PRIu32 "\n", restore->timeline);
 	if (postgres_end_copiers(pg, errmsg) != 0 ||
 	    postgres_check_stopped(pg, errmsg) != 0 ||
-	    note_places(pg, errmsg) != 0 ||
+	    return_host_files(pg, errmsg) != 0 || note_places(pg, errmsg) != 0 ||
 	    restored_prepare(pg, &copy, &turn, errmsg) != 0 ||
 	    marker_write(pg, MARKER_CLONE, "a restored copy is put in place\n",
 	    errmsg) != 0 || restored_put_in_place(pg, &copy, errmsg) != 0 ||

@@ -10,6 +10,7 @@
 #include "postgres_others.h"
 #include "postgres_stage.h"
 #include "stage.h"
+#include "work_host_files.h"
 #include "work_internal.h"
 
 /* ---- before: the WAL kept, the marker written ---- */
@@ -52,6 +53,8 @@ work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
 		return -1;
 	if (rewind->foreign[0] != '\0')
 		return 0;
+	if (host_files_write_rule(pg, errmsg) != 0)
+		return -1;
 	postgres_keep_unarchived(pg, &rewind->keep);
 	if (!rewind->again)
 		postgres_keep_wal(pg, &rewind->divergence);

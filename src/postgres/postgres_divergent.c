@@ -61,10 +61,19 @@ note_others(int dirfd, const char *name, struct look *look)
 		snprintf(look->others, sizeof(look->others), "%.300s", name);
 }
 
+static bool
+leads_to_data(const char *name, int depth)
+{
+	if (depth == LOOK_DEPTH_MAX)
+		return strcmp(name, "pg_wal") == 0;
+	return depth == LOOK_DEPTH_MAX - 1 &&
+	    name[strspn(name, "0123456789")] == '\0';
+}
+
 /*
  * Directories list their entries in any order, so what is found is added up.
- * Of a symbolic link both count: itself and what it leads to.  What is in a
- * directory of others does not.
+ * Of a link to the WAL or to a tablespace both count: itself and what it leads
+ * to.  What is behind another link, or in a directory of others, does not.
  */
 static int
 look_at(int dirfd, const char *name, int depth, struct look *look)
@@ -78,7 +87,8 @@ look_at(int dirfd, const char *name, int depth, struct look *look)
 	    fstat(dirfd, &parent) == -1)
 		return -1;
 	target = st;
-	if (S_ISLNK(st.st_mode) && fstatat(dirfd, name, &target, 0) == -1)
+	if (S_ISLNK(st.st_mode) && leads_to_data(name, depth) &&
+	    fstatat(dirfd, name, &target, 0) == -1)
 		return -1;
 	if (postgres_is_others(name, &st, parent.st_dev))
 		note_others(dirfd, name, look);
@@ -198,6 +208,10 @@ postgres_may_set_aside(const struct postgres *pg, const char *suffix,
 	}
 	if (look_through(pg, &seen, errmsg) != 0)
 		return false;
+	if (seen.others[0] != '\0') {
+		fail(errmsg, "\"%s\" could not stay where it is", seen.others);
+		return false;
+	}
 	if (statvfs(pg->data_dir, &fs) == -1) {
 		fail(errmsg, "could not ask for the free space of "
 		    "\"%.300s\": %s", pg->data_dir, strerror(errno));

@@ -6,7 +6,6 @@
  */
 #include "postgres_restored.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,136 +15,72 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "child.h"
 #include "fail.h"
 #include "file.h"
 #include "log.h"
+#include "postgres_entries.h"
 #include "postgres_file.h"
+#include "postgres_host_files.h"
+#include "postgres_others.h"
 #include "tablespaces.h"
 
-#define CLEARED	"cleared"	/* in its directory: the old data are gone */
-
-static bool
-is_there(const char *directory, const char *name)
-{
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	struct stat st;
-
-	return postgres_path(path, directory, name, errmsg) == 0 &&
-	    lstat(path, &st) == 0;
-}
-
-static int
-is_entry(const struct dirent *entry)
-{
-	return strcmp(entry->d_name, ".") != 0 &&
-	    strcmp(entry->d_name, "..") != 0;
-}
-
-typedef int entry_fn(const char *from, const char *to, const char *name,
-    const void *arg, char *errmsg);
-
-/* A directory that is not there has none. */
-static int
-each_entry(const char *from, const char *to, entry_fn *visit, const void *arg,
-    char *errmsg)
-{
-	struct dirent **entries = NULL;
-	const int count = scandir(from, &entries, is_entry, NULL);
-	int i, result = 0;
-
-	if (count < 0)
-		return errno == ENOENT ? 0 : fail(errmsg, "could not read "
-		    "\"%s\": %s", from, strerror(errno));
-	for (i = 0; i < count; i++) {
-		if (result == 0)
-			result = visit(from, to, entries[i]->d_name, arg, errmsg);
-		free(entries[i]);
-	}
-	free(entries);
-	return result;
-}
+/* Files in the directory of the copy. */
+#define RULE		"data-rule"	/* the host's, see data_rule.h */
+#define SET_ASIDE	"set-aside"	/* the old data are being renamed */
+#define CLEARED		"cleared"	/* the old data are gone */
 
 /* ---- before ---- */
 
-static int
-copy_conf(const char *from, const char *to, const char *name, const void *arg,
-    char *errmsg)
-{
-	char source[CONF_PATH_MAX], target[CONF_PATH_MAX];
-	const char *dot = strrchr(name, '.');
-	struct stat st;
-
-	(void)arg;
-	if (dot == NULL || strcmp(dot, ".conf") != 0)
-		return 0;
-	if (postgres_path(source, from, name, errmsg) != 0 ||
-	    postgres_path(target, to, name, errmsg) != 0)
-		return -1;
-	if (stat(source, &st) != 0 || !S_ISREG(st.st_mode))
-		return 0;
-	(void)unlink(target);
-	return postgres_file_copy(source, target, errmsg);
-}
-
+/* The rule is read once: later the configuration may be on its way. */
 int
 restored_prepare(const struct postgres *pg, const struct restored *copy,
     const struct lineage_turn *turn, char *errmsg)
 {
-	if (is_there(copy->dir, CLEARED))
-		return 0;
-	if (postgres_stop_alone(&copy->pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
-	    restored_note_turn(copy, turn, errmsg) != 0)
+	char path[CONF_PATH_MAX];
+	struct data_rule rule;
+
+	if (!entry_exists(copy->dir, CLEARED) &&
+	    (postgres_stop_alone(&copy->pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
+	    restored_note_turn(copy, turn, errmsg) != 0))
 		return -1;
-	return each_entry(pg->data_dir, copy->pg.data_dir, copy_conf, NULL,
-	    errmsg);
+	if (entry_exists(copy->dir, RULE))
+		return 0;
+	if (host_files_read_rule(pg, &rule, errmsg) != 0 ||
+	    postgres_path(path, copy->dir, RULE, errmsg) != 0)
+		return -1;
+	return file_write_text(path, rule.text, errmsg);
 }
 
 /* ---- moving ---- */
 
-static int
-run(const char *const *argv, char *errmsg)
-{
-	static const char *const env[] = { "LC_ALL=C", NULL };
-
-	return child_run(argv, env, NULL, 0, NULL, 0, errmsg) == 0 ? 0 : -1;
-}
+struct move {
+	const char *to;
+	const struct data_rule *rule;	/* NULL: everything is moved */
+};
 
 /* What has its name there is whole: a copy gets it last. */
 static int
-move_entry(const char *from, const char *to, const char *name, const void *arg,
-    char *errmsg)
+move_one(const char *from, const char *name, void *arg, char *errmsg)
 {
-	char source[CONF_PATH_MAX], target[CONF_PATH_MAX], half[CONF_PATH_MAX];
-	const char *const forget[] = { "/bin/rm", "-rf", "--", half, NULL };
-	const char *const copy[] = { "/bin/cp", "-a", "--", source, half, NULL };
-	const char *const flush[] = { "/bin/sync", "-f", "--", to, NULL };
+	const struct move *move = arg;
 
-	(void)arg;
-	if (postgres_path(source, from, name, errmsg) != 0 ||
-	    postgres_path(target, to, name, errmsg) != 0 ||
-	    postgres_path(half, to, "failoverd.moving", errmsg) != 0)
-		return -1;
-	if (is_there(to, name) || rename(source, target) == 0)
+	if (strcmp(name, ENTRY_MOVING) == 0 || entry_exists(move->to, name) ||
+	    (move->rule != NULL && !data_rule_is_copied(move->rule, move->to,
+	    name)))
 		return 0;
-	if (errno == EXDEV) {
-		if (run(forget, errmsg) != 0 || run(copy, errmsg) != 0 ||
-		    run(flush, errmsg) != 0)
-			return -1;
-		if (rename(half, target) == 0)
-			return 0;
-	}
-	return fail(errmsg, "could not move \"%.300s\" to \"%.300s\": %s",
-	    source, to, strerror(errno));
+	return entry_move(from, move->to, name, errmsg);
 }
 
 static int
-move_all(const char *from, const char *to, char *errmsg)
+move_all(const char *from, const char *to, const struct data_rule *rule,
+    char *errmsg)
 {
+	struct move move = { to, rule };
+
 	if (mkdir(to, 0700) != 0 && errno != EEXIST)
 		return fail(errmsg, "could not create directory \"%s\": %s", to,
 		    strerror(errno));
-	return each_entry(from, to, move_entry, NULL, errmsg) != 0 ? -1 :
+	return entry_each(from, move_one, &move, errmsg) != 0 ? -1 :
 	    file_sync_directory(to, errmsg);
 }
 
@@ -163,7 +98,7 @@ move_behind_link(const char *directory, const char *name, const char *place,
 		return -1;
 	if (file_is_same(path, place))
 		return 0;
-	if (move_all(path, place, errmsg) != 0)
+	if (move_all(path, place, NULL, errmsg) != 0)
 		return -1;
 	(void)unlink(fresh);
 	if ((lstat(path, &st) == 0 && S_ISDIR(st.st_mode) &&
@@ -181,14 +116,12 @@ struct places {
 
 /* One that has been dropped since has no place here any more. */
 static int
-move_tablespace(const char *from, const char *to, const char *name,
-    const void *arg, char *errmsg)
+move_tablespace(const char *from, const char *name, void *arg, char *errmsg)
 {
 	const struct places *places = arg;
 	char place[CONF_PATH_MAX];
 	struct stat st;
 
-	(void)to;
 	if (postgres_path(place, from, name, errmsg) != 0)
 		return -1;
 	if (lstat(place, &st) != 0 || !S_ISLNK(st.st_mode))
@@ -202,25 +135,55 @@ move_tablespace(const char *from, const char *to, const char *name,
 
 /* ---- the old data ---- */
 
-/* What is kept elsewhere can exist only once. */
-static int
-clear(const struct postgres *pg, const struct restored *copy, bool has_places,
-    char *errmsg)
+/* A directory of others would be set aside with the rest. */
+static bool
+may_set_aside(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], suffix[32];
+	char look[POSTGRES_LOOK_MAX], others[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
-	if (is_there(copy->dir, CLEARED))
+	return entry_exists(pg->data_dir, "global") &&
+	    postgres_look_of(pg, look, others, errmsg) == 0 && others[0] == '\0';
+}
+
+static int
+mark(const struct restored *copy, const char *name, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+
+	return postgres_path(path, copy->dir, name, errmsg) != 0 ? -1 :
+	    file_write_text(path, "", errmsg);
+}
+
+/* Leaves only the host's files.  What is kept elsewhere can exist only once. */
+static int
+clear(const struct postgres *pg, const struct restored *copy,
+    const struct data_rule *rule, bool has_places, char *errmsg)
+{
+	char aside[CONF_PATH_MAX], suffix[32];
+	bool is_aside;
+
+	if (entry_exists(copy->dir, CLEARED))
 		return 0;
 	snprintf(suffix, sizeof(suffix), "before-restore-%" PRIu32,
 	    copy->timeline);
-	if (!has_places && !postgres_is_empty(pg->data_dir) &&
-	    postgres_set_aside(pg, suffix, errmsg) == 0)
-		log_warning("backup", "the old data directory is kept as "
-		    "\"%s.%s\"", pg->data_dir, suffix);
-	else if (postgres_remove_data(pg, errmsg) != 0)
+	(void)mkdir(pg->data_dir, 0700);
+	if (postgres_beside(pg, suffix, aside, errmsg) != 0)
 		return -1;
-	return postgres_path(path, copy->dir, CLEARED, errmsg) != 0 ? -1 :
-	    file_write_text(path, "", errmsg);
+	if (!has_places && access(aside, F_OK) != 0 && may_set_aside(pg)) {
+		if (mark(copy, SET_ASIDE, errmsg) != 0)
+			return -1;
+		if (postgres_set_aside(pg, suffix, errmsg) == 0)
+			log_warning("backup", "the old data directory is kept "
+			    "as \"%s\"", aside);
+	}
+	is_aside = entry_exists(copy->dir, SET_ASIDE) && access(aside, F_OK) == 0;
+	if ((is_aside ? host_files_move(rule, aside, pg->data_dir, errmsg) :
+	    host_files_remove_database(rule, pg, errmsg)) != 0 ||
+	    mark(copy, CLEARED, errmsg) != 0)
+		return -1;
+	if (is_aside)
+		host_files_copy_small(rule, pg->data_dir, aside);
+	return 0;
 }
 
 int
@@ -229,22 +192,27 @@ restored_put_in_place(const struct postgres *pg, const struct restored *copy,
 {
 	struct places places = { .data_dir = pg->data_dir };
 	char path[CONF_PATH_MAX];
+	struct data_rule rule;
 	int found;
 
-	if (postgres_path(path, pg->state_dir, "markers/" PLACES_FILE,
+	if (postgres_path(path, copy->dir, RULE, errmsg) != 0 ||
+	    file_read_text(path, rule.text, sizeof(rule.text), errmsg) != 0 ||
+	    postgres_path(path, pg->state_dir, "markers/" PLACES_FILE,
 	    errmsg) != 0)
 		return -1;
 	found = file_exists(path, errmsg);
 	if (found < 0 || (found == 1 && file_read_text(path, places.text,
 	    sizeof(places.text), errmsg) != 0) ||
-	    clear(pg, copy, found == 1, errmsg) != 0)
+	    clear(pg, copy, &rule, found == 1, errmsg) != 0)
 		return -1;
 	if (places_find(places.text, PLACES_WAL, path) &&
-	    !is_there(pg->data_dir, PLACES_WAL) &&
+	    !entry_exists(pg->data_dir, PLACES_WAL) &&
 	    move_behind_link(copy->pg.data_dir, PLACES_WAL, path, errmsg) != 0)
 		return -1;
 	if (postgres_path(path, copy->pg.data_dir, "pg_tblspc", errmsg) != 0 ||
-	    each_entry(path, NULL, move_tablespace, &places, errmsg) != 0)
+	    entry_each(path, move_tablespace, &places, errmsg) != 0 ||
+	    move_all(copy->pg.data_dir, pg->data_dir, &rule, errmsg) != 0)
 		return -1;
-	return move_all(copy->pg.data_dir, pg->data_dir, errmsg);
+	host_files_complete(pg);
+	return 0;
 }
