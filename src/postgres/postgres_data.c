@@ -679,6 +679,15 @@ aside_paths(const struct postgres *pg, const char *suffix,
 }
 
 int
+postgres_beside(const struct postgres *pg, const char *suffix,
+    char aside[CONF_PATH_MAX], char *errmsg)
+{
+	char path[PATH_MAX];
+
+	return aside_paths(pg, suffix, path, aside, errmsg);
+}
+
+int
 postgres_set_aside(const struct postgres *pg, const char *suffix,
     char *errmsg)
 {
@@ -813,7 +822,7 @@ check_removable(const struct postgres *pg, char *errmsg)
 }
 
 int
-postgres_remove_data(const struct postgres *pg, char *errmsg)
+postgres_check_removable(const struct postgres *pg, char *errmsg)
 {
 	static const char *const marks[] = { "PG_VERSION", "backup_label",
 	    "backup_manifest", "backup_manifest.tmp", "pg_wal", "base",
@@ -836,7 +845,15 @@ postgres_remove_data(const struct postgres *pg, char *errmsg)
 		    "data directory; remove its contents by hand",
 		    pg->data_dir);
 	postgres_tidy(pg);
-	if (check_removable(pg, errmsg) != 0 ||
+	return check_removable(pg, errmsg);
+}
+
+int
+postgres_remove_data(const struct postgres *pg, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+
+	if (postgres_check_removable(pg, errmsg) != 0 ||
 	    empty_tablespaces(pg, errmsg) != 0)
 		return -1;
 	/* A pg_wal elsewhere is emptied as well, before the link goes. */
