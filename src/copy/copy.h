@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include <libpq-fe.h>
 
@@ -33,6 +34,7 @@ struct entry {
 
 struct copy {
 	PGconn *conn;
+	bool is_replication;	/* conn is a replication connection */
 	const char *data_dir;
 	const char *like;	/* another data directory that may have some of
 				 * it, or NULL */
@@ -83,7 +85,30 @@ int	wal_fetch(struct copy *copy, lsn_t from, char *errmsg);
 int	rewind_stage(struct copy *copy, const char *conf, const char *conninfo,
 	    const char *program, char *errmsg);
 
-/* In the place of any connection that there is. */
+/* ---- statement.c: for a replication connection ---- */
+/* sql with literals in the place of $1, $2, ...; to be freed, or NULL. */
+char	*statement_fill(PGconn *conn, const char *sql, int param_count,
+	    const char *const *params, char *errmsg);
+/* Gives the text, integer and bytea values of a result their binary form. */
+int	statement_make_binary(PGresult *res, char *errmsg);
+
+/* ---- relay.c ---- */
+struct relay {
+	pid_t pid;
+	int directory_fd;	/* has its socket */
+	char conninfo[96];	/* by which a child of this process reaches it */
+};
+/* Serves one client, for which it takes over copy->conn.  Needs a stage. */
+int	relay_start(struct copy *copy, struct relay *relay, char *errmsg);
+void	relay_stop(const struct relay *relay);
+
+/* ---- failover-copy.c ---- */
+/* The first line of libpq's last error into errmsg; returns -1. */
+int	copy_blame(const PGconn *conn, char *errmsg);
+/*
+ * In the place of any connection that there is.  If the source refuses an
+ * ordinary connection, a replication connection is made.
+ */
 int	copy_connect(struct copy *copy, const char *conninfo, char *errmsg);
 /* One command; its result, or NULL with errmsg. */
 PGresult *copy_ask(struct copy *copy, const char *sql, int param_count,

@@ -37,17 +37,35 @@ usage(void)
 	exit(EXIT_USAGE_ERROR);
 }
 
+int
+copy_blame(const PGconn *conn, char *errmsg)
+{
+	return fail(errmsg, "%.*s", (int)strcspn(PQerrorMessage(conn), "\n"),
+	    PQerrorMessage(conn));
+}
+
 PGresult *
 copy_ask(struct copy *copy, const char *sql, int param_count,
     const char *const *params, bool binary, char *errmsg)
 {
-	PGresult *res = PQexecParams(copy->conn, sql, param_count, NULL,
-	    params, NULL, NULL, binary);
+	PGresult *res;
+	char *filled;
 
-	if (PQresultStatus(res) == PGRES_TUPLES_OK)
+	if (copy->is_replication) {
+		filled = statement_fill(copy->conn, sql, param_count, params,
+		    errmsg);
+		if (filled == NULL)
+			return NULL;
+		res = PQexec(copy->conn, filled);
+		free(filled);
+	} else
+		res = PQexecParams(copy->conn, sql, param_count, NULL, params,
+		    NULL, NULL, binary);
+	if (PQresultStatus(res) != PGRES_TUPLES_OK)
+		copy_blame(copy->conn, errmsg);
+	else if (!copy->is_replication || !binary ||
+	    statement_make_binary(res, errmsg) == 0)
 		return res;
-	fail(errmsg, "%.*s", (int)strcspn(PQerrorMessage(copy->conn), "\n"),
-	    PQerrorMessage(copy->conn));
 	PQclear(res);
 	return NULL;
 }
@@ -58,24 +76,22 @@ connect_to(struct copy *copy, const char *conninfo, const char *database,
     char *errmsg)
 {
 	/* The first one is a whole connection string, the second a name. */
-	const char *const keys[] = { "dbname", database != NULL ? "dbname" :
-	    NULL, NULL };
-	const char *const values[] = { conninfo, database, NULL };
+	const char *const keys[] = { "dbname", "dbname", "replication", NULL };
+	const char *const values[] = { conninfo, database,
+	    copy->is_replication ? "database" : NULL, NULL };
 
 	PQfinish(copy->conn);
 	copy->conn = PQconnectdbParams(keys, values, 1);
-	if (PQstatus(copy->conn) == CONNECTION_OK)
-		return 0;
-	return fail(errmsg, "%.*s", (int)strcspn(PQerrorMessage(copy->conn),
-	    "\n"), PQerrorMessage(copy->conn));
+	return PQstatus(copy->conn) == CONNECTION_OK ? 0 :
+	    copy_blame(copy->conn, errmsg);
 }
 
 /*
  * Where "postgres" was dropped another database does; template1 knows which,
  * and may be all there is.
  */
-int
-copy_connect(struct copy *copy, const char *conninfo, char *errmsg)
+static int
+connect_to_any(struct copy *copy, const char *conninfo, char *errmsg)
 {
 	char ignored[ERRMSG_MAX], database[64];
 	PGresult *res;
@@ -92,6 +108,24 @@ copy_connect(struct copy *copy, const char *conninfo, char *errmsg)
 	snprintf(database, sizeof(database), "%s", PQgetvalue(res, 0, 0));
 	PQclear(res);
 	return connect_to(copy, conninfo, database, errmsg);
+}
+
+/* Replication connections count against max_wal_senders, not max_connections. */
+int
+copy_connect(struct copy *copy, const char *conninfo, char *errmsg)
+{
+	char ignored[ERRMSG_MAX];
+
+	copy->is_replication = false;
+	if (connect_to_any(copy, conninfo, errmsg) == 0)
+		return 0;
+	copy->is_replication = true;
+	if (strstr(errmsg, "timeout expired") != NULL ||
+	    connect_to_any(copy, conninfo, ignored) != 0)
+		return -1;
+	fprintf(stderr, "failover-copy: using a replication connection, "
+	    "because %s\n", errmsg);
+	return 0;
 }
 
 /*

@@ -41,6 +41,7 @@ struct rewind {
 				 * tablespace */
 	struct range *ranges;
 	size_t count, room;
+	bool connected;		/* pg_rewind has reached the source */
 	bool said_chunks;	/* it has told of any */
 	char error[ERRMSG_MAX];	/* the first that pg_rewind complains of */
 };
@@ -296,7 +297,9 @@ take_line(struct rewind *rewind, const char *line)
 	    "hint: ", "warning: ", "connected to", "diverged", "rewinding",
 	    "reading ", "need to copy", "creating backup label",
 	    "no rewind", " kB (" };
-	const char *at = strstr(line, chunk), *end;
+	/* The server's warnings come the same way, without this beginning. */
+	const bool is_own = strncmp(line, "pg_rewind: ", 11) == 0;
+	const char *at = is_own ? strstr(line, chunk) : NULL, *end;
 	char path[CONF_PATH_MAX];
 	unsigned long long offset, len;
 	size_t i;
@@ -312,18 +315,19 @@ take_line(struct rewind *rewind, const char *line)
 		rewind->said_chunks = true;
 		return note_range(rewind, path, offset, len);
 	}
-	at = strstr(line, told[0]);
-	if (at != NULL && rewind->error[0] == '\0')
-		fail(rewind->error, "%.*s", (int)strcspn(at + strlen(told[0]),
-		    "\n"), at + strlen(told[0]));
+	if (strcmp(line, "pg_rewind: connected to server\n") == 0)
+		rewind->connected = true;
+	for (i = 0; i < 2 && is_own && rewind->error[0] == '\0'; i++)
+		if ((at = strstr(line, told[i])) != NULL)
+			fail(rewind->error, "%.*s", (int)strcspn(at +
+			    strlen(told[i]), "\n"), at + strlen(told[i]));
 	for (i = 0; i < sizeof(told) / sizeof(told[0]); i++)
 		if (strstr(line, told[i]) != NULL) {
 			fputs(line, stderr);
 			break;
 		}
 	/* A message may have more than one line. */
-	if (i == sizeof(told) / sizeof(told[0]) &&
-	    strncmp(line, "pg_rewind: ", 11) != 0)
+	if (i == sizeof(told) / sizeof(told[0]) && !is_own)
 		fputs(line, stderr);
 	return 0;
 }
@@ -378,7 +382,7 @@ run(struct rewind *rewind, const char *program, const char *conninfo,
 		;
 	if (rc != 0)
 		return fail(errmsg, "could not understand what pg_rewind says: "
-		    "%.300s", line);
+		    "%s", line);
 	if (status != 0 && rewind->error[0] != '\0')
 		return fail(errmsg, "%s", rewind->error);
 	if (status != 0)
@@ -387,6 +391,35 @@ run(struct rewind *rewind, const char *program, const char *conninfo,
 		    WIFSIGNALED(status) ? WTERMSIG(status) :
 		    WEXITSTATUS(status));
 	return 0;
+}
+
+/* Before version 14, libpq gives the server's words without any of its own. */
+static bool
+was_refused(const struct rewind *rewind)
+{
+	return !rewind->connected && (strstr(rewind->error, "FATAL: ") != NULL ||
+	    strstr(rewind->error, "connection to server") != NULL);
+}
+
+/* If the source has no connection left for pg_rewind, it gets ours. */
+static int
+run_anyhow(struct rewind *rewind, const char *program, const char *conninfo,
+    char *errmsg)
+{
+	struct relay relay;
+	int rc;
+
+	if (!rewind->copy->is_replication) {
+		rc = run(rewind, program, conninfo, errmsg);
+		if (rc == 0 || !was_refused(rewind))
+			return rc;
+		rewind->error[0] = '\0';
+	}
+	if (relay_start(rewind->copy, &relay, errmsg) != 0)
+		return -1;
+	rc = run(rewind, program, relay.conninfo, errmsg);
+	relay_stop(&relay);
+	return rc;
 }
 
 /* ---- what is to be done with all that ---- */
@@ -508,7 +541,7 @@ rewind_stage(struct copy *copy, const char *conf, const char *conninfo,
 		return -1;
 	rc = walk(&rewind, copy->data_dir, "", stage_one, errmsg) != 0 ||
 	    write_conf(&rewind, conf, errmsg) != 0 ||
-	    run(&rewind, program, conninfo, errmsg) != 0 ? -1 : 0;
+	    run_anyhow(&rewind, program, conninfo, errmsg) != 0 ? -1 : 0;
 	/* It writes one unless it has found that there is nothing to do. */
 	stage_path(copy->data_dir, "backup_label", label);
 	idle = rc == 0 && access(label, F_OK) != 0 && errno == ENOENT;

@@ -103,6 +103,9 @@ is_absence(const char *error)
 {
 	return strstr(error, "connection to server") != NULL ||
 	    strstr(error, "could not connect") != NULL ||
+	    strstr(error, "connection slots are reserved") != NULL ||
+	    strstr(error, "too many c") != NULL ||
+	    strstr(error, "max_wal_senders") != NULL ||
 	    strstr(error, "Is the server running") != NULL ||
 	    strstr(error, "server closed the connection") != NULL ||
 	    strstr(error, "terminating connection") != NULL ||
@@ -136,6 +139,12 @@ rewind_line(void *arg, const char *line, bool is_error)
 	struct execute *ex = arg;
 
 	(void)is_error;
+	log_info("rejoin", "%s", line);
+	ex->clone.heard = local_clock(ex->local);
+	/* A warning of the server says nothing about the progress. */
+	if (strncmp(line, "WARNING: ", 9) == 0 ||
+	    strncmp(line, "DETAIL: ", 8) == 0 || strncmp(line, "HINT: ", 6) == 0)
+		return;
 	if (strstr(line, "need to copy") != NULL)
 		ex->rewind_copies = true;
 	/* What it does next here: looks for the last common checkpoint, reads
@@ -143,8 +152,6 @@ rewind_line(void *arg, const char *line, bool is_error)
 	ex->clone.syncing = strstr(line, "servers diverged") != NULL ||
 	    strstr(line, "target") != NULL ||
 	    strstr(line, PROGRESS_SYNCING) != NULL;
-	ex->clone.heard = local_clock(ex->local);
-	log_info("rejoin", "%s", line);
 }
 
 /* A source that hangs keeps its connection open. */

@@ -1,0 +1,114 @@
+/*
+ * statement.c - SQL with parameters and binary results, without the protocol
+ * for them.
+ *
+ * A replication connection needs none of the source's max_connections.  It runs
+ * SQL, but only as simple queries, whose results are text.
+ */
+#include "copy.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fail.h"
+
+/* From pg_type.dat. */
+#define BYTEAOID	17
+#define INT8OID		20
+#define INT4OID		23
+#define TEXTOID		25
+
+static bool
+put_value(PGconn *conn, FILE *out, const char *value)
+{
+	char *literal = value != NULL ? PQescapeLiteral(conn, value,
+	    strlen(value)) : NULL;
+
+	fputs(literal != NULL ? literal : "NULL", out);
+	PQfreemem(literal);
+	return value == NULL || literal != NULL;
+}
+
+char *
+statement_fill(PGconn *conn, const char *sql, int param_count,
+    const char *const *params, char *errmsg)
+{
+	bool quoted = false, good = true;
+	char *text = NULL, *end;
+	size_t size = 0;
+	FILE *out = open_memstream(&text, &size);
+	long number;
+
+	while (out != NULL && good && *sql != '\0') {
+		if (*sql == '\'')
+			quoted = !quoted;
+		if (quoted || *sql != '$' || !isdigit((unsigned char)sql[1])) {
+			fputc(*sql++, out);
+			continue;
+		}
+		number = strtol(sql + 1, &end, 10);
+		sql = end;
+		good = number >= 1 && number <= param_count &&
+		    put_value(conn, out, params[number - 1]);
+	}
+	if (out != NULL && fclose(out) == 0 && good)
+		return text;
+	free(text);
+	fail(errmsg, "could not put the parameters into a statement");
+	return NULL;
+}
+
+static bool
+set_integer(PGresult *res, int row, int column, int size)
+{
+	const uint64_t value = (uint64_t)strtoll(PQgetvalue(res, row, column),
+	    NULL, 10);
+	char bytes[8];
+	int i;
+
+	for (i = 0; i < size; i++)
+		bytes[i] = (char)(value >> (8 * (size - 1 - i)));
+	return PQsetvalue(res, row, column, bytes, size) != 0;
+}
+
+static bool
+set_binary(PGresult *res, int row, int column)
+{
+	unsigned char *bytes;
+	size_t len;
+	bool good;
+
+	switch (PQftype(res, column)) {
+	case TEXTOID:
+		return true;
+	case INT4OID:
+		return set_integer(res, row, column, 4);
+	case INT8OID:
+		return set_integer(res, row, column, 8);
+	case BYTEAOID:
+		bytes = PQunescapeBytea((unsigned char *)PQgetvalue(res, row,
+		    column), &len);
+		good = bytes != NULL && PQsetvalue(res, row, column,
+		    (char *)bytes, (int)len) != 0;
+		PQfreemem(bytes);
+		return good;
+	default:
+		return false;
+	}
+}
+
+int
+statement_make_binary(PGresult *res, char *errmsg)
+{
+	int row, column;
+
+	for (row = 0; row < PQntuples(res); row++)
+		for (column = 0; column < PQnfields(res); column++)
+			if (!PQgetisnull(res, row, column) &&
+			    !set_binary(res, row, column))
+				return fail(errmsg, "could not convert a value "
+				    "of type %u", PQftype(res, column));
+	return 0;
+}
