@@ -473,14 +473,15 @@ note_database(const struct postgres *pg, const char *database, char *errmsg)
 
 static int
 ask_source(const struct postgres *pg, const char *host, const char *port,
-    const char *database, char *output, size_t size, char *errmsg)
+    const char *database, bool replication, char *output, size_t size,
+    char *errmsg)
 {
 	char conninfo[POSTGRES_CONNINFO_MAX], program[CONF_PATH_MAX];
-	char options[PGOPTIONS_MAX];
+	char options[PGOPTIONS_MAX], target[POSTGRES_CONNINFO_MAX + 32];
 	const char *const argv[] = { program, "--no-psqlrc", "--no-align",
 	    "--tuples-only", "--no-password", "--command",
 	    "SELECT timeline_id, (" POSTGRES_SQL_DATABASE ")"
-	    " FROM pg_control_checkpoint()", conninfo, NULL };
+	    " FROM pg_control_checkpoint()", target, NULL };
 	const char *const env[] = { plain_env[0], plain_env[1], plain_env[2],
 	    session_options(pg, options), NULL };
 
@@ -488,8 +489,10 @@ ask_source(const struct postgres *pg, const char *host, const char *port,
 	    database, conninfo, errmsg) != 0 ||
 	    postgres_path(program, pg->bin_dir, "psql", errmsg) != 0)
 		return -1;
+	snprintf(target, sizeof(target), "%s%s", conninfo, replication ?
+	    " replication=database" : "");
 	return child_run(argv, env, NULL, SOURCE_TIMEOUT_MS, output, size,
-	    errmsg) != 0 ? -1 : 0;
+	    errmsg);
 }
 
 int
@@ -497,13 +500,22 @@ postgres_source_timeline(const struct postgres *pg, const char *host,
     const char *port, uint32_t *timeline, char *errmsg)
 {
 	char output[256], ignored[ERRMSG_MAX], *database;
+	int status = 1, way;
 
 	*timeline = 0;
-	/* Where "postgres" was dropped template1 knows what else there is. */
-	if (ask_source(pg, host, port, "postgres", output, sizeof(output),
-	    errmsg) != 0 && ask_source(pg, host, port, "template1", output,
-	    sizeof(output), ignored) != 0)
+	errmsg[0] = '\0';
+	/*
+	 * Where "postgres" was dropped template1 knows what else there is.  A
+	 * replication connection gets in when max_connections is reached.
+	 */
+	for (way = 0; way < 4 && status > 0 &&
+	    strstr(errmsg, "timeout expired") == NULL; way++)
+		status = ask_source(pg, host, port, way % 2 == 0 ? "postgres" :
+		    "template1", way >= 2, output, sizeof(output),
+		    way == 0 ? errmsg : ignored);
+	if (status != 0)
 		return -1;
+	errmsg[0] = '\0';
 	*timeline = (uint32_t)strtoul(output, &database, 10);
 	if (*timeline == 0 || *database != '|')
 		return fail(errmsg, "could not understand \"%.100s\" of host "
