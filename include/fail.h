@@ -7,7 +7,7 @@
 #include "limits.h"
 
 /*
- * The formatted text into errmsg (ERRMSG_MAX bytes), cut when it is longer.
+ * The formatted text into errmsg (ERRMSG_MAX bytes), shortened if longer.
  * Returns -1, so that it can be returned.  Keeps errno.
  */
 int	fail(char *errmsg, const char *format, ...)

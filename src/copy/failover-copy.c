@@ -23,6 +23,7 @@
 #include "file.h"
 #include "postgres_session.h"
 #include "progress.h"
+#include "shorten.h"
 
 static void
 usage(void)
@@ -40,8 +41,8 @@ usage(void)
 int
 copy_blame(const PGconn *conn, char *errmsg)
 {
-	return fail(errmsg, "%.*s", (int)strcspn(PQerrorMessage(conn), "\n"),
-	    PQerrorMessage(conn));
+	shorten_line(errmsg, ERRMSG_MAX, PQerrorMessage(conn));
+	return -1;
 }
 
 PGresult *

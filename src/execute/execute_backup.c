@@ -10,6 +10,7 @@
 #include "backup.h"
 #include "execute_internal.h"
 #include "log.h"
+#include "shorten.h"
 
 #define COMMAND_SOURCE	"command"	/* of --source */
 
@@ -38,8 +39,8 @@ backup_line(void *arg, const char *line, bool is_error)
 
 	(void)is_error;
 	log_info("clone", "clone_command: %s", line);
-	snprintf(ex->message, sizeof(ex->message), "copying from the backup: "
-	    "%.180s", line);
+	shorten_format(ex->message, sizeof(ex->message),
+	    "copying from the backup: %s", line);
 }
 
 static void
@@ -80,6 +81,6 @@ backup_begin(struct execute *ex, child_done_fn *done, char *errmsg)
 		return -1;
 	if (words_split(spawn.command, &words, errmsg) == 0)
 		execute_result(ex, ORDER_RUNNING, "copying from the backup, by "
-		    "%.150s", words.argv[0]);
+		    "%s", words.argv[0]);
 	return 0;
 }

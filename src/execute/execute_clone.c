@@ -65,7 +65,7 @@ clone_give_up(struct execute *ex)
 void
 clone_fail(struct execute *ex, const char *what, const char *detail)
 {
-	execute_result(ex, ORDER_FAILED, "%.60s: %.180s", what, detail);
+	execute_result(ex, ORDER_FAILED, "%.60s: %s", what, detail);
 	clone_give_up(ex);
 }
 

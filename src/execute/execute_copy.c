@@ -10,6 +10,7 @@
 #include "log.h"
 #include "progress.h"
 #include "provision.h"
+#include "shorten.h"
 
 #define SLOT_WAIT_MS	15000	/* the source makes slot and hba line first */
 #define TUNNEL_WAIT_MS	60000	/* a new coordinator makes another tunnel */
@@ -76,7 +77,7 @@ note_error(struct execute *ex, const char *line)
 	const char *at = strstr(line, "error: ");
 
 	if (at != NULL && ex->clone.error[0] == '\0')
-		snprintf(ex->clone.error, sizeof(ex->clone.error), "%s",
+		shorten_copy(ex->clone.error, sizeof(ex->clone.error),
 		    at + strlen("error: "));
 }
 
@@ -170,7 +171,7 @@ copy_failed(struct execute *ex, const struct child_result *result)
 		    clone->from_backup ? ", from the primary" : "");
 	} else {
 		execute_result(ex, ORDER_FAILED, "the copy from %s broke "
-		    "off: %.180s", source_name(ex), error);
+		    "off: %s", source_name(ex), error);
 		/* The old data are in the way of it. */
 		clone->whole = clone_is_staged(ex) && !clone_may_be_last(ex);
 		clone_give_up(ex);

@@ -21,7 +21,7 @@ taken(struct work *work)
 	if (work->task.result != 0) {
 		ex->start_failed = ex->local->now;
 		execute_result(ex, ORDER_RUNNING, "the restored copy is not in "
-		    "place yet: %.200s", work->task.errmsg);
+		    "place yet: %s", work->task.errmsg);
 		return;
 	}
 	if (execute_perform(ex, TASK_LOCATE, &locate) != 0)

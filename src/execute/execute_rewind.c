@@ -14,6 +14,7 @@
 #include "log.h"
 #include "mutant.h"
 #include "progress.h"
+#include "shorten.h"
 
 #define REWIND_AGAIN_MS	2000
 #define ROOM_AGAIN_MS	30000	/* after the disk was full */
@@ -53,12 +54,12 @@ judged(struct work *work)
 	}
 	ex->rewind.ended = ex->local->now;
 	if (work->task.result != 0)
-		execute_result(ex, ORDER_RUNNING, "%s: %.200s", stage->whole ?
+		execute_result(ex, ORDER_RUNNING, "%s: %s", stage->whole ?
 		    "what was fetched for its rewind is not in place yet" :
 		    "a rewind that broke off is still in the way",
 		    work->task.errmsg);
 	else
-		execute_result(ex, ORDER_RUNNING, "pg_rewind: %.120s; nothing "
+		execute_result(ex, ORDER_RUNNING, "pg_rewind: %s; nothing "
 		    "was changed, it is tried again", error[0] != '\0' ?
 		    error : "it was interrupted");
 }
@@ -124,7 +125,7 @@ rewound(void *arg, const struct child_result *result)
 	ex->rewinding = false;
 	ex->busy = NULL;
 	said = said != NULL ? said + strlen("error: ") : result->error;
-	snprintf(ex->rewind.error, sizeof(ex->rewind.error), "%.200s",
+	shorten_copy(ex->rewind.error, sizeof(ex->rewind.error),
 	    ex->clone.error[0] != '\0' ? ex->clone.error : said);
 	if (result->exit_status > 0 && !is_absence(result->error))
 		ex->rewind.errors++;
@@ -184,7 +185,7 @@ start_child(struct execute *ex, bool restores)
 		return;
 	ex->rewind_copies = false;
 	if (clone_spawn(ex, &spawn, errmsg) != 0) {
-		execute_result(ex, ORDER_FAILED, "rewind: %.200s", errmsg);
+		execute_result(ex, ORDER_FAILED, "rewind: %s", errmsg);
 		return;
 	}
 	ex->rewinding = true;
@@ -234,14 +235,14 @@ source_is_silent(struct execute *ex, const struct rewind_work *rewind)
 {
 	const char *errmsg = rewind->work.task.errmsg;
 
-	snprintf(ex->rewind.error, sizeof(ex->rewind.error), "%.200s", errmsg);
+	shorten_copy(ex->rewind.error, sizeof(ex->rewind.error), errmsg);
 	if (!is_absence(errmsg))
 		ex->rewind.errors++;
 	ex->rewind.ended = ex->local->now;
 	if (!rewind->again)
 		ex->rewind.kept.timeline = 0;
 	execute_result(ex, ORDER_RUNNING, "before it is rewound, the timeline "
-	    "of %s has to be known: %.120s", state_name(ex->order.source_id,
+	    "of %s has to be known: %s", state_name(ex->order.source_id,
 	    &ex->local->state), errmsg);
 }
 
@@ -249,8 +250,9 @@ source_is_silent(struct execute *ex, const struct rewind_work *rewind)
 static void
 cannot_pass(struct execute *ex, const char *directory)
 {
-	snprintf(ex->rewind.error, sizeof(ex->rewind.error), "it cannot be "
-	    "rewound, because \"%.100s\" is not PostgreSQL's", directory);
+	shorten_format(ex->rewind.error, sizeof(ex->rewind.error),
+	    "it cannot be rewound, because \"%s\" is not PostgreSQL's",
+	    directory);
 	log_warning("rejoin", "%s", ex->rewind.error);
 	ex->rewind.errors = REWIND_ERRORS;
 }
@@ -268,7 +270,7 @@ marked(struct work *work)
 		return;
 	}
 	if (work->task.result != 0) {
-		execute_result(ex, ORDER_FAILED, "rewind: %.200s",
+		execute_result(ex, ORDER_FAILED, "rewind: %s",
 		    work->task.errmsg);
 		ex->rewind.ended = ex->local->now;
 		return;
@@ -324,7 +326,7 @@ rewind_begin(struct execute *ex)
 	rewind->divergence.segment_bytes = ex->server->control.segment_bytes;
 	archiver_fill_keep(ex, &rewind->keep);
 	if (execute_read_password(ex, rewind->password, errmsg) != 0) {
-		execute_result(ex, ORDER_FAILED, "rewind: %.200s", errmsg);
+		execute_result(ex, ORDER_FAILED, "rewind: %s", errmsg);
 		free(rewind);
 		return;
 	}

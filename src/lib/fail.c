@@ -7,6 +7,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "shorten.h"
+
 int
 fail(char *errmsg, const char *format, ...)
 {
@@ -14,7 +16,7 @@ fail(char *errmsg, const char *format, ...)
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(errmsg, ERRMSG_MAX, format, ap);
+	shorten_vformat(errmsg, ERRMSG_MAX, format, ap);
 	va_end(ap);
 	errno = error;
 	return -1;

@@ -24,6 +24,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "shorten.h"
+
 #define OUTPUT_MAX_DEFAULT	(1024 * 1024)
 #define DRAIN_MS		200	/* output after the program's end */
 #define FD_FALLBACK_MAX		1024
@@ -40,8 +42,7 @@ lines_end(struct lines *lines, child_line_fn *line, void *arg, bool is_error)
 {
 	lines->text[lines->len] = '\0';
 	if (lines->len > 0)
-		snprintf(lines->last, sizeof(lines->last), "%.*s",
-		    CHILD_LAST_MAX - 1, lines->text);
+		shorten_copy(lines->last, sizeof(lines->last), lines->text);
 	lines->len = 0;
 	if (line != NULL)
 		line(arg, lines->text, is_error);
@@ -112,17 +113,17 @@ describe(struct child_result *result, const char *program,
 	if (result->ok)
 		result->error[0] = '\0';
 	else if (result->timed_out)
-		snprintf(result->error, sizeof(result->error),
-		    "\"%.64s\" did not end within %u ms%s%.300s", name,
+		shorten_format(result->error, sizeof(result->error),
+		    "\"%.64s\" did not end within %u ms%s%s", name,
 		    timeout_ms, colon, result->last_line);
 	else if (result->signal != 0)
-		snprintf(result->error, sizeof(result->error),
-		    "\"%.64s\" was ended by signal %d (%s)%s%.300s", name,
+		shorten_format(result->error, sizeof(result->error),
+		    "\"%.64s\" was ended by signal %d (%s)%s%s", name,
 		    result->signal, strsignal(result->signal), colon,
 		    result->last_line);
 	else
-		snprintf(result->error, sizeof(result->error),
-		    "\"%.64s\" ended with exit status %d%s%.300s", name,
+		shorten_format(result->error, sizeof(result->error),
+		    "\"%.64s\" ended with exit status %d%s%s", name,
 		    result->exit_status, colon, result->last_line);
 }
 

@@ -26,6 +26,7 @@
 #include "manager.h"
 #include "postgres.h"
 #include "postgres_file.h"
+#include "shorten.h"
 
 #define KEPT_AUTO	"kept.auto.conf"
 #define STARTED		"started.conf"	/* the config_file of such a start */
@@ -235,7 +236,7 @@ find_words(const char *output, char *words, size_t size)
 		at = strstr(output, "FATAL:");
 	at = at != NULL ? strchr(at, ':') + 1 : output;
 	at += strspn(at, " ");
-	snprintf(words, size, "%.*s", (int)strcspn(at, "\n"), at);
+	shorten_line(words, size, at);
 }
 
 /* 0: it reads them.  1: it does not.  -1: it could not be asked. */
@@ -520,7 +521,7 @@ postgres_go_back(const struct postgres *pg, const char *config_file,
 		return -1;
 	result = test(pg, path, words, sizeof(words), errmsg);
 	if (result > 0)
-		return fail(errmsg, "nor is the one of before of use: %.300s",
+		return fail(errmsg, "nor is the one of before of use: %s",
 		    words);
 	if (result < 0)
 		return -1;

@@ -305,6 +305,6 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 			    PQerrorMessage(conn));
 		PQfinish(conn);
 	}
-	fail(errmsg, "could not connect to PostgreSQL: %.400s", first);
+	fail(errmsg, "could not connect to PostgreSQL: %s", first);
 	return NULL;
 }
