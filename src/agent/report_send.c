@@ -12,6 +12,7 @@
 #include "execute.h"
 #include "mutant.h"
 #include "report_hear.h"
+#include "shorten.h"
 #include "wire.h"
 
 static void
@@ -112,10 +113,10 @@ say_report(struct agent *agent, struct report *report)
 	wal_check_fill_report(&agent->server, report);
 	if (agent->server.watched.on && report->pg_state == PG_STARTING &&
 	    report->probe == PROBE_REFUSED && report->message[0] == '\0')
-		snprintf(report->message, sizeof(report->message), "%.250s",
+		shorten_copy(report->message, sizeof(report->message),
 		    probe_error(agent->server.probe));
 	if (raftio_halted(local->raftio) != NULL)
-		snprintf(report->message, sizeof(report->message), "%.200s",
+		shorten_copy(report->message, sizeof(report->message),
 		    raftio_halted(local->raftio));
 	disks_fill_report(&agent->server.disks, report);
 	reach_tell(&agent->server.reach, local->now, &report->more);

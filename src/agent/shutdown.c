@@ -23,6 +23,7 @@
 #include "log.h"
 #include "pooler.h"
 #include "services.h"
+#include "shorten.h"
 
 #define LOOK_MS			20
 #define HAND_OVER_DEADLINE_MS	45000	/* of the switchover */
@@ -205,7 +206,7 @@ checked(void *arg, const struct child_result *result)
 		enter(leave, PHASE_IDLE);
 		return;
 	}
-	snprintf(text, sizeof(text), "\"%.200s -t\" says: %.200s",
+	shorten_format(text, sizeof(text), "\"%.200s -t\" says: %s",
 	    leave->program, result->last_line[0] != '\0' ?
 	    result->last_line : result->error);
 	give_up(leave, text);

@@ -18,6 +18,7 @@
 #include "channel.h"
 #include "file.h"
 #include "postgres_file.h"
+#include "shorten.h"
 
 /* They would beat the files that we write. */
 static void
@@ -87,7 +88,7 @@ run_say(struct run *run, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
+	shorten_vformat(text, sizeof(text), format, args);
 	va_end(args);
 	text[strcspn(text, "\r\n")] = '\0';
 	if (run->caller != NULL)
@@ -106,7 +107,7 @@ run_refuse(struct run *run, const char *hint, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
+	shorten_vformat(text, sizeof(text), format, args);
 	va_end(args);
 	snprintf(run->hint, sizeof(run->hint), "%s", hint);
 	return fail(run->errmsg, "%s", text);

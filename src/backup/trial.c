@@ -41,7 +41,7 @@ read_through(struct copy *copy, bool has_amcheck, const char **how)
 	run_say(run, "reading the copy through with %s", *how);
 	status = program_run(run, argv, &output);
 	if (status != 0 && output != NULL && output[0] != '\0')
-		fail(run->errmsg, "%.300s", output);
+		fail(run->errmsg, "%s", output);
 	free(output);
 	return status == 0 ? 0 : run_blame(run, *how);
 }

@@ -23,6 +23,7 @@
 #include "interrupt.h"
 #include "json_text.h"
 #include "launch.h"
+#include "shorten.h"
 #include "text.h"
 
 #define CONNECT_MS	5000	/* for a socket with a full backlog */
@@ -59,7 +60,7 @@ answer_set(struct answer *answer, int exit, const char *hint,
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
+	shorten_vformat(text, sizeof(text), format, ap);
 	va_end(ap);
 	text_clean(text);
 	if (hint != NULL)
@@ -118,7 +119,7 @@ give_up(struct conversation *conv, const char *format, ...)
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(reason, sizeof(reason), format, ap);
+	shorten_vformat(reason, sizeof(reason), format, ap);
 	va_end(ap);
 	if (!request->changes || !conv->sent) {
 		answer_set(conv->answer, EXIT_CANNOT_TELL, NULL, "%s",

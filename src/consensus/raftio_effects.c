@@ -13,6 +13,7 @@
 
 #include "log.h"
 #include "raftio_internal.h"
+#include "shorten.h"
 
 static unsigned long long
 ull(uint64_t value)
@@ -64,13 +65,14 @@ restore_state(struct raftio *raftio)
 	reader_init(&reader, raft->snapshot, raft->snapshot_len);
 	if (state_decode_at(
 		raftio->scratch, raftio->world->level, &reader, errmsg) != 0) {
-		snprintf(why, sizeof(why), "snapshot at entry %llu: %.400s",
+		shorten_format(why, sizeof(why), "snapshot at entry %llu: %s",
 		    ull(raft->snapshot_index), errmsg);
 		halt(raftio, why);
 		return;
 	}
 	if (raftio->scratch->applied != raft->snapshot_index) {
-		snprintf(why, sizeof(why), "snapshot at entry %llu holds the "
+		shorten_format(why, sizeof(why),
+		    "snapshot at entry %llu holds the "
 		    "state at entry %llu", ull(raft->snapshot_index),
 		    ull(raftio->scratch->applied));
 		halt(raftio, why);

@@ -22,6 +22,7 @@
 #include "password.h"
 #include "postgres_file.h"
 #include "postgres_good.h"
+#include "shorten.h"
 #include "workers.h"
 
 #define SQL_MS		1000
@@ -242,8 +243,8 @@ rows_answered(void *arg, const char *error, int row_count, int column_count,
 	struct check_facts *facts = &look->facts;
 
 	if (error != NULL)
-		snprintf(facts->server_error, sizeof(facts->server_error),
-		    "%s", error);
+		shorten_copy(facts->server_error, sizeof(facts->server_error),
+		    error);
 	else if (column_count == 3) {
 		facts->server_answered = true;
 		/* Another look may just have found a fault. */
@@ -570,7 +571,7 @@ fill_node(struct look *look)
 	facts->durability = (uint8_t)state->settings.durability;
 	memcpy(facts->archive_command, state->settings.archive_command,
 	    sizeof(facts->archive_command));
-	snprintf(facts->archive_error, sizeof(facts->archive_error), "%s",
+	shorten_copy(facts->archive_error, sizeof(facts->archive_error),
 	    archiver_error(look->server->execute));
 	facts->archive_refuses = state->archived.trial == TRIAL_REFUSED;
 	facts->now_s = clock_wall_us() / 1000000;
@@ -583,7 +584,7 @@ fill_node(struct look *look)
 	    sizeof(facts->config_file));
 	memcpy(facts->hba_file, look->server->pg.hba_file,
 	    sizeof(facts->hba_file));
-	snprintf(facts->server_error, sizeof(facts->server_error),
+	shorten_format(facts->server_error, sizeof(facts->server_error),
 	    "it is %s", pg_state_name(guarded_state(look->server)));
 	memset(&own, 0, sizeof(own));
 	execute_fill_report(look->server->execute, &own);
@@ -654,7 +655,7 @@ check_note(struct checker *checker, enum check_id id, enum check_level level,
 	note->level = level;
 	snprintf(note->fix, sizeof(note->fix), "%s", fix);
 	va_start(ap, format);
-	vsnprintf(note->text, sizeof(note->text), format, ap);
+	shorten_vformat(note->text, sizeof(note->text), format, ap);
 	va_end(ap);
 }
 

@@ -15,6 +15,7 @@
 #include <time.h>
 
 #include "report.h"
+#include "shorten.h"
 #include "state.h"
 
 #define DAY_S			86400
@@ -105,7 +106,7 @@ pass(struct check_finding *finding, const char *format, ...)
 	finding->level = CHECK_PASS;
 	finding->fix[0] = '\0';
 	va_start(ap, format);
-	vsnprintf(finding->text, sizeof(finding->text), format, ap);
+	shorten_vformat(finding->text, sizeof(finding->text), format, ap);
 	va_end(ap);
 }
 
@@ -122,7 +123,7 @@ say(struct check_finding *finding, enum check_level level, const char *fix,
 	finding->level = level;
 	snprintf(finding->fix, sizeof(finding->fix), "%s", fix);
 	va_start(ap, format);
-	vsnprintf(finding->text, sizeof(finding->text), format, ap);
+	shorten_vformat(finding->text, sizeof(finding->text), format, ap);
 	va_end(ap);
 }
 

@@ -22,6 +22,7 @@
 #include "postgres_file.h"
 #include "postgres_good.h"
 #include "raftio.h"
+#include "shorten.h"
 #include "tls.h"
 
 #define LOGIN_MS	1500
@@ -41,8 +42,8 @@ look_at_certificates(const char *state_dir, struct check_facts *facts)
 		facts->certificate_known = true;
 		return;
 	}
-	snprintf(facts->certificate_error, sizeof(facts->certificate_error),
-	    "%.*s", TEXT_MAX_LEN, errmsg);
+	shorten_copy(facts->certificate_error, sizeof(facts->certificate_error),
+	    errmsg);
 }
 
 static void

@@ -14,6 +14,7 @@
 #include "execute.h"
 #include "probe.h"
 #include "probe_sql.h"
+#include "shorten.h"
 
 #define RELOAD_MS	10000	/* for files, signal and a look */
 
@@ -81,7 +82,7 @@ reload_looked(void *arg, const char *error, int row_count, int column_count,
 		request_result(r, EXIT_DONE, text, NULL, NULL);
 		return;
 	}
-	snprintf(text, sizeof(text), "%s: %s, line %s: %.400s%s",
+	shorten_format(text, sizeof(text), "%s: %s, line %s: %s%s",
 	    r->local->conf.node, rows[3], rows[4], rows[5], row_count > 2 ?
 	    "; and more" : "");
 	request_result(r, EXIT_BEGUN_FAILED, text, "What is wrong is not in "

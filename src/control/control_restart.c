@@ -13,6 +13,7 @@
 #include "control_pending.h"
 #include "liveness.h"
 #include "pending.h"
+#include "shorten.h"
 
 /* What is to be restarted. */
 struct restart {
@@ -71,8 +72,9 @@ take_node(const struct coordinator *coordinator, struct restart *restart,
 		return NULL;
 	(void)pending_of(restart->request, member->name, &error);
 	if (error != NULL) {
-		snprintf(restart->error, sizeof(restart->error), "would not "
-		    "start again, because of an error in %.300s", error);
+		shorten_format(restart->error, sizeof(restart->error),
+		    "would not "
+		    "start again, because of an error in %s", error);
 		return restart->error;
 	}
 	if (restart->only == NULL && !primary && !report->receiver_streaming)
@@ -175,7 +177,7 @@ refuse(struct request *r, const char *node, const char *why, const char *hint)
 {
 	char text[ERRMSG_MAX];
 
-	snprintf(text, sizeof(text), "%.64s%s%.400s", node,
+	shorten_format(text, sizeof(text), "%.64s%s%s", node,
 	    node[0] != '\0' ? " " : "", why);
 	request_result(r, EXIT_REFUSED, text, hint, NULL);
 }

@@ -14,6 +14,7 @@
 #include "liveness.h"
 #include "primary_health.h"
 #include "reach.h"
+#include "shorten.h"
 
 #define AHEAD_MAX_S	(30 * 24 * 3600)
 
@@ -165,7 +166,7 @@ say_hindrance(const struct coordinator *coordinator, uint32_t target,
 		    "WAL", name);
 	else if (there->report.replay_paused == REPLAY_NEEDS_RESTART &&
 	    at_once) {
-		snprintf(text, ERRMSG_MAX, "%s cannot take over yet: %.200s",
+		shorten_format(text, ERRMSG_MAX, "%s cannot take over yet: %s",
 		    name, there->report.message);
 		snprintf(hint, hint_size, "That follows by itself; or run "
 		    "failoverctl restart %s now.", name);

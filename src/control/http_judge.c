@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shorten.h"
 #include "typed.h"
 
 #define GATED	"the restart gate keeps clients out after a crash"
@@ -72,7 +73,7 @@ answer(char why[TEXT_MAX_LEN + 1], int code, const char *format, ...)
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(why, TEXT_MAX_LEN + 1, format, ap);
+	shorten_vformat(why, TEXT_MAX_LEN + 1, format, ap);
 	va_end(ap);
 	return code;
 }

@@ -17,6 +17,7 @@
 #include "json_text.h"
 #include "link_ping.h"
 #include "primary_health.h"
+#include "shorten.h"
 #include "status_internal.h"
 
 void
@@ -27,7 +28,7 @@ status_warn(struct status *s, bool degrades, const char *command,
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(text, sizeof(text) - 1, format, ap);
+	shorten_vformat(text, sizeof(text) - 1, format, ap);
 	va_end(ap);
 	/* A sentence: a command may stand behind it. */
 	if (text[0] != '\0' && strchr(".;", text[strlen(text) - 1]) == NULL)

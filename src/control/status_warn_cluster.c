@@ -312,6 +312,6 @@ status_warn_of_cluster(struct status *s)
 	if (state_phase(state) == REIGN_SEALING)
 		status_warn(s, true, "failoverctl explain",
 		    "no primary: epoch %llu "
-		    "is sealed (%.150s)", (unsigned long long)state->seal,
+		    "is sealed (%s)", (unsigned long long)state->seal,
 		    state->seal_why);
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "execute_internal.h"
+#include "shorten.h"
 
 /* ---- notes ---- */
 
@@ -143,7 +144,7 @@ archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
 	struct wal_range file;
 	const enum wal_kind kind = wal_parse_name(name, bytes, &file);
 
-	snprintf(report->error, sizeof(report->error), "%s", error);
+	shorten_copy(report->error, sizeof(report->error), error);
 	if (error[0] != '\0' || !archived_is_kept(&ex->local->state))
 		return;
 	if (trial != TRIAL_NOT_YET)

@@ -12,6 +12,7 @@
 #include "execute_internal.h"
 #include "log.h"
 #include "mutant.h"
+#include "shorten.h"
 
 #define NEWS_MS		500	/* between searches, while others push */
 #define AGAIN_MS	10000	/* for the same files: one may have come */
@@ -142,9 +143,8 @@ push_failed(struct execute *ex, const char *error)
 		log_warning("archive", "could not archive %s, which is tried "
 		    "again: %s", wal_name(archiver->push.file,
 		    archiver->overdue.segment_bytes, name), error);
-	snprintf(archiver->report.push_error,
-	    sizeof(archiver->report.push_error), "%.*s", ARCHIVE_ERROR_MAX,
-	    error);
+	shorten_copy(archiver->report.push_error,
+	    sizeof(archiver->report.push_error), error);
 	archiver->push.not_before = monotime_add_ms(local_clock(ex->local),
 	    FAILED_MS);
 }

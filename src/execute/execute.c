@@ -14,6 +14,7 @@
 #include "execute_internal.h"
 #include "log.h"
 #include "mutant.h"
+#include "shorten.h"
 
 #define BUSY_SAID_MS	2000	/* a step that takes longer is named in status */
 
@@ -41,7 +42,7 @@ execute_result(struct execute *ex, uint8_t result, const char *format, ...)
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
+	shorten_vformat(text, sizeof(text), format, ap);
 	va_end(ap);
 	if (ex->result == result && strcmp(ex->message, text) == 0)
 		return;
@@ -100,7 +101,7 @@ read_markers(struct execute *ex)
 	ex->markers_run = ex->run;
 	ex->markers_known = execute_perform(ex, TASK_READ_MARKERS,
 	    &found.look) == 0;
-	snprintf(ex->markers_error, sizeof(ex->markers_error), "%s",
+	shorten_copy(ex->markers_error, sizeof(ex->markers_error),
 	    ex->markers_known ? "" : found.look.task.errmsg);
 	if (!ex->markers_known)
 		return;
@@ -268,11 +269,11 @@ do_read_control(struct execute *ex, const char *why)
 
 	(void)why;
 	if (ex->markers_error[0] != '\0') {
-		execute_result(ex, ORDER_RUNNING, "%.250s", ex->markers_error);
+		execute_result(ex, ORDER_RUNNING, "%s", ex->markers_error);
 		return;
 	}
 	if (error[0] != '\0')
-		execute_result(ex, ORDER_RUNNING, "%.180s%s", error,
+		execute_result(ex, ORDER_RUNNING, "%s%s", error,
 		    ex->order.kind == ORDER_FOLLOW ? "; if it stays so, move "
 		    "the data directory away, and it is cloned again" : "");
 	guarded_read_control(ex->server);
@@ -365,7 +366,7 @@ do_ask_clone(struct execute *ex, const char *why)
 	bool asked = ex->local->state.settings.reclone == RECLONE_ASK;
 	const char *words = relapse_is_resting(ex) ? ex->relapse.words : "";
 
-	execute_result(ex, ORDER_FAILED, "%.150s%s%.80s; %s%.40s",
+	execute_result(ex, ORDER_FAILED, "%s%s%s; %s%.40s",
 	    rewind_is_hopeless(ex) ? ex->rewind.error : why[0] != '\0' ? why :
 	    ex->found.why, words[0] != '\0' ? ": " : "", words,
 	    asked ? "clone it again: failoverctl reclone " :

@@ -17,7 +17,7 @@ adopted(struct work *work)
 	if (work->task.result == 0)
 		execute_result(ex, ORDER_DONE, "%s", "");
 	else
-		execute_result(ex, ORDER_FAILED, "%.250s", work->task.errmsg);
+		execute_result(ex, ORDER_FAILED, "%s", work->task.errmsg);
 }
 
 void
@@ -30,7 +30,7 @@ adopt_begin(struct execute *ex)
 	if (ex->result == ORDER_DONE)
 		return;
 	if (execute_perform(ex, TASK_LOCATE, &locate) != 0) {
-		execute_result(ex, ORDER_FAILED, "%.250s", locate.task.errmsg);
+		execute_result(ex, ORDER_FAILED, "%s", locate.task.errmsg);
 		return;
 	}
 	adopt = execute_work_new(ex, TASK_ADOPT, sizeof(*adopt));

@@ -29,7 +29,7 @@ execute_ended(struct execute *ex, bool answered)
 	ex->start_failed = ex->local->now;
 	if (ex->relapse.words[0] != '\0')
 		execute_result(ex, ORDER_RUNNING, "PostgreSQL ended while it "
-		    "was starting: %.200s", ex->relapse.words);
+		    "was starting: %s", ex->relapse.words);
 	else
 		execute_result(ex, ORDER_RUNNING, "PostgreSQL ended while it "
 		    "was starting; why stands at the end of \"%.150s\"",

@@ -29,7 +29,7 @@ read_markers(struct execute *ex)
 	if (run->known)
 		return true;
 	if (execute_perform(ex, TASK_READ_HANDOVER, &found.look) != 0) {
-		execute_result(ex, ORDER_RUNNING, "%.250s", found.look.task.errmsg);
+		execute_result(ex, ORDER_RUNNING, "%s", found.look.task.errmsg);
 		return false;
 	}
 	run->watched = found.watched;
@@ -177,7 +177,7 @@ moved(struct work *work)
 	if (work->task.result == 0)
 		return;
 	ex->handover.retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
-	execute_result(ex, ORDER_RUNNING, "%s: %.200s", work->task.kind ==
+	execute_result(ex, ORDER_RUNNING, "%s: %s", work->task.kind ==
 	    TASK_GIVE_BACK ? "PostgreSQL is not given back yet" :
 	    "its adoption is not over yet", work->task.errmsg);
 }

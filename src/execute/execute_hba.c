@@ -14,6 +14,7 @@
 #include "file_shared.h"
 #include "log.h"
 #include "probe_sql.h"
+#include "shorten.h"
 
 static struct work *
 work_of(struct execute *ex, enum task_kind kind)
@@ -35,8 +36,7 @@ judged(struct execute *ex, const char *error)
 	run->judged = run->stamp;
 	if (strcmp(run->error, error) == 0)
 		return;
-	snprintf(run->error, sizeof(run->error), "%.*s", TEXT_MAX_LEN,
-	    error);
+	shorten_copy(run->error, sizeof(run->error), error);
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 

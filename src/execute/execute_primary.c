@@ -14,6 +14,7 @@
 #include "password.h"
 #include "postgres_way_in.h"
 #include "probe_sql.h"
+#include "shorten.h"
 
 /* What failed is tried again later, and nothing waits for it meanwhile. */
 #define AGAIN_MS	1000
@@ -22,7 +23,7 @@ static void
 try_later(struct execute *ex, const char *what, const char *error)
 {
 	log_error("act", "%s: %s", what, error);
-	snprintf(ex->server->role_error, sizeof(ex->server->role_error),
+	shorten_format(ex->server->role_error, sizeof(ex->server->role_error),
 	    "%s could not be made or changed, so standbys may not get in: %s",
 	    what, error);
 	ex->in_force.retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);

@@ -17,7 +17,7 @@ static void
 judged(struct execute *ex, const struct run_row *row, const char *error)
 {
 	if (row->next == PROMOTE_FAILED || row->next == PROMOTE_KILL)
-		execute_result(ex, ORDER_FAILED, "%s%s%.200s", row->why,
+		execute_result(ex, ORDER_FAILED, "%s%s%s", row->why,
 		    error != NULL ? ": " : "", error != NULL ? error : "");
 	execute_again(ex, row->wait_ms);
 }

@@ -168,7 +168,7 @@ start_done(struct work *work)
 	if (work->task.result != 0) {
 		ex->start_failed = ex->local->now;
 		execute_result(ex, ORDER_RUNNING,
-		    "could not start PostgreSQL: %.200s", work->task.errmsg);
+		    "could not start PostgreSQL: %s", work->task.errmsg);
 		return;
 	}
 	if (start->suspected)
@@ -179,7 +179,7 @@ start_done(struct work *work)
 	if (guarded_attach(ex->server, errmsg) != 0) {
 		ex->start_failed = ex->local->now;
 		execute_result(ex, ORDER_RUNNING, "could not reach the guard "
-		    "of PostgreSQL: %.200s", errmsg);
+		    "of PostgreSQL: %s", errmsg);
 		return;
 	}
 	/* What the one before could not make, a primary is asked for again; of a

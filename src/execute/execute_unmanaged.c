@@ -20,7 +20,7 @@ kill_done(struct work *work)
 	if (work->task.result != 0) {
 		log_error("fence", "%s", work->task.errmsg);
 		execute_result(work->ex, ORDER_RUNNING, "PostgreSQL was "
-		    "started outside failoverd and could not be ended: %.150s",
+		    "started outside failoverd and could not be ended: %s",
 		    work->task.errmsg);
 	} else
 		log_info("fence", "it is gone, no process left");

@@ -22,6 +22,7 @@
 #include "json_text.h"
 #include "local.h"
 #include "log.h"
+#include "shorten.h"
 #include "workers.h"
 
 #define QUEUE_MAX	64
@@ -251,8 +252,8 @@ ended(void *arg, const struct child_result *result)
 	run->child = NULL;
 	if (!result->ok && !result->timed_out && result->exit_status > 0 &&
 	    run->hook == HOOK_BEFORE_PROMOTE) {
-		snprintf(run->veto, sizeof(run->veto), "%s: \"%.60s\" "
-		    "refused the promotion: %.120s",
+		shorten_format(run->veto, sizeof(run->veto), "%s: \"%.60s\" "
+		    "refused the promotion: %s",
 		    kinds[run->hook].name, name, result->last_line[0] != '\0'
 		    ? result->last_line : result->error);
 		end(run);

@@ -54,7 +54,7 @@ make_verifier(struct verifier_work *role, char *errmsg)
 	explicit_bzero(role->password, sizeof(role->password));
 	if (verifier == NULL)
 		result = fail(errmsg, "could not make the verifier of the "
-		    "replication password: %.200s", PQerrorMessage(conn));
+		    "replication password: %s", PQerrorMessage(conn));
 	else
 		result = probe_sql_replication_role(verifier, role->sql,
 		    sizeof(role->sql), errmsg);

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shorten.h"
+
 __attribute__((format(printf, 4, 0)))
 static void
 add(struct findings *findings, const char *level, const char *hint,
@@ -16,7 +18,7 @@ add(struct findings *findings, const char *level, const char *hint,
 	const struct finding finding = { level, text, hint, line };
 	size_t len;
 
-	vsnprintf(text, sizeof(text), format, ap);
+	shorten_vformat(text, sizeof(text), format, ap);
 	if (strcmp(level, "pass") != 0)
 		snprintf(line, sizeof(line), "%.4s: %s%s%.*s\n", level, text,
 		    hint != NULL ? ". " : "", FINDING_HINT_MAX,

@@ -24,6 +24,7 @@
 
 #include "directories.h"
 #include "fail.h"
+#include "shorten.h"
 
 #ifndef FAILOVERD_CONF_PATH
 #define FAILOVERD_CONF_PATH	"/etc/failoverd/failoverd.conf"
@@ -308,7 +309,7 @@ last_line(const char *path, off_t from, char *line, size_t size)
 		return;
 	text[n] = '\0';
 	start = strrchr(text, '\n');
-	snprintf(line, size, "%.200s", start == NULL ? text : start + 1);
+	shorten_copy(line, size, start == NULL ? text : start + 1);
 }
 
 static int

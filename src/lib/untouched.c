@@ -182,7 +182,7 @@ count_objects(const char *psql, const char *socket_dir, const char *port,
 	count = strtol(out, &end, 10);
 	if (status == 0 && end != out && *end == '\n')
 		return count;
-	return fail(why, "it could not be asked what is in it: %.300s",
+	return fail(why, "it could not be asked what is in it: %s",
 	    errmsg[0] != '\0' ? errmsg : out);
 }
 
@@ -202,7 +202,7 @@ look_at_control(const char *data_dir, const char *bin_dir,
 	snprintf(program, sizeof(program), "%s/pg_controldata", bin_dir);
 	if (run(argv, out, sizeof(out), errmsg) != 0 ||
 	    (at = strstr(out, label)) == NULL) {
-		fail(why, "could not read its pg_control: %.300s", errmsg);
+		fail(why, "could not read its pg_control: %s", errmsg);
 		return false;
 	}
 	/* After a crash the latest of it is in the WAL alone. */

@@ -21,6 +21,7 @@
 #include "postgres_alone.h"
 #include "postgres_file.h"
 #include "postgres_way_in.h"
+#include "shorten.h"
 
 #define START_MS	1000	/* the start of a server that was stopped */
 #define UNDER_WAY	"markers/adopting"
@@ -140,8 +141,9 @@ adopt_undo(const struct postgres *pg, char *said)
 		log_error("init", "PostgreSQL could not be started again: %s",
 		    errmsg);
 		postgres_start_command(pg, command, sizeof(command));
-		snprintf(said, ERRMSG_MAX, "PostgreSQL IS STOPPED and could "
-		    "not be started again: %.300s. Run: %s", errmsg, command);
+		shorten_format(said, ERRMSG_MAX,
+		    "PostgreSQL IS STOPPED and could "
+		    "not be started again: %s. Run: %s", errmsg, command);
 		return -1;
 	}
 	log_info("init", "%s", said);

@@ -235,7 +235,7 @@ look_at_data(struct found *f)
 			    "init --adopt %s.", f->conf.data_dir);
 			finding_fail(&f->look, hint,
 			    "data directory \"%.300s\" "
-			    "is not empty%s%.300s",
+			    "is not empty%s%s",
 			    f->conf.data_dir, f->until[0] != '\0' ? "" : ": ",
 			    f->until[0] != '\0' ? "" : why);
 			return;
@@ -299,7 +299,7 @@ enable_checksums(struct found *f)
 	if (!f->packaged || f->control.checksums ||
 	    run_program(argv, output, sizeof(output), errmsg) == 0)
 		return 0;
-	return fail(f->errmsg, "could not enable checksums: %.600s", errmsg);
+	return fail(f->errmsg, "could not enable checksums: %s", errmsg);
 }
 
 /* The marker is there before any order is. */

@@ -21,6 +21,7 @@
 #include "log.h"
 #include "postgres_alone.h"
 #include "postgres_file.h"
+#include "shorten.h"
 #include "workers.h"
 
 #define LOOK_MS		50
@@ -94,7 +95,8 @@ undone(uv_work_t *req, int status)
 	char text[2 * ERRMSG_MAX];
 
 	(void)status;
-	snprintf(text, sizeof(text), "the adoption was taken back: %s; %s",
+	shorten_format(text, sizeof(text),
+	    "the adoption was taken back: %s; %s",
 	    watch->why, watch->said);
 	bootstrap->local->now = monotime_now();
 	bootstrap->end_at(
@@ -141,7 +143,7 @@ look(struct found_watch *watch)
 	why = judge(watch, &report);
 	if (why == NULL)
 		return;
-	snprintf(watch->why, sizeof(watch->why), "%.500s", why);
+	shorten_copy(watch->why, sizeof(watch->why), why);
 	log_error("init", "the adoption is taken back: %s", watch->why);
 	watch->stops = true;
 }

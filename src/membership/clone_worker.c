@@ -24,6 +24,7 @@
 #include "log.h"
 #include "progress.h"
 #include "provision.h"
+#include "shorten.h"
 
 #define UNDO_WAIT_MS	15000	/* for the new agent to remove its copy */
 #define UNDO_AGAIN_MS	3000	/* a host that could not be reached */
@@ -64,8 +65,8 @@ propose_step(struct clones *clones, uint32_t job_id, uint8_t step,
 	command.u.job_step.id = job_id;
 	command.u.job_step.step = step;
 	command.u.job_step.member_id = member_id;
-	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
-	    "%s", text);
+	shorten_copy(command.u.job_step.text, sizeof(command.u.job_step.text),
+	    text);
 	raftio_propose(clones->local->raftio, &command, done, arg);
 }
 
@@ -75,13 +76,12 @@ propose_end(struct clones *clones, uint32_t job_id, const char *text)
 	struct command command = { .type = CMD_JOB_END,
 		.time_us = clock_wall_us() };
 
-	snprintf(command.why, sizeof(command.why), "job %u failed: %.*s",
-	    job_id, strcspn(text, "\n") < 180 ? (int)strcspn(text, "\n") :
-	    180, text);
+	shorten_format(command.why, sizeof(command.why), "job %u failed: %.*s",
+	    job_id, (int)strcspn(text, "\n"), text);
 	command.u.job_step.id = job_id;
 	command.u.job_step.status = JOB_FAILED;
-	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
-	    "%s", text);
+	shorten_copy(command.u.job_step.text, sizeof(command.u.job_step.text),
+	    text);
 	raftio_propose(clones->local->raftio, &command, NULL, NULL);
 }
 
@@ -669,7 +669,7 @@ note_progress(struct clone_watch *watch, const struct job *job)
 	watch->progress_said = clones->local->now;
 	watch->progress_bytes = report->progress_bytes;
 	command.u.job_step.id = job->id;
-	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
+	shorten_format(command.u.job_step.text, sizeof(command.u.job_step.text),
 	    "%s: %s", job->name, report->message);
 	percent = progress_percent(report->progress_bytes,
 	    report->total_bytes);
@@ -678,7 +678,8 @@ note_progress(struct clone_watch *watch, const struct job *job)
 		watch->progress_index = job->step_index;
 		watch->progress_next = (percent < 0 ? 0 : percent) /
 		    PROGRESS_STEP * PROGRESS_STEP + PROGRESS_STEP;
-		snprintf(command.why, sizeof(command.why), "job %u: %s: %.180s",
+		shorten_format(command.why, sizeof(command.why),
+		    "job %u: %s: %s",
 		    job->id, job->name, report->message);
 	}
 	raftio_propose(clones->local->raftio, &command, NULL, NULL);

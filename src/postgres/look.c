@@ -184,7 +184,7 @@ look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 
 	if (postgres_read_control(pg, &control, errmsg) != 0 ||
 	    !control.exists) {
-		finding_fail(look, NULL, "%.600s", control.exists ? errmsg :
+		finding_fail(look, NULL, "%s", control.exists ? errmsg :
 		    "there is no pg_control in it");
 		return;
 	}
@@ -207,7 +207,7 @@ look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 		return;
 	if (postgres_check_stopped(pg, errmsg) != 0)
 		finding_fail(look, "Wait until it has ended, or end it.",
-		    "%.600s", errmsg);
+		    "%s", errmsg);
 	if (!control.shut_down) {
 		postgres_start_command(pg, command, sizeof(command));
 		snprintf(hint, sizeof(hint), "Start it once, so that it "
@@ -295,7 +295,7 @@ look_at_watching(const struct postgres *pg, struct findings *look)
 	if (conn == NULL)
 		finding_fail(look, "Name a superuser with --conf postgresql.user=NAME, "
 		    "and if it needs a password a file for that with --conf "
-		    "postgresql.passfile=FILE.", "%.600s", errmsg);
+		    "postgresql.passfile=FILE.", "%s", errmsg);
 	PQfinish(conn);
 }
 

@@ -41,7 +41,7 @@ bad_hba(struct findings *look, const char *const column[4])
 	    "Correct it; \"SELECT * FROM pg_hba_file_rules\" shows "
 	    "what PostgreSQL reads.",
 	    "line %s of pg_hba.conf has an error: "
-	    "%.300s: PostgreSQL would not start again",
+	    "%s: PostgreSQL would not start again",
 	    column[0], column[1]);
 }
 

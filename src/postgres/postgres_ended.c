@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "fail.h"
+#include "shorten.h"
 #include "tablespaces.h"
 #include "postgres_file.h"
 #include "postgres_words.h"
@@ -183,7 +184,7 @@ postgres_judge_end(const struct postgres *pg, int64_t log_from, bool *data,
 
 	*data = false;
 	read_words(pg, log_from, &last);
-	snprintf(words, size, "%s", last.text);
+	shorten_copy(words, size, last.text);
 	if (options_path(pg, path, errmsg) != 0 ||
 	    check_places(pg, errmsg) != 0 || check_port(pg, errmsg) != 0 ||
 	    check_missing(pg, &last, errmsg) != 0)

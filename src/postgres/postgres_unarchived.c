@@ -21,6 +21,7 @@
 #include "file.h"
 #include "postgres_file.h"
 #include "postgres_segment.h"
+#include "shorten.h"
 #include "space.h"
 
 struct places {
@@ -284,8 +285,8 @@ postgres_keep_unarchived(const struct postgres *pg,
 	    file_sync_parent(places.aside, errmsg) != 0))
 		result = -1;
 	if (result < 0)
-		snprintf(
-		    keep->why_not, sizeof(keep->why_not), "%.255s", errmsg);
+		shorten_copy(
+		    keep->why_not, sizeof(keep->why_not), errmsg);
 }
 
 /* ---- letting go ---- */

@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shorten.h"
+
 #define SEVERITY_LEN	(sizeof("PANIC:") - 1)	/* of FATAL: as well */
 #define CODE_LEN	5
 #define DETAIL		"DETAIL:"
@@ -64,7 +66,7 @@ take_line(const char *line, struct postgres_words *words)
 	if (is_no_cause(code, text))
 		return false;
 	memcpy(words->code, code, sizeof(words->code));
-	snprintf(words->text, sizeof(words->text), "%s", text);
+	shorten_copy(words->text, sizeof(words->text), text);
 	take_path(words);
 	return true;
 }
@@ -75,7 +77,7 @@ take_detail(const char *detail, struct postgres_words *words)
 {
 	size_t len = strlen(words->text);
 
-	snprintf(words->text + len, sizeof(words->text) - len, ": %s",
+	shorten_format(words->text + len, sizeof(words->text) - len, ": %s",
 	    detail + strspn(detail, " "));
 }
 
@@ -87,7 +89,8 @@ take_signal(const char *line, struct postgres_words *words)
 	    strstr(line, "by signal 15") == NULL))
 		return;
 	memcpy(words->code, KILLED, sizeof(words->code));
-	snprintf(words->text, sizeof(words->text), "its startup process was "
+	shorten_format(words->text, sizeof(words->text),
+	    "its startup process was "
 	    "killed");
 }
 

@@ -16,6 +16,7 @@
 #include "clock.h"
 #include "postgres_way_in.h"
 #include "probe_internal.h"
+#include "shorten.h"
 #include "workers.h"
 
 static void	go_on(struct probe *probe);
@@ -55,7 +56,7 @@ finish_look(struct probe *probe, enum probe_layer layer, const char *error)
 	if (probe->look == LOOK_NONE)
 		return;
 	probe->layer = layer;
-	snprintf(probe->error, sizeof(probe->error), "%s",
+	shorten_copy(probe->error, sizeof(probe->error),
 	    error == NULL ? "" : error);
 	if (probe->in_call) {
 		tell_later(probe);

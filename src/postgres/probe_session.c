@@ -15,6 +15,7 @@
 #include "postgres_session.h"
 #include "postgres_way_in.h"
 #include "report.h"
+#include "shorten.h"
 
 /*
  * libpq looks for ~/.pgpass when it has no password, by way of NSS, which may
@@ -113,10 +114,11 @@ set_error(struct session *session, const char *message)
 	const char *state = find_sqlstate(message);
 
 	if (state == NULL)
-		snprintf(session->error, sizeof(session->error), "08006: %.*s",
+		shorten_format(session->error, sizeof(session->error),
+		    "08006: %.*s",
 		    (int)strcspn(message, "\n"), message);
 	else
-		snprintf(session->error, sizeof(session->error), "%.*s",
+		shorten_format(session->error, sizeof(session->error), "%.*s",
 		    (int)strcspn(state, "\n"), state);
 }
 
@@ -238,7 +240,7 @@ answer(struct session *session)
 		if (state == NULL)
 			set_error(session, PQresultErrorMessage(result));
 		else
-			snprintf(session->error, sizeof(session->error),
+			shorten_format(session->error, sizeof(session->error),
 			    "%s: %s", state, text == NULL ? "" : text);
 		error = session->error;
 	}

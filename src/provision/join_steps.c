@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "clock.h"
+#include "shorten.h"
 #include "target.h"
 
 #define CHECK_MS	60000
@@ -27,7 +28,7 @@ say(const struct join_steps *steps, const char *format, ...)
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(text + len, sizeof(text) - (size_t)len, format, ap);
+	shorten_vformat(text + len, sizeof(text) - (size_t)len, format, ap);
 	va_end(ap);
 	message_clean(text);
 	steps->say(text);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "json_text.h"
+#include "shorten.h"
 
 #define WRITE_TIMEOUT_MS	30000
 
@@ -33,7 +34,7 @@ problem_set(struct problem *problem, const char *format, ...)
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(problem->text, sizeof(problem->text), format, ap);
+	shorten_vformat(problem->text, sizeof(problem->text), format, ap);
 	va_end(ap);
 	problem->hint[0] = '\0';
 	return -1;
@@ -45,7 +46,7 @@ problem_hint(struct problem *problem, const char *format, ...)
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(problem->hint, sizeof(problem->hint), format, ap);
+	shorten_vformat(problem->hint, sizeof(problem->hint), format, ap);
 	va_end(ap);
 	return -1;
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "json_text.h"
+#include "shorten.h"
 
 void
 backups_tell(struct backups *backups, json_t *news)
@@ -33,7 +34,7 @@ say_of_chore(const struct state *state, struct command *command)
 	if (news->change == CHORE_FED ||
 	    (news->change == CHORE_DONE && news->run.chore == CHORE_WALK))
 		return;
-	snprintf(command->why, sizeof(command->why), "%.40s: %s %s: %.170s",
+	shorten_format(command->why, sizeof(command->why), "%.40s: %s %s: %s",
 	    repository->spec.place, chore_name(news->run.chore),
 	    news->change == CHORE_DONE ? "done" : "failed", news->text);
 }
@@ -82,8 +83,9 @@ read_restore(const struct state *state, const json_t *object,
 		snprintf(command->why, sizeof(command->why), "a restored copy is "
 		    "ready on %s", state_name(state->restore.member_id, state));
 	else if (change == RESTORE_FAIL)
-		snprintf(command->why, sizeof(command->why), "the restore has "
-		    "failed: %.200s", restore->text);
+		shorten_format(command->why, sizeof(command->why),
+		    "the restore has "
+		    "failed: %s", restore->text);
 	return change != RESTORE_CLOSE ||
 	    restore->closed_for != state->restore.closed_for;
 }

@@ -17,6 +17,7 @@
 #include "liveness.h"
 #include "mutant.h"
 #include "rejoin.h"
+#include "shorten.h"
 #include "tags.h"
 
 /* ---- facts ---- */
@@ -136,7 +137,7 @@ decide_command(const struct facts *f, struct decision *d, uint8_t type,
 	d->command.based_on = f->state->version;
 	d->command.time_us = f->in->time_us;
 	va_start(ap, format);
-	vsnprintf(d->command.why, sizeof(d->command.why), format, ap);
+	shorten_vformat(d->command.why, sizeof(d->command.why), format, ap);
 	va_end(ap);
 }
 
@@ -176,7 +177,7 @@ decide_seal(const struct facts *f, struct decision *d, struct trace *trace,
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(reason, sizeof(reason), format, ap);
+	shorten_vformat(reason, sizeof(reason), format, ap);
 	va_end(ap);
 	trace_add(trace, "%s", reason);
 	if (decide_rule(f, true, &ruling, trace) == RULING_REFUSED &&
@@ -188,7 +189,7 @@ decide_seal(const struct facts *f, struct decision *d, struct trace *trace,
 	}
 	trace_add(trace, "-> seal epoch %llu",
 	    (unsigned long long)state_next_epoch(f->state));
-	decide_command(f, d, CMD_SEAL, "failover begins: %.200s", reason);
+	decide_command(f, d, CMD_SEAL, "failover begins: %s", reason);
 	d->command.u.seal.epoch = state_next_epoch(f->state);
 	d->command.u.seal.cause = cause;
 	d->command.u.seal.detect_ms = cause == CAUSE_BURNT ?
@@ -290,7 +291,7 @@ row_primary_idle(const struct facts *f, struct decision *d,
 		return false;
 	}
 	return decide_seal(f, d, trace, CAUSE_NOT_STARTED, "primary %s has its "
-	    "lease and no PostgreSQL that runs: %.120s", name,
+	    "lease and no PostgreSQL that runs: %s", name,
 	    f->primary->report.message[0] != '\0' ?
 	    f->primary->report.message : "its agent could not start it");
 }
@@ -604,7 +605,7 @@ row_promotion_failed(const struct facts *f, struct decision *d,
 
 	if (failure == NULL || RULE_OFF("burnt-once"))
 		return false;
-	return decide_seal(f, d, trace, CAUSE_BURNT, "promotion of %s burnt: %.150s",
+	return decide_seal(f, d, trace, CAUSE_BURNT, "promotion of %s burnt: %s",
 	    state_name(f->reign->primary_id, f->state), failure);
 }
 

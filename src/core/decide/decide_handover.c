@@ -81,7 +81,7 @@ go_on_taking(const struct facts *f, struct decision *d,
 		decide_command(f, d, CMD_HANDOVER, "the adoption of %s is taken "
 		    "back: its agent has lost its state", member->name);
 	else if (report != NULL && report->order_result == ORDER_FAILED)
-		decide_command(f, d, CMD_HANDOVER, "%s is not adopted: %.200s",
+		decide_command(f, d, CMD_HANDOVER, "%s is not adopted: %s",
 		    member->name, report->message);
 	else
 		return report != NULL && serves(member, report) && taken(f, d, member,

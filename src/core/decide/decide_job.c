@@ -12,6 +12,7 @@
 #include "decide_internal.h"
 #include "mutant.h"
 #include "reach.h"
+#include "shorten.h"
 
 #define WAITS	"waits up to "		/* begins the text of a job */
 
@@ -27,7 +28,7 @@ decide_job_step(const struct facts *f, struct decision *d,
 	d->command.u.job_step.id = job->id;
 	d->command.u.job_step.step = step;
 	va_start(ap, format);
-	vsnprintf(d->command.u.job_step.text,
+	shorten_vformat(d->command.u.job_step.text,
 	    sizeof(d->command.u.job_step.text), format, ap);
 	va_end(ap);
 	return true;
@@ -42,11 +43,11 @@ decide_job_end(const struct facts *f, struct decision *d,
 	size_t line;
 
 	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
+	shorten_vformat(text, sizeof(text), format, ap);
 	va_end(ap);
 	line = strcspn(text, "\n");
 	decide_command(f, d, CMD_JOB_END, "job %u: %.*s", job->id,
-	    line < 180 ? (int)line : 180, text);
+	    (int)line, text);
 	d->command.based_on = 0;
 	d->command.u.job_step.id = job->id;
 	d->command.u.job_step.status = status;
@@ -486,7 +487,7 @@ clone_copy(const struct facts *f, struct decision *d, const struct job *job)
 		return decide_job_step(f, d, job, JOB_STEP_STREAM, "",
 		    "%s: copied, starting to stream", job->name);
 	case ORDER_FAILED:
-		return decide_job_step(f, d, job, JOB_STEP_UNDO, "", "%.200s",
+		return decide_job_step(f, d, job, JOB_STEP_UNDO, "", "%s",
 		    hearing->report.message);
 	default:
 		return false;
@@ -528,7 +529,7 @@ clone_stream(const struct facts *f, struct decision *d,
 	if (decide_step_is_late(f, job, f->state->settings.clone_timeout_ms) &&
 	    !is_getting_on(f, hearing))
 		return decide_job_step(f, d, job, JOB_STEP_UNDO, "",
-		    "%s does not stream within clone_timeout (%lld ms)%s%.120s",
+		    "%s does not stream within clone_timeout (%lld ms)%s%s",
 		    job->name,
 		    (long long)f->state->settings.clone_timeout_ms,
 		    hearing != NULL && hearing->report.message[0] ? ": " : "",

@@ -14,6 +14,7 @@
 #include "mutant.h"
 #include "quorum.h"
 #include "rejoin.h"
+#include "shorten.h"
 
 static bool
 server_action(struct decision *d, uint8_t action, uint32_t member_id)
@@ -425,7 +426,7 @@ static bool
 want_reclone(const struct facts *f, struct decision *d,
     const struct member *member, uint32_t done, const char *event)
 {
-	decide_command(f, d, CMD_MEMBER_RECLONE, "%s %.200s", member->name,
+	decide_command(f, d, CMD_MEMBER_RECLONE, "%s %s", member->name,
 	    event);
 	d->command.u.reclone.id = member->id;
 	d->command.u.reclone.done = done;
@@ -481,8 +482,8 @@ reclone_member(const struct facts *f, struct decision *d,
 	}
 	trace_add(trace, "%s cannot come back by itself -> cloned again",
 	    member->name);
-	snprintf(event, sizeof(event), "is cloned again, under a new "
-	    "incarnation: %.120s", damage_is_reported(report) ?
+	shorten_format(event, sizeof(event), "is cloned again, under a new "
+	    "incarnation: %s", damage_is_reported(report) ?
 	    report->more.health.damage_text :
 	    lacks != NULL ? lacks : report->message);
 	return want_reclone(f, d, member, 0, event);

@@ -12,6 +12,7 @@
 #include "decide_internal.h"
 #include "mutant.h"
 #include "primary_health.h"
+#include "shorten.h"
 #include "tags.h"
 
 /* PostgreSQL has paused its replay, and would end if it were to go on. */
@@ -117,7 +118,7 @@ give_up(const struct facts *f, struct decision *d, const struct job *job,
 	uint8_t i;
 
 	va_start(ap, format);
-	vsnprintf(text, sizeof(text), format, ap);
+	shorten_vformat(text, sizeof(text), format, ap);
 	va_end(ap);
 	for (i = 0; i < job->left_count && len < sizeof(others); i++)
 		if (job->left[i] != job->member_id)

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "mutant.h"
+#include "shorten.h"
 
 static struct restore_news *
 propose(const struct facts *f, struct decision *d, enum restore_change change,
@@ -21,7 +22,7 @@ propose(const struct facts *f, struct decision *d, enum restore_change change,
 	decide_command(f, d, CMD_RESTORE, "%s", text);
 	news->change = (uint8_t)change;
 	news->restore.timeline = f->state->restore.timeline;
-	snprintf(news->restore.text, sizeof(news->restore.text), "%s", text);
+	shorten_copy(news->restore.text, sizeof(news->restore.text), text);
 	return news;
 }
 

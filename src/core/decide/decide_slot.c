@@ -10,6 +10,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "shorten.h"
+
 #define NOTED_MS	60000	/* a shorter absence is not worth an entry */
 
 __attribute__((format(printf, 6, 7)))
@@ -21,7 +23,7 @@ want(const struct facts *f, struct decision *d, const struct member *member,
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(event, sizeof(event), format, ap);
+	shorten_vformat(event, sizeof(event), format, ap);
 	va_end(ap);
 	decide_command(f, d, CMD_MEMBER_AWAY, "%s", event);
 	d->command.based_on = 0;

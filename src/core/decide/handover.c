@@ -13,6 +13,7 @@
 #include "liveness.h"
 #include "mutant.h"
 #include "primary_health.h"
+#include "shorten.h"
 
 /* False.  The hint names that node wherever it has a %s. */
 __attribute__((format(printf, 5, 6)))
@@ -25,7 +26,7 @@ hinder(struct hindrance *h, bool passes, const char *hint, const char *node,
 
 	h->passes = passes;
 	va_start(ap, format);
-	vsnprintf(h->text, sizeof(h->text), format, ap);
+	shorten_vformat(h->text, sizeof(h->text), format, ap);
 	va_end(ap);
 	if (mark == NULL)
 		snprintf(h->hint, sizeof(h->hint), "%s", hint);

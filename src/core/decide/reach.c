@@ -9,6 +9,7 @@
 #include "damage.h"
 #include "liveness.h"
 #include "mutant.h"
+#include "shorten.h"
 
 /* ---- of one agent ---- */
 
@@ -427,8 +428,8 @@ reach_problem(const struct state *state, const struct view *view,
 		snprintf(text, TEXT_MAX_LEN + 1, "%s",
 		    hearing->report.more.health.damage_text);
 	else if (refuses_clients(view, member_id))
-		snprintf(text, TEXT_MAX_LEN + 1, "its PostgreSQL lets no "
-		    "client in: %.160s", hearing->report.more.clients_error);
+		shorten_format(text, TEXT_MAX_LEN + 1, "its PostgreSQL lets no "
+		    "client in: %s", hearing->report.more.clients_error);
 	else if (member != NULL && (!reach_port_answers(state, view,
 	    member_id, now) || reach_is_shut(state, view, member_id, now))) {
 		(void)say_so(state, view, now, member_id, REACH_NOT, names,

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "mutant.h"
+#include "shorten.h"
 
 void
 state_init(struct state *state)
@@ -32,7 +33,7 @@ state_ignored(char *why, const char *format, ...)
 	va_list ap;
 
 	va_start(ap, format);
-	vsnprintf(why, TEXT_MAX_LEN + 1, format, ap);
+	shorten_vformat(why, TEXT_MAX_LEN + 1, format, ap);
 	va_end(ap);
 	return false;
 }
@@ -66,8 +67,7 @@ state_add_event(struct state *state, int64_t time_us, const char *text)
 	event = &state->events[slot];
 	event->id = ++state->last_event_id;
 	event->time_us = time_us;
-	snprintf(event->text, sizeof(event->text), "%.*s", EVENT_TEXT_MAX,
-	    text);
+	shorten_copy(event->text, sizeof(event->text), text);
 }
 
 static bool
@@ -81,7 +81,7 @@ apply_bootstrap(struct state *state, const struct command *command,
 	if (state->reign_count > 0)
 		return state_ignored(why, "the cluster exists already");
 	if (settings_check(&command->u.bootstrap.settings, errmsg) != 0)
-		return state_ignored(why, "%.200s", errmsg);
+		return state_ignored(why, "%s", errmsg);
 	memcpy(state->cluster_id, command->u.bootstrap.cluster_id,
 	    sizeof(state->cluster_id));
 	memcpy(state->cluster, command->u.bootstrap.cluster,
@@ -162,7 +162,7 @@ apply_setting(struct state *state, const struct command *command,
 	(void)index;
 	if (change_setting(&settings, command, errmsg) != 0 ||
 	    settings_check(&settings, errmsg) != 0)
-		return state_ignored(why, "%.200s", errmsg);
+		return state_ignored(why, "%s", errmsg);
 	archives_alike = strcmp(settings.archive_command,
 	    state->settings.archive_command) == 0;
 	if (repository_is_set(state, 0) && (!archives_alike ||

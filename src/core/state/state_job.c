@@ -132,7 +132,7 @@ state_apply_job_start(struct state *state, const struct command *command,
 			return true;
 		}
 		if (!gives_way(state, other, &command->u.job))
-			return state_ignored(why, "job %u is running: %.150s",
+			return state_ignored(why, "job %u is running: %s",
 			    other->id, other->text);
 	}
 	if (hindrance != NULL)

@@ -23,7 +23,7 @@ state_apply_member_tag(struct state *state, const struct command *command,
 	(void)index;
 	if (tag_check(state, command->u.tag.id, command->u.tag.tag,
 	    command->u.tag.value, errmsg) != 0)
-		return state_ignored(why, "%.250s", errmsg);
+		return state_ignored(why, "%s", errmsg);
 	tag_set(member, command->u.tag.tag, command->u.tag.value);
 	/* First it has to leave the synchronous set. */
 	if (command->u.tag.tag == TAG_UPSTREAM) {

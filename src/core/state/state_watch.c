@@ -16,6 +16,7 @@
 
 #include "ledger.h"
 #include "mutant.h"
+#include "shorten.h"
 
 const struct outage *
 state_open_outage(const struct state *state)
@@ -306,7 +307,7 @@ state_apply_handover(struct state *state, const struct command *command,
 		watch->failed = news->change == CHANGE_STAY ||
 		    (news->change == CHANGE_GIVE &&
 		    member->handover == HANDOVER_TAKE);
-		snprintf(watch->outcome, sizeof(watch->outcome), "%s",
+		shorten_copy(watch->outcome, sizeof(watch->outcome),
 		    command->why);
 	}
 	change_member(state, member, command, index);
