@@ -23,7 +23,7 @@ static const char program[] = "#!/bin/sh\n"
     "for f in \"$file\" $(sed -n \"s/^include '\\(.*\\)'.*/\\1/p\" \"$file\") "
     "\"$2/postgresql.auto.conf\"; do\n"
     "	if grep -q WRONG \"$f\"; then\n"
-    "		echo \"2026-01-01 UTC [1] LOG:  syntax error in file $f\"\n"
+    "		echo \"2026-01-01 UTC [1] LOG:  syntax error in file $f\" >&2\n"
     "		exit 1\n"
     "	fi\n"
     "done\n";
