@@ -24,7 +24,7 @@
 #include "fail.h"
 
 #define SOCKET_NAME	".s.PGSQL.5432"
-#define MESSAGE_MAX	(64 * 1024 * 1024)
+#define MESSAGE_MAX	((size_t)64 * 1024 * 1024)
 #define PARAMS_MAX	8
 #define NULL_LENGTH	UINT32_MAX
 
