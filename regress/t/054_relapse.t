@@ -50,7 +50,7 @@ $t->survives('a standby whose data are damaged' => sub {
 	damage($standby);
 	ok($t->wait_until(sub { incarnation($standby) != $was }, 90,
 	    'another incarnation'), 'it is cloned again');
-	like(events(), qr/keeps exiting: could not access status /,
+	like(events(), qr/: could not access status .* read too few bytes/,
 	    'an event says why, in the words of PostgreSQL');
 	ok(-d $standby->data_dir . '.before-reclone',
 	    'what it held is kept');

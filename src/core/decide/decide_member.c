@@ -422,6 +422,17 @@ reclone_is_due(const struct facts *f, const struct member *member)
 	    RECLONE_HOUR_US);
 }
 
+/* An event is short, so the member's own conclusion makes room for the cause. */
+static void
+word_reclone(char event[TEXT_MAX_LEN + 1], const char *why)
+{
+	const char *end = strstr(why, "; it has to be cloned again");
+
+	shorten_format(event, TEXT_MAX_LEN + 1, "is cloned again, under a new "
+	    "incarnation: %.*s", end != NULL ? (int)(end - why) : TEXT_MAX_LEN,
+	    why);
+}
+
 static bool
 want_reclone(const struct facts *f, struct decision *d,
     const struct member *member, uint32_t done, const char *event)
@@ -482,8 +493,7 @@ reclone_member(const struct facts *f, struct decision *d,
 	}
 	trace_add(trace, "%s cannot come back by itself -> cloned again",
 	    member->name);
-	shorten_format(event, sizeof(event), "is cloned again, under a new "
-	    "incarnation: %s", damage_is_reported(report) ?
+	word_reclone(event, damage_is_reported(report) ?
 	    report->more.health.damage_text :
 	    lacks != NULL ? lacks : report->message);
 	return want_reclone(f, d, member, 0, event);
