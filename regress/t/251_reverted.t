@@ -30,7 +30,7 @@ commit_rows
 	my $lsn = $primary->answer(q{SELECT pg_current_wal_lsn() - '0/0'});
 	$t->wait_until(sub {
 		$primary->psql('SELECT txid_current()');
-		return !grep { $_->stored_lsn('acknowledged') < $lsn }
+		return !grep { $_->stored_lsn('own') < $lsn }
 		    @remembering;
 	}, 60, 'the position to be stored') or die "no position is stored\n";
 }

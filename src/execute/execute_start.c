@@ -205,7 +205,7 @@ wal_allows_start(struct execute *ex, bool standby, uint32_t upstream_id)
 
 	if (verdict == START_WAITS && error[0] != '\0')
 		execute_result(ex, ORDER_RUNNING,
-		    "could not start PostgreSQL: %.200s", error);
+		    "could not start PostgreSQL: %s", error);
 	else if (verdict != START_ALLOWED)
 		execute_again(ex, LOOK_AGAIN_MS);
 	return verdict == START_ALLOWED;
