@@ -429,8 +429,10 @@ has_held(const struct node *primary, const struct node *holder,
 {
 	const struct sender *sender = &primary->pg.senders[holder->index];
 
-	if (holder->pgdisk.exists)
-		return wal_contains(holder->pgdisk.flushed, record);
+	if (holder->pgdisk.exists && wal_contains(holder->pgdisk.flushed, record))
+		return true;
+	if (holder->pgdisk.exists && !holder->was_reverted)
+		return false;
 	return sender->used && sender->flush != 0 &&
 	    wal_contains(sender->flush, record);
 }

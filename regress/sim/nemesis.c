@@ -688,6 +688,11 @@ is_headless(void)
 {
 	const struct state *state = sim.truth;
 
+	/* Commits were allowed to wait for nobody, and their primary went back. */
+	if (state_cover(state) != NULL && state_cover(state)->k == 0 &&
+	    node_of(state_cover(state)->primary_id)->was_reverted &&
+	    snapshot_is_felt())
+		return true;
 	/* Asynchronous: nobody may know how far the primary was. */
 	if (state_phase(state) != REIGN_OPEN && (counts_on_the_lost(state) ||
 	    state->settings.durability == DURABILITY_ASYNC))
