@@ -19,6 +19,8 @@
 #include "wal_memory.h"
 #include "world.h"
 
+#define LOCAL_PASSWORD_MAX	64
+
 /* Why another turn is wanted; each does what the one above it does. */
 enum turn_cause {
 	TURN_ROUTINE,	/* seen or heard, and no news: the next beat will do,
@@ -96,6 +98,7 @@ struct local {
 	bool removed;			/* a majority says "not a member" */
 	struct wal_memory wal_memory;
 	uint64_t password_mark;		/* of the file in force */
+	char password[LOCAL_PASSWORD_MAX];	/* as last read from that file */
 
 	struct peers *peers;		/* a real host's, once it has a PKI */
 	unsigned link_count;
