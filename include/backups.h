@@ -3,7 +3,7 @@
  *
  * All that takes time is done by failover-backup, which this starts when the
  * agreed state has work for this node, when a command asks, or when the program
- * of another node calls.  Without a repository a turn costs two comparisons.
+ * of another node calls.
  */
 #ifndef FAILOVERD_BACKUPS_H
 #define FAILOVERD_BACKUPS_H
@@ -47,17 +47,30 @@ struct errand *errand_start(struct backups *backups, json_t *order,
 	    const struct errand_callbacks *callbacks, void *arg, char *errmsg);
 /* Ends it now; nothing is called any more.  NULL is legal. */
 void	errand_abandon(struct errand *errand);
-/* Writes what the program reads in RUN_DIR/backup; its argv is argv[2]. */
+/*
+ * Has a worker update what the program reads in RUN_DIR/backup.  Returns false
+ * while the worker is busy; a turn follows when it is done.
+ */
+bool	backups_files_follow(struct backups *backups);
+/* The program's first arguments.  -1 with errmsg if its files are not there. */
 int	backups_prepare(struct backups *backups, const char *argv[2],
 	    char *errmsg);
 
 /* ---- secrets ---- */
 
-/* Mark 0 is "".  -1 with errmsg: this node does not have it. */
+/*
+ * Mark 0 is "".  With errmsg, -1 if this node does not have the secret, and
+ * -ETIMEDOUT if its disk does not answer.
+ */
 int	backups_read_secret(const struct conf *conf, uint64_t mark,
 	    char secret[REPOSITORY_SECRET_MAX], char *errmsg);
-int	backups_keep_secret(const struct conf *conf, const char *secret,
-	    uint64_t *mark, char *errmsg);
+/*
+ * Has a worker store a secret.  done is called once, possibly from within;
+ * error is NULL if the secret is on the disk.
+ */
+typedef void backups_kept_fn(void *arg, uint64_t mark, const char *error);
+void	backups_keep_secret(struct backups *backups, const char *secret,
+	    backups_kept_fn *done, void *arg);
 /* For an order: the repositories with their secrets.  NULL with errmsg. */
 json_t	*backups_repositories(const struct local *local, char *errmsg);
 

@@ -21,6 +21,8 @@ struct certificate {
 	uint8_t key_hash[KEY_HASH_LEN];
 	bool old_issuer;		/* not of the CA in force */
 	bool asking;
+	unsigned jobs;			/* under way in the worker */
+	bool ca_is_changing;		/* its files are being replaced */
 	monotime_t ask_at;		/* not before */
 	monotime_t look_at;		/* for one that was brought */
 	monotime_t renewed;
@@ -33,8 +35,6 @@ struct certificate {
  * when the agent ended is there as a whole, or not at all.  -1 with errmsg.
  */
 int	certificate_open(struct certificate *own, char *errmsg);
-/* Other CAs are trusted now: new links judge by them. */
-int	certificate_reload(struct certificate *own, char *errmsg);
 /*
  * Is the CA kept elsewhere (init --external-ca)?  Then certificates are
  * brought, not made: secrets/ca.key says so in the place of a key.
@@ -44,9 +44,13 @@ bool	certificate_is_external(const char *state_dir);
 /* What that CA has to sign for this node: its key stays the same. */
 int	certificate_request(const struct certificate *own, char csr[PEM_MAX],
 	    char *errmsg);
-/* What it has signed, with what stands between; in use at once. */
-int	certificate_bring(struct certificate *own, const char *cert,
-	    char *errmsg);
+/*
+ * Installs what that CA has signed, with any intermediate certificates.  done is
+ * called once, possibly from within; error is NULL if the certificate is in use.
+ */
+typedef void certificate_brought_fn(void *arg, const char *error);
+void	certificate_bring(struct certificate *own, const char *cert,
+	    certificate_brought_fn *done, void *arg);
 /* For member `name`; key_hash gets what is to be pinned. */
 int	certificate_sign(const struct certificate *own, const char *name,
 	    const char *csr, char cert[PEM_MAX],

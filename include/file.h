@@ -11,6 +11,22 @@
 
 #include "limits.h"
 
+/*
+ * What a thread that must not wait for a disk has called before the functions
+ * here touch a file.  The agent's loop is such a thread; see loop_disk.h.
+ */
+struct file_watcher {
+	/* 0: the file can be read without a wait.  Else -1 with errmsg. */
+	int	(*before_read)(const char *path, char *errmsg);
+	void	(*before_write)(const char *path);
+};
+
+/* Sets the watcher of the calling thread, or NULL; returns the previous one. */
+const struct file_watcher *file_watch(const struct file_watcher *watcher);
+
+/* Calls before_read, for code that reads a file by itself.  0 without one. */
+int	file_before_read(const char *path, char *errmsg);
+
 /* At most size - 1 bytes of a file, as a string.  -1 with errmsg. */
 int	file_read_text(const char *path, char *text, size_t size, char *errmsg);
 

@@ -18,15 +18,22 @@ struct held_secrets {
 	bool missing, next_missing;	/* one in force, one to come */
 	bool made[SECRET_COUNT];	/* here, and not agreed upon yet */
 	uint64_t seen;			/* entry that the files follow */
+	uint64_t queued;		/* entry that the worker was given */
+	bool undecided;			/* the log may still offer a secret */
+	bool receiving[SECRET_COUNT][2];	/* being stored: in force, new */
+	unsigned updates, sendings;	/* under way in the worker */
 	monotime_t asked;
 	unsigned turns;			/* whom to ask next */
 };
 
 /* What is agreed may have changed: files follow, what is lacking is asked. */
 void	secrets_turn(struct held_secrets *held);
-/* The files as agreed: a new one takes its place. */
+/*
+ * Has a worker bring the files into line with the agreed state.  A new secret
+ * that was not agreed upon is removed once no entry can offer it any more.
+ */
 void	secrets_follow(struct held_secrets *held);
-/* Notes what is missing here. */
+/* Notes what is missing here.  Reads the files, so it is for the start only. */
 void	secrets_look(struct held_secrets *held);
 void
 secrets_fill_report(const struct held_secrets *held, struct report *report);
@@ -37,8 +44,7 @@ void	secrets_frame(struct held_secrets *held, const char *from,
 	    const uint8_t *data, size_t len);
 
 /* The files of one; next: beside the one in force.  May block on a disk. */
-int	secrets_write(const struct held_secrets *held,
-	    const struct wire_secret *secret, bool next, char *errmsg);
-void	secrets_remove_next(const struct held_secrets *held, unsigned kind);
+int	secrets_write(const struct conf *conf, const struct wire_secret *secret,
+	    bool next, char *errmsg);
 
 #endif

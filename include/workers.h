@@ -15,6 +15,8 @@
 #include <stdint.h>
 #include <uv.h>
 
+#define WORKERS_TRIALS	8
+
 /*
  * The kind, the most threads that it gets, and what a stuck call waits for.
  * With one thread, work is done in the order in which it was queued.
@@ -28,6 +30,10 @@
 	X(WORKERS_STATE,	1,	"the state directory")		\
 	/* PostgreSQL's data, WAL and configuration files. */		\
 	X(WORKERS_DATA,		8,	"PostgreSQL's files")		\
+	/* Files in the run directory. */				\
+	X(WORKERS_RUN,		1,	"the run directory")		\
+	/* Trial reads on behalf of the loop; see loop_disk.h. */	\
+	X(WORKERS_TRIAL,	WORKERS_TRIALS,	"a disk")		\
 	/* failoverd.conf and the hooks. */				\
 	X(WORKERS_CONFIG,	2,	"the configuration directory")	\
 	/* Inspections that read all of these directories. */		\

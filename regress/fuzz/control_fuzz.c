@@ -210,6 +210,22 @@ found_cluster(struct bootstrap *a, const struct settings *settings, bool adopt,
 	done(arg, dry_run ? EXIT_DONE : EXIT_REFUSED, "refused", "");
 }
 
+bool
+backups_files_follow(struct backups *backups)
+{
+	(void)backups;
+	return true;
+}
+
+void
+backups_keep_secret(struct backups *backups, const char *secret,
+    backups_kept_fn *done, void *arg)
+{
+	(void)backups;
+	(void)secret;
+	done(arg, 0, "no file is written here");
+}
+
 int
 backups_prepare(struct backups *backups, const char *argv[2], char *errmsg)
 {

@@ -42,6 +42,7 @@ static const struct store_identity *fuzz_stored(void);
 #include "../../src/membership/welcome.c"
 
 #include "fuzz.h"
+#include "workers.h"
 
 static uv_loop_t loop;
 static struct peers peers;
@@ -252,6 +253,27 @@ local_ask_turn(struct local *a, enum turn_cause cause)
 {
 	(void)cause;
 	(void)a;
+}
+
+const struct raft *
+raftio_raft(const struct raftio *raftio)
+{
+	static const struct raft empty;
+
+	(void)raftio;
+	return &empty;
+}
+
+/* What a worker does is done at once. */
+int
+workers_queue(uv_loop_t *in, enum workers_kind kind, uv_work_t *work,
+    uv_work_cb run, uv_after_work_cb after)
+{
+	(void)in;
+	(void)kind;
+	run(work);
+	after(work, 0);
+	return 0;
 }
 
 /* ---- the run ---- */

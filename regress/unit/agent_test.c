@@ -578,6 +578,13 @@ has_secret(const char *name, const char *text)
 }
 
 static void
+await_secrets(void)
+{
+	while (membership.secrets.updates > 0)
+		uv_run(&loop, UV_RUN_ONCE);
+}
+
+static void
 secret_from(const char *node, uint8_t kind, const char *first,
     const char *second)
 {
@@ -592,6 +599,7 @@ secret_from(const char *node, uint8_t kind, const char *first,
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_secret(&buf, &secret);
 	secrets_frame(&membership.secrets, node, buf.data, buf.len);
+	await_secrets();
 }
 
 static void
@@ -662,6 +670,29 @@ test_secrets(void)
 	secrets_from("n1", "true");
 }
 
+/* The coordinator has made a secret, and does not know if its entry stands. */
+static void
+test_undecided_secret(struct raft *raft)
+{
+	const char *const next = "secrets/replication_password.next";
+	static struct wire_secret made = { .kind = SECRET_PASSWORD,
+		.text = { "fifth" } };
+	char errmsg[ERRMSG_MAX];
+
+	is_int(secrets_write(&agent.local.conf, &made, true, errmsg), 0,
+	    "a new secret is made");
+	raft->log_count++;
+	secrets_follow(&membership.secrets);
+	await_secrets();
+	ok(has_secret(next, "fifth"),
+	    "it is kept while an entry is neither applied nor replaced");
+	raft->log_count--;
+	secrets_follow(&membership.secrets);
+	await_secrets();
+	ok(access(secret_path(next), F_OK) != 0,
+	    "and removed when no entry can offer it any more");
+}
+
 /* One that takes the place of another, by its mark. */
 static void
 test_new_secret(void)
@@ -694,6 +725,7 @@ test_new_secret(void)
 	agreed->next = 0;
 	agreed->index = 8;
 	secrets_follow(&membership.secrets);
+	await_secrets();
 	ok(has_secret(secret_files[0], "second") &&
 	    access(secret_path(next), F_OK) != 0, "in force: it takes its "
 	    "place");
@@ -702,12 +734,15 @@ test_new_secret(void)
 	agreed->mark = secrets_mark("fourth");
 	agreed->index = 10;
 	secrets_follow(&membership.secrets);
+	await_secrets();
 	ok(says_missing(), "changed while this node was away: it is missing");
 	secrets_from("n1", "second");
 	ok(says_missing(), "the old one does not help");
 	secrets_from("n1", "fourth");
 	ok(!says_missing() && has_secret(secret_files[0], "fourth"),
 	    "the new one does");
+
+	test_undecided_secret(raft);
 
 	memset(agreed, 0, sizeof(*agreed));
 	for (i = 0; i < sizeof(secret_files) / sizeof(secret_files[0]); i++)

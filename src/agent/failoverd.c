@@ -19,8 +19,10 @@
 #include "conf.h"
 #include "control.h"
 #include "directories.h"
+#include "file.h"
 #include "hooks.h"
 #include "log.h"
+#include "loop_disk.h"
 #include "notify.h"
 #include "peer.h"
 #include "process_one.h"
@@ -94,27 +96,41 @@ find_program(const char *installed, const char *name, char *path, size_t size)
 
 /* ---- signals ---- */
 
+/* failoverd.conf is read again by a worker. */
+static struct {
+	uv_work_t work;
+	bool busy, wanted;
+	struct conf conf;
+	int result;
+	char errmsg[ERRMSG_MAX];
+} reading;
+
+static void read_again(void);
+
+static void
+read_run(uv_work_t *work)
+{
+	(void)work;
+	reading.result =
+	    conf_read(&reading.conf, agent->local.conf.file, reading.errmsg);
+	if (reading.result == 0)
+		reading.result = conf_check(&reading.conf, reading.errmsg);
+}
+
 /*
  * Says of every key that differs what becomes of it.  A file that is wrong
  * changes nothing: the agent would not start with it, so it is better known
  * now.
  */
 static void
-read_again(void)
+take_conf(const struct conf *conf)
 {
-	char errmsg[ERRMSG_MAX];
 	enum log_level level;
-	struct conf conf;
 	const char *key;
 	size_t at = 0, changes = 0;
 
-	if (conf_read(&conf, agent->local.conf.file, errmsg) != 0 ||
-	    conf_check(&conf, errmsg) != 0) {
-		log_error("conf", "%s; nothing was changed", errmsg);
-		return;
-	}
 	while (
-	    (key = conf_next_change(&agent->local.conf, &conf, &at)) != NULL) {
+	    (key = conf_next_change(&agent->local.conf, conf, &at)) != NULL) {
 		changes++;
 		if (conf_is_live(key))
 			log_info("conf", "\"%s\" has changed and is in force",
@@ -126,10 +142,37 @@ read_again(void)
 	}
 	if (changes == 0)
 		log_info("conf", "\"%s\" was read again, nothing has changed",
-		    conf.file);
-	conf_take_live(&agent->local.conf, &conf);
-	if (log_level_parse(conf.log_level, &level) == 0 && !debugging)
+		    conf->file);
+	conf_take_live(&agent->local.conf, conf);
+	if (log_level_parse(conf->log_level, &level) == 0 && !debugging)
 		log_set_level(level);
+}
+
+static void
+read_done(uv_work_t *work, int status)
+{
+	(void)work;
+	(void)status;
+	reading.busy = false;
+	if (reading.result == 0)
+		take_conf(&reading.conf);
+	else
+		log_error("conf", "%s; nothing was changed", reading.errmsg);
+	if (reading.wanted)
+		read_again();
+}
+
+static void
+read_again(void)
+{
+	reading.wanted = reading.busy;
+	if (reading.busy)
+		return;
+	reading.busy = workers_queue(agent->local.loop, WORKERS_CONFIG,
+			   &reading.work, read_run, read_done) == 0;
+	if (!reading.busy)
+		log_error(
+		    "conf", "no worker could be started; nothing was changed");
 }
 
 static void
@@ -237,7 +280,9 @@ run(const struct conf *conf, char **argv)
 	    "cluster %s", conf->node, conf->cluster);
 	notify_ready();
 	notify_alive(loop);
+	loop_disk_watch(loop);
 	uv_run(loop, UV_RUN_DEFAULT);
+	(void)file_watch(NULL);
 	if (!workers_drain(DRAIN_MS))
 		end_without_workers();
 	services_stop(&services);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "clock.h"
+#include "file.h"
 #include "peer.h"
 #include "probe.h"
 #include "procfs.h"
@@ -127,11 +128,23 @@ host_drop_alarm(struct world *world, struct alarm *alarm)
 
 /* ---- tasks ---- */
 
+/*
+ * The store is written from the loop only when this node gets or loses its
+ * identity, or at force-quorum.  The node has no lease or vote to keep then, and
+ * must not go on before the write is done.  TASK_LOCATE follows other work on
+ * the data directory, and a timeout would leave its result half made.
+ */
 static int
 host_perform(struct world *world, struct task *task)
 {
+	const struct file_watcher *watcher = file_watch(NULL);
+
 	(void)world;
+	if (task->kind != TASK_SAVE_STORE && task->kind != TASK_GIVE_UP_STORE &&
+	    task->kind != TASK_LOCATE)
+		(void)file_watch(watcher);
 	task->result = task->run(task);
+	(void)file_watch(watcher);
 	return task->result;
 }
 
@@ -146,7 +159,7 @@ in_worker(uv_work_t *req)
 {
 	struct errand *errand = req->data;
 
-	(void)host_perform(NULL, errand->task);
+	errand->task->result = errand->task->run(errand->task);
 	uv_sem_post(&errand->over);
 }
 

@@ -373,7 +373,11 @@ static void
 login_run(uv_work_t *work)
 {
 	struct look *look = work->data;
+	char errmsg[ERRMSG_MAX];
 
+	if (password_read(&look->local->conf, look->password,
+		sizeof(look->password), errmsg) != 0)
+		look->password[0] = '\0';
 	check_try_logins(&look->pg, look->password, look->logins);
 }
 
@@ -412,7 +416,6 @@ static void
 start_workers(struct look *look, bool server, bool often)
 {
 	struct checker *checker = look->checker;
-	char errmsg[ERRMSG_MAX];
 
 	look->pg = look->server->pg;
 	memcpy(look->state_dir, look->local->conf.state_dir,
@@ -437,9 +440,6 @@ start_workers(struct look *look, bool server, bool often)
 	if (!server || look->logins == NULL || checker->login_busy ||
 	    (often && knows_logins(checker, &look->facts)))
 		return;
-	if (password_read(&look->local->conf, look->password,
-	    sizeof(look->password), errmsg) != 0)
-		look->password[0] = '\0';
 	if (workers_queue(look->local->loop, WORKERS_NETWORK, &look->login_work,
 		login_run, login_done) == 0) {
 		checker->login_busy = true;

@@ -3,6 +3,7 @@
  *
  * Each is one step that can be repeated; failoverctl puts them together.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -71,10 +72,13 @@ merge_secret(const struct request *r, const json_t *object,
     char secret[REPOSITORY_SECRET_MAX], char *errmsg)
 {
 	const json_t *values = json_object_get(object, "secrets");
+	int result = backups_read_secret(&r->local->conf,
+	    strtoull(json_text(object, "mark"), NULL, 16), secret, errmsg);
 
+	if (result == -ETIMEDOUT)
+		return -1;
 	/* All nodes may have lost it: then it is given anew. */
-	if (backups_read_secret(&r->local->conf, strtoull(json_text(object,
-	    "mark"), NULL, 16), secret, errmsg) != 0) {
+	if (result != 0) {
 		secret[0] = '\0';
 		if (json_object_size(values) == 0)
 			return -1;
@@ -82,23 +86,39 @@ merge_secret(const struct request *r, const json_t *object,
 	return repository_secret_merge(secret, values, errmsg);
 }
 
+static void
+secret_is_kept(void *arg, uint64_t mark, const char *error)
+{
+	struct request *r = arg;
+	char text[20];
+
+	if (request_release(r))
+		return;
+	snprintf(text, sizeof(text), "%016" PRIx64, mark);
+	if (error != NULL)
+		refuse(r, error);
+	else
+		request_result(
+		    r, EXIT_DONE, "", NULL, json_pack("{s:s}", "mark", text));
+}
+
 /* A member gets one; a client can only give one. */
 void
 control_backup_secret(struct request *r)
 {
-	char secret[REPOSITORY_SECRET_MAX], errmsg[ERRMSG_MAX], text[20];
+	char secret[REPOSITORY_SECRET_MAX], errmsg[ERRMSG_MAX];
 	const bool member = r->remote_node[0] != '\0' &&
 	    state_member_named(&r->local->state, r->remote_node) != NULL;
-	uint64_t mark = 0;
 
-	if (merge_secret(r, r->args, secret, errmsg) != 0 || (!member &&
-	    backups_keep_secret(&r->local->conf, secret, &mark, errmsg) != 0))
+	if (merge_secret(r, r->args, secret, errmsg) != 0)
 		refuse(r, errmsg);
+	else if (member)
+		request_result(r, EXIT_DONE, "", NULL,
+		    json_pack("{s:s}", "secret", secret));
 	else {
-		snprintf(text, sizeof(text), "%016" PRIx64, mark);
-		request_result(r, EXIT_DONE, "", NULL, member ?
-		    json_pack("{s:s}", "secret", secret) :
-		    json_pack("{s:s}", "mark", text));
+		r->pending++;
+		backups_keep_secret(
+		    r->parts->backups, secret, secret_is_kept, r);
 	}
 	explicit_bzero(secret, sizeof(secret));
 }
@@ -183,6 +203,11 @@ control_backup_work(struct request *r)
 		request_not_member(r);
 		return;
 	}
+	r->waiting = backups_files_follow(r->parts->backups) ?
+	    NULL :
+	    control_backup_work;
+	if (r->waiting != NULL)
+		return;
 	list = repositories_for(r, request_text_arg(r, "verb"));
 	if (list == NULL)
 		return;

@@ -111,7 +111,7 @@ read_settings(struct request *r, struct settings *settings, char *errmsg)
 	return settings_check(settings, errmsg);
 }
 
-/* False: the request has its answer. */
+/* False: the request has its answer, or is run again later. */
 static bool
 read_source(struct request *r, struct found_source *source)
 {
@@ -121,6 +121,10 @@ read_source(struct request *r, struct found_source *source)
 
 	if (given == NULL)
 		return true;
+	if (!backups_files_follow(r->parts->backups)) {
+		r->waiting = control_init;
+		return false;
+	}
 	if (backups_prepare(r->parts->backups, source->argv, errmsg) != 0) {
 		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
 		return false;
@@ -144,6 +148,7 @@ control_init(struct request *r)
 	struct settings settings;
 	char errmsg[ERRMSG_MAX];
 
+	r->waiting = NULL;
 	if (local_self(r->local) != 0) {
 		snprintf(errmsg, sizeof(errmsg), "this node is a member of "
 		    "cluster \"%s\" already", r->local->conf.cluster);

@@ -178,7 +178,7 @@ is_taken(struct request *r)
 /* ---- watching a secret ---- */
 
 static void
-watch_secret(struct request *r, unsigned kind, uint64_t mark)
+watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
 {
 	const struct secret *secret = &r->local->state.secrets[kind];
 	char text[ERRMSG_MAX];
@@ -195,8 +195,10 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark)
 		    control_authorized_keys(r->local)) : NULL);
 		return;
 	}
-	if (secret->next != mark && monotime_diff_ms(r->local->now,
-	    r->waiting_since) > 2000) {
+	/* On a slow disk this node learns of the entry and stores files late. */
+	if (secret->next != mark && secret->mark != mark &&
+	    r->local->state.applied >= entry &&
+	    monotime_diff_ms(r->local->now, r->waiting_since) > 2000) {
 		snprintf(text, sizeof(text), "another new %s was ordered in "
 		    "the meantime", secret_text(kind));
 		finish(r, EXIT_BEGUN_FAILED, text, NULL);
@@ -221,13 +223,16 @@ watch(struct request *r)
 	const json_t *members = json_object_get(rotation, "members");
 	json_int_t kind = json_integer_value(json_object_get(rotation,
 	    "kind"));
+	uint64_t entry =
+	    (uint64_t)json_integer_value(json_object_get(rotation, "entry"));
 
 	if (json_is_array(members))
-		watch_keys(r, members, (uint64_t)json_integer_value(
-		    json_object_get(rotation, "entry")));
+		watch_keys(r, members, entry);
 	else if (kind >= 0 && kind < SECRET_COUNT)
-		watch_secret(r, (unsigned)kind, (uint64_t)json_integer_value(
-		    json_object_get(rotation, "mark")));
+		watch_secret(r, (unsigned)kind,
+		    (uint64_t)json_integer_value(
+			json_object_get(rotation, "mark")),
+		    entry);
 	else
 		finish(r, EXIT_BEGUN_FAILED, "outcome unknown", NULL);
 }
@@ -347,8 +352,8 @@ make_run(uv_work_t *req)
 
 	m->result = make_secret(m);
 	if (m->result == 0)
-		m->result = secrets_write(m->secrets, &m->secret, true,
-		    m->errmsg);
+		m->result =
+		    secrets_write(&m->local->conf, &m->secret, true, m->errmsg);
 }
 
 static void
@@ -360,8 +365,11 @@ offered(void *arg, bool effect, const char *why)
 	    "kind"));
 
 	r->membership->secrets.made[kind] = false;
+	/* The entry may still stand: the secret is kept until that is known. */
 	if (!effect)
-		secrets_remove_next(&r->membership->secrets, (unsigned)kind);
+		secrets_follow(&r->membership->secrets);
+	json_object_set_new(rotation, "entry",
+	    json_integer((json_int_t)r->local->state.applied));
 	if (request_release(r))
 		return;
 	if (effect)
@@ -382,7 +390,7 @@ make_done(uv_work_t *req, int status)
 	m->local->now = monotime_now();
 	if (status != 0 || m->result != 0) {
 		m->secrets->made[kind] = false;
-		secrets_remove_next(m->secrets, kind);
+		secrets_follow(m->secrets);
 		if (!request_release(r))
 			request_result(r, EXIT_REFUSED, status != 0 ?
 			    "no worker could be started" : m->errmsg, NULL,
@@ -432,6 +440,8 @@ rotate_secret(struct request *r, unsigned kind)
 	memcpy(m->provision_program, r->membership->provision_program,
 	    sizeof(m->provision_program));
 	r->pending++;
+	/* A secret that has just come into force is moved out of the way first. */
+	secrets_turn(m->secrets);
 	r->membership->secrets.made[kind] = true;
 	if (workers_queue(r->local->loop, WORKERS_STATE, &m->req, make_run,
 		make_done) != 0)
@@ -541,12 +551,31 @@ control_rotates_here(const struct request *r)
 	    certificate_is_external(r->local->conf.state_dir);
 }
 
+static void
+brought(void *arg, const char *error)
+{
+	struct request *r = arg;
+	char text[NAME_MAX_LEN + 96];
+
+	if (request_release(r))
+		return;
+	snprintf(text, sizeof(text),
+	    error == NULL ?
+		"%s uses its new certificate" :
+		"failoverctl rotate certificate %s prints what your CA has to sign.",
+	    r->local->conf.node);
+	if (error == NULL)
+		request_result(r, EXIT_DONE, text, NULL, NULL);
+	else
+		request_result(r, EXIT_REFUSED, error, text, NULL);
+}
+
 /* Without a certificate: what is to be signed.  With one: takes it. */
 static void
 bring_certificate(struct request *r)
 {
 	const char *cert = request_text_arg(r, "certificate");
-	char text[ERRMSG_MAX], hint[2 * NAME_MAX_LEN + 96], csr[PEM_MAX];
+	char text[ERRMSG_MAX], csr[PEM_MAX];
 	const char *node = r->local->conf.node;
 
 	if (request_text_arg(r, "node")[0] == '\0') {
@@ -558,19 +587,19 @@ bring_certificate(struct request *r)
 	}
 	if (request_is_for_another(r))
 		return;
-	snprintf(hint, sizeof(hint), "failoverctl rotate certificate %s "
-	    "prints what your CA has to sign.", node);
-	if (cert[0] != '\0' ? certificate_bring(&r->membership->certificate,
-	    cert, text) != 0 :
-	    certificate_request(&r->membership->certificate, csr, text) != 0) {
-		request_result(r, EXIT_REFUSED, text, cert[0] != '\0' ? hint :
-		    NULL, NULL);
+	if (cert[0] != '\0') {
+		r->pending++;
+		certificate_bring(
+		    &r->membership->certificate, cert, brought, r);
 		return;
 	}
-	snprintf(text, sizeof(text), cert[0] != '\0' ? "%s uses its new "
-	    "certificate" : "your CA has to sign this for %s", node);
-	request_result(r, EXIT_DONE, text, NULL, cert[0] != '\0' ? NULL :
-	    json_pack("{s:s}", "request", csr));
+	if (certificate_request(&r->membership->certificate, csr, text) != 0) {
+		request_result(r, EXIT_REFUSED, text, NULL, NULL);
+		return;
+	}
+	snprintf(text, sizeof(text), "your CA has to sign this for %s", node);
+	request_result(
+	    r, EXIT_DONE, text, NULL, json_pack("{s:s}", "request", csr));
 }
 
 void

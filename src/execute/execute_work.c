@@ -5,6 +5,8 @@
  * Keeps the one step that is under way, and sees to it that no answer is taken
  * for that of another order.
  */
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -118,6 +120,12 @@ execute_read_password(const struct execute *ex,
 
 	if (execute_perform(ex, TASK_READ_PASSWORD, &found.look) == 0)
 		return 0;
+	/* A standby must not lose its password because a disk was slow. */
+	if (errno == ETIMEDOUT && ex->local->password[0] != '\0') {
+		snprintf(
+		    password, WORK_PASSWORD_MAX, "%s", ex->local->password);
+		return 0;
+	}
 	memcpy(errmsg, found.look.task.errmsg, ERRMSG_MAX);
 	return -1;
 }

@@ -133,6 +133,23 @@ insert_name(struct hook_run *run, const char *name)
 	snprintf(run->names[i], sizeof(run->names[i]), "%s", name);
 }
 
+/*
+ * The loop waits while a program is being executed.  So the worker has the disk
+ * deliver the beginning of the file first.
+ */
+static void
+read_ahead(int directory, const char *name)
+{
+	char byte;
+	int fd = openat(directory, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (fd < 0)
+		return;
+	while (read(fd, &byte, 1) < 0 && errno == EINTR)
+		;
+	close(fd);
+}
+
 static void
 take_entry(struct hook_run *run, int directory, const char *name)
 {
@@ -141,9 +158,10 @@ take_entry(struct hook_run *run, int directory, const char *name)
 	if (!is_name(name) || fstatat(directory, name, &st, 0) != 0 ||
 	    !S_ISREG(st.st_mode) || (st.st_mode & S_IXUSR) == 0)
 		return;
-	if (is_ours(&st))
+	if (is_ours(&st)) {
+		read_ahead(directory, name);
 		insert_name(run, name);
-	else
+	} else
 		snprintf(run->said, sizeof(run->said), "\"%.300s/%.100s\" is "
 		    "not run: others than root and this user may write it",
 		    run->directory, name);

@@ -20,6 +20,32 @@
 
 #define TREE_DEPTH_MAX	64
 
+static _Thread_local const struct file_watcher *thread_watcher;
+
+const struct file_watcher *
+file_watch(const struct file_watcher *watcher)
+{
+	const struct file_watcher *previous = thread_watcher;
+
+	thread_watcher = watcher;
+	return previous;
+}
+
+int
+file_before_read(const char *path, char *errmsg)
+{
+	return thread_watcher != NULL ?
+	    thread_watcher->before_read(path, errmsg) :
+	    0;
+}
+
+static void
+before_write(const char *path)
+{
+	if (thread_watcher != NULL)
+		thread_watcher->before_write(path);
+}
+
 int
 file_write_all(int fd, const void *bytes, size_t len)
 {
@@ -80,6 +106,8 @@ file_is_same(const char *a, const char *b)
 int
 file_exists(const char *path, char *errmsg)
 {
+	if (file_before_read(path, errmsg) != 0)
+		return -1;
 	if (access(path, F_OK) == 0)
 		return 1;
 	if (errno == ENOENT || errno == ENOTDIR)
@@ -93,6 +121,7 @@ file_sync_directory(const char *directory, char *errmsg)
 {
 	int fd, error = 0;
 
+	before_write(directory);
 	fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0 || fsync(fd) != 0)
 		error = errno;
@@ -167,6 +196,7 @@ file_empty_directory(const char *path, char *errmsg)
 	struct stat st;
 	int fd;
 
+	before_write(path);
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd == -1 && errno == ENOENT)
 		return 0;
@@ -190,6 +220,8 @@ file_read_text(const char *path, char *text, size_t size, char *errmsg)
 	int fd;
 
 	text[0] = '\0';
+	if (file_before_read(path, errmsg) != 0)
+		return -1;
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd >= 0)
 		got = read(fd, text, size - 1);
@@ -291,6 +323,7 @@ file_write(const char *path, const struct file_writing *how, char *errmsg)
 	char temporary[PATH_MAX];
 	int fd, result, error;
 
+	before_write(path);
 	fd = create_temporary(path, how, temporary, errmsg);
 	if (fd < 0)
 		return -1;

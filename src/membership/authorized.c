@@ -98,7 +98,7 @@ authorized_replace(const char *file, const char *old_key,
 	const char *old, *new;
 	size_t old_len = find_key(old_key, &old);
 	size_t new_len = find_key(new_key, &new);
-	unsigned patience_ms = FILE_BRIEFLY_MS;	/* the loop waits for this */
+	unsigned patience_ms = FILE_BRIEFLY_MS; /* other secrets wait */
 	int result;
 
 	if (old_len == 0 || new_len == 0 || (old_len == new_len &&

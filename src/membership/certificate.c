@@ -2,18 +2,17 @@
  * certificate.c - the certificate of this node: renewed in time, and signed
  * for others by the coordinator.
  *
- * A private key never leaves its host.  Must never give up a pair of key and
- * certificate that works before the next one has been tried.
+ * A private key never leaves its host.  The files are written by a worker; see
+ * certificate_files.c.
  */
 #include "certificate.h"
 
-#include <errno.h>
 #include <openssl/ssl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "certificate_files.h"
 #include "control.h"
 #include "fail.h"
 #include "file.h"
@@ -22,6 +21,7 @@
 #include "log.h"
 #include "renewal.h"
 #include "tls.h"
+#include "workers.h"
 
 #define AGAIN_MS	500	/* what was asked for is being agreed upon */
 #define REFUSED_MS	10000
@@ -29,11 +29,7 @@
 #define BROUGHT_MS	5000	/* between two looks for what was brought */
 #define LINK_MS		1000	/* between two links that are made anew */
 
-#define CA		"tls/ca.crt"	/* all that are trusted */
-#define CA_OWN		"secrets/ca.crt"	/* the one in force */
-#define CERT		"tls/node.crt"
-#define KEY		"tls/node.key"
-#define NEXT		".next"
+#define CA_OWN		"secrets/ca.crt" /* the one in force */
 
 static void
 path_of(const struct certificate *own, char path[CONF_PATH_MAX + 64],
@@ -42,223 +38,195 @@ path_of(const struct certificate *own, char path[CONF_PATH_MAX + 64],
 	conf_state_path(&own->local->conf, path, CONF_PATH_MAX + 64, name);
 }
 
-static bool
-exists(const struct certificate *own, const char *name)
-{
-	char path[CONF_PATH_MAX + 64];
-
-	path_of(own, path, name);
-	return access(path, F_OK) == 0;
-}
-
 /* ---- the files ---- */
 
-static SSL_CTX *
-try_pair(const struct certificate *own, const char *cert_name,
-    const char *key_name, char *errmsg)
-{
-	char ca[CONF_PATH_MAX + 64], cert[CONF_PATH_MAX + 64];
-	char key[CONF_PATH_MAX + 64];
-
-	path_of(own, ca, CA);
-	path_of(own, cert, cert_name);
-	path_of(own, key, key_name);
-	return tls_context(ca, cert, key, own->local->conf.node, errmsg);
-}
-
-static int
-put_in_place(const struct certificate *own, const char *next, const char *name,
-    char *errmsg)
-{
-	char from[CONF_PATH_MAX + 64], to[CONF_PATH_MAX + 64];
-
-	path_of(own, from, next);
-	path_of(own, to, name);
-	if (rename(from, to) != 0 && errno != ENOENT) {
-		snprintf(errmsg, ERRMSG_MAX, "could not rename \"%s\": %s",
-		    from, strerror(errno));
-		return -1;
-	}
-	return file_sync_parent(to, errmsg);
-}
-
-/*
- * What lies beside the pair in use takes its place, if it is one that works.
- * The certificate last: it is there as long as this is not done.
- */
-static SSL_CTX *
-exchange(const struct certificate *own, char *errmsg)
-{
-	bool new_key = exists(own, KEY NEXT);
-	SSL_CTX *ctx = try_pair(own, CERT NEXT, new_key ? KEY NEXT : KEY,
-	    errmsg);
-
-	/* A key that nobody has signed yet is no part of it. */
-	if (ctx == NULL && new_key) {
-		new_key = false;
-		ctx = try_pair(own, CERT NEXT, KEY, errmsg);
-	}
-	if (ctx == NULL)
-		return NULL;
-	if ((!new_key || put_in_place(own, KEY NEXT, KEY, errmsg) == 0) &&
-	    put_in_place(own, CERT NEXT, CERT, errmsg) == 0)
-		return ctx;
-	SSL_CTX_free(ctx);
-	return NULL;
-}
-
-/* What is in use now, for renewal_next(). */
 static void
-note_dates(struct certificate *own)
+note(struct certificate *own, const struct certificate_files *files)
 {
-	char path[CONF_PATH_MAX + 64], ca[CONF_PATH_MAX + 64];
-	char errmsg[ERRMSG_MAX];
-
-	path_of(own, path, CERT);
-	if (tls_validity(path, &own->begins_s, &own->ends_s, errmsg) != 0 ||
-	    tls_key_hash(path, own->key_hash, errmsg) != 0)
-		log_error("join", "%s", errmsg);
-	path_of(own, ca, CA_OWN);
-	own->old_issuer = access(ca, F_OK) == 0 && !tls_is_issued_by(path, ca);
+	own->ssl = own->guests->ssl = files->ssl;
+	own->begins_s = files->begins_s;
+	own->ends_s = files->ends_s;
+	memcpy(own->key_hash, files->key_hash, sizeof(own->key_hash));
+	own->old_issuer = files->old_issuer;
 }
 
 int
 certificate_open(struct certificate *own, char *errmsg)
 {
-	char path[CONF_PATH_MAX + 64];
+	struct certificate_files files;
 
-	if (exists(own, CERT NEXT)) {
-		own->ssl = exchange(own, errmsg);
-		if (own->ssl == NULL) {
-			log_warning("join", "a new certificate was not taken: "
-			    "%s", errmsg);
-			path_of(own, path, CERT NEXT);
-			unlink(path);
-		}
-	}
-	if (own->ssl == NULL)
-		own->ssl = try_pair(own, CERT, KEY, errmsg);
-	if (own->ssl == NULL)
+	if (certificate_files_recover(&own->local->conf, &files, errmsg) != 0)
 		return -1;
-	own->guests->ssl = own->ssl;
-	note_dates(own);
+	note(own, &files);
 	return 0;
+}
+
+void
+certificate_use(struct certificate *own, const struct certificate_files *files)
+{
+	SSL_CTX_free(own->ssl);
+	note(own, files);
+	peers_set_context(own->local->peers, files->ssl);
+	guests_follow(own->guests);
+	local_ask_turn(own->local, TURN_REPORT);
+}
+
+/* Work on the files: run is called in a worker, then done in the loop. */
+struct certificate_job {
+	uv_work_t work;
+	struct certificate *own;
+	const struct conf *conf;
+	int (*run)(struct certificate_job *job);
+	void (*done)(struct certificate_job *job);
+	char text[PEM_MAX];		/* a certificate or a request */
+	uint8_t key_hash[KEY_HASH_LEN]; /* of the key in use before */
+	bool new_key;
+	certificate_brought_fn *brought;
+	void *arg;
+	/* The results.  If there is a context in files, it is used. */
+	int result;
+	struct certificate_files files;
+	char errmsg[ERRMSG_MAX];
+};
+
+static void
+job_run(uv_work_t *work)
+{
+	struct certificate_job *job = work->data;
+
+	job->result = job->run(job);
 }
 
 static void
-use(struct certificate *own, SSL_CTX *ctx)
+job_done(uv_work_t *work, int status)
 {
-	SSL_CTX_free(own->ssl);
-	own->ssl = ctx;
-	peers_set_context(own->local->peers, ctx);
-	own->guests->ssl = ctx;
-	guests_follow(own->guests);
-	note_dates(own);
+	struct certificate_job *job = work->data;
+
+	job->own->jobs--;
+	job->own->local->now = monotime_now();
+	if (status != 0)
+		job->result = fail(job->errmsg, "no worker could be started");
+	if (job->files.ssl != NULL)
+		certificate_use(job->own, &job->files);
+	job->done(job);
+	free(job);
 }
 
-int
-certificate_reload(struct certificate *own, char *errmsg)
+/* Copies wanted, of which run, done and their arguments are set. */
+static bool
+job_begin(struct certificate *own, const struct certificate_job *wanted)
 {
-	SSL_CTX *ctx;
+	struct certificate_job *job = malloc(sizeof(*job));
+	int error;
 
-	if (own->local->peers == NULL)
-		return 0;
-	ctx = try_pair(own, CERT, KEY, errmsg);
-	if (ctx == NULL)
-		return -1;
-	use(own, ctx);
-	return 0;
+	if (job == NULL)
+		return false;
+	*job = *wanted;
+	job->work.data = job;
+	job->own = own;
+	job->conf = &own->local->conf;
+	memcpy(job->key_hash, own->key_hash, sizeof(job->key_hash));
+	own->jobs++;
+	error = workers_queue(
+	    own->local->loop, WORKERS_STATE, &job->work, job_run, job_done);
+	if (error != 0)
+		job_done(&job->work, error);
+	return true;
 }
 
-/*
- * Of the operator's own CA, put beside the one in use.  For the same key: the
- * others know no other.
- */
 static int
-take_next(struct certificate *own, char *errmsg)
+take_brought_run(struct certificate_job *job)
 {
-	SSL_CTX *ctx = try_pair(own, CERT NEXT, KEY, errmsg);
+	return certificate_files_take_brought(
+	    job->conf, &job->files, job->errmsg);
+}
 
-	if (ctx == NULL || put_in_place(own, CERT NEXT, CERT,
-	    errmsg) != 0) {
-		SSL_CTX_free(ctx);
-		return -1;
-	}
-	use(own, ctx);
-	log_info("join", "this node has taken the certificate that was put "
-	    "beside the present one");
-	local_ask_turn(own->local, TURN_REPORT);
-	return 0;
+static void
+take_brought_done(struct certificate_job *job)
+{
+	if (job->result != 0)
+		log_error("join",
+		    "the certificate that was put beside the "
+		    "present one is not taken: %s",
+		    job->errmsg);
 }
 
 static void
 take_brought(struct certificate *own)
 {
-	char errmsg[ERRMSG_MAX];
+	static const struct certificate_job job = { .run = take_brought_run,
+		.done = take_brought_done };
 
 	if (monotime_before(own->local->now, own->look_at))
 		return;
 	own->look_at = monotime_add_ms(own->local->now, BROUGHT_MS);
-	if (!exists(own, CERT NEXT) ||
-	    !certificate_is_external(own->local->conf.state_dir))
-		return;
-	if (take_next(own, errmsg) != 0)
-		log_error("join", "the certificate that was put beside the "
-		    "present one is not taken: %s", errmsg);
+	(void)job_begin(own, &job);
 }
 
-int
-certificate_bring(struct certificate *own, const char *cert, char *errmsg)
+static int
+bring_run(struct certificate_job *job)
 {
-	char path[CONF_PATH_MAX + 64];
-	uint8_t key_hash[KEY_HASH_LEN];
+	return certificate_files_bring(
+	    job->conf, job->text, job->key_hash, &job->files, job->errmsg);
+}
 
+static void
+bring_done(struct certificate_job *job)
+{
+	job->brought(job->arg, job->result != 0 ? job->errmsg : NULL);
+}
+
+void
+certificate_bring(struct certificate *own, const char *cert,
+    certificate_brought_fn *done, void *arg)
+{
+	struct certificate_job job = { .run = bring_run,
+		.done = bring_done,
+		.brought = done,
+		.arg = arg };
+
+	snprintf(job.text, sizeof(job.text), "%s", cert);
 	if (own->local->peers == NULL)
-		return fail(errmsg, "this node is not a member yet");
-	path_of(own, path, CA);
-	if (strlen(cert) >= PEM_MAX)
-		return fail(errmsg, "that is too long for a certificate");
-	if (tls_judge_certificate(path, own->local->conf.node, cert, key_hash,
-	    errmsg) != 0)
-		return -1;
-	if (memcmp(key_hash, own->key_hash, KEY_HASH_LEN) != 0)
-		return fail(errmsg, "the certificate is for another key than "
-		    "that of %s", own->local->conf.node);
-	path_of(own, path, CERT NEXT);
-	if (file_write_text(path, cert, errmsg) != 0)
-		return -1;
-	if (take_next(own, errmsg) == 0)
-		return 0;
-	unlink(path);
-	return -1;
+		done(arg, "this node is not a member yet");
+	else if (strlen(cert) >= PEM_MAX)
+		done(arg, "that is too long for a certificate");
+	else if (!job_begin(own, &job))
+		done(arg, "out of memory");
+}
+
+static int
+install_run(struct certificate_job *job)
+{
+	return certificate_files_install(
+	    job->conf, job->text, &job->files, job->errmsg);
+}
+
+static void
+install_done(struct certificate_job *job)
+{
+	struct certificate *own = job->own;
+	bool new_key = memcmp(job->key_hash, own->key_hash, KEY_HASH_LEN) != 0;
+
+	if (job->result != 0) {
+		log_error(
+		    "join", "a new certificate was not taken: %s", job->errmsg);
+		return;
+	}
+	own->renewed = own->local->now;
+	if (new_key)
+		own->key_since = own->local->now;
+	log_info("join", "this node has a new certificate%s",
+	    new_key ? " and a new key" : "");
 }
 
 static void
 install(struct certificate *own, const char *cert)
 {
-	uint8_t before[KEY_HASH_LEN];
-	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
-	SSL_CTX *ctx;
+	struct certificate_job job = { .run = install_run,
+		.done = install_done };
 
-	memcpy(before, own->key_hash, sizeof(before));
-	path_of(own, path, CERT NEXT);
-	if (file_write_text(path, cert, errmsg) != 0 ||
-	    (ctx = exchange(own, errmsg)) == NULL) {
-		log_error("join", "a new certificate was not taken: %s",
-		    errmsg);
-		unlink(path);
-		return;
-	}
-	use(own, ctx);
-	own->renewed = own->local->now;
-	if (memcmp(before, own->key_hash, sizeof(before)) != 0)
-		own->key_since = own->local->now;
-	log_info("join", "this node has a new certificate%s",
-	    monotime_diff_ms(own->local->now, own->key_since) ==
-		    0 ?
-		" and a new key" :
-		"");
-	local_ask_turn(own->local, TURN_REPORT);
+	snprintf(job.text, sizeof(job.text), "%s", cert);
+	(void)job_begin(own, &job);
 }
 
 /* ---- signing, as the coordinator ---- */
@@ -390,6 +358,8 @@ certificate_renew(struct certificate *own, const struct member *member,
 {
 	uint8_t key_hash[KEY_HASH_LEN];
 
+	if (own->ca_is_changing)
+		return SIGN_LATER;
 	if (certificate_sign(own, member->name, csr, cert, key_hash,
 	    errmsg) != 0)
 		return SIGN_REFUSED;
@@ -435,46 +405,25 @@ answered(void *arg, json_t *line)
 	}
 }
 
-/* The request that is there already, so that its key stays the same. */
-static int
-make_request(const struct certificate *own, bool new_key, char csr[PEM_MAX],
-    char *errmsg)
-{
-	char path[CONF_PATH_MAX + 64];
-
-	path_of(own, path, new_key ? KEY NEXT : KEY);
-	return !new_key || access(path, F_OK) == 0 ?
-	    tls_repeat_request(own->local->conf.node, path, csr, errmsg) :
-	    tls_make_request(own->local->conf.node, path, csr, errmsg);
-}
-
 int
 certificate_request(const struct certificate *own, char csr[PEM_MAX],
     char *errmsg)
 {
-	return make_request(own, false, csr, errmsg);
+	return certificate_files_request(&own->local->conf, false, csr, errmsg);
 }
 
 static void
-ask(struct certificate *own, const struct member *self, bool new_key)
+have_signed(struct certificate *own, const char *csr)
 {
+	const struct member *self =
+	    state_member(&own->local->state, local_self(own->local));
 	const char *coordinator = local_member_name(own->local,
 	    local_coordinator(own->local));
-	char csr[PEM_MAX], cert[PEM_MAX], errmsg[ERRMSG_MAX];
+	char cert[PEM_MAX], errmsg[ERRMSG_MAX];
 	enum signing done;
 
-	if (certificate_is_external(own->local->conf.state_dir)) {
-		ask_again(own, ELSEWHERE_MS);
+	if (self == NULL || coordinator == NULL)
 		return;
-	}
-	ask_again(own, AGAIN_MS);
-	if (coordinator == NULL)
-		return;
-	if (make_request(own, new_key, csr, errmsg) != 0) {
-		log_error("join", "%s", errmsg);
-		ask_again(own, REFUSED_MS);
-		return;
-	}
 	if (local_coordinator(own->local) != self->id) {
 		own->asking = true;
 		node_ask(own->asker, coordinator, "sign",
@@ -491,6 +440,40 @@ ask(struct certificate *own, const struct member *self, bool new_key)
 		    errmsg);
 		ask_again(own, REFUSED_MS);
 	}
+}
+
+/* Returns 1 if the CA is external, so that nobody here can sign. */
+static int
+ask_run(struct certificate_job *job)
+{
+	if (certificate_is_external(job->conf->state_dir))
+		return 1;
+	return certificate_files_request(
+	    job->conf, job->new_key, job->text, job->errmsg);
+}
+
+static void
+ask_done(struct certificate_job *job)
+{
+	if (job->result > 0)
+		ask_again(job->own, ELSEWHERE_MS);
+	else if (job->result < 0) {
+		log_error("join", "%s", job->errmsg);
+		ask_again(job->own, REFUSED_MS);
+	} else
+		have_signed(job->own, job->text);
+}
+
+static void
+ask(struct certificate *own, bool new_key)
+{
+	const struct certificate_job job = {
+		.run = ask_run, .done = ask_done, .new_key = new_key
+	};
+
+	ask_again(own, AGAIN_MS);
+	if (local_coordinator(own->local) != 0)
+		(void)job_begin(own, &job);
 }
 
 /* ---- a new key, link by link ---- */
@@ -539,6 +522,8 @@ certificate_turn(struct certificate *own)
 	    own->local->removed || local_is_behind(own->local))
 		return;
 	renew_links(own);
+	if (own->jobs > 0)
+		return;
 	take_brought(own);
 	if (own->asking || monotime_before(own->local->now, own->ask_at))
 		return;
@@ -553,7 +538,7 @@ certificate_turn(struct certificate *own)
 	};
 	next = renewal_next(&facts);
 	if (next != RENEWAL_NOTHING)
-		ask(own, self, next == RENEWAL_KEY);
+		ask(own, next == RENEWAL_KEY);
 }
 
 void

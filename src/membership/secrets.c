@@ -1,96 +1,28 @@
 /*
- * secrets.c - the secrets that every member holds, and their files.
+ * secrets.c - the secrets that every member holds, and how they get there.
  *
  * Secrets travel only inside a link to the pinned key of a member, never on a
  * command line, in an environment, in the replicated state or in a log.  The
  * state names each by a mark, so that nobody takes one that was not agreed
- * upon, whoever sends it.  One that is to come stands beside the one in force,
- * as FILE.next, until the state says that it has taken its place.
+ * upon, whoever sends it.  The files are read and written by the one thread of
+ * WORKERS_STATE, in the order of the changes; see secrets_files.c.
  */
 #include "secrets.h"
 
-#include <errno.h>
 #include <jansson.h>
-#include <openssl/evp.h>
-#include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "authorized.h"
 #include "certificate.h"
-#include "file.h"
+#include "certificate_files.h"
 #include "log.h"
 #include "member_identity.h"
 #include "password.h"
+#include "secrets_files.h"
+#include "workers.h"
 
-#define ASK_EVERY_MS	1000
-#define NEXT		".next"
-
-/* In STATE_DIR/secrets.  The mark is that of the first file. */
-static const struct {
-	const char *file[SECRET_FILES];
-	bool needed[SECRET_FILES];	/* also before any of them was changed */
-} kinds[SECRET_COUNT] = {
-	[SECRET_PASSWORD] = { { "replication_password" }, { true } },
-	[SECRET_SSH_KEY] = { { "ssh_key.pub", "ssh_key" }, { true, true } },
-	[SECRET_CA] = { { "ca.crt", "ca.key", "ca.cross" },
-	    { true, true } },
-};
-
-static void
-path_of(const struct held_secrets *held, char *path, size_t size, unsigned kind,
-    unsigned file, const char *suffix)
-{
-	snprintf(path, size, "%s/secrets/%s%s", held->local->conf.state_dir,
-	    kinds[kind].file[file], suffix);
-}
-
-/* The files of one, "" where there is none. */
-static void
-read_files(const struct held_secrets *held, unsigned kind, const char *suffix,
-    struct wire_secret *secret)
-{
-	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
-	unsigned i;
-
-	memset(secret, 0, sizeof(*secret));
-	secret->kind = (uint8_t)kind;
-	for (i = 0; i < SECRET_FILES && kinds[kind].file[i] != NULL; i++) {
-		path_of(held, path, sizeof(path), kind, i, suffix);
-		(void)file_read_text(path, secret->text[i],
-		    sizeof(secret->text[i]), errmsg);
-	}
-}
-
-/* mark 0: whichever it is. */
-static bool
-is_whole(const struct wire_secret *secret, uint64_t mark)
-{
-	unsigned i;
-
-	for (i = 0; i < SECRET_FILES; i++)
-		if (kinds[secret->kind].needed[i] &&
-		    secret->text[i][0] == '\0')
-			return false;
-	return mark == 0 || secrets_mark(secret->text[0]) == mark;
-}
-
-static bool
-holds(const struct held_secrets *held, unsigned kind, const char *suffix,
-    uint64_t mark, uint64_t *found)
-{
-	struct wire_secret secret;
-	bool whole;
-
-	read_files(held, kind, suffix, &secret);
-	whole = is_whole(&secret, mark);
-	if (found != NULL)
-		*found = secrets_mark(secret.text[0]);
-	explicit_bzero(&secret, sizeof(secret));
-	return whole;
-}
+#define ASK_EVERY_MS 1000
 
 /* The entry that changed any of them last. */
 static uint64_t
@@ -105,233 +37,229 @@ last_change(const struct state *state)
 	return index;
 }
 
+static bool
+is_current(const struct held_secrets *held)
+{
+	return held->seen == last_change(&held->local->state);
+}
+
+static void
+take_found(struct held_secrets *held, struct secrets_found *found)
+{
+	held->missing = found->missing;
+	held->next_missing = found->next_missing;
+	held->local->password_mark = found->password_mark;
+	memcpy(held->local->password, found->password, sizeof(found->password));
+	explicit_bzero(found, sizeof(*found));
+}
+
 void
 secrets_look(struct held_secrets *held)
 {
 	const struct state *state = &held->local->state;
+	struct secrets_found found;
+
+	secrets_files_look(&held->local->conf, state->secrets, &found);
+	take_found(held, &found);
+	held->seen = held->queued = last_change(state);
+}
+
+/* ---- the files follow the agreed state ---- */
+
+struct secrets_update {
+	uv_work_t work;
+	struct held_secrets *held;
+	struct conf conf;
+	struct secret agreed[SECRET_COUNT];
+	uint64_t change; /* the last entry that changed agreed */
+	bool keep_next[SECRET_COUNT];
+	bool has_links;
+	/* A secret to be stored first, if from is not "". */
+	char from[NAME_MAX_LEN + 1];
+	struct wire_secret received;
+	bool received_is_next;
+	/* The results. */
+	struct secrets_found found;
+	struct certificate_files trusted; /* if the CAs have changed */
+};
+
+static void
+update_run(uv_work_t *work)
+{
+	struct secrets_update *u = work->data;
+	const struct secret *wanted = &u->agreed[u->received.kind];
+	char errmsg[ERRMSG_MAX];
 	unsigned i;
 
-	held->missing = held->next_missing = false;
-	for (i = 0; i < SECRET_COUNT; i++) {
-		const struct secret *agreed = &state->secrets[i];
+	if (u->from[0] != '\0')
+		secrets_files_take(&u->conf, &u->received, u->received_is_next,
+		    u->received_is_next ? wanted->next : wanted->mark, u->from);
+	for (i = 0; i < SECRET_COUNT; i++)
+		secrets_files_follow(
+		    &u->conf, i, &u->agreed[i], u->keep_next[i]);
+	if (secrets_files_trust(&u->conf, &u->agreed[SECRET_CA]) &&
+	    u->has_links &&
+	    certificate_files_load(&u->conf, &u->trusted, errmsg) != 0)
+		log_error("join", "%s", errmsg);
+	secrets_files_look(&u->conf, u->agreed, &u->found);
+}
 
-		if (!holds(held, i, "", agreed->mark, i == SECRET_PASSWORD ?
-		    &held->local->password_mark : NULL))
-			held->missing = true;
-		if (agreed->next != 0 && !holds(held, i, NEXT, agreed->next,
-		    NULL))
-			held->next_missing = true;
-	}
-	held->seen = last_change(state);
+static void
+update_done(uv_work_t *work, int status)
+{
+	struct secrets_update *u = work->data;
+	struct held_secrets *held = u->held;
+
+	if (u->from[0] != '\0')
+		held->receiving[u->received.kind][u->received_is_next] = false;
+	held->updates--;
+	if (status == 0) {
+		if (u->trusted.ssl != NULL)
+			certificate_use(held->certificate, &u->trusted);
+		take_found(held, &u->found);
+		held->seen = u->change;
+	} else
+		held->queued = held->seen; /* so it is tried again */
+	held->certificate->ca_is_changing = held->seen != held->queued;
+	local_ask_turn(held->local, TURN_REPORT);
+	explicit_bzero(u, sizeof(*u));
+	free(u);
 }
 
 /*
- * Where an operator has let the cluster's SSH key in on this host, the new one
- * comes in by the same line, and the old one no more.
+ * An entry that is not applied yet may offer a secret that only this node has,
+ * also after the coordinator has changed or this agent was restarted.
  */
-static void
-authorize(const struct held_secrets *held, const char *new_key)
+static bool
+may_be_offered(const struct held_secrets *held)
 {
-	char path[CONF_PATH_MAX + 64], old_key[PEM_MAX], errmsg[ERRMSG_MAX];
-	const struct passwd *home;
-	int result;
-
-	path_of(held, path, sizeof(path), SECRET_SSH_KEY, 0, "");
-	if (file_read_text(path, old_key, sizeof(old_key), errmsg) != 0)
-		return;		/* it has just joined */
-	snprintf(path, sizeof(path), "%s", held->local->conf.authorized_keys);
-	if (path[0] == '\0' && (home = getpwuid(geteuid())) != NULL)
-		snprintf(path, sizeof(path), "%s/.ssh/authorized_keys",
-		    home->pw_dir);
-	result = authorized_replace(path, old_key, new_key, errmsg);
-	if (result > 0)
-		log_info("join", "the new SSH key stands in the place of the "
-		    "old one in \"%s\"", path);
-	else if (result < 0)
-		log_error("join", "the old SSH key is still let in on this "
-		    "host: %s", errmsg);
+	return held->local->state.applied <
+	    raft_last_index(raftio_raft(held->local->raftio));
 }
 
-/* The file with the mark last: until then it is all done again. */
-static void
-take_place(struct held_secrets *held, unsigned kind)
+static struct secrets_update *
+update_new(struct held_secrets *held)
 {
-	char from[CONF_PATH_MAX + 64], to[CONF_PATH_MAX + 64];
-	char errmsg[ERRMSG_MAX], key[PEM_MAX];
+	struct secrets_update *u = calloc(1, sizeof(*u));
 	unsigned i;
 
-	path_of(held, from, sizeof(from), SECRET_SSH_KEY, 0, NEXT);
-	if (kind == SECRET_SSH_KEY && file_read_text(from, key, sizeof(key),
-	    errmsg) == 0)
-		authorize(held, key);
-	for (i = SECRET_FILES; i > 0; i--) {
-		if (kinds[kind].file[i - 1] == NULL)
-			continue;
-		path_of(held, from, sizeof(from), kind, i - 1, NEXT);
-		path_of(held, to, sizeof(to), kind, i - 1, "");
-		if (rename(from, to) != 0 && errno != ENOENT)
-			log_error("join", "could not rename \"%s\": %s", from,
-			    strerror(errno));
-	}
-	if (file_sync_parent(to, errmsg) != 0)
-		log_error("join", "%s", errmsg);
-	log_info("join", "the new %s is in use", secret_text(kind));
+	if (u == NULL)
+		return NULL;
+	u->work.data = u;
+	u->held = held;
+	u->conf = held->local->conf;
+	memcpy(u->agreed, held->local->state.secrets, sizeof(u->agreed));
+	u->change = last_change(&held->local->state);
+	u->has_links = held->local->peers != NULL;
+	held->undecided = may_be_offered(held);
+	for (i = 0; i < SECRET_COUNT; i++)
+		u->keep_next[i] = held->made[i] || held->undecided;
+	return u;
 }
 
-void
-secrets_remove_next(const struct held_secrets *held, unsigned kind)
-{
-	char path[CONF_PATH_MAX + 64];
-	unsigned i;
-
-	for (i = 0; i < SECRET_FILES && kinds[kind].file[i] != NULL; i++) {
-		path_of(held, path, sizeof(path), kind, i, NEXT);
-		unlink(path);
-	}
-}
-
-/* One PEM text behind the others, unless it is among them. */
 static void
-add_anchor(char anchors[4 * PEM_MAX], const char *text)
+update_begin(struct secrets_update *u)
 {
-	size_t len = strlen(anchors);
+	struct held_secrets *held = u->held;
+	int error;
 
-	if (text[0] != '\0' && strstr(anchors, text) == NULL)
-		snprintf(anchors + len, 4 * PEM_MAX - len, "%s", text);
+	held->updates++;
+	held->queued = u->change;
+	held->certificate->ca_is_changing = held->seen != held->queued;
+	error = workers_queue(held->local->loop, WORKERS_STATE, &u->work,
+	    update_run, update_done);
+	if (error != 0)
+		update_done(&u->work, error);
 }
 
-/* Each certificate of a text by itself. */
-static void
-add_anchors(char anchors[4 * PEM_MAX], const char *text)
-{
-	static const char end_line[] = "-----END CERTIFICATE-----\n";
-	char one[PEM_MAX];
-	const char *end;
-
-	while ((end = strstr(text, end_line)) != NULL) {
-		end += strlen(end_line);
-		if ((size_t)(end - text) >= sizeof(one))
-			return;
-		memcpy(one, text, (size_t)(end - text));
-		one[end - text] = '\0';
-		add_anchor(anchors, one);
-		text = end;
-	}
-}
-
-/*
- * Whom this node trusts: the CA in force first, the one to come, and the one
- * before as long as certificates of it are out.
- */
-static void
-follow_ca(struct held_secrets *held)
-{
-	const struct secret *agreed = &held->local->state.secrets[SECRET_CA];
-	char wanted[4 * PEM_MAX] = "", present[4 * PEM_MAX], one[PEM_MAX];
-	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
-
-	path_of(held, path, sizeof(path), SECRET_CA, 0, "");
-	if (file_read_text(path, one, sizeof(one), errmsg) != 0)
-		return;		/* it has not got it yet */
-	add_anchors(wanted, one);
-	path_of(held, path, sizeof(path), SECRET_CA, 0, NEXT);
-	if (agreed->next != 0 && file_read_text(path, one, sizeof(one),
-	    errmsg) == 0)
-		add_anchors(wanted, one);
-	conf_state_path(&held->local->conf, path, sizeof(path), "tls/ca.crt");
-	if (file_read_text(path, present, sizeof(present), errmsg) != 0) {
-		log_error("join", "%s", errmsg);
-		return;
-	}
-	if (agreed->fading)
-		add_anchors(wanted, present);
-	if (wanted[0] == '\0' || strcmp(wanted, present) == 0)
-		return;
-	if (file_write_text(path, wanted, errmsg) != 0 ||
-	    certificate_reload(held->certificate, errmsg) != 0)
-		log_error("join", "%s", errmsg);
-}
-
-/* The files follow what has been agreed. */
 void
 secrets_follow(struct held_secrets *held)
 {
-	unsigned i;
+	struct secrets_update *u = update_new(held);
 
-	for (i = 0; i < SECRET_COUNT; i++) {
-		const struct secret *agreed = &held->local->state.secrets[i];
-
-		if (agreed->mark != 0 && !holds(held, i, "", agreed->mark,
-		    NULL) && holds(held, i, NEXT, agreed->mark, NULL))
-			take_place(held, i);
-		else if (agreed->next == 0 && !held->made[i])
-			secrets_remove_next(held, i);
-	}
-	follow_ca(held);
-	secrets_look(held);
-	local_ask_turn(held->local, TURN_REPORT);
+	if (u != NULL)
+		update_begin(u);
 }
 
 /* ---- from one to another ---- */
 
+struct secrets_sending {
+	uv_work_t work;
+	struct held_secrets *held;
+	uint32_t member_id;
+	bool has_next[SECRET_COUNT];
+	struct wire_secret present[SECRET_COUNT], next[SECRET_COUNT];
+};
+
 static void
-send_one(struct held_secrets *held, uint32_t member_id, unsigned kind,
-    const char *suffix)
+sending_run(uv_work_t *work)
+{
+	struct secrets_sending *s = work->data;
+	const struct conf *conf = &s->held->local->conf;
+	unsigned i;
+
+	for (i = 0; i < SECRET_COUNT; i++) {
+		secrets_files_read(conf, i, false, &s->present[i]);
+		if (s->has_next[i])
+			secrets_files_read(conf, i, true, &s->next[i]);
+	}
+}
+
+static void
+send_one(const struct secrets_sending *s, const struct wire_secret *secret)
 {
 	static uint8_t memory[FRAME_MAX];
-	struct wire_secret secret;
 	struct buf buf;
 
-	read_files(held, kind, suffix, &secret);
-	if (is_whole(&secret, 0)) {
-		buf_init(&buf, memory, sizeof(memory));
-		wire_put_secret(&buf, &secret);
-		if (!buf.failed)
-			(void)local_send(held->local, member_id, FRAME_SECRET,
-			    buf.data, buf.len);
-		explicit_bzero(memory, buf.len);
+	if (!secrets_is_whole(secret, 0))
+		return;
+	buf_init(&buf, memory, sizeof(memory));
+	wire_put_secret(&buf, secret);
+	if (!buf.failed)
+		(void)local_send(s->held->local, s->member_id, FRAME_SECRET,
+		    buf.data, buf.len);
+	explicit_bzero(memory, buf.len);
+}
+
+static void
+sending_done(uv_work_t *work, int status)
+{
+	struct secrets_sending *s = work->data;
+	unsigned i;
+
+	s->held->sendings--;
+	for (i = 0; i < SECRET_COUNT && status == 0; i++) {
+		send_one(s, &s->present[i]);
+		send_one(s, &s->next[i]);
 	}
-	explicit_bzero(&secret, sizeof(secret));
+	explicit_bzero(s, sizeof(*s));
+	free(s);
 }
 
 /* Any member may become a voter, and any voter coordinator: all of them. */
 void
 secrets_send(struct held_secrets *held, const struct member *member)
 {
+	struct secrets_sending *s;
 	unsigned i;
+	int error;
 
-	log_info("join", "sending the secrets of the cluster to %s",
-	    member->name);
-	for (i = 0; i < SECRET_COUNT; i++) {
-		send_one(held, member->id, i, "");
-		if (held->local->state.secrets[i].next != 0)
-			send_one(held, member->id, i, NEXT);
-	}
-}
-
-int
-secrets_write(const struct held_secrets *held, const struct wire_secret *secret,
-    bool next, char *errmsg)
-{
-	char path[CONF_PATH_MAX + 64];
-	unsigned i;
-
-	conf_state_path(&held->local->conf, path, sizeof(path), "secrets");
-	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-		snprintf(errmsg, ERRMSG_MAX, "could not create directory "
-		    "\"%s\": %s", path, strerror(errno));
-		return -1;
-	}
-	for (i = SECRET_FILES; i > 0; i--) {
-		if (kinds[secret->kind].file[i - 1] == NULL ||
-		    secret->text[i - 1][0] == '\0')
-			continue;
-		path_of(held, path, sizeof(path), secret->kind, i - 1,
-		    next ? NEXT : "");
-		if (file_write_text(path, secret->text[i - 1], errmsg) != 0)
-			return -1;
-	}
-	return 0;
+	/* A member asks again for as long as it lacks a secret. */
+	if (held->sendings >= MEMBERS_MAX ||
+	    (s = calloc(1, sizeof(*s))) == NULL)
+		return;
+	log_info(
+	    "join", "sending the secrets of the cluster to %s", member->name);
+	s->work.data = s;
+	s->held = held;
+	s->member_id = member->id;
+	for (i = 0; i < SECRET_COUNT; i++)
+		s->has_next[i] = held->local->state.secrets[i].next != 0;
+	held->sendings++;
+	error = workers_queue(held->local->loop, WORKERS_STATE, &s->work,
+	    sending_run, sending_done);
+	if (error != 0)
+		sending_done(&s->work, error);
 }
 
 /* Only what is lacking, and only what was agreed upon. */
@@ -342,24 +270,17 @@ take(struct held_secrets *held, const char *from,
 	const struct secret *agreed = &held->local->state.secrets[secret->kind];
 	bool next = agreed->next != 0 &&
 	    secrets_mark(secret->text[0]) == agreed->next;
-	char errmsg[ERRMSG_MAX];
+	struct secrets_update *u;
 
-	if (!is_whole(secret, next ? agreed->next : agreed->mark) ||
-	    holds(held, secret->kind, next ? NEXT : "", next ? agreed->next :
-	    agreed->mark, NULL))
+	if (!secrets_is_whole(secret, next ? agreed->next : agreed->mark) ||
+	    held->receiving[secret->kind][next] ||
+	    (u = update_new(held)) == NULL)
 		return;
-	if (!next && secret->kind == SECRET_SSH_KEY)
-		authorize(held, secret->text[0]);
-	if (secrets_write(held, secret, next, errmsg) != 0) {
-		log_error("join", "%s", errmsg);
-		return;
-	}
-	if (secret->kind == SECRET_CA)
-		follow_ca(held);
-	log_info("join", "the %s%s received from %s", next ? "new " : "",
-	    secret_text(secret->kind), from);
-	secrets_look(held);
-	local_ask_turn(held->local, TURN_REPORT);
+	snprintf(u->from, sizeof(u->from), "%s", from);
+	u->received = *secret;
+	u->received_is_next = next;
+	held->receiving[secret->kind][next] = true;
+	update_begin(u);
 }
 
 void
@@ -371,8 +292,8 @@ secrets_frame(struct held_secrets *held, const char *from, const uint8_t *data,
 
 	reader_init(&reader, data, len);
 	if (wire_get_secret(&reader, &secret) == 0) {
-		if (welcome_takes_secrets(
-			held->missing || held->next_missing,
+		if (welcome_takes_secrets(held->missing || held->next_missing ||
+			    !is_current(held),
 			state_member(&held->local->state,
 			    local_coordinator(held->local)),
 			held->local->conf.node, from))
@@ -406,7 +327,8 @@ secrets_turn(struct held_secrets *held)
 {
 	if (local_self(held->local) == 0 || held->local->peers == NULL)
 		return;
-	if (held->seen != last_change(&held->local->state))
+	if (held->queued != last_change(&held->local->state) ||
+	    (held->undecided && held->updates == 0 && !may_be_offered(held)))
 		secrets_follow(held);
 	if (held->missing || held->next_missing)
 		ask_a_member(held);
@@ -415,9 +337,13 @@ secrets_turn(struct held_secrets *held)
 void
 secrets_fill_report(const struct held_secrets *held, struct report *report)
 {
-	bool current = held->seen == last_change(&held->local->state);
+	unsigned i;
 
 	report->secrets_missing = held->missing;
 	/* What has just been agreed has not been looked for yet. */
-	report->next_missing = held->next_missing || !current;
+	report->next_missing = held->next_missing || !is_current(held);
+	/* A secret that is being overwritten here must not come into force. */
+	for (i = 0; i < SECRET_COUNT; i++)
+		if (held->made[i] && held->local->state.secrets[i].next != 0)
+			report->next_missing = true;
 }

@@ -56,6 +56,8 @@ read_whole(const char *path, size_t *size, bool secret, char *errmsg)
 	ssize_t n = 0;
 	int fd;
 
+	if (file_before_read(path, errmsg) != 0)
+		return NULL;
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0 || fstat(fd, &st) != 0) {
 		fail(errmsg, "could not open file \"%s\": %s", path,

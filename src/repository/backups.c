@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "file.h"
 #include "json_text.h"
 #include "lease_client.h"
 #include "log.h"
@@ -165,13 +165,14 @@ restore_turn(struct backups *backups)
 
 /* ---- what is left of one ---- */
 
-static bool
+/* 1 or 0, or -1 if the disk cannot tell. */
+static int
 has_marker(const struct conf *conf, const char *name)
 {
-	char path[CONF_PATH_MAX + 64];
+	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
 
 	snprintf(path, sizeof(path), "%s/markers/%s", conf->state_dir, name);
-	return access(path, F_OK) == 0;
+	return file_exists(path, errmsg);
 }
 
 static json_t *
@@ -202,12 +203,19 @@ tidy_turn(struct backups *backups)
 {
 	const char *marker = "";
 
+	/* The markers of work that is under way here do not matter yet. */
 	if (!backups->looked) {
-		backups->has_copy = has_marker(&backups->local->conf,
-		    RESTORED_COPY);
-		backups->has_test = has_marker(&backups->local->conf,
-		    RESTORED_TEST);
-		backups->looked = !is_testing(backups) && !is_ours(backups);
+		int copy = is_ours(backups) ?
+		    0 :
+		    has_marker(&backups->local->conf, RESTORED_COPY);
+		int test = is_testing(backups) ?
+		    0 :
+		    has_marker(&backups->local->conf, RESTORED_TEST);
+
+		backups->has_copy = copy == 1;
+		backups->has_test = test == 1;
+		backups->looked = copy >= 0 && test >= 0 &&
+		    !is_testing(backups) && !is_ours(backups);
 	}
 	if (backups->has_copy && !is_ours(backups))
 		marker = RESTORED_COPY;
@@ -221,7 +229,7 @@ tidy_turn(struct backups *backups)
 bool
 backups_has_copy(const struct backups *backups)
 {
-	return has_marker(&backups->local->conf, RESTORED_COPY);
+	return has_marker(&backups->local->conf, RESTORED_COPY) == 1;
 }
 
 /* ---- the second repository ---- */
@@ -279,11 +287,14 @@ backups_turn(struct backups *backups)
 	const struct local *local = backups->local;
 	unsigned i;
 
-	if (local->state.level < LEVEL_BACKUP || local_self(local) == 0 ||
-	    local_is_behind(local))
+	if (local_self(local) == 0)
+		return;
+	/* Another node may connect before any repository is set. */
+	(void)backups_files_follow(backups);
+	if (local->state.level < LEVEL_BACKUP || local_is_behind(local))
 		return;
 	/* Work for which a secret is lacking waits for it. */
-	if (backups_files_turn(backups))
+	if (backups_files_are_complete(backups))
 		for (i = 0; i < REPOSITORIES_MAX; i++)
 			chore_turn(&backups->chores[i]);
 	if (!local->conf.has_postgresql)

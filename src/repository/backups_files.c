@@ -2,7 +2,7 @@
  * backups_files.c - RUN_DIR/backup: what failover-backup and pgBackRest have to
  * know of this node and of the cluster.
  *
- * Written only when it changes, and without a wait for the disk.  Whoever is no
+ * A worker writes the files when they change, without an fsync.  Whoever is no
  * member in cluster.json is not let in.
  */
 #include "backups_internal.h"
@@ -19,6 +19,7 @@
 #include "json_text.h"
 #include "log.h"
 #include "postgres_file.h"
+#include "workers.h"
 
 #define AGAIN_MS	300
 
@@ -98,19 +99,36 @@ cluster_json(const struct state *state)
 	    "ledger", ledger_json(state));
 }
 
+/* ---- in the worker ---- */
+
+/* A text that is NULL is not written. */
+struct files_update {
+	uv_work_t work;
+	struct backups *backups;
+	struct conf conf;
+	bool makes_directory;
+	char *cluster, *repositories[REPOSITORIES_MAX];
+	struct repository_spec specs[REPOSITORIES_MAX];
+	int result;
+	char errmsg[ERRMSG_MAX];
+};
+
 static int
 show(const struct backups *backups, const char *name, const char *text,
     char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 
+	if (text == NULL)
+		return 0;
 	return postgres_path(path, backups->dir, name, errmsg) != 0 ? -1 :
 	    postgres_file_show(path, text, 0600, errmsg);
 }
 
 /* The configuration as it is in force: its file may be wrong by now. */
 static int
-make_directory(const struct backups *backups, char *errmsg)
+make_directory(
+    const struct backups *backups, const struct conf *conf, char *errmsg)
 {
 	char path[CONF_PATH_MAX], fresh[CONF_PATH_MAX];
 
@@ -118,7 +136,7 @@ make_directory(const struct backups *backups, char *errmsg)
 		return fail(errmsg, "could not create directory \"%s\": %s",
 		    backups->dir, strerror(errno));
 	if (postgres_path(path, backups->dir, "node.conf", errmsg) != 0 ||
-	    conf_write(&backups->local->conf, path, errmsg) != 0 ||
+	    conf_write(conf, path, errmsg) != 0 ||
 	    postgres_path(path, backups->dir, "ssh", errmsg) != 0 ||
 	    postgres_path(fresh, backups->dir, "ssh.new", errmsg) != 0)
 		return -1;
@@ -129,30 +147,94 @@ make_directory(const struct backups *backups, char *errmsg)
 	return 0;
 }
 
-int
-backups_prepare(struct backups *backups, const char *argv[2], char *errmsg)
+static void
+update_run(uv_work_t *work)
 {
-	char *text;
+	struct files_update *u = work->data;
+	char name[32];
+	unsigned i;
 
-	argv[0] = backups->program;
-	argv[1] = backups->dir;
-	if (!backups->prepared && make_directory(backups, errmsg) != 0)
-		return -1;
-	backups->prepared = true;
-	text = json_line(cluster_json(&backups->local->state));
-	if (text == NULL)
-		return fail(errmsg, "out of memory");
-	if ((backups->cluster == NULL || strcmp(text, backups->cluster) != 0) &&
-	    show(backups, "cluster.json", text, errmsg) != 0) {
-		free(text);
-		return -1;
+	if (u->makes_directory)
+		u->result = make_directory(u->backups, &u->conf, u->errmsg);
+	if (u->result == 0)
+		u->result =
+		    show(u->backups, "cluster.json", u->cluster, u->errmsg);
+	for (i = 0; i < REPOSITORIES_MAX && u->result == 0; i++) {
+		snprintf(name, sizeof(name), "repository%u.conf", i + 1);
+		u->result =
+		    show(u->backups, name, u->repositories[i], u->errmsg);
 	}
-	free(backups->cluster);
-	backups->cluster = text;
-	return 0;
 }
 
-/* ---- a file for each repository ---- */
+/* ---- in the loop ---- */
+
+static void
+update_free(struct files_update *u)
+{
+	unsigned i;
+
+	for (i = 0; i < REPOSITORIES_MAX; i++) {
+		if (u->repositories[i] != NULL)
+			explicit_bzero(
+			    u->repositories[i], strlen(u->repositories[i]));
+		free(u->repositories[i]);
+	}
+	free(u->cluster);
+	free(u);
+}
+
+/* errmsg is NULL while a secret is being fetched, which is no error. */
+static void
+try_later(struct backups *backups, const char *errmsg)
+{
+	if (errmsg != NULL && strcmp(errmsg, backups->files_error) != 0) {
+		log_error("backup", "%s", errmsg);
+		snprintf(backups->files_error, sizeof(backups->files_error),
+		    "%s", errmsg);
+	}
+	backups->files_again = monotime_add_ms(backups->local->now, AGAIN_MS);
+}
+
+static void
+note_written(struct backups *backups, unsigned number,
+    const struct repository_spec *spec)
+{
+	const struct repository *all = backups->local->state.repositories;
+	struct repository_spec *written = &backups->written[number];
+
+	if (written->secret != 0 && written->secret != all[0].spec.secret &&
+	    written->secret != all[1].spec.secret)
+		backups_forget_secret(backups, written->secret);
+	*written = *spec;
+}
+
+static void
+update_done(uv_work_t *work, int status)
+{
+	struct files_update *u = work->data;
+	struct backups *backups = u->backups;
+	unsigned i;
+
+	backups->writing = false;
+	local_ask_turn(backups->local, TURN_STEP);
+	if (status != 0 || u->result != 0) {
+		try_later(backups,
+		    status != 0 ? "no worker could be started" : u->errmsg);
+		update_free(u);
+		return;
+	}
+	backups->prepared = true;
+	backups->files_error[0] = '\0';
+	if (u->cluster != NULL) {
+		free(backups->cluster);
+		backups->cluster = u->cluster;
+		u->cluster = NULL;
+	}
+	for (i = 0; i < REPOSITORIES_MAX; i++)
+		if (u->repositories[i] != NULL)
+			note_written(backups, i, &u->specs[i]);
+	update_free(u);
+}
 
 static bool
 is_alike(const struct repository_spec *a, const struct repository_spec *b)
@@ -162,72 +244,125 @@ is_alike(const struct repository_spec *a, const struct repository_spec *b)
 	    strcmp(a->options, b->options) == 0 && a->keep_days == b->keep_days;
 }
 
-static int
-write_conf(struct backups *backups, const struct repository_spec *spec,
-    const char *name, char *errmsg)
+/* The file of a repository.  NULL: it is tried again later. */
+static char *
+repository_text(struct backups *backups, const struct repository_spec *spec)
 {
 	const struct conf *conf = &backups->local->conf;
-	char secret[REPOSITORY_SECRET_MAX], *text;
-	int result;
+	char secret[REPOSITORY_SECRET_MAX],
+	    errmsg[ERRMSG_MAX] = "out of memory";
+	char *text;
 
 	if (spec->place[0] == '\0')
-		return show(backups, name, "", errmsg);
-	if (backups_read_secret(conf, spec->secret, secret, errmsg) != 0) {
+		text = strdup("");
+	else if (backups_read_secret(conf, spec->secret, secret, errmsg) == 0)
+		text = repository_conf_text(spec, secret, conf, false, errmsg);
+	else {
 		backups_fetch_secret(backups, spec->secret);
-		return 1;
+		try_later(backups, NULL);
+		return NULL;
 	}
-	text = repository_conf_text(spec, secret, conf, false, errmsg);
-	result = text != NULL ? show(backups, name, text, errmsg) : -1;
 	explicit_bzero(secret, sizeof(secret));
-	free(text);
-	return result;
+	if (text == NULL)
+		try_later(backups, errmsg);
+	return text;
 }
 
-/* 1: a secret is being fetched. */
-static int
-follow(struct backups *backups, char *errmsg)
+/* Gives u the texts that differ from the files.  Returns false if none does. */
+static bool
+find_changes(struct backups *backups, struct files_update *u)
 {
-	const struct repository *all = backups->local->state.repositories;
-	struct repository_spec *written;
-	const char *argv[2];
-	char name[32];
+	const struct state *state = &backups->local->state;
+	bool changed = !backups->prepared;
 	unsigned i;
-	int result = backups_prepare(backups, argv, errmsg);
 
-	for (i = 0; i < REPOSITORIES_MAX && result == 0; i++) {
-		written = &backups->written[i];
-		if (is_alike(written, &all[i].spec))
+	u->makes_directory = !backups->prepared;
+	u->cluster = json_line(cluster_json(state));
+	if (u->cluster == NULL)
+		try_later(backups, "out of memory");
+	else if (backups->cluster == NULL ||
+	    strcmp(u->cluster, backups->cluster) != 0)
+		changed = true;
+	/* An old state must not bring back a repository or remove a secret. */
+	if (state->level < LEVEL_BACKUP || local_is_behind(backups->local))
+		return changed;
+	for (i = 0; i < REPOSITORIES_MAX; i++) {
+		u->specs[i] = state->repositories[i].spec;
+		if (is_alike(&backups->written[i], &u->specs[i]))
 			continue;
-		snprintf(name, sizeof(name), "repository%u.conf", i + 1);
-		result = write_conf(backups, &all[i].spec, name, errmsg);
-		if (result != 0)
+		u->repositories[i] = repository_text(backups, &u->specs[i]);
+		if (u->repositories[i] == NULL)
 			break;
-		if (written->secret != all[0].spec.secret &&
-		    written->secret != all[1].spec.secret)
-			backups_forget_secret(&backups->local->conf,
-			    written->secret);
-		*written = all[i].spec;
+		changed = true;
 	}
-	return result;
+	return changed;
+}
+
+static bool
+has_all_repositories(const struct backups *backups)
+{
+	unsigned i;
+
+	for (i = 0; i < REPOSITORIES_MAX; i++)
+		if (!is_alike(&backups->written[i],
+			&backups->local->state.repositories[i].spec))
+			return false;
+	return true;
+}
+
+static bool
+is_due(const struct backups *backups)
+{
+	if (!monotime_is_never(backups->files_again))
+		return !monotime_before(
+		    backups->local->now, backups->files_again);
+	return !backups->prepared ||
+	    backups->applied != backups->local->state.applied ||
+	    (!has_all_repositories(backups) &&
+		!local_is_behind(backups->local));
 }
 
 bool
-backups_files_turn(struct backups *backups)
+backups_files_follow(struct backups *backups)
 {
-	const struct local *local = backups->local;
-	const bool failed = !monotime_is_never(backups->files_again);
-	char errmsg[ERRMSG_MAX];
-	int result;
+	struct files_update *u;
+	int error;
 
-	if (!failed && backups->applied == local->state.applied)
+	if (backups->writing || !is_due(backups) ||
+	    (u = calloc(1, sizeof(*u))) == NULL)
+		return !backups->writing;
+	backups->applied = backups->local->state.applied;
+	backups->files_again = monotime_never();
+	if (!find_changes(backups, u)) {
+		update_free(u);
 		return true;
-	if (failed && monotime_before(local->now, backups->files_again))
-		return false;
-	backups->applied = local->state.applied;
-	result = follow(backups, errmsg);
-	if (result < 0 && !failed)
-		log_error("backup", "%s", errmsg);
-	backups->files_again = result == 0 ? monotime_never() :
-	    monotime_add_ms(local->now, AGAIN_MS);
-	return result == 0;
+	}
+	u->work.data = u;
+	u->backups = backups;
+	u->conf = backups->local->conf;
+	backups->writing = true;
+	error = workers_queue(backups->local->loop, WORKERS_RUN, &u->work,
+	    update_run, update_done);
+	if (error != 0)
+		update_done(&u->work, error);
+	return !backups->writing;
+}
+
+bool
+backups_files_are_complete(const struct backups *backups)
+{
+	return monotime_is_never(backups->files_again);
+}
+
+int
+backups_prepare(struct backups *backups, const char *argv[2], char *errmsg)
+{
+	argv[0] = backups->program;
+	argv[1] = backups->dir;
+	if (backups->prepared)
+		return 0;
+	if (backups->files_error[0] != '\0')
+		return fail(errmsg, "%s", backups->files_error);
+	return fail(
+	    errmsg, "the files in \"%s\" are not written yet", backups->dir);
 }

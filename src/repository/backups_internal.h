@@ -41,10 +41,13 @@ struct backups {
 
 	uint64_t applied;		/* the files are as of this entry */
 	monotime_t files_again;		/* after they could not be made */
-	bool prepared;
+	bool prepared;			/* the directory is there */
+	bool writing;			/* a worker is writing the files */
+	char files_error[ERRMSG_MAX];	/* why it failed last; "" = it did not */
 	char *cluster;			/* text of cluster.json */
 	struct repository_spec written[REPOSITORIES_MAX];
 	unsigned asks;			/* whom to ask for a secret next */
+	bool keeping;			/* a fetched secret is being stored */
 
 	struct shift chores[REPOSITORIES_MAX], restore, tidy, feed;
 	bool looked, has_copy, has_test;	/* by their markers */
@@ -53,13 +56,13 @@ struct backups {
 };
 
 /* ---- backups_files.c ---- */
-/* Follow the state; true: they are there for every repository. */
-bool	backups_files_turn(struct backups *backups);
+/* False while a file could not be written or a secret is being fetched. */
+bool	backups_files_are_complete(const struct backups *backups);
 
 /* ---- backups_secret.c ---- */
 /* Asks one member after the other. */
 void	backups_fetch_secret(struct backups *backups, uint64_t mark);
-void	backups_forget_secret(const struct conf *conf, uint64_t mark);
+void	backups_forget_secret(struct backups *backups, uint64_t mark);
 
 /* ---- backups_news.c ---- */
 void	backups_tell(struct backups *backups, json_t *news);

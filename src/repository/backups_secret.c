@@ -6,8 +6,10 @@
  */
 #include "backups_internal.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -16,6 +18,7 @@
 #include "json_text.h"
 #include "log.h"
 #include "password.h"
+#include "workers.h"
 
 #define PATH_SIZE	(CONF_PATH_MAX + 64)
 
@@ -34,30 +37,110 @@ backups_read_secret(const struct conf *conf, uint64_t mark,
 	char path[PATH_SIZE];
 
 	secret[0] = '\0';
-	if (mark == 0 || (file_read_text(path_of(conf, mark, path), secret,
-	    REPOSITORY_SECRET_MAX, errmsg) == 0 && secrets_mark(secret) == mark))
+	if (mark == 0)
+		return 0;
+	if (file_read_text(path_of(conf, mark, path), secret,
+		REPOSITORY_SECRET_MAX, errmsg) != 0 &&
+	    errno == ETIMEDOUT)
+		return -ETIMEDOUT;
+	if (secrets_mark(secret) == mark)
 		return 0;
 	return fail(errmsg, "%s has not got the key and the credentials of the "
 	    "repository yet", conf->node);
 }
 
-int
-backups_keep_secret(const struct conf *conf, const char *secret, uint64_t *mark,
-    char *errmsg)
-{
-	char path[PATH_SIZE];
+/* Writes the file of a secret, or removes it if secret is "". */
+struct secret_file {
+	uv_work_t work;
+	char path[PATH_SIZE], secret[REPOSITORY_SECRET_MAX];
+	uint64_t mark;
+	backups_kept_fn *done; /* may be NULL */
+	void *arg;
+	int result;
+	char errmsg[ERRMSG_MAX];
+};
 
-	*mark = secrets_mark(secret);
-	return *mark == 0 ? 0 : file_write_text(path_of(conf, *mark, path),
-	    secret, errmsg);
+static void
+file_run(uv_work_t *work)
+{
+	struct secret_file *file = work->data;
+
+	if (file->secret[0] == '\0')
+		(void)unlink(file->path);
+	else
+		file->result =
+		    file_write_text(file->path, file->secret, file->errmsg);
+}
+
+static void
+file_done(uv_work_t *work, int status)
+{
+	struct secret_file *file = work->data;
+
+	if (status != 0)
+		file->result = fail(file->errmsg, "no worker could be started");
+	if (file->done != NULL)
+		file->done(file->arg, file->mark,
+		    file->result != 0 ? file->errmsg : NULL);
+	explicit_bzero(file, sizeof(*file));
+	free(file);
+}
+
+static void
+change_file(struct backups *backups, uint64_t mark, const char *secret,
+    backups_kept_fn *done, void *arg)
+{
+	struct secret_file *file = calloc(1, sizeof(*file));
+	int error;
+
+	if (file == NULL) {
+		if (done != NULL)
+			done(arg, mark, "out of memory");
+		return;
+	}
+	file->work.data = file;
+	path_of(&backups->local->conf, mark, file->path);
+	snprintf(file->secret, sizeof(file->secret), "%s", secret);
+	file->mark = mark;
+	file->done = done;
+	file->arg = arg;
+	error = workers_queue(backups->local->loop, WORKERS_STATE, &file->work,
+	    file_run, file_done);
+	if (error != 0)
+		file_done(&file->work, error);
 }
 
 void
-backups_forget_secret(const struct conf *conf, uint64_t mark)
+backups_keep_secret(struct backups *backups, const char *secret,
+    backups_kept_fn *done, void *arg)
 {
-	char path[PATH_SIZE];
+	uint64_t mark = secrets_mark(secret);
 
-	(void)unlink(path_of(conf, mark, path));
+	if (mark == 0)
+		done(arg, 0, NULL);
+	else
+		change_file(backups, mark, secret, done, arg);
+}
+
+void
+backups_forget_secret(struct backups *backups, uint64_t mark)
+{
+	change_file(backups, mark, "", NULL, NULL);
+}
+
+static void
+fetched_is_kept(void *arg, uint64_t mark, const char *error)
+{
+	struct backups *backups = arg;
+
+	(void)mark;
+	backups->keeping = false;
+	if (error != NULL) {
+		log_error("backup", "%s", error);
+		return;
+	}
+	backups->files_again = backups->local->now;
+	local_ask_turn(backups->local, TURN_STEP);
 }
 
 /* Only what was agreed upon, whoever sends it. */
@@ -68,18 +151,13 @@ fetched(void *arg, json_t *line)
 	struct backups *backups = arg;
 	const struct state *state = &backups->local->state;
 	uint64_t mark = secrets_mark(secret);
-	char errmsg[ERRMSG_MAX];
 
-	if (mark == 0 || (mark != state->repositories[0].spec.secret &&
-	    mark != state->repositories[1].spec.secret))
+	if (mark == 0 || backups->keeping ||
+	    (mark != state->repositories[0].spec.secret &&
+		mark != state->repositories[1].spec.secret))
 		return;
-	if (backups_keep_secret(&backups->local->conf, secret, &mark,
-	    errmsg) != 0) {
-		log_error("backup", "%s", errmsg);
-		return;
-	}
-	backups->files_again = backups->local->now;
-	local_ask_turn(backups->local, TURN_STEP);
+	backups->keeping = true;
+	backups_keep_secret(backups, secret, fetched_is_kept, backups);
 }
 
 void
@@ -88,7 +166,7 @@ backups_fetch_secret(struct backups *backups, uint64_t mark)
 	const struct local *local = backups->local;
 	char text[20];
 
-	if (local->link_count == 0)
+	if (local->link_count == 0 || backups->keeping)
 		return;
 	snprintf(text, sizeof(text), "%016" PRIx64, mark);
 	node_ask(backups->asker,

@@ -82,6 +82,7 @@ shift_is_due(struct shift *shift, const char *key)
 	    monotime_diff_ms(now, shift->told) >= TELL_AGAIN_MS)
 		tell(shift);
 	return key[0] != '\0' && shift->errand == NULL && !shift->ended &&
+	    !shift->backups->writing &&
 	    !monotime_before(now, shift->not_before);
 }
 

@@ -1,0 +1,176 @@
+/*
+ * loop_disk.c - the file watcher of the loop's thread.
+ */
+#include "loop_disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "clock.h"
+#include "conf.h"
+#include "fail.h"
+#include "file.h"
+#include "log.h"
+#include "procfs.h"
+#include "workers.h"
+
+#define PATIENCE_MIN_MS 250
+#define PATIENCE_MAX_MS 1000
+#define PAUSE_NS	10000000L
+#define SECOND_NS	1000000000L
+#define READ_BYTES	16384 /* more than any file that the loop reads */
+
+/* The worker may outlast the read that it was started for. */
+struct trial {
+	uv_work_t work;
+	char path[CONF_PATH_MAX + 64], directory[CONF_PATH_MAX + 64];
+	sem_t over;
+	atomic_int thread; /* 0 until the worker has begun */
+	int64_t took_ms;
+};
+
+static uv_loop_t *watched_loop;
+static struct trial *stuck[WORKERS_TRIALS];
+/* A disk that is slow but answers is given more time. */
+static int64_t patience_ms = PATIENCE_MIN_MS;
+
+static void
+trial_run(uv_work_t *work)
+{
+	struct trial *trial = work->data;
+	const monotime_t begun = monotime_now();
+	char bytes[READ_BYTES];
+	int fd;
+
+	trial->thread = gettid();
+	fd = open(trial->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd >= 0) {
+		if (read(fd, bytes, sizeof(bytes)) > 0)
+			explicit_bzero(bytes, sizeof(bytes));
+		close(fd);
+	}
+	trial->took_ms = monotime_diff_ms(monotime_now(), begun);
+	sem_post(&trial->over);
+}
+
+static void
+trial_done(uv_work_t *work, int status)
+{
+	struct trial *trial = work->data;
+	unsigned i;
+
+	(void)status;
+	for (i = 0; i < WORKERS_TRIALS; i++)
+		if (stuck[i] == trial)
+			stuck[i] = NULL;
+	patience_ms = PATIENCE_MIN_MS + 2 * trial->took_ms;
+	if (trial->took_ms > PATIENCE_MAX_MS)
+		patience_ms = PATIENCE_MIN_MS;
+	sem_destroy(&trial->over);
+	free(trial);
+}
+
+/* A worker that only waits for a processor says nothing about the disk. */
+static bool
+is_runnable(const struct trial *trial)
+{
+	int fd = trial->thread != 0 ? procfs_open(trial->thread) : -1;
+	bool runnable = fd < 0 || procfs_state(fd) == 'R';
+
+	if (fd >= 0)
+		close(fd);
+	return runnable;
+}
+
+static bool
+ends_in_time(struct trial *trial)
+{
+	const monotime_t begun = monotime_now();
+	struct timespec until;
+	int64_t waited_ms;
+
+	do {
+		clock_gettime(CLOCK_MONOTONIC, &until);
+		until.tv_sec += (until.tv_nsec + PAUSE_NS) / SECOND_NS;
+		until.tv_nsec = (until.tv_nsec + PAUSE_NS) % SECOND_NS;
+		if (sem_clockwait(&trial->over, CLOCK_MONOTONIC, &until) == 0)
+			return true;
+		waited_ms = monotime_diff_ms(monotime_now(), begun);
+	} while (waited_ms < PATIENCE_MAX_MS &&
+	    (waited_ms < patience_ms || is_runnable(trial)));
+	return sem_trywait(&trial->over) == 0;
+}
+
+/* Where a trial is noted if it gets stuck; NULL if it need not be begun. */
+static struct trial **
+place_for(const char *directory)
+{
+	struct trial **place = NULL;
+	unsigned i;
+
+	for (i = 0; i < WORKERS_TRIALS; i++)
+		if (stuck[i] == NULL)
+			place = &stuck[i];
+		else if (strcmp(stuck[i]->directory, directory) == 0)
+			return NULL;
+	return place;
+}
+
+static int
+before_read(const char *path, char *errmsg)
+{
+	struct trial *trial = calloc(1, sizeof(*trial)), **place;
+
+	/* Without memory or a thread, the read itself is the better risk. */
+	if (trial == NULL)
+		return 0;
+	trial->work.data = trial;
+	snprintf(trial->path, sizeof(trial->path), "%s", path);
+	file_directory_of(path, trial->directory, sizeof(trial->directory));
+	sem_init(&trial->over, 0, 0);
+	place = place_for(trial->directory);
+	if (place == NULL)
+		free(trial);
+	else if (workers_queue(watched_loop, WORKERS_TRIAL, &trial->work,
+		     trial_run, trial_done) != 0) {
+		free(trial);
+		return 0;
+	} else if (ends_in_time(trial))
+		return 0;
+	else
+		*place = trial;
+	errno = ETIMEDOUT;
+	return fail(errmsg,
+	    "could not read file \"%.300s\": its disk does not "
+	    "answer",
+	    path);
+}
+
+static void
+before_write(const char *path)
+{
+	const int saved_errno = errno;
+
+	log_error("store",
+	    "assertion failed: the loop writes \"%s\" and so "
+	    "waits for a disk; please report this as a bug",
+	    path);
+	errno = saved_errno;
+}
+
+void
+loop_disk_watch(uv_loop_t *loop)
+{
+	static const struct file_watcher watcher = { before_read,
+		before_write };
+
+	watched_loop = loop;
+	(void)file_watch(&watcher);
+}

@@ -1,0 +1,226 @@
+/*
+ * certificate_files.c - the key and the certificate of this node, in
+ * STATE_DIR/tls.
+ *
+ * Every function here may wait for a disk, and none touches the agent's state.
+ * A key and a certificate that work are never given up before the next pair has
+ * been tried.
+ */
+#include "certificate_files.h"
+
+#include <errno.h>
+#include <openssl/ssl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "certificate.h"
+#include "fail.h"
+#include "file.h"
+#include "log.h"
+
+#define CA     "tls/ca.crt"	/* all that are trusted */
+#define CA_OWN "secrets/ca.crt" /* the one in force */
+#define CERT   "tls/node.crt"
+#define KEY    "tls/node.key"
+#define NEXT   ".next"
+
+static void
+path_of(
+    const struct conf *conf, char path[CONF_PATH_MAX + 64], const char *name)
+{
+	conf_state_path(conf, path, CONF_PATH_MAX + 64, name);
+}
+
+static bool
+exists(const struct conf *conf, const char *name)
+{
+	char path[CONF_PATH_MAX + 64];
+
+	path_of(conf, path, name);
+	return access(path, F_OK) == 0;
+}
+
+static SSL_CTX *
+try_pair(const struct conf *conf, const char *cert_name, const char *key_name,
+    char *errmsg)
+{
+	char ca[CONF_PATH_MAX + 64], cert[CONF_PATH_MAX + 64];
+	char key[CONF_PATH_MAX + 64];
+
+	path_of(conf, ca, CA);
+	path_of(conf, cert, cert_name);
+	path_of(conf, key, key_name);
+	return tls_context(ca, cert, key, conf->node, errmsg);
+}
+
+static int
+put_in_place(
+    const struct conf *conf, const char *next, const char *name, char *errmsg)
+{
+	char from[CONF_PATH_MAX + 64], to[CONF_PATH_MAX + 64];
+
+	path_of(conf, from, next);
+	path_of(conf, to, name);
+	if (rename(from, to) != 0 && errno != ENOENT) {
+		snprintf(errmsg, ERRMSG_MAX, "could not rename \"%s\": %s",
+		    from, strerror(errno));
+		return -1;
+	}
+	return file_sync_parent(to, errmsg);
+}
+
+/*
+ * What lies beside the pair in use takes its place, if it is one that works.
+ * The certificate last: it is there as long as this is not done.
+ */
+static SSL_CTX *
+exchange(const struct conf *conf, char *errmsg)
+{
+	bool new_key = exists(conf, KEY NEXT);
+	SSL_CTX *ctx =
+	    try_pair(conf, CERT NEXT, new_key ? KEY NEXT : KEY, errmsg);
+
+	/* A key that nobody has signed yet is no part of it. */
+	if (ctx == NULL && new_key) {
+		new_key = false;
+		ctx = try_pair(conf, CERT NEXT, KEY, errmsg);
+	}
+	if (ctx == NULL)
+		return NULL;
+	if ((!new_key || put_in_place(conf, KEY NEXT, KEY, errmsg) == 0) &&
+	    put_in_place(conf, CERT NEXT, CERT, errmsg) == 0)
+		return ctx;
+	SSL_CTX_free(ctx);
+	return NULL;
+}
+
+static void
+remove_next(const struct conf *conf)
+{
+	char path[CONF_PATH_MAX + 64];
+
+	path_of(conf, path, CERT NEXT);
+	unlink(path);
+}
+
+/* Fills files for the context, which may be NULL after an error. */
+static int
+describe(const struct conf *conf, SSL_CTX *ctx, struct certificate_files *files)
+{
+	char path[CONF_PATH_MAX + 64], ca[CONF_PATH_MAX + 64];
+	char errmsg[ERRMSG_MAX];
+
+	memset(files, 0, sizeof(*files));
+	if (ctx == NULL)
+		return -1;
+	files->ssl = ctx;
+	path_of(conf, path, CERT);
+	if (tls_validity(path, &files->begins_s, &files->ends_s, errmsg) != 0 ||
+	    tls_key_hash(path, files->key_hash, errmsg) != 0)
+		log_error("join", "%s", errmsg);
+	path_of(conf, ca, CA_OWN);
+	files->old_issuer = exists(conf, CA_OWN) && !tls_is_issued_by(path, ca);
+	return 0;
+}
+
+int
+certificate_files_load(
+    const struct conf *conf, struct certificate_files *files, char *errmsg)
+{
+	return describe(conf, try_pair(conf, CERT, KEY, errmsg), files);
+}
+
+int
+certificate_files_recover(
+    const struct conf *conf, struct certificate_files *files, char *errmsg)
+{
+	if (exists(conf, CERT NEXT)) {
+		if (describe(conf, exchange(conf, errmsg), files) == 0)
+			return 0;
+		log_warning(
+		    "join", "a new certificate was not taken: %s", errmsg);
+		remove_next(conf);
+	}
+	return certificate_files_load(conf, files, errmsg);
+}
+
+int
+certificate_files_install(const struct conf *conf, const char *cert,
+    struct certificate_files *files, char *errmsg)
+{
+	char path[CONF_PATH_MAX + 64];
+
+	path_of(conf, path, CERT NEXT);
+	if (file_write_text(path, cert, errmsg) == 0 &&
+	    describe(conf, exchange(conf, errmsg), files) == 0)
+		return 0;
+	remove_next(conf);
+	return -1;
+}
+
+/* A certificate of an external CA is for the same key: no other is pinned. */
+static int
+take_next(
+    const struct conf *conf, struct certificate_files *files, char *errmsg)
+{
+	SSL_CTX *ctx = try_pair(conf, CERT NEXT, KEY, errmsg);
+
+	if (ctx == NULL || put_in_place(conf, CERT NEXT, CERT, errmsg) != 0) {
+		SSL_CTX_free(ctx);
+		return -1;
+	}
+	log_info("join",
+	    "this node has taken the certificate that was put "
+	    "beside the present one");
+	return describe(conf, ctx, files);
+}
+
+int
+certificate_files_take_brought(
+    const struct conf *conf, struct certificate_files *files, char *errmsg)
+{
+	if (!exists(conf, CERT NEXT) ||
+	    !certificate_is_external(conf->state_dir))
+		return 0;
+	return take_next(conf, files, errmsg);
+}
+
+int
+certificate_files_bring(const struct conf *conf, const char *cert,
+    const uint8_t own_key_hash[KEY_HASH_LEN], struct certificate_files *files,
+    char *errmsg)
+{
+	char path[CONF_PATH_MAX + 64];
+	uint8_t key_hash[KEY_HASH_LEN];
+
+	path_of(conf, path, CA);
+	if (tls_judge_certificate(path, conf->node, cert, key_hash, errmsg) !=
+	    0)
+		return -1;
+	if (memcmp(key_hash, own_key_hash, KEY_HASH_LEN) != 0)
+		return fail(errmsg,
+		    "the certificate is for another key than "
+		    "that of %s",
+		    conf->node);
+	path_of(conf, path, CERT NEXT);
+	if (file_write_text(path, cert, errmsg) != 0)
+		return -1;
+	if (take_next(conf, files, errmsg) == 0)
+		return 0;
+	remove_next(conf);
+	return -1;
+}
+
+/* A new key is made only once, so that a repeated request is for the same key. */
+int
+certificate_files_request(
+    const struct conf *conf, bool new_key, char csr[PEM_MAX], char *errmsg)
+{
+	char path[CONF_PATH_MAX + 64];
+
+	path_of(conf, path, new_key ? KEY NEXT : KEY);
+	return !new_key || exists(conf, KEY NEXT) ?
+	    tls_repeat_request(conf->node, path, csr, errmsg) :
+	    tls_make_request(conf->node, path, csr, errmsg);
+}

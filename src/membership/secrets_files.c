@@ -1,0 +1,303 @@
+/*
+ * secrets_files.c - the files of the cluster's secrets, in STATE_DIR/secrets.
+ *
+ * Every function here may wait for a disk, and none touches the agent's state.
+ * A secret that is not in force yet is kept beside the present one, as FILE.next.
+ */
+#include "secrets_files.h"
+
+#include <errno.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "authorized.h"
+#include "file.h"
+#include "log.h"
+#include "password.h"
+#include "secrets.h"
+
+#define NEXT	   ".next"
+#define PASSWD_MAX 4096 /* for one entry of the user database */
+#define ANCHORS_MAX	((size_t)4 * PEM_MAX)
+
+/* In STATE_DIR/secrets.  The mark is that of the first file. */
+static const struct {
+	const char *file[SECRET_FILES];
+	bool needed[SECRET_FILES]; /* also before any of them was changed */
+} kinds[SECRET_COUNT] = {
+	[SECRET_PASSWORD] = { { "replication_password" }, { true } },
+	[SECRET_SSH_KEY] = { { "ssh_key.pub", "ssh_key" }, { true, true } },
+	[SECRET_CA] = { { "ca.crt", "ca.key", "ca.cross" }, { true, true } },
+};
+
+static void
+path_of(const struct conf *conf, char *path, size_t size, unsigned kind,
+    unsigned file, const char *suffix)
+{
+	snprintf(path, size, "%s/secrets/%s%s", conf->state_dir,
+	    kinds[kind].file[file], suffix);
+}
+
+/* The files of one, "" where there is none. */
+static void
+read_files(const struct conf *conf, unsigned kind, const char *suffix,
+    struct wire_secret *secret)
+{
+	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
+	unsigned i;
+
+	memset(secret, 0, sizeof(*secret));
+	secret->kind = (uint8_t)kind;
+	for (i = 0; i < SECRET_FILES && kinds[kind].file[i] != NULL; i++) {
+		path_of(conf, path, sizeof(path), kind, i, suffix);
+		(void)file_read_text(
+		    path, secret->text[i], sizeof(secret->text[i]), errmsg);
+	}
+}
+
+bool
+secrets_is_whole(const struct wire_secret *secret, uint64_t mark)
+{
+	unsigned i;
+
+	for (i = 0; i < SECRET_FILES; i++)
+		if (kinds[secret->kind].needed[i] && secret->text[i][0] == '\0')
+			return false;
+	return mark == 0 || secrets_mark(secret->text[0]) == mark;
+}
+
+static bool
+holds(const struct conf *conf, unsigned kind, const char *suffix, uint64_t mark)
+{
+	struct wire_secret secret;
+	bool whole;
+
+	read_files(conf, kind, suffix, &secret);
+	whole = secrets_is_whole(&secret, mark);
+	explicit_bzero(&secret, sizeof(secret));
+	return whole;
+}
+
+void
+secrets_files_read(const struct conf *conf, unsigned kind, bool next,
+    struct wire_secret *secret)
+{
+	read_files(conf, kind, next ? NEXT : "", secret);
+}
+
+void
+secrets_files_look(const struct conf *conf, const struct secret *agreed,
+    struct secrets_found *found)
+{
+	char errmsg[ERRMSG_MAX];
+	struct wire_secret password;
+	unsigned i;
+
+	memset(found, 0, sizeof(*found));
+	for (i = 0; i < SECRET_COUNT; i++) {
+		if (!holds(conf, i, "", agreed[i].mark))
+			found->missing = true;
+		if (agreed[i].next != 0 &&
+		    !holds(conf, i, NEXT, agreed[i].next))
+			found->next_missing = true;
+	}
+	read_files(conf, SECRET_PASSWORD, "", &password);
+	found->password_mark = secrets_mark(password.text[0]);
+	explicit_bzero(&password, sizeof(password));
+	(void)password_read(
+	    conf, found->password, sizeof(found->password), errmsg);
+}
+
+/*
+ * Where an operator has let the cluster's SSH key in on this host, the new one
+ * comes in by the same line, and the old one no more.
+ */
+static void
+authorize(const struct conf *conf, const char *new_key)
+{
+	char path[CONF_PATH_MAX + 64], old_key[PEM_MAX], errmsg[ERRMSG_MAX];
+	char buffer[PASSWD_MAX];
+	struct passwd entry, *home = NULL;
+	int result;
+
+	path_of(conf, path, sizeof(path), SECRET_SSH_KEY, 0, "");
+	if (file_read_text(path, old_key, sizeof(old_key), errmsg) != 0)
+		return; /* it has just joined */
+	snprintf(path, sizeof(path), "%s", conf->authorized_keys);
+	if (path[0] == '\0')
+		(void)getpwuid_r(
+		    geteuid(), &entry, buffer, sizeof(buffer), &home);
+	if (home != NULL)
+		snprintf(path, sizeof(path), "%s/.ssh/authorized_keys",
+		    home->pw_dir);
+	result = authorized_replace(path, old_key, new_key, errmsg);
+	if (result > 0)
+		log_info("join",
+		    "the new SSH key stands in the place of the "
+		    "old one in \"%s\"",
+		    path);
+	else if (result < 0)
+		log_error("join",
+		    "the old SSH key is still let in on this "
+		    "host: %s",
+		    errmsg);
+}
+
+/* The file with the mark last: until then it is all done again. */
+static void
+take_place(const struct conf *conf, unsigned kind)
+{
+	char from[CONF_PATH_MAX + 64], to[CONF_PATH_MAX + 64];
+	char errmsg[ERRMSG_MAX], key[PEM_MAX];
+	unsigned i;
+
+	path_of(conf, from, sizeof(from), SECRET_SSH_KEY, 0, NEXT);
+	if (kind == SECRET_SSH_KEY &&
+	    file_read_text(from, key, sizeof(key), errmsg) == 0)
+		authorize(conf, key);
+	for (i = SECRET_FILES; i > 0; i--) {
+		if (kinds[kind].file[i - 1] == NULL)
+			continue;
+		path_of(conf, from, sizeof(from), kind, i - 1, NEXT);
+		path_of(conf, to, sizeof(to), kind, i - 1, "");
+		if (rename(from, to) != 0 && errno != ENOENT)
+			log_error("join", "could not rename \"%s\": %s", from,
+			    strerror(errno));
+	}
+	if (file_sync_parent(to, errmsg) != 0)
+		log_error("join", "%s", errmsg);
+	log_info("join", "the new %s is in use", secret_text(kind));
+}
+
+static void
+remove_next(const struct conf *conf, unsigned kind)
+{
+	char path[CONF_PATH_MAX + 64];
+	unsigned i;
+
+	for (i = 0; i < SECRET_FILES && kinds[kind].file[i] != NULL; i++) {
+		path_of(conf, path, sizeof(path), kind, i, NEXT);
+		unlink(path);
+	}
+}
+
+/* One PEM text behind the others, unless it is among them. */
+static void
+add_anchor(char anchors[ANCHORS_MAX], const char *text)
+{
+	size_t len = strlen(anchors);
+
+	if (text[0] != '\0' && strstr(anchors, text) == NULL)
+		snprintf(anchors + len, ANCHORS_MAX - len, "%s", text);
+}
+
+/* Each certificate of a text by itself. */
+static void
+add_anchors(char anchors[ANCHORS_MAX], const char *text)
+{
+	static const char end_line[] = "-----END CERTIFICATE-----\n";
+	char one[PEM_MAX];
+	const char *end;
+
+	while ((end = strstr(text, end_line)) != NULL) {
+		end += strlen(end_line);
+		if ((size_t)(end - text) >= sizeof(one))
+			return;
+		memcpy(one, text, (size_t)(end - text));
+		one[end - text] = '\0';
+		add_anchor(anchors, one);
+		text = end;
+	}
+}
+
+/*
+ * Whom this node trusts: the CA in force first, the one to come, and the one
+ * before as long as certificates of it are out.
+ */
+bool
+secrets_files_trust(const struct conf *conf, const struct secret *agreed)
+{
+	char wanted[ANCHORS_MAX] = "", present[ANCHORS_MAX], one[PEM_MAX];
+	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
+
+	path_of(conf, path, sizeof(path), SECRET_CA, 0, "");
+	if (file_read_text(path, one, sizeof(one), errmsg) != 0)
+		return false; /* this node has not received the CA yet */
+	add_anchors(wanted, one);
+	path_of(conf, path, sizeof(path), SECRET_CA, 0, NEXT);
+	if (agreed->next != 0 &&
+	    file_read_text(path, one, sizeof(one), errmsg) == 0 &&
+	    secrets_mark(one) == agreed->next)
+		add_anchors(wanted, one);
+	conf_state_path(conf, path, sizeof(path), "tls/ca.crt");
+	if (file_read_text(path, present, sizeof(present), errmsg) != 0) {
+		log_error("join", "%s", errmsg);
+		return false;
+	}
+	if (agreed->fading)
+		add_anchors(wanted, present);
+	if (wanted[0] == '\0' || strcmp(wanted, present) == 0)
+		return false;
+	if (file_write_text(path, wanted, errmsg) == 0)
+		return true;
+	log_error("join", "%s", errmsg);
+	return false;
+}
+
+void
+secrets_files_follow(const struct conf *conf, unsigned kind,
+    const struct secret *agreed, bool keep_next)
+{
+	if (agreed->mark != 0 && !holds(conf, kind, "", agreed->mark) &&
+	    holds(conf, kind, NEXT, agreed->mark))
+		take_place(conf, kind);
+	else if (agreed->next == 0 && !keep_next)
+		remove_next(conf, kind);
+}
+
+int
+secrets_write(const struct conf *conf, const struct wire_secret *secret,
+    bool next, char *errmsg)
+{
+	char path[CONF_PATH_MAX + 64];
+	unsigned i;
+
+	conf_state_path(conf, path, sizeof(path), "secrets");
+	if (mkdir(path, 0700) != 0 && errno != EEXIST) {
+		snprintf(errmsg, ERRMSG_MAX,
+		    "could not create directory "
+		    "\"%s\": %s",
+		    path, strerror(errno));
+		return -1;
+	}
+	for (i = SECRET_FILES; i > 0; i--) {
+		if (kinds[secret->kind].file[i - 1] == NULL ||
+		    secret->text[i - 1][0] == '\0')
+			continue;
+		path_of(conf, path, sizeof(path), secret->kind, i - 1,
+		    next ? NEXT : "");
+		if (file_write_text(path, secret->text[i - 1], errmsg) != 0)
+			return -1;
+	}
+	return 0;
+}
+
+void
+secrets_files_take(const struct conf *conf, const struct wire_secret *secret,
+    bool next, uint64_t mark, const char *from)
+{
+	char errmsg[ERRMSG_MAX];
+
+	if (holds(conf, secret->kind, next ? NEXT : "", mark))
+		return;
+	if (!next && secret->kind == SECRET_SSH_KEY)
+		authorize(conf, secret->text[0]);
+	if (secrets_write(conf, secret, next, errmsg) != 0)
+		log_error("join", "%s", errmsg);
+	else
+		log_info("join", "the %s%s received from %s",
+		    next ? "new " : "", secret_text(secret->kind), from);
+}
