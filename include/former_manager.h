@@ -28,7 +28,7 @@ struct former_manager {
 };
 
 /* Reads what is remembered.  [blocking; at start only] */
-void	former_open(struct former_manager *former);
+void	former_open(struct former_manager *former, bool data_disk_answers);
 void	former_beat(struct former_manager *former);
 void	former_fill_report(const struct former_manager *former,
 	    struct report *report);

@@ -15,8 +15,10 @@
 #include "control_server.h"
 #include "curves_keep.h"
 #include "fail.h"
+#include "file.h"
 #include "hooks.h"
 #include "http.h"
+#include "location.h"
 #include "log.h"
 #include "pooler.h"
 #include "secrets.h"
@@ -44,6 +46,7 @@ look(struct agent_services *table, bool beat)
 	if (beat) {
 		membership_beat(&services->membership);
 		curve_keeper_beat(services->parts.curves);
+		location_beat(&services->agent.server);
 	}
 	secrets_turn(&services->membership.secrets);
 }
@@ -216,9 +219,12 @@ founded(void *arg)
 {
 	struct services *services = arg;
 	char errmsg[ERRMSG_MAX];
+	/* As at the start of the agent, there is no lease or vote to keep yet. */
+	const struct file_watcher *watcher = file_watch(NULL);
 
 	if (open_links(services, errmsg) != 0)
 		log_error("init", "%s", errmsg);
+	(void)file_watch(watcher);
 	/* With a certificate there may have been links before. */
 	links_set_targets(&services->agent.links);
 }
@@ -320,6 +326,7 @@ services_start(struct services *services, const struct conf *conf,
 {
 	struct agent *agent = &services->agent;
 	char path[CONF_PATH_MAX + 64];
+	int data_disk_hangs = 0;
 
 	services->table = (struct agent_services){
 		.look = look, .act = act, .fill_report = fill_report,
@@ -334,7 +341,7 @@ services_start(struct services *services, const struct conf *conf,
 	if (wire_control(services, &services->parts) != 0)
 		return fail(errmsg, "out of memory");
 	if (conf->has_postgresql &&
-	    postgres_locate(&agent->server.pg, conf, errmsg) != 0)
+	    (data_disk_hangs = location_find(&agent->server, errmsg)) < 0)
 		return -1;
 	found_forget(conf);
 	if (agent_open(agent, errmsg) != 0)
@@ -351,9 +358,12 @@ services_start(struct services *services, const struct conf *conf,
 	    server_open_probe(&agent->server, errmsg) != 0)
 		return -1;
 	agent->server.hooks = hooks_new(&agent->local);
-	former_open(&services->membership.former);
+	former_open(&services->membership.former, !data_disk_hangs);
 	follow_http(services);
 	agent_start(agent);
+	/* A primary that cannot be probed must lose its lease. */
+	if (data_disk_hangs && agent->server.armed)
+		location_await();
 	return 0;
 }
 

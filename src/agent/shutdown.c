@@ -336,6 +336,21 @@ leave_begin(struct leave *leave, const char *why)
 	uv_timer_start(&leave->timer, on_look, 0, LOOK_MS);
 }
 
+/* A new program would wait for that disk, and the node would lose its vote. */
+static bool
+has_hung_disk(const struct agent *agent, char *text, size_t size)
+{
+	const struct space *space = agent->server.disks.space;
+	unsigned i;
+
+	for (i = 0; i < SPACE_COUNT; i++)
+		if (space[i].level == SPACE_STUCK) {
+			space_sentence(i, &space[i], text, size);
+			return true;
+		}
+	return false;
+}
+
 void
 leave_replace(struct leave *leave)
 {
@@ -352,6 +367,10 @@ leave_replace(struct leave *leave)
 	leave->failure[0] = '\0';
 	log_info("start", "asked to become \"%s\"", leave->program);
 	leave->agent->local.now = monotime_now();
+	if (has_hung_disk(leave->agent, errmsg, sizeof(errmsg))) {
+		give_up(leave, errmsg);
+		return;
+	}
 	enter(leave, PHASE_CHECK);
 	leave->child = child_start(leave->agent->local.loop, &spec, errmsg);
 	if (leave->child == NULL) {

@@ -290,7 +290,7 @@ former_beat(struct former_manager *former)
 }
 
 void
-former_open(struct former_manager *former)
+former_open(struct former_manager *former, bool data_disk_answers)
 {
 	const struct postgres *pg = &former->server->pg;
 	char path[CONF_PATH_MAX + 64];
@@ -310,7 +310,8 @@ former_open(struct former_manager *former)
 	former->wanted = json_incref(json_object_get(kept, "wanted"));
 	json_object_update(former->told, json_object_get(kept, "told"));
 	json_decref(kept);
-	former->found.is.kind = (uint8_t)look_for_traces(pg);
+	if (data_disk_answers)
+		former->found.is.kind = (uint8_t)look_for_traces(pg);
 	conf_state_path(&former->local->conf, path, sizeof(path),
 	    "markers/" MARKER_WATCHED);
 	former->foreign = access(pg->owned_file, F_OK) != 0 &&

@@ -1,0 +1,172 @@
+/*
+ * location.c - the search for PostgreSQL's files, and the copy of its result.
+ *
+ * The copy is an image of memory.  It is used only by the same program with the
+ * same configuration, so it is no format that has to stay readable.
+ */
+#include "location.h"
+
+#include <fcntl.h>
+#include <semaphore.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "fail.h"
+#include "file.h"
+#include "log.h"
+#include "workers.h"
+
+#define PATIENCE_S 2
+
+struct location_copy {
+	int64_t program_inode, program_changed_s;
+	struct conf conf;
+	struct postgres pg;
+};
+
+static struct {
+	uv_work_t work;
+	sem_t over;
+	struct server *server;
+	struct conf conf;
+	struct postgres pg;
+	int result;
+	char errmsg[ERRMSG_MAX];
+	bool is_late; /* the agent runs with the copy */
+} search;
+
+static struct location_copy copy; /* as it was last read or written */
+static char copy_path[CONF_PATH_MAX + 16];
+static uv_work_t saving;
+static bool is_saving;
+
+static void
+search_run(uv_work_t *work)
+{
+	(void)work;
+	search.result =
+	    postgres_locate(&search.pg, &search.conf, search.errmsg);
+	sem_post(&search.over);
+}
+
+static void
+search_done(uv_work_t *work, int status)
+{
+	(void)work;
+	(void)status;
+	if (!search.is_late)
+		return;
+	search.is_late = false;
+	if (search.result != 0)
+		log_error("start", "%s", search.errmsg);
+	else
+		search.server->pg = search.pg;
+}
+
+static bool
+is_same(const void *a, const void *b, size_t size)
+{
+	return memcmp(a, b, size) == 0;
+}
+
+/* Whether the copy that was left is from this program and configuration. */
+static bool
+read_copy(void)
+{
+	static struct location_copy left;
+	int fd = open(copy_path, O_RDONLY | O_CLOEXEC);
+	bool fits;
+
+	if (fd < 0)
+		return false;
+	fits = read(fd, &left, sizeof(left)) == (ssize_t)sizeof(left) &&
+	    is_same(&left, &copy, offsetof(struct location_copy, pg));
+	close(fd);
+	if (fits)
+		copy = left;
+	return fits;
+}
+
+void
+location_await(void)
+{
+	while (sem_wait(&search.over) != 0)
+		;
+}
+
+int
+location_find(struct server *server, char *errmsg)
+{
+	struct timespec until;
+	struct stat st;
+
+	if (stat("/proc/self/exe", &st) == 0) {
+		copy.program_inode = (int64_t)st.st_ino;
+		copy.program_changed_s = st.st_ctime;
+	}
+	search.server = server;
+	search.conf = copy.conf = server->local->conf;
+	snprintf(
+	    copy_path, sizeof(copy_path), "%s/location", copy.conf.run_dir);
+	sem_init(&search.over, 0, 0);
+	if (workers_queue(server->local->loop, WORKERS_DATA, &search.work,
+		search_run, search_done) != 0)
+		return fail(errmsg, "no worker could be started");
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += PATIENCE_S;
+	if (sem_clockwait(&search.over, CLOCK_MONOTONIC, &until) != 0) {
+		log_warning("start",
+		    "the disk of the data directory \"%s\" does "
+		    "not answer",
+		    copy.conf.data_dir);
+		search.is_late = read_copy();
+		if (search.is_late) {
+			server->pg = copy.pg;
+			return 1;
+		}
+		location_await();
+	}
+	server->pg = search.pg;
+	return search.result == 0 ? 0 : fail(errmsg, "%s", search.errmsg);
+}
+
+static void
+save_run(uv_work_t *work)
+{
+	const struct file_writing how = { .bytes = &copy,
+		.len = sizeof(copy),
+		.mode = 0600,
+		.sync = FILE_SYNC_NONE };
+	char errmsg[ERRMSG_MAX];
+
+	(void)work;
+	if (file_write(copy_path, &how, errmsg) == 0)
+		return;
+	log_warning("start", "%s", errmsg);
+	unlink(copy_path); /* it is out of date */
+}
+
+static void
+save_done(uv_work_t *work, int status)
+{
+	(void)work;
+	(void)status;
+	is_saving = false;
+}
+
+void
+location_beat(const struct server *server)
+{
+	if (is_saving || copy_path[0] == '\0' ||
+	    (is_same(&copy.pg, &server->pg, sizeof(copy.pg)) &&
+		is_same(&copy.conf, &server->local->conf, sizeof(copy.conf))))
+		return;
+	copy.conf = server->local->conf;
+	copy.pg = server->pg;
+	is_saving = workers_queue(server->local->loop, WORKERS_RUN, &saving,
+			save_run, save_done) == 0;
+}
