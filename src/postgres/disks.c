@@ -23,6 +23,7 @@
 
 #define LOOK_MS		2000
 #define STUCK_MS	10000
+#define STORE_STUCK_MS	5000
 
 struct disks_run {
 	uv_work_t work;
@@ -172,6 +173,13 @@ set_level(struct disks *disks, unsigned kind, enum space_level level)
 	local_ask_turn(disks->local, TURN_REPORT);
 }
 
+/* A disk that takes no write may still say from memory how full it is. */
+static bool
+store_is_stuck(void)
+{
+	return workers_busy_ms(WORKERS_STORE) >= STORE_STUCK_MS;
+}
+
 static void
 take(struct disks *disks, unsigned kind, const struct space *found)
 {
@@ -185,6 +193,8 @@ take(struct disks *disks, unsigned kind, const struct space *found)
 	if (found->total_bytes != 0)
 		space_meter_add(&disks->meters[kind], disks->local->now,
 		    found->free_bytes);
+	if (kind == SPACE_STATE && store_is_stuck())
+		return;
 	set_level(disks, kind, space_judge(space, space->level, least,
 	    disks->local->state.settings.disk_warn_ms));
 }
@@ -244,6 +254,8 @@ disks_turn(struct disks *disks)
 {
 	int64_t since_ms;
 
+	if (store_is_stuck())
+		set_level(disks, SPACE_STATE, SPACE_STUCK);
 	since_ms = monotime_diff_ms(disks->local->now, disks->asked);
 	if (disks->run != NULL && since_ms >= STUCK_MS)
 		set_level(disks, disks->run->look.at, SPACE_STUCK);
