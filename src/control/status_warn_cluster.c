@@ -67,6 +67,22 @@ warn_of_slow_disk(struct status *s)
 		    (long long)election_ms);
 }
 
+/* Without a coordinator, no report of this node says that a disk hangs. */
+static void
+warn_of_own_disks(struct status *s)
+{
+	const struct space *space = s->parts->server->disks.space;
+	char text[TEXT_MAX_LEN + 1];
+	unsigned i;
+
+	for (i = 0; i < SPACE_COUNT; i++) {
+		if (space[i].level != SPACE_STUCK)
+			continue;
+		space_sentence(i, &space[i], text, sizeof(text));
+		status_warn(s, true, NULL, "%s: %s", s->local->conf.node, text);
+	}
+}
+
 static void
 warn_of_missing(struct status *s)
 {
@@ -81,6 +97,10 @@ warn_of_missing(struct status *s)
 		return;
 	}
 	if (linked >= (int)quorum_majority(voters)) {
+		/* This node cannot follow a coordinator, but there may be one. */
+		if (s->parts->server->disks.space[SPACE_STATE].level ==
+		    SPACE_STUCK)
+			return;
 		status_warn(s, true, NULL,
 		    "%s reaches %d of %u voters: they have "
 		    "no coordinator at the moment, an election is under way",
@@ -282,6 +302,7 @@ status_warn_of_cluster(struct status *s)
 		return;
 	}
 	if (s->stale) {
+		warn_of_own_disks(s);
 		warn_of_missing(s);
 		return;
 	}
