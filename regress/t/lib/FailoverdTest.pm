@@ -36,6 +36,7 @@ use constant PATIENCE => 120;
 
 my $top = $ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../../..');
 my $serial = 0;
+my @assertions;			# that failed in an agent, which goes on
 my %living;			# clusters to take down
 my $owner = $$;
 
@@ -564,6 +565,9 @@ sub down
 	# Interrupted in run(): it would go on starting things.
 	kill KILL => -$self->{running} if $self->{running};
 	$self->{secrets}->search if !$keep;
+	push @assertions, grep { /assertion failed/ }
+	    map { split /\n/, slurp($_) // '' }
+	    glob "$self->{dir}/*/state/failoverd.log";
 	for my $node (values %{$self->{node}}) {
 		$node->thaw;
 	}
@@ -595,7 +599,8 @@ END {
 		}
 		my $failed = $status != 0 || !Test::More->builder->is_passing;
 		$_->down($failed) for values %living;
-		$? = $status;
+		diag("an agent has logged: $_") for @assertions;
+		$? = $status || (@assertions ? 1 : 0);
 	}
 }
 

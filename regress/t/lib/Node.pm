@@ -265,21 +265,27 @@ sub own_host
 	    die "could not copy host.so to $library: $!\n";
 	open my $handle, '>', $file or die "$file: $!\n";
 	close $handle;
+	open $handle, '>', "$file.loop" or die "$file.loop: $!\n";
+	chmod 0666, $handle;
+	close $handle;
 	$self->{env} = { SANDBOX_PRELOAD => $library, HOST_SHIM => $file };
 	$self->set_host;
 }
 
-# set_host(ahead_s => N, fsync_ms => N, no_pidfds => 1): now; what is left out is
-# as it should.
+# set_host(ahead_s => N, fsync_ms => N, no_pidfds => 1, delay_ms => N,
+# delayed => PATH): now; what is left out is as it should.
 sub set_host
 {
 	my ($self, %to) = @_;
 
 	open my $file, '+<', $self->{shim} or die "$self->{shim}: $!\n";
-	syswrite $file, pack 'q3', map { $to{$_} // 0 }
-	    qw(ahead_s fsync_ms no_pidfds);
+	syswrite $file, pack 'q4 Z256', (map { $to{$_} // 0 }
+	    qw(ahead_s fsync_ms no_pidfds delay_ms)), $to{delayed} // '';
 	close $file;
 }
+
+# The calls that the loop of its agent has made to a hung disk, one a line.
+sub calls_of_loop { return FailoverdTest::slurp("$_[0]{shim}.loop") }
 
 # 'data', 'wal' or 'state', which has to be a small disk of its own.
 sub fill_disk
