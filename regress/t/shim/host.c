@@ -7,14 +7,26 @@
  * no pidfds.  It is mapped, so that whatever is written there counts at once
  * for all that run already.  The other clocks stay as they are: no host can set
  * those.
+ *
+ * A fourth number and a path may follow.  Calls on files whose name begins with
+ * that path take so many milliseconds longer, or wait for as long as the number
+ * is -1.  If such a call hangs in the main thread of failoverd, it is recorded
+ * in the file $HOST_SHIM.loop.
  */
+#include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
@@ -24,6 +36,8 @@ struct host {
 	int64_t ahead_s;
 	int64_t fsync_ms;
 	int64_t no_pidfds;
+	int64_t delay_ms;
+	char delayed[256];
 };
 
 static const struct host nothing;
@@ -99,9 +113,8 @@ gettimeofday(struct timeval *restrict tv, void *restrict zone)
 }
 
 static void
-wait_for_disk(void)
+pause_ms(int64_t ms)
 {
-	int64_t ms = host->fsync_ms;
 	struct timespec ts = { ms / 1000, ms % 1000 * 1000000 };
 
 	begin();
@@ -109,17 +122,136 @@ wait_for_disk(void)
 		;
 }
 
+static bool
+is_delayed(const char *path)
+{
+	size_t i;
+
+	for (i = 0; host->delayed[i] != '\0'; i++)
+		if (path[i] != host->delayed[i])
+			return false;
+	return true;
+}
+
+static void
+record_loop(const char *call, const char *path)
+{
+	char text[2 * PATH_MAX + 64];
+	long fd;
+
+	if (gettid() != getpid() ||
+	    strcmp(program_invocation_short_name, "failoverd") != 0)
+		return;
+	snprintf(text, sizeof(text), "%s.loop", getenv("HOST_SHIM"));
+	fd = next_syscall(SYS_openat, AT_FDCWD, text, O_WRONLY | O_APPEND);
+	snprintf(text, sizeof(text), "%s %s\n", call, path);
+	next_syscall(SYS_write, fd, text, strlen(text));
+	next_syscall(SYS_close, fd);
+}
+
+/* The file is name in the directory fd, or fd itself if name is "". */
+static void
+delay(const char *call, int fd, const char *name)
+{
+	char link[32], path[2 * PATH_MAX] = "";
+	const int saved_errno = errno;
+	ssize_t len = 0;
+
+	if (host->delay_ms == 0)
+		return;
+	if (fd == AT_FDCWD)
+		strcpy(link, "/proc/self/cwd");
+	else
+		snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+	if (name[0] != '/')
+		len = readlink(link, path, PATH_MAX - 1);
+	if (len >= 0)
+		snprintf(path + len, PATH_MAX, "%s%s", len > 0 ? "/" : "", name);
+	if (is_delayed(path)) {
+		if (host->delay_ms < 0)
+			record_loop(call, path);
+		pause_ms(host->delay_ms);
+		while (host->delay_ms < 0 && is_delayed(path))
+			pause_ms(20);
+	}
+	errno = saved_errno;
+}
+
+/* Defines a function that is delayed for that file and then does its work. */
+#define DELAYED(type, name, parameters, arguments, fd, path)		\
+	type name parameters						\
+	{								\
+		static __typeof__(name) *next;				\
+									\
+		if (next == NULL)					\
+			find(&next, #name);				\
+		delay(#name, fd, path);					\
+		return next arguments;					\
+	}
+
+DELAYED(int, access, (const char *p, int m), (p, m), AT_FDCWD, p)
+DELAYED(int, stat, (const char *p, struct stat *s), (p, s), AT_FDCWD, p)
+DELAYED(int, lstat, (const char *p, struct stat *s), (p, s), AT_FDCWD, p)
+DELAYED(int, statvfs, (const char *p, struct statvfs *s), (p, s), AT_FDCWD, p)
+DELAYED(int, mkdir, (const char *p, mode_t m), (p, m), AT_FDCWD, p)
+DELAYED(int, unlink, (const char *p), (p), AT_FDCWD, p)
+DELAYED(int, rename, (const char *p, const char *q), (p, q), AT_FDCWD, p)
+DELAYED(DIR *, opendir, (const char *p), (p), AT_FDCWD, p)
+DELAYED(FILE *, fopen, (const char *p, const char *m), (p, m), AT_FDCWD, p)
+DELAYED(ssize_t, write, (int f, const void *b, size_t n), (f, b, n), f, "")
+DELAYED(ssize_t, pwrite, (int f, const void *b, size_t n, off_t o),
+    (f, b, n, o), f, "")
+
+static int
+open_delayed(int directory, const char *path, int flags, va_list ap)
+{
+	mode_t mode = 0;
+
+	if ((flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE)
+		mode = va_arg(ap, mode_t);
+	if (next_syscall == NULL)
+		find(&next_syscall, "syscall");
+	delay("open", directory, path);
+	return (int)next_syscall(SYS_openat, directory, path, flags, mode);
+}
+
+int
+open(const char *path, int flags, ...)
+{
+	va_list ap;
+	int fd;
+
+	va_start(ap, flags);
+	fd = open_delayed(AT_FDCWD, path, flags, ap);
+	va_end(ap);
+	return fd;
+}
+
+int
+openat(int directory, const char *path, int flags, ...)
+{
+	va_list ap;
+	int fd;
+
+	va_start(ap, flags);
+	fd = open_delayed(directory, path, flags, ap);
+	va_end(ap);
+	return fd;
+}
+
 int
 fsync(int fd)
 {
-	wait_for_disk();
+	pause_ms(host->fsync_ms);
+	delay("fsync", fd, "");
 	return next_fsync(fd);
 }
 
 int
 fdatasync(int fd)
 {
-	wait_for_disk();
+	pause_ms(host->fsync_ms);
+	delay("fdatasync", fd, "");
 	return next_fdatasync(fd);
 }
 
