@@ -179,6 +179,11 @@ struct report_health {
 				 * replayed so far */
 };
 
+/* What follows when an agent stalls, for example because of a disk. */
+struct report_stall {
+	bool lease_ran_out;	/* and therefore the guard killed PostgreSQL */
+};
+
 /* How much WAL the primary wrote just before this node last heard from it. */
 struct report_writing {
 	uint64_t bytes;
@@ -195,6 +200,7 @@ struct report_writing {
 	/* 3: replication slots */					\
 	X(4, health)							\
 	/* 5: disks */							\
+	X(5, stall)							\
 	/* 6: rewinds and copies */					\
 	/* 7 and above: everything else */				\
 	X(7, writing)

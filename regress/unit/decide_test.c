@@ -951,6 +951,21 @@ test_answer_without_lease(void)
 	is_int(wanted(), CMD_SEAL, "a real loss is not delayed");
 }
 
+static void
+test_lease_ran_out(void)
+{
+	cluster_start(3);
+	primary_dies();
+	report_of(1)->postmaster_died = true;
+	say(1);
+	is_int(wanted(), CMD_SEAL, "a PostgreSQL has ended by itself");
+	is_int(w.decision.command.u.seal.cause, CAUSE_CRASH, "that is a crash");
+	report_of(1)->more.stall.lease_ran_out = true;
+	say(1);
+	is_int(wanted(), CMD_SEAL, "a guard has killed it for lack of a lease");
+	is_int(w.decision.command.u.seal.cause, CAUSE_SILENCE, "that is no crash");
+}
+
 /* Killed for hanging, and the disk does not let it die. */
 static void
 test_stuck(void)
@@ -1299,6 +1314,7 @@ main(void)
 	test_clear();
 	test_async();
 	test_died();
+	test_lease_ran_out();
 	test_stuck();
 	test_idle();
 	test_on_crash();

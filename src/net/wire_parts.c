@@ -47,6 +47,12 @@ format_health(struct codec *codec, struct report_health *health)
 }
 
 static void
+format_stall(struct codec *codec, struct report_stall *stall)
+{
+	codec_bool(codec, &stall->lease_ran_out);
+}
+
+static void
 format_writing(struct codec *codec, struct report_writing *writing)
 {
 	codec_u64(codec, &writing->bytes);

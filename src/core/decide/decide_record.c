@@ -83,6 +83,8 @@ decide_death_cause(const struct facts *f)
 {
 	if (f->primary->report.ended_hung)
 		return CAUSE_HANG;
+	if (f->primary->report.more.stall.lease_ran_out)
+		return CAUSE_SILENCE;
 	return f->primary->report.postmaster_died ? CAUSE_CRASH :
 	    CAUSE_STOPPED;
 }
