@@ -32,7 +32,8 @@ static const char *const agent_files[] = {
 	"state.[0-9]*", "incarnation*", "failoverd.log", "postgresql.log",
 	"events.log*", "pg_hba.conf*", "pg_ident.conf*", "owned.conf*",
 	"known_hosts",
-	"*.lock", "lock", "*.pid", "control.sock", "guard.sock"
+	"*.lock", "lock", "*.pid", "control.sock", "guard.sock",
+	"location", "location.tmp"
 };
 
 /* Directories of the agent whose files go, and then they. */
@@ -469,6 +470,10 @@ remove_agent_files(const struct marker *marker, const char *dir,
 			continue;
 		if (is_agent_file(name))
 			unlink(path);
+		if (strcmp(name, "backup") == 0 &&
+		    strcmp(dir, marker->run_dir) == 0 &&
+		    strcmp(dir, marker->state_dir) != 0)
+			remove_flat(path, marker->path);
 		for (size_t k = 0; k < COUNT(agent_dirs); k++) {
 			if (strcmp(name, agent_dirs[k]) == 0)
 				remove_flat(path, marker->path);
