@@ -88,7 +88,7 @@ static const struct {
 	{ "position-lowered", "one that goes on takes its announcement back",
 	    "wal_memory_test" },
 	{ "conflict-uncounted", "conflicting WAL makes no candidate",
-	    "primary_replaced" },
+	    "wal_memory_test" },
 	{ "went-back-uncounted", "a node that went back does not meet a cover",
 	    "standby_reverted" },
 	{ "caught-up-first", "... until it has all that the primary had",

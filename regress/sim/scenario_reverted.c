@@ -312,6 +312,8 @@ scenario_standby_half_restored(void)
 	node_crash_host(old);
 	reverted->pg.written = behind->pgdisk.flushed;
 	pg_take_flushed(reverted, behind->pgdisk.flushed);
+	node_kill_agent(reverted);
+	node_start_agent(reverted);
 	net_heal();
 	expect_no_primary();
 	node_boot_host(old);
