@@ -145,6 +145,22 @@ case "the primary's machine, and no agent remembers" => sub {
 	is_complete;
 };
 
+case 'a base backup that was never started' => sub {
+	my ($primary) = @_;
+	my $snapshot = $primary->dir . '/snapshot';
+
+	system 'rm', '-rf', $snapshot;
+	my ($exit, $out, $err) = $t->run({ user => 1, timeout => 60 },
+	    'pg_basebackup', '-h', $primary->run_dir, '-p', $primary->pg_port,
+	    '-c', 'fast', '--no-sync', '-D', "$snapshot/data");
+	is($exit, 0, 'the backup is taken') or diag($out, $err);
+	commit_rows($t->nodes);
+	power_off;
+	$primary->revert;
+	$_->boot for reverse @_;
+	is_complete;
+};
+
 # A snapshot is put in place of the primary, and so many rows are added by hand.
 sub
 written_to
