@@ -38,6 +38,14 @@ put_segment(uint32_t timeline, uint32_t number, uint32_t content)
 }
 
 static void
+begin_wal(void)
+{
+	memset(wal, 0, sizeof(wal));
+	wal_end = SEGMENT;
+	wal_previous = SEGMENT - 64;
+}
+
+static void
 put_all(void)
 {
 	uint32_t i;
@@ -77,8 +85,7 @@ test_every_end(void)
 	uint32_t crcs[SEGMENTS * SEGMENT / 24], chance = 1;
 
 	for (round = 0; round < 40; round++) {
-		memset(wal, 0, sizeof(wal));
-		wal_end = SEGMENT;
+		begin_wal();
 		for (count = 0; wal_end < (SEGMENTS - 3) * SEGMENT; count++) {
 			chance = chance * 1103515245U + 12345U;
 			add_record((chance >> 8U) % 23 == 0 ? 24 : 25 +
@@ -102,8 +109,7 @@ test_odd_files(void)
 {
 	uint32_t first, last;
 
-	memset(wal, 0, sizeof(wal));
-	wal_end = SEGMENT;
+	begin_wal();
 	add_record(100);
 	first = wal_end;
 	while (wal_end < 3 * SEGMENT + 100)
@@ -130,6 +136,27 @@ test_odd_files(void)
 	    "nothing is found in a segment that is gone");
 }
 
+/* A standby has received the beginning of a segment that it uses a second time. */
+static void
+test_recycled_page(void)
+{
+	uint32_t count, i, wrong = 0;
+
+	for (count = 1; count < 30; count++) {
+		begin_wal();
+		for (i = 0; i < 35; i++)
+			add_record(104);
+		add_record(24);
+		for (i = 0; i < count; i++)
+			add_record(104);
+		memcpy(wal + wal_end, wal + wal_end - SEGMENT,
+		    3 * SEGMENT - wal_end);
+		put_all();
+		wrong += tail_of(0, 0).end.value != wal_end;
+	}
+	is_int(wrong, 0, "old records behind the last new one do not count");
+}
+
 int
 main(void)
 {
@@ -144,6 +171,7 @@ main(void)
 	if (mkdir(path, 0700) != 0)
 		return 1;
 	test_every_end();
+	test_recycled_page();
 	test_odd_files();
 	for (i = 1; i < SEGMENTS; i++)
 		unlink(path_of(1, i));

@@ -17,6 +17,7 @@
 
 static uint8_t wal[SEGMENTS * SEGMENT];
 static uint32_t wal_end;
+static uint64_t wal_previous;	/* where the last record begins */
 
 static inline uint32_t
 crc_of(uint32_t crc, const uint8_t *bytes, size_t len)
@@ -56,6 +57,7 @@ add_record(uint32_t len)
 
 	memset(record, 0x5a, len);
 	memcpy(record, &len, sizeof(len));
+	memcpy(record + 8, &wal_previous, sizeof(wal_previous));
 	record[16] = 0x40;
 	record[17] = len == 24 ? 0 : 10;
 	crc = ~crc_of(crc_of(UINT32_MAX, record + 24, len - 24), record, 20);
@@ -63,6 +65,8 @@ add_record(uint32_t len)
 	for (i = 0; i < len; i++) {
 		if (wal_end % PAGE == 0)
 			begin_page(i == 0 ? 0 : len - i);
+		if (i == 0)
+			wal_previous = wal_end;
 		wal[wal_end++] = record[i];
 	}
 	wal_end = len == 24 ? (wal_end + SEGMENT - 1) / SEGMENT * SEGMENT :

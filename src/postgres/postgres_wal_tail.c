@@ -128,6 +128,7 @@ find_record(struct wal_pages *pages, uint64_t address, lsn_t limit,
 
 	for (;; step *= 2) {
 		wal_walk_begin(&walk);
+		walk.checks_links = true;
 		walk.limit = limit.value;
 		walk_pages(pages, from, last, &walk);
 		if (walk.last_end != 0 || pages->error != 0)

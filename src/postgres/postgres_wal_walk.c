@@ -17,6 +17,7 @@
 #define SHORT_HEADER		24U
 #define GOES_ON			0x0001U	/* XLP_FIRST_IS_CONTRECORD */
 #define BREAKS_OFF		0x0008U	/* XLP_FIRST_IS_OVERWRITE_CONTRECORD */
+#define RECORD_PREVIOUS		8U
 #define RECORD_INFO		16U
 #define RECORD_MANAGER		17U
 #define RECORD_CRC		20U
@@ -82,6 +83,22 @@ goes_on(struct wal_walk *walk, const struct wal_page_header *header,
 	return header->address == address && rest == walk->left;
 }
 
+/*
+ * A standby writes part of a page into a recycled segment.  The rest of that page
+ * still holds old records, whose CRCs are correct.  Only their links, which point
+ * at least a whole segment back, tell them from new ones.
+ */
+static bool
+is_linked(const struct wal_walk *walk, uint32_t segment_bytes)
+{
+	uint64_t link;
+
+	memcpy(&link, walk->header + RECORD_PREVIOUS, sizeof(link));
+	if (walk->previous != 0)
+		return link == walk->previous;
+	return link < walk->start && walk->start - link <= segment_bytes;
+}
+
 /* As in PostgreSQL, a WAL switch ends where its segment does. */
 static void
 note_record(struct wal_walk *walk, uint64_t end, uint32_t segment_bytes)
@@ -115,6 +132,7 @@ wal_walk_page(struct wal_walk *walk, const uint8_t *page, uint64_t address,
 				return false;
 			memcpy(&walk->left, page + at, sizeof(walk->left));
 			walk->read = 0;
+			walk->start = address + at;
 			walk->crc = UINT32_MAX;
 			if (walk->left < WAL_RECORD_HEADER)
 				return false;
@@ -123,8 +141,12 @@ wal_walk_page(struct wal_walk *walk, const uint8_t *page, uint64_t address,
 		if (!take(walk, page + at, len))
 			return false;
 		at += (len + 7U) & ~7U;
-		if (walk->left == 0 && walk->read != UINT32_MAX)
-			note_record(walk, address + at, first->segment_bytes);
+		if (walk->left != 0 || walk->read == UINT32_MAX)
+			continue;
+		if (walk->checks_links && !is_linked(walk, first->segment_bytes))
+			return false;
+		walk->previous = walk->start;
+		note_record(walk, address + at, first->segment_bytes);
 	}
 	return true;
 }

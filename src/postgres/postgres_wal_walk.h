@@ -33,6 +33,9 @@ struct wal_walk {
 	uint8_t header[WAL_RECORD_HEADER];
 	bool begun;		/* a page has been read */
 	bool switched;		/* the last record ended its segment */
+	bool checks_links;	/* each record must point to the one before */
+	uint64_t start;		/* of the record that is being read */
+	uint64_t previous;	/* start of the one before; 0 = not known */
 	uint64_t limit;		/* no record is begun from here on; 0 = none */
 	uint64_t last_end;	/* of the last record with a correct CRC that
 				 * ends within the limit; 0 = none */
