@@ -6,6 +6,7 @@
 #	make fuzz F=wire S=600		one, for ten minutes, its progress shown
 #
 # F and S come from the environment.  Begins with regress/fuzz/corpus/NAME.
+# Without F the seed is fixed.
 # With F, what was found stays in obj/fuzz/found/NAME and is begun with the
 # next time.  An input that breaks something is kept and named.
 
@@ -39,7 +40,7 @@ sub run_target
 	my ($name, $corpus) = @_;
 	my @command = ("$build/obj/fuzz/regress/fuzz/${name}_fuzz",
 	    "-max_total_time=$seconds", '-timeout=10', '-rss_limit_mb=2048',
-	    '-print_final_stats=1',
+	    '-print_final_stats=1', $only ne '' ? () : '-seed=1',
 	    "-artifact_prefix=$build/obj/fuzz/$name-",
 	    "$found/$name", $corpus);
 	my $output = '';

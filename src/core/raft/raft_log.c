@@ -166,6 +166,9 @@ raft_log_compact(struct raft *raft, struct raft_effects *effects,
 	if (last == NULL || raft->restore_due)
 		return 0;
 	raft_config_as_of(raft, raft->applied, &config);
+	/* A snapshot without members could not be read again. */
+	if (config.count == 0)
+		return 0;
 	set_snapshot(raft, data, len);
 	trace_add(&raft->trace, "the state at entry %llu is %zu bytes, %u "
 	    "entries behind it -> log compacted",
