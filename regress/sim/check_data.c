@@ -120,15 +120,16 @@ give_up_commits(void)
 static void
 check_no_false_alarm(const char *event)
 {
-	const char *colon = strchr(event, ':');
+	const size_t name_len = strcspn(event, ":");
 	uint32_t i;
 
 	if (strstr(event, "WAL conflicts") != NULL && !sim.conflict_expected)
 		sim_fail("false alarm", "%s", event);
 	for (i = 0; i < sim.node_count; i++)
-		if (strstr(event, "older than it was") != NULL && colon != NULL &&
-		    strncmp(event, sim.nodes[i]->name,
-		    (size_t)(colon - event)) == 0 && !sim.nodes[i]->was_reverted)
+		if (strstr(event, "older than it was") != NULL &&
+		    strlen(sim.nodes[i]->name) == name_len &&
+		    strncmp(event, sim.nodes[i]->name, name_len) == 0 &&
+		    !sim.nodes[i]->was_reverted)
 			sim_fail("false alarm", "%s", event);
 }
 
