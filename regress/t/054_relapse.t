@@ -52,8 +52,9 @@ $t->survives('a standby whose data are damaged' => sub {
 	    'another incarnation'), 'it is cloned again');
 	like(events(), qr/: could not access status .* read too few bytes/,
 	    'an event says why, in the words of PostgreSQL');
-	ok(-d $standby->data_dir . '.before-reclone',
-	    'what it held is kept');
+	# The decision comes first, and the node acts on it afterwards.
+	ok($t->wait_until(sub { -d $standby->data_dir . '.before-reclone' }, 90,
+	    'the old data directory'), 'what it held is kept');
 	$t->is_same_reign($before);
 });
 

@@ -1065,13 +1065,15 @@ test_compaction(void)
 	ok(until(are_equal()), "all are in the same state");
 	ok(add_member(4, false) && until(are_equal()),
 	    "a fourth comes to the same state");
-	ok(nodes[4].restored == 1, "by a snapshot");
+	ok(nodes[4].restored > 0, "by a snapshot");
 
 	close_node(id);
 	ok(propose_events(150), "many more without one of them");
 	open_node(id);
 	ok(until(are_equal()), "which comes to the same state");
-	ok(nodes[id].restored == 2, "by its own snapshot and a newer one");
+	/* A leader that is elected meanwhile may send one more. */
+	ok(nodes[id].restored >= 2, "by its own snapshot and a newer one: %u",
+	    nodes[id].restored);
 	close_node(4);
 	open_node(4);
 	ok(until(are_equal()) && nodes[4].restored > 0,
