@@ -14,8 +14,8 @@ main(void)
 {
 	const char *source = getenv("FAILOVERD_SRC");
 	char path[1024], errmsg[ERRMSG_MAX];
-	char text[WAL_MEMORY_TEXT_MAX], again[WAL_MEMORY_TEXT_MAX];
-	struct wal_memory memory;
+	char text[WAL_MEMORY_TEXT_MAX] = "", again[WAL_MEMORY_TEXT_MAX];
+	struct wal_memory memory = { 0 };
 	size_t i, accepted = 0;
 
 	snprintf(path, sizeof(path), "%s/regress/fixtures/wal-position.v1",
