@@ -104,6 +104,11 @@ check_say_sick(void)
 	for (i = 0; i < sim.node_count && len < 500; i++) {
 		const struct node *n = sim.nodes[i];
 
+		if (!n->agent_up) {
+			len += snprintf(text + len, sizeof(text) - (size_t)len,
+			    "%sn%u: no agent", i > 0 ? "; " : "", i + 1);
+			continue;
+		}
 		len += snprintf(text + len, sizeof(text) - (size_t)len,
 		    "%sn%u (%u): %s, %s, %.60s", i > 0 ? "; " : "", i + 1,
 		    member_of_node(n) != NULL ? member_of_node(n)->id : 0,

@@ -247,8 +247,12 @@ clone_turn(struct execute *ex)
 	uint64_t index = ex->order.kind == ORDER_CLONE ? ex->order.index :
 	    ex->order.reclone;
 
-	if (ex->clone.step == CLONE_DONE && ex->clone.index == index)
+	if (ex->clone.step == CLONE_DONE && ex->clone.index == index) {
+		/* A wait since then may have replaced the result. */
+		if (ex->order.kind == ORDER_CLONE)
+			execute_result(ex, ORDER_DONE, "%s", "");
 		return;
+	}
 	if (ex->clone.index != index) {
 		clone_forget(ex);
 		ex->clone.index = index;
