@@ -230,7 +230,8 @@ start(struct node *node, struct start_work *work, char *errmsg)
 		pg_drop_dead_ends(disk);
 	work_judge_gate(work, disk->ssn.kind != SSN_EMPTY,
 	    lsn_is_known(work->gate_end.fork) &&
-	    wal_lsn(disk->flushed) > work->gate_end.fork.value);
+	    (pg_has_history(disk, work->gate_timeline + 1) ||
+	    wal_lsn(disk->flushed) > work->gate_end.fork.value));
 	model_host(node)->portless_marker = work->portless;
 	work->taken_back = disk->altered.has_upstream || disk->altered.has_list;
 	model_write_files(node, &work->files);
