@@ -285,6 +285,32 @@ scenario_standby_reverted(void)
 	end_well();
 }
 
+/* Its old data are not shown to readers before it streams again. */
+void
+scenario_reverted_standby_is_closed(void)
+{
+	struct node *old, *reverted;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	reverted = standby(0);
+	snapshot_take(reverted);
+	run_ms(STORED_MS);
+	power_off();
+	snapshot_revert_data(reverted);
+	node_boot_host(reverted);
+	run_ms(10000);
+	expect(reverted->pg.run == PG_RECOVERY && reverted->pg.gated,
+	    "it runs, and clients stay out");
+	node_boot_host(old);
+	node_boot_host(standby(1));
+	run_ms(15000);
+	expect(reverted->pg.receiver == RECEIVER_STREAMING &&
+	    !reverted->pg.gated && !reverted->pg.portless,
+	    "it streams, and lets clients in");
+	end_well();
+}
+
 /* It gets back as much as it remembers, which is less than it acknowledged. */
 void
 scenario_standby_half_restored(void)

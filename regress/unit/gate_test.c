@@ -62,6 +62,8 @@ test_needed(void)
 	end.closed = end.clean = false;
 	ok(!gate_is_needed(&end),
 	    "nobody was waited for: nothing was unacknowledged");
+	end.clean = end.went_back = true;
+	ok(gate_is_needed(&end), "a snapshot may be from behind the gate");
 }
 
 static void

@@ -12,6 +12,7 @@
 
 #include "execute_internal.h"
 #include "log.h"
+#include "wal_check.h"
 #include "wal_end.h"
 
 bool
@@ -67,12 +68,15 @@ gate_for_start(struct execute *ex, struct start_work *start)
 		return true;
 	/* A copy, or a standby that crashed, never was read-write. */
 	end->copied = control->backup_label;
+	/* The operator has to read a node whose WAL conflicts. */
+	end->went_back = wal_check_went_back(server) &&
+	    !wal_check_has_conflict(server);
 	end->clean = end->clean ||
 	    strcmp(control->state, "in archive recovery") == 0;
 	start->portless = gate_shuts_port(&ex->order,
 	    raftio_kept_promise(ex->local->raftio));
 	if (ex->order.kind != ORDER_FOLLOW || end->copied ||
-	    (end->clean && !end->closed))
+	    (end->clean && !end->closed && !end->went_back))
 		return true;
 	return find_fork(ex, start);
 }
