@@ -82,7 +82,7 @@ static const struct {
 	{ "older-compared", "... also on the timeline of an earlier epoch",
 	    "primary_replaced" },
 	{ "own-timeline", "a primary starts only on its epoch's timeline",
-	    "primary_replaced" },
+	    "primary_on_another_timeline" },
 	{ "running-went-back", "a running primary that lacks WAL is killed",
 	    "running_primary_reverted" },
 	{ "position-lowered", "one that goes on takes its announcement back",

@@ -77,7 +77,7 @@
 	X(witness_remembers) X(async_primary_reverted)			\
 	X(primary_replaced) X(running_primary_reverted)			\
 	X(standby_reverted) X(standby_half_restored)			\
-	X(reverted_standby_is_closed)					\
+	X(reverted_standby_is_closed) X(primary_on_another_timeline)	\
 	X(standby_machine_reverted) X(all_reverted) X(late_standby)	\
 	/* scenario_fetch.c */						\
 	X(rest_is_fetched) X(rest_of_a_later_epoch)			\

@@ -191,6 +191,15 @@ scenario_async_primary_reverted(void)
 	end_well();
 }
 
+static void
+promote_by_hand(struct pg_disk *disk)
+{
+	pg_add_history(disk, 7, 1, wal_lsn(disk->flushed));
+	disk->timeline = disk->min_recovery_timeline = 7;
+	disk->flushed = wal_append(disk->flushed, 7, 48, 0, 0);
+	disk->min_recovery = disk->flushed;
+}
+
 /*
  * A backup was restored and run by hand.  It has more WAL than any standby, on the
  * cluster's timeline or on one of its own; or it has just one record of its own.
@@ -209,11 +218,8 @@ primary_replaced(uint32_t point)
 	run_ms(STORED_MS);
 	power_off();
 	snapshot_revert_data(old);
-	if (point == 1) {
-		pg_add_history(disk, 7, 1, wal_lsn(disk->flushed));
-		disk->timeline = 7;
-		disk->flushed = wal_append(disk->flushed, 7, 48, 0, 0);
-	}
+	if (point == 1)
+		promote_by_hand(disk);
 	do
 		disk->flushed = wal_append(disk->flushed, disk->timeline, 120,
 		    0, 0);
@@ -232,6 +238,30 @@ void
 scenario_primary_replaced(void)
 {
 	sweep(3, primary_replaced);
+}
+
+/* The standby is off, so only the timeline shows that the data are others. */
+void
+scenario_primary_on_another_timeline(void)
+{
+	struct node *old, *other;
+
+	world_with(3, 1, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	other = standby(0);
+	sim.conflict_expected = true;
+	snapshot_take(old);
+	run_ms(STORED_MS);
+	power_off();
+	snapshot_revert_data(old);
+	promote_by_hand(&old->pgdisk);
+	power_on_but(other);
+	expect_no_primary();
+	node_boot_host(other);
+	until(is_serving, 30000, "a primary");
+	expect(primary() == other, "the standby has taken over");
+	expect_kept(old);
+	end_well();
 }
 
 /* A snapshot with the machine's memory: PostgreSQL runs, and is not started. */
