@@ -86,6 +86,19 @@ is_plain_copy(const struct node *node)
 	    !node->clone_marker && !node->stage.exists;
 }
 
+/* A listed standby that is gone may have been the only other holder. */
+static bool
+are_listed_members(void)
+{
+	const struct sync_list *list = &sim.truth->sync;
+	uint32_t i;
+
+	for (i = 0; i < list->count; i++)
+		if (state_member(sim.truth, list->names[i].member_id) == NULL)
+			return false;
+	return true;
+}
+
 /*
  * What failover(7) promises: another node has the acknowledged commits, and the
  * snapshot is older than the position in the node's state directory.
@@ -97,6 +110,7 @@ may_revert(const struct node *node)
 	struct wal_memory memory;
 
 	return is_plain_copy(node) && member_may_wipe(node, true) &&
+	    are_listed_members() &&
 	    member_of_node(node)->incarnation == snapshot->incarnation &&
 	    wal_memory_parse(node->wal_position, &memory) == 0 &&
 	    memory.incarnation == snapshot->incarnation &&
