@@ -301,6 +301,9 @@ test_another_member(void)
 	cluster_of(&other.local.state, 3);
 	other.local.state.members[SELF - 1].id =
 	    other.local.state.next_member_id++;
+	ok(!accepts(&hello, key) && refused_as(REFUSED_WENT_BACK),
+	    "with the member's key it is an old state: %s", refusal.text);
+	other.local.state.members[SELF - 1].key_hash[0] ^= 1;
 	ok(!accepts(&hello, key) && refused_as(REFUSED_ANOTHER_MEMBER),
 	    "an id that is over: %s", refusal.text);
 	away(3);

@@ -98,6 +98,30 @@ links_beat(struct links *links)
 		links_set_targets(links);
 }
 
+/*
+ * With the member's own key it is the same host, whose state directory is from
+ * before it got a new identity.  With another key its name was given away.
+ */
+static void
+refuse_other_id(const struct local *local, const struct peer_hello *hello,
+    const struct member *member, const uint8_t key_hash[KEY_HASH_LEN],
+    struct peer_refusal *refusal)
+{
+	if (hello->member_id < member->id &&
+	    state_key_is_known(member, key_hash)) {
+		refusal->code = REFUSED_WENT_BACK;
+		snprintf(refusal->text, sizeof(refusal->text), "the state of "
+		    "\"%s\" " WORDS_WENT_BACK ": it is that of member %u, and "
+		    "the node has since become member %u; it needs a new "
+		    "identity", hello->node, hello->member_id, member->id);
+		return;
+	}
+	refusal->code = REFUSED_ANOTHER_MEMBER;
+	snprintf(refusal->text, sizeof(refusal->text), "\"%s\" "
+	    WORDS_ANOTHER_MEMBER " %u of cluster \"%s\", but %u", hello->node,
+	    hello->member_id, local->state.cluster, member->id);
+}
+
 static bool
 on_accept(void *arg, const struct peer_hello *hello,
     const uint8_t key_hash[KEY_HASH_LEN], struct peer_refusal *refusal)
@@ -128,10 +152,7 @@ on_accept(void *arg, const struct peer_hello *hello,
 	/* Another number than ours is believed only when we may be behind. */
 	if (hello->member_id != 0 && hello->member_id != member->id &&
 	    hello->member_id < local->state.next_member_id) {
-		refusal->code = REFUSED_ANOTHER_MEMBER;
-		snprintf(errmsg, ERRMSG_MAX, "\"%s\" " WORDS_ANOTHER_MEMBER
-		    " %u of cluster \"%s\", but %u", hello->node,
-		    hello->member_id, local->state.cluster, member->id);
+		refuse_other_id(local, hello, member, key_hash, refusal);
 		return false;
 	}
 	/* A date ends no link, but nothing new begins with a wrong one. */
