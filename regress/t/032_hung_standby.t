@@ -13,7 +13,6 @@ use FailoverdTest qw(slurp);
 use FaultTest;
 
 my $t = FaultTest->new(nodes => 3)->up;
-my $ledger = $t->ledger;
 
 sub
 log_of
@@ -40,6 +39,28 @@ with_frozen
 	ok($t->wait_moved($before), 'another primary');
 	$third->thaw;
 }
+
+# Without writes the standbys are equal, and the first one is chosen.
+subtest 'the agent is told to end, and its successor hangs' => sub {
+	my $before = $t->wait_settled;
+	my ($old, $hung) = map { $t->node($_) } qw(n1 n2);
+
+	ok($t->wait_status(sub {
+		$hung->status($_[0])->{lsn} eq $t->node('n3')->status($_[0])->{lsn};
+	}, 60, 'equal standbys'), 'the standbys are equal');
+	$hung->freeze_postgres;
+	$old->stop('agent');
+	ok($t->wait_until(sub { !$old->pids('agent') }, 60, 'the agent to end'),
+	    'it ends');
+	ok($t->wait_moved($before), 'another primary');
+	is($t->agreed->{primary}, 'n3', 'the standby that works');
+	note($_) for log_of($old) =~ /stop: .*/g;
+	$hung->thaw;
+	$old->start;
+	ok($t->wait_whole, 'the cluster is whole again');
+};
+
+my $ledger = $t->ledger;
 
 $t->survives('a switchover while another standby hangs' => sub {
 	with_frozen($_[0], sub {

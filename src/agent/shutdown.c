@@ -46,6 +46,8 @@ struct leave {
 	enum phase phase;
 	monotime_t since;		/* of the phase */
 	bool answered;			/* the switchover has ended or not begun */
+	bool given_up;			/* it was begun, and has failed */
+	uint32_t switchovers;		/* how many were asked for */
 	struct child *child;
 	char failure[ERRMSG_MAX];	/* of the last replacement */
 };
@@ -109,6 +111,26 @@ handed_over(void *arg, int exit_status, const char *text)
 	else
 		log_warning("stop", "no hand-over: %s", text);
 	leave->answered = true;
+	leave->given_up = exit_status == EXIT_BEGUN_FAILED;
+}
+
+/*
+ * Once for each standby: one that hangs has fallen behind by the time that its
+ * switchover is given up, so the next request chooses another.
+ */
+static void
+ask_for_switchover(struct leave *leave)
+{
+	const struct agent *agent = leave->agent;
+
+	leave->given_up = false;
+	if (!is_serving(agent) ||
+	    leave->switchovers + 1 >= state_data_members(&agent->local.state))
+		return;
+	log_info("stop", "asking for %s", leave->switchovers++ == 0 ?
+	    "a switchover first" : "a switchover to another standby");
+	leave->answered = false;
+	control_ask(leave->services->control, "switchover", handed_over, leave);
 }
 
 static void
@@ -127,6 +149,9 @@ look_at_hand_over(struct leave *leave)
 	    agent->lease.holder.majority_heard) >
 	    agent->local.state.settings.detect_ms;
 
+	if (leave->given_up && !unheard &&
+	    !is_late(leave, HAND_OVER_DEADLINE_MS))
+		ask_for_switchover(leave);
 	if (!leave->answered && unheard) {
 		log_warning("stop", "no hand-over: no majority answers");
 		leave->answered = true;
@@ -326,12 +351,7 @@ leave_begin(struct leave *leave, const char *why)
 	agent->local.now = monotime_now();
 	local_ask_turn(&agent->local, TURN_REPORT);
 	leave->answered = true;
-	if (is_serving(agent) && state_data_members(&agent->local.state) > 1) {
-		leave->answered = false;
-		log_info("stop", "asking for a switchover first");
-		control_ask(
-		    leave->services->control, "switchover", handed_over, leave);
-	}
+	ask_for_switchover(leave);
 	enter(leave, PHASE_HAND_OVER);
 	uv_timer_start(&leave->timer, on_look, 0, LOOK_MS);
 }
