@@ -748,6 +748,8 @@ scenario_given_up_and_restarted(void)
 	until(is_renewed, 15000, "a new identity is agreed");
 	node_kill_agent(old);
 	sim.script = NULL;
+	expect(old->disk.identity.member_id != old_id,
+	    "its disk no longer holds the old identity");
 	node_start_agent(old);
 	until(is_new_identity, 15000, "it is that member");
 	end_well();
