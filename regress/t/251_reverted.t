@@ -96,6 +96,10 @@ is_kept
 	Outcome::suspect('acknowledged rows are destroyed');
 	is($node->answer('SELECT count(*) FROM t'), $count, 'its rows can be read');
 	is($node->answer('SHOW primary_conninfo'), '', 'it follows nobody');
+	ok($t->wait_until(sub { ($node->answer('SELECT count(*) FROM '
+	    . "pg_hba_file_rules WHERE auth_method <> 'reject' AND "
+	    . "'failoverd_replication' = ANY (user_name)") // '') eq '0' }, 30,
+	    'replication to be refused'), 'no standby can stream from it');
 	my ($exit, $out, $err) = $t->ctl('rejoin', $name);
 	like($err, qr/may hold acknowledged commits/, 'rejoin is refused');
 	($exit, $out, $err) = $t->ctl('reclone', $name, '--yes');

@@ -10,6 +10,17 @@
 #include "execute_internal.h"
 #include "log.h"
 
+/*
+ * Standbys that still name this node as their upstream would overwrite their
+ * own WAL with that of a data directory that was reverted and then written to.
+ */
+static bool
+must_send_no_wal(const struct execute *ex)
+{
+	return !ex->server->armed && (wal_check_has_conflict(ex->server) ||
+	    wal_check_went_back(ex->server));
+}
+
 uint64_t
 start_hba_hash(const struct execute *ex)
 {
@@ -24,7 +35,8 @@ start_hba_hash(const struct execute *ex)
 			if (*p == '\0')
 				break;
 		}
-	return hash + ex->server->origins.version;
+	hash += ex->server->origins.version;
+	return must_send_no_wal(ex) ? ~hash : hash;
 }
 
 static void
@@ -53,6 +65,8 @@ start_fill_addresses(const struct execute *ex, struct hba_addresses *addresses)
 	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
 	uint32_t i;
 
+	if (must_send_no_wal(ex))
+		return;
 	for (i = 0; i < table->count; i++)
 		if (state_member_named(state, table->origins[i].node) != NULL)
 			add_address(addresses, table->origins[i].number);
