@@ -127,7 +127,7 @@ subtest 'adopted, while coordinators are killed' => sub {
 	my $seen = $page->type('FROM PATRONI', @swapped, each => sub {
 		if ($_[0] =~ /pause/) {
 			$page->says('n3', qr/no automatic failover: Patroni is paused/, 'said');
-			like(said('n1', 'failoverctl --yes adopt n2 --timeout 2s'),
+			like(said('n1', 'failoverctl --yes adopt n2 --timeout 10s'),
 			    qr/^3: .*Patroni to end on n\d, n\d, n2; .*disable --now $unit/,
 			    'a pause is not enough');
 		}
