@@ -100,6 +100,12 @@ struct position wal_memory_expected(const struct wal_memory *memory,
 /* True if WAL that ends at this position is less than the node once had. */
 bool	wal_memory_went_back(const struct wal_memory *memory,
 	    const struct state *state, struct position end);
+/*
+ * False if other nodes must not stream this WAL.  A standby that still names this
+ * node as its upstream would overwrite its own last segment with it.
+ */
+bool	wal_memory_may_send(const struct wal_memory *memory,
+	    const struct state *state, struct position end);
 
 /*
  * True if the planned rewind or copy would destroy commits that the cluster

@@ -147,8 +147,10 @@ model_write_files(struct node *node, const struct files *files)
 	    &ssn, files->self_incarnation);
 	model_host(node)->restores = files->restore_command[0] != '\0';
 	model_archive_files(node, files);
-	if (!files->hba_stands)
+	if (!files->hba_stands) {
 		node->gate_marker = files->gated;
+		node->hba_without_members = files->addresses.count == 0;
+	}
 }
 
 static int
@@ -157,6 +159,7 @@ reload(struct node *node, char *errmsg)
 	if (node->pg.run == PG_OFF)
 		return fail(errmsg, "PostgreSQL is not running");
 	node->pg.gated = node->gate_marker;
+	node->pg.refuses_members = node->hba_without_members;
 	pg_reload(node);
 	begin_restoring(node);
 	return 0;
@@ -238,6 +241,7 @@ start(struct node *node, struct start_work *work, char *errmsg)
 	guard_begin(node, work->page.armed != 0, work->page.epoch,
 	    work->page.deadline_ns);
 	node->pg.gated = node->gate_marker;
+	node->pg.refuses_members = node->hba_without_members;
 	node->pg.portless = work->portless;
 	disk->backup_label = false;
 	begin_restoring(node);

@@ -73,6 +73,8 @@ static const struct {
 	    "witness_remembers" },
 	{ "primary-had-all", "a primary once had all that it acknowledged",
 	    "witness_remembers" },
+	{ "doubtful-wal-kept-in", "nobody streams from a reverted node",
+	    "primary_replaced" },
 	{ "whole-records", "only the end of a record is remembered",
 	    "wal_memory_test" },
 	{ "standbys-asked", "a primary compares its WAL with the standbys'",

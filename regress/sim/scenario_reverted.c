@@ -85,6 +85,7 @@ expect_kept(struct node *node)
 	run_ms(20000);
 	expect(subject_is_kept() && node->pgdisk.flushed == flushed,
 	    "its WAL stays as it is");
+	expect(node->pg.refuses_members, "no standby can stream from it");
 	clone.based_on = sim.truth->version;
 	clone.u.reclone.id = node->id;
 	propose(&clone);

@@ -280,6 +280,7 @@ struct pg {
 	bool replay_planned, flush_planned, local_flush_planned;
 	bool promote_asked;
 	bool gated;		/* its pg_hba.conf lets no client in */
+	bool refuses_members;	/* ... or no standby */
 	bool portless;		/* nobody can connect from elsewhere */
 	bool plain;		/* started without a guard */
 	bool kept;		/* runs with the configuration of before */
@@ -438,6 +439,7 @@ struct node {
 	struct pg_disk stage;	/* exists: fetched by pg_rewind, and being put
 				 * in place */
 	bool gate_marker;
+	bool hba_without_members;
 	uint32_t cloned;		/* incarnation in the latter */
 	bool installed;			/* there is an agent to start */
 	uint32_t level;			/* that the program understands */

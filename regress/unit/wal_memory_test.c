@@ -75,6 +75,12 @@ test_went_back(void)
 	ok(wal_memory_went_back(&memory, &w.state, AT(1, EARLY)) &&
 	    !wal_memory_went_back(&memory, &w.state, AT(1, LATE)),
 	    "a primary must have all that anybody remembers");
+	ok(!wal_memory_may_send(&memory, &w.state, AT(1, EARLY)) &&
+	    wal_memory_may_send(&memory, &w.state, AT(1, LATE)),
+	    "nobody streams from a node that went back");
+	memory.conflict_end = LSN(LATE);
+	ok(!wal_memory_may_send(&memory, &w.state, AT(1, LATE)),
+	    "nor from one whose WAL conflicts");
 	start(2);
 	hear(1, LATE);
 	probe->receive_lsn = probe->replay_lsn = LSN(EARLY);

@@ -10,15 +10,12 @@
 #include "execute_internal.h"
 #include "log.h"
 
-/*
- * Standbys that still name this node as their upstream would overwrite their
- * own WAL with that of a data directory that was reverted and then written to.
- */
+/* A primary that may write has passed the check of its WAL. */
 static bool
 must_send_no_wal(const struct execute *ex)
 {
-	return !ex->server->armed && (wal_check_has_conflict(ex->server) ||
-	    wal_check_went_back(ex->server));
+	return !ex->server->armed && !wal_memory_may_send(&ex->local->wal_memory,
+	    &ex->local->state, ex->server->wal.end);
 }
 
 uint64_t

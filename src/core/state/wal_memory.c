@@ -217,6 +217,15 @@ wal_memory_went_back(const struct wal_memory *memory, const struct state *state,
 	    position_compare(end, wal_memory_expected(memory, state)) < 0;
 }
 
+bool
+wal_memory_may_send(const struct wal_memory *memory, const struct state *state,
+    struct position end)
+{
+	return RULE_OFF("doubtful-wal-kept-in") ||
+	    (!lsn_is_known(memory->conflict_end) &&
+	    !wal_memory_went_back(memory, state, end));
+}
+
 /* ---- what must not be rewound ---- */
 
 /*
