@@ -248,7 +248,7 @@ clone_turn(struct execute *ex)
 	    ex->order.reclone;
 
 	if (ex->clone.step == CLONE_DONE && ex->clone.index == index) {
-		/* A wait since then may have replaced the result. */
+		/* Report it again: a step that waits resets the result. */
 		if (ex->order.kind == ORDER_CLONE)
 			execute_result(ex, ORDER_DONE, "%s", "");
 		return;

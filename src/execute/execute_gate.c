@@ -68,7 +68,7 @@ gate_for_start(struct execute *ex, struct start_work *start)
 		return true;
 	/* A copy, or a standby that crashed, never was read-write. */
 	end->copied = control->backup_label;
-	/* The operator has to read a node whose WAL conflicts. */
+	/* A conflicting node stays open, so that its rows can be saved. */
 	end->went_back = wal_check_went_back(server) &&
 	    !wal_check_has_conflict(server);
 	end->clean = end->clean ||

@@ -22,7 +22,7 @@ gate_is_needed(const struct gate_end *end)
 	/* What was not acknowledged then is not acknowledged now. */
 	if (end->closed && !RULE_OFF("gate-stays"))
 		return true;
-	/* The gate may have been closed when the snapshot was taken. */
+	/* A snapshot may hold commits that were never acknowledged. */
 	if (end->went_back && !RULE_OFF("gate-went-back"))
 		return true;
 	return !end->clean && (end->waited || RULE_OFF("gate-waited"));
