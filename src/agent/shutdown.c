@@ -127,8 +127,9 @@ ask_for_switchover(struct leave *leave)
 	if (!is_serving(agent) ||
 	    leave->switchovers + 1 >= state_data_members(&agent->local.state))
 		return;
-	log_info("stop", "asking for %s", leave->switchovers++ == 0 ?
+	log_info("stop", "asking for %s", leave->switchovers == 0 ?
 	    "a switchover first" : "a switchover to another standby");
+	leave->switchovers++;
 	leave->answered = false;
 	control_ask(leave->services->control, "switchover", handed_over, leave);
 }
