@@ -1,6 +1,7 @@
 /*
  * status_test.c - status, failover and switchover agree on whether the primary
- * is well, and status names no primary before its epoch is open.
+ * is well, and status names no primary before its epoch is open, and no copy
+ * before it is made.
  */
 #define raftio_may_decide	test_may_decide
 #define raftio_raft		test_raft
@@ -142,6 +143,33 @@ compare_reports(int phase)
 			}
 }
 
+static void
+shows_state(size_t index, const char *expected, const char *what)
+{
+	int exit_status;
+	json_t *status;
+
+	say_all();
+	local.state = w.state;
+	local.now = w.now;
+	coordinator.view = w.view;
+	status = status_json(&parts, &exit_status);
+	is_text(json_string_value(json_object_get(json_array_get(
+	    json_object_get(status, "nodes"), index), "state")), expected, what);
+	json_decref(status);
+}
+
+static void
+test_reclone(void)
+{
+	cluster_start(3);
+	be_well_all();
+	w.state.members[1].reclone = 7;
+	shows_state(1, "cloning", "old data that still stream are not the copy");
+	report_of(2)->cloned = 7;
+	shows_state(1, "streaming", "the copy is shown as streaming");
+}
+
 int
 main(void)
 {
@@ -162,5 +190,6 @@ main(void)
 	is_int(failover_differs, 0, "failover is refused for it just then");
 	is_int(switchover_differs, 0, "and switchover at all other times");
 	is_int(misnamed, 0, "a primary is named while its epoch is open");
+	test_reclone();
 	return done_testing();
 }

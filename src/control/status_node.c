@@ -63,6 +63,10 @@ state_word(const struct status *s, const struct member *member,
 	if (is_primary)
 		return state_phase(s->state) == REIGN_PROMOTING ?
 		    "starting" : "read-only";
+	/* The data that are to be replaced may stream for a moment longer. */
+	if (r->receiver_streaming && member->reclone != 0 &&
+	    r->cloned != member->reclone)
+		return "cloning";
 	if (r->receiver_streaming)
 		return "streaming";
 	return r->in_archive_recovery ? "archive-recovery" : "catching-up";
