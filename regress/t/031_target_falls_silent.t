@@ -53,15 +53,22 @@ for my $what (sort keys %before_it) {
 		my $old = $t->node($before->{primary});
 		my ($target) = $t->standbys($before);
 		my $since = FailoverdTest::now();
+		my $length = length log_of($old);
 
 		$before_it{$what}->($target, $old);
 		my ($exit, $out, $err) = $t->ctl('switchover', $target->name,
 		    '--yes');
 		my $said = "$out$err" =~ s/\s+/ /gr;
-		isnt($exit, 0, 'it does not succeed') or diag($said);
-		$t->is_same_reign($before);
-		unlike(log_of($old), qr/PostgreSQL stopping/,
-		    'the primary was not stopped') if $before->{epoch} == 1;
+		# A server that was killed may be back in time for the switchover.
+		if ($exit == 0 && $what =~ /killed/) {
+			is($t->agreed->{primary}, $target->name,
+			    'it was started again, and has taken over');
+		} else {
+			isnt($exit, 0, 'it does not succeed') or diag($said);
+			$t->is_same_reign($before);
+			unlike(substr(log_of($old), $length),
+			    qr/PostgreSQL stopping/, 'the primary was not stopped');
+		}
 		goes_on($since);
 		note($said);
 		$target->thaw;

@@ -45,6 +45,22 @@ wait_lost
 	    'the loss of the primary') or die "it is not missed\n";
 }
 
+# The agent reads the data directory anew after a broken-off copy or rewind.
+sub
+fail_over_with_loss
+{
+	my ($before) = @_;
+	my @failover = qw(failover --accept-data-loss);
+
+	$t->wait_until(sub { ($t->ctl(@failover, '--dry-run'))[0] == 0 }, 60,
+	    'a candidate');
+	my ($exit, $out, $err) = $t->ctl(@failover, '--yes');
+	is($exit, 0, "@failover") or diag($out, $err);
+	return if ok($t->another_epoch($before), 'there is a primary');
+	diag(($t->ctl('status'))[1], ($t->ctl('explain'))[1]);
+	Outcome::stop("there is no primary\n");
+}
+
 my $before = $t->wait_healthy or die "not healthy\n";
 my $wide = q{SELECT g, repeat(md5(g::text), 30)};
 
@@ -68,10 +84,7 @@ ok($t->wait_status(sub { ($old->status($_[0])->{message} // '') =~
     /nothing was changed|has to be known/ }, 60, 'the reason in status'),
     'status says that nothing was changed');
 wait_lost($source);
-my ($exit, $out, $err) = $t->ctl('failover', '--accept-data-loss', '--yes');
-is($exit, 0, 'failover --accept-data-loss') or diag($out, $err);
-ok($t->another_epoch($status), 'there is a primary') or
-    diag(($t->ctl('status'))[1], ($t->ctl('explain'))[1]);
+fail_over_with_loss($status);
 is($t->primary, $old->name, 'it is the one that was to be rewound');
 is($t->answer('primary', 'SELECT count(*), min(length(repeat)) FROM shared'),
     '20000|960', 'with all that both had');
@@ -102,7 +115,7 @@ $source->start;
 $before = $t->wait_healthy(120) or die "not healthy\n";
 my $copier;
 for (1 .. 10) {
-	($exit, $out, $err) = $t->ctl('reclone', $source->name, '--yes',
+	my ($exit, $out, $err) = $t->ctl('reclone', $source->name, '--yes',
 	    '--no-wait');
 	is($exit, 0, 'reclone') or diag($out, $err);
 	$copier = catch_copy($source) and -d $source->data_dir
@@ -118,10 +131,7 @@ wait_lost($old);
 my $ended = $t->wait_status(sub { $source->status($_[0])->{state} =~
     /^(?:failed|catching-up)$/ }, 60, 'the end of the copy');
 note('it is ', $source->status($ended)->{state}) if $ended;
-($exit, $out, $err) = $t->ctl('failover', '--accept-data-loss', '--yes');
-is($exit, 0, 'failover --accept-data-loss') or diag($out, $err);
-ok($t->another_epoch($before), 'there is a primary') or
-    diag(($t->ctl('status'))[1], ($t->ctl('explain'))[1]);
+fail_over_with_loss($before);
 is($t->primary, $source->name, 'it is the one that was to be copied');
 is($t->answer('primary', 'SELECT count(*), min(length(repeat)) FROM shared'),
     '20000|960', 'with all that both had');

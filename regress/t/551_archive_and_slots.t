@@ -48,10 +48,25 @@ is(($t->ctl('restart', '--rolling', '--yes'))[0], 0, 'that is mended');
 look();
 warned(qr/^$n2: archive_command cannot work: there is no program "no-such"/,
     'a program that is not there, on each node');
-is(($t->ctl('config', 'set', q{archive_command=kill -9 $PPID}))[0], 0,
-    'one that ends the archiver');
-sql($primary, q{SELECT pg_stat_reset_shared('archiver')});
-sql($primary, 'SELECT pg_switch_wal()');
+
+# Sets archive_command, and completes a segment once the primary has reloaded.
+sub archive_with
+{
+	my ($command, $what) = @_;
+
+	is(($t->ctl('config', 'set', "archive_command=$command"))[0], 0, $what);
+	$t->wait_until(sub { index(sql($primary, 'SHOW archive_command') // '',
+	    $command) >= 0 }, 60, 'the reload') or die "no reload\n";
+	sql($primary, 'SELECT txid_current()');
+	return sql($primary, 'SELECT pg_walfile_name(pg_switch_wal())');
+}
+
+# A success comes first, or the last failure would be what status reports.
+my $segment = archive_with('/bin/true', 'one that works');
+ok($t->wait_until(sub { (sql($primary,
+    'SELECT last_archived_wal FROM pg_stat_archiver') // '') ge $segment }, 90,
+    'the archiver'), '... and archives what was waiting');
+archive_with(q{kill -9 $PPID}, 'one that ends the archiver');
 
 # --- Slots --------------------------------------------------------------------
 
