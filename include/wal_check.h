@@ -25,6 +25,7 @@ struct start_check {
 	uint64_t order_index;		/* it is void under another order, */
 	uint32_t control_changes;	/* and when the data have changed */
 	bool primary;			/* the start is read-write */
+	bool last_primary;		/* see wal_must_be_compared() */
 	bool asks;			/* other nodes are consulted */
 	bool read;			/* tail or error is filled */
 	struct wal_tail tail;
@@ -67,13 +68,18 @@ void	wal_compare_message(struct server *server, struct agent_link *link,
 struct agent_link *wal_compare_primary_link(struct server *server);
 
 /* ---- wal_check.c ---- */
-enum start_verdict { START_WAITS, START_ALLOWED, START_REFUSED };
+enum start_verdict {
+	START_WAITS,
+	START_WAITS_FOR_MAJORITY,
+	START_ALLOWED,
+	START_REFUSED
+};
 
 /*
- * To be asked again until it does not say START_WAITS.  A refusal is final: the
- * fault is recorded, and a primary has given its lease up.  follows: a standby is
- * to be started with an upstream.  While pg_wal cannot be read,
- * server->wal.start.error says why.
+ * To be asked again as long as the start waits.  A refusal is final: the fault is
+ * recorded, and a primary has given its lease up.  follows: a standby is to be
+ * started with an upstream.  While pg_wal cannot be read, server->wal.start.error
+ * says why.
  */
 enum start_verdict wal_check_start(struct server *server,
 	    const struct order *order, bool primary, bool follows);

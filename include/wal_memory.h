@@ -108,6 +108,14 @@ bool	wal_memory_may_send(const struct wal_memory *memory,
 	    const struct state *state, struct position end);
 
 /*
+ * True if this node must compare its WAL with the standbys' even before a
+ * read-only start: a failover trusts the last primary to have all that they have.
+ * served_epoch is the last epoch in which this run of the agent saw it read-write.
+ */
+bool	wal_must_be_compared(const struct state *state, uint32_t self_id,
+	    uint64_t served_epoch);
+
+/*
  * True if the planned rewind or copy would destroy commits that the cluster
  * promised to keep.  replayed: the end of a complete record in that WAL.
  */

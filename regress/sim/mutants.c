@@ -75,6 +75,8 @@ static const struct {
 	    "witness_remembers" },
 	{ "doubtful-wal-kept-in", "nobody streams from a reverted node",
 	    "primary_replaced" },
+	{ "last-primary-compared", "a sealed primary's WAL is compared too",
+	    "deposed_replaced" },
 	{ "whole-records", "only the end of a record is remembered",
 	    "wal_memory_test" },
 	{ "standbys-asked", "a primary compares its WAL with the standbys'",

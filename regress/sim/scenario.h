@@ -75,7 +75,8 @@
 	/* scenario_reverted.c */					\
 	X(primary_reverted) X(primary_reverted_a_little)		\
 	X(witness_remembers) X(async_primary_reverted)			\
-	X(primary_replaced) X(running_primary_reverted)			\
+	X(primary_replaced) X(deposed_replaced)				\
+	X(running_primary_reverted)					\
 	X(standby_reverted) X(standby_half_restored)			\
 	X(reverted_standby_is_closed) X(primary_on_another_timeline)	\
 	X(standby_machine_reverted) X(all_reverted) X(late_standby)	\

@@ -201,6 +201,18 @@ promote_by_hand(struct pg_disk *disk)
 	disk->min_recovery = disk->flushed;
 }
 
+/* Adds records, at least one, until the WAL of that disk ends beyond lsn. */
+static void
+write_by_hand(struct pg_disk *disk, uint64_t lsn)
+{
+	do
+		disk->flushed = wal_append(disk->flushed, disk->timeline, 120,
+		    0, 0);
+	while (wal_lsn(disk->flushed) < lsn);
+	disk->min_recovery = disk->flushed;
+	disk->min_recovery_timeline = disk->timeline;
+}
+
 /*
  * A backup was restored and run by hand.  It has more WAL than any standby, on the
  * cluster's timeline or on one of its own; or it has just one record of its own.
@@ -221,13 +233,8 @@ primary_replaced(uint32_t point)
 	snapshot_revert_data(old);
 	if (point == 1)
 		promote_by_hand(disk);
-	do
-		disk->flushed = wal_append(disk->flushed, disk->timeline, 120,
-		    0, 0);
-	while (point != 2 && wal_lsn(disk->flushed) <
+	write_by_hand(disk, point == 2 ? 0 :
 	    wal_lsn(standby(0)->pgdisk.flushed) + 2400);
-	disk->min_recovery = disk->flushed;
-	disk->min_recovery_timeline = disk->timeline;
 	power_on_but(NULL);
 	until(is_serving, 30000, "a primary");
 	expect(primary() != old, "a standby has taken over");
@@ -239,6 +246,56 @@ void
 scenario_primary_replaced(void)
 {
 	sweep(3, primary_replaced);
+}
+
+/*
+ * The primary can no longer start read-write: its epoch is sealed, or it has given
+ * its lease up.  Then it is reverted and run by hand until it has the most WAL.  It
+ * boots before one standby, with it, or after it.
+ */
+static void
+deposed_replaced(uint32_t point)
+{
+	const uint32_t turn = point % 3;
+	struct node *old, *other, *late;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	other = standby(0);
+	late = standby(1);
+	sim.conflict_expected = true;
+	snapshot_take(old);
+	run_ms(STORED_MS);
+	if (point < 3) {
+		node_crash_host(old);
+		while (!sim.failed && sim.now < 90 * SECOND &&
+		    state_phase(sim.truth) != REIGN_SEALING)
+			run_ms(1);
+	}
+	power_off();
+	snapshot_revert_data(old);
+	power_on_but(late);
+	expect_no_primary();
+	node_crash_host(old);
+	if (turn != 2)
+		node_crash_host(other);
+	write_by_hand(&old->pgdisk, wal_lsn(other->pgdisk.flushed) + 2400);
+	node_boot_host(old);
+	run_ms(turn == 0 ? 10000 : 1);
+	if (turn != 2)
+		node_boot_host(other);
+	expect_no_primary();
+	node_boot_host(late);
+	until(is_serving, 30000, "a primary");
+	expect(primary() != old, "a standby has taken over");
+	expect_kept(old);
+	end_well();
+}
+
+void
+scenario_deposed_replaced(void)
+{
+	sweep(6, deposed_replaced);
 }
 
 /* The standby is off, so only the timeline shows that the data are others. */

@@ -216,6 +216,17 @@ test_promotion(void)
 	is_int(promoted(), 3, "conflicting WAL does not win by its length");
 }
 
+static void
+test_last_primary(void)
+{
+	begin_seal();
+	ok(wal_must_be_compared(&w.state, 1, 0),
+	    "the last primary is compared when its agent has just started");
+	ok(!wal_must_be_compared(&w.state, 1, 1),
+	    "but not when its agent has seen it write");
+	ok(!wal_must_be_compared(&w.state, 2, 0), "and a standby is not");
+}
+
 int
 main(void)
 {
@@ -227,5 +238,6 @@ main(void)
 	test_rewind();
 	test_comparisons();
 	test_promotion();
+	test_last_primary();
 	return done_testing();
 }

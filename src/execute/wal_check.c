@@ -124,9 +124,12 @@ has_answered(const struct server *server, const struct agent_link *link)
 	return link->wal.answered == server->wal.start.number;
 }
 
-/* Records what the standbys' last records prove against this primary. */
-static void
-judge_comparisons(struct server *server, const struct order *order)
+/*
+ * Records a conflict if the standbys' last records prove one.  Returns the end of
+ * the record that this node lacks, or 0.
+ */
+static lsn_t
+judge_records(struct server *server)
 {
 	struct local *local = server->local;
 	struct wal_comparison list[MEMBERS_MAX];
@@ -140,13 +143,25 @@ judge_comparisons(struct server *server, const struct order *order)
 			    local->links[i].wal.match };
 	worst = wal_comparisons_judge(list, count);
 	if (worst == NULL)
-		return;
+		return (lsn_t){ 0 };
 	if (worst->match == WAL_MATCH_DIFFERENT)
 		wal_check_conflict(server, server->wal.start.tail.end,
 		    "a standby has other WAL records in the same places");
+	return worst->end;
+}
+
+/* Records what the standbys' last records prove against this primary. */
+static void
+judge_comparisons(struct server *server, const struct order *order)
+{
+	struct local *local = server->local;
+	const lsn_t lacking = judge_records(server);
+
+	if (!lsn_is_known(lacking))
+		return;
 	/* That standby may have acknowledged all that it has. */
 	wal_memory_hear(&local->wal_memory, (struct acknowledged){
-	    { order->epoch, worst->end },
+	    { order->epoch, lacking },
 	    local->state.settings.durability != DURABILITY_ASYNC,
 	    local->wal_memory.cluster.revision });
 }
@@ -249,6 +264,11 @@ judge_standby(struct server *server, const struct order *order, bool follows)
 	const struct rejoin_wal wal = { tail->timeline, tail->begin, tail->end,
 	    false };
 
+	if (server->wal.start.last_primary) {
+		if (waits_for_standbys(server))
+			return START_WAITS;
+		(void)judge_records(server);
+	}
 	wal_check_rewind(server, order, &wal, tail->end);
 	if (follows && wal_check_has_conflict(server))
 		return START_REFUSED;
@@ -261,19 +281,37 @@ judge_standby(struct server *server, const struct order *order, bool follows)
 	return START_ALLOWED;
 }
 
+static bool
+is_unchecked_last_primary(const struct server *server, const struct order *order)
+{
+	const struct local *local = server->local;
+
+	return order->restore == 0 && !wal_check_has_conflict(server) &&
+	    wal_must_be_compared(&local->state, local_self(local),
+	    server->armed_epoch);
+}
+
 enum start_verdict
 wal_check_start(struct server *server, const struct order *order, bool primary,
     bool follows)
 {
 	struct start_check *start = &server->wal.start;
+	const bool last_primary = !primary &&
+	    is_unchecked_last_primary(server, order);
 
 	/* The server that is being adopted was running a moment ago. */
 	if (order->handover == HANDOVER_TAKE)
 		return START_ALLOWED;
-	/* A primary that kept its lease over a restart has never been away. */
-	if (!is_current(server, order, primary))
+	/* A read-write start has a lease, and so has heard a majority. */
+	if (last_primary && (raftio_raft(server->local->raftio)->leader == 0 ||
+	    !local_has_looked_around(server->local)))
+		return START_WAITS_FOR_MAJORITY;
+	if (!is_current(server, order, primary)) {
+		/* A primary that kept its lease has never been away. */
 		begin_check(server, order, primary,
-		    primary ? !server->armed : follows);
+		    primary ? !server->armed : follows || last_primary);
+		start->last_primary = last_primary;
+	}
 	start->polled = server->local->now;
 	wal_compare_turn(server);
 	if (!start->read || start->error[0] != '\0')

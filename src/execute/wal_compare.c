@@ -45,6 +45,15 @@ is_checking_primary(const struct server *server)
 	return start->primary && !monotime_is_never(start->begun);
 }
 
+static bool
+is_comparing(const struct server *server)
+{
+	const struct start_check *start = &server->wal.start;
+
+	return (start->primary || start->last_primary) &&
+	    !monotime_is_never(start->begun);
+}
+
 /* True if this node's WAL is the one that the epoch goes on with. */
 static bool
 has_resumed(const struct server *server)
@@ -74,7 +83,7 @@ should_contain(const struct server *server, const struct wal_tail *tail)
 		return false;
 	return lsn_is_known(found.fork) ? has_resumed(server) &&
 	    !RULE_OFF("older-compared") :
-	    has_resumed(server) || is_checking_primary(server);
+	    has_resumed(server) || is_comparing(server);
 }
 
 /* ---- reading pg_wal, in a worker ---- */
@@ -318,7 +327,7 @@ wal_compare_turn(struct server *server)
 	const struct agent_link *primary = wal_compare_primary_link(server);
 	unsigned i;
 
-	if (is_checking_primary(server) && start->asks)
+	if (is_comparing(server) && start->asks)
 		ask_for_tails(server);
 	if (!server->wal.reading && !monotime_is_never(start->begun) &&
 	    !start->read)

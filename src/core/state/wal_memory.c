@@ -278,6 +278,17 @@ wal_memory_forbids_rewind(const struct wal_memory *memory,
 
 /* ---- a standby's last record and the primary's WAL ---- */
 
+bool
+wal_must_be_compared(const struct state *state, uint32_t self_id,
+    uint64_t served_epoch)
+{
+	const struct reign *reign = state_reign(state);
+
+	return reign != NULL && reign->opened && reign->primary_id == self_id &&
+	    served_epoch != reign->epoch && state_data_members(state) > 1 &&
+	    !RULE_OFF("last-primary-compared");
+}
+
 void
 wal_chain_of(const struct state *state, struct wal_chain *chain)
 {
