@@ -167,15 +167,12 @@ case 'a base backup that was never started' => sub {
 
 # A snapshot is put in place of the primary, and so many rows are added by hand.
 sub
-written_to
+write_by_hand
 {
 	my ($primary, $added) = @_;
 	my $data = $primary->data_dir;
 	my $input = $t->scratch('by-hand.sql');
 
-	$primary->snapshot('data');
-	commit_rows($t->nodes);
-	power_off;
 	$primary->revert;
 	my ($postgres) = slurp("$data/postmaster.opts") =~ /^(\S+)/;
 	unlink "$data/postmaster.pid";
@@ -186,7 +183,13 @@ written_to
 	    stdin => $input }, $postgres, '--single', '-D', $data, '-c',
 	    'synchronous_commit=local', 'postgres');
 	is($exit, 0, 'it is run by hand') or diag($out, $err);
-	$_->boot for (grep { $_ != $primary } $t->nodes), $primary;
+}
+
+sub
+is_replaced
+{
+	my ($primary, $added) = @_;
+
 	ok($t->wait_status(sub { !$_[0]{stale} && ($_[0]{primary} //
 	    $primary->name) ne $primary->name }, 60, 'another primary'),
 	    'a standby takes over');
@@ -194,8 +197,41 @@ written_to
 	is_complete;
 }
 
+sub
+written_to
+{
+	my ($primary, $added) = @_;
+
+	$primary->snapshot('data');
+	commit_rows($t->nodes);
+	power_off;
+	write_by_hand($primary, $added);
+	$_->boot for (grep { $_ != $primary } $t->nodes), $primary;
+	is_replaced($primary, $added);
+}
+
 case 'a backup with more WAL of its own' => sub { written_to($_[0], 20000) };
 case 'a backup with a little WAL of its own' => sub { written_to($_[0], 1) };
+
+case 'a backup that is written to in the middle of a failover' => sub {
+	my ($primary, $first, $second) = @_;
+	my $log = $first->state_dir . '/failoverd.log';
+
+	$primary->snapshot('data');
+	commit_rows($t->nodes);
+	my $length = length slurp($log);
+	# The failover begins, and then waits for this standby.
+	$second->freeze_postgres;
+	$primary->kill9('host');
+	$t->wait_until(sub { substr(slurp($log), $length) =~ /sealed for epoch/ },
+	    60, 'the seal') or die "no failover begins\n";
+	power_off;
+	write_by_hand($primary, 20000);
+	$_->boot for $primary, $first;
+	is_waiting(qr/conflicts.*not met/s, $primary, $first);
+	$second->boot;
+	is_replaced($primary, 20000);
+};
 
 case 'the one standby that has the commits, and the primary is away' => sub {
 	my ($primary, $first, $second) = @_;
