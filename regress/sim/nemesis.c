@@ -688,8 +688,9 @@ is_headless(void)
 {
 	const struct state *state = sim.truth;
 
-	/* Commits were allowed to wait for nobody, and their primary went back. */
-	if (state_cover(state) != NULL && state_cover(state)->k == 0 &&
+	/* The primary went back, and nobody else is sure to have its commits. */
+	if (state_cover(state) != NULL &&
+	    (state_cover(state)->k == 0 || counts_on_the_lost(state)) &&
 	    node_of(state_cover(state)->primary_id)->was_reverted &&
 	    snapshot_is_felt())
 		return true;
