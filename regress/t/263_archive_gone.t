@@ -92,4 +92,24 @@ for my $node ($t->nodes) {
 	}, 30, 'no slot'), $node->name . ' keeps no WAL for it');
 }
 
+# The agent moves a standby's slots on every ten seconds, which a burst can outrun.
+my ($standby) = $t->standbys($t->agreed);
+my $lost = "SELECT count(*) FROM pg_replication_slots WHERE wal_status = 'lost'";
+
+$t->sql($standby->name, "ALTER SYSTEM SET $_ = 0")
+    for qw(max_slot_wal_keep_size wal_keep_size);
+$t->sql($standby->name, 'SELECT pg_reload_conf()');
+ok($t->wait_until(sub {
+	$t->write_files(1);
+	$t->sql($_, 'CHECKPOINT') for $t->primary, $standby->name;
+	return $t->sql($standby->name, $lost) > 0;
+}, 60, 'a lost slot'), 'a standby loses the slots of the other members');
+$t->sql($standby->name, "ALTER SYSTEM RESET $_")
+    for qw(max_slot_wal_keep_size wal_keep_size);
+$t->sql($standby->name, 'SELECT pg_reload_conf()');
+unlike(($standby->ctl('check'))[1], qr/has lost WAL/,
+    'which is no reason to clone anybody');
+ok($t->wait_until(sub { $t->sql($standby->name, $lost) eq '0' }, 60,
+    'new slots'), 'and they are made anew');
+
 done_testing;

@@ -141,7 +141,8 @@
 	"   AND restart_lsn IS NOT NULL AND slot_name !~ '^failoverd_'"	\
 	" UNION ALL SELECT 'slot_lost', slot_name, wal_status"		\
 	"  FROM pg_replication_slots WHERE slot_name ~ '^failoverd_'"	\
-	"   AND wal_status IN ('lost', 'unreserved')"			\
+	"   AND (wal_status = 'unreserved' OR"				\
+	"    (wal_status = 'lost' AND NOT pg_is_in_recovery()))"	\
 	"   AND slot_name <> '" ARCHIVE_SLOT "'"			\
 	" UNION ALL SELECT 'logical', slot_name, ''"			\
 	"  FROM pg_replication_slots s WHERE slot_type = 'logical'"	\

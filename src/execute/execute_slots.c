@@ -242,12 +242,13 @@ static void
 advanced(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
-	(void)row_count;
-	(void)column_count;
-	(void)rows;
 	if (error != NULL)
 		log_warning("act", "replication slots could not be moved on: "
 		    "%s", error);
+	/* A standby's slot that was lost keeps no WAL until it is made anew. */
+	else if (row_count == 1 && column_count == 2 && rows[1] != NULL &&
+	    strcmp(rows[1], "t") == 0)
+		ex->in_force.slots_again = ex->local->now;
 	execute_again(ex, 0);
 }
 
@@ -279,7 +280,9 @@ advance(struct execute *ex)
 	snprintf(lsns + l, sizeof(lsns) - l, "}");
 	/* Its own WAL may end before that of the others. */
 	execute_sql(ex, "replication slots: advance", SQL_ADVANCE_SLOTS,
-	    "SELECT count(pg_replication_slot_advance(slot_name, upto)) "
+	    "SELECT count(pg_replication_slot_advance(slot_name, upto)), "
+	    "pg_is_in_recovery() AND EXISTS (SELECT FROM pg_replication_slots "
+	    "WHERE wal_status = 'lost' AND slot_name = ANY ($1::text[])) "
 	    "FROM (SELECT s.slot_name, s.restart_lsn, least(t.lsn::pg_lsn, "
 	    "pg_last_wal_replay_lsn()) AS upto "
 	    "FROM unnest($1::text[], $2::text[]) AS t (name, lsn) "
