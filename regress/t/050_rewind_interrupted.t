@@ -17,6 +17,7 @@ my $t = RewindTest->new(settings => { clone_timeout => '5s' },
     pg_rewind => <<'SCRIPT', psql => <<'PSQL');
 echo began >> "@DIR@/began"
 while [ -e "@DIR@/hold" ]; do sleep 0.1; done
+[ -e "@DIR@/idle" ] && { echo "pg_rewind: no rewind required" >&2; exit; }
 exec "@REAL@/pg_rewind" "$@"
 SCRIPT
 [ -e "@DIR@/early" ] && { echo "1|postgres"; exit; }
@@ -129,6 +130,20 @@ subtest 'the new primary does not say what it has written' => sub {
 	ok($t->wait_healthy(90), 'healthy, without a hand') or return;
 	ok($t->has_given_up($old, 'deaf'),
 	    'a standby with nothing of its own');
+};
+
+# It does so before version 16, if the target has no checkpoint on its timeline.
+subtest 'pg_rewind finds nothing to do' => sub {
+	my $before = $t->wait_healthy or die "not healthy\n";
+	my $old = $t->lose_diverged($before, 'idle');
+
+	$t->put('idle', '', 0644);
+	$t->another_epoch($before) or return fail('a failover');
+	$old->start;
+	ok($t->wait_healthy(90), 'healthy, without a hand') or return;
+	like(slurp($old->state_dir . '/failoverd.log'),
+	    qr/has left the diverged WAL in place/, 'its log says why it is copied');
+	ok($t->has_given_up($old, 'idle'), 'a standby with nothing of its own');
 };
 
 done_testing;

@@ -52,6 +52,7 @@ struct rewind_run {
 	monotime_t ended;	/* the last one, nothing changed */
 	char error[TEXT_MAX_LEN + 1];
 	struct rejoin_wal kept;	/* the WAL that was kept last */
+	struct rejoin_wal done;	/* the WAL that was rewound last, without error */
 	/* for an event: what it was */
 	uint32_t count;
 	uint64_t bytes, commits;

@@ -49,6 +49,7 @@ judged(struct work *work)
 	if (work->task.result == 0 && stage->whole) {
 		log_info("rejoin", "rewound");
 		ex->rewind.errors = 0;
+		ex->rewind.done = ex->rewind.kept;
 		clone_finish(ex, "rewind: finish");
 		return;
 	}
@@ -296,13 +297,35 @@ marked(struct work *work)
 	    rewind->restore_command));
 }
 
+/*
+ * Before version 16 pg_rewind takes the timeline of its target from the last
+ * checkpoint.  It then finds nothing to do for a primary that crashed right after
+ * its promotion, if the cluster went on from the timeline before.
+ */
+static bool
+gives_up_unchanged(struct execute *ex)
+{
+	struct rewind_run *run = &ex->rewind;
+
+	if (run->done.timeline != ex->end.timeline ||
+	    run->done.end.value != ex->end.end.value)
+		return false;
+	run->done.timeline = 0;
+	snprintf(run->error, sizeof(run->error), "pg_rewind reports success, "
+	    "but has left the diverged WAL in place");
+	log_warning("rejoin", "%s", run->error);
+	run->errors = REWIND_ERRORS;
+	execute_again(ex, 0);
+	return true;
+}
+
 void
 rewind_begin(struct execute *ex)
 {
 	struct rewind_work *rewind;
 	char errmsg[ERRMSG_MAX];
 
-	if (is_too_early(ex))
+	if (is_too_early(ex) || gives_up_unchanged(ex))
 		return;
 	rewind = execute_work_new(ex, TASK_PREPARE_REWIND, sizeof(*rewind));
 	if (rewind == NULL)
