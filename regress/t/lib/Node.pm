@@ -310,6 +310,21 @@ sub lose_power
 	$self->kill9('host');
 }
 
+# A process that was sent SIGSTOP first finishes the system call that it is in.
+sub wait_frozen
+{
+	my ($self) = @_;
+
+	$self->{cluster}->wait_until(sub {
+		return !grep {
+			my $file;
+			open($file, '<', "/proc/$_/stat") &&
+			    (<$file> // '') =~ /\) [RSD] /;
+		} @{$self->{frozen}};
+	}, 60, 'the processes to stand still') or
+	    die "$self->{name} does not stand still\n";
+}
+
 # snapshot('data'[, 'state']): copies those directories as they are at one moment.
 sub snapshot
 {
@@ -320,8 +335,10 @@ sub snapshot
 	    die "could not make $snapshot\n";
 	# The postmaster first, so that it starts no further process.
 	$self->freeze_if_any('postmaster');
+	$self->wait_frozen;
 	$self->freeze_postgres;
 	$self->freeze_if_any('agent') if grep { $_ eq 'state' } @directories;
+	$self->wait_frozen;
 	my $status = system 'cp', '-a',
 	    (map { $self->dir . "/$_" } @directories), $snapshot;
 	$self->thaw;
