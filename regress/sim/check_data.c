@@ -421,6 +421,12 @@ check_read(const struct node *node)
 	sim_say(node, "shows commit %u, which was waiting when it crashed",
 	    i);
 	check_not_left_behind(node, c);
+	/*
+	 * Once a later primary has the commit, this is a standby like any other,
+	 * and may show what the synchronous standbys do not have yet.
+	 */
+	if (node->pg.run == PG_RECOVERY && c->read_epoch > c->epoch)
+		c->lost_allowed = true;
 }
 
 /* On its disk, or on the one it has lost since it said so. */
