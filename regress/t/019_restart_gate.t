@@ -115,8 +115,7 @@ like($answer, qr{^HTTP/1\.\d 503 }, '/primary is 503');
 like($answer, qr/restart gate/, '... and says why');
 
 # The agent starts again: the gate stays.
-$primary->kill9('agent');
-$primary->start;
+$t->replace_agent($primary);
 ok($t->wait_until(sub { substr(agent_log(), $before) =~
     /found PostgreSQL running.*restart gate: clients stay out/s }, 30,
     'the gate after a restart of the agent'),

@@ -59,8 +59,7 @@ subtest 'the agent begins anew' => sub {
 	my $before = () = log_of('n1') =~ /is in force/g;
 	my $rises = () = log_of('n1') =~ /verified only with FIRST/g;
 
-	$t->kill9('n1', 'agent');
-	$t->start('n1');
+	$t->replace_agent($t->node('n1'));
 	ok($t->wait_until(sub {
 		my $now = () = log_of('n1') =~ /is in force/g;
 		return $now > $before && confirmed('n1');
@@ -86,8 +85,7 @@ subtest 'no slot is free' => sub {
 		FROM generate_series(1, current_setting('max_replication_slots')
 		    ::int - (SELECT count(*) FROM pg_replication_slots)) i},
 	    20), 'others take every slot') or diag($t->{psql_error});
-	$t->kill9('n1', 'agent');
-	$t->start('n1');
+	$t->replace_agent($t->node('n1'));
 	ok($t->wait_until(sub { log_of('n1') =~
 	    /all replication slots are in use/ }, 30, 'the error'),
 	    'the agent finds none');

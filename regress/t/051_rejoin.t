@@ -291,8 +291,7 @@ $t->survives('no replication slot is left for a standby' => sub {
 	    "SELECT pg_create_physical_replication_slot('users_' || n) FROM "
 	    . "generate_series(1, current_setting('max_replication_slots')::int "
 	    . '- (SELECT count(*)::int FROM pg_replication_slots)) AS n';
-	$primary->kill9('agent');
-	$primary->start;
+	$t->replace_agent($primary);
 	ok($t->wait_until(sub { slurp($primary->state_dir . '/failoverd.log')
 	    =~ /all replication slots are in use/ }, 60, 'the refusal'),
 	    'its own is refused');

@@ -153,8 +153,7 @@ $t->survives('the agent is killed and back at once' => sub {
 	my $old = primary_of($before);
 	my ($postmaster) = $old->pids('postmaster');
 
-	$old->kill9('agent');
-	$old->start;
+	$t->replace_agent($old);
 	ok($t->wait_whole, 'the cluster is whole');
 	is(($old->pids('postmaster'))[0], $postmaster,
 	    'PostgreSQL was not even restarted');

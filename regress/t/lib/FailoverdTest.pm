@@ -511,6 +511,21 @@ sub lengthen_lease
 	}, 30, 'the longer lease');
 }
 
+# Kills the agent of the primary and starts another one.  On a busy machine that
+# takes longer than a short lease, so the lease is longer meanwhile.
+sub replace_agent
+{
+	my ($self, $node) = @_;
+	my $lease = $self->{settings}{lease} // '5s';
+
+	$self->lengthen_lease(12) or die "the lease does not get longer\n";
+	$node->kill9('agent');
+	$node->start;
+	$self->wait_until(sub {
+		($node->ctl('config', 'set', "lease=$lease", '--yes'))[0] == 0;
+	}, 60, 'the former lease') or die "the lease does not get shorter\n";
+}
+
 # --- Small things for tests -----------------------------------------------
 
 sub slurp
