@@ -329,7 +329,17 @@ sub wait_frozen
 sub snapshot
 {
 	my ($self, @directories) = @_;
+
+	$self->try_snapshot(@directories) or
+	    die "could not take a snapshot of $self->{name}\n";
+}
+
+# False if the copy took so long that the agent replaced the frozen PostgreSQL.
+sub try_snapshot
+{
+	my ($self, @directories) = @_;
 	my $snapshot = $self->dir . '/snapshot';
+	my $postmaster = join ' ', $self->pids('postmaster');
 
 	system('rm', '-rf', $snapshot) == 0 && mkdir $snapshot or
 	    die "could not make $snapshot\n";
@@ -341,8 +351,9 @@ sub snapshot
 	$self->wait_frozen;
 	my $status = system 'cp', '-a',
 	    (map { $self->dir . "/$_" } @directories), $snapshot;
+	my $is_same = $postmaster eq join ' ', $self->pids('postmaster');
 	$self->thaw;
-	die "could not take a snapshot of $self->{name}\n" if $status != 0;
+	return $status == 0 && $is_same;
 }
 
 # Puts the snapshot in place of those directories; the host has to be off.

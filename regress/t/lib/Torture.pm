@@ -115,7 +115,13 @@ sub revert_round
 	my $since = FailoverdTest::now();
 	$self->say($node->name . ' data disk reverted' .
 	    ($all ? ', all hosts off' : ''));
-	$node->snapshot('data');
+	if (!$node->try_snapshot('data')) {
+		$self->say($node->name . ' host lost, for the snapshot');
+		$self->heal;
+		$node->lose_power;
+		$node->snapshot('data');
+		undone($node);
+	}
 	$self->heal;
 	my $taken = $t->primary_node->answer(
 	    q{SELECT pg_current_wal_lsn() - '0/0'});
