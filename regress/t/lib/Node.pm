@@ -340,6 +340,7 @@ sub try_snapshot
 	my ($self, @directories) = @_;
 	my $snapshot = $self->dir . '/snapshot';
 	my $postmaster = join ' ', $self->pids('postmaster');
+	my @agent = $self->pids('agent');
 
 	system('rm', '-rf', $snapshot) == 0 && mkdir $snapshot or
 	    die "could not make $snapshot\n";
@@ -347,13 +348,18 @@ sub try_snapshot
 	$self->freeze_if_any('postmaster');
 	$self->wait_frozen;
 	$self->freeze_postgres;
-	$self->freeze_if_any('agent') if grep { $_ eq 'state' } @directories;
 	$self->wait_frozen;
-	my $status = system 'cp', '-a',
-	    (map { $self->dir . "/$_" } @directories), $snapshot;
-	my $is_same = $postmaster eq join ' ', $self->pids('postmaster');
+	my $status = 0;
+	for my $directory (@directories) {
+		# An agent that stood still for long would cause a failover.
+		my @stopped = $directory eq 'state' ? @agent : ();
+
+		kill STOP => @stopped;
+		$status |= system 'cp', '-a', $self->dir . "/$directory", $snapshot;
+		kill CONT => @stopped;
+	}
 	$self->thaw;
-	return $status == 0 && $is_same;
+	return $status == 0 && $postmaster eq join ' ', $self->pids('postmaster');
 }
 
 # Puts the snapshot in place of those directories; the host has to be off.
