@@ -63,7 +63,7 @@ state_word(const struct status *s, const struct member *member,
 	if (is_primary)
 		return state_phase(s->state) == REIGN_PROMOTING ?
 		    "starting" : "read-only";
-	/* The data that are to be replaced may stream for a moment longer. */
+	/* Right after reclone, the old data directory is still streaming. */
 	if (r->receiver_streaming && member->reclone != 0 &&
 	    r->cloned != member->reclone)
 		return "cloning";

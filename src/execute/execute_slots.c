@@ -245,7 +245,7 @@ advanced(struct execute *ex, const char *error, int row_count,
 	if (error != NULL)
 		log_warning("act", "replication slots could not be moved on: "
 		    "%s", error);
-	/* A standby's slot that was lost keeps no WAL until it is made anew. */
+	/* An invalidated slot retains no WAL, so the standby recreates it. */
 	else if (row_count == 1 && column_count == 2 && rows[1] != NULL &&
 	    strcmp(rows[1], "t") == 0)
 		ex->in_force.slots_again = ex->local->now;

@@ -215,8 +215,9 @@ wal_allows_start(struct execute *ex, bool standby, uint32_t upstream_id)
 	    &ex->order, !standby, upstream_id != 0);
 
 	if (verdict == START_WAITS_FOR_MAJORITY)
-		execute_result(ex, ORDER_RUNNING, "PostgreSQL is started when "
-		    "a majority is back, so that its WAL can be compared");
+		execute_result(ex, ORDER_RUNNING, "PostgreSQL is not started "
+		    "until a majority of the agents is reachable, because its "
+		    "WAL must first be compared with that of the standbys");
 	if (verdict == START_WAITS && error[0] != '\0')
 		execute_result(ex, ORDER_RUNNING,
 		    "could not start PostgreSQL: %s", error);

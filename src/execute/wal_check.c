@@ -150,7 +150,7 @@ judge_records(struct server *server)
 	return worst->end;
 }
 
-/* Records what the standbys' last records prove against this primary. */
+/* If a standby has WAL that this primary lacks, remembers where it ends. */
 static void
 judge_comparisons(struct server *server, const struct order *order)
 {
@@ -302,12 +302,12 @@ wal_check_start(struct server *server, const struct order *order, bool primary,
 	/* The server that is being adopted was running a moment ago. */
 	if (order->handover == HANDOVER_TAKE)
 		return START_ALLOWED;
-	/* A read-write start has a lease, and so has heard a majority. */
+	/* The comparison needs other agents, so wait until a majority is up. */
 	if (last_primary && (raftio_raft(server->local->raftio)->leader == 0 ||
 	    !local_has_looked_around(server->local)))
 		return START_WAITS_FOR_MAJORITY;
 	if (!is_current(server, order, primary)) {
-		/* A primary that kept its lease has never been away. */
+		/* A primary that still holds its lease skips the comparison. */
 		begin_check(server, order, primary,
 		    primary ? !server->armed : follows || last_primary);
 		start->last_primary = last_primary;
