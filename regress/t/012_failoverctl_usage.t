@@ -236,13 +236,57 @@ sub terminal_end
 
 # --- Usage ----------------------------------------------------------------
 
-my @commands = qw(init clone-standby adopt add-witness invite status promote
-    switchover
-    failover explain events history graph jobs check config backup restore uri pause resume
-    maintenance restart reload
-    remove rejoin reclone rotate agent-restart set support-bundle detach
-    completion
-    force-quorum version help);
+# The released commands and options, which must keep working.  "=" marks an
+# option with a value, and "+" a repeatable one.
+my %released = (
+	'init' => [qw(--cluster= --node= --advertise= --pg-advertise=
+	    --data-dir= --adopt= --observe= --from-backup= --external-ca --conf+
+	    --set+ --dry-run --key-file= --credentials= --option+ --stanza=
+	    --from-repository= --to=)],
+	'clone-standby' => [qw(--name= --advertise= --pg-advertise=
+	    --data-dir= --adopt= --observe= --conf+ --accept-host-key= --replace
+	    --replace-node --wal-dir= --tablespace-mapping+ --source=
+	    --max-rate= --compress= --via= --verify --cancel= --dry-run)],
+	'adopt' => [qw(--undo --set+ --dry-run --force)],
+	'add-witness' => [qw(--name= --advertise= --conf+ --accept-host-key=
+	    --replace-node --cancel= --dry-run)],
+	'invite' => [qw(--witness)],
+	'status' => [qw(--watch -v --verbose)],
+	'promote' => [qw(--dry-run --accept-data-loss --force --at=)],
+	'switchover' => [qw(--dry-run --force --at=)],
+	'failover' => [qw(--dry-run --accept-data-loss)],
+	'explain' => [],
+	'events' => [qw(--follow --after=)],
+	'history' => [],
+	'graph' => [],
+	'jobs' => [qw(--cancel=)],
+	'check' => [qw(--nagios -v --verbose)],
+	'config' => [qw(--dry-run)],
+	'backup' => [qw(--adopt= --dry-run --dbname= --keep= --full=
+	    --incremental= --test= --test-query= --encrypt --key-file=
+	    --credentials= --option+ --stanza= --also)],
+	'restore' => [qw(--node= --data-dir= --cancel --dry-run
+	    --accept-data-loss --to= --accept)],
+	'uri' => [qw(--read-only --dbname=)],
+	'pause' => [qw(--for=)],
+	'resume' => [],
+	'maintenance' => [qw(--for=)],
+	'restart' => [qw(--dry-run --rolling --pending)],
+	'reload' => [],
+	'remove' => [],
+	'rejoin' => [qw(--dry-run)],
+	'reclone' => [],
+	'rotate' => [qw(--certificate=)],
+	'agent-restart' => [qw(--rolling)],
+	'set' => [],
+	'support-bundle' => [qw(--output=)],
+	'detach' => [qw(--dry-run)],
+	'completion' => [],
+	'force-quorum' => [qw(--cluster= --dry-run)],
+	'version' => [],
+	'help' => [],
+);
+my @commands = ctl('help')->{out} =~ /^  ([a-z][a-z-]*)  /mg;
 
 sub test_usage
 {
@@ -251,8 +295,8 @@ sub test_usage
 	is($r->{out}, '', 'the list is on stderr then');
 	$r = ctl('help');
 	is($r->{exit}, 0, 'help');
-	is_deeply([$r->{out} =~ /^  ([a-z][a-z-]*)  /mg], \@commands,
-	    'exactly the commands there are');
+	is_deeply([grep { $r->{out} !~ /^  $_  /m } sort keys %released], [],
+	    'every released command is listed');
 	cmp_ok(widest($r->{out}), '<=', 80, 'the list fits 80 columns');
 	for my $command (@commands) {
 		$r = ctl($command, '--help');
@@ -712,6 +756,161 @@ sub test_shown
 	stop_agents();
 }
 
+# --- Options --------------------------------------------------------------
+
+sub offered { return split /\n/, here(qw(completion words --), @_)->{out} }
+
+# With --help the whole line is parsed, but the command does not run.
+sub test_released
+{
+	for my $command (sort keys %released) {
+		my %has = map { $_ => 1 } offered($command);
+		my (@apart, @joined, @missing);
+
+		for (@{ $released{$command} }, qw(-c= -S= --yes --wait -h)) {
+			my ($name, $kind) = /^(.*?)([=+]?)$/;
+			my @values = $kind eq '+' ? qw(a=1 b=2) : 'status';
+
+			push @missing, $name if !$has{$name};
+			# test_spellings() has the forms of this switch.
+			next if "$command $name" eq 'restore --cancel';
+			push @apart, $kind ? map { ($name, $_) } @values : $name;
+			push @joined, !$kind ? $name :
+			    map { $name =~ /^--/ ? "$name=$_" : "$name$_" } @values;
+		}
+		is_deeply(\@missing, [], "$command has its released options");
+		like(ctl(@$_)->{out}, qr/\Afailoverctl $command:/, "... @$_")
+		    for [$command, @apart], [@joined, uc $command],
+		    [@apart, $command];
+	}
+}
+
+sub test_spellings
+{
+	agent(result(3, 'refused'));
+	for my $lines (
+	    ['status --verbose', '-v status', 'status -vv', '-v -- STATUS'],
+	    ['pause --for 30min', '--for 30 min pause', '--for=30min pause'],
+	    ['backup full', 'backup --full', '--full --yes backup'],
+	    ['backup test --also', 'backup --test --also'],
+	    ['backup list', 'backup list --also'],
+	    ['restore --cancel', 'restore --cancel=1', '--cancel 1 restore'],
+	    ['restore --to 10 min ago --yes'],
+	    ['config set a=b --dry-run', '--dry-run config SET a=b'],
+	    ['clone-standby h --name=backup', '--name Backup clone-standby h'],
+	    ['restart status --dry-run', '--dry-run restart status']) {
+		my $first;
+
+		for my $line (@$lines) {
+			unlink $requests;
+			is(here(split ' ', $line)->{exit}, 3, $line);
+			is_deeply([requests()], $first, '... sends the same')
+			    if $first;
+			$first //= [requests()];
+		}
+	}
+	stop_agents();
+	is(here(split ' ')->{exit}, 0, $_)
+	    for '-V', '--version nonsense', '-hv', 'status --dry-run --help';
+	like(here(qw(support-bundle -oa --output b))->{err},
+	    qr/--output is given twice/, '-o is --output');
+}
+
+# If a new command turned --node into a switch, a released line such as
+# "--node NEW-COMMAND init" would run that command.  Options are read by name,
+# so the compiler does not notice a misspelled one.
+sub test_tables
+{
+	my $source = $ENV{FAILOVERD_SRC} || abs_path("$FindBin::Bin/../..");
+	my %valued = map { /^(.*)[=+]$/ ? ($1 => 1) : () }
+	    map { @$_ } values %released;
+	my (%known, @wrong);
+
+	for my $command (@commands) {
+		my ($help, %seen) = ctl('help', $command)->{out};
+
+		while ($help =~ /^  (?:(-.), )?(-\S+)( \S)?/mg) {
+			$known{$2} = 1;
+			push @wrong, map { "$command $_" } grep { $seen{$_}++ ||
+			    $valued{$_} && !$3 } $1 // (), $2;
+		}
+	}
+	is_deeply(\@wrong, ['restore --cancel'],
+	    'no option is defined twice, and no other has lost its value');
+	my @read = map { /"(-[^"]*)"/g } map { slurp($_) =~
+	    /\b(?:cli_has|cli_value|argument_object)\w*\(([^()]*)\)/g }
+	    glob "$source/src/cli/{.,*}/*.c";
+	cmp_ok(scalar @read, '>', 100, 'options are read by name');
+	is_deeply([grep { !$known{$_} } @read], [], '... and each is in a table');
+}
+
+sub test_option_errors
+{
+	agent(result(0, 'done'));
+	for my $case (
+	    ['promote --dry', 'unknown option "--dry", did you mean "--dry-run"?'],
+	    ['status --dry', 'unknown option "--dry"'],
+	    ['status -9', 'unknown option "-9"'],
+	    ['init --node --cluster x', 'option --node needs a value: NAME'],
+	    ['status -c', 'option -c needs a value: FILE'],
+	    ['--node a --node b init', 'option --node is given twice'],
+	    ['status --yes=no', 'option --yes takes no value'],
+	    ['init --conf key', 'option --conf needs KEY=VALUE, not "key"'],
+	    ['promote --wait --no-wait',
+	    '--wait and --no-wait contradict each other'],
+	    ['--keep 1d status', 'status has no option --keep'],
+	    ['status -- --yes', 'status takes no argument, not "--yes"'],
+	    ['backup --keep 1d', '--keep can only be given to "backup setup"'],
+	    ['backup off --dry-run',
+	    '--dry-run can only be given to "backup setup"']) {
+		my $r = here(split ' ', $case->[0]);
+
+		like("$r->{exit} $r->{err}", qr/\A64 failoverctl: \Q$case->[1]\E\n/,
+		    $case->[0]);
+	}
+	is(scalar(my @none = requests()), 0, 'the agent was not asked');
+	here(qw(config set), map { "a$_=1" } 1 .. 1000);
+	like(slurp($requests), qr/"a1000"/, 'a thousand arguments arrive');
+	stop_agents();
+}
+
+sub test_help
+{
+	my %ours = (list => 'status', topology => 'status', reinit => 'reclone',
+	    'edit-config' => 'config', 'show-config' => 'config show',
+	    dsn => 'uri', query => 'uri', flush => 'jobs --cancel');
+	my $help = ctl(qw(help restore))->{out};
+
+	like($help, qr/^  $_  .*the copy/m, "help restore: $_ is about the copy")
+	    for '--node NODE', '--data-dir DIR', '--cancel';
+	like(ctl(qw(help backup))->{out}, qr/^  --adopt FILE +setup: /m,
+	    'help names the subcommand of an option');
+	for my $word (sort keys %ours) {
+		my $r = here($word, qw(sales --group 1));
+
+		like("$r->{exit} $r->{err}", qr/\A64 .*"failoverctl $ours{$word}\b/s,
+		    "Patroni's $word leads to $ours{$word}");
+	}
+}
+
+sub test_completion
+{
+	agent(result(0, '', data => $status));
+	for my $case (['restore --node', 'n1 n2 n3'], ['switchover', 'n1 n2 n3'],
+	    ['clone-standby h --source', 'auto n1 n2 n3 command'],
+	    ['clone-standby h --via =', 'direct ssh'],
+	    ['--format = json maintenance', 'n1 n2 n3'],
+	    ['maintenance n1', 'on off'], ['set n1 no_sync =', 'on off'],
+	    ['backup', 'setup list full incremental test off']) {
+		is(join(' ', grep { !/^-/ } offered(split ' ', $case->[0])),
+		    $case->[1], "completion after $case->[0]");
+	}
+	is_deeply([offered(qw(support-bundle -o))], ['FILE'], '... of a file');
+	is_deeply([map { scalar grep { $_ eq '--keep' } offered('backup', $_) }
+	    qw(setup list)], [1, 0], "... of the subcommand's options");
+	stop_agents();
+}
+
 # --- Questions ------------------------------------------------------------
 
 sub test_confirmation
@@ -959,6 +1158,12 @@ test_no_result();
 test_interrupted();
 test_requests();
 test_typed();
+test_released();
+test_spellings();
+test_tables();
+test_option_errors();
+test_help();
+test_completion();
 test_shown();
 test_confirmation();
 test_watch();

@@ -1,5 +1,6 @@
 # man.t - the man pages: mandoc finds nothing to complain about, and what one
-# page calls another by is there.
+# page calls another by is there.  failoverctl(1) describes each command with
+# the options of its table.
 
 use strict;
 use warnings;
@@ -32,6 +33,48 @@ for my $page (@pages) {
 		    && !$ours{"$called $section"};
 	}
 	is_deeply(\@dangling, [], "$name: every page of ours exists");
+}
+
+sub help
+{
+	my $program = ($ENV{FAILOVERD_BUILD} // '.') . '/failoverctl';
+
+	open my $pipe, '-|', $program, 'help', @_
+	    or BAIL_OUT("could not run $program: $!");
+	return join '', <$pipe>;
+}
+
+sub options_in { return $_[0] =~ /^  (?:-., )?--([a-z0-9-]+)/mg }
+
+# For each command, the whole text of its items, and their headings alone.
+open my $file, '<', "$top/src/cli/failoverctl.1" or BAIL_OUT("no manual: $!");
+my ($general, $list) = join('', <$file>) =~ /(.*)^\.Sh COMMANDS$(.*?)^\.Sh /ms;
+my ($depth, @items, %text, %heading) = (0);
+for (split /^/, $list) {
+	$depth += /^\.Bl/ - /^\.El/;
+	push @items, '' if /^\.It/ && $depth == 1;
+	$items[-1] .= $_ if @items && $depth > 0;
+}
+for my $item (@items) {
+	my ($head) = $item =~ /\A(\.It Xo.*?^\.Xc|[^\n]*)/ms;
+
+	$text{$_} .= $item for $head =~ /(?:\A\.It (?:Xo\n\.)?| , )Cm (\S+)/g;
+	$heading{$1} .= "$head\n" if $head =~ /Cm (\S+)/;
+}
+
+my @commands = help() =~ /^  ([a-z][a-z-]*)  /mg;
+is_deeply([ sort keys %text ], [ sort @commands ],
+    'failoverctl(1) has exactly the commands of the program');
+my %global = map { $_ => 1 } options_in(help());
+like($general, qr/^\.It Fl (?:. , )?-$_\s/m, "... and the option --$_")
+    for sort keys %global;
+for my $command (@commands) {
+	my %has = map { $_ => 1 } options_in(help($command));
+
+	is_deeply([ grep { !$global{$_} && $text{$command} !~ /Fl (?:.* )?-$_\s/ }
+	    sort keys %has ], [], "$command: the manual has every option");
+	is_deeply([ grep { !$has{$_} } ($heading{$command} // '') =~
+	    / -([a-z][a-z0-9-]*)/g ], [], '... and no other');
 }
 
 done_testing;

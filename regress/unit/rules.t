@@ -257,27 +257,4 @@ for my $key (map { s/^postgresql\.//r } @keys) {
 	like($text, qr/^\s*#?\s*\Q$key\E\s+=/m, "the sample has $key");
 }
 
-# --- the operator's command -------------------------------------------------
-
-# Its own list of commands and options, from its help.
-$program = "$build/failoverctl";
-($status, $output) = run('help');
-my @commands = $output =~ /^  ([a-z][a-z-]*)  /mg;
-cmp_ok(scalar @commands, '>', 15, 'failoverctl help lists commands');
-open my $page, '<', "$source/src/cli/failoverctl.1" or die;
-my $manual_of_command = do { local $/; <$page> };
-close $page;
-my %described = map { $_ => 1 } $manual_of_command =~
-    /^\.(?:It )?Cm ([a-z-]+)/mg, $manual_of_command =~ / , Cm ([a-z-]+)/g;
-ok($described{$_}, "failoverctl(1) has the command $_") for @commands;
-for my $words ([ 'help' ], map { [ $_, '--help' ] } @commands) {
-	($status, $output) = run(@$words);
-	is($status, 0, "failoverctl @$words");
-	for my $option ($output =~ /^\s+(?:-., )?--([a-z-]+)/mg) {
-		like($manual_of_command, qr/Fl (?:\S+ , )?-\Q$option\E\b/,
-		    "failoverctl(1) has --$option")
-		    if !$described{"--$option"}++;
-	}
-}
-
 done_testing();

@@ -9,7 +9,6 @@
 
 #include <stdlib.h>
 
-#include "../../src/cli/options.h"
 #include "../../src/cli/text.h"
 #include "limits.h"
 #include "tap.h"
@@ -427,60 +426,6 @@ test_text(void)
 	is_int(text_distance("", "jobs"), 4, "an empty word");
 }
 
-static bool
-reads(struct options *options, char *errmsg, int argc, const char **argv)
-{
-	return options_read(options, argc, (char *const *)(uintptr_t)argv,
-	    errmsg) == 0;
-}
-
-#define READ(...) (argv = (const char *[]){ "failoverctl", __VA_ARGS__,	\
-	NULL }, reads(&options, errmsg, (int)(sizeof((const char *[]){	\
-	"failoverctl", __VA_ARGS__ }) / sizeof(char *)), argv))
-
-static void
-test_options(void)
-{
-	struct options options;
-	char errmsg[ERRMSG_MAX];
-	const char **argv, *many[ARGUMENTS_MAX + 3];
-	unsigned i;
-
-	ok(READ("--format", "json", "promote", "--dry-run", "n2", "-c", "x"),
-	    "options before and after");
-	is_int(options.count, 2, "two arguments");
-	is_text(options.argument[1], "n2", "the node");
-	is_text(options.value[OPTION_CONFIG], "x", "-c");
-	is_text(options.value[OPTION_FORMAT], "json", "--format");
-	ok(READ("x", "-cfile", "--conf", "a=1", "--conf=b=2"), "repeated");
-	is_int(options.conf.count, 2, "two settings");
-	is_text(options.conf.text[1], "b=2", "the value may have a \"=\"");
-	ok(READ("remove", "--", "--yes"), "--");
-	is_text(options.argument[1], "--yes", "no option after --");
-	ok(!READ("status", "--dry"), "an abbreviation");
-	is_text(errmsg, "unknown option \"--dry\", did you mean "
-	    "\"--dry-run\"?", "is refused with the whole name");
-	ok(!READ("init", "--node", "--cluster", "x"), "a forgotten value");
-	is_text(errmsg, "option --node needs a value: NAME", "says so");
-	ok(!READ("init", "--node", "a", "--node", "b"), "given twice");
-	ok(!READ("status", "--yes=no"), "a value for a switch");
-	ok(!READ("init", "--conf", "key"), "no \"=\"");
-	ok(!READ("promote", "--wait", "--no-wait"), "contradiction");
-	ok(!READ("status", "-c"), "a missing value of a letter");
-	ok(!READ("status", "-q"), "an unknown letter");
-	for (i = 0; i < ARGUMENTS_MAX + 2; i++)
-		many[i] = "a";
-	many[i] = NULL;
-	ok(reads(&options, errmsg, ARGUMENTS_MAX + 1, many),
-	    "as many arguments as there is room for");
-	ok(!reads(&options, errmsg, ARGUMENTS_MAX + 2, many), "and one more");
-	ok(READ("status", "--accept-data-loss") &&
-	    options_check(&options, "status", OPTION_BIT(WATCH), errmsg) ==
-	    -1, "an option of another command");
-	is_text(errmsg, "status has no option --accept-data-loss",
-	    "says so");
-}
-
 static const char checks[] = "{\"passed\":2,\"warnings\":1,"
     "\"failures\":1,\"nodes\":[{\"name\":\"n1\",\"role\":\"primary\","
     "\"level\":\"fail\",\"checks\":["
@@ -574,7 +519,6 @@ main(void)
 	test_jobs_events();
 	test_history();
 	test_text();
-	test_options();
 	test_check();
 	return done_testing();
 }

@@ -41,15 +41,15 @@ argument_add(json_t *object, const char *key, const char *value, char *errmsg)
 }
 
 json_t *
-argument_object(const struct settings *settings, char *errmsg)
+argument_object(const struct cli *cli, const char *option, char *errmsg)
 {
 	json_t *object = json_object();
 	char key[CONF_PATH_MAX];
 	const char *value;
 	unsigned i;
 
-	for (i = 0; i < settings->count; i++) {
-		value = argument_split(settings->text[i], key, sizeof(key));
+	for (i = 0; (value = cli_value_at(cli, option, i)) != NULL; i++) {
+		value = argument_split(value, key, sizeof(key));
 		if (argument_add(object, key, value, errmsg) != 0) {
 			json_decref(object);
 			return NULL;

@@ -6,8 +6,8 @@
 
 #include <jansson.h>
 
+#include "cli.h"
 #include "conf.h"
-#include "options.h"
 
 #define PORT_AGENT	"7432"
 #define PORT_POSTGRES	"5432"
@@ -19,8 +19,9 @@ const char *argument_split(const char *text, char *key, size_t size);
 int	argument_add(json_t *object, const char *key, const char *value,
 	    char *errmsg);
 
-/* The list as an object {KEY: VALUE}, or NULL with errmsg. */
-json_t	*argument_object(const struct settings *settings, char *errmsg);
+/* The values of an option as an object {KEY: VALUE}, or NULL with errmsg. */
+json_t	*argument_object(const struct cli *cli, const char *option,
+	    char *errmsg);
 
 /*
  * HOST[:PORT] as "host:port" ("[v6]:port") into out.  0, or -1 with errmsg,

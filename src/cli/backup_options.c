@@ -219,22 +219,22 @@ read_option(const char *text, json_t *spec)
 int
 backup_read_access(struct cli *cli, json_t *spec, struct answer *answer)
 {
-	const char *const *value = cli->options.value;
-	const char *key_file = value[OPTION_KEY_FILE];
+	const char *key_file = cli_value(cli, "--key-file");
 	json_t *secrets = backup_part(spec, "secrets");
 	unsigned i;
 
-	if (value[OPTION_STANZA] != NULL)
+	if (cli_has(cli, "--stanza"))
 		json_object_set_new(spec, "stanza",
-		    control_text(value[OPTION_STANZA]));
-	for (i = 0; i < cli->options.engine.count; i++)
-		read_option(cli->options.engine.text[i], spec);
+		    control_text(cli_value(cli, "--stanza")));
+	for (i = 0; cli_value_at(cli, "--option", i) != NULL; i++)
+		read_option(cli_value_at(cli, "--option", i), spec);
 	/* With --encrypt a new key goes there. */
-	if (key_file != NULL && (!cli_has(cli, OPTION_BIT(ENCRYPT)) ||
+	if (key_file != NULL && (!cli_has(cli, "--encrypt") ||
 	    access(key_file, F_OK) == 0) && read_key(key_file, secrets, answer) != 0)
 		return -1;
-	if (value[OPTION_CREDENTIALS] != NULL &&
-	    read_credentials(value[OPTION_CREDENTIALS], secrets, answer) != 0)
+	if (cli_has(cli, "--credentials") &&
+	    read_credentials(cli_value(cli, "--credentials"), secrets,
+	    answer) != 0)
 		return -1;
 	return need_credentials(cli, spec, answer);
 }

@@ -63,7 +63,7 @@ cli_style(const struct cli *cli, FILE *out)
 	    strcmp(term, "dumb") != 0 &&
 	    (no_color == NULL || no_color[0] == '\0');
 	style.utf8 = strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
-	style.verbose = cli_has(cli, OPTION_BIT(VERBOSE));
+	style.verbose = cli_has(cli, "--verbose");
 	return style;
 }
 
@@ -200,28 +200,28 @@ progress_quiet(void *context, unsigned seconds)
 static void
 find_paste(struct cli *cli)
 {
-	const char *file = cli->options.value[OPTION_CONFIG];
+	const char *file = cli_value(cli, "-c");
 	const char *here = conf_default_path(NULL);
 	char errmsg[ERRMSG_MAX], other[sizeof(cli->socket)];
 	char word[sizeof(cli->socket)];
 	struct conf conf;
 
-	if ((file == NULL && !cli_has(cli, OPTION_BIT(SOCKET))) ||
+	if ((file == NULL && !cli_has(cli, "-S")) ||
 	    conf_read(&conf, here, errmsg) != 0)
 		return;
 	snprintf(other, sizeof(other), "%s/control.sock", conf.run_dir);
 	if (strcmp(other, cli->socket) == 0)
 		return;
 	snprintf(cli->paste, sizeof(cli->paste), " %s %s",
-	    cli_has(cli, OPTION_BIT(SOCKET)) ? "-S" : "-c",
-	    typed_quote(cli_has(cli, OPTION_BIT(SOCKET)) ? cli->socket :
+	    cli_has(cli, "-S") ? "-S" : "-c",
+	    typed_quote(cli_has(cli, "-S") ? cli->socket :
 	    file, word, sizeof(word)));
 }
 
 int
 cli_find_socket(struct cli *cli, struct answer *answer)
 {
-	const char *option = cli->options.value[OPTION_CONFIG];
+	const char *option = cli_value(cli, "-c");
 	const char *path = conf_default_path(option);
 	const char *variable = getenv("FAILOVERD_CONFIG");
 	char errmsg[ERRMSG_MAX], hint[sizeof(cli->line) + 128];
@@ -230,9 +230,9 @@ cli_find_socket(struct cli *cli, struct answer *answer)
 	launch_unit(path, cli->unit);
 	if (cli->socket[0] != '\0')
 		return 0;
-	if (cli_has(cli, OPTION_BIT(SOCKET))) {
+	if (cli_has(cli, "-S")) {
 		snprintf(cli->socket, sizeof(cli->socket), "%s",
-		    cli->options.value[OPTION_SOCKET]);
+		    cli_value(cli, "-S"));
 		return 0;
 	}
 	if (conf_read(&conf, path, errmsg) == 0) {
@@ -480,7 +480,7 @@ cli_confirm(struct cli *cli, const char *what, struct answer *answer)
 		    "--dry-run to see what would be done.", "\"%s\" has to be "
 		    "confirmed, and there is no terminal to ask on%s%.*s",
 		    cli->command->name, len > 0 ? ": " : "", len, what);
-		if ((cli->command->options & OPTION_BIT(DRY_RUN)) == 0)
+		if (options_find(cli->command, "--dry-run") == NULL)
 			json_object_set_new(answer->object, "hint",
 			    json_string("Add --yes to do it."));
 		return -1;
@@ -490,4 +490,18 @@ cli_confirm(struct cli *cli, const char *what, struct answer *answer)
 	answer_set(answer, EXIT_REFUSED, NULL,
 	    "not confirmed, nothing was changed");
 	return -1;
+}
+
+bool
+cli_has_any(const struct cli *cli, ...)
+{
+	const char *name;
+	va_list names;
+
+	va_start(names, cli);
+	do
+		name = va_arg(names, const char *);
+	while (name != NULL && !cli_has(cli, name));
+	va_end(names);
+	return name != NULL;
 }

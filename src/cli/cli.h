@@ -25,6 +25,7 @@ struct cli {
 	bool json;
 	bool yes;
 	bool wait;
+	bool completes_file;	/* the shell is told to offer file names */
 	int timeout_ms;		/* 0 = the command's own */
 	int64_t until_ms;	/* when --timeout is over; 0 = never */
 	char socket[CONF_PATH_MAX + 16];	/* "" until cli_call() */
@@ -35,58 +36,29 @@ struct cli {
 	char line[1024];		/* what the user has typed */
 };
 
-struct command {
-	const char *name;
-	int (*run)(struct cli *cli);
-	const char *usage;	/* what stands after the name */
-	const char *help;	/* one line */
-	const char *about;	/* what --help says besides */
-	uint64_t options;	/* besides OPTIONS_GLOBAL */
-	unsigned args_min, args_max;
-};
-
-/* The table of commands, by number from 0 on; NULL behind the last. */
-const struct command *cli_command(unsigned number);
-
-/* The commands; each returns the exit status. */
-int	cmd_init(struct cli *cli);
-int	cmd_clone_standby(struct cli *cli);
-int	cmd_add_witness(struct cli *cli);
-int	cmd_status(struct cli *cli);
-int	cmd_promote(struct cli *cli);		/* switchover, failover too */
-int	cmd_explain(struct cli *cli);
-int	cmd_events(struct cli *cli);
-int	cmd_history(struct cli *cli);
-int	cmd_graph(struct cli *cli);
-/* --cancel of several commands. */
-int	cli_cancel(struct cli *cli);
-int	cmd_jobs(struct cli *cli);
-int	cmd_pause(struct cli *cli);		/* and resume */
-int	cmd_adopt(struct cli *cli);
-int	cmd_detach(struct cli *cli);
-int	cmd_remove(struct cli *cli);
-int	cmd_invite(struct cli *cli);
-int	cmd_rotate(struct cli *cli);
-int	cmd_rejoin(struct cli *cli);
-int	cmd_reclone(struct cli *cli);
-int	cmd_maintenance(struct cli *cli);
-int	cmd_restart(struct cli *cli);
-int	cmd_reload(struct cli *cli);
-int	cmd_agent_restart(struct cli *cli);
-int	cmd_set(struct cli *cli);
-int	cmd_support_bundle(struct cli *cli);
-int	cmd_config(struct cli *cli);
-int	cmd_check(struct cli *cli);
-int	cmd_uri(struct cli *cli);
-int	cmd_completion(struct cli *cli);
-int	cmd_force_quorum(struct cli *cli);
-int	cmd_backup(struct cli *cli);
-int	cmd_restore(struct cli *cli);
-
+/* Options are read by the name in their table: "--dry-run", "-c". */
 static inline bool
-cli_has(const struct cli *cli, uint64_t option_bit)
+cli_has(const struct cli *cli, const char *name)
 {
-	return (cli->options.given & option_bit) != 0;
+	return json_object_get(cli->options.values, name) != NULL;
+}
+
+/* Whether any of these options is given; the list ends with NULL. */
+bool	cli_has_any(const struct cli *cli, ...) __attribute__((sentinel));
+
+/* The values of a repeatable option, from 0 on; NULL after the last. */
+static inline const char *
+cli_value_at(const struct cli *cli, const char *name, unsigned number)
+{
+	return json_string_value(json_array_get(json_object_get(
+	    cli->options.values, name), number));
+}
+
+/* The value of an option; NULL if the option is not given. */
+static inline const char *
+cli_value(const struct cli *cli, const char *name)
+{
+	return cli_value_at(cli, name, 0);
 }
 
 /* The argument after the command and those before it; NULL if not given. */
@@ -171,5 +143,20 @@ void	cli_note(const char *format, ...)
 
 /* How to print on this stream. */
 struct table_style cli_style(const struct cli *cli, FILE *out);
+
+/* Cancels the job that --cancel names, and returns the exit status. */
+int	cli_cancel(struct cli *cli);
+
+/* ---- cmd_help.c ---- */
+void	help_overview(FILE *out);
+void	help_command(const struct command *command);
+/* Reports an unknown command with a suggestion; returns the exit status. */
+int	help_unknown(struct cli *cli, const char *name);
+
+/* ---- cmd_completion.c ---- */
+/* Offers "on|off", "primary|NODE", "COMMAND" or "FILE". */
+void	complete_choices(struct cli *cli, const char *choices);
+/* Offers the "name" of each row of a list in the agent's answer to cmd. */
+void	complete_names(struct cli *cli, const char *cmd, const char *list);
 
 #endif

@@ -62,7 +62,7 @@ order(struct adoption *a, bool dry_run)
 {
 	answer_clear(&a->answer);
 	return cli_call(a->cli, "adopt", json_pack("{s:s,s:b,s:b,s:b}", "node",
-	    a->node, "undo", a->undo, "force", cli_has(a->cli, OPTION_BIT(FORCE)),
+	    a->node, "undo", a->undo, "force", cli_has(a->cli, "--force"),
 	    "dry_run", dry_run), dry_run ? NULL : "status", &a->answer);
 }
 
@@ -302,7 +302,7 @@ prepare(struct adoption *a, json_t *settings, bool dry_run)
 static void
 run(struct adoption *a, json_t *settings)
 {
-	bool dry_run = cli_has(a->cli, OPTION_BIT(DRY_RUN));
+	bool dry_run = cli_has(a->cli, "--dry-run");
 
 	a->state = ask_state(a);
 	if (a->state == NULL)
@@ -319,19 +319,19 @@ run(struct adoption *a, json_t *settings)
 		await_end(a);
 }
 
-int
+static int
 cmd_adopt(struct cli *cli)
 {
-	struct adoption a = { .cli = cli, .undo = cli_has(cli, OPTION_BIT(UNDO)) };
+	struct adoption a = { .cli = cli, .undo = cli_has(cli, "--undo") };
 	char errmsg[ERRMSG_MAX];
 	json_t *settings;
 
 	if (!cli_node(cli, 1, &a.node))
 		return EXIT_USAGE_ERROR;
-	if (cli_has(cli, a.undo ? OPTION_BIT(SET) : OPTION_BIT(FORCE)))
+	if (cli_has(cli, a.undo ? "--set" : "--force"))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--force goes with "
 		    "--undo alone, and --set without it");
-	settings = argument_object(&cli->options.set, errmsg);
+	settings = argument_object(cli, "--set", errmsg);
 	if (settings == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
 	a.looks = json_object();
@@ -341,3 +341,29 @@ cmd_adopt(struct cli *cli)
 	json_decref(a.state);
 	return cli_finish(cli, &a.answer);
 }
+
+static const struct option_rule adopt_options[] = {
+	{ "--set", "SETTING=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "a setting of the cluster, not with --undo" },
+	{ "--undo", .help = "give the node back, so that it is only observed" },
+	{ "--force",
+	    .help = "with --undo: go on although another node is the primary "
+	    "now" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_adopt = {
+	.name = "adopt",
+	.run = cmd_adopt,
+	.usage = "NODE [--dry-run] [--undo]",
+	.help = "take over a node that is observed, or give it back",
+	.about = "The primary first, then each standby; --undo goes the "
+	    "other way. Says what is kept and what is not, asks, waits until "
+	    "the other manager has ended everywhere, and restarts PostgreSQL "
+	    "once. See failover-takeover(7).",
+	.options = adopt_options,
+	.args_min = 1,
+	.args_max = 1,
+	.first = "NODE",
+};

@@ -227,10 +227,10 @@ restart_all(struct cli *cli, struct answer *answer)
 	return result;
 }
 
-int
+static int
 cmd_agent_restart(struct cli *cli)
 {
-	bool rolling = cli_has(cli, OPTION_BIT(ROLLING));
+	bool rolling = cli_has(cli, "--rolling");
 	struct answer answer = { 0 };
 	const char *node;
 	int result;
@@ -273,7 +273,7 @@ refuse_words(struct cli *cli)
 	    "one word; write %s", typed_quote(form, pasted, sizeof(pasted)));
 }
 
-int
+static int
 cmd_set(struct cli *cli)
 {
 	bool named = cli_argument(cli, 2) != NULL, is_tag;
@@ -299,3 +299,65 @@ cmd_set(struct cli *cli)
 	    &answer);
 	return cli_finish(cli, &answer);
 }
+
+static void
+complete_set(struct cli *cli)
+{
+	const unsigned count = cli->options.count;
+	const char *key;
+	unsigned tag;
+
+	/* Bash hands KEY=VALUE over as three words. */
+	if (strcmp(cli->options.argument[count - 1], "=") != 0) {
+		for (tag = 0; tag < TAG_COUNT; tag++)
+			puts(tag_name(tag));
+		complete_choices(cli, count == 1 ? "log_level|NODE" :
+		    "log_level");
+		return;
+	}
+	key = cli->options.argument[count - 2];
+	tag = tag_find(key);
+	if (tag == TAG_NO_SYNC || tag == TAG_NO_FAILOVER)
+		complete_choices(cli, "on|off");
+	else if (tag == TAG_UPSTREAM)
+		complete_choices(cli, "primary|NODE");
+	else if (strcmp(key, "log_level") == 0)
+		complete_choices(cli, "error|warning|info|debug");
+}
+
+static const struct option_rule agent_restart_options[] = {
+	{ "--rolling",
+	    .help = "restart every agent in turn, the primary's last" },
+	{ 0 }
+};
+
+const struct command command_agent_restart = {
+	.name = "agent-restart",
+	.run = cmd_agent_restart,
+	.usage = "[NODE | --rolling]",
+	.help = "execute the installed failoverd in place",
+	.about = "Of this node, of NODE, or of all. PostgreSQL, its clients "
+	    "and the lease are not touched; this is what an upgrade of the "
+	    "package needs. With --rolling the next agent is restarted when "
+	    "the one before is back, the primary's last.",
+	.options = agent_restart_options,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+const struct command command_set = {
+	.name = "set",
+	.run = cmd_set,
+	.usage = "[NODE] KEY=VALUE",
+	.help = "what a node may be used for, and how much its agent logs",
+	.about = "Tags of a node, which the cluster remembers: "
+	    "priority=NUMBER, of two equally good candidates the higher one "
+	    "wins; no_failover=on|off, it never becomes primary; "
+	    "no_sync=on|off, no commit waits for it; upstream=NODE|primary, "
+	    "whom it streams from; apply_delay=TIME, it replays that much "
+	    "later. And log_level=error|warning|info|debug, until its agent "
+	    "is restarted or reads its configuration again (SIGHUP).",
+	.args_min = 1,
+	.args_max = 4,
+	.complete = complete_set,
+};

@@ -10,10 +10,6 @@
 #include "typed.h"
 
 #define TRIES		3	/* of a backup; each by another node */
-#define SETUP_OPTIONS	(OPTION_BIT(KEEP) | OPTION_BIT(TEST_QUERY) |		\
-	OPTION_BIT(DBNAME) | OPTION_BIT(ENCRYPT) | OPTION_BIT(KEY_FILE) |	\
-	OPTION_BIT(CREDENTIALS) | OPTION_BIT(OPTION) | OPTION_BIT(STANZA) |	\
-	OPTION_BIT(ADOPT) | OPTION_BIT(DRY_RUN))
 
 static json_t *
 take_data(struct answer *answer)
@@ -45,7 +41,7 @@ backup_work(struct cli *cli, const char *verb, json_t *args,
 	json_int_t nearest_us;
 
 	/* An archive may be long, and far away. */
-	if (!cli_has(cli, OPTION_BIT(TIMEOUT)))
+	if (!cli_has(cli, "--timeout"))
 		cli->timeout_ms = 86400 * 1000;
 	json_object_set_new(args, "verb", json_string(verb));
 	cli_call(cli, "backup-work", args, NULL, answer);
@@ -136,7 +132,7 @@ backup_await(struct cli *cli, const char *what, unsigned number,
 static int
 order(struct cli *cli, const char *what)
 {
-	const unsigned number = cli_has(cli, OPTION_BIT(ALSO));
+	const unsigned number = cli_has(cli, "--also");
 	struct answer answer = { 0 };
 
 	cli_call(cli, "backup", json_pack("{s:s,s:i}", "what", what, "number",
@@ -184,25 +180,25 @@ action_of(const struct cli *cli)
 {
 	if (cli_argument(cli, 1) != NULL)
 		return cli_argument(cli, 1);
-	if (cli_has(cli, OPTION_BIT(TEST)))
+	if (cli_has(cli, "--test"))
 		return "test";
-	return cli_has(cli, OPTION_BIT(FULL)) ? "full" : "incremental";
+	return cli_has(cli, "--full") ? "full" : "incremental";
 }
 
-int
+static int
 cmd_backup(struct cli *cli)
 {
 	static const char *const actions[] = { "full", "incremental", "test" };
-	static const enum option times[] = { OPTION_FULL, OPTION_INCREMENTAL,
-		OPTION_TEST };
+	static const char *const times[] = { "--full", "--incremental",
+		"--test" };
 	const char *action = action_of(cli), *time;
-	bool for_setup = cli_has(cli, SETUP_OPTIONS) || cli_argument(cli, 2) != NULL;
+	bool for_setup = cli_argument(cli, 2) != NULL;
 	size_t i;
 
 	if (typed_is(action, "setup"))
 		return backup_setup(cli);
 	for (i = 0; i < 3; i++) {
-		time = cli->options.value[times[i]];
+		time = cli_value(cli, times[i]);
 		for_setup = for_setup || (time != NULL && time[0] != '\0');
 	}
 	if (for_setup)
@@ -218,3 +214,65 @@ cmd_backup(struct cli *cli)
 	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "backup is followed by setup, "
 	    "list, full, incremental, test or off; not by \"%.100s\"", action);
 }
+
+static void
+complete_backup(struct cli *cli)
+{
+	if (typed_is(cli_argument(cli, 1), "setup"))
+		complete_choices(cli, "NODE");
+}
+
+static const struct option_rule backup_options[] = {
+	{ "--keep", "DAYS", .only = "setup",
+	    .help = "how far back a restore can go (default: 14d)" },
+	{ "--full", "WHEN", .kind = VALUE_OPTIONAL,
+	    .help = "setup: when to take full backups (default: \"sun "
+	    "02:00\"), or off. Alone: take one now" },
+	{ "--incremental", "WHEN", .kind = VALUE_OPTIONAL,
+	    .help = "setup: when to take incremental backups (default: "
+	    "\"02:00\"), or off. Alone: take one now" },
+	{ "--test", "WHEN", .kind = VALUE_OPTIONAL,
+	    .help = "setup: when to test a restore (default: \"sun 05:00\"), "
+	    "or off. Alone: test now" },
+	{ "--test-query", "SQL", .only = "setup",
+	    .help = "a restore test fails unless this query returns true" },
+	{ "--dbname", "NAME", .only = "setup",
+	    .help = "the database in which --test-query runs" },
+	{ "--encrypt", .only = "setup",
+	    .help = "encrypt the repository, with a new key unless "
+	    "--key-file holds one" },
+	{ "--key-file", "FILE", .only = "setup",
+	    .help = "the repository's encryption key" },
+	{ "--credentials", "FILE", .only = "setup",
+	    .help = "the object store's credentials, such as s3-key= and "
+	    "s3-key-secret=" },
+	{ "--option", "NAME=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .only = "setup",
+	    .help = "a pgBackRest option, such as endpoint, region or "
+	    "process-max" },
+	{ "--stanza", "NAME", .only = "setup",
+	    .help = "the stanza (default: the name of the cluster)" },
+	{ "--adopt", "FILE", .only = "setup",
+	    .help = "take over the repository of this pgbackrest.conf" },
+	{ "--dry-run", .only = "setup",
+	    .help = "only check, and show what would be done" },
+	{ "--also", .help = "all but list: act on the second repository" },
+	{ 0 }
+};
+
+const struct command command_backup = {
+	.name = "backup",
+	.run = cmd_backup,
+	.usage = "[full|test|list|off] | setup REPOSITORY [options]",
+	.help = "take one now, list them, or say where they are kept",
+	.about = "REPOSITORY is NODE:/directory, a /directory that every "
+	    "data node has mounted, or s3://bucket/path (also azure, gcs, "
+	    "sftp). setup looks at every node, asks before a restart, and "
+	    "takes the first backup; from then on backups run and are tested "
+	    "by themselves. Given again, it changes what is named. See "
+	    "failover-backup(7).",
+	.options = backup_options,
+	.args_max = 3,
+	.first = "setup|list|full|incremental|test|off",
+	.complete = complete_backup,
+};

@@ -59,19 +59,19 @@ static int
 read_schedule(struct setup *s)
 {
 	static const struct {
-		enum option option;
-		const char *key, *usual;
-	} texts[] = { { OPTION_FULL, "full", "sun 02:00" },
-		{ OPTION_INCREMENTAL, "incremental", "02:00" },
-		{ OPTION_TEST, "test", "sun 05:00" },
-		{ OPTION_TEST_QUERY, "query", "" },
-		{ OPTION_DBNAME, "database", "" } };
-	const char *const *value = s->cli->options.value, *text;
+		const char *option, *key, *usual;
+	} texts[] = { { "--full", "full", "sun 02:00" },
+		{ "--incremental", "incremental", "02:00" },
+		{ "--test", "test", "sun 05:00" },
+		{ "--test-query", "query", "" },
+		{ "--dbname", "database", "" } };
+	const struct cli *cli = s->cli;
+	const char *text;
 	int64_t ms = 14 * DAY_MS;
 	size_t i;
 
 	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-		text = value[texts[i].option];
+		text = cli_value(cli, texts[i].option);
 		if (text != NULL && text[0] == '\0' && texts[i].usual[0] != '\0')
 			return misuse(s, "--full, --incremental and --test need a "
 			    "time here, such as \"sun 02:00\", or \"off\"");
@@ -79,9 +79,10 @@ read_schedule(struct setup *s)
 			json_object_set_new(s->spec, texts[i].key,
 			    control_text(text != NULL ? text : texts[i].usual));
 	}
-	if (value[OPTION_KEEP] != NULL && read_days(value[OPTION_KEEP], &ms) != 0)
+	if (cli_has(cli, "--keep") &&
+	    read_days(cli_value(cli, "--keep"), &ms) != 0)
 		return misuse(s, "--keep takes days or weeks, at least one: 14d, 2w");
-	if (value[OPTION_KEEP] != NULL || (!s->same && value[OPTION_ADOPT] == NULL))
+	if (cli_has(cli, "--keep") || (!s->same && !cli_has(cli, "--adopt")))
 		json_object_set_new(s->spec, "keep_days",
 		    json_integer((ms + DAY_MS - 1) / DAY_MS));
 	return 0;
@@ -136,12 +137,12 @@ name_stanza(struct setup *s)
 static int
 check_retention(struct setup *s)
 {
-	const struct settings *given = &s->cli->options.engine;
+	const char *given;
 	const char *const name = "retention-full";
 	unsigned i;
 
-	for (i = 0; i < given->count; i++)
-		if (strncmp(given->text[i], name, strlen(name)) == 0 &&
+	for (i = 0; (given = cli_value_at(s->cli, "--option", i)) != NULL; i++)
+		if (strncmp(given, name, strlen(name)) == 0 &&
 		    json_number_of(s->spec, "keep_days") != 0)
 			return misuse(s, "how long full backups are kept is said by "
 			    "--keep, such as --keep 30d, not by --option");
@@ -151,18 +152,19 @@ check_retention(struct setup *s)
 static int
 read_spec(struct setup *s, const char *place)
 {
-	const char *const *value = s->cli->options.value;
+	const struct cli *cli = s->cli;
 	json_t *secrets = backup_part(s->spec, "secrets");
 	struct repository_spec spec;
 	char errmsg[ERRMSG_MAX];
 
-	if (value[OPTION_STANZA] != NULL)
+	if (cli_has(cli, "--stanza"))
 		json_object_set_new(s->spec, "stanza",
-		    control_text(value[OPTION_STANZA]));
-	if (value[OPTION_ADOPT] != NULL &&
-	    backup_read_adopted(value[OPTION_ADOPT], s->spec, &s->answer) != 0)
+		    control_text(cli_value(cli, "--stanza")));
+	if (cli_has(cli, "--adopt") &&
+	    backup_read_adopted(cli_value(cli, "--adopt"), s->spec,
+	    &s->answer) != 0)
 		return -1;
-	if (place != NULL || value[OPTION_ADOPT] != NULL)
+	if (place != NULL || cli_has(cli, "--adopt"))
 		json_object_set_new(s->spec, "place", plain_place(place != NULL ?
 		    place : json_text(s->spec, "place")));
 	find_before(s);
@@ -174,7 +176,7 @@ read_spec(struct setup *s, const char *place)
 		return -1;
 	if (repository_spec_read(s->spec, &spec, errmsg) != 0)
 		return misuse(s, errmsg);
-	if (cli_has(s->cli, OPTION_BIT(ENCRYPT)) && !s->same &&
+	if (cli_has(s->cli, "--encrypt") && !s->same &&
 	    json_object_get(secrets, REPOSITORY_KEY) == NULL) {
 		if (tls_random_secret(s->key, errmsg) != 0)
 			return misuse(s, errmsg);
@@ -248,14 +250,14 @@ look(struct setup *s)
 	    &s->answer);
 	if (s->look == NULL)
 		return -1;
-	if (cli_has(s->cli, OPTION_BIT(ENCRYPT)) &&
+	if (cli_has(s->cli, "--encrypt") &&
 	    !json_is_true(json_object_get(s->look, "encrypted"))) {
 		answer_set(&s->answer, EXIT_REFUSED, "Name another place.", "a "
 		    "repository that is in use cannot be encrypted afterwards");
 		return -1;
 	}
 	snprintf(whole, sizeof(whole), "%sGo on?", tell(s, stderr, question));
-	if (cli_has(s->cli, OPTION_BIT(DRY_RUN))) {
+	if (cli_has(s->cli, "--dry-run")) {
 		answer_set(&s->answer, EXIT_DONE, NULL, "%sNothing was changed.",
 		    question);
 		json_object_set(s->answer.object, "data", s->look);
@@ -269,7 +271,7 @@ look(struct setup *s)
 static int
 hand_over_key(struct setup *s)
 {
-	const char *path = s->cli->options.value[OPTION_KEY_FILE];
+	const char *path = cli_value(s->cli, "--key-file");
 	char line[256], errmsg[ERRMSG_MAX];
 	const struct file_writing how = { .head = s->key, .head_len = strlen(s->key),
 	    .bytes = "\n", .len = 1, .mode = 0600, .exclusive = true };
@@ -374,7 +376,7 @@ int
 backup_setup(struct cli *cli)
 {
 	const char *first = cli_argument(cli, 2), *second = cli_argument(cli, 3);
-	const bool also = cli_has(cli, OPTION_BIT(ALSO));
+	const bool also = cli_has(cli, "--also");
 	int status = EXIT_DONE;
 
 	if (second != NULL && !also)
@@ -390,7 +392,7 @@ backup_setup(struct cli *cli)
 int
 backup_off(struct cli *cli)
 {
-	const unsigned number = cli_has(cli, OPTION_BIT(ALSO));
+	const unsigned number = cli_has(cli, "--also");
 	struct answer answer = { 0 };
 	json_t *state = backup_state(cli, NULL, &answer);
 	const json_t *all = json_object_get(state, "repositories");

@@ -21,10 +21,10 @@ say_unknown(struct answer *answer)
 	return NAGIOS_UNKNOWN;
 }
 
-int
+static int
 cmd_check(struct cli *cli)
 {
-	bool nagios = cli_has(cli, OPTION_BIT(NAGIOS));
+	bool nagios = cli_has(cli, "--nagios");
 	struct table_style style = cli_style(cli, stdout);
 	struct answer answer;
 	json_t *args, *data;
@@ -55,3 +55,26 @@ cmd_check(struct cli *cli)
 	answer_clear(&answer);
 	return status;
 }
+
+static const struct option_rule check_options[] = {
+	{ "--nagios",
+	    .help = "print one line and exit as a Nagios plugin does" },
+	{ "--verbose", .letter = "-v",
+	    .help = "also list the checks that passed" },
+	{ 0 }
+};
+
+const struct command command_check = {
+	.name = "check",
+	.run = cmd_check,
+	.usage = "[--nagios] [--verbose] [NODE]",
+	.help = "what replication and failover need, and which node lacks it",
+	.about = "Every agent looks at its settings, pg_hba.conf, passwords, "
+	    "disks, certificates and clock, and tries the ports of the "
+	    "others. What is wrong comes first, each with its fix; --verbose "
+	    "shows what passed, too. Exit status: 0 all passed, 1 warnings, "
+	    "2 something failed; with --nagios also 3, cannot tell.",
+	.options = check_options,
+	.args_max = 1,
+	.first = "NODE",
+};

@@ -19,10 +19,8 @@
 #define USER_DEFAULT	"postgres"
 
 /* What only a copy has a use for. */
-#define NO_COPY	(OPTION_BIT(REPLACE) | OPTION_BIT(WAL_DIR) |		\
-	OPTION_BIT(TABLESPACE_MAPPING) | OPTION_BIT(SOURCE) |		\
-	OPTION_BIT(MAX_RATE) | OPTION_BIT(COMPRESS) | OPTION_BIT(VIA) |	\
-	OPTION_BIT(VERIFY))
+#define NO_COPY	"--replace", "--wal-dir", "--tablespace-mapping", "--source", \
+	"--max-rate", "--compress", "--via", "--verify"
 
 struct target {
 	char user[64];
@@ -62,7 +60,7 @@ static int
 choose_name(const struct cli *cli, const struct target *target,
     char name[NAME_MAX_LEN + 1], char *errmsg)
 {
-	const char *given = cli->options.value[OPTION_NAME];
+	const char *given = cli_value(cli, "--name");
 	size_t len = strcspn(target->host, ".");
 	char label[ADDRESS_MAX_LEN + 1];
 
@@ -137,29 +135,28 @@ check_keys(const struct cli *cli, json_t *conf, bool witness, char *errmsg)
 static json_t *
 make_conf(const struct cli *cli, bool witness, char *errmsg)
 {
-	const char *const *value = cli->options.value;
-	json_t *conf = argument_object(&cli->options.conf, errmsg);
+	json_t *conf = argument_object(cli, "--conf", errmsg);
 	char agent[ADDRESS_MAX_LEN + 1], postgres[ADDRESS_MAX_LEN + 1];
 
 	if (conf == NULL)
 		return NULL;
-	if (value[OPTION_ADVERTISE] != NULL && argument_address(
-	    value[OPTION_ADVERTISE], PORT_AGENT, agent, errmsg) == -1)
+	if (cli_has(cli, "--advertise") && argument_address(
+	    cli_value(cli, "--advertise"), PORT_AGENT, agent, errmsg) == -1)
 		goto failed;
-	if (value[OPTION_PG_ADVERTISE] != NULL && argument_address(
-	    value[OPTION_PG_ADVERTISE], PORT_POSTGRES, postgres,
+	if (cli_has(cli, "--pg-advertise") && argument_address(
+	    cli_value(cli, "--pg-advertise"), PORT_POSTGRES, postgres,
 	    errmsg) == -1)
 		goto failed;
-	if (add_key(conf, "advertise", value[OPTION_ADVERTISE] != NULL ?
+	if (add_key(conf, "advertise", cli_has(cli, "--advertise") ?
 	    agent : NULL, errmsg) == -1 ||
 	    add_key(conf, "postgresql.advertise",
-	    value[OPTION_PG_ADVERTISE] != NULL ? postgres : NULL,
+	    cli_has(cli, "--pg-advertise") ? postgres : NULL,
 	    errmsg) == -1 ||
-	    add_key(conf, "postgresql.data_dir", value[OPTION_DATA_DIR],
+	    add_key(conf, "postgresql.data_dir", cli_value(cli, "--data-dir"),
 	    errmsg) == -1 ||
-	    add_key(conf, "postgresql.data_dir", value[OPTION_ADOPT],
+	    add_key(conf, "postgresql.data_dir", cli_value(cli, "--adopt"),
 	    errmsg) == -1 ||
-	    add_key(conf, "postgresql.data_dir", value[OPTION_OBSERVE],
+	    add_key(conf, "postgresql.data_dir", cli_value(cli, "--observe"),
 	    errmsg) == -1 || check_keys(cli, conf, witness, errmsg) == -1)
 		goto failed;
 	return conf;
@@ -168,26 +165,44 @@ failed:
 	return NULL;
 }
 
+/* Turns "32 MB" into "32768k", which agents of every version read. */
+static const char *
+plain_rate(const char *value, char *out, size_t size)
+{
+	size_t digits = strspn(value, "0123456789");
+	int64_t bytes;
+
+	if (value[digits] == '\0' || (value[digits + 1] == '\0' &&
+	    strchr("kM", value[digits]) != NULL) ||
+	    typed_size(value, 1024, &bytes) != 0)
+		return value;
+	snprintf(out, size, "%lldk", (long long)(bytes / 1024));
+	return out;
+}
+
 /* How the data are to be copied, as clone_options.h has it. */
 static json_t *
 make_copy(const struct cli *cli, char *errmsg)
 {
-	static const struct { enum option option; const char *key; } texts[] = {
-		{ OPTION_WAL_DIR, "wal_dir" }, { OPTION_SOURCE, "source" },
-		{ OPTION_MAX_RATE, "max_rate" },
-		{ OPTION_COMPRESS, "compress" }, { OPTION_VIA, "via" },
+	static const struct { const char *option, *key; } texts[] = {
+		{ "--wal-dir", "wal_dir" }, { "--source", "source" },
+		{ "--max-rate", "max_rate" },
+		{ "--compress", "compress" }, { "--via", "via" },
 	};
+	char rate[32];
 	json_t *copy = json_object(), *mappings;
 	const char *text;
 	size_t i;
 
 	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-		text = cli->options.value[texts[i].option];
+		text = cli_value(cli, texts[i].option);
+		if (text != NULL && strcmp(texts[i].key, "max_rate") == 0)
+			text = plain_rate(text, rate, sizeof(rate));
 		if (text != NULL)
 			json_object_set_new(copy, texts[i].key,
 			    json_string(text));
 	}
-	mappings = argument_object(&cli->options.mapping, errmsg);
+	mappings = argument_object(cli, "--tablespace-mapping", errmsg);
 	if (mappings == NULL) {
 		json_decref(copy);
 		return NULL;
@@ -195,7 +210,7 @@ make_copy(const struct cli *cli, char *errmsg)
 	if (json_object_size(mappings) > 0)
 		json_object_set(copy, "tablespaces", mappings);
 	json_decref(mappings);
-	if (cli_has(cli, OPTION_BIT(VERIFY)))
+	if (cli_has(cli, "--verify"))
 		json_object_set_new(copy, "verify", json_true());
 	return copy;
 }
@@ -311,7 +326,7 @@ static int
 call(struct cli *cli, const struct target *target, json_t *args,
     struct answer *answer)
 {
-	const char *look = cli_has(cli, OPTION_BIT(DRY_RUN)) ? NULL : "jobs";
+	const char *look = cli_has(cli, "--dry-run") ? NULL : "jobs";
 	char *command;
 
 	if (cli_call(cli, cli->command->name, json_incref(args), look,
@@ -345,13 +360,13 @@ is_too_old_to_observe(struct cli *cli)
 static int
 ask_for_node(struct cli *cli, bool witness)
 {
-	const char *fingerprint = cli->options.value[OPTION_ACCEPT_HOST_KEY];
+	const char *fingerprint = cli_value(cli, "--accept-host-key");
 	struct answer answer = { 0 };
 	struct target target;
 	char name[NAME_MAX_LEN + 1], errmsg[ERRMSG_MAX];
 	json_t *conf, *copy, *args;
 
-	if (cli_has(cli, OPTION_BIT(CANCEL)))
+	if (cli_has(cli, "--cancel"))
 		return cli_cancel(cli);
 	if (cli_argument(cli, 1) == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
@@ -369,14 +384,14 @@ ask_for_node(struct cli *cli, bool witness)
 		    "/etc/ssh/ssh_host_ed25519_key.pub\" on the new host to "
 		    "see it.", "--accept-host-key needs a fingerprint that "
 		    "begins with \"SHA256:\"");
-	if (cli_has(cli, OPTION_BIT(ADOPT)) && cli_has(cli, NO_COPY))
+	if (cli_has(cli, "--adopt") && cli_has_any(cli, NO_COPY, NULL))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--adopt copies "
 		    "nothing: no option of a copy goes with it");
-	if (cli_has(cli, OPTION_BIT(OBSERVE)) && cli_has(cli, NO_COPY |
-	    OPTION_BIT(ADOPT)))
+	if (cli_has(cli, "--observe") && cli_has_any(cli, NO_COPY,
+	    "--adopt", NULL))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--observe leaves the "
 		    "data as they are: no other option about them goes with it");
-	if (cli_has(cli, OPTION_BIT(OBSERVE)) && is_too_old_to_observe(cli))
+	if (cli_has(cli, "--observe") && is_too_old_to_observe(cli))
 		return cli_fail(cli, EXIT_REFUSED, "Run failoverctl status --verbose to "
 		    "see which.", "not every member runs this version of failoverd");
 	conf = make_conf(cli, witness, errmsg);
@@ -390,16 +405,16 @@ ask_for_node(struct cli *cli, bool witness)
 	args = json_pack("{s:s, s:i, s:s, s:s, s:o, s:o, s:b, s:b, s:b, s:b}",
 	    "host", target.host, "port", target.port, "user", target.user,
 	    "name", name, "conf", conf, "copy", copy, "replace",
-	    cli_has(cli, OPTION_BIT(REPLACE)), "replace_node",
-	    cli_has(cli, OPTION_BIT(REPLACE_NODE)), "dry_run",
-	    cli_has(cli, OPTION_BIT(DRY_RUN)), "wait",
+	    cli_has(cli, "--replace"), "replace_node",
+	    cli_has(cli, "--replace-node"), "dry_run",
+	    cli_has(cli, "--dry-run"), "wait",
 	    cli->wait);
 	if (args == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
 		    "the user name is not UTF-8");
-	if (cli_has(cli, OPTION_BIT(ADOPT)))
+	if (cli_has(cli, "--adopt"))
 		json_object_set_new(args, "adopt", json_true());
-	if (cli_has(cli, OPTION_BIT(OBSERVE)))
+	if (cli_has(cli, "--observe"))
 		json_object_set_new(args, "observe", json_true());
 	if (fingerprint != NULL)
 		json_object_set_new(args, "accept_host_key",
@@ -407,14 +422,101 @@ ask_for_node(struct cli *cli, bool witness)
 	return call(cli, &target, args, &answer);
 }
 
-int
+static int
 cmd_clone_standby(struct cli *cli)
 {
 	return ask_for_node(cli, false);
 }
 
-int
+static int
 cmd_add_witness(struct cli *cli)
 {
 	return ask_for_node(cli, true);
 }
+
+static const struct option_rule clone_standby_options[] = {
+	{ "--name", "NAME", .kind = VALUE_WORD,
+	    .help = "name of the standby (default: the first label of HOST)" },
+	{ "--accept-host-key", "SHA256:...",
+	    .help = "SSH host key to accept if known_hosts has none" },
+	{ "--advertise", "HOST[:PORT]",
+	    .help = "where other agents reach the standby (port 7432)" },
+	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "a key of the standby's failoverd.conf" },
+	{ "--replace-node",
+	    .help = "replace a permanently lost member of the same name" },
+	{ "--cancel", "JOB",
+	    .help = "cancel the job that adds a standby, and undo its work" },
+	{ "--dry-run", .help = "only check the host for a standby" },
+	{ "--pg-advertise", "HOST[:PORT]",
+	    .help = "where standbys and clients reach the new PostgreSQL "
+	    "(port 5432)" },
+	{ "--data-dir", "DIR", .help = "the data directory on the new host" },
+	{ "--adopt", "DIR",
+	    .help = "copy nothing, and take over the standby in this "
+	    "directory" },
+	{ "--observe", "DIR",
+	    .help = "copy nothing, and only watch the standby in this "
+	    "directory" },
+	{ "--replace",
+	    .help = "set an existing, stopped data directory aside" },
+	{ "--wal-dir", "DIR",
+	    .help = "keep the standby's WAL in this directory" },
+	{ "--tablespace-mapping", "OLD=NEW", .kind = VALUE_PAIR,
+	    .repeatable = true,
+	    .help = "put the tablespace in directory OLD into NEW" },
+	{ "--source", "auto|NODE|command", .kind = VALUE_WORD,
+	    .help = "where to copy from (default: a standby close to the "
+	    "primary, or else the primary)" },
+	{ "--max-rate", "RATE",
+	    .help = "copy at most this much per second: 32M, 512k" },
+	{ "--compress", "zstd|gzip|none", .kind = VALUE_WORD,
+	    .help = "compress the copy in transit (default: none)" },
+	{ "--via", "direct|ssh", .kind = VALUE_WORD,
+	    .help = "send the copy directly (default) or through SSH" },
+	{ "--verify", .help = "verify every copied byte against the manifest" },
+	{ 0 }
+};
+
+const struct command command_clone_standby = {
+	.name = "clone-standby",
+	.run = cmd_clone_standby,
+	.usage = "[USER@]HOST[:PORT] [--name NAME] [options]",
+	.help = "bring up a standby on a new host, over SSH",
+	.about = "The host needs PostgreSQL, failoverd and the line in "
+	    "authorized_keys that \"init\" printed. ^C stops only the "
+	    "waiting; \"failoverctl jobs\" shows how far it is. A failure "
+	    "before the new standby streams undoes everything.",
+	.options = clone_standby_options,
+	.args_max = 1,
+};
+
+static const struct option_rule add_witness_options[] = {
+	{ "--name", "NAME", .kind = VALUE_WORD,
+	    .help = "name of the witness (default: the first label of HOST)" },
+	{ "--accept-host-key", "SHA256:...",
+	    .help = "SSH host key to accept if known_hosts has none" },
+	{ "--advertise", "HOST[:PORT]",
+	    .help = "where other agents reach the witness (port 7432)" },
+	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "a key of the witness's failoverd.conf" },
+	{ "--replace-node",
+	    .help = "replace a permanently lost member of the same name" },
+	{ "--cancel", "JOB",
+	    .help = "cancel the job that adds a witness, and undo its work" },
+	{ "--dry-run", .help = "only check the host for a witness" },
+	{ 0 }
+};
+
+const struct command command_add_witness = {
+	.name = "add-witness",
+	.run = cmd_add_witness,
+	.usage = "[USER@]HOST[:PORT] [--name NAME] [options]",
+	.help = "bring up an agent that only votes, over SSH",
+	.about = "With two data nodes and a witness every single failure is "
+	    "survived. The host needs failoverd and the line in "
+	    "authorized_keys that \"init\" printed, but no PostgreSQL. A "
+	    "failure before its agent has joined undoes everything.",
+	.options = add_witness_options,
+	.args_max = 1,
+};

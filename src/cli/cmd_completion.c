@@ -10,7 +10,6 @@
 
 #include "cli.h"
 #include "control.h"
-#include "tags.h"
 
 #define ASK_MS	2000
 
@@ -46,9 +45,8 @@ static const char zsh_script[] =
 "\tcompadd -a found\n"
 "fi\n";
 
-/* Names of nodes, or of settings, as the agent here knows them. */
-static void
-put_names(struct cli *cli, const char *cmd, const char *list)
+void
+complete_names(struct cli *cli, const char *cmd, const char *list)
 {
 	struct answer answer;
 	json_t *rows, *row;
@@ -66,97 +64,98 @@ put_names(struct cli *cli, const char *cmd, const char *list)
 	answer_clear(&answer);
 }
 
-/* KEY=VALUE, which a shell may hand over as three words. */
 static void
-put_tags(struct cli *cli, const char *before, const char *last)
-{
-	bool value = strcmp(last, "=") == 0;
-	unsigned tag = value ? tag_find(before) : TAG_COUNT;
-
-	if (!value) {
-		printf("log_level\n");
-		for (tag = 0; tag < TAG_COUNT; tag++)
-			printf("%s\n", tag_name(tag));
-		if (strcmp(last, "set") == 0)
-			put_names(cli, "status", "nodes");
-	} else if (tag == TAG_NO_SYNC || tag == TAG_NO_FAILOVER)
-		printf("on\noff\n");
-	else if (tag == TAG_UPSTREAM) {
-		printf("primary\n");
-		put_names(cli, "status", "nodes");
-	} else if (strcmp(before, "log_level") == 0)
-		printf("error\nwarning\ninfo\ndebug\n");
-}
-
-static const struct command *
-named(const char *name)
-{
-	const struct command *command;
-	unsigned i;
-
-	for (i = 0; (command = cli_command(i)) != NULL; i++)
-		if (strcmp(command->name, name) == 0)
-			return command;
-	return NULL;
-}
-
-static void
-put_commands(void)
+put_choice(struct cli *cli, const char *word)
 {
 	unsigned i;
 
-	for (i = 0; cli_command(i) != NULL; i++)
-		printf("%s\n", cli_command(i)->name);
+	if (strcmp(word, "NODE") == 0)
+		complete_names(cli, "status", "nodes");
+	else if (strcmp(word, "COMMAND") == 0)
+		for (i = 0; cli_command(i) != NULL; i++)
+			puts(cli_command(i)->name);
+	else if (strcmp(word, "FILE") == 0 || strcmp(word, "DIR") == 0 ||
+	    strcmp(word, "SOCKET") == 0) {
+		puts("FILE");
+		cli->completes_file = true;
+	} else if (word[0] >= 'a' && word[0] <= 'z')
+		puts(word);
 }
 
-/* What may stand behind `count` words that were given already. */
+void
+complete_choices(struct cli *cli, const char *choices)
+{
+	char word[64];
+	size_t len;
+
+	for (; *choices != '\0'; choices += len + (choices[len] == '|')) {
+		len = strcspn(choices, "|");
+		snprintf(word, sizeof(word), "%.*s", (int)len, choices);
+		put_choice(cli, word);
+	}
+}
+
+static void
+put_options(const struct cli *cli, const struct option_rule *rule)
+{
+	for (; rule != NULL && rule->name != NULL; rule++) {
+		if (cli->options.count > 1 &&
+		    !options_allow(&cli->options, rule))
+			continue;
+		puts(rule->name);
+		if (rule->letter != NULL)
+			puts(rule->letter);
+	}
+}
+
+/* Prints what may follow the line in cli->options, whose last word is given. */
+static void
+put_next(struct cli *cli, const char *last)
+{
+	const struct command *command = cli->options.command;
+	const struct option_rule *rule = options_find(command, last);
+
+	if (rule != NULL && rule->argument != NULL) {
+		if (rule->complete != NULL)
+			rule->complete(cli);
+		else
+			complete_choices(cli, rule->argument);
+		if (rule->kind != VALUE_OPTIONAL)
+			return;
+	} else if (command == NULL || cli->options.count == 0)
+		complete_choices(cli, "COMMAND");
+	else if (cli->options.count == 1 && command->first != NULL)
+		complete_choices(cli, command->first);
+	else if (command->complete != NULL)
+		command->complete(cli);
+	if (cli->completes_file)
+		return;
+	put_options(cli, options_global);
+	put_options(cli, command != NULL ? command->options : NULL);
+}
+
+/* Reads the unfinished line as far as possible; its errors do not matter. */
 static int
-put_words(struct cli *cli, const char *const *words, unsigned count)
+put_words(struct cli *cli, const char **words, unsigned count)
 {
-	const struct command *command = NULL;
-	const char *last = count > 0 ? words[count - 1] : "";
-	unsigned i;
+	struct options own = cli->options;
+	char errmsg[ERRMSG_MAX];
+	unsigned i, kept = 0;
 
-	for (i = 0; i < count && command == NULL; i++)
-		if (words[i][0] != '-')
-			command = named(words[i]);
-	if (strcmp(last, "-c") == 0 || strcmp(last, "-S") == 0 ||
-	    strcmp(last, "--data-dir") == 0 || strcmp(last, "--adopt") == 0 ||
-	    strcmp(last, "--observe") == 0) {
-		printf("FILE\n");
-		return EXIT_DONE;
-	}
-	if (strcmp(last, "--format") == 0) {
-		printf("table\njson\n");
-		return EXIT_DONE;
-	}
-	if (command == NULL)
-		put_commands();
-	else if (strcmp(command->name, "help") == 0)
-		put_commands();
-	else if (strcmp(command->name, "completion") == 0)
-		printf("bash\nzsh\n");
-	else if (strcmp(command->name, "rotate") == 0 &&
-	    strcmp(last, "rotate") == 0)
-		printf("certificate\nca\nreplication-password\nssh-key\n");
-	else if (strcmp(command->name, "config") == 0 &&
-	    strcmp(last, "config") == 0)
-		printf("show\ndiff\nset\nunset\n");
-	else if (strcmp(command->name, "config") == 0)
-		put_names(cli, "config-show", "settings");
-	else if (strcmp(command->name, "maintenance") == 0 &&
-	    strcmp(last, "maintenance") != 0)
-		printf("on\noff\n");
-	else if (strcmp(command->name, "set") == 0)
-		put_tags(cli, count > 1 ? words[count - 2] : "", last);
-	else if (strstr(command->usage, "NODE") != NULL)
-		put_names(cli, "status", "nodes");
-	options_words(stdout, OPTIONS_GLOBAL | (command != NULL ?
-	    command->options : 0));
+	/* Bash hands "--name=value" over as three words. */
+	for (i = 0; i < count; i++)
+		if (kept == 0 || strcmp(words[i], "=") != 0 ||
+		    strncmp(words[kept - 1], "--", 2) != 0)
+			words[kept++] = words[i];
+	(void)options_read(&cli->options, words, kept, errmsg);
+	json_object_update_missing(cli->options.values, own.values);
+	put_next(cli, kept > 0 ? words[kept - 1] : "");
+	options_free(&cli->options);
+	cli->options = own;
 	return EXIT_DONE;
 }
 
-int
+static int
 cmd_completion(struct cli *cli)
 {
 	const char *what = cli_argument(cli, 1);
@@ -174,3 +173,16 @@ cmd_completion(struct cli *cli)
 		    "\"%.100s\"", what);
 	return EXIT_DONE;
 }
+
+const struct command command_completion = {
+	.name = "completion",
+	.run = cmd_completion,
+	.usage = "bash|zsh",
+	.help = "a script that completes commands in that shell",
+	.about = "For bash: failoverctl completion bash > "
+	    "/etc/bash_completion.d/failoverctl. For zsh: failoverctl "
+	    "completion zsh > _failoverctl in a directory of $fpath.",
+	.args_min = 1,
+	.args_max = ARGUMENTS_ANY,
+	.first = "bash|zsh",
+};

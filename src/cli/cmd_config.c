@@ -1,8 +1,6 @@
 /*
- * cmd_config.c - config and uri: what the cluster is set to, and how clients
- * reach it.
+ * cmd_config.c - config: the settings of the cluster.
  */
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -162,7 +160,7 @@ static int
 change(struct cli *cli, bool set)
 {
 	json_t *values = json_object(), *names = json_array();
-	bool dry_run = cli_has(cli, OPTION_BIT(DRY_RUN));
+	bool dry_run = cli_has(cli, "--dry-run");
 	struct answer answer;
 	char errmsg[ERRMSG_MAX];
 
@@ -178,7 +176,7 @@ change(struct cli *cli, bool set)
 	    &answer);
 }
 
-int
+static int
 cmd_config(struct cli *cli)
 {
 	bool more = cli_argument(cli, 2) != NULL, changes;
@@ -186,9 +184,6 @@ cmd_config(struct cli *cli)
 
 	typed_word(cli_argument(cli, 1), verb, sizeof(verb));
 	changes = strcmp(verb, "set") == 0 || strcmp(verb, "unset") == 0;
-	if (cli_has(cli, OPTION_BIT(DRY_RUN)) && !changes)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--dry-run is "
-		    "for set and unset");
 	if (strcmp(verb, "show") == 0)
 		return show(cli, false);
 	if (strcmp(verb, "diff") == 0 && !more)
@@ -200,66 +195,35 @@ cmd_config(struct cli *cli)
 	    "there is no \"config %.100s\"", verb);
 }
 
-/* ---- uri ---- */
-
-/* What may stand in a URI as it is. */
 static void
-put_escaped(const char *text)
+complete_config(struct cli *cli)
 {
-	for (; *text != '\0'; text++)
-		if (isalnum((unsigned char)*text) != 0 ||
-		    strchr("-._~", *text) != NULL)
-			putchar(*text);
-		else
-			printf("%%%02X", (unsigned char)*text);
+	complete_names(cli, "config-show", "settings");
 }
 
-static void
-put_host(const json_t *node)
-{
-	const char *host = json_string_value(json_object_get(node, "host"));
+static const struct option_rule config_options[] = {
+	{ "--dry-run", .only = "set|unset",
+	    .help = "only show what would change" },
+	{ 0 }
+};
 
-	if (strchr(host, ':') != NULL)
-		printf("[%s]", host);
-	else
-		put_escaped(host);
-	printf(":%lld", (long long)json_integer_value(json_object_get(node,
-	    "port")));
-}
-
-int
-cmd_uri(struct cli *cli)
-{
-	const char *dbname = cli->options.value[OPTION_DBNAME];
-	bool first = true;
-	struct answer answer;
-	json_t *nodes, *node;
-	size_t i;
-
-	if (cli->json)
-		return cli_fail(cli, EXIT_USAGE_ERROR, "Hosts and ports are "
-		    "in \"failoverctl status --format json\".",
-		    "uri has no JSON form");
-	cli_call(cli, "status", NULL, NULL, &answer);
-	nodes = json_object_get(answer_data(&answer), "nodes");
-	if (json_array_size(nodes) == 0)
-		return cli_finish(cli, &answer);
-	printf("postgresql://");
-	json_array_foreach(nodes, i, node) {
-		if (!json_is_string(json_object_get(node, "host")) ||
-		    strcmp(json_string_value(json_object_get(node, "role")),
-		    "witness") == 0)
-			continue;
-		if (!first)
-			putchar(',');
-		first = false;
-		put_host(node);
-	}
-	putchar('/');
-	put_escaped(dbname != NULL ? dbname : "postgres");
-	/* prefer-standby is of libpq 14; an older one refuses it in words. */
-	printf("?target_session_attrs=%s\n", cli_has(cli,
-	    OPTION_BIT(READ_ONLY)) ? "prefer-standby" : "read-write");
-	answer_clear(&answer);
-	return EXIT_DONE;
-}
+const struct command command_config = {
+	.name = "config",
+	.run = cmd_config,
+	.usage = "show|diff|set|unset [NAME[=VALUE]...]",
+	.help = "the settings of the cluster",
+	.about = "show: every setting with its value, bounds and meaning. "
+	    "diff: those that are not the default. set and unset change "
+	    "several together; --dry-run says what would change. Settings of "
+	    "one node are in failoverd.conf(5).",
+	.options = config_options,
+	.synonyms = (const struct synonym[]){
+		{ "edit-config", "config set NAME=VALUE" },
+		{ "show-config", "config show" },
+		{ 0 }
+	},
+	.args_min = 1,
+	.args_max = ARGUMENTS_ANY,
+	.first = "show|diff|set|unset",
+	.complete = complete_config,
+};

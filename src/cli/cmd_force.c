@@ -11,15 +11,15 @@
 #include "control.h"
 #include "typed.h"
 
-int
+static int
 cmd_force_quorum(struct cli *cli)
 {
 	const char *cmd = cli->command->name;
-	const char *name = cli->options.value[OPTION_CLUSTER];
+	const char *name = cli_value(cli, "--cluster");
 	char typed[NAME_MAX_LEN + 2], word[NAME_MAX_LEN + 2];
 	struct answer answer = { 0 };
 
-	if (cli_has(cli, OPTION_BIT(DRY_RUN))) {
+	if (cli_has(cli, "--dry-run")) {
 		cli_call(cli, cmd, json_pack("{s:b}", "dry_run", 1), NULL,
 		    &answer);
 		return cli_finish(cli, &answer);
@@ -43,3 +43,23 @@ cmd_force_quorum(struct cli *cli)
 	    &answer);
 	return cli_finish(cli, &answer);
 }
+
+static const struct option_rule force_quorum_options[] = {
+	{ "--cluster", "NAME", .kind = VALUE_WORD,
+	    .help = "the cluster's name, as confirmation" },
+	{ "--dry-run", .help = "only show what would be given up" },
+	{ 0 }
+};
+
+const struct command command_force_quorum = {
+	.name = "force-quorum",
+	.run = cmd_force_quorum,
+	.usage = "[--cluster NAME] [--dry-run]",
+	.help = "go on with this node alone, after a disaster",
+	.about = "For the survivor of a disaster that took a majority of the "
+	    "agents. Shows what is given up and asks for the name of the "
+	    "cluster; needs --yes and --cluster where there is no terminal. "
+	    "Acknowledged commits may be lost, and a member that was given "
+	    "up can come back only by clone-standby.",
+	.options = force_quorum_options,
+};

@@ -6,7 +6,7 @@
 #include "cli.h"
 #include "control.h"
 
-int
+static int
 cmd_graph(struct cli *cli)
 {
 	struct table_style style = cli_style(cli, stdout);
@@ -19,3 +19,13 @@ cmd_graph(struct cli *cli)
 	answer_clear(&answer);
 	return EXIT_DONE;
 }
+
+const struct command command_graph = {
+	.name = "graph",
+	.run = cmd_graph,
+	.usage = "",
+	.help = "lag and outages of the last day, as curves",
+	.about = "Each column has the highest value of its minutes; a blank "
+	    "is not known. The page /ui on the agent's HTTP port has the "
+	    "same.",
+};

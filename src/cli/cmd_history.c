@@ -7,7 +7,7 @@
 #include "control.h"
 #include "typed.h"
 
-int
+static int
 cmd_history(struct cli *cli)
 {
 	const char *text = cli_argument(cli, 1);
@@ -44,3 +44,13 @@ cmd_history(struct cli *cli)
 	answer_clear(&answer);
 	return EXIT_DONE;
 }
+
+const struct command command_history = {
+	.name = "history",
+	.run = cmd_history,
+	.usage = "[EPOCH]",
+	.help = "failovers and switchovers: why, and how long each took",
+	.about = "Newest first, times in milliseconds; \"?\" was not "
+	    "measured. With EPOCH: all that is known of that one.",
+	.args_max = 1,
+};

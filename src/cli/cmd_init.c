@@ -57,7 +57,7 @@ static int
 find_path(struct init *init)
 {
 	const char *path = conf_default_path(
-	    init->cli->options.value[OPTION_CONFIG]);
+	    cli_value(init->cli, "-c"));
 	char *here = path[0] == '/' ? NULL : getcwd(NULL, 0);
 	int len = snprintf(init->path, sizeof(init->path), "%s%s%s",
 	    here != NULL ? here : "", here != NULL ? "/" : "", path);
@@ -73,12 +73,12 @@ find_path(struct init *init)
 static const char *
 directory_given(const struct init *init)
 {
-	const char *const *value = init->cli->options.value;
+	const struct cli *cli = init->cli;
 
-	if (value[OPTION_OBSERVE] != NULL)
-		return value[OPTION_OBSERVE];
-	return value[OPTION_ADOPT] != NULL ? value[OPTION_ADOPT] :
-	    value[OPTION_DATA_DIR];
+	if (cli_has(cli, "--observe"))
+		return cli_value(cli, "--observe");
+	return cli_has(cli, "--adopt") ? cli_value(cli, "--adopt") :
+	    cli_value(cli, "--data-dir");
 }
 
 /* The value of a key as the file has it, for an error message. */
@@ -141,27 +141,26 @@ compare_address(struct init *init, const char *key, const char *value,
 static int
 compare_options(struct init *init)
 {
-	const char *const *value = init->cli->options.value;
-	const struct settings *list = &init->cli->options.conf;
+	const struct cli *cli = init->cli;
 	const char *data_dir = directory_given(init);
 	const char *text;
 	char key[128];
 	unsigned i;
 
-	if ((value[OPTION_CLUSTER] != NULL && compare_key(init, "cluster",
-	    value[OPTION_CLUSTER]) == -1) ||
-	    (value[OPTION_NODE] != NULL && compare_key(init, "node",
-	    value[OPTION_NODE]) == -1) ||
-	    compare_address(init, "advertise", value[OPTION_ADVERTISE],
+	if ((cli_has(cli, "--cluster") && compare_key(init, "cluster",
+	    cli_value(cli, "--cluster")) == -1) ||
+	    (cli_has(cli, "--node") && compare_key(init, "node",
+	    cli_value(cli, "--node")) == -1) ||
+	    compare_address(init, "advertise", cli_value(cli, "--advertise"),
 	    init->conf.advertise, PORT_AGENT) == -1 ||
 	    compare_address(init, "postgresql.advertise",
-	    value[OPTION_PG_ADVERTISE], init->conf.pg_advertise,
+	    cli_value(cli, "--pg-advertise"), init->conf.pg_advertise,
 	    PORT_POSTGRES) == -1 ||
 	    (data_dir != NULL && compare_key(init, "postgresql.data_dir",
 	    data_dir) == -1))
 		return -1;
-	for (i = 0; i < list->count; i++) {
-		text = argument_split(list->text[i], key, sizeof(key));
+	for (i = 0; (text = cli_value_at(cli, "--conf", i)) != NULL; i++) {
+		text = argument_split(text, key, sizeof(key));
 		if (compare_key(init, key, text) == -1)
 			return -1;
 	}
@@ -172,12 +171,12 @@ compare_options(struct init *init)
 static int
 set_addresses(struct init *init, char *errmsg)
 {
-	const char *const *value = init->cli->options.value;
+	const struct cli *cli = init->cli;
 	struct conf *conf = &init->conf;
 	char address[ADDRESS_MAX_LEN + 1], host[ADDRESS_MAX_LEN + 1];
 	char port[16], listen[32];
 
-	if (argument_address(value[OPTION_ADVERTISE], PORT_AGENT, address,
+	if (argument_address(cli_value(cli, "--advertise"), PORT_AGENT, address,
 	    errmsg) == -1 ||
 	    conf_set(conf, "advertise", address, errmsg) == -1 ||
 	    conf_set(conf, "peers", address, errmsg) == -1 ||
@@ -220,7 +219,7 @@ find_port(const struct conf *conf, char port[16])
 static int
 set_pg_address(struct init *init, char *errmsg)
 {
-	const char *given = init->cli->options.value[OPTION_PG_ADVERTISE];
+	const char *given = cli_value(init->cli, "--pg-advertise");
 	char address[ADDRESS_MAX_LEN + 1], host[ADDRESS_MAX_LEN + 1];
 	char port[16], pg_port[16], same[ADDRESS_MAX_LEN + 3];
 	struct conf *conf = &init->conf;
@@ -270,37 +269,36 @@ resolve(struct init *init, const char *address)
 static int
 build_conf(struct init *init)
 {
-	const char *const *value = init->cli->options.value;
-	const struct settings *list = &init->cli->options.conf;
+	const struct cli *cli = init->cli;
 	char data_dir[CONF_PATH_MAX] = "", key[128], errmsg[ERRMSG_MAX];
 	const char *text;
 	unsigned i;
 
 	conf_init(&init->conf);
 	strcpy(init->conf.file, init->path);
-	if (value[OPTION_CLUSTER] == NULL || value[OPTION_NODE] == NULL ||
-	    value[OPTION_ADVERTISE] == NULL)
+	if (!cli_has(cli, "--cluster") || !cli_has(cli, "--node") ||
+	    !cli_has(cli, "--advertise"))
 		return fail(init, EXIT_USAGE_ERROR, "For example: failoverctl "
 		    "init --cluster sales --node n1 --advertise 10.0.0.11",
 		    "a new cluster needs --cluster, --node and --advertise");
 	if (directory_given(init) != NULL)
 		snprintf(data_dir, sizeof(data_dir), "%s", directory_given(init));
 	else if (!layout_find_data("", 0, data_dir) &&
-	    !cli_has(init->cli, OPTION_BIT(CONF)))
+	    !cli_has(init->cli, "--conf"))
 		return fail(init, EXIT_USAGE_ERROR, "Name the data directory "
 		    "with --data-dir, or install PostgreSQL.",
 		    "could not find PostgreSQL below \"/usr/lib/postgresql\", "
 		    "nor where RPM packages have it");
-	if (conf_set(&init->conf, "cluster", value[OPTION_CLUSTER],
+	if (conf_set(&init->conf, "cluster", cli_value(cli, "--cluster"),
 	    errmsg) == -1 || conf_set(&init->conf, "node",
-	    value[OPTION_NODE], errmsg) == -1 ||
+	    cli_value(cli, "--node"), errmsg) == -1 ||
 	    set_addresses(init, errmsg) == -1 || (data_dir[0] != '\0' &&
 	    conf_set(&init->conf, "postgresql.data_dir", data_dir,
 	    errmsg) == -1))
 		return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
 	patroni_keep_http(&init->conf);
-	for (i = 0; i < list->count; i++) {
-		text = argument_split(list->text[i], key, sizeof(key));
+	for (i = 0; (text = cli_value_at(cli, "--conf", i)) != NULL; i++) {
+		text = argument_split(text, key, sizeof(key));
 		if (conf_set(&init->conf, key, text, errmsg) == -1)
 			return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
 	}
@@ -415,18 +413,18 @@ static json_t *
 request_args(const struct init *init, json_t *settings)
 {
 	const struct cli *cli = init->cli;
-	const char *until = cli->options.value[OPTION_FROM_BACKUP];
+	const char *until = cli_value(cli, "--from-backup");
 	json_t *args = json_pack("{s:O, s:b, s:b}", "settings", settings,
-	    "adopt", cli_has(cli, OPTION_BIT(ADOPT)), "dry_run",
-	    cli_has(cli, OPTION_BIT(DRY_RUN)));
+	    "adopt", cli_has(cli, "--adopt"), "dry_run",
+	    cli_has(cli, "--dry-run"));
 
-	if (cli_has(cli, OPTION_BIT(OBSERVE)))
+	if (cli_has(cli, "--observe"))
 		json_object_set_new(args, "observe", json_true());
 	if (until != NULL)
 		json_object_set_new(args, "from_backup", json_string(until));
 	json_object_set(args, "from_repository", init->repository);
 	json_object_set(args, "to", init->to);
-	if (cli_has(cli, OPTION_BIT(EXTERNAL_CA)))
+	if (cli_has(cli, "--external-ca"))
 		json_object_set_new(args, "external_ca", json_true());
 	return args;
 }
@@ -464,9 +462,9 @@ static void
 ask_agent(struct init *init, json_t *settings)
 {
 	struct cli *cli = init->cli;
-	bool dry_run = cli_has(cli, OPTION_BIT(DRY_RUN));
+	bool dry_run = cli_has(cli, "--dry-run");
 
-	if (cli_has(cli, OPTION_BIT(ADOPT)) && !dry_run) {
+	if (cli_has(cli, "--adopt") && !dry_run) {
 		/* What is found and not in the way is said before it. */
 		if (!cli->json && cli_preview(cli, "init",
 		    request_args(init, settings), &init->answer) == -1)
@@ -537,34 +535,34 @@ print_next_steps(const struct init *init)
 	print_key(init, key, (int)len);
 	printf("' >> ~/.ssh/authorized_keys\n\n"
 	    "Then, here:\n  failoverctl%s%s clone-standby HOST --name %s%s%s\n",
-	    cli_has(cli, OPTION_BIT(CONFIG)) ? " -c " : "",
-	    cli_has(cli, OPTION_BIT(CONFIG)) ?
-	    cli->options.value[OPTION_CONFIG] : "", name,
-	    cli_has(cli, OPTION_BIT(OBSERVE)) ? " --observe " : "",
-	    cli_has(cli, OPTION_BIT(OBSERVE)) ? init->conf.data_dir : "");
+	    cli_has(cli, "-c") ? " -c " : "",
+	    cli_has(cli, "-c") ?
+	    cli_value(cli, "-c") : "", name,
+	    cli_has(cli, "--observe") ? " --observe " : "",
+	    cli_has(cli, "--observe") ? init->conf.data_dir : "");
 }
 
 static int
 read_repository(struct init *init)
 {
 	struct cli *cli = init->cli;
-	const char *const *value = cli->options.value;
 	char errmsg[ERRMSG_MAX];
 
-	if (value[OPTION_FROM_REPOSITORY] == NULL)
-		return !cli_has(cli, OPTION_BIT(TO) | OPTION_BIT(KEY_FILE) |
-		    OPTION_BIT(CREDENTIALS) | OPTION_BIT(OPTION) |
-		    OPTION_BIT(STANZA)) ? 0 : fail(init, EXIT_USAGE_ERROR, NULL,
+	if (!cli_has(cli, "--from-repository"))
+		return !cli_has_any(cli, "--to", "--key-file",
+		    "--credentials", "--option",
+		    "--stanza", NULL) ? 0 : fail(init, EXIT_USAGE_ERROR, NULL,
 		    "--to and the options of a repository need "
 		    "--from-repository");
-	if (cli_has(cli, OPTION_BIT(ADOPT) | OPTION_BIT(FROM_BACKUP)))
+	if (cli_has_any(cli, "--adopt", "--from-backup", NULL))
 		return fail(init, EXIT_USAGE_ERROR, NULL, "--from-repository "
 		    "goes neither with --adopt nor with --from-backup");
-	if (value[OPTION_TO] != NULL && (init->to = point_read(value[OPTION_TO],
+	if (cli_has(cli, "--to") && (init->to =
+	    point_read(cli_value(cli, "--to"),
 	    clock_wall_us(), errmsg)) == NULL)
 		return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
 	init->repository = json_pack("{s:o}", "place",
-	    control_text(value[OPTION_FROM_REPOSITORY]));
+	    control_text(cli_value(cli, "--from-repository")));
 	return backup_read_access(cli, init->repository, &init->answer);
 }
 
@@ -573,30 +571,30 @@ static int
 check_options(struct init *init)
 {
 	struct cli *cli = init->cli;
-	const char *const *value = cli->options.value;
 
-	if (cli_has(cli, OPTION_BIT(SOCKET)))
+	if (cli_has(cli, "-S"))
 		return fail(init, EXIT_USAGE_ERROR, "Use --conf run_dir=DIR.",
 		    "init finds the socket through run_dir, not -S");
-	if (value[OPTION_ADOPT] != NULL && value[OPTION_DATA_DIR] != NULL &&
-	    strcmp(value[OPTION_ADOPT], value[OPTION_DATA_DIR]) != 0)
+	if (cli_has(cli, "--adopt") && cli_has(cli, "--data-dir") &&
+	    strcmp(cli_value(cli, "--adopt"),
+	    cli_value(cli, "--data-dir")) != 0)
 		return fail(init, EXIT_USAGE_ERROR, NULL,
 		    "--adopt and --data-dir name different directories");
-	if (value[OPTION_ADOPT] != NULL && value[OPTION_FROM_BACKUP] != NULL)
+	if (cli_has(cli, "--adopt") && cli_has(cli, "--from-backup"))
 		return fail(init, EXIT_USAGE_ERROR, NULL, "--adopt takes what "
 		    "is there, --from-backup an empty directory: only one of "
 		    "them");
-	if (value[OPTION_OBSERVE] != NULL && cli_has(cli, OPTION_BIT(ADOPT) |
-	    OPTION_BIT(DATA_DIR) | OPTION_BIT(FROM_BACKUP) |
-	    OPTION_BIT(FROM_REPOSITORY)))
+	if (cli_has(cli, "--observe") && cli_has_any(cli, "--adopt",
+	    "--data-dir", "--from-backup",
+	    "--from-repository", NULL))
 		return fail(init, EXIT_USAGE_ERROR, NULL, "--observe leaves the data "
 		    "as they are: no other option about them goes with it");
 	if (geteuid() == 0)
 		return fail(init, EXIT_NOT_PERMITTED, "Run \"runuser -u "
 		    "postgres -- failoverctl init ...\".", "init must run as "
 		    "the user of PostgreSQL, not as root");
-	if (value[OPTION_ADOPT] != NULL && !cli->yes &&
-	    !cli_has(cli, OPTION_BIT(DRY_RUN)) && !cli_is_asking(cli))
+	if (cli_has(cli, "--adopt") && !cli->yes &&
+	    !cli_has(cli, "--dry-run") && !cli_is_asking(cli))
 		return cli_confirm(cli, "", &init->answer);
 	return read_repository(init) == 0 ? find_path(init) : -1;
 }
@@ -611,13 +609,13 @@ has_cluster(const char *data_dir)
 	return access(path, F_OK) == 0;
 }
 
-int
+static int
 cmd_init(struct cli *cli)
 {
 	struct init init = { .cli = cli };
 	char errmsg[ERRMSG_MAX];
-	json_t *settings = argument_object(&cli->options.set, errmsg);
-	bool dry_run = cli_has(cli, OPTION_BIT(DRY_RUN)), begun, used = false;
+	json_t *settings = argument_object(cli, "--set", errmsg);
+	bool dry_run = cli_has(cli, "--dry-run"), begun, used = false;
 
 	if (settings == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
@@ -631,8 +629,8 @@ cmd_init(struct cli *cli)
 	interrupt_ignore_reader();
 	interrupt_begin();
 	if (settle_conf(&init) == 0 && ensure_agent(&init) == 0) {
-		used = !cli_has(cli, OPTION_BIT(ADOPT) | OPTION_BIT(OBSERVE) |
-		    OPTION_BIT(FROM_REPOSITORY)) &&
+		used = !cli_has_any(cli, "--adopt", "--observe",
+		    "--from-repository", NULL) &&
 		    has_cluster(init.conf.data_dir);
 		ask_agent(&init, settings);
 	}
@@ -655,3 +653,56 @@ cmd_init(struct cli *cli)
 	}
 	return cli_finish(cli, &init.answer);
 }
+
+static const struct option_rule init_options[] = {
+	{ "--cluster", "NAME", .kind = VALUE_WORD,
+	    .help = "name of the new cluster" },
+	{ "--node", "NAME", .kind = VALUE_WORD, .help = "name of this node" },
+	{ "--advertise", "HOST[:PORT]",
+	    .help = "where other agents reach this agent (port 7432)" },
+	{ "--pg-advertise", "HOST[:PORT]",
+	    .help = "where standbys and clients reach PostgreSQL (port 5432)" },
+	{ "--data-dir", "DIR", .help = "where to create the data directory" },
+	{ "--adopt", "DIR",
+	    .help = "take over the primary that runs in this directory" },
+	{ "--observe", "DIR",
+	    .help = "only watch the primary that runs in this directory" },
+	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "a key of this node's failoverd.conf" },
+	{ "--set", "SETTING=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "a setting of the cluster" },
+	{ "--external-ca", .help = "use certificates from your own CA" },
+	{ "--from-backup", "end|immediate|TIME",
+	    .help = "restore with clone_command, and recover to this point" },
+	{ "--from-repository", "REPOSITORY",
+	    .help = "restore a lost cluster's data and settings from its "
+	    "backups" },
+	{ "--to", "POINT", .kind = VALUE_PHRASE,
+	    .help = "with --from-repository: a time, latest, an LSN, a "
+	    "transaction id or a restore point" },
+	{ "--key-file", "FILE",
+	    .help = "with --from-repository: the repository's encryption key" },
+	{ "--credentials", "FILE",
+	    .help = "with --from-repository: the object store's credentials, "
+	    "such as s3-key= and s3-key-secret=" },
+	{ "--option", "NAME=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "with --from-repository: a pgBackRest option, such as "
+	    "endpoint, region or process-max" },
+	{ "--stanza", "NAME",
+	    .help = "with --from-repository: the stanza in the repository" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_init = {
+	.name = "init",
+	.run = cmd_init,
+	.usage = "--cluster NAME --node NAME --advertise HOST [options]",
+	.help = "create a cluster with this host as its first node",
+	.about = "Writes failoverd.conf if there is none, starts the agent "
+	    "where no service manager does, and creates a new PostgreSQL or, "
+	    "with --adopt, takes over a running primary (one restart, asks "
+	    "first); with --observe it only watches one. Run it as the user "
+	    "of PostgreSQL. When it cannot be done, nothing is left behind.",
+	.options = init_options,
+};

@@ -13,7 +13,7 @@
 #include "tls.h"
 #include "typed.h"
 
-int
+static int
 cmd_remove(struct cli *cli)
 {
 	struct answer answer = { 0 };
@@ -31,10 +31,10 @@ cmd_remove(struct cli *cli)
 	return cli_finish(cli, &answer);
 }
 
-int
+static int
 cmd_detach(struct cli *cli)
 {
-	bool dry_run = cli_has(cli, OPTION_BIT(DRY_RUN));
+	bool dry_run = cli_has(cli, "--dry-run");
 	struct answer answer = { 0 };
 
 	if (dry_run || cli_confirm(cli, "failoverd leaves this node for good, "
@@ -50,7 +50,7 @@ cmd_detach(struct cli *cli)
 static json_int_t
 seconds_given(const struct cli *cli)
 {
-	const char *text = cli->options.value[OPTION_FOR];
+	const char *text = cli_value(cli, "--for");
 	int64_t ms = 0;
 
 	return text != NULL && (typed_time(text, 0, &ms) != 0 || ms < 1000) ?
@@ -62,10 +62,10 @@ wrong_time(struct cli *cli)
 {
 	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--for needs a time such "
 	    "as 90s, 30min, 2h or 1d, not \"%.100s\"",
-	    cli->options.value[OPTION_FOR]);
+	    cli_value(cli, "--for"));
 }
 
-int
+static int
 cmd_pause(struct cli *cli)
 {
 	json_int_t seconds = seconds_given(cli);
@@ -105,7 +105,7 @@ confirm_work(struct cli *cli, json_t *args, struct answer *answer)
 	return asks ? cli_confirm(cli, question, answer) : 0;
 }
 
-int
+static int
 cmd_maintenance(struct cli *cli)
 {
 	struct answer answer = { 0 };
@@ -131,7 +131,7 @@ static json_t *
 restart_args(const struct cli *cli, const char *node, bool dry_run)
 {
 	json_t *args = json_pack("{s:b,s:b,s:b}", "pending",
-	    cli_has(cli, OPTION_BIT(PENDING)), "dry_run", dry_run, "wait",
+	    cli_has(cli, "--pending"), "dry_run", dry_run, "wait",
 	    cli->wait);
 
 	if (node != NULL)
@@ -139,7 +139,7 @@ restart_args(const struct cli *cli, const char *node, bool dry_run)
 	return args;
 }
 
-int
+static int
 cmd_restart(struct cli *cli)
 {
 	struct answer answer = { 0 };
@@ -147,11 +147,11 @@ cmd_restart(struct cli *cli)
 
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
-	if ((node != NULL) == cli_has(cli, OPTION_BIT(ROLLING)))
+	if ((node != NULL) == cli_has(cli, "--rolling"))
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
 		    "status\" to see the names.", "restart needs either the "
 		    "name of a node or --rolling");
-	if (cli_has(cli, OPTION_BIT(DRY_RUN)))
+	if (cli_has(cli, "--dry-run"))
 		cli_call(cli, "restart", restart_args(cli, node, true), NULL,
 		    &answer);
 	else if (confirm_work(cli, restart_args(cli, node, true),
@@ -204,11 +204,11 @@ print_request(struct answer *answer, const char *request, const char *node)
 	return EXIT_DONE;
 }
 
-int
+static int
 cmd_rotate(struct cli *cli)
 {
 	char what[32];
-	const char *file = cli->options.value[OPTION_CERTIFICATE];
+	const char *file = cli_value(cli, "--certificate");
 	char errmsg[ERRMSG_MAX], *certificate = NULL;
 	const char *line, *node;
 	struct answer answer;
@@ -245,7 +245,7 @@ cmd_rotate(struct cli *cli)
 	return EXIT_DONE;
 }
 
-int
+static int
 cmd_invite(struct cli *cli)
 {
 	const char *name, *token;
@@ -254,7 +254,7 @@ cmd_invite(struct cli *cli)
 	if (!cli_node(cli, 1, &name))
 		return EXIT_USAGE_ERROR;
 	cli_call(cli, "invite", json_pack("{s:s,s:b}", "name", name != NULL ?
-	    name : "", "witness", cli_has(cli, OPTION_BIT(WITNESS))),
+	    name : "", "witness", cli_has(cli, "--witness")),
 	    "events", &answer);
 	token = json_string_value(json_object_get(answer_data(&answer),
 	    "token"));
@@ -272,3 +272,163 @@ cmd_invite(struct cli *cli)
 	answer_clear(&answer);
 	return EXIT_DONE;
 }
+
+static void
+complete_maintenance(struct cli *cli)
+{
+	if (cli->options.count == 2)
+		complete_choices(cli, "on|off");
+}
+
+static void
+complete_rotate(struct cli *cli)
+{
+	if (cli->options.count == 2)
+		complete_choices(cli, "NODE");
+}
+
+static const struct option_rule invite_options[] = {
+	{ "--witness",
+	    .help = "the new node only votes, and has no PostgreSQL" },
+	{ 0 }
+};
+
+const struct command command_invite = {
+	.name = "invite",
+	.run = cmd_invite,
+	.usage = "[NAME] [--witness]",
+	.help = "a token with which a new host joins by itself, without SSH",
+	.about = "It is good once, for an hour. On the new host, as the user "
+	    "of PostgreSQL, put it into a file and run failover-provision "
+	    "--target --token-file FILE; it takes the options of "
+	    "clone-standby for the copy, --adopt and --observe. The ports "
+	    "7432 and 5432 must be open in both directions.",
+	.options = invite_options,
+	.args_max = 1,
+};
+
+static const struct option_rule pause_options[] = {
+	{ "--for", "TIME", .kind = VALUE_DURATION,
+	    .help = "how long to pause: 90s, 30min, 1d (default: 2h)" },
+	{ 0 }
+};
+
+const struct command command_pause = {
+	.name = "pause",
+	.run = cmd_pause,
+	.usage = "[--for TIME]",
+	.help = "no automatic failover until resume",
+	.about = "Everything that keeps data safe goes on. Ends by itself "
+	    "after two hours, or after the time given, 30 days at most.",
+	.options = pause_options,
+};
+
+const struct command command_resume = {
+	.name = "resume",
+	.run = cmd_pause,
+	.usage = "",
+	.help = "automatic failover again",
+	.about = "Ends a pause.",
+};
+
+static const struct option_rule maintenance_options[] = {
+	{ "--for", "TIME", .kind = VALUE_DURATION,
+	    .help = "on: how long the node is out of service: 90s, 30min, 1d "
+	    "(default: 2h)" },
+	{ 0 }
+};
+
+const struct command command_maintenance = {
+	.name = "maintenance",
+	.run = cmd_maintenance,
+	.usage = "NODE on|off [--for TIME]",
+	.help = "a node may be stopped and rebooted without alarm",
+	.about = "It is no candidate, and commits do not wait for it; a "
+	    "primary hands over first, which is asked before. Returns when "
+	    "the node may be stopped. Ends by itself after two hours, or "
+	    "after the time given, 30 days at most.",
+	.options = maintenance_options,
+	.args_min = 2,
+	.args_max = 2,
+	.first = "NODE",
+	.complete = complete_maintenance,
+};
+
+static const struct option_rule restart_options[] = {
+	{ "--rolling", .help = "restart PostgreSQL on every node in turn" },
+	{ "--pending",
+	    .help = "restart only where changed settings require it" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_restart = {
+	.name = "restart",
+	.run = cmd_restart,
+	.usage = "NODE | --rolling [--pending]",
+	.help = "restart PostgreSQL on a node, or on one after the other",
+	.about = "With --rolling the standbys come first, each when the one "
+	    "before streams and acknowledges commits again; then a "
+	    "switchover, by which the old primary is restarted. A primary "
+	    "that is named is restarted in place. What interrupts service is "
+	    "asked before. It is a job, which goes on without failoverctl; "
+	    "see jobs.",
+	.options = restart_options,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+const struct command command_remove = {
+	.name = "remove",
+	.run = cmd_remove,
+	.usage = "NODE",
+	.help = "take a node out of the cluster",
+	.about = "Asks on a terminal, needs --yes elsewhere. Returns when "
+	    "the node is no member any more: it votes no more, and nothing "
+	    "that it acknowledged is counted on. Its data are kept.",
+	.args_min = 1,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+static const struct option_rule rotate_options[] = {
+	{ "--certificate", "FILE",
+	    .help = "certificate NODE: install this certificate, which your "
+	    "own CA has signed" },
+	{ 0 }
+};
+
+const struct command command_rotate = {
+	.name = "rotate",
+	.run = cmd_rotate,
+	.usage = "certificate|ca|replication-password|ssh-key [NODE]",
+	.help = "new secrets and keys, without an interruption",
+	.about = "Every node that answers has the new one before it is in "
+	    "force; one that is away gets it when it is back. certificate: a "
+	    "new key and certificate, for NODE or for all. Certificates are "
+	    "renewed by themselves at two thirds of their life. With a CA of "
+	    "your own, \"rotate certificate NODE\" prints what that has to "
+	    "sign, and --certificate brings what it has signed.",
+	.options = rotate_options,
+	.args_min = 1,
+	.args_max = 2,
+	.first = "certificate|ca|replication-password|ssh-key",
+	.complete = complete_rotate,
+};
+
+static const struct option_rule detach_options[] = {
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_detach = {
+	.name = "detach",
+	.run = cmd_detach,
+	.usage = "[--dry-run]",
+	.help = "the way back: this node's PostgreSQL without failoverd",
+	.about = "For a node that was removed, or the last one of a cluster. "
+	    "Stops PostgreSQL, takes failoverd's line out of its "
+	    "configuration, restores start.conf, and ends the agent for "
+	    "good. The data stay. Asks on a terminal, needs --yes elsewhere.",
+	.options = detach_options,
+};

@@ -21,11 +21,11 @@ request_args(const struct cli *cli, const char *node, int64_t at_us)
 	if (node != NULL)
 		json_object_set_new(args, "node", json_string(node));
 	json_object_set_new(args, "dry_run",
-	    json_boolean(cli_has(cli, OPTION_BIT(DRY_RUN))));
-	if ((cli->command->options & OPTION_BIT(ACCEPT_DATA_LOSS)) != 0)
+	    json_boolean(cli_has(cli, "--dry-run")));
+	if (options_find(cli->command, "--accept-data-loss") != NULL)
 		json_object_set_new(args, "accept_data_loss", json_boolean(
-		    cli_has(cli, OPTION_BIT(ACCEPT_DATA_LOSS))));
-	if (cli_has(cli, OPTION_BIT(FORCE)))
+		    cli_has(cli, "--accept-data-loss")));
+	if (cli_has(cli, "--force"))
 		json_object_set_new(args, "force", json_true());
 	if (at_us != 0)
 		json_object_set_new(args, "at", json_integer(at_us));
@@ -35,11 +35,11 @@ request_args(const struct cli *cli, const char *node, int64_t at_us)
 	return args;
 }
 
-int
+static int
 cmd_promote(struct cli *cli)
 {
 	const char *cmd = cli->command->name, *node;
-	const char *at = cli->options.value[OPTION_AT];
+	const char *at = cli_value(cli, "--at");
 	char question[200], errmsg[ERRMSG_MAX], when[WHEN_TEXT_MAX] = "";
 	struct answer answer = { 0 };
 	int64_t at_us = 0;
@@ -49,7 +49,7 @@ cmd_promote(struct cli *cli)
 	if (at != NULL && when_read(at, time(NULL), &at_us, errmsg) != 0)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--at: %s",
 		    errmsg);
-	if (cli_has(cli, OPTION_BIT(DRY_RUN))) {
+	if (cli_has(cli, "--dry-run")) {
 		cli_call(cli, cmd, request_args(cli, node, at_us), NULL,
 		    &answer);
 		return cli_finish(cli, &answer);
@@ -58,7 +58,7 @@ cmd_promote(struct cli *cli)
 	    request_args(cli, node, at_us), &answer) == -1)
 		return cli_finish(cli, &answer);
 	snprintf(question, sizeof(question), "%s%s: make %s the primary%s%s%s?",
-	    cli_has(cli, OPTION_BIT(ACCEPT_DATA_LOSS)) ?
+	    cli_has(cli, "--accept-data-loss") ?
 	    "Commits may be lost for ever. " : "", cmd,
 	    node != NULL ? node : "the best candidate",
 	    strcmp(cmd, "switchover") == 0 ?
@@ -70,3 +70,68 @@ cmd_promote(struct cli *cli)
 		    &answer);
 	return cli_finish(cli, &answer);
 }
+
+static const struct option_rule promote_options[] = {
+	{ "--at", "TIME", .kind = VALUE_DATE,
+	    .help = "schedule the switchover: \"2026-03-01 02:30\" in local "
+	    "time, or a delay such as 2h" },
+	{ "--force", .help = "accept a standby that clients cannot reach" },
+	{ "--accept-data-loss",
+	    .help = "promote even if acknowledged commits may be lost" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_promote = {
+	.name = "promote",
+	.run = cmd_promote,
+	.usage = "[NODE] [options]",
+	.help = "switchover or failover, whichever fits; says which",
+	.about = "Asks on a terminal, needs --yes elsewhere. Without NODE "
+	    "the best candidate becomes primary. With --at it is a "
+	    "switchover that waits for its time; see jobs.",
+	.options = promote_options,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+static const struct option_rule switchover_options[] = {
+	{ "--at", "TIME", .kind = VALUE_DATE,
+	    .help = "schedule the switchover: \"2026-03-01 02:30\" in local "
+	    "time, or a delay such as 2h" },
+	{ "--force", .help = "accept a standby that clients cannot reach" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_switchover = {
+	.name = "switchover",
+	.run = cmd_promote,
+	.usage = "[NODE] [options]",
+	.help = "hand over from a primary that is well",
+	.about = "Refused unless the primary is well. Asks on a terminal, "
+	    "needs --yes elsewhere. With --at it waits for its time; see "
+	    "jobs.",
+	.options = switchover_options,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+static const struct option_rule failover_options[] = {
+	{ "--accept-data-loss",
+	    .help = "promote even if acknowledged commits may be lost" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_failover = {
+	.name = "failover",
+	.run = cmd_promote,
+	.usage = "[NODE] [options]",
+	.help = "replace a primary that is not well",
+	.about = "Refused while the primary is well. Asks on a terminal, "
+	    "needs --yes elsewhere.",
+	.options = failover_options,
+	.args_max = 1,
+	.first = "NODE",
+};

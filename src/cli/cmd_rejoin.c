@@ -7,10 +7,10 @@
 #include "control.h"
 #include "table.h"
 
-int
+static int
 cmd_rejoin(struct cli *cli)
 {
-	bool dry_run = cli_has(cli, OPTION_BIT(DRY_RUN));
+	bool dry_run = cli_has(cli, "--dry-run");
 	struct table_style style = cli_style(cli, stdout);
 	struct answer answer;
 	const char *node;
@@ -27,7 +27,7 @@ cmd_rejoin(struct cli *cli)
 	return EXIT_DONE;
 }
 
-int
+static int
 cmd_reclone(struct cli *cli)
 {
 	struct answer answer = { 0 };
@@ -43,3 +43,40 @@ cmd_reclone(struct cli *cli)
 		    "status", &answer);
 	return cli_finish(cli, &answer);
 }
+
+static const struct option_rule rejoin_options[] = {
+	{ "--dry-run", .help = "only show the plan" },
+	{ 0 }
+};
+
+const struct command command_rejoin = {
+	.name = "rejoin",
+	.run = cmd_rejoin,
+	.usage = "NODE [--dry-run]",
+	.help = "how a node gets back to the primary, and why",
+	.about = "Prints the plan, attach, rewind, re-clone, wait or refuse, "
+	    "with where the node's WAL ends and what the cluster's ledger "
+	    "knows. All but a re-clone happens by itself; that too where the "
+	    "setting reclone is automatic. Without --dry-run it is ordered.",
+	.options = rejoin_options,
+	.args_min = 1,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+const struct command command_reclone = {
+	.name = "reclone",
+	.run = cmd_reclone,
+	.usage = "NODE",
+	.help = "replace a standby's data directory by a new copy",
+	.about = "Asks on a terminal, needs --yes elsewhere. Returns when it "
+	    "is agreed upon; the node gets a new incarnation. What it held "
+	    "is kept once, where there is room.",
+	.synonyms = (const struct synonym[]){
+		{ "reinit", "reclone NODE" },
+		{ 0 }
+	},
+	.args_min = 1,
+	.args_max = 1,
+	.first = "NODE",
+};

@@ -77,7 +77,7 @@ find_nodes(struct cli *cli, const char *node, json_t *names,
 	return 0;
 }
 
-int
+static int
 cmd_reload(struct cli *cli)
 {
 	json_t *names, *nodes, *name;
@@ -116,3 +116,16 @@ cmd_reload(struct cli *cli)
 	json_decref(names);
 	return cli_finish(cli, &answer);
 }
+
+const struct command command_reload = {
+	.name = "reload",
+	.run = cmd_reload,
+	.usage = "[NODE]",
+	.help = "PostgreSQL reads its configuration again",
+	.about = "On every node, or on one. What is wrong in postgresql.conf "
+	    "or pg_hba.conf is shown with its file and line, and then the "
+	    "exit status is 4. A change of pg_hba.conf is taken over by "
+	    "itself; this says at once whether it is right.",
+	.args_max = 1,
+	.first = "NODE",
+};

@@ -136,13 +136,14 @@ await_removal(struct cli *cli, const json_t *restore)
 static json_t *
 make_plan(struct cli *cli, struct answer *answer)
 {
-	const char *const *value = cli->options.value;
 	char errmsg[ERRMSG_MAX];
-	json_t *to = point_read(value[OPTION_TO], clock_wall_us(), errmsg);
+	json_t *to =
+	    point_read(cli_value(cli, "--to"), clock_wall_us(), errmsg);
 
 	if (to != NULL)
 		return backup_work(cli, "plan", json_pack("{s:o,s:s?,s:s?}", "to", to,
-		    "on", value[OPTION_NODE], "dir", value[OPTION_DATA_DIR]), answer);
+		    "on", cli_value(cli, "--node"), "dir",
+		    cli_value(cli, "--data-dir")), answer);
 	answer_set(answer, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
 	return NULL;
 }
@@ -154,7 +155,7 @@ make(struct cli *cli)
 	struct answer answer = { 0 };
 	json_t *plan = make_plan(cli, &answer), *restore;
 
-	if (plan != NULL && cli_has(cli, OPTION_BIT(DRY_RUN))) {
+	if (plan != NULL && cli_has(cli, "--dry-run")) {
 		answer_set(&answer, EXIT_DONE, NULL, "would make a copy of the "
 		    "database %s from backup %s (%s) in \"%s\" on %s",
 		    point_of(plan, point), json_text(plan, "label"),
@@ -213,7 +214,7 @@ confirm(struct cli *cli, const json_t *restore, struct answer *answer)
 	    "%s; all that was committed since is given up, and the other nodes are "
 	    "copied from it. Go on?", json_text(restore, "node"),
 	    point_of(json_object_get(restore, "plan"), point));
-	if (!cli_has(cli, OPTION_BIT(DRY_RUN)))
+	if (!cli_has(cli, "--dry-run"))
 		return cli_confirm(cli, question, answer);
 	answer_set(answer, EXIT_DONE, NULL, "%.*s Nothing was changed.",
 	    (int)(strlen(question) - strlen(" Go on?")), question);
@@ -231,7 +232,7 @@ accept_copy(struct cli *cli, const json_t *before)
 		return cli_finish(cli, &answer);
 	cli_call(cli, "restore", json_pack("{s:s,s:b,s:b}", "what", "accept", "wait",
 	    cli->wait, "accept_data_loss", cli_has(cli,
-	    OPTION_BIT(ACCEPT_DATA_LOSS))), "restore", &answer);
+	    "--accept-data-loss")), "restore", &answer);
 	restore = cli->wait ? await(cli, NULL, &answer) : NULL;
 	if (restore == NULL)
 		return cli_finish(cli, &answer);
@@ -256,35 +257,35 @@ act(struct cli *cli, json_t *restore)
 {
 	char point[ERRMSG_MAX];
 
-	if (cli_has(cli, OPTION_BIT(CANCEL)))
+	if (cli_has(cli, "--cancel"))
 		return cancel(cli);
-	if (cli_has(cli, OPTION_BIT(ACCEPT)))
+	if (cli_has(cli, "--accept"))
 		return accept_copy(cli, restore);
-	if (!cli_has(cli, OPTION_BIT(TO)))
+	if (!cli_has(cli, "--to"))
 		return is_at(restore, "none") ? cli_fail(cli, EXIT_REFUSED, "Run "
 		    "failoverctl restore --to TIME to make one.", "there is no "
 		    "restored copy") : show(cli, restore);
-	if (is_at(restore, "none") || cli_has(cli, OPTION_BIT(DRY_RUN)))
+	if (is_at(restore, "none") || cli_has(cli, "--dry-run"))
 		return make(cli);
 	return cli_fail(cli, EXIT_REFUSED, DECIDE, "there is a copy of the database "
 	    "%s on %s already", point_of(json_object_get(restore, "plan"), point),
 	    json_text(restore, "node"));
 }
 
-int
+static int
 cmd_restore(struct cli *cli)
 {
 	struct answer answer = { 0 };
 	json_t *state;
 	int status;
 
-	if (cli_has(cli, OPTION_BIT(TO)) + cli_has(cli, OPTION_BIT(ACCEPT)) +
-	    cli_has(cli, OPTION_BIT(CANCEL)) > 1)
+	if (cli_has(cli, "--to") + cli_has(cli, "--accept") +
+	    cli_has(cli, "--cancel") > 1)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "first --to, then look, "
 		    "then --accept or --cancel: one at a time");
-	if ((!cli_has(cli, OPTION_BIT(TO)) && cli_has(cli, OPTION_BIT(NODE) |
-	    OPTION_BIT(DATA_DIR))) || (cli_has(cli, OPTION_BIT(CANCEL)) &&
-	    cli_has(cli, OPTION_BIT(DRY_RUN))))
+	if ((!cli_has(cli, "--to") && cli_has_any(cli, "--node",
+	    "--data-dir", NULL)) || (cli_has(cli, "--cancel") &&
+	    cli_has(cli, "--dry-run")))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--node and --data-dir "
 		    "go with --to, and --dry-run not with --cancel");
 	state = backup_state(cli, NULL, &answer);
@@ -294,3 +295,32 @@ cmd_restore(struct cli *cli)
 	json_decref(state);
 	return status;
 }
+
+static const struct option_rule restore_options[] = {
+	{ "--to", "POINT", .kind = VALUE_PHRASE,
+	    .help = "make a copy of the database as it was at this point" },
+	{ "--node", "NODE", .kind = VALUE_WORD,
+	    .help = "with --to: the node on which the copy is made" },
+	{ "--data-dir", "DIR",
+	    .help = "with --to: an empty directory for the copy" },
+	{ "--accept", .help = "replace the cluster's database with the copy" },
+	{ "--accept-data-loss",
+	    .help = "with --accept: give up the WAL that an unhealthy "
+	    "primary has not archived" },
+	{ "--cancel", .kind = VALUE_IGNORED, .help = "remove the copy" },
+	{ "--dry-run",
+	    .help = "with --to or --accept: only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_restore = {
+	.name = "restore",
+	.run = cmd_restore,
+	.usage = "--to POINT [options] | --accept | --cancel",
+	.help = "a copy of the database as it was; look, then decide",
+	.about = "--to takes \"2026-03-01 02:30:07\", 02:30, \"10 min ago\", "
+	    "latest, an LSN or a transaction id (the copy ends just before "
+	    "those), or a restore point. The cluster is not touched before "
+	    "--accept, which asks first. Without options: shows the copy.",
+	.options = restore_options,
+};

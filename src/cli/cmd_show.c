@@ -14,7 +14,7 @@
 
 #define FOLLOW_MS	1000
 
-int
+static int
 cmd_explain(struct cli *cli)
 {
 	struct table_style style = cli_style(cli, stdout);
@@ -86,10 +86,10 @@ follow_events(struct cli *cli, json_int_t after)
 	return EXIT_DONE;
 }
 
-int
+static int
 cmd_events(struct cli *cli)
 {
-	const char *text = cli->options.value[OPTION_AFTER];
+	const char *text = cli_value(cli, "--after");
 	struct answer answer;
 	int64_t first = 0;
 	json_int_t after;
@@ -98,7 +98,7 @@ cmd_events(struct cli *cli)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--after needs "
 		    "the number of an event, not \"%s\"", text);
 	after = first;
-	if (cli->json && cli_has(cli, OPTION_BIT(FOLLOW)))
+	if (cli->json && cli_has(cli, "--follow"))
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
 		    "events --after ID --format json\" as often as you need "
 		    "it.", "--follow has no JSON form");
@@ -106,11 +106,11 @@ cmd_events(struct cli *cli)
 	    &answer) != EXIT_DONE || cli->json)
 		return cli_finish(cli, &answer);
 	if (json_array_size(json_object_get(answer_data(&answer),
-	    "events")) == 0 && !cli_has(cli, OPTION_BIT(FOLLOW)))
+	    "events")) == 0 && !cli_has(cli, "--follow"))
 		printf("No events.\n");
 	after = print_events(cli, &answer, after);
 	answer_clear(&answer);
-	if (!cli_has(cli, OPTION_BIT(FOLLOW)))
+	if (!cli_has(cli, "--follow"))
 		return EXIT_DONE;
 	return follow_events(cli, after);
 }
@@ -118,7 +118,7 @@ cmd_events(struct cli *cli)
 int
 cli_cancel(struct cli *cli)
 {
-	const char *text = cli->options.value[OPTION_CANCEL];
+	const char *text = cli_value(cli, "--cancel");
 	struct answer answer = { 0 };
 	int64_t job;
 
@@ -131,13 +131,13 @@ cli_cancel(struct cli *cli)
 	return cli_finish(cli, &answer);
 }
 
-int
+static int
 cmd_jobs(struct cli *cli)
 {
 	struct table_style style = cli_style(cli, stdout);
 	struct answer answer;
 
-	if (cli_has(cli, OPTION_BIT(CANCEL)))
+	if (cli_has(cli, "--cancel"))
 		return cli_cancel(cli);
 	if (cli_call(cli, "jobs", NULL, NULL, &answer) != EXIT_DONE ||
 	    cli->json)
@@ -146,3 +146,50 @@ cmd_jobs(struct cli *cli)
 	answer_clear(&answer);
 	return EXIT_DONE;
 }
+
+const struct command command_explain = {
+	.name = "explain",
+	.run = cmd_explain,
+	.usage = "[NODE]",
+	.help = "why the coordinator does what it does, or does nothing",
+	.about = "With NODE: why this node is or is not a candidate.",
+	.args_max = 1,
+	.first = "NODE",
+};
+
+static const struct option_rule events_options[] = {
+	{ "--after", "ID", .help = "show only the events after this id" },
+	{ "--follow", .help = "keep printing new events until interrupted" },
+	{ 0 }
+};
+
+const struct command command_events = {
+	.name = "events",
+	.run = cmd_events,
+	.usage = "[--after ID] [--follow]",
+	.help = "what happened, and when",
+	.about = "The last events that the cluster remembers, oldest first.",
+	.options = events_options,
+};
+
+static const struct option_rule jobs_options[] = {
+	{ "--cancel", "JOB",
+	    .help = "cancel a clone, a scheduled switchover or a restart" },
+	{ 0 }
+};
+
+const struct command command_jobs = {
+	.name = "jobs",
+	.run = cmd_jobs,
+	.usage = "[--cancel JOB]",
+	.help = "clones, restarts and switchovers, running and ended",
+	.about = "A job goes on when the failoverctl that began it is gone. "
+	    "--cancel takes back all that a clone has done so far, and "
+	    "returns when its host is as it was; or calls off a switchover "
+	    "that waits for its time; or ends a restart, where it is.",
+	.options = jobs_options,
+	.synonyms = (const struct synonym[]){
+		{ "flush", "jobs --cancel JOB" },
+		{ 0 }
+	},
+};

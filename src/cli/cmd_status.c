@@ -21,7 +21,7 @@ static int
 ask_status(struct cli *cli, struct answer *answer)
 {
 	json_t *args = json_pack("{s:b}", "verbose",
-	    cli_has(cli, OPTION_BIT(VERBOSE)));
+	    cli_has(cli, "--verbose"));
 
 	return cli_call(cli, "status", args, NULL, answer);
 }
@@ -175,10 +175,34 @@ status_watch(struct cli *cli)
 	return EXIT_DONE;
 }
 
-int
+static int
 cmd_status(struct cli *cli)
 {
-	if (cli_has(cli, OPTION_BIT(WATCH)))
+	if (cli_has(cli, "--watch"))
 		return status_watch(cli);
 	return status_once(cli);
 }
+
+static const struct option_rule status_options[] = {
+	{ "--watch", .help = "redraw every second until interrupted" },
+	{ "--verbose", .letter = "-v",
+	    .help = "show more about each node, and which would take over" },
+	{ 0 }
+};
+
+const struct command command_status = {
+	.name = "status",
+	.run = cmd_status,
+	.usage = "[--watch] [--verbose]",
+	.help = "how the cluster is, and each node of it",
+	.about = "A line for the cluster, a table of the nodes, a line for "
+	    "each warning with the command that helps. \"?\" means unknown. "
+	    "See failover(7) on how to read it. Exit status: 0 healthy, 1 "
+	    "degraded, 2 no primary, 5 cannot tell.",
+	.options = status_options,
+	.synonyms = (const struct synonym[]){
+		{ "list", "status" },
+		{ "topology", "status" },
+		{ 0 }
+	},
+};

@@ -298,10 +298,10 @@ report(struct support *s, const char *file)
 	return EXIT_DONE;
 }
 
-int
+static int
 cmd_support_bundle(struct cli *cli)
 {
-	const char *file = cli->options.value[OPTION_OUTPUT];
+	const char *file = cli_value(cli, "--output");
 	struct support s = { .cli = cli };
 	struct secrets *secrets;
 	char name[256], errmsg[ERRMSG_MAX] = "", *list = NULL;
@@ -309,7 +309,7 @@ cmd_support_bundle(struct cli *cli)
 	size_t len;
 
 	if (conf_read(&s.conf, conf_default_path(
-	    cli->options.value[OPTION_CONFIG]), errmsg) != 0)
+	    cli_value(cli, "-c")), errmsg) != 0)
 		return cli_fail(cli, EXIT_BAD_CONFIG, "It tells where the "
 		    "secrets are that must be left out; name it with -c.",
 		    "%s", errmsg);
@@ -337,3 +337,22 @@ cmd_support_bundle(struct cli *cli)
 	return result == EXIT_DONE ? EXIT_DONE : cli_fail(cli, EXIT_REFUSED,
 	    "Name another file with --output.", "%s", errmsg);
 }
+
+static const struct option_rule support_bundle_options[] = {
+	{ "--output", "FILE", .letter = "-o",
+	    .help = "the archive to write (default: "
+	    "failoverd-CLUSTER-NODE-DATE.tar)" },
+	{ 0 }
+};
+
+const struct command command_support_bundle = {
+	.name = "support-bundle",
+	.run = cmd_support_bundle,
+	.usage = "[--output FILE]",
+	.help = "what somebody else needs to help, without secrets",
+	.about = "A tar archive with what the agents say of the cluster, and "
+	    "the configuration and last log lines of every node that "
+	    "answers. The secrets of each node are searched for and taken "
+	    "out.",
+	.options = support_bundle_options,
+};

@@ -6,374 +6,329 @@
  */
 #include "options.h"
 
+#include <stdlib.h>
 #include <string.h>
 
-#include "limits.h"
+#include "fail.h"
 #include "text.h"
 #include "typed.h"
 
-struct rule {
-	const char *name;
-	char letter;
-	const char *argument;
-	bool many;
-	const char *help;
+#define WORD_SIZE	64
+#define PHRASE_SIZE	128
+
+const struct option_rule options_global[] = {
+	{ "-c", "FILE", .help = "configuration file (else $FAILOVERD_CONFIG)" },
+	{ "-S", "SOCKET",
+	    .help = "control socket (else control.sock in run_dir)" },
+	{ "--format", "table|json", .kind = VALUE_WORD,
+	    .help = "text for people (default) or one JSON object" },
+	{ "--yes", .help = "do not ask for confirmation" },
+	{ "--wait", .help = "wait until the work is done (default)" },
+	{ "--no-wait", .help = "return as soon as the job is accepted" },
+	{ "--timeout", "TIME",
+	    .help = "give up waiting after this time, in seconds or 2min" },
+	{ "--help", .letter = "-h",
+	    .help = "this help; after a command, help for it" },
+	{ "--version", .letter = "-V", .help = "print the version" },
+	{ 0 }
 };
 
-static const struct rule rules[OPTION_COUNT] = {
-#define X(id, name, letter, argument, many, help)			\
-	[OPTION_##id] = { name, letter, argument, many, help },
-	CLI_OPTIONS(X)
-#undef X
+struct parser {
+	struct options *options;
+	const char *const *next, *const *end;	/* the words not yet read */
+	char *errmsg;
 };
 
-static void
-rule_name(const struct rule *rule, char *out, size_t size)
-{
-	if (rule->name != NULL)
-		snprintf(out, size, "--%s", rule->name);
-	else
-		snprintf(out, size, "-%c", rule->letter);
-}
-
-/* "32 MB" as "32768k", which every agent reads; what it reads stays. */
 static const char *
-plain_rate(struct options *options, const char *value)
+peek(const struct parser *p)
 {
-	size_t digits = strspn(value, "0123456789");
-	int64_t bytes;
-
-	if (value[digits] == '\0' || (value[digits + 1] == '\0' &&
-	    strchr("kM", value[digits]) != NULL) ||
-	    typed_size(value, 1024, &bytes) != 0)
-		return value;
-	snprintf(options->rate, sizeof(options->rate), "%lldk",
-	    (long long)(bytes / 1024));
-	return options->rate;
+	return p->next < p->end ? *p->next : NULL;
 }
 
-/* Letter case says nothing in these: "--compress ZSTD", "--node N1". */
-static const char *
-plain_word(struct options *options, size_t id, const char *value)
+static const struct option_rule *
+find_in(const struct option_rule *rule, const char *name)
 {
-	static const enum option words[OPTION_WORDS] = { OPTION_FORMAT,
-		OPTION_CLUSTER, OPTION_NODE, OPTION_NAME, OPTION_SOURCE,
-		OPTION_COMPRESS, OPTION_VIA };
-	char *word;
-	size_t i;
-
-	if (id == OPTION_MAX_RATE)
-		return plain_rate(options, value);
-	for (i = 0; i < OPTION_WORDS && words[i] != id; i++)
-		;
-	if (i == OPTION_WORDS || options->words == OPTION_WORDS ||
-	    strlen(value) >= sizeof(options->word[0]))
-		return value;
-	word = options->word[options->words++];
-	return typed_word(value, word, sizeof(options->word[0]));
+	for (; rule != NULL && rule->name != NULL; rule++)
+		if (strcmp(rule->name, name) == 0 ||
+		    (rule->letter != NULL && strcmp(rule->letter, name) == 0))
+			return rule;
+	return NULL;
 }
 
-static int
-store(struct options *options, size_t id, const char *value, char *errmsg)
+const struct option_rule *
+options_find(const struct command *command, const char *name)
 {
-	const struct rule *rule = &rules[id];
-	struct settings *list = NULL;
-	char name[32];
+	const struct option_rule *rule = command != NULL ?
+	    find_in(command->options, name) : NULL;
 
-	if (id == OPTION_CONF)
-		list = &options->conf;
-	else if (id == OPTION_SET)
-		list = &options->set;
-	else if (id == OPTION_TABLESPACE_MAPPING)
-		list = &options->mapping;
-	else if (id == OPTION_OPTION)
-		list = &options->engine;
-	rule_name(rule, name, sizeof(name));
-	if (!rule->many && rule->argument != NULL &&
-	    (options->given & UINT64_C(1) << id) != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "option %s is given twice",
-		    name);
-		return -1;
-	}
-	options->given |= UINT64_C(1) << id;
-	options->value[id] = value != NULL ? plain_word(options, id, value) :
-	    NULL;
-	if (list == NULL)
-		return 0;
-	if (strchr(value, '=') == NULL || value[0] == '=') {
-		snprintf(errmsg, ERRMSG_MAX,
-		    "option %s needs %s, not \"%.200s\"", name,
-		    rule->argument, value);
-		return -1;
-	}
-	if (list->count == SETTINGS_MAX) {
-		snprintf(errmsg, ERRMSG_MAX,
-		    "option %s is given more than %d times", name,
-		    SETTINGS_MAX);
-		return -1;
-	}
-	list->text[list->count++] = value;
-	return 0;
+	return rule != NULL ? rule : find_in(options_global, name);
 }
 
 static void
-explain_unknown(const char *given, size_t len, char *errmsg)
+explain_unknown(const struct command *command, const char *name, char *errmsg)
 {
-	char name[64];
-	size_t i, best = OPTION_COUNT;
-	unsigned distance, least = 3;
+	const struct option_rule *rule, *tables[] = {
+		command != NULL ? command->options : NULL, options_global };
+	const char *best = NULL;
+	unsigned distance, least = 3, i;
 
-	snprintf(name, sizeof(name), "%.*s", (int)len, given);
-	for (i = 0; i < OPTION_COUNT; i++) {
-		if (rules[i].name == NULL || name[0] == '\0')
-			continue;
-		distance = strncmp(rules[i].name, name, strlen(name)) == 0 ?
-		    1 : text_distance(name, rules[i].name);
-		if (distance < least) {
-			least = distance;
-			best = i;
+	for (i = 0; i < 2 && strlen(name) > 2; i++)
+		for (rule = tables[i]; rule != NULL && rule->name != NULL;
+		    rule++) {
+			distance = strncmp(rule->name, name, strlen(name)) ==
+			    0 ? 1 : text_distance(name, rule->name);
+			if (distance < least && rule->name[1] == '-') {
+				least = distance;
+				best = rule->name;
+			}
 		}
-	}
-	if (best < OPTION_COUNT)
-		snprintf(errmsg, ERRMSG_MAX, "unknown option \"--%s\", did "
-		    "you mean \"--%s\"?", name, rules[best].name);
+	if (best != NULL)
+		(void)fail(errmsg, "unknown option \"%s\", did you mean "
+		    "\"%s\"?", name, best);
 	else
-		snprintf(errmsg, ERRMSG_MAX, "unknown option \"--%s\"",
-		    name);
-}
-
-/* "restore --cancel", "backup --full" */
-static bool
-stands_alone(const struct options *options, size_t id, const char *next)
-{
-	if (id == OPTION_CANCEL)
-		return options->count > 0 &&
-		    typed_is(options->argument[0], "restore");
-	return (id == OPTION_FULL || id == OPTION_INCREMENTAL ||
-	    id == OPTION_TEST) && (next == NULL || next[0] == '-');
-}
-
-/* "--name", "--name=value", "--name value".  Returns words used, or -1. */
-static int
-read_long(struct options *options, const char *word, const char *next,
-    char *errmsg)
-{
-	size_t len = strcspn(word, "="), i;
-	const char *value = word[len] == '=' ? word + len + 1 : NULL;
-	int used = 1;
-
-	for (i = 0; i < OPTION_COUNT; i++)
-		if (rules[i].name != NULL &&
-		    strlen(rules[i].name) == len &&
-		    memcmp(rules[i].name, word, len) == 0)
-			break;
-	if (i == OPTION_COUNT) {
-		explain_unknown(word, len, errmsg);
-		return -1;
-	}
-	if (rules[i].argument == NULL && value != NULL) {
-		snprintf(errmsg, ERRMSG_MAX, "option --%s takes no value",
-		    rules[i].name);
-		return -1;
-	}
-	if (value == NULL && stands_alone(options, i, next))
-		value = "";
-	if (rules[i].argument != NULL && value == NULL) {
-		/* "--name --dry-run" is a forgotten value, not a name. */
-		if (next == NULL || strncmp(next, "--", 2) == 0) {
-			snprintf(errmsg, ERRMSG_MAX,
-			    "option --%s needs a value: %s", rules[i].name,
-			    rules[i].argument);
-			return -1;
-		}
-		value = next;
-		used = 2;
-	}
-	return store(options, i, value, errmsg) == -1 ? -1 : used;
-}
-
-/* "-x", "-xvalue", "-x value".  Returns words used, or -1. */
-static int
-read_letters(struct options *options, const char *word, const char *next,
-    char *errmsg)
-{
-	size_t i;
-
-	for (; *word != '\0'; word++) {
-		for (i = 0; i < OPTION_COUNT; i++)
-			if (rules[i].letter == *word)
-				break;
-		if (i == OPTION_COUNT) {
-			snprintf(errmsg, ERRMSG_MAX,
-			    "unknown option \"-%c\"", *word);
-			return -1;
-		}
-		if (rules[i].argument == NULL) {
-			if (store(options, i, NULL, errmsg) == -1)
-				return -1;
-			continue;
-		}
-		if (word[1] != '\0')
-			return store(options, i, word + 1, errmsg) == -1 ?
-			    -1 : 1;
-		if (next == NULL) {
-			snprintf(errmsg, ERRMSG_MAX,
-			    "option -%c needs a value: %s", *word,
-			    rules[i].argument);
-			return -1;
-		}
-		return store(options, i, next, errmsg) == -1 ? -1 : 2;
-	}
-	return 1;
+		(void)fail(errmsg, "unknown option \"%s\"", name);
 }
 
 /*
- * "--at 2026-03-01 02:30" and "--for 30 min" without quotes: the first word
- * alone is no value, and the second no argument of any command.
+ * An option of another command is read too, and options_check() refuses it.
+ * In this way its value is not taken for the command, and --help still works.
  */
-static bool
-join_next(struct options *options, const char *value, const char *after)
+static const struct option_rule *
+look_up(struct parser *p, const char *name)
 {
-	size_t id = options->value[OPTION_AT] == value ? OPTION_AT :
-	    OPTION_FOR;
-	bool digit = after != NULL && after[0] >= '0' && after[0] <= '9';
-	int64_t ms;
+	struct options *options = p->options;
+	const struct option_rule *rule = options_find(options->command, name);
+	unsigned i;
 
-	if (after == NULL || options->value[id] != value || (size_t)snprintf(
-	    options->joined, sizeof(options->joined), "%s %s", value,
-	    after) >= sizeof(options->joined))
-		return false;
-	if (id == OPTION_AT ? !digit || strchr(after, ':') == NULL ||
-	    strlen(value) != 10 || value[strspn(value, "0123456789-")] != '\0' :
-	    digit || value[strspn(value, "0123456789.")] != '\0' ||
-	    typed_time(options->joined, 0, &ms) != 0)
-		return false;
-	options->value[id] = options->joined;
-	return true;
+	for (i = 0; rule == NULL && cli_command(i) != NULL; i++) {
+		rule = find_in(cli_command(i)->options, name);
+		if (rule != NULL && options->foreign == NULL)
+			options->foreign = rule->name;
+	}
+	if (rule == NULL)
+		explain_unknown(options->command, name, p->errmsg);
+	return rule;
 }
 
-/* "--to 10 min ago": no command that has this option has arguments. */
 static int
-join_point(struct options *options, char *const *words, int count)
+store(struct parser *p, const struct option_rule *rule, const char *value)
 {
-	size_t len;
-	int used;
+	json_t *all = p->options->values;
+	char word[WORD_SIZE];
 
-	if (count < 2 || options->count == 0 ||
-	    options->value[OPTION_TO] != words[0])
-		return 0;
-	len = (size_t)snprintf(options->point, sizeof(options->point), "%s",
-	    words[0]);
-	for (used = 1; used < count && words[used][0] != '-' &&
-	    len + strlen(words[used]) + 1 < sizeof(options->point); used++)
-		len += (size_t)snprintf(options->point + len,
-		    sizeof(options->point) - len, " %s", words[used]);
-	if (used > 1)
-		options->value[OPTION_TO] = options->point;
-	return used - 1;
+	if (json_object_get(all, rule->name) == NULL)
+		json_object_set_new(all, rule->name, json_array());
+	else if (rule->argument != NULL && !rule->repeatable)
+		return fail(p->errmsg, "option %s is given twice", rule->name);
+	if (rule->kind == VALUE_PAIR &&
+	    (strchr(value, '=') == NULL || value[0] == '='))
+		return fail(p->errmsg, "option %s needs %s, not \"%.200s\"",
+		    rule->name, rule->argument, value);
+	if (rule->kind == VALUE_WORD && strlen(value) < sizeof(word))
+		value = typed_word(value, word, sizeof(word));
+	/* The name of a file need not be UTF-8. */
+	if (json_array_append_new(json_object_get(all, rule->name),
+	    json_string_nocheck(value)) != 0)
+		return fail(p->errmsg, "out of memory");
+	return 0;
 }
 
-int
-options_read(struct options *options, int argc, char *const *argv,
-    char *errmsg)
+/* Whether the next word is part of a value that was typed without quotes. */
+static bool
+continues(const struct parser *p, enum option_kind kind, const char *value,
+    char joined[PHRASE_SIZE])
 {
-	bool ended = false;
-	const char *word, *next;
-	int i, used;
+	const char *next = peek(p);
+	int64_t ms;
+	bool digit;
 
-	memset(options, 0, sizeof(*options));
-	errmsg[0] = '\0';
-	for (i = 1; i < argc; i += used) {
-		word = argv[i];
-		next = i + 1 < argc ? argv[i + 1] : NULL;
-		used = 1;
-		if (ended || word[0] != '-' || word[1] == '\0') {
-			if (options->count == ARGUMENTS_MAX) {
-				snprintf(errmsg, ERRMSG_MAX,
-				    "too many arguments");
-				return -1;
-			}
-			options->argument[options->count++] = word;
-		} else if (strcmp(word, "--") == 0)
-			ended = true;
-		else if (word[1] == '-')
-			used = read_long(options, word + 2, next, errmsg);
-		else
-			used = read_letters(options, word + 1, next, errmsg);
-		if (used == -1)
+	if (next == NULL ||
+	    snprintf(joined, PHRASE_SIZE, "%s %s", value, next) >= PHRASE_SIZE)
+		return false;
+	digit = next[0] >= '0' && next[0] <= '9';
+	if (kind == VALUE_DATE)
+		return digit && strchr(next, ':') != NULL &&
+		    strlen(value) == 10 && strspn(value, "0123456789-") == 10;
+	if (kind == VALUE_DURATION)
+		return !digit && value[strspn(value, "0123456789.")] == '\0' &&
+		    typed_time(joined, 0, &ms) == 0;
+	return kind == VALUE_PHRASE && p->options->count > 0 && next[0] != '-';
+}
+
+/* Takes the value of an option from the words that follow it. */
+static int
+read_value(struct parser *p, const struct option_rule *rule, bool is_long)
+{
+	char joined[PHRASE_SIZE], phrase[PHRASE_SIZE];
+	const char *value = peek(p);
+
+	if (rule->kind == VALUE_OPTIONAL && (value == NULL || value[0] == '-'))
+		return store(p, rule, "");
+	/* "--name --dry-run" is a forgotten value, not a name. */
+	if (value == NULL || (is_long && strncmp(value, "--", 2) == 0))
+		return fail(p->errmsg, "option %s needs a value: %s",
+		    rule->name, rule->argument);
+	for (p->next++; continues(p, rule->kind, value, joined); p->next++)
+		value = memcpy(phrase, joined, strlen(joined) + 1);
+	return store(p, rule, value);
+}
+
+/* "--name", "--name=value" or "--name value". */
+static int
+read_long(struct parser *p, const char *word)
+{
+	const size_t len = strcspn(word, "=");
+	const struct option_rule *rule;
+	const char *next = peek(p);
+	char name[WORD_SIZE];
+
+	snprintf(name, sizeof(name), "%.*s", (int)len, word);
+	rule = look_up(p, name);
+	if (rule == NULL)
+		return -1;
+	if (word[len] == '=' && rule->argument == NULL &&
+	    rule->kind != VALUE_IGNORED)
+		return fail(p->errmsg, "option %s takes no value", name);
+	if (word[len] == '=')
+		return store(p, rule, word + len + 1);
+	if (rule->argument != NULL)
+		return read_value(p, rule, true);
+	if (rule->kind == VALUE_IGNORED && p->options->count == 0 &&
+	    next != NULL && next[0] != '-' && command_find(next) == NULL)
+		p->next++;
+	return store(p, rule, "");
+}
+
+/* "-x", "-xy", "-xvalue" or "-x value". */
+static int
+read_letters(struct parser *p, const char *word)
+{
+	const struct option_rule *rule;
+	char name[] = "-x";
+
+	for (word++; *word != '\0'; word++) {
+		name[1] = *word;
+		rule = look_up(p, name);
+		if (rule == NULL)
 			return -1;
-		if (used == 2 && i + 2 < argc && join_next(options, next,
-		    argv[i + 2]))
-			used = 3;
-		else if (used == 2)
-			used += join_point(options, argv + i + 1, argc - i - 1);
-	}
-	if ((options->given & OPTION_BIT(WAIT)) != 0 &&
-	    (options->given & OPTION_BIT(NO_WAIT)) != 0) {
-		snprintf(errmsg, ERRMSG_MAX,
-		    "--wait and --no-wait contradict each other");
-		return -1;
+		if (rule->argument != NULL)
+			return word[1] != '\0' ? store(p, rule, word + 1) :
+			    read_value(p, rule, false);
+		if (store(p, rule, "") != 0)
+			return -1;
 	}
 	return 0;
+}
+
+/* Reads all words with the options of this command, which may be NULL. */
+static int
+read_as(struct parser p, const struct command *command)
+{
+	struct options *options = p.options;
+	bool ended = false;
+	const char *word;
+
+	options->command = command;
+	options->foreign = NULL;
+	options->count = 0;
+	json_object_clear(options->values);
+	while ((word = peek(&p)) != NULL) {
+		p.next++;
+		if (ended || word[0] != '-' || word[1] == '\0')
+			options->argument[options->count++] = word;
+		else if (strcmp(word, "--") == 0)
+			ended = true;
+		else if ((word[1] == '-' ? read_long(&p, word) :
+		    read_letters(&p, word)) != 0)
+			return -1;
+	}
+	if (json_object_get(options->values, "--wait") != NULL &&
+	    json_object_get(options->values, "--no-wait") != NULL)
+		return fail(p.errmsg,
+		    "--wait and --no-wait contradict each other");
+	return 0;
+}
+
+/*
+ * A value may look like a command, as in "--node backup init".  A word is the
+ * command only if that command's own table makes it the first argument.
+ */
+int
+options_read(struct options *options, const char *const *words,
+    unsigned count, char *errmsg)
+{
+	const struct parser p = { options, words, words + count, errmsg };
+	const struct command *command, *tried = NULL;
+	unsigned i;
+	int result;
+
+	*options = (struct options){ .values = json_object(),
+	    .argument = calloc(count + 1, sizeof(*options->argument)) };
+	if (options->values == NULL || options->argument == NULL)
+		return fail(errmsg, "out of memory");
+	for (i = 0; i < count; i++) {
+		command = command_find(words[i]);
+		if (command == NULL)
+			continue;
+		result = read_as(p, command);
+		if (options->count > 0 && options->argument[0] == words[i])
+			return result;
+		tried = command;
+	}
+	/* The command is missing or unknown, or an error precedes it. */
+	result = read_as(p, tried);
+	options->command = NULL;
+	return result;
+}
+
+void
+options_free(struct options *options)
+{
+	json_decref(options->values);
+	free(options->argument);
+	*options = (struct options){ 0 };
+}
+
+bool
+options_allow(const struct options *options, const struct option_rule *rule)
+{
+	const char *at = rule->only;
+	char word[WORD_SIZE];
+	size_t len;
+
+	if (at == NULL)
+		return true;
+	for (; options->count > 1 && *at != '\0'; at += len + (at[len] == '|')) {
+		len = strcspn(at, "|");
+		snprintf(word, sizeof(word), "%.*s", (int)len, at);
+		if (typed_is(options->argument[1], word))
+			return true;
+	}
+	return false;
 }
 
 int
-options_check(const struct options *options, const char *command,
-    uint64_t allowed, char *errmsg)
+options_check(const struct options *options, char *errmsg)
 {
-	uint64_t wrong = options->given & ~(allowed | OPTIONS_GLOBAL);
-	char name[32];
-	size_t i;
+	const struct command *command = options->command;
+	const unsigned count = options->count - 1;
+	const struct option_rule *rule;
 
-	for (i = 0; i < OPTION_COUNT; i++) {
-		if ((wrong & UINT64_C(1) << i) == 0)
-			continue;
-		rule_name(&rules[i], name, sizeof(name));
-		snprintf(errmsg, ERRMSG_MAX, "%s has no option %s", command,
-		    name);
-		return -1;
-	}
+	if (options->foreign != NULL)
+		return fail(errmsg, "%s has no option %s", command->name,
+		    options->foreign);
+	if (count < command->args_min)
+		return fail(errmsg, "%s needs an argument: %s", command->name,
+		    command->usage);
+	if (count > command->args_max)
+		return fail(errmsg, command->args_max == 0 ?
+		    "%s takes no argument, not \"%.100s\"" :
+		    "%s takes no more arguments, but has \"%.100s\"",
+		    command->name, options->argument[command->args_max + 1]);
+	for (rule = command->options; rule != NULL && rule->name != NULL; rule++)
+		if (json_object_get(options->values, rule->name) != NULL &&
+		    !options_allow(options, rule))
+			return fail(errmsg, "%s can only be given to \"%s %s\"",
+			    rule->name, command->name, rule->only);
 	return 0;
-}
-
-void
-options_print(FILE *out, uint64_t set)
-{
-	char left[48], name[32];
-	const struct rule *rule;
-	size_t i;
-
-	for (i = 0; i < OPTION_COUNT; i++) {
-		if ((set & UINT64_C(1) << i) == 0)
-			continue;
-		rule = &rules[i];
-		if (rule->name != NULL && rule->letter != '\0')
-			snprintf(name, sizeof(name), "-%c, --%s",
-			    rule->letter, rule->name);
-		else
-			rule_name(rule, name, sizeof(name));
-		snprintf(left, sizeof(left), "%s%s%s", name,
-		    rule->argument != NULL ? " " : "",
-		    rule->argument != NULL ? rule->argument : "");
-		if (strlen(left) > 22)
-			fprintf(out, "  %s\n  %22s  %s\n", left, "",
-			    rule->help);
-		else
-			fprintf(out, "  %-22s  %s\n", left, rule->help);
-	}
-}
-
-void
-options_words(FILE *out, uint64_t set)
-{
-	size_t i;
-
-	for (i = 0; i < OPTION_COUNT; i++) {
-		if ((set & UINT64_C(1) << i) == 0)
-			continue;
-		if (rules[i].name != NULL)
-			fprintf(out, "--%s\n", rules[i].name);
-		if (rules[i].letter != '\0')
-			fprintf(out, "-%c\n", rules[i].letter);
-	}
 }

@@ -1,0 +1,69 @@
+/*
+ * cli_command.c - the commands of failoverctl, in the order of the help.
+ */
+#include "cli_command.h"
+
+#include <stddef.h>
+
+#include "typed.h"
+
+#define COMMANDS(X) \
+	X(init) \
+	X(clone_standby) \
+	X(adopt) \
+	X(add_witness) \
+	X(invite) \
+	X(status) \
+	X(promote) \
+	X(switchover) \
+	X(failover) \
+	X(explain) \
+	X(events) \
+	X(history) \
+	X(graph) \
+	X(jobs) \
+	X(check) \
+	X(config) \
+	X(backup) \
+	X(restore) \
+	X(uri) \
+	X(pause) \
+	X(resume) \
+	X(maintenance) \
+	X(restart) \
+	X(reload) \
+	X(remove) \
+	X(rejoin) \
+	X(reclone) \
+	X(rotate) \
+	X(agent_restart) \
+	X(set) \
+	X(support_bundle) \
+	X(detach) \
+	X(completion) \
+	X(force_quorum) \
+	X(version) \
+	X(help)
+
+#define DECLARE(name)	extern const struct command command_##name;
+#define ADDRESS(name)	&command_##name,
+
+COMMANDS(DECLARE)
+
+static const struct command *const commands[] = { COMMANDS(ADDRESS) NULL };
+
+const struct command *
+cli_command(unsigned number)
+{
+	return commands[number];
+}
+
+const struct command *
+command_find(const char *name)
+{
+	const struct command *const *command = commands;
+
+	while (*command != NULL && !typed_is(name, (*command)->name))
+		command++;
+	return *command;
+}
