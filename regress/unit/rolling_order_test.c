@@ -7,14 +7,6 @@
 
 #include "tap.h"
 
-/* The table of the program, which is not linked here. */
-const struct command *
-cli_command(unsigned number)
-{
-	(void)number;
-	return NULL;
-}
-
 /* n1 is primary or about to be, n2 coordinates, n4 is a witness. */
 static void
 order_is(const char *primary, const char *want, const char *name)
