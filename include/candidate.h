@@ -22,7 +22,8 @@
 	X(4, "named by the operator")					\
 	X(5, "least WAL still to replay")				\
 	X(6, "higher priority")						\
-	X(7, "smaller member id: who joined first")
+	X(7, "configured like the last primary, as far as is known")	\
+	X(8, "smaller member id: who joined first")
 
 struct candidate {
 	uint32_t member_id;
@@ -33,6 +34,7 @@ struct candidate {
 	bool named;
 	uint64_t backlog_bytes;
 	int32_t priority;
+	bool differs;		/* from the primary's configuration */
 };
 
 /* < 0 when a ranks before b; *rule is the number that decided. */

@@ -17,6 +17,7 @@
 #include "order.h"
 #include "repository.h"
 #include "settings.h"
+#include "state_configuration.h"
 #include "state_job.h"
 #include "state_member.h"
 #include "state_restore.h"
@@ -62,7 +63,8 @@
 	X(CMD_CHORE, "work on a repository")				\
 	X(CMD_RESTORE, "restore")					\
 	X(CMD_SEEN, "seen while watching")				\
-	X(CMD_HANDOVER, "handover")
+	X(CMD_HANDOVER, "handover")					\
+	X(CMD_CONFIGURATION, "PostgreSQL configuration")
 
 enum command_type {
 	CMD_NONE,
@@ -223,6 +225,7 @@ struct command {
 		struct restore_news restore;
 		struct seen_news seen;
 		struct handover_news handover;
+		struct configuration_change configuration;
 	} u;
 };
 

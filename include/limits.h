@@ -29,6 +29,7 @@
 #define LEDGER_MAX		256	/* epochs remembered */
 #define OUTAGES_MAX		16	/* of an observed cluster, remembered */
 #define EVENTS_MAX		128	/* entries of the event ring */
+#define EVENT_TEXT_MAX		191	/* one of those events, bytes */
 #define COVERS_MAX		8	/* epochs whose cover is still held */
 #define INVITATIONS_MAX		4	/* tokens that are good at a time */
 #define REVOKED_MAX		16	/* keys remembered that are over */

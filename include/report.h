@@ -190,6 +190,44 @@ struct report_writing {
 	uint32_t during_ms;	/* 0 = not known */
 };
 
+/* How far a node is with the cluster's PostgreSQL configuration. */
+struct report_configuration {
+	char error[TEXT_MAX_LEN + 1];	/* why its files lack the agreed one */
+	/*
+	 * PostgreSQL did not start with its files, for this reason, and runs
+	 * with the previous configuration.
+	 */
+	char start_error[TEXT_MAX_LEN + 1];
+	uint64_t suspect_version;	/* had settings that were new at that
+					 * start; 0 = none */
+};
+
+enum rules_difference {
+	RULES_SAME,
+	RULES_PRIMARY_ADMITS_MORE,
+	RULES_STANDBY_ADMITS_MORE,
+	RULES_OTHER
+};
+
+/* How a standby's configuration differs from its primary's; see drift.h. */
+struct report_differences {
+	uint64_t epoch;		/* of that primary; 0 = no difference is known */
+	uint8_t rules;		/* enum rules_difference */
+	bool ident;		/* in pg_ident.conf, not pg_hba.conf */
+	uint32_t line;		/* of the first rule that differs; 0 = unknown */
+	uint32_t setting_count;
+	char settings[128];	/* the names of the first few */
+	char missing[128];	/* extensions and libraries that the host lacks */
+	bool predates_primary;	/* the primary is unedited since its promotion */
+};
+
+bool	report_differences_equal(const struct report_differences *a,
+	    const struct report_differences *b);
+
+struct report_program {
+	bool replaced;		/* PostgreSQL was upgraded but not restarted */
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -203,7 +241,10 @@ struct report_writing {
 	X(5, stall)							\
 	/* 6: rewinds and copies */					\
 	/* 7 and above: everything else */				\
-	X(7, writing)
+	X(7, writing)							\
+	X(8, configuration)						\
+	X(9, differences)						\
+	X(10, program)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

@@ -22,6 +22,7 @@
 #include "record.h"
 #include "repository.h"
 #include "settings.h"
+#include "state_configuration.h"
 #include "state_job.h"
 #include "state_member.h"
 #include "state_restore.h"
@@ -33,12 +34,11 @@
  * The cluster's own level (struct state) is what is written; it rises by an
  * entry once every member understands more, and never falls.
  */
-#define LEVEL_NEWEST	4u
+#define LEVEL_NEWEST	5u
 #define LEVEL_ARCHIVE	2u	/* from here on there is a struct archived */
 #define LEVEL_BACKUP	3u	/* ... and repositories, and a restore */
 #define LEVEL_WATCH	4u	/* ... and members that are only watched */
-
-#define EVENT_TEXT_MAX	191
+#define LEVEL_CONFIGURATION 5u	/* ... and PostgreSQL's configuration */
 
 /*
  * So many epochs and timelines a survivor of force-quorum leaves out: those
@@ -125,6 +125,7 @@ struct state {
 	uint32_t last_run_id;		/* of a chore on either */
 	struct restore restore;
 	struct watch watch;
+	struct configuration_id configuration;
 
 	uint32_t job_count;
 	struct job jobs[JOBS_MAX];

@@ -109,6 +109,8 @@ fill_report(struct agent_services *services, struct report *report)
 	if (model_host(node_served(services))->manager_runs)
 		report->more.manager = (struct report_manager){ .kind = MANAGER_PATRONI,
 		    .runs = true };
+	if (node_served(services)->configured_differently)
+		report->more.differences.epoch = 1;
 	if (!node_served(services)->rewinds_in_place)
 		return;
 	report->more.copy = COPY_UNKNOWN;

@@ -130,6 +130,9 @@
 	X(watch_agents_die) X(watch_their_failover)			\
 	X(take_beside_manager) X(take_without_majority)			\
 	X(take_meets_rival) X(take_interrupted) X(give_interrupted)	\
+	/* scenario_configuration.c */					\
+	X(configuration_on_minority) X(configuration_changed_twice)	\
+	X(configuration_differs)					\
 	/* scenario_silence.c */					\
 	X(vanished_together) X(target_seals_slowly)			\
 	X(target_lost_under_seal) X(silent_links)			\

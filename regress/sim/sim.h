@@ -448,6 +448,7 @@ struct node {
 	struct disk_image backup;	/* of it, from some time ago */
 	int64_t set_back_at;		/* it was put in place then ... */
 	uint64_t forgotten;		/* ... of one with this promise */
+	bool configured_differently;	/* from the first primary */
 	bool rewinds_in_place;		/* as a program of before: half a rewind
 					 * is nothing, and it says nothing */
 	bool store_lost;		/* its files are damaged or absent */

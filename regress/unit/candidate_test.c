@@ -89,7 +89,12 @@ test_rules(void)
 	b.priority = 0;
 	a.member_id = 1;
 	b.member_id = 2;
-	is_before(a, b, 7, "smaller member id");
+	is_before(a, b, 8, "smaller member id");
+
+	a.differs = true;
+	is_before(b, a, 7, "configured like the primary");
+	a.priority = 1;
+	is_before(a, b, 6, "but only among equals");
 }
 
 /* Few values each, so that equals are common. */

@@ -341,6 +341,44 @@ test_successor(void)
 	is_int(decide_successor(&w.input), 2, "unless both are");
 }
 
+static void
+comes_back_with_previous_settings(uint64_t suspect_version)
+{
+	struct report_configuration *found = &report_of(2)->more.configuration;
+
+	cluster_start(3);
+	w.state.level = LEVEL_CONFIGURATION;
+	w.state.configuration.version = 7;
+	begin(RESTART_HAND_OVER, 1, 2, 3);
+	steps(JOB_STEP_LEAVE, 2, "n2 leaves the list");
+	settle();
+	steps(JOB_STEP_DOWN, 2, "n2 stops");
+	stops(2);
+	steps(JOB_STEP_BACK, 2, "n2 starts");
+	be_well(2);
+	snprintf(found->start_error, sizeof(found->start_error), "no memory");
+	found->suspect_version = suspect_version;
+	say_all();
+}
+
+static void
+test_failed_start(void)
+{
+	comes_back_with_previous_settings(7);
+	ok(carry_out(CMD_CONFIGURATION) && w.state.configuration.taken_back &&
+	    w.state.configuration.version == 8, "new settings are taken back");
+	ok(carry_out(CMD_JOB_END) && job()->status == JOB_FAILED &&
+	    strstr(job()->text, "no memory") != NULL,
+	    "the restart ends with PostgreSQL's reason");
+
+	comes_back_with_previous_settings(0);
+	ok(carry_out(CMD_JOB_END) && !w.state.configuration.taken_back,
+	    "a mistake in the node's own files takes nothing back");
+	comes_back_with_previous_settings(6);
+	ok(carry_out(CMD_JOB_END) && !w.state.configuration.taken_back,
+	    "a version that the node has not tried is not taken back");
+}
+
 int
 main(void)
 {
@@ -350,6 +388,7 @@ main(void)
 	test_paused();
 	test_keeps_k();
 	test_fails();
+	test_failed_start();
 	test_in_place();
 	return done_testing();
 }

@@ -16,7 +16,7 @@
 #define RULE_4 "named by the operator"
 #define RULE_5 "least WAL still to replay"
 #define RULE_6 "higher priority"
-#define RULE_7 "smaller member id"
+#define RULE_8 "smaller member id"
 #define BEFORE(rule) "  before the next by rule " #rule ": " RULE_##rule "\n"
 #define ALONE "no standby had to acknowledge"
 
@@ -33,7 +33,7 @@ test_failover(void)
 	primary_dies();
 	is_int(wanted(), CMD_SEAL, "the primary died: seal");
 	is_trace(DIED
-	    CANDIDATE(1, "n2") BEFORE(7)
+	    CANDIDATE(1, "n2") BEFORE(8)
 	    CANDIDATE(2, "n3") BEFORE(1)
 	    "candidate 3: n1 at epoch 1, 0/0, 0 bytes to replay, not "
 	    "eligible: PostgreSQL is not running\n"
@@ -95,7 +95,7 @@ test_refusal(void)
 	    "PostgreSQL port answers 0, dead at 2\n"
 	    "primary n1 is silent to a majority and its PostgreSQL does not "
 	    "answer\n"
-	    CANDIDATE(1, "n2") BEFORE(7) CANDIDATE(2, "n3")
+	    CANDIDATE(1, "n2") BEFORE(8) CANDIDATE(2, "n3")
 	    "cover of epoch 1: " ALONE ", commits may be on n1 alone -> not "
 	    "met: it is not sealed with its WAL\n"
 	    "a seal could not be followed by a promotion -> not sealed, epoch "
@@ -131,7 +131,7 @@ test_silent(void)
 	    "PostgreSQL port answers 0, dead at 2\n"
 	    "primary n1 is silent to a majority and its PostgreSQL does not "
 	    "answer\n"
-	    CANDIDATE(1, "n2") BEFORE(7) CANDIDATE(2, "n3")
+	    CANDIDATE(1, "n2") BEFORE(8) CANDIDATE(2, "n3")
 	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2,n3}, 2 of 2 "
 	    "needed -> met: enough\n"
 	    "-> seal epoch 2\n", "silence: why it seals");

@@ -102,6 +102,7 @@ test_standby_ladder(void)
 	expect(role, DUTY_DONE_HALTED, tried | OF_STREAMING,
 	    "one that streams is, whatever its replay does");
 	f.streaming = false;
+	tried |= BIT(DUTY_TAKE_HBA);
 	expect(role, DUTY_WAIT_HALTED, tried, "else it waits for a restart");
 	f.halted = false;
 	expect_why("replay is paused, and n1 is followed only when it goes "

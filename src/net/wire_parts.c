@@ -59,6 +59,33 @@ format_writing(struct codec *codec, struct report_writing *writing)
 	codec_u32(codec, &writing->during_ms);
 }
 
+static void
+format_configuration(struct codec *codec, struct report_configuration *part)
+{
+	codec_string(codec, part->error, sizeof(part->error));
+	codec_string(codec, part->start_error, sizeof(part->start_error));
+	codec_u64(codec, &part->suspect_version);
+}
+
+static void
+format_differences(struct codec *codec, struct report_differences *part)
+{
+	codec_u64(codec, &part->epoch);
+	codec_enum(codec, &part->rules, RULES_OTHER);
+	codec_bool(codec, &part->ident);
+	codec_u32(codec, &part->line);
+	codec_u32(codec, &part->setting_count);
+	codec_string(codec, part->settings, sizeof(part->settings));
+	codec_string(codec, part->missing, sizeof(part->missing));
+	codec_bool(codec, &part->predates_primary);
+}
+
+static void
+format_program(struct codec *codec, struct report_program *part)
+{
+	codec_bool(codec, &part->replaced);
+}
+
 /* ---- the table, made from REPORT_PART_LIST ---- */
 
 #define X(tag, name)							\

@@ -68,8 +68,13 @@ candidate_compare(const struct candidate *a, const struct candidate *b,
 	if (a->priority < b->priority)
 		return 1;
 
-	/* 7. smaller member id */
+	/* 7. configured like the last primary */
 	*rule = 7;
+	if (a->differs != b->differs && !RULE_OFF("configured-alike"))
+		return a->differs ? 1 : -1;
+
+	/* 8. smaller member id */
+	*rule = 8;
 	assert(a->member_id != b->member_id);
 	return a->member_id < b->member_id ? -1 : 1;
 }

@@ -44,11 +44,13 @@ decide_successor(const struct decide_input *input)
 		if (!may_succeed(input, member, hearing) ||
 		    !hearing->report.receiver_streaming)
 			continue;
+		flaws = hearing->report.more.differences.epoch != 0;
 		/* One that is paused may have much to replay first. */
-		flaws = hearing->report.replay_paused != REPLAY_GOES_ON;
+		if (hearing->report.replay_paused != REPLAY_GOES_ON)
+			flaws += 2;
 		if (!reach_is_settled(state, input->view, member->id,
 		    input->now) && !RULE_OFF("successor-reached"))
-			flaws += 2;
+			flaws += 4;
 		if (best == 0 || flaws < best_flaws || (flaws == best_flaws &&
 		    hearing->report.receive_lsn.value > most.value)) {
 			best = member->id;

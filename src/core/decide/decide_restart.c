@@ -265,12 +265,42 @@ is_to_acknowledge(const struct facts *f, const struct member *member)
 	    f->state->sync.count < SYNC_MAX;
 }
 
+/*
+ * PostgreSQL did not start with the node's files, and would not start on the
+ * next node either.  New settings of the cluster are taken back first.
+ */
+static bool
+end_after_failed_start(const struct facts *f, struct decision *d,
+    const struct job *job, const struct report_configuration *found)
+{
+	const struct configuration_id *agreed = &f->state->configuration;
+	const char *name = state_name(job->member_id, f->state);
+	struct configuration_id *id = &d->command.u.configuration.id;
+	const bool suspected = found->suspect_version != 0;
+
+	if (suspected && found->suspect_version == agreed->version &&
+	    !agreed->taken_back) {
+		decide_command(f, d, CMD_CONFIGURATION, "the settings that "
+		    "waited for a restart are taken back, because %s did not "
+		    "start with them", name);
+		*id = *agreed;
+		id->version++;
+		id->taken_back = true;
+		return true;
+	}
+	return give_up(f, d, job, "%s did not start with the new settings, %s: "
+	    "%s", name, suspected && agreed->taken_back ?
+	    "which are taken back" : "and uses the previous ones",
+	    found->start_error);
+}
+
 static bool
 restart_back(const struct facts *f, struct decision *d,
     const struct job *job)
 {
 	const struct member *member = state_member(f->state, job->member_id);
 	int64_t limit_ms = f->state->settings.clone_timeout_ms;
+	const struct report_configuration *found;
 
 	if (member == NULL)
 		return next_node(f, d, job, job->member_id);
@@ -278,6 +308,9 @@ restart_back(const struct facts *f, struct decision *d,
 		return decide_step_is_late(f, job, limit_ms) && give_up(f, d,
 		    job, "%s is not back within clone_timeout (%lld ms)",
 		    member->name, (long long)limit_ms);
+	found = &view_of(f->in->view, member->id)->report.more.configuration;
+	if (found->start_error[0] != '\0')
+		return end_after_failed_start(f, d, job, found);
 	/* A list that needs more than there are never takes it in. */
 	if (((is_to_acknowledge(f, member) && !is_in_list(&f->state->sync,
 	    member->id)) || !f->state->sync_settled) &&

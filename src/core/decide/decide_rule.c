@@ -383,6 +383,7 @@ fill_candidate(const struct facts *f, bool likely,
 	c->backlog_bytes = c->position.lsn.value > report->replay_lsn.value ?
 	    c->position.lsn.value - report->replay_lsn.value : 0;
 	c->priority = member->priority;
+	c->differs = report->more.differences.epoch != 0;
 }
 
 /* Ranks Q; returns how many, best first, and narrates. */

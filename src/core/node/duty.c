@@ -151,7 +151,7 @@ static const struct duty_row standby_rows[] = {
 	    "it has nothing that its upstream lacks"),
 	ROW(streams_slots_changed, DUTY_MAKE_SLOTS, ""),
 	ROW(streams_slots_behind, DUTY_ADVANCE_SLOTS, ""),
-	ROW(streams, DUTY_TAKE_HBA, ""),
+	ROW(always, DUTY_TAKE_HBA, ""),
 	ROW(streams, DUTY_KEEP_WAL, ""),
 	ROW(stuck, DUTY_WAIT, "it gets none of the WAL of " UPSTREAM
 	    ", though it is let in, and no start has helped"),

@@ -217,6 +217,9 @@ format_about_cluster(struct codec *codec, struct command *command)
 	case CMD_RESTORE:
 		format_restore_news(codec, &command->u.restore);
 		return true;
+	case CMD_CONFIGURATION:
+		format_configuration_change(codec, &command->u.configuration);
+		return true;
 	case CMD_INVITE:
 		format_invitation(codec, &command->u.invitation);
 		return true;
@@ -249,6 +252,8 @@ format_command(struct codec *codec, void *value)
 static uint32_t
 lowest_level(const struct command *command)
 {
+	if (command->type >= CMD_CONFIGURATION)
+		return LEVEL_CONFIGURATION;
 	if (command->type >= CMD_SEEN || (command->type == CMD_BOOTSTRAP &&
 	    command->u.bootstrap.first.phase == MEMBER_WATCHED))
 		return LEVEL_WATCH;

@@ -113,3 +113,15 @@ report_tells_news(const struct report *report, const struct report *before)
 	/* Padding that differs would be taken for news, never the reverse. */
 	return memcmp(&a, &b, sizeof(a)) != 0;
 }
+
+bool
+report_differences_equal(const struct report_differences *a,
+    const struct report_differences *b)
+{
+	return a->epoch == b->epoch && a->rules == b->rules &&
+	    a->ident == b->ident && a->line == b->line &&
+	    a->setting_count == b->setting_count &&
+	    a->predates_primary == b->predates_primary &&
+	    strcmp(a->settings, b->settings) == 0 &&
+	    strcmp(a->missing, b->missing) == 0;
+}

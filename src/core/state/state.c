@@ -248,6 +248,7 @@ static const struct {
 	[CMD_RESTORE] = { state_apply_restore, false },
 	[CMD_SEEN] = { state_apply_seen, true },
 	[CMD_HANDOVER] = { state_apply_handover, true },
+	[CMD_CONFIGURATION] = { state_apply_configuration, false },
 };
 
 static bool

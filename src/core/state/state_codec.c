@@ -334,9 +334,20 @@ format_with_watch(struct codec *codec, void *value)
 	format_watch(codec, value);
 }
 
+static void
+format_with_configuration(struct codec *codec, void *value)
+{
+	struct state *state = value;
+
+	format_with_watch(codec, state);
+	format_configuration_id(codec, &state->configuration);
+}
+
 static codec_format_fn *
 format_of(uint32_t level)
 {
+	if (level >= LEVEL_CONFIGURATION)
+		return format_with_configuration;
 	if (level >= LEVEL_WATCH)
 		return format_with_watch;
 	if (level >= LEVEL_BACKUP)

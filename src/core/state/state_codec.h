@@ -29,4 +29,10 @@ void	format_seen_news(struct codec *codec, struct seen_news *news);
 void	format_handover_news(struct codec *codec, struct handover_news *news);
 void	format_watch(struct codec *codec, struct state *state);
 
+/* ---- state_configuration.c ---- */
+void	format_configuration_id(struct codec *codec,
+	    struct configuration_id *id);
+void	format_configuration_change(struct codec *codec,
+	    struct configuration_change *change);
+
 #endif

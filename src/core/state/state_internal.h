@@ -34,6 +34,8 @@ bool	state_archived_is_sound(const struct archived *archived);
 apply_fn state_apply_repository, state_apply_chore, state_apply_restore;
 /* state_watch.c */
 apply_fn state_apply_seen, state_apply_handover;
+/* state_configuration.c */
+apply_fn state_apply_configuration;
 /* state_tag.c */
 apply_fn state_apply_member_tag, state_apply_member_mark;
 /* state_reign.c */
