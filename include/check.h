@@ -75,7 +75,10 @@
 	X(SOCKET, "socket", NODE, NEVER, NULL)				\
 	X(CLIENTS, "clients", NODE, NEVER, NULL)			\
 	X(SERVICE, "service", NODE, WARN, NULL)				\
-	X(VACUUM, "vacuum", NODE, WARN, NULL)
+	X(VACUUM, "vacuum", NODE, WARN, NULL)				\
+	X(DIFFERENCES, "differences", NODE, NEVER, NULL)		\
+	X(EXTENSIONS, "extensions", NODE, NEVER, NULL)			\
+	X(PROGRAM, "program", NODE, NEVER, NULL)
 
 enum check_id {
 #define X(symbol, name, who, shown, danger) CHECK_##symbol,
@@ -92,6 +95,8 @@ enum check_level {
 };
 
 #define CHECK_FIX_MAX	767
+#define CHECK_OLD_PROGRAM "PostgreSQL's package was upgraded, but the old " \
+	"program is still running"
 
 struct check_finding {
 	enum check_level level;

@@ -102,6 +102,17 @@
  *                                                      "min","max","unit","help"}...]}
  * config-set       {"set":{K:"V"},"unset":[K],        {"changes":[{"name","from","to"}...]}
  *                   "dry_run":bool}
+ * config-state     {}                                 {"id","primary","nodes":[...],...}
+ * config-read      {"node"?,"offset", and "id" for a  {"piece","size","digest"}
+ *                   document or "rules":bool for
+ *                   configuration_node_facts()}
+ * config-store     {"node"?,"id","offset","size",     with the last piece, the result of
+ *                   "piece","check","dry_run"}         configuration_node_check()
+ * config-commit    {"id","holders":{NODE:true},
+ *                   "events":[TEXT],"dry_run"}
+ * config-install   {"node"?,"version"}                -; that version is in the node's files
+ * config-parameters {"node"?,"names":[NAME]}          {NAME:{"value","next","file","context",
+ *                                                      "unit","pending"}}
  * lease            {}                                 {"epoch":N,"left_ms":N}; exit 3 and why,
  *                                                      unless this node's primary may archive
  */

@@ -40,6 +40,8 @@ struct control_parts {
 	struct checker *checker;
 	struct backups *backups;
 	struct curve_keeper *curves;
+	struct configuration_keeper *configuration;
+	struct drift_watch *drift;
 	const struct control_calls *calls;
 };
 

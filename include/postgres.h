@@ -160,6 +160,8 @@ int	postgres_take_over(const struct postgres *pg, bool dry_run,
 /* The same, waiting for nobody. */
 int	postgres_take_over_now(const struct postgres *pg, char *changes,
 	    size_t changes_size, char *errmsg);
+/* The same for the includes in postgresql.conf alone. */
+int	postgres_renew_includes(const struct postgres *pg, char *errmsg);
 /*
  * The way back (detach): the include, start.conf and the unit; copies of ours
  * are removed.  The user's postgresql.conf keeps what was edited since.
@@ -273,6 +275,8 @@ int	postgres_try_hba(const struct postgres *pg,
 	    const char *const *addresses, unsigned address_count,
 	    unsigned *first_line, char *errmsg);
 int	postgres_keep_hba(const struct postgres *pg, char *errmsg);
+/* The user's file has been checked in another way: the next start uses it. */
+int	postgres_trust_hba(const struct postgres *pg, char *errmsg);
 /* The text of it; user NULL: the gate.  To be freed. */
 char	*postgres_hba_text(const struct postgres *pg,
 	    const char *const *addresses, unsigned address_count,

@@ -49,7 +49,7 @@ bool	postgres_has_own_way(const struct postgres *pg);
  * were others; 0; -1.  [worker] */
 int	postgres_mend_hba(const struct postgres *pg, char *errmsg);
 /* STATE_DIR/pg_ident.conf: the map of AGENT_ROLE, then the user's lines, those
- * that are none aside.  [worker] */
+ * that are none aside.  1: it has changed; 0; -1.  [worker] */
 int	postgres_write_ident(const struct postgres *pg, char *errmsg);
 
 /*
@@ -58,6 +58,9 @@ int	postgres_write_ident(const struct postgres *pg, char *errmsg);
  * 127.0.0.1.  NULL with errmsg.  [worker]
  */
 PGconn	*postgres_connect(const struct postgres *pg, char *errmsg);
+/* As AGENT_ROLE by our own socket; the caller checks PQstatus().  [worker] */
+PGconn	*postgres_connect_as_agent(const struct postgres *pg,
+	    const char *database);
 
 /* SQL: makes the role, or makes it whole again. */
 #define AGENT_ROLE_CREATE	"CREATE ROLE " AGENT_ROLE

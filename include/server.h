@@ -97,6 +97,11 @@ struct server {
 	uint64_t released_index;	/* ... under the order of this entry */
 
 	struct wal_check wal;
+	struct {			/* see configuration_keeper.h */
+		bool awaited;		/* the node may lack the agreed one */
+		monotime_t since;	/* a start has waited since then */
+		struct report_configuration start;	/* of the last start */
+	} configuration;
 	struct run_seal seal;		/* and the answer to it */
 	struct run_promote promote;	/* and what it opened */
 };

@@ -76,6 +76,7 @@ struct start_work {
 	uint32_t gate_timeline;		/* ... and what its fork is of */
 	struct guard_page_agent page;
 	char guard_program[CONF_PATH_MAX], watchdog[CONF_PATH_MAX];
+	struct configuration_id configuration;	/* to be installed first */
 	/* given, and found anew */
 	bool portless;
 	int64_t log_from;		/* where its log begins */
@@ -83,6 +84,7 @@ struct start_work {
 	bool blamed;			/* they are: nothing was started */
 	char words[TEXT_MAX_LEN + 1];	/* the last of its log */
 	bool taken_back;		/* settings that others had set */
+	struct report_configuration fallback;	/* why not with its own files */
 };
 
 /*

@@ -3,6 +3,7 @@
  *
  * A file that is taken must be written as one that is taken and says the
  * same.  Each line is a KEY=VALUE and an address as well.
+ * The text is also read as a file of `config apply` and as a pg_hba.conf.
  */
 #include "conf.h"
 
@@ -13,7 +14,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "configuration_file.h"
 #include "fuzz.h"
+#include "rule_list.h"
 
 const char *__lsan_default_suppressions(void);
 
@@ -73,6 +76,28 @@ check_file(const char *path)
 	assert(memcmp(&conf, &again, sizeof(conf)) == 0);
 }
 
+/* A list that is put into a node's file is found there again. */
+static void
+check_configuration(const char *text)
+{
+	char errmsg[ERRMSG_MAX], *list = rule_list_shared(text, errmsg);
+	char *file = rule_list_merge("local a b peer\n", text, false, errmsg);
+	struct hba_rules rules;
+	size_t i;
+
+	json_decref(configuration_file_parse(text, errmsg));
+	assert(hba_rules_parse(&rules, text, false, errmsg) == 0);
+	for (i = 0; i < rules.count; i++)
+		(void)hba_rule_hides(&rules.rules[0], &rules.rules[i]);
+	hba_rules_free(&rules);
+	assert((list == NULL) == (file == NULL));
+	free(list);
+	list = file != NULL ? rule_list_shared(file, errmsg) : NULL;
+	assert(file == NULL || strcmp(list, "local a b peer\n") == 0);
+	free(list);
+	free(file);
+}
+
 static void
 open_once(void)
 {
@@ -104,6 +129,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(text != NULL);
 	memcpy(text, data, size);
 	text[size] = '\0';
+	check_configuration(text);
 	for (line = strtok_r(text, "\n", &save); line != NULL && lines < 16;
 	    line = strtok_r(NULL, "\n", &save), lines++)
 		check_line(line);

@@ -12,7 +12,9 @@
 #include "../fixtures/golden.h"
 #include "backups.h"
 #include "check.h"
+#include "configuration_keeper.h"
 #include "curves_keep.h"
+#include "drift_watch.h"
 #include "execute.h"
 #include "fuzz.h"
 #include "provision.h"
@@ -23,6 +25,8 @@ static struct server server;
 static struct lease_client lease;
 static struct coordinator coordinator;
 static struct membership membership;
+static struct configuration_keeper keeper = { .server = &server };
+static struct drift_watch drift = { .keeper = &keeper };
 static struct control control;
 static bool coordinates;
 static unsigned results, progresses, forwarded;
@@ -81,6 +85,13 @@ local_coordinator(const struct local *a)
 {
 	(void)a;
 	return coordinates ? 2 : 1;
+}
+
+void
+local_ask_turn(struct local *a, enum turn_cause cause)
+{
+	(void)a;
+	(void)cause;
 }
 
 uint32_t
@@ -330,6 +341,7 @@ start_once(void)
 	control.parts = (struct control_parts){
 		.local = &local, .server = &server, .coordinator = &coordinator,
 		.membership = &membership, .calls = &calls,
+		.configuration = &keeper, .drift = &drift,
 		.curves = curve_keeper_new(&coordinator, &membership.asker),
 		.checker = checker_new(&server, &membership.asker, &calls)
 	};

@@ -138,7 +138,7 @@ is_deeply([ complete('switchover', 'n') ], [ qw(n1 n2 n3) ],
     '... names of nodes');
 is_deeply([ complete('config', 'set', 'lea') ], [ 'lease' ],
     '... of settings');
-is_deeply([ complete('config', 's') ], [ qw(show set) ], '... verbs');
+is_deeply([ complete('config', 's') ], [ qw(show set share) ], '... verbs');
 is_deeply([ complete('promote', '--acc') ], [ '--accept-data-loss' ],
     '... options of the command');
 is_deeply([ complete('status', '--acc') ], [], '... and of no other');

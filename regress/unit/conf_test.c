@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../../src/lib/conf_text.h"
+#include "conf_text.h"
 #include "log.h"
 
 #include "tap.h"

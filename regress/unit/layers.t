@@ -16,7 +16,7 @@ my $build = abs_path($ENV{FAILOVERD_BUILD} || '.');
 my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 
 my @layers = qw(core core/raft core/state core/decide core/node lib guard net
-    consensus postgres execute membership repository control agent);
+    consensus postgres configuration execute membership repository control agent);
 # Programs of their own: they may use every layer, and nothing may use them.
 my @programs = qw(provision cli copy archive backup);
 

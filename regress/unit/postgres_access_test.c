@@ -2,7 +2,7 @@
  * postgres_access_test.c - who is let in: the user's files in one piece, the
  * agent's own way beside them, and what its sessions bring along.
  */
-#include "../../src/postgres/postgres_access.h"
+#include "postgres_access.h"
 
 #include <ftw.h>
 #include <stdlib.h>

@@ -49,6 +49,8 @@ look(struct agent_services *table, bool beat)
 		location_beat(&services->agent.server);
 	}
 	secrets_turn(&services->membership.secrets);
+	configuration_keeper_turn(&services->configuration);
+	drift_watch_turn(&services->drift);
 }
 
 /* The address may be that of the manager whose server is only watched. */
@@ -95,6 +97,8 @@ fill_report(struct agent_services *table, struct report *report)
 
 	pooler_fill_report(&services->pooler, report);
 	secrets_fill_report(&services->membership.secrets, report);
+	configuration_keeper_fill_report(&services->configuration, report);
+	drift_watch_fill_report(&services->drift, report);
 	certificate_fill_report(&services->membership.certificate, report);
 	check_fill_report(services->checker, report);
 	former_fill_report(&services->membership.former, report);
@@ -300,12 +304,17 @@ wire_control(struct services *services, struct control_parts *parts)
 		.replace = replace,
 		.replace_failure = replace_failure, .stop_at = end_at
 	};
+	services->configuration.server = &agent->server;
+	services->configuration.asker = &services->membership.asker;
+	services->drift.keeper = &services->configuration;
 	services->checker = checker_new(&agent->server,
 	    &services->membership.asker, &services->calls);
 	services->backups = backups_new(&agent->server,
 	    &services->membership.asker, services->backup_program);
 	*parts = (struct control_parts){ .local = &agent->local,
 		.server = &agent->server,
+		.configuration = &services->configuration,
+		.drift = &services->drift,
 		.coordinator = &agent->coordinator,
 		.membership = &services->membership,
 		.checker = services->checker,

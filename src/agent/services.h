@@ -6,7 +6,9 @@
 #define FAILOVERD_SERVICES_H
 
 #include "agent.h"
+#include "configuration_keeper.h"
 #include "control_server.h"
+#include "drift_watch.h"
 #include "host_world.h"
 #include "membership.h"
 #include "pooler.h"
@@ -17,6 +19,8 @@ struct services {
 	struct agent agent;
 
 	struct membership membership;
+	struct configuration_keeper configuration;
+	struct drift_watch drift;
 	struct control *control;
 	struct control_calls calls;
 	struct control_parts parts;

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "file.h"
+#include "postgres_cluster_files.h"
 #include "postgres_file.h"
 #include "backup_run.h"
 
@@ -215,6 +216,22 @@ install_plain(struct run *run, const struct postgres *pg, const char *name,
 	return result;
 }
 
+/* The values of `config set --node` were meant for a host that is lost. */
+static int
+set_node_values_aside(struct run *run, const struct postgres *pg)
+{
+	char path[CONF_PATH_MAX], kept[PATH_SIZE];
+
+	if (postgres_path(path, pg->data_dir, POSTGRES_NODE_CONF,
+	    run->errmsg) != 0)
+		return -1;
+	snprintf(kept, sizeof(kept), "%s" KEPT_SUFFIX, path);
+	if (rename(path, kept) == 0)
+		return postgres_file_write(path, "", 0640, NULL, run->errmsg);
+	return errno == ENOENT ? 0 : fail(run->errmsg,
+	    "could not rename \"%s\": %s", path, strerror(errno));
+}
+
 int
 saved_install(struct run *run, const struct postgres *pg)
 {
@@ -224,6 +241,7 @@ saved_install(struct run *run, const struct postgres *pg)
 	/* The other two are where the first one says. */
 	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) != 0 ||
 	    copy_parts(run, saved, beside) != 0 ||
+	    set_node_values_aside(run, pg) != 0 ||
 	    install_main(run, pg, beside) != 0 ||
 	    postgres_locate(&run->pg, &run->conf, run->errmsg) != 0 ||
 	    install_plain(run, pg, "pg_hba.conf", run->pg.user_hba_file) != 0)

@@ -24,6 +24,7 @@
 	X(jobs) \
 	X(check) \
 	X(config) \
+	X(hba) \
 	X(backup) \
 	X(restore) \
 	X(uri) \

@@ -104,6 +104,11 @@ cmd_reload(struct cli *cli)
 		take_answer(cli, json_string_value(name), &answer, nodes);
 		answer_clear(&answer);
 	}
+	/* The warnings come as progress; an older agent has none. */
+	if (failed == 0 && cli_call(cli, "config-differences", NULL, NULL,
+	    &answer) == ANSWER_INTERRUPTED)
+		return cli_finish(cli, &answer);
+	answer_clear(&answer);
 	if (failed == 0)
 		answer_set(&answer, EXIT_DONE, NULL, "done");
 	else

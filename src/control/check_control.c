@@ -90,6 +90,13 @@ round_done(void *arg, json_t *nodes)
 	    "failures", total[CHECK_FAIL]));
 }
 
+static void
+check_all(struct request *r)
+{
+	r->pending++;
+	check_round(r->parts->checker, false, round_done, r);
+}
+
 void
 control_check(struct request *r)
 {
@@ -113,6 +120,5 @@ control_check(struct request *r)
 		    "Run failoverctl status to see the names.", NULL);
 		return;
 	}
-	r->pending++;
-	check_round(r->parts->checker, false, round_done, r);
+	request_compare(r, check_all);
 }

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "checker.h"
+#include "drift.h"
 #include "json_text.h"
 #include "other_slots.h"
 
@@ -87,6 +88,24 @@ overrides_json(const struct postgres_overrides *overrides)
 	return array;
 }
 
+static void
+note_differences(struct checker *checker, const struct check_facts *facts,
+    const struct report_more *more)
+{
+	char text[ERRMSG_MAX];
+	bool found = drift_describe(&more->differences, facts->primary,
+	    facts->node, 1, text);
+
+	check_note(checker, CHECK_DIFFERENCES, found ? CHECK_WARN : CHECK_NONE,
+	    "Run failoverctl config share with the name of the node that is "
+	    "right.", "%s", text);
+	found = drift_describe_missing(&more->differences, facts->node, text);
+	check_note(checker, CHECK_EXTENSIONS, found ? CHECK_WARN : CHECK_NONE, "",
+	    "%s", text);
+	check_note(checker, CHECK_PROGRAM, more->program.replaced ? CHECK_WARN :
+	    CHECK_NONE, "failoverctl restart --rolling", CHECK_OLD_PROGRAM);
+}
+
 json_t *
 check_answer(struct checker *checker, const struct check_facts *facts,
     int64_t received_us)
@@ -98,6 +117,7 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	checker->calls->report(checker->calls->arg, &report);
 	memset(findings, 0, sizeof(findings));
 	check_judge(facts, findings);
+	note_differences(checker, facts, &report.more);
 	check_put_notes(checker, findings);
 	data = json_pack("{s:o,s:I,s:I,s:s,s:I,s:o,s:o}", "checks",
 	    findings_json(findings), "received_us", (json_int_t)received_us,

@@ -65,7 +65,7 @@
 	"  WHERE sourcefile = $2"					\
 	" UNION ALL SELECT 'kept', l.name, coalesce(s.setting, l.setting)" \
 	"  FROM (SELECT DISTINCT ON (lower(name)) name, setting"	\
-	"    FROM files WHERE sourcefile <> $1 AND error IS NULL"	\
+	"    FROM files WHERE sourcefile <> $1"				\
 	"     AND sourcefile !~ '/postgresql[.]auto[.]conf$'"		\
 	"    ORDER BY lower(name), seqno DESC) l"			\
 	"   LEFT JOIN pg_settings s ON s.name = lower(l.name)"		\

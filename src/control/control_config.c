@@ -10,6 +10,7 @@
 
 #include "archive_command.h"
 #include "check_round.h"
+#include "configuration.h"
 #include "control.h"
 #include "control_internal.h"
 #include "decide.h"
@@ -50,8 +51,9 @@ control_config_show(struct request *r)
 		json_array_append_new(list, json_pack("{s:s,s:s,s:s,s:s}",
 		    "name", line.name, "value", line.value, "default", "",
 		    "help", line.help));
-	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}", "settings",
-	    list));
+	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o,s:o}", "settings",
+	    list, "configuration",
+	    configuration_id_json(&r->local->state.configuration)));
 }
 
 /* To its default, whatever kind it is. */

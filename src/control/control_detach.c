@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "bootstrap.h"
+#include "configuration_store.h"
 #include "control.h"
 #include "control_internal.h"
 #include "execute.h"
@@ -63,6 +64,9 @@ give_back_run(uv_work_t *req)
 	    away, strerror(errno));
 	if (g->result == 0 && g->conf.has_postgresql)
 		g->result = postgres_forget_alone(&g->pg, g->errmsg);
+	if (g->result == 0)
+		g->result = configuration_store_clear(g->conf.state_dir,
+		    g->errmsg);
 	if (g->result == 0)
 		g->result = found_give_up(&g->conf, g->errmsg);
 }

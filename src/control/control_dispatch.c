@@ -69,6 +69,15 @@ static const struct {
 	{ "check", control_check, false, false },
 	{ "config-show", control_config_show, false, false },
 	{ "config-set", control_config_set, true, false },
+	{ "config-state", control_config_state, true, false },
+	{ "config-read", control_config_read, false, false },
+	{ "config-store", control_config_store, false, false },
+	{ "config-commit", control_config_commit, true, true },
+	{ "config-install", control_config_install, false, false },
+	{ "config-parameters", control_config_parameters, false, false },
+	{ "config-summary", control_config_summary, false, false },
+	{ "config-compare", control_config_compare, false, false },
+	{ "config-differences", control_config_differences, true, false },
 	{ "backup", control_backup, true, true },
 	{ "backup-set", control_backup_set, true, true },
 	{ "backup-state", control_backup_state, false, false },
@@ -171,6 +180,22 @@ run(struct request *r)
 	request_result(r, EXIT_REFUSED, text, hint, NULL);
 }
 
+/* failoverctl begins maintenance and a restart with a dry run. */
+static bool
+may_change_primary(const struct request *r)
+{
+	const struct reign *reign = state_reign(&r->local->state);
+	const char *node = request_text_arg(r, "node");
+
+	if (strcmp(r->cmd, "maintenance") == 0)
+		return request_flag_arg(r, "dry_run") && reign != NULL &&
+		    strcmp(node, reign->name) == 0;
+	if (strcmp(r->cmd, "restart") == 0)
+		return request_flag_arg(r, "dry_run") && node[0] == '\0';
+	return strcmp(r->cmd, "switchover") == 0 ||
+	    strcmp(r->cmd, "promote") == 0;
+}
+
 static void
 run_at_coordinator(struct request *r)
 {
@@ -180,7 +205,8 @@ run_at_coordinator(struct request *r)
 			control_await_coordinator(r);
 	} else if (awaits_reports(r->coordinator)) {
 		r->waiting = run_at_coordinator;
-	} else {
+	} else if (!may_change_primary(r) ||
+	    !request_names_differences(r, run_at_coordinator)) {
 		run(r);
 	}
 }

@@ -51,6 +51,12 @@ struct request {
 	uint32_t job_id;
 	uint64_t judged_version;	/* of the state, for what it proposed */
 	unsigned committed;	/* entries of this request */
+	struct {		/* see control_drift.c */
+		uint64_t round;
+		unsigned unanswered;
+		int64_t patience_ms;
+		void (*then)(struct request *r);
+	} comparing;
 };
 
 /* ---- control.c ---- */
@@ -235,5 +241,28 @@ json_t	*control_tags_json(const struct state *state,
 /* ---- control_config.c ---- */
 void	control_config_show(struct request *r);
 void	control_config_set(struct request *r);
+
+/* ---- control_configuration.c ---- */
+void	control_config_state(struct request *r);
+void	control_config_read(struct request *r);
+void	control_config_store(struct request *r);
+void	control_config_commit(struct request *r);
+void	control_config_install(struct request *r);
+
+/* ---- control_drift.c ---- */
+void	control_config_summary(struct request *r);
+void	control_config_compare(struct request *r);
+void	control_config_differences(struct request *r);
+/* Has every standby compare itself with the primary, and then goes on. */
+void	request_compare(struct request *r, void (*then)(struct request *));
+/*
+ * For the coordinator.  True: the standbys are comparing, and again is called
+ * afterwards.  False: the client has been told of any differences.
+ */
+bool	request_names_differences(struct request *r,
+	    void (*again)(struct request *));
+
+/* ---- control_parameters.c ---- */
+void	control_config_parameters(struct request *r);
 
 #endif

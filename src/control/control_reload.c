@@ -18,12 +18,25 @@
 
 #define RELOAD_MS	10000	/* for files, signal and a look */
 
+/* Values of `config set` that hide a line of a file that was edited since. */
+#define SQL_HIDDEN							\
+	"WITH f AS (SELECT *, sourcefile ~ '/failoverd[.]\\w+[.]conf$'"	\
+	"  AS ours FROM pg_file_settings)"				\
+	" SELECT string_agg(DISTINCT format('%s (%s, line %s)', c.name," \
+	"  u.sourcefile, u.sourceline), ', ')"				\
+	" FROM f c JOIN f u ON lower(u.name) = c.name"			\
+	" WHERE c.ours AND NOT u.ours AND u.seqno < c.seqno"		\
+	"  AND u.setting <> c.setting"					\
+	"  AND (pg_stat_file(u.sourcefile, true)).modification >="	\
+	"   (pg_stat_file(c.sourcefile, true)).modification"
+
 /*
  * 'loaded' first; then each error with file and line.  A changed setting that
  * waits for a restart is none.
  */
 #define SQL_LOADED							\
-	"SELECT 'loaded', '', '' WHERE pg_conf_load_time() >="		\
+	"SELECT 'loaded', (" SQL_HIDDEN "), ''"				\
+	" WHERE pg_conf_load_time() >="					\
 	" to_timestamp($1::bigint / 1000000.0)"				\
 	" UNION ALL SELECT coalesce(sourcefile, ''),"			\
 	"  coalesce(sourceline::text, ''), concat_ws(': ', name, error)" \
@@ -77,8 +90,10 @@ reload_looked(void *arg, const char *error, int row_count, int column_count,
 		return;
 	}
 	if (row_count == 1) {
-		snprintf(text, sizeof(text), "%s has read its configuration",
-		    r->local->conf.node);
+		shorten_format(text, sizeof(text), "%s has read its "
+		    "configuration%s%s", r->local->conf.node, rows[1] != NULL ?
+		    ", but a value of \"failoverctl config set\" hides " : "",
+		    rows[1] != NULL ? rows[1] : "");
 		request_result(r, EXIT_DONE, text, NULL, NULL);
 		return;
 	}

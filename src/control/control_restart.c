@@ -49,6 +49,26 @@ pending_there(const struct coordinator *coordinator,
 	    "";
 }
 
+/*
+ * A standby keeps as much of some settings as its primary has.  So a value that
+ * is lowered for the whole cluster does not yet show as pending on a standby.
+ */
+static bool
+cluster_lowers(const struct coordinator *coordinator,
+    const struct restart *restart)
+{
+	const struct state *state = &coordinator->local->state;
+	const struct member *primary = state_member(state,
+	    state_reign(state)->primary_id);
+	bool raises, lowers = false;
+
+	if (state->configuration.version != 0 && restart->only == NULL &&
+	    primary != NULL)
+		pending_direction(pending_there(coordinator, restart, primary),
+		    &raises, &lowers);
+	return lowers;
+}
+
 /* A refusal, or NULL with that node taken in or left out. */
 static const char *
 take_node(const struct coordinator *coordinator, struct restart *restart,
@@ -68,7 +88,7 @@ take_node(const struct coordinator *coordinator, struct restart *restart,
 	if (report == NULL)
 		return "is not heard";
 	if (restart->pending && pending_there(coordinator, restart,
-	    member)[0] == '\0')
+	    member)[0] == '\0' && !cluster_lowers(coordinator, restart))
 		return NULL;
 	(void)pending_of(restart->request, member->name, &error);
 	if (error != NULL) {

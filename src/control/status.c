@@ -155,6 +155,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 	json_object_set_new(data, "archive", state->watch.on ? json_null() :
 	    status_archive_json(&s));
 	status_warn_of_backups(&s);
+	status_warn_of_differences(&s);
 	json_object_set_new(data, "backups", status_backups_json(state));
 	json_object_del(json_object_get(data, "backups"), "applied");
 	json_object_set_new(data, "cluster", json_string(state->cluster));

@@ -19,4 +19,7 @@ json_t	*status_backups_json(const struct state *state);
 /* Has a backup been due for an hour, and nothing is under way? */
 bool	status_backup_is_late(const struct repository *repository);
 
+/* Its warnings about nodes that are configured differently; the caller's. */
+json_t	*status_differences(const struct control_parts *parts);
+
 #endif

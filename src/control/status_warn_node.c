@@ -315,6 +315,13 @@ status_warn_of_node(struct status *s, const struct member *member,
 		    "%s lacks secrets of the cluster; its "
 		    "coordinator sends them unless it lacks them too",
 		    member->name);
+	if (hearing->report.more.configuration.error[0] != '\0')
+		status_warn(s, false, "failoverctl config diff",
+		    "%s lacks the cluster's PostgreSQL configuration: %s",
+		    member->name, hearing->report.more.configuration.error);
+	if (hearing->report.more.program.replaced)
+		status_warn(s, false, "failoverctl restart --rolling",
+		    "%s: " CHECK_OLD_PROGRAM, member->name);
 	warn_of_certificate(s, member, hearing->report.certificate_ends_s);
 	warn_of_space(s, member, &hearing->report);
 	if (member->phase == MEMBER_WATCHED) {

@@ -629,13 +629,15 @@ void
 execute_reload(struct execute *ex)
 {
 	ex->reload_wanted = true;
+	ex->hba.asked = true;
 	ex->in_force.hba_hash = 0;
 }
 
 bool
 execute_is_reloaded(const struct execute *ex)
 {
-	return !ex->reload_wanted;
+	return !ex->reload_wanted && (ex->in_force.gated ||
+	    (!ex->hba.asked && !ex->hba.answering));
 }
 
 bool

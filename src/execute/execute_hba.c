@@ -34,6 +34,7 @@ judged(struct execute *ex, const char *error)
 	struct hba_run *run = &ex->hba;
 
 	run->judged = run->stamp;
+	run->answering = false;
 	if (strcmp(run->error, error) == 0)
 		return;
 	shorten_copy(run->error, sizeof(run->error), error);
@@ -99,6 +100,7 @@ static void
 tried(struct work *work)
 {
 	struct execute *ex = work->ex;
+	const bool answering = ex->hba.answering;
 
 	if (work->task.result != 0)
 		judged(ex, work->task.result < 0 ? work->task.errmsg : "");
@@ -106,8 +108,10 @@ tried(struct work *work)
 		execute_sql(ex, "pg_hba.conf: look", SQL_HBA_ERRORS,
 		    PROBE_SQL_HBA_ERRORS, 0, NULL, 5000, checked);
 	/* The writer may leave without changing it again. */
-	if (work->task.result == FILE_BEING_SAVED)
+	if (work->task.result == FILE_BEING_SAVED) {
 		ex->hba.judged = 0;
+		ex->hba.answering = answering;
+	}
 }
 
 bool
@@ -117,10 +121,17 @@ hba_turn(struct execute *ex)
 	struct work *work;
 
 	/* Behind the gate the user's part is not in force at all. */
-	if (stamp == 0 || stamp == ex->hba.judged || ex->in_force.gated ||
-	    gate_is_closed(ex) || monotime_diff_ms(ex->local->now,
-	    ex->hba.tried) < 1000 || (work = work_of(ex, TASK_TRY_HBA)) == NULL)
+	if (ex->in_force.gated || gate_is_closed(ex))
 		return false;
+	if (!ex->hba.asked && (monotime_diff_ms(ex->local->now, ex->hba.tried) <
+	    1000 || (!ex->hba.answering && (stamp == 0 ||
+	    stamp == ex->hba.judged))))
+		return false;
+	work = work_of(ex, TASK_TRY_HBA);
+	if (work == NULL)
+		return false;
+	ex->hba.answering |= ex->hba.asked;
+	ex->hba.asked = false;
 	ex->hba.stamp = stamp;
 	ex->hba.tried = ex->local->now;
 	execute_work(work, "pg_hba.conf: try", tried);

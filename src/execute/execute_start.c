@@ -164,6 +164,7 @@ has_just_failed(const struct execute *ex, monotime_t failed)
 /* ---- starting ---- */
 
 #define LOOK_AGAIN_MS	50	/* while the WAL is being checked */
+#define CONFIGURATION_WAIT_MS	10000
 
 static void
 start_done(struct work *work)
@@ -187,6 +188,7 @@ start_done(struct work *work)
 	if (start->blamed)
 		return;
 	ex->relapse.log_from = start->log_from;
+	ex->server->configuration.start = start->fallback;
 	if (guarded_attach(ex->server, errmsg) != 0) {
 		ex->start_failed = ex->local->now;
 		execute_result(ex, ORDER_RUNNING, "could not reach the guard "
@@ -226,6 +228,29 @@ wal_allows_start(struct execute *ex, bool standby, uint32_t upstream_id)
 	return verdict == START_ALLOWED;
 }
 
+/*
+ * A node that was away learns the cluster's configuration before it lets clients
+ * in.  A failover does not wait for that, and no start waits for ever.
+ */
+static bool
+awaits_configuration(struct execute *ex)
+{
+	struct server *server = ex->server;
+
+	if (!server->configuration.awaited) {
+		server->configuration.since = monotime_never();
+		return false;
+	}
+	if (monotime_is_never(server->configuration.since))
+		server->configuration.since = ex->local->now;
+	if (ex->order.kind == ORDER_SEAL || ex->order.kind == ORDER_PROMOTE ||
+	    monotime_diff_ms(ex->local->now, server->configuration.since) >
+	    CONFIGURATION_WAIT_MS)
+		return false;
+	execute_again(ex, LOOK_AGAIN_MS);
+	return true;
+}
+
 void
 start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
     const struct ssn *ssn)
@@ -233,6 +258,7 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	struct start_work *start;
 
 	if (has_just_failed(ex, ex->start_failed) || damaged_stays_down(ex) ||
+	    awaits_configuration(ex) ||
 	    !wal_allows_start(ex, standby, upstream_id))
 		return;
 	start = execute_work_new(ex, TASK_START, sizeof(*start));
@@ -241,6 +267,7 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	start_fill(&start->work, &start->files, upstream_id, ssn);
 	start->files.standby = start->files.new_timeline = standby;
 	start->work.outlasts_order = true;
+	start->configuration = ex->local->state.configuration;
 	start->suspected = standby && relapse_is_suspected(ex);
 	start->log_from = ex->relapse.log_from;
 	if (upstream_id != 0 && ex->end_known && ex->plan == REJOIN_ATTACH) {

@@ -52,6 +52,8 @@ struct gate_run {
 /* What the user has changed in pg_hba.conf, and what became of it. */
 struct hba_run {
 	uint64_t judged, stamp;		/* of the file: last, now */
+	bool asked;		/* a reload wants the files read again ... */
+	bool answering;		/* ... and they are not judged yet */
 	monotime_t tried;
 	char found[TEXT_MAX_LEN + 1];	/* now */
 	char error[TEXT_MAX_LEN + 1];	/* of the last one; "" = in force */

@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "configuration_node.h"
+#include "file.h"
 #include "file_shared.h"
 #include "guard_link.h"
 #include "log.h"
@@ -162,16 +164,29 @@ work_prepare_promotion(const struct postgres *pg,
 	return postgres_reload(pg, errmsg);
 }
 
+/* This comes first, since no reload may see a pg_hba.conf that is on trial. */
+static int
+take_ident(const struct postgres *pg, char *errmsg)
+{
+	if (file_exists(pg->ident_file, errmsg) == 1 &&
+	    file_await_saved(pg->ident_file, FILE_BRIEFLY_MS, errmsg) != 0)
+		return FILE_BEING_SAVED;
+	return postgres_write_ident(pg, errmsg) == 1 ?
+	    postgres_reload(pg, errmsg) : 0;
+}
+
 int
 work_hba(const struct postgres *pg, const struct hba_work *hba, char *errmsg)
 {
 	const char *addresses[HBA_ADDRESSES_MAX];
 	unsigned count = list_addresses(&hba->addresses, addresses), first_line;
+	int result;
 
 	switch (hba->work.task.kind) {
 	case TASK_TRY_HBA:
-		return postgres_try_hba(pg, addresses, count, &first_line,
-		    errmsg);
+		result = take_ident(pg, errmsg);
+		return result != 0 ? result : postgres_try_hba(pg, addresses,
+		    count, &first_line, errmsg);
 	case TASK_KEEP_HBA:
 		return postgres_keep_hba(pg, errmsg) != 0 ? -1 :
 		    postgres_reload(pg, errmsg);
@@ -239,12 +254,27 @@ drop_dead_ends(const struct postgres *pg, const struct start_work *start,
 	return 0;
 }
 
+/* A failure is no reason to stay down; the agent tries again and warns. */
+static void
+install_configuration(const struct postgres *pg, struct start_work *start)
+{
+	struct configuration_install install = { .id = start->configuration,
+		.node = start->files.self_name,
+		.member_id = start->files.self_id, .starting = true };
+	char errmsg[ERRMSG_MAX];
+
+	if (configuration_install(pg, &install, errmsg) != 0)
+		log_warning("config", "%s", errmsg);
+	if (install.untried)
+		start->fallback.suspect_version = install.id.version;
+}
+
 /* Its own files, or what it ran with before where it refuses them. */
 static int
-fill_argv(const struct postgres *pg, const struct start_work *start,
+fill_argv(const struct postgres *pg, struct start_work *start,
     struct postgres_argv *argv, char *errmsg)
 {
-	char words[TEXT_MAX_LEN + 1];
+	char words[TEXT_MAX_LEN + 1] = "";
 	struct postgres started;
 
 	if (postgres_pick_conf(pg, start->log_from, &started, words,
@@ -255,6 +285,7 @@ fill_argv(const struct postgres *pg, const struct start_work *start,
 		log_warning("act",
 		    "PostgreSQL refuses its configuration and is "
 		    "started with the one of before: %s", words);
+	memcpy(start->fallback.start_error, words, sizeof(words));
 	started.portless = start->portless;
 	return postgres_start_argv(&started, argv, errmsg);
 }
@@ -282,6 +313,7 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 		return -1;
 	if (standby && drop_dead_ends(pg, start, errmsg) != 0)
 		return -1;
+	install_configuration(pg, start);
 	if (find_gate(pg, start, errmsg) != 0 || postgres_open_way_in(pg,
 	    errmsg) != 0 || postgres_restore_conf(pg, errmsg) != 0 ||
 	    work_write_files(pg, &start->files, errmsg) != 0 ||

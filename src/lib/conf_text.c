@@ -107,6 +107,12 @@ conf_text_read(const char *path, char *text, size_t size, char *errmsg)
 
 	if (read_file(path, text, size, &len, errmsg) != 0)
 		return -1;
+	return conf_text_normalize(path, text, len, errmsg);
+}
+
+int
+conf_text_normalize(const char *path, char *text, size_t len, char *errmsg)
+{
 	text[len] = '\0';
 	if (len >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 ||
 	    memcmp(text, "\xfe\xff", 2) == 0 || text[0] == '\0' ||

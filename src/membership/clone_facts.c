@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "log.h"
+#include "rule_list.h"
 
 #define FACTS_MS	20000	/* directories of many files are summed up */
 
@@ -49,7 +50,10 @@ static const char facts_sql[] =
     "current_setting('data_directory') || '/')),"
     /* Of a server that has them elsewhere; $1 to $3 are the user's. */
     "'config', (SELECT json_agg(json_build_object('path', path, 'text', "
-    "CASE WHEN length(text) < 40000 THEN text ELSE regexp_replace(text, "
+    "CASE WHEN length(text) < 40000 THEN text "
+    /* The new agent fetches a long list of rules by itself. */
+    "WHEN starts_with(text, '" RULE_LIST_HEAD "') THEN '' "
+    "ELSE regexp_replace(text, "
     "'^\\s*#[^\\n]*\\n', '', 'gn') END) ORDER BY number, path) FROM "
     "(SELECT path, min(number) AS number, encode(pg_read_binary_file(path, "
     "0, 100000, true), 'escape') AS text FROM (VALUES ($1::text, 1), "

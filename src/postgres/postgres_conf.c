@@ -22,6 +22,7 @@
 #include "file_shared.h"
 #include "log.h"
 #include "package_unit.h"
+#include "postgres_cluster_files.h"
 #include "postgres_file.h"
 
 #define BEFORE		".before-failoverd"
@@ -94,12 +95,14 @@ is_our_include(const struct postgres *pg, const char *line)
 
 /*
  * The configuration without any include of ours, then, if add is set, with
- * it as the last line.  To be freed; NULL: out of memory.
+ * ours as the last lines.  Otherwise the cluster's values take the place of the
+ * line that included them.  To be freed; NULL: it could not be made.
  */
 static char *
 edit_config(const struct postgres *pg, const char *text, bool add)
 {
 	char quoted[2 * CONF_PATH_MAX], *result = NULL, *line;
+	bool failed = false;
 	const char *end;
 	size_t size = 0;
 	FILE *out;
@@ -112,15 +115,19 @@ edit_config(const struct postgres *pg, const char *text, bool add)
 		line = strndup(text, (size_t)(end - text));
 		if (line == NULL)
 			break;
-		if (!is_our_include(pg, line))
+		if (strstr(line, POSTGRES_CLUSTER_MARK) != NULL)
+			failed |= !add && cluster_files_put_values(pg, out) != 0;
+		else if (!is_our_include(pg, line))
 			fprintf(out, "%s\n", line);
 		free(line);
 	}
+	if (add)
+		cluster_files_put_include(pg, out);
 	if (add && postgres_quote_setting(pg->owned_file, quoted,
 	    sizeof(quoted)) == 0)
 		fprintf(out, "include %s\t%s\n", quoted,
 		    POSTGRES_INCLUDE_MARK);
-	if (fclose(out) != 0 || *text != '\0') {
+	if (fclose(out) != 0 || *text != '\0' || failed) {
 		free(result);
 		return NULL;
 	}
@@ -174,8 +181,13 @@ set_include(const struct postgres *pg, bool add, struct changes *changes,
 	snprintf(before, sizeof(before), "%s%s", path, BEFORE);
 	edited = edit_config(pg, text, add);
 	if (edited == NULL)
-		result = fail(errmsg, "out of memory");
+		result = fail(errmsg, "could not rewrite \"%s\": %s", path,
+		    strerror(errno));
 	else if (strcmp(edited, text) != 0) {
+		if (strstr(add ? edited : text, POSTGRES_CLUSTER_MARK) != NULL)
+			changes_add(changes, add ? "%s: includes %s" :
+			    "%s: now has the values of %s itself", path,
+			    POSTGRES_CLUSTER_CONF);
 		changes_add(changes, add ? "%s: the last line includes %s" :
 		    "%s: no longer includes %s", path, pg->owned_file);
 		if (!add)
@@ -405,6 +417,14 @@ postgres_take_over_now(const struct postgres *pg, char *changes,
 	return take_files(pg, &list, errmsg);
 }
 
+int
+postgres_renew_includes(const struct postgres *pg, char *errmsg)
+{
+	struct changes none = { NULL, 0, 0, false, FILE_PATIENTLY_MS };
+
+	return change_file(take_config, pg, &none, errmsg);
+}
+
 static int
 give_back_start_conf(const struct postgres *pg, struct changes *changes,
     char *errmsg)
@@ -576,6 +596,7 @@ postgres_give_back(const struct postgres *pg, char *changes,
 		return -1;
 	say_archive_command(pg, &list);
 	if (change_file(give_back_config, pg, &list, errmsg) != 0 ||
+	    cluster_files_remove(pg, errmsg) != 0 ||
 	    change_file(give_back_start_conf, pg, &list, errmsg) != 0 ||
 	    give_back_units(pg, &list, errmsg) != 0)
 		return -1;

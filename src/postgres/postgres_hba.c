@@ -18,6 +18,7 @@
 #include "fail.h"
 #include "file.h"
 #include "file_shared.h"
+#include "hba_rules.h"
 #include "postgres_access.h"
 #include "postgres_file.h"
 #include "postgres_way_in.h"
@@ -231,6 +232,15 @@ postgres_keep_hba(const struct postgres *pg, char *errmsg)
 }
 
 int
+postgres_trust_hba(const struct postgres *pg, char *errmsg)
+{
+	char path[BESIDE_MAX];
+
+	/* postgres_write_hba() then takes the user's file as it is. */
+	return postgres_file_remove(beside(pg, "kept", path), errmsg);
+}
+
+int
 postgres_mend_hba(const struct postgres *pg, char *errmsg)
 {
 	bool own = postgres_has_own_way(pg);
@@ -262,44 +272,27 @@ postgres_mend_hba(const struct postgres *pg, char *errmsg)
 
 /* One bad line, and PostgreSQL starts without any: then nobody who needs a map
  * gets in, ourselves included. */
-static bool
-is_map_line(const char *line, size_t len)
+static int
+put_maps(FILE *out, const char *text, char *errmsg)
 {
-	unsigned words = 0;
-	size_t i = 0;
+	struct hba_rules maps;
+	size_t i;
 
-	while (i < len && words < 3) {
-		i += strspn(line + i, " \t\r,");
-		if (i >= len || line[i] == '#')
-			break;
-		words++;
-		if (line[i] == '"')
-			i += 1 + strcspn(line + i + 1, "\"\n");
-		i += strcspn(line + i, " \t\r\n");
-	}
-	return words == 3;
-}
-
-static void
-put_maps(FILE *out, const char *text)
-{
-	const char *line, *end, *begin;
-
-	for (line = text; *line != '\0'; line = *end ? end + 1 : end) {
-		end = strchrnul(line, '\n');
-		begin = line + strspn(line, " \t\r");
-		if (begin < end && *begin != '#' &&
-		    !is_map_line(line, (size_t)(end - line)))
-			fputs("# is no map: ", out);
-		fprintf(out, "%.*s\n", (int)(end - line), line);
-	}
+	if (hba_rules_parse(&maps, text, true, errmsg) != 0)
+		return -1;
+	/* The third field of a map is where a rule has its users. */
+	for (i = 0; i < maps.count; i++)
+		fprintf(out, "%s%s\n", maps.rules[i].users[0] == '\0' ?
+		    "# is no map: " : "", maps.rules[i].text);
+	hba_rules_free(&maps);
+	return 0;
 }
 
 int
 postgres_write_ident(const struct postgres *pg, char *errmsg)
 {
 	const struct passwd *self = getpwuid(geteuid());
-	char path[CONF_PATH_MAX], *user = NULL, *text = NULL;
+	char path[CONF_PATH_MAX], *user = NULL, *text = NULL, *before = NULL;
 	size_t size = 0;
 	int result;
 	FILE *out;
@@ -315,10 +308,16 @@ postgres_write_ident(const struct postgres *pg, char *errmsg)
 	fprintf(out, "# Written by failoverd; edits are lost.  Yours is\n"
 	    "# \"%s\".\n\n%s  \"%s\"  \"%s\"\n\n", pg->ident_file,
 	    AGENT_ROLE, self->pw_name, AGENT_ROLE);
-	put_maps(out, user != NULL ? user : "");
+	result = put_maps(out, user != NULL ? user : "", errmsg);
 	free(user);
-	result = fclose(out) != 0 ? fail(errmsg, "out of memory") :
-	    postgres_file_show(path, text, 0600, errmsg);
+	if (fclose(out) != 0 || result != 0)
+		result = fail(errmsg, "out of memory");
+	else if (postgres_file_read(path, &before, errmsg) == 0 &&
+	    strcmp(before, text) == 0)
+		result = 0;
+	else
+		result = postgres_file_show(path, text, 0600, errmsg) == 0 ? 1 : -1;
+	free(before);
 	free(text);
 	return result;
 }

@@ -147,7 +147,7 @@ postgres_open_way_in(const struct postgres *pg, char *errmsg)
 		return fail(errmsg, "out of memory");
 	fputs("\n# How the agent gets in, and who else does.\n", out);
 	result = put_setting(out, "hba_file", pg->hba_file, errmsg);
-	if (result == 0 && postgres_write_ident(pg, unwritten) == 0 &&
+	if (result == 0 && postgres_write_ident(pg, unwritten) >= 0 &&
 	    postgres_path(path, pg->state_dir, "pg_ident.conf",
 	    unwritten) == 0)
 		result = put_setting(out, "ident_file", path, errmsg);
@@ -269,6 +269,15 @@ try_session(const struct postgres *pg, const char *host, const char *port,
 
 	postgres_session_options(pg->major, SESSION_SUPERUSER, options);
 	return PQconnectdbParams(keys, values, 0);
+}
+
+PGconn *
+postgres_connect_as_agent(const struct postgres *pg, const char *database)
+{
+	char ours[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+
+	return postgres_path(ours, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ?
+	    NULL : try_session(pg, ours, pg->port, AGENT_ROLE, database);
 }
 
 PGconn *

@@ -13,6 +13,9 @@
  */
 int	conf_text_read(const char *path, char *text, size_t size,
 	    char *errmsg);
+/* The same for len bytes that were read already, with room for one more. */
+int	conf_text_normalize(const char *path, char *text, size_t len,
+	    char *errmsg);
 
 /*
  * Why libconfig could not read the text: the line, what is wrong there, and

@@ -1,0 +1,153 @@
+# 462: the cluster's configuration through restarts and faults: a value that
+# does not start, a killed coordinator, a node that was away, a clone, detach.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use ConfigTest qw(RULE spew);
+use FailoverdTest qw(slurp);
+
+my $t = ConfigTest->start_cluster;
+my @rolling = qw(restart --rolling --pending --yes);
+
+sub standby
+{
+	my $status = $t->agreed;
+
+	return (grep { $_ ne $status->{primary} && $_ ne $status->{coordinator} }
+	    qw(n3 n2 n1))[0];
+}
+
+$t->succeeds(qw(hba add --before 1), RULE);
+
+subtest 'settings that need a restart' => sub {
+	for my $value (120, 90) {
+		like($t->succeeds(qw(config set), "max_connections=$value",
+		    "max_files_per_process=${value}0"),
+		    qr/-> $value, needs a restart\. Run: failoverctl restart/,
+		    'the command says what to run');
+		$t->succeeds(@rolling);
+		is($t->sees('max_connections'), "$value $value $value",
+		    'one rolling restart puts it in force');
+		$t->wait_healthy or BAIL_OUT('not healthy');
+	}
+};
+
+subtest 'a setting that does not start' => sub {
+	my $epoch = $t->agreed->{epoch};
+
+	# Each agent keeps what PostgreSQL runs with, at the latest now.
+	$t->ctl('check');
+	$t->succeeds(qw(config set logging_collector=on max_files_per_process=700
+	    log_directory=/proc/none work_mem=5MB));
+	my ($exit, $out, $err) = $t->ctl(@rolling);
+	is($exit, 4, 'the rolling restart fails');
+	like($err, qr/did not start .* taken back: .*could not open log file/,
+	    '... with the reason');
+	unlike($t->succeeds(qw(config export)), qr/logging_collector/,
+	    'the setting is taken back');
+	is($t->sees('max_files_per_process'), '900 900 900',
+	    'every node runs with the previous values');
+	is($t->agreed->{epoch}, $epoch, 'the primary was not touched');
+	$t->succeeds(qw(config set work_mem=6MB));
+	is($t->sees('work_mem'), '6MB 6MB 6MB', 'the next change is in force');
+	$t->wait_healthy or BAIL_OUT('not healthy');
+};
+
+# Kills the coordinator's agent as soon as the first node has stored a new text.
+sub with_killed_coordinator
+{
+	my @args = @_;
+	my $victim = $t->node($t->coordinator);
+	my ($asked) = grep { $_ ne $victim->name } qw(n1 n2);
+	my ($agent) = $victim->pids('agent');
+	my $texts = $t->dir . '/n?/state/configuration/*.json';
+	my %old = map { $_ => 1 } glob $texts;
+	my $killer = fork // die "could not fork: $!\n";
+
+	if ($killer == 0) {
+		FailoverdTest::forget();
+		alarm 120;
+		select undef, undef, undef, 0.001
+		    until grep { !$old{$_} } glob $texts;
+		POSIX::_exit(kill(KILL => $agent) ? 0 : 1);
+	}
+	my ($exit, $out, $err) = $t->node($asked)->ctl(@args);
+	waitpid $killer, 0;
+	is($?, 0, "the coordinator is killed during @args[0, 1]");
+	is($exit, 0, '... and the command succeeds') or diag("$out$err");
+	$victim->start;
+	$t->wait_healthy or BAIL_OUT('not healthy');
+}
+
+sub all_get
+{
+	my ($value) = @_;
+
+	ok($t->wait_until(sub { $t->sees('work_mem') eq "$value $value $value" },
+	    30, $value), "... and every node comes to say: $value");
+}
+
+subtest 'the coordinator dies' => sub {
+	my $file = spew($t->scratch('all'), $t->succeeds(qw(config export)));
+
+	with_killed_coordinator(qw(config set work_mem=11MB));
+	all_get('11MB');
+	with_killed_coordinator(qw(hba remove), RULE);
+	all_get('refused');
+	with_killed_coordinator(qw(config apply), $file);
+	all_get('6MB');
+	$t->node('n3')->psql(q{ALTER SYSTEM SET work_mem = '12MB'}) // die;
+	$t->succeeds(qw(reload n3));
+	with_killed_coordinator(qw(config share n3 --yes));
+	all_get('12MB');
+};
+
+subtest 'a node misses three changes' => sub {
+	my $name = standby();
+	my $away = $t->node($name);
+
+	$t->succeeds(qw(hba remove), RULE);
+	$away->kill9('host');
+	like($t->succeeds(qw(config set work_mem=13MB)),
+	    qr/^$name is down or not reachable/m, 'the node is named');
+	$t->succeeds(qw(config set max_files_per_process=800));
+	$t->succeeds(qw(hba add --before 1), RULE);
+	$t->succeeds(qw(hba add --ident staff alice shop));
+	spew($t->path($name, 'pg_ident.conf'), "mine bob shop\n");
+	$away->start;
+	$away->answer('SELECT 1');
+	is($t->sees('work_mem', $name), '13MB', 'its first client gets in');
+	is($t->sees('max_files_per_process', $name), '800',
+	    'PostgreSQL was started with the new values');
+	is($t->file($name, 'pg_ident.conf'), "mine bob shop\n",
+	    'a file that was edited meanwhile is not overwritten');
+	ok($t->wait_status(sub { JSON::PP::encode_json($_[0]{warnings}) =~
+	    /pg_ident/ }, 60, 'a warning'), '... and status warns of it');
+	$t->wait_healthy or BAIL_OUT('not healthy');
+};
+
+subtest 'a clone, and detach' => sub {
+	$t->succeeds(qw(config set work_mem=1GB --node), $_) for qw(n1 n2 n3);
+	$t->sandbox_ok(qw(up --nodes 4));
+	my $n4 = $t->node('n4');
+	is($t->sees('work_mem', 'n4'), '13MB',
+	    "a clone has the cluster's value, and not that of its source");
+	$t->wait_healthy or BAIL_OUT('not healthy');
+	$t->succeeds(qw(config set temp_buffers=9MB --node n4));
+	$t->succeeds(qw(remove n4 --yes));
+	ok($t->wait_until(sub { ($n4->ctl(qw(detach --yes)))[0] == 0 }, 60,
+	    'n4 to learn of its removal'), 'detach');
+	my ($postgres) = reverse glob '/usr/lib/postgresql/*/bin/postgres';
+	is(join('', map { ($t->run({ user => 1 }, $postgres, '-D', $n4->data_dir,
+	    '-C', $_))[1] } qw(work_mem temp_buffers)), "13312\n1152\n",
+	    'the plain server keeps the values');
+	is_deeply([ glob $n4->dir . '/{data/failoverd.*.conf,state/configuration*}' ],
+	    [], '... without any file of the cluster');
+};
+
+done_testing();

@@ -1,0 +1,93 @@
+# 465: whatever is changed by hand on one node is in force when `reload` says so,
+# and is named as a difference before a failover could lose it.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use ConfigTest qw(RULE spew);
+
+my $t = ConfigTest->start_cluster;
+my $n1 = $t->node('n1');
+my $hba = $t->file('n1', 'pg_hba.conf');
+
+sub differences
+{
+	return join "\n", grep { /failover\b/ && /clients|missing on/ }
+	    map { "$_->{text} " . ($_->{command} // '') } @{$_[0]{warnings}};
+}
+
+sub warns
+{
+	my ($pattern, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	ok($t->wait_status(sub { !$_[0]{stale} && differences($_[0]) =~ $pattern },
+	    60, $name), $name);
+}
+
+sub edit
+{
+	my ($node, $file, $text) = @_;
+
+	spew($t->path($node, $file), $text);
+	$t->succeeds('reload', $node);
+}
+
+subtest 'rules' => sub {
+	edit('n1', 'pg_hba.conf', RULE . "\n$hba");
+	is($t->sees('work_mem'), '4MB refused refused', 'a new rule is in force');
+	warns(qr/^n1 lets in clients that n2 and n3 refuse \(pg_hba.conf line 1\)/,
+	    'status names it');
+	like(join('', $t->ctl(@$_)) =~ s/\s+/ /gr, qr/n1 lets in clients that n2/,
+	    "so does @$_") for [ 'reload' ], [ 'check' ],
+	    [ qw(switchover n2 --dry-run) ], [ qw(maintenance n1 on) ],
+	    [ qw(restart --rolling) ];
+	edit('n1', 'pg_hba.conf', "# another comment\n" . $hba =~ s/ +/\t/gr);
+	is($t->sees('work_mem', 'n1'), 'refused', 'a removed rule is gone');
+	warns(qr/\A\z/, 'comments and spacing are no difference');
+	edit('n3', 'pg_hba.conf', RULE . "\n$hba");
+	warns(qr/^n3 lets in clients that the primary n1 refuses/, 'on a standby');
+	edit('n3', 'pg_hba.conf', $hba);
+	edit('n1', 'pg_ident.conf', "staff alice shop\n");
+	warns(qr/\(pg_ident.conf line 1\)/, 'a map');
+	edit('n1', 'pg_ident.conf', '');
+};
+
+# The nodes share one installation, but a relative path is each node's own.
+subtest 'a library that only the primary has' => sub {
+	my $library = $n1->answer(q{SELECT setting || '/plpgsql.so' FROM pg_config
+	    WHERE name = 'PKGLIBDIR'});
+
+	symlink $library, $t->path('n1', 'mine.so') or die "symlink: $!\n";
+	$n1->psql(q{CREATE FUNCTION mine() RETURNS language_handler
+	    AS './mine', 'plpgsql_call_handler' LANGUAGE c}) // die;
+	$t->succeeds('reload');
+	warns(qr{missing on n2 and n3 \(library \./mine\)}, 'status names it');
+	symlink $library, $t->path($_, 'mine.so') for qw(n2 n3);
+	$t->succeeds('reload');
+	warns(qr/\A\z/, '... until it is installed');
+};
+
+subtest 'settings' => sub {
+	$n1->psql("ALTER SYSTEM SET $_") // die for q{statement_timeout = '1h'},
+	    q{shared_buffers = '20MB'}, q{work_mem = 4096};
+	warns(qr/2 settings differ \(shared_buffers, statement_timeout\)/,
+	    'ALTER SYSTEM is noticed without any command');
+	$t->wait_healthy or BAIL_OUT('not healthy');
+	$t->succeeds(qw(switchover n2 --yes));
+	warns(qr/^n2 is not configured like n1.*config share n1$/,
+	    'after a switchover the former primary is the one to share');
+	$t->succeeds(qw(config share n1 --yes));
+	spew($t->path('n3', 'postgresql.conf'),
+	    "statement_timeout = 2h\n" . $t->file('n3', 'postgresql.conf'));
+	like(($t->ctl('reload'))[2],
+	    qr/^n3 .* hides .*statement_timeout \(\S+postgresql.conf, line 1\)/m,
+	    'reload says that an edit is hidden');
+	warns(qr/\A\z/, 'no difference is left');
+};
+
+done_testing();

@@ -1,0 +1,38 @@
+/*
+ * configuration_file_test.c - the file of `config apply`.
+ */
+#include "configuration_file.h"
+
+#include "tap.h"
+
+/* expected is a part of the result as JSON, or of the error. */
+static void
+gives(const char *text, const char *expected)
+{
+	char errmsg[ERRMSG_MAX] = "";
+	json_t *file = configuration_file_parse(text, errmsg);
+	char *dump = file != NULL ? configuration_dump(file) : NULL;
+
+	ok(strstr(dump != NULL ? dump : errmsg, expected) != NULL, "%s", expected);
+	free(dump);
+	json_decref(file);
+}
+
+int
+main(void)
+{
+	gives("Work_Mem\t64MB # why", "{\"loose\":{\"work_mem\":\"64MB\"}}");
+	gives(" [ PostgreSQL  N3 ]\na.b='it''s'", "{\"n3\":{\"a.b\":\"it's\"}}");
+	gives("[pg_hba.conf]\nx y\n[failoverd]", "\"pg_hba.conf\":\"x y\\n\"");
+	gives("work_mem = 64 MB", "line 1: write a setting as");
+	gives("\nsearch_path = a, b", "line 2: write a setting as");
+	gives("work-mem = 1", "write a setting as");
+	gives("a.b = 'x", "the closing quote is missing");
+	gives("a.b = \xe2\x80\x98x\xe2\x80\x99", "a typographic quote");
+	gives("a.b = 1\nA.B = 2", "a.b is set twice");
+	gives("a.b = 'x\\ny'", "a line break");
+	gives("include 'other'", "there is no setting \"include\"");
+	gives("[postgres]", "there is no section [postgres]");
+	gives("[pg_hba.conf]\n[pg_hba.conf]", "appears twice");
+	return done_testing();
+}

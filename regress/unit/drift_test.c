@@ -1,0 +1,72 @@
+/*
+ * drift_test.c - what counts as a difference between two nodes.
+ */
+#include "drift.h"
+
+#include "tap.h"
+
+#define A	"local a all peer\n"
+#define B	"local b all peer\n"
+
+/* Two values of one parameter; NULL is a file that does not set it. */
+static bool
+differ(const char *name, const char *type, const char *unit,
+    const char *built_in, const char *first, const char *second)
+{
+	const char *row[] = { name, first, type, unit, built_in, "f", "f" };
+	json_t *a = drift_settings(first != NULL, row), *b, *found = json_object();
+	bool result;
+
+	row[1] = second;
+	b = drift_settings(second != NULL, row);
+	drift_compare_settings(a, b, found);
+	result = json_object_size(found) > 0;
+	json_decref(a);
+	json_decref(b);
+	json_decref(found);
+	return result;
+}
+
+static unsigned
+rules_differ(const char *on_primary, const char *on_standby)
+{
+	json_t *both = json_pack("[{s:o},{s:o}]", "pg_hba.conf",
+	    drift_rules(on_primary, false), "pg_hba.conf",
+	    drift_rules(on_standby, false));
+	struct report_differences found;
+
+	drift_compare(json_array_get(both, 0), json_array_get(both, 1), &found);
+	json_decref(both);
+	return found.rules;
+}
+
+int
+main(void)
+{
+	ok(!differ("shared_buffers", "integer", "8kB", "1", "1GB", "131072"),
+	    "units of memory");
+	ok(!differ("lock_timeout", "integer", "ms", "0", "1.5 min", "90s"),
+	    "units of time");
+	ok(differ("work_mem", "integer", "kB", "4096", "64MB", "64kB"), "a size");
+	ok(!differ("work_mem", "integer", "kB", "4096", "4MB", NULL), "a default");
+	ok(differ("work_mem", "integer", "kB", "4096", NULL, "5MB"), "one node");
+	ok(!differ("jit", "bool", NULL, "on", "F", "no"), "Boolean values");
+	ok(!differ("datestyle", "string", NULL, "ISO, MDY", "iso,mdy", NULL),
+	    "a list");
+	ok(differ("shop.mode", NULL, NULL, NULL, "a", "A"), "a placeholder");
+	ok(differ("wal_level", "enum", NULL, "replica", "logical", NULL),
+	    "a setting that failoverd only raises");
+	ok(!differ("ssl_key_file", "string", NULL, "", "a", "b"), "a path");
+	ok(!differ("port", "integer", NULL, "5432", "1", "2"), "the port");
+
+	is_int(rules_differ(A, "# x\nlocal\ta  all peer"), RULES_SAME, "spacing");
+	is_int(rules_differ(A B, A), RULES_PRIMARY_ADMITS_MORE, "a rule added");
+	is_int(rules_differ(B, A B), RULES_STANDBY_ADMITS_MORE, "a rule removed");
+	is_int(rules_differ("local a x reject\n" A, A), RULES_STANDBY_ADMITS_MORE,
+	    "a rejection added");
+	is_int(rules_differ(A B, B A), RULES_OTHER, "another order");
+
+	is_text(drift_shown_value("password_encryption", "md5"), "md5", "public");
+	is_text(drift_shown_value("a.url", "https://u:p@h"), "[secret]", "secret");
+	return done_testing();
+}

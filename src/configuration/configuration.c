@@ -1,0 +1,296 @@
+/*
+ * configuration.c - the cluster's PostgreSQL configuration, as a JSON document.
+ *
+ * A document that loads has only names and values that stay text in
+ * postgresql.conf, so that no setting can add a line or include a file.
+ */
+#include "configuration.h"
+
+#include <ctype.h>
+#include <openssl/sha.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fail.h"
+#include "json_text.h"
+
+static const char hex_digits[] = "0123456789abcdef";
+
+json_t *
+configuration_child(json_t *object, const char *key)
+{
+	if (!json_is_object(json_object_get(object, key)))
+		json_object_set_new(object, key, json_object());
+	return json_object_get(object, key);
+}
+
+json_t *
+configuration_scope(const json_t *document, const char *part, const char *scope)
+{
+	return json_object_get(json_object_get(document, part), scope);
+}
+
+const char *
+configuration_value(const json_t *document, const char *scope, const char *name)
+{
+	return json_string_value(json_object_get(
+	    configuration_scope(document, "settings", scope), name));
+}
+
+const char *
+configuration_value_for(const json_t *document, const char *node,
+    const char *name)
+{
+	const char *value = configuration_value(document, node, name);
+
+	return value != NULL ? value :
+	    configuration_value(document, CONFIGURATION_ALL, name);
+}
+
+void
+configuration_set(json_t *document, const char *scope, const char *name,
+    const char *value)
+{
+	json_t *scopes = configuration_child(document, "settings");
+	json_t *values = configuration_child(scopes, scope);
+
+	if (value != NULL)
+		json_object_set_new(values, name, json_string(value));
+	else
+		json_object_del(values, name);
+	if (json_object_size(values) == 0)
+		json_object_del(scopes, scope);
+}
+
+/* ---- names and values ---- */
+
+static bool
+is_name(const char *name)
+{
+	const size_t len = strlen(name);
+
+	return len > 0 && len <= CONFIGURATION_NAME_MAX &&
+	    strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_.") == len &&
+	    strcmp(name, "include") != 0 && strcmp(name, "include_dir") != 0 &&
+	    strcmp(name, "include_if_exists") != 0;
+}
+
+int
+configuration_check_syntax(const char *name, const char *value, char *errmsg)
+{
+	if (!is_name(name))
+		return fail(errmsg, "there is no setting \"%.200s\"", name);
+	if (strlen(value) > CONFIGURATION_VALUE_MAX)
+		return fail(errmsg, "the value of %s is longer than %d bytes",
+		    name, CONFIGURATION_VALUE_MAX);
+	for (; *value != '\0'; value++)
+		if (iscntrl((unsigned char)*value) && *value != '\t')
+			return fail(errmsg, "the value of %s has a line break "
+			    "or another control character", name);
+	return 0;
+}
+
+static int
+by_name(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* Unlike postgres_quote_setting(), this takes a tab, as in log_line_prefix. */
+static void
+put_line(FILE *out, const char *name, const char *value)
+{
+	fprintf(out, "%s = '", name);
+	for (; *value != '\0'; value++) {
+		if (*value == '\'' || *value == '\\')
+			fputc(*value, out);
+		fputc(*value, out);
+	}
+	fputs("'\n", out);
+}
+
+char *
+configuration_lines(json_t *values)
+{
+	const char **names = calloc(json_object_size(values) + 1,
+	    sizeof(*names));
+	size_t size = 0, count = 0, i;
+	char *text = NULL;
+	FILE *out = names != NULL ? open_memstream(&text, &size) : NULL;
+	const char *name;
+	json_t *value;
+
+	if (out != NULL) {
+		json_object_foreach(values, name, value)
+			names[count++] = name;
+		qsort(names, count, sizeof(*names), by_name);
+		for (i = 0; i < count; i++)
+			put_line(out, names[i], json_text(values, names[i]));
+		if (fclose(out) != 0) {
+			free(text);
+			text = NULL;
+		}
+	}
+	free(names);
+	return text;
+}
+
+/* ---- the document as text ---- */
+
+char *
+configuration_dump(const json_t *document)
+{
+	return json_dumps(document,
+	    JSON_COMPACT | JSON_SORT_KEYS | JSON_ENSURE_ASCII);
+}
+
+static void
+take_back(json_t *document)
+{
+	const char *scope, *name;
+	json_t *values, *value;
+
+	json_object_foreach(json_object_get(document, "before_restart"), scope,
+	    values)
+		json_object_foreach(values, name, value) {
+			configuration_set(document, scope, name,
+			    json_string_value(value));
+			json_object_del(configuration_scope(document, "resets",
+			    scope), name);
+		}
+	json_object_del(document, "before_restart");
+	json_object_del(document, "changes");
+}
+
+static int
+check_document(const json_t *document, char *errmsg)
+{
+	const char *scope, *name;
+	json_t *values, *value;
+
+	if (json_number_of(document, "format") != CONFIGURATION_FORMAT)
+		return fail(errmsg, "the configuration has a format that this "
+		    "version of failoverd does not know");
+	json_object_foreach(json_object_get(document, "settings"), scope, values)
+		json_object_foreach(values, name, value)
+			if (configuration_check_syntax(name,
+			    json_text(values, name), errmsg) != 0)
+				return -1;
+	return 0;
+}
+
+json_t *
+configuration_load(const char *text, const struct configuration_id *id,
+    char *errmsg)
+{
+	uint8_t digest[CONFIGURATION_DIGEST_LEN];
+	json_t *document;
+
+	SHA256((const unsigned char *)text, strlen(text), digest);
+	if (memcmp(digest, id->digest, sizeof(digest)) != 0) {
+		fail(errmsg, "the text of the configuration is damaged");
+		return NULL;
+	}
+	document = json_loads(text, 0, NULL);
+	if (id->taken_back)
+		take_back(document);
+	if (check_document(document, errmsg) == 0)
+		return document;
+	json_decref(document);
+	return NULL;
+}
+
+/* ---- digests ---- */
+
+static char *
+to_hex(const uint8_t *digest, char hex[CONFIGURATION_HEX_SIZE])
+{
+	size_t i;
+
+	for (i = 0; i < CONFIGURATION_DIGEST_LEN; i++) {
+		hex[2 * i] = hex_digits[digest[i] >> 4];
+		hex[2 * i + 1] = hex_digits[digest[i] & 15];
+	}
+	hex[2 * i] = '\0';
+	return hex;
+}
+
+char *
+configuration_digest(const char *text, char hex[CONFIGURATION_HEX_SIZE])
+{
+	uint8_t digest[CONFIGURATION_DIGEST_LEN];
+
+	SHA256((const unsigned char *)text, strlen(text), digest);
+	return to_hex(digest, hex);
+}
+
+json_t *
+configuration_id_json(const struct configuration_id *id)
+{
+	char hex[CONFIGURATION_HEX_SIZE];
+
+	return json_pack("{s:I,s:s,s:b}", "version", (json_int_t)id->version,
+	    "digest", to_hex(id->digest, hex), "taken_back", id->taken_back);
+}
+
+bool
+configuration_id_parse(const json_t *json, struct configuration_id *id)
+{
+	const char *hex = json_text(json, "digest");
+	size_t i;
+
+	memset(id, 0, sizeof(*id));
+	if (strlen(hex) != CONFIGURATION_HEX_SIZE - 1 ||
+	    hex[strspn(hex, hex_digits)] != '\0')
+		return false;
+	for (i = 0; hex[i] != '\0'; i++)
+		id->digest[i / 2] = (uint8_t)(id->digest[i / 2] << 4 |
+		    (strchr(hex_digits, hex[i]) - hex_digits));
+	id->version = (uint64_t)json_number_of(json, "version");
+	id->taken_back = json_is_true(json_object_get(json, "taken_back"));
+	return true;
+}
+
+/* ---- files in any encoding ---- */
+
+json_t *
+configuration_from_bytes(const char *bytes)
+{
+	const unsigned char *from = (const unsigned char *)bytes;
+	char *text = bytes != NULL ? malloc(2 * strlen(bytes) + 1) : NULL;
+	json_t *string;
+	size_t len = 0;
+
+	if (text == NULL)
+		return NULL;
+	for (; *from != '\0'; from++) {
+		if (*from >= 0x80)
+			text[len++] = (char)(0xc0 | *from >> 6);
+		text[len++] = (char)(*from >= 0x80 ? *from & 0xbf : *from);
+	}
+	text[len] = '\0';
+	string = json_string(text);
+	free(text);
+	return string;
+}
+
+char *
+configuration_to_bytes(const json_t *string)
+{
+	const unsigned char *from =
+	    (const unsigned char *)json_string_value(string);
+	char *bytes = from != NULL ? malloc(json_string_length(string) + 1) :
+	    NULL;
+	size_t len = 0;
+
+	if (bytes == NULL)
+		return NULL;
+	for (; *from != '\0'; from++)
+		if (*from < 0x80)
+			bytes[len++] = (char)*from;
+		else if (*from >= 0xc0)
+			bytes[len++] = (char)(*from << 6 | (from[1] & 0x3f));
+	bytes[len] = '\0';
+	return bytes;
+}

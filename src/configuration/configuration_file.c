@@ -1,0 +1,214 @@
+/*
+ * configuration_file.c - reads the file of `config apply`, as people save it.
+ *
+ * A line is either understood completely or refused; no part of it is dropped.
+ */
+#include "configuration_file.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "conf_text.h"
+#include "fail.h"
+#include "postgres_file.h"
+#include "typed.h"
+
+#define BLANKS	" \t"
+
+char *
+configuration_file_read(const char *path, char *errmsg)
+{
+	FILE *in = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+	char *text = in != NULL ? malloc(CONFIGURATION_FILE_MAX + 2) : NULL;
+	size_t len = text != NULL ?
+	    fread(text, 1, CONFIGURATION_FILE_MAX + 1, in) : 0;
+	int result = -1;
+
+	if (text == NULL || ferror(in))
+		fail(errmsg, "could not read file \"%s\": %s", path,
+		    strerror(errno));
+	else if (len > CONFIGURATION_FILE_MAX)
+		fail(errmsg, "file \"%s\" is longer than %d bytes", path,
+		    CONFIGURATION_FILE_MAX);
+	else
+		result = conf_text_normalize(path, text, len, errmsg);
+	if (in != NULL && in != stdin)
+		(void)fclose(in);
+	if (result != 0) {
+		free(text);
+		return NULL;
+	}
+	len = strlen(text);
+	if (len > 0 && text[len - 1] != '\n')
+		memcpy(text + len, "\n", 2);
+	return text;
+}
+
+struct file_parser {
+	json_t *result;
+	json_t *values;		/* of the present section, or else ... */
+	const char *rules;	/* ... its name, and ... */
+	const char *rules_from;	/* ... where its lines begin */
+	char errmsg[ERRMSG_MAX];
+};
+
+static bool
+is_comment(const char *text)
+{
+	text += strspn(text, BLANKS);
+	return text[0] == '\0' || text[0] == '#';
+}
+
+/* ---- settings ---- */
+
+/* Where a value in single quotes ends; NULL if the closing quote is missing. */
+static const char *
+after_quotes(const char *at)
+{
+	for (at++; *at != '\0'; at++)
+		if ((at[0] == '\\' && at[1] != '\0') ||
+		    (at[0] == '\'' && at[1] == '\''))
+			at++;
+		else if (at[0] == '\'')
+			return at + 1;
+	return NULL;
+}
+
+static int
+check_ascii(struct file_parser *p, const char *text, size_t len)
+{
+	char character[CHARACTER_TEXT_MAX];
+	size_t i;
+
+	for (i = 0; i < len; i++)
+		if ((unsigned char)text[i] >= 0x80)
+			return fail(p->errmsg, "%s stands outside of single "
+			    "quotes", conf_text_character(text + i, character));
+	return 0;
+}
+
+static int
+add_setting(struct file_parser *p, const char *name, const char *value)
+{
+	const char *before = json_string_value(json_object_get(p->values, name));
+
+	if (configuration_check_syntax(name, value, p->errmsg) != 0)
+		return -1;
+	if (before != NULL && strcmp(before, value) != 0)
+		return fail(p->errmsg, "%s is set twice, to different values",
+		    name);
+	if (json_object_set_new(p->values, name, json_string(value)) != 0)
+		return fail(p->errmsg, "the value of %s is not UTF-8", name);
+	return 0;
+}
+
+/* The syntax is that of postgresql.conf. */
+static int
+read_setting(struct file_parser *p, const char *line)
+{
+	char name[CONFIGURATION_NAME_MAX + 1], value[CONFIGURATION_VALUE_MAX + 2];
+	const size_t name_len = strcspn(line, BLANKS "=");
+	const char *at = line + name_len + strspn(line + name_len, BLANKS), *end;
+
+	at += *at == '=';
+	at += strspn(at, BLANKS);
+	end = *at == '\'' ? after_quotes(at) : at + strcspn(at, BLANKS "#\"';");
+	if (check_ascii(p, line, strcspn(line, "'#")) != 0 || (end != NULL &&
+	    check_ascii(p, end, strcspn(end, "#")) != 0))
+		return -1;
+	if (end == NULL)
+		return fail(p->errmsg, "the closing quote is missing");
+	if (!is_comment(end) || !postgres_parse_setting(line, name, sizeof(name),
+	    value, sizeof(value)) || strlen(name) != name_len)
+		return fail(p->errmsg, "write a setting as name = 'value', with "
+		    "single quotes and nothing but a comment after it");
+	return add_setting(p, typed_word(name, name, sizeof(name)), value);
+}
+
+/* ---- sections ---- */
+
+static void
+end_rules(struct file_parser *p, const char *end)
+{
+	char *text;
+
+	if (p->rules == NULL)
+		return;
+	text = strndup(p->rules_from, (size_t)(end - p->rules_from));
+	json_object_set_new(p->result, p->rules, configuration_from_bytes(text));
+	free(text);
+	p->rules = NULL;
+}
+
+static int
+begin_section(struct file_parser *p, char *line)
+{
+	char title[80], node[NAME_MAX_LEN + 1], *end = strchr(line, ']');
+	json_t *parent = p->result;
+	const char *key = title;
+
+	if (end == NULL || !is_comment(end + 1))
+		return fail(p->errmsg, "a section title must end with \"]\"");
+	*end = '\0';
+	typed_word(line + 1, title, sizeof(title));
+	if (strcmp(title, RULES_FILE(false)) == 0 ||
+	    strcmp(title, RULES_FILE(true)) == 0)
+		p->rules = RULES_FILE(strcmp(title, RULES_FILE(true)) == 0);
+	else if (strncmp(title, "postgresql", 10) == 0 && (title[10] == '\0' ||
+	    (strchr(BLANKS, title[10]) != NULL &&
+	    typed_name(title + 11, node) == 0))) {
+		parent = configuration_child(p->result, "settings");
+		key = title[10] == '\0' ? CONFIGURATION_ALL : node;
+	} else if (strcmp(title, "failoverd") != 0)
+		return fail(p->errmsg, "there is no section [%s]; the sections "
+		    "are [failoverd], [postgresql], [postgresql NODE], "
+		    "[pg_hba.conf] and [pg_ident.conf]", title);
+	if (json_object_get(parent, key) != NULL)
+		return fail(p->errmsg, "section [%s] appears twice", title);
+	p->values = p->rules == NULL ? configuration_child(parent, key) : NULL;
+	return 0;
+}
+
+static int
+read_line(struct file_parser *p, const char *begin, const char *next)
+{
+	const char *at = begin + strspn(begin, BLANKS);
+	char *line = strndup(at, strcspn(at, "\n"));
+	int result = 0;
+
+	if (line == NULL)
+		return fail(p->errmsg, "out of memory");
+	if (line[0] == '[') {
+		end_rules(p, begin);
+		p->rules_from = next;
+		result = begin_section(p, line);
+	} else if (p->rules == NULL && !is_comment(line)) {
+		if (p->values == NULL)
+			p->values = configuration_child(p->result, "loose");
+		result = read_setting(p, line);
+	}
+	free(line);
+	return result;
+}
+
+json_t *
+configuration_file_parse(const char *text, char *errmsg)
+{
+	struct file_parser p = { .result = json_object() };
+	const char *next;
+	unsigned number;
+
+	for (number = 1; *text != '\0'; text = next, number++) {
+		next = strchrnul(text, '\n');
+		next += *next == '\n';
+		if (read_line(&p, text, next) != 0) {
+			fail(errmsg, "line %u: %s", number, p.errmsg);
+			json_decref(p.result);
+			return NULL;
+		}
+	}
+	end_rules(&p, text);
+	return p.result;
+}

@@ -1,0 +1,284 @@
+/*
+ * configuration_install.c - writes the agreed configuration into this node's
+ * files.
+ *
+ * The two files of `config set` are ours, and always follow the document.  The
+ * user's files are changed once for each command, so that a later edit or ALTER
+ * SYSTEM is never undone.  The file "installed" records what has been done.
+ */
+#include "configuration_node.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "configuration_store.h"
+#include "fail.h"
+#include "file.h"
+#include "file_shared.h"
+#include "json_text.h"
+#include "log.h"
+#include "postgres_cluster_files.h"
+#include "postgres_file.h"
+#include "postgres_good.h"
+#include "rule_file.h"
+#include "rule_list.h"
+#include "typed.h"
+
+struct installer {
+	const struct postgres *pg;
+	struct configuration_install *install;
+	json_t *document;
+	json_t *record;
+	char *errmsg;
+};
+
+/* A start of PostgreSQL and a command may both get here. */
+static pthread_mutex_t install_lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* Such a node has copied its files from a node that had made the change. */
+static bool
+joined_after(const struct installer *in, const json_t *change)
+{
+	return in->install->member_id >= json_number_of(change, "next_member");
+}
+
+/* ---- settings ---- */
+
+static int
+write_values(struct installer *in)
+{
+	char *cluster = configuration_lines(configuration_scope(in->document,
+	    "settings", CONFIGURATION_ALL));
+	char *own = configuration_lines(configuration_scope(in->document,
+	    "settings", in->install->node));
+	const int result = cluster_files_write(in->pg, cluster, own, in->errmsg);
+
+	free(cluster);
+	free(own);
+	if (result <= 0)
+		return result;
+	in->install->changed = true;
+	return postgres_renew_includes(in->pg, in->errmsg) == 0 ? 0 : -1;
+}
+
+static bool
+hides_new_value(const struct installer *in, const char *line)
+{
+	char name[CONFIGURATION_NAME_MAX + 1], value[CONFIGURATION_VALUE_MAX + 1];
+	const char *scope = in->install->node;
+	const json_t *reset;
+
+	if (!postgres_parse_setting(line, name, sizeof(name), value,
+	    sizeof(value)))
+		return false;
+	typed_word(name, name, sizeof(name));
+	if (configuration_value(in->document, scope, name) == NULL)
+		scope = CONFIGURATION_ALL;
+	reset = json_object_get(configuration_scope(in->document, "resets",
+	    scope), name);
+	if (joined_after(in, reset) || json_number_of(reset, "version") <=
+	    json_number_of(in->record, "version"))
+		return false;
+	log_info("config", "removing the ALTER SYSTEM value of %s, which would "
+	    "hide the value of \"failoverctl config\"", name);
+	return true;
+}
+
+static int
+reset_altered(struct installer *in)
+{
+	char path[CONF_PATH_MAX], *text, *edited;
+	const char *line;
+	size_t len, used = 0;
+	int result;
+
+	if (postgres_path(path, in->pg->data_dir, "postgresql.auto.conf",
+	    in->errmsg) != 0)
+		return -1;
+	result = postgres_file_read(path, &text, in->errmsg);
+	if (result != 0)
+		return result < 0 ? -1 : 0;
+	edited = calloc(1, strlen(text) + 1);
+	for (line = text; edited != NULL && *line != '\0'; line += len) {
+		len = strcspn(line, "\n");
+		len += line[len] == '\n';
+		if (hides_new_value(in, line))
+			continue;
+		memcpy(edited + used, line, len);
+		used += len;
+	}
+	if (edited == NULL)
+		result = fail(in->errmsg, "out of memory");
+	else if (used < strlen(text)) {
+		result = file_replace_saved(path, text, edited, 0600, in->errmsg);
+		in->install->changed = true;
+	}
+	free(edited);
+	free(text);
+	return result;
+}
+
+static int
+install_settings(struct installer *in)
+{
+	const json_int_t version = (json_int_t)in->install->id.version;
+	const json_t *changes = json_object_get(in->document, "changes");
+	unsigned patience_ms = FILE_PATIENTLY_MS;
+	int result = write_values(in);
+	size_t i;
+
+	if (result != 0 || json_number_of(in->record, "version") == version)
+		return result;
+	do
+		result = reset_altered(in);
+	while (file_try_again(result, &patience_ms));
+	if (result != 0)
+		return -1;
+	for (i = 0; json_is_string(json_array_get(changes, i)); i++)
+		log_info("config", "%s",
+		    json_string_value(json_array_get(changes, i)));
+	json_object_set_new(in->record, "version", json_integer(version));
+	return 0;
+}
+
+/* kept.conf has the values with which PostgreSQL last ran. */
+static bool
+has_untried(const struct installer *in, const char *scope)
+{
+	char kept[CONF_PATH_MAX], ran[CONFIGURATION_VALUE_MAX + 1];
+	char wanted[CONFIGURATION_VALUE_MAX + 1], errmsg[ERRMSG_MAX];
+	const char *name, *value;
+	json_t *former;
+
+	if (postgres_path(kept, in->pg->state_dir, POSTGRES_KEPT_CONF,
+	    errmsg) != 0)
+		return false;
+	json_object_foreach(configuration_scope(in->document, "before_restart",
+	    scope), name, former) {
+		(void)postgres_find_setting(kept, name, NULL, ran, sizeof(ran));
+		(void)postgres_find_setting(in->pg->config_file, name,
+		    in->pg->owned_file, wanted, sizeof(wanted));
+		value = configuration_value_for(in->document, in->install->node,
+		    name);
+		if (strcmp(ran, value != NULL ? value : wanted) != 0)
+			return true;
+	}
+	return false;
+}
+
+/* ---- rules ---- */
+
+/*
+ * The file may be replaced if its rules are those that this agent wrote last,
+ * or those from which one of the outstanding commands began.  A new node keeps
+ * a copy of another node's file, which may be newer than the list.
+ */
+static bool
+may_replace(const struct installer *in, const struct rule_file *file,
+    const json_t *list, const json_t *done)
+{
+	if (file->text == NULL || file->text[0] == '\0')
+		return true;
+	if (joined_after(in, list) && strstr(file->text, RULE_LIST_HEAD) != NULL)
+		return false;
+	return strcmp(file->digest, json_text(done, "digest")) == 0 ||
+	    json_number_of(json_object_get(list, "replaces"), file->digest) >
+	    json_number_of(done, "version");
+}
+
+static int
+replace_rules(struct installer *in, struct rule_file *file, const json_t *list,
+    const json_t *done)
+{
+	if (rule_file_prepare(file, list, in->errmsg) != 0)
+		return -1;
+	if (may_replace(in, file, list, done)) {
+		if (rule_file_replace(file, in->errmsg) != 0)
+			return -1;
+	} else if (strcmp(file->digest, file->next_digest) != 0) {
+		log_warning("config", "\"%s\" was edited on this node, so the "
+		    "cluster's rules are not written into it", file->path);
+		return 0;
+	}
+	in->install->changed = true;
+	return in->install->starting && !file->ident ?
+	    postgres_trust_hba(in->pg, in->errmsg) : 0;
+}
+
+static int
+install_rules(struct installer *in, bool ident)
+{
+	const json_t *list = json_object_get(in->document, RULES_FILE(ident));
+	const json_t *done = json_object_get(in->record, RULES_FILE(ident));
+	struct rule_file file;
+	int result;
+
+	if (json_number_of(list, "version") <= json_number_of(done, "version"))
+		return 0;
+	result = rule_file_read(&file, in->pg, ident, in->errmsg);
+	if (result == 0)
+		result = replace_rules(in, &file, list, done);
+	if (result == 0)
+		json_object_set_new(in->record, RULES_FILE(ident), json_pack(
+		    "{s:I,s:s}", "version", json_number_of(list, "version"),
+		    "digest", file.next_digest));
+	rule_file_close(&file);
+	return result;
+}
+
+/* ---- the whole ---- */
+
+static int
+install_and_record(struct installer *in)
+{
+	char path[CONF_PATH_MAX], *text;
+	json_t *before;
+	int result = 0;
+
+	if (postgres_path(path, in->pg->state_dir, CONFIGURATION_DIRECTORY
+	    "/installed", in->errmsg) != 0)
+		return -1;
+	before = json_load_file(path, 0, NULL);
+	in->record = json_number_of(before, "member") == in->install->member_id ?
+	    json_deep_copy(before) : json_pack("{s:I}", "member",
+	    (json_int_t)in->install->member_id);
+	/* A newer version may have overtaken this one. */
+	if ((uint64_t)json_number_of(in->record, "version") <=
+	    in->install->id.version && (install_settings(in) != 0 ||
+	    install_rules(in, false) != 0 || install_rules(in, true) != 0))
+		result = -1;
+	text = json_equal(before, in->record) ? NULL :
+	    configuration_dump(in->record);
+	if (text != NULL && file_write_text(path, text, in->errmsg) != 0)
+		result = -1;
+	free(text);
+	json_decref(in->record);
+	json_decref(before);
+	return result;
+}
+
+int
+configuration_install(const struct postgres *pg,
+    struct configuration_install *install, char *errmsg)
+{
+	struct installer in = { .pg = pg, .install = install, .errmsg = errmsg };
+	int result = 0;
+
+	if (install->id.version == 0)
+		return 0;
+	in.document = configuration_store_load(pg->state_dir, &install->id,
+	    errmsg);
+	if (in.document == NULL)
+		return -1;
+	pthread_mutex_lock(&install_lock);
+	/* A stopped server's directory may be the target of a copy. */
+	if (install->starting || postgres_is_running(pg, NULL))
+		result = install_and_record(&in);
+	pthread_mutex_unlock(&install_lock);
+	install->untried = install->starting && (has_untried(&in,
+	    CONFIGURATION_ALL) || has_untried(&in, install->node));
+	json_decref(in.document);
+	return result;
+}

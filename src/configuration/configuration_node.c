@@ -1,0 +1,180 @@
+/*
+ * configuration_node.c - what this node's files say, and whether PostgreSQL here
+ * accepts a new configuration.  Nothing is changed.
+ */
+#include "configuration_node.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "fail.h"
+#include "file.h"
+#include "json_text.h"
+#include "patroni.h"
+#include "postgres_cluster_files.h"
+#include "postgres_file.h"
+#include "rule_file.h"
+#include "rule_list.h"
+#include "trial_start.h"
+#include "typed.h"
+
+/* {name: value} of one file in the data directory. */
+static json_t *
+values_in(const struct postgres *pg, const char *file)
+{
+	char name[CONFIGURATION_NAME_MAX + 1], value[CONFIGURATION_VALUE_MAX + 1];
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text = NULL, *rest, *line;
+	json_t *values = json_object();
+
+	if (postgres_path(path, pg->data_dir, file, errmsg) == 0)
+		(void)postgres_file_read(path, &text, errmsg);
+	for (rest = text; (line = strsep(&rest, "\n")) != NULL;)
+		if (postgres_parse_setting(line, name, sizeof(name), value,
+		    sizeof(value)) && configuration_check_syntax(typed_word(name,
+		    name, sizeof(name)), value, errmsg) == 0)
+			json_object_set_new(values, name, control_text(value));
+	free(text);
+	return values;
+}
+
+/* Patroni has written its parameters into postgresql.conf. */
+static json_t *
+values_of_patroni(const struct postgres *pg)
+{
+	char name[CONFIGURATION_NAME_MAX + 1], value[CONFIGURATION_VALUE_MAX + 1];
+	json_t *dynamic = patroni_dynamic(pg->data_dir), *values = json_object();
+	const char *key;
+	json_t *given;
+
+	json_object_foreach(configuration_scope(dynamic, "postgresql",
+	    "parameters"), key, given)
+		if (postgres_find_setting(pg->config_file, key, pg->owned_file,
+		    value, sizeof(value)))
+			json_object_set_new(values, typed_word(key, name,
+			    sizeof(name)), control_text(value));
+	json_decref(dynamic);
+	return values;
+}
+
+static int
+add_rules(json_t *facts, const struct postgres *pg, bool ident, char *errmsg)
+{
+	struct rule_file file;
+	int result = rule_file_read(&file, pg, ident, errmsg);
+	const char *text = file.text != NULL ? file.text : "";
+	char *shared = result == 0 ? rule_list_shared(text, errmsg) : NULL;
+
+	if (shared == NULL)
+		result = -1;
+	else
+		json_object_set_new(facts, RULES_FILE(ident), json_pack(
+		    "{s:o,s:o*,s:s}", "text", configuration_from_bytes(shared),
+		    "own", configuration_from_bytes(strstr(text, HBA_OWN_BEGIN) !=
+		    NULL ? text : NULL), "digest", file.digest));
+	free(shared);
+	rule_file_close(&file);
+	return result;
+}
+
+json_t *
+configuration_node_facts(const struct postgres *pg, bool with_rules,
+    char *errmsg)
+{
+	json_t *facts = json_pack("{s:o,s:o,s:o,s:o}",
+	    "cluster", values_in(pg, POSTGRES_CLUSTER_CONF),
+	    "own", values_in(pg, POSTGRES_NODE_CONF),
+	    "altered", values_in(pg, "postgresql.auto.conf"),
+	    "patroni", values_of_patroni(pg));
+
+	if (!with_rules || (add_rules(facts, pg, false, errmsg) == 0 &&
+	    add_rules(facts, pg, true, errmsg) == 0))
+		return facts;
+	json_decref(facts);
+	return NULL;
+}
+
+/* ---- checking a document ---- */
+
+/* Adds the values of that scope which are not in that file yet. */
+static void
+add_new_values(json_t *values, const struct postgres *pg, const char *file,
+    json_t *scope)
+{
+	json_t *present = values_in(pg, file), *value;
+	const char *name;
+
+	json_object_foreach(scope, name, value)
+		if (!json_equal(value, json_object_get(present, name)))
+			json_object_set(values, name, value);
+	json_decref(present);
+}
+
+static int
+check_settings(const struct postgres *pg, const char *node,
+    const json_t *document, char *errmsg)
+{
+	json_t *values = json_object();
+	int result = 0;
+
+	add_new_values(values, pg, POSTGRES_CLUSTER_CONF,
+	    configuration_scope(document, "settings", CONFIGURATION_ALL));
+	add_new_values(values, pg, POSTGRES_NODE_CONF,
+	    configuration_scope(document, "settings", node));
+	if (json_object_size(values) > 0)
+		result = trial_start_settings(pg, values, errmsg);
+	json_decref(values);
+	return result;
+}
+
+static int
+check_writable(const char *path, char *errmsg)
+{
+	char real[PATH_MAX], directory[PATH_MAX];
+
+	file_directory_of(realpath(path, real) != NULL ? real : path, directory,
+	    sizeof(directory));
+	return access(directory, W_OK) == 0 ? 0 : fail(errmsg, "could not "
+	    "write to directory \"%s\": %s", directory, strerror(errno));
+}
+
+static int
+check_rules(const struct postgres *pg, const json_t *document, bool ident,
+    json_t *digests, char *errmsg)
+{
+	const json_t *list = json_object_get(document, RULES_FILE(ident));
+	const json_int_t version = json_number_of(document, "version");
+	struct rule_file file;
+	int result;
+
+	if (list == NULL || json_number_of(list, "version") != version)
+		return 0;
+	result = rule_file_read(&file, pg, ident, errmsg);
+	if (result == 0 && json_number_of(json_object_get(list, "replaces"),
+	    file.digest) != version)
+		result = fail(errmsg, "\"%s\" was edited meanwhile", file.path);
+	if (result == 0)
+		result = check_writable(file.path, errmsg);
+	if (result == 0)
+		result = rule_file_prepare(&file, list, errmsg);
+	json_object_set_new(digests, RULES_FILE(ident),
+	    json_string(file.next_digest));
+	rule_file_close(&file);
+	return result;
+}
+
+json_t *
+configuration_node_check(const struct postgres *pg, const char *node,
+    const json_t *document, char *errmsg)
+{
+	json_t *digests = json_object();
+
+	if (check_settings(pg, node, document, errmsg) == 0 &&
+	    check_rules(pg, document, false, digests, errmsg) == 0 &&
+	    check_rules(pg, document, true, digests, errmsg) == 0)
+		return digests;
+	json_decref(digests);
+	return NULL;
+}

@@ -1,0 +1,172 @@
+/*
+ * configuration_store.c - the texts of the configuration that this node stores.
+ *
+ * A file is named by version and digest, and gets that name only when it is
+ * complete and durable.  A text that may yet be agreed is never pruned.
+ */
+#include "configuration_store.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "conf.h"
+#include "fail.h"
+#include "file.h"
+#include "json_text.h"
+
+#define PATH_SIZE	(CONF_PATH_MAX + 128)
+
+static char *
+directory_of(const char *state_dir, char path[PATH_SIZE])
+{
+	snprintf(path, PATH_SIZE, "%s/" CONFIGURATION_DIRECTORY, state_dir);
+	return path;
+}
+
+static char *
+path_of(const char *state_dir, const struct configuration_id *id,
+    const char *ending, char path[PATH_SIZE])
+{
+	json_t *json = configuration_id_json(id);
+
+	snprintf(path, PATH_SIZE, "%s/" CONFIGURATION_DIRECTORY "/%" PRIu64
+	    "-%s.%s", state_dir, id->version - id->taken_back,
+	    json_text(json, "digest"), ending);
+	json_decref(json);
+	return path;
+}
+
+static char *
+read_text(const char *path, char *errmsg)
+{
+	struct stat st;
+	char *text;
+
+	if (stat(path, &st) != 0) {
+		fail(errmsg, "could not open file \"%s\": %s", path,
+		    strerror(errno));
+		return NULL;
+	}
+	text = malloc((size_t)st.st_size + 1);
+	if (text == NULL)
+		fail(errmsg, "out of memory");
+	else if (file_read_text(path, text, (size_t)st.st_size + 1, errmsg) >= 0)
+		return text;
+	free(text);
+	return NULL;
+}
+
+static int
+write_piece(const char *path, size_t offset, const char *piece, char *errmsg)
+{
+	const int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW |
+	    (offset == 0 ? O_CREAT | O_TRUNC : 0), 0600);
+	int result = 0;
+
+	if (fd < 0 || lseek(fd, (off_t)offset, SEEK_SET) < 0 ||
+	    file_write_all(fd, piece, strlen(piece)) != 0)
+		result = fail(errmsg, "could not write file \"%s\": %s", path,
+		    strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return result;
+}
+
+int
+configuration_store_piece(const char *state_dir,
+    const struct configuration_id *id, size_t offset, size_t size,
+    const char *piece, char *errmsg)
+{
+	char path[PATH_SIZE], *text;
+	json_t *document;
+	int result = -1;
+
+	if (size > CONFIGURATION_TEXT_MAX || offset > size ||
+	    piece[0] == '\0' || strlen(piece) > size - offset)
+		return fail(errmsg, "a piece of the configuration has a wrong "
+		    "position or size");
+	if (mkdir(directory_of(state_dir, path), 0700) == 0 &&
+	    file_sync_parent(path, errmsg) != 0)
+		return -1;
+	if (write_piece(path_of(state_dir, id, "part", path), offset, piece,
+	    errmsg) != 0)
+		return -1;
+	if (offset + strlen(piece) < size)
+		return 0;
+	text = read_text(path, errmsg);
+	(void)unlink(path);
+	document = text != NULL ? configuration_load(text, id, errmsg) : NULL;
+	if (document != NULL && file_write_text(path_of(state_dir, id, "json",
+	    path), text, errmsg) == 0)
+		result = 1;
+	json_decref(document);
+	free(text);
+	return result;
+}
+
+char *
+configuration_store_text(const char *state_dir,
+    const struct configuration_id *id, char *errmsg)
+{
+	char path[PATH_SIZE];
+
+	return read_text(path_of(state_dir, id, "json", path), errmsg);
+}
+
+json_t *
+configuration_store_load(const char *state_dir,
+    const struct configuration_id *id, char *errmsg)
+{
+	char *text = configuration_store_text(state_dir, id, errmsg);
+	json_t *document = text != NULL ? configuration_load(text, id, errmsg) :
+	    NULL;
+
+	free(text);
+	return document;
+}
+
+void
+configuration_store_discard(const char *state_dir,
+    const struct configuration_id *id)
+{
+	char path[PATH_SIZE];
+
+	(void)unlink(path_of(state_dir, id, "json", path));
+}
+
+void
+configuration_store_prune(const char *state_dir,
+    const struct configuration_id *agreed)
+{
+	char path[PATH_SIZE], *end;
+	DIR *dir = opendir(directory_of(state_dir, path));
+	const struct dirent *entry;
+	const char *kept;
+
+	if (dir == NULL)
+		return;
+	kept = strrchr(path_of(state_dir, agreed, "json", path), '/') + 1;
+	while ((entry = readdir(dir)) != NULL)
+		if (strtoull(entry->d_name, &end, 10) <= agreed->version &&
+		    *end == '-' && strcmp(entry->d_name, kept) != 0)
+			(void)unlinkat(dirfd(dir), entry->d_name, 0);
+	(void)closedir(dir);
+}
+
+int
+configuration_store_clear(const char *state_dir, char *errmsg)
+{
+	char path[PATH_SIZE];
+
+	if (file_empty_directory(directory_of(state_dir, path), errmsg) != 0)
+		return -1;
+	(void)rmdir(path);
+	return 0;
+}

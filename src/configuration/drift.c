@@ -1,0 +1,173 @@
+/*
+ * drift.c - compares the summaries of a standby and its primary, and puts the
+ * result into words.  The result has names and line numbers, but never a value.
+ */
+#include "drift.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#include "configuration.h"
+#include "hba_rules.h"
+#include "shorten.h"
+
+#define NAMED_MAX	3	/* settings or files that a warning names */
+#define DIGEST_DIGITS	16
+
+json_t *
+drift_rules(const char *text, bool ident)
+{
+	/* With included files, the line numbers would not be the user's. */
+	const bool numbered = strstr(text, "# From line ") == NULL;
+	char errmsg[ERRMSG_MAX], hex[CONFIGURATION_HEX_SIZE];
+	const struct hba_rule *rule;
+	struct hba_rules rules;
+	json_t *list;
+
+	if (hba_rules_parse(&rules, text, ident, errmsg) != 0)
+		return NULL;
+	list = json_array();
+	for (rule = rules.rules; rule < rules.rules + rules.count; rule++)
+		if (!rule->own)
+			json_array_append_new(list, json_pack("[s#,i,b]",
+			    configuration_digest(rule->text, hex), DIGEST_DIGITS,
+			    numbered ? (int)rule->first_line : 0,
+			    strcmp(rule->method, "reject") == 0));
+	hba_rules_free(&rules);
+	return list;
+}
+
+static const json_t *
+part_of(const json_t *list, size_t index, size_t part)
+{
+	return json_array_get(json_array_get(list, index), part);
+}
+
+static bool
+is_only_in(const json_t *list, size_t index, const json_t *other)
+{
+	size_t i;
+
+	for (i = 0; i < json_array_size(other); i++)
+		if (json_equal(part_of(list, index, 0), part_of(other, i, 0)))
+			return false;
+	return index < json_array_size(list);
+}
+
+/* The first rule that differs decides what is said. */
+static void
+compare_rules(const json_t *primary, const json_t *standby,
+    struct report_differences *found)
+{
+	bool on_primary, on_standby;
+	const json_t *list;
+	size_t i = 0;
+
+	while (json_equal(part_of(primary, i, 0), part_of(standby, i, 0)))
+		i++;
+	if (primary == NULL || standby == NULL ||
+	    (i == json_array_size(primary) && i == json_array_size(standby)))
+		return;
+	on_primary = is_only_in(primary, i, standby);
+	on_standby = is_only_in(standby, i, primary);
+	list = on_standby && !on_primary ? standby : primary;
+	found->line = (uint32_t)json_integer_value(part_of(list, i, 1));
+	if (on_primary == on_standby)
+		found->rules = RULES_OTHER;
+	else
+		found->rules = on_primary != json_is_true(part_of(list, i, 2)) ?
+		    RULES_PRIMARY_ADMITS_MORE : RULES_STANDBY_ADMITS_MORE;
+}
+
+__attribute__((format(printf, 3, 4)))
+static void
+append(char *text, size_t size, const char *format, ...)
+{
+	const size_t len = strlen(text);
+	va_list ap;
+
+	va_start(ap, format);
+	shorten_vformat(text + len, size - len, format, ap);
+	va_end(ap);
+}
+
+/* Names the first keys that the other object lacks, and counts them all. */
+static uint32_t
+name_keys(json_t *object, const json_t *other, char *text, size_t size)
+{
+	uint32_t count = 0;
+	const char *key;
+	json_t *value;
+
+	json_object_foreach(object, key, value)
+		if (json_object_get(other, key) == NULL && count++ <= NAMED_MAX)
+			append(text, size, "%s%s", count > 1 ? ", " : "",
+			    count <= NAMED_MAX ? key : "...");
+	return count;
+}
+
+void
+drift_compare(json_t *primary, json_t *standby, struct report_differences *found)
+{
+	json_t *settings = json_object();
+	int ident;
+
+	memset(found, 0, sizeof(*found));
+	for (ident = 0; ident < 2 && found->rules == RULES_SAME; ident++) {
+		compare_rules(json_object_get(primary, RULES_FILE(ident)),
+		    json_object_get(standby, RULES_FILE(ident)), found);
+		found->ident = ident && found->rules != RULES_SAME;
+	}
+	drift_compare_settings(json_object_get(primary, "settings"),
+	    json_object_get(standby, "settings"), settings);
+	found->setting_count = name_keys(settings, NULL, found->settings,
+	    sizeof(found->settings));
+	json_decref(settings);
+	name_keys(json_object_get(standby, "missing"), json_object_get(primary,
+	    "missing"), found->missing, sizeof(found->missing));
+}
+
+bool
+drift_describe(const struct report_differences *found, const char *primary,
+    const char *standbys, unsigned count, char text[ERRMSG_MAX])
+{
+	const char *s = count == 1 ? "s" : "";
+	const bool one = found->setting_count == 1;
+
+	text[0] = '\0';
+	if (found->rules == RULES_PRIMARY_ADMITS_MORE)
+		append(text, ERRMSG_MAX, "%s lets in clients that %s refuse%s",
+		    primary, standbys, s);
+	else if (found->rules == RULES_STANDBY_ADMITS_MORE)
+		append(text, ERRMSG_MAX, "%s let%s in clients that the primary "
+		    "%s refuses", standbys, s, primary);
+	else if (found->rules == RULES_OTHER)
+		append(text, ERRMSG_MAX, "%s has other rules for clients than %s",
+		    primary, standbys);
+	if (found->rules != RULES_SAME)
+		append(text, ERRMSG_MAX, " (%s%s%.0u)%s", RULES_FILE(found->ident),
+		    found->line > 0 ? " line " : "", found->line,
+		    found->setting_count > 0 ? ", and " : "");
+	else if (found->setting_count > 0)
+		append(text, ERRMSG_MAX, "%s is not configured like %s: ", primary,
+		    standbys);
+	else
+		return false;
+	if (found->setting_count > 0)
+		append(text, ERRMSG_MAX, "%u %s (%s)", found->setting_count,
+		    one ? "setting differs" : "settings differ", found->settings);
+	append(text, ERRMSG_MAX, found->rules == RULES_PRIMARY_ADMITS_MORE ?
+	    ". After a failover those clients would be locked out." :
+	    ". A failover would change this for your clients.");
+	return true;
+}
+
+bool
+drift_describe_missing(const struct report_differences *found,
+    const char *standbys, char text[ERRMSG_MAX])
+{
+	shorten_format(text, ERRMSG_MAX, "files that the databases use are "
+	    "missing on %s (%s), so queries would fail after a failover. Install "
+	    "the same packages as on the primary.", standbys, found->missing);
+	return found->missing[0] != '\0';
+}

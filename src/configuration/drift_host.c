@@ -1,0 +1,148 @@
+/*
+ * drift_host.c - the parts of a node's summary that need its disk or sessions of
+ * their own.
+ *
+ * A standby has the primary's catalogs, so it can find out by itself which
+ * extensions and libraries its host lacks.  Each session lasts for one query.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "clock.h"
+#include "configuration.h"
+#include "drift.h"
+#include "file_shared.h"
+#include "json_text.h"
+#include "postgres_access.h"
+#include "postgres_file.h"
+#include "postgres_way_in.h"
+
+#define SCAN_MS	1000
+
+static const char databases_sql[] = "SELECT datname FROM pg_database"
+    " WHERE datallowconn AND NOT datistemplate AND datconnlimit <> -2";
+
+/* A library is searched for as in expand_dynamic_library_name(). */
+static const char missing_sql[] =
+    "SELECT 'extension ' || extname FROM pg_extension"
+    "  WHERE extname <> 'plpgsql'"
+    "   AND extname NOT IN (SELECT name FROM pg_available_extensions)"
+    " UNION ALL SELECT 'library ' || file FROM ("
+    "  SELECT probin FROM pg_proc WHERE oid >= 16384 AND probin <> ''"
+    "  UNION SELECT btrim(regexp_split_to_table(split_part(c, '=', 2), ','),"
+    "   ' \"') FROM pg_db_role_setting, unnest(setconfig) AS c"
+    "   WHERE c LIKE 'session_preload_libraries=%') AS used (file)"
+    " WHERE file <> '' AND NOT EXISTS (SELECT FROM unnest(string_to_array("
+    "   current_setting('dynamic_library_path') || ':', ':')) AS directory,"
+    "   unnest(ARRAY['', '.so']) AS ending"
+    "  WHERE (pg_stat_file(replace(CASE WHEN directory = '' THEN file"
+    "    ELSE directory || '/' || replace(file, '$libdir/', '') END, '$libdir',"
+    "    (SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR')) || ending,"
+    "   true)).size IS NOT NULL)";
+
+static void
+add_rules(const struct postgres *pg, const char *path, bool ident,
+    json_t *summary)
+{
+	char errmsg[ERRMSG_MAX], *text = NULL;
+	int result = file_await_saved(path, FILE_BRIEFLY_MS, errmsg);
+
+	if (result == 0)
+		result = postgres_access_read(path, pg->major, &text, errmsg);
+	if (result == 0 || (result > 0 && ident))
+		json_object_set_new(summary, RULES_FILE(ident),
+		    drift_rules(text != NULL ? text : "", ident));
+	free(text);
+}
+
+void
+drift_add_files(const struct postgres *pg, bool hba_is_wrong, json_t *summary)
+{
+	char altered[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const char *const paths[] = { pg->user_hba_file, pg->ident_file,
+		pg->config_file, altered };
+	int64_t newest_us = 0, edited_us;
+	struct stat st;
+	size_t i;
+
+	if (!hba_is_wrong)
+		add_rules(pg, pg->user_hba_file, false, summary);
+	add_rules(pg, pg->ident_file, true, summary);
+	(void)postgres_path(altered, pg->data_dir, "postgresql.auto.conf", errmsg);
+	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+		if (stat(paths[i], &st) != 0)
+			continue;
+		edited_us = st.st_mtim.tv_sec * INT64_C(1000000) +
+		    st.st_mtim.tv_nsec / 1000;
+		if (edited_us > newest_us)
+			newest_us = edited_us;
+	}
+	json_object_set_new(summary, "edited_us", json_integer(newest_us));
+}
+
+/* The first column of the result as the keys of an object, or NULL. */
+static json_t *
+ask_database(const struct postgres *pg, const char *database, const char *sql)
+{
+	PGconn *conn = postgres_connect_as_agent(pg, database);
+	PGresult *result = PQexec(conn, sql);
+	json_t *keys = PQresultStatus(result) == PGRES_TUPLES_OK ? json_object() :
+	    NULL;
+	int i;
+
+	for (i = 0; keys != NULL && i < PQntuples(result); i++)
+		json_object_set_new(keys, PQgetvalue(result, i, 0), json_true());
+	PQclear(result);
+	PQfinish(conn);
+	return keys;
+}
+
+/* An object keeps the order of its keys, so a key that is set anew goes last. */
+void
+drift_scan_databases(const struct postgres *pg, const char *first,
+    json_t *scanned)
+{
+	json_t *databases = ask_database(pg, first, databases_sql), *found, *queue;
+	const monotime_t begun = monotime_now();
+	const char *name;
+
+	if (databases == NULL)
+		return;
+	json_object_update_missing(scanned, databases);
+	queue = json_copy(scanned);
+	json_object_foreach(queue, name, found) {
+		if (monotime_diff_ms(monotime_now(), begun) > SCAN_MS)
+			break;
+		json_object_del(scanned, name);
+		if (json_object_get(databases, name) != NULL &&
+		    json_object_set_new(scanned, name, ask_database(pg, name,
+		    missing_sql)) != 0)
+			json_object_set(scanned, name, found);
+	}
+	json_decref(queue);
+	json_decref(databases);
+}
+
+json_t *
+drift_missing(json_t *scanned)
+{
+	json_t *missing = json_object(), *found;
+	const char *name;
+
+	json_object_foreach(scanned, name, found)
+		json_object_update(missing, found);
+	return missing;
+}
+
+bool
+drift_program_is_replaced(pid_t pid)
+{
+	char path[64], target[PATH_MAX] = "";
+
+	snprintf(path, sizeof(path), "/proc/%ld/exe", (long)pid);
+	return readlink(path, target, sizeof(target) - 1) > 0 &&
+	    strstr(target, " (deleted)") != NULL;
+}

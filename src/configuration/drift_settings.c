@@ -1,0 +1,222 @@
+/*
+ * drift_settings.c - which settings of two nodes are compared, and when two
+ * values are the same.
+ *
+ * The values are those of the files.  pg_settings would show what the agent's
+ * own session overrides, and would not show what waits for a restart.
+ */
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "configuration.h"
+#include "drift.h"
+#include "json_text.h"
+#include "postgres_cluster_files.h"
+#include "typed.h"
+
+#define VALUE_SIZE	(CONFIGURATION_VALUE_MAX + 1)
+
+enum { NAME, TEXT, TYPE, UNIT, BUILT_IN, OWN, WRONG };
+
+/* A value that waits for a restart has the same error as a wrong one. */
+const char drift_settings_sql[] =
+    "WITH files AS MATERIALIZED (SELECT * FROM pg_file_settings"
+    "  WHERE sourcefile <> $1)"
+    " SELECT DISTINCT ON (1) lower(f.name), f.setting, s.vartype, s.unit,"
+    "  s.boot_val, lower(f.name) IN (SELECT name FROM files"
+    "   WHERE sourcefile LIKE '%/" POSTGRES_NODE_CONF "'),"
+    "  f.error IS NOT NULL AND s.context IS DISTINCT FROM 'postmaster'"
+    " FROM files f LEFT JOIN pg_settings s ON lower(s.name) = lower(f.name)"
+    " ORDER BY 1, f.seqno DESC";
+
+static bool
+matches(const char *name, const char *const *patterns)
+{
+	for (; *patterns != NULL; patterns++)
+		if (fnmatch(*patterns, name, FNM_CASEFOLD) == 0)
+			return true;
+	return false;
+}
+
+static bool
+is_compared(const char *name)
+{
+	static const char *const of_host[] = { "*_file", "*_directory", "*_dir",
+		"*_keyfile", "*library_path", "extension_control_path",
+		"unix_socket_*", "ssl_passphrase_command", "cluster_name",
+		"bonjour*", "log_filename", "syslog_ident", "cron.host", NULL };
+	/* archive_mode has a check of its own. */
+	static const char *const of_role[] = { "recovery_*", "archive_mode",
+		"archive_cleanup_command", "hot_standby_feedback",
+		"max_standby_*", "wal_receiver_create_temp_slot", "failoverd.*",
+		NULL };
+	/* failoverd only raises these, or leaves them alone. */
+	static const char *const of_user[] = { "wal_level", "wal_keep_size",
+		"max_*", "wal_*_timeout", NULL };
+
+	return !matches(name, of_host) && !matches(name, of_role) &&
+	    (!postgres_is_owned_setting(name) || matches(name, of_user));
+}
+
+const char *
+drift_shown_value(const char *name, const char *value)
+{
+	static const char *const names[] = { "*.*pass", "*.*passw*", "*.*pwd*",
+		"*.*secret*", "*.*token*", "*.*key", "*.*salt", "*.*credential*",
+		"*passphrase", "*passphrase_command", NULL };
+	static const char *const values[] = { "*passw*=*", "*pwd*=*",
+		"*secret*=*", "*token*=*", "*key*=*", "*://*:*@*", NULL };
+
+	return value[0] != '\0' && (matches(name, names) ||
+	    matches(value, values)) ? "[secret]" : value;
+}
+
+/* ---- one spelling for each value ---- */
+
+/* In bytes or microseconds; a parameter's unit may be "8kB".  1 for no unit. */
+static double
+size_of_unit(const char *unit)
+{
+	static const struct {
+		const char *name;
+		double size;
+	} units[] = { { "kB", 0x1p10 }, { "MB", 0x1p20 }, { "GB", 0x1p30 },
+		{ "TB", 0x1p40 }, { "ms", 1e3 }, { "s", 1e6 }, { "min", 6e7 },
+		{ "h", 36e8 }, { "d", 864e8 } };
+	char *name;
+	const double count = strtod(unit, &name);
+	size_t i;
+
+	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+		if (typed_is(name, units[i].name))
+			return (name != unit ? count : 1) * units[i].size;
+	return 1;
+}
+
+static void
+spell_number(const char *text, const char *unit, bool integer,
+    char value[VALUE_SIZE])
+{
+	char *end;
+	double number = (double)strtoll(text, &end, 0);
+
+	if (!integer || *end == '.' || *end == 'e' || *end == 'E')
+		number = strtod(text, &end);
+	if (end[strspn(end, " ")] != '\0')
+		number *= size_of_unit(end) / size_of_unit(unit);
+	snprintf(value, VALUE_SIZE, integer ? "%.0f" : "%g", number);
+}
+
+static void
+spell_string(const char *name, const char *text, char value[VALUE_SIZE])
+{
+	static const char *const lists[] = { "*_libraries", "search_path",
+		"datestyle", "log_destination", "temp_tablespaces", NULL };
+	static const char *const any_case[] = { "datestyle", "*timezone",
+		"log_destination", NULL };
+	const bool is_list = matches(name, lists);
+	bool quoted = false;
+	size_t len = 0;
+
+	for (; *text != '\0' && len < VALUE_SIZE - 1; text++) {
+		quoted ^= *text == '"';
+		if (!is_list || quoted || *text != ' ')
+			value[len++] = *text;
+	}
+	value[len] = '\0';
+	if (matches(name, any_case))
+		typed_word(value, value, VALUE_SIZE);
+}
+
+static char *
+spell(const char *const *row, const char *text, char value[VALUE_SIZE])
+{
+	const char *type = row[TYPE] != NULL ? row[TYPE] : "string";
+	bool on;
+
+	typed_word(text, value, VALUE_SIZE);
+	if (strcmp(type, "integer") == 0 || strcmp(type, "real") == 0)
+		spell_number(text, row[UNIT] != NULL ? row[UNIT] : "",
+		    type[0] == 'i', value);
+	else if (strcmp(type, "string") == 0)
+		spell_string(row[NAME], text, value);
+	else if (typed_flag(text, &on) == 0)
+		snprintf(value, VALUE_SIZE, on ? "on" : "off");
+	else if (strcmp(type, "bool") == 0)
+		snprintf(value, VALUE_SIZE, value[0] == 't' || value[0] == 'y' ?
+		    "on" : "off");
+	return value;
+}
+
+json_t *
+drift_settings(int row_count, const char *const *rows)
+{
+	char value[VALUE_SIZE], built_in[VALUE_SIZE];
+	json_t *settings = json_object();
+	const char *fallback;
+
+	for (; row_count > 0; row_count--, rows += DRIFT_SETTINGS_COLUMNS) {
+		if (rows[NAME] == NULL || rows[TEXT] == NULL ||
+		    rows[WRONG][0] == 't') {
+			json_decref(settings);
+			return NULL;
+		}
+		if (!is_compared(rows[NAME]))
+			continue;
+		fallback = rows[BUILT_IN] != NULL ? rows[BUILT_IN] : "";
+		spell(rows, rows[TEXT], value);
+		json_object_set_new(settings, rows[NAME], json_pack(
+		    "{s:o,s:o,s:o,s:b,s:b}", "text", control_text(rows[TEXT]),
+		    "value", control_text(value), "default",
+		    control_text(fallback), "is_default",
+		    strcmp(value, spell(rows, fallback, built_in)) == 0,
+		    "own", rows[OWN] != NULL && rows[OWN][0] == 't'));
+	}
+	return settings;
+}
+
+/* ---- comparing ---- */
+
+static bool
+has(const json_t *setting, const char *flag)
+{
+	return json_is_true(json_object_get(setting, flag));
+}
+
+/* One of the two may be NULL, and then has the default. */
+static void
+compare_one(const char *name, const json_t *model, const json_t *other,
+    json_t *differences)
+{
+	if (has(model, "own") || has(other, "own"))
+		return;
+	if (model == NULL || other == NULL ?
+	    has(model, "is_default") || has(other, "is_default") :
+	    strcmp(json_text(model, "value"), json_text(other, "value")) == 0 ||
+	    strcmp(json_text(model, "text"), json_text(other, "text")) == 0)
+		return;
+	json_object_set_new(differences, name, json_pack("{s:s,s:s}",
+	    "from", other != NULL ? json_text(other, "text") :
+	    json_text(model, "default"),
+	    "to", model != NULL ? json_text(model, "text") :
+	    json_text(other, "default")));
+}
+
+void
+drift_compare_settings(json_t *model, json_t *other, json_t *differences)
+{
+	const char *name;
+	json_t *setting;
+
+	if (model == NULL || other == NULL)
+		return;
+	json_object_foreach(model, name, setting)
+		compare_one(name, setting, json_object_get(other, name),
+		    differences);
+	json_object_foreach(other, name, setting)
+		if (json_object_get(model, name) == NULL)
+			compare_one(name, NULL, setting, differences);
+}

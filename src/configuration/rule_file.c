@@ -1,0 +1,90 @@
+/*
+ * rule_file.c - this node's own pg_hba.conf or pg_ident.conf.
+ *
+ * The file is the user's.  It is never replaced without a copy, nor while
+ * somebody is saving it, nor with a text that PostgreSQL refuses.
+ */
+#include "rule_file.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "configuration_node.h"
+#include "fail.h"
+#include "file_shared.h"
+#include "postgres_access.h"
+#include "postgres_file.h"
+#include "rule_list.h"
+#include "trial_start.h"
+
+static int
+examine(const struct rule_file *file, const char *text, bool check,
+    char digest[CONFIGURATION_HEX_SIZE], char *errmsg)
+{
+	const struct postgres *pg = file->pg;
+	char *whole = postgres_access_text(file->path, pg->major, text);
+	int result;
+
+	if (whole == NULL)
+		return fail(errmsg, "out of memory");
+	result = rule_list_digest(whole, file->ident, digest, errmsg);
+	if (result == 0 && check)
+		result = trial_start_rules(pg, file->ident, whole, errmsg);
+	free(whole);
+	return result;
+}
+
+int
+rule_file_read(struct rule_file *file, const struct postgres *pg, bool ident,
+    char *errmsg)
+{
+	*file = (struct rule_file){ .pg = pg, .ident = ident,
+		.path = ident ? pg->ident_file : pg->user_hba_file };
+	/* If the save takes longer, rule_file_replace() notices it. */
+	(void)file_await_saved(file->path, FILE_PATIENTLY_MS, errmsg);
+	if (postgres_file_read(file->path, &file->text, errmsg) < 0)
+		return -1;
+	return examine(file, file->text != NULL ? file->text : "", false,
+	    file->digest, errmsg);
+}
+
+int
+rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg)
+{
+	char *shared = configuration_to_bytes(json_object_get(list, "text"));
+
+	if (shared == NULL)
+		return fail(errmsg, "the configuration has no text for %s",
+		    RULES_FILE(file->ident));
+	file->next = rule_list_merge(shared, file->text != NULL ? file->text :
+	    "", file->ident, errmsg);
+	free(shared);
+	return file->next == NULL ? -1 :
+	    examine(file, file->next, true, file->next_digest, errmsg);
+}
+
+int
+rule_file_replace(const struct rule_file *file, char *errmsg)
+{
+	char path[PATH_MAX], copy[PATH_MAX + sizeof(CONFIGURATION_PREVIOUS)];
+
+	if (file->text != NULL && strcmp(file->text, file->next) == 0)
+		return 0;
+	/* A rename must replace the file, not a link to it. */
+	if (realpath(file->path, path) == NULL)
+		snprintf(path, sizeof(path), "%s", file->path);
+	snprintf(copy, sizeof(copy), "%s" CONFIGURATION_PREVIOUS, path);
+	if (file->text != NULL &&
+	    postgres_file_write(copy, file->text, 0600, NULL, errmsg) != 0)
+		return -1;
+	return file_replace_saved(path, file->text, file->next, 0600,
+	    errmsg) == 0 ? 0 : -1;
+}
+
+void
+rule_file_close(struct rule_file *file)
+{
+	free(file->text);
+	free(file->next);
+}

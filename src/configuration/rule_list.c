@@ -1,0 +1,172 @@
+/*
+ * rule_list.c - takes the cluster's list of rules out of a node's file, and puts
+ * another list in.  The node's own rules are never dropped or reordered.
+ */
+#include "rule_list.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fail.h"
+
+const char *
+rule_list_line(const char *text, unsigned number)
+{
+	for (; number > 1 && *text != '\0'; number--) {
+		text = strchrnul(text, '\n');
+		text += *text == '\n';
+	}
+	return text;
+}
+
+static void
+put_line(FILE *out, const char *line)
+{
+	size_t len = strcspn(line, "\n");
+
+	len -= len > 0 && line[len - 1] == '\r';
+	fprintf(out, "%.*s\n", (int)len, line);
+}
+
+static char *
+close_text(FILE *out, char **text, char *errmsg)
+{
+	if (out != NULL && fclose(out) == 0)
+		return *text;
+	free(*text);
+	fail(errmsg, "out of memory");
+	return NULL;
+}
+
+char *
+rule_list_shared(const char *file, char *errmsg)
+{
+	char *text = NULL;
+	size_t size = 0;
+	FILE *out = open_memstream(&text, &size);
+	bool own = false;
+
+	for (; out != NULL && *file != '\0'; file = rule_list_line(file, 2))
+		if (own || hba_is_mark(file, HBA_OWN_BEGIN))
+			own = !hba_is_mark(file, HBA_OWN_END);
+		else if (!hba_is_mark(file, RULE_LIST_HEAD))
+			put_line(out, file);
+	if (close_text(out, &text, errmsg) == NULL)
+		return NULL;
+	if (own) {
+		fail(errmsg, "the line \"%s\" is missing after the node's own "
+		    "rules", HBA_OWN_END);
+		free(text);
+		return NULL;
+	}
+	while (size > 0 && (size == 1 || text[size - 2] == '\n'))
+		text[--size] = '\0';
+	return text;
+}
+
+int
+rule_list_digest(const char *text, bool ident, char hex[CONFIGURATION_HEX_SIZE],
+    char *errmsg)
+{
+	struct hba_rules rules;
+	char *all = NULL;
+	size_t size = 0, i;
+	FILE *out;
+
+	if (hba_rules_parse(&rules, text, ident, errmsg) != 0)
+		return -1;
+	out = open_memstream(&all, &size);
+	for (i = 0; out != NULL && i < rules.count; i++)
+		if (!rules.rules[i].own)
+			fprintf(out, "%s\n", rules.rules[i].text);
+	hba_rules_free(&rules);
+	if (close_text(out, &all, errmsg) == NULL)
+		return -1;
+	configuration_digest(all, hex);
+	free(all);
+	return 0;
+}
+
+const struct hba_rule *
+rule_list_find(const struct hba_rules *rules, const struct hba_rule *rule)
+{
+	size_t i;
+
+	for (i = 0; i < rules->count; i++)
+		if (strcmp(rules->rules[i].text, rule->text) == 0)
+			return &rules->rules[i];
+	return NULL;
+}
+
+/* The line of the list before which the block at that line of the file goes. */
+static unsigned
+place_of_block(const struct hba_rules *list, const struct hba_rules *file,
+    unsigned line)
+{
+	const struct hba_rule *next;
+	bool at_top = true;
+	size_t i;
+
+	for (i = 0; i < file->count; i++) {
+		if (file->rules[i].own)
+			continue;
+		if (file->rules[i].first_line < line) {
+			at_top = false;
+			continue;
+		}
+		if (at_top)
+			break;
+		next = rule_list_find(list, &file->rules[i]);
+		if (next != NULL)
+			return next->first_line;
+	}
+	return at_top ? 1 : UINT_MAX;
+}
+
+static void
+put_merged(FILE *out, const char *list, const struct hba_rules *list_rules,
+    const char *file, const struct hba_rules *file_rules)
+{
+	unsigned line, list_line = 1, place;
+	bool own = false;
+
+	fputs(RULE_LIST_HEAD "\n", out);
+	for (line = 1; *file != '\0'; file = rule_list_line(file, 2), line++) {
+		if (!own && !hba_is_mark(file, HBA_OWN_BEGIN))
+			continue;
+		place = own ? 0 : place_of_block(list_rules, file_rules, line);
+		for (; list_line < place && *list != '\0'; list_line++) {
+			put_line(out, list);
+			list = rule_list_line(list, 2);
+		}
+		put_line(out, file);
+		own = !hba_is_mark(file, HBA_OWN_END);
+	}
+	fputs(list, out);
+}
+
+char *
+rule_list_merge(const char *list, const char *file, bool ident, char *errmsg)
+{
+	struct hba_rules list_rules = { 0 }, file_rules = { 0 };
+	char *text = rule_list_shared(file, errmsg);
+	size_t size = 0;
+	FILE *out;
+
+	/* The marks of the file have to be in order. */
+	if (text == NULL)
+		return NULL;
+	free(text);
+	text = NULL;
+	if (hba_rules_parse(&list_rules, list, ident, errmsg) == 0 &&
+	    hba_rules_parse(&file_rules, file, ident, errmsg) == 0) {
+		out = open_memstream(&text, &size);
+		if (out != NULL)
+			put_merged(out, list, &list_rules, file, &file_rules);
+		text = close_text(out, &text, errmsg);
+	}
+	hba_rules_free(&list_rules);
+	hba_rules_free(&file_rules);
+	return text;
+}

@@ -1,0 +1,436 @@
+/*
+ * trial_start.c - PostgreSQL itself checks settings and rules before they are
+ * agreed.
+ *
+ * A postmaster is started in a scratch directory that has only PG_VERSION and a
+ * copy of pg_control.  In the order of PostmasterMain() it reads its settings,
+ * loads libraries and certificates, creates shared memory, reads pg_hba.conf and
+ * pg_ident.conf, and then fails for lack of WAL.  Its messages are the verdict.
+ * It must never see the real data directory or listen on a network address.
+ */
+#include "trial_start.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "child.h"
+#include "configuration.h"
+#include "fail.h"
+#include "file.h"
+#include "json_text.h"
+#include "postgres_file.h"
+#include "shorten.h"
+
+#define TRIAL_MS	20000
+#define OUTPUT_SIZE	8000000	/* a message for each of 10,000 rules */
+#define ARGS_MAX	40
+#define VALUE_SIZE	(CONFIGURATION_VALUE_MAX + 1)
+
+struct trial_start {
+	const struct postgres *pg;
+	char directory[CONF_PATH_MAX];
+	char *output;
+	json_t *args;
+	char *errmsg;
+};
+
+__attribute__((format(printf, 2, 3)))
+static void
+add_arg(struct trial_start *trial, const char *format, ...)
+{
+	char text[3 * VALUE_SIZE];
+	va_list ap;
+
+	va_start(ap, format);
+	shorten_vformat(text, sizeof(text), format, ap);
+	va_end(ap);
+	json_array_append_new(trial->args, json_string_nocheck(text));
+}
+
+static int
+add_file(struct trial_start *trial, const char *name, const char *text)
+{
+	char path[CONF_PATH_MAX];
+
+	if (text == NULL)
+		return fail(trial->errmsg, "out of memory");
+	return postgres_path(path, trial->directory, name, trial->errmsg) != 0 ?
+	    -1 : postgres_file_show(path, text, 0600, trial->errmsg);
+}
+
+static int
+copy_from_data(struct trial_start *trial, const char *name)
+{
+	char from[CONF_PATH_MAX], to[CONF_PATH_MAX];
+
+	if (postgres_path(from, trial->pg->data_dir, name, trial->errmsg) != 0 ||
+	    postgres_path(to, trial->directory, name, trial->errmsg) != 0)
+		return -1;
+	return postgres_file_copy(from, to, trial->errmsg);
+}
+
+/* Whatever this returns, trial_close() follows. */
+static int
+trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
+{
+	static const char *const options[] = { "listen_addresses=",
+		"shared_buffers=1MB", "lc_messages=C", "log_line_prefix=",
+		"log_destination=stderr", "logging_collector=off",
+		"log_min_messages=warning", "log_error_verbosity=default" };
+	static const char *const directories[] = { "base", "global",
+		"pg_notify", "pg_tblspc" };
+	char path[CONF_PATH_MAX];
+	size_t i;
+
+	*trial = (struct trial_start){ .pg = pg, .errmsg = errmsg,
+		.args = json_array(), .output = calloc(1, OUTPUT_SIZE) };
+	if (postgres_path(path, pg->run_dir, "trial.XXXXXX", errmsg) != 0)
+		return -1;
+	if (trial->output == NULL || mkdtemp(path) == NULL) {
+		fail(errmsg, "could not create directory \"%s\": %s", path,
+		    strerror(errno));
+		return -1;
+	}
+	memcpy(trial->directory, path, sizeof(path));
+	add_arg(trial, "%s/postgres", pg->bin_dir);
+	add_arg(trial, "-D%s", path);
+	add_arg(trial, "--data_directory=%s", path);
+	add_arg(trial, "--external_pid_file=%s/external.pid", path);
+	for (i = 0; i < sizeof(options) / sizeof(options[0]); i++)
+		add_arg(trial, "--%s", options[i]);
+	for (i = 0; i < sizeof(directories) / sizeof(directories[0]); i++)
+		if (postgres_path(path, trial->directory, directories[i],
+		    errmsg) == 0)
+			(void)mkdir(path, 0700);
+	return copy_from_data(trial, "PG_VERSION") != 0 ? -1 :
+	    copy_from_data(trial, "global/pg_control");
+}
+
+static void
+trial_close(struct trial_start *trial)
+{
+	char ignored[ERRMSG_MAX];
+
+	if (trial->directory[0] != '\0' &&
+	    file_empty_directory(trial->directory, ignored) == 0)
+		(void)rmdir(trial->directory);
+	json_decref(trial->args);
+	free(trial->output);
+}
+
+/* The environment is the agent's, as it is for the real server. */
+static int
+trial_run(struct trial_start *trial)
+{
+	const char *argv[ARGS_MAX + 1] = { NULL };
+	size_t i;
+
+	for (i = 0; i < ARGS_MAX; i++)
+		argv[i] = json_string_value(json_array_get(trial->args, i));
+	return child_run_with_stderr(argv, (const char *const *)environ, NULL,
+	    TRIAL_MS, NULL, 0, trial->output, OUTPUT_SIZE, trial->errmsg) < 0 ?
+	    -1 : 0;
+}
+
+/* ---- reading what PostgreSQL wrote ---- */
+
+struct server_message {
+	const char *level, *text, *detail, *hint, *context;
+};
+
+static bool
+take_field(const char *line, const char *label, const char **field)
+{
+	if (strncmp(line, label, strlen(label)) != 0)
+		return false;
+	*field = line + strlen(label);
+	return true;
+}
+
+/* Takes the next message off *rest, which is cut into lines. */
+static bool
+next_message(char **rest, struct server_message *message)
+{
+	char *line = strsep(rest, "\n"), *colon;
+
+	if (line == NULL)
+		return false;
+	*message = (struct server_message){ "", line, "", "", "" };
+	colon = strstr(line, ":  ");
+	if (colon != NULL) {
+		*colon = '\0';
+		message->level = line;
+		message->text = colon + 3;
+	}
+	while (*rest != NULL &&
+	    (take_field(*rest, "DETAIL:  ", &message->detail) ||
+	    take_field(*rest, "HINT:  ", &message->hint) ||
+	    take_field(*rest, "CONTEXT:  ", &message->context)))
+		(void)strsep(rest, "\n");
+	return true;
+}
+
+/* The name of a scratch file would mean nothing to the user. */
+static int
+refuse_with(struct trial_start *trial, const char *place,
+    const struct server_message *message)
+{
+	const char *file = strstr(message->text, trial->directory) != NULL ?
+	    strstr(message->text, " in file \"") : NULL;
+
+	return fail(trial->errmsg, "%s%.*s%s%s%s%s", place, (int)(file != NULL ?
+	    (size_t)(file - message->text) : strlen(message->text)),
+	    message->text, message->detail[0] != '\0' ? ". " : "",
+	    message->detail, message->hint[0] == '\0' ? "" :
+	    message->detail[0] != '\0' ? " " : ". ", message->hint);
+}
+
+/* ---- settings ---- */
+
+static bool
+has_name_with(json_t *values, const char *part)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(values, name, value)
+		if (strstr(name, part) != NULL)
+			return true;
+	return false;
+}
+
+static bool
+names_a_value(const char *text, json_t *values)
+{
+	char quoted[CONFIGURATION_NAME_MAX + 3];
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(values, name, value) {
+		snprintf(quoted, sizeof(quoted), "\"%s\"", name);
+		if (strcasestr(text, quoted) != NULL)
+			return true;
+	}
+	return false;
+}
+
+static char *
+next_value(const struct postgres *pg, json_t *values, const char *name,
+    const char *builtin, char value[VALUE_SIZE])
+{
+	if (json_object_get(values, name) != NULL)
+		snprintf(value, VALUE_SIZE, "%s", json_text(values, name));
+	else
+		postgres_user_value(pg, name, builtin, value, VALUE_SIZE);
+	return value;
+}
+
+/* These files are named relative to the real data directory. */
+static void
+add_certificates(struct trial_start *trial, json_t *values)
+{
+	static const char *const files[][2] = {
+		{ "ssl_cert_file", "server.crt" },
+		{ "ssl_key_file", "server.key" }, { "ssl_ca_file", "" },
+		{ "ssl_crl_file", "" }, { "ssl_crl_dir", "" },
+		{ "ssl_dh_params_file", "" } };
+	char value[VALUE_SIZE];
+	size_t i;
+
+	if (!has_name_with(values, "ssl")) {
+		add_arg(trial, "--ssl=off");
+		return;
+	}
+	for (i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		next_value(trial->pg, values, files[i][0], files[i][1], value);
+		if (value[0] != '\0' && value[0] != '/')
+			add_arg(trial, "--%s=%s/%s", files[i][0],
+			    trial->pg->data_dir, value);
+	}
+}
+
+/*
+ * A library that sessions load is loaded here by the postmaster, since every
+ * client would be refused if the library were missing.
+ */
+static void
+add_libraries(struct trial_start *trial, json_t *values)
+{
+	static const char *const lists[][2] = {
+		{ "shared_preload_libraries", "" },
+		{ "session_preload_libraries", "" },
+		{ "local_preload_libraries", "$libdir/plugins/" } };
+	char all[2 * VALUE_SIZE] = "", value[VALUE_SIZE], *rest, *name;
+	size_t i, len;
+
+	for (i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+		rest = next_value(trial->pg, values, lists[i][0], "", value);
+		while (value[0] != '\0' && (name = strsep(&rest, ",")) != NULL) {
+			name += strspn(name, " \t");
+			len = strlen(all);
+			shorten_format(all + len, sizeof(all) - len, "%s%s%s%s",
+			    len > 0 ? "," : "", name[0] == '"' ? "\"" : "",
+			    strchr(name, '/') == NULL ? lists[i][1] : "",
+			    name + (name[0] == '"'));
+		}
+	}
+	add_arg(trial, "--shared_preload_libraries=%s", all);
+}
+
+static int
+write_settings(struct trial_start *trial, json_t *values)
+{
+	char own[2 * CONF_PATH_MAX], altered[2 * CONF_PATH_MAX];
+	char text[5 * CONF_PATH_MAX], *lines;
+	int result;
+
+	if (postgres_path(text, trial->pg->data_dir, "postgresql.auto.conf",
+	    trial->errmsg) != 0 ||
+	    postgres_quote_setting(text, altered, sizeof(altered)) != 0 ||
+	    postgres_quote_setting(trial->pg->config_file, own,
+	    sizeof(own)) != 0)
+		return fail(trial->errmsg, "could not include \"%s\"",
+		    trial->pg->config_file);
+	snprintf(text, sizeof(text), "include %s\ninclude_if_exists %s\n"
+	    "include 'new.conf'\n", own, altered);
+	lines = configuration_lines(values);
+	result = add_file(trial, "new.conf", lines);
+	free(lines);
+	return result != 0 ? -1 : add_file(trial, "postgresql.conf", text);
+}
+
+static int
+judge_settings(struct trial_start *trial, json_t *values)
+{
+	/* Releases before 13.5 get as far as the second of these errors. */
+	const bool passed = strstr(trial->output, "FATAL:  huge pages not "
+	    "supported") != NULL || strstr(trial->output, "FATAL:  no socket "
+	    "created") != NULL;
+	const bool bad_file = strstr(trial->output, "contains errors") != NULL;
+	struct server_message message;
+	char *rest = trial->output;
+	bool is_warning;
+
+	while (next_message(&rest, &message)) {
+		is_warning = strcmp(message.level, "WARNING") == 0;
+		/* An extension only warns of a wrong name or value. */
+		if (is_warning && names_a_value(message.text, values))
+			return refuse_with(trial, "", &message);
+		if (!passed && !is_warning && message.text[0] != '\0' &&
+		    strstr(message.text, "skipping missing") == NULL &&
+		    (bad_file || strcmp(message.level, "LOG") != 0))
+			return refuse_with(trial, "", &message);
+	}
+	return passed ? 0 : fail(trial->errmsg, "PostgreSQL ended without a "
+	    "message");
+}
+
+static int
+try_settings(const struct postgres *pg, json_t *values, bool with_libraries,
+    char *errmsg)
+{
+	struct trial_start trial;
+	int result = trial_open(&trial, pg, errmsg);
+
+	/* This pair stops the postmaster before it allocates shared memory. */
+	add_arg(&trial, "--huge_pages=on");
+	add_arg(&trial, "--shared_memory_type=sysv");
+	add_arg(&trial, "--unix_socket_directories=");
+	add_certificates(&trial, values);
+	if (with_libraries)
+		add_libraries(&trial, values);
+	else
+		add_arg(&trial, "--shared_preload_libraries=");
+	if (result == 0)
+		result = write_settings(&trial, values) != 0 ||
+		    trial_run(&trial) != 0 ? -1 : judge_settings(&trial, values);
+	trial_close(&trial);
+	return result;
+}
+
+int
+trial_start_settings(const struct postgres *pg, json_t *values, char *errmsg)
+{
+	char before[ERRMSG_MAX];
+
+	if (has_name_with(values, ".") || has_name_with(values, "_librar")) {
+		if (try_settings(pg, values, true, errmsg) == 0)
+			return 0;
+		/* A library in use may not load without the real data. */
+		if (try_settings(pg, NULL, true, before) == 0 ||
+		    strcmp(before, errmsg) != 0)
+			return -1;
+	}
+	return try_settings(pg, values, false, errmsg);
+}
+
+/* ---- rules ---- */
+
+/* Quotes the line up to its first option, which may be a password. */
+static int
+refuse_line(struct trial_start *trial, const char *text,
+    const struct server_message *message)
+{
+	const char *at = strstr(message->context[0] != '\0' ? message->context :
+	    message->text, "line ");
+	unsigned long number = at != NULL ? strtoul(at + 5, NULL, 10) : 0;
+	char place[TEXT_MAX_LEN + 1] = "";
+	size_t len;
+
+	for (; number > 1 && strchr(text, '\n') != NULL; number--)
+		text = strchr(text, '\n') + 1;
+	len = strcspn(text, "=\r\n");
+	if (number == 1)
+		shorten_format(place, sizeof(place), "the line \"%.*s%s\" is "
+		    "wrong: ", (int)len, text, text[len] == '=' ? "=..." : "");
+	return refuse_with(trial, place, message);
+}
+
+static int
+judge_rules(struct trial_start *trial, const char *text)
+{
+	struct server_message message;
+	char *rest = trial->output;
+	bool listens = false;
+
+	while (next_message(&rest, &message)) {
+		/* The startup process speaks once both files are loaded. */
+		if (strncmp(message.text, "database system ", 16) == 0)
+			return 0;
+		if (strcmp(message.level, "FATAL") == 0)
+			return refuse_with(trial, "", &message);
+		/* TLS is off here, so that no hostssl rule can match. */
+		if (listens && strstr(message.text, "SSL is disabled") == NULL)
+			return refuse_line(trial, text, &message);
+		listens = listens ||
+		    strncmp(message.text, "listening on", 12) == 0;
+	}
+	return fail(trial->errmsg, "PostgreSQL ended without a message");
+}
+
+int
+trial_start_rules(const struct postgres *pg, bool ident, const char *text,
+    char *errmsg)
+{
+	/* The WAL sizes are enough for the largest WAL segments. */
+	static const char settings[] = "unix_socket_directories = '.'\n"
+	    "huge_pages = off\nmin_wal_size = 2GB\nmax_wal_size = 2GB\n"
+	    "dynamic_shared_memory_type = sysv\n";
+	struct trial_start trial;
+	int result = -1;
+
+	if (trial_open(&trial, pg, errmsg) == 0 &&
+	    add_file(&trial, "postgresql.conf", settings) == 0 &&
+	    add_file(&trial, RULES_FILE(ident), text) == 0 &&
+	    add_file(&trial, RULES_FILE(!ident),
+	    ident ? "local all all reject\n" : "") == 0 &&
+	    trial_run(&trial) == 0)
+		result = judge_rules(&trial, text);
+	trial_close(&trial);
+	return result;
+}
