@@ -75,6 +75,8 @@
 	X(SOCKET, "socket", NODE, NEVER, NULL)				\
 	X(CLIENTS, "clients", NODE, NEVER, NULL)			\
 	X(SERVICE, "service", NODE, WARN, NULL)				\
+	X(PGBOUNCER, "pgbouncer", NODE, WARN, NULL)			\
+	X(PGBOUNCER_TIMEOUTS, "pgbouncer_timeouts", NODE, WARN, NULL)	\
 	X(VACUUM, "vacuum", NODE, WARN, NULL)				\
 	X(DIFFERENCES, "differences", NODE, NEVER, NULL)		\
 	X(EXTENSIONS, "extensions", NODE, NEVER, NULL)			\

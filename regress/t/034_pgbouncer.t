@@ -99,6 +99,8 @@ $ini =~ s{^%include .*}{%include $dir/failoverd.ini}m;
 $ini =~ s{^listen_addr = .*}{listen_addr =}m;
 $ini =~ s{^unix_socket_dir = .*}{unix_socket_dir = $dir}m;
 $ini =~ s{^auth_file = .*}{auth_file = $dir/users}m;
+# A slow login on a busy machine must not fail a transaction.
+$ini =~ s{^server_connect_timeout = .*}{server_connect_timeout = 120}m;
 put("$dir/pgbouncer.ini", $ini);
 put("$dir/users", qq("$t->{user}" "secret"\n));
 put("$dir/failoverd.ini", '');

@@ -8,7 +8,8 @@
  * anything but the switchover that waits for it, nor lead them anywhere before
  * this agent knows what the majority has agreed on.
  *
- * All of it is done by one libuv worker at a time, with a deadline.
+ * All of it is done by one libuv worker at a time, with a deadline.  A second
+ * worker inspects the PgBouncers for `status` and `check`.
  */
 #include "pooler.h"
 
@@ -17,13 +18,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "check.h"
 #include "local.h"
 #include "log.h"
 #include "pooler_work.h"
 #include "report.h"
+#include "shorten.h"
 #include "workers.h"
 
 #define RETRY_MS	1000
+#define INSPECT_MS	10000		/* PgBouncer logs every login */
 #define LEAVING_MS	1500		/* an agent that ends waits no longer */
 #define MARKER		"markers/poolers-paused"
 /*
@@ -91,7 +95,8 @@ errand_done(uv_work_t *req, int status)
 		    RETRY_MS);
 		pooler->holding = !work->over;
 	}
-	if (work->task == POOLER_POINT && work->reached == work->count) {
+	if (work->task == POOLER_POINT && work->count > 0 &&
+	    work->reached == work->count && work->misdirected[0] == '\0') {
 		pooler->pointed_epoch = errand->id;
 		log_info("pooler", "%u PgBouncers lead to %s:%s%s",
 		    work->count, work->host, work->port, work->resumed ?
@@ -100,6 +105,69 @@ errand_done(uv_work_t *req, int status)
 	free(errand);
 	local_ask_turn(pooler->local, TURN_REPORT);
 }
+
+/* ---- inspections ---- */
+
+static void
+note_findings(const struct pooler *pooler, const struct pooler_work *work)
+{
+	char fix[CHECK_FIX_MAX + 1];
+
+	shorten_format(fix, sizeof(fix), "Its configuration must load without "
+	    "errors and contain \"%%include %s\". See the logs of PgBouncer and "
+	    "of the agent, which keeps trying.", work->ini);
+	if (pooler->misdirected > 1 && pooler->pointed_epoch == 0)
+		check_note(pooler->checker, CHECK_PGBOUNCER, CHECK_FAIL, fix,
+		    "%s", work->misdirected);
+	else if (work->errmsg[0] != '\0')
+		check_note(pooler->checker, CHECK_PGBOUNCER, CHECK_WARN, "Start "
+		    "PgBouncer, or correct pgbouncer_admin in failoverd.conf.",
+		    "%s", work->errmsg);
+	else
+		check_note(pooler->checker, CHECK_PGBOUNCER,
+		    pooler->misdirected > 0 ? CHECK_NONE : CHECK_PASS, "",
+		    "every PgBouncer %s", work->ini[0] != '\0' &&
+		    work->databases[0] != '\0' ? "points at the primary" :
+		    "answers");
+	shorten_format(fix, sizeof(fix), "Set %s in its section [pgbouncer], "
+	    "and restart it.", work->settings);
+	if (work->slow[0] != '\0')
+		check_note(pooler->checker, CHECK_PGBOUNCER_TIMEOUTS, CHECK_WARN,
+		    fix, "%s", work->slow);
+	else
+		check_note(pooler->checker, CHECK_PGBOUNCER_TIMEOUTS,
+		    work->reached > 0 ? CHECK_PASS : CHECK_NONE, "",
+		    "PgBouncer would notice a lost host");
+}
+
+/*
+ * Another agent may share the PgBouncer and know of a newer primary.  So a wrong
+ * address counts only when it is seen again after this agent would have noticed
+ * that it is cut off from the coordinator.
+ */
+static void
+inspection_done(uv_work_t *req, int status)
+{
+	struct errand *errand = req->data;
+	const struct pooler_work *work = &errand->work;
+	struct pooler *pooler = errand->pooler;
+	const struct local *local = pooler->local;
+	const bool wrong = work->misdirected[0] != '\0';
+
+	pooler->inspecting = false;
+	pooler->inspect_at = monotime_add_ms(local->now, wrong ||
+	    work->errmsg[0] != '\0' ? 3 * local->state.settings.election_ms :
+	    INSPECT_MS);
+	if (status == 0 && errand->id == pooler->tried_epoch) {
+		pooler->misdirected = wrong ? pooler->misdirected + 1 : 0;
+		note_findings(pooler, work);
+		if (pooler->misdirected > 1)
+			pooler->pointed_epoch = 0;
+	}
+	free(errand);
+}
+
+/* ---- starting a worker ---- */
 
 static void
 begin(struct pooler *pooler, enum pooler_task task, uint64_t id,
@@ -110,6 +178,8 @@ begin(struct pooler *pooler, enum pooler_task task, uint64_t id,
 	    reign->primary_id);
 	struct errand *errand = calloc(1, sizeof(*errand));
 	struct pooler_work *work;
+	bool *busy = task == POOLER_INSPECT ? &pooler->inspecting :
+	    &pooler->working;
 	char errmsg[ERRMSG_MAX];
 
 	if (errand == NULL)
@@ -120,6 +190,7 @@ begin(struct pooler *pooler, enum pooler_task task, uint64_t id,
 	work->task = (uint8_t)task;
 	work->take_back = take_back;
 	work->timeout_ms = timeout_ms;
+	work->detect_ms = pooler->local->state.settings.detect_ms;
 	/* In a failover the new primary's address must not wait for it. */
 	work->look_ms = task == POOLER_PAUSE && id == 0 ? timeout_ms :
 	    POOLER_CONNECT_MS;
@@ -133,16 +204,18 @@ begin(struct pooler *pooler, enum pooler_task task, uint64_t id,
 	    pooler->local->conf.node);
 	conf_state_path(&pooler->local->conf, work->marker,
 	    sizeof(work->marker), MARKER);
-	if (task == POOLER_POINT && (primary == NULL || conf_split_address(
+	if ((task == POOLER_POINT || task == POOLER_INSPECT) &&
+	    (primary == NULL || conf_split_address(
 	    primary->pg_address, "5432", work->host, sizeof(work->host),
 	    work->port, sizeof(work->port), errmsg) != 0)) {
 		free(errand);
 		return;
 	}
 	errand->req.data = errand;
-	pooler->working = workers_queue(pooler->local->loop, WORKERS_NETWORK,
-			      &errand->req, errand_run, errand_done) == 0;
-	if (!pooler->working)
+	*busy = workers_queue(pooler->local->loop, WORKERS_NETWORK, &errand->req,
+	    errand_run, task == POOLER_INSPECT ? inspection_done :
+	    errand_done) == 0;
+	if (!*busy)
 		free(errand);
 }
 
@@ -246,6 +319,28 @@ hold_for_failover(struct pooler *pooler)
 	begin(pooler, POOLER_PAUSE, 0, ATTEMPT_MS, false);
 }
 
+/* The primary of this epoch is open, and no switchover is waited for. */
+static void
+point_turn(struct pooler *pooler, uint64_t epoch)
+{
+	const struct local *local = pooler->local;
+	const bool first = pooler->tried_epoch != epoch;
+	const bool informed = local_coordinator(local) != 0;
+
+	if (first || !informed) {
+		pooler->misdirected = 0;
+		pooler->inspect_at = local->now;
+	} else if (!pooler->inspecting && !local->leaving &&
+	    !monotime_before(local->now, pooler->inspect_at))
+		begin(pooler, POOLER_INSPECT, epoch, POOLER_CONNECT_MS, false);
+	if (first || (!monotime_before(local->now, pooler->retry_at) &&
+	    (pooler->holding || (informed && pooler->pointed_epoch != epoch)))) {
+		pooler->tried_epoch = epoch;
+		pooler->pointed_epoch = 0;
+		begin(pooler, POOLER_POINT, epoch, POOLER_CONNECT_MS, false);
+	}
+}
+
 void
 pooler_turn(struct pooler *pooler)
 {
@@ -277,13 +372,7 @@ pooler_turn(struct pooler *pooler)
 	}
 	if (job != NULL && !late && pause_turn(pooler, job))
 		return;
-	if ((pooler->holding || pooler->pointed_epoch != reign->epoch) &&
-	    (pooler->tried_epoch != reign->epoch ||
-	    !monotime_before(pooler->local->now, pooler->retry_at))) {
-		pooler->tried_epoch = reign->epoch;
-		begin(pooler, POOLER_POINT, reign->epoch, POOLER_CONNECT_MS,
-		    false);
-	}
+	point_turn(pooler, reign->epoch);
 }
 
 bool

@@ -14,13 +14,17 @@
 #include "limits.h"
 #include "monotime.h"
 
+struct checker;
 struct local;
 struct report;
 
-/* Begins as zeroes and local; pooler.c alone changes it. */
+/* Begins as zeroes, local and checker; pooler.c alone changes it. */
 struct pooler {
 	struct local *local;
-	bool working;
+	struct checker *checker;	/* is told what inspections find */
+	bool working, inspecting;
+	monotime_t inspect_at;
+	unsigned misdirected;		/* inspections in a row that found so */
 	bool looked_back;		/* at what an earlier life has left */
 	bool holding;			/* may be paused by us */
 	monotime_t held_since, leaving;

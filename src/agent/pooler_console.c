@@ -40,8 +40,8 @@ end(struct console *console, const char *what, char *errmsg)
 	console->over = true;
 	if (what != NULL && errmsg[0] == '\0')
 		snprintf(errmsg, ERRMSG_MAX,
-		    "PgBouncer at \"%.200s\": %.100s: %.*s",
-		    console->conninfo, what, (int)strcspn(error, "\n"),
+		    "PgBouncer at %s: %.100s: %.*s",
+		    console->address, what, (int)strcspn(error, "\n"),
 		    error);
 }
 
@@ -125,6 +125,30 @@ wait_for(struct console *consoles, unsigned count, int64_t deadline,
 	}
 }
 
+static void
+connect_begin(struct console *console, char *errmsg)
+{
+	PQconninfoOption *options = PQconninfoParse(console->conninfo, NULL);
+
+	/* libpq's own message could quote a part of a password. */
+	if (options == NULL) {
+		console->over = true;
+		if (errmsg[0] == '\0')
+			snprintf(errmsg, ERRMSG_MAX, "pgbouncer_admin holds an "
+			    "invalid connection string");
+		return;
+	}
+	PQconninfoFree(options);
+	console->conn = PQconnectStart(console->conninfo);
+	console->events = POLLOUT;
+	if (console->conn != NULL)
+		snprintf(console->address, sizeof(console->address),
+		    "%.110s:%.10s", PQhost(console->conn),
+		    PQport(console->conn) != NULL ? PQport(console->conn) : "");
+	if (PQstatus(console->conn) == CONNECTION_BAD)
+		end(console, "no connection", errmsg);
+}
+
 void
 console_ask(struct console *consoles, unsigned count, int64_t timeout_ms,
     char *errmsg)
@@ -133,12 +157,8 @@ console_ask(struct console *consoles, unsigned count, int64_t timeout_ms,
 	int64_t deadline = now_ms() + timeout_ms;
 	unsigned i;
 
-	for (i = 0; fds != NULL && i < count; i++) {
-		consoles[i].conn = PQconnectStart(consoles[i].conninfo);
-		consoles[i].events = POLLOUT;
-		if (PQstatus(consoles[i].conn) == CONNECTION_BAD)
-			end(&consoles[i], "no connection", errmsg);
-	}
+	for (i = 0; fds != NULL && i < count; i++)
+		connect_begin(&consoles[i], errmsg);
 	if (fds != NULL)
 		wait_for(consoles, count, deadline, fds, errmsg);
 	for (i = 0; i < count; i++) {

@@ -16,6 +16,7 @@
 struct console {
 	const char *conninfo;
 	char statement[STATEMENT_MAX];
+	char address[128];	/* for messages: conninfo may hold a password */
 	bool done;		/* carried out, or so already */
 	bool late;		/* no answer in time */
 	PGresult *rows;		/* of SHOW; PQclear() is the caller's */

@@ -18,11 +18,14 @@
 
 #include "file.h"
 #include "pooler_console.h"
+#include "pooler_inspect.h"
 #include "postgres_file.h"
 
 #define POOLERS_MAX	16
 #define DATABASES_MAX	32
 #define CONSOLES_MAX	((size_t)POOLERS_MAX * DATABASES_MAX)
+/* SHOW DATABASES does not list "*", so this entry is written beside it. */
+#define WILDCARD_TWIN	"failoverd_wildcard"
 
 struct database {
 	char name[64];
@@ -99,6 +102,10 @@ pooler_ini(const char *databases, const char *host, const char *port)
 	for (i = 0; i < count; i++)
 		fprintf(out, "%s = host=%s port=%s%s%s\n", list[i].name, host,
 		    port, list[i].rest[0] != '\0' ? " " : "", list[i].rest);
+	for (i = 0; i < count; i++)
+		if (strcmp(list[i].name, "*") == 0)
+			fprintf(out, WILDCARD_TWIN " = host=%s port=%s\n", host,
+			    port);
 	if (fclose(out) != 0) {
 		free(text);
 		return NULL;
@@ -410,6 +417,44 @@ write_ini(struct pooler_work *work)
 	return result;
 }
 
+/* Judges the databases whose address this agent has written. */
+static void
+inspect_databases(struct pooler_work *work, const struct console *shown)
+{
+	struct database list[DATABASES_MAX];
+	char copy[sizeof(work->databases)];
+	unsigned i, count;
+
+	memcpy(copy, work->databases, sizeof(copy));
+	count = work->ini[0] != '\0' ? parse_databases(copy, list) : 0;
+	for (i = 0; i < count; i++) {
+		char *name = list[i].name + (list[i].name[0] == '"');
+
+		name[strcspn(name, "\"")] = '\0';
+		if (strstr(list[i].rest, "host=") == NULL &&
+		    strstr(list[i].rest, "port=") == NULL)
+			pooler_inspect_database(work, shown,
+			    strcmp(name, "*") == 0 ? WILDCARD_TWIN : name);
+	}
+}
+
+static void
+inspect_each(struct pooler_work *work, const char *statement,
+    void (*inspect)(struct pooler_work *, const struct console *))
+{
+	struct console shown[POOLERS_MAX] = { 0 };
+	char admin[sizeof(work->admin)];
+	unsigned i;
+
+	memcpy(admin, work->admin, sizeof(admin));
+	ask_each(work, statement, admin, shown, work->errmsg);
+	for (i = 0; i < work->count; i++) {
+		if (shown[i].rows != NULL)
+			inspect(work, &shown[i]);
+		PQclear(shown[i].rows);
+	}
+}
+
 static void
 point_run(struct pooler_work *work)
 {
@@ -417,20 +462,31 @@ point_run(struct pooler_work *work)
 	int64_t deadline = now_ms() + work->timeout_ms;
 	char admin[sizeof(work->admin)];
 
-	if (work->ini[0] != '\0' && write_ini(work) != 0)
-		return;
 	memcpy(admin, work->admin, sizeof(admin));
-	ask_each(work, "RELOAD", admin, consoles, work->errmsg);
+	/* A file that cannot be written must not keep clients paused. */
+	if (work->ini[0] == '\0' || write_ini(work) == 0)
+		ask_each(work, "RELOAD", admin, consoles, work->errmsg);
 	if (access(work->marker, F_OK) == 0) {
 		while (!takes_connections(work) && now_ms() < deadline)
 			(void)poll(NULL, 0, 5);
 		resume_run(work);
 	}
+	/* Before PgBouncer 1.25, RELOAD succeeds even if loading has failed. */
+	if (work->count > 0 && work->reached == work->count)
+		inspect_each(work, "SHOW DATABASES", inspect_databases);
+	if (work->misdirected[0] != '\0')
+		snprintf(work->errmsg, sizeof(work->errmsg), "%s",
+		    work->misdirected);
 }
 
 void
 pooler_work_run(struct pooler_work *work)
 {
+	if (work->task == POOLER_INSPECT) {
+		inspect_each(work, "SHOW DATABASES", inspect_databases);
+		inspect_each(work, "SHOW CONFIG", pooler_inspect_timeouts);
+		return;
+	}
 	if (work->task == POOLER_PAUSE)
 		pause_run(work);
 	else if (work->task == POOLER_POINT)

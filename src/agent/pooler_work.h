@@ -15,7 +15,8 @@
 enum pooler_task {
 	POOLER_PAUSE,
 	POOLER_POINT,		/* and resume if they are paused */
-	POOLER_RESUME
+	POOLER_RESUME,
+	POOLER_INSPECT		/* changes nothing; may run beside the others */
 };
 
 struct pooler_work {
@@ -23,6 +24,7 @@ struct pooler_work {
 	bool take_back;			/* a PAUSE that does not succeed */
 	int64_t look_ms;		/* for any statement but PAUSE, ... */
 	int64_t timeout_ms;		/* ... and for that */
+	int64_t detect_ms;		/* the cluster's setting */
 	/* of failoverd.conf */
 	char admin[1024], databases[1024], ini[CONF_PATH_MAX];
 	char node[NAME_MAX_LEN + 1];	/* whose agent it is */
@@ -36,6 +38,10 @@ struct pooler_work {
 	unsigned paused, wanted;	/* databases behind them */
 	char blocked_by[TEXT_MAX_LEN + 1];	/* the transaction that a PAUSE
 					 * was taken back for; or "" */
+	/* Each of these is about the first such PgBouncer, or is "". */
+	char misdirected[TEXT_MAX_LEN + 1];	/* it points elsewhere */
+	char slow[TEXT_MAX_LEN + 1];	/* it would not notice a lost host ... */
+	char settings[TEXT_MAX_LEN + 1];	/* ... without these settings */
 	char errmsg[ERRMSG_MAX];	/* the first that went wrong */
 };
 

@@ -1,0 +1,95 @@
+# 606: the sample pgbouncer.ini carries clients through a lost host.  A PgBouncer
+# that is down, points elsewhere or lacks timeouts is reported, and the agent
+# points it at the primary again as soon as that is possible.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+use FailoverdTest qw(slurp);
+use ProxyTest;
+
+my $t = ProxyTest->new(nodes => 3, default_times => 1,
+    settings => { hang => '60s' });
+my $dir = $t->scratch('pgbouncer');
+my $sample = slurp("$FindBin::Bin/../../contrib/pgbouncer/pgbouncer.ini");
+
+$sample =~ s{/var/lib/failoverd/pgbouncer.ini}{$dir/failoverd.ini}g;
+$sample =~ s{/run/postgresql|/etc/pgbouncer}{$dir}g;
+$sample =~ s{6432}{5432}g;
+mkdir $dir;
+$t->put("$dir/userlist.txt", qq("app" "app"\n));
+$t->put("$dir/failoverd.ini", '');
+chown +(getpwnam $t->{user})[2, 3], $dir, glob "$dir/*";
+$t->{conf} = {
+	pgbouncer_admin => "host=$dir port=5432 dbname=pgbouncer user=pgbouncer "
+	    . 'password=console-secret',
+	pgbouncer_databases => '*, shop dbname=postgres',
+	pgbouncer_ini => "$dir/failoverd.ini",
+};
+$t->up;
+
+sub run_pgbouncer
+{
+	my ($ini) = @_;
+
+	$t->end('pgbouncer');
+	$t->put("$dir/pgbouncer.ini", $ini);
+	$t->spawn('pgbouncer', 'pgbouncer', '-u', $t->{user},
+	    "$dir/pgbouncer.ini");
+}
+
+sub check_says
+{
+	my ($pattern) = @_;
+	my $out;
+
+	return $t->wait_until(sub {
+		$out = ($t->ctl('check', '--verbose'))[1] =~ s/\s+/ /gr;
+		return $out =~ $pattern;
+	}, 30, "check to say $pattern") || diag($out);
+}
+
+ok(check_says(qr/PgBouncer at \Q$dir\E:5432: no connection/),
+    'check reports a PgBouncer that is down');
+unlike(join('', $t->ctl('check'), slurp($t->node('n1')->state_dir
+    . '/failoverd.log')), qr/console-secret/, '... without its password');
+
+my $careless = $sample =~ s/^tcp_.*//mgr;
+run_pgbouncer($careless);
+ok(check_says(qr/Set tcp_user_timeout = 2500, tcp_keepidle = 1, tcp_keepintvl = 1 in/),
+    'check names the timeouts that are missing');
+
+run_pgbouncer($sample);
+$t->start_busy_client;
+$t->carries('host lost', sub { $_[0]->lose_power })->boot;
+ok(check_says(qr/PgBouncer would notice a lost host/), 'the sample passes');
+$t->wait_settled;
+$t->lengthen_lease(60) or die "the lease is still short\n";
+my ($next) = $t->standbys($t->wait_settled);
+$t->commits_go_on or die "PgBouncer does not lead to the primary\n";
+
+# Loading stops at an error above the %include, but RELOAD may report success.
+$t->put("$dir/pgbouncer.ini", "[databases]\nmistake\n$sample");
+$t->wait_until(sub {
+	$t->ctl('switchover', $next->name, '--yes');
+	return $next->in_recovery eq 'f';
+}, 30, 'a switchover');
+ok(check_says(qr/points "\w+" at \S+, but the primary is at/),
+    'check reports a RELOAD that had no effect');
+ok($t->wait_status(sub { $_[0]{health} eq 'degraded' &&
+    $t->warnings_like($_[0], 'PgBouncer .* but the primary') }, 30, 'a warning'),
+    '... and so does status');
+$t->put("$dir/pgbouncer.ini", $sample);
+ok($t->commits_go_on, 'commits go on once the mistake is corrected');
+ok(check_says(qr/(?:every PgBouncer points at the primary.*){3}/),
+    '... and every agent sees that');
+
+$t->put("$dir/failoverd.ini", '');
+run_pgbouncer($sample);
+ok($t->commits_go_on, 'a PgBouncer that restarts with an empty file is repaired');
+
+done_testing;
