@@ -39,6 +39,7 @@ struct control_parts {
 	struct membership *membership;
 	struct checker *checker;
 	struct backups *backups;
+	struct http *const *http;	/* points at NULL while HTTP is off */
 	struct curve_keeper *curves;
 	struct configuration_keeper *configuration;
 	struct drift_watch *drift;

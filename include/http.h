@@ -105,6 +105,8 @@ bool	http_has_tag(const char *tags, const char *name, const char *value);
 struct control_parts;
 struct http;
 struct json_t;
+struct MHD_Connection;
+struct report;
 struct ui;
 
 /*
@@ -115,10 +117,19 @@ struct ui;
 struct http *http_start(const struct control_parts *parts, struct ui *ui);
 void	http_stop(struct http *http);
 
+/* The numeric address that http listens on; "" if none, or if http is NULL. */
+const char *http_bound_host(const struct http *http);
+/* Adds the nodes that HAProxies do not know; http may be NULL. */
+void	http_fill_report(const struct http *http, struct report *report);
+/*
+ * Resumes a suspended connection and has the library run.  With an external
+ * loop, MHD_resume_connection() alone wakes nobody.
+ */
+void	http_resume(struct MHD_Connection *connection);
+
 /*
  * http_cluster.c: what Patroni's checks say of a node besides, into an answer.
  */
-struct report;
 void	http_add_node(struct json_t *answer, const struct report *own,
 	    const struct http_facts *facts);
 /* The ends of timelines that the ledger remembers, as its /history has them. */

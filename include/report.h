@@ -179,6 +179,19 @@ struct report_health {
 				 * replayed so far */
 };
 
+#define HAPROXY_GAPS_MAX	8
+
+/* A data node that is missing from the configuration of an HAProxy. */
+struct haproxy_gap {
+	char address[48];	/* of the HAProxy, numeric */
+	uint32_t member_id;
+};
+
+struct report_haproxy {
+	uint32_t gap_count;
+	struct haproxy_gap gaps[HAPROXY_GAPS_MAX];
+};
+
 /* What follows when an agent stalls, for example because of a disk. */
 struct report_stall {
 	bool lease_ran_out;	/* and therefore the guard killed PostgreSQL */
@@ -244,7 +257,8 @@ struct report_program {
 	X(7, writing)							\
 	X(8, configuration)						\
 	X(9, differences)						\
-	X(10, program)
+	X(10, program)							\
+	X(12, haproxy)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../../src/control/http_haproxy.h"
 #include "fuzz.h"
 #include "typed.h"
 
@@ -22,6 +23,8 @@ check_size(const char *text)
 		assert(size == 0);
 	assert(size >= 0);
 	(void)http_has_tag(text, "region", "eu");
+	if (http_haproxy_knows(text, "n1"))
+		assert(strstr(text, "n1") != NULL);
 }
 
 static void

@@ -12,6 +12,7 @@ use IO::Socket::INET;
 use JSON::PP;
 use POSIX ();
 use Test::More;
+use Time::HiRes ();
 
 use FailoverdTest qw(slurp);
 
@@ -119,6 +120,24 @@ for my $node ($primary, @standbys) {
 	    '... with what each standby has');
 }
 
+# An answer from the coordinator is passed on at once, not by a timer of 1 s.
+for my $node ($primary, @standbys) {
+	my $quick = 0;
+
+	ok($t->wait_until(sub {
+		my $begun = Time::HiRes::time();
+
+		$quick = code_of($node, '/cluster') == 200 &&
+		    Time::HiRes::time() - $begun < 0.8 ? $quick + 1 : 0;
+		return $quick == 8;
+	}, 30, 'eight quick answers in a row'),
+	    '/cluster of ' . $node->name . ' does not wait for a timer');
+}
+
+my @refusal = $t->ctl('haproxy');
+like("@refusal", qr/^3  failoverctl: the address of n1, .* is a loopback/,
+    'failoverctl haproxy names no server by a loopback address');
+
 # An agent that is stopped where it is answers nobody; PostgreSQL goes on.
 is(code_of($standbys[0], '/liveness'), 200, '/liveness of a live agent');
 $standbys[0]->freeze('agent');
@@ -187,7 +206,8 @@ ok(defined $t->psql($primary->name, q{CREATE ROLE app LOGIN PASSWORD 'app';
     GRANT ALL ON SCHEMA public TO app}, 20), 'a role for clients');
 my ($front, $readers) = (free_port(), free_port());
 my $conf = $t->scratch('haproxy.cfg');
-my $sample = slurp("$FindBin::Bin/../../contrib/haproxy/haproxy.cfg");
+# Users have copies of this file, which earlier releases installed as a sample.
+my $sample = slurp("$FindBin::Bin/lib/patroni-haproxy.cfg");
 
 $sample =~ s/\*:5000/127.0.0.1:$front/;
 $sample =~ s/\*:5001/127.0.0.1:$readers/;

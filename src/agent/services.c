@@ -96,6 +96,7 @@ fill_report(struct agent_services *table, struct report *report)
 	struct services *services = services_of(table);
 
 	pooler_fill_report(&services->pooler, report);
+	http_fill_report(services->http, report);
 	secrets_fill_report(&services->membership.secrets, report);
 	configuration_keeper_fill_report(&services->configuration, report);
 	drift_watch_fill_report(&services->drift, report);
@@ -309,6 +310,7 @@ wire_control(struct services *services, struct control_parts *parts)
 	services->drift.keeper = &services->configuration;
 	services->checker = checker_new(&agent->server,
 	    &services->membership.asker, &services->calls);
+	services->pooler.checker = services->checker;
 	services->backups = backups_new(&agent->server,
 	    &services->membership.asker, services->backup_program);
 	*parts = (struct control_parts){ .local = &agent->local,
@@ -319,6 +321,7 @@ wire_control(struct services *services, struct control_parts *parts)
 		.membership = &services->membership,
 		.checker = services->checker,
 		.backups = services->backups,
+		.http = &services->http,
 		.curves = curve_keeper_new(&agent->coordinator,
 		    &services->membership.asker),
 		.calls = &services->calls };

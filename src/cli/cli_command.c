@@ -28,6 +28,7 @@
 	X(backup) \
 	X(restore) \
 	X(uri) \
+	X(haproxy) \
 	X(pause) \
 	X(resume) \
 	X(maintenance) \

@@ -36,6 +36,7 @@ static const struct {
 	{ "explain", control_explain, true, false },
 	{ "events", control_events, false, false },
 	{ "history", control_history, false, false },
+	{ "haproxy", control_haproxy, false, false },
 	{ "curves", control_curves, false, false },
 	{ "jobs", control_jobs, false, false },
 	{ "init", control_init, false, false },

@@ -186,6 +186,9 @@ void	control_check(struct request *r);
 /* A part of what this node gives to a support bundle. */
 void	control_support(struct request *r);
 
+/* ---- control_haproxy.c ---- */
+void	control_haproxy(struct request *r);
+
 /* ---- control_reload.c ---- */
 void	control_reload(struct request *r);
 

@@ -7,6 +7,7 @@
  */
 #include "http.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <jansson.h>
 #include <microhttpd.h>
@@ -21,6 +22,7 @@
 #include "coordinator.h"
 #include "execute.h"
 #include "http_crowd.h"
+#include "http_haproxy.h"
 #include "lease_client.h"
 #include "log.h"
 #include "membership.h"
@@ -54,6 +56,9 @@ struct http {
 	uv_timer_t timer;		/* the library's timeouts, or a retry */
 	uv_getaddrinfo_t lookup;	/* of a name in conf.http */
 	struct http_crowd crowd;
+	struct http_haproxy haproxy;
+	char bound[INET6_ADDRSTRLEN];	/* where the daemon listens */
+	bool resumed;			/* a connection, since the last run */
 	bool polling, resolving, stopped;
 	char error[ERRMSG_MAX];
 };
@@ -235,6 +240,45 @@ take_tag(void *arg, enum MHD_ValueKind kind, const char *key,
 	return MHD_YES;
 }
 
+/* An IPv4 client of a socket on [::] is named by its IPv4 address. */
+static void
+format_host(const struct sockaddr *address, char host[INET6_ADDRSTRLEN])
+{
+	const struct sockaddr_in *v4 = (const void *)address;
+	const struct sockaddr_in6 *v6 = (const void *)address;
+
+	if (address->sa_family == AF_INET)
+		inet_ntop(AF_INET, &v4->sin_addr, host, INET6_ADDRSTRLEN);
+	else if (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr))
+		inet_ntop(AF_INET, &v6->sin6_addr.s6_addr[12], host,
+		    INET6_ADDRSTRLEN);
+	else
+		inet_ntop(AF_INET6, &v6->sin6_addr, host, INET6_ADDRSTRLEN);
+}
+
+/* Returns the status to send, which is code unless "?haproxy=" changes it. */
+static int
+serve_haproxy(struct http *http, struct MHD_Connection *connection,
+    enum http_path path, int code)
+{
+	const char *list = MHD_lookup_connection_value(connection,
+	    MHD_GET_ARGUMENT_KIND, "haproxy");
+	const struct state *state = &http->local->state;
+	const monotime_t now = local_clock(http->local);
+	char host[INET6_ADDRSTRLEN];
+
+	if (list == NULL)
+		return code;
+	/* A list without this node is not from a file for this cluster. */
+	if (http_haproxy_knows(list, http->local->conf.node)) {
+		format_host(MHD_get_connection_info(connection,
+		    MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr, host);
+		http_haproxy_hear(&http->haproxy, state, host, list, now);
+	}
+	return http_haproxy_code(&http->haproxy, path, code,
+	    state->settings.detect_ms, now);
+}
+
 static enum MHD_Result
 health(struct http *http, struct MHD_Connection *connection,
     enum http_path path)
@@ -257,6 +301,7 @@ health(struct http *http, struct MHD_Connection *connection,
 	    take_tag, &query);
 	gather(http, &facts, &own);
 	code = http_judge(&facts, path, &query, why);
+	code = serve_haproxy(http, connection, path, code);
 	said = json_pack("{s:s,s:s,s:s,s:s,s:o}", "cluster",
 	    http->local->conf.cluster, "node", http->local->conf.node, "role",
 	    facts.primary ? "primary" : facts.standby ? "replica" :
@@ -305,7 +350,7 @@ viewer_resume(struct viewer *viewer)
 		at = &(*at)->next;
 	*at = viewer->next;
 	viewer->suspended = false;
-	MHD_resume_connection(viewer->connection);
+	http_resume(viewer->connection);
 }
 
 static void
@@ -415,7 +460,7 @@ on_connection(void *arg, struct MHD_Connection *connection, void **context,
 	const int fd = MHD_get_connection_info(connection,
 	    MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 
-	(void)context;
+	*context = http;		/* for http_resume() */
 	if (what == MHD_CONNECTION_NOTIFY_STARTED)
 		http_crowd_add(&http->crowd, fd, MHD_get_connection_info(
 		    connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr);
@@ -471,6 +516,21 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 /* ---- the loop ---- */
 
 static void begin(struct http *http);
+static void on_timer(uv_timer_t *timer);
+
+/* After every run, the library says when it has to run again at the latest. */
+static void
+run_daemon(struct http *http)
+{
+	MHD_UNSIGNED_LONG_LONG wait_ms;
+
+	http->resumed = false;
+	(void)MHD_run(http->daemon);
+	if (MHD_get_timeout(http->daemon, &wait_ms) != MHD_YES || wait_ms > 1000)
+		wait_ms = 1000;
+	uv_timer_start(&http->timer, on_timer, http->resumed || wait_ms < 1 ?
+	    1 : wait_ms, 0);
+}
 
 static void
 on_timer(uv_timer_t *timer)
@@ -479,24 +539,27 @@ on_timer(uv_timer_t *timer)
 
 	if (http->daemon == NULL)
 		begin(http);
-	else {
-		(void)MHD_run(http->daemon);
-		uv_timer_start(&http->timer, on_timer, 1000, 0);
-	}
+	else
+		run_daemon(http);
 }
 
 static void
 on_readable(uv_poll_t *poll, int status, int events)
 {
-	struct http *http = poll->data;
-	MHD_UNSIGNED_LONG_LONG wait_ms;
-
 	(void)status;
 	(void)events;
-	(void)MHD_run(http->daemon);
-	if (MHD_get_timeout(http->daemon, &wait_ms) == MHD_YES)
-		uv_timer_start(&http->timer, on_timer, wait_ms < 1 ? 1 :
-		    wait_ms > 1000 ? 1000 : wait_ms, 0);
+	run_daemon(poll->data);
+}
+
+void
+http_resume(struct MHD_Connection *connection)
+{
+	struct http *http = MHD_get_connection_info(connection,
+	    MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+
+	MHD_resume_connection(connection);
+	http->resumed = true;
+	uv_timer_start(&http->timer, on_timer, 0, 0);
 }
 
 static void
@@ -527,7 +590,7 @@ listen_on(struct http *http, const struct sockaddr *address)
 	errno = 0;
 	http->daemon = MHD_start_daemon(MHD_USE_EPOLL |
 	    MHD_ALLOW_SUSPEND_RESUME | (address->sa_family == AF_INET6 ?
-	    (unsigned)MHD_USE_IPv6 : 0u), 0, NULL, NULL, on_request, http,
+	    (unsigned)MHD_USE_DUAL_STACK : 0u), 0, NULL, NULL, on_request, http,
 	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL,
 	    MHD_OPTION_NOTIFY_CONNECTION, on_connection, http,
 	    MHD_OPTION_SOCK_ADDR, address,
@@ -552,6 +615,7 @@ listen_on(struct http *http, const struct sockaddr *address)
 		give_up(http, "could not watch the http address");
 		return;
 	}
+	format_host(address, http->bound);
 	http->poll.data = http;
 	http->polling = true;
 	http->error[0] = '\0';
@@ -622,10 +686,25 @@ http_start(const struct control_parts *parts, struct ui *ui)
 	http->parts = *parts;
 	http->local = parts->local;
 	http->ui = ui;
+	http->haproxy.started = local_clock(parts->local);
 	uv_timer_init(parts->local->loop, &http->timer);
 	http->timer.data = http;
 	begin(http);
 	return http;
+}
+
+const char *
+http_bound_host(const struct http *http)
+{
+	return http != NULL ? http->bound : "";
+}
+
+void
+http_fill_report(const struct http *http, struct report *report)
+{
+	if (http != NULL)
+		http_haproxy_report(&http->haproxy, http->local->now,
+		    &report->more.haproxy);
 }
 
 static void

@@ -156,6 +156,7 @@ status_json(const struct control_parts *parts, int *exit_status)
 	    status_archive_json(&s));
 	status_warn_of_backups(&s);
 	status_warn_of_differences(&s);
+	status_warn_of_haproxy(&s);
 	json_object_set_new(data, "backups", status_backups_json(state));
 	json_object_del(json_object_get(data, "backups"), "applied");
 	json_object_set_new(data, "cluster", json_string(state->cluster));

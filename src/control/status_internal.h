@@ -36,6 +36,9 @@ void	status_warn_of_backups(struct status *s);
 /* ---- status_drift.c ---- */
 void	status_warn_of_differences(struct status *s);
 
+/* ---- status_haproxy.c ---- */
+void	status_warn_of_haproxy(struct status *s);
+
 /* ---- status_node.c ---- */
 /* Adds the member's warnings, too; the caller owns it. */
 json_t	*status_node_json(struct status *s, const struct member *member);

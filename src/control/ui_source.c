@@ -8,6 +8,8 @@
 
 #include <stdlib.h>
 
+#include "http.h"
+
 #define PATIENCE_MS	2500	/* with a coordinator that does not answer */
 
 /* Only the answer to the last one counts. */
@@ -20,7 +22,7 @@ void
 ui_source_release(struct ui_source *source)
 {
 	while (source->waiting_count > 0)
-		MHD_resume_connection(source->waiting[--source->waiting_count]);
+		http_resume(source->waiting[--source->waiting_count]);
 }
 
 static void

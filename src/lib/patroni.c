@@ -132,6 +132,23 @@ patroni_ask(const char *address)
 
 /* ---- its file ---- */
 
+/* Patroni listens on "*" with both IPv4 and IPv6 if the host has IPv6. */
+static const char *
+every_address(void)
+{
+	const struct sockaddr_in6 loopback = { .sin6_family = AF_INET6,
+		.sin6_addr = IN6ADDR_LOOPBACK_INIT };
+	const int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	bool has_ipv6 = false;
+
+	if (fd != -1) {
+		has_ipv6 = bind(fd, (const struct sockaddr *)&loopback,
+		    sizeof(loopback)) == 0;
+		(void)close(fd);
+	}
+	return has_ipv6 ? "[::]" : "0.0.0.0";
+}
+
 /* The variable counts before the file, as for Patroni. */
 static bool
 find_key(const struct manager *manager, const char *text, const char *variable,
@@ -196,7 +213,7 @@ patroni_describe(const struct manager *manager)
 	if (find_key(manager, text, "PATRONI_RESTAPI_LISTEN", "restapi.listen",
 	    listen, sizeof(listen)))
 		snprintf(http, sizeof(http), "%s%s", strchr("*:", listen[0]) != NULL ?
-		    "0.0.0.0" : "", listen + (listen[0] == '*'));
+		    every_address() : "", listen + (listen[0] == '*'));
 	tls = find_key(manager, text, "PATRONI_RESTAPI_CERTFILE",
 	    "restapi.certfile", value, sizeof(value));
 	said = json_pack("{s:o,s:b,s:b,s:o,s:o}", "http", control_text(http),

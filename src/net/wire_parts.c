@@ -86,6 +86,23 @@ format_program(struct codec *codec, struct report_program *part)
 	codec_bool(codec, &part->replaced);
 }
 
+static void
+format_haproxy_gap(struct codec *codec, struct haproxy_gap *gap)
+{
+	codec_string(codec, gap->address, sizeof(gap->address));
+	codec_u32(codec, &gap->member_id);
+}
+
+static void
+format_haproxy(struct codec *codec, struct report_haproxy *haproxy)
+{
+	uint32_t i, count;
+
+	count = codec_count(codec, &haproxy->gap_count, 1, HAPROXY_GAPS_MAX);
+	for (i = 0; i < count; i++)
+		format_haproxy_gap(codec, &haproxy->gaps[i]);
+}
+
 /* ---- the table, made from REPORT_PART_LIST ---- */
 
 #define X(tag, name)							\
