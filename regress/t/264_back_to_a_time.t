@@ -16,6 +16,7 @@ my $w1 = $t->node('w1');
 my $place = $w1->dir . '/my backups';
 my $ledger = $t->ledger({ rate => 10 });
 
+$t->done('a value for all nodes', qw(config set work_mem=7MB));
 $t->refused('a restart unasked', qr/rolling restart/, 'backup', 'setup', "w1:$place");
 ok(!-e $place, '... and nothing is made');
 like($t->done('set up', 'backup', 'setup', "w1:$place", '--yes'),
@@ -48,6 +49,10 @@ my $ssh = $t->file('ssh', "#!/bin/sh\nexec ssh -F none -i $key -o "
     . 'UserKnownHostsFile=' . $t->dir . "/known_hosts \"\$@\"\n", 0755);
 my $new = $t->lose_all("127.0.0.1:$place", '--option', 'host-port=' . $w1->ssh_port,
     '--option', "cmd-ssh=$ssh");
+is($new->answer('SHOW work_mem'), '7MB', "the backup carries the cluster's values");
+$new->ctl(qw(config set temp_buffers=9MB));
+like(($new->ctl(qw(config diff)))[1], qr/^temp_buffers .*\nwork_mem = '7MB'/m,
+    '... and the next change builds on them');
 my ($exit, $out, $err) = $new->ctl('backup', 'setup', $place, '--stanza', 'sandbox',
     '--yes');
 is($exit, 0, 'alone, it goes on in the same repository') or diag($out, $err);

@@ -71,6 +71,8 @@ install($ENV{FAILOVERD_BUILD});
 my $old = $t->primary;
 my ($new) = grep { $_ ne $old } $t->data_nodes;
 upgrade($ledger, $new);
+$t->refused('a shared setting beside an older agent', qr/older/,
+    qw(config set work_mem=5MB));
 
 $t->wait_sync($new);
 $t->done('a switchover to the new agent', 'switchover', $new, '--yes');

@@ -151,8 +151,8 @@ subtest 'passwords' => sub {
 	my $said = $t->succeeds(qw(config set shop.password=hunter2),
 	    'shop.link=host=a password=hunter2');
 
-	$said .= $t->succeeds(qw(hba add host l l 10.2.0.0/16 ldap ldapserver=a
-	    ldapbasedn=b ldapbinddn=c), 'ldapbindpasswd="a hunter2"');
+	$said .= $t->succeeds(qw(hba add host l l 10.2.0.0/16 radius
+	    radiusservers=127.0.0.1), 'radiussecrets="hunter2"');
 	$said .= join '', $t->ctl(@$_, qw(--format json)) for [ 'events' ],
 	    [ 'status' ], [ qw(hba list) ], [ qw(config diff) ];
 	my @logs = grep { slurp($_) =~ /changed shop\.password/ }

@@ -183,6 +183,10 @@ sql($n3, q{ALTER SYSTEM SET shared_buffers = '32MB'});
 check_says($n3, 'pending_restart', 'warn', qr/shared_buffers/,
     qr/^failoverctl restart $n3;/);
 is(($t->ctl('restart', $n3, '--yes'))[0], 0, 'the fix');
+check_says($n3, 'differences', 'warn', qr/1 setting differs \(shared_buffers/,
+    qr/failoverctl config share/);
+is(($t->ctl(qw(config set shared_buffers=32MB --node), $n3))[0], 0,
+    'the difference is declared to be meant');
 all_pass('all of it is mended');
 
 # --- Certificate ------------------------------------------------------------

@@ -28,6 +28,10 @@ $n1->sql('CREATE TABLE kept AS SELECT 42 AS n');
 $n1->postgres_ok("failoverctl --yes init --adopt /var/lib/postgresql/$version/"
     . 'main --cluster sales --node n1 --advertise n1.example.org',
     timeout => 60);
+# This list is too long to be sent with the other files.
+$n1->postgres_ok('failoverctl config apply -', stdin => join '',
+    "temp_buffers = 9MB\n[pg_hba.conf]\n", $n1->read("$etc/pg_hba.conf"),
+    map { "host database$_ role$_ 10.77.0.0/16 scram-sha-256\n" } 1 .. 3000);
 my $key = $n1->postgres_ok('cat /var/lib/failoverd/secrets/ssh_key.pub');
 $n2->postgres_ok(q{install -d -m 700 ~/.ssh && cat >> ~/.ssh/authorized_keys},
     stdin => 'restrict,port-forwarding,permitopen="127.0.0.1:1",command='
@@ -53,6 +57,22 @@ like($n2->read("$etc/pg_hba.conf"), qr/^host app app/m, 'clients get in');
 like($n2->root_ok('pg_lsclusters'), qr/^\d+ +main +5432 online/m,
     "Debian's tools know it");
 
+is($n2->read("$etc/pg_hba.conf"), $n1->read("$etc/pg_hba.conf"),
+    "it has all of the cluster's rules");
+is($n2->sql('SHOW temp_buffers'), '9MB', "and the cluster's values");
+
+# As a package does it: the program is replaced, and an extension is left out.
+$n2->root_ok("cd /usr/lib/postgresql/$version/bin && cp -p postgres new &&
+    mv new postgres && rm /usr/share/postgresql/$version/extension/hstore*");
+$n1->sql('CREATE EXTENSION hstore');
+for my $warning (qr/missing on n2 \(extension hstore\)/,
+    qr/n2: PostgreSQL's package was upgraded.* restart --rolling/) {
+	ok($lan->wait_until(sub {
+		($n1->postgres('failoverctl check >/dev/null; failoverctl status'))[1]
+		    =~ s/\s+/ /gr =~ $warning;
+	}, 60, 'a warning'), "status warns: $warning");
+}
+
 $n1->postgres_ok('failoverctl --yes remove n2');
 ($exit, $out, $err) = $n2->postgres('failoverctl --yes detach');
 is($exit, 0, 'sent away') or diag($out, $err);
@@ -60,4 +80,5 @@ like("$out$err", qr/added listen_addresses = .* none of those addresses/,
     'the address of n1 in its files would keep it from starting');
 $n2->root_ok("systemctl start postgresql\@$version-main");
 is($n2->sql('SELECT n FROM kept'), 42, 'it is a plain cluster of Debian');
+is($n2->sql('SHOW temp_buffers'), '9MB', 'with the values that it had');
 done_testing();

@@ -149,6 +149,9 @@ subtest 'adopted, while coordinators are killed' => sub {
 	is(join(' ', map { health_check($_) } @nodes), '503 200 503', '... and the port');
 	is($n2->sql('SELECT string_agg(slot_name, \' \' ORDER BY slot_name) FROM '
 	    . 'pg_replication_slots'), 'failoverd_n1 failoverd_n3', 'its slots are gone');
+	like($n1->postgres_ok('failoverctl config export'),
+	    qr/^\[postgresql\]\n[^[]*^work_mem = '7MB'.*^host all app all trust/ms,
+	    "its parameters and rules are the cluster's");
 };
 
 subtest 'Patroni comes back' => sub {

@@ -169,12 +169,13 @@ test_own_way(void)
 	    "so the line is back");
 
 	put("data/pg_ident.conf", "# mine\nadm  \"o p\" postgres\r\n"
-	    "adm /^(.*)@x$ \\1\nadm only\n\n");
-	is_int(postgres_write_ident(&pg, errmsg), 0, "maps");
+	    "adm /^(.*)@x$ \\\n \\1\nadm only\n\n");
+	is_int(postgres_write_ident(&pg, errmsg), 1, "maps");
+	is_int(postgres_write_ident(&pg, errmsg), 0, "are written once");
 	ok(strstr(get("state/pg_ident.conf"), "\nfailoverd_agent  \"") !=
 	    NULL, "ours");
-	ok(strstr(get("state/pg_ident.conf"), "\n# mine\nadm  \"o p\" "
-	    "postgres\r\nadm /^(.*)@x$ \\1\n# is no map: adm only\n\n") !=
+	ok(strstr(get("state/pg_ident.conf"), "\nadm \"o p\" "
+	    "postgres\nadm /^(.*)@x$ \\1\n# is no map: adm only\n") !=
 	    NULL, "and the user's, but for what would void them all");
 }
 

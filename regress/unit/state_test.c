@@ -1433,10 +1433,10 @@ test_state_bytes(void)
 	ok(strncmp(errmsg, "the state is damaged near byte ", 31) == 0,
 	    "with where it is damaged");
 	ok(back.member_count == 0, "and nothing half read is left");
-	copy[0] = 5;
+	copy[0] = 6;
 	ok(decode_state(copy, len, errmsg) != 0, "another format is refused");
-	is_text(errmsg, "the state is of level 5, this failoverd understands "
-	    "levels up to 4", "  with both numbers");
+	is_text(errmsg, "the state is of level 6, this failoverd understands "
+	    "levels up to 5", "  with both numbers");
 }
 
 /* The ring may begin anywhere; what was applied is what is read back. */

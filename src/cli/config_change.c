@@ -280,7 +280,7 @@ config_open(struct config_change *change, struct cli *cli, bool with_rules)
 
 	*change = (struct config_change){ .cli = cli, .reference = "",
 		.facts = json_object(), .changes = json_array(),
-		.notes = json_array() };
+		.notes = json_array(), .holders = json_object() };
 	if (config_ask(change, NULL, "config-state", NULL) != 0)
 		return change->answer.exit != EXIT_USAGE_ERROR ? -1 :
 		    config_refuse(change, "Upgrade failoverd on every node "
@@ -314,4 +314,5 @@ config_close(struct config_change *change)
 	json_decref(change->own);
 	json_decref(change->changes);
 	json_decref(change->notes);
+	json_decref(change->holders);
 }

@@ -27,6 +27,7 @@ struct config_change {
 	 */
 	json_t *changes;
 	json_t *notes;		/* sentences to be printed after the changes */
+	json_t *holders;	/* {node: configuration_node_check() there} */
 	bool confirm;		/* the user is asked before the commit */
 	bool text_lost;		/* no node has the agreed document */
 };

@@ -41,11 +41,10 @@ store_on(struct config_change *change, const char *node, json_t *id,
 	return 0;
 }
 
-/* holders gets the answer of each node that has stored the text. */
 static int
-store_everywhere(struct config_change *change, json_t *id, const char *text,
-    json_t *holders)
+store_everywhere(struct config_change *change, json_t *id, const char *text)
 {
+	json_t *holders = change->holders;
 	const char *node, *first = NULL;
 	const json_t *member;
 	size_t i;
@@ -138,8 +137,8 @@ commit(struct config_change *change, json_t *args)
 static int
 agree(struct config_change *change)
 {
-	json_t *args = json_pack("{s:o,s:{},s:b}", "events",
-	    config_record_changes(change), "holders", "dry_run",
+	json_t *args = json_pack("{s:o,s:O,s:b}", "events",
+	    config_record_changes(change), "holders", change->holders, "dry_run",
 	    is_dry_run(change));
 	char hex[CONFIGURATION_HEX_SIZE], *text = configuration_dump(change->next);
 	int result = -1;
@@ -150,9 +149,8 @@ agree(struct config_change *change)
 		json_object_set_new(args, "id", json_pack("{s:I,s:s}", "version",
 		    json_number_of(change->next, "version"), "digest",
 		    configuration_digest(text, hex)));
-		if (store_everywhere(change, json_object_get(args, "id"), text,
-		    json_object_get(args, "holders")) == 0 &&
-		    confirm(change) == 0)
+		if (store_everywhere(change, json_object_get(args, "id"),
+		    text) == 0 && confirm(change) == 0)
 			result = commit(change, args);
 	}
 	free(text);
@@ -215,6 +213,34 @@ look_at_parameters(struct config_change *change, const char *node)
 	return 0;
 }
 
+/* A node keeps a file that was edited after the change was checked. */
+static int
+look_at_rules(struct config_change *change, const char *node)
+{
+	json_t *digests = json_object_get(change->holders, node), *facts, *digest;
+	const char *file;
+	int result = 0;
+	char *text;
+
+	if (json_object_size(digests) == 0)
+		return 0;
+	text = config_read_text(change, node, "config-read",
+	    json_pack("{s:b}", "rules", 1));
+	if (text == NULL)
+		return -1;
+	facts = json_loads(text, 0, NULL);
+	json_object_foreach(digests, file, digest)
+		if (!json_equal(digest, configuration_scope(facts, file,
+		    "digest"))) {
+			result = config_refuse(change, NULL, "its %s was edited "
+			    "meanwhile, and was not overwritten", file);
+			change->answer.exit = EXIT_BEGUN_FAILED;
+		}
+	json_decref(facts);
+	free(text);
+	return result;
+}
+
 /* Returns -1 if the node answers, and yet the change is not in force there. */
 static int
 await_node(struct config_change *change, const char *node, json_t *in_force)
@@ -224,6 +250,7 @@ await_node(struct config_change *change, const char *node, json_t *in_force)
 	if (runs && config_ask(change, node, "config-install", json_pack(
 	    "{s:I}", "version", json_number_of(change->next, "version"))) == 0 &&
 	    config_ask(change, node, "reload", json_object()) == 0 &&
+	    look_at_rules(change, node) == 0 &&
 	    look_at_parameters(change, node) == 0)
 		return json_array_append_new(in_force, json_string(node));
 	if (runs && change->answer.exit == EXIT_BEGUN_FAILED) {

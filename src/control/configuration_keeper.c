@@ -16,6 +16,7 @@
 #include "execute.h"
 #include "fail.h"
 #include "log.h"
+#include "postgres_good.h"
 #include "shorten.h"
 #include "text_fetch.h"
 #include "workers.h"
@@ -29,6 +30,7 @@ struct keeper_job {
 	struct configuration_install install;
 	struct postgres pg;
 	pid_t postmaster;
+	bool fell_back;			/* it runs with the previous values */
 	char state_dir[CONF_PATH_MAX], node[NAME_MAX_LEN + 1];
 	char *text;			/* fetched from another node */
 	uint32_t sources_left;
@@ -149,9 +151,14 @@ static void
 install_run(uv_work_t *work)
 {
 	struct keeper_job *job = work->data;
+	char refusal[TEXT_MAX_LEN + 1], ignored[ERRMSG_MAX];
 
 	job->result = configuration_install(&job->pg, &job->install,
 	    job->errmsg);
+	/* Such a server reads no new value until it follows its files again. */
+	if (job->fell_back && job->install.changed)
+		(void)postgres_return_conf(&job->pg, refusal, sizeof(refusal),
+		    ignored);
 }
 
 static void
@@ -203,6 +210,8 @@ begin_job(struct configuration_keeper *keeper)
 	job->keeper = keeper;
 	job->pg = keeper->server->pg;
 	job->postmaster = server_postmaster(keeper->server);
+	job->fell_back =
+	    keeper->server->configuration.start.start_error[0] != '\0';
 	job->sources_left = local->state.member_count + 1;
 	memcpy(job->state_dir, local->conf.state_dir, sizeof(job->state_dir));
 	memcpy(job->node, local->conf.node, sizeof(job->node));

@@ -94,7 +94,7 @@ node_compared(void *arg, json_t *line)
 static void
 say_differences(struct request *r)
 {
-	json_t *warnings = status_differences(r->parts), *one;
+	json_t *warnings = status_differences(r->coordinator), *one;
 	char text[2 * ERRMSG_MAX];
 	const char *command;
 	size_t i;

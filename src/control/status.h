@@ -20,6 +20,6 @@ json_t	*status_backups_json(const struct state *state);
 bool	status_backup_is_late(const struct repository *repository);
 
 /* Its warnings about nodes that are configured differently; the caller's. */
-json_t	*status_differences(const struct control_parts *parts);
+json_t	*status_differences(const struct coordinator *coordinator);
 
 #endif

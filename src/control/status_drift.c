@@ -80,11 +80,11 @@ status_warn_of_differences(struct status *s)
 }
 
 json_t *
-status_differences(const struct control_parts *parts)
+status_differences(const struct coordinator *coordinator)
 {
-	struct status s = { .state = &parts->local->state,
-		.reign = state_reign(&parts->local->state),
-		.view = &parts->coordinator->view, .warnings = json_array() };
+	struct status s = { .state = &coordinator->local->state,
+		.reign = state_reign(&coordinator->local->state),
+		.view = &coordinator->view, .warnings = json_array() };
 
 	if (s.reign != NULL)
 		status_warn_of_differences(&s);

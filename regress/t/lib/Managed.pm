@@ -52,6 +52,7 @@ sub patroni
 		    . "loop_wait: 1/; s/ttl: 30/ttl: 20/; s/retry_timeout: 10/"
 		    . "retry_timeout: 5/; s/^# *rewind:/    rewind:/; s/^# *\\(.*\"rewind\\)/"
 		    . "      \\1/' -e '/^      pg_hba:/a\\      - host all app all trust' "
+		    . "-e '/^      parameters:/a\\        work_mem: 7MB' "
 		    . "-e '/^      pg_hba:/a\\      - host all rewind samenet md5'"
 		    . " $file && cat >>$file && systemctl enable -q --now "
 		    . "patroni\@$version-main", stdin => $more->{$node->name} // '');

@@ -309,7 +309,9 @@ restart_back(const struct facts *f, struct decision *d,
 		    job, "%s is not back within clone_timeout (%lld ms)",
 		    member->name, (long long)limit_ms);
 	found = &view_of(f->in->view, member->id)->report.more.configuration;
-	if (found->start_error[0] != '\0')
+	/* A mistake in the files of a single node is only warned of. */
+	if (found->start_error[0] != '\0' &&
+	    (found->suspect_version != 0 || job->name[0] == '\0'))
 		return end_after_failed_start(f, d, job, found);
 	/* A list that needs more than there are never takes it in. */
 	if (((is_to_acknowledge(f, member) && !is_in_list(&f->state->sync,
