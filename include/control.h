@@ -112,7 +112,7 @@
  *                   "events":[TEXT],"dry_run"}
  * config-install   {"node"?,"version"}                -; that version is in the node's files
  * config-parameters {"node"?,"names":[NAME]}          {NAME:{"value","next","file","context",
- *                                                      "unit","pending"}}
+ *                   or {"try":{NAME:VALUE}}            "unit","pending"}}
  * lease            {}                                 {"epoch":N,"left_ms":N}; exit 3 and why,
  *                                                      unless this node's primary may archive
  */

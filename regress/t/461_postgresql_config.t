@@ -96,6 +96,7 @@ subtest 'bad input' => sub {
 	    [ qr/outside the valid range/, 'shared_buffers=1' ],
 	    [ qr/Available values: try|Available values: off/, 'huge_pages=x' ],
 	    [ qr/unrecognized configuration parameter/, 'wrok_mem=1' ],
+	    [ qr/invalid value/, 'default_text_search_config=klingon' ],
 	    [ qr/cannot be changed/, 'block_size=4096' ],
 	    [ qr/must be less than "?max_connections/, 'max_connections=2' ],
 	    [ qr/could not access file "nope"/, 'shared_preload_libraries=nope' ],

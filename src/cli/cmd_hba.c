@@ -253,8 +253,8 @@ list_rules(struct hba_command *hba)
 			printf("only on %s: ", json_text(row, "node"));
 		cli_say(stdout, json_text(row, "rule"));
 	}
-	row = json_pack("{s:i,s:s,s:{s:o}}", "exit", EXIT_DONE, "text", "",
-	    "data", "rules", rows);
+	row = json_pack("{s:i,s:s,s:n,s:{s:o}}", "exit", EXIT_DONE, "text", "",
+	    "hint", "data", "rules", rows);
 	if (change->cli->json)
 		cli_print_json(row);
 	json_decref(row);

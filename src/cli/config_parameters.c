@@ -239,6 +239,27 @@ edit_parameter(struct config_change *change, struct parameter_edit *edit)
 		    edit->name);
 }
 
+/* These values name objects in the catalogs, so only a session can check them. */
+static int
+check_in_session(struct config_change *change, const struct parameter_edit *edit)
+{
+	static const char *const names[] = { "default_table_access_method",
+		"default_tablespace", "default_text_search_config",
+		"temp_tablespaces" };
+	size_t i;
+
+	if (edit->value == NULL ||
+	    strcmp(edit->value, json_text(edit->known, "value")) == 0)
+		return 0;
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (strcmp(edit->name, names[i]) == 0 && config_ask(change,
+		    change->reference, "config-parameters", json_pack("{s:{s:s}}",
+		    "try", edit->name, edit->value)) != 0)
+			return config_refuse(change, NULL, "%s: %s",
+			    change->reference, answer_text(&change->answer));
+	return 0;
+}
+
 static int
 check_parameter(struct config_change *change, const struct parameter_edit *edit)
 {
@@ -265,7 +286,7 @@ check_parameter(struct config_change *change, const struct parameter_edit *edit)
 		    "failoverd's settings.", "there is no setting \"%s\": it is "
 		    "an unrecognized configuration parameter for PostgreSQL too",
 		    edit->name);
-	return 0;
+	return check_in_session(change, edit);
 }
 
 /* ---- several ---- */

@@ -273,7 +273,7 @@ hba_rules_free(struct hba_rules *rules)
 {
 	size_t i;
 
-	for (i = 0; i < rules->count; i++) {
+	for (i = 0; rules->rules != NULL && i < rules->count; i++) {
 		free(rules->rules[i].text);
 		free(rules->rules[i].shown);
 		free(rules->rules[i].storage);
