@@ -113,6 +113,7 @@
  * config-install   {"node"?,"version"}                -; that version is in the node's files
  * config-parameters {"node"?,"names":[NAME]}          {NAME:{"value","next","file","context",
  *                   or {"try":{NAME:VALUE}}            "unit","pending"}}
+ * virtual-ip       see virtual_ip.h
  * lease            {}                                 {"epoch":N,"left_ms":N}; exit 3 and why,
  *                                                      unless this node's primary may archive
  */

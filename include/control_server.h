@@ -38,6 +38,7 @@ struct control_parts {
 	struct coordinator *coordinator;
 	struct membership *membership;
 	struct checker *checker;
+	struct virtual_ip *virtual_ip;
 	struct backups *backups;
 	struct http *const *http;	/* points at NULL while HTTP is off */
 	struct curve_keeper *curves;

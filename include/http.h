@@ -116,6 +116,8 @@ struct ui;
  */
 struct http *http_start(const struct control_parts *parts, struct ui *ui);
 void	http_stop(struct http *http);
+/* Whether /primary would answer 200 now, even if HTTP is switched off. */
+bool	http_offers_primary(const struct control_parts *parts);
 
 /* The numeric address that http listens on; "" if none, or if http is NULL. */
 const char *http_bound_host(const struct http *http);

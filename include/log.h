@@ -39,6 +39,7 @@
 	X("hook", "hook programs")					\
 	X("http", "health checks and metrics")				\
 	X("init", "creation of a cluster")				\
+	X("ip", "the virtual IP")					\
 	X("join", "this node and its secrets")				\
 	X("lease", "the permission to accept writes")			\
 	X("link", "links to other agents")				\

@@ -241,6 +241,16 @@ struct report_program {
 	bool replaced;		/* PostgreSQL was upgraded but not restarted */
 };
 
+/* The failover-ip(8) of a node; all zero if it does not run. */
+struct report_virtual_ip {
+	char address[46];
+	uint8_t prefix;		/* the length of its subnet's prefix */
+	bool held;		/* the host has the address now */
+	bool no_listener;	/* PostgreSQL would not answer at the address */
+	bool unanswered;	/* the node gets no answer at the address */
+	char error[TEXT_MAX_LEN + 1];
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -258,6 +268,7 @@ struct report_program {
 	X(8, configuration)						\
 	X(9, differences)						\
 	X(10, program)							\
+	X(11, virtual_ip)						\
 	X(12, haproxy)
 
 /*

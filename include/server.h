@@ -96,6 +96,10 @@ struct server {
 	uint64_t released_epoch;	/* the lease of it was given up ... */
 	uint64_t released_index;	/* ... under the order of this entry */
 
+	bool has_virtual_ip;		/* as failover-ip said last */
+	monotime_t standby_due;		/* since then, a start as a standby has
+					 * waited for the address to be removed */
+
 	struct wal_check wal;
 	struct {			/* see configuration_keeper.h */
 		bool awaited;		/* the node may lack the agreed one */

@@ -27,7 +27,7 @@ for my $host ($n1, $n2) {
 }
 ok($lan->cluster($n1, $n2, $w1), 'a cluster of what was unpacked');
 is($n1->root_ok('systemd-analyze verify failoverd.service failoverd.path \
-    failoverd@hr.service failoverd@hr.path 2>&1'), '',
+    failoverd@hr.service failoverd@hr.path failoverd-ip@10.77.0.100.service 2>&1'), '',
     'systemd has nothing to say about the units');
 
 # --- What systemd was told ----------------------------------------------------
@@ -94,6 +94,21 @@ my ($options) = here($init, $n2) =~ /(--advertise.*)/s;
     --name n2 --accept-host-key " . $n2->fingerprint . " $options");
 is($exit, 0, '... and its standby') or diag($out, $err);
 
+# --- A virtual IP for each of them ----------------------------------------------
+
+my %virtual = ('failoverctl' => '10.77.0.100', $hr => '10.77.0.101');
+$_->root_ok('systemctl enable --now failoverd-ip@10.77.0.100 '
+    . 'failoverd-ip@hr@10.77.0.101') for $n2, $n1;
+like($n1->root_ok('pid=$(systemctl show -P MainPID failoverd-ip@10.77.0.100)
+    ps -o user= $pid; grep CapEff /proc/$pid/status'),
+    qr/^postgres\nCapEff:\s+0+3000$/, 'failover-ip has two capabilities');
+isnt(($w1->root('systemctl start failoverd-ip@10.77.0.100'))[0], 0,
+    'systemctl reports that failover-ip refuses to start');
+ok($lan->wait_until(sub {
+	scalar $w1->root_ok('journalctl FAILOVERD_TAG=ip') =~
+	    /w1 is a witness/;
+}, 20, 'the reason'), '... and the journal has the reason');
+
 $_->reboot for $n2, $n1;
 for my $cluster ('failoverctl', $hr) {
 	ok($lan->wait_until(sub {
@@ -102,6 +117,13 @@ for my $cluster ('failoverctl', $hr) {
 		    ($n1->postgres("$cluster status"))[1] =~
 		    /^n\d .* standby +streaming.*^n\d .* primary +running/ms;
 	}, 60, "$cluster after a reboot"), "$cluster: whole after a reboot");
+	ok($lan->wait_until(sub {
+		my ($port) = ($n1->postgres("$cluster status"))[1] =~
+		    /^Virtual IP $virtual{$cluster}, port (\d+), is on n\d/m;
+
+		return $port && !grep { ($_->postgres("pg_isready -p $port "
+		    . "-h $virtual{$cluster}"))[0] != 0 } $n1, $n2;
+	}, 60, 'the virtual IP'), '... and answers at its virtual IP');
 }
 
 ($exit, $out, $err) = $n2->root("make -sC $ENV{FAILOVERD_BUILD} uninstall");

@@ -46,6 +46,8 @@ is($_->root_ok('stat -c "%U %a" /etc/failoverd /var/lib/failoverd \
     /run/failoverd'), "postgres 755\npostgres 700\npostgres 755\n",
     $_->name . ': the directories') for $n1, $n2, $w1;
 ok($lan->cluster(@hosts), 'a cluster');
+my $ip_unit = 'failoverd-ip@10.77.0.100';
+$_->root_ok("systemctl enable --now $ip_unit") for reverse @data;
 
 my ($version) = $n1->postgres_ok('failoverctl -V') =~ /(\S+)$/m;
 like($n1->root_ok('dpkg-query -W failoverd') =~ tr/~/-/r, qr/\t\Q$version\E-\d/,
@@ -100,6 +102,10 @@ for my $host (reverse @hosts) {
 ($version) = $n1->postgres_ok('failoverctl -V') =~ /(\S+)$/m;
 is_deeply([ map { $_->{agent_version} } @{$n1->status->{nodes}} ],
     [ ($version) x 4 ], "every agent is $version");
+ok($lan->wait_until(sub {
+	($n1->root("readlink /proc/\$(systemctl show -P MainPID $ip_unit)/exe"))[1]
+	    eq "/usr/lib/failoverd/failover-ip\n";
+}, 20, 'the new failover-ip'), '... and failover-ip is new too');
 
 # As configuration management does it, and unattended upgrades by chance.
 $_->root_ok('systemd-run --unit=upgrade --remain-after-exit --working-directory=\

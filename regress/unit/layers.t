@@ -18,7 +18,7 @@ my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 my @layers = qw(core core/raft core/state core/decide core/node lib guard net
     consensus postgres configuration execute membership repository control agent);
 # Programs of their own: they may use every layer, and nothing may use them.
-my @programs = qw(provision cli copy archive backup);
+my @programs = qw(provision cli copy archive backup ip);
 
 # The folder of each header in include/ whose name does not tell its .c.  It
 # cannot be put too early: what it includes and what it declares must be within

@@ -100,6 +100,8 @@ fill_report(struct agent_services *table, struct report *report)
 	secrets_fill_report(&services->membership.secrets, report);
 	configuration_keeper_fill_report(&services->configuration, report);
 	drift_watch_fill_report(&services->drift, report);
+	virtual_ip_fill_report(&services->virtual_ip, services->agent.local.now,
+	    report);
 	certificate_fill_report(&services->membership.certificate, report);
 	check_fill_report(services->checker, report);
 	former_fill_report(&services->membership.former, report);
@@ -320,6 +322,7 @@ wire_control(struct services *services, struct control_parts *parts)
 		.coordinator = &agent->coordinator,
 		.membership = &services->membership,
 		.checker = services->checker,
+		.virtual_ip = &services->virtual_ip,
 		.backups = services->backups,
 		.http = &services->http,
 		.curves = curve_keeper_new(&agent->coordinator,

@@ -12,6 +12,7 @@
 #include "host_world.h"
 #include "membership.h"
 #include "pooler.h"
+#include "virtual_ip.h"
 
 struct services {
 	struct agent_services table;	/* first: its functions get this */
@@ -25,6 +26,7 @@ struct services {
 	struct control_calls calls;
 	struct control_parts parts;
 	struct checker *checker;
+	struct virtual_ip virtual_ip;
 	struct backups *backups;
 	char backup_program[CONF_PATH_MAX];
 	struct http *http;

@@ -566,6 +566,23 @@ print_next(FILE *out, const json_t *data, const struct table_style *style)
 }
 
 static void
+print_virtual_ip(FILE *out, const json_t *data, const struct table_style *style)
+{
+	const json_t *ip = json_object_get(data, "virtual_ip");
+	const char *address = table_text(ip, "address");
+	const char *holder = table_text(ip, "holder");
+	int64_t port;
+
+	if (address == NULL || !table_number(ip, "port", &port))
+		return;
+	if (holder == NULL)
+		holder = json_is_true(json_object_get(data, "stale")) ?
+		    "an unknown node or none" : "no node";
+	table_say(out, style, TONE_NONE, 2, "Virtual IP %s, port %" PRId64
+	    ", is on %s.", address, port, holder);
+}
+
+static void
 print_warnings(FILE *out, const json_t *data,
     const struct table_style *style)
 {
@@ -598,6 +615,7 @@ table_status(FILE *out, const json_t *data, const char *text,
 
 	print_headline(out, data, style);
 	print_condition(out, data, text, style);
+	print_virtual_ip(out, data, style);
 	print_next(out, data, style);
 	print_nodes(out, nodes, style);
 	print_remarks(out, data, style);

@@ -30,6 +30,7 @@ static const struct {
 	{ "support", control_support, false, false },
 	{ "tag", control_tag, true, false },
 	{ "lease", control_lease, false, false },
+	{ "virtual-ip", control_virtual_ip, false, false },
 	{ "archive", control_archive, false, false },
 	{ "archived", control_archived, false, false },
 	{ "status", control_status, true, false },

@@ -126,6 +126,9 @@ void	control_lease(struct request *r);
 void	control_archive(struct request *r);
 void	control_archived(struct request *r);
 
+/* ---- virtual_ip.c ---- */
+void	control_virtual_ip(struct request *r);
+
 /* ---- control_backup.c ---- */
 void	control_backup(struct request *r);
 void	control_backup_set(struct request *r);

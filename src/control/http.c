@@ -189,6 +189,19 @@ gather(const struct http *http, struct http_facts *f, struct report *own)
 	find_lag(http, own, f);
 }
 
+bool
+http_offers_primary(const struct control_parts *parts)
+{
+	const struct http http = { .parts = *parts, .local = parts->local };
+	const struct http_query query = { 0 };
+	char why[TEXT_MAX_LEN + 1];
+	struct http_facts facts;
+	struct report own;
+
+	gather(&http, &facts, &own);
+	return http_judge(&facts, HTTP_PRIMARY, &query, why) == 200;
+}
+
 /* ---- answers ---- */
 
 static enum MHD_Result

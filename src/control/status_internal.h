@@ -48,6 +48,10 @@ json_t	*status_node_json(struct status *s, const struct member *member);
 void	status_warn_of_node(struct status *s, const struct member *member,
 	    const struct hearing *hearing, json_t *node);
 
+/* ---- status_virtual_ip.c ---- */
+/* Adds "virtual_ip" and its warnings, if any node runs failover-ip. */
+void	status_add_virtual_ip(struct status *s, json_t *data);
+
 /* ---- status_watch.c ---- */
 /* null unless the primary is only observed. */
 json_t	*status_watch_json(const struct status *s);

@@ -165,6 +165,7 @@ has_just_failed(const struct execute *ex, monotime_t failed)
 
 #define LOOK_AGAIN_MS	50	/* while the WAL is being checked */
 #define CONFIGURATION_WAIT_MS	10000
+#define VIRTUAL_IP_MS	500	/* for failover-ip to remove the address */
 
 static void
 start_done(struct work *work)
@@ -251,6 +252,28 @@ awaits_configuration(struct execute *ex)
 	return true;
 }
 
+/*
+ * A client that reached the standby by the virtual IP would hang when the
+ * address goes.  The wait is short, because failover-ip may be dead.
+ */
+static bool
+awaits_virtual_ip(struct execute *ex, bool standby)
+{
+	struct server *server = ex->server;
+
+	if (!standby || !server->has_virtual_ip) {
+		server->standby_due = monotime_never();
+		return false;
+	}
+	if (monotime_is_never(server->standby_due))
+		server->standby_due = ex->local->now;
+	if (monotime_diff_ms(ex->local->now, server->standby_due) >=
+	    VIRTUAL_IP_MS)
+		server->has_virtual_ip = false;
+	execute_again(ex, LOOK_AGAIN_MS);
+	return true;
+}
+
 void
 start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
     const struct ssn *ssn)
@@ -259,7 +282,8 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 
 	if (has_just_failed(ex, ex->start_failed) || damaged_stays_down(ex) ||
 	    awaits_configuration(ex) ||
-	    !wal_allows_start(ex, standby, upstream_id))
+	    !wal_allows_start(ex, standby, upstream_id) ||
+	    awaits_virtual_ip(ex, standby))
 		return;
 	start = execute_work_new(ex, TASK_START, sizeof(*start));
 	if (start == NULL)

@@ -87,6 +87,17 @@ format_program(struct codec *codec, struct report_program *part)
 }
 
 static void
+format_virtual_ip(struct codec *codec, struct report_virtual_ip *ip)
+{
+	codec_string(codec, ip->address, sizeof(ip->address));
+	codec_u8(codec, &ip->prefix);
+	codec_bool(codec, &ip->held);
+	codec_bool(codec, &ip->no_listener);
+	codec_bool(codec, &ip->unanswered);
+	codec_string(codec, ip->error, sizeof(ip->error));
+}
+
+static void
 format_haproxy_gap(struct codec *codec, struct haproxy_gap *gap)
 {
 	codec_string(codec, gap->address, sizeof(gap->address));

@@ -24,7 +24,8 @@ our @ISA = ('FailoverdTest');
 use constant HEAL => 120;	# seconds until a cluster must be whole
 
 # Short times, unless settings are given; log_level debug.  connections: that
-# max_connections, on every node.
+# max_connections, on every node.  same_port: the nodes that get the PostgreSQL
+# port of n1.
 sub new
 {
 	my ($class, %option) = @_;
@@ -32,7 +33,7 @@ sub new
 	$option{conf}{log_level} //= 'debug';
 	$option{settings}{hang} //= '2s' if !$option{defaults};
 	my $self = $class->SUPER::new(%option);
-	$self->{$_} = $option{$_} for qw(disks connections);
+	$self->{$_} = $option{$_} for qw(disks connections same_port);
 	$self->{settings} = $option{settings} // {} if $option{defaults};
 	$self->{names} = [ map { "n$_" } 1 .. $self->{nodes} ];
 	return $self;
@@ -70,6 +71,7 @@ sub up
 	$self->{network} = Network->new($tag, @{$self->{names}});
 	$self->run_ok(30, $self->sandbox_argv_on($_, 'host', $_, '--address',
 	    $self->{network}->address($_))) for @{$self->{names}};
+	$self->share_port if $self->{same_port};
 	$self->mount_disks if $self->{disks};
 	$self->run_ok(120, $self->sandbox_argv_on('n1', 'up', '--nodes', 1,
 	    (map { ('--set', "$_=$settings->{$_}") } sort keys %$settings),
@@ -80,6 +82,18 @@ sub up
 	$self->run_ok(240, $self->sandbox_argv_on('n1', 'up', '--nodes',
 	    $self->{nodes}));
 	return $self;
+}
+
+sub share_port
+{
+	my ($self) = @_;
+	my ($box, $path) = ($self->box, "$self->{dir}/sandbox.json");
+
+	$box->{nodes}{$_}{pg_port} = $box->{nodes}{n1}{pg_port}
+	    for @{$self->{same_port}};
+	open my $file, '>', $path or die "$path: $!\n";
+	print $file JSON::PP::encode_json($box);
+	close $file or die "$path: $!\n";
 }
 
 sub make_room

@@ -46,6 +46,17 @@ sub add_host
 	$self->on_switch('link', 'set', $host, 'up');
 }
 
+# With 'fd77:', the host that has 10.77.0.2 also gets fd77::2/64.
+sub add_ipv6
+{
+	my ($self, $prefix) = @_;
+
+	$self->on_switch('address', 'add', "$prefix:254/64", qw(dev hub nodad));
+	command('ip', '-n', $self->namespace($_), 'address', 'add',
+	    $self->address($_) =~ s{.*\.(\d+)}{$prefix:$1/64}r,
+	    qw(dev eth0 nodad)) for keys %{$self->{address}};
+}
+
 sub namespace { return "$_[0]{tag}-$_[1]" }
 sub address { return $_[0]{address}{$_[1]} }
 
