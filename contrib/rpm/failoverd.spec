@@ -30,10 +30,14 @@ BuildRequires:  pkgconfig(openssl) >= 3.0.0
 # No server of PostgreSQL: a witness has none.  ssh-keygen is in openssh.
 Requires:       openssh
 Requires:       shadow-utils
+# The units reload the agent with kill.
+Requires:       /usr/bin/kill
 Requires(post): coreutils findutils grep sed shadow-utils systemd
 Requires(preun): coreutils findutils grep sed systemd
 Recommends:     logrotate
 Recommends:     openssh-server
+Suggests:       haproxy
+Suggests:       pgbouncer
 
 %description
 One small agent runs on every node. The agents elect a coordinator, which sets
