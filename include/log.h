@@ -30,7 +30,7 @@
 	X("backup", "backups, their tests, restores")			\
 	X("check", "work for failoverctl check")			\
 	X("clone", "copying a data directory, bringing up a new node")	\
-	X("conf", "the configuration was read again")			\
+	X("conf", "the configuration was read or changed")		\
 	X("control", "requests of failoverctl")				\
 	X("decide", "the coordinator's reasoning, line by line")	\
 	X("event", "what was agreed, as failoverctl events shows it")	\

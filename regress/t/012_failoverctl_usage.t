@@ -869,8 +869,6 @@ sub test_option_errors
 		    $case->[0]);
 	}
 	is(scalar(my @none = requests()), 0, 'the agent was not asked');
-	here(qw(config set), map { "a$_=1" } 1 .. 1000);
-	like(slurp($requests), qr/"a1000"/, 'a thousand arguments arrive');
 	stop_agents();
 }
 

@@ -81,7 +81,7 @@ hides_new_value(const struct installer *in, const char *line)
 	if (joined_after(in, reset) || json_number_of(reset, "version") <=
 	    json_number_of(in->record, "version"))
 		return false;
-	log_info("config", "removing the ALTER SYSTEM value of %s, which would "
+	log_info("conf", "removing the ALTER SYSTEM value of %s, which would "
 	    "hide the value of \"failoverctl config\"", name);
 	return true;
 }
@@ -137,7 +137,7 @@ install_settings(struct installer *in)
 	if (result != 0)
 		return -1;
 	for (i = 0; json_is_string(json_array_get(changes, i)); i++)
-		log_info("config", "%s",
+		log_info("conf", "%s",
 		    json_string_value(json_array_get(changes, i)));
 	json_object_set_new(in->record, "version", json_integer(version));
 	return 0;
@@ -198,7 +198,7 @@ replace_rules(struct installer *in, struct rule_file *file, const json_t *list,
 		if (rule_file_replace(file, in->errmsg) != 0)
 			return -1;
 	} else if (strcmp(file->digest, file->next_digest) != 0) {
-		log_warning("config", "\"%s\" was edited on this node, so the "
+		log_warning("conf", "\"%s\" was edited on this node, so the "
 		    "cluster's rules are not written into it", file->path);
 		return 0;
 	}

@@ -50,7 +50,7 @@ finish(struct keeper_job *job)
 	keeper->failed_at = job->result < 0 ? local->now : monotime_never();
 	if (job->result < 0 && keeper->error[0] == '\0') {
 		keeper->failing_since = local->now;
-		log_warning("config", "%s", job->errmsg);
+		log_warning("conf", "%s", job->errmsg);
 	}
 	shorten_copy(keeper->error, sizeof(keeper->error),
 	    job->result < 0 ? job->errmsg : "");

@@ -264,7 +264,7 @@ install_configuration(const struct postgres *pg, struct start_work *start)
 	char errmsg[ERRMSG_MAX];
 
 	if (configuration_install(pg, &install, errmsg) != 0)
-		log_warning("config", "%s", errmsg);
+		log_warning("conf", "%s", errmsg);
 	if (install.untried)
 		start->fallback.suspect_version = install.id.version;
 }
