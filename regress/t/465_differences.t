@@ -81,6 +81,7 @@ subtest 'settings' => sub {
 	$t->succeeds(qw(switchover n2 --yes));
 	warns(qr/^n2 is not configured like n1.*config share n1$/,
 	    'after a switchover the former primary is the one to share');
+	$t->wait_healthy or BAIL_OUT('not healthy');
 	$t->succeeds(qw(config share n1 --yes));
 	spew($t->path('n3', 'postgresql.conf'),
 	    "statement_timeout = 2h\n" . $t->file('n3', 'postgresql.conf'));

@@ -379,6 +379,24 @@ test_failed_start(void)
 	    "a version that the node has not tried is not taken back");
 }
 
+static void
+test_lowered(void)
+{
+	uint32_t walsenders;
+
+	cluster_start(3);
+	begin(RESTART_IN_PLACE_FIRST, 2, 3, 0);
+	steps(JOB_STEP_LEAVE, 2, "n2 is next after the primary");
+	settle();
+	walsenders = report_of(1)->walsender_count;
+	report_of(1)->walsender_count = 0;
+	say(1);
+	ok(wanted() != CMD_JOB_STEP, "n2 is not stopped before it reconnects");
+	report_of(1)->walsender_count = walsenders;
+	say(1);
+	steps(JOB_STEP_DOWN, 2, "n2 is stopped once it streams");
+}
+
 int
 main(void)
 {
@@ -389,6 +407,7 @@ main(void)
 	test_keeps_k();
 	test_fails();
 	test_failed_start();
+	test_lowered();
 	test_in_place();
 	return done_testing();
 }

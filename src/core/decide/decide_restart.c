@@ -15,6 +15,8 @@
 #include "shorten.h"
 #include "tags.h"
 
+#define RECONNECT_MS	10000
+
 /* PostgreSQL has paused its replay, and would end if it were to go on. */
 static bool
 is_stuck(const struct facts *f, uint32_t member_id)
@@ -162,6 +164,27 @@ is_called_off(const struct facts *f, const struct job *job, uint32_t others)
 	    others < f->state->settings.sync_standbys));
 }
 
+/*
+ * A standby learns from the WAL that its primary has lowered a setting.  If it
+ * were restarted before it has reconnected, it would keep the higher value.
+ */
+static bool
+awaits_lowered_setting(const struct facts *f, const struct job *job)
+{
+	const struct member *member = state_member(f->state, job->member_id);
+	uint32_t i;
+
+	if (job->primary != RESTART_IN_PLACE_FIRST || f->primary == NULL ||
+	    member == NULL || member->upstream_id != 0 ||
+	    decide_step_is_late(f, job, RECONNECT_MS))
+		return false;
+	for (i = 0; i < f->primary->report.walsender_count; i++)
+		if (f->primary->report.walsenders[i].member_id == member->id &&
+		    f->primary->report.walsenders[i].streaming)
+			return false;
+	return true;
+}
+
 static bool
 restart_leave(const struct facts *f, struct decision *d,
     const struct job *job, struct trace *trace)
@@ -196,6 +219,8 @@ restart_leave(const struct facts *f, struct decision *d,
 		    give_up(f, d, job, "%s was not stopped: the synchronous "
 		    "standbys are still changing",
 		    state_name(job->member_id, f->state));
+	if (awaits_lowered_setting(f, job))
+		return false;
 	return go_on(f, d, job, JOB_STEP_DOWN, job->member_id, "stopping ",
 	    ", to be started again");
 }
