@@ -38,7 +38,7 @@ while [ ! -e /tmp/enough ]; do
 done
 END
 	$on->root_ok("systemd-run --unit=client --uid=postgres sh /tmp/client \\
-	    'postgresql://app:app\@$uri&connect_timeout=2' \\
+	    'postgresql://app:app\@$uri' \\
 	    /usr/lib/postgresql/*/bin/psql");
 	return bless { lan => $lan, on => $on, nodes => \@nodes }, $class;
 }

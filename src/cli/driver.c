@@ -1,0 +1,385 @@
+/*
+ * driver.c - connection strings in the syntax of each PostgreSQL driver.
+ *
+ * No string may limit how long a query runs, so a lost host is detected by TCP
+ * and never by a read timeout.  Indented lines of advice are code to be pasted;
+ * the tests run that code as it is printed.
+ */
+#include "driver.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli.h"
+
+#define KEEPALIVE_COUNT	5
+#define UNRESERVED	"abcdefghijklmnopqrstuvwxyz" \
+			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~"
+
+/* ---- Parts of strings ---- */
+
+static const char *
+server_host(const struct client_target *target, size_t i)
+{
+	return json_string_value(json_object_get(json_array_get(target->servers,
+	    i), "host"));
+}
+
+static int
+server_port(const struct client_target *target, size_t i)
+{
+	return (int)json_integer_value(json_object_get(json_array_get(
+	    target->servers, i), "port"));
+}
+
+static bool
+has_ipv6(const struct client_target *target)
+{
+	size_t i;
+
+	for (i = 0; i < json_array_size(target->servers); i++)
+		if (strchr(server_host(target, i), ':') != NULL)
+			return true;
+	return false;
+}
+
+static bool
+is_unreserved(const char *text)
+{
+	return text[strspn(text, UNRESERVED)] == '\0';
+}
+
+/* Percent-encodes all but the unreserved characters and those in keep. */
+static void
+put_escaped(const char *text, const char *keep)
+{
+	for (; *text != '\0'; text++)
+		if (strchr(UNRESERVED, *text) != NULL ||
+		    strchr(keep, *text) != NULL)
+			putchar(*text);
+		else
+			printf("%%%02X", (unsigned char)*text);
+}
+
+/* Prints "a:5432,[::1]:5432".  Not every driver decodes the % of a zone. */
+static void
+put_servers(const struct client_target *target, bool escape_zone)
+{
+	size_t i;
+
+	for (i = 0; i < json_array_size(target->servers); i++) {
+		bool ipv6 = strchr(server_host(target, i), ':') != NULL;
+
+		printf("%s%s", i > 0 ? "," : "", ipv6 ? "[" : "");
+		put_escaped(server_host(target, i), escape_zone ? ":" : ":%");
+		printf("%s:%d", ipv6 ? "]" : "", server_port(target, i));
+	}
+}
+
+/* Prints "?host=a,::1&port=5432,5432". */
+static void
+put_servers_as_query(const struct client_target *target)
+{
+	size_t i;
+
+	for (i = 0; i < json_array_size(target->servers); i++) {
+		fputs(i > 0 ? "," : "?host=", stdout);
+		put_escaped(server_host(target, i), ":");
+	}
+	for (i = 0; i < json_array_size(target->servers); i++)
+		printf("%s%d", i > 0 ? "," : "&port=", server_port(target, i));
+}
+
+static void
+put_scheme(const struct client_target *target, const char *scheme)
+{
+	printf("%s://", scheme);
+	if (target->user != NULL) {
+		put_escaped(target->user, "");
+		putchar('@');
+	}
+}
+
+static void
+put_uri(const struct client_target *target)
+{
+	put_scheme(target, "postgresql");
+	put_servers(target, true);
+	putchar('/');
+	put_escaped(target->dbname, "");
+}
+
+/* libpq has prefer-standby from version 14 on; older ones report an error. */
+static void
+put_search(const struct client_target *target, char separator)
+{
+	printf("%ctarget_session_attrs=%s&connect_timeout=%d", separator,
+	    target->read_only ? "prefer-standby" : "read-write",
+	    target->connect_s);
+}
+
+static void
+put_keepalives(const struct client_target *target)
+{
+	printf("&keepalives_idle=%d&keepalives_interval=%d&keepalives_count=%d",
+	    target->probe_s, target->probe_s, KEEPALIVE_COUNT);
+	if (target->unacknowledged_ms > 0)
+		printf("&tcp_user_timeout=%d", target->unacknowledged_ms);
+}
+
+/* ---- Advice that several drivers share ---- */
+
+/* Linux applies TCP_USER_TIMEOUT to a closed receive window as well. */
+static void
+advise_bulk(const struct client_target *target)
+{
+	if (target->unacknowledged_ms > 0)
+		fprintf(stderr, "Queries may run for any time, but a large "
+		    "COPY FROM fails if the server reads\nnothing for %.1f s. "
+		    "For loads and restores, use the string of \"uri "
+		    "--bulk\".\n", target->unacknowledged_ms / 1000.0);
+}
+
+/* For drivers that cannot set these options on their own sockets. */
+static void
+advise_kernel(const struct client_target *target, bool keepalives)
+{
+	int retries = 3;
+
+	cli_say(stderr, "This driver notices a lost host only when the kernel "
+	    "does. On the application's host, put this into "
+	    "/etc/sysctl.d/60-postgresql.conf and run \"sysctl --system\":");
+	if (keepalives)
+		fprintf(stderr, "    net.ipv4.tcp_keepalive_time = %d\n"
+		    "    net.ipv4.tcp_keepalive_intvl = %d\n"
+		    "    net.ipv4.tcp_keepalive_probes = %d\n", target->probe_s,
+		    target->probe_s, KEEPALIVE_COUNT);
+	/* Linux waits 200 ms at first, and twice as long after each retry. */
+	while (200 * ((2 << retries) - 1) < target->unacknowledged_ms)
+		retries++;
+	if (target->unacknowledged_ms > 0)
+		fprintf(stderr, "    net.ipv4.tcp_retries2 = %d\n", retries);
+	cli_say(stderr, "That makes other connections of the host or container "
+	    "give up within seconds too. With HAProxy on the application's "
+	    "host it is not needed; see failover-clients(7).");
+}
+
+/* ---- The drivers ---- */
+
+static void
+print_libpq(const struct client_target *target)
+{
+	put_uri(target);
+	put_search(target, '?');
+	put_keepalives(target);
+}
+
+/*
+ * connectTimeout covers only the TCP handshake, so it can be shorter than the
+ * limit of other drivers, which includes the login.
+ */
+static void
+print_jdbc(const struct client_target *target)
+{
+	printf("jdbc:postgresql://");
+	put_servers(target, false);
+	putchar('/');
+	put_escaped(target->dbname, "");
+	printf("?targetServerType=%s&connectTimeout=%d&tcpKeepAlive=true",
+	    target->read_only ? "preferSecondary" : "primary",
+	    target->connect_s / 2);
+	if (target->route == ROUTE_NODES)
+		printf("&hostRecheckSeconds=2");
+	if (target->user != NULL) {
+		printf("&user=");
+		put_escaped(target->user, "");
+	}
+}
+
+static void
+advise_jdbc(const struct client_target *target)
+{
+	advise_kernel(target, true);
+}
+
+/* ADO.NET takes a value in double quotes, with its own quotes doubled. */
+static void
+put_ado_pair(const char *key, const char *value)
+{
+	const char *quote = is_unreserved(value) ? "" : "\"";
+
+	printf(";%s=%s", key, quote);
+	for (; *value != '\0'; value++) {
+		if (*value == '"')
+			putchar('"');
+		putchar(*value);
+	}
+	fputs(quote, stdout);
+}
+
+/* Npgsql refuses Target Session Attributes with a single host. */
+static void
+print_npgsql(const struct client_target *target)
+{
+	printf("Host=");
+	put_servers(target, false);
+	put_ado_pair("Database", target->dbname);
+	if (target->user != NULL)
+		put_ado_pair("Username", target->user);
+	if (json_array_size(target->servers) > 1)
+		printf(";Target Session Attributes=%s;Host Recheck Seconds=1",
+		    target->read_only ? "prefer-standby" : "primary");
+	printf(";Timeout=%d;Tcp Keepalive=true;Tcp Keepalive Time=%d;"
+	    "Tcp Keepalive Interval=%d", target->connect_s, target->probe_s,
+	    target->probe_s);
+}
+
+static void
+advise_npgsql(const struct client_target *target)
+{
+	cli_say(stderr, "Timeout also limits the wait for a free connection "
+	    "of a full pool.");
+	if (target->unacknowledged_ms > 0)
+		advise_kernel(target, false);
+}
+
+/*
+ * pgx would send libpq's keepalive options to the server as settings.  Go's URL
+ * parser does not take every list that has an IPv6 address in it.
+ */
+static void
+print_pgx(const struct client_target *target)
+{
+	if (!has_ipv6(target)) {
+		put_uri(target);
+		put_search(target, '?');
+		return;
+	}
+	put_scheme(target, "postgresql");
+	putchar('/');
+	put_escaped(target->dbname, "");
+	put_servers_as_query(target);
+	put_search(target, '&');
+}
+
+static void
+advise_pgx(const struct client_target *target)
+{
+	fprintf(stderr, "To notice a lost host, set this after "
+	    "pgxpool.ParseConfig(url):\n"
+	    "    config.ConnConfig.DialFunc = (&net.Dialer{KeepAlive: -1,\n"
+	    "      Control: func(_, _ string, c syscall.RawConn) error {\n"
+	    "        return c.Control(func(fd uintptr) {\n"
+	    "          s, set := int(fd), unix.SetsockoptInt\n"
+	    "          set(s, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1)\n"
+	    "          set(s, unix.SOL_TCP, unix.TCP_KEEPIDLE, %d)\n"
+	    "          set(s, unix.SOL_TCP, unix.TCP_KEEPINTVL, %d)\n"
+	    "          set(s, unix.SOL_TCP, unix.TCP_USER_TIMEOUT, %d)\n"
+	    "        })\n"
+	    "      }}).DialContext\n", target->probe_s, target->probe_s,
+	    target->unacknowledged_ms);
+	advise_bulk(target);
+}
+
+/* asyncpg has no option for keepalives, and no public way to its socket. */
+static void
+advise_asyncpg(const struct client_target *target)
+{
+	fprintf(stderr, "To notice a lost host, create the pool like this:\n"
+	    "    async def keepalive(connection):\n"
+	    "        s = connection._transport.get_extra_info('socket')\n"
+	    "        s.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)\n"
+	    "        s.setsockopt(socket.SOL_TCP, socket.TCP_KEEPIDLE, %d)\n"
+	    "        s.setsockopt(socket.SOL_TCP, socket.TCP_KEEPINTVL, %d)\n"
+	    "    pool = await asyncpg.create_pool(url, min_size=0, timeout=%d,\n"
+	    "                                     init=keepalive)\n",
+	    target->probe_s, target->probe_s, target->connect_s);
+}
+
+/* SQLAlchemy 1.4 and 2.0 decode the query of a URL, but not its path. */
+static void
+print_sqlalchemy(const struct client_target *target)
+{
+	put_scheme(target, "postgresql+psycopg2");
+	printf("/%s", is_unreserved(target->dbname) ? target->dbname : "");
+	put_servers_as_query(target);
+	if (!is_unreserved(target->dbname)) {
+		printf("&dbname=");
+		put_escaped(target->dbname, "");
+	}
+	put_search(target, '&');
+	put_keepalives(target);
+}
+
+static void
+advise_sqlalchemy(const struct client_target *target)
+{
+	fputs("To replace idle connections after a failover, create the engine "
+	    "like this:\n"
+	    "    engine = sqlalchemy.create_engine(url, pool_pre_ping=True)\n",
+	    stderr);
+	advise_bulk(target);
+}
+
+/*
+ * node-pg reads the path with decodeURI(), which leaves reserved characters
+ * encoded.  Some versions keep the brackets of an IPv6 address, but all prefer
+ * a host in the query.
+ */
+static void
+print_node_pg(const struct client_target *target)
+{
+	put_scheme(target, "postgresql");
+	put_servers(target, true);
+	putchar('/');
+	put_escaped(target->dbname, ";/:@&=+$,");
+	if (has_ipv6(target))
+		put_servers_as_query(target);
+}
+
+static void
+advise_node_pg(const struct client_target *target)
+{
+	fprintf(stderr, "To notice a lost host, and to survive the end of an "
+	    "idle session, create the\npool like this:\n"
+	    "    const pool = new pg.Pool({ connectionString: url,\n"
+	    "      keepAlive: true, keepAliveInitialDelayMillis: %d });\n"
+	    "    pool.on('error', error => console.error(error.message));\n",
+	    target->probe_s * 1000);
+}
+
+static const struct driver drivers[] = {
+	{ "libpq", " libpq psql psycopg psycopg2 psycopg3 ",
+	    .print = print_libpq, .advise = advise_bulk },
+	{ "JDBC", " jdbc pgjdbc java ",
+	    .print = print_jdbc, .advise = advise_jdbc },
+	{ "Npgsql", " npgsql net dotnet csharp ",
+	    .print = print_npgsql, .advise = advise_npgsql },
+	{ "pgx", " pgx pgxv5 pgxpool go golang ",
+	    .print = print_pgx, .advise = advise_pgx },
+	{ "asyncpg", " asyncpg ",
+	    .one_host = "spends its whole timeout on a lost host of a list",
+	    .print = put_uri, .advise = advise_asyncpg },
+	{ "SQLAlchemy", " sqlalchemy ",
+	    .print = print_sqlalchemy, .advise = advise_sqlalchemy },
+	{ "node-pg", " nodepg nodepostgres node nodejs pg ",
+	    .one_host = "takes only one host", .not_in_dbname = "?#",
+	    .print = print_node_pg, .advise = advise_node_pg },
+};
+
+const struct driver *
+driver_find(const char *name)
+{
+	char word[32] = " ";
+	size_t i, length = 1;
+
+	for (; *name != '\0' && length < sizeof(word) - 2; name++)
+		if (isalnum((unsigned char)*name) != 0)
+			word[length++] = (char)tolower((unsigned char)*name);
+	word[length] = ' ';
+	for (i = 0; i < sizeof(drivers) / sizeof(drivers[0]); i++)
+		if (strstr(drivers[i].spellings, word) != NULL)
+			return &drivers[i];
+	return NULL;
+}
