@@ -2,7 +2,8 @@
 # failover-tutorial(7) is typed as it stands there, by the users that it names, at a
 # terminal of three fresh Debian hosts, and prints what stands there; then every
 # row of "At 3 a.m." in failover(7) is brought about and its command shows what the
-# row says.
+# row says.  Before the rows that break the cluster, real drivers take each way of
+# failover-clients(7) through three failures, and the tutorial sets up backups.
 #
 # The hosts are as Debian and most clouds make them: a host's name leads to
 # 127.0.1.1 on itself, and an address back to another name.  n2 gets PostgreSQL
@@ -17,34 +18,20 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
 
+use Applications;
 use Host;
+use Manual;
 use Package;
 
 my $deb = Package::current();
 my $lan = Host::lan(apt => 1, reverse => 0, own => '127.0.1.1');
 my %host = (n2 => $lan->host('n2', postgresql => 0));
 @host{qw(n1 n3)} = $lan->hosts(qw(n1 n3), { Package::has_postgresql() });
+my $app = $lan->host('app', drivers => 1);
+my $tutorial = 'cli/failover-tutorial.7';
+my $uri;		# the connection string, as it was printed
 my $key;		# the line for the new hosts, as it was printed
 my $failed_over = 0;	# from then on it is n1 or n3, whichever was better
-
-# section(PAGE, TITLE): its source, up to the next heading of the same rank.
-sub
-section
-{
-	my ($page, $title) = @_;
-	my $source = Host::slurp("$FindBin::Bin/../../src/$page") =~ s/\\&//gr;
-	my (undef, $text) = $source =~ /^(\.S[hs]) \Q$title\E\n(.*?)^\1 /ms;
-
-	return $text // '';
-}
-
-# The literal displays of a section of the tutorial.
-sub
-displays
-{
-	return section('cli/failover-tutorial.7', @_) =~
-	    /^\.Bd [^\n]*\n(.*?)^\.Ed$/msg;
-}
 
 # --- What is not compared by value --------------------------------------------
 
@@ -65,7 +52,10 @@ mask
 		s/has not been heard [^;]*/has not been heard/g;
 		s/^(n\d .* unknown ).*$/$1/mg;
 		s/\bn[13]\b(\.example\.org)?/n1 or n3/g if $failed_over;
+		s/^10\.77\.0\.1[13]$/n1 or n3/mg if $failed_over;
+		s/^(postgresql:[^,]*,[^,]*,).*/$1.../mg;
 		s/[ \t]+/ /g;
+		s/ LSN .* sync / LSN LAG sync /g;	# the application is writing
 		s/(?<=[a-z] )[\d?]+(?: [\d?]+)+$/NUMBERS/mg;
 		s/^ | $//mg;
 		s/\n+/\n/g;
@@ -92,7 +82,7 @@ my %by_hand = (
 	'(its power fails)' => sub {
 		my ($on) = @_;
 
-		$host{$on}->power_off;
+		$host{$on}->power_cut;
 		$failed_over = 1;
 		$lan->wait_until(sub {
 			my $s = $host{n1}->status or return 0;
@@ -129,9 +119,10 @@ type_in
 	$lan->healthy($host{$on}) if !$failed_over &&
 	    $line =~ /^failoverctl (?:status|switchover)/;
 	my ($exit, $out) = $host{$on}->postgres($line, terminal => 1,
-	    stdin => $answers);
+	    stdin => $answers, timeout => 600);
 	ok($exit <= 1, "$on: $line") or diag("exit $exit\n$out");
 	$key = $1 if $out =~ /^ +(echo 'restrict,.*)$/m;
+	$uri = $1 if $out =~ /^(postgresql:.*)$/m;
 	# It was typed before it was asked for, and seen then.
 	if ($answers ne '') {
 		$out =~ s/\A\Q$answers\E//;
@@ -140,9 +131,46 @@ type_in
 	return $out;
 }
 
+# Each line has a login shell of its own, so variables go into the profile.
+sub
+type_on_app
+{
+	my ($line, $wanted) = @_;
+
+	if ($line =~ s{postgresql://\.\.\.}{$uri}) {
+		$app->write('/root/.profile', "$line\n");
+		return '';
+	}
+	return $app->root_ok($line) if $wanted eq '';
+	# Like the reader, look again until the application has got there.
+	my $out;
+	$lan->wait_until(sub {
+		(undef, $out) = $app->root("$line 2>&1");
+		return mask($out) eq mask($wanted);
+	}, 30, $line);
+	return $out;
+}
+
+sub
+follow
+{
+	for my $step (@_) {
+		my ($on, $line, $wanted) = @$step{qw(on line output)};
+		my $got = $on eq 'app' ? type_on_app($line, $wanted) :
+		    !$step->{root} ? type_in($on, $line, $wanted) :
+		    $host{$on}->root_ok($line =~ s/^apt .*\K/ --yes/r,
+		    timeout => 600);
+
+		print "$on\$ $line\n", $got
+		    if ($ENV{FIRST_HOUR} // '') eq 'print';
+		prints($got, $wanted, '... prints what the tutorial says')
+		    if $wanted ne '';
+	}
+}
+
 # --- The first hour ---------------------------------------------------------------
 
-my @as_root = map { /^# (.*)$/mg } displays('INSTALL');
+my @as_root = map { /^# (.*)$/mg } Manual::displays($tutorial, 'INSTALL');
 is(scalar @as_root, 1, 'the tutorial installs with one command');
 for my $host (map { $host{$_} } sort keys %host) {
 	Package::bring($host, $deb);
@@ -151,24 +179,9 @@ for my $host (map { $host{$_} } sort keys %host) {
 	is($exit, 0, $host->name . "# $as_root[0]") or diag($seen);
 }
 
-my @steps;
-for my $line (map { split /\n/ } displays('THE FIRST HOUR')) {
-	if ($line =~ /^(n\d)\$ (.*)$/) {
-		push @steps, [ $1, $2, '' ];
-	} elsif ($line ne '') {
-		$steps[-1][2] .= "$line\n";
-	}
-}
+my @steps = Manual::steps($tutorial, 'THE FIRST HOUR');
 cmp_ok(scalar @steps, '>=', 8, 'the tutorial has a first hour');
-for my $step (@steps) {
-	my ($on, $line, $wanted) = @$step;
-	my $got = type_in($on, $line, $wanted);
-
-	print "$on\$ $line\n", $got
-	    if ($ENV{FIRST_HOUR} // '') eq 'print';
-	prints($got, $wanted, '... prints what the tutorial says')
-	    if $wanted ne '';
-}
+follow(@steps);
 
 # --- The page, opened as README says ----------------------------------------------
 
@@ -191,12 +204,51 @@ $host{n2}->postgres_ok("echo '$opening' >>$file && " . $command =~ s/\n/ /r);
 ok($lan->wait_until(sub { page_of('n2.example.org') =~ /"health":"healthy"/ }, 60,
     'the page'), "... until $opening");
 
+# --- Real drivers, and backups ----------------------------------------------------
+
+sub
+test_drivers
+{
+	my $apps = Applications->new($lan, 0.2);
+
+	$apps->add('nodes', qw(psql psycopg2 sqlalchemy jdbc));
+	$apps->add('virtual-ip', qw(node-pg asyncpg));
+	$apps->add($_, 'node-pg') for qw(haproxy pgbouncer);
+	$apps->round(sub {
+		my ($event) = @_;
+
+		ok(Applications::resumed($_, $event->{timeline}),
+		    "$_->{name} writes again after a $event->{name}")
+		    for $apps->writers;
+		ok($event->{woken}{$_}, "$_: the long query ends with its host")
+		    for sort keys %{$event->{woken} // {}};
+	});
+	$apps->stop;
+	is_deeply([ $apps->lost ], [], 'no acknowledged row is lost');
+	$host{n1}->postgres_ok('failoverctl remove app --yes');
+}
+
+sub
+test_backups
+{
+	$lan->healthy($host{n1});
+	follow(Manual::steps($tutorial, 'BACKUPS'));
+	is(($host{n1}->postgres('failoverctl backup list'))[0], 0,
+	    'the tutorial ends with a backup that can be restored');
+}
+
 # --- At 3 a.m. ------------------------------------------------------------------
 
-# What must be done to get there, exit status, what it shows, where it is typed.
-my $primary = $lan->healthy($host{n1})->{primary};
-my @others = grep { $_ ne $primary } sort keys %host;
+my ($primary, @others);
 
+sub
+find_roles
+{
+	$primary = $lan->healthy($host{n1})->{primary};
+	@others = grep { $_ ne $primary } sort keys %host;
+}
+
+# What must be done to get there, exit status, what it shows, where it is typed.
 my %night = (
 	'Is all well, and who is the primary?' =>
 	    [ sub { }, 0, qr/: healthy\. Primary n\d/ ],
@@ -226,7 +278,7 @@ my %night = (
 	    [ sub { }, 0, qr/secrets were taken out/ ],
 	'failoverctl says: no agent is listening' =>
 	    [ sub { $host{$others[0]}->root_ok('systemctl stop failoverd') }, 5,
-	    qr/no agent is listening/, $others[0] ],
+	    qr/no agent is listening/, sub { $others[0] } ],
 	'status says: STALE, no majority' =>
 	    [ sub {
 		$host{$others[1]}->power_off;
@@ -238,18 +290,31 @@ my %night = (
 	    [ sub { }, undef, qr/commits|generation|only voter/ ],
 );
 
-my @rows = section('core/failover.7', 'At 3 a.m.') =~
+my @rows = Manual::section('core/failover.7', 'At 3 a.m.') =~
     /^\.It (.*)\n\.Dl \$ (.*)\n/mg;
-my (@symptoms, %asked);
-while (my ($symptom, $line) = splice @rows, 0, 2) {
+my @symptoms;
+
+sub
+try_next_row
+{
+	my ($symptom, $line) = splice @rows, 0, 2;
+
 	push @symptoms, $symptom;
-	my ($act, $want, $pattern, $where) = @{$night{$symptom} // next};
+	my ($act, $want, $pattern, $where) = @{$night{$symptom} // return};
 
 	$act->();
-	my ($exit, $out, $err) = $host{$where // $primary}->postgres($line);
+	my ($exit, $out, $err) =
+	    $host{$where ? $where->() : $primary}->postgres($line);
 	is($exit, $want, "$symptom $line") if defined $want;
 	like($out . $err, $pattern, "$symptom ... it shows");
 }
+
+find_roles();
+try_next_row() while @rows && $rows[0] !~ /no agent is listening/;
+test_drivers();
+test_backups();
+find_roles();
+try_next_row() while @rows;
 is_deeply([ sort @symptoms ], [ sort keys %night ],
     'every row of "At 3 a.m." is tried, and no other');
 

@@ -18,10 +18,11 @@
 # administrator has after the installation: PostgreSQL as Debian's package
 # leaves it (a cluster 15/main that runs), sshd, failoverd by `make install`, its
 # units enabled, and nothing else that is set.  Hosts know each other by name:
-# n1 to n9, w1 and w2, each with .example.org; their addresses are ->address.
+# n1 to n9, w1, w2 and app, each with .example.org; see also ->address.
 # They reach each other and nothing else.
 #
 #	$n1->power_off;		everything is gone at once
+#	$n1->power_cut;		the same, and no peer sees a connection close
 #	$n1->power_on;
 #	$n1->reboot;		in order, as by "systemctl reboot"
 #	$n1->shutdown;		in order, and stays off until power_on
@@ -38,6 +39,7 @@
 #	managers => 1		with the packages of Patroni, etcd, pg_auto_failover
 #				and repmgr, none of them set up
 #	builder => 1		a host that builds packages, and nothing else
+#	drivers => 1		an application's host: psql, drivers and HAProxy
 #	reverse => 0		an address leads back to another name, as in clouds
 #	own => '127.0.1.1'	what its own name leads to, as Debian's installer
 #				writes it
@@ -73,7 +75,7 @@ use constant {
 my $lib = abs_path(dirname(__FILE__));
 my $source = $ENV{FAILOVERD_SRC} // abs_path("$lib/../../..");
 my $build = $ENV{FAILOVERD_BUILD} // "$source/build";
-my @names = ((map { "n$_" } 1 .. 9), 'w1', 'w2');
+my @names = ((map { "n$_" } 1 .. 9), 'w1', 'w2', 'app');
 my %address = map { $names[$_] => '10.77.0.' . ($_ + 11) } 0 .. $#names;
 my @lans;
 
@@ -84,11 +86,15 @@ my @base = qw(systemd systemd-sysv dbus libpam-systemd openssh-server
 # Every Debian calls some of them otherwise.
 my @libraries = qw{libpq5 libjansson4 ^libconfig[0-9]+$ ^libssh2-1(t64)?$
     ^libuv1(t64)?$ ^libmicrohttpd12(t64)?$};
+# A cached layer is never made again, so rename a layer when its list changes.
 my %layer = (
 	libraries => [ '--over', @libraries ],
 	postgresql => [ '--over', @libraries, 'postgresql' ],
-	fetched => [ '--fetched', @libraries, qw(postgresql logrotate needrestart
-	    bash-completion) ],
+	downloads => [ '--fetched', @libraries, qw(postgresql logrotate
+	    needrestart bash-completion pgbackrest pgbouncer) ],
+	drivers => [ '--over', qw(postgresql-client python3-psycopg2
+	    python3-sqlalchemy python3-asyncpg default-jre-headless
+	    libpostgresql-jdbc-java nodejs node-pg haproxy) ],
 	managers => [ '--over', @libraries, qw(postgresql patroni python3-etcd
 	    etcd-server repmgr pg-auto-failover-cli
 	    ^postgresql-[0-9]+-auto-failover$ rsync) ],
@@ -272,6 +278,7 @@ sub new
 	my ($class, $lan, $name, %option) = @_;
 	my $dir = "$lan->{dir}/$name";
 	%option = (%option, postgresql => 0) if $option{builder};
+	%option = (%option, postgresql => 0, installed => 0) if $option{drivers};
 	my $self = bless { main => 1, postgresql => 1, reverse => 1,
 	    installed => !$option{apt} && !$option{builder}, %option,
 	    lan => $lan, name => $name, dir => $dir,
@@ -279,7 +286,8 @@ sub new
 
 	$self->{address} = $address{$name} // die "no host is called $name\n";
 	$self->{layers} = layers($self->{builder} ? 'builder' :
-	    ($self->{apt} ? 'fetched' : (), $self->{managers} ? 'managers' :
+	    ($self->{apt} ? 'downloads' : (), $self->{managers} ? 'managers' :
+	    $self->{drivers} ? 'drivers' :
 	    $self->{postgresql} ? 'postgresql' : $self->{apt} ? () : 'libraries'));
 	command('mkdir', '-p', map { "$dir/$_" } qw(up/etc/default work root));
 	my $id = slurp('/proc/sys/kernel/random/uuid');
@@ -459,7 +467,28 @@ sub power_off
 	$self->ended;
 }
 
-sub power_on { my ($self) = @_; $self->boot; $self->ready }
+# The kernel closes the sockets of killed processes, which no peer may hear.
+sub power_cut
+{
+	my ($self) = @_;
+
+	$self->cut;
+	$self->power_off;
+	$self->{was_cut} = 1;
+}
+
+sub power_on
+{
+	my ($self) = @_;
+
+	# The host boots with another hardware address than its peers remember.
+	if (delete $self->{was_cut}) {
+		$_->enter({}, qw(ip neighbour flush to), $self->{address})
+		    for grep { $_->{pid} } values %{$self->{lan}{hosts}};
+	}
+	$self->boot;
+	return $self->ready;
+}
 
 sub shutdown
 {

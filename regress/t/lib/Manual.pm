@@ -1,0 +1,43 @@
+# Manual.pm - reads the examples of a manual page, to be typed on the hosts of
+# Host.pm.  The manual's network 10.0.0.0/24 becomes that of the hosts.
+
+package Manual;
+
+use strict;
+use warnings;
+
+use Host;
+
+# section(PAGE, TITLE): its source, up to the next heading of the same rank.
+sub section
+{
+	my ($page, $title) = @_;
+	my $source = Host::slurp("$ENV{FAILOVERD_SRC}/src/$page") =~ s/\\&//gr;
+	my (undef, $text) = $source =~ /^(\.S[hs]) \Q$title\E\n(.*?)^\1 /ms or
+	    die "$page has no section \"$title\"\n";
+
+	return $text =~ s/\\e/\\/gr =~ s/\b10\.0\.0\./10.77.0./gr;
+}
+
+# displays(PAGE, TITLE): the literal displays of that section.
+sub displays { return section(@_) =~ /^\.Bd [^\n]*\n(.*?)^\.Ed$/msg }
+
+# steps(PAGE, TITLE): { on, root, line, output } for each command after a prompt
+# such as "n1$" or "app#".  The prompt "nodes" gives a step for each of n1 to n3.
+sub steps
+{
+	my @steps;
+
+	for (split /^(?=\w+[\$#] )/m, join '', displays(@_)) {
+		my ($on, $prompt, $line, $output) = /\A(\w+)([\$#])[ ]
+		    (.*<<END\n(?s:.*?)^END | (?:.*\\\n)*.*)\n((?s:.*))/mx or
+		    die "no prompt in: $_";
+
+		push @steps, map { { on => $_, root => $prompt eq '#',
+		    line => $line, output => $output =~ s/^\n//mgr } }
+		    $on eq 'nodes' ? qw(n1 n2 n3) : $on;
+	}
+	return @steps;
+}
+
+1;
