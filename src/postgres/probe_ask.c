@@ -482,6 +482,11 @@ take_primary(struct ask *ask, const PGresult *result)
 	struct sample *sample = &ask->next;
 
 	take_common(ask, result);
+	/* The last sample before a quick promotion may still show a receiver. */
+	sample->receiver_streaming = false;
+	sample->in_archive_recovery = false;
+	sample->replay_paused = false;
+	sample->upstream_id = 0;
 	sample->timeline = column_u32(result, P_TIMELINE, 16);
 	sample->insert_lsn = column_lsn(result, P_INSERT);
 	sample->flush_lsn = column_lsn(result, P_FLUSH);
