@@ -78,6 +78,8 @@ subtest 'settings' => sub {
 	warns(qr/2 settings differ \(shared_buffers, statement_timeout\)/,
 	    'ALTER SYSTEM is noticed without any command');
 	$t->wait_healthy or BAIL_OUT('not healthy');
+	my $segment = 'SELECT right(pg_walfile_name(pg_current_wal_lsn()), 16)';
+	my $before = $n1->answer($segment);
 	$t->succeeds(qw(switchover n2 --yes));
 	warns(qr/^n2 is not configured like n1.*config share n1$/,
 	    'after a switchover the former primary is the one to share');
@@ -89,6 +91,8 @@ subtest 'settings' => sub {
 	    qr/^n3 .* hides .*statement_timeout \(\S+postgresql.conf, line 1\)/m,
 	    'reload says that an edit is hidden');
 	warns(qr/\A\z/, 'no difference is left');
+	is($t->answer('n2', $segment), $before,
+	    'no WAL switch has held up the first commits of the new primary');
 };
 
 done_testing();

@@ -16,6 +16,7 @@
 
 #define AGAIN_MS	1000
 #define FAILED_AGAIN_MS	10000	/* no slot may be left: all else goes on */
+#define TIMELINES_PER_SEGMENT	3
 #define ADVANCE_MS	10000
 
 static bool
@@ -216,8 +217,24 @@ wal_hash(const struct execute *ex)
 /*
  * Each timeline has a file of its own of the segment that it began in, and all
  * are kept as long as that segment is: failovers of an idle cluster would pile
- * them up.  So WAL goes on in the next one, when the checkpoint after the
- * promotion is over.
+ * them up.
+ */
+static bool
+timelines_pile_up(const struct execute *ex)
+{
+	const struct state *state = &ex->local->state;
+	const uint64_t segment = ex->server->disks.wal_needed / SPACE_SEGMENTS;
+
+	return segment == 0 || (state->reign_count > TIMELINES_PER_SEGMENT &&
+	    state->reigns[state->reign_count - TIMELINES_PER_SEGMENT].
+	    begin_lsn.value / segment ==
+	    state_reign(state)->begin_lsn.value / segment);
+}
+
+/*
+ * After a WAL switch, commits wait until a standby has the whole segment, and
+ * this is the moment at which all clients come back.  So the new primary only
+ * switches to end such a pile, or to get its timeline into the archive at once.
  */
 static bool
 is_switch_due(const struct execute *ex)
@@ -225,7 +242,9 @@ is_switch_due(const struct execute *ex)
 	return ex->order.kind == ORDER_PRIMARY &&
 	    primary_is_checkpointed(ex) &&
 	    ex->server->promote.opened_epoch == ex->order.epoch &&
-	    ex->in_force.switched_epoch != ex->order.epoch;
+	    ex->in_force.switched_epoch != ex->order.epoch &&
+	    (timelines_pile_up(ex) ||
+	    ex->local->state.settings.archive_command[0] != '\0');
 }
 
 bool
