@@ -272,6 +272,8 @@ my %night = (
 	    20, 'a pause') }, 0, qr/automatic failover again/ ],
 	'Is anything misconfigured?' =>
 	    [ sub { }, undef, qr/\d+ failed, \d+ with a warning/ ],
+	'The application is refused since the failover' =>
+	    [ sub { }, 0, qr/^ +\d+  host +shop +shop .* scram-sha-256$/m ],
 	'A new node does not come up' =>
 	    [ sub { }, 0, qr/clone.*n3.*done/ ],
 	'Somebody else needs the logs' =>
