@@ -18,6 +18,9 @@
 /* A kill that was told longer ago than this is taken for another one. */
 #define NEWS_TOLD_US	60000000
 
+/* An event may be dated this much before its cause, since two clocks differ. */
+#define NEWS_CLOCKS_APART_US	1000000
+
 struct news {
 	uint32_t count;
 	char texts[NEWS_MAX][TEXT_MAX_LEN + 1];	/* "NODE: what happened" */

@@ -251,6 +251,11 @@ struct report_virtual_ip {
 	char error[TEXT_MAX_LEN + 1];
 };
 
+/* When a counter of the report last rose, as Unix time on the node. */
+struct report_counted {
+	int64_t strays_us, taken_back_us, divergences_us;
+};
+
 /*
  * The tagged parts of a report: X(tag, name) makes the member
  * "struct report_name name" of struct report_more.  Tags ascend and are never
@@ -269,7 +274,8 @@ struct report_virtual_ip {
 	X(9, differences)						\
 	X(10, program)							\
 	X(11, virtual_ip)						\
-	X(12, haproxy)
+	X(12, haproxy)							\
+	X(13, counted)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

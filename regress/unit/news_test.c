@@ -92,7 +92,50 @@ test_taken_back(void)
 	begin();
 	report.taken_back = 1;
 	told(TAKEN, 1000 * (int64_t)NEWS_TOLD_US);
-	expect("", "a new coordinator never repeats it");
+	expect("", "a new coordinator never repeats it for an older agent");
+}
+
+/* The member reports that it happened five seconds ago. */
+static void
+begin_counted(int which)
+{
+	struct report_counted *counted = &report.more.counted;
+	uint32_t *counts[] = { &report.strays, &report.taken_back,
+		&report.divergences };
+	int64_t *times[] = { &counted->strays_us, &counted->taken_back_us,
+		&counted->divergences_us };
+
+	begin();
+	report.divergent_bytes = 320;
+	report.divergent_commits = 2;
+	*counts[which] = 1;
+	*times[which] = NOW_US - 5000000;
+}
+
+static void
+test_without_coordinator(int which, const char *text)
+{
+	int i;
+
+	begin_counted(which);
+	told(text, 9000000);
+	expect(text, "an earlier event does not stand for a later cause");
+	expect("", "... which is recorded once");
+	report.agent_start_ns++;
+	expect(text, "... and again if it happens to the next agent");
+
+	begin_counted(which);
+	told(text, 4000000);
+	expect("", "a new coordinator does not repeat an event");
+	begin_counted(which);
+	told(text, 5000000 + NEWS_CLOCKS_APART_US - 1);
+	expect("", "... even if the node's clock is ahead");
+
+	begin_counted(which);
+	state.event_count = EVENTS_MAX;
+	for (i = 0; i < EVENTS_MAX; i++)
+		state.events[i].time_us = NOW_US - 1000000;
+	expect("", "... or if the event has left the ring");
 }
 
 static void
@@ -169,6 +212,10 @@ main(void)
 {
 	test_strays();
 	test_taken_back();
+	test_without_coordinator(0, KILLED);
+	test_without_coordinator(1, TAKEN);
+	test_without_coordinator(2, "n2: 2 transactions, 320 bytes of WAL were "
+	    "never on the new primary and are rewound");
 	test_divergence_and_hba();
 	test_disks();
 	test_all_at_once();

@@ -564,6 +564,7 @@ execute_fill_report(const struct execute *ex, struct report *report)
 		report->replay_paused = REPLAY_NEEDS_RESTART;
 	report->taken_back = ex->taken_back;
 	report->strays = ex->strays;
+	report->more.counted = ex->counted;
 	memcpy(report->hba_error, ex->hba.error, sizeof(report->hba_error));
 	if ((ex->order.kind == ORDER_CLONE && ex->result == ORDER_RUNNING) ||
 	    ex->last_step == STEP_RECLONE)

@@ -54,6 +54,7 @@ struct execute {
 	char altered[PROBE_ALTERED_MAX];	/* settings to be taken back */
 	execute_sql_fn *after_reload;
 	uint32_t taken_back, strays;	/* since this agent began */
+	struct report_counted counted;
 	struct rewind_run rewind;
 	struct relapse_run relapse;
 	struct refusal refusal;		/* of the list by this server */

@@ -21,6 +21,7 @@ reset_done(struct execute *ex, const char *error, int row_count,
 		return;
 	}
 	ex->taken_back++;
+	ex->counted.taken_back_us = local_wall_us(ex->local);
 	execute_sql(ex, "altered setting: reload", SQL_RELOAD, PROBE_SQL_RELOAD,
 	    0, NULL, 2000, ex->after_reload);
 }

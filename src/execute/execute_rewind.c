@@ -202,6 +202,7 @@ note_divergence(struct execute *ex, const struct postgres_divergence *d)
 	if (!lsn_is_known(d->from) || d->to.value <= d->from.value)
 		return;
 	ex->rewind.count++;
+	ex->counted.divergences_us = local_wall_us(ex->local);
 	ex->rewind.bytes = d->to.value - d->from.value;
 	ex->rewind.commits = d->commits;
 	ex->rewind.counted = d->counted;

@@ -178,7 +178,10 @@ start_done(struct work *work)
 	struct execute *ex = work->ex;
 	char errmsg[ERRMSG_MAX];
 
-	ex->taken_back += start->taken_back;
+	if (start->taken_back) {
+		ex->taken_back++;
+		ex->counted.taken_back_us = local_wall_us(ex->local);
+	}
 	gate_started(ex, start);
 	ex->restarting = 0;
 	ex->refusal.refused = false;

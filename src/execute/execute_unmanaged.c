@@ -40,6 +40,7 @@ end_stray(struct execute *ex, const struct procfs_entry *process)
 	    "was started outside failoverd (process %d): killing it",
 	    ex->server->pg.data_dir, (int)process->pid);
 	ex->strays++;
+	ex->counted.strays_us = local_wall_us(ex->local);
 	execute_result(ex, ORDER_RUNNING, "%s",
 	    "a PostgreSQL without a guard is killed");
 	/* Of this node, whatever order comes meanwhile. */

@@ -114,6 +114,14 @@ format_haproxy(struct codec *codec, struct report_haproxy *haproxy)
 		format_haproxy_gap(codec, &haproxy->gaps[i]);
 }
 
+static void
+format_counted(struct codec *codec, struct report_counted *counted)
+{
+	codec_i64(codec, &counted->strays_us);
+	codec_i64(codec, &counted->taken_back_us);
+	codec_i64(codec, &counted->divergences_us);
+}
+
 /* ---- the table, made from REPORT_PART_LIST ---- */
 
 #define X(tag, name)							\

@@ -2,7 +2,9 @@
  * news.c - the table of events that come from reports.
  *
  * News is a difference to the member's last report.  A new coordinator has
- * none to compare with: it must not tell again what the events say already.
+ * none to compare with: it must not tell again what the events say already,
+ * and must add what happened while there was no coordinator.  Older agents do
+ * not report when a thing happened, so for them it can only guess.
  */
 #include "news.h"
 
@@ -48,6 +50,31 @@ is_told(const struct heard *h, const char *what, int64_t since_us)
 	return false;
 }
 
+/*
+ * For a coordinator's first report of a member: is there no event yet for what
+ * happened there at at_us?  The ring cannot tell if it begins after that time.
+ */
+static bool
+is_missing(const struct heard *h, const char *what, int64_t at_us)
+{
+	const struct state *state = h->state;
+	const int64_t since_us = at_us < INT64_MIN + NEWS_CLOCKS_APART_US ?
+	    INT64_MIN : at_us - NEWS_CLOCKS_APART_US;
+
+	if (state->event_count == EVENTS_MAX &&
+	    state->events[state->event_first].time_us > since_us)
+		return false;
+	return !is_told(h, what, since_us);
+}
+
+/* A restarted agent counts from 0, so its count is new even if it is equal. */
+static bool
+has_risen(const struct heard *h, uint32_t before, uint32_t now)
+{
+	return before != now ||
+	    h->before->agent_start_ns != h->report->agent_start_ns;
+}
+
 /* ---- facts: true, and what is to be said in WHAT_MAX + 1 bytes ---- */
 
 static bool
@@ -60,11 +87,15 @@ say(char *what, const char *words)
 static bool
 stray_killed(const struct heard *h, char *what)
 {
-	if (h->report->strays == 0 || (h->before == NULL ?
-	    is_told(h, STRAY_KILLED, h->wall_us - NEWS_TOLD_US) :
-	    h->before->strays == h->report->strays))
+	const int64_t at_us = h->report->more.counted.strays_us;
+
+	if (h->report->strays == 0)
 		return false;
-	return say(what, STRAY_KILLED);
+	say(what, STRAY_KILLED);
+	if (h->before != NULL)
+		return has_risen(h, h->before->strays, h->report->strays);
+	return at_us != 0 ? is_missing(h, what, at_us) :
+	    !is_told(h, what, h->wall_us - NEWS_TOLD_US);
 }
 
 /* Found before a start, it may have been taken back before anybody heard of
@@ -72,22 +103,26 @@ stray_killed(const struct heard *h, char *what)
 static bool
 taken_back(const struct heard *h, char *what)
 {
-	if (h->report->taken_back == 0 || (h->before == NULL ?
-	    is_told(h, TAKEN_BACK, INT64_MIN) :
-	    h->before->taken_back == h->report->taken_back &&
-	    h->before->agent_start_ns == h->report->agent_start_ns))
+	const int64_t at_us = h->report->more.counted.taken_back_us;
+
+	if (h->report->taken_back == 0)
 		return false;
-	return say(what, TAKEN_BACK);
+	say(what, TAKEN_BACK);
+	if (h->before != NULL)
+		return has_risen(h, h->before->taken_back,
+		    h->report->taken_back);
+	return at_us != 0 ? is_missing(h, what, at_us) :
+	    !is_told(h, what, INT64_MIN);
 }
 
 static bool
 diverged(const struct heard *h, char *what)
 {
 	const struct report *report = h->report;
+	const int64_t at_us = report->more.counted.divergences_us;
 	char commits[48] = "";
 
-	if (h->before == NULL || report->divergences == 0 ||
-	    h->before->divergences == report->divergences)
+	if (report->divergences == 0)
 		return false;
 	if (report->divergent_commits != UINT64_MAX)
 		snprintf(commits, sizeof(commits), "%llu transactions, ",
@@ -95,7 +130,10 @@ diverged(const struct heard *h, char *what)
 	snprintf(what, WHAT_MAX + 1, "%s%llu bytes of WAL were never on the "
 	    "new primary and are rewound", commits,
 	    (unsigned long long)report->divergent_bytes);
-	return true;
+	if (h->before != NULL)
+		return has_risen(h, h->before->divergences,
+		    report->divergences);
+	return at_us != 0 && is_missing(h, what, at_us);
 }
 
 static bool
