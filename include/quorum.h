@@ -82,4 +82,16 @@ bool	quorum_cover_is_met(const struct cover *cover,
 
 uint32_t quorum_majority(uint32_t voters);
 
+/* What one node sees of its cluster. */
+struct cluster_signs {
+	bool other_data_node_answers;
+	bool has_data;			/* this node's own are usable */
+	uint32_t voters, voters_answering;	/* this node included */
+};
+
+enum cluster_life { CLUSTER_LOST, CLUSTER_LIVES_HERE, CLUSTER_LIVES_ELSEWHERE };
+
+/* A node may leave without being removed only if its cluster is lost. */
+enum cluster_life quorum_cluster_life(const struct cluster_signs *signs);
+
 #endif

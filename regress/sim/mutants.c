@@ -448,6 +448,12 @@ static const struct {
 	    "restore_leftovers_test" },
 	{ "backup-own-stanza", "two databases never write into one stanza",
 	    "backup_place_test" },
+	{ "archive-in-turn", "no two processes of a host push one file at once",
+	    "archive_push_test" },
+	{ "tls-tried-first", "stricter TLS is tried before it is required",
+	    "replication_tls_test" },
+	{ "detach-when-lost", "no node walks out of a cluster that lives",
+	    "decide_member_test" },
 	{ "archive-lost-to-all", "no hole while an absent node may fill it",
 	    "archive_awaits_node" },
 

@@ -689,6 +689,26 @@ test_late(void)
 	    "carry it through");
 }
 
+static int
+life_of(bool other, bool has_data, uint32_t answering)
+{
+	return (int)quorum_cluster_life(&(struct cluster_signs){ other,
+	    has_data, 3, answering });
+}
+
+static void
+test_cluster_lost(void)
+{
+	is_int(life_of(true, false, 1), CLUSTER_LIVES_ELSEWHERE,
+	    "a cluster is not lost while another data node answers");
+	is_int(life_of(false, true, 2), CLUSTER_LIVES_HERE,
+	    "... or while this node has data and a majority");
+	is_int(life_of(false, true, 1), CLUSTER_LOST,
+	    "it is lost to a data node without a majority");
+	is_int(life_of(false, false, 2), CLUSTER_LOST,
+	    "... and to a majority without data");
+}
+
 int
 main(void)
 {
@@ -711,5 +731,6 @@ main(void)
 	test_copy_lacks_wal();
 	test_wal_gone();
 	test_late();
+	test_cluster_lost();
 	return done_testing();
 }

@@ -3,6 +3,7 @@
  * are found in a server that is to be adopted.
  */
 #include <openssl/x509v3.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "command.h"
@@ -13,6 +14,8 @@
 #include "tls_in_use.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+const char *mutant;
 
 struct example {
 	const char *text, *mode, *rootcert;
@@ -203,9 +206,40 @@ test_state(void)
 	    "a cluster can require TLS from its first entry on");
 }
 
+static void
+test_tried_first(void)
+{
+	static const struct {
+		struct replication_tls now, wanted;
+		bool tried;
+		const char *name;
+	} changes[] = {
+		{ { SSLMODE_PREFER, "" }, { SSLMODE_REQUIRE, "" }, true,
+		    "a stricter mode" },
+		{ { SSLMODE_VERIFY_FULL, "a" }, { SSLMODE_VERIFY_CA, "b" },
+		    true, "another CA, even with a weaker mode" },
+		{ { SSLMODE_REQUIRE, "" }, { SSLMODE_REQUIRE, "a" }, true,
+		    "a CA, which makes require verify" },
+		{ { SSLMODE_VERIFY_FULL, "a" }, { SSLMODE_VERIFY_CA, "a" },
+		    false, "a weaker mode" },
+		{ { SSLMODE_VERIFY_CA, "a" }, { SSLMODE_REQUIRE, "" }, false,
+		    "require without a CA" },
+		{ { SSLMODE_PREFER, "" }, { SSLMODE_PREFER, "a" }, false,
+		    "a CA that is not needed yet" },
+	};
+
+	for (size_t i = 0; i < COUNT(changes); i++)
+		ok(replication_tls_asks_more(&changes[i].now,
+		       &changes[i].wanted) == changes[i].tried,
+		    "%s: %s", changes[i].name,
+		    changes[i].tried ? "is tried first" : "is agreed at once");
+}
+
 int
 main(void)
 {
+	mutant = getenv("MUTANT");
+	test_tried_first();
 	test_examples(rules, COUNT(rules));
 	test_examples(conninfos, COUNT(conninfos));
 	test_host_names();

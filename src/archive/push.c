@@ -7,10 +7,12 @@
  * here.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -21,6 +23,7 @@
 #include "backup_outcome.h"
 #include "conf.h"
 #include "json_text.h"
+#include "mutant.h"
 #include "shorten.h"
 
 #define COMMAND_MAX	65536
@@ -150,8 +153,35 @@ pass_on(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
 		shorten_copy(last, TEXT_MAX_LEN + 1, outcome.messages.warning);
 }
 
-int
-gate_push(const char *socket_path, const char *path, const char *name,
+/*
+ * After a restore, PostgreSQL's archiver and the agent both push the WAL that
+ * the copy wrote.  Two runs of pgBackRest would write to one temporary file,
+ * and an encrypted repository would get a segment that cannot be read.
+ *
+ * Waits until no other process pushes this file.  Returns the descriptor that
+ * holds the lock, or -1; the command then reports what is wrong with the file.
+ */
+static int
+lock_file(const char *path)
+{
+	/* NFS locks only a file that is open for writing. */
+	const int fd = open(path, O_RDWR | O_CLOEXEC);
+
+	while (fd != -1 && !RULE_OFF("archive-in-turn") &&
+	    flock(fd, LOCK_EX) != 0 && errno == EINTR)
+		continue;
+	return fd;
+}
+
+static void
+unlock_file(int fd)
+{
+	if (fd != -1)
+		(void)close(fd);
+}
+
+static int
+ask_and_push(const char *socket_path, const char *path, const char *name,
     const char *command)
 {
 	char last[TEXT_MAX_LEN + 1];
@@ -195,6 +225,18 @@ gate_push(const char *socket_path, const char *path, const char *name,
 	return outcome.status < STATUS_NOT_RUN ? outcome.status : 1;
 }
 
+/* The lock comes first, because the lease may end while we wait for it. */
+int
+gate_push(const char *socket_path, const char *path, const char *name,
+    const char *command)
+{
+	const int lock = lock_file(path);
+	const int status = ask_and_push(socket_path, path, name, command);
+
+	unlock_file(lock);
+	return status;
+}
+
 int
 gate_push_overdue(const char *data_dir, const char *path, const char *name,
     const char *command)
@@ -202,6 +244,7 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 	static char filled[COMMAND_MAX];
 	char last[TEXT_MAX_LEN + 1];
 	struct outcome outcome;
+	int lock;
 
 	if (chdir(data_dir) != 0 || setenv("PWD", data_dir, 1) != 0 ||
 	    setenv(OVERDUE_VARIABLE, name, 1) != 0) {
@@ -213,7 +256,9 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 		complain("archive_command is too long with \"%s\"", path);
 		return 1;
 	}
+	lock = lock_file(path);
 	outcome = push(path, filled);
+	unlock_file(lock);
 	pass_on(outcome, last);
 	/* PostgreSQL renames a file before it uses it again. */
 	if (outcome.status == 0 && access(path, F_OK) != 0) {

@@ -255,11 +255,18 @@ has_usable_data(struct request *r)
 static const char *
 find_live_node(struct request *r)
 {
-	if (status_linked_data_node(r->local) != NULL)
-		return status_linked_data_node(r->local);
-	return has_usable_data(r) && status_linked_voters(r->local) >=
-	    (int)quorum_majority(raft_voters(&raftio_raft(
-	    r->local->raftio)->config)) ? r->local->conf.node : NULL;
+	const char *other = status_linked_data_node(r->local);
+	const struct cluster_signs signs = {
+		.other_data_node_answers = other != NULL,
+		.has_data = has_usable_data(r),
+		.voters = raft_voters(&raftio_raft(r->local->raftio)->config),
+		.voters_answering = (uint32_t)status_linked_voters(r->local)
+	};
+	const enum cluster_life life = quorum_cluster_life(&signs);
+
+	if (life == CLUSTER_LOST)
+		return NULL;
+	return life == CLUSTER_LIVES_HERE ? r->local->conf.node : other;
 }
 
 /*

@@ -134,6 +134,17 @@ quorum_majority(uint32_t voters)
 	return voters / 2 + 1;
 }
 
+enum cluster_life
+quorum_cluster_life(const struct cluster_signs *signs)
+{
+	if (RULE_OFF("detach-when-lost"))
+		return CLUSTER_LOST;
+	if (signs->other_data_node_answers)
+		return CLUSTER_LIVES_ELSEWHERE;
+	return signs->has_data && signs->voters_answering >=
+	    quorum_majority(signs->voters) ? CLUSTER_LIVES_HERE : CLUSTER_LOST;
+}
+
 static void
 add_name(char *text, size_t size, uint32_t member_id, quorum_name_fn *name,
     const void *arg)

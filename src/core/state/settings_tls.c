@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mutant.h"
 #include "state_codec.h"
 #include "typed.h"
 
@@ -69,6 +70,8 @@ bool
 replication_tls_asks_more(const struct replication_tls *now,
     const struct replication_tls *wanted)
 {
+	if (RULE_OFF("tls-tried-first"))
+		return false;
 	if (wanted->mode > now->mode)
 		return true;
 	if (wanted->mode == SSLMODE_PREFER ||

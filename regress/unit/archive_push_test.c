@@ -1,0 +1,158 @@
+/*
+ * archive_push_test.c - PostgreSQL's archiver and the agent never run the
+ * archive command for one file at the same time.
+ *
+ * A child process pushes first, and its command waits.  This process pushes
+ * second, and lets that command end only when it has to wait for it.
+ */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "../../src/archive/archive_program.h"
+#include "tap.h"
+
+#define SEGMENT		"000000030000000000000006"
+#define NEXT_SEGMENT	"000000030000000000000007"
+#define BEGUN_FD	8
+#define GO_ON_FD	9
+#define SLOW_COMMAND	"mkdir busy; echo >&8; read -r line <&9; rmdir busy"
+#define QUICK_COMMAND	"test ! -d busy"
+
+typedef int (*push_fn)(const char *, const char *, const char *, const char *);
+
+const char *mutant;
+
+static char top[] = "/tmp/failoverd-push-XXXXXX";
+static int go_on = -1;
+static bool asked_while_busy;
+
+static void
+must(bool done)
+{
+	if (!done) {
+		perror("Bail out! archive_push_test");
+		exit(1);
+	}
+}
+
+static void
+end_slow_command(void)
+{
+	if (go_on != -1)
+		(void)close(go_on);
+	go_on = -1;
+}
+
+/* ---- these stand in for the C library and for the agent ---- */
+
+int
+flock(int fd, int operation)
+{
+	if (syscall(SYS_flock, fd, operation | LOCK_NB) == 0)
+		return 0;
+	end_slow_command();
+	return (int)syscall(SYS_flock, fd, operation);
+}
+
+json_t *
+agent_ask(const char *socket_path, const char *cmd, json_t *args)
+{
+	(void)socket_path;
+	(void)cmd;
+	json_decref(args);
+	asked_while_busy = access("busy", F_OK) == 0;
+	return json_pack("{s:b}", "push", true);
+}
+
+void
+agent_tell(const char *socket_path, const char *cmd, json_t *args)
+{
+	(void)socket_path;
+	(void)cmd;
+	json_decref(args);
+}
+
+int
+agent_check_lease(const char *socket_path)
+{
+	(void)socket_path;
+	return 0;
+}
+
+int64_t
+now_ms(void)
+{
+	return 0;
+}
+
+int
+complain(const char *format, ...)
+{
+	printf("# %s\n", format);
+	return -1;
+}
+
+/* ---- the tests ---- */
+
+/* Returns when the command of the child is running. */
+static pid_t
+begin_slow_push(push_fn push)
+{
+	int begun[2], waits[2];
+	char byte;
+	pid_t pid;
+
+	must(pipe2(begun, O_CLOEXEC) == 0 && pipe2(waits, O_CLOEXEC) == 0);
+	pid = fork();
+	must(pid != -1);
+	if (pid == 0) {
+		const int out = fcntl(begun[1], F_DUPFD_CLOEXEC, GO_ON_FD + 1);
+		const int in = fcntl(waits[0], F_DUPFD_CLOEXEC, GO_ON_FD + 1);
+
+		(void)close(waits[1]);
+		must(dup2(out, BEGUN_FD) != -1 && dup2(in, GO_ON_FD) != -1);
+		_exit(push(top, SEGMENT, SEGMENT, SLOW_COMMAND));
+	}
+	(void)close(begun[1]);
+	(void)close(waits[0]);
+	must(read(begun[0], &byte, 1) == 1);
+	(void)close(begun[0]);
+	go_on = waits[1];
+	return pid;
+}
+
+/* Returns whether the second command ran after the first one had ended. */
+static bool
+takes_turns(push_fn first, push_fn second, const char *file)
+{
+	const pid_t pid = begin_slow_push(first);
+	const int result = second(top, file, file, QUICK_COMMAND);
+	int status;
+
+	end_slow_command();
+	must(waitpid(pid, &status, 0) == pid && status == 0);
+	return result == 0;
+}
+
+int
+main(void)
+{
+	mutant = getenv("MUTANT");
+	must(mkdtemp(top) != NULL && chdir(top) == 0);
+	must(close(creat(SEGMENT, 0600)) == 0 &&
+	    close(creat(NEXT_SEGMENT, 0600)) == 0);
+	ok(takes_turns(gate_push_overdue, gate_push, SEGMENT),
+	    "the archiver waits for the agent");
+	ok(!asked_while_busy, "... and asks about the lease only afterwards");
+	ok(takes_turns(gate_push, gate_push_overdue, SEGMENT),
+	    "the agent waits for the archiver");
+	ok(!takes_turns(gate_push_overdue, gate_push, NEXT_SEGMENT),
+	    "another file does not wait");
+	must(unlink(SEGMENT) == 0 && unlink(NEXT_SEGMENT) == 0 &&
+	    rmdir(top) == 0);
+	return done_testing();
+}
