@@ -31,13 +31,14 @@ static int
 cmd_reclone(struct cli *cli)
 {
 	struct answer answer = { 0 };
-	char question[200];
+	char question[256];
 	const char *node;
 
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
 	snprintf(question, sizeof(question), "Stop %s and replace its data "
-	    "directory by a new copy of the primary? Go on?", node);
+	    "directory by a new copy of the primary? Replication slots that "
+	    "you have created on it are lost. Go on?", node);
 	if (cli_confirm(cli, question, &answer) == 0)
 		cli_call(cli, "reclone", json_pack("{s:s}", "node", node),
 		    "status", &answer);
