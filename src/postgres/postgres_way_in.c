@@ -299,6 +299,12 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 	unsigned i;
 	pid_t pid;
 
+	if (postgres_path(ours, pg->data_dir, "postmaster.pid", errmsg) == 0 &&
+	    access(ours, F_OK) != 0 && errno == ENOENT) {
+		fail(errmsg, "PostgreSQL is not running in \"%.300s\"",
+		    pg->data_dir);
+		return NULL;
+	}
 	if (postgres_path(ours, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ||
 	    postgres_read_pidfile(pg, &pid, socket_dir, sizeof(socket_dir),
 	    port, sizeof(port), errmsg) != 0)
