@@ -448,6 +448,8 @@ static const struct {
 	    "restore_leftovers_test" },
 	{ "backup-own-stanza", "two databases never write into one stanza",
 	    "backup_place_test" },
+	{ "backup-names-gap", "a restore that ends at a missing file says so",
+	    "backup_plan_test" },
 	{ "archive-in-turn", "no two processes of a host push one file at once",
 	    "archive_push_test" },
 	{ "tls-tried-first", "stricter TLS is tried before it is required",

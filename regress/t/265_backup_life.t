@@ -149,13 +149,20 @@ subtest 'a gap' => sub {
 	my $last = switch();
 	ok(wait_archived($_, $last), "WAL reaches $_") for $place, $second;
 	unlink archived($place, $name) or die "$name: $!\n";
+	my ($exit, $out, $err) = $t->ctl(qw(backup test));
+	is($exit, 4, 'a restore test fails');
+	like($err, qr/lacks WAL file $name/, '... and names the file');
+	like($t->done('a copy of the latest state', qw(restore --to latest)),
+	    qr/lacks WAL file $name/, '... names it too');
+	$t->cancel;
 	$t->done('a backup', 'backup');
+	$t->done('... with which the test passes', qw(backup test));
 	is(scalar @{$t->listed->[0]{windows}}, 2, 'the list shows it');
 	$t->copy_has('the second repository has that time', $rows, $lost);
 	$t->cancel;
 	$t->done('without that', qw(backup off --also --yes));
-	my ($nearest) = $t->refused('a time in it', qr/in a gap/, 'restore', '--to',
-	    $lost) =~ /--to "([^"]+)"/;
+	my ($nearest) = $t->refused('a time in it', qr/in a gap.*$name/, 'restore',
+	    '--to', $lost) =~ /--to "([^"]+)"/;
 	$t->done('the nearest works', 'restore', '--to', $nearest, '--dry-run');
 };
 

@@ -293,6 +293,35 @@ test_latest(void)
 	is_int(wrong, 0, "the latest is from the last backup, with no commit since");
 }
 
+/* Lives that lose their very last file are left out: nothing shows that loss. */
+static void
+test_latest_with_gap(void)
+{
+	int gaps = 0, wrong = 0;
+
+	for (uint64_t seed = 2; seed <= SEEDS; seed += 2) {
+		char name[WAL_NAME_MAX];
+		bool stops_early;
+		json_t *plan;
+
+		live(seed);
+		plan = plan_make(&repository, NULL, false);
+		if (plan == NULL || life.lost >= life.lsn / SEGMENT * SEGMENT ||
+		    json_number_of(plan, "timeline") != life.timeline) {
+			json_decref(plan);
+			continue;
+		}
+		stops_early = recover(plan) != life.newest;
+		gaps += stops_early;
+		snprintf(name, sizeof(name), "%016" PRIX64, life.lost / SEGMENT);
+		wrong += stops_early !=
+		    (strstr(json_text(plan, "missing_wal"), name) != NULL);
+		json_decref(plan);
+	}
+	ok(gaps > 0, "some archives lack a file since their last backup");
+	is_int(wrong, 0, "the plan names that file, and no other");
+}
+
 static void
 test_damaged(void)
 {
@@ -440,6 +469,7 @@ main(void)
 	    right, refused);
 	test_damaged();
 	test_latest();
+	test_latest_with_gap();
 	test_drops();
 	test_long_archive();
 	return done_testing();

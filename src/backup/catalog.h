@@ -12,6 +12,9 @@
 
 #define LABEL_SIZE	64
 
+#define MISSING_WAL_FORMAT	"the archive lacks WAL file %s, so the commits " \
+	"in that file and in all later ones cannot be restored"
+
 struct backup {
 	char label[LABEL_SIZE], kind[8], node[NAME_MAX_LEN + 1];
 	int64_t begun_us;
@@ -71,6 +74,9 @@ int	era_read(struct era *era, uint32_t timeline);
 bool	era_can_use(const struct era *era, const struct backup *backup);
 /* Newest first; stretch->first NULL = begin.  False behind the oldest. */
 bool	era_next_stretch(const struct era *era, struct stretch *stretch);
+/* Is there later WAL on this line?  Then name is the first file that it lacks. */
+bool	era_ends_in_gap(const struct era *era, const struct stretch *stretch,
+	    char name[WAL_NAME_MAX]);
 /* Reads WAL to find its times. */
 int	era_measure(const struct era *era, struct stretch *stretch);
 
@@ -83,6 +89,7 @@ json_t	*wal_tablespaces(const struct era *era, const struct stretch *stretch);
  * How to get to {"time_us"|"lsn"|"xid"|"name"|"label"}, or without any to the
  * end.  blind: there is no pg_control here, without which pgBackRest fetches no
  * WAL.  "commit_us" in the plan is the time of the last commit that is restored.
+ * "missing_wal" names the file at which a plan to the end has to stop early.
  */
 json_t	*plan_make(struct catalog *catalog, const json_t *to, bool blind);
 /* Gives a blind plan its exact target, once its backup has been restored. */

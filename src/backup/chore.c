@@ -119,10 +119,8 @@ verb_walk(struct run *run)
 	if (found == 0 || !era_next_stretch(&era, &stretch))
 		return json_pack("{s:b,s:s}", "broken", 1, "text",
 		    "no backup can be restored; one is taken");
-	if (stretch.reach.value >= lineage_end(&era.lineage, &catalog.stock).value)
+	if (!era_ends_in_gap(&era, &stretch, name))
 		return corruption_survey(&catalog, json_text(run->order, "known"));
 	return json_pack("{s:b,s:o}", "broken", 1, "text", json_sprintf("WAL file "
-	    "%s is missing; a backup is taken", wal_name(lineage_file(&era.lineage,
-	    stretch.reach, catalog.stock.segment_bytes),
-	    catalog.stock.segment_bytes, name)));
+	    "%s is missing; a backup is taken", name));
 }

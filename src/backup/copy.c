@@ -68,6 +68,8 @@ copy_restore(struct copy *copy, struct engine *engine, json_t *plan)
 	if (json_is_true(json_object_get(plan, "damaged")))
 		copy_note(copy, "backup %s has corrupt pages, and no sound backup "
 		    "leads to this point", json_text(plan, "label"));
+	if (json_object_get(plan, "missing_wal") != NULL)
+		copy_note(copy, MISSING_WAL_FORMAT, json_text(plan, "missing_wal"));
 	if (warnings_summary(run, warning)[0] != '\0')
 		copy_note(copy, "%s", warning);
 	/* Only now is it known which PostgreSQL it needs. */

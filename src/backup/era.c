@@ -88,6 +88,20 @@ era_next_stretch(const struct era *era, struct stretch *stretch)
 	return stretch->first != NULL;
 }
 
+bool
+era_ends_in_gap(const struct era *era, const struct stretch *stretch,
+    char name[WAL_NAME_MAX])
+{
+	const struct wal_stock *stock = &era->catalog->stock;
+
+	if (stretch->reach.value >= lineage_end(&era->lineage, stock).value ||
+	    RULE_OFF("backup-names-gap"))
+		return false;
+	wal_name(lineage_file(&era->lineage, stretch->reach, stock->segment_bytes),
+	    stock->segment_bytes, name);
+	return true;
+}
+
 int
 era_measure(const struct era *era, struct stretch *stretch)
 {

@@ -30,6 +30,7 @@ struct search {
 	struct stretch stretch;
 	int64_t time_us;		/* asked for; 0 = another kind of point */
 	int64_t earlier_us, later_us;	/* the nearest that work */
+	char missing[WAL_NAME_MAX];	/* the file that ends the stretch before */
 	json_t *plan;
 };
 
@@ -183,6 +184,7 @@ try_time(struct search *s)
 		return -1;
 	if (s->time_us > stretch->to_us && !RULE_OFF("backup-no-gap")) {
 		s->earlier_us = stretch->to_us;
+		(void)era_ends_in_gap(&s->era, stretch, s->missing);
 		return 0;
 	}
 	return settle_time(s);
@@ -208,12 +210,17 @@ try_latest(struct search *s)
 	const struct backup *last = choose_backup(s, INT64_MAX, s->stretch.reach);
 
 	if (s->blind)
-		return settle(s, last, "end", "", 0);
-	if (era_measure(&s->era, &s->stretch) != 0)
+		settle(s, last, "end", "", 0);
+	else if (era_measure(&s->era, &s->stretch) != 0)
 		return -1;
-	return s->stretch.last.lsn.value < last->stop.value ?
-	    settle(s, last, "immediate", "", last->ready_us) :
-	    settle_record(s, s->stretch.last, "through");
+	else if (s->stretch.last.lsn.value < last->stop.value)
+		settle(s, last, "immediate", "", last->ready_us);
+	else
+		settle_record(s, s->stretch.last, "through");
+	if (era_ends_in_gap(&s->era, &s->stretch, s->missing))
+		json_object_set_new(s->plan, "missing_wal",
+		    json_string(s->missing));
+	return 1;
 }
 
 static int
@@ -284,6 +291,9 @@ refuse_time(struct search *s)
 		run_refuse(run, SEE_LIST, "that time is in the future");
 	else if (s->earlier_us == 0)
 		run_refuse(run, SEE_LIST, "no backup leads back to that time");
+	else if (s->missing[0] != '\0')
+		run_refuse(run, SEE_LIST, "that time is in a gap: the archive "
+		    "lacks WAL file %s", s->missing);
 	else if (s->later_us == 0 && s->era.end.at_us == 0)
 		run_refuse(run, SEE_LIST, "that time is after the last commit "
 		    "that is archived");
@@ -346,13 +356,13 @@ plan_make(struct catalog *catalog, const json_t *to, bool blind)
 
 /* A blind plan could not know that the WAL ends before its time. */
 static int
-accept_early_end(struct search *s, bool is_newest)
+accept_early_end(struct search *s)
 {
-	if (!is_newest) {
+	if (era_ends_in_gap(&s->era, &s->stretch, s->missing)) {
 		s->run->nearest_us = s->stretch.to_us;
 		return run_refuse(s->run, "Choose an earlier time, or one after "
 		    "the next backup.", "that time is in a gap: the archive lacks "
-		    "its WAL");
+		    "WAL file %s", s->missing);
 	}
 	run_say(s->run, "the archive ends before the time that was asked for; "
 	    "restoring up to its last commit");
@@ -386,8 +396,7 @@ plan_complete(const struct engine *engine, json_t *plan)
 		    "expired");
 	found = try_time(&s);
 	if (found == 0)
-		found = accept_early_end(&s, s.stretch.reach.value >=
-		    lineage_end(&s.era.lineage, &catalog.stock).value);
+		found = accept_early_end(&s);
 	wal_archive_release();
 	if (found != 1)
 		return -1;

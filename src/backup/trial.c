@@ -56,6 +56,26 @@ check_room(struct run *run, const char *dir, const json_t *plan)
 	return fail(run->errmsg, OUTCOME_NO_ROOM "%s", why);
 }
 
+/* After a failover, a file may reach the archive a moment after later ones. */
+static int
+check_gap(struct catalog *catalog, const json_t *plan)
+{
+	const char *missing = json_text(plan, "missing_wal");
+	struct run *run = catalog->engine.run;
+	json_t *again;
+	bool stays;
+
+	if (missing[0] == '\0')
+		return 0;
+	if (catalog_read(catalog) != 0 ||
+	    (again = plan_make(catalog, NULL, false)) == NULL)
+		return -1;
+	stays = strcmp(json_text(again, "missing_wal"), missing) == 0;
+	json_decref(again);
+	return !stays ? 0 : fail(run->errmsg, MISSING_WAL_FORMAT "; take a backup "
+	    "with failoverctl backup", missing);
+}
+
 json_t *
 verb_test(struct run *run)
 {
@@ -74,7 +94,8 @@ verb_test(struct run *run)
 	    check_room(run, dir, plan) == 0 &&
 	    copy_begin(&copy, RESTORED_TEST, dir, json_number_of(plan,
 	    "bytes")) == 0 && copy_restore(&copy, &catalog.engine, plan) == 0 &&
-	    examine(&copy, &catalog.engine.spec, &how) == 0)
+	    examine(&copy, &catalog.engine.spec, &how) == 0 &&
+	    check_gap(&catalog, plan) == 0)
 		data = json_pack("{s:o}", "text", json_sprintf("%s restored on %s "
 		    "and read by %s%s", json_text(plan, "label"), run->conf.node,
 		    how, copy.notes));
