@@ -26,6 +26,15 @@ int	postgres_access_read(const char *path, unsigned major, char **text,
 char	*postgres_access_text(const char *path, unsigned major,
 	    const char *raw);
 
+/*
+ * Calls found for each file that can be read and that the file at path refers
+ * to, directly or not.  text is NULL for the directory of an include_dir.
+ * [worker]
+ */
+typedef void postgres_access_fn(void *arg, const char *path, const char *text);
+void	postgres_access_each_file(const char *path, unsigned major,
+	    postgres_access_fn *found, void *arg);
+
 /* Another number whenever the user has changed anything of it; 0 = there is
  * nothing.  [worker] */
 uint64_t postgres_access_stamp(const struct postgres *pg);

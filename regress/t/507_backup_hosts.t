@@ -38,6 +38,7 @@ said
 
 sub shop { return $_[0]->sql("\\c shop\n$_[1]") }
 sub now { return $_[0]->sql('SELECT clock_timestamp()') }
+sub clerk_at { return said($w1, "psql -wAt -h $_[0].example.org -c 'SELECT user' shop clerk") }
 sub primary { return $n1->status->{primary} eq 'n1' ? $n1 : $n2 }
 
 # --- Before failoverd ---------------------------------------------------------------
@@ -62,10 +63,12 @@ printf '%s\n' 'archive_mode = on' "listen_addresses = '*'" \
     "archive_command = 'pgbackrest --stanza=main archive-push %p'" \
     'idle_in_transaction_session_timeout = 1s' >>postgresql.conf
 echo 'work_mem = 7MB' >conf.d/mine.conf
+echo clerk >staff
+echo 'host shop @staff samenet trust' >>pg_hba.conf
 systemctl restart postgresql
 END
-$n1->postgres_ok('createdb shop && pgbackrest --stanza=main stanza-create && '
-    . 'pgbackrest --stanza=main backup', timeout => 120);
+$n1->postgres_ok('createdb shop && createuser clerk && pgbackrest --stanza=main '
+    . 'stanza-create && pgbackrest --stanza=main backup', timeout => 120);
 my ($ended) = $n1->postgres_ok('pgbackrest info --output=json') =~ /"stop":(\d+)/;
 $lan->wait_until(sub { time > $ended }, 10, 'the second after the backup');
 shop($n1, 'CREATE TABLE orders AS SELECT generate_series(1, 100) AS id');
@@ -81,6 +84,8 @@ for my $host ($n2, $w1) {
 	    'clone-standby ') . $host->name . '.example.org --accept-host-key '
 	    . $host->fingerprint);
 }
+
+like(clerk_at('n2'), qr/^0: clerk/, 'the standby has the file that pg_hba.conf names');
 
 subtest 'his repository is adopted' => sub {
 	my $setup = 'failoverctl backup setup --adopt /etc/pgbackrest.conf --yes';
@@ -242,6 +247,8 @@ subtest 'the database is restored' => sub {
 	is($n1->sql("SELECT '$reached'::timestamptz BETWEEN '$earlier' AND '$last'"),
 	    't', 'the time that was reached');
 	like($seen, qr/tuning\.conf.*maintenance_work_mem was set/, 'what has changed');
+	like($seen, qr/pg_hba\.conf referred to files/, '... in pg_hba.conf too');
+	like(clerk_at('n1'), qr/^0: clerk/, 'a role from such a file gets in');
 	like($seen, qr{add-witness w1.example.org --name w1 .*setup w1:/srv/backups},
 	    'the next commands');
 	($word{CLUSTER_KEY}) = $seen =~ /echo '(restrict[^']+)'/;

@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "clone_includes.h"
+#include "json_text.h"
 #include "postgres_file.h"
 #include "postgres_session.h"
 #include "postgres_way_in.h"
@@ -140,6 +142,65 @@ test_hba_in_one_piece(void)
 	is_int(postgres_access_read(pg.user_hba_file, 16, &text, errmsg), 0,
 	    "one that includes itself comes to an end");
 	free(text);
+}
+
+/* The paths of one list of the facts, relative to the scratch directory. */
+static const char *
+listed(const json_t *facts, const char *key)
+{
+	static char text[1024];
+	const json_t *entry;
+	size_t i, len = 0;
+
+	text[0] = '\0';
+	json_array_foreach(json_object_get(facts, key), i, entry)
+		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s ",
+		    json_text(entry, "path") + strlen(scratch) + 1,
+		    json_is_true(json_object_get(entry, "directory")) ? "/" : "");
+	return text;
+}
+
+static void
+test_files_for_a_clone(void)
+{
+	static char many[120000];
+	json_t *facts = json_pack("{s:[],s:[]}", "config", "files");
+	struct postgres pg;
+
+	begin(&pg, 16);
+	mkdir(at("etc"), 0700);
+	mkdir(at("etc/empty"), 0700);
+	snprintf(pg.config_file, CONF_PATH_MAX, "%s", at("etc/postgresql.conf"));
+	snprintf(pg.user_hba_file, CONF_PATH_MAX, "%s", at("etc/pg_hba.conf"));
+	snprintf(pg.ident_file, CONF_PATH_MAX, "%s", at("etc/pg_ident.conf"));
+	put("etc/pg_hba.conf", "include rules\ninclude_dir empty\n"
+	    "include_if_exists none\nlocal all @../far,@many,@names peer\n");
+	put("etc/pg_ident.conf", "include maps\n");
+	put("etc/rules", "local all @names peer # \\ \xE9\n");
+	put("etc/names", "anna\n");
+	put("etc/maps", "m root postgres\n");
+	put("far", "carl\n");
+	memset(many, 'x', sizeof(many) - 1);
+	put("etc/many", many);
+	clone_includes_add(&pg, facts);
+	is_text(listed(facts, "config"), "etc/rules etc/names etc/empty/ etc/maps ",
+	    "a clone gets each file beside postgresql.conf once");
+	is_text(json_text(json_array_get(json_object_get(facts, "config"), 0),
+	    "text"), "local all @names peer # \\134 \\351\n", "in any encoding");
+	is_text(listed(facts, "files"), "etc/../far etc/many ",
+	    "and must have those that are elsewhere or too large");
+	json_decref(facts);
+
+	facts = json_pack("{s:n,s:[]}", "config", "files");
+	begin(&pg, 15);
+	snprintf(pg.config_file, CONF_PATH_MAX, "%s", at("data/postgresql.conf"));
+	put("data/pg_hba.conf", "local all @names,@../far peer\n");
+	put("data/names", "anna\n");
+	put("far", "carl\n");
+	clone_includes_add(&pg, facts);
+	is_text(listed(facts, "files"), "data/../far ",
+	    "the base backup brings those in the data directory");
+	json_decref(facts);
 }
 
 /* The way in of the agent, and the user's maps. */
@@ -274,6 +335,7 @@ main(void)
 	snprintf(scratch, sizeof(scratch), "/tmp/postgres_access_test.%d",
 	    (int)getpid());
 	test_hba_in_one_piece();
+	test_files_for_a_clone();
 	test_own_way();
 	test_options();
 	test_way();

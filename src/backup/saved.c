@@ -15,6 +15,7 @@
 
 #include "file.h"
 #include "password.h"
+#include "postgres_access.h"
 #include "postgres_cluster_files.h"
 #include "postgres_file.h"
 #include "backup_run.h"
@@ -23,6 +24,7 @@
 #define OWN_MARK	"# failoverd: "	/* ends each include line of ours */
 #define NAME_SIZE	32
 #define KEPT_SUFFIX	".before-restore"
+#define WHOLE_SUFFIX	".whole"	/* rules with all that they include */
 
 /* One that is not there is no error. */
 static int
@@ -121,6 +123,47 @@ save_config(struct run *run, const char *from, const char *directory,
 	return result;
 }
 
+/*
+ * Returns the rules of a pg_hba.conf or pg_ident.conf at path, with the contents
+ * of the files that they refer to, or NULL.  The caller frees them.
+ */
+static char *
+whole_rules(const struct postgres *pg, const char *path, const char *raw)
+{
+	char *text = postgres_access_text(path, pg->major, raw), *to = text;
+	size_t len;
+
+	if (text == NULL)
+		return NULL;
+	/* The marks name files and lines of one host. */
+	for (const char *line = text; *line != '\0'; line += len) {
+		len = strcspn(line, "\n");
+		len += line[len] != '\0';
+		if (strncmp(line, ACCESS_FROM, strcspn(ACCESS_FROM, "%")) != 0)
+			to = (char *)memmove(to, line, len) + len;
+	}
+	*to = '\0';
+	return text;
+}
+
+static int
+save_rules(struct run *run, const char *from, const char *directory,
+    const char *name)
+{
+	char path[PATH_SIZE], errmsg[ERRMSG_MAX], *raw = NULL, *whole;
+	int result = copy_file(run, from, directory, name);
+
+	if (result != 0 || postgres_file_read(from, &raw, errmsg) != 0)
+		return result;
+	snprintf(path, sizeof(path), "%s/%s" WHOLE_SUFFIX, directory, name);
+	whole = whole_rules(&run->pg, from, raw);
+	result = whole == NULL ? fail(run->errmsg, "out of memory") :
+	    postgres_file_show(path, whole, 0600, run->errmsg);
+	free(whole);
+	free(raw);
+	return result;
+}
+
 /* ---- before a backup ---- */
 
 static int
@@ -190,8 +233,8 @@ saved_write(struct run *run)
 	file_directory_of(pg->config_file, beside, sizeof(beside));
 	conf.pgbouncer_admin[0] = conf.pgbouncer_databases[0] = '\0';
 	if (save_config(run, pg->config_file, saved, "postgresql.conf", NULL) != 0 ||
-	    copy_file(run, pg->user_hba_file, saved, "pg_hba.conf") != 0 ||
-	    copy_file(run, pg->ident_file, saved, "pg_ident.conf") != 0 ||
+	    save_rules(run, pg->user_hba_file, saved, "pg_hba.conf") != 0 ||
+	    save_rules(run, pg->ident_file, saved, "pg_ident.conf") != 0 ||
 	    copy_parts(run, beside, saved, NULL, save_config) != 0 ||
 	    conf_write(&conf, path, run->errmsg) != 0)
 		return -1;
@@ -343,14 +386,38 @@ install_main(struct run *run, const struct postgres *pg, const char *beside,
 	return result;
 }
 
+/* Returns the saved whole rules if text would mean other ones on this host. */
+static char *
+read_replacement(const struct postgres *pg, const char *name, const char *path,
+    const char *text)
+{
+	char file[NAME_SIZE], *here = whole_rules(pg, path, text), *whole;
+
+	snprintf(file, sizeof(file), "%s" WHOLE_SUFFIX, name);
+	whole = read_saved(pg, file);
+	if (here != NULL && whole != NULL && strcmp(here, whole) == 0) {
+		free(whole);
+		whole = NULL;
+	}
+	free(here);
+	return whole;
+}
+
 static int
-install_plain(struct run *run, const struct postgres *pg, const char *name,
-    const char *path)
+install_rules(struct run *run, const struct postgres *pg, const char *name,
+    const char *path, json_t *notes)
 {
 	char *text = read_saved(pg, name);
-	const int result = text == NULL && access(path, F_OK) == 0 ? 0 :
-	    install(run, pg, path, text != NULL ? text : "");
+	char *whole = text != NULL ? read_replacement(pg, name, path, text) : NULL;
+	const char *rules = whole != NULL ? whole : text;
+	const int result = rules == NULL && access(path, F_OK) == 0 ? 0 :
+	    install(run, pg, path, rules != NULL ? rules : "");
 
+	if (whole != NULL)
+		json_array_append_new(notes, json_sprintf("%s referred to files that "
+		    "are missing or different on this host. Their former contents "
+		    "now stand in place of the references.", name));
+	free(whole);
 	free(text);
 	return result;
 }
@@ -408,8 +475,8 @@ saved_install(struct run *run, const struct postgres *pg, json_t *notes)
 	    set_node_values_aside(run, pg, notes) != 0 ||
 	    install_main(run, pg, beside, notes) != 0 ||
 	    postgres_locate(&run->pg, &run->conf, run->errmsg) != 0 ||
-	    install_plain(run, pg, "pg_hba.conf", run->pg.user_hba_file) != 0)
+	    install_rules(run, pg, "pg_hba.conf", run->pg.user_hba_file, notes) != 0)
 		return -1;
 	note_archive_command(&run->pg, notes);
-	return install_plain(run, pg, "pg_ident.conf", run->pg.ident_file);
+	return install_rules(run, pg, "pg_ident.conf", run->pg.ident_file, notes);
 }

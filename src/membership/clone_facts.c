@@ -10,8 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "clone_includes.h"
 #include "log.h"
 #include "rule_list.h"
+#include "workers.h"
 
 #define FACTS_MS	20000	/* directories of many files are summed up */
 
@@ -67,21 +69,46 @@ static const char facts_sql[] =
 struct asking {
 	clone_facts_fn *done;
 	void *arg;
+	/* Only on the primary's node: */
+	uv_loop_t *loop;
+	uv_work_t work;
+	struct postgres pg;
+	json_t *facts;
 };
+
+static void
+includes_run(uv_work_t *work)
+{
+	struct asking *asking = work->data;
+
+	clone_includes_add(&asking->pg, asking->facts);
+}
+
+static void
+includes_done(uv_work_t *work, int status)
+{
+	struct asking *asking = work->data;
+
+	(void)status;
+	asking->done(asking->arg, asking->facts);
+	json_decref(asking->facts);
+	free(asking);
+}
 
 static void
 answered(void *arg, const char *error, int row_count, int column_count,
     const char *const *rows)
 {
 	struct asking *asking = arg;
-	json_t *facts = error == NULL && row_count == 1 && column_count == 1 &&
-	    rows[0] != NULL ? json_loads(rows[0], 0, NULL) : NULL;
 
+	asking->facts = error == NULL && row_count == 1 && column_count == 1 &&
+	    rows[0] != NULL ? json_loads(rows[0], 0, NULL) : NULL;
 	if (error != NULL)
 		log_warning("clone", "what the data need: %s", error);
-	asking->done(asking->arg, facts);
-	json_decref(facts);
-	free(asking);
+	asking->work.data = asking;
+	if (asking->facts == NULL || workers_queue(asking->loop,
+	    WORKERS_INSPECT, &asking->work, includes_run, includes_done) != 0)
+		includes_done(&asking->work, 0);
 }
 
 void
@@ -99,6 +126,8 @@ clone_facts_here(struct server *server, clone_facts_fn *done, void *arg)
 	}
 	asking->done = done;
 	asking->arg = arg;
+	asking->loop = server->local->loop;
+	asking->pg = server->pg;
 	probe_command_on(server->probe, PROBE_SLOW, facts_sql, 4, files,
 	    FACTS_MS, answered, asking);
 }

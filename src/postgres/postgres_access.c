@@ -22,6 +22,8 @@ struct reading {
 	FILE *out;
 	unsigned major;
 	unsigned depth;
+	postgres_access_fn *found;	/* or NULL */
+	void *arg;
 };
 
 static void	put_file(struct reading *r, const char *path,
@@ -40,6 +42,13 @@ resolve(const char *path, const char *name, size_t len,
 	if (snprintf(resolved, CONF_PATH_MAX, "%s%s%.*s", directory,
 	    directory[0] != '\0' ? "/" : "", (int)len, name) >= CONF_PATH_MAX)
 		resolved[0] = '\0';
+}
+
+static void
+note_found(const struct reading *r, const char *path, const char *text)
+{
+	if (r->found != NULL)
+		r->found(r->arg, path, text);
 }
 
 /* A word, in quotes or not; *end is behind it. */
@@ -74,6 +83,7 @@ put_list(struct reading *r, FILE *out, const char *path, const char *at,
 	resolve(path, begin, len, resolved);
 	if (r->depth < DEPTH_MAX && postgres_file_read(resolved, &text,
 	    errmsg) == 0 && (list = open_memstream(&names, &size)) != NULL) {
+		note_found(r, resolved, text);
 		r->depth++;
 		put_names(r, list, resolved, text, false);
 		r->depth--;
@@ -197,6 +207,7 @@ put_included(struct reading *r, const char *path)
 		return -1;
 	result = postgres_file_read(path, &text, errmsg);
 	if (result == 0) {
+		note_found(r, path, text);
 		r->depth++;
 		fprintf(r->out, ACCESS_FROM, 1, path);
 		put_file(r, path, text);
@@ -214,6 +225,8 @@ put_directory(struct reading *r, const char *directory)
 	int i, count = scandir(directory, &entries, is_conf, by_bytes);
 	int result = count < 0 ? -1 : 0;
 
+	if (count >= 0)
+		note_found(r, directory, NULL);
 	for (i = 0; i < count; i++) {
 		if (postgres_path(path, directory, entries[i]->d_name,
 		    errmsg) != 0 || put_included(r, path) != 0)
@@ -256,10 +269,9 @@ put_file(struct reading *r, const char *path, const char *text)
 	}
 }
 
-char *
-postgres_access_text(const char *path, unsigned major, const char *raw)
+static char *
+read_whole(struct reading reading, const char *path, const char *raw)
 {
-	struct reading reading = { .major = major };
 	char *text = NULL;
 	size_t size = 0;
 
@@ -271,6 +283,25 @@ postgres_access_text(const char *path, unsigned major, const char *raw)
 		return text;
 	free(text);
 	return NULL;
+}
+
+char *
+postgres_access_text(const char *path, unsigned major, const char *raw)
+{
+	return read_whole((struct reading){ .major = major }, path, raw);
+}
+
+void
+postgres_access_each_file(const char *path, unsigned major,
+    postgres_access_fn *found, void *arg)
+{
+	char errmsg[ERRMSG_MAX], *raw;
+
+	if (postgres_file_read(path, &raw, errmsg) != 0)
+		return;
+	free(read_whole((struct reading){ .major = major, .found = found,
+	    .arg = arg }, path, raw));
+	free(raw);
 }
 
 int

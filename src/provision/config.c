@@ -121,11 +121,12 @@ place_of(const char *path, const char *from, const char *dir,
 /* With the modes that Debian's tools give them, which everybody may use. */
 static int
 write_one(struct job *job, const char *place, const char *text,
-    const char *end, struct problem *problem)
+    const char *end, bool has_rules, struct problem *problem)
 {
 	const size_t len = strlen(place);
-	const bool rules = (len > 8 && strcmp(place + len - 8, "hba.conf") ==
-	    0) || (len > 10 && strcmp(place + len - 10, "ident.conf") == 0);
+	const bool rules = has_rules ||
+	    (len > 8 && strcmp(place + len - 8, "hba.conf") == 0) ||
+	    (len > 10 && strcmp(place + len - 10, "ident.conf") == 0);
 
 	char above[CONF_PATH_MAX], *whole, *decoded = strdup(text);
 	int rc;
@@ -146,6 +147,22 @@ write_one(struct job *job, const char *place, const char *text,
 	free(decoded);
 	free(whole);
 	return rc;
+}
+
+static int
+install_one(struct job *job, const json_t *file, const char *place,
+    struct problem *problem)
+{
+	const bool has_rules = json_is_true(json_object_get(file, "rules"));
+
+	/* The user may have brought what pg_hba.conf refers to. */
+	if (has_rules && access(place, F_OK) == 0)
+		return 0;
+	if (json_is_true(json_object_get(file, "directory")))
+		return marker_make_directory(&job->marker, place, 0755,
+		    problem);
+	return write_one(job, place, message_text(file, "text", ""), "",
+	    has_rules, problem);
 }
 
 /* PostgreSQL ends at an include_dir that is not there; an empty one is in no
@@ -226,18 +243,18 @@ config_install(struct job *job, struct problem *problem)
 		if (i == 0 && make_include_dirs(job, text, dir, problem) != 0)
 			return -1;
 		/* Last of all: it says that they are there. */
-		if (i != 0 && write_one(job, place, text, "", problem) != 0)
+		if (i != 0 && install_one(job, file, place, problem) != 0)
 			return -1;
 	}
 	place_of(message_text(json_array_get(files, 0), "path", ""), from, dir,
 	    place);
 	if (write_one(job, place, message_text(json_array_get(files, 0),
-	    "text", ""), own, problem) != 0)
+	    "text", ""), own, false, problem) != 0)
 		return -1;
 	if (strncmp(dir, DEBIAN "/", strlen(DEBIAN "/")) == 0) {
 		/* What detach gives back. */
 		snprintf(place, sizeof(place), "%.480s/start.conf", dir);
-		return write_one(job, place, "auto\n", "", problem);
+		return write_one(job, place, "auto\n", "", false, problem);
 	}
 	if (conf_set(&job->conf, "postgresql.config_file", place,
 	    errmsg) != 0)

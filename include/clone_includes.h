@@ -1,0 +1,18 @@
+/*
+ * clone_includes.h - what pg_hba.conf and pg_ident.conf need on a new standby.
+ */
+#ifndef FAILOVERD_CLONE_INCLUDES_H
+#define FAILOVERD_CLONE_INCLUDES_H
+
+#include <jansson.h>
+
+#include "postgres.h"
+
+/*
+ * Adds each file that the two refer to, either to "config" of the facts, which
+ * is written on the new host, or to "files", which that host must have.  Reads
+ * files, so it may block.
+ */
+void	clone_includes_add(const struct postgres *pg, json_t *facts);
+
+#endif

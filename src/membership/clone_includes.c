@@ -1,0 +1,110 @@
+/*
+ * clone_includes.c - the files from which the primary's pg_hba.conf and
+ * pg_ident.conf take rules and names, for a new standby.
+ *
+ * PostgreSQL does not start without them.  A base backup brings those in the
+ * data directory, and those beside postgresql.conf are sent with that file.
+ * The new host must already have any others.
+ */
+#include "clone_includes.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "file.h"
+#include "json_text.h"
+#include "postgres_access.h"
+
+/* All facts, as JSON, have to fit into one frame between agents. */
+#define FACTS_BYTES_MAX	((size_t)100000)
+
+struct collection {
+	const char *data_dir;
+	char config_dir[CONF_PATH_MAX];
+	json_t *facts;
+	json_t *sent, *needed;	/* their "config" and "files" */
+};
+
+static bool
+is_below(const char *path, const char *directory)
+{
+	const size_t len = strlen(directory);
+
+	return strncmp(path, directory, len) == 0 && path[len] == '/' &&
+	    strstr(path + len, "/../") == NULL;
+}
+
+static bool
+is_listed(const json_t *list, const char *path)
+{
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(list, i, entry)
+		if (strcmp(json_text(entry, "path"), path) == 0)
+			return true;
+	return false;
+}
+
+/* Encodes as encode(..., 'escape') does in SQL.  The caller frees the result. */
+static char *
+escape(const char *text)
+{
+	char *escaped = malloc(4 * strlen(text) + 1), *to = escaped;
+
+	if (escaped == NULL)
+		return NULL;
+	for (; *text != '\0'; text++)
+		if (*text == '\\' || (unsigned char)*text >= 0x80)
+			to += snprintf(to, 5, "\\%03o", (unsigned char)*text);
+		else
+			*to++ = *text;
+	*to = '\0';
+	return escaped;
+}
+
+static bool
+send_along(struct collection *c, const char *path, const char *text)
+{
+	char *escaped;
+	json_t *entry;
+
+	if (!json_is_array(c->sent) || !is_below(path, c->config_dir))
+		return false;
+	escaped = escape(text != NULL ? text : "");
+	entry = json_pack("{s:s,s:s,s:b,s:b}", "path", path, "text", escaped,
+	    "rules", true, "directory", text == NULL);
+	free(escaped);
+	if (json_array_append_new(c->sent, entry) != 0)
+		return false;
+	if (json_dumpb(c->facts, NULL, 0, 0) <= FACTS_BYTES_MAX)
+		return true;
+	(void)json_array_remove(c->sent, json_array_size(c->sent) - 1);
+	return false;
+}
+
+static void
+collect(void *arg, const char *path, const char *text)
+{
+	struct collection *c = arg;
+
+	if (is_below(path, c->data_dir) || is_listed(c->sent, path) ||
+	    is_listed(c->needed, path) || send_along(c, path, text))
+		return;
+	json_array_append_new(c->needed,
+	    json_pack("{s:s,s:s}", "setting", "include", "path", path));
+}
+
+void
+clone_includes_add(const struct postgres *pg, json_t *facts)
+{
+	struct collection c = { .data_dir = pg->data_dir,
+		.facts = facts,
+		.sent = json_object_get(facts, "config"),
+		.needed = json_object_get(facts, "files") };
+
+	file_directory_of(pg->config_file, c.config_dir, sizeof(c.config_dir));
+	postgres_access_each_file(pg->user_hba_file, pg->major, collect, &c);
+	postgres_access_each_file(pg->ident_file, pg->major, collect, &c);
+}
