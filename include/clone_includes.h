@@ -1,5 +1,5 @@
 /*
- * clone_includes.h - what pg_hba.conf and pg_ident.conf need on a new standby.
+ * clone_includes.h - what the primary's configuration needs on a new standby.
  */
 #ifndef FAILOVERD_CLONE_INCLUDES_H
 #define FAILOVERD_CLONE_INCLUDES_H
@@ -9,9 +9,9 @@
 #include "postgres.h"
 
 /*
- * Adds each file that the two refer to, either to "config" of the facts, which
- * is written on the new host, or to "files", which that host must have.  Reads
- * files, so it may block.
+ * Adds each file that postgresql.conf, pg_hba.conf or pg_ident.conf refers to,
+ * either to "config" of the facts, which is written on the new host, or to
+ * "files", which that host must have.  Reads files, so it may block.
  */
 void	clone_includes_add(const struct postgres *pg, json_t *facts);
 

@@ -15,6 +15,8 @@
 
 #define POSTGRES_FILE_MAX	(4 * 1024 * 1024)	/* one we read whole */
 
+/* The comment that ends each include line of ours begins with this. */
+#define POSTGRES_OWN_MARK	"# failoverd: "
 /* Ends the line by which postgresql.conf includes an owned.conf. */
 #define POSTGRES_INCLUDE_MARK	"# failoverd: keep this the last line"
 
@@ -75,6 +77,10 @@ bool	postgres_find_setting(const char *file, const char *name,
 /* Reads the files in the same way, and calls visit for each setting in turn. */
 void	postgres_each_setting(const char *file, const char *skip,
 	    void (*visit)(void *arg, const char *name, const char *value),
+	    void *arg);
+/* The same for the target of each include and include_dir of the user's. */
+void	postgres_each_include(const char *file, const char *skip,
+	    void (*needed)(void *arg, const char *path, bool is_directory),
 	    void *arg);
 
 #endif

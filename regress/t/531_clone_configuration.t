@@ -21,7 +21,10 @@ $n1->write("$etc/conf.d/own.conf", "work_mem = '7MB'\nlisten_addresses = '"
     . $n1->address . "'\nlogging_collector = on\n"
     . "log_directory = '/var/log/own'\n");
 $n1->root_ok("chown postgres $etc/conf.d/own.conf;
-    install -d -o postgres /var/log/own;
+    install -d -o postgres /var/log/own $etc/more/later;
+    echo '# nothing yet' > $etc/blank.conf;
+    echo \"include 'blank.conf'\" >> $etc/postgresql.conf;
+    echo \"include_dir 'more/later'\" >> $etc/postgresql.conf;
     echo 'host app app 10.77.0.0/16 scram-sha-256' >> $etc/pg_hba.conf;
     systemctl restart postgresql");
 $n1->sql('CREATE TABLE kept AS SELECT 42 AS n');

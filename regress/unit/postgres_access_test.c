@@ -176,6 +176,10 @@ test_files_for_a_clone(void)
 	put("etc/pg_hba.conf", "include rules\ninclude_dir empty\n"
 	    "include_if_exists none\nlocal all @../far,@many,@names peer\n");
 	put("etc/pg_ident.conf", "include maps\n");
+	put("etc/postgresql.conf", "include 'blank'\ninclude_dir '../state'\n"
+	    "include_if_exists 'unneeded'\n");
+	put("etc/blank", "# nothing yet\n");
+	put("etc/unneeded", "");
 	put("etc/rules", "local all @names peer # \\ \xE9\n");
 	put("etc/names", "anna\n");
 	put("etc/maps", "m root postgres\n");
@@ -183,11 +187,12 @@ test_files_for_a_clone(void)
 	memset(many, 'x', sizeof(many) - 1);
 	put("etc/many", many);
 	clone_includes_add(&pg, facts);
-	is_text(listed(facts, "config"), "etc/rules etc/names etc/empty/ etc/maps ",
+	is_text(listed(facts, "config"),
+	    "etc/blank etc/rules etc/names etc/empty/ etc/maps ",
 	    "a clone gets each file beside postgresql.conf once");
-	is_text(json_text(json_array_get(json_object_get(facts, "config"), 0),
+	is_text(json_text(json_array_get(json_object_get(facts, "config"), 1),
 	    "text"), "local all @names peer # \\134 \\351\n", "in any encoding");
-	is_text(listed(facts, "files"), "etc/../far etc/many ",
+	is_text(listed(facts, "files"), "state far etc/many ",
 	    "and must have those that are elsewhere or too large");
 	json_decref(facts);
 
@@ -198,7 +203,7 @@ test_files_for_a_clone(void)
 	put("data/names", "anna\n");
 	put("far", "carl\n");
 	clone_includes_add(&pg, facts);
-	is_text(listed(facts, "files"), "data/../far ",
+	is_text(listed(facts, "files"), "far ",
 	    "the base backup brings those in the data directory");
 	json_decref(facts);
 }

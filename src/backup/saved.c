@@ -21,7 +21,6 @@
 #include "backup_run.h"
 
 #define PARTS		"conf.d"	/* Debian's include_dir */
-#define OWN_MARK	"# failoverd: "	/* ends each include line of ours */
 #define NAME_SIZE	32
 #define KEPT_SUFFIX	".before-restore"
 #define WHOLE_SUFFIX	".whole"	/* rules with all that they include */
@@ -51,8 +50,9 @@ read_include(const char *line, const char *dir, char target[2 * PATH_SIZE],
 {
 	char word[128], value[PATH_SIZE];
 
-	if (strstr(line, OWN_MARK) != NULL || !postgres_parse_setting(line, word,
-	    sizeof(word), value, sizeof(value)) || (strcasecmp(word, "include") != 0 &&
+	if (strstr(line, POSTGRES_OWN_MARK) != NULL || !postgres_parse_setting(line,
+	    word, sizeof(word), value, sizeof(value)) ||
+	    (strcasecmp(word, "include") != 0 &&
 	    strcasecmp(word, "include_dir") != 0 &&
 	    strcasecmp(word, "include_if_exists") != 0))
 		return false;

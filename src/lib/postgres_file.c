@@ -222,6 +222,7 @@ struct search {
 	bool found;
 	int depth;
 	void (*visit)(void *arg, const char *name, const char *value);
+	void (*needed)(void *arg, const char *path, bool is_directory);
 	void *arg;
 };
 
@@ -289,6 +290,10 @@ search_line(struct search *search, const char *file, const char *line)
 		snprintf(path, sizeof(path), "%s", value);
 	else
 		snprintf(path, sizeof(path), "%s/%s", directory, value);
+	if (search->needed != NULL && strstr(line, POSTGRES_OWN_MARK) == NULL &&
+	    strcasecmp(name, "include_if_exists") != 0)
+		search->needed(search->arg, path,
+		    strcasecmp(name, "include_dir") == 0);
 	if (strcasecmp(name, "include_dir") == 0)
 		search_directory(search, path);
 	else if (strcasecmp(name, "include") == 0 ||
@@ -337,6 +342,16 @@ postgres_each_setting(const char *file, const char *skip,
     void (*visit)(void *arg, const char *name, const char *value), void *arg)
 {
 	struct search search = { .name = "", .skip = skip, .visit = visit,
+	    .arg = arg };
+
+	search_file(&search, file);
+}
+
+void
+postgres_each_include(const char *file, const char *skip,
+    void (*needed)(void *arg, const char *path, bool is_directory), void *arg)
+{
+	struct search search = { .name = "", .skip = skip, .needed = needed,
 	    .arg = arg };
 
 	search_file(&search, file);

@@ -1,13 +1,15 @@
 /*
- * clone_includes.c - the files from which the primary's pg_hba.conf and
- * pg_ident.conf take rules and names, for a new standby.
+ * clone_includes.c - the files that the primary's configuration refers to, for
+ * a new standby.
  *
- * PostgreSQL does not start without them.  A base backup brings those in the
- * data directory, and those beside postgresql.conf are sent with that file.
- * The new host must already have any others.
+ * PostgreSQL does not start without them, but pg_file_settings shows only those
+ * that hold a setting.  A base backup brings those in the data directory, and
+ * those beside postgresql.conf are sent with that file.  The new host must
+ * already have any others.
  */
 #include "clone_includes.h"
 
+#include <linux/limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +17,7 @@
 #include "file.h"
 #include "json_text.h"
 #include "postgres_access.h"
+#include "postgres_file.h"
 
 /* All facts, as JSON, have to fit into one frame between agents. */
 #define FACTS_BYTES_MAX	((size_t)100000)
@@ -24,6 +27,7 @@ struct collection {
 	char config_dir[CONF_PATH_MAX];
 	json_t *facts;
 	json_t *sent, *needed;	/* their "config" and "files" */
+	bool rules;		/* files with rules may hold a password */
 };
 
 static bool
@@ -31,8 +35,7 @@ is_below(const char *path, const char *directory)
 {
 	const size_t len = strlen(directory);
 
-	return strncmp(path, directory, len) == 0 && path[len] == '/' &&
-	    strstr(path + len, "/../") == NULL;
+	return strncmp(path, directory, len) == 0 && path[len] == '/';
 }
 
 static bool
@@ -74,7 +77,7 @@ send_along(struct collection *c, const char *path, const char *text)
 		return false;
 	escaped = escape(text != NULL ? text : "");
 	entry = json_pack("{s:s,s:s,s:b,s:b}", "path", path, "text", escaped,
-	    "rules", true, "directory", text == NULL);
+	    "rules", c->rules, "directory", text == NULL);
 	free(escaped);
 	if (json_array_append_new(c->sent, entry) != 0)
 		return false;
@@ -88,12 +91,26 @@ static void
 collect(void *arg, const char *path, const char *text)
 {
 	struct collection *c = arg;
+	char resolved[PATH_MAX];
 
-	if (is_below(path, c->data_dir) || is_listed(c->sent, path) ||
-	    is_listed(c->needed, path) || send_along(c, path, text))
+	if (strstr(path, "/..") != NULL)
+		path = realpath(path, resolved);
+	if (path == NULL || is_below(path, c->data_dir) ||
+	    is_listed(c->sent, path) || is_listed(c->needed, path) ||
+	    send_along(c, path, text))
 		return;
 	json_array_append_new(c->needed,
 	    json_pack("{s:s,s:s}", "setting", "include", "path", path));
+}
+
+static void
+collect_include(void *arg, const char *path, bool is_directory)
+{
+	char errmsg[ERRMSG_MAX], *text = NULL;
+
+	if (is_directory || postgres_file_read(path, &text, errmsg) == 0)
+		collect(arg, path, text);
+	free(text);
 }
 
 void
@@ -105,6 +122,12 @@ clone_includes_add(const struct postgres *pg, json_t *facts)
 		.needed = json_object_get(facts, "files") };
 
 	file_directory_of(pg->config_file, c.config_dir, sizeof(c.config_dir));
+	/* The two may spell one directory differently. */
+	if (file_is_same(c.config_dir, pg->data_dir))
+		c.data_dir = c.config_dir;
+	postgres_each_include(pg->config_file, pg->owned_file, collect_include,
+	    &c);
+	c.rules = true;
 	postgres_access_each_file(pg->user_hba_file, pg->major, collect, &c);
 	postgres_access_each_file(pg->ident_file, pg->major, collect, &c);
 }

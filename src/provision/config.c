@@ -153,16 +153,16 @@ static int
 install_one(struct job *job, const json_t *file, const char *place,
     struct problem *problem)
 {
-	const bool has_rules = json_is_true(json_object_get(file, "rules"));
+	const json_t *rules = json_object_get(file, "rules");
 
-	/* The user may have brought what pg_hba.conf refers to. */
-	if (has_rules && access(place, F_OK) == 0)
+	/* The user may have brought what the configuration refers to. */
+	if (rules != NULL && access(place, F_OK) == 0)
 		return 0;
 	if (json_is_true(json_object_get(file, "directory")))
 		return marker_make_directory(&job->marker, place, 0755,
 		    problem);
 	return write_one(job, place, message_text(file, "text", ""), "",
-	    has_rules, problem);
+	    json_is_true(rules), problem);
 }
 
 /* PostgreSQL ends at an include_dir that is not there; an empty one is in no
