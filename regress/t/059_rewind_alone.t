@@ -113,6 +113,8 @@ catch_copy
 
 $source->start;
 $before = $t->wait_healthy(120) or die "not healthy\n";
+like(($t->ctl('reclone', $source->name))[2], qr/slots .* are lost/,
+    'reclone says beforehand that slots are lost');
 my $copier;
 for (1 .. 10) {
 	my ($exit, $out, $err) = $t->ctl('reclone', $source->name, '--yes',

@@ -227,6 +227,9 @@ test_own_way(void)
 	    strstr(get("state/pg_hba.conf"), "\"failoverd_agent\"  peer") !=
 	    NULL && strstr(get("state/pg_hba.conf"), "all all md5") != NULL,
 	    "then that line is the user's");
+	ok(postgres_connect(&pg, errmsg) == NULL &&
+	    strstr(errmsg, "PostgreSQL is not running") != NULL,
+	    "a stopped server is called that");
 	is_int(postgres_write_hba(&pg, addresses, 1, false, errmsg), 0,
 	    "written again");
 	ok(strstr(get("state/pg_hba.conf"), user_line) == NULL, "as well");
