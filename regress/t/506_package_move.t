@@ -23,10 +23,27 @@ $lan->cluster(@hosts, { more => "--conf postgresql.listen_addresses='*'" });
 my $archive = '/var/lib/postgresql/archive';
 $_->postgres_ok("mkdir $archive"), $_->sql('ALTER SYSTEM SET archive_mode = on')
     for @hosts;
-$n1->postgres_ok('failoverctl restart --rolling --yes && failoverctl config '
-    . "set archive_command='/usr/local/bin/failoverd-archive -d $archive %p %f'");
-$n1->postgres_ok('failoverctl switchover n1 --yes')
-    if $lan->healthy($n1)->{primary} ne 'n1';
+
+# The first release refuses a command while the coordinator moves away from the
+# primary's node, so this waits until it has moved.  Returns the primary.
+sub settle
+{
+	my $status;
+
+	$lan->wait_until(sub {
+		$status = $lan->healthy($n1);
+		return ($status->{coordinator} // $status->{primary}) ne
+		    $status->{primary};
+	}, 60, 'a coordinator on a standby') or die "the coordinator stays\n";
+	return $status->{primary};
+}
+
+settle();
+$n1->postgres_ok('failoverctl restart --rolling --yes');
+my $restarted = settle();
+$n1->postgres_ok('failoverctl config set '
+    . "archive_command='/usr/local/bin/failoverd-archive -d $archive %p %f'");
+$n1->postgres_ok('failoverctl switchover n1 --yes') if $restarted ne 'n1';
 my $client = HostClient->start($lan, $n1, @hosts);
 $client->goes_on('a cluster of the first release');
 
