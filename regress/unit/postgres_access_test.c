@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "clone_includes.h"
 #include "json_text.h"
 #include "postgres_file.h"
 #include "postgres_session.h"
 #include "postgres_way_in.h"
+#include "../../src/membership/clone_includes.h"
 #include "../../src/postgres/probe_way.h"
 #include "tap.h"
 
