@@ -118,24 +118,14 @@ subtest 'a certificate that would fail later' => sub {
 	eventually_says(qr/n2.*expires within \d days/, 'an expiry', 'check');
 };
 
-subtest 'a switchover and a rewind' => sub {
+subtest 'a switchover' => sub {
 	eventually_says(qr/^0 /, 'n2 becomes the primary', qw(--yes promote n2));
 	streams_with($n1, 'verify-full', 'n1 follows n2');
-	$t->succeeds(qw(config set max_lag_bytes=1GB));
-	my $sender = $n2->answer('SELECT pid FROM pg_stat_replication');
-
-	kill STOP => $sender;
-	$n2->answer('CREATE TABLE diverged ()');
-	$n2->kill9('postmaster');
-	kill KILL => $sender;
-	ok($t->wait_until(sub { ($n2->psql("SELECT to_regclass('diverged') IS NULL")
-	    // '') eq 't' }, 120, 'the rewind'), 'n2 gives up its own commit');
-	like(slurp($n2->state_dir . '/failoverd.log'), qr/rewound/, '... by a rewind');
-	streams_with($n2, 'verify-full', '... and follows n1');
 };
 
+my $n3 = $t->bare_host('n3');
+
 subtest 'a new clone' => sub {
-	my $n3 = $t->bare_host('n3');
 	my @clone = ('clone-standby', $n3->ssh_target, qw(--name n3 --via ssh),
 	    '--data-dir', $n3->data_dir, $n3->place);
 
@@ -144,6 +134,25 @@ subtest 'a new clone' => sub {
 	$t->succeeds(@clone);
 	streams_with($n3, 'verify-full', 'or works');
 	$t->wait_status(sub { $_[0]{quorum}{voters} == 3 }, 120, 'three voters');
+};
+
+# The host of n2 stays off during the failover, or its commit would be fetched.
+subtest 'a rewind' => sub {
+	$t->succeeds(qw(config set max_lag_bytes=1GB));
+	$t->succeeds(qw(set n3 no_failover=on));
+	my @senders = split ' ', $n2->answer(
+	    "SELECT string_agg(pid::text, ' ') FROM pg_stat_replication");
+
+	kill STOP => @senders;
+	$n2->answer('CREATE TABLE diverged ()');
+	$n2->kill9('host');
+	ok($t->wait_until(sub { ($n1->psql('SELECT pg_is_in_recovery()') // '') eq 'f' },
+	    120, 'the failover'), 'n1 takes over');
+	$n2->start;
+	ok($t->wait_until(sub { ($n2->psql("SELECT to_regclass('diverged') IS NULL")
+	    // '') eq 't' }, 120, 'the rewind'), 'n2 gives up its own commit');
+	like(slurp($n2->state_dir . '/failoverd.log'), qr/rewound/, '... by a rewind');
+	streams_with($n2, 'verify-full', '... and follows n1');
 	$n3->kill9('host');
 };
 
