@@ -641,6 +641,8 @@ test_secrets(void)
 	ok(access(secret_path(files[0]), F_OK) != 0,
 	    "without a coordinator none are taken");
 	raft->leader = 1;
+	/* The loop runs meanwhile, and an election would forget that leader. */
+	raft->election_due = monotime_add_ms(monotime_now(), 3600000);
 	secrets_from("n2", "false");
 	secrets_from("n9", "false");
 	ok(access(secret_path(files[0]), F_OK) != 0,
