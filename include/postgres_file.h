@@ -78,7 +78,7 @@ bool	postgres_find_setting(const char *file, const char *name,
 void	postgres_each_setting(const char *file, const char *skip,
 	    void (*visit)(void *arg, const char *name, const char *value),
 	    void *arg);
-/* The same for the target of each include and include_dir of the user's. */
+/* Calls needed for the path in each of the user's include and include_dir lines. */
 void	postgres_each_include(const char *file, const char *skip,
 	    void (*needed)(void *arg, const char *path, bool is_directory),
 	    void *arg);

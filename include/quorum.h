@@ -85,7 +85,7 @@ uint32_t quorum_majority(uint32_t voters);
 /* What one node sees of its cluster. */
 struct cluster_signs {
 	bool other_data_node_answers;
-	bool has_data;			/* this node's own are usable */
+	bool has_data;			/* this node has usable data */
 	uint32_t voters, voters_answering;	/* this node included */
 };
 

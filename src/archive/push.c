@@ -159,12 +159,13 @@ pass_on(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
  * and an encrypted repository would get a segment that cannot be read.
  *
  * Waits until no other process pushes this file.  Returns the descriptor that
- * holds the lock, or -1; the command then reports what is wrong with the file.
+ * holds the lock.  If the file cannot be opened or locked, the archive command
+ * runs without the lock.
  */
 static int
 lock_file(const char *path)
 {
-	/* NFS locks only a file that is open for writing. */
+	/* On NFS, an exclusive flock() needs a file opened for writing. */
 	const int fd = open(path, O_RDWR | O_CLOEXEC);
 
 	while (fd != -1 && !RULE_OFF("archive-in-turn") &&
@@ -225,7 +226,10 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 	return outcome.status < STATUS_NOT_RUN ? outcome.status : 1;
 }
 
-/* The lock comes first, because the lease may end while we wait for it. */
+/*
+ * Locks the WAL file before it asks the agent for permission to archive.  The
+ * wait for the lock can be long, and this node may lose its lease meanwhile.
+ */
 int
 gate_push(const char *socket_path, const char *path, const char *name,
     const char *command)

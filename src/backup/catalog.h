@@ -74,7 +74,10 @@ int	era_read(struct era *era, uint32_t timeline);
 bool	era_can_use(const struct era *era, const struct backup *backup);
 /* Newest first; stretch->first NULL = begin.  False behind the oldest. */
 bool	era_next_stretch(const struct era *era, struct stretch *stretch);
-/* Is there later WAL on this line?  Then name is the first file that it lacks. */
+/*
+ * Returns true if the stretch ends at a missing WAL file although the archive has
+ * later ones, and then sets name to the name of the missing file.
+ */
 bool	era_ends_in_gap(const struct era *era, const struct stretch *stretch,
 	    char name[WAL_NAME_MAX]);
 /* Reads WAL to find its times. */

@@ -30,7 +30,7 @@ struct search {
 	struct stretch stretch;
 	int64_t time_us;		/* asked for; 0 = another kind of point */
 	int64_t earlier_us, later_us;	/* the nearest that work */
-	char missing[WAL_NAME_MAX];	/* the file that ends the stretch before */
+	char missing[WAL_NAME_MAX];	/* the first WAL file of a gap, or "" */
 	json_t *plan;
 };
 

@@ -23,7 +23,7 @@
 #define PARTS		"conf.d"	/* Debian's include_dir */
 #define NAME_SIZE	32
 #define KEPT_SUFFIX	".before-restore"
-#define WHOLE_SUFFIX	".whole"	/* rules with all that they include */
+#define WHOLE_SUFFIX	".whole"	/* a file with its references expanded */
 
 /* One that is not there is no error. */
 static int
@@ -135,7 +135,7 @@ whole_rules(const struct postgres *pg, const char *path, const char *raw)
 
 	if (text == NULL)
 		return NULL;
-	/* The marks name files and lines of one host. */
+	/* Remove the "From line" comments, whose paths differ between hosts. */
 	for (const char *line = text; *line != '\0'; line += len) {
 		len = strcspn(line, "\n");
 		len += line[len] != '\0';
@@ -386,7 +386,11 @@ install_main(struct run *run, const struct postgres *pg, const char *beside,
 	return result;
 }
 
-/* Returns the saved whole rules if text would mean other ones on this host. */
+/*
+ * text is the pg_hba.conf or pg_ident.conf of the backup.  If the files that it
+ * refers to are missing or different on this host, returns the backup's version
+ * with those files expanded, which the caller frees.  Otherwise returns NULL.
+ */
 static char *
 read_replacement(const struct postgres *pg, const char *name, const char *path,
     const char *text)
@@ -415,8 +419,8 @@ install_rules(struct run *run, const struct postgres *pg, const char *name,
 
 	if (whole != NULL)
 		json_array_append_new(notes, json_sprintf("%s referred to files that "
-		    "are missing or different on this host. Their former contents "
-		    "now stand in place of the references.", name));
+		    "are missing or different on this host. The restored file has "
+		    "their contents from the backup instead of the references.", name));
 	free(whole);
 	free(text);
 	return result;

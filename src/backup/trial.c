@@ -56,7 +56,10 @@ check_room(struct run *run, const char *dir, const json_t *plan)
 	return fail(run->errmsg, OUTCOME_NO_ROOM "%s", why);
 }
 
-/* After a failover, a file may reach the archive a moment after later ones. */
+/*
+ * Fails the test if the WAL file that was missing at its start is still missing.
+ * We look twice because, after a failover, a file can be archived a little late.
+ */
 static int
 check_gap(struct catalog *catalog, const json_t *plan)
 {

@@ -26,8 +26,8 @@ struct collection {
 	const char *data_dir;
 	char config_dir[CONF_PATH_MAX];
 	json_t *facts;
-	json_t *sent, *needed;	/* their "config" and "files" */
-	bool rules;		/* files with rules may hold a password */
+	json_t *sent, *needed;	/* the arrays "config" and "files" of facts */
+	bool rules;		/* pg_hba.conf or pg_ident.conf is being read */
 };
 
 static bool
@@ -122,7 +122,7 @@ clone_includes_add(const struct postgres *pg, json_t *facts)
 		.needed = json_object_get(facts, "files") };
 
 	file_directory_of(pg->config_file, c.config_dir, sizeof(c.config_dir));
-	/* The two may spell one directory differently. */
+	/* A symbolic link can give the data directory a second path. */
 	if (file_is_same(c.config_dir, pg->data_dir))
 		c.data_dir = c.config_dir;
 	postgres_each_include(pg->config_file, pg->owned_file, collect_include,

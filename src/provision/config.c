@@ -155,7 +155,7 @@ install_one(struct job *job, const json_t *file, const char *place,
 {
 	const json_t *rules = json_object_get(file, "rules");
 
-	/* The user may have brought what the configuration refers to. */
+	/* Do not overwrite an included file that this host already has. */
 	if (rules != NULL && access(place, F_OK) == 0)
 		return 0;
 	if (json_is_true(json_object_get(file, "directory")))

@@ -51,8 +51,8 @@ is_told(const struct heard *h, const char *what, int64_t since_us)
 }
 
 /*
- * For a coordinator's first report of a member: is there no event yet for what
- * happened there at at_us?  The ring cannot tell if it begins after that time.
+ * Returns true if no event records what happened on the member at at_us.  If
+ * the events of that time have already been discarded, assumes that one did.
  */
 static bool
 is_missing(const struct heard *h, const char *what, int64_t at_us)
