@@ -167,10 +167,15 @@ lock_file(const char *path)
 {
 	/* On NFS, an exclusive flock() needs a file opened for writing. */
 	const int fd = open(path, O_RDWR | O_CLOEXEC);
+	int result = fd;
 
 	while (fd != -1 && !RULE_OFF("archive-in-turn") &&
-	    flock(fd, LOCK_EX) != 0 && errno == EINTR)
+	    (result = flock(fd, LOCK_EX)) != 0 && errno == EINTR)
 		continue;
+	/* The callers report a missing file. */
+	if (result == -1 && errno != ENOENT)
+		complain("could not lock \"%s\", so it is archived without the "
+		    "lock: %s", path, strerror(errno));
 	return fd;
 }
 
