@@ -27,6 +27,13 @@ char	*postgres_access_text(const char *path, unsigned major,
 	    const char *raw);
 
 /*
+ * Returns true if raw, as the file at path, refers to a file that cannot be
+ * read, even if only by include_if_exists.  [worker]
+ */
+bool	postgres_access_lacks_file(const char *path, unsigned major,
+	    const char *raw);
+
+/*
  * Calls found for each file that can be read and that the file at path refers
  * to, directly or not.  text is NULL for the directory of an include_dir.
  * [worker]

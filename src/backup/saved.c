@@ -407,6 +407,26 @@ read_replacement(const struct postgres *pg, const char *name, const char *path,
 	return whole;
 }
 
+/* Older and adopted backups can lack the file, or the files that it refers to. */
+static void
+note_unsaved_rules(const struct postgres *pg, const char *name, const char *path,
+    const char *text, json_t *notes)
+{
+	char file[NAME_SIZE], *whole;
+
+	snprintf(file, sizeof(file), "%s" WHOLE_SUFFIX, name);
+	whole = read_saved(pg, file);
+	if (text == NULL)
+		json_array_append_new(notes, json_sprintf("The backup has no %s, so "
+		    "that file is NOT restored. Check that your applications can "
+		    "log in.", name));
+	else if (whole == NULL && postgres_access_lacks_file(path, pg->major, text))
+		json_array_append_new(notes, json_sprintf("%s refers to a file that "
+		    "neither this host nor the backup has, so its contents are NOT "
+		    "restored. Check that your applications can log in.", name));
+	free(whole);
+}
+
 static int
 install_rules(struct run *run, const struct postgres *pg, const char *name,
     const char *path, json_t *notes)
@@ -421,6 +441,7 @@ install_rules(struct run *run, const struct postgres *pg, const char *name,
 		json_array_append_new(notes, json_sprintf("%s referred to files that "
 		    "are missing or different on this host. The restored file has "
 		    "their contents from the backup instead of the references.", name));
+	note_unsaved_rules(pg, name, path, text, notes);
 	free(whole);
 	free(text);
 	return result;

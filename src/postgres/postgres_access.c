@@ -24,6 +24,7 @@ struct reading {
 	unsigned depth;
 	postgres_access_fn *found;	/* or NULL */
 	void *arg;
+	bool *lacks_file;		/* or NULL */
 };
 
 static void	put_file(struct reading *r, const char *path,
@@ -49,6 +50,13 @@ note_found(const struct reading *r, const char *path, const char *text)
 {
 	if (r->found != NULL)
 		r->found(r->arg, path, text);
+}
+
+static void
+note_missing(const struct reading *r)
+{
+	if (r->lacks_file != NULL)
+		*r->lacks_file = true;
 }
 
 /* A word, in quotes or not; *end is behind it. */
@@ -87,7 +95,8 @@ put_list(struct reading *r, FILE *out, const char *path, const char *at,
 		r->depth++;
 		put_names(r, list, resolved, text, false);
 		r->depth--;
-	}
+	} else
+		note_missing(r);
 	if (list != NULL && fclose(list) == 0 &&
 	    (r->major >= 14 || size <= LIST_MAX_13)) {
 		if (*begun && size > 0)
@@ -260,6 +269,8 @@ put_file(struct reading *r, const char *path, const char *text)
 		}
 		result = kind == INCLUDE_DIR ? put_directory(r, target) :
 		    put_included(r, target);
+		if (result != 0)
+			note_missing(r);
 		/* PostgreSQL says what is the matter with it. */
 		if (result < 0 || (result > 0 && kind == INCLUDE)) {
 			fprintf(r->out, ACCESS_FROM, number, path);
@@ -289,6 +300,16 @@ char *
 postgres_access_text(const char *path, unsigned major, const char *raw)
 {
 	return read_whole((struct reading){ .major = major }, path, raw);
+}
+
+bool
+postgres_access_lacks_file(const char *path, unsigned major, const char *raw)
+{
+	bool lacks = false;
+
+	free(read_whole((struct reading){ .major = major,
+	    .lacks_file = &lacks }, path, raw));
+	return lacks;
 }
 
 void
