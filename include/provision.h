@@ -56,6 +56,8 @@
 #include <stddef.h>
 
 #define PROVISION_LINE_MAX	65536
+/* The part of a request that the source's configuration files may take. */
+#define PROVISION_CONFIG_MAX	(PROVISION_LINE_MAX - 16384)
 
 /*
  * A coordinator that has vanished may hold a port of the new host for as long

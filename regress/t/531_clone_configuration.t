@@ -43,7 +43,19 @@ $n2->root_ok('cat /etc/ssh/ssh_host_ed25519_key.pub') =~ /^(\S+ \S+)/;
 $n1->write('/var/lib/failoverd/known_hosts', "n2.example.org $1\n");
 
 my $clone = 'failoverctl clone-standby n2.example.org --name n2';
+$n1->write("$etc/conf.d/many.conf", join '', map { "app.v$_ = $_\n" } 1 .. 9000);
 my ($exit, $out, $err) = $n1->postgres($clone);
+like("$exit $out$err" =~ s/\s+/ /gr, qr{^3 .*"\Q$etc\E" is larger than},
+    'a configuration that cannot be sent is refused');
+# These settings fit only without the comments of postgresql.conf.
+$n1->write("$etc/conf.d/many.conf", join '', map { "app.v$_ = $_\n" } 1 .. 2000);
+$n2->root_ok("install -d -o postgres /etc/postgresql/$version $etc;
+    echo '# of n2' > $etc/blank.conf");
+like(join(' ', $n1->postgres($clone)) =~ s/\s+/ /gr,
+    qr{^3 .*already has "\Q$etc\E/blank.conf"},
+    'so is an included file that the host has with other contents');
+$n2->write("$etc/blank.conf", $n1->read("$etc/blank.conf"));
+($exit, $out, $err) = $n1->postgres($clone);
 is($exit, 3, 'what is missing is found before the copy') or diag($out, $err);
 like($err, qr{"/var/log/own" \(log_directory\)}, 'it is named');
 my ($command) = $err =~ /As root run "(install [^"]*)"/;
@@ -53,6 +65,7 @@ is($exit, 0, 'what is suggested helps') or diag($out, $err);
 
 is($n2->sql('SELECT n FROM kept'), 42, 'the data are there');
 is($n2->sql('SHOW work_mem'), '7MB', 'and the settings');
+is($n2->sql('SHOW app.v2000'), 2000, '... to the last one');
 is($n2->sql('SHOW config_file'), "$etc/postgresql.conf", 'where they belong');
 is($n2->sql('SHOW listen_addresses'), $n2->address,
     'but it listens at its own address');

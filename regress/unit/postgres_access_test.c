@@ -3,6 +3,7 @@
  * agent's own way beside them, and what its sessions bring along.
  */
 #include "postgres_access.h"
+#include "rule_list.h"
 
 #include <ftw.h>
 #include <stdlib.h>
@@ -188,12 +189,12 @@ test_files_for_a_clone(void)
 	put("etc/many", many);
 	clone_includes_add(&pg, facts);
 	is_text(listed(facts, "config"),
-	    "etc/blank etc/rules etc/names etc/empty/ etc/maps ",
+	    "etc/blank etc/rules etc/names etc/empty/ etc/many etc/maps ",
 	    "a clone gets each file beside postgresql.conf once");
 	is_text(json_text(json_array_get(json_object_get(facts, "config"), 1),
 	    "text"), "local all @names peer # \\134 \\351\n", "in any encoding");
-	is_text(listed(facts, "files"), "state far etc/many ",
-	    "and must have those that are elsewhere or too large");
+	is_text(listed(facts, "files"), "state far ",
+	    "and must have those that are elsewhere");
 	json_decref(facts);
 
 	facts = json_pack("{s:n,s:[]}", "config", "files");
@@ -205,6 +206,57 @@ test_files_for_a_clone(void)
 	clone_includes_add(&pg, facts);
 	is_text(listed(facts, "files"), "far ",
 	    "the base backup brings those in the data directory");
+	json_decref(facts);
+
+	ok(!postgres_access_lacks_file(pg.user_hba_file, 16,
+	    "local all @names peer # @none\n"), "no file is missing");
+	ok(postgres_access_lacks_file(pg.user_hba_file, 16,
+	    "local all @none peer\n"), "a list of names is missing");
+	ok(postgres_access_lacks_file(pg.user_hba_file, 16,
+	    "include_if_exists none\n"), "an optional file is missing");
+}
+
+/* Returns the facts of a postgresql.conf of 30 kB and a pg_hba.conf. */
+static json_t *
+fitted(const char *head, int rule_bytes)
+{
+	json_t *facts = json_pack("{s:[{s:s,s:o},{s:s,s:o}]}", "config",
+	    "path", "/etc/postgresql.conf", "text",
+	    json_sprintf("a = '#'\n\t#%30000s\n\r\nb = 2 # two", "comment"),
+	    "path", "/etc/pg_hba.conf", "text",
+	    json_sprintf("%s%*s", head, rule_bytes, "rule"));
+
+	clone_includes_fit(facts);
+	return facts;
+}
+
+static const char *
+sent_text(const json_t *facts, size_t number)
+{
+	return json_text(json_array_get(json_object_get(facts, "config"),
+	    number), "text");
+}
+
+static void
+test_large_configuration(void)
+{
+	json_t *facts = fitted("", 5000);
+
+	ok(strlen(sent_text(facts, 0)) > 30000, "files that fit are sent whole");
+	json_decref(facts);
+	facts = fitted("", 45000);
+	is_text(sent_text(facts, 0), "a = '#'\nb = 2 # two",
+	    "the comment lines of postgresql.conf make room");
+	ok(strlen(sent_text(facts, 1)) == 45000, "... for every rule");
+	json_decref(facts);
+	facts = fitted(RULE_LIST_HEAD, 30000);
+	ok(strlen(sent_text(facts, 0)) > 30000 && sent_text(facts, 1)[0] == '\0',
+	    "the new agent is left to fetch shared rules");
+	json_decref(facts);
+	facts = fitted("", 200000);
+	is_text(json_text(facts, "config_too_large"), "/etc/postgresql.conf",
+	    "the new host is told of files that do not fit");
+	ok(json_object_get(facts, "config") == NULL, "... and gets no part");
 	json_decref(facts);
 }
 
@@ -344,6 +396,7 @@ main(void)
 	    (int)getpid());
 	test_hba_in_one_piece();
 	test_files_for_a_clone();
+	test_large_configuration();
 	test_own_way();
 	test_options();
 	test_way();

@@ -58,10 +58,11 @@ static const char facts_sql[] =
     "ELSE regexp_replace(text, "
     "'^\\s*#[^\\n]*\\n', '', 'gn') END) ORDER BY number, path) FROM "
     "(SELECT path, min(number) AS number, encode(pg_read_binary_file(path, "
-    "0, 100000, true), 'escape') AS text FROM (VALUES ($1::text, 1), "
+    "0, 16777216, true), 'escape') AS text FROM (VALUES ($1::text, 1), "
     "($2::text, 2), ($3::text, 3)) AS main (path, number) GROUP BY path "
-    "UNION ALL SELECT DISTINCT sourcefile, 4, encode(pg_read_binary_file("
-    "sourcefile, 0, 100000, true), 'escape') FROM pg_file_settings WHERE "
+    "UNION ALL SELECT sourcefile, 4, encode(pg_read_binary_file("
+    "sourcefile, 0, 16777216, true), 'escape') FROM (SELECT DISTINCT "
+    "sourcefile FROM pg_file_settings) AS included WHERE "
     "starts_with(sourcefile, regexp_replace($1, '[^/]*$', '')) AND "
     "sourcefile <> $1) AS files WHERE text IS NOT NULL AND NOT "
     "starts_with($1, current_setting('data_directory') || '/')))";
@@ -82,6 +83,7 @@ includes_run(uv_work_t *work)
 	struct asking *asking = work->data;
 
 	clone_includes_add(&asking->pg, asking->facts);
+	clone_includes_fit(asking->facts);
 }
 
 static void

@@ -18,14 +18,12 @@
 #include "json_text.h"
 #include "postgres_access.h"
 #include "postgres_file.h"
-
-/* All facts, as JSON, have to fit into one frame between agents. */
-#define FACTS_BYTES_MAX	((size_t)100000)
+#include "provision.h"
+#include "rule_list.h"
 
 struct collection {
 	const char *data_dir;
 	char config_dir[CONF_PATH_MAX];
-	json_t *facts;
 	json_t *sent, *needed;	/* the arrays "config" and "files" of facts */
 	bool rules;		/* pg_hba.conf or pg_ident.conf is being read */
 };
@@ -79,12 +77,7 @@ send_along(struct collection *c, const char *path, const char *text)
 	entry = json_pack("{s:s,s:s,s:b,s:b}", "path", path, "text", escaped,
 	    "rules", c->rules, "directory", text == NULL);
 	free(escaped);
-	if (json_array_append_new(c->sent, entry) != 0)
-		return false;
-	if (json_dumpb(c->facts, NULL, 0, 0) <= FACTS_BYTES_MAX)
-		return true;
-	(void)json_array_remove(c->sent, json_array_size(c->sent) - 1);
-	return false;
+	return json_array_append_new(c->sent, entry) == 0;
 }
 
 static void
@@ -117,7 +110,6 @@ void
 clone_includes_add(const struct postgres *pg, json_t *facts)
 {
 	struct collection c = { .data_dir = pg->data_dir,
-		.facts = facts,
 		.sent = json_object_get(facts, "config"),
 		.needed = json_object_get(facts, "files") };
 
@@ -130,4 +122,57 @@ clone_includes_add(const struct postgres *pg, json_t *facts)
 	c.rules = true;
 	postgres_access_each_file(pg->user_hba_file, pg->major, collect, &c);
 	postgres_access_each_file(pg->ident_file, pg->major, collect, &c);
+}
+
+/* ---- making the files fit into one request ---- */
+
+static void
+remove_comment_lines(json_t *file)
+{
+	char *text = strdup(json_text(file, "text")), *to = text;
+	size_t len;
+
+	if (text == NULL)
+		return;
+	for (const char *line = text; *line != '\0'; line += len) {
+		len = strcspn(line, "\n");
+		len += line[len] != '\0';
+		if (strchr("#\n", line[strspn(line, " \t\r")]) == NULL)
+			to = (char *)memmove(to, line, len) + len;
+	}
+	*to = '\0';
+	json_object_set_new(file, "text", json_string(text));
+	free(text);
+}
+
+static bool
+fits(const json_t *files)
+{
+	return json_dumpb(files, NULL, 0, JSON_COMPACT) <= PROVISION_CONFIG_MAX;
+}
+
+void
+clone_includes_fit(json_t *facts)
+{
+	json_t *files = json_object_get(facts, "config"), *file;
+	size_t i;
+
+	if (fits(files))
+		return;
+	/* The new agent fetches the cluster's shared rules by itself. */
+	json_array_foreach(files, i, file)
+		if (strncmp(json_text(file, "text"), RULE_LIST_HEAD,
+		    strlen(RULE_LIST_HEAD)) == 0)
+			json_object_set_new(file, "text", json_string(""));
+	if (fits(files))
+		return;
+	/* The first file is postgresql.conf, which is mostly comments. */
+	remove_comment_lines(json_array_get(files, 0));
+	if (fits(files)) {
+		json_object_set_new(facts, "config_without_comments", json_true());
+		return;
+	}
+	json_object_set(facts, "config_too_large",
+	    json_object_get(json_array_get(files, 0), "path"));
+	json_object_del(facts, "config");
 }

@@ -18,6 +18,7 @@
 #include "certificate.h"
 #include "child.h"
 #include "clone_facts.h"
+#include "clone_includes.h"
 #include "clone_options.h"
 #include "file.h"
 #include "json_text.h"
@@ -33,7 +34,6 @@
 #define WORKER_MS	300000
 #define TOKEN_JOB_MS	10000	/* from the job to its member */
 #define AGAIN_MS	1000	/* what the last worker proposed is applied */
-#define CONFIG_MAX	(PROVISION_LINE_MAX - 16384)
 #define PROGRESS_MS	2000	/* between two entries about a copy */
 #define PROGRESS_STEP	25	/* per cent: an event each */
 
@@ -410,15 +410,11 @@ make_facts(const struct clones *clones, const struct job *job,
 {
 	json_t *facts = known != NULL ? json_deep_copy(known) : json_object();
 	json_t *members = json_array();
-	char identifier[32], *config;
+	char identifier[32];
 	uint32_t i;
 
-	/* Everything has to fit into one line. */
-	config = json_dumps(json_object_get(facts, "config"), JSON_COMPACT |
-	    JSON_ENCODE_ANY);
-	if (config != NULL && strlen(config) > CONFIG_MAX)
-		json_object_del(facts, "config");
-	free(config);
+	/* The agent of an older release sends the files as they are. */
+	clone_includes_fit(facts);
 	for (i = 0; i < clones->local->state.member_count; i++)
 		json_array_append_new(members,
 		    json_string(clones->local->state.members[i].name));

@@ -636,18 +636,6 @@ check_occupied(struct job *job, struct findings *findings)
 }
 
 static void
-check_config(const struct job *job, struct findings *findings)
-{
-	char dir[CONF_PATH_MAX];
-
-	config_find_place(job, dir);
-	if (dir[0] != '\0')
-		finding_pass(findings, "the source's configuration, which is "
-		    "not in its data directory, will be copied to \"%s\"",
-		    dir);
-}
-
-static void
 check_data_dir(struct job *job, struct findings *findings)
 {
 	const char *data_dir = job->conf.data_dir;
@@ -797,7 +785,7 @@ job_check(struct job *job, struct findings *findings)
 	if (job->conf.has_postgresql) {
 		check_postgres(job, findings);
 		check_data_dir(job, findings);
-		check_config(job, findings);
+		config_check(job, findings);
 		/* It has been running with the same data. */
 		if (!job->adopt)
 			check_source(job, findings);

@@ -15,6 +15,8 @@
 #include <unistd.h>
 
 #include "check.h"
+#include "file.h"
+#include "postgres_file.h"
 #include "unused.h"
 
 #define NAME		"postgresql.conf"
@@ -116,6 +118,71 @@ place_of(const char *path, const char *from, const char *dir,
 		name = path + len;
 	snprintf(place, CONF_PATH_MAX, "%.300s%.200s", dir,
 	    name != NULL ? name : "/unnamed");
+}
+
+static bool
+has_other_text(const char *place, const char *encoded)
+{
+	char errmsg[ERRMSG_MAX], *own = NULL, *text = strdup(encoded);
+	const int found = postgres_file_read(place, &own, errmsg);
+	bool other = found != 1;
+
+	if (found == 0 && text != NULL) {
+		decode(text);
+		other = strcmp(own, text) != 0;
+	}
+	free(own);
+	free(text);
+	return other;
+}
+
+/* install_one() keeps an included file of this host, so the two must agree. */
+static void
+check_kept_files(const struct job *job, const char *dir,
+    struct findings *findings)
+{
+	const json_t *files = json_object_get(job->facts, "config"), *file;
+	char from[CONF_PATH_MAX], place[CONF_PATH_MAX];
+	size_t i;
+
+	/* The whole configuration of an unused cluster is set aside. */
+	if (job->unused && unused_has_plain_config(job))
+		return;
+	file_directory_of(message_text(json_array_get(files, 0), "path", "/"),
+	    from, sizeof(from));
+	json_array_foreach(files, i, file) {
+		place_of(message_text(file, "path", ""), from, dir, place);
+		if (json_is_false(json_object_get(file, "directory")) &&
+		    has_other_text(place, message_text(file, "text", "")))
+			finding_fail(findings, "Move it away to get the "
+			    "source's file.", "this host already has \"%s\", "
+			    "with other contents than the source", place);
+	}
+}
+
+void
+config_check(const struct job *job, struct findings *findings)
+{
+	const char *large = message_text(job->facts, "config_too_large", "");
+	char dir[CONF_PATH_MAX];
+
+	if (large[0] != '\0' && job->conf.has_postgresql && !job->adopt &&
+	    config_is_of_source(job)) {
+		file_directory_of(large, dir, sizeof(dir));
+		finding_fail(findings, "Copy that directory to this host. If "
+		    "pg_hba.conf is the large file, you can instead run "
+		    "\"failoverctl config share\".", "the source's "
+		    "configuration in \"%s\" is larger than the %d kB that can "
+		    "be sent to a new host", dir, PROVISION_CONFIG_MAX / 1024);
+	}
+	config_find_place(job, dir);
+	if (dir[0] == '\0')
+		return;
+	finding_pass(findings, "the source's configuration, which is not in its "
+	    "data directory, will be copied to \"%s\"%s", dir,
+	    json_object_get(job->facts, "config_without_comments") != NULL ?
+	    ", without the comment lines of " NAME : "");
+	check_kept_files(job, dir, findings);
 }
 
 /* With the modes that Debian's tools give them, which everybody may use. */

@@ -20,4 +20,8 @@ bool	config_is_of_source(const struct job *job);
  * look. */
 int	config_install(struct job *job, struct problem *problem);
 
+/* Says where the files will be copied to, or why they cannot be copied. */
+struct findings;
+void	config_check(const struct job *job, struct findings *findings);
+
 #endif

@@ -156,7 +156,8 @@ unused_has_plain_config(const struct job *job)
 	struct stat made, st;
 	size_t i;
 
-	if (json_object_get(job->facts, "config") == NULL ||
+	if ((json_object_get(job->facts, "config") == NULL &&
+	    json_object_get(job->facts, "config_too_large") == NULL) ||
 	    !config_path(job->conf.data_dir, dir))
 		return false;
 	snprintf(path, sizeof(path), "%s/start.conf", dir);
