@@ -145,15 +145,16 @@ subtest 'a gap' => sub {
 	insert(4);
 	my ($lost, $rows) = (BackupTest::moment(), present());
 	my $name = switch();
-	insert(5);
-	my $last = switch();
-	ok(wait_archived($_, $last), "WAL reaches $_") for $place, $second;
+	ok(wait_archived($_, $name), "WAL reaches $_") for $place, $second;
 	unlink archived($place, $name) or die "$name: $!\n";
 	my ($exit, $out, $err) = $t->ctl(qw(backup test));
-	is($exit, 4, 'a restore test fails');
+	is($exit, 4, 'a restore test fails, even for the newest file');
 	like($err, qr/lacks WAL file $name/, '... and names the file');
+	insert(5);
+	wait_archived($second, switch());
 	like($t->done('a copy of the latest state', qw(restore --to latest)),
 	    qr/lacks WAL file $name/, '... names it too');
+	is($t->in_copy, present(), '... and has all rows, from the second repository');
 	$t->cancel;
 	$t->done('a backup', 'backup');
 	$t->done('... with which the test passes', qw(backup test));

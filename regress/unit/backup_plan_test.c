@@ -12,6 +12,7 @@
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/backup/era.c"
 #include "../../src/backup/plan.c"
+#include "../../src/backup/plan_fallback.c"
 #include "../../src/backup/wal_scan.c"
 #include "../../src/lib/lineage.c"
 /* NOLINTEND(bugprone-suspicious-include) */
@@ -97,7 +98,7 @@ back_up(void)
 {
 	struct backup *backup = &life.backups[repository.count];
 
-	snprintf(backup->label, sizeof(backup->label), "%zu", repository.count++);
+	snprintf(backup->label, sizeof(backup->label), "%03zu", repository.count++);
 	backup->timeline = life.timeline;
 	backup->start.value = life.lsn;
 	write_wal();
@@ -262,7 +263,7 @@ recover(const json_t *plan)
 	const uint32_t line = (uint32_t)json_number_of(plan, "timeline");
 	lsn_t end = backup->stop;
 
-	if (strcmp(json_text(plan, "kind"), "through") == 0 &&
+	if (strcmp(json_text(plan, "kind"), "immediate") != 0 &&
 	    lsn_parse(json_text(plan, "value"), &end) != 0)
 		return -1;
 	if (!leads_to(line, backup->timeline, backup->stop.value) ||
@@ -334,7 +335,7 @@ test_damaged(void)
 		for (size_t i = 1; i < repository.count; i++)
 			life.backups[i].damaged = true;
 		plan = plan_make(&repository, NULL, false);
-		wrong += strcmp(json_text(plan, "label"), "0") != 0 ||
+		wrong += strcmp(json_text(plan, "label"), "000") != 0 ||
 		    recover(plan) != life.newest;
 		json_decref(plan);
 		life.backups[0].damaged = true;
@@ -344,6 +345,41 @@ test_damaged(void)
 	}
 	is_int(wrong, 0, "an older sound backup is preferred to a damaged one");
 	is_int(unsaid, 0, "without one, the plan says that it is damaged");
+}
+
+static bool
+fall_back(json_t *plan)
+{
+	static struct era era = { .catalog = &repository };
+	const struct backup *failed = catalog_find(&repository,
+	    json_text(plan, "label"));
+
+	return failed != NULL &&
+	    era_read(&era, (uint32_t)json_number_of(plan, "timeline")) == 1 &&
+	    plan_fall_back(plan, failed, &era, true);
+}
+
+/* For every moment of a life, one backup after the other proves unreadable. */
+static void
+test_unreadable(void)
+{
+	int wrong = 0, tried = 0;
+
+	for (uint64_t seed = 1; seed <= SEEDS / 5; seed++) {
+		live(seed);
+		for (int step = 0; step < STEPS - 1; step++) {
+			json_t *to = json_pack("{s:I}", "time_us",
+			    (json_int_t)BEGIN_US + step * STEP_US + STEP_US / 2);
+			json_t *plan = plan_make(&repository, to, false);
+
+			for (; fall_back(plan); tried++)
+				wrong += recover(plan) != life.seen[step];
+			json_decref(plan);
+			json_decref(to);
+		}
+	}
+	ok(tried > 0, "%d older backups stand in for unreadable ones", tried);
+	is_int(wrong, 0, "each of them restores the same commits");
 }
 
 /* ---- scripted WAL: segment n was written in second n ---- */
@@ -421,6 +457,29 @@ test_drops(void)
 }
 
 static void
+test_order_of_attempts(void)
+{
+	static const char *const labels[] = { "1F", "1F_2I", "1F_3I", "4F",
+		"4F_5I", "4F_6I" };
+	static const struct wal_event wal[] = { COMMIT(9, 100) };
+	char tried[64] = "";
+	json_t *plan;
+
+	use_script(wal, 1);
+	repository.count = 0;
+	for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
+		add_backup(i + 1);
+		snprintf(life.backups[i].label, LABEL_SIZE, "%s", labels[i]);
+	}
+	plan = plan_make(&repository, NULL, false);
+	while (fall_back(plan))
+		snprintf(tried + strlen(tried), sizeof(tried) - strlen(tried),
+		    "%s ", json_text(plan, "label"));
+	is_text(tried, "4F 1F_3I 1F ", "each full backup costs two attempts");
+	json_decref(plan);
+}
+
+static void
 test_long_archive(void)
 {
 	enum { COUNT = 50000 };
@@ -470,6 +529,8 @@ main(void)
 	test_damaged();
 	test_latest();
 	test_latest_with_gap();
+	test_unreadable();
+	test_order_of_attempts();
 	test_drops();
 	test_long_archive();
 	return done_testing();

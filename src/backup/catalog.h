@@ -98,4 +98,23 @@ json_t	*plan_make(struct catalog *catalog, const json_t *to, bool blind);
 /* Gives a blind plan its exact target, once its backup has been restored. */
 int	plan_complete(const struct engine *engine, json_t *plan);
 
+/* ---- plan_fallback.c ---- */
+/* Returns the backup with that label, or NULL. */
+const struct backup *catalog_find(const struct catalog *catalog,
+	    const char *label);
+/*
+ * Makes a plan that starts from the backup "from" start from "to" instead, with
+ * the same target.  Returns false, and changes nothing, if "to" and the WAL of
+ * its era do not lead to that target.
+ */
+bool	plan_change_backup(json_t *plan, const struct backup *from,
+	    const struct era *era, const struct backup *to);
+/*
+ * The plan's backup could not be read.  Changes the plan to the best backup of
+ * the era that has not been tried, or returns false.  same_repository says
+ * whether the era is of the repository that has the failed backup.
+ */
+bool	plan_fall_back(json_t *plan, const struct backup *failed,
+	    const struct era *era, bool same_repository);
+
 #endif

@@ -57,13 +57,9 @@ int
 copy_restore(struct copy *copy, struct engine *engine, json_t *plan)
 {
 	struct run *run = copy->run;
-	char tablespaces[CONF_PATH_MAX], warning[ERRMSG_MAX];
+	char warning[ERRMSG_MAX];
 
-	run_say(run, "restoring backup %s, %lld MB", json_text(plan, "label"),
-	    json_number_of(plan, "bytes") / 1024 / 1024);
-	if (postgres_path(tablespaces, copy->place.dir, "tablespaces",
-	    run->errmsg) != 0 || copy_restore_files(copy, engine, plan,
-	    copy->beside ? tablespaces : NULL) != 0)
+	if (copy_fetch(copy, engine, plan) != 0)
 		return -1;
 	if (json_is_true(json_object_get(plan, "damaged")))
 		copy_note(copy, "backup %s has corrupt pages, and no sound backup "

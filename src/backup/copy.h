@@ -23,6 +23,7 @@ struct copy {
 	struct restored place;	/* timeline 0: whichever PostgreSQL takes */
 	const char *port;
 	bool beside;		/* the node has a database of its own */
+	bool is_test;		/* only the planned backup may be used */
 	bool keeps_wal;		/* for the archive, should it be accepted */
 	bool blocked;		/* recovery has come to a new tablespace */
 	json_t *covered;	/* the locations of all those, or NULL */
@@ -52,6 +53,13 @@ int	copy_restore(struct copy *copy, struct engine *engine, json_t *plan);
 /* In dir, under that marker, in the place of what that names now. */
 int	copy_begin(struct copy *copy, const char *marker, const char *dir,
 	    int64_t bytes);
+
+/* ---- copy_fetch.c ---- */
+/*
+ * Restores the files of the plan's backup.  If another backup has to be used,
+ * changes the plan, and *engine too if that backup is in the second repository.
+ */
+int	copy_fetch(struct copy *copy, struct engine *engine, json_t *plan);
 
 /* ---- copy_tablespaces.c ---- */
 /* Sets copy->covered. */

@@ -437,6 +437,16 @@ remove_recovery_settings(const char *data_dir, char *errmsg)
 	return result;
 }
 
+/* The numbers are from src/build/error/error.yaml of pgBackRest. */
+static bool
+means_damage(int status)
+{
+	enum { CHECKSUM = 26, FORMAT = 29, READ = 42, MISSING = 55, CRYPTO = 95 };
+
+	return status == CHECKSUM || status == FORMAT || status == READ ||
+	    status == MISSING || status == CRYPTO;
+}
+
 /*
  * From 2.55 every type but "immediate" is refused unless the backup leads to
  * the newest timeline.  A restore empties the spool directory, and from 2.56
@@ -448,6 +458,7 @@ engine_restore(struct engine *engine, const char *label, const char *data_dir,
 {
 	char locks[CONF_PATH_MAX], spool[CONF_PATH_MAX];
 	struct words words;
+	int status;
 
 	if (run_scratch(engine->run, "lock", locks) != 0 ||
 	    run_scratch(engine->run, "spool", spool) != 0)
@@ -460,7 +471,8 @@ engine_restore(struct engine *engine, const char *label, const char *data_dir,
 	add(&words, "--pg1-path=%s", data_dir);
 	if (tablespaces != NULL)
 		add(&words, "--tablespace-map-all=%s", tablespaces);
-	if (finish(engine, &words) != 0)
-		return -1;
+	status = program_run(engine->run, words.argv, NULL);
+	if (status != 0)
+		return means_damage(status) ? 1 : -1;
 	return remove_recovery_settings(data_dir, engine->run->errmsg);
 }

@@ -55,7 +55,10 @@ struct engine_backup {
 int	engine_backup(struct engine *engine, const struct engine_backup *how);
 /* Deletes the backups and the WAL that the retention does not keep. */
 int	engine_expire(struct engine *engine);
-/* tablespaces NULL: each to where it was. */
+/*
+ * If tablespaces is NULL, each tablespace goes to its former path.  Returns 1,
+ * with errmsg, if a file of the backup is missing or damaged in the repository.
+ */
 int	engine_restore(struct engine *engine, const char *label,
 	    const char *data_dir, const char *tablespaces);
 

@@ -156,6 +156,8 @@ restore(struct run *run, struct catalog *catalog, json_t *plan,
 	if (copy_stop(&copy) != 0 ||
 	    restored_note_turn(&copy.place, &turn, run->errmsg) != 0)
 		return -1;
+	json_object_set(result, "label", json_object_get(plan, "label"));
+	json_object_set(result, "taken_us", json_object_get(plan, "taken_us"));
 	if (copy.reached_us != 0)
 		json_object_set_new(result, "last_commit_us",
 		    json_integer(copy.reached_us));
@@ -232,8 +234,7 @@ verb_found(struct run *run)
 	if (json_is_true(json_object_get(run->order, "dry_run")))
 		result = preview(run, &catalog, plan);
 	else {
-		result = json_pack("{s:s,s:I,s:[]}", "label", json_text(plan,
-		    "label"), "taken_us", json_number_of(plan, "taken_us"), "notes");
+		result = json_pack("{s:[]}", "notes");
 		if (copy_check_room(run, run->conf.data_dir, json_number_of(plan,
 		    "bytes")) != 0 || restore(run, &catalog, plan, result) != 0 ||
 		    describe_lost_cluster(&catalog.engine, result) != 0) {

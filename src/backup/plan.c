@@ -226,14 +226,10 @@ try_latest(struct search *s)
 static int
 try_label(struct search *s, const char *label)
 {
-	const struct catalog *catalog = s->era.catalog;
+	const struct backup *backup = catalog_find(s->era.catalog, label);
 
-	for (size_t i = 0; i < catalog->count; i++)
-		if (strcmp(catalog->backups[i].label, label) == 0 &&
-		    era_can_use(&s->era, &catalog->backups[i]))
-			return settle(s, &catalog->backups[i], "immediate", "",
-			    catalog->backups[i].ready_us);
-	return 0;
+	return backup == NULL || !era_can_use(&s->era, backup) ? 0 :
+	    settle(s, backup, "immediate", "", backup->ready_us);
 }
 
 static int
@@ -378,6 +374,7 @@ plan_complete(const struct engine *engine, json_t *plan)
 {
 	static struct catalog catalog;
 	static struct search s;
+	const struct backup *best, *restored;
 	int found;
 
 	if (strcmp(json_text(plan, "kind"), "time") != 0)
@@ -400,7 +397,10 @@ plan_complete(const struct engine *engine, json_t *plan)
 	wal_archive_release();
 	if (found != 1)
 		return -1;
-	if (strcmp(json_text(s.plan, "label"), json_text(plan, "label")) == 0)
+	best = catalog_find(&catalog, json_text(s.plan, "label"));
+	restored = catalog_find(&catalog, json_text(plan, "label"));
+	if (restored == best || (restored != NULL &&
+	    plan_change_backup(s.plan, best, &s.era, restored)))
 		return json_object_update_new(plan, s.plan);
 	json_decref(s.plan);
 	return run_refuse(s.run, "Choose a time before the drop began.", "a "

@@ -99,6 +99,29 @@ plan_from(struct run *run, size_t number, bool *marked)
 	return catalog_read(&catalog) == 0 ? plan_make(&catalog, to, false) : NULL;
 }
 
+/*
+ * *plan stops at a WAL file that the first repository lacks.  Replaces *plan and
+ * returns true if the second repository leads to a later commit.
+ */
+static bool
+second_goes_further(struct run *run, json_t **plan)
+{
+	bool marked = true;
+	json_t *other = plan_from(run, 1, &marked);
+
+	run->hint[0] = '\0';
+	if (json_number_of(other, "at_us") <= json_number_of(*plan, "at_us")) {
+		json_decref(other);
+		return false;
+	}
+	run_say(run, "the first repository lacks WAL file %s; using the second "
+	    "repository, which can be behind the primary",
+	    json_text(*plan, "missing_wal"));
+	json_decref(*plan);
+	*plan = other;
+	return true;
+}
+
 json_t *
 verb_plan(struct run *run)
 {
@@ -109,6 +132,9 @@ verb_plan(struct run *run)
 	size_t number = 0;
 	json_t *plan = plan_from(run, 0, &marked);
 
+	if (count > 1 && json_object_get(plan, "missing_wal") != NULL &&
+	    second_goes_further(run, &plan))
+		number = 1;
 	if (plan == NULL && count > 1) {
 		first = *run;
 		run_say(run, "%s; trying the second repository", first.errmsg);

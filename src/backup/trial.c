@@ -83,13 +83,16 @@ json_t *
 verb_test(struct run *run)
 {
 	static struct catalog catalog;
-	struct copy copy = { .run = run, .port = TEST_PORT, .beside = true };
+	struct copy copy = { .run = run, .port = TEST_PORT, .beside = true,
+	    .is_test = true };
 	char dir[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	json_t *plan, *data = NULL;
 	const char *how = "";
 
 	(void)setpriority(PRIO_PROCESS, 0, NICEST);
 	(void)syscall(SYS_ioprio_set, 1, 0, IO_LOWEST);
+	/* Only a later WAL file shows that the newest ones are missing. */
+	archive_the_present(run);
 	if (catalog_open(run, (size_t)json_number_of(run->order, "number"),
 	    &catalog) != 0 || (plan = plan_make(&catalog, NULL, false)) == NULL)
 		return NULL;
