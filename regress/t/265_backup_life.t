@@ -52,7 +52,8 @@ subtest 'what is refused before anything is changed' => sub {
 	$t->refused($_->[0], $_->[1], @setup, @$_[2 .. $#$_]) for
 	    ['a relative path', qr/write NODE:/, 'backups'],
 	    ['a stranger', qr/w7 is no member/, 'w7:/srv/backups'],
-	    ['no right to write', qr/could not write.*install -d/, '/usr/backups'],
+	    ['no right to write', qr{could not write.*install -d .* '/usr/my backups'},
+	    '/usr/my backups'],
 	    ['in the data', qr/inside the data directory/,
 	    'n1:' . $t->node('n1')->data_dir . '/backups'],
 	    ['a schedule', qr/--full takes a time/, $place, '--full', 'often'],

@@ -12,6 +12,7 @@
 
 #include "engine.h"
 #include "postgres_file.h"
+#include "typed.h"
 
 /* How the engine gets in: as the agent does. */
 static json_t *
@@ -112,13 +113,15 @@ add_database(struct run *run, json_t *data)
 static int
 check_directory(struct run *run, const char *path, json_t *data)
 {
+	char quoted[CONF_PATH_MAX];
 	const char *witness = json_text(run->order, "witness");
 	const struct passwd *user = getpwuid(geteuid());
 	char there[CONF_PATH_MAX], hint[ERRMSG_MAX];
 
 	nearest_directory(path, there);
 	snprintf(hint, sizeof(hint), "As root on %s: install -d -o %s -m 750 %s",
-	    run->conf.node, user != NULL ? user->pw_name : "postgres", path);
+	    run->conf.node, user != NULL ? user->pw_name : "postgres",
+	    typed_quote(path, quoted, sizeof(quoted)));
 	if (access(there, R_OK | W_OK | X_OK) != 0)
 		return run_refuse(run, hint, "could not write to \"%s\": %s", there,
 		    strerror(errno));

@@ -23,6 +23,7 @@
 #include "postgres_file.h"
 #include "postgres_overrides.h"
 #include "postgres_way_in.h"
+#include "typed.h"
 
 #define ROOM_MIN_MB	64ul	/* for some WAL */
 #define STATE_MIN_MB	8ul	/* failoverd's own files */
@@ -334,6 +335,7 @@ look_at_adoption(const struct postgres *pg, const struct look_for *what,
 void
 look_at_new(const struct postgres *pg, struct findings *look)
 {
+	char quoted[CONF_PATH_MAX];
 	char dir[CONF_PATH_MAX], hint[2 * CONF_PATH_MAX];
 	struct stat st;
 
@@ -346,7 +348,8 @@ look_at_new(const struct postgres *pg, struct findings *look)
 	}
 	if (access(dir, W_OK | X_OK) != 0) {
 		snprintf(hint, sizeof(hint), "As root: \"install -d -o "
-		    "postgres -g postgres -m 700 %s\".", pg->data_dir);
+		    "postgres -g postgres -m 700 %s\".",
+		    typed_quote(pg->data_dir, quoted, sizeof(quoted)));
 		finding_fail(look, hint, "this user cannot write to \"%.300s\"",
 		    dir);
 	} else

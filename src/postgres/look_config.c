@@ -17,6 +17,7 @@
 #include "fail.h"
 #include "look.h"
 #include "postgres_file.h"
+#include "typed.h"
 
 #define PROGRAM_MS	20000
 #define VALUE_MAX	4096
@@ -256,6 +257,7 @@ look_at_memory(const struct postgres *pg, struct findings *look)
 static void
 look_at_log_directory(const struct postgres *pg, struct findings *look)
 {
+	char quoted[CONF_PATH_MAX];
 	char value[VALUE_MAX], errmsg[ERRMSG_MAX], path[PATH_SIZE];
 	char hint[PATH_SIZE + 64];
 
@@ -269,7 +271,7 @@ look_at_log_directory(const struct postgres *pg, struct findings *look)
 	    value[0] != '/'))
 		return;
 	snprintf(hint, sizeof(hint), "As root: \"install -d -o postgres "
-	    "%.800s\".", path);
+	    "%.800s\".", typed_quote(path, quoted, sizeof(quoted)));
 	finding_fail(look, hint,
 	    "log_directory \"%.300s\" cannot be written to: "
 	    "%s: PostgreSQL would not start again",

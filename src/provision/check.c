@@ -27,6 +27,7 @@
 #include "launch.h"
 #include "manager_account.h"
 #include "tls.h"
+#include "typed.h"
 #include "unused.h"
 
 #define PROGRAM_MS	10000
@@ -125,11 +126,13 @@ static void
 check_directory(const char *what, const char *path,
     struct findings *findings)
 {
+	char quoted[CONF_PATH_MAX];
 	char dir[CONF_PATH_MAX], hint[CONF_PATH_MAX + 128];
 	struct stat st;
 
 	snprintf(hint, sizeof(hint), "As root run \"install -d -o postgres -g "
-	    "postgres -m 700 %s\".", path);
+	    "postgres -m 700 %s\".",
+	    typed_quote(path, quoted, sizeof(quoted)));
 	check_existing_ancestor(path, dir);
 	if (stat(dir, &st) != 0 || !S_ISDIR(st.st_mode))
 		finding_fail(findings, hint, "%s \"%s\": \"%s\" is no "
@@ -595,6 +598,7 @@ check_adopted(const struct job *job, struct findings *findings)
 static void
 check_parent(const char *data_dir, struct findings *findings)
 {
+	char quoted[CONF_PATH_MAX];
 	char parent[CONF_PATH_MAX], dir[CONF_PATH_MAX];
 	char hint[CONF_PATH_MAX + 128];
 	char *slash;
@@ -606,7 +610,7 @@ check_parent(const char *data_dir, struct findings *findings)
 	*slash = '\0';
 	check_existing_ancestor(parent, dir);
 	snprintf(hint, sizeof(hint), "As root run \"install -d -o postgres -g "
-	    "postgres %s\".", parent);
+	    "postgres %s\".", typed_quote(parent, quoted, sizeof(quoted)));
 	if (access(dir, W_OK | X_OK) != 0)
 		finding_fail(findings, hint, "this user cannot write to "
 		    "\"%s\", where the data directory \"%s\" is to be", dir,

@@ -7,6 +7,7 @@
  */
 #include "check.h"
 #include "config.h"
+#include "typed.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -101,12 +102,13 @@ static void
 check_empty(const char *what, const char *option, const char *path,
     const struct job *job, struct findings *findings)
 {
+	char quoted[CONF_PATH_MAX];
 	char dir[CONF_PATH_MAX], hint[CONF_PATH_MAX + 160];
 	int count = check_count_entries(path);
 
 	snprintf(hint, sizeof(hint), "Name another directory with %s, or as "
 	    "root run \"install -d -o postgres -g postgres -m 700 %s\".",
-	    option, path);
+	    option, typed_quote(path, quoted, sizeof(quoted)));
 	check_existing_ancestor(path, dir);
 	if (count > 0 && !job->resumed)
 		finding_fail(findings, hint, "%s \"%s\" is not empty", what,
@@ -297,6 +299,7 @@ check_libraries(const struct job *job, const char *bin_dir,
 static void
 check_files(const struct job *job, struct findings *findings)
 {
+	char quoted[CONF_PATH_MAX];
 	char above[CONF_PATH_MAX], hint[CONF_PATH_MAX + 160];
 	const json_t *entry;
 	bool log, there;
@@ -315,7 +318,7 @@ check_files(const struct job *job, struct findings *findings)
 		snprintf(hint, sizeof(hint), log ? "As root run \"install -d "
 		    "-o postgres -g postgres %.400s\"." : "Copy it from the "
 		    "source, readable for the user of PostgreSQL: %.400s",
-		    path);
+		    typed_quote(path, quoted, sizeof(quoted)));
 		if (there)
 			finding_pass(findings, "\"%s\" (%s) can be used", path,
 			    name);
