@@ -42,13 +42,16 @@ $n2->postgres_ok(q{install -d -m 700 ~/.ssh && cat >> ~/.ssh/authorized_keys},
 $n2->root_ok('cat /etc/ssh/ssh_host_ed25519_key.pub') =~ /^(\S+ \S+)/;
 $n1->write('/var/lib/failoverd/known_hosts', "n2.example.org $1\n");
 
+# Each has 1 kB.  PostgreSQL 15 needs many seconds to read thousands of small ones.
+sub settings { return join '', map { "app.v$_ = " . 'x' x 1000 . "\n" } 1 .. $_[0] }
+
 my $clone = 'failoverctl clone-standby n2.example.org --name n2';
-$n1->write("$etc/conf.d/many.conf", join '', map { "app.v$_ = $_\n" } 1 .. 9000);
+$n1->write("$etc/conf.d/many.conf", settings(150));
 my ($exit, $out, $err) = $n1->postgres($clone);
 like("$exit $out$err" =~ s/\s+/ /gr, qr{^3 .*"\Q$etc\E" is larger than},
     'a configuration that cannot be sent is refused');
 # These settings fit only without the comments of postgresql.conf.
-$n1->write("$etc/conf.d/many.conf", join '', map { "app.v$_ = $_\n" } 1 .. 2000);
+$n1->write("$etc/conf.d/many.conf", settings(30));
 $n2->root_ok("install -d -o postgres /etc/postgresql/$version $etc;
     echo '# of n2' > $etc/blank.conf");
 like(join(' ', $n1->postgres($clone)) =~ s/\s+/ /gr,
@@ -65,7 +68,7 @@ is($exit, 0, 'what is suggested helps') or diag($out, $err);
 
 is($n2->sql('SELECT n FROM kept'), 42, 'the data are there');
 is($n2->sql('SHOW work_mem'), '7MB', 'and the settings');
-is($n2->sql('SHOW app.v2000'), 2000, '... to the last one');
+is($n2->sql('SHOW app.v30'), 'x' x 1000, '... to the last one');
 is($n2->sql('SHOW config_file'), "$etc/postgresql.conf", 'where they belong');
 is($n2->sql('SHOW listen_addresses'), $n2->address,
     'but it listens at its own address');
