@@ -90,4 +90,10 @@ void	log_info(const char *tag, const char *format, ...)
 void	log_debug(const char *tag, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
 
+/*
+ * Waits a moment for a slow log file to take the last lines, which usually say
+ * why the program ends.  exit() calls this, and _exit() does not.
+ */
+void	log_flush(void);
+
 #endif

@@ -5,6 +5,8 @@
  */
 #include "../../src/lib/log.c"
 
+#include <sys/wait.h>
+
 #include "tap.h"
 
 static char root[] = "/tmp/log_test.XXXXXX";
@@ -194,6 +196,49 @@ test_file(void)
 	close(fd);
 }
 
+/* Logs more than the pipe holds, closes "logged" and exits. */
+static void
+log_and_exit(int disk, int logged)
+{
+	FILE *regular = tmpfile();
+
+	if (regular == NULL)
+		_exit(1);
+	dup2(fileno(regular), STDERR_FILENO);
+	log_init("n1", LOG_LEVEL_INFO);
+	dup2(disk, STDERR_FILENO);
+	for (int i = 0; i < 20; i++)
+		log_info("act", "%1000d", i);
+	log_error("act", "the reason");
+	close(logged);
+	exit(0);
+}
+
+/* A small pipe that is read byte by byte stands for a slow disk. */
+static void
+test_exit(void)
+{
+	static char text[32768];
+	int disk[2] = { -1, -1 }, logged[2] = { -1, -1 };
+	size_t len = 0;
+	pid_t pid;
+
+	ok(pipe(disk) == 0 && pipe(logged) == 0 &&
+	    fcntl(disk[1], F_SETPIPE_SZ, 4096) > 0, "a small pipe");
+	fflush(stdout);
+	if ((pid = fork()) == 0)
+		log_and_exit(disk[1], logged[1]);
+	close(disk[1]);
+	close(logged[1]);
+	if (read(logged[0], text, 1) == 0)
+		while (len < sizeof(text) - 1 && read(disk[0], text + len, 1) == 1)
+			len++;
+	ok(waitpid(pid, NULL, 0) == pid && ends_in(text, " act: the reason\n"),
+	    "a slow disk gets the last line of a program that exits");
+	close(disk[0]);
+	close(logged[0]);
+}
+
 int
 main(void)
 {
@@ -206,6 +251,7 @@ main(void)
 	test_prefix();
 	test_journal();
 	test_kept();
+	test_exit();
 	test_file();
 	rmdir(root);
 	return done_testing();

@@ -258,6 +258,7 @@ end_without_workers(void)
 	 * ports of this process from the next agent.
 	 */
 	(void)close_range(3, ~0U, 0);
+	log_flush();
 	_exit(services.exit_status);
 }
 

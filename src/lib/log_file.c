@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -20,6 +21,7 @@
 #include "log.h"
 
 #define STACK_BYTES	131072
+#define EXIT_WAIT_S	2
 
 static struct {
 	pthread_mutex_t lock;
@@ -104,6 +106,22 @@ forked(void)
 	file.running = false;
 }
 
+void
+log_flush(void)
+{
+	struct timespec until;
+
+	if (!file.running)
+		return;
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += EXIT_WAIT_S;
+	pthread_mutex_lock(&file.lock);
+	while (file.done < file.lines &&
+	    pthread_cond_timedwait(&file.written, &file.lock, &until) == 0)
+		continue;
+	pthread_mutex_unlock(&file.lock);
+}
+
 int
 log_file_start(void)
 {
@@ -135,6 +153,7 @@ log_file_start(void)
 		return -1;
 	file.running = true;
 	pthread_atfork(NULL, NULL, forked);
+	(void)atexit(log_flush);
 	return 0;
 }
 
