@@ -14,7 +14,11 @@
 #include "monotime.h"
 
 struct control;
+struct json_t;
 struct report;
+
+/* Gets the result line of a request, which it only borrows. */
+typedef void control_answer_fn(void *arg, struct json_t *line);
 
 /* What commands, checks and HTTP need of the program around them. */
 struct control_calls {
@@ -29,6 +33,9 @@ struct control_calls {
 	const char *(*replace_failure)(void *arg);
 	/* Ends the agent at that time, with status 0. */
 	void (*stop_at)(void *arg, monotime_t when);
+	/* Calls control_ask() for the agent's control server. */
+	void (*ask)(void *arg, const char *cmd, struct json_t *args,
+	    control_answer_fn *answer, void *answer_arg);
 };
 
 /* What the commands look at and act on; all of it outlives the server. */
@@ -60,21 +67,19 @@ void	control_frame(struct control *control, const char *node,
 /* Requests forwarded there get no answer any more. */
 void	control_link_down(struct control *control, const char *node);
 /*
- * A request of the agent itself, as a client of its own socket would make it:
- * no arguments, and the answer of a job is waited for.  done comes once, from
- * the loop or from within.
+ * Makes a request as a client of the agent's own socket would: it is forwarded
+ * to the coordinator if need be, and it waits while the coordinator changes and
+ * until a job has ended.  args is taken over.  answer is called once, from the
+ * loop or from within; its line is NULL only if memory ran out.
  */
-typedef void control_done_fn(void *arg, int exit_status, const char *text);
 void	control_ask(struct control *control, const char *cmd,
-	    control_done_fn *done, void *arg);
+	    struct json_t *args, control_answer_fn *answer, void *arg);
 /*
  * The same of one node, which need not be the coordinator: a command that it
  * answers by itself.  args is taken over.  answer comes once, from the loop
  * or from within: with the result line, borrowed, or NULL when there is no
  * link or no answer in time.
  */
-struct json_t;
-typedef void control_answer_fn(void *arg, struct json_t *line);
 void	control_ask_node(struct control *control, const char *node,
 	    const char *cmd, struct json_t *args, control_answer_fn *answer,
 	    void *arg);

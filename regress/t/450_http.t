@@ -51,7 +51,7 @@ free_port
 
 my $t = FailoverdTest->new(nodes => 3,
     conf => { tags => 'region=eu' })->up;
-my $status = $t->wait_healthy or BAIL_OUT('not healthy');
+my $status = $t->wait_coordinator_moved;
 my %nodes = map { $_ => $t->node($_) } qw(n1 n2 n3);
 my $primary = $nodes{$status->{primary}};
 my @standbys = grep { $_ != $primary } map { $nodes{$_} } sort keys %nodes;

@@ -222,6 +222,15 @@ ask_node(void *arg, const char *node, const char *cmd, json_t *args,
 }
 
 static void
+ask_control(void *arg, const char *cmd, json_t *args, control_answer_fn *answer,
+    void *answer_arg)
+{
+	struct services *services = arg;
+
+	control_ask(services->control, cmd, args, answer, answer_arg);
+}
+
+static void
 founded(void *arg)
 {
 	struct services *services = arg;
@@ -304,7 +313,7 @@ wire_control(struct services *services, struct control_parts *parts)
 
 	services->calls = (struct control_calls){
 		.arg = services, .report = own_report, .is_turning = is_turning,
-		.replace = replace,
+		.replace = replace, .ask = ask_control,
 		.replace_failure = replace_failure, .stop_at = end_at
 	};
 	services->configuration.server = &agent->server;

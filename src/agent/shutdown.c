@@ -20,6 +20,7 @@
 #include "control.h"
 #include "control_server.h"
 #include "execute.h"
+#include "json_text.h"
 #include "log.h"
 #include "pooler.h"
 #include "services.h"
@@ -102,9 +103,13 @@ is_in_set(const struct agent *agent)
 }
 
 static void
-handed_over(void *arg, int exit_status, const char *text)
+handed_over(void *arg, json_t *line)
 {
 	struct leave *leave = arg;
+	const char *text = line != NULL ? json_text(line, "text") :
+	    "out of memory";
+	json_int_t exit_status = line != NULL ? json_number_of(line, "exit") :
+	    EXIT_CANNOT_TELL;
 
 	if (exit_status == EXIT_DONE)
 		log_info("stop", "handed over: %s", text);
@@ -131,7 +136,8 @@ ask_for_switchover(struct leave *leave)
 	    "a switchover first" : "a switchover to another standby");
 	leave->switchovers++;
 	leave->answered = false;
-	control_ask(leave->services->control, "switchover", handed_over, leave);
+	control_ask(leave->services->control, "switchover", json_object(),
+	    handed_over, leave);
 }
 
 static void

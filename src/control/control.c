@@ -208,8 +208,6 @@ request_result(struct request *r, int exit_status, const char *text,
 		json_decref(data);
 		return;
 	}
-	if (r->done != NULL)
-		r->done(r->done_arg, exit_status, text);
 	line = json_pack("{s:s,s:i,s:o}", "type", "result", "exit",
 	    exit_status, "text", control_text(text));
 	if (hint != NULL && hint[0] != '\0')
@@ -220,6 +218,8 @@ request_result(struct request *r, int exit_status, const char *text,
 	}
 	if (data != NULL)
 		json_object_set_new(line, "data", data);
+	if (r->done != NULL)
+		r->done(r->done_arg, line);
 	write_line(r, line, true);
 	request_end(r);
 }
@@ -378,22 +378,22 @@ take_request(struct control *control, const char *node,
 }
 
 void
-control_ask(struct control *control, const char *cmd, control_done_fn *done,
-    void *arg)
+control_ask(struct control *control, const char *cmd, json_t *args,
+    control_answer_fn *answer, void *arg)
 {
 	struct request *r = calloc(1, sizeof(*r));
-	json_t *line = json_pack("{s:i,s:s}", "v", CONTROL_VERSION, "cmd",
-	    cmd);
+	json_t *line = json_pack("{s:i,s:s,s:o}", "v", CONTROL_VERSION, "cmd",
+	    cmd, "args", args);
 
 	if (r == NULL || line == NULL) {
 		free(r);
 		json_decref(line);
-		done(arg, EXIT_CANNOT_TELL, "out of memory");
+		answer(arg, NULL);
 		return;
 	}
 	request_link(r, control);
 	r->closed = true;
-	r->done = done;
+	r->done = answer;
 	r->done_arg = arg;
 	control_dispatch(r, line);
 	json_decref(line);

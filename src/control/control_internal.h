@@ -35,7 +35,7 @@ struct request {
 	char remote_node[NAME_MAX_LEN + 1];
 	uint32_t remote_id;
 	/* asked by this very agent */
-	control_done_fn *done;
+	control_answer_fn *done;
 	void *done_arg;
 	/* asked by this very agent of another node */
 	control_answer_fn *answer;

@@ -25,7 +25,6 @@
 #include "http_haproxy.h"
 #include "lease_client.h"
 #include "log.h"
-#include "membership.h"
 #include "status.h"
 #include "ui.h"
 #include "workers.h"
@@ -401,7 +400,7 @@ show_cluster(struct viewer *viewer)
 static enum MHD_Result
 cluster(struct http *http, struct MHD_Connection *connection, void **context)
 {
-	uint32_t coordinator = local_coordinator(http->local);
+	const struct control_calls *calls = http->parts.calls;
 	struct viewer *viewer = calloc(1, sizeof(*viewer));
 
 	if (viewer == NULL)
@@ -409,12 +408,8 @@ cluster(struct http *http, struct MHD_Connection *connection, void **context)
 	*context = viewer;
 	viewer->http = http;
 	viewer->connection = connection;
-	if (coordinator == 0 || coordinator == local_self(http->local))
-		viewer->answered = true;
-	else
-		node_ask(&http->parts.membership->asker,
-		    local_member_name(http->local, coordinator), "status",
-		    json_object(), coordinator_answered, viewer);
+	calls->ask(calls->arg, "status", json_object(), coordinator_answered,
+	    viewer);
 	if (viewer->answered)
 		return show_cluster(viewer);
 	viewer->suspended = true;

@@ -222,7 +222,7 @@ ui_new(const struct control_parts *parts)
 	ui->parts = parts;
 	for (i = 0; i < SOURCES; i++)
 		ui->sources[i] = (struct ui_source){ .local = parts->local,
-		    .asker = &parts->membership->asker, .command = paths[i].command,
+		    .calls = parts->calls, .command = paths[i].command,
 		    .good_ms = paths[i].good_ms, .make = paths[i].make, .arg = ui };
 	return ui;
 }

@@ -53,14 +53,11 @@ static void
 renew(struct ui_source *source)
 {
 	struct local *local = source->local;
-	uint32_t coordinator = local_coordinator(local);
-	const char *name = local_member_name(local, coordinator);
 	struct question *question = NULL;
 
 	source->applied = local->state.applied;
-	source->coordinator = coordinator;
-	if (source->command != NULL && coordinator != 0 && name != NULL &&
-	    coordinator != local_self(local))
+	source->coordinator = local_coordinator(local);
+	if (source->command != NULL)
 		question = malloc(sizeof(*question));
 	if (question == NULL) {
 		make(source, NULL);
@@ -68,8 +65,8 @@ renew(struct ui_source *source)
 	}
 	*question = (struct question){ source, ++source->question };
 	source->asked = local_clock(local);
-	node_ask(source->asker, name, source->command, json_pack("{s:b}",
-	    "verbose", 1), answered, question);
+	source->calls->ask(source->calls->arg, source->command,
+	    json_pack("{s:b}", "verbose", 1), answered, question);
 }
 
 static bool

@@ -7,15 +7,15 @@
 #include <jansson.h>
 #include <microhttpd.h>
 
+#include "control_server.h"
 #include "local.h"
-#include "node_asker.h"
 
 /* Few: health checks need the connections that these would hold. */
 #define UI_WAITING_MAX	8
 
 struct ui_source {
 	struct local *local;
-	const struct node_asker *asker;
+	const struct control_calls *calls;
 	const char *command;		/* for the coordinator; NULL = none */
 	int64_t good_ms;		/* unless something is agreed meanwhile */
 	/* said: the coordinator's data, borrowed; NULL = this agent's own. */

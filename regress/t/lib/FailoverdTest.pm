@@ -485,6 +485,17 @@ sub wait_healthy
 	    $timeout // 60, 'a healthy cluster') // Outcome::timed_out($self);
 }
 
+# Waits for a healthy cluster whose coordinator has left the primary's node.
+sub wait_coordinator_moved
+{
+	my ($self) = @_;
+
+	return $self->wait_status(sub {
+		return $_[0]{health} eq 'healthy' &&
+		    $_[0]{coordinator} ne $_[0]{primary};
+	}, 60, 'a coordinator on a standby') // die "the coordinator stays\n";
+}
+
 # wait_sync(NAME...): the coordinator says that commits wait for these.
 sub wait_sync
 {

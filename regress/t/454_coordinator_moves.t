@@ -1,0 +1,86 @@
+# 454: /cluster and the web UI while the coordinator moves to another node, as it
+# does after a switchover to its own.  Like failoverctl status, they wait for the
+# next coordinator, and do not tell a monitor that the cluster has none.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use HTTP::Tiny;
+use POSIX ();
+use Test::More;
+use Time::HiRes ();
+
+use FailoverdTest qw(slurp);
+
+my $t = FailoverdTest->new(nodes => 3, default_times => 1)->up;
+my @names = qw(n1 n2 n3);
+
+# Returns the coordinator that the answer names, or why it names none.
+# JSON::PP is too slow for so many answers.
+sub coordinator_in
+{
+	my ($name, $path) = @_;
+	my $answer = HTTP::Tiny->new(proxy => undef, http_proxy => undef)->get(
+	    'http://127.0.0.1:' . $t->node($name)->{http_port} . $path);
+
+	return "HTTP-$answer->{status}" if !$answer->{success};
+	return 'stale' if $answer->{content} !~ /"stale":false/;
+	return $answer->{content} =~ /"coordinator":"(\w+)"/ ? $1 : 'none';
+}
+
+# Starts a process that asks for the path again and again, and writes a line
+# whenever the coordinator in the answer changes.  It ends when the test does.
+sub start_monitor
+{
+	my ($name, $path) = @_;
+	my $file = $t->scratch($name . ($path =~ tr{/}{-}r));
+	my $parent = $$;
+
+	open my $out, '>', $file or die "could not create $file: $!\n";
+	my $pid = fork // die "could not fork: $!\n";
+	return { pid => $pid, file => $file, what => "$path of $name" } if $pid;
+
+	$SIG{TERM} = 'DEFAULT';
+	for (my $last = ''; getppid == $parent;) {
+		my $now = coordinator_in($name, $path);
+
+		syswrite $out, "$now\n" if $now ne $last;
+		$last = $now;
+		Time::HiRes::sleep(0.005);
+	}
+	POSIX::_exit(0);
+}
+
+sub wait_until_seen
+{
+	my ($monitor, $coordinator) = @_;
+
+	return $t->wait_until(sub { slurp($monitor->{file}) =~ /$coordinator\n\z/ },
+	    30, "$monitor->{what} to name $coordinator");
+}
+
+my $status = $t->wait_coordinator_moved;
+# An answer waits for one election timeout, which a busy machine could use up.
+is(($t->ctl('config', 'set', 'election=5s', '--yes'))[0], 0,
+    'the election timeout is raised');
+
+for my $path (qw(/cluster /ui/data)) {
+	my @monitors = map { start_monitor($_, $path) } @names;
+	my $before = $status->{coordinator};
+
+	wait_until_seen($_, $before) for @monitors;
+	is(($t->ctl('switchover', $before, '--yes'))[0], 0,
+	    'a switchover to the node of the coordinator');
+	$status = $t->wait_coordinator_moved;
+	for my $monitor (@monitors) {
+		wait_until_seen($monitor, $status->{coordinator});
+		kill TERM => $monitor->{pid};
+		waitpid $monitor->{pid}, 0;
+		like(slurp($monitor->{file}), qr/\A$before\n(?:n\d\n)+\z/,
+		    "$monitor->{what} always names a coordinator");
+	}
+}
+
+done_testing;
