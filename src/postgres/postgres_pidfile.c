@@ -18,9 +18,34 @@
 #include "postgres_file.h"
 
 #define LINK_NAME	"pg-link"
+#define READS_MAX	20	/* a start rewrites the file about six times */
 
 /* See pidfile.h of PostgreSQL. */
 enum { LINE_PID = 1, LINE_PORT = 4, LINE_SOCKET, LINE_ADDRESS, LINE_STATUS = 8 };
+
+/*
+ * PostgreSQL rewrites the file in place and inserts text in the middle, so one
+ * read can return the beginning of an old version with the end of a new one.
+ * This reads until two results agree.  The caller frees the result.
+ */
+static char *
+read_one_version(const char *path, char *errmsg)
+{
+	char *earlier = NULL, *text;
+
+	for (int reads = 0; reads < READS_MAX; reads++) {
+		if (postgres_file_read(path, &text, errmsg) != 0 ||
+		    (earlier != NULL && strcmp(earlier, text) == 0)) {
+			free(earlier);
+			return text;
+		}
+		free(earlier);
+		earlier = text;
+	}
+	free(earlier);
+	fail(errmsg, "file \"%.300s\" keeps changing", path);
+	return NULL;
+}
 
 /* The n-th line (from 1) of text into line; "" if there is none. */
 static void
@@ -102,7 +127,7 @@ postgres_read_pidfile(const struct postgres *pg, pid_t *pid, char *host,
 	*pid = 0;
 	host[0] = port[0] = '\0';
 	if (postgres_path(path, pg->data_dir, "postmaster.pid", errmsg) != 0 ||
-	    postgres_file_read(path, &text, errmsg) != 0)
+	    (text = read_one_version(path, errmsg)) == NULL)
 		return -1;
 	nth_line(text, LINE_PID, line, sizeof(line));
 	value = strtol(line, NULL, 10);

@@ -99,7 +99,12 @@ way_next(struct way *way, const char *state, uint8_t tried[WAY_PARTS])
 	way->at[part] = (uint8_t)((way->at[part] + 1u) % count);
 	if (++tried[part] < count)
 		return true;
-	way->refused = way->refused || part == WAY_USER;
+	if (part != WAY_USER)
+		return false;
+	way->refused = true;
+	/* Our own socket may have been opened since it was last tried. */
+	if (!way->client)
+		way->at[WAY_SOCKET] = 0;
 	return false;
 }
 
