@@ -1,6 +1,8 @@
 # 454: /cluster and the web UI while the coordinator moves to another node, as it
 # does after a switchover to its own.  Like failoverctl status, they wait for the
 # next coordinator, and do not tell a monitor that the cluster has none.
+# A command that is waiting for other nodes at that moment moves along, and is
+# not refused by a node that no longer gets reports.
 
 use strict;
 use warnings;
@@ -8,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::Bin/lib";
 use HTTP::Tiny;
+use IO::Socket::UNIX;
 use POSIX ();
 use Test::More;
 use Time::HiRes ();
@@ -61,7 +64,35 @@ sub wait_until_seen
 	    30, "$monitor->{what} to name $coordinator");
 }
 
+# A restart first asks every node what its files say.  One node answers late,
+# and the coordinator is replaced before that.
+sub restart_during_election
+{
+	my ($status) = @_;
+	my $old = $t->node($status->{coordinator});
+	my ($late) = map { $t->node($_) }
+	    grep { $_ ne $old->name && $_ ne $status->{primary} } @names;
+
+	$late->freeze('agent');
+	my $socket = IO::Socket::UNIX->new(
+	    Peer => $old->run_dir . '/control.sock') or die "no socket: $!\n";
+	syswrite $socket, '{"v":1,"cmd":"restart","args":' .
+	    qq({"node":"$status->{primary}","dry_run":true}}\n);
+	$t->ask_agent($old, 'ping', 30);
+	$old->freeze('agent');
+	$late->thaw;
+	$t->wait_status(sub {
+		return !$_[0]{stale} && $_[0]{coordinator} eq $late->name;
+	}, 60, 'another coordinator');
+	$old->thaw;
+	return join '', <$socket>;
+}
+
 my $status = $t->wait_coordinator_moved;
+like(restart_during_election($status), qr/"exit":0,.*would be restarted/,
+    'the next coordinator answers a restart that was under way');
+
+$status = $t->wait_coordinator_moved;
 # An answer waits for one election timeout, which a busy machine could use up.
 is(($t->ctl('config', 'set', 'election=5s', '--yes'))[0], 0,
     'the election timeout is raised');

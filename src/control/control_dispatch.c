@@ -222,6 +222,17 @@ run_at_coordinator(struct request *r)
 	}
 }
 
+bool
+request_starts_over(struct request *r)
+{
+	if (raftio_may_decide(r->local->raftio) &&
+	    !awaits_reports(r->coordinator))
+		return false;
+	r->waiting_since = monotime_never();
+	run_at_coordinator(r);
+	return true;
+}
+
 /* It has said already that it is not the one, or has not answered. */
 static bool
 was_asked(const struct request *r)

@@ -167,6 +167,8 @@ request_names_differences(struct request *r, void (*again)(struct request *))
 static void
 answer_differences(struct request *r)
 {
+	if (request_starts_over(r))
+		return;
 	say_differences(r);
 	request_result(r, EXIT_DONE, "", NULL, NULL);
 }

@@ -98,6 +98,12 @@ void	control_without_coordinator(struct request *r);
 /* Asks the next coordinator, or answers without one after a moment. */
 void	control_await_coordinator(struct request *r);
 /*
+ * For a command that has waited for other nodes, and has changed nothing yet.
+ * True: the coordinator has changed meanwhile, so this node no longer has the
+ * reports of the others, and the new coordinator runs the command from its start.
+ */
+bool	request_starts_over(struct request *r);
+/*
  * For an entry of the request that had no effect; why is raftio_propose()'s.
  * If the office has moved meanwhile, the next coordinator runs the command.
  */

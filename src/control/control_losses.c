@@ -140,10 +140,9 @@ is_primary_healthy(const struct request *r)
 static void
 await_inventories(struct request *r)
 {
-	if (!raftio_may_decide(r->local->raftio)) {
-		r->waiting_since = monotime_never();
-		control_await_coordinator(r);
-	} else if (r->losses.unanswered == 0 || !is_primary_healthy(r) ||
+	if (request_starts_over(r))
+		return;
+	if (r->losses.unanswered == 0 || !is_primary_healthy(r) ||
 	    monotime_diff_ms(r->local->now, r->losses.asked_at) > ANSWER_MS) {
 		r->waiting = NULL;
 		r->losses.again(r);

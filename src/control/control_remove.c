@@ -116,12 +116,8 @@ static void
 judge_again(struct request *r)
 {
 	r->waiting = NULL;
-	if (raftio_may_decide(r->local->raftio))
+	if (!request_starts_over(r))
 		control_remove(r);
-	else {
-		r->waiting_since = monotime_never();
-		control_await_coordinator(r);
-	}
 }
 
 /* After every switchover a file is overdue for a moment. */

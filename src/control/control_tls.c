@@ -124,10 +124,8 @@ finish_round(const struct tls_round *round)
 		return;
 	}
 	r->tls_checked = true;
-	if (raftio_may_decide(r->local->raftio))
+	if (!request_starts_over(r))
 		control_config_set(r);
-	else
-		control_await_coordinator(r);
 }
 
 static void
