@@ -27,6 +27,7 @@ struct links {
 	void *arg;
 
 	monotime_t current_since;	/* nothing of the log is missing */
+	bool follows;		/* was current, and has had a coordinator since */
 	monotime_t targets_set;
 	monotime_t expired_said;	/* certificate of a peer, as an event */
 	uint32_t refused_by[MEMBERS_MAX];

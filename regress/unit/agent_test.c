@@ -223,6 +223,44 @@ test_who_tells(void)
 	    "a node that is in no cluster yet refuses nobody");
 }
 
+/* One beat of `other`, whose coordinator is that member. */
+static void
+beat_under(uint32_t coordinator, int64_t later_ms)
+{
+	struct raft *raft =
+	    (struct raft *)(uintptr_t)raftio_raft(other.local.raftio);
+
+	raft->leader = coordinator;
+	other.local.now = monotime_add_ms(other.local.now, later_ms);
+	other.links.targets_set = other.local.now;
+	links_beat(&other.links);
+}
+
+/* An entry that is not applied yet must not let another key in. */
+static void
+test_entry_under_way(void)
+{
+	static const uint8_t stranger[KEY_HASH_LEN] = { 8 };
+	struct state *state = &other.local.state;
+
+	cluster_of(state, 3);
+	state->applied = raft_last_index(raftio_raft(other.local.raftio));
+	beat_under(RAFT_NOBODY, 0);
+	beat_under(2, 100);
+	is_text(answer_to(SELF, stranger), "",
+	    "a node that has just returned may have missed a new key");
+	beat_under(2, CURRENT_MS + 1);
+	state->applied--;
+	beat_under(2, 100);
+	ok(strstr(answer_to(SELF, stranger), "not the one pinned") != NULL,
+	    "a node that lacks only the latest entry refuses another key");
+	is_text(answer_to(9, key), "",
+	    "... but accepts a new name, which that entry may add");
+	beat_under(RAFT_NOBODY, 100);
+	is_text(answer_to(SELF, stranger), "",
+	    "a node that has lost its coordinator may miss a new key");
+}
+
 static const struct peer_refusal *
 not_a_member(void)
 {
@@ -854,6 +892,7 @@ main(void)
 	open_raft(&other, "n1", 1);
 
 	test_who_tells();
+	test_entry_under_way();
 	test_majority();
 	test_other_reasons();
 	test_another_member();

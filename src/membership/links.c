@@ -28,6 +28,15 @@ links_find(struct local *local, const char *node)
 	return NULL;
 }
 
+static bool
+is_current(const struct links *links)
+{
+	struct local *local = links->local;
+	return raftio_may_decide(local->raftio) ||
+	    (!monotime_is_never(links->current_since) && monotime_diff_ms(
+	    local->now, links->current_since) > CURRENT_MS);
+}
+
 /*
  * Is our state the cluster's, or may it be behind?  While a node catches up,
  * its state goes through times in which today's members were strangers.
@@ -43,15 +52,8 @@ follow_currency(struct links *links)
 		links->current_since = monotime_never();
 	else if (monotime_is_never(links->current_since))
 		links->current_since = local->now;
-}
-
-static bool
-is_current(const struct links *links)
-{
-	struct local *local = links->local;
-	return raftio_may_decide(local->raftio) ||
-	    (!monotime_is_never(links->current_since) && monotime_diff_ms(
-	    local->now, links->current_since) > CURRENT_MS);
+	links->follows = raft->leader != RAFT_NOBODY &&
+	    (links->follows || is_current(links));
 }
 
 /* A removed member is told so, and gets nothing more. */
@@ -164,8 +166,12 @@ on_accept(void *arg, const struct peer_hello *hello,
 		    hello->node, local->conf.node);
 		return false;
 	}
-	/* It may have been changed while this node was away. */
-	if (!state_key_is_known(member, key_hash) && sure) {
+	/*
+	 * The key may have been changed while this node was away.  A node that
+	 * lacks only the latest entry was not away: if that entry changes the
+	 * key, the caller is accepted at its next attempt.
+	 */
+	if (!state_key_is_known(member, key_hash) && (sure || links->follows)) {
 		snprintf(errmsg, ERRMSG_MAX, OTHER_KEY, hello->node);
 		return false;
 	}

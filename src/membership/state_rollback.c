@@ -200,6 +200,7 @@ give_up(struct standing *standing)
 		abort();	/* without a store there is nothing to do */
 	}
 	standing->links->current_since = monotime_never();
+	standing->links->follows = false;
 	standing->callbacks->forget(standing->arg);
 	links_set_targets(standing->links);
 	links_drop_all(local, "it has to be given a new identity");
