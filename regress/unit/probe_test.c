@@ -1113,6 +1113,29 @@ look_once(struct server *server)
 	return list != NULL ? list : "no answer";
 }
 
+/*
+ * A new session has the postmaster's value.  An old one can be ahead of the
+ * postmaster, if it reads the new file because of an earlier reload.
+ */
+static bool
+postmaster_has_list(const struct server *server, const char *list)
+{
+	char conninfo[512];
+	PGresult *result;
+	PGconn *conn;
+	bool has;
+
+	snprintf(conninfo, sizeof(conninfo), "host=%s port=%s user=%s "
+	    "dbname=postgres", scratch, server->port, server->pg.superuser);
+	conn = PQconnectdb(conninfo);
+	result = PQexec(conn, "SHOW synchronous_standby_names");
+	has = PQntuples(result) == 1 &&
+	    strcmp(PQgetvalue(result, 0, 0), list) == 0;
+	PQclear(result);
+	PQfinish(conn);
+	return has;
+}
+
 /* The files get an error between a reload and the next look. */
 static void
 test_stale_session(void)
@@ -1128,8 +1151,7 @@ test_stale_session(void)
 	loaded_us = probe_loaded_us(n1.probe);
 	write_owned(&n1, NULL, next);
 	reload(&n1);
-	ok(becomes(&n1, "SELECT current_setting('synchronous_standby_names')",
-	    next), "another list is in force");
+	ok(until(postmaster_has_list(&n1, next)), "another list is in force");
 	if (postgres_file_read(n1.pg.config_file, &good, errmsg) != 0 ||
 	    postgres_file_write(n1.pg.config_file, "a = b c\n", 0600, NULL,
 	    errmsg) != 0)
