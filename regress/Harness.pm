@@ -135,6 +135,8 @@ sub show_failures
 		for my $line (lines_of($test)) {
 			$follow = 7 if $line =~
 			    /Failed test|Sanitizer:|waited in vain|a secret is/;
+			# These lines are from a prove that the test ran itself.
+			$follow = 1 if $follow < 1 && $line =~ /^# not ok|Wstat:/;
 			push @shown, substr $line =~ s/\n//r, 0, 300
 			    if $follow-- > 0 && @shown < LINES_SHOWN;
 		}

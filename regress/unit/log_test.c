@@ -156,6 +156,34 @@ read_lines(int fd, int count, char *text, size_t size)
 	text[len] = '\0';
 }
 
+static bool
+file_ends_in(int fd, const char *end)
+{
+	char text[4096] = "";
+
+	return pread(fd, text, sizeof(text) - 1, 0) > 0 && ends_in(text, end);
+}
+
+/* On a busy machine the writing thread may take longer than a caller waits. */
+static void
+check_line_is_awaited(int fd)
+{
+	struct timespec began, ended;
+	long waited_ms;
+
+	clock_gettime(CLOCK_MONOTONIC, &began);
+	log_info("act", "in a file");
+	clock_gettime(CLOCK_MONOTONIC, &ended);
+	waited_ms = (ended.tv_sec - began.tv_sec) * 1000 +
+	    (ended.tv_nsec - began.tv_nsec) / 1000000;
+	ok(file_ends_in(fd, " act: in a file\n") ||
+	    waited_ms >= LOG_FILE_PATIENCE_MS,
+	    "the caller waits for its line, as long as its patience lasts");
+	for (int i = 0; i < 30 && !file_ends_in(fd, "\n"); i++)
+		log_flush();
+	ok(file_ends_in(fd, " act: in a file\n"), "the file gets the line");
+}
+
 static void
 test_file(void)
 {
@@ -167,9 +195,7 @@ test_file(void)
 	fd = open(path, O_RDWR | O_CREAT | O_APPEND, 0600);
 	dup2(fd, STDERR_FILENO);
 	log_init("n1", LOG_LEVEL_INFO);
-	log_info("act", "in a file");
-	ok(pread(fd, text, sizeof(text) - 1, 0) > 0 &&
-	    ends_in(text, " act: in a file\n"), "a file has the line at once");
+	check_line_is_awaited(fd);
 
 	/* A full pipe that blocks is as good as a disk that hangs. */
 	ok(pipe(ends) == 0, "a pipe");
