@@ -765,6 +765,7 @@ test_leader_closed(void)
 	struct outcome outcome = { 0 };
 	struct command command = event_command(0);
 	uint32_t old = a_leader();
+	uint64_t term;
 
 	raftio_propose(nodes[old].raftio, &command, on_done, &outcome);
 	close_node(old);
@@ -774,9 +775,13 @@ test_leader_closed(void)
 	    "a proposal of a node that stops: %s", outcome.why);
 	ok(until(leader() != 0) && leader() != old, "another leads");
 	ok(propose_events(5), "and takes commands");
+	term = raftio_raft(nodes[a_leader()].raftio)->term;
 	open_node(old);
 	ok(until(are_equal()), "the old one follows, in the same state");
-	ok(!raftio_is_leader(nodes[old].raftio), "and does not lead");
+	/* A stall of this process causes an election, which any node may win. */
+	ok(!raftio_is_leader(nodes[old].raftio) ||
+	    raftio_raft(nodes[old].raftio)->term > term,
+	    "and does not lead, unless it has won a later election");
 }
 
 static void
