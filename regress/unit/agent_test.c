@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "../../src/agent/host_world.h"
+#include "../../src/execute/execute_internal.h"
 #include "execute.h"
 #include "file.h"
 #include "log.h"
@@ -259,6 +260,30 @@ test_entry_under_way(void)
 	beat_under(RAFT_NOBODY, 100);
 	is_text(answer_to(SELF, stranger), "",
 	    "a node that has lost its coordinator may miss a new key");
+}
+
+/* PostgreSQL may have had its signal before the second request came. */
+static void
+test_reload_during_reload(void)
+{
+	static const struct ssn no_list;
+	static struct files_work rewrite;
+	struct execute *ex = execute_new(&other.server);
+
+	if (ex == NULL)
+		bail_out("execute_new", strerror(errno));
+	rewrite.work.ex = ex;
+	execute_reload(ex);
+	start_fill(&rewrite.work, &rewrite.files, 0, &no_list);
+	execute_reload(ex);
+	start_wrote(ex, &rewrite.files);
+	ok(ex->reload_wanted && ex->in_force.hba_hash == 0,
+	    "a reload that is asked for during another one stays wanted");
+	start_fill(&rewrite.work, &rewrite.files, 0, &no_list);
+	start_wrote(ex, &rewrite.files);
+	ok(!ex->reload_wanted && ex->in_force.hba_hash != 0,
+	    "... until the files have been written again");
+	free(ex);
 }
 
 static const struct peer_refusal *
@@ -893,6 +918,7 @@ main(void)
 
 	test_who_tells();
 	test_entry_under_way();
+	test_reload_during_reload();
 	test_majority();
 	test_other_reasons();
 	test_another_member();

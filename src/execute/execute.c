@@ -630,6 +630,7 @@ void
 execute_reload(struct execute *ex)
 {
 	ex->reload_wanted = true;
+	ex->reloads_asked++;
 	ex->hba.asked = true;
 	ex->in_force.hba_hash = 0;
 }

@@ -86,6 +86,7 @@ struct execute {
 	const char *last_run_step;	/* of the machine under way */
 	bool shutting_down;
 	bool reload_wanted;		/* the user's files may be others */
+	uint64_t reloads_asked;		/* calls of execute_reload() */
 	bool stray_looking;
 	monotime_t stray_looked;
 };

@@ -118,6 +118,7 @@ start_fill(struct work *work, struct files *files, uint32_t upstream_id,
 	start_fill_addresses(ex, &files->addresses);
 	files->hba_hash = start_hba_hash(ex);
 	files->gated = gate_is_closed(ex);
+	files->reloads_asked = ex->reloads_asked;
 	files->hba_stands = ex->server->guarded && ex->in_force.gated ==
 	    files->gated && ex->in_force.hba_hash == files->hba_hash;
 	archive_fill(ex, files, upstream_id);
@@ -145,8 +146,8 @@ now_in_force(struct execute *ex, const struct files *files)
 	in_force->gated = files->gated;
 	in_force->password = files->password_mark;
 	in_force->new_timeline = files->new_timeline;
-	/* One that was under way when the user asked for it had read less. */
-	ex->reload_wanted = ex->reload_wanted && files->hba_stands;
+	/* A reload that was asked for during this work needs its own signal. */
+	ex->reload_wanted = files->reloads_asked != ex->reloads_asked;
 	in_force->hba_hash = ex->reload_wanted ? 0 : files->hba_hash;
 }
 
