@@ -27,7 +27,8 @@ struct links {
 	void *arg;
 
 	monotime_t current_since;	/* nothing of the log is missing */
-	bool follows;		/* was current, and has had a coordinator since */
+	/* This node caught up with the log, and has had a coordinator since. */
+	bool follows;
 	monotime_t targets_set;
 	monotime_t expired_said;	/* certificate of a peer, as an event */
 	uint32_t refused_by[MEMBERS_MAX];

@@ -44,7 +44,8 @@ struct files {
 	char restore_command[SETTING_LINE_MAX + 1];
 	uint64_t lines_hash;
 
-	uint64_t reloads_asked;		/* how many this work answers */
+	/* The number of reload requests when this struct was filled. */
+	uint64_t reloads_asked;
 	bool hba_stands;		/* the rest is on the disk already */
 	bool gated;
 	uint64_t hba_hash;

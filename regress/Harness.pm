@@ -135,7 +135,7 @@ sub show_failures
 		for my $line (lines_of($test)) {
 			$follow = 7 if $line =~
 			    /Failed test|Sanitizer:|waited in vain|a secret is/;
-			# These lines are from a prove that the test ran itself.
+			# sanitize.t runs prove itself: show which program failed.
 			$follow = 1 if $follow < 1 && $line =~ /^# not ok|Wstat:/;
 			push @shown, substr $line =~ s/\n//r, 0, 300
 			    if $follow-- > 0 && @shown < LINES_SHOWN;

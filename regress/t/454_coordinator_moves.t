@@ -1,8 +1,8 @@
 # 454: /cluster and the web UI while the coordinator moves to another node, as it
 # does after a switchover to its own.  Like failoverctl status, they wait for the
 # next coordinator, and do not tell a monitor that the cluster has none.
-# A command that is waiting for other nodes at that moment moves along, and is
-# not refused by a node that no longer gets reports.
+# A command that is waiting for other nodes at that moment is run again by the
+# new coordinator, and is not refused by the former coordinator.
 
 use strict;
 use warnings;
@@ -64,8 +64,8 @@ sub wait_until_seen
 	    30, "$monitor->{what} to name $coordinator");
 }
 
-# A restart first asks every node what its files say.  One node answers late,
-# and the coordinator is replaced before that.
+# A restart first asks every node for its pending settings.  Here the coordinator
+# is replaced while it waits for the answer of a frozen agent.
 sub restart_during_election
 {
 	my ($status) = @_;

@@ -224,7 +224,7 @@ test_who_tells(void)
 	    "a node that is in no cluster yet refuses nobody");
 }
 
-/* One beat of `other`, whose coordinator is that member. */
+/* Gives the agent `other` this coordinator, and runs its next heartbeat. */
 static void
 beat_under(uint32_t coordinator, int64_t later_ms)
 {
@@ -237,7 +237,7 @@ beat_under(uint32_t coordinator, int64_t later_ms)
 	links_beat(&other.links);
 }
 
-/* An entry that is not applied yet must not let another key in. */
+/* An agent refuses an unknown key even while it has an entry to apply. */
 static void
 test_entry_under_way(void)
 {
@@ -262,7 +262,7 @@ test_entry_under_way(void)
 	    "a node that has lost its coordinator may miss a new key");
 }
 
-/* PostgreSQL may have had its signal before the second request came. */
+/* A reload that is requested during another reload must not be lost. */
 static void
 test_reload_during_reload(void)
 {

@@ -98,9 +98,9 @@ void	control_without_coordinator(struct request *r);
 /* Asks the next coordinator, or answers without one after a moment. */
 void	control_await_coordinator(struct request *r);
 /*
- * For a command that has waited for other nodes, and has changed nothing yet.
- * True: the coordinator has changed meanwhile, so this node no longer has the
- * reports of the others, and the new coordinator runs the command from its start.
+ * A command calls this after waiting for other nodes, before it changes anything.
+ * Returns true if the coordinator has changed meanwhile.  The new coordinator
+ * then runs the command from its start, and the caller must not use r any more.
  */
 bool	request_starts_over(struct request *r);
 /*

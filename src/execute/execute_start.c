@@ -146,7 +146,11 @@ now_in_force(struct execute *ex, const struct files *files)
 	in_force->gated = files->gated;
 	in_force->password = files->password_mark;
 	in_force->new_timeline = files->new_timeline;
-	/* A reload that was asked for during this work needs its own signal. */
+	/*
+	 * If a reload was requested while these files were being written,
+	 * PostgreSQL may have got SIGHUP before the request.  The files are
+	 * then written again, and PostgreSQL gets another SIGHUP.
+	 */
 	ex->reload_wanted = files->reloads_asked != ex->reloads_asked;
 	in_force->hba_hash = ex->reload_wanted ? 0 : files->hba_hash;
 }

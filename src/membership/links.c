@@ -167,9 +167,10 @@ on_accept(void *arg, const struct peer_hello *hello,
 		return false;
 	}
 	/*
-	 * The key may have been changed while this node was away.  A node that
-	 * lacks only the latest entry was not away: if that entry changes the
-	 * key, the caller is accepted at its next attempt.
+	 * A node that was disconnected may have missed a change of the member's
+	 * key, so it accepts an unknown key.  A node that follows a coordinator
+	 * refuses the key.  If a log entry that is not applied yet makes the
+	 * key valid, the member is accepted when it connects again.
 	 */
 	if (!state_key_is_known(member, key_hash) && (sure || links->follows)) {
 		snprintf(errmsg, ERRMSG_MAX, OTHER_KEY, hello->node);
