@@ -12,6 +12,8 @@
 
 /* CLOCK_BOOTTIME now. */
 monotime_t monotime_now(void);
+/* The same clock in milliseconds, for deadlines. */
+int64_t	clock_now_ms(void);
 /* Unix time, in microseconds; for records, never for a decision. */
 int64_t	clock_wall_us(void);
 /* How far the local time is ahead of Greenwich then. */

@@ -83,12 +83,6 @@ agent_check_lease(const char *socket_path)
 	return 0;
 }
 
-int64_t
-now_ms(void)
-{
-	return 0;
-}
-
 int
 complain(const char *format, ...)
 {

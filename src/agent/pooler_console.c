@@ -13,14 +13,7 @@
 #include <string.h>
 #include <time.h>
 
-static int64_t
-now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
+#include "clock.h"
 
 /* What is as it should be already is no failure. */
 static bool
@@ -109,7 +102,7 @@ wait_for(struct console *consoles, unsigned count, int64_t deadline,
 			fds[i].revents = 0;
 			open += !consoles[i].over;
 		}
-		left = deadline - now_ms();
+		left = deadline - clock_now_ms();
 		if (open == 0 || left <= 0)
 			return;
 		if (poll(fds, count, (int)left) == -1 && errno != EINTR)
@@ -154,7 +147,7 @@ console_ask(struct console *consoles, unsigned count, int64_t timeout_ms,
     char *errmsg)
 {
 	struct pollfd *fds = calloc(count + 1, sizeof(*fds));
-	int64_t deadline = now_ms() + timeout_ms;
+	int64_t deadline = clock_now_ms() + timeout_ms;
 	unsigned i;
 
 	for (i = 0; fds != NULL && i < count; i++)

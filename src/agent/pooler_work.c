@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "file.h"
 #include "pooler_console.h"
 #include "pooler_inspect.h"
@@ -31,15 +32,6 @@ struct database {
 	char name[64];
 	char rest[192];			/* "pool_size=20" */
 };
-
-static int64_t
-now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 /* The next item of a list, blanks around it removed; NULL at the end. */
 static char *
@@ -459,7 +451,7 @@ static void
 point_run(struct pooler_work *work)
 {
 	struct console consoles[POOLERS_MAX] = { 0 };
-	int64_t deadline = now_ms() + work->timeout_ms;
+	int64_t deadline = clock_now_ms() + work->timeout_ms;
 	char admin[sizeof(work->admin)];
 
 	memcpy(admin, work->admin, sizeof(admin));
@@ -467,7 +459,7 @@ point_run(struct pooler_work *work)
 	if (work->ini[0] == '\0' || write_ini(work) == 0)
 		ask_each(work, "RELOAD", admin, consoles, work->errmsg);
 	if (access(work->marker, F_OK) == 0) {
-		while (!takes_connections(work) && now_ms() < deadline)
+		while (!takes_connections(work) && clock_now_ms() < deadline)
 			(void)poll(NULL, 0, 5);
 		resume_run(work);
 	}

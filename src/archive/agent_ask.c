@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "archive_program.h"
+#include "clock.h"
 #include "conf.h"
 #include "control.h"
 #include "file.h"
@@ -36,27 +37,18 @@ complain(const char *format, ...)
 	return -1;
 }
 
-int64_t
-now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 /* NULL, or why there was no line. */
 static const char *
 read_answer(int fd, char line[ANSWER_MAX])
 {
-	const int64_t until = now_ms() + DEADLINE_MS;
+	const int64_t until = clock_now_ms() + DEADLINE_MS;
 	struct pollfd pfd = { .fd = fd, .events = POLLIN };
 	size_t len = 0;
 	int64_t left;
 	ssize_t got;
 
 	while (memchr(line, '\n', len) == NULL && len < ANSWER_MAX - 1) {
-		left = until - now_ms();
+		left = until - clock_now_ms();
 		if (left <= 0 || poll(&pfd, 1, (int)left) <= 0)
 			return "the agent does not answer";
 		got = read(fd, line + len, ANSWER_MAX - 1 - len);

@@ -20,7 +20,6 @@
 /* Prints one line; -1. */
 __attribute__((format(printf, 1, 2)))
 int	complain(const char *format, ...);
-int64_t	now_ms(void);
 /*
  * The data of the agent's answer, for the caller to release; takes args.  NULL:
  * it has said no, or nothing, and that is printed unless it was the last time.

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "archive_program.h"
+#include "clock.h"
 
 #define COPY_SIZE	((size_t)256 * 1024)
 
@@ -131,7 +132,7 @@ push(const char *socket_path, int directory, const char *name, int source)
 		return accept_existing(directory, name, source);
 	/* Ours alone: host names and pids repeat, the clock's digits hardly. */
 	snprintf(temporary, sizeof(temporary), ".%.200s.%d.%lld", name,
-	    (int)getpid(), (long long)now_ms());
+	    (int)getpid(), (long long)clock_now_ms());
 	fd = openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL |
 	    O_CLOEXEC, 0600);
 	if (fd == -1)

@@ -16,6 +16,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "control.h"
 #include "interrupt.h"
 #include "paste.h"
@@ -113,14 +114,14 @@ cli_say(FILE *out, const char *text)
 bool
 cli_look_again(struct cli *cli, int64_t wait_ms)
 {
-	int64_t left_ms = cli->until_ms - client_now_ms();
+	int64_t left_ms = cli->until_ms - clock_now_ms();
 
 	if (cli->until_ms != 0 && left_ms < wait_ms)
 		wait_ms = left_ms > 0 ? left_ms : 0;
 	if (interrupt_signal() == 0)
 		interrupt_poll(-1, 0, wait_ms);
 	if (cli->until_ms != 0) {
-		left_ms = cli->until_ms - client_now_ms();
+		left_ms = cli->until_ms - clock_now_ms();
 		if (left_ms <= 0)
 			return false;
 		/* A look has a second, however little is left. */

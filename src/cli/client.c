@@ -19,6 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "control.h"
 #include "interrupt.h"
 #include "json_text.h"
@@ -42,15 +43,6 @@ struct conversation {
 	char *line;			/* CONTROL_LINE_MAX + 1 bytes */
 	size_t len, scanned;
 };
-
-int64_t
-client_now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_BOOTTIME, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 void
 answer_set(struct answer *answer, int exit, const char *hint,
@@ -162,7 +154,7 @@ wait_for(struct conversation *conv, short events)
 	int ready;
 
 	for (;;) {
-		now = client_now_ms();
+		now = clock_now_ms();
 		if (interrupt_signal() != 0)
 			return WAIT_INTERRUPTED;
 		if (conv->deadline_ms != 0 && now >= conv->deadline_ms)
@@ -259,7 +251,7 @@ connect_agent(struct conversation *conv)
 			explain_connect(conv, errno);
 			return -1;
 		}
-		if (client_now_ms() >= limit) {
+		if (clock_now_ms() >= limit) {
 			give_up(conv, "the agent does not accept "
 			    "connections on \"%s\"", conv->request->socket);
 			return -1;
@@ -427,7 +419,7 @@ receive_answer(struct conversation *conv)
 		n = recv(conv->fd, conv->line + conv->len,
 		    CONTROL_LINE_MAX - conv->len, 0);
 		if (n > 0) {
-			conv->heard_ms = client_now_ms();
+			conv->heard_ms = clock_now_ms();
 			conv->len += (size_t)n;
 			if (take_lines(conv))
 				return;
@@ -462,7 +454,7 @@ client_call(const struct client_request *request, struct answer *answer)
 	memset(answer, 0, sizeof(*answer));
 	if (whole.args == NULL)
 		whole.args = empty;
-	conv.begin_ms = conv.heard_ms = client_now_ms();
+	conv.begin_ms = conv.heard_ms = clock_now_ms();
 	if (request->timeout_ms > 0)
 		conv.deadline_ms = conv.begin_ms + request->timeout_ms;
 	conv.line = malloc(CONTROL_LINE_MAX + 1);

@@ -48,9 +48,6 @@ int	client_call(const struct client_request *request,
  */
 long	client_agent_pid(const char *socket);
 
-/* Since the host was started. */
-int64_t	client_now_ms(void);
-
 /* An answer of our own; hint may be NULL. */
 void	answer_set(struct answer *answer, int exit, const char *hint,
 	    const char *format, ...) __attribute__((format(printf, 4, 5)));

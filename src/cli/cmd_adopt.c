@@ -12,6 +12,7 @@
 #include "adopt_tls.h"
 #include "argument.h"
 #include "cli.h"
+#include "clock.h"
 #include "control.h"
 #include "interrupt.h"
 #include "json_text.h"
@@ -72,7 +73,7 @@ static bool
 passes(const struct adoption *a, int64_t since_ms)
 {
 	return a->answer.exit == EXIT_REFUSED && flag(answer_data(&a->answer),
-	    "passes") && client_now_ms() - since_ms < PASSES_MS;
+	    "passes") && clock_now_ms() - since_ms < PASSES_MS;
 }
 
 /* ---- before ---- */
@@ -80,7 +81,7 @@ passes(const struct adoption *a, int64_t since_ms)
 static bool
 is_allowed(struct adoption *a)
 {
-	int64_t begun = client_now_ms();
+	int64_t begun = clock_now_ms();
 
 	while (order(a, true) != EXIT_DONE)
 		if (!passes(a, begun) || !cli_look_again(a->cli, MANAGER_LOOK_MS))
@@ -166,14 +167,14 @@ static bool
 await_managers(struct adoption *a)
 {
 	char text[ERRMSG_MAX], said[ERRMSG_MAX] = "";
-	int64_t begun = client_now_ms();
+	int64_t begun = clock_now_ms();
 
 	while (text_adopt_running(a->looks, text, sizeof(text))) {
 		if (a->cli->wait && strcmp(text, said) != 0)
 			cli_note("waiting for %s", text);
 		memcpy(said, text, sizeof(said));
 		if (!a->cli->wait || !cli_look_again(a->cli, MANAGER_LOOK_MS) ||
-		    (a->cli->until_ms == 0 && client_now_ms() - begun > MANAGER_MS)) {
+		    (a->cli->until_ms == 0 && clock_now_ms() - begun > MANAGER_MS)) {
 			answer_set(&a->answer, EXIT_REFUSED, "Run this again then.",
 			    "nothing is adopted before that: %s", text);
 			return false;
@@ -221,19 +222,19 @@ is_under_way(const struct adoption *a, const json_t *state)
 static bool
 give_order(struct adoption *a)
 {
-	int64_t begun = client_now_ms(), since = begun;
+	int64_t begun = clock_now_ms(), since = begun;
 	json_t *state;
 	bool agreed;
 
 	while (order(a, false) != EXIT_DONE) {
 		if (a->answer.exit == EXIT_BEGUN_FAILED ||
 		    a->answer.exit == EXIT_CANNOT_TELL)
-			since = client_now_ms();
+			since = clock_now_ms();
 		/* After a lost answer the order itself may be in the way. */
 		else if (since == begun ? !passes(a, since) :
-		    client_now_ms() - since > PASSES_MS)
+		    clock_now_ms() - since > PASSES_MS)
 			return false;
-		if (client_now_ms() - begun > UNHEARD_MS ||
+		if (clock_now_ms() - begun > UNHEARD_MS ||
 		    !cli_look_again(a->cli, LOOK_MS))
 			return false;
 		state = ask_state(a);
@@ -250,15 +251,15 @@ give_order(struct adoption *a)
 static void
 await_end(struct adoption *a)
 {
-	int64_t heard = client_now_ms();
+	int64_t heard = clock_now_ms();
 	json_t *state;
 	bool over = false;
 
-	while (!over && a->cli->wait && client_now_ms() - heard < UNHEARD_MS &&
+	while (!over && a->cli->wait && clock_now_ms() - heard < UNHEARD_MS &&
 	    cli_look_again(a->cli, LOOK_MS)) {
 		state = ask_state(a);
 		if (state != NULL)
-			heard = client_now_ms();
+			heard = clock_now_ms();
 		over = json_number_of(state, "index") > json_number_of(a->state,
 		    "index") && json_text(state, "being")[0] == '\0';
 		if (over)

@@ -7,6 +7,7 @@
 
 #include "backup_cli.h"
 #include "backup_outcome.h"
+#include "clock.h"
 #include "point.h"
 #include "typed.h"
 
@@ -165,7 +166,7 @@ awaits_first_test(const json_t *repository)
 void
 backup_await_first_test(struct cli *cli, unsigned number)
 {
-	const int64_t until_ms = client_now_ms() + FIRST_TEST_MS;
+	const int64_t until_ms = clock_now_ms() + FIRST_TEST_MS;
 	struct waiting waiting = { 0 };
 	struct answer answer = { 0 };
 	bool more = cli->wait && !cli_has(cli, "--timeout");
@@ -178,7 +179,7 @@ backup_await_first_test(struct cli *cli, unsigned number)
 			note_running(all, number, &waiting);
 		json_decref(state);
 		more = more && waiting.idle_polls <= IDLE_POLLS &&
-		    client_now_ms() < until_ms &&
+		    clock_now_ms() < until_ms &&
 		    cli_look_again(cli, BACKUP_POLL_MS);
 	}
 	answer_clear(&answer);

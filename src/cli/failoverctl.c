@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cli.h"
+#include "clock.h"
 #include "control.h"
 #include "paste.h"
 #include "typed.h"
@@ -44,7 +45,7 @@ take_globals(struct cli *cli, char *errmsg)
 		return -1;
 	}
 	cli->timeout_ms = (int)ms;
-	cli->until_ms = client_now_ms() + cli->timeout_ms;
+	cli->until_ms = clock_now_ms() + cli->timeout_ms;
 	return 0;
 }
 

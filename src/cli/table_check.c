@@ -9,23 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "json_text.h"
 #include "text.h"
 
 #define INDENT		2
 #define LEVEL_WIDTH	6	/* "FAIL  " */
 
-static const char *
-text_of(const json_t *object, const char *key)
-{
-	const char *text = json_string_value(json_object_get(object, key));
-
-	return text != NULL ? text : "";
-}
-
 static bool
 is_level(const json_t *object, const char *level)
 {
-	return strcmp(text_of(object, "level"), level) == 0;
+	return strcmp(json_text(object, "level"), level) == 0;
 }
 
 static unsigned
@@ -77,12 +70,12 @@ put_checks(FILE *out, const json_t *node, const char *level, const char *word,
 			continue;
 		if (style->color)
 			fputs(color, out);
-		put_wrapped(out, style, word, text_of(check, "check"),
-		    text_of(check, "text"));
+		put_wrapped(out, style, word, json_text(check, "check"),
+		    json_text(check, "text"));
 		if (style->color)
 			fputs("\033[0m", out);
-		if (text_of(check, "fix")[0] != '\0')
-			put_wrapped(out, style, "", "", text_of(check,
+		if (json_text(check, "fix")[0] != '\0')
+			put_wrapped(out, style, "", "", json_text(check,
 			    "fix"));
 	}
 }
@@ -95,7 +88,7 @@ put_overrides(FILE *out, const json_t *node, const struct table_style *style)
 
 	for (i = 0; i < json_array_size(overrides); i++)
 		put_wrapped(out, style, "note", "",
-		    text_of(json_array_get(overrides, i), "text"));
+		    json_text(json_array_get(overrides, i), "text"));
 }
 
 void
@@ -110,8 +103,8 @@ table_check(FILE *out, const json_t *data, const struct table_style *style)
 		failed = count_of(node, "fail");
 		warned = count_of(node, "warn");
 		passed = count_of(node, "pass");
-		fprintf(out, "%s (%s): ", text_of(node, "name"),
-		    text_of(node, "role"));
+		fprintf(out, "%s (%s): ", json_text(node, "name"),
+		    json_text(node, "role"));
 		if (failed + warned == 0)
 			fprintf(out, "all %u passed\n", passed);
 		else
@@ -149,11 +142,11 @@ put_short(FILE *out, const json_t *nodes, const char *level, bool *first)
 				continue;
 			fputs(*first ? "" : "; ", out);
 			*first = false;
-			put_plain(out, text_of(node, "name"));
+			put_plain(out, json_text(node, "name"));
 			fputc(' ', out);
-			put_plain(out, text_of(check, "check"));
+			put_plain(out, json_text(check, "check"));
 			fputs(": ", out);
-			put_plain(out, text_of(check, "text"));
+			put_plain(out, json_text(check, "text"));
 		}
 	}
 }

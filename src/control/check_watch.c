@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "checker.h"
+#include "json_text.h"
 #include "log.h"
 #include "other_slots.h"
 
@@ -41,14 +42,6 @@ checks_of(const json_t *nodes, const char *node)
 	return NULL;
 }
 
-static const char *
-text_of(const json_t *object, const char *key)
-{
-	const char *text = json_string_value(json_object_get(object, key));
-
-	return text != NULL ? text : "";
-}
-
 /* Its text may count, and is another one each time. */
 static bool
 is_known(const json_t *checks, const char *name)
@@ -58,8 +51,8 @@ is_known(const json_t *checks, const char *name)
 
 	for (i = 0; i < json_array_size(checks); i++) {
 		check = json_array_get(checks, i);
-		if (strcmp(text_of(check, "check"), name) == 0)
-			return check_is_shown(name, text_of(check, "level"));
+		if (strcmp(json_text(check, "check"), name) == 0)
+			return check_is_shown(name, json_text(check, "level"));
 	}
 	return false;
 }
@@ -73,16 +66,16 @@ log_news(const json_t *before, const json_t *nodes)
 	size_t i, j;
 
 	for (i = 0; i < json_array_size(nodes); i++) {
-		node = text_of(json_array_get(nodes, i), "name");
+		node = json_text(json_array_get(nodes, i), "name");
 		checks = json_object_get(json_array_get(nodes, i), "checks");
 		known = checks_of(before, node);
 		for (j = 0; j < json_array_size(checks); j++) {
 			check = json_array_get(checks, j);
-			name = text_of(check, "check");
-			if (check_is_shown(name, text_of(check, "level")) &&
+			name = json_text(check, "check");
+			if (check_is_shown(name, json_text(check, "level")) &&
 			    !is_known(known, name))
 				log_warning("check", "%s: %s", node,
-				    text_of(check, "text"));
+				    json_text(check, "text"));
 		}
 	}
 }

@@ -14,6 +14,7 @@
 #include "control.h"
 #include "control_internal.h"
 #include "decide.h"
+#include "json_text.h"
 
 static void	change_next(struct request *r);
 
@@ -234,14 +235,6 @@ next_change(const struct settings *now, const struct settings *wanted,
 	return 1;
 }
 
-static const char *
-text_of(const json_t *object, const char *key)
-{
-	const char *text = json_string_value(json_object_get(object, key));
-
-	return text != NULL ? text : "";
-}
-
 /* What the nodes find of the archive now, as a hint. */
 static void
 archive_checked(void *arg, json_t *nodes)
@@ -261,13 +254,13 @@ archive_checked(void *arg, json_t *nodes)
 		for (j = 0; j < json_array_size(checks) && len <
 		    sizeof(hint); j++) {
 			check = json_array_get(checks, j);
-			if (strcmp(text_of(check, "check"), check_name(
-			    CHECK_ARCHIVE)) == 0 && strcmp(text_of(check,
+			if (strcmp(json_text(check, "check"), check_name(
+			    CHECK_ARCHIVE)) == 0 && strcmp(json_text(check,
 			    "level"), "pass") != 0)
 				len += (size_t)snprintf(hint + len,
 				    sizeof(hint) - len, "%s%s: %s. %s",
-				    len > 0 ? " " : "", text_of(node, "name"),
-				    text_of(check, "text"), text_of(check,
+				    len > 0 ? " " : "", json_text(node, "name"),
+				    json_text(check, "text"), json_text(check,
 				    "fix"));
 		}
 	}

@@ -9,16 +9,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "json_text.h"
 #include "report.h"
 #include "state.h"
-
-static const char *
-word(const json_t *node, const char *key)
-{
-	const char *text = json_string_value(json_object_get(node, key));
-
-	return text != NULL ? text : "";
-}
 
 /* As text has it; a value that is not known is "unknown". */
 static void
@@ -36,7 +29,7 @@ set_receive_lag(json_t *member, const json_t *node, const char *end)
 {
 	lsn_t at, primary;
 
-	if (lsn_parse(word(node, "receive_lsn"), &at) != 0 ||
+	if (lsn_parse(json_text(node, "receive_lsn"), &at) != 0 ||
 	    lsn_parse(end, &primary) != 0) {
 		set_known(member, "receive_lag", NULL);
 		return;
@@ -49,13 +42,13 @@ set_receive_lag(json_t *member, const json_t *node, const char *end)
 static json_t *
 member_json(const json_t *node, const char *end)
 {
-	bool primary = strcmp(word(node, "role"), "primary") == 0;
+	bool primary = strcmp(json_text(node, "role"), "primary") == 0;
 	json_t *lag = json_object_get(node, "lag_bytes");
 	json_t *tags = json_object_get(node, "tags");
 	json_t *member = json_pack("{s:s,s:s,s:s,s:O,s:O,s:O}", "name",
-	    word(node, "name"), "role", primary ? "leader" :
-	    strcmp(word(node, "sync"), "sync") == 0 ? "sync_standby" :
-	    "replica", "state", word(node, "state"), "host",
+	    json_text(node, "name"), "role", primary ? "leader" :
+	    strcmp(json_text(node, "sync"), "sync") == 0 ? "sync_standby" :
+	    "replica", "state", json_text(node, "state"), "host",
 	    json_object_get(node, "host"), "port", json_object_get(node,
 	    "port"), "timeline", json_object_get(node, "timeline"));
 
@@ -82,10 +75,10 @@ http_add_members(json_t *status)
 	size_t i;
 
 	json_array_foreach(nodes, i, node)
-		if (strcmp(word(node, "role"), "primary") == 0)
-			end = word(node, "lsn");
+		if (strcmp(json_text(node, "role"), "primary") == 0)
+			end = json_text(node, "lsn");
 	json_array_foreach(nodes, i, node)
-		if (strcmp(word(node, "role"), "witness") != 0)
+		if (strcmp(json_text(node, "role"), "witness") != 0)
 			json_array_append_new(members, member_json(node,
 			    end));
 	json_object_set_new(status, "members", members);

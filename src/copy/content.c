@@ -18,6 +18,7 @@
 
 #include <openssl/evp.h>
 
+#include "clock.h"
 #include "fail.h"
 #include "file.h"
 
@@ -33,20 +34,11 @@
 
 static char chunk[COPY_CHUNK];		/* as it is here */
 
-int64_t
-copy_now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 /* As pg_basebackup says it. */
 static void
 say_progress(struct copy *copy, uint64_t more)
 {
-	int64_t now = copy_now_ms();
+	int64_t now = clock_now_ms();
 
 	copy->done += more;
 	if (now - copy->said_ms < SAY_MS)
@@ -70,7 +62,7 @@ sent(struct copy *copy, uint64_t bytes)
 
 	copy->sent += bytes;
 	while (copy->rate_kb != 0 && (ahead = (int64_t)(copy->sent * 1000 /
-	    1024 / copy->rate_kb) - (copy_now_ms() - copy->begun_ms)) > 0) {
+	    1024 / copy->rate_kb) - (clock_now_ms() - copy->begun_ms)) > 0) {
 		pause.tv_nsec = (ahead < SAY_MS ? ahead : SAY_MS) * 1000000;
 		nanosleep(&pause, NULL);
 		say_progress(copy, 0);

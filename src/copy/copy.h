@@ -69,7 +69,6 @@ void	tree_path(const char *directory, const char *relative, char *path);
 int	content_copy(struct copy *copy, char *errmsg);
 /* One small file alone, whose whole content the source reads at once. */
 int	content_copy_last(struct copy *copy, const char *path, char *errmsg);
-int64_t	copy_now_ms(void);
 
 /* ---- wal.c ---- */
 int	wal_ask_flushed(struct copy *copy, lsn_t *lsn, char *errmsg);

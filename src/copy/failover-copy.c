@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "control.h"
 #include "fail.h"
 #include "file.h"
@@ -260,7 +261,7 @@ run(struct copy *copy, const char *slot, char *errmsg)
 	    tree_shape(copy, errmsg) != 0 || (copy->stage == NULL &&
 	    tree_prune(copy, errmsg) != 0))
 		return -1;
-	copy->begun_ms = copy_now_ms();
+	copy->begun_ms = clock_now_ms();
 	if (content_copy(copy, errmsg) != 0 ||
 	    content_copy_last(copy, "global/pg_control", errmsg) != 0 ||
 	    write_label(copy, &from, errmsg) != 0 || (copy->stage == NULL &&

@@ -8,18 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "json_text.h"
 #include "typed.h"
 
 #define RATE_MIN_KB	32ul		/* of pg_basebackup itself */
 #define RATE_MAX_KB	1048576ul
-
-static const char *
-text_of(const json_t *object, const char *key)
-{
-	const char *text = json_string_value(json_object_get(object, key));
-
-	return text != NULL ? text : "";
-}
 
 /* "32M", "512k", "512" (kB).  0 = is none. */
 static unsigned long
@@ -76,14 +69,14 @@ clone_options_read(const char *args, struct clone_options *options)
 	options->replace = json_is_true(json_object_get(object, "replace"));
 	options->adopt = json_is_true(json_object_get(object, "adopt"));
 	snprintf(options->copy.wal_dir, sizeof(options->copy.wal_dir), "%s",
-	    text_of(copy, "wal_dir"));
+	    json_text(copy, "wal_dir"));
 	read_mappings(json_object_get(copy, "tablespaces"), &options->copy);
-	options->copy.max_rate_kb = (unsigned)parse_rate(text_of(copy,
+	options->copy.max_rate_kb = (unsigned)parse_rate(json_text(copy,
 	    "max_rate"));
 	snprintf(options->copy.compress, sizeof(options->copy.compress),
-	    "%s", text_of(copy, "compress"));
+	    "%s", json_text(copy, "compress"));
 	snprintf(options->source, sizeof(options->source), "%s",
-	    text_of(copy, "source"));
+	    json_text(copy, "source"));
 	options->tunnel_port = port > 0 && port <= UINT16_MAX ?
 	    (uint16_t)port : 0;
 	options->verify = json_is_true(json_object_get(copy, "verify"));
@@ -110,7 +103,7 @@ clone_options_check(const json_t *copy, char *errmsg)
 	const char *text, *old;
 	json_t *new;
 
-	text = text_of(copy, "wal_dir");
+	text = json_text(copy, "wal_dir");
 	if (text[0] != '\0' && check_path("--wal-dir", text, errmsg) != 0)
 		return -1;
 	if (json_object_size(tablespaces) > POSTGRES_MAPPINGS_MAX) {
@@ -123,14 +116,14 @@ clone_options_check(const json_t *copy, char *errmsg)
 		    check_path("tablespace", json_is_string(new) ?
 		    json_string_value(new) : "", errmsg) != 0)
 			return -1;
-	text = text_of(copy, "max_rate");
+	text = json_text(copy, "max_rate");
 	if (text[0] != '\0' && parse_rate(text) == 0)
 		snprintf(errmsg, ERRMSG_MAX, "--max-rate is from 32k to 1024M "
 		    "a second, not \"%.64s\"", text);
-	else if (!is_one_of(text = text_of(copy, "compress"), compress))
+	else if (!is_one_of(text = json_text(copy, "compress"), compress))
 		snprintf(errmsg, ERRMSG_MAX, "--compress is zstd, gzip or "
 		    "none, not \"%.64s\"", text);
-	else if (!is_one_of(text = text_of(copy, "via"), via))
+	else if (!is_one_of(text = json_text(copy, "via"), via))
 		snprintf(errmsg, ERRMSG_MAX, "--via is direct or ssh, not "
 		    "\"%.64s\"", text);
 	else

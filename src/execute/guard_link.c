@@ -26,6 +26,7 @@
 #include <unistd.h>
 
 #include "cgroup.h"
+#include "clock.h"
 #include "procfs.h"
 
 #ifndef SYS_pidfd_open
@@ -45,15 +46,6 @@ struct guard_process {
 	bool member;			/* to be killed */
 };
 
-static int64_t
-now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 /* Waits for fd to be readable; false when the time is up. */
 static bool
 wait_readable(int fd, int64_t until_ms)
@@ -63,7 +55,7 @@ wait_readable(int fd, int64_t until_ms)
 	int r;
 
 	for (;;) {
-		left = until_ms - now_ms();
+		left = until_ms - clock_now_ms();
 		r = poll(&pfd, 1, left > 0 ? (int)left : 0);
 		if (r > 0)
 			return true;
@@ -225,7 +217,7 @@ guard_start(const struct guard_options *options, char *errmsg)
 		return -1;
 	}
 	/* End of file: the program has exited and the daemon let go of it. */
-	answered = read_error_line(pipe_fds[0], now_ms() + START_TIMEOUT_MS,
+	answered = read_error_line(pipe_fds[0], clock_now_ms() + START_TIMEOUT_MS,
 	    line, sizeof(line));
 	close(pipe_fds[0]);
 	if (!answered)
@@ -312,7 +304,7 @@ receive_page(const char *path, struct guard_link *link, int *page_fd,
 	msg.msg_iovlen = 1;
 	msg.msg_control = &control;
 	msg.msg_controllen = sizeof(control.space);
-	if (!wait_readable(link->fd, now_ms() + ATTACH_TIMEOUT_MS)) {
+	if (!wait_readable(link->fd, clock_now_ms() + ATTACH_TIMEOUT_MS)) {
 		snprintf(errmsg, ERRMSG_MAX, "the guard (process %d) did not "
 		    "answer within %d ms", link->guard_pid, ATTACH_TIMEOUT_MS);
 		errno = ETIMEDOUT;
@@ -691,14 +683,14 @@ int
 guard_kill_all(struct guard_link *link, int timeout_ms, char *errmsg)
 {
 	const struct timespec pause = { 0, ROUND_PAUSE_MS * 1000000L };
-	int64_t until_ms = now_ms() + timeout_ms;
+	int64_t until_ms = clock_now_ms() + timeout_ms;
 	int left, alive;
 
 	for (;;) {
 		left = guard_kill_step(link, &alive, errmsg);
 		if (left == 0)
 			return 0;
-		if (now_ms() >= until_ms)
+		if (clock_now_ms() >= until_ms)
 			break;
 		nanosleep(&pause, NULL);
 	}

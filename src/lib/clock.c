@@ -17,6 +17,12 @@ monotime_now(void)
 }
 
 int64_t
+clock_now_ms(void)
+{
+	return monotime_now().ns / 1000000;
+}
+
+int64_t
 clock_wall_us(void)
 {
 	struct timespec ts;

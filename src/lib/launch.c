@@ -22,6 +22,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "directories.h"
 #include "fail.h"
 #include "shorten.h"
@@ -49,15 +50,6 @@ static const char *const unit_dirs[] = {
 	"/lib/systemd/system"
 };
 
-
-static int64_t
-now_ms(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_BOOTTIME, &ts);
-	return (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / 1000000;
-}
 
 void
 launch_unit(const char *conf_file, char unit[UNIT_NAME_MAX])
@@ -154,7 +146,7 @@ socket_accepts(const char *path)
 static int
 wait_accepting(const struct conf *conf, int pidfd, int timeout_ms)
 {
-	const int64_t deadline = now_ms() + timeout_ms;
+	const int64_t deadline = clock_now_ms() + timeout_ms;
 	char path[CONF_PATH_MAX + 16];
 
 	snprintf(path, sizeof(path), "%s/control.sock", conf->run_dir);
@@ -163,7 +155,7 @@ wait_accepting(const struct conf *conf, int pidfd, int timeout_ms)
 
 		if (socket_accepts(path))
 			return 1;
-		if (now_ms() >= deadline)
+		if (clock_now_ms() >= deadline)
 			return 0;
 		if (poll(&pfd, pidfd < 0 ? 0 : 1, LOOK_MS) == 1)
 			return socket_accepts(path) ? 1 : -1;

@@ -112,14 +112,6 @@ end_worker(struct clone_watch *watch)
 
 /* ---- what the worker says ---- */
 
-static const char *
-text_of(json_t *line, const char *key)
-{
-	const char *text = json_string_value(json_object_get(line, key));
-
-	return text != NULL ? text : "";
-}
-
 /*
  * While it is open the host must keep its key: the worker is ended without a
  * word, and the next one asks for the same key.
@@ -153,27 +145,27 @@ remember_finding(struct clone_worker *worker, json_t *line)
 {
 	size_t len = strlen(worker->findings);
 
-	if (strcmp(text_of(line, "level"), "fail") == 0)
+	if (strcmp(json_text(line, "level"), "fail") == 0)
 		snprintf(worker->findings + len,
 		    sizeof(worker->findings) - len, "%s %s. %s",
-		    len > 0 ? ";" : "", text_of(line, "text"),
-		    text_of(line, "hint"));
+		    len > 0 ? ";" : "", json_text(line, "text"),
+		    json_text(line, "hint"));
 }
 
 static void
 remember_error(struct clone_worker *worker, json_t *line)
 {
-	const char *hint = text_of(line, "hint");
+	const char *hint = json_text(line, "hint");
 
 	worker->ended = worker->failed = true;
 	worker->changed = json_is_true(json_object_get(line, "changed"));
 	if (worker->findings[0] != '\0') {
 		snprintf(worker->text, sizeof(worker->text), "%.150s:%.600s",
-		    text_of(line, "text"), worker->findings);
+		    json_text(line, "text"), worker->findings);
 		return;
 	}
 	snprintf(worker->text, sizeof(worker->text), "%.390s%s%.400s",
-	    text_of(line, "text"), hint[0] != '\0' ? "\n" : "", hint);
+	    json_text(line, "text"), hint[0] != '\0' ? "\n" : "", hint);
 }
 
 /* For a person: true when that is all that becomes of a line. */
@@ -181,8 +173,8 @@ static bool
 say_line(struct clone_worker *worker, json_t *line, const char *type)
 {
 	char text[ERRMSG_MAX * 3];
-	const char *hint = text_of(line, "hint");
-	const bool lost = strncmp(text_of(line, "text"), "not kept: ", 10) == 0;
+	const char *hint = json_text(line, "hint");
+	const bool lost = strncmp(json_text(line, "text"), "not kept: ", 10) == 0;
 
 	if (worker->data == NULL && (lost || strcmp(type, "tls") == 0))
 		worker->data = json_pack("{s:[]}", "not_kept");
@@ -194,10 +186,10 @@ say_line(struct clone_worker *worker, json_t *line, const char *type)
 	else if (worker->say == NULL)
 		remember_finding(worker, line);
 	else if (strcmp(type, "progress") == 0)
-		worker->say(worker->arg, text_of(line, "text"));
+		worker->say(worker->arg, json_text(line, "text"));
 	else if (strcmp(type, "finding") == 0) {
 		snprintf(text, sizeof(text), "%s: %.600s%s%.600s",
-		    text_of(line, "level"), text_of(line, "text"),
+		    json_text(line, "level"), json_text(line, "text"),
 		    hint[0] != '\0' ? ". " : "", hint);
 		worker->say(worker->arg, text);
 	}
@@ -217,7 +209,7 @@ worker_line(void *arg, const char *text, bool is_error)
 		return;
 	}
 	line = json_loads(text, 0, NULL);
-	type = text_of(line, "type");
+	type = json_text(line, "type");
 	if (worker->done != NULL && say_line(worker, line, type)) {
 		json_decref(line);
 		return;
@@ -228,14 +220,14 @@ worker_line(void *arg, const char *text, bool is_error)
 		    worker->watch);
 	} else if (strcmp(type, "progress") == 0) {
 		log_info("clone", "%s: %s", worker->job.name,
-		    text_of(line, "text"));
+		    json_text(line, "text"));
 		/* Undoing must not overwrite why. */
 		if (worker->job.step != JOB_STEP_UNDO)
 			propose_step(clones, worker->job.id, 0, 0,
-			    text_of(line, "text"), NULL, NULL);
+			    json_text(line, "text"), NULL, NULL);
 	} else if (strcmp(type, "finding") == 0) {
 		log_info("clone", "%s: %s: %s", worker->job.name,
-		    text_of(line, "level"), text_of(line, "text"));
+		    json_text(line, "level"), json_text(line, "text"));
 		remember_finding(worker, line);
 	} else if (strcmp(type, "tunnel") == 0) {
 		worker->carrying = true;

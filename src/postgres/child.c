@@ -24,6 +24,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "shorten.h"
 
 #define OUTPUT_MAX_DEFAULT	(1024 * 1024)
@@ -484,15 +485,6 @@ child_free(struct child *child)
 
 /* --- In a worker ---------------------------------------------------------- */
 
-static int64_t
-now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 static void
 close_from(int first)
 {
@@ -704,12 +696,12 @@ static bool
 run_wait(struct run *run, uint32_t timeout_ms)
 {
 	int64_t deadline = timeout_ms == 0 ? INT64_MAX :
-	    now_ms() + timeout_ms;
+	    clock_now_ms() + timeout_ms;
 	int64_t kill_at = INT64_MAX, drain_until = INT64_MAX, now;
 	bool open = true, timed_out = false, ended = false;
 	int pause_ms = 0;
 
-	while (!ended || (open && now_ms() < drain_until)) {
+	while (!ended || (open && clock_now_ms() < drain_until)) {
 		struct pollfd fds[] = {
 			{ run->out.open ? run->out.fd : -1, POLLIN, 0 },
 			{ run->err.open ? run->err.fd : -1, POLLIN, 0 }
@@ -725,7 +717,7 @@ run_wait(struct run *run, uint32_t timeout_ms)
 		if (fds[1].revents != 0)
 			collect(&run->err);
 		open = run->out.open || run->err.open;
-		now = now_ms();
+		now = clock_now_ms();
 		if (!ended && has_ended(run->pid)) {
 			ended = true;
 			drain_until = now + DRAIN_MS;

@@ -18,6 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "fail.h"
 #include "limits.h"
 #include "message.h"
@@ -55,7 +56,7 @@ collect(int fd, char *out, size_t size, int64_t deadline)
 
 	for (;;) {
 		struct pollfd pfd = { .fd = fd, .events = POLLIN };
-		int64_t left = deadline - message_now_ms();
+		int64_t left = deadline - clock_now_ms();
 		bool full = len + 1 >= size;
 
 		out[len] = '\0';
@@ -78,7 +79,7 @@ wait_end(pid_t pid, int64_t deadline)
 {
 	int pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
 	struct pollfd pfd = { .fd = pidfd, .events = POLLIN };
-	int64_t left = deadline - message_now_ms();
+	int64_t left = deadline - clock_now_ms();
 	int rc;
 
 	if (pidfd < 0)
@@ -94,7 +95,7 @@ static int
 run(const char *const argv[], char *out, size_t size, int error_fd,
     int timeout_ms, char *errmsg)
 {
-	const int64_t deadline = message_now_ms() + timeout_ms;
+	const int64_t deadline = clock_now_ms() + timeout_ms;
 	int output[2], status[2], error = 0, wstatus = 0;
 	bool late;
 	pid_t pid;

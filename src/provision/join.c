@@ -18,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "conf.h"
 #include "control.h"
 #include "join_client.h"
@@ -106,7 +107,7 @@ read_token(const char *path, struct token *token, struct problem *problem)
 static json_t *
 ask(struct joining *j, json_t *args, struct problem *problem)
 {
-	const int64_t deadline = message_now_ms() + ROUND_MS;
+	const int64_t deadline = clock_now_ms() + ROUND_MS;
 	unsigned next = 0;
 	json_t *data;
 	bool moved;
@@ -126,7 +127,7 @@ ask(struct joining *j, json_t *args, struct problem *problem)
 		}
 		data = NULL;
 		/* Some were reached: one of them is about to be elected. */
-		if (next == 0 || message_now_ms() > deadline)
+		if (next == 0 || clock_now_ms() > deadline)
 			break;
 		next = 0;
 		pause_ms(AGAIN_MS);
@@ -264,7 +265,7 @@ find_job(const json_t *answer, const char *node)
 static int
 await_member(struct joining *j, const char *run_dir, struct problem *problem)
 {
-	int64_t heard = message_now_ms();
+	int64_t heard = clock_now_ms();
 	char last[1024] = "";
 	const char *state, *text;
 	json_t *answer;
@@ -278,7 +279,7 @@ await_member(struct joining *j, const char *run_dir, struct problem *problem)
 		if (strcmp(text, last) != 0) {
 			snprintf(last, sizeof(last), "%s", text);
 			say(last);
-			heard = message_now_ms();
+			heard = clock_now_ms();
 		}
 		if (strcmp(state, "done") == 0 || strcmp(state, "failed") == 0)
 			break;
@@ -287,7 +288,7 @@ await_member(struct joining *j, const char *run_dir, struct problem *problem)
 		answer = ask_here(run_dir, "explain");
 		if (json_is_true(json_object_get(json_object_get(answer,
 		    "data"), "removed")) ||
-		    (job == NULL && message_now_ms() - heard > HEARD_MS)) {
+		    (job == NULL && clock_now_ms() - heard > HEARD_MS)) {
 			problem_set(problem, "%s did not become a member%s%s",
 			    j->token.node, last[0] != '\0' ? ": " : "", last);
 			json_decref(answer);

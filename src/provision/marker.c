@@ -18,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "file.h"
 
 #define LOCK_MS		45000	/* longer than the start of an agent */
@@ -146,11 +147,11 @@ marker_is_of(const struct marker *marker, const struct marker_owner *owner)
 static int
 take_lock(int fd, struct problem *problem)
 {
-	const int64_t deadline = message_now_ms() + LOCK_MS;
+	const int64_t deadline = clock_now_ms() + LOCK_MS;
 	const struct timespec pause = { .tv_nsec = LOCK_LOOK_MS * 1000000 };
 
 	while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-		if (message_now_ms() >= deadline) {
+		if (clock_now_ms() >= deadline) {
 			problem_set(problem, "another failover-provision is "
 			    "at work on this host");
 			return problem_hint(problem, "Wait until its job has "

@@ -14,19 +14,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "json_text.h"
 #include "shorten.h"
 
 #define WRITE_TIMEOUT_MS	30000
-
-int64_t
-message_now_ms(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_BOOTTIME, &ts);
-	return (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / 1000000;
-}
 
 int
 problem_set(struct problem *problem, const char *format, ...)
@@ -88,7 +80,7 @@ wait_ready(int fd, short events, int64_t deadline)
 {
 	for (;;) {
 		struct pollfd pfd = { .fd = fd, .events = events };
-		int64_t left = deadline - message_now_ms();
+		int64_t left = deadline - clock_now_ms();
 		int rc = poll(&pfd, 1, left < 0 ? 0 : (int)left);
 
 		if (rc > 0)
@@ -104,7 +96,7 @@ int
 message_read_line(int fd, struct line_buffer *buffer, int timeout_ms,
     char **line, struct problem *problem)
 {
-	const int64_t deadline = message_now_ms() + timeout_ms;
+	const int64_t deadline = clock_now_ms() + timeout_ms;
 	char *space;
 	size_t room;
 	ssize_t n;
@@ -153,7 +145,7 @@ message_parse(const char *line, struct problem *problem)
 int
 message_write(int fd, json_t *message)
 {
-	const int64_t deadline = message_now_ms() + WRITE_TIMEOUT_MS;
+	const int64_t deadline = clock_now_ms() + WRITE_TIMEOUT_MS;
 	char *line = json_line(message);
 	size_t len, done = 0;
 	ssize_t n;

@@ -40,9 +40,6 @@ void	line_buffer_added(struct line_buffer *buffer, size_t len);
  * line_buffer_space(); NULL when there is none yet. */
 char	*line_buffer_take(struct line_buffer *buffer);
 
-/* CLOCK_BOOTTIME; deadlines here are points on it. */
-int64_t	message_now_ms(void);
-
 /* 1 a line, 0 the other side has closed, -1 with problem. */
 int	message_read_line(int fd, struct line_buffer *buffer,
 	    int timeout_ms, char **line, struct problem *problem);

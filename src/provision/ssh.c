@@ -22,6 +22,8 @@
 
 #include <libssh2.h>
 
+#include "clock.h"
+
 #define RESOLVE_MS	15000
 #define CONNECT_MS	10000	/* for each address */
 #define HANDSHAKE_MS	20000
@@ -169,7 +171,7 @@ wait_socket(struct ssh *ssh, int64_t deadline)
 {
 	int directions = libssh2_session_block_directions(ssh->session);
 	struct pollfd pfd = { .fd = ssh->fd };
-	int64_t left = deadline - message_now_ms();
+	int64_t left = deadline - clock_now_ms();
 	int rc;
 
 	if ((directions & LIBSSH2_SESSION_BLOCK_OUTBOUND) != 0)
@@ -209,7 +211,7 @@ read_exactly(int fd, unsigned char *data, size_t size, int64_t deadline)
 
 	while (done < size) {
 		struct pollfd pfd = { .fd = fd, .events = POLLIN };
-		int64_t left = deadline - message_now_ms();
+		int64_t left = deadline - clock_now_ms();
 		ssize_t n;
 
 		if (left <= 0 || poll(&pfd, 1, (int)left) <= 0)
@@ -239,7 +241,7 @@ static int
 offered_algorithms(const struct ssh_destination *to, char *list, size_t size)
 {
 	static const char ours[] = "SSH-2.0-failoverd\r\n";
-	const int64_t deadline = message_now_ms() + HANDSHAKE_MS;
+	const int64_t deadline = clock_now_ms() + HANDSHAKE_MS;
 	unsigned char packet[8192], *p = packet + 18;
 	struct problem ignored;
 	int fd = connect_host(to, &ignored), rc = -1;
@@ -321,7 +323,7 @@ handshake_problem(struct ssh *ssh, int rc, struct problem *problem)
 static void
 drop_session(struct ssh *ssh)
 {
-	const int64_t deadline = message_now_ms() + CLOSE_MS;
+	const int64_t deadline = clock_now_ms() + CLOSE_MS;
 	int rc;
 
 	if (ssh->session != NULL) {
@@ -341,7 +343,7 @@ static int
 start_session(struct ssh *ssh, const char *algorithms,
     struct problem *problem)
 {
-	const int64_t deadline = message_now_ms() + HANDSHAKE_MS;
+	const int64_t deadline = clock_now_ms() + HANDSHAKE_MS;
 	const char *blob;
 	size_t len = 0;
 	int rc, type = 0;
@@ -661,7 +663,7 @@ static int
 log_in(struct ssh *ssh, struct problem *problem)
 {
 	const struct ssh_destination *to = ssh->to;
-	const int64_t deadline = message_now_ms() + LOGIN_MS;
+	const int64_t deadline = clock_now_ms() + LOGIN_MS;
 	int rc;
 
 	WAITING(ssh, rc, deadline, libssh2_userauth_publickey_fromfile_ex(
@@ -695,7 +697,7 @@ ssh_open(const struct ssh_destination *destination, struct problem *problem)
 void
 ssh_close(struct ssh *ssh)
 {
-	const int64_t deadline = message_now_ms() + CLOSE_MS;
+	const int64_t deadline = clock_now_ms() + CLOSE_MS;
 	int rc;
 
 	if (ssh == NULL)
@@ -712,7 +714,7 @@ int
 ssh_exec(struct ssh *ssh, const char *command, int timeout_ms,
     struct problem *problem)
 {
-	const int64_t deadline = message_now_ms() + timeout_ms;
+	const int64_t deadline = clock_now_ms() + timeout_ms;
 	int rc = 0;
 
 	while (ssh->channel == NULL && rc == 0) {
@@ -746,7 +748,7 @@ int
 ssh_write(struct ssh *ssh, const char *text, size_t len, int timeout_ms,
     struct problem *problem)
 {
-	const int64_t deadline = message_now_ms() + timeout_ms;
+	const int64_t deadline = clock_now_ms() + timeout_ms;
 	size_t done = 0;
 	ssize_t n;
 
@@ -785,7 +787,7 @@ int
 ssh_read_line(struct ssh *ssh, int timeout_ms, char **line,
     struct problem *problem)
 {
-	const int64_t deadline = message_now_ms() + timeout_ms;
+	const int64_t deadline = clock_now_ms() + timeout_ms;
 	char *space;
 	size_t room;
 	ssize_t n;
@@ -815,7 +817,7 @@ ssh_read_line(struct ssh *ssh, int timeout_ms, char **line,
 int
 ssh_exit_status(struct ssh *ssh, char *said, size_t size)
 {
-	const int64_t deadline = message_now_ms() + CLOSE_MS;
+	const int64_t deadline = clock_now_ms() + CLOSE_MS;
 	int rc;
 
 	read_stderr(ssh);

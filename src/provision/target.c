@@ -26,6 +26,7 @@
 #include <openssl/ssl.h>
 
 #include "check.h"
+#include "clock.h"
 #include "config.h"
 #include "job.h"
 #include "launch.h"
@@ -118,13 +119,13 @@ static void
 await_copy(const struct marker *marker)
 {
 	const struct timespec pause = { .tv_nsec = 100000000 };
-	const int64_t deadline = message_now_ms() + COPY_GONE_MS;
+	const int64_t deadline = clock_now_ms() + COPY_GONE_MS;
 	char path[CONF_PATH_MAX];
 
 	snprintf(path, sizeof(path), "%.400s/markers/clone",
 	    marker->state_dir);
 	while (access(path, F_OK) == 0 && agent_find(marker->run_dir) != 0 &&
-	    message_now_ms() < deadline)
+	    clock_now_ms() < deadline)
 		nanosleep(&pause, NULL);
 }
 
