@@ -8,6 +8,8 @@
 
 /* What is no UTF-8 becomes question marks; the caller owns the result. */
 json_t	*control_text(const char *text);
+/* Returns the lines of text as an array, which the caller owns. */
+json_t	*control_lines(const char *text);
 
 /* A member of an object; "" and 0 where there is none, or no object. */
 const char *json_text(const json_t *object, const char *key);

@@ -9,7 +9,7 @@
 #include <microhttpd.h>
 #include <stdbool.h>
 
-#include "control_server.h"
+#include "agent_parts.h"
 
 struct ui;
 

@@ -37,11 +37,5 @@ struct virtual_ip {
 /* Adds nothing unless failover-ip has been heard lately. */
 void	virtual_ip_fill_report(const struct virtual_ip *ip, monotime_t now,
 	    struct report *report);
-/* Whether the member is known to have an address in the subnet address/bits. */
-bool	virtual_ip_covers(const struct server *server,
-	    const struct member *member, const struct ip_address *address,
-	    unsigned bits);
-/* The port of the member's PostgreSQL; 0 for a witness. */
-int	virtual_ip_port(const struct member *member);
 
 #endif

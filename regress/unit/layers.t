@@ -24,6 +24,7 @@ my @programs = qw(provision cli copy archive backup ip);
 # cannot be put too early: what it includes and what it declares must be within
 # the reach of that folder.
 my %home = (
+	'agent_parts.h' => 'lib',
 	'bootstrap_restore.h' => 'membership',
 	'check.h' => 'control',
 	'control.h' => 'net',		# only the numbers of the protocol

@@ -6,7 +6,7 @@
 
 #include "check.h"
 #include "check_rows.h"
-#include "control_server.h"
+#include "agent_parts.h"
 #include "node_asker.h"
 #include "server.h"
 

@@ -86,8 +86,6 @@ bool	request_awaits_end(const struct request *r);
 void	request_new_command(struct command *command, uint8_t type);
 /* Answers that this node belongs to no cluster yet. */
 void	request_not_member(struct request *r);
-/* The lines of a text, an array; the caller owns it. */
-json_t	*control_lines(const char *text);
 /* {"trace": [lines]}; the caller owns it. */
 json_t	*control_trace(const struct trace *trace);
 
@@ -243,9 +241,6 @@ void	control_secrets(struct request *r);
 
 /* ---- control_history.c ---- */
 void	control_history(struct request *r);
-/* Its data: of one epoch, or (0) of at most so many; the caller owns it. */
-json_t	*control_history_json(const struct state *state, uint64_t epoch,
-	    size_t most);
 void	control_events(struct request *r);
 
 /* ---- control_force.c ---- */
@@ -265,9 +260,6 @@ void	control_await_maintenance(struct request *r, uint32_t member_id);
 
 /* ---- control_tag.c ---- */
 void	control_tag(struct request *r);
-/* {"priority":5,"no_sync":true}: those that it has; the caller owns it. */
-json_t	*control_tags_json(const struct state *state,
-	    const struct member *member);
 
 /* ---- control_config.c ---- */
 void	control_config_show(struct request *r);

@@ -11,27 +11,6 @@
 #include "control_internal.h"
 #include "tags.h"
 
-json_t *
-control_tags_json(const struct state *state, const struct member *member)
-{
-	json_t *object = json_object();
-	char text[TAG_TEXT_MAX];
-	int64_t value;
-	unsigned tag;
-
-	for (tag = 0; tag < TAG_COUNT; tag++) {
-		value = tag_value(member, tag);
-		if (value == 0)
-			continue;
-		json_object_set_new(object, tag_name(tag),
-		    tag == TAG_PRIORITY ? json_integer((json_int_t)value) :
-		    tag == TAG_NO_FAILOVER || tag == TAG_NO_SYNC ?
-		    json_true() : json_string(tag_format(state, tag, value,
-		    text)));
-	}
-	return object;
-}
-
 /* By the tags alone: do enough standbys acknowledge commits? */
 static bool
 enough_acknowledge(const struct state *state)

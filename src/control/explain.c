@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control_internal.h"
 #include "copies.h"
 #include "forecast.h"
+#include "json_text.h"
 #include "liveness.h"
 #include "reach.h"
 #include "tags.h"

@@ -18,7 +18,7 @@
 #include <uv.h>
 
 #include "control.h"
-#include "control_server.h"
+#include "agent_parts.h"
 #include "coordinator.h"
 #include "execute.h"
 #include "http_crowd.h"

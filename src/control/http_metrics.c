@@ -12,7 +12,7 @@
 #include "archiver.h"
 #include "backup_outcome.h"
 #include "check.h"
-#include "control_server.h"
+#include "agent_parts.h"
 #include "coordinator.h"
 #include "copies.h"
 #include "curves_keep.h"

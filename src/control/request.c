@@ -45,23 +45,6 @@ request_not_member(struct request *r)
 }
 
 json_t *
-control_lines(const char *text)
-{
-	json_t *array = json_array();
-	const char *end;
-
-	while (*text != '\0') {
-		end = strchr(text, '\n');
-		if (end == NULL)
-			end = text + strlen(text);
-		json_array_append_new(array, json_stringn(text,
-		    (size_t)(end - text)));
-		text = *end == '\n' ? end + 1 : end;
-	}
-	return array;
-}
-
-json_t *
 control_trace(const struct trace *trace)
 {
 	json_t *array = json_array();

@@ -6,8 +6,10 @@
 
 #include <jansson.h>
 
-#include "control_server.h"
+#include "agent_parts.h"
+#include "ip_address.h"
 #include "local.h"
+#include "server.h"
 
 /* The caller owns it.  NULL: this node is no member of a cluster yet. */
 json_t	*status_json(const struct control_parts *parts, int *exit_status);
@@ -23,5 +25,12 @@ bool	status_backup_is_late(const struct state *state, unsigned number);
 
 /* Its warnings about nodes that are configured differently; the caller's. */
 json_t	*status_differences(const struct coordinator *coordinator);
+
+/* Whether the member is known to have an address in the subnet address/bits. */
+bool	virtual_ip_covers(const struct server *server,
+	    const struct member *member, const struct ip_address *address,
+	    unsigned bits);
+/* The port of the member's PostgreSQL; 0 for a witness. */
+int	virtual_ip_port(const struct member *member);
 
 #endif

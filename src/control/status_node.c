@@ -8,10 +8,33 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control_internal.h"
 #include "guard.h"
+#include "json_text.h"
 #include "lag.h"
 #include "liveness.h"
+#include "tags.h"
+
+/* Returns the tags that the member has, such as {"priority":5}. */
+static json_t *
+control_tags_json(const struct state *state, const struct member *member)
+{
+	json_t *object = json_object();
+	char text[TAG_TEXT_MAX];
+	int64_t value;
+	unsigned tag;
+
+	for (tag = 0; tag < TAG_COUNT; tag++) {
+		value = tag_value(member, tag);
+		if (value == 0)
+			continue;
+		json_object_set_new(object, tag_name(tag),
+		    tag == TAG_PRIORITY ? json_integer((json_int_t)value) :
+		    tag == TAG_NO_FAILOVER || tag == TAG_NO_SYNC ?
+		    json_true() : json_string(tag_format(state, tag, value,
+		    text)));
+	}
+	return object;
+}
 
 static json_t *
 json_lsn(lsn_t lsn)

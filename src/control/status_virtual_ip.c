@@ -3,12 +3,12 @@
  * still reach the primary by it after a failover.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "launch.h"
 #include "primary_health.h"
 #include "status_internal.h"
-#include "virtual_ip.h"
 
 #define TAKE_MS	1000	/* for a new primary to take the address and say so */
 
@@ -18,6 +18,37 @@ struct cluster_ip {
 	struct ip_address address;
 	unsigned prefix;
 };
+
+int
+virtual_ip_port(const struct member *member)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+
+	return conf_split_address(member->pg_address, "5432", host,
+	    sizeof(host), port, sizeof(port), errmsg) == 0 ?
+	    (int)strtol(port, NULL, 10) : 0;
+}
+
+bool
+virtual_ip_covers(const struct server *server, const struct member *member,
+    const struct ip_address *address, unsigned bits)
+{
+	const char *advertised[] = { member->address, member->pg_address };
+	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+	const struct origin *origins = server->origins.origins;
+	unsigned i;
+
+	for (i = 0; i < 2; i++)
+		if (conf_split_address(advertised[i], "5432", host,
+		    sizeof(host), port, sizeof(port), errmsg) == 0 &&
+		    ip_address_contains(address, bits, host))
+			return true;
+	for (i = 0; i < server->origins.count; i++)
+		if (strcmp(origins[i].node, member->name) == 0 &&
+		    ip_address_contains(address, bits, origins[i].number))
+			return true;
+	return false;
+}
 
 /* NULL if the member's agent has not been heard lately. */
 static const struct report_virtual_ip *

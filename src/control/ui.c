@@ -12,10 +12,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent_parts.h"
 #include "backups.h"
-#include "control_internal.h"
 #include "curves_keep.h"
 #include "explain.h"
+#include "history.h"
+#include "json_text.h"
 #include "status.h"
 #include "ui_clusters.h"
 #include "ui_host.h"

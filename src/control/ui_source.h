@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <microhttpd.h>
 
-#include "control_server.h"
+#include "agent_parts.h"
 #include "local.h"
 
 /* Few: health checks need the connections that these would hold. */

@@ -15,45 +15,13 @@
 #include "fail.h"
 #include "http.h"
 #include "shorten.h"
+#include "status.h"
 
 #define RENEW_MS	1000
 #define GONE_MS		3000	/* without a request, failover-ip has ended */
 #define PROBE_EVERY_MS	5000
 #define PROBE_WAIT_MS	900
 #define PROBE_FAILURES	3
-
-/* ---- members ---- */
-
-int
-virtual_ip_port(const struct member *member)
-{
-	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
-
-	return conf_split_address(member->pg_address, "5432", host,
-	    sizeof(host), port, sizeof(port), errmsg) == 0 ?
-	    (int)strtol(port, NULL, 10) : 0;
-}
-
-bool
-virtual_ip_covers(const struct server *server, const struct member *member,
-    const struct ip_address *address, unsigned bits)
-{
-	const char *advertised[] = { member->address, member->pg_address };
-	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
-	const struct origin *origins = server->origins.origins;
-	unsigned i;
-
-	for (i = 0; i < 2; i++)
-		if (conf_split_address(advertised[i], "5432", host,
-		    sizeof(host), port, sizeof(port), errmsg) == 0 &&
-		    ip_address_contains(address, bits, host))
-			return true;
-	for (i = 0; i < server->origins.count; i++)
-		if (strcmp(origins[i].node, member->name) == 0 &&
-		    ip_address_contains(address, bits, origins[i].number))
-			return true;
-	return false;
-}
 
 /* ---- the report ---- */
 

@@ -60,3 +60,20 @@ json_number_of(const json_t *object, const char *key)
 {
 	return json_integer_value(json_object_get(object, key));
 }
+
+json_t *
+control_lines(const char *text)
+{
+	json_t *array = json_array();
+	const char *end;
+
+	while (*text != '\0') {
+		end = strchr(text, '\n');
+		if (end == NULL)
+			end = text + strlen(text);
+		json_array_append_new(array, json_stringn(text,
+		    (size_t)(end - text)));
+		text = *end == '\n' ? end + 1 : end;
+	}
+	return array;
+}
