@@ -101,7 +101,7 @@ subtest 'status, JSON' => sub {
 	    upstream slot tags pending_restart incarnation agent_version
 	    server_version reachable age_ms message) ], [],
 	    'every field of a node');
-	my ($page) = slurp("$FindBin::Bin/../../src/cli/failoverctl.1") =~
+	my ($page) = slurp("$FindBin::Bin/../../doc/failoverctl.1") =~
 	    /^\.Sh JSON OUTPUT\n(.*?)^\.Sh/ms;
 	is_deeply([ grep { $page !~ /"\Q$_\E"/ } sort keys %$status,
 	    keys %$node, keys %{$node->{guard}} ], [],

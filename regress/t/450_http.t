@@ -85,7 +85,7 @@ is(code_of($primary, '/primary', 'DELETE'), 405, 'nothing can be changed');
 is($code, 404, 'no such path');
 my @paths = map { $_->{path} } @{(eval { decode_json($body) } // {})->{paths}
     // []};
-my $page = slurp("$FindBin::Bin/../../src/agent/failoverd.8");
+my $page = slurp("$FindBin::Bin/../../doc/failoverd.8");
 cmp_ok(scalar @paths, '>', 9, '... and which there are');
 like($page, qr/^\.It (?:Pa|Li) \Q$_\E\b/m, "... $_ is in failoverd(8)")
     for @paths;

@@ -28,7 +28,7 @@ my $lan = Host::lan(apt => 1, reverse => 0, own => '127.0.1.1');
 my %host = (n2 => $lan->host('n2', postgresql => 0));
 @host{qw(n1 n3)} = $lan->hosts(qw(n1 n3), { Package::has_postgresql() });
 my $app = $lan->host('app', drivers => 1);
-my $tutorial = 'cli/failover-tutorial.7';
+my $tutorial = 'failover-tutorial.7';
 my $uri;		# the connection string, as it was printed
 my $key;		# the line for the new hosts, as it was printed
 my $failed_over = 0;	# from then on it is n1 or n3, whichever was better
@@ -292,7 +292,7 @@ my %night = (
 	    [ sub { }, undef, qr/commits|generation|only voter/ ],
 );
 
-my @rows = Manual::section('core/failover.7', 'At 3 a.m.') =~
+my @rows = Manual::section('failover.7', 'At 3 a.m.') =~
     /^\.It (.*)\n\.Dl \$ (.*)\n/mg;
 my @symptoms;
 

@@ -12,7 +12,7 @@ use Test::More;
 use Host;
 use Manual;
 
-my $page = 'backup/failover-backup.7';
+my $page = 'failover-backup.7';
 my $lan = Host::lan();
 my ($n1, $n2) = $lan->hosts('n1', 'n2');
 my $w1 = $lan->host('w1', main => 0);

@@ -10,7 +10,7 @@ use File::Basename qw(basename dirname);
 use Test::More;
 
 my $top = $ENV{FAILOVERD_SRC} // abs_path(dirname(__FILE__) . '/../..');
-my @pages = sort glob "$top/src/*/*.[1-9]";
+my @pages = sort glob "$top/doc/*.[1-9]";
 my %ours = map { basename($_) =~ /^(.*)\.(\d)$/; ("$1 $2" => $1) } @pages;
 
 cmp_ok(scalar @pages, '>=', 6, 'the pages are found');
@@ -47,7 +47,7 @@ sub help
 sub options_in { return $_[0] =~ /^  (?:-., )?--([a-z0-9-]+)/mg }
 
 # For each command, the whole text of its items, and their headings alone.
-open my $file, '<', "$top/src/cli/failoverctl.1" or BAIL_OUT("no manual: $!");
+open my $file, '<', "$top/doc/failoverctl.1" or BAIL_OUT("no manual: $!");
 my ($general, $list) = join('', <$file>) =~ /(.*)^\.Sh COMMANDS$(.*?)^\.Sh /ms;
 my ($depth, @items, %text, %heading) = (0);
 for (split /^/, $list) {

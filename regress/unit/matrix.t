@@ -22,7 +22,7 @@ sub slurp
 
 # --- The manual -------------------------------------------------------------
 
-my ($table) = slurp("$top/src/core/failover.7") =~
+my ($table) = slurp("$top/doc/failover.7") =~
     /^\.Sh VERSIONS\n.*?^\.Bd -literal\n(.*?)^\.Ed/ms;
 
 ok($table, 'failover(7) has a table of versions');

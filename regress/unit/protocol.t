@@ -90,7 +90,7 @@ formats_in
 # --- What the page says -----------------------------------------------------------
 
 my $page = do {
-	open my $in, '<', "$source/src/net/failover-protocol.7" or
+	open my $in, '<', "$source/doc/failover-protocol.7" or
 	    die "no page: $!\n";
 	local $/;
 	<$in>;

@@ -44,13 +44,13 @@ find(sub { $folders{"$File::Find::dir/"} = 1 if /\.c$/ }, 'src');
 is_deeply(first_words(rows('Where to look')), [ sort keys %folders ],
     '... with every folder of src, and no other');
 
-my @pages = map { basename($_) =~ s/\.(\d)$/($1)/r } glob 'src/*/*.[1-9]';
+my @pages = map { basename($_) =~ s/\.(\d)$/($1)/r } glob 'doc/*.[1-9]';
 push @pages, grep { -f } qw(NEWS contrib/README regress/README),
     glob '{contrib,regress}/*/README';
 is_deeply(first_words(rows('Documentation')), [ sort @pages ],
     '... with every page, and no other');
 
-my $tutorial = slurp('src/cli/failover-tutorial.7');
+my $tutorial = slurp('doc/failover-tutorial.7');
 like($tutorial, qr/^(?:#|n1\$|app\$) \Q$_\E$/m, "... as the tutorial has it: $_")
     for rows('Install and run');
 

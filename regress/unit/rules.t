@@ -103,7 +103,7 @@ sub items
 	return \%items;
 }
 
-my $manual = items("$source/src/core/failover-rules.7");
+my $manual = items("$source/doc/failover-rules.7");
 
 # tags_of SECTION: the tags alone.
 sub tags_of
@@ -187,7 +187,7 @@ for my $machine (sort keys %machines) {
 	    "every row of: $machine");
 }
 
-$manual = items("$source/src/core/failover-settings.7");
+$manual = items("$source/doc/failover-settings.7");
 is_deeply(tags_of('SETTINGS'), [ map { "Ic $_->[0]" } @{ $table{setting} } ],
     'every setting, in order');
 my %said = map { $_->[0] => $_->[1] } @{ $manual->{SETTINGS} };
@@ -207,14 +207,14 @@ for (@{ $table{setting} }) {
 	    "setting $name");
 }
 
-my $command = items("$source/src/cli/failoverctl.1");
+my $command = items("$source/doc/failoverctl.1");
 is_deeply([ map { $_->[0] } @{ $command->{'EXIT STATUS'} } ],
     [ map { $_->[0] } @{ $table{exit} } ],
     'failoverctl(1) has every exit status');
 
 # --- the agent's own page ---------------------------------------------------
 
-my $daemon = items("$source/src/agent/failoverd.8");
+my $daemon = items("$source/doc/failoverd.8");
 is_deeply([ map { $_->[0] } @{ $daemon->{HOOKS} } ],
     [ map { "Pa $_->[0]" } @{ $table{hook} } ],
     'failoverd(8) has every hook, in order');
@@ -243,7 +243,7 @@ for my $file (glob("$source/src/{*,*/*}/*.c")) {
 is_deeply([ sort keys %logged ], [ map { $_->[0] } @{ $table{tag} } ],
     'the tags that are logged are those of the list');
 
-my $conf = items("$source/src/lib/failoverd.conf.5");
+my $conf = items("$source/doc/failoverd.conf.5");
 my @keys = map { $_->[0] } @{ $table{key} };
 is_deeply([ sort map { $_->[0] } map { @{ $conf->{$_} } }
     grep { /^Keys/ || /^DESCRIPTION/ } sort keys %$conf ],

@@ -116,7 +116,7 @@ sub host_with_settings
 sub add
 {
 	my ($self, $way, @drivers) = @_;
-	my @steps = Manual::steps('cli/failover-clients.7', $section{$way});
+	my @steps = Manual::steps('failover-clients.7', $section{$way});
 	my $uri = pop(@steps)->{line};
 
 	$self->type_step($_) for @steps;

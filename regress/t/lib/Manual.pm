@@ -12,7 +12,7 @@ use Host;
 sub section
 {
 	my ($page, $title) = @_;
-	my $source = Host::slurp("$ENV{FAILOVERD_SRC}/src/$page") =~ s/\\&//gr;
+	my $source = Host::slurp("$ENV{FAILOVERD_SRC}/doc/$page") =~ s/\\&//gr;
 	my (undef, $text) = $source =~ /^(\.S[hs]) \Q$title\E\n(.*?)^\1 /ms or
 	    die "$page has no section \"$title\"\n";
 

@@ -32,7 +32,7 @@ sub host { return $_[0]{lan}{hosts}{$_[1]} }
 sub lines
 {
 	my ($title) = @_;
-	my ($text) = Host::slurp("$ENV{FAILOVERD_SRC}/src/membership/failover-takeover.7")
+	my ($text) = Host::slurp("$ENV{FAILOVERD_SRC}/doc/failover-takeover.7")
 	    =~ /^\.S[hs] \Q$title\E$(.*?)^\.S[hs] /ms or die "no section $title\n";
 
 	return $text =~ /^(\w+[\$#] .*)/mg;
