@@ -11,7 +11,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "wire.h"
+#include "net/wire.h"
 
 #include "../unit/cluster.h"
 

@@ -4,12 +4,12 @@
  *
  * Every option of an adopted configuration must have an outcome.
  */
-#include "credentials_file.h"
+#include "backup/credentials_file.h"
 #include "fuzz.h"
-#include "json_text.h"
-#include "limits.h"
-#include "pgbackrest_adopt.h"
-#include "text_lines.h"
+#include "lib/json_text.h"
+#include "core/limits.h"
+#include "backup/pgbackrest_adopt.h"
+#include "lib/text_lines.h"
 
 static void
 try_adoption(const json_t *lines)

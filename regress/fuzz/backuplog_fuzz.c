@@ -4,8 +4,8 @@
  * A warning must be one line, and a command must never grow.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/lib/pgbackrest_async.c"
-#include "../../src/lib/pgbackrest_log.c"
+#include "../../src/backup/pgbackrest/pgbackrest_async.c"
+#include "../../src/backup/pgbackrest/pgbackrest_log.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include <stdlib.h>

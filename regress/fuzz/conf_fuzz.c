@@ -5,7 +5,7 @@
  * same.  Each line is a KEY=VALUE and an address as well.
  * The text is also read as a file of `config apply` and as a pg_hba.conf.
  */
-#include "conf.h"
+#include "lib/conf.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,10 +14,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "configuration_file.h"
+#include "configuration/configuration_file.h"
 #include "fuzz.h"
-#include "rule_list.h"
-#include "tls_in_use.h"
+#include "configuration/rule_list.h"
+#include "postgres/tls_in_use.h"
 
 const char *__lsan_default_suppressions(void);
 

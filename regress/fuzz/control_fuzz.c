@@ -10,15 +10,15 @@
 #include "../../src/control/control.c"
 
 #include "../fixtures/golden.h"
-#include "backups.h"
-#include "check.h"
-#include "configuration_keeper.h"
-#include "curves_keep.h"
-#include "drift_watch.h"
-#include "execute.h"
+#include "backup/backups.h"
+#include "check/check.h"
+#include "configuration/configuration_keeper.h"
+#include "status/curves_keep.h"
+#include "configuration/drift_watch.h"
+#include "execute/execute.h"
 #include "fuzz.h"
-#include "provision.h"
-#include "workers.h"
+#include "host/provision.h"
+#include "lib/workers.h"
 
 static struct local local;
 static struct server server;

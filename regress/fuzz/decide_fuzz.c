@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "decide.h"
+#include "core/decide.h"
 #include "fuzz.h"
-#include "wire.h"
+#include "net/wire.h"
 
 #define TIME_US	1700000000000000
 #define NOW_MS	1000000

@@ -5,14 +5,14 @@
  * answer but those that failoverd(8) lists, and 200 on /primary only from a
  * primary that may have clients.
  */
-#include "http.h"
+#include "web/http.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../src/control/http_haproxy.h"
+#include "../../src/web/http_haproxy.h"
 #include "fuzz.h"
-#include "typed.h"
+#include "core/typed.h"
 
 static void
 check_size(const char *text)

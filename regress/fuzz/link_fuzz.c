@@ -13,10 +13,10 @@
 
 #include "../fixtures/golden.h"
 #include "../../src/agent/agent.h"
-#include "membership.h"
-#include "wire.h"
-#include "secrets.h"
-#include "tls.h"
+#include "membership/membership.h"
+#include "net/wire.h"
+#include "membership/secrets.h"
+#include "net/tls.h"
 
 static int	fuzz_read(void *to, int size);
 static int	fuzz_write(const void *bytes, int len);
@@ -42,7 +42,7 @@ static const struct store_identity *fuzz_stored(void);
 #include "../../src/membership/welcome.c"
 
 #include "fuzz.h"
-#include "workers.h"
+#include "lib/workers.h"
 
 static uv_loop_t loop;
 static struct peers peers;

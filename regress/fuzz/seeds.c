@@ -10,7 +10,7 @@
 #include <errno.h>
 
 #include "../fixtures/table.h"
-#include "token.h"
+#include "net/token.h"
 
 static const char *top;
 static uint8_t memory[GOLDEN_MAX];

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../src/control/curves.h"
-#include "../../src/control/ui_host.h"
-#include "../../src/control/ui_line.h"
+#include "../../src/status/curves.h"
+#include "../../src/web/ui_host.h"
+#include "../../src/web/ui_line.h"
 #include "fuzz.h"
 
 #define NOW	INT64_C(30000000)

@@ -5,14 +5,14 @@
  * without page headers or padding.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/backup/wal_decode.c"
-#include "../../src/backup/wal_drops.c"
-#include "../../src/backup/wal_image.c"
-#include "../../src/backup/wal_rows.c"
+#include "../../src/backup/program/wal/wal_decode.c"
+#include "../../src/backup/program/wal/wal_drops.c"
+#include "../../src/backup/program/wal/wal_image.c"
+#include "../../src/backup/program/wal/wal_rows.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "fuzz.h"
-#include "postgres_wal_walk.h"
+#include "postgres/postgres_wal_walk.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -10,7 +10,7 @@
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "fuzz.h"
-#include "schedule.h"
+#include "core/schedule.h"
 
 #define NOW_US	INT64_C(1798326600000000)
 

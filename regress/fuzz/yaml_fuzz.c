@@ -1,9 +1,9 @@
 /*
  * yaml_fuzz.c - Patroni's configuration, from its text to the printed account.
  */
-#include "../../src/lib/yaml_json.h"
+#include "../../src/takeover/yaml_json.h"
 #include "fuzz.h"
-#include "manager_account.h"
+#include "takeover/manager_account.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

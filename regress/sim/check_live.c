@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "tags.h"
+#include "core/tags.h"
 
 /*
  * Left to the operator, to be cloned again, where that is to be asked for: a

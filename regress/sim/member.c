@@ -10,7 +10,7 @@
 
 #include "snapshot.h"
 
-#include "quorum.h"
+#include "core/quorum.h"
 
 #define UNDO_WAIT	(10 * SECOND)
 

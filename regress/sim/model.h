@@ -9,8 +9,8 @@
 #define FAILOVERD_MODEL_H
 
 #include "sim.h"
-#include "statement.h"
-#include "work_copy.h"
+#include "consensus/statement.h"
+#include "execute/work_copy.h"
 
 /* What every node reads as the replication password. */
 #define MODEL_PASSWORD		"simulated"

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 #include "model.h"
 #include "model_archive.h"
 #include "model_restore.h"

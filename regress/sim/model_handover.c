@@ -3,8 +3,8 @@
  */
 #include "model_handover.h"
 
-#include "fail.h"
-#include "work_handover.h"
+#include "lib/fail.h"
+#include "execute/work_handover.h"
 
 #define PLAIN_PID	500000
 

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "../../src/execute/server_tasks.h"
-#include "../../src/postgres/probe_internal.h"
+#include "../../src/postgres/probe/probe_internal.h"
 #include "model_handover.h"
 
 #define AGAIN	(25 * MS)	/* whoever stands still is asked that often */

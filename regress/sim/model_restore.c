@@ -4,7 +4,7 @@
  */
 #include "model_restore.h"
 
-#include "fail.h"
+#include "lib/fail.h"
 #include "model_archive.h"
 
 #define CHECKPOINT_BYTES	120

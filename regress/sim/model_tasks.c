@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 #include "model_archive.h"
 #include "model_handover.h"
 #include "snapshot.h"

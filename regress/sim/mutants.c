@@ -17,7 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 #define SECONDS_MAX	40	/* of seeds for one rule, own CPU time */
 

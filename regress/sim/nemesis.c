@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "snapshot.h"
-#include "tags.h"
+#include "core/tags.h"
 
 static int64_t delicate_until;	/* until then nothing goes wrong */
 

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "model.h"
-#include "password.h"
+#include "net/password.h"
 
 /* ---- what is seen ---- */
 

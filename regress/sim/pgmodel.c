@@ -11,7 +11,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "wal_end.h"
+#include "core/wal_end.h"
 
 void
 pg_no_data(struct pg_disk *disk)

@@ -9,7 +9,7 @@
 #define FAILOVERD_SCENARIO_H
 
 #include "sim.h"
-#include "tags.h"
+#include "core/tags.h"
 
 #define SCENARIO_LIST(X)						\
 	/* scenario_rules.c */						\

@@ -5,7 +5,7 @@
  */
 #include "scenario.h"
 
-#include "rejoin.h"
+#include "core/rejoin.h"
 
 static struct node *lost, *other;
 

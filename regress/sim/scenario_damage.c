@@ -4,7 +4,7 @@
  */
 #include "scenario.h"
 
-#include "login_check.h"
+#include "core/login_check.h"
 
 static struct node *old, *damaged;
 

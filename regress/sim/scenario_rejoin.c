@@ -6,9 +6,9 @@
 
 #include <string.h>
 
-#include "decide.h"
-#include "rejoin.h"
-#include "step.h"
+#include "core/decide.h"
+#include "core/rejoin.h"
+#include "core/step.h"
 
 static struct node *lost;
 

@@ -6,9 +6,9 @@
 
 #include <string.h>
 
-#include "decide.h"
+#include "core/decide.h"
 #include "../../src/core/state/ledger.h"
-#include "step.h"
+#include "core/step.h"
 
 /* ---- leases ---- */
 

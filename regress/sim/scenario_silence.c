@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "link_ping.h"
+#include "membership/link_ping.h"
 
 /* ---- the last round before a seal ---- */
 

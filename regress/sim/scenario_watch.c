@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "handover.h"
+#include "core/handover.h"
 #include "model_handover.h"
 
 static struct node *subject;

@@ -31,7 +31,7 @@
 
 #include "../../src/agent/agent.h"
 #include "../../src/execute/execute_internal.h"
-#include "wire.h"
+#include "net/wire.h"
 
 #define NODES_MAX	12
 #define MS		INT64_C(1000000)

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 static void
 put(struct disk_image *image, const struct store_identity *identity,

@@ -1,7 +1,7 @@
 /*
  * world.c - virtual time, the queue of events, chance, the verdict.
  */
-#include "log.h"
+#include "lib/log.h"
 #include "model.h"
 #include "sim.h"
 

@@ -344,7 +344,7 @@ sub test_suggested
 		$options{$command} = { map { $_ => 1 }
 		    ctl($command, '--help')->{out} =~ /(--[a-z-]+)/g };
 	}
-	for my $file (glob "$source/src/{*,*/*}/*.c") {
+	for my $file (glob "$source/src/{*,*/*,*/*/*}/*.c") {
 		my $text = slurp($file) =~ s{/\*.*?\*/}{}gsr;
 
 		$text =~ s/"\s*"//g;

@@ -9,7 +9,7 @@
  * Each is answered by one line; a status from the guard is printed when it
  * comes, and "closed" when the connection ends.
  */
-#include "guard_link.h"
+#include "execute/guard_link.h"
 
 #include <errno.h>
 #include <poll.h>

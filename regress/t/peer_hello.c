@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "wire.h"
+#include "net/wire.h"
 
 #define FRAME_HEAD	5u	/* u32 length, u8 type */
 

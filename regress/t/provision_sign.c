@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "conf.h"
-#include "provision.h"
-#include "tls.h"
+#include "lib/conf.h"
+#include "host/provision.h"
+#include "net/tls.h"
 
 static int
 make_ca(const char *cluster, const char *dir, char *errmsg)

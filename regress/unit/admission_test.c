@@ -4,11 +4,11 @@
  * The test stands in for the CA, the log and the guests: the key of a request
  * is its first letter, and a proposal waits until the test answers it.
  */
-#include "admission.h"
+#include "membership/admission.h"
 
 #include <string.h>
 
-#include "guests.h"
+#include "membership/guests.h"
 #include "tap.h"
 
 static struct local local;

@@ -15,13 +15,13 @@
 
 #include "../../src/agent/host_world.h"
 #include "../../src/execute/execute_internal.h"
-#include "execute.h"
-#include "file.h"
-#include "log.h"
-#include "membership.h"
-#include "password.h"
+#include "execute/execute.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "membership/membership.h"
+#include "net/password.h"
 #include "tap.h"
-#include "wire.h"
+#include "net/wire.h"
 
 #define SELF	3u		/* n3 was away */
 

@@ -1,7 +1,7 @@
 /*
  * archive_command_test.c - reading and writing an archive_command.
  */
-#include "archive_command.h"
+#include "core/archive_command.h"
 
 #include <string.h>
 

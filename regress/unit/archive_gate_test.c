@@ -2,7 +2,7 @@
  * archive_gate_test.c - which files PostgreSQL's archiver pushes, and which a
  * node lets go.
  */
-#include "archive_gate.h"
+#include "core/archive_gate.h"
 
 #include "archive_cluster.h"
 

@@ -3,7 +3,7 @@
  *
  * As `obj/mutants/archive_test` it is what notices a rule that is switched off.
  */
-#include "archive.h"
+#include "core/archive.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  * archived_test.c - what the archive lacks, by what was noted and by the
  * ledger.
  */
-#include "archived.h"
+#include "core/archived.h"
 
 #include "archive_cluster.h"
 

@@ -1,7 +1,7 @@
 /*
  * argv_split_test.c - a command as one line, split into arguments.
  */
-#include "argv_split.h"
+#include "core/argv_split.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * authorize_test.c - the line an operator is told to append.
  */
-#include "provision.h"
+#include "host/provision.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "conf.h"
-#include "limits.h"
+#include "lib/conf.h"
+#include "core/limits.h"
 #include "tap.h"
 
 #define KEY "ssh-ed25519 " \

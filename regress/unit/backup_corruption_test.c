@@ -3,7 +3,7 @@
  * another one is tried.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/backup/corruption.c"
+#include "../../src/backup/program/corruption.c"
 
 #include <stdlib.h>
 

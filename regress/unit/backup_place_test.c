@@ -3,9 +3,9 @@
  * mix with other data.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/backup/copy_directory.c"
+#include "../../src/backup/program/restore/copy_directory.c"
 #undef MB
-#include "../../src/backup/setup.c"
+#include "../../src/backup/program/setup.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include <ftw.h>

@@ -10,11 +10,11 @@
 #define engine_read	test_engine_read
 #define wal_events_read	test_wal_events_read
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/backup/era.c"
-#include "../../src/backup/plan.c"
-#include "../../src/backup/plan_fallback.c"
-#include "../../src/backup/wal_scan.c"
-#include "../../src/lib/lineage.c"
+#include "../../src/backup/program/restore/era.c"
+#include "../../src/backup/program/restore/plan.c"
+#include "../../src/backup/program/restore/plan_fallback.c"
+#include "../../src/backup/program/wal/wal_scan.c"
+#include "../../src/postgres/data/lineage.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "tap.h"

@@ -3,7 +3,7 @@
  * it is taken.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/backup/retention.c"
+#include "../../src/backup/program/retention.c"
 
 #include "tap.h"
 

@@ -3,7 +3,7 @@
  * none that could harm the cluster.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/backup/copy_settings.c"
+#include "../../src/backup/program/restore/copy_settings.c"
 
 #include <sys/stat.h>
 

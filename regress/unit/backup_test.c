@@ -1,7 +1,7 @@
 /*
  * backup_test.c - what clone_command is started with.
  */
-#include "backup.h"
+#include "execute/backup.h"
 
 #include <jansson.h>
 #include <stdlib.h>

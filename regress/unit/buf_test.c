@@ -1,7 +1,7 @@
 /*
  * buf_test.c - every length is checked, on both sides.
  */
-#include "buf.h"
+#include "core/buf.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * candidate_test.c - the numbered rules of candidate.h, one by one, and that
  * together they are a total order.
  */
-#include "candidate.h"
+#include "core/candidate.h"
 
 #include <stdlib.h>
 

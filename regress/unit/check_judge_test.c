@@ -2,13 +2,13 @@
  * check_judge_test.c - a good node passes everything; every single thing that
  * can be wrong is found, at its level, and named with its fix.
  */
-#include "check.h"
+#include "check/check.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "report.h"
-#include "state.h"
+#include "core/report.h"
+#include "core/state.h"
 #include "tap.h"
 
 #define DAY	86400

@@ -1,7 +1,7 @@
 /*
  * check_rows_test.c - what is kept of a server's answer, and what is not.
  */
-#include "../../src/control/check_rows.h"
+#include "../../src/check/check_rows.h"
 
 #include <stdlib.h>
 #include <string.h>

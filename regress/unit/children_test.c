@@ -2,7 +2,7 @@
  * children_test.c - what /proc tells of a postmaster's children.  This program
  * is the postmaster; its children give themselves titles as PostgreSQL's do.
  */
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #include <fcntl.h>
 #include <signal.h>

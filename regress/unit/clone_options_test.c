@@ -1,7 +1,7 @@
 /*
  * clone_options_test.c - how a copy is to be made, out of a job's arguments.
  */
-#include "clone_options.h"
+#include "execute/clone_options.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -14,9 +14,9 @@
 
 #include <stdlib.h>
 
-#include "decide.h"
-#include "liveness.h"
-#include "state.h"
+#include "core/decide.h"
+#include "core/liveness.h"
+#include "core/state.h"
 #include "tap.h"
 
 #ifdef MUTANTS

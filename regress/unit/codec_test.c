@@ -2,7 +2,7 @@
  * codec_test.c - one format serves both directions, and writing changes
  * nothing.
  */
-#include "codec.h"
+#include "core/codec.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
  * conf_test.c - failoverd.conf: what is read, what is refused and how it is
  * said, and that what is written reads back the same.
  */
-#include "conf.h"
+#include "lib/conf.h"
 
 #include <fcntl.h>
 #include <stdarg.h>
@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "conf_text.h"
-#include "log.h"
+#include "lib/conf_text.h"
+#include "lib/log.h"
 
 #include "tap.h"
 

@@ -1,7 +1,7 @@
 /*
  * configuration_file_test.c - the file of `config apply`.
  */
-#include "configuration_file.h"
+#include "configuration/configuration_file.h"
 
 #include "tap.h"
 

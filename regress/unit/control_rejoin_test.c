@@ -9,7 +9,7 @@
 #define request_text_arg	test_text_arg
 #define request_flag_arg	test_flag_arg
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/control/control_rejoin.c"
+#include "../../src/control/commands/control_rejoin.c"
 
 #include "cluster.h"
 

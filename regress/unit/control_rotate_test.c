@@ -5,7 +5,7 @@
 #define request_progress	test_progress
 #define request_result		test_result
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/control/control_rotate.c"
+#include "../../src/control/commands/control_rotate.c"
 
 #include "tap.h"
 

@@ -6,8 +6,8 @@
  */
 #include "cluster.h"
 
-#include "copies.h"
-#include "rejoin.h"
+#include "core/copies.h"
+#include "core/rejoin.h"
 
 #define OWN	(HERE + 0x1000000u)	/* beyond where the next epoch began */
 

@@ -1,7 +1,7 @@
 /*
  * crash_loop_test.c - a standby that does not get well: an accident, or its data?
  */
-#include "crash_loop.h"
+#include "core/crash_loop.h"
 
 #include "tap.h"
 

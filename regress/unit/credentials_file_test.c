@@ -2,12 +2,12 @@
  * credentials_file_test.c - credentials are read rightly, or refused with the
  * cause.
  */
-#include "credentials_file.h"
+#include "backup/credentials_file.h"
 
-#include "json_text.h"
-#include "limits.h"
+#include "lib/json_text.h"
+#include "core/limits.h"
 #include "tap.h"
-#include "text_lines.h"
+#include "lib/text_lines.h"
 
 #define MINE	"aws_access_key_id = ID\naws_secret_access_key = se/cr+et\n"
 #define OTHER	"aws_access_key_id=X\naws_secret_access_key=Y\n" \

@@ -2,10 +2,10 @@
  * curves_test.c - the ring of a day, what is measured into it, and how a terminal
  * shows it.
  */
-#include "../../src/control/curves.h"
+#include "../../src/status/curves.h"
 
-#include "../../src/cli/table.h"
-#include "../../src/control/curves_measure.h"
+#include "../../src/cli/table/table.h"
+#include "../../src/status/curves_measure.h"
 #include "cluster.h"
 
 #define NOW	INT64_C(30000000)	/* a minute: 2027-01-15 08:00 UTC */

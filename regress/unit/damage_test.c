@@ -1,7 +1,7 @@
 /*
  * damage_test.c - when a missing file is certain to be damage.
  */
-#include "damage.h"
+#include "core/damage.h"
 
 #include <stdlib.h>
 

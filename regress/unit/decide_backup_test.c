@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "archive_cluster.h"
-#include "backup_outcome.h"
+#include "core/backup_outcome.h"
 
 #define MINUTE_US	INT64_C(60000000)
 #define HOUR_US		(60 * MINUTE_US)

@@ -3,7 +3,7 @@
  * replaced, and by whom.
  */
 #include "cluster.h"
-#include "primary_health.h"
+#include "core/primary_health.h"
 
 static struct report_health *
 health_of(uint32_t id)

@@ -2,7 +2,7 @@
  * decide_job_test.c - switchovers and clones, step by step.
  */
 #include "cluster.h"
-#include "tags.h"
+#include "core/tags.h"
 
 static const struct job *
 job(void)

@@ -2,7 +2,7 @@
  * decide_member_test.c - who votes, and where the coordinator lives.
  */
 #include "cluster.h"
-#include "rejoin.h"
+#include "core/rejoin.h"
 
 static bool
 acts(uint8_t action, uint32_t id)

@@ -3,8 +3,8 @@
  * coordinator marks, and when.
  */
 #include "cluster.h"
-#include "lag.h"
-#include "tags.h"
+#include "core/lag.h"
+#include "core/tags.h"
 
 static uint32_t
 upstream_of(uint32_t id)

@@ -1,7 +1,7 @@
 /*
  * directories_test.c - owner and mode of state_dir and run_dir.
  */
-#include "directories.h"
+#include "host/directories.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "limits.h"
+#include "core/limits.h"
 #include "tap.h"
 
 static char dir[] = "/tmp/directoriesXXXXXX";

@@ -1,7 +1,7 @@
 /*
  * drift_test.c - what counts as a difference between two nodes.
  */
-#include "drift.h"
+#include "configuration/drift.h"
 
 #include "tap.h"
 

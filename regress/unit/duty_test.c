@@ -5,7 +5,7 @@
  * after the other is taken away.  What must never happen is asked of every
  * combination of the facts of a role.
  */
-#include "duty.h"
+#include "core/duty.h"
 
 #include "tap.h"
 

@@ -2,7 +2,7 @@
  * ended_test.c - a PostgreSQL that ended by itself: its data, or something
  * beside them?  Scratch files stand for what it leaves.
  */
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "tablespaces.h"
+#include "postgres/tablespaces.h"
 #include "tap.h"
 
 static struct postgres pg;

@@ -1,7 +1,7 @@
 /*
  * file_move_test.c - a directory that is moved is whole in its new place.
  */
-#include "file.h"
+#include "lib/file.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "limits.h"
+#include "core/limits.h"
 #include "tap.h"
 
 static char errmsg[ERRMSG_MAX];

@@ -4,7 +4,7 @@
  * fsync, fdatasync and renameat are replaced here, to see their order and to
  * make each of them fail.
  */
-#include "file.h"
+#include "lib/file.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 /*
  * findings_test.c - findings are counted, worded and handed on.
  */
-#include "findings.h"
+#include "lib/findings.h"
 
 #include "tap.h"
 

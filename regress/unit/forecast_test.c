@@ -1,7 +1,7 @@
 /*
  * forecast_test.c - how long the next failover takes, by those that were.
  */
-#include "forecast.h"
+#include "core/forecast.h"
 
 #include <string.h>
 

@@ -30,19 +30,19 @@ my %fixtures = (
 	'src/net/wire.c LEASE_VERSION' => [ 'frame-lease' ],
 	'src/net/wire_control.c CONTROL_FRAME_VERSION' => [ 'frame-control' ],
 	'src/net/wire_control.c REPLY_VERSION' => [ 'frame-control-reply' ],
-	'include/control.h CONTROL_VERSION' => [ 'frame-control' ],
-	'include/guard.h GUARD_VERSION' => [ 'guard-page', 'guard-message' ],
+	'include/net/control.h CONTROL_VERSION' => [ 'frame-control' ],
+	'include/guard/guard.h GUARD_VERSION' => [ 'guard-page', 'guard-message' ],
 	'src/consensus/store.c STORE_VERSION' => [ 'store' ],
 	'src/core/raft/raft_codec.c IMAGE_VERSION' => [ 'raft-image' ],
 	'src/core/raft/raft_codec.c CONFIG_VERSION' => [ 'raft-image',
 	    'frame-raft-append' ],
 	'src/net/wire_link.c STORE_VERSION' => [ 'frame-store' ],
 	# A command has that of the level it came with; see fixtures_test.c.
-	'include/state.h LEVEL_NEWEST' => [ 'state' ],
+	'include/core/state.h LEVEL_NEWEST' => [ 'state' ],
 );
 
 my %found;
-for my $file (glob("$source/{include,src/*,src/*/*}/*.[ch]")) {
+for my $file (glob("$source/{include/*,src/*,src/*/*,src/*/*/*}/*.[ch]")) {
 	open my $in, '<', $file or die "could not open \"$file\": $!\n";
 	my $name = $file =~ s{^\Q$source\E/}{}r;
 	while (<$in>) {

@@ -10,12 +10,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../../src/lib/manager_config.h"
-#include "file.h"
-#include "json_text.h"
-#include "manager_account.h"
-#include "patroni.h"
-#include "settings.h"
+#include "../../src/takeover/manager_config.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "takeover/manager_account.h"
+#include "takeover/patroni.h"
+#include "core/settings.h"
 #include "tap.h"
 
 #define OURS	"postgresql: {data_dir: data}\n"

@@ -3,7 +3,7 @@
  *
  * As `obj/mutants/gate_test` it is what notices a rule that is switched off.
  */
-#include "gate.h"
+#include "core/gate.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * guard_page_test.c - the shared page, the guard's table, /proc lines.
  */
-#include "guard.h"
+#include "guard/guard.h"
 
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -17,9 +17,9 @@
 #include <unistd.h>
 
 #include "../../src/guard/guardrules.h"
-#include "procfs.h"
+#include "guard/procfs.h"
 #include "tap.h"
-#include "watchdog.h"
+#include "guard/watchdog.h"
 
 static struct guard_page *
 new_page(void)

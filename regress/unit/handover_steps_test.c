@@ -3,8 +3,8 @@
  */
 #include <stdlib.h>
 
-#include "handover_steps.h"
-#include "state_member.h"
+#include "core/handover_steps.h"
+#include "core/state_member.h"
 #include "tap.h"
 
 #ifdef MUTANTS

@@ -3,7 +3,7 @@
  * given back, and in which steps.
  */
 #include "cluster.h"
-#include "handover.h"
+#include "core/handover.h"
 
 static struct hindrance hindrance;
 

@@ -1,11 +1,11 @@
 /*
  * hang_detect_test.c - hung, or busy?
  */
-#include "hang_detect.h"
+#include "core/hang_detect.h"
 
 #include <string.h>
 
-#include "report.h"
+#include "core/report.h"
 #include "tap.h"
 
 #define TURN_MS	200

@@ -2,7 +2,7 @@
  * host_files_test.c - the host's files survive a re-clone and a restore, at
  * whichever step the process is killed.
  */
-#include "data_rule.h"
+#include "postgres/data_rule.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -12,10 +12,10 @@
 
 #include "../../src/execute/work_host_files.h"
 #include "../../src/execute/work_internal.h"
-#include "file.h"
-#include "log.h"
-#include "postgres_restored.h"
-#include "tablespaces.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "postgres/postgres_restored.h"
+#include "postgres/tablespaces.h"
 #include "tap.h"
 
 #define KILLED	9

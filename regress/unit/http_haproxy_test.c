@@ -1,7 +1,7 @@
 /*
  * http_haproxy_test.c - when 503 becomes 404, and which nodes count as unknown.
  */
-#include "../../src/control/http_haproxy.h"
+#include "../../src/web/http_haproxy.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * http_judge_test.c - what each health path answers to each kind of node.
  */
-#include "http.h"
+#include "web/http.h"
 
 #include <string.h>
 

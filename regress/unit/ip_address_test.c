@@ -1,7 +1,7 @@
 /*
  * ip_address_test.c - spellings of addresses, and the edges of subnets.
  */
-#include "ip_address.h"
+#include "lib/ip_address.h"
 
 #include <string.h>
 

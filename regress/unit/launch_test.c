@@ -3,7 +3,7 @@
  *
  * Starting one is in regress/t/018_provision_worker.t.
  */
-#include "launch.h"
+#include "host/launch.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "limits.h"
+#include "core/limits.h"
 #include "tap.h"
 
 static char dir[] = "/tmp/launchXXXXXX";

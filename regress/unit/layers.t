@@ -2,8 +2,9 @@
 #
 # layers.t - a folder of src uses only those that stand before it.
 #
-# Read off the includes, the prototypes and the objects.  A header in include/
-# counts as the folder of its .c, so putting one there hides nothing.
+# Read off the includes, the prototypes and the objects.  A header in
+# include/FOLDER counts as the subfolder of its .c, or else as FOLDER, so putting
+# one there hides nothing.
 
 use strict;
 use warnings;
@@ -15,32 +16,13 @@ use Test::More;
 my $build = abs_path($ENV{FAILOVERD_BUILD} || '.');
 my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 
-my @layers = qw(core core/raft core/state core/decide core/node lib guard net
-    consensus postgres configuration execute membership repository control agent);
+# A subfolder that is not listed here is a part of its parent.
+my @layers = qw(core core/raft core/state core/health core/decide core/node
+    lib host takeover guard net consensus postgres takeover/server configuration
+    execute configuration/agent backup/pgbackrest membership backup/agent check
+    status web control agent);
 # Programs of their own: they may use every layer, and nothing may use them.
-my @programs = qw(provision cli copy archive backup ip);
-
-# The folder of each header in include/ whose name does not tell its .c.  It
-# cannot be put too early: what it includes and what it declares must be within
-# the reach of that folder.
-my %home = (
-	'agent_parts.h' => 'lib',
-	'bootstrap_restore.h' => 'membership',
-	'check.h' => 'control',
-	'control.h' => 'net',		# only the numbers of the protocol
-	'control_server.h' => 'control',
-	'limits.h' => 'core',
-	'monotime.h' => 'core',
-	'mutant.h' => 'core',
-	'postgres_stage.h' => 'postgres',
-	'provision.h' => 'lib',
-	'server.h' => 'execute',
-	'statement.h' => 'consensus',
-	'task.h' => 'lib',
-	'tunables.h' => 'lib',
-	'work_archive.h' => 'execute',
-	'world.h' => 'consensus',
-);
+my @programs = qw(provision cli copy archive backup/program ip);
 
 # Faults that are known, one a line, in the words of this test.
 my %excepted = map { $_ => 0 } grep { $_ ne '' } split /\n/, <<'END';
@@ -65,7 +47,7 @@ sub none
 
 	$excepted{$_}++ for grep { exists $excepted{$_} } keys %faults;
 	my @left = grep { !exists $excepted{$_} } sort keys %faults;
-	ok(!@left, $name) or diag(map { "$_ ($faults{$_})\n" } @left);
+	return ok(!@left, $name) || diag(map { "$_ ($faults{$_})\n" } @left);
 }
 
 # --- the files ----------------------------------------------------------------
@@ -78,7 +60,15 @@ find({ no_chdir => 1, wanted => sub {
 	$text{$_} = do { local $/; <$file> } =~ s{/\*.*?\*/}{}gsr;
 } }, qw(src include regress/sim));
 
-my %folder = map { $_ => dirname($_) =~ s{^src/}{}r } grep { /^src/ } keys %text;
+sub layer_of
+{
+	my ($name) = dirname($_[0]) =~ m{^\w+/(.*)};
+
+	$name = dirname($name) while !exists $rank{$name} && $name =~ m{/};
+	return $name;
+}
+
+my %folder = map { $_ => layer_of($_) } grep { /^src/ } keys %text;
 my @sources = sort grep { /\.c$/ } keys %folder;
 my @shared = sort grep { /^include/ } keys %text;
 my %seen = map { $_ => 1 } values %folder;
@@ -87,18 +77,15 @@ is_deeply([ sort keys %seen ], [ sort keys %rank ],
 
 my %homeless;
 for my $header (@shared) {
-	my $name = basename($header);
-	my @own = grep { basename($_) eq $name =~ s/h$/c/r } @sources;
-	my $by_name = @own == 1 ? $folder{ $own[0] } : '';
+	my ($top, $name) = $header =~ m{^include/(?:(\w+)/)?(.*)\.h$};
+	my ($own) = grep { $top && m{^src/$top/(?:.*/)?\Q$name\E\.c$} } @sources;
+	my ($first) = grep { $top && m{^$top(?:/|$)} } @layers;
 
-	$folder{$header} = ($home{$name} // $by_name) ne $by_name ?
-	    delete $home{$name} : $by_name;
-	next if defined $rank{ $folder{$header} };
-	$homeless{"$name has no folder"} = 'name one in %home';
-	delete $folder{$header};
+	$folder{$header} = $own ? $folder{$own} : $first;
+	$homeless{"$header has no folder"} = 'move it' if !$folder{$header};
 }
-none('every shared header has a folder', %homeless,
-    map { ("$_ needs no entry" => 'remove it from %home') } keys %home);
+none('every shared header is in include/FOLDER', %homeless)
+    or die "cannot go on\n";
 
 # --- includes -----------------------------------------------------------------
 
@@ -112,10 +99,9 @@ for my $path (sort keys %text) {
 		next if !defined $found && $name eq 'config.h';
 		$found = abs_path($found) =~ s{^\Q$source\E/}{}r if $found;
 		push @{ $includes{$path} }, $found if $found;
-		next if !$folder{$path} || ($found && $found =~ /^include/ &&
-		    !$folder{$found});
+		next if !$folder{$path};
 		# Macros only, which the guard shares with the agent.
-		next if $found && $found =~ m{^include/(?:limits|mutant)\.h$};
+		next if $found && $found =~ m{^include/core/(?:limits|mutant)\.h$};
 		$faults{"$folder{$path} includes $name"} = $path
 		    if !$found || !$folder{$found} ||
 		    !may_use($folder{$path}, $folder{$found});

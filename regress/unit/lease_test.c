@@ -2,7 +2,7 @@
  * lease_test.c - the lease: each rule of voter and holder by name, and the
  * promise of both together as a property in virtual time.
  */
-#include "lease.h"
+#include "core/lease.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /*
  * lineage_test.c - which files recovery reads, and how far an archive lets it get.
  */
-#include "lineage.h"
+#include "postgres/lineage.h"
 
 #include "tap.h"
 

@@ -1,10 +1,10 @@
 /*
  * link_ping_test.c - when an open link counts as silent.
  */
-#include "link_ping.h"
+#include "membership/link_ping.h"
 
 #include "tap.h"
-#include "wire.h"
+#include "net/wire.h"
 
 static struct world world;
 static struct local local;

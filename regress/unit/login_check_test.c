@@ -1,7 +1,7 @@
 /*
  * login_check_test.c - which refused sessions are a fault of the host.
  */
-#include "login_check.h"
+#include "core/login_check.h"
 
 #include <stdlib.h>
 

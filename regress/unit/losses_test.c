@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json_text.h"
+#include "lib/json_text.h"
 #include "tap.h"
 
 #define SLOT	"{'kind':'logical_slot','name':'cdc','database':'shop'}"

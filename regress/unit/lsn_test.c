@@ -2,13 +2,13 @@
  * lsn_test.c - positions in the write-ahead log: text and order; and the
  * trace, which prints them.
  */
-#include "lsn.h"
+#include "core/lsn.h"
 
 #include <stddef.h>
 #include <string.h>
 
 #include "tap.h"
-#include "trace.h"
+#include "core/trace.h"
 
 static void
 test_parse(void)

@@ -1,7 +1,7 @@
 /*
  * member_identity_test.c - who is welcomed, and who gets a new number first.
  */
-#include "member_identity.h"
+#include "core/member_identity.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * news_test.c - which reports become events, and with which words.
  */
-#include "news.h"
+#include "core/news.h"
 
 #include "tap.h"
 

@@ -2,7 +2,7 @@
  * origin_table_test.c - an address that let a member in is not forgotten because
  * names cannot be looked up, and goes when the name leads elsewhere.
  */
-#include "origin_table.h"
+#include "execute/origin_table.h"
 
 #include <string.h>
 

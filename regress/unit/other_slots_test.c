@@ -2,7 +2,7 @@
  * other_slots_test.c - what the coordinator wants of the replication slots of
  * others, by what the members have.
  */
-#include "../../src/control/other_slots.h"
+#include "check/other_slots.h"
 
 #include <stdlib.h>
 

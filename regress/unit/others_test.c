@@ -1,7 +1,7 @@
 /*
  * others_test.c - what lies among the data and is not PostgreSQL's.
  */
-#include "postgres_others.h"
+#include "postgres/postgres_others.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 /*
  * pace_test.c - how long is this agent to wait for somebody who is silent?
  */
-#include "pace.h"
+#include "core/pace.h"
 
 #include <string.h>
 

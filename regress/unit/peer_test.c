@@ -5,7 +5,7 @@
  * tells it to.  Every wait is for a condition, with a deadline that only
  * turns a hang into a failure.
  */
-#include "peer.h"
+#include "net/peer.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,9 +19,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "log.h"
+#include "lib/log.h"
 #include "tap.h"
-#include "wire.h"
+#include "net/wire.h"
 
 #define DEADLINE_MS	120000
 #define DAY		(24L * 60 * 60)

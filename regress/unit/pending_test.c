@@ -1,7 +1,7 @@
 /*
  * pending_test.c - which way changed settings go.
  */
-#include "pending.h"
+#include "core/pending.h"
 
 #include "tap.h"
 

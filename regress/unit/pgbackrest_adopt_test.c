@@ -2,14 +2,14 @@
  * pgbackrest_adopt_test.c - an adopted configuration means what it meant to
  * pgBackRest, and every line is accounted for.
  */
-#include "pgbackrest_adopt.h"
+#include "backup/pgbackrest_adopt.h"
 
 #include <stdlib.h>
 
-#include "json_text.h"
-#include "repository_conf.h"
+#include "lib/json_text.h"
+#include "backup/repository_conf.h"
 #include "tap.h"
-#include "text_lines.h"
+#include "lib/text_lines.h"
 
 #define START	"[shop]\n[global]\nrepo1-path=/a\n"
 #define S3	"repo2-type=s3\nrepo2-s3-bucket=b\nrepo2-path=/p\n" \

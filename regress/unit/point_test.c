@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "json_text.h"
-#include "limits.h"
+#include "lib/json_text.h"
+#include "core/limits.h"
 #include "tap.h"
 
 #define NOW_US	INT64_C(1798326600000000)	/* 2026-12-27 00:10 in Berlin */

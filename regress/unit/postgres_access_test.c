@@ -2,20 +2,20 @@
  * postgres_access_test.c - who is let in: the user's files in one piece, the
  * agent's own way beside them, and what its sessions bring along.
  */
-#include "postgres_access.h"
-#include "rule_list.h"
+#include "postgres/postgres_access.h"
+#include "configuration/rule_list.h"
 
 #include <ftw.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "json_text.h"
-#include "postgres_file.h"
-#include "postgres_session.h"
-#include "postgres_way_in.h"
+#include "lib/json_text.h"
+#include "host/postgres_file.h"
+#include "postgres/postgres_session.h"
+#include "postgres/postgres_way_in.h"
 #include "../../src/membership/clone_includes.h"
-#include "../../src/postgres/probe_way.h"
+#include "../../src/postgres/probe/probe_way.h"
 #include "tap.h"
 
 static char scratch[64];

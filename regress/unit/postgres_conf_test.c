@@ -3,7 +3,7 @@
  *
  * The marks themselves are looked at in postgres_test.c.
  */
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,10 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../../src/postgres/postgres_startable.h"
-#include "postgres_alone.h"
-#include "postgres_file.h"
-#include "postgres_overrides.h"
+#include "../../src/postgres/config/postgres_startable.h"
+#include "postgres/postgres_alone.h"
+#include "host/postgres_file.h"
+#include "postgres/postgres_overrides.h"
 #include "tap.h"
 
 static char dir[] = "/tmp/postgresconfXXXXXX";

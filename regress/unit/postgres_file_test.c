@@ -2,7 +2,7 @@
  * postgres_file_test.c - what postgresql.conf says, after a copy from a node
  * that has its files elsewhere.
  */
-#include "postgres_file.h"
+#include "host/postgres_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,15 +2,15 @@
  * postgres_good_test.c - what PostgreSQL is started with when it refuses its own
  * files.  A script stands for it: it refuses what has the word WRONG.
  */
-#include "postgres_good.h"
+#include "postgres/postgres_good.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "postgres.h"
-#include "postgres_file.h"
+#include "postgres/postgres.h"
+#include "host/postgres_file.h"
 #include "tap.h"
 
 static struct postgres pg, started;

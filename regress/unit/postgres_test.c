@@ -2,7 +2,7 @@
  * postgres_test.c - names, files and processes of the local cluster, without
  * a server: scratch directories stand for it.
  */
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #include <dirent.h>
 #include <dlfcn.h>
@@ -17,11 +17,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "file.h"
-#include "guard_link.h"
-#include "tablespaces.h"
-#include "postgres_file.h"
-#include "probe_sql.h"
+#include "lib/file.h"
+#include "execute/guard_link.h"
+#include "postgres/tablespaces.h"
+#include "host/postgres_file.h"
+#include "postgres/probe_sql.h"
 #include "tap.h"
 
 static char scratch[64];

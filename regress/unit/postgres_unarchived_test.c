@@ -2,15 +2,15 @@
  * postgres_unarchived_test.c - which files of pg_wal are offered to the
  * archive, and what is set aside.  The segments are small, and made here.
  */
-#include "postgres_unarchived.h"
+#include "postgres/postgres_unarchived.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../../src/postgres/postgres_segment.h"
-#include "file.h"
+#include "../../src/postgres/data/postgres_segment.h"
+#include "lib/file.h"
 #include "small_wal.h"
 #include "tap.h"
 

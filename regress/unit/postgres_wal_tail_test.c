@@ -1,7 +1,7 @@
 /*
  * postgres_wal_tail_test.c - the last record in pg_wal, found without PostgreSQL.
  */
-#include "postgres_wal_tail.h"
+#include "postgres/postgres_wal_tail.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

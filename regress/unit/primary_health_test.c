@@ -1,7 +1,7 @@
 /*
  * primary_health_test.c - when the primary is well, and why it is not.
  */
-#include "primary_health.h"
+#include "core/primary_health.h"
 
 #include "cluster.h"
 

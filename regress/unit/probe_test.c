@@ -5,7 +5,7 @@
  * Two clusters in a scratch directory, n1 and n2, started here and not by a
  * guard.  PostgreSQL does not run as root: root becomes postgres first.
  */
-#include "probe.h"
+#include "postgres/probe.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>
@@ -24,12 +24,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "child.h"
-#include "postgres_file.h"
-#include "../../src/postgres/probe_session.h"
-#include "clock.h"
-#include "probe_sql.h"
-#include "procfs.h"
+#include "postgres/child.h"
+#include "host/postgres_file.h"
+#include "../../src/postgres/probe/probe_session.h"
+#include "lib/clock.h"
+#include "postgres/probe_sql.h"
+#include "guard/procfs.h"
 #include "tap.h"
 
 #define PATIENCE_MS	120000	/* nothing here should take that long */

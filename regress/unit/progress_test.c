@@ -1,7 +1,7 @@
 /*
  * progress_test.c - how far something is, in words.
  */
-#include "progress.h"
+#include "lib/progress.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
  * promote_steps_test.c - every transition of a promotion: in this order, with
  * the lease, once.
  */
-#include "promote_steps.h"
+#include "core/promote_steps.h"
 
 #include "run_table.h"
 

@@ -119,7 +119,7 @@ for my $frame (sort keys %of_frame) {
 }
 
 my $header = do {
-	open my $in, '<', "$source/include/report.h" or die "no report.h: $!\n";
+	open my $in, '<', "$source/include/core/report.h" or die "no report.h: $!\n";
 	local $/;
 	<$in>;
 };

@@ -2,7 +2,7 @@
  * quorum_test.c - covers: the arithmetic against brute force, and each proof
  * and each refusal by name.
  */
-#include "quorum.h"
+#include "core/quorum.h"
 
 #include <stdlib.h>
 

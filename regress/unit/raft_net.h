@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft.h"
+#include "core/raft.h"
 
 #define NODES		6		/* ids 1..NODES */
 #define ELECTION_MS	1000

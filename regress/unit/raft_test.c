@@ -9,7 +9,7 @@
  * -DMUTANTS the environment variable MUTANT switches one rule off, and this
  * program must then fail.
  */
-#include "raft.h"
+#include "core/raft.h"
 
 #include "raft_net.h"
 #include "tap.h"

@@ -4,7 +4,7 @@
  * The network is a list of copied frames.  At every frame that leaves a node
  * its file is read back: what the frame says must be on the disk by then.
  */
-#include "raftio.h"
+#include "consensus/raftio.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -17,11 +17,11 @@
 #include <unistd.h>
 
 #include "../../src/agent/host_world.h"
-#include "workers.h"
+#include "lib/workers.h"
 #include "../../src/consensus/raftio_internal.h"
-#include "log.h"
+#include "lib/log.h"
 
-#include "clock.h"
+#include "lib/clock.h"
 #include "tap.h"
 
 #define NODES		5

@@ -2,7 +2,7 @@
  * reach_test.c - who can be reached by clients, what one agent makes of its
  * looks, what the coordinator makes of what they say, and what follows.
  */
-#include "reach.h"
+#include "core/reach.h"
 
 #include "cluster.h"
 

@@ -1,7 +1,7 @@
 /*
  * record_test.c - how long each phase took, as decided, applied and said.
  */
-#include "record.h"
+#include "core/record.h"
 
 #include "cluster.h"
 #include "tap.h"

@@ -3,7 +3,7 @@
  *
  * As `obj/mutants/refusal_test` it is what notices a rule that is switched off.
  */
-#include "refusal.h"
+#include "core/refusal.h"
 
 #include <stdlib.h>
 

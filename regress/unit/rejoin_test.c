@@ -3,7 +3,7 @@
  *
  * As `obj/mutants/rejoin_test` it is what notices a rule that is switched off.
  */
-#include "rejoin.h"
+#include "core/rejoin.h"
 
 #include "cluster.h"
 

@@ -1,7 +1,7 @@
 /*
  * remove_data_test.c - emptying a data directory: everything, or nothing.
  */
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>

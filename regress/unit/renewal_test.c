@@ -1,7 +1,7 @@
 /*
  * renewal_test.c - when a node asks for a new certificate, and for which key.
  */
-#include "renewal.h"
+#include "core/renewal.h"
 
 #include "tap.h"
 

@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command.h"
-#include "postgres_tls.h"
-#include "raft.h"
-#include "state.h"
+#include "core/command.h"
+#include "postgres/postgres_tls.h"
+#include "core/raft.h"
+#include "core/state.h"
 #include "tap.h"
-#include "tls_in_use.h"
+#include "postgres/tls_in_use.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

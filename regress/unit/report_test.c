@@ -1,7 +1,7 @@
 /*
  * report_test.c - what of a report is news, and what merely goes on.
  */
-#include "report.h"
+#include "core/report.h"
 
 #include "tap.h"
 

@@ -2,7 +2,7 @@
  * repository_conf_test.c - from what `backup setup` is given to the configuration
  * of the engine.
  */
-#include "repository_conf.h"
+#include "backup/repository_conf.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
  * status does not call it the primary yet.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/cli/cmd_agent.c"
+#include "../../src/cli/commands/cmd_agent.c"
 
 #include "tap.h"
 

@@ -2,7 +2,7 @@
  * rule_list_test.c - rules of pg_hba.conf: their spelling, which one hides
  * which, and where a node's own rules stay when the list changes.
  */
-#include "rule_list.h"
+#include "configuration/rule_list.h"
 
 #include "tap.h"
 

@@ -231,7 +231,7 @@ is_deeply($daemon->{'Message tags'},
 
 # Tags that stand in the sources, as text or handed to execute_row().
 my %logged;
-for my $file (glob("$source/src/{*,*/*}/*.c")) {
+for my $file (glob("$source/src/{*,*/*,*/*/*}/*.c")) {
 	open my $code, '<', $file or die "could not open \"$file\": $!\n";
 	my $text = do { local $/; <$code> };
 	close $code;

@@ -5,7 +5,7 @@
 #ifndef FAILOVERD_RUN_TABLE_H
 #define FAILOVERD_RUN_TABLE_H
 
-#include "run.h"
+#include "core/run.h"
 #include "tap.h"
 
 #ifdef MUTANTS

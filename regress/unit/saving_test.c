@@ -6,7 +6,7 @@
  * just before or after that exchanges two files: see nanosleep() and
  * renameat2() below.
  */
-#include "file_shared.h"
+#include "lib/file_shared.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,10 +20,10 @@
 
 #include "../../src/execute/work_internal.h"
 #include "../../src/membership/authorized.h"
-#include "file.h"
-#include "postgres.h"
-#include "postgres_file.h"
-#include "postgres_good.h"
+#include "lib/file.h"
+#include "postgres/postgres.h"
+#include "host/postgres_file.h"
+#include "postgres/postgres_good.h"
 #include "tap.h"
 
 #define CONF	"postgresql.conf"

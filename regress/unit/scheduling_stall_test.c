@@ -1,7 +1,7 @@
 /*
  * scheduling_stall_test.c - does this host keep time?
  */
-#include "scheduling_stall.h"
+#include "core/scheduling_stall.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
  * seal_steps_test.c - every transition of a seal, and that no answer comes
  * before them.
  */
-#include "seal_steps.h"
+#include "core/seal_steps.h"
 
 #include "run_table.h"
 

@@ -1,7 +1,7 @@
 /*
  * senders_test.c - whom a primary that stops waits for, by their titles.
  */
-#include "postgres_senders.h"
+#include "postgres/postgres_senders.h"
 
 #include "tap.h"
 

@@ -1,7 +1,7 @@
 /*
  * settings_test.c - the replicated settings: texts, bounds, rules.
  */
-#include "settings.h"
+#include "core/settings.h"
 
 #include "tap.h"
 

@@ -1,9 +1,9 @@
 /*
  * shorten_test.c - a message that is too long keeps its reason.
  */
-#include "shorten.h"
+#include "core/shorten.h"
 
-#include "fail.h"
+#include "lib/fail.h"
 #include "tap.h"
 
 static bool

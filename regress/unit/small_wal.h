@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "wal_file.h"
+#include "core/wal_file.h"
 
 #define PAGE		1024U
 #define SEGMENT		4096U

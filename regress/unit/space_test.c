@@ -1,7 +1,7 @@
 /*
  * space_test.c - is there room, and for how long?
  */
-#include "space.h"
+#include "core/space.h"
 
 #include <string.h>
 

@@ -1,14 +1,14 @@
 /*
  * stage_test.c - what is put in place is whole, however often it breaks off.
  */
-#include "stage.h"
+#include "postgres/stage.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "file.h"
+#include "lib/file.h"
 #include "tap.h"
 
 static char dir[] = "/tmp/failoverd-stage-XXXXXX";

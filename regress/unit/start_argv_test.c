@@ -2,7 +2,7 @@
  * start_argv_test.c - what a standby is started with, beside its files: as much
  * of some settings as its primary has, whatever ALTER SYSTEM has said here.
  */
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "layout.h"
-#include "look.h"
-#include "package_unit.h"
+#include "host/layout.h"
+#include "takeover/look.h"
+#include "host/package_unit.h"
 #include "tap.h"
 
 #define UNITS	"etc/systemd/system/"

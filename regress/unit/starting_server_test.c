@@ -4,9 +4,9 @@
  */
 #include <stdlib.h>
 
-#include "../../src/postgres/probe_way.h"
-#include "postgres.h"
-#include "postgres_file.h"
+#include "../../src/postgres/probe/probe_way.h"
+#include "postgres/postgres.h"
+#include "host/postgres_file.h"
 #include "tap.h"
 
 #define HEAD		"4711\n/data\n1700000000\n5433\n"

@@ -2,8 +2,8 @@
  * state_test.c - what the agreed state lets happen, and its bytes.
  */
 #include "cluster.h"
-#include "rejoin.h"
-#include "tags.h"
+#include "core/rejoin.h"
+#include "core/tags.h"
 
 static uint8_t image[2 * SNAPSHOT_MAX];
 

@@ -10,9 +10,9 @@
 #define request_awaits_losses	test_awaits_losses
 #define request_answer_dry_run	test_answer_dry_run
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/control/control_switchover.c"
-#include "../../src/control/status.c"
-#include "../../src/control/status_warn_cluster.c"
+#include "../../src/control/commands/control_switchover.c"
+#include "../../src/status/status.c"
+#include "../../src/status/status_warn_cluster.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include "cluster.h"

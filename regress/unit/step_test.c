@@ -8,7 +8,7 @@
  * them.  Where only some can be the case, possible() says so: a row must be
  * reached by one of those.
  */
-#include "step.h"
+#include "core/step.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * The rule that everything here asserts: a file is whole with exactly the
  * content that was stored, or it is damaged; never whole with another.
  */
-#include "store.h"
+#include "consensus/store.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -2,11 +2,11 @@
  * sync_steps_test.c - every way of taking a list into force, and what does not
  * count as one.
  */
-#include "sync_steps.h"
+#include "core/sync_steps.h"
 
 #include <stdlib.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 #include "run_table.h"
 
 #define TABLE &run_sync_table

@@ -5,12 +5,12 @@
  * somebody; the rules (80 columns, "?" for unknown, no control characters)
  * are checked for every one of them besides.
  */
-#include "../../src/cli/table.h"
+#include "../../src/cli/table/table.h"
 
 #include <stdlib.h>
 
 #include "../../src/cli/text.h"
-#include "limits.h"
+#include "core/limits.h"
 #include "tap.h"
 
 static char screen[65536];

@@ -2,7 +2,7 @@
  * tags_test.c - what an operator may say of a node, and what follows from it.
  */
 #include "cluster.h"
-#include "tags.h"
+#include "core/tags.h"
 
 static char errmsg[ERRMSG_MAX];
 

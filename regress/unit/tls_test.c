@@ -1,7 +1,7 @@
 /*
  * tls_test.c - the PKI and its handshakes, two TLS ends in memory.
  */
-#include "tls.h"
+#include "net/tls.h"
 
 #include <openssl/err.h>
 #include <openssl/evp.h>

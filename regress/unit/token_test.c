@@ -1,7 +1,7 @@
 /*
  * token_test.c - a token comes back as it was made, or not at all.
  */
-#include "token.h"
+#include "net/token.h"
 
 #include <stdio.h>
 #include <string.h>

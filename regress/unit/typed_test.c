@@ -1,7 +1,7 @@
 /*
  * typed_test.c - sizes, times, yes and no, names, as people type them.
  */
-#include "typed.h"
+#include "core/typed.h"
 
 #include "tap.h"
 

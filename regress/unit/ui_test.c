@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "../../src/control/ui_host.h"
-#include "../../src/control/ui_line.h"
-#include "json_text.h"
+#include "../../src/web/ui_host.h"
+#include "../../src/web/ui_line.h"
+#include "lib/json_text.h"
 #include "tap.h"
 
 static struct conf conf;

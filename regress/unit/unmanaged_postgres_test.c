@@ -1,9 +1,9 @@
 /*
  * unmanaged_postgres_test.c - what becomes of a PostgreSQL without a guard.
  */
-#include "unmanaged_postgres.h"
+#include "core/unmanaged_postgres.h"
 
-#include "order.h"
+#include "core/order.h"
 #include "tap.h"
 
 #ifdef MUTANTS

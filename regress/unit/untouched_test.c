@@ -3,7 +3,7 @@
  *
  * The directory is one as initdb leaves it, the programs are played here.
  */
-#include "untouched.h"
+#include "postgres/untouched.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "limits.h"
+#include "core/limits.h"
 #include "tap.h"
 
 static char dir[] = "/tmp/untouchedXXXXXX";

@@ -3,7 +3,7 @@
  *
  * As `obj/mutants/wal_end_test` it is what notices a rule that is switched off.
  */
-#include "wal_end.h"
+#include "core/wal_end.h"
 
 #include <stdlib.h>
 

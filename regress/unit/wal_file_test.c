@@ -1,7 +1,7 @@
 /*
  * wal_file_test.c - names of WAL files.
  */
-#include "wal_file.h"
+#include "core/wal_file.h"
 
 #include <string.h>
 

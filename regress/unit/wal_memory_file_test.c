@@ -1,12 +1,12 @@
 /*
  * wal_memory_file_test.c - the file in which an agent keeps its WAL positions.
  */
-#include "wal_check.h"
+#include "execute/wal_check.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "file.h"
+#include "lib/file.h"
 #include "tap.h"
 
 int

@@ -3,7 +3,7 @@
  *
  * As `obj/mutants/wal_memory_test` it is what notices a rule that is switched off.
  */
-#include "wal_memory.h"
+#include "core/wal_memory.h"
 
 #include "cluster.h"
 

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "limits.h"
+#include "core/limits.h"
 #include "tap.h"
 
 #define NOW	1772330400	/* 2026-03-01 02:00 UTC, a Sunday */

@@ -2,7 +2,7 @@
  * wire_link_test.c - hello, refused, welcome, secrets and control: round
  * trips, and every truncation, extension and wrong version refused.
  */
-#include "wire.h"
+#include "net/wire.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /*
  * wire_parts_test.c - the frame of tagged parts of a report.
  */
-#include "wire.h"
+#include "net/wire.h"
 
 #include "tap.h"
 

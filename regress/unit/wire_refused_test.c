@@ -3,7 +3,7 @@
  *
  * The older agent is written out here, with its own copy of the words.
  */
-#include "wire.h"
+#include "net/wire.h"
 
 #include "tap.h"
 

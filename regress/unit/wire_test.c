@@ -5,7 +5,7 @@
  * encoder writes back byte for byte; everything else is refused.  So there
  * is one encoding of each value, and no length can lie.
  */
-#include "wire.h"
+#include "net/wire.h"
 
 #include <stddef.h>
 #include <stdlib.h>

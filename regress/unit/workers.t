@@ -3,7 +3,7 @@
 # workers.t - no source file uses libuv's thread pool.
 #
 # All users of that pool share four threads, so four calls to a hung disk would
-# stop the Raft store.  include/workers.h has the functions to use instead.
+# stop the Raft store.  include/lib/workers.h has the functions to use instead.
 
 use strict;
 use warnings;

@@ -1,7 +1,7 @@
 /*
  * workers_test.c - work of one kind does not wait for work of another.
  */
-#include "workers.h"
+#include "lib/workers.h"
 
 #include <netdb.h>
 

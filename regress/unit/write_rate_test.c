@@ -1,7 +1,7 @@
 /*
  * write_rate_test.c - the primary's write rate, and the estimate of a loss.
  */
-#include "write_rate.h"
+#include "core/write_rate.h"
 
 #include "cluster.h"
 

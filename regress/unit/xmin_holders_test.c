@@ -1,7 +1,7 @@
 /*
  * xmin_holders_test.c - which slots are cleared, and which holders are named.
  */
-#include "xmin_holders.h"
+#include "check/xmin_holders.h"
 
 #include <string.h>
 

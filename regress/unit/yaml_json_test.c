@@ -4,8 +4,8 @@
  */
 #include <stdlib.h>
 
-#include "../../src/lib/yaml_json.h"
-#include "limits.h"
+#include "../../src/takeover/yaml_json.h"
+#include "core/limits.h"
 #include "tap.h"
 
 static const struct {

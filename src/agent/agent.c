@@ -8,9 +8,9 @@
 
 #include <string.h>
 
-#include "execute.h"
-#include "fail.h"
-#include "hooks.h"
+#include "execute/execute.h"
+#include "execute/hooks.h"
+#include "lib/fail.h"
 
 #define TURN_MS		50	/* between turns while something is going on */
 #define LIVELY_MS	1000	/* something is, so long after news */

@@ -13,15 +13,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "coordinator.h"
-#include "lease_client.h"
-#include "links.h"
-#include "local.h"
+#include "consensus/coordinator.h"
+#include "consensus/local.h"
+#include "execute/lease_client.h"
+#include "execute/server.h"
+#include "membership/links.h"
+#include "membership/state_rollback.h"
+#include "membership/welcome.h"
 #include "primary_watch.h"
-#include "server.h"
 #include "sight.h"
-#include "state_rollback.h"
-#include "welcome.h"
 
 /*
  * What the turn calls of the things that only a real host has: commands, HTTP,

@@ -3,9 +3,9 @@
  */
 #include "agent.h"
 
-#include "hooks.h"
-#include "log.h"
-#include "wire.h"
+#include "execute/hooks.h"
+#include "lib/log.h"
+#include "net/wire.h"
 
 static void
 raft_send(void *arg, uint32_t member_id, const void *frame, size_t len)

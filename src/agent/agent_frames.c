@@ -3,10 +3,10 @@
  */
 #include "agent.h"
 
-#include "link_ping.h"
-#include "log.h"
+#include "lib/log.h"
+#include "membership/link_ping.h"
+#include "net/wire.h"
 #include "report_hear.h"
-#include "wire.h"
 
 /* What it says of itself counts: our state may be behind.  0 = nobody. */
 static uint32_t

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "agent.h"
-#include "log.h"
-#include "mutant.h"
+#include "core/mutant.h"
+#include "lib/log.h"
 #include "report_hear.h"
 
 void

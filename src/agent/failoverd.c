@@ -14,22 +14,22 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "bootstrap.h"
-#include "cgroup.h"
-#include "conf.h"
-#include "control.h"
-#include "directories.h"
-#include "file.h"
-#include "hooks.h"
-#include "log.h"
+#include "agent/notify.h"
+#include "control/rules.h"
+#include "execute/hooks.h"
+#include "guard/cgroup.h"
+#include "host/directories.h"
+#include "lib/conf.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/workers.h"
 #include "loop_disk.h"
-#include "notify.h"
-#include "peer.h"
+#include "membership/bootstrap.h"
+#include "net/control.h"
+#include "net/peer.h"
 #include "process_one.h"
-#include "rules.h"
 #include "services.h"
 #include "shutdown.h"
-#include "workers.h"
 
 #define NICENESS	(-10)
 #define DRAIN_MS	5000 /* for the workers, when the agent ends */

@@ -8,8 +8,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fail.h"
-#include "guard_link.h"
+#include "execute/guard_link.h"
+#include "lib/fail.h"
 
 #define ENDED_AGAIN_MS	100
 

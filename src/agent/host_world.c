@@ -12,15 +12,15 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "file.h"
-#include "peer.h"
-#include "probe.h"
-#include "procfs.h"
-#include "state.h"
-#include "statement.h"
-#include "work_copy.h"
-#include "workers.h"
+#include "consensus/statement.h"
+#include "core/state.h"
+#include "execute/work_copy.h"
+#include "guard/procfs.h"
+#include "lib/clock.h"
+#include "lib/file.h"
+#include "lib/workers.h"
+#include "net/peer.h"
+#include "postgres/probe.h"
 
 static struct host_world *
 host_of(struct world *world)

@@ -6,7 +6,7 @@
 
 #include <uv.h>
 
-#include "world.h"
+#include "consensus/world.h"
 
 struct guard_polls;
 struct peers;

@@ -15,10 +15,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "file.h"
-#include "log.h"
-#include "workers.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/workers.h"
 
 #define PATIENCE_S 2
 

@@ -9,7 +9,7 @@
 #ifndef FAILOVERD_LOCATION_H
 #define FAILOVERD_LOCATION_H
 
-#include "server.h"
+#include "execute/server.h"
 
 /*
  * Fills server->pg, before the loop runs.  Returns 0, or 1 if the data disk does

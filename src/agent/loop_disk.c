@@ -13,13 +13,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "conf.h"
-#include "fail.h"
-#include "file.h"
-#include "log.h"
-#include "procfs.h"
-#include "workers.h"
+#include "guard/procfs.h"
+#include "lib/clock.h"
+#include "lib/conf.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/workers.h"
 
 #define PATIENCE_MIN_MS 250
 #define PATIENCE_MAX_MS 1000

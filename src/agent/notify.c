@@ -3,7 +3,7 @@
  *
  * Must never wait: a manager that does not read is no reason to stand still.
  */
-#include "notify.h"
+#include "agent/notify.h"
 
 #include <errno.h>
 #include <stddef.h>
@@ -14,7 +14,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "log.h"
+#include "lib/log.h"
 
 static int
 notify(const char *text)

@@ -18,13 +18,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "check.h"
-#include "local.h"
-#include "log.h"
+#include "check/check.h"
+#include "consensus/local.h"
+#include "core/report.h"
+#include "core/shorten.h"
+#include "lib/log.h"
+#include "lib/workers.h"
 #include "pooler_work.h"
-#include "report.h"
-#include "shorten.h"
-#include "workers.h"
 
 #define RETRY_MS	1000
 #define INSPECT_MS	10000		/* PgBouncer logs every login */

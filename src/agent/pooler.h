@@ -11,8 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "limits.h"
-#include "monotime.h"
+#include "core/limits.h"
+#include "core/monotime.h"
 
 struct checker;
 struct local;

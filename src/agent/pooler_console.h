@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "limits.h"
+#include "core/limits.h"
 
 #define STATEMENT_MAX	160
 

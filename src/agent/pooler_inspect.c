@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "shorten.h"
+#include "core/shorten.h"
 
 #define HANG_MAX_MS	10000	/* that a client may wait for a lost host */
 

@@ -16,11 +16,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "file.h"
+#include "host/postgres_file.h"
+#include "lib/clock.h"
+#include "lib/file.h"
 #include "pooler_console.h"
 #include "pooler_inspect.h"
-#include "postgres_file.h"
 
 #define POOLERS_MAX	16
 #define DATABASES_MAX	32

@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "conf.h"
-#include "limits.h"
+#include "core/limits.h"
+#include "lib/conf.h"
 
 #define POOLER_CONNECT_MS	2000
 

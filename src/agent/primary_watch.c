@@ -4,7 +4,7 @@
  */
 #include "primary_watch.h"
 
-#include "log.h"
+#include "lib/log.h"
 
 static void
 port_answered(void *arg, int answer)

@@ -5,7 +5,7 @@
 #ifndef FAILOVERD_PRIMARY_WATCH_H
 #define FAILOVERD_PRIMARY_WATCH_H
 
-#include "lease_client.h"
+#include "execute/lease_client.h"
 
 struct primary_watch {
 	struct local *local;

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "news.h"
-#include "wire.h"
+#include "core/news.h"
+#include "net/wire.h"
 
 /* Nobody but a coordinator can make it an event. */
 static void

@@ -4,7 +4,7 @@
 #ifndef FAILOVERD_REPORT_HEAR_H
 #define FAILOVERD_REPORT_HEAR_H
 
-#include "coordinator.h"
+#include "consensus/coordinator.h"
 
 /* Of any member, this one included; what is new in it becomes an event. */
 void	report_hear(struct coordinator *coordinator,

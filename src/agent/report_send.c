@@ -8,12 +8,12 @@
 #include <string.h>
 
 #include "agent.h"
-#include "disks.h"
-#include "execute.h"
-#include "mutant.h"
+#include "core/mutant.h"
+#include "core/shorten.h"
+#include "execute/execute.h"
+#include "net/wire.h"
+#include "postgres/disks.h"
 #include "report_hear.h"
-#include "shorten.h"
-#include "wire.h"
 
 static void
 fill_guard(const struct agent *agent, struct report *report)

@@ -8,23 +8,23 @@
 
 #include <unistd.h>
 
-#include "backups.h"
-#include "bootstrap.h"
-#include "certificate.h"
-#include "check.h"
-#include "control_server.h"
-#include "curves_keep.h"
-#include "fail.h"
-#include "file.h"
-#include "hooks.h"
-#include "http.h"
+#include "backup/backups.h"
+#include "check/check.h"
+#include "control/control_server.h"
+#include "execute/hooks.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/log.h"
 #include "location.h"
-#include "log.h"
+#include "membership/bootstrap.h"
+#include "membership/certificate.h"
+#include "membership/secrets.h"
+#include "net/wire.h"
 #include "pooler.h"
-#include "secrets.h"
 #include "shutdown.h"
-#include "ui.h"
-#include "wire.h"
+#include "status/curves_keep.h"
+#include "web/http.h"
+#include "web/ui.h"
 
 static struct services *
 services_of(struct agent_services *table)

@@ -6,13 +6,13 @@
 #define FAILOVERD_SERVICES_H
 
 #include "agent.h"
-#include "configuration_keeper.h"
-#include "control_server.h"
-#include "drift_watch.h"
+#include "configuration/configuration_keeper.h"
+#include "configuration/drift_watch.h"
+#include "control/control_server.h"
+#include "control/virtual_ip.h"
 #include "host_world.h"
-#include "membership.h"
+#include "membership/membership.h"
 #include "pooler.h"
-#include "virtual_ip.h"
 
 struct services {
 	struct agent_services table;	/* first: its functions get this */

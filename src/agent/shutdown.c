@@ -16,15 +16,15 @@
 
 #include <linux/close_range.h>
 
-#include "child.h"
-#include "control.h"
-#include "control_server.h"
-#include "execute.h"
-#include "json_text.h"
-#include "log.h"
+#include "control/control_server.h"
+#include "core/shorten.h"
+#include "execute/execute.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
+#include "net/control.h"
 #include "pooler.h"
+#include "postgres/child.h"
 #include "services.h"
-#include "shorten.h"
 
 #define LOOK_MS			20
 #define HAND_OVER_DEADLINE_MS	45000	/* of the switchover */

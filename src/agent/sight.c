@@ -7,7 +7,7 @@
  */
 #include "sight.h"
 
-#include "log.h"
+#include "lib/log.h"
 
 #define PATIENCE_MS	(REACH_LOOK_MS * 3 / 4)
 

@@ -4,9 +4,9 @@
 #ifndef FAILOVERD_SIGHT_H
 #define FAILOVERD_SIGHT_H
 
-#include "coordinator.h"
+#include "consensus/coordinator.h"
+#include "core/reach.h"
 #include "primary_watch.h"
-#include "reach.h"
 
 struct sights {
 	struct local *local;

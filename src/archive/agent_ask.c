@@ -16,10 +16,10 @@
 #include <unistd.h>
 
 #include "archive_program.h"
-#include "clock.h"
-#include "conf.h"
-#include "control.h"
-#include "file.h"
+#include "lib/clock.h"
+#include "lib/conf.h"
+#include "lib/file.h"
+#include "net/control.h"
 
 #define DEADLINE_MS	3000
 #define ANSWER_MAX	4096

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "pgbackrest_log.h"
+#include "backup/pgbackrest_log.h"
 
 /* In the environment of a command that the agent runs: no lease is needed. */
 #define OVERDUE_VARIABLE	"FAILOVERD_ARCHIVE_OVERDUE"

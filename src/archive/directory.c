@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "archive_program.h"
-#include "clock.h"
+#include "lib/clock.h"
 
 #define COPY_SIZE	((size_t)256 * 1024)
 

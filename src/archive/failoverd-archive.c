@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "archive_program.h"
-#include "conf.h"
-#include "control.h"
-#include "pgbackrest_async.h"
+#include "backup/pgbackrest_async.h"
+#include "lib/conf.h"
+#include "net/control.h"
 
 static char socket_path[CONF_PATH_MAX + 32];
 

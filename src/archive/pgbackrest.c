@@ -10,9 +10,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "archive_command.h"
 #include "archive_program.h"
-#include "pgbackrest_async.h"
+#include "backup/pgbackrest_async.h"
+#include "core/archive_command.h"
 
 #define LOG_MAX	65536	/* of the end of a log that is read */
 

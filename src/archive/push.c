@@ -18,13 +18,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "archive_command.h"
 #include "archive_program.h"
-#include "backup_outcome.h"
-#include "conf.h"
-#include "json_text.h"
-#include "mutant.h"
-#include "shorten.h"
+#include "core/archive_command.h"
+#include "core/backup_outcome.h"
+#include "core/mutant.h"
+#include "core/shorten.h"
+#include "lib/conf.h"
+#include "lib/json_text.h"
 
 #define COMMAND_MAX	65536
 #define STATUS_NOT_RUN	126

@@ -10,11 +10,11 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "control.h"
-#include "json_text.h"
-#include "postgres_tls.h"
-#include "shorten.h"
-#include "tls_in_use.h"
+#include "core/shorten.h"
+#include "lib/json_text.h"
+#include "net/control.h"
+#include "postgres/postgres_tls.h"
+#include "postgres/tls_in_use.h"
 
 #define BUSY_AGAIN_MS	200
 

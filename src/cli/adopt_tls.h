@@ -5,7 +5,7 @@
 #define FAILOVERD_ADOPT_TLS_H
 
 #include "cli.h"
-#include "settings.h"
+#include "core/settings.h"
 
 /* Starts out as all zero. */
 struct tls_plan {

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "fail.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "lib/fail.h"
 
 #define LINE_MAX_LEN	4096
 

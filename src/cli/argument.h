@@ -7,7 +7,7 @@
 #include <jansson.h>
 
 #include "cli.h"
-#include "conf.h"
+#include "lib/conf.h"
 
 #define PORT_AGENT	"7432"
 #define PORT_POSTGRES	"5432"

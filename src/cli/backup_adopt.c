@@ -6,9 +6,9 @@
 
 #include <string.h>
 
-#include "pgbackrest_adopt.h"
-#include "repository_conf.h"
-#include "typed.h"
+#include "backup/pgbackrest_adopt.h"
+#include "backup/repository_conf.h"
+#include "core/typed.h"
 
 int
 backup_adopt_read(struct backup_adoption *adoption, struct cli *cli,

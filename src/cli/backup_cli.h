@@ -7,8 +7,8 @@
 #define FAILOVERCTL_BACKUP_CLI_H
 
 #include "cli.h"
-#include "control.h"
-#include "json_text.h"
+#include "lib/json_text.h"
+#include "net/control.h"
 
 #define BACKUP_POLL_MS	100
 

@@ -9,12 +9,12 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "backup/credentials_file.h"
+#include "backup/pgbackrest_conf.h"
+#include "backup/repository_conf.h"
 #include "backup_cli.h"
-#include "credentials_file.h"
-#include "pgbackrest_conf.h"
-#include "repository_conf.h"
-#include "text_lines.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "lib/text_lines.h"
 
 #define NAME_SIZE	96
 

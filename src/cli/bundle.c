@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "limits.h"
+#include "core/limits.h"
 
 #define BLOCK		512
 

@@ -9,7 +9,7 @@
 
 #include <stddef.h>
 
-#include "support.h"
+#include "host/support.h"
 
 struct bundle;
 

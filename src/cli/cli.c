@@ -16,12 +16,12 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "control.h"
+#include "core/typed.h"
 #include "interrupt.h"
+#include "lib/clock.h"
+#include "net/control.h"
 #include "paste.h"
 #include "text.h"
-#include "typed.h"
 
 #define LOOK_TIMEOUT_MS	10000	/* for requests that change nothing */
 #define CHECK_TIMEOUT_MS 120000	/* dry runs ask other hosts */

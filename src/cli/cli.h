@@ -10,10 +10,10 @@
 #include <jansson.h>
 
 #include "client.h"
-#include "conf.h"
-#include "launch.h"
+#include "host/launch.h"
+#include "lib/conf.h"
 #include "options.h"
-#include "table.h"
+#include "table/table.h"
 
 #ifndef FAILOVERD_VERSION
 #define FAILOVERD_VERSION "0.1"

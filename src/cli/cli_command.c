@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-#include "typed.h"
+#include "core/typed.h"
 
 #define COMMANDS(X) \
 	X(init) \

@@ -19,12 +19,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "control.h"
+#include "core/shorten.h"
+#include "host/launch.h"
 #include "interrupt.h"
-#include "json_text.h"
-#include "launch.h"
-#include "shorten.h"
+#include "lib/clock.h"
+#include "lib/json_text.h"
+#include "net/control.h"
 #include "text.h"
 
 #define CONNECT_MS	5000	/* for a socket with a full backlog */

@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "cli.h"
-#include "clock.h"
-#include "control.h"
+#include "core/typed.h"
+#include "lib/clock.h"
+#include "net/control.h"
 #include "paste.h"
-#include "typed.h"
 
 #define TIMEOUT_MAX_S	86400
 

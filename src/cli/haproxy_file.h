@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "limits.h"
+#include "core/limits.h"
 
 #define HAPROXY_NETWORKS_MAX	64
 #define HAPROXY_NETWORK_SIZE	64

@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
-#include "fail.h"
+#include "core/typed.h"
+#include "lib/clock.h"
+#include "lib/fail.h"
 #include "text.h"
-#include "typed.h"
 #include "when.h"
 
 #define WORD_SIZE	64

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "cli.h"
-#include "typed.h"
+#include "core/typed.h"
 
 #define PROGRAM		"failoverctl "
 #define TEXT_SIZE	4096

@@ -14,10 +14,10 @@
 #include <time.h>
 
 #include "cli.h"
-#include "fail.h"
-#include "json_text.h"
-#include "lsn.h"
-#include "typed.h"
+#include "core/lsn.h"
+#include "core/typed.h"
+#include "lib/fail.h"
+#include "lib/json_text.h"
 #include "when.h"
 
 #define SECOND_US	INT64_C(1000000)

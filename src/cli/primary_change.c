@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-#include "control.h"
-#include "json_text.h"
+#include "lib/json_text.h"
+#include "net/control.h"
 
 void
 primary_change_show(const struct cli *cli)

@@ -3,7 +3,7 @@
  */
 #include "setting.h"
 
-#include "settings.h"
+#include "core/settings.h"
 
 _Static_assert(SETTING_PLAIN_MAX >= SETTING_TEXT_MAX, "room for a value");
 

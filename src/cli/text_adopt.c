@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-#include "json_text.h"
-#include "limits.h"
-#include "manager_account.h"
+#include "core/limits.h"
+#include "lib/json_text.h"
+#include "takeover/manager_account.h"
 #include "text.h"
 
 #define LINE_SIZE	2048

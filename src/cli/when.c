@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "lib/fail.h"
 #include "when_internal.h"
 
 #define SECOND_US	INT64_C(1000000)

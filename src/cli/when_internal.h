@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "time_of_day.h"
+#include "core/time_of_day.h"
 #include "when.h"
 
 #define WHEN_INPUT_MAX	256

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "typed.h"
+#include "core/typed.h"
 #include "when_internal.h"
 
 #define DIGITS	"0123456789"

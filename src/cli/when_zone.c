@@ -10,7 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 #include "when_internal.h"
 
 #define ZONE_DIRECTORY	"/usr/share/zoneinfo"

@@ -4,7 +4,7 @@
  * A document that loads has only names and values that stay text in
  * postgresql.conf, so that no setting can add a line or include a file.
  */
-#include "configuration.h"
+#include "configuration/configuration.h"
 
 #include <ctype.h>
 #include <openssl/sha.h>
@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
-#include "json_text.h"
+#include "lib/fail.h"
+#include "lib/json_text.h"
 
 static const char hex_digits[] = "0123456789abcdef";
 

@@ -3,17 +3,17 @@
  *
  * A line is either understood completely or refused; no part of it is dropped.
  */
-#include "configuration_file.h"
+#include "configuration/configuration_file.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "conf_text.h"
-#include "fail.h"
-#include "postgres_file.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "host/postgres_file.h"
+#include "lib/conf_text.h"
+#include "lib/fail.h"
 
 #define BLANKS	" \t"
 

@@ -6,25 +6,25 @@
  * user's files are changed once for each command, so that a later edit or ALTER
  * SYSTEM is never undone.  The file "installed" records what has been done.
  */
-#include "configuration_node.h"
+#include "configuration/configuration_node.h"
 
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "configuration_store.h"
-#include "fail.h"
-#include "file.h"
-#include "file_shared.h"
-#include "json_text.h"
-#include "log.h"
-#include "postgres_cluster_files.h"
-#include "postgres_file.h"
-#include "postgres_good.h"
+#include "configuration/configuration_store.h"
+#include "configuration/rule_list.h"
+#include "core/typed.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/file_shared.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
+#include "postgres/postgres_cluster_files.h"
+#include "postgres/postgres_good.h"
 #include "rule_file.h"
-#include "rule_list.h"
-#include "typed.h"
 
 struct installer {
 	const struct postgres *pg;

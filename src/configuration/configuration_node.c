@@ -2,7 +2,7 @@
  * configuration_node.c - what this node's files say, and whether PostgreSQL here
  * accepts a new configuration.  Nothing is changed.
  */
-#include "configuration_node.h"
+#include "configuration/configuration_node.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -10,16 +10,16 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "file.h"
-#include "json_text.h"
-#include "patroni.h"
-#include "postgres_cluster_files.h"
-#include "postgres_file.h"
+#include "configuration/rule_list.h"
+#include "core/typed.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "postgres/postgres_cluster_files.h"
 #include "rule_file.h"
-#include "rule_list.h"
+#include "takeover/patroni.h"
 #include "trial_start.h"
-#include "typed.h"
 
 /* {name: value} of one file in the data directory. */
 static json_t *

@@ -4,7 +4,7 @@
  * A file is named by version and digest, and gets that name only when it is
  * complete and durable.  A text that may yet be agreed is never pruned.
  */
-#include "configuration_store.h"
+#include "configuration/configuration_store.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -16,10 +16,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "conf.h"
-#include "fail.h"
-#include "file.h"
-#include "json_text.h"
+#include "lib/conf.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
 
 #define PATH_SIZE	(CONF_PATH_MAX + 128)
 

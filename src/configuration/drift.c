@@ -2,14 +2,14 @@
  * drift.c - compares the summaries of a standby and its primary, and puts the
  * result into words.  The result has names and line numbers, but never a value.
  */
-#include "drift.h"
+#include "configuration/drift.h"
 
 #include <stdarg.h>
 #include <string.h>
 
-#include "configuration.h"
-#include "hba_rules.h"
-#include "shorten.h"
+#include "configuration/configuration.h"
+#include "core/shorten.h"
+#include "postgres/hba_rules.h"
 
 #define NAMED_MAX	3	/* settings or files that a warning names */
 #define DIGEST_DIGITS	16

@@ -11,14 +11,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "configuration.h"
-#include "drift.h"
-#include "file_shared.h"
-#include "json_text.h"
-#include "postgres_access.h"
-#include "postgres_file.h"
-#include "postgres_way_in.h"
+#include "configuration/configuration.h"
+#include "configuration/drift.h"
+#include "host/postgres_file.h"
+#include "lib/clock.h"
+#include "lib/file_shared.h"
+#include "lib/json_text.h"
+#include "postgres/postgres_access.h"
+#include "postgres/postgres_way_in.h"
 
 #define SCAN_MS	1000
 

@@ -11,11 +11,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "configuration.h"
-#include "drift.h"
-#include "json_text.h"
-#include "postgres_cluster_files.h"
-#include "typed.h"
+#include "configuration/configuration.h"
+#include "configuration/drift.h"
+#include "core/typed.h"
+#include "lib/json_text.h"
+#include "postgres/postgres_cluster_files.h"
 
 #define VALUE_SIZE	(CONFIGURATION_VALUE_MAX + 1)
 

@@ -10,12 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "configuration_node.h"
-#include "fail.h"
-#include "file_shared.h"
-#include "postgres_access.h"
-#include "postgres_file.h"
-#include "rule_list.h"
+#include "configuration/configuration_node.h"
+#include "configuration/rule_list.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file_shared.h"
+#include "postgres/postgres_access.h"
 #include "trial_start.h"
 
 static int

@@ -6,8 +6,8 @@
 #ifndef FAILOVERD_RULE_FILE_H
 #define FAILOVERD_RULE_FILE_H
 
-#include "configuration.h"
-#include "postgres.h"
+#include "configuration/configuration.h"
+#include "postgres/postgres.h"
 
 /* A digest covers the shared rules, with the files that they include. */
 struct rule_file {

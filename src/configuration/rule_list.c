@@ -2,13 +2,13 @@
  * rule_list.c - takes the cluster's list of rules out of a node's file, and puts
  * another list in.  The node's own rules are never dropped or reordered.
  */
-#include "rule_list.h"
+#include "configuration/rule_list.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 const char *
 rule_list_line(const char *text, unsigned number)

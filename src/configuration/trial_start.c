@@ -18,13 +18,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "child.h"
-#include "configuration.h"
-#include "fail.h"
-#include "file.h"
-#include "json_text.h"
-#include "postgres_file.h"
-#include "shorten.h"
+#include "configuration/configuration.h"
+#include "core/shorten.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "postgres/child.h"
 
 #define TRIAL_MS	20000
 #define OUTPUT_SIZE	8000000	/* a message for each of 10,000 rules */

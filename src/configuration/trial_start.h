@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 /* Checks {name: value} on top of the node's present configuration. */
 int	trial_start_settings(const struct postgres *pg, json_t *values,

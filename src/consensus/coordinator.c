@@ -1,7 +1,7 @@
 /*
  * coordinator.c - what an agent knows as the coordinator, and since when.
  */
-#include "coordinator.h"
+#include "consensus/coordinator.h"
 
 #include <string.h>
 

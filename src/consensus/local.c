@@ -1,10 +1,10 @@
 /*
  * local.c - the local member: what every module of the agent may ask.
  */
-#include "local.h"
+#include "consensus/local.h"
 
-#include "mutant.h"
-#include "step.h"
+#include "core/mutant.h"
+#include "core/step.h"
 
 #define LOOK_AROUND_MS	2000	/* after a start; far more than a refusal takes */
 

@@ -5,14 +5,14 @@
  * Must never let a node take part under an identity whose votes and promises
  * it may have forgotten.
  */
-#include "local.h"
+#include "consensus/local.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
-#include "log.h"
-#include "mutant.h"
+#include "core/mutant.h"
+#include "lib/fail.h"
+#include "lib/log.h"
 
 static int
 load(struct task *task)

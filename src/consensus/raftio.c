@@ -15,14 +15,14 @@
  * before the last one is finished and nobody is called back before his own
  * call has returned.
  */
-#include "raftio.h"
+#include "consensus/raftio.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 #include "raftio_internal.h"
 
 static void

@@ -6,14 +6,14 @@
  * followers write at the same time.  Must never apply what it does not know:
  * it halts.
  */
-#include "raftio.h"
+#include "consensus/raftio.h"
 
 #include <assert.h>
 #include <stdio.h>
 
-#include "log.h"
+#include "core/shorten.h"
+#include "lib/log.h"
 #include "raftio_internal.h"
-#include "shorten.h"
 
 static unsigned long long
 ull(uint64_t value)

@@ -6,14 +6,14 @@
  * answer before the new generation is on the disk, and never let a node that
  * has heard of a later generation say another word.
  */
-#include "raftio.h"
+#include "consensus/raftio.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "log.h"
-#include "mutant.h"
+#include "core/mutant.h"
+#include "lib/log.h"
 #include "raftio_internal.h"
 
 static unsigned long long

@@ -12,8 +12,8 @@
 #ifndef FAILOVERD_RAFTIO_INTERNAL_H
 #define FAILOVERD_RAFTIO_INTERNAL_H
 
-#include "raftio.h"
-#include "wire.h"
+#include "consensus/raftio.h"
+#include "net/wire.h"
 
 enum item_kind {
 	ITEM_TICK,

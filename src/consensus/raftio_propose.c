@@ -5,14 +5,14 @@
  * one failed whose outcome is not known, and never leave one unanswered: not
  * when the leadership is lost, not when the agent stops.
  */
-#include "raftio.h"
+#include "consensus/raftio.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "log.h"
-#include "mutant.h"
+#include "core/mutant.h"
+#include "lib/log.h"
 #include "raftio_internal.h"
 
 #define REQUESTS_QUEUED_MAX	128

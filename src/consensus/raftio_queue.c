@@ -5,12 +5,12 @@
  * Messages beyond the bound are lost, as the network may lose them; a request
  * is never lost without a word, so its bound is raftio_propose.c's.
  */
-#include "raftio.h"
+#include "consensus/raftio.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "log.h"
+#include "lib/log.h"
 #include "raftio_internal.h"
 
 #define MESSAGES_QUEUED_MAX	512

@@ -5,14 +5,14 @@
  * write is under way.  A snapshot that is due goes first, then a promise that
  * is not kept yet, then what waits in the queue.
  */
-#include "raftio.h"
+#include "consensus/raftio.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "log.h"
-#include "mutant.h"
+#include "core/mutant.h"
+#include "lib/log.h"
 #include "raftio_internal.h"
 
 /* In one turn of the loop: callbacks may go on asking for ever. */

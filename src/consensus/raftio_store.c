@@ -6,13 +6,13 @@
  * leadership: the core goes back to what the disk holds, nothing of that step
  * leaves this node, and the disk is asked again until it takes it.
  */
-#include "raftio.h"
+#include "consensus/raftio.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "log.h"
+#include "lib/log.h"
 #include "raftio_internal.h"
 
 /* A disk that refuses is asked again no sooner. */

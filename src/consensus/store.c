@@ -17,7 +17,7 @@
  * The first three fields stay where they are in every version, so that a
  * file of a newer program is told from a damaged one.
  */
-#include "store.h"
+#include "consensus/store.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -28,9 +28,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "codec.h"
-#include "fail.h"
-#include "file.h"
+#include "core/codec.h"
+#include "lib/fail.h"
+#include "lib/file.h"
 
 #define STORE_MAGIC	"FOVDSTAT"
 #define MAGIC_LEN	8

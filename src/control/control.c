@@ -3,7 +3,7 @@
  *
  * Which command is run, and where, is in control_dispatch.c.
  */
-#include "control_server.h"
+#include "control/control_server.h"
 
 #include <grp.h>
 #include <jansson.h>
@@ -14,10 +14,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "control.h"
 #include "control_internal.h"
-#include "log.h"
-#include "wire.h"
+#include "lib/log.h"
+#include "net/control.h"
+#include "net/wire.h"
 
 #define FORWARD_DEADLINE_MS	5000
 #define STILL_MS	1500	/* of silence to the node that asked */

@@ -7,12 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control.h"
 #include "control_internal.h"
 #include "control_losses.h"
 #include "control_pending.h"
-#include "log.h"
-#include "status.h"
+#include "lib/log.h"
+#include "net/control.h"
+#include "status/status.h"
 
 typedef void command_fn(struct request *r);
 

@@ -6,12 +6,12 @@
 
 #include <jansson.h>
 
-#include "control_server.h"
-#include "coordinator.h"
-#include "json_text.h"
-#include "lease_client.h"
-#include "membership.h"
-#include "server.h"
+#include "consensus/coordinator.h"
+#include "control/control_server.h"
+#include "execute/lease_client.h"
+#include "execute/server.h"
+#include "lib/json_text.h"
+#include "membership/membership.h"
 
 struct request {
 	struct request *next;

@@ -6,8 +6,8 @@
  */
 #include <string.h>
 
-#include "control.h"
 #include "control_internal.h"
+#include "net/control.h"
 
 static void
 watch_job(struct request *r)

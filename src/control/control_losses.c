@@ -10,14 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control.h"
 #include "control_internal.h"
-#include "liveness.h"
-#include "log.h"
-#include "postgres_inventory.h"
-#include "primary_health.h"
-#include "probe.h"
-#include "workers.h"
+#include "core/liveness.h"
+#include "core/primary_health.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "net/control.h"
+#include "postgres/postgres_inventory.h"
+#include "postgres/probe.h"
 
 #define ANSWER_MS	(INVENTORY_MS + 1000)
 

@@ -9,10 +9,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "control.h"
 #include "control_internal.h"
-#include "log.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "lib/log.h"
+#include "net/control.h"
 
 static const char *
 text_arg(const struct request *r, const char *key)

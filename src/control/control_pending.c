@@ -7,9 +7,9 @@
  */
 #include "control_pending.h"
 
-#include "control.h"
 #include "control_internal.h"
-#include "probe.h"
+#include "net/control.h"
+#include "postgres/probe.h"
 
 #define TOLD	"told"	/* of a request: by node, what it has said */
 #define LOOK_MS	3000	/* who has not answered by then is as it was heard */

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json_text.h"
-#include "mutant.h"
+#include "core/mutant.h"
+#include "lib/json_text.h"
 
 /* A message lists names until it is this long, and then counts the rest. */
 #define MESSAGE_BYTES	2500

@@ -4,8 +4,8 @@
  */
 #include <string.h>
 
-#include "control.h"
 #include "control_internal.h"
+#include "net/control.h"
 
 const char *
 request_text_arg(const struct request *r, const char *key)

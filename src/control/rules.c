@@ -5,23 +5,23 @@
  * test compares the two.  Reads no configuration, so that it answers when
  * nothing else works.
  */
-#include "rules.h"
+#include "control/rules.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "candidate.h"
-#include "conf.h"
-#include "control.h"
-#include "control_server.h"
-#include "decide.h"
-#include "duty.h"
-#include "hooks.h"
-#include "log.h"
-#include "news.h"
-#include "run.h"
-#include "step.h"
-#include "wire.h"
+#include "control/control_server.h"
+#include "core/candidate.h"
+#include "core/decide.h"
+#include "core/duty.h"
+#include "core/news.h"
+#include "core/run.h"
+#include "core/step.h"
+#include "execute/hooks.h"
+#include "lib/conf.h"
+#include "lib/log.h"
+#include "net/control.h"
+#include "net/wire.h"
 
 static const char *
 or_dash(const char *text)

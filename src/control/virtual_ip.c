@@ -3,19 +3,19 @@
  *
  * The address is never a fence: no promotion waits for it.
  */
-#include "virtual_ip.h"
+#include "control/virtual_ip.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "control.h"
 #include "control_internal.h"
-#include "fail.h"
-#include "http.h"
-#include "shorten.h"
-#include "status.h"
+#include "core/shorten.h"
+#include "lib/fail.h"
+#include "net/control.h"
+#include "status/status.h"
+#include "web/http.h"
 
 #define RENEW_MS	1000
 #define GONE_MS		3000	/* without a request, failover-ip has ended */

@@ -18,9 +18,9 @@
 
 #include <openssl/evp.h>
 
-#include "clock.h"
-#include "fail.h"
-#include "file.h"
+#include "lib/clock.h"
+#include "lib/fail.h"
+#include "lib/file.h"
 
 #define SMALL		(256 * 1024)	/* is sent at once */
 #define GROUP_FILES	256

@@ -16,12 +16,12 @@
 
 #include <libpq-fe.h>
 
-#include "conf.h"
-#include "data_rule.h"
-#include "limits.h"
-#include "lsn.h"
-#include "tablespaces.h"
-#include "stage.h"
+#include "core/limits.h"
+#include "core/lsn.h"
+#include "lib/conf.h"
+#include "postgres/data_rule.h"
+#include "postgres/stage.h"
+#include "postgres/tablespaces.h"
 
 #define COPY_CHUNK	(1024 * 1024)	/* is read as a whole */
 

@@ -18,13 +18,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "control.h"
-#include "fail.h"
-#include "file.h"
-#include "postgres_session.h"
-#include "progress.h"
-#include "shorten.h"
+#include "core/shorten.h"
+#include "lib/clock.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/progress.h"
+#include "net/control.h"
+#include "postgres/postgres_session.h"
 
 static void
 usage(void)

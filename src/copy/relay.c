@@ -21,7 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 #define SOCKET_NAME	".s.PGSQL.5432"
 #define MESSAGE_MAX	((size_t)64 * 1024 * 1024)

@@ -21,10 +21,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "file.h"
-#include "progress.h"
-#include "stage.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/progress.h"
+#include "postgres/stage.h"
 
 #define LINE_MAX_LEN	8192
 

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 /* From pg_type.dat. */
 #define BYTEAOID	17

@@ -15,8 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
 
 #define TABLESPACES	"pg_tblspc"
 #define LOST_FOUND	"lost+found"	/* of a file system, and root's */

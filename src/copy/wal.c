@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 #define WAL_PAGE	8192
 #define WAL_PART	((uint64_t)4 * 1024 * 1024)	/* is fetched at once */

@@ -2,7 +2,7 @@
  * archive_command.c - the words of an archive_command, as PostgreSQL and a
  * shell read them.
  */
-#include "archive_command.h"
+#include "core/archive_command.h"
 
 #include <string.h>
 

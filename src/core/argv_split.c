@@ -1,7 +1,7 @@
 /*
  * argv_split.c - a command as one line, split into arguments without a shell.
  */
-#include "argv_split.h"
+#include "core/argv_split.h"
 
 #include <stdbool.h>
 #include <stdio.h>

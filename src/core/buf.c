@@ -4,7 +4,7 @@
  * Owns nothing: the memory is the caller's on both sides.  It must never
  * touch a byte outside of it, whatever the lengths inside the data claim.
  */
-#include "buf.h"
+#include "core/buf.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * Chooses the direction for each field; buf.c checks the lengths.  It must
  * never store into a value that is being written: that may be a constant.
  */
-#include "codec.h"
+#include "core/codec.h"
 
 #include <assert.h>
 #include <string.h>

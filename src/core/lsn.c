@@ -4,7 +4,7 @@
  * The form is PostgreSQL's own (pg_lsn.c): two hexadecimal halves of at most
  * eight digits each.  Nothing else is ever taken for a position.
  */
-#include "lsn.h"
+#include "core/lsn.h"
 
 #include <stddef.h>
 #include <stdio.h>

@@ -1,14 +1,14 @@
 /*
  * schedule.c - reads a schedule as people type it, and says when it came last.
  */
-#include "schedule.h"
+#include "core/schedule.h"
 
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "time_of_day.h"
-#include "typed.h"
+#include "core/time_of_day.h"
+#include "core/typed.h"
 
 #define WEEK_DAYS	7U
 #define DAY_S		86400

@@ -1,7 +1,7 @@
 /*
  * shorten.c - fits a message into a buffer without losing its reason.
  */
-#include "shorten.h"
+#include "core/shorten.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /*
  * time_of_day.c - reads clock times and weekdays.
  */
-#include "time_of_day.h"
+#include "core/time_of_day.h"
 
 #include <string.h>
 #include <strings.h>

@@ -4,7 +4,7 @@
  * Owns the text of one trace.  It must never write past it, and never keep
  * half a line: a reader compares whole lines.
  */
-#include "trace.h"
+#include "core/trace.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /*
  * typed.c - values as people type them: sizes, times, yes and no, names.
  */
-#include "typed.h"
+#include "core/typed.h"
 
 #include <string.h>
 #include <strings.h>

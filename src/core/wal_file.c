@@ -1,7 +1,7 @@
 /*
  * wal_file.c - names of WAL files, as in xlog_internal.h, and runs of them.
  */
-#include "wal_file.h"
+#include "core/wal_file.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,13 +4,13 @@
  *
  * To forget a push is harmless: the file is overdue one day, and pushed again.
  */
-#include "archiver.h"
+#include "execute/archiver.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "core/shorten.h"
 #include "execute_internal.h"
-#include "shorten.h"
 
 /* ---- notes ---- */
 

@@ -4,9 +4,9 @@
 #ifndef FAILOVERD_ARCHIVER_INTERNAL_H
 #define FAILOVERD_ARCHIVER_INTERNAL_H
 
-#include "archiver.h"
-#include "report.h"
-#include "work_archive.h"
+#include "core/report.h"
+#include "execute/archiver.h"
+#include "execute/work_archive.h"
 
 struct archiver {
 	struct report_archive report;

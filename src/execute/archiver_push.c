@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup_outcome.h"
+#include "core/backup_outcome.h"
+#include "core/mutant.h"
+#include "core/shorten.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "mutant.h"
-#include "shorten.h"
+#include "lib/log.h"
 
 #define NEWS_MS		500	/* between searches, while others push */
 #define AGAIN_MS	10000	/* for the same files: one may have come */

@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/mutant.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "mutant.h"
+#include "lib/log.h"
 
 #define MOVE_MS		2000
 #define TAKEN_MS	200	/* until the archiver has read a new command */

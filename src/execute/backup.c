@@ -1,7 +1,7 @@
 /*
  * backup.c - what clone_command is started with.
  */
-#include "backup.h"
+#include "execute/backup.h"
 
 #include <jansson.h>
 #include <pwd.h>
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 static json_t *
 make_tablespaces(const struct postgres_copy *copy)

@@ -1,15 +1,15 @@
 /*
  * clone_options.c - how a copy is to be made, out of a job's arguments.
  */
-#include "clone_options.h"
+#include "execute/clone_options.h"
 
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "json_text.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "lib/json_text.h"
 
 #define RATE_MIN_KB	32ul		/* of pg_basebackup itself */
 #define RATE_MAX_KB	1048576ul

@@ -4,17 +4,17 @@
  * Never remembers where it was: it looks.  Mechanics are postgres.c's, the
  * kill is the guard's, permission to write is the lease's.
  */
-#include "execute.h"
+#include "execute/execute.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/mutant.h"
+#include "core/shorten.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "mutant.h"
-#include "shorten.h"
+#include "lib/log.h"
 
 #define BUSY_SAID_MS	2000	/* a step that takes longer is named in status */
 

@@ -4,7 +4,7 @@
  * Only asks for it, and for the way back: the steps are work_adopt.c's.
  */
 #include "execute_internal.h"
-#include "log.h"
+#include "lib/log.h"
 
 static void
 adopted(struct work *work)

@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "archive.h"
+#include "core/archive.h"
 #include "execute_internal.h"
-#include "log.h"
+#include "lib/log.h"
 
 #define RELOADS_RESTORE	14	/* before, restore_command takes a start */
 #define SLOTS_EVERY_MS	1000

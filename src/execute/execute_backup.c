@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup.h"
+#include "core/shorten.h"
+#include "execute/backup.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "shorten.h"
+#include "lib/log.h"
 
 #define COMMAND_SOURCE	"command"	/* of --source */
 

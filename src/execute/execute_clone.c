@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "execute_internal.h"
-#include "log.h"
+#include "lib/log.h"
 
 void
 clone_forget(struct execute *ex)

@@ -5,10 +5,10 @@
 #ifndef FAILOVERD_EXECUTE_CLONE_H
 #define FAILOVERD_EXECUTE_CLONE_H
 
-#include "clone_options.h"
-#include "rejoin.h"
-#include "step.h"
-#include "work_copy.h"
+#include "core/rejoin.h"
+#include "core/step.h"
+#include "execute/clone_options.h"
+#include "execute/work_copy.h"
 
 struct execute;
 

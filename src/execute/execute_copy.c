@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/shorten.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "progress.h"
-#include "provision.h"
-#include "shorten.h"
+#include "host/provision.h"
+#include "lib/log.h"
+#include "lib/progress.h"
 
 #define SLOT_WAIT_MS	15000	/* the source makes slot and hba line first */
 #define TUNNEL_WAIT_MS	60000	/* a new coordinator makes another tunnel */

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "disks.h"
 #include "execute_internal.h"
-#include "log.h"
+#include "lib/log.h"
+#include "postgres/disks.h"
 
 #define EXAMINED_ENDS	2	/* in a row: the cause is looked for */
 

@@ -4,7 +4,7 @@
  * Must never stop a primary: only the coordinator knows whether a standby can
  * take over.
  */
-#include "damage.h"
+#include "core/damage.h"
 #include "execute_internal.h"
 
 static const struct damage *

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "duty.h"
+#include "core/duty.h"
 #include "execute_internal.h"
-#include "log.h"
+#include "lib/log.h"
 
 #define COPIES_SLOTS	17	/* from this PostgreSQL on */
 

@@ -6,14 +6,14 @@
  * made before the gate closes and removed when it opens, so a crash between
  * the two leaves it closed.
  */
-#include "gate.h"
+#include "core/gate.h"
 
 #include <string.h>
 
+#include "core/wal_end.h"
+#include "execute/wal_check.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "wal_check.h"
-#include "wal_end.h"
+#include "lib/log.h"
 
 bool
 gate_is_closed(struct execute *ex)

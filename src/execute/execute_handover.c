@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/handover_steps.h"
+#include "core/mutant.h"
+#include "execute/work_handover.h"
 #include "execute_internal.h"
-#include "handover_steps.h"
-#include "log.h"
-#include "mutant.h"
-#include "work_handover.h"
+#include "lib/log.h"
 
 #define FALLS_MAX	3
 #define START_MS	5000	/* nothing runs for so long */

@@ -7,9 +7,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "limits.h"
-#include "lsn.h"
-#include "monotime.h"
+#include "core/limits.h"
+#include "core/lsn.h"
+#include "core/monotime.h"
 
 struct execute;
 struct former_servers;

@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "disks.h"
+#include "core/shorten.h"
 #include "execute_internal.h"
-#include "file_shared.h"
-#include "log.h"
-#include "probe_sql.h"
-#include "shorten.h"
+#include "lib/file_shared.h"
+#include "lib/log.h"
+#include "postgres/disks.h"
+#include "postgres/probe_sql.h"
 
 static struct work *
 work_of(struct execute *ex, enum task_kind kind)

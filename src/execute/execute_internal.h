@@ -6,7 +6,9 @@
 #define FAILOVERD_EXECUTE_INTERNAL_H
 
 #include "archiver_internal.h"
-#include "execute.h"
+#include "core/refusal.h"
+#include "execute/execute.h"
+#include "execute/lease_client.h"
 #include "execute_clone.h"
 #include "execute_handover.h"
 #include "execute_primary.h"
@@ -14,9 +16,7 @@
 #include "execute_standby.h"
 #include "execute_start.h"
 #include "execute_work.h"
-#include "lease_client.h"
-#include "probe.h"
-#include "refusal.h"
+#include "postgres/probe.h"
 
 struct execute {
 	struct local *local;

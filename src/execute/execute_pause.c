@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "execute_internal.h"
-#include "log.h"
+#include "lib/log.h"
 
 #define LOOK_EVERY_MS	5000
 

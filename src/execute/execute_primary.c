@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/shorten.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "password.h"
-#include "postgres_way_in.h"
-#include "probe_sql.h"
-#include "shorten.h"
+#include "lib/log.h"
+#include "net/password.h"
+#include "postgres/postgres_way_in.h"
+#include "postgres/probe_sql.h"
 
 /* What failed is tried again later, and nothing waits for it meanwhile. */
 #define AGAIN_MS	1000

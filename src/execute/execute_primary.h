@@ -5,8 +5,8 @@
 #ifndef FAILOVERD_EXECUTE_PRIMARY_H
 #define FAILOVERD_EXECUTE_PRIMARY_H
 
+#include "core/sync_names.h"
 #include "execute_work.h"
-#include "sync_names.h"
 
 struct execute;
 

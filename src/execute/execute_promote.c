@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "execute/hooks.h"
 #include "execute_internal.h"
-#include "hooks.h"
-#include "log.h"
-#include "probe_sql.h"
+#include "lib/log.h"
+#include "postgres/probe_sql.h"
 
 /* Carried out, or over: a failure keeps the words of what failed. */
 static void

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "execute_internal.h"
-#include "log.h"
-#include "probe_sql.h"
+#include "lib/log.h"
+#include "postgres/probe_sql.h"
 
 static void
 reset_done(struct execute *ex, const char *error, int row_count,

@@ -3,7 +3,7 @@
  * directory.  What it does to the disk is work_restored.c's.
  */
 #include "execute_internal.h"
-#include "log.h"
+#include "lib/log.h"
 
 #define AGAIN_MS	2000
 

@@ -10,11 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/mutant.h"
+#include "core/shorten.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "mutant.h"
-#include "progress.h"
-#include "shorten.h"
+#include "lib/log.h"
+#include "lib/progress.h"
 
 #define REWIND_AGAIN_MS	2000
 #define ROOM_AGAIN_MS	30000	/* after the disk was full */

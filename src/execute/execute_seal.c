@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "execute/hooks.h"
 #include "execute_internal.h"
-#include "hooks.h"
-#include "log.h"
-#include "probe_sql.h"
+#include "lib/log.h"
+#include "postgres/probe_sql.h"
 
 /*
  * The seal is kept either way; who has failed is no candidate, and what a

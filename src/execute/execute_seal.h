@@ -5,7 +5,7 @@
 #ifndef FAILOVERD_EXECUTE_SEAL_H
 #define FAILOVERD_EXECUTE_SEAL_H
 
-#include "monotime.h"
+#include "core/monotime.h"
 
 struct execute;
 

@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/tags.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "tags.h"
+#include "lib/log.h"
 
 #define AGAIN_MS	1000
 #define FAILED_AGAIN_MS	10000	/* no slot may be left: all else goes on */

@@ -5,9 +5,9 @@
 #ifndef FAILOVERD_EXECUTE_STANDBY_H
 #define FAILOVERD_EXECUTE_STANDBY_H
 
-#include "crash_loop.h"
-#include "report.h"
-#include "work_start.h"
+#include "core/crash_loop.h"
+#include "core/report.h"
+#include "execute/work_start.h"
 
 struct execute;
 

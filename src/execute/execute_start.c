@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "execute_internal.h"
-#include "log.h"
+#include "lib/log.h"
 
 /* A primary that may write has passed the check of its WAL. */
 static bool

@@ -4,8 +4,8 @@
 #ifndef FAILOVERD_EXECUTE_START_H
 #define FAILOVERD_EXECUTE_START_H
 
-#include "sync_steps.h"
-#include "work_start.h"
+#include "core/sync_steps.h"
+#include "execute/work_start.h"
 
 struct execute;
 

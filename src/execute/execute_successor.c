@@ -8,8 +8,8 @@
  */
 #include <string.h>
 
+#include "core/tags.h"
 #include "execute_internal.h"
-#include "tags.h"
 
 #define POLL_MS		10
 #define ANSWER_MS	1500	/* at least, on a busy host as well */

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/mutant.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "mutant.h"
-#include "probe_sql.h"
+#include "lib/log.h"
+#include "postgres/probe_sql.h"
 
 #define WAITER_DEADLINE_MS 10000
 

@@ -8,9 +8,9 @@
  */
 #include <stdlib.h>
 
+#include "core/unmanaged_postgres.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "unmanaged_postgres.h"
+#include "lib/log.h"
 
 static void
 kill_done(struct work *work)

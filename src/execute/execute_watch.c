@@ -6,9 +6,9 @@
  */
 #include <stdlib.h>
 
+#include "execute/work_handover.h"
 #include "execute_internal.h"
-#include "log.h"
-#include "work_handover.h"
+#include "lib/log.h"
 
 static void
 found(struct task *task)

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "execute_internal.h"
-#include "log.h"
+#include "lib/log.h"
 
 static void
 step_begins(struct execute *ex, const char *name)

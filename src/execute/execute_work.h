@@ -4,8 +4,8 @@
 #ifndef FAILOVERD_EXECUTE_WORK_H
 #define FAILOVERD_EXECUTE_WORK_H
 
-#include "statement.h"
-#include "work.h"
+#include "consensus/statement.h"
+#include "execute/work.h"
 
 struct execute;
 

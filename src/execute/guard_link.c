@@ -5,7 +5,7 @@
  * died.  Must never kill by number alone: every signal goes to a process
  * whose start time was read and is checked again.
  */
-#include "guard_link.h"
+#include "execute/guard_link.h"
 
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -25,9 +25,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cgroup.h"
-#include "clock.h"
-#include "procfs.h"
+#include "guard/cgroup.h"
+#include "guard/procfs.h"
+#include "lib/clock.h"
 
 #ifndef SYS_pidfd_open
 #define SYS_pidfd_open 434

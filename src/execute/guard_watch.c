@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "execute.h"
-#include "file.h"
-#include "lease_client.h"
-#include "log.h"
-#include "postgres_senders.h"
+#include "execute/execute.h"
+#include "execute/lease_client.h"
+#include "guard/watchdog.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "postgres/postgres_senders.h"
 #include "server_tasks.h"
-#include "watchdog.h"
 
 static void
 socket_path(const struct server *server, char *path, size_t size)

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lease_client.h"
-#include "log.h"
+#include "execute/lease_client.h"
+#include "lib/log.h"
 #include "server_tasks.h"
 
 /*

@@ -6,7 +6,7 @@
  * keep a promotion waiting beyond the deadline: a directory that hangs is
  * read in a worker that nobody waits for.
  */
-#include "hooks.h"
+#include "execute/hooks.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -18,12 +18,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "child.h"
-#include "json_text.h"
-#include "local.h"
-#include "log.h"
-#include "shorten.h"
-#include "workers.h"
+#include "consensus/local.h"
+#include "core/shorten.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "postgres/child.h"
 
 #define QUEUE_MAX	64
 

@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "execute.h"
-#include "lease_client.h"
-#include "log.h"
-#include "mutant.h"
-#include "wire.h"
+#include "core/mutant.h"
+#include "execute/execute.h"
+#include "execute/lease_client.h"
+#include "lib/log.h"
+#include "net/wire.h"
 
 /* The epoch this node is ordered to hold the lease of; 0 = none. */
 static uint64_t

@@ -1,13 +1,13 @@
 /*
  * origin_table.c - from which addresses the connections of the members come.
  */
-#include "origin_table.h"
+#include "execute/origin_table.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "conf.h"
+#include "lib/conf.h"
 
 static const char *const kind_words[] = { "name", "agent" };
 

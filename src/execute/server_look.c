@@ -1,13 +1,13 @@
 /*
  * server_look.c - a look at the PostgreSQL of this node, and who is told of it.
  */
-#include "server.h"
+#include "execute/server.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "execute.h"
-#include "fail.h"
+#include "execute/execute.h"
+#include "lib/fail.h"
 
 pid_t
 server_postmaster(const struct server *server)

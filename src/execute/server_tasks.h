@@ -4,7 +4,7 @@
 #ifndef FAILOVERD_SERVER_TASKS_H
 #define FAILOVERD_SERVER_TASKS_H
 
-#include "server.h"
+#include "execute/server.h"
 
 /* TASK_READ_CONTROL: pg_control of a stopped server. */
 struct control_work {

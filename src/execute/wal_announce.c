@@ -5,13 +5,13 @@
  * with the position that it remembers, before it sends a report over that link,
  * so a coordinator knows the latest position that any reporting node knows.
  */
-#include "wal_check.h"
+#include "execute/wal_check.h"
 
 #include <string.h>
 
-#include "log.h"
-#include "mutant.h"
-#include "server.h"
+#include "core/mutant.h"
+#include "execute/server.h"
+#include "lib/log.h"
 
 /* True if PostgreSQL runs here as the primary of the newest epoch. */
 static bool

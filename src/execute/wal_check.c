@@ -5,13 +5,13 @@
  * whose WAL conflicts with the cluster's follows nobody, and keeps its data until
  * the operator has it cloned again.
  */
-#include "wal_check.h"
+#include "execute/wal_check.h"
 
 #include <string.h>
 
-#include "lease_client.h"
-#include "log.h"
-#include "mutant.h"
+#include "core/mutant.h"
+#include "execute/lease_client.h"
+#include "lib/log.h"
 
 /* How long a start waits for another agent that is connected and silent. */
 #define ANSWER_WAIT_MS		2000

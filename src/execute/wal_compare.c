@@ -6,14 +6,14 @@
  * makes no such comparison: within one timeline it streams from wherever the
  * standby's WAL ends, and overwrites the standby's last segment.
  */
-#include "wal_check.h"
+#include "execute/wal_check.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "execute.h"
-#include "mutant.h"
-#include "postgres_wal_tail.h"
+#include "core/mutant.h"
+#include "execute/execute.h"
+#include "postgres/postgres_wal_tail.h"
 #include "server_tasks.h"
 
 #define SEND_AGAIN_MS	700	/* while the primary cannot tell */

@@ -4,15 +4,15 @@
  * The file is rewritten at most once a second, and nothing waits for it.  An
  * older or missing file only makes the agent notice less.
  */
-#include "wal_check.h"
+#include "execute/wal_check.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "file.h"
-#include "log.h"
-#include "mutant.h"
+#include "core/mutant.h"
+#include "lib/file.h"
+#include "lib/log.h"
 #include "server_tasks.h"
 
 #define SAVE_EVERY_MS	1000

@@ -2,17 +2,17 @@
  * work.c - the tasks of orders on a real host: which function does which, and
  * the small ones.  Runs beside the loop, and touches only the task's struct.
  */
-#include "work.h"
+#include "execute/work.h"
 
 #include <errno.h>
 #include <libpq-fe.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "fail.h"
-#include "guard_link.h"
-#include "postgres_good.h"
-#include "work_archive.h"
+#include "execute/guard_link.h"
+#include "execute/work_archive.h"
+#include "lib/fail.h"
+#include "postgres/postgres_good.h"
 #include "work_internal.h"
 
 #define KILL_MS		5000

@@ -10,12 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
-#include "log.h"
-#include "manager.h"
-#include "postgres_alone.h"
-#include "postgres_file.h"
-#include "rejoin.h"
+#include "core/rejoin.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/log.h"
+#include "postgres/postgres_alone.h"
+#include "takeover/manager.h"
 #include "work_internal.h"
 
 #define RAN		"it was running\n"

@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "archive_command.h"
-#include "fail.h"
-#include "postgres_stage.h"
-#include "tablespaces.h"
+#include "core/archive_command.h"
+#include "lib/fail.h"
+#include "postgres/postgres_stage.h"
+#include "postgres/tablespaces.h"
 #include "work_host_files.h"
 #include "work_internal.h"
 

@@ -8,7 +8,7 @@
  * of a rewind, which is come to its end, or forgotten, in the same way.
  * Whatever is left of an earlier copy need not be sent again.
  */
-#include "work_copy.h"
+#include "execute/work_copy.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -17,13 +17,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "log.h"
-#include "postgres_host_files.h"
-#include "postgres_others.h"
-#include "postgres_stage.h"
-#include "stage.h"
-#include "tablespaces.h"
+#include "lib/fail.h"
+#include "lib/log.h"
+#include "postgres/postgres_host_files.h"
+#include "postgres/postgres_others.h"
+#include "postgres/postgres_stage.h"
+#include "postgres/stage.h"
+#include "postgres/tablespaces.h"
 #include "work_host_files.h"
 #include "work_internal.h"
 

@@ -6,20 +6,20 @@
  * either done again or left alone.  Must never start a server read-write that
  * is not the primary, nor one that another manager runs beside.
  */
-#include "work_handover.h"
+#include "execute/work_handover.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "fail.h"
-#include "log.h"
-#include "look.h"
-#include "postgres_alone.h"
-#include "postgres_file.h"
-#include "postgres_plain.h"
-#include "postgres_way_in.h"
+#include "host/postgres_file.h"
+#include "lib/clock.h"
+#include "lib/fail.h"
+#include "lib/log.h"
+#include "postgres/postgres_alone.h"
+#include "postgres/postgres_plain.h"
+#include "postgres/postgres_way_in.h"
+#include "takeover/look.h"
 #include "work_internal.h"
 
 int

@@ -14,12 +14,12 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "file.h"
-#include "log.h"
-#include "postgres_file.h"
-#include "postgres_host_files.h"
-#include "postgres_others.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "postgres/postgres_host_files.h"
+#include "postgres/postgres_others.h"
 #include "work_marker.h"
 
 #define AT_HOME		"at-home"	/* in "home", unless already moved */

@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #define MARKER_DATA_RULE	"data-rule"	/* for failover-copy -k */
 #define MARKER_HOST_FILES	"host-files"	/* where they are now */

@@ -5,8 +5,8 @@
 #ifndef FAILOVERD_WORK_INTERNAL_H
 #define FAILOVERD_WORK_INTERNAL_H
 
-#include "work_copy.h"
-#include "work_handover.h"
+#include "execute/work_copy.h"
+#include "execute/work_handover.h"
 #include "work_marker.h"
 
 /* ---- work_start.c ---- */

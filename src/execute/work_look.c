@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
-#include "password.h"
-#include "work.h"
-#include "work_handover.h"
+#include "execute/work.h"
+#include "execute/work_handover.h"
+#include "lib/fail.h"
+#include "net/password.h"
 #include "work_marker.h"
 
 static int

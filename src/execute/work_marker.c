@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
 
 void
 marker_path(const struct postgres *pg, const char *name,

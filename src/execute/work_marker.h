@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #define MARKER_CLONE	"clone"		/* the data are a copy of ours */
 #define MARKER_REWIND	"rewind"	/* a stage is fetched or put in place */

@@ -8,8 +8,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "fail.h"
-#include "postgres_restored.h"
+#include "lib/fail.h"
+#include "postgres/postgres_restored.h"
 #include "work_host_files.h"
 #include "work_internal.h"
 

@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "postgres_others.h"
-#include "postgres_stage.h"
-#include "stage.h"
+#include "postgres/postgres_others.h"
+#include "postgres/postgres_stage.h"
+#include "postgres/stage.h"
 #include "work_host_files.h"
 #include "work_internal.h"
 

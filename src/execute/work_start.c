@@ -5,21 +5,21 @@
  * between any two leaves a server that stays a standby.  The gate's marker is
  * made before the gate closes, so a crash between the two leaves it closed.
  */
-#include "work_start.h"
+#include "execute/work_start.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "configuration_node.h"
-#include "file.h"
-#include "file_shared.h"
-#include "guard_link.h"
-#include "log.h"
-#include "postgres_file.h"
-#include "postgres_good.h"
-#include "postgres_others.h"
-#include "postgres_tls.h"
-#include "postgres_way_in.h"
+#include "configuration/configuration_node.h"
+#include "execute/guard_link.h"
+#include "host/postgres_file.h"
+#include "lib/file.h"
+#include "lib/file_shared.h"
+#include "lib/log.h"
+#include "postgres/postgres_good.h"
+#include "postgres/postgres_others.h"
+#include "postgres/postgres_tls.h"
+#include "postgres/postgres_way_in.h"
 #include "work_internal.h"
 
 static unsigned

@@ -4,7 +4,7 @@
  * Owns one directory, pg/GUARDPID beside the agent's cgroup, and nothing else
  * of the hierarchy.  A failure is never an error: it means there is none.
  */
-#include "cgroup.h"
+#include "guard/cgroup.h"
 
 #include <sys/stat.h>
 

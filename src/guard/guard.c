@@ -22,8 +22,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "guard/procfs.h"
 #include "guardrules.h"
-#include "procfs.h"
 
 #define MS		1000000LL
 /*

@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "procfs.h"
+#include "guard/procfs.h"
 
 #define STOP_LOOKS	10
 #define STOP_PAUSE_NS	50000

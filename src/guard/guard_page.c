@@ -8,7 +8,7 @@
  *
  * Linked by the guard and by the agent.
  */
-#include "guard.h"
+#include "guard/guard.h"
 
 #include <stddef.h>
 #include <string.h>

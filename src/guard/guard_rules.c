@@ -5,8 +5,8 @@
  * leads anywhere but to "gone": a deadline that moves, a stop or a kill that
  * arrives later changes nothing.
  */
+#include "core/mutant.h"
 #include "guardrules.h"
-#include "mutant.h"
 
 #include <stddef.h>
 

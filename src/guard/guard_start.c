@@ -26,7 +26,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "procfs.h"
+#include "guard/procfs.h"
 
 #define OOM_FILE	"/proc/self/oom_score_adj"
 #define OOM_SCORE	(-900)

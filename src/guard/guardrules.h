@@ -4,7 +4,7 @@
 #ifndef FAILOVERD_GUARDRULES_H
 #define FAILOVERD_GUARDRULES_H
 
-#include "guard.h"
+#include "guard/guard.h"
 
 #define GUARD_EVENTS(X)							\
 	X(GUARD_EV_EXECUTED, 1, "executed")	/* exec succeeded */	\

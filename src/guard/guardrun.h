@@ -9,10 +9,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cgroup.h"
-#include "guard.h"
-#include "limits.h"
-#include "watchdog.h"
+#include "core/limits.h"
+#include "guard/cgroup.h"
+#include "guard/guard.h"
+#include "guard/watchdog.h"
 
 #define GUARD_AGENTS_MAX	4	/* attached at once; the oldest goes */
 

@@ -7,7 +7,7 @@
  *
  * Linked by the guard and by the agent.
  */
-#include "procfs.h"
+#include "guard/procfs.h"
 
 #include <sys/syscall.h>
 

@@ -5,7 +5,7 @@
  * may be fed.  Must never feed on a lease that has run out, and never disarm
  * by itself: its callers do when no process of the cluster is left.
  */
-#include "watchdog.h"
+#include "guard/watchdog.h"
 
 #include <sys/ioctl.h>
 #include <sys/stat.h>

@@ -11,9 +11,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "control.h"
-#include "fail.h"
-#include "json_text.h"
+#include "lib/fail.h"
+#include "lib/json_text.h"
+#include "net/control.h"
 
 /* Longer than the longest heartbeat. */
 static const struct timeval patience = { .tv_sec = 10 };

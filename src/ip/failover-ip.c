@@ -15,17 +15,17 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "agent/notify.h"
 #include "agent_call.h"
-#include "clock.h"
-#include "conf.h"
-#include "control.h"
-#include "fail.h"
-#include "file.h"
 #include "interface.h"
-#include "json_text.h"
-#include "log.h"
+#include "lib/clock.h"
+#include "lib/conf.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
 #include "neighbour.h"
-#include "notify.h"
+#include "net/control.h"
 
 #define RETRY_US	200000
 #define OWNER_TRIES	10	/* a primary needs a moment to report */

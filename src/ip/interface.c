@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 #define LIFETIME_MAX_S	120	/* the longest lease */
 

@@ -6,7 +6,7 @@
 #ifndef FAILOVERD_INTERFACE_H
 #define FAILOVERD_INTERFACE_H
 
-#include "ip_address.h"
+#include "lib/ip_address.h"
 
 /* Interfaces are named by their index; 0 means none. */
 struct interface {

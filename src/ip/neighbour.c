@@ -18,8 +18,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "fail.h"
+#include "lib/clock.h"
+#include "lib/fail.h"
 
 #define QUESTIONS	3
 #define QUESTION_MS	100

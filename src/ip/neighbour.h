@@ -5,7 +5,7 @@
 #ifndef FAILOVERD_NEIGHBOUR_H
 #define FAILOVERD_NEIGHBOUR_H
 
-#include "ip_address.h"
+#include "lib/ip_address.h"
 
 #define MAC_TEXT_SIZE	18
 

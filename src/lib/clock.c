@@ -1,7 +1,7 @@
 /*
  * clock.c - the clocks of this host.
  */
-#include "clock.h"
+#include "lib/clock.h"
 
 #include <stdlib.h>
 #include <time.h>

@@ -6,7 +6,7 @@
  * errors with file, line and key, because a setting that is silently ignored
  * is found out during a failover.
  */
-#include "conf.h"
+#include "lib/conf.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,11 +20,11 @@
 #include <unistd.h>
 
 #include "conf_list.h"
-#include "conf_text.h"
-#include "fail.h"
-#include "file.h"
-#include "log.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "lib/conf_text.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/log.h"
 
 #ifndef FAILOVERD_CONF_PATH
 #define FAILOVERD_CONF_PATH	"/etc/failoverd/failoverd.conf"

@@ -1,7 +1,7 @@
 /*
  * conf_address.c - "host:port": as it is kept, and as people type it.
  */
-#include "conf.h"
+#include "lib/conf.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "lib/fail.h"
 
 /* Enough to keep text that cannot be a host away from the resolver. */
 static bool

@@ -4,7 +4,7 @@
  * What is asked of the system here may be otherwise by the next start, so an
  * agent that starts does not ask; it tries.
  */
-#include "conf.h"
+#include "lib/conf.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 /* Can a socket be bound to it?  With no port, so that nobody is in the way. */
 static int

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "fail.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "lib/fail.h"
 
 #define NAME_CHARACTERS	"abcdefghijklmnopqrstuvwxyz" \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."

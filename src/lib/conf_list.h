@@ -7,7 +7,7 @@
 
 #include <libconfig.h>
 
-#include "conf.h"
+#include "lib/conf.h"
 
 /* [ "a, b", "c" ] as "a  b,c".  -1 with errmsg. */
 int	conf_list_join(const config_setting_t *list, char text[CONF_LIST_MAX],

@@ -4,7 +4,7 @@
  * Owns what is taken as it is meant, marks and line ends, and what is said of
  * the rest.  Never judges a text that libconfig can read.
  */
-#include "conf_text.h"
+#include "lib/conf_text.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 #define KEY_CHARACTERS							\
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-*"

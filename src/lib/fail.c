@@ -1,13 +1,13 @@
 /*
  * fail.c - the text of an error, for whoever gives up and logs it.
  */
-#include "fail.h"
+#include "lib/fail.h"
 
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "shorten.h"
+#include "core/shorten.h"
 
 int
 fail(char *errmsg, const char *format, ...)

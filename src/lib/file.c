@@ -4,7 +4,7 @@
  * Decides nothing.  Must never say that something is on the disk when it may
  * not be.
  */
-#include "file.h"
+#include "lib/file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 #define TREE_DEPTH_MAX	64
 

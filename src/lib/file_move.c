@@ -3,7 +3,7 @@
  *
  * Must never copy a byte, nor cross into another file system.
  */
-#include "file.h"
+#include "lib/file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 /* What an earlier run has moved stays moved. */
 int

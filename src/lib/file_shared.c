@@ -4,7 +4,7 @@
  * Decides whether a file is being saved.  Must never drop a byte that another
  * process wrote to it, or is about to write to a descriptor that it holds.
  */
-#include "file_shared.h"
+#include "lib/file_shared.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,8 +17,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
 
 /* Not ".tmp": that is a name under which others save. */
 #define NEW		".failoverd-new"

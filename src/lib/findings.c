@@ -1,13 +1,13 @@
 /*
  * findings.c - counts findings, and words them.
  */
-#include "findings.h"
+#include "lib/findings.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "shorten.h"
+#include "core/shorten.h"
 
 #define OVERFLOW_LINE	"warn: further findings do not fit, and are left out\n"
 

@@ -1,7 +1,7 @@
 /*
  * ip_address.c - parses numeric addresses and compares their prefixes.
  */
-#include "ip_address.h"
+#include "lib/ip_address.h"
 
 #include <arpa/inet.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * json_text.c - text of any encoding as JSON, and JSON as a line.
  */
-#include "json_text.h"
+#include "lib/json_text.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
  * a support bundle that another node asks for.  Must never block, never
  * allocate, never change errno, and is never given a secret.
  */
-#include "log.h"
+#include "lib/log.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -23,9 +23,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "limits.h"
+#include "core/limits.h"
+#include "core/typed.h"
 #include "log_file.h"
-#include "typed.h"
 
 #define LINE_SIZE	2048	/* below PIPE_BUF: a line is written whole */
 

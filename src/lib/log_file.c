@@ -18,7 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "log.h"
+#include "lib/log.h"
 
 #define STACK_BYTES	131072
 #define EXIT_WAIT_S	2

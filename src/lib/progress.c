@@ -1,7 +1,7 @@
 /*
  * progress.c - how far something long is, in words.
  */
-#include "progress.h"
+#include "lib/progress.h"
 
 #include <stdio.h>
 #include <string.h>

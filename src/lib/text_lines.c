@@ -4,7 +4,7 @@
  * Encryption keys are read this way, so the trimming must never change.  No
  * message quotes a line, because the line may hold a secret.
  */
-#include "text_lines.h"
+#include "lib/text_lines.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 #define BOM	"\xEF\xBB\xBF"
 

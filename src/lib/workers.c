@@ -4,7 +4,7 @@
  * Threads are never joined, so that a call which does not return cannot keep
  * the program from ending.  The lock is never held during a call that may block.
  */
-#include "workers.h"
+#include "lib/workers.h"
 
 #include <netdb.h>
 #include <pthread.h>
@@ -12,7 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "clock.h"
+#include "lib/clock.h"
 
 #define DRAIN_PAUSE_NS	2000000L
 

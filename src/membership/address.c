@@ -5,13 +5,13 @@
  * it says so itself, and the coordinator has it agreed.  Nobody can say it for
  * somebody else.
  */
-#include "address.h"
+#include "membership/address.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "control.h"
-#include "log.h"
+#include "lib/log.h"
+#include "net/control.h"
 
 #define AGAIN_MS	3000
 

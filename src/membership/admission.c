@@ -3,13 +3,13 @@
  *
  * Must never hand out a certificate before its key is agreed as that member's.
  */
-#include "admission.h"
+#include "membership/admission.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "guests.h"
+#include "membership/guests.h"
 
 struct admission {
 	const struct certificate *signer;

@@ -12,10 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "adopt.h"
-#include "json_text.h"
-#include "manager_account.h"
-#include "patroni.h"
+#include "lib/json_text.h"
+#include "takeover/adopt.h"
+#include "takeover/manager_account.h"
+#include "takeover/patroni.h"
 
 __attribute__((format(printf, 2, 3)))
 static void

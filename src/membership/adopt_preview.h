@@ -6,8 +6,8 @@
 
 #include <jansson.h>
 
-#include "look.h"
-#include "settings.h"
+#include "core/settings.h"
+#include "takeover/look.h"
 
 struct preview {
 	const struct postgres *pg;

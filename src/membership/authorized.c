@@ -13,9 +13,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "file_shared.h"
-#include "postgres_file.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file_shared.h"
 
 #define DIGITS	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
 	"0123456789+/="

@@ -4,7 +4,7 @@
  * PKI, secrets, data directory, in a worker; then the first entry of the log.
  * What was made is removed again when any of it fails.
  */
-#include "bootstrap.h"
+#include "membership/bootstrap.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -16,24 +16,24 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "adopt.h"
-#include "bootstrap_backup.h"
 #include "bootstrap_repository.h"
-#include "certificate.h"
-#include "child.h"
-#include "fail.h"
-#include "file.h"
-#include "log.h"
-#include "look.h"
-#include "manager_account.h"
-#include "postgres_alone.h"
-#include "postgres_tls.h"
-#include "postgres_way_in.h"
-#include "tls.h"
-#include "tls_in_use.h"
-#include "untouched.h"
-#include "work_handover.h"
-#include "workers.h"
+#include "execute/work_handover.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "membership/bootstrap_backup.h"
+#include "membership/certificate.h"
+#include "net/tls.h"
+#include "postgres/child.h"
+#include "postgres/postgres_alone.h"
+#include "postgres/postgres_tls.h"
+#include "postgres/postgres_way_in.h"
+#include "postgres/tls_in_use.h"
+#include "postgres/untouched.h"
+#include "takeover/adopt.h"
+#include "takeover/look.h"
+#include "takeover/manager_account.h"
 
 struct found {
 	uv_work_t req;

@@ -4,7 +4,7 @@
  * Recovery is a single-user run: nobody can connect before the cluster is
  * founded, and it ends with a clean shutdown.
  */
-#include "bootstrap_backup.h"
+#include "membership/bootstrap_backup.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -12,11 +12,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "backup.h"
-#include "child.h"
-#include "fail.h"
-#include "log.h"
-#include "postgres_file.h"
+#include "execute/backup.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/log.h"
+#include "postgres/child.h"
 
 #define UNTIL_END	"end"
 #define UNTIL_BACKUP	"immediate"

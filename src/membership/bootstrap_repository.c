@@ -14,15 +14,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "bootstrap_restore.h"
-#include "child.h"
-#include "fail.h"
-#include "file.h"
-#include "json_text.h"
-#include "log.h"
-#include "mutant.h"
-#include "password.h"
-#include "postgres_file.h"
+#include "core/mutant.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
+#include "membership/bootstrap_restore.h"
+#include "net/password.h"
+#include "postgres/child.h"
 
 /* found_forget() leaves a file whose name begins with a dot. */
 #define RECORD		".restoring"

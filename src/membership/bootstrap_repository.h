@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "bootstrap.h"
+#include "membership/bootstrap.h"
 
 /* Has a restore begun on this host without leading to a cluster? */
 bool	found_repository_was_begun(const struct conf *conf);

@@ -5,7 +5,7 @@
  * the note on disk says that it is under way.  Must never touch a server that
  * has accepted writes as a primary of the cluster.
  */
-#include "bootstrap.h"
+#include "membership/bootstrap.h"
 
 #include <dirent.h>
 #include <ftw.h>
@@ -15,15 +15,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "adopt.h"
 #include "bootstrap_repository.h"
-#include "certificate.h"
-#include "execute.h"
-#include "log.h"
-#include "postgres_alone.h"
-#include "postgres_file.h"
-#include "shorten.h"
-#include "workers.h"
+#include "core/shorten.h"
+#include "execute/execute.h"
+#include "host/postgres_file.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "membership/certificate.h"
+#include "postgres/postgres_alone.h"
+#include "takeover/adopt.h"
 
 #define LOOK_MS		50
 #define FAILS_MS	5000	/* cannot be started for so long */

@@ -5,7 +5,7 @@
  * A private key never leaves its host.  The files are written by a worker; see
  * certificate_files.c.
  */
-#include "certificate.h"
+#include "membership/certificate.h"
 
 #include <openssl/ssl.h>
 #include <stdio.h>
@@ -13,15 +13,15 @@
 #include <string.h>
 
 #include "certificate_files.h"
-#include "control.h"
-#include "fail.h"
-#include "file.h"
-#include "guests.h"
-#include "liveness.h"
-#include "log.h"
-#include "renewal.h"
-#include "tls.h"
-#include "workers.h"
+#include "core/liveness.h"
+#include "core/renewal.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "membership/guests.h"
+#include "net/control.h"
+#include "net/tls.h"
 
 #define AGAIN_MS	500	/* what was asked for is being agreed upon */
 #define REFUSED_MS	10000

@@ -14,10 +14,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "certificate.h"
-#include "fail.h"
-#include "file.h"
-#include "log.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "membership/certificate.h"
 
 #define CA     "tls/ca.crt"	/* all that are trusted */
 #define CA_OWN "secrets/ca.crt" /* the one in force */

@@ -7,8 +7,8 @@
 #ifndef FAILOVERD_CERTIFICATE_FILES_H
 #define FAILOVERD_CERTIFICATE_FILES_H
 
-#include "conf.h"
-#include "tls.h"
+#include "lib/conf.h"
+#include "net/tls.h"
 
 struct certificate;
 

@@ -4,16 +4,16 @@
  * The primary's agent is asked, because only its PostgreSQL knows; the answer
  * is judged on the new host (provision/check_source.c).
  */
-#include "clone_facts.h"
+#include "membership/clone_facts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "clone_includes.h"
-#include "log.h"
-#include "rule_list.h"
-#include "workers.h"
+#include "configuration/rule_list.h"
+#include "lib/log.h"
+#include "lib/workers.h"
 
 #define FACTS_MS	20000	/* directories of many files are summed up */
 

@@ -14,12 +14,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file.h"
-#include "json_text.h"
-#include "postgres_access.h"
-#include "postgres_file.h"
-#include "provision.h"
-#include "rule_list.h"
+#include "configuration/rule_list.h"
+#include "host/postgres_file.h"
+#include "host/provision.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "postgres/postgres_access.h"
 
 struct collection {
 	const char *data_dir;

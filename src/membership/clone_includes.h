@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 /*
  * Adds each file that postgresql.conf, pg_hba.conf or pg_ident.conf refers to,

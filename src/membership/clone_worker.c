@@ -5,7 +5,7 @@
  * new coordinator starts a worker of its own: the other half continues what
  * it finds done.
  */
-#include "clone_worker.h"
+#include "membership/clone_worker.h"
 
 #include <jansson.h>
 #include <pwd.h>
@@ -14,19 +14,19 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admission.h"
-#include "certificate.h"
-#include "child.h"
-#include "clone_facts.h"
 #include "clone_includes.h"
-#include "clone_options.h"
-#include "file.h"
-#include "json_text.h"
-#include "log.h"
-#include "postgres_tls.h"
-#include "progress.h"
-#include "provision.h"
-#include "shorten.h"
+#include "core/shorten.h"
+#include "execute/clone_options.h"
+#include "host/provision.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
+#include "lib/progress.h"
+#include "membership/admission.h"
+#include "membership/certificate.h"
+#include "membership/clone_facts.h"
+#include "postgres/child.h"
+#include "postgres/postgres_tls.h"
 
 #define UNDO_WAIT_MS	15000	/* for the new agent to remove its copy */
 #define UNDO_AGAIN_MS	3000	/* a host that could not be reached */

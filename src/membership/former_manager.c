@@ -4,7 +4,7 @@
  * Where none has left a trace and the server is ours, nothing is looked for.  Must
  * never set a tag again that the operator has changed since.
  */
-#include "former_manager.h"
+#include "membership/former_manager.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,14 +12,14 @@
 #include <unistd.h>
 
 #include "adopt_preview.h"
-#include "file.h"
-#include "json_text.h"
-#include "log.h"
-#include "manager_account.h"
-#include "postgres_file.h"
-#include "tags.h"
-#include "work_handover.h"
-#include "workers.h"
+#include "core/tags.h"
+#include "execute/work_handover.h"
+#include "host/postgres_file.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "takeover/manager_account.h"
 
 #define LOOK_MS		5000
 #define DESCRIBE_MS	60000

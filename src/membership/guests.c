@@ -3,13 +3,13 @@
  *
  * A guest must never be heard as a member.
  */
-#include "guests.h"
+#include "membership/guests.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "log.h"
-#include "tls.h"
+#include "lib/log.h"
+#include "net/tls.h"
 
 
 struct guest *

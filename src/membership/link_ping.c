@@ -4,12 +4,12 @@
  * Must never call a link silent on which no answer was due: force-quorum would
  * then be allowed beside a majority that is alive.
  */
-#include "link_ping.h"
+#include "membership/link_ping.h"
 
 #include <string.h>
 
-#include "mutant.h"
-#include "wire.h"
+#include "core/mutant.h"
+#include "net/wire.h"
 
 static void
 send_ping(struct local *local, const struct agent_link *link, bool is_answer)

@@ -2,15 +2,15 @@
  * links.c - who may have a link to this agent, and what a refusal by others
  * means here.
  */
-#include "links.h"
+#include "membership/links.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "link_ping.h"
-#include "log.h"
-#include "mutant.h"
-#include "state_rollback.h"
+#include "core/mutant.h"
+#include "lib/log.h"
+#include "membership/link_ping.h"
+#include "membership/state_rollback.h"
 
 #define TARGETS_MS	3000	/* whom to dial, while somebody is missing */
 

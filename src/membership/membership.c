@@ -1,7 +1,7 @@
 /*
  * membership.c - which part of a member is handed which other.
  */
-#include "membership.h"
+#include "membership/membership.h"
 
 void
 membership_init(struct membership *m, struct server *server,

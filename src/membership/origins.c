@@ -5,7 +5,7 @@
  * a file beside pg_hba.conf, so that an agent that starts while nobody answers
  * for names locks nobody out.  Must never wait for either in the loop.
  */
-#include "origins.h"
+#include "membership/origins.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>
@@ -14,9 +14,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "file.h"
-#include "log.h"
-#include "workers.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/workers.h"
 
 #define LOOK_AGAIN_MS	30000	/* at one name */
 #define TELL_AGAIN_MS	60000

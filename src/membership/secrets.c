@@ -7,20 +7,20 @@
  * upon, whoever sends it.  The files are read and written by the one thread of
  * WORKERS_STATE, in the order of the changes; see secrets_files.c.
  */
-#include "secrets.h"
+#include "membership/secrets.h"
 
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "certificate.h"
 #include "certificate_files.h"
-#include "log.h"
-#include "member_identity.h"
-#include "password.h"
+#include "core/member_identity.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "membership/certificate.h"
+#include "net/password.h"
 #include "secrets_files.h"
-#include "workers.h"
 
 #define ASK_EVERY_MS 1000
 

@@ -14,10 +14,10 @@
 #include <unistd.h>
 
 #include "authorized.h"
-#include "file.h"
-#include "log.h"
-#include "password.h"
-#include "secrets.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "membership/secrets.h"
+#include "net/password.h"
 
 #define NEXT	   ".next"
 #define PASSWD_MAX 4096 /* for one entry of the user database */

@@ -6,9 +6,9 @@
 #ifndef FAILOVERD_SECRETS_FILES_H
 #define FAILOVERD_SECRETS_FILES_H
 
-#include "conf.h"
-#include "local.h"
-#include "wire.h"
+#include "consensus/local.h"
+#include "lib/conf.h"
+#include "net/wire.h"
 
 struct secrets_found {
 	bool missing, next_missing;	/* a secret in force, a new secret */

@@ -19,16 +19,16 @@
  * Within one run of an agent the store is only written: greetings of one run
  * may overtake each other and prove nothing.
  */
-#include "state_rollback.h"
+#include "membership/state_rollback.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "log.h"
-#include "member_identity.h"
-#include "mutant.h"
-#include "wire.h"
+#include "core/member_identity.h"
+#include "core/mutant.h"
+#include "lib/log.h"
+#include "net/wire.h"
 
 #define WAL_TOLD_MS	10000
 

@@ -1,15 +1,15 @@
 /*
  * welcome.c - who a new member is, and when it gets the secrets of the cluster.
  */
-#include "welcome.h"
+#include "membership/welcome.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "log.h"
-#include "member_identity.h"
-#include "state_rollback.h"
-#include "wire.h"
+#include "core/member_identity.h"
+#include "lib/log.h"
+#include "membership/state_rollback.h"
+#include "net/wire.h"
 
 /* ---- the coordinator's half ---- */
 

@@ -2,13 +2,13 @@
  * password.c - the replication password of this node, and the mark by which
  * the agreed state knows a secret.
  */
-#include "password.h"
+#include "net/password.h"
 
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "file.h"
+#include "lib/file.h"
 
 int
 password_read(const struct conf *conf, char *password, size_t size,

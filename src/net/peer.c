@@ -20,9 +20,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "conf.h"
-#include "log.h"
-#include "wire.h"
+#include "lib/conf.h"
+#include "lib/log.h"
+#include "net/wire.h"
 
 #define HELLO_SIZE	2048	/* more than any hello or refusal needs */
 #define COLLISION_MS	2000	/* two links this close called each other */

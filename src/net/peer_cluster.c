@@ -4,12 +4,12 @@
  * Only compares: the links of a real host and those of the simulator are
  * judged here alike.
  */
-#include "peer.h"
+#include "net/peer.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 static bool
 is_zero(const uint8_t id[16])

@@ -13,9 +13,9 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "conf.h"
-#include "log.h"
-#include "workers.h"
+#include "lib/conf.h"
+#include "lib/log.h"
+#include "lib/workers.h"
 
 #define BACKOFF_MIN_MS	100u
 #define BACKOFF_MAX_MS	2000u

@@ -10,7 +10,7 @@
 
 #include <openssl/ssl.h>
 
-#include "peer.h"
+#include "net/peer.h"
 
 #define LINK_HEAD	5	/* u32 length, u8 type */
 #define LINK_FIRST_MAX	2048	/* payload before the link is up */

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 /* What verify() saw; hangs on the SSL. */
 struct note {

@@ -16,9 +16,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "conf.h"
-#include "fail.h"
-#include "file.h"
+#include "lib/conf.h"
+#include "lib/fail.h"
+#include "lib/file.h"
 
 #define FILE_MAX	(CHAIN_MAX * PEM_MAX)
 

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fail.h"
+#include "lib/fail.h"
 
 #define GUEST_LIFE	(2L * 24 * 60 * 60)
 

@@ -8,7 +8,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 
-#include "tls.h"
+#include "net/tls.h"
 
 #define CHAIN_MAX	8		/* certificates in one file */
 

@@ -17,8 +17,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "conf.h"
-#include "fail.h"
+#include "lib/conf.h"
+#include "lib/fail.h"
 
 #define DAY		(24L * 60 * 60)
 #define CA_LIFE		(3653 * DAY)	/* ten years */

@@ -4,14 +4,14 @@
  * Whoever changed it is found out by the cluster, not here; the sum at its end
  * only says that it was copied whole.
  */
-#include "token.h"
+#include "net/token.h"
 
 #include <openssl/evp.h>
 #include <string.h>
 
-#include "codec.h"
-#include "conf.h"
-#include "fail.h"
+#include "core/codec.h"
+#include "lib/conf.h"
+#include "lib/fail.h"
 
 #define VERSION		1u
 #define SUM_LEN		4

@@ -6,12 +6,12 @@
  * is not one that an encoder here could have written, and then nothing of it
  * is left in what the caller gets.
  */
-#include "wire.h"
+#include "net/wire.h"
 
 #include <string.h>
 
-#include "codec.h"
-#include "rejoin.h"
+#include "core/codec.h"
+#include "core/rejoin.h"
 
 #define RAFT_VERSION	1u
 #define REPORT_VERSION	1u

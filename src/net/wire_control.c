@@ -4,9 +4,9 @@
  *
  * Pure over a buffer; does not look into the text.
  */
-#include "wire.h"
+#include "net/wire.h"
 
-#include "codec.h"
+#include "core/codec.h"
 
 #define CONTROL_FRAME_VERSION	1u
 #define REPLY_VERSION		1u

@@ -5,11 +5,11 @@
  * Pure over a buffer; decides nothing about who may talk to whom.  A secret
  * that could not be decoded whole must not stay in memory.
  */
-#include "wire.h"
+#include "net/wire.h"
 
 #include <string.h>
 
-#include "codec.h"
+#include "core/codec.h"
 
 #define HELLO_VERSION	1u
 #define WELCOME_VERSION	1u

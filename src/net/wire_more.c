@@ -4,9 +4,9 @@
  * Released programs refuse this frame if it is longer than theirs, so it can
  * take no further field.  New fields go into wire_parts.c.
  */
-#include "wire.h"
+#include "net/wire.h"
 
-#include "codec.h"
+#include "core/codec.h"
 
 #define MORE_VERSION	1u
 

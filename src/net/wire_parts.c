@@ -19,12 +19,12 @@
  *     report.c; otherwise each change makes the coordinator decide at once.
  * A released part never changes.  Further fields go into a part with a new tag.
  */
-#include "wire.h"
+#include "net/wire.h"
 
 #include <stddef.h>
 #include <string.h>
 
-#include "codec.h"
+#include "core/codec.h"
 
 #define PARTS_VERSION	1U
 

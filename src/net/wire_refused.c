@@ -6,13 +6,13 @@
  * the first bytes of the text, "[002] ", where no name ever stands.  A code
  * must never be taken from any other place that a user can write to.
  */
-#include "wire.h"
+#include "net/wire.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "codec.h"
+#include "core/codec.h"
 
 #define REFUSED_VERSION	1u
 #define CODE_LEN	6	/* "[002] " */

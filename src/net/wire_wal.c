@@ -3,9 +3,9 @@
  *
  * Released agents pass over this frame.  wal_check.h says what it is for.
  */
-#include "wire.h"
+#include "net/wire.h"
 
-#include "codec.h"
+#include "core/codec.h"
 
 #define WAL_VERSION	1U
 

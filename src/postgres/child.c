@@ -8,7 +8,7 @@
  * Standard input is a sealed piece of memory (memfd), not a pipe: nothing to
  * pump, nobody to get SIGPIPE from, and a secret in it is never on a disk.
  */
-#include "child.h"
+#include "postgres/child.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -24,8 +24,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "shorten.h"
+#include "core/shorten.h"
+#include "lib/clock.h"
 
 #define OUTPUT_MAX_DEFAULT	(1024 * 1024)
 #define DRAIN_MS		200	/* output after the program's end */

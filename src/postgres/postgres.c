@@ -8,7 +8,7 @@
  * Its configuration is in postgres_owned.c and postgres_conf.c, its data
  * directory in postgres_data.c, its children in postgres_children.c.
  */
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -22,11 +22,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "file.h"
-#include "layout.h"
-#include "postgres_file.h"
-#include "procfs.h"
+#include "guard/procfs.h"
+#include "host/layout.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
 
 #define MAJOR_MIN	13	/* primary_conninfo by reload */
 #define ROOT_PATH_MAX	(2 * CONF_PATH_MAX)

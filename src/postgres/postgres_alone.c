@@ -5,7 +5,7 @@
  * Whatever fails in between, it is to run again as it ran, so how it runs is
  * noted before it is stopped.  Must never be used for a server of a member.
  */
-#include "postgres_alone.h"
+#include "postgres/postgres_alone.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -17,13 +17,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "child.h"
-#include "clock.h"
-#include "fail.h"
-#include "file.h"
-#include "package_unit.h"
-#include "postgres_file.h"
-#include "raftio.h"
+#include "consensus/raftio.h"
+#include "host/package_unit.h"
+#include "host/postgres_file.h"
+#include "lib/clock.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "postgres/child.h"
 
 #define NOTE		"ran.before-failoverd"
 #define PROC_MAX	(256 * 1024)

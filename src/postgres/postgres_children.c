@@ -5,7 +5,7 @@
  * can be asked in a session.  Must never send SIGKILL to any of them; a program
  * that copies into the data directory is none.
  */
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -17,8 +17,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "procfs.h"
+#include "guard/procfs.h"
+#include "lib/fail.h"
 
 #define SEGMENT_BYTES_DEFAULT	(UINT64_C(16) << 20)
 

@@ -5,7 +5,7 @@
  * Goes by the files that the server leaves, and by the codes of its errors where
  * it was started to show them.  Must never change the data.
  */
-#include "postgres.h"
+#include "postgres/postgres.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -18,10 +18,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "shorten.h"
-#include "tablespaces.h"
-#include "postgres_file.h"
+#include "core/shorten.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "postgres/tablespaces.h"
 #include "postgres_words.h"
 
 #define LOG_TAIL	16384

@@ -12,10 +12,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "fail.h"
-#include "file.h"
-#include "postgres.h"
-#include "postgres_file.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "postgres/postgres.h"
 
 #define LINK_NAME	"pg-link"
 #define READS_MAX	20	/* a start rewrites the file about six times */

@@ -6,16 +6,16 @@
  * full has to take what was sent.  Ends these and no others: a standby that has
  * got everything may be the next primary.
  */
-#include "postgres_senders.h"
+#include "postgres/postgres_senders.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include "limits.h"
-#include "postgres.h"
-#include "procfs.h"
+#include "core/limits.h"
+#include "guard/procfs.h"
+#include "postgres/postgres.h"
 
 #define SENDERS_MOST	256	/* others are ended the next time */
 #define STILL_MS	100	/* who gets on is waited for */

@@ -5,7 +5,7 @@
  * end them, or keep us out.  Must never name one that the server does not
  * know, or that the role may not set: either would end the session.
  */
-#include "postgres_session.h"
+#include "postgres/postgres_session.h"
 
 #include <stdio.h>
 #include <string.h>

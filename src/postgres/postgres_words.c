@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "shorten.h"
+#include "core/shorten.h"
 
 #define SEVERITY_LEN	(sizeof("PANIC:") - 1)	/* of FATAL: as well */
 #define CODE_LEN	5

@@ -6,8 +6,8 @@
 
 #include <stdbool.h>
 
-#include "conf.h"
-#include "limits.h"
+#include "core/limits.h"
+#include "lib/conf.h"
 
 struct postgres_words {
 	char code[6];			/* SQLSTATE, "" = it is not said */

@@ -18,9 +18,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "fail.h"
-#include "limits.h"
+#include "core/limits.h"
+#include "lib/clock.h"
+#include "lib/fail.h"
 #include "message.h"
 
 static void

@@ -24,10 +24,10 @@
 #include "check.h"
 
 #include "config.h"
-#include "launch.h"
-#include "manager_account.h"
-#include "tls.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "host/launch.h"
+#include "net/tls.h"
+#include "takeover/manager_account.h"
 #include "unused.h"
 
 #define PROGRAM_MS	10000

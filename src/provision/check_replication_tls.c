@@ -9,11 +9,11 @@
 #include <string.h>
 
 #include "config.h"
-#include "fail.h"
-#include "json_text.h"
-#include "postgres_tls.h"
-#include "tls_in_use.h"
-#include "typed.h"
+#include "core/typed.h"
+#include "lib/fail.h"
+#include "lib/json_text.h"
+#include "postgres/postgres_tls.h"
+#include "postgres/tls_in_use.h"
 
 #define HANDSHAKE_MS	4000
 

@@ -7,7 +7,7 @@
  */
 #include "check.h"
 #include "config.h"
-#include "typed.h"
+#include "core/typed.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "file.h"
-#include "postgres_file.h"
+#include "host/postgres_file.h"
+#include "lib/file.h"
 #include "unused.h"
 
 #define NAME		"postgresql.conf"

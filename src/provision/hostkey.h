@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "limits.h"
+#include "core/limits.h"
 
 #define HOSTKEY_BLOB_MAX	2048	/* a public key as SSH sends it */
 #define HOSTKEY_TYPE_MAX	64	/* "ecdsa-sha2-nistp521" */

@@ -15,8 +15,8 @@
 
 #include <openssl/sha.h>
 
-#include "layout.h"
-#include "manager_account.h"
+#include "host/layout.h"
+#include "takeover/manager_account.h"
 
 #define PORT_AGENT	"7432"
 #define PORT_POSTGRES	"5432"

@@ -9,8 +9,8 @@
 
 #include <jansson.h>
 
-#include "conf.h"
-#include "findings.h"
+#include "lib/conf.h"
+#include "lib/findings.h"
 #include "marker.h"
 #include "message.h"
 

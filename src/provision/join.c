@@ -18,12 +18,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "conf.h"
-#include "control.h"
 #include "join_client.h"
 #include "join_steps.h"
+#include "lib/clock.h"
+#include "lib/conf.h"
 #include "message.h"
+#include "net/control.h"
 #include "target.h"
 
 #define ROUND_MS	30000	/* until a coordinator must have answered */

@@ -19,10 +19,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "conf.h"
-#include "control.h"
-#include "state.h"
-#include "wire.h"
+#include "core/state.h"
+#include "lib/conf.h"
+#include "net/control.h"
+#include "net/wire.h"
 
 #define CONNECT_MS	5000
 #define ANSWER_S	60

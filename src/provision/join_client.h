@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "message.h"
-#include "token.h"
+#include "net/token.h"
 
 struct visit;
 

@@ -8,8 +8,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "clock.h"
-#include "shorten.h"
+#include "core/shorten.h"
+#include "lib/clock.h"
 #include "target.h"
 
 #define CHECK_MS	60000

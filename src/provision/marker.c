@@ -18,8 +18,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "file.h"
+#include "lib/clock.h"
+#include "lib/file.h"
 
 #define LOCK_MS		45000	/* longer than the start of an agent */
 #define LOCK_LOOK_MS	50

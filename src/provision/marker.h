@@ -14,7 +14,7 @@
 
 #include <jansson.h>
 
-#include "conf.h"
+#include "lib/conf.h"
 #include "message.h"
 
 #define MARKER_HASH_MAX	65	/* SHA-256 in hex, with the NUL */

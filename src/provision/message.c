@@ -14,9 +14,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "json_text.h"
-#include "shorten.h"
+#include "core/shorten.h"
+#include "lib/clock.h"
+#include "lib/json_text.h"
 
 #define WRITE_TIMEOUT_MS	30000
 

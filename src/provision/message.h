@@ -13,7 +13,7 @@
 
 #include <jansson.h>
 
-#include "provision.h"
+#include "host/provision.h"
 
 /* One sentence of what is the matter, one of what to do about it. */
 struct problem {

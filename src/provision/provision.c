@@ -1,10 +1,10 @@
 /*
  * provision.c - failover-provision: the worker, its target, a new key.
  *
- * See include/provision.h for the words spoken.  Must never be given a secret
+ * See include/host/provision.h for the words spoken.  Must never be given a secret
  * on its command line.
  */
-#include "provision.h"
+#include "host/provision.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -13,13 +13,13 @@
 #include <unistd.h>
 
 #include "argv.h"
-#include "conf.h"
-#include "fail.h"
-#include "file.h"
+#include "core/limits.h"
 #include "join.h"
-#include "limits.h"
+#include "lib/conf.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "net/tls.h"
 #include "target.h"
-#include "tls.h"
 #include "worker.h"
 
 #define EXIT_USAGE	64

@@ -22,7 +22,7 @@
 
 #include <libssh2.h>
 
-#include "clock.h"
+#include "lib/clock.h"
 
 #define RESOLVE_MS	15000
 #define CONNECT_MS	10000	/* for each address */

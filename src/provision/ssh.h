@@ -12,8 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "conf.h"
 #include "hostkey.h"
+#include "lib/conf.h"
 #include "message.h"
 
 #define SSH_KNOWN_HOSTS_MAX	8	/* files */

@@ -26,15 +26,15 @@
 #include <openssl/ssl.h>
 
 #include "check.h"
-#include "clock.h"
 #include "config.h"
+#include "host/launch.h"
+#include "host/package_unit.h"
 #include "job.h"
-#include "launch.h"
+#include "lib/clock.h"
 #include "marker.h"
 #include "message.h"
-#include "package_unit.h"
-#include "tablespaces.h"
-#include "tls.h"
+#include "net/tls.h"
+#include "postgres/tablespaces.h"
 #include "unused.h"
 
 #define IDLE_MS		600000	/* without a request */

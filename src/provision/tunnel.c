@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #include "argv.h"
-#include "tunables.h"
+#include "lib/tunables.h"
 
 #define READY_MS	30000
 

@@ -15,8 +15,8 @@
 
 #include "argv.h"
 #include "check.h"
-#include "file.h"
-#include "untouched.h"
+#include "lib/file.h"
+#include "postgres/untouched.h"
 
 #define LOOK_MS		10000
 #define STOP_MS		60000

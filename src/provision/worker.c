@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "join_steps.h"
-#include "json_text.h"
+#include "lib/json_text.h"
 #include "message.h"
 #include "ssh.h"
 #include "target.h"

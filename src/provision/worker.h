@@ -1,5 +1,5 @@
 /*
- * worker.h - failover-provision --worker, see include/provision.h.
+ * worker.h - failover-provision --worker, see include/host/provision.h.
  */
 #ifndef FAILOVERD_PROVISION_WORKER_H
 #define FAILOVERD_PROVISION_WORKER_H

@@ -1,12 +1,12 @@
 /*
  * candidate.c - who becomes primary.  The rules are numbered in candidate.h.
  */
-#include "candidate.h"
+#include "core/candidate.h"
 
 #include <assert.h>
 #include <stddef.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 const char *
 candidate_rule(int number)

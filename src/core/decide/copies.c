@@ -6,13 +6,13 @@
  * one is rewound or copied over after the other, and the loss of the source
  * leaves somebody who can go on.
  */
-#include "copies.h"
+#include "core/copies.h"
 
 #include <stdio.h>
 
-#include "liveness.h"
-#include "mutant.h"
-#include "rejoin.h"
+#include "core/liveness.h"
+#include "core/mutant.h"
+#include "core/rejoin.h"
 
 static const struct walsender *
 walsender_of(const struct hearing *sender, const struct member *member)

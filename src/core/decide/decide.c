@@ -6,19 +6,19 @@
  * say decides.  Nothing here acts: a decision is proposed, committed and only
  * then carried out by the agents it concerns.
  */
-#include "decide.h"
+#include "core/decide.h"
 
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "core/liveness.h"
+#include "core/mutant.h"
+#include "core/rejoin.h"
+#include "core/shorten.h"
+#include "core/tags.h"
 #include "decide_internal.h"
-#include "liveness.h"
-#include "mutant.h"
-#include "rejoin.h"
-#include "shorten.h"
-#include "tags.h"
 
 /* ---- facts ---- */
 

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 #define NOTE_EVERY_US	INT64_C(1000000)	/* each is a write everywhere */
 #define TRY_OTHER_US	INT64_C(15000000)	/* after pushes that fail */

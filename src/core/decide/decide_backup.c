@@ -5,10 +5,10 @@
  * The wall clock decides nothing but when.  Spares the primary, and the standby
  * that would take its place, wherever there is another.
  */
-#include "backup_outcome.h"
-#include "damage.h"
+#include "core/backup_outcome.h"
+#include "core/damage.h"
+#include "core/mutant.h"
 #include "decide_internal.h"
-#include "mutant.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,10 +5,10 @@
  * Must never stop the primary unless a standby without that fault can take
  * over, and never act on a cause that is replicated.
  */
-#include "damage.h"
+#include "core/damage.h"
+#include "core/mutant.h"
+#include "core/reach.h"
 #include "decide_internal.h"
-#include "mutant.h"
-#include "reach.h"
 
 /* The report of a standby that is heard and runs; otherwise NULL. */
 static const struct report *

@@ -6,9 +6,9 @@
  */
 #include <stdio.h>
 
+#include "core/handover.h"
+#include "core/mutant.h"
 #include "decide_internal.h"
-#include "handover.h"
-#include "mutant.h"
 
 static bool
 change(struct decision *d, const struct member *member, uint8_t next)

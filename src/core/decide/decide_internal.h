@@ -4,10 +4,10 @@
 #ifndef FAILOVERD_DECIDE_INTERNAL_H
 #define FAILOVERD_DECIDE_INTERNAL_H
 
-#include "candidate.h"
-#include "decide.h"
-#include "liveness.h"
-#include "write_rate.h"
+#include "core/candidate.h"
+#include "core/decide.h"
+#include "core/liveness.h"
+#include "core/write_rate.h"
 
 /* Few named facts, gathered once, before any row is read. */
 struct facts {

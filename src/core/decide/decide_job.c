@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "damage.h"
+#include "core/damage.h"
+#include "core/mutant.h"
+#include "core/reach.h"
+#include "core/shorten.h"
 #include "decide_internal.h"
-#include "mutant.h"
-#include "reach.h"
-#include "shorten.h"
 
 #define WAITS	"waits up to "		/* begins the text of a job */
 

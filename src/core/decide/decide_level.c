@@ -11,7 +11,7 @@
 
 #include <stdio.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 /*
  * Every entry is itself a write at every member, so the note comes rarely;

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/mutant.h"
 #include "decide_internal.h"
-#include "mutant.h"
 
 /* "epoch 2 on n2": who has led since, elsewhere. */
 static void

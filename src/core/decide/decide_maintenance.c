@@ -6,11 +6,11 @@
  */
 #include <stdio.h>
 
-#include "damage.h"
+#include "core/damage.h"
+#include "core/mutant.h"
+#include "core/reach.h"
+#include "core/space.h"
 #include "decide_internal.h"
-#include "mutant.h"
-#include "reach.h"
-#include "space.h"
 
 /* May it lead at all, and is it there to do so? */
 static bool

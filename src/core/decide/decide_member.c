@@ -7,14 +7,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "copies.h"
-#include "damage.h"
+#include "core/copies.h"
+#include "core/damage.h"
+#include "core/liveness.h"
+#include "core/mutant.h"
+#include "core/quorum.h"
+#include "core/rejoin.h"
+#include "core/shorten.h"
 #include "decide_internal.h"
-#include "liveness.h"
-#include "mutant.h"
-#include "quorum.h"
-#include "rejoin.h"
-#include "shorten.h"
 
 static bool
 server_action(struct decision *d, uint8_t action, uint32_t member_id)

@@ -6,7 +6,7 @@
  */
 #include "decide_internal.h"
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 /* A seal stores a promise, syncs files and may restart PostgreSQL. */
 static bool

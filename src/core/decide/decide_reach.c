@@ -7,8 +7,8 @@
  */
 #include "decide_internal.h"
 
-#include "mutant.h"
-#include "reach.h"
+#include "core/mutant.h"
+#include "core/reach.h"
 
 /* So long a primary leads before it is replaced for this: nobody is sent back
  * and forth by a network that fails here and there. */

@@ -5,8 +5,8 @@
  * Nothing is decided upon these numbers.  What was not seen is unknown:
  * an agent that has restarted since knows nothing of how long it lasted.
  */
+#include "core/rejoin.h"
 #include "decide_internal.h"
-#include "rejoin.h"
 
 uint32_t
 decide_phase_ms(const struct facts *f)

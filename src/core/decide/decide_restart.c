@@ -9,11 +9,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/mutant.h"
+#include "core/primary_health.h"
+#include "core/shorten.h"
+#include "core/tags.h"
 #include "decide_internal.h"
-#include "mutant.h"
-#include "primary_health.h"
-#include "shorten.h"
-#include "tags.h"
 
 #define RECONNECT_MS	10000
 

@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mutant.h"
-#include "shorten.h"
+#include "core/mutant.h"
+#include "core/shorten.h"
 
 static struct restore_news *
 propose(const struct facts *f, struct decision *d, enum restore_change change,

@@ -9,10 +9,10 @@
 
 #include <string.h>
 
-#include "damage.h"
-#include "mutant.h"
-#include "reach.h"
-#include "rejoin.h"
+#include "core/damage.h"
+#include "core/mutant.h"
+#include "core/reach.h"
+#include "core/rejoin.h"
 
 /* It is copied anew, into a stage beside its old data; or that has broken off. */
 static bool

@@ -10,7 +10,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "shorten.h"
+#include "core/shorten.h"
 
 #define NOTED_MS	60000	/* a shorter absence is not worth an entry */
 

@@ -9,10 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/mutant.h"
+#include "core/reach.h"
+#include "core/tags.h"
 #include "decide_internal.h"
-#include "mutant.h"
-#include "reach.h"
-#include "tags.h"
 
 static const struct walsender *
 walsender_of(const struct report *primary, const struct member *member)

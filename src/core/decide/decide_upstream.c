@@ -6,10 +6,10 @@
  * upstream before it has left the synchronous set, since from there the
  * primary does not hear it.
  */
+#include "core/lag.h"
+#include "core/mutant.h"
+#include "core/tags.h"
 #include "decide_internal.h"
-#include "lag.h"
-#include "mutant.h"
-#include "tags.h"
 
 /* One that could not stream from there tries again after that. */
 #define AGAIN_US	INT64_C(600000000)

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/handover.h"
 #include "decide_internal.h"
-#include "handover.h"
 
 /* Each standby in the list that it would be in by now. */
 static void

@@ -4,16 +4,16 @@
  * Must never let a primary be adopted beside a manager that runs, or beside a
  * node that is read-write, has been so later, or cannot be asked.
  */
-#include "handover.h"
+#include "core/handover.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "liveness.h"
-#include "mutant.h"
-#include "primary_health.h"
-#include "shorten.h"
+#include "core/liveness.h"
+#include "core/mutant.h"
+#include "core/primary_health.h"
+#include "core/shorten.h"
 
 /* False.  The hint names that node wherever it has a %s. */
 __attribute__((format(printf, 5, 6)))

@@ -4,13 +4,13 @@
  * Decides on grants and deadlines from arguments alone; never reads a clock,
  * never stops anything: the guard enforces the deadline.
  */
-#include "lease.h"
+#include "core/lease.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 /* A voter waits a fifth longer than the holder: clocks may differ so much. */
 static int64_t

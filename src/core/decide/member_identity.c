@@ -4,11 +4,11 @@
  * It must never give a number a second time to somebody who may have voted,
  * promised or acknowledged under it.
  */
-#include "member_identity.h"
+#include "core/member_identity.h"
 
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 /*
  * Has that number been somebody's?  Whoever was a full member, or stored

@@ -6,7 +6,7 @@
  * and must add what happened while there was no coordinator.  Older agents do
  * not report when a thing happened, so for them it can only guess.
  */
-#include "news.h"
+#include "core/news.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /*
  * archive.c - when a standby may take WAL from the archive.
  */
-#include "archive.h"
+#include "core/archive.h"
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 /* Longer than it takes to depose a primary that has gone: no archive has what
  * its last standbys lack. */

@@ -5,9 +5,9 @@
  * Must never let a file be pushed that is not on the line, nor any by a node
  * that may have been replaced.
  */
-#include "archive_gate.h"
+#include "core/archive_gate.h"
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 #define FULL_SOON_S	300	/* a checkpoint must fit in, to make the room */
 #define ROOM_BYTES	(UINT64_C(20) << 30U)	/* is enough on any disk */

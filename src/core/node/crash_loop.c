@@ -1,9 +1,9 @@
 /*
  * crash_loop.c - a standby that does not get well: an accident, or its data?
  */
-#include "crash_loop.h"
+#include "core/crash_loop.h"
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 /* A moment without new WAL is no standstill. */
 #define STILL_MS	2000

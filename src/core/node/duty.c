@@ -5,13 +5,13 @@
  * restart gate only while it streams; a primary does nothing before it knows
  * its synchronous list, and is never done before that of the order is in force.
  */
-#include "duty.h"
+#include "core/duty.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 typedef const struct duty_facts F;
 

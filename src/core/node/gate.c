@@ -5,9 +5,9 @@
  * that is in force and by what its members have flushed; must never count
  * anybody else, nor anybody twice.
  */
-#include "gate.h"
+#include "core/gate.h"
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 bool
 gate_is_needed(const struct gate_end *end)

@@ -4,12 +4,12 @@
  * Read top down.  Must never touch a watched server by an order that may be
  * over, nor stop a primary that could not be started again at once.
  */
-#include "handover_steps.h"
+#include "core/handover_steps.h"
 
 #include <stddef.h>
 
-#include "mutant.h"
-#include "state_member.h"
+#include "core/mutant.h"
+#include "core/state_member.h"
 
 typedef const struct hand_facts F;
 

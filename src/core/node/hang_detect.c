@@ -5,10 +5,10 @@
  * queue of a working postmaster for a closed door, uncommitted WAL that
  * nobody waits for for a stuck disk, or its own sleep for anybody's.
  */
-#include "hang_detect.h"
+#include "core/hang_detect.h"
 
-#include "mutant.h"
-#include "report.h"
+#include "core/mutant.h"
+#include "core/report.h"
 
 static const char *const texts[] = {
 #define X(name, text) text,

@@ -5,11 +5,11 @@
  * Must never count a connection limit, an authentication failure or a closed
  * database: a standby would answer the same.
  */
-#include "login_check.h"
+#include "core/login_check.h"
 
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 #define DOUBT_MS	1000	/* between rounds after the first refusal */
 #define REFUSED_MS	5000	/* between rounds while the refusals last */

@@ -5,11 +5,11 @@
  * second time, never keeps a primary on a timeline that the ledger did not
  * name.
  */
-#include "promote_steps.h"
+#include "core/promote_steps.h"
 
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 static const char *
 step_text(unsigned step)

@@ -4,9 +4,9 @@
  * The way round costs every client its session, so it is gone only for a
  * commit that has waited in vain, and not again and again.
  */
-#include "refusal.h"
+#include "core/refusal.h"
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 #define PATIENCE_MS	500	/* a reload takes a moment */
 #define ASK_MS		200

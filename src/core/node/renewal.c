@@ -1,7 +1,7 @@
 /*
  * renewal.c - when a node asks for a new certificate, and for which key.
  */
-#include "renewal.h"
+#include "core/renewal.h"
 
 enum renewal
 renewal_next(const struct renewal_facts *f)

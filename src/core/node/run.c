@@ -1,14 +1,14 @@
 /*
  * run.c - looking rows up.
  */
-#include "run.h"
+#include "core/run.h"
 
 #include <assert.h>
 #include <stddef.h>
 
-#include "promote_steps.h"
-#include "seal_steps.h"
-#include "sync_steps.h"
+#include "core/promote_steps.h"
+#include "core/seal_steps.h"
+#include "core/sync_steps.h"
 
 const struct run_row run_over = { 0, 0, 0, 0, "" };
 

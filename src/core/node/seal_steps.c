@@ -4,12 +4,12 @@
  * Never gives an answer before every row above it has been passed, and never
  * a position of a server that may have more WAL than it has looked at.
  */
-#include "seal_steps.h"
+#include "core/seal_steps.h"
 
 #include <string.h>
 
-#include "mutant.h"
-#include "rejoin.h"
+#include "core/mutant.h"
+#include "core/rejoin.h"
 
 static const char *
 step_text(unsigned step)

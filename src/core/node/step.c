@@ -5,11 +5,11 @@
  * that start or follow; nothing is started read-write without the lease, and
  * nothing follows an epoch below the node's own promise.
  */
-#include "step.h"
+#include "core/step.h"
 
 #include <assert.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 typedef const struct step_facts F;
 

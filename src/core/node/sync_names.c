@@ -3,11 +3,11 @@
  *
  * Knows nothing of SQL text: that is the agent's.
  */
-#include "sync_names.h"
+#include "core/sync_names.h"
 
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 bool
 ssn_equal(const struct ssn *a, const struct ssn *b)

@@ -4,11 +4,11 @@
  * Never confirms what was only written, and never trusts that commits wait
  * because a setting says so.
  */
-#include "sync_steps.h"
+#include "core/sync_steps.h"
 
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 static const char *
 step_text(unsigned step)

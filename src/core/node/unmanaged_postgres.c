@@ -4,10 +4,10 @@
  * Must never have one killed that a guard answers for, nor one of a host that
  * is no member.
  */
-#include "unmanaged_postgres.h"
+#include "core/unmanaged_postgres.h"
 
-#include "mutant.h"
-#include "order.h"
+#include "core/mutant.h"
+#include "core/order.h"
 
 bool
 stray_is_ours(const struct stray_facts *f)

@@ -4,11 +4,11 @@
  * Never guesses: after a crash, or before replay has been at the end of what
  * lies there, it is not known.
  */
-#include "wal_end.h"
+#include "core/wal_end.h"
 
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 uint32_t
 walend_timeline(const struct walend_timelines *t)

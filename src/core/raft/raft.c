@@ -11,7 +11,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 /* Share of the election timeout for which an answer counts as fresh: what is
  * left covers clocks that run apart. */

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "codec.h"
+#include "core/codec.h"
 
 #define IMAGE_MAGIC	0x52414654u	/* "RAFT" */
 #define IMAGE_END	0x54464152u

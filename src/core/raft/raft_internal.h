@@ -12,7 +12,7 @@
 #ifndef FAILOVERD_RAFT_INTERNAL_H
 #define FAILOVERD_RAFT_INTERNAL_H
 
-#include "raft.h"
+#include "core/raft.h"
 
 /*
  * Terms and indexes above this are nonsense: adding one must not overflow.

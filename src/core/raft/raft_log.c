@@ -10,7 +10,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 uint64_t
 raft_last_index(const struct raft *raft)

@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 uint32_t
 raft_voters(const struct raft_config *config)

@@ -10,7 +10,7 @@
 
 #include <assert.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 /* A frame holds the longest append and the longest snapshot. */
 _Static_assert(RAFT_BATCH_MAX * (ENTRY_DATA_MAX + 32) + 1024 <= FRAME_MAX,

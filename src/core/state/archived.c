@@ -4,12 +4,12 @@
  * Must never ask for a file of a timeline from where the next one has taken
  * over: recovery does not read it, and it may hold WAL that was given up.
  */
-#include "archived.h"
+#include "core/archived.h"
 
 #include <string.h>
 
-#include "mutant.h"
-#include "state.h"
+#include "core/mutant.h"
+#include "core/state.h"
 
 #define PRIME	UINT64_C(1099511628211)
 

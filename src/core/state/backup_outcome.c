@@ -1,7 +1,7 @@
 /*
  * backup_outcome.c - reads the marks in the outcome of a backup, test or walk.
  */
-#include "backup_outcome.h"
+#include "core/backup_outcome.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
  * level that is not known fails to decode: the binary is too old for this
  * cluster.
  */
-#include "command.h"
+#include "core/command.h"
 
 #include "state_codec.h"
 

@@ -9,7 +9,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 /* COVERS_MAX covers name two each, every member leads one at last. */
 _Static_assert(LEDGER_MAX > 3 + 2 * COVERS_MAX + MEMBERS_MAX,

@@ -4,7 +4,7 @@
 #ifndef FAILOVERD_LEDGER_H
 #define FAILOVERD_LEDGER_H
 
-#include "state.h"
+#include "core/state.h"
 
 /*
  * Makes room for one reign.  What goes is the oldest that nothing agreed on

@@ -3,8 +3,8 @@
  */
 #include <string.h>
 
-#include "state.h"
-#include "tags.h"
+#include "core/state.h"
+#include "core/tags.h"
 
 /* The running switchover of the present epoch, in that step or NULL. */
 static const struct job *

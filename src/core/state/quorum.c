@@ -5,13 +5,13 @@
  * as in Howard, Malkhi, Spiegelman (2016): an acknowledging set of K of U and
  * a sealed set of |U| - K + 1 of U always share a member.
  */
-#include "quorum.h"
+#include "core/quorum.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 bool
 cover_has(const struct cover *cover, uint32_t member_id, uint32_t incarnation)

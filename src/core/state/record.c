@@ -4,7 +4,7 @@
  * Adds and formats; decides nothing.  Must never show a number for a
  * duration that nobody measured.
  */
-#include "record.h"
+#include "core/record.h"
 
 #include <stdio.h>
 #include <string.h>

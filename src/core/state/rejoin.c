@@ -5,10 +5,10 @@
  * the epoch of the node's own timeline.  Must never take WAL for that of an
  * epoch which began elsewhere, nor for missing what may only be late.
  */
-#include "rejoin.h"
+#include "core/rejoin.h"
 
-#include "mutant.h"
-#include "tags.h"
+#include "core/mutant.h"
+#include "core/tags.h"
 
 const char *
 rejoin_name(unsigned plan)

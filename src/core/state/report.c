@@ -2,11 +2,11 @@
  * report.c - the names of what reports and orders can say, and whether a
  * report says anything new.
  */
-#include "report.h"
+#include "core/report.h"
 
 #include <string.h>
 
-#include "order.h"
+#include "core/order.h"
 
 const char *
 pg_state_name(unsigned state)

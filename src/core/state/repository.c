@@ -2,12 +2,12 @@
  * repository.c - the place of a repository as it is written, and what the agreed
  * state says about one.  Changes nothing.
  */
-#include "repository.h"
+#include "core/repository.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "state.h"
+#include "core/state.h"
 
 #define LETTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "settings.h"
-#include "typed.h"
+#include "core/settings.h"
+#include "core/typed.h"
 
 struct setting_row {
 	const char *name;

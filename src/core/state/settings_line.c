@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "settings.h"
-#include "typed.h"
-#include "argv_split.h"
+#include "core/argv_split.h"
+#include "core/settings.h"
+#include "core/typed.h"
 
 struct line_row {
 	const char *name;

@@ -2,14 +2,14 @@
  * settings_tls.c - the two settings for TLS on PostgreSQL connections between
  * members.  They mean what libpq's sslmode and sslrootcert mean.
  */
-#include "settings.h"
+#include "core/settings.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
+#include "core/typed.h"
 #include "state_codec.h"
-#include "typed.h"
 
 static const char *const mode_names[] = { "prefer", "require", "verify-ca",
 	"verify-full" };

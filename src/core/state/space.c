@@ -3,11 +3,11 @@
  *
  * Never takes a disk that nobody has measured for a full one.
  */
-#include "space.h"
+#include "core/space.h"
 
 #include <stdio.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 #define MB		(UINT64_C(1) << 20)
 /* A tenth of a large disk is room enough. */

@@ -12,8 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mutant.h"
-#include "shorten.h"
+#include "core/mutant.h"
+#include "core/shorten.h"
 
 void
 state_init(struct state *state)

@@ -5,8 +5,8 @@
 #ifndef FAILOVERD_STATE_CODEC_H
 #define FAILOVERD_STATE_CODEC_H
 
-#include "codec.h"
-#include "state.h"
+#include "core/codec.h"
+#include "core/state.h"
 
 #define LEVEL_FIRST	1
 

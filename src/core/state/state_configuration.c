@@ -4,11 +4,11 @@
  * A change must never undo another one that its author has not seen, and must
  * never name a text that could be lost with a minority of the voters.
  */
-#include "state_configuration.h"
+#include "core/state_configuration.h"
 
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 #include "state_codec.h"
 #include "state_internal.h"
 

@@ -2,7 +2,7 @@
  * state_find.c - what the agreed state says, looked up: nothing here changes
  * it.
  */
-#include "state.h"
+#include "core/state.h"
 
 #include <string.h>
 

@@ -4,8 +4,8 @@
 #ifndef FAILOVERD_STATE_INTERNAL_H
 #define FAILOVERD_STATE_INTERNAL_H
 
-#include "command.h"
-#include "state.h"
+#include "core/command.h"
+#include "core/state.h"
 
 /*
  * One command applied.  True: it had an effect; else why[TEXT_MAX_LEN + 1]

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 bool
 job_observes(const struct job *job)

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "mutant.h"
+#include "core/mutant.h"
 
 /*
  * In the same entry: no coordinator ever finds the job without its member, or

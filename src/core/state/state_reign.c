@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/mutant.h"
 #include "ledger.h"
-#include "mutant.h"
 
 void
 state_record_begin(struct state *state, const struct command *command,

@@ -9,8 +9,8 @@
 
 #include <string.h>
 
+#include "core/mutant.h"
 #include "ledger.h"
-#include "mutant.h"
 
 const struct job *
 state_restore_job(const struct state *state)

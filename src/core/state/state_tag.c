@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tags.h"
+#include "core/tags.h"
 
 /* What was decided with another answer in mind is over. */
 bool

@@ -14,9 +14,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/mutant.h"
+#include "core/shorten.h"
 #include "ledger.h"
-#include "mutant.h"
-#include "shorten.h"
 
 const struct outage *
 state_open_outage(const struct state *state)

@@ -1,14 +1,14 @@
 /*
  * tags.c - the tags of members: one table, its texts and its rules.
  */
-#include "tags.h"
+#include "core/tags.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "mutant.h"
-#include "state.h"
-#include "typed.h"
+#include "core/mutant.h"
+#include "core/state.h"
+#include "core/typed.h"
 
 static const struct {
 	const char *name, *takes, *help;

@@ -1,13 +1,13 @@
 /*
  * view.c - the coordinator's soft view: what it has heard lately.
  */
-#include "view.h"
+#include "core/view.h"
 
 #include <string.h>
 
-#include "mutant.h"
-#include "rejoin.h"
-#include "state.h"
+#include "core/mutant.h"
+#include "core/rejoin.h"
+#include "core/state.h"
 
 void
 view_reset(struct view *view, monotime_t now)

@@ -1,0 +1,50 @@
+/*
+ * candidate.h - who becomes primary: a total order with numbered rules.
+ *
+ * Two different nodes never compare equal.  The numbers are the same in
+ * failover-rules(7), in the trace and in the test.
+ */
+#ifndef FAILOVERD_CANDIDATE_H
+#define FAILOVERD_CANDIDATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/lsn.h"
+
+/* The node with the position of rule 3 has all once the covers are met. */
+#define CANDIDATE_RULE_LIST(X)						\
+	X(1, "may be promoted: a running standby with a position, not "	\
+	    "tagged no_failover, nor apply_delay unless it is named, with " \
+	    "room for WAL, whose last order has not failed")		\
+	X(2, "clients can reach it, as far as is known")		\
+	X(3, "greatest position: epoch, then LSN")			\
+	X(4, "named by the operator")					\
+	X(5, "least WAL still to replay")				\
+	X(6, "higher priority")						\
+	X(7, "configured like the last primary, as far as is known")	\
+	X(8, "smaller member id: who joined first")
+
+struct candidate {
+	uint32_t member_id;
+	bool eligible;
+	const char *why_not;	/* when not eligible */
+	bool reached;		/* by clients, see reach.h; or it is named */
+	struct position position;
+	bool named;
+	uint64_t backlog_bytes;
+	int32_t priority;
+	bool differs;		/* from the primary's configuration */
+};
+
+/* < 0 when a ranks before b; *rule is the number that decided. */
+int	candidate_compare(const struct candidate *a,
+	    const struct candidate *b, int *rule);
+
+/* The text of rule `number`; NULL = there is none. */
+const char *candidate_rule(int number);
+
+/* Sorts best first. */
+void	candidate_rank(struct candidate *candidates, uint32_t count);
+
+#endif

@@ -1,0 +1,111 @@
+/*
+ * codec.h - one description of a format, for writing and for reading.
+ *
+ * A format is a function that names its fields in order:
+ *
+ *	codec_u32(codec, &member->id);
+ *	codec_string(codec, member->name, sizeof(member->name));
+ *
+ * A codec that writes takes each field from the value and never changes it.
+ * One that reads stores each field, in a value that was cleared before.  Both
+ * fail as buf.h does: the caller checks once, at the end.
+ */
+#ifndef FAILOVERD_CODEC_H
+#define FAILOVERD_CODEC_H
+
+#include "core/buf.h"
+#include "core/lsn.h"
+
+/* Exactly one of the two is set. */
+struct codec {
+	struct buf *buf;
+	struct reader *reader;
+};
+
+typedef void codec_format_fn(struct codec *codec, void *value);
+
+void	codec_write(struct buf *buf, codec_format_fn *format,
+	    const void *value);
+/*
+ * Reads a value of size bytes from all that is left in the reader.  0; or -1
+ * and a cleared value when the reader failed or bytes are left over.
+ */
+int	codec_read(struct reader *reader, codec_format_fn *format, void *value,
+	    size_t size);
+/* A constant as the argument of a format, for a codec that writes. */
+void	*codec_source(const void *value);
+
+void	codec_fail(struct codec *codec);
+bool	codec_has_failed(const struct codec *codec);
+/* What is read must satisfy this; what is written is the caller's matter. */
+void	codec_expect(struct codec *codec, bool condition);
+
+/* A u8; reading fails on any other number. */
+void	codec_version(struct codec *codec, uint8_t version);
+/*
+ * How many elements follow, as a number of width bytes (1, 2 or 4).  More than
+ * max fails in both directions.  Returns how many to visit: 0 after a failure.
+ */
+uint32_t codec_count(struct codec *codec, uint32_t *count, size_t width,
+	    uint32_t max);
+uint32_t codec_count8(struct codec *codec, uint8_t *count, uint8_t max);
+/* size includes the NUL. */
+void	codec_string(struct codec *codec, char *text, size_t size);
+void	codec_bytes(struct codec *codec, void *bytes, size_t len);
+/* After reading, *bytes points into the reader's memory. */
+void	codec_blob(struct codec *codec, const uint8_t **bytes, size_t *len);
+
+/* Numbers are most of every format: they cost no call of their own. */
+#define CODEC_NUMBER(name, type, wire, wire_type)			\
+	static inline void						\
+	codec_##name(struct codec *codec, type field[static 1])		\
+	{								\
+		if (codec->reader != NULL)				\
+			*field = (type)reader_get_##wire(codec->reader); \
+		else							\
+			buf_put_##wire(codec->buf, (wire_type)*field);	\
+	}
+CODEC_NUMBER(u8, uint8_t, u8, uint8_t)		/* codec_u8() */
+CODEC_NUMBER(u16, uint16_t, u16, uint16_t)	/* codec_u16() */
+CODEC_NUMBER(u32, uint32_t, u32, uint32_t)	/* codec_u32() */
+CODEC_NUMBER(u64, uint64_t, u64, uint64_t)	/* codec_u64() */
+CODEC_NUMBER(i32, int32_t, u32, uint32_t)	/* codec_i32() */
+CODEC_NUMBER(i64, int64_t, u64, uint64_t)	/* codec_i64() */
+#undef CODEC_NUMBER
+
+/* A u8; reading fails on a number above max, and stores 0. */
+static inline void
+codec_enum(struct codec *codec, uint8_t *field, unsigned max)
+{
+	codec_u8(codec, field);
+	if (codec->reader != NULL && *field > max) {
+		codec->reader->failed = true;
+		*field = 0;
+	}
+}
+
+/* A u8 that is 0 or 1: any other number is damage, not "true". */
+static inline void
+codec_bool(struct codec *codec, bool *field)
+{
+	uint8_t number = codec->reader == NULL && *field;
+
+	codec_enum(codec, &number, 1);
+	if (codec->reader != NULL)
+		*field = number == 1;
+}
+
+static inline void
+codec_lsn(struct codec *codec, lsn_t *lsn)
+{
+	codec_u64(codec, &lsn->value);
+}
+
+static inline void
+codec_position(struct codec *codec, struct position *position)
+{
+	codec_u64(codec, &position->epoch);
+	codec_lsn(codec, &position->lsn);
+}
+
+#endif

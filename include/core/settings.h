@@ -1,0 +1,177 @@
+/*
+ * settings.h - the settings of a cluster: names, defaults, ranges and the rules
+ * between them.
+ *
+ * They are a part of the agreed state (state.h), the same on every member.
+ * What differs from host to host is in conf.h.
+ */
+#ifndef FAILOVERD_SETTINGS_H
+#define FAILOVERD_SETTINGS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/limits.h"
+
+/* name, default, min, max, unit, help */
+#define SETTING_LIST(X)							\
+	X(heartbeat_ms, "heartbeat", 200, 20, 5000, "ms",		\
+	    "how often agents report and the primary renews its lease")	\
+	X(election_ms, "election", 1000, 100, 60000, "ms",		\
+	    "shortest election timeout; the longest is twice that")	\
+	X(lease_ms, "lease", 5000, 2000, 120000, "ms",			\
+	    "how long the primary may continue without a majority")	\
+	X(detect_ms, "detect", 1500, 200, 60000, "ms",			\
+	    "silence after which a primary is suspected")		\
+	X(hang_ms, "hang", 5000, 1000, 120000, "ms",			\
+	    "silence after which a running PostgreSQL is fenced")	\
+	X(promote_timeout_ms, "promote_timeout", 30000, 1000, 3600000, "ms",\
+	    "how long a promotion may take before another is tried")	\
+	X(sync_leave_ms, "sync_leave", 2000, 100, 600000, "ms",		\
+	    "silence after which a standby leaves the synchronous set")	\
+	X(sync_join_ms, "sync_join", 5000, 100, 600000, "ms",		\
+	    "how long a standby must be healthy to become synchronous")	\
+	X(clone_timeout_ms, "clone_timeout", 60000, 5000, 3600000, "ms",\
+	    "time within which a cloned standby must be streaming")	\
+	X(clone_command_timeout_ms, "clone_command_timeout", 21600000,	\
+	    1000, 604800000, "ms",				\
+	    "how long clone_command may take")				\
+	X(sync_standbys, "sync_standbys", 1, 1, SYNC_MAX, "",		\
+	    "standbys that must acknowledge a commit")			\
+	X(pause_wait_ms, "pause_wait", 5000, 0, 600000, "ms",		\
+	    "how long a switchover waits for poolers to be paused")	\
+	X(on_crash, "on_crash", 0, 0, 2, "",				\
+	    "auto, restart or failover, when the primary crashes")	\
+	X(durability, "durability", 1, 0, 2, "",			\
+	    "required, preferred or async")				\
+	X(failover_wait, "failover_wait", 0, 0, 1, "",			\
+	    "seal, or lease: wait for the old lease to end as well")	\
+	X(clones, "clones", 2, 1, CLONES_MAX, "",			\
+	    "new nodes that may be brought up at the same time")	\
+	X(reclone, "reclone", 0, 0, 1, "",				\
+	    "automatic or ask: re-cloning of a standby that cannot rejoin") \
+	X(slot_ttl_ms, "slot_ttl", 86400000, 1000, INT64_C(31536000000), "ms", \
+	    "how long WAL is kept for an absent member")		\
+	X(disk_warn_ms, "disk_warn", 14400000, 0, INT64_C(31536000000), "ms",\
+	    "warn if a disk will be full within this time")		\
+	X(max_lag_bytes, "max_lag_bytes", 1048576, 0, INT64_MAX, "bytes",\
+	    "async: the most a promoted standby may be behind")		\
+	X(lag_warn_bytes, "lag_warn", 67108864, 0, INT64_MAX, "bytes",	\
+	    "lag in bytes that causes an event; 0 turns it off")	\
+	X(lag_warn_ms, "lag_warn_time", 30000, 0, 86400000, "ms",	\
+	    "lag in time that causes an event; 0 turns it off")
+
+/*
+ * The commands of backup tools: name, what may follow a "%" (NULL: words that
+ * are run without a shell), help.  Unset they are "".
+ */
+#define SETTING_LINE_MAX	263	/* they fit into one entry together */
+#define SETTING_LINE_LIST(X)						\
+	X(archive_command, "archive_command", "pf",			\
+	    "archives each finished WAL file")				\
+	X(restore_command, "restore_command", "pfr",			\
+	    "fetches WAL that a standby's upstream no longer has")	\
+	X(clone_command, "clone_command", NULL,				\
+	    "fills the data directory of a new standby from a backup")
+
+/*
+ * TLS on PostgreSQL connections between members, from LEVEL_CONFIGURATION on.
+ * Both settings are listed and changed as lines of text.
+ */
+#define SETTING_SSLMODE		"replication_sslmode"
+#define SETTING_SSLROOTCERT	"replication_sslrootcert"
+enum sslmode { SSLMODE_PREFER, SSLMODE_REQUIRE, SSLMODE_VERIFY_CA,
+	SSLMODE_VERIFY_FULL };
+struct replication_tls {
+	uint8_t mode;			/* enum sslmode */
+	char rootcert[SETTING_LINE_MAX];	/* "" = libpq's default */
+};
+
+struct settings {
+#define X(field, name, def, min, max, unit, help) int64_t field;
+	SETTING_LIST(X)
+#undef X
+#define X(field, name, escapes, help) char field[SETTING_LINE_MAX + 1];
+	SETTING_LINE_LIST(X)
+#undef X
+	struct replication_tls tls;
+};
+
+enum durability { DURABILITY_REQUIRED, DURABILITY_PREFERRED,
+	DURABILITY_ASYNC };
+enum reclone { RECLONE_AUTOMATIC, RECLONE_ASK };
+enum on_crash { ON_CRASH_AUTO, ON_CRASH_RESTART, ON_CRASH_FAILOVER };
+enum failover_wait { FAILOVER_WAIT_SEAL, FAILOVER_WAIT_LEASE };
+
+/* Settings by name.  value text is "500ms", "2s", "1min", "preferred", "3". */
+int	settings_parse(const char *name, const char *text, int64_t *value,
+	    char *errmsg);
+int	settings_set(struct settings *settings, const char *name,
+	    int64_t value, char *errmsg);
+void	settings_init(struct settings *settings);
+/* The row of one setting, by number from 0 on; false: there are no more. */
+struct setting_info {
+	const char *name, *unit, *help;
+	int64_t def, min, max;
+};
+bool	settings_info(unsigned number, struct setting_info *info);
+int64_t	settings_value(const struct settings *settings, unsigned number);
+/* "1500ms", "16MB", "preferred": what settings_parse() reads again. */
+#define SETTING_TEXT_MAX 32
+const char *settings_format(const char *name, int64_t value,
+	    char text[SETTING_TEXT_MAX]);
+/*
+ * From settings that are right to others that are, one at a time, so that
+ * each step is right as well: the next change, 1; 0 when they are equal; -1
+ * when there is no such step.
+ */
+int	settings_next_change(const struct settings *now,
+	    const struct settings *wanted, const char **name, int64_t *value);
+/*
+ * The times of a profile: "lan", which are the defaults, or "cloud", for
+ * virtual machines that are stunned for seconds.  -1: there is none of that
+ * name.
+ */
+int	settings_set_profile(struct settings *settings, const char *name,
+	    char *errmsg);
+/* Ranges, and the rules between the times; -1 says which is broken. */
+int	settings_check(const struct settings *settings, char *errmsg);
+const char *durability_name(int64_t durability);
+/* "2s", "16MB", "7" of a unit of that table, "ms", "bytes" or ""; -1: not. */
+int	settings_parse_unit(const char *unit, const char *text,
+	    int64_t *value);
+const char *settings_format_unit(const char *unit, int64_t value,
+	    char text[SETTING_TEXT_MAX]);
+
+/* Those that are a line of text, by number from 0 on; false: no more. */
+struct setting_line {
+	const char *name, *help, *value, *def;
+};
+bool	settings_line(const struct settings *settings, unsigned number,
+	    struct setting_line *line);
+/* NULL: no line has that name. */
+const char *settings_line_named(const struct settings *settings,
+	    const char *name);
+/* "" unsets it.  -1: it cannot be that, and nothing was changed. */
+int	settings_set_line(struct settings *settings, const char *name,
+	    const char *value, char *errmsg);
+/* Could each of them be what it is?  Part of settings_check(). */
+int	settings_check_lines(const struct settings *settings, char *errmsg);
+/* Of either kind, from what was typed. */
+int	settings_set_text(struct settings *settings, const char *name,
+	    const char *text, char *errmsg);
+
+/* ---- settings_tls.c ---- */
+const char *sslmode_name(unsigned mode);
+/* "" sets the default.  -1: the value is invalid, and nothing was changed. */
+int	replication_tls_set_mode(struct replication_tls *tls, const char *text,
+	    char *errmsg);
+int	replication_tls_set_rootcert(struct replication_tls *tls,
+	    const char *path, char *errmsg);
+/* Whether either setting differs from its default. */
+bool	replication_tls_is_set(const struct replication_tls *tls);
+/* Whether a connection that works now could fail with the wanted settings. */
+bool	replication_tls_asks_more(const struct replication_tls *now,
+	    const struct replication_tls *wanted);
+
+#endif

@@ -1,0 +1,232 @@
+/*
+ * state.h - what the cluster agreed on.
+ *
+ * struct state is replicated: it changes only by state_apply() of committed
+ * commands (command.h), deterministically, on every member.  What the
+ * coordinator has merely heard is in view.h.
+ */
+#ifndef FAILOVERD_STATE_H
+#define FAILOVERD_STATE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "core/archived.h"
+#include "core/buf.h"
+#include "core/limits.h"
+#include "core/lsn.h"
+#include "core/order.h"
+#include "core/quorum.h"
+#include "core/raft.h"
+#include "core/record.h"
+#include "core/repository.h"
+#include "core/settings.h"
+#include "core/state_configuration.h"
+#include "core/state_job.h"
+#include "core/state_member.h"
+#include "core/state_restore.h"
+#include "core/state_secret.h"
+#include "core/state_watch.h"
+
+/*
+ * The highest level of formats and entries that this program understands.
+ * The cluster's own level (struct state) is what is written; it rises by an
+ * entry once every member understands more, and never falls.
+ */
+#define LEVEL_NEWEST	5u
+#define LEVEL_ARCHIVE	2u	/* from here on there is a struct archived */
+#define LEVEL_BACKUP	3u	/* ... and repositories, and a restore */
+#define LEVEL_WATCH	4u	/* ... and members that are only watched */
+#define LEVEL_CONFIGURATION 5u	/* ... and PostgreSQL's configuration */
+
+/*
+ * So many epochs and timelines a survivor of force-quorum leaves out: those
+ * that were given up may have used the next ones, and nobody can ask them.
+ */
+#define FORCED_STEP	16u
+
+/* The ledger: every epoch ever intended, with its timeline. */
+struct reign {
+	uint64_t epoch;
+	uint32_t primary_id, primary_incarnation;
+	uint32_t timeline;		/* expected, then confirmed */
+	uint64_t parent;		/* epoch whose WAL it goes on from */
+	lsn_t begin_lsn;		/* as promoted upon, then confirmed;
+					 * 0 = not known */
+	bool begin_moved;		/* begin_lsn is that of an epoch which
+					 * was folded away: not where this
+					 * timeline began */
+	bool opened;			/* confirmed read-write */
+	bool lossy;			/* opened by --accept-data-loss */
+	char name[NAME_MAX_LEN + 1];	/* of the primary then */
+	struct record record;		/* how it came to be */
+};
+
+/* Under the present seal target is to fetch what source has more. */
+struct fetch {
+	uint32_t target_id;	/* 0 = nobody is to fetch */
+	uint32_t source_id;
+	struct position position;	/* up to there */
+	uint64_t index;		/* entry that says so */
+};
+
+struct event {
+	uint64_t id;
+	int64_t time_us;	/* unix time on the coordinator */
+	char text[EVENT_TEXT_MAX + 1];
+};
+
+struct state {
+	uint8_t cluster_id[16];
+	char cluster[NAME_MAX_LEN + 1];
+	uint64_t generation;		/* rises by force-quorum only */
+	uint32_t level;			/* of what may be proposed */
+	uint64_t system_identifier;
+	uint32_t pg_major;
+	uint64_t applied;		/* index of the last applied entry */
+	uint64_t version;		/* rises with every decision below */
+	struct settings settings;
+	int64_t lease_longest_ms;	/* that may be out, >= the setting */
+
+	uint32_t next_member_id, next_incarnation, next_job_id;
+	uint32_t member_count;
+	struct member members[MEMBERS_MAX];
+	uint64_t voters_index;		/* configuration entry in force */
+	struct secret secrets[SECRET_COUNT];
+	struct invitation invitations[INVITATIONS_MAX];
+	uint32_t revoked_count;
+	uint8_t revoked[REVOKED_MAX][32];	/* keys that were a member's
+					 * and are no more, oldest first */
+
+	uint32_t reign_count;
+	struct reign reigns[LEDGER_MAX];	/* oldest first */
+	/* of all that ever were: failovers, and switchovers */
+	struct phase_tally tallies[2][PHASE_COUNT];
+	uint64_t seal;			/* highest epoch sealed for */
+	uint64_t seal_index, promote_index, opened_index;
+	uint64_t least_epoch;		/* of the next one: those below it may */
+	uint32_t least_timeline;	/* be of a generation that is over */
+	struct fetch fetch;
+	char seal_why[TEXT_MAX_LEN + 1];
+	struct record sealing;		/* of the next reign, so far */
+	char evidence[512];		/* trace of the last seal */
+
+	uint64_t sync_version;
+	struct sync_list sync;		/* wanted in force in this epoch */
+	bool sync_settled;		/* and alone in the cover */
+	int64_t sync_since_us;		/* unix time of the last change to or
+					 * from k = 0 */
+	uint32_t cover_count;
+	struct cover covers[COVERS_MAX];	/* oldest first */
+
+	struct archived archived;
+	struct repository repositories[REPOSITORIES_MAX];
+	uint32_t last_run_id;		/* of a chore on either */
+	struct restore restore;
+	struct watch watch;
+	struct configuration_id configuration;
+
+	uint32_t job_count;
+	struct job jobs[JOBS_MAX];
+	int64_t paused_until_us;	/* unix time, 0 = not paused */
+	uint64_t last_event_id;
+	uint32_t event_count, event_first;
+	struct event events[EVENTS_MAX];
+	char last_decision[1024];	/* trace of the last seal or promotion */
+};
+
+void	state_init(struct state *state);
+
+/*
+ * Applies one committed entry (command or configuration).  Returns true when
+ * it had an effect; otherwise why says on which facts it was ignored.
+ * A command that cannot be decoded returns false with why, and *unknown set:
+ * this binary is too old and must stop voting.
+ */
+bool	state_apply(struct state *state, const struct raft_entry *entry,
+	    uint64_t index, char why[TEXT_MAX_LEN + 1], bool *unknown);
+/* The same in a program that knows levels up to `known`. */
+bool	state_apply_at(struct state *state, const struct raft_entry *entry,
+	    uint64_t index, uint32_t known, char why[TEXT_MAX_LEN + 1],
+	    bool *unknown);
+
+/*
+ * The first byte is the state's own level.  state_decode() reads levels up to
+ * LEVEL_NEWEST, state_decode_at() those up to `known`.
+ */
+void	state_encode(const struct state *state, struct buf *buf);
+int	state_decode(struct state *state, struct reader *reader,
+	    char *errmsg);
+int	state_decode_at(struct state *state, uint32_t known,
+	    struct reader *reader, char *errmsg);
+
+const struct member *state_member(const struct state *state, uint32_t id);
+const struct member *state_member_named(const struct state *state,
+	    const char *name);
+/* "n2", or "member 7" for an id nobody has; storage is one of four rings. */
+const char *state_name(uint32_t member_id, const void *state);
+/* What a seal is for now; 0 before bootstrap. */
+uint64_t state_next_epoch(const struct state *state);
+/* NULL: there is none for that name and key, or it has run out. */
+const struct invitation *state_invitation(const struct state *state,
+	    const char *name, const uint8_t key_hash[32], int64_t now_us);
+/* Is that the key of this member, the pinned one or the one to come? */
+bool	state_key_is_known(const struct member *member,
+	    const uint8_t key_hash[32]);
+/*
+ * Was it some member's and is no more?  True at any time, also for a node
+ * that has yet to hear what was agreed upon while it was away.
+ */
+bool	state_key_is_revoked(const struct state *state,
+	    const uint8_t key_hash[32]);
+/* The newest reign, or NULL before bootstrap. */
+const struct reign *state_reign(const struct state *state);
+const struct reign *state_reign_of(const struct state *state,
+	    uint64_t epoch);
+/*
+ * The name of whoever led a reign, or is a member; a former primary's as long
+ * as the ledger remembers one.
+ */
+const char *state_name_then(const struct state *state, uint32_t member_id);
+/* The epoch whose WAL timeline `timeline` is; 0 = not in the ledger. */
+uint64_t state_epoch_of_timeline(const struct state *state,
+	    uint32_t timeline);
+/* The cover of the newest reign; NULL: none is held. */
+const struct cover *state_cover(const struct state *state);
+const struct job *state_job(const struct state *state, uint32_t id);
+/* Under way, of that kind or (0) of any: one that waits for its time is not. */
+const struct job *state_running_job(const struct state *state, int kind);
+uint32_t state_data_members(const struct state *state);
+/* Does a promotion wait until the old lease is clear at a majority? */
+bool	state_waits_for_lease(const struct state *state);
+/*
+ * Is anything agreed upon that names this incarnation: a held cover, or the
+ * ledger as a primary?  Its WAL must not be taken back under that name.
+ */
+bool	state_counts_on(const struct state *state, uint32_t id,
+	    uint32_t incarnation);
+
+/* NULL, or what is so of that member that this enum handover_change is void. */
+const char *state_cannot_hand_over(const struct state *state,
+	    const struct member *member, unsigned change);
+
+/* Is that run of files well formed, and news? */
+bool	state_takes_note(const struct archived *archived,
+	    uint32_t segment_bytes, struct wal_range wal);
+
+/* What is the cluster at, derived: never stored twice. */
+enum reign_phase {
+	REIGN_NONE,		/* not bootstrapped */
+	REIGN_SEALING,		/* a seal is open, nobody is primary */
+	REIGN_PROMOTING,	/* somebody is named, not confirmed */
+	REIGN_OPEN,
+	REIGN_WATCHED		/* something else says who is primary */
+};
+enum reign_phase state_phase(const struct state *state);
+
+/* The order of one member (order.h). */
+void	state_order(const struct state *state, uint32_t member_id,
+	    struct order *order);
+
+#endif

@@ -1,0 +1,130 @@
+/*
+ * conf.h - failoverd.conf: the node-local keys (failoverd.conf(5)).
+ *
+ * One table in conf.c {path, type, default, help} drives parsing, the
+ * defaults, `failoverd -T` and the man page's list.  Unknown keys, wrong
+ * types and values out of range are errors that name file, line and key.
+ */
+#ifndef FAILOVERD_CONF_H
+#define FAILOVERD_CONF_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "core/limits.h"
+
+#define CONF_PATH_MAX	512
+#define CONF_PEERS_MAX	16
+#define CONF_LIST_MAX	16384
+#define CONF_CLUSTERS_MAX 200
+
+struct conf {
+	char file[CONF_PATH_MAX];	/* where it was read from */
+	char cluster[NAME_MAX_LEN + 1];
+	char node[NAME_MAX_LEN + 1];
+	char listen[ADDRESS_MAX_LEN + 1];
+	char advertise[ADDRESS_MAX_LEN + 1];
+	unsigned peer_count;
+	char peers[CONF_PEERS_MAX][ADDRESS_MAX_LEN + 1];
+
+	bool has_postgresql;		/* false on a witness */
+	char pg_advertise[ADDRESS_MAX_LEN + 1];	/* postgresql.advertise */
+	char data_dir[CONF_PATH_MAX];	/* postgresql.data_dir */
+	char config_file[CONF_PATH_MAX];	/* "" = found, see postgres.h */
+	char bin_dir[CONF_PATH_MAX];	/* "" = found */
+	char pg_user[64];
+	char passfile[CONF_PATH_MAX];
+	char log_file[CONF_PATH_MAX];
+	char listen_addresses[256];	/* "" = leave it to postgresql.conf */
+	char socket_dir[CONF_PATH_MAX];	/* "" = leave it to postgresql.conf */
+
+	char state_dir[CONF_PATH_MAX];
+	char run_dir[CONF_PATH_MAX];
+	char control_group[64];
+	char http[ADDRESS_MAX_LEN + 1];
+	char http_names[1024];		/* "db.example.org, *.example.net" */
+	char http_clusters[CONF_LIST_MAX];	/* "a:8008 b:8008, c:8008" */
+	char tags[512];			/* "region=eu, noloadbalance" */
+	char watchdog[CONF_PATH_MAX];
+	char log_level[16];
+	char known_hosts[CONF_PATH_MAX];
+	char authorized_keys[CONF_PATH_MAX];	/* "" = in ~/.ssh */
+	char hooks[CONF_PATH_MAX];	/* "" = none are run */
+	char pgbouncer_admin[1024];	/* conninfos, ";" between them */
+	char pgbouncer_databases[1024];	/* "app, reports pool_size=20" */
+	char pgbouncer_ini[CONF_PATH_MAX];
+};
+
+/* Every key at its default. */
+void	conf_init(struct conf *conf);
+
+/* Reads and checks a file.  0, or -1 with errmsg (file:line, key, hint). */
+int	conf_read(struct conf *conf, const char *path, char *errmsg);
+
+/*
+ * Sets one key by its path ("state_dir", "postgresql.data_dir") from text,
+ * as `--conf KEY=VALUE` does.  -1 with errmsg for an unknown key.
+ */
+int	conf_set(struct conf *conf, const char *key, const char *value,
+	    char *errmsg);
+
+/* The checks that need all keys: names, addresses, paths inside others. */
+int	conf_check(const struct conf *conf, char *errmsg);
+
+/*
+ * What this host must have, for whoever asks before a start: the addresses to
+ * listen on, each free of the other.  1: an agent would start, but without its
+ * health checks, as errmsg says.
+ */
+int	conf_check_here(const struct conf *conf, char *errmsg);
+
+/*
+ * Writes a file that conf_read() reads back to the same values, keys at
+ * their default left out: temporary name, fsync, rename, fsync(directory).
+ */
+int	conf_write(const struct conf *conf, const char *path, char *errmsg);
+
+/* The path of each key, by number from 0 on; NULL behind the last. */
+const char *conf_key_name(unsigned number);
+
+/*
+ * For a file that is read again: the next key, from *at on, whose value
+ * differs; NULL at the end.  *at is 0 for the first.
+ */
+const char *conf_next_change(const struct conf *before,
+	    const struct conf *after, size_t *at);
+/* Does that key take effect without a restart of the agent? */
+bool	conf_is_live(const char *key);
+/* Takes over those that do. */
+void	conf_take_live(struct conf *conf, const struct conf *after);
+
+/* Prints every key with its value and help, for `failoverd -T`. */
+void	conf_print(const struct conf *conf, void *stdio_file);
+
+/* The path to use: option, $FAILOVERD_CONFIG, compiled-in default. */
+const char *conf_default_path(const char *option);
+
+/* [a-z][a-z0-9-]{0,30} */
+bool	conf_is_name(const char *name);
+
+/*
+ * "host:port", "[v6]:port", "host" (then default_port) -> host, port.
+ * 0, or -1 with errmsg.
+ */
+int	conf_split_address(const char *address, const char *default_port,
+	    char *host, size_t host_size, char *port, size_t port_size,
+	    char *errmsg);
+
+/*
+ * The same as people type it, into the text that is kept: "7432" and "*:7432"
+ * where this host listens, blanks around it.  -1 with errmsg, which says how it
+ * is written: a URL, an IPv6 address without brackets, 10.0.0.256.
+ */
+int	conf_read_address(const char *text, const char *default_port,
+	    bool listens, char out[ADDRESS_MAX_LEN + 1], char *errmsg);
+
+/* STATE_DIR/below_state_dir; CONF_PATH_MAX + 64 bytes are enough. */
+void	conf_state_path(const struct conf *conf, char *path, size_t size,
+	    const char *below_state_dir);
+
+#endif

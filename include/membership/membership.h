@@ -1,0 +1,38 @@
+/*
+ * membership.h - the parts that make a real host a member, put together.
+ */
+#ifndef FAILOVERD_MEMBERSHIP_H
+#define FAILOVERD_MEMBERSHIP_H
+
+#include "membership/address.h"
+#include "membership/bootstrap.h"
+#include "membership/certificate.h"
+#include "membership/clone_worker.h"
+#include "membership/former_manager.h"
+#include "membership/guests.h"
+#include "membership/origins.h"
+#include "membership/secrets.h"
+
+struct membership {
+	struct node_asker asker;
+	char provision_program[CONF_PATH_MAX];
+	struct guests guests;
+	struct certificate certificate;
+	struct held_secrets secrets;
+	struct own_address address;
+	struct origins origins;
+	struct clones clones;
+	struct bootstrap bootstrap;
+	struct former_manager former;
+};
+
+/*
+ * Hands each part what it needs.  The asker, the program and the callbacks of
+ * bootstrap are the caller's to fill.
+ */
+void	membership_init(struct membership *membership, struct server *server,
+	    const struct coordinator *coordinator);
+/* Every beat: the certificate, the invitations, the addresses, other managers. */
+void	membership_beat(struct membership *membership);
+
+#endif

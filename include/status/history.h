@@ -1,0 +1,18 @@
+/*
+ * history.h - the failovers and switchovers of the cluster as JSON.
+ */
+#ifndef FAILOVERD_HISTORY_H
+#define FAILOVERD_HISTORY_H
+
+#include <jansson.h>
+
+#include "core/state.h"
+
+/*
+ * Returns the given epoch in detail.  If epoch is 0, returns a summary of the
+ * newest epochs, limited by most.  The caller owns the result.
+ */
+json_t	*control_history_json(const struct state *state, uint64_t epoch,
+	    size_t most);
+
+#endif

@@ -1,0 +1,320 @@
+/*
+ * backups.c - from the agreed state to the work of this node: a chore on either
+ * repository, the restored copy, the WAL for the second repository.
+ *
+ * Remembers no step: an agent that starts finds its work waiting.  Must never act
+ * upon a state that may be older than what an earlier life of it has seen.
+ */
+#include "backups_internal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "execute/lease_client.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
+#include "postgres/postgres_restored.h"
+
+#define TIDY_AGAIN_MS	30000
+#define FEED_EVERY_MS	1000
+#define FEED_AGAIN_MS	5000
+
+struct backups *
+backups_new(struct server *server, const struct node_asker *asker,
+    const char *program)
+{
+	struct backups *backups = calloc(1, sizeof(*backups));
+	unsigned i;
+
+	if (backups == NULL)
+		return NULL;
+	backups->local = server->local;
+	backups->server = server;
+	backups->asker = asker;
+	backups->program = program;
+	snprintf(backups->dir, sizeof(backups->dir), "%s/" REPOSITORY_DIRECTORY,
+	    server->local->conf.run_dir);
+	for (i = 0; i < REPOSITORIES_MAX; i++)
+		backups->chores[i] = (struct shift){ .backups = backups,
+		    .number = i };
+	backups->restore.backups = backups->tidy.backups = backups;
+	backups->feed.backups = backups;
+	return backups;
+}
+
+static bool
+has_failed(const json_t *result)
+{
+	return json_object_get(result, "error") != NULL;
+}
+
+/* Its words, or those of its data. */
+static const char *
+words_of(const json_t *result)
+{
+	return has_failed(result) ? json_text(result, "error") :
+	    json_text(json_object_get(result, "data"), "text");
+}
+
+/* ---- chores ---- */
+
+static json_t *
+judge_chore(struct shift *shift, const json_t *result)
+{
+	const struct chore_run *run =
+	    &shift->backups->local->state.repositories[shift->number].run;
+	const json_t *data = json_object_get(result, "data");
+	int change = has_failed(result) ? CHORE_FAILED : CHORE_DONE;
+
+	if (json_is_true(json_object_get(data, "broken")))
+		change = CHORE_BROKEN;
+	shift->backups->looked = false;
+	return json_pack("{s:i,s:i,s:I,s:i,s:o}", "chore_change", change,
+	    "number", (int)shift->number, "run", (json_int_t)strtoul(shift->key,
+	    NULL, 10), "chore", json_is_true(json_object_get(data, "full")) ?
+	    CHORE_FULL : run->chore, "text", control_text(words_of(result)));
+}
+
+/* A backup that has lost its primary would hang for a minute. */
+static void
+chore_turn(struct shift *shift)
+{
+	static const char *const verbs[CHORE_COUNT] = { "", "backup", "backup",
+		"test", "walk" };
+	const struct local *local = shift->backups->local;
+	const struct state *state = &local->state;
+	const struct chore_run *run = &state->repositories[shift->number].run;
+	char key[SHIFT_KEY_MAX] = "";
+
+	if (run->chore != CHORE_NONE && run->runner_id == local_self(local) &&
+	    (run->chore == CHORE_TEST || (state_phase(state) == REIGN_OPEN &&
+	    run->epoch == state_reign(state)->epoch)))
+		snprintf(key, sizeof(key), "%" PRIu32, run->id);
+	/* A test that is interrupted leaves its copy behind. */
+	if (strcmp(key, shift->key) != 0)
+		shift->backups->looked = false;
+	if (!shift_is_due(shift, key))
+		return;
+	if (run->chore != CHORE_WALK)
+		log_info("backup", "the %s begins", chore_name(run->chore));
+	shift_begin(shift, json_pack("{s:s,s:i,s:b,s:s,s:o}", "verb",
+	    verbs[run->chore], "number", (int)shift->number, "full",
+	    run->chore == CHORE_FULL, "source", state_name(run->source_id,
+	    state), "known", control_text(
+	    state->repositories[shift->number].walk.text)), judge_chore);
+}
+
+/* ---- the restored copy ---- */
+
+static json_t *
+judge_restore(struct shift *shift, const json_t *result)
+{
+	const struct state *state = &shift->backups->local->state;
+	const json_t *data = json_object_get(result, "data");
+	const struct job *job = state_restore_job(state);
+	const char *verb = strchr(shift->key, ' ') + 1;
+	int change = RESTORE_FAIL;
+
+	shift->backups->looked = false;
+	if (strncmp(verb, "close", strlen("close")) == 0) {
+		/* The job gives up, and the copy is opened again. */
+		if (has_failed(result) || job == NULL)
+			return NULL;
+		change = RESTORE_CLOSE;
+	} else if (!has_failed(result) && strcmp(verb, "open") == 0)
+		return NULL;
+	else if (!has_failed(result))
+		change = RESTORE_MADE;
+	return json_pack("{s:i,s:I,s:I,s:I,s:s,s:o}", "restore_change", change,
+	    "timeline", (json_int_t)strtoul(shift->key, NULL, 10), "job",
+	    (json_int_t)(job != NULL ? job->id : 0), "parent",
+	    json_number_of(data, "parent"), "fork", json_text(data, "fork"),
+	    "text", control_text(words_of(result)));
+}
+
+static bool
+is_ours(const struct backups *backups)
+{
+	const struct restore *restore = &backups->local->state.restore;
+
+	return restore->step != RESTORE_NONE &&
+	    restore->member_id == local_self(backups->local);
+}
+
+static bool
+is_testing(const struct backups *backups)
+{
+	const struct chore_run *run;
+	unsigned i;
+
+	for (i = 0; i < REPOSITORIES_MAX; i++) {
+		run = &backups->local->state.repositories[i].run;
+		if (run->chore == CHORE_TEST &&
+		    run->runner_id == local_self(backups->local))
+			return true;
+	}
+	return false;
+}
+
+/* The coordinator interrupts a test here, and a restore may need its room. */
+static bool
+waits_for_test(const struct backups *backups)
+{
+	return backups->local->state.restore.step == RESTORE_MAKING &&
+	    (is_testing(backups) || backups->tidy.errand != NULL);
+}
+
+static void
+restore_turn(struct backups *backups)
+{
+	const struct restore *restore = &backups->local->state.restore;
+	const struct job *job = state_restore_job(&backups->local->state);
+	const char *verb = job != NULL ? "close" : "open";
+	char key[SHIFT_KEY_MAX] = "";
+
+	if (restore->step == RESTORE_MAKING)
+		verb = "make";
+	if (is_ours(backups) && restore->step != RESTORE_TAKEN)
+		snprintf(key, sizeof(key), job != NULL ? "%" PRIu32 " %s %"
+		    PRIu32 : "%" PRIu32 " %s", restore->timeline, verb,
+		    job != NULL ? job->id : 0);
+	/* Also one that is called off may have left something. */
+	if (strcmp(key, backups->restore.key) != 0)
+		backups->looked = false;
+	if (shift_is_due(&backups->restore, key) && !waits_for_test(backups))
+		shift_begin(&backups->restore, json_pack("{s:s,s:I,s:o?}", "verb",
+		    verb, "timeline", (json_int_t)restore->timeline, "plan",
+		    json_loads(restore->plan, 0, NULL)), judge_restore);
+}
+
+/* ---- what is left of one ---- */
+
+/* 1 or 0, or -1 if the disk cannot tell. */
+static int
+has_marker(const struct conf *conf, const char *name)
+{
+	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
+
+	snprintf(path, sizeof(path), "%s/markers/%s", conf->state_dir, name);
+	return file_exists(path, errmsg);
+}
+
+static json_t *
+judge_tidy(struct shift *shift, const json_t *result)
+{
+	shift->backups->looked = false;
+	shift_again(shift, has_failed(result) ? TIDY_AGAIN_MS : 0);
+	return NULL;
+}
+
+static void
+tidy_turn(struct backups *backups)
+{
+	const char *marker = "";
+
+	/* The markers of work that is under way here do not matter yet. */
+	if (!backups->looked) {
+		int copy = is_ours(backups) ?
+		    0 :
+		    has_marker(&backups->local->conf, RESTORED_COPY);
+		int test = is_testing(backups) ?
+		    0 :
+		    has_marker(&backups->local->conf, RESTORED_TEST);
+
+		backups->has_copy = copy == 1;
+		backups->has_test = test == 1;
+		backups->looked = copy >= 0 && test >= 0 &&
+		    !is_testing(backups) && !is_ours(backups);
+	}
+	if (backups->has_copy && !is_ours(backups))
+		marker = RESTORED_COPY;
+	else if (backups->has_test && !is_testing(backups))
+		marker = RESTORED_TEST;
+	if (shift_is_due(&backups->tidy, marker))
+		shift_begin(&backups->tidy, json_pack("{s:s,s:s}", "verb",
+		    "discard", "marker", marker), judge_tidy);
+}
+
+bool
+backups_has_copy(const struct backups *backups)
+{
+	return has_marker(&backups->local->conf, RESTORED_COPY) == 1;
+}
+
+/* ---- the second repository ---- */
+
+static json_t *
+judge_feed(struct shift *shift, const json_t *result)
+{
+	struct backups *backups = shift->backups;
+	const json_t *data = json_object_get(result, "data");
+	char text[LSN_TEXT_MAX];
+	lsn_t lsn;
+
+	if (lsn_parse(json_text(data, "lsn"), &lsn) == 0)
+		backups->fed.lsn = lsn;
+	shift_again(shift, words_of(result)[0] != '\0' ? FEED_AGAIN_MS :
+	    FEED_EVERY_MS);
+	return json_pack("{s:i,s:i,s:I,s:s,s:o}", "chore_change", CHORE_FED,
+	    "number", 1, "epoch", (json_int_t)backups->fed.epoch, "lsn",
+	    lsn_format(backups->fed.lsn, text), "text",
+	    control_text(words_of(result)));
+}
+
+/* Under the lease, as the gate has it: no other WAL is the cluster's. */
+static void
+feed_turn(struct backups *backups)
+{
+	const struct state *state = &backups->local->state;
+	const struct repository *second = &state->repositories[1];
+	char key[SHIFT_KEY_MAX] = "", text[2][LSN_TEXT_MAX];
+	struct report report;
+	lsn_t end;
+
+	if (repository_is_set(state, 1) && state_phase(state) == REIGN_OPEN &&
+	    lsn_is_known(state->archived.from) &&
+	    fence_is_fresh(backups->server->lease))
+		snprintf(key, sizeof(key), "%" PRIu64 " %" PRId64,
+		    state_reign(state)->epoch, second->set_us);
+	if (key[0] != '\0' && strcmp(key, backups->feed.key) != 0)
+		backups->fed = (struct position){ state_reign(state)->epoch,
+		    repository_to_feed(state, second->fed) };
+	if (!shift_is_due(&backups->feed, key))
+		return;
+	memset(&report, 0, sizeof(report));
+	probe_fill_report(backups->server->probe, backups->local->now, &report);
+	end = wal_segment_begin(report.flush_lsn, state->archived.segment_bytes);
+	if (end.value > backups->fed.lsn.value)
+		shift_begin(&backups->feed, json_pack("{s:s,s:s,s:s}", "verb",
+		    "feed", "from", lsn_format(backups->fed.lsn, text[0]), "to",
+		    lsn_format(end, text[1])), judge_feed);
+}
+
+void
+backups_turn(struct backups *backups)
+{
+	const struct local *local = backups->local;
+	unsigned i;
+
+	if (local_self(local) == 0)
+		return;
+	/* Another node may connect before any repository is set. */
+	(void)backups_files_follow(backups);
+	if (local->state.level < LEVEL_BACKUP || local_is_behind(local))
+		return;
+	/* Work for which a secret is lacking waits for it. */
+	if (backups_files_are_complete(backups))
+		for (i = 0; i < REPOSITORIES_MAX; i++)
+			chore_turn(&backups->chores[i]);
+	if (!local->conf.has_postgresql)
+		return;
+	/* A restore waits for a removal, and a cancelled one needs a removal. */
+	if (local->state.restore.step == RESTORE_MAKING)
+		tidy_turn(backups);
+	restore_turn(backups);
+	tidy_turn(backups);
+	feed_turn(backups);
+}

@@ -1,0 +1,374 @@
+/*
+ * backups_files.c - RUN_DIR/backup: what failover-backup and pgBackRest have to
+ * know of this node and of the cluster.
+ *
+ * A worker writes the files when they change, without an fsync.  Whoever is no
+ * member in cluster.json is not let in.
+ */
+#include "backups_internal.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/kept_repositories.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+
+#define AGAIN_MS	300
+
+static json_t *
+members_json(const struct state *state)
+{
+	char keys[2][2 * KEY_HASH_LEN + 1];
+	const struct member *member;
+	json_t *members = json_object();
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++) {
+		member = &state->members[i];
+		tls_hash_format(member->key_hash, keys[0]);
+		tls_hash_format(member->next_key, keys[1]);
+		json_object_set_new(members, member->name, json_pack(
+		    "{s:o,s:s,s:s,s:b}", "address", control_text(member->address),
+		    "key", keys[0], "next_key", keys[1], "data",
+		    member->has_data && member->phase == MEMBER_READY));
+	}
+	return members;
+}
+
+static json_t *
+settings_json(const struct settings *settings)
+{
+	json_t *object = json_object();
+	char text[SETTING_TEXT_MAX];
+	struct setting_info info;
+	unsigned i;
+
+	for (i = 0; settings_info(i, &info); i++)
+		if (settings_value(settings, i) != info.def)
+			json_object_set_new(object, info.name, json_string(
+			    settings_format(info.name, settings_value(settings,
+			    i), text)));
+	if (replication_tls_is_set(&settings->tls))
+		json_object_update_new(object, json_pack("{s:s,s:s}",
+		    SETTING_SSLMODE, sslmode_name(settings->tls.mode),
+		    SETTING_SSLROOTCERT, settings->tls.rootcert));
+	return object;
+}
+
+static json_t *
+ledger_json(const struct state *state)
+{
+	json_t *ledger = json_array();
+	const struct reign *reign;
+	char lsn[LSN_TEXT_MAX];
+	uint32_t i;
+
+	for (i = 0; i < state->reign_count; i++) {
+		reign = &state->reigns[i];
+		if (reign->opened)
+			json_array_append_new(ledger, json_pack(
+			    "{s:I,s:I,s:s,s:s,s:s,s:I}", "epoch",
+			    (json_int_t)reign->epoch, "timeline",
+			    (json_int_t)reign->timeline, "lsn",
+			    lsn_format(reign->begin_lsn, lsn), "primary",
+			    reign->name, "cause", record_cause(
+			    reign->record.cause), "time_us",
+			    (json_int_t)reign->record.begun_us));
+	}
+	return ledger;
+}
+
+static json_t *
+cluster_json(const struct state *state)
+{
+	const struct reign *reign = state_reign(state);
+	char identifier[24];
+
+	snprintf(identifier, sizeof(identifier), "%" PRIu64,
+	    state->system_identifier);
+	return json_pack("{s:s,s:s,s:I,s:I,s:s,s:o,s:o,s:o,s:o}", "cluster",
+	    state->cluster, "system_identifier", identifier, "major",
+	    (json_int_t)state->pg_major, "segment_bytes",
+	    (json_int_t)state->archived.segment_bytes, "primary",
+	    state_phase(state) == REIGN_OPEN ? reign->name : "", "members",
+	    members_json(state), "settings", settings_json(&state->settings),
+	    "ledger", ledger_json(state), "repositories",
+	    kept_repositories_list(state, false));
+}
+
+/* ---- in the worker ---- */
+
+/* A text that is NULL is not written. */
+struct files_update {
+	uv_work_t work;
+	struct backups *backups;
+	struct conf conf;
+	bool makes_directory;
+	char *cluster, *repositories[REPOSITORIES_MAX];
+	struct repository_spec specs[REPOSITORIES_MAX];
+	int result;
+	char errmsg[ERRMSG_MAX];
+};
+
+static int
+show(const struct backups *backups, const char *name, const char *text,
+    char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+
+	if (text == NULL)
+		return 0;
+	return postgres_path(path, backups->dir, name, errmsg) != 0 ? -1 :
+	    postgres_file_show(path, text, 0600, errmsg);
+}
+
+/* The configuration as it is in force: its file may be wrong by now. */
+static int
+make_directory(
+    const struct backups *backups, const struct conf *conf, char *errmsg)
+{
+	char path[CONF_PATH_MAX], fresh[CONF_PATH_MAX];
+
+	if (mkdir(backups->dir, 0700) != 0 && errno != EEXIST)
+		return fail(errmsg, "could not create directory \"%s\": %s",
+		    backups->dir, strerror(errno));
+	if (postgres_path(path, backups->dir, "node.conf", errmsg) != 0 ||
+	    conf_write(conf, path, errmsg) != 0 ||
+	    postgres_path(path, backups->dir, "ssh", errmsg) != 0 ||
+	    postgres_path(fresh, backups->dir, "ssh.new", errmsg) != 0)
+		return -1;
+	(void)unlink(fresh);
+	if (symlink(backups->program, fresh) != 0 || rename(fresh, path) != 0)
+		return fail(errmsg, "could not make the link \"%s\": %s", path,
+		    strerror(errno));
+	return 0;
+}
+
+static void
+update_run(uv_work_t *work)
+{
+	struct files_update *u = work->data;
+	char name[32];
+	unsigned i;
+
+	if (u->makes_directory)
+		u->result = make_directory(u->backups, &u->conf, u->errmsg);
+	if (u->result == 0)
+		u->result =
+		    show(u->backups, "cluster.json", u->cluster, u->errmsg);
+	for (i = 0; i < REPOSITORIES_MAX && u->result == 0; i++) {
+		snprintf(name, sizeof(name), "repository%u.conf", i + 1);
+		u->result =
+		    show(u->backups, name, u->repositories[i], u->errmsg);
+	}
+}
+
+/* ---- in the loop ---- */
+
+static void
+update_free(struct files_update *u)
+{
+	unsigned i;
+
+	for (i = 0; i < REPOSITORIES_MAX; i++) {
+		if (u->repositories[i] != NULL)
+			explicit_bzero(
+			    u->repositories[i], strlen(u->repositories[i]));
+		free(u->repositories[i]);
+	}
+	free(u->cluster);
+	free(u);
+}
+
+/* errmsg is NULL while a secret is being fetched, which is no error. */
+static void
+try_later(struct backups *backups, const char *errmsg)
+{
+	if (errmsg != NULL && strcmp(errmsg, backups->files_error) != 0) {
+		log_error("backup", "%s", errmsg);
+		snprintf(backups->files_error, sizeof(backups->files_error),
+		    "%s", errmsg);
+	}
+	backups->files_again = monotime_add_ms(backups->local->now, AGAIN_MS);
+}
+
+static void
+note_written(struct backups *backups, unsigned number,
+    const struct repository_spec *spec)
+{
+	const struct repository *all = backups->local->state.repositories;
+	struct repository_spec *written = &backups->written[number];
+
+	if (written->secret != 0 && written->secret != all[0].spec.secret &&
+	    written->secret != all[1].spec.secret)
+		backups_forget_secret(backups, written->secret);
+	*written = *spec;
+}
+
+static void
+update_done(uv_work_t *work, int status)
+{
+	struct files_update *u = work->data;
+	struct backups *backups = u->backups;
+	unsigned i;
+
+	backups->writing = false;
+	local_ask_turn(backups->local, TURN_STEP);
+	if (status != 0 || u->result != 0) {
+		try_later(backups,
+		    status != 0 ? "no worker could be started" : u->errmsg);
+		update_free(u);
+		return;
+	}
+	backups->prepared = true;
+	backups->files_error[0] = '\0';
+	if (u->cluster != NULL) {
+		free(backups->cluster);
+		backups->cluster = u->cluster;
+		u->cluster = NULL;
+	}
+	for (i = 0; i < REPOSITORIES_MAX; i++)
+		if (u->repositories[i] != NULL)
+			note_written(backups, i, &u->specs[i]);
+	update_free(u);
+}
+
+static bool
+is_alike(const struct repository_spec *a, const struct repository_spec *b)
+{
+	return strcmp(a->place, b->place) == 0 &&
+	    strcmp(a->stanza, b->stanza) == 0 && a->secret == b->secret &&
+	    strcmp(a->options, b->options) == 0 && a->keep_days == b->keep_days;
+}
+
+/* The file of a repository.  NULL: it is tried again later. */
+static char *
+repository_text(struct backups *backups, const struct repository_spec *spec)
+{
+	const struct conf *conf = &backups->local->conf;
+	char secret[REPOSITORY_SECRET_MAX],
+	    errmsg[ERRMSG_MAX] = "out of memory";
+	char *text;
+
+	if (spec->place[0] == '\0')
+		text = strdup("");
+	else if (backups_read_secret(conf, spec->secret, secret, errmsg) == 0)
+		text = repository_conf_text(spec, secret, conf, false, errmsg);
+	else {
+		backups_fetch_secret(backups, spec->secret);
+		try_later(backups, NULL);
+		return NULL;
+	}
+	explicit_bzero(secret, sizeof(secret));
+	if (text == NULL)
+		try_later(backups, errmsg);
+	return text;
+}
+
+/* Gives u the texts that differ from the files.  Returns false if none does. */
+static bool
+find_changes(struct backups *backups, struct files_update *u)
+{
+	const struct state *state = &backups->local->state;
+	bool changed = !backups->prepared;
+	unsigned i;
+
+	u->makes_directory = !backups->prepared;
+	u->cluster = json_line(cluster_json(state));
+	if (u->cluster == NULL)
+		try_later(backups, "out of memory");
+	else if (backups->cluster == NULL ||
+	    strcmp(u->cluster, backups->cluster) != 0)
+		changed = true;
+	/* An old state must not bring back a repository or remove a secret. */
+	if (state->level < LEVEL_BACKUP || local_is_behind(backups->local))
+		return changed;
+	for (i = 0; i < REPOSITORIES_MAX; i++) {
+		u->specs[i] = state->repositories[i].spec;
+		if (is_alike(&backups->written[i], &u->specs[i]))
+			continue;
+		u->repositories[i] = repository_text(backups, &u->specs[i]);
+		if (u->repositories[i] == NULL)
+			break;
+		changed = true;
+	}
+	return changed;
+}
+
+static bool
+has_all_repositories(const struct backups *backups)
+{
+	unsigned i;
+
+	for (i = 0; i < REPOSITORIES_MAX; i++)
+		if (!is_alike(&backups->written[i],
+			&backups->local->state.repositories[i].spec))
+			return false;
+	return true;
+}
+
+static bool
+is_due(const struct backups *backups)
+{
+	if (!monotime_is_never(backups->files_again))
+		return !monotime_before(
+		    backups->local->now, backups->files_again);
+	return !backups->prepared ||
+	    backups->applied != backups->local->state.applied ||
+	    (!has_all_repositories(backups) &&
+		!local_is_behind(backups->local));
+}
+
+bool
+backups_files_follow(struct backups *backups)
+{
+	struct files_update *u;
+	int error;
+
+	if (backups->writing || !is_due(backups) ||
+	    (u = calloc(1, sizeof(*u))) == NULL)
+		return !backups->writing;
+	backups->applied = backups->local->state.applied;
+	backups->files_again = monotime_never();
+	if (!find_changes(backups, u)) {
+		update_free(u);
+		return true;
+	}
+	u->work.data = u;
+	u->backups = backups;
+	u->conf = backups->local->conf;
+	backups->writing = true;
+	error = workers_queue(backups->local->loop, WORKERS_RUN, &u->work,
+	    update_run, update_done);
+	if (error != 0)
+		update_done(&u->work, error);
+	return !backups->writing;
+}
+
+bool
+backups_files_are_complete(const struct backups *backups)
+{
+	return monotime_is_never(backups->files_again);
+}
+
+int
+backups_prepare(struct backups *backups, const char *argv[2], char *errmsg)
+{
+	argv[0] = backups->program;
+	argv[1] = backups->dir;
+	if (backups->prepared)
+		return 0;
+	if (backups->files_error[0] != '\0')
+		return fail(errmsg, "%s", backups->files_error);
+	return fail(
+	    errmsg, "the files in \"%s\" are not written yet", backups->dir);
+}

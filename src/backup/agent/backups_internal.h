@@ -1,0 +1,90 @@
+/*
+ * backups_internal.h - what the files of src/repository share.
+ */
+#ifndef FAILOVERD_BACKUPS_INTERNAL_H
+#define FAILOVERD_BACKUPS_INTERNAL_H
+
+#include "backup/backups.h"
+
+#define SHIFT_KEY_MAX	48
+#define ANNOUNCEMENTS_MAX 8
+
+/* One kind of work that the agreed state may have for this node. */
+struct shift {
+	struct backups *backups;
+	char key[SHIFT_KEY_MAX];	/* what it is for; "" = nothing */
+	struct errand *errand;
+	bool ended;
+	monotime_t not_before;		/* it is begun again then */
+	/* What the coordinator is to hear of that; NULL = nothing. */
+	json_t *(*judge)(struct shift *shift, const json_t *result);
+	json_t *news;			/* told until the key is another */
+	monotime_t told;
+	unsigned number;		/* of the repository */
+};
+
+/* Of backups_restorable(). */
+struct listing {
+	struct errand *errand;
+	monotime_t begun, again;
+	int64_t set_us;			/* these two: another, and it is old */
+	uint64_t runs;
+	json_t *result;
+};
+
+/* A kind of warning that has become an event. */
+struct announcement {
+	uint32_t kind;
+	monotime_t until;		/* it is not repeated before */
+};
+
+struct backups {
+	struct local *local;
+	struct server *server;
+	const struct node_asker *asker;
+	const char *program;
+	char dir[CONF_PATH_MAX + 16];	/* RUN_DIR/backup */
+	unsigned streams;		/* being served */
+
+	uint64_t applied;		/* the files are as of this entry */
+	monotime_t files_again;		/* after they could not be made */
+	bool prepared;			/* the directory is there */
+	bool writing;			/* a worker is writing the files */
+	char files_error[ERRMSG_MAX];	/* why it failed last; "" = it did not */
+	char *cluster;			/* text of cluster.json */
+	struct repository_spec written[REPOSITORIES_MAX];
+	unsigned asks;			/* whom to ask for a secret next */
+	bool keeping;			/* a fetched secret is being stored */
+
+	struct shift chores[REPOSITORIES_MAX], restore, tidy, feed;
+	bool looked, has_copy, has_test;	/* by their markers */
+	struct listing listing;
+	struct position fed;		/* by this agent */
+	struct announcement announced[ANNOUNCEMENTS_MAX];
+};
+
+/* ---- backups_files.c ---- */
+/* False while a file could not be written or a secret is being fetched. */
+bool	backups_files_are_complete(const struct backups *backups);
+
+/* ---- backups_secret.c ---- */
+/* Asks one member after the other. */
+void	backups_fetch_secret(struct backups *backups, uint64_t mark);
+void	backups_forget_secret(struct backups *backups, uint64_t mark);
+
+/* ---- backups_news.c ---- */
+void	backups_tell(struct backups *backups, json_t *news);
+
+/* ---- backups_shift.c ---- */
+/*
+ * The shift is for key now; whatever it was for before is ended.  True: it is to
+ * be begun, by shift_begin().
+ */
+bool	shift_is_due(struct shift *shift, const char *key);
+/* Takes order, which gets the repositories. */
+void	shift_begin(struct shift *shift, json_t *order,
+	    json_t *(*judge)(struct shift *, const json_t *));
+/* From judge: the same once more, after that time. */
+void	shift_again(struct shift *shift, int64_t in_ms);
+
+#endif

@@ -1,0 +1,99 @@
+/*
+ * backups_restorable.c - the times that can be restored, for whoever shows them.
+ *
+ * Finding them out reads the repositories, and anybody who reaches the HTTP port
+ * may ask: so it is done rarely, however often that is.
+ */
+#include "backups_internal.h"
+
+#include "lib/json_text.h"
+
+#define GOOD_MS		600000
+#define LEAST_MS	10000	/* between two listings, whatever has changed */
+#define RETRY_MS	60000
+#define PATIENCE_MS	1800000
+
+static void
+ignore_progress(void *arg, const char *text)
+{
+	(void)arg;
+	(void)text;
+}
+
+static void
+keep(struct backups *backups, json_t *repositories, const char *error)
+{
+	struct listing *listing = &backups->listing;
+
+	json_decref(listing->result);
+	listing->result = json_pack("{s:I,s:o,s:o}", "time", (json_int_t)(
+	    local_wall_us(backups->local) / 1000000), "repositories", repositories,
+	    "error", error[0] != '\0' ? control_text(error) : json_null());
+	listing->errand = NULL;
+	listing->again = monotime_add_ms(backups->local->now, error[0] != '\0' ?
+	    RETRY_MS : GOOD_MS);
+}
+
+static void
+listed(void *arg, json_t *result)
+{
+	const json_t *all = json_object_get(json_object_get(result, "data"),
+	    "repositories"), *one;
+	json_t *kept = json_array();
+	size_t i;
+
+	json_array_foreach(all, i, one)
+		json_array_append_new(kept, json_pack("{s:O?,s:i,s:O?}", "windows",
+		    json_object_get(one, "windows"), "backups", (int)json_array_size(
+		    json_object_get(one, "backups")), "error", json_object_get(one,
+		    "error")));
+	keep(arg, kept, json_text(result, "error"));
+}
+
+static void
+begin(struct backups *backups)
+{
+	static const struct errand_callbacks callbacks = { ignore_progress, listed };
+	char errmsg[ERRMSG_MAX];
+	json_t *list = backups_repositories(backups->local, errmsg);
+
+	backups->listing.begun = backups->local->now;
+	if (list != NULL)
+		backups->listing.errand = errand_start(backups, json_pack(
+		    "{s:s,s:o}", "verb", "list", "repositories", list), &callbacks,
+		    backups, errmsg);
+	if (backups->listing.errand == NULL)
+		keep(backups, json_array(), errmsg);
+}
+
+json_t *
+backups_restorable(struct backups *backups)
+{
+	const struct state *state = &backups->local->state;
+	struct listing *listing = &backups->listing;
+	int64_t age_ms = monotime_diff_ms(backups->local->now, listing->begun);
+	int64_t set_us = 0;
+	uint64_t runs = 0;
+	unsigned i;
+
+	for (i = 0; repository_is_set(state, i); i++) {
+		set_us += state->repositories[i].set_us;
+		runs += state->repositories[i].backup.good_id;
+	}
+	if (set_us != listing->set_us) {
+		errand_abandon(listing->errand);
+		json_decref(listing->result);
+		*listing = (struct listing){ .set_us = set_us };
+	}
+	if (i == 0)
+		return json_null();
+	if (listing->errand != NULL && age_ms > PATIENCE_MS) {
+		errand_abandon(listing->errand);
+		keep(backups, json_array(), "the repository does not answer");
+	} else if (listing->errand == NULL && (!monotime_before(backups->local->now,
+	    listing->again) || (runs != listing->runs && age_ms >= LEAST_MS))) {
+		listing->runs = runs;
+		begin(backups);
+	}
+	return listing->result != NULL ? json_incref(listing->result) : json_null();
+}

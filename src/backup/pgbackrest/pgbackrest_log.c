@@ -1,0 +1,98 @@
+/*
+ * pgbackrest_log.c - finds the warnings in what pgBackRest has logged.
+ *
+ * A message begins with "WARN: " on the stderr of old versions, and otherwise
+ * with "P00   WARN: ", which may follow a timestamp.  Its further lines are
+ * indented.
+ */
+#include "backup/pgbackrest_log.h"
+
+#include <string.h>
+
+#define LEVEL	"WARN: "
+
+static const char *
+end_of_message(const char *at)
+{
+	do {
+		at += strcspn(at, "\n");
+		at += *at == '\n';
+	} while (*at == ' ');
+	return at;
+}
+
+static void
+join_lines(const char *at, const char *end, char text[PGBACKREST_WARNING_MAX])
+{
+	size_t len = 0;
+
+	for (; at < end && len + sizeof("...") < PGBACKREST_WARNING_MAX; at++)
+		if ((unsigned char)*at > ' ')
+			text[len++] = *at;
+		else if (len > 0 && at + 1 < end && (unsigned char)at[1] > ' ')
+			text[len++] = ' ';
+	text[len] = '\0';
+	if (at < end)
+		memcpy(text + len, "...", sizeof("..."));
+}
+
+/* The text of the message that begins at line, or NULL if it is no warning. */
+static const char *
+warning_at(const char *line)
+{
+	line += strspn(line, "0123456789-:. P");
+	return strncmp(line, LEVEL, strlen(LEVEL)) == 0 ? line + strlen(LEVEL) :
+	    NULL;
+}
+
+bool
+pgbackrest_next_warning(const char **log, char text[PGBACKREST_WARNING_MAX])
+{
+	while (**log != '\0') {
+		const char *warning = warning_at(*log);
+
+		*log = end_of_message(*log);
+		if (warning != NULL) {
+			join_lines(warning, *log, text);
+			return true;
+		}
+	}
+	return false;
+}
+
+size_t
+pgbackrest_log_length(const char *output)
+{
+	const char *at = output;
+
+	while (warning_at(at) != NULL)
+		at = end_of_message(at);
+	return (size_t)(at - output);
+}
+
+bool
+pgbackrest_is_harmless(const char *warning)
+{
+	static const char *const harmless[] = {
+		/* The backup copies or compares more than was asked for. */
+		"no prior backup exists",
+		"enabling delta checksum",
+		/* The last attempt was interrupted, which has been reported. */
+		"resumable backup",
+		"cannot be resumed",
+		/* A file is pushed twice as a trial, and after a failover. */
+		"archive with the same checksum",
+		/* Sockets in the data directory hold no data. */
+		"exclude special file",
+		/* A restored copy has everything in its directory, as ours. */
+		"at the same location",
+		"in backup manifest mapped to",
+		"postgresql.auto.conf does not exist"
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)
+		if (strstr(warning, harmless[i]) != NULL)
+			return true;
+	return false;
+}

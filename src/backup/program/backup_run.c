@@ -1,0 +1,231 @@
+/*
+ * backup_run.c - what a run knows of its node and its cluster, where it keeps files, and
+ * how it speaks.
+ */
+#include "backup_run.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "channel.h"
+#include "core/shorten.h"
+#include "host/postgres_file.h"
+#include "lib/file.h"
+
+/* They would beat the files that we write. */
+static void
+clean_environment(void)
+{
+	char name[128];
+	size_t i = 0, len;
+
+	while (environ[i] != NULL) {
+		len = strcspn(environ[i], "=");
+		snprintf(name, sizeof(name), "%.*s", (int)len, environ[i]);
+		if (strncmp(name, "PG", 2) != 0 || environ[i][len] != '=' ||
+		    len >= sizeof(name) || unsetenv(name) != 0)
+			i++;
+	}
+}
+
+/* Whatever the user has set for everybody: a backup is a long, idle session. */
+static void
+free_sessions(unsigned major)
+{
+	char options[256];
+
+	snprintf(options, sizeof(options), "-c statement_timeout=0 "
+	    "-c lock_timeout=0 -c idle_in_transaction_session_timeout=0%s%s",
+	    major >= 14 ? " -c idle_session_timeout=0" : "",
+	    major >= 17 ? " -c transaction_timeout=0" : "");
+	(void)setenv("PGOPTIONS", options, 1);
+}
+
+static int
+read_cluster(struct run *run)
+{
+	char path[CONF_PATH_MAX];
+	json_t *cluster;
+
+	if (postgres_path(path, run->dir, "cluster.json", run->errmsg) != 0)
+		return -1;
+	cluster = json_load_file(path, 0, NULL);
+	if (cluster == NULL)
+		return fail(run->errmsg, "could not read \"%s\"", path);
+	run->cluster = cluster;
+	return 0;
+}
+
+int
+run_init(struct run *run, const char *dir)
+{
+	char path[CONF_PATH_MAX];
+
+	snprintf(run->dir, sizeof(run->dir), "%s", dir);
+	clean_environment();
+	if (postgres_path(path, dir, "node.conf", run->errmsg) != 0 ||
+	    conf_read(&run->conf, path, run->errmsg) != 0 ||
+	    read_cluster(run) != 0)
+		return -1;
+	free_sessions((unsigned)json_number_of(run->cluster, "major"));
+	return 0;
+}
+
+/* ---- words ---- */
+
+void
+run_say(struct run *run, const char *format, ...)
+{
+	char text[ERRMSG_MAX];
+	va_list args;
+
+	va_start(args, format);
+	shorten_vformat(text, sizeof(text), format, args);
+	va_end(args);
+	text[strcspn(text, "\r\n")] = '\0';
+	if (run->caller != NULL)
+		(void)channel_send(run->caller, json_pack("{s:o}", "progress",
+		    control_text(text)));
+	else {
+		printf("+%s\n", text);
+		(void)fflush(stdout);
+	}
+}
+
+int
+run_refuse(struct run *run, const char *hint, const char *format, ...)
+{
+	char text[ERRMSG_MAX];
+	va_list args;
+
+	va_start(args, format);
+	shorten_vformat(text, sizeof(text), format, args);
+	va_end(args);
+	snprintf(run->hint, sizeof(run->hint), "%s", hint);
+	return fail(run->errmsg, "%s", text);
+}
+
+int
+run_blame(struct run *run, const char *words)
+{
+	char cause[ERRMSG_MAX];
+
+	memcpy(cause, run->errmsg, sizeof(cause));
+	return fail(run->errmsg, "%s: %s", words, cause);
+}
+
+/* ---- files ---- */
+
+static void
+remove_tree(const char *path)
+{
+	char errmsg[ERRMSG_MAX];
+
+	if (file_empty_directory(path, errmsg) == 0)
+		(void)rmdir(path);
+}
+
+/* Those of runs that were killed, and one that had our pid. */
+static void
+sweep(const char *parent)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	DIR *dir = opendir(parent);
+	const struct dirent *entry;
+	pid_t pid;
+
+	if (dir == NULL)
+		return;
+	while ((entry = readdir(dir)) != NULL) {
+		pid = (pid_t)strtol(entry->d_name, NULL, 10);
+		if (pid > 0 && (pid == getpid() || kill(pid, 0) != 0) &&
+		    postgres_path(path, parent, entry->d_name, errmsg) == 0)
+			remove_tree(path);
+	}
+	closedir(dir);
+}
+
+int
+run_scratch(struct run *run, const char *name, char path[CONF_PATH_MAX])
+{
+	char parent[CONF_PATH_MAX], pid[24];
+
+	if (run->scratch[0] != '\0')
+		return postgres_path(path, run->scratch, name, run->errmsg);
+	snprintf(pid, sizeof(pid), "%ld", (long)getpid());
+	if (postgres_path(parent, run->conf.state_dir, "scratch",
+	    run->errmsg) != 0 || postgres_path(path, parent, pid,
+	    run->errmsg) != 0)
+		return -1;
+	(void)mkdir(parent, 0700);
+	sweep(parent);
+	if (mkdir(path, 0700) != 0)
+		return fail(run->errmsg, "could not create directory \"%s\": %s",
+		    path, strerror(errno));
+	memcpy(run->scratch, path, sizeof(run->scratch));
+	return postgres_path(path, run->scratch, name, run->errmsg);
+}
+
+void
+run_end(struct run *run)
+{
+	if (run->scratch[0] != '\0')
+		remove_tree(run->scratch);
+	run->scratch[0] = '\0';
+}
+
+void
+nearest_directory(const char *path, char found[CONF_PATH_MAX])
+{
+	char above[CONF_PATH_MAX];
+
+	snprintf(found, CONF_PATH_MAX, "%s", path);
+	while (found[0] == '/' && found[1] != '\0' && access(found, F_OK) != 0) {
+		file_directory_of(found, above, sizeof(above));
+		memcpy(found, above, sizeof(above));
+	}
+}
+
+int64_t
+free_bytes(const char *path)
+{
+	char there[CONF_PATH_MAX];
+	struct statvfs disk;
+
+	nearest_directory(path, there);
+	return statvfs(there, &disk) != 0 ? -1 :
+	    (int64_t)(disk.f_bavail * disk.f_frsize);
+}
+
+/* ---- the cluster ---- */
+
+json_t *
+run_member(const struct run *run, const char *node)
+{
+	return json_object_get(json_object_get(run->cluster, "members"), node);
+}
+
+bool
+run_has_data(const struct run *run, const char *node)
+{
+	return json_is_true(json_object_get(run_member(run, node), "data"));
+}
+
+const char *
+run_primary(struct run *run)
+{
+	const char *primary = json_text(run->cluster, "primary");
+
+	if (primary[0] != '\0')
+		return primary;
+	fail(run->errmsg, "the cluster has no primary just now");
+	return NULL;
+}

@@ -1,0 +1,312 @@
+/*
+ * channel.c - connects to the program of another member, or is called by it.
+ *
+ * Must never take or give a byte before the other side has shown the key that the
+ * cluster has pinned for a member.
+ */
+#include "channel.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <openssl/ssl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "lib/file.h"
+#include "net/peer.h"
+#include "net/tls.h"
+
+#define GREETING_S	10
+#define SILENT_MS	60000	/* a host that has vanished */
+#define LINE_MAX_BYTES	((size_t)16 * 1024 * 1024)
+#define RELAY_BYTES	65536
+
+struct channel {
+	int fd;
+	SSL *ssl;	/* NULL: the agent decrypts and encrypts */
+};
+
+void
+channel_close(struct channel *channel)
+{
+	if (channel == NULL)
+		return;
+	SSL_free(channel->ssl);
+	(void)close(channel->fd);
+	free(channel);
+}
+
+/* ---- the greeting ---- */
+
+/* Of each call that blocks; 0 = none. */
+static void
+set_deadline(int fd, int seconds)
+{
+	const struct timeval limit = { .tv_sec = seconds };
+
+	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
+	(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
+}
+
+static void
+tune(int fd)
+{
+	static const int options[][3] = { { SOL_SOCKET, SO_KEEPALIVE, 1 },
+		{ IPPROTO_TCP, TCP_NODELAY, 1 },
+		{ IPPROTO_TCP, TCP_KEEPIDLE, GREETING_S },
+		{ IPPROTO_TCP, TCP_KEEPINTVL, GREETING_S },
+		{ IPPROTO_TCP, TCP_USER_TIMEOUT, SILENT_MS } };
+	size_t i;
+
+	(void)fcntl(fd, F_SETFL, 0);
+	for (i = 0; i < sizeof(options) / sizeof(options[0]); i++)
+		(void)setsockopt(fd, options[i][0], options[i][1], &options[i][2],
+		    sizeof(int));
+	set_deadline(fd, GREETING_S);
+}
+
+static SSL *
+new_session(struct run *run)
+{
+	static const char *const names[] = { "tls/ca.crt", "tls/node.crt",
+		"tls/node.key" };
+	char paths[3][PATH_SIZE];
+	SSL_CTX *context;
+	SSL *ssl;
+	size_t i;
+
+	for (i = 0; i < 3; i++)
+		conf_state_path(&run->conf, paths[i], sizeof(paths[i]), names[i]);
+	context = tls_context(paths[0], paths[1], paths[2], run->conf.node,
+	    run->errmsg);
+	ssl = context != NULL ? SSL_new(context) : NULL;
+	SSL_CTX_free(context);
+	return ssl;
+}
+
+/* node NULL: any member. */
+static int
+check_member(struct run *run, SSL *ssl, const char *node)
+{
+	char name[NAME_MAX_LEN + 1], key[2 * KEY_HASH_LEN + 1];
+	uint8_t hash[KEY_HASH_LEN];
+	const json_t *member;
+
+	if (tls_peer_identity(ssl, name, hash, run->errmsg) != 0)
+		return -1;
+	tls_hash_format(hash, key);
+	member = run_member(run, name);
+	if (node != NULL && strcmp(name, node) != 0)
+		return fail(run->errmsg, "%s answers at its address", name);
+	if (strcmp(key, json_text(member, "key")) != 0 &&
+	    strcmp(key, json_text(member, "next_key")) != 0)
+		return fail(run->errmsg, "%s is no member, or not with the key "
+		    "that it has shown", name);
+	return 0;
+}
+
+/* Takes fd. */
+static struct channel *
+secure(struct run *run, int fd, const char *node)
+{
+	struct channel *channel = calloc(1, sizeof(*channel));
+
+	fail(run->errmsg, "out of memory");
+	if (channel == NULL) {
+		(void)close(fd);
+		return NULL;
+	}
+	*channel = (struct channel){ fd, new_session(run) };
+	if (channel->ssl == NULL || SSL_set_fd(channel->ssl, fd) != 1) {
+		channel_close(channel);
+		return NULL;
+	}
+	if ((node != NULL ? SSL_connect : SSL_accept)(channel->ssl) != 1) {
+		tls_explain(channel->ssl, run->errmsg);
+		if (node == NULL)
+			run->errmsg[0] = '\0';
+	} else if (check_member(run, channel->ssl, node) == 0) {
+		set_deadline(fd, 0);
+		return channel;
+	}
+	channel_close(channel);
+	return NULL;
+}
+
+static int
+connect_to(struct run *run, const char *address)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
+	char host[ADDRESS_MAX_LEN + 1], port[16];
+	struct addrinfo *all = NULL, *one;
+	int fd = -1, error;
+
+	if (conf_split_address(address, "7432", host, sizeof(host), port,
+	    sizeof(port), run->errmsg) != 0)
+		return -1;
+	error = getaddrinfo(host, port, &hints, &all);
+	if (error != 0)
+		return fail(run->errmsg, "%s: %s", host, gai_strerror(error));
+	for (one = all; one != NULL && fd == -1; one = one->ai_next) {
+		fd = socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+		if (fd == -1)
+			continue;
+		tune(fd);
+		if (connect(fd, one->ai_addr, one->ai_addrlen) == 0)
+			break;
+		fail(run->errmsg, "%s: %s", address, strerror(errno ==
+		    EINPROGRESS ? ETIMEDOUT : errno));
+		(void)close(fd);
+		fd = -1;
+	}
+	freeaddrinfo(all);
+	return fd;
+}
+
+/* The byte that comes back says that the other side is ready for TLS. */
+struct channel *
+channel_dial(struct run *run, const char *node)
+{
+	const json_t *member = run_member(run, node);
+	struct channel *channel = NULL;
+	char byte = PEER_STREAM, words[ERRMSG_MAX];
+	const int fd = member == NULL ? fail(run->errmsg, "it is no member") :
+	    connect_to(run, json_text(member, "address"));
+
+	if (fd != -1 && write(fd, &byte, 1) == 1 && read(fd, &byte, 1) == 1)
+		channel = secure(run, fd, node);
+	else if (fd != -1) {
+		fail(run->errmsg, "its agent does not answer, is too busy, or is "
+		    "of an older version");
+		(void)close(fd);
+	}
+	if (channel == NULL) {
+		snprintf(words, sizeof(words), "could not reach %s", node);
+		run_blame(run, words);
+	}
+	return channel;
+}
+
+struct channel *
+channel_accept(struct run *run)
+{
+	const char byte = PEER_STREAM;
+	struct channel *channel = NULL;
+
+	/* Also for one who sends a byte every few seconds. */
+	(void)alarm(GREETING_S);
+	tune(STDIN_FILENO);
+	if (write(STDIN_FILENO, &byte, 1) == 1)
+		channel = secure(run, STDIN_FILENO, NULL);
+	(void)alarm(0);
+	return channel;
+}
+
+struct channel *
+channel_from_agent(struct run *run)
+{
+	struct channel *channel = calloc(1, sizeof(*channel));
+
+	if (channel == NULL) {
+		fail(run->errmsg, "out of memory");
+		return NULL;
+	}
+	channel->fd = STDIN_FILENO;
+	return channel;
+}
+
+/* ---- what it carries ---- */
+
+/* The number of bytes; 0: none yet; -1: the channel has ended. */
+static int
+receive_bytes(struct channel *channel, char *bytes, int size)
+{
+	int len;
+
+	if (channel->ssl == NULL) {
+		len = (int)read(channel->fd, bytes, (size_t)size);
+		return len > 0 ? len : -1;
+	}
+	len = SSL_read(channel->ssl, bytes, size);
+	if (len > 0)
+		return len;
+	return SSL_get_error(channel->ssl, len) == SSL_ERROR_WANT_READ ? 0 : -1;
+}
+
+static int
+send_bytes(struct channel *channel, const char *bytes, size_t len)
+{
+	size_t written;
+
+	if (channel->ssl == NULL)
+		return file_write_all(channel->fd, bytes, len);
+	for (; len > 0; bytes += written, len -= written)
+		if (SSL_write_ex(channel->ssl, bytes, len, &written) != 1)
+			return -1;
+	return 0;
+}
+
+int
+channel_send(struct channel *channel, json_t *value)
+{
+	char *line = json_line(value);
+	const int result = line != NULL ? send_bytes(channel, line,
+	    strlen(line)) : -1;
+
+	free(line);
+	return result;
+}
+
+/* Byte by byte: what follows the line is not ours. */
+json_t *
+channel_receive(struct channel *channel)
+{
+	char *line = malloc(LINE_MAX_BYTES);
+	json_t *value = NULL;
+	size_t len;
+
+	for (len = 0; line != NULL && len < LINE_MAX_BYTES &&
+	    receive_bytes(channel, line + len, 1) == 1; len++)
+		if (line[len] == '\n') {
+			value = json_loadb(line, len, 0, NULL);
+			break;
+		}
+	free(line);
+	return value;
+}
+
+/* The engine asks and is answered in turn, so a write may block. */
+void
+channel_relay(struct channel *channel, int in, int out)
+{
+	struct pollfd fds[2] = { { channel->fd, POLLIN, 0 }, { in, POLLIN, 0 } };
+	static char bytes[RELAY_BYTES];
+	bool pending;
+	ssize_t len;
+
+	if (channel->ssl != NULL)
+		SSL_clear_mode(channel->ssl, SSL_MODE_AUTO_RETRY);
+	for (;;) {
+		pending = channel->ssl != NULL &&
+		    SSL_has_pending(channel->ssl) == 1;
+		if (poll(fds, 2, pending ? 0 : -1) == -1)
+			return;
+		if (pending || fds[0].revents != 0) {
+			len = receive_bytes(channel, bytes, sizeof(bytes));
+			if (len < 0 || file_write_all(out, bytes, (size_t)len) != 0)
+				return;
+		}
+		if (fds[1].revents != 0) {
+			len = read(in, bytes, sizeof(bytes));
+			if (len <= 0 || send_bytes(channel, bytes,
+			    (size_t)len) != 0)
+				return;
+		}
+	}
+}

@@ -1,0 +1,126 @@
+/*
+ * chore.c - a backup, and the walk that finds out whether the last one still leads
+ * to the present.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/shorten.h"
+#include "corruption.h"
+
+#define MB	(INT64_C(1024) * 1024)
+
+static json_t *
+ask_server(struct engine *engine, const char *node, const char *verb)
+{
+	return verbs_ask(engine->run, node, json_pack("{s:s,s:b,s:[O]}", "verb",
+	    verb, "server", 1, "repositories", engine->given));
+}
+
+static json_t *
+describe(struct catalog *catalog)
+{
+	const struct backup *last = &catalog->backups[catalog->count - 1];
+	char text[ERRMSG_MAX], warning[ERRMSG_MAX];
+
+	warnings_summary(catalog->engine.run, warning);
+	if (last->damaged)
+		corruption_describe(catalog, last, text);
+	else
+		shorten_format(text, sizeof(text), "%s from %s, %" PRId64 " MB, %"
+		    PRId64 " MB stored%s%s", last->label, last->node,
+		    (last->bytes + MB - 1) / MB, (last->stored_bytes + MB - 1) / MB,
+		    warning[0] != '\0' ? "; " : "", warning);
+	return json_pack("{s:b,s:o}", "full", strcmp(last->kind, "full") == 0,
+	    "text", control_text(text));
+}
+
+json_t *
+verb_backup(struct run *run)
+{
+	static struct catalog catalog;
+	const char *source = json_text(run->order, "source");
+	const char *primary = run_primary(run);
+	struct engine_backup how = { json_is_true(json_object_get(run->order,
+		"full")), false, NULL, NULL };
+	struct engine *engine = &catalog.engine;
+	static json_t *servers[2];
+	const struct backup *last;
+
+	if (primary == NULL || catalog_open(run, (size_t)json_number_of(run->order,
+	    "number"), &catalog) != 0)
+		return NULL;
+	/* The times of one node's files say nothing of another's. */
+	last = catalog.count > 0 ? &catalog.backups[catalog.count - 1] : NULL;
+	how.delta = last != NULL && (last->damaged ||
+	    strcmp(last->node, source) != 0);
+	how.primary = servers[0] = ask_server(engine, primary, "prepare");
+	if (how.primary == NULL)
+		return NULL;
+	if (strcmp(source, primary) != 0 && (how.standby = servers[1] =
+	    ask_server(engine, source, "facts")) == NULL)
+		return NULL;
+	if (engine_backup(engine, &how) != 0 || catalog_read(&catalog) != 0)
+		return NULL;
+	if (catalog.count == 0) {
+		fail(run->errmsg, "the backup is not in the repository");
+		return NULL;
+	}
+	/* Taking the backup again would not help. */
+	if (corruption_allows_expiry(&catalog) && engine_expire(engine) != 0) {
+		run_blame(run, "could not delete expired backups");
+		warnings_add(run, run->errmsg);
+	}
+	return describe(&catalog);
+}
+
+/* ---- the walk ---- */
+
+/* One that does not answer is somebody else's to report. */
+static int
+compare_versions(struct run *run)
+{
+	char own[VERSION_SIZE];
+	json_t *member, *facts;
+	const char *node;
+	int result = engine_version(run, own);
+
+	json_object_foreach(json_object_get(run->cluster, "members"), node,
+	    member) {
+		if (result != 0 || !run_has_data(run, node))
+			continue;
+		run->hint[0] = '\0';
+		facts = verbs_ask(run, node, json_pack("{s:s}", "verb", "facts"));
+		if (facts == NULL && run->hint[0] != '\0')
+			result = -1;
+		if (facts != NULL && strcmp(json_text(facts, "version"), own) != 0)
+			result = fail(run->errmsg, "%s has pgBackRest %s, and %s has "
+			    "%s: they must be the same", node, json_text(facts,
+			    "version"), run->conf.node, own);
+		json_decref(facts);
+	}
+	return result;
+}
+
+json_t *
+verb_walk(struct run *run)
+{
+	static struct catalog catalog;
+	static struct era era;
+	struct stretch stretch = { 0 };
+	char name[WAL_NAME_MAX];
+	int found;
+
+	if (compare_versions(run) != 0 || catalog_open(run, (size_t)json_number_of(
+	    run->order, "number"), &catalog) != 0 ||
+	    (found = era_first(&catalog, &era)) < 0)
+		return NULL;
+	if (found == 0 || !era_next_stretch(&era, &stretch))
+		return json_pack("{s:b,s:s}", "broken", 1, "text",
+		    "no backup can be restored; one is taken");
+	if (!era_ends_in_gap(&era, &stretch, name))
+		return corruption_survey(&catalog, json_text(run->order, "known"));
+	return json_pack("{s:b,s:o}", "broken", 1, "text", json_sprintf("WAL file "
+	    "%s is missing; a backup is taken", name));
+}

@@ -1,0 +1,173 @@
+/*
+ * corruption.c - what follows when pgBackRest has copied corrupt pages.
+ *
+ * Must never let the last sound backup expire, nor ask for backups without end.
+ */
+#include "corruption.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/backup_outcome.h"
+#include "core/mutant.h"
+#include "lib/clock.h"
+
+#define DAY_US		(86400 * SECOND_US)
+#define FILES_MAX	200	/* of one backup that the nodes verify */
+
+static const char *
+first_file(const json_t *files)
+{
+	const char *name = json_string_value(json_array_get(files, 0));
+
+	return name != NULL ? name : "an unknown file";
+}
+
+void
+corruption_describe(struct catalog *catalog, const struct backup *backup,
+    char text[ERRMSG_MAX])
+{
+	json_t *files = engine_corrupt_files(&catalog->engine, backup->label);
+	const size_t count = json_array_size(files);
+	char more[48] = "";
+
+	if (count > 1)
+		snprintf(more, sizeof(more), " and %zu more file%s", count - 1,
+		    count > 2 ? "s" : "");
+	snprintf(text, ERRMSG_MAX, OUTCOME_CORRUPT "%s: %s%s, in backup %s",
+	    backup->node[0] != '\0' ? backup->node : "an unknown node",
+	    first_file(files), more, backup->label);
+	json_decref(files);
+}
+
+static bool
+newest_is_damaged(const struct catalog *catalog)
+{
+	return catalog->count > 0 && catalog->backups[catalog->count - 1].damaged;
+}
+
+bool
+corruption_allows_expiry(const struct catalog *catalog)
+{
+	size_t i;
+
+	if (!newest_is_damaged(catalog) || RULE_OFF("backup-keeps-sound"))
+		return true;
+	for (i = 0; i < catalog->count; i++)
+		if (!catalog->backups[i].damaged)
+			return false;
+	return true;
+}
+
+/* Whatever the nodes say, a day has one attempt for each of them. */
+static bool
+may_try_again(const struct catalog *catalog, size_t nodes)
+{
+	const int64_t since_us = clock_wall_us() - DAY_US;
+	size_t i = catalog->count;
+
+	while (i > 0 && catalog->backups[i - 1].damaged &&
+	    catalog->backups[i - 1].ready_us > since_us)
+		i--;
+	return newest_is_damaged(catalog) && catalog->count - i < nodes;
+}
+
+/* The corrupt files of each node's last damaged backup, as keys; or NULL. */
+static json_t *
+suspect_files(struct catalog *catalog)
+{
+	json_t *all = json_object(), *nodes = json_object(), *files;
+	size_t i = catalog->count, k;
+
+	while (all != NULL && i-- > 0) {
+		const struct backup *backup = &catalog->backups[i];
+
+		if (!backup->damaged || json_object_get(nodes, backup->node) != NULL)
+			continue;
+		json_object_set_new(nodes, backup->node, json_true());
+		files = engine_corrupt_files(&catalog->engine, backup->label);
+		for (k = 0; k < json_array_size(files) && k < FILES_MAX; k++)
+			json_object_set_new(all, json_string_value(
+			    json_array_get(files, k)), json_true());
+		if (files == NULL) {
+			json_decref(all);
+			all = NULL;
+		}
+		json_decref(files);
+	}
+	json_decref(nodes);
+	return all;
+}
+
+/* The damaged backup may have expired, while the node still has the page. */
+static void
+add_known_file(json_t *files, const char *known)
+{
+	const char *colon = strchr(known, ':');
+	char name[256];
+
+	if (outcome_is_corrupt(known) && colon != NULL &&
+	    sscanf(colon, ": %255[^;, ]", name) == 1)
+		json_object_set_new(files, name, json_true());
+}
+
+struct survey {
+	size_t nodes, sound;
+	char names[ERRMSG_MAX], file[CONF_PATH_MAX];
+};
+
+/* A node that cannot answer stays what it was known to be. */
+static void
+survey_node(struct run *run, const char *node, json_t *files, bool was_corrupt,
+    struct survey *survey)
+{
+	json_t *answer = verbs_ask(run, node, json_pack("{s:s,s:O}", "verb",
+	    "pages", "files", files));
+	const char *file = json_text(answer, "corrupt");
+	const size_t len = strlen(survey->names);
+
+	survey->nodes++;
+	if (answer != NULL ? file[0] != '\0' : was_corrupt)
+		snprintf(survey->names + len, sizeof(survey->names) - len, "%s%s",
+		    len > 0 ? ", " : "", node);
+	else if (answer != NULL)
+		survey->sound++;
+	if (file[0] != '\0')
+		snprintf(survey->file, sizeof(survey->file), "%s", file);
+	json_decref(answer);
+}
+
+json_t *
+corruption_survey(struct catalog *catalog, const char *known)
+{
+	struct run *run = catalog->engine.run;
+	const bool damaged = newest_is_damaged(catalog);
+	const char *source = damaged ? catalog->backups[catalog->count - 1].node :
+	    "", *node;
+	struct survey survey = { 0 };
+	json_t *files, *member;
+	bool again;
+
+	if (!damaged && !outcome_is_corrupt(known))
+		return json_object();
+	files = suspect_files(catalog);
+	if (files == NULL)
+		return NULL;
+	add_known_file(files, known);
+	if (json_object_size(files) > 0)
+		snprintf(survey.file, sizeof(survey.file), "%s",
+		    json_object_iter_key(json_object_iter(files)));
+	json_object_foreach(json_object_get(run->cluster, "members"), node, member)
+		if (run_has_data(run, node))
+			survey_node(run, node, files, strcmp(node, source) == 0 ||
+			    outcome_is_corrupt_on(known, node), &survey);
+	json_decref(files);
+	again = survey.sound > 0 && may_try_again(catalog, survey.nodes);
+	if (survey.names[0] == '\0')
+		return json_pack("{s:b,s:s}", "broken", again, "text", again ?
+		    "the last backup is damaged; another one is taken" : "");
+	return json_pack("{s:b,s:o}", "broken", again, "text", json_sprintf(
+	    OUTCOME_CORRUPT "%s: %s%s", survey.names, survey.file, again ?
+	    "; a backup is taken from another node" : survey.sound == 0 ?
+	    "; no node is known to have a sound copy" : ""));
+}

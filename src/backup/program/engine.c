@@ -1,0 +1,478 @@
+/*
+ * engine.c - the command lines of pgBackRest.
+ */
+#include "engine.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "backup/repository_conf.h"
+#include "core/typed.h"
+#include "host/postgres_file.h"
+#include "lib/clock.h"
+
+#define WORDS_MAX	32
+#define PATIENCE_S	10
+#define DAY_S		86400
+#define STATUS_UNREADABLE	99	/* of `info` */
+
+struct words {
+	size_t count;
+	const char *argv[WORDS_MAX + 1];
+	char text[WORDS_MAX][PATH_SIZE];
+};
+
+static void	add(struct words *words, const char *format, ...)
+		    __attribute__((format(printf, 2, 3)));
+
+static void
+add(struct words *words, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(words->text[words->count], PATH_SIZE, format, args);
+	va_end(args);
+	words->argv[words->count] = words->text[words->count];
+	words->argv[++words->count] = NULL;
+}
+
+static void
+begin(struct words *words, const struct engine *engine, const char *command)
+{
+	words->count = 0;
+	add(words, ENGINE);
+	add(words, "%s", engine->config);
+	if (engine->spec.stanza[0] != '\0' && strncmp(command, "repo-",
+	    strlen("repo-")) != 0)
+		add(words, "--stanza=%s", engine->spec.stanza);
+	add(words, "%s", command);
+}
+
+static int
+finish(struct engine *engine, const struct words *words)
+{
+	return program_run(engine->run, words->argv, NULL) == 0 ? 0 : -1;
+}
+
+static char *
+output_of(struct engine *engine, const struct words *words)
+{
+	char *output = NULL;
+
+	if (program_run(engine->run, words->argv, &output) == 0)
+		return output;
+	free(output);
+	return NULL;
+}
+
+/* ---- its configuration ---- */
+
+/* Before there is a cluster, a host is no member. */
+int
+engine_configure(struct engine *engine)
+{
+	struct run *run = engine->run;
+	const bool by_ssh = json_object_size(json_object_get(run->cluster,
+	    "members")) == 0;
+	char *text = repository_conf_text(&engine->spec, json_text(engine->given,
+	    "secret"), &run->conf, by_ssh, run->errmsg);
+	char path[CONF_PATH_MAX], name[32];
+	static unsigned made;
+	int result = -1;
+
+	snprintf(name, sizeof(name), "engine%u.conf", ++made);
+	if (text != NULL && run_scratch(run, name, path) == 0) {
+		snprintf(engine->config, sizeof(engine->config), "--config=%s",
+		    path);
+		result = postgres_file_show(path, text, 0600, run->errmsg);
+	}
+	free(text);
+	return result;
+}
+
+int
+engine_open(struct run *run, size_t number, struct engine *engine)
+{
+	engine->run = run;
+	engine->given = json_array_get(json_object_get(run->order,
+	    "repositories"), number);
+	if (engine->given == NULL)
+		return fail(run->errmsg, "%s does not know the repository, or has "
+		    "not got its key", run->conf.node);
+	if (repository_spec_read(engine->given, &engine->spec, run->errmsg) != 0 ||
+	    repository_read_place(engine->spec.place, &engine->place,
+	    run->errmsg) != 0)
+		return -1;
+	return engine_configure(engine);
+}
+
+/* ---- its version ---- */
+
+int
+engine_version(struct run *run, char version[VERSION_SIZE])
+{
+	static const char *const argv[] = { ENGINE, "version", NULL };
+	char *output = NULL;
+	const bool known = program_run(run, argv, &output) == 0 &&
+	    sscanf(output, "%*s %31s", version) == 1;
+
+	free(output);
+	return known ? 0 : run_refuse(run, "Install the package pgbackrest on "
+	    "every data node, and on a member that keeps backups.",
+	    "%s has no " ENGINE " that can be run", run->conf.node);
+}
+
+const char *
+engine_needed(const char *version, unsigned major)
+{
+	static const char *const first[] = { "2.41", "2.46", "2.53.1", "2.55",
+		"2.59.1" };
+	const size_t since = major > 15 ? major - 15 : 0;
+	const size_t last = sizeof(first) / sizeof(first[0]) - 1;
+	const char *needed = first[since < last ? since : last];
+
+	return strverscmp(version, needed) >= 0 ? NULL : needed;
+}
+
+/* ---- reading ---- */
+
+/* "[Kind] unable to load ...:", and on the next line why. */
+static void
+explain_unreadable(struct engine *engine, const char *message)
+{
+	const char *line = strstr(message, ":\n");
+
+	line = line != NULL && strstr(message, "unable to load") != NULL ?
+	    line + 2 : message;
+	if ((strstr(message, "CryptoError") != NULL || strstr(message,
+	    "FormatError") != NULL) && strstr(message, "certificate") == NULL &&
+	    strstr(message, "TLS") == NULL)
+		run_refuse(engine->run, "Give the key that it was made with by "
+		    "--key-file FILE, and none if it is not encrypted.", "%s "
+		    "cannot be read: the key is wrong, or missing",
+		    engine->spec.place);
+	else
+		fail(engine->run->errmsg, "%s cannot be read: %.*s",
+		    engine->spec.place, (int)strcspn(line, "\n"), line);
+}
+
+json_t *
+engine_info(struct engine *engine)
+{
+	const json_t *status;
+	struct words words;
+	char *output, *byte;
+	json_t *info;
+
+	begin(&words, engine, "info");
+	add(&words, "--output=json");
+	/* It would go on trying for a minute, whatever is wrong. */
+	if (strstr(engine->spec.options, "io-timeout=") == NULL)
+		add(&words, "--io-timeout=%d", PATIENCE_S);
+	output = output_of(engine, &words);
+	if (output == NULL)
+		return NULL;
+	/* It quotes what a wrong key has made of a file. */
+	for (byte = output; *byte != '\0'; byte++)
+		if ((unsigned char)*byte < ' ' || (unsigned char)*byte > '~')
+			*byte = ' ';
+	info = json_loads(output, 0, NULL);
+	free(output);
+	status = json_object_get(json_array_get(json_object_get(
+	    json_array_get(info, 0), "repo"), 0), "status");
+	if (!json_is_array(info))
+		fail(engine->run->errmsg, ENGINE " info has printed no list");
+	else if (json_number_of(status, "code") == STATUS_UNREADABLE)
+		explain_unreadable(engine, json_text(status, "message"));
+	else
+		return info;
+	json_decref(info);
+	return NULL;
+}
+
+char *
+engine_list(struct engine *engine, const char *directory)
+{
+	struct words words;
+
+	begin(&words, engine, "repo-ls");
+	add(&words, "--recurse");
+	add(&words, "archive/%s/%s", engine->spec.stanza, directory);
+	return output_of(engine, &words);
+}
+
+char *
+engine_read(struct engine *engine, const char *directory, const char *name)
+{
+	struct words words;
+
+	begin(&words, engine, "repo-get");
+	add(&words, "archive/%s/%s/%s", engine->spec.stanza, directory, name);
+	return output_of(engine, &words);
+}
+
+/* Old versions list them only in the text form of `info`. */
+json_t *
+engine_corrupt_files(struct engine *engine, const char *label)
+{
+	static const char mark[] = "  error list: ";
+	char *output, *list, *name;
+	struct words words;
+	json_t *files;
+
+	begin(&words, engine, "info");
+	add(&words, "--set=%s", label);
+	output = output_of(engine, &words);
+	if (output == NULL)
+		return NULL;
+	files = json_array();
+	list = strstr(output, mark);
+	if (list != NULL) {
+		list += strlen(mark);
+		list[strcspn(list, "\n")] = '\0';
+	}
+	while ((name = strsep(&list, ", ")) != NULL)
+		if (name[0] != '\0')
+			json_array_append_new(files, control_text(name));
+	free(output);
+	return files;
+}
+
+/* ---- WAL ---- */
+
+int
+engine_create(struct engine *engine)
+{
+	struct words words;
+
+	begin(&words, engine, "stanza-create");
+	add(&words, "--no-online");
+	return finish(engine, &words);
+}
+
+int
+engine_push(struct engine *engine, const char *path)
+{
+	struct words words;
+
+	begin(&words, engine, "archive-push");
+	add(&words, "%s", path);
+	return finish(engine, &words);
+}
+
+int
+engine_get(struct engine *engine, const char *name, const char *path)
+{
+	struct words words;
+	int status;
+
+	begin(&words, engine, "archive-get");
+	add(&words, "%s", name);
+	add(&words, "%s", path);
+	status = program_run(engine->run, words.argv, NULL);
+	return status == 0 || status == 1 ? status : -1;
+}
+
+/* PostgreSQL takes a status up to 125 for "there is no such file". */
+int
+engine_restore_command(struct engine *engine, const char *data_dir,
+    char *command, size_t size)
+{
+	char quoted[2][2 * PATH_SIZE];
+
+	if (strchr(engine->config, '%') != NULL || strchr(data_dir, '%') != NULL ||
+	    (size_t)snprintf(command, size, ENGINE " %s --pg1-path=%s "
+	    "--stanza=%s archive-get %%f \"%%p\" || exit $(($? == 1 ? 1 : 126))",
+	    typed_quote(engine->config, quoted[0], sizeof(quoted[0])),
+	    typed_quote(data_dir, quoted[1], sizeof(quoted[1])),
+	    engine->spec.stanza) >= size)
+		return fail(engine->run->errmsg, "a path has a \"%%\", or is too "
+		    "long for a restore_command");
+	return 0;
+}
+
+/* ---- backups ---- */
+
+static void
+add_server(struct words *words, const struct run *run, int number,
+    const json_t *facts)
+{
+	static const char *const options[] = { "path", "socket-path", "port",
+		"user", "database" };
+	size_t i;
+
+	for (i = 0; i < sizeof(options) / sizeof(options[0]); i++)
+		add(words, "--pg%d-%s=%s", number, options[i],
+		    json_text(json_object_get(facts, "server"), options[i]));
+	if (strcmp(json_text(facts, "node"), run->conf.node) != 0)
+		add(words, "--pg%d-host=%s", number, json_text(facts, "node"));
+}
+
+/* The seconds by which the label that an error names is ahead of UTC, or 0. */
+static int
+label_lead_s(const char *error)
+{
+	static const char mark[] = "not later than latest backup label '";
+	const char *at = strstr(error, mark);
+	struct tm tm = { 0 };
+	time_t latest = 0;
+	int64_t lead_s;
+
+	/* "20260301-020000F", or "20260301-020000F_20260302-020000I" */
+	for (at = at != NULL ? at + strlen(mark) : "";
+	    (at = strptime(at, "%Y%m%d-%H%M%S", &tm)) != NULL;
+	    at += strspn(at, "F_"))
+		if (timegm(&tm) > latest)
+			latest = timegm(&tm);
+	lead_s = latest + 1 - clock_wall_us() / SECOND_US;
+	return lead_s > 0 && lead_s < DAY_S ? (int)lead_s : 0;
+}
+
+/*
+ * Labels are in local time and must increase, so every node uses UTC.  If the
+ * last label was made east of UTC, a zone just far enough ahead is used until
+ * UTC has caught up.  Only pgBackRest's refusal tells that label for sure,
+ * because expired and unfinished backups count too.
+ */
+static int
+run_backup(struct engine *engine, const struct words *words)
+{
+	char zone[32];
+	int lead_s;
+
+	(void)setenv("TZ", "UTC0", 1);
+	if (finish(engine, words) == 0)
+		return 0;
+	lead_s = label_lead_s(engine->run->errmsg);
+	if (lead_s == 0)
+		return -1;
+	snprintf(zone, sizeof(zone), "EAST-%d:%02d:%02d", lead_s / 3600,
+	    lead_s / 60 % 60, lead_s % 60);
+	(void)setenv("TZ", zone, 1);
+	return finish(engine, words);
+}
+
+int
+engine_backup(struct engine *engine, const struct engine_backup *how)
+{
+	struct words words;
+
+	begin(&words, engine, "backup");
+	add(&words, "--type=%s", how->full ? "full" : "incr");
+	add(&words, "--start-fast");
+	add(&words, "--no-expire-auto");
+	add(&words, "--annotation=node=%s", json_text(how->standby != NULL ?
+	    how->standby : how->primary, "node"));
+	if (how->delta)
+		add(&words, "--delta");
+	add_server(&words, engine->run, 1, how->primary);
+	if (how->standby != NULL) {
+		add(&words, "--backup-standby");
+		add_server(&words, engine->run, 2, how->standby);
+	}
+	return run_backup(engine, &words);
+}
+
+int
+engine_expire(struct engine *engine)
+{
+	struct words words;
+
+	if (strstr(engine->spec.options, "expire-auto=n") != NULL)
+		return 0;
+	begin(&words, engine, "expire");
+	return finish(engine, &words);
+}
+
+/* ---- restoring ---- */
+
+/* Where the last block of recovery settings begins, or -1. */
+static long
+find_recovery_settings(FILE *file)
+{
+	static const char mark[] = "# Recovery settings generated by pgBackRest";
+	long found = -1, at = 0;
+	char *line = NULL;
+	size_t size = 0;
+
+	for (; getline(&line, &size, file) > 0; at = ftell(file))
+		if (strncmp(line, mark, strlen(mark)) == 0)
+			found = at;
+	free(line);
+	return found;
+}
+
+/* The caller decides how the copy is recovered. */
+static int
+remove_recovery_settings(const char *data_dir, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+	int result = 0;
+	FILE *file;
+	long at;
+
+	if (postgres_path(path, data_dir, "recovery.signal", errmsg) != 0)
+		return -1;
+	(void)unlink(path);
+	if (postgres_path(path, data_dir, "postgresql.auto.conf", errmsg) != 0)
+		return -1;
+	file = fopen(path, "r+e");
+	if (file == NULL)
+		return fail(errmsg, "could not open file \"%s\": %s", path,
+		    strerror(errno));
+	at = find_recovery_settings(file);
+	if (at < 0)
+		result = fail(errmsg, "could not find the recovery settings of "
+		    "pgBackRest in \"%s\"", path);
+	else if (ftruncate(fileno(file), at) != 0 || fsync(fileno(file)) != 0)
+		result = fail(errmsg, "could not truncate file \"%s\": %s", path,
+		    strerror(errno));
+	(void)fclose(file);
+	return result;
+}
+
+/* The numbers are from src/build/error/error.yaml of pgBackRest. */
+static bool
+means_damage(int status)
+{
+	enum { CHECKSUM = 26, FORMAT = 29, READ = 42, MISSING = 55, CRYPTO = 95 };
+
+	return status == CHECKSUM || status == FORMAT || status == READ ||
+	    status == MISSING || status == CRYPTO;
+}
+
+/*
+ * From 2.55 every type but "immediate" is refused unless the backup leads to
+ * the newest timeline.  A restore empties the spool directory, and from 2.56
+ * it locks the stanza, so each one gets directories of its own.
+ */
+int
+engine_restore(struct engine *engine, const char *label, const char *data_dir,
+    const char *tablespaces)
+{
+	char locks[CONF_PATH_MAX], spool[CONF_PATH_MAX];
+	struct words words;
+	int status;
+
+	if (run_scratch(engine->run, "lock", locks) != 0 ||
+	    run_scratch(engine->run, "spool", spool) != 0)
+		return -1;
+	begin(&words, engine, "restore");
+	add(&words, "--set=%s", label);
+	add(&words, "--type=immediate");
+	add(&words, "--lock-path=%s", locks);
+	add(&words, "--spool-path=%s", spool);
+	add(&words, "--pg1-path=%s", data_dir);
+	if (tablespaces != NULL)
+		add(&words, "--tablespace-map-all=%s", tablespaces);
+	status = program_run(engine->run, words.argv, NULL);
+	if (status != 0)
+		return means_damage(status) ? 1 : -1;
+	return remove_recovery_settings(data_dir, engine->run->errmsg);
+}

@@ -1,0 +1,114 @@
+/*
+ * failover-backup.c - the program that does for an agent whatever takes long in a
+ * backup or a restore; see failover-backup(8).
+ *
+ * Must never outlive the agent that waits for it: another may have its work by
+ * then.
+ */
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include "backup_run.h"
+#include "lib/file.h"
+
+static void *
+watch_agent(void *unused)
+{
+	char byte;
+
+	while (read(STDIN_FILENO, &byte, 1) > 0)
+		continue;
+	(void)kill(getpgrp() == getpid() ? 0 : getpid(), SIGKILL);
+	return unused;
+}
+
+static int
+read_order(struct run *run)
+{
+	char *line = NULL;
+	size_t size = 0;
+	pthread_t thread;
+
+	if (getline(&line, &size, stdin) > 0)
+		run->order = json_loads(line, 0, NULL);
+	free(line);
+	if (!json_is_object(run->order))
+		return fail(run->errmsg, "the order is no line of JSON");
+	if (!json_is_true(json_object_get(run->order, "alone")) &&
+	    pthread_create(&thread, NULL, watch_agent, NULL) != 0)
+		return fail(run->errmsg, "could not start a thread");
+	return 0;
+}
+
+static int
+obey(struct run *run, const char *dir)
+{
+	json_t *answer = run_init(run, dir) == 0 && read_order(run) == 0 ?
+	    verbs_answer(run) : json_pack("{s:o}", "error",
+	    control_text(run->errmsg));
+
+	if (run->warnings[0] != '\0')
+		json_object_set_new(answer, "warnings", warnings_json(run));
+	run_end(run);
+	/* Indented: the agent cuts long lines. */
+	(void)json_dumpf(answer, stdout, JSON_INDENT(1));
+	putchar('\n');
+	json_decref(answer);
+	return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+/* The agent is spared when memory runs out; a restored copy is not to be. */
+static void
+give_up_protection(void)
+{
+	FILE *file = fopen("/proc/self/oom_score_adj", "we");
+
+	if (file != NULL) {
+		fputs("0\n", file);
+		(void)fclose(file);
+	}
+}
+
+static int
+usage(FILE *out, int status)
+{
+	fputs("Usage: failover-backup DIRECTORY [answer | serve]\n"
+	    "Started by failoverd; see failover-backup(8).\n", out);
+	return status;
+}
+
+int
+main(int argc, char **argv)
+{
+	static struct run run;
+	const char *name = strrchr(argv[0], '/');
+	char dir[CONF_PATH_MAX];
+
+	(void)signal(SIGPIPE, SIG_IGN);
+	(void)umask(077);
+	give_up_protection();
+	if (name != NULL && strcmp(name, "/ssh") == 0 && argc > 2) {
+		file_directory_of(argv[0], dir, sizeof(dir));
+		if (run_init(&run, dir) == 0 &&
+		    remote_call(&run, argv[argc - 2], argv[argc - 1]) == 0)
+			return EXIT_SUCCESS;
+	} else if (argc == 2 && strcmp(argv[1], "--help") == 0)
+		return usage(stdout, EXIT_SUCCESS);
+	else if (argc == 2 && argv[1][0] != '-')
+		return obey(&run, argv[1]);
+	else if (argc != 3 || (strcmp(argv[2], "answer") != 0 &&
+	    strcmp(argv[2], "serve") != 0))
+		return usage(stderr, EX_USAGE);
+	else if (run_init(&run, argv[1]) == 0 &&
+	    remote_serve(&run, strcmp(argv[2], "answer") == 0) == 0)
+		return EXIT_SUCCESS;
+	if (run.errmsg[0] != '\0')
+		fprintf(stderr, "%s\n", run.errmsg);
+	return EXIT_FAILURE;
+}

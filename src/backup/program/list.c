@@ -1,0 +1,156 @@
+/*
+ * list.c - `backup list`: the backups of each repository, and the times that can
+ * be restored.
+ */
+#include <stdlib.h>
+
+#include "restore/found.h"
+
+/* Newest first; one that ends where the last begins is a part of that. */
+static void
+add_window(json_t *windows, const struct stretch *stretch)
+{
+	json_t *later = json_array_get(windows, 0);
+
+	if (later != NULL && json_number_of(later, "from_us") <= stretch->to_us)
+		json_object_set_new(later, "from_us",
+		    json_integer(stretch->from_us));
+	else
+		json_array_insert_new(windows, 0, json_pack("{s:I,s:I}", "from_us",
+		    (json_int_t)stretch->from_us, "to_us",
+		    (json_int_t)stretch->to_us));
+}
+
+/* Those whose WAL leads from one backup to the next, or to the present. */
+static json_t *
+epochs_json(const struct run *run, const struct backup *backup, bool is_last)
+{
+	json_t *epochs = json_array(), *reign;
+	json_int_t timeline;
+	size_t i;
+
+	json_array_foreach(json_object_get(run->cluster, "ledger"), i, reign) {
+		timeline = json_number_of(reign, "timeline");
+		if (timeline >= backup->timeline && (is_last ||
+		    timeline <= backup[1].timeline))
+			json_array_append(epochs, json_object_get(reign, "epoch"));
+	}
+	return epochs;
+}
+
+static int64_t
+wal_bytes(const struct catalog *catalog, const struct backup *backup,
+    bool is_last)
+{
+	const struct wal_range first = { backup->timeline, backup->start, { 0 } };
+	const struct wal_range next = { backup[!is_last].timeline,
+		backup[!is_last].start, { 0 } };
+	struct wal_range range;
+	int64_t bytes = 0;
+	size_t i;
+
+	for (i = 0; i < catalog->stock.count; i++) {
+		range = catalog->stock.ranges[i];
+		if (wal_is_history(range) || range.timeline < first.timeline ||
+		    (!is_last && range.timeline > next.timeline))
+			continue;
+		if (range.timeline == first.timeline)
+			range.from = lsn_max(range.from, first.from);
+		if (!is_last && range.timeline == next.timeline &&
+		    range.to.value > next.from.value)
+			range.to = next.from;
+		if (range.to.value > range.from.value)
+			bytes += (int64_t)(range.to.value - range.from.value);
+	}
+	return bytes;
+}
+
+static void
+add_damage(json_t *object, struct catalog *catalog, const struct backup *backup)
+{
+	json_object_set_new(object, "damaged", json_boolean(backup->damaged));
+	if (backup->damaged)
+		json_object_set_new(object, "corrupt_files", engine_corrupt_files(
+		    &catalog->engine, backup->label));
+}
+
+static json_t *
+backups_json(struct catalog *catalog)
+{
+	json_t *list = json_array();
+	const struct backup *backup;
+	bool is_last;
+	size_t i;
+
+	for (i = 0; i < catalog->count; i++) {
+		backup = &catalog->backups[i];
+		is_last = i + 1 == catalog->count;
+		json_array_append_new(list, json_pack(
+		    "{s:s,s:s,s:I,s:I,s:I,s:I,s:s,s:o,s:b}", "label", backup->label,
+		    "kind", backup->kind, "taken_us", (json_int_t)backup->ready_us,
+		    "bytes", (json_int_t)backup->bytes, "stored_bytes",
+		    (json_int_t)backup->stored_bytes, "wal_bytes",
+		    (json_int_t)wal_bytes(catalog, backup, is_last), "node",
+		    backup->node, "epochs", epochs_json(catalog->engine.run, backup,
+		    is_last), "restorable", 0));
+		add_damage(json_array_get(list, i), catalog, backup);
+	}
+	return list;
+}
+
+static int
+walk_eras(struct catalog *catalog, json_t *backups, json_t *windows)
+{
+	static struct era era;
+	struct stretch stretch;
+	size_t i;
+	int more;
+
+	for (more = era_first(catalog, &era); more == 1; more = era_before(&era)) {
+		for (i = 0; i < catalog->count; i++)
+			if (era_can_use(&era, &catalog->backups[i]))
+				json_object_set_new(json_array_get(backups, i),
+				    "restorable", json_true());
+		stretch.first = NULL;
+		while (era_next_stretch(&era, &stretch)) {
+			if (era_measure_or_estimate(&era, &stretch) != 0)
+				return -1;
+			if (stretch.to_us != 0)
+				add_window(windows, &stretch);
+		}
+	}
+	return more;
+}
+
+static json_t *
+repository_json(struct run *run, size_t number)
+{
+	static struct catalog catalog;
+	json_t *one;
+
+	run->warnings[0] = '\0';
+	if (catalog_open(run, number, &catalog) == 0) {
+		one = json_pack("{s:o,s:[]}", "backups", backups_json(&catalog),
+		    "windows");
+		json_object_set_new(one, "warnings", warnings_json(run));
+		if (!era_can_measure(run))
+			json_object_set_new(one, "estimated", json_true());
+		if (walk_eras(&catalog, json_object_get(one, "backups"),
+		    json_object_get(one, "windows")) == 0)
+			return one;
+		json_decref(one);
+	}
+	return json_pack("{s:o}", "error", control_text(run->errmsg));
+}
+
+json_t *
+verb_list(struct run *run)
+{
+	json_t *list = json_array();
+	size_t i;
+
+	for (i = 0; i < json_array_size(json_object_get(run->order,
+	    "repositories")); i++)
+		json_array_append_new(list, repository_json(run, i));
+	return json_pack("{s:o}", "repositories", list);
+}

@@ -1,0 +1,166 @@
+/*
+ * primary.c - what only the primary can do: get ready for a backup, archive the
+ * present, and feed the second repository.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "postgres/lineage.h"
+#include "restore/copy.h"
+
+#define MARK_POLLS	1000
+#define MARK_POLL_US	10000
+#define FEED_FILES	64	/* then the cluster hears of it */
+
+static const char *
+wal_path(const struct run *run, const char *name, char path[PATH_SIZE])
+{
+	snprintf(path, PATH_SIZE, "%s/pg_wal/%s", run->pg.data_dir, name);
+	return path;
+}
+
+/* The statement, and then the timeline; on a standby that is an error. */
+static int
+ask_timeline(struct run *run, const char *sql, uint32_t *timeline)
+{
+	PGconn *conn = session_open(run);
+	char text[16] = "";
+	const int result = conn != NULL && session_do(run, conn, sql, NULL,
+	    0) == 0 ? session_do(run, conn, "SELECT left(pg_walfile_name("
+	    "pg_current_wal_insert_lsn()), 8)", text, sizeof(text)) : -1;
+
+	PQfinish(conn);
+	*timeline = (uint32_t)strtoul(text, NULL, 16);
+	return result;
+}
+
+static const char *
+history_path(const struct run *run, uint32_t timeline, char path[PATH_SIZE])
+{
+	char name[WAL_NAME_MAX];
+
+	snprintf(name, sizeof(name), "%08" PRIX32 ".history", timeline);
+	return wal_path(run, name, path);
+}
+
+/* Its timeline may be older than the repository. */
+static int
+push_history(struct engine *engine, uint32_t timeline)
+{
+	char path[PATH_SIZE];
+
+	return access(history_path(engine->run, timeline, path), F_OK) != 0 ? 0 :
+	    engine_push(engine, path);
+}
+
+/* Until its first checkpoint a new primary seems to be on the old timeline. */
+json_t *
+verb_prepare(struct run *run)
+{
+	struct engine engine;
+	uint32_t timeline;
+
+	if (ask_timeline(run, "CHECKPOINT", &timeline) != 0 ||
+	    saved_write(run) != 0 || copy_settings_save(run) != 0 ||
+	    engine_open(run, 0, &engine) != 0 ||
+	    push_history(&engine, timeline) != 0)
+		return NULL;
+	return verb_facts(run);
+}
+
+/* Recovery knows that it has passed a time only by a later commit. */
+json_t *
+verb_mark(struct run *run)
+{
+	PGconn *conn = session_open(run);
+	char name[WAL_NAME_MAX] = "", path[PATH_SIZE];
+	const bool switched = conn != NULL && session_do(run, conn,
+	    "SELECT txid_current()", NULL, 0) == 0 && session_do(run, conn,
+	    "SELECT pg_walfile_name(pg_switch_wal())", name, sizeof(name)) == 0;
+	int polls;
+
+	PQfinish(conn);
+	if (!switched)
+		return NULL;
+	snprintf(path, sizeof(path), "%s/pg_wal/archive_status/%s.ready",
+	    run->pg.data_dir, name);
+	for (polls = 0; polls < MARK_POLLS && access(path, F_OK) == 0; polls++)
+		(void)usleep(MARK_POLL_US);
+	if (polls < MARK_POLLS)
+		return json_object();
+	fail(run->errmsg, "%s has not reached the archive", name);
+	return NULL;
+}
+
+/* ---- the second repository ---- */
+
+/*
+ * From pg_wal if it is still there after it was copied, for then it has not been
+ * used again; else from the first repository.  What neither has is left out.
+ */
+static int
+feed_file(struct engine engines[REPOSITORIES_MAX], const char *name)
+{
+	struct run *run = engines[0].run;
+	char own[PATH_SIZE], path[CONF_PATH_MAX];
+	int result = run_scratch(run, name, path);
+
+	if (result == 0 && (postgres_file_copy(wal_path(run, name, own), path,
+	    run->errmsg) != 0 || access(own, F_OK) != 0))
+		result = engine_get(&engines[0], name, path);
+	if (result == 0)
+		result = engine_push(&engines[1], path);
+	(void)unlink(path);
+	return result < 0 ? -1 : 0;
+}
+
+static int
+feed(struct run *run, lsn_t *at, lsn_t to)
+{
+	const uint32_t bytes = (uint32_t)json_number_of(run->cluster,
+	    "segment_bytes");
+	static struct engine engines[REPOSITORIES_MAX];
+	static struct lineage lineage;
+	char path[PATH_SIZE], name[WAL_NAME_MAX], *history = NULL;
+	uint32_t timeline, files;
+
+	if (engine_open(run, 0, &engines[0]) != 0 ||
+	    engine_open(run, 1, &engines[1]) != 0 ||
+	    ask_timeline(run, "SELECT 1", &timeline) != 0 ||
+	    postgres_file_read(history_path(run, timeline, path), &history,
+	    run->errmsg) < 0)
+		return -1;
+	lineage_read(history != NULL ? history : "", timeline, &lineage);
+	free(history);
+	if (at->value <= lineage.list[lineage.count - 1].begin.value &&
+	    push_history(&engines[1], timeline) != 0)
+		return -1;
+	for (files = 0; files < FEED_FILES && at->value < to.value; files++) {
+		if (feed_file(engines, wal_name(lineage_file(&lineage, *at, bytes),
+		    bytes, name)) != 0)
+			return -1;
+		at->value += bytes;
+	}
+	return 0;
+}
+
+json_t *
+verb_feed(struct run *run)
+{
+	char text[LSN_TEXT_MAX];
+	lsn_t at, to;
+	int result;
+
+	if (lsn_parse(json_text(run->order, "from"), &at) != 0 ||
+	    lsn_parse(json_text(run->order, "to"), &to) != 0) {
+		fail(run->errmsg, "the order names no WAL");
+		return NULL;
+	}
+	result = feed(run, &at, to);
+	return json_pack("{s:s,s:o}", "lsn", lsn_format(at, text), "text",
+	    control_text(result == 0 ? "" : run->errmsg));
+}

@@ -1,0 +1,167 @@
+/*
+ * program.c - the programs that a run starts.
+ *
+ * Unlike those of child.h they stay in its process group, so that they end with
+ * it, and what they print is kept apart from what they complain of.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "backup/pgbackrest_log.h"
+#include "backup_run.h"
+
+/* fds: its 0, 1 and 2; -1 = /dev/null. */
+static pid_t
+start(struct run *run, const char *const *argv, const int fds[3])
+{
+	posix_spawn_file_actions_t actions;
+	posix_spawnattr_t attributes;
+	char *const *words;
+	sigset_t all;
+	pid_t pid = -1;
+	int i, error;
+
+	posix_spawn_file_actions_init(&actions);
+	for (i = 0; i < 3; i++)
+		if (fds[i] != -1)
+			posix_spawn_file_actions_adddup2(&actions, fds[i], i);
+		else
+			posix_spawn_file_actions_addopen(&actions, i, "/dev/null",
+			    O_RDWR, 0);
+	posix_spawnattr_init(&attributes);
+	sigfillset(&all);
+	posix_spawnattr_setsigdefault(&attributes, &all);
+	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF);
+	memcpy((void *)&words, (const void *)&argv, sizeof(words));
+	error = posix_spawnp(&pid, argv[0], &actions, &attributes, words, environ);
+	posix_spawnattr_destroy(&attributes);
+	posix_spawn_file_actions_destroy(&actions);
+	return error == 0 ? pid : fail(run->errmsg, "could not run %s: %s",
+	    argv[0], strerror(error));
+}
+
+/* All of the file, which is closed. */
+static char *
+take_text(int fd)
+{
+	const off_t size = lseek(fd, 0, SEEK_END);
+	char *text = size >= 0 ? calloc(1, (size_t)size + 1) : NULL;
+
+	if (text != NULL && pread(fd, text, (size_t)size, 0) != size) {
+		free(text);
+		text = NULL;
+	}
+	(void)close(fd);
+	return text;
+}
+
+/* From its error on, without the engine's number, on one line. */
+static void
+complain(struct run *run, const char *name, const char *said, int status)
+{
+	const char *error = strstr(said, "ERROR: [");
+	size_t len = 0;
+
+	if (error != NULL && strstr(error, "]: ") != NULL)
+		said = strstr(error, "]: ") + strlen("]: ");
+	for (; *said != '\0' && len + 1 < sizeof(run->errmsg); said++)
+		if ((unsigned char)*said > ' ')
+			run->errmsg[len++] = *said;
+		else if (len > 0 && (unsigned char)said[1] > ' ')
+			run->errmsg[len++] = ' ';
+	run->errmsg[len] = '\0';
+	if (len == 0)
+		fail(run->errmsg, "%s has ended with %s %d", name,
+		    WIFEXITED(status) ? "exit status" : "signal",
+		    WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+}
+
+/*
+ * Until a new pgBackRest has read its options it logs to stdout, whatever they
+ * say.  Those messages are taken out of its output.
+ */
+static void
+take_early_warnings(struct run *run, char *printed)
+{
+	const size_t len = pgbackrest_log_length(printed);
+	const char first = printed[len];
+
+	printed[len] = '\0';
+	warnings_collect(run, printed);
+	printed[len] = first;
+	memmove(printed, printed + len, strlen(printed + len) + 1);
+}
+
+int
+program_run(struct run *run, const char *const *argv, char **output)
+{
+	const int fds[3] = { -1, memfd_create("output", MFD_CLOEXEC),
+	    memfd_create("errors", MFD_CLOEXEC) };
+	const pid_t pid = start(run, argv, fds);
+	char *printed, *said;
+	int status = 0, result = -1;
+
+	while (pid != -1 && waitpid(pid, &status, 0) == -1 && errno == EINTR)
+		continue;
+	printed = take_text(fds[1]);
+	said = take_text(fds[2]);
+	if (printed == NULL || said == NULL)
+		fail(run->errmsg, "could not read what %s has printed", argv[0]);
+	else if (pid != -1) {
+		take_early_warnings(run, printed);
+		warnings_collect(run, said);
+		if (status != 0)
+			complain(run, argv[0], strstr(printed, "ERROR: [") !=
+			    NULL ? printed : said, status);
+		result = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+	}
+	free(said);
+	if (output != NULL)
+		*output = printed;
+	else
+		free(printed);
+	return result;
+}
+
+pid_t
+program_launch(struct run *run, const char *const *argv, const char *log,
+    int (*before)(const void *arg), const void *arg)
+{
+	const int fd = open(log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	const pid_t pid = fd != -1 ? fork() : -1;
+	char *const *words;
+
+	if (pid == 0) {
+		memcpy((void *)&words, (const void *)&argv, sizeof(words));
+		if (setsid() != -1 && dup2(fd, STDOUT_FILENO) != -1 &&
+		    dup2(fd, STDERR_FILENO) != -1 && dup2(open("/dev/null",
+		    O_RDONLY | O_CLOEXEC), STDIN_FILENO) != -1 &&
+		    (before == NULL || before(arg) == 0))
+			(void)execv(argv[0], words);
+		(void)dprintf(fd, "FATAL:  could not run %s: %s\n", argv[0],
+		    strerror(errno));
+		_exit(EXIT_FAILURE);
+	}
+	if (pid == -1)
+		fail(run->errmsg, "could not start a server with \"%s\": %s", log,
+		    strerror(errno));
+	if (fd != -1)
+		(void)close(fd);
+	return pid;
+}
+
+pid_t
+program_attach(struct run *run, const char *const *argv, int fd)
+{
+	const int fds[3] = { fd, fd, STDERR_FILENO };
+
+	return start(run, argv, fds);
+}

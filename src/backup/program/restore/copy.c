@@ -1,0 +1,151 @@
+/*
+ * copy.c - the life of a restored copy: made, opened, closed, removed.
+ *
+ * Each verb may be repeated from wherever it broke off; a copy that is not whole
+ * is made anew.
+ */
+#include "copy.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "../catalog.h"
+#include "core/shorten.h"
+#include "host/postgres_file.h"
+
+const char *
+copy_path(char path[PATH_SIZE], const char *directory, const char *name)
+{
+	snprintf(path, PATH_SIZE, "%.511s/%.400s", directory, name);
+	return path;
+}
+
+void
+copy_note(struct copy *copy, const char *format, ...)
+{
+	const size_t len = strlen(copy->notes);
+	char text[ERRMSG_MAX];
+	va_list args;
+
+	va_start(args, format);
+	shorten_vformat(text, sizeof(text), format, args);
+	va_end(args);
+	shorten_format(copy->notes + len, sizeof(copy->notes) - len, "; %s", text);
+	run_say(copy->run, "%s", text);
+}
+
+int
+copy_begin(struct copy *copy, const char *marker, const char *dir, int64_t bytes)
+{
+	struct run *run = copy->run;
+	const char *const make[] = { "mkdir", "-p", "--", dir, NULL };
+
+	if (restored_discard(&run->pg, marker, run->errmsg) != 0 ||
+	    copy_check_directory(run, dir, bytes) != 0 ||
+	    restored_init(&run->pg, dir, copy->place.timeline, &copy->place,
+	    run->errmsg) != 0 ||
+	    restored_mark(&copy->place, marker, run->errmsg) != 0)
+		return -1;
+	return program_run(run, make, NULL) == 0 ? 0 : -1;
+}
+
+int
+copy_restore(struct copy *copy, struct engine *engine, json_t *plan)
+{
+	struct run *run = copy->run;
+	char warning[ERRMSG_MAX];
+
+	if (copy_fetch(copy, engine, plan) != 0)
+		return -1;
+	if (json_is_true(json_object_get(plan, "damaged")))
+		copy_note(copy, "backup %s has corrupt pages, and no sound backup "
+		    "leads to this point", json_text(plan, "label"));
+	if (json_object_get(plan, "missing_wal") != NULL)
+		copy_note(copy, MISSING_WAL_FORMAT, json_text(plan, "missing_wal"));
+	if (warnings_summary(run, warning)[0] != '\0')
+		copy_note(copy, "%s", warning);
+	/* Only now is it known which PostgreSQL it needs. */
+	if (!copy->beside && postgres_locate(&copy->place.pg, &run->conf,
+	    run->errmsg) != 0)
+		return -1;
+	if (plan_complete(engine, plan) != 0)
+		return -1;
+	run_say(run, "replaying the WAL since then");
+	return copy_recover(copy, engine, plan);
+}
+
+static void
+init_copy(struct run *run, struct copy *copy)
+{
+	*copy = (struct copy){ .run = run, .port = RESTORED_PORT, .beside = true,
+	    .keeps_wal = true };
+	copy->place.timeline = (uint32_t)json_number_of(run->order, "timeline");
+}
+
+json_t *
+verb_make(struct run *run)
+{
+	json_t *plan = json_object_get(run->order, "plan");
+	char text[LSN_TEXT_MAX], said[TEXT_MAX_LEN + 1];
+	struct engine engine;
+	struct copy copy;
+	uint32_t parent;
+	lsn_t fork;
+
+	init_copy(run, &copy);
+	if (engine_open(run, (size_t)json_number_of(plan, "number"), &engine) != 0 ||
+	    copy_begin(&copy, RESTORED_COPY, json_text(plan, "dir"),
+	    json_number_of(plan, "bytes")) != 0 ||
+	    copy_restore(&copy, &engine, plan) != 0 ||
+	    postgres_timeline_begin(&copy.place.pg, copy.place.timeline, &parent,
+	    &fork, run->errmsg) != 0 || copy_inspect(&copy) != 0)
+		return NULL;
+	shorten_format(said, sizeof(said), RESTORED_READY "%s", copy.notes);
+	return json_pack("{s:I,s:s,s:o}", "parent", (json_int_t)parent, "fork",
+	    lsn_format(fork, text), "text", control_text(said));
+}
+
+static int
+find_copy(struct run *run, struct copy *copy)
+{
+	int found;
+
+	init_copy(run, copy);
+	found = restored_find(&run->pg, RESTORED_COPY, &copy->place, run->errmsg);
+	if (found == 1 && copy->place.timeline == json_number_of(run->order,
+	    "timeline"))
+		return 0;
+	return found < 0 ? -1 : fail(run->errmsg, "the copy is not on %s any more",
+	    run->conf.node);
+}
+
+json_t *
+verb_open(struct run *run)
+{
+	struct copy copy;
+
+	return find_copy(run, &copy) == 0 && copy_start(&copy) == 0 ?
+	    json_object() : NULL;
+}
+
+/* One that has crashed is recovered first: it must end with a checkpoint. */
+json_t *
+verb_close(struct run *run)
+{
+	struct copy copy;
+
+	return find_copy(run, &copy) == 0 && copy_start(&copy) == 0 &&
+	    copy_stop(&copy) == 0 ? json_object() : NULL;
+}
+
+json_t *
+verb_discard(struct run *run)
+{
+	return restored_discard(&run->pg, strcmp(json_text(run->order, "marker"),
+	    RESTORED_TEST) == 0 ? RESTORED_TEST : RESTORED_COPY,
+	    run->errmsg) == 0 ? json_object() : NULL;
+}

@@ -1,0 +1,152 @@
+/*
+ * copy_directory.c - where a restored copy may be made.
+ *
+ * Must never accept a directory with anything in it, nor one inside the node's
+ * database or a tablespace of it.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <ftw.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "copy.h"
+#include "core/mutant.h"
+#include "host/postgres_file.h"
+#include "lib/file.h"
+
+#define MB		(INT64_C(1024) * 1024)
+#define SPARE_BYTES	(128 * MB)	/* for WAL, and a tenth of the data */
+#define OPEN_FILES	16
+#define ELSEWHERE	"Name an empty directory with --data-dir DIR, or " \
+	"another node with --node."
+
+int
+copy_choose_directory(struct run *run, const char *given, const char *suffix,
+    char dir[CONF_PATH_MAX])
+{
+	char above[CONF_PATH_MAX];
+
+	file_directory_of(run->conf.data_dir, above, sizeof(above));
+	if (given[0] == '\0' && access(above, W_OK) != 0)
+		return postgres_path(dir, run->conf.state_dir, suffix + 1,
+		    run->errmsg);
+	if (snprintf(dir, CONF_PATH_MAX, "%s%s", given[0] != '\0' ? given :
+	    run->conf.data_dir, given[0] != '\0' ? "" : suffix) >= CONF_PATH_MAX / 2)
+		return fail(run->errmsg, "the path of the copy is too long");
+	return dir[0] == '/' ? 0 : fail(run->errmsg, "\"%s\" is no absolute path",
+	    dir);
+}
+
+/* Both exist. */
+static bool
+is_inside(const char *path, const char *directory)
+{
+	char real[2][PATH_MAX];
+	size_t len;
+
+	if (realpath(path, real[0]) == NULL || realpath(directory, real[1]) == NULL)
+		return false;
+	len = strlen(real[1]);
+	return strncmp(real[0], real[1], len) == 0 &&
+	    (real[0][len] == '/' || real[0][len] == '\0');
+}
+
+/* True as well if a directory of that name has anything in it. */
+static bool
+has_entry(const char *directory, const char *around)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	DIR *dir = opendir(directory);
+	const struct dirent *entry;
+	bool found = false;
+
+	if (dir == NULL)
+		return around == NULL && errno != ENOENT;
+	while (!found && (entry = readdir(dir)) != NULL)
+		found = strcmp(entry->d_name, ".") != 0 &&
+		    strcmp(entry->d_name, "..") != 0 && (around == NULL ||
+		    (postgres_path(path, directory, entry->d_name, errmsg) == 0 &&
+		    is_inside(around, path)));
+	closedir(dir);
+	return found;
+}
+
+static bool
+is_in_use(const struct run *run, const char *path)
+{
+	char links[PATH_SIZE];
+
+	snprintf(links, sizeof(links), "%s/pg_tblspc", run->conf.data_dir);
+	return is_inside(path, run->conf.data_dir) ||
+	    has_entry(run->conf.data_dir, path) || has_entry(links, path);
+}
+
+/* nftw() passes no argument to its callback. */
+static int64_t used_bytes;
+
+static int
+count_blocks(const char *path, const struct stat *st, int type, struct FTW *ftw)
+{
+	(void)path;
+	(void)ftw;
+	if (type == FTW_F)
+		used_bytes += (int64_t)st->st_blocks * S_BLKSIZE;
+	return 0;
+}
+
+/* What a restore test uses on the disk of dir.  It gives way to a restore. */
+static int64_t
+bytes_of_test(struct run *run, const char *dir)
+{
+	char there[CONF_PATH_MAX];
+	struct stat ours, tests;
+	struct restored test;
+
+	used_bytes = 0;
+	nearest_directory(dir, there);
+	if (restored_find(&run->pg, RESTORED_TEST, &test, run->errmsg) == 1 &&
+	    stat(there, &ours) == 0 && stat(test.dir, &tests) == 0 &&
+	    ours.st_dev == tests.st_dev)
+		(void)nftw(test.dir, count_blocks, OPEN_FILES, FTW_PHYS);
+	return used_bytes;
+}
+
+int
+copy_check_room(struct run *run, const char *dir, int64_t bytes)
+{
+	const int64_t room = free_bytes(dir);
+	const int64_t wal_bytes = 4 * json_number_of(run->cluster,
+	    "segment_bytes");
+	const int64_t needed = bytes + bytes / 10 + (wal_bytes > SPARE_BYTES ?
+	    wal_bytes : SPARE_BYTES);
+
+	if (room < 0 || room >= needed ||
+	    bytes_of_test(run, dir) + free_bytes(dir) >= needed)
+		return 0;
+	return run_refuse(run, "Make room, or name another place.", "%s has %"
+	    PRId64 " MB free for \"%s\", and the restore needs %" PRId64 " MB",
+	    run->conf.node, room / MB, dir, needed / MB);
+}
+
+int
+copy_check_directory(struct run *run, const char *dir, int64_t bytes)
+{
+	char there[CONF_PATH_MAX];
+
+	nearest_directory(dir, there);
+	if (is_in_use(run, there) && !RULE_OFF("backup-not-in-use"))
+		return run_refuse(run, ELSEWHERE, "\"%s\" is in use by the database "
+		    "of %s", dir, run->conf.node);
+	if (has_entry(dir, NULL) && !RULE_OFF("backup-into-empty"))
+		return run_refuse(run, ELSEWHERE, "\"%s\" on %s is no empty "
+		    "directory", dir, run->conf.node);
+	if (access(there, W_OK | X_OK) != 0)
+		return run_refuse(run, ELSEWHERE, "%s cannot write to \"%s\": %s",
+		    run->conf.node, there, strerror(errno));
+	return copy_check_room(run, dir, bytes);
+}

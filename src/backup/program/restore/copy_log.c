@@ -1,0 +1,209 @@
+/*
+ * copy_log.c - what the log of a restored copy's server tells: how far recovery
+ * has come, why the server has ended, and whether that can be put right.
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "copy.h"
+#include "core/wal_file.h"
+
+#define TAIL_SIZE	16384
+#define FULL_BYTES	(INT64_C(1024) * 1024)
+
+/* Reads the end of the log; "" if there is none. */
+static char *
+read_tail(const struct copy *copy, char tail[TAIL_SIZE])
+{
+	char path[PATH_SIZE];
+	FILE *log = fopen(copy_path(path, copy->place.dir, COPY_LOG), "re");
+	size_t len = 0;
+
+	if (log != NULL) {
+		/* This fails for a short log, which is then read whole. */
+		(void)fseek(log, 1 - TAIL_SIZE, SEEK_END);
+		len = fread(tail, 1, TAIL_SIZE - 1, log);
+		(void)fclose(log);
+	}
+	tail[len] = '\0';
+	return tail;
+}
+
+/* The text after the last occurrence of words, or NULL. */
+static const char *
+after_last(const char *log, const char *words)
+{
+	const char *found = NULL;
+
+	while ((log = strstr(log, words)) != NULL)
+		found = log += strlen(words);
+	return found;
+}
+
+/* Copies text up to the next quotation mark. */
+static char *
+copy_quoted(const char *text, char name[CONF_PATH_MAX])
+{
+	snprintf(name, CONF_PATH_MAX, "%.*s", (int)strcspn(text, "\"\n"), text);
+	return name;
+}
+
+/* ---- how far recovery has come ---- */
+
+lsn_t
+copy_log_position(const struct copy *copy, uint64_t segment_bytes)
+{
+	char tail[TAIL_SIZE], name[CONF_PATH_MAX];
+	const char *at = after_last(read_tail(copy, tail), "restored log file \"");
+	struct wal_range file;
+
+	if (at == NULL || wal_parse_name(copy_quoted(at, name), segment_bytes,
+	    &file) != WAL_SEGMENT)
+		return (lsn_t){ 0 };
+	return file.from;
+}
+
+/* PostgreSQL writes "2026-03-01 02:30:07.25+05:30", whatever DateStyle is. */
+int64_t
+copy_log_last_commit_us(const struct copy *copy)
+{
+	char tail[TAIL_SIZE];
+	const char *at = after_last(read_tail(copy, tail),
+	    "last completed transaction was at log time ");
+	struct tm tm = { 0 }, zone = { 0 };
+	int64_t fraction_us = 0, digit_us = SECOND_US;
+
+	if (at == NULL || (at = strptime(at, "%Y-%m-%d %H:%M:%S", &tm)) == NULL)
+		return 0;
+	if (*at == '.')
+		while (isdigit((unsigned char)*++at))
+			fraction_us += (*at - '0') * (digit_us /= 10);
+	if (strptime(at, "%z", &zone) == NULL)
+		return 0;
+	return (timegm(&tm) - zone.tm_gmtoff) * SECOND_US + fraction_us;
+}
+
+/* ---- why the server has ended ---- */
+
+/*
+ * The rest of the first line that has this word.  If the line ends with a colon,
+ * pgBackRest gives its reason on the next line, which is joined to it.
+ */
+static const char *
+find_message(char *log, const char *word, int *len)
+{
+	char *at = strstr(log, word);
+	size_t end;
+
+	if (at == NULL)
+		return NULL;
+	at += strlen(word);
+	end = strcspn(at, "\n");
+	if (end > 0 && at[end] == '\n' && at[end - 1] == ':') {
+		const char *reason = at + end + strspn(at + end, "\n ");
+
+		at[end] = ' ';
+		memmove(at + end + 1, reason, strlen(reason) + 1);
+	}
+	*len = (int)strcspn(at, "\n");
+	return at;
+}
+
+int
+copy_log_explain_end(struct copy *copy)
+{
+	static const char *const words[] = { "ERROR: [", "PANIC:  ", "FATAL:  " };
+	const int64_t room = free_bytes(copy->place.dir);
+	const char *said = NULL;
+	char log[TAIL_SIZE];
+	int len = 0;
+	size_t i;
+
+	copy->blocked = strstr(read_tail(copy, log), "Tablespace/CREATE: ") != NULL;
+	for (i = 0; i < 3 && said == NULL; i++)
+		said = find_message(log, words[i], &len);
+	/* The log is on the same disk, and may lack the message. */
+	if (strstr(log, strerror(ENOSPC)) != NULL || (room >= 0 && room < FULL_BYTES))
+		return fail(copy->run->errmsg, "the disk of \"%s\" is full; make "
+		    "room, or name another place with --data-dir", copy->place.dir);
+	return fail(copy->run->errmsg, "the server of the copy has ended: %s%.*s",
+	    i == 1 ? "[" : "", len, said != NULL ? said : "");
+}
+
+/* ---- whether that can be put right ---- */
+
+/*
+ * A backup may carry a typing mistake that no restart has met yet, or a locale
+ * that this host lacks.
+ */
+static bool
+drop_refused_parameters(struct copy *copy, const char *log)
+{
+	static const char words[] = "parameter \"";
+	char name[CONF_PATH_MAX];
+	bool dropped = false;
+
+	while ((log = strstr(log, words)) != NULL) {
+		copy_quoted(log += strlen(words), name);
+		for (char *at = name; *at != '\0'; at++)
+			*at = (char)tolower((unsigned char)*at);
+		if (json_object_del(copy->settings, name) != 0)
+			continue;
+		copy_note(copy, "the backup's setting %s is invalid here and was "
+		    "left out", name);
+		dropped = true;
+	}
+	return dropped;
+}
+
+/* Recovery stops by itself if the WAL has records of such a library. */
+static bool
+drop_missing_library(struct copy *copy, const char *log)
+{
+	const char *at = after_last(log, "FATAL:  could not access file \"");
+	char name[CONF_PATH_MAX];
+
+	if (at == NULL)
+		at = after_last(log, "FATAL:  could not load library \"");
+	if (at == NULL || !copy_settings_drop_library(copy, copy_quoted(at, name)))
+		return false;
+	copy_note(copy, "library %s cannot be loaded on %s and was left out", name,
+	    copy->run->conf.node);
+	return true;
+}
+
+/* On a new host, a tablespace that the WAL creates goes to its former path. */
+static bool
+make_tablespace_directory(struct copy *copy, const char *log)
+{
+	const char *at = after_last(log, "FATAL:  directory \"");
+	char path[CONF_PATH_MAX];
+	const char *const argv[] = { "mkdir", "-p", "--", path, NULL };
+
+	return at != NULL && access(copy_quoted(at, path), F_OK) != 0 &&
+	    program_run(copy->run, argv, NULL) == 0;
+}
+
+bool
+copy_log_mend_cause(struct copy *copy)
+{
+	char log[TAIL_SIZE], errmsg[ERRMSG_MAX];
+	struct postgres_control control;
+
+	if (strstr(read_tail(copy, log), "\" contains errors") != NULL)
+		return drop_refused_parameters(copy, log);
+	/* These two limits may have been raised after the backup. */
+	if (strstr(log, "could not find free replication state") != NULL)
+		return copy_settings_allow_more_origins(copy);
+	if (strstr(log, "maximum number of prepared transactions") != NULL)
+		return postgres_read_control(&copy->place.pg, &control,
+		    errmsg) == 0 && copy_settings_raise(copy, &control);
+	if (copy->blocked && !copy->beside)
+		return make_tablespace_directory(copy, log);
+	return drop_missing_library(copy, log);
+}

@@ -1,0 +1,112 @@
+/*
+ * copy_progress.c - says every few seconds how far a restore has come.
+ *
+ * pgBackRest reports nothing while it copies, so a thread measures the files.
+ */
+#include <errno.h>
+#include <ftw.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <time.h>
+
+#include "copy.h"
+#include "lib/clock.h"
+
+#define MB		(INT64_C(1024) * 1024)
+#define PAUSE_MIN_MS	2000
+#define PAUSE_MAX_MS	30000
+#define OPEN_FILES	16
+
+struct watch {
+	struct copy *copy;
+	int64_t total_bytes;
+	sem_t ended;
+};
+
+/* nftw() passes no argument to its callback. */
+static int64_t counted_bytes;
+
+/* A restore of hours is not to fill the terminal and the replicated log. */
+static int64_t
+next_pause_ms(int64_t last_ms)
+{
+	if (last_ms == 0)
+		return PAUSE_MIN_MS;
+	return last_ms < PAUSE_MAX_MS ? last_ms + 1000 : PAUSE_MAX_MS;
+}
+
+static int
+count_file(const char *path, const struct stat *st, int type, struct FTW *ftw)
+{
+	(void)path;
+	(void)ftw;
+	if (type == FTW_F)
+		counted_bytes += st->st_size;
+	return 0;
+}
+
+static void *
+watch_files(void *arg)
+{
+	struct watch *watch = arg;
+	struct timespec until;
+	int64_t pause_ms = 0;
+
+	for (;;) {
+		pause_ms = next_pause_ms(pause_ms);
+		(void)clock_gettime(CLOCK_REALTIME, &until);
+		until.tv_sec += pause_ms / 1000;
+		if (sem_timedwait(&watch->ended, &until) == 0 || errno == EINVAL)
+			return NULL;
+		counted_bytes = 0;
+		(void)nftw(watch->copy->place.pg.data_dir, count_file, OPEN_FILES,
+		    0);
+		if (counted_bytes < watch->total_bytes)
+			run_say(watch->copy->run, "restored %" PRId64 " of %" PRId64
+			    " MB", counted_bytes / MB, watch->total_bytes / MB);
+	}
+}
+
+int
+copy_restore_files(struct copy *copy, struct engine *engine, const json_t *plan,
+    const char *tablespaces)
+{
+	struct watch watch = { .copy = copy,
+		.total_bytes = json_number_of(plan, "bytes") };
+	pthread_t thread;
+	const bool watched = sem_init(&watch.ended, 0, 0) == 0 &&
+	    pthread_create(&thread, NULL, watch_files, &watch) == 0;
+	const int result = engine_restore(engine, json_text(plan, "label"),
+	    copy->place.pg.data_dir, tablespaces);
+
+	if (watched) {
+		(void)sem_post(&watch.ended);
+		(void)pthread_join(thread, NULL);
+		(void)sem_destroy(&watch.ended);
+	}
+	return result;
+}
+
+void
+copy_report_replay(struct copy *copy)
+{
+	struct replay_progress *replay = &copy->replay;
+	const uint64_t from = replay->from.value;
+	lsn_t at;
+
+	if (from == 0 || monotime_diff_ms(monotime_now(), replay->said) <
+	    next_pause_ms(replay->pause_ms))
+		return;
+	replay->said = monotime_now();
+	replay->pause_ms = next_pause_ms(replay->pause_ms);
+	at = copy_log_position(copy, replay->segment_bytes);
+	if (at.value <= from)
+		return;
+	if (replay->to.value >= at.value)
+		run_say(copy->run, "replayed %" PRIu64 " of %" PRIu64 " MB of WAL",
+		    (at.value - from) / MB, (replay->to.value - from) / MB);
+	else
+		run_say(copy->run, "replayed %" PRIu64 " MB of WAL",
+		    (at.value - from) / MB);
+}

@@ -1,0 +1,201 @@
+/*
+ * copy_server.c - starts, recovers and stops the PostgreSQL of a restored copy.
+ *
+ * That server must never make a link to a tablespace of the node's own database.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "copy.h"
+#include "host/postgres_file.h"
+#include "lib/clock.h"
+#include "lib/file.h"
+
+#define POLL_US		10000
+#define STOP_MS		3600000
+#define AUTO_CONF_ASIDE	COPY_AUTO_CONF ".restored"
+
+/* Neither starting nor recovering, as the last line of postmaster.pid says. */
+bool
+copy_server_is_ready(const struct postgres *pg, pid_t pid)
+{
+	char path[PATH_SIZE], text[4 * PATH_SIZE], errmsg[ERRMSG_MAX];
+
+	return file_read_text(copy_path(path, pg->data_dir, "postmaster.pid"),
+	    text, sizeof(text), errmsg) == 0 &&
+	    strtol(text, NULL, 10) == pid && strstr(text, "\nready ") != NULL;
+}
+
+int
+copy_start(struct copy *copy)
+{
+	const struct postgres *pg = &copy->place.pg;
+	char program[PATH_SIZE], config[PATH_SIZE], log[PATH_SIZE];
+	const char *const argv[] = { program, "-D", pg->data_dir, config, NULL };
+	pid_t pid = 0;
+
+	if (postgres_is_running(pg, &pid) && copy_server_is_ready(pg, pid))
+		return 0;
+	/* It was being stopped, or started, for a run that has been ended. */
+	if (postgres_stop_alone(pg, STOP_MS, copy->run->errmsg) != 0 ||
+	    postgres_free_pidfile(pg, copy->run->errmsg) != 0)
+		return -1;
+	snprintf(config, sizeof(config), "%s/.s.PGSQL.%s.lock", copy->run->dir,
+	    copy->port);
+	(void)unlink(config);
+	copy_path(program, pg->bin_dir, "postgres");
+	snprintf(config, sizeof(config), "--config-file=%s/postgresql.conf",
+	    copy->place.dir);
+	pid = program_launch(copy->run, argv, copy_path(log, copy->place.dir,
+	    COPY_LOG), copy->covered != NULL ? copy_cover_tablespaces : NULL,
+	    copy);
+	if (pid == -1)
+		return -1;
+	while (!copy_server_is_ready(pg, pid)) {
+		if (waitpid(pid, NULL, WNOHANG) != 0)
+			return copy_log_explain_end(copy);
+		copy_report_replay(copy);
+		(void)usleep(POLL_US);
+	}
+	return 0;
+}
+
+int
+copy_stop(struct copy *copy)
+{
+	const struct postgres *pg = &copy->place.pg;
+	char path[PATH_SIZE], aside[PATH_SIZE];
+
+	if (postgres_stop_alone(pg, STOP_MS, copy->run->errmsg) != 0)
+		return -1;
+	if (!copy->beside)
+		(void)rename(copy_path(aside, pg->data_dir, AUTO_CONF_ASIDE),
+		    copy_path(path, pg->data_dir, COPY_AUTO_CONF));
+	return 0;
+}
+
+/* ---- recovery ---- */
+
+/*
+ * PostgreSQL takes the first timeline after its target that has no history file.
+ * What stands in them does not matter to that, and they go again.
+ */
+static int
+plant_histories(struct copy *copy, uint32_t from, bool planted)
+{
+	char path[PATH_SIZE], name[32];
+	uint32_t timeline;
+
+	for (timeline = from + 1; timeline < copy->place.timeline; timeline++) {
+		snprintf(name, sizeof(name), "pg_wal/%08" PRIX32 ".history",
+		    timeline);
+		copy_path(path, copy->place.pg.data_dir, name);
+		if (!planted)
+			(void)unlink(path);
+		else if (postgres_file_show(path, "", 0600, copy->run->errmsg) != 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* Each new attempt goes on from the last restartpoint. */
+static int
+start_recovery(struct copy *copy, struct engine *engine, const json_t *plan)
+{
+	char command[4 * PATH_SIZE];
+
+	if (engine_restore_command(engine, copy->place.pg.data_dir, command,
+	    sizeof(command)) != 0)
+		return -1;
+	do {
+		if (copy_settings_write(copy, command, plan) != 0)
+			return -1;
+		if (copy_start(copy) == 0) {
+			copy->reached_us = copy_log_last_commit_us(copy);
+			return 0;
+		}
+	} while (copy_log_mend_cause(copy));
+	return -1;
+}
+
+static int
+recover_covered(struct copy *copy, struct engine *engine, const json_t *plan)
+{
+	run_say(copy->run, "a tablespace was made since the backup; looking for more");
+	if (copy_find_tablespaces(copy, engine, plan) != 0)
+		return -1;
+	if (start_recovery(copy, engine, plan) != 0)
+		return copy->blocked || strstr(copy->run->errmsg, "could not run") !=
+		    NULL ? run_blame(copy->run, "a new tablespace needs its "
+		    "directory and user namespaces") : -1;
+	return copy_stop(copy) == 0 && copy_bend_links(copy) == 0 ?
+	    copy_start(copy) : -1;
+}
+
+static int
+prepare_recovery(struct copy *copy, const json_t *plan)
+{
+	char path[PATH_SIZE], aside[PATH_SIZE], *errmsg = copy->run->errmsg;
+	const char *data_dir = copy->place.pg.data_dir;
+	struct postgres_control control;
+
+	if (postgres_read_control(&copy->place.pg, &control, errmsg) != 0)
+		return -1;
+	copy->replay = (struct replay_progress){ .from = control.redo_lsn,
+	    .segment_bytes = control.segment_bytes, .said = monotime_now() };
+	(void)lsn_parse(json_text(plan, "value"), &copy->replay.to);
+	copy_settings_read(copy, &control);
+	/* The limits may have been raised since the backup. */
+	if (postgres_read_control(&copy->run->pg, &control, errmsg) == 0)
+		(void)copy_settings_raise(copy, &control);
+	/* This file would override the settings that make the copy harmless. */
+	if (rename(copy_path(path, data_dir, COPY_AUTO_CONF),
+	    copy_path(aside, data_dir, AUTO_CONF_ASIDE)) != 0 && errno != ENOENT)
+		return fail(errmsg, "could not rename \"%s\": %s", path,
+		    strerror(errno));
+	if (copy->beside)
+		(void)unlink(aside);
+	(void)unlink(copy_path(path, data_dir, "standby.signal"));
+	return file_write_text(copy_path(path, data_dir, "recovery.signal"), "",
+	    errmsg);
+}
+
+/*
+ * At first the server cannot make a link to a tablespace, so it ends if the WAL
+ * creates one.
+ */
+int
+copy_recover(struct copy *copy, struct engine *engine, const json_t *plan)
+{
+	const uint32_t line = (uint32_t)json_number_of(plan, "timeline");
+	char links[PATH_SIZE];
+	int result = -1;
+
+	copy_path(links, copy->place.pg.data_dir, "pg_tblspc");
+	if (prepare_recovery(copy, plan) != 0 ||
+	    plant_histories(copy, line, true) != 0)
+		goto out;
+	if (copy->beside && chmod(links, 0500) != 0) {
+		fail(copy->run->errmsg, "could not protect \"%s\": %s", links,
+		    strerror(errno));
+		goto out;
+	}
+	result = start_recovery(copy, engine, plan);
+	(void)chmod(links, 0700);
+	if (result != 0 && copy->beside && copy->blocked)
+		result = recover_covered(copy, engine, plan);
+	if (result == 0)
+		result = plant_histories(copy, line, false);
+out:
+	copy_forget_tablespaces(copy);
+	json_decref(copy->settings);
+	copy->settings = NULL;
+	return result;
+}

@@ -1,0 +1,405 @@
+/*
+ * copy_settings.c - the settings that a restored copy runs with.
+ *
+ * The copy gets the settings that its backup carries, so that whatever works on
+ * the database works on the copy.  The table "exceptions" makes it harmless: it
+ * must never be found by the cluster's clients, write to the archive, take rows
+ * from subscriptions, or touch the files of the node's own server.
+ */
+#include <ctype.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "copy.h"
+#include "core/mutant.h"
+#include "host/postgres_file.h"
+#include "lib/file.h"
+
+#define SAVED_SETTINGS		SAVED_DIRECTORY "/settings.conf"
+#define LIBRARIES		"shared_preload_libraries"
+#define MB			(INT64_C(1024) * 1024)
+#define SHARED_BUFFERS_MAX	(256 * MB)
+#define WAL_SIZE_MAX		(1024 * MB)
+#define DEFAULT_SLOTS		10
+#define SLOTS_MAX		262143	/* PostgreSQL's MAX_BACKENDS */
+
+/* A value of NULL leaves the parameter at its default, or to put_own(). */
+static const struct exception {
+	const char *pattern, *value;
+} exceptions[] = {
+	/* No client of the cluster may find the copy. */
+	{ "listen_addresses", "" }, { "port", NULL }, { "unix_socket_*", NULL },
+	{ "bonjour*", NULL }, { "ssl*", NULL },
+	/* These files belong to the node's own server. */
+	{ "data_directory", NULL }, { "config_file", NULL },
+	{ "hba_file", NULL }, { "ident_file", "/dev/null" },
+	{ "external_pid_file", NULL }, { "stats_temp_directory", NULL },
+	/* The copy archives nothing, follows nobody and has no standbys. */
+	{ "archive_*", NULL }, { "restore_command", NULL },
+	{ "recovery_*", NULL }, { "primary_*", NULL },
+	{ "promote_trigger_file", NULL }, { "hot_standby", "off" },
+	{ "synchronous_standby_names", NULL },
+	{ "synchronized_standby_slots", NULL },
+	{ "sync_replication_slots", NULL }, { "wal_keep_size", NULL },
+	/* Nothing changes the copy or the outside world by itself. */
+	{ "max_worker_processes", "0" }, { "autovacuum", "off" },
+	{ "max_logical_replication_workers", "0" },
+	/* The huge pages are reserved for the node's own server. */
+	{ "huge_pages", "off" },
+	/* We read its log. */
+	{ "logging_collector", NULL }, { "log_destination", NULL },
+	{ "log_min_messages", NULL }, { "log_line_prefix", NULL },
+	{ "log_error_verbosity", NULL }, { "lc_messages", "C" },
+	/* An accepted copy becomes a member, which pg_rewind may work on. */
+	{ "wal_log_hints", "on" },
+	/* Accepting it waits for its shutdown, which begins a new WAL file. */
+	{ "wal_init_zero", "off" },
+};
+#define EXCEPTION_COUNT	(sizeof(exceptions) / sizeof(exceptions[0]))
+
+/* These limit the number of subscriptions; the second exists from 18 on. */
+static const char *const origin_limits[] = { "max_replication_slots",
+	"max_active_replication_origins" };
+
+/* ---- a set of settings: a JSON object, whose values need not be UTF-8 ---- */
+
+static void
+set_text(json_t *settings, const char *name, const char *value)
+{
+	json_object_set_new(settings, name, json_string_nocheck(value));
+}
+
+static void
+set_number(json_t *settings, const char *name, long long value, const char *unit)
+{
+	json_object_set_new(settings, name, json_sprintf("%lld%s", value, unit));
+}
+
+static long long
+get_number(const json_t *settings, const char *name, long long unset)
+{
+	const char *value = json_text(settings, name);
+
+	return value[0] != '\0' ? strtoll(value, NULL, 0) : unset;
+}
+
+/* A number without a unit counts in plain_bytes.  0 if it is not set. */
+static int64_t
+get_bytes(const json_t *settings, const char *name, int64_t plain_bytes)
+{
+	static const char *const units[] = { "B", "kB", "MB", "GB", "TB" };
+	char *unit;
+	double bytes = strtod(json_text(settings, name), &unit);
+
+	unit += strspn(unit, " ");
+	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+		if (strncmp(unit, units[i], strlen(units[i])) == 0)
+			plain_bytes = INT64_C(1) << 10 * i;
+	bytes *= (double)plain_bytes;
+	return bytes >= 0 && bytes < 1e18 ? (int64_t)bytes : INT64_MAX;
+}
+
+static void
+collect(void *settings, const char *name, const char *value)
+{
+	char lower[128];
+
+	snprintf(lower, sizeof(lower), "%s", name);
+	for (char *at = lower; *at != '\0'; at++)
+		*at = (char)tolower((unsigned char)*at);
+	for (size_t i = 0; i < EXCEPTION_COUNT; i++)
+		if (fnmatch(exceptions[i].pattern, lower, 0) == 0 &&
+		    !RULE_OFF("backup-copy-harmless"))
+			return;
+	set_text(settings, lower, value);
+}
+
+/* Returns whether the data directory has that file. */
+static bool
+collect_file(json_t *settings, const struct postgres *pg, const char *name)
+{
+	char path[PATH_SIZE];
+
+	postgres_each_setting(copy_path(path, pg->data_dir, name),
+	    pg->owned_file, collect, settings);
+	return access(path, R_OK) == 0;
+}
+
+static json_t *
+read_node_settings(const struct postgres *pg)
+{
+	json_t *settings = json_object();
+
+	postgres_each_setting(pg->config_file, pg->owned_file, collect, settings);
+	(void)collect_file(settings, pg, COPY_AUTO_CONF);
+	return settings;
+}
+
+static int
+write_settings(json_t *settings, const char *path, char *errmsg)
+{
+	const char *name, *at;
+	char *text = NULL;
+	size_t size = 0;
+	FILE *out = open_memstream(&text, &size);
+	json_t *value;
+	int result;
+
+	if (out == NULL)
+		return fail(errmsg, "out of memory");
+	json_object_foreach(settings, name, value) {
+		fprintf(out, "%s = '", name);
+		for (at = json_string_value(value); *at != '\0'; at++)
+			if (*at == '\n')
+				fputs("\\n", out);
+			else if (*at == '\'' || *at == '\\')
+				fprintf(out, "%c%c", *at, *at);
+			else
+				fputc(*at, out);
+		fputs("'\n", out);
+	}
+	result = fclose(out) != 0 ? fail(errmsg, "out of memory") :
+	    file_write_text(path, text, errmsg);
+	free(text);
+	return result;
+}
+
+int
+copy_settings_save(struct run *run)
+{
+	json_t *settings = read_node_settings(&run->pg);
+	char path[PATH_SIZE];
+	const int result = write_settings(settings, copy_path(path,
+	    run->pg.data_dir, SAVED_SETTINGS), run->errmsg);
+
+	json_decref(settings);
+	return result;
+}
+
+/* ---- preloaded libraries ---- */
+
+/* Adds the names in a list such as 'a, "b c"' to the keys of names. */
+static void
+split_libraries(const char *list, json_t *names)
+{
+	char name[PATH_SIZE];
+
+	while (*(list += strspn(list, ", \t")) != '\0') {
+		const bool quoted = *list == '"';
+		const size_t whole = strcspn(list += quoted, quoted ? "\"" : ",");
+		size_t len = whole;
+
+		while (!quoted && len > 0 && isspace((unsigned char)list[len - 1]))
+			len--;
+		snprintf(name, sizeof(name), "%.*s", (int)len, list);
+		if (len > 0)
+			json_object_set_new_nocheck(names, name, json_true());
+		list += whole + (list[whole] != '\0');
+	}
+}
+
+static void
+set_libraries(json_t *settings, json_t *names)
+{
+	char list[8 * PATH_SIZE] = "";
+	const char *name;
+	json_t *unused;
+
+	json_object_foreach(names, name, unused) {
+		const char *quote = strpbrk(name, ", ") != NULL ? "\"" : "";
+
+		snprintf(list + strlen(list), sizeof(list) - strlen(list),
+		    "%s%s%s%s", list[0] != '\0' ? "," : "", quote, name, quote);
+	}
+	set_text(settings, LIBRARIES, list);
+}
+
+/* An extension that was created after the backup needs its library too. */
+static void
+add_node_libraries(json_t *settings, const json_t *node)
+{
+	json_t *saved = json_object(), *all = json_object();
+
+	split_libraries(json_text(settings, LIBRARIES), saved);
+	split_libraries(json_text(node, LIBRARIES), all);
+	json_object_update(all, saved);
+	if (json_object_size(all) > json_object_size(saved))
+		set_libraries(settings, all);
+	json_decref(saved);
+	json_decref(all);
+}
+
+/* PostgreSQL names the library as in the list, or by its whole path. */
+static bool
+is_same_library(const char *a, const char *b)
+{
+	const size_t len = strcspn(basename(a), ".");
+
+	return len == strcspn(basename(b), ".") &&
+	    strncmp(basename(a), basename(b), len) == 0;
+}
+
+bool
+copy_settings_drop_library(struct copy *copy, const char *library)
+{
+	json_t *names = json_object(), *unused;
+	const char *name;
+	bool found = false;
+
+	split_libraries(json_text(copy->settings, LIBRARIES), names);
+	json_object_foreach(names, name, unused)
+		if (is_same_library(name, library)) {
+			found = json_object_del(names, name) == 0;
+			set_libraries(copy->settings, names);
+			break;
+		}
+	json_decref(names);
+	return found;
+}
+
+/* ---- sizes ---- */
+
+static bool
+raise_to(json_t *settings, const char *name, long long unset, long long needed)
+{
+	if (get_number(settings, name, unset) >= needed)
+		return false;
+	set_number(settings, name, needed, "");
+	return true;
+}
+
+bool
+copy_settings_raise(struct copy *copy, const struct postgres_control *control)
+{
+	(void)raise_to(copy->settings, "max_connections", 0,
+	    control->max_connections);
+	(void)raise_to(copy->settings, "max_locks_per_transaction", 0,
+	    control->max_locks_per_transaction);
+	return raise_to(copy->settings, "max_prepared_transactions", 0,
+	    control->max_prepared_transactions);
+}
+
+bool
+copy_settings_allow_more_origins(struct copy *copy)
+{
+	const char *name = origin_limits[copy->place.pg.major >= 18];
+	const long long now = get_number(copy->settings, name, DEFAULT_SLOTS);
+
+	return now < SLOTS_MAX / 4 - DEFAULT_SLOTS &&
+	    raise_to(copy->settings, name, now, 4 * now + DEFAULT_SLOTS);
+}
+
+/*
+ * The copy shares memory and disk with the node's own server.  PostgreSQL
+ * demands two WAL segments at least, which its defaults may not reach.
+ */
+static void
+bound_sizes(const struct copy *copy, int64_t segment_bytes)
+{
+	static const char *const names[] = { "min_wal_size", "max_wal_size" };
+	const int64_t least = 2 * segment_bytes;
+	const int64_t most = WAL_SIZE_MAX > least ? WAL_SIZE_MAX : least;
+	const int64_t fallbacks[] = { least, most };
+
+	for (size_t i = 0; i < 2; i++) {
+		const int64_t bytes = get_bytes(copy->settings, names[i], MB);
+
+		if (bytes < least || bytes > most)
+			set_number(copy->settings, names[i], fallbacks[i] / MB, "MB");
+	}
+	if (get_bytes(copy->settings, "shared_buffers", 8192) > SHARED_BUFFERS_MAX)
+		set_number(copy->settings, "shared_buffers",
+		    SHARED_BUFFERS_MAX / MB, "MB");
+}
+
+/* ---- the whole configuration ---- */
+
+void
+copy_settings_read(struct copy *copy, const struct postgres_control *control)
+{
+	const struct postgres *restored = &copy->place.pg;
+	json_t *node = read_node_settings(&copy->run->pg);
+	json_t *settings = copy->settings = json_object();
+
+	/* An older or adopted backup may lack some of the files, or all. */
+	if (!collect_file(settings, restored, SAVED_SETTINGS)) {
+		json_object_update(settings, node);
+		(void)collect_file(settings, restored, "postgresql.conf");
+		(void)collect_file(settings, restored,
+		    SAVED_DIRECTORY "/postgresql.conf");
+	}
+	(void)collect_file(settings, restored, COPY_AUTO_CONF);
+	/* The agent has overridden this value, or there would be no backup. */
+	if (strcasecmp(json_text(settings, "wal_level"), "minimal") == 0)
+		json_object_del(settings, "wal_level");
+	if (copy->beside)
+		add_node_libraries(settings, node);
+	for (size_t i = 0; i < 2; i++)
+		(void)raise_to(settings, origin_limits[i], DEFAULT_SLOTS,
+		    get_number(node, origin_limits[i], 0));
+	(void)copy_settings_raise(copy, control);
+	bound_sizes(copy, (int64_t)control->segment_bytes);
+	json_decref(node);
+}
+
+static void
+put_target(json_t *own, const json_t *plan)
+{
+	const char *kind = json_text(plan, "kind");
+
+	if (json_number_of(plan, "line") == 0)
+		set_text(own, "recovery_target_timeline", "current");
+	else
+		set_number(own, "recovery_target_timeline",
+		    json_number_of(plan, "line"), "");
+	set_text(own, "recovery_target_action", "promote");
+	set_text(own, "recovery_target_inclusive", strcmp(kind, "before") == 0 ?
+	    "off" : "on");
+	if (strcmp(kind, "immediate") == 0)
+		set_text(own, "recovery_target", kind);
+	else if (strcmp(kind, "end") != 0)
+		set_text(own, strcmp(kind, "time") == 0 ? "recovery_target_time" :
+		    "recovery_target_lsn", json_text(plan, "value"));
+}
+
+static void
+put_own(json_t *own, const struct copy *copy)
+{
+	char path[PATH_SIZE];
+
+	for (size_t i = 0; i < EXCEPTION_COUNT; i++)
+		if (exceptions[i].value != NULL)
+			set_text(own, exceptions[i].pattern, exceptions[i].value);
+	set_text(own, "hba_file", copy_path(path, copy->place.dir, "pg_hba.conf"));
+	snprintf(path, sizeof(path), "\"%s\"", copy->run->dir);
+	set_text(own, "unix_socket_directories", path);
+	set_text(own, "port", copy->port);
+	set_text(own, "archive_mode", copy->keeps_wal ? "on" : "off");
+}
+
+int
+copy_settings_write(struct copy *copy, const char *restore_command,
+    const json_t *plan)
+{
+	char path[PATH_SIZE], *errmsg = copy->run->errmsg;
+	json_t *all;
+	int result;
+
+	if (file_write_text(copy_path(path, copy->place.dir, "pg_hba.conf"),
+	    "local all all trust\n", errmsg) != 0)
+		return -1;
+	all = json_copy(copy->settings);
+	if (all == NULL)
+		return fail(errmsg, "out of memory");
+	put_own(all, copy);
+	set_text(all, "restore_command", restore_command);
+	put_target(all, plan);
+	result = write_settings(all, copy_path(path, copy->place.dir,
+	    "postgresql.conf"), errmsg);
+	json_decref(all);
+	return result;
+}

@@ -1,0 +1,102 @@
+/*
+ * copy_verify.c - reads all data of a restored copy, to find damage.
+ *
+ * It changes the copy, so it must never be used on one that may be accepted.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "copy.h"
+#include "postgres/postgres_way_in.h"
+
+/* The rows of each of the following queries are statements. */
+
+/* A prepared transaction would hold its locks for ever. */
+#define END_PREPARED	"SELECT format('ROLLBACK PREPARED %L', gid) " \
+	"FROM pg_prepared_xacts WHERE database = current_database()"
+
+/* An event trigger may forbid DDL, and pg_upgrade leaves an old amcheck. */
+#define INSTALL_AMCHECK	"SELECT statement FROM (SELECT 1, " \
+	"format('ALTER EVENT TRIGGER %I DISABLE', evtname) " \
+	"FROM pg_event_trigger UNION ALL VALUES " \
+	"(2, 'CREATE EXTENSION IF NOT EXISTS amcheck SCHEMA pg_catalog'), " \
+	"(3, 'ALTER EXTENSION amcheck UPDATE')) AS list (step, statement) " \
+	"ORDER BY step"
+
+/* pg_dump would need a lock on every partition at once. */
+#define READ_TABLES	"SELECT format('COPY (TABLE ONLY %s) TO " \
+	"''/dev/null''', oid::regclass) FROM pg_class WHERE relkind IN " \
+	"('r', 'm') AND relpersistence = 'p' AND relispopulated " \
+	"AND NOT relisshared"
+
+static int
+run_statements(struct run *run, PGconn *conn, const char *query)
+{
+	PGresult *rows = session_ask(run, conn, query);
+	int result = rows != NULL ? 0 : -1;
+
+	for (int i = 0; result == 0 && i < PQntuples(rows); i++)
+		result = session_do(run, conn, PQgetvalue(rows, i, 0), NULL, 0);
+	PQclear(rows);
+	return result;
+}
+
+static int
+run_in_database(struct copy *copy, const char *database, const char *query)
+{
+	struct run *run = copy->run;
+	PGconn *conn = copy_connect(copy, database);
+	const bool done = conn != NULL && session_do(run, conn, "SET search_path "
+	    "= pg_catalog; SELECT set_config('client_encoding', "
+	    "current_setting('server_encoding'), false)", NULL, 0) == 0 &&
+	    run_statements(run, conn, END_PREPARED) == 0 &&
+	    run_statements(run, conn, query) == 0;
+
+	PQfinish(conn);
+	return done ? 0 : run_blame(run, database);
+}
+
+static int
+run_amcheck(struct copy *copy, const char *program)
+{
+	struct run *run = copy->run;
+	const char *const argv[] = { program, "-h", run->dir, "-p", copy->port,
+		"-U", AGENT_ROLE, "--all", NULL };
+	char *output = NULL;
+	const int status = program_run(run, argv, &output);
+
+	if (status != 0 && output != NULL && output[0] != '\0')
+		fail(run->errmsg, "%s", output);
+	free(output);
+	return status == 0 ? 0 : run_blame(run, "pg_amcheck");
+}
+
+int
+copy_verify(struct copy *copy, const char **how)
+{
+	struct run *run = copy->run;
+	PGconn *conn = copy_connect(copy, "");
+	char program[PATH_SIZE], found[8] = "";
+	PGresult *databases = NULL;
+	bool has_amcheck;
+	int result = 0;
+
+	if (conn != NULL && session_do(run, conn, "SELECT 1 FROM "
+	    "pg_catalog.pg_available_extensions WHERE name = 'amcheck'", found,
+	    sizeof(found)) == 0)
+		databases = session_ask(run, conn, "SELECT datname FROM pg_catalog."
+		    "pg_database WHERE datallowconn AND datconnlimit <> -2");
+	PQfinish(conn);
+	if (databases == NULL)
+		return -1;
+	has_amcheck = found[0] != '\0' && access(copy_path(program,
+	    run->pg.bin_dir, "pg_amcheck"), X_OK) == 0;
+	*how = has_amcheck ? "pg_amcheck" : "COPY";
+	run_say(run, "reading the copy through with %s", *how);
+	for (int i = 0; result == 0 && i < PQntuples(databases); i++)
+		result = run_in_database(copy, PQgetvalue(databases, i, 0),
+		    has_amcheck ? INSTALL_AMCHECK : READ_TABLES);
+	PQclear(databases);
+	return result == 0 && has_amcheck ? run_amcheck(copy, program) : result;
+}

@@ -1,0 +1,171 @@
+/*
+ * former_backups.c - how a lost cluster took its backups, so that `backup setup`
+ * continues in the same way in the restored cluster.
+ *
+ * The backup has the schedule and retention of its own time.  A witness that has
+ * survived knows of later changes.  The file has no secret, only the mark of one.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/backups.h"
+#include "backup/kept_repositories.h"
+#include "copy.h"
+#include "found.h"
+#include "lib/file.h"
+#include "net/password.h"
+
+/* In the data directory, so that every clone has it. */
+#define FORMER_FILE	"failoverd.former-backups"
+
+/* A new host may reach the repository by another name, or have a copy of it. */
+static size_t
+find_restored(const json_t *list, const struct engine *engine)
+{
+	size_t i, best = 0, score, best_score = 0;
+	char errmsg[ERRMSG_MAX];
+	struct place place;
+	const json_t *one;
+
+	json_array_foreach(list, i, one) {
+		(void)repository_read_place(json_text(one, "place"), &place, errmsg);
+		score = (size_t)((place.kind == PLACE_STORE) ==
+		    (engine->place.kind == PLACE_STORE)) +
+		    (strcmp(place.path, engine->place.path) == 0) +
+		    (strcmp(place.host, engine->place.host) == 0) +
+		    (strstr(engine->place.host, place.host) != NULL);
+		if (score > best_score) {
+			best = i;
+			best_score = score;
+		}
+	}
+	return best;
+}
+
+/* add-witness calls the host user@w1.example.org w1. */
+static json_t *
+place_for_setup(const struct engine *engine, const char *former)
+{
+	const char *at = strchr(engine->place.host, '@');
+	const char *host = at != NULL ? at + 1 : engine->place.host;
+	char errmsg[ERRMSG_MAX];
+	struct place place;
+
+	if (engine->place.kind != PLACE_STORE && repository_read_place(former,
+	    &place, errmsg) == 0 && place.kind == PLACE_HOST)
+		return json_string(former);
+	if (engine->place.kind != PLACE_HOST)
+		return control_text(engine->spec.place);
+	return json_sprintf("%.*s:%s", (int)strcspn(host, "."), host,
+	    engine->place.path);
+}
+
+static void
+describe_restored(json_t *one, const struct engine *engine)
+{
+	json_t *options = json_deep_copy(json_object_get(engine->given, "options"));
+
+	/* These served only the restore. */
+	json_object_del(options, "cmd-ssh");
+	json_object_del(options, "host-port");
+	json_object_del(options, "host-user");
+	json_object_del(options, "process-max");
+	json_object_set_new(one, "given_options", options);
+	json_object_set_new(one, "given_place", control_text(engine->spec.place));
+	json_object_set_new(one, "place", place_for_setup(engine,
+	    json_text(one, "place")));
+	json_object_set_new(one, "stanza", json_string(engine->spec.stanza));
+	json_object_set_new(one, "mark", json_sprintf("%016" PRIx64,
+	    secrets_mark(json_text(engine->given, "secret"))));
+}
+
+json_t *
+former_backups_write(const struct engine *engine, const json_t *saved,
+    int64_t saved_us)
+{
+	const json_t *known = json_object_get(saved, "repositories");
+	const size_t restored = find_restored(known, engine);
+	json_t *list = json_pack("[{}]"), *one;
+	char path[PATH_SIZE], *text, *errmsg = engine->run->errmsg;
+	size_t i;
+
+	json_array_foreach(known, i, one)
+		if (i == restored)
+			json_object_update(json_array_get(list, 0), one);
+		else
+			json_array_append(list, one);
+	describe_restored(json_array_get(list, 0), engine);
+	text = json_line(json_pack("{s:O,s:I}", "repositories", list, "time_us",
+	    (json_int_t)saved_us));
+	fail(errmsg, "out of memory");
+	if (text == NULL || file_write_text(copy_path(path,
+	    engine->run->conf.data_dir, FORMER_FILE), text, errmsg) != 0) {
+		json_decref(list);
+		list = NULL;
+	}
+	free(text);
+	return list;
+}
+
+static json_t *
+load(const char *dir, const char *name)
+{
+	char path[PATH_SIZE];
+	json_t *object = json_load_file(copy_path(path, dir, name), 0, NULL);
+
+	return object != NULL ? object : json_object();
+}
+
+json_t *
+verb_kept(struct run *run)
+{
+	return load(run->conf.state_dir, KEPT_DIRECTORY "/" KEPT_LIST);
+}
+
+static void
+update_from_witness(struct run *run, const char *node, json_t *former)
+{
+	json_t *kept = verbs_ask(run, node, json_pack("{s:s}", "verb", "kept"));
+	json_t *one, *newer;
+	size_t i, j;
+
+	if (json_number_of(kept, "time_us") > json_number_of(former, "time_us") &&
+	    json_equal(json_object_get(kept, "system_identifier"),
+	    json_object_get(run->cluster, "system_identifier")))
+		json_array_foreach(json_object_get(former, "repositories"), i, one)
+			json_array_foreach(json_object_get(kept, "repositories"),
+			    j, newer)
+				if (strcmp(json_text(one, "place"), json_text(newer,
+				    "place")) == 0 && strcmp(json_text(one, "stanza"),
+				    json_text(newer, "stanza")) == 0)
+					json_object_update(one, newer);
+	json_decref(kept);
+}
+
+json_t *
+verb_former(struct run *run)
+{
+	json_t *former = load(run->conf.data_dir, FORMER_FILE), *one;
+	char secret[REPOSITORY_SECRET_MAX];
+	const char *node;
+	size_t i;
+
+	json_object_foreach(json_object_get(run->cluster, "members"), node, one)
+		if (json_object_size(former) > 0 && !run_has_data(run, node))
+			update_from_witness(run, node, former);
+	json_array_foreach(json_object_get(former, "repositories"), i, one) {
+		if (json_object_get(one, "options") == NULL)
+			json_object_set_new(one, "options", json_object());
+		json_object_update(json_object_get(one, "options"),
+		    json_object_get(one, "given_options"));
+		json_object_del(one, "given_options");
+		/* Only the node that was restored has the key. */
+		if (run->caller != NULL || backups_read_secret(&run->conf, strtoull(
+		    json_text(one, "mark"), NULL, 16), secret, run->errmsg) != 0)
+			json_object_del(one, "mark");
+	}
+	explicit_bzero(secret, sizeof(secret));
+	return former;
+}

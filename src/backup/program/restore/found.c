@@ -1,0 +1,247 @@
+/*
+ * found.c - `init --from-repository`: the data directory of a new cluster's first
+ * node, with the configuration and the settings of the one that is lost.
+ */
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "../option_check.h"
+#include "copy.h"
+#include "found.h"
+#include "host/postgres_file.h"
+#include "lib/clock.h"
+
+/* Nodes of the old cluster may have had timelines that they never archived. */
+#define TIMELINES_LEFT_OUT	16
+
+/* The one that has the cluster's name, or the only one. */
+static int
+choose_stanza(struct run *run, struct engine *engine)
+{
+	json_t *info = engine_info(engine), *one;
+	char names[ERRMSG_MAX / 2] = "";
+	const char *name;
+	size_t i;
+
+	if (info == NULL)
+		return -1;
+	json_array_foreach(info, i, one) {
+		name = json_text(one, "name");
+		snprintf(names + strlen(names), sizeof(names) - strlen(names),
+		    "%s%s", i > 0 ? ", " : "", name);
+		if (repository_is_stanza(name) && (json_array_size(info) == 1 ||
+		    strcmp(name, run->conf.cluster) == 0))
+			snprintf(engine->spec.stanza, sizeof(engine->spec.stanza),
+			    "%s", name);
+	}
+	json_decref(info);
+	if (engine->spec.stanza[0] != '\0')
+		return engine_configure(engine);
+	if (names[0] == '\0')
+		return fail(run->errmsg, "there are no backups in %s",
+		    engine->spec.place);
+	return run_refuse(run, "Name one with --stanza.", "%s has the backups of "
+	    "several databases: %s", engine->spec.place, names);
+}
+
+/* The agent there lets nobody in but the members of the cluster that is lost. */
+static json_t *
+explain_host(struct run *run, const struct place *place)
+{
+	if (place->kind != PLACE_HOST || run->hint[0] != '\0')
+		return NULL;
+	if (access(place->path, R_OK) == 0)
+		snprintf(run->hint, sizeof(run->hint), "This host has that "
+		    "directory, too: --from-repository %s", place->path);
+	else
+		snprintf(run->hint, sizeof(run->hint), "A new host gets there by "
+		    "SSH: \"ssh %s true\" must work for this user, without a "
+		    "question, and both hosts need the same version of "
+		    "pgBackRest. Or mount or copy the directory; see "
+		    "failover-backup(7).", place->host);
+	return NULL;
+}
+
+static json_t *
+make_plan(struct run *run, struct catalog *catalog)
+{
+	struct engine *engine = &catalog->engine;
+	const json_t *to = json_object_get(run->order, "to");
+	char version[VERSION_SIZE];
+
+	if (json_number_of(to, "time_us") > clock_wall_us()) {
+		run_refuse(run, "Leave --to out to get all that there is.",
+		    "that time is in the future");
+		return NULL;
+	}
+	if (engine_version(run, version) != 0 ||
+	    engine_open(run, 0, engine) != 0 || option_check(engine) != 0)
+		return NULL;
+	if ((engine->spec.stanza[0] == '\0' && choose_stanza(run, engine) != 0) ||
+	    catalog_read(catalog) != 0)
+		return explain_host(run, &engine->place);
+	if (catalog->count > 0 && found_check_version(run, catalog->major) != 0)
+		return NULL;
+	if (catalog->count > 0)
+		return plan_make(catalog, to, true);
+	fail(run->errmsg, "%s has no backup in stanza \"%s\"", engine->spec.place,
+	    engine->spec.stanza);
+	return NULL;
+}
+
+static int
+raise_limit(struct run *run, const char *name, const char *builtin,
+    unsigned long needed, json_t *notes)
+{
+	char path[PATH_SIZE], value[32], *before = NULL, *after;
+	int result;
+
+	postgres_user_value(&run->pg, name, builtin, value, sizeof(value));
+	if (strtoul(value, NULL, 0) >= needed)
+		return 0;
+	if (postgres_file_read(copy_path(path, run->pg.data_dir, COPY_AUTO_CONF),
+	    &before, run->errmsg) < 0)
+		return -1;
+	result = asprintf(&after, "%s\n%s = %lu\n", before != NULL ? before : "",
+	    name, needed);
+	free(before);
+	if (result < 0)
+		return fail(run->errmsg, "out of memory");
+	result = postgres_file_write(path, after, 0600, NULL, run->errmsg);
+	free(after);
+	json_array_append_new(notes, json_sprintf("%s is raised to %lu in "
+	    COPY_AUTO_CONF ", because the restored data need that", name, needed));
+	return result;
+}
+
+/* These limits may have been raised after the backup saved the settings. */
+static int
+raise_limits(struct run *run, json_t *notes)
+{
+	struct postgres_control control;
+
+	if (postgres_read_control(&run->pg, &control, run->errmsg) != 0 ||
+	    raise_limit(run, "max_prepared_transactions", "0",
+	    control.max_prepared_transactions, notes) != 0)
+		return -1;
+	return raise_limit(run, run->pg.major >= 18 ?
+	    "max_active_replication_origins" : "max_replication_slots", "10",
+	    restored_count_origins(&run->pg), notes);
+}
+
+/* The turn in its history lets the new cluster use the same repository. */
+static int
+restore(struct run *run, struct catalog *catalog, json_t *plan,
+    json_t *result)
+{
+	const struct lineage_turn turn = { clock_wall_us(), catalog->newest, { 0 } };
+	struct copy copy = { .run = run, .port = RESTORED_PORT };
+	json_t *notes = json_object_get(result, "notes");
+
+	copy.place.timeline = catalog->newest + TIMELINES_LEFT_OUT;
+	copy.place.pg = run->pg;
+	if (run_scratch(run, ".", copy.place.dir) != 0)
+		return -1;
+	if (copy_restore(&copy, &catalog->engine, plan) != 0) {
+		if (copy.blocked)
+			fail(run->hint, "A tablespace was created after the backup. "
+			    "Create its directory, empty and owned by this user, "
+			    "and run the same command again.");
+		return -1;
+	}
+	if (copy_stop(&copy) != 0 ||
+	    restored_note_turn(&copy.place, &turn, run->errmsg) != 0)
+		return -1;
+	json_object_set(result, "label", json_object_get(plan, "label"));
+	json_object_set(result, "taken_us", json_object_get(plan, "taken_us"));
+	if (copy.reached_us != 0)
+		json_object_set_new(result, "last_commit_us",
+		    json_integer(copy.reached_us));
+	return saved_install(run, &copy.place.pg, notes) != 0 ? -1 :
+	    raise_limits(run, notes);
+}
+
+static int
+describe_lost_cluster(const struct engine *engine, json_t *result)
+{
+	char path[PATH_SIZE];
+	json_t *saved = json_load_file(copy_path(path, engine->run->conf.data_dir,
+	    SAVED_DIRECTORY "/cluster.json"), 0, NULL);
+	json_t *witnesses = json_object(), *member;
+	const char *name;
+	int status;
+
+	json_object_foreach(json_object_get(saved, "members"), name, member)
+		if (!json_is_true(json_object_get(member, "data")))
+			json_object_set(witnesses, name, json_object_get(member,
+			    "address"));
+	json_object_set_new(result, "witnesses", witnesses);
+	json_object_set(result, "settings", json_object_get(saved, "settings"));
+	status = json_object_set_new(result, "repositories", former_backups_write(
+	    engine, saved, json_number_of(result, "taken_us")));
+	json_decref(saved);
+	return status;
+}
+
+static void
+kill_group(int number)
+{
+	(void)number;
+	(void)kill(0, SIGKILL);
+}
+
+/* pgBackRest must not go on writing when the next agent starts another restore. */
+static void
+end_with_agent(void)
+{
+	if (getpgrp() == getpid() && signal(SIGTERM, kill_group) != SIG_ERR)
+		(void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+}
+
+/* Two equal plans give the same database, so the plan names the archive's end. */
+static json_t *
+preview(struct run *run, struct catalog *catalog, json_t *plan)
+{
+	const struct wal_stock *stock = &catalog->stock;
+
+	if (found_check_tablespaces(&catalog->engine, json_text(plan, "label")) != 0)
+		return NULL;
+	/* The data of an earlier attempt take up the room until they are removed. */
+	if (!json_is_true(json_object_get(run->order, "again")) && copy_check_room(
+	    run, run->conf.data_dir, json_number_of(plan, "bytes")) != 0)
+		return NULL;
+	json_object_update_new(plan, json_pack("{s:i,s:I,s:I}", "major",
+	    (int)catalog->major, "system_identifier",
+	    (json_int_t)catalog->system_identifier, "archive_end",
+	    (json_int_t)stock->ranges[stock->count - 1].to.value));
+	return json_incref(plan);
+}
+
+json_t *
+verb_found(struct run *run)
+{
+	static struct catalog catalog;
+	json_t *plan, *result;
+
+	end_with_agent();
+	plan = make_plan(run, &catalog);
+	if (plan == NULL)
+		return NULL;
+	if (json_is_true(json_object_get(run->order, "dry_run")))
+		result = preview(run, &catalog, plan);
+	else {
+		result = json_pack("{s:[]}", "notes");
+		if (copy_check_room(run, run->conf.data_dir, json_number_of(plan,
+		    "bytes")) != 0 || restore(run, &catalog, plan, result) != 0 ||
+		    describe_lost_cluster(&catalog.engine, result) != 0) {
+			json_decref(result);
+			result = NULL;
+		}
+	}
+	json_decref(plan);
+	return result;
+}

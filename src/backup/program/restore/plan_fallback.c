@@ -1,0 +1,77 @@
+/*
+ * plan_fallback.c - chooses another backup for a plan whose backup is unreadable.
+ *
+ * Must never change the point to which the plan restores.
+ */
+#include <string.h>
+
+#include "../catalog.h"
+#include "core/mutant.h"
+
+const struct backup *
+catalog_find(const struct catalog *catalog, const char *label)
+{
+	for (size_t i = 0; i < catalog->count; i++)
+		if (strcmp(catalog->backups[i].label, label) == 0)
+			return &catalog->backups[i];
+	return NULL;
+}
+
+static bool
+leads_to_target(const struct era *era, const struct backup *backup, lsn_t target)
+{
+	return era_can_use(era, backup) && backup->stop.value <= target.value &&
+	    (lineage_reach(&era->lineage, &era->catalog->stock,
+	    backup->start).value > target.value || RULE_OFF("fallback-has-wal"));
+}
+
+bool
+plan_change_backup(json_t *plan, const struct backup *from,
+    const struct era *era, const struct backup *to)
+{
+	char text[LSN_TEXT_MAX];
+	lsn_t target;
+
+	/* Without an LSN, recovery has to get to the end of the other backup. */
+	if (lsn_parse(json_text(plan, "value"), &target) != 0)
+		target = from->stop;
+	if (!leads_to_target(era, to, target))
+		return false;
+	/* "immediate" would now mean the end of an earlier backup. */
+	if (strcmp(json_text(plan, "kind"), "immediate") == 0 &&
+	    !RULE_OFF("fallback-same-point"))
+		json_object_update_new(plan, json_pack("{s:s,s:s}", "kind",
+		    "before", "value", lsn_format(target, text)));
+	json_object_update_new(plan, json_pack("{s:s,s:I,s:I,s:I,s:b}", "label",
+	    to->label, "taken_us", (json_int_t)to->ready_us, "line",
+	    (json_int_t)(to->timeline == era->timeline ? 0 : era->timeline),
+	    "bytes", (json_int_t)to->bytes, "damaged", to->damaged));
+	return true;
+}
+
+/*
+ * The incremental backups of one full backup share most of their files, and each
+ * attempt can take hours.  So only one of them is tried, and then the full backup.
+ * Their labels consist of its label, an underscore and their own time.
+ */
+static bool
+is_worth_trying(const struct backup *backup, const struct backup *failed)
+{
+	return strcmp(backup->label, failed->label) < 0 &&
+	    strncmp(backup->label, failed->label,
+	    strcspn(failed->label, "_") + 1) != 0;
+}
+
+bool
+plan_fall_back(json_t *plan, const struct backup *failed, const struct era *era,
+    bool same_repository)
+{
+	for (size_t i = era->catalog->count; i-- > 0;) {
+		const struct backup *backup = &era->catalog->backups[i];
+
+		if ((!same_repository || is_worth_trying(backup, failed)) &&
+		    plan_change_backup(plan, failed, era, backup))
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,190 @@
+/*
+ * restore_plan.c - before a restore: from which repository, on which node, into
+ * which directory; and before it is accepted, what that costs.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "../catalog.h"
+#include "copy.h"
+#include "lib/clock.h"
+
+/* ---- where ---- */
+
+json_t *
+verb_room(struct run *run)
+{
+	char dir[CONF_PATH_MAX];
+
+	if (copy_choose_directory(run, json_text(run->order, "dir"), ".restore",
+	    dir) != 0 || copy_check_directory(run, dir,
+	    json_number_of(run->order, "bytes")) != 0)
+		return NULL;
+	return json_pack("{s:s,s:o,s:o}", "node", run->conf.node, "dir",
+	    control_text(dir), "socket", control_text(run->dir));
+}
+
+static bool
+try_node(struct run *run, const char *node, json_t *plan)
+{
+	json_t *room = verbs_ask(run, node, json_pack("{s:s,s:s,s:I}", "verb",
+	    "room", "dir", json_text(run->order, "dir"), "bytes",
+	    json_number_of(plan, "bytes")));
+
+	return room != NULL && json_object_update_new(plan, room) == 0;
+}
+
+/* Here, where the operator is, if it fits; else on a standby. */
+static int
+choose_node(struct run *run, json_t *plan)
+{
+	const char *node = json_text(run->order, "on");
+	char errmsg[ERRMSG_MAX], hint[ERRMSG_MAX];
+	json_t *member;
+
+	if (node[0] != '\0' && !run_has_data(run, node))
+		return run_refuse(run, "Run failoverctl status to see the names.",
+		    "%s is no member with PostgreSQL", node);
+	if (try_node(run, node[0] != '\0' ? node : run->conf.node, plan))
+		return 0;
+	if (node[0] != '\0' || json_text(run->order, "dir")[0] != '\0')
+		return -1;
+	memcpy(errmsg, run->errmsg, sizeof(errmsg));
+	memcpy(hint, run->hint, sizeof(hint));
+	json_object_foreach(json_object_get(run->cluster, "members"), node, member)
+		if (run_has_data(run, node) && strcmp(node, json_text(run->cluster,
+		    "primary")) != 0 && try_node(run, node, plan))
+			return 0;
+	return run_refuse(run, hint, "%s", errmsg);
+}
+
+/* ---- from where ---- */
+
+void
+archive_the_present(struct run *run)
+{
+	const char *primary = run_primary(run);
+	json_t *done = NULL;
+
+	if (primary != NULL) {
+		run_say(run, "%s archives its newest WAL", primary);
+		done = verbs_ask(run, primary, json_pack("{s:s}", "verb", "mark"));
+	}
+	if (done == NULL)
+		run_say(run, "the newest commits may be missing: %s", run->errmsg);
+	json_decref(done);
+}
+
+/* A time of long ago needs nothing of the primary. */
+static json_t *
+plan_from(struct run *run, size_t number, bool *marked)
+{
+	static struct catalog catalog;
+	const json_t *to = json_object_get(run->order, "to");
+	const int64_t time_us = json_number_of(to, "time_us");
+	json_t *plan = NULL;
+
+	if (catalog_open(run, number, &catalog) != 0)
+		return NULL;
+	if (time_us != 0 || *marked)
+		plan = plan_make(&catalog, to, false);
+	if (plan != NULL || *marked || time_us > clock_wall_us() ||
+	    (time_us != 0 && run->nearest_us > time_us))
+		return plan;
+	*marked = true;
+	archive_the_present(run);
+	return catalog_read(&catalog) == 0 ? plan_make(&catalog, to, false) : NULL;
+}
+
+/*
+ * *plan stops at a WAL file that the first repository lacks.  Replaces *plan and
+ * returns true if the second repository leads to a later commit.
+ */
+static bool
+second_goes_further(struct run *run, json_t **plan)
+{
+	bool marked = true;
+	json_t *other = plan_from(run, 1, &marked);
+
+	run->hint[0] = '\0';
+	if (json_number_of(other, "at_us") <= json_number_of(*plan, "at_us")) {
+		json_decref(other);
+		return false;
+	}
+	run_say(run, "the first repository lacks WAL file %s; using the second "
+	    "repository, which can be behind the primary",
+	    json_text(*plan, "missing_wal"));
+	json_decref(*plan);
+	*plan = other;
+	return true;
+}
+
+json_t *
+verb_plan(struct run *run)
+{
+	const size_t count = json_array_size(json_object_get(run->order,
+	    "repositories"));
+	static struct run first;
+	bool marked = false;
+	size_t number = 0;
+	json_t *plan = plan_from(run, 0, &marked);
+
+	if (count > 1 && json_object_get(plan, "missing_wal") != NULL &&
+	    second_goes_further(run, &plan))
+		number = 1;
+	if (plan == NULL && count > 1) {
+		first = *run;
+		run_say(run, "%s; trying the second repository", first.errmsg);
+		plan = plan_from(run, ++number, &marked);
+		if (plan == NULL && (first.hint[0] != '\0' ||
+		    run->hint[0] == '\0')) {
+			run_refuse(run, first.hint, "%s", first.errmsg);
+			run->nearest_us = first.nearest_us;
+		}
+	}
+	if (plan == NULL)
+		return NULL;
+	json_object_set_new(plan, "number", json_integer((json_int_t)number));
+	if (json_is_true(json_object_get(plan, "damaged")))
+		run_say(run, "only a damaged backup leads to this point; run "
+		    "failoverctl backup list to see its corrupt files");
+	if (choose_node(run, plan) == 0)
+		return plan;
+	run->nearest_us = 0;
+	json_decref(plan);
+	return NULL;
+}
+
+/* ---- what accepting costs ---- */
+
+/* Without a primary nobody knows. */
+json_t *
+verb_weigh(struct run *run)
+{
+	const char *primary = run_primary(run);
+	json_t *slots;
+	PGresult *rows;
+	PGconn *conn;
+	int i;
+
+	if (primary == NULL)
+		return NULL;
+	if (strcmp(primary, run->conf.node) != 0 &&
+	    json_object_get(run->order, "here") == NULL)
+		return verbs_ask(run, primary, json_pack("{s:s,s:b}", "verb",
+		    "weigh", "here", 1));
+	conn = session_open(run);
+	rows = conn != NULL ? session_ask(run, conn, "SELECT slot_name FROM "
+	    "pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1") : NULL;
+	PQfinish(conn);
+	if (rows == NULL)
+		return NULL;
+	slots = json_array();
+	for (i = 0; i < PQntuples(rows); i++)
+		json_array_append_new(slots, control_text(PQgetvalue(rows, i, 0)));
+	PQclear(rows);
+	return json_pack("{s:o}", "logical_slots", slots);
+}

@@ -1,0 +1,112 @@
+/*
+ * trial.c - the test of a restore: the last backup is restored, recovered to the
+ * end of the archive, read through and removed.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "../catalog.h"
+#include "copy.h"
+#include "core/backup_outcome.h"
+
+#define TEST_PORT	"15433"
+#define NICEST		19
+#define IO_LOWEST	(2 << 13 | 7)	/* best effort, last */
+
+static int
+ask_query(struct copy *copy, const struct repository_spec *spec)
+{
+	PGconn *conn = copy_connect(copy, spec->database);
+	char value[8] = "";
+	const int result = conn != NULL ? session_do(copy->run, conn, spec->query,
+	    value, sizeof(value)) : -1;
+
+	PQfinish(conn);
+	if (result != 0)
+		return run_blame(copy->run, "the test query");
+	if (value[0] == '\0' || strcmp(value, "f") == 0 || strcmp(value, "0") == 0)
+		return fail(copy->run->errmsg, "the test query returns %s",
+		    value[0] == '\0' ? "nothing" : value[0] == 'f' ? "false" : "0");
+	return 0;
+}
+
+static int
+examine(struct copy *copy, const struct repository_spec *spec, const char **how)
+{
+	if (copy_verify(copy, how) != 0)
+		return -1;
+	return spec->query[0] != '\0' ? ask_query(copy, spec) : 0;
+}
+
+/* What an interrupted test has left does not count as used room. */
+static int
+check_room(struct run *run, const char *dir, const json_t *plan)
+{
+	char why[ERRMSG_MAX];
+
+	if (restored_discard(&run->pg, RESTORED_TEST, run->errmsg) != 0)
+		return -1;
+	if (copy_check_room(run, dir, json_number_of(plan, "bytes")) == 0)
+		return 0;
+	memcpy(why, run->errmsg, sizeof(why));
+	return fail(run->errmsg, OUTCOME_NO_ROOM "%s", why);
+}
+
+/*
+ * Fails the test if the WAL file that was missing at its start is still missing.
+ * We look twice because, after a failover, a file can be archived a little late.
+ */
+static int
+check_gap(struct catalog *catalog, const json_t *plan)
+{
+	const char *missing = json_text(plan, "missing_wal");
+	struct run *run = catalog->engine.run;
+	json_t *again;
+	bool stays;
+
+	if (missing[0] == '\0')
+		return 0;
+	if (catalog_read(catalog) != 0 ||
+	    (again = plan_make(catalog, NULL, false)) == NULL)
+		return -1;
+	stays = strcmp(json_text(again, "missing_wal"), missing) == 0;
+	json_decref(again);
+	return !stays ? 0 : fail(run->errmsg, MISSING_WAL_FORMAT "; take a backup "
+	    "with failoverctl backup", missing);
+}
+
+json_t *
+verb_test(struct run *run)
+{
+	static struct catalog catalog;
+	struct copy copy = { .run = run, .port = TEST_PORT, .beside = true,
+	    .is_test = true };
+	char dir[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	json_t *plan, *data = NULL;
+	const char *how = "";
+
+	(void)setpriority(PRIO_PROCESS, 0, NICEST);
+	(void)syscall(SYS_ioprio_set, 1, 0, IO_LOWEST);
+	/* Only a later WAL file shows that the newest ones are missing. */
+	archive_the_present(run);
+	if (catalog_open(run, (size_t)json_number_of(run->order, "number"),
+	    &catalog) != 0 || (plan = plan_make(&catalog, NULL, false)) == NULL)
+		return NULL;
+	if (copy_choose_directory(run, "", ".restore-test", dir) == 0 &&
+	    check_room(run, dir, plan) == 0 &&
+	    copy_begin(&copy, RESTORED_TEST, dir, json_number_of(plan,
+	    "bytes")) == 0 && copy_restore(&copy, &catalog.engine, plan) == 0 &&
+	    examine(&copy, &catalog.engine.spec, &how) == 0 &&
+	    check_gap(&catalog, plan) == 0)
+		data = json_pack("{s:o}", "text", json_sprintf("%s restored on %s "
+		    "and read by %s%s", json_text(plan, "label"), run->conf.node,
+		    how, copy.notes));
+	/* If that fails the agent tries again, and says why. */
+	(void)restored_discard(&run->pg, RESTORED_TEST, errmsg);
+	json_decref(plan);
+	return data;
+}

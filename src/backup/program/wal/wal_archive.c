@@ -1,0 +1,193 @@
+/*
+ * wal_archive.c - fetches segments from the archive and reads their records.
+ *
+ * Must never take damaged WAL for WAL without commits.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "postgres/postgres_wal_walk.h"
+#include "wal_scan.h"
+
+#define CACHE_FILES	4
+#define CACHE_BYTES	(UINT32_C(64) * 1024 * 1024)
+#define SAY_EVERY	64	/* files */
+
+/* The files are unlinked already.  A free slot has timeline 0. */
+static struct cached {
+	struct wal_range file;
+	int fd;
+} cache[CACHE_FILES];
+
+struct reader {
+	struct wal_walk walk;
+	const struct wal_span *span;
+	bool (*visit)(void *arg, const struct decoded_record *record);
+	void *arg;
+	struct decoded_record record;
+	uint8_t *body;
+	size_t len, room;
+	const char *error;
+};
+
+static void
+release(struct cached *slot)
+{
+	if (slot->file.timeline != 0)
+		(void)close(slot->fd);
+	*slot = (struct cached){ 0 };
+}
+
+void
+wal_archive_release(void)
+{
+	for (size_t i = 0; i < CACHE_FILES; i++)
+		release(&cache[i]);
+}
+
+static long long
+distance(const struct cached *slot, struct wal_range file)
+{
+	return slot->file.timeline == 0 ? INT64_MAX :
+	    llabs((long long)(slot->file.from.value - file.from.value));
+}
+
+/* Returns a descriptor that belongs to the cache, or -1. */
+static int
+fetch(struct catalog *catalog, struct wal_range file)
+{
+	const uint32_t bytes = catalog->stock.segment_bytes;
+	const size_t slots = bytes > CACHE_BYTES / CACHE_FILES ? 2 :
+	    CACHE_FILES;
+	struct run *run = catalog->engine.run;
+	char name[WAL_NAME_MAX], path[CONF_PATH_MAX];
+	struct cached *slot = cache;
+	static unsigned fetched;
+	int result;
+
+	for (size_t i = 0; i < slots; i++) {
+		if (cache[i].file.timeline == file.timeline &&
+		    distance(&cache[i], file) == 0)
+			return cache[i].fd;
+		if (distance(&cache[i], file) > distance(slot, file))
+			slot = &cache[i];
+	}
+	release(slot);
+	if (++fetched % SAY_EVERY == 0)
+		run_say(run, "searching the archive: %u files read", fetched);
+	if (run_scratch(run, wal_name(file, bytes, name), path) != 0)
+		return -1;
+	result = engine_get(&catalog->engine, name, path);
+	if (result != 0)
+		return result != 1 ? -1 : fail(run->errmsg, "%s has just left "
+		    "the archive", name);
+	slot->fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (slot->fd == -1)
+		return fail(run->errmsg, "could not open file \"%s\": %s", path,
+		    strerror(errno));
+	(void)unlink(path);
+	slot->file = file;
+	return slot->fd;
+}
+
+static void
+keep_bytes(void *arg, const uint8_t *bytes, size_t len)
+{
+	struct reader *r = arg;
+	uint8_t *larger;
+
+	if (r->record.lsn.value != r->walk.start)
+		r->len = 0;
+	r->record.lsn.value = r->walk.start;
+	if (r->len + len >= r->room) {
+		larger = realloc(r->body, 2 * (r->len + len) + 1);
+		if (larger == NULL) {
+			r->error = "out of memory";
+			return;
+		}
+		r->body = larger;
+		r->room = 2 * (r->len + len) + 1;
+	}
+	memcpy(r->body + r->len, bytes, len);
+	r->len += len;
+}
+
+static void
+visit_record(void *arg)
+{
+	struct reader *r = arg;
+
+	if (r->error != NULL || r->walk.start < r->span->from.value ||
+	    r->walk.start >= r->span->to.value)
+		return;
+	if (!wal_decode((struct slice){ r->walk.header, WAL_RECORD_HEADER },
+	    (struct slice){ r->body, r->len }, &r->record))
+		r->error = "a record has an unknown format";
+	else if (!r->visit(r->arg, &r->record))
+		r->error = "out of memory";
+}
+
+/* The last record of the span may end in a later segment. */
+static bool
+needs_page(const struct reader *r, uint64_t address)
+{
+	return r->error == NULL && address < r->span->reach.value &&
+	    r->walk.start < r->span->to.value && (address < r->span->to.value ||
+	    (r->walk.left > 0 && r->walk.read != UINT32_MAX));
+}
+
+static int
+read_segment(struct reader *r, lsn_t begin)
+{
+	struct catalog *catalog = r->span->era->catalog;
+	const uint32_t bytes = catalog->stock.segment_bytes;
+	const struct wal_range file = lineage_file(&r->span->era->lineage,
+	    begin, bytes);
+	const int fd = fetch(catalog, file);
+	static uint8_t page[WAL_PAGE_BYTES_MAX];
+	struct wal_page_header first = { 0 };
+	char name[WAL_NAME_MAX];
+	bool valid = true;
+
+	if (fd == -1)
+		return -1;
+	if (!wal_read_first_header(fd, file, catalog->system_identifier,
+	    &first))
+		r->error = "its header is invalid";
+	r->walk.switched = false;
+	for (uint32_t at = 0; valid && at < bytes && !r->walk.switched &&
+	    needs_page(r, begin.value + at); at += first.page_bytes)
+		valid = pread(fd, page, first.page_bytes, at) ==
+		    (ssize_t)first.page_bytes &&
+		    wal_walk_page(&r->walk, page, begin.value + at, &first);
+	/* Only in the last segment may the WAL simply end. */
+	if (!valid && file.to.value < r->span->reach.value)
+		r->error = "it is damaged";
+	return r->error == NULL ? 0 : fail(catalog->engine.run->errmsg, "could "
+	    "not read archived WAL file %s: %s", wal_name(file, bytes, name),
+	    r->error);
+}
+
+int
+wal_archive_read(const struct wal_span *span,
+    bool (*visit)(void *arg, const struct decoded_record *record), void *arg)
+{
+	const struct catalog *catalog = span->era->catalog;
+	struct reader r = { .span = span, .visit = visit, .arg = arg,
+		.record.major = catalog->major };
+	lsn_t at = wal_segment_begin(span->from, catalog->stock.segment_bytes);
+	int result = 0;
+
+	wal_walk_begin(&r.walk);
+	r.walk.on_bytes = keep_bytes;
+	r.walk.on_record = visit_record;
+	r.walk.arg = &r;
+	for (; result == 0 && needs_page(&r, at.value);
+	    at.value += catalog->stock.segment_bytes)
+		result = read_segment(&r, at);
+	free(r.body);
+	return result;
+}

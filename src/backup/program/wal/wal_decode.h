@@ -1,0 +1,108 @@
+/*
+ * wal_decode.h - the parts of a WAL record of PostgreSQL 13 to 18.
+ *
+ * The layouts are those of xlogrecord.h, xact.h, bufpage.h and htup_details.h,
+ * in this host's byte order.  pg_waldump cannot serve instead: it prints no
+ * catalog rows, and its text differs between versions.
+ */
+#ifndef FAILOVER_BACKUP_WAL_DECODE_H
+#define FAILOVER_BACKUP_WAL_DECODE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "core/lsn.h"
+
+#define WAL_BLOCKS_MAX		33
+#define HEAP_PAGE_MAX		32768
+#define GLOBAL_TABLESPACE	1664
+#define ROW_COLUMNS_MASK	0x07ffU	/* of t_infomask2 */
+
+enum record_type {
+	RECORD_OTHER,
+	RECORD_COMMIT,			/* also COMMIT PREPARED */
+	RECORD_ABORT,
+	RECORD_PREPARE,
+	RECORD_ABORT_PREPARED,
+	RECORD_CHECKPOINT,
+	RECORD_SHUTDOWN,
+	RECORD_END_OF_RECOVERY,
+	RECORD_RESTORE_POINT,
+	RECORD_RUNNING_XACTS,
+	RECORD_DROP_DATABASE,
+	RECORD_CREATE_TABLESPACE,
+	RECORD_DROP_TABLESPACE,
+	RECORD_RELATION_MAP,
+	RECORD_INSERT,
+	RECORD_DELETE,
+	RECORD_UPDATE,
+	RECORD_INPLACE
+};
+
+/* Bytes that belong to somebody else.  data is NULL after an overrun. */
+struct slice {
+	const uint8_t *data;
+	size_t len;
+};
+
+enum image_method { IMAGE_PLAIN, IMAGE_PGLZ, IMAGE_LZ4, IMAGE_ZSTD };
+
+struct record_block {
+	uint32_t tablespace, database, file, number;
+	uint32_t fork, hole_offset;
+	enum image_method method;
+	struct slice image, data;
+};
+
+struct decoded_record {
+	lsn_t lsn;
+	unsigned major;			/* the version of PostgreSQL */
+	uint32_t xid, info;
+	enum record_type type;
+	bool may_touch_heap;
+	size_t block_count;
+	struct record_block blocks[WAL_BLOCKS_MAX];
+	struct slice main;
+};
+
+struct transaction_end {
+	int64_t at_us;			/* Unix time */
+	uint32_t xid, database;
+	struct slice subtransactions;	/* 4 bytes each */
+	struct slice files;		/* removed ones, 12 bytes each */
+	bool changes_catalog;
+	bool changes_directories;	/* of a database or tablespace */
+};
+
+struct heap_page {
+	size_t size;
+	uint32_t row_count;
+	uint8_t bytes[HEAP_PAGE_MAX];
+};
+
+/* Removes len bytes from the front of *from and returns them. */
+struct slice slice_take(struct slice *from, size_t len);
+/* The number of 1, 2 or 4 bytes at this offset; 0 if the slice ends before. */
+uint32_t slice_number(struct slice slice, size_t offset, size_t width);
+uint64_t slice_number64(struct slice slice, size_t offset);
+uint32_t slice_take_number(struct slice *from, size_t width);
+
+/* The caller has set lsn and major.  False if the record is malformed. */
+bool	wal_decode(struct slice header, struct slice body,
+	    struct decoded_record *record);
+/* False unless the record commits, aborts or prepares a transaction. */
+bool	wal_decode_end(const struct decoded_record *record,
+	    struct transaction_end *end);
+/* The Unix time of the TimestampTz at this offset. */
+int64_t	wal_decode_time(struct slice slice, size_t offset);
+
+/* ---- wal_image.c ---- */
+/* False unless the block has the image of a table's page that can be read. */
+bool	wal_image_read(const struct record_block *block,
+	    struct heap_page *page);
+/* The column data of a row, counted from 1; empty if there is no such row. */
+struct slice wal_image_row(const struct heap_page *page, uint32_t number,
+	    uint32_t *columns);
+
+#endif

@@ -1,0 +1,1018 @@
+/*
+ * check_judge.c - from what a node is like to what is wrong with it, and how
+ * to put it right.
+ *
+ * Pure.  A fact that could not be learned is never taken for a good one: it
+ * is said to be unknown, or the check that covers it fails.  Every finding
+ * that is not a pass names what to do.
+ */
+#include "check/check.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "core/report.h"
+#include "core/shorten.h"
+#include "core/state.h"
+
+#define DAY_S			86400
+#define CERTIFICATE_WARN_S	(60 * DAY_S)
+#define CERTIFICATE_FAIL_S	(7 * DAY_S)
+#define PASSWORD_WARN_S		(60 * DAY_S)
+#define STATUS_INTERVAL_MAX_S	10
+#define WAL_KEEP_MIN_MB		64
+#define COPY_SENDERS		2	/* of one pg_basebackup */
+#define OTHER_SLOT_BYTES	(UINT64_C(64) << 20)
+#define ARCHIVE_STILL_MS	28000	/* of two looks of `status` */
+#define CLOCK_WARN_US		INT64_C(1000000)
+#define CLOCK_FAIL_US		INT64_C(60000000)
+
+#define RELOAD_TOO	" SELECT pg_reload_conf();"
+
+enum who { NODE, MEMBER };
+enum shown { NEVER, WARN = CHECK_WARN, FAIL = CHECK_FAIL };
+
+static const struct {
+	const char *name;
+	enum who who;
+	enum shown shown;
+	const char *danger;
+} checks[CHECK_COUNT] = {
+#define X(symbol, name, who, shown, danger) { name, who, shown, danger },
+	CHECK_LIST(X)
+#undef X
+};
+
+const char *
+check_name(unsigned id)
+{
+	return id < CHECK_COUNT ? checks[id].name : "unknown";
+}
+
+const char *
+check_danger(unsigned id)
+{
+	return id < CHECK_COUNT ? checks[id].danger : NULL;
+}
+
+const char *
+check_level_name(enum check_level level)
+{
+	static const char *const names[] = { "none", "pass", "warn", "fail" };
+
+	return level <= CHECK_FAIL ? names[level] : "unknown";
+}
+
+bool
+check_is_shown(const char *name, const char *level)
+{
+	unsigned id, l;
+
+	for (id = 0; id < CHECK_COUNT; id++)
+		if (strcmp(checks[id].name, name) == 0)
+			break;
+	if (id == CHECK_COUNT || checks[id].shown == NEVER)
+		return false;
+	for (l = (unsigned)checks[id].shown; l <= CHECK_FAIL; l++)
+		if (strcmp(check_level_name((enum check_level)l), level) == 0)
+			return true;
+	return false;
+}
+
+uint32_t
+check_dangers(const struct check_finding findings[CHECK_COUNT])
+{
+	uint32_t bits = 0;
+	unsigned id;
+
+	for (id = 0; id < CHECK_COUNT && id < 32; id++)
+		if (checks[id].danger != NULL &&
+		    findings[id].level == CHECK_FAIL)
+			bits |= UINT32_C(1) << id;
+	return bits;
+}
+
+/* ---- saying it ---- */
+
+__attribute__((format(printf, 2, 3)))
+static void
+pass(struct check_finding *finding, const char *format, ...)
+{
+	va_list ap;
+
+	finding->level = CHECK_PASS;
+	finding->fix[0] = '\0';
+	va_start(ap, format);
+	shorten_vformat(finding->text, sizeof(finding->text), format, ap);
+	va_end(ap);
+}
+
+/* A worse finding replaces a better one; of two alike the first stays. */
+__attribute__((format(printf, 4, 5)))
+static void
+say(struct check_finding *finding, enum check_level level, const char *fix,
+    const char *format, ...)
+{
+	va_list ap;
+
+	if (finding->level >= level)
+		return;
+	finding->level = level;
+	snprintf(finding->fix, sizeof(finding->fix), "%s", fix);
+	va_start(ap, format);
+	shorten_vformat(finding->text, sizeof(finding->text), format, ap);
+	va_end(ap);
+}
+
+static bool
+is_set_to(const struct check_facts *f, enum check_setting setting,
+    const char *value)
+{
+	return strcmp(f->setting[setting], value) == 0;
+}
+
+static long
+number_of(const struct check_facts *f, enum check_setting setting)
+{
+	return strtol(f->setting[setting], NULL, 10);
+}
+
+/* A setting that only a restart changes is given its default again. */
+static void
+say_reset(const struct check_facts *f, struct check_finding *finding,
+    enum check_level level, const char *setting, const char *text)
+{
+	char fix[CHECK_FIX_MAX + 1];
+
+	snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM RESET %s; "
+	    "Then: failoverctl restart %s", setting, f->node);
+	say(finding, level, fix, "%s", text);
+}
+
+/* ---- what the promise rests on ---- */
+
+static void
+judge_on(const struct check_facts *f, enum check_setting setting,
+    const char *name, const char *without, struct check_finding *finding)
+{
+	char fix[CHECK_FIX_MAX + 1];
+
+	pass(finding, "%s is on", name);
+	if (is_set_to(f, setting, "on"))
+		return;
+	snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM RESET %s;"
+	    RELOAD_TOO " Take \"%s\" out of \"%.300s\" if it is there.", name,
+	    name, f->config_file);
+	say(finding, CHECK_FAIL, fix, "%s is %s: %s", name,
+	    f->setting[setting][0] != '\0' ? f->setting[setting] : "unknown",
+	    without);
+}
+
+static void
+judge_commit(const struct check_facts *f, struct check_finding *finding)
+{
+	bool async = f->durability == DURABILITY_ASYNC;
+	const char *value = f->setting[SETTING_synchronous_commit];
+	bool off = strcmp(value, "off") == 0;
+	bool low = off || strcmp(value, "local") == 0 ||
+	    strcmp(value, "remote_write") == 0;
+	char fix[CHECK_FIX_MAX + 1];
+
+	pass(finding, "synchronous_commit is %s", value);
+	if (off || (low && !async)) {
+		snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM RESET "
+		    "synchronous_commit;" RELOAD_TOO " Take it out of "
+		    "\"%.300s\" if it is there. Sessions that can bear a "
+		    "loss may set it for themselves.", f->config_file);
+		say(finding, async ? CHECK_WARN : CHECK_FAIL, fix, async ?
+		    "synchronous_commit is %s: commits are acknowledged "
+		    "before they are on disk" : "synchronous_commit is %s: "
+		    "commits are acknowledged before a standby has them on "
+		    "disk, a failover can lose them", value);
+	}
+	if (f->commit_low.name[0] != '\0' && !async) {
+		snprintf(fix, sizeof(fix), "If that is not on purpose: ALTER "
+		    "%.150s RESET synchronous_commit;", f->commit_low.name);
+		say(finding, CHECK_WARN, fix, "%s for %s%s: its commits can "
+		    "be lost in a failover", f->commit_low.value,
+		    f->commit_low.name, f->commit_low.count > 1 ?
+		    " and others" : "");
+	}
+}
+
+static void
+judge_wal_level(const struct check_facts *f, struct check_finding *finding)
+{
+	char text[128];
+
+	pass(finding, "wal_level is %s", f->setting[SETTING_wal_level]);
+	if (is_set_to(f, SETTING_wal_level, "replica") ||
+	    is_set_to(f, SETTING_wal_level, "logical"))
+		return;
+	snprintf(text, sizeof(text), "wal_level is %s: nothing can follow "
+	    "this server", f->setting[SETTING_wal_level]);
+	say_reset(f, finding, CHECK_FAIL, "wal_level", text);
+}
+
+static void
+judge_rewind(const struct check_facts *f, struct check_finding *finding)
+{
+	bool checksums = is_set_to(f, SETTING_data_checksums, "on");
+
+	pass(finding, checksums ? "data checksums are on" :
+	    "wal_log_hints is on");
+	if (!checksums && !is_set_to(f, SETTING_wal_log_hints, "on"))
+		say_reset(f, finding, CHECK_FAIL, "wal_log_hints", "neither "
+		    "wal_log_hints nor data checksums are on: pg_rewind "
+		    "cannot be used, a former primary has to be copied anew");
+}
+
+static void
+judge_status_interval(const struct check_facts *f,
+    struct check_finding *finding)
+{
+	static const char fix[] = "On this node: ALTER SYSTEM RESET "
+	    "wal_receiver_status_interval;" RELOAD_TOO;
+	long seconds = number_of(f, SETTING_wal_receiver_status_interval);
+
+	pass(finding, "wal_receiver_status_interval is %ld s", seconds);
+	if (seconds <= 0)
+		say(finding, CHECK_FAIL, fix, "wal_receiver_status_interval "
+		    "is 0: commits wait for the sender's ping");
+	else if (seconds > STATUS_INTERVAL_MAX_S)
+		say(finding, CHECK_WARN, fix, "wal_receiver_status_interval "
+		    "is %ld s: what a standby has is known too late",
+		    seconds);
+}
+
+static void
+judge_overridden(const struct check_facts *f, struct check_finding *finding)
+{
+	bool by_system = strstr(f->overridden.value,
+	    "postgresql.auto.conf") != NULL;
+	char fix[CHECK_FIX_MAX + 1];
+
+	pass(finding, "the settings of failoverd are in force");
+	/* What stands behind an error is not read, and nothing is lost yet. */
+	if (!f->has_our_file && !f->conf_blocked) {
+		snprintf(fix, sizeof(fix), "Add as the last line of "
+		    "\"%.250s\": include '%.250s', then: SELECT "
+		    "pg_reload_conf();", f->config_file, f->owned_file);
+		say(finding, CHECK_FAIL, fix, "postgresql.conf does not "
+		    "include the settings of failoverd");
+	}
+	if (f->overridden.name[0] == '\0')
+		return;
+	if (by_system)
+		snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM RESET "
+		    "%s;" RELOAD_TOO, f->overridden.name);
+	else
+		snprintf(fix, sizeof(fix), "Take \"%s\" out of \"%.250s\", "
+		    "or put it before the include of failoverd's file, then: "
+		    "SELECT pg_reload_conf();", f->overridden.name,
+		    f->overridden.value);
+	say(finding, CHECK_FAIL, fix, "%s%s overridden by \"%s\"",
+	    f->overridden.name, f->overridden.count > 1 ?
+	    " and other settings of failoverd are" : ", a setting of "
+	    "failoverd, is", f->overridden.value);
+}
+
+static void
+judge_hba(const struct check_facts *f, struct check_finding *finding)
+{
+	char fix[CHECK_FIX_MAX + 1], restart[CHECK_FIX_MAX + 1];
+
+	/* The file is failoverd's, and made anew by either. */
+	snprintf(fix, sizeof(fix), "failoverctl reload %s", f->node);
+	snprintf(restart, sizeof(restart), "failoverctl restart %s", f->node);
+	pass(finding, "the replication role needs its password");
+	if (!f->hba_file_is_ours)
+		say(finding, CHECK_FAIL, restart, "hba_file in force is not "
+		    "\"%.180s\"", f->hba_file);
+	if (f->hba_weak.name[0] != '\0')
+		say(finding, CHECK_FAIL, fix, "line %.20s of \"%.100s\" lets "
+		    "the replication role in by \"%.40s\", without its "
+		    "password", f->hba_weak.name, f->hba_file,
+		    f->hba_weak.value);
+	if (!f->hba_has_reject)
+		say(finding, CHECK_FAIL, fix, "\"%.100s\" has lost the "
+		    "lines that keep strangers from the replication role",
+		    f->hba_file);
+	if (f->hba_error.name[0] != '\0')
+		say(finding, CHECK_FAIL, fix, "line %.20s of \"%.100s\" is "
+		    "wrong, so that no change of it is taken: %.100s",
+		    f->hba_error.name, f->hba_file, f->hba_error.value);
+	if (f->login_without == LOGIN_ACCEPTED)
+		say(finding, CHECK_FAIL, fix, "the replication role is let "
+		    "in without its password");
+	if (f->hba_user_error[0] != '\0')
+		say(finding, CHECK_WARN, "Correct that line; the file is "
+		    "taken over by itself.", "%s", f->hba_user_error);
+}
+
+/* ---- what works less well without ---- */
+
+static void
+judge_conf(const struct check_facts *f,
+    struct check_finding findings[CHECK_COUNT])
+{
+	struct check_finding *finding = &findings[CHECK_CONF_ERROR];
+	char fix[CHECK_FIX_MAX + 1];
+
+	pass(finding, "the configuration files have no errors");
+	if (f->conf_blocked)
+		snprintf(fix, sizeof(fix), "Correct it, and it is taken over "
+		    "by itself.");
+	else
+		snprintf(fix, sizeof(fix), "Correct it, then: failoverctl "
+		    "reload %s", f->node);
+	/* It reaches failoverd's own settings, too. */
+	if (f->conf_error.name[0] != '\0')
+		say(finding, f->conf_blocked || !f->conf_kept ? CHECK_FAIL :
+		    CHECK_WARN, fix, "%.120s is wrong, %s: %s",
+		    f->conf_error.name, !f->conf_kept ? "PostgreSQL would not "
+		    "start again" : f->conf_blocked ? "so that no change of "
+		    "any setting is taken" : "what was read before stays in "
+		    "force", f->conf_error.value);
+	if (f->system_refused[0] != '\0') {
+		snprintf(fix, sizeof(fix), "Set again by ALTER SYSTEM what is "
+		    "right of it, then remove that file.");
+		say(finding, CHECK_WARN, fix, "PostgreSQL did not start with "
+		    "what ALTER SYSTEM had set; that was put into \"%.140s\"",
+		    f->system_refused);
+	}
+	finding = &findings[CHECK_PENDING_RESTART];
+	pass(finding, "no setting waits for a restart");
+	if (f->pending.name[0] != '\0') {
+		snprintf(fix, sizeof(fix), "failoverctl restart %s; or, for "
+		    "all that wait: failoverctl restart --rolling --pending",
+		    f->node);
+		say(finding, CHECK_WARN, fix, "%s%s a restart of PostgreSQL",
+		    f->pending.name, f->pending.count > 1 ?
+		    " and other settings wait for" : " waits for");
+	}
+	finding = &findings[CHECK_RESTART_AFTER_CRASH];
+	pass(finding, "restart_after_crash is off");
+	if (!is_set_to(f, SETTING_restart_after_crash, "off"))
+		say(finding, CHECK_FAIL, "On this node: ALTER SYSTEM RESET "
+		    "restart_after_crash;" RELOAD_TOO, "restart_after_crash "
+		    "is on: after a crash clients see what no standby has "
+		    "acknowledged");
+}
+
+static void
+judge_senders(const struct check_facts *f,
+    struct check_finding findings[CHECK_COUNT])
+{
+	struct check_finding *finding = &findings[CHECK_WALSENDERS];
+	long senders = number_of(f, SETTING_max_wal_senders);
+	long slots = number_of(f, SETTING_max_replication_slots);
+	long needed = (long)f->other_data_members;
+	char text[TEXT_MAX_LEN + 1];
+
+	pass(finding, "max_wal_senders is %ld, %ld can follow", senders,
+	    needed);
+	if (senders < needed || senders == 0) {
+		snprintf(text, sizeof(text), "max_wal_senders is %ld: %ld "
+		    "members have to follow this one if it is primary",
+		    senders, needed);
+		say_reset(f, finding, CHECK_FAIL, "max_wal_senders", text);
+	} else if (senders < needed + COPY_SENDERS) {
+		snprintf(text, sizeof(text), "max_wal_senders is %ld: enough "
+		    "for the %ld members that may follow, but not for a copy "
+		    "besides", senders, needed);
+		say_reset(f, finding, CHECK_WARN, "max_wal_senders", text);
+	}
+	finding = &findings[CHECK_SLOTS];
+	pass(finding, "max_replication_slots is %ld, %ld are needed", slots,
+	    needed);
+	if (slots < needed || slots == 0) {
+		snprintf(text, sizeof(text), "max_replication_slots is %ld: a "
+		    "slot is needed for each of %ld other members", slots,
+		    needed);
+		say_reset(f, finding, CHECK_FAIL, "max_replication_slots",
+		    text);
+	}
+}
+
+static void
+judge_wal_kept(const struct check_facts *f, struct check_finding *finding)
+{
+	long keep = number_of(f, SETTING_wal_keep_size);
+	const char *member = f->slot_member[0] != '\0' ? f->slot_member :
+	    "NODE";
+	char fix[CHECK_FIX_MAX + 1];
+
+	pass(finding, "wal_keep_size is %ld MB, no slot has lost WAL", keep);
+	if (f->slot_lost.name[0] != '\0' &&
+	    strcmp(f->slot_lost.value, "lost") == 0) {
+		snprintf(fix, sizeof(fix), "failoverctl reclone %s", member);
+		say(finding, CHECK_FAIL, fix, "slot %s has lost WAL that its "
+		    "member needs", f->slot_lost.name);
+	} else if (f->slot_lost.name[0] != '\0') {
+		snprintf(fix, sizeof(fix), "Start the agent of %s, or on this "
+		    "node: ALTER SYSTEM SET max_slot_wal_keep_size = '...';"
+		    RELOAD_TOO, member);
+		say(finding, CHECK_WARN, fix, "slot %s is about to lose WAL "
+		    "that its member needs", f->slot_lost.name);
+	}
+	if (keep < WAL_KEEP_MIN_MB)
+		say(finding, CHECK_WARN, "On this node: ALTER SYSTEM RESET "
+		    "wal_keep_size;" RELOAD_TOO, "wal_keep_size is %ld MB: a "
+		    "standby that changes its primary may find WAL gone",
+		    keep);
+}
+
+/* Its user is away for a moment, or for ever. */
+static void
+judge_other_slots(const struct check_facts *f, struct check_finding *finding)
+{
+	char fix[CHECK_FIX_MAX + 1];
+	unsigned i;
+
+	pass(finding, "no slot of others holds back WAL for nobody");
+	for (i = 0; i < f->other_count; i++) {
+		const struct check_other *slot = &f->others[i];
+
+		if (slot->active || slot->kept_bytes < OTHER_SLOT_BYTES)
+			continue;
+		snprintf(fix, sizeof(fix), "Start what streams by it; if that "
+		    "is gone for ever, on this node: SELECT "
+		    "pg_drop_replication_slot('%s');", slot->name);
+		say(finding, CHECK_WARN, fix, "nobody uses the replication "
+		    "slot %s, which holds back %llu MB of WAL", slot->name,
+		    (unsigned long long)(slot->kept_bytes >> 20));
+	}
+}
+
+/* Names a holder of xmin, and says how to release it. */
+static void
+describe_holder(const struct xmin_holder *holder, char name[128],
+    char fix[CHECK_FIX_MAX + 1])
+{
+	const size_t size = CHECK_FIX_MAX + 1;
+
+	snprintf(name, 128, "the %s%s replication slot %s",
+	    holder->active ? "" : "inactive ",
+	    holder->kind == XMIN_LOGICAL ? "logical" : "physical",
+	    holder->name);
+	if (holder->kind == XMIN_WALSENDER) {
+		snprintf(name, 128, "the feedback to walsender %s",
+		    holder->name);
+		snprintf(fix, size, "End the oldest transaction on its "
+		    "standby, or turn hot_standby_feedback off there. To find "
+		    "that standby, on this node: SELECT application_name, "
+		    "client_addr FROM pg_stat_replication WHERE pid = %s;",
+		    holder->name);
+	} else if (holder->active && holder->member[0] != '\0') {
+		snprintf(name, 128, "the feedback of standby %s",
+		    holder->member);
+		snprintf(fix, size, "On %s, end the oldest transaction (see "
+		    "backend_xmin in pg_stat_activity), drop an unused slot "
+		    "(see pg_replication_slots), or let replay catch up.",
+		    holder->member);
+	} else if (holder->active)
+		snprintf(fix, size, "%s", holder->kind == XMIN_LOGICAL ?
+		    "Find out why its consumer does not catch up." :
+		    "End the oldest transaction on the standby that uses it, "
+		    "or turn hot_standby_feedback off there.");
+	else if (holder->kept)
+		snprintf(fix, size, "failoverd could not clear its xmin; the "
+		    "log of this node's agent says why.");
+	else
+		snprintf(fix, size, "Start its consumer; if that is gone for "
+		    "good, on this node: SELECT "
+		    "pg_drop_replication_slot('%s');", holder->name);
+}
+
+/* The slots of a standby reach the primary only by the standby's feedback. */
+static void
+judge_vacuum(const struct check_facts *f, struct check_finding *finding)
+{
+	const struct xmin_holder *holder = xmin_holders_worst(&f->xmin_holders);
+	char name[128], fix[CHECK_FIX_MAX + 1];
+
+	pass(finding, "replication does not hold back VACUUM");
+	if (holder == NULL || (!f->is_primary && !f->sends_feedback))
+		return;
+	describe_holder(holder, name, fix);
+	say(finding, CHECK_WARN, fix, "%s has held back VACUUM%s for %lld min, "
+	    "by %u transactions", name,
+	    holder->xmin == 0 ? " of the system catalogs" : "",
+	    (long long)(holder->held_ms / 60000), xmin_holder_age(holder));
+}
+
+static void
+judge_logical(const struct check_facts *f, struct check_finding *finding)
+{
+	if (f->other_data_members == 0)
+		return;
+	pass(finding, "no logical slot would be lost by a failover");
+	if (f->logical.name[0] == '\0')
+		return;
+	say(finding, CHECK_WARN, f->pg_major >= 19 && !is_set_to(f,
+	    SETTING_wal_level, "logical") ? "Set wal_level = logical on every "
+	    "node and restart them; the slot needs failover => true, too." :
+	    f->pg_major >= 17 ? "Make it again with "
+	    "failover => true (a subscription: ALTER SUBSCRIPTION ... SET "
+	    "(failover = true))." : "After a failover make it again on the "
+	    "new primary, and have its consumer copy the data anew; "
+	    "PostgreSQL 17 keeps such slots.", "logical slot %s%s not "
+	    "survive a failover", f->logical.name, f->logical.count > 1 ?
+	    " and others do" : " does");
+}
+
+/* The archiver ends with some errors without a word in pg_stat_archiver. */
+static void
+judge_archiver(const struct check_facts *f, struct check_finding *finding)
+{
+	static const char fix[] = "Look into the log file of PostgreSQL for "
+	    "what archive_command says.";
+
+	if (!f->is_primary && !is_set_to(f, SETTING_archive_mode, "always"))
+		return;
+	if (f->archive_error[0] != '\0')
+		say(finding, CHECK_WARN, fix, "archive_command fails, and WAL "
+		    "piles up until it works: %s", f->archive_error);
+	else if (f->archiver.name[0] != '\0')
+		say(finding, CHECK_WARN, fix, "segment %s could not be "
+		    "archived: WAL piles up until it can", f->archiver.name);
+	else if (f->unarchived_ms >= ARCHIVE_STILL_MS)
+		say(finding, CHECK_WARN, fix, "nothing is archived: %s has "
+		    "been waiting for %lld s, %u files in all",
+		    f->unarchived_first, (long long)f->unarchived_ms / 1000,
+		    f->unarchived);
+	else if (f->archive_refuses)
+		say(finding, CHECK_WARN, "Make it succeed if the same file is "
+		    "there, as failoverd-archive -d does.", "archive_command "
+		    "fails for a file that it has archived already; after a "
+		    "failover the last ones are pushed again");
+}
+
+static void
+judge_archive(const struct check_facts *f, struct check_finding *finding)
+{
+	if (is_set_to(f, SETTING_archive_mode, "off")) {
+		pass(finding, "archive_mode is off");
+		/* The others are compared with the primary. */
+		if (f->archive_command[0] != '\0' && f->is_primary)
+			say(finding, CHECK_WARN, "On every node: ALTER SYSTEM "
+			    "SET archive_mode = on; Then: failoverctl restart "
+			    "--rolling", "archive_command is set, but "
+			    "archive_mode is off: nothing is archived");
+		return;
+	}
+	pass(finding, "archive_mode is %s", f->setting[SETTING_archive_mode]);
+	if (f->setting[SETTING_archive_command][0] == '\0' &&
+	    f->setting[SETTING_archive_library][0] == '\0')
+		say(finding, CHECK_WARN, "failoverctl config set "
+		    "archive_command='...'; or set archive_mode to off.",
+		    "archive_mode is on without an archive_command: WAL "
+		    "piles up on the primary");
+	if (f->no_program[0] != '\0')
+		say(finding, CHECK_WARN, "Install it on this node, or correct "
+		    "the command: failoverctl config set "
+		    "archive_command='...'", "archive_command cannot work: "
+		    "there is no program \"%.100s\"", f->no_program);
+	judge_archiver(f, finding);
+	/* "true" is how archiving is held ready, to need no restart later. */
+	if (f->is_primary && f->other_data_members > 0 &&
+	    f->archive_command[0] == '\0' &&
+	    strchr(f->setting[SETTING_archive_command], '%') != NULL)
+		say(finding, CHECK_WARN, "failoverctl config set "
+		    "archive_command='...'", "archive_command is set on this "
+		    "node, not for the cluster: a failover may leave a hole in "
+		    "the archive");
+}
+
+static void
+judge_password(const struct check_facts *f, struct check_finding *finding)
+{
+	static const char fix[] = "failoverctl rotate replication-password";
+	const char *kind = f->role.value;
+	int64_t left = f->role_until_s - f->now_s;
+	char restart[NAME_MAX_LEN + 64];
+
+	pass(finding, "the replication role has a SCRAM password");
+	/* Whoever is primary makes it when its agent begins. */
+	snprintf(restart, sizeof(restart), "failoverctl agent-restart %s",
+	    f->primary);
+	if (f->role.name[0] == '\0')
+		say(finding, CHECK_FAIL, restart, "there is no role "
+		    "\"failoverd_replication\"");
+	else if (strcmp(kind, "scram") != 0)
+		say(finding, CHECK_FAIL, strcmp(kind, "disabled") == 0 ?
+		    "On the primary: ALTER ROLE failoverd_replication LOGIN "
+		    "REPLICATION;" : fix, strcmp(kind, "disabled") == 0 ?
+		    "the replication role may not log in or not replicate" :
+		    strcmp(kind, "none") == 0 ?
+		    "the replication role has no password" :
+		    "the password of the replication role is not stored as "
+		    "SCRAM");
+	else if (f->role_until_s != 0 && left < PASSWORD_WARN_S)
+		say(finding, left <= 0 ? CHECK_FAIL : CHECK_WARN,
+		    "On the primary: ALTER ROLE failoverd_replication VALID "
+		    "UNTIL 'infinity';", left <= 0 ? "the password of the "
+		    "replication role has expired" : "the password of the "
+		    "replication role expires in %lld days",
+		    (long long)(left / DAY_S));
+	else if (f->login_with == LOGIN_REFUSED)
+		say(finding, CHECK_FAIL, fix, "the replication role cannot "
+		    "log in with the password of this node");
+}
+
+/* ---- the host ---- */
+
+static void
+judge_host(const struct check_facts *f,
+    struct check_finding findings[CHECK_COUNT])
+{
+	struct check_finding *finding = &findings[CHECK_START_CONF];
+	char fix[CHECK_FIX_MAX + 1];
+	/* Until its data are there nothing of it is taken over. */
+	bool ours = f->has_data && f->files_known && f->server_expected;
+
+	if (ours && f->start_conf[0] != '\0') {
+		pass(finding, "start.conf is disabled");
+		snprintf(fix, sizeof(fix), "On this node: echo disabled > "
+		    "%.500s", f->start_conf);
+		if (strcmp(f->start_word, "disabled") != 0)
+			say(finding, CHECK_FAIL, fix, "start.conf says "
+			    "\"%s\": the operating system may start this "
+			    "PostgreSQL as a second primary", f->start_word);
+	}
+	finding = &findings[CHECK_SERVICE];
+	if (ours) {
+		pass(finding, "no service starts PostgreSQL besides failoverd");
+		snprintf(fix, sizeof(fix), "On this node, as root: systemctl "
+		    "disable %s", f->service);
+		if (f->service[0] != '\0')
+			say(finding, CHECK_FAIL, fix, "%s starts this "
+			    "PostgreSQL when the host boots: it would be a "
+			    "second primary", f->service);
+	}
+	finding = &findings[CHECK_GUARD];
+	if (f->has_data && f->server_answered) {
+		pass(finding, "PostgreSQL runs inside its guard");
+		snprintf(fix, sizeof(fix), "failoverctl restart %s", f->node);
+		if (!f->guarded)
+			say(finding, CHECK_FAIL, fix, "PostgreSQL runs, but "
+			    "not inside a guard: it cannot be fenced");
+	}
+}
+
+/* What makes room there, by what is on it. */
+static const char *
+room_for(unsigned kind)
+{
+	if (kind == SPACE_STATE)
+		return "Make room: an agent that cannot write what is agreed "
+		    "upon takes no part in it.";
+	if (kind == SPACE_WAL)
+		return "Make room, or find out what keeps the WAL: SELECT "
+		    "slot_name, active, wal_status FROM pg_replication_slots; "
+		    "SELECT * FROM pg_stat_archiver;";
+	return "Make room: a full disk stops PostgreSQL.";
+}
+
+static void
+judge_space(const struct check_facts *f, unsigned kind,
+    struct check_finding *finding)
+{
+	const struct disks_place *place = &f->disk[kind];
+	struct space space = place->space;
+	char text[TEXT_MAX_LEN + 1];
+
+	if (space.total_bytes == 0) {
+		say(finding, CHECK_WARN, "Look whether it is mounted.",
+		    "the space of \"%.180s\" is not known", place->path);
+		return;
+	}
+	space.level = (uint8_t)space_judge(&space, SPACE_ENOUGH,
+	    kind == SPACE_WAL ? f->wal_needed : 0, f->disk_warn_ms);
+	if (space.level == SPACE_ENOUGH)
+		return;
+	space_sentence(kind, &space, text, sizeof(text));
+	say(finding, space.level == SPACE_OUT ? CHECK_FAIL : CHECK_WARN,
+	    room_for(kind), "%.100s (\"%.140s\")", text, place->path);
+}
+
+static void
+judge_disk(const struct check_facts *f, struct check_finding *finding)
+{
+	unsigned i;
+
+	if (!f->files_known) {
+		say(finding, CHECK_FAIL, "Look at the disks of this host: "
+		    "dmesg, df, iostat.", "a disk did not answer within "
+		    "%d ms", CHECK_DEADLINE_MS);
+		return;
+	}
+	pass(finding, "there is room");
+	for (i = 0; i < SPACE_COUNT; i++)
+		if (f->disk[i].path[0] != '\0')
+			judge_space(f, i, finding);
+}
+
+/* Who makes the next one. */
+static void
+describe_renewal(const struct check_facts *f, bool is_ca, bool is_over,
+    char fix[CHECK_FIX_MAX + 1])
+{
+	const char *over = is_over ? " Members stay connected, new nodes are "
+	    "refused." : "";
+
+	if (f->ca_elsewhere && is_ca)
+		snprintf(fix, CHECK_FIX_MAX + 1, "It is your own CA, which "
+		    "failoverd cannot exchange.%s", over);
+	else if (f->ca_elsewhere)
+		snprintf(fix, CHECK_FIX_MAX + 1, "\"failoverctl rotate "
+		    "certificate %s\" prints what your CA has to sign; the "
+		    "same with --certificate FILE brings what it has "
+		    "signed.%s", f->node, over);
+	else if (is_ca)
+		snprintf(fix, CHECK_FIX_MAX + 1, "failoverctl rotate ca%s%s",
+		    is_over ? ";" : "", over);
+	else if (is_over)
+		snprintf(fix, CHECK_FIX_MAX + 1, "It renews itself once this "
+		    "node reaches the coordinator and the clocks are "
+		    "right.%s", over);
+	else
+		snprintf(fix, CHECK_FIX_MAX + 1, "failoverctl rotate "
+		    "certificate %s", f->node);
+}
+
+static void
+judge_certificate(const struct check_facts *f, struct check_finding *finding)
+{
+	bool is_ca = f->ca_ends_s < f->certificate_ends_s;
+	int64_t ends = is_ca ? f->ca_ends_s : f->certificate_ends_s;
+	const char *whose = !is_ca ? "the certificate of this node" :
+	    f->ca_elsewhere ? "the certificate of your CA" :
+	    "the certificate of the cluster's own authority";
+	char fix[CHECK_FIX_MAX + 1], date[32];
+	time_t when = (time_t)ends;
+	int64_t left = ends - f->now_s;
+
+	if (!f->files_known)
+		return;
+	if (!f->certificate_known) {
+		snprintf(fix, sizeof(fix), "Restore \"%.400s/tls\", or remove "
+		    "this node and clone it anew.",
+		    f->disk[SPACE_STATE].path);
+		say(finding, CHECK_FAIL, fix, "the certificate cannot be "
+		    "read: %.180s", f->certificate_error);
+		return;
+	}
+	pass(finding, "%s is valid for %lld days", whose,
+	    (long long)(left / DAY_S));
+	describe_renewal(f, is_ca, left <= 0, fix);
+	strftime(date, sizeof(date), "%Y-%m-%d", gmtime(&when));
+	if (f->certificate_begins_s > f->now_s)
+		say(finding, CHECK_FAIL, "On this node: timedatectl set-ntp "
+		    "true; or let chrony set its clock.",
+		    "the certificate of this node is not valid yet");
+	else if (left <= 0)
+		say(finding, CHECK_FAIL, fix, "%s has expired", whose);
+	else if (left < CERTIFICATE_WARN_S)
+		say(finding, left < CERTIFICATE_FAIL_S ? CHECK_FAIL :
+		    CHECK_WARN, fix, "%s expires in %lld days, on %s", whose,
+		    (long long)(left / DAY_S), date);
+}
+
+static void
+judge_ports(const struct check_facts *f, struct check_finding *finding)
+{
+	char fix[CHECK_FIX_MAX + 1];
+	unsigned i, answering = 0;
+
+	for (i = 0; i < f->port_count; i++)
+		answering += f->ports[i].answer == PORT_ANSWERS;
+	if (f->port_count > 0)
+		pass(finding, "%u of %u ports answer", answering,
+		    f->port_count);
+	for (i = 0; i < f->port_count; i++) {
+		const struct check_port *port = &f->ports[i];
+
+		if (port->answer == PORT_ANSWERS)
+			continue;
+		snprintf(fix, sizeof(fix), port->answer == PORT_REFUSED ?
+		    "Start the %s of %s, or correct its address: nothing "
+		    "listens on %s." : "See that the %s of %s runs and that "
+		    "this node may reach %s: firewall, routes.", port->what,
+		    port->node, port->address);
+		say(finding, CHECK_FAIL, fix, "%u of %u ports answer from "
+		    "here; %s of %s at %.120s %s", answering, f->port_count,
+		    port->what, port->node, port->address,
+		    port_answer_name(port->answer));
+	}
+}
+
+/* ---- the node ---- */
+
+static void
+judge_server(const struct check_facts *f,
+    struct check_finding findings[CHECK_COUNT])
+{
+	judge_on(f, SETTING_fsync, "fsync", "commits that were acknowledged "
+	    "are lost when the host crashes", &findings[CHECK_FSYNC]);
+	judge_on(f, SETTING_full_page_writes, "full_page_writes", "a crash of "
+	    "the host can leave torn pages, and pg_rewind cannot be used",
+	    &findings[CHECK_FULL_PAGE_WRITES]);
+	judge_on(f, SETTING_hot_standby, "hot_standby", "a standby cannot be "
+	    "asked where it is", &findings[CHECK_HOT_STANDBY]);
+	judge_commit(f, &findings[CHECK_COMMIT]);
+	judge_wal_level(f, &findings[CHECK_WAL_LEVEL]);
+	judge_rewind(f, &findings[CHECK_REWIND]);
+	judge_status_interval(f, &findings[CHECK_STATUS_INTERVAL]);
+	judge_overridden(f, &findings[CHECK_OVERRIDDEN]);
+	judge_hba(f, &findings[CHECK_HBA]);
+	judge_conf(f, findings);
+	judge_senders(f, findings);
+	judge_wal_kept(f, &findings[CHECK_WAL_KEPT]);
+	judge_other_slots(f, &findings[CHECK_OTHER_SLOTS]);
+	judge_vacuum(f, &findings[CHECK_VACUUM]);
+	judge_logical(f, &findings[CHECK_LOGICAL]);
+	judge_archive(f, &findings[CHECK_ARCHIVE]);
+	judge_password(f, &findings[CHECK_PASSWORD]);
+}
+
+void
+check_judge(const struct check_facts *f,
+    struct check_finding findings[CHECK_COUNT])
+{
+	struct check_finding *server = &findings[CHECK_SERVER];
+	char fix[CHECK_FIX_MAX + 1];
+	unsigned id;
+
+	for (id = 0; id < CHECK_COUNT; id++)
+		if (checks[id].who == NODE)
+			memset(&findings[id], 0, sizeof(findings[id]));
+	if (f->has_data) {
+		pass(server, f->is_primary ? "PostgreSQL answers, primary" :
+		    "PostgreSQL answers, standby");
+		snprintf(fix, sizeof(fix), "failoverctl explain %s; then look "
+		    "into the log file of its PostgreSQL.", f->node);
+		if (!f->server_answered && f->server_expected)
+			say(server, CHECK_FAIL, fix, "PostgreSQL does not "
+			    "answer, so "
+			    "that its settings are not known: %.160s",
+			    f->server_error);
+		else if (!f->server_answered)
+			say(server, CHECK_WARN, "Wait until the copy is done "
+			    "(failoverctl jobs), then check again.",
+			    "PostgreSQL is still being copied");
+		else
+			judge_server(f, findings);
+	}
+	judge_host(f, findings);
+	judge_disk(f, &findings[CHECK_DISK]);
+	judge_certificate(f, &findings[CHECK_CERTIFICATE]);
+	judge_ports(f, &findings[CHECK_PORTS]);
+}
+
+/* ---- one member beside the others ---- */
+
+static void
+judge_clock(const struct check_member *m, struct check_finding *finding)
+{
+	int64_t off = m->offset_us < 0 ? -m->offset_us : m->offset_us;
+
+	/* What the way there and back may explain is not held against it. */
+	off = off > m->error_us ? off - m->error_us : 0;
+	pass(finding, "its clock agrees");
+	if (off > CLOCK_WARN_US)
+		say(finding, off > CLOCK_FAIL_US ? CHECK_FAIL : CHECK_WARN,
+		    "On both hosts: timedatectl set-ntp true; or let chrony "
+		    "set their clocks.", "its clock is "
+		    "%lld.%lld s %s that of the node that was asked",
+		    (long long)(off / 1000000),
+		    (long long)(off / 100000 % 10), m->offset_us < 0 ?
+		    "behind" : "ahead of");
+}
+
+static void
+judge_version(const struct check_member *m, struct check_finding *finding)
+{
+	uint32_t mine = m->server_version, primary = m->primary_version;
+
+	if (mine != 0)
+		pass(finding, "PostgreSQL %u.%u, failoverd %s", mine / 10000,
+		    mine % 10000, m->agent_version);
+	else
+		pass(finding, "failoverd %s", m->agent_version);
+	if (mine != 0 && primary != 0 && mine / 10000 != primary / 10000)
+		say(finding, CHECK_FAIL, "Install the primary's major version "
+		    "on this host and clone it anew.", "PostgreSQL %u here, "
+		    "%u on the primary: it cannot follow", mine / 10000,
+		    primary / 10000);
+	else if (mine != 0 && primary != 0 && mine != primary)
+		say(finding, CHECK_WARN, "Bring every host to the same minor "
+		    "version: standbys first, then failoverctl switchover, "
+		    "then the former primary.", "PostgreSQL %u.%u here, "
+		    "%u.%u on the primary", mine / 10000, mine % 10000,
+		    primary / 10000, primary % 10000);
+	if (strcmp(m->agent_version, m->our_version) != 0)
+		say(finding, CHECK_WARN, "Install the same version of "
+		    "failoverd on every host, then: failoverctl agent-restart "
+		    "--rolling", "failoverd %s here, %s on "
+		    "the node that was asked", m->agent_version,
+		    m->our_version);
+}
+
+static void
+judge_limits(const struct check_member *m, struct check_finding *finding)
+{
+	static const char *const names[] = {
+#define X(name) #name,
+		CHECK_SETTING_LIST(X)
+#undef X
+	};
+	char fix[CHECK_FIX_MAX + 1];
+	unsigned i;
+
+	if (!m->limits_known || !m->primary_known || m->is_primary)
+		return;
+	pass(finding, "it has as much of everything as the primary");
+	for (i = 0; i < CHECK_LIMIT_COUNT; i++) {
+		const char *name = names[CHECK_LIMIT_FIRST + i];
+
+		if (m->limits[i] >= m->primary_limits[i])
+			continue;
+		snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM SET %s "
+		    "= %u; Then: failoverctl restart %s", name,
+		    m->primary_limits[i], m->name);
+		say(finding, CHECK_FAIL, fix, "%s is %u here and %u on the "
+		    "primary: this standby will pause or not start", name,
+		    m->limits[i], m->primary_limits[i]);
+	}
+}
+
+/* Clients and standbys would not get there either, once it is primary. */
+static void
+judge_reached(const struct check_member *m, struct check_finding *finding)
+{
+	char fix[CHECK_FIX_MAX + 1];
+
+	if (!m->answers)
+		return;
+	pass(finding, "the others reach its PostgreSQL");
+	snprintf(fix, sizeof(fix), "See that its listen_addresses has the "
+	    "address of %s, and that no firewall keeps the others out.",
+	    m->pg_address);
+	if (m->unreached_from[0] != '\0')
+		say(finding, CHECK_FAIL, fix, "its PostgreSQL runs, but from "
+		    "%.80s %.100s %s", m->unreached_from, m->pg_address,
+		    m->port_answer);
+}
+
+static void
+judge_archives(const struct check_member *m, struct check_finding *finding)
+{
+	char fix[CHECK_FIX_MAX + 1];
+
+	if (!m->limits_known || !m->primary_known || m->is_primary ||
+	    !m->primary_archives)
+		return;
+	pass(finding, "archive_mode is on, as on the primary");
+	snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM SET "
+	    "archive_mode = on; Then: failoverctl restart %s", m->name);
+	if (!m->archives)
+		say(finding, CHECK_WARN, fix, "archive_mode is off here and "
+		    "on on the primary: after a failover to this node nothing "
+		    "is archived");
+}
+
+void
+check_judge_member(const struct check_member *m,
+    struct check_finding findings[CHECK_COUNT])
+{
+	struct check_finding *agent = &findings[CHECK_AGENT];
+	char fix[CHECK_FIX_MAX + 1];
+	unsigned id;
+
+	for (id = 0; id < CHECK_COUNT; id++)
+		if (checks[id].who == MEMBER)
+			memset(&findings[id], 0, sizeof(findings[id]));
+	if (!m->heard) {
+		snprintf(fix, sizeof(fix), "Start its agent (systemctl start "
+		    "failoverd on the host of %s), or look at the network "
+		    "between; if it is gone for ever: failoverctl remove %s",
+		    m->name, m->name);
+		say(agent, CHECK_FAIL, fix, "its agent did not answer, so "
+		    "that nothing is known of this node");
+		return;
+	}
+	pass(agent, "its agent answers");
+	if (!m->is_self)
+		judge_clock(m, &findings[CHECK_CLOCK]);
+	judge_version(m, &findings[CHECK_VERSION]);
+	if (!m->has_data)
+		return;
+	judge_limits(m, &findings[CHECK_LIMITS]);
+	judge_reached(m, &findings[CHECK_REACHED]);
+	judge_archives(m, &findings[CHECK_ARCHIVES]);
+}

@@ -1,0 +1,337 @@
+/*
+ * check_rows.c - what a PostgreSQL says of itself, for the checks.
+ *
+ * Decides what is asked, and which fact a row is.  Judges nothing.
+ */
+#include "check_rows.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "execute/archiver.h"
+#include "postgres/postgres_way_in.h"
+#include "postgres/probe_sql.h"
+
+/*
+ * One statement, so that the lane of orders is never held up for long.
+ * synchronous_commit is read from the files, because our sessions have their
+ * own.  A wrong value and one that waits for a restart have the same error in
+ * the files; reading these marks the latter as pending.
+ */
+#define SQL_SETTINGS							\
+	"SELECT 'setting', name, setting FROM pg_settings"		\
+	" WHERE name IN ('fsync', 'full_page_writes', 'wal_level',"	\
+	"  'hot_standby', 'wal_log_hints', 'data_checksums',"		\
+	"  'wal_receiver_status_interval', 'restart_after_crash',"	\
+	"  'wal_keep_size', 'archive_mode', 'archive_command',"		\
+	"  'archive_library', 'max_replication_slots',"			\
+	"  'max_connections', 'max_prepared_transactions',"		\
+	"  'max_locks_per_transaction', 'max_wal_senders',"		\
+	"  'max_worker_processes')"					\
+	" UNION ALL SELECT 'setting', 'synchronous_commit', coalesce("	\
+	"  (SELECT setting FROM files WHERE name = 'synchronous_commit'" \
+	"    ORDER BY seqno DESC LIMIT 1), boot_val)"			\
+	"  FROM pg_settings WHERE name = 'synchronous_commit'"		\
+	" UNION ALL SELECT 'pending', name, '' FROM pg_settings"	\
+	"  WHERE pending_restart AND source <> 'command line'"		\
+	" UNION ALL SELECT 'hba_file', current_setting('hba_file'), ''"	\
+	" UNION ALL SELECT 'ours', '', '' FROM files"			\
+	"  WHERE sourcefile = $1"					\
+	" UNION ALL SELECT 'overridden', name, sourcefile FROM ("	\
+	"  SELECT DISTINCT ON (name) name, setting, sourcefile FROM files" \
+	"   WHERE name IN (SELECT name FROM files WHERE sourcefile = $1)" \
+	"   ORDER BY name, seqno DESC) l WHERE sourcefile <> $1"	\
+	"   AND (name, setting) NOT IN (('hot_standby_feedback', 'on'),"	\
+	"    ('archive_mode', 'on'))"					\
+	"   AND name NOT IN (SELECT name FROM pg_settings"		\
+	"    WHERE source = 'command line')"				\
+	" UNION ALL SELECT 'conf_error', CASE WHEN sourceline IS NULL THEN" \
+	"   'the configuration' ELSE format('line %s of \"%s\"',"	\
+	"   sourceline, sourcefile) END, concat_ws(': ', name, error)"	\
+	"  FROM files f WHERE error IS NOT NULL"			\
+	"   AND (error <> 'setting could not be applied'"		\
+	"    OR NOT EXISTS (SELECT FROM pg_settings s"			\
+	"     WHERE s.name = f.name AND s.pending_restart))"		\
+	"   AND NOT " CHECK_SQL_TAKEN_OUT("f")
+
+/*
+ * What its own files say, to start it with while they are refused: of what
+ * waits for a restart what is in force, since nothing is known of the other.
+ */
+#define SQL_KEPT							\
+	" UNION ALL SELECT 'conf_blocked', '', '' FROM files"		\
+	"  HAVING NOT coalesce(bool_or(applied), false)"		\
+	" UNION ALL SELECT 'runs_with_kept', '', '' FROM files"		\
+	"  WHERE sourcefile = $2"					\
+	" UNION ALL SELECT 'kept', l.name, coalesce(s.setting, l.setting)" \
+	"  FROM (SELECT DISTINCT ON (lower(name)) name, setting"	\
+	"    FROM files WHERE sourcefile <> $1"				\
+	"     AND sourcefile !~ '/postgresql[.]auto[.]conf$'"		\
+	"    ORDER BY lower(name), seqno DESC) l"			\
+	"   LEFT JOIN pg_settings s ON s.name = lower(l.name)"		\
+	"    AND s.pending_restart AND s.source <> 'command line'"
+
+#define SQL_HBA								\
+	" UNION ALL SELECT 'hba_error', line_number::text, error"	\
+	"  FROM rules WHERE " PROBE_SQL_HBA_WRONG			\
+	" UNION ALL SELECT 'hba_reject', '', '' FROM rules"		\
+	"  WHERE n = (SELECT n FROM reject)"				\
+	" UNION ALL SELECT 'hba_weak', line_number::text, auth_method"	\
+	"  FROM rules WHERE error IS NULL AND auth_method NOT IN"	\
+	"   ('scram-sha-256', 'md5', 'cert', 'reject')"			\
+	"   AND (user_name && ARRAY['all', '" REPLICATION_ROLE "']"	\
+	"    OR array_to_string(user_name, ' ') ~ '(^| )[+/]')"		\
+	"   AND n < coalesce((SELECT n FROM reject), 2147483647)"
+
+#define SQL_ROLES							\
+	" UNION ALL SELECT 'role', rolname, CASE WHEN NOT rolcanlogin"	\
+	"   OR NOT rolreplication THEN 'disabled'"			\
+	"   WHEN rolpassword IS NULL THEN 'none'"			\
+	"   WHEN rolpassword ~ '^SCRAM-SHA-256[$]' THEN 'scram'"	\
+	"   ELSE 'md5' END"						\
+	"  FROM pg_authid WHERE rolname = '" REPLICATION_ROLE "'"	\
+	" UNION ALL SELECT 'role_until', extract(epoch FROM"		\
+	"   rolvaliduntil)::bigint::text, '' FROM pg_authid"		\
+	"  WHERE rolname = '" REPLICATION_ROLE "'"			\
+	"   AND isfinite(rolvaliduntil)"				\
+	" UNION ALL SELECT 'commit_low', CASE WHEN r.rolname IS NULL THEN" \
+	"   format('DATABASE %I', d.datname) WHEN d.datname IS NULL THEN" \
+	"   format('ROLE %I', r.rolname) ELSE"				\
+	"   format('ROLE %I IN DATABASE %I', r.rolname, d.datname) END, c" \
+	"  FROM pg_db_role_setting s"					\
+	"   LEFT JOIN pg_database d ON d.oid = s.setdatabase"		\
+	"   LEFT JOIN pg_roles r ON r.oid = s.setrole,"			\
+	"   unnest(s.setconfig) c"					\
+	"  WHERE c ~ '^synchronous_commit=(off|local|remote_write)$'"
+
+/*
+ * The rows of xmin_holders_add().  An invalidated slot holds back nothing, and a
+ * synchronized one is named on the primary.
+ */
+#define SQL_XMIN							\
+	"SELECT 'xmin', name, concat_ws(' ', kind, active,"		\
+	"  coalesce(rows_xmin, '0'), coalesce(catalog_xmin, '0'),"	\
+	"  pg_snapshot_xmin(pg_current_snapshot()))"			\
+	" FROM (SELECT slot_name::text, left(slot_type, 1), active, xmin," \
+	"   catalog_xmin FROM pg_replication_slots s"			\
+	"  WHERE coalesce(xmin, catalog_xmin) IS NOT NULL"		\
+	"   AND wal_status IS DISTINCT FROM 'lost'"			\
+	"   AND to_jsonb(s) ->> 'conflicting' IS DISTINCT FROM 'true'"	\
+	"   AND NOT (pg_is_in_recovery()"				\
+	"    AND to_jsonb(s) ->> 'synced' IS NOT DISTINCT FROM 'true')"	\
+	"  UNION ALL SELECT pid::text, 'w', true, backend_xmin, NULL"	\
+	"  FROM pg_stat_replication r WHERE backend_xmin IS NOT NULL"	\
+	"   AND NOT EXISTS (SELECT FROM pg_replication_slots"		\
+	"    WHERE active_pid = r.pid))"				\
+	"  AS holders (name, kind, active, rows_xmin, catalog_xmin)"
+
+/* What changes without anybody having changed a setting. */
+#define SQL_OFTEN							\
+	"SELECT 'slot', slot_name, CASE WHEN active THEN '+'" \
+	"  ELSE '-' END || greatest(pg_wal_lsn_diff(CASE WHEN"		\
+	"   pg_is_in_recovery() THEN pg_last_wal_replay_lsn()"		\
+	"   ELSE pg_current_wal_lsn() END, restart_lsn), 0)::bigint"	\
+	"  FROM pg_replication_slots WHERE restart_lsn IS NOT NULL"	\
+	" UNION ALL SELECT 'other_slot', slot_name, CASE WHEN active"	\
+	"  THEN '+' ELSE '-' END || restart_lsn || ' '"			\
+	"  || greatest(pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery()"	\
+	"   THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END," \
+	"   restart_lsn), 0)::bigint FROM pg_replication_slots"		\
+	"  WHERE slot_type = 'physical' AND NOT temporary"		\
+	"   AND restart_lsn IS NOT NULL AND slot_name !~ '^failoverd_'"	\
+	" UNION ALL SELECT 'slot_lost', slot_name, wal_status"		\
+	"  FROM pg_replication_slots WHERE slot_name ~ '^failoverd_'"	\
+	"   AND (wal_status = 'unreserved' OR"				\
+	"    (wal_status = 'lost' AND NOT pg_is_in_recovery()))"	\
+	"   AND slot_name <> '" ARCHIVE_SLOT "'"			\
+	" UNION ALL SELECT 'logical', slot_name, ''"			\
+	"  FROM pg_replication_slots s WHERE slot_type = 'logical'"	\
+	"   AND NOT temporary AND NOT pg_is_in_recovery()"		\
+	"   AND NOT " PROBE_SQL_SLOT_IS_COPIED				\
+	" UNION ALL SELECT 'archiver', last_failed_wal, ''"		\
+	"  FROM pg_stat_archiver WHERE last_failed_wal IS NOT NULL"	\
+	"   AND last_failed_time > coalesce(last_archived_time,"	\
+	"    '-infinity')"						\
+	" UNION ALL SELECT 'feedback', '', '' WHERE pg_is_in_recovery()" \
+	"  AND current_setting('hot_standby_feedback')::bool"		\
+	" UNION ALL " SQL_XMIN
+
+const char check_rows_all[] =
+	"WITH files AS (SELECT * FROM pg_file_settings),"
+	" rules AS (SELECT row_number() OVER () AS n, *"
+	"  FROM pg_hba_file_rules),"
+	" reject AS (SELECT min(n) AS n FROM rules"
+	"  WHERE auth_method = 'reject' AND address = 'all'"
+	"   AND user_name = ARRAY['" REPLICATION_ROLE "'])"
+	" " SQL_SETTINGS SQL_KEPT SQL_HBA SQL_ROLES
+	" UNION ALL " SQL_OFTEN;
+
+const char check_rows_often[] = SQL_OFTEN;
+
+static void
+take_setting(struct check_facts *facts, const char *name, const char *value)
+{
+	static const char *const names[SETTING_COUNT] = {
+#define X(setting) #setting,
+		CHECK_SETTING_LIST(X)
+#undef X
+	};
+	unsigned i;
+
+	for (i = 0; i < SETTING_COUNT; i++)
+		if (strcmp(names[i], name) == 0)
+			snprintf(facts->setting[i],
+			    sizeof(facts->setting[i]), "%s", value);
+}
+
+static void
+take_remark(struct check_remark *remark, const char *name, const char *value)
+{
+	if (remark->count++ > 0)
+		return;
+	snprintf(remark->name, sizeof(remark->name), "%s", name);
+	snprintf(remark->value, sizeof(remark->value), "%s", value);
+}
+
+/* value: "+" if somebody streams by it, else "-"; then the bytes it keeps. */
+static void
+take_slot(struct check_facts *facts, const char *name, const char *value)
+{
+	struct check_slot *slot = &facts->slots[facts->slot_count];
+
+	if (facts->slot_count == CHECK_SLOTS_MAX || value[0] == '\0')
+		return;
+	snprintf(slot->name, sizeof(slot->name), "%s", name);
+	slot->active = value[0] == '+';
+	slot->kept_bytes = strtoull(value + 1, NULL, 10);
+	facts->slot_count++;
+}
+
+/* value: "+" if somebody streams by it, else "-"; LSN, space, bytes. */
+static void
+take_other_slot(struct check_facts *facts, const char *name,
+    const char *value)
+{
+	struct check_other *slot = &facts->others[facts->other_count];
+	char lsn[LSN_TEXT_MAX];
+	const char *bytes = strchr(value, ' ');
+
+	if (facts->other_count == CHECK_SLOTS_MAX || bytes == NULL)
+		return;
+	snprintf(lsn, sizeof(lsn), "%.*s", (int)(bytes - value - 1),
+	    value + 1);
+	if (lsn_parse(lsn, &slot->from) != 0)
+		return;
+	snprintf(slot->name, sizeof(slot->name), "%s", name);
+	slot->active = value[0] == '+';
+	slot->kept_bytes = strtoull(bytes, NULL, 10);
+	facts->other_count++;
+}
+
+void
+check_rows_take(struct check_facts *facts, const char *kind, const char *name,
+    const char *value)
+{
+	const struct {
+		const char *kind;
+		struct check_remark *remark;
+	} remarks[] = {
+		{ "overridden", &facts->overridden },
+		{ "conf_error", &facts->conf_error },
+		{ "pending", &facts->pending },
+		{ "hba_weak", &facts->hba_weak },
+		{ "hba_error", &facts->hba_error },
+		{ "commit_low", &facts->commit_low },
+		{ "slot_lost", &facts->slot_lost },
+		{ "logical", &facts->logical },
+		{ "archiver", &facts->archiver },
+		{ "role", &facts->role },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(remarks) / sizeof(remarks[0]); i++)
+		if (strcmp(remarks[i].kind, kind) == 0)
+			take_remark(remarks[i].remark, name, value);
+	if (strcmp(kind, "setting") == 0)
+		take_setting(facts, name, value);
+	else if (strcmp(kind, "slot") == 0)
+		take_slot(facts, name, value);
+	else if (strcmp(kind, "other_slot") == 0)
+		take_other_slot(facts, name, value);
+	else if (strcmp(kind, "xmin") == 0)
+		xmin_holders_add(&facts->xmin_holders, name, value);
+	else if (strcmp(kind, "feedback") == 0)
+		facts->sends_feedback = true;
+	else if (strcmp(kind, "ours") == 0)
+		facts->has_our_file = true;
+	else if (strcmp(kind, "conf_blocked") == 0)
+		facts->conf_blocked = true;
+	else if (strcmp(kind, "runs_with_kept") == 0)
+		facts->runs_with_kept = true;
+	else if (strcmp(kind, "hba_reject") == 0)
+		facts->hba_has_reject = true;
+	else if (strcmp(kind, "hba_file") == 0)
+		facts->hba_file_is_ours = strcmp(name, facts->hba_file) == 0;
+	else if (strcmp(kind, "role_until") == 0)
+		facts->role_until_s = strtoll(name, NULL, 10);
+}
+
+/* ---- what is kept ---- */
+
+static bool
+is_often(const char *kind)
+{
+	static const char *const kinds[] = { "slot", "other_slot",
+	    "slot_lost", "logical", "archiver", "feedback", "xmin" };
+	size_t i;
+
+	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (strcmp(kinds[i], kind) == 0)
+			return true;
+	return false;
+}
+
+void
+check_rows_keep(struct check_kept *kept, int row_count,
+    const char *const *rows)
+{
+	FILE *out;
+	int i, column;
+
+	free(kept->text);
+	kept->text = NULL;
+	kept->size = 0;
+	out = open_memstream(&kept->text, &kept->size);
+	if (out == NULL)
+		return;
+	for (i = 0; i < row_count; i++, rows += 3) {
+		if (rows[0] == NULL || strcmp(rows[0], "kept") == 0 ||
+		    is_often(rows[0]))
+			continue;
+		for (column = 0; column < 3; column++)
+			fprintf(out, "%s%c", rows[column] != NULL ?
+			    rows[column] : "", '\0');
+	}
+	if (fclose(out) != 0) {
+		free(kept->text);
+		kept->text = NULL;
+		kept->size = 0;
+	}
+}
+
+bool
+check_rows_recall(const struct check_kept *kept, struct check_facts *facts)
+{
+	const char *at = kept->text, *name, *value;
+
+	if (kept->size == 0)
+		return false;
+	while (at < kept->text + kept->size) {
+		name = at + strlen(at) + 1;
+		value = name + strlen(name) + 1;
+		check_rows_take(facts, at, name, value);
+		at = value + strlen(value) + 1;
+	}
+	return true;
+}

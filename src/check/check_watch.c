@@ -1,0 +1,172 @@
+/*
+ * check_watch.c - the coordinator looks at all members all the time.
+ *
+ * Keeps what the last round has found, for `status` to say before a failover
+ * meets it.  Judges nothing; whoever is no coordinator knows nothing.
+ */
+#include "check/check_round.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "check/other_slots.h"
+#include "checker.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
+
+#define ROUND_MS	15000	/* `status` is to know within a minute */
+#define FRESH_US	INT64_C(600000000)	/* a primary so young may lack
+					 * a slot of the one before */
+
+struct check_watch {
+	bool asking;
+	bool restarting;		/* a restart job was seen running */
+	monotime_t asked;
+	json_t *nodes;			/* as check_round() gives them */
+	struct other_slots slots;
+};
+
+static const json_t *
+checks_of(const json_t *nodes, const char *node)
+{
+	const char *name;
+	size_t i;
+
+	for (i = 0; i < json_array_size(nodes); i++) {
+		name = json_string_value(json_object_get(json_array_get(nodes,
+		    i), "name"));
+		if (name != NULL && strcmp(name, node) == 0)
+			return json_object_get(json_array_get(nodes, i),
+			    "checks");
+	}
+	return NULL;
+}
+
+/* Its text may count, and is another one each time. */
+static bool
+is_known(const json_t *checks, const char *name)
+{
+	const json_t *check;
+	size_t i;
+
+	for (i = 0; i < json_array_size(checks); i++) {
+		check = json_array_get(checks, i);
+		if (strcmp(json_text(check, "check"), name) == 0)
+			return check_is_shown(name, json_text(check, "level"));
+	}
+	return false;
+}
+
+/* Once, when it is found. */
+static void
+log_news(const json_t *before, const json_t *nodes)
+{
+	const json_t *checks, *check, *known;
+	const char *node, *name;
+	size_t i, j;
+
+	for (i = 0; i < json_array_size(nodes); i++) {
+		node = json_text(json_array_get(nodes, i), "name");
+		checks = json_object_get(json_array_get(nodes, i), "checks");
+		known = checks_of(before, node);
+		for (j = 0; j < json_array_size(checks); j++) {
+			check = json_array_get(checks, j);
+			name = json_text(check, "check");
+			if (check_is_shown(name, json_text(check, "level")) &&
+			    !is_known(known, name))
+				log_warning("check", "%s: %s", node,
+				    json_text(check, "text"));
+		}
+	}
+}
+
+void
+check_watch_take(struct checker *checker, const json_t *nodes)
+{
+	struct check_watch *watch = checker->rounds;
+
+	if (watch == NULL || !raftio_may_decide(checker->local->raftio))
+		return;
+	log_news(watch->nodes, nodes);
+	json_decref(watch->nodes);
+	watch->nodes = json_deep_copy(nodes);
+	watch->asked = checker->local->now;
+}
+
+void
+check_watch_slots(struct checker *checker, const json_t *primary,
+    const json_t *left)
+{
+	const struct reign *reign = state_reign(&checker->local->state);
+
+	/* Those of observed standbys go when these are adopted. */
+	if (checker->rounds != NULL && reign != NULL && reign->opened &&
+	    state_watched_members(&checker->local->state) == 0 &&
+	    raftio_may_decide(checker->local->raftio))
+		other_slots_heard(&checker->rounds->slots, reign->epoch,
+		    primary, left, reign->record.cause != CAUSE_FOUNDED &&
+		    reign->record.begun_us > clock_wall_us() - FRESH_US);
+}
+
+json_t *
+check_watch_orders(const struct checker *checker, bool primary)
+{
+	if (checker->rounds == NULL ||
+	    !raftio_may_decide(checker->local->raftio))
+		return json_null();
+	return other_slots_orders(&checker->rounds->slots, primary);
+}
+
+static void
+round_done(void *arg, json_t *nodes)
+{
+	struct checker *checker = arg;
+
+	checker->rounds->asking = false;
+	json_decref(nodes);
+}
+
+/* A restart may have turned archive_mode on; status must not ask for another. */
+static void
+recheck_after_restart(struct check_watch *watch, const struct state *state)
+{
+	const bool restarting = state_running_job(state, JOB_RESTART) != NULL;
+
+	if (watch->restarting && !restarting && is_known(checks_of(watch->nodes,
+	    state_reign(state)->name), "archive"))
+		watch->asked = monotime_never();
+	watch->restarting = restarting;
+}
+
+void
+check_watch_turn(struct checker *checker)
+{
+	struct check_watch *watch = checker->rounds;
+
+	if (local_self(checker->local) == 0 ||
+	    !raftio_may_decide(checker->local->raftio)) {
+		if (watch != NULL && watch->nodes != NULL) {
+			json_decref(watch->nodes);
+			watch->nodes = NULL;
+		}
+		return;
+	}
+	if (watch == NULL)
+		watch = checker->rounds = calloc(1, sizeof(*watch));
+	if (watch != NULL && !watch->asking)
+		recheck_after_restart(watch, &checker->local->state);
+	if (watch == NULL || watch->asking || (!monotime_is_never(
+	    watch->asked) && monotime_diff_ms(checker->local->now,
+	    watch->asked) < ROUND_MS))
+		return;
+	watch->asking = true;
+	watch->asked = checker->local->now;
+	check_round(checker, true, round_done, checker);
+}
+
+const json_t *
+check_watch_of(const struct checker *checker, const char *node)
+{
+	return checker->rounds != NULL ?
+	    checks_of(checker->rounds->nodes, node) : NULL;
+}

@@ -1,0 +1,374 @@
+/*
+ * cmd_adopt.c - failoverctl adopt: an observed node becomes failoverd's, or is
+ * given back.
+ *
+ * Looks, says, asks, waits for the other manager to end, and then gives one order.
+ * Must never give it a second time once it has been agreed upon.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../adopt_tls.h"
+#include "../argument.h"
+#include "../cli.h"
+#include "../interrupt.h"
+#include "../text_adopt.h"
+#include "lib/clock.h"
+#include "lib/json_text.h"
+#include "net/control.h"
+
+#define LOOK_MS		50
+#define MANAGER_LOOK_MS	100
+#define MANAGER_MS	600000	/* without --timeout */
+#define PASSES_MS	5000	/* of what passes by itself */
+#define UNHEARD_MS	60000	/* without an agent or a coordinator */
+
+struct adoption {
+	struct cli *cli;
+	const char *node;
+	bool undo;
+	json_t *state;		/* adopt-state, before */
+	json_t *looks;		/* {node: adopt-look} */
+	struct answer answer;
+};
+
+static bool
+flag(const json_t *object, const char *key)
+{
+	return json_is_true(json_object_get(object, key));
+}
+
+/* Its data, to be released; NULL: a->answer says why not. */
+static json_t *
+ask(struct adoption *a, const char *cmd, json_t *args)
+{
+	json_t *data;
+
+	answer_clear(&a->answer);
+	if (cli_call(a->cli, cmd, args, NULL, &a->answer) != EXIT_DONE)
+		return NULL;
+	data = json_incref(answer_data(&a->answer));
+	answer_clear(&a->answer);
+	return data != NULL ? data : json_object();
+}
+
+static json_t *
+ask_state(struct adoption *a)
+{
+	return ask(a, "adopt-state", json_pack("{s:s}", "node", a->node));
+}
+
+static int
+order(struct adoption *a, bool dry_run)
+{
+	answer_clear(&a->answer);
+	return cli_call(a->cli, "adopt", json_pack("{s:s,s:b,s:b,s:b}", "node",
+	    a->node, "undo", a->undo, "force", cli_has(a->cli, "--force"),
+	    "dry_run", dry_run), dry_run ? NULL : "status", &a->answer);
+}
+
+/* An agent that has just begun, or a report that is on its way. */
+static bool
+passes(const struct adoption *a, int64_t since_ms)
+{
+	return a->answer.exit == EXIT_REFUSED && flag(answer_data(&a->answer),
+	    "passes") && clock_now_ms() - since_ms < PASSES_MS;
+}
+
+/* ---- before ---- */
+
+static bool
+is_allowed(struct adoption *a)
+{
+	int64_t begun = clock_now_ms();
+
+	while (order(a, true) != EXIT_DONE)
+		if (!passes(a, begun) || !cli_look_again(a->cli, MANAGER_LOOK_MS))
+			return false;
+	answer_clear(&a->answer);
+	return true;
+}
+
+/* Whoever must be heard, the coordinator has said. */
+static bool
+look_at_nodes(struct adoption *a, bool whole)
+{
+	json_t *name, *look;
+	const char *node;
+	size_t i;
+	bool own;
+
+	json_array_foreach(json_object_get(a->state, "nodes"), i, name) {
+		node = json_string_value(name);
+		own = strcmp(node, a->node) == 0;
+		look = ask(a, "adopt-look", json_pack("{s:s,s:b,s:b}", "node", node,
+		    "whole", whole && (own || flag(a->state, "primary")),
+		    "dry_run", 1));
+		if (look == NULL && (own || a->answer.exit == ANSWER_INTERRUPTED))
+			return false;
+		if (look != NULL && json_object_get(a->looks, node) == NULL)
+			json_object_set(a->looks, node, look);
+		else if (look != NULL)
+			json_object_update(json_object_get(a->looks, node), look);
+		json_decref(look);
+	}
+	answer_clear(&a->answer);
+	return true;
+}
+
+static bool
+is_unhindered(struct adoption *a, bool dry_run)
+{
+	const json_t *own = json_object_get(a->looks, a->node);
+	const char *unpaused = text_adopt_unpaused(a->looks);
+
+	if (json_number_of(own, "failed") > 0)
+		answer_set(&a->answer, EXIT_REFUSED, json_text(own, "hint"), "%s: %s",
+		    a->node, json_text(own, "first"));
+	else if (unpaused != NULL && !dry_run)
+		answer_set(&a->answer, EXIT_REFUSED, flag(json_object_get(a->looks,
+		    unpaused), "runs") ? "Run \"patronictl pause --wait\" first." :
+		    "Start it there, and run \"patronictl pause --wait\".",
+		    "Patroni on %s is not paused: it would promote another node, and "
+		    "stop PostgreSQL when it ends", unpaused);
+	else
+		return true;
+	return false;
+}
+
+/* The commands of the server, then what was typed. */
+static bool
+take_settings(struct adoption *a, json_t *typed, bool dry_run)
+{
+	const char *name;
+	json_t *value, *done;
+
+	json_object_foreach(json_object_get(json_object_get(a->looks, a->node),
+	    "settings"), name, value) {
+		done = json_object_get(typed, name) != NULL ? json_null() : ask(a,
+		    "config-set", json_pack("{s:{s:O},s:b}", "set", name, value,
+		    "dry_run", dry_run));
+		if (done == NULL && dry_run)
+			cli_note("%s is not made a setting of the cluster: %s", name,
+			    answer_text(&a->answer));
+		json_decref(done);
+	}
+	answer_clear(&a->answer);
+	if (json_object_size(typed) == 0)
+		return true;
+	done = ask(a, "config-set", json_pack("{s:O,s:b}", "set", typed, "dry_run",
+	    dry_run));
+	json_decref(done);
+	return done != NULL;
+}
+
+static bool
+await_managers(struct adoption *a)
+{
+	char text[ERRMSG_MAX], said[ERRMSG_MAX] = "";
+	int64_t begun = clock_now_ms();
+
+	while (text_adopt_running(a->looks, text, sizeof(text))) {
+		if (a->cli->wait && strcmp(text, said) != 0)
+			cli_note("waiting for %s", text);
+		memcpy(said, text, sizeof(said));
+		if (!a->cli->wait || !cli_look_again(a->cli, MANAGER_LOOK_MS) ||
+		    (a->cli->until_ms == 0 && clock_now_ms() - begun > MANAGER_MS)) {
+			answer_set(&a->answer, EXIT_REFUSED, "Run this again then.",
+			    "nothing is adopted before that: %s", text);
+			return false;
+		}
+		if (!look_at_nodes(a, false) && a->answer.exit != EXIT_CANNOT_TELL)
+			return false;
+	}
+	return is_unhindered(a, false);
+}
+
+/* ---- the order, and its end ---- */
+
+static void
+tell_end(struct adoption *a, const json_t *state)
+{
+	bool well = flag(state, "observed") == a->undo;
+	char hint[256] = "";
+
+	if (!well)
+		snprintf(hint, sizeof(hint), "Run failoverctl status to see how it "
+		    "is; its agent's log has more.");
+	else if (a->undo && flag(state, "primary"))
+		snprintf(hint, sizeof(hint), "Nothing fails over until its manager "
+		    "runs again; failover-takeover(7) has the steps.");
+	else if (!a->undo && json_text(state, "next")[0] != '\0')
+		snprintf(hint, sizeof(hint), "Next: failoverctl adopt %s",
+		    json_text(state, "next"));
+	answer_clear(&a->answer);
+	answer_set(&a->answer, well ? EXIT_DONE : EXIT_BEGUN_FAILED, hint[0] != '\0' ?
+	    hint : NULL, "%s", json_text(state, "outcome"));
+}
+
+/* What it is at is what was asked for. */
+static bool
+is_under_way(const struct adoption *a, const json_t *state)
+{
+	return strcmp(json_text(state, "being"), a->undo ? "given back" :
+	    "adopted") == 0;
+}
+
+/*
+ * Until it is agreed upon; false: a->answer says why not.  Of an answer that was
+ * lost with a coordinator, the state tells.
+ */
+static bool
+give_order(struct adoption *a)
+{
+	int64_t begun = clock_now_ms(), since = begun;
+	json_t *state;
+	bool agreed;
+
+	while (order(a, false) != EXIT_DONE) {
+		if (a->answer.exit == EXIT_BEGUN_FAILED ||
+		    a->answer.exit == EXIT_CANNOT_TELL)
+			since = clock_now_ms();
+		/* After a lost answer the order itself may be in the way. */
+		else if (since == begun ? !passes(a, since) :
+		    clock_now_ms() - since > PASSES_MS)
+			return false;
+		if (clock_now_ms() - begun > UNHEARD_MS ||
+		    !cli_look_again(a->cli, LOOK_MS))
+			return false;
+		state = ask_state(a);
+		agreed = json_number_of(state, "index") > json_number_of(a->state,
+		    "index");
+		json_decref(state);
+		if (agreed)
+			break;
+	}
+	return true;
+}
+
+/* Agents and coordinators may come and go meanwhile. */
+static void
+await_end(struct adoption *a)
+{
+	int64_t heard = clock_now_ms();
+	json_t *state;
+	bool over = false;
+
+	while (!over && a->cli->wait && clock_now_ms() - heard < UNHEARD_MS &&
+	    cli_look_again(a->cli, LOOK_MS)) {
+		state = ask_state(a);
+		if (state != NULL)
+			heard = clock_now_ms();
+		over = json_number_of(state, "index") > json_number_of(a->state,
+		    "index") && json_text(state, "being")[0] == '\0';
+		if (over)
+			tell_end(a, state);
+		json_decref(state);
+	}
+	if (over)
+		return;
+	answer_clear(&a->answer);
+	answer_set(&a->answer, a->cli->wait ? EXIT_BEGUN_FAILED : EXIT_DONE, "Run "
+	    "failoverctl status to see how far it is.", "%s is being %s", a->node,
+	    a->undo ? "given back" : "adopted");
+}
+
+static bool
+prepare(struct adoption *a, json_t *settings, bool dry_run)
+{
+	struct cli *cli = a->cli;
+	struct tls_plan tls = { 0 };
+	char question[200];
+
+	if (!is_allowed(a) || !look_at_nodes(a, !a->undo))
+		return false;
+	if (!cli->json)
+		text_adopt_preview(dry_run ? stdout : stderr, a->node, a->looks,
+		    flag(a->state, "primary"), a->undo);
+	if (!a->undo && (!is_unhindered(a, dry_run) ||
+	    !adopt_tls_plan_observed(cli, &tls, a->node, flag(a->state, "primary"),
+	    a->looks, settings, &a->answer) || !take_settings(a, settings, true)))
+		return false;
+	if (dry_run) {
+		answer_set(&a->answer, EXIT_DONE, NULL, "nothing was changed");
+		json_object_set(a->answer.object, "data", a->looks);
+		return false;
+	}
+	snprintf(question, sizeof(question), "PostgreSQL on %s is restarted once to "
+	    "%s. Go on?", a->node, a->undo ? "give it back" : "adopt it");
+	if (cli_confirm(cli, question, &a->answer) != 0)
+		return false;
+	interrupt_begin();
+	return a->undo || (adopt_tls_apply(cli, &tls, &a->answer) &&
+	    take_settings(a, settings, false) && await_managers(a));
+}
+
+static void
+run(struct adoption *a, json_t *settings)
+{
+	bool dry_run = cli_has(a->cli, "--dry-run");
+
+	a->state = ask_state(a);
+	if (a->state == NULL)
+		return;
+	if (json_text(a->state, "being")[0] == '\0' &&
+	    flag(a->state, "observed") == a->undo)
+		answer_set(&a->answer, EXIT_DONE, NULL, "%s is %s already", a->node,
+		    a->undo ? "only observed" : "failoverd's");
+	else if (is_under_way(a, a->state) && dry_run)
+		answer_set(&a->answer, EXIT_DONE, NULL, "%s is being %s already",
+		    a->node, json_text(a->state, "being"));
+	else if (is_under_way(a, a->state) || (prepare(a, settings, dry_run) &&
+	    give_order(a)))
+		await_end(a);
+}
+
+static int
+cmd_adopt(struct cli *cli)
+{
+	struct adoption a = { .cli = cli, .undo = cli_has(cli, "--undo") };
+	char errmsg[ERRMSG_MAX];
+	json_t *settings;
+
+	if (!cli_node(cli, 1, &a.node))
+		return EXIT_USAGE_ERROR;
+	if (cli_has(cli, a.undo ? "--set" : "--force"))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--force goes with "
+		    "--undo alone, and --set without it");
+	settings = argument_object(cli, "--set", errmsg);
+	if (settings == NULL)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	a.looks = json_object();
+	run(&a, settings);
+	json_decref(settings);
+	json_decref(a.looks);
+	json_decref(a.state);
+	return cli_finish(cli, &a.answer);
+}
+
+static const struct option_rule adopt_options[] = {
+	{ "--set", "SETTING=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "a setting of the cluster, not with --undo" },
+	{ "--undo", .help = "give the node back, so that it is only observed" },
+	{ "--force",
+	    .help = "with --undo: go on although another node is the primary "
+	    "now" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_adopt = {
+	.name = "adopt",
+	.run = cmd_adopt,
+	.usage = "NODE [--dry-run] [--undo]",
+	.help = "take over a node that is observed, or give it back",
+	.about = "The primary first, then each standby; --undo goes the "
+	    "other way. Says what is kept and what is not, asks, waits until "
+	    "the other manager has ended everywhere, and restarts PostgreSQL "
+	    "once. See failover-takeover(7).",
+	.options = adopt_options,
+	.args_min = 1,
+	.args_max = 1,
+	.first = "NODE",
+};

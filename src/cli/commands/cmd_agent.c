@@ -1,0 +1,363 @@
+/*
+ * cmd_agent.c - agent-restart and set: the agents, and the tags of nodes.
+ *
+ * Owns the order of a rolling restart.  It goes on only when the agent before
+ * is back and every voter is reached again, so that no majority is lost.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../argument.h"
+#include "../cli.h"
+#include "../interrupt.h"
+#include "core/limits.h"
+#include "core/tags.h"
+#include "core/typed.h"
+#include "net/control.h"
+
+#define BACK_MS		60000	/* until a restarted agent must be back */
+#define LOOK_MS		200
+
+struct restart {
+	char node[NAME_MAX_LEN + 1];
+	json_int_t start;		/* of the agent before */
+};
+
+static json_t *
+node_args(const char *node)
+{
+	return node != NULL ? json_pack("{s:s}", "node", node) :
+	    json_object();
+}
+
+/* EXIT_DONE with who it is, since when it runs, and what failed. */
+static int
+ping(struct cli *cli, const char *node, struct answer *answer)
+{
+	return cli_call(cli, "ping", node_args(node), NULL, answer);
+}
+
+/* Not answering is no failure here: it may be under way. */
+static int
+look_at(struct cli *cli, const struct restart *restart,
+    struct answer *answer, bool *back)
+{
+	json_t *data;
+	const char *failure;
+	int status = ping(cli, restart->node, answer);
+
+	*back = false;
+	if (status == ANSWER_INTERRUPTED)
+		return -1;
+	data = answer_data(answer);
+	if (status != EXIT_DONE) {
+		answer_clear(answer);
+		return 0;
+	}
+	failure = json_string_value(json_object_get(data, "failure"));
+	*back = json_integer_value(json_object_get(data, "start")) !=
+	    restart->start;
+	if (!*back && failure != NULL) {
+		char text[512];
+
+		snprintf(text, sizeof(text), "%s", failure);
+		answer_clear(answer);
+		answer_set(answer, EXIT_BEGUN_FAILED, "It goes on as it was; "
+		    "nothing of PostgreSQL was touched.", "the agent of %s "
+		    "was not restarted: %s", restart->node, text);
+		return -1;
+	}
+	answer_clear(answer);
+	return 0;
+}
+
+/* 0, or -1 with the answer set. */
+static int
+await_back(struct cli *cli, const struct restart *restart,
+    struct answer *answer)
+{
+	int waited;
+	bool back;
+
+	for (waited = 0; waited < BACK_MS; waited += LOOK_MS) {
+		if (look_at(cli, restart, answer, &back) == -1)
+			return -1;
+		if (back)
+			return 0;
+		interrupt_poll(-1, 0, LOOK_MS);
+		if (interrupt_signal() != 0)
+			break;
+	}
+	answer_set(answer, EXIT_BEGUN_FAILED, "Look at the log of that agent "
+	    "and run failoverctl status.", "the agent of %s was asked to "
+	    "restart and is not back", restart->node);
+	return -1;
+}
+
+static int
+restart_one(struct cli *cli, const char *node, struct answer *answer)
+{
+	struct restart restart;
+	const char *name;
+
+	if (ping(cli, node, answer) != EXIT_DONE)
+		return -1;
+	name = json_string_value(json_object_get(answer_data(answer),
+	    "node"));
+	snprintf(restart.node, sizeof(restart.node), "%s", name != NULL ?
+	    name : "");
+	restart.start = json_integer_value(json_object_get(answer_data(
+	    answer), "start"));
+	answer_clear(answer);
+	if (cli_call(cli, "agent-restart", node_args(restart.node), "status",
+	    answer) != EXIT_DONE)
+		return -1;
+	answer_clear(answer);
+	if (!cli->wait) {
+		cli_note("%s: asked", restart.node);
+		return 0;
+	}
+	if (await_back(cli, &restart, answer) == -1)
+		return -1;
+	cli_note("%s: the agent was restarted", restart.node);
+	return 0;
+}
+
+/* Is every agent heard, and a coordinator there? */
+static bool
+is_complete(const json_t *status)
+{
+	const json_t *node;
+	size_t i;
+
+	if (!json_is_false(json_object_get(status, "stale")) ||
+	    !json_is_string(json_object_get(status, "coordinator")))
+		return false;
+	json_array_foreach(json_object_get(status, "nodes"), i, node)
+		if (!json_is_true(json_object_get(node, "reachable")))
+			return false;
+	return true;
+}
+
+/* 0 with the status in answer, or -1. */
+static int
+await_complete(struct cli *cli, struct answer *answer)
+{
+	int waited, status;
+
+	for (waited = 0; waited < BACK_MS; waited += LOOK_MS) {
+		status = cli_call(cli, "status", NULL, NULL, answer);
+		if (status == ANSWER_INTERRUPTED)
+			return -1;
+		if (is_complete(answer_data(answer)))
+			return 0;
+		answer_clear(answer);
+		interrupt_poll(-1, 0, LOOK_MS);
+		if (interrupt_signal() != 0)
+			break;
+	}
+	answer_set(answer, EXIT_REFUSED, "Run failoverctl status to see who "
+	    "is missing.", "not every agent is heard by a coordinator, so "
+	    "none is restarted now");
+	return -1;
+}
+
+/* While it is being promoted it is a standby, the only one without a slot. */
+static bool
+is_next_primary(const json_t *node)
+{
+	const char *role = json_string_value(json_object_get(node, "role"));
+
+	return role != NULL && strcmp(role, "standby") == 0 &&
+	    json_is_null(json_object_get(node, "slot"));
+}
+
+static int
+role_rank(const json_t *status, const json_t *node)
+{
+	const char *name = json_string_value(json_object_get(node, "name"));
+	const char *primary = json_string_value(json_object_get(status,
+	    "primary"));
+	const char *coordinator = json_string_value(json_object_get(status,
+	    "coordinator"));
+
+	if ((primary != NULL && name != NULL && strcmp(primary, name) == 0) ||
+	    is_next_primary(node))
+		return 2;
+	return coordinator != NULL && name != NULL &&
+	    strcmp(coordinator, name) == 0 ? 1 : 0;
+}
+
+/* The others, the coordinator, the primary: as they were at the beginning. */
+static json_t *
+rolling_order(const json_t *status)
+{
+	json_t *order = json_array(), *node;
+	size_t i;
+	int rank;
+
+	for (rank = 0; rank <= 2; rank++)
+		json_array_foreach(json_object_get(status, "nodes"), i, node)
+			if (role_rank(status, node) == rank)
+				json_array_append(order, json_object_get(node,
+				    "name"));
+	return order;
+}
+
+static int
+restart_all(struct cli *cli, struct answer *answer)
+{
+	json_t *order, *name;
+	size_t i;
+	int result = 0;
+
+	if (await_complete(cli, answer) == -1)
+		return -1;
+	order = rolling_order(answer_data(answer));
+	answer_clear(answer);
+	json_array_foreach(order, i, name) {
+		result = restart_one(cli, json_string_value(name), answer);
+		if (result == 0 && (result = await_complete(cli, answer)) == 0)
+			answer_clear(answer);
+		if (result == -1)
+			break;
+	}
+	json_decref(order);
+	return result;
+}
+
+static int
+cmd_agent_restart(struct cli *cli)
+{
+	bool rolling = cli_has(cli, "--rolling");
+	struct answer answer = { 0 };
+	const char *node;
+	int result;
+
+	if (!cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	if (node != NULL && rolling)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--rolling is "
+		    "for all nodes, not for \"%s\"", node);
+	if (rolling && !cli->wait)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--rolling has "
+		    "to wait for one agent after the other");
+	interrupt_begin();
+	result = rolling ? restart_all(cli, &answer) :
+	    restart_one(cli, node, &answer);
+	interrupt_end();
+	if (result == 0)
+		answer_set(&answer, EXIT_DONE, NULL, "%s", !cli->wait ?
+		    "asked" : rolling ? "every agent was restarted" : "done");
+	return cli_finish(cli, &answer);
+}
+
+/* "priority 5" and "priority = 5", as others write it. */
+static int
+refuse_words(struct cli *cli)
+{
+	unsigned last = cli->options.count - 1;
+	const char *value = cli_argument(cli, last), *key = last > 1 ?
+	    cli_argument(cli, last - 1) : NULL;
+	char form[256], pasted[300];
+
+	if (key != NULL && strcmp(key, "=") == 0 && last > 2)
+		key = cli_argument(cli, last - 2);
+	if (key == NULL || strpbrk(key, "=") != NULL ||
+	    strchr(value, '=') != NULL)
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl set "
+		    "--help\".", "set needs [NODE] KEY=VALUE");
+	snprintf(form, sizeof(form), "%.60s=%.180s", key, value);
+	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "set needs KEY=VALUE in "
+	    "one word; write %s", typed_quote(form, pasted, sizeof(pasted)));
+}
+
+static int
+cmd_set(struct cli *cli)
+{
+	bool named = cli_argument(cli, 2) != NULL, is_tag;
+	const char *word = cli_argument(cli, named ? 2 : 1);
+	const char *node = NULL, *value;
+	struct answer answer;
+	char key[64], level[16];
+	json_t *args;
+
+	if (strchr(word, '=') == NULL || word[0] == '=' ||
+	    cli->options.count > 3)
+		return refuse_words(cli);
+	if (named && !cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	value = argument_split(word, key, sizeof(key));
+	is_tag = tag_find(key) < TAG_COUNT;
+	if (strcmp(key, "log_level") == 0)
+		value = typed_word(value, level, sizeof(level));
+	args = node_args(node);
+	json_object_set_new(args, is_tag ? "tag" : "key", json_string(key));
+	json_object_set_new(args, "value", json_string(value));
+	cli_call(cli, is_tag ? "tag" : "set", args, "status --verbose",
+	    &answer);
+	return cli_finish(cli, &answer);
+}
+
+static void
+complete_set(struct cli *cli)
+{
+	const unsigned count = cli->options.count;
+	const char *key;
+	unsigned tag;
+
+	/* Bash hands KEY=VALUE over as three words. */
+	if (strcmp(cli->options.argument[count - 1], "=") != 0) {
+		for (tag = 0; tag < TAG_COUNT; tag++)
+			puts(tag_name(tag));
+		complete_choices(cli, count == 1 ? "log_level|NODE" :
+		    "log_level");
+		return;
+	}
+	key = cli->options.argument[count - 2];
+	tag = tag_find(key);
+	if (tag == TAG_NO_SYNC || tag == TAG_NO_FAILOVER)
+		complete_choices(cli, "on|off");
+	else if (tag == TAG_UPSTREAM)
+		complete_choices(cli, "primary|NODE");
+	else if (strcmp(key, "log_level") == 0)
+		complete_choices(cli, "error|warning|info|debug");
+}
+
+static const struct option_rule agent_restart_options[] = {
+	{ "--rolling",
+	    .help = "restart every agent in turn, the primary's last" },
+	{ 0 }
+};
+
+const struct command command_agent_restart = {
+	.name = "agent-restart",
+	.run = cmd_agent_restart,
+	.usage = "[NODE | --rolling]",
+	.help = "execute the installed failoverd in place",
+	.about = "Of this node, of NODE, or of all. PostgreSQL, its clients "
+	    "and the lease are not touched; this is what an upgrade of the "
+	    "package needs. With --rolling the next agent is restarted when "
+	    "the one before is back, the primary's last.",
+	.options = agent_restart_options,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+const struct command command_set = {
+	.name = "set",
+	.run = cmd_set,
+	.usage = "[NODE] KEY=VALUE",
+	.help = "what a node may be used for, and how much its agent logs",
+	.about = "Tags of a node, which the cluster remembers: "
+	    "priority=NUMBER, of two equally good candidates the higher one "
+	    "wins; no_failover=on|off, it never becomes primary; "
+	    "no_sync=on|off, no commit waits for it; upstream=NODE|primary, "
+	    "whom it streams from; apply_delay=TIME, it replays that much "
+	    "later. And log_level=error|warning|info|debug, until its agent "
+	    "is restarted or reads its configuration again (SIGHUP).",
+	.args_min = 1,
+	.args_max = 4,
+	.complete = complete_set,
+};

@@ -1,0 +1,351 @@
+/*
+ * cmd_backup.c - failoverctl backup: one now, a test now, and the list.
+ *
+ * Only asks and waits: what has been agreed goes on without it.
+ */
+#include <string.h>
+
+#include "../backup_cli.h"
+#include "../point.h"
+#include "core/backup_outcome.h"
+#include "core/typed.h"
+#include "lib/clock.h"
+
+#define TRIES		3	/* of a backup; each by another node */
+#define IDLE_POLLS	30	/* after so many, no test is going to begin */
+#define FIRST_TEST_MS	30000	/* backup setup waits no longer for it */
+
+static json_t *
+take_data(struct answer *answer)
+{
+	json_t *data;
+
+	if (answer->exit != EXIT_DONE)
+		return NULL;
+	data = answer_data(answer) != NULL ? json_incref(answer_data(answer)) :
+	    json_object();
+	answer_clear(answer);
+	return data;
+}
+
+json_t *
+backup_state(struct cli *cli, const char *node, struct answer *answer)
+{
+	cli_call(cli, "backup-state", json_pack("{s:s*}", "node", node), NULL,
+	    answer);
+	return take_data(answer);
+}
+
+json_t *
+backup_work(struct cli *cli, const char *verb, json_t *args,
+    struct answer *answer)
+{
+	const int timeout_ms = cli->timeout_ms;
+	char text[POINT_TEXT_MAX];
+	json_int_t nearest_us;
+
+	/* An archive may be long, and far away. */
+	if (!cli_has(cli, "--timeout"))
+		cli->timeout_ms = 86400 * 1000;
+	json_object_set_new(args, "verb", json_string(verb));
+	cli_call(cli, "backup-work", args, NULL, answer);
+	cli->timeout_ms = timeout_ms;
+	nearest_us = json_number_of(answer_data(answer), "nearest_us");
+	if (nearest_us != 0)
+		json_object_set_new(answer->object, "hint", json_sprintf("The "
+		    "nearest that can be restored is --to \"%s\".",
+		    point_text(nearest_us, text)));
+	return take_data(answer);
+}
+
+int
+backup_pause(struct cli *cli, struct answer *answer)
+{
+	if (cli_look_again(cli, BACKUP_POLL_MS))
+		return 0;
+	answer_set(answer, EXIT_BEGUN_FAILED, "Run failoverctl events.", "it is not "
+	    "done yet, and goes on");
+	return -1;
+}
+
+/* What is remembered between two looks at a backup or a test. */
+struct waiting {
+	json_int_t last_run;	/* before ours */
+	json_int_t failures;	/* before ours; -1 = not known yet */
+	unsigned idle_polls;	/* in a row, with nothing running */
+	char said[REPOSITORIES_MAX][ERRMSG_MAX];
+};
+
+/* Of both repositories, because one may have to wait for the other. */
+static void
+note_running(const json_t *all, unsigned number, struct waiting *waiting)
+{
+	const json_t *running;
+	char text[ERRMSG_MAX];
+	unsigned i;
+
+	waiting->idle_polls++;
+	for (i = 0; i < REPOSITORIES_MAX; i++) {
+		running = json_object_get(json_array_get(all, i), "running");
+		if (!json_is_object(running))
+			continue;
+		waiting->idle_polls = 0;
+		snprintf(text, sizeof(text), "%s on %s%s ...", json_text(running,
+		    "what"), json_text(running, "node"), i == number ? "" :
+		    ", for the other repository");
+		if (strcmp(text, waiting->said[i]) != 0)
+			cli_note("%s", text);
+		memcpy(waiting->said[i], text, sizeof(text));
+	}
+}
+
+/* True: it is over, and the answer says how. */
+static bool
+judge(json_t *outcome, const char *what, struct waiting *waiting,
+    struct answer *answer)
+{
+	const json_int_t now = json_number_of(outcome, "failures");
+	const bool is_test = strcmp(what, "test") == 0;
+	const char *text = json_text(outcome, "text");
+
+	if (waiting->failures < 0 || now < waiting->failures)
+		waiting->failures = is_test ? now : 0;
+	if (json_number_of(outcome, "run") > waiting->last_run) {
+		answer_set(answer, EXIT_DONE, NULL, "%s done: %s", what, text);
+		json_object_set(answer->object, "data", outcome);
+	} else if (now - waiting->failures >= (is_test ? 1 : TRIES))
+		answer_set(answer, EXIT_BEGUN_FAILED, is_test ? NULL : "It is "
+		    "tried again by itself; run failoverctl status.", "the %s has "
+		    "failed: %s", what, text);
+	else if (outcome_had_no_room(text) && waiting->idle_polls > IDLE_POLLS)
+		answer_set(answer, EXIT_BEGUN_FAILED, "Make room for a second "
+		    "copy of the database on one data node.", "%s", text);
+	return answer->object != NULL;
+}
+
+int
+backup_await(struct cli *cli, const char *what, unsigned number,
+    struct answer *answer)
+{
+	json_t *agreed = take_data(answer), *state, *all, *repository;
+	const json_int_t applied = json_number_of(agreed, "applied");
+	struct waiting waiting = { .failures = -1,
+		.last_run = json_number_of(agreed, "last_run") };
+	bool over = agreed == NULL;
+
+	json_decref(agreed);
+	while (!over && (state = backup_state(cli, NULL, answer)) != NULL) {
+		all = json_object_get(state, "repositories");
+		repository = json_array_get(all, number);
+		if (json_number_of(state, "applied") >= applied) {
+			if (repository == NULL)
+				answer_set(answer, EXIT_BEGUN_FAILED, NULL, "the "
+				    "repository is not set any more");
+			over = repository == NULL || judge(json_object_get(
+			    repository, what), what, &waiting, answer);
+		}
+		if (!over)
+			note_running(all, number, &waiting);
+		json_decref(state);
+		over = over || backup_pause(cli, answer) != 0;
+	}
+	return answer->exit == EXIT_DONE ? 0 : -1;
+}
+
+static bool
+awaits_first_test(const json_t *repository)
+{
+	const json_t *test = json_object_get(repository, "test");
+
+	return test != NULL && json_number_of(test, "run") == 0 &&
+	    json_number_of(test, "failures") == 0 && strcmp(json_text(
+	    json_object_get(repository, "setup"), "test"), "off") != 0;
+}
+
+/* A script's --timeout was chosen for the backup, so it is not used up here. */
+void
+backup_await_first_test(struct cli *cli, unsigned number)
+{
+	const int64_t until_ms = clock_now_ms() + FIRST_TEST_MS;
+	struct waiting waiting = { 0 };
+	struct answer answer = { 0 };
+	bool more = cli->wait && !cli_has(cli, "--timeout");
+	json_t *state, *all;
+
+	while (more && (state = backup_state(cli, NULL, &answer)) != NULL) {
+		all = json_object_get(state, "repositories");
+		more = awaits_first_test(json_array_get(all, number));
+		if (more)
+			note_running(all, number, &waiting);
+		json_decref(state);
+		more = more && waiting.idle_polls <= IDLE_POLLS &&
+		    clock_now_ms() < until_ms &&
+		    cli_look_again(cli, BACKUP_POLL_MS);
+	}
+	answer_clear(&answer);
+}
+
+static void
+report_damage(struct answer *answer)
+{
+	json_t *outcome;
+
+	if (!outcome_is_corrupt(json_text(answer_data(answer), "text")))
+		return;
+	outcome = take_data(answer);
+	answer_set(answer, EXIT_DEGRADED, "Another backup follows if a node has "
+	    "sound pages. Run failoverctl status.", "the backup is damaged: %s",
+	    json_text(outcome, "text"));
+	json_object_set_new(answer->object, "data", outcome);
+}
+
+static int
+order(struct cli *cli, const char *what)
+{
+	const unsigned number = cli_has(cli, "--also");
+	struct answer answer = { 0 };
+
+	cli_call(cli, "backup", json_pack("{s:s,s:i}", "what", what, "number",
+	    (int)number), "backup list", &answer);
+	if (cli->wait && backup_await(cli, strcmp(what, "test") == 0 ? what :
+	    "backup", number, &answer) == 0)
+		report_damage(&answer);
+	return cli_finish(cli, &answer);
+}
+
+int
+backup_list(struct cli *cli, json_t *previews)
+{
+	const struct table_style style = cli_style(cli, stdout);
+	struct answer answer = { 0 };
+	json_t *found = backup_work(cli, "list", json_object(), &answer), *one;
+	json_t *state = found != NULL ? backup_state(cli, NULL, &answer) : NULL;
+	int status = EXIT_DONE;
+	size_t i;
+
+	json_array_foreach(json_object_get(state, "repositories"), i, one) {
+		json_object_update(one, json_array_get(json_object_get(found,
+		    "repositories"), i));
+		if (json_array_size(json_object_get(one, "windows")) == 0)
+			status = EXIT_DEGRADED;
+		if (!cli->json && i > 0)
+			putchar('\n');
+		if (!cli->json)
+			table_backups(stdout, one, &style);
+	}
+	json_decref(found);
+	if (state == NULL)
+		return cli_finish(cli, &answer);
+	answer_set(&answer, status, NULL, "%s", "");
+	json_object_set(state, "previews", previews);
+	if (cli->losses != NULL)
+		json_object_set(state, "losses", cli->losses);
+	json_object_set_new(answer.object, "data", state);
+	if (cli->json)
+		cli_print_json(answer.object);
+	answer_clear(&answer);
+	return status;
+}
+
+/* `backup --full` is what many will type. */
+static const char *
+action_of(const struct cli *cli)
+{
+	if (cli_argument(cli, 1) != NULL)
+		return cli_argument(cli, 1);
+	if (cli_has(cli, "--test"))
+		return "test";
+	return cli_has(cli, "--full") ? "full" : "incremental";
+}
+
+static int
+cmd_backup(struct cli *cli)
+{
+	static const char *const actions[] = { "full", "incremental", "test" };
+	static const char *const times[] = { "--full", "--incremental",
+		"--test" };
+	const char *action = action_of(cli), *time;
+	bool for_setup = cli_argument(cli, 2) != NULL;
+	size_t i;
+
+	if (typed_is(action, "setup"))
+		return backup_setup(cli);
+	for (i = 0; i < 3; i++) {
+		time = cli_value(cli, times[i]);
+		for_setup = for_setup || (time != NULL && time[0] != '\0');
+	}
+	if (for_setup)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "a repository, its "
+		    "options and its schedule are given to \"backup setup\"");
+	if (typed_is(action, "list"))
+		return backup_list(cli, NULL);
+	if (typed_is(action, "off"))
+		return backup_off(cli);
+	for (i = 0; i < 3; i++)
+		if (typed_is(action, actions[i]))
+			return order(cli, actions[i]);
+	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "backup is followed by setup, "
+	    "list, full, incremental, test or off; not by \"%.100s\"", action);
+}
+
+static void
+complete_backup(struct cli *cli)
+{
+	if (typed_is(cli_argument(cli, 1), "setup"))
+		complete_choices(cli, "NODE");
+}
+
+static const struct option_rule backup_options[] = {
+	{ "--keep", "DAYS", .only = "setup",
+	    .help = "how far back a restore can go (default: 14d)" },
+	{ "--full", "WHEN", .kind = VALUE_OPTIONAL,
+	    .help = "setup: when to take full backups (default: \"sun "
+	    "02:00\"), or off. Alone: take one now" },
+	{ "--incremental", "WHEN", .kind = VALUE_OPTIONAL,
+	    .help = "setup: when to take incremental backups (default: "
+	    "\"02:00\"), or off. Alone: take one now" },
+	{ "--test", "WHEN", .kind = VALUE_OPTIONAL,
+	    .help = "setup: when to test a restore (default: \"sun 05:00\"), "
+	    "or off. Alone: test now" },
+	{ "--test-query", "SQL", .only = "setup",
+	    .help = "a restore test fails unless this query returns true" },
+	{ "--dbname", "NAME", .only = "setup",
+	    .help = "the database in which --test-query runs" },
+	{ "--encrypt", .only = "setup",
+	    .help = "encrypt the repository, with a new key unless "
+	    "--key-file holds one" },
+	{ "--key-file", "FILE", .only = "setup",
+	    .help = "the repository's encryption key" },
+	{ "--credentials", "FILE", .only = "setup",
+	    .help = "the object store's credentials, such as s3-key= and "
+	    "s3-key-secret=" },
+	{ "--option", "NAME=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .only = "setup",
+	    .help = "a pgBackRest option, such as endpoint, region or "
+	    "process-max" },
+	{ "--stanza", "NAME", .only = "setup",
+	    .help = "the stanza (default: the name of the cluster)" },
+	{ "--adopt", "FILE", .only = "setup",
+	    .help = "take over the repository of this pgbackrest.conf" },
+	{ "--dry-run", .only = "setup|off",
+	    .help = "only check, and show what would be done" },
+	{ "--also", .help = "all but list: act on the second repository" },
+	{ 0 }
+};
+
+const struct command command_backup = {
+	.name = "backup",
+	.run = cmd_backup,
+	.usage = "[full|test|list|off] | setup REPOSITORY [options]",
+	.help = "take one now, list them, or say where they are kept",
+	.about = "REPOSITORY is NODE:/directory, a /directory that every "
+	    "data node has mounted, or s3://bucket/path (also azure, gcs, "
+	    "sftp). setup looks at every node, asks before a restart, and "
+	    "takes the first backup; from then on backups run and are tested "
+	    "by themselves. Given again, it changes what is named. See "
+	    "failover-backup(7).",
+	.options = backup_options,
+	.args_max = 3,
+	.first = "setup|list|full|incremental|test|off",
+	.complete = complete_backup,
+};

@@ -1,0 +1,500 @@
+/*
+ * cmd_backup_setup.c - failoverctl backup setup, and off.
+ *
+ * Changes nothing before every node has been looked at and the operator has been
+ * asked.  Wherever it breaks off, the same command goes on from there.  Must never
+ * encrypt with a key that nobody has been given.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../backup_adopt.h"
+#include "../backup_cli.h"
+#include "../backup_expiry.h"
+#include "../primary_change.h"
+#include "../text.h"
+#include "backup/repository_conf.h"
+#include "core/typed.h"
+#include "lib/file.h"
+#include "net/tls.h"
+
+#define DAY_MS		INT64_C(86400000)
+#define BYTES_A_MS	50000	/* what is expected of a first backup */
+#define KEY_TRIES	3
+
+struct setup {
+	struct cli *cli;
+	unsigned number;
+	json_t *spec, *look;
+	json_t *before;		/* the repository of that number, or NULL */
+	bool same;		/* ... and it stays the same */
+	const char *other;	/* the place of the other repository, or "" */
+	struct backup_adoption adoption;
+	bool resumed;		/* a lost cluster has used the repository */
+	bool restart;
+	char key[44];		/* a new one; "" = none */
+	struct answer answer;
+};
+
+static int
+misuse(struct setup *s, const char *text)
+{
+	answer_set(&s->answer, EXIT_USAGE_ERROR, NULL, "%s", text);
+	return -1;
+}
+
+/* ---- what is asked for ---- */
+
+/* "14", "14d", "2 weeks"; -1: none of that, or less than a day. */
+static int
+read_days(const char *text, int64_t *ms)
+{
+	char *unit;
+	const long weeks = strtol(text, &unit, 10);
+
+	if (weeks > 0 && weeks < 10000 && (typed_is(unit, "w") ||
+	    typed_is(unit, "week") || typed_is(unit, "weeks")))
+		*ms = weeks * 7 * DAY_MS;
+	else if (typed_time(text, DAY_MS, ms) != 0)
+		return -1;
+	return *ms >= DAY_MS ? 0 : -1;
+}
+
+static int
+read_schedule(struct setup *s)
+{
+	static const struct {
+		const char *option, *key, *usual;
+	} texts[] = { { "--full", "full", "sun 02:00" },
+		{ "--incremental", "incremental", "02:00" },
+		{ "--test", "test", "sun 05:00" },
+		{ "--test-query", "query", "" },
+		{ "--dbname", "database", "" } };
+	const struct cli *cli = s->cli;
+	const char *text;
+	int64_t ms = 14 * DAY_MS;
+	size_t i;
+
+	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		text = cli_value(cli, texts[i].option);
+		if (text != NULL && text[0] == '\0' && texts[i].usual[0] != '\0')
+			return misuse(s, "--full, --incremental and --test need a "
+			    "time here, such as \"sun 02:00\", or \"off\"");
+		if (text != NULL || json_object_get(s->spec, texts[i].key) == NULL)
+			json_object_set_new(s->spec, texts[i].key,
+			    control_text(text != NULL ? text : texts[i].usual));
+	}
+	if (cli_has(cli, "--keep") &&
+	    read_days(cli_value(cli, "--keep"), &ms) != 0)
+		return misuse(s, "--keep takes days or weeks, at least one: 14d, 2w");
+	if (cli_has(cli, "--keep") || (!cli_has(cli, "--adopt") &&
+	    json_object_get(s->spec, "keep_days") == NULL))
+		json_object_set_new(s->spec, "keep_days",
+		    json_integer((ms + DAY_MS - 1) / DAY_MS));
+	return 0;
+}
+
+/* "W1:/srv/backups/" is w1:/srv/backups. */
+static json_t *
+plain_place(const char *text)
+{
+	char place[2 * PLACE_MAX_LEN];
+	const size_t before = strcspn(text, ":/");
+	size_t i, len;
+
+	snprintf(place, sizeof(place), "%s", text);
+	for (len = strlen(place); len > 1 && place[len - 1] == '/' &&
+	    place[len - 2] != ':'; len--)
+		place[len - 1] = '\0';
+	for (i = 0; i < before && i < len && text[before] == ':'; i++)
+		place[i] = (char)tolower((unsigned char)place[i]);
+	return control_text(place);
+}
+
+/* What is not said of a repository that is set stays as it is. */
+static void
+find_before(struct setup *s)
+{
+	json_t *before = json_object_get(s->before, "setup");
+	const char *stanza = json_text(s->spec, "stanza");
+
+	s->same = before != NULL && (json_object_get(s->spec, "place") == NULL ||
+	    json_equal(json_object_get(s->spec, "place"), json_object_get(before,
+	    "place"))) && (stanza[0] == '\0' || strcmp(stanza, json_text(before,
+	    "stanza")) == 0);
+	if (s->same)
+		json_object_update_missing_new(s->spec, json_deep_copy(before));
+	else if (before == NULL && !cli_has(s->cli, "--adopt"))
+		s->resumed = backup_take_former(s->cli, s->number, s->spec);
+}
+
+/* NULL if the repository is new to the cluster. */
+static const json_t *
+present_setup(const struct setup *s)
+{
+	return s->same ? json_object_get(s->before, "setup") : NULL;
+}
+
+static int
+name_stanza(struct setup *s)
+{
+	if (json_text(s->spec, "stanza")[0] != '\0')
+		return 0;
+	(void)cli_call(s->cli, "status", NULL, NULL, &s->answer);
+	if (json_object_set(s->spec, "stanza", json_object_get(
+	    answer_data(&s->answer), "cluster")) != 0)
+		return -1;
+	answer_clear(&s->answer);
+	return 0;
+}
+
+static int
+read_spec(struct setup *s, const char *place)
+{
+	const struct cli *cli = s->cli;
+	json_t *secrets;
+	struct repository_spec spec;
+	char errmsg[ERRMSG_MAX];
+
+	if (cli_has(cli, "--stanza"))
+		json_object_set_new(s->spec, "stanza",
+		    control_text(cli_value(cli, "--stanza")));
+	if (cli_has(cli, "--adopt") &&
+	    backup_adopt_read(&s->adoption, s->cli, place, s->other, s->spec,
+	    &s->answer) != 0)
+		return -1;
+	if (place != NULL || cli_has(cli, "--adopt"))
+		json_object_set_new(s->spec, "place", plain_place(place != NULL ?
+		    place : json_text(s->spec, "place")));
+	find_before(s);
+	if (json_object_get(s->spec, "place") == NULL)
+		return misuse(s, "say where backups are to be kept: NODE:/directory, "
+		    "/directory or s3://bucket/path");
+	/* --keep would have no effect with an adopted expire-auto=n. */
+	if (cli_has(cli, "--keep"))
+		json_object_del(backup_part(s->spec, "options"), "expire-auto");
+	if (read_schedule(s) != 0 ||
+	    backup_read_access(s->cli, s->spec, &s->answer) != 0)
+		return -1;
+	if (repository_spec_read(s->spec, &spec, errmsg) != 0)
+		return misuse(s, errmsg);
+	secrets = backup_part(s->spec, "secrets");
+	if (cli_has(s->cli, "--encrypt") && !s->same && !s->resumed &&
+	    json_object_get(secrets, REPOSITORY_KEY) == NULL) {
+		if (tls_random_secret(s->key, errmsg) != 0)
+			return misuse(s, errmsg);
+		json_object_set_new(secrets, REPOSITORY_KEY, json_string(s->key));
+	}
+	if (json_is_true(json_object_get(s->adoption.report, "encrypted")) &&
+	    !s->same && json_object_get(secrets, REPOSITORY_KEY) == NULL)
+		return misuse(s, "the configuration sets cipher-type but no "
+		    "cipher-pass; give the key with --key-file");
+	if (cli_has(cli, "--adopt"))
+		backup_adopt_finish(&s->adoption, cli, s->spec, present_setup(s));
+	return name_stanza(s);
+}
+
+/* ---- what is found ---- */
+
+static void
+tell_of_nodes(struct setup *s, FILE *out)
+{
+	char text[3][TEXT_NUMBER_MAX];
+	json_int_t bytes = 0, room = -1;
+	json_t *facts, *file;
+	const char *node;
+	size_t i;
+
+	json_object_foreach(json_object_get(s->look, "nodes"), node, facts) {
+		s->restart |= json_is_false(json_object_get(facts, "archives"));
+		if (json_number_of(facts, "bytes") > bytes)
+			bytes = json_number_of(facts, "bytes");
+		if (json_object_get(facts, "free_bytes") != NULL)
+			room = json_number_of(facts, "free_bytes");
+		json_array_foreach(json_object_get(facts, "schedules"), i, file)
+			fprintf(out, "pgBackRest is run on %s by %s, too: take that "
+			    "out if it is for this database\n", node,
+			    json_string_value(file));
+	}
+	fprintf(out, "the database has %s; at 50 MB/s a full backup takes %s%s%s%s\n",
+	    text_bytes(text[0], bytes), text_duration(text[1], 1000 + bytes /
+	    BYTES_A_MS), room >= 0 ? "; " : "", room >= 0 ? text_bytes(text[2],
+	    room) : "", room >= 0 ? " are free" : "");
+}
+
+static void
+print_warnings(const json_t *report)
+{
+	const json_t *warning;
+	size_t i;
+
+	json_array_foreach(json_object_get(report, "warnings"), i, warning)
+		cli_note("warning: %s", json_string_value(warning));
+}
+
+/* Returns what has to be confirmed: "", or sentences with a blank behind each. */
+static const char *
+tell(struct setup *s, FILE *out, char question[ERRMSG_MAX])
+{
+	const bool replaces = s->number == 0 && s->before == NULL &&
+	    json_text(s->look, "archive_command")[0] != '\0';
+	const char *deletion;
+
+	backup_adopt_print(&s->adoption);
+	tell_of_nodes(s, out);
+	fprintf(out, "%s, stanza %s: %lld backups so far; full: %s, incremental: "
+	    "%s, test: %s\n", json_text(s->spec, "place"), json_text(s->spec,
+	    "stanza"), json_number_of(s->look, "backups"), json_text(s->spec,
+	    "full"), json_text(s->spec, "incremental"), json_text(s->spec, "test"));
+	deletion = backup_expiry_tell(s->look, s->spec, present_setup(s));
+	print_warnings(s->adoption.report);
+	print_warnings(s->look);
+	if (replaces)
+		fprintf(out, "archive_command is now: %s\n", json_text(s->look,
+		    "archive_command"));
+	snprintf(question, ERRMSG_MAX, "%s%s%s%s", s->restart ? "archive_mode needs "
+	    "a rolling restart, the primary last. " : "", replaces ? "The "
+	    "archive_command is not run any more. " : "", deletion,
+	    s->before != NULL && !s->same ? "The repository of before gets "
+	    "nothing more, and is left as it is. " : "");
+	return question;
+}
+
+/* An operator is asked about changes that delete nothing yet; a script is not. */
+static bool
+deserves_question(const struct setup *s)
+{
+	return cli_is_asking(s->cli) && (cli_has(s->cli, "--adopt") ||
+	    json_array_size(json_object_get(s->look, "warnings")) > 0);
+}
+
+static int
+look(struct setup *s)
+{
+	char question[ERRMSG_MAX], whole[ERRMSG_MAX + 8];
+
+	s->look = backup_work(s->cli, "look", json_pack("{s:O}", "spec", s->spec),
+	    &s->answer);
+	if (s->look == NULL) {
+		print_warnings(s->adoption.report);
+		return -1;
+	}
+	json_object_set(s->look, "adopted", s->adoption.report);
+	if (json_number_of(s->look, "backups") == 0)
+		json_array_append_new(json_object_get(s->adoption.report,
+		    "warnings"), json_string("the repository has no backups of "
+		    "this database; check its location and the stanza"));
+	if (cli_has(s->cli, "--encrypt") &&
+	    !json_is_true(json_object_get(s->look, "encrypted"))) {
+		answer_set(&s->answer, EXIT_REFUSED, "Name another place.", "a "
+		    "repository that is in use cannot be encrypted afterwards");
+		return -1;
+	}
+	snprintf(whole, sizeof(whole), "%sGo on?", tell(s, stderr, question));
+	if (s->restart && primary_change_preview_restart(s->cli, &s->answer) != 0)
+		return -1;
+	if (cli_has(s->cli, "--dry-run")) {
+		answer_set(&s->answer, EXIT_DONE, NULL, "%sNothing was changed.",
+		    question);
+		json_object_set(s->answer.object, "data", s->look);
+		return -1;
+	}
+	if ((question[0] == '\0' && !deserves_question(s)) ||
+	    cli_confirm(s->cli, whole, &s->answer) == 0)
+		return 0;
+	json_object_set(s->answer.object, "data", s->look);
+	return -1;
+}
+
+/* ---- what is done ---- */
+
+static int
+hand_over_key(struct setup *s)
+{
+	const char *path = cli_value(s->cli, "--key-file");
+	char line[256], errmsg[ERRMSG_MAX];
+	const struct file_writing how = { .head = s->key, .head_len = strlen(s->key),
+	    .bytes = "\n", .len = 1, .mode = 0600, .exclusive = true };
+	int tries;
+
+	if (path != NULL && file_write(path, &how, errmsg) != 0)
+		return misuse(s, errmsg);
+	cli_note("Without the key no backup can be read. Keep it away from these "
+	    "hosts; it is %s\n  %s", path != NULL ? "in" : "shown only now:",
+	    path != NULL ? path : s->key);
+	if (path != NULL || !cli_is_asking(s->cli))
+		return 0;
+	for (tries = 0; tries < KEY_TRIES && cli_ask("The key, from where you "
+	    "have put it: ", line, sizeof(line)) == 0; tries++)
+		if (strcmp(typed_bare(line), s->key) == 0)
+			return 0;
+	answer_set(&s->answer, EXIT_REFUSED, NULL, "that is not the key; nothing "
+	    "was changed");
+	return -1;
+}
+
+static int
+set(struct setup *s)
+{
+	json_t *made = backup_work(s->cli, "create", json_pack("{s:O}", "spec",
+	    s->spec), &s->answer);
+	struct answer restart = { 0 };
+
+	json_decref(made);
+	if (made == NULL || cli_call(s->cli, "backup-secret", json_incref(s->spec),
+	    NULL, &s->answer) != EXIT_DONE)
+		return -1;
+	json_object_update(s->spec, answer_data(&s->answer));
+	json_object_del(s->spec, "secrets");
+	answer_clear(&s->answer);
+	if (cli_call(s->cli, "backup-set", json_pack("{s:i,s:O}", "number",
+	    (int)s->number, "spec", s->spec), "backup list", &s->answer) != EXIT_DONE)
+		return -1;
+	if (s->restart && primary_change_restart(s->cli, &restart) != 0) {
+		answer_clear(&s->answer);
+		s->answer = restart;
+		return -1;
+	}
+	if (s->same && json_number_of(s->look, "backups") == 0 &&
+	    json_number_of(json_object_get(s->before, "backup"), "run") != 0) {
+		answer_clear(&s->answer);
+		cli_call(s->cli, "backup", json_pack("{s:s,s:i}", "what", "full",
+		    "number", (int)s->number), "backup list", &s->answer);
+	} else if (s->same && json_number_of(s->look, "backups") > 0)
+		return 0;
+	if (!s->cli->wait)
+		return -1;
+	return backup_await(s->cli, "backup", s->number, &s->answer);
+}
+
+/* A dry run of two repositories goes on to the second; returns true if so. */
+static bool
+continue_dry_run(struct setup *s, json_t *previews)
+{
+	json_t *first = json_array_get(previews, 0);
+
+	if (!cli_has(s->cli, "--dry-run") || s->answer.exit != EXIT_DONE ||
+	    cli_argument(s->cli, 3) == NULL)
+		return false;
+	if (s->number == 0) {
+		cli_note("%s", answer_text(&s->answer));
+		return true;
+	}
+	json_object_set(first, "also", s->look);
+	json_object_set(s->answer.object, "data", first);
+	return false;
+}
+
+/*
+ * Adds what a dry run would show to previews.  Returns 0, or else the command
+ * ends with *status.
+ */
+static int
+set_up(struct cli *cli, unsigned number, const char *place, json_t *previews,
+    int *status)
+{
+	struct setup s = { .cli = cli, .number = number, .spec = json_object() };
+	json_t *state = backup_state(cli, NULL, &s.answer);
+	const json_t *all = json_object_get(state, "repositories");
+	int result = state != NULL ? 0 : -1;
+
+	s.before = json_array_get(all, number);
+	s.other = json_text(json_object_get(json_array_get(all, 1 - number),
+	    "setup"), "place");
+	if (result == 0 && json_array_size(all) < number &&
+	    json_array_size(previews) == 0)
+		result = misuse(&s, "--also is for a second repository, and there "
+		    "is no first one yet");
+	if (result != 0 || read_spec(&s, place) != 0 || look(&s) != 0 ||
+	    (s.key[0] != '\0' && hand_over_key(&s) != 0) || set(&s) != 0)
+		result = continue_dry_run(&s, previews) ? 0 : -1;
+	json_array_append(previews, s.look);
+	if (result != 0) {
+		/* With --no-wait, no list of backups follows. */
+		if (s.answer.exit == EXIT_DONE && !cli_has(cli, "--dry-run"))
+			json_object_set(answer_data(&s.answer), "previews",
+			    previews);
+		*status = cli_finish(cli, &s.answer);
+	}
+	answer_clear(&s.answer);
+	backup_adopt_free(&s.adoption);
+	json_decref(s.spec);
+	json_decref(s.look);
+	json_decref(state);
+	return result;
+}
+
+int
+backup_setup(struct cli *cli)
+{
+	const char *first = cli_argument(cli, 2), *second = cli_argument(cli, 3);
+	const bool also = cli_has(cli, "--also");
+	int status = EXIT_DONE;
+	json_t *previews;
+
+	if (second != NULL && !also)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "\"%.100s\" is one "
+		    "argument too many; a schedule needs quotes, a second "
+		    "repository --also", second);
+	previews = json_array();
+	if (set_up(cli, also && second == NULL, first, previews, &status) == 0 &&
+	    (second == NULL || set_up(cli, 1, second, previews, &status) == 0)) {
+		if (second != NULL)
+			backup_await_first_test(cli, 0);
+		backup_await_first_test(cli, also);
+		status = backup_list(cli, previews);
+	}
+	json_decref(previews);
+	return status;
+}
+
+/* 0 to go on, or -1 with the answer set.  repository is NULL if it is unset. */
+static int
+confirm_off(struct cli *cli, const json_t *repository, bool last,
+    struct answer *answer)
+{
+	const bool dry_run = cli_has(cli, "--dry-run");
+	char text[ERRMSG_MAX];
+
+	if (repository == NULL && !dry_run)
+		return 0;
+	if (repository == NULL) {
+		answer_set(answer, EXIT_REFUSED, NULL, "no such repository is "
+		    "set up");
+		return -1;
+	}
+	if (last && primary_change_preview_restart(cli, answer) != 0)
+		return -1;
+	snprintf(text, sizeof(text), "%s gets no backups and no WAL any more; "
+	    "what it has stays.%s %s", json_text(json_object_get(repository,
+	    "setup"), "place"), last ? " archive_mode is taken back by a "
+	    "rolling restart, the primary last." : "",
+	    dry_run ? "Nothing was changed." : "Go on?");
+	if (!dry_run)
+		return cli_confirm(cli, text, answer);
+	answer_set(answer, EXIT_DONE, NULL, "%s", text);
+	return -1;
+}
+
+int
+backup_off(struct cli *cli)
+{
+	const unsigned number = cli_has(cli, "--also");
+	struct answer answer = { 0 };
+	json_t *state = backup_state(cli, NULL, &answer);
+	const json_t *all = json_object_get(state, "repositories");
+	const bool last = json_array_size(all) == 1;
+
+	if (state != NULL && confirm_off(cli, json_array_get(all, number), last,
+	    &answer) == 0 &&
+	    cli_call(cli, "backup-set", json_pack("{s:i}", "number", (int)number),
+	    "backup list", &answer) == EXIT_DONE) {
+		answer_clear(&answer);
+		if (!last || primary_change_restart(cli, &answer) == 0)
+			answer_set(&answer, EXIT_DONE, NULL, "%s", last ? "no backups "
+			    "are taken any more" : "one repository is left");
+	}
+	json_decref(state);
+	return cli_finish(cli, &answer);
+}

@@ -1,0 +1,80 @@
+/*
+ * cmd_check.c - failoverctl check: does every node have what it needs?
+ *
+ * Owns the exit status that a monitor gets.  Judges nothing; must never call
+ * a cluster well of which no answer came.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "../cli.h"
+#include "net/control.h"
+
+#define NAGIOS_UNKNOWN	3
+
+/* No answer, in a monitor's form. */
+static int
+say_unknown(struct answer *answer)
+{
+	printf("FAILOVERD UNKNOWN - %s\n", answer_text(answer));
+	answer_clear(answer);
+	return NAGIOS_UNKNOWN;
+}
+
+static int
+cmd_check(struct cli *cli)
+{
+	bool nagios = cli_has(cli, "--nagios");
+	struct table_style style = cli_style(cli, stdout);
+	struct answer answer;
+	json_t *args, *data;
+	const char *node;
+	int status;
+
+	if (nagios && cli->json)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--nagios has a form of its own, not JSON");
+	if (!cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	args = json_object();
+	if (node != NULL)
+		json_object_set_new(args, "node", json_string(node));
+	status = cli_call(cli, "check", args, NULL, &answer);
+	data = answer_data(&answer);
+	if (!json_is_array(json_object_get(data, "nodes")))
+		return nagios ? say_unknown(&answer) :
+		    cli_finish(cli, &answer);
+	if (cli->json)
+		cli_print_json(answer.object);
+	else if (nagios)
+		table_check_line(stdout, data);
+	else {
+		table_check(stdout, data, &style);
+		printf("%s\n", answer_text(&answer));
+	}
+	answer_clear(&answer);
+	return status;
+}
+
+static const struct option_rule check_options[] = {
+	{ "--nagios",
+	    .help = "print one line and exit as a Nagios plugin does" },
+	{ "--verbose", .letter = "-v",
+	    .help = "also list the checks that passed" },
+	{ 0 }
+};
+
+const struct command command_check = {
+	.name = "check",
+	.run = cmd_check,
+	.usage = "[--nagios] [--verbose] [NODE]",
+	.help = "what replication and failover need, and which node lacks it",
+	.about = "Every agent looks at its settings, pg_hba.conf, passwords, "
+	    "disks, certificates and clock, and tries the ports of the "
+	    "others. What is wrong comes first, each with its fix; --verbose "
+	    "shows what passed, too. Exit status: 0 all passed, 1 warnings, "
+	    "2 something failed; with --nagios also 3, cannot tell.",
+	.options = check_options,
+	.args_max = 1,
+	.first = "NODE",
+};

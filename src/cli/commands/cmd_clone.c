@@ -1,0 +1,530 @@
+/*
+ * cmd_clone.c - failoverctl clone-standby and add-witness: a new node on a
+ * new host.
+ *
+ * Only turns the command line into a request; who connects where, and every
+ * check, is the coordinator's.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../adopt_tls.h"
+#include "../argument.h"
+#include "../cli.h"
+#include "core/typed.h"
+#include "lib/conf.h"
+#include "net/control.h"
+
+#define PORT_SSH	"22"
+#define USER_DEFAULT	"postgres"
+
+/* What only a copy has a use for. */
+#define NO_COPY	"--replace", "--wal-dir", "--tablespace-mapping", "--source", \
+	"--max-rate", "--compress", "--via", "--verify"
+
+struct target {
+	char user[64];
+	char host[ADDRESS_MAX_LEN + 1];
+	int port;
+};
+
+/* [USER@]HOST[:PORT] */
+static int
+parse_target(const char *text, struct target *target, char *errmsg)
+{
+	const char *at = strrchr(text, '@');
+	char port[16];
+
+	memset(target, 0, sizeof(*target));
+	if (at == text || (at != NULL &&
+	    (size_t)(at - text) >= sizeof(target->user))) {
+		snprintf(errmsg, ERRMSG_MAX,
+		    "\"%.200s\" has no user name before \"@\"", text);
+		return -1;
+	}
+	if (at != NULL)
+		snprintf(target->user, sizeof(target->user), "%.*s",
+		    (int)(at - text), text);
+	else
+		snprintf(target->user, sizeof(target->user), USER_DEFAULT);
+	if (argument_host_port(at != NULL ? at + 1 : text, PORT_SSH,
+	    target->host, sizeof(target->host), port, sizeof(port),
+	    errmsg) == -1)
+		return -1;
+	target->port = (int)strtol(port, NULL, 10);
+	return 0;
+}
+
+/* --name, else the first label of the host if that can be a name. */
+static int
+choose_name(const struct cli *cli, const struct target *target,
+    char name[NAME_MAX_LEN + 1], char *errmsg)
+{
+	const char *given = cli_value(cli, "--name");
+	size_t len = strcspn(target->host, ".");
+	char label[ADDRESS_MAX_LEN + 1];
+
+	name[0] = '\0';
+	if (given != NULL) {
+		if (typed_name(given, name) != 0) {
+			snprintf(errmsg, ERRMSG_MAX, "\"%.200s\" cannot be "
+			    "the name of a node: a lower case letter, then "
+			    "at most 30 of a-z, 0-9 and \"-\"", given);
+			return -1;
+		}
+		return 0;
+	}
+	snprintf(label, sizeof(label), "%.*s", (int)len, target->host);
+	if (typed_name(label, name) == 0)
+		return 0;
+	snprintf(errmsg, ERRMSG_MAX,
+	    "no name for the new node follows from \"%.200s\"",
+	    target->host);
+	return -1;
+}
+
+/* An option that is a key of the new node's failoverd.conf. */
+static int
+add_key(json_t *conf, const char *key, const char *value, char *errmsg)
+{
+	if (value == NULL)
+		return 0;
+	if (json_object_get(conf, key) != NULL) {
+		snprintf(errmsg, ERRMSG_MAX,
+		    "\"%s\" is given twice, by an option and by --conf", key);
+		return -1;
+	}
+	return json_object_set_new(conf, key, json_string(value));
+}
+
+/*
+ * cluster, node and peers follow from the cluster; others must exist, and a
+ * witness has none of PostgreSQL.
+ */
+static int
+check_keys(const struct cli *cli, json_t *conf, bool witness, char *errmsg)
+{
+	static const char *const ours[] = { "cluster", "node", "peers" };
+	struct conf scratch;
+	const char *key;
+	json_t *value;
+	size_t i;
+
+	conf_init(&scratch);
+	json_object_foreach(conf, key, value) {
+		for (i = 0; i < sizeof(ours) / sizeof(*ours); i++)
+			if (strcmp(key, ours[i]) == 0) {
+				snprintf(errmsg, ERRMSG_MAX, "key \"%s\" is "
+				    "set by %s itself", key,
+				    cli->command->name);
+				return -1;
+			}
+		if (witness && strncmp(key, "postgresql.", 11) == 0) {
+			snprintf(errmsg, ERRMSG_MAX, "a witness runs no "
+			    "PostgreSQL and has no key \"%.100s\"", key);
+			return -1;
+		}
+		if (conf_set(&scratch, key, json_string_value(value),
+		    errmsg) == -1)
+			return -1;
+	}
+	return 0;
+}
+
+/* {KEY: VALUE} for the new node's failoverd.conf, or NULL with errmsg. */
+static json_t *
+make_conf(const struct cli *cli, bool witness, char *errmsg)
+{
+	json_t *conf = argument_object(cli, "--conf", errmsg);
+	char agent[ADDRESS_MAX_LEN + 1], postgres[ADDRESS_MAX_LEN + 1];
+
+	if (conf == NULL)
+		return NULL;
+	if (cli_has(cli, "--advertise") && argument_address(
+	    cli_value(cli, "--advertise"), PORT_AGENT, agent, errmsg) == -1)
+		goto failed;
+	if (cli_has(cli, "--pg-advertise") && argument_address(
+	    cli_value(cli, "--pg-advertise"), PORT_POSTGRES, postgres,
+	    errmsg) == -1)
+		goto failed;
+	if (add_key(conf, "advertise", cli_has(cli, "--advertise") ?
+	    agent : NULL, errmsg) == -1 ||
+	    add_key(conf, "postgresql.advertise",
+	    cli_has(cli, "--pg-advertise") ? postgres : NULL,
+	    errmsg) == -1 ||
+	    add_key(conf, "postgresql.data_dir", cli_value(cli, "--data-dir"),
+	    errmsg) == -1 ||
+	    add_key(conf, "postgresql.data_dir", cli_value(cli, "--adopt"),
+	    errmsg) == -1 ||
+	    add_key(conf, "postgresql.data_dir", cli_value(cli, "--observe"),
+	    errmsg) == -1 || check_keys(cli, conf, witness, errmsg) == -1)
+		goto failed;
+	return conf;
+failed:
+	json_decref(conf);
+	return NULL;
+}
+
+/* Turns "32 MB" into "32768k", which agents of every version read. */
+static const char *
+plain_rate(const char *value, char *out, size_t size)
+{
+	size_t digits = strspn(value, "0123456789");
+	int64_t bytes;
+
+	if (value[digits] == '\0' || (value[digits + 1] == '\0' &&
+	    strchr("kM", value[digits]) != NULL) ||
+	    typed_size(value, 1024, &bytes) != 0)
+		return value;
+	snprintf(out, size, "%lldk", (long long)(bytes / 1024));
+	return out;
+}
+
+/* How the data are to be copied, as clone_options.h has it. */
+static json_t *
+make_copy(const struct cli *cli, char *errmsg)
+{
+	static const struct { const char *option, *key; } texts[] = {
+		{ "--wal-dir", "wal_dir" }, { "--source", "source" },
+		{ "--max-rate", "max_rate" },
+		{ "--compress", "compress" }, { "--via", "via" },
+	};
+	char rate[32];
+	json_t *copy = json_object(), *mappings;
+	const char *text;
+	size_t i;
+
+	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		text = cli_value(cli, texts[i].option);
+		if (text != NULL && strcmp(texts[i].key, "max_rate") == 0)
+			text = plain_rate(text, rate, sizeof(rate));
+		if (text != NULL)
+			json_object_set_new(copy, texts[i].key,
+			    json_string(text));
+	}
+	mappings = argument_object(cli, "--tablespace-mapping", errmsg);
+	if (mappings == NULL) {
+		json_decref(copy);
+		return NULL;
+	}
+	if (json_object_size(mappings) > 0)
+		json_object_set(copy, "tablespaces", mappings);
+	json_decref(mappings);
+	if (cli_has(cli, "--verify"))
+		json_object_set_new(copy, "verify", json_true());
+	return copy;
+}
+
+/* ---- a host that is not known yet ---- */
+
+#define ACCEPT	"--accept-host-key"
+
+static void
+put_word(FILE *out, const char *word)
+{
+	if (word[0] != '\0' && word[strspn(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	    "abcdefghijklmnopqrstuvwxyz0123456789_-+=:,./@%")] == '\0') {
+		fputs(word, out);
+		return;
+	}
+	fputc('\'', out);
+	for (; *word != '\0'; word++)
+		if (*word == '\'')
+			fputs("'\\''", out);
+		else
+			fputc(*word, out);
+	fputc('\'', out);
+}
+
+/*
+ * The command as it was typed, for a shell, without the option that is to be
+ * added.  To be freed; NULL: it cannot be told.
+ */
+static char *
+typed_command(void)
+{
+	FILE *file = fopen("/proc/self/cmdline", "re"), *out;
+	char *text = NULL, *word = NULL;
+	size_t size = 0, room = 0;
+	bool skip = false;
+
+	out = file != NULL ? open_memstream(&text, &size) : NULL;
+	while (out != NULL && getdelim(&word, &room, '\0', file) > 0) {
+		if (!skip && strncmp(word, ACCEPT, strlen(ACCEPT)) != 0) {
+			if (ftell(out) > 0)
+				fputc(' ', out);
+			put_word(out, word);
+		}
+		skip = !skip && strcmp(word, ACCEPT) == 0;
+	}
+	free(word);
+	if (file != NULL)
+		fclose(file);
+	if (out != NULL && fclose(out) != 0) {
+		free(text);
+		text = NULL;
+	}
+	return text;
+}
+
+/* The coordinator knows of the command only what the new node needs. */
+static void
+say_as_typed(struct answer *answer, const char *key, const char *command)
+{
+	const char *text = json_string_value(json_object_get(answer->object,
+	    key));
+	const char *end = text != NULL ? strstr(text, " " ACCEPT " ") : NULL;
+	const char *begin = end;
+	char *whole;
+
+	if (end == NULL)
+		return;
+	while (begin > text && strncmp(begin, "failoverctl ", 12) != 0)
+		begin--;
+	if (begin == text || asprintf(&whole, "%.*s%s%s", (int)(begin - text),
+	    text, command, end) < 0)
+		return;
+	json_object_set_new(answer->object, key, json_string(whole));
+	free(whole);
+}
+
+/*
+ * As ssh does: who sits there can compare the key.  True: it is the host's
+ * own, and stands in args.
+ */
+static bool
+ask_for_key(struct cli *cli, const struct target *target, json_t *args,
+    struct answer *answer)
+{
+	static const char unknown[] = "unknown host ";
+	const char *text = answer_text(answer), *key, *type;
+	char question[512], fingerprint[128];
+
+	key = strstr(text, " " ACCEPT " SHA256:");
+	type = strstr(text, "it shows the ");
+	if (!cli_is_asking(cli) || strncmp(text, unknown,
+	    strlen(unknown)) != 0 || key == NULL || type == NULL ||
+	    json_object_get(args, "accept_host_key") != NULL)
+		return false;
+	key += strlen(" " ACCEPT " ");
+	snprintf(fingerprint, sizeof(fingerprint), "%.*s",
+	    (int)strcspn(key, "\" "), key);
+	type += strlen("it shows the ");
+	snprintf(question, sizeof(question), "The host \"%.200s\" is not known "
+	    "yet. It shows the %.*s key %s. Is that its own?", target->host,
+	    (int)strcspn(type, " "), type, fingerprint);
+	answer_clear(answer);
+	if (cli_confirm(cli, question, answer) != 0)
+		return false;
+	json_object_set_new(args, "accept_host_key",
+	    json_string(fingerprint));
+	return true;
+}
+
+static int
+call_once(struct cli *cli, json_t *args, struct answer *answer)
+{
+	if (cli_has(cli, "--adopt"))
+		return adopt_tls_clone(cli, args, answer);
+	return cli_call(cli, cli->command->name, json_incref(args),
+	    cli_has(cli, "--dry-run") ? NULL : "jobs", answer);
+}
+
+/* Takes args over. */
+static int
+call(struct cli *cli, const struct target *target, json_t *args,
+    struct answer *answer)
+{
+	char *command;
+
+	if (call_once(cli, args, answer) != EXIT_DONE &&
+	    ask_for_key(cli, target, args, answer))
+		call_once(cli, args, answer);
+	json_decref(args);
+	command = answer->exit != EXIT_DONE ? typed_command() : NULL;
+	if (command != NULL) {
+		say_as_typed(answer, "text", command);
+		say_as_typed(answer, "hint", command);
+	}
+	free(command);
+	return cli_finish(cli, answer);
+}
+
+/* A coordinator of before would pass over the option. */
+static bool
+is_too_old_to_observe(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	bool old;
+
+	(void)cli_call(cli, "status", NULL, NULL, &answer);
+	old = json_object_get(answer_data(&answer), "nodes") != NULL &&
+	    json_object_get(answer_data(&answer), "observed") == NULL;
+	answer_clear(&answer);
+	return old;
+}
+
+static int
+ask_for_node(struct cli *cli, bool witness)
+{
+	const char *fingerprint = cli_value(cli, "--accept-host-key");
+	struct answer answer = { 0 };
+	struct target target;
+	char name[NAME_MAX_LEN + 1], errmsg[ERRMSG_MAX];
+	json_t *conf, *copy, *args;
+
+	if (cli_has(cli, "--cancel"))
+		return cli_cancel(cli);
+	if (cli_argument(cli, 1) == NULL)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "%s needs an argument: %s", cli->command->name,
+		    cli->command->usage);
+	if (parse_target(cli_argument(cli, 1), &target, errmsg) == -1)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	if (choose_name(cli, &target, name, errmsg) == -1)
+		return cli_fail(cli, EXIT_USAGE_ERROR, witness ?
+		    "Give a name with --name, for example --name w1." :
+		    "Give a name with --name, for example --name n2.", "%s",
+		    errmsg);
+	if (fingerprint != NULL && strncmp(fingerprint, "SHA256:", 7) != 0)
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"ssh-keygen -lf "
+		    "/etc/ssh/ssh_host_ed25519_key.pub\" on the new host to "
+		    "see it.", "--accept-host-key needs a fingerprint that "
+		    "begins with \"SHA256:\"");
+	if (cli_has(cli, "--adopt") && cli_has_any(cli, NO_COPY, NULL))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--adopt copies "
+		    "nothing: no option of a copy goes with it");
+	if (cli_has(cli, "--observe") && cli_has_any(cli, NO_COPY,
+	    "--adopt", NULL))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--observe leaves the "
+		    "data as they are: no other option about them goes with it");
+	if (cli_has(cli, "--observe") && is_too_old_to_observe(cli))
+		return cli_fail(cli, EXIT_REFUSED, "Run failoverctl status --verbose to "
+		    "see which.", "not every member runs this version of failoverd");
+	conf = make_conf(cli, witness, errmsg);
+	if (conf == NULL)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	copy = make_copy(cli, errmsg);
+	if (copy == NULL) {
+		json_decref(conf);
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	}
+	args = json_pack("{s:s, s:i, s:s, s:s, s:o, s:o, s:b, s:b, s:b, s:b}",
+	    "host", target.host, "port", target.port, "user", target.user,
+	    "name", name, "conf", conf, "copy", copy, "replace",
+	    cli_has(cli, "--replace"), "replace_node",
+	    cli_has(cli, "--replace-node"), "dry_run",
+	    cli_has(cli, "--dry-run"), "wait",
+	    cli->wait);
+	if (args == NULL)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "the user name is not UTF-8");
+	if (cli_has(cli, "--adopt"))
+		json_object_set_new(args, "adopt", json_true());
+	if (cli_has(cli, "--observe"))
+		json_object_set_new(args, "observe", json_true());
+	if (fingerprint != NULL)
+		json_object_set_new(args, "accept_host_key",
+		    json_string(fingerprint));
+	return call(cli, &target, args, &answer);
+}
+
+static int
+cmd_clone_standby(struct cli *cli)
+{
+	return ask_for_node(cli, false);
+}
+
+static int
+cmd_add_witness(struct cli *cli)
+{
+	return ask_for_node(cli, true);
+}
+
+static const struct option_rule clone_standby_options[] = {
+	{ "--name", "NAME", .kind = VALUE_WORD,
+	    .help = "name of the standby (default: the first label of HOST)" },
+	{ "--accept-host-key", "SHA256:...",
+	    .help = "SSH host key to accept if known_hosts has none" },
+	{ "--advertise", "HOST[:PORT]",
+	    .help = "where other agents reach the standby (port 7432)" },
+	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "a key of the standby's failoverd.conf" },
+	{ "--replace-node",
+	    .help = "replace a permanently lost member of the same name" },
+	{ "--cancel", "JOB",
+	    .help = "cancel the job that adds a standby, and undo its work" },
+	{ "--dry-run", .help = "only check the host for a standby" },
+	{ "--pg-advertise", "HOST[:PORT]",
+	    .help = "where standbys and clients reach the new PostgreSQL "
+	    "(port 5432)" },
+	{ "--data-dir", "DIR", .help = "the data directory on the new host" },
+	{ "--adopt", "DIR",
+	    .help = "copy nothing, and take over the standby in this "
+	    "directory" },
+	{ "--observe", "DIR",
+	    .help = "copy nothing, and only watch the standby in this "
+	    "directory" },
+	{ "--replace",
+	    .help = "set an existing, stopped data directory aside" },
+	{ "--wal-dir", "DIR",
+	    .help = "keep the standby's WAL in this directory" },
+	{ "--tablespace-mapping", "OLD=NEW", .kind = VALUE_PAIR,
+	    .repeatable = true,
+	    .help = "put the tablespace in directory OLD into NEW" },
+	{ "--source", "auto|NODE|command", .kind = VALUE_WORD,
+	    .help = "where to copy from (default: a standby close to the "
+	    "primary, or else the primary)" },
+	{ "--max-rate", "RATE",
+	    .help = "copy at most this much per second: 32M, 512k" },
+	{ "--compress", "zstd|gzip|none", .kind = VALUE_WORD,
+	    .help = "compress the copy in transit (default: none)" },
+	{ "--via", "direct|ssh", .kind = VALUE_WORD,
+	    .help = "send the copy directly (default) or through SSH" },
+	{ "--verify", .help = "verify every copied byte against the manifest" },
+	{ 0 }
+};
+
+const struct command command_clone_standby = {
+	.name = "clone-standby",
+	.run = cmd_clone_standby,
+	.usage = "[USER@]HOST[:PORT] [--name NAME] [options]",
+	.help = "bring up a standby on a new host, over SSH",
+	.about = "The host needs PostgreSQL, failoverd and the line in "
+	    "authorized_keys that \"init\" printed. ^C stops only the "
+	    "waiting; \"failoverctl jobs\" shows how far it is. A failure "
+	    "before the new standby streams undoes everything.",
+	.options = clone_standby_options,
+	.args_max = 1,
+};
+
+static const struct option_rule add_witness_options[] = {
+	{ "--name", "NAME", .kind = VALUE_WORD,
+	    .help = "name of the witness (default: the first label of HOST)" },
+	{ "--accept-host-key", "SHA256:...",
+	    .help = "SSH host key to accept if known_hosts has none" },
+	{ "--advertise", "HOST[:PORT]",
+	    .help = "where other agents reach the witness (port 7432)" },
+	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "a key of the witness's failoverd.conf" },
+	{ "--replace-node",
+	    .help = "replace a permanently lost member of the same name" },
+	{ "--cancel", "JOB",
+	    .help = "cancel the job that adds a witness, and undo its work" },
+	{ "--dry-run", .help = "only check the host for a witness" },
+	{ 0 }
+};
+
+const struct command command_add_witness = {
+	.name = "add-witness",
+	.run = cmd_add_witness,
+	.usage = "[USER@]HOST[:PORT] [--name NAME] [options]",
+	.help = "bring up an agent that only votes, over SSH",
+	.about = "With two data nodes and a witness every single failure is "
+	    "survived. The host needs failoverd and the line in "
+	    "authorized_keys that \"init\" printed, but no PostgreSQL. A "
+	    "failure before its agent has joined undoes everything.",
+	.options = add_witness_options,
+	.args_max = 1,
+};

@@ -1,0 +1,31 @@
+/*
+ * cmd_graph.c - failoverctl graph: lag and outages of the last day.
+ *
+ * Read only.  Prints what the agent of this node keeps.
+ */
+#include "../cli.h"
+#include "net/control.h"
+
+static int
+cmd_graph(struct cli *cli)
+{
+	struct table_style style = cli_style(cli, stdout);
+	struct answer answer;
+
+	if (cli_call(cli, "curves", json_object(), NULL, &answer) != EXIT_DONE ||
+	    cli->json)
+		return cli_finish(cli, &answer);
+	table_curves(stdout, answer_data(&answer), &style);
+	answer_clear(&answer);
+	return EXIT_DONE;
+}
+
+const struct command command_graph = {
+	.name = "graph",
+	.run = cmd_graph,
+	.usage = "",
+	.help = "lag and outages of the last day, as curves",
+	.about = "Each column has the highest value of its minutes; a blank "
+	    "is not known. The page /ui on the agent's HTTP port has the "
+	    "same.",
+};

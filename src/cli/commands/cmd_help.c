@@ -1,0 +1,161 @@
+/*
+ * cmd_help.c - help: the list of commands, and each command's own page.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "../cli.h"
+#include "../text.h"
+#include "core/typed.h"
+#include "net/control.h"
+
+#define HELP_WIDTH	79
+#define HELP_COLUMN	26	/* where the text of an option begins */
+
+/* Prints the words from the given column on, and returns the column reached. */
+static int
+print_words(FILE *out, int column, const char *text)
+{
+	int len;
+
+	for (; *text != '\0'; text += len + (text[len] == ' ')) {
+		len = (int)strcspn(text, " ");
+		if (column + 1 + len > HELP_WIDTH)
+			column = fprintf(out, "\n%*s", HELP_COLUMN - 1, "") - 1;
+		column += fprintf(out, " %.*s", len, text);
+	}
+	return column;
+}
+
+static void
+print_options(FILE *out, const struct option_rule *rule)
+{
+	int column;
+
+	for (; rule->name != NULL; rule++) {
+		column = rule->letter != NULL ?
+		    fprintf(out, "  %s, %s", rule->letter, rule->name) :
+		    fprintf(out, "  %s", rule->name);
+		if (rule->argument != NULL)
+			column += fprintf(out, rule->kind == VALUE_OPTIONAL ?
+			    " [%s]" : " %s", rule->argument);
+		if (column > HELP_COLUMN - 2) {
+			fputc('\n', out);
+			column = 0;
+		}
+		column += fprintf(out, "%*s", HELP_COLUMN - 1 - column, "");
+		if (rule->only != NULL)
+			column += fprintf(out, " %s:", rule->only);
+		column = print_words(out, column, rule->help);
+		if (rule->repeatable)
+			print_words(out, column, "(repeatable)");
+		fputc('\n', out);
+	}
+}
+
+void
+help_overview(FILE *out)
+{
+	unsigned i;
+
+	fprintf(out, "failoverctl: replication and failover of a PostgreSQL "
+	    "cluster\n\nUsage: failoverctl [options] COMMAND [arguments]\n\n");
+	for (i = 0; cli_command(i) != NULL; i++)
+		fprintf(out, "  %-14s  %s\n", cli_command(i)->name,
+		    cli_command(i)->help);
+	fprintf(out, "\nOptions, before or after the command:\n");
+	print_options(out, options_global);
+	fprintf(out, "\nExit status: 0 done or healthy, 1 degraded, 2 no "
+	    "primary, 3 refused,\n4 begun and failed or outcome unknown, "
+	    "5 cannot tell, 64 usage,\n77 not permitted, 78 bad "
+	    "configuration.  Manual: failoverctl(1), failover(7).\n");
+}
+
+void
+help_command(const struct command *command)
+{
+	printf("failoverctl %s: %s\n\nUsage: failoverctl %s%s%s\n",
+	    command->name, command->help, command->name,
+	    command->usage[0] != '\0' ? " " : "", command->usage);
+	if (command->about != NULL) {
+		putchar('\n');
+		text_wrap(stdout, HELP_WIDTH, 0, command->about);
+	}
+	if (command->options != NULL) {
+		printf("\nOptions:\n");
+		print_options(stdout, command->options);
+	}
+	printf("\nOptions of every command:\n");
+	print_options(stdout, options_global);
+}
+
+/*
+ * Patroni's words are suggested and never run, because their arguments differ:
+ * "reinit" names the cluster where "reclone" names the node.
+ */
+static const char *
+find_synonym(const char *name)
+{
+	const struct synonym *word;
+	unsigned i;
+
+	for (i = 0; cli_command(i) != NULL; i++)
+		for (word = cli_command(i)->synonyms;
+		    word != NULL && word->theirs != NULL; word++)
+			if (typed_is(name, word->theirs))
+				return word->ours;
+	return NULL;
+}
+
+int
+help_unknown(struct cli *cli, const char *name)
+{
+	const char *best = find_synonym(name);
+	char hint[128];
+	unsigned distance, least = best != NULL ? 0 : 4;
+	unsigned i;
+
+	for (i = 0; cli_command(i) != NULL; i++) {
+		distance = name[0] != '\0' && strncmp(cli_command(i)->name,
+		    name, strlen(name)) == 0 ? 1 :
+		    text_distance(name, cli_command(i)->name);
+		if (distance < least && distance < strlen(name)) {
+			least = distance;
+			best = cli_command(i)->name;
+		}
+	}
+	if (best != NULL)
+		snprintf(hint, sizeof(hint), "Did you mean \"failoverctl "
+		    "%s\"?", best);
+	else
+		snprintf(hint, sizeof(hint),
+		    "Run \"failoverctl help\" for the list.");
+	return cli_fail(cli, EXIT_USAGE_ERROR, hint,
+	    "unknown command \"%.100s\"", name);
+}
+
+static int
+cmd_help(struct cli *cli)
+{
+	const char *name = cli_argument(cli, 1);
+	const struct command *command;
+
+	if (name == NULL) {
+		help_overview(stdout);
+		return EXIT_DONE;
+	}
+	command = command_find(name);
+	if (command == NULL)
+		return help_unknown(cli, name);
+	help_command(command);
+	return EXIT_DONE;
+}
+
+const struct command command_help = {
+	.name = "help",
+	.run = cmd_help,
+	.usage = "[COMMAND]",
+	.help = "this list, or more about a command",
+	.args_max = 1,
+	.first = "COMMAND",
+};

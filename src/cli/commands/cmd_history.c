@@ -1,0 +1,56 @@
+/*
+ * cmd_history.c - failovers and switchovers: why, and how long each took.
+ *
+ * Read only.  Prints what the cluster remembers; computes nothing.
+ */
+#include "../cli.h"
+#include "core/typed.h"
+#include "net/control.h"
+
+static int
+cmd_history(struct cli *cli)
+{
+	const char *text = cli_argument(cli, 1);
+	struct table_style style = cli_style(cli, stdout);
+	json_t *args = json_object(), *history, *observed;
+	struct answer answer;
+	int64_t epoch;
+
+	if (text != NULL) {
+		if (typed_number(text, &epoch) != 0 || epoch < 1) {
+			json_decref(args);
+			return cli_fail(cli, EXIT_USAGE_ERROR, "Run "
+			    "\"failoverctl history\" to see them.",
+			    "\"%.100s\" is not the number of an epoch", text);
+		}
+		json_object_set_new(args, "epoch", json_integer(epoch));
+	}
+	if (cli_call(cli, "history", args, NULL, &answer) != EXIT_DONE ||
+	    cli->json)
+		return cli_finish(cli, &answer);
+	history = json_object_get(answer_data(&answer), "history");
+	observed = json_object_get(answer_data(&answer), "observed");
+	if (text != NULL)
+		table_epoch(stdout, json_array_get(history, 0), &style);
+	else if (json_array_size(history) == 0)
+		table_observed(stdout, observed, &style);
+	else {
+		table_history(stdout, history, &style);
+		if (json_array_size(observed) > 0) {
+			fputs("\nWhile it was only observed:\n", stdout);
+			table_observed(stdout, observed, &style);
+		}
+	}
+	answer_clear(&answer);
+	return EXIT_DONE;
+}
+
+const struct command command_history = {
+	.name = "history",
+	.run = cmd_history,
+	.usage = "[EPOCH]",
+	.help = "failovers and switchovers: why, and how long each took",
+	.about = "Newest first, times in milliseconds; \"?\" was not "
+	    "measured. With EPOCH: all that is known of that one.",
+	.args_max = 1,
+};

@@ -1,0 +1,773 @@
+/*
+ * cmd_init.c - failoverctl init: the first node of a cluster.
+ *
+ * Writes failoverd.conf if there is none, sees to it that an agent runs and
+ * asks it to create the cluster.  Must never leave anything half done: when
+ * the agent cannot be started or refuses, what was written is removed and
+ * what was started is stopped again; but never once the outcome is unknown.
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <libconfig.h>
+#include <netdb.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "../argument.h"
+#include "../backup_cli.h"
+#include "../cli.h"
+#include "../config/config_change.h"
+#include "../interrupt.h"
+#include "../point.h"
+#include "core/shorten.h"
+#include "core/typed.h"
+#include "host/launch.h"
+#include "host/layout.h"
+#include "host/postgres_file.h"
+#include "lib/clock.h"
+#include "lib/conf.h"
+#include "net/control.h"
+#include "postgres/postgres.h"
+#include "takeover/manager_account.h"
+
+#define START_MS	30000
+#define STOP_MS		15000
+
+struct init {
+	struct cli *cli;
+	struct conf conf;
+	char path[CONF_PATH_MAX];	/* of failoverd.conf, absolute */
+	bool wrote;			/* we wrote it */
+	bool started;			/* we started the agent, or the
+					 * file we wrote did */
+	json_t *repository, *to;	/* --from-repository */
+	struct answer answer;
+};
+
+static int
+fail(struct init *init, int exit, const char *hint, const char *text)
+{
+	answer_set(&init->answer, exit, hint, "%s", text);
+	return -1;
+}
+
+/* The agent changes its directory, so the path must be absolute. */
+static int
+find_path(struct init *init)
+{
+	const char *path = conf_default_path(
+	    cli_value(init->cli, "-c"));
+	char *here = path[0] == '/' ? NULL : getcwd(NULL, 0);
+	int len = snprintf(init->path, sizeof(init->path), "%s%s%s",
+	    here != NULL ? here : "", here != NULL ? "/" : "", path);
+
+	free(here);
+	if (len < (int)sizeof(init->path))
+		return 0;
+	return fail(init, EXIT_USAGE_ERROR, NULL,
+	    "the path of the configuration file is too long");
+}
+
+/* Of the data, by whichever option; NULL: by none. */
+static const char *
+directory_given(const struct init *init)
+{
+	const struct cli *cli = init->cli;
+
+	if (cli_has(cli, "--observe"))
+		return cli_value(cli, "--observe");
+	return cli_has(cli, "--adopt") ? cli_value(cli, "--adopt") :
+	    cli_value(cli, "--data-dir");
+}
+
+/* The value of a key as the file has it, for an error message. */
+static void
+value_in_file(const struct init *init, const char *key, char *out,
+    size_t size)
+{
+	const char *text;
+	config_t config;
+
+	snprintf(out, size, "another value");
+	config_init(&config);
+	if (config_read_file(&config, init->path) &&
+	    config_lookup_string(&config, key, &text))
+		snprintf(out, size, "\"%s\"", text);
+	else if (config_lookup(&config, key) == NULL)
+		snprintf(out, size, "the default");
+	config_destroy(&config);
+}
+
+/* An option against the file that is there: both values, by name. */
+static int
+compare_key(struct init *init, const char *key, const char *value)
+{
+	struct conf changed;
+	char errmsg[ERRMSG_MAX], have[CONF_PATH_MAX];
+	char text[ERRMSG_MAX + 2 * CONF_PATH_MAX];
+
+	memcpy(&changed, &init->conf, sizeof(changed));
+	if (conf_set(&changed, key, value, errmsg) == -1)
+		return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
+	if (memcmp(&changed, &init->conf, sizeof(changed)) == 0)
+		return 0;
+	value_in_file(init, key, have, sizeof(have));
+	snprintf(text, sizeof(text), "\"%s\" exists and says %s for \"%s\", "
+	    "the command line says \"%.400s\"", init->path, have, key,
+	    value);
+	return fail(init, EXIT_USAGE_ERROR, "Leave the option out, or change "
+	    "the file.", text);
+}
+
+/* The same for addresses, where a port may be left out on either side. */
+static int
+compare_address(struct init *init, const char *key, const char *value,
+    const char *have, const char *default_port)
+{
+	char a[ADDRESS_MAX_LEN + 1], b[ADDRESS_MAX_LEN + 1];
+	char errmsg[ERRMSG_MAX];
+
+	if (value == NULL)
+		return 0;
+	if (argument_address(value, default_port, a, errmsg) == -1)
+		return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
+	if (argument_address(have, default_port, b, errmsg) == 0 &&
+	    strcmp(a, b) == 0)
+		return 0;
+	return compare_key(init, key, a);
+}
+
+static int
+compare_options(struct init *init)
+{
+	const struct cli *cli = init->cli;
+	const char *data_dir = directory_given(init);
+	const char *text;
+	char key[128];
+	unsigned i;
+
+	if ((cli_has(cli, "--cluster") && compare_key(init, "cluster",
+	    cli_value(cli, "--cluster")) == -1) ||
+	    (cli_has(cli, "--node") && compare_key(init, "node",
+	    cli_value(cli, "--node")) == -1) ||
+	    compare_address(init, "advertise", cli_value(cli, "--advertise"),
+	    init->conf.advertise, PORT_AGENT) == -1 ||
+	    compare_address(init, "postgresql.advertise",
+	    cli_value(cli, "--pg-advertise"), init->conf.pg_advertise,
+	    PORT_POSTGRES) == -1 ||
+	    (data_dir != NULL && compare_key(init, "postgresql.data_dir",
+	    data_dir) == -1))
+		return -1;
+	for (i = 0; (text = cli_value_at(cli, "--conf", i)) != NULL; i++) {
+		text = argument_split(text, key, sizeof(key));
+		if (compare_key(init, key, text) == -1)
+			return -1;
+	}
+	return 0;
+}
+
+/* listen follows the port of advertise, and its family. */
+static int
+set_addresses(struct init *init, char *errmsg)
+{
+	const struct cli *cli = init->cli;
+	struct conf *conf = &init->conf;
+	char address[ADDRESS_MAX_LEN + 1], host[ADDRESS_MAX_LEN + 1];
+	char port[16], listen[32];
+
+	if (argument_address(cli_value(cli, "--advertise"), PORT_AGENT, address,
+	    errmsg) == -1 ||
+	    conf_set(conf, "advertise", address, errmsg) == -1 ||
+	    conf_set(conf, "peers", address, errmsg) == -1 ||
+	    argument_host_port(address, PORT_AGENT, host, sizeof(host),
+	    port, sizeof(port), errmsg) == -1)
+		return -1;
+	snprintf(listen, sizeof(listen), "%s:%s",
+	    strchr(host, ':') != NULL ? "[::]" : "0.0.0.0", port);
+	return conf_set(conf, "listen", listen, errmsg);
+}
+
+/*
+ * The port that PostgreSQL has, or would have by its own configuration: its
+ * clients know it.
+ */
+static void
+find_port(const struct conf *conf, char port[16])
+{
+	char socket_dir[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	char changed[CONF_PATH_MAX];
+	struct postgres pg;
+	pid_t pid;
+
+	strcpy(port, PORT_POSTGRES);
+	if (postgres_locate(&pg, conf, errmsg) != 0)
+		return;
+	if (postgres_is_running(&pg, NULL) && postgres_read_pidfile(&pg, &pid,
+	    socket_dir, sizeof(socket_dir), port, 16, errmsg) == 0 &&
+	    port[0] != '\0')
+		return;
+	/* What ALTER SYSTEM wrote counts before the file of the user. */
+	if ((postgres_path(changed, pg.data_dir, "postgresql.auto.conf",
+	    errmsg) == -1 || !postgres_find_setting(changed, "port", NULL,
+	    port, 16)) && !postgres_find_setting(pg.config_file, "port",
+	    pg.owned_file, port, 16))
+		strcpy(port, PORT_POSTGRES);
+}
+
+/* PostgreSQL: as given, else on the host and port where it is. */
+static int
+set_pg_address(struct init *init, char *errmsg)
+{
+	const char *given = cli_value(init->cli, "--pg-advertise");
+	char address[ADDRESS_MAX_LEN + 1], host[ADDRESS_MAX_LEN + 1];
+	char port[16], pg_port[16], same[ADDRESS_MAX_LEN + 3];
+	struct conf *conf = &init->conf;
+
+	/* Said by --conf. */
+	if (given == NULL && conf->pg_advertise[0] != '\0')
+		return 0;
+	if (argument_host_port(conf->advertise, PORT_AGENT, host,
+	    sizeof(host), port, sizeof(port), errmsg) == -1)
+		return -1;
+	snprintf(same, sizeof(same), strchr(host, ':') != NULL ? "[%s]" : "%s",
+	    host);
+	/* To find it an address must be there, whichever. */
+	if (conf_set(conf, "postgresql.advertise", same, errmsg) == -1)
+		return -1;
+	find_port(conf, pg_port);
+	if (argument_address(given != NULL ? given : same, pg_port, address,
+	    errmsg) == -1)
+		return -1;
+	return conf_set(conf, "postgresql.advertise", address, errmsg);
+}
+
+/* A name that was mistyped would be everybody's way to this node. */
+static int
+resolve(struct init *init, const char *address)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+	struct addrinfo *found = NULL;
+	int error;
+
+	if (argument_host_port(address, PORT_AGENT, host, sizeof(host), port,
+	    sizeof(port), errmsg) == -1)
+		return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
+	error = getaddrinfo(host, NULL, NULL, &found);
+	if (error == 0) {
+		freeaddrinfo(found);
+		return 0;
+	}
+	snprintf(errmsg, sizeof(errmsg), "could not find the address of "
+	    "\"%.300s\", by which others are to reach this node: %s", host,
+	    gai_strerror(error));
+	return fail(init, EXIT_REFUSED, "Give a name that all hosts know, or "
+	    "an address.", errmsg);
+}
+
+/* A new configuration from the options. */
+static int
+build_conf(struct init *init)
+{
+	const struct cli *cli = init->cli;
+	char data_dir[CONF_PATH_MAX] = "", key[128], errmsg[ERRMSG_MAX];
+	const char *text;
+	unsigned i;
+
+	conf_init(&init->conf);
+	strcpy(init->conf.file, init->path);
+	if (!cli_has(cli, "--cluster") || !cli_has(cli, "--node") ||
+	    !cli_has(cli, "--advertise"))
+		return fail(init, EXIT_USAGE_ERROR, "For example: failoverctl "
+		    "init --cluster sales --node n1 --advertise 10.0.0.11",
+		    "a new cluster needs --cluster, --node and --advertise");
+	if (directory_given(init) != NULL)
+		snprintf(data_dir, sizeof(data_dir), "%s", directory_given(init));
+	else if (!layout_find_data("", 0, data_dir) &&
+	    !cli_has(init->cli, "--conf"))
+		return fail(init, EXIT_USAGE_ERROR, "Name the data directory "
+		    "with --data-dir, or install PostgreSQL.",
+		    "could not find PostgreSQL below \"/usr/lib/postgresql\", "
+		    "nor where RPM packages have it");
+	if (conf_set(&init->conf, "cluster", cli_value(cli, "--cluster"),
+	    errmsg) == -1 || conf_set(&init->conf, "node",
+	    cli_value(cli, "--node"), errmsg) == -1 ||
+	    set_addresses(init, errmsg) == -1 || (data_dir[0] != '\0' &&
+	    conf_set(&init->conf, "postgresql.data_dir", data_dir,
+	    errmsg) == -1))
+		return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
+	manager_keep_health_checks(&init->conf, true);
+	for (i = 0; (text = cli_value_at(cli, "--conf", i)) != NULL; i++) {
+		text = argument_split(text, key, sizeof(key));
+		if (conf_set(&init->conf, key, text, errmsg) == -1)
+			return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
+	}
+	if (set_pg_address(init, errmsg) == -1 ||
+	    conf_check(&init->conf, errmsg) == -1)
+		return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
+	return resolve(init, init->conf.advertise) == -1 ||
+	    resolve(init, init->conf.pg_advertise) == -1 ? -1 : 0;
+}
+
+/* Reads the file that is there, or writes a new one. */
+static int
+settle_conf(struct init *init)
+{
+	char errmsg[ERRMSG_MAX];
+	int error;
+
+	if (access(init->path, F_OK) == 0) {
+		if (conf_read(&init->conf, init->path, errmsg) == -1)
+			return fail(init, EXIT_BAD_CONFIG, NULL, errmsg);
+		return compare_options(init);
+	}
+	error = errno;
+	if (error != ENOENT) {
+		snprintf(errmsg, sizeof(errmsg), "could not access file "
+		    "\"%.300s\": %s", init->path, strerror(error));
+		return fail(init, error == EACCES ? EXIT_NOT_PERMITTED :
+		    EXIT_BAD_CONFIG, NULL, errmsg);
+	}
+	if (build_conf(init) == -1)
+		return -1;
+	snprintf(init->cli->socket, sizeof(init->cli->socket),
+	    "%s/control.sock", init->conf.run_dir);
+	if (client_agent_pid(init->cli->socket) != -1)
+		return fail(init, EXIT_REFUSED, "Give its configuration file "
+		    "with -c, or another run_dir with --conf run_dir=DIR.",
+		    "another agent is listening in run_dir already");
+	if (conf_write(&init->conf, init->path, errmsg) == -1)
+		return fail(init, EXIT_REFUSED, "The directory must exist "
+		    "and be writable for this user; the package makes it, -c "
+		    "FILE names another.", errmsg);
+	init->wrote = true;
+	cli_note("wrote \"%s\"", init->path);
+	return 0;
+}
+
+static int
+ensure_agent(struct init *init)
+{
+	char errmsg[ERRMSG_MAX], unit[UNIT_NAME_MAX];
+	char hint[UNIT_NAME_MAX + 128];
+
+	snprintf(init->cli->socket, sizeof(init->cli->socket),
+	    "%s/control.sock", init->conf.run_dir);
+	if (client_agent_pid(init->cli->socket) != -1)
+		return 0;
+	if (launch_is_service_managed(init->path)) {
+		init->started = init->wrote;
+		if (launch_wait_socket(&init->conf, START_MS, errmsg) == 0)
+			return 0;
+		/* What we wrote goes again, so there is nothing to start. */
+		launch_unit(init->path, unit);
+		snprintf(hint, sizeof(hint), init->wrote ? "As root: "
+		    "\"systemctl enable --now %s.path\"; then run this again." :
+		    "As root: \"systemctl start %s\".", unit);
+		return fail(init, EXIT_CANNOT_TELL, hint, errmsg);
+	}
+	init->started = true;
+	if (launch_agent(&init->conf, START_MS, errmsg) == 0)
+		return 0;
+	return fail(init, EXIT_REFUSED, access(init->conf.state_dir,
+	    W_OK | X_OK) == 0 ? NULL : "state_dir must exist and belong to "
+	    "this user; the package makes it, --conf state_dir=DIR names "
+	    "another.", errmsg);
+}
+
+/* SIGTERM to whoever listens, and wait until it is gone. */
+static void
+stop_agent(struct init *init)
+{
+	long pid = client_agent_pid(init->cli->socket);
+	struct pollfd ended = { .events = POLLIN };
+
+	if (pid <= 1 || pid == getpid())
+		return;
+	ended.fd = (int)syscall(SYS_pidfd_open, (pid_t)pid, 0);
+	if (ended.fd == -1)
+		return;
+	if (kill((pid_t)pid, SIGTERM) == 0 &&
+	    poll(&ended, 1, STOP_MS) == 1)
+		cli_note("stopped the agent again (pid %ld)", pid);
+	else
+		cli_note("could not stop the agent (pid %ld)", pid);
+	close(ended.fd);
+}
+
+/* Leaves this host as we found it. */
+static void
+undo(struct init *init)
+{
+	/* The file first: a service manager would start the agent again. */
+	if (init->wrote && unlink(init->path) == 0)
+		cli_note("removed \"%s\" again", init->path);
+	else if (init->wrote)
+		cli_note("could not remove file \"%s\": %s", init->path,
+		    strerror(errno));
+	if (init->started)
+		stop_agent(init);
+}
+
+static json_t *
+request_args(const struct init *init, json_t *settings)
+{
+	const struct cli *cli = init->cli;
+	const char *until = cli_value(cli, "--from-backup");
+	json_t *args = json_pack("{s:O, s:b, s:b}", "settings", settings,
+	    "adopt", cli_has(cli, "--adopt"), "dry_run",
+	    cli_has(cli, "--dry-run"));
+
+	if (cli_has(cli, "--observe"))
+		json_object_set_new(args, "observe", json_true());
+	if (until != NULL)
+		json_object_set_new(args, "from_backup", json_string(until));
+	json_object_set(args, "from_repository", init->repository);
+	json_object_set(args, "to", init->to);
+	if (init->to != NULL)
+		json_object_set_new(args, "to_text",
+		    control_text(cli_value(cli, "--to")));
+	if (cli_has(cli, "--external-ca"))
+		json_object_set_new(args, "external_ca", json_true());
+	return args;
+}
+
+/*
+ * An agent that died in between starts PostgreSQL again as it ran, unless the
+ * cluster was founded by then: then it goes on.
+ */
+static void
+look_after(struct init *init)
+{
+	struct answer now = { 0 };
+
+	if (init->answer.exit != EXIT_BEGUN_FAILED ||
+	    client_agent_pid(init->cli->socket) != -1)
+		return;
+	cli_note("the agent has ended; starting it again");
+	answer_clear(&init->answer);
+	if (ensure_agent(init) == -1)
+		return;
+	(void)cli_call(init->cli, "status", NULL, NULL, &now);
+	if (json_is_object(answer_data(&now)))
+		answer_set(&init->answer, EXIT_BEGUN_FAILED, "Run failoverctl "
+		    "status.", "the agent ended while the cluster was founded, "
+		    "and goes on with it");
+	else
+		answer_set(&init->answer, EXIT_REFUSED, "See its log; then run "
+		    "the same command again.", "the agent ended before the "
+		    "cluster was founded, and everything is as it was");
+	answer_clear(&now);
+}
+
+/* Asks the agent, and first the operator where service is interrupted. */
+static void
+ask_agent(struct init *init, json_t *settings)
+{
+	struct cli *cli = init->cli;
+	bool dry_run = cli_has(cli, "--dry-run");
+
+	if (cli_has(cli, "--adopt") && !dry_run) {
+		/* What is found and not in the way is said before it. */
+		if (!cli->json && cli_preview(cli, "init",
+		    request_args(init, settings), &init->answer) == -1)
+			return;
+		if (cli_confirm(cli, "PostgreSQL is restarted once to adopt "
+		    "it. Go on?", &init->answer) == -1)
+			return;
+	}
+	cli_call(cli, "init", request_args(init, settings),
+	    dry_run ? NULL : "status", &init->answer);
+	if (init->repository != NULL && init->answer.exit == EXIT_BEGUN_FAILED &&
+	    !cli_has(cli, "--external-ca"))
+		json_object_set_new(init->answer.object, "hint", json_string("Run "
+		    "the same command again: it follows a restore that is still "
+		    "running, and repeats one that was stopped."));
+	else if (!dry_run)
+		look_after(init);
+	if (init->repository != NULL && init->answer.exit == EXIT_DONE && !dry_run)
+		config_share_restored(cli);
+}
+
+/* "n1" -> "n2": the name a reader expects next. */
+static void
+next_name(const char *node, char out[NAME_MAX_LEN + 8])
+{
+	size_t len = strlen(node), digits = len;
+
+	while (digits > 0 && isdigit((unsigned char)node[digits - 1]))
+		digits--;
+	if (digits < len && len - digits < 6)
+		snprintf(out, NAME_MAX_LEN + 8, "%.*s%ld", (int)digits,
+		    node, strtol(node + digits, NULL, 10) + 1);
+	else
+		snprintf(out, NAME_MAX_LEN + 8, "NAME");
+}
+
+/*
+ * The line with which a new host takes this cluster's key.  One of several
+ * clusters of a host has its file beside the usual one, and so it has there.
+ */
+static void
+print_key(const struct init *init, const char *key, int len)
+{
+	static const char command[] = "command=\"";
+	const char *usual = FAILOVERD_CONF_PATH;
+	const char *at = strstr(key, command);
+	size_t dir = (size_t)(strrchr(usual, '/') - usual) + 1;
+	int before = at != NULL ? (int)(at - key) + (int)strlen(command) : 0;
+
+	if (at == NULL || strcmp(init->path, usual) == 0 ||
+	    strncmp(init->path, usual, dir) != 0 ||
+	    strpbrk(init->path + dir, "/ \"'\\$`") != NULL)
+		printf("%.*s", len, key);
+	else
+		printf("%.*sFAILOVERD_CONFIG=%s %.*s", before, key, init->path,
+		    len - before, key + before);
+}
+
+static void
+print_next_steps(const struct init *init)
+{
+	const struct cli *cli = init->cli;
+	const char *key = json_string_value(json_object_get(
+	    answer_data(&init->answer), "authorized_keys"));
+	char name[NAME_MAX_LEN + 8];
+	size_t len;
+
+	if (key == NULL)
+		return;
+	len = strcspn(key, "\r\n");
+	next_name(init->conf.node, name);
+	printf("\nOn each new host, as postgres:\n"
+	    "  install -d -m 700 ~/.ssh\n"
+	    "  echo '");
+	print_key(init, key, (int)len);
+	printf("' >> ~/.ssh/authorized_keys\n\n"
+	    "Then, here:\n  failoverctl%s%s clone-standby HOST --name %s%s%s\n",
+	    cli_has(cli, "-c") ? " -c " : "",
+	    cli_has(cli, "-c") ?
+	    cli_value(cli, "-c") : "", name,
+	    cli_has(cli, "--observe") ? " --observe " : "",
+	    cli_has(cli, "--observe") ? init->conf.data_dir : "");
+}
+
+static void
+print_restored(const json_t *restored)
+{
+	const int64_t commit_us = json_number_of(restored, "last_commit_us");
+	char time[POINT_TEXT_MAX];
+	const json_t *note;
+	size_t i;
+
+	if (restored == NULL)
+		return;
+	printf("the database is restored up to %s, %s\n", point_text(commit_us != 0 ?
+	    commit_us : json_number_of(restored, "taken_us"), time), commit_us != 0 ?
+	    "the time of its last commit" : "the end of the backup");
+	json_array_foreach(json_object_get(restored, "notes"), i, note)
+		cli_say(stdout, json_string_value(note));
+}
+
+static void
+print_steps_to_backups(struct cli *cli, const json_t *restored)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+	char quoted[4 * CONF_PATH_MAX];
+	const char *name;
+	json_t *one;
+	size_t i;
+
+	if (restored == NULL)
+		return;
+	if (cli_has(cli, "-c"))
+		shorten_format(cli->paste, sizeof(cli->paste), " -c %s",
+		    typed_quote(cli_value(cli, "-c"), quoted, sizeof(quoted)));
+	json_object_foreach(json_object_get(restored, "witnesses"), name, one)
+		if (json_is_string(one) && argument_host_port(json_string_value(one),
+		    PORT_AGENT, host, sizeof(host), port, sizeof(port), errmsg) == 0)
+			printf("\nIf the witness %s has survived, run there the two "
+			    "lines for a new host and,\nunless you have done so, "
+			    "\"failoverctl detach --cluster-lost\". Then, here:\n"
+			    "  failoverctl%s add-witness %s --name %s\n", name,
+			    cli->paste, typed_quote(host, quoted, sizeof(quoted)), name);
+	puts("\nThis cluster takes no backups yet. If the old cluster is off for "
+	    "good,\ncontinue its backups, here:");
+	json_array_foreach(json_object_get(restored, "repositories"), i, one)
+		printf("  failoverctl%s backup setup %s%s\n", cli->paste, i > 0 ?
+		    "--also " : "", typed_quote(json_text(one, "place"), quoted,
+		    sizeof(quoted)));
+}
+
+static int
+read_repository(struct init *init)
+{
+	struct cli *cli = init->cli;
+	char errmsg[ERRMSG_MAX];
+
+	if (!cli_has(cli, "--from-repository"))
+		return !cli_has_any(cli, "--to", "--key-file",
+		    "--credentials", "--option",
+		    "--stanza", NULL) ? 0 : fail(init, EXIT_USAGE_ERROR, NULL,
+		    "--to and the options of a repository need "
+		    "--from-repository");
+	if (cli_has_any(cli, "--adopt", "--from-backup", NULL))
+		return fail(init, EXIT_USAGE_ERROR, NULL, "--from-repository "
+		    "goes neither with --adopt nor with --from-backup");
+	if (cli_has(cli, "--to") && (init->to =
+	    point_read_aloud(cli_value(cli, "--to"),
+	    clock_wall_us(), errmsg)) == NULL)
+		return fail(init, EXIT_USAGE_ERROR, NULL, errmsg);
+	init->repository = json_pack("{s:o}", "place",
+	    control_text(cli_value(cli, "--from-repository")));
+	return backup_read_access(cli, init->repository, &init->answer);
+}
+
+/* What the options alone can tell; nothing is touched before it. */
+static int
+check_options(struct init *init)
+{
+	struct cli *cli = init->cli;
+
+	if (cli_has(cli, "-S"))
+		return fail(init, EXIT_USAGE_ERROR, "Use --conf run_dir=DIR.",
+		    "init finds the socket through run_dir, not -S");
+	if (cli_has(cli, "--adopt") && cli_has(cli, "--data-dir") &&
+	    strcmp(cli_value(cli, "--adopt"),
+	    cli_value(cli, "--data-dir")) != 0)
+		return fail(init, EXIT_USAGE_ERROR, NULL,
+		    "--adopt and --data-dir name different directories");
+	if (cli_has(cli, "--adopt") && cli_has(cli, "--from-backup"))
+		return fail(init, EXIT_USAGE_ERROR, NULL, "--adopt takes what "
+		    "is there, --from-backup an empty directory: only one of "
+		    "them");
+	if (cli_has(cli, "--observe") && cli_has_any(cli, "--adopt",
+	    "--data-dir", "--from-backup",
+	    "--from-repository", NULL))
+		return fail(init, EXIT_USAGE_ERROR, NULL, "--observe leaves the data "
+		    "as they are: no other option about them goes with it");
+	if (geteuid() == 0)
+		return fail(init, EXIT_NOT_PERMITTED, "Run \"runuser -u "
+		    "postgres -- failoverctl init ...\".", "init must run as "
+		    "the user of PostgreSQL, not as root");
+	if (cli_has(cli, "--adopt") && !cli->yes &&
+	    !cli_has(cli, "--dry-run") && !cli_is_asking(cli))
+		return cli_confirm(cli, "", &init->answer);
+	return read_repository(init) == 0 ? find_path(init) : -1;
+}
+
+/* As the packages of Debian make one. */
+static bool
+has_cluster(const char *data_dir)
+{
+	char path[CONF_PATH_MAX + 16];
+
+	snprintf(path, sizeof(path), "%s/PG_VERSION", data_dir);
+	return access(path, F_OK) == 0;
+}
+
+static int
+cmd_init(struct cli *cli)
+{
+	struct init init = { .cli = cli };
+	char errmsg[ERRMSG_MAX];
+	json_t *settings = argument_object(cli, "--set", errmsg);
+	bool dry_run = cli_has(cli, "--dry-run"), begun, used = false;
+
+	if (settings == NULL)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	if (check_options(&init) == -1) {
+		json_decref(settings);
+		json_decref(init.repository);
+		json_decref(init.to);
+		return cli_finish(cli, &init.answer);
+	}
+	/* From the first file on, ^C must find its way through undo(). */
+	interrupt_ignore_reader();
+	interrupt_begin();
+	if (settle_conf(&init) == 0 && ensure_agent(&init) == 0) {
+		used = !cli_has_any(cli, "--adopt", "--observe",
+		    "--from-repository", NULL) &&
+		    has_cluster(init.conf.data_dir);
+		ask_agent(&init, settings);
+	}
+	json_decref(settings);
+	json_decref(init.repository);
+	json_decref(init.to);
+	/* Unknown outcome: the agent may be at it, so its file must stay. */
+	begun = init.answer.exit == EXIT_BEGUN_FAILED;
+	if (dry_run || (init.answer.exit != EXIT_DONE && !begun))
+		undo(&init);
+	interrupt_end();
+	if (init.answer.exit == EXIT_DONE && !cli->json && !dry_run) {
+		const json_t *restored = json_object_get(
+		    answer_data(&init.answer), "restored");
+
+		print_restored(restored);
+		if (used)
+			printf("the cluster that was there is used: nobody "
+			    "had made anything in it\n");
+		printf("%s\n", answer_text(&init.answer));
+		print_next_steps(&init);
+		print_steps_to_backups(cli, restored);
+		answer_clear(&init.answer);
+		return EXIT_DONE;
+	}
+	return cli_finish(cli, &init.answer);
+}
+
+static const struct option_rule init_options[] = {
+	{ "--cluster", "NAME", .kind = VALUE_WORD,
+	    .help = "name of the new cluster" },
+	{ "--node", "NAME", .kind = VALUE_WORD, .help = "name of this node" },
+	{ "--advertise", "HOST[:PORT]",
+	    .help = "where other agents reach this agent (port 7432)" },
+	{ "--pg-advertise", "HOST[:PORT]",
+	    .help = "where standbys and clients reach PostgreSQL (port 5432)" },
+	{ "--data-dir", "DIR", .help = "where to create the data directory" },
+	{ "--adopt", "DIR",
+	    .help = "take over the primary that runs in this directory" },
+	{ "--observe", "DIR",
+	    .help = "only watch the primary that runs in this directory" },
+	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "a key of this node's failoverd.conf" },
+	{ "--set", "SETTING=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "a setting of the cluster" },
+	{ "--external-ca", .help = "use certificates from your own CA" },
+	{ "--from-backup", "end|immediate|TIME",
+	    .help = "restore with clone_command, and recover to this point" },
+	{ "--from-repository", "REPOSITORY",
+	    .help = "restore a lost cluster's data and settings from its "
+	    "backups" },
+	{ "--to", "POINT", .kind = VALUE_PHRASE,
+	    .help = "with --from-repository: a time, latest, an LSN, a "
+	    "transaction id or a restore point" },
+	{ "--key-file", "FILE",
+	    .help = "with --from-repository: the repository's encryption key" },
+	{ "--credentials", "FILE",
+	    .help = "with --from-repository: the object store's credentials, "
+	    "such as s3-key= and s3-key-secret=" },
+	{ "--option", "NAME=VALUE", .kind = VALUE_PAIR, .repeatable = true,
+	    .help = "with --from-repository: a pgBackRest option, such as "
+	    "endpoint, region or process-max" },
+	{ "--stanza", "NAME",
+	    .help = "with --from-repository: the stanza in the repository" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_init = {
+	.name = "init",
+	.run = cmd_init,
+	.usage = "--cluster NAME --node NAME --advertise HOST [options]",
+	.help = "create a cluster with this host as its first node",
+	.about = "Writes failoverd.conf if there is none, starts the agent "
+	    "where no service manager does, and creates a new PostgreSQL or, "
+	    "with --adopt, takes over a running primary (one restart, asks "
+	    "first); with --observe it only watches one. Run it as the user "
+	    "of PostgreSQL. When it cannot be done, nothing is left behind.",
+	.options = init_options,
+};

@@ -1,0 +1,426 @@
+/*
+ * cmd_member.c - remove, pause, resume, rotate, maintenance, restart: short
+ * orders to the cluster.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../cli.h"
+#include "../primary_change.h"
+#include "core/typed.h"
+#include "lib/fail.h"
+#include "net/control.h"
+#include "net/tls.h"
+
+static int
+cmd_remove(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	char question[160];
+	const char *node;
+
+	if (!cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	snprintf(question, sizeof(question), "Remove %s from the cluster? Its "
+	    "key is no longer accepted; its data are kept. Go on?", node);
+	if (cli_confirm(cli, question, &answer) == 0)
+		cli_call(cli, "remove", json_pack("{s:s,s:b}", "node",
+		    node, "wait", cli->wait),
+		    "status", &answer);
+	return cli_finish(cli, &answer);
+}
+
+/* The time of --for in seconds, 0 = not given; -1 = it is none. */
+static json_int_t
+seconds_given(const struct cli *cli)
+{
+	const char *text = cli_value(cli, "--for");
+	int64_t ms = 0;
+
+	return text != NULL && (typed_time(text, 0, &ms) != 0 || ms < 1000) ?
+	    -1 : (json_int_t)(ms / 1000);
+}
+
+static int
+wrong_time(struct cli *cli)
+{
+	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--for needs a time such "
+	    "as 90s, 30min, 2h or 1d, not \"%.100s\"",
+	    cli_value(cli, "--for"));
+}
+
+static int
+cmd_pause(struct cli *cli)
+{
+	json_int_t seconds = seconds_given(cli);
+	struct answer answer;
+
+	if (seconds < 0)
+		return wrong_time(cli);
+	cli_call(cli, cli->command->name, seconds > 0 ? json_pack("{s:I}",
+	    "for", seconds) : NULL, "status", &answer);
+	return cli_finish(cli, &answer);
+}
+
+static json_t *
+maintenance_args(const struct cli *cli, const char *node, bool on,
+    bool dry_run)
+{
+	return primary_change_args(cli, json_pack("{s:s,s:b,s:I,s:b,s:b}",
+	    "node", node, "on", on, "for", seconds_given(cli), "dry_run",
+	    dry_run, "wait", cli->wait));
+}
+
+/*
+ * What interrupts service, or leaves one copy only, is asked before: a dry run
+ * with these arguments says so.  0 go on, -1 with the answer set.
+ */
+static int
+confirm_work(struct cli *cli, json_t *args, struct answer *answer)
+{
+	char question[ERRMSG_MAX + 16];
+	const char *text;
+	bool asks;
+
+	if (cli_call(cli, cli->command->name, args, NULL, answer) != EXIT_DONE)
+		return -1;
+	asks = json_is_true(json_object_get(answer_data(answer), "asks"));
+	/* The first line is the plan, and the others are the losses. */
+	text = answer_text(answer);
+	snprintf(question, sizeof(question), "%.*s. Go on?",
+	    (int)strcspn(text, "\n"), text);
+	if (cli->yes && cli->losses != NULL)
+		cli_say(stderr, text);
+	else
+		primary_change_show(cli);
+	answer_clear(answer);
+	return asks ? cli_confirm(cli, question, answer) : 0;
+}
+
+static int
+cmd_maintenance(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	const char *node;
+	bool on;
+
+	if (!cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	if (typed_flag(cli_argument(cli, 2), &on) != 0)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "maintenance is "
+		    "\"on\" or \"off\", not \"%.100s\"",
+		    cli_argument(cli, 2));
+	if (seconds_given(cli) < 0)
+		return wrong_time(cli);
+	if (cli_has(cli, "--dry-run") && !on)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--dry-run goes with "
+		    "\"on\"; ending maintenance interrupts nothing");
+	if (cli_has(cli, "--dry-run"))
+		cli_call(cli, "maintenance", maintenance_args(cli, node, true,
+		    true), NULL, &answer);
+	else if (!on || confirm_work(cli, maintenance_args(cli, node, true,
+	    true), &answer) == 0)
+		cli_call(cli, "maintenance", maintenance_args(cli, node, on,
+		    false), "status", &answer);
+	return cli_finish(cli, &answer);
+}
+
+static json_t *
+restart_args(const struct cli *cli, const char *node, bool dry_run)
+{
+	json_t *args = json_pack("{s:b,s:b,s:b}", "pending",
+	    cli_has(cli, "--pending"), "dry_run", dry_run, "wait",
+	    cli->wait);
+
+	if (node != NULL)
+		json_object_set_new(args, "node", json_string(node));
+	if (cli_has(cli, "--switchover"))
+		json_object_set_new(args, "switchover", json_true());
+	return primary_change_args(cli, args);
+}
+
+static int
+cmd_restart(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	const char *node;
+
+	if (!cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	if ((node != NULL) == cli_has(cli, "--rolling"))
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
+		    "status\" to see the names.", "restart needs either the "
+		    "name of a node or --rolling");
+	if (node != NULL && cli_has(cli, "--switchover"))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--switchover goes "
+		    "with --rolling");
+	if (cli_has(cli, "--dry-run"))
+		cli_call(cli, "restart", restart_args(cli, node, true), NULL,
+		    &answer);
+	else if (confirm_work(cli, restart_args(cli, node, true),
+	    &answer) == 0)
+		cli_call(cli, "restart", restart_args(cli, node, false),
+		    "jobs", &answer);
+	return cli_finish(cli, &answer);
+}
+
+/*
+ * What the CA has signed, as text to be freed; NULL with errmsg.  In front of
+ * it many programs write in words what it says.
+ */
+static char *
+read_certificate(const char *path, char *errmsg)
+{
+	char *text = calloc(1, PEM_MAX);
+	FILE *file = text != NULL ? fopen(path, "re") : NULL;
+	size_t len = file != NULL ? fread(text, 1, PEM_MAX - 1, file) : 0;
+	const char *begin = text != NULL ? strstr(text,
+	    "-----BEGIN CERTIFICATE-----") : NULL;
+
+	if (file == NULL || ferror(file))
+		fail(errmsg, "could not read file \"%.300s\": %s", path,
+		    strerror(errno));
+	else if (begin == NULL || len == PEM_MAX - 1)
+		fail(errmsg, "file \"%.300s\" is no certificate in PEM "
+		    "format", path);
+	else {
+		fclose(file);
+		memmove(text, begin, strlen(begin) + 1);
+		return text;
+	}
+	if (file != NULL)
+		fclose(file);
+	free(text);
+	return NULL;
+}
+
+static int
+print_request(struct answer *answer, const char *request, const char *node)
+{
+	/* Alone on stdout, so that it can go into a file. */
+	printf("%s", request);
+	fflush(stdout);
+	cli_note("%s, as TLS client and server. Then run", answer_text(answer));
+	cli_note("  failoverctl rotate certificate %s --certificate FILE",
+	    node);
+	answer_clear(answer);
+	return EXIT_DONE;
+}
+
+static int
+cmd_rotate(struct cli *cli)
+{
+	char what[32];
+	const char *file = cli_value(cli, "--certificate");
+	char errmsg[ERRMSG_MAX], *certificate = NULL;
+	const char *line, *node;
+	struct answer answer;
+	json_t *args;
+
+	typed_word(cli_argument(cli, 1), what, sizeof(what));
+	if (!cli_node(cli, 2, &node))
+		return EXIT_USAGE_ERROR;
+	if (file != NULL && (node == NULL || strcmp(what, "certificate") != 0))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--certificate "
+		    "belongs to \"rotate certificate NODE\"");
+	if (file != NULL &&
+	    (certificate = read_certificate(file, errmsg)) == NULL)
+		return cli_fail(cli, EXIT_REFUSED, NULL, "%s", errmsg);
+	args = json_pack("{s:s,s:s,s:b}", "what", what, "node", node != NULL ?
+	    node : "", "wait", cli->wait);
+	if (certificate != NULL)
+		json_object_set_new(args, "certificate",
+		    json_string(certificate));
+	free(certificate);
+	cli_call(cli, "rotate", args, "events", &answer);
+	line = json_string_value(json_object_get(answer_data(&answer),
+	    "request"));
+	if (line != NULL && !cli->json)
+		return print_request(&answer, line, node);
+	line = json_string_value(json_object_get(answer_data(&answer),
+	    "authorized_keys"));
+	if (line == NULL || cli->json)
+		return cli_finish(cli, &answer);
+	printf("%s\n\nEvery member puts it in the place of the old one in "
+	    "~/.ssh/authorized_keys.\nA host that is yet to join needs this "
+	    "line there:\n  %s\n", answer_text(&answer), line);
+	answer_clear(&answer);
+	return EXIT_DONE;
+}
+
+static int
+cmd_invite(struct cli *cli)
+{
+	const char *name, *token;
+	struct answer answer;
+
+	if (!cli_node(cli, 1, &name))
+		return EXIT_USAGE_ERROR;
+	cli_call(cli, "invite", json_pack("{s:s,s:b}", "name", name != NULL ?
+	    name : "", "witness", cli_has(cli, "--witness")),
+	    "events", &answer);
+	token = json_string_value(json_object_get(answer_data(&answer),
+	    "token"));
+	if (token == NULL || cli->json)
+		return cli_finish(cli, &answer);
+	/* The token alone on stdout, so that it can go into a file. */
+	printf("%s\n", token);
+	fflush(stdout);
+	cli_note("%s: put the line above into FILE there and run, as the user "
+	    "of PostgreSQL,", answer_text(&answer));
+	cli_note("  failover-provision --target --token-file FILE");
+	if (!json_is_true(json_object_get(answer_data(&answer), "witness")))
+		cli_note("and behind that what clone-standby would be told of "
+		    "the copy: --max-rate, --source ...");
+	answer_clear(&answer);
+	return EXIT_DONE;
+}
+
+static void
+complete_maintenance(struct cli *cli)
+{
+	if (cli->options.count == 2)
+		complete_choices(cli, "on|off");
+}
+
+static void
+complete_rotate(struct cli *cli)
+{
+	if (cli->options.count == 2)
+		complete_choices(cli, "NODE");
+}
+
+static const struct option_rule invite_options[] = {
+	{ "--witness",
+	    .help = "the new node only votes, and has no PostgreSQL" },
+	{ 0 }
+};
+
+const struct command command_invite = {
+	.name = "invite",
+	.run = cmd_invite,
+	.usage = "[NAME] [--witness]",
+	.help = "a token with which a new host joins by itself, without SSH",
+	.about = "It is good once, for an hour. On the new host, as the user "
+	    "of PostgreSQL, put it into a file and run failover-provision "
+	    "--target --token-file FILE; it takes the options of "
+	    "clone-standby for the copy, --adopt and --observe. The ports "
+	    "7432 and 5432 must be open in both directions.",
+	.options = invite_options,
+	.args_max = 1,
+};
+
+static const struct option_rule pause_options[] = {
+	{ "--for", "TIME", .kind = VALUE_DURATION,
+	    .help = "how long to pause: 90s, 30min, 1d (default: 2h)" },
+	{ 0 }
+};
+
+const struct command command_pause = {
+	.name = "pause",
+	.run = cmd_pause,
+	.usage = "[--for TIME]",
+	.help = "no automatic failover until resume",
+	.about = "Everything that keeps data safe goes on. Ends by itself "
+	    "after two hours, or after the time given, 30 days at most.",
+	.options = pause_options,
+};
+
+const struct command command_resume = {
+	.name = "resume",
+	.run = cmd_pause,
+	.usage = "",
+	.help = "automatic failover again",
+	.about = "Ends a pause.",
+};
+
+static const struct option_rule maintenance_options[] = {
+	{ "--for", "TIME", .kind = VALUE_DURATION,
+	    .help = "on: how long the node is out of service: 90s, 30min, 1d "
+	    "(default: 2h)" },
+	{ "--dry-run", .help = "on: only show what would be done and lost" },
+	{ 0 }
+};
+
+const struct command command_maintenance = {
+	.name = "maintenance",
+	.run = cmd_maintenance,
+	.usage = "NODE on|off [--for TIME]",
+	.help = "a node may be stopped and rebooted without alarm",
+	.about = "It is no candidate, and commits do not wait for it; a "
+	    "primary hands over first, which is asked before. Returns when "
+	    "the node may be stopped. Ends by itself after two hours, or "
+	    "after the time given, 30 days at most.",
+	.options = maintenance_options,
+	.args_min = 2,
+	.args_max = 2,
+	.first = "NODE",
+	.complete = complete_maintenance,
+};
+
+static const struct option_rule restart_options[] = {
+	{ "--rolling", .help = "restart PostgreSQL on every node in turn" },
+	{ "--pending",
+	    .help = "restart only where changed settings require it" },
+	{ "--switchover", .help = "with --rolling: switch over even if that "
+	    "loses slots or unlogged data" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_restart = {
+	.name = "restart",
+	.run = cmd_restart,
+	.usage = "NODE | --rolling [--pending]",
+	.help = "restart PostgreSQL on a node, or on one after the other",
+	.about = "With --rolling the standbys come first, each when the one "
+	    "before streams and acknowledges commits again; then a "
+	    "switchover, by which the old primary is restarted. The primary "
+	    "is restarted in place if it is named, or if a switchover would "
+	    "lose replication slots or unlogged data. What interrupts service is "
+	    "asked before. It is a job, which goes on without failoverctl; "
+	    "see jobs.",
+	.options = restart_options,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+const struct command command_remove = {
+	.name = "remove",
+	.run = cmd_remove,
+	.usage = "NODE",
+	.help = "take a node out of the cluster",
+	.about = "Asks on a terminal, needs --yes elsewhere. Returns when "
+	    "the node is no member any more: it votes no more, and nothing "
+	    "that it acknowledged is counted on. Its data are kept.",
+	.args_min = 1,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+static const struct option_rule rotate_options[] = {
+	{ "--certificate", "FILE",
+	    .help = "certificate NODE: install this certificate, which your "
+	    "own CA has signed" },
+	{ 0 }
+};
+
+const struct command command_rotate = {
+	.name = "rotate",
+	.run = cmd_rotate,
+	.usage = "certificate|ca|replication-password|ssh-key [NODE]",
+	.help = "new secrets and keys, without an interruption",
+	.about = "Every node that answers has the new one before it is in "
+	    "force; one that is away gets it when it is back. certificate: a "
+	    "new key and certificate, for NODE or for all. Certificates are "
+	    "renewed by themselves at two thirds of their life. With a CA of "
+	    "your own, \"rotate certificate NODE\" prints what that has to "
+	    "sign, and --certificate brings what it has signed.",
+	.options = rotate_options,
+	.args_min = 1,
+	.args_max = 2,
+	.first = "certificate|ca|replication-password|ssh-key",
+	.complete = complete_rotate,
+};

@@ -1,0 +1,142 @@
+/*
+ * cmd_promote.c - promote, switchover, failover: a new primary.
+ *
+ * The three are one request with three names; which of them fits is the
+ * coordinator's to say.  Never sends one that interrupts service unless the
+ * operator has said yes to it.
+ */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "../cli.h"
+#include "../primary_change.h"
+#include "../when.h"
+#include "net/control.h"
+
+static json_t *
+request_args(const struct cli *cli, const char *node, int64_t at_us)
+{
+	json_t *args = json_object();
+
+	if (node != NULL)
+		json_object_set_new(args, "node", json_string(node));
+	json_object_set_new(args, "dry_run",
+	    json_boolean(cli_has(cli, "--dry-run")));
+	if (options_find(cli->command, "--accept-data-loss") != NULL)
+		json_object_set_new(args, "accept_data_loss", json_boolean(
+		    cli_has(cli, "--accept-data-loss")));
+	if (cli_has(cli, "--force"))
+		json_object_set_new(args, "force", json_true());
+	if (at_us != 0)
+		json_object_set_new(args, "at", json_integer(at_us));
+	/* Nobody waits here for what begins tomorrow. */
+	json_object_set_new(args, "wait", json_boolean(cli->wait &&
+	    at_us == 0));
+	return primary_change_args(cli, args);
+}
+
+static int
+cmd_promote(struct cli *cli)
+{
+	const char *cmd = cli->command->name, *node;
+	const char *at = cli_value(cli, "--at");
+	char question[200], errmsg[ERRMSG_MAX], when[WHEN_TEXT_MAX] = "";
+	struct answer answer = { 0 };
+	const int64_t now_us = (int64_t)time(NULL) * 1000000;
+	int64_t at_us = 0;
+
+	if (!cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	if (at != NULL && when_read(at, WHEN_FUTURE, now_us, &at_us,
+	    errmsg) != 0)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--at: %s",
+		    errmsg);
+	if (at != NULL)
+		when_explain("--at", at_us, now_us);
+	if (cli_has(cli, "--dry-run")) {
+		cli_call(cli, cmd, request_args(cli, node, at_us), NULL,
+		    &answer);
+		return cli_finish(cli, &answer);
+	}
+	if (cli_is_asking(cli) && cli_preview(cli, cmd,
+	    request_args(cli, node, at_us), &answer) == -1)
+		return cli_finish(cli, &answer);
+	snprintf(question, sizeof(question), "%s%s: make %s the primary%s%s%s?",
+	    cli_has(cli, "--accept-data-loss") ?
+	    "Commits may be lost for ever. " : "", cmd,
+	    node != NULL ? node : "the best candidate",
+	    strcmp(cmd, "switchover") == 0 ?
+	    ", interrupting writes for a moment" : "",
+	    at_us != 0 ? ", at " : "", at_us != 0 ? when_text(at_us, when) :
+	    "");
+	if (cli_confirm(cli, question, &answer) == 0)
+		cli_call(cli, cmd, request_args(cli, node, at_us), "jobs",
+		    &answer);
+	return cli_finish(cli, &answer);
+}
+
+static const struct option_rule promote_options[] = {
+	{ "--at", "TIME", .kind = VALUE_DATE,
+	    .help = "schedule the switchover: 02:30, \"2026-03-01 02:30\", "
+	    "or a delay such as 2h" },
+	{ "--force", .help = "accept a standby that clients cannot reach" },
+	{ "--accept-data-loss",
+	    .help = "promote even if acknowledged commits may be lost" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_promote = {
+	.name = "promote",
+	.run = cmd_promote,
+	.usage = "[NODE] [options]",
+	.help = "switchover or failover, whichever fits; says which",
+	.about = "Asks on a terminal, needs --yes elsewhere. Without NODE "
+	    "the best candidate becomes primary. With --at it is a "
+	    "switchover that waits for its time; see jobs.",
+	.options = promote_options,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+static const struct option_rule switchover_options[] = {
+	{ "--at", "TIME", .kind = VALUE_DATE,
+	    .help = "schedule the switchover: 02:30, \"2026-03-01 02:30\", "
+	    "or a delay such as 2h" },
+	{ "--force", .help = "accept a standby that clients cannot reach" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_switchover = {
+	.name = "switchover",
+	.run = cmd_promote,
+	.usage = "[NODE] [options]",
+	.help = "hand over from a primary that is well",
+	.about = "Refused unless the primary is well. Asks on a terminal, "
+	    "needs --yes elsewhere. With --at it waits for its time; see "
+	    "jobs.",
+	.options = switchover_options,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+static const struct option_rule failover_options[] = {
+	{ "--accept-data-loss",
+	    .help = "promote even if acknowledged commits may be lost" },
+	{ "--dry-run", .help = "only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_failover = {
+	.name = "failover",
+	.run = cmd_promote,
+	.usage = "[NODE] [options]",
+	.help = "replace a primary that is not well",
+	.about = "Refused while the primary is well. Asks on a terminal, "
+	    "needs --yes elsewhere.",
+	.options = failover_options,
+	.args_max = 1,
+	.first = "NODE",
+};

@@ -1,0 +1,83 @@
+/*
+ * cmd_rejoin.c - rejoin, reclone: how a node gets back to the primary.
+ */
+#include <stdio.h>
+
+#include "../cli.h"
+#include "../table/table.h"
+#include "net/control.h"
+
+static int
+cmd_rejoin(struct cli *cli)
+{
+	bool dry_run = cli_has(cli, "--dry-run");
+	struct table_style style = cli_style(cli, stdout);
+	struct answer answer;
+	const char *node;
+
+	if (!cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	if (cli_call(cli, "rejoin", json_pack("{s:s,s:b}", "node", node,
+	    "dry_run", dry_run), "status", &answer) != EXIT_DONE || cli->json)
+		return cli_finish(cli, &answer);
+	printf("%s\n", answer_text(&answer));
+	table_trace(stdout, json_object_get(answer_data(&answer), "trace"),
+	    2, &style);
+	answer_clear(&answer);
+	return EXIT_DONE;
+}
+
+static int
+cmd_reclone(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	char question[256];
+	const char *node;
+
+	if (!cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	snprintf(question, sizeof(question), "Stop %s and replace its data "
+	    "directory by a new copy of the primary? Replication slots that "
+	    "you have created on it are lost. Go on?", node);
+	if (cli_confirm(cli, question, &answer) == 0)
+		cli_call(cli, "reclone", json_pack("{s:s}", "node", node),
+		    "status", &answer);
+	return cli_finish(cli, &answer);
+}
+
+static const struct option_rule rejoin_options[] = {
+	{ "--dry-run", .help = "only show the plan" },
+	{ 0 }
+};
+
+const struct command command_rejoin = {
+	.name = "rejoin",
+	.run = cmd_rejoin,
+	.usage = "NODE [--dry-run]",
+	.help = "how a node gets back to the primary, and why",
+	.about = "Prints the plan, attach, rewind, re-clone, wait or refuse, "
+	    "with where the node's WAL ends and what the cluster's ledger "
+	    "knows. All but a re-clone happens by itself; that too where the "
+	    "setting reclone is automatic. Without --dry-run it is ordered.",
+	.options = rejoin_options,
+	.args_min = 1,
+	.args_max = 1,
+	.first = "NODE",
+};
+
+const struct command command_reclone = {
+	.name = "reclone",
+	.run = cmd_reclone,
+	.usage = "NODE",
+	.help = "replace a standby's data directory by a new copy",
+	.about = "Asks on a terminal, needs --yes elsewhere. Returns when it "
+	    "is agreed upon; the node gets a new incarnation. What it held "
+	    "is kept once, where there is room.",
+	.synonyms = (const struct synonym[]){
+		{ "reinit", "reclone NODE" },
+		{ 0 }
+	},
+	.args_min = 1,
+	.args_max = 1,
+	.first = "NODE",
+};

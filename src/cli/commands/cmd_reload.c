@@ -1,0 +1,136 @@
+/*
+ * cmd_reload.c - PostgreSQL reads its configuration again, on every node.
+ *
+ * Each node is asked for itself, and one that fails keeps none of the others
+ * from it.
+ */
+#include <string.h>
+
+#include "../cli.h"
+#include "net/control.h"
+
+/* One more line for people, one more object for programs. */
+static void
+take_answer(struct cli *cli, const char *node, const struct answer *answer,
+    json_t *nodes)
+{
+	json_t *errors = json_object_get(answer_data(answer), "errors");
+	json_t *row, *error;
+	size_t i;
+
+	row = json_pack("{s:s,s:i,s:s}", "name", node, "exit", answer->exit,
+	    "text", answer_text(answer));
+	json_object_set(row, "errors", errors != NULL ? errors : json_null());
+	json_array_append_new(nodes, row);
+	if (cli->json)
+		return;
+	if (json_array_size(errors) == 0)
+		cli_note("%s%s%s", strncmp(answer_text(answer), node,
+		    strlen(node)) == 0 ? "" : node, strncmp(answer_text(
+		    answer), node, strlen(node)) == 0 ? "" : ": ",
+		    answer_text(answer));
+	json_array_foreach(errors, i, error)
+		cli_note("%s: %s, line %d: %s", node, json_string_value(
+		    json_object_get(error, "file")), (int)json_integer_value(
+		    json_object_get(error, "line")), json_string_value(
+		    json_object_get(error, "error")));
+}
+
+static bool
+is_witness(const json_t *node)
+{
+	const char *role = json_string_value(json_object_get(node, "role"));
+
+	return role != NULL && strcmp(role, "witness") == 0;
+}
+
+/* Of an observed primary the refusal is to be heard. */
+static bool
+is_observed_standby(const json_t *node)
+{
+	const char *role = json_string_value(json_object_get(node, "role"));
+
+	return json_is_true(json_object_get(node, "observed")) && role != NULL &&
+	    strcmp(role, "standby") == 0;
+}
+
+/* The nodes that run PostgreSQL, or that one; -1 with the answer set. */
+static int
+find_nodes(struct cli *cli, const char *node, json_t *names,
+    struct answer *answer)
+{
+	json_t *row;
+	size_t i;
+
+	if (node != NULL) {
+		json_array_append_new(names, json_string(node));
+		return 0;
+	}
+	cli_call(cli, "status", NULL, NULL, answer);
+	if (!json_is_array(json_object_get(answer_data(answer), "nodes")))
+		return -1;
+	json_array_foreach(json_object_get(answer_data(answer), "nodes"), i,
+	    row)
+		if (!is_witness(row) && !is_observed_standby(row))
+			json_array_append(names, json_object_get(row, "name"));
+	answer_clear(answer);
+	return 0;
+}
+
+static int
+cmd_reload(struct cli *cli)
+{
+	json_t *names, *nodes, *name;
+	struct answer answer = { 0 };
+	unsigned failed = 0;
+	const char *node;
+	size_t i;
+
+	if (!cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	names = json_array();
+	nodes = json_array();
+	if (find_nodes(cli, node, names, &answer) == -1)
+		return cli_finish(cli, &answer);
+	json_array_foreach(names, i, name) {
+		failed += cli_call(cli, "reload", json_pack("{s:O}", "node",
+		    name), "status", &answer) != EXIT_DONE;
+		/* There is no such node, or it is not ours: nobody was asked. */
+		if (json_array_size(names) == 1 && answer.exit == EXIT_REFUSED) {
+			json_decref(names);
+			json_decref(nodes);
+			return cli_finish(cli, &answer);
+		}
+		take_answer(cli, json_string_value(name), &answer, nodes);
+		answer_clear(&answer);
+	}
+	/* The warnings come as progress; an older agent has none. */
+	if (failed == 0 && cli_call(cli, "config-differences", NULL, NULL,
+	    &answer) == ANSWER_INTERRUPTED)
+		return cli_finish(cli, &answer);
+	answer_clear(&answer);
+	if (failed == 0)
+		answer_set(&answer, EXIT_DONE, NULL, "done");
+	else
+		answer_set(&answer, EXIT_BEGUN_FAILED, "What is wrong is not "
+		    "in force; correct it and run this again.",
+		    "%u of %zu nodes did not take all of their configuration",
+		    failed, json_array_size(names));
+	json_object_set_new(answer.object, "data", json_pack("{s:o}", "nodes",
+	    nodes));
+	json_decref(names);
+	return cli_finish(cli, &answer);
+}
+
+const struct command command_reload = {
+	.name = "reload",
+	.run = cmd_reload,
+	.usage = "[NODE]",
+	.help = "PostgreSQL reads its configuration again",
+	.about = "On every node, or on one. What is wrong in postgresql.conf "
+	    "or pg_hba.conf is shown with its file and line, and then the "
+	    "exit status is 4. A change of pg_hba.conf is taken over by "
+	    "itself; this says at once whether it is right.",
+	.args_max = 1,
+	.first = "NODE",
+};

@@ -1,0 +1,378 @@
+/*
+ * cmd_restore.c - failoverctl restore: a copy to look at, and then --accept or
+ * --cancel.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "../backup_cli.h"
+#include "../point.h"
+#include "../primary_change.h"
+#include "../text.h"
+#include "core/typed.h"
+#include "lib/clock.h"
+#include "postgres/postgres_restored.h"
+#include "postgres/postgres_way_in.h"
+
+#define DECIDE		"Run failoverctl restore --accept, or --cancel."
+#define TIDY_LOOKS	600
+
+static bool
+is_at(const json_t *restore, const char *step)
+{
+	return strcmp(json_is_object(restore) ? json_text(restore, "step") : "none",
+	    step) == 0;
+}
+
+/* "as of TIME" */
+static const char *
+point_of(const json_t *plan, char text[ERRMSG_MAX])
+{
+	const bool before = strcmp(json_text(plan, "kind"), "before") == 0;
+	char time[POINT_TEXT_MAX];
+
+	if (json_number_of(plan, "at_us") == 0)
+		snprintf(text, ERRMSG_MAX, "as of %s", json_text(plan, "value"));
+	else if (json_number_of(plan, "xid") != 0)
+		snprintf(text, ERRMSG_MAX, "as before the commit of %s "
+		    "(transaction %lld)", point_text(json_number_of(plan, "at_us"),
+		    time), json_number_of(plan, "xid"));
+	else
+		snprintf(text, ERRMSG_MAX, "as %s %s", before ? "before the commit "
+		    "of" : "of", point_text(json_number_of(plan, "at_us"), time));
+	return text;
+}
+
+static void
+print_last_commit(const json_t *plan)
+{
+	char time[POINT_TEXT_MAX];
+
+	if (json_number_of(plan, "commit_us") != 0)
+		cli_note("the last commit in the copy is from %s",
+		    point_text(json_number_of(plan, "commit_us"), time));
+	else if (json_object_get(plan, "commit_us") != NULL)
+		cli_note("the last commit in the copy is older than backup %s",
+		    json_text(plan, "label"));
+	if (json_number_of(plan, "skipped") != 0)
+		cli_note("the copy ends before a DROP DATABASE or DROP TABLESPACE "
+		    "that was under way; commits of other sessions that are left "
+		    "out with it: %lld", json_number_of(plan, "skipped"));
+}
+
+/* As libpq reads it. */
+static void
+conninfo_of(const json_t *plan, char text[ERRMSG_MAX])
+{
+	const char *dir = json_text(plan, "socket");
+	const char *quote = strpbrk(dir, " '\\") != NULL ? "'" : "";
+	size_t len = (size_t)snprintf(text, ERRMSG_MAX, "host=%s", quote);
+
+	for (; *dir != '\0' && len < ERRMSG_MAX - 128; dir++) {
+		if (*dir == '\'' || *dir == '\\')
+			text[len++] = '\\';
+		text[len++] = *dir;
+	}
+	snprintf(text + len, ERRMSG_MAX - len, "%s port=" RESTORED_PORT " user="
+	    AGENT_ROLE " dbname=postgres", quote);
+}
+
+/* Prints what the user should know about a copy that is ready. */
+static void
+print_copy_notes(const json_t *restore)
+{
+	const char *at = json_text(restore, "text"), *end;
+
+	if (strncmp(at, RESTORED_READY, strlen(RESTORED_READY)) != 0)
+		return;
+	for (at = strstr(at, "; "); at != NULL; at = end) {
+		at += strlen("; ");
+		end = strstr(at, "; ");
+		cli_note("in the copy: %.*s", end != NULL ? (int)(end - at) :
+		    (int)strlen(at), at);
+	}
+}
+
+static int
+show(struct cli *cli, json_t *restore)
+{
+	const json_t *plan = json_object_get(restore, "plan");
+	char point[ERRMSG_MAX], conninfo[ERRMSG_MAX], quoted[2 * ERRMSG_MAX];
+	const char *node = json_text(restore, "node");
+	struct answer answer = { 0 };
+
+	conninfo_of(plan, conninfo);
+	json_object_set_new(restore, "conninfo", control_text(conninfo));
+	answer_set(&answer, EXIT_DONE, NULL, "a copy of the database %s is %s on %s",
+	    point_of(plan, point), is_at(restore, "making") ? "being made" :
+	    json_text(restore, "step"), node);
+	json_object_set(answer.object, "data", restore);
+	(void)cli_finish(cli, &answer);
+	print_last_commit(plan);
+	print_copy_notes(restore);
+	if (!cli->json && is_at(restore, "ready"))
+		printf("Look at it on %s, as the user of PostgreSQL:\n  psql %s\n"
+		    "Then take what you need with pg_dump and remove it:\n"
+		    "  failoverctl%s restore --cancel\nOr give up all that was "
+		    "committed since, and go on from it:\n  failoverctl%s restore "
+		    "--accept\n", node, typed_quote(conninfo, quoted,
+		    sizeof(quoted)), cli->paste, cli->paste);
+	return EXIT_DONE;
+}
+
+/* ---- waiting ---- */
+
+/* The restore, once it is no more at that step; of the answer that was agreed. */
+static json_t *
+await(struct cli *cli, const char *step, struct answer *answer)
+{
+	const json_int_t applied = json_number_of(answer_data(answer), "applied");
+	char said[ERRMSG_MAX] = "";
+	json_t *state, *restore;
+	bool known;
+
+	if (answer->exit != EXIT_DONE)
+		return NULL;
+	answer_clear(answer);
+	while ((state = backup_state(cli, NULL, answer)) != NULL) {
+		restore = json_incref(json_object_get(state, "restore"));
+		known = json_number_of(state, "applied") >= applied;
+		json_decref(state);
+		if (known && (!cli->wait || (step != NULL ? !is_at(restore, step) :
+		    is_at(restore, "none"))))
+			return restore;
+		if (known && is_at(restore, "making") && strcmp(said,
+		    json_text(restore, "text")) != 0)
+			cli_note("%s: %s", json_text(restore, "node"),
+			    json_text(restore, "text"));
+		snprintf(said, sizeof(said), "%s", json_text(restore, "text"));
+		json_decref(restore);
+		if (backup_pause(cli, answer) != 0)
+			break;
+	}
+	return NULL;
+}
+
+/* So that the next one finds its directory empty.  A node may be away. */
+static void
+await_removal(struct cli *cli, const json_t *restore)
+{
+	struct answer answer = { 0 };
+	bool there = cli->wait;
+	json_t *state;
+	int looks;
+
+	for (looks = 0; there && looks < TIDY_LOOKS; looks++) {
+		state = backup_state(cli, json_text(restore, "node"), &answer);
+		there = json_is_true(json_object_get(state, "has_copy")) &&
+		    backup_pause(cli, &answer) == 0;
+		json_decref(state);
+	}
+	answer_clear(&answer);
+}
+
+/* ---- the three things that it does ---- */
+
+static json_t *
+make_plan(struct cli *cli, struct answer *answer)
+{
+	char errmsg[ERRMSG_MAX];
+	json_t *to =
+	    point_read_aloud(cli_value(cli, "--to"), clock_wall_us(), errmsg);
+
+	if (to != NULL)
+		return backup_work(cli, "plan", json_pack("{s:o,s:s?,s:s?}", "to", to,
+		    "on", cli_value(cli, "--node"), "dir",
+		    cli_value(cli, "--data-dir")), answer);
+	answer_set(answer, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	return NULL;
+}
+
+static int
+make(struct cli *cli)
+{
+	char point[ERRMSG_MAX], size[TEXT_NUMBER_MAX];
+	struct answer answer = { 0 };
+	json_t *plan = make_plan(cli, &answer), *restore;
+
+	if (plan != NULL && cli_has(cli, "--dry-run")) {
+		answer_set(&answer, EXIT_DONE, NULL, "would make a copy of the "
+		    "database %s from backup %s (%s) in \"%s\" on %s",
+		    point_of(plan, point), json_text(plan, "label"),
+		    text_bytes(size, json_number_of(plan, "bytes")),
+		    json_text(plan, "dir"), json_text(plan, "node"));
+		print_last_commit(plan);
+		json_object_set_new(answer.object, "data", plan);
+		return cli_finish(cli, &answer);
+	}
+	if (plan != NULL)
+		cli_call(cli, "restore", json_pack("{s:s,s:s,s:o}", "what", "begin",
+		    "on", json_text(plan, "node"), "plan", plan), "restore", &answer);
+	restore = await(cli, "making", &answer);
+	if (restore != NULL && is_at(restore, "none")) {
+		await_removal(cli, restore);
+		answer_set(&answer, EXIT_BEGUN_FAILED, NULL, "no copy was made, and "
+		    "the database is what it was: %s", json_text(restore, "text"));
+	} else if (restore != NULL)
+		(void)show(cli, restore);
+	json_decref(restore);
+	return answer.object != NULL ? cli_finish(cli, &answer) : EXIT_DONE;
+}
+
+static int
+cancel(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	json_t *restore;
+
+	cli_call(cli, "restore", json_pack("{s:s}", "what", "cancel"), "restore",
+	    &answer);
+	restore = await(cli, "ready", &answer);
+	if (restore != NULL) {
+		await_removal(cli, restore);
+		answer_set(&answer, EXIT_DONE, NULL, "the copy on %s is removed",
+		    json_text(restore, "node"));
+	}
+	json_decref(restore);
+	return cli_finish(cli, &answer);
+}
+
+static int
+confirm(struct cli *cli, const json_t *restore, struct answer *answer)
+{
+	char point[ERRMSG_MAX], question[2 * ERRMSG_MAX];
+
+	if (primary_change_preview_restore(cli, answer) != 0)
+		return -1;
+	print_last_commit(json_object_get(restore, "plan"));
+	print_copy_notes(restore);
+	snprintf(question, sizeof(question), "%s becomes primary, with the database "
+	    "%s; all that was committed since is given up, and the other nodes are "
+	    "copied from it. Go on?", json_text(restore, "node"),
+	    point_of(json_object_get(restore, "plan"), point));
+	if (!cli_has(cli, "--dry-run"))
+		return cli_confirm(cli, question, answer);
+	answer_set(answer, EXIT_DONE, NULL, "%.*s Nothing was changed.",
+	    (int)(strlen(question) - strlen(" Go on?")), question);
+	return -1;
+}
+
+static int
+accept_copy(struct cli *cli, const json_t *before)
+{
+	struct answer answer = { 0 };
+	char time[POINT_TEXT_MAX];
+	json_t *restore;
+
+	if (is_at(before, "ready") && confirm(cli, before, &answer) != 0)
+		return cli_finish(cli, &answer);
+	cli_call(cli, "restore", json_pack("{s:s,s:b,s:b}", "what", "accept", "wait",
+	    cli->wait, "accept_data_loss", cli_has(cli,
+	    "--accept-data-loss")), "restore", &answer);
+	restore = cli->wait ? await(cli, NULL, &answer) : NULL;
+	if (restore == NULL)
+		return cli_finish(cli, &answer);
+	await_removal(cli, restore);
+	answer_set(&answer, json_is_true(json_object_get(restore, "failed")) ?
+	    EXIT_BEGUN_FAILED : EXIT_DONE, NULL, "%s", json_text(restore, "text"));
+	json_object_set_new(answer.object, "data", restore);
+	/* Cut to what the number is sure to hold. */
+	point_text((int64_t)(json_number_value(json_object_get(restore,
+	    "accepted")) * 1e3) * 1000, time);
+	json_object_set_new(restore, "before", json_string(time));
+	if (cli_finish(cli, &answer) != EXIT_DONE)
+		return EXIT_BEGUN_FAILED;
+	if (!cli->json)
+		printf("The database of before can be restored, too:\n"
+		    "  failoverctl%s restore --to \"%s\"\n", cli->paste, time);
+	return EXIT_DONE;
+}
+
+static int
+act(struct cli *cli, json_t *restore)
+{
+	char point[ERRMSG_MAX];
+
+	if (cli_has(cli, "--cancel"))
+		return cancel(cli);
+	if (cli_has(cli, "--accept"))
+		return accept_copy(cli, restore);
+	if (!cli_has(cli, "--to"))
+		return is_at(restore, "none") ? cli_fail(cli, EXIT_REFUSED, "Run "
+		    "failoverctl restore --to TIME to make one.", "there is no "
+		    "restored copy") : show(cli, restore);
+	if (is_at(restore, "none") || cli_has(cli, "--dry-run"))
+		return make(cli);
+	return cli_fail(cli, EXIT_REFUSED, DECIDE, "there is a copy of the database "
+	    "%s on %s already", point_of(json_object_get(restore, "plan"), point),
+	    json_text(restore, "node"));
+}
+
+static int
+cmd_restore(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	json_t *state;
+	int status;
+
+	if (cli_has(cli, "--find"))
+		return !cli_has_any(cli, "--to", "--accept", "--cancel", "--node",
+		    "--data-dir", "--dry-run", "--accept-data-loss", NULL) ?
+		    restore_find(cli) : cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--find takes only a name, --since and --until");
+	if (cli_has_any(cli, "--since", "--until", NULL))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--since and --until "
+		    "go with --find");
+	if (cli_has(cli, "--to") + cli_has(cli, "--accept") +
+	    cli_has(cli, "--cancel") > 1)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "first --to, then look, "
+		    "then --accept or --cancel: one at a time");
+	if ((!cli_has(cli, "--to") && cli_has_any(cli, "--node",
+	    "--data-dir", NULL)) || (cli_has(cli, "--cancel") &&
+	    cli_has(cli, "--dry-run")))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--node and --data-dir "
+		    "go with --to, and --dry-run not with --cancel");
+	state = backup_state(cli, NULL, &answer);
+	if (state == NULL)
+		return cli_finish(cli, &answer);
+	status = act(cli, json_object_get(state, "restore"));
+	json_decref(state);
+	return status;
+}
+
+static const struct option_rule restore_options[] = {
+	{ "--find", "NAME", .kind = VALUE_OPTIONAL,
+	    .help = "list the commits that dropped or truncated something; "
+	    "NAME is optional" },
+	{ "--since", "TIME", .kind = VALUE_PHRASE,
+	    .help = "with --find: search from this time on" },
+	{ "--until", "TIME", .kind = VALUE_PHRASE,
+	    .help = "with --find: search up to this time" },
+	{ "--to", "POINT", .kind = VALUE_PHRASE,
+	    .help = "make a copy of the database as it was at this point" },
+	{ "--node", "NODE", .kind = VALUE_WORD,
+	    .help = "with --to: the node on which the copy is made" },
+	{ "--data-dir", "DIR",
+	    .help = "with --to: an empty directory for the copy" },
+	{ "--accept", .help = "replace the cluster's database with the copy" },
+	{ "--accept-data-loss",
+	    .help = "with --accept: give up the WAL that an unhealthy "
+	    "primary has not archived" },
+	{ "--cancel", .kind = VALUE_IGNORED, .help = "remove the copy" },
+	{ "--dry-run",
+	    .help = "with --to or --accept: only show what would be done" },
+	{ 0 }
+};
+
+const struct command command_restore = {
+	.name = "restore",
+	.run = cmd_restore,
+	.usage = "--find [NAME] | --to POINT | --accept | --cancel",
+	.help = "a copy of the database as it was; look, then decide",
+	.about = "--to takes \"2026-03-01 02:30:07\", 02:30, \"10 min ago\", "
+	    "latest, an LSN or xid:735 (the copy ends just before those), "
+	    "a backup's label or a restore point. "
+	    "The cluster is not touched before "
+	    "--accept, which asks first. Without options: shows the copy.",
+	.options = restore_options,
+};

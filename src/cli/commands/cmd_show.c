@@ -1,0 +1,195 @@
+/*
+ * cmd_show.c - explain, events, jobs: why, when, and what is going on.
+ *
+ * Read only.  Prints what the agent says, as text that can be read at three
+ * in the morning; never judges it.
+ */
+#include <string.h>
+
+#include "../cli.h"
+#include "../interrupt.h"
+#include "../text.h"
+#include "core/typed.h"
+#include "net/control.h"
+
+#define FOLLOW_MS	1000
+
+static int
+cmd_explain(struct cli *cli)
+{
+	struct table_style style = cli_style(cli, stdout);
+	struct answer answer;
+	const char *node;
+	json_t *args;
+
+	if (!cli_node(cli, 1, &node))
+		return EXIT_USAGE_ERROR;
+	args = json_object();
+	if (node != NULL)
+		json_object_set_new(args, "node", json_string(node));
+	if (cli_call(cli, "explain", args, NULL, &answer) != EXIT_DONE ||
+	    cli->json)
+		return cli_finish(cli, &answer);
+	if (answer_text(&answer)[0] != '\0')
+		cli_say(stdout, answer_text(&answer));
+	table_trace(stdout, json_object_get(answer_data(&answer), "trace"),
+	    2, &style);
+	table_decision(stdout, json_object_get(answer_data(&answer), "last"),
+	    &style);
+	answer_clear(&answer);
+	return EXIT_DONE;
+}
+
+/* Prints the events of an answer; returns the greatest id seen. */
+static json_int_t
+print_events(struct cli *cli, const struct answer *answer, json_int_t after)
+{
+	struct table_style style = cli_style(cli, stdout);
+	json_t *events = json_object_get(answer_data(answer), "events");
+	json_t *event;
+	json_int_t id;
+	size_t i;
+
+	json_array_foreach(events, i, event) {
+		id = json_integer_value(json_object_get(event, "id"));
+		if (id != 0 && id <= after)
+			continue;
+		table_event(stdout, event, &style);
+		if (id > after)
+			after = id;
+	}
+	fflush(stdout);
+	return after;
+}
+
+/* The agent may be restarted while we follow: say so once, go on. */
+static int
+follow_events(struct cli *cli, json_int_t after)
+{
+	struct answer answer;
+	bool lost = false;
+
+	interrupt_begin();
+	while (cli_look_again(cli, FOLLOW_MS)) {
+		if (cli_call(cli, "events", json_pack("{s:I}", "after",
+		    after), NULL, &answer) == EXIT_DONE) {
+			after = print_events(cli, &answer, after);
+			lost = false;
+		} else if (answer.exit != ANSWER_INTERRUPTED && !lost) {
+			cli_note("failoverctl: %s; trying again",
+			    answer_text(&answer));
+			lost = true;
+		}
+		answer_clear(&answer);
+	}
+	interrupt_end();
+	return EXIT_DONE;
+}
+
+static int
+cmd_events(struct cli *cli)
+{
+	const char *text = cli_value(cli, "--after");
+	struct answer answer;
+	int64_t first = 0;
+	json_int_t after;
+
+	if (text != NULL && (typed_number(text, &first) != 0 || first < 0))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--after needs "
+		    "the number of an event, not \"%s\"", text);
+	after = first;
+	if (cli->json && cli_has(cli, "--follow"))
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
+		    "events --after ID --format json\" as often as you need "
+		    "it.", "--follow has no JSON form");
+	if (cli_call(cli, "events", json_pack("{s:I}", "after", after), NULL,
+	    &answer) != EXIT_DONE || cli->json)
+		return cli_finish(cli, &answer);
+	if (json_array_size(json_object_get(answer_data(&answer),
+	    "events")) == 0 && !cli_has(cli, "--follow"))
+		printf("No events.\n");
+	after = print_events(cli, &answer, after);
+	answer_clear(&answer);
+	if (!cli_has(cli, "--follow"))
+		return EXIT_DONE;
+	return follow_events(cli, after);
+}
+
+int
+cli_cancel(struct cli *cli)
+{
+	const char *text = cli_value(cli, "--cancel");
+	struct answer answer = { 0 };
+	int64_t job;
+
+	if (typed_number(text, &job) != 0 || job < 1)
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
+		    "jobs\" to see them.", "--cancel needs the number of a "
+		    "job, not \"%.100s\"", text);
+	cli_call(cli, "cancel", json_pack("{s:I,s:b}", "job",
+	    (json_int_t)job, "wait", cli->wait), "jobs", &answer);
+	return cli_finish(cli, &answer);
+}
+
+static int
+cmd_jobs(struct cli *cli)
+{
+	struct table_style style = cli_style(cli, stdout);
+	struct answer answer;
+
+	if (cli_has(cli, "--cancel"))
+		return cli_cancel(cli);
+	if (cli_call(cli, "jobs", NULL, NULL, &answer) != EXIT_DONE ||
+	    cli->json)
+		return cli_finish(cli, &answer);
+	table_jobs(stdout, answer_data(&answer), &style);
+	answer_clear(&answer);
+	return EXIT_DONE;
+}
+
+const struct command command_explain = {
+	.name = "explain",
+	.run = cmd_explain,
+	.usage = "[NODE]",
+	.help = "why the coordinator does what it does, or does nothing",
+	.about = "With NODE: why this node is or is not a candidate.",
+	.args_max = 1,
+	.first = "NODE",
+};
+
+static const struct option_rule events_options[] = {
+	{ "--after", "ID", .help = "show only the events after this id" },
+	{ "--follow", .help = "keep printing new events until interrupted" },
+	{ 0 }
+};
+
+const struct command command_events = {
+	.name = "events",
+	.run = cmd_events,
+	.usage = "[--after ID] [--follow]",
+	.help = "what happened, and when",
+	.about = "The last events that the cluster remembers, oldest first.",
+	.options = events_options,
+};
+
+static const struct option_rule jobs_options[] = {
+	{ "--cancel", "JOB",
+	    .help = "cancel a clone, a scheduled switchover or a restart" },
+	{ 0 }
+};
+
+const struct command command_jobs = {
+	.name = "jobs",
+	.run = cmd_jobs,
+	.usage = "[--cancel JOB]",
+	.help = "clones, restarts and switchovers, running and ended",
+	.about = "A job goes on when the failoverctl that began it is gone. "
+	    "--cancel takes back all that a clone has done so far, and "
+	    "returns when its host is as it was; or calls off a switchover "
+	    "that waits for its time; or ends a restart, where it is.",
+	.options = jobs_options,
+	.synonyms = (const struct synonym[]){
+		{ "flush", "jobs --cancel JOB" },
+		{ 0 }
+	},
+};

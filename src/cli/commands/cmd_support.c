@@ -1,0 +1,358 @@
+/*
+ * cmd_support.c - support-bundle: what somebody else needs to help.
+ *
+ * Collects what the agents say of the cluster, and of every node that answers
+ * its log, configuration and own view.  Each agent takes out the secrets of
+ * its node, this program those of this one; a node that is silent is named.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "../bundle.h"
+#include "../cli.h"
+#include "host/support.h"
+#include "net/control.h"
+
+#define FILE_MAX	(4 * 1024 * 1024)	/* of a log file: its end */
+
+struct support {
+	struct cli *cli;
+	struct bundle *bundle;
+	struct conf conf;
+	FILE *contents;			/* the entry that lists the others */
+	unsigned hidden;
+	json_t *missing;		/* names of nodes */
+};
+
+static void
+add(struct support *s, const char *name, const char *text, size_t len,
+    unsigned hidden)
+{
+	int found = bundle_add(s->bundle, name, text, len);
+
+	if (found > 0)
+		hidden += (unsigned)found;
+	fprintf(s->contents, "%s: %zu bytes", name, len);
+	if (hidden > 0)
+		fprintf(s->contents, ", %u secrets taken out", hidden);
+	fputc('\n', s->contents);
+	s->hidden += hidden;
+}
+
+static void
+add_json(struct support *s, const char *name, const json_t *object)
+{
+	char *text = json_dumps(object, JSON_INDENT(1) | JSON_ENCODE_ANY);
+
+	if (text != NULL)
+		add(s, name, text, strlen(text), 0);
+	free(text);
+}
+
+/* ---- of a node ---- */
+
+/* One request; the answer is there either way. */
+static int
+ask_node(struct support *s, const char *node, const char *file,
+    json_int_t from, struct answer *answer)
+{
+	return cli_call(s->cli, "support", json_pack("{s:s,s:s,s:I}", "node",
+	    node, "file", file, "from", from), NULL, answer);
+}
+
+static void
+add_node_file(struct support *s, const char *node, const char *file)
+{
+	struct answer answer;
+	const char *text;
+	char name[128];
+
+	snprintf(name, sizeof(name), "%s/%s", node, file);
+	if (ask_node(s, node, file, 0, &answer) == EXIT_DONE) {
+		text = json_string_value(json_object_get(answer_data(&answer),
+		    "text"));
+		if (text != NULL)
+			add(s, name, text, strlen(text), (unsigned)
+			    json_integer_value(json_object_get(answer_data(
+			    &answer), "hidden")));
+	} else
+		fprintf(s->contents, "%s: none, %s\n", name,
+		    answer_text(&answer));
+	answer_clear(&answer);
+}
+
+/* Its last lines, piece by piece; false: the node does not answer. */
+static bool
+add_node_log(struct support *s, const char *node)
+{
+	json_int_t from = 0, next;
+	struct answer answer;
+	unsigned hidden = 0;
+	char name[128], *all = NULL;
+	const char *text;
+	bool more = true;
+	size_t len;
+	FILE *memory = open_memstream(&all, &len);
+
+	while (memory != NULL && more && ask_node(s, node, "recent.log", from,
+	    &answer) == EXIT_DONE) {
+		const json_t *data = answer_data(&answer);
+
+		text = json_string_value(json_object_get(data, "text"));
+		next = json_integer_value(json_object_get(data, "next"));
+		hidden += (unsigned)json_integer_value(json_object_get(data,
+		    "hidden"));
+		more = text != NULL && text[0] != '\0' && next > from;
+		if (more)
+			fputs(text, memory);
+		from = next;
+		answer_clear(&answer);
+	}
+	if (memory == NULL || fclose(memory) != 0)
+		return false;
+	if (more) {
+		fprintf(s->contents, "%s: %s, %s\n", node, from == 0 ?
+		    "MISSING" : "its log is cut", answer_text(&answer));
+		answer_clear(&answer);
+	}
+	snprintf(name, sizeof(name), "%s/recent.log", node);
+	if (from != 0)
+		add(s, name, all, len, hidden);
+	free(all);
+	return from != 0;
+}
+
+static void
+add_own_file(struct support *s, const char *file)
+{
+	char name[128], *text;
+	size_t len;
+
+	snprintf(name, sizeof(name), "%s/%s", s->conf.node, file);
+	text = support_read(&s->conf, file, FILE_MAX, &len);
+	if (text != NULL)
+		add(s, name, text, len, 0);
+	else
+		fprintf(s->contents, "%s: none, %s\n", name,
+		    strerror(errno));
+	free(text);
+}
+
+/* What a program prints, to be freed; nothing if it is not there. */
+static char *
+output_of(char *const argv[], size_t *len)
+{
+	posix_spawn_file_actions_t actions;
+	char *text = malloc(FILE_MAX + 1);
+	int ends[2];
+	bool begun;
+	FILE *out;
+	pid_t pid;
+
+	*len = 0;
+	if (text == NULL || pipe2(ends, O_CLOEXEC) != 0) {
+		free(text);
+		return NULL;
+	}
+	posix_spawn_file_actions_init(&actions);
+	posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
+	posix_spawn_file_actions_addopen(&actions, STDERR_FILENO,
+	    "/dev/null", O_WRONLY, 0);
+	begun = posix_spawnp(&pid, argv[0], &actions, NULL, argv,
+	    environ) == 0;
+	posix_spawn_file_actions_destroy(&actions);
+	close(ends[1]);
+	out = fdopen(ends[0], "r");
+	if (out != NULL) {
+		*len = fread(text, 1, FILE_MAX, out);
+		fclose(out);
+	}
+	text[*len] = '\0';
+	if (begun)
+		waitpid(pid, NULL, 0);
+	return text;
+}
+
+/* Under systemd the log is there, also that of an agent that cannot start. */
+static void
+add_journal(struct support *s)
+{
+	char *const argv[] = { (char[]){ "journalctl" },
+		(char[]){ "--unit=failoverd*" }, (char[]){ "--lines=20000" },
+		(char[]){ "--no-pager" }, (char[]){ "--quiet" }, NULL };
+	char name[128], *text;
+	size_t len;
+
+	text = output_of(argv, &len);
+	snprintf(name, sizeof(name), "%s/journal.log", s->conf.node);
+	if (len > 0)
+		add(s, name, text, len, 0);
+	free(text);
+}
+
+static void
+add_node(struct support *s, const char *node)
+{
+	struct answer answer;
+	char name[128];
+	const char *file;
+	unsigned i;
+
+	if (!add_node_log(s, node)) {
+		json_array_append_new(s->missing, json_string(node));
+		return;
+	}
+	if (ask_node(s, node, "status.json", 0, &answer) == EXIT_DONE) {
+		snprintf(name, sizeof(name), "%s/status.json", node);
+		add_json(s, name, json_object_get(answer_data(&answer),
+		    "status"));
+	}
+	answer_clear(&answer);
+	for (i = 0; (file = support_file(i)) != NULL; i++)
+		if (strcmp(node, s->conf.node) != 0)
+			add_node_file(s, node, file);
+}
+
+/* ---- all of it ---- */
+
+/* What the agent answers, its errors too; of status the names of the nodes. */
+static json_t *
+add_answers(struct support *s)
+{
+	static const char *const commands[] = { "ping", "status", "explain",
+		"events", "history", "jobs", "check", "config-show" };
+	json_t *nodes = json_array();
+	struct answer answer;
+	char name[64];
+	size_t i;
+
+	for (i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+		cli_call(s->cli, commands[i], NULL, NULL, &answer);
+		snprintf(name, sizeof(name), "%s.json", commands[i]);
+		add_json(s, name, answer.object);
+		if (strcmp(commands[i], "status") == 0)
+			json_array_extend(nodes, json_object_get(answer_data(
+			    &answer), "nodes"));
+		answer_clear(&answer);
+	}
+	return nodes;
+}
+
+static void
+collect(struct support *s)
+{
+	json_t *nodes = add_answers(s), *node;
+	const char *file;
+	size_t i;
+
+	/* Of this node also without its agent. */
+	for (i = 0; (file = support_file((unsigned)i)) != NULL; i++)
+		add_own_file(s, file);
+	add_journal(s);
+	if (json_array_size(nodes) == 0)
+		add_node(s, s->conf.node);
+	json_array_foreach(nodes, i, node)
+		add_node(s, json_string_value(json_object_get(node, "name")));
+	json_decref(nodes);
+}
+
+static void
+default_name(const struct support *s, char *name, size_t size)
+{
+	time_t now = time(NULL);
+	char stamp[32] = "";
+	struct tm tm;
+
+	if (localtime_r(&now, &tm) != NULL)
+		strftime(stamp, sizeof(stamp), "%Y%m%d-%H%M%S", &tm);
+	snprintf(name, size, "failoverd-%s-%s-%s.tar", s->conf.cluster,
+	    s->conf.node, stamp);
+}
+
+static int
+report(struct support *s, const char *file)
+{
+	struct answer answer = { 0 };
+	json_t *name;
+	size_t i;
+
+	if (s->cli->json) {
+		answer_set(&answer, EXIT_DONE, NULL, "%s", file);
+		json_object_set_new(answer.object, "data", json_pack(
+		    "{s:s,s:O,s:i}", "file", file, "missing", s->missing,
+		    "hidden", (int)s->hidden));
+		return cli_finish(s->cli, &answer);
+	}
+	printf("%s\n%u secrets were taken out; read it before you give it "
+	    "away\n", file, s->hidden);
+	fflush(stdout);
+	json_array_foreach(s->missing, i, name)
+		cli_note("%s is missing: its agent does not answer; run "
+		    "support-bundle there, too", json_string_value(name));
+	return EXIT_DONE;
+}
+
+static int
+cmd_support_bundle(struct cli *cli)
+{
+	const char *file = cli_value(cli, "--output");
+	struct support s = { .cli = cli };
+	struct secrets *secrets;
+	char name[256], errmsg[ERRMSG_MAX] = "", *list = NULL;
+	int result = EXIT_REFUSED;
+	size_t len;
+
+	if (conf_read(&s.conf, conf_default_path(
+	    cli_value(cli, "-c")), errmsg) != 0)
+		return cli_fail(cli, EXIT_BAD_CONFIG, "It tells where the "
+		    "secrets are that must be left out; name it with -c.",
+		    "%s", errmsg);
+	if (file == NULL) {
+		default_name(&s, name, sizeof(name));
+		file = name;
+	}
+	secrets = secrets_learn(&s.conf, errmsg);
+	if (secrets == NULL)
+		return cli_fail(cli, EXIT_REFUSED, "Run it as root or as the "
+		    "user of the agent.", "%s", errmsg);
+	s.bundle = bundle_open(file, "failoverd-support", secrets, errmsg);
+	if (s.bundle != NULL) {
+		s.missing = json_array();
+		s.contents = open_memstream(&list, &len);
+		collect(&s);
+		fclose(s.contents);
+		bundle_add(s.bundle, "CONTENTS", list, len);
+		free(list);
+		if (bundle_close(s.bundle, errmsg) == 0)
+			result = report(&s, file);
+		json_decref(s.missing);
+	}
+	secrets_free(secrets);
+	return result == EXIT_DONE ? EXIT_DONE : cli_fail(cli, EXIT_REFUSED,
+	    "Name another file with --output.", "%s", errmsg);
+}
+
+static const struct option_rule support_bundle_options[] = {
+	{ "--output", "FILE", .letter = "-o",
+	    .help = "the archive to write (default: "
+	    "failoverd-CLUSTER-NODE-DATE.tar)" },
+	{ 0 }
+};
+
+const struct command command_support_bundle = {
+	.name = "support-bundle",
+	.run = cmd_support_bundle,
+	.usage = "[--output FILE]",
+	.help = "what somebody else needs to help, without secrets",
+	.about = "A tar archive with what the agents say of the cluster, and "
+	    "the configuration and last log lines of every node that "
+	    "answers. The secrets of each node are searched for and taken "
+	    "out.",
+	.options = support_bundle_options,
+};

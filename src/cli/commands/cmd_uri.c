@@ -1,0 +1,232 @@
+/*
+ * cmd_uri.c - uri: the connection string by which clients reach the cluster.
+ *
+ * This file chooses the servers and the timeouts; driver.c has the syntax.
+ * Standard output gets the string and nothing else.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "../argument.h"
+#include "../cli.h"
+#include "../driver.h"
+#include "core/typed.h"
+#include "lib/fail.h"
+#include "net/control.h"
+
+/* Clients wait at least as long as a cluster with the default "detect". */
+#define DETECT_MIN_MS	1500
+/* HAProxy holds a new connection for 30 s while there is no primary. */
+#define PROXY_CONNECT_S	35
+
+static bool
+member_is(const json_t *object, const char *key, const char *word)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return text != NULL && strcmp(text, word) == 0;
+}
+
+/* A cluster that is only observed has no settings, and gets the minimum. */
+static int
+ask_detect_ms(struct cli *cli)
+{
+	struct answer answer;
+	json_t *settings, *setting;
+	const char *value;
+	int64_t ms = 0;
+	size_t i;
+
+	cli_call(cli, "config-show", NULL, NULL, &answer);
+	settings = json_object_get(answer_data(&answer), "settings");
+	json_array_foreach(settings, i, setting) {
+		value = json_string_value(json_object_get(setting, "value"));
+		if (value != NULL && member_is(setting, "name", "detect"))
+			(void)typed_time(value, 1, &ms);
+	}
+	answer_clear(&answer);
+	return ms > DETECT_MIN_MS ? (int)ms : DETECT_MIN_MS;
+}
+
+static void
+choose_times(struct cli *cli, struct client_target *target)
+{
+	int detect_ms = ask_detect_ms(cli);
+
+	target->connect_s = (detect_ms + 999) / 1000;
+	if (target->route == ROUTE_PROXY && target->connect_s < PROXY_CONNECT_S)
+		target->connect_s = PROXY_CONNECT_S;
+	target->probe_s = (detect_ms + 3999) / 4000;
+	/*
+	 * The limit must span two keepalives, or one lost packet would end a
+	 * session.  With one address no limit is needed, because the proxy or
+	 * the next holder of the address resets the connection.
+	 */
+	if (target->route == ROUTE_NODES && !cli_has(cli, "--bulk"))
+		target->unacknowledged_ms = detect_ms + 1000;
+}
+
+static void
+add_server(struct client_target *target, const char *host, json_int_t port)
+{
+	json_array_append_new(target->servers, json_pack("{s:s,s:I}", "host",
+	    host, "port", port));
+}
+
+static int
+choose_proxy(struct cli *cli, struct client_target *target)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+
+	if (cli_has(cli, "--all-nodes"))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--host and --all-nodes cannot be used together");
+	if (argument_host_port(cli_value(cli, "--host"), PORT_POSTGRES, host,
+	    sizeof(host), port, sizeof(port), errmsg) == -1)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--host: %s",
+		    errmsg);
+	target->route = ROUTE_PROXY;
+	add_server(target, host, strtol(port, NULL, 10));
+	return EXIT_DONE;
+}
+
+static void
+choose_servers(const struct cli *cli, const json_t *status,
+    struct client_target *target)
+{
+	const json_t *ip = json_object_get(status, "virtual_ip"), *node;
+	const char *host = json_string_value(json_object_get(ip, "address"));
+	size_t i;
+
+	if (host != NULL && !cli_has_any(cli, "--read-only", "--all-nodes",
+	    NULL)) {
+		target->route = ROUTE_VIRTUAL_IP;
+		add_server(target, host, json_integer_value(json_object_get(ip,
+		    "port")));
+		return;
+	}
+	json_array_foreach(json_object_get(status, "nodes"), i, node) {
+		host = json_string_value(json_object_get(node, "host"));
+		if (host != NULL && !member_is(node, "role", "witness"))
+			add_server(target, host, json_integer_value(
+			    json_object_get(node, "port")));
+	}
+}
+
+static int
+refuse_list(struct cli *cli, const struct driver *driver)
+{
+	const char *hint = "If the data nodes share a subnet, run \"systemctl "
+	    "enable --now failoverd-ip@ADDRESS\" on each, with a free address. "
+	    "Otherwise run \"failoverctl haproxy\", and add --host 127.0.0.1 "
+	    "to this command. See failover-clients(7).";
+
+	if (cli_has(cli, "--all-nodes"))
+		hint = "Leave out --all-nodes.";
+	else if (cli_has(cli, "--read-only"))
+		hint = "HAProxy has an address for standbys. Run \"failoverctl "
+		    "haproxy\", and add --host 127.0.0.1:5433 to this command.";
+	return cli_fail(cli, EXIT_REFUSED, hint, "%s %s, so it needs one "
+	    "address for the cluster", driver->name, driver->one_host);
+}
+
+static int
+print_string(struct cli *cli, const struct driver *driver,
+    struct client_target *target)
+{
+	struct answer answer;
+
+	if (cli_has(cli, "--host") && choose_proxy(cli, target) != EXIT_DONE)
+		return EXIT_USAGE_ERROR;
+	cli_call(cli, "status", NULL, NULL, &answer);
+	if (target->route != ROUTE_PROXY)
+		choose_servers(cli, answer_data(&answer), target);
+	if (json_array_size(target->servers) == 0 || json_array_size(
+	    json_object_get(answer_data(&answer), "nodes")) == 0)
+		return cli_finish(cli, &answer);
+	answer_clear(&answer);
+	if (target->route == ROUTE_NODES && driver->one_host != NULL)
+		return refuse_list(cli, driver);
+	choose_times(cli, target);
+	driver->print(target);
+	putchar('\n');
+	/* psql "$(failoverctl uri)" in a script prints nothing of ours. */
+	if (cli_has(cli, "--for") || isatty(STDOUT_FILENO)) {
+		fflush(stdout);
+		driver->advise(target);
+	}
+	return EXIT_DONE;
+}
+
+static int
+cmd_uri(struct cli *cli)
+{
+	const char *name = cli_has(cli, "--for") ? cli_value(cli, "--for") :
+	    "libpq";
+	const char *dbname = cli_value(cli, "--dbname");
+	const struct driver *driver = driver_find(name);
+	struct client_target target = {
+		.dbname = dbname != NULL ? dbname : "postgres",
+		.user = cli_value(cli, "--user"),
+		.read_only = cli_has(cli, "--read-only"),
+	};
+	int status;
+
+	if (cli->json)
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Hosts and ports are "
+		    "in \"failoverctl status --format json\".",
+		    "uri has no JSON form");
+	if (driver == NULL)
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Use one of "
+		    DRIVER_NAMES ". Psycopg and the drivers of Ruby, PHP and "
+		    "Perl use libpq.", "unknown driver \"%.100s\"", name);
+	if (driver->not_in_dbname != NULL &&
+	    strpbrk(target.dbname, driver->not_in_dbname) != NULL)
+		return cli_fail(cli, EXIT_REFUSED, "Give the driver host, port "
+		    "and database as separate options.", "%s cannot read a "
+		    "database name with any of \"%s\" from a URL", driver->name,
+		    driver->not_in_dbname);
+	target.servers = json_array();
+	status = print_string(cli, driver, &target);
+	json_decref(target.servers);
+	return status;
+}
+
+static void
+complete_driver(struct cli *cli)
+{
+	complete_choices(cli, DRIVER_NAMES);
+}
+
+static const struct option_rule uri_options[] = {
+	{ "--for", "DRIVER", .complete = complete_driver,
+	    .help = "libpq (default), jdbc, npgsql, pgx, asyncpg, sqlalchemy "
+	    "or node-pg" },
+	{ "--dbname", "NAME",
+	    .help = "the database to connect to (default: postgres)" },
+	{ "--user", "NAME", .help = "the role to connect as" },
+	{ "--read-only", .help = "prefer a standby" },
+	{ "--all-nodes", .help = "list the nodes instead of the virtual IP" },
+	{ "--host", "HOST[:PORT]",
+	    .help = "the address of HAProxy, PgBouncer or a load balancer" },
+	{ "--bulk", .help = "for loads and restores: no tcp_user_timeout" },
+	{ 0 }
+};
+
+const struct command command_uri = {
+	.name = "uri",
+	.run = cmd_uri,
+	.usage = "[--for DRIVER] [--dbname NAME] [OPTION]...",
+	.help = "a connection string that follows the primary",
+	.about = "The string names the virtual IP if there is one, and "
+	    "otherwise all data nodes. Options that it cannot carry are "
+	    "printed on standard error. See failover-clients(7).",
+	.options = uri_options,
+	.synonyms = (const struct synonym[]){
+		{ "dsn", "uri" },
+		{ "query", "uri" },
+		{ 0 }
+	},
+};

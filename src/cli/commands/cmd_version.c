@@ -1,0 +1,50 @@
+/*
+ * cmd_version.c - version: of failoverctl, and of the agent on this host.
+ */
+#include <stdio.h>
+
+#include "../cli.h"
+#include "net/control.h"
+
+#define PING_MS	2000
+
+/* The agent's part is an extra: no agent is no failure here. */
+static int
+cmd_version(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	json_t *data = NULL, *object;
+
+	if (cli->timeout_ms == 0)
+		cli->timeout_ms = PING_MS;
+	if (cli_call(cli, "ping", NULL, NULL, &answer) == EXIT_DONE)
+		data = answer_data(&answer);
+	if (cli->json) {
+		object = json_pack("{s:i, s:s, s:n, s:{s:s, s:O?}}", "exit",
+		    EXIT_DONE, "text", "failoverctl " FAILOVERD_VERSION,
+		    "hint", "data", "version", FAILOVERD_VERSION, "agent",
+		    data);
+		cli_print_json(object);
+		json_decref(object);
+	} else {
+		printf("failoverctl %s\n", FAILOVERD_VERSION);
+		if (json_is_string(json_object_get(data, "version")))
+			printf("failoverd %s, running here as node %s of "
+			    "cluster %s\n", json_string_value(json_object_get(
+			    data, "version")),
+			    json_is_string(json_object_get(data, "node")) ?
+			    json_string_value(json_object_get(data, "node")) :
+			    "?", json_is_string(json_object_get(data,
+			    "cluster")) ? json_string_value(json_object_get(
+			    data, "cluster")) : "?");
+	}
+	answer_clear(&answer);
+	return EXIT_DONE;
+}
+
+const struct command command_version = {
+	.name = "version",
+	.run = cmd_version,
+	.usage = "",
+	.help = "the version of failoverctl and of the agent here",
+};

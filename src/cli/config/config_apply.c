@@ -1,0 +1,236 @@
+/*
+ * config_apply.c - config export and config apply: the whole configuration as
+ * one file.  Applying what was just exported changes nothing.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "config_change.h"
+#include "configuration/configuration_file.h"
+#include "core/settings.h"
+#include "lib/json_text.h"
+#include "net/control.h"
+
+/* While backups are set up, these two commands belong to the repository. */
+static bool
+belongs_to_backups(const struct config_change *change, const char *name)
+{
+	return json_is_true(json_object_get(change->state, "repository")) &&
+	    (strcmp(name, "archive_command") == 0 ||
+	    strcmp(name, "restore_command") == 0);
+}
+
+/* failoverd's settings that are not at their defaults, or NULL. */
+static json_t *
+own_settings(struct config_change *change)
+{
+	json_t *values, *row;
+	size_t i;
+
+	if (config_ask(change, NULL, "config-show", NULL) != 0)
+		return NULL;
+	values = json_object();
+	json_array_foreach(json_object_get(answer_data(&change->answer),
+	    "settings"), i, row)
+		if (strcmp(json_text(row, "value"), json_text(row,
+		    "default")) != 0 &&
+		    !belongs_to_backups(change, json_text(row, "name")))
+			json_object_set(values, json_text(row, "name"),
+			    json_object_get(row, "value"));
+	return values;
+}
+
+/* ---- export ---- */
+
+/* Takes over the text. */
+static void
+print_section(const char *title, const char *node, char *text)
+{
+	printf("\n[%s%s%s]\n%s", title, node[0] != '\0' ? " " : "", node,
+	    text != NULL ? text : "");
+	free(text);
+}
+
+int
+config_export(struct cli *cli)
+{
+	struct config_change change;
+	json_t *own = NULL, *values;
+	const char *scope;
+	int ident;
+
+	if (cli->json)
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Use \"failoverctl config "
+		    "show --format json\".", "config export has no JSON form");
+	if (config_open(&change, cli, true) == 0 &&
+	    config_check_same_rules(&change, false) == 0 &&
+	    config_check_same_rules(&change, true) == 0)
+		own = own_settings(&change);
+	if (own == NULL)
+		return config_finish(&change, -1);
+	printf("# The configuration of cluster %s, for \"failoverctl config "
+	    "apply\".\n# Passwords in values and rules are not masked here.\n",
+	    json_text(change.state, "cluster"));
+	print_section("failoverd", "", configuration_lines(own));
+	print_section("postgresql", "", configuration_lines(configuration_scope(
+	    change.next, "settings", CONFIGURATION_ALL)));
+	json_object_foreach(json_object_get(change.next, "settings"), scope,
+	    values)
+		if (strcmp(scope, CONFIGURATION_ALL) != 0)
+			print_section("postgresql", scope,
+			    configuration_lines(values));
+	for (ident = 0; ident < 2; ident++)
+		print_section(RULES_FILE(ident), "", config_rules_of(&change,
+		    change.reference, ident));
+	json_decref(own);
+	config_close(&change);
+	return EXIT_DONE;
+}
+
+/* ---- apply ---- */
+
+/* A section is complete, so a value that it lacks is unset. */
+static void
+unset_others(json_t *wanted, json_t *present)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(present, name, value)
+		if (json_object_get(wanted, name) == NULL)
+			json_object_set_new(wanted, name, json_null());
+}
+
+static int
+complete_sections(struct config_change *change, json_t *file)
+{
+	json_t *scopes = configuration_child(file, "settings"), *values;
+	const bool all = json_object_get(scopes, CONFIGURATION_ALL) != NULL;
+	const char *name;
+
+	json_object_foreach(json_object_get(change->next, "settings"), name,
+	    values)
+		if (all || json_object_get(scopes, name) != NULL)
+			unset_others(configuration_child(scopes, name), values);
+	if (json_object_get(file, "failoverd") != NULL) {
+		values = own_settings(change);
+		if (values == NULL)
+			return -1;
+		unset_others(json_object_get(file, "failoverd"), values);
+		json_decref(values);
+	}
+	json_object_foreach(json_object_get(file, "loose"), name, values)
+		json_object_set(config_is_own_setting(name) ?
+		    configuration_child(file, "failoverd") :
+		    configuration_child(scopes, CONFIGURATION_ALL), name, values);
+	return 0;
+}
+
+static int
+apply_settings(struct config_change *change, json_t *scopes)
+{
+	const char *scope;
+	json_t *values;
+
+	json_object_foreach(scopes, scope, values) {
+		/* The values of a removed node may stay for its successor. */
+		if (strcmp(scope, CONFIGURATION_ALL) != 0 &&
+		    configuration_scope(change->next, "settings", scope) == NULL &&
+		    config_check_node(change, scope, false) != 0)
+			return -1;
+		if (config_set_parameters(change, scope, values) != 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int
+apply_rules(struct config_change *change, const json_t *file, bool ident)
+{
+	char *text = configuration_to_bytes(json_object_get(file,
+	    RULES_FILE(ident)));
+	int result = 0;
+
+	if (text != NULL && (config_check_same_rules(change, ident) != 0 ||
+	    config_tidy_rules(change, ident, text) != 0 ||
+	    config_set_rules(change, ident, text) != 0))
+		result = -1;
+	free(text);
+	return result;
+}
+
+int
+config_apply(struct cli *cli)
+{
+	const char *path = cli_argument(cli, 2);
+	char errmsg[ERRMSG_MAX], *text = configuration_file_read(path, errmsg);
+	struct config_change change;
+	int result = 0;
+	json_t *file;
+
+	if (text == NULL)
+		return cli_fail(cli, EXIT_REFUSED, NULL, "%s", errmsg);
+	file = configuration_file_parse(text, errmsg);
+	free(text);
+	if (file == NULL)
+		return cli_fail(cli, EXIT_REFUSED, "Nothing was changed.",
+		    "file \"%s\", %s", path, errmsg);
+	if (json_object_size(file) == 0) {
+		json_decref(file);
+		return cli_fail(cli, EXIT_REFUSED, "Start from the output of "
+		    "failoverctl config export.", "file \"%s\" has no settings "
+		    "and no sections", path);
+	}
+	if (config_open(&change, cli, true) != 0 ||
+	    complete_sections(&change, file) != 0 ||
+	    config_set_own(&change, json_object_get(file, "failoverd")) != 0 ||
+	    apply_settings(&change, json_object_get(file, "settings")) != 0 ||
+	    apply_rules(&change, file, false) != 0 ||
+	    apply_rules(&change, file, true) != 0)
+		result = -1;
+	json_decref(file);
+	return config_finish(&change, result);
+}
+
+/* ---- failoverd's own settings ---- */
+
+/* The agent unsets after it has set, which would undo a profile. */
+static bool
+is_set_by_profile(const json_t *values, const char *name)
+{
+	struct settings defaults, profile;
+	struct setting_info info;
+	char errmsg[ERRMSG_MAX];
+	unsigned i;
+
+	settings_init(&defaults);
+	profile = defaults;
+	(void)settings_set_profile(&profile, json_text(values, "profile"), errmsg);
+	for (i = 0; settings_info(i, &info); i++)
+		if (strcmp(info.name, name) == 0)
+			return settings_value(&profile, i) !=
+			    settings_value(&defaults, i);
+	return false;
+}
+
+int
+config_set_own(struct config_change *change, json_t *values)
+{
+	const char *name;
+	json_t *value;
+
+	if (json_object_size(values) > 0)
+		change->own = json_pack("{s:{},s:[]}", "set", "unset");
+	json_object_foreach(values, name, value) {
+		if (belongs_to_backups(change, name))
+			return config_refuse(change, NULL, "%s belongs to the "
+			    "repository until \"failoverctl backup off\"", name);
+		if (json_is_string(value))
+			json_object_set(json_object_get(change->own, "set"), name,
+			    value);
+		else if (!is_set_by_profile(values, name))
+			json_array_append_new(json_object_get(change->own,
+			    "unset"), json_string(name));
+	}
+	return 0;
+}

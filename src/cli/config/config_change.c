@@ -1,0 +1,318 @@
+/*
+ * config_change.c - collects the agreed configuration and what each node's files
+ * say, as the starting point of a command.
+ */
+#include "config_change.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/shorten.h"
+#include "lib/clock.h"
+#include "lib/json_text.h"
+#include "net/control.h"
+
+#define REQUEST_MS	75000	/* longer than any deadline of the agent */
+#define NAMES_AT_ONCE	12	/* so that the longest values fit a frame */
+
+int
+config_refuse(struct config_change *change, const char *hint,
+    const char *format, ...)
+{
+	char text[2 * ERRMSG_MAX];
+	va_list ap;
+
+	va_start(ap, format);
+	shorten_vformat(text, sizeof(text), format, ap);
+	va_end(ap);
+	answer_clear(&change->answer);
+	answer_set(&change->answer, EXIT_REFUSED, hint, "%s", text);
+	return -1;
+}
+
+void
+config_note(struct config_change *change, const char *format, ...)
+{
+	char text[2 * ERRMSG_MAX];
+	va_list ap;
+
+	va_start(ap, format);
+	shorten_vformat(text, sizeof(text), format, ap);
+	va_end(ap);
+	json_array_append_new(change->notes, control_text(text));
+}
+
+int
+config_ask(struct config_change *change, const char *node, const char *cmd,
+    json_t *args)
+{
+	if (node != NULL)
+		json_object_set_new(args, "node", json_string(node));
+	answer_clear(&change->answer);
+	if (cli_call(change->cli, cmd, args, NULL, &change->answer) ==
+	    ANSWER_INTERRUPTED)
+		exit(cli_finish(change->cli, &change->answer));
+	return change->answer.exit == EXIT_DONE ? 0 : -1;
+}
+
+char *
+config_read_text(struct config_change *change, const char *node, const char *cmd,
+    json_t *args)
+{
+	char hex[CONFIGURATION_HEX_SIZE], *text = NULL;
+	const json_t *data = NULL;
+	size_t size = 0;
+	FILE *out = open_memstream(&text, &size);
+	int result = out != NULL ? 0 : -1;
+
+	while (result == 0) {
+		json_object_set_new(args, "offset", json_integer(ftell(out)));
+		result = config_ask(change, node, cmd, json_copy(args));
+		data = answer_data(&change->answer);
+		if (fprintf(out, "%s", json_text(data, "piece")) <= 0 ||
+		    ftell(out) >= json_number_of(data, "size"))
+			break;
+	}
+	json_decref(args);
+	if (out == NULL || fclose(out) != 0)
+		result = config_refuse(change, NULL, "out of memory");
+	else if (result == 0 && strcmp(configuration_digest(text, hex),
+	    json_text(data, "digest")) != 0)
+		result = config_refuse(change, NULL, "a configuration file was "
+		    "edited while it was being read");
+	if (result == 0)
+		return text;
+	free(text);
+	return NULL;
+}
+
+json_t *
+config_read_document(struct config_change *change, const char *node,
+    const json_t *id)
+{
+	struct configuration_id parsed;
+	char errmsg[ERRMSG_MAX], *text;
+	json_t *document;
+
+	if (!configuration_id_parse(id, &parsed) || parsed.version == 0)
+		return NULL;
+	text = config_read_text(change, node, "config-read",
+	    json_pack("{s:o}", "id", configuration_id_json(&parsed)));
+	document = text != NULL ? configuration_load(text, &parsed, errmsg) :
+	    NULL;
+	free(text);
+	return document;
+}
+
+json_t *
+config_ask_parameters(struct config_change *change, const char *node,
+    json_t *names)
+{
+	json_t *found = json_object(), *some = json_array(), *value;
+	size_t left = json_object_size(names);
+	const char *name;
+
+	json_object_foreach(names, name, value) {
+		json_array_append_new(some, json_string(name));
+		if (--left > 0 && json_array_size(some) < NAMES_AT_ONCE)
+			continue;
+		if (config_ask(change, node, "config-parameters",
+		    json_pack("{s:O}", "names", some)) != 0) {
+			json_decref(found);
+			found = NULL;
+			break;
+		}
+		json_object_update(found, answer_data(&change->answer));
+		json_array_clear(some);
+	}
+	json_decref(some);
+	return found;
+}
+
+int
+config_check_node(struct config_change *change, const char *node, bool running)
+{
+	static const char hint[] = "Run failoverctl status to see the nodes.";
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(change->state, "nodes"), i, member) {
+		if (strcmp(json_text(member, "name"), node) != 0)
+			continue;
+		if (!json_is_true(json_object_get(member, "data")))
+			return config_refuse(change, hint, "%s is a witness and "
+			    "runs no PostgreSQL", node);
+		if (running && json_object_get(change->facts, node) == NULL)
+			return config_refuse(change, hint, "PostgreSQL on %s is "
+			    "not running, or not reachable", node);
+		return 0;
+	}
+	return config_refuse(change, hint, "\"%s\" is not a member", node);
+}
+
+json_t *
+config_stamp(const struct config_change *change)
+{
+	return json_pack("{s:I,s:I}",
+	    "version", json_number_of(change->next, "version"),
+	    "next_member", json_number_of(change->state, "next_member"));
+}
+
+/* ---- opening ---- */
+
+/* A node that does not answer counts as away from here on. */
+static int
+read_facts(struct config_change *change, json_t *member, bool with_rules)
+{
+	const char *name = json_text(member, "name");
+	const json_int_t version = json_number_of(json_object_get(change->state,
+	    "id"), "version");
+	char *text = NULL;
+
+	if (json_is_true(json_object_get(member, "older")))
+		return config_refuse(change, "Upgrade failoverd on every node "
+		    "first.", "%s runs an older failoverd, which cannot share "
+		    "PostgreSQL's configuration", name);
+	if (json_is_true(json_object_get(member, "observed")))
+		return config_refuse(change, "Adopt every node first, with "
+		    "failoverctl adopt.", "%s is only observed, so failoverd "
+		    "does not manage its PostgreSQL configuration", name);
+	if (!json_is_true(json_object_get(member, "running")))
+		return 0;
+	/* The node may still be busy with the previous command. */
+	if (config_ask(change, name, "config-install", json_pack("{s:I}",
+	    "version", version)) == 0 || change->answer.exit != EXIT_CANNOT_TELL)
+		text = config_read_text(change, name, "config-read",
+		    json_pack("{s:b}", "rules", with_rules));
+	if (text == NULL && change->answer.exit != EXIT_CANNOT_TELL)
+		return config_refuse(change, NULL, "%s: %s", name,
+		    answer_text(&change->answer));
+	if (text == NULL)
+		return json_object_set_new(member, "heard", json_false());
+	json_object_set_new(change->facts, name, json_loads(text, 0, NULL));
+	free(text);
+	if (change->reference[0] == '\0' ||
+	    strcmp(name, json_text(change->state, "primary")) == 0)
+		change->reference = name;
+	return 0;
+}
+
+static bool
+patroni_set_everywhere(const struct config_change *change, const char *name,
+    const json_t *value)
+{
+	const char *node;
+	json_t *facts;
+
+	json_object_foreach(change->facts, node, facts)
+		if (!json_equal(value, configuration_scope(facts, "patroni",
+		    name)))
+			return false;
+	return true;
+}
+
+/*
+ * Without an agreed document, the cluster's values are those that a backup has
+ * brought or that Patroni had set.
+ */
+static json_t *
+document_from_files(struct config_change *change)
+{
+	json_t *document = json_object(), *facts, *value;
+	const char *node, *name;
+
+	facts = json_object_get(change->facts, change->reference);
+	json_object_foreach(json_object_get(facts, "patroni"), name, value)
+		if (patroni_set_everywhere(change, name, value) &&
+		    config_reserved(change, name,
+		    json_string_value(value)) == NULL)
+			configuration_set(document, CONFIGURATION_ALL, name,
+			    json_string_value(value));
+	if (json_object_size(document) > 0)
+		config_note(change, "The parameters that Patroni had set count "
+		    "as the cluster's values; failoverctl config export lists "
+		    "them.");
+	json_object_foreach(json_object_get(facts, "cluster"), name, value)
+		configuration_set(document, CONFIGURATION_ALL, name,
+		    json_string_value(value));
+	json_object_foreach(change->facts, node, facts)
+		json_object_foreach(json_object_get(facts, "own"), name, value)
+			configuration_set(document, node, name,
+			    json_string_value(value));
+	return document;
+}
+
+/* The text may only be missing for good if every member says that it is. */
+static int
+read_agreed(struct config_change *change)
+{
+	const json_t *id = json_object_get(change->state, "id"), *member;
+	bool all_asked = true;
+	size_t i;
+
+	change->next = config_read_document(change, NULL, id);
+	json_array_foreach(json_object_get(change->state, "nodes"), i, member) {
+		if (change->next != NULL || json_number_of(id, "version") == 0)
+			return 0;
+		change->next = config_read_document(change, json_text(member,
+		    "name"), id);
+		all_asked = all_asked && change->answer.exit != EXIT_CANNOT_TELL;
+	}
+	if (change->next != NULL)
+		return 0;
+	if (!all_asked || change->reference[0] == '\0')
+		return config_refuse(change, "Bring the missing nodes back, or "
+		    "remove them.", "no reachable node has the text of the "
+		    "cluster's configuration");
+	change->text_lost = true;
+	config_note(change, "WARNING: no node has the last version of the "
+	    "configuration, so the values on %s take its place.",
+	    change->reference);
+	return 0;
+}
+
+int
+config_open(struct config_change *change, struct cli *cli, bool with_rules)
+{
+	json_t *member;
+	size_t i;
+
+	*change = (struct config_change){ .cli = cli, .reference = "",
+		.facts = json_object(), .changes = json_array(),
+		.notes = json_array(), .holders = json_object() };
+	if (config_ask(change, NULL, "config-state", NULL) != 0)
+		return change->answer.exit != EXIT_USAGE_ERROR ? -1 :
+		    config_refuse(change, "Upgrade failoverd on every node "
+		    "first.", "an older agent is running, which knows only "
+		    "failoverd's own settings");
+	if (cli->timeout_ms == 0)
+		cli->timeout_ms = REQUEST_MS;
+	change->state = json_incref(answer_data(&change->answer));
+	json_array_foreach(json_object_get(change->state, "nodes"), i, member)
+		if (read_facts(change, member, with_rules) != 0)
+			return -1;
+	if (read_agreed(change) != 0)
+		return -1;
+	if (change->next == NULL)
+		change->next = document_from_files(change);
+	/* The time keeps the texts of two equal commands apart. */
+	json_object_update_new(change->next, json_pack("{s:i,s:I,s:I}",
+	    "format", CONFIGURATION_FORMAT, "time", (json_int_t)clock_wall_us(),
+	    "version", json_number_of(json_object_get(change->state, "id"),
+	    "version") + 1));
+	return 0;
+}
+
+void
+config_close(struct config_change *change)
+{
+	answer_clear(&change->answer);
+	json_decref(change->state);
+	json_decref(change->facts);
+	json_decref(change->next);
+	json_decref(change->own);
+	json_decref(change->changes);
+	json_decref(change->notes);
+	json_decref(change->holders);
+}

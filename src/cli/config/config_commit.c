@@ -1,0 +1,333 @@
+/*
+ * config_commit.c - has a new configuration checked, agreed and put in force.
+ *
+ * Nothing changes on any node before the commit.  After it the agents complete
+ * the change by themselves, and this program only waits and looks.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "config_change.h"
+#include "lib/json_text.h"
+#include "net/control.h"
+#include "postgres/postgres_cluster_files.h"
+
+#define COMMIT_TRIES	4
+
+static bool
+is_dry_run(const struct config_change *change)
+{
+	return cli_has(change->cli, "--dry-run");
+}
+
+/* ---- before the commit ---- */
+
+static int
+store_on(struct config_change *change, const char *node, json_t *id,
+    const char *text)
+{
+	const size_t size = strlen(text);
+	size_t offset;
+
+	for (offset = 0; offset < size; offset += CONFIGURATION_PIECE_MAX)
+		if (config_ask(change, node, "config-store", json_pack(
+		    "{s:O,s:I,s:I,s:s%,s:b,s:b}", "id", id, "offset",
+		    (json_int_t)offset, "size", (json_int_t)size, "piece",
+		    text + offset, strnlen(text + offset,
+		    CONFIGURATION_PIECE_MAX), "check",
+		    json_object_get(change->facts, node) != NULL, "dry_run",
+		    is_dry_run(change))) != 0)
+			return -1;
+	return 0;
+}
+
+static int
+store_everywhere(struct config_change *change, json_t *id, const char *text)
+{
+	json_t *holders = change->holders;
+	const char *node, *first = NULL;
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(change->state, "nodes"), i, member) {
+		node = json_text(member, "name");
+		if (!json_is_true(json_object_get(member, "heard")))
+			continue;
+		if (store_on(change, node, id, text) == 0)
+			json_object_set(holders, node,
+			    answer_data(&change->answer));
+		else if (change->answer.exit == EXIT_CANNOT_TELL)
+			json_object_del(change->facts, node);
+		else if (json_object_get(change->facts, node) != NULL)
+			return config_refuse(change, "Nothing was changed on "
+			    "any node.", "%s: %s", node,
+			    answer_text(&change->answer));
+		if (json_object_get(change->facts, node) == NULL)
+			continue;
+		if (first == NULL)
+			first = node;
+		if (!json_equal(json_object_get(holders, first),
+		    json_object_get(holders, node)))
+			return config_refuse(change, "Copy the included files "
+			    "to every node, or move their lines into the main "
+			    "file.", "the rules include other files, which "
+			    "differ between %s and %s", first, node);
+	}
+	if (first == NULL && change->reference[0] != '\0')
+		return config_refuse(change, "Run failoverctl status to see "
+		    "why.", "no node has answered to check the change");
+	return 0;
+}
+
+/* Adds what would change of failoverd's own settings. */
+static int
+check_own(struct config_change *change)
+{
+	json_t *changes;
+
+	if (change->own == NULL)
+		return 0;
+	json_object_set_new(change->own, "dry_run", json_true());
+	if (config_ask(change, NULL, "config-set", json_copy(change->own)) != 0)
+		return -1;
+	changes = json_object_get(answer_data(&change->answer), "changes");
+	json_object_set_new(change->own, "dry_run",
+	    json_boolean(json_array_size(changes) == 0));
+	json_array_extend(change->changes, changes);
+	return 0;
+}
+
+static int
+confirm(struct config_change *change)
+{
+	if (!change->confirm || change->cli->yes || is_dry_run(change))
+		return 0;
+	config_print_changes(change, NULL, stderr);
+	answer_clear(&change->answer);
+	return cli_confirm(change->cli, "All nodes get these values and rules. "
+	    "Go on?", &change->answer);
+}
+
+/* ---- the commit ---- */
+
+/* The same request can safely be put to the next coordinator. */
+static int
+commit(struct config_change *change, json_t *args)
+{
+	struct answer *answer = &change->answer;
+	int tries;
+
+	for (tries = 0; tries < COMMIT_TRIES; tries++) {
+		if (config_ask(change, NULL, "config-commit",
+		    json_incref(args)) == 0)
+			return 0;
+		if (is_dry_run(change) || (tries == 0 &&
+		    answer->exit == EXIT_REFUSED))
+			return -1;
+	}
+	config_refuse(change, "The change reaches all nodes or none. Run the "
+	    "command again once failoverctl status names a coordinator.",
+	    "it is not known whether the change was agreed: %s",
+	    answer_text(answer));
+	answer->exit = EXIT_BEGUN_FAILED;
+	json_object_set_new(answer->object, "exit", json_integer(answer->exit));
+	return -1;
+}
+
+int
+config_agree(struct config_change *change)
+{
+	json_t *args = json_pack("{s:o,s:O,s:b}", "events",
+	    config_record_changes(change), "holders", change->holders, "dry_run",
+	    is_dry_run(change));
+	char hex[CONFIGURATION_HEX_SIZE], *text = configuration_dump(change->next);
+	int result = -1;
+
+	if (text == NULL)
+		config_refuse(change, NULL, "out of memory");
+	else {
+		json_object_set_new(args, "id", json_pack("{s:I,s:s}", "version",
+		    json_number_of(change->next, "version"), "digest",
+		    configuration_digest(text, hex)));
+		if (store_everywhere(change, json_object_get(args, "id"),
+		    text) == 0 && confirm(change) == 0)
+			result = commit(change, args);
+	}
+	free(text);
+	json_decref(args);
+	return result;
+}
+
+/* ---- after the commit ---- */
+
+static bool
+is_our_file(const char *path)
+{
+	const char *name = strrchr(path, '/');
+
+	return name != NULL && (strcmp(name + 1, POSTGRES_CLUSTER_CONF) == 0 ||
+	    strcmp(name + 1, POSTGRES_NODE_CONF) == 0);
+}
+
+/* Adds to a change of a parameter what PostgreSQL on that node now says. */
+static void
+note_outcome(struct config_change *change, json_t *one, const char *node,
+    const json_t *parameter)
+{
+	const char *name = json_text(one, "name"), *scope = json_text(one, "node");
+	const bool is_set = json_is_string(json_object_get(one, "to"));
+
+	if (scope[0] != '\0' ? strcmp(scope, node) != 0 :
+	    configuration_value(change->next, node, name) != NULL)
+		return;
+	if (json_is_true(json_object_get(parameter, "pending")))
+		json_object_set_new(one, "needs_restart", json_true());
+	else if (!is_set || is_our_file(json_text(parameter, "file")))
+		json_array_append_new(json_object_get(one, "in_force"),
+		    json_string(node));
+	else if (!json_is_true(json_object_get(one, "needs_restart")))
+		config_note(change, "WARNING: on %s, %s is overridden in \"%s\"; "
+		    "failoverctl check says why.", node, name,
+		    json_text(parameter, "file"));
+}
+
+static int
+look_at_parameters(struct config_change *change, const char *node)
+{
+	json_t *names = json_object(), *found, *one;
+	size_t i;
+
+	json_array_foreach(change->changes, i, one)
+		if (strcmp(json_text(one, "kind"), "parameter") == 0)
+			json_object_set_new(names, json_text(one, "name"),
+			    json_true());
+	found = config_ask_parameters(change, node, names);
+	json_decref(names);
+	if (found == NULL)
+		return -1;
+	json_array_foreach(change->changes, i, one)
+		if (strcmp(json_text(one, "kind"), "parameter") == 0)
+			note_outcome(change, one, node, json_object_get(found,
+			    json_text(one, "name")));
+	json_decref(found);
+	return 0;
+}
+
+/* A node keeps a file that was edited after the change was checked. */
+static int
+look_at_rules(struct config_change *change, const char *node)
+{
+	json_t *digests = json_object_get(change->holders, node), *facts, *digest;
+	const char *file;
+	int result = 0;
+	char *text;
+
+	if (json_object_size(digests) == 0)
+		return 0;
+	text = config_read_text(change, node, "config-read",
+	    json_pack("{s:b}", "rules", 1));
+	if (text == NULL)
+		return -1;
+	facts = json_loads(text, 0, NULL);
+	json_object_foreach(digests, file, digest)
+		if (!json_equal(digest, configuration_scope(facts, file,
+		    "digest"))) {
+			result = config_refuse(change, NULL, "its %s was edited "
+			    "meanwhile, and was not overwritten", file);
+			change->answer.exit = EXIT_BEGUN_FAILED;
+		}
+	json_decref(facts);
+	free(text);
+	return result;
+}
+
+/* Returns -1 if the node answers, and yet the change is not in force there. */
+static int
+await_node(struct config_change *change, const char *node, json_t *in_force)
+{
+	const bool runs = json_object_get(change->facts, node) != NULL;
+
+	if (runs && config_ask(change, node, "config-install", json_pack(
+	    "{s:I}", "version", json_number_of(change->next, "version"))) == 0 &&
+	    config_ask(change, node, "reload", json_object()) == 0 &&
+	    look_at_rules(change, node) == 0 &&
+	    look_at_parameters(change, node) == 0)
+		return json_array_append_new(in_force, json_string(node));
+	if (runs && change->answer.exit == EXIT_BEGUN_FAILED) {
+		config_note(change, "WARNING: the change is not in force on %s: "
+		    "%s", node, answer_text(&change->answer));
+		return -1;
+	}
+	config_note(change, "%s is down or not reachable, and gets the change "
+	    "when it is back.", node);
+	return 0;
+}
+
+/* The primary comes first: it shows best whether a restart is needed. */
+static int
+await_nodes(struct config_change *change, json_t *in_force)
+{
+	const json_t *member;
+	const char *node;
+	int result = 0, pass;
+	size_t i;
+
+	for (pass = 0; pass < 2; pass++)
+		json_array_foreach(json_object_get(change->state, "nodes"), i,
+		    member) {
+			node = json_text(member, "name");
+			if (json_is_true(json_object_get(member, "data")) &&
+			    (strcmp(node, change->reference) != 0) == pass &&
+			    await_node(change, node, in_force) != 0)
+				result = -1;
+		}
+	return result;
+}
+
+static int
+set_own(struct config_change *change)
+{
+	size_t i = json_array_size(change->changes);
+
+	if (change->own == NULL || config_ask(change, NULL, "config-set",
+	    json_copy(change->own)) == 0) {
+		if (change->own != NULL && answer_hint(&change->answer) != NULL)
+			config_note(change, "%s", answer_hint(&change->answer));
+		return 0;
+	}
+	while (i-- > 0)
+		if (json_text(json_array_get(change->changes, i),
+		    "kind")[0] == '\0')
+			json_array_remove(change->changes, i);
+	config_note(change, "WARNING: not all of failoverd's own settings were "
+	    "changed: %s", answer_text(&change->answer));
+	return -1;
+}
+
+int
+config_finish(struct config_change *change, int result)
+{
+	const bool changed = json_array_size(change->changes) > 0 ||
+	    change->text_lost;
+	json_t *in_force = NULL;
+	int status = EXIT_DONE;
+
+	if (result != 0 || check_own(change) != 0 ||
+	    (changed && config_agree(change) != 0)) {
+		status = cli_finish(change->cli, &change->answer);
+		config_close(change);
+		return status;
+	}
+	if (!is_dry_run(change)) {
+		in_force = json_array();
+		if (set_own(change) != 0)
+			status = EXIT_BEGUN_FAILED;
+		if (changed && await_nodes(change, in_force) != 0)
+			status = EXIT_BEGUN_FAILED;
+	}
+	change->answer.exit = status;
+	config_report(change, in_force);
+	json_decref(in_force);
+	config_close(change);
+	return status;
+}

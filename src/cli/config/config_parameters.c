@@ -1,0 +1,387 @@
+/*
+ * config_parameters.c - sets and unsets PostgreSQL parameters in the next
+ * document, and refuses those that failoverd's guarantees rest on.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "config_change.h"
+#include "configuration/drift.h"
+#include "core/settings.h"
+#include "core/typed.h"
+#include "lib/json_text.h"
+
+#define USE_DURABILITY	"Use failoverd's settings durability and sync_standbys."
+#define USE_BACKUP	"Use failoverctl backup setup, or set archive_command."
+#define IS_MANAGED	"failoverd sets it on each node, as replication and " \
+	"failover need it."
+#define IS_PATH		"It belongs to one host; see failoverd.conf(5)."
+#define IS_SESSION	"It can only be set in a session."
+#define RISKS_DATA	"A power cut could then damage the database. For " \
+	"faster commits, set durability=async."
+
+/* A name that ends in "*" is a prefix.  Without values, every value is refused. */
+static const struct {
+	const char *name, *values, *instead;
+} reserved[] = {
+	{ "synchronous_standby_names", NULL, USE_DURABILITY },
+	{ "synchronous_commit", " off local remote_write ", USE_DURABILITY },
+	{ "fsync", " off ", RISKS_DATA },
+	{ "full_page_writes", " off ", RISKS_DATA },
+	{ "wal_level", " minimal ", "Standbys need replica or logical." },
+	{ "archive_library", NULL, USE_BACKUP },
+	{ "archive_command", NULL, USE_BACKUP },
+	{ "restore_command", NULL, USE_BACKUP },
+	{ "recovery_min_apply_delay", NULL,
+	    "Use failoverctl set NODE apply_delay=TIME." },
+	{ "primary_conninfo", NULL, "Use failoverctl set NODE upstream=NODE." },
+	{ "recovery_target*", NULL, "Use failoverctl restore." },
+	{ "promote_trigger_file", NULL, "Use failoverctl promote." },
+	{ "port", NULL, "Use postgresql.advertise in failoverd.conf." },
+	{ "primary_slot_name", NULL, IS_MANAGED },
+	{ "hot_standby", NULL, IS_MANAGED },
+	{ "wal_log_hints", NULL, IS_MANAGED },
+	{ "restart_after_crash", NULL, IS_MANAGED },
+	{ "synchronized_standby_slots", NULL, IS_MANAGED },
+	{ "sync_replication_slots", NULL, IS_MANAGED },
+	{ "wal_receiver_status_interval", NULL, IS_MANAGED },
+	{ "idle_replication_slot_timeout", NULL, IS_MANAGED },
+	{ "failoverd.*", NULL, IS_MANAGED },
+	{ "data_directory", NULL, IS_PATH },
+	{ "config_file", NULL, IS_PATH },
+	{ "hba_file", NULL, IS_PATH },
+	{ "ident_file", NULL, IS_PATH },
+	{ "transaction_isolation", NULL, IS_SESSION },
+	{ "transaction_read_only", NULL, IS_SESSION },
+	{ "transaction_deferrable", NULL, IS_SESSION },
+};
+
+bool
+config_is_own_setting(const char *name)
+{
+	struct setting_info info;
+	struct settings settings;
+	unsigned i;
+
+	for (i = 0; settings_info(i, &info); i++)
+		if (strcmp(info.name, name) == 0)
+			return true;
+	settings_init(&settings);
+	return settings_line_named(&settings, name) != NULL ||
+	    strcmp(name, "profile") == 0;
+}
+
+/* PostgreSQL takes any unambiguous prefix of a Boolean value. */
+static bool
+is_off(const char *value)
+{
+	const size_t len = strlen(value);
+
+	return len > 0 && (strncasecmp(value, "false", len) == 0 ||
+	    strncasecmp(value, "no", len) == 0 || strcmp(value, "0") == 0 ||
+	    (len > 1 && strncasecmp(value, "off", len) == 0));
+}
+
+const char *
+config_reserved(const struct config_change *change, const char *name,
+    const char *value)
+{
+	char word[32];
+	size_t i, len;
+
+	snprintf(word, sizeof(word), " %.20s ", is_off(value) ? "off" : value);
+	for (i = 0; i < sizeof(reserved) / sizeof(reserved[0]); i++) {
+		len = strcspn(reserved[i].name, "*");
+		if (strncmp(name, reserved[i].name, len) == 0 &&
+		    (name[len] == '\0' || reserved[i].name[len] == '*') &&
+		    (reserved[i].values == NULL ||
+		    strcasestr(reserved[i].values, word) != NULL))
+			return reserved[i].instead;
+	}
+	if (strcmp(name, "archive_mode") == 0 && is_off(value) &&
+	    json_is_true(json_object_get(change->state, "archives")))
+		return "Use failoverctl backup off, or unset archive_command.";
+	return NULL;
+}
+
+json_t *
+config_shown_value(const char *name, const char *value)
+{
+	return value == NULL ? json_null() :
+	    control_text(drift_shown_value(name, value));
+}
+
+/* PostgreSQL refuses "64mb", though it can only mean 64MB. */
+static const char *
+with_exact_unit(const char *value, char *exact, size_t size)
+{
+	static const char *const units[] = { "B", "kB", "MB", "GB", "TB", "us",
+		"ms", "s", "min", "h", "d" };
+	const size_t digits = strspn(value, "0123456789. ");
+	size_t i;
+
+	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+		if (digits + 4 < size && strcasecmp(value + digits,
+		    units[i]) == 0) {
+			snprintf(exact, size, "%.*s%s", (int)digits, value,
+			    units[i]);
+			return exact;
+		}
+	return value;
+}
+
+/* ---- one parameter ---- */
+
+struct parameter_edit {
+	const char *scope, *name;
+	const char *value;	/* NULL: it is unset */
+	const json_t *known;	/* its row of "config-parameters", or NULL */
+	const char *altered;	/* a value of ALTER SYSTEM that is removed */
+};
+
+static json_t *
+scope_of(struct config_change *change, const char *part, const char *scope)
+{
+	return configuration_child(configuration_child(change->next, part),
+	    scope);
+}
+
+static void
+reset_hiding_values(struct config_change *change, struct parameter_edit *edit)
+{
+	const bool for_all = strcmp(edit->scope, CONFIGURATION_ALL) == 0;
+	const char *node, *altered;
+	json_t *facts, *shown;
+
+	json_object_foreach(change->facts, node, facts) {
+		altered = json_string_value(configuration_scope(facts, "altered",
+		    edit->name));
+		if (altered == NULL || (for_all ? configuration_value(
+		    change->next, node, edit->name) != NULL :
+		    strcmp(node, edit->scope) != 0))
+			continue;
+		if (edit->altered == NULL || strcmp(node, change->reference) == 0)
+			edit->altered = altered;
+		shown = config_shown_value(edit->name, altered);
+		config_note(change, "This removes %s = '%s', which was set with "
+		    "ALTER SYSTEM on %s and would hide the new value.",
+		    edit->name, json_string_value(shown), node);
+		json_decref(shown);
+	}
+}
+
+/* Notes the value to go back to if PostgreSQL does not start with the new one. */
+static void
+remember_former(struct config_change *change, const struct parameter_edit *edit)
+{
+	json_t *former = scope_of(change, "before_restart", edit->scope);
+	const bool pending = json_is_true(json_object_get(edit->known, "pending"));
+	const char *value = edit->altered == NULL ?
+	    configuration_value(change->next, edit->scope, edit->name) :
+	    pending ? json_text(edit->known, "value") : edit->altered;
+
+	if (json_object_get(former, edit->name) == NULL)
+		json_object_set_new(former, edit->name, value != NULL ?
+		    json_string(value) : json_null());
+}
+
+static void
+note_exceptions(struct config_change *change, const struct parameter_edit *edit)
+{
+	const char *scope;
+	json_t *values;
+
+	if (edit->value != NULL && json_text(edit->known, "context")[0] == '\0' &&
+	    json_array_size(change->notes) < 20)
+		config_note(change, "No loaded extension defines %s, so its name "
+		    "and value may not have been checked.", edit->name);
+	json_object_foreach(json_object_get(change->next, "settings"), scope,
+	    values)
+		if (strcmp(edit->scope, CONFIGURATION_ALL) == 0 &&
+		    strcmp(scope, CONFIGURATION_ALL) != 0 &&
+		    json_object_get(values, edit->name) != NULL)
+			config_note(change, "%s keeps its own value of %s, which "
+			    "was set with --node.", scope, edit->name);
+}
+
+static void
+edit_parameter(struct config_change *change, struct parameter_edit *edit)
+{
+	const char *from = configuration_value(change->next, edit->scope,
+	    edit->name);
+	const bool postmaster = strcmp(json_text(edit->known, "context"),
+	    "postmaster") == 0;
+
+	if (edit->value != NULL)
+		reset_hiding_values(change, edit);
+	if (edit->altered == NULL && (from == NULL || edit->value == NULL ?
+	    from == edit->value : strcmp(from, edit->value) == 0))
+		return;
+	if (from == NULL || edit->altered != NULL)
+		from = json_string_value(json_object_get(edit->known, "value"));
+	json_array_append_new(change->changes, json_pack(
+	    "{s:s,s:s,s:s*,s:o,s:o,s:b,s:[]}", "kind", "parameter",
+	    "name", edit->name, "node", strcmp(edit->scope,
+	    CONFIGURATION_ALL) != 0 ? edit->scope : NULL,
+	    "from", config_shown_value(edit->name, from),
+	    "to", config_shown_value(edit->name, edit->value),
+	    "postmaster", postmaster, "in_force"));
+	if (postmaster)
+		remember_former(change, edit);
+	note_exceptions(change, edit);
+	configuration_set(change->next, edit->scope, edit->name, edit->value);
+	if (edit->value != NULL)
+		json_object_set_new(scope_of(change, "resets", edit->scope),
+		    edit->name, config_stamp(change));
+	else
+		json_object_del(scope_of(change, "resets", edit->scope),
+		    edit->name);
+}
+
+/* These values name objects in the catalogs, so only a session can check them. */
+static int
+check_in_session(struct config_change *change, const struct parameter_edit *edit)
+{
+	static const char *const names[] = { "default_table_access_method",
+		"default_tablespace", "default_text_search_config",
+		"temp_tablespaces" };
+	size_t i;
+
+	if (edit->value == NULL ||
+	    strcmp(edit->value, json_text(edit->known, "value")) == 0)
+		return 0;
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (strcmp(edit->name, names[i]) == 0 && config_ask(change,
+		    change->reference, "config-parameters", json_pack("{s:{s:s}}",
+		    "try", edit->name, edit->value)) != 0)
+			return config_refuse(change, NULL, "%s: %s",
+			    change->reference, answer_text(&change->answer));
+	return 0;
+}
+
+static int
+check_parameter(struct config_change *change, const struct parameter_edit *edit)
+{
+	const char *instead = edit->value == NULL ? NULL :
+	    config_reserved(change, edit->name, edit->value);
+	char errmsg[ERRMSG_MAX];
+
+	if (edit->value == NULL && configuration_value(change->next, edit->scope,
+	    edit->name) != NULL)
+		return 0;
+	if (configuration_check_syntax(edit->name, edit->value != NULL ?
+	    edit->value : "", errmsg) != 0)
+		return config_refuse(change, NULL, "%s", errmsg);
+	if (instead != NULL)
+		return config_refuse(change, instead, "%s cannot be set like "
+		    "this, because failoverd depends on it", edit->name);
+	if (change->reference[0] == '\0')
+		return config_refuse(change, "Run failoverctl status to see "
+		    "why.", "no PostgreSQL is running that could check \"%s\"",
+		    edit->name);
+	if (json_text(edit->known, "context")[0] == '\0' &&
+	    strchr(edit->name, '.') == NULL)
+		return config_refuse(change, "Run failoverctl config show for "
+		    "failoverd's settings.", "there is no setting \"%s\": it is "
+		    "an unrecognized configuration parameter for PostgreSQL too",
+		    edit->name);
+	return check_in_session(change, edit);
+}
+
+/* ---- several ---- */
+
+/* Asks the node that a scope stands for, or else any other. */
+static json_t *
+ask_for_scope(struct config_change *change, const char *scope, json_t *names)
+{
+	const char *node = json_object_get(change->facts, scope) != NULL ? scope :
+	    change->reference;
+	json_t *found = node[0] == '\0' ? json_object() :
+	    config_ask_parameters(change, node, names), *facts;
+
+	json_object_foreach(change->facts, node, facts)
+		if (found == NULL)
+			found = config_ask_parameters(change, node, names);
+	return found;
+}
+
+/* A value with which PostgreSQL has started is not taken back later. */
+static void
+forget_restarted(struct config_change *change)
+{
+	json_t *former, *found, *value;
+	const char *scope, *name;
+	void *next;
+
+	json_object_foreach(json_object_get(change->next, "before_restart"),
+	    scope, former) {
+		found = ask_for_scope(change, scope, former);
+		json_object_foreach_safe(former, next, name, value)
+			if (json_is_false(configuration_scope(found, name,
+			    "pending")))
+				json_object_del(former, name);
+		json_decref(found);
+	}
+}
+
+static int
+check_count(struct config_change *change, size_t count)
+{
+	return count <= CONFIGURATION_SETTINGS_MAX ? 0 : config_refuse(change,
+	    NULL, "the cluster would have %zu PostgreSQL settings, and the "
+	    "limit is %d", count, CONFIGURATION_SETTINGS_MAX);
+}
+
+static size_t
+count_after(const struct config_change *change, const char *scope,
+    json_t *values)
+{
+	const char *name;
+	size_t count = 0;
+	json_t *value;
+
+	json_object_foreach(json_object_get(change->next, "settings"), name,
+	    value)
+		count += json_object_size(value);
+	json_object_foreach(values, name, value) {
+		count += json_is_string(value);
+		count -= configuration_value(change->next, scope, name) != NULL;
+	}
+	return count;
+}
+
+int
+config_set_parameters(struct config_change *change, const char *scope,
+    json_t *values)
+{
+	struct parameter_edit edit;
+	json_t *known, *value;
+	const char *name;
+	char exact[64];
+	int result = 0;
+
+	if (check_count(change, count_after(change, scope, values)) != 0)
+		return -1;
+	if (json_array_size(change->changes) == 0)
+		forget_restarted(change);
+	known = ask_for_scope(change, scope, values);
+	if (known == NULL)
+		return -1;
+	json_object_foreach(values, name, value) {
+		edit = (struct parameter_edit){ scope, name,
+			json_string_value(value), json_object_get(known, name),
+			NULL };
+		result = check_parameter(change, &edit);
+		if (result == 0)
+			result = config_check_tls(change, scope, name, edit.value);
+		if (result != 0)
+			break;
+		if (edit.value != NULL && json_text(edit.known, "unit")[0] != '\0')
+			edit.value = with_exact_unit(edit.value, exact,
+			    sizeof(exact));
+		edit_parameter(change, &edit);
+	}
+	json_decref(known);
+	return result;
+}

@@ -1,0 +1,165 @@
+/*
+ * config_report.c - the changes of a command in words, for the user and for the
+ * cluster's events.
+ */
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "config_change.h"
+#include "core/shorten.h"
+#include "lib/json_text.h"
+
+#define LINE_SIZE	4096
+#define NAMES_SIZE	(MEMBERS_MAX * (NAME_MAX_LEN + 2) + 1)
+#define LOGGED_MAX	1000	/* changes of one command in the agents' logs */
+
+static const char *
+value_text(const json_t *one, const char *key)
+{
+	const char *text = json_string_value(json_object_get(one, key));
+
+	return text == NULL ? "unset" : text[0] == '\0' ? "''" : text;
+}
+
+/* "work_mem on n3: 4MB -> 1GB", or "pg_hba.conf: + host ...". */
+static void
+describe(const json_t *one, char *text, size_t size)
+{
+	const char *name = json_text(one, "name"), *node = json_text(one, "node");
+	const char *from = json_text(one, "from"), *to = json_text(one, "to");
+	const char *on = node[0] != '\0' ? " on " : "";
+
+	if (strcmp(json_text(one, "kind"), "rule") != 0)
+		shorten_format(text, size, "%s%s%s: %s -> %s", name, on, node,
+		    value_text(one, "from"), value_text(one, "to"));
+	else if (from[0] != '\0' || to[0] != '\0')
+		shorten_format(text, size, "%s%s%s: %c %s%s", name, on, node,
+		    to[0] != '\0' ? '+' : '-', from, to);
+	else
+		shorten_format(text, size, "%s%s%s: %s", name, on, node,
+		    json_text(one, "text"));
+}
+
+static const char *
+user_name(char *text, size_t size)
+{
+	const struct passwd *self = getpwuid(getuid());
+	const char *behind = getenv("SUDO_USER");
+
+	shorten_format(text, size, "%s%s%s", behind != NULL ? behind : "",
+	    behind != NULL ? " as " : "", self != NULL ? self->pw_name :
+	    "an unnamed user");
+	return text;
+}
+
+json_t *
+config_record_changes(struct config_change *change)
+{
+	char user[64], what[ERRMSG_MAX], text[ERRMSG_MAX];
+	json_t *lines = json_array(), *events = json_array(), *one;
+	size_t i, count = 0;
+
+	user_name(user, sizeof(user));
+	json_array_foreach(change->changes, i, one) {
+		if (json_text(one, "kind")[0] == '\0' || ++count > LOGGED_MAX)
+			continue;
+		describe(one, what, sizeof(what));
+		shorten_format(text, sizeof(text), "%s changed %s", user, what);
+		json_array_append_new(lines, control_text(text));
+		if (count <= CONFIGURATION_EVENTS_MAX)
+			json_array_append_new(events, control_text(text));
+	}
+	if (count > CONFIGURATION_EVENTS_MAX) {
+		shorten_format(text, sizeof(text), "%s made %zu more changes to "
+		    "the configuration; see the log of a data node's agent",
+		    user, count - CONFIGURATION_EVENTS_MAX + 1);
+		json_array_set_new(events, CONFIGURATION_EVENTS_MAX - 1,
+		    control_text(text));
+	}
+	json_object_set_new(change->next, "changes", lines);
+	return events;
+}
+
+/* "n1, n2", in the order of the members. */
+static const char *
+join_nodes(const struct config_change *change, const json_t *nodes,
+    char text[NAMES_SIZE])
+{
+	const json_t *member, *node;
+	size_t i, j, len;
+
+	text[0] = '\0';
+	json_array_foreach(json_object_get(change->state, "nodes"), i, member)
+		json_array_foreach(nodes, j, node) {
+			len = strlen(text);
+			if (json_equal(node, json_object_get(member, "name")))
+				shorten_format(text + len, NAMES_SIZE - len,
+				    "%s%s", len > 0 ? ", " : "",
+				    json_string_value(node));
+		}
+	return text;
+}
+
+static void
+print_change(const struct config_change *change, const json_t *one, bool done,
+    FILE *out)
+{
+	char what[ERRMSG_MAX], names[NAMES_SIZE], line[LINE_SIZE];
+
+	describe(one, what, sizeof(what));
+	join_nodes(change, json_object_get(one, "in_force"), names);
+	if (!done && json_is_true(json_object_get(one, "postmaster")))
+		shorten_format(line, sizeof(line), "%s, needs a restart", what);
+	else if (json_is_true(json_object_get(one, "needs_restart")))
+		shorten_format(line, sizeof(line), "%s, needs a restart. Run: "
+		    "failoverctl%s restart --rolling --pending", what,
+		    change->cli->paste);
+	else
+		shorten_format(line, sizeof(line), "%s%s%s", what,
+		    names[0] != '\0' ? ", in force on " : "", names);
+	cli_say(out, line);
+}
+
+void
+config_print_changes(const struct config_change *change, const json_t *in_force,
+    FILE *out)
+{
+	char names[NAMES_SIZE];
+	bool has_rules = false;
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(change->changes, i, one) {
+		print_change(change, one, in_force != NULL, out);
+		has_rules |= strcmp(json_text(one, "kind"), "rule") == 0;
+	}
+	if (has_rules && json_array_size(in_force) > 0)
+		fprintf(out, "In force on %s.\n",
+		    join_nodes(change, in_force, names));
+	json_array_foreach(change->notes, i, one)
+		cli_say(out, json_string_value(one));
+}
+
+void
+config_report(const struct config_change *change, json_t *in_force)
+{
+	const bool changed = json_array_size(change->changes) > 0;
+	json_t *result;
+
+	if (change->cli->json) {
+		result = json_pack("{s:i,s:s,s:n,s:{s:O,s:O,s:O*}}", "exit",
+		    change->answer.exit, "text", !changed ? "no change" :
+		    in_force != NULL ? "changed" : "", "hint", "data", "changes",
+		    change->changes, "notes", change->notes, "in_force", in_force);
+		cli_print_json(result);
+		json_decref(result);
+		return;
+	}
+	config_print_changes(change, in_force, stdout);
+	if (!changed && change->answer.exit == 0)
+		puts("no change");
+	else if (in_force == NULL)
+		puts("This was a dry run, so nothing was changed.");
+}

@@ -1,0 +1,350 @@
+/*
+ * config_rules.c - puts a list of pg_hba.conf or pg_ident.conf rules into the
+ * next document, and says what that changes on each node.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "config_change.h"
+#include "configuration/configuration_node.h"
+#include "configuration/rule_list.h"
+#include "lib/conf_text.h"
+#include "lib/json_text.h"
+
+#define REPLACES_MAX	1000	/* versions of the list that are recognized */
+#define EXAMINED_MAX	50	/* new rules that get warnings */
+
+static const char *
+digest_on(const struct config_change *change, const char *node, bool ident)
+{
+	return json_text(configuration_scope(change->facts, node,
+	    RULES_FILE(ident)), "digest");
+}
+
+char *
+config_rules_of(const struct config_change *change, const char *node, bool ident)
+{
+	char *text = configuration_to_bytes(json_object_get(configuration_scope(
+	    change->facts, node, RULES_FILE(ident)), "text"));
+
+	return text != NULL ? text : strdup("");
+}
+
+int
+config_check_same_rules(struct config_change *change, bool ident)
+{
+	char hint[ERRMSG_MAX];
+	const char *node;
+	json_t *facts;
+
+	if (change->reference[0] == '\0')
+		return config_refuse(change, "Run failoverctl status to see "
+		    "why.", "PostgreSQL is not running on any reachable node");
+	json_object_foreach(change->facts, node, facts) {
+		if (strcmp(digest_on(change, node, ident),
+		    digest_on(change, change->reference, ident)) == 0)
+			continue;
+		snprintf(hint, sizeof(hint), "Choose the node whose rules are "
+		    "right. Run: failoverctl%s config share %s",
+		    change->cli->paste, change->reference);
+		return config_refuse(change, hint, "the rules in %s differ "
+		    "between %s and %s", RULES_FILE(ident), change->reference,
+		    node);
+	}
+	return 0;
+}
+
+/* ---- rules as people type them ---- */
+
+static bool
+is_among(const char *word, size_t len, const char *words)
+{
+	char wanted[24];
+
+	snprintf(wanted, sizeof(wanted), " %.*s ", (int)len, word);
+	return len > 0 && len < 20 && strcasestr(words, wanted) != NULL;
+}
+
+static bool
+lower_word(char *word, size_t len)
+{
+	bool changed = false;
+
+	for (; len > 0; len--, word++) {
+		changed |= isupper((unsigned char)*word) != 0;
+		*word = (char)tolower((unsigned char)*word);
+	}
+	return changed;
+}
+
+/*
+ * PostgreSQL refuses a connection type or method in capitals, but takes ALL for
+ * the name of a database or role.  That is a keyword for certain only on a line
+ * whose connection type has capitals too.
+ */
+static int
+tidy_line(struct config_change *change, char *at)
+{
+	static const char *const keywords[] = {
+		" local host hostssl hostnossl hostgssenc hostnogssenc ",
+		" all sameuser samerole replication ", " all ",
+		" all samehost samenet trust reject scram-sha-256 md5 password"
+		" gss sspi ident peer ldap radius cert pam bsd oauth " };
+	bool capitals = false;
+	unsigned field = 0;
+	size_t len;
+
+	for (;; at += len + (at[len] == ',')) {
+		at += strspn(at, " \t");
+		len = *at == '"' ? strcspn(at + 1, "\"\n") + 1 : 0;
+		len += strcspn(at + len, " \t\n,#");
+		if (len == 0 || memchr(at, '=', len) != NULL ||
+		    (field == 0 && !is_among(at, len, keywords[0])))
+			return 0;
+		if (is_among(at, len, keywords[field < 3 ? field : 3]) &&
+		    lower_word(at, len)) {
+			capitals |= field == 0;
+			if (field < 3 && !capitals)
+				return config_refuse(change, "Write the keyword "
+				    "in lower case, or a name in double quotes.",
+				    "PostgreSQL would not take \"%.*s\" as a "
+				    "keyword when it has capitals", (int)len, at);
+		}
+		field += at[len] != ',';
+	}
+}
+
+/* PostgreSQL would take pasted typography as a part of a name. */
+static int
+check_characters(struct config_change *change, const char *line, unsigned number)
+{
+	char character[CHARACTER_TEXT_MAX];
+
+	for (; strchr("\n#\"=", *line) == NULL; line++)
+		if (strncmp(line, "\xc2\xa0", 2) == 0 ||
+		    strncmp(line, "\xe2\x80", 2) == 0)
+			return config_refuse(change, NULL, "line %u of the rules "
+			    "has %s", number, conf_text_character(line, character));
+	return 0;
+}
+
+int
+config_tidy_rules(struct config_change *change, bool ident, char *text)
+{
+	char *present = config_rules_of(change, change->reference, ident), *line;
+	unsigned number = 1;
+	int result = 0;
+
+	if (strstr(text, HBA_OWN_BEGIN) != NULL)
+		result = config_refuse(change, "Put them into that node's file.",
+		    "a node's own rules cannot be part of the cluster's list");
+	/* Rules that are in use stay as they are. */
+	if (present != NULL && strncmp(text, present, strlen(present)) == 0)
+		for (line = present; *line != '\0'; line++)
+			number += *text++ == '\n';
+	for (line = text; result == 0 && *line != '\0'; number++) {
+		result = check_characters(change, line, number);
+		if (result == 0 && !ident)
+			result = tidy_line(change, line);
+		line += rule_list_line(line, 2) - line;
+	}
+	free(present);
+	return result;
+}
+
+/* ---- what changes ---- */
+
+static void
+add_change(struct config_change *change, bool ident, const char *node,
+    const char *key, const char *text)
+{
+	json_array_append_new(change->changes, json_pack("{s:s,s:s,s:s*,s:o}",
+	    "kind", "rule", "name", RULES_FILE(ident), "node", node, key,
+	    control_text(text)));
+}
+
+static void
+warn_if_hidden(struct config_change *change, const struct hba_rules *rules,
+    size_t index)
+{
+	size_t i;
+
+	for (i = 0; i < index; i++)
+		if (hba_rule_hides(&rules->rules[i], &rules->rules[index])) {
+			config_note(change, "WARNING: rule %zu (%s) has no "
+			    "effect, because rule %zu (%s) hides it. Change "
+			    "their order with failoverctl hba edit.", index + 1,
+			    rules->rules[index].shown, i + 1,
+			    rules->rules[i].shown);
+			return;
+		}
+}
+
+static void
+warn_if_without_tls(struct config_change *change)
+{
+	json_t *names = json_pack("{s:b}", "ssl", 1), *found, *facts;
+	const char *node;
+
+	json_object_foreach(change->facts, node, facts) {
+		found = config_ask_parameters(change, node, names);
+		if (strcmp(json_text(json_object_get(found, "ssl"), "value"),
+		    "off") == 0)
+			config_note(change, "WARNING: a hostssl rule lets nobody "
+			    "in on %s as long as ssl is off there.", node);
+		json_decref(found);
+	}
+	json_decref(names);
+}
+
+/* The node is named only where the nodes' rules differ. */
+static int
+list_changes(struct config_change *change, bool ident, const char *present,
+    const char *node, const struct hba_rules *next)
+{
+	const size_t before = json_array_size(change->changes);
+	bool needs_tls = false, moved;
+	char errmsg[ERRMSG_MAX];
+	struct hba_rules old;
+	size_t i, added = 0;
+
+	if (hba_rules_parse(&old, present, ident, errmsg) != 0)
+		return config_refuse(change, NULL, "%s", errmsg);
+	moved = old.count != next->count;
+	for (i = 0; i < old.count; i++) {
+		moved = moved || strcmp(old.rules[i].text,
+		    next->rules[i].text) != 0;
+		if (moved && rule_list_find(next, &old.rules[i]) == NULL)
+			add_change(change, ident, node, "from",
+			    old.rules[i].shown);
+	}
+	for (i = 0; moved && i < next->count; i++) {
+		if (rule_list_find(&old, &next->rules[i]) != NULL)
+			continue;
+		add_change(change, ident, node, "to", next->rules[i].shown);
+		if (ident || node != NULL || added++ >= EXAMINED_MAX)
+			continue;
+		warn_if_hidden(change, next, i);
+		needs_tls |= strncmp(next->rules[i].text, "hostssl", 7) == 0;
+	}
+	if (needs_tls)
+		warn_if_without_tls(change);
+	if (json_array_size(change->changes) == before)
+		add_change(change, ident, node, "text", moved ?
+		    "the order of the rules changes" :
+		    "comments or spacing change");
+	hba_rules_free(&old);
+	return 0;
+}
+
+static int
+compare_with_nodes(struct config_change *change, bool ident, const char *list,
+    const struct hba_rules *next)
+{
+	const bool same = config_check_same_rules(change, ident) == 0;
+	char *first = config_rules_of(change, change->reference, ident), *present;
+	const bool changes = first != NULL && strcmp(first, list) != 0;
+	int result = same && changes ?
+	    list_changes(change, ident, first, NULL, next) : 0;
+	const char *node;
+	json_t *facts;
+
+	json_object_foreach(change->facts, node, facts) {
+		present = config_rules_of(change, node, ident);
+		if (present == NULL || first == NULL)
+			result = config_refuse(change, NULL, "out of memory");
+		else if (result == 0 && !same && strcmp(present, list) != 0)
+			result = list_changes(change, ident, present, node, next);
+		else if (same && changes && strcmp(present, first) != 0 &&
+		    strcmp(present, list) != 0)
+			config_note(change, "%s has other comments than %s; they "
+			    "remain in %s" CONFIGURATION_PREVIOUS ".", node,
+			    change->reference, RULES_FILE(ident));
+		free(present);
+	}
+	free(first);
+	return result;
+}
+
+/* ---- the document ---- */
+
+/* A node replaces its file only if it finds the digest of its rules here. */
+static void
+put_list(struct config_change *change, bool ident, const char *text)
+{
+	const json_int_t version = json_number_of(change->next, "version");
+	json_t *list = configuration_child(change->next, RULES_FILE(ident));
+	json_t *replaces = configuration_child(list, "replaces"), *value;
+	const char *key;
+	void *next;
+
+	json_object_update_new(list, config_stamp(change));
+	json_object_set_new(list, "text", configuration_from_bytes(text));
+	json_object_foreach_safe(replaces, next, key, value)
+		if (json_integer_value(value) < version - REPLACES_MAX)
+			json_object_del(replaces, key);
+	json_object_foreach(change->facts, key, value)
+		json_object_set_new(replaces, digest_on(change, key, ident),
+		    json_integer(version));
+}
+
+int
+config_set_rules(struct config_change *change, bool ident, const char *text)
+{
+	const size_t before = json_array_size(change->changes);
+	char errmsg[ERRMSG_MAX], *list = rule_list_shared(text, errmsg);
+	struct hba_rules next = { 0 };
+	int result = -1;
+
+	if (list == NULL || hba_rules_parse(&next, list, ident, errmsg) != 0)
+		config_refuse(change, NULL, "%s", errmsg);
+	else if (next.count > CONFIGURATION_RULES_MAX)
+		config_refuse(change, NULL, "%s would have %zu rules, and the "
+		    "limit is %d", RULES_FILE(ident), (size_t)next.count,
+		    CONFIGURATION_RULES_MAX);
+	else if (next.count == 0 && !ident)
+		config_refuse(change, NULL, "pg_hba.conf would have no rules, "
+		    "so no client could connect");
+	else
+		result = compare_with_nodes(change, ident, list, &next);
+	if (result == 0 && json_array_size(change->changes) > before)
+		put_list(change, ident, list);
+	else if (result == 0 && config_check_same_rules(change, ident) != 0)
+		result = config_refuse(change, "Copy the included files to "
+		    "every node, or move their lines into the main file.",
+		    "the files that %s includes differ between the nodes",
+		    RULES_FILE(ident));
+	hba_rules_free(&next);
+	free(list);
+	return result;
+}
+
+/*
+ * clone_facts.c leaves a long list of rules to the cluster's document, which a
+ * restored cluster lacks.  That limit counts a byte up to four times.
+ */
+void
+config_share_restored(struct cli *cli)
+{
+	const size_t long_bytes = 8000;
+	struct config_change change;
+	int result = config_open(&change, cli, true);
+	bool shares = false;
+	char *list;
+
+	for (int ident = 0; result == 0 && ident < 2; ident++) {
+		list = config_rules_of(&change, change.reference, ident);
+		if (list != NULL && strlen(list) >= long_bytes) {
+			put_list(&change, ident, list);
+			shares = true;
+		}
+		free(list);
+	}
+	if (shares && config_agree(&change) != 0)
+		cli_note("WARNING: could not share the rules of pg_hba.conf, so make "
+		    "a change with \"failoverctl hba\" before you clone a standby: "
+		    "%s", answer_text(&change.answer));
+	config_close(&change);
+}

@@ -1,0 +1,111 @@
+/*
+ * config_share.c - makes what was changed by hand on one node the cluster's.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "config_change.h"
+#include "configuration/drift.h"
+#include "lib/json_text.h"
+#include "net/control.h"
+
+/* The "settings" of that node's summary, or NULL. */
+static json_t *
+settings_of(struct config_change *change, const char *node)
+{
+	char *text = config_read_text(change, node, "config-summary",
+	    json_object());
+	json_t *summary = text != NULL ? json_loads(text, 0, NULL) : NULL;
+	json_t *settings = json_incref(json_object_get(summary, "settings"));
+
+	if (settings == NULL)
+		config_refuse(change, "Run failoverctl check to see why.",
+		    "%s: %s", node, text == NULL ? answer_text(&change->answer) :
+		    "PostgreSQL's configuration has an error");
+	json_decref(summary);
+	free(text);
+	return settings;
+}
+
+static int
+find_differences(struct config_change *change, const char *source,
+    json_t *differences)
+{
+	json_t *model = settings_of(change, source), *other, *facts;
+	int result = model != NULL ? 0 : -1;
+	const char *node;
+
+	json_object_foreach(change->facts, node, facts) {
+		if (result != 0 || strcmp(node, source) == 0)
+			continue;
+		other = settings_of(change, node);
+		result = other != NULL ? 0 : -1;
+		drift_compare_settings(model, other, differences);
+		json_decref(other);
+	}
+	json_decref(model);
+	return result;
+}
+
+static int
+share_settings(struct config_change *change, const char *source)
+{
+	json_t *differences = json_object(), *values = json_object(), *one;
+	int result = find_differences(change, source, differences);
+	const char *name, *instead;
+	size_t i;
+
+	json_object_foreach(differences, name, one) {
+		instead = config_reserved(change, name, json_text(one, "to"));
+		if (instead != NULL)
+			config_note(change, "WARNING: %s is not shared. %s", name,
+			    instead);
+		else
+			json_object_set(values, name, json_object_get(one, "to"));
+	}
+	if (result == 0)
+		result = config_set_parameters(change, CONFIGURATION_ALL, values);
+	/* The old value that matters here is that of the other nodes. */
+	json_array_foreach(change->changes, i, one) {
+		name = json_text(one, "name");
+		json_object_set_new(one, "from", config_shown_value(name,
+		    json_text(json_object_get(differences, name), "from")));
+	}
+	json_decref(values);
+	json_decref(differences);
+	return result;
+}
+
+static int
+share_rules(struct config_change *change, const char *source, bool ident)
+{
+	char *text;
+	int result;
+
+	if (config_check_same_rules(change, ident) == 0)
+		return 0;
+	text = config_rules_of(change, source, ident);
+	result = text != NULL ? config_set_rules(change, ident, text) :
+	    config_refuse(change, NULL, "out of memory");
+	free(text);
+	return result;
+}
+
+int
+config_share(struct cli *cli)
+{
+	struct config_change change;
+	const char *source;
+	int result = 0;
+
+	if (!cli_node(cli, 2, &source))
+		return EXIT_USAGE_ERROR;
+	if (config_open(&change, cli, true) != 0 ||
+	    config_check_node(&change, source, true) != 0 ||
+	    share_settings(&change, source) != 0 ||
+	    share_rules(&change, source, false) != 0 ||
+	    share_rules(&change, source, true) != 0)
+		result = -1;
+	change.confirm = true;
+	return config_finish(&change, result);
+}

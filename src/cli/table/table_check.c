@@ -1,0 +1,175 @@
+/*
+ * table_check.c - what `check` found, for people and for monitors.
+ *
+ * Pure.  Failures come before warnings, on every node; nothing that failed is
+ * ever left out to keep it short.
+ */
+#include "table.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "../text.h"
+#include "lib/json_text.h"
+
+#define INDENT		2
+#define LEVEL_WIDTH	6	/* "FAIL  " */
+
+static bool
+is_level(const json_t *object, const char *level)
+{
+	return strcmp(json_text(object, "level"), level) == 0;
+}
+
+static unsigned
+count_of(const json_t *node, const char *level)
+{
+	const json_t *checks = json_object_get(node, "checks");
+	unsigned count = 0;
+	const json_t *check;
+	size_t i;
+
+	for (i = 0; i < json_array_size(checks); i++) {
+		check = json_array_get(checks, i);
+		count += is_level(check, level);
+	}
+	return count;
+}
+
+/* word stands in a column of its own; what follows is wrapped beside it. */
+static void
+put_wrapped(FILE *out, const struct table_style *style, const char *word,
+    const char *name, const char *text)
+{
+	char *line = NULL;
+	size_t size;
+	FILE *memory = open_memstream(&line, &size);
+
+	if (memory == NULL)
+		return;
+	fprintf(memory, "%s%s%s", name, name[0] != '\0' ? ": " : "", text);
+	if (fclose(memory) == 0) {
+		text_clean(line);
+		fprintf(out, "%*s%-*s", INDENT, "", LEVEL_WIDTH, word);
+		text_wrap(out, style->width - INDENT - LEVEL_WIDTH,
+		    INDENT + LEVEL_WIDTH, line);
+	}
+	free(line);
+}
+
+static void
+put_checks(FILE *out, const json_t *node, const char *level, const char *word,
+    const char *color, const struct table_style *style)
+{
+	const json_t *checks = json_object_get(node, "checks"), *check;
+	size_t i;
+
+	for (i = 0; i < json_array_size(checks); i++) {
+		check = json_array_get(checks, i);
+		if (!is_level(check, level))
+			continue;
+		if (style->color)
+			fputs(color, out);
+		put_wrapped(out, style, word, json_text(check, "check"),
+		    json_text(check, "text"));
+		if (style->color)
+			fputs("\033[0m", out);
+		if (json_text(check, "fix")[0] != '\0')
+			put_wrapped(out, style, "", "", json_text(check,
+			    "fix"));
+	}
+}
+
+static void
+put_overrides(FILE *out, const json_t *node, const struct table_style *style)
+{
+	const json_t *overrides = json_object_get(node, "overrides");
+	size_t i;
+
+	for (i = 0; i < json_array_size(overrides); i++)
+		put_wrapped(out, style, "note", "",
+		    json_text(json_array_get(overrides, i), "text"));
+}
+
+void
+table_check(FILE *out, const json_t *data, const struct table_style *style)
+{
+	const json_t *nodes = json_object_get(data, "nodes"), *node;
+	unsigned failed, warned, passed;
+	size_t i;
+
+	for (i = 0; i < json_array_size(nodes); i++) {
+		node = json_array_get(nodes, i);
+		failed = count_of(node, "fail");
+		warned = count_of(node, "warn");
+		passed = count_of(node, "pass");
+		fprintf(out, "%s (%s): ", json_text(node, "name"),
+		    json_text(node, "role"));
+		if (failed + warned == 0)
+			fprintf(out, "all %u passed\n", passed);
+		else
+			fprintf(out, "%u failed, %u with a warning, %u "
+			    "passed\n", failed, warned, passed);
+		put_checks(out, node, "fail", "FAIL", "\033[31m", style);
+		put_checks(out, node, "warn", "WARN", "\033[33m", style);
+		put_overrides(out, node, style);
+		if (style->verbose)
+			put_checks(out, node, "pass", "ok", "", style);
+	}
+}
+
+/* In perfdata and before it: no bar, no line of its own. */
+static void
+put_plain(FILE *out, const char *text)
+{
+	for (; *text != '\0'; text++)
+		fputc(*text == '|' || (unsigned char)*text < 0x20 ? ' ' :
+		    *text, out);
+}
+
+static void
+put_short(FILE *out, const json_t *nodes, const char *level, bool *first)
+{
+	const json_t *node, *checks, *check;
+	size_t i, j;
+
+	for (i = 0; i < json_array_size(nodes); i++) {
+		node = json_array_get(nodes, i);
+		checks = json_object_get(node, "checks");
+		for (j = 0; j < json_array_size(checks); j++) {
+			check = json_array_get(checks, j);
+			if (!is_level(check, level))
+				continue;
+			fputs(*first ? "" : "; ", out);
+			*first = false;
+			put_plain(out, json_text(node, "name"));
+			fputc(' ', out);
+			put_plain(out, json_text(check, "check"));
+			fputs(": ", out);
+			put_plain(out, json_text(check, "text"));
+		}
+	}
+}
+
+void
+table_check_line(FILE *out, const json_t *data)
+{
+	const json_t *nodes = json_object_get(data, "nodes");
+	long long passed = json_integer_value(json_object_get(data,
+	    "passed"));
+	long long warnings = json_integer_value(json_object_get(data,
+	    "warnings"));
+	long long failures = json_integer_value(json_object_get(data,
+	    "failures"));
+	bool first = true;
+
+	fprintf(out, "FAILOVERD %s - ", failures > 0 ? "CRITICAL" :
+	    warnings > 0 ? "WARNING" : "OK");
+	put_short(out, nodes, "fail", &first);
+	put_short(out, nodes, "warn", &first);
+	if (first)
+		fprintf(out, "%lld checks on %zu nodes passed", passed,
+		    json_array_size(nodes));
+	fprintf(out, " | failures=%lld;;0 warnings=%lld;0 passed=%lld\n",
+	    failures, warnings, passed);
+}

@@ -1,0 +1,98 @@
+/*
+ * table_curves.c - the curves of the last day in a terminal.
+ *
+ * Pure.  A column has the highest of its minutes, and whatever is above zero is
+ * drawn above zero.  A blank is what nobody knows.
+ */
+#include "table_internal.h"
+
+#include "../text.h"
+
+#define COLUMNS_MAX	144
+#define LEVELS		8
+
+static const struct {
+	const char *key, *title;
+	char *(*words)(char out[TEXT_NUMBER_MAX], int64_t value);
+} curves[] = {
+	{ "lag_bytes", "Lag in bytes", text_bytes },
+	{ "lag_ms", "Lag in time", text_duration },
+	{ "no_commit_ms", "Time without a commit", text_duration },
+	{ "unacknowledged_bytes", "WAL not acknowledged", text_bytes },
+};
+
+/* Of so many values from first on; -1 = none is known. */
+static int64_t
+highest(const json_t *values, size_t first, size_t count, size_t *at)
+{
+	const json_t *value;
+	int64_t top = -1;
+	size_t i;
+
+	for (i = first; i < first + count; i++) {
+		value = json_array_get(values, i);
+		if (json_is_integer(value) && json_integer_value(value) >= top) {
+			top = json_integer_value(value);
+			*at = i;
+		}
+	}
+	return top;
+}
+
+static void
+draw(FILE *out, const json_t *values, size_t step, int64_t top, bool utf8)
+{
+	static const char *const signs[2][LEVELS] = {
+		{ "_", ".", ":", "-", "=", "+", "*", "#" },
+		{ "_", "\u2582", "\u2583", "\u2584", "\u2585", "\u2586", "\u2587",
+		    "\u2588" },
+	};
+	int64_t value;
+	size_t i, at;
+
+	fputs("  |", out);
+	for (i = 0; i < json_array_size(values); i += step) {
+		value = highest(values, i, step, &at);
+		fputs(value < 0 ? " " : signs[utf8][value == 0 ? 0 : 1 + (int)(
+		    (LEVELS - 2) * ((double)value / (double)top))], out);
+	}
+	fputs("|\n", out);
+}
+
+static const char *
+minute_text(const json_t *all, size_t number, char text[64])
+{
+	int64_t from = json_integer_value(json_object_get(all, "from"));
+	json_t *when = json_pack("{s:f}", "time", (double)from + 60.0 *
+	    (double)number);
+
+	table_stamp(when, text, 64);
+	json_decref(when);
+	text[sizeof("2026-03-01 02:30") - 1] = '\0';
+	return text;
+}
+
+void
+table_curves(FILE *out, const json_t *all, const struct table_style *style)
+{
+	size_t count = json_array_size(json_object_get(all, curves[0].key));
+	size_t columns = style->width > 24 ? style->width - 4 : 20, step, i, at = 0;
+	char time[64], number[TEXT_NUMBER_MAX];
+	const json_t *values;
+	int64_t top;
+
+	if (count == 0)
+		return;
+	columns = columns < COLUMNS_MAX ? columns : COLUMNS_MAX;
+	step = (count + columns - 1) / columns;
+	table_say(out, style, TONE_BOLD, 2, "Since %s, %zu min a column:",
+	    minute_text(all, 0, time), step);
+	for (i = 0; i < sizeof(curves) / sizeof(curves[0]); i++) {
+		values = json_object_get(all, curves[i].key);
+		top = highest(values, 0, count, &at);
+		table_say(out, style, TONE_NONE, 2, "%s, highest %s%s%s",
+		    curves[i].title, top < 0 ? "?" : curves[i].words(number, top),
+		    top > 0 ? " at " : "", top > 0 ? minute_text(all, at, time) : "");
+		draw(out, values, step, top, style->utf8);
+	}
+}

@@ -1,0 +1,625 @@
+/*
+ * table_status.c - what `status` looks like.
+ *
+ * Pure.  It must never show a number for something that is not known, and
+ * never cut an LSN.
+ */
+#include "table_internal.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "../text.h"
+#include "core/pending.h"
+
+enum { COL_NODE, COL_HOST, COL_ROLE, COL_STATE, COL_TL, COL_LSN, COL_LAG,
+	COL_SYNC, COL_SEEN };
+
+/* Cut in the order host, node, state: an address can be looked up. */
+static const struct column status_columns[] = {
+	[COL_NODE] = { .title = "Node", .shrink_to = 8, .cut = 2 },
+	[COL_HOST] = { .title = "Host", .shrink_to = 8, .cut = 1 },
+	[COL_ROLE] = { .title = "Role" },
+	[COL_STATE] = { .title = "State", .shrink_to = 9, .cut = 3 },
+	[COL_TL] = { .title = "TL", .right = true },
+	[COL_LSN] = { .title = "LSN" },
+	[COL_LAG] = { .title = "Lag" },
+	[COL_SYNC] = { .title = "Sync" },
+	[COL_SEEN] = { .title = "Seen", .right = true },
+};
+
+static enum tone
+state_tone(const char *state)
+{
+	static const struct {
+		const char *state;
+		enum tone tone;
+	} tones[] = {
+		{ "running", TONE_GOOD }, { "streaming", TONE_GOOD },
+		{ "failed", TONE_ALARM }, { "fenced", TONE_ALARM },
+		{ "stopped", TONE_ALARM }, { "read-only", TONE_ALARM },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(tones) / sizeof(*tones); i++)
+		if (strcmp(state, tones[i].state) == 0)
+			return tones[i].tone;
+	return TONE_CARE;
+}
+
+/* "host", or "host:port" where some node does not use 5432. */
+static void
+fill_host(struct cell *cell, const json_t *node, bool with_port)
+{
+	const char *host = table_text(node, "host");
+	int64_t port;
+
+	if (host == NULL) {
+		snprintf(cell->text, sizeof(cell->text), "?");
+		return;
+	}
+	if (!with_port || !table_number(node, "port", &port) || port == 0)
+		snprintf(cell->text, sizeof(cell->text), "%s", host);
+	else if (strchr(host, ':') != NULL && host[0] != '[')
+		snprintf(cell->text, sizeof(cell->text), "[%.*s]:%" PRId64,
+		    ADDRESS_MAX_LEN, host, port);
+	else
+		snprintf(cell->text, sizeof(cell->text), "%.*s:%" PRId64,
+		    ADDRESS_MAX_LEN, host, port);
+	text_clean(cell->text);
+}
+
+static void
+fill_lag(struct cell *cell, const json_t *node)
+{
+	char size[TEXT_NUMBER_MAX] = "?", time[TEXT_NUMBER_MAX] = "?";
+	int64_t bytes, ms;
+	bool known_bytes = table_number(node, "lag_bytes", &bytes);
+	bool known_ms = table_number(node, "lag_ms", &ms);
+
+	if (!known_bytes && !known_ms) {
+		snprintf(cell->text, sizeof(cell->text), "?");
+		return;
+	}
+	if (known_bytes)
+		text_bytes(size, bytes);
+	if (known_ms)
+		text_duration(time, ms);
+	snprintf(cell->text, sizeof(cell->text), "%s %s", size, time);
+}
+
+static void
+fill_seen(struct cell *cell, const json_t *node)
+{
+	char age[TEXT_NUMBER_MAX] = "?";
+	int64_t ms;
+
+	if (table_number(node, "age_ms", &ms))
+		text_age(age, ms);
+	snprintf(cell->text, sizeof(cell->text), "%s", age);
+	if (json_is_false(json_object_get(node, "reachable")))
+		cell->tone = TONE_ALARM;
+}
+
+static void
+fill_node(struct cell row[GRID_COLUMNS], const json_t *node, bool with_port)
+{
+	static const struct {
+		size_t column;
+		const char *key;
+	} plain[] = {
+		{ COL_NODE, "name" }, { COL_ROLE, "role" },
+		{ COL_STATE, "state" }, { COL_TL, "timeline" },
+		{ COL_LSN, "lsn" }, { COL_SYNC, "sync" },
+	};
+	const char *role = table_text(node, "role");
+	size_t i;
+
+	for (i = 0; i < sizeof(plain) / sizeof(*plain); i++)
+		table_value(node, plain[i].key, "?", row[plain[i].column].text,
+		    CELL_MAX);
+	fill_host(&row[COL_HOST], node, with_port);
+	fill_lag(&row[COL_LAG], node);
+	fill_seen(&row[COL_SEEN], node);
+	row[COL_STATE].tone = state_tone(row[COL_STATE].text);
+	if (json_is_true(json_object_get(node, "observed")))
+		snprintf(row[COL_SYNC].text, CELL_MAX, "-");
+	if (role != NULL && strcmp(role, "primary") == 0) {
+		row[COL_ROLE].tone = TONE_BOLD;
+		snprintf(row[COL_LAG].text, CELL_MAX, "-");
+		if (table_text(node, "sync") == NULL)
+			snprintf(row[COL_SYNC].text, CELL_MAX, "-");
+	} else if (role != NULL && strcmp(role, "witness") == 0) {
+		for (i = COL_TL; i <= COL_SYNC; i++)
+			snprintf(row[i].text, CELL_MAX, "-");
+	}
+}
+
+static const json_t *
+node_named(const json_t *nodes, const char *name)
+{
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(nodes, i, node)
+		if (name != NULL && table_text(node, "name") != NULL &&
+		    strcmp(table_text(node, "name"), name) == 0)
+			return node;
+	return NULL;
+}
+
+/* The standby that this one streams from; NULL when it is not one. */
+static const json_t *
+cascade_of(const json_t *nodes, const json_t *node)
+{
+	const json_t *upstream = node_named(nodes,
+	    table_text(node, "upstream"));
+	const char *role = upstream != NULL ? table_text(upstream, "role") :
+	    NULL;
+
+	return role != NULL && upstream != node &&
+	    strcmp(role, "standby") == 0 ? upstream : NULL;
+}
+
+/*
+ * Below whom is it, and how deep?  Reports of different moments may name each
+ * other: more steps than nodes are none.
+ */
+static size_t
+depth_of(const json_t *nodes, const json_t *node)
+{
+	size_t depth = 0;
+
+	while ((node = cascade_of(nodes, node)) != NULL)
+		if (++depth > json_array_size(nodes))
+			return 0;
+	return depth;
+}
+
+/* Each node, and below it those that stream from it. */
+static size_t
+sort_nodes(const json_t *nodes, const json_t *above, const json_t **sorted,
+    size_t count)
+{
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(nodes, i, node) {
+		if ((depth_of(nodes, node) == 0 ? NULL : cascade_of(nodes,
+		    node)) != above)
+			continue;
+		sorted[count++] = node;
+		count = sort_nodes(nodes, node, sorted, count);
+	}
+	return count;
+}
+
+/* The name, moved to the right below the standby that it streams from. */
+static void
+indent_name(struct cell *cell, size_t depth)
+{
+	char name[CELL_MAX];
+	size_t blanks = depth > 8 ? 14 : 2 * depth - 2;
+
+	memcpy(name, cell->text, sizeof(name));
+	snprintf(cell->text, sizeof(cell->text), "%*s+-%.*s", (int)blanks,
+	    "", (int)(CELL_MAX - blanks - 3), name);
+}
+
+static void
+fill_nodes(struct grid *grid, const json_t *nodes, bool with_port)
+{
+	const json_t **sorted = calloc(grid->rows, sizeof(const json_t *));
+	size_t i, count, depth;
+
+	if (sorted == NULL)
+		return;
+	count = sort_nodes(nodes, NULL, sorted, 0);
+	for (i = 0; i < count; i++) {
+		fill_node(grid->cell[i], sorted[i], with_port);
+		depth = depth_of(nodes, sorted[i]);
+		if (depth > 0)
+			indent_name(&grid->cell[i][COL_NODE], depth);
+	}
+	free(sorted);
+}
+
+static void
+print_nodes(FILE *out, const json_t *nodes, const struct table_style *style)
+{
+	struct grid grid;
+	bool with_port = false;
+	const json_t *node;
+	size_t i;
+	int64_t port;
+
+	if (json_array_size(nodes) == 0 || grid_init(&grid, status_columns,
+	    GRID_COLUMNS, json_array_size(nodes), style) == -1)
+		return;
+	json_array_foreach(nodes, i, node)
+		if (table_number(node, "port", &port) && port != 0 &&
+		    port != 5432)
+			with_port = true;
+	fill_nodes(&grid, nodes, with_port);
+	fputc('\n', out);
+	grid_print(out, &grid);
+}
+
+static void
+print_headline(FILE *out, const json_t *data,
+    const struct table_style *style)
+{
+	static const struct {
+		const char *health, *words;
+		enum tone tone;
+	} words[] = {
+		{ "healthy", "healthy", TONE_GOOD },
+		{ "degraded", "degraded", TONE_CARE },
+		{ "no-primary", "NO PRIMARY", TONE_ALARM },
+		{ "unknown", "health unknown", TONE_ALARM },
+	};
+	const char *health = table_text(data, "health");
+	const json_t *observed = json_object_get(data, "observed");
+	char cluster[NAME_MAX_LEN + 1], primary[NAME_MAX_LEN + 1];
+	char coordinator[NAME_MAX_LEN + 1], epoch[TEXT_NUMBER_MAX];
+	char durability[NAME_MAX_LEN + 1];
+	size_t i, last = sizeof(words) / sizeof(*words) - 1;
+	bool no_writes;
+
+	for (i = 0; i < last; i++)
+		if (health != NULL && strcmp(health, words[i].health) == 0)
+			break;
+	table_value(data, "cluster", "?", cluster, sizeof(cluster));
+	table_value(data, "primary", health != NULL &&
+	    strcmp(health, "no-primary") == 0 ? "none" : "?", primary,
+	    sizeof(primary));
+	table_value(data, "coordinator", "?", coordinator, sizeof(coordinator));
+	table_value(data, "epoch", "?", epoch, sizeof(epoch));
+	table_value(data, "durability", "?", durability, sizeof(durability));
+	if (json_is_object(observed)) {
+		table_value(observed, "manager", "", durability, sizeof(durability));
+		table_say(out, style, words[i].tone, 2, "%s: observed%s%s%s%s. Primary "
+		    "%s, coordinator %s. failoverd changes nothing.", cluster,
+		    durability[0] != '\0' ? ", run by " : "", durability,
+		    i > 0 ? "; " : "", i > 0 ? words[i].words : "", primary,
+		    coordinator);
+		return;
+	}
+	/* A primary there is, by agreement; it does not take writes. */
+	no_writes = health != NULL && strcmp(health, "no-primary") == 0 &&
+	    table_text(data, "primary") != NULL;
+	table_say(out, style, words[i].tone, 2, "%s: %s. Primary %s, "
+	    "coordinator %s, epoch %s, durability %s.", cluster,
+	    no_writes ? "NO WRITES" : words[i].words, primary, coordinator,
+	    epoch, durability);
+}
+
+/* The names in an array, or of the keys of an object: "n1, n3". */
+static void
+join_names(json_t *value, char *out, size_t size)
+{
+	json_t *item;
+	const char *key;
+	size_t i, len = 0;
+
+	out[0] = '\0';
+	json_array_foreach(value, i, item)
+		if (json_is_string(item) && len < size)
+			len += (size_t)snprintf(out + len, size - len,
+			    "%s%s", len > 0 ? ", " : "",
+			    json_string_value(item));
+	json_object_foreach(value, key, item)
+		if (len < size)
+			len += (size_t)snprintf(out + len, size - len,
+			    "%s%s", len > 0 ? ", " : "", key);
+}
+
+/* True, or the time until which it is so. */
+static bool
+is_said(const json_t *value)
+{
+	return json_is_true(value) || json_is_string(value) ||
+	    (json_is_integer(value) && json_integer_value(value) != 0);
+}
+
+static void
+print_pause(FILE *out, const json_t *data, const struct table_style *style)
+{
+	char until[40] = "";
+	struct tm tm;
+	time_t seconds;
+	int64_t value;
+
+	if (table_number(data, "paused_until", &value)) {
+		seconds = (time_t)value;
+		if (localtime_r(&seconds, &tm) == NULL || strftime(until,
+		    sizeof(until), " until %Y-%m-%d %H:%M", &tm) == 0)
+			until[0] = '\0';
+	}
+	table_say(out, style, TONE_CARE, 2, "Paused: no automatic failover%s. "
+	    "Run: failoverctl resume", until);
+}
+
+/* Who is worked on, until when, and how that is ended before. */
+static void
+print_maintenance(FILE *out, const json_t *data,
+    const struct table_style *style)
+{
+	json_t *nodes = json_object_get(data, "maintenance"), *until, *when;
+	char stamp[40], name[NAME_MAX_LEN + 1];
+	const char *key;
+
+	json_object_foreach(nodes, key, until) {
+		when = json_pack("{s:O}", "time", until);
+		table_stamp(when, stamp, sizeof(stamp));
+		json_decref(when);
+		snprintf(name, sizeof(name), "%s", key);
+		text_clean(name);
+		table_say(out, style, TONE_CARE, 2, "Maintenance: %s until %s. "
+		    "Run: failoverctl maintenance %s off", name, stamp, name);
+	}
+}
+
+/* Stale, quorum, pause, maintenance: only what is out of the ordinary. */
+static void
+print_condition(FILE *out, const json_t *data, const char *text,
+    const struct table_style *style)
+{
+	const json_t *quorum = json_object_get(data, "quorum");
+	int64_t voters, reachable, needed;
+
+	if (json_is_true(json_object_get(data, "stale")))
+		table_say(out, style, TONE_ALARM, 2, "STALE: %s",
+		    text != NULL && text[0] != '\0' ? text :
+		    "no coordinator answers; this is what this node knows.");
+	if (table_number(quorum, "voters", &voters) &&
+	    table_number(quorum, "reachable", &reachable) &&
+	    table_number(quorum, "needed", &needed) &&
+	    (reachable < voters || style->verbose))
+		table_say(out, style, reachable < needed ? TONE_ALARM :
+		    reachable < voters ? TONE_CARE : TONE_NONE, 2,
+		    "Voters: %" PRId64 " of %" PRId64 " reachable, %" PRId64
+		    " needed.", reachable, voters, needed);
+	if (is_said(json_object_get(data, "paused")))
+		print_pause(out, data, style);
+	print_maintenance(out, data, style);
+}
+
+/* Does a warning say it, in these words? */
+static bool
+is_warned(const json_t *data, const char *name, const char *message)
+{
+	const json_t *warnings = json_object_get(data, "warnings"), *warning;
+	size_t len = strlen(name), i;
+	const char *text;
+
+	json_array_foreach(warnings, i, warning) {
+		text = table_text(warning, "text");
+		if (text != NULL && strncmp(text, name, len) == 0 &&
+		    strncmp(text + len, ": ", 2) == 0 &&
+		    strncmp(text + len + 2, message, strlen(message)) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A standby was given what its primary had more of; once it leads, a restart
+ * takes that back, which may not be what is wanted.
+ */
+static void
+print_pending(FILE *out, const struct table_style *style, const char *name,
+    const char *pending)
+{
+	bool raises, lowers = false;
+
+	if (pending != NULL)
+		pending_direction(pending, &raises, &lowers);
+	if (lowers) {
+		table_say(out, style, TONE_CARE, 2, "%s: a restart of "
+		    "PostgreSQL would lower settings: %s. To keep them, ALTER "
+		    "SYSTEM SET them there; else run: failoverctl restart %s",
+		    name, pending, name);
+		return;
+	}
+	table_say(out, style, TONE_CARE, 2, "%s: changed settings wait for a "
+	    "restart of PostgreSQL%s%s. Run: failoverctl restart %s", name,
+	    pending != NULL ? ": " : "", pending != NULL ? pending : "", name);
+}
+
+/* What a node has to say beyond its row. */
+static void
+print_remarks(FILE *out, const json_t *data,
+    const struct table_style *style)
+{
+	const json_t *nodes = json_object_get(data, "nodes"), *node;
+	const char *message;
+	char name[NAME_MAX_LEN + 1];
+	size_t i;
+
+	json_array_foreach(nodes, i, node) {
+		table_value(node, "name", "?", name, sizeof(name));
+		message = table_text(node, "message");
+		if (message != NULL && message[0] != '\0' &&
+		    !is_warned(data, name, message))
+			table_say(out, style, TONE_NONE, 2, "%s: %s", name,
+			    message);
+		if (json_is_true(json_object_get(node, "pending_restart")))
+			print_pending(out, style, name,
+			    table_text(node, "pending"));
+	}
+}
+
+/* "no_sync, upstream=n2" */
+static void
+join_tags(json_t *tags, char *out, size_t size)
+{
+	char value[64];
+	const char *key;
+	json_t *item;
+	size_t len = 0;
+
+	out[0] = '\0';
+	json_object_foreach(tags, key, item) {
+		if (len >= size)
+			break;
+		table_value(tags, key, "", value, sizeof(value));
+		len += (size_t)snprintf(out + len, size - len, "%s%s%s%s",
+		    len > 0 ? ", " : "", key, json_is_true(item) ? "" : "=",
+		    json_is_true(item) ? "" : value);
+	}
+}
+
+/* ", behind: write 0 B, flush 0 B, replay 12 MB 3.0 s" */
+static void
+put_lag(const json_t *lag, char *line, size_t size)
+{
+	static const char *const parts[] = { "write", "flush", "replay" };
+	char bytes[TEXT_NUMBER_MAX], time[TEXT_NUMBER_MAX];
+	size_t i, len = strlen(line);
+	const json_t *part;
+	int64_t value;
+
+	for (i = 0; i < sizeof(parts) / sizeof(*parts) && len < size; i++) {
+		part = json_object_get(lag, parts[i]);
+		if (!table_number(part, "bytes", &value))
+			return;
+		text_bytes(bytes, value);
+		time[0] = '\0';
+		if (value > 0 && table_number(part, "ms", &value))
+			text_duration(time, value);
+		len += (size_t)snprintf(line + len, size - len, "%s %s %s%s%s",
+		    i == 0 ? ", behind:" : ",", parts[i], bytes,
+		    time[0] != '\0' ? " " : "", time);
+	}
+}
+
+/* status --verbose: what the table has no column for. */
+static void
+print_details(FILE *out, const json_t *nodes,
+    const struct table_style *style)
+{
+	static const char *const keys[][2] = {
+		{ "receive_lsn", "received" }, { "replay_lsn", "replayed" },
+		{ "upstream", "from" }, { "slot", "slot" },
+		{ "incarnation", "incarnation" },
+		{ "agent_version", "agent" },
+	};
+	char line[TABLE_LINE_MAX], value[ADDRESS_MAX_LEN + 1];
+	const json_t *node, *guard;
+	int64_t version;
+	size_t i, k;
+	int len;
+
+	if (json_array_size(nodes) > 0)
+		fputc('\n', out);
+	json_array_foreach(nodes, i, node) {
+		table_value(node, "name", "?", value, sizeof(value));
+		len = snprintf(line, sizeof(line), "%s:", value);
+		for (k = 0; k < sizeof(keys) / sizeof(*keys); k++) {
+			table_value(node, keys[k][0], "", value, sizeof(value));
+			if (value[0] != '\0')
+				len += snprintf(line + len,
+				    sizeof(line) - (size_t)len, "%s %s %s",
+				    line[len - 1] == ':' ? "" : ",",
+				    keys[k][1], value);
+		}
+		if (table_number(node, "server_version", &version))
+			len += snprintf(line + len, sizeof(line) -
+			    (size_t)len, "%s PostgreSQL %" PRId64 ".%" PRId64,
+			    line[len - 1] == ':' ? "" : ",", version / 10000,
+			    version % 10000);
+		join_tags(json_object_get(node, "tags"), value,
+		    sizeof(value));
+		if (value[0] != '\0')
+			len += snprintf(line + len,
+			    sizeof(line) - (size_t)len, "%s tags %s",
+			    line[len - 1] == ':' ? "" : ",", value);
+		put_lag(json_object_get(node, "lag"), line, sizeof(line));
+		len = (int)strlen(line);
+		guard = json_object_get(node, "guard");
+		join_names(json_object_get(guard, "has"), value,
+		    sizeof(value));
+		if (json_is_object(guard))
+			snprintf(line + len, sizeof(line) - (size_t)len,
+			    "%s guard with %s", line[len - 1] == ':' ? "" :
+			    ",", value[0] != '\0' ? value :
+			    "nothing of what it asked for");
+		table_say(out, style, TONE_NONE, 4, "%s", line);
+	}
+}
+
+/* Who would take over, how soon, and what it could cost. */
+static void
+print_next(FILE *out, const json_t *data, const struct table_style *style)
+{
+	const char *text = table_text(json_object_get(data, "next"), "text");
+	char primary[NAME_MAX_LEN + 1];
+
+	if (text == NULL)
+		return;
+	table_value(data, "primary", "the primary", primary, sizeof(primary));
+	table_say(out, style, TONE_NONE, 2, "If %s died now: %s.", primary,
+	    text);
+}
+
+static void
+print_virtual_ip(FILE *out, const json_t *data, const struct table_style *style)
+{
+	const json_t *ip = json_object_get(data, "virtual_ip");
+	const char *address = table_text(ip, "address");
+	const char *holder = table_text(ip, "holder");
+	int64_t port;
+
+	if (address == NULL || !table_number(ip, "port", &port))
+		return;
+	if (holder == NULL)
+		holder = json_is_true(json_object_get(data, "stale")) ?
+		    "an unknown node or none" : "no node";
+	table_say(out, style, TONE_NONE, 2, "Virtual IP %s, port %" PRId64
+	    ", is on %s.", address, port, holder);
+}
+
+static void
+print_warnings(FILE *out, const json_t *data,
+    const struct table_style *style)
+{
+	const json_t *warnings = json_object_get(data, "warnings"), *warning;
+	const char *text, *command;
+	size_t i;
+
+	if (json_array_size(warnings) > 0)
+		fputc('\n', out);
+	json_array_foreach(warnings, i, warning) {
+		text = table_text(warning, "text");
+		command = table_text(warning, "command");
+		if (text == NULL)
+			continue;
+		if (command == NULL || command[0] == '\0')
+			table_say(out, style, TONE_CARE, 2, "WARNING: %s",
+			    text);
+		else
+			table_say(out, style, TONE_CARE, 2,
+			    "WARNING: %s Run: %s",
+			    text, command);
+	}
+}
+
+void
+table_status(FILE *out, const json_t *data, const char *text,
+    const struct table_style *style)
+{
+	const json_t *nodes = json_object_get(data, "nodes");
+
+	print_headline(out, data, style);
+	print_condition(out, data, text, style);
+	print_virtual_ip(out, data, style);
+	print_next(out, data, style);
+	print_nodes(out, nodes, style);
+	print_remarks(out, data, style);
+	if (style->verbose)
+		print_details(out, nodes, style);
+	print_warnings(out, data, style);
+}

@@ -1,0 +1,150 @@
+/*
+ * control_adopt.c - the commands behind `failoverctl adopt`: the order, a look at
+ * a node, and how far it is.
+ *
+ * What may be is handover.c's to say.  Nothing waits here: the order stands in the
+ * agreed state, whatever becomes of whoever gave it.
+ */
+#include <stdio.h>
+
+#include "../control_internal.h"
+#include "core/handover.h"
+#include "net/control.h"
+
+/* NULL: the request has its answer. */
+static const struct member *
+member_asked(struct request *r)
+{
+	const struct member *member = state_member_named(&r->local->state,
+	    request_text_arg(r, "node"));
+	char text[128];
+
+	if (state_reign(&r->local->state) == NULL)
+		request_not_member(r);
+	else if (member == NULL) {
+		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
+		    request_text_arg(r, "node"));
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl status to "
+		    "see the names; failoverctl clone-standby HOST --observe DIR "
+		    "makes one.", NULL);
+	}
+	return member;
+}
+
+static void
+ordered(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (effect)
+		request_result(r, EXIT_DONE, "begun", NULL, NULL);
+	else if (r->judged_version != r->local->state.version)
+		request_result(r, EXIT_REFUSED, why, NULL, json_pack("{s:b}",
+		    "passes", 1));
+	else
+		request_not_agreed(r, why);
+}
+
+void
+control_adopt(struct request *r)
+{
+	const struct member *member = member_asked(r);
+	bool dry_run = request_flag_arg(r, "dry_run");
+	struct decide_input input;
+	struct hindrance hindrance;
+	struct command command;
+
+	if (member == NULL || request_awaits_level(r, LEVEL_WATCH))
+		return;
+	coordinator_input(r->coordinator, &input);
+	if (!(request_flag_arg(r, "undo") ? handover_may_give(&input, member,
+	    request_flag_arg(r, "force"), &command, &hindrance) :
+	    handover_may_take(&input, member, dry_run, &command, &hindrance))) {
+		request_result(r, EXIT_REFUSED, hindrance.text, hindrance.hint,
+		    json_pack("{s:b}", "passes", hindrance.passes));
+		return;
+	}
+	if (dry_run) {
+		request_result(r, EXIT_DONE, "", NULL, NULL);
+		return;
+	}
+	command.time_us = clock_wall_us();
+	r->judged_version = r->local->state.version;
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, ordered, r);
+}
+
+static void
+looked(void *arg, json_t *preview)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		json_decref(preview);
+	else
+		request_result(r, preview != NULL ? EXIT_DONE : EXIT_CANNOT_TELL,
+		    preview != NULL ? "" : "out of memory", NULL, preview);
+}
+
+void
+control_adopt_look(struct request *r)
+{
+	if (request_is_for_another(r))
+		return;
+	if (!r->local->conf.has_postgresql) {
+		request_result(r, EXIT_REFUSED, "this node is a witness and runs no "
+		    "PostgreSQL", NULL, NULL);
+		return;
+	}
+	r->pending++;
+	former_look(&r->membership->former, request_flag_arg(r, "whole") &&
+	    r->server->watched.on, looked, r);
+}
+
+/* The standbys first: in that order their managers are to end. */
+static json_t *
+data_nodes(const struct state *state)
+{
+	json_t *nodes = json_array();
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++)
+		if (state->members[i].has_data)
+			json_array_insert_new(nodes, state->members[i].id ==
+			    state_reign(state)->primary_id ? json_array_size(nodes) :
+			    0, json_string(state->members[i].name));
+	return nodes;
+}
+
+static json_t *
+still_watched(const struct state *state)
+{
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++)
+		if (state->members[i].phase == MEMBER_WATCHED)
+			return json_string(state->members[i].name);
+	return json_null();
+}
+
+void
+control_adopt_state(struct request *r)
+{
+	static const char *const words[] = { [HANDOVER_NONE] = "",
+		[HANDOVER_TAKE] = "adopted", [HANDOVER_LEAVE] = "given back",
+		[HANDOVER_GIVE] = "given back" };
+	const struct state *state = &r->local->state;
+	const struct member *member = member_asked(r);
+
+	if (member == NULL)
+		return;
+	request_result(r, EXIT_DONE, "", NULL, json_pack(
+	    "{s:b,s:b,s:s,s:I,s:o,s:o,s:o}", "observed",
+	    member->phase == MEMBER_WATCHED, "primary",
+	    member->id == state_reign(state)->primary_id, "being",
+	    words[member->handover], "index", (json_int_t)member->handover_index,
+	    "outcome", control_text(state->watch.outcome), "nodes", data_nodes(state), "next",
+	    still_watched(state)));
+}

@@ -1,0 +1,77 @@
+/*
+ * control_archive.c - what failoverd-archive asks and tells: lease, archive,
+ * archived.  Of this node alone.
+ */
+#include "../control_internal.h"
+#include "backup/backups.h"
+#include "core/backup_outcome.h"
+#include "execute/archiver.h"
+#include "execute/execute.h"
+#include "lib/log.h"
+#include "net/control.h"
+
+static void
+refuse(struct request *r)
+{
+	const char *why = "this node is not the primary";
+
+	if (execute_list_is_lost(r->server->execute))
+		why = "synchronous_standby_names of this node is not that of "
+		    "failoverd";
+	else if (fence_is_fresh(r->server->lease))
+		why = "the primary is changing";
+	else if (r->server->armed)
+		why = "no majority has renewed the lease of this node lately";
+	request_result(r, EXIT_REFUSED, why, NULL, NULL);
+}
+
+/* May the primary of this node archive? */
+void
+control_lease(struct request *r)
+{
+	const struct lease_holder *holder = &r->server->lease->holder;
+
+	if (!fence_is_fresh(r->server->lease)) {
+		refuse(r);
+		return;
+	}
+	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:I,s:I}",
+	    "epoch", (json_int_t)holder->epoch, "left_ms",
+	    (json_int_t)monotime_diff_ms(holder->deadline, monotime_now())));
+}
+
+static uint64_t
+bytes_of(const struct request *r)
+{
+	return (uint64_t)json_integer_value(json_object_get(r->args, "bytes"));
+}
+
+void
+control_archive(struct request *r)
+{
+	bool twice;
+	const enum archive_verdict verdict = archiver_ask(r->server->execute,
+	    request_text_arg(r, "file"), bytes_of(r), &twice);
+
+	if (verdict == ARCHIVE_WAIT)
+		refuse(r);
+	else
+		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:b,s:b}",
+		    "push", verdict == ARCHIVE_PUSH, "twice", twice));
+}
+
+void
+control_archived(struct request *r)
+{
+	const json_t *again = json_object_get(r->args, "again");
+	const char *warning = request_text_arg(r, "warning");
+	enum archive_trial trial = TRIAL_NOT_YET;
+
+	if (warning[0] != '\0' && backups_announce(r->parts->backups, warning))
+		log_warning("archive", OUTCOME_WARNING "%s", warning);
+	if (json_is_boolean(again))
+		trial = json_is_true(again) ? TRIAL_PASSED : TRIAL_REFUSED;
+	archiver_tell(r->server->execute, request_text_arg(r, "file"),
+	    bytes_of(r), request_text_arg(r, "error"), trial);
+	request_result(r, EXIT_DONE, "", NULL, NULL);
+}

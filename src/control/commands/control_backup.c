@@ -1,0 +1,300 @@
+/*
+ * control_backup.c - the commands about repositories and the work on them.
+ *
+ * Each is one step that can be repeated; failoverctl puts them together.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../control_internal.h"
+#include "backup/backups.h"
+#include "net/control.h"
+#include "status/status.h"
+
+static void
+refuse(struct request *r, const char *text)
+{
+	request_result(r, EXIT_REFUSED, text, NULL, NULL);
+}
+
+static unsigned
+number_arg(const struct request *r)
+{
+	return json_number_of(r->args, "number") != 0;
+}
+
+bool
+request_lacks_repository(struct request *r)
+{
+	if (repository_is_set(&r->local->state, number_arg(r)))
+		return false;
+	if (state_reign(&r->local->state) == NULL)
+		request_not_member(r);
+	else
+		request_result(r, EXIT_REFUSED, "no repository for backups is "
+		    "set", "Run failoverctl backup setup REPOSITORY; see "
+		    "failover-backup(7).", NULL);
+	return true;
+}
+
+void
+control_backup_state(struct request *r)
+{
+	json_t *data;
+
+	if (request_is_for_another(r))
+		return;
+	if (state_reign(&r->local->state) == NULL) {
+		request_not_member(r);
+		return;
+	}
+	data = status_backups_json(&r->local->state);
+	json_object_set_new(data, "has_copy",
+	    json_boolean(backups_has_copy(r->parts->backups)));
+	request_result(r, EXIT_DONE, "", NULL, data);
+}
+
+void
+control_backup_news(struct request *r)
+{
+	backups_hear(r->local, r->args);
+	request_result(r, EXIT_DONE, "", NULL, NULL);
+}
+
+/* ---- secrets ---- */
+
+/* The one that "mark" names, with the "secrets" that are given. */
+static int
+merge_secret(const struct request *r, const json_t *object,
+    char secret[REPOSITORY_SECRET_MAX], char *errmsg)
+{
+	const json_t *values = json_object_get(object, "secrets");
+	int result = backups_read_secret(&r->local->conf,
+	    strtoull(json_text(object, "mark"), NULL, 16), secret, errmsg);
+
+	if (result == -ETIMEDOUT)
+		return -1;
+	/* All nodes may have lost it: then it is given anew. */
+	if (result != 0) {
+		secret[0] = '\0';
+		if (json_object_size(values) == 0)
+			return -1;
+	}
+	return repository_secret_merge(secret, values, errmsg);
+}
+
+static void
+secret_is_kept(void *arg, uint64_t mark, const char *error)
+{
+	struct request *r = arg;
+	char text[20];
+
+	if (request_release(r))
+		return;
+	snprintf(text, sizeof(text), "%016" PRIx64, mark);
+	if (error != NULL)
+		refuse(r, error);
+	else
+		request_result(
+		    r, EXIT_DONE, "", NULL, json_pack("{s:s}", "mark", text));
+}
+
+/* A member gets one; a client can only give one. */
+void
+control_backup_secret(struct request *r)
+{
+	char secret[REPOSITORY_SECRET_MAX], errmsg[ERRMSG_MAX];
+	const bool member = r->remote_node[0] != '\0' &&
+	    state_member_named(&r->local->state, r->remote_node) != NULL;
+
+	if (merge_secret(r, r->args, secret, errmsg) != 0)
+		refuse(r, errmsg);
+	else if (member)
+		request_result(r, EXIT_DONE, "", NULL,
+		    json_pack("{s:s}", "secret", secret));
+	else {
+		r->pending++;
+		backups_keep_secret(
+		    r->parts->backups, secret, secret_is_kept, r);
+	}
+	explicit_bzero(secret, sizeof(secret));
+}
+
+json_t *
+request_repository(struct request *r, json_t *given)
+{
+	char secret[REPOSITORY_SECRET_MAX], errmsg[ERRMSG_MAX];
+	struct repository_spec spec;
+	json_t *repository;
+
+	if (repository_spec_read(given, &spec, errmsg) != 0 ||
+	    merge_secret(r, given, secret, errmsg) != 0) {
+		refuse(r, errmsg);
+		return NULL;
+	}
+	repository = repository_spec_json(&spec);
+	json_object_set_new(repository, "secret", json_string(secret));
+	explicit_bzero(secret, sizeof(secret));
+	return repository;
+}
+
+/* ---- what the program finds out ---- */
+
+static void
+work_progress(void *arg, const char *text)
+{
+	request_progress(arg, text);
+}
+
+static void
+work_done(void *arg, json_t *result)
+{
+	struct request *r = arg;
+	json_t *nearest = json_object_get(result, "nearest_us");
+
+	if (request_release(r))
+		return;
+	if (json_object_get(result, "error") == NULL)
+		request_result(r, EXIT_DONE, "", NULL,
+		    json_incref(json_object_get(result, "data")));
+	else
+		request_result(r, EXIT_REFUSED, json_text(result, "error"),
+		    json_text(result, "hint"), nearest == NULL ? NULL :
+		    json_pack("{s:O}", "nearest_us", nearest));
+}
+
+/* NULL: the request has its answer. */
+static json_t *
+repositories_for(struct request *r, const char *verb)
+{
+	char errmsg[ERRMSG_MAX];
+	json_t *list;
+
+	if (strcmp(verb, "former") == 0)
+		return json_array();
+	if (strcmp(verb, "look") == 0 || strcmp(verb, "create") == 0) {
+		list = request_repository(r, json_object_get(r->args, "spec"));
+		return list != NULL ? json_pack("[o]", list) : NULL;
+	}
+	if (strcmp(verb, "list") != 0 && strcmp(verb, "plan") != 0 &&
+	    strcmp(verb, "find") != 0 && strcmp(verb, "weigh") != 0) {
+		request_result(r, EXIT_USAGE_ERROR, "there is no such work",
+		    NULL, NULL);
+		return NULL;
+	}
+	if (request_lacks_repository(r))
+		return NULL;
+	list = backups_repositories(r->local, errmsg);
+	if (list == NULL)
+		refuse(r, errmsg);
+	return list;
+}
+
+void
+control_backup_work(struct request *r)
+{
+	static const struct errand_callbacks callbacks = { work_progress,
+		work_done };
+	char errmsg[ERRMSG_MAX];
+	json_t *order, *list;
+
+	if (state_reign(&r->local->state) == NULL) {
+		request_not_member(r);
+		return;
+	}
+	r->waiting = backups_files_follow(r->parts->backups) ?
+	    NULL :
+	    control_backup_work;
+	if (r->waiting != NULL)
+		return;
+	list = repositories_for(r, request_text_arg(r, "verb"));
+	if (list == NULL)
+		return;
+	order = json_deep_copy(r->args);
+	json_object_del(order, "spec");
+	/* Each host that is lost would cost a witness a connection timeout. */
+	json_object_set_new(order, "no_data_node",
+	    json_boolean(status_linked_data_node(r->local) == NULL));
+	json_object_set_new(order, "repositories", list);
+	if (errand_start(r->parts->backups, order, &callbacks, r, errmsg) == NULL)
+		refuse(r, errmsg);
+	else
+		r->pending++;
+}
+
+/* ---- what the coordinator agrees to ---- */
+
+static void
+agreed(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (!effect)
+		request_not_agreed(r, why);
+	else
+		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:I,s:I}",
+		    "applied", (json_int_t)r->local->state.applied, "last_run",
+		    (json_int_t)r->local->state.last_run_id));
+}
+
+void
+request_agree(struct request *r, const struct command *command)
+{
+	r->pending++;
+	raftio_propose(r->local->raftio, command, agreed, r);
+}
+
+void
+control_backup_set(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const json_t *given = json_object_get(r->args, "spec");
+	const unsigned number = number_arg(r);
+	char errmsg[ERRMSG_MAX];
+	struct command command;
+	struct repository_spec *spec = &command.u.repository.spec;
+
+	request_new_command(&command, CMD_REPOSITORY);
+	command.u.repository.number = (uint8_t)number;
+	if (given == NULL && request_lacks_repository(r))
+		return;
+	if (given != NULL && repository_spec_read(given, spec, errmsg) != 0) {
+		refuse(r, errmsg);
+		return;
+	}
+	if (request_awaits_level(r, LEVEL_BACKUP))
+		return;
+	snprintf(command.why, sizeof(command.why), "backups go to %.200s%s",
+	    given != NULL ? spec->place : state->repositories[number].spec.place,
+	    given != NULL ? "" : " no more");
+	request_agree(r, &command);
+}
+
+void
+control_backup(struct request *r)
+{
+	const char *what = request_text_arg(r, "what");
+	struct command command;
+	struct chore_news *news = &command.u.chore;
+
+	if (request_lacks_repository(r))
+		return;
+	request_new_command(&command, CMD_CHORE);
+	news->number = (uint8_t)number_arg(r);
+	news->change = CHORE_WANT;
+	news->run.chore = CHORE_INCREMENTAL;
+	if (strcmp(what, "full") == 0)
+		news->run.chore = CHORE_FULL;
+	else if (strcmp(what, "test") == 0)
+		news->run.chore = CHORE_TEST;
+	if (news->run.chore == CHORE_TEST &&
+	    r->local->state.repositories[news->number].backup.good_us == 0)
+		refuse(r, "there is no backup to be tested yet");
+	else
+		request_agree(r, &command);
+}

@@ -1,0 +1,525 @@
+/*
+ * control_clone.c - clone-standby and add-witness, and calling one off.
+ *
+ * Turns a request into a job of the coordinator, or says why not; the job is
+ * decide_job.c's and clone_worker.c's.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../control_internal.h"
+#include "core/liveness.h"
+#include "execute/clone_options.h"
+#include "net/control.h"
+
+/* A key of failoverd.conf that only a node with data has, or NULL. */
+static const char *
+data_key(const struct request *r)
+{
+	const char *key;
+	json_t *value;
+
+	json_object_foreach(json_object_get(r->args, "conf"), key, value)
+		if (strncmp(key, "postgresql.", 11) == 0)
+			return key;
+	return NULL;
+}
+
+/* Why this member must not be taken for one that is gone; NULL = it may. */
+static const char *
+hindrance(const struct coordinator *coordinator, const struct member *member)
+{
+	const struct reign *reign = state_reign(&coordinator->local->state);
+	enum liveness liveness;
+
+	if (reign != NULL && reign->primary_id == member->id)
+		return "is the primary";
+	/* A new coordinator has to wait for it first. */
+	liveness = liveness_of(&coordinator->local->state, &coordinator->view,
+	    member->id, coordinator->local->now);
+	if (liveness != LIVENESS_SILENT &&
+	    (liveness != LIVENESS_UNKNOWN ||
+		monotime_diff_ms(
+		    coordinator->local->now, coordinator->leader_since) <
+		    2 * coordinator->local->state.settings.detect_ms))
+		return "is not known to be gone: its agent answers, or this "
+		    "coordinator has not waited long enough for it";
+	return NULL;
+}
+
+/* 0, or the request for a new node has been refused. */
+static int
+check_newcomer(struct request *r, const char *name, bool witness)
+{
+	const struct member *known = state_member_named(&r->local->state,
+	    name);
+	const char *key = witness ? data_key(r) : NULL;
+	const char *hint = NULL;
+	char text[ERRMSG_MAX];
+
+	if (!conf_is_name(name)) {
+		snprintf(text, sizeof(text), "\"%.64s\" cannot be a node "
+		    "name: a letter, then letters, digits and \"-\", at most "
+		    "31", name);
+	} else if (known != NULL && !request_flag_arg(r, "replace_node")) {
+		snprintf(text, sizeof(text), "\"%s\" is a member already%s",
+		    name, known->has_data ? "" : ", a witness");
+		hint = "If that node is gone for good, add --replace-node; "
+		    "else run failoverctl remove first.";
+	} else if (known != NULL && hindrance(r->coordinator, known) != NULL) {
+		snprintf(text, sizeof(text), "%s %s", name,
+		    hindrance(r->coordinator, known));
+		hint = "--replace-node is for a node that is gone for good.";
+	} else if (key != NULL) {
+		snprintf(text, sizeof(text), "a witness runs no PostgreSQL "
+		    "and has no key \"%.100s\"", key);
+		hint = "Run failoverctl clone-standby for a node with data.";
+	} else
+		return 0;
+	request_result(r, EXIT_REFUSED, text, hint, NULL);
+	return -1;
+}
+
+/* ---- where from ---- */
+
+#define CLOSE_BYTES	(UINT64_C(16) << 20)
+#define TUNNEL_PORT_FIRST	10000
+#define TUNNEL_PORTS	7000
+
+/*
+ * A standby that is close to the primary, so that the primary goes on in
+ * peace: the one with the most WAL, the smallest id among equals; 0 = none.
+ */
+static const struct member *
+close_standby(const struct coordinator *coordinator)
+{
+	const struct reign *reign = state_reign(&coordinator->local->state);
+	const struct hearing *primary = reign != NULL ?
+	    view_of(&coordinator->view, reign->primary_id) :
+	    NULL,
+			     *h;
+	const struct member *best = NULL;
+	lsn_t best_lsn = { 0 };
+	uint32_t i;
+
+	for (i = 0; i < coordinator->local->state.member_count &&
+	    primary != NULL;
+	     i++) {
+		const struct member *m = &coordinator->local->state.members[i];
+
+		h = view_of(&coordinator->view, m->id);
+		if (!m->has_data || m->phase != MEMBER_READY || m->leaving ||
+		    m->id == reign->primary_id || h == NULL ||
+		    !h->report.receiver_streaming || h->report.leaving ||
+		    liveness_of(&coordinator->local->state, &coordinator->view,
+			m->id, coordinator->local->now) > LIVENESS_LATE ||
+		    h->report.replay_lsn.value + CLOSE_BYTES <
+			primary->report.flush_lsn.value ||
+		    h->report.replay_lsn.value <= best_lsn.value)
+			continue;
+		best = m;
+		best_lsn = h->report.replay_lsn;
+	}
+	return best;
+}
+
+/* "" for the primary; -1: the request has been refused. */
+static int
+choose_source(struct request *r, json_t *copy)
+{
+	const char *wanted = json_string_value(json_object_get(copy,
+	    "source"));
+	const struct state *state = &r->local->state;
+	const struct member *source;
+	const char *via = json_string_value(json_object_get(copy, "via"));
+	bool via_ssh = via != NULL && strcmp(via, "ssh") == 0;
+	char text[160];
+
+	/* Below every ephemeral range; not the same twice in a row. */
+	if (via_ssh)
+		json_object_set_new(copy, "tunnel_port", json_integer(
+		    TUNNEL_PORT_FIRST + clock_wall_us() / 1000 %
+		    TUNNEL_PORTS));
+	if (wanted == NULL || strcmp(wanted, "auto") == 0) {
+		/* Through SSH it has to follow the primary, whoever that is. */
+		source = via_ssh ? NULL : close_standby(r->coordinator);
+		json_object_set_new(copy, "source", json_string(source !=
+		    NULL ? source->name : ""));
+		return 0;
+	}
+	if (strcmp(wanted, "command") == 0) {
+		if (state->settings.clone_command[0] != '\0')
+			return 0;
+		request_result(r, EXIT_REFUSED, "--source command needs the "
+		    "setting clone_command", "Set it with failoverctl config "
+		    "set clone_command=..., and restore_command for the WAL "
+		    "since the backup.", NULL);
+		return -1;
+	}
+	source = state_member_named(state, wanted);
+	if (source != NULL && source->has_data &&
+	    source->phase == MEMBER_READY)
+		return 0;
+	snprintf(text, sizeof(text), "\"%.64s\" is %s", wanted,
+	    source == NULL ? "not a member" : !source->has_data ?
+	    "a witness and has no data" : "still being cloned itself");
+	request_result(r, EXIT_REFUSED, text, "Run failoverctl status to see "
+	    "the nodes, or leave --source out.", NULL);
+	return -1;
+}
+
+/* ---- the job ---- */
+
+/* An older server would copy all the same, but not compress. */
+static bool
+may_compress(struct request *r, const json_t *copy)
+{
+	const char *how = json_string_value(json_object_get(copy,
+	    "compress"));
+	char text[120];
+
+	if (how == NULL || strcmp(how, "none") == 0 ||
+	    r->local->state.pg_major >= 15)
+		return true;
+	snprintf(text, sizeof(text), "--compress needs PostgreSQL 15, and this "
+	    "cluster runs %u", r->local->state.pg_major);
+	request_result(r, EXIT_REFUSED, text, "Leave it out; --via ssh does "
+	    "not compress either.", NULL);
+	return false;
+}
+
+/* True: the request has its answer, or is run again. */
+static bool
+minds_watching(struct request *r, bool witness)
+{
+	if (request_flag_arg(r, "observe"))
+		return request_awaits_level(r, LEVEL_WATCH);
+	if (witness || !r->local->state.watch.on)
+		return false;
+	request_result(r, EXIT_REFUSED, "the cluster is only observed: nothing is "
+	    "copied or adopted before its primary is adopted", "A standby that is "
+	    "there joins with --observe DIR.", NULL);
+	return true;
+}
+
+json_t *
+control_copy_options(struct request *r, bool witness)
+{
+	char errmsg[ERRMSG_MAX];
+	json_t *copy;
+
+	if (minds_watching(r, witness))
+		return NULL;
+	copy = json_deep_copy(json_object_get(r->args, "copy"));
+	if (!json_is_object(copy)) {
+		json_decref(copy);
+		copy = json_object();
+	}
+	if (clone_options_check(copy, errmsg) != 0)
+		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+	else if (witness || (may_compress(r, copy) &&
+	    choose_source(r, copy) == 0))
+		return copy;
+	json_decref(copy);
+	return NULL;
+}
+
+char *
+control_job_args(struct request *r, json_t *args)
+{
+	char *dump;
+
+	/* Last: by that job_observes() knows it. */
+	if (request_flag_arg(r, "observe"))
+		json_object_set_new(args, "observe", json_true());
+	dump = args != NULL ? json_dumps(args, JSON_COMPACT) : NULL;
+	json_decref(args);
+	if (dump != NULL && strlen(dump) <= JOB_ARGS_MAX)
+		return dump;
+	request_result(r, EXIT_REFUSED, dump == NULL ? "the request lacks "
+	    "host, port or user" : "the request is too long", NULL, NULL);
+	free(dump);
+	return NULL;
+}
+
+/* The arguments of the job, as text to be freed; NULL: refused. */
+static char *
+make_args(struct request *r, bool witness)
+{
+	json_t *copy = control_copy_options(r, witness);
+
+	if (copy == NULL)
+		return NULL;
+	return control_job_args(r, json_pack(
+	    "{s:O,s:O,s:O,s:O?,s:O?,s:o,s:b,s:b}",
+	    "host", json_object_get(r->args, "host"),
+	    "port", json_object_get(r->args, "port"),
+	    "user", json_object_get(r->args, "user"),
+	    "accept_host_key", json_object_get(r->args, "accept_host_key"),
+	    "conf", json_object_get(r->args, "conf"), "copy", copy,
+	    "replace", request_flag_arg(r, "replace"),
+	    "adopt", request_flag_arg(r, "adopt") || request_flag_arg(r, "observe")));
+}
+
+static void
+say_finding(void *arg, const char *text)
+{
+	request_progress(arg, text);
+}
+
+static void
+check_done(void *arg, bool good, const char *text, const char *hint,
+    json_t *data)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (!good)
+		request_result(r, EXIT_REFUSED, text, hint, NULL);
+	else
+		request_result(r, EXIT_DONE, "nothing stands in its way; "
+		    "nothing was changed", NULL, json_incref(data));
+}
+
+/* --dry-run: everything that is looked at before, and nothing of the rest. */
+static void
+check_only(struct request *r, const struct job *job, clone_done_fn *done)
+{
+	r->pending++;
+	if (clone_worker_check(&r->membership->clones, job,
+	    request_flag_arg(r, "quiet") ? NULL : say_finding, done, r) == 0)
+		return;
+	(void)request_release(r);
+	request_result(r, EXIT_REFUSED, "another new node is being looked at "
+	    "or brought up", "Run failoverctl jobs, and try again later.",
+	    json_pack("{s:b}", "busy", 1));
+}
+
+/* ---- instead of one that is gone ---- */
+
+#define GONE_MS		90000	/* a vote is taken a lease after another */
+
+/* Its name is free again: the rest is as for any other new node. */
+static void
+watch_gone(struct request *r)
+{
+	const struct member *member = state_member_named(&r->local->state,
+	    request_text_arg(r, "name"));
+	char text[NAME_MAX_LEN + 80];
+
+	if (member == NULL) {
+		r->waiting = NULL;
+		control_clone(r);
+		return;
+	}
+	snprintf(text, sizeof(text), "%s is leaving, to be replaced",
+	    member->name);
+	request_progress(r, text);
+	if (raftio_may_decide(r->local->raftio) &&
+	    monotime_diff_ms(r->local->now, r->waiting_since) <
+		GONE_MS + 3 * r->local->state.settings.lease_ms)
+		return;
+	r->waiting = NULL;
+	request_result(r, EXIT_BEGUN_FAILED, text, "When failoverctl status "
+	    "shows that it has gone, run the command again.", NULL);
+}
+
+static void
+gone_marked(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (!effect) {
+		request_not_agreed(r, why);
+		return;
+	}
+	r->waiting = watch_gone;
+	r->waiting_since = r->local->now;
+}
+
+/* The host is fit: only now something is given up for it. */
+static void
+replace_checked(void *arg, bool good, const char *text, const char *hint,
+    json_t *data)
+{
+	struct request *r = arg;
+	const struct member *member = state_member_named(&r->local->state,
+	    request_text_arg(r, "name"));
+	struct command command;
+
+	(void)data;
+	if (request_release(r))
+		return;
+	if (!good || member == NULL) {
+		request_result(r, EXIT_REFUSED, good ? "it is no member any "
+		    "more" : text, good ? "Run the command again." : hint,
+		    NULL);
+		return;
+	}
+	request_new_command(&command, CMD_MEMBER_REMOVE);
+	command.u.member_id = member->id;
+	snprintf(command.why, sizeof(command.why), "%s is to be replaced, by "
+	    "order of the operator", member->name);
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, gone_marked, r);
+}
+
+void
+control_clone(struct request *r)
+{
+	const char *name = request_text_arg(r, "name");
+	bool witness = strcmp(r->cmd, "add-witness") == 0;
+	struct command command;
+	char *args;
+
+	if (check_newcomer(r, name, witness) != 0)
+		return;
+	args = make_args(r, witness);
+	if (args == NULL)
+		return;
+	request_new_command(&command, CMD_JOB_START);
+	command.u.job.kind = JOB_CLONE;
+	command.u.job.step = JOB_STEP_SSH;
+	command.u.job.witness = witness;
+	snprintf(command.u.job.name, sizeof(command.u.job.name), "%s", name);
+	snprintf(command.u.job.args, sizeof(command.u.job.args), "%s", args);
+	snprintf(command.u.job.text, sizeof(command.u.job.text),
+	    "connecting to %.200s", request_text_arg(r, "host"));
+	snprintf(command.why, sizeof(command.why), "%s %s begun", r->cmd,
+	    name);
+	free(args);
+	if (request_flag_arg(r, "dry_run"))
+		check_only(r, &command.u.job, check_done);
+	else if (state_member_named(&r->local->state, name) != NULL)
+		check_only(r, &command.u.job, replace_checked);
+	else
+		request_start_job(r, &command);
+}
+
+/* ---- calling one off ---- */
+
+/* Until everything is as it was: the job has ended, one way or another. */
+static void
+watch_cancel(struct request *r)
+{
+	const struct job *job = state_job(&r->local->state, r->job_id);
+	char text[JOB_TEXT_MAX + 64];
+	size_t line;
+
+	if (job != NULL && job->status == JOB_RUNNING) {
+		snprintf(text, sizeof(text), "job %u is being undone",
+		    job->id);
+		request_progress(r, text);
+		return;
+	}
+	r->waiting = NULL;
+	line = job != NULL ? strcspn(job->text, "\n") : 0;
+	snprintf(text, sizeof(text), "job %u has ended: %.*s", r->job_id,
+	    (int)line, job != NULL ? job->text : "");
+	request_result(r, job != NULL && job->status == JOB_DONE ?
+	    EXIT_REFUSED : EXIT_DONE, text, job != NULL &&
+	    job->text[line] != '\0' ? job->text + line + 1 : NULL, NULL);
+}
+
+void
+control_await_cancel(struct request *r, uint32_t job_id)
+{
+	r->job_id = job_id;
+	r->waiting = watch_cancel;
+	r->waiting_since = r->local->now;
+}
+
+static void
+called_off(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+	char text[80];
+
+	if (request_release(r))
+		return;
+	if (!effect) {
+		request_not_agreed(r, why);
+		return;
+	}
+	if (request_awaits_end(r)) {
+		control_await_cancel(r, r->job_id);
+		return;
+	}
+	snprintf(text, sizeof(text), "job %u is being undone", r->job_id);
+	request_result(r, EXIT_DONE, text, NULL, json_pack("{s:i}",
+	    "cancelled", (int)r->job_id));
+}
+
+static void
+struck_off(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (effect)
+		request_result(r, EXIT_DONE, "called off", NULL, NULL);
+	else
+		request_not_agreed(r, why);
+}
+
+/*
+ * A switchover that waits for its time has done nothing yet; and a restart
+ * leaves whoever is down to be started again.
+ */
+static void
+end_job(struct request *r, const struct job *job)
+{
+	struct command command;
+
+	request_new_command(&command, CMD_JOB_END);
+	command.u.job_step.id = job->id;
+	command.u.job_step.status = JOB_FAILED;
+	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
+	    "called off by the operator");
+	snprintf(command.why, sizeof(command.why), "job %u is called off by "
+	    "the operator", job->id);
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, struck_off, r);
+}
+
+void
+control_cancel(struct request *r)
+{
+	json_int_t id = json_integer_value(json_object_get(r->args, "job"));
+	const struct job *job = id > 0 && id <= UINT32_MAX ?
+	    state_job(&r->local->state, (uint32_t)id) : NULL;
+	struct command command;
+	char text[160] = "";
+
+	if (job == NULL)
+		snprintf(text, sizeof(text), "there is no job %lld",
+		    (long long)id);
+	else if (job->status != JOB_RUNNING)
+		snprintf(text, sizeof(text), "job %u has ended", job->id);
+	else if (job->step == JOB_STEP_AT || job->kind == JOB_RESTART) {
+		end_job(r, job);
+		return;
+	} else if (job->kind != JOB_CLONE)
+		snprintf(text, sizeof(text), "job %u is no clone: it goes "
+		    "back by itself when it cannot be done", job->id);
+	if (text[0] != '\0') {
+		request_result(r, EXIT_REFUSED, text,
+		    "Run failoverctl jobs to see them.", NULL);
+		return;
+	}
+	request_new_command(&command, CMD_JOB_STEP);
+	command.u.job_step.id = job->id;
+	command.u.job_step.step = JOB_STEP_UNDO;
+	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
+	    "called off by the operator; what it had done is taken back");
+	snprintf(command.why, sizeof(command.why), "job %u (%s) is called "
+	    "off by the operator", job->id, job->name);
+	r->job_id = job->id;
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, called_off, r);
+}

@@ -1,0 +1,306 @@
+/*
+ * control_configuration.c - the requests by which failoverctl changes the
+ * cluster's PostgreSQL configuration.
+ *
+ * failoverctl reads the agreed document and the nodes' files, stores a new
+ * document on each node, has each node check it, and commits its digest.  Only
+ * the commit changes anything, and it is a single entry.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../control_internal.h"
+#include "configuration/configuration_keeper.h"
+#include "configuration/configuration_node.h"
+#include "configuration/configuration_store.h"
+#include "configuration/text_fetch.h"
+#include "core/liveness.h"
+#include "core/shorten.h"
+#include "lib/fail.h"
+#include "lib/workers.h"
+#include "net/control.h"
+
+#define INSTALL_MS	30000
+#define WORKER_MS	65000	/* three trial starts that all time out */
+
+/* ---- config-state ---- */
+
+static json_t *
+member_json(const struct request *r, const struct member *member)
+{
+	const struct view *view = &r->coordinator->view;
+	const struct hearing *hearing = view_of(view, member->id);
+	const bool heard = hearing != NULL && liveness_of(&r->local->state, view,
+	    member->id, r->local->now) <= LIVENESS_LATE;
+
+	return json_pack("{s:s,s:b,s:b,s:b,s:b,s:b}", "name", member->name,
+	    "data", member->has_data, "heard", heard,
+	    "older", heard && hearing->report.level < LEVEL_CONFIGURATION,
+	    "observed", member->phase == MEMBER_WATCHED,
+	    "running", heard && hearing->report.pg_state == PG_RUNNING);
+}
+
+void
+control_config_state(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	json_t *nodes;
+	uint32_t i;
+
+	if (state_reign(state) == NULL) {
+		request_not_member(r);
+		return;
+	}
+	nodes = json_array();
+	for (i = 0; i < state->member_count; i++)
+		json_array_append_new(nodes, member_json(r, &state->members[i]));
+	request_result(r, EXIT_DONE, "", NULL, json_pack(
+	    "{s:o,s:s,s:s,s:I,s:b,s:b,s:o}",
+	    "id", configuration_id_json(&state->configuration),
+	    "cluster", state->cluster, "primary", state_reign(state)->name,
+	    "next_member", (json_int_t)state->next_member_id,
+	    "repository", repository_is_set(state, 0),
+	    "archives", state->settings.archive_command[0] != '\0',
+	    "nodes", nodes));
+}
+
+/* ---- requests that a worker answers ---- */
+
+struct file_request {
+	uv_work_t work;
+	struct request *request;
+	json_t *(*answer)(struct file_request *f);	/* NULL with errmsg */
+	json_t *args, *data;
+	struct configuration_id id;
+	struct postgres pg;
+	char state_dir[CONF_PATH_MAX], node[NAME_MAX_LEN + 1];
+	char errmsg[ERRMSG_MAX];
+};
+
+static void
+worker_run(uv_work_t *work)
+{
+	struct file_request *f = work->data;
+
+	f->data = f->answer(f);
+}
+
+static void
+worker_done(uv_work_t *work, int status)
+{
+	struct file_request *f = work->data;
+
+	(void)status;
+	if (request_release(f->request))
+		json_decref(f->data);
+	else if (f->data != NULL)
+		request_result(f->request, EXIT_DONE, "", NULL, f->data);
+	else
+		request_result(f->request, EXIT_REFUSED, f->errmsg, NULL, NULL);
+	json_decref(f->args);
+	free(f);
+}
+
+static void
+await_worker(struct request *r)
+{
+	if (monotime_diff_ms(r->local->now, r->waiting_since) > WORKER_MS)
+		request_result(r, EXIT_CANNOT_TELL, "a disk does not answer",
+		    NULL, NULL);
+}
+
+static void
+answer_in_worker(struct request *r, json_t *(*answer)(struct file_request *))
+{
+	struct file_request *f;
+
+	if (request_is_for_another(r))
+		return;
+	f = calloc(1, sizeof(*f));
+	if (f == NULL) {
+		request_result(r, EXIT_CANNOT_TELL, "out of memory", NULL, NULL);
+		return;
+	}
+	f->work.data = f;
+	f->request = r;
+	f->answer = answer;
+	f->args = json_deep_copy(r->args);
+	f->pg = r->server->pg;
+	(void)configuration_id_parse(json_object_get(r->args, "id"), &f->id);
+	memcpy(f->state_dir, r->local->conf.state_dir, sizeof(f->state_dir));
+	memcpy(f->node, r->local->conf.node, sizeof(f->node));
+	fail(f->errmsg, "out of memory");
+	r->pending++;
+	r->waiting = await_worker;
+	r->waiting_since = r->local->now;
+	if (workers_queue(r->local->loop, WORKERS_INSPECT, &f->work, worker_run,
+	    worker_done) != 0)
+		worker_done(&f->work, 0);
+}
+
+static char *
+facts_text(struct file_request *f)
+{
+	json_t *facts = NULL;
+	char *text;
+
+	if (f->pg.major == 0)
+		fail(f->errmsg, "this node has no data directory");
+	else
+		facts = configuration_node_facts(&f->pg, json_is_true(
+		    json_object_get(f->args, "rules")), f->errmsg);
+	text = facts != NULL ? configuration_dump(facts) : NULL;
+	json_decref(facts);
+	return text;
+}
+
+static json_t *
+read_piece(struct file_request *f)
+{
+	char *text = f->id.version == 0 ? facts_text(f) :
+	    configuration_store_text(f->state_dir, &f->id, f->errmsg);
+	json_t *data = text != NULL ? text_fetch_piece(text, f->args) : NULL;
+
+	free(text);
+	return data;
+}
+
+void
+control_config_read(struct request *r)
+{
+	answer_in_worker(r, read_piece);
+}
+
+static json_t *
+check_stored(struct file_request *f)
+{
+	json_t *document, *data = NULL;
+
+	if (f->pg.major == 0 || !json_is_true(json_object_get(f->args, "check")))
+		return json_object();
+	document = configuration_store_load(f->state_dir, &f->id, f->errmsg);
+	if (document != NULL)
+		data = configuration_node_check(&f->pg, f->node, document,
+		    f->errmsg);
+	json_decref(document);
+	return data;
+}
+
+static json_t *
+store_piece(struct file_request *f)
+{
+	const int result = configuration_store_piece(f->state_dir, &f->id,
+	    (size_t)json_number_of(f->args, "offset"),
+	    (size_t)json_number_of(f->args, "size"),
+	    json_text(f->args, "piece"), f->errmsg);
+	json_t *data;
+
+	if (result <= 0)
+		return result == 0 ? json_object() : NULL;
+	data = check_stored(f);
+	if (data == NULL || json_is_true(json_object_get(f->args, "dry_run")))
+		configuration_store_discard(f->state_dir, &f->id);
+	return data;
+}
+
+void
+control_config_store(struct request *r)
+{
+	answer_in_worker(r, store_piece);
+}
+
+/* ---- config-commit ---- */
+
+static bool
+read_change(const struct request *r, struct configuration_change *change)
+{
+	const json_t *holders = json_object_get(r->args, "holders");
+	const json_t *events = json_object_get(r->args, "events");
+	const struct state *state = &r->local->state;
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++)
+		if (json_object_get(holders, state->members[i].name) != NULL)
+			change->holders[change->holder_count++] =
+			    state->members[i].id;
+	for (i = 0; i < CONFIGURATION_EVENTS_MAX &&
+	    json_is_string(json_array_get(events, i)); i++)
+		shorten_copy(change->events[i], sizeof(change->events[i]),
+		    json_string_value(json_array_get(events, i)));
+	change->event_count = i;
+	return configuration_id_parse(json_object_get(r->args, "id"),
+	    &change->id);
+}
+
+/* failoverctl repeats a request whose answer was lost with the coordinator. */
+static bool
+is_agreed(const struct request *r)
+{
+	struct configuration_id id;
+
+	return configuration_id_parse(json_object_get(r->args, "id"), &id) &&
+	    configuration_id_equals(&id, &r->local->state.configuration);
+}
+
+static void
+committed(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (effect || is_agreed(r))
+		request_result(r, EXIT_DONE, "", NULL, NULL);
+	else
+		request_not_agreed(r, why);
+}
+
+void
+control_config_commit(struct request *r)
+{
+	struct command command;
+
+	request_new_command(&command, CMD_CONFIGURATION);
+	if (!read_change(r, &command.u.configuration)) {
+		request_result(r, EXIT_USAGE_ERROR, "the request names no "
+		    "configuration", NULL, NULL);
+		return;
+	}
+	if (request_awaits_level(r, LEVEL_CONFIGURATION))
+		return;
+	if (request_flag_arg(r, "dry_run") || is_agreed(r)) {
+		request_result(r, EXIT_DONE, "", NULL, NULL);
+		return;
+	}
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, committed, r);
+}
+
+/* ---- config-install ---- */
+
+static void
+await_install(struct request *r)
+{
+	const struct configuration_keeper *keeper = r->parts->configuration;
+
+	if (r->local->state.configuration.version >=
+	    (uint64_t)json_number_of(r->args, "version") &&
+	    configuration_keeper_is_done(keeper))
+		request_result(r, keeper->error[0] == '\0' ? EXIT_DONE :
+		    EXIT_BEGUN_FAILED, keeper->error, NULL, NULL);
+	else if (monotime_diff_ms(r->local->now, r->waiting_since) > INSTALL_MS)
+		request_result(r, EXIT_BEGUN_FAILED, "the configuration was not "
+		    "written in time", NULL, NULL);
+}
+
+void
+control_config_install(struct request *r)
+{
+	if (request_is_for_another(r))
+		return;
+	configuration_keeper_recheck(r->parts->configuration);
+	r->waiting = await_install;
+	r->waiting_since = r->local->now;
+	local_ask_turn(r->local, TURN_NEWS);
+}

@@ -1,0 +1,348 @@
+/*
+ * control_detach.c - the way back: a plain PostgreSQL, and no agent.
+ *
+ * Only for a node that nobody counts on: one that was removed, the last one, or
+ * the survivor of a lost cluster.  Must never leave a configuration behind that
+ * would start the agent again, nor touch the data or the backups.
+ */
+#include <errno.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "../control_internal.h"
+#include "backup/kept_repositories.h"
+#include "configuration/configuration_store.h"
+#include "execute/execute.h"
+#include "lib/fail.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "membership/bootstrap.h"
+#include "net/control.h"
+#include "postgres/postgres_alone.h"
+#include "postgres/postgres_plain.h"
+#include "status/status.h"
+
+#define STOP_LIMIT_MS	60000
+#define SLOTS_LIMIT_MS	5000
+#define SILENCE_MS	3000	/* an agent that has just started has links by then */
+#define GOODBYE_MS	300	/* for the answer to be read */
+
+struct giving {
+	uv_work_t req;
+	struct request *request;
+	struct postgres pg;
+	struct conf conf;
+	bool managed;		/* there is a PostgreSQL, and it is ours */
+	bool lost;		/* the other members have not removed it */
+	json_t *repositories;	/* NULL: the other members have them */
+	uint64_t system_identifier;
+	char login[2 * ADDRESS_MAX_LEN];	/* user@host, for SSH */
+	struct postgres_plain plain;
+	char errmsg[ERRMSG_MAX];
+	char start[ERRMSG_MAX], unit[ALONE_UNIT_MAX];
+	int result;
+};
+
+static int
+give_postgres_back(struct giving *g)
+{
+	/* How it ran is forgotten with the rest. */
+	postgres_unit_before(&g->pg, g->unit);
+	/* The cluster may live on elsewhere, so this must not become a primary. */
+	if (g->lost && !postgres_is_empty(g->pg.data_dir) &&
+	    postgres_set_standby(&g->pg, true, g->errmsg) != 0)
+		return -1;
+	if (postgres_make_plain(&g->pg, &g->plain, g->errmsg) != 0)
+		return -1;
+	postgres_start_command(&g->pg, g->start, sizeof(g->start));
+	return 0;
+}
+
+static void
+find_login(struct giving *g)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], memory[4096];
+	struct passwd entry, *user = NULL;
+
+	/* The name of a repository cannot hold an IPv6 address. */
+	if (conf_split_address(g->conf.advertise, "7432", host, sizeof(host), port,
+	    sizeof(port), g->errmsg) != 0 || strchr(host, ':') != NULL)
+		snprintf(host, sizeof(host), "%s", g->conf.node);
+	(void)getpwuid_r(geteuid(), &entry, memory, sizeof(memory), &user);
+	snprintf(g->login, sizeof(g->login), "%.64s@%s", user != NULL ?
+	    user->pw_name : "postgres", host);
+}
+
+static json_t *
+repositories_json(const struct giving *g)
+{
+	return json_array_size(g->repositories) == 0 ? NULL : json_pack(
+	    "{s:O,s:s,s:s,s:o}", "repositories", g->repositories, "cluster",
+	    g->conf.cluster, "node", g->conf.node, "login", control_text(g->login));
+}
+
+static void
+give_back_run(uv_work_t *req)
+{
+	struct giving *g = req->data;
+	char away[CONF_PATH_MAX + 16];
+
+	find_login(g);
+	g->result = kept_repositories_write(&g->conf, g->repositories,
+	    g->system_identifier, g->errmsg);
+	if (g->result == 0 && g->managed)
+		g->result = give_postgres_back(g);
+	if (g->result != 0)
+		return;
+	snprintf(away, sizeof(away), "%s.detached", g->conf.file);
+	g->result = rename(g->conf.file, away) == 0 ? 0 : fail(g->errmsg,
+	    "could not rename \"%.200s\" to \"%.200s\": %s", g->conf.file,
+	    away, strerror(errno));
+	if (g->result == 0 && g->conf.has_postgresql)
+		g->result = postgres_forget_alone(&g->pg, g->errmsg);
+	if (g->result == 0)
+		g->result = configuration_store_clear(g->conf.state_dir,
+		    g->errmsg);
+	if (g->result == 0)
+		g->result = found_give_up(&g->conf, g->errmsg);
+}
+
+/* How it is started from now on. */
+static void
+describe_start(const struct giving *g, char *hint, size_t size)
+{
+	if (g->unit[0] != '\0')
+		snprintf(hint, size, "Start it, as root: systemctl start %s",
+		    g->unit);
+	else
+		snprintf(hint, size, "Start it: %s", g->start);
+}
+
+static void
+give_back_done(uv_work_t *req, int status)
+{
+	struct giving *g = req->data;
+	struct request *r = g->request;
+	char hint[ERRMSG_MAX * 2], text[ERRMSG_MAX], *rest = g->plain.changes;
+
+	if (status != 0)
+		g->result = -1;
+	r->local->now = monotime_now();
+	if (g->result == 0)
+		r->parts->calls->stop_at(r->parts->calls->arg,
+		    monotime_add_ms(r->local->now, GOODBYE_MS));
+	if (!request_release(r)) {
+		describe_start(g, hint, sizeof(hint));
+		while (rest != NULL)
+			request_progress(r, strsep(&rest, "\n"));
+		if (g->plain.slots[0] != '\0') {
+			snprintf(text, sizeof(text), "these replication slots "
+			    "stay, and hold WAL back as long as nobody uses "
+			    "them: %s", g->plain.slots);
+			request_progress(r, text);
+		}
+		if (g->result != 0)
+			request_result(r, EXIT_BEGUN_FAILED, g->errmsg,
+			    "Restart failoverd to go on as before.", NULL);
+		else if (g->lost)
+			request_result(r, EXIT_DONE, "detached: this host has "
+			    "forgotten its cluster; backups and data are kept",
+			    g->conf.has_postgresql ? "A restored cluster can add it "
+			    "with clone-standby --replace." : "A restored cluster can "
+			    "add it with add-witness.", repositories_json(g));
+		else if (!g->managed)
+			request_result(r, EXIT_DONE, "detached: failoverd is "
+			    "not started here any more", NULL, repositories_json(g));
+		else
+			request_result(r, EXIT_DONE, "detached: PostgreSQL is "
+			    "stopped and is a plain one from now on; failoverd "
+			    "is not started here any more", hint,
+			    repositories_json(g));
+	}
+	json_decref(g->repositories);
+	free(g);
+}
+
+static bool
+is_managed(const struct request *r)
+{
+	return r->local->conf.has_postgresql && !r->server->watched.on;
+}
+
+static bool
+is_member(const struct request *r)
+{
+	return !r->local->removed && state_member(&r->local->state,
+	    local_self(r->local)) != NULL;
+}
+
+static bool
+has_other_members(const struct request *r)
+{
+	return is_member(r) && r->local->state.member_count > 1;
+}
+
+static void
+give_back(struct request *r)
+{
+	struct giving *g = calloc(1, sizeof(*g));
+
+	if (g == NULL) {
+		request_result(r, EXIT_BEGUN_FAILED, "out of memory", NULL,
+		    NULL);
+		return;
+	}
+	g->req.data = g;
+	g->request = r;
+	g->pg = r->server->pg;
+	g->conf = r->local->conf;
+	g->managed = is_managed(r);
+	g->lost = has_other_members(r);
+	g->system_identifier = r->local->state.system_identifier;
+	if (is_member(r))
+		g->repositories = kept_repositories_list(&r->local->state, true);
+	r->pending++;
+	if (workers_queue(r->local->loop, WORKERS_DATA, &g->req, give_back_run,
+		give_back_done) != 0)
+		give_back_done(&g->req, -1);
+}
+
+static void
+watch_stop(struct request *r)
+{
+	/* From then on nobody would drop what holds back WAL for ever. */
+	if (execute_slots_pending(r->server->execute) && monotime_diff_ms(
+	    r->local->now, r->waiting_since) <= SLOTS_LIMIT_MS)
+		return;
+	if (execute_shut_down(r->server->execute)) {
+		r->waiting = NULL;
+		log_info("stop", "PostgreSQL is stopped, to be detached");
+		give_back(r);
+		return;
+	}
+	request_progress(r, "stopping PostgreSQL");
+	if (monotime_diff_ms(r->local->now, r->waiting_since) <=
+	    STOP_LIMIT_MS)
+		return;
+	r->waiting = NULL;
+	request_result(r, EXIT_BEGUN_FAILED, "PostgreSQL does not stop",
+	    "Look at its log; restart failoverd to go on as before.", NULL);
+}
+
+static void
+begin_detach(struct request *r)
+{
+	r->waiting = is_managed(r) ? watch_stop : NULL;
+	r->waiting_since = r->local->now;
+	if (!is_managed(r))
+		give_back(r);
+}
+
+static bool
+has_usable_data(struct request *r)
+{
+	struct report report;
+
+	r->parts->calls->report(r->parts->calls->arg, &report);
+	return r->local->conf.has_postgresql && report.more.copy != COPY_BROKEN &&
+	    report.more.health.damage < DAMAGE_REMOVED;
+}
+
+/* The data node that shows the cluster to be alive, or NULL. */
+static const char *
+find_live_node(struct request *r)
+{
+	const char *other = status_linked_data_node(r->local);
+	const struct cluster_signs signs = {
+		.other_data_node_answers = other != NULL,
+		.has_data = has_usable_data(r),
+		.voters = raft_voters(&raftio_raft(r->local->raftio)->config),
+		.voters_answering = (uint32_t)status_linked_voters(r->local)
+	};
+	const enum cluster_life life = quorum_cluster_life(&signs);
+
+	if (life == CLUSTER_LOST)
+		return NULL;
+	return life == CLUSTER_LIVES_HERE ? r->local->conf.node : other;
+}
+
+/*
+ * A cluster that lives on behind a broken network only loses a member, as if
+ * the host were off: the node forgets its key and never votes there again.
+ */
+static void
+watch_silence(struct request *r)
+{
+	const char *alive = find_live_node(r);
+	char text[ERRMSG_MAX];
+
+	if (alive == NULL && monotime_diff_ms(r->local->now, r->waiting_since) <
+	    SILENCE_MS)
+		return;
+	r->waiting = NULL;
+	if (alive != NULL) {
+		snprintf(text, sizeof(text), "the cluster is not lost: the agent "
+		    "of data node %s answers", alive);
+		request_result(r, EXIT_REFUSED, text, alive == r->local->conf.node ?
+		    "This node has data and a majority. Run failoverctl status." :
+		    "Run failoverctl status. If that node has lost its data, stop "
+		    "failoverd there first.", NULL);
+	} else if (request_flag_arg(r, "dry_run"))
+		request_result(r, EXIT_DONE, has_usable_data(r) ? "this node still "
+		    "has data, which may be newer than the backups: failoverctl "
+		    "force-quorum goes on with them\nwould stop PostgreSQL, leave "
+		    "it a standby, and end the agent; nothing was changed" :
+		    "no data node answers: would forget the cluster and end the "
+		    "agent; nothing was changed", NULL, NULL);
+	else
+		begin_detach(r);
+}
+
+void
+control_detach(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const struct reign *reign = state_reign(state);
+	char text[NAME_MAX_LEN + 80], hint[NAME_MAX_LEN + 256];
+
+	if (has_other_members(r) && request_flag_arg(r, "cluster_lost")) {
+		r->waiting = watch_silence;
+		r->waiting_since = r->local->now;
+		return;
+	}
+	if (has_other_members(r)) {
+		snprintf(text, sizeof(text), "%s is one of %u members, and "
+		    "the others count on it", r->local->conf.node,
+		    state->member_count);
+		snprintf(hint, sizeof(hint), "%s failoverctl remove %s "
+		    "first; the last one can be detached as it is.%s",
+		    reign != NULL && reign->primary_id == local_self(r->local) ?
+		    "Remove the others, or run failoverctl switchover and then" :
+		    "Run", r->local->conf.node, find_live_node(r) != NULL ? "" :
+		    " If all data nodes are lost, run failoverctl detach "
+		    "--cluster-lost instead.");
+		request_result(r, EXIT_REFUSED, text, hint, NULL);
+		return;
+	}
+	if (state_handed_over(state) != NULL && is_member(r)) {
+		request_result(r, EXIT_REFUSED, "this node is being adopted or "
+		    "given back", "Run this again when that is over.", NULL);
+		return;
+	}
+	if (request_flag_arg(r, "dry_run")) {
+		request_result(r, EXIT_DONE, is_managed(r) ?
+		    "would stop PostgreSQL, take failoverd's line out of its "
+		    "configuration, add to postgresql.auto.conf any setting "
+		    "that it needs to start, and end the agent; nothing was "
+		    "changed" :
+		    r->server->watched.on ? "would end the agent, and leave "
+		    "PostgreSQL alone; nothing was changed" :
+		    "would end the agent of this witness; nothing was changed",
+		    NULL, NULL);
+		return;
+	}
+	begin_detach(r);
+}

@@ -1,0 +1,180 @@
+/*
+ * control_drift.c - requests that have the nodes' configurations compared now.
+ *
+ * A node that is slow to answer holds no command up for long: its last result
+ * counts instead.
+ */
+#include "../control_internal.h"
+#include "configuration/drift_watch.h"
+#include "configuration/text_fetch.h"
+#include "core/primary_health.h"
+#include "core/shorten.h"
+#include "net/control.h"
+#include "status/status.h"
+
+#define ROUND_MS	10000	/* for one node's round */
+#define PATIENT_MS	3000	/* for the answers, in check and reload */
+#define HURRIED_MS	300	/* the same before the primary changes */
+
+static bool
+has_waited(const struct request *r, int64_t ms)
+{
+	return monotime_diff_ms(r->local->now, r->waiting_since) > ms;
+}
+
+/* Without a PostgreSQL here there is no round to wait for. */
+static void
+await_round(struct request *r, bool scan, void (*waiting)(struct request *))
+{
+	r->comparing.round = r->server->probe == NULL ? 0 :
+	    drift_watch_ask(r->parts->drift, scan);
+	r->waiting = waiting;
+	r->waiting_since = r->local->now;
+}
+
+/* ---- one node ---- */
+
+static void
+await_summary(struct request *r)
+{
+	const struct drift_watch *watch = r->parts->drift;
+
+	if (watch->summarized >= r->comparing.round && watch->summary != NULL)
+		request_result(r, EXIT_DONE, "", NULL,
+		    text_fetch_piece(watch->summary, r->args));
+	else if (has_waited(r, ROUND_MS) || (watch->ended == watch->begun &&
+	    watch->ended >= r->comparing.round))
+		request_result(r, EXIT_CANNOT_TELL, "PostgreSQL does not answer, "
+		    "or the primary is changing", NULL, NULL);
+}
+
+void
+control_config_summary(struct request *r)
+{
+	if (request_is_for_another(r))
+		return;
+	if (json_number_of(r->args, "offset") == 0) {
+		await_round(r, request_flag_arg(r, "scan"), await_summary);
+		return;
+	}
+	r->waiting = await_summary;
+	r->waiting_since = r->local->now;
+	await_summary(r);
+}
+
+/* A turn sends its report before it answers requests. */
+static void
+await_comparison(struct request *r)
+{
+	if (r->parts->drift->ended >= r->comparing.round ||
+	    has_waited(r, ROUND_MS))
+		request_result(r, EXIT_DONE, "", NULL, NULL);
+}
+
+void
+control_config_compare(struct request *r)
+{
+	await_round(r, true, await_comparison);
+}
+
+/* ---- all nodes ---- */
+
+static void
+node_compared(void *arg, json_t *line)
+{
+	struct request *r = arg;
+
+	(void)line;
+	if (!request_release(r)) {
+		r->comparing.unanswered--;
+		local_ask_turn(r->local, TURN_STEP);
+	}
+}
+
+static void
+say_differences(struct request *r)
+{
+	json_t *warnings = status_differences(r->coordinator), *one;
+	char text[2 * ERRMSG_MAX];
+	const char *command;
+	size_t i;
+
+	json_array_foreach(warnings, i, one) {
+		command = json_text(one, "command");
+		shorten_format(text, sizeof(text), "WARNING: %s%s%s",
+		    json_text(one, "text"), command[0] != '\0' ? " Run: " : "",
+		    command);
+		request_progress(r, text);
+	}
+	r->last_progress[0] = '\0';
+	json_decref(warnings);
+}
+
+static void
+await_nodes(struct request *r)
+{
+	if ((r->comparing.unanswered > 0 ||
+	    r->parts->drift->ended < r->comparing.round) &&
+	    !has_waited(r, r->comparing.patience_ms))
+		return;
+	r->waiting = NULL;
+	r->waiting_since = monotime_never();
+	r->comparing.then(r);
+}
+
+void
+request_compare(struct request *r, void (*then)(struct request *))
+{
+	const struct state *state = &r->local->state;
+	const struct member *member;
+	uint32_t primary;
+
+	if (state_phase(state) != REIGN_OPEN) {
+		then(r);
+		return;
+	}
+	primary = state_reign(state)->primary_id;
+	r->comparing.then = then;
+	r->comparing.patience_ms = PATIENT_MS;
+	await_round(r, primary != local_self(r->local), await_nodes);
+	for (member = state->members; member < state->members +
+	    state->member_count; member++) {
+		if (!member->has_data || member->id == primary ||
+		    member->id == local_self(r->local))
+			continue;
+		r->pending++;
+		r->comparing.unanswered++;
+		control_ask_node(r->control, member->name, "config-compare",
+		    json_object(), node_compared, r);
+	}
+}
+
+bool
+request_names_differences(struct request *r, void (*again)(struct request *))
+{
+	const struct state *state = &r->local->state;
+
+	if (r->comparing.then != NULL || state_phase(state) != REIGN_OPEN ||
+	    !primary_is_well(state, &r->coordinator->view, r->local->now)) {
+		say_differences(r);
+		return false;
+	}
+	request_compare(r, again);
+	r->comparing.patience_ms = HURRIED_MS;
+	return true;
+}
+
+static void
+answer_differences(struct request *r)
+{
+	if (request_starts_over(r))
+		return;
+	say_differences(r);
+	request_result(r, EXIT_DONE, "", NULL, NULL);
+}
+
+void
+control_config_differences(struct request *r)
+{
+	request_compare(r, answer_differences);
+}

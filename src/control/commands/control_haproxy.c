@@ -1,0 +1,72 @@
+/*
+ * control_haproxy.c - what `failoverctl haproxy` has to know about one node.
+ */
+#include "../control_internal.h"
+#include "core/shorten.h"
+#include "net/control.h"
+#include "postgres/probe.h"
+#include "web/http.h"
+
+#define QUERY_MS	4000
+
+/* The first rule that believes a host other than loopback without a secret. */
+#define SQL_TRUSTING_RULE						\
+	"SELECT concat_ws(' ', type, array_to_string(database, ','),"	\
+	"  array_to_string(user_name, ','), address, netmask, auth_method)" \
+	" FROM pg_hba_file_rules"					\
+	" WHERE type <> 'local' AND auth_method IN ('trust', 'ident')"	\
+	"  AND (lower(address) = 'localhost'"				\
+	"   OR (address LIKE '127.%' AND netmask LIKE '255.%')"		\
+	"   OR (address = '::1' AND netmask = repeat('ffff:', 7) || 'ffff'))" \
+	"  IS NOT TRUE LIMIT 1"
+
+static void
+send_facts(struct request *r, const char *rule)
+{
+	struct http *const *http = r->parts->http;
+
+	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s,s:s,s:I,s:o}",
+	    "http", r->local->conf.http,
+	    "listens", http != NULL ? http_bound_host(*http) : "",
+	    "detect_ms", (json_int_t)r->local->state.settings.detect_ms,
+	    "trusting_rule", control_text(rule)));
+}
+
+static void
+send_failure(struct request *r, const char *why)
+{
+	char text[ERRMSG_MAX];
+
+	shorten_format(text, sizeof(text), "could not read pg_hba.conf: %s", why);
+	request_result(r, EXIT_CANNOT_TELL, text, NULL, NULL);
+}
+
+static void
+rules_answered(void *arg, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (error != NULL)
+		send_failure(r, error);
+	else
+		send_facts(r, row_count > 0 && column_count > 0 ? rows[0] : "");
+}
+
+void
+control_haproxy(struct request *r)
+{
+	if (request_is_for_another(r))
+		return;
+	if (!request_flag_arg(r, "hba"))
+		send_facts(r, "");
+	else if (r->server->probe == NULL || !guarded_is_running(r->server))
+		send_failure(r, "PostgreSQL is not running");
+	else {
+		r->pending++;
+		probe_command_on(r->server->probe, PROBE_SLOW, SQL_TRUSTING_RULE,
+		    0, NULL, QUERY_MS, rules_answered, r);
+	}
+}

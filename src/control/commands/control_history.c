@@ -1,0 +1,58 @@
+/*
+ * control_history.c - the epochs and the events that the cluster remembers.
+ *
+ * Shows what is in the replicated state, so any agent can answer.
+ */
+#include <stdio.h>
+
+#include "../control_internal.h"
+#include "net/control.h"
+#include "status/history.h"
+
+void
+control_history(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	json_int_t epoch = json_integer_value(json_object_get(r->args,
+	    "epoch"));
+	char text[80];
+	json_t *data;
+
+	if (state_reign(state) == NULL) {
+		control_without_coordinator(r);
+		return;
+	}
+	data = control_history_json(state, (uint64_t)epoch, SIZE_MAX);
+	if (json_array_size(json_object_get(data, "history")) == 0 && epoch != 0) {
+		json_decref(data);
+		snprintf(text, sizeof(text), "epoch %lld is not remembered",
+		    (long long)epoch);
+		request_result(r, EXIT_REFUSED, text,
+		    "Run failoverctl history to see those that are.", NULL);
+		return;
+	}
+	request_result(r, EXIT_DONE, "", NULL, data);
+}
+
+void
+control_events(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	json_int_t after = json_integer_value(json_object_get(r->args,
+	    "after"));
+	json_t *events = json_array();
+	uint32_t i;
+
+	for (i = 0; i < state->event_count; i++) {
+		const struct event *event = &state->events[
+		    (state->event_first + i) % EVENTS_MAX];
+
+		if ((json_int_t)event->id > after)
+			json_array_append_new(events, json_pack(
+			    "{s:I,s:f,s:o}", "id", (json_int_t)event->id,
+			    "time", (double)event->time_us / 1e6, "text",
+			    control_text(event->text)));
+	}
+	request_result(r, EXIT_DONE, "", NULL, json_pack("{s:o}", "events",
+	    events));
+}

@@ -1,0 +1,291 @@
+/*
+ * control_init.c - the command `init`: founds the cluster, and answers when its
+ * primary accepts writes.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "../control_internal.h"
+#include "backup/backups.h"
+#include "execute/execute.h"
+#include "host/provision.h"
+#include "lib/log.h"
+#include "membership/bootstrap_backup.h"
+#include "membership/bootstrap_restore.h"
+#include "net/control.h"
+
+#define INIT_DEADLINE_MS 60000
+
+json_t *
+control_authorized_keys(const struct local *local)
+{
+	char key[CONF_PATH_MAX + 64], line[2048], errmsg[ERRMSG_MAX];
+
+	conf_state_path(&local->conf, key, sizeof(key), "secrets/ssh_key.pub");
+	if (provision_authorized_keys_line(key, local->conf.cluster, line,
+	    sizeof(line), errmsg) != 0) {
+		log_warning("init", "%s", errmsg);
+		return json_null();
+	}
+	return json_string(line);
+}
+
+/* What the client is told of a restore; NULL if there was none. */
+static json_t *
+restored_json(const struct request *r)
+{
+	struct bootstrap_restore *restore = r->membership->bootstrap.restore;
+
+	if (restore == NULL || json_object_get(r->args, "from_repository") == NULL)
+		return NULL;
+	restore->reported = true;
+	return restore->result;
+}
+
+static void
+watch_init(struct request *r)
+{
+	struct report report;
+	char text[ERRMSG_MAX];
+
+	execute_fill_report(r->server->execute, &report);
+	if (r->server->watched.on && guarded_state(r->server) == PG_RUNNING) {
+		r->waiting = NULL;
+		request_result(r, EXIT_DONE, "the cluster is observed; nothing of its "
+		    "PostgreSQL was changed", NULL, json_pack("{s:o}",
+		    "authorized_keys", control_authorized_keys(r->local)));
+		return;
+	}
+	if (execute_order(r->server->execute)->kind == ORDER_PRIMARY &&
+	    report.order_result == ORDER_DONE) {
+		r->waiting = NULL;
+		snprintf(text, sizeof(text), "the cluster is founded and its "
+		    "primary accepts writes");
+		if (!monotime_is_never(r->membership->bootstrap.adopt_stopped))
+			snprintf(text + strlen(text), sizeof(text) -
+			    strlen(text), "; service was interrupted for "
+			    "%.1f s", (double)monotime_diff_ms(r->local->now,
+			    r->membership->bootstrap.adopt_stopped) / 1000);
+		if (request_text_arg(r, "from_backup")[0] != '\0')
+			snprintf(text + strlen(text), sizeof(text) -
+			    strlen(text), "; its system identifier is that of "
+			    "the database which was backed up: if that one "
+			    "lives on, let the two never archive to the same "
+			    "place, nor a standby of one follow the other");
+		request_result(r, EXIT_DONE, text, NULL, json_pack("{s:o,s:O*}",
+		    "authorized_keys", control_authorized_keys(r->local),
+		    "restored", restored_json(r)));
+		return;
+	}
+	request_progress(r, report.message);
+	if (monotime_diff_ms(r->local->now, r->waiting_since) >
+	    INIT_DEADLINE_MS) {
+		r->waiting = NULL;
+		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
+		    ? report.message : "PostgreSQL did not become primary in "
+		    "time", "Look at its log file and run failoverctl "
+		    "status.", NULL);
+	}
+}
+
+static void
+founded(void *arg, int exit_status, const char *text, const char *hint)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (exit_status != 0 || request_flag_arg(r, "dry_run")) {
+		request_result(r, exit_status, text, hint, NULL);
+		return;
+	}
+	r->waiting = watch_init;
+	r->waiting_since = r->local->now;
+}
+
+/* ---- following a restore ---- */
+
+/* job_id counts the lines that this client has been sent. */
+static void
+watch_restore(struct request *r)
+{
+	struct bootstrap_restore *restore = r->membership->bootstrap.restore;
+	const int status = (int)json_number_of(restore->outcome, "exit");
+
+	pthread_mutex_lock(&restore->lock);
+	while (r->job_id < json_array_size(restore->lines))
+		request_progress(r, json_string_value(json_array_get(restore->lines,
+		    r->job_id++)));
+	pthread_mutex_unlock(&restore->lock);
+	if (restore->outcome == NULL)
+		return;
+	r->waiting = status == EXIT_DONE ? watch_init : NULL;
+	r->waiting_since = r->local->now;
+	if (status != EXIT_DONE)
+		request_result(r, status, json_text(restore->outcome, "text"),
+		    json_text(restore->outcome, "hint"), NULL);
+}
+
+static void
+restore_ended(void *arg, int exit_status, const char *text, const char *hint)
+{
+	struct bootstrap_restore *restore = arg;
+
+	if (exit_status != EXIT_DONE)
+		log_error("init", "%s", text);
+	restore->outcome = json_pack("{s:i,s:o,s:o}", "exit", exit_status, "text",
+	    control_text(text), "hint", control_text(hint));
+}
+
+/* What makes two requests the same restore. */
+static json_t *
+restore_args(const struct request *r)
+{
+	const json_t *given = json_object_get(r->args, "from_repository");
+
+	return json_pack("[s,s,s,b]", json_text(given, "place"), json_text(given,
+	    "stanza"), request_text_arg(r, "to_text"),
+	    request_flag_arg(r, "dry_run"));
+}
+
+/* True: a restore runs or has ended unseen, and the request is dealt with. */
+static bool
+joins_restore(struct request *r)
+{
+	struct bootstrap_restore *restore = r->membership->bootstrap.restore;
+	json_t *args;
+	bool same;
+
+	if (restore == NULL || restore->reported ||
+	    json_number_of(restore->outcome, "exit") != EXIT_DONE)
+		return false;
+	args = restore_args(r);
+	same = json_equal(args, restore->args);
+	json_decref(args);
+	if (same)
+		r->waiting = watch_restore;
+	else if (restore->outcome == NULL)
+		request_result(r, EXIT_REFUSED, "another init is restoring a backup "
+		    "on this node", "Run that command again to follow it. To stop "
+		    "it, restart failoverd.", NULL);
+	return same || restore->outcome == NULL;
+}
+
+static void
+begin_restore(struct request *r, const struct settings *settings,
+    struct found_source *source)
+{
+	static struct bootstrap_restore restore = {
+		.lock = PTHREAD_MUTEX_INITIALIZER
+	};
+
+	json_decref(restore.lines);
+	json_decref(restore.args);
+	json_decref(restore.result);
+	json_decref(restore.outcome);
+	restore.lines = json_array();
+	restore.args = restore_args(r);
+	restore.result = restore.outcome = NULL;
+	r->membership->bootstrap.restore = source->restore = &restore;
+	r->waiting = watch_restore;
+	found_cluster(&r->membership->bootstrap, settings, false, source,
+	    request_flag_arg(r, "external_ca"), false, restore_ended, &restore);
+}
+
+/* ---- the request ---- */
+
+static int
+read_settings(struct request *r, struct settings *settings, char *errmsg)
+{
+	const char *name;
+	json_t *value;
+
+	settings_init(settings);
+	json_object_foreach(json_object_get(r->args, "settings"), name,
+	    value) {
+		if (!json_is_string(value)) {
+			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" must be "
+			    "text", name);
+			return -1;
+		}
+		if (settings_set_text(settings, name,
+		    json_string_value(value), errmsg) != 0)
+			return -1;
+	}
+	return settings_check(settings, errmsg);
+}
+
+/* False: the request has its answer, or is run again later. */
+static bool
+read_source(struct request *r, struct found_source *source)
+{
+	json_t *given = json_object_get(r->args, "from_repository");
+	char errmsg[ERRMSG_MAX];
+	json_t *repository;
+
+	if (given == NULL)
+		return true;
+	if (!backups_files_follow(r->parts->backups)) {
+		r->waiting = control_init;
+		return false;
+	}
+	if (backups_prepare(r->parts->backups, source->argv, errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		return false;
+	}
+	repository = request_repository(r, given);
+	if (repository == NULL)
+		return false;
+	source->order = json_pack("{s:b,s:[o],s:O?,s:O?}",
+	    "alone", 1, "repositories", repository, "to",
+	    json_object_get(r->args, "to"), "settings",
+	    json_object_get(r->args, "settings"));
+	return true;
+}
+
+void
+control_init(struct request *r)
+{
+	const char *until = request_text_arg(r, "from_backup");
+	struct found_source source = { .until = until,
+		.sslmode_given = json_object_get(json_object_get(r->args,
+		    "settings"), SETTING_SSLMODE) != NULL,
+		.observe = request_flag_arg(r, "observe") };
+	struct settings settings;
+	char errmsg[ERRMSG_MAX];
+
+	r->waiting = NULL;
+	if (joins_restore(r))
+		return;
+	if (local_self(r->local) != 0) {
+		snprintf(errmsg, sizeof(errmsg), "this node is a member of "
+		    "cluster \"%s\" already", r->local->conf.cluster);
+		request_result(r, EXIT_REFUSED, errmsg, json_object_get(r->args,
+		    "from_repository") == NULL ? NULL : "Run failoverctl status. "
+		    "If that cluster has lost all its data, run failoverctl "
+		    "detach --cluster-lost first.", NULL);
+		return;
+	}
+	if (read_settings(r, &settings, errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		return;
+	}
+	if (until[0] != '\0' && found_backup_check(until, &settings,
+	    errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg, "Add --set "
+		    "clone_command=... and --set restore_command=...; see "
+		    "failover-replication(7).", NULL);
+		return;
+	}
+	if (!read_source(r, &source))
+		return;
+	if (source.order != NULL && !request_flag_arg(r, "dry_run"))
+		begin_restore(r, &settings, &source);
+	else {
+		r->pending++;
+		found_cluster(&r->membership->bootstrap, &settings,
+		    request_flag_arg(r, "adopt"), &source, request_flag_arg(r,
+		    "external_ca"), request_flag_arg(r, "dry_run"), founded, r);
+	}
+	json_decref(source.order);
+}

@@ -1,0 +1,242 @@
+/*
+ * control_join.c - new members by a token, where SSH between hosts is
+ * forbidden.
+ *
+ * The agreed state knows an invitation by the hash of the key that is made
+ * from the token's secret (tls.h); whoever shows that key may ask for this and
+ * nothing else.  From the certificate on it is a member like any other, and
+ * its copy a job like any other.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../control_internal.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "membership/admission.h"
+#include "membership/clone_facts.h"
+#include "net/control.h"
+#include "net/tls.h"
+#include "net/token.h"
+
+/* ---- invite ---- */
+
+struct inviting {
+	struct request *r;
+	struct token token;
+};
+
+static bool
+is_taken(const struct state *state, const char *name)
+{
+	unsigned i;
+
+	for (i = 0; i < INVITATIONS_MAX; i++)
+		if (strcmp(state->invitations[i].name, name) == 0)
+			return true;
+	return state_member_named(state, name) != NULL;
+}
+
+/* "n4" where there are n1, n2 and n3. */
+static void
+free_name(const struct local *local, char name[NAME_MAX_LEN + 1])
+{
+	const char *own = local->conf.node;
+	int len = (int)strcspn(own, "0123456789"), number = 1;
+
+	do
+		snprintf(name, NAME_MAX_LEN + 1, "%.*s%d", len < 24 ? len :
+		    24, own, number++);
+	while (is_taken(&local->state, name));
+}
+
+/* The coordinator first: it is the one that answers. */
+static void
+add_addresses(const struct local *local, struct token *token)
+{
+	const struct state *state = &local->state;
+	uint32_t i;
+
+	snprintf(token->addresses[token->address_count++],
+	    sizeof(token->addresses[0]), "%s", local->conf.advertise);
+	for (i = 0; i < state->member_count &&
+	    token->address_count < TOKEN_ADDRESSES_MAX; i++)
+		if (state->members[i].id != local_self(local))
+			snprintf(token->addresses[token->address_count++],
+			    sizeof(token->addresses[0]), "%s",
+			    state->members[i].address);
+}
+
+static void
+invited(void *arg, bool effect, const char *why)
+{
+	struct inviting *inviting = arg;
+	struct request *r = inviting->r;
+	char text[TOKEN_TEXT_MAX], line[ERRMSG_MAX];
+
+	if (request_release(r))
+		;
+	else if (!effect)
+		request_not_agreed(r, why);
+	else if (token_format(&inviting->token, text) != 0)
+		request_result(r, EXIT_REFUSED, "the addresses of the cluster "
+		    "do not fit into a token", NULL, NULL);
+	else {
+		snprintf(line, sizeof(line), "%s may join once, within an "
+		    "hour", inviting->token.node);
+		request_result(r, EXIT_DONE, line, NULL, json_pack(
+		    "{s:s,s:s,s:b}", "token", text, "node",
+		    inviting->token.node, "witness",
+		    inviting->token.witness));
+		explicit_bzero(text, sizeof(text));
+	}
+	explicit_bzero(inviting, sizeof(*inviting));
+	free(inviting);
+}
+
+static int
+fill_token(struct request *r, struct token *token, char *errmsg)
+{
+	char ca[CONF_PATH_MAX + 64];
+
+	if (request_text_arg(r, "name")[0] == '\0')
+		free_name(r->local, token->node);
+	else if (!conf_is_name(request_text_arg(r, "name"))) {
+		snprintf(errmsg, ERRMSG_MAX, "\"%.64s\" cannot be a node "
+		    "name: a letter, then letters, digits and \"-\", at most "
+		    "31", request_text_arg(r, "name"));
+		return -1;
+	} else
+		snprintf(token->node, sizeof(token->node), "%s",
+		    request_text_arg(r, "name"));
+	memcpy(
+	    token->cluster, r->local->conf.cluster, sizeof(token->cluster));
+	token->witness = request_flag_arg(r, "witness");
+	token->until_s = clock_wall_us() / 1000000 + TOKEN_LIFE_S;
+	add_addresses(r->local, token);
+	conf_state_path(&r->local->conf, ca, sizeof(ca), "secrets/ca.crt");
+	return tls_key_hash(ca, token->ca_hash, errmsg) != 0 ? -1 :
+	    tls_random_secret(token->secret, errmsg);
+}
+
+void
+control_invite(struct request *r)
+{
+	struct inviting *inviting = calloc(1, sizeof(*inviting));
+	struct command command;
+	char errmsg[ERRMSG_MAX] = "out of memory";
+
+	request_new_command(&command, CMD_INVITE);
+	if (inviting == NULL || fill_token(r, &inviting->token, errmsg) != 0 ||
+	    tls_guest_hash(inviting->token.secret, inviting->token.node,
+	    command.u.invitation.key_hash, errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		free(inviting);
+		return;
+	}
+	inviting->r = r;
+	memcpy(command.u.invitation.name, inviting->token.node,
+	    sizeof(command.u.invitation.name));
+	command.u.invitation.until_us = inviting->token.until_s * 1000000;
+	command.u.invitation.witness = inviting->token.witness;
+	snprintf(command.why, sizeof(command.why), "%s is invited, by order "
+	    "of the operator", inviting->token.node);
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, invited, inviting);
+}
+
+/* ---- join ---- */
+
+static const struct invitation *
+invitation_of(struct request *r)
+{
+	return guests_invitation(&r->membership->guests, r->remote_node);
+}
+
+/* What the new host is compared with before anything is put there. */
+static void
+tell_facts(void *arg, const json_t *facts)
+{
+	struct request *r = arg;
+	const struct invitation *invitation;
+	struct job job = { .id = 0 };
+	char errmsg[ERRMSG_MAX] = "the token has run out";
+	json_t *data = NULL;
+
+	if (request_release(r))
+		return;
+	invitation = invitation_of(r);
+	if (invitation != NULL) {
+		job.witness = invitation->witness;
+		memcpy(job.name, invitation->name, sizeof(job.name));
+		data = clone_worker_describe(&r->membership->clones, &job,
+		    NULL, facts, errmsg);
+	}
+	request_result(r, data != NULL ? EXIT_DONE : EXIT_REFUSED,
+	    data != NULL ? "" : errmsg, NULL, data);
+}
+
+static void
+admitted(void *arg, enum admission_result result, const char *text)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (result == ADMISSION_GRANTED)
+		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s}",
+		    "cert", text));
+	else
+		request_result(r, EXIT_REFUSED, text, NULL, NULL);
+}
+
+/*
+ * How the copy is to be made the host has said, as clone-standby would; SSH is
+ * not for it.  As text to be freed; NULL: refused.
+ */
+static char *
+job_args(struct request *r, bool witness)
+{
+	json_t *copy;
+
+	json_object_del(json_object_get(r->args, "copy"), "via");
+	copy = control_copy_options(r, witness);
+	/* "token" first: by that clone_worker.c knows it. */
+	return copy == NULL ? NULL : control_job_args(r, json_pack(
+	    "{s:b,s:o,s:b,s:b}", "token", 1, "copy", copy, "replace",
+	    request_flag_arg(r, "replace"), "adopt", request_flag_arg(r,
+	    "adopt")));
+}
+
+void
+control_join(struct request *r)
+{
+	const struct invitation *invitation = invitation_of(r);
+	struct job job = { .kind = JOB_CLONE, .step = JOB_STEP_JOIN,
+	    .text = "certificate signed, waiting for the agent to connect" };
+	char *args;
+
+	if (invitation == NULL) {
+		request_result(r, EXIT_REFUSED, "this is for hosts that come "
+		    "with a token", NULL, NULL);
+		return;
+	}
+	/* Also at its first question, before anything is put there. */
+	args = job_args(r, invitation->witness);
+	if (args == NULL)
+		return;
+	job.witness = invitation->witness;
+	memcpy(job.name, invitation->name, sizeof(job.name));
+	snprintf(job.args, sizeof(job.args), "%s", args);
+	free(args);
+	r->pending++;
+	if (json_object_get(r->args, "csr") != NULL)
+		admission_ask(&r->membership->certificate, &job, r->args,
+		    admitted, r);
+	else if (job.witness)
+		tell_facts(r, NULL);
+	else
+		clone_facts_ask(r->server, &r->membership->asker,
+		    tell_facts, r);
+}

@@ -1,0 +1,259 @@
+/*
+ * control_maintenance.c - planned work on a node, as the operator orders it.
+ *
+ * Refuses what would leave nobody to write to, or commits waiting; all the
+ * rest is agreed, and the coordinator's to carry through.
+ */
+#include <stdio.h>
+
+#include "../control_internal.h"
+#include "../control_losses.h"
+#include "net/control.h"
+
+#define MAINTENANCE_S	(2 * 3600)
+#define MAINTENANCE_MAX_S (30 * 24 * 3600)
+#define SHOWN_MS	5000	/* until this node knows what was agreed */
+#define FREE_MS		60000	/* until others have taken its place */
+
+static bool
+is_primary(const struct state *state, const struct member *member)
+{
+	return state_reign(state)->primary_id == member->id;
+}
+
+static bool
+is_counted_on(const struct state *state, const struct member *member)
+{
+	uint8_t i;
+
+	for (i = 0; i < state->sync.count; i++)
+		if (state->sync.names[i].member_id == member->id)
+			return true;
+	return !state->sync_settled;
+}
+
+/* Would fewer standbys be left than a commit needs? */
+static bool
+leaves_too_few(const struct state *state, const struct member *member)
+{
+	uint32_t i, others = 0;
+
+	if (state->settings.durability == DURABILITY_ASYNC ||
+	    !member->has_data)
+		return false;
+	for (i = 0; i < state->member_count; i++)
+		others += state->members[i].has_data &&
+		    state->members[i].phase == MEMBER_READY &&
+		    state->members[i].id != member->id &&
+		    state->members[i].maintenance_us == 0;
+	/* One of them is the primary, or will be. */
+	return others < state->settings.sync_standbys + 1;
+}
+
+static void
+say_time(int64_t seconds, char *text, size_t size)
+{
+	if (seconds % 3600 == 0)
+		snprintf(text, size, "%lld h", (long long)(seconds / 3600));
+	else if (seconds % 60 == 0)
+		snprintf(text, size, "%lld min", (long long)(seconds / 60));
+	else
+		snprintf(text, size, "%lld s", (long long)seconds);
+}
+
+/* ---- until it may be stopped ---- */
+
+static void
+watch_maintenance(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const struct member *member = state_member(state, r->job_id);
+	int64_t waited_ms = monotime_diff_ms(r->local->now, r->waiting_since);
+	char text[ERRMSG_MAX];
+
+	if (member == NULL || (member->maintenance_us == 0 &&
+	    (r->committed > 0 || waited_ms > SHOWN_MS))) {
+		r->waiting = NULL;
+		request_result(r, EXIT_BEGUN_FAILED, "it was called off",
+		    "Run failoverctl events to see why.", NULL);
+		return;
+	}
+	if (member->maintenance_us == 0)
+		return;
+	r->committed = 1;
+	if (!is_primary(state, member) && state_phase(state) == REIGN_OPEN &&
+	    !is_counted_on(state, member)) {
+		r->waiting = NULL;
+		snprintf(text, sizeof(text), "%s is in maintenance: it may be "
+		    "stopped and rebooted", member->name);
+		request_result(r, EXIT_DONE, text, NULL, NULL);
+		return;
+	}
+	snprintf(text, sizeof(text), is_primary(state, member) ?
+	    "another node takes over from %s" : "%s leaves the synchronous "
+	    "standbys", member->name);
+	request_progress(r, text);
+	if (waited_ms < FREE_MS)
+		return;
+	r->waiting = NULL;
+	snprintf(text, sizeof(text), "%s is in maintenance, but commits still "
+	    "wait for it", member->name);
+	request_result(r, EXIT_BEGUN_FAILED, text, "Run failoverctl status to "
+	    "see which standbys are missing.", NULL);
+}
+
+void
+control_await_maintenance(struct request *r, uint32_t member_id)
+{
+	r->job_id = member_id;
+	r->committed = 0;
+	r->waiting = watch_maintenance;
+	r->waiting_since = r->local->now;
+}
+
+static void
+maintenance_begun(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (!effect)
+		request_not_agreed(r, why);
+	else if (!request_awaits_end(r))
+		request_result(r, EXIT_DONE, "agreed; \"failoverctl status\" "
+		    "shows when it may be stopped", NULL, json_pack("{s:i}",
+		    "maintenance", (int)r->job_id));
+	else
+		control_await_maintenance(r, r->job_id);
+}
+
+static void
+maintenance_ended(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (effect)
+		request_result(r, EXIT_DONE, "maintenance is over", NULL, NULL);
+	else
+		request_not_agreed(r, why);
+}
+
+/* ---- ordering it ---- */
+
+/* A primary needs a successor, and nothing else under way. */
+static bool
+may_hand_over(struct request *r, const struct member *member)
+{
+	const struct job *job = state_running_job(&r->local->state, 0);
+	struct decide_input input;
+	char text[ERRMSG_MAX];
+
+	coordinator_input(r->coordinator, &input);
+	if (job != NULL) {
+		snprintf(text, sizeof(text), "%s is the primary, and no other "
+		    "can take over while job %u is running", member->name,
+		    job->id);
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl jobs to "
+		    "see it.", NULL);
+		return false;
+	}
+	if (decide_successor(&input) != 0)
+		return true;
+	snprintf(text, sizeof(text), "%s is the primary, and no standby can "
+	    "take over", member->name);
+	request_result(r, EXIT_REFUSED, text, "Run failoverctl status to see "
+	    "why.", NULL);
+	return false;
+}
+
+/* What it will cost, which is asked before. */
+static void
+answer_preview(struct request *r, const struct member *member,
+    const char *time)
+{
+	const struct state *state = &r->local->state;
+	bool few = leaves_too_few(state, member);
+	char text[ERRMSG_MAX];
+
+	snprintf(text, sizeof(text), "%s would be in maintenance for %s%s%s",
+	    member->name, time, is_primary(state, member) ? "; a standby "
+	    "takes over from it first, which interrupts writes for a moment" :
+	    "", few ? "; commits would be on one node alone until it is back" :
+	    "");
+	request_answer_dry_run(r, text, json_pack("{s:b}", "asks",
+	    few || is_primary(state, member)));
+}
+
+static void
+begin_maintenance(struct request *r, const struct member *member)
+{
+	const struct state *state = &r->local->state;
+	int64_t seconds = json_integer_value(json_object_get(r->args, "for"));
+	struct command command;
+	char time[32], text[ERRMSG_MAX];
+
+	if (seconds <= 0)
+		seconds = MAINTENANCE_S;
+	if (seconds > MAINTENANCE_MAX_S) {
+		request_result(r, EXIT_REFUSED, "maintenance must not be "
+		    "longer than 30 days", NULL, NULL);
+		return;
+	}
+	if (state->settings.durability == DURABILITY_REQUIRED &&
+	    leaves_too_few(state, member)) {
+		snprintf(text, sizeof(text), "commits would wait until %s is "
+		    "back: durability is required, and no other standby is "
+		    "left to acknowledge them", member->name);
+		request_result(r, EXIT_REFUSED, text, "Add a standby, or run "
+		    "failoverctl config set durability=preferred.", NULL);
+		return;
+	}
+	if (is_primary(state, member) && (!may_hand_over(r, member) ||
+	    request_awaits_losses(r, LOSSES_SWITCHOVER, 0, control_maintenance)))
+		return;
+	say_time(seconds, time, sizeof(time));
+	if (request_flag_arg(r, "dry_run")) {
+		answer_preview(r, member, time);
+		return;
+	}
+	request_announce_losses(r);
+	request_new_command(&command, CMD_MEMBER_MAINTENANCE);
+	command.u.maintenance.id = member->id;
+	command.u.maintenance.until_us = clock_wall_us() + seconds * 1000000;
+	snprintf(command.why, sizeof(command.why), "%s is in maintenance for "
+	    "%s, by order of the operator", member->name, time);
+	r->job_id = member->id;
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, maintenance_begun, r);
+}
+
+void
+control_maintenance(struct request *r)
+{
+	const char *node = request_text_arg(r, "node");
+	const struct member *member = state_member_named(&r->local->state,
+	    node);
+	struct command command;
+	char text[ERRMSG_MAX];
+
+	if (member == NULL || member->phase != MEMBER_READY) {
+		snprintf(text, sizeof(text), "\"%.64s\" is not a member%s",
+		    node, member != NULL ? " yet" : "");
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
+		    "to see the nodes.", NULL);
+		return;
+	}
+	if (request_flag_arg(r, "on")) {
+		begin_maintenance(r, member);
+		return;
+	}
+	request_new_command(&command, CMD_MEMBER_MAINTENANCE);
+	command.u.maintenance.id = member->id;
+	snprintf(command.why, sizeof(command.why), "maintenance of %s is over, "
+	    "by order of the operator", member->name);
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, maintenance_ended, r);
+}

@@ -1,0 +1,84 @@
+/*
+ * control_parameters.c - what this node's PostgreSQL says about some parameters.
+ */
+#include <stdlib.h>
+
+#include "../control_internal.h"
+#include "net/control.h"
+
+#define QUERY_MS	5000
+
+/* Reading the files makes pending_restart current in this session. */
+static const char read_sql[] = "SELECT count(error) FROM pg_file_settings";
+
+/*
+ * The agent's session overrides some parameters; clients get the value of the
+ * files for those.  A parameter of an extension that is not loaded is in the
+ * files only, and has no context.  pending_restart stays set when a line is added
+ * and removed again, though a restart would then change nothing.
+ */
+static const char parameters_sql[] =
+    "SELECT coalesce(json_object_agg(n, json_strip_nulls(json_build_object("
+    "  'value', CASE WHEN s.name IS NULL OR s.source IN ('client', 'session')"
+    "   THEN coalesce(f.setting, s.boot_val) ELSE current_setting(s.name) END,"
+    "  'next', f.setting, 'file', f.sourcefile, 'context', s.context,"
+    "  'unit', s.unit, 'pending', s.pending_restart AND"
+    "   (f.name IS NOT NULL OR s.sourcefile IS NOT NULL)))), '{}')"
+    " FROM json_array_elements_text($1::json) AS n"
+    "  LEFT JOIN pg_settings s ON lower(s.name) = n"
+    "  LEFT JOIN (SELECT DISTINCT ON (lower(name)) name, setting, sourcefile"
+    "   FROM pg_file_settings ORDER BY lower(name), seqno DESC) f"
+    "   ON lower(f.name) = n"
+    " WHERE s.name IS NOT NULL OR f.name IS NOT NULL";
+
+/* The values last for this one statement. */
+static const char try_sql[] = "SELECT json_agg(set_config(key, value, true))"
+    " FROM json_each_text($1::json)";
+
+static void
+answered(void *arg, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	struct request *r = arg;
+	json_t *text;
+
+	/* The first of the two statements has no result to pass on. */
+	if (request_release(r) || r->pending > 0)
+		return;
+	if (error != NULL || row_count != 1 || column_count != 1 ||
+	    rows[0] == NULL) {
+		request_result(r, EXIT_CANNOT_TELL, error != NULL ? error :
+		    "PostgreSQL gave no answer", NULL, NULL);
+		return;
+	}
+	text = control_text(rows[0]);
+	request_result(r, EXIT_DONE, "", NULL,
+	    json_loads(json_string_value(text), 0, NULL));
+	json_decref(text);
+}
+
+void
+control_config_parameters(struct request *r)
+{
+	struct probe *probe = r->server->probe;
+	const json_t *tried = json_object_get(r->args, "try");
+	const char *params[1];
+	char *names;
+
+	if (request_is_for_another(r))
+		return;
+	if (probe == NULL || !guarded_is_running(r->server)) {
+		request_result(r, EXIT_CANNOT_TELL, "PostgreSQL is not running",
+		    NULL, NULL);
+		return;
+	}
+	names = json_dumps(tried != NULL ? tried :
+	    json_object_get(r->args, "names"), JSON_COMPACT);
+	params[0] = names != NULL ? names : "[]";
+	r->pending += 2;
+	probe_command_on(probe, PROBE_SLOW, read_sql, 0, NULL, QUERY_MS,
+	    answered, r);
+	probe_command_on(probe, PROBE_SLOW, tried != NULL ? try_sql :
+	    parameters_sql, 1, params, QUERY_MS, answered, r);
+	free(names);
+}

@@ -1,0 +1,293 @@
+/*
+ * control_rejoin.c - how a node gets back, and the order to copy it anew.
+ *
+ * Tells what that node's own agent has found out; the plan is rejoin.c's, and
+ * what an order changes is agreed like anything else.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "../control_internal.h"
+#include "core/copies.h"
+#include "core/damage.h"
+#include "core/liveness.h"
+#include "core/rejoin.h"
+#include "net/control.h"
+
+static const struct member *
+member_asked(struct request *r)
+{
+	const struct member *member = state_member_named(&r->local->state,
+	    request_text_arg(r, "node"));
+	char text[160];
+
+	if (member != NULL && member->has_data)
+		return member;
+	snprintf(text, sizeof(text), "\"%.64s\" is not a member with data",
+	    request_text_arg(r, "node"));
+	request_result(r, EXIT_REFUSED, text, "Run failoverctl status to see "
+	    "the names.", NULL);
+	return NULL;
+}
+
+static const struct report *
+fresh_report(struct request *r, const struct member *member)
+{
+	const struct hearing *hearing = view_of(&r->coordinator->view,
+	    member->id);
+	char text[160];
+
+	if (hearing != NULL && liveness_of(&r->local->state,
+	    &r->coordinator->view, member->id, r->local->now) <= LIVENESS_LATE)
+		return &hearing->report;
+	snprintf(text, sizeof(text), "the agent of %s does not answer",
+	    member->name);
+	request_result(r, EXIT_CANNOT_TELL, text, "Start failoverd there.",
+	    NULL);
+	return NULL;
+}
+
+static bool
+is_primary(const struct request *r, const struct member *member)
+{
+	const struct reign *reign = state_reign(&r->local->state);
+
+	return reign != NULL && reign->primary_id == member->id;
+}
+
+/* ---- the plan ---- */
+
+static void
+say_wal(const struct report *report, struct trace *trace)
+{
+	char end[LSN_TEXT_MAX], begin[LSN_TEXT_MAX];
+
+	if (report->end_timeline == 0) {
+		trace_add(trace, "where its WAL ends is not known yet");
+		return;
+	}
+	trace_add(trace, "its WAL ends at %s on timeline %u",
+	    lsn_format(report->end_lsn, end), report->end_timeline);
+	if (lsn_is_known(report->end_begin))
+		trace_add(trace, "there that timeline began at %s",
+		    lsn_format(report->end_begin, begin));
+}
+
+static void
+say_ledger(const struct state *state, const struct report *report,
+    struct trace *trace)
+{
+	uint64_t epoch = state_epoch_of_timeline(state,
+	    report->end_timeline);
+	const struct reign *reign = state_reign_of(state, epoch);
+	char begin[LSN_TEXT_MAX];
+
+	if (report->end_timeline == 0)
+		return;
+	if (reign == NULL)
+		trace_add(trace, "the ledger has no timeline %u",
+		    report->end_timeline);
+	else if (lsn_is_known(reign->begin_lsn))
+		trace_add(trace, "in the ledger timeline %u is that of epoch "
+		    "%llu, begun at %s", report->end_timeline,
+		    (unsigned long long)epoch,
+		    lsn_format(reign->begin_lsn, begin));
+	if (lsn_is_known(report->fork_lsn))
+		trace_add(trace, "the cluster left that timeline at %s",
+		    lsn_format(report->fork_lsn, begin));
+}
+
+/* Where nobody has its WAL, following leads nowhere. */
+static uint8_t
+plan_of(const struct report *report, const char *lacks)
+{
+	return lacks != NULL && report->plan == REJOIN_ATTACH ?
+	    REJOIN_RECLONE : report->plan;
+}
+
+/* What nothing else has to be done for. */
+static const char *
+verdict_text(const struct report *report, uint8_t plan)
+{
+	switch (plan) {
+	case REJOIN_ATTACH:
+		return report->receiver_streaming ? "it follows" :
+		    "it follows by itself";
+	case REJOIN_REWIND:
+		return "it is rewound by itself";
+	case REJOIN_WAIT:
+		return "it waits until more is known";
+	default:
+		return "";
+	}
+}
+
+static json_t *
+plan_json(const struct request *r, const struct report *report,
+    const char *lacks)
+{
+	struct trace trace;
+	json_t *data;
+
+	trace_reset(&trace);
+	say_wal(report, &trace);
+	say_ledger(&r->local->state, report, &trace);
+	if (lacks != NULL)
+		trace_add(&trace, "%s", lacks);
+	if (report->message[0] != '\0')
+		trace_add(&trace, "%s", report->message);
+	data = control_trace(&trace);
+	json_object_set_new(data, "plan",
+	    json_string(rejoin_name(plan_of(report, lacks))));
+	return data;
+}
+
+/* ---- the order ---- */
+
+#define ORDER_TRIES	5
+
+static void
+ordered(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	/* Something else was agreed first: what it rests on is judged anew. */
+	if (!effect && r->judged_version != r->local->state.version &&
+	    raftio_is_leader(r->local->raftio) &&
+	    ++r->committed < ORDER_TRIES) {
+		if (strcmp(r->cmd, "rejoin") == 0)
+			control_rejoin(r);
+		else
+			control_reclone(r);
+		return;
+	}
+	if (effect)
+		request_result(r, EXIT_DONE, "it is cloned again; failoverctl "
+		    "status shows how far it is", NULL, NULL);
+	else
+		request_not_agreed(r, why);
+}
+
+static void
+order_copy(struct request *r, const struct member *member)
+{
+	struct command command;
+
+	request_new_command(&command, CMD_MEMBER_RECLONE);
+	command.based_on = r->judged_version = r->local->state.version;
+	command.u.reclone.id = member->id;
+	snprintf(command.why, sizeof(command.why), "%s is cloned again, under "
+	    "a new incarnation, by order of the operator", member->name);
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, ordered, r);
+}
+
+/*
+ * Whoever is asked to be copied over must be there, and be ours; and others
+ * must do without its data.
+ */
+static bool
+may_copy(struct request *r, const struct member *member,
+    const struct report *report)
+{
+	const struct hearing *primary = view_of(&r->coordinator->view,
+	    state_reign(&r->local->state)->primary_id);
+	char text[300], hold[COPIES_TEXT_MAX];
+
+	if (primary != NULL && damage_is_reported(&primary->report)) {
+		snprintf(text, sizeof(text), "the primary cannot be copied: "
+		    "%.200s", primary->report.more.health.damage_text);
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
+		    "to see what can be done.", NULL);
+		return false;
+	}
+	if (member->reclone != 0) {
+		snprintf(text, sizeof(text), "%s is being cloned again "
+		    "already", member->name);
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
+		    "to see how far it is.", NULL);
+		return false;
+	}
+	if (copies_hold_copy(&r->local->state, &r->coordinator->view, member,
+	    r->local->now, hold)[0] != '\0') {
+		snprintf(text, sizeof(text), "the data of %s may be needed: %s",
+		    member->name, hold);
+		request_result(r, EXIT_REFUSED, text,
+		    "Run this again when that "
+		    "is over; failoverctl status shows it.", NULL);
+		return false;
+	}
+	if (report->plan != REJOIN_REFUSE || (report->more.wal_state.fault ==
+	    WAL_FAULT_CONFLICT && strcmp(r->cmd, "reclone") == 0))
+		return true;
+	if (report->more.wal_state.fault == WAL_FAULT_CONFLICT) {
+		snprintf(text, sizeof(text), "%s has WAL that the primary lacks, "
+		    "and it may hold acknowledged commits", member->name);
+		snprintf(hold, sizeof(hold), "Copy the rows that you need from "
+		    "it, then run failoverctl reclone %s.", member->name);
+		request_result(r, EXIT_REFUSED, text, hold, NULL);
+		return false;
+	}
+	snprintf(text, sizeof(text), "the data directory of %s belongs to "
+	    "another database system", member->name);
+	request_result(r, EXIT_REFUSED, text, "Move it away on that host, then "
+	    "run this again.", NULL);
+	return false;
+}
+
+void
+control_rejoin(struct request *r)
+{
+	const struct member *member = member_asked(r);
+	const struct report *report;
+	const char *lacks, *verdict;
+	char text[160];
+	uint8_t plan;
+
+	if (member == NULL || (report = fresh_report(r, member)) == NULL)
+		return;
+	if (is_primary(r, member)) {
+		snprintf(text, sizeof(text), "%s is the primary: it has "
+		    "nobody to get back to", member->name);
+		request_result(r, EXIT_DONE, text, NULL, NULL);
+		return;
+	}
+	lacks = rejoin_lacks_wal(&r->local->state, &r->coordinator->view,
+	    member, r->local->now, clock_wall_us());
+	plan = plan_of(report, lacks);
+	verdict = verdict_text(report, plan);
+	if (request_flag_arg(r, "dry_run") || verdict[0] != '\0') {
+		snprintf(text, sizeof(text), "plan for %s: %s%s%s",
+		    member->name, rejoin_name(plan),
+		    request_flag_arg(r, "dry_run") ? "" : "; ",
+		    request_flag_arg(r, "dry_run") ? "" : verdict);
+		request_result(r, EXIT_DONE, text, NULL, plan_json(r, report,
+		    lacks));
+		return;
+	}
+	if (may_copy(r, member, report))
+		order_copy(r, member);
+}
+
+void
+control_reclone(struct request *r)
+{
+	const struct member *member = member_asked(r);
+	const struct report *report;
+	char text[160];
+
+	if (member == NULL)
+		return;
+	if (is_primary(r, member)) {
+		snprintf(text, sizeof(text), "%s is the primary",
+		    member->name);
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl "
+		    "switchover first.", NULL);
+		return;
+	}
+	report = fresh_report(r, member);
+	if (report != NULL && may_copy(r, member, report))
+		order_copy(r, member);
+}

@@ -1,0 +1,189 @@
+/*
+ * control_remove.c - the command `remove`: a member leaves, and keeps its data.
+ */
+#include <stdio.h>
+
+#include "../control_internal.h"
+#include "core/liveness.h"
+#include "net/control.h"
+
+/* Voters change a lease apart, and the others must have answered. */
+#define REMOVAL_GRACE_MS	60000
+#define ARCHIVE_MS		10000
+
+/*
+ * Until it is no member any more.  The agent of that very node may never hear
+ * of it, but is told so by the others.
+ */
+static void
+watch_removal(struct request *r)
+{
+	const struct member *member = state_member(&r->local->state, r->job_id);
+	const char *stage;
+	char text[ERRMSG_MAX];
+
+	if (member == NULL || r->local->removed) {
+		r->waiting = NULL;
+		request_result(r, EXIT_DONE, "removed; its data are kept",
+		    NULL, NULL);
+		return;
+	}
+	stage = member->voter ? "it has a vote still, which is taken when "
+	    "enough of the others answer" : state_counts_on(&r->local->state,
+	    member->id, member->incarnation) ? "what it has acknowledged is "
+	    "counted on still" : "it is taken out now";
+	snprintf(text, sizeof(text), "%s is leaving: %s", member->name,
+	    stage);
+	request_progress(r, text);
+	if (monotime_diff_ms(r->local->now, r->waiting_since) <
+	    REMOVAL_GRACE_MS + 3 * r->local->state.settings.lease_ms)
+		return;
+	r->waiting = NULL;
+	request_result(r, EXIT_BEGUN_FAILED, text, "It goes as soon as that "
+	    "is over; run failoverctl status to see whether it has.", NULL);
+}
+
+void
+control_await_removal(struct request *r, uint32_t member_id)
+{
+	r->job_id = member_id;
+	r->waiting = watch_removal;
+	r->waiting_since = r->local->now;
+}
+
+static void
+removal_begun(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	if (!effect)
+		request_not_agreed(r, why);
+	else if (!request_awaits_end(r))
+		request_result(r, EXIT_DONE, "it is leaving; \"failoverctl "
+		    "status\" shows when it has gone", NULL,
+		    json_pack("{s:i}", "leaving", (int)r->job_id));
+	else
+		control_await_removal(r, r->job_id);
+}
+
+/* NULL: it does not answer. */
+static const struct report_archive *
+heard_of(const struct request *r, const struct member *member)
+{
+	const struct view *view = &r->coordinator->view;
+
+	if (liveness_of(&r->local->state, view, member->id, r->local->now) !=
+	    LIVENESS_FRESH)
+		return NULL;
+	return &view_of(view, member->id)->report.more.archive;
+}
+
+/*
+ * May an overdue file be on that member alone?  *file is it, or the first of
+ * all while the member has not looked.  One that is gone already is beyond
+ * that.
+ */
+static bool
+archive_may_need(const struct request *r, const struct member *member,
+    struct wal_range *file)
+{
+	const struct state *state = &r->local->state;
+	const struct report_archive *own = heard_of(r, member), *other;
+	struct archive_lacks overdue;
+	uint32_t i;
+
+	archived_overdue(state, &overdue);
+	if (overdue.count == 0 || own == NULL || !member->has_data ||
+	    member->phase != MEMBER_READY)
+		return false;
+	*file = own->looked_for == archived_mark(&overdue) ? own->offer :
+	    overdue.list[0].wal;
+	for (i = 0; i < state->member_count && file->timeline != 0; i++) {
+		other = heard_of(r, &state->members[i]);
+		if (other != NULL && other != own &&
+		    !state->members[i].leaving &&
+		    other->looked_for == archived_mark(&overdue) &&
+		    other->offer.timeline != 0 &&
+		    !wal_is_before(*file, other->offer))
+			return false;
+	}
+	return file->timeline != 0;
+}
+
+static void
+judge_again(struct request *r)
+{
+	r->waiting = NULL;
+	if (!request_starts_over(r))
+		control_remove(r);
+}
+
+/* After every switchover a file is overdue for a moment. */
+static void
+wait_for_archive(struct request *r, const struct member *member,
+    struct wal_range file)
+{
+	char text[ERRMSG_MAX], name[WAL_NAME_MAX];
+
+	snprintf(text, sizeof(text), "the archive lacks %s, and only %s has it",
+	    wal_name(file, r->local->state.archived.segment_bytes, name),
+	    member->name);
+	if (monotime_is_never(r->waiting_since))
+		r->waiting_since = r->local->now;
+	if (monotime_diff_ms(r->local->now, r->waiting_since) < ARCHIVE_MS) {
+		request_progress(r, "waiting for the last WAL to be archived");
+		r->waiting = judge_again;
+		return;
+	}
+	request_result(r, EXIT_REFUSED, text, "Run this again when failoverctl "
+	    "status no longer says that the archive lacks WAL. To accept the "
+	    "hole, stop failoverd on that node first.", NULL);
+}
+
+void
+control_remove(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const struct reign *reign = state_reign(state);
+	const struct member *member = state_member_named(state,
+	    request_text_arg(r, "node"));
+	struct command command;
+	struct wal_range file;
+	char text[ERRMSG_MAX];
+
+	if (member == NULL) {
+		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
+		    request_text_arg(r, "node"));
+		request_result(r, EXIT_REFUSED, text,
+		    "Run failoverctl status to see the names.", NULL);
+		return;
+	}
+	if (reign != NULL && reign->primary_id == member->id) {
+		snprintf(text, sizeof(text), "%s is the primary",
+		    member->name);
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl "
+		    "switchover first.", NULL);
+		return;
+	}
+	if (member == repository_keeper(state, 0) ||
+	    member == repository_keeper(state, 1)) {
+		snprintf(text, sizeof(text), "%s keeps the backups",
+		    member->name);
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl backup "
+		    "setup with another repository first, or backup off.", NULL);
+		return;
+	}
+	if (archive_may_need(r, member, &file)) {
+		wait_for_archive(r, member, file);
+		return;
+	}
+	request_new_command(&command, CMD_MEMBER_REMOVE);
+	command.u.member_id = member->id;
+	snprintf(command.why, sizeof(command.why), "%s is to be removed, by "
+	    "order of the operator", member->name);
+	r->job_id = member->id;
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, removal_begun, r);
+}

@@ -1,0 +1,355 @@
+/*
+ * control_restart.c - planned restarts of PostgreSQL, as the operator orders
+ * them.
+ *
+ * Finds out who is to be restarted and in which order, and says what that
+ * interrupts; the job is the coordinator's to carry through.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "../control_internal.h"
+#include "../control_losses.h"
+#include "../control_pending.h"
+#include "core/liveness.h"
+#include "core/pending.h"
+#include "core/shorten.h"
+#include "net/control.h"
+
+/* What is to be restarted. */
+struct restart {
+	const struct request *request;
+	const struct member *only;	/* NULL: --rolling */
+	bool pending;			/* only where settings wait for it */
+	bool with_primary;
+	char error[ERRMSG_MAX];
+	struct job job;
+};
+
+static const struct report *
+heard(const struct coordinator *coordinator, const struct member *member)
+{
+	const struct local *local = coordinator->local;
+	const struct hearing *hearing = view_of(&coordinator->view, member->id);
+
+	return hearing != NULL && liveness_of(&local->state, &coordinator->view,
+	    member->id, local->now) <= LIVENESS_LATE ? &hearing->report : NULL;
+}
+
+/* What a restart would change there: by its files, else as it was heard. */
+static const char *
+pending_there(const struct coordinator *coordinator,
+    const struct restart *restart, const struct member *member)
+{
+	const struct report *report = heard(coordinator, member);
+	const char *error;
+	const char *pending = pending_of(restart->request, member->name,
+	    &error);
+
+	return pending != NULL ? pending : report != NULL ? report->pending :
+	    "";
+}
+
+/*
+ * A standby keeps as much of some settings as its primary has.  So a value that
+ * is lowered for the whole cluster does not yet show as pending on a standby.
+ */
+static bool
+cluster_lowers(const struct coordinator *coordinator,
+    const struct restart *restart)
+{
+	const struct state *state = &coordinator->local->state;
+	const struct member *primary = state_member(state,
+	    state_reign(state)->primary_id);
+	bool raises, lowers = false;
+
+	if (state->configuration.version != 0 && restart->only == NULL &&
+	    primary != NULL)
+		pending_direction(pending_there(coordinator, restart, primary),
+		    &raises, &lowers);
+	return lowers;
+}
+
+/* A refusal, or NULL with that node taken in or left out. */
+static const char *
+take_node(const struct coordinator *coordinator, struct restart *restart,
+    const struct member *member)
+{
+	bool primary = member->id ==
+	    state_reign(&coordinator->local->state)->primary_id;
+	const struct report *report = heard(coordinator, member);
+	const char *error;
+
+	if (!member->has_data || member->leaving || (restart->only != NULL &&
+	    restart->only != member) || (restart->only == NULL &&
+	    member->maintenance_us != 0))
+		return NULL;
+	if (member->phase != MEMBER_READY)
+		return "is still being cloned";
+	if (report == NULL)
+		return "is not heard";
+	if (restart->pending && pending_there(coordinator, restart,
+	    member)[0] == '\0' && !cluster_lowers(coordinator, restart))
+		return NULL;
+	(void)pending_of(restart->request, member->name, &error);
+	if (error != NULL) {
+		shorten_format(restart->error, sizeof(restart->error),
+		    "would not "
+		    "start again, because of an error in %s", error);
+		return restart->error;
+	}
+	if (restart->only == NULL && !primary && !report->receiver_streaming)
+		return "does not stream, and must be well before others are "
+		    "restarted";
+	restart->job.left[restart->job.left_count++] = member->id;
+	restart->with_primary = restart->with_primary || primary;
+	return NULL;
+}
+
+/* Does a setting that standbys must have as much of rise on any of them? */
+static bool
+is_raised_there(const struct coordinator *coordinator,
+    const struct restart *restart, const struct member *primary)
+{
+	const struct state *state = &coordinator->local->state;
+	bool raises, lowers;
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++) {
+		if (primary == &state->members[i])
+			continue;
+		pending_direction(pending_there(coordinator, restart,
+		    &state->members[i]), &raises, &lowers);
+		if (raises)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A standby must not have less of some settings than its primary: what is
+ * lowered takes effect on the primary first.  That is done in place, as it is
+ * with what was raised there alone, because a standby that takes over keeps
+ * what it had.  Where others are raised at the same time, replay stands still
+ * on a standby until its turn comes.  NULL, or why not like this.
+ */
+static const char *
+choose_order(const struct coordinator *coordinator, struct restart *restart)
+{
+	const struct state *state = &coordinator->local->state;
+	const struct member *primary = state_member(state,
+	    state_reign(state)->primary_id);
+	const struct report *report = primary != NULL ?
+	    heard(coordinator, primary) : NULL;
+	bool raises, lowers, there;
+
+	if (report == NULL || !restart->with_primary)
+		return NULL;
+	pending_direction(pending_there(coordinator, restart, primary), &raises,
+	    &lowers);
+	there = raises && is_raised_there(coordinator, restart, primary);
+	if (there && restart->only != NULL)
+		return "a setting is raised that standbys must not have less "
+		    "of than their primary, and they have to be restarted "
+		    "first";
+	restart->job.primary = lowers ? RESTART_IN_PLACE_FIRST :
+	    restart->only != NULL || raises != there ?
+	    RESTART_IN_PLACE : RESTART_HAND_OVER;
+	return NULL;
+}
+
+static void
+say_what(const struct state *state, const struct restart *restart, char *text,
+    size_t size)
+{
+	uint32_t primary = state_reign(state)->primary_id;
+	size_t len = (size_t)snprintf(text, size, "PostgreSQL would be "
+	    "restarted on ");
+	bool first = true;
+	uint8_t i, pass;
+
+	/* The primary where its turn is. */
+	for (pass = 0; pass < 2; pass++)
+		for (i = 0; i < restart->job.left_count && len < size; i++) {
+			if ((restart->job.left[i] == primary) !=
+			    (pass == (restart->job.primary !=
+			    RESTART_IN_PLACE_FIRST)))
+				continue;
+			len += (size_t)snprintf(text + len, size - len,
+			    "%s%s", first ? "" : ", ",
+			    state_name(restart->job.left[i], state));
+			first = false;
+		}
+	if (len < size && restart->with_primary)
+		len += (size_t)snprintf(text + len, size - len,
+		    restart->job.primary != RESTART_HAND_OVER ?
+		    "; %s is the primary and is "
+		    "restarted in place: every connection to it is closed, "
+		    "and nothing can be written until it is back" :
+		    "; a standby takes over from %s first, which interrupts "
+		    "writes for a moment", state_name(primary, state));
+	if (len < size && restart->job.alone)
+		snprintf(text + len, size - len, "; commits wait while a "
+		    "standby restarts, because no other acknowledges them");
+}
+
+static void
+refuse(struct request *r, const char *node, const char *why, const char *hint)
+{
+	char text[ERRMSG_MAX];
+
+	shorten_format(text, sizeof(text), "%.64s%s%s", node,
+	    node[0] != '\0' ? " " : "", why);
+	request_result(r, EXIT_REFUSED, text, hint, NULL);
+}
+
+static void restart_told(struct request *r);
+
+/*
+ * Chooses a restart in place where a switchover would lose data, unless the
+ * operator insists on one.  False: the nodes are still being asked.
+ */
+static bool
+choose_method(struct request *r, struct restart *restart)
+{
+	enum losses_method method = request_flag_arg(r, "switchover") ?
+	    LOSSES_SWITCHOVER : LOSSES_RESTART;
+
+	if (restart->job.primary != RESTART_HAND_OVER ||
+	    request_flag_arg(r, "in_place"))
+		method = LOSSES_IN_PLACE;
+	if (request_awaits_losses(r, method, 0, restart_told))
+		return false;
+	if (restart->job.primary == RESTART_HAND_OVER &&
+	    losses_in_place(r->losses.report))
+		restart->job.primary = RESTART_IN_PLACE;
+	return true;
+}
+
+/* False: the request has its answer, or waits. */
+static bool
+find_nodes(struct request *r, struct restart *restart)
+{
+	const struct state *state = &r->local->state;
+	struct decide_input input;
+	const char *why;
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++) {
+		why = take_node(r->coordinator, restart, &state->members[i]);
+		if (why == NULL)
+			continue;
+		refuse(r, state->members[i].name, why, why == restart->error ?
+		    "Correct it and run the command again." :
+		    "Run failoverctl status to see why.");
+		return false;
+	}
+	if (restart->job.left_count == 0) {
+		request_result(r, EXIT_DONE, "no setting waits for a restart",
+		    NULL, NULL);
+		return false;
+	}
+	if (restart->job.left_count > 1 &&
+	    state->paused_until_us > clock_wall_us()) {
+		refuse(r, "", "the cluster is paused, and a rolling restart "
+		    "would stand still", "Run failoverctl resume first.");
+		return false;
+	}
+	why = choose_order(r->coordinator, restart);
+	if (why != NULL) {
+		refuse(r, "", why, "Run failoverctl restart --rolling.");
+		return false;
+	}
+	if (restart->with_primary && !choose_method(r, restart))
+		return false;
+	coordinator_input(r->coordinator, &input);
+	if (restart->job.primary == RESTART_HAND_OVER &&
+	    decide_successor(&input) == 0) {
+		refuse(r, "", "no standby can take over from the primary",
+		    "Run failoverctl restart NODE to restart it in place.");
+		return false;
+	}
+	restart->job.alone = restart->job.left_count > restart->with_primary &&
+	    decide_is_alone(state);
+	return true;
+}
+
+static void
+begin_restart(struct request *r, const struct restart *restart)
+{
+	struct command command;
+
+	request_announce_losses(r);
+	request_new_command(&command, CMD_JOB_START);
+	command.u.job = restart->job;
+	command.u.job.kind = JOB_RESTART;
+	command.u.job.step = JOB_STEP_NEXT;
+	if (restart->job.left_count == 1)
+		snprintf(command.u.job.name, sizeof(command.u.job.name), "%s",
+		    state_name(restart->job.left[0], &r->local->state));
+	snprintf(command.u.job.text, sizeof(command.u.job.text),
+	    "the first node is chosen");
+	snprintf(command.why, sizeof(command.why), "restart of %s begun, by "
+	    "order of the operator", command.u.job.name[0] != '\0' ?
+	    command.u.job.name : "one node after the other");
+	request_start_job(r, &command);
+}
+
+/* Is there such a node, and a primary?  False: the request has its answer. */
+static bool
+may_restart(struct request *r, const char *node)
+{
+	const struct state *state = &r->local->state;
+	const struct member *only = state_member_named(state, node);
+
+	if (node[0] != '\0' && (only == NULL || !only->has_data))
+		refuse(r, node, only == NULL ? "is not a member" :
+		    "is a witness and runs no PostgreSQL",
+		    "Run failoverctl status to see the nodes.");
+	else if (state_phase(state) != REIGN_OPEN)
+		refuse(r, "", "nobody is primary at the moment",
+		    "Run failoverctl status to see why.");
+	else
+		return true;
+	return false;
+}
+
+/* Every node has said what its files ask for. */
+static void
+restart_told(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const char *node = request_text_arg(r, "node");
+	struct restart restart;
+	char text[ERRMSG_MAX];
+
+	if (request_starts_over(r) || !pending_is_told(r))
+		return;
+	r->waiting = NULL;
+	memset(&restart, 0, sizeof(restart));
+	restart.request = r;
+	restart.pending = request_flag_arg(r, "pending");
+	if (node[0] != '\0')
+		restart.only = state_member_named(state, node);
+	/* Much may have happened since they were asked. */
+	if (!may_restart(r, node) || !find_nodes(r, &restart))
+		return;
+	if (!request_flag_arg(r, "dry_run")) {
+		begin_restart(r, &restart);
+		return;
+	}
+	say_what(state, &restart, text, sizeof(text));
+	request_answer_dry_run(r, text, json_pack("{s:b}", "asks",
+	    restart.with_primary || restart.job.alone));
+}
+
+void
+control_restart(struct request *r)
+{
+	if (!may_restart(r, request_text_arg(r, "node")))
+		return;
+	pending_ask(r);
+	r->waiting = restart_told;
+	r->waiting_since = r->local->now;
+	local_ask_turn(r->local, TURN_NEWS);
+}

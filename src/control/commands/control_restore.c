@@ -1,0 +1,150 @@
+/*
+ * control_restore.c - the command `restore`: a copy is ordered, removed, or
+ * accepted.  What follows from that is decide_restore.c's.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../control_internal.h"
+#include "core/liveness.h"
+#include "core/primary_health.h"
+#include "net/control.h"
+
+static struct restore *
+new_command(struct request *r, struct command *command,
+    enum restore_change change)
+{
+	request_new_command(command, CMD_RESTORE);
+	command->based_on = r->local->state.version;
+	command->u.restore.change = (uint8_t)change;
+	command->u.restore.restore.timeline = r->local->state.restore.timeline;
+	return &command->u.restore.restore;
+}
+
+static void
+begin(struct request *r)
+{
+	const struct member *member = state_member_named(&r->local->state,
+	    request_text_arg(r, "on"));
+	const json_t *plan = json_object_get(r->args, "plan");
+	struct command command;
+	struct restore *restore = new_command(r, &command, RESTORE_BEGIN);
+	const size_t len = json_dumpb(plan, restore->plan, PLAN_MAX_LEN,
+	    JSON_COMPACT);
+
+	if (request_lacks_repository(r))
+		return;
+	if (member == NULL || len == 0 || len > PLAN_MAX_LEN) {
+		request_result(r, EXIT_REFUSED, member == NULL ? "that node is "
+		    "no member" : "the paths of the restore are too long", NULL,
+		    NULL);
+		return;
+	}
+	restore->member_id = member->id;
+	restore->timeline = (uint32_t)json_number_of(plan, "newest");
+	snprintf(command.why, sizeof(command.why), "%s restores a copy of the "
+	    "database, by order of the operator", member->name);
+	request_agree(r, &command);
+}
+
+static void
+cancel(struct request *r)
+{
+	struct command command;
+	struct restore *restore = new_command(r, &command, RESTORE_CANCEL);
+
+	snprintf(command.why, sizeof(command.why), "the restored copy is "
+	    "removed, by order of the operator");
+	memcpy(restore->text, command.why, sizeof(restore->text));
+	request_agree(r, &command);
+}
+
+/* NULL, or why its node cannot become primary. */
+static const char *
+hindrance(const struct request *r, const struct member *member)
+{
+	const struct state *state = &r->local->state;
+
+	if (state->restore.step != RESTORE_READY)
+		return "is not ready with the copy";
+	if (member == NULL || liveness_of(state, &r->coordinator->view,
+	    member->id, r->local->now) != LIVENESS_FRESH)
+		return "has the copy, and is not heard";
+	if (member->no_failover || member->apply_delay_ms != 0)
+		return "has the copy, and is tagged no_failover or apply_delay";
+	if (member->maintenance_us != 0 || member->leaving)
+		return "has the copy, and is in maintenance or leaving";
+	return NULL;
+}
+
+/* Without a primary that could archive what it has. */
+static void
+take_at_once(struct request *r)
+{
+	struct command command;
+
+	if (!request_flag_arg(r, "accept_data_loss")) {
+		request_result(r, EXIT_REFUSED, "the primary is not well, so its "
+		    "last commits cannot be archived before the database is "
+		    "given up", "Add --accept-data-loss to go on without them.",
+		    NULL);
+		return;
+	}
+	(void)new_command(r, &command, RESTORE_TAKE);
+	command.u.restore.stop_ms = MS_UNKNOWN;
+	command.u.restore.lost_bytes = BYTES_UNKNOWN;
+	snprintf(command.why, sizeof(command.why), "the cluster goes on from the "
+	    "restored copy, by order of the operator; data loss accepted");
+	request_agree(r, &command);
+}
+
+static void
+accept_copy(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const struct member *member = state_member(state,
+	    state->restore.member_id);
+	const char *why = hindrance(r, member);
+	char text[ERRMSG_MAX];
+	struct command command;
+
+	if (why != NULL) {
+		snprintf(text, sizeof(text), "%s %s",
+		    state_name(state->restore.member_id, state), why);
+		request_result(r, EXIT_REFUSED, text, NULL, NULL);
+		return;
+	}
+	if (request_flag_arg(r, "accept_data_loss") ||
+	    !primary_is_well(state, &r->coordinator->view, r->local->now)) {
+		take_at_once(r);
+		return;
+	}
+	request_new_command(&command, CMD_JOB_START);
+	command.u.job = (struct job){ .kind = JOB_SWITCHOVER,
+	    .step = JOB_STEP_PREPARE, .member_id = member->id,
+	    .args = RESTORE_JOB, .text = "the copy is closed, the primary makes "
+	    "a checkpoint" };
+	snprintf(command.why, sizeof(command.why), "the restored copy on %s is "
+	    "to be accepted", member->name);
+	request_start_job(r, &command);
+}
+
+void
+control_restore(struct request *r)
+{
+	const char *what = request_text_arg(r, "what");
+
+	if (strcmp(what, "begin") == 0)
+		begin(r);
+	else if (r->local->state.restore.step == RESTORE_NONE)
+		request_result(r, EXIT_REFUSED, "there is no restored copy",
+		    "Run failoverctl restore --to TIME first.", NULL);
+	else if (strcmp(what, "accept") == 0)
+		accept_copy(r);
+	else if (strcmp(what, "cancel") == 0)
+		cancel(r);
+	else
+		request_result(r, EXIT_USAGE_ERROR, "a restore is begun, "
+		    "accepted or cancelled", NULL, NULL);
+}

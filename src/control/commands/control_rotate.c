@@ -1,0 +1,664 @@
+/*
+ * control_rotate.c - new secrets and keys, by order of the operator.
+ *
+ * The coordinator makes the secret and has its mark agreed upon; every agent
+ * then fetches it, and decide_secret.c says when it is in force.  The node
+ * that was asked watches that in its own copy of the state.  Must never put a
+ * secret into an answer.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "../control_internal.h"
+#include "check/check.h"
+#include "core/liveness.h"
+#include "lib/file.h"
+#include "lib/workers.h"
+#include "membership/certificate.h"
+#include "membership/secrets.h"
+#include "net/control.h"
+#include "net/password.h"
+#include "net/tls.h"
+#include "postgres/child.h"
+
+#define WATCH_MS	60000
+#define KEYGEN_MS	20000
+
+/* ---- watching ---- */
+
+/* Members of the list whose new key is not the pinned one yet. */
+static unsigned
+keys_left(const struct state *state, const json_t *members, char *names,
+    size_t size)
+{
+	const struct member *member;
+	const json_t *id;
+	unsigned left = 0;
+	size_t i, len = 0;
+
+	names[0] = '\0';
+	json_array_foreach(members, i, id) {
+		member = state_member(state,
+		    (uint32_t)json_integer_value(id));
+		if (member == NULL || member->key_ordered == 0)
+			continue;
+		if (len < size)
+			len += (size_t)snprintf(names + len, size - len,
+			    "%s%s", left > 0 ? ", " : "", member->name);
+		left++;
+	}
+	return left;
+}
+
+static void
+finish(struct request *r, int exit_status, const char *text,
+    const char *hint)
+{
+	r->waiting = NULL;
+	request_result(r, exit_status, text, hint, NULL);
+}
+
+static void
+watch_keys(struct request *r, const json_t *members, uint64_t entry)
+{
+	char names[128], text[ERRMSG_MAX];
+
+	/* The coordinator's answer may be here before the entry that orders. */
+	if (r->local->state.applied < entry) {
+		snprintf(names, sizeof(names), "each node that is to get one");
+	} else if (keys_left(&r->local->state, members, names,
+	    sizeof(names)) == 0) {
+		finish(r, EXIT_DONE, json_array_size(members) == 1 ?
+		    "it has a new key and a certificate for it; the old key "
+		    "is accepted no more" : "all that answer have new keys "
+		    "and certificates; the old keys are accepted no more",
+		    NULL);
+		return;
+	}
+	snprintf(text, sizeof(text), "waiting for the new key of %s", names);
+	request_progress(r, text);
+	if (monotime_diff_ms(r->local->now, r->waiting_since) > WATCH_MS)
+		finish(r, EXIT_BEGUN_FAILED, text, "It goes on by itself; "
+		    "failoverctl events shows when it is done.");
+}
+
+/* ---- does the primary take the new password? ---- */
+
+struct login {
+	uv_work_t work;
+	struct request *r;
+	struct postgres pg;		/* where it is, and no more */
+	char password[64];
+	struct check_facts facts;
+};
+
+static void
+login_run(uv_work_t *work)
+{
+	struct login *login = work->data;
+
+	check_try_logins(&login->pg, login->password, &login->facts);
+	explicit_bzero(login->password, sizeof(login->password));
+}
+
+static void
+login_done(uv_work_t *work, int status)
+{
+	struct login *login = work->data;
+	struct request *r = login->r;
+
+	if (!request_release(r)) {
+		json_object_set_new(r->args, "asking", json_false());
+		json_object_set_new(r->args, "taken", json_boolean(status ==
+		    0 && login->facts.login_with == LOGIN_ACCEPTED));
+	}
+	free(login);
+}
+
+/* One login at a time; what it finds is looked at the next turn. */
+static void
+ask_primary(struct request *r, const struct member *primary)
+{
+	struct login *login = calloc(1, sizeof(*login));
+	char errmsg[ERRMSG_MAX];
+
+	if (login == NULL)
+		return;
+	login->work.data = login;
+	login->r = r;
+	if (conf_split_address(primary->pg_address, "5432", login->pg.host,
+		sizeof(login->pg.host), login->pg.port, sizeof(login->pg.port),
+		errmsg) != 0 ||
+	    password_read(&r->local->conf, login->password,
+		sizeof(login->password), errmsg) != 0 ||
+	    workers_queue(r->local->loop, WORKERS_NETWORK, &login->work,
+		login_run, login_done) != 0) {
+		explicit_bzero(login->password, sizeof(login->password));
+		free(login);
+		return;
+	}
+	r->pending++;
+	json_object_set_new(r->args, "asking", json_true());
+}
+
+/*
+ * Every member has it, but only the server can say that it counts: until then
+ * no standby that connects anew would be let in.
+ */
+static bool
+is_taken(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const struct reign *reign = state_reign(state);
+	const struct member *primary = reign == NULL ? NULL :
+	    state_member(state, reign->primary_id);
+	char text[ERRMSG_MAX];
+
+	/* A witness is let in by no PostgreSQL. */
+	if (primary == NULL || !r->local->conf.has_postgresql ||
+	    json_is_true(json_object_get(r->args, "taken")))
+		return true;
+	if (!json_is_true(json_object_get(r->args, "asking")))
+		ask_primary(r, primary);
+	snprintf(text, sizeof(text), "waiting for PostgreSQL of %s to take "
+	    "the new replication password", primary->name);
+	request_progress(r, text);
+	if (monotime_diff_ms(r->local->now, r->waiting_since) > WATCH_MS) {
+		snprintf(text, sizeof(text), "PostgreSQL of %s does not take "
+		    "the new replication password: a standby that connects "
+		    "anew is not let in", primary->name);
+		finish(r, EXIT_BEGUN_FAILED, text, "failoverctl check says "
+		    "why; it is tried again by itself.");
+	}
+	return false;
+}
+
+/* ---- watching a secret ---- */
+
+static void
+watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
+{
+	const struct secret *secret = &r->local->state.secrets[kind];
+	char text[ERRMSG_MAX];
+
+	if (secret->mark == mark &&
+	    r->membership->secrets.seen >= secret->index) {
+		if (kind == SECRET_PASSWORD && !is_taken(r))
+			return;
+		snprintf(text, sizeof(text), "the new %s is in force",
+		    secret_text(kind));
+		r->waiting = NULL;
+		request_result(r, EXIT_DONE, text, NULL, kind ==
+		    SECRET_SSH_KEY ? json_pack("{s:o}", "authorized_keys",
+		    control_authorized_keys(r->local)) : NULL);
+		return;
+	}
+	/* On a slow disk this node learns of the entry and stores files late. */
+	if (secret->next != mark && secret->mark != mark &&
+	    r->local->state.applied >= entry &&
+	    monotime_diff_ms(r->local->now, r->waiting_since) > 2000) {
+		snprintf(text, sizeof(text), "another new %s was ordered in "
+		    "the meantime", secret_text(kind));
+		finish(r, EXIT_BEGUN_FAILED, text, NULL);
+		return;
+	}
+	snprintf(text, sizeof(text), "handing out the new %s",
+	    secret_text(kind));
+	request_progress(r, text);
+	if (monotime_diff_ms(r->local->now, r->waiting_since) <= WATCH_MS)
+		return;
+	snprintf(text, sizeof(text), "not every member that answers has the "
+	    "new %s yet, or a data directory is being copied; the old one "
+	    "stays in force until then", secret_text(kind));
+	finish(r, EXIT_BEGUN_FAILED, text, "It goes on by itself; "
+	    "failoverctl events shows when it is done.");
+}
+
+static void
+watch(struct request *r)
+{
+	const json_t *rotation = json_object_get(r->args, "rotation");
+	const json_t *members = json_object_get(rotation, "members");
+	json_int_t kind = json_integer_value(json_object_get(rotation,
+	    "kind"));
+	uint64_t entry =
+	    (uint64_t)json_integer_value(json_object_get(rotation, "entry"));
+
+	if (json_is_array(members))
+		watch_keys(r, members, entry);
+	else if (kind >= 0 && kind < SECRET_COUNT)
+		watch_secret(r, (unsigned)kind,
+		    (uint64_t)json_integer_value(
+			json_object_get(rotation, "mark")),
+		    entry);
+	else
+		finish(r, EXIT_BEGUN_FAILED, "outcome unknown", NULL);
+}
+
+void
+control_await_rotation(struct request *r, json_t *rotation)
+{
+	json_object_set(r->args, "rotation", rotation);
+	r->waiting = watch;
+	r->waiting_since = r->local->now;
+}
+
+/* It is agreed upon: the rest is seen from anywhere.  Takes rotation over. */
+static void
+begun(struct request *r, json_t *rotation)
+{
+	if (request_awaits_end(r))
+		control_await_rotation(r, rotation);
+	else
+		request_result(r, EXIT_DONE, "begun; failoverctl events shows "
+		    "when it is done", NULL, json_pack("{s:O}", "rotation",
+		    rotation));
+	json_decref(rotation);
+}
+
+/* ---- a new secret ---- */
+
+struct making {
+	uv_work_t req;
+	struct request *r;
+	struct held_secrets *secrets;
+	struct local *local;
+	char provision_program[CONF_PATH_MAX];
+	struct wire_secret secret;
+	int result;
+	char errmsg[ERRMSG_MAX];
+};
+
+/* By ssh-keygen, in a file of its own. */
+static int
+make_ssh_key(struct making *m)
+{
+	char path[CONF_PATH_MAX + 64], public[CONF_PATH_MAX + 80];
+	char comment[64];
+	const char *argv[] = { m->provision_program, "--make-key", path,
+		comment, NULL };
+	static const char *const env[] = {
+		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
+	};
+	int rc;
+
+	conf_state_path(&m->local->conf, path, sizeof(path),
+	    "secrets/ssh_key.made");
+	snprintf(public, sizeof(public), "%s.pub", path);
+	snprintf(comment, sizeof(comment), "failoverd:%s",
+	    m->local->conf.cluster);
+	unlink(path);
+	unlink(public);
+	rc = child_run(argv, env, NULL, KEYGEN_MS, NULL, 0, m->errmsg);
+	if (rc == 0)
+		rc = file_read_text(public, m->secret.text[0], PEM_MAX,
+		    m->errmsg);
+	if (rc == 0)
+		rc = file_read_text(path, m->secret.text[1], PEM_MAX,
+		    m->errmsg);
+	unlink(path);
+	unlink(public);
+	return rc == 0 ? 0 : -1;
+}
+
+/* And the word of the old CA for it. */
+static int
+make_ca(struct making *m)
+{
+	char key[CONF_PATH_MAX + 64], cert[CONF_PATH_MAX + 64];
+	char old_key[CONF_PATH_MAX + 64], old_cert[CONF_PATH_MAX + 64];
+	int rc = -1;
+
+	conf_state_path(&m->local->conf, key, sizeof(key),
+	    "secrets/ca.key.made");
+	conf_state_path(&m->local->conf, cert, sizeof(cert),
+	    "secrets/ca.crt.made");
+	conf_state_path(&m->local->conf, old_key, sizeof(old_key),
+	    "secrets/ca.key");
+	conf_state_path(&m->local->conf, old_cert, sizeof(old_cert),
+	    "secrets/ca.crt");
+	unlink(key);
+	unlink(cert);
+	if (tls_make_ca(m->local->conf.cluster, key, cert, m->errmsg) == 0 &&
+	    file_read_text(cert, m->secret.text[0], PEM_MAX,
+	    m->errmsg) == 0 && file_read_text(key, m->secret.text[1], PEM_MAX,
+	    m->errmsg) == 0)
+		rc = tls_cross_sign(old_key, old_cert, cert,
+		    m->secret.text[2], m->errmsg);
+	unlink(key);
+	unlink(cert);
+	return rc;
+}
+
+static int
+make_secret(struct making *m)
+{
+	switch (m->secret.kind) {
+	case SECRET_SSH_KEY:
+		return make_ssh_key(m);
+	case SECRET_CA:
+		return make_ca(m);
+	default:
+		return tls_random_secret(m->secret.text[0], m->errmsg);
+	}
+}
+
+static void
+make_run(uv_work_t *req)
+{
+	struct making *m = req->data;
+
+	m->result = make_secret(m);
+	if (m->result == 0)
+		m->result =
+		    secrets_write(&m->local->conf, &m->secret, true, m->errmsg);
+}
+
+static void
+offered(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+	json_t *rotation = json_object_get(r->args, "rotation");
+	json_int_t kind = json_integer_value(json_object_get(rotation,
+	    "kind"));
+
+	r->membership->secrets.made[kind] = false;
+	/* The entry may still stand: the secret is kept until that is known. */
+	if (!effect)
+		secrets_follow(&r->membership->secrets);
+	json_object_set_new(rotation, "entry",
+	    json_integer((json_int_t)r->local->state.applied));
+	if (request_release(r))
+		return;
+	if (effect)
+		begun(r, json_incref(rotation));
+	else
+		request_not_agreed(r, why);
+}
+
+static void
+make_done(uv_work_t *req, int status)
+{
+	struct making *m = req->data;
+	struct request *r = m->r;
+	struct command command;
+	uint8_t kind = m->secret.kind;
+	uint64_t mark = secrets_mark(m->secret.text[0]);
+
+	m->local->now = monotime_now();
+	if (status != 0 || m->result != 0) {
+		m->secrets->made[kind] = false;
+		secrets_follow(m->secrets);
+		if (!request_release(r))
+			request_result(r, EXIT_REFUSED, status != 0 ?
+			    "no worker could be started" : m->errmsg, NULL,
+			    NULL);
+	} else {
+		json_object_set_new(r->args, "rotation", json_pack(
+		    "{s:i,s:I}", "kind", (int)kind, "mark",
+		    (json_int_t)mark));
+		request_new_command(&command, CMD_SECRET);
+		command.u.secret.kind = kind;
+		command.u.secret.change = SECRET_OFFER;
+		command.u.secret.mark = mark;
+		snprintf(command.why, sizeof(command.why), "a new %s is "
+		    "handed out, by order of the operator",
+		    secret_text(kind));
+		raftio_propose(m->local->raftio, &command, offered, r);
+	}
+	explicit_bzero(&m->secret, sizeof(m->secret));
+	free(m);
+}
+
+static void
+rotate_secret(struct request *r, unsigned kind)
+{
+	struct making *m;
+	char text[ERRMSG_MAX];
+
+	if (r->membership->secrets.made[kind] ||
+	    r->membership->secrets.missing) {
+		snprintf(text, sizeof(text), r->membership->secrets.made[kind] ?
+		    "a new %s is being made already" : "the coordinator has "
+		    "not got the present %s itself yet", secret_text(kind));
+		request_result(r, EXIT_REFUSED, text, "Try again in a "
+		    "moment.", NULL);
+		return;
+	}
+	m = calloc(1, sizeof(*m));
+	if (m == NULL) {
+		request_result(r, EXIT_REFUSED, "out of memory", NULL, NULL);
+		return;
+	}
+	m->req.data = m;
+	m->r = r;
+	m->secrets = &r->membership->secrets;
+	m->local = r->local;
+	m->secret.kind = (uint8_t)kind;
+	memcpy(m->provision_program, r->membership->provision_program,
+	    sizeof(m->provision_program));
+	r->pending++;
+	/* A secret that has just come into force is moved out of the way first. */
+	secrets_turn(m->secrets);
+	r->membership->secrets.made[kind] = true;
+	if (workers_queue(r->local->loop, WORKERS_STATE, &m->req, make_run,
+		make_done) != 0)
+		make_done(&m->req, UV_ENOMEM);
+}
+
+/* ---- new keys of nodes ---- */
+
+static bool
+answers(const struct coordinator *coordinator, const struct member *member)
+{
+	const struct local *local = coordinator->local;
+
+	return view_of(&coordinator->view, member->id) != NULL &&
+	    liveness_of(&local->state, &coordinator->view, member->id,
+	    local->now) <= LIVENESS_LATE;
+}
+
+static void	order_next(struct request *r);
+
+static void
+ordered(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+
+	if (request_release(r))
+		return;
+	/* One that is about to get a key anyway is no obstacle. */
+	if (effect || raftio_may_decide(r->local->raftio)) {
+		order_next(r);
+		return;
+	}
+	r->committed = 0;
+	request_not_agreed(r, why);
+}
+
+/* Of one member after another; then the request has begun. */
+static void
+order_next(struct request *r)
+{
+	json_t *members = json_object_get(r->args, "members");
+	const struct member *member;
+	struct command command;
+
+	if (r->committed == json_array_size(members)) {
+		begun(r, json_pack("{s:O,s:I}", "members", members, "entry",
+		    (json_int_t)r->local->state.applied));
+		return;
+	}
+	member = state_member(&r->local->state, (uint32_t)json_integer_value(
+	    json_array_get(members, r->committed++)));
+	if (member == NULL) {
+		order_next(r);
+		return;
+	}
+	request_new_command(&command, CMD_MEMBER_KEY);
+	command.u.key.id = member->id;
+	command.u.key.change = KEY_ORDER;
+	snprintf(command.why, sizeof(command.why), "%s is to get a new key, "
+	    "by order of the operator", member->name);
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, ordered, r);
+}
+
+static void
+rotate_keys(struct request *r)
+{
+	const char *node = request_text_arg(r, "node");
+	json_t *members = json_array();
+	char text[ERRMSG_MAX] = "";
+	uint32_t i;
+
+	for (i = 0; i < r->local->state.member_count; i++) {
+		const struct member *member = &r->local->state.members[i];
+
+		if (node[0] != '\0' && strcmp(node, member->name) != 0)
+			continue;
+		if (answers(r->coordinator, member))
+			json_array_append_new(members,
+			    json_integer(member->id));
+		else
+			snprintf(text, sizeof(text), "the agent of %s does "
+			    "not answer", member->name);
+	}
+	if (json_array_size(members) == 0 || (node[0] == '\0' &&
+	    text[0] != '\0')) {
+		if (text[0] == '\0')
+			snprintf(text, sizeof(text), "\"%.64s\" is not a "
+			    "member", node);
+		json_decref(members);
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
+		    "to see the nodes; with the name of one, only that one "
+		    "gets a new key.", NULL);
+		return;
+	}
+	json_object_set_new(r->args, "members", members);
+	order_next(r);
+}
+
+/* ---- a CA that is kept elsewhere ---- */
+
+bool
+control_rotates_here(const struct request *r)
+{
+	return strcmp(r->cmd, "rotate") == 0 && strcmp(request_text_arg(r,
+	    "what"), "certificate") == 0 &&
+	    certificate_is_external(r->local->conf.state_dir);
+}
+
+static void
+brought(void *arg, const char *error)
+{
+	struct request *r = arg;
+	char text[NAME_MAX_LEN + 96];
+
+	if (request_release(r))
+		return;
+	snprintf(text, sizeof(text),
+	    error == NULL ?
+		"%s uses its new certificate" :
+		"failoverctl rotate certificate %s prints what your CA has to sign.",
+	    r->local->conf.node);
+	if (error == NULL)
+		request_result(r, EXIT_DONE, text, NULL, NULL);
+	else
+		request_result(r, EXIT_REFUSED, error, text, NULL);
+}
+
+/* Without a certificate: what is to be signed.  With one: takes it. */
+static void
+bring_certificate(struct request *r)
+{
+	const char *cert = request_text_arg(r, "certificate");
+	char text[ERRMSG_MAX], csr[PEM_MAX];
+	const char *node = r->local->conf.node;
+
+	if (request_text_arg(r, "node")[0] == '\0') {
+		request_result(r, EXIT_REFUSED, "the CA of this cluster is "
+		    "kept elsewhere, so nobody here can sign", "Name a node: "
+		    "failoverctl rotate certificate NODE prints what your CA "
+		    "has to sign for it.", NULL);
+		return;
+	}
+	if (request_is_for_another(r))
+		return;
+	if (cert[0] != '\0') {
+		r->pending++;
+		certificate_bring(
+		    &r->membership->certificate, cert, brought, r);
+		return;
+	}
+	if (certificate_request(&r->membership->certificate, csr, text) != 0) {
+		request_result(r, EXIT_REFUSED, text, NULL, NULL);
+		return;
+	}
+	snprintf(text, sizeof(text), "your CA has to sign this for %s", node);
+	request_result(
+	    r, EXIT_DONE, text, NULL, json_pack("{s:s}", "request", csr));
+}
+
+void
+control_rotate(struct request *r)
+{
+	const char *what = request_text_arg(r, "what");
+	char text[ERRMSG_MAX];
+	unsigned kind;
+
+	if (control_rotates_here(r)) {
+		bring_certificate(r);
+		return;
+	}
+	if (json_object_get(r->args, "certificate") != NULL) {
+		request_result(r, EXIT_REFUSED, "this cluster signs its "
+		    "certificates itself", "Leave --certificate out.", NULL);
+		return;
+	}
+	if (strcmp(what, "ca") == 0 &&
+	    certificate_is_external(r->local->conf.state_dir)) {
+		request_result(r, EXIT_REFUSED, "the CA of this cluster is "
+		    "kept elsewhere, so nobody here can exchange it", NULL,
+		    NULL);
+		return;
+	}
+	if (strcmp(what, "certificate") == 0) {
+		rotate_keys(r);
+		return;
+	}
+	for (kind = 0; kind < SECRET_COUNT; kind++)
+		if (strcmp(what, secret_name(kind)) == 0)
+			break;
+	if (kind < SECRET_COUNT && request_text_arg(r, "node")[0] == '\0') {
+		rotate_secret(r, kind);
+		return;
+	}
+	snprintf(text, sizeof(text), kind < SECRET_COUNT ? "the %s is the "
+	    "same on every node" : "there is no \"%.64s\" to be changed",
+	    kind < SECRET_COUNT ? secret_text(kind) : what);
+	request_result(r, EXIT_REFUSED, text, kind < SECRET_COUNT ?
+	    "Leave the node out." : "It is one of certificate, ca, "
+	    "replication-password and ssh-key.", NULL);
+}
+
+/* ---- a coordinator that lacks some ---- */
+
+/* The answer is that they are on their way: never in these words. */
+void
+control_secrets(struct request *r)
+{
+	const struct member *member = state_member_named(&r->local->state,
+	    r->remote_node);
+
+	if (member == NULL || member->id != local_coordinator(r->local)) {
+		request_result(r, EXIT_REFUSED, "secrets are sent to a "
+		    "coordinator that lacks them, and to nobody else", NULL,
+		    NULL);
+		return;
+	}
+	secrets_send(&r->membership->secrets, member);
+	request_result(r, EXIT_DONE, "", NULL, NULL);
+}

@@ -1,0 +1,72 @@
+/*
+ * control_status.c - the commands that only look: status, explain, curves.
+ */
+#include <stdio.h>
+
+#include "../control_internal.h"
+#include "net/control.h"
+#include "status/curves_keep.h"
+#include "status/explain.h"
+#include "status/status.h"
+
+void
+control_status(struct request *r)
+{
+	int exit_status = EXIT_CANNOT_TELL;
+	json_t *data = status_json(r->parts, &exit_status);
+	char text[NAME_MAX_LEN + 80];
+
+	if (data == NULL)
+		request_not_member(r);
+	else if (json_is_true(json_object_get(data, "stale"))) {
+		snprintf(text, sizeof(text), "no coordinator answers; this "
+		    "is what %s itself knows.", r->local->conf.node);
+		request_result(r, exit_status, text, NULL, data);
+	} else {
+		if (request_flag_arg(r, "verbose"))
+			json_object_set_new(data, "next",
+			    explain_next(r->coordinator, false));
+		request_result(r, exit_status, json_string_value(
+		    json_object_get(data, "health")), NULL, data);
+	}
+}
+
+void
+control_explain(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const char *node = request_text_arg(r, "node");
+	const struct member *member = state_member_named(state, node);
+	char text[ERRMSG_MAX] = "";
+	json_t *data, *next;
+
+	if (node[0] != '\0' && member == NULL) {
+		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
+		    node);
+		request_result(r, EXIT_REFUSED, text,
+		    "Run failoverctl status to see the names.", NULL);
+		return;
+	}
+	data = explain_json(r->coordinator, member != NULL ? member->id : 0);
+	if (data == NULL)
+		request_result(r, EXIT_CANNOT_TELL,
+		    "this node is not a member of a cluster yet", NULL, NULL);
+	else {
+		/* The answer first, then the reasons. */
+		if (member == NULL && state_phase(state) >= REIGN_OPEN) {
+			next = explain_next(r->coordinator, true);
+			snprintf(text, sizeof(text), "If %s died now: %s.",
+			    state_name(state_reign(state)->primary_id, state),
+			    json_string_value(json_object_get(next, "text")));
+			json_decref(next);
+		}
+		request_result(r, EXIT_DONE, text, NULL, data);
+	}
+}
+
+void
+control_curves(struct request *r)
+{
+	request_result(r, EXIT_DONE, "", NULL, curve_keeper_json(r->parts->curves,
+	    json_number_of(r->args, "minutes")));
+}

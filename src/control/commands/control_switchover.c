@@ -1,0 +1,438 @@
+/*
+ * control_switchover.c - another primary, because somebody asks for it.
+ *
+ * Says what would happen, what is in the way and what would be lost; then
+ * proposes the job.  Decides nothing about who may be promoted: core/decide.c.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "../control_internal.h"
+#include "../control_losses.h"
+#include "check/check_tls.h"
+#include "core/damage.h"
+#include "core/liveness.h"
+#include "core/primary_health.h"
+#include "core/reach.h"
+#include "core/shorten.h"
+#include "net/control.h"
+#include "status/explain.h"
+
+#define AHEAD_MAX_S	(30 * 24 * 3600)
+
+static bool
+finds_primary_well(const struct request *r)
+{
+	return primary_is_well(&r->local->state, &r->coordinator->view,
+	    r->local->now);
+}
+
+/* 0 and target, or the request has been refused. */
+static int
+resolve_target(struct request *r, uint32_t *target)
+{
+	const struct state *state = &r->local->state;
+	const struct reign *reign = state_reign(state);
+	const char *node = request_text_arg(r, "node");
+	const char *hint = "Run failoverctl status to see the nodes.";
+	const struct member *member;
+	char text[ERRMSG_MAX];
+
+	*target = 0;
+	if (reign == NULL) {
+		request_result(r, EXIT_CANNOT_TELL,
+		    "this node is not a member of a cluster yet", NULL, NULL);
+		return -1;
+	}
+	if (node[0] == '\0')
+		return 0;
+	member = state_member_named(state, node);
+	if (member == NULL)
+		snprintf(text, sizeof(text), "\"%.64s\" is not a member of "
+		    "cluster \"%s\"", node, state->cluster);
+	else if (!member->has_data)
+		snprintf(text, sizeof(text), "%s is a witness and holds no "
+		    "data", node);
+	else if (member->id == reign->primary_id &&
+	    state_phase(state) == REIGN_OPEN)
+		snprintf(text, sizeof(text), "%s is the primary already",
+		    node);
+	else if (member->phase != MEMBER_READY)
+		snprintf(text, sizeof(text), "%s is still being cloned",
+		    node);
+	else if (member->maintenance_us != 0) {
+		snprintf(text, sizeof(text), "%s is in maintenance; end that "
+		    "with \"failoverctl maintenance %s off\"", node, node);
+		hint = NULL;
+	} else if (member->no_failover) {
+		snprintf(text, sizeof(text), "%s is tagged no_failover; end "
+		    "that with \"failoverctl set %s no_failover=off\"", node,
+		    node);
+		hint = NULL;
+	} else {
+		*target = member->id;
+		return 0;
+	}
+	request_result(r, EXIT_REFUSED, text, hint, NULL);
+	return -1;
+}
+
+/* What the last one like it has cost, as its own record says. */
+static void
+add_estimate(const struct state *state, bool switchover, char *text,
+    size_t size)
+{
+	size_t len = strlen(text);
+	uint32_t i, outage;
+
+	for (i = state->reign_count; i > 0; i--) {
+		const struct record *record = &state->reigns[i - 1].record;
+		bool was = record->cause == CAUSE_SWITCHOVER;
+
+		outage = record_outage_ms(record);
+		if (was != switchover || outage == MS_UNKNOWN ||
+		    record->cause == CAUSE_FOUNDED)
+			continue;
+		snprintf(text + len, size - len, "; the last one took %u ms "
+		    "until the first commit", outage);
+		return;
+	}
+	snprintf(text + len, size - len, "; how long it takes "
+	    "has not been measured here yet");
+}
+
+/* Whom it would end: that is known only when it comes to it. */
+static void
+add_pause(const struct coordinator *coordinator, char *text, size_t size)
+{
+	const struct local *local = coordinator->local;
+	long long wait_ms = local->state.settings.pause_wait_ms;
+	size_t len = strlen(text);
+	uint32_t i;
+
+	for (i = 0; i < local->state.member_count && wait_ms > 0; i++) {
+		const struct hearing *hearing = view_of(&coordinator->view,
+		    local->state.members[i].id);
+
+		if (hearing == NULL || !hearing->report.has_poolers)
+			continue;
+		snprintf(text + len, size - len, "; transactions behind "
+		    "PgBouncer have %lld ms to end before, the others go on "
+		    "meanwhile", wait_ms);
+		return;
+	}
+}
+
+/* 0 = at once; -1: not a time to come, and the request has its answer. */
+static int64_t
+time_arg(struct request *r)
+{
+	int64_t at_us = json_integer_value(json_object_get(r->args, "at"));
+	int64_t now_us = clock_wall_us();
+
+	/* A time that has come while the losses were checked is still good. */
+	if (at_us == 0 || r->losses.inventories != NULL || (at_us > now_us &&
+	    at_us - now_us <= (int64_t)AHEAD_MAX_S * 1000000))
+		return at_us;
+	request_result(r, EXIT_REFUSED, "the time must be one to come, within "
+	    "30 days", NULL, NULL);
+	return -1;
+}
+
+/* Why nobody can switch over to it now; "" = it can take over. */
+static void
+say_hindrance(const struct coordinator *coordinator, uint32_t target,
+    bool at_once, char *text, char *hint, size_t hint_size)
+{
+	const struct local *local = coordinator->local;
+	const struct hearing *there = view_of(&coordinator->view, target);
+	const char *name = state_name(target, &local->state);
+
+	snprintf(hint, hint_size, "Run failoverctl status to see why.");
+	text[0] = '\0';
+	if (target == 0)
+		snprintf(text, ERRMSG_MAX, "no standby is streaming, there "
+		    "is nobody to switch over to");
+	else if (there == NULL || liveness_of(&local->state, &coordinator->view,
+	    target, local->now) > LIVENESS_LATE)
+		snprintf(text, ERRMSG_MAX, "the agent of %s is not heard",
+		    name);
+	else if (damage_is_reported(&there->report))
+		snprintf(text, ERRMSG_MAX, "%s cannot take over: %.200s", name,
+		    there->report.more.health.damage_text);
+	else if (!there->report.receiver_streaming)
+		snprintf(text, ERRMSG_MAX, "%s does not stream from the "
+		    "primary", name);
+	else if (!space_takes_wal(&there->report.space[SPACE_WAL],
+	    there->report.wal_needed))
+		snprintf(text, ERRMSG_MAX, "the disk of %s has no room for "
+		    "WAL", name);
+	else if (there->report.replay_paused == REPLAY_NEEDS_RESTART &&
+	    at_once) {
+		shorten_format(text, ERRMSG_MAX, "%s cannot take over yet: %s",
+		    name, there->report.message);
+		snprintf(hint, hint_size, "That follows by itself; or run "
+		    "failoverctl restart %s now.", name);
+	}
+}
+
+/* Clients would have no primary, while another standby could be theirs. */
+static void
+say_unreached(struct coordinator *coordinator, uint32_t target, char *text,
+    char *hint, size_t hint_size)
+{
+	const struct local *local = coordinator->local;
+	const char *name = state_name(target, &local->state);
+	char problem[TEXT_MAX_LEN + 1];
+	struct decide_input input;
+	uint32_t other;
+
+	coordinator_input(coordinator, &input);
+	other = decide_successor(&input);
+	if (reach_is_settled(&local->state, &coordinator->view, target,
+	    local->now) || other == 0 || !reach_is_settled(&local->state,
+	    &coordinator->view, other, local->now))
+		return;
+	snprintf(text, ERRMSG_MAX, "clients cannot reach %s: %s", name,
+	    reach_problem(&local->state, &coordinator->view, target, local->now,
+	    problem));
+	snprintf(hint, hint_size, "Run failoverctl switchover %s, or add "
+	    "--force.", state_name(other, &local->state));
+}
+
+/* No standby could follow a primary that cannot serve the required TLS. */
+static void
+say_tls_failure(const struct request *r, uint32_t target, char *text, char *hint,
+    size_t hint_size)
+{
+	const char *name = state_name(target, &r->local->state);
+	const char *failure = check_tls_failure(r->parts->checker, name);
+
+	if (failure == NULL)
+		return;
+	shorten_format(text, ERRMSG_MAX, "%s cannot take over: %s", name, failure);
+	snprintf(hint, hint_size, "Correct that and wait until failoverctl status "
+	    "stops warning, or name another node.");
+}
+
+static void
+preview_switchover(struct request *r, uint32_t target, const struct trace *trace)
+{
+	const struct state *state = &r->local->state;
+	const struct report *there = &view_of(&r->coordinator->view,
+	    target)->report;
+	char text[ERRMSG_MAX];
+
+	snprintf(text, sizeof(text), "would be a switchover from %s to %s: "
+	    "checkpoints, clean stop, promotion; %s has %llu bytes of WAL to "
+	    "replay; nothing was changed",
+	    state_name(state_reign(state)->primary_id, state),
+	    state_name(target, state), state_name(target, state),
+	    (unsigned long long)(lsn_max(there->receive_lsn,
+	    there->replay_lsn).value - there->replay_lsn.value));
+	add_estimate(state, true, text, sizeof(text));
+	add_pause(r->coordinator, text, sizeof(text));
+	request_answer_dry_run(r, text, control_trace(trace));
+}
+
+/* again: the command, which is run once more when the losses are known. */
+static void
+do_switchover(struct request *r, uint32_t target,
+    void (*again)(struct request *))
+{
+	const struct reign *reign = state_reign(&r->local->state);
+	struct decide_input input;
+	struct command command;
+	struct trace trace;
+	char text[ERRMSG_MAX], hint[NAME_MAX_LEN + 96];
+	char named[NAME_MAX_LEN + 1] = "";
+	int64_t at_us = time_arg(r);
+
+	if (at_us < 0)
+		return;
+	trace_reset(&trace);
+	if (target != 0)
+		snprintf(named, sizeof(named), "%s", state_name(target,
+		    &r->local->state));
+	else {
+		coordinator_input(r->coordinator, &input);
+		target = decide_successor(&input);
+		trace_add(&trace, "best standby: %s", state_name(target,
+		    &r->local->state));
+	}
+	say_hindrance(r->coordinator, target, at_us == 0, text, hint,
+	    sizeof(hint));
+	if (text[0] == '\0' && at_us == 0 && !request_flag_arg(r, "force"))
+		say_unreached(r->coordinator, target, text, hint, sizeof(hint));
+	if (text[0] == '\0' && at_us == 0 && !request_flag_arg(r, "force"))
+		say_tls_failure(r, target, text, hint, sizeof(hint));
+	if (text[0] != '\0') {
+		request_result(r, EXIT_REFUSED, text, hint,
+		    control_trace(&trace));
+		return;
+	}
+	if (request_awaits_losses(r, at_us != 0 ? LOSSES_SCHEDULED :
+	    LOSSES_SWITCHOVER, named[0] != '\0' ? target : 0, again))
+		return;
+	if (request_flag_arg(r, "dry_run")) {
+		preview_switchover(r, target, &trace);
+		return;
+	}
+	request_announce_losses(r);
+	request_new_command(&command, CMD_JOB_START);
+	command.u.job.kind = JOB_SWITCHOVER;
+	command.u.job.step = JOB_STEP_PREPARE;
+	command.u.job.member_id = target;
+	command.u.job.at_us = at_us;
+	command.u.job.alone = request_flag_arg(r, "force");
+	memcpy(command.u.job.name, named, sizeof(named));
+	snprintf(command.u.job.text, sizeof(command.u.job.text), at_us != 0 ?
+	    "waits for its time" : "checkpoints on %s and %s",
+	    state_name(reign->primary_id, &r->local->state),
+	    state_name(target, &r->local->state));
+	snprintf(command.why, sizeof(command.why), "switchover from %s to %s "
+	    "%s", state_name(reign->primary_id, &r->local->state),
+	    state_name(target, &r->local->state), at_us != 0 ?
+	    "ordered for later" : "begun");
+	request_start_job(r, &command);
+}
+
+/* Says what --accept-data-loss would do, and what it would cost. */
+static void
+refuse_failover(struct request *r, const struct decide_input *input,
+    uint32_t target, struct trace *trace)
+{
+	char text[ERRMSG_MAX], hint[ERRMSG_MAX], loss[TEXT_MAX_LEN + 1];
+	uint32_t best = explain_loss(input, target, loss);
+
+	if (best == 0) {
+		request_result(r, EXIT_REFUSED, "no node that answers has "
+		    "data that could be promoted, whatever may be lost",
+		    "Read the reasons above; start the nodes that are "
+		    "missing.", control_trace(trace));
+		return;
+	}
+	snprintf(text, sizeof(text), "no node that answers can be promoted "
+	    "without risking acknowledged commits; with data loss %s could: "
+	    "%s", state_name(best, &r->local->state), loss);
+	snprintf(hint, sizeof(hint), "Start the nodes that are missing; if "
+	    "they are lost for good, add --accept-data-loss.");
+	request_result(r, EXIT_REFUSED, text, hint, control_trace(trace));
+}
+
+static void
+do_failover(struct request *r, uint32_t target)
+{
+	struct decide_input input;
+	struct command command;
+	struct trace trace;
+	bool accept = request_flag_arg(r, "accept_data_loss");
+	char text[ERRMSG_MAX];
+	uint32_t best;
+
+	trace_reset(&trace);
+	coordinator_input(r->coordinator, &input);
+	best = decide_dry_run(&input, target, accept, &trace);
+	if (best == 0) {
+		refuse_failover(r, &input, target, &trace);
+		return;
+	}
+	(void)request_awaits_losses(r, LOSSES_FAILOVER, best, NULL);
+	if (request_flag_arg(r, "dry_run")) {
+		snprintf(text, sizeof(text), "would be a failover: %s would "
+		    "be promoted; nothing was changed",
+		    state_name(best, &r->local->state));
+		add_estimate(&r->local->state, false, text, sizeof(text));
+		request_answer_dry_run(r, text, control_trace(&trace));
+		return;
+	}
+	request_announce_losses(r);
+	request_new_command(&command, CMD_JOB_START);
+	command.u.job.kind = JOB_FAILOVER;
+	command.u.job.step = JOB_STEP_SEAL;
+	command.u.job.member_id = target;
+	command.u.job.accept_data_loss = accept;
+	snprintf(command.u.job.text, sizeof(command.u.job.text),
+	    "failover ordered");
+	snprintf(command.why, sizeof(command.why), "failover ordered by the "
+	    "operator%s", accept ? ", data loss accepted" : "");
+	request_start_job(r, &command);
+}
+
+void
+control_switchover(struct request *r)
+{
+	uint32_t target;
+
+	if (resolve_target(r, &target) != 0)
+		return;
+	if (!finds_primary_well(r)) {
+		request_result(r, EXIT_REFUSED, "the primary is not well: a "
+		    "switchover needs it to stop cleanly",
+		    "Run failoverctl failover instead.", NULL);
+		return;
+	}
+	do_switchover(r, target, control_switchover);
+}
+
+/* Whoever has just seen its host die is told why that is not believed yet. */
+static void
+refuse_while_well(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const struct view *view = &r->coordinator->view;
+	uint32_t primary = state_reign(state)->primary_id;
+	char text[ERRMSG_MAX];
+
+	if (liveness_of(state, view, primary, r->local->now) ==
+	    LIVENESS_FRESH) {
+		request_result(r, EXIT_REFUSED, "the primary is well: it "
+		    "answers and holds its lease", "Run failoverctl "
+		    "switchover instead.", NULL);
+		return;
+	}
+	snprintf(text, sizeof(text), "the primary is well as far as is known: "
+	    "its agent has been silent for %lld ms, and counts as lost after "
+	    "%lld ms", (long long)monotime_diff_ms(r->local->now,
+	    view_of(view, primary)->at), (long long)state->settings.detect_ms);
+	request_result(r, EXIT_REFUSED, text, "Try again in a moment.", NULL);
+}
+
+/* The primary may still let clients into its other databases. */
+static bool
+finds_primary_faulty(const struct request *r)
+{
+	const struct hearing *primary = view_of(&r->coordinator->view,
+	    state_reign(&r->local->state)->primary_id);
+
+	return primary != NULL && (damage_is_reported(&primary->report) ||
+	    primary->report.more.clients == CLIENTS_REFUSED);
+}
+
+void
+control_failover(struct request *r)
+{
+	uint32_t target;
+
+	if (resolve_target(r, &target) != 0)
+		return;
+	if (finds_primary_well(r) && !finds_primary_faulty(r)) {
+		refuse_while_well(r);
+		return;
+	}
+	do_failover(r, target);
+}
+
+void
+control_promote(struct request *r)
+{
+	uint32_t target;
+
+	if (resolve_target(r, &target) != 0)
+		return;
+	if (finds_primary_well(r) ||
+	    json_object_get(r->args, "at") != NULL)
+		do_switchover(r, target, control_promote);
+	else
+		do_failover(r, target);
+}

@@ -1,0 +1,131 @@
+/*
+ * control_tag.c - the tags of members, set and shown.
+ *
+ * What is allowed is tags.c's to say; here it is asked for, agreed upon, and
+ * the operator told what follows from it.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "../control_internal.h"
+#include "core/tags.h"
+#include "net/control.h"
+
+/* By the tags alone: do enough standbys acknowledge commits? */
+static bool
+enough_acknowledge(const struct state *state)
+{
+	const struct reign *reign = state_reign(state);
+	int64_t count = 0;
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++)
+		count += state->members[i].has_data &&
+		    state->members[i].id != reign->primary_id &&
+		    tag_may_acknowledge(&state->members[i]);
+	return state->settings.durability == DURABILITY_ASYNC ||
+	    count >= state->settings.sync_standbys;
+}
+
+static const char *
+consequence(const struct state *state, unsigned tag, int64_t value)
+{
+	if (value != 0 && (tag == TAG_NO_SYNC || tag == TAG_APPLY_DELAY) &&
+	    !enough_acknowledge(state))
+		return "Commits are not replicated synchronously from now on, "
+		    "and no failover happens by itself: too few standbys "
+		    "without that tag are left.";
+	if (value != 0 && tag == TAG_UPSTREAM)
+		return "It goes there once no commit waits for it; "
+		    "failoverctl status shows when.";
+	return NULL;
+}
+
+/* The node that was named, else the one whose agent was asked. */
+static const struct member *
+member_asked(struct request *r)
+{
+	const char *node = request_text_arg(r, "node");
+
+	if (node[0] == '\0')
+		node = r->remote_node[0] != '\0' ? r->remote_node :
+		    r->local->conf.node;
+	return state_member_named(&r->local->state, node);
+}
+
+static void
+tagged(void *arg, bool effect, const char *why)
+{
+	struct request *r = arg;
+	const struct state *state = &r->local->state;
+	const struct member *member;
+	char text[ERRMSG_MAX], value[TAG_TEXT_MAX];
+	unsigned tag = tag_find(request_text_arg(r, "tag"));
+
+	if (request_release(r))
+		return;
+	member = member_asked(r);
+	if (!effect || member == NULL) {
+		request_not_agreed(r, why);
+		return;
+	}
+	snprintf(text, sizeof(text), "%s: %s is now %s", member->name,
+	    tag_name(tag), tag_format(state, tag, tag_value(member, tag),
+	    value));
+	request_result(r, EXIT_DONE, text, consequence(state, tag,
+	    tag_value(member, tag)), NULL);
+}
+
+static void
+propose(struct request *r, const struct member *member, unsigned tag,
+    int64_t value)
+{
+	struct command command;
+	char text[TAG_TEXT_MAX];
+
+	request_new_command(&command, CMD_MEMBER_TAG);
+	command.u.tag.id = member->id;
+	command.u.tag.tag = (uint8_t)tag;
+	command.u.tag.value = value;
+	snprintf(command.why, sizeof(command.why), "tag %s of %s is now %s",
+	    tag_name(tag), member->name, tag_format(&r->local->state, tag,
+	    value, text));
+	r->pending++;
+	raftio_propose(r->local->raftio, &command, tagged, r);
+}
+
+void
+control_tag(struct request *r)
+{
+	const struct state *state = &r->local->state;
+	const struct member *member = member_asked(r);
+	unsigned tag = tag_find(request_text_arg(r, "tag"));
+	char errmsg[ERRMSG_MAX];
+	int64_t value;
+
+	if (member == NULL) {
+		snprintf(errmsg, sizeof(errmsg), "\"%.64s\" is not a member",
+		    request_text_arg(r, "node"));
+		request_result(r, EXIT_REFUSED, errmsg, "Run failoverctl "
+		    "status to see the names.", NULL);
+		return;
+	}
+	if (tag == TAG_COUNT) {
+		snprintf(errmsg, sizeof(errmsg), "there is no tag \"%.64s\"",
+		    request_text_arg(r, "tag"));
+		request_result(r, EXIT_REFUSED, errmsg, "Run failoverctl set "
+		    "--help for the list.", NULL);
+		return;
+	}
+	if (tag_parse(state, tag, request_text_arg(r, "value"), &value,
+	    errmsg) != 0 || tag_check(state, member->id, tag, value,
+	    errmsg) != 0) {
+		request_result(r, EXIT_REFUSED, errmsg, NULL, NULL);
+		return;
+	}
+	if (tag_value(member, tag) == value) {
+		request_result(r, EXIT_DONE, "nothing to change", NULL, NULL);
+		return;
+	}
+	propose(r, member, tag, value);
+}

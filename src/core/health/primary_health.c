@@ -1,0 +1,61 @@
+/*
+ * primary_health.c - is the primary well?
+ */
+#include "core/primary_health.h"
+
+#include "core/liveness.h"
+
+enum primary_health
+primary_health_reported(const struct report *report, uint64_t epoch)
+{
+	if (report->pg_state != PG_RUNNING ||
+	    report->pg_role != PG_ROLE_PRIMARY)
+		return PRIMARY_NOT_WRITING;
+	if (report->lease_epoch != epoch)
+		return PRIMARY_NO_LEASE;
+	return report->gated ? PRIMARY_GATED : PRIMARY_WELL;
+}
+
+/*
+ * Late is not lost; but where a majority misses the primary sooner than
+ * `detect`, an automatic failover begins, and nobody is told that all is well.
+ */
+static bool
+is_unheard(const struct state *state, const struct view *view, monotime_t now)
+{
+	enum liveness liveness = liveness_of(state, view,
+	    state_reign(state)->primary_id, now);
+	struct primary_evidence evidence;
+
+	if (liveness != LIVENESS_LATE)
+		return liveness != LIVENESS_FRESH;
+	liveness_primary(state, view, now, &evidence);
+	return evidence.unheard && evidence.majority_silent;
+}
+
+enum primary_health
+primary_health(const struct state *state, const struct view *view,
+    monotime_t now)
+{
+	const struct reign *reign = state_reign(state);
+	const struct report *report;
+	enum primary_health health;
+
+	if (reign == NULL || state_phase(state) == REIGN_SEALING)
+		return PRIMARY_NONE;
+	if (state_phase(state) == REIGN_PROMOTING)
+		return PRIMARY_PROMOTING;
+	if (is_unheard(state, view, now))
+		return PRIMARY_UNHEARD;
+	report = &view_of(view, reign->primary_id)->report;
+	health = primary_health_reported(report, reign->epoch);
+	return health == PRIMARY_WELL && report->more.health.barred ?
+	    PRIMARY_BARRED : health;
+}
+
+bool
+primary_is_well(const struct state *state, const struct view *view,
+    monotime_t now)
+{
+	return primary_health(state, view, now) == PRIMARY_WELL;
+}

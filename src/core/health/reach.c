@@ -1,0 +1,441 @@
+/*
+ * reach.c - can clients reach a PostgreSQL?
+ */
+#include "core/reach.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/damage.h"
+#include "core/liveness.h"
+#include "core/mutant.h"
+#include "core/shorten.h"
+
+/* ---- of one agent ---- */
+
+static struct reach_look *
+look_of(struct reach_log *log, uint32_t member_id)
+{
+	uint32_t i;
+
+	for (i = 0; i < MEMBERS_MAX; i++)
+		if (log->looks[i].member_id == member_id)
+			return &log->looks[i];
+	return NULL;
+}
+
+static struct reach_look *
+begin_look(struct reach_log *log, uint32_t member_id)
+{
+	struct reach_look *look = look_of(log, member_id);
+
+	if (look != NULL || (look = look_of(log, 0)) == NULL)
+		return look;
+	memset(look, 0, sizeof(*look));
+	look->member_id = member_id;
+	look->at = monotime_never();
+	return look;
+}
+
+static bool
+is_doubtful(const struct reach_look *look)
+{
+	return look->vain > 0 && look->vain < REACH_VAIN;
+}
+
+int64_t
+reach_pause_ms(const struct reach_log *log)
+{
+	int64_t pause_ms = REACH_CALM_MS;
+	uint32_t i;
+
+	for (i = 0; i < MEMBERS_MAX; i++) {
+		const struct reach_look *look = &log->looks[i];
+
+		if (is_doubtful(look) || look->suspect)
+			return REACH_DOUBT_MS;
+		if (look->member_id != 0 && look->reach == REACH_UNKNOWN)
+			pause_ms = REACH_LOOK_MS;
+	}
+	return pause_ms;
+}
+
+static bool
+is_sooner(const struct reach_log *log, const struct reach_look *a,
+    const struct reach_look *b)
+{
+	bool a_now = is_doubtful(a) && monotime_before(a->vain_since,
+	    log->answered);
+	bool b_now = is_doubtful(b) && monotime_before(b->vain_since,
+	    log->answered);
+
+	if (a_now != b_now)
+		return a_now;
+	if (a->suspect != b->suspect)
+		return a->suspect;
+	return monotime_is_never(b->at) ? false : monotime_is_never(a->at) ||
+	    monotime_before(a->at, b->at);
+}
+
+uint32_t
+reach_next(struct reach_log *log, const struct state *state, uint32_t self)
+{
+	const struct reach_look *best = NULL, *look;
+	const struct member *member;
+	uint32_t i;
+
+	for (i = 0; i < MEMBERS_MAX; i++)
+		if (log->looks[i].member_id != 0 && state_member(state,
+		    log->looks[i].member_id) == NULL)
+			memset(&log->looks[i], 0, sizeof(log->looks[i]));
+	for (i = 0; i < state->member_count; i++) {
+		member = &state->members[i];
+		if (member->id == self || !member->has_data ||
+		    member->phase != MEMBER_READY ||
+		    member->pg_address[0] == '\0')
+			continue;
+		look = begin_look(log, member->id);
+		if (look != NULL && (best == NULL || is_sooner(log, look, best)))
+			best = look;
+	}
+	return best != NULL ? best->member_id : 0;
+}
+
+bool
+reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
+    bool calm, monotime_t now)
+{
+	struct reach_look *look = look_of(log, member_id);
+	uint8_t before;
+
+	if (look == NULL || member_id == 0)
+		return false;
+	before = look->reach;
+	look->at = now;
+	look->suspect = false;
+	if (answer == PORT_ANSWERS) {
+		look->reach = REACH_ANSWERS;
+		look->vain = 0;
+		log->answered = now;
+		return before != look->reach;
+	}
+	if (answer == PORT_NOT_TRIED || (!calm && !RULE_OFF("reach-calm")))
+		return false;
+	if (look->vain == 0)
+		look->vain_since = now;
+	if (look->vain < REACH_VAIN)
+		look->vain++;
+	if (look->vain < REACH_VAIN || look->reach == REACH_NOT)
+		return false;
+	/* Whoever answered since then was another one. */
+	look->reach = monotime_before(look->vain_since, log->answered) ||
+	    RULE_OFF("reach-blind") ? REACH_NOT : REACH_BLIND;
+	return before != look->reach;
+}
+
+void
+reach_tell(const struct reach_log *log, monotime_t now,
+    struct report_more *more)
+{
+	uint32_t i;
+
+	more->sight_count = 0;
+	for (i = 0; i < MEMBERS_MAX; i++) {
+		struct sight *sight = &more->sights[more->sight_count];
+
+		if (log->looks[i].reach == REACH_UNKNOWN ||
+		    (log->looks[i].reach == REACH_ANSWERS && monotime_diff_ms(
+		    now, log->looks[i].at) >= REACH_FADES_MS))
+			continue;
+		sight->member_id = log->looks[i].member_id;
+		sight->reach = log->looks[i].reach;
+		more->sight_count++;
+	}
+}
+
+/* ---- of the coordinator ---- */
+
+static uint8_t
+reach_from(const struct report *report, uint32_t member_id)
+{
+	uint32_t i;
+
+	for (i = 0; i < report->more.sight_count; i++)
+		if (report->more.sights[i].member_id == member_id)
+			return report->more.sights[i].reach;
+	return REACH_UNKNOWN;
+}
+
+/* Who says so, "n1, n3"; and how many do.  Only those that are heard now. */
+static uint32_t
+say_so(const struct state *state, const struct view *view, monotime_t now,
+    uint32_t member_id, uint8_t reach, char *names, size_t size)
+{
+	const struct hearing *hearing;
+	uint32_t i, count = 0;
+	size_t len = 0;
+
+	if (size > 0)
+		names[0] = '\0';
+	for (i = 0; i < state->member_count; i++) {
+		const struct member *member = &state->members[i];
+
+		hearing = view_of(view, member->id);
+		if (member->id == member_id || hearing == NULL ||
+		    liveness_of(state, view, member->id, now) >
+		    LIVENESS_LATE ||
+		    reach_from(&hearing->report, member_id) != reach)
+			continue;
+		if (len < size)
+			len += (size_t)snprintf(names + len, size - len,
+			    "%s%s", count > 0 ? ", " : "", member->name);
+		count++;
+	}
+	return count;
+}
+
+bool
+reach_port_answers(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now)
+{
+	return say_so(state, view, now, member_id, REACH_ANSWERS, NULL, 0) >
+	    0 || say_so(state, view, now, member_id, REACH_NOT, NULL, 0) == 0;
+}
+
+static bool
+refuses_clients(const struct view *view, uint32_t member_id)
+{
+	const struct hearing *hearing = view_of(view, member_id);
+
+	return hearing != NULL && (damage_is_reported(&hearing->report) ||
+	    hearing->report.more.clients == CLIENTS_REFUSED);
+}
+
+bool
+reach_is_given(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now)
+{
+	return !refuses_clients(view, member_id) &&
+	    reach_port_answers(state, view, member_id, now);
+}
+
+/* Every agent has had its turn by then, in clusters of the usual size. */
+#define SETTLED_MS	(5 * (int64_t)REACH_LOOK_MS)
+
+bool
+reach_is_settled(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now)
+{
+	const struct hearing *hearing = view_of(view, member_id);
+
+	if (refuses_clients(view, member_id))
+		return false;
+	return hearing == NULL ||
+	    monotime_is_never(hearing->running_since) ||
+	    monotime_diff_ms(now, hearing->running_since) < SETTLED_MS ||
+	    reach_port_answers(state, view, member_id, now);
+}
+
+/* Since when does nothing come to that standby, or nothing from it? */
+static monotime_t
+stopped_since(const struct hearing *standby)
+{
+	return !monotime_is_never(standby->unhealthy_since) ?
+	    standby->unhealthy_since : standby->stalled_since;
+}
+
+/*
+ * Is it a standby that is well, whose agent hears the primary's?  Where agents
+ * are silent it may be the link, or the host.
+ */
+static bool
+hears_primary(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now)
+{
+	const struct hearing *hearing = view_of(view, member_id);
+
+	return hearing != NULL && member_id != state_reign(state)->primary_id &&
+	    liveness_of(state, view, member_id, now) <= LIVENESS_LATE &&
+	    hearing->report.pg_role == PG_ROLE_STANDBY &&
+	    hearing->report.pg_state == PG_RUNNING &&
+	    hearing->report.primary_silence_ms <=
+	    (uint64_t)(3 * state->settings.heartbeat_ms);
+}
+
+/* Not for a moment only; nor for so long that its agent has looked since. */
+#define STOPPED_MS	500
+#define LOOKED_MS	20000
+
+/* Has its stream from the primary stopped lately? */
+static bool
+has_lost_stream(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now)
+{
+	monotime_t since;
+
+	if (!hears_primary(state, view, member_id, now))
+		return false;
+	since = stopped_since(view_of(view, member_id));
+	return !monotime_is_never(since) &&
+	    monotime_diff_ms(now, since) >= STOPPED_MS &&
+	    monotime_diff_ms(now, since) < LOOKED_MS;
+}
+
+bool
+reach_is_shut(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now)
+{
+	const struct hearing *hearing = view_of(view, member_id);
+	bool leads = member_id == state_reign(state)->primary_id;
+	uint32_t i, not = 0, others = 0;
+
+	if (hearing == NULL || monotime_is_never(hearing->running_since) ||
+	    monotime_diff_ms(now, hearing->running_since) < SETTLED_MS)
+		return false;
+	for (i = 0; i < state->member_count; i++) {
+		uint32_t id = state->members[i].id;
+		uint8_t reach;
+
+		if (id == member_id || view_of(view, id) == NULL ||
+		    liveness_of(state, view, id, now) > LIVENESS_LATE)
+			continue;
+		reach = reach_from(&view_of(view, id)->report, member_id);
+		if (reach == REACH_NOT)
+			not++;
+		/* An answer may be older than that. */
+		else if (reach == REACH_BLIND || (leads &&
+		    has_lost_stream(state, view, id, now)))
+			others++;
+		else if (reach == REACH_ANSWERS)
+			return false;
+	}
+	return not > 0 && (not + others > 1 || RULE_OFF("shut-for-two"));
+}
+
+static bool
+is_suspect(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now)
+{
+	uint32_t i, well = 0, lost = 0;
+
+	if (say_so(state, view, now, member_id, REACH_NOT, NULL, 0) > 0)
+		return true;
+	if (member_id != state_reign(state)->primary_id)
+		return false;
+	for (i = 0; i < state->member_count; i++) {
+		uint32_t id = state->members[i].id;
+
+		well += hears_primary(state, view, id, now);
+		lost += has_lost_stream(state, view, id, now);
+	}
+	return lost > 0 && lost == well;
+}
+
+uint32_t
+reach_suspect(struct reach_log *log, const struct state *state,
+    const struct view *view, monotime_t now)
+{
+	struct reach_look *look;
+	uint32_t i;
+
+	if (state_reign(state) == NULL)
+		return 0;
+	for (i = 0; i < MEMBERS_MAX; i++) {
+		look = &log->looks[i];
+		if (look->member_id == 0 || look->reach != REACH_ANSWERS ||
+		    look->suspect || monotime_diff_ms(now, look->at) <
+		    REACH_LOOK_MS || !is_suspect(state, view, look->member_id,
+		    now))
+			continue;
+		look->suspect = true;
+		return look->member_id;
+	}
+	return 0;
+}
+
+/* Two looks of the coordinator's agent; and, once it is known to be shut, until
+ * another one may lead. */
+#define DOUBT_MS	10000
+#define SHUT_MS		60000
+
+static bool
+stopped_lately(const struct hearing *standby, monotime_t now, int64_t ms)
+{
+	monotime_t since = stopped_since(standby);
+
+	return !monotime_is_never(since) &&
+	    monotime_diff_ms(now, since) < ms;
+}
+
+bool
+reach_is_in_doubt(const struct state *state, const struct view *view,
+    monotime_t now)
+{
+	uint32_t primary_id = state_reign(state)->primary_id, i, count = 0;
+	bool shut = reach_is_shut(state, view, primary_id, now);
+	const struct hearing *hearing;
+
+	for (i = 0; i < state->member_count; i++) {
+		uint32_t id = state->members[i].id;
+
+		hearing = view_of(view, id);
+		if (hearing == NULL || id == primary_id ||
+		    liveness_of(state, view, id, now) > LIVENESS_LATE)
+			continue;
+		if (hearing->report.primary_port == PORT_ANSWERS)
+			return false;
+		if (!hears_primary(state, view, id, now))
+			continue;
+		if (!stopped_lately(hearing, now, shut ? SHUT_MS :
+		    DOUBT_MS))
+			return false;
+		count++;
+	}
+	return count > 0 && !RULE_OFF("port-in-doubt");
+}
+
+bool
+reach_is_seen_instead(const struct state *state, const struct view *view,
+    uint32_t lost_id, uint32_t member_id, monotime_t now)
+{
+	const struct hearing *hearing;
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++) {
+		uint32_t id = state->members[i].id;
+
+		hearing = view_of(view, id);
+		if (id != lost_id && id != member_id && hearing != NULL &&
+		    liveness_of(state, view, id, now) <= LIVENESS_LATE &&
+		    (reach_from(&hearing->report, lost_id) == REACH_NOT ||
+		    has_lost_stream(state, view, id, now)) &&
+		    reach_from(&hearing->report, member_id) == REACH_ANSWERS)
+			return true;
+	}
+	return false;
+}
+
+const char *
+reach_problem(const struct state *state, const struct view *view,
+    uint32_t member_id, monotime_t now, char text[TEXT_MAX_LEN + 1])
+{
+	const struct member *member = state_member(state, member_id);
+	const struct hearing *hearing = view_of(view, member_id);
+	char names[96];
+
+	text[0] = '\0';
+	if (hearing != NULL && damage_is_reported(&hearing->report))
+		snprintf(text, TEXT_MAX_LEN + 1, "%s",
+		    hearing->report.more.health.damage_text);
+	else if (refuses_clients(view, member_id))
+		shorten_format(text, TEXT_MAX_LEN + 1, "its PostgreSQL lets no "
+		    "client in: %s", hearing->report.more.clients_error);
+	else if (member != NULL && (!reach_port_answers(state, view,
+	    member_id, now) || reach_is_shut(state, view, member_id, now))) {
+		(void)say_so(state, view, now, member_id, REACH_NOT, names,
+		    sizeof(names));
+		snprintf(text, TEXT_MAX_LEN + 1, "its PostgreSQL does not "
+		    "answer at %.80s, for %s", member->pg_address, names);
+	}
+	return text;
+}

@@ -1,0 +1,98 @@
+/*
+ * write_rate.c - how fast the primary wrote WAL, and what may have been lost.
+ *
+ * A primary that is cut off goes on committing for a while, and nobody hears of
+ * that.  So the words here must never suggest that little or nothing is lost.
+ */
+#include "core/write_rate.h"
+
+#include <stdio.h>
+
+#include "core/mutant.h"
+#include "core/record.h"
+
+#define KB	UINT64_C(1024)
+#define MB	(KB * KB)
+/* A shorter measurement says more about the heartbeat than about the load. */
+#define SHORTEST_MS	1000
+
+void
+write_rate_note(struct write_rate *rate, struct position position,
+    monotime_t now)
+{
+	const struct write_sample sample = { now, position.lsn };
+
+	if (!lsn_is_known(position.lsn) || position.epoch < rate->epoch)
+		return;
+	/* An average over a long silence would hide the present load. */
+	if (position.epoch > rate->epoch ||
+	    monotime_diff_ms(now, rate->last.at) > WRITE_RATE_PERIOD_MS) {
+		rate->epoch = position.epoch;
+		rate->first = rate->middle = rate->last = sample;
+		return;
+	}
+	if (position.lsn.value < rate->last.lsn.value)
+		return;
+	if (monotime_diff_ms(now, rate->middle.at) >= WRITE_RATE_PERIOD_MS) {
+		rate->first = rate->middle;
+		rate->middle = sample;
+	}
+	rate->last = sample;
+}
+
+struct report_writing
+write_rate_of(const struct write_rate *rate, uint64_t epoch)
+{
+	struct report_writing writing = { 0, 0 };
+	int64_t ms = monotime_diff_ms(rate->last.at, rate->first.at);
+
+	if (rate->epoch != epoch || ms < SHORTEST_MS || RULE_OFF("rate-told"))
+		return writing;
+	writing.bytes = rate->last.lsn.value - rate->first.lsn.value;
+	writing.during_ms = (uint32_t)ms;
+	return writing;
+}
+
+static void
+describe_rate(struct report_writing writing, char *text, size_t size)
+{
+	const char *unit = "bytes";
+	uint64_t rate;
+
+	if (writing.during_ms == 0) {
+		snprintf(text, size, "the primary's write rate is unknown");
+		return;
+	}
+	if (writing.bytes == 0) {
+		snprintf(text, size, "the primary was idle when last heard");
+		return;
+	}
+	/* Rounded up, so that a trickle is not shown as 0. */
+	rate = writing.bytes > UINT64_MAX / 1000 ? UINT64_MAX :
+	    (writing.bytes * 1000 - 1) / writing.during_ms + 1;
+	if (rate >= 10 * MB) {
+		rate /= MB;
+		unit = "MB";
+	} else if (rate >= 10 * KB) {
+		rate /= KB;
+		unit = "kB";
+	}
+	snprintf(text, size, "the primary was writing %llu %s/s",
+	    (unsigned long long)rate, unit);
+}
+
+const char *
+write_rate_risk(uint64_t behind_bytes, struct report_writing writing,
+    char text[WRITE_RISK_MAX])
+{
+	char rate[56];
+
+	describe_rate(writing, rate, sizeof(rate));
+	if (behind_bytes == 0 || behind_bytes == BYTES_UNKNOWN)
+		snprintf(text, WRITE_RISK_MAX, "an unknown amount of WAL (%s)",
+		    rate);
+	else
+		snprintf(text, WRITE_RISK_MAX, "at least %llu bytes of WAL "
+		    "(%s)", (unsigned long long)behind_bytes, rate);
+	return text;
+}

@@ -1,0 +1,76 @@
+/*
+ * layout.c - where the packages of this host keep PostgreSQL.
+ *
+ * Only looks at names; must never run a program.
+ */
+#include "host/layout.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#define MAJOR_MAX	99
+
+/* What stands before the version, and after it. */
+static const struct layout {
+	const char *programs, *data, *cluster;
+} layouts[] = {
+	{ "/usr/lib/postgresql/", "/var/lib/postgresql/", "main" },
+	{ "/usr/pgsql-", "/var/lib/pgsql/", "data" },
+};
+
+bool
+layout_has_server(const char *bin_dir)
+{
+	char file[CONF_PATH_MAX + 16];
+
+	snprintf(file, sizeof(file), "%.*s/postgres", CONF_PATH_MAX, bin_dir);
+	return access(file, X_OK) == 0;
+}
+
+/* NULL: none has that version.  *major 0 becomes the newest. */
+static const struct layout *
+find(const char *root, unsigned *major, char bin_dir[CONF_PATH_MAX])
+{
+	const unsigned newest = *major != 0 ? *major : MAJOR_MAX;
+	const unsigned oldest = *major != 0 ? *major : 1;
+
+	for (size_t i = 0; i < sizeof(layouts) / sizeof(layouts[0]); i++)
+		for (unsigned n = newest; n >= oldest; n--) {
+			snprintf(bin_dir, CONF_PATH_MAX, "%.200s%s%u/bin", root,
+			    layouts[i].programs, n);
+			if (layout_has_server(bin_dir)) {
+				*major = n;
+				return &layouts[i];
+			}
+		}
+	bin_dir[0] = '\0';
+	return NULL;
+}
+
+bool
+layout_find_programs(const char *root, unsigned major,
+    char bin_dir[CONF_PATH_MAX])
+{
+	return find(root, &major, bin_dir) != NULL;
+}
+
+bool
+layout_find_data(const char *root, unsigned major,
+    char data_dir[CONF_PATH_MAX])
+{
+	char bin_dir[CONF_PATH_MAX], home[CONF_PATH_MAX];
+	const struct layout *layout = find(root, &major, bin_dir);
+
+	data_dir[0] = '\0';
+	if (layout != NULL) {
+		snprintf(data_dir, CONF_PATH_MAX, "%.200s%s%u/%s", root,
+		    layout->data, major, layout->cluster);
+		return true;
+	}
+	snprintf(bin_dir, sizeof(bin_dir), "%.200s/usr/bin", root);
+	snprintf(home, sizeof(home), "%.200s/var/lib/pgsql", root);
+	if (!layout_has_server(bin_dir) || access(home, F_OK) != 0)
+		return false;
+	snprintf(data_dir, CONF_PATH_MAX, "%.300s/data", home);
+	return true;
+}

@@ -1,0 +1,294 @@
+/*
+ * package_unit.c - which data directory a unit of PostgreSQL's RPM packages
+ * starts, and the record that keeps it from doing so.
+ *
+ * Must never disable a unit of another data directory, nor one of which that
+ * cannot be told.
+ */
+#include "host/package_unit.h"
+
+#include <errno.h>
+#include <fnmatch.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/fail.h"
+#include "lib/file.h"
+
+#define RECORDS		FAILOVERD_SYSCONFDIR "/failoverd"
+#define SUFFIX		".disabled"
+#define CONDITION	"ConditionPathExists=!" RECORDS "/%n" SUFFIX
+#define RECORD_HEAD	"# Written by failoverd, which alone starts this " \
+	"data directory:\n# failoverctl detach removes this file.\n"
+#define PLACE_MAX	(2 * (size_t)CONF_PATH_MAX)
+#define BLANKS		" \t\r\n"
+
+/* --- What a unit says ----------------------------------------------------- */
+
+struct unit {
+	char command[PLACE_MAX];	/* ExecStart */
+	char variable[CONF_PATH_MAX];	/* PGDATA by Environment ... */
+	char from_file[CONF_PATH_MAX];	/* ... and by EnvironmentFile */
+	bool heeds_record;
+};
+
+static const char *
+base_name(const char *path)
+{
+	return strrchr(path, '/') + 1;
+}
+
+/* Adds what matches in the directories of systemd, the mightiest first. */
+static void
+find_files(const char *root, const char *name, const char *below, glob_t *found)
+{
+	static const char *const places[] = { "etc", "run", "usr/local/lib",
+		"usr/lib", "lib" };
+	char pattern[PLACE_MAX];
+
+	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
+		snprintf(pattern, sizeof(pattern), "%.200s/%s/systemd/system/"
+		    "%.200s%s", root, places[i], name, below);
+		(void)glob(pattern, found->gl_pathc > 0 ? GLOB_APPEND : 0, NULL,
+		    found);
+	}
+}
+
+/* The file whose name comes next after that one; of equals the first. */
+static const char *
+next_file(const glob_t *files, const char *after)
+{
+	const char *next = NULL, *name;
+
+	for (size_t i = 0; i < files->gl_pathc; i++) {
+		name = base_name(files->gl_pathv[i]);
+		if (strcmp(name, after) > 0 && (next == NULL ||
+		    strcmp(name, base_name(next)) < 0))
+			next = files->gl_pathv[i];
+	}
+	return next;
+}
+
+/* The first word of text, without quotes. */
+static void
+copy_word(const char *text, char word[CONF_PATH_MAX])
+{
+	text += strspn(text, BLANKS "\"'");
+	snprintf(word, CONF_PATH_MAX, "%.*s", (int)strcspn(text, BLANKS "\"'"),
+	    text);
+}
+
+static void
+take_variable(const char *line, char value[CONF_PATH_MAX])
+{
+	static const char name[] = "PGDATA=";
+
+	for (const char *at = line; (at = strstr(at, name)) != NULL; at++)
+		if (at == line || strchr(BLANKS "\"'", at[-1]) != NULL)
+			copy_word(at + strlen(name), value);
+}
+
+static void
+read_environment(const char *root, const char *name, struct unit *unit)
+{
+	char path[PLACE_MAX], word[CONF_PATH_MAX], line[PLACE_MAX];
+	FILE *file;
+
+	copy_word(name + (name[0] == '-'), word);
+	snprintf(path, sizeof(path), "%.200s%s", root, word);
+	file = fopen(path, "re");
+	if (file == NULL)
+		return;
+	while (fgets(line, sizeof(line), file) != NULL)
+		if (line[strspn(line, BLANKS)] != '#')
+			take_variable(line, unit->from_file);
+	fclose(file);
+}
+
+/* What the line gives that key; NULL: it is about something else. */
+static const char *
+value_of(const char *line, const char *key)
+{
+	line += strspn(line, BLANKS);
+	if (strncmp(line, key, strlen(key)) != 0)
+		return NULL;
+	line += strlen(key);
+	line += strspn(line, BLANKS);
+	return *line == '=' ? line + 1 + strspn(line + 1, BLANKS) : NULL;
+}
+
+static void
+read_file(const char *root, const char *path, struct unit *unit)
+{
+	FILE *file = fopen(path, "re");
+	char line[PLACE_MAX];
+	const char *value;
+
+	if (file == NULL)
+		return;
+	while (fgets(line, sizeof(line), file) != NULL) {
+		if (strcmp(line, CONDITION "\n") == 0)
+			unit->heeds_record = true;
+		/* An empty condition takes back all before it. */
+		value = strchr(line, '=');
+		if (strncmp(line, "Condition", 9) == 0 && value != NULL &&
+		    value[1 + strspn(value + 1, BLANKS)] == '\0')
+			unit->heeds_record = false;
+		if ((value = value_of(line, "ExecStart")) != NULL)
+			snprintf(unit->command, sizeof(unit->command), "%s",
+			    value);
+		if ((value = value_of(line, "Environment")) != NULL)
+			take_variable(value, unit->variable);
+		if ((value = value_of(line, "EnvironmentFile")) != NULL)
+			read_environment(root, value, unit);
+	}
+	fclose(file);
+}
+
+/* As systemd does: its file, then the drop-ins by their names. */
+static void
+read_unit(const char *root, const char *name, struct unit *unit)
+{
+	glob_t files = { 0 }, drop_ins = { 0 };
+
+	memset(unit, 0, sizeof(*unit));
+	find_files(root, name, "", &files);
+	if (files.gl_pathc > 0)
+		read_file(root, files.gl_pathv[0], unit);
+	find_files(root, name, ".d/*.conf", &drop_ins);
+	if (strchr(name, '-') != NULL)
+		find_files(root, "postgresql-.service", ".d/*.conf", &drop_ins);
+	for (const char *path = next_file(&drop_ins, ""); path != NULL;
+	    path = next_file(&drop_ins, base_name(path)))
+		read_file(root, path, unit);
+	globfree(&files);
+	globfree(&drop_ins);
+}
+
+/* The argument of -D, which is mostly PGDATA.  False: it cannot be told. */
+static bool
+find_directory(const struct unit *unit, char directory[CONF_PATH_MAX])
+{
+	const char *option = strstr(unit->command, " -D");
+
+	if (option == NULL)
+		return false;
+	copy_word(option + 3, directory);
+	if (strcmp(directory, "${PGDATA}") == 0 ||
+	    strcmp(directory, "$PGDATA") == 0)
+		memcpy(directory, unit->from_file[0] != '\0' ?
+		    unit->from_file : unit->variable, CONF_PATH_MAX);
+	return directory[0] == '/' && strpbrk(directory, "$%\\") == NULL;
+}
+
+/* --- The record ----------------------------------------------------------- */
+
+static void
+record_path(const char *root, const char *unit, char path[PLACE_MAX])
+{
+	snprintf(path, PLACE_MAX, "%.200s" RECORDS "/%.200s" SUFFIX, root,
+	    unit);
+}
+
+enum package_unit_state
+package_unit_judge(const char *root, const char *unit, const char *data_dir)
+{
+	char directory[CONF_PATH_MAX], path[PLACE_MAX];
+	struct unit said;
+
+	if (strcmp(unit, "postgresql.service") != 0 &&
+	    fnmatch("postgresql-*.service", unit, 0) != 0)
+		return PACKAGE_UNIT_UNKNOWN;
+	read_unit(root, unit, &said);
+	if (!find_directory(&said, directory))
+		return PACKAGE_UNIT_UNKNOWN;
+	if (!file_is_same(directory, data_dir))
+		return PACKAGE_UNIT_ELSEWHERE;
+	if (!said.heeds_record)
+		return PACKAGE_UNIT_DEAF;
+	record_path(root, unit, path);
+	if (access(path, F_OK) == 0)
+		return PACKAGE_UNIT_DISABLED;
+	*strrchr(path, '/') = '\0';
+	return access(path, W_OK | X_OK) == 0 ? PACKAGE_UNIT_FREE :
+	    PACKAGE_UNIT_DEAF;
+}
+
+bool
+package_unit_next(const char *root, const char *data_dir,
+    enum package_unit_state state, char unit[PACKAGE_UNIT_MAX])
+{
+	glob_t files = { 0 };
+	const char *path;
+
+	find_files(root, "postgresql*.service", "", &files);
+	for (path = next_file(&files, unit); path != NULL;
+	    path = next_file(&files, base_name(path)))
+		if (strlen(base_name(path)) < PACKAGE_UNIT_MAX &&
+		    package_unit_judge(root, base_name(path),
+		    data_dir) == state)
+			break;
+	snprintf(unit, PACKAGE_UNIT_MAX, "%s", path != NULL ?
+	    base_name(path) : "");
+	globfree(&files);
+	return unit[0] != '\0';
+}
+
+int
+package_unit_disable(const char *root, const char *unit, const char *data_dir,
+    char *errmsg)
+{
+	char path[PLACE_MAX], text[PLACE_MAX];
+	struct file_writing how = { .bytes = text, .mode = 0644,
+		.sync = FILE_SYNC_ALL };
+
+	snprintf(text, sizeof(text), RECORD_HEAD "%.*s\n", CONF_PATH_MAX,
+	    data_dir);
+	how.len = strlen(text);
+	record_path(root, unit, path);
+	return file_write(path, &how, errmsg);
+}
+
+static bool
+is_record_of(const char *path, const char *data_dir)
+{
+	char text[PLACE_MAX], errmsg[ERRMSG_MAX], *directory;
+
+	if (file_read_text(path, text, sizeof(text), errmsg) != 0 ||
+	    (directory = strstr(text, "\n/")) == NULL)
+		return false;
+	directory++;
+	directory[strcspn(directory, "\n")] = '\0';
+	return file_is_same(directory, data_dir);
+}
+
+int
+package_unit_give_back(const char *root, const char *data_dir,
+    char unit[PACKAGE_UNIT_MAX], char *errmsg)
+{
+	glob_t records = { 0 };
+	char pattern[PLACE_MAX];
+	int result = 0;
+
+	unit[0] = '\0';
+	record_path(root, "*.service", pattern);
+	(void)glob(pattern, 0, NULL, &records);
+	for (size_t i = 0; i < records.gl_pathc && result == 0; i++) {
+		const char *path = records.gl_pathv[i], *name = base_name(path);
+
+		if (!is_record_of(path, data_dir))
+			continue;
+		snprintf(unit, PACKAGE_UNIT_MAX, "%.*s",
+		    (int)(strlen(name) - strlen(SUFFIX)), name);
+		if (unlink(path) != 0)
+			result = fail(errmsg, "could not remove file "
+			    "\"%.300s\": %s", path, strerror(errno));
+		else
+			result = file_sync_parent(path, errmsg) == 0 ? 1 : -1;
+	}
+	globfree(&records);
+	return result;
+}

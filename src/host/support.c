@@ -1,0 +1,283 @@
+/*
+ * support.c - what of one node goes into a support bundle, without secrets.
+ *
+ * Owns the list of files and what counts as a secret.  No file that holds
+ * one is on the list, nor the log of PostgreSQL, which may show what users
+ * have written; and whatever is gets searched all the same.
+ */
+#include "host/support.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "lib/fail.h"
+
+#define SECRETS_MAX	1024
+#define SECRET_FILE_MAX	65536
+#define INSTEAD		"[secret]"
+
+struct secrets {
+	size_t count;
+	char *words[SECRETS_MAX];
+};
+
+/* ---- learning them ---- */
+
+static char *
+read_end(const char *path, size_t max, size_t *len)
+{
+	FILE *file = fopen(path, "r");
+	char *text;
+	int error;
+
+	*len = 0;
+	if (file == NULL)
+		return NULL;
+	text = malloc(max + 1);
+	if (text != NULL) {
+		/* What has no end, as in /proc, is read from its beginning. */
+		if (fseek(file, 0, SEEK_END) == 0 && ftell(file) > (long)max)
+			(void)fseek(file, -(long)max, SEEK_END);
+		else
+			rewind(file);
+		*len = fread(text, 1, max, file);
+		text[*len] = '\0';
+	}
+	error = ferror(file) ? errno : 0;
+	fclose(file);
+	if (error != 0) {
+		free(text);
+		errno = error;
+		return NULL;
+	}
+	return text;
+}
+
+static int
+learn_word(struct secrets *secrets, const char *word, size_t len)
+{
+	size_t i;
+
+	/* The frame around a key is none. */
+	if (len < SECRET_MIN || strncmp(word, "-----", 5) == 0)
+		return 0;
+	for (i = 0; i < secrets->count; i++)
+		if (strlen(secrets->words[i]) == len &&
+		    memcmp(secrets->words[i], word, len) == 0)
+			return 0;
+	if (secrets->count == SECRETS_MAX ||
+	    (secrets->words[secrets->count] = strndup(word, len)) == NULL)
+		return -1;
+	secrets->count++;
+	return 0;
+}
+
+/* Each line is one; of a passfile (fields) what stands behind the last ":". */
+static int
+learn_file(struct secrets *secrets, const char *path, bool fields,
+    char *errmsg)
+{
+	char *text, *line, *colon, *save = NULL;
+	int result = 0;
+	size_t len;
+
+	text = read_end(path, SECRET_FILE_MAX, &len);
+	if (text == NULL && errno == ENOENT)
+		return 0;
+	if (text == NULL)
+		return fail(errmsg, "could not read \"%.300s\", so it is not "
+		    "known what must be left out: %s", path, strerror(errno));
+	for (line = strtok_r(text, "\n", &save); line != NULL && result == 0;
+	    line = strtok_r(NULL, "\n", &save)) {
+		colon = fields ? strrchr(line, ':') : NULL;
+		if (colon != NULL)
+			line = colon + 1;
+		result = learn_word(secrets, line, strlen(line));
+	}
+	explicit_bzero(text, len);
+	free(text);
+	return result == 0 ? 0 : fail(errmsg, "there are too many secrets in "
+	    "\"%.300s\"", path);
+}
+
+static int
+learn_directory(struct secrets *secrets, const struct conf *conf,
+    const char *below, char *errmsg)
+{
+	char path[CONF_PATH_MAX + 64], file[CONF_PATH_MAX + 64 + 256 + 2];
+	struct dirent *entry;
+	int result = 0;
+	DIR *dir;
+
+	snprintf(path, sizeof(path), "%s/%s", conf->state_dir, below);
+	dir = opendir(path);
+	if (dir == NULL)
+		return errno == ENOENT ? 0 : fail(errmsg, "could not read "
+		    "\"%.300s\", so it is not known what must be left out: "
+		    "%s", path, strerror(errno));
+	while (result == 0 && (entry = readdir(dir)) != NULL) {
+		/* What is public stands everywhere. */
+		if (entry->d_name[0] == '.' ||
+		    strstr(entry->d_name, ".pub") != NULL ||
+		    strstr(entry->d_name, ".crt") != NULL)
+			continue;
+		snprintf(file, sizeof(file), "%s/%s", path, entry->d_name);
+		result = learn_file(secrets, file, false, errmsg);
+	}
+	closedir(dir);
+	return result;
+}
+
+struct secrets *
+secrets_learn(const struct conf *conf, char *errmsg)
+{
+	struct secrets *secrets = calloc(1, sizeof(*secrets));
+
+	if (secrets == NULL) {
+		(void)fail(errmsg, "out of memory");
+		return NULL;
+	}
+	if (learn_directory(secrets, conf, "secrets", errmsg) == 0 &&
+	    learn_directory(secrets, conf, "tls", errmsg) == 0 &&
+	    (conf->passfile[0] == '\0' || learn_file(secrets, conf->passfile,
+	    true, errmsg) == 0))
+		return secrets;
+	secrets_free(secrets);
+	return NULL;
+}
+
+void
+secrets_free(struct secrets *secrets)
+{
+	size_t i;
+
+	if (secrets == NULL)
+		return;
+	for (i = 0; i < secrets->count; i++) {
+		explicit_bzero(secrets->words[i], strlen(secrets->words[i]));
+		free(secrets->words[i]);
+	}
+	free(secrets);
+}
+
+/* ---- taking them out ---- */
+
+/* The length of the secret that begins here, the longest of them; or 0. */
+static size_t
+secret_at(const struct secrets *secrets, const char *at, size_t left)
+{
+	size_t i, len, best = 0;
+
+	for (i = 0; i < secrets->count; i++) {
+		len = strlen(secrets->words[i]);
+		if (len <= left && len > best && at[0] == secrets->words[i][0]
+		    && memcmp(at, secrets->words[i], len) == 0)
+			best = len;
+	}
+	return best;
+}
+
+/* Behind "password=" or "passwd=", in whatever else a user has configured. */
+static size_t
+password_at(const char *text, size_t at, size_t len)
+{
+	static const char *const names[] = { "password=", "passwd=" };
+	size_t i, size, end;
+
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		size = strlen(names[i]);
+		if (at < size || strncasecmp(text + at - size, names[i],
+		    size) != 0)
+			continue;
+		for (end = at; end < len && strchr(" \t\n\"';,", text[end]) ==
+		    NULL; end++)
+			;
+		return end - at;
+	}
+	return 0;
+}
+
+char *
+secrets_hide(const struct secrets *secrets, const char *text, size_t len,
+    size_t *out_len, unsigned *found)
+{
+	char *out = NULL;
+	size_t at = 0, secret;
+	FILE *memory = open_memstream(&out, out_len);
+
+	*found = 0;
+	if (memory == NULL)
+		return NULL;
+	while (at < len) {
+		secret = secret_at(secrets, text + at, len - at);
+		if (secret == 0)
+			secret = password_at(text, at, len);
+		if (secret == 0) {
+			fputc(text[at++], memory);
+			continue;
+		}
+		fputs(INSTEAD, memory);
+		at += secret;
+		++*found;
+	}
+	if (fclose(memory) != 0) {
+		free(out);
+		return NULL;
+	}
+	return out;
+}
+
+/* ---- the files ---- */
+
+static const struct {
+	const char *name;
+	const char *path;	/* "" = the configuration; no "/": below
+				 * state_dir */
+} files[] = {
+	{ "failoverd.conf", "" },
+	{ "owned.conf", "owned.conf" },
+	{ "failoverd.log", "failoverd.log" },	/* without systemd */
+	{ "kill_time", "kill_time" },
+	{ "wal_position", "wal_position" },
+	{ "os-release.txt", "/etc/os-release" },
+	{ "kernel.txt", "/proc/version" },
+	{ "loadavg.txt", "/proc/loadavg" },
+	{ "meminfo.txt", "/proc/meminfo" },
+	{ "mounts.txt", "/proc/self/mounts" },
+};
+#define FILE_COUNT (sizeof(files) / sizeof(files[0]))
+
+const char *
+support_file(unsigned number)
+{
+	return number < FILE_COUNT ? files[number].name : NULL;
+}
+
+char *
+support_read(const struct conf *conf, const char *name, size_t max,
+    size_t *len)
+{
+	char path[CONF_PATH_MAX + 64];
+	size_t i;
+
+	*len = 0;
+	for (i = 0; i < FILE_COUNT; i++)
+		if (strcmp(files[i].name, name) == 0)
+			break;
+	if (i == FILE_COUNT) {
+		errno = EINVAL;
+		return NULL;
+	}
+	if (files[i].path[0] == '/')
+		return read_end(files[i].path, max, len);
+	if (files[i].path[0] == '\0')
+		return read_end(conf->file, max, len);
+	snprintf(path, sizeof(path), "%s/%s", conf->state_dir,
+	    files[i].path);
+	return read_end(path, max, len);
+}

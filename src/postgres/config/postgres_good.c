@@ -1,0 +1,554 @@
+/*
+ * postgres_good.c - the configuration that PostgreSQL was last well with.
+ *
+ * Owns kept.conf, kept.auto.conf and started.conf in the state directory.  Must
+ * never change a file of the user's that is there, but postgresql.auto.conf,
+ * which cannot be left out, and that only where no start is possible with it;
+ * it stays beside.
+ */
+#include "postgres/postgres_good.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/shorten.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/file_shared.h"
+#include "lib/log.h"
+#include "postgres/child.h"
+#include "postgres/postgres.h"
+#include "takeover/manager.h"
+
+#define KEPT_AUTO	"kept.auto.conf"
+#define STARTED		"started.conf"	/* the config_file of such a start */
+#define TRIED		"markers/conf"
+#define AUTO_CONF	"postgresql.auto.conf"
+#define DEPTH_MAX	10		/* of includes, as PostgreSQL's */
+#define TEST_MS		5000
+#define STAMP_US	20000	/* so late may the kernel's times of files be */
+#define OUTPUT_MAX	4096
+
+/* ---- what the user's files say, as a number ---- */
+
+struct sum {
+	const struct postgres *pg;
+	uint64_t hash;
+	int64_t changed_us;		/* the last time that any of them was */
+	bool wary;			/* it is asked ... */
+	bool written_to;		/* ... whether any is open for writing */
+	int depth;
+};
+
+static void
+add(struct sum *sum, const char *text)
+{
+	for (; *text != '\0'; text++)
+		sum->hash = (sum->hash ^ (uint8_t)*text) * 1099511628211u;
+	sum->hash = sum->hash * 1099511628211u + 1;
+}
+
+static void	add_file(struct sum *sum, const char *path);
+
+static void
+add_directory(struct sum *sum, const char *directory)
+{
+	char path[2 * CONF_PATH_MAX + 256];
+	struct dirent **entries;
+	int count, i;
+
+	count = scandir(directory, &entries, NULL, alphasort);
+	for (i = 0; i < count; i++) {
+		if (entries[i]->d_name[0] != '.') {
+			snprintf(path, sizeof(path), "%s/%s", directory,
+			    entries[i]->d_name);
+			add_file(sum, path);
+		}
+		free(entries[i]);
+	}
+	if (count >= 0)
+		free(entries);
+}
+
+static void
+add_include(struct sum *sum, const char *file, const char *line)
+{
+	char name[128], value[CONF_PATH_MAX], directory[CONF_PATH_MAX];
+	char path[2 * CONF_PATH_MAX];
+
+	if (!postgres_parse_setting(line, name, sizeof(name), value,
+	    sizeof(value)) || strncasecmp(name, "include", 7) != 0)
+		return;
+	file_directory_of(file, directory, sizeof(directory));
+	snprintf(path, sizeof(path), "%s%s%s", value[0] == '/' ? "" :
+	    directory, value[0] == '/' ? "" : "/", value);
+	if (strcasecmp(name, "include_dir") == 0)
+		add_directory(sum, path);
+	else
+		add_file(sum, path);
+}
+
+static void
+add_file(struct sum *sum, const char *path)
+{
+	char errmsg[ERRMSG_MAX], *text, *line, *next;
+	int64_t changed_us;
+	struct stat st;
+
+	/* Ours is written anew before every start. */
+	if (sum->depth >= DEPTH_MAX || strcmp(path, sum->pg->owned_file) == 0)
+		return;
+	add(sum, path);
+	if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) ||
+	    postgres_file_read(path, &text, errmsg) != 0)
+		return;
+	changed_us = st.st_ctim.tv_sec * INT64_C(1000000) +
+	    st.st_ctim.tv_nsec / 1000;
+	if (changed_us > sum->changed_us)
+		sum->changed_us = changed_us;
+	if (sum->wary && file_has_writer(path))
+		sum->written_to = true;
+	add(sum, text);
+	sum->depth++;
+	for (line = text; line != NULL; line = next) {
+		next = strchr(line, '\n');
+		if (next != NULL)
+			*next++ = '\0';
+		add_include(sum, path, line);
+	}
+	sum->depth--;
+	free(text);
+}
+
+static int
+sum_up(const struct postgres *pg, bool wary, struct sum *sum, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+
+	memset(sum, 0, sizeof(*sum));
+	sum->pg = pg;
+	sum->wary = wary;
+	sum->hash = 14695981039346656037u;
+	if (postgres_path(path, pg->data_dir, AUTO_CONF, errmsg) != 0)
+		return -1;
+	add_file(sum, pg->config_file);
+	add_file(sum, path);
+	return 0;
+}
+
+/* ---- keeping ---- */
+
+/* The same text costs no disk write. */
+static int
+write_changed(const char *path, const char *text, char *errmsg)
+{
+	char *before = NULL;
+	int result = 0;
+
+	if (postgres_file_read(path, &before, errmsg) != 0 ||
+	    strcmp(before, text) != 0)
+		result = postgres_file_write(path, text, 0600, NULL, errmsg);
+	free(before);
+	return result;
+}
+
+static int
+copy_file(const char *from, const char *to, char *errmsg)
+{
+	char *text;
+	int result = postgres_file_read(from, &text, errmsg);
+
+	if (result != 0)
+		return result;
+	result = write_changed(to, text, errmsg);
+	free(text);
+	return result;
+}
+
+int
+postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
+    int64_t asked_us, char *errmsg)
+{
+	char kept[CONF_PATH_MAX], from[CONF_PATH_MAX], to[CONF_PATH_MAX];
+	char *text = NULL;
+	struct sum sum;
+	int result = -1;
+
+	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF,
+	    errmsg) != 0 || postgres_path(to, pg->state_dir, KEPT_AUTO,
+	    errmsg) != 0 || postgres_path(from, pg->data_dir, AUTO_CONF,
+	    errmsg) != 0 || sum_up(pg, true, &sum, errmsg) != 0)
+		return -1;
+	if (sum.changed_us + STAMP_US >= asked_us || sum.written_to)
+		return 0;
+	if (asprintf(&text, "# %016" PRIx64 "\n# Written by failoverd: what "
+	    "PostgreSQL runs with, to start it with while\n# it refuses its "
+	    "own files.\n%s", proven ? sum.hash : 0, lines) < 0)
+		return fail(errmsg, "out of memory");
+	/* Without the one the other is not used. */
+	if (copy_file(from, to, errmsg) >= 0)
+		result = write_changed(kept, text, errmsg);
+	free(text);
+	return result;
+}
+
+int
+postgres_restore_conf(const struct postgres *pg, char *errmsg)
+{
+	char kept[CONF_PATH_MAX], *text;
+	int result;
+
+	/* Something else than its absence is for whoever reads it to say. */
+	if (access(pg->config_file, F_OK) == 0 || errno != ENOENT)
+		return 0;
+	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) != 0)
+		return -1;
+	result = postgres_file_read(kept, &text, errmsg);
+	if (result != 0)
+		return result < 0 ? -1 : 0;
+	/* An editor that has renamed it away is about to create it. */
+	(void)file_await_saved(pg->config_file, FILE_PATIENTLY_MS, errmsg);
+	result = file_replace_saved(pg->config_file, NULL, text, 0600, errmsg);
+	free(text);
+	if (result == 0)
+		log_warning("act", "\"%s\" was gone, and is made again from "
+		    "what PostgreSQL ran with", pg->config_file);
+	return result == -1 ? -1 : 0;
+}
+
+/* ---- what PostgreSQL says of them ---- */
+
+/* Its first complaint, without time and process. */
+static void
+find_words(const char *output, char *words, size_t size)
+{
+	const char *at = strstr(output, "LOG:");
+
+	if (at == NULL)
+		at = strstr(output, "FATAL:");
+	at = at != NULL ? strchr(at, ':') + 1 : output;
+	at += strspn(at, " ");
+	shorten_line(words, size, at);
+}
+
+/* 0: it reads them.  1: it does not.  -1: it could not be asked. */
+static int
+test(const struct postgres *pg, const char *config_file, char *words,
+    size_t size, char *errmsg)
+{
+	static const char *const env[] = { "LC_ALL=C",
+		"PATH=/usr/local/bin:/usr/bin:/bin", NULL };
+	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
+	const char *const argv[] = { program, "-D", pg->data_dir, "-c",
+		config, "-C", "data_directory", NULL };
+	char errors[OUTPUT_MAX];
+	int result;
+
+	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
+	snprintf(config, sizeof(config), "config_file=%s", config_file);
+	result = child_run_with_stderr(argv, env, NULL, TEST_MS, NULL, 0, errors,
+	    sizeof(errors), errmsg);
+	if (result <= 0)
+		return result;
+	find_words(errors, words, size);
+	return 1;
+}
+
+/* ---- which to start with ---- */
+
+/* What stands in for postgresql.conf, and for what ALTER SYSTEM wrote. */
+#define KEPT_MAIN	1u
+#define KEPT_SYSTEM	2u
+#define WAYS		4u
+
+/* How the last start was tried. */
+struct attempt {
+	uint64_t hash;			/* of the user's files */
+	unsigned way;
+	char words[TEXT_MAX_LEN + 1];	/* PostgreSQL ended with these, when
+					 * it was started with them; or "" */
+};
+
+static void
+read_attempt(const char *path, struct attempt *attempt)
+{
+	char errmsg[ERRMSG_MAX], *text;
+	const char *line;
+
+	memset(attempt, 0, sizeof(*attempt));
+	if (postgres_file_read(path, &text, errmsg) != 0)
+		return;
+	line = strchr(text, '\n');
+	if (line != NULL && sscanf(text, "%" SCNx64 " %u", &attempt->hash,
+	    &attempt->way) == 2)
+		snprintf(attempt->words, sizeof(attempt->words), "%.*s",
+		    (int)strcspn(line + 1, "\n"), line + 1);
+	free(text);
+}
+
+static int
+write_attempt(const char *path, const struct attempt *attempt, char *errmsg)
+{
+	char text[TEXT_MAX_LEN + 64];
+
+	snprintf(text, sizeof(text), "%016" PRIx64 " %u\n%s\n", attempt->hash,
+	    attempt->way % WAYS, attempt->words);
+	return postgres_file_show(path, text, 0600, errmsg);
+}
+
+static uint64_t
+kept_hash(const char *kept)
+{
+	char errmsg[ERRMSG_MAX], *text;
+	uint64_t hash = 0;
+
+	if (postgres_file_read(kept, &text, errmsg) != 0)
+		return 0;
+	if (sscanf(text, "# %" SCNx64, &hash) != 1)
+		hash = 0;
+	free(text);
+	return hash;
+}
+
+/*
+ * The start before was with the same files, did not get as far as its data, and
+ * nothing else is known to be the matter: another way, then.
+ */
+static unsigned
+first_way(const struct postgres *pg, int64_t log_from,
+    struct attempt *attempt, uint64_t hash)
+{
+	char errmsg[ERRMSG_MAX], words[TEXT_MAX_LEN + 1] = "";
+	bool data = true;
+
+	if (attempt->hash == hash && postgres_judge_end(pg, log_from, &data,
+	    words, sizeof(words), errmsg) == 0 && !data) {
+		if (attempt->words[0] == '\0')
+			snprintf(attempt->words, sizeof(attempt->words),
+			    "%s", words[0] != '\0' ? words :
+			    "PostgreSQL ended at once");
+		return (attempt->way + 1) % WAYS;
+	}
+	attempt->words[0] = '\0';
+	return 0;
+}
+
+/* What ALTER SYSTEM wrote, and what it had written when all was well. */
+static int
+put_system_aside(const char *path, const char *kept, char *errmsg)
+{
+	char aside[CONF_PATH_MAX + sizeof(POSTGRES_REFUSED)];
+	char *refused, *good = NULL;
+	int result = 0;
+
+	snprintf(aside, sizeof(aside), "%s" POSTGRES_REFUSED, path);
+	/* Somebody may be correcting it. */
+	(void)file_await_saved(path, FILE_PATIENTLY_MS, errmsg);
+	if (postgres_file_read(path, &refused, errmsg) < 0 ||
+	    postgres_file_read(kept, &good, errmsg) < 0 ||
+	    (refused != NULL && write_changed(aside, refused, errmsg) != 0) ||
+	    (good != NULL && file_replace_saved(path, refused, good, 0600,
+	    errmsg) != 0))
+		result = -1;
+	free(good);
+	free(refused);
+	return result;
+}
+
+static bool
+is_same(const char *path, const char *other)
+{
+	char errmsg[ERRMSG_MAX], *a = NULL, *b = NULL;
+	bool same = postgres_file_read(path, &a, errmsg) == 0 &&
+	    postgres_file_read(other, &b, errmsg) == 0 && strcmp(a, b) == 0;
+
+	free(a);
+	free(b);
+	return same;
+}
+
+/* The file that stands for the user's postgresql.conf. */
+static int
+write_instead(const struct postgres *pg, const char *name, const char *because,
+    const char *includes, char *path, char *errmsg)
+{
+	char first[2 * CONF_PATH_MAX], second[2 * CONF_PATH_MAX];
+	char text[4 * CONF_PATH_MAX + 512];
+
+	if (postgres_path(path, pg->state_dir, name, errmsg) != 0)
+		return -1;
+	if (postgres_quote_setting(includes, first, sizeof(first)) != 0 ||
+	    postgres_quote_setting(pg->owned_file, second,
+	    sizeof(second)) != 0)
+		return fail(errmsg, "path \"%.300s\" cannot be included",
+		    includes);
+	snprintf(text, sizeof(text), "# Written by failoverd: PostgreSQL was "
+	    "started with this file, because\n# %s.\ninclude %s\ninclude %s\n",
+	    because, first, second);
+	return postgres_file_write(path, text, 0600, NULL, errmsg);
+}
+
+static int
+write_started(const struct postgres *pg, const char *includes, char *path,
+    char *errmsg)
+{
+	return write_instead(pg, STARTED, "it refused its own.  From the next "
+	    "restart on that is in force itself", includes, path, errmsg);
+}
+
+int
+postgres_shield_conf(const struct postgres *pg, struct postgres *started,
+    char *errmsg)
+{
+	if (strcmp(started->config_file, pg->config_file) != 0 ||
+	    manager_by_traces(pg->data_dir) != MANAGER_PATRONI)
+		return 0;
+	return write_instead(pg, "shielded.conf", "a Patroni that comes back "
+	    "rewrites yours.  Edit that one", pg->config_file,
+	    started->config_file, errmsg);
+}
+
+/* 1: this way is none. */
+static int
+prepare(const struct postgres *pg, unsigned way, const char *kept,
+    struct postgres *started, char *errmsg)
+{
+	char path[CONF_PATH_MAX], system[CONF_PATH_MAX];
+
+	memcpy(started->config_file, pg->config_file,
+	    sizeof(started->config_file));
+	if (way & KEPT_SYSTEM) {
+		if (postgres_path(path, pg->data_dir, AUTO_CONF,
+		    errmsg) != 0 || postgres_path(system, pg->state_dir,
+		    KEPT_AUTO, errmsg) != 0)
+			return -1;
+		if (way == KEPT_SYSTEM && is_same(path, system))
+			return 1;
+		if (!is_same(path, system) && put_system_aside(path,
+		    system, errmsg) != 0)
+			return -1;
+	}
+	return way & KEPT_MAIN ? write_started(pg, kept,
+	    started->config_file, errmsg) : 0;
+}
+
+/* The first way from there on that PostgreSQL does not refuse; WAYS: none. */
+static int
+find_way(const struct postgres *pg, const char *kept, unsigned first,
+    struct postgres *started, unsigned *way, char *words, size_t size,
+    char *errmsg)
+{
+	char found[TEXT_MAX_LEN + 1];
+	unsigned i;
+	int result;
+
+	for (i = 0; i < WAYS; i++) {
+		*way = (first + i) % WAYS;
+		result = prepare(pg, *way, kept, started, errmsg);
+		if (result < 0)
+			return -1;
+		if (result > 0)
+			continue;
+		/* One that cannot be asked is no reason to start none. */
+		if (test(pg, started->config_file, found, sizeof(found),
+		    errmsg) <= 0)
+			return 0;
+		if (words[0] == '\0')
+			snprintf(words, size, "%s", found);
+	}
+	*way = WAYS;
+	return 0;
+}
+
+int
+postgres_pick_conf(const struct postgres *pg, int64_t log_from,
+    struct postgres *started, char *words, size_t size, char *errmsg)
+{
+	char kept[CONF_PATH_MAX], tried[CONF_PATH_MAX];
+	struct attempt attempt;
+	struct sum sum;
+	unsigned way;
+
+	*started = *pg;
+	words[0] = '\0';
+	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF,
+	    errmsg) != 0 || postgres_path(tried, pg->state_dir, TRIED,
+	    errmsg) != 0 || sum_up(pg, false, &sum, errmsg) != 0)
+		return -1;
+	/* What it ran with before needs no test, nor is there a choice. */
+	if (access(kept, F_OK) != 0 || kept_hash(kept) == sum.hash)
+		return 0;
+	read_attempt(tried, &attempt);
+	way = first_way(pg, log_from, &attempt, sum.hash);
+	snprintf(words, size, "%s", attempt.words);
+	if (find_way(pg, kept, way, started, &way, words, size, errmsg) != 0)
+		return -1;
+	/* None of them: PostgreSQL itself says what is wrong. */
+	if (way == WAYS || way == 0) {
+		*started = *pg;
+		words[0] = '\0';
+	}
+	/* What was put aside is no longer among them. */
+	if (sum_up(pg, false, &sum, errmsg) != 0)
+		return -1;
+	attempt.hash = sum.hash;
+	attempt.way = way;
+	return write_attempt(tried, &attempt, errmsg);
+}
+
+int
+postgres_go_back(const struct postgres *pg, const char *config_file,
+    char *errmsg)
+{
+	char kept[CONF_PATH_MAX], path[CONF_PATH_MAX];
+	char words[TEXT_MAX_LEN + 1] = "";
+	int result;
+
+	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF,
+	    errmsg) != 0)
+		return -1;
+	if (access(kept, F_OK) != 0)
+		return fail(errmsg, "no configuration of before is kept");
+	if (write_started(pg, kept, path, errmsg) != 0)
+		return -1;
+	result = test(pg, path, words, sizeof(words), errmsg);
+	if (result > 0)
+		return fail(errmsg, "nor is the one of before of use: %s",
+		    words);
+	if (result < 0)
+		return -1;
+	return strcmp(config_file, path) != 0;
+}
+
+int
+postgres_return_conf(const struct postgres *pg, char *words, size_t size,
+    char *errmsg)
+{
+	char path[CONF_PATH_MAX], tried[CONF_PATH_MAX];
+	struct attempt attempt;
+	struct sum sum;
+	int result;
+
+	words[0] = '\0';
+	if (postgres_path(tried, pg->state_dir, TRIED, errmsg) != 0 ||
+	    sum_up(pg, false, &sum, errmsg) != 0)
+		return -1;
+	result = test(pg, pg->config_file, words, size, errmsg);
+	if (result != 0)
+		return result;
+	/* It reads them, but could not start with them: not as they are. */
+	read_attempt(tried, &attempt);
+	if (attempt.hash == sum.hash && attempt.words[0] != '\0') {
+		snprintf(words, size, "%s", attempt.words);
+		return 1;
+	}
+	return write_started(pg, pg->config_file, path, errmsg);
+}

@@ -1,0 +1,324 @@
+/*
+ * postgres_hba.c - the pg_hba.conf and pg_ident.conf that PostgreSQL runs with.
+ *
+ * Our own lines first, then the user's: those that were found to be right
+ * last, kept beside ours, so that a slip in the user's file neither keeps
+ * clients out nor PostgreSQL from starting.  Must never write to that file.
+ */
+#include "postgres/postgres.h"
+
+#include <arpa/inet.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/file_shared.h"
+#include "postgres/hba_rules.h"
+#include "postgres/postgres_access.h"
+#include "postgres/postgres_way_in.h"
+
+#define HBA_AGENT	"# The agent of this node.\n"
+#define HBA_USER	"\n# From here on: "
+
+static int
+put_hba_address(FILE *out, bool tls, const char *address, char *errmsg)
+{
+	unsigned char number[sizeof(struct in6_addr)];
+	const char *mask = "";
+
+	if (inet_pton(AF_INET, address, number) == 1)
+		mask = "/32";
+	else if (inet_pton(AF_INET6, address, number) == 1)
+		mask = "/128";
+	/* Words of pg_hba.conf that are no host: they would let others in. */
+	else if (address[0] == '\0' || address[0] == '.' ||
+	    address[strspn(address, "abcdefghijklmnopqrstuvwxyz"
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_")] != '\0' ||
+	    strcasecmp(address, "all") == 0 ||
+	    strcasecmp(address, "samehost") == 0 ||
+	    strcasecmp(address, "samenet") == 0)
+		return fail(errmsg, "\"%.200s\" is no host for "
+		    "pg_hba.conf", address);
+	fprintf(out, "%-7s all,replication  \"%s\"  %s%s  scram-sha-256\n",
+	    tls ? "hostssl" : "host", REPLICATION_ROLE, address, mask);
+	return 0;
+}
+
+static const char *
+superuser_method(const struct postgres *pg)
+{
+	return pg->agent_passfile[0] != '\0' ? "scram-sha-256" : "peer";
+}
+
+/*
+ * The superuser's line keeps others from logging in as it by another method
+ * than ours, so it is there only until our own role is let in.
+ */
+static char *
+agent_lines(const struct postgres *pg, bool own)
+{
+	char *text;
+	int n;
+
+	if (own)
+		n = asprintf(&text, HBA_AGENT "local   all  \"%s\"  peer map=%s"
+		    "\n\n", AGENT_ROLE, AGENT_ROLE);
+	else
+		n = asprintf(&text, HBA_AGENT "local   all  \"%s\"  peer map=%s"
+		    "\nlocal   all  \"%s\"  %s\n\n", AGENT_ROLE, AGENT_ROLE,
+		    pg->superuser, superuser_method(pg));
+	return n < 0 ? NULL : text;
+}
+
+static int
+put_user_hba(FILE *out, const struct postgres *pg, const char *user,
+    char *errmsg)
+{
+	char *text = postgres_access_text(pg->user_hba_file, pg->major, user);
+
+	if (text == NULL)
+		return fail(errmsg, "out of memory");
+	fprintf(out, HBA_USER "\"%s\".\n%s", pg->user_hba_file, text);
+	free(text);
+	return 0;
+}
+
+char *
+postgres_hba_text(const struct postgres *pg, const char *const *addresses,
+    unsigned address_count, const char *user, char *errmsg)
+{
+	static const char *const roles[] = { REPLICATION_ROLE, AGENT_ROLE };
+	char *text = NULL, *agent;
+	size_t size = 0;
+	int result = 0;
+	unsigned i;
+	FILE *out;
+
+	out = open_memstream(&text, &size);
+	if (out == NULL) {
+		fail(errmsg, "out of memory");
+		return NULL;
+	}
+	agent = agent_lines(pg, postgres_has_own_way(pg));
+	fprintf(out, "# Written by failoverd; edits are lost.  Yours is\n"
+	    "# \"%s\".\n\n%s"
+	    "# The members of the cluster, and nobody else as this role.\n",
+	    pg->user_hba_file, agent != NULL ? agent : "");
+	free(agent);
+	for (i = 0; i < address_count && result == 0; i++)
+		result = put_hba_address(out, pg->tls.mode != SSLMODE_PREFER,
+		    addresses[i], errmsg);
+	for (i = 0; i < 2; i++)
+		fprintf(out, "host    all,replication  \"%s\"  all  reject\n"
+		    "local   all,replication  \"%s\"  reject\n", roles[i],
+		    roles[i]);
+	if (result == 0 && user == NULL)
+		fprintf(out, "\n# Closed until enough standbys have caught up, "
+		    "but for who has to look.\nlocal   all  \"%s\"  %s\n",
+		    pg->superuser, superuser_method(pg));
+	else if (result == 0)
+		result = put_user_hba(out, pg, user, errmsg);
+	if (fclose(out) != 0 && result == 0)
+		result = fail(errmsg, "out of memory");
+	if (result == 0)
+		return text;
+	free(text);
+	return NULL;
+}
+
+/* --- The user's part, as it was found to be right ------------------------- */
+
+#define BESIDE_MAX	(CONF_PATH_MAX + 8)
+
+static const char *
+beside(const struct postgres *pg, const char *ending, char path[BESIDE_MAX])
+{
+	snprintf(path, BESIDE_MAX, "%s.%s", pg->hba_file, ending);
+	return path;
+}
+
+static int
+write_with(const struct postgres *pg, const char *const *addresses,
+    unsigned address_count, const char *user, unsigned *first_line,
+    char *errmsg)
+{
+	char *text = postgres_hba_text(pg, addresses, address_count, user,
+	    errmsg);
+	const char *at = text != NULL ? strstr(text, HBA_USER) : NULL;
+	int result;
+
+	if (text == NULL)
+		return -1;
+	*first_line = 3;
+	while (at != NULL && at > text)
+		*first_line += *--at == '\n';
+	result = postgres_file_write(pg->hba_file, text, 0600, NULL, errmsg);
+	free(text);
+	return result;
+}
+
+int
+postgres_write_hba(const struct postgres *pg, const char *const *addresses,
+    unsigned address_count, bool gate, char *errmsg)
+{
+	char path[BESIDE_MAX], *user = NULL;
+	unsigned first_line;
+	int result = 0;
+
+	if (!gate)
+		result = postgres_file_read(beside(pg, "kept", path), &user,
+		    errmsg);
+	/* What PostgreSQL was started with until now is right. */
+	if (result == 1) {
+		result = postgres_access_read(pg->user_hba_file, pg->major,
+		    &user, errmsg);
+		if (result == 0)
+			result = postgres_file_write(path, user, 0600, NULL,
+			    errmsg);
+	}
+	if (result == 0)
+		result = write_with(pg, addresses, address_count, user,
+		    &first_line, errmsg);
+	free(user);
+	return result == 0 ? 0 : -1;
+}
+
+int
+postgres_try_hba(const struct postgres *pg, const char *const *addresses,
+    unsigned address_count, unsigned *first_line, char *errmsg)
+{
+	char path[BESIDE_MAX], *user, *kept = NULL;
+	int result;
+
+	(void)file_await_saved(pg->user_hba_file, FILE_BRIEFLY_MS, errmsg);
+	if (postgres_access_read(pg->user_hba_file, pg->major, &user,
+	    errmsg) != 0)
+		return -1;
+	if (postgres_file_read(beside(pg, "kept", path), &kept,
+	    errmsg) == 0 && strcmp(kept, user) == 0)
+		result = 1;
+	/* Half of it has no error, and would lock clients out. */
+	else if (file_await_saved(pg->user_hba_file, 0, errmsg) != 0)
+		result = FILE_BEING_SAVED;
+	else if (postgres_file_write(beside(pg, "tried", path), user, 0600,
+	    NULL, errmsg) != 0)
+		result = -1;
+	else
+		result = write_with(pg, addresses, address_count, user,
+		    first_line, errmsg);
+	free(kept);
+	free(user);
+	return result;
+}
+
+int
+postgres_keep_hba(const struct postgres *pg, char *errmsg)
+{
+	char path[BESIDE_MAX], *user;
+	int result;
+
+	if (postgres_file_read(beside(pg, "tried", path), &user,
+	    errmsg) != 0)
+		return -1;
+	result = postgres_file_write(beside(pg, "kept", path), user, 0600,
+	    NULL, errmsg);
+	free(user);
+	return result;
+}
+
+int
+postgres_trust_hba(const struct postgres *pg, char *errmsg)
+{
+	char path[BESIDE_MAX];
+
+	/* postgres_write_hba() then takes the user's file as it is. */
+	return postgres_file_remove(beside(pg, "kept", path), errmsg);
+}
+
+int
+postgres_mend_hba(const struct postgres *pg, char *errmsg)
+{
+	bool own = postgres_has_own_way(pg);
+	char *text, *lines, *mended = NULL, *at, *end;
+	int result = postgres_file_read(pg->hba_file, &text, errmsg);
+
+	if (result != 0)
+		return result > 0 ? 0 : -1;
+	lines = agent_lines(pg, own);
+	at = strstr(text, HBA_AGENT);
+	end = at != NULL ? strstr(at, "\n\n") : NULL;
+	if (lines == NULL)
+		result = fail(errmsg, "out of memory");
+	else if (end != NULL && strncmp(at, lines, strlen(lines)) != 0) {
+		*at = '\0';
+		if (asprintf(&mended, "%s%s%s", text, lines, end + 2) < 0)
+			mended = NULL;
+		result = mended == NULL ? fail(errmsg, "out of memory") :
+		    postgres_file_write(pg->hba_file, mended, 0600, NULL,
+		    errmsg) != 0 ? -1 : 1;
+	}
+	free(mended);
+	free(lines);
+	free(text);
+	return result;
+}
+
+/* --- pg_ident.conf -------------------------------------------------------- */
+
+/* One bad line, and PostgreSQL starts without any: then nobody who needs a map
+ * gets in, ourselves included. */
+static int
+put_maps(FILE *out, const char *text, char *errmsg)
+{
+	struct hba_rules maps;
+	size_t i;
+
+	if (hba_rules_parse(&maps, text, true, errmsg) != 0)
+		return -1;
+	/* The third field of a map is where a rule has its users. */
+	for (i = 0; i < maps.count; i++)
+		fprintf(out, "%s%s\n", maps.rules[i].users[0] == '\0' ?
+		    "# is no map: " : "", maps.rules[i].text);
+	hba_rules_free(&maps);
+	return 0;
+}
+
+int
+postgres_write_ident(const struct postgres *pg, char *errmsg)
+{
+	const struct passwd *self = getpwuid(geteuid());
+	char path[CONF_PATH_MAX], *user = NULL, *text = NULL, *before = NULL;
+	size_t size = 0;
+	int result;
+	FILE *out;
+
+	if (self == NULL)
+		return fail(errmsg, "user %ld has no name", (long)geteuid());
+	if (postgres_path(path, pg->state_dir, "pg_ident.conf", errmsg) != 0 ||
+	    postgres_access_read(pg->ident_file, pg->major, &user,
+	    errmsg) < 0 || (out = open_memstream(&text, &size)) == NULL) {
+		free(user);
+		return -1;
+	}
+	fprintf(out, "# Written by failoverd; edits are lost.  Yours is\n"
+	    "# \"%s\".\n\n%s  \"%s\"  \"%s\"\n\n", pg->ident_file,
+	    AGENT_ROLE, self->pw_name, AGENT_ROLE);
+	result = put_maps(out, user != NULL ? user : "", errmsg);
+	free(user);
+	if (fclose(out) != 0 || result != 0)
+		result = fail(errmsg, "out of memory");
+	else if (postgres_file_read(path, &before, errmsg) == 0 &&
+	    strcmp(before, text) == 0)
+		result = 0;
+	else
+		result = postgres_file_show(path, text, 0600, errmsg) == 0 ? 1 : -1;
+	free(before);
+	free(text);
+	return result;
+}

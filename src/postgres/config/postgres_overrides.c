@@ -1,0 +1,330 @@
+/*
+ * postgres_overrides.c - the user's settings that failoverd overrides.
+ *
+ * Compares the text of owned.conf with the user's files, so that a new setting
+ * of failoverd's needs no entry here.  Must never change a file, nor show a
+ * password.
+ */
+#include "postgres/postgres_overrides.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "host/postgres_file.h"
+#include "postgres/postgres.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define VALUE_MAX    4096
+
+/* ---- comparing values ---- */
+
+/* 1 or 0 for a Boolean value, otherwise -1. */
+static int
+parse_boolean(const char *value)
+{
+	static const char *const words[] = { "off", "on", "false", "true", "no",
+		"yes", "0", "1", "f", "t", "n", "y" };
+	size_t i;
+
+	for (i = 0; i < COUNT(words); i++)
+		if (strcasecmp(value, words[i]) == 0)
+			return (int)(i % 2);
+	return -1;
+}
+
+/* The milliseconds of a time whose unit is unit_ms if it names none, or -1. */
+static long long
+parse_time(const char *value, int unit_ms)
+{
+	const struct {
+		const char *name;
+		int ms;
+	} units[] = { { "", unit_ms }, { "ms", 1 }, { "s", 1000 },
+		{ "min", 60000 }, { "h", 3600000 }, { "d", 86400000 } };
+	char *unit;
+	long long number = strtoll(value, &unit, 10);
+	size_t i;
+
+	if (unit == value || number < 0 || number > INT32_MAX)
+		return -1;
+	for (i = 0; i < COUNT(units); i++)
+		if (strcmp(unit + strspn(unit, " "), units[i].name) == 0)
+			return number * units[i].ms;
+	return -1;
+}
+
+static bool
+is_same(const char *name, const char *users, const char *ours)
+{
+	int unit_ms =
+	    strcmp(name, "wal_receiver_status_interval") == 0 ? 1000 : 1;
+
+	/* failoverd's own versions of these have all that the user's have. */
+	if (strcmp(name, "hba_file") == 0 || strcmp(name, "ident_file") == 0)
+		return true;
+	if (strcmp(name, "unix_socket_directories") == 0 &&
+	    strncmp(ours, users, strlen(users)) == 0 &&
+	    (users[0] == '\0' || ours[strlen(users)] == ','))
+		return true;
+	if (parse_time(users, unit_ms) >= 0 && parse_time(ours, unit_ms) >= 0)
+		return parse_time(users, unit_ms) == parse_time(ours, unit_ms);
+	return strcmp(users, ours) == 0 ||
+	    (parse_boolean(users) >= 0 &&
+		parse_boolean(users) == parse_boolean(ours));
+}
+
+/* ---- the list ---- */
+
+static void
+show_value(const char *name, const char *value,
+    char shown[POSTGRES_OVERRIDE_VALUE_MAX])
+{
+	const int room = POSTGRES_OVERRIDE_VALUE_MAX - 6;
+
+	if (strcasestr(value, "password") != NULL ||
+	    strcasestr(value, "secret") != NULL ||
+	    (strcmp(name, "primary_conninfo") == 0 &&
+		strchr(value, '@') != NULL))
+		snprintf(shown, POSTGRES_OVERRIDE_VALUE_MAX,
+		    "a value that may contain a password");
+	else
+		snprintf(shown, POSTGRES_OVERRIDE_VALUE_MAX, "'%.*s%s'", room,
+		    value, strlen(value) > (size_t)room ? "..." : "");
+}
+
+/* ours is NULL if no file sets a value.  Returns NULL if the list is full. */
+static struct postgres_override *
+add(struct postgres_overrides *overrides, const char *name, const char *users,
+    const char *ours)
+{
+	struct postgres_override *override;
+
+	if (overrides->count == POSTGRES_OVERRIDES_MAX)
+		return NULL;
+	override = &overrides->each[overrides->count++];
+	memset(override, 0, sizeof(*override));
+	snprintf(override->name, sizeof(override->name), "%.63s", name);
+	show_value(name, users, override->users);
+	if (ours != NULL)
+		show_value(name, ours, override->ours);
+	else
+		snprintf(override->ours, sizeof(override->ours),
+		    "PostgreSQL's default");
+	return override;
+}
+
+/* Reads the next setting of a text and moves on; false at the end. */
+static bool
+next_setting(const char **text, char name[64], char value[VALUE_MAX])
+{
+	bool found = false;
+
+	while (!found && *text != NULL && **text != '\0') {
+		size_t len = strcspn(*text, "\n");
+		char *line = strndup(*text, len);
+
+		*text += len + ((*text)[len] == '\n');
+		found = line != NULL &&
+		    postgres_parse_setting(line, name, 64, value, VALUE_MAX);
+		free(line);
+	}
+	return found;
+}
+
+/* Finds the last value that a text gives a setting. */
+static bool
+find_in_text(const char *text, const char *name, char value[VALUE_MAX])
+{
+	char other[64], candidate[VALUE_MAX];
+	bool found = false;
+
+	while (next_setting(&text, other, candidate))
+		if (strcasecmp(other, name) == 0) {
+			memcpy(value, candidate, strlen(candidate) + 1);
+			found = true;
+		}
+	return found;
+}
+
+/* The text of a file, to be freed, or NULL. */
+static char *
+read_file(const char *directory, const char *name)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], *text = NULL;
+
+	if (postgres_path(path, directory, name, errmsg) == 0)
+		(void)postgres_file_read(path, &text, errmsg);
+	return text;
+}
+
+/* ---- the comparison ---- */
+
+struct texts {
+	char *owned;	/* owned.conf */
+	char *system;	/* postgresql.auto.conf */
+	char *before;	/* the same, before failoverd removed settings */
+	bool predicted; /* the adoption is still to come */
+};
+
+/* ALTER SYSTEM beats owned.conf, unless failoverd removes it or passes -c. */
+static bool
+beats_alter_system(const struct postgres *pg, const struct texts *texts,
+    const char *name, const char *users, bool *removed)
+{
+	char line[VALUE_MAX + 80], quoted[VALUE_MAX], parsed[64];
+
+	if (texts->predicted &&
+	    postgres_quote_setting(users, quoted, sizeof(quoted)) == 0) {
+		snprintf(line, sizeof(line), "%.63s = %s", name, quoted);
+		*removed =
+		    postgres_defeats_owned(pg, line, parsed, sizeof(parsed));
+	}
+	return *removed ||
+	    (strncmp(name, "max_", 4) == 0 &&
+		strcmp(name, "max_slot_wal_keep_size") != 0);
+}
+
+static void
+compare_setting(const struct postgres *pg, const struct texts *texts,
+    const char *name, const char *ours, struct postgres_overrides *overrides)
+{
+	struct postgres_override *override;
+	char users[VALUE_MAX];
+	bool removed = false;
+
+	if (find_in_text(texts->system, name, users)) {
+		if (!beats_alter_system(pg, texts, name, users, &removed))
+			return;
+	} else if (postgres_is_owned_setting(name) &&
+	    find_in_text(texts->before, name, users))
+		removed = true;
+	else if (!postgres_find_setting(pg->config_file, name, pg->owned_file,
+		     users, sizeof(users)))
+		return;
+	if (ours != NULL && is_same(name, users, ours))
+		return;
+	override = add(overrides, name, users, ours);
+	if (override != NULL)
+		override->removed = removed;
+}
+
+/* Frees the texts. */
+static void
+compare(const struct postgres *pg, struct texts *texts,
+    const char *restore_command, struct postgres_overrides *overrides)
+{
+	char name[64], ours[VALUE_MAX], later[VALUE_MAX];
+	const char *rest = texts->owned;
+
+	overrides->count = 0;
+	while (next_setting(&rest, name, ours)) {
+		if (find_in_text(rest, name, later))
+			continue;
+		/* The cluster's command is run by a program of failoverd's. */
+		if (strcmp(name, "archive_command") == 0)
+			(void)find_in_text(
+			    texts->owned, POSTGRES_ARCHIVE_MARK, ours);
+		compare_setting(pg, texts, name,
+		    strcmp(name, "restore_command") == 0 ? restore_command :
+							   ours,
+		    overrides);
+	}
+	/* Where failoverd has only removed a setting, the other files apply. */
+	for (rest = texts->before; next_setting(&rest, name, later);) {
+		if (!postgres_is_owned_setting(name) ||
+		    find_in_text(texts->owned, name, later))
+			continue;
+		compare_setting(pg, texts, name,
+		    postgres_find_setting(pg->config_file, name, pg->owned_file,
+			ours, sizeof(ours)) ?
+			ours :
+			NULL,
+		    overrides);
+	}
+	free(texts->owned);
+	free(texts->system);
+	free(texts->before);
+}
+
+void
+postgres_find_overrides(const struct postgres *pg, const char *restore_command,
+    struct postgres_overrides *overrides)
+{
+	struct texts texts = { 0 };
+	char errmsg[ERRMSG_MAX];
+
+	(void)postgres_file_read(pg->owned_file, &texts.owned, errmsg);
+	texts.system = read_file(pg->data_dir, "postgresql.auto.conf");
+	texts.before =
+	    read_file(pg->state_dir, "postgresql.auto.conf.before-failoverd");
+	compare(pg, &texts, restore_command, overrides);
+}
+
+/* Some values are not known before the node is a member. */
+static void
+describe_unknown(struct postgres_override *override, bool standby)
+{
+	static const struct {
+		const char *name, *words;
+		bool standby_only;
+	} unknown[] = {
+		{ "primary_conninfo", "its own connection to the upstream",
+		    true },
+		{ "primary_slot_name", "its own slot", true },
+		{ "restore_command", "the cluster's restore_command", true },
+		{ "recovery_min_apply_delay", "the node's tag apply_delay",
+		    true },
+		{ "synchronous_standby_names", "its own list of standbys",
+		    false },
+		{ "synchronized_standby_slots", "its own list of slots",
+		    false },
+	};
+	size_t i;
+
+	for (i = 0; i < COUNT(unknown); i++)
+		if (strcmp(override->name, unknown[i].name) == 0 &&
+		    (standby || !unknown[i].standby_only))
+			snprintf(override->ours, sizeof(override->ours), "%s",
+			    unknown[i].words);
+}
+
+void
+postgres_predict_overrides(const struct postgres *pg, bool standby,
+    unsigned members, struct postgres_overrides *overrides)
+{
+	/* With new_timeline, the settings of a standby are included. */
+	struct postgres_owned owned = { .self_name = "",
+		.max_members = members,
+		.new_timeline = true,
+		.slot_keep_mb = postgres_slot_keep_mb(pg) };
+	char errmsg[ERRMSG_MAX], restore_command[VALUE_MAX] = "";
+	struct texts texts = { .predicted = true };
+	struct postgres_control control;
+	unsigned i;
+
+	if (standby && postgres_read_control(pg, &control, errmsg) == 0 &&
+	    control.exists)
+		owned.control = &control;
+	/* The primary's command becomes the cluster's. */
+	if (!standby)
+		postgres_user_value(pg, "restore_command", "", restore_command,
+		    sizeof(restore_command));
+	texts.owned = postgres_owned_text(pg, &owned, errmsg);
+	texts.system = read_file(pg->data_dir, "postgresql.auto.conf");
+	compare(pg, &texts, restore_command, overrides);
+	for (i = 0; i < overrides->count; i++)
+		describe_unknown(&overrides->each[i], standby);
+}
+
+void
+postgres_describe_override(const struct postgres_override *override,
+    char text[POSTGRES_OVERRIDE_TEXT_MAX])
+{
+	snprintf(text, POSTGRES_OVERRIDE_TEXT_MAX,
+	    "%s is set to %s %s, and failoverd overrides it with %s",
+	    override->name, override->users,
+	    override->removed ? "by ALTER SYSTEM" : "in your configuration",
+	    override->ours);
+}

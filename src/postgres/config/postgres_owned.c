@@ -1,0 +1,570 @@
+/*
+ * postgres_owned.c - the settings of the local PostgreSQL that are ours.
+ *
+ * Owns owned.conf, which the user's postgresql.conf includes, and the
+ * replication passfile.  Must never put a password anywhere but into that.
+ */
+#include "postgres/postgres.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "core/archive_command.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "postgres/postgres_conninfo.h"
+#include "postgres/postgres_restored.h"
+#include "postgres/postgres_way_in.h"
+
+#define SLOT_KEEP_MIN_MB	64ul	/* whatever the disk */
+#define WAL_KEEP_MB	256
+#define WAL_KEEP_MIN_MB	64ul
+#define ARCHIVE_TIMEOUT		"60s"	/* where the user has set none */
+#define SENDERS_MIN	10
+#define SENDERS_MAX	(2 * MEMBERS_MAX + 4)
+
+/* --- Texts that are made whole, then written ------------------------------ */
+
+/* What open_memstream() filled *text with; NULL when anything failed. */
+static char *
+end_text(FILE *out, char **text, int result, char *errmsg)
+{
+	if (fclose(out) != 0 && result == 0)
+		result = fail(errmsg, "out of memory");
+	if (result == 0)
+		return *text;
+	free(*text);
+	return NULL;
+}
+
+/* Takes text; NULL: it could not be made, as errmsg says. */
+static int
+write_text(const char *path, char *text, bool durable, char *errmsg)
+{
+	int result;
+
+	if (text == NULL)
+		return -1;
+	/* No secret in it, but nobody's business either. */
+	result = durable ? postgres_file_write(path, text, 0600, NULL,
+	    errmsg) : postgres_file_show(path, text, 0600, errmsg);
+	free(text);
+	return result;
+}
+
+/* --- Which settings are ours ---------------------------------------------- */
+
+/*
+ * FLOOR: the user's, unless it is too little.  A user's wal_level=logical,
+ * larger wal_keep_size or more walsenders stay.  USERS: the user's.  Older
+ * agents removed these from postgresql.auto.conf, and detach restores them.
+ */
+enum ownership { OWNED, FLOOR, USERS };
+
+static const struct owned_setting {
+	const char *name;
+	enum ownership ownership;
+} owned_settings[] = {
+	{ "port", OWNED },
+	{ "listen_addresses", OWNED },
+	{ "unix_socket_directories", OWNED },
+	{ "hba_file", OWNED },
+	{ "hot_standby", OWNED },
+	{ "primary_conninfo", OWNED },
+	{ "primary_slot_name", OWNED },
+	{ "synchronous_standby_names", OWNED },
+	{ "synchronized_standby_slots", OWNED },
+	{ "sync_replication_slots", OWNED },
+	{ "recovery_target_timeline", OWNED },
+	{ "recovery_target", OWNED },
+	{ "recovery_target_lsn", OWNED },
+	{ "recovery_target_name", OWNED },
+	{ "recovery_target_time", OWNED },
+	{ "recovery_target_xid", OWNED },
+	{ "recovery_min_apply_delay", OWNED },
+	{ "promote_trigger_file", OWNED },
+	{ "restore_command", OWNED },
+	{ "archive_command", OWNED },
+	{ "archive_library", OWNED },
+	{ "restart_after_crash", OWNED },
+	{ "wal_log_hints", OWNED },
+	{ "wal_receiver_status_interval", OWNED },
+	{ "wal_receiver_timeout", USERS },
+	{ "wal_retrieve_retry_interval", OWNED },
+	{ "wal_sender_timeout", USERS },
+	{ "idle_replication_slot_timeout", OWNED },
+	{ "wal_level", FLOOR },
+	{ "wal_keep_size", FLOOR },
+	{ "max_wal_senders", FLOOR },
+	{ "max_replication_slots", FLOOR },
+};
+
+static const struct owned_setting *
+find_owned(const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(owned_settings) / sizeof(owned_settings[0]); i++)
+		if (strcasecmp(owned_settings[i].name, name) == 0)
+			return &owned_settings[i];
+	return NULL;
+}
+
+bool
+postgres_is_owned_setting(const char *name)
+{
+	return find_owned(name) != NULL;
+}
+
+/* "1GB", "512MB", "65536kB", "300" -> megabytes. */
+static unsigned long
+parse_megabytes(const char *text)
+{
+	unsigned long value;
+	char *unit;
+
+	value = strtoul(text, &unit, 10);
+	unit += strspn(unit, " ");
+	if (strcmp(unit, "kB") == 0)
+		return value / 1024;
+	if (strcmp(unit, "GB") == 0)
+		return value * 1024;
+	if (strcmp(unit, "TB") == 0)
+		return value * 1024 * 1024;
+	return value;
+}
+
+static bool
+is_enough(const char *name, const char *value, unsigned long needed)
+{
+	if (strcmp(name, "wal_level") == 0)
+		return strcasecmp(value, "minimal") != 0;
+	if (strcmp(name, "wal_keep_size") == 0)
+		return parse_megabytes(value) >= needed;
+	return strtoul(value, NULL, 10) >= needed;
+}
+
+void
+postgres_user_value(const struct postgres *pg, const char *name,
+    const char *def, char *value, size_t size)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+
+	if (postgres_path(path, pg->data_dir, "postgresql.auto.conf",
+	    errmsg) == 0 &&
+	    postgres_find_setting(path, name, NULL, value, size))
+		return;
+	if (!postgres_find_setting(pg->config_file, name, pg->owned_file,
+	    value, size))
+		snprintf(value, size, "%s", def);
+}
+
+bool
+postgres_defeats_owned(const struct postgres *pg, const char *line, char *name,
+    size_t size)
+{
+	const struct owned_setting *setting;
+	char value[4096];
+
+	if (!postgres_parse_setting(line, name, size, value, sizeof(value)))
+		return false;
+	setting = find_owned(name);
+	if (setting == NULL || setting->ownership == USERS)
+		return false;
+	if (setting->ownership == FLOOR)
+		return !is_enough(setting->name, value,
+		    strcmp(setting->name, "wal_keep_size") == 0 ?
+		    WAL_KEEP_MB : SENDERS_MIN);
+	/* These two are ours only when there is a reason, and the others can
+	 * stay where they have no effect. */
+	if (strcmp(setting->name, "listen_addresses") == 0)
+		return postgres_find_setting(pg->owned_file, setting->name,
+		    NULL, value, sizeof(value));
+	if (strcmp(setting->name, "unix_socket_directories") == 0)
+		return pg->socket_dir[0] != '\0';
+	return strcmp(setting->name, "archive_command") != 0 &&
+	    strcmp(setting->name, "archive_library") != 0 &&
+	    strcmp(setting->name, "hba_file") != 0;
+}
+
+/* --- owned.conf ----------------------------------------------------------- */
+
+static int
+put_setting(FILE *out, const char *name, const char *value, char *errmsg)
+{
+	char quoted[4096];
+
+	if (postgres_quote_setting(value, quoted, sizeof(quoted)) != 0)
+		return fail(errmsg, "setting %s has a value that is "
+		    "too long or has a control character", name);
+	fprintf(out, "%s = %s\n", name, quoted);
+	return 0;
+}
+
+static void
+put_floor(FILE *out, const struct postgres *pg, const char *name,
+    const char *def, unsigned long needed)
+{
+	char value[128];
+
+	postgres_user_value(pg, name, def, value, sizeof(value));
+	if (is_enough(name, value, needed))
+		return;
+	if (strcmp(name, "wal_level") == 0)
+		fprintf(out, "wal_level = replica\n");
+	else
+		fprintf(out, "%s = %lu%s\n", name, needed,
+		    strcmp(name, "wal_keep_size") == 0 ? "MB" : "");
+}
+
+/* Settings that are the same on every node and at all times. */
+static void
+put_constants(FILE *out, const struct postgres *pg)
+{
+	fputs("\n"
+	    "# A crashed backend ends the postmaster: every crash passes the\n"
+	    "# agent, so that nobody sees what was never acknowledged.\n"
+	    "restart_after_crash = off\n"
+	    "hot_standby = on\n"
+	    "# So that a former primary can be rewound instead of copied.\n"
+	    "wal_log_hints = on\n"
+	    "\n"
+	    "# Following: the newest timeline, and no other end of\n"
+	    "# recovery.\n"
+	    "recovery_target_timeline = 'latest'\n"
+	    "recovery_target = ''\n"
+	    "recovery_target_lsn = ''\n"
+	    "recovery_target_name = ''\n"
+	    "recovery_target_time = ''\n"
+	    "recovery_target_xid = ''\n", out);
+	if (pg->major <= 15)
+		fputs("promote_trigger_file = ''\n", out);
+	if (pg->major >= 18)
+		fputs("# What a node that is away needs is bounded by\n"
+		    "# max_slot_wal_keep_size alone.\n"
+		    "idle_replication_slot_timeout = 0\n", out);
+	fputs("# With 0, commits would wait for the sender's ping.\n"
+	    "wal_receiver_status_interval = '1s'\n", out);
+}
+
+/* On a primary these would apply to the user's subscriptions. */
+static void
+put_receiver(FILE *out, const struct postgres *pg,
+    const struct postgres_owned *owned)
+{
+	bool follows = owned->upstream_host != NULL &&
+	    owned->upstream_host[0] != '\0';
+	char value[64];
+
+	if (follows || owned->new_timeline ||
+	    postgres_is_standby_configured(pg))
+		fputs("wal_retrieve_retry_interval = '200ms'\n", out);
+	if (!follows)
+		return;
+	postgres_user_value(pg, "wal_receiver_timeout", "", value,
+	    sizeof(value));
+	if (value[0] == '\0')
+		fputs("wal_receiver_timeout = '20s'\n", out);
+}
+
+static void
+put_floors(FILE *out, const struct postgres *pg,
+    const struct postgres_owned *owned)
+{
+	const struct postgres_control *control = owned->control;
+	const unsigned long origins = restored_count_origins(pg);
+	unsigned long senders = 2ul * owned->max_members + 4, slots;
+
+	if (senders < SENDERS_MIN)
+		senders = SENDERS_MIN;
+	if (senders > SENDERS_MAX)
+		senders = SENDERS_MAX;
+	/* WAL asks for no slots: while it runs nobody looks at control. */
+	slots = pg->major < 18 && origins > senders ? origins : senders;
+	/* An observed standby would stop at a value above its own. */
+	if (owned->some_observed)
+		senders = owned->max_members;
+	if (control != NULL && control->max_wal_senders > senders)
+		senders = control->max_wal_senders;
+	fputs("\n# Only what postgresql.conf has less of.  A walsender and a\n"
+	    "# slot for every member, another while it is copied; some WAL\n"
+	    "# for those that change their primary before they have a slot.\n",
+	    out);
+	put_floor(out, pg, "wal_level", "replica", 0);
+	put_floor(out, pg, "max_wal_senders", "10", senders);
+	put_floor(out, pg, "max_replication_slots", "10", slots);
+	if (pg->major >= 18)
+		put_floor(out, pg, "max_active_replication_origins", "10",
+		    origins);
+	/* A quarter of a small disk. */
+	put_floor(out, pg, "wal_keep_size", "0", owned->slot_keep_mb == 0 ||
+	    owned->slot_keep_mb / 2 >= WAL_KEEP_MB ? WAL_KEEP_MB :
+	    owned->slot_keep_mb / 2 > WAL_KEEP_MIN_MB ?
+	    owned->slot_keep_mb / 2 : WAL_KEEP_MIN_MB);
+	if (control == NULL)
+		return;
+	/* With less than its primary had a standby does not start. */
+	put_floor(out, pg, "max_connections", "100",
+	    control->max_connections);
+	put_floor(out, pg, "max_worker_processes", "8",
+	    control->max_worker_processes);
+	put_floor(out, pg, "max_prepared_transactions", "0",
+	    control->max_prepared_transactions);
+	put_floor(out, pg, "max_locks_per_transaction",
+	    pg->major >= 19 ? "128" : "64", control->max_locks_per_transaction);
+}
+
+/*
+ * Without a bound a standby that is away fills the disk of the primary; with
+ * one it is cloned again when it comes back too late.
+ */
+static void
+put_slot_bound(FILE *out, const struct postgres *pg,
+    const struct postgres_owned *owned)
+{
+	char value[128];
+
+	postgres_user_value(pg, "max_slot_wal_keep_size", "-1", value,
+	    sizeof(value));
+	if (owned->slot_keep_mb == 0 || strcmp(value, "-1") != 0)
+		return;
+	fprintf(out, "# Half of the disk that the WAL is on.\n"
+	    "max_slot_wal_keep_size = %luMB\n", owned->slot_keep_mb);
+}
+
+unsigned long
+postgres_slot_keep_mb(const struct postgres *pg)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	struct statvfs fs;
+	uint64_t mb;
+
+	if (postgres_path(path, pg->data_dir, "pg_wal", errmsg) != 0 ||
+	    statvfs(path, &fs) == -1)
+		return 0;
+	mb = (uint64_t)fs.f_blocks * fs.f_frsize / 2 / 1024 / 1024;
+	/* It is an int of PostgreSQL's, in megabytes. */
+	if (mb > INT_MAX)
+		mb = INT_MAX;
+	return mb < SLOT_KEEP_MIN_MB ? SLOT_KEEP_MIN_MB : (unsigned long)mb;
+}
+
+/*
+ * Can a logical slot survive a failover?  From 17 on standbys keep a copy of
+ * those that are made for it.  19 has logical slots with a lower wal_level too;
+ * they are said to be lost, by PROBE_SQL_SLOT_IS_COPIED.
+ */
+static bool
+syncs_logical_slots(const struct postgres *pg)
+{
+	char level[32];
+
+	postgres_user_value(pg, "wal_level", "replica", level,
+	    sizeof(level));
+	return pg->major >= 17 && strcasecmp(level, "logical") == 0;
+}
+
+static int
+put_logical(FILE *out, const struct postgres *pg,
+    const struct postgres_owned *owned, char *errmsg)
+{
+	if (!syncs_logical_slots(pg))
+		return 0;
+	fputs("\n"
+	    "# Standbys keep a copy of logical slots with failover = true;\n"
+	    "# nobody is sent what a synchronous standby does not have.\n"
+	    "sync_replication_slots = on\n"
+	    "hot_standby_feedback = on\n", out);
+	return put_setting(out, "synchronized_standby_slots",
+	    owned->synchronized_slots != NULL ? owned->synchronized_slots :
+	    "", errmsg);
+}
+
+static int
+put_upstream(FILE *out, const struct postgres *pg,
+    const struct postgres_owned *owned, char *errmsg)
+{
+	char conninfo[POSTGRES_CONNINFO_MAX + 64] = "", name[64], restore[2048];
+
+	if (!archive_with_run_dir(owned->restore_command == NULL ? "" :
+	    owned->restore_command, pg->run_dir, restore, sizeof(restore)))
+		return fail(errmsg, "restore_command is too long");
+	postgres_application_name(owned->self_name, owned->self_incarnation,
+	    name, sizeof(name));
+	if (owned->upstream_host != NULL && owned->upstream_host[0] != '\0' &&
+	    postgres_conninfo(pg, owned->upstream_host,
+	    owned->upstream_address, owned->upstream_port, name,
+	    syncs_logical_slots(pg) ? "postgres" : NULL, conninfo,
+	    errmsg) != 0)
+		return -1;
+	/* For this connection alone: other walsenders keep the user's value. */
+	if (conninfo[0] != '\0')
+		snprintf(conninfo + strlen(conninfo), 64,
+		    " options='-c wal_sender_timeout=%ds'",
+		    POSTGRES_SENDER_TIMEOUT_S);
+	fprintf(out, "\nrecovery_min_apply_delay = %" PRIu32 "\n",
+	    owned->apply_delay_ms);
+	if (owned->new_timeline)
+		fputs("# While the primary changes: commits wait for the first\n"
+		    "# WAL file of the new timeline, which is made here.\n"
+		    "wal_init_zero = off\n", out);
+	if (put_setting(out, "primary_conninfo", conninfo, errmsg) != 0 ||
+	    put_setting(out, "primary_slot_name",
+	    owned->slot_name == NULL ? "" : owned->slot_name, errmsg) != 0 ||
+	    put_setting(out, "restore_command", restore, errmsg) != 0 ||
+	    put_setting(out, "synchronous_standby_names",
+	    owned->synchronous_standby_names == NULL ? "" :
+	    owned->synchronous_standby_names, errmsg) != 0)
+		return -1;
+	return 0;
+}
+
+static int
+put_archive(FILE *out, const struct postgres *pg,
+    const struct postgres_owned *owned, char *errmsg)
+{
+	const char *command = owned->archive_command;
+	char socket_path[CONF_PATH_MAX], line[4096], here[2048];
+
+	if (command == NULL)
+		return 0;
+	postgres_user_value(pg, "archive_mode", "", line, sizeof(line));
+	if (owned->archive_mode && strcasecmp(line, "always") != 0)
+		fputs("archive_mode = on\n", out);
+	if (owned->archive_gate == NULL || owned->archive_gate[0] == '\0')
+		return put_setting(out, "archive_command", command, errmsg);
+	postgres_user_value(pg, "archive_timeout", "", line, sizeof(line));
+	if (line[0] == '\0')
+		fputs("archive_timeout = '" ARCHIVE_TIMEOUT "'\n", out);
+	if (pg->major >= 15)
+		fputs("archive_library = ''\n", out);
+	if (command[0] == '\0')
+		return put_setting(out, "archive_command", "", errmsg);
+	if (postgres_path(socket_path, pg->run_dir, "control.sock",
+	    errmsg) != 0 ||
+	    put_setting(out, POSTGRES_ARCHIVE_MARK, command, errmsg) != 0)
+		return -1;
+	if (!archive_with_run_dir(command, pg->run_dir, here, sizeof(here)) ||
+	    !archive_behind_gate(owned->archive_gate, socket_path, here, line,
+	    sizeof(line)))
+		return fail(errmsg, "archive_command is too long");
+	return put_setting(out, "archive_command", line, errmsg);
+}
+
+/* What the others have to reach. */
+static int
+put_listen(FILE *out, const struct postgres *pg, char *errmsg)
+{
+	struct postgres_listen listen;
+
+	postgres_listen(pg, &listen);
+	if (listen.mark[0] != '\0' && put_setting(out, POSTGRES_LISTEN_MARK,
+	    listen.mark, errmsg) != 0)
+		return -1;
+	if (listen.list[0] == '\0' && pg->listen_addresses[0] == '\0')
+		return 0;
+	return put_setting(out, "listen_addresses", listen.list[0] != '\0' ?
+	    listen.list : pg->listen_addresses, errmsg);
+}
+
+char *
+postgres_owned_text(const struct postgres *pg,
+    const struct postgres_owned *owned, char *errmsg)
+{
+	char *text = NULL;
+	size_t size = 0;
+	int result;
+	FILE *out;
+
+	out = open_memstream(&text, &size);
+	if (out == NULL) {
+		fail(errmsg, "out of memory");
+		return NULL;
+	}
+	fprintf(out, "# Written by failoverd for node \"%s\"; edits are lost.\n"
+	    "# It is included by postgresql.conf, as its last line.\n\n"
+	    "port = %s\n", owned->self_name, pg->port);
+	result = put_listen(out, pg, errmsg);
+	if (result == 0 && pg->socket_dir[0] != '\0')
+		result = put_setting(out, "unix_socket_directories",
+		    pg->socket_dir, errmsg);
+	put_constants(out, pg);
+	put_receiver(out, pg, owned);
+	put_floors(out, pg, owned);
+	put_slot_bound(out, pg, owned);
+	if (result == 0)
+		result = put_upstream(out, pg, owned, errmsg);
+	if (result == 0)
+		result = put_archive(out, pg, owned, errmsg);
+	if (result == 0)
+		result = put_logical(out, pg, owned, errmsg);
+	if (result == 0)
+		result = postgres_put_way_in(pg, out, errmsg);
+	return end_text(out, &text, result, errmsg);
+}
+
+int
+postgres_write_owned(const struct postgres *pg,
+    const struct postgres_owned *owned, char *errmsg)
+{
+	return write_text(pg->owned_file, postgres_owned_text(pg, owned,
+	    errmsg), !owned->need_not_last, errmsg);
+}
+
+/* --- The replication credential ------------------------------------------- */
+
+int
+postgres_write_passfile(const struct postgres *pg, const char *password,
+    char *errmsg)
+{
+	char text[1024], directory[CONF_PATH_MAX];
+	size_t len;
+	int result;
+
+	len = (size_t)snprintf(text, sizeof(text), "*:*:*:%s:",
+	    REPLICATION_ROLE);
+	for (; *password != '\0' && len + 4 < sizeof(text); password++) {
+		if (iscntrl((unsigned char)*password))
+			break;
+		if (*password == ':' || *password == '\\')
+			text[len++] = '\\';
+		text[len++] = *password;
+	}
+	text[len++] = '\n';
+	text[len] = '\0';
+	if (*password != '\0') {
+		explicit_bzero(text, sizeof(text));
+		return fail(errmsg, "the replication password is "
+		    "too long or has a control character");
+	}
+	file_directory_of(pg->passfile, directory, sizeof(directory));
+	if (mkdir(directory, 0700) == -1 && errno != EEXIST)
+		result = fail(errmsg, "could not create directory "
+		    "\"%.300s\": %s", directory, strerror(errno));
+	else
+		result = postgres_file_show(pg->passfile, text, 0600,
+		    errmsg);
+	explicit_bzero(text, sizeof(text));
+	return result;
+}
+
+int
+postgres_remove_passfile(const struct postgres *pg, char *errmsg)
+{
+	char directory[CONF_PATH_MAX];
+
+	file_directory_of(pg->passfile, directory, sizeof(directory));
+	if (access(directory, F_OK) == -1 && errno == ENOENT)
+		return 0;
+	return postgres_file_remove(pg->passfile, errmsg);
+}

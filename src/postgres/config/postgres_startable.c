@@ -1,0 +1,309 @@
+/*
+ * postgres_startable.c - what a server needs to start without owned.conf.
+ *
+ * A data directory remembers some of what failoverd has set, and a clone has the
+ * configuration of another host.  Must never change a setting with which the
+ * server would start, nor change one without saying so.
+ */
+#include "postgres_startable.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file_shared.h"
+#include "postgres/postgres_alone.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define VALUE_MAX    1024
+
+struct repair {
+	const struct postgres *pg;
+	char *changes;
+	size_t size;
+	char *errmsg;
+	int result;
+};
+
+/* ---- making a change ---- */
+
+static int
+append_line(const char *path, const char *line, char *errmsg)
+{
+	char *before = NULL, *after;
+	int result;
+
+	if (postgres_file_read(path, &before, errmsg) < 0)
+		return -1;
+	if (asprintf(&after, "%s%s%s\n", before != NULL ? before : "",
+		before != NULL && before[0] != '\0' &&
+			before[strlen(before) - 1] != '\n' ?
+		    "\n" :
+		    "",
+		line) < 0)
+		result = fail(errmsg, "out of memory");
+	else {
+		result = file_replace_saved(path, before, after, 0600, errmsg);
+		free(after);
+	}
+	free(before);
+	return result;
+}
+
+static void
+report(struct repair *r, const char *place, const char *line, const char *users,
+    const char *why)
+{
+	size_t len = strlen(r->changes);
+
+	snprintf(r->changes + len, r->size - len,
+	    "%s: added %s in place of '%s', because %s\n", place, line, users,
+	    why);
+}
+
+static void
+set_in_file(struct repair *r, const char *name, const char *value,
+    const char *users, const char *why)
+{
+	char path[CONF_PATH_MAX], quoted[2 * VALUE_MAX], line[3 * VALUE_MAX];
+	unsigned patience_ms = FILE_PATIENTLY_MS;
+
+	if (r->result != 0)
+		return;
+	if (postgres_quote_setting(value, quoted, sizeof(quoted)) != 0)
+		r->result =
+		    fail(r->errmsg, "the value of %s is too long", name);
+	else
+		r->result = postgres_path(
+		    path, r->pg->data_dir, "postgresql.auto.conf", r->errmsg);
+	if (r->result != 0)
+		return;
+	snprintf(line, sizeof(line), "%s = %s", name, quoted);
+	do
+		r->result = append_line(path, line, r->errmsg);
+	while (file_try_again(r->result, &patience_ms));
+	if (r->result == 0)
+		report(r, "postgresql.auto.conf", line, users, why);
+}
+
+/* ---- lower limits ---- */
+
+static unsigned long
+rank(const char *name, const char *value)
+{
+	if (strcmp(name, "wal_level") == 0)
+		return strcasecmp(value, "minimal") != 0;
+	return strtoul(value, NULL, 0);
+}
+
+/*
+ * The command line beats the files.  pg_ctlcluster does not repeat the options
+ * that the server once had, so on Debian the files need the value in any case.
+ */
+static void
+require(struct repair *r, const char *name, const char *builtin,
+    const char *needed, const char *why)
+{
+	char users[VALUE_MAX], option[128];
+
+	if (postgres_option_before(r->pg, name, users, sizeof(users))) {
+		if (r->result == 0 && rank(name, users) < rank(name, needed)) {
+			snprintf(option, sizeof(option), "%s=%s", name, needed);
+			r->result =
+			    postgres_add_option(r->pg, option, r->errmsg);
+			report(
+			    r, "the server's command line", option, users, why);
+		}
+		if (r->pg->start_conf[0] == '\0')
+			return;
+	}
+	postgres_user_value(r->pg, name, builtin, users, sizeof(users));
+	if (rank(name, users) < rank(name, needed))
+		set_in_file(r, name, needed, users, why);
+}
+
+static void
+require_number(struct repair *r, const char *name, const char *builtin,
+    unsigned needed, const char *why)
+{
+	char text[16];
+
+	snprintf(text, sizeof(text), "%u", needed);
+	require(r, name, builtin, text, why);
+}
+
+/* The value that the next start would have. */
+static const char *
+next_value(const struct postgres *pg, const char *name, const char *builtin,
+    char value[VALUE_MAX])
+{
+	if (!postgres_option_before(pg, name, value, VALUE_MAX))
+		postgres_user_value(pg, name, builtin, value, VALUE_MAX);
+	return value;
+}
+
+static bool
+is_off(const char *value)
+{
+	return strcasecmp(value, "off") == 0 ||
+	    strcasecmp(value, "false") == 0 || strcasecmp(value, "no") == 0 ||
+	    strcmp(value, "0") == 0;
+}
+
+/* ---- what a standby needs ---- */
+
+/* As CheckRequiredParameterValues() of PostgreSQL demands them. */
+static void
+require_primarys_limits(
+    struct repair *r, const struct postgres_control *control)
+{
+	static const char why[] = "a standby needs as much as its primary had";
+	char value[VALUE_MAX];
+
+	if (is_off(next_value(r->pg, "hot_standby", "on", value)))
+		return;
+	require_number(
+	    r, "max_connections", "100", control->max_connections, why);
+	require_number(
+	    r, "max_worker_processes", "8", control->max_worker_processes, why);
+	require_number(
+	    r, "max_wal_senders", "10", control->max_wal_senders, why);
+	require_number(r, "max_prepared_transactions", "0",
+	    control->max_prepared_transactions, why);
+	require_number(r, "max_locks_per_transaction",
+	    r->pg->major >= 19 ? "128" : "64",
+	    control->max_locks_per_transaction, why);
+}
+
+/* A primary that was once restored may have these left, without effect. */
+static void
+drop_recovery_target(struct repair *r)
+{
+	static const char why[] = "this standby is past that recovery target";
+	static const char *const names[] = { "recovery_target",
+		"recovery_target_lsn", "recovery_target_name",
+		"recovery_target_time", "recovery_target_xid" };
+	char users[VALUE_MAX];
+	size_t i;
+
+	for (i = 0; i < COUNT(names); i++) {
+		postgres_user_value(r->pg, names[i], "", users, sizeof(users));
+		if (users[0] != '\0')
+			set_in_file(r, names[i], "", users, why);
+	}
+	postgres_user_value(
+	    r->pg, "recovery_target_timeline", "latest", users, sizeof(users));
+	if (strcmp(users, "latest") != 0 && strcmp(users, "current") != 0)
+		set_in_file(
+		    r, "recovery_target_timeline", "latest", users, why);
+}
+
+/* ---- what the data directory holds ---- */
+
+/* PostgreSQL removes the entries that have a dot in their name, or skips them. */
+static unsigned
+count_entries(const struct postgres *pg, const char *name)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const struct dirent *entry;
+	unsigned count = 0;
+	DIR *dir;
+
+	if (postgres_path(path, pg->data_dir, name, errmsg) != 0)
+		return 0;
+	dir = opendir(path);
+	if (dir == NULL)
+		return 0;
+	while ((entry = readdir(dir)) != NULL)
+		count += strchr(entry->d_name, '.') == NULL;
+	(void)closedir(dir);
+	return count;
+}
+
+/* The file has a magic number, 16 bytes for each origin, and a checksum. */
+static unsigned
+count_origins(const struct postgres *pg)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	struct stat st;
+
+	if (postgres_path(path, pg->data_dir,
+		"pg_logical/replorigin_checkpoint", errmsg) != 0 ||
+	    stat(path, &st) != 0)
+		return 0;
+	return (unsigned)(st.st_size / 16);
+}
+
+static void
+require_room_for_contents(struct repair *r)
+{
+	unsigned slots = count_entries(r->pg, "pg_replslot");
+	/* From 18 on, origins have a limit of their own. */
+	unsigned origins = r->pg->major < 18 ? count_origins(r->pg) : 0;
+	char value[VALUE_MAX];
+
+	require_number(r, "max_prepared_transactions", "0",
+	    count_entries(r->pg, "pg_twophase"),
+	    "the server has that many prepared transactions");
+	require_number(r, "max_replication_slots", "10",
+	    slots > origins ? slots : origins,
+	    "the server has that many replication slots or origins");
+	if (slots > 0 ||
+	    rank("", next_value(r->pg, "max_wal_senders", "10", value)) > 0 ||
+	    !is_off(next_value(r->pg, "archive_mode", "off", value)))
+		require(r, "wal_level", "replica", "replica",
+		    "walsenders, slots and archiving need it");
+}
+
+/* ---- where a server is reached that has never run without failoverd ---- */
+
+static void
+keep_addresses(struct repair *r)
+{
+	static const char why[] = "clients have reached this server there";
+	const struct postgres *pg = r->pg;
+	char users[VALUE_MAX], ours[VALUE_MAX];
+
+	postgres_user_value(pg, "port", "5432", users, sizeof(users));
+	if (pg->port[0] != '\0' && strcmp(users, pg->port) != 0)
+		set_in_file(r, "port", pg->port, users, why);
+	postgres_user_value(
+	    pg, "unix_socket_directories", "", users, sizeof(users));
+	if (pg->socket_dir[0] != '\0' && strcmp(users, pg->socket_dir) != 0)
+		set_in_file(
+		    r, "unix_socket_directories", pg->socket_dir, users, why);
+	postgres_user_value(pg, "listen_addresses", "", users, sizeof(users));
+	if (users[0] != '\0' && !postgres_can_listen(users) &&
+	    postgres_find_setting(
+		pg->owned_file, "listen_addresses", NULL, ours, sizeof(ours)) &&
+	    strcmp(users, ours) != 0)
+		set_in_file(r, "listen_addresses", ours, users,
+		    "this host has none of those addresses");
+}
+
+int
+postgres_make_startable(const struct postgres *pg,
+    const struct postgres_control *control, char *changes, size_t size,
+    char *errmsg)
+{
+	struct repair r = { .pg = pg, .size = size };
+
+	r.changes = changes;
+	r.errmsg = errmsg;
+	if (!control->exists)
+		return 0;
+	if (postgres_is_standby_configured(pg)) {
+		require_primarys_limits(&r, control);
+		drop_recovery_target(&r);
+	}
+	require_room_for_contents(&r);
+	if (!postgres_ran_alone(pg))
+		keep_addresses(&r);
+	return r.result == 0 ? 0 : -1;
+}

@@ -1,0 +1,308 @@
+/*
+ * postgres_tls.c - the files that TLS between members needs on this host.
+ *
+ * A running server may still use a certificate that has since been replaced on
+ * disk, so a handshake does not tell what happens after the next reload.  The
+ * rules here follow libpq's fe-secure-openssl.c.
+ */
+#include "postgres/postgres_tls.h"
+
+#include <errno.h>
+#include <libpq-fe.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/json_text.h"
+#include "lib/log.h"
+
+/* From libpq 16 on, this value stands for the CAs of the operating system. */
+#define SYSTEM_ROOTS	"system"
+#define SAVED_ROOT	"replication_root.crt"
+
+json_t *
+replication_tls_json(const struct replication_tls *tls)
+{
+	return json_pack("{s:s,s:o}", "sslmode", sslmode_name(tls->mode),
+	    "sslrootcert", control_text(tls->rootcert));
+}
+
+struct replication_tls
+replication_tls_from_json(const json_t *object)
+{
+	struct replication_tls tls = { 0 };
+	char errmsg[ERRMSG_MAX];
+
+	(void)replication_tls_set_mode(
+	    &tls, json_text(object, "sslmode"), errmsg);
+	(void)replication_tls_set_rootcert(
+	    &tls, json_text(object, "sslrootcert"), errmsg);
+	return tls;
+}
+
+/* ---- the root certificate ---- */
+
+static const char *
+absolute_path(const struct postgres *pg, const char *file,
+    char path[TLS_PATH_MAX])
+{
+	snprintf(path, TLS_PATH_MAX, "%s%s%.*s", file[0] == '/' ? "" :
+	    pg->data_dir, file[0] == '/' ? "" : "/", CONF_PATH_MAX, file);
+	return path;
+}
+
+const char *
+postgres_tls_in_data_dir(const struct postgres *pg, const char *path)
+{
+	const size_t len = strlen(pg->data_dir);
+
+	if (path[0] == '\0' || strcmp(path, SYSTEM_ROOTS) == 0)
+		return NULL;
+	if (path[0] != '/')
+		return path;
+	return strncmp(path, pg->data_dir, len) == 0 && path[len] == '/' ?
+	    path + len + strspn(path + len, "/") : NULL;
+}
+
+const char *
+postgres_tls_root(const struct postgres *pg, bool copying,
+    char path[TLS_PATH_MAX])
+{
+	if (pg->tls.mode == SSLMODE_PREFER)
+		return "";
+	if (postgres_tls_in_data_dir(pg, pg->tls.rootcert) == NULL)
+		return pg->tls.rootcert;
+	if (!copying)
+		return absolute_path(pg, pg->tls.rootcert, path);
+	snprintf(path, TLS_PATH_MAX, "%s/" SAVED_ROOT, pg->state_dir);
+	return path;
+}
+
+void
+postgres_tls_save_root(const struct postgres *pg)
+{
+	char paths[2][TLS_PATH_MAX], errmsg[ERRMSG_MAX];
+	const char *from = postgres_tls_root(pg, false, paths[0]);
+	const char *to = postgres_tls_root(pg, true, paths[1]);
+	char *text = NULL, *saved = NULL;
+
+	if (strcmp(from, to) == 0 ||
+	    postgres_file_read(from, &text, errmsg) != 0)
+		return;
+	if ((postgres_file_read(to, &saved, errmsg) != 0 ||
+	    strcmp(saved, text) != 0) &&
+	    postgres_file_write(to, text, 0600, NULL, errmsg) != 0)
+		log_warning("act", "%s", errmsg);
+	free(saved);
+	free(text);
+}
+
+static const char *
+default_root(char path[TLS_PATH_MAX])
+{
+	struct passwd entry, *user = NULL;
+	char buffer[4096];
+
+	(void)getpwuid_r(geteuid(), &entry, buffer, sizeof(buffer), &user);
+	snprintf(path, TLS_PATH_MAX, "%s/.postgresql/root.crt",
+	    user != NULL ? user->pw_dir : "");
+	return path;
+}
+
+static int
+load_root(SSL_CTX *context, const char *root, char *errmsg)
+{
+	if (strcmp(root, SYSTEM_ROOTS) == 0)
+		return SSL_CTX_set_default_verify_paths(context) == 1 ?
+		    0 :
+		    fail(errmsg,
+			"could not load the system's root certificates");
+	if (access(root, R_OK) != 0)
+		return fail(errmsg, "could not read root certificate file "
+		    "\"%s\": %s", root, strerror(errno));
+	if (SSL_CTX_load_verify_locations(context, root, NULL) != 1)
+		return fail(errmsg, "root certificate file \"%s\" contains no "
+		    "certificate in PEM format", root);
+	return 0;
+}
+
+/* ---- the server's certificate ---- */
+
+static bool
+has_ip_name(X509 *certificate)
+{
+	GENERAL_NAMES *names =
+	    X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+	bool found = false;
+	int i;
+
+	for (i = 0; i < sk_GENERAL_NAME_num(names); i++)
+		found =
+		    found || sk_GENERAL_NAME_value(names, i)->type == GEN_IPADD;
+	GENERAL_NAMES_free(names);
+	return found;
+}
+
+/* The common name counts unless there is an alternative name of the host's kind. */
+bool
+postgres_tls_names_host(X509 *certificate, const char *host)
+{
+	const int as_address = X509_check_ip_asc(certificate, host, 0);
+	unsigned flags = X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
+
+	if (as_address == 0)
+		flags |= has_ip_name(certificate) ?
+		    X509_CHECK_FLAG_NEVER_CHECK_SUBJECT :
+		    X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT;
+	return as_address == 1 ||
+	    X509_check_host(certificate, host, 0, flags, NULL) == 1;
+}
+
+/*
+ * Before 15, libpq takes an address for a DNS name.  A server that brings its
+ * own libpq may therefore reject a certificate that ours accepts.
+ */
+static bool
+old_libpq_rejects(const struct postgres *pg, X509 *certificate)
+{
+	char path[TLS_PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/../lib/libpq.so.5", pg->bin_dir);
+	return (PQlibVersion() < 150000 ||
+	    (pg->major < 15 && access(path, F_OK) == 0)) &&
+	    X509_check_host(certificate, pg->host, 0, 0, NULL) != 1;
+}
+
+/* PostgreSQL completes the chain that it sends from ssl_ca_file. */
+static void
+complete_chain(const struct postgres *pg, SSL_CTX *context, const char *file)
+{
+	char configured[CONF_PATH_MAX], path[TLS_PATH_MAX];
+	STACK_OF(X509) *chain = NULL;
+	X509 *certificate;
+	FILE *in;
+
+	SSL_CTX_get0_chain_certs(context, &chain);
+	if (file == NULL) {
+		postgres_user_value(pg, "ssl_ca_file", "", configured,
+		    sizeof(configured));
+		file = configured;
+	}
+	if (sk_X509_num(chain) > 0 || file[0] == '\0')
+		return;
+	in = fopen(absolute_path(pg, file, path), "re");
+	if (in == NULL)
+		return;
+	while ((certificate = PEM_read_X509(in, NULL, NULL, NULL)) != NULL)
+		if (SSL_CTX_add0_chain_cert(context, certificate) != 1)
+			X509_free(certificate);
+	fclose(in);
+}
+
+/* X509_V_OK, or why a client would reject the context's certificate. */
+static int
+verify_chain(SSL_CTX *context)
+{
+	X509_STORE_CTX *verifier = X509_STORE_CTX_new();
+	STACK_OF(X509) *chain = NULL;
+	int error = X509_V_ERR_OUT_OF_MEM;
+
+	SSL_CTX_get0_chain_certs(context, &chain);
+	if (verifier != NULL &&
+	    X509_STORE_CTX_init(verifier, SSL_CTX_get_cert_store(context),
+		SSL_CTX_get0_certificate(context), chain) == 1 &&
+	    X509_STORE_CTX_set_default(verifier, "ssl_server") == 1)
+		error = X509_verify_cert(verifier) == 1 ? X509_V_OK :
+		    X509_STORE_CTX_get_error(verifier);
+	X509_STORE_CTX_free(verifier);
+	return error;
+}
+
+static int
+check_in_context(const struct postgres *pg, SSL_CTX *context, const char *file,
+    const char *ca_file, char *errmsg)
+{
+	char path[TLS_PATH_MAX];
+	const char *root = postgres_tls_root(pg, false, path);
+	int error;
+
+	if (access(file, R_OK) != 0)
+		return fail(errmsg, "could not read server certificate file "
+		    "\"%s\": %s", file, strerror(errno));
+	if (SSL_CTX_use_certificate_chain_file(context, file) != 1)
+		return fail(errmsg,
+		    "server certificate file \"%s\" contains no "
+		    "usable certificate in PEM format",
+		    file);
+	if (root[0] == '\0' && pg->tls.mode <= SSLMODE_REQUIRE)
+		return 0;
+	if (root[0] == '\0')
+		root = default_root(path);
+	if (load_root(context, root, errmsg) != 0)
+		return -1;
+	complete_chain(pg, context, ca_file);
+	error = verify_chain(context);
+	if (error != X509_V_OK)
+		return fail(errmsg,
+		    "server certificate \"%s\" fails verification "
+		    "against \"%s\": %s",
+		    file, root, X509_verify_cert_error_string(error));
+	if (pg->tls.mode == SSLMODE_VERIFY_FULL &&
+	    !postgres_tls_names_host(
+		SSL_CTX_get0_certificate(context), pg->host))
+		return fail(errmsg,
+		    "server certificate \"%s\" lacks the host name "
+		    "\"%s\", by which members connect",
+		    file, pg->host);
+	if (pg->tls.mode == SSLMODE_VERIFY_FULL &&
+	    old_libpq_rejects(pg, SSL_CTX_get0_certificate(context)))
+		return fail(errmsg, "server certificate \"%s\" lacks \"%s\" as "
+		    "a DNS name, which libpq before 15 needs", file, pg->host);
+	return 0;
+}
+
+int
+postgres_tls_check_certificate(const struct postgres *pg, const char *file,
+    const char *ca_file, char *errmsg)
+{
+	SSL_CTX *context = SSL_CTX_new(TLS_method());
+	char path[TLS_PATH_MAX];
+	int result;
+
+	if (context == NULL)
+		return fail(errmsg, "out of memory");
+	result = check_in_context(pg, context, absolute_path(pg, file, path),
+	    ca_file, errmsg);
+	SSL_CTX_free(context);
+	ERR_clear_error();
+	return result;
+}
+
+/* PostgreSQL takes any unambiguous prefix of a Boolean value. */
+bool
+postgres_tls_is_on(const char *value)
+{
+	return strcasecmp(value, "on") == 0 ||
+	    (value[0] != '\0' && strchr("tTyY1", value[0]) != NULL);
+}
+
+int
+postgres_tls_check_files(const struct postgres *pg, char *errmsg)
+{
+	char value[CONF_PATH_MAX];
+
+	if (pg->tls.mode == SSLMODE_PREFER)
+		return 0;
+	postgres_user_value(pg, "ssl", "off", value, sizeof(value));
+	if (!postgres_tls_is_on(value))
+		return fail(errmsg, "ssl is off in PostgreSQL's configuration");
+	postgres_user_value(pg, "ssl_cert_file", "server.crt", value,
+	    sizeof(value));
+	return postgres_tls_check_certificate(pg, value, NULL, errmsg);
+}

@@ -1,0 +1,181 @@
+/*
+ * postgres_tls_handshake.c - tries TLS to the members' servers with libpq.
+ *
+ * A connection ends before its startup packet.  It needs no password, no line in
+ * pg_hba.conf and no free walsender, so it works before a node is a member.
+ */
+#include "postgres/postgres_tls.h"
+
+#include <libpq-fe.h>
+#include <limits.h>
+#include <openssl/ssl.h>
+#include <poll.h>
+#include <string.h>
+
+#include "core/state.h"
+#include "lib/clock.h"
+#include "lib/fail.h"
+#include "lib/json_text.h"
+#include "postgres/postgres_conninfo.h"
+
+json_t *
+tls_servers_json(const struct state *state)
+{
+	json_t *object = json_object();
+	const struct member *member;
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++) {
+		member = &state->members[i];
+		if (member->has_data && (member->phase == MEMBER_READY ||
+		    member->phase == MEMBER_WATCHED))
+			json_object_set_new(object, member->name,
+			    control_text(member->pg_address));
+	}
+	return object;
+}
+
+void
+tls_servers_from_json(struct tls_servers *servers, json_t *object)
+{
+	struct tls_server *server;
+	const char *name;
+	json_t *address;
+
+	servers->count = 0;
+	json_object_foreach(object, name, address) {
+		if (servers->count == MEMBERS_MAX || !json_is_string(address))
+			continue;
+		server = &servers->each[servers->count++];
+		memset(server, 0, sizeof(*server));
+		snprintf(server->name, sizeof(server->name), "%s", name);
+		snprintf(server->address, sizeof(server->address), "%s",
+		    json_string_value(address));
+	}
+}
+
+static PGconn *
+start_connection(const struct postgres *pg, struct tls_server *server)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16],
+	    conninfo[POSTGRES_CONNINFO_MAX];
+
+	server->result = HANDSHAKE_FAILED;
+	server->days_left = INT_MAX;
+	if (conf_split_address(server->address, "5432", host, sizeof(host),
+		port, sizeof(port), server->error) != 0 ||
+	    postgres_conninfo(pg, host, NULL, port, "failoverd_check", NULL,
+		conninfo, server->error) != 0)
+		return NULL;
+	server->result = HANDSHAKE_NO_ANSWER;
+	fail(server->error, "PostgreSQL of %s does not answer at %s",
+	    server->name, server->address);
+	return PQconnectStart(conninfo);
+}
+
+static void
+note_success(const struct postgres *pg, struct tls_server *server, PGconn *conn)
+{
+	const SSL *ssl = PQsslStruct(conn, "OpenSSL");
+	STACK_OF(X509) *chain;
+	int i, days, seconds;
+
+	server->result = HANDSHAKE_OK;
+	if (ssl == NULL || SSL_get_verify_mode(ssl) == SSL_VERIFY_NONE)
+		return;
+	chain = SSL_get0_verified_chain(ssl);
+	server->names_this_host = sk_X509_num(chain) > 0 &&
+	    postgres_tls_names_host(sk_X509_value(chain, 0), pg->host);
+	for (i = 0; i < sk_X509_num(chain); i++)
+		if (ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(
+		    sk_X509_value(chain, i))) == 1 && days < server->days_left)
+			server->days_left = days;
+}
+
+/* libpq has one message for each address of the host; the last one counts. */
+static void
+note_failure(struct tls_server *server, const PGconn *conn)
+{
+	const char *text = PQerrorMessage(conn), *next;
+
+	while ((next = strstr(text, " failed: ")) != NULL)
+		text = next + strlen(" failed: ");
+	fail(server->error, "could not connect to %s at %s: %.*s", server->name,
+	    server->address, (int)strcspn(text, "\n"), text);
+}
+
+/* A server that is just stopping says nothing about its TLS. */
+static bool
+was_cut_off(const PGconn *conn)
+{
+	return strstr(PQerrorMessage(conn), "closed the connection") != NULL ||
+	    strstr(PQerrorMessage(conn), "SSL SYSCALL") != NULL;
+}
+
+/* Sets fd to what the connection waits for next, or to -1 when it is over. */
+static void
+advance(const struct postgres *pg, struct tls_server *server, PGconn *conn,
+    struct pollfd *fd)
+{
+	const bool negotiating = PQstatus(conn) == CONNECTION_SSL_STARTUP;
+	const PostgresPollingStatusType step = PQconnectPoll(conn);
+
+	fd->fd = -1;
+	if (step == PGRES_POLLING_FAILED) {
+		note_failure(server, conn);
+		if (negotiating && !was_cut_off(conn))
+			server->result = HANDSHAKE_FAILED;
+	} else if (PQstatus(conn) != CONNECTION_SSL_STARTUP && PQsslInUse(conn))
+		note_success(pg, server, conn);
+	else {
+		fd->fd = PQsocket(conn);
+		fd->events = step == PGRES_POLLING_READING ? POLLIN : POLLOUT;
+	}
+}
+
+static bool
+await_any(struct pollfd *fds, unsigned count, monotime_t end)
+{
+	const int64_t left_ms = monotime_diff_ms(end, monotime_now());
+	bool open = false;
+	unsigned i;
+
+	for (i = 0; i < count; i++) {
+		open = open || fds[i].fd >= 0;
+		fds[i].revents = 0;
+	}
+	return open && left_ms > 0 && poll(fds, count, (int)left_ms) != 0;
+}
+
+const struct tls_server *
+postgres_tls_handshake(const struct postgres *pg, struct tls_servers *servers,
+    int timeout_ms)
+{
+	const monotime_t end = monotime_add_ms(monotime_now(), timeout_ms);
+	const unsigned count = servers->count;
+	struct pollfd fds[MEMBERS_MAX];
+	PGconn *conns[MEMBERS_MAX];
+	unsigned i;
+
+	for (i = 0; i < count; i++) {
+		conns[i] = start_connection(pg, &servers->each[i]);
+		fds[i] = (struct pollfd){ .fd = -1, .events = POLLOUT };
+		if (PQstatus(conns[i]) != CONNECTION_BAD)
+			fds[i].fd = PQsocket(conns[i]);
+		else if (conns[i] != NULL)
+			note_failure(&servers->each[i], conns[i]);
+	}
+	while (await_any(fds, count, end))
+		for (i = 0; i < count; i++)
+			if (fds[i].revents != 0)
+				advance(
+				    pg, &servers->each[i], conns[i], &fds[i]);
+	for (i = 0; i < count; i++)
+		PQfinish(conns[i]);
+	for (i = 0; i < count; i++)
+		if (servers->each[i].result == HANDSHAKE_FAILED ||
+		    (servers->each[i].must_answer &&
+		    servers->each[i].result == HANDSHAKE_NO_ANSWER))
+			return &servers->each[i];
+	return NULL;
+}

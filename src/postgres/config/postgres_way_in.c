@@ -1,0 +1,330 @@
+/*
+ * postgres_way_in.c - how the agent gets into the local PostgreSQL.
+ *
+ * Owns the socket's directory and the marker that says that our own role has
+ * been let in.  Must never open a socket to more people than the user did: its
+ * directory is for us alone.
+ */
+#include "postgres/postgres_way_in.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/tunables.h"
+#include "postgres/child.h"
+#include "postgres/postgres_session.h"
+
+#define SINGLE_USER_MS	60000
+#define DESCRIBE_MS	5000
+#define DIRECTORIES_MAX	4096	/* the list unix_socket_directories */
+#define WAY_IN_FILE	"way_in.conf"
+#define SOCKET_NAME_LEN	sizeof("/.s.PGSQL.65535.lock")
+
+static const char *const plain_env[] = {
+	"LC_ALL=C", "PATH=/usr/local/bin:/usr/bin:/bin",
+	TUNABLES "=" TUNABLES_NO_REP_MOVSB, NULL
+};
+
+/* --- The socket ----------------------------------------------------------- */
+
+/*
+ * What a killed server left: its lock file names a pid that may be somebody
+ * else's by now, and then the next one would not start.
+ */
+static void
+clear_sockets(const char *directory)
+{
+	struct dirent *entry;
+	DIR *dir = opendir(directory);
+
+	while (dir != NULL && (entry = readdir(dir)) != NULL)
+		if (strncmp(entry->d_name, ".s.PGSQL.", 9) == 0)
+			(void)unlinkat(dirfd(dir), entry->d_name, 0);
+	if (dir != NULL)
+		closedir(dir);
+}
+
+/* False: there can be none of ours. */
+static bool
+make_directory(const struct postgres *pg, char path[CONF_PATH_MAX])
+{
+	char errmsg[ERRMSG_MAX];
+	struct stat st;
+
+	if (pg->run_dir[0] != '/' ||
+	    postgres_path(path, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ||
+	    strlen(path) + SOCKET_NAME_LEN >
+	    sizeof(((struct sockaddr_un *)NULL)->sun_path) ||
+	    strpbrk(path, "\",") != NULL)
+		return false;
+	if ((mkdir(path, 0700) != 0 && errno != EEXIST) ||
+	    lstat(path, &st) != 0 || !S_ISDIR(st.st_mode) ||
+	    st.st_uid != geteuid() || chmod(path, 0700) != 0)
+		return false;
+	clear_sockets(path);
+	return true;
+}
+
+/* What the program was built with, as nobody has set anything else. */
+static void
+built_in_directories(const struct postgres *pg, char *value, size_t size)
+{
+	static const char name[] = "\nunix_socket_directories\t";
+	char program[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	const char *const argv[] = { program, "--describe-config", NULL };
+	const size_t output_size = (size_t)1024 * 1024;
+	char *output = malloc(output_size);
+	const char *at;
+	int i;
+
+	value[0] = '\0';
+	if (output != NULL && postgres_path(program, pg->bin_dir, "postgres",
+	    errmsg) == 0 && child_run(argv, plain_env, NULL, DESCRIBE_MS,
+	    output, output_size, errmsg) == 0 &&
+	    (at = strstr(output, name)) != NULL) {
+		/* name, context, group, type, value */
+		for (i = 0, at++; i < 4 && at != NULL; i++)
+			at = strchr(at, '\t') != NULL ?
+			    strchr(at, '\t') + 1 : NULL;
+		if (at != NULL)
+			snprintf(value, size, "%.*s", (int)strcspn(at, "\t\n"),
+			    at);
+	}
+	free(output);
+}
+
+/* The user's, and ours behind them: the first one stands in postmaster.pid. */
+static void
+socket_directories(const struct postgres *pg, const char *ours, char *value,
+    size_t size)
+{
+	static const char unset[] = "\n";
+	char user[DIRECTORIES_MAX];
+
+	if (pg->socket_dir[0] != '\0')
+		snprintf(user, sizeof(user), "%s", pg->socket_dir);
+	else
+		postgres_user_value(pg, "unix_socket_directories", unset,
+		    user, sizeof(user));
+	if (strcmp(user, unset) == 0)
+		built_in_directories(pg, user, sizeof(user));
+	if (user[strspn(user, " \t")] == '\0')
+		user[0] = '\0';
+	snprintf(value, size, "%s%s\"%s\"", user, user[0] != '\0' ? ", " : "",
+	    ours);
+}
+
+/* --- Before a start ------------------------------------------------------- */
+
+static int
+put_setting(FILE *out, const char *name, const char *value, char *errmsg)
+{
+	char quoted[4096];
+
+	if (postgres_quote_setting(value, quoted, sizeof(quoted)) != 0)
+		return fail(errmsg, "the value of %s is too long", name);
+	fprintf(out, "%s = %s\n", name, quoted);
+	return 0;
+}
+
+int
+postgres_open_way_in(const struct postgres *pg, char *errmsg)
+{
+	char ours[CONF_PATH_MAX], path[CONF_PATH_MAX];
+	char value[DIRECTORIES_MAX + 2 * CONF_PATH_MAX];
+	char unwritten[ERRMSG_MAX], *text = NULL;
+	size_t size = 0;
+	FILE *out = open_memstream(&text, &size);
+	int result;
+
+	if (out == NULL)
+		return fail(errmsg, "out of memory");
+	fputs("\n# How the agent gets in, and who else does.\n", out);
+	result = put_setting(out, "hba_file", pg->hba_file, errmsg);
+	if (result == 0 && postgres_write_ident(pg, unwritten) >= 0 &&
+	    postgres_path(path, pg->state_dir, "pg_ident.conf",
+	    unwritten) == 0)
+		result = put_setting(out, "ident_file", path, errmsg);
+	if (result == 0 && make_directory(pg, ours)) {
+		socket_directories(pg, ours, value, sizeof(value));
+		result = put_setting(out, "unix_socket_directories", value,
+		    errmsg);
+	}
+	if (fclose(out) != 0 && result == 0)
+		result = fail(errmsg, "out of memory");
+	if (result == 0)
+		result = postgres_path(path, pg->state_dir, WAY_IN_FILE,
+		    errmsg);
+	if (result == 0)
+		result = postgres_file_show(path, text, 0600, errmsg);
+	free(text);
+	return result;
+}
+
+int
+postgres_put_way_in(const struct postgres *pg, FILE *out, char *errmsg)
+{
+	char path[CONF_PATH_MAX], *text;
+	int result;
+
+	if (postgres_path(path, pg->state_dir, WAY_IN_FILE, errmsg) != 0)
+		return -1;
+	result = postgres_file_read(path, &text, errmsg);
+	if (result == 0)
+		fputs(text, out);
+	free(text);
+	return result < 0 ? -1 : 0;
+}
+
+/* --- The role ------------------------------------------------------------- */
+
+int
+postgres_make_agent_role(const struct postgres *pg, bool wanted, char *errmsg)
+{
+	/* One statement a line.  The first fails where there is the role. */
+	static const char make[] = AGENT_ROLE_CREATE "\n" AGENT_ROLE_ALTER
+	    "\nSELECT 'role ' || count(*) AS found FROM pg_roles"
+	    " WHERE rolname = '" AGENT_ROLE "' AND rolsuper\n";
+	static const char drop[] = "DROP ROLE IF EXISTS " AGENT_ROLE
+	    "\nSELECT 'role ' || count(*) AS found FROM pg_roles"
+	    " WHERE rolname = '" AGENT_ROLE "'\n";
+	char program[CONF_PATH_MAX], config[CONF_PATH_MAX + 16];
+	char output[8192], errors[8192];
+	const char *const argv[] = { program, "--single", "-D", pg->data_dir,
+	    "-c", config, "-c", "synchronous_standby_names=",
+	    "-c", "default_transaction_read_only=off",
+	    "-c", "default_transaction_isolation=read committed",
+	    "-c", "search_path=pg_catalog", "-c", "session_preload_libraries=",
+	    "-c", "local_preload_libraries=", "-c", "log_statement=none",
+	    "-c", "exit_on_error=off", "-c", "statement_timeout=0",
+	    "template1", NULL };
+
+	if (postgres_check_stopped(pg, errmsg) != 0 ||
+	    postgres_path(program, pg->bin_dir, "postgres", errmsg) != 0)
+		return -1;
+	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
+	if (child_run_with_stderr(argv, plain_env, wanted ? make : drop,
+	    SINGLE_USER_MS, output, sizeof(output), errors, sizeof(errors),
+	    errmsg) != 0)
+		return -1;
+	if (strstr(output, wanted ? "\"role 1\"" : "\"role 0\"") == NULL)
+		return fail(errmsg, "could not %s role \"%s\" in a "
+		    "single-user session: %s", wanted ? "make" : "drop",
+		    AGENT_ROLE, errors);
+	return postgres_own_way(pg, wanted, errmsg);
+}
+
+static int
+marker_path(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
+{
+	return postgres_path(path, pg->state_dir, "pg_hba.conf.own", errmsg);
+}
+
+bool
+postgres_has_own_way(const struct postgres *pg)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+
+	return marker_path(pg, path, errmsg) == 0 &&
+	    file_exists(path, errmsg) > 0;
+}
+
+int
+postgres_own_way(const struct postgres *pg, bool own, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+	int result;
+
+	if (marker_path(pg, path, errmsg) != 0)
+		return -1;
+	result = own ? postgres_file_write(path, "role " AGENT_ROLE
+	    " has been let in\n", 0600, NULL, errmsg) :
+	    postgres_file_remove(path, errmsg);
+	if (result == 0)
+		result = postgres_mend_hba(pg, errmsg);
+	if (result <= 0 || !postgres_is_running(pg, NULL))
+		return result < 0 ? -1 : 0;
+	return postgres_reload(pg, errmsg);
+}
+
+/* --- A session with a server that may not be ours yet --------------------- */
+
+static PGconn *
+try_session(const struct postgres *pg, const char *host, const char *port,
+    const char *user, const char *database)
+{
+	char options[POSTGRES_SESSION_OPTIONS_MAX];
+	const char *const keys[] = { "host", "port", "user", "dbname",
+	    "options", "client_encoding", "application_name",
+	    "connect_timeout", "gssencmode", "sslmode",
+	    pg->agent_passfile[0] != '\0' ? "passfile" : NULL, NULL };
+	const char *const values[] = { host, port, user, database, options,
+	    "UTF8", "failoverd", "5", "disable", "disable", pg->agent_passfile,
+	    NULL };
+
+	postgres_session_options(pg->major, SESSION_SUPERUSER, options);
+	return PQconnectdbParams(keys, values, 0);
+}
+
+PGconn *
+postgres_connect_as_agent(const struct postgres *pg, const char *database)
+{
+	char ours[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+
+	return postgres_path(ours, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ?
+	    NULL : try_session(pg, ours, pg->port, AGENT_ROLE, database);
+}
+
+PGconn *
+postgres_connect(const struct postgres *pg, char *errmsg)
+{
+	static const char *const databases[] = { "postgres", "template1" };
+	char socket_dir[CONF_PATH_MAX], port[16], ours[CONF_PATH_MAX];
+	const char *const hosts[] = { ours, socket_dir };
+	const struct passwd *self = getpwuid(geteuid());
+	const char *const users[] = { AGENT_ROLE, pg->superuser,
+	    self != NULL ? self->pw_name : "" };
+	char first[ERRMSG_MAX] = "it has no socket";
+	PGconn *conn;
+	unsigned i;
+	pid_t pid;
+
+	if (postgres_path(ours, pg->data_dir, "postmaster.pid", errmsg) == 0 &&
+	    access(ours, F_OK) != 0 && errno == ENOENT) {
+		fail(errmsg, "PostgreSQL is not running in \"%.300s\"",
+		    pg->data_dir);
+		return NULL;
+	}
+	if (postgres_path(ours, pg->run_dir, WAY_IN_DIRECTORY, errmsg) != 0 ||
+	    postgres_read_pidfile(pg, &pid, socket_dir, sizeof(socket_dir),
+	    port, sizeof(port), errmsg) != 0)
+		return NULL;
+	for (i = 0; i < 2 * 3 * 2; i++) {
+		/* Who has never been ours would log that role as refused. */
+		if (hosts[i / 6][0] == '\0' || (i / 2 % 3 == 0 &&
+		    access(pg->owned_file, F_OK) != 0))
+			continue;
+		conn = try_session(pg, hosts[i / 6], port, users[i / 2 % 3],
+		    databases[i % 2]);
+		if (PQstatus(conn) == CONNECTION_OK)
+			return conn;
+		/* Of the user's own way: that is what can be mended. */
+		if (i == 6 + 2)
+			snprintf(first, sizeof(first), "%.*s", (int)strcspn(
+			    PQerrorMessage(conn), "\n"),
+			    PQerrorMessage(conn));
+		PQfinish(conn);
+	}
+	fail(errmsg, "could not connect to PostgreSQL: %s", first);
+	return NULL;
+}

@@ -1,0 +1,410 @@
+/*
+ * tls_in_use.c - how a server protects replication before it is adopted.
+ *
+ * Reads only what PostgreSQL itself uses, so it does not matter which manager
+ * has written it.  Must never put a password into a message.
+ */
+#include "postgres/tls_in_use.h"
+
+#include <libpq-fe.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/shorten.h"
+#include "lib/json_text.h"
+#include "postgres/hba_rules.h"
+#include "postgres/postgres_access.h"
+#include "postgres/postgres_tls.h"
+#include "postgres/postgres_way_in.h"
+
+#define CONNINFO_SIZE		8192
+#define BLANKS			" \t\n\r\f\v"
+
+unsigned
+replication_tls_strength(const struct replication_tls *tls)
+{
+	return tls->mode == SSLMODE_REQUIRE && tls->rootcert[0] != '\0' ?
+	    SSLMODE_VERIFY_CA : tls->mode;
+}
+
+void
+replication_tls_weaken(struct replication_tls *tls)
+{
+	if (tls->mode != SSLMODE_PREFER)
+		tls->mode = (uint8_t)(replication_tls_strength(tls) - 1);
+	if (tls->mode < SSLMODE_VERIFY_CA)
+		memset(tls->rootcert, 0, sizeof(tls->rootcert));
+}
+
+__attribute__((format(printf, 2, 3)))
+static void
+not_kept(struct tls_in_use *use, const char *format, ...)
+{
+	char text[ERRMSG_MAX];
+	va_list ap;
+
+	va_start(ap, format);
+	shorten_vformat(text, sizeof(text), format, ap);
+	va_end(ap);
+	json_array_append_new(use->not_kept, control_text(text));
+}
+
+/* ---- pg_hba.conf ---- */
+
+/* Neither "all" nor a quoted "replication" matches physical replication. */
+static bool
+is_for_replication(const struct hba_rule *rule)
+{
+	const char *at = rule->databases;
+	size_t len;
+
+	if (strncmp(rule->type, "host", 4) != 0)
+		return false;
+	for (; *at != '\0'; at += len + (at[len] == ',')) {
+		len = strcspn(at, ",");
+		if (len == strlen("replication") &&
+		    strncmp(at, "replication", len) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_loopback(const char *address)
+{
+	return hba_network_contains("127.0.0.0/8", address) ||
+	    strcmp(address, "::1/128") == 0 ||
+	    strcmp(address, "localhost") == 0 ||
+	    strcmp(address, "samehost") == 0;
+}
+
+/* A "host" rule needs TLS too if an earlier rule rejects its other clients. */
+static bool
+needs_tls(const struct hba_rules *rules, size_t number)
+{
+	const struct hba_rule *rule = &rules->rules[number], *earlier;
+
+	if (strcmp(rule->type, "hostssl") == 0)
+		return true;
+	for (earlier = rules->rules; earlier < rule; earlier++)
+		if (is_for_replication(earlier) &&
+		    strcmp(earlier->type, "hostnossl") == 0 &&
+		    strcmp(earlier->method, "reject") == 0 &&
+		    (strcmp(earlier->users, "all") == 0 ||
+		    strcmp(earlier->users, rule->users) == 0) &&
+		    (strcmp(earlier->address, "all") == 0 ||
+		    strcmp(earlier->address, rule->address) == 0 ||
+		    hba_network_contains(earlier->address, rule->address)))
+			return true;
+	return false;
+}
+
+static void
+note_authentication(struct tls_in_use *use, const struct hba_rule *rule)
+{
+	const char *option = strstr(rule->text, " clientcert=");
+
+	if (strcmp(rule->method, "cert") == 0 ||
+	    (option != NULL &&
+		strchr("0n", option[strlen(" clientcert=")]) == NULL))
+		not_kept(use,
+		    "the client certificate that \"%s\" in pg_hba.conf "
+		    "asks for is not kept: members log in with a SCRAM password",
+		    rule->shown);
+	if (strcmp(rule->type, "hostgssenc") == 0 ||
+	    strcmp(rule->method, "gss") == 0)
+		not_kept(use,
+		    "GSSAPI, which \"%s\" in pg_hba.conf asks for, is not "
+		    "kept: members use a SCRAM password and " SETTING_SSLMODE,
+		    rule->shown);
+}
+
+void
+tls_in_use_read_hba(struct tls_in_use *use, const char *text)
+{
+	const struct hba_rule *rule, *with = NULL, *without = NULL;
+	char errmsg[ERRMSG_MAX];
+	struct hba_rules rules;
+	size_t i;
+
+	if (hba_rules_parse(&rules, text, false, errmsg) != 0) {
+		not_kept(use,
+		    "could not tell whether pg_hba.conf requires TLS for "
+		    "replication: %s",
+		    errmsg);
+		return;
+	}
+	for (i = 0; i < rules.count; i++) {
+		rule = &rules.rules[i];
+		if (!is_for_replication(rule) ||
+		    strcmp(rule->method, "reject") == 0)
+			continue;
+		note_authentication(use, rule);
+		/* The loopback rules of initdb are often left in place. */
+		if (needs_tls(&rules, i))
+			with = rule;
+		else if (!is_loopback(rule->address) &&
+		    strcmp(rule->type, "hostgssenc") != 0)
+			without = rule;
+	}
+	if (with != NULL && use->tls.mode == SSLMODE_PREFER) {
+		use->tls.mode = SSLMODE_REQUIRE;
+		snprintf(use->evidence, sizeof(use->evidence),
+		    "admits %sreplication "
+		    "by hostssl only",
+		    without != NULL ? "some " : "");
+	}
+	hba_rules_free(&rules);
+}
+
+/* ---- primary_conninfo ---- */
+
+/* Without a value, every value protects something. */
+static const struct {
+	const char *name, *value, *instead;
+} lost_options[] = {
+	{ "sslcert", NULL,
+	    "members log in with a SCRAM password, not a client certificate" },
+	{ "sslcertmode", "require", "members need no client certificate" },
+	{ "sslcrl", NULL, "members read only ~/.postgresql/root.crl" },
+	{ "sslcrldir", NULL, "members read only ~/.postgresql/root.crl" },
+	{ "channel_binding", "require", "members use channel_binding=prefer" },
+	{ "gssencmode", "require", "members use gssencmode=disable" },
+	{ "require_auth", NULL,
+	    "members accept the method that the server picks" },
+	{ "ssl_min_protocol_version", "TLSv1.3",
+	    "set the server parameter of that name instead" },
+	{ "service", NULL, "members read no options from a service file" },
+};
+
+static json_t *
+parse_uri(const char *uri)
+{
+	PQconninfoOption *parsed = PQconninfoParse(uri, NULL), *option;
+	json_t *options;
+
+	if (parsed == NULL)
+		return NULL;
+	options = json_object();
+	for (option = parsed; option->keyword != NULL; option++)
+		if (option->val != NULL)
+			json_object_set_new(options, option->keyword,
+			    control_text(option->val));
+	PQconninfoFree(parsed);
+	return options;
+}
+
+/* Unquotes a value in place.  Returns the rest, or NULL for an open quote. */
+static char *
+cut_value(char *value)
+{
+	const bool quoted = value[0] == '\'';
+	char *from = value + quoted, *rest;
+
+	while (strchr(quoted ? "'" : BLANKS, *from) == NULL) {
+		from += *from == '\\';
+		if (*from != '\0')
+			*value++ = *from++;
+	}
+	if (quoted && *from == '\0')
+		return NULL;
+	rest = from + (*from != '\0');
+	*value = '\0';
+	return rest;
+}
+
+/*
+ * Returns {keyword: value}, or NULL for a syntax error.  PQconninfoParse()
+ * would reject the options of a server that is newer than our libpq.
+ */
+static json_t *
+parse_conninfo(const char *conninfo)
+{
+	char *text, *at, *value;
+	json_t *options;
+
+	if (strncmp(conninfo, "postgres", strlen("postgres")) == 0)
+		return parse_uri(conninfo);
+	options = json_object();
+	at = text = strdup(conninfo);
+	while (at != NULL && at[strspn(at, BLANKS)] != '\0') {
+		char *name = at + strspn(at, BLANKS);
+
+		at = strchr(name, '=');
+		if (at == NULL)
+			break;
+		value = at + 1 + strspn(at + 1, BLANKS);
+		name[strcspn(name, "=" BLANKS)] = '\0';
+		at = cut_value(value);
+		json_object_set_new(options, name, control_text(value));
+	}
+	if (at == NULL) {
+		json_decref(options);
+		options = NULL;
+	}
+	free(text);
+	return options;
+}
+
+static void
+read_mode(struct tls_in_use *use, const struct postgres *pg,
+    const json_t *options)
+{
+	const char *mode = json_text(options, "sslmode");
+	const char *root = json_text(options, "sslrootcert");
+	const char *relative = postgres_tls_in_data_dir(pg, root);
+	char errmsg[ERRMSG_MAX], path[TLS_PATH_MAX];
+	struct postgres standby = *pg;
+	struct replication_tls *tls = &standby.tls;
+
+	memset(tls, 0, sizeof(*tls));
+	if (mode[0] == '\0' && strcmp(root, "system") == 0)
+		mode = "verify-full";
+	if (mode[0] == '\0' && json_text(options, "requiressl")[0] == '1')
+		mode = "require";
+	(void)replication_tls_set_mode(tls, mode, errmsg);
+	/* Channel binding is only possible with TLS. */
+	if (tls->mode == SSLMODE_PREFER &&
+	    strcmp(json_text(options, "channel_binding"), "require") == 0)
+		tls->mode = SSLMODE_REQUIRE;
+	if (tls->mode == SSLMODE_PREFER)
+		return;
+	/* The other nodes may have their data directories elsewhere. */
+	if (replication_tls_set_rootcert(
+		tls, relative != NULL ? relative : root, errmsg) != 0)
+		not_kept(use, "sslrootcert=%s is not kept: %s", root, errmsg);
+	/* In this mode libpq ignores a file that does not exist. */
+	if (tls->mode == SSLMODE_REQUIRE &&
+	    access(postgres_tls_root(&standby, false, path), F_OK) != 0)
+		memset(tls->rootcert, 0, sizeof(tls->rootcert));
+	if (replication_tls_strength(tls) < replication_tls_strength(&use->tls))
+		return;
+	use->tls = *tls;
+	snprintf(use->evidence, sizeof(use->evidence),
+	    "streams with sslmode=%s%s", sslmode_name(tls->mode),
+	    replication_tls_strength(tls) > tls->mode ?
+		" and a root certificate" :
+		"");
+}
+
+void
+tls_in_use_read_conninfo(struct tls_in_use *use, const struct postgres *pg,
+    const char *conninfo)
+{
+	json_t *options = parse_conninfo(conninfo);
+	const char *value;
+	size_t i;
+
+	if (options == NULL) {
+		not_kept(use,
+		    "primary_conninfo cannot be parsed, so any sslmode in "
+		    "it is not kept");
+		return;
+	}
+	read_mode(use, pg, options);
+	for (i = 0; i < sizeof(lost_options) / sizeof(lost_options[0]); i++) {
+		value = json_text(options, lost_options[i].name);
+		if (value[0] != '\0' && (lost_options[i].value == NULL ||
+		    strcasecmp(value, lost_options[i].value) == 0))
+			not_kept(use,
+			    "%s=%s of primary_conninfo is not kept: %s",
+			    lost_options[i].name, value,
+			    lost_options[i].instead);
+	}
+	json_decref(options);
+}
+
+/*
+ * The walreceiver also shows options from its environment and from a service
+ * file, but it shows them without quotes.  They are quoted here.
+ */
+static void
+put_receiver_options(const struct postgres *pg, FILE *out)
+{
+	char errmsg[ERRMSG_MAX];
+	PGconn *conn = postgres_connect(pg, errmsg);
+	PGresult *result = PQexec(conn,
+	    "SELECT m[1], m[2] FROM "
+	    "pg_stat_wal_receiver, regexp_split_to_table(conninfo, "
+	    "' (?=[a-z_]+=)') AS o, regexp_match(o, '^(ssl[a-z_]*|channel_binding|"
+	    "gssencmode|require_auth)=(.*)') AS m WHERE m IS NOT NULL AND "
+	    "octet_length(conninfo) < 1023"); /* or else it is truncated */
+	const char *at;
+	int row;
+
+	for (row = 0; row < PQntuples(result); row++) {
+		fprintf(out, " %s='", PQgetvalue(result, row, 0));
+		for (at = PQgetvalue(result, row, 1); *at != '\0'; at++)
+			fprintf(out, "%s%c",
+			    strchr("'\\", *at) != NULL ? "\\" : "", *at);
+		fputc('\'', out);
+	}
+	PQclear(result);
+	PQfinish(conn);
+}
+
+static void
+read_standby(struct tls_in_use *use, const struct postgres *pg)
+{
+	char conninfo[CONNINFO_SIZE] = "";
+	FILE *out = fmemopen(conninfo, sizeof(conninfo), "w");
+
+	if (out != NULL) {
+		put_receiver_options(pg, out);
+		fclose(out);
+	}
+	if (conninfo[0] == '\0')
+		postgres_user_value(pg, "primary_conninfo", "", conninfo,
+		    sizeof(conninfo));
+	tls_in_use_read_conninfo(use, pg, conninfo);
+}
+
+/* ---- the whole server ---- */
+
+json_t *
+tls_in_use_describe(const struct postgres *pg)
+{
+	struct tls_in_use use = { .not_kept = json_array() };
+	char errmsg[ERRMSG_MAX], *text;
+	json_t *object;
+
+	if (postgres_access_read(pg->user_hba_file, pg->major, &text, errmsg) ==
+	    0)
+		tls_in_use_read_hba(&use, text);
+	free(text);
+	if (postgres_is_standby_configured(pg))
+		read_standby(&use, pg);
+	object = replication_tls_json(&use.tls);
+	json_object_set_new(object, "evidence", json_string(use.evidence));
+	json_object_set_new(object, "not_kept", use.not_kept);
+	return object;
+}
+
+void
+tls_in_use_adopt_primary(const struct postgres *pg, bool mode_given,
+    struct replication_tls *tls, struct findings *findings)
+{
+	json_t *use = tls_in_use_describe(pg), *line;
+	char why[ERRMSG_MAX] = "that was given with --set";
+	struct postgres adopted = *pg;
+	size_t i;
+
+	json_array_foreach(json_object_get(use, "not_kept"), i, line)
+		finding_warn(findings, NULL, "%s", json_string_value(line));
+	adopted.tls = *tls;
+	adopted.tls.mode = replication_tls_from_json(use).mode;
+	if (adopted.tls.mode > tls->mode && !mode_given &&
+	    postgres_tls_check_files(&adopted, why) == 0) {
+		*tls = adopted.tls;
+		finding_note(findings, "PostgreSQL %s, so " SETTING_SSLMODE
+		    " becomes %s", json_text(use, "evidence"),
+		    sslmode_name(tls->mode));
+	} else if (adopted.tls.mode > tls->mode)
+		finding_warn(findings, TLS_HINT_PAGE,
+		    "PostgreSQL %s, but members "
+		    "will use sslmode=%s: %s",
+		    json_text(use, "evidence"), sslmode_name(tls->mode), why);
+	json_decref(use);
+}

@@ -1,0 +1,265 @@
+/*
+ * data_files.c - checks that the files which PostgreSQL needs are in place.
+ *
+ * The layout is that of "Database File Layout" in PostgreSQL's documentation.
+ * Changes nothing, and must never take a shortage of the agent's own memory or
+ * file descriptors for damage.
+ */
+#include "postgres/data_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "lib/log.h"
+#include "postgres/postgres.h"
+
+#define PATH_SIZE	(CONF_PATH_MAX + 384)
+#define RELATIVE_SIZE	320	/* of a path below the data directory */
+#define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
+
+struct inspection {
+	const struct postgres *pg;
+	struct damage_finding *finding;
+	bool from_catalog, bars_sessions;	/* of the file being checked */
+};
+
+void
+data_catalog_parse(struct data_catalog *catalog, const char *text,
+    monotime_t read)
+{
+	unsigned long tablespace;
+	char *end;
+
+	catalog->read = read;
+	for (catalog->count = 0; catalog->count < DATA_CATALOG_MAX;
+	    catalog->count++) {
+		tablespace = strtoul(text, &end, 10);
+		if (*end != '/')
+			return;
+		catalog->entries[catalog->count].tablespace =
+		    (uint32_t)tablespace;
+		catalog->entries[catalog->count].database =
+		    (uint32_t)strtoul(end + 1, &end, 10);
+		text = end;
+	}
+}
+
+static void
+make_path(const struct inspection *in, const char *name, char path[PATH_SIZE])
+{
+	snprintf(path, PATH_SIZE, "%s/%s", in->pg->data_dir, name);
+}
+
+/* Returns false, which ends the inspection. */
+static bool
+found(const struct inspection *in, enum damage_kind kind, const char *name,
+    const char *what)
+{
+	struct damage_finding *finding = in->finding;
+
+	finding->kind = (uint8_t)kind;
+	finding->from_catalog = in->from_catalog;
+	finding->bars_sessions = in->bars_sessions;
+	snprintf(finding->text, sizeof(finding->text),
+	    "\"%.100s\" in the data directory %.100s", name, what);
+	return false;
+}
+
+/* Judges the errno of a call that failed; true: the file is not to blame. */
+static bool
+judge_error(const struct inspection *in, const char *name, int error)
+{
+	char path[PATH_SIZE], what[100];
+	struct stat st;
+
+	if (error == ENOMEM || error == EMFILE || error == ENFILE ||
+	    error == EINTR)
+		return true;
+	if (error != ENOENT && error != ENOTDIR) {
+		snprintf(what, sizeof(what), "cannot be read: %s",
+		    strerror(error));
+		return found(in, DAMAGE_INACCESSIBLE, name, what);
+	}
+	make_path(in, name, path);
+	if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
+		return found(in, DAMAGE_INACCESSIBLE, name,
+		    "links to a directory that does not exist");
+	return found(in, DAMAGE_REMOVED, name, "is missing");
+}
+
+static bool
+check_file(const struct inspection *in, const char *name, int mode)
+{
+	char path[PATH_SIZE];
+
+	make_path(in, name, path);
+	return access(path, mode) == 0 || judge_error(in, name, errno);
+}
+
+/* Finds an entry whose name begins so.  Returns 0, or an errno. */
+static int
+find_entry(const struct inspection *in, const char *name, const char *prefix,
+    char entry_path[RELATIVE_SIZE])
+{
+	char path[PATH_SIZE];
+	const struct dirent *entry;
+	DIR *dir;
+	int error;
+
+	make_path(in, name, path);
+	dir = opendir(path);
+	if (dir == NULL)
+		return errno;
+	do {
+		errno = 0;
+		entry = readdir(dir);
+	} while (entry != NULL && (entry->d_name[0] == '.' ||
+	    strncmp(entry->d_name, prefix, strlen(prefix)) != 0));
+	error = errno != 0 ? errno : ENOENT;
+	if (entry != NULL) {
+		snprintf(entry_path, RELATIVE_SIZE, "%.40s/%.255s", name,
+		    entry->d_name);
+		error = 0;
+	}
+	closedir(dir);
+	return error;
+}
+
+static bool
+check_cluster(const struct inspection *in)
+{
+	static const char *const directories[] = { "global", "base", "pg_wal",
+		"pg_xact" };
+	static const char *const files[] = { "PG_VERSION", "global/pg_control",
+		"global/pg_filenode.map" };
+	char entry[RELATIVE_SIZE];
+
+	for (size_t i = 0; i < COUNT(directories); i++)
+		if (!check_file(in, directories[i], R_OK | X_OK))
+			return false;
+	for (size_t i = 0; i < COUNT(files); i++)
+		if (!check_file(in, files[i], R_OK))
+			return false;
+	/* Without any database, no session can tell us the catalog. */
+	if (find_entry(in, "base", "", entry) == ENOENT &&
+	    find_entry(in, "pg_tblspc", "", entry) == ENOENT)
+		return found(in, DAMAGE_REMOVED, "base", "is empty");
+	return true;
+}
+
+static bool
+check_database(const struct inspection *in, const char *parent, uint32_t oid)
+{
+	static const char *const files[] = { "", "/PG_VERSION",
+		"/pg_filenode.map" };
+	char name[RELATIVE_SIZE + 32];
+
+	for (size_t i = 0; i < COUNT(files); i++) {
+		snprintf(name, sizeof(name), "%s/%u%s", parent, oid, files[i]);
+		if (!check_file(in, name, R_OK))
+			return false;
+	}
+	return true;
+}
+
+/* An empty tablespace is what the mount point of an absent disk looks like. */
+static bool
+check_entry(const struct inspection *in, uint32_t tablespace, uint32_t database)
+{
+	char link[32], prefix[32], version_dir[RELATIVE_SIZE];
+	int error;
+
+	if (tablespace == DEFAULT_TABLESPACE)
+		return check_database(in, "base", database);
+	snprintf(link, sizeof(link), "pg_tblspc/%u", tablespace);
+	if (in->pg->major != 0)
+		snprintf(prefix, sizeof(prefix), "PG_%u_", in->pg->major);
+	else
+		snprintf(prefix, sizeof(prefix), "PG_");
+	error = find_entry(in, link, prefix, version_dir);
+	if (error == ENOENT)
+		return found(in, DAMAGE_INACCESSIBLE, link,
+		    "does not lead to the files of that tablespace");
+	if (error != 0)
+		return judge_error(in, link, error);
+	if (database == 0)
+		return check_file(in, version_dir, R_OK | X_OK);
+	return check_database(in, version_dir, database);
+}
+
+void
+data_files_check(const struct postgres *pg, const struct data_catalog *catalog,
+    struct damage_finding *finding)
+{
+	struct inspection in = { .pg = pg, .finding = finding,
+		.bars_sessions = true };
+
+	memset(finding, 0, sizeof(*finding));
+	if (!check_cluster(&in))
+		return;
+	in.from_catalog = true;
+	for (uint32_t i = 0; i < catalog->count; i++) {
+		in.bars_sessions = catalog->entries[i].database != 0;
+		if (!check_entry(&in, catalog->entries[i].tablespace,
+		    catalog->entries[i].database))
+			return;
+	}
+}
+
+/* ---- from one look to the next ---- */
+
+void
+data_files_learn(struct data_files *files, bool running,
+    const struct data_catalog *catalog)
+{
+	files->running = running;
+	if (running && monotime_before(files->catalog.read, catalog->read))
+		files->catalog = *catalog;
+}
+
+void
+data_files_forget(struct data_files *files)
+{
+	const uint32_t generation = files->generation;
+
+	memset(files, 0, sizeof(*files));
+	files->generation = generation + 1;
+}
+
+void
+data_files_begin(const struct data_files *files, struct data_files_look *look)
+{
+	memset(&look->seen, 0, sizeof(look->seen));
+	look->wanted = files->running ||
+	    files->damage.certain.kind != DAMAGE_NONE;
+	look->generation = files->generation;
+	look->catalog = files->catalog;
+	look->seen.running = files->running;
+	look->seen.catalog_read = files->catalog.read;
+}
+
+void
+data_files_look(const struct postgres *pg, struct data_files_look *look)
+{
+	if (look->wanted)
+		data_files_check(pg, &look->catalog, &look->seen.finding);
+}
+
+bool
+data_files_end(struct data_files *files, const struct data_files_look *look,
+    monotime_t now)
+{
+	if (look->generation != files->generation ||
+	    !damage_note(&files->damage, &look->seen, now))
+		return false;
+	if (files->damage.certain.kind != DAMAGE_NONE)
+		log_error("look", "%s", files->damage.certain.text);
+	else
+		log_info("look", "no file is known to be missing any more");
+	return true;
+}

@@ -1,0 +1,159 @@
+/*
+ * data_rule.c - which entries of a data directory are the database.
+ *
+ * This is the only place that knows PostgreSQL's names, for versions 13 to 18.
+ */
+#include "postgres/data_rule.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "lib/conf.h"
+#include "postgres/stage.h"
+
+#define CONFIGURED	"configured"
+#define LIBRARY		"library "
+#define HOST_PATH	"host "
+
+/*
+ * See "Database File Layout" in PostgreSQL's documentation.  pg_stat_tmp is
+ * missing on purpose: nothing in it outlives a start, and it is often a link to
+ * a file system in memory.
+ */
+static const char *const postgres_names[] = {
+	"PG_VERSION", "base", "global", "pg_commit_ts", "pg_dynshmem",
+	"pg_logical", "pg_multixact", "pg_notify", "pg_replslot", "pg_serial",
+	"pg_snapshots", "pg_stat", "pg_subtrans", "pg_tblspc", "pg_twophase",
+	"pg_wal", "pg_xact",
+	/* These files say what state the database is in. */
+	"backup_label", "backup_label.old", "backup_manifest",
+	"backup_manifest.tmp", "tablespace_map", "tablespace_map.old",
+	"postmaster.opts", "postmaster.pid", "promote", "recovery.signal",
+	"standby.signal", STAGE_NAME
+};
+
+static int
+add_line(struct data_rule *rule, const char *kind, const char *name, size_t len)
+{
+	const size_t used = strlen(rule->text);
+
+	if (used + strlen(kind) + len + 2 > sizeof(rule->text))
+		return -1;
+	snprintf(rule->text + used, sizeof(rule->text) - used, "%s%.*s\n", kind,
+	    (int)len, name);
+	return 0;
+}
+
+static bool
+has_line(const struct data_rule *rule, const char *kind, const char *name,
+    size_t len)
+{
+	const size_t kind_len = strlen(kind);
+	const char *line, *end;
+
+	for (line = rule->text; (end = strchr(line, '\n')) != NULL;
+	    line = end + 1)
+		if ((size_t)(end - line) == kind_len + len &&
+		    strncmp(line, kind, kind_len) == 0 &&
+		    strncmp(line + kind_len, name, len) == 0)
+			return true;
+	return false;
+}
+
+/* Libraries and their directories do not agree on having this prefix. */
+static const char *
+without_prefix(const char *name)
+{
+	return strncmp(name, "pg_", 3) == 0 ? name + 3 : name;
+}
+
+int
+data_rule_add_configured(struct data_rule *rule)
+{
+	return add_line(rule, CONFIGURED, "", 0);
+}
+
+int
+data_rule_add_libraries(struct data_rule *rule, const char *list)
+{
+	static const char separators[] = ", \t\n\"";
+	const char *name, *slash;
+	size_t len;
+
+	while (*(list += strspn(list, separators)) != '\0') {
+		len = strcspn(list, separators);
+		slash = memrchr(list, '/', len);
+		name = without_prefix(slash != NULL ? slash + 1 : list);
+		list += len;
+		len = strcspn(name, ".-, \t\n\"");
+		if (len > 0 && add_line(rule, LIBRARY, name, len) != 0)
+			return -1;
+	}
+	return 0;
+}
+
+int
+data_rule_add_host_path(struct data_rule *rule, const char *path)
+{
+	while (strncmp(path, "./", 2) == 0)
+		path += 2;
+	return add_line(rule, HOST_PATH, path, strcspn(path, "/\n"));
+}
+
+/*
+ * Extensions name their directories after their library: pg_tde has pg_tde,
+ * orioledb has orioledb_data.  A name with a dot is a file like repmgr.conf.
+ */
+static bool
+is_of_extension(const struct data_rule *rule, const char *name)
+{
+	const char *stem = without_prefix(name);
+	size_t len;
+
+	if (strchr(name, '.') != NULL ||
+	    has_line(rule, HOST_PATH, name, strlen(name)))
+		return false;
+	for (len = strlen(stem); len > 0; len--)
+		if ((stem[len] == '\0' || stem[len] == '_') &&
+		    has_line(rule, LIBRARY, stem, len))
+			return true;
+	return false;
+}
+
+bool
+data_rule_is_database(const struct data_rule *rule, const char *path)
+{
+	char name[NAME_MAX + 1];
+	size_t i;
+
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(path, "/"), path);
+	for (i = 0; i < sizeof(postgres_names) / sizeof(postgres_names[0]); i++)
+		if (strcmp(name, postgres_names[i]) == 0)
+			return true;
+	return is_of_extension(rule, name);
+}
+
+bool
+data_rule_is_configured(const struct data_rule *rule)
+{
+	return has_line(rule, CONFIGURED, "", 0);
+}
+
+bool
+data_rule_is_copied(const struct data_rule *rule, const char *data_dir,
+    const char *path)
+{
+	char top[2 * CONF_PATH_MAX];
+	struct stat st;
+
+	if (data_rule_is_database(rule, path))
+		return true;
+	if (data_rule_is_configured(rule))
+		return false;
+	snprintf(top, sizeof(top), "%s/%.*s", data_dir, (int)strcspn(path, "/"),
+	    path);
+	return lstat(top, &st) != 0 && errno == ENOENT;
+}

@@ -1,0 +1,272 @@
+/*
+ * disks.c - how much room is left where this node keeps its files.
+ *
+ * One worker looks at one file system after the other, so that a disk that
+ * hangs holds one thread and no more.  Judges by space.c; decides nothing.
+ */
+#include "postgres/disks.h"
+
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "consensus/local.h"
+#include "core/wal_end.h"
+#include "host/postgres_file.h"
+#include "lib/log.h"
+#include "lib/workers.h"
+#include "postgres/postgres.h"
+
+#define LOOK_MS		2000
+#define STUCK_MS	10000
+#define STORE_STUCK_MS	5000
+
+struct disks_run {
+	uv_work_t work;
+	struct disks *disks;
+	struct postgres pg;
+	bool has_data;
+	char state_dir[CONF_PATH_MAX];
+	struct disks_look look;
+	struct data_files_look files;
+};
+
+/* ---- in the worker ---- */
+
+static bool
+measure(const char *path, struct disks_place *place)
+{
+	struct statvfs st;
+
+	snprintf(place->path, sizeof(place->path), "%s", path);
+	if (statvfs(path, &st) != 0 || st.f_blocks == 0)
+		return false;
+	place->space.free_bytes = (uint64_t)st.f_bavail * st.f_frsize;
+	place->space.total_bytes = (uint64_t)st.f_blocks * st.f_frsize;
+	return true;
+}
+
+/* The one that has the smallest part of it left. */
+static void
+measure_tablespaces(const char *data_dir, struct disks_place *fullest)
+{
+	char path[CONF_PATH_MAX], target[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	struct disks_place one;
+	struct dirent *entry;
+	ssize_t len;
+	DIR *dir;
+
+	if (postgres_path(path, data_dir, "pg_tblspc", errmsg) != 0 ||
+	    (dir = opendir(path)) == NULL)
+		return;
+	while ((entry = readdir(dir)) != NULL) {
+		len = readlinkat(dirfd(dir), entry->d_name, target,
+		    sizeof(target) - 1);
+		if (len <= 0)
+			continue;
+		target[len] = '\0';
+		memset(&one, 0, sizeof(one));
+		if (measure(target, &one) && (fullest->path[0] == '\0' ||
+		    (double)one.space.free_bytes /
+		    (double)one.space.total_bytes <
+		    (double)fullest->space.free_bytes /
+		    (double)fullest->space.total_bytes))
+			*fullest = one;
+	}
+	closedir(dir);
+}
+
+/* Any file of WAL says how long they all are. */
+static void
+look_at_wal(const char *wal_dir, struct disks_look *look)
+{
+	struct dirent *entry;
+	struct stat st;
+	lsn_t begin;
+	DIR *dir;
+
+	dir = opendir(wal_dir);
+	while (dir != NULL && (entry = readdir(dir)) != NULL) {
+		if (walend_timeline_of_file(entry->d_name) == 0)
+			continue;
+		if (look->segment_bytes == 0) {
+			if (fstatat(dirfd(dir), entry->d_name, &st, 0) != 0)
+				continue;
+			look->segment_bytes = (uint64_t)st.st_size;
+		}
+		begin = walend_begin_of_file(entry->d_name,
+		    look->segment_bytes);
+		if (!lsn_is_known(look->wal_from) ||
+		    begin.value < look->wal_from.value)
+			look->wal_from = begin;
+	}
+	if (dir != NULL)
+		closedir(dir);
+}
+
+static uint64_t
+stamp_of(const char *path)
+{
+	struct stat st;
+
+	if (stat(path, &st) != 0)
+		return 0;
+	return ((uint64_t)st.st_mtim.tv_sec * 1000000007 +
+	    (uint64_t)st.st_mtim.tv_nsec) * 1000003 + (uint64_t)st.st_ino *
+	    1000003 + (uint64_t)st.st_size + 1;
+}
+
+void
+disks_measure(const struct postgres *pg, bool has_data,
+    const char *state_dir, struct disks_look *look)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+
+	look->at = SPACE_STATE;
+	measure(state_dir, &look->places[SPACE_STATE]);
+	if (!has_data)
+		return;
+	look->at = SPACE_DATA;
+	/* The one names maps of the other. */
+	look->hba_stamp = stamp_of(pg->user_hba_file) ^
+	    (stamp_of(pg->ident_file) << 1);
+	measure(pg->data_dir, &look->places[SPACE_DATA]);
+	look->at = SPACE_WAL;
+	if (postgres_path(path, pg->data_dir, "pg_wal", errmsg) == 0) {
+		measure(path, &look->places[SPACE_WAL]);
+		look_at_wal(path, look);
+	}
+	look->at = SPACE_TABLESPACE;
+	measure_tablespaces(pg->data_dir, &look->places[SPACE_TABLESPACE]);
+}
+
+static void
+run(uv_work_t *work)
+{
+	struct disks_run *r = work->data;
+
+	disks_measure(&r->pg, r->has_data, r->state_dir, &r->look);
+	data_files_look(&r->pg, &r->files);
+}
+
+/* ---- in the loop ---- */
+
+static void
+set_level(struct disks *disks, unsigned kind, enum space_level level)
+{
+	struct space *space = &disks->space[kind];
+	char text[TEXT_MAX_LEN + 1];
+	uint8_t before = space->level;
+
+	space->level = (uint8_t)level;
+	if (level == before)
+		return;
+	space_sentence(kind, space, text, sizeof(text));
+	if (level > before)
+		log_warning("look", "%s", text);
+	else
+		log_info("look", "%s", text);
+	local_ask_turn(disks->local, TURN_REPORT);
+}
+
+/* A disk that takes no write may still say from memory how full it is. */
+static bool
+store_is_stuck(void)
+{
+	return workers_busy_ms(WORKERS_STORE) >= STORE_STUCK_MS;
+}
+
+static void
+take(struct disks *disks, unsigned kind, const struct space *found)
+{
+	struct space *space = &disks->space[kind];
+	uint64_t least = kind == SPACE_WAL ? disks->wal_needed : 0;
+
+	space->free_bytes = found->free_bytes;
+	space->total_bytes = found->total_bytes;
+	space->fill_rate = space_meter_rate(
+	    &disks->meters[kind], disks->local->now, found->free_bytes);
+	if (found->total_bytes != 0)
+		space_meter_add(&disks->meters[kind], disks->local->now,
+		    found->free_bytes);
+	if (kind == SPACE_STATE && store_is_stuck())
+		return;
+	set_level(disks, kind, space_judge(space, space->level, least,
+	    disks->local->state.settings.disk_warn_ms));
+}
+
+static void
+done(uv_work_t *work, int status)
+{
+	struct disks_run *r = work->data;
+	struct disks *disks = r->disks;
+	unsigned i;
+
+	disks->run = NULL;
+	disks->local->now = monotime_now();
+	disks->wal_needed = SPACE_SEGMENTS * r->look.segment_bytes;
+	disks->wal_from = r->look.wal_from;
+	disks->hba_stamp = r->look.hba_stamp;
+	for (i = 0; i < SPACE_COUNT && status == 0; i++)
+		take(disks, i, &r->look.places[i].space);
+	if (status == 0 &&
+	    data_files_end(&disks->files, &r->files, disks->local->now))
+		local_ask_turn(disks->local, TURN_REPORT);
+	free(r);
+}
+
+static void
+begin(struct disks *disks)
+{
+	struct disks_run *r = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		return;
+	r->work.data = r;
+	r->disks = disks;
+	r->pg = *disks->pg;
+	data_files_begin(&disks->files, &r->files);
+	r->has_data = disks->local->conf.has_postgresql;
+	memcpy(
+	    r->state_dir, disks->local->conf.state_dir, sizeof(r->state_dir));
+	if (workers_queue(disks->local->loop, WORKERS_INSPECT, &r->work, run,
+		done) != 0) {
+		free(r);
+		return;
+	}
+	disks->run = r;
+	disks->asked = disks->local->now;
+}
+
+void
+disks_init(struct disks *disks, struct local *local, const struct postgres *pg)
+{
+	disks->local = local;
+	disks->pg = pg;
+}
+
+void
+disks_turn(struct disks *disks)
+{
+	int64_t since_ms;
+
+	if (store_is_stuck())
+		set_level(disks, SPACE_STATE, SPACE_STUCK);
+	since_ms = monotime_diff_ms(disks->local->now, disks->asked);
+	if (disks->run != NULL && since_ms >= STUCK_MS)
+		set_level(disks, disks->run->look.at, SPACE_STUCK);
+	else if (disks->run == NULL && since_ms >= LOOK_MS)
+		begin(disks);
+}
+
+void
+disks_fill_report(const struct disks *disks, struct report *report)
+{
+	memcpy(report->space, disks->space, sizeof(report->space));
+	report->wal_needed = disks->wal_needed;
+	report->wal_from = disks->wal_from;
+}

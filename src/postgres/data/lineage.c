@@ -1,0 +1,170 @@
+/*
+ * lineage.c - which files recovery would read on its way to a timeline.
+ *
+ * Must never count a file from beyond a fork: it has the right name, and WAL that
+ * was given up.
+ */
+#include "postgres/lineage.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/mutant.h"
+
+#define MARK	"# failoverd: restored, in the place of timeline "
+
+char *
+lineage_mark(const struct lineage_turn *turn, char text[LINEAGE_MARK_MAX])
+{
+	char lsn[LSN_TEXT_MAX];
+
+	snprintf(text, LINEAGE_MARK_MAX, MARK "%" PRIu32 " %s %" PRId64 "\n",
+	    turn->left, lsn_format(turn->left_end, lsn), turn->at_us);
+	return text;
+}
+
+/* "3 0/5000028", and where it ends; NULL: it is not that. */
+static const char *
+read_pair(const char *text, uint32_t *timeline, lsn_t *lsn)
+{
+	char word[LSN_TEXT_MAX], *end;
+	size_t len;
+
+	if (*text < '0' || *text > '9')
+		return NULL;
+	*timeline = (uint32_t)strtoul(text, &end, 10);
+	end += strspn(end, " \t");
+	len = strcspn(end, " \t\r\n");
+	snprintf(word, sizeof(word), "%.*s", (int)len, end);
+	return lsn_parse(word, lsn) == 0 ? end + len : NULL;
+}
+
+/*
+ * The parent of a restored copy is the timeline that its recovery followed, which
+ * may begin after the point where it stopped: nothing of such a one is left.
+ */
+static void
+add(struct lineage *lineage, uint32_t timeline, lsn_t begin)
+{
+	while (lineage->count > 0 && !RULE_OFF("backup-after-point") &&
+	    lineage->list[lineage->count - 1].begin.value > begin.value)
+		lineage->count--;
+	if (lineage->count == LINEAGE_MAX)
+		memmove(&lineage->list[0], &lineage->list[1],
+		    --lineage->count * sizeof(lineage->list[0]));
+	lineage->list[lineage->count].timeline = timeline;
+	lineage->list[lineage->count++].begin = begin;
+}
+
+void
+lineage_read(const char *history, uint32_t timeline, struct lineage *lineage)
+{
+	struct lineage_turn turn;
+	lsn_t begin = { 0 }, end;
+	const char *rest;
+	uint32_t parent;
+
+	lineage->count = 0;
+	lineage->turn = (struct lineage_turn){ 0 };
+	for (; *history != '\0'; history += strcspn(history, "\n")) {
+		history += strspn(history, " \t\n");
+		if (read_pair(history, &parent, &end) != NULL) {
+			add(lineage, parent, begin);
+			begin = end;
+		}
+		if (strncmp(history, MARK, strlen(MARK)) != 0)
+			continue;
+		rest = read_pair(history + strlen(MARK), &turn.left,
+		    &turn.left_end);
+		turn.at_us = rest != NULL ? strtoll(rest, NULL, 10) : 0;
+		if (turn.at_us > 0)
+			lineage->turn = turn;
+	}
+	add(lineage, timeline, begin);
+}
+
+bool
+lineage_has(const struct lineage *lineage, uint32_t timeline, lsn_t end)
+{
+	size_t i;
+
+	for (i = 0; i < lineage->count; i++)
+		if (lineage->list[i].timeline == timeline)
+			return i + 1 == lineage->count ||
+			    end.value <= lineage->list[i + 1].begin.value;
+	return false;
+}
+
+/* The files of one of its timelines; from >= to: a later one has them all. */
+static struct wal_range
+files_of(const struct lineage *lineage, size_t i, uint32_t segment_bytes)
+{
+	return (struct wal_range){ lineage->list[i].timeline,
+	    wal_segment_begin(lineage->list[i].begin, segment_bytes),
+	    i + 1 == lineage->count ? (lsn_t){ UINT64_MAX } :
+	    wal_segment_begin(lineage->list[i + 1].begin, segment_bytes) };
+}
+
+static struct wal_range
+files_at(const struct lineage *lineage, lsn_t at, uint32_t segment_bytes)
+{
+	size_t i = lineage->count - 1;
+
+	while (i > 0 && files_of(lineage, i, segment_bytes).from.value >
+	    at.value)
+		i--;
+	return files_of(lineage, i, segment_bytes);
+}
+
+struct wal_range
+lineage_file(const struct lineage *lineage, lsn_t at, uint32_t segment_bytes)
+{
+	at = wal_segment_begin(at, segment_bytes);
+	return (struct wal_range){ files_at(lineage, at, segment_bytes).timeline,
+	    at, { at.value + segment_bytes } };
+}
+
+lsn_t
+lineage_reach(const struct lineage *lineage, const struct wal_stock *stock,
+    lsn_t from)
+{
+	lsn_t at = wal_segment_begin(from, stock->segment_bytes);
+	const struct wal_range *range;
+	struct wal_range files;
+	size_t i;
+
+	/* Both go upward, by timeline and by place. */
+	for (i = 0; i < stock->count; i++) {
+		range = &stock->ranges[i];
+		files = files_at(lineage, at, stock->segment_bytes);
+		if (range->timeline == files.timeline &&
+		    range->from.value <= at.value && at.value < range->to.value)
+			at = range->to.value < files.to.value ? range->to :
+			    files.to;
+	}
+	return at;
+}
+
+lsn_t
+lineage_end(const struct lineage *lineage, const struct wal_stock *stock)
+{
+	const struct wal_range *range;
+	struct wal_range files;
+	lsn_t end = { 0 }, to;
+	size_t i, j;
+
+	for (i = 0; i < lineage->count; i++) {
+		files = files_of(lineage, i, stock->segment_bytes);
+		for (j = 0; j < stock->count; j++) {
+			range = &stock->ranges[j];
+			to = range->to.value < files.to.value ? range->to :
+			    files.to;
+			if (range->timeline == files.timeline &&
+			    lsn_max(range->from, files.from).value < to.value)
+				end = lsn_max(end, to);
+		}
+	}
+	return end;
+}

@@ -1,0 +1,882 @@
+/*
+ * postgres_data.c - the data directory of the local cluster.
+ *
+ * Owns reading pg_control, making, copying, rewinding and setting aside a data
+ * directory.  Must never touch one that is in use,
+ * and never remove one that does not look like one.
+ */
+#include "postgres/postgres.h"
+
+#include <arpa/inet.h>
+#include <assert.h>
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/archive_command.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/tunables.h"
+#include "postgres/child.h"
+#include "postgres/postgres_conninfo.h"
+#include "postgres/postgres_good.h"
+#include "postgres/postgres_others.h"
+#include "postgres/postgres_session.h"
+#include "postgres/postgres_stage.h"
+#include "postgres/postgres_tls.h"
+#include "postgres_timeline.h"
+
+#define SERVICE		"source"	/* in a file of libpq's services */
+#define SERVICE_FILE	"source.service"
+#define CONTROL_TIMEOUT_MS	10000
+#define INITDB_TIMEOUT_MS	300000
+#define SOURCE_TIMEOUT_MS	10000
+#define RESTORE_TIMEOUT_S	300		/* one WAL file from an archive */
+
+/* What programs of PostgreSQL get: messages in English, no PG* variables. */
+static const char *const plain_env[] = {
+	"LC_ALL=C", "PATH=/usr/local/bin:/usr/bin:/bin",
+	TUNABLES "=" TUNABLES_NO_REP_MOVSB, NULL
+};
+
+/* --- pg_control ----------------------------------------------------------- */
+
+/* "Label:   value" of pg_controldata's output, "" if there is none. */
+static void
+control_text(const char *output, const char *label, char *value, size_t size)
+{
+	size_t len = strlen(label);
+	const char *at = output;
+
+	value[0] = '\0';
+	while (at != NULL) {
+		if (strncmp(at, label, len) == 0 && at[len] == ':') {
+			at += len + 1;
+			at += strspn(at, " ");
+			snprintf(value, size, "%.*s", (int)strcspn(at, "\n"),
+			    at);
+			return;
+		}
+		at = strchr(at, '\n');
+		if (at != NULL)
+			at++;
+	}
+}
+
+static uint64_t
+control_number(const char *output, const char *label)
+{
+	char value[64];
+
+	control_text(output, label, value, sizeof(value));
+	return strtoull(value, NULL, 10);
+}
+
+static lsn_t
+control_lsn(const char *output, const char *label)
+{
+	char value[64];
+	lsn_t lsn;
+
+	control_text(output, label, value, sizeof(value));
+	if (lsn_parse(value, &lsn) != 0)
+		lsn.value = 0;
+	return lsn;
+}
+
+static void
+parse_control(const char *output, struct postgres_control *control)
+{
+	char value[64];
+
+	control->system_identifier = control_number(output,
+	    "Database system identifier");
+	control->catalog_version = (uint32_t)control_number(output,
+	    "Catalog version number");
+	control_text(output, "Database cluster state", control->state,
+	    sizeof(control->state));
+	control->timeline = (uint32_t)control_number(output,
+	    "Latest checkpoint's TimeLineID");
+	control->min_recovery_timeline = (uint32_t)control_number(output,
+	    "Min recovery ending loc's timeline");
+	control->checkpoint_lsn = control_lsn(output,
+	    "Latest checkpoint location");
+	control->redo_lsn = control_lsn(output,
+	    "Latest checkpoint's REDO location");
+	control->min_recovery_lsn = control_lsn(output,
+	    "Minimum recovery ending location");
+	control->segment_bytes = control_number(output,
+	    "Bytes per WAL segment");
+	control->page_bytes = control_number(output, "WAL block size");
+	control->checksums = control_number(output,
+	    "Data page checksum version") != 0;
+	control_text(output, "wal_log_hints setting", value, sizeof(value));
+	control->wal_log_hints = strcmp(value, "on") == 0;
+	control->max_connections = (unsigned)control_number(output,
+	    "max_connections setting");
+	control->max_worker_processes = (unsigned)control_number(output,
+	    "max_worker_processes setting");
+	control->max_wal_senders = (unsigned)control_number(output,
+	    "max_wal_senders setting");
+	control->max_prepared_transactions = (unsigned)control_number(output,
+	    "max_prepared_xacts setting");
+	control->max_locks_per_transaction = (unsigned)control_number(output,
+	    "max_locks_per_xact setting");
+	control->shut_down = strcmp(control->state, "shut down") == 0 ||
+	    strcmp(control->state, "shut down in recovery") == 0;
+}
+
+int
+postgres_read_control(const struct postgres *pg,
+    struct postgres_control *control, char *errmsg)
+{
+	char path[CONF_PATH_MAX], program[CONF_PATH_MAX], output[8192];
+	const char *argv[] = { program, "-D", pg->data_dir, NULL };
+	char errors[2048];
+	int found;
+
+	memset(control, 0, sizeof(*control));
+	if (postgres_path(path, pg->data_dir, "global/pg_control",
+	    errmsg) != 0 ||
+	    postgres_path(program, pg->bin_dir, "pg_controldata",
+	    errmsg) != 0)
+		return -1;
+	found = file_exists(path, errmsg);
+	if (found <= 0)
+		return found;
+	if (child_run_with_stderr(argv, plain_env, NULL, CONTROL_TIMEOUT_MS,
+	    output, sizeof(output), errors, sizeof(errors), errmsg) != 0)
+		return -1;
+	parse_control(output, control);
+	/* Torn while it is being written, or overwritten by a bad disk.
+	 * Newer versions of pg_controldata warn on standard error. */
+	if (strstr(output, "WARNING") != NULL ||
+	    strstr(errors, "untrustworthy") != NULL)
+		return fail(errmsg, "file \"%.300s\" is damaged: its "
+		    "checksum does not match", path);
+	if (control->system_identifier == 0 || control->state[0] == '\0')
+		return fail(errmsg, "could not understand the output "
+		    "of \"%.300s\"", program);
+	found = postgres_path(path, pg->data_dir, "backup_label",
+	    errmsg) != 0 ? -1 : file_exists(path, errmsg);
+	if (found < 0)
+		return -1;
+	control->exists = true;
+	control->backup_label = found == 1;
+	if (strcmp(control->state, "shut down") == 0)
+		control->shutdown_end_lsn = postgres_checkpoint_end(pg,
+		    control);
+	return 0;
+}
+
+/* --- Making one ----------------------------------------------------------- */
+
+static int
+run_initdb(const struct postgres *pg, const char *locale, char *errmsg)
+{
+	char program[CONF_PATH_MAX], locale_option[64];
+	const char *argv[] = { program, "-D", pg->data_dir, "-U",
+	    pg->superuser, "--data-checksums", "--encoding=UTF8",
+	    locale_option, "--auth-local=peer", "--auth-host=scram-sha-256",
+	    NULL };
+
+	if (postgres_path(program, pg->bin_dir, "initdb", errmsg) != 0)
+		return -1;
+	snprintf(locale_option, sizeof(locale_option), "--locale=%s", locale);
+	return child_run(argv, plain_env, NULL, INITDB_TIMEOUT_MS, NULL, 0,
+	    errmsg) == 0 ? 0 : -1;
+}
+
+int
+postgres_initdb(const struct postgres *pg, char *errmsg)
+{
+	if (!postgres_is_empty(pg->data_dir))
+		return fail(errmsg, "directory \"%.300s\" is not "
+		    "empty", pg->data_dir);
+	postgres_tidy(pg);
+	if (run_initdb(pg, "C.UTF-8", errmsg) == 0)
+		return 0;
+	/* Older systems do not know that one; initdb cleaned up. */
+	if (strstr(errmsg, "locale") == NULL)
+		return -1;
+	return run_initdb(pg, "C", errmsg);
+}
+
+bool
+postgres_is_empty(const char *data_dir)
+{
+	struct dirent *entry;
+	bool empty = true;
+	DIR *dir;
+
+	dir = opendir(data_dir);
+	if (dir == NULL)
+		return errno == ENOENT;
+	while (empty && (errno = 0, entry = readdir(dir)) != NULL)
+		empty = entry->d_name[0] == '.' ||
+		    strcmp(entry->d_name, "lost+found") == 0;
+	/* What cannot be read to its end may hold anything. */
+	empty = empty && errno == 0;
+	closedir(dir);
+	return empty;
+}
+
+/* --- Copying and rewinding ------------------------------------------------ */
+
+/* name='value' with libpq's quoting, at text + len.  -1: does not fit. */
+static int
+put_option(char *text, size_t *len, const char *name, const char *value)
+{
+	const size_t size = POSTGRES_CONNINFO_MAX;
+	int n;
+
+	n = snprintf(text + *len, size - *len, "%s%s='", *len == 0 ? "" : " ",
+	    name);
+	if (n < 0 || (size_t)n >= size - *len)
+		return -1;
+	*len += (size_t)n;
+	for (; *value != '\0'; value++) {
+		if (*len + 4 > size || iscntrl((unsigned char)*value))
+			return -1;
+		if (*value == '\'' || *value == '\\')
+			text[(*len)++] = '\\';
+		text[(*len)++] = *value;
+	}
+	if (*len + 2 > size)
+		return -1;
+	text[(*len)++] = '\'';
+	text[*len] = '\0';
+	return 0;
+}
+
+int
+postgres_conninfo(const struct postgres *pg, const char *host,
+    const char *address, const char *port, const char *application_name,
+    const char *database, char *conninfo, char *errmsg)
+{
+	char constants[160], path[TLS_PATH_MAX];
+	const char *root = postgres_tls_root(pg, strcmp(application_name,
+	    CLONE_NAME) == 0, path);
+	unsigned char number[sizeof(struct in6_addr)];
+	size_t len = 0;
+
+	snprintf(constants, sizeof(constants), " connect_timeout=5"
+	    " tcp_user_timeout=5000 keepalives=1 keepalives_idle=2"
+	    " keepalives_interval=1 keepalives_count=3 sslmode=%s"
+	    " gssencmode=disable", sslmode_name(pg->tls.mode));
+	if ((address == NULL || address[0] == '\0') &&
+	    (inet_pton(AF_INET, host, number) == 1 ||
+	    inet_pton(AF_INET6, host, number) == 1))
+		address = host;
+	/* Resolving a name inside libpq could not be interrupted. */
+	if (put_option(conninfo, &len, "host", host) != 0 ||
+	    (address != NULL && address[0] != '\0' &&
+	    put_option(conninfo, &len, "hostaddr", address) != 0) ||
+	    put_option(conninfo, &len, "port", port) != 0 ||
+	    put_option(conninfo, &len, "user", REPLICATION_ROLE) != 0 ||
+	    (database != NULL &&
+	    put_option(conninfo, &len, "dbname", database) != 0) ||
+	    put_option(conninfo, &len, "passfile", pg->passfile) != 0 ||
+	    put_option(conninfo, &len, "application_name",
+	    application_name) != 0 ||
+	    (root[0] != '\0' &&
+	    put_option(conninfo, &len, "sslrootcert", root) != 0) ||
+	    len + sizeof(constants) > POSTGRES_CONNINFO_MAX) {
+		conninfo[0] = '\0';
+		return fail(errmsg, "the connection string for host "
+		    "\"%.200s\" is too long", host);
+	}
+	memcpy(conninfo + len, constants, strlen(constants) + 1);
+	return 0;
+}
+
+/* "PGOPTIONS=..." for children of ours that connect as REPLICATION_ROLE. */
+#define PGOPTIONS	"PGOPTIONS="
+#define PGOPTIONS_MAX	(sizeof(PGOPTIONS) + POSTGRES_SESSION_OPTIONS_MAX)
+
+static const char *
+session_options(const struct postgres *pg, char text[PGOPTIONS_MAX])
+{
+	memcpy(text, PGOPTIONS, sizeof(PGOPTIONS));
+	postgres_session_options(pg->major, SESSION_REPLICATION,
+	    text + strlen(PGOPTIONS));
+	return text;
+}
+
+/* Adds one argument; false when there is no room. */
+static bool
+add_argument(struct postgres_argv *args, unsigned *count, const char *text)
+{
+	int n;
+
+	if (*count >= POSTGRES_ARGV_MAX)
+		return false;
+	n = snprintf(args->storage[*count], sizeof(args->storage[0]), "%s",
+	    text);
+	if (n < 0 || (size_t)n >= sizeof(args->storage[0]))
+		return false;
+	args->argv[*count] = args->storage[*count];
+	(*count)++;
+	args->argv[*count] = NULL;
+	return true;
+}
+
+/* A path or our own words: shorter than there is room for. */
+static void
+add_environment(struct postgres_child *child, unsigned i, const char *name,
+    const char *value)
+{
+	int n = snprintf(child->env_storage[i], sizeof(child->env_storage[i]),
+	    "%s%s", name, value);
+
+	assert(n > 0 && (size_t)n < sizeof(child->env_storage[i]));
+	child->env[i] = child->env_storage[i];
+}
+
+static int
+fill_child(const struct postgres *pg, const char *program,
+    const char *const *arguments, struct postgres_child *child, char *errmsg)
+{
+	char path[CONF_PATH_MAX], options[PGOPTIONS_MAX];
+	char service[CONF_PATH_MAX];
+	unsigned count = 0, i;
+
+	/* One of PostgreSQL's own has no path. */
+	if (program[0] == '/')
+		snprintf(path, sizeof(path), "%s", program);
+	else if (postgres_path(path, pg->bin_dir, program, errmsg) != 0)
+		return -1;
+	if (postgres_path(service, pg->state_dir, SERVICE_FILE, errmsg) != 0)
+		return -1;
+	memset(child, 0, sizeof(*child));
+	if (!add_argument(&child->args, &count, path))
+		return fail(errmsg, "path \"%.300s\" is too long",
+		    path);
+	for (i = 0; arguments[i] != NULL; i++)
+		if (!add_argument(&child->args, &count, arguments[i]))
+			return fail(errmsg, "argument \"%.300s\" of "
+			    "%s is too long", arguments[i], program);
+	for (i = 0; plain_env[i] != NULL; i++)
+		add_environment(child, i, "", plain_env[i]);
+	/* For the second connection, which streams WAL, as well. */
+	add_environment(child, i++, "PGPASSFILE=", pg->passfile);
+	add_environment(child, i++, "", session_options(pg, options));
+	add_environment(child, i, "PGSERVICEFILE=", service);
+	return 0;
+}
+
+int
+postgres_basebackup_child(const struct postgres *pg, const char *program,
+    const struct postgres_copy *copy, struct postgres_child *child,
+    char *errmsg)
+{
+	char conninfo[POSTGRES_CONNINFO_MAX], rate[32], compress[32];
+	char asking[POSTGRES_CONNINFO_MAX], basebackup[CONF_PATH_MAX];
+	/* Of which the first ones are for a copy that has places.  Only the
+	 * verbose one says when it no longer waits for the source. */
+	const char *arguments[POSTGRES_ARGV_MAX] = { "-b", "-P", copy->places,
+	    asking, basebackup, "-D", pg->data_dir,
+	    "--wal-method=stream", "--checkpoint=fast", "--progress",
+	    "--no-password", "--status-interval=1", "--no-clean", "--verbose",
+	    "-d", conninfo };
+	unsigned count = 16;
+
+	if (postgres_conninfo(pg, copy->host, copy->address, copy->port,
+	    CLONE_NAME, NULL, conninfo, errmsg) != 0 ||
+	    postgres_conninfo(pg, copy->host, copy->address, copy->port,
+	    CLONE_NAME, "postgres", asking, errmsg) != 0 ||
+	    postgres_path(basebackup, pg->bin_dir, "pg_basebackup",
+	    errmsg) != 0)
+		return -1;
+	if (copy->slot[0] != '\0') {
+		arguments[count++] = "--slot";
+		arguments[count++] = copy->slot;
+	}
+	if (copy->max_rate_kb != 0) {
+		snprintf(rate, sizeof(rate), "--max-rate=%u",
+		    copy->max_rate_kb);
+		arguments[count++] = rate;
+	}
+	if (pg->major >= 15 && copy->compress[0] != '\0' &&
+	    strcmp(copy->compress, "none") != 0) {
+		snprintf(compress, sizeof(compress), "--compress=server-%s",
+		    copy->compress);
+		arguments[count++] = compress;
+	}
+	arguments[count] = NULL;
+	return copy->places[0] != '\0' ? fill_child(pg, program, arguments,
+	    child, errmsg) : fill_child(pg, "pg_basebackup", arguments + 5,
+	    child, errmsg);
+}
+
+int
+postgres_delta_child(const struct postgres *pg, const char *program,
+    const struct postgres_copy *copy, const char *like,
+    struct postgres_child *child, char *errmsg)
+{
+	const char *arguments[POSTGRES_ARGV_MAX] = { "-D", pg->data_dir, "-S",
+	    copy->slot };
+	char conninfo[POSTGRES_CONNINFO_MAX], rate[32];
+	unsigned count = 4;
+
+	if (postgres_conninfo(pg, copy->host, copy->address, copy->port,
+	    CLONE_NAME, "postgres", conninfo, errmsg) != 0)
+		return -1;
+	if (like != NULL) {
+		arguments[count++] = "-l";
+		arguments[count++] = like;
+	}
+	if (copy->places[0] != '\0') {
+		arguments[count++] = "-P";
+		arguments[count++] = copy->places;
+	}
+	if (copy->max_rate_kb != 0) {
+		snprintf(rate, sizeof(rate), "%u", copy->max_rate_kb);
+		arguments[count++] = "-r";
+		arguments[count++] = rate;
+	}
+	if (copy->archived)
+		arguments[count++] = "-a";
+	arguments[count++] = conninfo;
+	arguments[count] = NULL;
+	return fill_child(pg, program, arguments, child, errmsg);
+}
+
+int
+postgres_verify_child(const struct postgres *pg, bool every_byte,
+    struct postgres_child *child, char *errmsg)
+{
+	const char *const quick[] = { "--quiet", "--skip-checksums",
+	    "--no-parse-wal", pg->data_dir, NULL };
+	const char *const whole[] = { "--quiet", pg->data_dir, NULL };
+
+	return fill_child(pg, "pg_verifybackup", every_byte ? whole : quick,
+	    child, errmsg);
+}
+
+/*
+ * The database that is found now is the one that pg_rewind connects to, later:
+ * it reads the name from a file, as libpq does of a service.
+ */
+static int
+note_database(const struct postgres *pg, const char *database, char *errmsg)
+{
+	char path[CONF_PATH_MAX], text[128];
+
+	if (postgres_path(path, pg->state_dir, SERVICE_FILE, errmsg) != 0)
+		return -1;
+	snprintf(text, sizeof(text), "[" SERVICE "]\ndbname=%.63s\n", database);
+	return postgres_file_show(path, text, 0600, errmsg);
+}
+
+static int
+ask_source(const struct postgres *pg, const char *host, const char *port,
+    const char *database, bool replication, char *output, size_t size,
+    char *errmsg)
+{
+	char conninfo[POSTGRES_CONNINFO_MAX], program[CONF_PATH_MAX];
+	char options[PGOPTIONS_MAX], target[POSTGRES_CONNINFO_MAX + 32];
+	const char *const argv[] = { program, "--no-psqlrc", "--no-align",
+	    "--tuples-only", "--no-password", "--command",
+	    "SELECT timeline_id, (" POSTGRES_SQL_DATABASE ")"
+	    " FROM pg_control_checkpoint()", target, NULL };
+	const char *const env[] = { plain_env[0], plain_env[1], plain_env[2],
+	    session_options(pg, options), NULL };
+
+	if (postgres_conninfo(pg, host, NULL, port, "failoverd_rewind",
+	    database, conninfo, errmsg) != 0 ||
+	    postgres_path(program, pg->bin_dir, "psql", errmsg) != 0)
+		return -1;
+	snprintf(target, sizeof(target), "%s%s", conninfo, replication ?
+	    " replication=database" : "");
+	return child_run(argv, env, NULL, SOURCE_TIMEOUT_MS, output, size,
+	    errmsg);
+}
+
+int
+postgres_source_timeline(const struct postgres *pg, const char *host,
+    const char *port, uint32_t *timeline, char *errmsg)
+{
+	char output[256], ignored[ERRMSG_MAX], *database;
+	int status = 1, way;
+
+	*timeline = 0;
+	errmsg[0] = '\0';
+	/*
+	 * Where "postgres" was dropped template1 knows what else there is.  A
+	 * replication connection gets in when max_connections is reached.
+	 */
+	for (way = 0; way < 4 && status > 0 &&
+	    strstr(errmsg, "timeout expired") == NULL; way++)
+		status = ask_source(pg, host, port, way % 2 == 0 ? "postgres" :
+		    "template1", way >= 2, output, sizeof(output),
+		    way == 0 ? errmsg : ignored);
+	if (status != 0)
+		return -1;
+	errmsg[0] = '\0';
+	*timeline = (uint32_t)strtoul(output, &database, 10);
+	if (*timeline == 0 || *database != '|')
+		return fail(errmsg, "could not understand \"%.100s\" of host "
+		    "\"%.100s\"", output, host);
+	database++;
+	database[strcspn(database, "\n")] = '\0';
+	return note_database(pg, database, errmsg);
+}
+
+/* Before 14 pg_rewind takes no configuration but that of the data directory,
+ * which is a primary's. */
+bool
+postgres_rewind_restores(const struct postgres *pg,
+    const char *restore_command)
+{
+	return pg->major >= 14 && restore_command[0] != '\0';
+}
+
+int
+postgres_write_rewind_conf(const struct postgres *pg,
+    const char *restore_command, char *errmsg)
+{
+	char path[CONF_PATH_MAX], command[2048], quoted[4096], text[5000];
+	char here[2048];
+	size_t len;
+
+	if (postgres_path(path, pg->state_dir, "rewind.conf", errmsg) != 0)
+		return -1;
+	if (!postgres_rewind_restores(pg, restore_command))
+		return postgres_file_remove(path, errmsg);
+	if (archive_with_run_dir(restore_command, pg->run_dir, here,
+	    sizeof(here)))
+		restore_command = here;
+	len = (size_t)snprintf(command, sizeof(command), "timeout -k 5 %d "
+	    "sh -c '", RESTORE_TIMEOUT_S);
+	for (; *restore_command != '\0' && len + 6 < sizeof(command);
+	    restore_command++)
+		if (*restore_command == '\'')
+			len += (size_t)snprintf(command + len,
+			    sizeof(command) - len, "'\\''");
+		else
+			command[len++] = *restore_command;
+	command[len++] = '\'';
+	command[len] = '\0';
+	if (*restore_command != '\0' || postgres_quote_setting(command, quoted,
+	    sizeof(quoted)) != 0)
+		return fail(errmsg, "restore_command is too long or has a "
+		    "control character");
+	snprintf(text, sizeof(text), "restore_command = %s\n", quoted);
+	return postgres_file_show(path, text, 0600, errmsg);
+}
+
+int
+postgres_rewind_child(const struct postgres *pg, const char *host,
+    const char *port, bool restores, struct postgres_child *child,
+    char *errmsg)
+{
+	char conninfo[POSTGRES_CONNINFO_MAX],
+	    source[POSTGRES_CONNINFO_MAX + 32], config[CONF_PATH_MAX + 32];
+	/* Crash recovery is ours: before 15 it would not find a
+	 * postgresql.conf that is outside the data directory. */
+	const char *const arguments[] = { "-D", pg->data_dir, source,
+	    "--progress", "--no-ensure-shutdown", restores ?
+	    "--restore-target-wal" : NULL, config, NULL };
+
+	snprintf(config, sizeof(config), "--config-file=%s/rewind.conf",
+	    pg->state_dir);
+	if (postgres_conninfo(pg, host, NULL, port, "failoverd_rewind",
+	    NULL, conninfo, errmsg) != 0)
+		return -1;
+	snprintf(source, sizeof(source), "--source-server=service=" SERVICE
+	    " %s", conninfo);
+	return fill_child(pg, "pg_rewind", arguments, child, errmsg);
+}
+
+int
+postgres_stage_child(const struct postgres *pg, const char *program,
+    struct postgres_child *child, char *errmsg)
+{
+	char rewind[2 * CONF_PATH_MAX], source[2 * CONF_PATH_MAX];
+	char config[CONF_PATH_MAX];
+	const char *const arguments[] = { "-D", pg->data_dir, "-w", config,
+	    source, rewind, NULL };
+
+	if (postgres_path(config, pg->state_dir, "rewind.conf", errmsg) != 0)
+		return -1;
+	memcpy(rewind, child->args.argv[0], strlen(child->args.argv[0]) + 1);
+	snprintf(source, sizeof(source), "%s", strchr(child->args.argv[3],
+	    '=') + 1);
+	return fill_child(pg, program, arguments, child, errmsg);
+}
+
+int
+postgres_stage_copy(struct postgres_child *child, char *errmsg)
+{
+	struct postgres_argv *args = &child->args;
+	unsigned count = 0;
+
+	while (args->argv[count] != NULL)
+		count++;
+	/* The last one is no option. */
+	if (!add_argument(args, &count, args->argv[count - 1]))
+		return fail(errmsg, "a copy has too many arguments");
+	snprintf(args->storage[count - 2], sizeof(args->storage[0]), "-g");
+	return 0;
+}
+
+/* " 12345/67890 kB (18%), ..." of both programs. */
+bool
+postgres_parse_progress(const char *line, uint64_t *done_bytes,
+    uint64_t *total_bytes)
+{
+	unsigned long long done, total;
+	int end = 0;
+
+	*done_bytes = *total_bytes = 0;
+	if (sscanf(line, " %llu/%llu kB (%n", &done, &total, &end) != 2 ||
+	    end == 0 || done > UINT64_MAX / 1024 || total > UINT64_MAX / 1024)
+		return false;
+	*done_bytes = done * 1024;
+	*total_bytes = total * 1024;
+	return true;
+}
+
+int
+postgres_recover(const struct postgres *pg, uint32_t timeout_ms, char *errmsg)
+{
+	char program[CONF_PATH_MAX], config[CONF_PATH_MAX + 16];
+	const char *const argv[] = { program, "--single", "-D", pg->data_dir,
+	    "-c", config, "-c", "synchronous_standby_names=", "template1",
+	    NULL };
+	char ignored[ERRMSG_MAX] = "", words[TEXT_MAX_LEN + 1];
+	struct postgres started;
+	bool standby;
+	int result;
+
+	if (postgres_check_stopped(pg, errmsg) != 0)
+		return -1;
+	if (postgres_path(program, pg->bin_dir, "postgres", errmsg) != 0)
+		return -1;
+	/* A slip in the user's file is no reason to do without it. */
+	if (postgres_pick_conf(pg, 0, &started, words, sizeof(words),
+	    errmsg) != 0)
+		return -1;
+	snprintf(config, sizeof(config), "config_file=%s",
+	    started.config_file);
+	standby = postgres_is_standby_configured(pg);
+	if (postgres_set_standby(pg, false, errmsg) != 0)
+		return -1;
+	result = child_run(argv, plain_env, NULL, timeout_ms, NULL, 0, errmsg);
+	if (standby && postgres_set_standby(pg, true,
+	    result == 0 ? errmsg : ignored) != 0)
+		return -1;
+	return result == 0 ? 0 : -1;
+}
+
+/* --- Setting aside, removing ---------------------------------------------- */
+
+/* Of a symbolic link the directory itself moves, the link stays. */
+static int
+aside_paths(const struct postgres *pg, const char *suffix,
+    char path[PATH_MAX], char aside[CONF_PATH_MAX], char *errmsg)
+{
+	if (realpath(pg->data_dir, path) == NULL)
+		return fail(errmsg, "could not find directory \"%.300s\": %s",
+		    pg->data_dir, strerror(errno));
+	if (strchr(suffix, '/') != NULL || suffix[0] == '\0' ||
+	    snprintf(aside, CONF_PATH_MAX, "%s.%s", path, suffix) >=
+	    CONF_PATH_MAX)
+		return fail(errmsg, "could not set \"%.200s\" aside "
+		    "as \"%.200s\"", path, suffix);
+	return 0;
+}
+
+int
+postgres_beside(const struct postgres *pg, const char *suffix,
+    char aside[CONF_PATH_MAX], char *errmsg)
+{
+	char path[PATH_MAX];
+
+	return aside_paths(pg, suffix, path, aside, errmsg);
+}
+
+int
+postgres_set_aside(const struct postgres *pg, const char *suffix,
+    char *errmsg)
+{
+	char path[PATH_MAX], aside[CONF_PATH_MAX], parent[CONF_PATH_MAX];
+
+	if (postgres_check_stopped(pg, errmsg) != 0)
+		return -1;
+	if (access(pg->data_dir, F_OK) == -1 && errno == ENOENT)
+		return 0;
+	if (aside_paths(pg, suffix, path, aside, errmsg) != 0)
+		return -1;
+	if (access(aside, F_OK) == 0)
+		return fail(errmsg, "\"%.300s\" exists already; "
+		    "remove it or rename it", aside);
+	if (file_move_directory(path, aside, errmsg) != 0)
+		return -1;
+	if (mkdir(path, 0700) == -1)
+		return fail(errmsg, "could not create directory "
+		    "\"%.300s\": %s", path, strerror(errno));
+	file_directory_of(aside, parent, sizeof(parent));
+	return file_sync_directory(parent, errmsg);
+}
+
+int
+postgres_put_back(const struct postgres *pg, const char *suffix,
+    char *errmsg)
+{
+	char path[PATH_MAX], aside[CONF_PATH_MAX], parent[CONF_PATH_MAX];
+	int found;
+
+	/* After a crash there may be no empty one in its place yet. */
+	(void)mkdir(pg->data_dir, 0700);
+	if (access(pg->data_dir, F_OK) == -1 && errno == ENOENT)
+		return 0;
+	if (aside_paths(pg, suffix, path, aside, errmsg) != 0)
+		return -1;
+	found = file_exists(aside, errmsg);
+	if (found <= 0)
+		return found;
+	/* rename() replaces an empty directory, and no other. */
+	if (file_move_directory(aside, path, errmsg) != 0)
+		return -1;
+	file_directory_of(aside, parent, sizeof(parent));
+	return file_sync_directory(parent, errmsg);
+}
+
+/* The PG_15_202209061 directories of a tablespace are of one cluster each;
+ * a copy of ours had to find the place without one. */
+static int
+empty_tablespace(const char *path, unsigned major, char *errmsg)
+{
+	char prefix[32], inside[CONF_PATH_MAX];
+	struct dirent *entry;
+	int result = 0;
+	DIR *dir;
+
+	dir = opendir(path);
+	if (dir == NULL)
+		return 0;
+	snprintf(prefix, sizeof(prefix), "PG_%u_", major);
+	while (result == 0 && (entry = readdir(dir)) != NULL) {
+		if (strncmp(entry->d_name, prefix, strlen(prefix)) != 0)
+			continue;
+		result = postgres_path(inside, path, entry->d_name, errmsg);
+		if (result == 0)
+			result = file_empty_directory(inside, errmsg);
+		if (result == 0 && rmdir(inside) == -1)
+			result = fail(errmsg, "could not remove "
+			    "directory \"%.300s\": %s", inside,
+			    strerror(errno));
+	}
+	closedir(dir);
+	return result;
+}
+
+static int
+empty_tablespaces(const struct postgres *pg, char *errmsg)
+{
+	char base[CONF_PATH_MAX], link[CONF_PATH_MAX], target[CONF_PATH_MAX];
+	struct dirent *entry;
+	int result = 0;
+	ssize_t n;
+	DIR *dir;
+
+	if (postgres_path(base, pg->data_dir, "pg_tblspc", errmsg) != 0)
+		return -1;
+	dir = opendir(base);
+	if (dir == NULL)
+		return 0;
+	while (result == 0 && (entry = readdir(dir)) != NULL) {
+		if (postgres_path(link, base, entry->d_name, errmsg) != 0)
+			result = -1;
+		n = readlink(link, target, sizeof(target) - 1);
+		if (result != 0 || n <= 0)
+			continue;
+		target[n] = '\0';
+		result = empty_tablespace(target, pg->major, errmsg);
+	}
+	closedir(dir);
+	return result;
+}
+
+int
+postgres_remove_tablespace(const struct postgres *pg, const char *path,
+    char *errmsg)
+{
+	return empty_tablespace(path, pg->major, errmsg);
+}
+
+/* Whoever cannot remove everything had better remove nothing. */
+static int
+check_removable(const struct postgres *pg, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+	struct dirent *entry;
+	struct stat st, parent;
+	int result = 0;
+	DIR *dir;
+
+	dir = stat(pg->data_dir, &parent) == 0 ? opendir(pg->data_dir) : NULL;
+	while (dir != NULL && result == 0 && (entry = readdir(dir)) != NULL)
+		if (strcmp(entry->d_name, ".") != 0 &&
+		    strcmp(entry->d_name, "..") != 0 &&
+		    postgres_path(path, pg->data_dir, entry->d_name,
+		    errmsg) == 0 && lstat(path, &st) == 0 &&
+		    postgres_is_others(entry->d_name, &st, parent.st_dev))
+			result = fail(errmsg, "\"%.300s\" is not "
+			    "PostgreSQL's: move it away", path);
+	if (dir != NULL)
+		closedir(dir);
+	return result;
+}
+
+int
+postgres_check_removable(const struct postgres *pg, char *errmsg)
+{
+	static const char *const marks[] = { "PG_VERSION", "backup_label",
+	    "backup_manifest", "backup_manifest.tmp", "pg_wal", "base",
+	    "global", "pg_tblspc", "pg_subtrans" };
+	char path[CONF_PATH_MAX];
+	bool known = false;
+	size_t i;
+
+	if (postgres_check_stopped(pg, errmsg) != 0)
+		return -1;
+	if (access(pg->data_dir, F_OK) == -1 && errno == ENOENT)
+		return 0;
+	for (i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
+		if (postgres_path(path, pg->data_dir, marks[i], errmsg) != 0)
+			return -1;
+		known = known || access(path, F_OK) == 0;
+	}
+	if (!known && !postgres_is_empty(pg->data_dir))
+		return fail(errmsg, "\"%.300s\" does not look like a "
+		    "data directory; remove its contents by hand",
+		    pg->data_dir);
+	postgres_tidy(pg);
+	return check_removable(pg, errmsg);
+}
+
+int
+postgres_remove_data(const struct postgres *pg, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+
+	if (postgres_check_removable(pg, errmsg) != 0 ||
+	    empty_tablespaces(pg, errmsg) != 0)
+		return -1;
+	/* A pg_wal elsewhere is emptied as well, before the link goes. */
+	if (postgres_path(path, pg->data_dir, "pg_wal", errmsg) != 0 ||
+	    file_empty_directory(path, errmsg) != 0)
+		return -1;
+	return file_empty_directory(pg->data_dir, errmsg);
+}

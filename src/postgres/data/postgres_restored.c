@@ -1,0 +1,132 @@
+/*
+ * postgres_restored.c - where a restored copy is, and its removal.
+ *
+ * Must never remove a directory that no marker names.
+ */
+#include "postgres/postgres_restored.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+
+static int
+marker_file(const struct postgres *pg, const char *marker,
+    char path[CONF_PATH_MAX], char *errmsg)
+{
+	char name[64];
+
+	snprintf(name, sizeof(name), "markers/%s", marker);
+	return postgres_path(path, pg->state_dir, name, errmsg);
+}
+
+int
+restored_init(const struct postgres *pg, const char *dir, uint32_t timeline,
+    struct restored *copy, char *errmsg)
+{
+	copy->timeline = timeline;
+	copy->pg = *pg;
+	snprintf(copy->dir, sizeof(copy->dir), "%s", dir);
+	return postgres_path(copy->pg.data_dir, dir, "data", errmsg);
+}
+
+int
+restored_mark(const struct restored *copy, const char *marker, char *errmsg)
+{
+	char path[CONF_PATH_MAX], text[CONF_PATH_MAX + 16];
+
+	if (marker_file(&copy->pg, "", path, errmsg) != 0)
+		return -1;
+	(void)mkdir(path, 0700);
+	snprintf(text, sizeof(text), "%" PRIu32 " %s\n", copy->timeline,
+	    copy->dir);
+	return marker_file(&copy->pg, marker, path, errmsg) != 0 ? -1 :
+	    file_write_text(path, text, errmsg);
+}
+
+int
+restored_find(const struct postgres *pg, const char *marker,
+    struct restored *copy, char *errmsg)
+{
+	char path[CONF_PATH_MAX], text[CONF_PATH_MAX + 16], *dir;
+	unsigned long timeline;
+	int found;
+
+	if (marker_file(pg, marker, path, errmsg) != 0)
+		return -1;
+	found = file_exists(path, errmsg);
+	if (found != 1)
+		return found;
+	if (file_read_text(path, text, sizeof(text), errmsg) != 0)
+		return -1;
+	text[strcspn(text, "\n")] = '\0';
+	timeline = strtoul(text, &dir, 10);
+	if (dir[0] != ' ' || dir[1] != '/' || dir[2] == '\0')
+		return fail(errmsg, "\"%s\" names no directory", path);
+	return restored_init(pg, dir + 1, (uint32_t)timeline, copy,
+	    errmsg) == 0 ? 1 : -1;
+}
+
+int
+restored_discard(const struct postgres *pg, const char *marker, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+	struct restored copy;
+	pid_t pid = 0;
+	const int found = restored_find(pg, marker, &copy, errmsg);
+
+	if (found != 1)
+		return found;
+	/* Nothing of it is needed: no checkpoint. */
+	if (postgres_is_running(&copy.pg, &pid) && pid > 1)
+		(void)kill(pid, SIGQUIT);
+	if ((postgres_stop_alone(&copy.pg, POSTGRES_ALONE_MS, errmsg) != 0 &&
+	    postgres_is_running(&copy.pg, NULL)) ||
+	    file_empty_directory(copy.dir, errmsg) != 0)
+		return -1;
+	(void)rmdir(copy.dir);
+	return marker_file(pg, marker, path, errmsg) != 0 ? -1 :
+	    postgres_file_remove(path, errmsg);
+}
+
+int
+restored_note_turn(const struct restored *copy, const struct lineage_turn *turn,
+    char *errmsg)
+{
+	char path[CONF_PATH_MAX], name[32], mark[LINEAGE_MARK_MAX];
+	char *text, *marked = NULL;
+	int result = 0;
+
+	snprintf(name, sizeof(name), "pg_wal/%08" PRIX32 ".history",
+	    copy->timeline);
+	if (postgres_path(path, copy->pg.data_dir, name, errmsg) != 0 ||
+	    postgres_file_read(path, &text, errmsg) != 0)
+		return -1;
+	if (strstr(text, lineage_mark(turn, mark)) == NULL)
+		result = asprintf(&marked, "%s%s", text, mark) < 0 ?
+		    fail(errmsg, "out of memory") :
+		    postgres_file_write(path, marked, 0600, NULL, errmsg);
+	free(marked);
+	free(text);
+	return result;
+}
+
+/* The file has 16 bytes for each origin, and 8 more (origin.c). */
+unsigned long
+restored_count_origins(const struct postgres *pg)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	struct stat st;
+
+	return postgres_path(path, pg->data_dir,
+	    "pg_logical/replorigin_checkpoint", errmsg) == 0 &&
+	    stat(path, &st) == 0 ? (unsigned long)st.st_size / 16 : 0;
+}

@@ -1,0 +1,218 @@
+/*
+ * postgres_restored_take.c - a restored copy becomes the data directory.
+ *
+ * By renaming where both are on one file system, else by copying.  Must never
+ * remove a part of the copy before that is durably in its place.
+ */
+#include "postgres/postgres_restored.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "postgres/postgres_host_files.h"
+#include "postgres/postgres_others.h"
+#include "postgres/tablespaces.h"
+#include "postgres_entries.h"
+
+/* Files in the directory of the copy. */
+#define RULE		"data-rule"	/* the host's, see data_rule.h */
+#define SET_ASIDE	"set-aside"	/* the old data are being renamed */
+#define CLEARED		"cleared"	/* the old data are gone */
+
+/* ---- before ---- */
+
+/* The rule is read once: later the configuration may be on its way. */
+int
+restored_prepare(const struct postgres *pg, const struct restored *copy,
+    const struct lineage_turn *turn, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+	struct data_rule rule;
+
+	if (!entry_exists(copy->dir, CLEARED) &&
+	    (postgres_stop_alone(&copy->pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
+	    restored_note_turn(copy, turn, errmsg) != 0))
+		return -1;
+	if (entry_exists(copy->dir, RULE))
+		return 0;
+	if (host_files_read_rule(pg, &rule, errmsg) != 0 ||
+	    postgres_path(path, copy->dir, RULE, errmsg) != 0)
+		return -1;
+	return file_write_text(path, rule.text, errmsg);
+}
+
+/* ---- moving ---- */
+
+struct move {
+	const char *to;
+	const struct data_rule *rule;	/* NULL: everything is moved */
+};
+
+/* What has its name there is whole: a copy gets it last. */
+static int
+move_one(const char *from, const char *name, void *arg, char *errmsg)
+{
+	const struct move *move = arg;
+
+	if (strcmp(name, ENTRY_MOVING) == 0 || entry_exists(move->to, name) ||
+	    (move->rule != NULL && !data_rule_is_copied(move->rule, move->to,
+	    name)))
+		return 0;
+	return entry_move(from, move->to, name, errmsg);
+}
+
+static int
+move_all(const char *from, const char *to, const struct data_rule *rule,
+    char *errmsg)
+{
+	struct move move = { to, rule };
+
+	if (mkdir(to, 0700) != 0 && errno != EEXIST)
+		return fail(errmsg, "could not create directory \"%s\": %s", to,
+		    strerror(errno));
+	return entry_each(from, move_one, &move, errmsg) != 0 ? -1 :
+	    file_sync_directory(to, errmsg);
+}
+
+/* What is behind that name goes to place, and the name becomes a link to it. */
+static int
+move_behind_link(const char *directory, const char *name, const char *place,
+    char *errmsg)
+{
+	char path[CONF_PATH_MAX], fresh[CONF_PATH_MAX], old[CONF_PATH_MAX];
+	struct stat st;
+
+	if (postgres_path(path, directory, name, errmsg) != 0 ||
+	    postgres_path(fresh, directory, "../link.new", errmsg) != 0 ||
+	    postgres_path(old, directory, "../pg_wal.moved", errmsg) != 0)
+		return -1;
+	if (file_is_same(path, place))
+		return 0;
+	if (move_all(path, place, NULL, errmsg) != 0)
+		return -1;
+	(void)unlink(fresh);
+	if ((lstat(path, &st) == 0 && S_ISDIR(st.st_mode) &&
+	    rename(path, old) != 0) || symlink(place, fresh) != 0 ||
+	    rename(fresh, path) != 0)
+		return fail(errmsg, "could not make the link \"%s\": %s", path,
+		    strerror(errno));
+	return file_sync_directory(directory, errmsg);
+}
+
+struct places {
+	const char *data_dir;
+	char text[PLACES_SIZE];
+};
+
+/* One that has been dropped since has no place here any more. */
+static int
+move_tablespace(const char *from, const char *name, void *arg, char *errmsg)
+{
+	const struct places *places = arg;
+	char place[CONF_PATH_MAX];
+	struct stat st;
+
+	if (postgres_path(place, from, name, errmsg) != 0)
+		return -1;
+	if (lstat(place, &st) != 0 || !S_ISLNK(st.st_mode))
+		return 0;
+	if (!places_find(places->text, name, place) && snprintf(place,
+	    sizeof(place), "%s.tablespace-%s", places->data_dir, name) >=
+	    (int)sizeof(place))
+		return fail(errmsg, "the path of tablespace %s is too long", name);
+	return move_behind_link(from, name, place, errmsg);
+}
+
+/* ---- the old data ---- */
+
+/* A directory of others would be set aside with the rest. */
+static bool
+may_set_aside(const struct postgres *pg)
+{
+	char look[POSTGRES_LOOK_MAX], others[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+
+	return entry_exists(pg->data_dir, "global") &&
+	    postgres_look_of(pg, look, others, errmsg) == 0 && others[0] == '\0';
+}
+
+static int
+mark(const struct restored *copy, const char *name, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+
+	return postgres_path(path, copy->dir, name, errmsg) != 0 ? -1 :
+	    file_write_text(path, "", errmsg);
+}
+
+/* Leaves only the host's files.  What is kept elsewhere can exist only once. */
+static int
+clear(const struct postgres *pg, const struct restored *copy,
+    const struct data_rule *rule, bool has_places, char *errmsg)
+{
+	char aside[CONF_PATH_MAX], suffix[32];
+	bool is_aside;
+
+	if (entry_exists(copy->dir, CLEARED))
+		return 0;
+	snprintf(suffix, sizeof(suffix), "before-restore-%" PRIu32,
+	    copy->timeline);
+	(void)mkdir(pg->data_dir, 0700);
+	if (postgres_beside(pg, suffix, aside, errmsg) != 0)
+		return -1;
+	if (!has_places && access(aside, F_OK) != 0 && may_set_aside(pg)) {
+		if (mark(copy, SET_ASIDE, errmsg) != 0)
+			return -1;
+		if (postgres_set_aside(pg, suffix, errmsg) == 0)
+			log_warning("backup", "the old data directory is kept "
+			    "as \"%s\"", aside);
+	}
+	is_aside = entry_exists(copy->dir, SET_ASIDE) && access(aside, F_OK) == 0;
+	if ((is_aside ? host_files_move(rule, aside, pg->data_dir, errmsg) :
+	    host_files_remove_database(rule, pg, errmsg)) != 0 ||
+	    mark(copy, CLEARED, errmsg) != 0)
+		return -1;
+	if (is_aside)
+		host_files_copy_small(rule, pg->data_dir, aside);
+	return 0;
+}
+
+int
+restored_put_in_place(const struct postgres *pg, const struct restored *copy,
+    char *errmsg)
+{
+	struct places places = { .data_dir = pg->data_dir };
+	char path[CONF_PATH_MAX];
+	struct data_rule rule;
+	int found;
+
+	if (postgres_path(path, copy->dir, RULE, errmsg) != 0 ||
+	    file_read_text(path, rule.text, sizeof(rule.text), errmsg) != 0 ||
+	    postgres_path(path, pg->state_dir, "markers/" PLACES_FILE,
+	    errmsg) != 0)
+		return -1;
+	found = file_exists(path, errmsg);
+	if (found < 0 || (found == 1 && file_read_text(path, places.text,
+	    sizeof(places.text), errmsg) != 0) ||
+	    clear(pg, copy, &rule, found == 1, errmsg) != 0)
+		return -1;
+	if (places_find(places.text, PLACES_WAL, path) &&
+	    !entry_exists(pg->data_dir, PLACES_WAL) &&
+	    move_behind_link(copy->pg.data_dir, PLACES_WAL, path, errmsg) != 0)
+		return -1;
+	if (postgres_path(path, copy->pg.data_dir, "pg_tblspc", errmsg) != 0 ||
+	    entry_each(path, move_tablespace, &places, errmsg) != 0 ||
+	    move_all(copy->pg.data_dir, pg->data_dir, &rule, errmsg) != 0)
+		return -1;
+	host_files_complete(pg);
+	return 0;
+}

@@ -1,0 +1,524 @@
+/*
+ * postgres_timeline.c - the timeline history files of the local cluster.
+ *
+ * Reads them, reserves numbers that were given up, and takes away what would
+ * lead a standby astray; says where the WAL of a timeline ends.  Must never
+ * touch the history of the timeline that the WAL here is on, nor of one before.
+ */
+#include "postgres_timeline.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/wal_end.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+
+#define WAL_START	0x1000000u	/* where initdb begins */
+#define RESERVED	"never used: reserved by failoverd"
+#define WAL_PAGE	8192	/* more than the header of any record */
+#define WAL_PAGE_MAX	65536	/* of any build of PostgreSQL */
+
+static int
+history_path(const struct postgres *pg, uint32_t timeline, char *path,
+    char *errmsg)
+{
+	char name[64];
+
+	snprintf(name, sizeof(name), "pg_wal/%08X.history", timeline);
+	return postgres_path(path, pg->data_dir, name, errmsg);
+}
+
+/* "PARENT\tLSN\treason" */
+static bool
+parse_line(const char *text, uint32_t *parent, lsn_t *end)
+{
+	char lsn[LSN_TEXT_MAX + 1];
+
+	text += strspn(text, " \t");
+	return isdigit((unsigned char)*text) &&
+	    sscanf(text, "%u %24s", parent, lsn) == 2 &&
+	    lsn_parse(lsn, end) == 0;
+}
+
+/* The last line of a history; false if none is one. */
+static bool
+parse_history(const char *text, uint32_t *parent, lsn_t *begin)
+{
+	bool found = false;
+	uint32_t tli;
+	lsn_t value;
+
+	for (; text != NULL && *text != '\0';
+	    text = strchr(text, '\n') ? strchr(text, '\n') + 1 : NULL)
+		if (parse_line(text, &tli, &value)) {
+			*parent = tli;
+			*begin = value;
+			found = true;
+		}
+	return found;
+}
+
+int
+postgres_timeline_begin(const struct postgres *pg, uint32_t timeline,
+    uint32_t *parent, lsn_t *begin, char *errmsg)
+{
+	char path[CONF_PATH_MAX], *text;
+	int result = 0;
+
+	*parent = 0;
+	begin->value = 0;
+	if (timeline <= 1)
+		return 0;
+	if (history_path(pg, timeline, path, errmsg) != 0 ||
+	    postgres_file_read(path, &text, errmsg) != 0)
+		return -1;
+	if (!parse_history(text, parent, begin))
+		result = fail(errmsg, "file \"%.300s\" names no "
+		    "parent timeline", path);
+	free(text);
+	return result;
+}
+
+/* Is what stands for timeline harmless: does it fork below replay_lsn? */
+static int
+check_history(const struct postgres *pg, uint32_t timeline, lsn_t replay_lsn,
+    char *errmsg)
+{
+	char lsn[LSN_TEXT_MAX];
+	uint32_t parent;
+	lsn_t begin;
+
+	if (postgres_timeline_begin(pg, timeline, &parent, &begin,
+	    errmsg) != 0)
+		return -1;
+	if (begin.value < replay_lsn.value)
+		return 0;
+	return fail(errmsg, "timeline %u forks off at %s, ahead of "
+	    "this node's replay: PostgreSQL would follow it instead of "
+	    "beginning a new one", timeline, lsn_format(begin, lsn));
+}
+
+/*
+ * Where the planted histories fork: as low as the current timeline allows,
+ * so that no standby on it, however far behind, can follow one by mistake.
+ */
+static int
+planted_fork(const struct postgres *pg, uint32_t current, lsn_t replay_lsn,
+    char **ancestors, lsn_t *fork, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+	uint32_t parent;
+
+	*ancestors = NULL;
+	fork->value = WAL_START;
+	if (current > 1) {
+		if (history_path(pg, current, path, errmsg) != 0 ||
+		    postgres_file_read(path, ancestors, errmsg) != 0)
+			return -1;
+		if (!parse_history(*ancestors, &parent, fork)) {
+			free(*ancestors);
+			*ancestors = NULL;
+			return fail(errmsg, "file \"%.300s\" names "
+			    "no parent timeline", path);
+		}
+	}
+	if (fork->value >= replay_lsn.value)
+		fork->value = replay_lsn.value - 1;
+	return 0;
+}
+
+static int
+plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
+    const char *ancestors, lsn_t fork, char *errmsg)
+{
+	char path[CONF_PATH_MAX], temporary[CONF_PATH_MAX], *text;
+	char lsn[LSN_TEXT_MAX];
+	size_t size, len;
+	int result;
+
+	/* PostgreSQL removes xlogtemp.* at its next start. */
+	if (history_path(pg, timeline, path, errmsg) != 0 ||
+	    postgres_path(temporary, pg->data_dir, "pg_wal/xlogtemp.failoverd",
+	    errmsg) != 0)
+		return -1;
+	len = ancestors == NULL ? 0 : strlen(ancestors);
+	size = len + 256;
+	text = malloc(size);
+	if (text == NULL)
+		return fail(errmsg, "out of memory");
+	snprintf(text, size, "%s%s%u\t%s\t" RESERVED "\n",
+	    ancestors == NULL ? "" : ancestors,
+	    len > 0 && ancestors[len - 1] != '\n' ? "\n" : "", current,
+	    lsn_format(fork, lsn));
+	result = postgres_file_write(path, text, 0600, temporary, errmsg);
+	free(text);
+	return result;
+}
+
+int
+postgres_plant_histories(const struct postgres *pg, uint32_t current,
+    uint32_t expected, lsn_t replay_lsn, char *errmsg)
+{
+	char path[CONF_PATH_MAX], *ancestors = NULL;
+	uint32_t timeline;
+	int result = 0;
+	lsn_t fork;
+
+	if (current == 0 || expected <= current || replay_lsn.value < 2)
+		return fail(errmsg, "could not prepare timeline %u: "
+		    "the current one is %u", expected, current);
+	if (history_path(pg, expected, path, errmsg) != 0)
+		return -1;
+	if (access(path, F_OK) == 0)
+		return fail(errmsg, "could not prepare timeline %u: "
+		    "\"%.300s\" exists already", expected, path);
+	if (expected == current + 1)
+		return 0;
+	if (planted_fork(pg, current, replay_lsn, &ancestors, &fork,
+	    errmsg) != 0)
+		return -1;
+	for (timeline = current + 1; timeline < expected && result == 0;
+	    timeline++) {
+		result = history_path(pg, timeline, path, errmsg);
+		if (result == 0 && access(path, F_OK) == 0)
+			result = check_history(pg, timeline, replay_lsn,
+			    errmsg);
+		else if (result == 0)
+			result = plant_one(pg, timeline, current, ancestors,
+			    fork, errmsg);
+	}
+	free(ancestors);
+	return result;
+}
+
+/* --- Before a start ------------------------------------------------------- */
+
+/* Where that history leaves timeline; 0 = it is not in it. */
+static lsn_t
+left_at(const char *text, uint32_t timeline)
+{
+	lsn_t left = { 0 }, end;
+	uint32_t parent;
+
+	for (; text != NULL && *text != '\0';
+	    text = strchr(text, '\n') ? strchr(text, '\n') + 1 : NULL)
+		if (parse_line(text, &parent, &end) && parent == timeline)
+			left = end;
+	return left;
+}
+
+static bool
+is_dead_end(const struct postgres_control *control, const char *text)
+{
+	bool reserved = strstr(text, RESERVED) != NULL;
+
+	return walend_is_dead_end(reserved, left_at(text, control->timeline),
+	    (lsn_t){ control->checkpoint_lsn.value + 1 }) ||
+	    (lsn_is_known(control->min_recovery_lsn) &&
+	    walend_is_dead_end(reserved, left_at(text,
+	    control->min_recovery_timeline), control->min_recovery_lsn));
+}
+
+int
+postgres_drop_dead_ends(const struct postgres *pg,
+    const struct postgres_control *control, char *errmsg)
+{
+	uint32_t own = control->min_recovery_timeline > control->timeline ?
+	    control->min_recovery_timeline : control->timeline;
+	uint32_t newest = own;
+	char path[CONF_PATH_MAX], *text;
+	bool dead;
+
+	do {
+		if (history_path(pg, ++newest, path, errmsg) != 0)
+			return -1;
+	} while (access(path, F_OK) == 0);
+	while (--newest > own) {
+		if (history_path(pg, newest, path, errmsg) != 0 ||
+		    postgres_file_read(path, &text, errmsg) != 0)
+			return -1;
+		dead = is_dead_end(control, text);
+		free(text);
+		if (!dead)
+			break;
+		if (postgres_file_remove(path, errmsg) != 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int
+wal_path(const struct postgres *pg, uint32_t timeline, uint64_t number,
+    uint64_t segment_bytes, char *path, char *errmsg)
+{
+	uint64_t per_id = ((uint64_t)1 << 32) / segment_bytes;
+	char name[64];
+
+	snprintf(name, sizeof(name), "pg_wal/%08X%08X%08X", timeline,
+	    (unsigned)(number / per_id), (unsigned)(number % per_id));
+	return postgres_path(path, pg->data_dir, name, errmsg);
+}
+
+/* Is there anything in it? */
+static bool
+is_written(const char *page, ssize_t len)
+{
+	while (len > 0 && page[len - 1] == '\0')
+		len--;
+	return len > 0;
+}
+
+int
+postgres_cut_wal(const struct postgres *pg, uint64_t segment_bytes,
+    uint32_t timeline, lsn_t fork, char *errmsg)
+{
+	uint64_t offset;
+	char path[CONF_PATH_MAX], page[WAL_PAGE];
+	size_t len = sizeof(page);
+	int fd, result = 0;
+	ssize_t got;
+
+	if (segment_bytes == 0)
+		return fail(errmsg, "the size of WAL files is not known");
+	offset = fork.value % segment_bytes;
+	if (wal_path(pg, timeline, fork.value / segment_bytes, segment_bytes,
+	    path, errmsg) != 0)
+		return -1;
+	fd = open(path, O_RDWR | O_CLOEXEC);
+	if (fd == -1)
+		return errno == ENOENT ? 0 : fail(errmsg, "could not open "
+		    "file \"%.300s\": %s", path, strerror(errno));
+	if (len > segment_bytes - offset)
+		len = segment_bytes - offset;
+	got = pread(fd, page, len, (off_t)offset);
+	if (got < 0)
+		result = fail(errmsg, "could not read file \"%.300s\": %s",
+		    path, strerror(errno));
+	else if (is_written(page, got)) {
+		memset(page, 0, len);
+		if (pwrite(fd, page, len, (off_t)offset) != (ssize_t)len ||
+		    fsync(fd) != 0)
+			result = fail(errmsg, "could not write file "
+			    "\"%.300s\": %s", path, strerror(errno));
+	}
+	close(fd);
+	return result;
+}
+
+/* A primary writes whole pages, with zeros behind its last record. */
+bool
+postgres_has_wal_beyond(const struct postgres *pg,
+    const struct postgres_control *control, uint32_t timeline, lsn_t fork)
+{
+	char path[CONF_PATH_MAX], page[WAL_PAGE_MAX], errmsg[ERRMSG_MAX];
+	uint64_t offset, begin, address;
+	ssize_t len;
+	int fd;
+
+	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
+	    control->page_bytes > WAL_PAGE_MAX ||
+	    history_path(pg, timeline + 1, path, errmsg) != 0 ||
+	    file_exists(path, errmsg) != 0 ||
+	    wal_path(pg, timeline, fork.value / control->segment_bytes,
+	    control->segment_bytes, path, errmsg) != 0)
+		return true;
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd == -1)
+		return errno != ENOENT;
+	offset = fork.value % control->page_bytes;
+	begin = fork.value - offset;
+	len = pread(fd, page, control->page_bytes,
+	    (off_t)(begin % control->segment_bytes));
+	close(fd);
+	if (len != (ssize_t)control->page_bytes)
+		return true;
+	/* With another LSN it is a page of an older file that is used again. */
+	memcpy(&address, page + 8, sizeof(address));
+	return address == begin && is_written(page + offset,
+	    len - (ssize_t)offset);
+}
+
+/* ---- the shutdown checkpoint ---- */
+
+/* Header 24, data header 2, struct CheckPoint 88; that has 96 in 19. */
+#define CHECKPOINT_BYTES	114u
+#define CHECKPOINT_BYTES_19	122u
+#define CHECKPOINT_BYTES_MAX	512u
+#define SHORT_PAGE_HEADER	24u
+#define LONG_PAGE_HEADER	40u
+
+/* A record begins with its length, which is always in its first page. */
+static uint32_t
+checkpoint_bytes(const struct postgres *pg,
+    const struct postgres_control *control)
+{
+	const uint64_t at = control->checkpoint_lsn.value;
+	const uint64_t page = at - at % control->page_bytes;
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	uint64_t header[2] = { 0 };
+	uint32_t len = 0;
+	bool known;
+	int fd = -1;
+
+	if (wal_path(pg, control->timeline, at / control->segment_bytes,
+	    control->segment_bytes, path, errmsg) == 0)
+		fd = open(path, O_RDONLY | O_CLOEXEC);
+	known = fd != -1 && pread(fd, header, sizeof(header),
+	    (off_t)(page % control->segment_bytes)) ==
+	    (ssize_t)sizeof(header) && header[1] == page &&
+	    pread(fd, &len, sizeof(len), (off_t)(at %
+	    control->segment_bytes)) == (ssize_t)sizeof(len);
+	if (fd != -1)
+		close(fd);
+	if (known && len >= CHECKPOINT_BYTES && len <= CHECKPOINT_BYTES_MAX)
+		return len;
+	return pg->major >= 19 ? CHECKPOINT_BYTES_19 : CHECKPOINT_BYTES;
+}
+
+lsn_t
+postgres_checkpoint_end(const struct postgres *pg,
+    const struct postgres_control *control)
+{
+	uint64_t at = control->checkpoint_lsn.value, left, room;
+
+	if (control->page_bytes == 0 || control->segment_bytes == 0)
+		return control->checkpoint_lsn;
+	/* Records are aligned to 8. */
+	for (left = (checkpoint_bytes(pg, control) + 7) & ~7u; left > 0;) {
+		room = control->page_bytes - at % control->page_bytes;
+		if (room > left)
+			room = left;
+		at += room;
+		left -= room;
+		if (left > 0)
+			at += at % control->segment_bytes == 0 ?
+			    LONG_PAGE_HEADER : SHORT_PAGE_HEADER;
+	}
+	return (lsn_t){ at };
+}
+
+/* ---- the first file of a timeline ---- */
+
+/*
+ * How far a WAL file has been received: up to the last page that says that it
+ * is there, and of that one what is written.  Others are of an older file that
+ * was used again.  -1: not all of it can be read, and nothing may rest on it.
+ */
+static int
+received_bytes(const char *path, uint64_t begin,
+    const struct postgres_control *control, uint64_t *received, char *errmsg)
+{
+	uint64_t at, address[2], last = UINT64_MAX;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char page[WAL_PAGE_MAX];
+	ssize_t len = 0;
+	bool whole = true;
+
+	*received = 0;
+	if (fd == -1 && errno == ENOENT)
+		return 0;
+	/* The second eight bytes of a page are its LSN. */
+	for (at = 0; at < control->segment_bytes && whole;
+	    at += control->page_bytes) {
+		whole = pread(fd, address, sizeof(address), (off_t)at) ==
+		    (ssize_t)sizeof(address);
+		if (whole && address[1] == begin + at)
+			last = at;
+	}
+	if (whole && last != UINT64_MAX) {
+		len = pread(fd, page, control->page_bytes, (off_t)last);
+		whole = len == (ssize_t)control->page_bytes;
+	}
+	if (fd != -1)
+		close(fd);
+	if (!whole)
+		return fail(errmsg, "could not read all of file \"%.300s\": it "
+		    "is left as it is", path);
+	while (len > 0 && page[len - 1] == '\0')
+		len--;
+	*received = len > 0 ? last + (uint64_t)len : 0;
+	return 0;
+}
+
+/* What has been acknowledged is on the disk before its old place is lost. */
+static int
+move_durably(const char *from, const char *to, char *errmsg)
+{
+	int fd = open(from, O_RDONLY | O_CLOEXEC);
+	bool synced = fd != -1 && fsync(fd) == 0;
+
+	if (fd != -1)
+		close(fd);
+	if (!synced || rename(from, to) != 0)
+		return fail(errmsg, "could not rename file \"%.200s\" to "
+		    "\"%.200s\": %s", from, to, strerror(errno));
+	return file_sync_parent(to, errmsg);
+}
+
+static int
+mend_first_file(const struct postgres *pg, uint32_t timeline,
+    const struct postgres_control *control, char *errmsg)
+{
+	uint64_t segment_bytes = control->segment_bytes;
+	char path[CONF_PATH_MAX], before[CONF_PATH_MAX];
+	uint64_t number, begin, received, received_before;
+	uint32_t parent;
+	lsn_t fork;
+	int found;
+
+	if (postgres_timeline_begin(pg, timeline, &parent, &fork,
+	    errmsg) != 0)
+		return -1;
+	number = fork.value / segment_bytes;
+	begin = number * segment_bytes;
+	if (fork.value == begin)
+		return 0;
+	if (wal_path(pg, timeline, number, segment_bytes, path,
+	    errmsg) != 0 || wal_path(pg, parent, number, segment_bytes,
+	    before, errmsg) != 0)
+		return -1;
+	found = file_exists(path, errmsg);
+	if (found <= 0)
+		return found;
+	if (received_bytes(path, begin, control, &received, errmsg) != 0 ||
+	    received_bytes(before, begin, control, &received_before,
+	    errmsg) != 0)
+		return -1;
+	switch (walend_first_file(received, received_before,
+	    fork.value - begin)) {
+	case WALEND_DROP:
+		return postgres_file_remove(path, errmsg);
+	case WALEND_REPLACE:
+		return move_durably(path, before, errmsg);
+	case WALEND_KEEP:
+		break;
+	}
+	return 0;
+}
+
+int
+postgres_mend_first_files(const struct postgres *pg,
+    const struct postgres_control *control, char *errmsg)
+{
+	char path[CONF_PATH_MAX];
+	uint32_t timeline;
+
+	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
+	    control->page_bytes > WAL_PAGE_MAX)
+		return fail(errmsg, "the size of WAL files is not known");
+	for (timeline = 2;; timeline++) {
+		if (history_path(pg, timeline, path, errmsg) != 0)
+			return -1;
+		if (access(path, F_OK) != 0)
+			return 0;
+		if (mend_first_file(pg, timeline, control, errmsg) != 0)
+			return -1;
+	}
+}

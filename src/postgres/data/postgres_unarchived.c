@@ -1,0 +1,363 @@
+/*
+ * postgres_unarchived.c - finds WAL that the archive lacks, and sets it aside
+ * before the data directory is overwritten.
+ *
+ * Must never take a file for one of the cluster's by its name alone: a timeline
+ * of that number may have been begun here by hand.
+ */
+#include "postgres/postgres_unarchived.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "core/shorten.h"
+#include "core/space.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "postgres_segment.h"
+
+struct places {
+	const struct postgres *pg;
+	uint64_t system_identifier;
+	char wal[CONF_PATH_MAX], aside[CONF_PATH_MAX];
+};
+
+/* The files of one directory that are lacking, in order. */
+struct listing {
+	struct wal_range *files;
+	size_t count, room;
+};
+
+static int
+find_places(const struct postgres *pg, uint64_t system_identifier,
+    struct places *places, char *errmsg)
+{
+	places->pg = pg;
+	places->system_identifier = system_identifier;
+	if (postgres_path(places->wal, pg->data_dir, "pg_wal", errmsg) != 0)
+		return -1;
+	return postgres_path(places->aside, pg->state_dir, UNARCHIVED_DIRECTORY,
+	    errmsg);
+}
+
+static const struct archive_lack *
+lack_of(const struct archive_lacks *lacks, struct wal_range file)
+{
+	uint32_t i;
+
+	for (i = 0; i < lacks->count; i++)
+		if (wal_range_has(lacks->list[i].wal, file))
+			return &lacks->list[i];
+	return NULL;
+}
+
+static bool
+names_file(const char *name, uint32_t segment_bytes, struct wal_range *file)
+{
+	const enum wal_kind kind = wal_parse_name(name, segment_bytes, file);
+
+	return kind == WAL_SEGMENT || kind == WAL_HISTORY;
+}
+
+static int
+compare_files(const void *a, const void *b)
+{
+	const struct wal_range *one = a, *other = b;
+
+	return wal_is_before(*one, *other) ? -1 : wal_is_before(*other, *one);
+}
+
+static int
+add_file(struct listing *listing, struct wal_range file)
+{
+	struct wal_range *files;
+
+	if (listing->count == listing->room) {
+		listing->room = 2 * listing->room + 64;
+		files = reallocarray(listing->files, listing->room,
+		    sizeof(*files));
+		if (files == NULL)
+			return -1;
+		listing->files = files;
+	}
+	listing->files[listing->count++] = file;
+	return 0;
+}
+
+/* No such directory has none.  The caller frees the files, in any case. */
+static int
+list_lacking(const char *directory, const struct archive_lacks *lacks,
+    struct listing *listing, char *errmsg)
+{
+	DIR *dir = opendir(directory);
+	const struct dirent *entry;
+	struct wal_range file;
+	int error = dir == NULL && errno != ENOENT ? errno : 0;
+
+	while (dir != NULL && error == 0) {
+		errno = 0;
+		entry = readdir(dir);
+		if (entry == NULL) {
+			error = errno;
+			break;
+		}
+		if (names_file(entry->d_name, lacks->segment_bytes, &file) &&
+		    lack_of(lacks, file) != NULL &&
+		    add_file(listing, file) != 0)
+			error = ENOMEM;
+	}
+	if (dir != NULL)
+		closedir(dir);
+	if (error != 0)
+		return fail(errmsg, "could not read directory \"%.300s\": %s",
+		    directory, strerror(error));
+	if (listing->count > 0)
+		qsort(listing->files, listing->count, sizeof(file),
+		    compare_files);
+	return 0;
+}
+
+/* Of pg_wal.  1: it is whole and the cluster's; 0; -1 with errmsg. */
+static int
+is_good(const struct places *places, const struct archive_lacks *lacks,
+    struct wal_range file, char *errmsg)
+{
+	const struct archive_lack *lack = lack_of(lacks, file);
+	const uint32_t blur = lack->exact ? 1 : lacks->segment_bytes;
+	uint32_t parent;
+	lsn_t begin;
+
+	if (lsn_is_known(lack->begin) && (postgres_timeline_begin(places->pg,
+	    file.timeline, &parent, &begin, errmsg) != 0 ||
+	    begin.value / blur != lack->begin.value / blur))
+		return 0;
+	return wal_is_history(file) ? 1 : postgres_segment_is_whole(places->wal,
+	    file, places->system_identifier, errmsg);
+}
+
+/* ---- finding ---- */
+
+static bool
+is_better(struct wal_range file, struct wal_range best)
+{
+	return best.timeline == 0 || wal_is_before(file, best);
+}
+
+/* Reads no file that could not change what is found. */
+static int
+search_in(const struct places *places, const struct listing *listing,
+    bool aside, struct unarchived_search *search, char *errmsg)
+{
+	struct wal_range file;
+	bool first, next;
+	size_t i;
+	int good;
+
+	for (i = 0; i < listing->count; i++) {
+		file = listing->files[i];
+		if (archived_is_noted(&search->pushed, file))
+			continue;
+		if (!aside && !lsn_is_known(search->needed))
+			search->needed = file.from;
+		first = is_better(file, search->first);
+		next = wal_is_before(search->after, file) &&
+		    is_better(file, search->next);
+		if (!first && !next)
+			continue;
+		good = aside ? 1 : is_good(places, &search->wanted, file,
+		    errmsg);
+		if (good < 0)
+			return -1;
+		if (good == 1 && first)
+			search->first = file;
+		if (good == 1 && next) {
+			search->next = file;
+			search->next_is_aside = aside;
+		}
+	}
+	return 0;
+}
+
+/* In this order: a file is set aside before it leaves pg_wal. */
+int
+postgres_find_unarchived(const struct postgres *pg,
+    struct unarchived_search *search, char *errmsg)
+{
+	struct listing in_wal = { 0 }, aside = { 0 };
+	struct places places;
+	int result = -1;
+
+	if (find_places(pg, search->system_identifier, &places, errmsg) == 0 &&
+	    list_lacking(places.wal, &search->wanted, &in_wal, errmsg) == 0 &&
+	    search_in(&places, &in_wal, false, search, errmsg) == 0 &&
+	    list_lacking(places.aside, &search->wanted, &aside, errmsg) == 0)
+		result = search_in(&places, &aside, true, search, errmsg);
+	free(in_wal.files);
+	free(aside.files);
+	return result;
+}
+
+/* ---- setting aside ---- */
+
+/* The agent cannot do without its disk. */
+static int
+check_room(const char *directory, uint64_t bytes, char *errmsg)
+{
+	struct space space = { 0 };
+	struct statvfs fs;
+
+	if (statvfs(directory, &fs) != 0)
+		return fail(errmsg, "could not ask for the free space of "
+		    "\"%.150s\": %s", directory, strerror(errno));
+	space.total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
+	space.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	space.free_bytes -= bytes < space.free_bytes ? bytes : space.free_bytes;
+	if (space_judge(&space, SPACE_ENOUGH, bytes, 0) == SPACE_ENOUGH)
+		return 0;
+	return fail(errmsg, "there is too little room in \"%.150s\"",
+	    directory);
+}
+
+/* 1: it is there now; 0: it is of no use; -1 with errmsg. */
+static int
+keep_file(const struct places *places, const struct archive_lacks *lacks,
+    struct wal_range file, char *errmsg)
+{
+	char from[CONF_PATH_MAX], to[CONF_PATH_MAX], part[CONF_PATH_MAX];
+	char name[WAL_NAME_MAX];
+	int good;
+
+	wal_name(file, lacks->segment_bytes, name);
+	if (postgres_path(from, places->wal, name, errmsg) != 0 ||
+	    postgres_path(to, places->aside, name, errmsg) != 0 ||
+	    postgres_path(part, places->aside, ".part", errmsg) != 0)
+		return -1;
+	if (access(to, F_OK) == 0)
+		return 1;
+	good = is_good(places, lacks, file, errmsg);
+	if (good != 1)
+		return good;
+	if (mkdir(places->aside, 0700) != 0 && errno != EEXIST)
+		return fail(errmsg, "could not create directory \"%.150s\": %s",
+		    places->aside, strerror(errno));
+	if (check_room(places->aside, lacks->segment_bytes, errmsg) != 0)
+		return -1;
+	good = postgres_file_copy(from, part, errmsg);
+	if (good == 0 && rename(part, to) != 0)
+		good = fail(errmsg, "could not rename file \"%.150s\": %s",
+		    part, strerror(errno));
+	if (good != 0)
+		(void)unlink(part);
+	return good == 0 ? 1 : -1;
+}
+
+void
+postgres_keep_unarchived(const struct postgres *pg,
+    struct unarchived_keep *keep)
+{
+	struct listing listing = { 0 };
+	char errmsg[ERRMSG_MAX];
+	struct places places;
+	int result;
+	size_t i;
+
+	if (keep->lacking.count == 0)
+		return;
+	result = find_places(pg, keep->system_identifier, &places, errmsg);
+	if (result == 0)
+		result = list_lacking(places.wal, &keep->lacking, &listing,
+		    errmsg);
+	for (i = 0; i < listing.count && result >= 0; i++) {
+		result = keep_file(&places, &keep->lacking, listing.files[i],
+		    errmsg);
+		keep->kept += result == 1;
+	}
+	free(listing.files);
+	if (keep->kept > 0 && (file_sync_directory(places.aside, errmsg) != 0 ||
+	    file_sync_parent(places.aside, errmsg) != 0))
+		result = -1;
+	if (result < 0)
+		shorten_copy(
+		    keep->why_not, sizeof(keep->why_not), errmsg);
+}
+
+/* ---- letting go ---- */
+
+/* A full list may not be all that is lacking. */
+static bool
+may_be_lacking(const struct archive_lacks *lacking, struct wal_range file)
+{
+	return lack_of(lacking, file) != NULL ||
+	    (lacking->count == ARCHIVE_LACKS_MAX &&
+	    wal_is_before(lacking->list[lacking->count - 1].wal, file));
+}
+
+bool
+postgres_tidy_unarchived(const struct postgres *pg,
+    const struct archive_lacks *lacking, bool crowded)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], name[WAL_NAME_MAX];
+	struct wal_range file, newest = { 0 };
+	const struct dirent *entry;
+	DIR *dir = NULL;
+
+	if (postgres_path(path, pg->state_dir, UNARCHIVED_DIRECTORY,
+	    errmsg) == 0)
+		dir = opendir(path);
+	if (dir == NULL)
+		return false;
+	while ((entry = readdir(dir)) != NULL) {
+		if (entry->d_name[0] == '.')
+			continue;
+		if (!names_file(entry->d_name, lacking->segment_bytes, &file) ||
+		    !may_be_lacking(lacking, file))
+			(void)unlinkat(dirfd(dir), entry->d_name, 0);
+		else if (wal_is_before(newest, file))
+			newest = file;
+	}
+	if (crowded && newest.timeline != 0)
+		(void)unlinkat(dirfd(dir), wal_name(newest,
+		    lacking->segment_bytes, name), 0);
+	closedir(dir);
+	return newest.timeline != 0;
+}
+
+int
+postgres_give_up_archiving(const struct postgres *pg, lsn_t end,
+    uint32_t segment_bytes, char *errmsg)
+{
+	char path[CONF_PATH_MAX], name[WAL_NAME_MAX], done[WAL_NAME_MAX + 8];
+	const struct dirent *entry;
+	const size_t digits = 24;
+	struct wal_range file;
+	DIR *dir;
+
+	if (postgres_path(path, pg->data_dir, "pg_wal/archive_status",
+	    errmsg) != 0)
+		return -1;
+	dir = opendir(path);
+	if (dir == NULL)
+		return fail(errmsg, "could not open directory \"%.300s\": %s",
+		    path, strerror(errno));
+	while ((entry = readdir(dir)) != NULL) {
+		if (strlen(entry->d_name) <= digits ||
+		    strcmp(entry->d_name + digits, ".ready") != 0)
+			continue;
+		snprintf(name, sizeof(name), "%.24s", entry->d_name);
+		snprintf(done, sizeof(done), "%s.done", name);
+		if (wal_parse_name(name, segment_bytes, &file) == WAL_SEGMENT &&
+		    file.to.value <= end.value)
+			(void)renameat(dirfd(dir), entry->d_name, dirfd(dir),
+			    done);
+	}
+	closedir(dir);
+	return 0;
+}

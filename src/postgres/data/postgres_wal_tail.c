@@ -1,0 +1,274 @@
+/*
+ * postgres_wal_tail.c - finds the last record in pg_wal without PostgreSQL.
+ *
+ * Page headers lead to the last page that was written.  The records are read
+ * only from a few pages before it, so the time does not depend on the amount of
+ * WAL.  Nothing here writes.
+ */
+#include "postgres/postgres_wal_tail.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "postgres/postgres_wal_walk.h"
+
+/* The pages of one timeline, with the segment that was read last still open. */
+struct wal_pages {
+	char directory[CONF_PATH_MAX];
+	uint64_t system_identifier;
+	uint32_t timeline, segment_bytes;
+	int fd;				/* -1 = no segment is open */
+	struct wal_page_header first;	/* of the open segment */
+	int error;			/* errno of a call that failed, or 0 */
+};
+
+static void
+close_segment(struct wal_pages *pages)
+{
+	if (pages->fd != -1)
+		close(pages->fd);
+	pages->fd = -1;
+}
+
+/* Opens the segment that holds this byte; false if it was never written. */
+static bool
+open_segment_at(struct wal_pages *pages, uint32_t timeline, uint64_t address)
+{
+	const lsn_t begin = wal_segment_begin((lsn_t){ address },
+	    pages->segment_bytes);
+	const struct wal_range file = { timeline, begin,
+	    { begin.value + pages->segment_bytes } };
+
+	if (pages->fd != -1 && pages->timeline == timeline &&
+	    pages->first.address == begin.value)
+		return true;
+	close_segment(pages);
+	pages->timeline = timeline;
+	errno = 0;
+	pages->fd = wal_open_segment(pages->directory, file, "");
+	if (pages->fd != -1 && wal_read_first_header(pages->fd, file,
+	    pages->system_identifier, &pages->first))
+		return true;
+	if (errno != 0 && errno != ENOENT)
+		pages->error = errno;
+	close_segment(pages);
+	return false;
+}
+
+static bool
+read_page(struct wal_pages *pages, uint64_t address, void *page, size_t len)
+{
+	ssize_t got;
+
+	if (!open_segment_at(pages, pages->timeline, address))
+		return false;
+	got = pread(pages->fd, page, len,
+	    (off_t)(address % pages->segment_bytes));
+	if (got < 0)
+		pages->error = errno;
+	return got == (ssize_t)len;
+}
+
+/*
+ * The last page of the open segment, up to that address, that was written.  The
+ * pages behind it are empty or still have the addresses of a recycled segment.
+ */
+static uint64_t
+last_written_page(struct wal_pages *pages, uint64_t address)
+{
+	const uint64_t begin = pages->first.address;
+	const uint64_t size = pages->first.page_bytes;
+	uint64_t low = 0, high = (address - begin) / size, middle;
+	struct wal_page_header header;
+
+	while (low < high) {
+		middle = (low + high + 1) / 2;
+		if (read_page(pages, begin + middle * size, &header,
+		    sizeof(header)) && header.address == begin + middle * size)
+			low = middle;
+		else
+			high = middle - 1;
+	}
+	return begin + low * size;
+}
+
+static void
+walk_pages(struct wal_pages *pages, uint64_t from, uint64_t last,
+    struct wal_walk *walk)
+{
+	uint8_t page[WAL_PAGE_BYTES_MAX];
+	uint64_t address = from;
+
+	while (address <= last && open_segment_at(pages, pages->timeline,
+	    address) && read_page(pages, address, page,
+	    pages->first.page_bytes) && wal_walk_page(walk, page, address,
+	    &pages->first))
+		address += walk->switched ? pages->segment_bytes -
+		    address % pages->segment_bytes : pages->first.page_bytes;
+}
+
+/*
+ * Finds the last record up to that address, whose segment is open.  A record can
+ * be checked only from its beginning, so the walk begins earlier and earlier.
+ */
+static void
+find_record(struct wal_pages *pages, uint64_t address, lsn_t limit,
+    struct wal_tail *tail)
+{
+	const uint64_t last = last_written_page(pages, address);
+	uint64_t earliest = pages->first.address, from = last;
+	uint64_t step = pages->first.page_bytes;
+	struct wal_walk walk;
+
+	for (;; step *= 2) {
+		wal_walk_begin(&walk);
+		walk.checks_links = true;
+		walk.limit = limit.value;
+		walk_pages(pages, from, last, &walk);
+		if (walk.last_end != 0 || pages->error != 0)
+			break;
+		if (from == earliest) {
+			if (earliest == 0 || !open_segment_at(pages,
+			    pages->timeline, earliest - 1))
+				return;
+			earliest = pages->first.address;
+		}
+		from = from - earliest > step ? from - step : earliest;
+	}
+	tail->timeline = pages->timeline;
+	tail->end.value = walk.last_end;
+	tail->crc = walk.last_crc;
+}
+
+/*
+ * Finds the newest segment that was written to, of that timeline or of any, and
+ * with it the size of segments.  newest->timeline stays 0 if there is none.
+ */
+static void
+find_newest_segment(struct wal_pages *pages, uint32_t timeline,
+    struct wal_range *newest)
+{
+	DIR *dir = opendir(pages->directory);
+	const struct dirent *entry;
+	struct wal_range file;
+	struct stat st;
+
+	memset(newest, 0, sizeof(*newest));
+	if (dir == NULL) {
+		pages->error = errno == ENOENT ? 0 : errno;
+		return;
+	}
+	while ((entry = readdir(dir)) != NULL) {
+		if (pages->segment_bytes == 0 && strlen(entry->d_name) == 24 &&
+		    fstatat(dirfd(dir), entry->d_name, &st, 0) == 0 &&
+		    wal_is_segment_size((uint64_t)st.st_size))
+			pages->segment_bytes = (uint32_t)st.st_size;
+		if (pages->segment_bytes == 0 || wal_parse_name(entry->d_name,
+		    pages->segment_bytes, &file) != WAL_SEGMENT ||
+		    (timeline != 0 && file.timeline != timeline) ||
+		    file.timeline < newest->timeline ||
+		    (file.timeline == newest->timeline &&
+		    file.from.value < newest->from.value))
+			continue;
+		if (open_segment_at(pages, file.timeline, file.from.value))
+			*newest = file;
+	}
+	closedir(dir);
+}
+
+static int
+open_pages(struct wal_pages *pages, const struct postgres *pg,
+    uint64_t system_identifier, struct wal_tail *tail, char *errmsg)
+{
+	memset(tail, 0, sizeof(*tail));
+	memset(pages, 0, sizeof(*pages));
+	pages->system_identifier = system_identifier;
+	pages->fd = -1;
+	return postgres_path(pages->directory, pg->data_dir, "pg_wal", errmsg);
+}
+
+static int
+close_pages(struct wal_pages *pages, const struct postgres *pg,
+    struct wal_tail *tail, char *errmsg)
+{
+	char unused[ERRMSG_MAX];
+	uint32_t parent;
+
+	close_segment(pages);
+	if (pages->error != 0)
+		return fail(errmsg, "could not read the WAL in \"%.300s\": %s",
+		    pages->directory, strerror(pages->error));
+	/* Without a history file the beginning is simply not known. */
+	if (tail->timeline > 1 && postgres_timeline_begin(pg, tail->timeline,
+	    &parent, &tail->begin, unused) != 0)
+		tail->begin.value = 0;
+	return 0;
+}
+
+/* The end of the last segment in the unbroken run that begins at from. */
+static uint64_t
+end_of_run(struct wal_pages *pages, uint32_t timeline, lsn_t from)
+{
+	uint64_t end = 0, address = from.value;
+
+	while (open_segment_at(pages, timeline, address))
+		address = end = pages->first.address + pages->segment_bytes;
+	return end;
+}
+
+int
+postgres_find_wal_tail(const struct postgres *pg, uint64_t system_identifier,
+    uint32_t timeline, lsn_t from, struct wal_tail *tail, char *errmsg)
+{
+	struct wal_pages pages;
+	struct wal_range newest;
+	uint64_t end;
+
+	if (open_pages(&pages, pg, system_identifier, tail, errmsg) != 0)
+		return -1;
+	find_newest_segment(&pages, timeline, &newest);
+	end = newest.timeline != 0 && lsn_is_known(from) ?
+	    end_of_run(&pages, newest.timeline, from) : newest.to.value;
+	if (end != 0 && open_segment_at(&pages, newest.timeline, end - 1))
+		find_record(&pages, end - 1, (lsn_t){ 0 }, tail);
+	return close_pages(&pages, pg, tail, errmsg);
+}
+
+/* The first segment of a timeline is a copy of its parent's, up to the fork. */
+static uint32_t
+timeline_of_segment(const struct wal_chain *chain, lsn_t lsn,
+    uint32_t segment_bytes)
+{
+	uint32_t i;
+
+	for (i = 0; i < chain->count; i++)
+		if (chain->list[i].begin.value / segment_bytes <=
+		    lsn.value / segment_bytes)
+			return chain->list[i].timeline;
+	return 0;
+}
+
+int
+postgres_find_wal_record(const struct postgres *pg, uint64_t system_identifier,
+    const struct wal_chain *chain, lsn_t limit, struct wal_tail *tail,
+    char *errmsg)
+{
+	const lsn_t last_byte = { limit.value - 1 };
+	struct wal_pages pages;
+	struct wal_range newest;
+
+	if (open_pages(&pages, pg, system_identifier, tail, errmsg) != 0)
+		return -1;
+	find_newest_segment(&pages, 0, &newest);
+	if (newest.timeline != 0 && lsn_is_known(limit) &&
+	    open_segment_at(&pages, timeline_of_segment(chain, last_byte,
+	    pages.segment_bytes), last_byte.value))
+		find_record(&pages, last_byte.value, limit, tail);
+	return close_pages(&pages, pg, tail, errmsg);
+}

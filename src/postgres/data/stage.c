@@ -1,0 +1,453 @@
+/*
+ * stage.c - a data directory is replaced by what stands ready beside it.
+ *
+ * The journal has a line for each step: a letter, one or two numbers, the path.
+ * Every step may be done again after any other.  Must never change the data
+ * directory before the journal and what it speaks of are on the disk.
+ */
+#include "postgres/stage.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "lib/fail.h"
+#include "lib/file.h"
+
+#define JOURNAL		"journal"
+#define UNFINISHED	"journal.new"
+#define LAST_LINE	"end\n"
+#define PATH_SIZE	((size_t)2 * CONF_PATH_MAX)
+#define BLOCK		((size_t)1024 * 1024)
+
+static int
+give_up(const char *what, const char *path, char *errmsg)
+{
+	return fail(errmsg, "could not %s \"%.300s\": %s", what, path,
+	    strerror(errno));
+}
+
+static void
+path_of(const char *data_dir, const char *name, char *path)
+{
+	snprintf(path, PATH_SIZE, "%s/" STAGE_NAME "%s%s", data_dir,
+	    name[0] != '\0' ? "/" : "", name);
+}
+
+void
+stage_path(const char *data_dir, const char *relative, char *path)
+{
+	snprintf(path, PATH_SIZE, "%s/" STAGE_NAME "/" STAGE_TREE
+	    "%s%s", data_dir, relative[0] != '\0' ? "/" : "", relative);
+}
+
+/* Everything on the file system of that directory, or behind a link to one. */
+static int
+sync_all(const char *directory, char *errmsg)
+{
+	int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : give_up("fsync what is in",
+	    directory, errmsg);
+
+	if (fd >= 0)
+		close(fd);
+	return rc;
+}
+
+/* ---- writing ---- */
+
+int
+stage_begin(struct stage_journal *journal, const char *data_dir, char *errmsg)
+{
+	char path[2 * CONF_PATH_MAX], tree[2 * CONF_PATH_MAX];
+	struct stat st;
+
+	memset(journal, 0, sizeof(*journal));
+	snprintf(journal->data_dir, sizeof(journal->data_dir), "%s", data_dir);
+	if (stage_forget(data_dir, errmsg) != 0)
+		return -1;
+	path_of(data_dir, "", path);
+	stage_path(data_dir, "", tree);
+	/* What is made by others in it gets its mode by that of the tree. */
+	if (stat(data_dir, &st) != 0 || mkdir(path, 0700) != 0 ||
+	    mkdir(tree, 0700) != 0 || chmod(tree, st.st_mode & 0777) != 0)
+		return give_up("create directory", path, errmsg);
+	path_of(data_dir, UNFINISHED, path);
+	journal->out = fopen(path, "we");
+	return journal->out != NULL ? 0 : give_up("create file", path, errmsg);
+}
+
+static void
+write_range(struct stage_journal *journal)
+{
+	if (journal->len != 0)
+		fprintf(journal->out, "p %llu %llu %s\n",
+		    (unsigned long long)journal->at,
+		    (unsigned long long)journal->len, journal->path);
+	journal->len = 0;
+}
+
+static void
+write_step(struct stage_journal *journal, char step, const char *path)
+{
+	write_range(journal);
+	fprintf(journal->out, "%c 0 0 %s\n", step, path);
+}
+
+void
+stage_remove(struct stage_journal *journal, const char *path)
+{
+	write_step(journal, 'r', path);
+}
+
+void
+stage_directory(struct stage_journal *journal, const char *path)
+{
+	write_step(journal, 'd', path);
+}
+
+void
+stage_link(struct stage_journal *journal, const char *path)
+{
+	write_step(journal, 'l', path);
+}
+
+void
+stage_file(struct stage_journal *journal, const char *path)
+{
+	write_step(journal, 'f', path);
+}
+
+void
+stage_range(struct stage_journal *journal, const char *path, uint64_t at,
+    uint64_t len)
+{
+	if (journal->len != 0 && journal->at + journal->len == at &&
+	    strcmp(journal->path, path) == 0) {
+		journal->len += len;
+		return;
+	}
+	write_range(journal);
+	snprintf(journal->path, sizeof(journal->path), "%s", path);
+	journal->at = at;
+	journal->len = len;
+}
+
+void
+stage_length(struct stage_journal *journal, const char *path, uint64_t len)
+{
+	write_range(journal);
+	fprintf(journal->out, "s %llu 0 %s\n", (unsigned long long)len, path);
+}
+
+void
+stage_close(struct stage_journal *journal)
+{
+	if (journal->out != NULL)
+		fclose(journal->out);
+	journal->out = NULL;
+}
+
+int
+stage_end(struct stage_journal *journal, char *errmsg)
+{
+	char path[2 * CONF_PATH_MAX], name[2 * CONF_PATH_MAX];
+	bool failed;
+
+	write_range(journal);
+	fputs(LAST_LINE, journal->out);
+	failed = ferror(journal->out) != 0;
+	failed = fclose(journal->out) != 0 || failed;
+	journal->out = NULL;
+	path_of(journal->data_dir, UNFINISHED, path);
+	if (failed)
+		return give_up("write file", path, errmsg);
+	path_of(journal->data_dir, "", name);
+	if (sync_all(name, errmsg) != 0)
+		return -1;
+	path_of(journal->data_dir, JOURNAL, name);
+	if (rename(path, name) != 0)
+		return give_up("rename file", path, errmsg);
+	return file_sync_parent(name, errmsg);
+}
+
+/* ---- putting it in place ---- */
+
+struct place {
+	const char *data_dir;
+	bool (*go_on)(void *arg);
+	void *arg;
+	/* of the file that ranges are of: */
+	char path[CONF_PATH_MAX];
+	int from, to;
+	char *block;
+};
+
+static int
+close_files(struct place *place, char *errmsg)
+{
+	int rc = 0;
+
+	if (place->from >= 0)
+		close(place->from);
+	if (place->to >= 0 && close(place->to) != 0)
+		rc = give_up("write file", place->path, errmsg);
+	place->from = place->to = -1;
+	place->path[0] = '\0';
+	return rc;
+}
+
+static int
+open_files(struct place *place, const char *relative, int flags,
+    char *errmsg)
+{
+	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
+	struct stat st;
+
+	if (place->to >= 0 && strcmp(place->path, relative) == 0)
+		return 0;
+	if (close_files(place, errmsg) != 0)
+		return -1;
+	stage_path(place->data_dir, relative, from);
+	snprintf(to, sizeof(to), "%s/%s", place->data_dir, relative);
+	place->from = open(from, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (place->from < 0 || fstat(place->from, &st) != 0)
+		return give_up("open file", from, errmsg);
+	place->to = open(to, O_WRONLY | O_NOFOLLOW | O_CLOEXEC | flags,
+	    st.st_mode & 0777);
+	if (place->to < 0)
+		return give_up("open file", to, errmsg);
+	snprintf(place->path, sizeof(place->path), "%s", relative);
+	return 0;
+}
+
+/* len UINT64_MAX: to the end of the file. */
+static int
+copy_range(struct place *place, uint64_t at, uint64_t len, char *errmsg)
+{
+	ssize_t n, put;
+
+	while (len > 0) {
+		n = pread(place->from, place->block, len < BLOCK ?
+		    (size_t)len : BLOCK, (off_t)at);
+		if (n < 0)
+			return give_up("read file", place->path, errmsg);
+		if (n == 0)
+			break;
+		put = pwrite(place->to, place->block, (size_t)n, (off_t)at);
+		if (put <= 0)
+			return give_up("write file", place->path, errmsg);
+		at += (uint64_t)put;
+		len -= (uint64_t)put;
+	}
+	return len == 0 || len > UINT64_MAX / 2 ? 0 : fail(errmsg,
+	    "file \"%.300s\" is too short in " STAGE_NAME, place->path);
+}
+
+/* Moved; to another file system, copied.  What is no more there was moved. */
+static int
+put_file(struct place *place, const char *relative, char *errmsg)
+{
+	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
+
+	stage_path(place->data_dir, relative, from);
+	snprintf(to, sizeof(to), "%s/%s", place->data_dir, relative);
+	if (rename(from, to) == 0)
+		return 0;
+	if (errno == ENOENT && access(to, F_OK) == 0)
+		return 0;
+	if (errno != EXDEV)
+		return give_up("put in place", to, errmsg);
+	if (open_files(place, relative, O_CREAT | O_TRUNC, errmsg) != 0 ||
+	    copy_range(place, 0, UINT64_MAX, errmsg) != 0)
+		return -1;
+	return close_files(place, errmsg);
+}
+
+static int
+put_link(struct place *place, const char *relative, char *errmsg)
+{
+	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
+	char target[CONF_PATH_MAX];
+	ssize_t n;
+
+	stage_path(place->data_dir, relative, from);
+	snprintf(to, sizeof(to), "%s/%s", place->data_dir, relative);
+	n = readlink(from, target, sizeof(target) - 1);
+	if (n < 0)
+		return give_up("read link", from, errmsg);
+	target[n] = '\0';
+	return symlink(target, to) == 0 || errno == EEXIST ? 0 :
+	    give_up("create link", to, errmsg);
+}
+
+static int
+put_directory(struct place *place, const char *relative, char *errmsg)
+{
+	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
+	struct stat st;
+
+	stage_path(place->data_dir, relative, from);
+	snprintf(to, sizeof(to), "%s/%s", place->data_dir, relative);
+	if (stat(from, &st) != 0)
+		return give_up("look at", from, errmsg);
+	return mkdir(to, st.st_mode & 0777) == 0 || errno == EEXIST ? 0 :
+	    give_up("create directory", to, errmsg);
+}
+
+static int
+remove_one(struct place *place, const char *relative, char *errmsg)
+{
+	char path[2 * CONF_PATH_MAX];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s/%s", place->data_dir, relative);
+	if (lstat(path, &st) != 0)
+		return errno == ENOENT ? 0 : give_up("look at", path, errmsg);
+	if (S_ISDIR(st.st_mode) && file_empty_directory(path, errmsg) != 0)
+		return -1;
+	return (S_ISDIR(st.st_mode) ? rmdir(path) : unlink(path)) == 0 ? 0 :
+	    give_up("remove", path, errmsg);
+}
+
+static int
+do_step(struct place *place, char step, uint64_t a, uint64_t b,
+    const char *path, char *errmsg)
+{
+	switch (step) {
+	case 'r':
+		return remove_one(place, path, errmsg);
+	case 'd':
+		return put_directory(place, path, errmsg);
+	case 'l':
+		return put_link(place, path, errmsg);
+	case 'f':
+		return put_file(place, path, errmsg);
+	case 'p':
+		return open_files(place, path, 0, errmsg) != 0 ? -1 :
+		    copy_range(place, a, b, errmsg);
+	case 's':
+		return open_files(place, path, 0, errmsg) != 0 ? -1 :
+		    ftruncate(place->to, (off_t)a) == 0 ? 0 :
+		    give_up("truncate file", path, errmsg);
+	default:
+		return fail(errmsg, "the journal in " STAGE_NAME " has a step "
+		    "that is none");
+	}
+}
+
+/* The steps of a letter alone, or of all that are not. */
+static int
+do_steps(struct place *place, FILE *in, const char *letters, bool others,
+    char *errmsg)
+{
+	char line[CONF_PATH_MAX + 64];
+	unsigned long long a, b;
+	int path, rc = 0;
+	char step;
+
+	rewind(in);
+	while (rc == 0 && fgets(line, sizeof(line), in) != NULL) {
+		if (strcmp(line, LAST_LINE) == 0)
+			return close_files(place, errmsg);
+		line[strcspn(line, "\n")] = '\0';
+		if (sscanf(line, "%c %llu %llu %n", &step, &a, &b,
+		    &path) != 3)
+			return fail(errmsg, "the journal in " STAGE_NAME
+			    " cannot be understood");
+		if ((strchr(letters, step) != NULL) == others)
+			continue;
+		if (place->go_on != NULL && !place->go_on(place->arg))
+			return fail(errmsg, "it was interrupted");
+		rc = do_step(place, step, a, b, line + path, errmsg);
+	}
+	return rc != 0 ? rc : fail(errmsg, "the journal in " STAGE_NAME
+	    " has no end");
+}
+
+/* What was written may be behind links, on other file systems. */
+static int
+sync_places(const char *data_dir, FILE *in, char *errmsg)
+{
+	char line[CONF_PATH_MAX + 64], path[2 * CONF_PATH_MAX];
+	char last[CONF_PATH_MAX] = "";
+	unsigned long long a, b;
+	size_t len;
+	int at;
+	char step;
+
+	rewind(in);
+	while (fgets(line, sizeof(line), in) != NULL) {
+		if (sscanf(line, "%c %llu %llu %n", &step, &a, &b, &at) != 3)
+			continue;
+		len = strncmp(line + at, "pg_tblspc/", 10) == 0 ? 10 +
+		    strcspn(line + at + 10, "/\n") :
+		    strncmp(line + at, "pg_wal/", 7) == 0 ? 6 : 0;
+		if (len == 0 || strncmp(last, line + at, len + 1) == 0)
+			continue;
+		snprintf(last, sizeof(last), "%.*s/", (int)len, line + at);
+		snprintf(path, sizeof(path), "%s/%s", data_dir, last);
+		if (access(path, F_OK) == 0 && sync_all(path, errmsg) != 0)
+			return -1;
+	}
+	return sync_all(data_dir, errmsg);
+}
+
+int
+stage_is_whole(const char *data_dir, char *errmsg)
+{
+	char path[2 * CONF_PATH_MAX];
+
+	path_of(data_dir, JOURNAL, path);
+	return file_exists(path, errmsg);
+}
+
+int
+stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg), void *arg,
+    char *errmsg)
+{
+	struct place place = { data_dir, go_on, arg, "", -1, -1,
+	    malloc(BLOCK) };
+	char path[2 * CONF_PATH_MAX], ignored[ERRMSG_MAX];
+	FILE *in;
+	int rc;
+
+	path_of(data_dir, JOURNAL, path);
+	in = place.block != NULL ? fopen(path, "re") : NULL;
+	if (in == NULL) {
+		rc = give_up("open file", path, errmsg);
+		free(place.block);
+		return rc;
+	}
+	/* Directories first, whatever is in them, and links. */
+	rc = do_steps(&place, in, "dl", false, errmsg) != 0 ||
+	    do_steps(&place, in, "dl", true, errmsg) != 0 ||
+	    sync_places(data_dir, in, errmsg) != 0 ? -1 : 0;
+	(void)close_files(&place, ignored);
+	fclose(in);
+	free(place.block);
+	if (rc == 0 && unlink(path) != 0)
+		rc = give_up("remove file", path, errmsg);
+	if (rc == 0)
+		rc = file_sync_parent(path, errmsg);
+	return rc == 0 ? stage_forget(data_dir, errmsg) : -1;
+}
+
+int
+stage_forget(const char *data_dir, char *errmsg)
+{
+	char path[2 * CONF_PATH_MAX];
+	int whole = stage_is_whole(data_dir, errmsg);
+
+	if (whole != 0)
+		return whole < 0 ? -1 : fail(errmsg, "what is in \"%.200s/"
+		    STAGE_NAME "\" is to be put in place first", data_dir);
+	path_of(data_dir, "", path);
+	if (file_empty_directory(path, errmsg) != 0)
+		return -1;
+	return rmdir(path) == 0 || errno == ENOENT ? 0 :
+	    give_up("remove directory", path, errmsg);
+}

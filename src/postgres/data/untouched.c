@@ -1,0 +1,245 @@
+/*
+ * untouched.c - does a data directory hold anything of anybody's?
+ *
+ * Must never say so of one that it could not look into.
+ */
+#include "postgres/untouched.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "lib/conf.h"
+#include "lib/fail.h"
+
+/* PostgreSQL's FirstNormalObjectId: whatever a user makes has one from it. */
+#define FIRST_OF_USERS	16384
+
+#define PATH_SIZE	(CONF_PATH_MAX + 300)
+
+/* Everything in the database that it runs in, and what all of them share. */
+static const char objects_sql[] =
+    "SELECT (SELECT count(*) FROM pg_catalog.pg_database WHERE oid >= 16384)"
+    " + (SELECT count(*) FROM pg_catalog.pg_roles WHERE oid >= 16384)"
+    " + (SELECT count(*) FROM pg_catalog.pg_tablespace WHERE oid >= 16384)"
+    " + (SELECT count(*) FROM pg_catalog.pg_db_role_setting)"
+    " + (SELECT count(*) FROM pg_catalog.pg_prepared_xacts)"
+    " + (SELECT count(*) FROM pg_catalog.pg_class c"
+    " JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace"
+    " WHERE c.oid >= 16384 AND n.nspname !~ '^pg_')"
+    " + (SELECT count(*) FROM pg_catalog.pg_namespace WHERE oid >= 16384"
+    " AND nspname !~ '^pg_')"
+    " + (SELECT count(*) FROM pg_catalog.pg_proc WHERE oid >= 16384)"
+    " + (SELECT count(*) FROM pg_catalog.pg_type t"
+    " JOIN pg_catalog.pg_namespace n ON n.oid = t.typnamespace"
+    " WHERE t.oid >= 16384 AND n.nspname !~ '^pg_')"
+    " + (SELECT count(*) FROM pg_catalog.pg_operator WHERE oid >= 16384)"
+    " + (SELECT count(*) FROM pg_catalog.pg_cast WHERE oid >= 16384)"
+    " + (SELECT count(*) FROM pg_catalog.pg_language WHERE oid >= 16384)"
+    " + (SELECT count(*) FROM pg_catalog.pg_extension WHERE oid >= 16384)"
+    " + (SELECT count(*) FROM pg_catalog.pg_event_trigger)"
+    " + (SELECT count(*) FROM pg_catalog.pg_publication)"
+    " + (SELECT count(*) FROM pg_catalog.pg_foreign_data_wrapper)"
+    " + (SELECT count(*) FROM pg_catalog.pg_largeobject_metadata)";
+
+/* The first entry that is none of "." and "..", or "" . */
+static bool
+first_entry(const char *path, char *name, size_t size)
+{
+	DIR *dir = opendir(path);
+	const struct dirent *entry;
+
+	name[0] = '\0';
+	if (dir == NULL)
+		return false;
+	while (name[0] == '\0' && (entry = readdir(dir)) != NULL)
+		if (strcmp(entry->d_name, ".") != 0 &&
+		    strcmp(entry->d_name, "..") != 0)
+			snprintf(name, size, "%s", entry->d_name);
+	closedir(dir);
+	return true;
+}
+
+static bool
+is_later(const struct timespec *a, const struct timespec *b)
+{
+	return a->tv_sec != b->tv_sec ? a->tv_sec > b->tv_sec :
+	    a->tv_nsec > b->tv_nsec;
+}
+
+/* When initdb made the last of its databases; false: one is a user's. */
+static bool
+look_at_databases(const char *data_dir, struct timespec *made, char *why)
+{
+	char path[PATH_SIZE], file[PATH_SIZE + 300];
+	const struct dirent *entry;
+	struct stat st;
+	DIR *dir;
+
+	memset(made, 0, sizeof(*made));
+	snprintf(path, sizeof(path), "%s/base", data_dir);
+	dir = opendir(path);
+	if (dir == NULL) {
+		fail(why, "could not open directory \"%.300s\": %s", path,
+		    strerror(errno));
+		return false;
+	}
+	why[0] = '\0';
+	while (why[0] == '\0' && (entry = readdir(dir)) != NULL) {
+		if (strtoul(entry->d_name, NULL, 10) >= FIRST_OF_USERS)
+			fail(why, "it has a database that somebody made");
+		snprintf(file, sizeof(file), "%s/%s/PG_VERSION", path,
+		    entry->d_name);
+		if (stat(file, &st) == 0 && is_later(&st.st_mtim, made))
+			*made = st.st_mtim;
+	}
+	closedir(dir);
+	if (why[0] == '\0' && made->tv_sec == 0)
+		fail(why, "\"%.300s\" is no whole data directory", data_dir);
+	return why[0] == '\0';
+}
+
+/* What lies in it and has no number of its own. */
+static bool
+look_at_files(const char *data_dir, const struct timespec *made, char *why)
+{
+	static const char *const files[] = { "postgresql.conf",
+		"postgresql.auto.conf", "pg_hba.conf", "pg_ident.conf" };
+	static const char *const others[] = { "standby.signal",
+		"recovery.signal", "backup_label" };
+	char path[PATH_SIZE], name[256];
+	struct stat st;
+	size_t i;
+
+	/* initdb writes them before the databases. */
+	for (i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		snprintf(path, sizeof(path), "%s/%s", data_dir, files[i]);
+		if (stat(path, &st) == 0 && is_later(&st.st_mtim, made)) {
+			fail(why, "its %s was edited", files[i]);
+			return false;
+		}
+	}
+	for (i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+		snprintf(path, sizeof(path), "%s/%s", data_dir, others[i]);
+		if (stat(path, &st) == 0) {
+			fail(why, "it has a %s", others[i]);
+			return false;
+		}
+	}
+	snprintf(path, sizeof(path), "%s/pg_replslot", data_dir);
+	if (!first_entry(path, name, sizeof(name)) || name[0] != '\0') {
+		fail(why, "it has a replication slot");
+		return false;
+	}
+	return true;
+}
+
+/* Socket directory and port of the server that runs there; false: none. */
+static bool
+find_server(const char *data_dir, char *socket_dir, char *port)
+{
+	char path[PATH_SIZE], line[1024] = "";
+	long pid = 0;
+	FILE *file;
+	int n;
+
+	socket_dir[0] = port[0] = '\0';
+	snprintf(path, sizeof(path), "%s/postmaster.pid", data_dir);
+	file = fopen(path, "re");
+	if (file == NULL)
+		return false;
+	for (n = 1; n <= 5 && fgets(line, sizeof(line), file) != NULL; n++) {
+		line[strcspn(line, "\n")] = '\0';
+		if (n == 1)
+			pid = strtol(line, NULL, 10);
+		else if (n == 4)
+			snprintf(port, 16, "%.15s", line);
+		else if (n == 5 && strchr("/@", line[0]) == NULL)
+			snprintf(socket_dir, CONF_PATH_MAX, "/proc/%ld/cwd/%.200s",
+			    pid, line);
+		else if (n == 5)
+			snprintf(socket_dir, CONF_PATH_MAX, "%s", line);
+	}
+	fclose(file);
+	return pid > 1 && (kill((pid_t)pid, 0) == 0 || errno == EPERM);
+}
+
+/* Objects in a database of a running server; -1 with why. */
+static long
+count_objects(const char *psql, const char *socket_dir, const char *port,
+    const char *superuser, const char *database, untouched_run_fn *run,
+    char *why)
+{
+	const char *const argv[] = { psql, "-XAtqw", "-h", socket_dir, "-p",
+		port, "-U", superuser, "-d", database, "-c", objects_sql,
+		NULL };
+	char out[1024], errmsg[ERRMSG_MAX] = "", *end;
+	long count;
+	int status;
+
+	status = run(argv, out, sizeof(out), errmsg);
+	count = strtol(out, &end, 10);
+	if (status == 0 && end != out && *end == '\n')
+		return count;
+	return fail(why, "it could not be asked what is in it: %s",
+	    errmsg[0] != '\0' ? errmsg : out);
+}
+
+/*
+ * Of a stopped one: which number the next object would get.  It is a
+ * user's as soon as there was any object of one, gone ones included.
+ */
+static bool
+look_at_control(const char *data_dir, const char *bin_dir,
+    untouched_run_fn *run, char *why)
+{
+	static const char label[] = "Latest checkpoint's NextOID:";
+	char program[PATH_SIZE], out[8192], errmsg[ERRMSG_MAX] = "";
+	const char *const argv[] = { program, "-D", data_dir, NULL };
+	const char *at;
+
+	snprintf(program, sizeof(program), "%s/pg_controldata", bin_dir);
+	if (run(argv, out, sizeof(out), errmsg) != 0 ||
+	    (at = strstr(out, label)) == NULL) {
+		fail(why, "could not read its pg_control: %s", errmsg);
+		return false;
+	}
+	/* After a crash the latest of it is in the WAL alone. */
+	if (strstr(out, " shut down\n") == NULL) {
+		fail(why, "its server was not shut down in order");
+		return false;
+	}
+	if (strtoul(at + sizeof(label) - 1, NULL, 10) <= FIRST_OF_USERS)
+		return true;
+	fail(why, "somebody has made something in it");
+	return false;
+}
+
+bool
+untouched_look(const char *data_dir, const char *bin_dir,
+    const char *superuser, untouched_run_fn *run, char *why)
+{
+	static const char *const databases[] = { "postgres", "template1" };
+	char psql[PATH_SIZE], socket_dir[CONF_PATH_MAX], port[16];
+	struct timespec made;
+	long count = 0;
+	size_t i;
+
+	if (!look_at_databases(data_dir, &made, why) ||
+	    !look_at_files(data_dir, &made, why))
+		return false;
+	if (!find_server(data_dir, socket_dir, port))
+		return look_at_control(data_dir, bin_dir, run, why);
+	snprintf(psql, sizeof(psql), "%s/psql", bin_dir);
+	for (i = 0; i < 2 && count == 0; i++)
+		count = count_objects(psql, socket_dir, port, superuser,
+		    databases[i], run, why);
+	if (count > 0)
+		fail(why, "it has %ld object%s that somebody made", count,
+		    count == 1 ? "" : "s");
+	return count == 0;
+}

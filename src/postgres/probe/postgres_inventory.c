@@ -1,0 +1,251 @@
+/*
+ * postgres_inventory.c - lists what a server has that is not in its WAL.
+ *
+ * Must never lock a relation of the user's, and uses one connection at a time,
+ * because the application may hold all others.
+ */
+#include "postgres/postgres_inventory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/json_text.h"
+#include "postgres/postgres_way_in.h"
+#include "postgres/probe_sql.h"
+#include "postgres_timed.h"
+
+#define DATABASE_MS	2000	/* to connect; its catalog may be locked */
+#define KIND_BYTES	10000	/* of JSON; all kinds must fit into a frame */
+#define RELATIONS	60	/* names of each kind, over all databases */
+
+/* The columns are those of an item: kind, name, database and detail. */
+static const char slots_sql[] =
+    "SELECT slot_type || '_slot', slot_name, database,"
+    " CASE WHEN slot_type = 'physical' OR " PROBE_SQL_SLOT_IS_COPIED " THEN ''"
+    "  WHEN current_setting('server_version_num')::int < 170000"
+    "   THEN 'not copied to standbys before PostgreSQL 17'"
+    "  WHEN current_setting('wal_level') <> 'logical'"
+    "   THEN 'not copied to standbys unless wal_level is logical'"
+    "  ELSE 'created without failover = true' END"
+    " FROM pg_replication_slots s"
+    " WHERE NOT temporary AND wal_status IS DISTINCT FROM 'lost'"
+    "  AND to_jsonb(s) ->> 'invalidation_reason' IS NULL"
+    "  AND CASE WHEN slot_type = 'physical'"
+    "   THEN slot_name NOT LIKE 'failoverd\\_%'"
+    "   ELSE NOT pg_is_in_recovery() OR to_jsonb(s) ->> 'synced' = 'true' END"
+    " ORDER BY 4 DESC, 2";
+
+/* No view shows a backup that pg_backup_start() has begun. */
+static const char clients_sql[] =
+    "SELECT CASE WHEN is_backup THEN 'backup' ELSE 'replication_client' END,"
+    " coalesce(nullif(application_name, ''), usename), datname,"
+    " concat('pid ', pid, ' from ' || host(client_addr))"
+    " FROM (SELECT *, pid IN (SELECT pid FROM pg_stat_progress_basebackup)"
+    "   OR application_name IN ('pg_dump', 'pgBackRest [backup]')"
+    "   OR query ~* '^\\s*select[^'']*pg_(backup_start|start_backup)\\s*\\('"
+    "   AS is_backup FROM pg_stat_activity) a"
+    " WHERE is_backup OR (backend_type = 'walsender'"
+    "  AND usename <> '" REPLICATION_ROLE "'"
+    "  AND application_name <> 'pg_basebackup') ORDER BY pid";
+
+static const char sessions_sql[] =
+    "SELECT count(*) AS sessions, count(xact_start) AS transactions,"
+    " greatest(extract(epoch FROM now() - min(xact_start)), 0)::bigint"
+    "  AS oldest_transaction_s"
+    " FROM pg_stat_activity WHERE backend_type = 'client backend'"
+    "  AND usename NOT IN ('" AGENT_ROLE "', '" REPLICATION_ROLE "')"
+    "  AND application_name NOT LIKE 'failoverd%'";
+
+/*
+ * Only an unlogged relation has an initialization fork, so the file names show
+ * which databases need a session.  A connection limit of -2 marks a database
+ * whose DROP was interrupted.  The second column is a client_encoding that
+ * cannot fail.
+ */
+static const char databases_sql[] =
+    "WITH spaces AS MATERIALIZED (SELECT 'base' AS path UNION ALL"
+    "  SELECT format('pg_tblspc/%s/PG_%s_%s', t.oid,"
+    "   current_setting('server_version_num')::int / 10000, catalog_version_no)"
+    "  FROM pg_tablespace t, pg_control_system())"
+    " SELECT datname, CASE WHEN pg_encoding_to_char(encoding)"
+    "   IN ('SQL_ASCII', 'MULE_INTERNAL') THEN 'SQL_ASCII' ELSE 'UTF8' END"
+    " FROM pg_database d WHERE datconnlimit <> -2 AND EXISTS (SELECT"
+    "  FROM spaces, pg_ls_dir(path || '/' || d.oid, true, false) AS file"
+    "  WHERE file LIKE '%\\_init') ORDER BY 1";
+
+/*
+ * pg_relation_size() would wait for a lock on the table; pg_stat_file() does
+ * not.
+ */
+static const char unlogged_sql[] =
+    "SELECT CASE relkind WHEN 'S' THEN 'unlogged_sequence'"
+    "  ELSE 'unlogged_table' END, format('%I.%I', nspname, relname),"
+    " row_number() OVER (PARTITION BY relkind ORDER BY relpages DESC, relname),"
+    " count(*) OVER (PARTITION BY relkind)"
+    " FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
+    " WHERE relpersistence = 'u' AND relkind IN ('r', 'S')"
+    "  AND CASE WHEN relkind = 'S' OR $1::bool THEN true ELSE"
+    "   (pg_stat_file(pg_relation_filepath(c.oid), true)).size"
+    "   IS DISTINCT FROM 0 END"
+    " ORDER BY 1, 3";
+
+struct inventory {
+	const struct postgres *pg;
+	const struct inventory_options *options;
+	monotime_t deadline;
+	json_t *result;
+	json_t *bytes;		/* used so far, by kind */
+	long per_database;	/* relations of each kind that are named */
+	char errmsg[ERRMSG_MAX];
+};
+
+static json_int_t
+add_to_count(json_t *counts, const char *kind, size_t amount)
+{
+	const json_int_t sum =
+	    json_number_of(counts, kind) + (json_int_t)amount;
+
+	json_object_set_new(counts, kind, json_integer(sum));
+	return sum;
+}
+
+static void
+add_item(struct inventory *inventory, const char *kind, const char *name,
+    const char *database, const char *detail, long more)
+{
+	json_t *item = json_pack("{s:s,s:o}", "kind", kind, "name",
+	    control_text(name));
+
+	if (database[0] != '\0')
+		json_object_set_new(item, "database", control_text(database));
+	if (detail[0] != '\0')
+		json_object_set_new(item, "detail", control_text(detail));
+	if (more > 0)
+		json_object_set_new(item, "more", json_integer(more));
+	if (add_to_count(inventory->bytes, kind, json_dumpb(item, NULL, 0,
+	    JSON_COMPACT)) <= KIND_BYTES)
+		json_array_append(json_object_get(inventory->result, "items"),
+		    item);
+	else
+		add_to_count(json_object_get(inventory->result, "omitted"),
+		    kind, 1 + (size_t)more);
+	json_decref(item);
+}
+
+/* Takes over rows; false if they are NULL. */
+static bool
+add_items(struct inventory *inventory, PGresult *rows)
+{
+	int i;
+
+	if (rows == NULL)
+		return false;
+	for (i = 0; i < PQntuples(rows); i++)
+		add_item(inventory, PQgetvalue(rows, i, 0),
+		    PQgetvalue(rows, i, 1), PQgetvalue(rows, i, 2),
+		    PQgetvalue(rows, i, 3), 0);
+	PQclear(rows);
+	return true;
+}
+
+static PGresult *
+query(struct inventory *inventory, PGconn *conn, const char *sql)
+{
+	return postgres_timed_query(conn, sql, NULL, inventory->deadline,
+	    inventory->errmsg);
+}
+
+static bool
+count_sessions(struct inventory *inventory, PGconn *conn)
+{
+	PGresult *rows = query(inventory, conn, sessions_sql);
+	int i;
+
+	if (rows == NULL)
+		return false;
+	for (i = 0; i < PQnfields(rows); i++)
+		json_object_set_new(inventory->result, PQfname(rows, i),
+		    json_integer(strtoll(PQgetvalue(rows, 0, i), NULL, 10)));
+	PQclear(rows);
+	return true;
+}
+
+/*
+ * As add_items(), but a database with many relations must not hide the others.
+ */
+static bool
+add_relations(struct inventory *inventory, PGresult *rows, const char *database)
+{
+	const long last = inventory->per_database;
+	int i;
+
+	if (rows == NULL)
+		return false;
+	for (i = 0; i < PQntuples(rows); i++) {
+		const long number = strtol(PQgetvalue(rows, i, 2), NULL, 10);
+		const long total = strtol(PQgetvalue(rows, i, 3), NULL, 10);
+
+		if (number <= last)
+			add_item(inventory, PQgetvalue(rows, i, 0),
+			    PQgetvalue(rows, i, 1), database, "",
+			    number == last ? total - last : 0);
+	}
+	PQclear(rows);
+	return true;
+}
+
+static void
+search_database(struct inventory *inventory, const char *database,
+    const char *encoding)
+{
+	const monotime_t soon = monotime_add_ms(monotime_now(), DATABASE_MS);
+	PGconn *conn = postgres_timed_connect(inventory->pg, database, encoding,
+	    monotime_before(soon, inventory->deadline) ? soon :
+	    inventory->deadline, inventory->errmsg);
+
+	if (conn == NULL || !add_relations(inventory, postgres_timed_query(conn,
+	    unlogged_sql, inventory->options->empty_tables ? "t" : "f",
+	    inventory->deadline, inventory->errmsg), database))
+		add_item(inventory, "unchecked", database, "",
+		    inventory->errmsg, 0);
+	PQfinish(conn);
+}
+
+json_t *
+postgres_inventory(const struct postgres *pg,
+    const struct inventory_options *options)
+{
+	struct inventory inventory = { .pg = pg, .options = options,
+	    .deadline = monotime_add_ms(monotime_now(), INVENTORY_MS),
+	    .result = json_pack("{s:[],s:{}}", "items", "omitted"),
+	    .bytes = json_object() };
+	/*
+	 * Names of databases have no fixed encoding, and must not be converted.
+	 */
+	PGconn *conn = postgres_timed_connect(pg, options->database,
+	    "SQL_ASCII", inventory.deadline, inventory.errmsg);
+	bool answered = conn != NULL &&
+	    add_items(&inventory, query(&inventory, conn, slots_sql)) &&
+	    add_items(&inventory, query(&inventory, conn, clients_sql)) &&
+	    count_sessions(&inventory, conn);
+	PGresult *databases = NULL;
+	int i;
+
+	if (answered && options->unlogged) {
+		databases = query(&inventory, conn, databases_sql);
+		answered = databases != NULL;
+	}
+	PQfinish(conn);
+	if (!answered)
+		json_object_set_new(inventory.result, "error",
+		    control_text(inventory.errmsg));
+	if (PQntuples(databases) > 0)
+		inventory.per_database =
+		    1 + (RELATIONS - 1) / PQntuples(databases);
+	for (i = 0; i < PQntuples(databases); i++)
+		search_database(&inventory, PQgetvalue(databases, i, 0),
+		    PQgetvalue(databases, i, 1));
+	PQclear(databases);
+	json_decref(inventory.bytes);
+	return inventory.result;
+}

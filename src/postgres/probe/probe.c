@@ -1,0 +1,450 @@
+/*
+ * probe.c - how the local PostgreSQL is judged.
+ *
+ * Decides which layer of a look failed and keeps what the last answered look
+ * saw.  Must never block the loop, never take the want of an answer for an
+ * answer, and never report a value of an earlier postmaster.
+ *
+ * What is asked is probe_ask.c's.
+ */
+#include "postgres/probe.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/shorten.h"
+#include "lib/clock.h"
+#include "lib/workers.h"
+#include "postgres/postgres_way_in.h"
+#include "probe_internal.h"
+
+static void	go_on(struct probe *probe);
+
+struct lane *
+probe_lane(struct probe *probe, enum probe_lane which)
+{
+	return &probe->lanes[which];
+}
+
+bool
+probe_is_running(const struct probe *probe)
+{
+	return probe->postmaster != 0;
+}
+
+void
+probe_note_answer(struct probe *probe)
+{
+	probe->silent_since = monotime_never();
+}
+
+static void	on_timer(uv_timer_t *timer);
+
+/* A callback from within probe_look() would surprise its caller. */
+static void
+tell_later(struct probe *probe)
+{
+	probe->look = LOOK_TO_TELL;
+	uv_timer_start(&probe->timer, on_timer, 0, 0);
+}
+
+/* The look is over, answered or not. */
+static void
+finish_look(struct probe *probe, enum probe_layer layer, const char *error)
+{
+	if (probe->look == LOOK_NONE)
+		return;
+	probe->layer = layer;
+	shorten_copy(probe->error, sizeof(probe->error),
+	    error == NULL ? "" : error);
+	if (probe->in_call) {
+		tell_later(probe);
+		return;
+	}
+	probe->look = LOOK_NONE;
+	uv_timer_stop(&probe->timer);
+	if (layer == PROBE_OK || layer == PROBE_REFUSED ||
+	    layer == PROBE_QUERY)
+		probe_note_answer(probe);
+	else if (probe->postmaster != 0 &&
+	    monotime_is_never(probe->silent_since))
+		probe->silent_since = probe->look_began;
+	if (probe->done != NULL)
+		probe->done(probe->arg);
+}
+
+/* By what it was told of databases and roles. */
+static void
+follow_way(struct probe *probe)
+{
+	const struct ask *ask = &probe->ask;
+	size_t len = strlen(probe->pg->state_dir);
+	bool leaves = false;
+	int i;
+
+	if (ask->has_databases)
+		leaves = way_learn(&probe->way, ask->databases);
+	if (ask->is_wanted) {
+		way_leave(&probe->way);
+		leaves = true;
+	}
+	/* There is our role, and the map that lets us in as it. */
+	if (!way_is_own(&probe->way) && len > 0 && ask->has_databases &&
+	    strncmp(ask->ident_file, probe->pg->state_dir, len) == 0) {
+		way_try_own(&probe->way);
+		leaves = true;
+	}
+	if (!leaves)
+		return;
+	session_close(&probe->session);
+	for (i = 0; i < PROBE_LANES; i++)
+		lane_leave(&probe->lanes[i]);
+}
+
+/* --- A look --------------------------------------------------------------- */
+
+/* Everything that belongs to one postmaster. */
+static void
+forget(struct probe *probe)
+{
+	session_close(&probe->session);
+	door_forget(&probe->door);
+	clients_forget(&probe->clients);
+	ask_forget(&probe->ask);
+	probe->located = false;
+	probe->silent_since = monotime_never();
+}
+
+struct locate {
+	uv_work_t work;
+	struct probe *probe;
+	pid_t postmaster, found;
+	struct postgres pg;
+	char socket_dir[CONF_PATH_MAX];
+	char port[16];
+	char errmsg[ERRMSG_MAX];
+	bool ok;
+};
+
+static void
+locate_work(uv_work_t *work)
+{
+	struct locate *locate = work->data;
+
+	locate->ok = postgres_read_pidfile(&locate->pg, &locate->found,
+	    locate->socket_dir, sizeof(locate->socket_dir), locate->port,
+	    sizeof(locate->port), locate->errmsg) == 0 &&
+	    locate->found == locate->postmaster &&
+	    locate->socket_dir[0] != '\0';
+}
+
+static void	free_if_over(struct probe *probe);
+
+static void
+locate_done(uv_work_t *work, int status)
+{
+	struct locate *locate = work->data;
+	struct probe *probe = locate->probe;
+	int i;
+
+	probe->locating = false;
+	if (probe->freed) {
+		free(locate);
+		free_if_over(probe);
+		return;
+	}
+	if (status == 0 && locate->ok &&
+	    locate->postmaster == probe->postmaster) {
+		probe->located = true;
+		way_found(&probe->way, probe->pg->run_dir, locate->socket_dir,
+		    locate->port);
+		if (probe->guest)
+			way_as_guest(&probe->way);
+	}
+	free(locate);
+	if (probe->look == LOOK_UNDER_WAY && probe->postmaster != 0) {
+		if (probe->located)
+			go_on(probe);
+		else
+			finish_look(probe, PROBE_SOCKET, "08001: the server "
+			    "has not opened its socket yet");
+	}
+	for (i = 0; i < PROBE_LANES && probe->located && !probe->freed; i++)
+		lane_kick(&probe->lanes[i]);
+}
+
+/*
+ * Where its socket is stands in postmaster.pid, on a disk that may hang:
+ * read by a worker, one at a time.
+ */
+static void
+locate(struct probe *probe)
+{
+	struct locate *locate;
+
+	if (probe->locating)
+		return;
+	locate = calloc(1, sizeof(*locate));
+	if (locate == NULL)
+		return;
+	locate->work.data = locate;
+	locate->probe = probe;
+	locate->postmaster = probe->postmaster;
+	locate->pg = *probe->pg;
+	if (workers_queue(probe->loop, WORKERS_DATA, &locate->work, locate_work,
+		locate_done) != 0)
+		free(locate);
+	else
+		probe->locating = true;
+}
+
+bool
+probe_open_session(struct probe *probe, struct session *session,
+    const struct session_kind *kind)
+{
+	if (!probe->located) {
+		locate(probe);
+		return false;
+	}
+	session_open(session, probe->pg, &probe->way, kind);
+	return true;
+}
+
+/* Of one that was given up the answer is taken all the same: see go_on(). */
+static void
+send_question(struct probe *probe)
+{
+	const struct ask_text *text;
+	enum question question = probe->question;
+	bool prepared;
+
+	if (question == QUESTIONS) {
+		ask_begin(&probe->ask, way_is_home(&probe->way),
+		    monotime_now());
+		question = probe->question = ask_next(&probe->ask);
+	}
+	text = &ask_texts[question];
+	prepared = (probe->prepared >> question & 1) != 0;
+	probe->is_preparing = !prepared;
+	session_query(&probe->session, text->name, prepared, text->sql, 0,
+	    NULL);
+}
+
+/* The next step of the look that is under way. */
+static void
+go_on(struct probe *probe)
+{
+	static const struct session_kind kind = { PROBE_NAME, "local" };
+
+	switch (probe->session.state) {
+	case SESSION_CLOSED:
+		probe->prepared = 0;
+		probe->question = QUESTIONS;
+		probe->session_opened = monotime_now();
+		(void)probe_open_session(probe, &probe->session, &kind);
+		break;
+	case SESSION_IDLE:
+		send_question(probe);
+		break;
+	case SESSION_OPENING:	/* of an earlier look: it answers this one */
+	case SESSION_BUSY:
+		break;
+	}
+}
+
+static void
+check_logins(struct probe *probe)
+{
+	door_turn(&probe->door, &probe->way, monotime_now());
+	if (!probe->way.refused)
+		clients_turn(&probe->clients, &probe->way, &probe->ask.sample,
+		    monotime_now());
+}
+
+/* True: the look is not over yet. */
+static bool
+take_answer(struct probe *probe, const PGresult *result)
+{
+	struct ask *ask = &probe->ask;
+
+	if (ask_take(ask, probe->question, result) != 0) {
+		probe->question = QUESTIONS;
+		finish_look(probe, PROBE_QUERY, "XX000: not the answer to "
+		    "this question");
+		return false;
+	}
+	ask->next.server_version =
+	    (uint32_t)session_server_version(&probe->session);
+	probe->question = ask_next(ask);
+	if (probe->question != QUESTIONS)
+		return true;
+	if (!probe->guest)
+		check_logins(probe);
+	follow_way(probe);
+	finish_look(probe, PROBE_OK, NULL);
+	return false;
+}
+
+static void
+on_session(void *arg, struct session *session, int layer,
+    const PGresult *result, const char *error)
+{
+	struct probe *probe = arg;
+
+	if (layer != PROBE_OK) {
+		probe->question = QUESTIONS;
+		/* The role or the files of this session may be gone. */
+		if (layer == PROBE_QUERY && (strncmp(error, "42", 2) == 0 ||
+		    login_classify(error, false) == LOGIN_BROKEN))
+			session_close(session);
+		if (!probe->guest && (probe->way.refused || login_classify(error,
+		    session->connected) != LOGIN_OTHER))
+			check_logins(probe);
+		finish_look(probe, (enum probe_layer)layer, error);
+		/* A late refusal, after its look was given up, is life. */
+		if (layer == PROBE_REFUSED || layer == PROBE_QUERY)
+			probe_note_answer(probe);
+		return;
+	}
+	probe_note_answer(probe);
+	if (result != NULL && probe->is_preparing)
+		probe->prepared |= 1u << probe->question;
+	else if (result != NULL && !take_answer(probe, result))
+		return;
+	if (probe->look == LOOK_UNDER_WAY)
+		go_on(probe);
+}
+
+static void
+on_timer(uv_timer_t *timer)
+{
+	struct probe *probe = timer->data;
+	enum session_state state = probe->session.state;
+	char error[ERRMSG_MAX];
+	int64_t age_ms;
+
+	if (probe->look == LOOK_TO_TELL) {
+		memcpy(error, probe->error, sizeof(error));
+		finish_look(probe, probe->layer, error);
+		return;
+	}
+	if (state == SESSION_CLOSED || state == SESSION_OPENING) {
+		finish_look(probe, PROBE_CONNECT_TIMEOUT,
+		    "08006: no answer to a connection");
+		return;
+	}
+	age_ms = monotime_diff_ms(monotime_now(), probe->session_opened);
+	/* Where queries hang, every session given up leaves a backend behind
+	 * for a while. */
+	if (age_ms >= SESSION_KEEP_MS)
+		session_close(&probe->session);
+	finish_look(probe, PROBE_QUERY_TIMEOUT, "08006: no answer to a query");
+}
+
+void
+probe_look(struct probe *probe, pid_t postmaster_pid, uint32_t timeout_ms)
+{
+	int i;
+
+	if (postmaster_pid != probe->postmaster) {
+		probe->postmaster = postmaster_pid;
+		forget(probe);
+		for (i = 0; i < PROBE_LANES && !probe->freed; i++)
+			lane_fail_all(&probe->lanes[i],
+			    "08006: the server has ended");
+		if (probe->freed)
+			return;
+		/* One under way starts over with the new postmaster. */
+		if (probe->look == LOOK_UNDER_WAY)
+			probe->look = LOOK_NONE;
+	}
+	if (probe->look != LOOK_NONE)
+		return;
+	probe->look_began = monotime_now();
+	probe->look = LOOK_UNDER_WAY;
+	if (probe->renews)
+		session_close(&probe->session);
+	probe->renews = false;
+	/* What an earlier look had begun to see is too old. */
+	if (probe->session.state == SESSION_IDLE)
+		probe->question = QUESTIONS;
+	uv_timer_start(&probe->timer, on_timer, timeout_ms, 0);
+	probe->in_call = true;
+	if (postmaster_pid == 0)
+		finish_look(probe, PROBE_SOCKET,
+		    "08001: PostgreSQL is not running");
+	else
+		go_on(probe);
+	probe->in_call = false;
+}
+
+/* --- Beginning and end ---------------------------------------------------- */
+
+struct probe *
+probe_new(uv_loop_t *loop, const struct postgres *pg, probe_member_fn *member,
+    probe_done_fn *done, void *arg)
+{
+	struct probe *probe = calloc(1, sizeof(*probe));
+	int i;
+
+	if (probe == NULL)
+		return NULL;
+	probe->loop = loop;
+	probe->pg = pg;
+	probe->ask.member = member;
+	probe->ask.arg = arg;
+	ask_forget(&probe->ask);
+	probe->question = QUESTIONS;
+	probe->done = done;
+	probe->arg = arg;
+	probe->layer = PROBE_NOT_TRIED;
+	uv_timer_init(loop, &probe->timer);
+	probe->timer.data = probe;
+	session_init(&probe->session, loop, on_session, probe);
+	door_init(&probe->door, loop, pg);
+	clients_init(&probe->clients, loop, pg);
+	for (i = 0; i < PROBE_LANES; i++)
+		lane_init(&probe->lanes[i], probe, loop, (enum probe_lane)i);
+	probe->handles = 1 + PROBE_LANES;
+	return probe;
+}
+
+void
+probe_set_upstream(struct probe *probe, probe_upstream_fn *upstream)
+{
+	probe->ask.upstream = upstream;
+}
+
+static void
+free_if_over(struct probe *probe)
+{
+	if (probe->handles == 0 && !probe->locating)
+		free(probe);
+}
+
+static void
+on_closed(uv_handle_t *handle)
+{
+	struct probe *probe = handle->data;
+
+	probe->handles--;
+	free_if_over(probe);
+}
+
+void
+probe_free(struct probe *probe)
+{
+	int i;
+
+	if (probe == NULL || probe->freed)
+		return;
+	probe->freed = true;
+	probe->look = LOOK_NONE;
+	session_close(&probe->session);
+	session_close(&probe->clients.session);
+	for (i = 0; i < PROBE_LANES; i++)
+		lane_close(&probe->lanes[i], on_closed);
+	uv_timer_stop(&probe->timer);
+	uv_close((uv_handle_t *)&probe->timer, on_closed);
+}

@@ -1,0 +1,670 @@
+/*
+ * probe_ask.c - what a look asks PostgreSQL, and what the answers say.
+ *
+ * Decides which questions a look consists of.  What changes at any moment is
+ * asked by calls of functions; views, which cost ten times as much, only when
+ * such an answer leaves something open, and now and then.
+ */
+#include "probe_ask.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/wal_end.h"
+#include "postgres/postgres_way_in.h"
+#include "postgres/probe_sql.h"
+
+#define RARE_MS		5000
+#define PAGE_HEADER	40	/* the longest one */
+
+#define FIELD_END	'\x1f'
+#define ROW_END		'\x1e'
+
+#define BIT(question)	(1u << (question))
+
+/* ---- the questions ---- */
+
+/* The role comes first, then what every server is asked. */
+enum common {
+	C_RECOVERY, C_WALSENDERS, C_SYNC_NAMES, C_LOADED, C_REPLAY_TIME,
+	C_COMMON
+};
+
+#define SQL_COMMON							\
+	"SELECT pg_is_in_recovery(),"					\
+	" (SELECT string_agg(concat(pid, E'\\x1f', state, E'\\x1f',"	\
+	"   sent_lsn, E'\\x1f', write_lsn, E'\\x1f', flush_lsn, E'\\x1f'," \
+	"   replay_lsn, E'\\x1f',"					\
+	"   (date_part('epoch', write_lag) * 1000)::bigint, E'\\x1f',"	\
+	"   (date_part('epoch', flush_lag) * 1000)::bigint, E'\\x1f',"	\
+	"   (date_part('epoch', replay_lag) * 1000)::bigint, E'\\x1f',"	\
+	"   sync_state, E'\\x1f', sync_priority), E'\\x1e')"		\
+	"  FROM pg_stat_get_wal_senders()),"				\
+	" current_setting('synchronous_standby_names'),"		\
+	" (date_part('epoch', pg_conf_load_time()) * 1000000)::bigint,"	\
+	" (date_part('epoch', pg_last_xact_replay_timestamp())"		\
+	"  * 1000000)::bigint,"
+
+enum standby {
+	S_REPLAY = C_COMMON, S_RECEIVE, S_PAUSED, S_CHECKPOINT_TLI,
+	S_RECOVERY_TLI, S_STATUS, S_TLI, S_HOST, S_PORT, S_SLOT, S_RESTORES,
+	S_COUNT
+};
+
+/*
+ * The timeline of a standby is the greatest of what it has replayed, what it
+ * receives and, when it receives nothing, what its WAL files are called.  While
+ * timelines change, no LSN may be read after the timeline that it is said to be
+ * of: what was replayed is read first, and what was received together with its
+ * timeline.  Whoever streams has replayed no later one than it receives.
+ */
+#define SQL_STANDBY							\
+	" one.replay, coalesce(r.flushed_lsn, pg_last_wal_receive_lsn())," \
+	" CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() END," \
+	" CASE WHEN r.status IS DISTINCT FROM 'streaming'"		\
+	"  AND pg_is_in_recovery()"					\
+	"  THEN (pg_control_checkpoint()).timeline_id END,"		\
+	" CASE WHEN r.status IS DISTINCT FROM 'streaming'"		\
+	"  AND pg_is_in_recovery()"					\
+	"  THEN (pg_control_recovery()).min_recovery_end_timeline END,"	\
+	" r.status, r.received_tli, r.sender_host, r.sender_port,"	\
+	" r.slot_name, current_setting('restore_command') <> ''"	\
+	" FROM (SELECT pg_last_wal_replay_lsn() AS replay) one"		\
+	" LEFT JOIN pg_stat_get_wal_receiver() r ON true"
+
+enum primary { P_TIMELINE = C_COMMON, P_INSERT, P_FLUSH, P_COUNT };
+
+/*
+ * That of a primary comes from the name of its WAL file, never from pg_control,
+ * which follows at the next checkpoint.
+ */
+#define SQL_PRIMARY							\
+	" substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8),"	\
+	" pg_current_wal_insert_lsn(), pg_current_wal_flush_lsn()"
+
+#define SQL_NAMES							\
+	"SELECT string_agg(concat(pid, E'\\x1f', application_name),"	\
+	"  E'\\x1e') FROM pg_stat_replication"
+
+/* Whoever holds the lock writes or syncs; the others wait for the lock. */
+#define SQL_WAITS							\
+	"SELECT EXISTS (SELECT FROM pg_stat_activity"			\
+	"  WHERE lower(wait_event) IN ('walsync', 'walwrite',"		\
+	"   'walwritelock', 'walinitsync', 'walinitwrite'))"
+
+#define SQL_REPLAY							\
+	"SELECT (SELECT wait_event FROM pg_stat_activity"		\
+	"  WHERE backend_type = 'startup')"
+
+/* Names of one length: the greatest has the greatest timeline. */
+#define SQL_FILES							\
+	"SELECT max(name) FROM pg_ls_waldir()"				\
+	"  WHERE name ~ '^[0-9A-F]{24}$'"
+
+/* To drop or copy a database takes that others leave it within 5 s. */
+#define SQL_WANTED							\
+	"SELECT EXISTS (SELECT FROM pg_locks l, pg_database d"		\
+	"  WHERE l.locktype = 'object' AND l.classid = 'pg_database'::regclass" \
+	"   AND l.objid = d.oid AND d.datname = current_database()"	\
+	"   AND l.pid <> pg_backend_pid() AND l.mode <> 'RowExclusiveLock')"
+
+/*
+ * DROP removes the files before it commits, which a delayed standby replays much
+ * later; xmax shows that the row is being deleted.  A connection limit of -2
+ * marks a DROP DATABASE that was interrupted.  Some people keep tablespaces for
+ * temporary files on disks that a reboot empties.
+ */
+#define SQL_CATALOG							\
+	"(SELECT string_agg(concat(spc, '/', db), ' ') FROM ("		\
+	"  SELECT dattablespace AS spc, oid AS db FROM pg_database"	\
+	"   WHERE datallowconn AND datconnlimit <> -2 AND xmax = '0'"	\
+	"  UNION ALL SELECT oid, 0 FROM pg_tablespace"			\
+	"   WHERE oid >= 16384 AND xmax = '0' AND spcname <> ALL ("	\
+	"    string_to_array(translate(current_setting('temp_tablespaces')," \
+	"     ' \"', ''), ','))"					\
+	"  ORDER BY 2, 1) entries)"
+
+enum rare {
+	R_CATALOG, R_LOST_SLOTS, R_LOGICAL, R_DATABASES, R_IDENT, R_ROLE, R_COUNT
+};
+
+#define SQL_RARE							\
+	"SELECT " SQL_CATALOG ","					\
+	" CASE WHEN NOT pg_is_in_recovery() THEN"			\
+	"  (SELECT string_agg(substr(slot_name, 11), ' ')"		\
+	"   FROM pg_replication_slots"					\
+	"   WHERE wal_status = 'lost' AND slot_name LIKE 'failoverd\\_%') END," \
+	/* From 17 on those with failover = true are copied to the standbys, */ \
+	/* where they are temporary until they have all that they need. */ \
+	" (SELECT string_agg(slot_name, ', ' ORDER BY slot_name)"	\
+	"   FROM pg_replication_slots s WHERE slot_type = 'logical'"	\
+	"    AND CASE WHEN pg_is_in_recovery() THEN to_jsonb(s) ->> 'synced'" \
+	"      = 'true' AND (temporary"					\
+	"       OR to_jsonb(s) ->> 'invalidation_reason' IS NOT NULL)"	\
+	"     ELSE NOT temporary"					\
+	"      AND NOT " PROBE_SQL_SLOT_IS_COPIED " END),"		\
+	" (SELECT string_agg(datname, E'\\x1e') FROM (SELECT datname"	\
+	"   FROM pg_database WHERE datallowconn AND NOT datistemplate"	\
+	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"		\
+	" (SELECT current_setting('ident_file') FROM pg_roles"		\
+	"   WHERE rolname = '" AGENT_ROLE "' AND rolsuper AND rolcanlogin)," \
+	/* What pg_rewind and failover-copy need, in this database. */	\
+	" CASE WHEN NOT pg_is_in_recovery() THEN EXISTS (SELECT"	\
+	"  FROM pg_roles r WHERE rolname = '" REPLICATION_ROLE "'"	\
+	"   AND rolcanlogin AND rolreplication"				\
+	"   AND has_database_privilege(r.oid, current_database(), 'CONNECT')" \
+	"   AND has_function_privilege(r.oid,"				\
+	"    'pg_read_binary_file(text,bigint,bigint,boolean)', 'EXECUTE')" \
+	"   AND has_function_privilege(r.oid,"				\
+	"    'pg_ls_dir(text,boolean,boolean)', 'EXECUTE')"		\
+	"   AND has_function_privilege(r.oid,"				\
+	"    'pg_stat_file(text,boolean)', 'EXECUTE')) END"
+
+enum setting { T_SYSTEM, T_STARTED, T_ALTERED, T_PENDING, T_COUNT };
+
+#define SQL_SETTINGS							\
+	"SELECT (pg_control_system()).system_identifier,"		\
+	" (extract(epoch FROM pg_postmaster_start_time())"		\
+	"  * 1000000)::bigint,"						\
+	/* Eight fit into PROBE_ALTERED_MAX; the rest is for the next look. */ \
+	" (SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_settings" \
+	"  WHERE sourcefile ~ '/postgresql[.]auto[.]conf$'"		\
+	"  AND name IN ('primary_conninfo', 'primary_slot_name',"	\
+	"   'restore_command', 'archive_command', 'archive_library',"	\
+	"   'synchronous_standby_names', 'restart_after_crash',"	\
+	"   'recovery_target_timeline', 'wal_receiver_status_interval',"	\
+	"   'wal_retrieve_retry_interval', 'recovery_min_apply_delay',"	\
+	"   'promote_trigger_file', 'idle_replication_slot_timeout',"	\
+	"   'sync_replication_slots', 'synchronized_standby_slots')"	\
+	"  LIMIT 8) altered),"						\
+	" (SELECT string_agg(concat(s.name, ' ', s.setting, ' -> ',"	\
+	"   coalesce(f.setting, s.boot_val)), ', '"			\
+	"   ORDER BY s.name NOT IN ('max_connections',"			\
+	"    'max_worker_processes', 'max_wal_senders',"		\
+	"    'max_prepared_transactions', 'max_locks_per_transaction')," \
+	"   s.name)"							\
+	"  FROM pg_settings s LEFT JOIN LATERAL (SELECT setting"	\
+	"   FROM pg_file_settings WHERE pg_file_settings.name = s.name"	\
+	"   ORDER BY seqno DESC LIMIT 1) f ON true"			\
+	"  WHERE s.pending_restart"					\
+	/* A restart changes neither what we give ourselves nor what is so */ \
+	/* already. */							\
+	"   AND s.source <> 'command line' AND (f.setting IS NOT NULL"	\
+	"    OR s.boot_val IS DISTINCT FROM s.setting))"
+
+const struct ask_text ask_texts[QUESTIONS] = {
+	[ASK_STANDBY] = { "failoverd_standby", SQL_COMMON SQL_STANDBY,
+	    S_COUNT },
+	[ASK_PRIMARY] = { "failoverd_primary", SQL_COMMON SQL_PRIMARY,
+	    P_COUNT },
+	[ASK_NAMES] = { "failoverd_names", SQL_NAMES, 1 },
+	[ASK_WAITS] = { "failoverd_waits", SQL_WAITS, 1 },
+	[ASK_REPLAY] = { "failoverd_replay", SQL_REPLAY, 1 },
+	[ASK_FILES] = { "failoverd_files", SQL_FILES, 1 },
+	[ASK_WANTED] = { "failoverd_wanted", SQL_WANTED, 1 },
+	[ASK_RARE] = { "failoverd_rare", SQL_RARE, R_COUNT },
+	[ASK_SETTINGS] = { "failoverd_settings", SQL_SETTINGS, T_COUNT },
+};
+
+/* ---- the answers ---- */
+
+static const char *
+column_text(const PGresult *result, int column)
+{
+	return PQgetisnull(result, 0, column) ? "" :
+	    PQgetvalue(result, 0, column);
+}
+
+static bool
+column_bool(const PGresult *result, int column)
+{
+	return column_text(result, column)[0] == 't';
+}
+
+static lsn_t
+column_lsn(const PGresult *result, int column)
+{
+	lsn_t lsn;
+
+	if (lsn_parse(column_text(result, column), &lsn) != 0)
+		lsn.value = 0;
+	return lsn;
+}
+
+static uint32_t
+column_u32(const PGresult *result, int column, int base)
+{
+	return (uint32_t)strtoul(column_text(result, column), NULL, base);
+}
+
+/* Copies the text up to the next separator; *at is moved behind it. */
+static void
+next_field(const char **at, char *field, size_t size)
+{
+	size_t len = 0;
+
+	for (; **at != '\0' && **at != FIELD_END && **at != ROW_END; (*at)++)
+		if (len + 1 < size)
+			field[len++] = **at;
+	field[len] = '\0';
+	if (**at == FIELD_END)
+		(*at)++;
+}
+
+static enum sync_state
+parse_sync(const char *text)
+{
+	if (strcmp(text, "sync") == 0)
+		return SYNC_SYNC;
+	if (strcmp(text, "quorum") == 0)
+		return SYNC_QUORUM;
+	if (strcmp(text, "potential") == 0)
+		return SYNC_POTENTIAL;
+	return strcmp(text, "async") == 0 ? SYNC_ASYNC : SYNC_NONE;
+}
+
+static const struct ask_name *
+find_name(const struct ask *ask, uint32_t pid)
+{
+	uint32_t i;
+
+	for (i = 0; i < ask->name_count; i++)
+		if (ask->names[i].pid == pid)
+			return &ask->names[i];
+	return NULL;
+}
+
+/* A node may become a member after its walsender was there. */
+static void
+name_walsender(struct ask *ask, uint32_t pid, struct walsender *walsender)
+{
+	const struct ask_name *name = find_name(ask, pid);
+
+	ask->strangers += name == NULL;
+	if (name != NULL && name->node[0] != '\0' && ask->member != NULL) {
+		walsender->member_id = ask->member(ask->arg, name->node);
+		walsender->incarnation = name->incarnation;
+	}
+}
+
+static void
+parse_walsender(struct ask *ask, const char **at,
+    struct walsender *walsender)
+{
+	char field[128];
+	lsn_t *const lsns[] = { &walsender->sent, &walsender->write,
+	    &walsender->flush, &walsender->replay };
+	uint32_t *const lags[] = { &walsender->write_lag_ms,
+	    &walsender->flush_lag_ms, &walsender->replay_lag_ms };
+	unsigned long priority;
+	size_t i;
+
+	memset(walsender, 0, sizeof(*walsender));
+	next_field(at, field, sizeof(field));
+	name_walsender(ask, (uint32_t)strtoul(field, NULL, 10), walsender);
+	next_field(at, field, sizeof(field));
+	walsender->streaming = strcmp(field, "streaming") == 0;
+	for (i = 0; i < sizeof(lsns) / sizeof(lsns[0]); i++) {
+		next_field(at, field, sizeof(field));
+		if (lsn_parse(field, lsns[i]) != 0)
+			lsns[i]->value = 0;
+	}
+	for (i = 0; i < sizeof(lags) / sizeof(lags[0]); i++) {
+		next_field(at, field, sizeof(field));
+		*lags[i] = (uint32_t)strtoul(field, NULL, 10);
+	}
+	next_field(at, field, sizeof(field));
+	walsender->sync = (uint8_t)parse_sync(field);
+	next_field(at, field, sizeof(field));
+	priority = strtoul(field, NULL, 10);
+	walsender->sync_priority = priority > 255 ? 255 : (uint8_t)priority;
+}
+
+/*
+ * When there are more than we report, members come before others.  Whose they
+ * are is asked whenever one has come or gone: the next may have its pid.
+ */
+static void
+parse_walsenders(struct ask *ask, const char *at)
+{
+	struct sample *sample = &ask->next;
+	struct walsender walsender;
+	uint32_t i, count = 0;
+
+	sample->walsender_count = 0;
+	ask->strangers = 0;
+	for (; *at != '\0'; count++) {
+		parse_walsender(ask, &at, &walsender);
+		while (*at != '\0' && *at != ROW_END)
+			at++;
+		if (*at == ROW_END)
+			at++;
+		i = sample->walsender_count;
+		if (i == WALSENDERS_MAX && walsender.member_id != 0)
+			for (i = 0; i < WALSENDERS_MAX &&
+			    sample->walsenders[i].member_id != 0; i++)
+				;
+		if (i == WALSENDERS_MAX)
+			continue;
+		sample->walsenders[i] = walsender;
+		if (i == sample->walsender_count)
+			sample->walsender_count++;
+	}
+	if ((ask->strangers > 0 || count != ask->name_count) &&
+	    !ask->has_names)
+		ask->due |= BIT(ASK_NAMES);
+}
+
+static void
+take_names(struct ask *ask, const char *at)
+{
+	struct ask_name *name = ask->names;
+	char field[128];
+
+	memset(ask->names, 0, sizeof(ask->names));
+	while (*at != '\0' && name < ask->names + WALSENDERS_MAX) {
+		next_field(&at, field, sizeof(field));
+		name->pid = (uint32_t)strtoul(field, NULL, 10);
+		next_field(&at, field, sizeof(field));
+		if (postgres_parse_application_name(field, name->node,
+		    sizeof(name->node), &name->incarnation) != 0)
+			name->node[0] = '\0';
+		name++;
+		if (*at == ROW_END)
+			at++;
+	}
+	ask->name_count = (uint32_t)(name - ask->names);
+	ask->has_names = true;
+	/* Once more, now that they are known. */
+	ask->due |= BIT(ask->next.role == PG_ROLE_PRIMARY ? ASK_PRIMARY :
+	    ASK_STANDBY);
+}
+
+/* What stands for the "-" of a node's name in that of its slot. */
+static void
+parse_lost_slots(struct ask *ask, const char *at)
+{
+	struct sample *sample = &ask->next;
+	char name[NAME_MAX_LEN + 1];
+	size_t len, i;
+	uint32_t id;
+
+	sample->lost_slot_count = 0;
+	for (; *at != '\0' && sample->lost_slot_count < LOST_SLOTS_MAX;
+	    at += strspn(at, " ")) {
+		len = strcspn(at, " ");
+		snprintf(name, sizeof(name), "%.*s", (int)len, at);
+		for (i = 0; name[i] != '\0'; i++)
+			if (name[i] == '_')
+				name[i] = '-';
+		id = ask->member(ask->arg, name);
+		if (id != 0)
+			sample->lost_slots[sample->lost_slot_count++] = id;
+		at += len;
+	}
+}
+
+
+static void
+take_common(struct ask *ask, const PGresult *result)
+{
+	struct sample *sample = &ask->next;
+
+	sample->known = true;
+	sample->role = column_bool(result, C_RECOVERY) ? PG_ROLE_STANDBY :
+	    PG_ROLE_PRIMARY;
+	parse_walsenders(ask, column_text(result, C_WALSENDERS));
+	snprintf(sample->sync_names, sizeof(sample->sync_names), "%s",
+	    column_text(result, C_SYNC_NAMES));
+	sample->loaded_us = strtoll(column_text(result, C_LOADED), NULL, 10);
+	sample->replay_time_us = strtoll(column_text(result, C_REPLAY_TIME),
+	    NULL, 10);
+	if (sample->loaded_us != ask->sample.loaded_us)
+		ask->due |= BIT(ASK_SETTINGS);
+}
+
+static void
+put_greatest(uint32_t *timeline, uint32_t another)
+{
+	if (another > *timeline)
+		*timeline = another;
+}
+
+static void
+take_standby(struct ask *ask, const PGresult *result)
+{
+	const char *status = column_text(result, S_STATUS);
+	struct sample *sample = &ask->next;
+
+	take_common(ask, result);
+	if (sample->role == PG_ROLE_PRIMARY) {
+		ask->due = (ask->due & ~BIT(ASK_NAMES)) | BIT(ASK_PRIMARY);
+		return;
+	}
+	sample->receive_lsn = column_lsn(result, S_RECEIVE);
+	sample->replay_lsn = column_lsn(result, S_REPLAY);
+	sample->replay_paused = column_bool(result, S_PAUSED);
+	/* Remembered: the receiver's is gone once it is ended by a seal. */
+	put_greatest(&ask->timeline, column_u32(result, S_TLI, 10));
+	put_greatest(&ask->timeline, column_u32(result, S_CHECKPOINT_TLI, 10));
+	put_greatest(&ask->timeline, column_u32(result, S_RECOVERY_TLI, 10));
+	sample->timeline = ask->timeline;
+	sample->receiver_streaming = strcmp(status, "streaming") == 0;
+	sample->in_archive_recovery = status[0] == '\0' &&
+	    column_bool(result, S_RESTORES);
+	snprintf(sample->receiver_host, sizeof(sample->receiver_host), "%s",
+	    column_text(result, S_HOST));
+	snprintf(sample->receiver_port, sizeof(sample->receiver_port), "%s",
+	    column_text(result, S_PORT));
+	snprintf(sample->receiver_slot, sizeof(sample->receiver_slot), "%s",
+	    column_text(result, S_SLOT));
+	sample->upstream_id = status[0] != '\0' && ask->upstream != NULL ?
+	    ask->upstream(ask->arg, sample->receiver_host,
+	    sample->receiver_port) : 0;
+	if (status[0] == '\0')
+		ask->due |= BIT(ASK_FILES);
+	if (ask->parked < 2)
+		ask->due |= BIT(ASK_REPLAY);
+}
+
+/* The next byte to be written lies behind the header of its page. */
+static bool
+is_written(lsn_t insert, lsn_t flush)
+{
+	return insert.value <= flush.value + (flush.value % 4096 == 0 ?
+	    PAGE_HEADER : 0);
+}
+
+static void
+take_primary(struct ask *ask, const PGresult *result)
+{
+	struct sample *sample = &ask->next;
+
+	take_common(ask, result);
+	/* The last sample before a quick promotion may still show a receiver. */
+	sample->receiver_streaming = false;
+	sample->in_archive_recovery = false;
+	sample->replay_paused = false;
+	sample->upstream_id = 0;
+	sample->timeline = column_u32(result, P_TIMELINE, 16);
+	sample->insert_lsn = column_lsn(result, P_INSERT);
+	sample->flush_lsn = column_lsn(result, P_FLUSH);
+	/* Of what is being written at this moment nobody has to be asked. */
+	sample->wal_waits = !is_written(sample->insert_lsn, sample->flush_lsn);
+	if (sample->wal_waits &&
+	    sample->flush_lsn.value == ask->sample.flush_lsn.value)
+		ask->due |= BIT(ASK_WAITS);
+}
+
+static void
+take_replay(struct ask *ask, const char *event)
+{
+	if (strcmp(event, "RecoveryWalStream") == 0 ||
+	    strcmp(event, "RecoveryRetrieveRetryInterval") == 0)
+		ask->parked++;
+	else
+		ask->parked = 0;
+}
+
+static void
+take_files(struct ask *ask, const char *name)
+{
+	const struct walend_timelines timelines = {
+		.received = ask->timeline,
+		.files = walend_timeline_of_file(name)
+	};
+
+	ask->next.timeline = walend_timeline(&timelines);
+}
+
+static void
+take_rare(struct ask *ask, const PGresult *result)
+{
+	struct sample *sample = &ask->next;
+
+	parse_lost_slots(ask, column_text(result, R_LOST_SLOTS));
+	snprintf(sample->logical, sizeof(sample->logical), "%s",
+	    column_text(result, R_LOGICAL));
+	sample->roles_lack = sample->role == PG_ROLE_PRIMARY &&
+	    (PQgetisnull(result, 0, R_IDENT) || !column_bool(result, R_ROLE));
+	ask->rare_asked = sample->sent;
+	data_catalog_parse(&ask->catalog, column_text(result, R_CATALOG),
+	    sample->sent);
+	ask->has_databases = true;
+	snprintf(ask->databases, sizeof(ask->databases), "%s",
+	    column_text(result, R_DATABASES));
+	snprintf(ask->ident_file, sizeof(ask->ident_file), "%s",
+	    column_text(result, R_IDENT));
+}
+
+static void
+take_settings(struct ask *ask, const PGresult *result)
+{
+	struct sample *sample = &ask->next;
+
+	sample->system_identifier = strtoull(column_text(result, T_SYSTEM),
+	    NULL, 10);
+	sample->postmaster_start_us = strtoll(column_text(result, T_STARTED),
+	    NULL, 10);
+	snprintf(sample->altered, sizeof(sample->altered), "%s",
+	    column_text(result, T_ALTERED));
+	snprintf(sample->pending, sizeof(sample->pending), "%s",
+	    column_text(result, T_PENDING));
+	sample->pending_restart = sample->pending[0] != '\0';
+	ask->is_unsettled = sample->pending_restart ||
+	    sample->altered[0] != '\0';
+}
+
+int
+ask_take(struct ask *ask, enum question question, const PGresult *result)
+{
+	if (PQntuples(result) != 1 ||
+	    PQnfields(result) != ask_texts[question].columns)
+		return -1;
+	ask->due &= ~BIT(question);
+	switch (question) {
+	case ASK_STANDBY:
+		take_standby(ask, result);
+		break;
+	case ASK_PRIMARY:
+		take_primary(ask, result);
+		break;
+	case ASK_NAMES:
+		take_names(ask, column_text(result, 0));
+		break;
+	case ASK_WAITS:
+		ask->next.wal_waits = column_bool(result, 0);
+		break;
+	case ASK_REPLAY:
+		take_replay(ask, column_text(result, 0));
+		break;
+	case ASK_FILES:
+		take_files(ask, column_text(result, 0));
+		break;
+	case ASK_WANTED:
+		ask->is_wanted = column_bool(result, 0);
+		break;
+	case ASK_RARE:
+		take_rare(ask, result);
+		break;
+	case ASK_SETTINGS:
+		take_settings(ask, result);
+		break;
+	case QUESTIONS:
+		break;
+	}
+	return 0;
+}
+
+/* ---- a look ---- */
+
+void
+ask_forget(struct ask *ask)
+{
+	const struct ask nothing = { .member = ask->member,
+	    .upstream = ask->upstream, .arg = ask->arg,
+	    .rare_asked = monotime_never() };
+
+	*ask = nothing;
+}
+
+void
+ask_begin(struct ask *ask, bool is_home, monotime_t now)
+{
+	bool rare = monotime_is_never(ask->rare_asked) ||
+	    monotime_diff_ms(now, ask->rare_asked) >= RARE_MS;
+
+	ask->next = ask->sample;
+	ask->next.sent = now;
+	ask->has_names = ask->has_databases = ask->is_wanted = false;
+	ask->due = BIT(ask->sample.role == PG_ROLE_PRIMARY ? ASK_PRIMARY :
+	    ASK_STANDBY);
+	if (!is_home)
+		ask->due |= BIT(ASK_WANTED);
+	if (!rare)
+		return;
+	ask->due |= BIT(ASK_RARE);
+	if (ask->is_unsettled)
+		ask->due |= BIT(ASK_SETTINGS);
+}
+
+/* Does everybody have all there is, and say what he said before? */
+static bool
+is_at_rest(const struct sample *before, const struct sample *sample)
+{
+	bool primary = sample->role == PG_ROLE_PRIMARY;
+	lsn_t end = primary ? sample->flush_lsn : sample->replay_lsn;
+	uint32_t i;
+
+	if (before->role != sample->role || sample->wal_waits ||
+	    before->insert_lsn.value != sample->insert_lsn.value ||
+	    before->flush_lsn.value != sample->flush_lsn.value ||
+	    before->receive_lsn.value != sample->receive_lsn.value ||
+	    before->replay_lsn.value != sample->replay_lsn.value ||
+	    before->loaded_us != sample->loaded_us ||
+	    before->walsender_count != sample->walsender_count ||
+	    (!primary && (!sample->receiver_streaming ||
+	    sample->receive_lsn.value != sample->replay_lsn.value)))
+		return false;
+	for (i = 0; i < sample->walsender_count; i++)
+		if (!sample->walsenders[i].streaming ||
+		    sample->walsenders[i].sync !=
+		    before->walsenders[i].sync ||
+		    sample->walsenders[i].replay.value != end.value)
+			return false;
+	return true;
+}
+
+enum question
+ask_next(struct ask *ask)
+{
+	enum question question;
+
+	for (question = 0; question < QUESTIONS; question++)
+		if ((ask->due & BIT(question)) != 0)
+			return question;
+	ask->at_rest = is_at_rest(&ask->sample, &ask->next);
+	ask->sample = ask->next;
+	return QUESTIONS;
+}

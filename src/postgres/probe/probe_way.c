@@ -1,0 +1,185 @@
+/*
+ * probe_way.c - which way a session gets into the local PostgreSQL.
+ *
+ * Decides what an error of an opening says about the way: the socket, the user
+ * or the database.  Must never stay in a database that somebody wants to drop
+ * or copy, template1 above all, as long as there is another.
+ */
+#include "probe_way.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "postgres/postgres_way_in.h"
+
+#define HOME		"postgres"
+#define LAST_RESORT	"template1"
+
+void
+way_found(struct way *way, const char *run_dir, const char *socket_dir,
+    const char *port)
+{
+	memset(way, 0, sizeof(*way));
+	snprintf(way->sockets[0], sizeof(way->sockets[0]), "%.*s/%s",
+	    CONF_PATH_MAX - 8, run_dir, WAY_IN_DIRECTORY);
+	snprintf(way->sockets[1], sizeof(way->sockets[1]), "%s", socket_dir);
+	snprintf(way->port, sizeof(way->port), "%s", port);
+}
+
+void
+way_as_guest(struct way *way)
+{
+	way->at[WAY_SOCKET] = way->at[WAY_USER] = 1;
+}
+
+const char *
+way_socket(const struct way *way)
+{
+	return way->sockets[way->at[WAY_SOCKET]];
+}
+
+const char *
+way_database(const struct way *way)
+{
+	unsigned at = way->at[WAY_DATABASE];
+
+	if (at == 0)
+		return HOME;
+	return at <= way->name_count ? way->names[at - 1] : LAST_RESORT;
+}
+
+bool
+way_is_own(const struct way *way)
+{
+	return way->at[WAY_USER] == 0;
+}
+
+bool
+way_is_home(const struct way *way)
+{
+	return way->at[WAY_DATABASE] == 0;
+}
+
+static unsigned
+count_of(const struct way *way, enum way_part part)
+{
+	return part == WAY_DATABASE ? way->name_count + 2 : 2;
+}
+
+/* Which part of the way is wrong; WAY_PARTS: none, the server is. */
+static enum way_part
+part_of(const struct way *way, const char *state)
+{
+	if (state == NULL)
+		return WAY_SOCKET;
+	/* No such role, or one that pg_hba.conf refuses. */
+	if (strncmp(state, "28", 2) == 0)
+		return WAY_USER;
+	/* No such database, one that lets nobody in, or not this role. */
+	if (strncmp(state, "3D000", 5) == 0 ||
+	    strncmp(state, "55000", 5) == 0 ||
+	    strncmp(state, "42501", 5) == 0)
+		return WAY_DATABASE;
+	/* Its locale or a library is missing on this host. */
+	if (!way->client && (strncmp(state, "XX", 2) == 0 ||
+	    strncmp(state, "58", 2) == 0))
+		return WAY_DATABASE;
+	return WAY_PARTS;
+}
+
+bool
+way_next(struct way *way, const char *state, uint8_t tried[WAY_PARTS])
+{
+	enum way_part part = part_of(way, state);
+	unsigned count;
+
+	if (part == WAY_PARTS)
+		return false;
+	count = count_of(way, part);
+	way->at[part] = (uint8_t)((way->at[part] + 1u) % count);
+	if (++tried[part] < count)
+		return true;
+	if (part != WAY_USER)
+		return false;
+	way->refused = true;
+	/* Our own socket may have been opened since it was last tried. */
+	if (!way->client)
+		way->at[WAY_SOCKET] = 0;
+	return false;
+}
+
+void
+way_worked(struct way *way)
+{
+	way->refused = false;
+}
+
+bool
+way_learn(struct way *way, const char *names)
+{
+	char now[WAY_NAME_MAX];
+	bool has_home = false;
+	const char *end;
+	unsigned i;
+
+	snprintf(now, sizeof(now), "%s", way_database(way));
+	way->name_count = 0;
+	for (; *names != '\0' && way->name_count < WAY_NAMES_MAX;
+	    names = *end != '\0' ? end + 1 : end) {
+		end = strchrnul(names, WAY_NAME_END);
+		if ((size_t)(end - names) == strlen(HOME) &&
+		    strncmp(names, HOME, strlen(HOME)) == 0)
+			has_home = true;
+		else
+			snprintf(way->names[way->name_count++], WAY_NAME_MAX,
+			    "%.*s", (int)(end - names), names);
+	}
+	way->at[WAY_DATABASE] = 0;
+	for (i = 0; !has_home && i < way->name_count; i++)
+		if (strcmp(way->names[i], now) == 0)
+			way->at[WAY_DATABASE] = (uint8_t)(i + 1);
+	/* The first of the others, or template1. */
+	if (!has_home && way->at[WAY_DATABASE] == 0)
+		way->at[WAY_DATABASE] = 1;
+	return strcmp(way_database(way), now) != 0;
+}
+
+void
+way_leave(struct way *way)
+{
+	way->at[WAY_DATABASE] = (uint8_t)((way->at[WAY_DATABASE] + 1u) %
+	    count_of(way, WAY_DATABASE));
+}
+
+void
+way_try_own(struct way *way)
+{
+	way->at[WAY_USER] = 0;
+}
+
+/* --- As a client ---------------------------------------------------------- */
+
+void
+way_as_client(struct way *client, const struct way *way)
+{
+	*client = *way;
+	client->client = true;
+	(void)way_choose_database(client, 0);
+}
+
+bool
+way_is_own_socket(const struct way *client)
+{
+	return client->at[WAY_SOCKET] == 0 &&
+	    strcmp(client->sockets[0], client->sockets[1]) != 0;
+}
+
+bool
+way_choose_database(struct way *client, unsigned number)
+{
+	if (number > client->name_count)
+		return false;
+	client->at[WAY_SOCKET] = 1;
+	client->at[WAY_DATABASE] = (uint8_t)number;
+	return true;
+}

@@ -1,0 +1,215 @@
+/*
+ * curves_measure.c - lag, and the time without a commit, at this moment.
+ *
+ * Must never take an idle database, or a silent agent whose PostgreSQL may still
+ * commit, for an outage.
+ */
+#include "curves_measure.h"
+
+#include "core/lag.h"
+#include "core/liveness.h"
+#include "core/primary_health.h"
+
+#define WAL_PAGE	8192
+#define RECORD_BYTES	32768	/* few are longer */
+
+static void
+raise_to(int64_t *value, int64_t another)
+{
+	if (another > *value)
+		*value = another;
+}
+
+/*
+ * Of an open transaction a primary flushes whole pages.  The record that the last
+ * of them cuts cannot be replayed, however long that transaction idles.
+ */
+static bool
+awaits_rest_of_record(const struct state *state, const struct view *view,
+    const struct lag *lag)
+{
+	const struct hearing *primary = view_of(view,
+	    state_reign(state)->primary_id);
+
+	return lag->flush.bytes == 0 && lag->replay.bytes <= RECORD_BYTES &&
+	    primary->report.flush_lsn.value % WAL_PAGE == 0;
+}
+
+/* A silent standby has no lag, but it keeps what it has acknowledged. */
+static void
+measure_lag(const struct state *state, const struct view *view, monotime_t now,
+    int64_t values[CURVE_COUNT])
+{
+	int64_t *alone = &values[CURVE_UNACKNOWLEDGED_BYTES];
+	const struct lag_part *part;
+	const struct member *member;
+	struct lag lag;
+	uint32_t i;
+
+	for (i = 0; i < state->member_count; i++) {
+		member = &state->members[i];
+		lag_of(state, view, member->id, &lag);
+		if (!lag.known)
+			continue;
+		if (*alone == CURVE_UNKNOWN || (int64_t)lag.flush.bytes < *alone)
+			*alone = (int64_t)lag.flush.bytes;
+		if (liveness_of(state, view, member->id, now) > LIVENESS_LATE)
+			continue;
+		part = member->apply_delay_ms != 0 || awaits_rest_of_record(state,
+		    view, &lag) ? &lag.flush : &lag.replay;
+		raise_to(&values[CURVE_LAG_BYTES], (int64_t)part->bytes);
+		if (part->ms != MS_UNKNOWN)
+			raise_to(&values[CURVE_LAG_MS], part->ms);
+	}
+}
+
+/*
+ * After a pause in the writes PostgreSQL counts that pause as lag.  No standby lags
+ * for longer than one has been seen behind.
+ */
+static void
+limit_lag(struct curve_meter *meter, monotime_t now, int64_t values[CURVE_COUNT])
+{
+	int64_t seen_ms;
+
+	if (values[CURVE_LAG_BYTES] <= 0) {
+		meter->was_level = values[CURVE_LAG_BYTES] == 0;
+		meter->behind_since = monotime_never();
+		return;
+	}
+	if (monotime_is_never(meter->behind_since))
+		meter->behind_since = now;
+	seen_ms = monotime_diff_ms(now, meter->behind_since);
+	if (meter->was_level && values[CURVE_LAG_MS] > seen_ms)
+		values[CURVE_LAG_MS] = seen_ms;
+}
+
+/* Do as many standbys as a commit needs have the WAL up to there? */
+static bool
+is_acknowledged(const struct state *state, const struct report *primary,
+    lsn_t lsn)
+{
+	const struct walsender *sender;
+	uint32_t i, count = 0;
+
+	for (i = 0; i < primary->walsender_count; i++) {
+		sender = &primary->walsenders[i];
+		count += (sender->sync == SYNC_SYNC || sender->sync ==
+		    SYNC_QUORUM) && sender->flush.value >= lsn.value;
+	}
+	return count >= state->sync.k;
+}
+
+/* From the first sample in which WAL waited to the last in which it still does. */
+static int64_t
+wait_for_standbys(struct commit_stall *stall, const struct state *state,
+    const struct hearing *primary)
+{
+	const struct report *report = &primary->report;
+	monotime_t sampled = monotime_add_ms(primary->at,
+	    -(int64_t)report->sample_age_ms);
+	int64_t ms;
+
+	if (report->sample_age_ms == UINT32_MAX)
+		return CURVE_UNKNOWN;
+	if (lsn_is_known(stall->awaited) &&
+	    !is_acknowledged(state, report, stall->awaited)) {
+		ms = monotime_diff_ms(sampled, stall->since);
+		return ms > 0 ? ms : 0;
+	}
+	*stall = is_acknowledged(state, report, report->flush_lsn) ?
+	    (struct commit_stall){ 0 } :
+	    (struct commit_stall){ sampled, report->flush_lsn };
+	return 0;
+}
+
+static int64_t
+wait_for_primary(struct commit_stall *stall, monotime_t now)
+{
+	if (monotime_is_never(stall->since))
+		stall->since = now;
+	stall->awaited = (lsn_t){ 0 };
+	return monotime_diff_ms(now, stall->since);
+}
+
+/* Its PostgreSQL commits for as long as a majority may have renewed its lease. */
+static int64_t
+wait_for_unheard(struct commit_stall *stall, const struct state *state,
+    const struct view *view, monotime_t now)
+{
+	const struct hearing *primary = view_of(view,
+	    state_reign(state)->primary_id);
+	struct primary_evidence evidence;
+
+	liveness_primary(state, view, now, &evidence);
+	if (evidence.majority_silent && monotime_diff_ms(now, primary != NULL ?
+	    primary->at : view->since) > state->settings.lease_ms)
+		return wait_for_primary(stall, now);
+	return CURVE_UNKNOWN;
+}
+
+void
+curves_measure(struct curve_meter *meter, const struct state *state,
+    const struct view *view, monotime_t now, int64_t values[CURVE_COUNT])
+{
+	struct commit_stall *stall = &meter->stall;
+	int64_t *stalled = &values[CURVE_NO_COMMIT_MS];
+	enum primary_health health = primary_health(state, view, now);
+	unsigned i;
+
+	for (i = 0; i < CURVE_COUNT; i++)
+		values[i] = CURVE_UNKNOWN;
+	if (state_reign(state) == NULL)
+		return;
+	/* An observed primary holds no lease of ours. */
+	if (state->watch.on && state_open_outage(state) != NULL)
+		health = PRIMARY_NONE;
+	else if (state->watch.on && health == PRIMARY_NO_LEASE)
+		health = PRIMARY_WELL;
+	else if (state->watch.on)
+		return;
+	if (health == PRIMARY_WELL) {
+		measure_lag(state, view, now, values);
+		limit_lag(meter, now, values);
+		*stalled = wait_for_standbys(stall, state, view_of(view,
+		    state_reign(state)->primary_id));
+	} else if (health == PRIMARY_UNHEARD)
+		*stalled = wait_for_unheard(stall, state, view, now);
+	else if (health != PRIMARY_NO_LEASE)	/* its agent may just have begun */
+		*stalled = wait_for_primary(stall, now);
+}
+
+/* At least so long: a phase that nobody has measured adds nothing. */
+static int64_t
+measured_ms(const struct record *record)
+{
+	unsigned phase;
+	int64_t ms = 0;
+
+	for (phase = PHASE_DETECT; phase <= PHASE_FIRST_COMMIT; phase++)
+		if (phase_ms(record, phase) != MS_UNKNOWN)
+			ms += phase_ms(record, phase);
+	return ms;
+}
+
+void
+curves_note_history(struct curves *curves, const struct state *state,
+    int64_t now)
+{
+	const struct outage *outage;
+	const struct record *record;
+	uint32_t i;
+
+	for (i = 0; i < state->reign_count; i++) {
+		record = &state->reigns[i].record;
+		if (record->cause != CAUSE_FOUNDED)
+			curves_note_outage(curves, now, record->begun_us / 1000,
+			    measured_ms(record));
+	}
+	for (i = 0; i < state->watch.count; i++) {
+		outage = &state->watch.outages[i];
+		if (outage->gone_ms != MS_UNKNOWN)
+			curves_note_outage(curves, now, outage->begun_us / 1000,
+			    outage->gone_ms);
+	}
+}

@@ -1,0 +1,369 @@
+/*
+ * explain.c - why the coordinator does what it does, as JSON.
+ *
+ * What it knows of a node and wants of it, who would be next and how soon,
+ * and the trace of its last decision.  Only the coordinator can say.
+ */
+#include "status/explain.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/copies.h"
+#include "core/forecast.h"
+#include "core/liveness.h"
+#include "core/reach.h"
+#include "core/tags.h"
+#include "lib/json_text.h"
+
+static const char *
+result_word(unsigned result)
+{
+	static const char *const words[] = {
+		[ORDER_IDLE] = "not begun", [ORDER_RUNNING] = "under way",
+		[ORDER_DONE] = "done", [ORDER_FAILED] = "failed"
+	};
+
+	return result < sizeof(words) / sizeof(words[0]) ? words[result] :
+	    "unknown";
+}
+
+static void
+explain_hearing(const struct coordinator *coordinator,
+    const struct member *member,
+    const struct hearing *hearing, struct trace *trace)
+{
+	const struct local *local = coordinator->local;
+	const struct report *r = &hearing->report;
+	bool heard = liveness_of(&local->state, &coordinator->view, member->id,
+	    local->now) <= LIVENESS_LATE;
+	long long age_ms = monotime_diff_ms(local->now, hearing->at);
+
+	if (!member->has_data) {
+		trace_add(trace, heard ? "  its agent was heard %lld ms ago" :
+		    "  its agent has been silent for %lld ms", age_ms);
+		return;
+	}
+	trace_add(trace, heard ?
+	    "  its agent was heard %lld ms ago: PostgreSQL %s%s" :
+	    "  its agent has been silent for %lld ms; before, PostgreSQL was "
+	    "%s%s", age_ms, pg_state_name(r->pg_state),
+	    r->pg_state != PG_RUNNING ? "" :
+	    r->pg_role == PG_ROLE_PRIMARY ? ", read-write" :
+	    r->receiver_streaming ? ", streaming" : ", not streaming");
+}
+
+/* What would be left of the cluster if only that one came back. */
+static void
+explain_copy(const struct coordinator *coordinator, const struct member *member,
+    const struct report_more *more, struct trace *trace)
+{
+	const struct local *local = coordinator->local;
+	char lsn[LSN_TEXT_MAX];
+
+	if (more->copy == COPY_BROKEN)
+		trace_add(trace, "  its data directory is gone, or half a "
+		    "copy");
+	else if (more->copy != COPY_UNKNOWN && more->copy_end.epoch != 0 &&
+	    !copies_is_current(&local->state, &coordinator->view, member,
+	    local->now) &&
+	    member->id != state_reign(&local->state)->primary_id)
+		trace_add(trace, "  its data could be started alone, up to "
+		    "epoch %llu, %s", (unsigned long long)more->copy_end.epoch,
+		    lsn_format(more->copy_end.lsn, lsn));
+}
+
+/* Why no commit waits for it, and why it streams from where it does. */
+static void
+explain_tags(const struct local *local, const struct member *member,
+    const struct report *r, struct trace *trace)
+{
+	const struct state *state = &local->state;
+	const char *upstream = state_name(member->upstream_id, state);
+	char text[TAG_TEXT_MAX];
+	int64_t value;
+	unsigned tag;
+
+	for (tag = 0; tag < TAG_COUNT; tag++) {
+		value = tag_value(member, tag);
+		if (value != 0)
+			trace_add(trace, "  tag %s = %s: %s", tag_name(tag),
+			    tag_format(state, tag, value, text),
+			    tag_help(tag));
+	}
+	if (member->id == state_reign(state)->primary_id)
+		return;
+	if (!tag_may_acknowledge(member))
+		trace_add(trace, "  never in the synchronous set: tagged %s",
+		    member->no_sync ? "no_sync" : "apply_delay");
+	else if (tag_upstream_of(state, member) !=
+	    state_reign(state)->primary_id)
+		trace_add(trace, "  not in the synchronous set: %s hears it, "
+		    "not the primary", upstream);
+	else if (r->replay_paused)
+		trace_add(trace, "  in the synchronous set only while others "
+		    "are too few: its replay is paused");
+	if (member->upstream_id == 0 || member->direct == DIRECT_NOT)
+		return;
+	trace_add(trace, member->direct == DIRECT_NEEDED ?
+	    "  it streams from the primary, not from %s, because commits "
+	    "need its acknowledgement" : member->direct == DIRECT_FAILED ?
+	    "  it streams from the primary because it could not from %s; "
+	    "that is tried again after ten minutes" :
+	    "  it streams from the primary until %s has been well for a while "
+	    "and no commit waits for it", upstream);
+}
+
+/* What the coordinator knows of one node, and what it wants of it. */
+static void
+explain_member(const struct coordinator *coordinator,
+    const struct member *member, struct trace *trace)
+{
+	const struct local *local = coordinator->local;
+	const struct hearing *hearing = view_of(&coordinator->view, member->id);
+	const struct report *r = hearing != NULL ? &hearing->report : NULL;
+	char problem[TEXT_MAX_LEN + 1];
+	struct order order;
+
+	state_order(&local->state, member->id, &order);
+	trace_add(trace, "%s: member %u, incarnation %u, %s%s", member->name,
+	    member->id, member->incarnation, member->has_data ? "" :
+	    "witness, ", member->voter ? "voter" : "without a vote");
+	if (r == NULL) {
+		trace_add(trace, "  its agent has not been heard by this "
+		    "coordinator");
+		trace_add(trace, "  order: %s", order_name(order.kind));
+		return;
+	}
+	explain_hearing(coordinator, member, hearing, trace);
+	if (reach_problem(&local->state, &coordinator->view, member->id,
+	    local->now, problem)[0] != '\0')
+		trace_add(trace, "  %s", problem);
+	trace_add(trace, "  order: %s: %s%s%s", order_name(order.kind),
+	    result_word(r->order_result), r->message[0] != '\0' ? ", " : "",
+	    r->message);
+	if (member->has_data)
+		explain_copy(coordinator, member, &r->more, trace);
+	explain_tags(local, member, r, trace);
+	if (r->lease_epoch != 0)
+		trace_add(trace, "  it holds the lease of epoch %llu, %u ms "
+		    "are left", (unsigned long long)r->lease_epoch,
+		    r->lease_left_ms);
+	if (local_heard_generation(local, member->id) != 0)
+		trace_add(trace, "  the state of its agent had come to write "
+		    "%llu", (unsigned long long)local_heard_generation(local,
+		    member->id));
+	if (r->promise != 0)
+		trace_add(trace, "  it has promised to have nothing to do "
+		    "with epochs before %llu",
+		    (unsigned long long)r->promise);
+}
+
+/* When the last decision was made; its event may have been overwritten. */
+static json_t *
+decision_time(const struct state *state)
+{
+	const struct event *event;
+	uint32_t i;
+
+	for (i = state->event_count; i > 0; i--) {
+		event = &state->events[(state->event_first + i - 1) %
+		    EVENTS_MAX];
+		if (strncmp(event->text, state->seal_why,
+		    sizeof(event->text) - 1) == 0)
+			return json_real((double)event->time_us / 1e6);
+	}
+	return json_null();
+}
+
+/* "0.6 s" */
+static const char *
+seconds_text(uint32_t ms, char text[16])
+{
+	snprintf(text, 16, "%u.%u s", (ms + 50) / 1000,
+	    (ms + 50) % 1000 / 100);
+	return text;
+}
+
+/*
+ * What a failover could cost: the promotion rule lets no acknowledged commit
+ * go, unless durability is async.
+ */
+static uint64_t
+risk_bytes(const struct coordinator *coordinator, uint32_t best)
+{
+	const struct state *state = &coordinator->local->state;
+	const struct hearing *primary = view_of(&coordinator->view,
+	    state_reign(state)->primary_id);
+	const struct hearing *there = view_of(&coordinator->view, best);
+	lsn_t end, have;
+
+	if (state->settings.durability != DURABILITY_ASYNC)
+		return 0;
+	end = primary != NULL ? primary->report.flush_lsn : (lsn_t){ 0 };
+	have = there != NULL ? lsn_max(there->report.receive_lsn,
+	    there->report.replay_lsn) : (lsn_t){ 0 };
+	if (!lsn_is_known(end) || !lsn_is_known(have))
+		return BYTES_UNKNOWN;
+	return end.value > have.value ? end.value - have.value : 0;
+}
+
+/* Who, how soon, and what it could cost; the time only if it was measured. */
+struct next {
+	struct forecast forecast;
+	uint32_t ms;			/* MS_UNKNOWN: nothing was measured */
+	uint64_t risk;
+	char text[NAME_MAX_LEN + 160];
+};
+
+static void
+next_make(const struct coordinator *coordinator, uint32_t best,
+    struct next *next)
+{
+	const struct state *state = &coordinator->local->state;
+	const struct forecast *f = &next->forecast;
+	char risk[80], time[16];
+
+	forecast_make(state, &next->forecast);
+	next->risk = risk_bytes(coordinator, best);
+	next->ms = f->count == 0 ? MS_UNKNOWN : record_add_ms(f->act_ms,
+	    f->notice_ms != MS_UNKNOWN ? f->notice_ms : 0);
+	if (next->risk == BYTES_UNKNOWN)
+		snprintf(risk, sizeof(risk), "an unknown number of bytes at "
+		    "risk");
+	else
+		snprintf(risk, sizeof(risk), "%llu bytes at risk%s",
+		    (unsigned long long)next->risk,
+		    state->settings.durability == DURABILITY_ASYNC ?
+		    ", by what was heard last" : "");
+	if (next->ms == MS_UNKNOWN)
+		snprintf(next->text, sizeof(next->text), "%s, %s; how soon is "
+		    "not known, no failover has been measured here yet",
+		    state_name(best, state), risk);
+	else
+		snprintf(next->text, sizeof(next->text), "%s in about %s, %s",
+		    state_name(best, state), seconds_text(next->ms, time),
+		    risk);
+}
+
+static void
+explain_forecast(const struct coordinator *coordinator, uint32_t best,
+    struct trace *trace)
+{
+	const struct settings *settings = &coordinator->local->state.settings;
+	struct next next;
+	char host[16];
+
+	next_make(coordinator, best, &next);
+	trace_add(trace, "-> %s", next.text);
+	if (next.ms == MS_UNKNOWN)
+		return;
+	trace_add(trace, "   (as %u %s%s took, the median; about %s if its "
+	    "whole host were lost)", next.forecast.count,
+	    next.forecast.failovers != 0 ? "failover" : "switchover",
+	    next.forecast.count > 1 ? "s" : "", seconds_text(record_add_ms(
+	    next.forecast.act_ms, (uint32_t)settings->detect_ms), host));
+}
+
+uint32_t
+explain_loss(const struct decide_input *input, uint32_t target,
+    char text[TEXT_MAX_LEN + 1])
+{
+	struct trace trace;
+	uint32_t best;
+	size_t last;
+
+	trace_reset(&trace);
+	text[0] = '\0';
+	best = decide_dry_run(input, target, true, &trace);
+	if (best == 0 || trace.len == 0)
+		return best;
+	for (last = trace.len - 1; last > 0 && trace.text[last - 1] != '\n';
+	    last--)
+		;
+	snprintf(text, TEXT_MAX_LEN + 1, "%.*s", (int)(trace.len - 1 - last),
+	    trace.text + last);
+	return best;
+}
+
+json_t *
+explain_next(struct coordinator *coordinator, bool reasons_follow)
+{
+	const struct local *local = coordinator->local;
+	struct decide_input input;
+	struct trace trace;
+	struct next next;
+	uint32_t best;
+
+	if (state_reign(&local->state) == NULL)
+		return json_null();
+	trace_reset(&trace);
+	coordinator_input(coordinator, &input);
+	best = decide_dry_run(&input, 0, false, &trace);
+	if (best == 0 || local->state.paused_until_us > clock_wall_us())
+		return json_pack("{s:n,s:n,s:n,s:s}", "node", "in_ms",
+		    "lost_bytes", "text", best != 0 ? "nobody would be "
+		    "promoted, automatic failover is paused" : reasons_follow ?
+		    "nobody would be promoted by itself, as the rules below "
+		    "have it" : "nobody would be promoted by itself, "
+		    "\"failoverctl explain\" says why");
+	next_make(coordinator, best, &next);
+	return json_pack("{s:s,s:o,s:o,s:s}", "node", state_name(best,
+	    &local->state), "in_ms", next.ms != MS_UNKNOWN ?
+	    json_integer(next.ms) : json_null(), "lost_bytes",
+	    next.risk != BYTES_UNKNOWN ? json_integer((json_int_t)next.risk) :
+	    json_null(), "text", next.text);
+}
+
+/* Nobody by itself; and by order of the operator? */
+static void
+explain_nobody(const struct local *local, const struct decide_input *input,
+    struct trace *trace)
+{
+	char loss[TEXT_MAX_LEN + 1];
+	uint32_t best = explain_loss(input, 0, loss);
+
+	trace_add(trace, "-> nobody would be promoted by itself");
+	if (best != 0)
+		trace_add(trace, "   \"failoverctl failover "
+		    "--accept-data-loss\" would promote %s: %s",
+		    state_name(best, &local->state), loss);
+}
+
+json_t *
+explain_json(struct coordinator *coordinator, uint32_t member_id)
+{
+	const struct local *local = coordinator->local;
+	const struct state *state = &local->state;
+	const struct member *member = state_member(state, member_id);
+	const struct reign *reign = state_reign(state);
+	struct decide_input input;
+	struct trace trace;
+	uint32_t best;
+
+	if (reign == NULL)
+		return NULL;
+	trace_reset(&trace);
+	coordinator_input(coordinator, &input);
+	trace_add(&trace, "epoch %llu, primary %s, timeline %u",
+	    (unsigned long long)reign->epoch,
+	    state_name(reign->primary_id, state), reign->timeline);
+	if (member != NULL)
+		explain_member(coordinator, member, &trace);
+	trace_add(&trace, "if the primary died now:");
+	best = decide_dry_run(&input, 0, false, &trace);
+	if (best != 0)
+		explain_forecast(coordinator, best, &trace);
+	else
+		explain_nobody(local, &input, &trace);
+	if (coordinator->trace.len > 0)
+		trace_add(&trace, "what the coordinator thought of last:\n"
+		    "%.*s", (int)(coordinator->trace.len < 1500 ?
+		    coordinator->trace.len - 1 : 1500),
+		    coordinator->trace.text);
+	return json_pack("{s:o,s:o}", "trace", control_lines(trace.text),
+	    "last", state->last_decision[0] != '\0' ? json_pack("{s:s,s:o,s:o}",
+	    "what", state->seal_why, "time", decision_time(state), "trace",
+	    control_lines(state->last_decision)) : json_null());
+}

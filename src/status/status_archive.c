@@ -1,0 +1,131 @@
+/*
+ * status_archive.c - in status: how far the archive is complete, what it lacks,
+ * and its holes.
+ *
+ * That PostgreSQL's own archiver stands still is one of the checks.
+ */
+#include <stdio.h>
+
+#include "core/liveness.h"
+#include "execute/archiver.h"
+#include "execute/server.h"
+#include "lib/clock.h"
+#include "status_internal.h"
+
+#define OVERDUE_MS	20000	/* some are, for a moment, after any failover */
+#define HOLE_SAID_US	INT64_C(86400000000)
+
+/* A member with data that is not heard, or NULL. */
+static const struct member *
+absent_member(const struct status *s)
+{
+	const struct member *member;
+	uint32_t i;
+
+	for (i = 0; i < s->state->member_count; i++) {
+		member = &s->state->members[i];
+		if (member->has_data && member->phase == MEMBER_READY &&
+		    liveness_of(s->state, s->view, member->id, s->local->now) !=
+		    LIVENESS_FRESH)
+			return member;
+	}
+	return NULL;
+}
+
+static void
+warn_of_overdue(struct status *s, const struct archive_lacks *overdue)
+{
+	const uint32_t pusher_id = s->state->archived.pusher_id;
+	const struct hearing *pusher = view_of(s->view, pusher_id);
+	const struct member *absent = absent_member(s);
+	const uint64_t count = archived_file_count(overdue);
+	char name[WAL_NAME_MAX], what[96];
+
+	wal_name(overdue->list[0].wal, overdue->segment_bytes, name);
+	if (count == 1)
+		snprintf(what, sizeof(what), "the archive lacks %s", name);
+	else
+		snprintf(what, sizeof(what), "the archive lacks %llu files, "
+		    "from %s on", (unsigned long long)count, name);
+	if (pusher != NULL && pusher->report.more.archive.push_error[0] != '\0')
+		status_warn(s, false, NULL, "%s; archive_command fails on %s: "
+		    "%s", what, state_name(pusher_id, s->state),
+		    pusher->report.more.archive.push_error);
+	else if (pusher != NULL &&
+	    pusher->report.more.archive.offer.timeline != 0)
+		status_warn(s, false, NULL, "%s; archive_command is slow or "
+		    "hangs on %s", what, state_name(pusher_id, s->state));
+	else if (absent != NULL)
+		status_warn(s, false, NULL, "%s; only %s may have that WAL, "
+		    "and is away", what, absent->name);
+	else
+		status_warn(s, false, "failoverctl events", "%s", what);
+}
+
+static json_t *
+holes_json(struct status *s)
+{
+	const struct archived *archived = &s->state->archived;
+	const uint32_t bytes = archived->segment_bytes;
+	char first[WAL_NAME_MAX], last[WAL_NAME_MAX];
+	const struct archived_range *range;
+	json_t *holes = json_array();
+	bool said = false;
+	uint32_t i;
+
+	for (i = archived->count; i-- > 0;) {
+		range = &archived->ranges[i];
+		if (range->lost_us == 0)
+			continue;
+		wal_name(range->wal, bytes, first);
+		wal_name(wal_last_file(range->wal, bytes), bytes, last);
+		json_array_insert_new(holes, 0, json_pack("{s:s,s:s,s:f}",
+		    "first", first, "last", last, "time",
+		    (double)range->lost_us / 1e6));
+		if (said || clock_wall_us() - range->lost_us >= HOLE_SAID_US)
+			continue;
+		said = true;
+		status_warn(s, false, "failoverctl events", "the archive has a "
+		    "hole that ends with %s: no older backup can be recovered "
+		    "past it, take a new one", last);
+	}
+	return holes;
+}
+
+/* Where the first segment begins that it lacks. */
+static json_t *
+complete_json(const struct state *state)
+{
+	struct archive_lacks lacking;
+	char lsn[LSN_TEXT_MAX];
+	uint32_t i;
+
+	archived_lacking(state, &lacking);
+	for (i = 0; i < lacking.count; i++)
+		if (!wal_is_history(lacking.list[i].wal))
+			return json_string(lsn_format(lacking.list[i].wal.from,
+			    lsn));
+	return json_null();
+}
+
+json_t *
+status_archive_json(struct status *s)
+{
+	const struct archive_lacks *overdue;
+	int64_t still_ms;
+
+	if (s->state->settings.archive_command[0] == '\0')
+		return json_null();
+	if (!archived_is_kept(s->state)) {
+		status_warn(s, false, NULL, "a failover may leave a hole in "
+		    "the archive until every member answers and runs this "
+		    "version of failoverd");
+		return json_null();
+	}
+	overdue = archiver_overdue(s->parts->server->execute, &still_ms);
+	if (still_ms >= OVERDUE_MS && !s->stale)
+		warn_of_overdue(s, overdue);
+	return json_pack("{s:o,s:I,s:o}", "lsn", complete_json(s->state),
+	    "overdue", (json_int_t)archived_file_count(overdue), "holes",
+	    holes_json(s));
+}

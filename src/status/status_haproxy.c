@@ -1,0 +1,46 @@
+/*
+ * status_haproxy.c - the warning about data nodes that an HAProxy does not know.
+ *
+ * Anybody who reaches the HTTP port can cause this warning, so it must never
+ * change the health of the cluster.
+ */
+#include "status_internal.h"
+
+#include "core/liveness.h"
+#include "core/shorten.h"
+
+/* Every node that the HAProxy knows reports the same gap; said has those. */
+static void
+warn_once(struct status *s, const struct haproxy_gap *gap, json_t *said)
+{
+	const struct member *member = state_member(s->state, gap->member_id);
+	char text[TEXT_MAX_LEN + 1];
+
+	if (member == NULL)
+		return;
+	shorten_format(text, sizeof(text), "HAProxy at %s does not know %s",
+	    gap->address, member->name);
+	if (json_object_get(said, text) != NULL)
+		return;
+	json_object_set_new(said, text, json_true());
+	status_warn(s, false, "failoverctl haproxy", "%s", text);
+}
+
+void
+status_warn_of_haproxy(struct status *s)
+{
+	json_t *said = json_object();
+	uint32_t i, j;
+
+	for (i = 0; i < s->state->member_count; i++) {
+		const uint32_t id = s->state->members[i].id;
+		const struct hearing *hearing = view_of(s->view, id);
+
+		if (hearing == NULL || liveness_of(s->state, s->view, id,
+		    s->local->now) > LIVENESS_LATE)
+			continue;
+		for (j = 0; j < hearing->report.more.haproxy.gap_count; j++)
+			warn_once(s, &hearing->report.more.haproxy.gaps[j], said);
+	}
+	json_decref(said);
+}

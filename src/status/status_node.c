@@ -1,0 +1,312 @@
+/*
+ * status_node.c - one member in `status`: its role, state, positions and disks.
+ *
+ * null means unknown, never 0.
+ */
+#include "status_internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/lag.h"
+#include "core/liveness.h"
+#include "core/tags.h"
+#include "guard/guard.h"
+#include "lib/json_text.h"
+
+/* Returns the tags that the member has, such as {"priority":5}. */
+static json_t *
+control_tags_json(const struct state *state, const struct member *member)
+{
+	json_t *object = json_object();
+	char text[TAG_TEXT_MAX];
+	int64_t value;
+	unsigned tag;
+
+	for (tag = 0; tag < TAG_COUNT; tag++) {
+		value = tag_value(member, tag);
+		if (value == 0)
+			continue;
+		json_object_set_new(object, tag_name(tag),
+		    tag == TAG_PRIORITY ? json_integer((json_int_t)value) :
+		    tag == TAG_NO_FAILOVER || tag == TAG_NO_SYNC ?
+		    json_true() : json_string(tag_format(state, tag, value,
+		    text)));
+	}
+	return object;
+}
+
+static json_t *
+json_lsn(lsn_t lsn)
+{
+	char text[LSN_TEXT_MAX];
+
+	return lsn_is_known(lsn) ? json_string(lsn_format(lsn, text)) :
+	    json_null();
+}
+
+static json_t *
+json_known(uint64_t value)
+{
+	return value != 0 ? json_integer((json_int_t)value) : json_null();
+}
+
+static const char *
+state_word(const struct status *s, const struct member *member,
+    const struct report *r)
+{
+	bool is_primary = member->id == s->reign->primary_id;
+
+	if (!member->has_data)
+		return "running";
+	if (r->order_result == ORDER_FAILED)
+		return "failed";
+	switch (r->pg_state) {
+	case PG_STARTING:
+		return "starting";
+	case PG_STOPPING:
+		return "stopping";
+	case PG_CLONING:
+		return "cloning";
+	case PG_REWINDING:
+		return "rewinding";
+	case PG_STOPPED:
+	case PG_ABSENT:
+		return r->released ? "fenced" : "stopped";
+	case PG_HUNG:
+	case PG_FAILED:
+		return "failed";
+	case PG_RUNNING:
+		break;
+	default:
+		return "unknown";
+	}
+	if (r->pg_role == PG_ROLE_PRIMARY)
+		return is_primary ? "running" : "failed";
+	if (is_primary)
+		return state_phase(s->state) == REIGN_PROMOTING ?
+		    "starting" : "read-only";
+	/* Right after reclone, the old data directory is still streaming. */
+	if (r->receiver_streaming && member->reclone != 0 &&
+	    r->cloned != member->reclone)
+		return "cloning";
+	if (r->receiver_streaming)
+		return "streaming";
+	return r->in_archive_recovery ? "archive-recovery" : "catching-up";
+}
+
+static const char *
+role_word(const struct status *s, const struct member *member)
+{
+	if (!member->has_data)
+		return "witness";
+	return member->id == s->reign->primary_id &&
+	    state_phase(s->state) >= REIGN_OPEN ? "primary" : "standby";
+}
+
+static json_t *
+sync_word(const struct status *s, const struct member *member)
+{
+	uint8_t i;
+
+	if (!member->has_data || member->id == s->reign->primary_id ||
+	    member->phase == MEMBER_WATCHED)
+		return json_null();
+	for (i = 0; i < s->state->sync.count; i++)
+		if (s->state->sync.names[i].member_id == member->id &&
+		    s->state->sync.names[i].incarnation ==
+		    member->incarnation)
+			return json_string(s->state->sync_settled ? "sync" :
+			    "joining");
+	return json_string("async");
+}
+
+static json_t *
+lag_json(const struct lag_part *part)
+{
+	return json_pack("{s:I,s:o}", "bytes", (json_int_t)part->bytes, "ms",
+	    part->ms == MS_UNKNOWN ? json_null() :
+	    json_integer((json_int_t)part->ms));
+}
+
+/* What was the lag of a node that is silent now is no lag. */
+static void
+add_lag(const struct status *s, json_t *node, const struct member *member,
+    bool reachable)
+{
+	json_t *all = json_null(), *bytes = json_null(), *ms = json_null();
+	struct lag lag;
+
+	lag_of(s->state, s->view, member->id, &lag);
+	if (lag.known && reachable) {
+		all = json_pack("{s:o,s:o,s:o}", "write",
+		    lag_json(&lag.write), "flush", lag_json(&lag.flush),
+		    "replay", lag_json(&lag.replay));
+		bytes = json_integer((json_int_t)lag.replay.bytes);
+		if (lag.replay.ms != MS_UNKNOWN)
+			ms = json_integer((json_int_t)lag.replay.ms);
+	}
+	json_object_set_new(node, "lag", all);
+	json_object_set_new(node, "lag_bytes", bytes);
+	json_object_set_new(node, "lag_ms", ms);
+}
+
+static void
+add_unheard(json_t *node, bool reachable)
+{
+	static const char *const keys[] = {
+		"timeline", "lsn", "receive_lsn", "replay_lsn", "lag",
+		"lag_bytes", "lag_ms", "upstream", "server_version",
+		"agent_version",
+		"age_ms", "message", "pending_restart", "pending", "guard",
+		"disks", "copy"
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+		json_object_set_new(node, keys[i], json_null());
+	json_object_set_new(node, "state", json_string("unknown"));
+	json_object_set_new(node, "reachable", json_boolean(reachable));
+}
+
+/* What the host let the guard have: without it, it does what it can. */
+static json_t *
+guard_json(const struct report *r)
+{
+	static const struct { unsigned bit; const char *name; } features[] = {
+#define X(bit, name) { bit, name },
+		GUARD_FEATURES(X)
+#undef X
+	};
+	json_t *has;
+	size_t i;
+
+	if (!r->guard_present)
+		return json_null();
+	has = json_array();
+	for (i = 0; i < sizeof(features) / sizeof(features[0]); i++)
+		if (r->guard_features & features[i].bit)
+			json_array_append_new(has,
+			    json_string(features[i].name));
+	return json_pack("{s:o,s:i}", "has", has, "margin_ms",
+	    (int)r->guard_margin_ms);
+}
+
+/* What is not known has no entry. */
+static json_t *
+disks_json(const struct report *r)
+{
+	json_t *disks = json_object(), *disk;
+	unsigned i;
+
+	for (i = 0; i < SPACE_COUNT; i++) {
+		const struct space *space = &r->space[i];
+
+		if (space->total_bytes == 0)
+			continue;
+		disk = json_pack("{s:s,s:I,s:I,s:I,s:o}", "level",
+		    space_level_name(space->level), "free_bytes",
+		    (json_int_t)space->free_bytes, "total_bytes",
+		    (json_int_t)space->total_bytes, "fill_rate",
+		    (json_int_t)space->fill_rate, "full_in_s",
+		    space_full_in_s(space) == SPACE_NEVER ? json_null() :
+		    json_integer(space_full_in_s(space)));
+		json_object_set_new(disks, space_name(i), disk);
+	}
+	return disks;
+}
+
+/* Of what use is its data directory, if no other comes back? */
+static json_t *
+copy_json(const struct report *r)
+{
+	const struct position *end = &r->more.copy_end;
+
+	if (r->more.copy == COPY_UNKNOWN)
+		return json_null();
+	return json_pack("{s:s,s:o,s:o}", "state", r->more.copy ==
+	    COPY_BROKEN ? "broken" : "whole", "epoch", json_known(end->epoch),
+	    "lsn", json_lsn(end->lsn));
+}
+
+static void
+add_heard(struct status *s, json_t *node, const struct member *member,
+    const struct hearing *hearing)
+{
+	const struct report *r = &hearing->report;
+	int64_t age = monotime_diff_ms(s->local->now, hearing->at);
+	bool reachable = liveness_of(s->state, s->view, member->id,
+	    s->local->now) <= LIVENESS_LATE;
+	bool standby = r->pg_role == PG_ROLE_STANDBY;
+
+	json_object_set_new(node, "state", json_string(reachable ?
+	    state_word(s, member, r) : "unknown"));
+	json_object_set_new(node, "timeline", json_known(r->timeline));
+	json_object_set_new(node, "lsn", json_lsn(standby ? r->replay_lsn :
+	    r->flush_lsn));
+	json_object_set_new(node, "receive_lsn", json_lsn(standby ?
+	    r->receive_lsn : (lsn_t){ 0 }));
+	json_object_set_new(node, "replay_lsn", json_lsn(standby ?
+	    r->replay_lsn : (lsn_t){ 0 }));
+	add_lag(s, node, member, reachable);
+	json_object_set_new(node, "upstream", r->receiver_streaming ?
+	    json_string(state_name(r->upstream_id != 0 ? r->upstream_id :
+	    s->reign->primary_id, s->state)) : json_null());
+	json_object_set_new(node, "server_version",
+	    json_known(r->server_version));
+	json_object_set_new(node, "agent_version",
+	    control_text(r->agent_version));
+	/* Of the sample, where there is one; else of the report. */
+	if (r->sample_age_ms != UINT32_MAX)
+		age += r->sample_age_ms;
+	json_object_set_new(node, "age_ms", json_integer(age));
+	json_object_set_new(node, "reachable", json_boolean(reachable));
+	json_object_set_new(node, "pending_restart",
+	    json_boolean(r->pending_restart));
+	json_object_set_new(node, "pending", r->pending[0] != '\0' ?
+	    control_text(r->pending) : json_null());
+	json_object_set_new(node, "guard", guard_json(r));
+	json_object_set_new(node, "disks", disks_json(r));
+	json_object_set_new(node, "copy", copy_json(r));
+	json_object_set_new(node, "message", r->message[0] != '\0' ?
+	    control_text(r->message) : json_null());
+}
+
+json_t *
+status_node_json(struct status *s, const struct member *member)
+{
+	const struct hearing *hearing = view_of(s->view, member->id);
+	char host[ADDRESS_MAX_LEN + 1] = "", port[16] = "";
+	char errmsg[ERRMSG_MAX], slot[80];
+	json_t *node = json_object();
+
+	(void)conf_split_address(member->has_data ? member->pg_address :
+	    member->address, "5432", host, sizeof(host), port, sizeof(port),
+	    errmsg);
+	postgres_slot_name(member->name, slot, sizeof(slot));
+	json_object_set_new(node, "name", json_string(member->name));
+	json_object_set_new(node, "host", json_string(host));
+	json_object_set_new(node, "port", json_integer(
+	    (json_int_t)strtol(port, NULL, 10)));
+	json_object_set_new(node, "role", json_string(role_word(s, member)));
+	json_object_set_new(node, "sync", sync_word(s, member));
+	json_object_set_new(node, "observed", json_boolean(member->phase ==
+	    MEMBER_WATCHED));
+	json_object_set_new(node, "slot", member->has_data &&
+	    member->phase != MEMBER_WATCHED &&
+	    member->id != s->reign->primary_id ? json_string(slot) :
+	    json_null());
+	json_object_set_new(node, "tags", control_tags_json(s->state,
+	    member));
+	json_object_set_new(node, "incarnation",
+	    json_integer(member->incarnation));
+	json_object_set_new(node, "voter", json_boolean(member->voter));
+	if (hearing == NULL)
+		add_unheard(node, s->stale && status_has_link(s->local,
+		    member));
+	else
+		add_heard(s, node, member, hearing);
+	if (!s->stale)
+		status_warn_of_node(s, member, hearing, node);
+	return node;
+}

@@ -1,0 +1,194 @@
+/*
+ * status_virtual_ip.c - who has the virtual IP, and whether applications would
+ * still reach the primary by it after a failover.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/primary_health.h"
+#include "host/launch.h"
+#include "status_internal.h"
+
+#define TAKE_MS	1000	/* for a new primary to take the address and say so */
+
+/* The address that the cluster uses, and the node that it was learned from. */
+struct cluster_ip {
+	const struct member *source, *holder;
+	struct ip_address address;
+	unsigned prefix;
+};
+
+int
+virtual_ip_port(const struct member *member)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+
+	return conf_split_address(member->pg_address, "5432", host,
+	    sizeof(host), port, sizeof(port), errmsg) == 0 ?
+	    (int)strtol(port, NULL, 10) : 0;
+}
+
+bool
+virtual_ip_covers(const struct server *server, const struct member *member,
+    const struct ip_address *address, unsigned bits)
+{
+	const char *advertised[] = { member->address, member->pg_address };
+	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+	const struct origin *origins = server->origins.origins;
+	unsigned i;
+
+	for (i = 0; i < 2; i++)
+		if (conf_split_address(advertised[i], "5432", host,
+		    sizeof(host), port, sizeof(port), errmsg) == 0 &&
+		    ip_address_contains(address, bits, host))
+			return true;
+	for (i = 0; i < server->origins.count; i++)
+		if (strcmp(origins[i].node, member->name) == 0 &&
+		    ip_address_contains(address, bits, origins[i].number))
+			return true;
+	return false;
+}
+
+/* NULL if the member's agent has not been heard lately. */
+static const struct report_virtual_ip *
+service_of(const struct status *s, const struct member *member)
+{
+	const struct hearing *hearing = view_of(s->view, member->id);
+
+	return hearing != NULL && monotime_diff_ms(s->local->now, hearing->at) <
+	    s->state->settings.detect_ms ? &hearing->report.more.virtual_ip :
+	    NULL;
+}
+
+/* The primary's address counts, then one that is held, then the first. */
+static bool
+find_cluster_ip(const struct status *s, struct cluster_ip *ip)
+{
+	struct ip_address address;
+	int rank, best = 0;
+	uint32_t i;
+
+	for (i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+		const struct report_virtual_ip *service = service_of(s, member);
+
+		if (service == NULL ||
+		    !ip_address_parse(service->address, &address))
+			continue;
+		rank = 1 + service->held +
+		    2 * (member->id == s->reign->primary_id);
+		if (rank <= best)
+			continue;
+		best = rank;
+		*ip = (struct cluster_ip){ member,
+		    service->held ? member : NULL, address, service->prefix };
+	}
+	return best > 0;
+}
+
+static void
+warn_of_missing_service(struct status *s, const struct cluster_ip *ip,
+    const struct member *member)
+{
+	const struct server *server = s->parts->server;
+	bool inside = virtual_ip_covers(server, member, &ip->address,
+	    ip->prefix);
+	char unit[UNIT_NAME_MAX], command[UNIT_NAME_MAX + 128];
+	const char *instance;
+
+	/* The members may know each other by another network altogether. */
+	if (!inside &&
+	    virtual_ip_covers(server, ip->source, &ip->address, ip->prefix))
+		return;
+	launch_unit(s->local->conf.file, unit);
+	instance = strchr(unit, '@');
+	(void)snprintf(command, sizeof(command),
+	    "systemctl enable --now failoverd-ip%s@%s",
+	    instance != NULL ? instance : "", ip->address.text);
+	status_warn(s, inside, command, "%s: failover-ip does not run there, "
+	    "so it cannot take the virtual IP %s", member->name,
+	    ip->address.text);
+}
+
+static void
+warn_of_candidate(struct status *s, const struct cluster_ip *ip,
+    const struct member *member, const struct report_virtual_ip *service)
+{
+	if (service->address[0] == '\0') {
+		warn_of_missing_service(s, ip, member);
+		return;
+	}
+	/* Another site may have an address of its own. */
+	if (!ip_address_contains(&ip->address, ip->prefix, service->address))
+		return;
+	if (strcmp(service->address, ip->address.text) != 0)
+		status_warn(s, true, NULL, "%s: its virtual IP is %s, but %s "
+		    "has %s. Enable the same service on both", member->name,
+		    service->address, ip->source->name, ip->address.text);
+	if (virtual_ip_port(member) != virtual_ip_port(ip->source))
+		status_warn(s, true, NULL, "%s: its PostgreSQL has port %d, "
+		    "but clients of the virtual IP use port %d", member->name,
+		    virtual_ip_port(member), virtual_ip_port(ip->source));
+	if (service->no_listener)
+		status_warn(s, true, NULL, "%s: its PostgreSQL does not listen "
+		    "on all addresses, so it cannot answer at the virtual IP. "
+		    "Set listen_addresses = '*' there and restart it",
+		    member->name);
+	if (service->error[0] != '\0')
+		status_warn(s, true, NULL, "%s: failover-ip: %s", member->name,
+		    service->error);
+}
+
+static bool
+primary_is_settled(const struct status *s)
+{
+	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
+
+	return primary != NULL &&
+	    primary_is_well(s->state, s->view, s->local->now) &&
+	    monotime_diff_ms(s->local->now, primary->serving_since) >= TAKE_MS;
+}
+
+static void
+warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
+{
+	uint32_t i;
+
+	if (ip->holder == NULL && primary_is_settled(s))
+		status_warn(s, true, NULL, "The primary %s does not have the "
+		    "virtual IP %s, so applications cannot connect to that "
+		    "address", s->reign->name, ip->address.text);
+	for (i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+		const struct report_virtual_ip *service = service_of(s, member);
+
+		if (service == NULL || !member->has_data)
+			continue;
+		if (member->id == s->reign->primary_id ||
+		    (!member->no_failover && member->apply_delay_ms == 0 &&
+		    member->maintenance_us == 0))
+			warn_of_candidate(s, ip, member, service);
+		if (ip->holder != NULL && service->unanswered &&
+		    strcmp(service->address, ip->address.text) == 0)
+			status_warn(s, true, NULL, "%s gets no answer at the "
+			    "virtual IP %s, although %s has it. A firewall "
+			    "may block it, and most clouds do; see "
+			    "failover-ip(8)", member->name, ip->address.text,
+			    ip->holder->name);
+	}
+}
+
+void
+status_add_virtual_ip(struct status *s, json_t *data)
+{
+	struct cluster_ip ip = { 0 };
+
+	if (!find_cluster_ip(s, &ip))
+		return;
+	if (!s->stale)
+		warn_of_virtual_ip(s, &ip);
+	json_object_set_new(data, "virtual_ip", json_pack("{s:s,s:i,s:s?}",
+	    "address", ip.address.text, "port", virtual_ip_port(ip.source),
+	    "holder", ip.holder != NULL ? ip.holder->name : NULL));
+}

@@ -1,0 +1,350 @@
+/*
+ * status_warn_cluster.c - what `status` warns of about the cluster as a whole:
+ * majority, primary, copies, jobs.
+ */
+#include "status_internal.h"
+
+#include <stdio.h>
+
+#include "core/copies.h"
+#include "core/liveness.h"
+#include "core/primary_health.h"
+#include "core/tags.h"
+#include "membership/membership.h"
+
+/* Voters are added one at a time, a lease apart. */
+static void
+warn_of_voters(struct status *s)
+{
+	uint32_t i, ready = 0, voters = 0, wanted;
+
+	for (i = 0; i < s->state->member_count; i++) {
+		if (s->state->members[i].phase >= MEMBER_READY)
+			ready++;
+		if (s->state->members[i].voter)
+			voters++;
+	}
+	wanted = ready > VOTERS_MAX ? VOTERS_MAX : ready;
+	wanted -= wanted % 2 == 0 ? 1 : 0;
+	if (voters < wanted)
+		status_warn(s, true, NULL,
+		    "%u of %u voters so far: no automatic "
+		    "failover until the others vote as well", voters, wanted);
+}
+
+/* "n2, n3": the agents this node has no link to. */
+static void
+list_missing(const struct status *s, char *text, size_t size)
+{
+	size_t len = 0;
+	uint32_t i;
+
+	text[0] = '\0';
+	for (i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+
+		if (member->id != local_self(s->local) &&
+		    !status_has_link(s->local, member) && len < size)
+			len += (size_t)snprintf(text + len, size - len,
+			    "%s%s", len > 0 ? ", " : "", member->name);
+	}
+}
+
+/* A voter that writes does not answer: a coordinator takes that for silence. */
+static void
+warn_of_slow_disk(struct status *s)
+{
+	int64_t election_ms = s->state->settings.election_ms;
+	int64_t write_ms = raftio_write_ms(s->local->raftio);
+
+	if (write_ms > election_ms / 3)
+		status_warn(s, true, NULL,
+		    "%s: the disk of \"%.150s\" takes %lld ms "
+		    "to keep what is agreed upon: while a majority is that "
+		    "slow, an \"election\" of %lld ms may be too short to "
+		    "have a coordinator", s->local->conf.node,
+		    s->local->conf.state_dir, (long long)write_ms,
+		    (long long)election_ms);
+}
+
+/* Without a coordinator, no report of this node says that a disk hangs. */
+static void
+warn_of_own_disks(struct status *s)
+{
+	const struct space *space = s->parts->server->disks.space;
+	char text[TEXT_MAX_LEN + 1];
+	unsigned i;
+
+	for (i = 0; i < SPACE_COUNT; i++) {
+		if (space[i].level != SPACE_STUCK)
+			continue;
+		space_sentence(i, &space[i], text, sizeof(text));
+		status_warn(s, true, NULL, "%s: %s", s->local->conf.node, text);
+	}
+}
+
+static void
+warn_of_missing(struct status *s)
+{
+	const struct hearing *own = view_of(s->view, local_self(s->local));
+	uint32_t voters = raft_voters(&raftio_raft(s->local->raftio)->config);
+	int linked = status_linked_voters(s->local);
+	char missing[256];
+
+	if (raftio_halted(s->local->raftio) != NULL) {
+		status_warn(s, true, NULL, "%s: %s", s->local->conf.node,
+		    raftio_halted(s->local->raftio));
+		return;
+	}
+	if (linked >= (int)quorum_majority(voters)) {
+		/* This node cannot follow a coordinator, but there may be one. */
+		if (s->parts->server->disks.space[SPACE_STATE].level ==
+		    SPACE_STUCK)
+			return;
+		status_warn(s, true, NULL,
+		    "%s reaches %d of %u voters: they have "
+		    "no coordinator at the moment, an election is under way",
+		    s->local->conf.node, linked, voters);
+		warn_of_slow_disk(s);
+		return;
+	}
+	list_missing(s, missing, sizeof(missing));
+	status_warn(s, true, NULL,
+	    "%sno majority: %s reaches %d of %u voters, %u "
+	    "needed; start the agents that are missing, or their network: "
+	    "%s", own != NULL &&
+	    own->report.pg_state == PG_RUNNING && own->report.pg_role ==
+	    PG_ROLE_STANDBY ? "read-only: " : "", s->local->conf.node,
+	    linked, voters, quorum_majority(voters), missing);
+}
+
+/*
+ * The headline says that there is no primary: why.  A seal, a silent agent and
+ * the restart gate have warnings of their own.
+ */
+static void
+warn_of_primary(struct status *s)
+{
+	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
+	const char *name = state_name(s->reign->primary_id, s->state);
+	unsigned long long epoch = s->reign->epoch;
+	enum primary_health health = primary_health(s->state, s->view,
+	    s->local->now);
+
+	if (health == PRIMARY_UNHEARD && liveness_of(s->state, s->view,
+	    s->reign->primary_id, s->local->now) == LIVENESS_LATE)
+		status_warn(s, true, "failoverctl explain", "a majority of the "
+		    "voters does not hear %s any more", name);
+	/* What it said last may tell why it is silent. */
+	if (health == PRIMARY_UNHEARD && primary != NULL)
+		health = primary_health_reported(&primary->report, epoch);
+	if (health == PRIMARY_PROMOTING)
+		status_warn(s, true, "failoverctl explain", "%s is being "
+		    "promoted to primary of epoch %llu", name, epoch);
+	else if (health == PRIMARY_NOT_WRITING && primary != NULL)
+		status_warn(s, true, "failoverctl explain", "PostgreSQL on %s "
+		    "does not take writes (%s)", name,
+		    primary->report.pg_state == PG_RUNNING ? "read-only" :
+		    pg_state_name(primary->report.pg_state));
+	else if (health == PRIMARY_NO_LEASE)
+		status_warn(s, true, "failoverctl explain", "%s does not hold "
+		    "the lease of epoch %llu", name, epoch);
+}
+
+/* One voter is a majority of its own, as long as it is there. */
+static void
+warn_of_two(struct status *s)
+{
+	const struct raft_config *config =
+	    &raftio_raft(s->local->raftio)->config;
+	uint32_t i, voter = 0;
+
+	for (i = 0; i < config->count && raft_voters(config) == 1; i++)
+		if (config->servers[i].voter)
+			voter = config->servers[i].id;
+	if (voter != 0 && voter != s->reign->primary_id)
+		status_warn(s, false, "failoverctl add-witness HOST",
+		    "writes stop if "
+		    "the host of %s is lost, though %s is the primary: its "
+		    "vote is needed; add a third node or a witness",
+		    state_name(voter, s->state),
+		    state_name(s->reign->primary_id, s->state));
+	else
+		status_warn(s, false, "failoverctl add-witness HOST",
+		    "no automatic "
+		    "failover if the host of %s is lost: its vote is needed; "
+		    "add a third node or a witness", voter != 0 ?
+		    state_name(voter, s->state) : "either node");
+}
+
+/* Witnesses vote, but there is nobody to vote for. */
+static void
+warn_of_single_copy(struct status *s)
+{
+	status_warn(s, false, "failoverctl clone-standby HOST", "no automatic "
+	    "failover: no other node has the data; add a standby");
+}
+
+/* What everybody's commits rest on, as long as that is so. */
+static void
+warn_of_last_copy(struct status *s)
+{
+	char command[NAME_MAX_LEN + 32];
+	uint32_t i;
+
+	if (copies_count(s->state, s->view, s->local->now) != 1)
+		return;
+	for (i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+
+		if (!member->has_data || member->phase != MEMBER_READY ||
+		    member->id == s->reign->primary_id)
+			continue;
+		snprintf(command, sizeof(command), "failoverctl rejoin %s",
+		    member->name);
+		status_warn(s, false, command,
+		    "only %s has all that was committed: "
+		    "what came last is lost with its disk, until %s follows",
+		    state_name(s->reign->primary_id, s->state), member->name);
+		return;
+	}
+}
+
+static void
+warn_of_degraded(struct status *s)
+{
+	const struct hearing *hearing;
+	int64_t streaming = 0;
+	uint32_t i, tagged = 0;
+
+	if (!s->state->sync_settled) {
+		status_warn(s, true, "failoverctl check",
+		    "commits may still wait for "
+		    "a standby that is gone: the PostgreSQL of %s has yet to "
+		    "take the list without it", state_name(s->reign->primary_id,
+		    s->state));
+		return;
+	}
+	for (i = 0; i < s->state->member_count; i++) {
+		if (!tag_may_acknowledge(&s->state->members[i])) {
+			tagged++;
+			continue;
+		}
+		hearing = view_of(s->view, s->state->members[i].id);
+		if (hearing != NULL && hearing->report.receiver_streaming &&
+		    liveness_of(s->state, s->view, hearing->member_id,
+		    s->local->now) <= LIVENESS_LATE)
+			streaming++;
+	}
+	if (tagged > 0 && streaming < s->state->settings.sync_standbys)
+		status_warn(s, true, "failoverctl status --verbose",
+		    "commits are "
+		    "not replicated synchronously: %u standbys are tagged "
+		    "no_sync or apply_delay, too few others stream", tagged);
+	else if (streaming < s->state->settings.sync_standbys)
+		status_warn(s, true, NULL, "commits are not replicated "
+		    "synchronously: too few standbys stream");
+	else
+		status_warn(s, true, NULL, "commits are not replicated "
+		    "synchronously yet: a standby counts once it has "
+		    "streamed for %lld ms",
+		    (long long)s->state->settings.sync_join_ms);
+}
+
+static void
+warn_of_jobs(struct status *s)
+{
+	uint32_t i;
+
+	for (i = 0; i < s->state->job_count; i++) {
+		const struct job *job = &s->state->jobs[i];
+
+		if (job->status == JOB_RUNNING)
+			status_warn(s, false, "failoverctl jobs", "job %u is "
+			    "running: %s", job->id, job->text);
+	}
+}
+
+/* A coordinator that lacks a new secret asks everybody for it. */
+static void
+warn_of_secrets(struct status *s)
+{
+	const struct secret *secrets = s->local->state.secrets;
+	char command[64];
+	unsigned i;
+
+	if (!s->parts->membership->secrets.next_missing)
+		return;
+	for (i = 0; i < SECRET_COUNT; i++) {
+		if (secrets[i].next == 0)
+			continue;
+		snprintf(command, sizeof(command), "failoverctl rotate %s",
+		    secret_name(i));
+		status_warn(s, false, command,
+		    "a new %s was ordered, and no node "
+		    "that answers has it; the old one stays in force until "
+		    "the one that made it is back, or you order another",
+		    secret_text(i));
+	}
+}
+
+static void
+warn_of_lost_data_nodes(struct status *s)
+{
+	if (!s->local->conf.has_postgresql && repository_is_set(s->state, 0) &&
+	    status_linked_data_node(s->local) == NULL)
+		status_warn(s, true, "failoverctl backup list", "%s reaches no "
+		    "data node; if none will come back, follow ALL DATA NODES ARE "
+		    "LOST in failover-backup(7)", s->local->conf.node);
+}
+
+void
+status_warn_of_cluster(struct status *s)
+{
+	const struct state *state = s->state;
+
+	if (s->stale && (s->local->removed ||
+	    state_member(state, local_self(s->local)) == NULL)) {
+		status_warn(s, true, NULL,
+		    "%s was removed from the cluster, its data "
+		    "are kept; ask a node that is a member",
+		    s->local->conf.node);
+		return;
+	}
+	if (s->stale) {
+		warn_of_own_disks(s);
+		warn_of_missing(s);
+		warn_of_lost_data_nodes(s);
+		return;
+	}
+	status_warn_of_watching(s);
+	if (state->watch.on) {
+		warn_of_jobs(s);
+		return;
+	}
+	warn_of_primary(s);
+	warn_of_lost_data_nodes(s);
+	if (state->member_count > 1 && state_data_members(state) == 1)
+		warn_of_single_copy(s);
+	else if (state->member_count == 2)
+		warn_of_two(s);
+	warn_of_voters(s);
+	warn_of_last_copy(s);
+	if (state->settings.durability == DURABILITY_PREFERRED &&
+	    state_data_members(state) > 1 + state_watched_members(state) &&
+	    state->sync.k == 0)
+		warn_of_degraded(s);
+	else if (!state->sync_settled)
+		status_warn(s, true, NULL,
+		    "the synchronous standbys are changing");
+	if (state->paused_until_us > clock_wall_us())
+		status_warn(s, true, "failoverctl resume",
+		    "automatic failover is paused");
+	warn_of_jobs(s);
+	warn_of_secrets(s);
+	if (state_phase(state) == REIGN_SEALING)
+		status_warn(s, true, "failoverctl explain",
+		    "no primary: epoch %llu "
+		    "is sealed (%s)", (unsigned long long)state->seal,
+		    state->seal_why);
+}

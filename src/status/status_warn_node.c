@@ -1,0 +1,383 @@
+/*
+ * status_warn_node.c - what `status` warns of about one member, and the
+ * command that helps.
+ */
+#include "status_internal.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "check/check_round.h"
+#include "core/damage.h"
+#include "core/reach.h"
+#include "core/rejoin.h"
+#include "core/tags.h"
+#include "host/launch.h"
+#include "membership/certificate.h"
+
+/* Of its settings: what makes the promise void comes in words. */
+static void
+warn_of_dangers(struct status *s, const struct member *member,
+    const struct report *report)
+{
+	char command[NAME_MAX_LEN + 32];
+	unsigned id;
+
+	snprintf(command, sizeof(command), "failoverctl check %s",
+	    member->name);
+	for (id = 0; id < 32; id++)
+		if ((report->dangers >> id & 1) != 0 &&
+		    check_danger(id) != NULL)
+			status_warn(s, true, command, "%s: %s", member->name,
+			    check_danger(id));
+}
+
+/*
+ * What the coordinator's own look at that node found.  What is to be done is a
+ * command, or a sentence.
+ */
+static void
+warn_of_findings(struct status *s, const struct member *member)
+{
+	const json_t *checks = check_watch_of(s->parts->checker, member->name),
+	    *check;
+	const char *name, *level, *text, *fix;
+	char command[CHECK_FIX_MAX + 1];
+	size_t i;
+
+	json_array_foreach(checks, i, check) {
+		name = json_string_value(json_object_get(check, "check"));
+		level = json_string_value(json_object_get(check, "level"));
+		text = json_string_value(json_object_get(check, "text"));
+		fix = json_string_value(json_object_get(check, "fix"));
+		if (name == NULL || level == NULL || text == NULL ||
+		    !check_is_shown(name, level))
+			continue;
+		snprintf(command, sizeof(command), "%s", fix != NULL ? fix :
+		    "");
+		command[strcspn(command, ";")] = '\0';
+		if (strncmp(command, "failoverctl ", 12) == 0)
+			status_warn(s, strcmp(level, "fail") == 0, command,
+			    "%s: %s", member->name, text);
+		else
+			status_warn(s, strcmp(level, "fail") == 0, NULL,
+			    "%s: %s. %s", member->name, text, fix != NULL ?
+			    fix : "");
+	}
+}
+
+/* Who has a session already goes on, and sees nothing of it. */
+static void
+warn_of_clients(struct status *s, const struct member *member,
+    const struct report *report)
+{
+	char command[NAME_MAX_LEN + 32], problem[TEXT_MAX_LEN + 1];
+
+	snprintf(command, sizeof(command), "failoverctl restart %s",
+	    member->name);
+	if (member->id == s->reign->primary_id && reach_is_shut(s->state,
+	    s->view, member->id, s->local->now))
+		status_warn(s, true, "failoverctl explain",
+		    "%s: clients cannot reach the primary: %s; open its port, "
+		    "or another node takes over where one can", member->name,
+		    reach_problem(s->state, s->view, member->id, s->local->now,
+		    problem));
+	if (report->more.clients == CLIENTS_REFUSED)
+		status_warn(s, true, NULL,
+		    "%s: PostgreSQL lets no client in: %s",
+		    member->name, report->more.clients_error);
+	else if (report->more.clients == CLIENTS_NO_SOCKET)
+		status_warn(s, false, command,
+		    "%s: the socket files of PostgreSQL "
+		    "were removed; clients get in by TCP alone",
+		    member->name);
+}
+
+/* Returns true if files are missing, which explains the node's other troubles. */
+static bool
+warn_of_damage(struct status *s, const struct member *member,
+    const struct report *report)
+{
+	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
+	const struct report_health *health = &report->more.health;
+	const bool removed = health->damage == DAMAGE_REMOVED;
+	char command[NAME_MAX_LEN + 32];
+
+	if (!damage_is_reported(report) || member->reclone != 0)
+		return false;
+	snprintf(command, sizeof(command), "failoverctl reclone %s",
+	    member->name);
+	if (member->id == s->reign->primary_id)
+		status_warn(s, true, "failoverctl explain", "%s: %s; a standby "
+		    "takes over if one can; otherwise %s", member->name,
+		    health->damage_text, removed ? "restore a backup" :
+		    "mount the disk or correct the permissions");
+	else if (!removed)
+		status_warn(s, true, NULL, "%s: %s; mount the disk or correct "
+		    "the permissions, and PostgreSQL starts again; if the files "
+		    "are lost, run %s", member->name, health->damage_text,
+		    command);
+	else if (primary != NULL && damage_is_reported(&primary->report))
+		status_warn(s, true, NULL, "%s: %s; it cannot be cloned again "
+		    "while the primary lacks files too", member->name,
+		    health->damage_text);
+	else
+		status_warn(s, true, command, "%s: %s; it has to be cloned "
+		    "again", member->name, health->damage_text);
+	return true;
+}
+
+#define DAY_S		INT64_C(86400)
+#define CERTIFICATE_WARN_DAYS	60
+
+/* By then it should have been renewed long ago. */
+static void
+warn_of_certificate(struct status *s, const struct member *member,
+    int64_t ends_s)
+{
+	int64_t left_s = ends_s - clock_wall_us() / 1000000;
+	time_t when = (time_t)ends_s;
+	char command[NAME_MAX_LEN + 64], date[32];
+	bool external;
+
+	if (ends_s == 0 || left_s >= CERTIFICATE_WARN_DAYS * DAY_S)
+		return;
+	external = certificate_is_external(s->local->conf.state_dir);
+	snprintf(command, sizeof(command), external ? "failoverctl rotate "
+	    "certificate %s" : "failoverctl check %s", member->name);
+	if (left_s <= 0)
+		status_warn(s, false, command,
+		    "%s: its certificate has expired; it "
+		    "stays connected, new nodes are refused", member->name);
+	else {
+		strftime(date, sizeof(date), "%Y-%m-%d", gmtime(&when));
+		status_warn(s, false, command, "%s: its certificate "
+		    "expires in %lld days, on %s, and %s", member->name,
+		    (long long)(left_s / DAY_S), date,
+		    external ? "your CA has to sign another one" :
+		    "has not been renewed");
+	}
+}
+
+/* Of a standby that answers: what keeps it from following the primary. */
+static void
+warn_of_standby(struct status *s, const struct member *member,
+    const struct report *report, const char *state)
+{
+	char command[NAME_MAX_LEN + 64], delay[TAG_TEXT_MAX];
+	bool says = report->message[0] != '\0';
+	const char *lacks;
+
+	snprintf(command, sizeof(command), "failoverctl restart %s",
+	    member->name);
+	if (report->replay_paused == REPLAY_NEEDS_RESTART) {
+		status_warn(s, true, command,
+		    "%s: %s; that follows by itself%s",
+		    member->name, report->message, s->state->paused_until_us >
+		    clock_wall_us() ? ", but not while failover is paused" :
+		    " as soon as commits can do without it");
+		return;
+	}
+	if (report->replay_paused) {
+		status_warn(s, true, command,
+		    "%s: its replay is paused, and readers "
+		    "are sent elsewhere; a restart resumes it", member->name);
+		return;
+	}
+	if (report->receiver_streaming && report->timeline <
+	    s->reign->timeline && state_phase(s->state) == REIGN_OPEN) {
+		status_warn(s, true, NULL,
+		    "%s is still on timeline %u, the cluster "
+		    "is on %u", member->name, report->timeline,
+		    s->reign->timeline);
+		return;
+	}
+	if (report->receiver_streaming && !says)
+		return;
+	if (!report->receiver_streaming && member->apply_delay_ms != 0 &&
+	    report->pg_state == PG_RUNNING) {
+		status_warn(s, false, NULL, "%s does not stream yet: first it "
+		    "replays what it has, %s late as its tag apply_delay says",
+		    member->name, tag_format(s->state, TAG_APPLY_DELAY,
+		    member->apply_delay_ms, delay));
+		return;
+	}
+	lacks = rejoin_lacks_wal(s->state, s->view, member, s->local->now,
+	    clock_wall_us());
+	if (lacks != NULL) {
+		snprintf(command, sizeof(command), "failoverctl reclone %s",
+		    member->name);
+		status_warn(s, true, s->state->settings.reclone == RECLONE_ASK ?
+		    command : NULL, "%s cannot follow: %s", member->name,
+		    lacks);
+		return;
+	}
+	snprintf(command, sizeof(command), "failoverctl rejoin %s --dry-run",
+	    member->name);
+	if (says)
+		status_warn(s, true, report->receiver_streaming ||
+		    strstr(report->message, "failoverctl") != NULL ? NULL :
+		    command, "%s: %s", member->name, report->message);
+	else
+		status_warn(s, true, command, "%s does not stream (%s)",
+		    member->name, state);
+}
+
+/* It follows, but not as it is told or not closely. */
+static void
+warn_of_following(struct status *s, const struct member *member)
+{
+	char command[NAME_MAX_LEN + 32];
+
+	snprintf(command, sizeof(command), "failoverctl explain %s",
+	    member->name);
+	if (member->upstream_id != 0 && member->direct != DIRECT_NOT &&
+	    member->upstream_id != s->reign->primary_id)
+		status_warn(s, false, command, "%s streams from the "
+		    "primary for now, not from its upstream %s", member->name,
+		    state_name(member->upstream_id, s->state));
+	if (member->lagging)
+		status_warn(s, true, "failoverctl status --verbose", "%s lags "
+		    "behind the primary by more than "
+		    "lag_warn or lag_warn_time", member->name);
+}
+
+#define IF_UP		"; if its host is up, start it there"
+
+static bool
+is_restarted(const struct state *state, const struct member *member)
+{
+	const struct job *job = state_running_job(state, JOB_RESTART);
+
+	return job != NULL && job->member_id == member->id &&
+	    job->step != JOB_STEP_LEAVE;
+}
+
+static void
+warn_of_space(struct status *s, const struct member *member,
+    const struct report *report)
+{
+	char command[NAME_MAX_LEN + 32], text[TEXT_MAX_LEN + 1];
+	unsigned i;
+
+	snprintf(command, sizeof(command), "failoverctl check %s",
+	    member->name);
+	for (i = 0; i < SPACE_COUNT; i++) {
+		const struct space *space = &report->space[i];
+
+		if (space->level == SPACE_ENOUGH ||
+		    space_is_repeated(report->space, i))
+			continue;
+		space_sentence(i, space, text, sizeof(text));
+		/* It could not be primary. */
+		status_warn(s, i == SPACE_WAL && !space_takes_wal(space,
+		    report->wal_needed), command, "%s: %s", member->name,
+		    text);
+	}
+}
+
+void
+status_warn_of_node(struct status *s, const struct member *member,
+    const struct hearing *hearing, json_t *node)
+{
+	const char *state = json_string_value(json_object_get(node,
+	    "state"));
+	char start[UNIT_NAME_MAX + 32], unit[UNIT_NAME_MAX];
+
+	/* Whoever works on it knows, and so does the job that restarts it. */
+	if (member->id != s->reign->primary_id &&
+	    (member->maintenance_us != 0 || is_restarted(s->state, member)))
+		return;
+	/* Called there as it is here. */
+	launch_unit(s->local->conf.file, unit);
+	snprintf(start, sizeof(start), "systemctl start %s", unit);
+	if (hearing == NULL) {
+		status_warn(s, true, start, "%s: its agent has not been heard "
+		    "by this coordinator" IF_UP, member->name);
+		return;
+	}
+	if (json_is_false(json_object_get(node, "reachable"))) {
+		status_warn(s, true, start, "%s: its agent has not been heard "
+		    "for %lld s" IF_UP, member->name,
+		    (long long)(monotime_diff_ms(s->local->now, hearing->at) /
+		    1000));
+		return;
+	}
+	if (hearing->report.watchdog_missing)
+		status_warn(s, true, NULL,
+		    "%s: its watchdog device could not be "
+		    "opened, so a host that hangs is not reset; the agent's "
+		    "user needs write permission on it, and its timeout must "
+		    "fit into a lease", member->name);
+	if (hearing->report.secrets_missing && member->phase == MEMBER_READY)
+		status_warn(s, true, NULL,
+		    "%s lacks secrets of the cluster; its "
+		    "coordinator sends them unless it lacks them too",
+		    member->name);
+	if (hearing->report.more.configuration.error[0] != '\0')
+		status_warn(s, false, "failoverctl config diff",
+		    "%s lacks the cluster's PostgreSQL configuration: %s",
+		    member->name, hearing->report.more.configuration.error);
+	if (hearing->report.more.program.replaced)
+		status_warn(s, false, "failoverctl restart --rolling",
+		    "%s: " CHECK_OLD_PROGRAM, member->name);
+	warn_of_certificate(s, member, hearing->report.certificate_ends_s);
+	warn_of_space(s, member, &hearing->report);
+	if (member->phase == MEMBER_WATCHED) {
+		status_warn_of_watched(s, member, &hearing->report);
+		return;
+	}
+	status_warn_of_manager(s, member, &hearing->report.more.manager);
+	if (warn_of_damage(s, member, &hearing->report))
+		return;
+	warn_of_dangers(s, member, &hearing->report);
+	warn_of_findings(s, member);
+	warn_of_clients(s, member, &hearing->report);
+	if (hearing->report.logical[0] != '\0' &&
+	    member->id != s->reign->primary_id)
+		status_warn(s, false, NULL,
+		    "%s: logical replication slots that have "
+		    "yet to be copied there would not survive a failover to "
+		    "it: %s", member->name, hearing->report.logical);
+	else if (hearing->report.logical[0] != '\0' &&
+	    state_data_members(s->state) > 1)
+		status_warn(s, false, NULL,
+		    "%s: logical replication slots do not "
+		    "survive a failover%s: %s", member->name,
+		    hearing->report.server_version >= 190000 ?
+		    " unless they are made with failover = true and wal_level "
+		    "is logical" : hearing->report.server_version >= 170000 ?
+		    " unless they are made with failover = true" : " before "
+		    "PostgreSQL 17", hearing->report.logical);
+	if (hearing->report.hba_error[0] != '\0')
+		status_warn(s, false, NULL,
+		    "%s: %s; correct it, and it is taken "
+		    "over", member->name, hearing->report.hba_error);
+	if (hearing->report.leaving)
+		status_warn(s, true, NULL,
+		    "%s is leaving: its agent was asked to stop", member->name);
+	if (hearing->report.sync_lost)
+		status_warn(s, true, NULL,
+		    "%s: synchronous_standby_names was set by "
+		    "somebody else, clients are sent elsewhere and no failover "
+		    "is safe until failoverd's is in force again",
+		    member->name);
+	if (status_warn_of_wal(s, member, &hearing->report))
+		return;
+	if (hearing->report.gated && member->id != s->reign->primary_id)
+		status_warn(s, true, NULL,
+		    "%s crashed as a primary: readers stay "
+		    "out until it streams", member->name);
+	else if (hearing->report.gated)
+		status_warn(s, true, "failoverctl explain",
+		    "%s was restarted after "
+		    "a crash: clients stay out until enough standbys have "
+		    "what it recovered", member->name);
+	if (member->has_data && member->id != s->reign->primary_id) {
+		warn_of_standby(s, member, &hearing->report, state);
+		warn_of_following(s, member);
+	} else if (hearing->report.message[0] != '\0')
+		status_warn(s, true, NULL, "%s: %s", member->name,
+		    hearing->report.message);
+}

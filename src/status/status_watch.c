@@ -1,0 +1,129 @@
+/*
+ * status_watch.c - what `status` says of nodes that are only observed, and of
+ * other managers.
+ */
+#include "status_internal.h"
+
+#include <stdio.h>
+
+#include "core/liveness.h"
+#include "takeover/manager.h"
+
+/* NULL: its agent is not heard. */
+static const struct report *
+report_of(const struct status *s, const struct member *member)
+{
+	enum liveness liveness = liveness_of(s->state, s->view, member->id,
+	    s->local->now);
+
+	return liveness == LIVENESS_FRESH || liveness == LIVENESS_LATE ?
+	    &view_of(s->view, member->id)->report : NULL;
+}
+
+/* One that runs says more than one that has. */
+static struct report_manager
+manager_of_cluster(const struct status *s)
+{
+	struct report_manager found = { 0 };
+	const struct report *report;
+	uint32_t i;
+
+	for (i = 0; i < s->state->member_count; i++) {
+		report = report_of(s, &s->state->members[i]);
+		if (report != NULL && !found.runs &&
+		    report->more.manager.kind != MANAGER_NONE)
+			found = report->more.manager;
+	}
+	return found;
+}
+
+json_t *
+status_watch_json(const struct status *s)
+{
+	struct report_manager manager = manager_of_cluster(s);
+
+	if (!s->state->watch.on)
+		return json_null();
+	return json_pack("{s:s?}", "manager", manager.runs ?
+	    manager_name(manager.kind) : NULL);
+}
+
+void
+status_warn_of_manager(struct status *s, const struct member *member,
+    const struct report_manager *manager)
+{
+	const char *name = manager_name(manager->kind);
+	char command[128];
+
+	manager_how_to_end(manager, command, sizeof(command));
+	if (manager->runs)
+		status_warn(s, true, manager->unit[0] != '\0' ? command : NULL,
+		    "%s: %s runs there, though the node is adopted; end it",
+		    member->name, name);
+	else if (manager->enabled)
+		status_warn(s, false, command, "%s: %s is still enabled, and starts "
+		    "%s when the host boots", member->name, manager->unit, name);
+	snprintf(command, sizeof(command), "failoverctl reload %s", member->name);
+	if (manager->rewrote)
+		status_warn(s, true, command, "%s: %s was started there and has "
+		    "rewritten postgresql.conf; failoverd's settings stay in force",
+		    member->name, name);
+}
+
+void
+status_warn_of_watched(struct status *s, const struct member *member,
+    const struct report *report)
+{
+	bool leads = member->id == s->reign->primary_id;
+	const char *colon = report->message[0] != '\0' ? ": " : "";
+
+	if (member->handover != HANDOVER_NONE)
+		status_warn(s, true, NULL, "%s is being %s%s%s", member->name,
+		    member->handover == HANDOVER_TAKE ? "adopted" : "given back",
+		    colon, report->message);
+	else if (report->pg_state == PG_STARTING && report->probe == PROBE_REFUSED &&
+	    report->message[0] == '2')
+		status_warn(s, true, NULL, "%s: PostgreSQL does not let its agent in "
+		    "(%s); set postgresql.user or postgresql.passfile in its "
+		    "failoverd.conf", member->name, report->message);
+	else if (report->pg_state != PG_RUNNING)
+		status_warn(s, true, NULL, "%s: PostgreSQL is %s%s%s", member->name,
+		    pg_state_name(report->pg_state), colon, report->message);
+	else if (!leads && report->pg_role == PG_ROLE_PRIMARY)
+		status_warn(s, true, NULL, "%s is read-write beside %s, on timeline "
+		    "%u: stop it", member->name, s->reign->name, report->timeline);
+	else if (!leads && !report->receiver_streaming)
+		status_warn(s, true, NULL, "%s does not stream", member->name);
+}
+
+void
+status_warn_of_watching(struct status *s)
+{
+	struct report_manager manager = manager_of_cluster(s);
+	const struct state *state = s->state;
+	char command[NAME_MAX_LEN + 32];
+	uint32_t i;
+
+	snprintf(command, sizeof(command), "failoverctl adopt %s", s->reign->name);
+	if (state_open_outage(state) != NULL)
+		status_warn(s, true, "failoverctl history", "primary %s is gone, and "
+		    "no other has been seen yet", s->reign->name);
+	if (state->watch.on && manager.kind != MANAGER_NONE &&
+	    (manager.paused || !manager.runs) && state_handed_over(state) == NULL)
+		status_warn(s, true, command, "no automatic failover: %s %s, and "
+		    "nothing is adopted", manager_name(manager.kind), manager.runs ?
+		    "is paused" : "does not run");
+	for (i = 0; i < state->member_count && !state->watch.on; i++) {
+		const struct member *member = &state->members[i];
+
+		snprintf(command, sizeof(command), "failoverctl adopt %s",
+		    member->name);
+		if (member->handover == HANDOVER_LEAVE)
+			status_warn(s, true, NULL, "%s is given back as soon as no "
+			    "commit rests on it", member->name);
+		else if (member->phase == MEMBER_WATCHED &&
+		    member->handover == HANDOVER_NONE)
+			status_warn(s, true, command, "no automatic failover to %s: it "
+			    "is only observed", member->name);
+	}
+}

@@ -1,0 +1,506 @@
+/*
+ * manager.c - who else manages this data directory: its process, its unit, and
+ * the files that it leaves behind.
+ *
+ * Must never take the manager of another database, or of a container, for one of
+ * this; one of which nothing can be read may be.
+ */
+#include "takeover/manager.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/mutant.h"
+#include "lib/fail.h"
+#include "lib/file.h"
+#include "lib/json_text.h"
+#include "manager_config.h"
+#include "takeover/patroni.h"
+
+#define WORDS_MAX	64
+#define PLACE_MAX	(2 * CONF_PATH_MAX + 64)
+
+struct process {
+	pid_t pid;
+	char text[8192];
+	const char *words[WORDS_MAX];
+	size_t count, first;	/* of its arguments, behind the program */
+};
+
+/* ---- /proc ---- */
+
+/* Strings that end in NUL; how many bytes. */
+static size_t
+read_strings(pid_t pid, const char *name, char *text, size_t size)
+{
+	char path[64];
+	size_t len = 0;
+	FILE *file;
+
+	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
+	file = fopen(path, "re");
+	if (file != NULL) {
+		len = fread(text, 1, size - 1, file);
+		(void)fclose(file);
+	}
+	text[len] = '\0';
+	return len;
+}
+
+/* {name: value}; empty if the process does not show its environment. */
+static json_t *
+read_environment(pid_t pid)
+{
+	json_t *variables = json_object();
+	char path[64], *entry = NULL, *value;
+	size_t size = 0;
+	FILE *file;
+
+	snprintf(path, sizeof(path), "/proc/%d/environ", (int)pid);
+	file = fopen(path, "re");
+	if (file == NULL)
+		return variables;
+	while (getdelim(&entry, &size, '\0', file) > 0) {
+		value = strchr(entry, '=');
+		if (value == NULL)
+			continue;
+		*value++ = '\0';
+		json_object_set_new(variables, entry, control_text(value));
+	}
+	free(entry);
+	(void)fclose(file);
+	return variables;
+}
+
+bool
+manager_environment(pid_t pid, const char *name, char *value, size_t size)
+{
+	json_t *variables = read_environment(pid);
+	bool found = json_object_get(variables, name) != NULL;
+
+	snprintf(value, size, "%s", json_text(variables, name));
+	json_decref(variables);
+	return found;
+}
+
+/* A path that it was given, as it is reached from here. */
+static const char *
+as_seen_by(const struct process *process, const char *name, char *path)
+{
+	snprintf(path, PLACE_MAX, "/proc/%d/%s%.*s", (int)process->pid,
+	    name[0] == '/' ? "root" : "cwd/", CONF_PATH_MAX, name);
+	/* A process with another group does not show its root. */
+	if (name[0] == '/' && access(path, F_OK) != 0 && errno == EACCES)
+		snprintf(path, PLACE_MAX, "%.*s", CONF_PATH_MAX, name);
+	return path;
+}
+
+static const char *
+base_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL ? slash + 1 : path;
+}
+
+/* Skips the options of Python, and returns the name of its script or module. */
+static const char *
+python_program(struct process *process)
+{
+	const char *word;
+
+	while (process->first < process->count) {
+		word = process->words[process->first++];
+		if (strcmp(word, "-mpatroni") == 0 ||
+		    strstr(word, "patroni/__main__.py") != NULL)
+			return "patroni";
+		if (word[0] != '-')
+			return base_name(word);
+		if (strcmp(word, "-W") == 0 || strcmp(word, "-X") == 0)
+			process->first++;
+	}
+	return "";
+}
+
+static enum manager_kind
+kind_of(struct process *process)
+{
+	static const char *const programs[] = { [MANAGER_PATRONI] = "patroni",
+		[MANAGER_AUTO_FAILOVER] = "pg_autoctl",
+		[MANAGER_REPMGR] = "repmgrd", [MANAGER_STOLON] = "stolon-keeper" };
+	size_t at, len = read_strings(process->pid, "cmdline", process->text,
+	    sizeof(process->text));
+	const char *name = base_name(process->text), *next;
+	unsigned kind;
+
+	for (at = 0, process->count = 0; at < len && process->count < WORDS_MAX;
+	    at += strlen(process->text + at) + 1)
+		process->words[process->count++] = process->text + at;
+	process->first = 1;
+	if (strncmp(name, "python", 6) == 0 || strstr(name, "-python") != NULL)
+		name = python_program(process);
+	next = process->first < process->count ? process->words[process->first] :
+	    "";
+	for (kind = MANAGER_NONE + 1; kind < MANAGER_COUNT; kind++)
+		if (strcmp(name, programs[kind]) == 0)
+			break;
+	/* Its other commands only ask. */
+	if (kind == MANAGER_AUTO_FAILOVER && strcmp(next, "run") != 0 &&
+	    strcmp(next, "create") != 0)
+		return MANAGER_NONE;
+	if (kind == MANAGER_COUNT)
+		return strcmp(name, "patroni.py") == 0 ? MANAGER_PATRONI :
+		    MANAGER_NONE;
+	return (enum manager_kind)kind;
+}
+
+/* ---- its configuration ---- */
+
+/* The value of repmgrd's -f or --config-file, or "". */
+static const char *
+repmgr_argument(const struct process *process)
+{
+	const char *word, *value, *found = "";
+	size_t i;
+
+	for (i = process->first; i < process->count; i++) {
+		word = process->words[i];
+		if (word[0] != '-')
+			continue;
+		if (strncmp(word, "--c", 3) == 0)
+			value = strchrnul(word, '=');
+		else {
+			value = word + 1 + strspn(word + 1, "dmsv");
+			if (*value != 'f')
+				continue;
+		}
+		if (value[0] != '\0' && value[1] != '\0')
+			found = value + 1;
+		else if (i + 1 < process->count)
+			found = process->words[++i];
+	}
+	return found;
+}
+
+/* Patroni's only argument that is no option, or "". */
+static const char *
+patroni_argument(const struct process *process)
+{
+	size_t i;
+
+	for (i = process->count; i > process->first; i--)
+		if (process->words[i - 1][0] != '-')
+			return process->words[i - 1];
+	return "";
+}
+
+/* Writes the path without /proc if that leads to the same file. */
+static void
+resolve_argument(const struct process *process, const char *name,
+    const json_t *environment, char path[PLACE_MAX])
+{
+	char *real;
+
+	if (access(as_seen_by(process, name, path), F_OK) != 0)
+		/* repmgrd has left the directory in which it was started. */
+		snprintf(path, PLACE_MAX, "%.*s%s%.*s", name[0] == '/' ? 0 :
+		    CONF_PATH_MAX, json_text(environment, "PWD"),
+		    name[0] == '/' ? "" : "/", CONF_PATH_MAX, name);
+	real = realpath(path, NULL);
+	if (real != NULL && file_is_same(real, path))
+		snprintf(path, PLACE_MAX, "%s", real);
+	free(real);
+}
+
+/* Of a Patroni or repmgrd.  path: the file or directory that was read, or "". */
+static json_t *
+load_config(const struct process *process, enum manager_kind kind,
+    const char *data_dir, char path[PLACE_MAX], char *errmsg)
+{
+	json_t *environment = read_environment(process->pid), *config;
+	const char *name = kind == MANAGER_PATRONI ? patroni_argument(process) :
+	    repmgr_argument(process);
+
+	path[0] = '\0';
+	if (name[0] != '\0')
+		resolve_argument(process, name, environment, path);
+	else if (kind == MANAGER_REPMGR &&
+	    !manager_search_config("", kind, data_dir, path))
+		resolve_argument(process, "repmgr.conf", environment, path);
+	if (kind == MANAGER_PATRONI && access(path, F_OK) != 0 &&
+	    json_object_get(environment, "PATRONI_CONFIGURATION") != NULL)
+		path[0] = '\0';
+	config = kind == MANAGER_REPMGR ? repmgr_config_load(path, errmsg) :
+	    patroni_config_load(path, environment, errmsg);
+	json_decref(environment);
+	return config;
+}
+
+/* ---- whose it is ---- */
+
+enum naming { NAMES_NOTHING, NAMES_ANOTHER, NAMES_OURS };
+
+static enum naming
+judge_directory(const struct process *process, const char *name,
+    const char *data_dir)
+{
+	char path[PLACE_MAX], version[PLACE_MAX + 16];
+
+	if (name[0] == '\0')
+		return NAMES_NOTHING;
+	if (file_is_same(as_seen_by(process, name, path), data_dir))
+		return NAMES_OURS;
+	snprintf(version, sizeof(version), "%s/PG_VERSION", path);
+	return access(version, F_OK) == 0 ? NAMES_ANOTHER : NAMES_NOTHING;
+}
+
+/* pg_autoctl and stolon name the directory in an argument or in PGDATA. */
+static enum naming
+judge_arguments(const struct process *process, const char *data_dir)
+{
+	enum naming most = NAMES_NOTHING, one;
+	char dir[CONF_PATH_MAX];
+	const char *word;
+	size_t i;
+
+	for (i = process->first; i < process->count; i++) {
+		word = process->words[i];
+		if (word[0] == '-' && strchr(word, '=') != NULL)
+			word = strchr(word, '=') + 1;
+		one = judge_directory(process, word, data_dir);
+		most = one > most ? one : most;
+	}
+	if (most == NAMES_NOTHING && manager_environment(process->pid, "PGDATA",
+	    dir, sizeof(dir)))
+		most = judge_directory(process, dir, data_dir);
+	return most;
+}
+
+/* path: the configuration of the process, or "". */
+static enum naming
+judge_process(const struct process *process, enum manager_kind kind,
+    const char *data_dir, char path[PLACE_MAX])
+{
+	char errmsg[ERRMSG_MAX];
+	enum naming naming;
+	json_t *config;
+
+	path[0] = '\0';
+	/* In a container the same path is another directory. */
+	if (judge_directory(process, data_dir, data_dir) != NAMES_OURS)
+		return NAMES_ANOTHER;
+	if (kind == MANAGER_AUTO_FAILOVER)
+		(void)manager_autoctl_file_of(process->pid, data_dir, path);
+	if (kind != MANAGER_PATRONI && kind != MANAGER_REPMGR)
+		return judge_arguments(process, data_dir);
+	config = load_config(process, kind, data_dir, path, errmsg);
+	naming = judge_directory(process, manager_config_data_dir(kind, config),
+	    data_dir);
+	json_decref(config);
+	if (naming == NAMES_NOTHING && RULE_OFF("manager-in-doubt"))
+		return NAMES_ANOTHER;
+	return naming;
+}
+
+json_t *
+manager_read_config(const char *data_dir, const struct manager *manager,
+    char *errmsg)
+{
+	const enum manager_kind kind = manager->is.kind;
+	struct process process = { .pid = manager->pid };
+	char path[PLACE_MAX];
+	json_t *config;
+
+	if (manager->pid == 0 && manager->config[0] != '\0')
+		return kind == MANAGER_REPMGR ?
+		    repmgr_config_load(manager->config, errmsg) :
+		    patroni_config_load(manager->config, NULL, errmsg);
+	if (manager->pid == 0 || kind_of(&process) != kind) {
+		fail(errmsg, "%s does not run, and no readable configuration in "
+		    "/etc or in its unit names this data directory",
+		    manager_name(kind));
+		return NULL;
+	}
+	config = load_config(&process, kind, data_dir, path, errmsg);
+	if (config == NULL || judge_directory(&process,
+	    manager_config_data_dir(kind, config), data_dir) == NAMES_OURS)
+		return config;
+	json_decref(config);
+	fail(errmsg, "%s of process %d names no existing data directory",
+	    path[0] != '\0' ? path : "the environment", (int)manager->pid);
+	return NULL;
+}
+
+/* ---- its unit ---- */
+
+/* One that was started by hand is in the unit of a session, or of sshd. */
+static void
+find_unit(pid_t pid, char unit[MANAGER_UNIT_MAX + 1])
+{
+	static const char *const names[] = { "patroni", "auto", "repmgr",
+		"stolon", "keeper" };
+	char text[4096], *line, *rest = text;
+	const char *name;
+	size_t i, len;
+
+	(void)read_strings(pid, "cgroup", text, sizeof(text));
+	while ((line = strsep(&rest, "\n")) != NULL) {
+		name = base_name(line);
+		len = strlen(name);
+		if (len <= 8 || len - 8 > MANAGER_UNIT_MAX ||
+		    strcmp(name + len - 8, ".service") != 0)
+			continue;
+		for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+			if (strstr(name, names[i]) != NULL)
+				snprintf(unit, MANAGER_UNIT_MAX + 1, "%.*s",
+				    (int)(len - 8), name);
+	}
+}
+
+static bool
+matches(const char *before, const char *unit, const char *after)
+{
+	char pattern[256];
+	glob_t found;
+	bool any;
+
+	snprintf(pattern, sizeof(pattern), "%s%s%s", before, unit, after);
+	any = glob(pattern, GLOB_NOESCAPE, NULL, &found) == 0;
+	globfree(&found);
+	return any;
+}
+
+static bool
+is_enabled(const char *unit)
+{
+	char path[128], target[16] = "";
+
+	snprintf(path, sizeof(path), "/etc/systemd/system/%s.service", unit);
+	if (unit[0] == '\0' || (readlink(path, target, sizeof(target) - 1) > 0 &&
+	    strcmp(target, "/dev/null") == 0))
+		return false;
+	return matches("/etc/systemd/system/*.wants/", unit, ".service") ||
+	    matches("/etc/rc[2-5].d/S[0-9][0-9]", unit, "");
+}
+
+/* Of one that was never seen to run: as its packages have it. */
+static void
+guess_unit(const char *data_dir, struct manager *manager)
+{
+	char *unit = manager->is.unit;
+	const char *name, *suffix;
+
+	if (manager->is.kind == MANAGER_AUTO_FAILOVER && unit[0] == '\0' &&
+	    is_enabled("pgautofailover"))
+		snprintf(unit, sizeof(manager->is.unit), "pgautofailover");
+	if (manager->is.runs || manager->config[0] != '\0' ||
+	    !manager_search_config("", manager->is.kind, data_dir,
+	    manager->config) || manager->is.kind != MANAGER_PATRONI ||
+	    unit[0] != '\0')
+		return;
+	name = base_name(manager->config);
+	suffix = strstr(name, ".y");
+	if (suffix != NULL)
+		snprintf(unit, sizeof(manager->is.unit), "patroni@%.*s",
+		    (int)(suffix - name) % 48, name);
+	if (!is_enabled(unit) && (suffix == NULL ||
+	    strncmp(name, "config.", 7) == 0 ||
+	    strncmp(name, "patroni.", 8) == 0))
+		snprintf(unit, sizeof(manager->is.unit), "patroni");
+}
+
+/* ---- all of it ---- */
+
+/* Fills *manager, unless the result is NAMES_ANOTHER. */
+static enum naming
+take_process(pid_t pid, const char *data_dir, struct manager *manager)
+{
+	struct process process = { .pid = pid };
+	char path[PLACE_MAX];
+	enum manager_kind kind;
+	enum naming naming;
+	struct stat st;
+
+	/* PostgreSQL would refuse it the data of another user. */
+	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
+	if (pid <= 0 || stat(path, &st) != 0 || st.st_uid != geteuid())
+		return NAMES_ANOTHER;
+	kind = kind_of(&process);
+	naming = kind == MANAGER_NONE ? NAMES_ANOTHER :
+	    judge_process(&process, kind, data_dir, path);
+	if (naming == NAMES_ANOTHER)
+		return naming;
+	if (naming == NAMES_OURS && strlen(path) < sizeof(manager->config) &&
+	    (path[0] != '\0' || kind == MANAGER_PATRONI))
+		memcpy(manager->config, path, strlen(path) + 1);
+	manager->pid = pid;
+	manager->is.kind = (uint8_t)kind;
+	find_unit(pid, manager->is.unit);
+	return naming;
+}
+
+/* A process that names our directory is preferred to one that names none. */
+static bool
+find_process(const char *data_dir, struct manager *manager)
+{
+	enum naming naming = take_process(manager->pid, data_dir, manager);
+	struct manager before, candidate;
+	const struct dirent *entry;
+	DIR *proc;
+
+	if (naming == NAMES_OURS)
+		return true;
+	if (naming == NAMES_ANOTHER)
+		manager->pid = 0;
+	before = *manager;
+	proc = opendir("/proc");
+	while (proc != NULL && naming != NAMES_OURS &&
+	    (entry = readdir(proc)) != NULL) {
+		candidate = before;
+		naming = take_process((pid_t)strtol(entry->d_name, NULL, 10),
+		    data_dir, &candidate);
+		if (naming == NAMES_OURS || manager->pid == 0)
+			*manager = candidate;
+	}
+	if (proc != NULL)
+		(void)closedir(proc);
+	return manager->pid != 0;
+}
+
+enum manager_kind
+manager_by_traces(const char *data_dir)
+{
+	char path[PLACE_MAX];
+
+	snprintf(path, sizeof(path), "%s/" PATRONI_DYNAMIC, data_dir);
+	if (access(path, F_OK) == 0)
+		return MANAGER_PATRONI;
+	snprintf(path, sizeof(path), "%s/postgresql-auto-failover.conf", data_dir);
+	return access(path, F_OK) == 0 ? MANAGER_AUTO_FAILOVER : MANAGER_NONE;
+}
+
+void
+manager_find(const char *data_dir, struct manager *manager)
+{
+	enum manager_kind traces = manager_by_traces(data_dir);
+	json_t *dynamic = patroni_dynamic(data_dir);
+
+	manager->is.runs = find_process(data_dir, manager);
+	if (!manager->is.runs && (traces != MANAGER_NONE ||
+	    manager->is.kind == MANAGER_PATRONI))
+		manager->is.kind = (uint8_t)traces;
+	/* repmgr leaves no file in the data directory, and needs no daemon. */
+	if (manager->is.kind == MANAGER_NONE && manager_search_config("",
+	    MANAGER_REPMGR, data_dir, manager->config))
+		manager->is.kind = MANAGER_REPMGR;
+	guess_unit(data_dir, manager);
+	manager->is.enabled = is_enabled(manager->is.unit);
+	manager->is.paused = patroni_is_true(json_object_get(dynamic, "pause"));
+	json_decref(dynamic);
+}

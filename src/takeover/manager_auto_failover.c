@@ -1,0 +1,95 @@
+/*
+ * manager_auto_failover.c - finds pg_autoctl.cfg, and sets it aside.
+ *
+ * pg_autoctl keeps the file below XDG_CONFIG_HOME, or else below $HOME/.config,
+ * in a directory that is named after the data directory.
+ */
+#include <errno.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/fail.h"
+#include "lib/json_text.h"
+#include "manager_config.h"
+
+#define ASIDE		".before-failoverd"
+#define ASIDE_PATH_MAX	(CONF_PATH_MAX + sizeof(ASIDE))
+
+static bool
+exists_or_is_aside(const char *path)
+{
+	char aside[ASIDE_PATH_MAX];
+
+	snprintf(aside, sizeof(aside), "%s" ASIDE, path);
+	return access(path, F_OK) == 0 || access(aside, F_OK) == 0;
+}
+
+static bool
+find_below(const char *base, const char *below, const char *data_dir,
+    char path[CONF_PATH_MAX])
+{
+	char *real = realpath(data_dir, NULL);
+	const char *const spellings[] = { real, data_dir };
+	bool found = false;
+	size_t i;
+
+	for (i = real == NULL; i < 2 && !found; i++)
+		found = snprintf(path, CONF_PATH_MAX, "%s%s/pg_autoctl%s/"
+		    "pg_autoctl.cfg", base, below, spellings[i]) <
+		    CONF_PATH_MAX && exists_or_is_aside(path);
+	free(real);
+	if (!found)
+		path[0] = '\0';
+	return found;
+}
+
+bool
+manager_autoctl_file_of(pid_t pid, const char *data_dir,
+    char path[CONF_PATH_MAX])
+{
+	char base[CONF_PATH_MAX];
+
+	if (manager_environment(pid, "XDG_CONFIG_HOME", base, sizeof(base)))
+		return find_below(base, "", data_dir, path);
+	return manager_environment(pid, "HOME", base, sizeof(base)) &&
+	    find_below(base, "/.config", data_dir, path);
+}
+
+bool
+manager_autoctl_file(const char *data_dir, const char *state_dir,
+    char path[CONF_PATH_MAX])
+{
+	char file[CONF_PATH_MAX + 32], memory[4096];
+	struct passwd entry, *user = NULL;
+	json_t *observed;
+
+	snprintf(file, sizeof(file), "%s/" MANAGER_STATE_FILE, state_dir);
+	observed = json_load_file(file, 0, NULL);
+	snprintf(path, CONF_PATH_MAX, "%s", json_text(observed, "config"));
+	json_decref(observed);
+	if (strstr(path, "/pg_autoctl.cfg") != NULL && exists_or_is_aside(path))
+		return true;
+	return (getpwuid_r(geteuid(), &entry, memory, sizeof(memory),
+	    &user) == 0 && user != NULL &&
+	    find_below(user->pw_dir, "/.config", data_dir, path)) ||
+	    manager_autoctl_file_of(getpid(), data_dir, path);
+}
+
+int
+manager_lock_out(const char *data_dir, const char *state_dir, bool out,
+    char *errmsg)
+{
+	char own[CONF_PATH_MAX], aside[ASIDE_PATH_MAX];
+
+	if (manager_by_traces(data_dir) != MANAGER_AUTO_FAILOVER ||
+	    !manager_autoctl_file(data_dir, state_dir, own))
+		return 0;
+	snprintf(aside, sizeof(aside), "%s" ASIDE, own);
+	if (rename(out ? own : aside, out ? aside : own) == 0 || errno == ENOENT)
+		return 0;
+	return fail(errmsg, "could not rename \"%.500s\": %s", out ? own : aside,
+	    strerror(errno));
+}

@@ -1,0 +1,101 @@
+/*
+ * manager_judge.c - what another manager means for an adoption, and what helps.
+ *
+ * Two that promote make two primaries.  A process that manages this data
+ * directory is in the way, paused or not.
+ */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "manager_config.h"
+#include "takeover/patroni.h"
+
+#define SEE	"; failover-takeover(7) has the steps."
+
+void
+manager_how_to_end(const struct report_manager *manager, char *text, size_t size)
+{
+	/* Its unit is an init script: --now does nothing, and stop misses a fork. */
+	if (manager->unit[0] != '\0' && manager->kind == MANAGER_REPMGR)
+		snprintf(text, size, "systemctl kill %s; systemctl stop %s; systemctl "
+		    "disable %s", manager->unit, manager->unit, manager->unit);
+	else if (manager->unit[0] != '\0')
+		snprintf(text, size, "systemctl disable --now %s", manager->unit);
+	else if (manager->kind == MANAGER_AUTO_FAILOVER)
+		snprintf(text, size, "pg_autoctl stop");
+	else
+		snprintf(text, size, "end its process, and what starts it");
+}
+
+/* A process whose configuration is unknown counts as this server's manager. */
+static void
+describe_doubt(const char *data_dir, const struct manager *manager, char *text,
+    size_t size)
+{
+	char errmsg[ERRMSG_MAX];
+	json_t *config;
+
+	text[0] = '\0';
+	if (manager->is.kind != MANAGER_PATRONI &&
+	    manager->is.kind != MANAGER_REPMGR)
+		return;
+	config = manager_read_config(data_dir, manager, errmsg);
+	if (config == NULL)
+		snprintf(text, size, "; this is assumed: %.800s", errmsg);
+	json_decref(config);
+}
+
+void
+manager_judge_now(const char *data_dir, const struct manager *manager,
+    struct findings *findings)
+{
+	bool patroni = manager->is.kind == MANAGER_PATRONI;
+	char how[128], hint[CONF_PATH_MAX + 256], doubt[ERRMSG_MAX];
+
+	if (manager->is.runs) {
+		describe_doubt(data_dir, manager, doubt, sizeof(doubt));
+		manager_how_to_end(&manager->is, how, sizeof(how));
+		snprintf(hint, sizeof(hint), "%s on every node, the primary's "
+		    "last, as root: %s" SEE, patroni ? "Run \"patronictl pause "
+		    "--wait\"; then end it" : "End it", how);
+		finding_fail(findings, hint, "%s manages this PostgreSQL (process "
+		    "%d), and would promote another node%s",
+		    manager_name(manager->is.kind), (int)manager->pid, doubt);
+	} else if (patroni && !manager->is.paused) {
+		snprintf(hint, sizeof(hint), "Start it, run \"patronictl pause "
+		    "--wait\" and end it on every node; if there is none any "
+		    "more, remove \"%s/" PATRONI_DYNAMIC "\".", data_dir);
+		finding_fail(findings, hint, "a Patroni that was not paused has "
+		    "managed this PostgreSQL; one of its other nodes may be "
+		    "promoted");
+	}
+}
+
+void
+manager_judge_kind(const char *data_dir, const struct manager *manager,
+    struct findings *findings)
+{
+	json_t *dynamic = patroni_dynamic(data_dir);
+	char hint[256], value[64];
+
+	if (patroni_is_standby_cluster(dynamic))
+		finding_fail(findings, "Make it a cluster of its own first: "
+		    "patronictl edit-config --set standby_cluster=null.",
+		    "this is a standby_cluster of Patroni: its primary is "
+		    "elsewhere");
+	json_decref(dynamic);
+	if (manager->is.kind != MANAGER_NONE && manager_environment(manager->pid !=
+	    0 ? manager->pid : getpid(), "KUBERNETES_SERVICE_HOST", value,
+	    sizeof(value)))
+		finding_fail(findings, "Move the database to hosts of its own "
+		    "first, by replication.", "%s runs in Kubernetes, which "
+		    "starts it again whenever it ends",
+		    manager_name(manager->is.kind));
+	if (manager->is.enabled && !manager->is.runs) {
+		snprintf(hint, sizeof(hint), "As root: \"systemctl disable %s\".",
+		    manager->is.unit);
+		finding_warn(findings, hint, "%s is still enabled, and starts %s "
+		    "when the host boots", manager->is.unit,
+		    manager_name(manager->is.kind));
+	}
+}

@@ -1,0 +1,69 @@
+/*
+ * manager_keys.h - the rules that say what becomes of a key of another manager.
+ */
+#ifndef FAILOVERD_MANAGER_KEYS_H
+#define FAILOVERD_MANAGER_KEYS_H
+
+#include "takeover/manager_account.h"
+
+#define FATE_LIST(X)				\
+	X(FATE_NOT_KEPT, "not kept")		\
+	X(FATE_TRANSLATED, "translated")	\
+	X(FATE_KEPT, "kept")			\
+	X(FATE_NOT_NEEDED, "not needed")
+
+enum fate {
+#define X(name, text) name,
+	FATE_LIST(X)
+#undef X
+	FATE_COUNT
+};
+
+/* Where the other manager reads a key. */
+enum key_place { IN_FILE = 1, IN_DYNAMIC = 2, IN_BOTH = 3 };
+
+struct manager_key {
+	const struct manager_account_input *input;
+	const json_t *section;	/* the mapping that holds the key */
+	const char *name;	/* without the sections */
+	const json_t *value;
+	enum fate fate;
+	char note[2 * ERRMSG_MAX];
+};
+
+/* The first rule that matches a key covers everything below that key. */
+struct key_rule {
+	const char *pattern;	/* of "section.name", for FNM_EXTMATCH */
+	enum key_place place;
+	enum fate fate;
+	const char *note;
+	/* NULL, or replaces fate and note where they depend on values. */
+	void (*judge)(struct manager_key *key);
+};
+
+/* Each list ends with a NULL pattern. */
+extern const struct key_rule patroni_key_rules[], repmgr_key_rules[];
+
+void	manager_key_decide(struct manager_key *key, enum fate fate,
+	    const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* A judge for a key that may have become a tag of the member. */
+void	manager_key_judge_tag(struct manager_key *key);
+/* A judge for the directory of PostgreSQL's programs. */
+void	manager_key_judge_programs(struct manager_key *key);
+
+#define NOTE_HOOKS	"failoverd runs no script of the old manager; see " \
+			"HOOKS in failoverd(8)"
+#define NOTE_TIMING	"failoverd has its own timeouts; see detect, lease " \
+			"and on_crash in failover-settings(7)"
+#define NOTE_CLONING	"failoverd copies new standbys itself, or runs the " \
+			"setting clone_command"
+#define NOTE_RESTORE	"standbys use only the cluster's setting: failoverctl " \
+			"config set restore_command=COMMAND"
+#define NOTE_DELAY	"the delay of a running standby becomes its tag " \
+			"apply_delay"
+#define NOTE_IDENTITY	"failoverd.conf has the names, addresses and paths"
+#define NOTE_ROLES	"the roles stay, and failoverd connects with its own"
+#define NOTE_LOG	"the agent has its own log; see failoverd(8)"
+#define NOTE_SLOTS	"every standby gets a slot of failoverd's"
+
+#endif

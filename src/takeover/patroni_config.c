@@ -1,0 +1,194 @@
+/*
+ * patroni_config.c - reads the local configuration of Patroni: a file or a
+ * directory with the PATRONI_* variables over it, or PATRONI_CONFIGURATION.
+ *
+ * The order of precedence is that of patroni/config.py in versions 3 and 4.
+ */
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "lib/fail.h"
+#include "lib/json_text.h"
+#include "manager_config.h"
+#include "yaml_json.h"
+
+#define FILE_MAX_BYTES	((size_t)4 * 1024 * 1024)
+#define PREFIX		"PATRONI_"
+#define WHOLE_VARIABLE	PREFIX "CONFIGURATION"
+
+/* Mappings are merged, a null removes its key, and other values replace. */
+static void
+overlay(json_t *config, json_t *later)
+{
+	const char *key;
+	json_t *value;
+
+	json_object_foreach(later, key, value) {
+		json_t *present = json_object_get(config, key);
+
+		if (json_is_null(value))
+			json_object_del(config, key);
+		else if (json_is_object(value) && json_is_object(present))
+			overlay(present, value);
+		else
+			json_object_set(config, key, value);
+	}
+}
+
+static int
+add_text(json_t *config, const char *name, const char *bytes, size_t len,
+    char *errmsg)
+{
+	char cause[ERRMSG_MAX];
+	json_t *document = yaml_to_json(bytes, len, cause);
+	int result = 0;
+
+	if (document == NULL)
+		return fail(errmsg, "could not parse \"%s\": %s", name, cause);
+	if (json_is_object(document) || json_is_null(document))
+		overlay(config, document);
+	else
+		result = fail(errmsg, "\"%s\" is not a YAML mapping", name);
+	json_decref(document);
+	return result;
+}
+
+static int
+add_file(json_t *config, const char *path, size_t size, char *errmsg)
+{
+	FILE *file;
+	char *bytes;
+	int result;
+
+	if (size > FILE_MAX_BYTES)
+		return fail(errmsg, "file \"%s\" is larger than 4 MB", path);
+	file = fopen(path, "re");
+	if (file == NULL)
+		return fail(errmsg, "could not open file \"%s\": %s", path,
+		    strerror(errno));
+	bytes = malloc(size + 1);
+	if (bytes == NULL || fread(bytes, 1, size + 1, file) != size)
+		result = fail(errmsg, "could not read all of \"%s\"", path);
+	else
+		result = add_text(config, path, bytes, size, errmsg);
+	free(bytes);
+	(void)fclose(file);
+	return result;
+}
+
+static int
+has_yaml_name(const struct dirent *entry)
+{
+	return fnmatch("*.y?(a)ml", entry->d_name, FNM_EXTMATCH) == 0;
+}
+
+static int
+compare_names(const struct dirent **a, const struct dirent **b)
+{
+	return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+static int
+add_path(json_t *config, const char *path, char *errmsg)
+{
+	char file[3 * CONF_PATH_MAX];
+	struct dirent **entries;
+	int count, i, result = 0;
+	struct stat st;
+
+	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
+		return add_file(config, path, (size_t)st.st_size, errmsg);
+	count = scandir(path, &entries, has_yaml_name, compare_names);
+	if (count < 0)
+		return fail(errmsg, "could not open \"%s\": %s", path,
+		    strerror(errno));
+	for (i = 0; i < count; i++) {
+		snprintf(file, sizeof(file), "%s/%s", path, entries[i]->d_name);
+		if (result == 0 && stat(file, &st) == 0 && S_ISREG(st.st_mode))
+			result = add_file(config, file, (size_t)st.st_size,
+			    errmsg);
+		free(entries[i]);
+	}
+	free(entries);
+	return result;
+}
+
+/* ---- the environment ---- */
+
+static json_t *
+section(json_t *parent, const char *name)
+{
+	if (!json_is_object(json_object_get(parent, name)))
+		json_object_set_new(parent, name, json_object());
+	return json_object_get(parent, name);
+}
+
+static bool
+matches(const char *pattern, const char *name)
+{
+	return fnmatch(pattern, name, FNM_EXTMATCH) == 0;
+}
+
+/* A variable that stands for no key is added under its own name. */
+static void
+add_variable(json_t *config, const char *variable, json_t *value)
+{
+	char name[128], *key;
+	json_t *parent = config;
+
+	snprintf(name, sizeof(name), "%s", variable + strlen(PREFIX));
+	for (key = name; *key != '\0'; key++)
+		*key = (char)tolower((unsigned char)*key);
+	key = strchrnul(name, '_');
+	if (matches("@(replication|superuser|rewind)_*", name))
+		parent = section(section(config, "postgresql"),
+		    "authentication");
+	else if (!matches("@(restapi|ctl|log|raft|etcd|etcd3|consul|zookeeper|"
+	    "exhibitor|kubernetes|citus)_*", name) &&
+	    !matches("postgresql_@(listen|*_address|*_dir|pgpass)", name)) {
+		json_object_set(config, matches("@(name|namespace|scope)",
+		    name) ? name : variable, value);
+		return;
+	}
+	*key++ = '\0';
+	parent = section(parent, name);
+	if (matches("@(restapi|ctl)", name) &&
+	    matches("@(username|password)", key))
+		parent = section(parent, "authentication");
+	json_object_set(parent, key, value);
+}
+
+static void
+add_variables(json_t *config, json_t *environment)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(environment, name, value)
+		if (matches(PREFIX "*", name) && json_string_length(value) > 0 &&
+		    strcmp(name, WHOLE_VARIABLE) != 0)
+			add_variable(config, name, value);
+}
+
+json_t *
+patroni_config_load(const char *path, json_t *environment, char *errmsg)
+{
+	const char *whole = json_text(environment, WHOLE_VARIABLE);
+	json_t *config = json_object();
+
+	if ((path[0] != '\0' ? add_path(config, path, errmsg) : add_text(config,
+	    WHOLE_VARIABLE, whole, strlen(whole), errmsg)) != 0) {
+		json_decref(config);
+		return NULL;
+	}
+	/* Beside PATRONI_CONFIGURATION, the other variables have no effect. */
+	if (path[0] != '\0' || json_object_size(config) == 0)
+		add_variables(config, environment);
+	return config;
+}

@@ -1,0 +1,56 @@
+/*
+ * repmgr_config.c - reads repmgr.conf.
+ *
+ * Since repmgr 5 the file has the syntax of postgresql.conf, with its include
+ * directives.  Unlike there, the names of settings are case-sensitive.
+ */
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "lib/json_text.h"
+#include "manager_config.h"
+
+static void
+add_setting(void *config, const char *name, const char *value)
+{
+	json_object_set_new(config, name, control_text(value));
+}
+
+/* Only these values are used; a command may well begin with a double quote. */
+static bool
+has_double_quotes(const json_t *config)
+{
+	return json_text(config, "data_directory")[0] == '"' ||
+	    json_text(config, "priority")[0] == '"' ||
+	    json_text(config, "failover")[0] == '"';
+}
+
+json_t *
+repmgr_config_load(const char *path, char *errmsg)
+{
+	json_t *config;
+	struct stat st;
+
+	if (stat(path, &st) != 0 || access(path, R_OK) != 0) {
+		fail(errmsg, "could not open file \"%s\": %s", path,
+		    strerror(errno));
+		return NULL;
+	}
+	config = json_object();
+	if (S_ISREG(st.st_mode))
+		postgres_each_setting(path, NULL, add_setting, config);
+	if (json_object_size(config) == 0)
+		fail(errmsg, "\"%s\" has no settings, or is not UTF-8 text with "
+		    "LF or CRLF line ends", path);
+	else if (has_double_quotes(config))
+		fail(errmsg, "\"%s\" has a value in double quotes, and repmgr "
+		    "takes only single ones", path);
+	else
+		return config;
+	json_decref(config);
+	return NULL;
+}

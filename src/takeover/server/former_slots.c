@@ -1,0 +1,155 @@
+/*
+ * former_slots.c - the slots of a standby from before its adoption.
+ *
+ * Must never drop one that is in use.  But for the one that this node has streamed
+ * by, nor one that is permanent to Patroni or that somebody has made for himself.
+ */
+#include "takeover/former_slots.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "host/postgres_file.h"
+#include "lib/log.h"
+#include "postgres/postgres_conninfo.h"
+#include "postgres/postgres_way_in.h"
+#include "takeover/patroni.h"
+
+#define NOTE		"slot.before-failoverd"
+#define SLOT_MAX	64
+
+static bool
+is_slot_name(const char *name)
+{
+	return name[0] != '\0' && strncmp(name, "failoverd_", 10) != 0 &&
+	    name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_")] == '\0';
+}
+
+bool
+former_slot_is_managers(const json_t *dynamic, const char *name)
+{
+	const json_t *uses = json_object_get(json_object_get(dynamic,
+	    "postgresql"), "use_slots");
+
+	if (!is_slot_name(name))
+		return false;
+	if (strncmp(name, "pgautofailover_standby_", 23) == 0 ||
+	    strncmp(name, "repmgr_slot_", 12) == 0)
+		return true;
+	/* Patroni drops whichever it does not know, unless it is told not to. */
+	return dynamic != NULL && (uses == NULL || patroni_is_true(uses)) &&
+	    json_array_size(json_object_get(dynamic, "ignore_slots")) == 0 &&
+	    json_object_get(patroni_permanent_slots(dynamic), name) == NULL;
+}
+
+int
+former_slots_note(const struct postgres *pg, char *errmsg)
+{
+	char path[CONF_PATH_MAX], slot[SLOT_MAX];
+
+	postgres_user_value(pg, "primary_slot_name", "", slot, sizeof(slot));
+	return postgres_path(path, pg->state_dir, NOTE, errmsg) != 0 ? -1 :
+	    postgres_file_write(path, slot, 0600, NULL, errmsg);
+}
+
+/* As a standby comes.  False with errmsg, which then has the SQLSTATE. */
+static bool
+tell(const struct postgres *pg, const char *address, const char *command,
+    char *errmsg)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], text[POSTGRES_CONNINFO_MAX];
+	const char *const keys[] = { "dbname", "replication", NULL };
+	const char *const values[] = { text, "true", NULL };
+	PGresult *result;
+	PGconn *conn;
+	bool done;
+
+	if (conf_split_address(address, "5432", host, sizeof(host), port,
+	    sizeof(port), errmsg) != 0 || postgres_conninfo(pg, host, NULL, port,
+	    "failoverd", NULL, text, errmsg) != 0)
+		return false;
+	conn = PQconnectdbParams(keys, values, 1);
+	(void)PQsetErrorVerbosity(conn, PQERRORS_VERBOSE);
+	result = PQstatus(conn) == CONNECTION_OK ? PQexec(conn, command) : NULL;
+	done = PQresultStatus(result) == PGRES_COMMAND_OK ||
+	    PQresultStatus(result) == PGRES_TUPLES_OK;
+	snprintf(errmsg, ERRMSG_MAX, "%.*s", (int)strcspn(PQerrorMessage(conn),
+	    "\n"), PQerrorMessage(conn));
+	PQclear(result);
+	PQfinish(conn);
+	return done;
+}
+
+static void
+drop_own(const struct postgres *pg, const struct former_servers *servers)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], command[128], *slot = NULL;
+	uint32_t i;
+
+	if (postgres_path(path, pg->state_dir, NOTE, errmsg) != 0 ||
+	    postgres_file_read(path, &slot, errmsg) != 0)
+		return;
+	snprintf(command, sizeof(command), "DROP_REPLICATION_SLOT \"%.63s\"", slot);
+	for (i = 0; i < servers->count && is_slot_name(slot); i++)
+		if (tell(pg, servers->addresses[i], command, errmsg))
+			log_info("adopt", "the slot \"%s\" that this node has streamed "
+			    "by is dropped at %s", slot, servers->addresses[i]);
+		else if (strstr(errmsg, "42704") == NULL)
+			log_warning("adopt", "could not drop the slot \"%s\" at %s: %s",
+			    slot, servers->addresses[i], errmsg);
+	free(slot);
+	(void)postgres_file_remove(path, errmsg);
+}
+
+static void
+drop_here(const struct postgres *pg)
+{
+	json_t *dynamic = patroni_dynamic(pg->data_dir);
+	char errmsg[ERRMSG_MAX];
+	PGconn *conn = postgres_connect(pg, errmsg);
+	PGresult *idle = conn == NULL ? NULL : PQexec(conn, "SELECT slot_name "
+	    "FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT "
+	    "active AND pg_is_in_recovery()");
+	PGresult *result;
+	const char *name;
+	int i;
+
+	for (i = 0; i < PQntuples(idle); i++) {
+		name = PQgetvalue(idle, i, 0);
+		if (!former_slot_is_managers(dynamic, name))
+			continue;
+		result = PQexecParams(conn, "SELECT pg_drop_replication_slot($1)", 1,
+		    NULL, &name, NULL, NULL, 0);
+		log_info("adopt", "the slot \"%s\" of the old manager %s", name,
+		    PQresultStatus(result) == PGRES_TUPLES_OK ? "is dropped" :
+		    "could not be dropped");
+		PQclear(result);
+	}
+	PQclear(idle);
+	PQfinish(conn);
+	json_decref(dynamic);
+}
+
+void
+former_slots_drop(const struct postgres *pg, const struct former_servers *servers)
+{
+	drop_own(pg, servers);
+	drop_here(pg);
+}
+
+void
+former_slots_remake(const struct postgres *pg,
+    const struct former_servers *servers)
+{
+	char slot[SLOT_MAX], command[160], errmsg[ERRMSG_MAX];
+
+	postgres_user_value(pg, "primary_slot_name", "", slot, sizeof(slot));
+	snprintf(command, sizeof(command), "CREATE_REPLICATION_SLOT \"%s\" "
+	    "PHYSICAL RESERVE_WAL", slot);
+	if (is_slot_name(slot) && servers->count > 0 && !tell(pg,
+	    servers->addresses[0], command, errmsg) &&
+	    strstr(errmsg, "42710") == NULL)
+		log_warning("adopt", "could not make the slot \"%s\" at %s: %s", slot,
+		    servers->addresses[0], errmsg);
+}

@@ -1,0 +1,359 @@
+/*
+ * look.c - what stands in the way of an init, found before anything is touched.
+ *
+ * Whatever can be known beforehand is found here and nowhere else.  Changes
+ * nothing, and goes on after a finding: all of them are said at once.
+ */
+#include "takeover/look.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "core/typed.h"
+#include "host/package_unit.h"
+#include "host/postgres_file.h"
+#include "lib/file.h"
+#include "postgres/postgres_alone.h"
+#include "postgres/postgres_overrides.h"
+#include "postgres/postgres_way_in.h"
+
+#define ROOM_MIN_MB	64ul	/* for some WAL */
+#define STATE_MIN_MB	8ul	/* failoverd's own files */
+
+/* ---- files ---- */
+
+static void
+look_at_mode(const struct postgres *pg, const struct stat *st,
+    struct findings *look)
+{
+	char hint[CONF_PATH_MAX + 64];
+	const struct passwd *owner;
+
+	if (st->st_uid != geteuid()) {
+		owner = getpwuid(st->st_uid);
+		finding_fail(look, "Run failoverctl and failoverd as the user "
+		    "that owns it.", "\"%.300s\" belongs to %s",
+		    pg->data_dir, owner != NULL ? owner->pw_name :
+		    "an unknown user");
+	} else if ((st->st_mode & 027) != 0) {
+		snprintf(hint, sizeof(hint), "Run: chmod 700 %s", pg->data_dir);
+		finding_fail(look, hint, "\"%.300s\" has mode %04o: PostgreSQL "
+		    "would not start again", pg->data_dir,
+		    (unsigned)st->st_mode & 07777);
+	}
+}
+
+/* What is written there has to be put back beside it, and renamed. */
+static void
+look_at_writable(const char *file, struct findings *look)
+{
+	char dir[CONF_PATH_MAX], hint[CONF_PATH_MAX + 64], *real;
+
+	if (file[0] == '\0')
+		return;
+	real = realpath(file, NULL);
+	file_directory_of(real != NULL ? real : file, dir, sizeof(dir));
+	free(real);
+	if (access(dir, W_OK | X_OK) == 0)
+		return;
+	snprintf(hint, sizeof(hint), "As root: \"chown postgres %s\".", dir);
+	finding_fail(look, hint,
+	    "\"%.300s\" gets a line of failoverd's, and this "
+	    "user cannot write to its directory",
+	    file);
+}
+
+static void
+look_at_room(const char *path, unsigned long least_mb, struct findings *look)
+{
+	struct statvfs fs;
+	uint64_t mb;
+
+	if (statvfs(path, &fs) != 0)
+		return;
+	mb = (uint64_t)fs.f_bavail * fs.f_frsize / 1024 / 1024;
+	if (mb < least_mb)
+		finding_fail(look, "Make room there.", "the disk of \"%.300s\" "
+		    "has %llu MB left", path, (unsigned long long)mb);
+}
+
+static void
+look_at_files(const struct postgres *pg, struct findings *look)
+{
+	char wal[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+
+	look_at_writable(pg->config_file, look);
+	look_at_writable(pg->start_conf, look);
+	look_at_writable(pg->log_file, look);
+	if (access(pg->user_hba_file, R_OK) != 0)
+		finding_fail(look, "Make it readable for this user.",
+		    "could not read \"%.300s\": %s", pg->user_hba_file,
+		    strerror(errno));
+	look_at_room(pg->state_dir, STATE_MIN_MB, look);
+	look_at_room(pg->data_dir, ROOM_MIN_MB, look);
+	if (postgres_path(wal, pg->data_dir, "pg_wal", errmsg) == 0)
+		look_at_room(wal, ROOM_MIN_MB, look);
+}
+
+/* ---- the port ---- */
+
+/* Why a server could not listen there, as errno; 0: it could. */
+static int
+port_error(int family, const void *address, socklen_t len)
+{
+	int fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
+	int error = 0;
+
+	if (fd == -1)
+		return 0;
+	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+	if (family == AF_INET6)
+		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on,
+		    sizeof(on));
+	if (bind(fd, address, len) != 0)
+		error = errno;
+	close(fd);
+	return error;
+}
+
+static void
+look_at_port(const struct postgres *pg, struct findings *look)
+{
+	char socket_dir[CONF_PATH_MAX], port[16] = "", errmsg[ERRMSG_MAX];
+	in_port_t number = htons((uint16_t)strtoul(pg->port, NULL, 10));
+	struct sockaddr_in any = { .sin_family = AF_INET };
+	struct sockaddr_in6 any6 = { .sin6_family = AF_INET6 };
+	pid_t pid;
+	int error;
+
+	if (postgres_is_running(pg, NULL))
+		(void)postgres_read_pidfile(pg, &pid, socket_dir,
+		    sizeof(socket_dir), port, sizeof(port), errmsg);
+	if (strcmp(port, pg->port) == 0)
+		return;
+	if (port[0] != '\0')
+		finding_warn(look, "Leave the port of --pg-advertise, or of "
+		    "postgresql.advertise, as it is.", "PostgreSQL listens on "
+		    "port %s now, and on %s from then on", port, pg->port);
+	any.sin_port = any6.sin6_port = number;
+	error = port_error(AF_INET, &any, sizeof(any));
+	if (error == 0)
+		error = port_error(AF_INET6, &any6, sizeof(any6));
+	if (error == EACCES)
+		finding_fail(look, "Give another one with --pg-advertise "
+		    "HOST:PORT.", "this user may not listen on port %s",
+		    pg->port);
+	else if (error == EADDRINUSE)
+		finding_fail(look,
+		    "\"ss -ltnp\" shows by which; stop it, or give "
+		    "another port with --pg-advertise HOST:PORT.",
+		    "port %s is "
+		    "in use by another program",
+		    pg->port);
+}
+
+static void
+look_at_listening(const struct postgres *pg, struct findings *look)
+{
+	struct postgres_listen listen;
+
+	postgres_listen(pg, &listen);
+	if (listen.list[0] != '\0')
+		finding_note(look, "listen_addresses \"%.300s\" becomes "
+		    "\"%.300s\", so that the other nodes reach it",
+		    listen.users[0] != '\0' ? listen.users : "localhost",
+		    listen.list);
+}
+
+/* ---- the server ---- */
+
+static void
+look_at_state(const struct postgres *pg, bool standby, struct findings *look)
+{
+	char command[2 * CONF_PATH_MAX], hint[2 * CONF_PATH_MAX + 128];
+	char errmsg[ERRMSG_MAX], recovery[CONF_PATH_MAX];
+	struct postgres_control control;
+	bool running = postgres_is_running(pg, NULL);
+
+	if (postgres_read_control(pg, &control, errmsg) != 0 ||
+	    !control.exists) {
+		finding_fail(look, NULL, "%s", control.exists ? errmsg :
+		    "there is no pg_control in it");
+		return;
+	}
+	if (standby)
+		return;
+	if (postgres_is_standby_configured(pg) ||
+	    strstr(control.state, "recovery") != NULL ||
+	    (postgres_path(recovery, pg->data_dir, "recovery.signal",
+	    errmsg) == 0 && access(recovery, F_OK) == 0)) {
+		finding_fail(look,
+		    "Run this on its primary; then make this one a "
+		    "member by \"failoverctl clone-standby HOST --adopt DIR\", or "
+		    "--observe DIR.",
+		    "\"%.300s\" is a standby; a cluster is founded on its "
+		    "primary",
+		    pg->data_dir);
+		return;
+	}
+	if (running)
+		return;
+	if (postgres_check_stopped(pg, errmsg) != 0)
+		finding_fail(look, "Wait until it has ended, or end it.",
+		    "%s", errmsg);
+	if (!control.shut_down) {
+		postgres_start_command(pg, command, sizeof(command));
+		snprintf(hint, sizeof(hint), "Start it once, so that it "
+		    "recovers: %.1500s", command);
+		finding_fail(look, hint, "\"%.300s\" was not stopped cleanly "
+		    "(pg_control says \"%.60s\")", pg->data_dir,
+		    control.state);
+	}
+}
+
+static void
+look_at_starters(const struct postgres *pg, struct findings *look)
+{
+	char name[256], hint[512], unit[ALONE_UNIT_MAX];
+	pid_t pid;
+
+	if (postgres_is_running(pg, &pid)) {
+		postgres_unit_of(pid, unit);
+		if (unit[0] != '\0' && postgres_unit_restarts(unit)) {
+			snprintf(hint, sizeof(hint), "As root: \"systemctl "
+			    "disable --now %s\"; then run this again.", unit);
+			finding_fail(look, hint,
+			    "%s would start this PostgreSQL "
+			    "again at once when it is stopped",
+			    unit);
+			return;
+		}
+	}
+
+	starter_find("", pg->data_dir, name, sizeof(name));
+	if (name[0] == '\0' || package_unit_judge("", name, pg->data_dir) ==
+	    PACKAGE_UNIT_FREE)
+		return;
+	if (strstr(name, ".service") != NULL)
+		snprintf(hint, sizeof(hint), "As root: \"systemctl disable "
+		    "%s\".", name);
+	else
+		snprintf(hint, sizeof(hint), "Take it out of the start of "
+		    "this host.");
+	finding_warn(look, hint, "%s would start this PostgreSQL without its "
+	    "guard when the host boots", name);
+}
+
+static bool
+is_data_directory(const struct postgres *pg, struct findings *look)
+{
+	struct stat st;
+
+	if (stat(pg->data_dir, &st) != 0) {
+		finding_fail(look, "\"SHOW data_directory\" says where it is.",
+		    "could not open data directory \"%.300s\": %s",
+		    pg->data_dir, strerror(errno));
+		return false;
+	}
+	look_at_mode(pg, &st, look);
+	if (pg->major == 0) {
+		finding_fail(look, "\"SHOW data_directory\" says where it is.",
+		    "\"%.300s\" is no data directory of PostgreSQL: there is "
+		    "nothing to adopt", pg->data_dir);
+		return false;
+	}
+	return true;
+}
+
+void
+look_at_watching(const struct postgres *pg, struct findings *look)
+{
+	struct manager manager = { 0 };
+	char errmsg[ERRMSG_MAX];
+	PGconn *conn;
+
+	if (!is_data_directory(pg, look))
+		return;
+	look_for_manager(pg, &manager);
+	manager.is.enabled = false;
+	manager_judge_kind(pg->data_dir, &manager, look);
+	if (!postgres_is_running(pg, NULL)) {
+		finding_fail(look, "Start it, or let its manager do so.",
+		    "PostgreSQL does not run in \"%.300s\"", pg->data_dir);
+		return;
+	}
+	look_at_state(pg, false, look);
+	look_at_room(pg->state_dir, STATE_MIN_MB, look);
+	conn = postgres_connect(pg, errmsg);
+	if (conn == NULL)
+		finding_fail(look, "Name a superuser with --conf postgresql.user=NAME, "
+		    "and if it needs a password a file for that with --conf "
+		    "postgresql.passfile=FILE.", "%s", errmsg);
+	PQfinish(conn);
+}
+
+static void
+look_at_overrides(const struct postgres *pg, const struct look_for *what,
+    struct findings *look)
+{
+	struct postgres_overrides overrides;
+	char text[POSTGRES_OVERRIDE_TEXT_MAX];
+	unsigned i;
+
+	postgres_predict_overrides(pg, what->standby, what->members + 1,
+	    &overrides);
+	for (i = 0; i < overrides.count; i++) {
+		postgres_describe_override(&overrides.each[i], text);
+		finding_note(look, "%s", text);
+	}
+}
+
+void
+look_at_adoption(const struct postgres *pg, const struct look_for *what,
+    struct findings *look)
+{
+	if (!is_data_directory(pg, look))
+		return;
+	look_at_state(pg, what->standby, look);
+	look_at_files(pg, look);
+	look_at_config(pg, look);
+	look_at_port(pg, look);
+	look_at_listening(pg, look);
+	look_at_starters(pg, look);
+	look_at_server(pg, what, look);
+	look_at_overrides(pg, what, look);
+}
+
+void
+look_at_new(const struct postgres *pg, struct findings *look)
+{
+	char quoted[CONF_PATH_MAX];
+	char dir[CONF_PATH_MAX], hint[2 * CONF_PATH_MAX];
+	struct stat st;
+
+	snprintf(dir, sizeof(dir), "%s", pg->data_dir);
+	while (stat(dir, &st) != 0 && strcmp(dir, "/") != 0) {
+		char above[CONF_PATH_MAX];
+
+		file_directory_of(dir, above, sizeof(above));
+		memcpy(dir, above, sizeof(dir));
+	}
+	if (access(dir, W_OK | X_OK) != 0) {
+		snprintf(hint, sizeof(hint), "As root: \"install -d -o "
+		    "postgres -g postgres -m 700 %s\".",
+		    typed_quote(pg->data_dir, quoted, sizeof(quoted)));
+		finding_fail(look, hint, "this user cannot write to \"%.300s\"",
+		    dir);
+	} else
+		look_at_room(dir, ROOM_MIN_MB, look);
+	look_at_room(pg->state_dir, STATE_MIN_MB, look);
+	look_at_port(pg, look);
+}

@@ -1,0 +1,296 @@
+/*
+ * look_config.c - would PostgreSQL start again as it is configured now?
+ *
+ * A server that has run for a year has read its files a year ago.  What is
+ * asked is PostgreSQL itself, by "postgres -C", and then what that does not
+ * look at before it starts.
+ */
+#include <errno.h>
+#include <openssl/ssl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/typed.h"
+#include "host/postgres_file.h"
+#include "lib/fail.h"
+#include "postgres/child.h"
+#include "takeover/look.h"
+
+#define PROGRAM_MS	20000
+#define VALUE_MAX	4096
+#define PATH_SIZE	(CONF_PATH_MAX + VALUE_MAX)
+
+/* What PostgreSQL says first about its files, without date and process. */
+static const char *
+complaint_in(char *output)
+{
+	static const char *const levels[] = { "LOG:  ", "FATAL:  ",
+		"ERROR:  " };
+	char *at;
+	size_t i;
+
+	for (i = 0; i < sizeof(levels) / sizeof(levels[0]); i++) {
+		at = strstr(output, levels[i]);
+		if (at == NULL)
+			continue;
+		at += strlen(levels[i]);
+		at[strcspn(at, "\n")] = '\0';
+		return at;
+	}
+	return NULL;
+}
+
+/*
+ * The value that a start would have, in PostgreSQL's own units.  -1 with
+ * errmsg: it would not start.
+ */
+static int
+ask_config(const struct postgres *pg, const char *name, char *value,
+    size_t size, char *errmsg)
+{
+	static const char *const env[] = {
+		"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL
+	};
+	char program[CONF_PATH_MAX + 16], config[CONF_PATH_MAX + 16];
+	const char *const argv[] = { program, "-D", pg->data_dir, "-c", config,
+		"-C", name, NULL };
+	char errors[VALUE_MAX];
+	const char *complaint;
+
+	snprintf(program, sizeof(program), "%s/postgres", pg->bin_dir);
+	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
+	if (child_run_with_stderr(argv, env, NULL, PROGRAM_MS, value, size,
+	    errors, sizeof(errors), errmsg) != 0) {
+		complaint = complaint_in(errors);
+		return complaint != NULL ? fail(errmsg, "%s", complaint) : -1;
+	}
+	value[strcspn(value, "\n")] = '\0';
+	return 0;
+}
+
+/* A path as the server takes it, from its data directory. */
+static const char *
+from_data_dir(const struct postgres *pg, const char *name, char *path)
+{
+	snprintf(path, PATH_SIZE, "%s%s%s", name[0] == '/' ? "" :
+	    pg->data_dir, name[0] == '/' ? "" : "/", name);
+	return path;
+}
+
+/* ---- TLS ---- */
+
+static int
+no_passphrase(char *buf, int size, int writing, void *arg)
+{
+	(void)buf;
+	(void)size;
+	(void)writing;
+	*(bool *)arg = true;
+	return 0;
+}
+
+/* As be_tls_init() of PostgreSQL does it at a start. */
+static void
+look_at_key_pair(const char *cert, const char *key, struct findings *look)
+{
+	SSL_CTX *ctx = SSL_CTX_new(TLS_method());
+	bool encrypted = false;
+	struct stat st;
+
+	if (ctx == NULL)
+		return;
+	SSL_CTX_set_default_passwd_cb(ctx, no_passphrase);
+	SSL_CTX_set_default_passwd_cb_userdata(ctx, &encrypted);
+	if (SSL_CTX_use_certificate_chain_file(ctx, cert) != 1)
+		finding_fail(look, "Put a certificate there, or set ssl = off.",
+		    "ssl is on, and \"%.300s\" is no certificate that can be "
+		    "read: PostgreSQL would not start again", cert);
+	else if (stat(key, &st) != 0 || access(key, R_OK) != 0)
+		finding_fail(look, "Put the key there, or set ssl = off.",
+		    "ssl is on, and the key \"%.300s\" cannot be read: %s: "
+		    "PostgreSQL would not start again", key, strerror(errno));
+	else if ((st.st_mode & (st.st_uid == 0 ? 027 : 077)) != 0)
+		finding_fail(look, "Run \"chmod 600\" on it.", "the key "
+		    "\"%.300s\" is open to others: PostgreSQL would not start "
+		    "again", key);
+	else if (SSL_CTX_use_PrivateKey_file(ctx, key, SSL_FILETYPE_PEM) !=
+	    1 && !encrypted)
+		finding_fail(look,
+		    "Put the key that belongs to it there; pg_ctl "
+		    "reload says in the log whether it is right.",
+		    "the key "
+		    "\"%.300s\" is not that of the certificate \"%.300s\": "
+		    "PostgreSQL would not start again",
+		    key, cert);
+	SSL_CTX_free(ctx);
+}
+
+static void
+look_at_tls(const struct postgres *pg, struct findings *look)
+{
+	static const char *const optional[] = { "ssl_ca_file",
+		"ssl_crl_file", "ssl_dh_params_file" };
+	char value[VALUE_MAX], errmsg[ERRMSG_MAX];
+	char cert[PATH_SIZE], key[PATH_SIZE];
+	size_t i;
+
+	if (ask_config(pg, "ssl", value, sizeof(value), errmsg) != 0 ||
+	    strcmp(value, "on") != 0 || ask_config(pg, "ssl_cert_file", value,
+	    sizeof(value), errmsg) != 0)
+		return;
+	from_data_dir(pg, value, cert);
+	if (ask_config(pg, "ssl_key_file", value, sizeof(value), errmsg) != 0)
+		return;
+	look_at_key_pair(cert, from_data_dir(pg, value, key), look);
+	for (i = 0; i < sizeof(optional) / sizeof(optional[0]); i++)
+		if (ask_config(pg, optional[i], value, sizeof(value),
+		    errmsg) == 0 && value[0] != '\0' &&
+		    access(from_data_dir(pg, value, key), R_OK) != 0)
+			finding_fail(look, "Put the file there, or reset the "
+			    "setting.", "%s \"%.300s\" cannot be read: %s: "
+			    "PostgreSQL would not start again", optional[i],
+			    key, strerror(errno));
+}
+
+/* ---- libraries ---- */
+
+/* Where the libraries of this PostgreSQL are: plpgsql is always there. */
+static bool
+find_libraries(const struct postgres *pg, char *dir, size_t size)
+{
+	static const char *const places[] = { "lib", "lib/postgresql",
+		"lib64", "lib64/pgsql", "lib64/postgresql" };
+	char path[CONF_PATH_MAX + 64];
+	size_t i;
+
+	for (i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
+		snprintf(dir, size, "%.400s/../%s", pg->bin_dir, places[i]);
+		snprintf(path, sizeof(path), "%.500s/plpgsql.so", dir);
+		if (access(path, R_OK) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void
+look_at_libraries(const struct postgres *pg, struct findings *look)
+{
+	char value[VALUE_MAX], search[VALUE_MAX], errmsg[ERRMSG_MAX];
+	char dir[CONF_PATH_MAX], path[PATH_SIZE], *name, *rest = value;
+
+	if (ask_config(pg, "shared_preload_libraries", value, sizeof(value),
+	    errmsg) != 0 || ask_config(pg, "dynamic_library_path", search,
+	    sizeof(search), errmsg) != 0 ||
+	    strcmp(search, "$libdir") != 0 ||
+	    !find_libraries(pg, dir, sizeof(dir)))
+		return;
+	while ((name = strsep(&rest, ",")) != NULL) {
+		name += strspn(name, " \"");
+		name[strcspn(name, " \"")] = '\0';
+		if (strncmp(name, "$libdir/", 8) == 0)
+			name += 8;
+		if (name[0] == '\0')
+			continue;
+		snprintf(path, sizeof(path), "%s%s%s", name[0] == '/' ? "" :
+		    dir, name[0] == '/' ? "" : "/", name);
+		if (access(path, R_OK) == 0)
+			continue;
+		strncat(path, ".so", sizeof(path) - strlen(path) - 1);
+		if (access(path, R_OK) == 0)
+			continue;
+		finding_fail(look, "Install its package, or take it out of the "
+		    "setting.", "shared_preload_libraries names "
+		    "\"%.200s\", which is not installed: PostgreSQL would not "
+		    "start again", name);
+	}
+}
+
+/* ---- memory ---- */
+
+/* In kB; 0: there is no such line. */
+static unsigned long long
+meminfo(const char *text, const char *label)
+{
+	const char *at = strstr(text, label);
+
+	return at == NULL ? 0 : strtoull(at + strlen(label), NULL, 10);
+}
+
+static void
+look_at_memory(const struct postgres *pg, struct findings *look)
+{
+	char value[VALUE_MAX], errmsg[ERRMSG_MAX], text[8192];
+	unsigned long long buffers, pages, all;
+	FILE *file = fopen("/proc/meminfo", "re");
+	size_t len = file != NULL ? fread(text, 1, sizeof(text) - 1, file) : 0;
+
+	if (file != NULL)
+		fclose(file);
+	text[len] = '\0';
+	if (len == 0 || ask_config(pg, "shared_buffers", value, sizeof(value),
+	    errmsg) != 0)
+		return;
+	buffers = strtoull(value, NULL, 10) * 8;	/* pages of 8 kB */
+	all = meminfo(text, "MemTotal:") + meminfo(text, "SwapTotal:");
+	if (all > 0 && buffers > all)
+		finding_fail(look, "Set shared_buffers to a quarter of the "
+		    "memory.", "shared_buffers is %llu MB, and this host has "
+		    "%llu MB: PostgreSQL would not start again",
+		    buffers / 1024, all / 1024);
+	if (ask_config(pg, "huge_pages", value, sizeof(value), errmsg) != 0 ||
+	    strcmp(value, "on") != 0)
+		return;
+	pages = meminfo(text, "HugePages_Total:") *
+	    meminfo(text, "Hugepagesize:");
+	if (pages < buffers)
+		finding_fail(look, "Set vm.nr_hugepages, or huge_pages = try.",
+		    "huge_pages is on, and this host has %llu MB of them for "
+		    "%llu MB of shared_buffers: PostgreSQL would not start "
+		    "again", pages / 1024, buffers / 1024);
+}
+
+/* ---- directories ---- */
+
+static void
+look_at_log_directory(const struct postgres *pg, struct findings *look)
+{
+	char quoted[CONF_PATH_MAX];
+	char value[VALUE_MAX], errmsg[ERRMSG_MAX], path[PATH_SIZE];
+	char hint[PATH_SIZE + 64];
+
+	if (ask_config(pg, "logging_collector", value, sizeof(value),
+	    errmsg) != 0 || strcmp(value, "on") != 0 || ask_config(pg,
+	    "log_directory", value, sizeof(value), errmsg) != 0)
+		return;
+	from_data_dir(pg, value, path);
+	/* One that is missing below the data directory is made. */
+	if (access(path, W_OK | X_OK) == 0 || (errno == ENOENT &&
+	    value[0] != '/'))
+		return;
+	snprintf(hint, sizeof(hint), "As root: \"install -d -o postgres "
+	    "%.800s\".", typed_quote(path, quoted, sizeof(quoted)));
+	finding_fail(look, hint,
+	    "log_directory \"%.300s\" cannot be written to: "
+	    "%s: PostgreSQL would not start again",
+	    path, strerror(errno));
+}
+
+void
+look_at_config(const struct postgres *pg, struct findings *look)
+{
+	char output[VALUE_MAX], errmsg[ERRMSG_MAX];
+
+	if (ask_config(pg, "port", output, sizeof(output), errmsg) != 0) {
+		finding_fail(look, "Correct it; \"pg_ctl reload\" then says in "
+		    "the log whether it is right.", "PostgreSQL would not "
+		    "start again: %s", errmsg);
+		return;
+	}
+	look_at_tls(pg, look);
+	look_at_libraries(pg, look);
+	look_at_memory(pg, look);
+	look_at_log_directory(pg, look);
+}

@@ -1,0 +1,146 @@
+/*
+ * look_manager.c - what another manager means for the adoption of this server,
+ * as far as only its settings and its sessions tell; the rest is manager.h's.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "takeover/former_slots.h"
+#include "takeover/look.h"
+#include "takeover/patroni.h"
+
+#define ASKED_MAX	8
+
+static bool
+preloads(const struct postgres *pg, const char *library)
+{
+	char value[1024], *name, *rest = value;
+
+	postgres_user_value(pg, "shared_preload_libraries", "", value,
+	    sizeof(value));
+	while ((name = strsep(&rest, ", \t\"/")) != NULL)
+		if (strcmp(strsep(&name, "."), library) == 0)
+			return true;
+	return false;
+}
+
+enum manager_kind
+look_for_traces(const struct postgres *pg)
+{
+	enum manager_kind kind = manager_by_traces(pg->data_dir);
+
+	return kind == MANAGER_NONE && preloads(pg, "repmgr") ? MANAGER_REPMGR :
+	    kind;
+}
+
+void
+look_for_manager(const struct postgres *pg, struct manager *manager)
+{
+	if (manager->is.kind == MANAGER_NONE)
+		manager->is.kind = (uint8_t)look_for_traces(pg);
+	manager_find(pg->data_dir, manager);
+}
+
+/* Members are asked by their agents; these are the standbys of nobody. */
+static void
+ask_the_others(PGconn *conn, struct findings *look)
+{
+	PGresult *result = PQexec(conn, "SELECT DISTINCT "
+	    "pg_catalog.host(client_addr) FROM pg_catalog.pg_stat_replication "
+	    "WHERE client_addr IS NOT NULL");
+	char address[80];
+	const char *host;
+	json_t *said;
+	int i;
+
+	for (i = 0; i < PQntuples(result) && i < ASKED_MAX; i++) {
+		host = PQgetvalue(result, i, 0);
+		snprintf(address, sizeof(address), strchr(host, ':') != NULL ?
+		    "[%s]" : "%s", host);
+		said = patroni_ask(address);
+		if (said != NULL)
+			finding_fail(look, "Run \"patronictl pause --wait\"; then end "
+			    "it on every node, the primary's last.", "a Patroni runs "
+			    "on %s, and would promote it", host);
+		json_decref(said);
+	}
+	PQclear(result);
+}
+
+static void
+look_at_libraries(const struct postgres *pg, const struct manager *manager,
+    struct findings *look)
+{
+	static const char *const names[] = { "pgautofailover", "repmgr" };
+	size_t i;
+
+	if (manager->is.kind != MANAGER_NONE && preloads(pg, "citus"))
+		finding_fail(look, "Leave it to its manager.", "this is a node of "
+		    "Citus: %s tells the coordinator of every failover, and "
+		    "failoverd would not", manager_name(manager->is.kind));
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (preloads(pg, names[i]))
+			finding_warn(look, "Take it out of the setting before its "
+			    "package is removed.", "shared_preload_libraries names "
+			    "%s: without that PostgreSQL does not start", names[i]);
+}
+
+static void
+look_at_permanent_slots(const struct postgres *pg, const json_t *dynamic,
+    struct findings *look)
+{
+	const char *name;
+	json_t *slot;
+
+	json_object_foreach(patroni_permanent_slots(dynamic), name, slot)
+		if (json_object_get(slot, "plugin") != NULL)
+			finding_warn(look, pg->major >= 17 ? "Make it anew with "
+			    "failover = true." : "From PostgreSQL 17 on such slots "
+			    "can be kept.", "Patroni keeps the permanent logical "
+			    "slot \"%.64s\" across failovers, and failoverd does "
+			    "not", name);
+}
+
+/* The slot of a standby that is adopted goes by itself. */
+static void
+look_at_idle_slots(const json_t *dynamic, PGconn *conn, struct findings *look)
+{
+	PGresult *result = PQexec(conn, "SELECT slot_name FROM "
+	    "pg_catalog.pg_replication_slots WHERE slot_type = 'physical' AND "
+	    "NOT active AND restart_lsn IS NOT NULL AND NOT "
+	    "pg_catalog.pg_is_in_recovery() ORDER BY 1");
+	const char *name;
+	char hint[256];
+	int i;
+
+	for (i = 0; i < PQntuples(result); i++) {
+		name = PQgetvalue(result, i, 0);
+		snprintf(hint, sizeof(hint), "Adopt its standby; if that is gone "
+		    "for good: SELECT pg_drop_replication_slot('%.64s').", name);
+		if (former_slot_is_managers(dynamic, name))
+			finding_warn(look, hint, "nobody streams by the slot "
+			    "\"%.64s\" of the old manager, which holds WAL back", name);
+	}
+	PQclear(result);
+}
+
+void
+look_at_managers(const struct postgres *pg, PGconn *conn,
+    const struct look_for *what, struct findings *look)
+{
+	json_t *dynamic = patroni_dynamic(pg->data_dir);
+	struct manager manager = { 0 };
+
+	look_for_manager(pg, &manager);
+	manager_judge_kind(pg->data_dir, &manager, look);
+	look_at_libraries(pg, &manager, look);
+	look_at_permanent_slots(pg, dynamic, look);
+	if (conn != NULL)
+		look_at_idle_slots(dynamic, conn, look);
+	if (!what->managers_end) {
+		manager_judge_now(pg->data_dir, &manager, look);
+		if (conn != NULL && manager.is.kind == MANAGER_PATRONI)
+			ask_the_others(conn, look);
+	}
+	json_decref(dynamic);
+}

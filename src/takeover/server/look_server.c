@@ -1,0 +1,297 @@
+/*
+ * look_server.c - what only a running server can say about its adoption.
+ *
+ * One that lets nobody in is adopted all the same; it is said that these
+ * things could not be asked.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "lib/file.h"
+#include "postgres/postgres_way_in.h"
+#include "postgres/probe_sql.h"
+#include "takeover/look.h"
+
+/* Calls tell for each row, the first columns as text. */
+typedef void row_fn(struct findings *look, const char *const column[4]);
+
+static void
+each_row(PGconn *conn, const char *sql, row_fn *tell, struct findings *look)
+{
+	PGresult *result = PQexec(conn, sql);
+	const char *column[4];
+	int row, i;
+
+	for (row = 0; row < PQntuples(result); row++) {
+		for (i = 0; i < 4; i++)
+			column[i] = i < PQnfields(result) ?
+			    PQgetvalue(result, row, i) : "";
+		tell(look, column);
+	}
+	PQclear(result);
+}
+
+/* ---- its files ---- */
+
+static void
+bad_hba(struct findings *look, const char *const column[4])
+{
+	finding_fail(look,
+	    "Correct it; \"SELECT * FROM pg_hba_file_rules\" shows "
+	    "what PostgreSQL reads.",
+	    "line %s of pg_hba.conf has an error: "
+	    "%s: PostgreSQL would not start again",
+	    column[0], column[1]);
+}
+
+/* Its options are those of failoverd from then on. */
+static void
+lost_option(struct findings *look, const char *const column[4])
+{
+	char hint[ERRMSG_MAX];
+
+	snprintf(hint, sizeof(hint), "Run: ALTER SYSTEM SET %.64s = '%.200s'.",
+	    column[0], column[1]);
+	finding_fail(look, hint, "%s = %.200s stands on the server's command "
+	    "line alone, and would be %s after the restart", column[0],
+	    column[1], column[2][0] != '\0' ? column[2] : "the default");
+}
+
+static void
+lost_socket(struct findings *look, const char *const column[4])
+{
+	finding_warn(look, "Put it into postgresql.conf to keep it.",
+	    "unix_socket_directories = '%.300s' is set only on the server's "
+	    "command line, and is not kept", column[0]);
+}
+
+/*
+ * The command line or ALTER SYSTEM may have named the file, and a relative name
+ * depends on the directory from which the server was started.
+ */
+static void
+look_at_rule_file(const struct postgres *pg, PGconn *conn, const char *setting,
+    const char *expected, struct findings *look)
+{
+	PGresult *result = PQexecParams(conn, "SELECT "
+	    "pg_catalog.current_setting($1)", 1, NULL, &setting, NULL, NULL, 0);
+	const char *file = PQntuples(result) == 1 ? PQgetvalue(result, 0, 0) :
+	    expected;
+	char hint[3 * CONF_PATH_MAX], directory[CONF_PATH_MAX];
+	struct stat st;
+
+	file_directory_of(file, directory, sizeof(directory));
+	snprintf(hint, sizeof(hint), "Add %s = '%.500s' to \"%s\".", setting,
+	    file, pg->config_file);
+	if (stat(file, &st) == 0 && !file_is_same(file, expected) &&
+	    !file_is_same(directory, pg->state_dir))
+		finding_fail(look, hint, "the server runs with the %s \"%.300s\", "
+		    "and would be started with \"%.300s\"", setting, file,
+		    expected);
+	PQclear(result);
+}
+
+/* It may have been told on its command line where that is. */
+static void
+look_at_config_file(const struct postgres *pg, PGconn *conn,
+    struct findings *look)
+{
+	PGresult *result = PQexec(conn, "SHOW config_file");
+	char hint[CONF_PATH_MAX + 80];
+	struct stat ours, its;
+	const char *file;
+
+	if (PQntuples(result) == 1) {
+		file = PQgetvalue(result, 0, 0);
+		if (stat(file, &its) == 0 && (stat(pg->config_file, &ours) !=
+		    0 || ours.st_ino != its.st_ino ||
+		    ours.st_dev != its.st_dev)) {
+			snprintf(hint, sizeof(hint), "Add --conf "
+			    "postgresql.config_file=%.500s.", file);
+			finding_fail(look, hint, "the server runs with "
+			    "\"%.300s\", and would be started with "
+			    "\"%.300s\"", file, pg->config_file);
+		}
+	}
+	PQclear(result);
+}
+
+/* ---- who rests on it ---- */
+
+static void
+base_backup(struct findings *look, const char *const column[4])
+{
+	finding_fail(look, "Wait for its end, or end it.", "a base backup is "
+	    "running (process %s), and would be cut off by the restart",
+	    column[0]);
+}
+
+static void
+prepared(struct findings *look, const char *const column[4])
+{
+	if (strcmp(column[0], "0") != 0)
+		finding_warn(look,
+		    "SELECT * FROM pg_prepared_xacts shows them.",
+		    "%s prepared transaction%s, the oldest of %s: kept with "
+		    "the locks that they hold",
+		    column[0], strcmp(column[0], "1") == 0 ? "" : "s",
+		    column[1]);
+}
+
+static void
+old_transaction(struct findings *look, const char *const column[4])
+{
+	finding_warn(look, NULL, "the restart ends a transaction of \"%.64s\" "
+	    "that has run for %s (process %s)", column[1], column[2],
+	    column[0]);
+}
+
+static void
+logical_slot(struct findings *look, const char *const column[4])
+{
+	finding_warn(look, "From PostgreSQL 17 on, slots that are made with "
+	    "failover = true are kept, if wal_level is logical.", "the logical "
+	    "slot \"%.64s\" is not on the next primary: after a failover its "
+	    "consumer begins anew", column[0]);
+}
+
+/* No line of the user's is overridden, but the default protects slots. */
+static void
+unlimited_slots(struct findings *look, const char *const column[4])
+{
+	finding_note(look, "max_slot_wal_keep_size is %s by default, and "
+	    "failoverd sets it to half of the WAL disk: a slot that falls "
+	    "further behind is lost", column[0]);
+}
+
+/* ---- standbys that were made by hand ---- */
+
+struct standbys {
+	int count, synchronous;
+	char names[256];
+};
+
+static void
+read_standbys(PGconn *conn, struct standbys *standbys)
+{
+	PGresult *result = PQexec(conn, "SELECT application_name, "
+	    "coalesce(pg_catalog.host(client_addr), 'this host'), sync_state "
+	    "IN ('sync', 'quorum') FROM pg_catalog.pg_stat_replication "
+	    "WHERE state = 'streaming' AND application_name !~ "
+	    "'(basebackup|receivewal|barman)' "
+	    "AND pid NOT IN (SELECT active_pid FROM "
+	    "pg_catalog.pg_replication_slots WHERE slot_type = 'logical' "
+	    "AND active_pid IS NOT NULL) ORDER BY 1, 2");
+	size_t len = 0;
+	int i;
+
+	memset(standbys, 0, sizeof(*standbys));
+	standbys->count = PQntuples(result);
+	for (i = 0; i < standbys->count; i++) {
+		standbys->synchronous += PQgetvalue(result, i, 2)[0] == 't';
+		if (len < sizeof(standbys->names) - 1)
+			len += (size_t)snprintf(standbys->names + len,
+			    sizeof(standbys->names) - len, "%s%s (%s)",
+			    i == 0 ? "" : ", ", PQgetvalue(result, i, 0),
+			    PQgetvalue(result, i, 1));
+	}
+	PQclear(result);
+}
+
+static void
+look_at_standbys(PGconn *conn, unsigned members, struct findings *look)
+{
+	struct standbys standbys;
+
+	read_standbys(conn, &standbys);
+	if ((unsigned)standbys.count <= members)
+		return;
+	finding_warn(look, "Make each a member, without a copy, by "
+	    "\"failoverctl clone-standby HOST --adopt DIR\".", "%d standby%s "
+	    "made by hand: %s: %s on, and %s never promoted",
+	    standbys.count, standbys.count == 1 ? " was" : "s were",
+	    standbys.names, standbys.count == 1 ? "it streams" :
+	    "they stream", standbys.count == 1 ? "is" : "are");
+	if (standbys.synchronous > 0)
+		finding_warn(look, NULL, "commits wait for %d of them now, and "
+		    "for none until a standby is a member: "
+		    "synchronous_standby_names is failoverd's from then on",
+		    standbys.synchronous);
+}
+
+/* ---- all of it ---- */
+
+static void
+ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
+{
+	look_at_config_file(pg, conn, look);
+	look_at_rule_file(pg, conn, "hba_file", pg->user_hba_file, look);
+	look_at_rule_file(pg, conn, "ident_file", pg->ident_file, look);
+	if (pg->socket_dir[0] == '\0')
+		each_row(conn, "SELECT setting FROM pg_catalog.pg_settings s "
+		    "WHERE name = 'unix_socket_directories' AND source = "
+		    "'command line' AND setting <> coalesce((SELECT setting FROM "
+		    "pg_catalog.pg_file_settings WHERE name = s.name ORDER BY "
+		    "seqno DESC LIMIT 1), boot_val)", lost_socket, look);
+	each_row(conn, "SELECT line_number, error FROM "
+	    "pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL AND "
+	    "error !~ 'cannot match' LIMIT 3", bad_hba, look);
+	/* These are failoverd's, or say where things are, which it knows. */
+	each_row(conn, "SELECT s.name, pg_catalog.current_setting(s.name), "
+	    "f.setting FROM pg_catalog.pg_settings s LEFT JOIN "
+	    "(SELECT DISTINCT ON (name) name, setting FROM "
+	    "pg_catalog.pg_file_settings ORDER BY name, seqno DESC) f "
+	    "ON f.name = s.name WHERE s.source = 'command line' AND s.name "
+	    "NOT IN ('config_file', 'hba_file', 'ident_file', 'port', "
+	    "'data_directory', 'external_pid_file', 'listen_addresses', "
+	    "'unix_socket_directories', 'hot_standby', 'wal_log_hints') AND "
+	    /* failoverd gives at least this much of these. */
+	    "NOT (s.name IN ('max_wal_senders', 'max_replication_slots', "
+	    "'wal_level') AND s.setting ~ '^([0-9]|10|minimal|replica)$') AND "
+	    /* A standby gets what its primary has of these. */
+	    "NOT (pg_catalog.pg_is_in_recovery() AND s.name ~ '^max_') AND "
+	    "f.setting IS DISTINCT FROM pg_catalog.current_setting(s.name) "
+	    "AND f.setting IS DISTINCT FROM s.setting AND "
+	    "s.setting IS DISTINCT FROM s.boot_val", lost_option, look);
+	each_row(conn, "SELECT pid FROM "
+	    "pg_catalog.pg_stat_progress_basebackup", base_backup, look);
+	each_row(conn, "SELECT count(*), min(prepared)::timestamp(0) FROM "
+	    "pg_catalog.pg_prepared_xacts", prepared, look);
+	each_row(conn, "SELECT pid, usename, (pg_catalog.now() - "
+	    "xact_start)::interval(0) FROM pg_catalog.pg_stat_activity WHERE "
+	    "backend_type = 'client backend' AND pid <> "
+	    "pg_catalog.pg_backend_pid() AND xact_start < pg_catalog.now() - "
+	    "'5min'::interval ORDER BY xact_start LIMIT 3", old_transaction,
+	    look);
+	each_row(conn, "SELECT slot_name FROM pg_catalog.pg_replication_slots "
+	    "s WHERE slot_type = 'logical' AND NOT temporary AND NOT "
+	    PROBE_SQL_SLOT_IS_COPIED, logical_slot, look);
+	each_row(conn, "SELECT setting FROM pg_catalog.pg_settings WHERE name = "
+	    "'max_slot_wal_keep_size' AND source = 'default' AND EXISTS (SELECT "
+	    "FROM pg_catalog.pg_replication_slots)", unlimited_slots, look);
+}
+
+void
+look_at_server(const struct postgres *pg, const struct look_for *what,
+    struct findings *look)
+{
+	char errmsg[ERRMSG_MAX];
+	PGconn *conn = NULL;
+
+	if (postgres_is_running(pg, NULL)) {
+		conn = postgres_connect(pg, errmsg);
+		if (conn == NULL)
+			finding_warn(look, NULL,
+			    "the running server could not be asked who uses "
+			    "it: %.300s",
+			    errmsg);
+		else
+			ask_server(pg, conn, look);
+	}
+	if (conn != NULL)
+		look_at_standbys(conn, what->members, look);
+	look_at_managers(pg, conn, what, look);
+	PQfinish(conn);
+}

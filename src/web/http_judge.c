@@ -1,0 +1,280 @@
+/*
+ * http_judge.c - what a health check is answered.
+ *
+ * Pure.  When in doubt the answer is 503: a load balancer that is told
+ * nothing sends its clients elsewhere, one that is told wrong sends writes to
+ * a primary that is about to be fenced.
+ */
+#include "web/http.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/shorten.h"
+#include "core/typed.h"
+
+#define GATED	"the restart gate keeps clients out after a crash"
+#define DAMAGED	"files of the data directory are missing"
+
+static const struct {
+	const char *path, *aliases, *help;
+} paths[] = {
+#define X(name, path, aliases, help) { path, aliases, help },
+	HTTP_PATH_LIST(X)
+#undef X
+};
+
+static bool
+is_one_of(const char *path, const char *names)
+{
+	size_t len = strlen(path);
+	const char *at = names;
+
+	while ((at = strstr(at, path)) != NULL) {
+		if ((at == names || at[-1] == ' ') &&
+		    (at[len] == ' ' || at[len] == '\0'))
+			return true;
+		at++;
+	}
+	return false;
+}
+
+enum http_path
+http_path_of(const char *path)
+{
+	int i;
+
+	if (path[0] != '/' || strchr(path, ' ') != NULL)
+		return HTTP_PATH_COUNT;
+	for (i = 0; i < HTTP_PATH_COUNT; i++)
+		if (strcmp(paths[i].path, path) == 0 ||
+		    is_one_of(path, paths[i].aliases))
+			return (enum http_path)i;
+	return HTTP_PATH_COUNT;
+}
+
+const char *
+http_path_name(enum http_path path)
+{
+	return path < HTTP_PATH_COUNT ? paths[path].path : "";
+}
+
+const char *
+http_path_help(enum http_path path)
+{
+	return path < HTTP_PATH_COUNT ? paths[path].help : "";
+}
+
+__attribute__((format(printf, 3, 4)))
+static int
+answer(char why[TEXT_MAX_LEN + 1], int code, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	shorten_vformat(why, TEXT_MAX_LEN + 1, format, ap);
+	va_end(ap);
+	return code;
+}
+
+static int
+judge_primary(const struct http_facts *f, char *why)
+{
+	if (!f->primary)
+		return answer(why, 503, "not the primary");
+	if (!f->green)
+		return answer(why, 503, "read-write, but no majority has "
+		    "renewed its lease lately");
+	if (f->gated)
+		return answer(why, 503, GATED);
+	return answer(why, 200, "primary");
+}
+
+static int
+judge_lag(const struct http_facts *f, int64_t limit, uint64_t lag, char *why)
+{
+	if (!f->lag_known)
+		return answer(why, 503, "its lag is not known");
+	if (lag > (uint64_t)limit)
+		return answer(why, 503, "%llu bytes behind, %lld allowed",
+		    (unsigned long long)lag, (long long)limit);
+	return answer(why, 200, "standby, %llu bytes behind",
+	    (unsigned long long)lag);
+}
+
+static int
+judge_given_lag(const struct http_facts *f, const char *text, char *why)
+{
+	int64_t limit;
+
+	if (typed_size(text, 1, &limit) != 0)
+		return answer(why, 400, "lag must be a number of bytes, or "
+		    "one with kB, MB or GB");
+	return judge_lag(f, limit, f->lag_bytes, why);
+}
+
+/*
+ * Without a primary nobody streams, and readers are served all the same:
+ * whoever wants fresh data asks for lag.  With one, whoever does not follow it
+ * shows what is long over.
+ */
+static int
+judge_standby(const struct http_facts *f, const struct http_query *query,
+    char *why)
+{
+	const char *state = query->replication_state;
+
+	if (!f->standby)
+		return answer(why, 503, "not a standby");
+	if (http_has_tag(f->tags, "noloadbalance", "true"))
+		return answer(why, 503, "a standby with the tag "
+		    "noloadbalance");
+	if (f->gated)
+		return answer(why, 503, GATED);
+	if (f->paused)
+		return answer(why, 503, "a standby whose replay is paused");
+	if (f->delayed)
+		return answer(why, 503, "a standby that replays late, as its "
+		    "tag apply_delay says");
+	if (f->astray)
+		return answer(why, 503, "a standby that does not follow the "
+		    "primary");
+	if (state != NULL && (strcmp(state, "streaming") != 0 ||
+	    !f->streaming))
+		return answer(why, 503, "a standby that is not \"%.60s\"",
+		    state);
+	return query->lag != NULL ?
+	    judge_given_lag(f, query->lag, why) :
+	    answer(why, 200, f->streaming ? "streaming standby" :
+	    "a standby that does not stream");
+}
+
+static int
+judge_streaming(const struct http_facts *f, const struct http_query *query,
+    char *why)
+{
+	if (f->standby && !f->streaming)
+		return answer(why, 503, "a standby that does not stream");
+	return judge_standby(f, query, why);
+}
+
+/*
+ * Whoever is new is ready when it has caught up: by replay, or where only the
+ * next failover counts, by what it has received.
+ */
+static int
+judge_readiness(const struct http_facts *f, const struct http_query *query,
+    char *why)
+{
+	bool write = query->mode != NULL && typed_is(query->mode, "write");
+	int64_t limit = (int64_t)f->max_lag_bytes;
+
+	if (query->mode != NULL && !write && !typed_is(query->mode, "apply"))
+		return answer(why, 400, "mode is apply or write");
+	if (query->lag != NULL && typed_size(query->lag, 1, &limit) != 0)
+		return judge_given_lag(f, query->lag, why);
+	if (f->primary)
+		return judge_primary(f, why);
+	if (!f->standby || !f->streaming)
+		return answer(why, 503, "a standby that does not stream");
+	if (f->gated)
+		return answer(why, 503, GATED);
+	if (f->astray)
+		return answer(why, 503, "a standby that does not follow the "
+		    "primary");
+	if (!write && f->paused)
+		return answer(why, 503, "a standby whose replay is paused");
+	return judge_lag(f, limit, write ? f->write_lag_bytes : f->lag_bytes,
+	    why);
+}
+
+static int
+judge_sync(const struct http_facts *f, const struct http_query *query,
+    char *why)
+{
+	int code = judge_streaming(f, query, why);
+
+	return code != 200 || f->synchronous ? code : answer(why, 503,
+	    "a standby, but not in the synchronous list");
+}
+
+static int
+judge_async(const struct http_facts *f, const struct http_query *query,
+    char *why)
+{
+	int code = judge_standby(f, query, why);
+
+	return code != 200 || !f->synchronous ? code : answer(why, 503,
+	    "a standby in the synchronous list");
+}
+
+static int
+judge_path(const struct http_facts *f, enum http_path path,
+    const struct http_query *query, char why[TEXT_MAX_LEN + 1])
+{
+	if (path == HTTP_PATRONI)
+		return answer(why, 200, f->running ? "PostgreSQL answers" :
+		    "PostgreSQL does not answer");
+	if (path == HTTP_LIVENESS)
+		return f->looping ? answer(why, 200, "the agent is at work") :
+		    answer(why, 503, "the agent's loop does not turn");
+	if (!f->running)
+		return answer(why, 503, "PostgreSQL does not answer");
+	if (f->barred)
+		return answer(why, 503, f->damaged ? DAMAGED :
+		    "PostgreSQL refuses new sessions");
+	/* A primary that lacks a tablespace serves on until it is replaced. */
+	if (f->damaged && !f->primary)
+		return answer(why, 503, DAMAGED);
+	switch (path) {
+	case HTTP_PRIMARY:
+		return judge_primary(f, why);
+	case HTTP_REPLICA:
+		return judge_standby(f, query, why);
+	case HTTP_SYNC:
+		return judge_sync(f, query, why);
+	case HTTP_ASYNC:
+		return judge_async(f, query, why);
+	case HTTP_READ_ONLY:
+		return f->primary ? judge_primary(f, why) :
+		    judge_standby(f, query, why);
+	case HTTP_READINESS:
+		return judge_readiness(f, query, why);
+	case HTTP_READ_ONLY_SYNC:
+		return f->primary ? judge_primary(f, why) :
+		    judge_sync(f, query, why);
+	case HTTP_STANDBY_LEADER:
+		return answer(why, 503, "there are no standby clusters here");
+	case HTTP_HEALTH:
+		return answer(why, 200, "PostgreSQL answers");
+	default:
+		return answer(why, 404, "there is no such path");
+	}
+}
+
+/* Whoever asks for the primary gets it, whatever its tags are. */
+static bool
+asks_for_tags(enum http_path path)
+{
+	return path == HTTP_REPLICA || path == HTTP_SYNC ||
+	    path == HTTP_ASYNC || path == HTTP_READ_ONLY ||
+	    path == HTTP_READ_ONLY_SYNC || path == HTTP_HEALTH;
+}
+
+int
+http_judge(const struct http_facts *f, enum http_path path,
+    const struct http_query *query, char why[TEXT_MAX_LEN + 1])
+{
+	int code = judge_path(f, path, query, why);
+	unsigned i;
+
+	for (i = 0; code == 200 && asks_for_tags(path) &&
+	    i < query->tag_count; i++)
+		if (!http_has_tag(f->tags, query->tags[i].name,
+		    query->tags[i].value))
+			code = answer(why, 503, "its tag %.60s is not "
+			    "\"%.60s\"", query->tags[i].name,
+			    query->tags[i].value);
+	return code;
+}

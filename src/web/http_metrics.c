@@ -1,0 +1,499 @@
+/*
+ * http_metrics.c - /metrics, in the text format of Prometheus.
+ *
+ * Each node speaks for itself; only the coordinator adds what it heard of
+ * the others.  A value that is not known has no line: an absent series can be
+ * alerted upon, a zero lies.
+ */
+#include "web/http.h"
+
+#include <string.h>
+
+#include "check/check.h"
+#include "consensus/coordinator.h"
+#include "core/backup_outcome.h"
+#include "core/copies.h"
+#include "execute/archiver.h"
+#include "execute/execute.h"
+#include "execute/lease_client.h"
+#include "lib/agent_parts.h"
+#include "membership/membership.h"
+#include "postgres/disks.h"
+#include "status/curves_keep.h"
+#include "status/status.h"
+
+/* One family: its two lines of head, then values follow. */
+static void
+family(FILE *out, const char *name, const char *type, const char *help)
+{
+	fprintf(out, "# HELP failoverd_%s %s\n# TYPE failoverd_%s %s\n", name,
+	    help, name, type);
+}
+
+static void
+gauge(FILE *out, const char *name, const char *help, double value)
+{
+	family(out, name, "gauge", help);
+	fprintf(out, "failoverd_%s %.17g\n", name, value);
+}
+
+static void
+flag(FILE *out, const char *name, const char *help, bool value)
+{
+	gauge(out, name, help, value ? 1 : 0);
+}
+
+static void
+position(FILE *out, const char *name, const char *help, lsn_t lsn)
+{
+	if (lsn_is_known(lsn))
+		gauge(out, name, help, (double)lsn.value);
+}
+
+static void
+put_identity(FILE *out, const struct control_parts *parts)
+{
+	const struct reign *reign = state_reign(&parts->local->state);
+
+	family(out, "info", "gauge", "1; the labels say which node this is");
+	/* Names are [a-z0-9-]: nothing in them needs escaping. */
+	fprintf(out, "failoverd_info{cluster=\"%s\",node=\"%s\",version=\"%s\""
+	    "} 1\n", parts->local->conf.cluster, parts->local->conf.node,
+	    FAILOVERD_VERSION);
+	gauge(out, "start_time_seconds", "Since when the agent has been "
+	    "running, unix time", (double)parts->local->start_us / 1e6);
+	if (parts->membership->certificate.ends_s != 0)
+		gauge(out, "certificate_expiry_time_seconds", "When the "
+		    "certificate of this node expires, unix time; it is "
+		    "renewed at two thirds of its life",
+		    (double)parts->membership->certificate.ends_s);
+	if (reign == NULL)
+		return;
+	gauge(out, "epoch", "Number of the present primary's reign",
+	    (double)reign->epoch);
+	flag(out, "epoch_open", "1: somebody is primary, 0: sealed or being "
+	    "promoted", state_phase(&parts->local->state) == REIGN_OPEN);
+	flag(out, "paused", "1: automatic failover is paused",
+	    parts->local->state.paused_until_us > clock_wall_us());
+}
+
+static void
+put_postgres(FILE *out, const struct server *server)
+{
+	struct report own;
+	bool running;
+
+	if (server->probe == NULL)
+		return;
+	running = guarded_state(server) == PG_RUNNING;
+	flag(out, "postgres_running", "1: PostgreSQL of this node answers",
+	    running);
+	if (!running)
+		return;
+	memset(&own, 0, sizeof(own));
+	probe_fill_report(server->probe, server->local->now, &own);
+	flag(out, "postgres_primary", "1: read-write, 0: in recovery",
+	    own.pg_role == PG_ROLE_PRIMARY);
+	if (own.timeline != 0)
+		gauge(out, "postgres_timeline", "Timeline",
+		    (double)own.timeline);
+	gauge(out, "postgres_server_version", "server_version_num",
+	    (double)own.server_version);
+	flag(out, "postgres_pending_restart", "1: a changed setting waits for "
+	    "a restart", own.pending_restart);
+	if (own.pg_role == PG_ROLE_PRIMARY) {
+		position(out, "wal_insert_bytes", "WAL position of inserts",
+		    own.insert_lsn);
+		position(out, "wal_flush_bytes", "WAL position on disk",
+		    own.flush_lsn);
+		return;
+	}
+	position(out, "wal_receive_bytes", "WAL received and flushed",
+	    own.receive_lsn);
+	position(out, "wal_replay_bytes", "WAL replayed", own.replay_lsn);
+	flag(out, "replay_paused", "1: replay is paused", own.replay_paused);
+	flag(out, "streaming", "1: the WAL receiver streams",
+	    own.receiver_streaming);
+	if (own.replay_time_us != 0)
+		gauge(out, "replay_time_seconds", "When the last replayed "
+		    "commit was made, unix time",
+		    (double)own.replay_time_us / 1e6);
+}
+
+/* What the primary sees of its standbys. */
+static void
+put_standbys(FILE *out, const struct server *server)
+{
+	struct report own;
+	uint32_t i;
+
+	if (server->probe == NULL || guarded_state(server) != PG_RUNNING)
+		return;
+	memset(&own, 0, sizeof(own));
+	probe_fill_report(server->probe, server->local->now, &own);
+	if (own.pg_role != PG_ROLE_PRIMARY)
+		return;
+#define STANDBYS(name, help, format, condition, value)			\
+	do {								\
+		family(out, name, "gauge", help);			\
+		for (i = 0; i < own.walsender_count; i++) {		\
+			const struct walsender *ws = &own.walsenders[i]; \
+			if (ws->member_id == 0 || !(condition))		\
+				continue;				\
+			fprintf(out, "failoverd_" name "{standby=\"%s\"} " \
+			    format "\n", state_name(ws->member_id,	\
+			    &server->local->state), value);			\
+		}							\
+	} while (0)
+	STANDBYS("standby_streaming", "1: that standby streams from here",
+	    "%d", true, ws->streaming ? 1 : 0);
+	STANDBYS("standby_synchronous", "1: it may acknowledge commits",
+	    "%d", true, ws->sync == SYNC_SYNC || ws->sync == SYNC_QUORUM);
+	STANDBYS("standby_write_lag_bytes", "WAL it has not written yet",
+	    "%llu", lsn_is_known(ws->write) && lsn_is_known(own.flush_lsn),
+	    own.flush_lsn.value > ws->write.value ? (unsigned long long)
+	    (own.flush_lsn.value - ws->write.value) : 0);
+	STANDBYS("standby_flush_lag_bytes", "WAL it has not flushed yet",
+	    "%llu", lsn_is_known(ws->flush) && lsn_is_known(own.flush_lsn),
+	    own.flush_lsn.value > ws->flush.value ? (unsigned long long)
+	    (own.flush_lsn.value - ws->flush.value) : 0);
+	STANDBYS("standby_replay_lag_bytes", "WAL it has not replayed yet",
+	    "%llu", lsn_is_known(ws->replay) && lsn_is_known(own.flush_lsn),
+	    own.flush_lsn.value > ws->replay.value ? (unsigned long long)
+	    (own.flush_lsn.value - ws->replay.value) : 0);
+	STANDBYS("standby_write_lag_seconds", "As the primary measured it",
+	    "%.3f", ws->streaming, (double)ws->write_lag_ms / 1e3);
+	STANDBYS("standby_flush_lag_seconds", "As the primary measured it",
+	    "%.3f", ws->streaming, (double)ws->flush_lag_ms / 1e3);
+	STANDBYS("standby_replay_lag_seconds", "As the primary measured it",
+	    "%.3f", ws->streaming, (double)ws->replay_lag_ms / 1e3);
+#undef STANDBYS
+}
+
+/* Each of them may hold WAL back until the disk is full. */
+static void
+put_slots(FILE *out, const struct checker *checker)
+{
+	const struct check_slot *slots;
+	unsigned count, i;
+
+	slots = check_slots(checker, &count);
+	if (slots == NULL)
+		return;
+	family(out, "slot_retained_bytes", "gauge", "WAL that a replication "
+	    "slot of this node holds back, looked at once a minute");
+	for (i = 0; i < count; i++)
+		fprintf(out, "failoverd_slot_retained_bytes{slot=\"%s\"} "
+		    "%llu\n", slots[i].name,
+		    (unsigned long long)slots[i].kept_bytes);
+	family(out, "slot_active", "gauge", "1: somebody streams by it");
+	for (i = 0; i < count; i++)
+		fprintf(out, "failoverd_slot_active{slot=\"%s\"} %d\n",
+		    slots[i].name, slots[i].active);
+}
+
+static void
+put_archive(FILE *out, const struct control_parts *parts)
+{
+	const struct state *state = &parts->local->state;
+	const struct archive_lacks *overdue;
+	int64_t still_ms, age_us = clock_wall_us() - state->archived.noted_us;
+	uint32_t waiting;
+
+	if (parts->server->armed) {
+		waiting = check_unarchived(parts->checker, &still_ms);
+		gauge(out, "archive_waiting_files", "Primary only: files that "
+		    "its archiver has yet to push", waiting);
+		gauge(out, "archive_waiting_seconds", "For how long the next "
+		    "of them has been the same", (double)still_ms / 1e3);
+	}
+	if (state_reign(state) == NULL)
+		return;
+	if (archived_is_kept(state) && state->archived.noted_us != 0)
+		gauge(out, "archive_age_seconds", "Since the archive last got a "
+		    "file; it grows on a database that writes nothing",
+		    age_us > 0 ? (double)age_us / 1e6 : 0);
+	overdue = archiver_overdue(parts->server->execute, &still_ms);
+	gauge(out, "archive_overdue_files", "Files that the archive lacks, and "
+	    "that the primary's archiver will not come to",
+	    (double)archived_file_count(overdue));
+	gauge(out, "archive_overdue_seconds", "For how long none of them has "
+	    "been pushed", (double)still_ms / 1e3);
+	family(out, "archive_lost_files_total", "counter", "Files that the "
+	    "archive lacks for ever");
+	fprintf(out, "failoverd_archive_lost_files_total %llu\n",
+	    (unsigned long long)state->archived.lost_files);
+}
+
+/* The worse of two repositories. */
+static void
+put_backups(FILE *out, const struct state *state)
+{
+	const struct repository *repository;
+	int64_t backup_us = 0, test_us = 0;
+	bool failing = false, test_failing = false, corrupt = false;
+	unsigned i;
+
+	for (i = 0; repository_is_set(state, i); i++) {
+		repository = &state->repositories[i];
+		if (i == 0 || repository->backup.good_us < backup_us)
+			backup_us = repository->backup.good_us;
+		if (i == 0 || repository->test.good_us < test_us)
+			test_us = repository->test.good_us;
+		failing = failing || repository->backup.failures > 0 ||
+		    repository->walk.failures > 0 ||
+		    repository->feed_error[0] != '\0' ||
+		    status_backup_is_late(state, i);
+		test_failing = test_failing ||
+		    outcome_test_failed(&repository->test);
+		corrupt = corrupt || outcome_corruption(repository) != NULL;
+	}
+	gauge(out, "backup_repositories", "Places that keep backups", i);
+	gauge(out, "backup_last_timestamp_seconds", "When the last backup "
+	    "began; 0 = there is none", (double)backup_us / 1e6);
+	gauge(out, "backup_failing", "1 when a backup has failed or is late, or "
+	    "a repository lacks WAL", failing);
+	gauge(out, "backup_tested_timestamp_seconds", "When the last good test "
+	    "of a restore began; 0 = there is none", (double)test_us / 1e6);
+	gauge(out, "backup_test_failing", "1 when the last test of a restore "
+	    "has failed", test_failing);
+	gauge(out, "backup_corrupt_pages", "1 when the last backup has corrupt "
+	    "pages, or a node still has those that a backup found", corrupt);
+}
+
+/* The disks of this node, by what is on them. */
+static void
+put_disks(FILE *out, const struct server *server)
+{
+	struct report own;
+	unsigned i;
+
+	memset(&own, 0, sizeof(own));
+	disks_fill_report(&server->disks, &own);
+#define DISKS(name, help, condition, value)				\
+	do {								\
+		family(out, name, "gauge", help);			\
+		for (i = 0; i < SPACE_COUNT; i++) {			\
+			const struct space *space = &own.space[i];	\
+			if (space->total_bytes != 0 && (condition))	\
+				fprintf(out, "failoverd_" name		\
+				    "{disk=\"%s\"} %.17g\n",		\
+				    space_name(i), (double)(value));	\
+		}							\
+	} while (0)
+	DISKS("disk_free_bytes", "Left where this node keeps its files", true,
+	    space->free_bytes);
+	DISKS("disk_total_bytes", "Size of that file system", true,
+	    space->total_bytes);
+	DISKS("disk_fill_bytes_per_second", "How fast it fills, over ten "
+	    "minutes", true, space->fill_rate);
+	DISKS("disk_full_in_seconds", "Until it is full at that rate; none if "
+	    "it does not fill", space_full_in_s(space) != SPACE_NEVER,
+	    space_full_in_s(space));
+	DISKS("disk_level", "0 enough, 1 low, 2 nearly full, 3 it does not "
+	    "answer", true, space->level);
+#undef DISKS
+}
+
+static void
+put_lease(FILE *out, const struct server *server)
+{
+	monotime_t now = monotime_now();
+	bool held = lease_holder_is_valid(&server->lease->holder, now);
+
+	flag(out, "lease_held", "1: this node may accept writes", held);
+	gauge(out, "lease_left_seconds", "Until the lease ends; 0 without one",
+	    held ? (double)monotime_diff_ms(server->lease->holder.deadline,
+	    now) / 1e3 : 0);
+	flag(out, "guard_present", "1: PostgreSQL runs inside its guard",
+	    server->guarded);
+	gauge(out, "guard_kill_seconds", "How long the last kill took",
+	    (double)server->status.kill_ms / 1e3);
+}
+
+static void
+put_consensus(FILE *out, const struct local *local)
+{
+	const struct raft *raft = raftio_raft(local->raftio);
+	bool leads = raftio_is_leader(local->raftio);
+
+	gauge(out, "raft_term", "Term of the consensus", (double)raft->term);
+	flag(out, "raft_coordinator", "1: this agent is the coordinator",
+	    leads);
+	flag(out, "raft_coordinator_known", "1: some agent is",
+	    raft->leader != RAFT_NOBODY);
+	gauge(out, "raft_commit_index", "Newest committed entry",
+	    (double)raft->commit);
+	gauge(out, "raft_applied_index", "Newest entry in effect here",
+	    (double)local->state.applied);
+	gauge(out, "raft_voters", "Agents that vote",
+	    raft_voters(&raft->config));
+	if (leads)
+		gauge(out, "raft_voters_fresh", "Voters that answered lately, "
+		    "the coordinator included",
+		    raft_fresh_voters(raft, local->now));
+	gauge(out, "links", "Other agents this one is connected to",
+	    local->link_count);
+	gauge(out, "sealed_epoch", "Highest epoch this node has sealed",
+	    (double)raftio_kept_promise(local->raftio));
+}
+
+static void
+put_cluster(FILE *out, const struct coordinator *coordinator)
+{
+	const struct local *local = coordinator->local;
+	const struct state *state = &local->state;
+	uint32_t i, running = 0, failed = 0;
+	int copies;
+
+	if (state_reign(state) == NULL)
+		return;
+	gauge(out, "members", "Members of the cluster", state->member_count);
+	gauge(out, "sync_standbys_needed", "Standbys that must acknowledge a "
+	    "commit; 0 = commits are not replicated synchronously",
+	    state->sync.k);
+	gauge(out, "sync_standbys_listed", "Standbys in the synchronous list",
+	    state->sync.count);
+	for (i = 0; i < state->job_count; i++) {
+		running += state->jobs[i].status == JOB_RUNNING;
+		failed += state->jobs[i].status == JOB_FAILED;
+	}
+	gauge(out, "jobs_running", "Jobs under way", running);
+	gauge(out, "jobs_failed", "Jobs that failed, of those still listed",
+	    failed);
+	if (!raftio_may_decide(local->raftio))
+		return;
+	copies = copies_count(state, &coordinator->view, monotime_now());
+	if (copies >= 0)
+		gauge(out, "copies", "Coordinator only: data directories that "
+		    "could be started now, alone, with all that was "
+		    "acknowledged", copies);
+	family(out, "member_silence_seconds", "gauge",
+	    "Coordinator only: since when an agent was heard last");
+	for (i = 0; i < state->member_count; i++) {
+		const struct hearing *hearing = view_of(&coordinator->view,
+		    state->members[i].id);
+
+		if (hearing != NULL)
+			fprintf(out, "failoverd_member_silence_seconds"
+			    "{member=\"%s\"} %.3f\n", state->members[i].name,
+			    (double)monotime_diff_ms(monotime_now(),
+			    hearing->at) / 1e3);
+	}
+}
+
+/* The verdict of status, and what the curves of the page have. */
+static void
+put_verdict(FILE *out, const struct control_parts *parts)
+{
+	int64_t now_ms, peak_ms;
+	int exit_status;
+	json_t *status = raftio_may_decide(parts->local->raftio) ?
+	    status_json(parts, &exit_status) : NULL;
+
+	if (status != NULL) {
+		gauge(out, "health", "Coordinator only: 0 healthy, 1 degraded, 2 no "
+		    "primary", exit_status);
+		gauge(out, "warnings", "Coordinator only: warnings of status",
+		    (double)json_array_size(json_object_get(status, "warnings")));
+		json_decref(status);
+	}
+	curve_keeper_no_commit(parts->curves, &now_ms, &peak_ms);
+	if (now_ms >= 0)
+		gauge(out, "no_commit_seconds", "Coordinator only: for how long no "
+		    "commit could be acknowledged, for want of a primary or of its "
+		    "synchronous standbys", (double)now_ms / 1e3);
+	if (peak_ms >= 0)
+		gauge(out, "no_commit_peak_seconds", "The longest such time in this "
+		    "minute and the one before", (double)peak_ms / 1e3);
+}
+
+/* One phase of one kind: buckets that hold all below them, sum and count. */
+static void
+put_tally(FILE *out, const char *kind, unsigned phase,
+    const struct phase_tally *tally)
+{
+	char labels[64], bound[16];
+	unsigned long long count = 0;
+	unsigned i;
+
+	snprintf(labels, sizeof(labels), "kind=\"%s\",phase=\"%s\"", kind,
+	    phase_name(phase));
+	for (i = 0; i < TALLY_BUCKETS; i++) {
+		count += tally->counts[i];
+		if (tally_bound_ms(i) != MS_UNKNOWN)
+			snprintf(bound, sizeof(bound), "%g",
+			    (double)tally_bound_ms(i) / 1e3);
+		else
+			strcpy(bound, "+Inf");
+		fprintf(out, "failoverd_failover_phase_seconds_bucket{%s,le="
+		    "\"%s\"} %llu\n", labels, bound, count);
+	}
+	fprintf(out, "failoverd_failover_phase_seconds_sum{%s} %.3f\n"
+	    "failoverd_failover_phase_seconds_count{%s} %llu\n", labels,
+	    (double)tally->sum_ms / 1e3, labels, count);
+}
+
+static void
+put_tallies(FILE *out, const struct state *state)
+{
+	static const char *const kinds[2] = { "failover", "switchover" };
+	unsigned kind, phase;
+
+	family(out, "failover_phase_seconds", "histogram", "How long each "
+	    "phase took, in every failover and switchover since the cluster "
+	    "was founded; agreed upon, so the same on every node. outage is "
+	    "detect to first_commit");
+	for (kind = 0; kind < 2; kind++)
+		for (phase = 0; phase < PHASE_COUNT; phase++)
+			put_tally(out, kinds[kind], phase,
+			    &state->tallies[kind][phase]);
+}
+
+/* The last one by itself; what was not measured has no line. */
+static void
+put_failover(FILE *out, const struct local *local)
+{
+	const struct reign *reign = state_reign(&local->state);
+	const struct record *record = reign != NULL ? &reign->record : NULL;
+	unsigned phase;
+
+	if (record == NULL)
+		return;
+	put_tallies(out, &local->state);
+	if (record->cause == CAUSE_FOUNDED)
+		return;
+	gauge(out, "last_failover_start_time_seconds", "When the last failover "
+	    "or switchover began, unix time", (double)record->begun_us / 1e6);
+	family(out, "last_failover_phase_seconds", "gauge",
+	    "How long each phase of the last failover or switchover took");
+	for (phase = 0; phase < PHASE_COUNT; phase++)
+		if (phase_ms(record, phase) != MS_UNKNOWN)
+			fprintf(out, "failoverd_last_failover_phase_seconds{"
+			    "phase=\"%s\"} %.3f\n", phase_name(phase),
+			    (double)phase_ms(record, phase) / 1e3);
+	if (record->lost_bytes != BYTES_UNKNOWN)
+		gauge(out, "last_failover_lost_bytes", "WAL that the last "
+		    "failover may have lost; 0 = none",
+		    (double)record->lost_bytes);
+	gauge(out, "last_failover_loss_unknown", "1 if the last failover may "
+	    "have lost commits and the amount is unknown",
+	    reign->opened && record->lost_bytes == BYTES_UNKNOWN);
+}
+
+void
+http_put_metrics(FILE *out, const struct control_parts *parts)
+{
+	put_identity(out, parts);
+	put_postgres(out, parts->server);
+	put_standbys(out, parts->server);
+	put_slots(out, parts->checker);
+	put_archive(out, parts);
+	put_backups(out, &parts->local->state);
+	put_disks(out, parts->server);
+	put_lease(out, parts->server);
+	put_consensus(out, parts->local);
+	put_cluster(out, parts->coordinator);
+	put_verdict(out, parts);
+	put_failover(out, parts->local);
+}

@@ -1,0 +1,248 @@
+/*
+ * ui.c - the paths of the page, what each answers, and with which headers.
+ *
+ * Judges nothing: it puts together what status, explain and history say.  Must
+ * never let another web site read an answer, so there is no CORS header, and the
+ * other clusters are asked by this agent, not by the browser.
+ */
+#include "web/ui.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "backup/backups.h"
+#include "lib/agent_parts.h"
+#include "lib/json_text.h"
+#include "status/curves_keep.h"
+#include "status/explain.h"
+#include "status/history.h"
+#include "status/status.h"
+#include "ui_clusters.h"
+#include "ui_host.h"
+#include "ui_line.h"
+#include "ui_page.h"
+#include "ui_source.h"
+
+#define HISTORY_SHOWN	10
+#define RECENT_MINUTES	3
+#define OWN_LINE_MS	10000
+
+#define NOT_OURS	"This agent does not know the name in the address as its " \
+	"own, and other web sites must not read this page.  Use the host's IP " \
+	"address, or add the name to http_names in failoverd.conf and send the " \
+	"agent SIGHUP.\n"
+
+enum { SOURCE_DATA, SOURCE_EXPLAIN, SOURCE_CURVES, SOURCE_CLUSTERS, SOURCES };
+
+struct ui {
+	const struct control_parts *parts;
+	struct ui_clusters *clusters;
+	struct ui_source sources[SOURCES];
+	char policy[UI_POLICY_MAX];
+};
+
+/* ---- what is answered ---- */
+
+static json_t *
+own_status(const struct control_parts *parts)
+{
+	int exit_status;
+	json_t *status = status_json(parts, &exit_status);
+
+	if (json_is_false(json_object_get(status, "stale")))
+		json_object_set_new(status, "next",
+		    explain_next(parts->coordinator, false));
+	return status;
+}
+
+static json_t *
+make_data(void *arg, json_t *said)
+{
+	const struct control_parts *parts = ((struct ui *)arg)->parts;
+	const struct local *local = parts->local;
+	json_t *data = control_history_json(&local->state, 0, HISTORY_SHOWN);
+	json_t *more = json_pack("{s:s,s:s,s:I,s:o?,s:o,s:o,s:b}", "node",
+	    local->conf.node, "version", FAILOVERD_VERSION, "time",
+	    (json_int_t)(local_wall_us(local) / 1000000), "status",
+	    json_is_array(json_object_get(said, "nodes")) ? json_incref(said) :
+	    own_status(parts), "curves", curve_keeper_json(parts->curves,
+	    RECENT_MINUTES), "restorable", backups_restorable(parts->backups),
+	    "clusters", local->conf.http_clusters[0] != '\0');
+
+	json_object_update(data, more);
+	json_decref(more);
+	return data;
+}
+
+static json_t *
+make_explain(void *arg, json_t *said)
+{
+	const struct control_parts *parts = ((struct ui *)arg)->parts;
+	json_t *own = NULL;
+
+	if (json_is_array(json_object_get(said, "trace")))
+		return json_incref(said);
+	if (raftio_may_decide(parts->local->raftio))
+		own = explain_json(parts->coordinator, 0);
+	return own != NULL ? own : json_pack("{s:n,s:n}", "trace", "last");
+}
+
+static json_t *
+make_curves(void *arg, json_t *said)
+{
+	(void)said;
+	return curve_keeper_json(((struct ui *)arg)->parts->curves, 0);
+}
+
+static json_t *
+make_clusters(void *arg, json_t *said)
+{
+	const struct ui *ui = arg;
+	const char *text = ui->sources[SOURCE_DATA].text;
+	json_t *data = text != NULL ? json_loads(text, 0, NULL) : NULL;
+	json_t *lines = ui_clusters_json(ui->clusters);
+	const json_t *status = json_object_get(data, "status");
+
+	(void)said;
+	/* The own one, as the page has just been told. */
+	if (json_is_object(status) && monotime_diff_ms(ui->parts->local->now,
+	    ui->sources[SOURCE_DATA].made) < OWN_LINE_MS)
+		ui_line_insert(lines, ui_line_of_status(NULL, status));
+	json_decref(data);
+	return json_pack("{s:o}", "clusters", lines);
+}
+
+static const struct {
+	const char *path, *command;
+	int64_t good_ms;
+	json_t *(*make)(void *arg, json_t *said);
+} paths[SOURCES] = {
+	/* A little less than the page waits, at the least, before it asks again. */
+	[SOURCE_DATA] = { "/ui/data", "status", 1900, make_data },
+	[SOURCE_EXPLAIN] = { "/ui/explain", "explain", 1900, make_explain },
+	[SOURCE_CURVES] = { "/ui/curves", NULL, 1900, make_curves },
+	[SOURCE_CLUSTERS] = { "/ui/clusters", NULL, 500, make_clusters },
+};
+
+/* ---- how ---- */
+
+static enum MHD_Result
+respond(const struct ui_request *request, unsigned code, const char *type,
+    const char *policy, const char *text)
+{
+	const char *const headers[][2] = {
+		{ "Content-Type", type },
+		{ "Content-Security-Policy", policy != NULL ? policy :
+		    "default-src 'none'; frame-ancestors 'none'" },
+		{ "Cache-Control", "no-store" },
+		{ "Cross-Origin-Resource-Policy", "same-origin" },
+		{ "Referrer-Policy", "no-referrer" },
+		{ "X-Content-Type-Options", "nosniff" },
+	};
+	char *copy = strdup(text);
+	struct MHD_Response *response = copy == NULL ? NULL :
+	    MHD_create_response_from_buffer(strlen(copy), copy,
+	    MHD_RESPMEM_MUST_FREE);
+	enum MHD_Result result;
+	size_t i;
+
+	if (response == NULL) {
+		free(copy);
+		return MHD_NO;
+	}
+	result = MHD_YES;
+	for (i = 0; i < sizeof(headers) / sizeof(headers[0]); i++)
+		if (MHD_add_response_header(response, headers[i][0],
+		    headers[i][1]) != MHD_YES)
+			result = MHD_NO;
+	if (request->crowded)
+		(void)MHD_add_response_header(response, "Connection", "close");
+	if (result == MHD_YES)
+		result = MHD_queue_response(request->connection, code, response);
+	MHD_destroy_response(response);
+	return result;
+}
+
+static unsigned
+source_of(const char *path)
+{
+	unsigned i;
+
+	for (i = 0; i < SOURCES && strcmp(paths[i].path, path) != 0; i++)
+		;
+	return i;
+}
+
+bool
+ui_has_path(const char *path)
+{
+	return strcmp(path, "/ui") == 0 || strcmp(path, "/ui/") == 0 ||
+	    source_of(path) != SOURCES;
+}
+
+enum MHD_Result
+ui_answer(struct ui *ui, const struct ui_request *request)
+{
+	const struct local *local = ui->parts->local;
+	unsigned number = source_of(request->path);
+	char own_name[HOST_NAME_MAX + 1] = "";
+
+	(void)gethostname(own_name, sizeof(own_name) - 1);
+	if (!ui_host_is_ours(MHD_lookup_connection_value(request->connection,
+	    MHD_HEADER_KIND, "Host"), own_name, &local->conf, &local->state))
+		return respond(request, MHD_HTTP_FORBIDDEN, "text/plain", NULL,
+		    NOT_OURS);
+	if (number == SOURCES) {
+		if (ui->policy[0] == '\0')
+			ui_page_policy(ui->policy);
+		return respond(request, MHD_HTTP_OK, "text/html; charset=utf-8",
+		    ui->policy, (const char *)ui_page_bytes);
+	}
+	if (!request->resumed &&
+	    ui_source_await(&ui->sources[number], request->connection))
+		return MHD_YES;
+	if (ui->sources[number].text == NULL)
+		return respond(request, MHD_HTTP_SERVICE_UNAVAILABLE,
+		    "text/plain", NULL, "Too many wait for the coordinator; "
+		    "ask again in a moment.\n");
+	return respond(request, MHD_HTTP_OK, "application/json", NULL,
+	    ui->sources[number].text);
+}
+
+struct ui *
+ui_new(const struct control_parts *parts)
+{
+	struct ui *ui = calloc(1, sizeof(*ui));
+	unsigned i;
+
+	if (ui == NULL || (ui->clusters = ui_clusters_new(parts->local)) == NULL) {
+		free(ui);
+		return NULL;
+	}
+	ui->parts = parts;
+	for (i = 0; i < SOURCES; i++)
+		ui->sources[i] = (struct ui_source){ .local = parts->local,
+		    .calls = parts->calls, .command = paths[i].command,
+		    .good_ms = paths[i].good_ms, .make = paths[i].make, .arg = ui };
+	return ui;
+}
+
+void
+ui_turn(struct ui *ui)
+{
+	unsigned i;
+
+	for (i = 0; i < SOURCES; i++)
+		ui_source_turn(&ui->sources[i]);
+}
+
+void
+ui_release(struct ui *ui)
+{
+	unsigned i;
+
+	for (i = 0; i < SOURCES; i++)
+		ui_source_release(&ui->sources[i]);
+}

@@ -1,0 +1,176 @@
+/*
+ * ui_clusters.c - asks the agents of other clusters for their status, while
+ * somebody looks.
+ *
+ * Asks only the addresses in failoverd.conf.  Must never show a cluster that does
+ * not answer as it once was.
+ */
+#include "ui_clusters.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/http_get.h"
+#include "lib/json_text.h"
+#include "ui_line.h"
+
+#define AGAIN_MS	7000
+#define OLD_MS		30000
+#define TIMEOUT_MS	3000
+#define ASKING_MAX	16	/* at a time */
+
+struct entry {
+	struct ui_clusters *clusters;
+	const char *agents;	/* "10.0.1.11:8008 10.0.1.12:8008" */
+	unsigned count, at;	/* of these: the one that is asked first */
+	unsigned tried;		/* in this round */
+	bool due, asking;
+	char address[ADDRESS_MAX_LEN + 1];
+	json_t *line, *best;	/* of the last round, and of this one */
+	monotime_t heard;
+};
+
+struct ui_clusters {
+	const struct local *local;
+	char listed[CONF_LIST_MAX];	/* what the entries were made from */
+	char agents[CONF_LIST_MAX];	/* the same, cut into them */
+	unsigned count, asking;
+	unsigned next;			/* in turn, or silent ones take all */
+	struct entry entries[CONF_CLUSTERS_MAX];
+};
+
+static void	ask_due(struct ui_clusters *clusters);
+static void	answered(void *arg, const char *error, const char *body,
+		    size_t len);
+
+struct ui_clusters *
+ui_clusters_new(const struct local *local)
+{
+	struct ui_clusters *clusters = calloc(1, sizeof(*clusters));
+
+	if (clusters != NULL)
+		clusters->local = local;
+	return clusters;
+}
+
+static void
+read_list(struct ui_clusters *clusters)
+{
+	char *save = NULL, *agents;
+	struct entry *entry;
+
+	while (clusters->count > 0)
+		json_decref(clusters->entries[--clusters->count].line);
+	memcpy(clusters->listed, clusters->local->conf.http_clusters,
+	    CONF_LIST_MAX);
+	memcpy(clusters->agents, clusters->listed, CONF_LIST_MAX);
+	for (agents = strtok_r(clusters->agents, ",", &save); agents != NULL &&
+	    clusters->count < CONF_CLUSTERS_MAX;
+	    agents = strtok_r(NULL, ",", &save)) {
+		agents += strspn(agents, " ");
+		entry = &clusters->entries[clusters->count++];
+		*entry = (struct entry){ .clusters = clusters, .agents = agents,
+		    .count = 1 };
+		for (; *agents != '\0'; agents++)
+			entry->count += *agents == ' ';
+	}
+}
+
+static void
+choose_address(struct entry *entry)
+{
+	const char *address = entry->agents;
+	unsigned i;
+
+	for (i = 0; i < entry->at; i++)
+		address += strcspn(address, " ") + 1;
+	snprintf(entry->address, sizeof(entry->address), "%.*s",
+	    (int)strcspn(address, " "), address);
+}
+
+static bool
+ask(struct entry *entry)
+{
+	choose_address(entry);
+	entry->tried++;
+	return http_get(entry->clusters->local->loop, entry->address, "/cluster",
+	    TIMEOUT_MS, answered, entry) == 0;
+}
+
+/* An agent that is cut off from its coordinator is not the last word. */
+static void
+answered(void *arg, const char *error, const char *body, size_t len)
+{
+	struct entry *entry = arg;
+	json_t *line = error != NULL ? ui_line_without(entry->address, "silent",
+	    error) : ui_line_of(entry->address, body, len);
+
+	if (entry->best == NULL || ui_line_knows(line) > ui_line_knows(entry->best)) {
+		json_decref(entry->best);
+		entry->best = json_incref(line);
+	}
+	json_decref(line);
+	if (ui_line_knows(entry->best) != KNOWS_ALL) {
+		entry->at = (entry->at + 1) % entry->count;
+		if (entry->tried < entry->count && ask(entry))
+			return;
+	}
+	/* It is easier to find by the name that it had. */
+	if (ui_line_knows(entry->best) == KNOWS_NOTHING && entry->line != NULL)
+		json_object_set(entry->best, "cluster", json_object_get(entry->line,
+		    "cluster"));
+	json_decref(entry->line);
+	entry->line = entry->best;
+	entry->best = NULL;
+	entry->heard = local_clock(entry->clusters->local);
+	entry->asking = false;
+	entry->clusters->asking--;
+	ask_due(entry->clusters);
+}
+
+static void
+ask_due(struct ui_clusters *clusters)
+{
+	struct entry *entry;
+	unsigned i;
+
+	for (i = 0; i < clusters->count && clusters->asking < ASKING_MAX; i++) {
+		entry = &clusters->entries[clusters->next++ % clusters->count];
+		if (!entry->due)
+			continue;
+		entry->due = false;
+		entry->tried = 0;
+		entry->asking = ask(entry);
+		clusters->asking += entry->asking;
+	}
+}
+
+json_t *
+ui_clusters_json(struct ui_clusters *clusters)
+{
+	monotime_t now = local_clock(clusters->local);
+	json_t *lines = json_array();
+	struct entry *entry;
+	bool changed;
+	int64_t age_ms;
+	unsigned i;
+
+	changed = strcmp(clusters->listed, clusters->local->conf.http_clusters) != 0;
+	if (changed && clusters->asking == 0) {
+		read_list(clusters);
+		changed = false;
+	}
+	for (i = 0; i < clusters->count; i++) {
+		entry = &clusters->entries[i];
+		age_ms = entry->line != NULL ? monotime_diff_ms(now, entry->heard) :
+		    OLD_MS;
+		entry->due = !changed && !entry->asking && age_ms >= AGAIN_MS;
+		if (!entry->asking && age_ms >= OLD_MS)
+			choose_address(entry);
+		ui_line_insert(lines, age_ms < OLD_MS ? json_incref(entry->line) :
+		    ui_line_without(entry->address, "asking", NULL));
+	}
+	ask_due(clusters);
+	return lines;
+}
