@@ -35,9 +35,25 @@ for my $page (@pages) {
 	is_deeply(\@dangling, [], "$name: every page of ours exists");
 }
 
+# The HTML manual.
+my $build = $ENV{FAILOVERD_BUILD} // '.';
+delete @ENV{qw(MAKEFLAGS MFLAGS MAKELEVEL)};
+is(system('make', '-s', '-C', $build, 'html', 'V=1'), 0, '"make html" succeeds');
+my %linked;
+for my $path (glob "$build/html/*.html") {
+	open my $html, '<', $path or BAIL_OUT("could not open $path: $!");
+	$linked{ basename($path) } =
+	    [ join('', <$html>) =~ /href="(?:[^"]*\/)?(failover[^"#]*)"/g ];
+}
+is_deeply([ sort @{ $linked{'index.html'} } ],
+    [ sort map { basename($_) . '.html' } @pages ], '... with an index of all pages');
+cmp_ok(scalar @{ $linked{'failover.7.html'} }, '>', 5, '... that have links');
+is_deeply([ grep { !$linked{$_} } map { @$_ } values %linked ], [],
+    '... of which none is broken');
+
 sub help
 {
-	my $program = ($ENV{FAILOVERD_BUILD} // '.') . '/failoverctl';
+	my $program = "$build/failoverctl";
 
 	open my $pipe, '-|', $program, 'help', @_
 	    or BAIL_OUT("could not run $program: $!");

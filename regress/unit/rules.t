@@ -115,39 +115,15 @@ sub tags_of
 
 # --- one against the other ------------------------------------------------
 
-my $rules = $manual->{'WHO BECOMES PRIMARY'} || [];
-my @wanted = @{ $table{candidate} };
-is(scalar @$rules, scalar @wanted, 'as many candidate rules');
-for my $i (0 .. $#wanted) {
-	my ($number, $text) = @{ $wanted[$i] };
-	my $said = $rules->[$i] ? $rules->[$i][1] : '';
-
-	is($number, $i + 1, "candidate rule $number has its number");
-	# A remark may follow.
-	is(substr($said, 0, length($text) + 1), ucfirst($text) . '.',
-	    "candidate rule $number");
-}
-
-is_deeply(tags_of('WHAT THE COORDINATOR DECIDES'),
-    [ map { my ($number, $phases, $what) = @$_;
-	$phases =~ tr/,/ /;
-	"$number ($phases) $what" } @{ $table{decision} } ],
-    'every row of the decision, in order');
-
-is_deeply($manual->{'Events from reports'}, $table{news},
-    'everything in a report that becomes an event');
+my $page = "$source/doc/failover-rules.7";
+my $changes = qx{'$program' -D rules | '$source/doc/update-rules' '$page' |
+    diff -u '$page' - 2>&1};
+is($changes, '', 'the tables of failover-rules(7) are up to date')
+    or diag('Run "make rules".');
 
 is_deeply([ sort grep { /^Order: / } keys %$manual ],
     [ sort map { "Order: $_->[0]" } @{ $table{order} } ],
     'every order has its table');
-for my $order (map { $_->[0] } @{ $table{order} }) {
-	my @rows = grep { $_->[0] eq $order } @{ $table{step} };
-
-	is_deeply($manual->{"Order: $order"}, [ map {
-	    my (undef, $number, $condition, $step, $why) = @$_;
-	    [ "$number $condition", $why eq '-' ? $step : "$step: $why" ]
-	    } @rows ], "every step of: $order");
-}
 
 my %used = map { $_->[2] => 1 } @{ $table{step} };
 is_deeply(tags_of('The conditions'), [ sort keys %used ],
@@ -155,16 +131,6 @@ is_deeply(tags_of('The conditions'), [ sort keys %used ],
 is_deeply([ grep { $_->[1] eq '' } @{ $manual->{'The conditions'} } ], [],
     '... in words');
 
-for my $role ('standby', 'primary') {
-	my @rows = grep { $_->[0] eq $role } @{ $table{duty} };
-
-	is_deeply($manual->{"Duties of a $role"}, [ map {
-	    my (undef, $number, $condition, $tried, $duty, $why) = @$_;
-
-	    $duty = "(try) $duty" if $tried eq 'yes';
-	    [ "$number $condition", $why eq '-' ? $duty : "$duty: $why" ]
-	    } @rows ], "every duty of a $role");
-}
 %used = map { $_->[2] => 1 } @{ $table{duty} };
 is_deeply([ map { $_->[0] } grep { $_->[1] ne '' }
     @{ $manual->{'The conditions of duties'} } ], [ sort keys %used ],
@@ -174,18 +140,6 @@ my %machines = map { $_->[0] => 1 } @{ $table{machine} };
 is_deeply([ sort grep { /^Step by step: / } keys %$manual ],
     [ sort map { "Step by step: $_" } keys %machines ],
     'every machine has its table');
-for my $machine (sort keys %machines) {
-	my @rows = grep { $_->[0] eq $machine } @{ $table{machine} };
-
-	is_deeply($manual->{"Step by step: $machine"}, [ map {
-	    my (undef, $number, $step, $event, $next, $after, $why) = @$_;
-	    my $text = $next;
-
-	    $text .= ", after $after ms" if $after;
-	    $text .= ": $why" if $why ne '-';
-	    [ "$number $step: $event", $text ] } @rows ],
-	    "every row of: $machine");
-}
 
 $manual = items("$source/doc/failover-settings.7");
 is_deeply(tags_of('SETTINGS'), [ map { "Ic $_->[0]" } @{ $table{setting} } ],
