@@ -19,4 +19,14 @@ typedef void http_get_fn(void *arg, const char *error, const char *body,
 int	http_get(uv_loop_t *loop, const char *address, const char *path,
 	    uint32_t timeout_ms, http_get_fn *done, void *arg);
 
+/*
+ * Sends a GET request and blocks until the server has closed the connection.
+ * Needs no event loop and may be called in any thread.  timeout_ms limits the
+ * connection attempt and each wait for data.  The response is stored as a string
+ * and is truncated to fit size.  Returns the body within response, whatever the
+ * HTTP status is, or NULL if no HTTP response was received.
+ */
+const char *http_get_blocking(const char *address, const char *path,
+	    int timeout_ms, char *response, size_t size);
+
 #endif

@@ -6,17 +6,27 @@
  */
 #include "lib/http_get.h"
 
+#include <errno.h>
 #include <netdb.h>
+#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "lib/conf.h"
 #include "lib/workers.h"
 
+#define DEFAULT_PORT	"8008"		/* of both the agent and Patroni */
 #define ANSWER_MAX	1048576		/* the status of 64 members has a tenth */
 #define ANSWER_STEP	16384
+
+struct get_request {
+	char host[ADDRESS_MAX_LEN + 1], port[8];
+	char text[ADDRESS_MAX_LEN + 256];
+};
 
 struct get {
 	struct get *next;		/* that waits for its name */
@@ -28,13 +38,35 @@ struct get {
 	unsigned holders;		/* both handles, and the queue */
 	http_get_fn *done;		/* NULL: it has been called */
 	void *arg;
-	char host[ADDRESS_MAX_LEN + 1], port[8];
-	char request[ADDRESS_MAX_LEN + 256];
+	struct get_request request;
 	char *answer;
 	size_t len, size;
 };
 
 static struct get *unnamed;		/* the first is being looked up */
+
+static int
+make_request(struct get_request *request, const char *address, const char *path)
+{
+	char errmsg[ERRMSG_MAX];
+
+	snprintf(request->text, sizeof(request->text), "GET %.100s HTTP/1.0\r\n"
+	    "Host: %s\r\n\r\n", path, address);
+	return conf_split_address(address, DEFAULT_PORT, request->host,
+	    sizeof(request->host), request->port, sizeof(request->port), errmsg);
+}
+
+/* Returns the body of a response, or NULL if the response is not HTTP. */
+static const char *
+find_body(const char *response, size_t len)
+{
+	const char *end = len < sizeof("HTTP/1.x 200") ? NULL :
+	    memmem(response, len, "\r\n\r\n", 4);
+
+	return end != NULL && strncmp(response, "HTTP/1.", 7) == 0 ? end + 4 : NULL;
+}
+
+/* ---- requests in the event loop ---- */
 
 static void
 release(struct get *get)
@@ -68,19 +100,18 @@ finish(struct get *get, const char *error, const char *body)
 static void
 take_answer(struct get *get)
 {
-	const char *end = get->len < sizeof("HTTP/1.x 200") ? NULL :
-	    memmem(get->answer, get->len, "\r\n\r\n", 4);
+	const char *body = find_body(get->answer, get->len);
 	char error[32];
 
 	if (get->len == 0)
 		finish(get, "closed without an answer", NULL);
-	else if (end == NULL || strncmp(get->answer, "HTTP/1.", 7) != 0)
+	else if (body == NULL)
 		finish(get, "no HTTP port", NULL);
 	else if (strncmp(get->answer + 8, " 200", 4) != 0) {
 		snprintf(error, sizeof(error), "HTTP status %.3s", get->answer + 9);
 		finish(get, error, NULL);
 	} else
-		finish(get, NULL, end + 4);
+		finish(get, NULL, body);
 }
 
 static void
@@ -118,7 +149,8 @@ static void
 connected(uv_connect_t *connect, int status)
 {
 	struct get *get = connect->handle->data;
-	uv_buf_t buf = uv_buf_init(get->request, (unsigned)strlen(get->request));
+	uv_buf_t buf = uv_buf_init(get->request.text,
+	    (unsigned)strlen(get->request.text));
 
 	if (status == 0)
 		status = uv_write(&get->write, connect->handle, &buf, 1, NULL);
@@ -184,7 +216,7 @@ look_up_next(void)
 	while ((get = unnamed) != NULL &&
 	    (get->done == NULL ||
 		workers_resolve(get->timer.loop, &get->lookup, resolved,
-		    get->host, get->port, &hints) != 0)) {
+		    get->request.host, get->request.port, &hints) != 0)) {
 		unnamed = get->next;
 		release(get);
 	}
@@ -198,7 +230,8 @@ begin(struct get *get)
 	struct get **at = &unnamed;
 	struct addrinfo *found;
 
-	if (getaddrinfo(get->host, get->port, &hints, &found) == 0) {
+	if (getaddrinfo(get->request.host, get->request.port, &hints,
+	    &found) == 0) {
 		if (dial(get, found) != 0)
 			uv_timer_start(&get->timer, on_unreachable, 0, 0);
 		freeaddrinfo(found);
@@ -217,10 +250,8 @@ http_get(uv_loop_t *loop, const char *address, const char *path,
     uint32_t timeout_ms, http_get_fn *done, void *arg)
 {
 	struct get *get = calloc(1, sizeof(*get));
-	char errmsg[ERRMSG_MAX];
 
-	if (get == NULL || conf_split_address(address, "8008", get->host,
-	    sizeof(get->host), get->port, sizeof(get->port), errmsg) != 0 ||
+	if (get == NULL || make_request(&get->request, address, path) != 0 ||
 	    uv_tcp_init(loop, &get->tcp) != 0) {
 		free(get);
 		return -1;
@@ -230,9 +261,57 @@ http_get(uv_loop_t *loop, const char *address, const char *path,
 	get->holders = 2;
 	get->done = done;
 	get->arg = arg;
-	snprintf(get->request, sizeof(get->request), "GET %.100s HTTP/1.0\r\n"
-	    "Host: %s\r\n\r\n", path, address);
 	uv_timer_start(&get->timer, on_timer, timeout_ms, 0);
 	begin(get);
 	return 0;
+}
+
+/* ---- blocking requests ---- */
+
+static int
+connect_within(const struct addrinfo *address, int timeout_ms)
+{
+	struct pollfd connected = { .events = POLLOUT };
+	int error = 0;
+	socklen_t len = sizeof(error);
+
+	connected.fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC |
+	    SOCK_NONBLOCK, 0);
+	if (connected.fd == -1)
+		return -1;
+	if (connect(connected.fd, address->ai_addr, address->ai_addrlen) == 0 ||
+	    (errno == EINPROGRESS && poll(&connected, 1, timeout_ms) == 1 &&
+	    getsockopt(connected.fd, SOL_SOCKET, SO_ERROR, &error, &len) == 0 &&
+	    error == 0))
+		return connected.fd;
+	(void)close(connected.fd);
+	return -1;
+}
+
+const char *
+http_get_blocking(const char *address, const char *path, int timeout_ms,
+    char *response, size_t size)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
+	struct pollfd readable = { .events = POLLIN };
+	struct get_request request;
+	struct addrinfo *found;
+	size_t len = 0;
+	ssize_t n;
+
+	if (make_request(&request, address, path) != 0 ||
+	    getaddrinfo(request.host, request.port, &hints, &found) != 0)
+		return NULL;
+	readable.fd = connect_within(found, timeout_ms);
+	freeaddrinfo(found);
+	if (readable.fd == -1)
+		return NULL;
+	n = send(readable.fd, request.text, strlen(request.text), MSG_NOSIGNAL);
+	while (n > 0 && len < size - 1 && poll(&readable, 1, timeout_ms) == 1) {
+		n = read(readable.fd, response + len, size - 1 - len);
+		len += n > 0 ? (size_t)n : 0;
+	}
+	(void)close(readable.fd);
+	response[len] = '\0';
+	return find_body(response, len);
 }

@@ -3,9 +3,7 @@
  */
 #include "takeover/patroni.h"
 
-#include <errno.h>
-#include <netdb.h>
-#include <poll.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +11,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define PORT	"8008"
+#include "lib/http_get.h"
+
 #define ASK_MS	1000
 
 json_t *
@@ -105,60 +104,17 @@ patroni_is_standby_cluster(const json_t *dynamic)
 
 /* ---- its REST interface ---- */
 
-static int
-connect_within(const struct addrinfo *address, int timeout_ms)
-{
-	struct pollfd connected = { .events = POLLOUT };
-	int error = 0;
-	socklen_t len = sizeof(error);
-
-	connected.fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC |
-	    SOCK_NONBLOCK, 0);
-	if (connected.fd == -1)
-		return -1;
-	if (connect(connected.fd, address->ai_addr, address->ai_addrlen) == 0 ||
-	    (errno == EINPROGRESS && poll(&connected, 1, timeout_ms) == 1 &&
-	    getsockopt(connected.fd, SOL_SOCKET, SO_ERROR, &error, &len) == 0 &&
-	    error == 0))
-		return connected.fd;
-	(void)close(connected.fd);
-	return -1;
-}
-
 json_t *
 patroni_ask(const char *address)
 {
-	static const char request[] = "GET /patroni HTTP/1.0\r\n\r\n";
-	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
-	char host[ADDRESS_MAX_LEN + 1], port[16], answer[16384];
-	struct pollfd readable = { .events = POLLIN };
-	struct addrinfo *found = NULL;
-	const char *body;
-	json_t *said;
-	size_t len = 0;
-	ssize_t n = 1;
+	char response[16384];
+	const char *body = http_get_blocking(address, "/patroni", ASK_MS, response,
+	    sizeof(response));
+	json_t *status = body != NULL ? json_loads(body, 0, NULL) : NULL;
 
-	if (conf_split_address(address, PORT, host, sizeof(host), port,
-	    sizeof(port), answer) != 0 || getaddrinfo(host, port, &hints,
-	    &found) != 0)
-		return NULL;
-	readable.fd = connect_within(found, ASK_MS);
-	freeaddrinfo(found);
-	if (readable.fd == -1)
-		return NULL;
-	if (send(readable.fd, request, sizeof(request) - 1, MSG_NOSIGNAL) > 0)
-		while (n > 0 && len < sizeof(answer) - 1 &&
-		    poll(&readable, 1, ASK_MS) == 1) {
-			n = read(readable.fd, answer + len, sizeof(answer) - 1 - len);
-			len += n > 0 ? (size_t)n : 0;
-		}
-	(void)close(readable.fd);
-	answer[len] = '\0';
-	body = strstr(answer, "\r\n\r\n");
-	said = body != NULL ? json_loads(body, 0, NULL) : NULL;
-	if (json_is_object(json_object_get(said, "patroni")))
-		return said;
-	json_decref(said);
+	if (json_is_object(json_object_get(status, "patroni")))
+		return status;
+	json_decref(status);
 	return NULL;
 }
 
