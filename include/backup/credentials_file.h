@@ -1,5 +1,5 @@
 /*
- * credentials_file.h - the credentials of an object store, from a file.
+ * credentials_file.h - reads the credentials for an object store from a file.
  */
 #ifndef FAILOVERD_CREDENTIALS_FILE_H
 #define FAILOVERD_CREDENTIALS_FILE_H
@@ -7,13 +7,14 @@
 #include <jansson.h>
 
 /*
- * Reads lines (see text_lines.h) that are an AWS credentials or config file,
- * shell assignments, pgBackRest options, or the CSV file of the AWS console.
- * profile is the value of AWS_PROFILE, or NULL.
+ * Extracts credentials from the lines of a file (see text_lines.h).  The file
+ * may be an AWS credentials or config file, shell assignments, pgBackRest
+ * options, or the CSV file of the AWS console.  profile is the value of
+ * AWS_PROFILE, or NULL.
  *
- * Returns an object that the caller owns, or NULL with errmsg.  Its "secrets"
- * are named as in pgBackRest.  It has "profile", "region", "endpoint" and
- * "role" if the file gives them.
+ * Returns an object that the caller owns, or NULL with errmsg set.  The keys of
+ * its member "secrets" are pgBackRest option names.  The object also has
+ * "profile", "region", "endpoint" and "role" if the file sets them.
  */
 json_t	*credentials_file_parse(const json_t *lines, const char *profile,
 	    char *errmsg);

@@ -1,22 +1,24 @@
 /*
- * pgbackrest_adopt.h - what becomes of each option of an adopted pgBackRest
- * configuration.
+ * pgbackrest_adopt.h - converts an existing pgBackRest configuration for use by
+ * failoverd, and reports the outcome for each option.
  */
 #ifndef FAILOVERD_PGBACKREST_ADOPT_H
 #define FAILOVERD_PGBACKREST_ADOPT_H
 
 #include "backup/pgbackrest_conf.h"
 
-/* Each member may be "". */
+/* Selects the stanza and the repository to adopt.  Each member may be "". */
 struct pgbackrest_choice {
-	const char *stanza;	/* needed if there are several */
-	const char *place;	/* the repository at this location is wanted */
-	const char *taken;	/* the cluster already has this repository */
+	const char *stanza;	/* required if there are several stanzas */
+	const char *place;	/* location of the repository to prefer */
+	/* location of a repository that the cluster already uses */
+	const char *taken;
 };
 
 /*
- * Sets "place", "stanza", "options" and "secrets" of spec.  Returns a report
- * without secrets, which the caller owns, or NULL with errmsg:
+ * Adopts one repository of conf by setting "place", "stanza", "options" and
+ * "secrets" in spec.  Returns NULL with errmsg set, or a report that the caller
+ * owns.  The report contains no secrets and has these members:
  *
  *	"repo"		the number of the adopted repository
  *	"encrypted"	whether that repository needs a key
@@ -30,7 +32,10 @@ struct pgbackrest_choice {
 json_t	*pgbackrest_adopt(const struct pgbackrest_conf *conf,
 	    const struct pgbackrest_choice *choice, json_t *spec, char *errmsg);
 
-/* Corrects the report for what differs between the adopted and final spec. */
+/*
+ * Updates the adoption report for options that the command line has overridden,
+ * that is, where the final spec differs from the adopted spec.
+ */
 void	pgbackrest_adopt_override(json_t *report, const json_t *adopted,
 	    const json_t *final);
 

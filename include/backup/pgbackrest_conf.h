@@ -1,55 +1,66 @@
 /*
- * pgbackrest_conf.h - an existing configuration of pgBackRest, read by the rules
- * of its src/config/parse.c and src/common/ini.c.
+ * pgbackrest_conf.h - reads an existing pgBackRest configuration, following the
+ * rules of pgBackRest's src/config/parse.c and src/common/ini.c.
  */
 #ifndef FAILOVERD_PGBACKREST_CONF_H
 #define FAILOVERD_PGBACKREST_CONF_H
 
 #include <jansson.h>
 
-/* One NAME=VALUE line. */
+/* One NAME=VALUE line of a pgBackRest configuration file. */
 struct pgbackrest_option {
 	const char *file;
 	size_t line;
-	const char *stanza;	/* of its section; "global" for [global] */
-	const char *command;	/* of its section; "" = all commands */
-	const char *written;	/* the name as it stands in the file */
-	const char *name;	/* today's name, without "repoN-" */
-	unsigned repo;		/* that N; 0 = not an option of a repository */
+	const char *stanza;	/* stanza of the section, or "global" */
+	const char *command;	/* command of the section; "" = all commands */
+	const char *written;	/* option name as written in the file */
+	/* non-deprecated option name, without "repoN-" */
+	const char *name;
+	/* N of "repoN-"; 0 if not a repository option */
+	unsigned repo;
 	const char *value;
 };
 
 struct pgbackrest_conf {
-	struct pgbackrest_option *options;	/* in the order of the files */
+	/* all options, in the order in which they were read */
+	struct pgbackrest_option *options;
 	size_t count;
-	json_t *stanzas;	/* an object whose keys are their names */
-	json_t *warnings;	/* strings, about sources that were not read */
-	json_t *strings;	/* owns the text of the options */
+	json_t *stanzas;	/* object whose keys are the stanza names */
+	/* messages about configuration sources that were not read */
+	json_t *warnings;
+	json_t *strings;	/* owns the strings that the options point to */
 };
 
 void	pgbackrest_conf_init(struct pgbackrest_conf *conf);
 void	pgbackrest_conf_free(struct pgbackrest_conf *conf);
 
-/* Adds the lines of one file (see text_lines.h).  -1 with errmsg. */
+/*
+ * Parses the lines of one file (see text_lines.h) and adds its options to conf.
+ * Returns 0, or -1 with errmsg set.
+ */
 int	pgbackrest_conf_parse(struct pgbackrest_conf *conf, const char *file,
 	    const json_t *lines, char *errmsg);
 /*
- * Adds a file, or the pgbackrest.conf of a directory, and the files of the
- * conf.d that belongs to it.  -1 with errmsg.
+ * Reads the file at path, or pgbackrest.conf if path is a directory, and then
+ * the files in the corresponding conf.d.  Returns 0, or -1 with errmsg set.
  */
 int	pgbackrest_conf_read(struct pgbackrest_conf *conf, const char *path,
 	    char *errmsg);
 
 /*
- * The line from which a command takes an option, or NULL.  The sections count
- * in this order: [STANZA:COMMAND], [STANZA], [global:COMMAND], [global].  Of an
- * option that is repeated in its section, the first line is returned.
+ * Returns the line that sets an option for the given pgBackRest command, or
+ * NULL.  The sections are searched in this order: [STANZA:COMMAND], [STANZA],
+ * [global:COMMAND], [global].  If the option is repeated in its section, the
+ * first line is returned.
  */
 const struct pgbackrest_option *pgbackrest_conf_find(
 	    const struct pgbackrest_conf *conf, const char *stanza,
 	    const char *command, unsigned repo, const char *name);
 
-/* Today's name for an option of a repository, both without "repoN-". */
+/*
+ * Maps a deprecated name of a repository option to the current name.  Neither
+ * name has the "repoN-" prefix.
+ */
 const char *pgbackrest_conf_current_name(const char *name);
 
 #endif

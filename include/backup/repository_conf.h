@@ -1,6 +1,6 @@
 /*
- * repository_conf.h - a repository as JSON, its secret, and the configuration
- * that pgBackRest gets for it.
+ * repository_conf.h - converts the description of a backup repository to and
+ * from JSON, stores its secrets, and generates its pgBackRest configuration.
  */
 #ifndef FAILOVERD_REPOSITORY_CONF_H
 #define FAILOVERD_REPOSITORY_CONF_H
@@ -10,37 +10,57 @@
 #include "core/repository.h"
 #include "lib/conf.h"
 
-/* A secret is its values, one a line, in the order of their names. */
+/*
+ * The secrets of a repository are stored as one string with one value per line,
+ * in the order of repository_secret_name().
+ */
 #define REPOSITORY_SECRET_MAX	8192
 #define REPOSITORY_KEY		"cipher-pass"
-/* By number from 0 on; NULL behind the last. */
+/*
+ * Returns the name of the secret option with this index, counted from 0, or
+ * NULL if the index is past the last name.
+ */
 const char *repository_secret_name(unsigned number);
 bool	repository_is_secret(const char *option);
-/* values {NAME: VALUE} take the place of those in secret.  -1 with errmsg. */
+/*
+ * Replaces the values stored in secret with those in the object values, which
+ * is {NAME: VALUE}.  Returns 0, or -1 with errmsg set.
+ */
 int	repository_secret_merge(char secret[REPOSITORY_SECRET_MAX],
 	    const json_t *values, char *errmsg);
 
-/* May it be given, by that name without "repo1-"? */
+/*
+ * Returns whether users may set this pgBackRest option, which is named without
+ * the "repo1-" prefix.
+ */
 bool	repository_is_option(const char *option);
-/* Whether such an option has no "repo1-" in pgBackRest. */
+/* Returns whether pgBackRest names this option without a "repo1-" prefix. */
 bool	repository_is_global_option(const char *option);
-/* Whether it can have several values, which are an array in JSON. */
+/* Returns whether the option can have several values (an array in JSON). */
 bool	repository_is_list_option(const char *option);
 /* Adds a value to a list option; replaces the value of any other option. */
 void	repository_add_option(json_t *options, const char *name,
 	    const char *value);
-/* The defaults that failoverd adds to these options; the caller owns them. */
+/*
+ * Returns the default options that failoverd adds to the given options.  The
+ * caller owns the result.
+ */
 json_t	*repository_defaults(const json_t *options);
 
-/* The caller owns it. */
+/* Converts a repository spec to JSON.  The caller owns the result. */
 json_t	*repository_spec_json(const struct repository_spec *spec);
-/* -1 with errmsg: a value is too long, or none. */
+/*
+ * Reads a repository spec from JSON.  Returns 0, or -1 with errmsg set if a
+ * value is too long or invalid.
+ */
 int	repository_spec_read(const json_t *object, struct repository_spec *spec,
 	    char *errmsg);
 
 /*
- * For the node of conf; to be freed, NULL with errmsg.  by_ssh: a host in the
- * place is no member.
+ * Generates the pgBackRest configuration with which the node described by conf
+ * accesses the repository.  by_ssh means that the repository host is not a
+ * cluster member and is reached over real SSH.  Returns text that the caller
+ * frees, or NULL with errmsg set.
  */
 char	*repository_conf_text(const struct repository_spec *spec,
 	    const char *secret, const struct conf *conf, bool by_ssh,

@@ -1,14 +1,14 @@
 /*
- * layout.h - where the packages of this host keep PostgreSQL.
+ * layout.h - finds the directories in which packages install PostgreSQL.
  *
  *                programs                    data
  *   Debian       /usr/lib/postgresql/NN/bin  /var/lib/postgresql/NN/main
  *   PGDG's RPMs  /usr/pgsql-NN/bin           /var/lib/pgsql/NN/data
  *   RHEL's own   /usr/bin                    /var/lib/pgsql/data
  *
- * They are looked for in this order, below root ("" = this host).  A version
- * counts if it has a server: the package of a client makes the same directory.
- * major 0 stands for the newest one.
+ * The layouts are searched in this order, below root ("" for the real root
+ * directory).  A version counts only if its server is installed, because a
+ * client package creates the same directory.  A major of 0 means the newest.
  */
 #ifndef FAILOVERD_LAYOUT_H
 #define FAILOVERD_LAYOUT_H
@@ -17,16 +17,20 @@
 
 #include "lib/conf.h"
 
-/* Is there a program "postgres" in it? */
+/* Returns whether bin_dir contains an executable named "postgres". */
 bool	layout_has_server(const char *bin_dir);
 
-/* The programs of that version.  RHEL's own are not meant: PATH has them. */
+/*
+ * Finds the bin directory of a PostgreSQL major version.  RHEL's own package is
+ * not considered, because its programs are in PATH.
+ */
 bool	layout_find_programs(const char *root, unsigned major,
 	    char bin_dir[CONF_PATH_MAX]);
 
 /*
- * Where its data belong, whether or not they are there.  RHEL's own package
- * does not tell its version by a name, and answers for every one.
+ * Finds the default data directory of a major version, whether or not the
+ * directory exists.  The paths of RHEL's own package contain no version, so
+ * that package matches every version.
  */
 bool	layout_find_data(const char *root, unsigned major,
 	    char data_dir[CONF_PATH_MAX]);

@@ -1,14 +1,14 @@
 /*
- * package_unit.h - keeping the systemd units of PostgreSQL's RPM packages,
+ * package_unit.h - prevents the systemd units of PostgreSQL's RPM packages,
  * postgresql.service and postgresql-*.service, from starting a server.
  *
- * Only root may disable a unit, and the agent is not root.  So failoverd is
- * installed with a drop-in for these units, by which one does not start while
- * SYSCONFDIR/failoverd/UNIT.disabled exists.  That record is to them what
- * start.conf is to a cluster of Debian's, and names the data directory.
+ * Only root may disable a unit, and the agent does not run as root.  Therefore
+ * failoverd installs a drop-in that keeps such a unit from starting while the
+ * file SYSCONFDIR/failoverd/UNIT.disabled exists.  This file, called the
+ * record, names the data directory and plays the role of Debian's start.conf.
  *
- * Everything goes by the files below root ("" = this host), and may block on a
- * disk.
+ * All functions inspect only files below root ("" for the real root directory),
+ * and may block on disk I/O.
  */
 #ifndef FAILOVERD_PACKAGE_UNIT_H
 #define FAILOVERD_PACKAGE_UNIT_H
@@ -20,31 +20,47 @@
 #define PACKAGE_UNIT_MAX	128
 
 enum package_unit_state {
-	PACKAGE_UNIT_UNKNOWN,	/* no such unit, or its directory is not told */
-	PACKAGE_UNIT_ELSEWHERE,	/* it is of another data directory */
-	PACKAGE_UNIT_DEAF,	/* it lacks the drop-in, or we may not write */
-	PACKAGE_UNIT_FREE,	/* it would start, and can be disabled */
+	/* no such unit, or its data directory cannot be determined */
+	PACKAGE_UNIT_UNKNOWN,
+	PACKAGE_UNIT_ELSEWHERE,	/* the unit starts a different data directory */
+	/*
+	 * cannot be disabled: the drop-in is missing, or the agent may not
+	 * write the record
+	 */
+	PACKAGE_UNIT_DEAF,
+	/*
+	 * the unit could start the server, and the agent can disable the unit
+	 */
+	PACKAGE_UNIT_FREE,
 	PACKAGE_UNIT_DISABLED
 };
 
-/* What the unit is to data_dir, whether or not it is enabled. */
+/*
+ * Returns the state of a unit with respect to data_dir, regardless of whether
+ * the unit is enabled in systemd.
+ */
 enum package_unit_state package_unit_judge(const char *root, const char *unit,
 	    const char *data_dir);
 
 /*
- * Replaces unit, "" at first, by the next one of data_dir in that state, in
- * the order of the alphabet.  False: there is no more, and unit is "".
+ * Iterates in alphabetical order over the units of data_dir that are in the
+ * given state.  Pass "" in unit to start; each call stores the next name there.
+ * After the last unit, returns false and sets unit to "".
  */
 bool	package_unit_next(const char *root, const char *data_dir,
 	    enum package_unit_state state, char unit[PACKAGE_UNIT_MAX]);
 
-/* Writes the record.  0, or -1 with errmsg. */
+/*
+ * Disables a unit by writing its UNIT.disabled file.  Returns 0, or -1 with
+ * errmsg set.
+ */
 int	package_unit_disable(const char *root, const char *unit,
 	    const char *data_dir, char *errmsg);
 
 /*
- * Removes one record of data_dir, whatever has become of its unit since.  1
- * with the name of that; 0: there is none left; -1 with errmsg.
+ * Removes one UNIT.disabled file that names data_dir, even if the unit has
+ * since been changed or removed.  Returns 1 and stores the name of the unit, 0
+ * if no such file is left, or -1 with errmsg set.
  */
 int	package_unit_give_back(const char *root, const char *data_dir,
 	    char unit[PACKAGE_UNIT_MAX], char *errmsg);

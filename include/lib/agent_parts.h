@@ -1,6 +1,6 @@
 /*
- * agent_parts.h - the parts of a running agent, as commands, checks, status and
- * HTTP see them.
+ * agent_parts.h - gives commands, checks, status and the HTTP server access to
+ * the components of a running agent.
  */
 #ifndef FAILOVERD_AGENT_PARTS_H
 #define FAILOVERD_AGENT_PARTS_H
@@ -12,28 +12,41 @@
 struct json_t;
 struct report;
 
-/* Gets the result line of a request, which it only borrows. */
+/*
+ * Callback that receives the result line of a request.  The line is borrowed.
+ */
 typedef void control_answer_fn(void *arg, struct json_t *line);
 
-/* What commands, checks and HTTP need of the program around them. */
+/* Callbacks into the agent's main program, for commands, checks and HTTP. */
 struct control_calls {
 	void *arg;
-	/* What this node would tell the coordinator now. */
+	/*
+	 * Fills in the report that this node would send to the coordinator now.
+	 */
 	void (*report)(void *arg, struct report *report);
-	/* Has a whole turn ended lately, by the caller's clock? */
+	/*
+	 * Returns whether the main loop completed an iteration shortly before
+	 * the time now, which the caller has read.
+	 */
 	bool (*is_turning)(void *arg, monotime_t now);
-	/* Begins to become the installed binary; false: still starting. */
+	/*
+	 * Starts replacing the running agent with the installed binary.
+	 * Returns false if the agent is still starting up.
+	 */
 	bool (*replace)(void *arg);
-	/* Why that came to nothing the last time; "" = it did not. */
+	/* Returns why the last attempt to replace the binary failed, or "". */
 	const char *(*replace_failure)(void *arg);
-	/* Ends the agent at that time, with status 0. */
+	/* Makes the agent exit with status 0 at the given time. */
 	void (*stop_at)(void *arg, monotime_t when);
 	/* Calls control_ask() for the agent's control server. */
 	void (*ask)(void *arg, const char *cmd, struct json_t *args,
 	    control_answer_fn *answer, void *answer_arg);
 };
 
-/* What the commands look at and act on; all of it outlives the server. */
+/*
+ * The agent components that commands inspect and act on.  All of them outlive
+ * the control server.
+ */
 struct control_parts {
 	struct local *local;
 	struct server *server;
@@ -42,7 +55,7 @@ struct control_parts {
 	struct checker *checker;
 	struct virtual_ip *virtual_ip;
 	struct backups *backups;
-	struct http *const *http;	/* points at NULL while HTTP is off */
+	struct http *const *http;	/* *http is NULL while HTTP is off */
 	struct curve_keeper *curves;
 	struct configuration_keeper *configuration;
 	struct drift_watch *drift;

@@ -1,7 +1,7 @@
 /*
- * clock.h - the clocks of this host.
+ * clock.h - reads the real clocks of this host.
  *
- * What the simulator runs too asks world.h instead.
+ * Code that also runs in the simulator gets the time through world.h instead.
  */
 #ifndef FAILOVERD_CLOCK_H
 #define FAILOVERD_CLOCK_H
@@ -10,13 +10,16 @@
 
 #include "core/monotime.h"
 
-/* CLOCK_BOOTTIME now. */
+/* Returns the current time of CLOCK_BOOTTIME. */
 monotime_t monotime_now(void);
-/* The same clock in milliseconds, for deadlines. */
+/* Returns CLOCK_BOOTTIME in milliseconds, for deadlines. */
 int64_t	clock_now_ms(void);
-/* Unix time, in microseconds; for records, never for a decision. */
+/*
+ * Returns the Unix time in microseconds.  Use it for timestamps only, never to
+ * make a decision.
+ */
 int64_t	clock_wall_us(void);
-/* How far the local time is ahead of Greenwich then. */
+/* Returns the offset of the local time zone from UTC at at_us, in seconds. */
 int32_t	clock_zone_s(int64_t at_us);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * conf_text.h - the text of a configuration file, as editors leave it, and
- * what is wrong with it in words.
+ * conf_text.h - reads a configuration file, normalizes its encoding and line
+ * endings, and explains syntax errors.
  */
 #ifndef FAILOVERD_CONF_TEXT_H
 #define FAILOVERD_CONF_TEXT_H
@@ -8,24 +8,31 @@
 #include <stddef.h>
 
 /*
- * The whole file as one string, every line ended by "\n", without a byte order
- * mark.  0, or -1 with errmsg: it cannot be read, or is no text in UTF-8.
+ * Reads the whole file into text, converts line endings to "\n" and removes a
+ * byte order mark.  Returns 0, or -1 with errmsg set if the file cannot be read
+ * or is not UTF-8 text.
  */
 int	conf_text_read(const char *path, char *text, size_t size,
 	    char *errmsg);
-/* The same for len bytes that were read already, with room for one more. */
+/*
+ * Like conf_text_read(), but for len bytes that are already in text.  The
+ * buffer must have space for one more byte.
+ */
 int	conf_text_normalize(const char *path, char *text, size_t len,
 	    char *errmsg);
 
 /*
- * Why libconfig could not read the text: the line, what is wrong there, and
- * how it is written.  line and error are what libconfig says, for want of
- * better.  Returns -1.
+ * Writes to errmsg why libconfig could not parse the text: the line number, the
+ * mistake, and the correct syntax.  line and error come from libconfig and are
+ * used if no better explanation is found.  Always returns -1.
  */
 int	conf_text_explain(const char *path, const char *text, int line,
 	    const char *error, char *errmsg);
 
-/* "a no-break space", of the character that begins there.  Returns out. */
+/*
+ * Describes the first character of text for an error message, for example as "a
+ * no-break space".  Returns out.
+ */
 #define CHARACTER_TEXT_MAX 64
 char	*conf_text_character(const char *text, char out[CHARACTER_TEXT_MAX]);
 

@@ -1,9 +1,11 @@
 /*
- * file_shared.h - files that a person or a tool may be saving at any moment.
+ * file_shared.h - safe access to files that a user or another program may be
+ * saving at any moment.
  *
- * Few editors save in one step: they empty the file and write it, or rename it
- * away and create it again.  What is read meanwhile is not the file, and what
- * is put in its place drops the save.  Everything here may block on a disk.
+ * Few editors save atomically: they truncate the file and write it, or rename
+ * it and create a new file.  A reader may then see incomplete contents, and
+ * replacing the file at that moment would lose the user's changes.  All
+ * functions may block on disk I/O.
  */
 #ifndef FAILOVERD_FILE_SHARED_H
 #define FAILOVERD_FILE_SHARED_H
@@ -11,43 +13,58 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* A result beside 0 and -1, with errmsg: nothing was changed; try again. */
+/*
+ * Return value, besides 0 and -1, for a file that another program is saving.
+ * errmsg is set and nothing was changed; the caller should retry.
+ */
 #define FILE_BEING_SAVED	(-2)
 
-/* A file is being saved for so long after it was written to ... */
+/* A file counts as being saved for this long after the last write. */
 #define FILE_QUIET_MS		100
-/* ... or after it was emptied or removed. */
+/*
+ * A file counts as being saved for this long after it was emptied or removed.
+ */
 #define FILE_GAP_MS		500
-/* Patience that outlasts one write, and patience that outlasts both. */
+/*
+ * Timeouts that are just long enough to wait out FILE_QUIET_MS and FILE_GAP_MS,
+ * respectively.
+ */
 #define FILE_BRIEFLY_MS		(FILE_QUIET_MS + 50)
 #define FILE_PATIENTLY_MS	(FILE_GAP_MS + 50)
 
 /*
- * Whether any process has it open for writing.  The kernel tells only the
- * file's owner, and not on every file system: false then.
+ * Returns whether any process has the file open for writing.  The kernel
+ * reveals this only to the owner of the file, and not on every file system;
+ * otherwise the result is false.
  */
 bool	file_has_writer(const char *path);
 
-/* Waits up to patience_ms until nobody is saving it.  0 or FILE_BEING_SAVED. */
+/*
+ * Waits up to patience_ms until the file is no longer being saved.  Returns 0
+ * or FILE_BEING_SAVED.
+ */
 int	file_await_saved(const char *path, unsigned patience_ms, char *errmsg);
 
 /*
- * 0: nobody is saving it and it says text, or is missing where text is NULL.
- * Else FILE_BEING_SAVED.
+ * Returns 0 if the file is not being saved and its contents equal text, or if
+ * text is NULL and the file does not exist.  Otherwise returns
+ * FILE_BEING_SAVED.
  */
 int	file_check_saved(const char *path, const char *text, char *errmsg);
 
 /*
- * Replaces the file with text if it passes file_check_saved() with was, durably
- * and in one step.  Mode and owner stay; a new file gets mode.  0, -1 or
+ * Atomically and durably replaces the contents of the file with text, provided
+ * that file_check_saved() confirms the previous contents, was.  An existing
+ * file keeps its mode and owner; a new file gets mode.  Returns 0, -1 or
  * FILE_BEING_SAVED.
  */
 int	file_replace_saved(const char *path, const char *was, const char *text,
 	    mode_t mode, char *errmsg);
 
 /*
- * For a loop around reading and replacing: true, after a short pause that is
- * taken from *patience_ms, if result is FILE_BEING_SAVED and patience is left.
+ * Decides whether a loop that reads and replaces a file should retry.  If
+ * result is FILE_BEING_SAVED and *patience_ms is not used up, sleeps briefly,
+ * subtracts the pause from *patience_ms and returns true.
  */
 bool	file_try_again(int result, unsigned *patience_ms);
 

@@ -1,7 +1,9 @@
 /*
- * findings.h - what a look at a host has found, before anything is touched.
+ * findings.h - collects the results of the checks that run on a host before
+ * anything is changed.
  *
- * Whoever looks goes on after a finding, so that all of them are said at once.
+ * Checking continues after a failure, so that all problems are reported at
+ * once.
  */
 #ifndef FAILOVERD_FINDINGS_H
 #define FAILOVERD_FINDINGS_H
@@ -10,36 +12,49 @@
 
 #include "core/limits.h"
 
-#define FINDING_HINT_MAX	2560	/* a line of authorized_keys fits */
+/* large enough for an authorized_keys line */
+#define FINDING_HINT_MAX	2560
 #define FINDINGS_TEXT_MAX	32768
 
 struct finding {
 	const char *level;	/* "pass", "note", "warn" or "fail" */
 	const char *text;
-	const char *hint;	/* or NULL */
-	const char *line;	/* "level: text. hint" and a newline; "" of a
-				 * pass, which people need not read */
+	const char *hint;	/* may be NULL */
+	/*
+	 * The finding formatted as "level: text.  hint" with a newline.  It is
+	 * "" for a passed check, which users need not read.
+	 */
+	const char *line;
 };
 
-/* All zero: nothing is found yet. */
+/* A list of findings.  A zeroed struct is an empty list. */
 struct findings {
-	void (*tell)(const struct finding *finding);	/* each; or NULL */
+	/* optional callback for each finding */
+	void (*tell)(const struct finding *finding);
 	unsigned failed, warned;
-	char first[ERRMSG_MAX], hint[FINDING_HINT_MAX];	/* what fails first */
-	char text[FINDINGS_TEXT_MAX];	/* the lines that fit whole */
+	/* text and hint of the first failure */
+	char first[ERRMSG_MAX], hint[FINDING_HINT_MAX];
+	/* all finding lines that fit completely */
+	char text[FINDINGS_TEXT_MAX];
 	size_t len;
 };
 
-/* In the way.  hint: a sentence with the command that helps, or NULL. */
+/*
+ * Adds a problem that blocks the operation.  hint is a sentence that names the
+ * command to fix the problem, or NULL.
+ */
 void	finding_fail(struct findings *findings, const char *hint,
 	    const char *format, ...) __attribute__((format(printf, 3, 4)));
-/* Not in the way, and better known before than after. */
+/*
+ * Adds a problem that does not block the operation, but that the user should
+ * know about beforehand.
+ */
 void	finding_warn(struct findings *findings, const char *hint,
 	    const char *format, ...) __attribute__((format(printf, 3, 4)));
-/* What will be otherwise, and is meant to. */
+/* Adds a note about an intended change. */
 void	finding_note(struct findings *findings, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
-/* What is as it should be. */
+/* Adds a check that has passed. */
 void	finding_pass(struct findings *findings, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
 

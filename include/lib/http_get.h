@@ -1,5 +1,8 @@
 /*
- * http_get.h - one GET of another agent's HTTP port, in the loop.
+ * http_get.h - a minimal HTTP client, for querying other agents and Patroni.
+ *
+ * An address is "host:port"; the port defaults to 8008.  Redirects are not
+ * followed.
  */
 #ifndef FAILOVERD_HTTP_GET_H
 #define FAILOVERD_HTTP_GET_H
@@ -8,13 +11,17 @@
 #include <stdint.h>
 #include <uv.h>
 
-/* error is NULL when the status was 200; both texts are borrowed. */
+/*
+ * Receives the result of http_get().  error is NULL if the HTTP status was 200.
+ * The strings error and body are borrowed.
+ */
 typedef void http_get_fn(void *arg, const char *error, const char *body,
 	    size_t len);
 
 /*
- * address is "host:port".  done comes once, from the loop, by timeout_ms.  -1 (no
- * address, no memory): it does not.  Follows no redirection.
+ * Starts an asynchronous GET request.  done is called exactly once, from the
+ * event loop, within timeout_ms.  Returns -1 without calling done if the
+ * address is invalid or memory is exhausted.
  */
 int	http_get(uv_loop_t *loop, const char *address, const char *path,
 	    uint32_t timeout_ms, http_get_fn *done, void *arg);

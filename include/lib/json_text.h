@@ -1,23 +1,30 @@
 /*
- * json_text.h - text of any encoding as JSON, and JSON as a line.
+ * json_text.h - helpers that convert between C strings and JSON values.
  */
 #ifndef FAILOVERD_JSON_TEXT_H
 #define FAILOVERD_JSON_TEXT_H
 
 #include <jansson.h>
 
-/* What is no UTF-8 becomes question marks; the caller owns the result. */
+/*
+ * Converts text to a JSON string, which the caller owns.  If text is not valid
+ * UTF-8, its non-ASCII bytes become question marks.
+ */
 json_t	*control_text(const char *text);
 /* Returns the lines of text as an array, which the caller owns. */
 json_t	*control_lines(const char *text);
 
-/* A member of an object; "" and 0 where there is none, or no object. */
+/*
+ * These functions return a member of a JSON object.  They return "" or 0 if the
+ * member is missing or object is not an object.
+ */
 const char *json_text(const json_t *object, const char *key);
 json_int_t json_number_of(const json_t *object, const char *key);
 
 /*
- * Compact, with a newline; the caller frees it.  Takes the reference.  NULL of
- * NULL, and when out of memory.
+ * Serializes value as one line of compact JSON with a newline, and releases the
+ * reference to value.  The caller frees the result.  Returns NULL if value is
+ * NULL or memory is exhausted.
  */
 char	*json_line(json_t *value);
 

@@ -1,10 +1,11 @@
 /*
- * task.h - work that may block, as it is handed to the world.
+ * task.h - a unit of blocking work, which is submitted through world.h.
  *
- * A task is the first member of a struct that holds its arguments and results.
- * kind says what it does and which struct that is; run does it on a real host,
- * and touches nothing but that struct.  The simulator does the same to its
- * model.  What follows from the result is decided by done, in the loop.
+ * A task is the first member of a struct that holds the arguments and results.
+ * kind identifies the operation and the type of that struct.  On a real host,
+ * run performs the operation and accesses no other memory of the agent; the
+ * simulator applies the operation to its model instead.  done is then called in
+ * the event loop and acts on the result.
  */
 #ifndef FAILOVERD_TASK_H
 #define FAILOVERD_TASK_H
@@ -12,12 +13,13 @@
 #include "core/limits.h"
 
 enum task_kind {
-	/* consensus */
+	/* Tasks for the Raft store. */
 	TASK_LOAD_STORE,	/* struct store_load_task */
 	TASK_SAVE_STORE,	/* struct store_save_task */
-	TASK_GIVE_UP_STORE,	/* the same, without identity and body */
+	/* struct store_save_task, without identity and body */
+	TASK_GIVE_UP_STORE,
 
-	/* the server and its guard */
+	/* Tasks for the PostgreSQL server and its guard. */
 	TASK_READ_CONTROL,	/* see server_tasks.h */
 	TASK_KEEP_KILL_TIME,
 	TASK_RECALL_KILL_TIME,
@@ -28,14 +30,14 @@ enum task_kind {
 	TASK_WATCH_STOP,
 	TASK_READ_ACTIVITY,
 
-	/* orders: work_start.h */
+	/* Tasks that carry out orders; see work_start.h. */
 	TASK_START,
 	TASK_REWRITE,
 	TASK_PREPARE_PROMOTION,
 	TASK_TRY_HBA,
 	TASK_KEEP_HBA,
 	TASK_RESTORE_HBA,
-	/* ... work_copy.h */
+	/* Tasks that clone, adopt and rewind; see work_copy.h. */
 	TASK_PREPARE_CLONE,
 	TASK_FINISH_COPY,
 	TASK_END_CLONE,
@@ -44,23 +46,25 @@ enum task_kind {
 	TASK_PREPARE_REWIND,
 	TASK_PLACE_STAGE,
 	TASK_TAKE_RESTORED,
-	/* ... work_handover.h */
+	/* Tasks that take over or hand back a server; see work_handover.h. */
 	TASK_FIND_POSTMASTER,
 	TASK_TAKE,
 	TASK_KEEP_TAKEN,
 	TASK_GIVE_BACK,
 	TASK_READ_HANDOVER,
-	/* ... work_archive.h */
+	/* Tasks for WAL archiving; see work_archive.h. */
 	TASK_FIND_UNARCHIVED,
 	TASK_GIVE_UP_WAL,
-	/* ... work.h */
+	/* Other tasks that carry out orders; see work.h. */
 	TASK_READ_HISTORY,
 	TASK_READ_NEEDS,
 	TASK_GO_BACK,
 	TASK_MAKE_VERIFIER,
 	TASK_FIND_STRAY,
 	TASK_KILL_STRAY,
-	/* ... and its looks */
+	/*
+	 * Short tasks, mostly checks of the local state, that orders depend on.
+	 */
 	TASK_LOCATE,
 	TASK_READ_MARKERS,
 	TASK_READ_GATE,
@@ -75,11 +79,12 @@ enum task_kind {
 
 struct task {
 	enum task_kind kind;
-	int (*run)(struct task *task);	/* 0, or -1 with errmsg */
+	int (*run)(struct task *task);	/* returns 0, or -1 with errmsg set */
 	void (*done)(struct task *task);
-	int result;			/* of run */
+	int result;			/* return value of run */
 	char errmsg[ERRMSG_MAX];
-	void *handle;			/* the world's, while it is under way */
+	/* private to the world while the task runs */
+	void *handle;
 };
 
 #endif

@@ -1,12 +1,13 @@
 /*
- * workers.h - the threads that do whatever may block, so that the loop does not.
+ * workers.h - thread pools that run blocking calls, so that the event loop
+ * never blocks.
  *
- * Each kind of work has threads of its own.  A disk or a name server that hangs
- * therefore holds up only the work that needs it, and never the Raft store or a
- * kill.  The agent does not use libuv's thread pool, which all work would
- * share; regress/unit/workers.t checks that.
+ * Each kind of work has its own threads.  A hung disk or name server therefore
+ * delays only the work that depends on it, and never the Raft store or the
+ * killing of PostgreSQL.  The agent does not use libuv's thread pool, which all
+ * work would share; regress/unit/workers.t checks this.
  *
- * All functions are to be called from the thread of the loop.
+ * All functions must be called from the event loop's thread.
  */
 #ifndef FAILOVERD_WORKERS_H
 #define FAILOVERD_WORKERS_H
@@ -18,13 +19,14 @@
 #define WORKERS_TRIALS	8
 
 /*
- * The kind, the most threads that it gets, and what a stuck call waits for.
- * With one thread, work is done in the order in which it was queued.
+ * The kinds of work.  Each entry has the kind, its maximum number of threads,
+ * and the resource that a stuck call is waiting for.  A kind with one thread
+ * runs its work in the order in which it was queued.
  */
 #define WORKERS_KINDS(X)						\
 	/* The Raft store, and nothing else. */				\
 	X(WORKERS_STORE,	1,	"the state directory")		\
-	/* The kill of a PostgreSQL that has no guard. */		\
+	/* Killing a PostgreSQL server that has no guard. */		\
 	X(WORKERS_KILL,		2,	"the end of PostgreSQL")	\
 	/* Other files in the state directory, such as secrets. */	\
 	X(WORKERS_STATE,	1,	"the state directory")		\
@@ -32,7 +34,7 @@
 	X(WORKERS_DATA,		8,	"PostgreSQL's files")		\
 	/* Files in the run directory. */				\
 	X(WORKERS_RUN,		1,	"the run directory")		\
-	/* Trial reads on behalf of the loop; see loop_disk.h. */	\
+	/* Test reads for the event loop; see loop_disk.h. */	\
 	X(WORKERS_TRIAL,	WORKERS_TRIALS,	"a disk")		\
 	/* failoverd.conf and the hooks. */				\
 	X(WORKERS_CONFIG,	2,	"the configuration directory")	\
@@ -48,37 +50,44 @@ enum workers_kind { WORKERS_KINDS(X) WORKERS_KIND_COUNT };
 #undef X
 
 /*
- * As uv_queue_work(): calls run in a thread of that kind, then done in the loop.
- * Of the request only the member "data" is used.  Returns 0, or a negative
- * libuv error, in which case neither function is called.
+ * Like uv_queue_work(): calls run in a thread of the given kind, then done in
+ * the event loop.  Only the member "data" of the request is used.  Returns 0,
+ * or a negative libuv error, in which case neither function is called.
  */
 int	workers_queue(uv_loop_t *loop, enum workers_kind kind, uv_work_t *request,
 	    uv_work_cb run, uv_after_work_cb done);
 
 /*
- * As uv_getaddrinfo(), with a thread of WORKERS_NAMES.  A numeric address needs
- * no thread, but done still comes from the loop.  service may be NULL.
+ * Like uv_getaddrinfo(), but uses a WORKERS_NAMES thread.  A numeric address
+ * needs no thread, but done is still called from the event loop.  service may
+ * be NULL.
  */
 int	workers_resolve(uv_loop_t *loop, uv_getaddrinfo_t *request,
 	    uv_getaddrinfo_cb done, const char *host, const char *service,
 	    const struct addrinfo *hints);
 
 /*
- * Calls off a request of either function above, whose done then gets
- * UV_ECANCELED.  Returns false if a thread has begun the work.
+ * Cancels a request made with workers_queue() or workers_resolve(); its done
+ * callback then gets UV_ECANCELED.  Returns false if a thread has already
+ * started the work.
  */
 bool	workers_cancel(const void *request);
 
-/* For how long the oldest call of that kind has been running; 0 if none is. */
+/*
+ * Returns how long the oldest running call of this kind has been running, or 0
+ * if no call is running.
+ */
 int64_t	workers_busy_ms(enum workers_kind kind);
 
-/* What a call of that kind waits for, as a noun for messages. */
+/*
+ * Returns the resource that calls of this kind wait for, for use in messages.
+ */
 const char *workers_resource(enum workers_kind kind);
 
 /*
- * For the end of the program: waits until the threads have nothing left to do,
- * but not for a call that has been running for limit_ms, and no longer than
- * limit_ms in all.  Returns true if all work is done.
+ * Waits at program exit until the threads have finished their work.  Waits at
+ * most limit_ms in total, and does not wait for a call that has already been
+ * running for limit_ms.  Returns true if all work is done.
  */
 bool	workers_drain(int64_t limit_ms);
 

@@ -1,5 +1,5 @@
 /*
- * address.h - this node's addresses, as the others have them.
+ * address.h - keeps this node's addresses in the replicated state up to date.
  */
 #ifndef FAILOVERD_ADDRESS_H
 #define FAILOVERD_ADDRESS_H
@@ -13,13 +13,22 @@ struct own_address {
 	monotime_t said;
 };
 
-/* Every beat: has the others know when failoverd.conf says another address. */
+/*
+ * Called on every heartbeat.  Asks the coordinator to record this node's
+ * addresses if failoverd.conf differs from the replicated state.
+ */
 void	address_turn(struct own_address *own);
 
-/* The member of that name, if these may be its addresses; NULL with errmsg. */
+/*
+ * Checks that the named member may use these addresses.  Returns the member, or
+ * NULL with errmsg set.
+ */
 const struct member *address_judge(const struct state *state, const char *node,
 	    const char *address, const char *pg_address, char *errmsg);
-/* By the coordinator; done may be NULL. */
+/*
+ * Proposes new addresses for a member.  Only the coordinator calls this
+ * function.  done may be NULL.
+ */
 void	address_propose(struct local *local, const struct member *member,
 	    const char *address, const char *pg_address, raftio_done_fn *done,
 	    void *arg);

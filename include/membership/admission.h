@@ -1,6 +1,6 @@
 /*
- * admission.h - the one door for a new host, whether it comes over SSH or with
- * a token.
+ * admission.h - admits a new host to the cluster, whether it is provisioned
+ * over SSH or joins with a token.
  */
 #ifndef FAILOVERD_ADMISSION_H
 #define FAILOVERD_ADMISSION_H
@@ -8,19 +8,24 @@
 #include "membership/certificate.h"
 
 enum admission_result {
-	ADMISSION_GRANTED,	/* text: its certificate */
-	ADMISSION_REFUSED,	/* text: why */
-	ADMISSION_OPEN,		/* likewise, but the next coordinator may find
-				 * it a member */
+	ADMISSION_GRANTED,	/* text is the new member's certificate */
+	ADMISSION_REFUSED,	/* text is the reason for the refusal */
+	/*
+	 * The outcome is unknown, and text is the reason.  The next coordinator
+	 * may find that the host has become a member.
+	 */
+	ADMISSION_OPEN,
 };
 typedef void admission_done_fn(void *arg, enum admission_result result,
 	    const char *text);
 
 /*
- * By the coordinator: makes the node of that clone job a member, with the key
- * and addresses of request, {"csr","advertise","pg_advertise"}.  It can be
- * repeated for the same key.  A job without an id is that of a guest and is
- * begun first.  done comes once, from the loop or from within.
+ * Makes the node of a clone job a member, with the key and addresses in
+ * request, which is {"csr","advertise","pg_advertise"}.  Only the coordinator
+ * calls this function, and it may repeat the call for the same key.  A job
+ * without an id belongs to a host that joins with a token, and is started
+ * first.  done is called once, either from the event loop or before this
+ * function returns.
  */
 void	admission_ask(const struct certificate *signer, const struct job *job,
 	    const json_t *request, admission_done_fn *done, void *arg);

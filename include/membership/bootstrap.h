@@ -1,6 +1,6 @@
 /*
- * bootstrap.h - the founding of a cluster, and what becomes of its traces when
- * there is none any more.
+ * bootstrap.h - creates a cluster, and cleans up the state directory when this
+ * node's cluster no longer exists.
  */
 #ifndef FAILOVERD_BOOTSTRAP_H
 #define FAILOVERD_BOOTSTRAP_H
@@ -12,46 +12,72 @@
 struct bootstrap {
 	struct local *local;
 	struct server *server;
-	const char *provision_program;	/* makes the SSH key */
-	/* The first entry of the log is there: links may be opened. */
+	const char *provision_program;	/* program that generates the SSH key */
+	/*
+	 * Called once the first log entry exists, so that links may be opened.
+	 */
 	void (*founded)(void *arg);
-	/* An adoption was taken back: the agent is to end then. */
+	/*
+	 * Called after an adoption was undone, to make the agent exit at the
+	 * given time.
+	 */
 	void (*end_at)(void *arg, monotime_t when);
 	void *arg;
-	monotime_t adopt_stopped;	/* by init --adopt; never = it was not */
-	struct bootstrap_restore *restore;	/* the last one, or NULL */
+	/* when init --adopt stopped PostgreSQL, or "never" */
+	monotime_t adopt_stopped;
+	/* most recent restore from a repository, or NULL */
+	struct bootstrap_restore *restore;
 };
 
 typedef void found_done_fn(void *arg, int exit_status, const char *text,
 	    const char *hint);
-/* Where the data come from, if not from initdb. */
+/* The source of a new cluster's data, if the data does not come from initdb. */
 struct found_source {
-	bool observe;		/* they are there, and are only watched */
-	bool sslmode_given;	/* an adoption must not raise it */
-	const char *until;	/* see bootstrap_backup.h; "" = not so */
-	struct json_t *order;	/* for failover-backup, which ... */
-	const char *argv[3];	/* ... restores from a repository; or NULL */
-	struct bootstrap_restore *restore;	/* NULL in a dry run */
+	bool observe;		/* the existing server is only observed */
+	/*
+	 * the user has set replication_sslmode, so an adoption must not raise
+	 * it
+	 */
+	bool sslmode_given;
+	/*
+	 * recovery target (see bootstrap_backup.h); "" if not starting from a
+	 * backup
+	 */
+	const char *until;
+	/*
+	 * request that makes failover-backup restore from a repository, or NULL
+	 */
+	struct json_t *order;
+	/* command line of failover-backup for the restore */
+	const char *argv[3];
+	/* state of the restore; NULL in a dry run */
+	struct bootstrap_restore *restore;
 };
 void found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
     bool adopt, const struct found_source *source, bool external_ca,
     bool dry_run, found_done_fn *done, void *arg);
 
 /*
- * An adoption is over when its primary accepts writes.  Where it does not, the
- * server is started again as it ran, and the agent ends.  Called once the
- * cluster is founded; ended comes once.  text: NULL when it is kept, else why
- * it was taken back, and how PostgreSQL is now.  False: there is none.
+ * Monitors an adoption after the cluster has been created.  The adoption
+ * succeeds when the primary accepts writes.  If it fails, PostgreSQL is
+ * restarted the way it ran before, and the agent exits.  ended is called once:
+ * text is NULL on success, and otherwise explains why the adoption was undone
+ * and what state PostgreSQL is in.  Returns false if no adoption is in
+ * progress.
  */
 typedef void found_ended_fn(void *arg, const char *text);
 bool found_watch(struct bootstrap *bootstrap, found_ended_fn *ended, void *arg);
-/* At the start of an agent: one that died in an adoption left it half done. */
+/*
+ * Called at agent startup.  Completes or undoes an adoption that was
+ * interrupted when the previous agent died.
+ */
 void	found_resume(struct bootstrap *bootstrap);
 
 /*
- * The cluster of this state directory is no more, here at least: found_forget()
- * takes away what the agent knew of it, logs aside, before the next one is
- * founded or joined.  0, or -1 with errmsg.  [worker]
+ * Marks the state directory as belonging to a cluster that no longer exists, at
+ * least for this node.  found_forget() later removes everything but the logs,
+ * before a new cluster is created or joined.  Returns 0, or -1 with errmsg set.
+ * May block, so call it in a worker thread.
  */
 int	found_give_up(const struct conf *conf, char *errmsg);
 void	found_forget(const struct conf *conf);

@@ -1,5 +1,5 @@
 /*
- * clone_worker.h - the provision workers of clone jobs, on the coordinator.
+ * clone_worker.h - runs failover-provision for clone jobs on the coordinator.
  */
 #ifndef FAILOVERD_CLONE_WORKER_H
 #define FAILOVERD_CLONE_WORKER_H
@@ -12,47 +12,64 @@ struct clone_worker;
 struct clones;
 struct server;
 
-/* A clone job, as its coordinator follows it. */
+/* The coordinator's local state for one clone job. */
 struct clone_watch {
 	struct clones *clones;
-	uint32_t job_id;		/* 0 = free */
-	struct clone_worker *worker;	/* runs failover-provision */
+	uint32_t job_id;		/* 0 if this slot is unused */
+	struct clone_worker *worker;	/* the failover-provision process */
 	monotime_t worker_ended;
-	bool undo_failed;		/* its host could not be reached */
-	monotime_t progress_said;	/* of the copy, as an entry ... */
+	/*
+	 * cleanup on the new host has failed, e.g. because it was unreachable
+	 */
+	bool undo_failed;
+	/* when the progress of the copy was last proposed as a log entry */
+	monotime_t progress_said;
 	uint64_t progress_bytes, progress_index;
-	int progress_next;		/* ... and the next as an event, % */
+	/* percentage at which the next progress event is recorded */
+	int progress_next;
 };
 
 struct clones {
 	struct local *local;
 	const struct coordinator *coordinator;
-	struct server *server;		/* is asked what its data need */
+	/* queried for what its data requires of a new host */
+	struct server *server;
 	const struct certificate *certificate;
 	const struct node_asker *asker;
-	const char *program;		/* failover-provision */
+	const char *program;		/* path of failover-provision */
 	struct clone_watch watches[CLONES_MAX];
-	struct clone_watch look;	/* at a host, before there is a job */
+	/* check of a host before a clone job is started */
+	struct clone_watch look;
 };
 
-/* Every turn of a coordinator that may decide. */
+/*
+ * Advances the clone jobs.  Called in every main loop iteration of a
+ * coordinator that may make decisions.
+ */
 void	clone_worker_turn(struct clones *clones);
 /*
- * What a new host is told of the cluster: {"ca","conf","facts"} of provision.h,
- * the caller's, or NULL with errmsg.  args (of the job) and known
- * (clone_facts.h) may be NULL.
+ * Builds the description of the cluster that is sent to a new host:
+ * {"ca","conf","facts"}, as defined in provision.h.  Returns an object that the
+ * caller owns, or NULL with errmsg set.  args (the arguments of the job) and
+ * known (see clone_facts.h) may be NULL.
  */
 json_t	*clone_worker_describe(const struct clones *clones,
 	    const struct job *job, const json_t *args, const json_t *known,
 	    char *errmsg);
-/* Not the coordinator any more: the next one starts its own. */
+/*
+ * Stops the provision workers when this node is no longer the coordinator.  The
+ * next coordinator starts its own workers.
+ */
 void	clone_worker_retire(struct clones *clones);
 /*
- * Looks whether that job could be done, and changes nothing.  say gets a line
- * for each finding, done the verdict.  -1: another host is being looked at.
- * Without say, the verdict has the findings that failed.
- * data is borrowed, and NULL unless a standby is to be adopted: "tls" tells what
- * it requires, and "not_kept" has lines about the keys of its old manager.
+ * Checks whether a clone job could succeed, without changing anything.  say is
+ * called with one line for each finding, and done with the verdict.  If say is
+ * NULL, the verdict includes the failed findings.  Returns -1 if another host
+ * is already being checked.
+ *
+ * The data passed to done is borrowed, and is NULL unless a standby is to be
+ * adopted.  Its member "tls" holds the TLS requirements of the standby, and
+ * "not_kept" has lines about the settings of the previous manager.
  */
 typedef void clone_say_fn(void *arg, const char *text);
 typedef void clone_done_fn(void *arg, bool good, const char *text,

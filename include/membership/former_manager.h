@@ -1,9 +1,10 @@
 /*
- * former_manager.h - the other manager of this node's data directory, before its
- * adoption and after.
+ * former_manager.h - tracks the other manager (such as Patroni) of this node's
+ * data directory, before and after the adoption.
  *
- * What it has said is remembered in STATE_DIR, since it has ended by the time of
- * the adoption; its tags become the member's.
+ * The description of that manager is saved in STATE_DIR, because the manager
+ * has been stopped by the time of the adoption.  Its tags become tags of this
+ * member.
  */
 #ifndef FAILOVERD_FORMER_MANAGER_H
 #define FAILOVERD_FORMER_MANAGER_H
@@ -19,23 +20,34 @@ struct former_manager {
 	struct server *server;
 	const struct node_asker *asker;
 	struct manager found;
-	bool foreign;		/* the server is still that manager's */
-	json_t *said;		/* see manager_describe(); or NULL */
-	json_t *wanted, *told;	/* {tag: value}: by its tags, and agreed so */
-	uint64_t begun, taken;	/* looks: the last one, and the one that counts */
+	bool foreign;		/* the other manager still owns the server */
+	json_t *said;		/* result of manager_describe(), or NULL */
+	/*
+	 * Both are {tag: value}: the tags derived from the other manager, and
+	 * the tags that were already committed or rejected.
+	 */
+	json_t *wanted, *told;
+	/*
+	 * sequence numbers of the last inspection started, and of the one whose
+	 * result is in use
+	 */
+	uint64_t begun, taken;
 	bool busy, unsaved;
 	monotime_t looked, described, asked;
 };
 
-/* Reads what is remembered.  [blocking; at start only] */
+/*
+ * Loads the saved description of the manager.  Blocks, so call it only at
+ * startup.
+ */
 void	former_open(struct former_manager *former, bool data_disk_answers);
 void	former_beat(struct former_manager *former);
 void	former_fill_report(const struct former_manager *former,
 	    struct report *report);
 
 /*
- * Looks now.  done comes once, and owns what adopt_preview() makes of it; NULL:
- * out of memory.
+ * Inspects the other manager now.  done is called once and takes ownership of
+ * the result of adopt_preview(), which is NULL if memory is exhausted.
  */
 typedef void former_done_fn(void *arg, json_t *preview);
 void	former_look(struct former_manager *former, bool whole,

@@ -1,5 +1,6 @@
 /*
- * guests.h - the links of hosts that come with a token.
+ * guests.h - manages the links of guests, which are hosts that are joining the
+ * cluster with a token.
  */
 #ifndef FAILOVERD_GUESTS_H
 #define FAILOVERD_GUESTS_H
@@ -7,26 +8,30 @@
 #include "consensus/local.h"
 
 struct guest {
-	char node[NAME_MAX_LEN + 1];	/* "" = free */
+	char node[NAME_MAX_LEN + 1];	/* "" if this slot is unused */
 	uint8_t key_hash[KEY_HASH_LEN];
 };
 
 struct guests {
 	struct local *local;
-	struct ssl_ctx_st *ssl;		/* the certificate's; NULL = none yet */
+	/* TLS context of this node, or NULL if it has no certificate yet */
+	struct ssl_ctx_st *ssl;
 	struct guest links[GUESTS_MAX];
 };
 
-/* Their keys are let in as long as they are invited. */
+/* Updates the TLS context to accept the keys of all unexpired invitations. */
 void	guests_follow(struct guests *guests);
-/* False, with the reason, when its invitation is used or has run out. */
+/*
+ * Decides whether to accept a joining host.  Returns false with errmsg set if
+ * its invitation has been used or has expired.
+ */
 bool	guests_accept(const struct guests *guests,
 	    const struct peer_hello *hello, char *errmsg);
 void	guests_up(struct guests *guests, const struct peer_hello *hello);
 void	guests_down(struct guests *guests, const char *node);
-/* NULL: whoever has a link under that name is none. */
+/* Returns the joining host that is connected under this name, or NULL. */
 struct guest *guests_find(struct guests *guests, const char *node);
-/* The open invitation with which that node is connected, or NULL. */
+/* Returns the valid invitation with which the node has connected, or NULL. */
 const struct invitation *guests_invitation(struct guests *guests,
 	    const char *node);
 

@@ -1,31 +1,35 @@
 /*
- * link_ping.h - does the agent at the other end of an open link still answer?
+ * link_ping.h - checks whether the agent at the other end of an open link still
+ * responds.
  *
- * A connection to a host that is lost stays open until TCP gives up, and two
- * agents of which neither is the coordinator may have nothing to tell each
- * other.  So an agent that misses the coordinator pings its quiet links.
+ * A connection to a dead host stays open until TCP times out, and two agents
+ * may exchange no messages if neither is the coordinator.  Therefore an agent
+ * that has lost contact with the coordinator pings its idle links.
  */
 #ifndef FAILOVERD_LINK_PING_H
 #define FAILOVERD_LINK_PING_H
 
 #include "consensus/local.h"
 
-/* To be called with every beat. */
+/* Sends the pings that are due.  Called on every heartbeat. */
 void	link_ping_beat(struct local *local);
-/* A frame of any type has come on the link. */
+/* Records that a frame of any type has arrived on the link. */
 void	link_ping_heard(const struct local *local, struct agent_link *link);
-/* A FRAME_PING has come on the link; a question is answered at once. */
+/* Handles a FRAME_PING.  A ping request is answered immediately. */
 void	link_ping_frame(struct local *local, struct agent_link *link,
 	    const uint8_t *data, size_t len);
 
 /* Pings every link now, whether or not there is a coordinator. */
 void	link_ping_all(struct local *local);
-/* Is there a link that has neither answered its ping nor counts as silent? */
+/*
+ * Returns whether any link has an unanswered ping that has not timed out yet.
+ */
 bool	link_ping_is_pending(const struct local *local);
 /*
- * Is there a link to that node which is not silent?  A link is silent once a
- * ping has gone unanswered for `detect` or `election`, whichever is longer.
- * Older agents answer no pings, so their links count as long as they are open.
+ * Returns whether there is a link to the node and the link is not silent.  A
+ * link is silent once a ping has gone unanswered for `detect` or `election`,
+ * whichever is longer.  Older agents do not answer pings, so they count as
+ * reachable as long as their link is open.
  */
 bool	link_ping_reaches(const struct local *local, const char *node);
 

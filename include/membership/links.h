@@ -1,58 +1,82 @@
 /*
- * links.h - who may have a link to this agent, whom it dials, and what a
- * refusal by others means here.  Keeps local->links.
+ * links.h - decides which peers may connect to this agent, which peers the
+ * agent connects to, and how it reacts when peers refuse it.  Maintains
+ * local->links.
  */
 #ifndef FAILOVERD_LINKS_H
 #define FAILOVERD_LINKS_H
 
 #include "consensus/local.h"
 
-#define CURRENT_MS	2000	/* caught up for so long: nothing is missing */
+/*
+ * After this node has been caught up with the log for this long, its state
+ * counts as current.
+ */
+#define CURRENT_MS	2000
 
-/* What only a real host has; as those of peer.h. */
+/*
+ * Callbacks that exist only on a real host, not in the simulator.  They work
+ * like the callbacks in peer.h.
+ */
 struct links_callbacks {
 	void (*down)(void *arg, const char *node);
-	/* Of those who come with a token. */
+	/* The next two callbacks are for hosts that join with a token. */
 	bool (*accepts_guest)(void *arg, const struct peer_hello *hello,
 	    char *errmsg);
 	void (*guest_up)(void *arg, const struct peer_hello *hello);
 };
 
-/* Zeroed but for the first four. */
+/* The caller sets the first four members and zeroes the rest. */
 struct links {
 	struct local *local;
 	void (*frame)(void *arg, const char *node, uint8_t type,
 	    const uint8_t *data, size_t len);
-	const struct links_callbacks *callbacks;	/* NULL: no guests */
+	/* NULL if hosts cannot join with a token */
+	const struct links_callbacks *callbacks;
 	void *arg;
 
-	monotime_t current_since;	/* nothing of the log is missing */
+	/* since when this node has applied the whole log */
+	monotime_t current_since;
 	/* This node caught up with the log, and has had a coordinator since. */
 	bool follows;
 	monotime_t targets_set;
-	monotime_t expired_said;	/* certificate of a peer, as an event */
+	/* time of the last event about an expired peer certificate */
+	monotime_t expired_said;
 	uint32_t refused_by[MEMBERS_MAX];
-	bool went_back;			/* a peer knows a later store of ours */
+	/* a peer has seen a later generation of this node's store */
+	bool went_back;
 };
 
-/* For whoever makes the connections; their arg is the struct links. */
+/* Callbacks for the connection layer.  Their arg is the struct links. */
 extern const struct peer_callbacks links_peer_callbacks;
 
-/* NULL: no link to that node is up, or it is a guest. */
+/*
+ * Returns the link to a node, or NULL if the node is not connected or is still
+ * joining with a token.
+ */
 struct agent_link *links_find(struct local *local, const char *node);
 /*
- * With every beat: drops those who are no members any more, and dials those
- * who are missing.
+ * Called on every heartbeat.  Drops the links of removed members, and connects
+ * to members that have no link.
  */
 void	links_beat(struct links *links);
-/* Whom to dial and what to greet with, after the state has changed. */
+/*
+ * Updates the list of peers to connect to, and the hello message.  Called after
+ * the replicated state has changed.
+ */
 void	links_set_targets(struct links *links);
 void	links_make_hello(const struct local *local, struct peer_hello *hello);
-/* What new links will be told of this node, as it is now. */
+/* Updates the hello message that describes this node on new links. */
 void	links_set_hello(struct local *local);
-/* This node has become another: every link ends, and is told why. */
+/*
+ * Drops all links after this node's identity has changed, and sends the reason
+ * to each peer.
+ */
 void	links_drop_all(struct local *local, const char *reason);
-/* Leaving: a coordinator lets another voter take over first. */
+/*
+ * If this node is the coordinator, transfers the role to another voter.  Called
+ * before the agent leaves.
+ */
 void	links_hand_over(struct local *local);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * membership.h - the parts that make a real host a member, put together.
+ * membership.h - bundles the components that manage cluster membership on a
+ * real host.
  */
 #ifndef FAILOVERD_MEMBERSHIP_H
 #define FAILOVERD_MEMBERSHIP_H
@@ -27,12 +28,15 @@ struct membership {
 };
 
 /*
- * Hands each part what it needs.  The asker, the program and the callbacks of
- * bootstrap are the caller's to fill.
+ * Connects the membership components to each other.  The caller must fill in
+ * asker, provision_program and the callbacks of bootstrap.
  */
 void	membership_init(struct membership *membership, struct server *server,
 	    const struct coordinator *coordinator);
-/* Every beat: the certificate, the invitations, the addresses, other managers. */
+/*
+ * Called on every heartbeat.  Does the periodic work for the certificate, the
+ * invitations, the addresses and other managers.
+ */
 void	membership_beat(struct membership *membership);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * origins.h - finds out from which addresses the members connect.
+ * origins.h - determines the IP addresses from which the members connect.
  */
 #ifndef FAILOVERD_ORIGINS_H
 #define FAILOVERD_ORIGINS_H
@@ -10,10 +10,16 @@
 
 struct origins {
 	struct local *local;
-	struct origin_table *table;	/* the server's, which it fills */
-	struct origin *refused;		/* the server's: to be told */
+	/* the server's table of addresses, which this module fills */
+	struct origin_table *table;
+	/*
+	 * address of this host that a peer's pg_hba.conf has rejected; the
+	 * server sets it, and this module reports it to that peer
+	 */
+	struct origin *refused;
 	const struct node_asker *asker;
-	bool begun;			/* the file has been read */
+	/* the saved addresses have been loaded */
+	bool begun;
 	struct {
 		uint32_t id;
 		char host[ADDRESS_MAX_LEN + 1];
@@ -21,15 +27,24 @@ struct origins {
 	} names[MEMBERS_MAX];
 	unsigned name_count;
 	uv_getaddrinfo_t lookup;
-	char node[NAME_MAX_LEN + 1];	/* whose name is being looked up */
+	/* member whose host name is being resolved */
+	char node[NAME_MAX_LEN + 1];
 	bool looking, saving, unsaved;
-	monotime_t told;		/* the others, when last ... */
-	unsigned told_links;		/* ... and how many were there */
+	/* when this node last sent its address to the peers */
+	monotime_t told;
+	/* number of links when the address was last sent */
+	unsigned told_links;
 };
 
-/* Every beat: looks names up, one at a time, never in the loop. */
+/*
+ * Called on every heartbeat.  Resolves the members' host names, one at a time
+ * and in a worker thread.
+ */
 void	origins_turn(struct origins *origins);
-/* Another member says from where it connects to this one. */
+/*
+ * Records the address from which another member reports that it connects to
+ * this node.
+ */
 void	origins_heard(struct origins *origins, const char *node,
 	    const char *number);
 

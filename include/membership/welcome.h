@@ -1,6 +1,6 @@
 /*
- * welcome.h - how a node learns which member it is, and when it gets the
- * secrets of the cluster.  The rules are those of member_identity.h.
+ * welcome.h - tells a new node its member ID and sends it the secrets of the
+ * cluster.  The rules are in member_identity.h.
  */
 #ifndef FAILOVERD_WELCOME_H
 #define FAILOVERD_WELCOME_H
@@ -9,7 +9,10 @@
 #include "membership/links.h"
 
 struct welcomer_callbacks {
-	/* Has this node a secret that the sender of the report lacks? */
+	/*
+	 * Returns whether this node has a secret that the sender of the report
+	 * is missing.
+	 */
 	bool (*has_secrets_for)(void *arg, const struct report *report);
 	void (*send_secrets)(void *arg, const struct member *member);
 };
@@ -17,13 +20,20 @@ struct welcomer_callbacks {
 struct welcomer {
 	struct local *local;
 	const struct coordinator *coordinator;
-	const struct welcomer_callbacks *callbacks;	/* NULL: no secrets */
+	/* NULL if no secrets are sent */
+	const struct welcomer_callbacks *callbacks;
 	void *arg;
 };
 
-/* Every turn of the coordinator: whoever has a link and no identity. */
+/*
+ * Welcomes each connected member that has no identity yet.  Called in every
+ * main loop iteration of the coordinator.
+ */
 void	welcome_members(const struct welcomer *welcomer);
-/* A FRAME_WELCOME: a node that is nobody becomes that member. */
+/*
+ * Handles a FRAME_WELCOME.  A node without an identity takes the member ID in
+ * the frame.
+ */
 void	welcome_frame(struct links *links, const char *from,
 	    const uint8_t *data, size_t len);
 

@@ -1,8 +1,9 @@
 /*
- * manager_account.h - what an adoption does with each key of the configuration
- * of the old manager.
+ * manager_account.h - builds the "account" of an adoption: a list of what
+ * happens to each configuration key of the previous manager.
  *
- * The caller owns each JSON result.  No result holds a password or a command.
+ * The caller owns each JSON result.  No result contains a password or a
+ * command.
  */
 #ifndef FAILOVERD_MANAGER_ACCOUNT_H
 #define FAILOVERD_MANAGER_ACCOUNT_H
@@ -17,23 +18,30 @@ struct settings;
 
 /* ---- manager_describe.c ---- */
 /*
- * Describes a Patroni or repmgr; NULL for other managers.  May block.
+ * Returns a description of a Patroni or repmgr with the members below, or NULL
+ * for other managers.  May block.
  *
  *	"problem"	why the configuration is unknown, or ""
  *	"live"		whether the process was running
  *	"source"	where the configuration was read
- *	"config"	its keys; most values are reduced to true or false
- *	"tags", "http", "tls", "version"	of Patroni
+ *	"config"	the keys; most values are reduced to true or false
+ *	"tags", "http", "tls", "version"	only for Patroni
  */
 json_t	*manager_describe(const char *data_dir, const struct manager *manager);
-/* {our tag: {"value", "from": their key}}, for "failoverctl set". */
+/*
+ * Translates the manager's tags into member tags for "failoverctl set".
+ * Returns {tag: {"value": value, "from": the manager's key}}.
+ */
 json_t	*manager_member_tags(const json_t *description);
-/* A tag of Patroni as an item of "tags" in failoverd.conf; false: it is none. */
+/*
+ * Formats a Patroni tag as an item of "tags" in failoverd.conf.  Returns false
+ * if the tag does not belong there or cannot be represented.
+ */
 bool	manager_http_tag(const char *name, const json_t *value,
 	    char item[MANAGER_TAG_MAX]);
 /*
- * Gives a new failoverd.conf the address and the tags of Patroni's health
- * checks, unless it has its own.  May block.
+ * Copies the address and the tags of Patroni's health checks into a new
+ * failoverd.conf, unless conf already sets them.  May block.
  */
 void	manager_keep_health_checks(struct conf *conf, bool keep_address);
 
@@ -46,13 +54,20 @@ struct manager_account_input {
 };
 
 /*
- * [{"fate", "keys": [], "note"}], where the fate is "not kept", "translated",
- * "kept" or "not needed", in that order.  May block.
+ * Returns the outcome for each configuration key, as [{"fate", "keys": [],
+ * "note"}].  The entries are sorted by fate: "not kept", "translated", "kept",
+ * "not needed".  May block.
  */
 json_t	*manager_account(const struct manager_account_input *input);
-/* One entry of an account as an array of lines; many keys take several. */
+/*
+ * Formats one entry of manager_account() as an array of lines.  An entry with
+ * many keys takes several lines.
+ */
 json_t	*manager_account_lines(const json_t *entry);
-/* Describes the manager, and adds its account to the findings.  May block. */
+/*
+ * Reads the manager's configuration and adds the outcome for each key to the
+ * findings.  May block.
+ */
 void	manager_account_report(const struct manager *manager,
 	    const struct conf *conf, const struct settings *settings,
 	    struct findings *findings);

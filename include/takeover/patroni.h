@@ -1,8 +1,8 @@
 /*
- * patroni.h - what Patroni says of a node: in the data directory and by its
- * REST interface.  Its store is never asked.
+ * patroni.h - reads Patroni's view of a node from the data directory and from
+ * Patroni's REST API.  Patroni's DCS is never queried.
  *
- * Everything here may block, and changes nothing.
+ * All functions may block, and none changes anything.
  */
 #ifndef FAILOVERD_PATRONI_H
 #define FAILOVERD_PATRONI_H
@@ -13,24 +13,38 @@
 #include "lib/conf.h"
 
 #define PATRONI_DYNAMIC		"patroni.dynamic.json"
-#define PATRONI_WATCHDOG	"/dev/watchdog"	/* its default device */
+#define PATRONI_WATCHDOG	"/dev/watchdog"	/* Patroni's default device */
 
-/* The configuration of its cluster as it heard it last; NULL: there is none. */
+/*
+ * Returns the dynamic configuration that Patroni last saved in the data
+ * directory, or NULL if there is none.
+ */
 json_t	*patroni_dynamic(const char *data_dir);
-/* true, 1, "on" and the like. */
+/* Returns whether value is true, 1, "on" or a similar spelling of true. */
 bool	patroni_is_true(const json_t *value);
-/* Python's bool(): false only for null, false, zero and what is empty. */
+/*
+ * Works like Python's bool(): only null, false, zero and empty values are
+ * false.
+ */
 bool	patroni_is_set(const json_t *value);
-/* A number, also in quotes; false if the value is none. */
+/*
+ * Reads a number, which may be quoted.  Returns false if value is not a number.
+ */
 bool	patroni_integer(const json_t *value, long long *number);
-/* {name: slot} within dynamic, under any of its three names; or NULL. */
+/*
+ * Returns the permanent slots in the dynamic configuration as {name: slot}, or
+ * NULL.  Patroni accepts three names for this key.
+ */
 json_t	*patroni_permanent_slots(const json_t *dynamic);
 bool	patroni_is_standby_cluster(const json_t *dynamic);
 
-/* restapi.listen as a value for "http" in failoverd.conf. */
+/* Converts Patroni's restapi.listen to a value for "http" in failoverd.conf. */
 void	patroni_listen_address(const char *listen,
 	    char address[ADDRESS_MAX_LEN + 1]);
-/* GET /patroni of "host:port"; NULL: no Patroni answers there in plain HTTP. */
+/*
+ * Returns the response to GET /patroni from "host:port", or NULL if no Patroni
+ * responds there over plain HTTP.
+ */
 json_t	*patroni_ask(const char *address);
 
 #endif

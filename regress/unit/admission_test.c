@@ -1,8 +1,10 @@
 /*
- * admission_test.c - no certificate before its key is agreed.
+ * admission_test.c - tests that no certificate is issued before its key is
+ * committed.
  *
- * The test stands in for the CA, the log and the guests: the key of a request
- * is its first letter, and a proposal waits until the test answers it.
+ * The test mocks the CA, the Raft log and the joining hosts.  The key of a
+ * request is its first letter, and a proposal stays pending until the test
+ * completes it.
  */
 #include "membership/admission.h"
 

@@ -1,6 +1,6 @@
 /*
- * credentials_file_test.c - credentials are read rightly, or refused with the
- * cause.
+ * credentials_file_test.c - tests that credentials are read correctly, or are
+ * rejected with the reason.
  */
 #include "backup/credentials_file.h"
 
@@ -15,7 +15,10 @@
 #define CSV	"Access key ID,Secret access key\r\n"
 #define RIGHT	"<ID|se/cr+et||>"
 
-/* want: part of "PROFILE<ID|SECRET|TOKEN|CIPHER-PASS>", or of the error. */
+/*
+ * In each case, want is a substring of "PROFILE<ID|SECRET|TOKEN|CIPHER-PASS>"
+ * or of the error message.
+ */
 static const struct {
 	const char *name, *profile, *text, *want;
 } cases[] = {

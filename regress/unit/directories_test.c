@@ -1,5 +1,6 @@
 /*
- * directories_test.c - owner and mode of state_dir and run_dir.
+ * directories_test.c - tests the owner and mode checks of state_dir and
+ * run_dir.
  */
 #include "host/directories.h"
 

@@ -1,5 +1,5 @@
 /*
- * file_move_test.c - a directory that is moved is whole in its new place.
+ * file_move_test.c - tests that a moved directory keeps all its contents.
  */
 #include "lib/file.h"
 
@@ -14,7 +14,7 @@
 
 static char errmsg[ERRMSG_MAX];
 
-/* Below a directory of this test. */
+/* Creates a path below the test's working directory. */
 static void
 make(const char *path)
 {
@@ -40,7 +40,7 @@ main(void)
 	ok(access("data", F_OK) != 0, "it is not there any more");
 	is_int(access("aside/base/1", F_OK), 0, "with all that was in it");
 
-	/* As where the directory itself cannot be renamed. */
+	/* Test the fallback for a directory that cannot be renamed itself. */
 	is_int(file_move_entries("aside", "data", errmsg), 0,
 	    "moved back, entry by entry");
 	is_int(access("data/base/1", F_OK), 0, "with all that was in it");

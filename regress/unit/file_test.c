@@ -1,7 +1,8 @@
 /*
- * file_test.c - a file is written whole or not at all, and as durably as asked.
+ * file_test.c - tests that a file is written atomically and as durably as
+ * requested.
  *
- * fsync, fdatasync and renameat are replaced here, to see their order and to
+ * The test replaces fsync, fdatasync and renameat, to check their order and to
  * make each of them fail.
  */
 #include "lib/file.h"
@@ -18,11 +19,15 @@
 
 #include "tap.h"
 
-#define OTHER	65534	/* a user and a group */
+#define OTHER	65534	/* ID of another user and group */
 
 static char errmsg[ERRMSG_MAX];
-static char calls[16];	/* f: fsync, d: fdatasync, r: rename, D: directory */
-static char failing;	/* one of those */
+/*
+ * The calls made so far: f = fsync, d = fdatasync, r = rename, D = sync of the
+ * directory.
+ */
+static char calls[16];
+static char failing;	/* letter of the call that should fail */
 
 static bool
 note_call(char call)
@@ -126,7 +131,7 @@ test_access(void)
 	umask(077);
 	PUT("a", "x", .mode = 0644);
 	is_int(stat_of("a").st_mode & 07777, 0644, "the umask has no say");
-	/* Only root can give a file away. */
+	/* Only root can change the owner of a file. */
 	if (geteuid() == 0 && chown("a", OTHER, OTHER) != 0)
 		abort();
 	PUT("a", "y", .inherit = true);

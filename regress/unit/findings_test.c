@@ -1,5 +1,6 @@
 /*
- * findings_test.c - findings are counted, worded and handed on.
+ * findings_test.c - tests that findings are counted, formatted and passed to
+ * the callback.
  */
 #include "lib/findings.h"
 

@@ -1,7 +1,7 @@
 /*
- * former_config_test.c - another manager is found by its process, and each key
- * of its configuration is accounted for.  This program, started again under the
- * name of the manager, stands in for that process.
+ * former_config_test.c - tests that another manager is detected by its process,
+ * and that each key of its configuration is reported.  The test program runs
+ * itself under the manager's name to simulate that process.
  */
 #include <fcntl.h>
 #include <stdlib.h>
@@ -38,7 +38,7 @@ must(bool done)
 	}
 }
 
-/* "$" stands for the directory of the test. */
+/* Replaces each "$" in text with the directory of the test. */
 static char *
 expand(const char *text, char out[2048])
 {
@@ -75,7 +75,10 @@ split(char *text, const char *separator, char *words[8])
 	words[7] = NULL;
 }
 
-/* Looks while the command runs; returns whether it counts as our manager. */
+/*
+ * Runs manager detection while the command is running.  Returns whether the
+ * command was detected as the manager of the data directory.
+ */
 static bool
 look_beside(const char *command, const char *variables)
 {

@@ -1,5 +1,5 @@
 /*
- * ip_address_test.c - spellings of addresses, and the edges of subnets.
+ * ip_address_test.c - tests address notations and subnet boundaries.
  */
 #include "lib/ip_address.h"
 

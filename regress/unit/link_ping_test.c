@@ -1,5 +1,5 @@
 /*
- * link_ping_test.c - when an open link counts as silent.
+ * link_ping_test.c - tests when an open link counts as silent.
  */
 #include "membership/link_ping.h"
 

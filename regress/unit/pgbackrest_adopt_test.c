@@ -1,6 +1,6 @@
 /*
- * pgbackrest_adopt_test.c - an adopted configuration means what it meant to
- * pgBackRest, and every line is accounted for.
+ * pgbackrest_adopt_test.c - tests that an adopted pgBackRest configuration
+ * keeps its meaning, and that every line appears in the report.
  */
 #include "backup/pgbackrest_adopt.h"
 
@@ -16,8 +16,8 @@
 		"repo2-s3-endpoint=e\nrepo2-s3-key=HIDDEN\n"
 
 /*
- * want: the first letter of each outcome, the place and the stored options; or
- * "!" and a part of the error.
+ * In each example, want holds the first letter of each outcome, the repository
+ * location and the stored options; or "!" and a part of the error message.
  */
 static const struct example {
 	const char *name, *text, *want;

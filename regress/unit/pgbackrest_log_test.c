@@ -1,6 +1,6 @@
 /*
- * pgbackrest_log_test.c - warnings in pgBackRest's log, and archive-async in
- * its command line.
+ * pgbackrest_log_test.c - tests the extraction of warnings from pgBackRest's
+ * log, and the removal of archive-async from its command line.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /*
- * postgres_file_test.c - what postgresql.conf says, after a copy from a node
- * that has its files elsewhere.
+ * postgres_file_test.c - tests the settings in postgresql.conf after the file
+ * was copied from a node that uses different paths.
  */
 #include "host/postgres_file.h"
 

@@ -1,6 +1,6 @@
 /*
- * repository_conf_test.c - from what `backup setup` is given to the configuration
- * of the engine.
+ * repository_conf_test.c - tests the conversion of the arguments of `backup
+ * setup` to a pgBackRest configuration.
  */
 #include "backup/repository_conf.h"
 
@@ -20,7 +20,10 @@ read_spec(const char *json, struct repository_spec *spec)
 	return result;
 }
 
-/* On that node; lines that begin with "!" must not be there. */
+/*
+ * Checks that the configuration generated for node contains the given lines.
+ * Lines that start with "!" must be absent.
+ */
 static void
 configures(const char *json, const char *node, const char *const *lines)
 {

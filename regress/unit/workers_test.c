@@ -1,5 +1,5 @@
 /*
- * workers_test.c - work of one kind does not wait for work of another.
+ * workers_test.c - tests that one kind of work never waits for another kind.
  */
 #include "lib/workers.h"
 
@@ -7,7 +7,7 @@
 
 #include "tap.h"
 
-#define STUCK_EACH	20	/* more than any kind has threads */
+#define STUCK_EACH	20	/* more jobs than any kind has threads */
 #define IN_ORDER	5
 
 static uv_sem_t disk;

@@ -1,6 +1,6 @@
 /*
- * yaml_json_test.c - YAML as people write and save it.  The expected values are
- * those of PyYAML's safe_load().
+ * yaml_json_test.c - tests the parsing of handwritten YAML.  The expected
+ * values are the results of PyYAML's safe_load().
  */
 #include <stdlib.h>
 
@@ -10,7 +10,8 @@
 
 static const struct {
 	const char *name, *text;
-	const char *expected;	/* JSON with ' for ", or the error */
+	/* expected JSON with ' instead of ", or the error message */
+	const char *expected;
 } cases[] = {
 	{ "an empty file", "# nothing\n", "null" },
 	{ "from Windows", "\xef\xbb\xbfx:\r\n\r\n    b: a:1\r\n",

@@ -1,9 +1,10 @@
 /*
- * directories.c - state_dir and run_dir: may the agent use them?
+ * directories.c - checks the owner and permissions of state_dir and run_dir.
  *
- * Unpacked or copied by root they belong to root, and chmod does not help.  So
- * owner and mode are looked at one by one, and each has its command.  Must never
- * change anything but what it creates.
+ * Directories that root has unpacked or copied belong to root, and chmod does
+ * not fix that.  The owner and the mode are therefore checked separately, and
+ * each error names its own command.  This code must never modify a directory
+ * that it did not create.
  */
 #include "host/directories.h"
 
@@ -92,7 +93,7 @@ check_one(const char *what, const char *path, mode_t forbidden, uid_t user,
 	return 0;
 }
 
-/* A secret that others can read is no secret. */
+/* Checks that only the agent's user can read the secrets and private keys. */
 static int
 check_secrets(const struct conf *conf, uid_t user, char *errmsg)
 {

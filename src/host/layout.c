@@ -1,7 +1,8 @@
 /*
- * layout.c - where the packages of this host keep PostgreSQL.
+ * layout.c - finds the directories in which this host's packages install
+ * PostgreSQL.
  *
- * Only looks at names; must never run a program.
+ * This code only checks file names and must never run a program.
  */
 #include "host/layout.h"
 
@@ -10,7 +11,10 @@
 
 #define MAJOR_MAX	99
 
-/* What stands before the version, and after it. */
+/*
+ * The path components before and after the major version, for each package
+ * family.
+ */
 static const struct layout {
 	const char *programs, *data, *cluster;
 } layouts[] = {
@@ -27,7 +31,10 @@ layout_has_server(const char *bin_dir)
 	return access(file, X_OK) == 0;
 }
 
-/* NULL: none has that version.  *major 0 becomes the newest. */
+/*
+ * Returns the layout that has version *major installed, or NULL.  If *major is
+ * 0, finds the newest version and stores it in *major.
+ */
 static const struct layout *
 find(const char *root, unsigned *major, char bin_dir[CONF_PATH_MAX])
 {

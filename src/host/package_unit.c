@@ -1,9 +1,10 @@
 /*
- * package_unit.c - which data directory a unit of PostgreSQL's RPM packages
- * starts, and the record that keeps it from doing so.
+ * package_unit.c - determines which data directory a systemd unit of
+ * PostgreSQL's RPM packages starts, and manages the file that disables the
+ * unit.
  *
- * Must never disable a unit of another data directory, nor one of which that
- * cannot be told.
+ * This code must never disable a unit whose data directory is different or
+ * cannot be determined.
  */
 #include "host/package_unit.h"
 
@@ -26,12 +27,12 @@
 #define PLACE_MAX	(2 * (size_t)CONF_PATH_MAX)
 #define BLANKS		" \t\r\n"
 
-/* --- What a unit says ----------------------------------------------------- */
+/* ---- parsing a unit ---- */
 
 struct unit {
-	char command[PLACE_MAX];	/* ExecStart */
-	char variable[CONF_PATH_MAX];	/* PGDATA by Environment ... */
-	char from_file[CONF_PATH_MAX];	/* ... and by EnvironmentFile */
+	char command[PLACE_MAX];	/* value of ExecStart */
+	char variable[CONF_PATH_MAX];	/* PGDATA from Environment */
+	char from_file[CONF_PATH_MAX];	/* PGDATA from EnvironmentFile */
 	bool heeds_record;
 };
 
@@ -41,7 +42,10 @@ base_name(const char *path)
 	return strrchr(path, '/') + 1;
 }
 
-/* Adds what matches in the directories of systemd, the mightiest first. */
+/*
+ * Appends the matching files in systemd's unit directories to found, in order
+ * of decreasing precedence.
+ */
 static void
 find_files(const char *root, const char *name, const char *below, glob_t *found)
 {
@@ -57,7 +61,10 @@ find_files(const char *root, const char *name, const char *below, glob_t *found)
 	}
 }
 
-/* The file whose name comes next after that one; of equals the first. */
+/*
+ * Returns the file whose base name follows "after" in alphabetical order.
+ * Among files with the same name, the first in the list wins.
+ */
 static const char *
 next_file(const glob_t *files, const char *after)
 {
@@ -72,7 +79,7 @@ next_file(const glob_t *files, const char *after)
 	return next;
 }
 
-/* The first word of text, without quotes. */
+/* Copies the first word of text, without quotes. */
 static void
 copy_word(const char *text, char word[CONF_PATH_MAX])
 {
@@ -108,7 +115,10 @@ read_environment(const char *root, const char *name, struct unit *unit)
 	fclose(file);
 }
 
-/* What the line gives that key; NULL: it is about something else. */
+/*
+ * Returns the value that the line assigns to key, or NULL if the line does not
+ * set that key.
+ */
 static const char *
 value_of(const char *line, const char *key)
 {
@@ -132,7 +142,9 @@ read_file(const char *root, const char *path, struct unit *unit)
 	while (fgets(line, sizeof(line), file) != NULL) {
 		if (strcmp(line, CONDITION "\n") == 0)
 			unit->heeds_record = true;
-		/* An empty condition takes back all before it. */
+		/*
+		 * In systemd, an empty condition resets all earlier conditions.
+		 */
 		value = strchr(line, '=');
 		if (strncmp(line, "Condition", 9) == 0 && value != NULL &&
 		    value[1 + strspn(value + 1, BLANKS)] == '\0')
@@ -148,7 +160,10 @@ read_file(const char *root, const char *path, struct unit *unit)
 	fclose(file);
 }
 
-/* As systemd does: its file, then the drop-ins by their names. */
+/*
+ * Reads a unit as systemd does: first the unit file, then the drop-ins in order
+ * of their names.
+ */
 static void
 read_unit(const char *root, const char *name, struct unit *unit)
 {
@@ -168,7 +183,10 @@ read_unit(const char *root, const char *name, struct unit *unit)
 	globfree(&drop_ins);
 }
 
-/* The argument of -D, which is mostly PGDATA.  False: it cannot be told. */
+/*
+ * Finds the unit's data directory from the argument of -D, which is usually
+ * PGDATA.  Returns false if the directory cannot be determined.
+ */
 static bool
 find_directory(const struct unit *unit, char directory[CONF_PATH_MAX])
 {
@@ -184,7 +202,7 @@ find_directory(const struct unit *unit, char directory[CONF_PATH_MAX])
 	return directory[0] == '/' && strpbrk(directory, "$%\\") == NULL;
 }
 
-/* --- The record ----------------------------------------------------------- */
+/* ---- the file that disables a unit ---- */
 
 static void
 record_path(const char *root, const char *unit, char path[PLACE_MAX])

@@ -1,5 +1,5 @@
 /*
- * clock.c - the clocks of this host.
+ * clock.c - reads the real clocks of this host.
  */
 #include "lib/clock.h"
 
@@ -12,7 +12,7 @@ monotime_now(void)
 	struct timespec ts;
 
 	if (clock_gettime(CLOCK_BOOTTIME, &ts) != 0)
-		abort();	/* no promise can be kept without a clock */
+		abort();	/* leases are unsafe without a clock */
 	return (monotime_t){ (int64_t)ts.tv_sec * 1000000000 + ts.tv_nsec };
 }
 

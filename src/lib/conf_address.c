@@ -1,5 +1,6 @@
 /*
- * conf_address.c - "host:port": as it is kept, and as people type it.
+ * conf_address.c - parses "host:port" addresses, both in their stored form and
+ * as users type them.
  */
 #include "lib/conf.h"
 
@@ -12,7 +13,10 @@
 #include "core/typed.h"
 #include "lib/fail.h"
 
-/* Enough to keep text that cannot be a host away from the resolver. */
+/*
+ * Checks a host name loosely, just enough to keep obviously invalid text away
+ * from the resolver.
+ */
 static bool
 is_host(const char *host, bool bracketed)
 {
@@ -93,7 +97,7 @@ conf_split_address(const char *address, const char *default_port,
 	return 0;
 }
 
-/* ---- as people type it ---- */
+/* ---- addresses as users type them ---- */
 
 static bool
 is_ipv6(const char *text)
@@ -101,14 +105,15 @@ is_ipv6(const char *text)
 	char plain[INET6_ADDRSTRLEN];
 	struct in6_addr address;
 
-	/* Behind "%" stands the interface. */
+	/* Ignore the interface name that may follow "%". */
 	snprintf(plain, sizeof(plain), "%.*s", (int)strcspn(text, "%"), text);
 	return inet_pton(AF_INET6, plain, &address) == 1;
 }
 
 /*
- * Only digits and dots, so an address or a slip in one.  "10.1" is an address:
- * the resolver reads it as 10.0.0.1.  "10.0.0" would be a whole network.
+ * Returns true if host has only digits and dots but is not a usable IPv4
+ * address.  "10.1" is usable, because the resolver reads it as 10.0.0.1.
+ * "10.0.0" is not, because it would be a network address.
  */
 static bool
 is_broken_ipv4(const char *host)
@@ -123,8 +128,8 @@ is_broken_ipv4(const char *host)
 }
 
 /*
- * "https://host:7432/" -> "host:7432", "10.0.0.11." without its dot, "host
- * :7432" without the blank.
+ * Removes a URL scheme and path, trailing dots and spaces from an address.  For
+ * example, "https://host:7432/" and "host :7432" become "host:7432".
  */
 static void
 strip(const char *text, char *out)
@@ -141,7 +146,10 @@ strip(const char *text, char *out)
 	*out = '\0';
 }
 
-/* "::1" and "2001:db8::1:7432" with the brackets that they lack. */
+/*
+ * Adds the missing brackets to an IPv6 address such as "::1" or
+ * "2001:db8::1:7432".
+ */
 static void
 add_brackets(const char *text, const char *default_port, char *out,
     size_t size)
@@ -162,7 +170,10 @@ add_brackets(const char *text, const char *default_port, char *out,
 		snprintf(out, size, "[%s]:%s", text, default_port);
 }
 
-/* "7432", ":7432", "*:7432" and "*" are every address of this host. */
+/*
+ * Recognizes "7432", ":7432", "*:7432" and "*", which mean all addresses of
+ * this host, and writes "0.0.0.0:PORT" to out.
+ */
 static bool
 is_port_alone(const char *text, const char *default_port, char *out,
     size_t size)
@@ -219,7 +230,7 @@ conf_read_address(const char *text, const char *default_port, bool listens,
 	else if (host[0] != '\0')
 		snprintf(why, sizeof(why), "address \"%s\" has no valid "
 		    "host", typed);
-	/* Does it take its place once the superfluous is gone? */
+	/* If the address is valid after cleaning it up, suggest that form. */
 	strip(typed, bare);
 	add_brackets(bare, default_port, form, sizeof(form));
 	if (strcmp(form, typed) != 0 && strlen(form) <= ADDRESS_MAX_LEN &&

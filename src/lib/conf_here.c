@@ -1,8 +1,8 @@
 /*
- * conf_here.c - does failoverd.conf fit this host?  For `failoverd -n`.
+ * conf_here.c - checks for `failoverd -n` that failoverd.conf fits this host.
  *
- * What is asked of the system here may be otherwise by the next start, so an
- * agent that starts does not ask; it tries.
+ * The results may have changed by the next start, so a starting agent skips
+ * these checks and simply tries to use the addresses.
  */
 #include "lib/conf.h"
 
@@ -14,7 +14,10 @@
 
 #include "lib/fail.h"
 
-/* Can a socket be bound to it?  With no port, so that nobody is in the way. */
+/*
+ * Checks that a socket can be bound to the address.  No port is given, so that
+ * a running agent does not make the check fail.
+ */
 static int
 check_local(const char *key, const char *address, const char *default_port,
     char *errmsg)
@@ -45,7 +48,10 @@ check_local(const char *key, const char *address, const char *default_port,
 	    "\"0.0.0.0:%s\" is every one it has", key, address, port);
 }
 
-/* Do both ask for one port, on one address or on all? */
+/*
+ * Returns whether two listen addresses conflict: the port is the same, and the
+ * hosts are equal or one host is a wildcard.
+ */
 static bool
 collide(const char *a, const char *default_a, const char *b,
     const char *default_b)

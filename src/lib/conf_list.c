@@ -1,7 +1,7 @@
 /*
- * conf_list.c - reads http_clusters and http_names.
+ * conf_list.c - parses the keys http_clusters and http_names of failoverd.conf.
  *
- * An address may be pasted from a browser, with "http://" and "/ui" around it.
+ * An address may be pasted from a browser, including "http://" and "/ui".
  */
 #include "conf_list.h"
 
@@ -55,7 +55,7 @@ conf_list_join(const config_setting_t *list, char text[CONF_LIST_MAX],
 	return 0;
 }
 
-/* "http://host:8008/ui" -> "host:8008" */
+/* Reduces a URL such as "http://host:8008/ui" to "host:8008". */
 static char *
 without_url(char *word)
 {
@@ -97,7 +97,10 @@ read_name(char *word, char kept[ADDRESS_MAX_LEN + 1], char *errmsg)
 	return 0;
 }
 
-/* The number of entries, or -1. */
+/*
+ * Parses a comma-separated list into its normalized form.  Returns the number
+ * of entries, or -1.
+ */
 static int
 read_list(const char *text, word_fn *read_word, const char *within,
     char kept[CONF_LIST_MAX], char *errmsg)

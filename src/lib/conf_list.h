@@ -1,6 +1,6 @@
 /*
- * conf_list.h - the keys of failoverd.conf that are lists, and are kept as one
- * text with ", " between the entries.
+ * conf_list.h - parses the keys of failoverd.conf that hold lists.  A list is
+ * stored as one string with ", " between the entries.
  */
 #ifndef FAILOVERD_CONF_LIST_H
 #define FAILOVERD_CONF_LIST_H
@@ -9,13 +9,17 @@
 
 #include "lib/conf.h"
 
-/* [ "a, b", "c" ] as "a  b,c".  -1 with errmsg. */
+/*
+ * Converts a libconfig list such as [ "a, b", "c" ] to the string "a b,c".
+ * Returns 0, or -1 with errmsg set.
+ */
 int	conf_list_join(const config_setting_t *list, char text[CONF_LIST_MAX],
 	    char *errmsg);
 
 /*
- * From what was typed to what is kept; -1 with errmsg.  A cluster is the HTTP
- * addresses of its agents, with a blank between them.
+ * These functions validate a list as the user typed it and store the normalized
+ * form in kept.  They return 0, or -1 with errmsg set.  A cluster is written as
+ * the HTTP addresses of its agents, separated by spaces.
  */
 int	conf_list_read_clusters(const char *text, char kept[CONF_LIST_MAX],
 	    char *errmsg);

@@ -1,8 +1,9 @@
 /*
- * conf_text.c - the text of a configuration file, as editors leave it.
+ * conf_text.c - reads a configuration file and explains its syntax errors.
  *
- * Owns what is taken as it is meant, marks and line ends, and what is said of
- * the rest.  Never judges a text that libconfig can read.
+ * Byte order marks and foreign line endings are accepted silently; other
+ * mistakes get an error message.  The syntax analysis runs only on text that
+ * libconfig has rejected.
  */
 #include "lib/conf_text.h"
 
@@ -46,8 +47,8 @@ static const struct {
 /* ---- reading ---- */
 
 /*
- * libconfig's own reader would end the process on a directory and would read
- * what @include names.
+ * Reads the file without libconfig, whose reader would exit the process if
+ * given a directory and would follow @include directives.
  */
 static int
 read_file(const char *path, char *text, size_t size, size_t *len,
@@ -86,7 +87,7 @@ read_file(const char *path, char *text, size_t size, size_t *len,
 	return -1;
 }
 
-/* Windows ends a line by "\r\n", and others did by "\r". */
+/* Converts Windows ("\r\n") and old Mac ("\r") line endings to "\n". */
 static void
 plain_lines(char *text)
 {
@@ -127,7 +128,7 @@ conf_text_normalize(const char *path, char *text, size_t len, char *errmsg)
 	return 0;
 }
 
-/* ---- what is wrong ---- */
+/* ---- explaining syntax errors ---- */
 
 static size_t
 character_at(const char *text)
@@ -159,7 +160,10 @@ conf_text_character(const char *text, char out[CHARACTER_TEXT_MAX])
 	return out;
 }
 
-/* How much of what stands around a value is none of it. */
+/*
+ * Returns the length of the quote, space or punctuation character at the start
+ * of text, or 0 if the character can be part of a value.
+ */
 static size_t
 wrapping(const char *text)
 {
@@ -171,7 +175,10 @@ wrapping(const char *text)
 	    NULL;
 }
 
-/* A value without its wrapping; the length that is left of it. */
+/*
+ * Strips quotes, spaces and punctuation from both ends of a value.  Advances
+ * *text and returns the remaining length.
+ */
 static size_t
 unwrap(const char **text, size_t len)
 {
@@ -189,8 +196,8 @@ unwrap(const char **text, size_t len)
 }
 
 /*
- * The line as it should have been, "; write node = \"n1\";"; nothing where it
- * is no key with its value.
+ * Writes a suggested correction of the line, such as "; write node = \"n1\";".
+ * Writes "" if the line is not a key with a value.
  */
 static void
 put_right_form(const char *line, char *out, size_t size)
@@ -229,13 +236,18 @@ put_right_form(const char *line, char *out, size_t size)
 }
 
 struct scan {
-	const char *at, *line;		/* here, and where its line begins */
-	int number;			/* of the line, from 1 on */
-	int depth, opened;		/* of "{", and the line of the last */
-	bool value;			/* one has to come */
-	bool text;			/* one came: another adds to it */
-	bool in_list, comma;		/* which stood last */
-	const char *key;		/* whose it is, and where that is */
+	/* current position, and start of its line */
+	const char *at, *line;
+	int number;			/* line number, counted from 1 */
+	/* nesting depth of "{", and line number of the last "{" */
+	int depth, opened;
+	bool value;			/* a value is expected next */
+	/* the last token was a string, which another string may continue */
+	bool text;
+	/* inside a list; the last punctuation was a comma */
+	bool in_list, comma;
+	/* the most recent key, followed by its line and line number */
+	const char *key;
 	const char *key_line;
 	int key_number;
 };
@@ -247,7 +259,7 @@ next_line(struct scan *s)
 	s->number++;
 }
 
-/* Blanks, line ends and comments. */
+/* Skips whitespace, newlines and comments. */
 static void
 skip_nothing(struct scan *s)
 {
@@ -269,7 +281,10 @@ skip_nothing(struct scan *s)
 	}
 }
 
-/* Behind the closing quote; false: there is none on the line. */
+/*
+ * Advances past the closing quote of a string.  Returns false if the string is
+ * not closed on the same line.
+ */
 static bool
 skip_text(struct scan *s)
 {
@@ -291,7 +306,7 @@ is_literal(const char *word, size_t len)
 	    strspn(word, "0123456789+-.") == len;
 }
 
-/* A key, or a value without its quotes.  What is wrong, or "". */
+/* Scans a key or an unquoted value.  Writes any error message to "what". */
 static void
 take_word(struct scan *s, char *what, size_t size)
 {
@@ -349,7 +364,7 @@ take_sign(struct scan *s, char *what, size_t size)
 	s->value = c == '=' || c == ':' || c == '[' || c == '(' || c == ',';
 }
 
-/* The next word or sign; what is wrong with it, or "". */
+/* Scans the next token.  Writes any error message to "what". */
 static void
 take_next(struct scan *s, char *what, size_t size)
 {

@@ -1,7 +1,7 @@
 /*
- * file_move.c - a directory moved as a whole.
+ * file_move.c - moves a directory with all its contents.
  *
- * Must never copy a byte, nor cross into another file system.
+ * This code must never copy data or move files to another file system.
  */
 #include "lib/file.h"
 
@@ -16,7 +16,10 @@
 
 #include "lib/fail.h"
 
-/* What an earlier run has moved stays moved. */
+/*
+ * Moves the entries of a directory one by one.  An interrupted move can be
+ * resumed, because entries that were already moved stay in the target.
+ */
 int
 file_move_entries(const char *from, const char *to, char *errmsg)
 {
@@ -53,7 +56,7 @@ file_move_entries(const char *from, const char *to, char *errmsg)
 	return rc;
 }
 
-/* Is it on the file system that it stands in? */
+/* Returns whether path is on the same file system as its parent directory. */
 static bool
 is_at_home(const char *path)
 {
@@ -85,7 +88,10 @@ file_move_directory(const char *from, const char *to, char *errmsg)
 	if (rename(moving, to) != 0)
 		return fail(errmsg, "could not rename directory \"%.200s\" to "
 		    "\"%.200s\": %s", moving, to, strerror(errno));
-	/* A new one is no part of the image, and can be renamed. */
+	/*
+	 * Remove the emptied directory.  On an overlay file system, a newly
+	 * created directory is not part of the image, and can be renamed.
+	 */
 	(void)rmdir(from);
 	return 0;
 }

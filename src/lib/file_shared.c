@@ -1,8 +1,10 @@
 /*
- * file_shared.c - files that a person or a tool may be saving at any moment.
+ * file_shared.c - safe access to files that a user or another program may be
+ * saving at any moment.
  *
- * Decides whether a file is being saved.  Must never drop a byte that another
- * process wrote to it, or is about to write to a descriptor that it holds.
+ * This code decides whether a file is being saved.  It must never lose data
+ * that another process has written to the file, or is about to write through an
+ * open descriptor.
  */
 #include "lib/file_shared.h"
 
@@ -20,7 +22,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 
-/* Not ".tmp": that is a name under which others save. */
+/* The suffix is not ".tmp", because other programs save under that name. */
 #define NEW		".failoverd-new"
 #define CROSSED		".failoverd-crossed"
 #define PAUSE_MS	10u
@@ -42,8 +44,10 @@ file_has_writer(const char *path)
 	if (fd < 0)
 		return false;
 	/*
-	 * A read lease is refused while there is a writer.  One who comes while
-	 * we hold it sends us a signal: SIGURG is ignored, SIGIO would kill.
+	 * The kernel refuses a read lease while the file is open for writing.
+	 * If a writer opens the file while we hold the lease, we get a signal.
+	 * Use SIGURG, which is ignored, because the default SIGIO would kill
+	 * this process.
 	 */
 	if (fcntl(fd, F_SETSIG, SIGURG) == 0) {
 		if (fcntl(fd, F_SETLEASE, F_RDLCK) == 0)
@@ -55,7 +59,10 @@ file_has_writer(const char *path)
 	return found;
 }
 
-/* A time far ahead is that of another clock, and no reason to wait. */
+/*
+ * Returns whether the timestamp is within ms of the current time.  A timestamp
+ * far in the future comes from another clock and is no reason to wait.
+ */
 static bool
 is_within(const struct timespec *then, int64_t ms)
 {
@@ -81,7 +88,10 @@ is_being_saved(const char *path)
 	return stat(directory, &st) == 0 && is_within(&st.st_mtim, FILE_GAP_MS);
 }
 
-/* Read as a string, which ends at a zero byte. */
+/*
+ * Returns whether the contents of the file, up to the first zero byte, equal
+ * text.  A missing file matches a NULL text.
+ */
 static bool
 says(const char *path, const char *text)
 {
@@ -123,12 +133,17 @@ file_await_saved(const char *path, unsigned patience_ms, char *errmsg)
 int
 file_check_saved(const char *path, const char *text, char *errmsg)
 {
-	/* A missing file has nothing to lose, and is created exclusively. */
+	/*
+	 * A missing file has no data to lose, and will be created exclusively.
+	 */
 	return says(path, text) && (text == NULL || !is_being_saved(path)) ? 0 :
 	    being_saved(path, errmsg);
 }
 
-/* In this order: a writer that has left has written all. */
+/*
+ * Checks for a writer before comparing the contents, because a writer that has
+ * closed the file has written all of its data.
+ */
 static bool
 is_untouched(const char *path, const char *text)
 {
@@ -145,8 +160,10 @@ could_not_name(const char *from, const char *to, char *errmsg)
 }
 
 /*
- * Somebody reached the old file, now called new, between the last look and the
- * exchange: it gets its name back.  Ours goes, unless that was written to too.
+ * Undoes the exchange, because another process opened or changed the old file
+ * (now at the path "new") after the last check.  The old file gets its name
+ * back.  Our version is removed, unless another process has written to it as
+ * well.
  */
 static int
 exchange_back(const char *path, const char *new, const char *text, char *errmsg)
@@ -165,7 +182,11 @@ exchange_back(const char *path, const char *new, const char *text, char *errmsg)
 	    rename(new, crossed) == 0 ? crossed : new);
 }
 
-/* No look before a rename can be the last word, so the old file is kept. */
+/*
+ * Swaps the new file with the old file instead of overwriting it.  Another
+ * process may write between the last check and the rename, so the old file is
+ * checked again afterwards.
+ */
 static int
 exchange(const char *path, const char *new, const char *was, const char *text,
     char *errmsg)
@@ -177,11 +198,14 @@ exchange(const char *path, const char *new, const char *was, const char *text,
 			(void)unlink(new);
 			return being_saved(path, errmsg);
 		}
-		/* Not every file system can. */
+		/* Not every file system supports RENAME_EXCHANGE. */
 		return rename(new, path) == 0 ? file_sync_parent(path, errmsg) :
 		    could_not_name(new, path, errmsg);
 	}
-	/* First: it gives an open() that has found the old file time to end. */
+	/*
+	 * Sync before checking, so that a concurrent open() that has already
+	 * found the old file has time to complete.
+	 */
 	result = file_sync_parent(path, errmsg);
 	if (!is_untouched(new, was))
 		return exchange_back(path, new, text, errmsg);
@@ -199,7 +223,7 @@ file_replace_saved(const char *path, const char *was, const char *text,
 	    .prepare = was != NULL };
 	struct stat st;
 
-	/* A link that leads nowhere is replaced. */
+	/* A dangling symbolic link is replaced. */
 	how.exclusive = was == NULL && (lstat(path, &st) != 0 ||
 	    !S_ISLNK(st.st_mode));
 	snprintf(new, sizeof(new), "%s" NEW, path);
@@ -209,7 +233,9 @@ file_replace_saved(const char *path, const char *was, const char *text,
 		return errno == EEXIST ? being_saved(path, errmsg) : -1;
 	if (was == NULL)
 		return 0;
-	/* The disk may have taken long. */
+	/*
+	 * Check again, because writing the new file may have taken a long time.
+	 */
 	if (file_check_saved(path, was, errmsg) == 0)
 		return exchange(path, new, was, text, errmsg);
 	(void)unlink(new);

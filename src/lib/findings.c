@@ -1,5 +1,5 @@
 /*
- * findings.c - counts findings, and words them.
+ * findings.c - counts and formats the results of preliminary checks.
  */
 #include "lib/findings.h"
 

@@ -1,8 +1,9 @@
 /*
- * http_get.c - asks in HTTP/1.0, and reads until the other side closes.
+ * http_get.c - a minimal HTTP/1.0 client, which reads until the server closes
+ * the connection.
  *
- * Names are looked up one at a time: with a resolver that hangs, they must never
- * take the threads that the links to the members need.
+ * Asynchronous requests resolve host names one at a time, so that a hung
+ * resolver cannot tie up the threads that the links between members need.
  */
 #include "lib/http_get.h"
 
@@ -20,7 +21,8 @@
 #include "lib/workers.h"
 
 #define DEFAULT_PORT	"8008"		/* of both the agent and Patroni */
-#define ANSWER_MAX	1048576		/* the status of 64 members has a tenth */
+/* ten times the size of the status of 64 members */
+#define ANSWER_MAX	1048576
 #define ANSWER_STEP	16384
 
 struct get_request {
@@ -29,21 +31,25 @@ struct get_request {
 };
 
 struct get {
-	struct get *next;		/* that waits for its name */
+	/* next request in the name resolution queue */
+	struct get *next;
 	uv_getaddrinfo_t lookup;
 	uv_timer_t timer;
 	uv_tcp_t tcp;
 	uv_connect_t connect;
 	uv_write_t write;
-	unsigned holders;		/* both handles, and the queue */
-	http_get_fn *done;		/* NULL: it has been called */
+	/* reference count: the two handles and the name resolution queue */
+	unsigned holders;
+	/* NULL once the callback has been called */
+	http_get_fn *done;
 	void *arg;
 	struct get_request request;
 	char *answer;
 	size_t len, size;
 };
 
-static struct get *unnamed;		/* the first is being looked up */
+/* Requests that wait for name resolution.  The first is being resolved. */
+static struct get *unnamed;
 
 static int
 make_request(struct get_request *request, const char *address, const char *path)
@@ -160,7 +166,7 @@ connected(uv_connect_t *connect, int status)
 		finish(get, uv_strerror(status), NULL);
 }
 
-/* By IPv4 where there is both: that is where most agents listen. */
+/* Connects to the host.  Prefers IPv4, because most agents listen on IPv4. */
 static int
 dial(struct get *get, const struct addrinfo *found)
 {
@@ -205,7 +211,10 @@ resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
 	release(get);
 }
 
-/* One that cannot be looked up ends by its timer. */
+/*
+ * Starts resolving the next queued host name.  A request whose lookup cannot be
+ * started fails when its timer expires.
+ */
 static void
 look_up_next(void)
 {

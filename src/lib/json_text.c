@@ -1,5 +1,5 @@
 /*
- * json_text.c - text of any encoding as JSON, and JSON as a line.
+ * json_text.c - helpers that convert between C strings and JSON values.
  */
 #include "lib/json_text.h"
 
@@ -7,8 +7,9 @@
 #include <string.h>
 
 /*
- * A text that is no UTF-8, because a server writes another encoding or a
- * letter was cut in two, would be no JSON, and the client without an answer.
+ * Text may be invalid UTF-8, because a server uses another encoding or a
+ * character was truncated.  JSON cannot hold such text, so the client would get
+ * no response unless the bytes are replaced.
  */
 json_t *
 control_text(const char *text)

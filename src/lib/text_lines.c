@@ -1,8 +1,8 @@
 /*
- * text_lines.c - the lines of a small text file that a person has saved.
+ * text_lines.c - splits a small, manually edited text file into lines.
  *
- * Encryption keys are read this way, so the trimming must never change.  No
- * message quotes a line, because the line may hold a secret.
+ * Encryption keys are read with this code, so the way it trims lines must never
+ * change.  No message quotes a line, because the line may contain a secret.
  */
 #include "lib/text_lines.h"
 

@@ -1,8 +1,8 @@
 /*
  * workers.c - a queue and a few threads for each kind of blocking work.
  *
- * Threads are never joined, so that a call which does not return cannot keep
- * the program from ending.  The lock is never held during a call that may block.
+ * Threads are never joined, so that a hung call cannot prevent the program from
+ * exiting.  The lock is never held during a call that may block.
  */
 #include "lib/workers.h"
 
@@ -20,16 +20,17 @@ enum job_state { JOB_QUEUED, JOB_RUNNING, JOB_OVER };
 
 struct worker_job {
 	struct worker_job *next;
-	uv_async_t over;		/* keeps the loop alive until then */
+	/* signals completion, and keeps the event loop alive until then */
+	uv_async_t over;
 	enum workers_kind kind;
 	enum job_state state;
 	monotime_t begun;
 	int status;
 	void *request;
-	/* Either a function to call ... */
+	/* Set for a job that calls a function. */
 	uv_work_cb run;
 	uv_after_work_cb done;
-	/* ... or a name to resolve. */
+	/* Set for a job that resolves a host name. */
 	uv_getaddrinfo_cb resolved;
 	char *host, *service;
 	struct addrinfo hints, *addresses;
@@ -47,9 +48,9 @@ static struct worker_pool pools[WORKERS_KIND_COUNT] = { WORKERS_KINDS(X) };
 #undef X
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct worker_job *jobs;		/* of all kinds, the oldest first */
+static struct worker_job *jobs;		/* jobs of all kinds, oldest first */
 
-/* ---- in a thread ---- */
+/* ---- in a worker thread ---- */
 
 static int
 resolve(struct worker_job *job, int more_flags)
@@ -77,7 +78,10 @@ resolve(struct worker_job *job, int more_flags)
 	}
 }
 
-/* The caller holds the lock, so the loop cannot free the job too early. */
+/*
+ * Reports a finished job to the event loop.  The caller holds the lock, so the
+ * event loop cannot free the job too early.
+ */
 static void
 end_job(struct worker_job *job, int status)
 {
@@ -122,7 +126,7 @@ serve(void *arg)
 	return NULL;
 }
 
-/* ---- in the loop ---- */
+/* ---- in the event loop ---- */
 
 static void
 add_thread(struct worker_pool *pool)
@@ -137,8 +141,9 @@ add_thread(struct worker_pool *pool)
 }
 
 /*
- * The kill gets its thread long before it is needed, because a host in trouble
- * may be unable to start one.
+ * Ensures that this kind of work has a thread.  The thread that kills
+ * PostgreSQL is started long before it is needed, because an overloaded host
+ * may be unable to create a thread.
  */
 static bool
 has_thread(enum workers_kind kind)
@@ -164,7 +169,10 @@ on_closed(uv_handle_t *handle)
 	free_job(handle->data);
 }
 
-/* Removes the oldest finished job that has the kind and the loop of this one. */
+/*
+ * Removes and returns the oldest finished job that has the same kind and event
+ * loop as the given job.
+ */
 static struct worker_job *
 take_finished(const struct worker_job *like)
 {
@@ -179,7 +187,10 @@ take_finished(const struct worker_job *like)
 	return job;
 }
 
-/* libuv may report a later job first, but callers rely on the order. */
+/*
+ * Calls the callbacks of finished jobs, oldest first.  libuv may signal a later
+ * job first, but callers rely on the order.
+ */
 static void
 on_over(uv_async_t *handle)
 {
@@ -196,7 +207,10 @@ on_over(uv_async_t *handle)
 	} while (job != handle->data);
 }
 
-/* Takes the job over.  A job in state JOB_OVER is only reported to the loop. */
+/*
+ * Queues a job and takes ownership of it.  A job that is already in state
+ * JOB_OVER is only reported to the event loop.
+ */
 static int
 submit(uv_loop_t *loop, struct worker_job *job)
 {
@@ -301,7 +315,7 @@ workers_resource(enum workers_kind kind)
 	return pools[kind].resource;
 }
 
-/* Whether work of that kind is queued or running. */
+/* Returns whether work of the given kind is queued or running. */
 static bool
 has_work(enum workers_kind kind)
 {

@@ -1,7 +1,8 @@
 /*
- * admission.c - a new host becomes a member and gets its certificate.
+ * admission.c - makes a new host a member and issues its certificate.
  *
- * Must never hand out a certificate before its key is agreed as that member's.
+ * This code must never hand out a certificate before the key is committed as
+ * the key of that member.
  */
 #include "membership/admission.h"
 
@@ -26,7 +27,10 @@ end(struct admission *a, enum admission_result result, const char *text)
 	free(a);
 }
 
-/* What is agreed counts, whichever coordinator has proposed it. */
+/*
+ * Decides the result from the committed state, no matter which coordinator
+ * proposed the new member.
+ */
 static void
 member_added(void *arg, bool effect, const char *why)
 {
@@ -51,7 +55,7 @@ add_member(struct admission *a)
 	struct command command = { .type = CMD_MEMBER_ADD,
 		.time_us = local_wall_us(local) };
 
-	/* An earlier attempt got this far. */
+	/* An earlier attempt has already added the member. */
 	if (state_member_named(&local->state, a->member.name) != NULL) {
 		member_added(a, false, "");
 		return;
@@ -62,7 +66,10 @@ add_member(struct admission *a)
 	raftio_propose(local->raftio, &command, member_added, a);
 }
 
-/* A job without a member ends by itself, see clone_worker.c. */
+/*
+ * A job whose member is never added needs no cleanup here, because
+ * clone_worker.c ends such a job.
+ */
 static void
 job_begun(void *arg, bool effect, const char *why)
 {

@@ -1,8 +1,9 @@
 /*
- * adopt_preview.c - what an adoption of this node would keep, change and lose.
+ * adopt_preview.c - reports what an adoption of this node would keep, change
+ * and lose.
  *
- * Whatever the other manager did and we would not is named: nobody is to find it
- * out at the first failover.
+ * Everything that the other manager did and failoverd would not do is listed,
+ * so that the operator does not find out during the first failover.
  */
 #include "adopt_preview.h"
 
@@ -71,9 +72,11 @@ adopt_tags(const struct postgres *pg, const json_t *said)
 	return tags;
 }
 
-/* ---- the rest ---- */
+/* ---- settings and differences ---- */
 
-/* The keys that the account calls not kept, as a flat list. */
+/*
+ * Returns a flat list of the keys that manager_account() reports as not kept.
+ */
 static json_t *
 list_lost(const json_t *account)
 {
@@ -99,7 +102,10 @@ list_lost(const json_t *account)
 	return lost;
 }
 
-/* As much as commits wait for now; *by: what says so. */
+/*
+ * Returns the durability level that matches the server's current replication
+ * setup.  *by is set to a description of the setting that determines the level.
+ */
 static enum durability
 their_durability(const struct preview *p, const json_t *dynamic, const char **by)
 {
@@ -148,7 +154,10 @@ list_differences(const struct preview *p, const json_t *dynamic)
 	return list;
 }
 
-/* settings: the commands that become the cluster's. */
+/*
+ * Lists what the adoption keeps.  An archive_command or restore_command that
+ * becomes a cluster setting is also added to settings.
+ */
 static json_t *
 list_kept(const struct preview *p, json_t *settings)
 {

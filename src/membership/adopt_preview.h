@@ -1,5 +1,6 @@
 /*
- * adopt_preview.h - what an adoption of this node would keep, change and lose.
+ * adopt_preview.h - reports what an adoption of this node would keep, change
+ * and lose.
  */
 #ifndef FAILOVERD_ADOPT_PREVIEW_H
 #define FAILOVERD_ADOPT_PREVIEW_H
@@ -12,21 +13,30 @@
 struct preview {
 	const struct postgres *pg;
 	const struct manager *manager;
-	const json_t *said;		/* manager_describe(), or NULL */
+	/* result of manager_describe(), or NULL */
+	const json_t *said;
 	const struct settings *settings;
 	const struct conf *conf;
 	struct look_for what;
 };
 
-/* {tag: value}, as "failoverctl set" takes them.  [worker] */
+/*
+ * Returns the tags that this node would get, as {tag: value} in the form that
+ * "failoverctl set" accepts.  May block, so call it in a worker thread.
+ */
 json_t	*adopt_tags(const struct postgres *pg, const json_t *said);
 
 /*
- * {"manager", "version", "runs", "paused", "end": how, "tags": [words]}; and with
- * whole {"interrupt_ms", "sessions", "kept", "differs", "not_kept": [words],
- * "configuration": manager_account(), "configuration_source",
- * "changes", "findings": lines, "failed", "first", "hint", "settings": {}}.
- * Changes nothing but by two checkpoints.  [worker]
+ * Returns a preview of the adoption with the members "manager", "version",
+ * "runs", "paused", "end" (how to stop the manager) and "tags" (descriptions).
+ *
+ * If whole is true, the result also has "interrupt_ms", "sessions", the lists
+ * "kept", "differs" and "not_kept", "configuration" (from manager_account()),
+ * "configuration_source", "changes", "findings" (lines of text), "failed",
+ * "first", "hint" and the object "settings".
+ *
+ * The only side effects are two checkpoints.  May block, so call it in a worker
+ * thread.
  */
 json_t	*adopt_preview(const struct preview *preview, bool whole);
 

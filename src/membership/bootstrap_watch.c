@@ -1,9 +1,11 @@
 /*
- * bootstrap_watch.c - an adoption that comes to nothing gives its server back.
+ * bootstrap_watch.c - monitors an adoption, and hands the server back if the
+ * adoption fails.
  *
- * Whoever asked for it may have gone, and the agent may have died meanwhile:
- * the note on disk says that it is under way.  Must never touch a server that
- * has accepted writes as a primary of the cluster.
+ * The client that requested the adoption may have disconnected, and the agent
+ * may have died in the meantime, so a file records that an adoption is in
+ * progress.  This code must never touch a server that has accepted writes as a
+ * primary of the cluster.
  */
 #include "membership/bootstrap.h"
 
@@ -26,10 +28,12 @@
 #include "takeover/adopt.h"
 
 #define LOOK_MS		50
-#define FAILS_MS	5000	/* cannot be started for so long */
-#define FALLS_MAX	3	/* starts that ended by themselves */
-#define WRITES_MS	60000	/* runs, and accepts no writes */
-#define GOODBYE_MS	500	/* for the answer to be read */
+/* limit on how long starting the server may keep failing */
+#define FAILS_MS	5000
+#define FALLS_MAX	3	/* limit on unexpected exits of the server */
+#define WRITES_MS	60000	/* time limit for the server to accept writes */
+/* time for the client to read the response before the agent exits */
+#define GOODBYE_MS	500
 #define GIVEN_UP	"given-up"
 
 struct found_watch {
@@ -105,7 +109,7 @@ undone(uv_work_t *req, int status)
 	end(watch, text);
 }
 
-/* Why it is given up; NULL: not yet. */
+/* Returns the reason for abandoning the adoption, or NULL to keep waiting. */
 static const char *
 judge(struct found_watch *watch, const struct report *report)
 {
@@ -124,7 +128,7 @@ judge(struct found_watch *watch, const struct report *report)
 	    "PostgreSQL did not become primary in time";
 }
 
-/* Is it over, or to be taken back? */
+/* Checks whether the adoption has succeeded or must be undone. */
 static void
 look(struct found_watch *watch)
 {
@@ -156,7 +160,7 @@ on_look(uv_timer_t *timer)
 
 	if (!watch->stops)
 		look(watch);
-	/* Whatever is under way comes to its end first. */
+	/* Let any running operation finish before undoing the adoption. */
 	if (watch->stops &&
 	    execute_shut_down(watch->bootstrap->server->execute) &&
 	    workers_queue(watch->bootstrap->local->loop, WORKERS_DATA,
@@ -185,7 +189,10 @@ found_watch(struct bootstrap *bootstrap, found_ended_fn *ended, void *arg)
 	return true;
 }
 
-/* Whoever asked has gone with the agent that died. */
+/*
+ * Ignores the result of a resumed adoption.  The client that requested the
+ * adoption was disconnected when the previous agent died.
+ */
 static void
 nobody_asks(void *arg, const char *text)
 {
@@ -203,7 +210,9 @@ found_resume(struct bootstrap *bootstrap)
 	if (!bootstrap->local->conf.has_postgresql)
 		return;
 	postgres_take_environment(&bootstrap->server->pg);
-	/* The keys of an interrupted restore belong to no cluster. */
+	/*
+	 * The keys left by an interrupted restore do not belong to any cluster.
+	 */
 	if (local_self(bootstrap->local) == 0 &&
 	    found_repository_was_begun(&bootstrap->local->conf))
 		forget_keys(&bootstrap->local->conf);
@@ -215,13 +224,16 @@ found_resume(struct bootstrap *bootstrap)
 	}
 	log_warning("init", "an agent has ended while it adopted PostgreSQL");
 	(void)adopt_undo(&bootstrap->server->pg, said);
-	/* Whatever it had made for a cluster that was never founded. */
+	/*
+	 * Remove the files that the previous agent made for a cluster that was
+	 * never created.
+	 */
 	if (found_give_up(&bootstrap->local->conf, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 	found_forget(&bootstrap->local->conf);
 }
 
-/* ---- a cluster that is no more ---- */
+/* ---- removing the state of an abandoned cluster ---- */
 
 int
 found_give_up(const struct conf *conf, char *errmsg)
@@ -242,7 +254,10 @@ remove_entry(const char *path, const struct stat *st, int type,
 	return remove(path);
 }
 
-/* Certificates of another CA were brought here, and are not ours to remove. */
+/*
+ * Returns whether the cluster uses an external CA.  The operator supplied the
+ * certificates in that case, so the agent must not remove them.
+ */
 static bool
 has_foreign_ca(const struct conf *conf)
 {
@@ -266,7 +281,7 @@ forget_entry(const struct conf *conf, const char *name, bool foreign_ca)
 	struct stat st;
 	size_t i;
 
-	/* The logs say how it came to this. */
+	/* Keep the logs, which explain why the cluster was abandoned. */
 	if (name[0] == '.' || strstr(name, ".log") != NULL ||
 	    strcmp(name, "lock") == 0 || strcmp(name, GIVEN_UP) == 0 ||
 	    postgres_path(path, conf->state_dir, name, errmsg) != 0 ||
@@ -280,7 +295,11 @@ forget_entry(const struct conf *conf, const char *name, bool foreign_ca)
 			    FTW_DEPTH | FTW_PHYS);
 }
 
-/* Only init makes a CA's key before the node is a member; a clone has none. */
+/*
+ * Removes the keys that an interrupted init has left.  Only init creates a CA
+ * key before the node is a member, so a node that is being cloned is not
+ * affected.
+ */
 static void
 forget_keys(const struct conf *conf)
 {
@@ -310,7 +329,10 @@ found_forget(const struct conf *conf)
 		forget_entry(conf, entry->d_name, foreign_ca);
 	if (dir != NULL)
 		closedir(dir);
-	/* Last: until then it is begun again. */
+	/*
+	 * Remove the marker file last, so that an interrupted cleanup is
+	 * repeated.
+	 */
 	if (postgres_file_remove(path, errmsg) == 0)
 		log_info("start", "the cluster that this node was in is "
 		    "forgotten");

@@ -1,10 +1,10 @@
 /*
- * certificate_files.c - the key and the certificate of this node, in
+ * certificate_files.c - manages this node's key and certificate in
  * STATE_DIR/tls.
  *
- * Every function here may wait for a disk, and none touches the agent's state.
- * A key and a certificate that work are never given up before the next pair has
- * been tried.
+ * Every function here may block on disk I/O, and none accesses the agent's
+ * state.  A working key and certificate are never replaced before the new pair
+ * has been tested.
  */
 #include "certificate_files.h"
 
@@ -19,8 +19,8 @@
 #include "lib/log.h"
 #include "membership/certificate.h"
 
-#define CA     "tls/ca.crt"	/* all that are trusted */
-#define CA_OWN "secrets/ca.crt" /* the one in force */
+#define CA     "tls/ca.crt"	/* all trusted CA certificates */
+#define CA_OWN "secrets/ca.crt" /* certificate of the current CA */
 #define CERT   "tls/node.crt"
 #define KEY    "tls/node.key"
 #define NEXT   ".next"
@@ -71,8 +71,9 @@ put_in_place(
 }
 
 /*
- * What lies beside the pair in use takes its place, if it is one that works.
- * The certificate last: it is there as long as this is not done.
+ * Replaces the current key and certificate with the ".next" files if those form
+ * a working pair.  The certificate is renamed last, so node.crt.next exists
+ * until the exchange is complete.
  */
 static SSL_CTX *
 exchange(const struct conf *conf, char *errmsg)
@@ -81,7 +82,7 @@ exchange(const struct conf *conf, char *errmsg)
 	SSL_CTX *ctx =
 	    try_pair(conf, CERT NEXT, new_key ? KEY NEXT : KEY, errmsg);
 
-	/* A key that nobody has signed yet is no part of it. */
+	/* The new key may not be signed yet, so try the current key instead. */
 	if (ctx == NULL && new_key) {
 		new_key = false;
 		ctx = try_pair(conf, CERT NEXT, KEY, errmsg);
@@ -104,7 +105,10 @@ remove_next(const struct conf *conf)
 	unlink(path);
 }
 
-/* Fills files for the context, which may be NULL after an error. */
+/*
+ * Fills in files from the TLS context.  ctx may be NULL after an error, in
+ * which case the result is -1.
+ */
 static int
 describe(const struct conf *conf, SSL_CTX *ctx, struct certificate_files *files)
 {
@@ -159,7 +163,10 @@ certificate_files_install(const struct conf *conf, const char *cert,
 	return -1;
 }
 
-/* A certificate of an external CA is for the same key: no other is pinned. */
+/*
+ * Installs node.crt.next from an external CA.  The certificate must be for the
+ * current key, because no other key is pinned for this member.
+ */
 static int
 take_next(
     const struct conf *conf, struct certificate_files *files, char *errmsg)

@@ -1,11 +1,11 @@
 /*
- * clone_includes.c - the files that the primary's configuration refers to, for
- * a new standby.
+ * clone_includes.c - collects the files that the primary's configuration
+ * includes, for a new standby.
  *
- * PostgreSQL does not start without them, but pg_file_settings shows only those
- * that hold a setting.  A base backup brings those in the data directory, and
- * those beside postgresql.conf are sent with that file.  The new host must
- * already have any others.
+ * PostgreSQL does not start without these files, but pg_file_settings shows
+ * only files that contain a setting.  A base backup copies the files in the
+ * data directory, and the files next to postgresql.conf are sent along with it.
+ * Any other files must already exist on the new host.
  */
 #include "clone_includes.h"
 

@@ -1,5 +1,6 @@
 /*
- * clone_includes.h - what the primary's configuration needs on a new standby.
+ * clone_includes.h - collects the files that a new standby needs for the
+ * primary's configuration.
  */
 #ifndef FAILOVERD_CLONE_INCLUDES_H
 #define FAILOVERD_CLONE_INCLUDES_H
@@ -9,9 +10,10 @@
 #include "postgres/postgres.h"
 
 /*
- * Adds each file that postgresql.conf, pg_hba.conf or pg_ident.conf refers to,
- * either to "config" of the facts, which is written on the new host, or to
- * "files", which that host must have.  Reads files, so it may block.
+ * Adds each file that postgresql.conf, pg_hba.conf or pg_ident.conf refers to.
+ * A file goes either to facts["config"], which is written on the new host, or
+ * to facts["files"], which must already exist there.  Reads files, so it may
+ * block.
  */
 void	clone_includes_add(const struct postgres *pg, json_t *facts);
 

@@ -1,8 +1,10 @@
 /*
- * former_manager.c - looks now and then for the other manager of this node.
+ * former_manager.c - periodically checks for another manager of this node's
+ * data directory.
  *
- * Where none has left a trace and the server is ours, nothing is looked for.  Must
- * never set a tag again that the operator has changed since.
+ * No check runs if failoverd manages the server and no other manager has left
+ * files behind.  This code must never set a tag again after the operator has
+ * changed it.
  */
 #include "membership/former_manager.h"
 
@@ -35,15 +37,15 @@ struct former_run {
 	struct look_for what;
 	bool guarded, describes, whole;
 	char *to_save;
-	former_done_fn *done;		/* NULL: nobody has asked */
+	former_done_fn *done;		/* NULL for a periodic inspection */
 	void *arg;
-	/* found */
+	/* Results of the inspection. */
 	struct manager found;
 	bool ours;
 	json_t *said, *wanted, *preview;
 };
 
-/* ---- in a worker ---- */
+/* ---- in a worker thread ---- */
 
 static bool
 lacks_include(const struct postgres *pg)
@@ -66,7 +68,10 @@ needs_description(const struct former_run *run, pid_t pid_before)
 		return true;
 	if (run->found.is.runs)
 		return run->describes || run->found.pid != pid_before;
-	/* A running manager told more than its files do, so that is kept. */
+	/*
+	 * Keep a description taken from a running manager, which has more
+	 * information than the manager's files.
+	 */
 	return json_object_get(run->said, "problem") != NULL &&
 	    !json_is_true(json_object_get(run->said, "live"));
 }
@@ -99,7 +104,7 @@ look_run(uv_work_t *req)
 		    run->whole);
 }
 
-/* ---- in the loop ---- */
+/* ---- in the event loop ---- */
 
 static void
 replace(struct former_manager *former, json_t **kept, json_t **found)
@@ -199,7 +204,7 @@ former_look(struct former_manager *former, bool whole, former_done_fn *done,
 	begin(run);
 }
 
-/* ---- its tags ---- */
+/* ---- applying the manager's tags ---- */
 
 static void
 ask_for_tag(struct former_manager *former, const struct member *self,
@@ -332,7 +337,10 @@ former_fill_report(const struct former_manager *former, struct report *report)
 {
 	uint32_t interrupted_ms = report->more.manager.interrupted_ms;
 
-	/* Until it has been looked for, nobody is to take it for ended. */
+	/*
+	 * Report an unknown state until the first inspection, so that the
+	 * coordinator does not assume that the other manager has stopped.
+	 */
 	if (former->taken == 0 && former->server->watched.on)
 		report->pg_state = PG_UNKNOWN;
 	if (former->taken == 0)

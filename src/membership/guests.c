@@ -1,7 +1,8 @@
 /*
- * guests.c - the links of hosts that come with a token.
+ * guests.c - manages the links of guests, which are hosts that are joining the
+ * cluster with a token.
  *
- * A guest must never be heard as a member.
+ * Messages from a guest must never be treated as coming from a member.
  */
 #include "membership/guests.h"
 
@@ -45,7 +46,10 @@ guests_up(struct guests *guests, const struct peer_hello *hello)
 	for (i = 0; guest == NULL && i < GUESTS_MAX; i++)
 		if (guests->links[i].node[0] == '\0')
 			guest = &guests->links[i];
-	/* Whoever is not known as a guest would be heard as a member. */
+	/*
+	 * Drop the link if no slot is free, because an unrecorded guest would
+	 * be treated as a member.
+	 */
 	if (guest == NULL) {
 		peers_drop(guests->local->peers, hello->node, REFUSED_OTHER,
 		    "too many hosts are "

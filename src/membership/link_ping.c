@@ -1,8 +1,9 @@
 /*
- * link_ping.c - does the agent at the other end of an open link still answer?
+ * link_ping.c - checks whether the agent at the other end of an open link still
+ * responds.
  *
- * Must never call a link silent on which no answer was due: force-quorum would
- * then be allowed beside a majority that is alive.
+ * This code must never declare a link silent unless a response was due.
+ * Otherwise force-quorum could be allowed while a majority is still alive.
  */
 #include "membership/link_ping.h"
 
@@ -66,7 +67,7 @@ link_ping_beat(struct local *local)
 	for (i = 0; i < local->link_count; i++) {
 		struct agent_link *link = &local->links[i];
 
-		/* The first ping finds out whether that agent knows pings. */
+		/* The first ping detects whether the peer supports pings. */
 		if (!link->pinged || (in_doubt && is_quiet(local, link)) ||
 		    (link->knows_pings &&
 		    !monotime_is_never(link->unanswered_since)))

@@ -1,6 +1,6 @@
 /*
- * links.c - who may have a link to this agent, and what a refusal by others
- * means here.
+ * links.c - decides which peers may connect to this agent, and how the agent
+ * reacts when peers refuse it.
  */
 #include "membership/links.h"
 
@@ -12,7 +12,8 @@
 #include "membership/link_ping.h"
 #include "membership/state_rollback.h"
 
-#define TARGETS_MS	3000	/* whom to dial, while somebody is missing */
+/* interval for refreshing the connection targets while a member has no link */
+#define TARGETS_MS	3000
 
 #define OTHER_KEY	"the key of \"%s\" is not the one pinned for that " \
 	"member"
@@ -38,8 +39,9 @@ is_current(const struct links *links)
 }
 
 /*
- * Is our state the cluster's, or may it be behind?  While a node catches up,
- * its state goes through times in which today's members were strangers.
+ * Tracks whether this node's replicated state is current or may be behind.
+ * While a node catches up, it passes through old states in which current
+ * members had not joined yet.
  */
 static void
 follow_currency(struct links *links)
@@ -56,7 +58,10 @@ follow_currency(struct links *links)
 	    (links->follows || is_current(links));
 }
 
-/* A removed member is told so, and gets nothing more. */
+/*
+ * Drops the links of peers that were removed or use an unknown key, and tells
+ * them the reason.
+ */
 static void
 drop_strangers(struct links *links)
 {
@@ -101,8 +106,9 @@ links_beat(struct links *links)
 }
 
 /*
- * With the member's own key it is the same host, whose state directory is from
- * before it got a new identity.  With another key its name was given away.
+ * Refuses a peer whose member ID is outdated.  If the peer has the member's
+ * key, it is the same host with a state directory from before it got a new
+ * identity.  If the key differs, the peer's name now belongs to another node.
  */
 static void
 refuse_other_id(const struct local *local, const struct peer_hello *hello,
@@ -138,9 +144,10 @@ on_accept(void *arg, const struct peer_hello *hello,
 		return links->callbacks != NULL &&
 		    links->callbacks->accepts_guest(links->arg, hello, errmsg);
 	if (local->state.member_count == 0)
-		return true;	/* no member yet: the CA's word is all */
+		/* not a member yet, so trust any certificate from the CA */
+		return true;
 	member = state_member_named(&local->state, hello->node);
-	/* What was a member's key and is no more is no news from elsewhere. */
+	/* A revoked key can be refused even if this node's state is behind. */
 	sure = is_current(links) || state_key_is_revoked(&local->state,
 	    key_hash);
 	if (member == NULL && !sure)
@@ -151,13 +158,19 @@ on_accept(void *arg, const struct peer_hello *hello,
 		    " \"%s\"", hello->node, local->state.cluster);
 		return false;
 	}
-	/* Another number than ours is believed only when we may be behind. */
+	/*
+	 * Accept a different member ID only if the ID is newer than this node's
+	 * state, which may be behind.
+	 */
 	if (hello->member_id != 0 && hello->member_id != member->id &&
 	    hello->member_id < local->state.next_member_id) {
 		refuse_other_id(local, hello, member, key_hash, refusal);
 		return false;
 	}
-	/* A date ends no link, but nothing new begins with a wrong one. */
+	/*
+	 * An expired certificate never breaks the link of an existing member,
+	 * but a new member may not join with one.
+	 */
 	if (hello->expired && member->phase == MEMBER_JOINING) {
 		snprintf(errmsg, ERRMSG_MAX,
 		    "the certificate of new member "
@@ -190,7 +203,10 @@ on_accept(void *arg, const struct peer_hello *hello,
 
 #define EXPIRED_MS	3600000
 
-/* Whose clock or certificate is wrong, failoverctl check tells. */
+/*
+ * Records an event about a peer's expired certificate, at most once an hour.
+ * failoverctl check shows whether a clock or the certificate is wrong.
+ */
 static void
 say_expired(struct links *links, const char *node)
 {
@@ -252,9 +268,10 @@ on_up(void *arg, const struct peer_hello *hello)
 }
 
 /*
- * "Not a member", or "not that one", from a majority of the voters we know:
- * this node has been removed while it was away, and its name may have been
- * given again.  One alone may merely be behind.
+ * Handles a refusal by a peer.  If a majority of the known voters reply that
+ * this node is not a member, or is no longer the member it claims to be, the
+ * node was removed while it was disconnected, and its name may have been
+ * reused.  A single refusal proves nothing, because that peer may be behind.
  */
 static void
 on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
@@ -291,7 +308,10 @@ on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 	local_ask_turn(local, TURN_NEWS);
 }
 
-/* Only a member that we know has a word in this. */
+/*
+ * Handles a peer that reports another cluster generation.  Only a known member
+ * with a known key is believed.
+ */
 static void
 on_generation(void *arg, const struct peer_hello *hello,
     const uint8_t key_hash[KEY_HASH_LEN])
@@ -329,7 +349,11 @@ on_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	struct links *links = arg;
 	struct agent_link *link = links_find(links->local, node);
 
-	/* A link is up here before a caller has judged us, and may refuse. */
+	/*
+	 * A peer that connects to this node may still refuse it after the link
+	 * is up.  Only the first frame proves that the peer has accepted this
+	 * node.
+	 */
 	if (link != NULL && !link->heard) {
 		link->heard = true;
 		forget_refusals(links);
@@ -383,9 +407,9 @@ links_set_targets(struct links *links)
 	memset(targets, 0, sizeof(targets));
 	for (i = 0; i < state->member_count; i++) {
 		/*
-		 * Of two members the one with the smaller name dials; both
-		 * do while there is no link, since the other may have lost
-		 * its state and know of nobody.
+		 * Of two members, the one whose name sorts first opens the
+		 * connection.  While there is no link, both try, because the
+		 * other member may have lost its state and know no peers.
 		 */
 		if (strcmp(local->conf.node, state->members[i].name) ==
 			0 ||

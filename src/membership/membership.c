@@ -1,5 +1,5 @@
 /*
- * membership.c - which part of a member is handed which other.
+ * membership.c - connects the membership components to each other.
  */
 #include "membership/membership.h"
 

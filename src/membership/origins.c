@@ -1,9 +1,10 @@
 /*
- * origins.c - from which addresses the connections of the members come.
+ * origins.c - determines the IP addresses from which the members connect.
  *
- * Names are looked up one after the other, for ever.  What was found stands in
- * a file beside pg_hba.conf, so that an agent that starts while nobody answers
- * for names locks nobody out.  Must never wait for either in the loop.
+ * The members' host names are resolved periodically, one at a time.  The
+ * results are saved in a file in STATE_DIR, so that an agent that starts
+ * during a DNS outage does not lock out any member.  The event loop must never
+ * wait for name resolution or for writing this file.
  */
 #include "membership/origins.h"
 
@@ -18,11 +19,11 @@
 #include "lib/log.h"
 #include "lib/workers.h"
 
-#define LOOK_AGAIN_MS	30000	/* at one name */
+#define LOOK_AGAIN_MS	30000	/* interval between lookups of the same name */
 #define TELL_AGAIN_MS	60000
 #define FILE_NAME	"pg_hba.conf.origins"
 
-/* ---- filling it ---- */
+/* ---- collecting the addresses ---- */
 
 struct saving {
 	uv_work_t req;
@@ -72,7 +73,10 @@ on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
 	uv_freeaddrinfo(list);
 }
 
-/* Is this name to be looked up now? */
+/*
+ * Returns whether the member's host name is due to be resolved, and if so
+ * records the time of the lookup.
+ */
 static bool
 is_due(struct origins *origins, const struct member *member, const char *host)
 {
@@ -138,17 +142,23 @@ look_at_links(struct origins *origins)
 			    number, ORIGIN_AGENT);
 }
 
-/* ---- telling the others ---- */
+/* ---- reporting this host's address to the peers ---- */
 
 static void
 tell(struct origins *origins, const char *node, const char *number)
 {
-	/* An older agent does not know the word. */
+	/*
+	 * Ignore the response, because an older agent does not know this
+	 * request.
+	 */
 	node_ask(origins->asker, node, "origin", json_pack("{s:s}", "number",
 	    number), NULL, NULL);
 }
 
-/* The address that this host would call that one from.  Sends nothing. */
+/*
+ * Finds the source address that this host would use to connect to the address
+ * "to".  No packet is sent.
+ */
 static bool
 find_own(const char *to, char number[ORIGIN_LEN + 1])
 {
@@ -172,7 +182,11 @@ find_own(const char *to, char number[ORIGIN_LEN + 1])
 	return found;
 }
 
-/* Only who calls is seen, and of two agents one alone does. */
+/*
+ * Sends each peer the address from which this host connects to it.  Only the
+ * accepting side of a link sees the peer's source address, and only one of two
+ * agents opens the link.
+ */
 static void
 tell_all(struct origins *origins)
 {
@@ -216,7 +230,7 @@ origins_heard(struct origins *origins, const char *node, const char *number)
 		note(origins, node, number, ORIGIN_AGENT);
 }
 
-/* ---- the file ---- */
+/* ---- saving and loading the addresses ---- */
 
 static void
 save_run(uv_work_t *req)
@@ -259,7 +273,7 @@ save(struct origins *origins)
 		free(saving);
 }
 
-/* Read once, at the start of the agent. */
+/* Loads the saved addresses.  Called once, at agent startup. */
 static void
 begin(struct origins *origins)
 {

@@ -1,8 +1,10 @@
 /*
- * secrets_files.c - the files of the cluster's secrets, in STATE_DIR/secrets.
+ * secrets_files.c - manages the files of the cluster's secrets in
+ * STATE_DIR/secrets.
  *
- * Every function here may wait for a disk, and none touches the agent's state.
- * A secret that is not in force yet is kept beside the present one, as FILE.next.
+ * Every function here may block on disk I/O, and none accesses the agent's
+ * state.  A new secret that is not in effect yet is stored next to the current
+ * secret, as FILE.next.
  */
 #include "secrets_files.h"
 
@@ -20,13 +22,17 @@
 #include "net/password.h"
 
 #define NEXT	   ".next"
-#define PASSWD_MAX 4096 /* for one entry of the user database */
+#define PASSWD_MAX 4096 /* buffer size for one passwd entry */
 #define ANCHORS_MAX	((size_t)4 * PEM_MAX)
 
-/* In STATE_DIR/secrets.  The mark is that of the first file. */
+/*
+ * The files of each kind of secret in STATE_DIR/secrets.  The mark that
+ * identifies a secret is computed from its first file.
+ */
 static const struct {
 	const char *file[SECRET_FILES];
-	bool needed[SECRET_FILES]; /* also before any of them was changed */
+	/* whether the file is required even if the secret was never rotated */
+	bool needed[SECRET_FILES];
 } kinds[SECRET_COUNT] = {
 	[SECRET_PASSWORD] = { { "replication_password" }, { true } },
 	[SECRET_SSH_KEY] = { { "ssh_key.pub", "ssh_key" }, { true, true } },
@@ -41,7 +47,7 @@ path_of(const struct conf *conf, char *path, size_t size, unsigned kind,
 	    kinds[kind].file[file], suffix);
 }
 
-/* The files of one, "" where there is none. */
+/* Reads the files of one secret.  A missing file yields "". */
 static void
 read_files(const struct conf *conf, unsigned kind, const char *suffix,
     struct wire_secret *secret)
@@ -112,8 +118,8 @@ secrets_files_look(const struct conf *conf, const struct secret *agreed,
 }
 
 /*
- * Where an operator has let the cluster's SSH key in on this host, the new one
- * comes in by the same line, and the old one no more.
+ * If an operator has added the cluster's SSH key to authorized_keys on this
+ * host, replaces the old key with the new key in that line.
  */
 static void
 authorize(const struct conf *conf, const char *new_key)
@@ -125,7 +131,7 @@ authorize(const struct conf *conf, const char *new_key)
 
 	path_of(conf, path, sizeof(path), SECRET_SSH_KEY, 0, "");
 	if (file_read_text(path, old_key, sizeof(old_key), errmsg) != 0)
-		return; /* it has just joined */
+		return; /* a node that has just joined has no old key */
 	snprintf(path, sizeof(path), "%s", conf->authorized_keys);
 	if (path[0] == '\0')
 		(void)getpwuid_r(
@@ -146,7 +152,11 @@ authorize(const struct conf *conf, const char *new_key)
 		    errmsg);
 }
 
-/* The file with the mark last: until then it is all done again. */
+/*
+ * Replaces the files of a secret with their ".next" versions.  The file that
+ * determines the mark is renamed last, so that an interrupted replacement is
+ * repeated.
+ */
 static void
 take_place(const struct conf *conf, unsigned kind)
 {
@@ -184,7 +194,7 @@ remove_next(const struct conf *conf, unsigned kind)
 	}
 }
 
-/* One PEM text behind the others, unless it is among them. */
+/* Appends a PEM certificate to anchors, unless it is already there. */
 static void
 add_anchor(char anchors[ANCHORS_MAX], const char *text)
 {
@@ -194,7 +204,7 @@ add_anchor(char anchors[ANCHORS_MAX], const char *text)
 		snprintf(anchors + len, ANCHORS_MAX - len, "%s", text);
 }
 
-/* Each certificate of a text by itself. */
+/* Appends each certificate in text to anchors, skipping duplicates. */
 static void
 add_anchors(char anchors[ANCHORS_MAX], const char *text)
 {
@@ -214,8 +224,8 @@ add_anchors(char anchors[ANCHORS_MAX], const char *text)
 }
 
 /*
- * Whom this node trusts: the CA in force first, the one to come, and the one
- * before as long as certificates of it are out.
+ * The trusted CAs are the current CA, which comes first, the next CA, and the
+ * previous CA for as long as its certificates are still in use.
  */
 bool
 secrets_files_trust(const struct conf *conf, const struct secret *agreed)

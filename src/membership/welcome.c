@@ -1,5 +1,6 @@
 /*
- * welcome.c - who a new member is, and when it gets the secrets of the cluster.
+ * welcome.c - tells a new node its member ID and sends it the secrets of the
+ * cluster.
  */
 #include "membership/welcome.h"
 
@@ -11,7 +12,7 @@
 #include "membership/state_rollback.h"
 #include "net/wire.h"
 
-/* ---- the coordinator's half ---- */
+/* ---- on the coordinator ---- */
 
 static void
 send_welcome(struct local *local, const struct member *member)
@@ -34,7 +35,10 @@ send_welcome(struct local *local, const struct member *member)
 		    buf.data, buf.len);
 }
 
-/* A member whose state is gone: a new identity is committed first. */
+/*
+ * Proposes a new identity for a member that has lost its state.  The identity
+ * must be committed before the member is welcomed again.
+ */
 static void
 renew(struct local *local, struct agent_link *link,
     const struct member *member)
@@ -71,7 +75,10 @@ look_at_link(const struct welcomer *welcomer, struct agent_link *link,
 		.lost = link->lost, .agent_start = link->agent_start,
 		.heard_start = standing_start(local, member->id),
 		.heard = hearing != NULL,
-		/* Before it knows itself it would not know us either. */
+		/*
+		 * A node that does not know its own identity yet would not
+		 * recognize the sender of the secrets either.
+		 */
 		.secrets_missing = hearing != NULL &&
 		    hearing->report.incarnation != 0 &&
 		    welcomer->callbacks != NULL &&
@@ -87,7 +94,7 @@ look_at_link(const struct welcomer *welcomer, struct agent_link *link,
 		link->welcomed = local->now;
 		log_info("join", "welcoming %s as member %u", member->name,
 		    member->id);
-		/* It ends this link. */
+		/* The new member closes this link when it gets the welcome. */
 		send_welcome(local, member);
 	}
 	if (welcomer->callbacks != NULL && welcome_gives_secrets(&facts) &&
@@ -113,7 +120,7 @@ welcome_members(const struct welcomer *welcomer)
 	}
 }
 
-/* ---- the new member's half ---- */
+/* ---- on the new member ---- */
 
 static void
 take_welcome(struct links *links, const char *from,
@@ -125,7 +132,7 @@ take_welcome(struct links *links, const char *from,
 	unsigned i;
 
 	if (local_self(local) != 0)
-		return;		/* told before */
+		return;		/* this node already has an identity */
 	identity = *raftio_identity(local->raftio);
 	memcpy(identity.cluster_id, welcome->cluster_id,
 	    sizeof(identity.cluster_id));
@@ -142,8 +149,11 @@ take_welcome(struct links *links, const char *from,
 	    welcome->member_id);
 	local->lost_state = false;
 	links_set_targets(links);
-	/* Links that say "lost", or "no member", are not true any more: they
-	 * are made anew. */
+	/*
+	 * The existing links were opened with a hello that reported a lost
+	 * state or no member ID.  Close them so that they are reopened with the
+	 * new identity.
+	 */
 	for (i = local->link_count; i > 0; i--)
 		local->world->close_link(local->world, local->links[i - 1].node,
 		    "a new identity was given");

@@ -1,9 +1,10 @@
 /*
- * manager.c - who else manages this data directory: its process, its unit, and
- * the files that it leaves behind.
+ * manager.c - detects another manager of this data directory: its process, its
+ * systemd unit, and the files that it leaves behind.
  *
- * Must never take the manager of another database, or of a container, for one of
- * this; one of which nothing can be read may be.
+ * This code must never mistake the manager of another database, or a manager in
+ * a container, for the manager of this database.  A manager whose configuration
+ * cannot be read is assumed to manage this database.
  */
 #include "takeover/manager.h"
 
@@ -30,12 +31,15 @@ struct process {
 	pid_t pid;
 	char text[8192];
 	const char *words[WORDS_MAX];
-	size_t count, first;	/* of its arguments, behind the program */
+	/* number of words, and index of the first argument after the program */
+	size_t count, first;
 };
 
 /* ---- /proc ---- */
 
-/* Strings that end in NUL; how many bytes. */
+/*
+ * Reads a /proc file of NUL-terminated strings.  Returns the number of bytes.
+ */
 static size_t
 read_strings(pid_t pid, const char *name, char *text, size_t size)
 {
@@ -53,7 +57,10 @@ read_strings(pid_t pid, const char *name, char *text, size_t size)
 	return len;
 }
 
-/* {name: value}; empty if the process does not show its environment. */
+/*
+ * Returns the environment of a process as {name: value}.  The object is empty
+ * if the environment is not readable.
+ */
 static json_t *
 read_environment(pid_t pid)
 {
@@ -89,13 +96,19 @@ manager_environment(pid_t pid, const char *name, char *value, size_t size)
 	return found;
 }
 
-/* A path that it was given, as it is reached from here. */
+/*
+ * Translates a path as seen by another process into a path through /proc that
+ * this process can open.
+ */
 static const char *
 as_seen_by(const struct process *process, const char *name, char *path)
 {
 	snprintf(path, PLACE_MAX, "/proc/%d/%s%.*s", (int)process->pid,
 	    name[0] == '/' ? "root" : "cwd/", CONF_PATH_MAX, name);
-	/* A process with another group does not show its root. */
+	/*
+	 * /proc/PID/root is not accessible if the process has a different
+	 * group.
+	 */
 	if (name[0] == '/' && access(path, F_OK) != 0 && errno == EACCES)
 		snprintf(path, PLACE_MAX, "%.*s", CONF_PATH_MAX, name);
 	return path;
@@ -150,7 +163,7 @@ kind_of(struct process *process)
 	for (kind = MANAGER_NONE + 1; kind < MANAGER_COUNT; kind++)
 		if (strcmp(name, programs[kind]) == 0)
 			break;
-	/* Its other commands only ask. */
+	/* The other pg_autoctl commands do not manage a server. */
 	if (kind == MANAGER_AUTO_FAILOVER && strcmp(next, "run") != 0 &&
 	    strcmp(next, "create") != 0)
 		return MANAGER_NONE;
@@ -160,9 +173,9 @@ kind_of(struct process *process)
 	return (enum manager_kind)kind;
 }
 
-/* ---- its configuration ---- */
+/* ---- the manager's configuration ---- */
 
-/* The value of repmgrd's -f or --config-file, or "". */
+/* Returns the value of repmgrd's -f or --config-file option, or "". */
 static const char *
 repmgr_argument(const struct process *process)
 {
@@ -188,7 +201,7 @@ repmgr_argument(const struct process *process)
 	return found;
 }
 
-/* Patroni's only argument that is no option, or "". */
+/* Returns Patroni's only non-option argument, the configuration path, or "". */
 static const char *
 patroni_argument(const struct process *process)
 {
@@ -200,7 +213,10 @@ patroni_argument(const struct process *process)
 	return "";
 }
 
-/* Writes the path without /proc if that leads to the same file. */
+/*
+ * Resolves a path on the command line of a process.  The result avoids /proc if
+ * an ordinary path leads to the same file.
+ */
 static void
 resolve_argument(const struct process *process, const char *name,
     const json_t *environment, char path[PLACE_MAX])
@@ -208,7 +224,7 @@ resolve_argument(const struct process *process, const char *name,
 	char *real;
 
 	if (access(as_seen_by(process, name, path), F_OK) != 0)
-		/* repmgrd has left the directory in which it was started. */
+		/* repmgrd changes its directory after startup, so use $PWD. */
 		snprintf(path, PLACE_MAX, "%.*s%s%.*s", name[0] == '/' ? 0 :
 		    CONF_PATH_MAX, json_text(environment, "PWD"),
 		    name[0] == '/' ? "" : "/", CONF_PATH_MAX, name);
@@ -218,7 +234,10 @@ resolve_argument(const struct process *process, const char *name,
 	free(real);
 }
 
-/* Of a Patroni or repmgrd.  path: the file or directory that was read, or "". */
+/*
+ * Loads the configuration of a Patroni or repmgrd process.  path is set to the
+ * file or directory that was read, or "".
+ */
 static json_t *
 load_config(const struct process *process, enum manager_kind kind,
     const char *data_dir, char path[PLACE_MAX], char *errmsg)
@@ -242,7 +261,7 @@ load_config(const struct process *process, enum manager_kind kind,
 	return config;
 }
 
-/* ---- whose it is ---- */
+/* ---- which data directory a process manages ---- */
 
 enum naming { NAMES_NOTHING, NAMES_ANOTHER, NAMES_OURS };
 
@@ -260,7 +279,9 @@ judge_directory(const struct process *process, const char *name,
 	return access(version, F_OK) == 0 ? NAMES_ANOTHER : NAMES_NOTHING;
 }
 
-/* pg_autoctl and stolon name the directory in an argument or in PGDATA. */
+/*
+ * pg_autoctl and stolon get the data directory from an argument or from PGDATA.
+ */
 static enum naming
 judge_arguments(const struct process *process, const char *data_dir)
 {
@@ -282,7 +303,10 @@ judge_arguments(const struct process *process, const char *data_dir)
 	return most;
 }
 
-/* path: the configuration of the process, or "". */
+/*
+ * Determines whether the process manages data_dir.  path is set to the path of
+ * its configuration, or "".
+ */
 static enum naming
 judge_process(const struct process *process, enum manager_kind kind,
     const char *data_dir, char path[PLACE_MAX])
@@ -292,7 +316,7 @@ judge_process(const struct process *process, enum manager_kind kind,
 	json_t *config;
 
 	path[0] = '\0';
-	/* In a container the same path is another directory. */
+	/* In a container, the same path refers to a different directory. */
 	if (judge_directory(process, data_dir, data_dir) != NAMES_OURS)
 		return NAMES_ANOTHER;
 	if (kind == MANAGER_AUTO_FAILOVER)
@@ -337,9 +361,13 @@ manager_read_config(const char *data_dir, const struct manager *manager,
 	return NULL;
 }
 
-/* ---- its unit ---- */
+/* ---- the manager's systemd unit ---- */
 
-/* One that was started by hand is in the unit of a session, or of sshd. */
+/*
+ * Finds the systemd unit of a process.  Only names that suggest a manager are
+ * accepted, because a manually started process is in the unit of a login
+ * session or of sshd.
+ */
 static void
 find_unit(pid_t pid, char unit[MANAGER_UNIT_MAX + 1])
 {
@@ -389,7 +417,10 @@ is_enabled(const char *unit)
 	    matches("/etc/rc[2-5].d/S[0-9][0-9]", unit, "");
 }
 
-/* Of one that was never seen to run: as its packages have it. */
+/*
+ * Guesses the unit of a manager that was never seen running, from the naming
+ * conventions of its packages.
+ */
 static void
 guess_unit(const char *data_dir, struct manager *manager)
 {
@@ -415,9 +446,12 @@ guess_unit(const char *data_dir, struct manager *manager)
 		snprintf(unit, sizeof(manager->is.unit), "patroni");
 }
 
-/* ---- all of it ---- */
+/* ---- finding the manager ---- */
 
-/* Fills *manager, unless the result is NAMES_ANOTHER. */
+/*
+ * Checks whether a process is a manager of data_dir.  Fills in *manager, unless
+ * the result is NAMES_ANOTHER.
+ */
 static enum naming
 take_process(pid_t pid, const char *data_dir, struct manager *manager)
 {
@@ -427,7 +461,10 @@ take_process(pid_t pid, const char *data_dir, struct manager *manager)
 	enum naming naming;
 	struct stat st;
 
-	/* PostgreSQL would refuse it the data of another user. */
+	/*
+	 * Skip processes of other users, because PostgreSQL would refuse to run
+	 * on this data directory under their user ID.
+	 */
 	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
 	if (pid <= 0 || stat(path, &st) != 0 || st.st_uid != geteuid())
 		return NAMES_ANOTHER;
@@ -445,7 +482,10 @@ take_process(pid_t pid, const char *data_dir, struct manager *manager)
 	return naming;
 }
 
-/* A process that names our directory is preferred to one that names none. */
+/*
+ * Searches /proc for the manager.  A process that names this data directory is
+ * preferred to a process that names no directory.
+ */
 static bool
 find_process(const char *data_dir, struct manager *manager)
 {

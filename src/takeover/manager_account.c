@@ -1,7 +1,9 @@
 /*
- * manager_account.c - sorts the keys of another manager by what becomes of them.
+ * manager_account.c - groups the configuration keys of another manager by what
+ * happens to them in an adoption.
  *
- * Must never pass over a key: one that no rule knows is listed as not kept.
+ * This code must never skip a key: a key that matches no rule is listed as not
+ * kept.
  */
 #include "takeover/manager_account.h"
 
@@ -21,7 +23,10 @@
 
 #define KEY_SIZE	160
 #define KEYS_PER_LINE_BYTES 240
-/* An account travels in one frame; further keys are only counted. */
+/*
+ * The list of keys must fit into one frame.  Keys beyond this limit are only
+ * counted.
+ */
 #define KEYS_MAX_BYTES	40000
 
 static const char *const fate_names[] = {
@@ -33,7 +38,7 @@ static const char *const fate_names[] = {
 struct account {
 	const struct manager_account_input *input;
 	const struct key_rule *rules;
-	json_t *notes[FATE_COUNT];	/* {note: {key: true}} */
+	json_t *notes[FATE_COUNT];	/* for each fate, {note: {key: true}} */
 	size_t bytes, unlisted;
 };
 
@@ -68,7 +73,10 @@ manager_key_judge_programs(struct manager_key *key)
 	const char *theirs = json_text(key->section, key->name);
 	const char *ours = key->input->conf->bin_dir;
 
-	/* failoverd finds the programs of packages by itself. */
+	/*
+	 * failoverd finds PostgreSQL's programs in the standard package
+	 * directories by itself.
+	 */
 	if (theirs[0] == '\0' || (ours[0] != '\0' ? file_is_same(theirs, ours) :
 	    fnmatch("/usr/?(lib/postgresql/*/|pgsql-*/)bin?(/)", theirs,
 	    FNM_EXTMATCH) == 0))
@@ -77,7 +85,7 @@ manager_key_judge_programs(struct manager_key *key)
 	    "unless postgresql.bin_dir in failoverd.conf is \"%s\"", theirs);
 }
 
-/* ---- the account ---- */
+/* ---- building the list of keys ---- */
 
 static void
 record(struct account *account, const char *path, enum fate fate,
@@ -118,7 +126,10 @@ add_section(struct account *account, const char *prefix, json_t *section,
 	bool cut;
 
 	json_object_foreach(section, key.name, value) {
-		/* A null unsets a key, but a slot needs only its name. */
+		/*
+		 * A null value unsets a key, except that a slot can be defined
+		 * by its name alone.
+		 */
 		if (json_is_null(value) && strstr(prefix, "slots") == NULL)
 			continue;
 		cut = snprintf(path, sizeof(path), "%s%s%s", prefix,
@@ -252,9 +263,9 @@ manager_account(const struct manager_account_input *input)
 	return entries;
 }
 
-/* ---- as text ---- */
+/* ---- formatting as text ---- */
 
-/* The length of "a.b." in "a.b.c". */
+/* Returns the length of a key's section prefix, such as "a.b."  in "a.b.c". */
 static size_t
 section_length(const char *key)
 {
@@ -279,8 +290,9 @@ share_section(const char *a, const char *b)
 }
 
 /*
- * Writes as many keys from i on as fill a line, and returns the next i.  Four
- * or more keys of one section are written as "section.{a, b, c, d}".
+ * Joins as many keys as fit on a line, starting at index i, and returns the
+ * index of the next key.  Four or more keys of one section are written as
+ * "section.{a, b, c, d}".
  */
 static size_t
 join_keys(const json_t *keys, size_t i, char text[ERRMSG_MAX])

@@ -1,5 +1,6 @@
 /*
- * manager_auto_failover.c - finds pg_autoctl.cfg, and sets it aside.
+ * manager_auto_failover.c - finds pg_autoctl.cfg and renames it so that
+ * pg_autoctl cannot start.
  *
  * pg_autoctl keeps the file below XDG_CONFIG_HOME, or else below $HOME/.config,
  * in a directory that is named after the data directory.

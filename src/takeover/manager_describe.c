@@ -1,8 +1,10 @@
 /*
- * manager_describe.c - takes from the configuration of Patroni or repmgr what
- * an adoption needs: the names of the keys, the tags and the REST address.
+ * manager_describe.c - extracts the information that an adoption needs from the
+ * configuration of Patroni or repmgr: the key names, the tags and the REST
+ * address.
  *
- * A description is stored and sent to other nodes, so it must hold no secret.
+ * A description is stored and sent to other nodes, so it must not contain
+ * secrets.
  */
 #include <fnmatch.h>
 #include <stdio.h>
@@ -15,7 +17,9 @@
 #include "takeover/manager_account.h"
 #include "takeover/patroni.h"
 
-/* Patroni tests these with Python's bool(), for which "false" is true. */
+/*
+ * Patroni tests these tags with Python's bool(), so the string "false" is true.
+ */
 #define BOOLEAN_TAGS	"@(nofailover|nosync|noloadbalance|clonefrom|nostream)"
 #define REPLICATION_TAGS "@(nofailover|nosync|clonefrom|nostream|" \
 			"replicatefrom|failover_priority|sync_priority)"
@@ -69,7 +73,10 @@ describe_patroni(json_t *description, const json_t *config, bool runs)
 	if (runs && http[0] != '\0' && !tls)
 		answer = patroni_ask(http);
 	add_tags(tags, json_object_get(config, "tags"));
-	/* The file may have been edited since Patroni read it. */
+	/*
+	 * Tags from the REST API take precedence, because the file may have
+	 * been edited since Patroni read it.
+	 */
 	add_tags(tags, json_object_get(answer, "tags"));
 	copy_value(description, json_object_get(answer, "patroni"), "version");
 	json_decref(answer);
@@ -93,7 +100,10 @@ describe_repmgr(json_t *description, const json_t *config)
 	copy_value(description, config, "priority");
 	if (json_object_get(config, "priority") == NULL)
 		json_object_set_new(description, "priority", json_null());
-	/* repmgr's default differs from what failoverd does. */
+	/*
+	 * Always list the key "failover", because repmgr defaults to manual
+	 * failover and failoverd does not.
+	 */
 	json_object_set_new(keys, "failover", json_string("manual"));
 	copy_value(keys, config, "failover");
 	copy_value(keys, config, "pg_bindir");
@@ -132,7 +142,10 @@ set_tag(json_t *ours, const char *tag, const char *value, const char *from)
 	    "from", from));
 }
 
-/* Nodes without a priority have 0 here, and usual with the other manager. */
+/*
+ * Converts a priority of the other manager to failoverd's scale.  The default
+ * priority is 0 in failoverd, and the value of "usual" in the other manager.
+ */
 static void
 set_priority(json_t *ours, long long priority, int usual, const char *from)
 {
@@ -147,7 +160,11 @@ set_priority(json_t *ours, long long priority, int usual, const char *from)
 		set_tag(ours, "priority", text, from);
 }
 
-/* As in patroni/tags.py, the boolean tag takes precedence, even if false. */
+/*
+ * Translates a Patroni boolean tag such as nofailover, or the corresponding
+ * priority of 0, to a member tag.  As in patroni/tags.py, the boolean tag takes
+ * precedence, even if it is false.
+ */
 static void
 set_exclusion(json_t *ours, const char *tag, const json_t *theirs,
     const char *boolean, const char *priority)
@@ -209,7 +226,10 @@ manager_http_tag(const char *name, const json_t *value,
 	    MANAGER_TAG_MAX && strpbrk(item, ", ") == NULL;
 }
 
-/* The account names a tag that is invalid here or does not fit. */
+/*
+ * Copies Patroni's tags to conf.  A tag that is invalid or does not fit is
+ * skipped here, and manager_account() reports it as not kept.
+ */
 static void
 keep_http_tags(struct conf *conf, struct conf *trial, json_t *tags)
 {
@@ -243,7 +263,10 @@ manager_keep_health_checks(struct conf *conf, bool keep_address)
 	manager_find(conf->data_dir, &manager);
 	description = manager_describe(conf->data_dir, &manager);
 	http = json_text(description, "http");
-	/* An address that had TLS is not opened in plain text unasked. */
+	/*
+	 * Do not serve plain HTTP on an address that used TLS, unless the user
+	 * asks for it.
+	 */
 	if (keep_address && strcmp(conf->http, trial.http) == 0 &&
 	    !json_is_true(json_object_get(description, "tls")) &&
 	    http[0] != '\0' && conf_set(&trial, "http", http, errmsg) == 0)

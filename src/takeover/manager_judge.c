@@ -1,8 +1,10 @@
 /*
- * manager_judge.c - what another manager means for an adoption, and what helps.
+ * manager_judge.c - reports how another manager affects an adoption, and what
+ * the operator should do.
  *
- * Two that promote make two primaries.  A process that manages this data
- * directory is in the way, paused or not.
+ * Two managers that both promote can create two primaries.  Any process that
+ * manages this data directory therefore blocks the adoption, even if it is
+ * paused.
  */
 #include <stdio.h>
 #include <unistd.h>
@@ -15,7 +17,10 @@
 void
 manager_how_to_end(const struct report_manager *manager, char *text, size_t size)
 {
-	/* Its unit is an init script: --now does nothing, and stop misses a fork. */
+	/*
+	 * repmgrd's unit wraps an init script, so "disable --now" does not stop
+	 * it, and "stop" misses a forked process.
+	 */
 	if (manager->unit[0] != '\0' && manager->kind == MANAGER_REPMGR)
 		snprintf(text, size, "systemctl kill %s; systemctl stop %s; systemctl "
 		    "disable %s", manager->unit, manager->unit, manager->unit);
@@ -27,7 +32,10 @@ manager_how_to_end(const struct report_manager *manager, char *text, size_t size
 		snprintf(text, size, "end its process, and what starts it");
 }
 
-/* A process whose configuration is unknown counts as this server's manager. */
+/*
+ * A process whose configuration is unknown is assumed to manage this server.
+ * In that case, writes a remark with the reason to text.
+ */
 static void
 describe_doubt(const char *data_dir, const struct manager *manager, char *text,
     size_t size)

@@ -1,5 +1,6 @@
 /*
- * manager_keys.h - the rules that say what becomes of a key of another manager.
+ * manager_keys.h - rules that determine what happens to each configuration key
+ * of another manager in an adoption.
  */
 #ifndef FAILOVERD_MANAGER_KEYS_H
 #define FAILOVERD_MANAGER_KEYS_H
@@ -19,13 +20,16 @@ enum fate {
 	FATE_COUNT
 };
 
-/* Where the other manager reads a key. */
+/*
+ * Where the other manager reads a key from: its local file, Patroni's dynamic
+ * configuration, or both.
+ */
 enum key_place { IN_FILE = 1, IN_DYNAMIC = 2, IN_BOTH = 3 };
 
 struct manager_key {
 	const struct manager_account_input *input;
 	const json_t *section;	/* the mapping that holds the key */
-	const char *name;	/* without the sections */
+	const char *name;	/* key name without its section prefix */
 	const json_t *value;
 	enum fate fate;
 	char note[2 * ERRMSG_MAX];
@@ -33,22 +37,25 @@ struct manager_key {
 
 /* The first rule that matches a key covers everything below that key. */
 struct key_rule {
-	const char *pattern;	/* of "section.name", for FNM_EXTMATCH */
+	const char *pattern;	/* FNM_EXTMATCH pattern for "section.name" */
 	enum key_place place;
 	enum fate fate;
 	const char *note;
-	/* NULL, or replaces fate and note where they depend on values. */
+	/*
+	 * Optional function that overrides fate and note if they depend on the
+	 * values.
+	 */
 	void (*judge)(struct manager_key *key);
 };
 
-/* Each list ends with a NULL pattern. */
+/* Each list of rules ends with a NULL pattern. */
 extern const struct key_rule patroni_key_rules[], repmgr_key_rules[];
 
 void	manager_key_decide(struct manager_key *key, enum fate fate,
 	    const char *format, ...) __attribute__((format(printf, 3, 4)));
-/* A judge for a key that may have become a tag of the member. */
+/* Rule callback for a key that may have been translated to a member tag. */
 void	manager_key_judge_tag(struct manager_key *key);
-/* A judge for the directory of PostgreSQL's programs. */
+/* Rule callback for a key that names PostgreSQL's bin directory. */
 void	manager_key_judge_programs(struct manager_key *key);
 
 #define NOTE_HOOKS	"failoverd runs no script of the old manager; see " \

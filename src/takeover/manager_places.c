@@ -1,8 +1,8 @@
 /*
- * manager_places.c - searches for the configuration of a manager whose process
- * cannot be asked for it.
+ * manager_places.c - searches for the configuration of a manager when no
+ * process reveals its path.
  *
- * Only a configuration that names our data directory is accepted.
+ * Only a configuration that names this node's data directory is accepted.
  */
 #include <glob.h>
 #include <stdio.h>
@@ -30,7 +30,7 @@ manager_config_data_dir(enum manager_kind kind, const json_t *config)
 	    json_text(json_object_get(config, "postgresql"), "data_dir");
 }
 
-/* Whether test returns true for a path that matches the pattern. */
+/* Returns whether test returns true for any path that matches the pattern. */
 static bool
 any_path(const struct search *search, const char *directory,
     const char *pattern, bool (*test)(const struct search *, const char *))
@@ -65,7 +65,10 @@ try_config(const struct search *search, const char *path)
 	return ours;
 }
 
-/* Tries each absolute path in the command and the variables of a unit. */
+/*
+ * Tries each absolute path in the command line and the variables of a systemd
+ * unit as the manager's configuration.
+ */
 static bool
 try_unit(const struct search *search, const char *unit)
 {
@@ -89,7 +92,10 @@ try_unit(const struct search *search, const char *unit)
 	return found;
 }
 
-/* Debian's dcs.yml and a file for patronictl are no parts of a directory. */
+/*
+ * Returns whether a YAML file is one part of a Patroni configuration directory.
+ * Debian's dcs.yml and the configuration of patronictl do not count.
+ */
 static bool
 is_fragment(const struct search *search, const char *path)
 {

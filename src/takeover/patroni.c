@@ -1,5 +1,6 @@
 /*
- * patroni.c - what Patroni says of a node.
+ * patroni.c - reads Patroni's view of a node from the data directory and from
+ * Patroni's REST API.
  */
 #include "takeover/patroni.h"
 
@@ -102,7 +103,7 @@ patroni_is_standby_cluster(const json_t *dynamic)
 	    NULL;
 }
 
-/* ---- its REST interface ---- */
+/* ---- Patroni's REST API ---- */
 
 json_t *
 patroni_ask(const char *address)
@@ -118,7 +119,10 @@ patroni_ask(const char *address)
 	return NULL;
 }
 
-/* Patroni listens on "*" with both IPv4 and IPv6 if the host has IPv6. */
+/*
+ * Returns the wildcard address that corresponds to Patroni's "*", which covers
+ * both IPv4 and IPv6 if the host has IPv6.
+ */
 static const char *
 every_address(void)
 {
@@ -143,7 +147,7 @@ patroni_listen_address(const char *listen, char address[ADDRESS_MAX_LEN + 1])
 
 	if (port == listen || (listen[0] == '*' && port == listen + 1))
 		snprintf(address, size, "%s%s", every_address(), port);
-	/* Patroni takes an IPv6 address without brackets too. */
+	/* Patroni also accepts an IPv6 address without brackets. */
 	else if (listen[0] != '[' && strchr(listen, ':') != port)
 		snprintf(address, size, "[%.*s]%s", (int)(port - listen), listen,
 		    port);

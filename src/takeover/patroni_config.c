@@ -1,8 +1,9 @@
 /*
- * patroni_config.c - reads the local configuration of Patroni: a file or a
- * directory with the PATRONI_* variables over it, or PATRONI_CONFIGURATION.
+ * patroni_config.c - reads Patroni's local configuration: either a file or
+ * directory, which the PATRONI_* variables override, or the variable
+ * PATRONI_CONFIGURATION.
  *
- * The order of precedence is that of patroni/config.py in versions 3 and 4.
+ * The order of precedence follows patroni/config.py in versions 3 and 4.
  */
 #include <ctype.h>
 #include <dirent.h>
@@ -22,7 +23,10 @@
 #define PREFIX		"PATRONI_"
 #define WHOLE_VARIABLE	PREFIX "CONFIGURATION"
 
-/* Mappings are merged, a null removes its key, and other values replace. */
+/*
+ * Merges a later configuration into config.  Mappings are merged recursively, a
+ * null removes its key, and any other value replaces the old value.
+ */
 static void
 overlay(json_t *config, json_t *later)
 {
@@ -135,7 +139,10 @@ matches(const char *pattern, const char *name)
 	return fnmatch(pattern, name, FNM_EXTMATCH) == 0;
 }
 
-/* A variable that stands for no key is added under its own name. */
+/*
+ * Adds a PATRONI_* variable to config as the corresponding key.  A variable
+ * without a corresponding key is added under its own name.
+ */
 static void
 add_variable(json_t *config, const char *variable, json_t *value)
 {
@@ -187,7 +194,9 @@ patroni_config_load(const char *path, json_t *environment, char *errmsg)
 		json_decref(config);
 		return NULL;
 	}
-	/* Beside PATRONI_CONFIGURATION, the other variables have no effect. */
+	/*
+	 * If PATRONI_CONFIGURATION is used, the other variables have no effect.
+	 */
 	if (path[0] != '\0' || json_object_size(config) == 0)
 		add_variables(config, environment);
 	return config;

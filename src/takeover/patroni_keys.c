@@ -1,7 +1,8 @@
 /*
- * patroni_keys.c - what becomes of each key of Patroni 3 and 4.
+ * patroni_keys.c - rules for what happens to each key of Patroni 3 and 4 in an
+ * adoption.
  *
- * A key is called translated only if the value in force here is the same.
+ * A key is reported as translated only if failoverd uses the same value.
  */
 #include <stdio.h>
 #include <string.h>
@@ -252,7 +253,7 @@ const struct key_rule patroni_key_rules[] = {
 	    IN_BOTH, FATE_NOT_KEPT, "the present values stay when the role of "
 	    "the node changes", NULL },
 
-	/* Patroni itself */
+	/* Keys that concern only Patroni itself */
 	{ "@(name|scope|@(restapi|postgresql).connect_address|"
 	    "postgresql.@(name|data_dir|config_dir))", IN_FILE, FATE_NOT_NEEDED,
 	    NOTE_IDENTITY, NULL },

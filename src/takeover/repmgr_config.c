@@ -1,8 +1,9 @@
 /*
  * repmgr_config.c - reads repmgr.conf.
  *
- * Since repmgr 5 the file has the syntax of postgresql.conf, with its include
- * directives.  Unlike there, the names of settings are case-sensitive.
+ * Since repmgr 5 the file has the syntax of postgresql.conf, including the
+ * include directives.  Unlike in postgresql.conf, setting names are
+ * case-sensitive.
  */
 #include <errno.h>
 #include <string.h>
@@ -20,7 +21,11 @@ add_setting(void *config, const char *name, const char *value)
 	json_object_set_new(config, name, control_text(value));
 }
 
-/* Only these values are used; a command may well begin with a double quote. */
+/*
+ * Returns whether a value that failoverd uses is in double quotes.  Other
+ * values are not checked, because a command may legitimately start with a
+ * double quote.
+ */
 static bool
 has_double_quotes(const json_t *config)
 {

@@ -1,5 +1,6 @@
 /*
- * repmgr_keys.c - what becomes of each setting of repmgr 5.
+ * repmgr_keys.c - rules for what happens to each setting of repmgr 5 in an
+ * adoption.
  */
 #include <string.h>
 

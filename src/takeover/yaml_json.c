@@ -1,8 +1,8 @@
 /*
  * yaml_json.c - builds JSON from the events of libyaml.
  *
- * libyaml knows the syntax.  The types of scalars and merge keys are left to
- * its caller: https://yaml.org/type/ defines them.
+ * libyaml parses only the syntax.  This file resolves scalar types and merge
+ * keys, as defined at https://yaml.org/type/.
  */
 #include "yaml_json.h"
 
@@ -18,7 +18,7 @@
 
 struct reader {
 	yaml_parser_t parser;
-	yaml_event_t event;	/* the current one */
+	yaml_event_t event;	/* current parser event */
 	const char *bytes;
 	size_t len, values;
 	json_t *anchors;
@@ -45,7 +45,9 @@ advance(struct reader *reader)
 	if (yaml_parser_parse(parser, &reader->event))
 		return true;
 	line = parser->problem_mark.line + 1;
-	/* An error of the encoding has an offset instead of a line. */
+	/*
+	 * For an encoding error, libyaml gives a byte offset instead of a line.
+	 */
 	for (i = 0; i < parser->problem_offset && i < reader->len; i++)
 		line += reader->bytes[i] == '\n';
 	fail(reader->errmsg, "line %zu: %s%s", line, parser->problem != NULL ?
@@ -65,7 +67,7 @@ is_among(const char *text, const char *const words[])
 	return *words != NULL;
 }
 
-/* Returns NULL if the text is no number. */
+/* Returns NULL if the text is not a number. */
 static json_t *
 parse_number(const char *text)
 {
@@ -125,7 +127,10 @@ read_scalar(struct reader *reader)
 
 /* ---- aliases ---- */
 
-/* A few lines of aliases can stand for billions of values. */
+/*
+ * Checks the limits on size and depth, because a few lines of aliases can
+ * expand to billions of values.
+ */
 static bool
 fits_limits(struct reader *reader, json_t *value, unsigned depth)
 {

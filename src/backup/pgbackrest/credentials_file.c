@@ -1,8 +1,8 @@
 /*
- * credentials_file.c - the credentials of an object store, from a file.
+ * credentials_file.c - reads the credentials for an object store from a file.
  *
- * Must never guess between two accounts, mix the values of two profiles, or
- * put a secret into a message.
+ * This code must never guess between two accounts, mix the values of two
+ * profiles, or put a secret into a message.
  */
 #include "backup/credentials_file.h"
 
@@ -22,10 +22,10 @@
 #define NO_PROFILE	"(no profile)"
 
 struct reader {
-	json_t *profiles;	/* by name */
-	json_t *profile;	/* the current one */
+	json_t *profiles;	/* all profiles, keyed by name */
+	json_t *profile;	/* profile that is being read */
 	size_t line;
-	bool after_secret;	/* the previous line has set a secret */
+	bool after_secret;	/* the previous line set a secret */
 	bool has_aws_names;
 };
 
@@ -57,7 +57,9 @@ skip_prefix(char **text, const char *prefix)
 	return true;
 }
 
-/* Returns our name for a setting, or NULL if the setting is of no use. */
+/*
+ * Returns failoverd's name for a setting, or NULL if the setting is not needed.
+ */
 static const char *
 known_name(struct reader *reader, char *name)
 {
@@ -75,7 +77,10 @@ known_name(struct reader *reader, char *name)
 	return repository_is_secret(name) ? name : NULL;
 }
 
-/* An error counts only if its profile is chosen. */
+/*
+ * Records an error in the current profile.  The error is reported only if this
+ * profile is chosen.
+ */
 static void
 set_error(struct reader *reader, const char *cause)
 {
@@ -93,7 +98,7 @@ enter_profile(struct reader *reader, const char *name)
 	reader->profile = json_object_get(reader->profiles, name);
 }
 
-/* A passphrase is free text, in which "#" and "$" mean nothing. */
+/* A passphrase is free text, in which "#" and "$" have no special meaning. */
 static bool
 is_passphrase(const char *name)
 {
@@ -120,7 +125,7 @@ set_secret(struct reader *reader, const char *name, const char *value)
 	json_object_set_new(secrets, name, json_string(value));
 }
 
-/* Removes a comment, and the semicolon that ends a shell command. */
+/* Removes a trailing comment, and the semicolon that ends a shell command. */
 static char *
 cut_comment(char *value, bool shell)
 {
@@ -150,7 +155,10 @@ needs_shell(const char *value, bool shell)
 	return strstr(value, "${") != NULL || strstr(value, "$(") != NULL;
 }
 
-/* Whether a line looks like the end of a key, and not like "output=". */
+/*
+ * Returns whether a line looks like the rest of a wrapped base64 key, rather
+ * than an empty setting such as "output=".
+ */
 static bool
 is_base64(const char *line)
 {
@@ -210,7 +218,10 @@ read_line(struct reader *reader, char *line)
 
 /* ---- the CSV file of the AWS console ---- */
 
-/* The separator if the line is the header of such a file, or else 0. */
+/*
+ * If the line is the header of an AWS credentials CSV file, returns the field
+ * separator.  Otherwise returns 0.
+ */
 static char
 csv_separator(const char *line)
 {
@@ -258,7 +269,7 @@ read_row(struct reader *reader, const char *header, char *row)
 	free(copy);
 }
 
-/* ---- the choice of a profile ---- */
+/* ---- choosing a profile ---- */
 
 /* Returns the name of the profile to use, or NULL with errmsg. */
 static const char *

@@ -1,9 +1,10 @@
 /*
- * pgbackrest_adopt.c - turns a pgBackRest configuration into the description of
- * one repository.
+ * pgbackrest_adopt.c - converts a pgBackRest configuration into the description
+ * of one repository.
  *
- * failoverd runs all commands with the same options: those that "pgbackrest
- * backup" had.  Every line must appear in the report, and no secret may.
+ * failoverd runs all pgBackRest commands with the same options, namely those
+ * that applied to "pgbackrest backup".  Every configuration line must appear in
+ * the report, but no secret may appear there.
  */
 #include "backup/pgbackrest_adopt.h"
 
@@ -26,7 +27,8 @@ struct adoption {
 	const struct pgbackrest_conf *conf;
 	const char *stanza;
 	unsigned repo;
-	const char *retention_command;	/* "backup" or "expire" */
+	/* command whose retention options are adopted: "backup" or "expire" */
+	const char *retention_command;
 	json_t *options, *secrets, *warnings;
 };
 
@@ -53,7 +55,11 @@ begins(const char *text, const char *prefix)
 
 /* ---- the values in effect ---- */
 
-/* A database host may name its repository only for archive-push. */
+/*
+ * Finds the option that applies to backups.  Repository options fall back to
+ * the archive-push sections, because a database host may configure its
+ * repository only for that command.
+ */
 static const struct pgbackrest_option *
 find(const struct adoption *a, unsigned repo, const char *name)
 {
@@ -111,7 +117,7 @@ is_for_stanza(const struct adoption *a, const struct pgbackrest_option *o)
 	return equals(o->stanza, "global") || equals(o->stanza, a->stanza);
 }
 
-/* ---- which stanza, repository and retention ---- */
+/* ---- choosing the stanza, repository and retention ---- */
 
 static int
 choose_stanza(struct adoption *a, char *errmsg)
@@ -132,7 +138,10 @@ choose_stanza(struct adoption *a, char *errmsg)
 	return 0;
 }
 
-/* 2: the same location.  1: the same directory, with another host name. */
+/*
+ * Compares two repository locations.  Returns 2 if they are the same, 1 if they
+ * are the same directory under different host names, and otherwise 0.
+ */
 static int
 likeness(const char *one, const char *other)
 {
@@ -147,8 +156,9 @@ likeness(const char *one, const char *other)
 }
 
 /*
- * Prefers the wanted location, then a repository that the cluster does not have
- * yet, then the lowest number.  Returns the locations of the other repositories.
+ * Chooses the repository to adopt.  Prefers the requested location, then a
+ * repository that the cluster does not have yet, then the lowest number.
+ * Returns the locations of the other repositories.
  */
 static json_t *
 choose_repo(struct adoption *a, const struct pgbackrest_choice *choice)
@@ -191,13 +201,16 @@ choose_retention(struct adoption *a)
 		a->retention_command = "expire";
 }
 
-/* ---- one option ---- */
+/* ---- adopting one option ---- */
 
 static bool	set_outcome(json_t *entry, const char *outcome,
 		    const char *format, ...)
 		    __attribute__((format(printf, 3, 4)));
 
-/* Returns true, for callers that return whether they have settled an option. */
+/*
+ * Records the outcome for an option.  Always returns true, for the convenience
+ * of callers that return whether they have handled the option.
+ */
 static bool
 set_outcome(json_t *entry, const char *outcome, const char *format, ...)
 {
@@ -224,7 +237,11 @@ is_adoptable(const struct pgbackrest_option *o)
 	    !repository_is_global_option(o->name));
 }
 
-/* An unknown name may be a misspelt secret; primary_conninfo has passwords. */
+/*
+ * Returns whether the value of an option must be hidden.  An unknown name may
+ * be a misspelled secret, and a recovery-option such as primary_conninfo may
+ * contain a password.
+ */
 static bool
 may_be_secret(const struct pgbackrest_option *o)
 {
@@ -246,7 +263,10 @@ describe(const struct pgbackrest_option *o)
 	    o->written, "value", may_be_secret(o) ? NULL : o->value);
 }
 
-/* Settles an option that has no effect on the adopted repository. */
+/*
+ * If the option has no effect on the adopted repository, records it as not kept
+ * and returns true.
+ */
 static bool
 leave_out(const struct adoption *a, const struct pgbackrest_option *o,
     json_t *entry)
@@ -283,7 +303,10 @@ leave_out(const struct adoption *a, const struct pgbackrest_option *o,
 	    used->command);
 }
 
-/* Checks what pgBackRest cannot check later.  Returns the fault, or NULL. */
+/*
+ * Checks an option for errors that pgBackRest could not detect later.  Returns
+ * a description of the error, or NULL.
+ */
 static const char *
 fault_of(const struct adoption *a, const struct pgbackrest_option *o)
 {
@@ -312,7 +335,10 @@ fault_of(const struct adoption *a, const struct pgbackrest_option *o)
 	return NULL;
 }
 
-/* Settles an option that failoverd expresses in another way. */
+/*
+ * If failoverd expresses the option in another way, records the outcome and
+ * returns true.
+ */
 static bool
 translate(struct adoption *a, const struct pgbackrest_option *o, json_t *entry)
 {
@@ -394,9 +420,12 @@ adopt_option(struct adoption *a, const struct pgbackrest_option *o,
 	return 0;
 }
 
-/* ---- all options ---- */
+/* ---- adopting all options ---- */
 
-/* Where failoverd's default would change the meaning of the kept options. */
+/*
+ * Sets pgBackRest's default explicitly wherever failoverd's default would
+ * change the meaning of the adopted options.
+ */
 static void
 keep_defaults(struct adoption *a)
 {

@@ -1,5 +1,6 @@
 /*
- * pgbackrest_async.c - takes archive-async out of an archive_command.
+ * pgbackrest_async.c - removes pgBackRest's archive-async option from an
+ * archive_command.
  */
 #include "backup/pgbackrest_async.h"
 
@@ -9,7 +10,10 @@
 #define BLANKS		" \t"
 #define WORD_ENDS	BLANKS ";&|<>)'\""
 
-/* A quote opens the value, or else closes something around the command. */
+/*
+ * Returns the end of an option value in a shell command.  A quote at the start
+ * belongs to the value; a later quote closes a string around the command.
+ */
 static char *
 end_of_value(char *at)
 {

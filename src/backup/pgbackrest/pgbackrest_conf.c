@@ -1,9 +1,9 @@
 /*
- * pgbackrest_conf.c - reads an existing configuration of pgBackRest.
+ * pgbackrest_conf.c - reads an existing pgBackRest configuration.
  *
  * As in pgBackRest, names are case-sensitive, and a value is everything after
- * the "=", including quotes and "#".  No message quotes a line, because the line
- * may hold a secret.
+ * the "=", including quotes and "#".  No message quotes a line, because the
+ * line may contain a secret.
  */
 #include "backup/pgbackrest_conf.h"
 
@@ -27,7 +27,7 @@
 #define INCLUDE_PATH	"PGBACKREST_CONFIG_INCLUDE_PATH"
 #define REPOS_MAX	256
 
-/* Deprecated names without "repo", which all mean repo1. */
+/* Deprecated option names without a "repo" prefix.  They all refer to repo1. */
 static const char *const unprefixed[][2] = {
 	{ "backup-cmd", "host-cmd" },
 	{ "backup-config", "host-config" },
@@ -71,7 +71,7 @@ pgbackrest_conf_free(struct pgbackrest_conf *conf)
 	json_decref(conf->strings);
 }
 
-/* Returns a copy that lasts as long as conf. */
+/* Returns a copy of text that stays valid until conf is freed. */
 static const char *
 keep(struct pgbackrest_conf *conf, const char *text)
 {
@@ -81,7 +81,7 @@ keep(struct pgbackrest_conf *conf, const char *text)
 	    json_string_value(copy) : "";
 }
 
-/* ---- one file ---- */
+/* ---- parsing one file ---- */
 
 const char *
 pgbackrest_conf_current_name(const char *name)
@@ -117,7 +117,10 @@ resolve_name(struct pgbackrest_option *option)
 	}
 }
 
-/* This function and the next return what is wrong with the line, or NULL. */
+/*
+ * parse_section() and parse_option() return an error message, or NULL if the
+ * line is valid.
+ */
 static const char *
 parse_section(struct pgbackrest_conf *conf, struct pgbackrest_option *option,
     char *line)
@@ -184,7 +187,7 @@ pgbackrest_conf_parse(struct pgbackrest_conf *conf, const char *file,
 	    option.line, file, error);
 }
 
-/* ---- all files ---- */
+/* ---- finding and reading the files ---- */
 
 static const char *
 join(struct pgbackrest_conf *conf, const char *directory, const char *name)
@@ -215,7 +218,10 @@ is_included(const struct dirent *entry)
 	    strcmp(suffix, ".conf") == 0;
 }
 
-/* Like pgBackRest, this passes over a dangling link, such as an editor's lock. */
+/*
+ * Reads the *.conf files in a directory.  Like pgBackRest, skips dangling
+ * symbolic links, such as an editor's lock file.
+ */
 static int
 read_directory(struct pgbackrest_conf *conf, const char *directory,
     char *errmsg)
@@ -238,7 +244,9 @@ read_directory(struct pgbackrest_conf *conf, const char *directory,
 	return result;
 }
 
-/* The conf.d that belongs to a file, or NULL. */
+/*
+ * Returns the conf.d directory that belongs to a configuration file, or NULL.
+ */
 static const char *
 include_directory(struct pgbackrest_conf *conf, const char *file)
 {
@@ -254,7 +262,7 @@ include_directory(struct pgbackrest_conf *conf, const char *file)
 	directory = join(conf, parent, "conf.d");
 	if (access(directory, F_OK) != 0 && errno == ENOENT)
 		return NULL;
-	/* PostgreSQL has a conf.d too. */
+	/* A conf.d next to postgresql.conf may belong to PostgreSQL instead. */
 	if (usual || (strcmp(basename(file), FILE_NAME) == 0 &&
 	    access(join(conf, parent, "postgresql.conf"), F_OK) != 0))
 		return directory;

@@ -1,9 +1,9 @@
 /*
- * pgbackrest_log.c - finds the warnings in what pgBackRest has logged.
+ * pgbackrest_log.c - extracts the warnings from pgBackRest's log output.
  *
- * A message begins with "WARN: " on the stderr of old versions, and otherwise
- * with "P00   WARN: ", which may follow a timestamp.  Its further lines are
- * indented.
+ * Old pgBackRest versions start a warning on stderr with "WARN: ".  Otherwise a
+ * warning starts with "P00 WARN: ", possibly after a timestamp.  Continuation
+ * lines are indented.
  */
 #include "backup/pgbackrest_log.h"
 
@@ -36,7 +36,10 @@ join_lines(const char *at, const char *end, char text[PGBACKREST_WARNING_MAX])
 		memcpy(text + len, "...", sizeof("..."));
 }
 
-/* The text of the message that begins at line, or NULL if it is no warning. */
+/*
+ * Returns the text of the log message that starts at line, or NULL if the
+ * message is not a warning.
+ */
 static const char *
 warning_at(const char *line)
 {
@@ -74,17 +77,28 @@ bool
 pgbackrest_is_harmless(const char *warning)
 {
 	static const char *const harmless[] = {
-		/* The backup copies or compares more than was asked for. */
+		/*
+		 * The backup only copies or compares more files than requested.
+		 */
 		"no prior backup exists",
 		"enabling delta checksum",
-		/* The last attempt was interrupted, which has been reported. */
+		/*
+		 * The previous backup was interrupted, which was already
+		 * reported.
+		 */
 		"resumable backup",
 		"cannot be resumed",
-		/* A file is pushed twice as a trial, and after a failover. */
+		/*
+		 * A WAL file is pushed twice during a test, and after a
+		 * failover.
+		 */
 		"archive with the same checksum",
 		/* Sockets in the data directory hold no data. */
 		"exclude special file",
-		/* A restored copy has everything in its directory, as ours. */
+		/*
+		 * failoverd restores all files of a copy into one directory on
+		 * purpose.
+		 */
 		"at the same location",
 		"in backup manifest mapped to",
 		"postgresql.auto.conf does not exist"

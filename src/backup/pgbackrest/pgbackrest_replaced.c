@@ -1,6 +1,6 @@
 /*
- * pgbackrest_replaced.c - the options of pgBackRest that failoverd does not
- * pass on, and what happens instead.
+ * pgbackrest_replaced.c - lists the pgBackRest options that failoverd does not
+ * adopt, and explains what happens instead.
  */
 #include "pgbackrest_replaced.h"
 

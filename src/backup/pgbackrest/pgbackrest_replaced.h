@@ -1,13 +1,16 @@
 /*
- * pgbackrest_replaced.h - the options of pgBackRest that failoverd does not
- * pass on, and what happens instead.
+ * pgbackrest_replaced.h - lists the pgBackRest options that failoverd does not
+ * adopt, and explains what happens instead.
  */
 #ifndef FAILOVERD_PGBACKREST_REPLACED_H
 #define FAILOVERD_PGBACKREST_REPLACED_H
 
 #include "backup/pgbackrest_conf.h"
 
-/* The consequence of leaving the option out; NULL if it is not such an option. */
+/*
+ * If failoverd deliberately does not adopt this option, returns a text that
+ * explains the consequence.  Otherwise returns NULL.
+ */
 const char *pgbackrest_replaced(const struct pgbackrest_option *option);
 
 #endif

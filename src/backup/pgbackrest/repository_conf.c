@@ -1,9 +1,10 @@
 /*
- * repository_conf.c - the configuration of pgBackRest for one repository, and the
- * forms in which its description travels.
+ * repository_conf.c - generates the pgBackRest configuration for one
+ * repository, and converts the description of a repository to and from JSON.
  *
- * Must never let a value end its line, nor an option in by which files would be
- * pushed past the gate.
+ * This code must never let a value contain a newline, and never accept an
+ * option with which pgBackRest would push WAL files that bypass the archive
+ * gate.
  */
 #include "backup/repository_conf.h"
 
@@ -18,15 +19,15 @@
 #define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
 #define KEEP_DAYS_MAX	36500
 
-/* Stored files have this order: a new one goes to the end. */
+/* The stored secrets are in this order, so add new names only at the end. */
 static const char *const secret_names[] = { REPOSITORY_KEY, "s3-key",
 	"s3-key-secret", "s3-token", "azure-key", "sftp-private-key-passphrase",
 	"s3-sse-customer-key" };
-/* Beginnings of the options that belong to a repository ... */
+/* Name prefixes of the allowed options that get "repo1-" in pgBackRest. */
 static const char *const own_options[] = { "s3-", "azure-", "gcs-", "sftp-",
 	"storage-", "retention-", "bundle", "block", "hardlink", "symlink",
 	"host-port", "host-user" };
-/* ... and those that do not. */
+/* Allowed options that are not specific to a repository. */
 static const char *const global_options[] = { "archive-timeout", "buffer-size",
 	"cmd-ssh", "compress-level", "compress-level-network", "compress-type",
 	"db-timeout", "io-timeout", "process-max", "protocol-timeout",
@@ -68,7 +69,9 @@ repository_is_secret(const char *option)
 	return is_among(option, secret_names, COUNT(secret_names));
 }
 
-/* The length of the line at *text, which is moved behind it. */
+/*
+ * Returns the length of the line at *text, and advances *text to the next line.
+ */
 static int
 next_line(const char **text)
 {
@@ -149,7 +152,10 @@ repository_add_option(json_t *options, const char *name, const char *value)
 		    control_text(value)));
 }
 
-/* The values of an option by number; NULL after the last. */
+/*
+ * Returns the value of an option at the given index, or NULL after the last
+ * value.
+ */
 static const json_t *
 value_at(const char *name, const json_t *values, size_t number)
 {
@@ -320,7 +326,7 @@ add_s3(json_t *options)
 	char amazon[128];
 
 	by_default(options, "s3-region", "us-east-1");
-	/* Few others have a name for every bucket. */
+	/* Few S3 providers besides Amazon have a DNS name for each bucket. */
 	if (endpoint[0] != '\0' && strstr(endpoint, "amazonaws.com") == NULL)
 		by_default(options, "s3-uri-style", "path");
 	snprintf(amazon, sizeof(amazon), "s3.%.60s.amazonaws.com",
@@ -328,7 +334,7 @@ add_s3(json_t *options)
 	by_default(options, "s3-endpoint", amazon);
 }
 
-/* "user@host" as two options. */
+/* Splits "user@host" into a host option and a user option. */
 static void
 add_host(json_t *options, const char *host_name, const char *user_name,
     const char *text)
@@ -408,7 +414,10 @@ add_rest(json_t *options, const struct repository_spec *spec,
 	json_object_set_new(options, "retention-full-type", json_string("time"));
 }
 
-/* Two repositories have the same stanza, and are to have a lock each. */
+/*
+ * Hashes a repository location for the lock path.  Two repositories share a
+ * stanza name, but each needs its own lock.
+ */
 static uint32_t
 hash_of(const char *text)
 {
