@@ -14,7 +14,7 @@ enum admission_result {
 	 * The outcome is unknown, and text is the reason.  The next coordinator
 	 * may find that the host has become a member.
 	 */
-	ADMISSION_OPEN,
+	ADMISSION_UNKNOWN,
 };
 typedef void admission_done_fn(void *arg, enum admission_result result,
 	    const char *text);

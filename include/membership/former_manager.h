@@ -21,19 +21,19 @@ struct former_manager {
 	const struct node_asker *asker;
 	struct manager found;
 	bool foreign;		/* the other manager still owns the server */
-	json_t *said;		/* result of manager_describe(), or NULL */
+	json_t *description;		/* result of manager_describe(), or NULL */
 	/*
 	 * Both are {tag: value}: the tags derived from the other manager, and
 	 * the tags that were already committed or rejected.
 	 */
-	json_t *wanted, *told;
+	json_t *wanted, *applied;
 	/*
 	 * sequence numbers of the last inspection started, and of the one whose
 	 * result is in use
 	 */
 	uint64_t begun, taken;
 	bool busy, unsaved;
-	monotime_t looked, described, asked;
+	monotime_t inspected, described, asked;
 };
 
 /*

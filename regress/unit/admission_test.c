@@ -119,7 +119,7 @@ test_job(void)
 	ask(7, "A", "n2:7432");
 	ok(waits_for(CMD_MEMBER_ADD), "the member is agreed first");
 	conclude(false);
-	ok(ended(ADMISSION_OPEN), "an unknown outcome is no refusal");
+	ok(ended(ADMISSION_UNKNOWN), "an unknown outcome is no refusal");
 	ask(7, "A", "n2:7432");
 	conclude(true);
 	ok(ended(ADMISSION_GRANTED), "a member is admitted");

@@ -17,7 +17,7 @@
 
 #include "lib/fail.h"
 
-#define NOBODY_KNOWN	((uid_t)-1)
+#define UNKNOWN_USER	((uid_t)-1)
 #define USER_MAX	40
 
 static void
@@ -25,7 +25,7 @@ user_name(uid_t uid, char name[USER_MAX])
 {
 	const struct passwd *pw = getpwuid(uid);
 
-	if (uid == NOBODY_KNOWN)
+	if (uid == UNKNOWN_USER)
 		snprintf(name, USER_MAX, "postgres");
 	else if (pw != NULL)
 		snprintf(name, USER_MAX, "%s", pw->pw_name);
@@ -41,7 +41,7 @@ directories_user(const struct conf *conf)
 	if (conf->data_dir[0] != '\0' &&
 	    stat(conf->data_dir, &st) == 0 && st.st_uid != 0)
 		return st.st_uid;
-	return geteuid() != 0 ? geteuid() : NOBODY_KNOWN;
+	return geteuid() != 0 ? geteuid() : UNKNOWN_USER;
 }
 
 static int
@@ -50,7 +50,7 @@ check_owner(const char *what, const char *path, const char *top, uid_t owner,
 {
 	char is[USER_MAX], wanted[USER_MAX];
 
-	if (user == NOBODY_KNOWN ? owner != 0 : owner == user)
+	if (user == UNKNOWN_USER ? owner != 0 : owner == user)
 		return 0;
 	user_name(owner, is);
 	user_name(user, wanted);

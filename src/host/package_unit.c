@@ -24,16 +24,16 @@
 #define CONDITION	"ConditionPathExists=!" RECORDS "/%n" SUFFIX
 #define RECORD_HEAD	"# Written by failoverd, which alone starts this " \
 	"data directory:\n# failoverctl detach removes this file.\n"
-#define PLACE_MAX	(2 * (size_t)CONF_PATH_MAX)
+#define LONG_PATH_MAX	(2 * (size_t)CONF_PATH_MAX)
 #define BLANKS		" \t\r\n"
 
 /* ---- parsing a unit ---- */
 
-struct unit {
-	char command[PLACE_MAX];	/* value of ExecStart */
+struct systemd_unit {
+	char command[LONG_PATH_MAX];	/* value of ExecStart */
 	char variable[CONF_PATH_MAX];	/* PGDATA from Environment */
 	char from_file[CONF_PATH_MAX];	/* PGDATA from EnvironmentFile */
-	bool heeds_record;
+	bool has_drop_in;
 };
 
 static const char *
@@ -51,7 +51,7 @@ find_files(const char *root, const char *name, const char *below, glob_t *found)
 {
 	static const char *const places[] = { "etc", "run", "usr/local/lib",
 		"usr/lib", "lib" };
-	char pattern[PLACE_MAX];
+	char pattern[LONG_PATH_MAX];
 
 	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
 		snprintf(pattern, sizeof(pattern), "%.200s/%s/systemd/system/"
@@ -99,9 +99,9 @@ take_variable(const char *line, char value[CONF_PATH_MAX])
 }
 
 static void
-read_environment(const char *root, const char *name, struct unit *unit)
+read_environment(const char *root, const char *name, struct systemd_unit *unit)
 {
-	char path[PLACE_MAX], word[CONF_PATH_MAX], line[PLACE_MAX];
+	char path[LONG_PATH_MAX], word[CONF_PATH_MAX], line[LONG_PATH_MAX];
 	FILE *file;
 
 	copy_word(name + (name[0] == '-'), word);
@@ -131,24 +131,24 @@ value_of(const char *line, const char *key)
 }
 
 static void
-read_file(const char *root, const char *path, struct unit *unit)
+read_file(const char *root, const char *path, struct systemd_unit *unit)
 {
 	FILE *file = fopen(path, "re");
-	char line[PLACE_MAX];
+	char line[LONG_PATH_MAX];
 	const char *value;
 
 	if (file == NULL)
 		return;
 	while (fgets(line, sizeof(line), file) != NULL) {
 		if (strcmp(line, CONDITION "\n") == 0)
-			unit->heeds_record = true;
+			unit->has_drop_in = true;
 		/*
 		 * In systemd, an empty condition resets all earlier conditions.
 		 */
 		value = strchr(line, '=');
 		if (strncmp(line, "Condition", 9) == 0 && value != NULL &&
 		    value[1 + strspn(value + 1, BLANKS)] == '\0')
-			unit->heeds_record = false;
+			unit->has_drop_in = false;
 		if ((value = value_of(line, "ExecStart")) != NULL)
 			snprintf(unit->command, sizeof(unit->command), "%s",
 			    value);
@@ -165,7 +165,7 @@ read_file(const char *root, const char *path, struct unit *unit)
  * of their names.
  */
 static void
-read_unit(const char *root, const char *name, struct unit *unit)
+read_unit(const char *root, const char *name, struct systemd_unit *unit)
 {
 	glob_t files = { 0 }, drop_ins = { 0 };
 
@@ -188,7 +188,7 @@ read_unit(const char *root, const char *name, struct unit *unit)
  * PGDATA.  Returns false if the directory cannot be determined.
  */
 static bool
-find_directory(const struct unit *unit, char directory[CONF_PATH_MAX])
+find_directory(const struct systemd_unit *unit, char directory[CONF_PATH_MAX])
 {
 	const char *option = strstr(unit->command, " -D");
 
@@ -205,27 +205,27 @@ find_directory(const struct unit *unit, char directory[CONF_PATH_MAX])
 /* ---- the file that disables a unit ---- */
 
 static void
-record_path(const char *root, const char *unit, char path[PLACE_MAX])
+record_path(const char *root, const char *unit, char path[LONG_PATH_MAX])
 {
-	snprintf(path, PLACE_MAX, "%.200s" RECORDS "/%.200s" SUFFIX, root,
+	snprintf(path, LONG_PATH_MAX, "%.200s" RECORDS "/%.200s" SUFFIX, root,
 	    unit);
 }
 
 enum package_unit_state
 package_unit_judge(const char *root, const char *unit, const char *data_dir)
 {
-	char directory[CONF_PATH_MAX], path[PLACE_MAX];
-	struct unit said;
+	char directory[CONF_PATH_MAX], path[LONG_PATH_MAX];
+	struct systemd_unit parsed;
 
 	if (strcmp(unit, "postgresql.service") != 0 &&
 	    fnmatch("postgresql-*.service", unit, 0) != 0)
 		return PACKAGE_UNIT_UNKNOWN;
-	read_unit(root, unit, &said);
-	if (!find_directory(&said, directory))
+	read_unit(root, unit, &parsed);
+	if (!find_directory(&parsed, directory))
 		return PACKAGE_UNIT_UNKNOWN;
 	if (!file_is_same(directory, data_dir))
 		return PACKAGE_UNIT_ELSEWHERE;
-	if (!said.heeds_record)
+	if (!parsed.has_drop_in)
 		return PACKAGE_UNIT_DEAF;
 	record_path(root, unit, path);
 	if (access(path, F_OK) == 0)
@@ -259,7 +259,7 @@ int
 package_unit_disable(const char *root, const char *unit, const char *data_dir,
     char *errmsg)
 {
-	char path[PLACE_MAX], text[PLACE_MAX];
+	char path[LONG_PATH_MAX], text[LONG_PATH_MAX];
 	struct file_writing how = { .bytes = text, .mode = 0644,
 		.sync = FILE_SYNC_ALL };
 
@@ -273,7 +273,7 @@ package_unit_disable(const char *root, const char *unit, const char *data_dir,
 static bool
 is_record_of(const char *path, const char *data_dir)
 {
-	char text[PLACE_MAX], errmsg[ERRMSG_MAX], *directory;
+	char text[LONG_PATH_MAX], errmsg[ERRMSG_MAX], *directory;
 
 	if (file_read_text(path, text, sizeof(text), errmsg) != 0 ||
 	    (directory = strstr(text, "\n/")) == NULL)
@@ -288,7 +288,7 @@ package_unit_give_back(const char *root, const char *data_dir,
     char unit[PACKAGE_UNIT_MAX], char *errmsg)
 {
 	glob_t records = { 0 };
-	char pattern[PLACE_MAX];
+	char pattern[LONG_PATH_MAX];
 	int result = 0;
 
 	unit[0] = '\0';

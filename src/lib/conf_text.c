@@ -89,7 +89,7 @@ read_file(const char *path, char *text, size_t size, size_t *len,
 
 /* Converts Windows ("\r\n") and old Mac ("\r") line endings to "\n". */
 static void
-plain_lines(char *text)
+normalize_newlines(char *text)
 {
 	char *to = text;
 
@@ -124,7 +124,7 @@ conf_text_normalize(const char *path, char *text, size_t len, char *errmsg)
 		return fail(errmsg, "file \"%s\" contains a zero byte", path);
 	if (strncmp(text, "\xef\xbb\xbf", 3) == 0)
 		memmove(text, text + 3, len - 3 + 1);
-	plain_lines(text);
+	normalize_newlines(text);
 	return 0;
 }
 
@@ -200,7 +200,7 @@ unwrap(const char **text, size_t len)
  * Writes "" if the line is not a key with a value.
  */
 static void
-put_right_form(const char *line, char *out, size_t size)
+suggest_correction(const char *line, char *out, size_t size)
 {
 	size_t key, len, item;
 	const char *value;
@@ -235,7 +235,7 @@ put_right_form(const char *line, char *out, size_t size)
 	    list ? " ]" : "");
 }
 
-struct scan {
+struct conf_scanner {
 	/* current position, and start of its line */
 	const char *at, *line;
 	int number;			/* line number, counted from 1 */
@@ -253,7 +253,7 @@ struct scan {
 };
 
 static void
-next_line(struct scan *s)
+next_line(struct conf_scanner *s)
 {
 	s->line = ++s->at;
 	s->number++;
@@ -261,7 +261,7 @@ next_line(struct scan *s)
 
 /* Skips whitespace, newlines and comments. */
 static void
-skip_nothing(struct scan *s)
+skip_whitespace(struct conf_scanner *s)
 {
 	for (;;) {
 		s->at += strspn(s->at, BLANKS);
@@ -286,7 +286,7 @@ skip_nothing(struct scan *s)
  * not closed on the same line.
  */
 static bool
-skip_text(struct scan *s)
+skip_text(struct conf_scanner *s)
 {
 	for (s->at++; *s->at != '"'; s->at++) {
 		if (*s->at == '\\' && s->at[1] != '\0' && s->at[1] != '\n')
@@ -308,7 +308,7 @@ is_literal(const char *word, size_t len)
 
 /* Scans a key or an unquoted value.  Writes any error message to "what". */
 static void
-take_word(struct scan *s, char *what, size_t size)
+scan_word(struct conf_scanner *s, char *what, size_t size)
 {
 	size_t len = s->value ? strcspn(s->at, BLANKS "\"=;,#\n[](){}") :
 	    strspn(s->at, KEY_CHARACTERS);
@@ -337,7 +337,7 @@ take_word(struct scan *s, char *what, size_t size)
 }
 
 static void
-take_sign(struct scan *s, char *what, size_t size)
+scan_punctuation(struct conf_scanner *s, char *what, size_t size)
 {
 	char c = *s->at++;
 
@@ -366,7 +366,7 @@ take_sign(struct scan *s, char *what, size_t size)
 
 /* Scans the next token.  Writes any error message to "what". */
 static void
-take_next(struct scan *s, char *what, size_t size)
+scan_token(struct conf_scanner *s, char *what, size_t size)
 {
 	char character[CHARACTER_TEXT_MAX];
 
@@ -385,9 +385,9 @@ take_next(struct scan *s, char *what, size_t size)
 		snprintf(what, size, "%s is none of what may stand here",
 		    conf_text_character(s->at, character));
 	else if (strchr("=:;,[](){}", *s->at) != NULL)
-		take_sign(s, what, size);
+		scan_punctuation(s, what, size);
 	else if (s->value || strchr(KEY_CHARACTERS, *s->at) != NULL)
-		take_word(s, what, size);
+		scan_word(s, what, size);
 	else
 		snprintf(what, size, "\"%c\" is none of what may stand here",
 		    *s->at);
@@ -397,7 +397,7 @@ int
 conf_text_explain(const char *path, const char *text, int line,
     const char *error, char *errmsg)
 {
-	struct scan s = { .at = text, .line = text, .number = 1, .key = "",
+	struct conf_scanner s = { .at = text, .line = text, .number = 1, .key = "",
 	    .key_line = text, .key_number = 1 };
 	char what[160] = "", form[ERRMSG_MAX / 2];
 
@@ -410,19 +410,19 @@ conf_text_explain(const char *path, const char *text, int line,
 	}
 	if (strncmp(error, "syntax", 6) != 0)
 		return fail(errmsg, "%s:%d: %s", path, line, error);
-	for (skip_nothing(&s); *s.at != '\0' && what[0] == '\0';
-	    skip_nothing(&s)) {
+	for (skip_whitespace(&s); *s.at != '\0' && what[0] == '\0';
+	    skip_whitespace(&s)) {
 		const char *begun = s.line;
 		int number = s.number;
 
-		take_next(&s, what, sizeof(what));
+		scan_token(&s, what, sizeof(what));
 		if (what[0] == '\0')
 			continue;
 		if (strstr(what, "has no value") != NULL) {
 			begun = s.key_line;
 			number = s.key_number;
 		}
-		put_right_form(begun, form, sizeof(form));
+		suggest_correction(begun, form, sizeof(form));
 		return fail(errmsg, "%s:%d: syntax error: %s%s", path, number,
 		    what, strstr(what, "write") == NULL &&
 		    strstr(what, "too much") == NULL &&

@@ -58,7 +58,7 @@ file_move_entries(const char *from, const char *to, char *errmsg)
 
 /* Returns whether path is on the same file system as its parent directory. */
 static bool
-is_at_home(const char *path)
+is_on_parent_device(const char *path)
 {
 	char parent[PATH_MAX];
 	struct stat st, above;
@@ -75,7 +75,7 @@ file_move_directory(const char *from, const char *to, char *errmsg)
 
 	if (rename(from, to) == 0)
 		return 0;
-	if (errno == EBUSY || (errno == EXDEV && !is_at_home(from)))
+	if (errno == EBUSY || (errno == EXDEV && !is_on_parent_device(from)))
 		return fail(errmsg, "\"%.300s\" is a file system that is "
 		    "mounted there, and cannot be set aside as a whole; move "
 		    "away what is in it", from);

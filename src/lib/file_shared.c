@@ -93,7 +93,7 @@ is_being_saved(const char *path)
  * text.  A missing file matches a NULL text.
  */
 static bool
-says(const char *path, const char *text)
+has_contents(const char *path, const char *text)
 {
 	FILE *file = fopen(path, "re");
 	bool same;
@@ -136,7 +136,7 @@ file_check_saved(const char *path, const char *text, char *errmsg)
 	/*
 	 * A missing file has no data to lose, and will be created exclusively.
 	 */
-	return says(path, text) && (text == NULL || !is_being_saved(path)) ? 0 :
+	return has_contents(path, text) && (text == NULL || !is_being_saved(path)) ? 0 :
 	    being_saved(path, errmsg);
 }
 
@@ -147,11 +147,11 @@ file_check_saved(const char *path, const char *text, char *errmsg)
 static bool
 is_untouched(const char *path, const char *text)
 {
-	return !file_has_writer(path) && says(path, text);
+	return !file_has_writer(path) && has_contents(path, text);
 }
 
 static int
-could_not_name(const char *from, const char *to, char *errmsg)
+rename_failed(const char *from, const char *to, char *errmsg)
 {
 	fail(errmsg, "could not rename file \"%.400s\" to \"%.400s\": %s", from,
 	    to, strerror(errno));
@@ -200,7 +200,7 @@ exchange(const char *path, const char *new, const char *was, const char *text,
 		}
 		/* Not every file system supports RENAME_EXCHANGE. */
 		return rename(new, path) == 0 ? file_sync_parent(path, errmsg) :
-		    could_not_name(new, path, errmsg);
+		    rename_failed(new, path, errmsg);
 	}
 	/*
 	 * Sync before checking, so that a concurrent open() that has already

@@ -39,7 +39,7 @@ struct get {
 	uv_connect_t connect;
 	uv_write_t write;
 	/* reference count: the two handles and the name resolution queue */
-	unsigned holders;
+	unsigned refcount;
 	/* NULL once the callback has been called */
 	http_get_fn *done;
 	void *arg;
@@ -49,7 +49,7 @@ struct get {
 };
 
 /* Requests that wait for name resolution.  The first is being resolved. */
-static struct get *unnamed;
+static struct get *resolve_queue;
 
 static int
 make_request(struct get_request *request, const char *address, const char *path)
@@ -77,7 +77,7 @@ find_body(const char *response, size_t len)
 static void
 release(struct get *get)
 {
-	if (--get->holders > 0)
+	if (--get->refcount > 0)
 		return;
 	free(get->answer);
 	free(get);
@@ -184,7 +184,7 @@ on_timer(uv_timer_t *timer)
 {
 	struct get *get = timer->data;
 
-	finish(get, get->holders > 2 ? "its name was not found in time" :
+	finish(get, get->refcount > 2 ? "its name was not found in time" :
 	    "no answer in time", NULL);
 }
 
@@ -201,7 +201,7 @@ resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
 {
 	struct get *get = lookup->data;
 
-	unnamed = get->next;
+	resolve_queue = get->next;
 	look_up_next();
 	if (status == 0 && get->done != NULL)
 		status = dial(get, found);
@@ -222,11 +222,11 @@ look_up_next(void)
 		.ai_flags = AI_NUMERICSERV };
 	struct get *get;
 
-	while ((get = unnamed) != NULL &&
+	while ((get = resolve_queue) != NULL &&
 	    (get->done == NULL ||
 		workers_resolve(get->timer.loop, &get->lookup, resolved,
 		    get->request.host, get->request.port, &hints) != 0)) {
-		unnamed = get->next;
+		resolve_queue = get->next;
 		release(get);
 	}
 }
@@ -236,7 +236,7 @@ begin(struct get *get)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
 		.ai_flags = AI_NUMERICSERV | AI_NUMERICHOST };
-	struct get **at = &unnamed;
+	struct get **at = &resolve_queue;
 	struct addrinfo *found;
 
 	if (getaddrinfo(get->request.host, get->request.port, &hints,
@@ -249,8 +249,8 @@ begin(struct get *get)
 	while (*at != NULL)
 		at = &(*at)->next;
 	*at = get;
-	get->holders++;
-	if (unnamed == get)
+	get->refcount++;
+	if (resolve_queue == get)
 		look_up_next();
 }
 
@@ -267,7 +267,7 @@ http_get(uv_loop_t *loop, const char *address, const char *path,
 	}
 	uv_timer_init(loop, &get->timer);
 	get->tcp.data = get->timer.data = get->lookup.data = get;
-	get->holders = 2;
+	get->refcount = 2;
 	get->done = done;
 	get->arg = arg;
 	uv_timer_start(&get->timer, on_timer, timeout_ms, 0);

@@ -41,7 +41,7 @@ member_added(void *arg, bool effect, const char *why)
 	(void)effect;
 	if (known == NULL)
 		end(a, state->member_count == MEMBERS_MAX ? ADMISSION_REFUSED :
-		    ADMISSION_OPEN, why);
+		    ADMISSION_UNKNOWN, why);
 	else if (memcmp(known->key_hash, a->member.key_hash, KEY_HASH_LEN) != 0)
 		end(a, ADMISSION_REFUSED, "that name is pinned to another key");
 	else

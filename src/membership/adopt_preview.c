@@ -42,9 +42,9 @@ keep_tag(json_t *tags, json_t *words, const char *theirs, const char *ours,
 }
 
 static json_t *
-find_tags(const struct postgres *pg, const json_t *said, json_t *words)
+find_tags(const struct postgres *pg, const json_t *description, json_t *words)
 {
-	json_t *tags = json_object(), *theirs = manager_member_tags(said), *tag;
+	json_t *tags = json_object(), *theirs = manager_member_tags(description), *tag;
 	char value[64], delay[80];
 	const char *name;
 
@@ -64,9 +64,9 @@ find_tags(const struct postgres *pg, const json_t *said, json_t *words)
 }
 
 json_t *
-adopt_tags(const struct postgres *pg, const json_t *said)
+adopt_tags(const struct postgres *pg, const json_t *description)
 {
-	json_t *words = json_array(), *tags = find_tags(pg, said, words);
+	json_t *words = json_array(), *tags = find_tags(pg, description, words);
 
 	json_decref(words);
 	return tags;
@@ -163,13 +163,13 @@ list_kept(const struct preview *p, json_t *settings)
 {
 	static const char *const names[] = { "archive_command", "restore_command" };
 	json_t *kept = json_pack("[s,s]", "postgresql.conf", "pg_hba.conf");
-	const char *theirs = strrchr(json_text(p->said, "http"), ':');
+	const char *theirs = strrchr(json_text(p->description, "http"), ':');
 	const char *ours = strrchr(p->conf->http, ':');
 	char value[1024];
 	size_t i;
 
 	if (theirs != NULL && ours != NULL && strcmp(theirs, ours) == 0 &&
-	    !json_is_true(json_object_get(p->said, "tls")))
+	    !json_is_true(json_object_get(p->description, "tls")))
 		add(kept, "port %s", ours + 1);
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		postgres_user_value(p->pg, names[i], "", value, sizeof(value));
@@ -184,12 +184,12 @@ list_kept(const struct preview *p, json_t *settings)
 }
 
 static json_t *
-look_whole(const struct preview *p)
+full_preview(const struct preview *p)
 {
 	json_t *dynamic = patroni_dynamic(p->pg->data_dir), *whole;
 	json_t *settings = json_object(), *kept = list_kept(p, settings);
 	json_t *account = manager_account(&(struct manager_account_input){
-	    p->manager->is.kind, p->said, p->conf,
+	    p->manager->is.kind, p->description, p->conf,
 	    p->what.standby ? NULL : p->settings });
 	char changes[2048] = "", errmsg[ERRMSG_MAX];
 	struct findings found = { 0 };
@@ -211,7 +211,7 @@ look_whole(const struct preview *p)
 	    "settings", settings);
 	json_object_set_new(whole, "configuration", account);
 	json_object_set(whole, "configuration_source",
-	    json_object_get(p->said, "source"));
+	    json_object_get(p->description, "source"));
 	json_decref(dynamic);
 	return whole;
 }
@@ -223,13 +223,13 @@ adopt_preview(const struct preview *p, bool whole)
 	json_t *words = json_array(), *preview;
 	char end[128];
 
-	json_decref(find_tags(p->pg, p->said, words));
+	json_decref(find_tags(p->pg, p->description, words));
 	manager_how_to_end(is, end, sizeof(end));
 	preview = json_pack("{s:s,s:o,s:b,s:b,s:o,s:o}", "manager",
-	    manager_name(is->kind), "version", control_text(json_text(p->said,
+	    manager_name(is->kind), "version", control_text(json_text(p->description,
 	    "version")), "runs", is->runs, "paused", is->paused, "end",
 	    control_text(end), "tags", words);
 	if (whole)
-		json_object_update_new(preview, look_whole(p));
+		json_object_update_new(preview, full_preview(p));
 	return preview;
 }

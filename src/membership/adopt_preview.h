@@ -14,7 +14,7 @@ struct preview {
 	const struct postgres *pg;
 	const struct manager *manager;
 	/* result of manager_describe(), or NULL */
-	const json_t *said;
+	const json_t *description;
 	const struct settings *settings;
 	const struct conf *conf;
 	struct look_for what;
@@ -24,7 +24,7 @@ struct preview {
  * Returns the tags that this node would get, as {tag: value} in the form that
  * "failoverctl set" accepts.  May block, so call it in a worker thread.
  */
-json_t	*adopt_tags(const struct postgres *pg, const json_t *said);
+json_t	*adopt_tags(const struct postgres *pg, const json_t *description);
 
 /*
  * Returns a preview of the adoption with the members "manager", "version",

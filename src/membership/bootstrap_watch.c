@@ -27,14 +27,14 @@
 #include "postgres/postgres_alone.h"
 #include "takeover/adopt.h"
 
-#define LOOK_MS		50
+#define CHECK_MS		50
 /* limit on how long starting the server may keep failing */
 #define FAILS_MS	5000
-#define FALLS_MAX	3	/* limit on unexpected exits of the server */
+#define EXITS_MAX	3	/* limit on unexpected exits of the server */
 #define WRITES_MS	60000	/* time limit for the server to accept writes */
 /* time for the client to read the response before the agent exits */
-#define GOODBYE_MS	500
-#define GIVEN_UP	"given-up"
+#define EXIT_DELAY_MS	500
+#define ABANDONED_FILE	"given-up"
 
 struct found_watch {
 	struct bootstrap *bootstrap;
@@ -43,9 +43,9 @@ struct found_watch {
 	uv_work_t req;
 	monotime_t since, fails_since;
 	bool running;
-	unsigned falls;
+	unsigned exits;
 	bool stops;
-	char why[ERRMSG_MAX / 2], said[ERRMSG_MAX];
+	char why[ERRMSG_MAX / 2], outcome[ERRMSG_MAX];
 	found_ended_fn *ended;
 	void *arg;
 };
@@ -87,7 +87,7 @@ undo_run(uv_work_t *req)
 	struct found_watch *watch = req->data;
 	char errmsg[ERRMSG_MAX];
 
-	(void)adopt_undo(&watch->pg, watch->said);
+	(void)adopt_undo(&watch->pg, watch->outcome);
 	if (found_give_up(&watch->bootstrap->local->conf, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 }
@@ -102,25 +102,25 @@ undone(uv_work_t *req, int status)
 	(void)status;
 	shorten_format(text, sizeof(text),
 	    "the adoption was taken back: %s; %s",
-	    watch->why, watch->said);
+	    watch->why, watch->outcome);
 	bootstrap->local->now = monotime_now();
 	bootstrap->end_at(
-	    bootstrap->arg, monotime_add_ms(bootstrap->local->now, GOODBYE_MS));
+	    bootstrap->arg, monotime_add_ms(bootstrap->local->now, EXIT_DELAY_MS));
 	end(watch, text);
 }
 
 /* Returns the reason for abandoning the adoption, or NULL to keep waiting. */
 static const char *
-judge(struct found_watch *watch, const struct report *report)
+failure_reason(struct found_watch *watch, const struct report *report)
 {
 	bool running = guarded_is_running(watch->bootstrap->server);
 	monotime_t now = monotime_now();
 
-	watch->falls += watch->running && !running;
+	watch->exits += watch->running && !running;
 	watch->running = running;
 	if (running || strncmp(report->message, "could not", 9) != 0)
 		watch->fails_since = now;
-	if (watch->falls < FALLS_MAX &&
+	if (watch->exits < EXITS_MAX &&
 	    monotime_diff_ms(now, watch->fails_since) <= FAILS_MS &&
 	    monotime_diff_ms(now, watch->since) <= WRITES_MS)
 		return NULL;
@@ -130,7 +130,7 @@ judge(struct found_watch *watch, const struct report *report)
 
 /* Checks whether the adoption has succeeded or must be undone. */
 static void
-look(struct found_watch *watch)
+check_progress(struct found_watch *watch)
 {
 	struct bootstrap *bootstrap = watch->bootstrap;
 	struct report report;
@@ -145,7 +145,7 @@ look(struct found_watch *watch)
 			kept(&watch->req, 0);
 		return;
 	}
-	why = judge(watch, &report);
+	why = failure_reason(watch, &report);
 	if (why == NULL)
 		return;
 	shorten_copy(watch->why, sizeof(watch->why), why);
@@ -154,12 +154,12 @@ look(struct found_watch *watch)
 }
 
 static void
-on_look(uv_timer_t *timer)
+on_timer(uv_timer_t *timer)
 {
 	struct found_watch *watch = timer->data;
 
 	if (!watch->stops)
-		look(watch);
+		check_progress(watch);
 	/* Let any running operation finish before undoing the adoption. */
 	if (watch->stops &&
 	    execute_shut_down(watch->bootstrap->server->execute) &&
@@ -185,7 +185,7 @@ found_watch(struct bootstrap *bootstrap, found_ended_fn *ended, void *arg)
 	watch->ended = ended;
 	watch->arg = arg;
 	uv_timer_init(bootstrap->local->loop, &watch->timer);
-	uv_timer_start(&watch->timer, on_look, LOOK_MS, LOOK_MS);
+	uv_timer_start(&watch->timer, on_timer, CHECK_MS, CHECK_MS);
 	return true;
 }
 
@@ -194,7 +194,7 @@ found_watch(struct bootstrap *bootstrap, found_ended_fn *ended, void *arg)
  * adoption was disconnected when the previous agent died.
  */
 static void
-nobody_asks(void *arg, const char *text)
+ignore_result(void *arg, const char *text)
 {
 	(void)arg;
 	(void)text;
@@ -205,7 +205,7 @@ static void	forget_keys(const struct conf *conf);
 void
 found_resume(struct bootstrap *bootstrap)
 {
-	char said[ERRMSG_MAX], errmsg[ERRMSG_MAX];
+	char outcome[ERRMSG_MAX], errmsg[ERRMSG_MAX];
 
 	if (!bootstrap->local->conf.has_postgresql)
 		return;
@@ -219,11 +219,11 @@ found_resume(struct bootstrap *bootstrap)
 	if (!adopt_is_under_way(&bootstrap->server->pg))
 		return;
 	if (local_self(bootstrap->local) != 0) {
-		(void)found_watch(bootstrap, nobody_asks, NULL);
+		(void)found_watch(bootstrap, ignore_result, NULL);
 		return;
 	}
 	log_warning("init", "an agent has ended while it adopted PostgreSQL");
-	(void)adopt_undo(&bootstrap->server->pg, said);
+	(void)adopt_undo(&bootstrap->server->pg, outcome);
 	/*
 	 * Remove the files that the previous agent made for a cluster that was
 	 * never created.
@@ -240,7 +240,7 @@ found_give_up(const struct conf *conf, char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 
-	return postgres_path(path, conf->state_dir, GIVEN_UP, errmsg) != 0 ?
+	return postgres_path(path, conf->state_dir, ABANDONED_FILE, errmsg) != 0 ?
 	    -1 : postgres_file_write(path, "", 0600, NULL, errmsg);
 }
 
@@ -283,7 +283,7 @@ forget_entry(const struct conf *conf, const char *name, bool foreign_ca)
 
 	/* Keep the logs, which explain why the cluster was abandoned. */
 	if (name[0] == '.' || strstr(name, ".log") != NULL ||
-	    strcmp(name, "lock") == 0 || strcmp(name, GIVEN_UP) == 0 ||
+	    strcmp(name, "lock") == 0 || strcmp(name, ABANDONED_FILE) == 0 ||
 	    postgres_path(path, conf->state_dir, name, errmsg) != 0 ||
 	    lstat(path, &st) != 0)
 		return;
@@ -320,7 +320,7 @@ found_forget(const struct conf *conf)
 	bool foreign_ca;
 	DIR *dir;
 
-	if (postgres_path(path, conf->state_dir, GIVEN_UP, errmsg) != 0 ||
+	if (postgres_path(path, conf->state_dir, ABANDONED_FILE, errmsg) != 0 ||
 	    access(path, F_OK) != 0)
 		return;
 	foreign_ca = has_foreign_ca(conf);

@@ -137,7 +137,7 @@ job_begin(struct certificate *own, const struct certificate_job *wanted)
 static int
 take_brought_run(struct certificate_job *job)
 {
-	return certificate_files_take_brought(
+	return certificate_files_install_next(
 	    job->conf, &job->files, job->errmsg);
 }
 
@@ -166,7 +166,7 @@ take_brought(struct certificate *own)
 static int
 bring_run(struct certificate_job *job)
 {
-	return certificate_files_bring(
+	return certificate_files_import(
 	    job->conf, job->text, job->key_hash, &job->files, job->errmsg);
 }
 

@@ -184,7 +184,7 @@ take_next(
 }
 
 int
-certificate_files_take_brought(
+certificate_files_install_next(
     const struct conf *conf, struct certificate_files *files, char *errmsg)
 {
 	if (!exists(conf, CERT NEXT) ||
@@ -194,7 +194,7 @@ certificate_files_take_brought(
 }
 
 int
-certificate_files_bring(const struct conf *conf, const char *cert,
+certificate_files_import(const struct conf *conf, const char *cert,
     const uint8_t own_key_hash[KEY_HASH_LEN], struct certificate_files *files,
     char *errmsg)
 {

@@ -41,7 +41,7 @@ int	certificate_files_install(const struct conf *conf, const char *cert,
  * Installs a certificate from an external CA.  The certificate must be for the
  * key with own_key_hash.
  */
-int	certificate_files_bring(const struct conf *conf, const char *cert,
+int	certificate_files_import(const struct conf *conf, const char *cert,
 	    const uint8_t own_key_hash[KEY_HASH_LEN],
 	    struct certificate_files *files, char *errmsg);
 
@@ -50,7 +50,7 @@ int	certificate_files_bring(const struct conf *conf, const char *cert,
  * external CA.  If the file does not exist, returns 0 and leaves *files
  * unchanged.
  */
-int	certificate_files_take_brought(const struct conf *conf,
+int	certificate_files_install_next(const struct conf *conf,
 	    struct certificate_files *files, char *errmsg);
 
 /*

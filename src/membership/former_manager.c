@@ -23,7 +23,7 @@
 #include "lib/workers.h"
 #include "takeover/manager_account.h"
 
-#define LOOK_MS		5000
+#define INSPECT_MS		5000
 #define DESCRIBE_MS	60000
 #define ASK_MS		1000
 
@@ -41,8 +41,8 @@ struct former_run {
 	void *arg;
 	/* Results of the inspection. */
 	struct manager found;
-	bool ours;
-	json_t *said, *wanted, *preview;
+	bool managed;
+	json_t *description, *wanted, *preview;
 };
 
 /* ---- in a worker thread ---- */
@@ -64,7 +64,7 @@ lacks_include(const struct postgres *pg)
 static bool
 needs_description(const struct former_run *run, pid_t pid_before)
 {
-	if (run->said == NULL)
+	if (run->description == NULL)
 		return true;
 	if (run->found.is.runs)
 		return run->describes || run->found.pid != pid_before;
@@ -72,35 +72,35 @@ needs_description(const struct former_run *run, pid_t pid_before)
 	 * Keep a description taken from a running manager, which has more
 	 * information than the manager's files.
 	 */
-	return json_object_get(run->said, "problem") != NULL &&
-	    !json_is_true(json_object_get(run->said, "live"));
+	return json_object_get(run->description, "problem") != NULL &&
+	    !json_is_true(json_object_get(run->description, "live"));
 }
 
 static void
-look_run(uv_work_t *req)
+inspect_run(uv_work_t *req)
 {
 	struct former_run *run = req->data;
 	char path[CONF_PATH_MAX + 64], errmsg[ERRMSG_MAX];
 	pid_t before = run->found.pid;
-	json_t *said;
+	json_t *description;
 
 	conf_state_path(&run->conf, path, sizeof(path), MANAGER_STATE_FILE);
 	if (run->to_save != NULL && file_write_text(path, run->to_save, errmsg) != 0)
 		log_warning("adopt", "%s", errmsg);
-	run->ours = access(run->pg.owned_file, F_OK) == 0;
+	run->managed = access(run->pg.owned_file, F_OK) == 0;
 	look_for_manager(&run->pg, &run->found);
 	run->found.is.rewrote = run->guarded && lacks_include(&run->pg);
-	if (!run->ours && needs_description(run, before)) {
-		said = manager_describe(run->pg.data_dir, &run->found);
-		json_object_update_missing(said, run->said);
-		json_decref(run->said);
-		run->said = said;
+	if (!run->managed && needs_description(run, before)) {
+		description = manager_describe(run->pg.data_dir, &run->found);
+		json_object_update_missing(description, run->description);
+		json_decref(run->description);
+		run->description = description;
 	}
-	if (!run->ours)
-		run->wanted = adopt_tags(&run->pg, run->said);
+	if (!run->managed)
+		run->wanted = adopt_tags(&run->pg, run->description);
 	if (run->done != NULL)
 		run->preview = adopt_preview(&(struct preview){ &run->pg, &run->found,
-		    run->said, &run->settings, &run->conf, run->what },
+		    run->description, &run->settings, &run->conf, run->what },
 		    run->whole);
 }
 
@@ -133,13 +133,13 @@ take_found(struct former_manager *former, struct former_run *run)
 	    strcmp(run->found.config, former->found.config) != 0;
 	former->taken = run->number;
 	former->found = run->found;
-	former->foreign = !run->ours && is->kind != MANAGER_NONE;
-	replace(former, &former->said, &run->said);
+	former->foreign = !run->managed && is->kind != MANAGER_NONE;
+	replace(former, &former->description, &run->description);
 	replace(former, &former->wanted, &run->wanted);
 }
 
 static void
-look_done(uv_work_t *req, int status)
+inspect_done(uv_work_t *req, int status)
 {
 	struct former_run *run = req->data;
 	struct former_manager *former = run->former;
@@ -150,7 +150,7 @@ look_done(uv_work_t *req, int status)
 		run->done(run->arg, run->preview);
 	else
 		former->busy = false;
-	json_decref(run->said);
+	json_decref(run->description);
 	json_decref(run->wanted);
 	free(run->to_save);
 	free(run);
@@ -176,7 +176,7 @@ new_run(struct former_manager *former)
 		    state_reign(state)->primary_id != local_self(former->local) };
 	run->guarded = former->server->guarded && !former->server->watched.on;
 	run->found = former->found;
-	run->said = json_deep_copy(former->said);
+	run->description = json_deep_copy(former->description);
 	return run;
 }
 
@@ -184,8 +184,8 @@ static void
 begin(struct former_run *run)
 {
 	if (workers_queue(run->former->local->loop, WORKERS_INSPECT, &run->req,
-		look_run, look_done) != 0)
-		look_done(&run->req, -1);
+		inspect_run, inspect_done) != 0)
+		inspect_done(&run->req, -1);
 }
 
 void
@@ -234,7 +234,7 @@ follow_tag(struct former_manager *former, const struct member *self, unsigned ta
 	char errmsg[ERRMSG_MAX], unset[TAG_TEXT_MAX];
 	int64_t value = 0;
 
-	if (strcmp(text, json_text(former->told, tag_name(tag))) == 0)
+	if (strcmp(text, json_text(former->applied, tag_name(tag))) == 0)
 		return;
 	if (text[0] != '\0' && (tag_parse(state, tag, text, &value, errmsg) != 0 ||
 	    tag_check(state, self->id, tag, value, errmsg) != 0))
@@ -244,7 +244,7 @@ follow_tag(struct former_manager *former, const struct member *self, unsigned ta
 		    tag_format(state, tag, 0, unset), value);
 		return;
 	}
-	json_object_set_new(former->told, tag_name(tag), json_string(text));
+	json_object_set_new(former->applied, tag_name(tag), json_string(text));
 	former->unsaved = true;
 }
 
@@ -253,12 +253,12 @@ text_to_save(struct former_manager *former)
 {
 	former->unsaved = false;
 	if (former->found.is.kind == MANAGER_NONE &&
-	    json_object_size(former->wanted) + json_object_size(former->told) == 0)
+	    json_object_size(former->wanted) + json_object_size(former->applied) == 0)
 		return NULL;
 	return json_line(json_pack("{s:o,s:o,s:O?,s:O?,s:O}", "unit",
 	    control_text(former->found.is.unit), "config",
-	    control_text(former->found.config), "said", former->said, "wanted",
-	    former->wanted, "told", former->told));
+	    control_text(former->found.config), "said", former->description, "wanted",
+	    former->wanted, "told", former->applied));
 }
 
 static bool
@@ -269,7 +269,7 @@ is_due(const struct former_manager *former, const struct member *self)
 	if (former->begun == 0)
 		return known || self == NULL || self->phase != MEMBER_READY;
 	return (known || former->server->watched.on) &&
-	    monotime_diff_ms(former->local->now, former->looked) >= LOOK_MS;
+	    monotime_diff_ms(former->local->now, former->inspected) >= INSPECT_MS;
 }
 
 void
@@ -292,7 +292,7 @@ former_beat(struct former_manager *former)
 	    (run = new_run(former)) == NULL)
 		return;
 	former->busy = true;
-	former->looked = local->now;
+	former->inspected = local->now;
 	run->describes = monotime_diff_ms(local->now, former->described) >=
 	    DESCRIBE_MS;
 	if (run->describes)
@@ -309,7 +309,7 @@ former_open(struct former_manager *former, bool data_disk_answers)
 	char path[CONF_PATH_MAX + 64];
 	json_t *kept;
 
-	former->told = json_object();
+	former->applied = json_object();
 	if (!former->local->conf.has_postgresql)
 		return;
 	conf_state_path(&former->local->conf, path, sizeof(path),
@@ -319,10 +319,10 @@ former_open(struct former_manager *former, bool data_disk_answers)
 	    json_text(kept, "unit"));
 	snprintf(former->found.config, sizeof(former->found.config), "%s",
 	    json_text(kept, "config"));
-	former->said = json_is_object(json_object_get(kept, "said")) ?
+	former->description = json_is_object(json_object_get(kept, "said")) ?
 	    json_incref(json_object_get(kept, "said")) : NULL;
 	former->wanted = json_incref(json_object_get(kept, "wanted"));
-	json_object_update(former->told, json_object_get(kept, "told"));
+	json_object_update(former->applied, json_object_get(kept, "told"));
 	json_decref(kept);
 	if (data_disk_answers)
 		former->found.is.kind = (uint8_t)look_for_traces(pg);

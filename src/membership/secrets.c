@@ -59,7 +59,7 @@ secrets_look(struct held_secrets *held)
 	const struct state *state = &held->local->state;
 	struct secrets_found found;
 
-	secrets_files_look(&held->local->conf, state->secrets, &found);
+	secrets_files_check(&held->local->conf, state->secrets, &found);
 	take_found(held, &found);
 	held->seen = held->queued = last_change(state);
 }
@@ -101,7 +101,7 @@ update_run(uv_work_t *work)
 	    u->has_links &&
 	    certificate_files_load(&u->conf, &u->trusted, errmsg) != 0)
 		log_error("join", "%s", errmsg);
-	secrets_files_look(&u->conf, u->agreed, &u->found);
+	secrets_files_check(&u->conf, u->agreed, &u->found);
 }
 
 static void

@@ -95,7 +95,7 @@ secrets_files_read(const struct conf *conf, unsigned kind, bool next,
 }
 
 void
-secrets_files_look(const struct conf *conf, const struct secret *agreed,
+secrets_files_check(const struct conf *conf, const struct secret *agreed,
     struct secrets_found *found)
 {
 	char errmsg[ERRMSG_MAX];
@@ -158,7 +158,7 @@ authorize(const struct conf *conf, const char *new_key)
  * repeated.
  */
 static void
-take_place(const struct conf *conf, unsigned kind)
+activate_next(const struct conf *conf, unsigned kind)
 {
 	char from[CONF_PATH_MAX + 64], to[CONF_PATH_MAX + 64];
 	char errmsg[ERRMSG_MAX], key[PEM_MAX];
@@ -263,7 +263,7 @@ secrets_files_follow(const struct conf *conf, unsigned kind,
 {
 	if (agreed->mark != 0 && !holds(conf, kind, "", agreed->mark) &&
 	    holds(conf, kind, NEXT, agreed->mark))
-		take_place(conf, kind);
+		activate_next(conf, kind);
 	else if (agreed->next == 0 && !keep_next)
 		remove_next(conf, kind);
 }

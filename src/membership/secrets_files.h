@@ -36,7 +36,7 @@ void	secrets_files_read(const struct conf *conf, unsigned kind, bool next,
  * Compares the secret files with the marks in the replicated state,
  * agreed[SECRET_COUNT], and reports which secrets are missing.
  */
-void	secrets_files_look(const struct conf *conf, const struct secret *agreed,
+void	secrets_files_check(const struct conf *conf, const struct secret *agreed,
 	    struct secrets_found *found);
 
 /*

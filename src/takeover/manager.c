@@ -25,7 +25,7 @@
 #include "takeover/patroni.h"
 
 #define WORDS_MAX	64
-#define PLACE_MAX	(2 * CONF_PATH_MAX + 64)
+#define LONG_PATH_MAX	(2 * CONF_PATH_MAX + 64)
 
 struct process {
 	pid_t pid;
@@ -103,14 +103,14 @@ manager_environment(pid_t pid, const char *name, char *value, size_t size)
 static const char *
 as_seen_by(const struct process *process, const char *name, char *path)
 {
-	snprintf(path, PLACE_MAX, "/proc/%d/%s%.*s", (int)process->pid,
+	snprintf(path, LONG_PATH_MAX, "/proc/%d/%s%.*s", (int)process->pid,
 	    name[0] == '/' ? "root" : "cwd/", CONF_PATH_MAX, name);
 	/*
 	 * /proc/PID/root is not accessible if the process has a different
 	 * group.
 	 */
 	if (name[0] == '/' && access(path, F_OK) != 0 && errno == EACCES)
-		snprintf(path, PLACE_MAX, "%.*s", CONF_PATH_MAX, name);
+		snprintf(path, LONG_PATH_MAX, "%.*s", CONF_PATH_MAX, name);
 	return path;
 }
 
@@ -219,18 +219,18 @@ patroni_argument(const struct process *process)
  */
 static void
 resolve_argument(const struct process *process, const char *name,
-    const json_t *environment, char path[PLACE_MAX])
+    const json_t *environment, char path[LONG_PATH_MAX])
 {
 	char *real;
 
 	if (access(as_seen_by(process, name, path), F_OK) != 0)
 		/* repmgrd changes its directory after startup, so use $PWD. */
-		snprintf(path, PLACE_MAX, "%.*s%s%.*s", name[0] == '/' ? 0 :
+		snprintf(path, LONG_PATH_MAX, "%.*s%s%.*s", name[0] == '/' ? 0 :
 		    CONF_PATH_MAX, json_text(environment, "PWD"),
 		    name[0] == '/' ? "" : "/", CONF_PATH_MAX, name);
 	real = realpath(path, NULL);
 	if (real != NULL && file_is_same(real, path))
-		snprintf(path, PLACE_MAX, "%s", real);
+		snprintf(path, LONG_PATH_MAX, "%s", real);
 	free(real);
 }
 
@@ -240,7 +240,7 @@ resolve_argument(const struct process *process, const char *name,
  */
 static json_t *
 load_config(const struct process *process, enum manager_kind kind,
-    const char *data_dir, char path[PLACE_MAX], char *errmsg)
+    const char *data_dir, char path[LONG_PATH_MAX], char *errmsg)
 {
 	json_t *environment = read_environment(process->pid), *config;
 	const char *name = kind == MANAGER_PATRONI ? patroni_argument(process) :
@@ -269,7 +269,7 @@ static enum naming
 judge_directory(const struct process *process, const char *name,
     const char *data_dir)
 {
-	char path[PLACE_MAX], version[PLACE_MAX + 16];
+	char path[LONG_PATH_MAX], version[LONG_PATH_MAX + 16];
 
 	if (name[0] == '\0')
 		return NAMES_NOTHING;
@@ -309,7 +309,7 @@ judge_arguments(const struct process *process, const char *data_dir)
  */
 static enum naming
 judge_process(const struct process *process, enum manager_kind kind,
-    const char *data_dir, char path[PLACE_MAX])
+    const char *data_dir, char path[LONG_PATH_MAX])
 {
 	char errmsg[ERRMSG_MAX];
 	enum naming naming;
@@ -338,7 +338,7 @@ manager_read_config(const char *data_dir, const struct manager *manager,
 {
 	const enum manager_kind kind = manager->is.kind;
 	struct process process = { .pid = manager->pid };
-	char path[PLACE_MAX];
+	char path[LONG_PATH_MAX];
 	json_t *config;
 
 	if (manager->pid == 0 && manager->config[0] != '\0')
@@ -456,7 +456,7 @@ static enum naming
 take_process(pid_t pid, const char *data_dir, struct manager *manager)
 {
 	struct process process = { .pid = pid };
-	char path[PLACE_MAX];
+	char path[LONG_PATH_MAX];
 	enum manager_kind kind;
 	enum naming naming;
 	struct stat st;
@@ -516,7 +516,7 @@ find_process(const char *data_dir, struct manager *manager)
 enum manager_kind
 manager_by_traces(const char *data_dir)
 {
-	char path[PLACE_MAX];
+	char path[LONG_PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s/" PATRONI_DYNAMIC, data_dir);
 	if (access(path, F_OK) == 0)

@@ -17,7 +17,7 @@
 #define UNITS(name)	"{/etc,/usr/lib,/lib}/systemd/system/*" name \
 			"*.service{.d/*.conf,}"
 
-struct search {
+struct config_search {
 	const char *root, *data_dir;
 	enum manager_kind kind;
 	char *found;
@@ -32,8 +32,8 @@ manager_config_data_dir(enum manager_kind kind, const json_t *config)
 
 /* Returns whether test returns true for any path that matches the pattern. */
 static bool
-any_path(const struct search *search, const char *directory,
-    const char *pattern, bool (*test)(const struct search *, const char *))
+any_path(const struct config_search *search, const char *directory,
+    const char *pattern, bool (*test)(const struct config_search *, const char *))
 {
 	char whole[2 * CONF_PATH_MAX];
 	bool found = false;
@@ -49,7 +49,7 @@ any_path(const struct search *search, const char *directory,
 }
 
 static bool
-try_config(const struct search *search, const char *path)
+try_config(const struct config_search *search, const char *path)
 {
 	char errmsg[ERRMSG_MAX];
 	json_t *config = search->kind == MANAGER_REPMGR ?
@@ -70,7 +70,7 @@ try_config(const struct search *search, const char *path)
  * unit as the manager's configuration.
  */
 static bool
-try_unit(const struct search *search, const char *unit)
+try_unit(const struct config_search *search, const char *unit)
 {
 	char errmsg[ERRMSG_MAX], path[2 * CONF_PATH_MAX];
 	char *text, *rest, *line, *word;
@@ -97,7 +97,7 @@ try_unit(const struct search *search, const char *unit)
  * Debian's dcs.yml and the configuration of patronictl do not count.
  */
 static bool
-is_fragment(const struct search *search, const char *path)
+is_fragment(const struct config_search *search, const char *path)
 {
 	char errmsg[ERRMSG_MAX];
 	json_t *config = patroni_config_load(path, NULL, errmsg);
@@ -111,7 +111,7 @@ is_fragment(const struct search *search, const char *path)
 }
 
 static bool
-try_patroni_directory(const struct search *search, const char *path)
+try_patroni_directory(const struct config_search *search, const char *path)
 {
 	return (any_path(search, path, "*.{yml,yaml}", is_fragment) &&
 	    try_config(search, path)) ||
@@ -122,7 +122,7 @@ bool
 manager_search_config(const char *root, enum manager_kind kind,
     const char *data_dir, char path[CONF_PATH_MAX])
 {
-	const struct search search = { root, data_dir, kind, path };
+	const struct config_search search = { root, data_dir, kind, path };
 
 	path[0] = '\0';
 	if (kind == MANAGER_REPMGR)

@@ -16,7 +16,7 @@
 
 #define STANDARD_TAG	"tag:yaml.org,2002:"
 
-struct reader {
+struct yaml_reader {
 	yaml_parser_t parser;
 	yaml_event_t event;	/* current parser event */
 	const char *bytes;
@@ -25,10 +25,10 @@ struct reader {
 	char *errmsg;
 };
 
-static json_t	*read_value(struct reader *reader, unsigned depth);
+static json_t	*read_value(struct yaml_reader *reader, unsigned depth);
 
 static json_t *
-refuse(struct reader *reader, const char *cause)
+refuse(struct yaml_reader *reader, const char *cause)
 {
 	fail(reader->errmsg, "line %zu: %s", reader->event.start_mark.line + 1,
 	    cause);
@@ -36,7 +36,7 @@ refuse(struct reader *reader, const char *cause)
 }
 
 static bool
-advance(struct reader *reader)
+advance(struct yaml_reader *reader)
 {
 	yaml_parser_t *parser = &reader->parser;
 	size_t line, i;
@@ -96,7 +96,7 @@ parse_number(const char *text)
 }
 
 static json_t *
-read_scalar(struct reader *reader)
+read_scalar(struct yaml_reader *reader)
 {
 	/* PyYAML departs from YAML 1.1 in that "y" and "n" are strings. */
 	static const char *const yes[] = { "yes", "Yes", "YES", "true", "True",
@@ -132,7 +132,7 @@ read_scalar(struct reader *reader)
  * expand to billions of values.
  */
 static bool
-fits_limits(struct reader *reader, json_t *value, unsigned depth)
+fits_limits(struct yaml_reader *reader, json_t *value, unsigned depth)
 {
 	const char *key;
 	json_t *member;
@@ -153,7 +153,7 @@ fits_limits(struct reader *reader, json_t *value, unsigned depth)
 }
 
 static json_t *
-read_alias(struct reader *reader, unsigned depth)
+read_alias(struct yaml_reader *reader, unsigned depth)
 {
 	json_t *value = json_object_get(reader->anchors,
 	    (const char *)reader->event.data.alias.anchor);
@@ -168,7 +168,7 @@ read_alias(struct reader *reader, unsigned depth)
 /* ---- collections ---- */
 
 static json_t *
-read_sequence(struct reader *reader, unsigned depth)
+read_sequence(struct yaml_reader *reader, unsigned depth)
 {
 	json_t *list = json_array();
 
@@ -198,7 +198,7 @@ merge(json_t *merged, json_t *value)
 }
 
 static bool
-read_pair(struct reader *reader, unsigned depth, json_t *own, json_t *merged)
+read_pair(struct yaml_reader *reader, unsigned depth, json_t *own, json_t *merged)
 {
 	const yaml_event_t *event = &reader->event;
 	json_t *key = read_value(reader, depth + 1), *value = NULL;
@@ -227,7 +227,7 @@ read_pair(struct reader *reader, unsigned depth, json_t *own, json_t *merged)
 }
 
 static json_t *
-read_mapping(struct reader *reader, unsigned depth)
+read_mapping(struct yaml_reader *reader, unsigned depth)
 {
 	json_t *own = json_object(), *merged = json_object();
 
@@ -246,7 +246,7 @@ read_mapping(struct reader *reader, unsigned depth)
 
 /* Reads the value that begins at the current event, up to its last event. */
 static json_t *
-read_value(struct reader *reader, unsigned depth)
+read_value(struct yaml_reader *reader, unsigned depth)
 {
 	const yaml_event_t *event = &reader->event;
 	json_t *anchor, *value;
@@ -274,7 +274,7 @@ read_value(struct reader *reader, unsigned depth)
 }
 
 static json_t *
-read_stream(struct reader *reader)
+read_stream(struct yaml_reader *reader)
 {
 	json_t *document = NULL;
 
@@ -298,7 +298,7 @@ read_stream(struct reader *reader)
 json_t *
 yaml_to_json(const char *bytes, size_t len, char *errmsg)
 {
-	struct reader reader = { .bytes = bytes, .len = len, .errmsg = errmsg };
+	struct yaml_reader reader = { .bytes = bytes, .len = len, .errmsg = errmsg };
 	json_t *document;
 
 	fail(errmsg, "out of memory");

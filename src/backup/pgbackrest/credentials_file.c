@@ -21,7 +21,7 @@
 #define NO_BREAK_SPACE	"\xC2\xA0"
 #define NO_PROFILE	"(no profile)"
 
-struct reader {
+struct credentials_reader {
 	json_t *profiles;	/* all profiles, keyed by name */
 	json_t *profile;	/* profile that is being read */
 	size_t line;
@@ -61,7 +61,7 @@ skip_prefix(char **text, const char *prefix)
  * Returns failoverd's name for a setting, or NULL if the setting is not needed.
  */
 static const char *
-known_name(struct reader *reader, char *name)
+known_name(struct credentials_reader *reader, char *name)
 {
 	name = typed_bare(name);
 	for (char *c = name; *c != '\0'; c++)
@@ -82,7 +82,7 @@ known_name(struct reader *reader, char *name)
  * profile is chosen.
  */
 static void
-set_error(struct reader *reader, const char *cause)
+set_error(struct credentials_reader *reader, const char *cause)
 {
 	if (json_object_get(reader->profile, "error") == NULL)
 		json_object_set_new(reader->profile, "error",
@@ -90,7 +90,7 @@ set_error(struct reader *reader, const char *cause)
 }
 
 static void
-enter_profile(struct reader *reader, const char *name)
+enter_profile(struct credentials_reader *reader, const char *name)
 {
 	if (json_object_get(reader->profiles, name) == NULL)
 		json_object_set_new(reader->profiles, name,
@@ -106,7 +106,7 @@ is_passphrase(const char *name)
 }
 
 static void
-set_secret(struct reader *reader, const char *name, const char *value)
+set_secret(struct credentials_reader *reader, const char *name, const char *value)
 {
 	json_t *secrets = json_object_get(reader->profile, "secrets");
 	const size_t len = strlen(value);
@@ -173,7 +173,7 @@ is_base64(const char *line)
 }
 
 static void
-read_assignment(struct reader *reader, char *line, bool after_secret)
+read_assignment(struct credentials_reader *reader, char *line, bool after_secret)
 {
 	const bool shell = skip_prefix(&line, "export ") ||
 	    skip_prefix(&line, "export\t") || skip_prefix(&line, "set ") ||
@@ -202,7 +202,7 @@ read_assignment(struct reader *reader, char *line, bool after_secret)
 }
 
 static void
-read_line(struct reader *reader, char *line)
+read_line(struct credentials_reader *reader, char *line)
 {
 	const bool after_secret = reader->after_secret;
 
@@ -248,7 +248,7 @@ next_field(char **row, char separator)
 }
 
 static void
-read_row(struct reader *reader, const char *header, char *row)
+read_row(struct credentials_reader *reader, const char *header, char *row)
 {
 	const char separator = csv_separator(header);
 	char *copy, *titles;
@@ -273,7 +273,7 @@ read_row(struct reader *reader, const char *header, char *row)
 
 /* Returns the name of the profile to use, or NULL with errmsg. */
 static const char *
-choose_profile(const struct reader *reader, const char *wanted, char *errmsg)
+choose_profile(const struct credentials_reader *reader, const char *wanted, char *errmsg)
 {
 	json_t *usable = json_object(), *profile;
 	const char *name, *last = NULL, *chosen = NULL;
@@ -312,7 +312,7 @@ choose_profile(const struct reader *reader, const char *wanted, char *errmsg)
 }
 
 static int
-read_lines(struct reader *reader, const json_t *lines, char *errmsg)
+read_lines(struct credentials_reader *reader, const json_t *lines, char *errmsg)
 {
 	const char *header = NULL;
 
@@ -344,7 +344,7 @@ read_lines(struct reader *reader, const json_t *lines, char *errmsg)
 json_t *
 credentials_file_parse(const json_t *lines, const char *profile, char *errmsg)
 {
-	struct reader reader = { .profiles = json_object() };
+	struct credentials_reader reader = { .profiles = json_object() };
 	const char *name = NULL;
 	json_t *found = NULL;
 

@@ -23,7 +23,7 @@
 #define TRANSLATED	"translated"
 #define NOT_KEPT	"not kept"
 
-struct adoption {
+struct repo_adoption {
 	const struct pgbackrest_conf *conf;
 	const char *stanza;
 	unsigned repo;
@@ -32,7 +32,7 @@ struct adoption {
 	json_t *options, *secrets, *warnings;
 };
 
-static const struct store {
+static const struct object_store {
 	const char *type, *prefix, *location_option;
 } stores[] = {
 	{ "azure", "azure-", "azure-container" },
@@ -48,7 +48,7 @@ equals(const char *a, const char *b)
 }
 
 static bool
-begins(const char *text, const char *prefix)
+starts_with(const char *text, const char *prefix)
 {
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
@@ -61,9 +61,9 @@ begins(const char *text, const char *prefix)
  * repository only for that command.
  */
 static const struct pgbackrest_option *
-find(const struct adoption *a, unsigned repo, const char *name)
+find(const struct repo_adoption *a, unsigned repo, const char *name)
 {
-	const bool retention = begins(name, "retention-");
+	const bool retention = starts_with(name, "retention-");
 	const struct pgbackrest_option *found = pgbackrest_conf_find(a->conf,
 	    a->stanza, retention ? a->retention_command : "backup", repo, name);
 
@@ -74,15 +74,15 @@ find(const struct adoption *a, unsigned repo, const char *name)
 }
 
 static const char *
-value_of(const struct adoption *a, unsigned repo, const char *name)
+value_of(const struct repo_adoption *a, unsigned repo, const char *name)
 {
 	const struct pgbackrest_option *found = find(a, repo, name);
 
 	return found != NULL ? found->value : "";
 }
 
-static const struct store *
-store_of(const struct adoption *a, unsigned repo)
+static const struct object_store *
+store_of(const struct repo_adoption *a, unsigned repo)
 {
 	for (size_t i = 0; i < COUNT(stores); i++)
 		if (equals(value_of(a, repo, "type"), stores[i].type))
@@ -91,9 +91,9 @@ store_of(const struct adoption *a, unsigned repo)
 }
 
 static json_t *
-place_of(const struct adoption *a, unsigned repo)
+location_of(const struct repo_adoption *a, unsigned repo)
 {
-	const struct store *store = store_of(a, repo);
+	const struct object_store *store = store_of(a, repo);
 	const char *path = value_of(a, repo, "path");
 	const char *host = value_of(a, repo, "host");
 
@@ -106,13 +106,13 @@ place_of(const struct adoption *a, unsigned repo)
 }
 
 static bool
-is_encrypted(const struct adoption *a)
+is_encrypted(const struct repo_adoption *a)
 {
 	return equals(value_of(a, a->repo, "cipher-type"), "aes-256-cbc");
 }
 
 static bool
-is_for_stanza(const struct adoption *a, const struct pgbackrest_option *o)
+is_for_stanza(const struct repo_adoption *a, const struct pgbackrest_option *o)
 {
 	return equals(o->stanza, "global") || equals(o->stanza, a->stanza);
 }
@@ -120,7 +120,7 @@ is_for_stanza(const struct adoption *a, const struct pgbackrest_option *o)
 /* ---- choosing the stanza, repository and retention ---- */
 
 static int
-choose_stanza(struct adoption *a, char *errmsg)
+choose_stanza(struct repo_adoption *a, char *errmsg)
 {
 	json_t *stanzas = a->conf->stanzas;
 	char names[ERRMSG_MAX / 2];
@@ -143,7 +143,7 @@ choose_stanza(struct adoption *a, char *errmsg)
  * are the same directory under different host names, and otherwise 0.
  */
 static int
-likeness(const char *one, const char *other)
+compare_locations(const char *one, const char *other)
 {
 	char errmsg[ERRMSG_MAX];
 	struct place a, b;
@@ -161,7 +161,7 @@ likeness(const char *one, const char *other)
  * Returns the locations of the other repositories.
  */
 static json_t *
-choose_repo(struct adoption *a, const struct pgbackrest_choice *choice)
+choose_repo(struct repo_adoption *a, const struct pgbackrest_choice *choice)
 {
 	json_t *others = json_object();
 	char name[16];
@@ -174,9 +174,9 @@ choose_repo(struct adoption *a, const struct pgbackrest_choice *choice)
 		if (o->repo == 0 || !is_for_stanza(a, o))
 			continue;
 		snprintf(name, sizeof(name), "repo%u", o->repo);
-		json_object_set_new(others, name, place_of(a, o->repo));
-		score = 3 * likeness(json_text(others, name), choice->place) +
-		    2 - likeness(json_text(others, name), choice->taken);
+		json_object_set_new(others, name, location_of(a, o->repo));
+		score = 3 * compare_locations(json_text(others, name), choice->place) +
+		    2 - compare_locations(json_text(others, name), choice->taken);
 		if (score > best || (score == best && o->repo < a->repo)) {
 			best = score;
 			a->repo = o->repo;
@@ -192,7 +192,7 @@ choose_repo(struct adoption *a, const struct pgbackrest_choice *choice)
  * count of one section with retention-full-type=time of another.
  */
 static void
-choose_retention(struct adoption *a)
+choose_retention(struct repo_adoption *a)
 {
 	if ((find(a, a->repo, "retention-full") == NULL ||
 	    equals(value_of(a, 0, "expire-auto"), "n")) &&
@@ -268,7 +268,7 @@ describe(const struct pgbackrest_option *o)
  * and returns true.
  */
 static bool
-leave_out(const struct adoption *a, const struct pgbackrest_option *o,
+leave_out(const struct repo_adoption *a, const struct pgbackrest_option *o,
     json_t *entry)
 {
 	const struct pgbackrest_option *used;
@@ -285,7 +285,7 @@ leave_out(const struct adoption *a, const struct pgbackrest_option *o,
 		return set_outcome(entry, NOT_KEPT, "this option is unknown "
 		    "and has no effect; check its spelling");
 	for (size_t i = 0; i < COUNT(stores); i++)
-		if (begins(o->name, stores[i].prefix) &&
+		if (starts_with(o->name, stores[i].prefix) &&
 		    store_of(a, a->repo) != &stores[i])
 			return set_outcome(entry, NOT_KEPT, "it has no effect "
 			    "without repo%u-type=%s", a->repo, stores[i].type);
@@ -308,9 +308,9 @@ leave_out(const struct adoption *a, const struct pgbackrest_option *o,
  * a description of the error, or NULL.
  */
 static const char *
-fault_of(const struct adoption *a, const struct pgbackrest_option *o)
+option_error(const struct repo_adoption *a, const struct pgbackrest_option *o)
 {
-	const struct store *store = store_of(a, a->repo);
+	const struct object_store *store = store_of(a, a->repo);
 	const char *value = o->value;
 
 	if (value[0] == '\0')
@@ -340,9 +340,9 @@ fault_of(const struct adoption *a, const struct pgbackrest_option *o)
  * returns true.
  */
 static bool
-translate(struct adoption *a, const struct pgbackrest_option *o, json_t *entry)
+translate(struct repo_adoption *a, const struct pgbackrest_option *o, json_t *entry)
 {
-	const struct store *store = store_of(a, a->repo);
+	const struct object_store *store = store_of(a, a->repo);
 	const char *compression = equals(o->value, "n") ? "none" : "gz";
 
 	if (equals(o->name, "host") && store != NULL)
@@ -375,13 +375,13 @@ is_only_for_backup(const char *name)
 		"resume", "retention-" };
 
 	for (size_t i = 0; i < COUNT(prefixes); i++)
-		if (begins(name, prefixes[i]))
+		if (starts_with(name, prefixes[i]))
 			return true;
 	return false;
 }
 
 static void
-keep(struct adoption *a, const struct pgbackrest_option *o, json_t *entry)
+keep(struct repo_adoption *a, const struct pgbackrest_option *o, json_t *entry)
 {
 	repository_add_option(repository_is_secret(o->name) ? a->secrets :
 	    a->options, o->name, o->value);
@@ -398,7 +398,7 @@ keep(struct adoption *a, const struct pgbackrest_option *o, json_t *entry)
 }
 
 static int
-adopt_option(struct adoption *a, const struct pgbackrest_option *o,
+adopt_option(struct repo_adoption *a, const struct pgbackrest_option *o,
     json_t *entry, char *errmsg)
 {
 	static const char literal[] = "; pgBackRest takes quotes and a comment "
@@ -408,9 +408,9 @@ adopt_option(struct adoption *a, const struct pgbackrest_option *o,
 
 	if (leave_out(a, o, entry))
 		return 0;
-	if (fault_of(a, o) != NULL)
+	if (option_error(a, o) != NULL)
 		return fail(errmsg, "line %zu of \"%s\": %s %s%s", o->line,
-		    o->file, o->written, fault_of(a, o),
+		    o->file, o->written, option_error(a, o),
 		    decorated ? literal : "");
 	if (decorated)
 		json_array_append_new(a->warnings, json_sprintf("check the "
@@ -427,7 +427,7 @@ adopt_option(struct adoption *a, const struct pgbackrest_option *o,
  * change the meaning of the adopted options.
  */
 static void
-keep_defaults(struct adoption *a)
+keep_defaults(struct repo_adoption *a)
 {
 	json_t *defaults = json_object();
 
@@ -443,7 +443,7 @@ json_t *
 pgbackrest_adopt(const struct pgbackrest_conf *conf,
     const struct pgbackrest_choice *choice, json_t *spec, char *errmsg)
 {
-	struct adoption a = { .conf = conf, .stanza = choice->stanza, .repo = 1,
+	struct repo_adoption a = { .conf = conf, .stanza = choice->stanza, .repo = 1,
 	    .retention_command = "backup" };
 	json_t *entries, *others, *report;
 
@@ -473,7 +473,7 @@ pgbackrest_adopt(const struct pgbackrest_conf *conf,
 		json_array_append_new(a.warnings, json_sprintf("the "
 		    "configuration on %s was not read; it may set the path, "
 		    "key and retention", value_of(&a, a.repo, "host")));
-	json_object_set_new(spec, "place", place_of(&a, a.repo));
+	json_object_set_new(spec, "place", location_of(&a, a.repo));
 	json_object_set_new(spec, "stanza", control_text(a.stanza));
 	return report;
 }
@@ -490,7 +490,7 @@ pgbackrest_adopt_override(json_t *report, const json_t *adopted,
     const json_t *final)
 {
 	const char *place = json_text(final, "place");
-	const int alike = likeness(json_text(adopted, "place"), place);
+	const int alike = compare_locations(json_text(adopted, "place"), place);
 	const json_int_t days = json_number_of(final, "keep_days");
 	json_t *entry;
 	size_t i;
@@ -501,7 +501,7 @@ pgbackrest_adopt_override(json_t *report, const json_t *adopted,
 		if (equals(name, "place") && alike != 2)
 			set_outcome(entry, alike == 1 ? TRANSLATED : NOT_KEPT,
 			    "the repository is %s", place);
-		else if (days != 0 && begins(name, "retention-full"))
+		else if (days != 0 && starts_with(name, "retention-full"))
 			set_outcome(entry, NOT_KEPT, "--keep %lldd applies",
 			    days);
 		else if (kept_value(adopted, name) != NULL && !json_equal(
