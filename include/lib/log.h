@@ -23,40 +23,40 @@
  * failoverd(8).
  */
 #define LOG_TAG_LIST(X)							\
-	X("act", "orders of this node and their steps")			\
-	X("adopt", "the other manager, adoption and the way back")	\
+	X("act", "orders for this node and their steps")		\
+	X("adopt", "other managers, adoption and handing back")		\
 	X("agree", "term, coordinator, entries without effect")		\
-	X("archive", "WAL that the archive lacks")			\
-	X("backup", "backups, their tests, restores")			\
-	X("check", "work for failoverctl check")			\
+	X("archive", "WAL that is missing from the archive")		\
+	X("backup", "backups, restore tests and restores")		\
+	X("check", "checks run for failoverctl check")			\
 	X("clone", "copying a data directory, bringing up a new node")	\
 	X("conf", "the configuration was read or changed")		\
-	X("control", "requests of failoverctl")				\
+	X("control", "requests from failoverctl")			\
 	X("decide", "the coordinator's reasoning, line by line")	\
-	X("event", "what was agreed, as failoverctl events shows it")	\
-	X("fence", "the deadline of PostgreSQL on this node")		\
+	X("event", "committed events, as shown by failoverctl events")	\
+	X("fence", "the lease deadline of PostgreSQL on this node")	\
 	X("guard", "failover-guard and its kill switch")		\
 	X("hook", "hook programs")					\
 	X("http", "health checks and metrics")				\
 	X("init", "creation of a cluster")				\
 	X("ip", "the virtual IP")					\
-	X("join", "this node and its secrets")				\
+	X("join", "this node's membership and secrets")			\
 	X("lease", "the permission to accept writes")			\
 	X("link", "links to other agents")				\
-	X("log", "lines that were lost")				\
+	X("log", "log lines that were lost")				\
 	X("look", "probes of the local PostgreSQL")			\
 	X("peer", "connections: certificates, refusals")		\
 	X("pooler", "pausing and redirecting PgBouncer")		\
-	X("promote", "this node becomes the primary")			\
+	X("promote", "promotion of this node to primary")		\
 	X("raft", "elections and the replicated log")			\
-	X("rejoin", "attach, rewind or copy again")			\
+	X("rejoin", "reattaching, rewinding or recloning a node")	\
 	X("repair", "reverting outside changes to settings")		\
 	X("say", "reports to the coordinator")				\
 	X("seal", "promises about older epochs")			\
 	X("start", "agent start and upgrade")				\
 	X("stop", "agent shutdown")					\
 	X("store", "the state file")					\
-	X("sync", "the synchronous list")
+	X("sync", "the list of synchronous standbys")
 
 enum log_level { LOG_LEVEL_ERROR, LOG_LEVEL_WARNING, LOG_LEVEL_INFO,
 	LOG_LEVEL_DEBUG };

@@ -27,7 +27,7 @@
 	/* The Raft store, and nothing else. */				\
 	X(WORKERS_STORE,	1,	"the state directory")		\
 	/* Killing a PostgreSQL server that has no guard. */		\
-	X(WORKERS_KILL,		2,	"the end of PostgreSQL")	\
+	X(WORKERS_KILL,		2,	"PostgreSQL to exit")		\
 	/* Other files in the state directory, such as secrets. */	\
 	X(WORKERS_STATE,	1,	"the state directory")		\
 	/* PostgreSQL's data, WAL and configuration files. */		\

@@ -57,7 +57,7 @@ subtest 'what is refused before anything is changed' => sub {
 	    ['in the data', qr/inside the data directory/,
 	    'n1:' . $t->node('n1')->data_dir . '/backups'],
 	    ['a schedule', qr/--full takes a time/, $place, '--full', 'often'],
-	    ['pushing past the gate', qr/no option/, $place, '--option',
+	    ['pushing past the gate', qr/not a supported option/, $place, '--option',
 	    'archive-async=y'],
 	    ['a retention that would not count', qr/said by --keep/, $place,
 	    '--option', 'retention-full=2'],

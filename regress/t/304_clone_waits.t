@@ -87,7 +87,7 @@ subtest 'the worker is killed' => sub {
 	close $held;
 	my $end = $t->job_end($job) or return;
 	is($end->{state}, 'failed', 'the job has failed');
-	like($end->{text}, qr/the provision worker ended: [^{]*$/, '... as it says');
+	like($end->{text}, qr/the provision worker exited: [^{]*$/, '... as it says');
 	$t->is_as_before($n4, $files, undef, qw(n1 n2 n3));
 };
 

@@ -82,7 +82,7 @@ subtest 'another address' => sub {
 	ok($t->wait_status(sub {
 		($node{n2}->status($_[0])->{host} // '') eq 'localhost'
 	}, 30, 'the new address of n2'), 'it is agreed upon');
-	$t->has_event(qr/n2 is reached at localhost:\d+, its PostgreSQL at/,
+	$t->has_event(qr/n2 is now reachable at localhost:\d+, its PostgreSQL at/,
 	    'the address');
 	ok($t->wait_healthy(60), 'the cluster is healthy');
 	my ($exit) = $t->ctl('switchover', 'n2', '--yes');

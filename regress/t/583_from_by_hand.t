@@ -59,7 +59,7 @@ subtest 'refused' => sub {
 	$n1->postgres_ok("rm $dynamic /etc/postgresql/*/main/conf.d/citus.conf");
 	$n1->postgres_ok('KUBERNETES_SERVICE_HOST=10.77.0.1 bash -c "exec -a patroni '
 	    . 'sleep 600" >/dev/null 2>&1 & echo $! >/tmp/pid');
-	like(said('n1', $adopt), qr/^3: .*runs in Kubernetes.*Move the/, 'Kubernetes');
+	like(said('n1', $adopt), qr/^3: .*runs in Kubernetes.*move the/, 'Kubernetes');
 	$n1->postgres_ok('kill $(cat /tmp/pid)');
 
 	$n3->root_ok('systemctl stop failoverd');

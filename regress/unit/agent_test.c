@@ -615,7 +615,7 @@ test_expired(void)
 	other.local.state.members[2].phase = MEMBER_JOINING;
 	ok(!accepts(&hello, key) &&
 	    refused_as(REFUSED_OTHER) &&
-	    strstr(refusal.text, "set the clocks") != NULL,
+	    strstr(refusal.text, "check the clocks") != NULL,
 	    "one that is to be a member is not: %s", refusal.text);
 	hello.expired = false;
 	ok(accepts(&hello, key), "with a good one it is");

@@ -155,15 +155,15 @@ test_refused(void)
 	refused("group as text", HEAD "postgresql = \"x\";\n",
 	    ":4: key \"postgresql\": must be a group");
 	refused("number for text", HEAD "run_dir = 7432;\n",
-	    ":4: key \"run_dir\": must be text in quotes, not a number");
+	    ":4: key \"run_dir\": must be a quoted string, not a number");
 	refused("boolean for text", HEAD "http = true;\n",
-	    ":4: key \"http\": must be text in quotes, not a boolean");
+	    ":4: key \"http\": must be a quoted string, not a boolean");
 	refused("group for text", HEAD "http: { };\n",
-	    ":4: key \"http\": must be text in quotes, not a group");
+	    ":4: key \"http\": must be a quoted string, not a group");
 	refused("number for list", HEAD "peers = 1;\n",
 	    ":4: key \"peers\": must be a list");
 	refused("numbers in the list", HEAD "peers = [ 1 ];\n",
-	    ":4: key \"peers\": must hold text in quotes, not a number");
+	    ":4: key \"peers\": must contain quoted strings, not a number");
 	refused("entry of the list", HEAD "peers = [ \"a:b:c\" ];\n",
 	    ":4: key \"peers\": address \"a:b:c\" has more than one colon");
 	refused("syntax", HEAD "listen = ;\n", ":4: syntax error");
@@ -174,7 +174,8 @@ test_refused(void)
 	refused("empty name", "node = \"\";\n",
 	    ":1: key \"node\": must not be empty");
 	refused("underscore", "node = \"DB_1\";\n",
-	    ":1: key \"node\": \"DB_1\" is not a name: a letter, then at most "
+	    ":1: key \"node\": \"DB_1\" is not a valid name: use a letter, "
+	    "then at most "
 	    "30 of a-z, 0-9 and \"-\"; write \"db-1\"");
 	refused("name of 32", "node = \"a1234567890123456789012345678901\";\n",
 	    ":1: key \"node\": must not be longer than 31 bytes");
@@ -187,7 +188,7 @@ test_refused(void)
 	refused("control character", HEAD "run_dir = \"/a\\nb\";\n",
 	    ":4: key \"run_dir\": must not contain control characters");
 	refused("log_level", HEAD "log_level = \"chatty\";\n",
-	    ":4: key \"log_level\": \"chatty\" is none of error");
+	    ":4: key \"log_level\": \"chatty\" is not one of error");
 	refused("two groups", HEAD "control_group = \"a b\";\n",
 	    ":4: key \"control_group\": \"a b\" is not a single word");
 	refused("user too long", PG("user = \""
@@ -200,33 +201,32 @@ static void
 test_explained(void)
 {
 	static const struct { const char *line, *want; } typed[] = {
-		{ "listen = 10.0.0.1:7432", "the value has no quotes; write "
+		{ "listen = 10.0.0.1:7432", "the value is not quoted; write "
 		    "listen = \"10.0.0.1:7432\";" },
-		{ "listen = 'h:1';", "a single quote (') is none of what may "
-		    "stand here; write listen = \"h:1\";" },
+		{ "listen = 'h:1';", "a single quote (') is not allowed "
+		    "here; write listen = \"h:1\";" },
 		{ "listen = \xe2\x80\x9eh:1\xe2\x80\x9c;", "a typographic quote "
-		    "(\xe2\x80\x9e) is none of what may stand here; write "
+		    "(\xe2\x80\x9e) is not allowed here; write "
 		    "listen = \"h:1\";" },
-		{ "listen =\xc2\xa0\"h:1\";", "a no-break space is none of "
-		    "what may stand here; write listen = \"h:1\";" },
-		{ "listen = \"h:1;", "the text has no closing quote; write "
+		{ "listen =\xc2\xa0\"h:1\";", "a no-break space is not "
+		    "allowed here; write listen = \"h:1\";" },
+		{ "listen = \"h:1;", "the string has no closing quote; write "
 		    "listen = \"h:1\";" },
-		{ "listen \"h:1\";", "there is no \"=\" behind \"listen\"; "
+		{ "listen \"h:1\";", "missing \"=\" after \"listen\"; "
 		    "write listen = \"h:1\";" },
 		{ "listen = ;", "\"listen\" has no value" },
 		{ "listen =", "\"listen\" has no value" },
-		{ "peers = \"a:1\", \"b:1\";", "several values stand in [ ]; "
-		    "write peers = [ \"a:1\", \"b:1\" ];" },
-		{ "peers = [ 'a:1', 'b:1' ];", "a single quote (') is none "
-		    "of what may stand here; write peers = [ \"a:1\", "
+		{ "peers = \"a:1\", \"b:1\";", "multiple values must be "
+		    "enclosed in [ ]; write peers = [ \"a:1\", \"b:1\" ];" },
+		{ "peers = [ 'a:1', 'b:1' ];", "a single quote (') is not "
+		    "allowed here; write peers = [ \"a:1\", "
 		    "\"b:1\" ];" },
-		{ "peers = [ \"a:1\", ];", "a \",\" before the \"]\" is too "
-		    "much" },
-		{ "[postgresql]", "there are no [sections]; a group is "
-		    "written postgresql: { ... };" },
-		{ "postgresql: {", "the \"{\" of this line is not closed; "
-		    "write \"};\" behind the last key of the group" },
-		{ "};", "this \"}\" closes nothing" },
+		{ "peers = [ \"a:1\", ];", "extra \",\" before \"]\"" },
+		{ "[postgresql]", "[sections] are not supported; the syntax "
+		    "for a group is postgresql: { ... };" },
+		{ "postgresql: {", "the \"{\" on this line is not closed; "
+		    "write \"};\" after the last key of the group" },
+		{ "};", "this \"}\" closes no group" },
 	};
 	char text[512], want[512], errmsg[ERRMSG_MAX];
 
@@ -241,7 +241,7 @@ test_explained(void)
 		is_text(errmsg, want, "  is explained");
 	}
 	refused("a value without quotes", HEAD "listen = h:1;\n", ":4: syntax "
-	    "error: the value has no quotes; write listen = \"h:1\";");
+	    "error: the value is not quoted; write listen = \"h:1\";");
 }
 
 static struct conf
@@ -336,9 +336,9 @@ test_here(void)
 	static const struct { const char *listen, *http, *want; } rows[] = {
 		{ "127.0.0.1", "127.0.0.1:8008", NULL }, { "*", "off", NULL },
 		{ "localhost:7432", "127.0.0.2:7432", NULL },
-		{ "192.0.2.1", "off", "\"0.0.0.0:7432\" is every one" },
-		{ "*", "192.0.2.1", "\"0.0.0.0:8008\" is every one" },
-		{ "*", "127.0.0.1:7432", "give it another port" },
+		{ "192.0.2.1", "off", "\"0.0.0.0:7432\" to listen on all" },
+		{ "*", "192.0.2.1", "\"0.0.0.0:8008\" to listen on all" },
+		{ "*", "127.0.0.1:7432", "choose another port" },
 	};
 	char errmsg[ERRMSG_MAX];
 	struct conf conf;
@@ -373,7 +373,7 @@ test_missing(void)
 	    ": key \"postgresql.advertise\" is missing");
 	refused("wildcard", "cluster = \"c\";\nnode = \"n\";\n"
 	    "advertise = \"0.0.0.0:7432\";\n",
-	    ": key \"advertise\": \"0.0.0.0:7432\" is no address");
+	    ": key \"advertise\": \"0.0.0.0:7432\" is not an address");
 	refused("state_dir in data_dir", PG(PG_OK)
 	    "state_dir = \"/d//./failoverd\";\n",
 	    ": key \"state_dir\": \"/d//./failoverd\" is inside data_dir");

@@ -35,7 +35,7 @@ static const struct {
 	    "for profile \"default\"" },
 	{ "keys outside a profile too", NULL, MINE "[default]\n" OTHER,
 	    "before and after" },
-	{ "two values", NULL, MINE OTHER, "line 3 gives a second" },
+	{ "two values", NULL, MINE OTHER, "line 3 sets a key again" },
 	{ "a fault in another profile", NULL,
 	    "[a]\n" MINE OTHER "[default]\n" MINE, RIGHT },
 	{ "comments, case, colon, BOM, CRLF", NULL, "\xEF\xBB\xBF; caf\xE9\r\n"
@@ -46,9 +46,9 @@ static const struct {
 	{ "a passphrase is whole", NULL, "cipher-pass=a #b;", "<|||a #b;>" },
 	{ "shells", "a", "export  AWS_ACCESS_KEY_ID='ID'; # x\n"
 	    "$Env:AWS_SECRET_ACCESS_KEY=\"se/cr+et\"", RIGHT },
-	{ "a variable", NULL, "export AWS_ACCESS_KEY_ID=$ID", "needs a shell" },
+	{ "a variable", NULL, "export AWS_ACCESS_KEY_ID=$ID", "uses shell syntax" },
 	{ "two on a line", NULL, "export AWS_ACCESS_KEY_ID=a B=c",
-	    "needs a shell" },
+	    "uses shell syntax" },
 	{ "a wrapped token", NULL, OTHER "  abc==\n", "line 4 seems to" },
 	{ "an empty setting", NULL, MINE "output=\ns3=\n", RIGHT },
 	{ "typographic quotes", NULL, "s3-key=\xE2\x80\x9CID\xE2\x80\x9D",
@@ -59,7 +59,7 @@ static const struct {
 	{ "CSV", NULL, CSV "ID,se/cr+et\r\n,\r\n", RIGHT },
 	{ "CSV with more columns", NULL, "Password;Access key ID;Secret access "
 	    "key\n\"a;\"\"b\";\"ID\";se/cr+et", RIGHT },
-	{ "CSV of two users", NULL, CSV "A,B\nC,D", "line 3 gives a second" },
+	{ "CSV of two users", NULL, CSV "A,B\nC,D", "line 3 sets a key again" },
 	{ "JSON", NULL, "{\n\"type\": \"service_account\"}", "gcs-key=FILE" },
 	{ "an empty file", NULL, "", "no credentials" },
 };

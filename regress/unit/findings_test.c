@@ -44,7 +44,7 @@ main(void)
 	for (i = 0; i < 40; i++)
 		finding_fail(&findings, NULL, "%993s", "");
 	is_text(findings.text + len + 32000,
-	    "warn: further findings do not fit, and are left out\n",
+	    "warn: further findings are omitted because the output is too long\n",
 	    "only whole lines are kept, and one line says so");
 	is_int(findings.failed, 42, "the others count all the same");
 	return done_testing();

@@ -139,7 +139,7 @@ test_whose(void)
 	ok(look_at_yaml("postgresql: {data_dir: gone}\ntags: {nosync: on}") &&
 	    strstr(found.text, "no_sync") == NULL, "a directory that is missing");
 	ok(look_at_yaml("postgresql:\n\tdata_dir: other"), "a broken file");
-	says("this is assumed: could not parse");
+	says("its configuration is unknown: could not parse");
 	says("tags, REST port, watchdog, callbacks and other local keys (they "
 	    "are unknown");
 }
@@ -178,14 +178,14 @@ test_account(void)
 	look_beside("patroni p.yml", "PATRONI_RESTAPI_PASSWORD=s3cret");
 	says("not kept: postgresql.callbacks.on_start (");
 	says(": kept: postgresql.parameters.{a, b, c, d} (");
-	says("not kept: restapi.listen (health checks by HTTPS at [::1]:8443");
+	says("not kept: restapi.listen (HTTPS health checks at [::1]:8443");
 	says("not kept: restapi.allowlist, restapi.authentication (");
 	says("not kept: watchdog.mode, watchdog.device (no watchdog");
-	says("not kept: ttl (in the local file, where Patroni ignores it");
+	says("not kept: ttl (set in the local file, where Patroni ignores it");
 	says("not kept: postgresql.bin_dir (");
 	says("not kept: new.thing (unknown");
 	says("not kept: permanent_slots.cdc, permanent_slots.bare (");
-	says("(durability is preferred, unless you give --set "
+	says("(durability is preferred, unless you specify --set "
 	    "durability=required)");
 	says("translated: maximum_lag_on_failover (max_lag_bytes=1048576)");
 	says("translated: tags.noloadbalance, tags.dc (");
@@ -224,7 +224,7 @@ test_repmgr(void)
 	    "event_notification_command='x'\nnovelty=1");
 	ok(look_beside("repmgrd -dfr/main", ""), "an include and a link");
 	says("translated: priority (tag no_failover=on)");
-	says("not kept: failover (it is manual");
+	says("not kept: failover (failover is manual");
 	says("not kept: event_notification_command (");
 	says("not kept: novelty (unknown");
 	put("r/more/1.conf", "#data_directory='$/data'\n");

@@ -81,9 +81,9 @@ test_refusals(void)
 		{ "{\"place\":\"-o:/x\"}", "no name" },
 		{ "{\"place\":\"/a\\nb\"}", "control character" },
 		{ "{\"place\":\"ftp://a/b\"}", "the stores are" },
-		{ "{\"place\":\"/a\",\"stanza\":\"a;b\"}", "no name of a stanza" },
-		{ "{\"place\":\"/a\",\"options\":{\"archive-async\":\"y\"}}", "no option" },
-		{ "{\"place\":\"/a\",\"options\":{\"bundle\":\"y\\nx=1\"}}", "one line" },
+		{ "{\"place\":\"/a\",\"stanza\":\"a;b\"}", "invalid stanza name" },
+		{ "{\"place\":\"/a\",\"options\":{\"archive-async\":\"y\"}}", "not a supported option" },
+		{ "{\"place\":\"/a\",\"options\":{\"bundle\":\"y\\nx=1\"}}", "single line" },
 		{ "{\"place\":\"/a\",\"options\":{\"s3-key\":\"k\"}}", "is a secret" },
 	};
 	struct repository_spec spec;

@@ -49,7 +49,7 @@ test_clusters_key(void)
 		{ "[ \"8008\" ]", "has no host" },
 		{ "[ \"a\\r\\nHost: b\" ]", "control characters" },
 		{ "[ \"a\xc2\xa0z\" ]", "no-break space" },
-		{ "[ 1, 2 ]", "text in quotes" },
+		{ "[ 1, 2 ]", "quoted strings" },
 		{ "{ a = \"b\"; }", "not a group" },
 	};
 	char many[CONF_LIST_MAX] = "\"";

@@ -35,9 +35,9 @@ static const struct {
 	    "any token, such as a tab" },
 	{ "Latin-1", "a: 1\n# f\xfcr\n", "line 2: invalid leading UTF-8 octet" },
 	{ "two documents", "a: 1\n---\nb: 2",
-	    "line 2: a second document begins" },
+	    "line 2: a second document is not allowed" },
 	{ "an alias of itself", "a: &a [*a]",
-	    "line 1: an alias has no anchor before it" },
+	    "line 1: an alias refers to an undefined anchor" },
 	{ "a template", "a: {{ dir }}",
 	    "line 1: a key is not a name; is this a template?" },
 	{ "aliases that multiply", "[&a [1,1,1,1,1,1,1,1], "
@@ -73,6 +73,6 @@ main(void)
 	check("UTF-16", "\xff\xfex\0:\0 \0z\0", 10, "{'x':'z'}");
 	memset(deep, '[', sizeof(deep));
 	check("deep nesting", deep, sizeof(deep),
-	    "line 1: the document is too large or too deep");
+	    "line 1: the document is too large or too deeply nested");
 	return done_testing();
 }

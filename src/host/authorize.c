@@ -45,11 +45,11 @@ read_public_key(const char *path, char *text, size_t size, char *errmsg)
 	    "abcdefghijklmnopqrstuvwxyz0123456789+/=");
 	if (type_len == 0 || key_len < 16 || strncmp(key, "AAAA", 4) != 0 ||
 	    strchr(" \t\r\n", key[key_len]) == NULL)
-		return fail(errmsg, "file \"%s\" is no OpenSSH public key",
+		return fail(errmsg, "file \"%s\" is not an OpenSSH public key",
 		    path);
 	if (strncmp(text, "ssh-rsa", type_len) == 0 && type_len == 7)
-		return fail(errmsg, "file \"%s\" is an RSA key, which "
-		    "libssh2 1.10 cannot use; make an Ed25519 one with "
+		return fail(errmsg, "file \"%s\" is an RSA key, which libssh2 "
+		    "1.10 cannot use; create an Ed25519 key with "
 		    "\"failover-provision --make-key\"", path);
 	text[type_len] = ' ';
 	memmove(text + type_len + 1, key, key_len);
@@ -66,14 +66,14 @@ provision_authorized_keys_line(const char *public_key_file,
 
 	line[0] = '\0';
 	if (!conf_is_name(cluster))
-		return fail(errmsg, "\"%s\" is not the name of a cluster",
+		return fail(errmsg, "\"%s\" is not a valid cluster name",
 		    cluster);
 	if (read_public_key(public_key_file, key, sizeof(key), errmsg) != 0 ||
 	    launch_find_program("failover-provision", program,
 	    sizeof(program), errmsg) != 0)
 		return -1;
 	if (!is_plain(program))
-		return fail(errmsg, "the path \"%s\" cannot stand in an "
+		return fail(errmsg, "the path \"%s\" cannot be used in an "
 		    "authorized_keys file; install failoverd in a directory "
 		    "without special characters", program);
 	n = snprintf(line, size, "restrict,port-forwarding,"

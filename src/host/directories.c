@@ -77,7 +77,7 @@ check_one(const char *what, const char *path, mode_t forbidden, uid_t user,
 	if (stat(path, &st) != 0) {
 		if (errno == ENOENT && !make)
 			return 0;
-		return fail(errmsg, "could not look at %s \"%s\": %s", what,
+		return fail(errmsg, "could not stat %s \"%s\": %s", what,
 		    path, strerror(errno));
 	}
 	if (!S_ISDIR(st.st_mode))
@@ -86,8 +86,8 @@ check_one(const char *what, const char *path, mode_t forbidden, uid_t user,
 	if (check_owner(what, path, path, st.st_uid, user, errmsg) != 0)
 		return -1;
 	if ((st.st_mode & forbidden) != 0)
-		return fail(errmsg, "%s \"%s\" has mode %04o, others could %s "
-		    "it: run chmod %s \"%s\"", what, path,
+		return fail(errmsg, "%s \"%s\" has mode %04o, so other users "
+		    "can %s it: run chmod %s \"%s\"", what, path,
 		    st.st_mode & 07777, forbidden == 0077 ? "read" :
 		    "write to", forbidden == 0077 ? "700" : "go-w", path);
 	return 0;
@@ -108,12 +108,12 @@ check_secrets(const struct conf *conf, uid_t user, char *errmsg)
 		    below[i]);
 		if (stat(path, &st) != 0)
 			continue;
-		if (check_owner("the secret", path, conf->state_dir,
+		if (check_owner("secret", path, conf->state_dir,
 		    st.st_uid, user, errmsg) != 0)
 			return -1;
 		if ((st.st_mode & 0077) != 0)
-			return fail(errmsg, "\"%s\" has mode %04o, others "
-			    "could read it: run chmod go= \"%s\"", path,
+			return fail(errmsg, "\"%s\" has mode %04o, so other "
+			    "users can read it: run chmod go= \"%s\"", path,
 			    st.st_mode & 07777, path);
 	}
 	return 0;

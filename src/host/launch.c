@@ -117,7 +117,7 @@ launch_find_program(const char *name, char *path, size_t size, char *errmsg)
 	}
 	path[0] = '\0';
 	return fail(errmsg, "could not find program \"%s\" in \"%s\", \"%s\", "
-	    "\"%s\" or \"%s\"; install the package failoverd", name, own,
+	    "\"%s\" or \"%s\"; install the failoverd package", name, own,
 	    dirs[1], dirs[2], dirs[3]);
 }
 
@@ -270,7 +270,8 @@ start_daemon(const char *program, const char *conf_file, int log_fd,
 	close(ids[0]);
 	close(status[0]);
 	if (*pid <= 0)
-		return fail(errmsg, "could not fork for \"%s\"", program);
+		return fail(errmsg, "could not fork a process for \"%s\"",
+		    program);
 	if (n > 0)
 		return fail(errmsg, "could not execute \"%s\": %s", program,
 		    strerror(error));
@@ -312,12 +313,14 @@ say_why(const struct conf *conf, const char *log_path, off_t log_start,
 
 	last_line(log_path, log_start, line, sizeof(line));
 	if (ended)
-		return fail(errmsg, "failoverd ended right after its start%s%s"
-		    "; see \"%s\"", line[0] == '\0' ? "" : ": ", line,
+		return fail(errmsg, "failoverd exited right after it was "
+		    "started%s%s; see \"%s\"",
+		    line[0] == '\0' ? "" : ": ", line,
 		    log_path);
 	return fail(errmsg, "failoverd did not accept connections on "
 	    "\"%s/control.sock\" within %d ms%s%s; see \"%s\"", conf->run_dir,
-	    timeout_ms, line[0] == '\0' ? "" : "; its last line was: ", line,
+	    timeout_ms, line[0] == '\0' ? "" : "; its last log line was: ",
+	    line,
 	    log_path);
 }
 

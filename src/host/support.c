@@ -90,8 +90,8 @@ learn_file(struct secrets *secrets, const char *path, bool fields,
 	if (text == NULL && errno == ENOENT)
 		return 0;
 	if (text == NULL)
-		return fail(errmsg, "could not read \"%.300s\", so it is not "
-		    "known what must be left out: %s", path, strerror(errno));
+		return fail(errmsg, "could not read \"%.300s\" to find the "
+		    "secrets that must be omitted: %s", path, strerror(errno));
 	for (line = strtok_r(text, "\n", &save); line != NULL && result == 0;
 	    line = strtok_r(NULL, "\n", &save)) {
 		colon = fields ? strrchr(line, ':') : NULL;
@@ -118,8 +118,8 @@ learn_directory(struct secrets *secrets, const struct conf *conf,
 	dir = opendir(path);
 	if (dir == NULL)
 		return errno == ENOENT ? 0 : fail(errmsg, "could not read "
-		    "\"%.300s\", so it is not known what must be left out: "
-		    "%s", path, strerror(errno));
+		    "\"%.300s\" to find the secrets that must be omitted: %s",
+		    path, strerror(errno));
 	while (result == 0 && (entry = readdir(dir)) != NULL) {
 		/* What is public stands everywhere. */
 		if (entry->d_name[0] == '.' ||

@@ -70,82 +70,92 @@ static const struct conf_key keys[] = {
 	{ "cluster", TYPE_NAME, NULL, 1, NAME_MAX_LEN,
 	    "name of the cluster, the same on every node", AT(cluster) },
 	{ "node", TYPE_NAME, NULL, 1, NAME_MAX_LEN,
-	    "name of this node; the name in its certificate", AT(node) },
+	    "name of this node, as it appears in its certificate", AT(node) },
 	{ "listen", TYPE_AGENT, "0.0.0.0:7432", 1, ADDRESS_MAX_LEN,
-	    "where the other agents connect, mutual TLS; "
-	    "\"[::]:7432\" for both families", AT(listen) },
+	    "address for other agents (mutual TLS); \"[::]:7432\" for IPv4 and "
+	    "IPv6", AT(listen) },
 	{ "advertise", TYPE_AGENT, NULL, 1, ADDRESS_MAX_LEN,
-	    "how the other agents reach this one; host names allowed",
+	    "address at which other agents reach this one; may be a host name",
 	    AT(advertise) },
 	{ "peers", TYPE_PEERS, "", 0, CONF_PEERS_MAX,
-	    "first contact only; later the replicated members count",
+	    "agents for the first contact only; later the member list is used",
 	    AT(peers) },
 	{ "postgresql.advertise", TYPE_POSTGRES, NULL, 1, ADDRESS_MAX_LEN,
-	    "how standbys and clients reach PostgreSQL", AT(pg_advertise) },
+	    "address at which standbys and clients reach PostgreSQL",
+	    AT(pg_advertise) },
 	{ "postgresql.data_dir", TYPE_PATH, NULL, 1, 400,
 	    "the data directory", AT(data_dir) },
 	{ "postgresql.config_file", TYPE_PATH, "", 0, FIT(config_file),
-	    "\"\" = /etc/postgresql/VERSION/NAME/postgresql.conf if Debian "
-	    "knows data_dir, else the one in data_dir", AT(config_file) },
+	    "\"\" = /etc/postgresql/VERSION/NAME/postgresql.conf if data_dir "
+	    "is a Debian cluster, else the file in data_dir", AT(config_file) },
 	{ "postgresql.bin_dir", TYPE_PATH, "", 0, 400,
-	    "\"\" = by data_dir/PG_VERSION, then PATH", AT(bin_dir) },
+	    "\"\" = search by the version in data_dir/PG_VERSION, then in PATH",
+	    AT(bin_dir) },
 	{ "postgresql.user", TYPE_TEXT, "postgres", 1, FIT(pg_user),
-	    "role of the agent's own sessions: superuser, Unix socket, peer",
+	    "superuser role for the agent's sessions (Unix socket, peer "
+	    "authentication)",
 	    AT(pg_user) },
 	{ "postgresql.passfile", TYPE_PATH, "", 0, FIT(passfile),
-	    "only if the socket asks for a password (mode 0600)",
+	    "password file, if the Unix socket requires a password (mode 0600)",
 	    AT(passfile) },
 	{ "postgresql.log_file", TYPE_PATH, "", 0, FIT(log_file),
 	    "stdout and stderr of PostgreSQL; \"\" = "
-	    "/var/log/postgresql/postgresql-VERSION-NAME.log if Debian knows "
-	    "data_dir, else state_dir/postgresql.log", AT(log_file) },
+	    "/var/log/postgresql/postgresql-VERSION-NAME.log if data_dir is a "
+	    "Debian cluster, else state_dir/postgresql.log", AT(log_file) },
 	{ "postgresql.listen_addresses", TYPE_TEXT, "", 0,
 	    FIT(listen_addresses),
-	    "\"\" = leave it to postgresql.conf", AT(listen_addresses) },
+	    "\"\" = use the value in postgresql.conf", AT(listen_addresses) },
 	{ "postgresql.socket_dir", TYPE_PATH, "", 0, FIT(socket_dir),
-	    "\"\" = leave it to postgresql.conf", AT(socket_dir) },
+	    "\"\" = use the value in postgresql.conf", AT(socket_dir) },
 	{ "state_dir", TYPE_PATH, "/var/lib/failoverd", 1, STATE_DIR_MAX,
 	    "consensus state, markers, secrets (mode 0700); never inside "
 	    "data_dir", AT(state_dir) },
 	{ "run_dir", TYPE_PATH, "/run/failoverd", 1, FIT(run_dir),
-	    "control.sock, guard.sock; survives a restart of the agent",
+	    "holds control.sock and guard.sock; must survive a restart of the "
+	    "agent",
 	    AT(run_dir) },
 	{ "control_group", TYPE_WORD, "", 0, FIT(control_group),
-	    "group that may use failoverctl, besides root and our own user",
+	    "group that may use failoverctl, besides root and the agent's user",
 	    AT(control_group) },
 	{ "http", TYPE_HTTP, "127.0.0.1:8008", 0, ADDRESS_MAX_LEN,
-	    "health, metrics and the page /ui, read only; \"\" = off",
+	    "address for health checks, metrics and the web UI, read-only; "
+	    "\"\" = off",
 	    AT(http) },
 	{ "http_names", TYPE_NAMES, "", 0, FIT(http_names),
-	    "further host names by which browsers may ask for /ui",
+	    "additional host names under which browsers may request /ui",
 	    AT(http_names) },
 	{ "http_clusters", TYPE_CLUSTERS, "", 0, FIT(http_clusters),
-	    "clusters to list on /ui, each by the http addresses of its agents",
+	    "clusters to list in the web UI, each as the http addresses of its "
+	    "agents",
 	    AT(http_clusters) },
 	{ "tags", TYPE_TAGS, "", 0, FIT(tags),
-	    "what health checks may ask for by ?tag_NAME=VALUE: "
-	    "\"region=eu, noloadbalance\"", AT(tags) },
+	    "tags for health checks with ?tag_NAME=VALUE: \"region=eu, "
+	    "noloadbalance\"", AT(tags) },
 	{ "watchdog", TYPE_PATH, "", 0, FIT(watchdog),
-	    "e.g. \"/dev/watchdog\" (needs a udev rule for our user)",
+	    "watchdog device, e.g. \"/dev/watchdog\" (needs a udev rule for "
+	    "the agent's user)",
 	    AT(watchdog) },
 	{ "log_level", TYPE_LEVEL, "info", 1, FIT(log_level),
-	    "error warning info debug; while running: failoverctl set",
+	    "error, warning, info or debug; change it at run time with "
+	    "failoverctl set",
 	    AT(log_level) },
 	{ "known_hosts", TYPE_PATH, "/var/lib/failoverd/known_hosts", 1,
 	    FIT(known_hosts),
-	    "read besides ~/.ssh/known_hosts; by default in state_dir",
+	    "read in addition to ~/.ssh/known_hosts; by default in state_dir",
 	    AT(known_hosts) },
 	{ "authorized_keys", TYPE_PATH, "", 0, FIT(authorized_keys),
-	    "where rotate ssh-key exchanges the key; \"\" = "
+	    "file in which rotate ssh-key replaces the key; \"\" = "
 	    "~/.ssh/authorized_keys", AT(authorized_keys) },
 	{ "hooks", TYPE_PATH, "", 0, 400,
-	    "directory of programs to run when something has happened; "
-	    "\"\" = none", AT(hooks) },
+	    "directory of programs to run on cluster events; \"\" = none",
+	    AT(hooks) },
 	{ "pgbouncer_admin", TYPE_TEXT, "", 0, FIT(pgbouncer_admin),
-	    "conninfos of PgBouncer consoles, \";\" between them",
+	    "connection strings of PgBouncer admin consoles, separated by "
+	    "\";\"",
 	    AT(pgbouncer_admin) },
 	{ "pgbouncer_databases", TYPE_TEXT, "", 0, FIT(pgbouncer_databases),
-	    "those that lead to the primary: \"app, reports pool_size=20\"",
+	    "PgBouncer databases that point to the primary: \"app, reports "
+	    "pool_size=20\"",
 	    AT(pgbouncer_databases) },
 	{ "pgbouncer_ini", TYPE_PATH, "", 0, FIT(pgbouncer_ini),
 	    "the file that pgbouncer.ini includes, written by the agent",
@@ -188,14 +198,14 @@ refuse_key(const char *path, char *errmsg)
 
 	snprintf(inside, sizeof(inside), "postgresql.%.100s", path);
 	if (find_key(inside) != NULL)
-		return fail(errmsg, "unknown key \"%s\"; it belongs into the "
+		return fail(errmsg, "unknown key \"%s\"; it belongs in the "
 		    "group: postgresql: { %s = \"...\"; };", path, path);
 	if (dot != NULL && find_key(dot + 1) != NULL)
-		return fail(errmsg, "unknown key \"%s\"; \"%s\" stands outside "
-		    "of the group", path, dot + 1);
-	return fail(errmsg, "unknown key \"%s\"; node-local keys are listed by "
-	    "\"failoverd -T\", cluster settings are changed with \"failoverctl "
-	    "config set\"", path);
+		return fail(errmsg, "unknown key \"%s\"; \"%s\" belongs "
+		    "outside the group", path, dot + 1);
+	return fail(errmsg, "unknown key \"%s\"; \"failoverd -T\" lists the "
+	    "node-local keys, and \"failoverctl config set\" changes cluster "
+	    "settings", path);
 }
 
 /* "data_dir" of "postgresql.data_dir"; NULL for a key at the top. */
@@ -246,8 +256,8 @@ refuse_name(const char *text, char *errmsg)
 	for (p = form; *p != '\0'; p++)
 		if (strchr("_. ", *p) != NULL)
 			*p = '-';
-	return fail(errmsg, "\"%s\" is not a name: a letter, then at most %d "
-	    "of a-z, 0-9 and \"-\"%s%s%s", text, NAME_MAX_LEN - 1,
+	return fail(errmsg, "\"%s\" is not a valid name: use a letter, then at "
+	    "most %d of a-z, 0-9 and \"-\"%s%s%s", text, NAME_MAX_LEN - 1,
 	    conf_is_name(form) ? "; write \"" : "", conf_is_name(form) ?
 	    form : "", conf_is_name(form) ? "\"" : "");
 }
@@ -262,12 +272,12 @@ read_http(const char *text, char *value, char *errmsg)
 		return 0;
 	}
 	if (strncasecmp(text, "https:", 6) == 0)
-		return fail(errmsg, "\"%s\" is not possible: health checks "
-		    "are plain HTTP", text);
+		return fail(errmsg, "\"%s\" is not supported: health checks "
+		    "use plain HTTP", text);
 	if (text[strspn(text, "0123456789")] == '\0')
 		return fail(errmsg, "\"%s\" is a port without a host; write "
-		    "\"127.0.0.1:%s\" for this host alone, \"0.0.0.0:%s\" for "
-		    "all who reach it", text, text, text);
+		    "\"127.0.0.1:%s\" for local access only, or \"0.0.0.0:%s\" "
+		    "to allow other hosts", text, text, text);
 	return conf_read_address(text, PORT_HTTP, true, value, errmsg);
 }
 
@@ -284,8 +294,8 @@ check_tags(const char *text, char *errmsg)
 		if (name == 0 || (name < len && text[name + strspn(text +
 		    name, " ")] != '=' && strspn(text + name, " ") !=
 		    len - name))
-			return fail(errmsg, "\"%.*s\" is no tag; write "
-			    "\"NAME=VALUE, NAME\"", (int)len, text);
+			return fail(errmsg, "\"%.*s\" is not a valid tag; "
+			    "write \"NAME=VALUE, NAME\"", (int)len, text);
 		if (text[len] == '\0')
 			return 0;
 	}
@@ -304,7 +314,7 @@ check_text(const struct conf_key *key, const char *text, char *errmsg)
 			    "characters");
 		if ((unsigned char)text[i] >= 0x80 && key->type != TYPE_PATH &&
 		    key->type != TYPE_TEXT && key->type != TYPE_TAGS)
-			return fail(errmsg, "\"%s\" has %s in it", text,
+			return fail(errmsg, "\"%s\" contains %s", text,
 			    conf_text_character(text + i, character));
 	}
 	if (len < key->min && key->type != TYPE_PEERS)
@@ -369,7 +379,7 @@ read_value(const struct conf_key *key, const char *text,
 		return 0;
 	case TYPE_LEVEL:
 		if (log_level_parse(text, &level) != 0)
-			return fail(errmsg, "\"%s\" is none of error, "
+			return fail(errmsg, "\"%s\" is not one of error, "
 			    "warning, info, debug", text);
 		typed_word(text, value, TEXT_SIZE);
 		return 0;
@@ -529,7 +539,7 @@ refuse_include(const char *path, const char *text, char *errmsg)
 		line += strspn(line, " \t\r\f\v");
 		if (strncmp(line, "@include", 8) == 0)
 			return fail(errmsg, "%s:%d: \"@include\" is not "
-			    "supported; all keys stand in one file", path,
+			    "supported; all keys must be in one file", path,
 			    number);
 		line = strchr(line, '\n');
 		if (line != NULL) {
@@ -575,7 +585,7 @@ load_peers(struct conf *conf, const struct conf_key *key,
 		    config_setting_get_elem(setting, (unsigned)i);
 
 		if (config_setting_type(entry) != CONFIG_TYPE_STRING)
-			return fail(errmsg, "must hold text in quotes, not "
+			return fail(errmsg, "must contain quoted strings, not "
 			    "%s", type_name(entry));
 		if (add_peer(conf, key, config_setting_get_string(entry),
 		    errmsg) != 0)
@@ -627,7 +637,7 @@ load_setting(struct conf *conf, config_setting_t *setting, const char *group,
 		rc = conf_list_join(setting, joined, inner) != 0 ? -1 :
 		    set_list(conf, key, joined, inner);
 	else if ((text = text_of(setting, key, number)) == NULL)
-		rc = fail(inner, "must be text in quotes, not %s",
+		rc = fail(inner, "must be a quoted string, not %s",
 		    type_name(setting));
 	else
 		rc = set_value(conf, key, text, inner);
@@ -761,8 +771,9 @@ check_reachable(const char *path, const char *address,
 	    port, sizeof(port), errmsg) != 0)
 		return -1;
 	if (strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0)
-		return fail(errmsg, "key \"%s\": \"%s\" is no address that "
-		    "others can reach; give the address or name of this host",
+		return fail(errmsg, "key \"%s\": \"%s\" is not an address that "
+		    "other hosts can reach; specify the address or name of "
+		    "this host",
 		    path, address);
 	return 0;
 }
@@ -776,7 +787,7 @@ check_directories(const struct conf *conf, char *errmsg)
 
 	if (is_inside(conf->state_dir, conf->data_dir))
 		return fail(errmsg, "key \"state_dir\": \"%s\" is inside "
-		    "data_dir \"%s\", where a clone would remove and a base "
+		    "data_dir \"%s\", where a clone would remove it and a base "
 		    "backup would copy it", conf->state_dir, conf->data_dir);
 	if (is_inside(conf->data_dir, conf->state_dir))
 		return fail(errmsg, "key \"postgresql.data_dir\": \"%s\" is "
@@ -787,8 +798,8 @@ check_directories(const struct conf *conf, char *errmsg)
 		if (value_of(conf, key)[0] != '\0' &&
 		    is_inside(value_of(conf, key), conf->data_dir))
 			return fail(errmsg, "key \"%s\": \"%s\" is inside "
-			    "data_dir \"%s\", where a clone would remove and "
-			    "a base backup would copy it", key->path,
+			    "data_dir \"%s\", where a clone would remove it "
+			    "and a base backup would copy it", key->path,
 			    value_of(conf, key), conf->data_dir);
 	}
 	return 0;
@@ -816,15 +827,15 @@ conf_check(const struct conf *conf, char *errmsg)
 			return -1;
 	}
 	if (strlen(conf->run_dir) + strlen("/control.sock") > socket_max)
-		return fail(errmsg, "key \"run_dir\": \"%s\" is too long for "
-		    "a Unix-domain socket inside it (%zu bytes in all)",
+		return fail(errmsg, "key \"run_dir\": \"%s\" is too long for a "
+		    "Unix-domain socket path (maximum %zu bytes in total)",
 		    conf->run_dir, socket_max);
 	if (!conf->has_postgresql)
 		return 0;
 	if (strlen(conf->socket_dir) + strlen("/.s.PGSQL.65535") > socket_max)
 		return fail(errmsg, "key \"postgresql.socket_dir\": \"%s\" is "
-		    "too long for a Unix-domain socket inside it (%zu bytes "
-		    "in all)", conf->socket_dir, socket_max);
+		    "too long for a Unix-domain socket path (maximum %zu bytes "
+		    "in total)", conf->socket_dir, socket_max);
 	if (check_reachable("postgresql.advertise", conf->pg_advertise,
 	    PORT_POSTGRES, errmsg) != 0)
 		return -1;

@@ -58,15 +58,16 @@ conf_split_address(const char *address, const char *default_port,
 		start = address + 1;
 		end = strchr(start, ']');
 		if (end == NULL)
-			return fail(errmsg, "address \"%s\" has no \"]\"",
+			return fail(errmsg, "address \"%s\" is missing the "
+			    "closing \"]\"",
 			    address);
 		rest = end + 1;
 	} else {
 		end = strchr(start, ':');
 		if (end != NULL && strchr(end + 1, ':') != NULL)
 			return fail(errmsg, "address \"%s\" has more than one "
-			    "colon; write an IPv6 address as \"[::1]:%s\", "
-			    "and a \",\" between two addresses", address,
+			    "colon; write an IPv6 address as \"[::1]:%s\", and "
+			    "separate addresses with \",\"", address,
 			    default_port);
 		if (end == NULL)
 			end = start + strlen(start);
@@ -209,9 +210,9 @@ conf_read_address(const char *text, const char *default_port, bool listens,
 	typed_bare(typed);
 	if (is_port_alone(typed, default_port, form, sizeof(form))) {
 		if (!listens)
-			return fail(errmsg, "address \"%s\" has no host; "
-			    "write \"HOST:%s\", with the name or address by "
-			    "which others reach this one", typed,
+			return fail(errmsg, "address \"%s\" has no host; write "
+			    "\"HOST:%s\", with the name or address at which "
+			    "other hosts reach this one", typed,
 			    strrchr(form, ':') + 1);
 		snprintf(out, ADDRESS_MAX_LEN + 1, "%.*s", ADDRESS_MAX_LEN,
 		    form);
@@ -225,7 +226,7 @@ conf_read_address(const char *text, const char *default_port, bool listens,
 		return 0;
 	}
 	if (host[0] != '\0' && is_broken_ipv4(host))
-		snprintf(why, sizeof(why), "address \"%s\" is none: an IPv4 "
+		snprintf(why, sizeof(why), "address \"%s\" is invalid: an IPv4 "
 		    "address has four numbers from 0 to 255", typed);
 	else if (host[0] != '\0')
 		snprintf(why, sizeof(why), "address \"%s\" has no valid "

@@ -33,9 +33,9 @@ check_local(const char *key, const char *address, const char *default_port,
 		return -1;
 	rc = getaddrinfo(host, NULL, &hints, &found);
 	if (rc != 0)
-		return fail(errmsg, "key \"%s\": could not find the address "
-		    "of \"%s\": %s; \"0.0.0.0:%s\" is every address of this "
-		    "host", key, host, gai_strerror(rc), port);
+		return fail(errmsg, "key \"%s\": could not resolve host name "
+		    "\"%s\": %s; use \"0.0.0.0:%s\" to listen on all addresses",
+		    key, host, gai_strerror(rc), port);
 	fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd >= 0 && bind(fd, found->ai_addr, found->ai_addrlen) != 0)
 		error = errno;
@@ -44,8 +44,9 @@ check_local(const char *key, const char *address, const char *default_port,
 	freeaddrinfo(found);
 	if (error != EADDRNOTAVAIL)
 		return 0;
-	return fail(errmsg, "key \"%s\": \"%s\" is no address of this host; "
-	    "\"0.0.0.0:%s\" is every one it has", key, address, port);
+	return fail(errmsg, "key \"%s\": \"%s\" is not an address of this "
+	    "host; use \"0.0.0.0:%s\" to listen on all addresses",
+	    key, address, port);
 }
 
 /*
@@ -81,7 +82,7 @@ conf_check_here(const struct conf *conf, char *errmsg)
 		return 0;
 	if (!collide(conf->listen, "7432", conf->http, "8008"))
 		return check_local("http", conf->http, "8008", errmsg) != 0;
-	fail(errmsg, "key \"http\": \"%s\" is where the agents listen "
-	    "already; give it another port", conf->http);
+	fail(errmsg, "key \"http\": \"%s\" conflicts with the key \"listen\"; "
+	    "choose another port", conf->http);
 	return 1;
 }

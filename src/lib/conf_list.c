@@ -43,8 +43,9 @@ conf_list_join(const config_setting_t *list, char text[CONF_LIST_MAX],
 	for (i = 0; i < config_setting_length(list); i++) {
 		entry = config_setting_get_string_elem(list, i);
 		if (entry == NULL)
-			return fail(errmsg, "must hold text in quotes, like "
-			    "[ \"a.example.org b.example.org\", \"c.example.org\" ]");
+			return fail(errmsg, "must contain quoted strings, like "
+			    "[ \"a.example.org b.example.org\", "
+			    "\"c.example.org\" ]");
 		len = strlen(text);
 		if (append(text, ",", entry, errmsg) != 0)
 			return -1;
@@ -71,8 +72,8 @@ static int
 read_agent(char *word, char kept[ADDRESS_MAX_LEN + 1], char *errmsg)
 {
 	if (strstr(word, "://") != NULL && strncasecmp(word, "http://", 7) != 0)
-		return fail(errmsg, "\"%.200s\" is not possible: agents answer in "
-		    "plain HTTP", word);
+		return fail(errmsg, "\"%.200s\" is not supported: agents serve "
+		    "only plain HTTP", word);
 	return conf_read_address(without_url(word), "8008", false, kept, errmsg);
 }
 
@@ -91,8 +92,9 @@ read_name(char *word, char kept[ADDRESS_MAX_LEN + 1], char *errmsg)
 	if (labels[0] == '\0' || labels[0] == '.' || len > ADDRESS_MAX_LEN ||
 	    labels[strspn(labels, NAME_CHARACTERS)] != '\0' ||
 	    name[len - 1] == '.')
-		return fail(errmsg, "\"%.200s\" is no host name; write "
-		    "\"db.example.org\", or \"*.example.org\" for all below it", name);
+		return fail(errmsg, "\"%.200s\" is not a valid host name; "
+		    "write \"db.example.org\", or \"*.example.org\" for all "
+		    "subdomains", name);
 	memcpy(kept, name, len + 1);
 	return 0;
 }

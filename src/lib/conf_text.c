@@ -38,8 +38,8 @@ static const struct {
 	{ "\xe2\x80\x9e", "a typographic quote" },
 	{ "\xc2\xab", "a typographic quote" },		/* French */
 	{ "\xc2\xbb", "a typographic quote" },
-	{ "\xe2\x80\x93", "a dash, not a \"-\"" },
-	{ "\xe2\x80\x94", "a dash, not a \"-\"" },
+	{ "\xe2\x80\x93", "a typographic dash instead of \"-\"" },
+	{ "\xe2\x80\x94", "a typographic dash instead of \"-\"" },
 	{ "'", "a single quote" }, { "`", "a backquote" },
 };
 #define CHARACTER_COUNT (sizeof(characters) / sizeof(characters[0]))
@@ -60,9 +60,9 @@ read_file(const char *path, char *text, size_t size, size_t *len,
 
 	*len = 0;
 	if (fd < 0 && errno == ENOENT)
-		return fail(errmsg, "could not open file \"%s\": %s; "
-		    "\"failoverctl init\" writes one on the first node, "
-		    "\"failoverctl clone-standby\" on the others", path,
+		return fail(errmsg, "could not open file \"%s\": %s; create it "
+		    "with \"failoverctl init\" on the first node, or with "
+		    "\"failoverctl clone-standby\" for other nodes", path,
 		    strerror(errno));
 	if (fd < 0)
 		return fail(errmsg, "could not open file \"%s\": %s", path,
@@ -317,15 +317,15 @@ scan_word(struct conf_scanner *s, char *what, size_t size)
 
 	if (s->value && *next == '=' && strncasecmp(s->key, "postgresql",
 	    10) == 0)
-		snprintf(what, size, "the group has no \"{\"; it is written "
-		    "postgresql: { ... };");
+		snprintf(what, size, "the group is missing its \"{\"; the "
+		    "syntax is postgresql: { ... };");
 	else if (s->value && (*next == '=' || word[len - 1] == ':'))
 		snprintf(what, size, "\"%.*s\" has no value",
 		    (int)strspn(s->key, KEY_CHARACTERS), s->key);
 	else if (s->value && !is_literal(word, len))
-		snprintf(what, size, "the value has no quotes");
+		snprintf(what, size, "the value is not quoted");
 	else if (!s->value && strchr("=:", *next) == NULL)
-		snprintf(what, size, "there is no \"=\" behind \"%.*s\"",
+		snprintf(what, size, "missing \"=\" after \"%.*s\"",
 		    (int)len, word);
 	if (!s->value) {
 		s->key = word;
@@ -342,14 +342,14 @@ scan_punctuation(struct conf_scanner *s, char *what, size_t size)
 	char c = *s->at++;
 
 	if (c == '[' && !s->value)
-		snprintf(what, size, "there are no [sections]; a group is "
-		    "written postgresql: { ... };");
+		snprintf(what, size, "[sections] are not supported; the syntax "
+		    "for a group is postgresql: { ... };");
 	else if (c == ']' && s->value && s->comma)
-		snprintf(what, size, "a \",\" before the \"]\" is too much");
+		snprintf(what, size, "extra \",\" before \"]\"");
 	else if (c == ',' && !s->in_list)
-		snprintf(what, size, "several values stand in [ ]");
+		snprintf(what, size, "multiple values must be enclosed in [ ]");
 	else if (c == '}' && s->depth == 0)
-		snprintf(what, size, "this \"}\" closes nothing");
+		snprintf(what, size, "this \"}\" closes no group");
 	else if (c == ';' && s->value)
 		snprintf(what, size, "\"%.*s\" has no value",
 		    (int)strspn(s->key, KEY_CHARACTERS), s->key);
@@ -372,9 +372,9 @@ scan_token(struct conf_scanner *s, char *what, size_t size)
 
 	if (*s->at == '"') {
 		if (!s->value && !s->text)
-			snprintf(what, size, "this text belongs to no key");
+			snprintf(what, size, "this string has no key");
 		else if (!skip_text(s))
-			snprintf(what, size, "the text has no closing quote");
+			snprintf(what, size, "the string has no closing quote");
 		s->text = true;
 		s->value = false;
 		return;
@@ -382,14 +382,14 @@ scan_token(struct conf_scanner *s, char *what, size_t size)
 	s->text = false;
 	if ((unsigned char)*s->at >= 0x80 ||
 	    strchr("'`", *s->at) != NULL)
-		snprintf(what, size, "%s is none of what may stand here",
+		snprintf(what, size, "%s is not allowed here",
 		    conf_text_character(s->at, character));
 	else if (strchr("=:;,[](){}", *s->at) != NULL)
 		scan_punctuation(s, what, size);
 	else if (s->value || strchr(KEY_CHARACTERS, *s->at) != NULL)
 		scan_word(s, what, size);
 	else
-		snprintf(what, size, "\"%c\" is none of what may stand here",
+		snprintf(what, size, "\"%c\" is not allowed here",
 		    *s->at);
 }
 
@@ -425,13 +425,13 @@ conf_text_explain(const char *path, const char *text, int line,
 		suggest_correction(begun, form, sizeof(form));
 		return fail(errmsg, "%s:%d: syntax error: %s%s", path, number,
 		    what, strstr(what, "write") == NULL &&
-		    strstr(what, "too much") == NULL &&
+		    strstr(what, "extra \",\"") == NULL &&
 		    strstr(what, "closes") == NULL ? form : "");
 	}
 	if (s.depth > 0)
-		return fail(errmsg, "%s:%d: syntax error: the \"{\" of this "
-		    "line is not closed; write \"};\" behind the last key of "
+		return fail(errmsg, "%s:%d: syntax error: the \"{\" on this "
+		    "line is not closed; write \"};\" after the last key of "
 		    "the group", path, s.opened);
-	return fail(errmsg, "%s:%d: syntax error; a line is KEY = \"VALUE\";",
+	return fail(errmsg, "%s:%d: syntax error; expected KEY = \"VALUE\";",
 	    path, line);
 }

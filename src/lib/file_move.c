@@ -41,7 +41,8 @@ file_move_entries(const char *from, const char *to, char *errmsg)
 		    entry->d_name) >= (int)sizeof(old) || snprintf(new,
 		    sizeof(new), "%s/%s", to, entry->d_name) >=
 		    (int)sizeof(new))
-			rc = fail(errmsg, "\"%.300s\" is too deep", from);
+			rc = fail(errmsg, "a path in \"%.300s\" is too long",
+			    from);
 		else if (rename(old, new) == 0)
 			continue;
 		else if (errno != EXDEV)
@@ -76,9 +77,8 @@ file_move_directory(const char *from, const char *to, char *errmsg)
 	if (rename(from, to) == 0)
 		return 0;
 	if (errno == EBUSY || (errno == EXDEV && !is_on_parent_device(from)))
-		return fail(errmsg, "\"%.300s\" is a file system that is "
-		    "mounted there, and cannot be set aside as a whole; move "
-		    "away what is in it", from);
+		return fail(errmsg, "\"%.300s\" is a mount point and cannot be "
+		    "renamed; move its contents elsewhere", from);
 	if (errno != EXDEV)
 		return fail(errmsg, "could not rename directory \"%.200s\" to "
 		    "\"%.200s\": %s", from, to, strerror(errno));

@@ -178,7 +178,7 @@ exchange_back(const char *path, const char *new, const char *text, char *errmsg)
 	}
 	snprintf(crossed, sizeof(crossed), "%s" CROSSED, path);
 	return fail(errmsg, "file \"%.300s\" was saved twice while it was "
-	    "replaced; the other version is \"%.400s\"", path,
+	    "being replaced; the other version is \"%.400s\"", path,
 	    rename(new, crossed) == 0 ? crossed : new);
 }
 

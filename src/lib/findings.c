@@ -9,7 +9,8 @@
 
 #include "core/shorten.h"
 
-#define OVERFLOW_LINE	"warn: further findings do not fit, and are left out\n"
+#define OVERFLOW_LINE	"warn: further findings are omitted because the " \
+	    "output is too long\n"
 
 __attribute__((format(printf, 4, 0)))
 static void

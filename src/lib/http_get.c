@@ -110,9 +110,9 @@ take_answer(struct get *get)
 	char error[32];
 
 	if (get->len == 0)
-		finish(get, "closed without an answer", NULL);
+		finish(get, "connection closed without a response", NULL);
 	else if (body == NULL)
-		finish(get, "no HTTP port", NULL);
+		finish(get, "not an HTTP server", NULL);
 	else if (strncmp(get->answer + 8, " 200", 4) != 0) {
 		snprintf(error, sizeof(error), "HTTP status %.3s", get->answer + 9);
 		finish(get, error, NULL);
@@ -147,7 +147,7 @@ on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buf)
 	else if (got == UV_EOF)
 		take_answer(get);
 	else
-		finish(get, got == UV_ENOBUFS ? "its answer is too long" :
+		finish(get, got == UV_ENOBUFS ? "response is too long" :
 		    uv_strerror((int)got), NULL);
 }
 
@@ -184,14 +184,14 @@ on_timer(uv_timer_t *timer)
 {
 	struct get *get = timer->data;
 
-	finish(get, get->refcount > 2 ? "its name was not found in time" :
-	    "no answer in time", NULL);
+	finish(get, get->refcount > 2 ? "host name lookup timed out" :
+	    "request timed out", NULL);
 }
 
 static void
 on_unreachable(uv_timer_t *timer)
 {
-	finish(timer->data, "no route to it", NULL);
+	finish(timer->data, "no route to host", NULL);
 }
 
 static void	look_up_next(void);

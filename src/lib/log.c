@@ -297,7 +297,7 @@ log_line(enum log_level level, const char *tag, const char *format, va_list ap)
 	lost = __atomic_exchange_n(&log_lost, 0, __ATOMIC_RELAXED);
 	if (lost > 0) {
 		n = snprintf(text, sizeof(text), "%lu lines were lost because "
-		    "nobody took them", lost);
+		    "the log output was blocked", lost);
 		if (!line_out(LOG_LEVEL_WARNING, "log", text, (size_t)n)) {
 			__atomic_add_fetch(&log_lost, lost + 1,
 			    __ATOMIC_RELAXED);

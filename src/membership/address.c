@@ -44,8 +44,8 @@ address_propose(struct local *local, const struct member *member,
 	    sizeof(command.u.address.address), "%s", address);
 	snprintf(command.u.address.pg_address,
 	    sizeof(command.u.address.pg_address), "%s", pg_address);
-	snprintf(command.why, sizeof(command.why), "%s is reached at %.80s"
-	    "%s%.80s from now on", member->name, address,
+	snprintf(command.why, sizeof(command.why), "%s is now reachable at "
+	    "%.80s%s%.80s", member->name, address,
 	    pg_address[0] != '\0' ? ", its PostgreSQL at " : "", pg_address);
 	raftio_propose(local->raftio, &command, done, arg);
 }
@@ -58,7 +58,7 @@ told(void *arg, json_t *line)
 	(void)arg;
 	if (json_integer_value(json_object_get(line, "exit")) != EXIT_DONE)
 		log_warning("join", "the new address of this node was not "
-		    "taken: %s", text != NULL ? text : "no answer");
+		    "accepted: %s", text != NULL ? text : "no answer");
 }
 
 void
@@ -122,12 +122,13 @@ address_judge(const struct state *state, const char *node, const char *address,
 	    member->has_data != (pg_address[0] != '\0') ||
 	    (member->has_data && conf_split_address(pg_address, "5432", host,
 	    sizeof(host), port, sizeof(port), errmsg) != 0)) {
-		snprintf(errmsg, ERRMSG_MAX, "that is no address of a member");
+		snprintf(errmsg, ERRMSG_MAX, "invalid address for this member");
 		return NULL;
 	}
 	other = holder_of(state, member, address, pg_address);
 	if (other == NULL)
 		return member;
-	snprintf(errmsg, ERRMSG_MAX, "%s is reached there", other->name);
+	snprintf(errmsg, ERRMSG_MAX, "the address is already used by %s",
+	    other->name);
 	return NULL;
 }

@@ -43,7 +43,8 @@ member_added(void *arg, bool effect, const char *why)
 		end(a, state->member_count == MEMBERS_MAX ? ADMISSION_REFUSED :
 		    ADMISSION_UNKNOWN, why);
 	else if (memcmp(known->key_hash, a->member.key_hash, KEY_HASH_LEN) != 0)
-		end(a, ADMISSION_REFUSED, "that name is pinned to another key");
+		end(a, ADMISSION_REFUSED, "a member with that name already "
+		    "exists and has a different key");
 	else
 		end(a, ADMISSION_GRANTED, a->cert);
 }
@@ -61,7 +62,7 @@ add_member(struct admission *a)
 		return;
 	}
 	command.u.member = a->member;
-	snprintf(command.why, sizeof(command.why), "%s is to be a member",
+	snprintf(command.why, sizeof(command.why), "%s is added as a member",
 	    a->member.name);
 	raftio_propose(local->raftio, &command, member_added, a);
 }
@@ -78,7 +79,7 @@ job_begun(void *arg, bool effect, const char *why)
 	if (!effect)
 		end(a, ADMISSION_REFUSED, why);
 	else if (guests_invitation(a->signer->guests, a->member.name) == NULL)
-		end(a, ADMISSION_REFUSED, "the token has run out");
+		end(a, ADMISSION_REFUSED, "the token has expired");
 	else
 		add_member(a);
 }

@@ -150,7 +150,7 @@ list_differences(const struct preview *p, const json_t *dynamic)
 		add(list, "synchronous_node_count %lld -> sync_standbys %lld (--set "
 		    "sync_standbys=%lld)", count,
 		    (long long)p->settings->sync_standbys, count);
-	add(list, "commits wait for no standby until one is adopted");
+	add(list, "commits do not wait for a standby until one is adopted");
 	return list;
 }
 

@@ -110,11 +110,11 @@ ask_for_certificate(struct found *f, const char *key, const char *cert,
 	    f->errmsg)) != 0 || file_write_text(csr_file, csr, f->errmsg) != 0)
 		return -1;
 	f->brought = f->asked = true;
-	fail(f->hint, "Put it into \"%s\", what stands between it and the CA "
-	    "behind it, and the CA into \"%s\"; then run the same command "
-	    "again.", cert, ca);
-	return fail(f->errmsg, "the certificate is to come: have "
-	    "\"%s\" signed by your CA, as \"%s\" for TLS client and server",
+	fail(f->hint, "Save the certificate, followed by any intermediate "
+	    "certificates, as \"%s\", and the CA certificate as \"%s\". Then "
+	    "run the same command again.", cert, ca);
+	return fail(f->errmsg, "a certificate is needed: have your CA sign "
+	    "\"%s\" for the name \"%s\", for use as TLS client and server",
 	    csr_file, f->conf.node);
 }
 
@@ -196,8 +196,8 @@ take_commands(struct found *f)
 			continue;
 		if (settings_set_line(&f->settings, names[i], value,
 		    errmsg) != 0)
-			log_warning("init", "%s is not made a setting of the "
-			    "cluster: %s", names[i], errmsg);
+			log_warning("init", "could not make %s a cluster "
+			    "setting: %s", names[i], errmsg);
 	}
 }
 
@@ -237,10 +237,11 @@ look_at_data(struct found *f)
 		f->adopt = f->packaged;
 		if (!f->packaged) {
 			snprintf(hint, sizeof(hint), "%sTo take over the "
-			    "PostgreSQL that lives there, run failoverctl "
-			    "init --adopt %s.", f->source.order == NULL ? "" :
-			    "To restore, stop its server and move the directory "
-			    "away, or name another with --data-dir. ",
+			    "existing PostgreSQL, run failoverctl init --adopt "
+			    "%s.", f->source.order == NULL ? "" :
+			    "To restore, stop its server and move the "
+			    "directory away, or choose another with "
+			    "--data-dir. ",
 			    f->conf.data_dir);
 			finding_fail(&f->look, hint,
 			    "data directory \"%.300s\" "
@@ -272,7 +273,8 @@ look_at_tls(struct found *f)
 		    &f->settings.tls, &f->look);
 	f->pg.tls = f->settings.tls;
 	if (postgres_tls_check_files(&f->pg, errmsg) != 0)
-		finding_fail(&f->look, "Leave it out, and set it afterwards. "
+		finding_fail(&f->look, "Omit the setting now and change it "
+		    "afterwards. "
 		    TLS_HINT_PAGE, SETTING_SSLMODE "=%s would not work: %s",
 		    sslmode_name(f->pg.tls.mode), errmsg);
 }
@@ -286,10 +288,11 @@ look(struct found *f)
 
 	conf_state_path(&f->conf, path, sizeof(path), "tls/node.crt");
 	if (access(path, F_OK) == 0 && !f->external_ca) {
-		snprintf(hint, sizeof(hint), "If that cluster is given up, "
-		    "move what is in \"%.300s\" aside.", f->conf.state_dir);
-		finding_fail(&f->look, hint, "\"%.300s\" exists: this node has "
-		    "a certificate of a cluster already", path);
+		snprintf(hint, sizeof(hint), "If that cluster is no longer in "
+		    "use, move the contents of \"%.300s\" elsewhere.",
+		    f->conf.state_dir);
+		finding_fail(&f->look, hint, "\"%.300s\" exists: this node "
+		    "already has a certificate from a cluster", path);
 	}
 	/* The agent may have looked before anything was installed. */
 	if (postgres_locate(&f->pg, &f->conf, errmsg) != 0)
@@ -307,7 +310,7 @@ look(struct found *f)
 		snprintf(f->hint, sizeof(f->hint), "%.*s",
 		    (int)sizeof(f->hint) - 1, f->look.hint);
 	} else
-		snprintf(f->text, sizeof(f->text), "%u things are in the way, "
+		snprintf(f->text, sizeof(f->text), "%u problems were found, "
 		    "and nothing was changed\n%s", f->look.failed,
 		    f->look.text);
 	return -1;
@@ -429,17 +432,17 @@ describe_stop(struct found *f, char *text, size_t size)
 	struct adopt_cost cost;
 
 	if (adopt_measure(&f->pg, &cost, errmsg) == 0)
-		snprintf(text, size, "would stop PostgreSQL fast and start it "
-		    "again under its guard: this interrupts service for "
-		    "about %.1f s (a checkpoint has just taken %lld ms) and "
-		    "ends %ld session%s of clients\n",
+		snprintf(text, size, "would stop PostgreSQL in fast mode and "
+		    "restart it under the guard: this interrupts service for "
+		    "about %.1f s (a checkpoint just took %lld ms) and "
+		    "terminates %ld client session%s\n",
 		    (double)cost.expected_ms / 1000,
 		    (long long)cost.checkpoint_ms, cost.sessions,
 		    cost.sessions == 1 ? "" : "s");
 	else
-		snprintf(text, size, "would stop PostgreSQL fast and start it "
-		    "again under its guard: this interrupts service, how "
-		    "long could not be measured: %.200s\n", errmsg);
+		snprintf(text, size, "would stop PostgreSQL in fast mode and "
+		    "restart it under the guard: this interrupts service, but "
+		    "the duration could not be estimated: %.200s\n", errmsg);
 }
 
 /* What init would do, one line a thing; nothing is changed. */
@@ -460,19 +463,22 @@ list_changes(struct found *f)
 		return -1;
 	if (f->adopt && postgres_is_running(&f->pg, &pid))
 		describe_stop(f, stop, sizeof(stop));
-	snprintf(f->text, sizeof(f->text), "%swould make a CA, keys and "
-	    "secrets in \"%s\"\n%s%s%s%snothing was changed", f->look.text,
-	    f->conf.state_dir, f->packaged ? "would use the cluster there, "
-	    "in which nobody has made anything\n" : f->replaced ? "would remove "
+	snprintf(f->text, sizeof(f->text), "%swould create a CA, keys and "
+	    "secrets in \"%s\"\n"
+	    "%s%s%s%snothing was changed", f->look.text,
+	    f->conf.state_dir, f->packaged ?
+	    "would use the existing, unused cluster in the data directory\n" :
+	    f->replaced ? "would remove "
 	    "the unused cluster in the data directory\n" : "", changes,
 	    changes[0] != '\0' && changes[strlen(changes) - 1] != '\n' ?
 	    "\n" : "", f->restoring[0] != '\0' ? f->restoring :
-	    f->source.observe ? "would observe PostgreSQL, and change nothing of "
-	    "it\n" : f->until[0] != '\0' ? "would fill the data directory "
-	    "by clone_command and recover it\n" :
-	    !f->adopt ? "would make the data directory\n" :
+	    f->source.observe ?
+	    "would observe PostgreSQL without changing it\n" :
+	    f->until[0] != '\0' ? "would fill the data directory with "
+	    "clone_command and run recovery\n" :
+	    !f->adopt ? "would create the data directory\n" :
 	    stop[0] != '\0' ? stop :
-	    "would start PostgreSQL under its guard\n");
+	    "would start PostgreSQL under the guard\n");
 	return 0;
 }
 
@@ -513,7 +519,7 @@ fill_bootstrap(const struct found *f, struct command *command,
 	command->type = CMD_BOOTSTRAP;
 	command->time_us = clock_wall_us();
 	snprintf(command->why, sizeof(command->why),
-	    "cluster %s founded by %s", f->conf.cluster, f->conf.node);
+	    "cluster %s created by %s", f->conf.cluster, f->conf.node);
 	RAND_bytes(command->u.bootstrap.cluster_id, 16);
 	memcpy(command->u.bootstrap.cluster, f->conf.cluster,
 	    sizeof(command->u.bootstrap.cluster));
@@ -631,13 +637,13 @@ found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
 	struct found *f;
 
 	if (local_self(bootstrap->local) != 0) {
-		done(arg, 3, "this node is a member of a cluster already",
+		done(arg, 3, "this node is already a member of a cluster",
 		    "");
 		return;
 	}
 	if (!bootstrap->local->conf.has_postgresql) {
-		done(arg, 3, "failoverd.conf has no postgresql section: the "
-		    "first node of a cluster holds the database", "");
+		done(arg, 3, "failoverd.conf has no postgresql section, but "
+		    "the first node of a cluster must hold the database", "");
 		return;
 	}
 	f = calloc(1, sizeof(*f));
@@ -658,7 +664,7 @@ found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
 	f->req.data = f;
 	if (workers_queue(bootstrap->local->loop, WORKERS_DATA, &f->req,
 		found_run, found_done) != 0) {
-		done(arg, 4, "no worker could be started", "");
+		done(arg, 4, "could not start a worker thread", "");
 		free(f);
 	}
 }

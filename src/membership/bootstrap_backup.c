@@ -28,11 +28,11 @@ found_backup_check(const char *until, const struct settings *settings,
 	const char *p;
 
 	if (settings->clone_command[0] == '\0')
-		return fail(errmsg, "--from-backup needs the setting "
+		return fail(errmsg, "--from-backup requires the setting "
 		    "clone_command, which fetches the backup");
 	if (settings->restore_command[0] == '\0')
-		return fail(errmsg, "--from-backup needs the setting "
-		    "restore_command, for the WAL of the backup");
+		return fail(errmsg, "--from-backup requires the setting "
+		    "restore_command, which fetches the WAL of the backup");
 	for (p = until; *p != '\0'; p++)
 		if ((unsigned char)*p < ' ')
 			break;
@@ -60,7 +60,7 @@ fetch(const struct postgres *pg, const struct conf *conf,
 	order.major = pg->major;
 	if (backup_child(settings->clone_command, &order, &child, errmsg) != 0)
 		return -1;
-	log_info("init", "the data come from the backup, by %s",
+	log_info("init", "fetching the backup with %s",
 	    child.words.argv[0]);
 	result = child_run(child.words.argv, child.env, child.request,
 	    (uint32_t)settings->clone_command_timeout_ms, NULL, 0, error);
@@ -98,7 +98,7 @@ write_owned(const struct postgres *pg, const struct conf *conf,
 	if (text == NULL)
 		return -1;
 	if (postgres_quote_setting(until, quoted, sizeof(quoted)) != 0)
-		fail(errmsg, "\"%s\" is no time", until);
+		fail(errmsg, "\"%s\" is not a valid time", until);
 	else if (asprintf(&whole, "%s%s%s\nrecovery_target_action = "
 	    "'promote'\n", text, strcmp(until, UNTIL_END) == 0 ? "" :
 	    strcmp(until, UNTIL_BACKUP) == 0 ? "recovery_target = " :
@@ -131,7 +131,8 @@ recover(const struct postgres *pg, const struct settings *settings,
 	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
 	return child_run(argv, env, NULL,
 	    (uint32_t)settings->clone_command_timeout_ms, NULL, 0,
-	    error) == 0 ? 0 : fail(errmsg, "recovery from the backup: %s",
+	    error) == 0 ? 0 : fail(errmsg, "recovery from the backup failed: "
+	    "%s",
 	    error);
 }
 
@@ -146,7 +147,7 @@ found_backup(struct postgres *pg, const struct conf *conf,
 	    postgres_read_control(pg, &control, errmsg) != 0)
 		return -1;
 	if (!control.exists)
-		return fail(errmsg, "clone_command has left no data "
+		return fail(errmsg, "clone_command did not create a data "
 		    "directory in \"%.300s\"", conf->data_dir);
 	if (prepare(pg, errmsg) != 0 || write_owned(pg, conf, settings, until,
 	    errmsg) != 0)

@@ -101,7 +101,7 @@ undone(uv_work_t *req, int status)
 
 	(void)status;
 	shorten_format(text, sizeof(text),
-	    "the adoption was taken back: %s; %s",
+	    "the adoption was undone: %s; %s",
 	    watch->why, watch->outcome);
 	bootstrap->local->now = monotime_now();
 	bootstrap->end_at(
@@ -149,7 +149,7 @@ check_progress(struct found_watch *watch)
 	if (why == NULL)
 		return;
 	shorten_copy(watch->why, sizeof(watch->why), why);
-	log_error("init", "the adoption is taken back: %s", watch->why);
+	log_error("init", "undoing the adoption: %s", watch->why);
 	watch->stops = true;
 }
 
@@ -222,7 +222,8 @@ found_resume(struct bootstrap *bootstrap)
 		(void)found_watch(bootstrap, ignore_result, NULL);
 		return;
 	}
-	log_warning("init", "an agent has ended while it adopted PostgreSQL");
+	log_warning("init", "the previous agent exited while it was adopting "
+	    "PostgreSQL");
 	(void)adopt_undo(&bootstrap->server->pg, outcome);
 	/*
 	 * Remove the files that the previous agent made for a cluster that was
@@ -334,6 +335,6 @@ found_forget(const struct conf *conf)
 	 * repeated.
 	 */
 	if (postgres_file_remove(path, errmsg) == 0)
-		log_info("start", "the cluster that this node was in is "
-		    "forgotten");
+		log_info("start", "removed the state of this node's previous "
+		    "cluster");
 }

@@ -105,7 +105,8 @@ job_done(uv_work_t *work, int status)
 	job->own->jobs--;
 	job->own->local->now = monotime_now();
 	if (status != 0)
-		job->result = fail(job->errmsg, "no worker could be started");
+		job->result = fail(job->errmsg, "could not start a worker "
+		    "thread");
 	if (job->files.ssl != NULL)
 		certificate_use(job->own, &job->files);
 	job->done(job);
@@ -146,8 +147,7 @@ take_brought_done(struct certificate_job *job)
 {
 	if (job->result != 0)
 		log_error("join",
-		    "the certificate that was put beside the "
-		    "present one is not taken: %s",
+		    "could not install the certificate in node.crt.next: %s",
 		    job->errmsg);
 }
 
@@ -189,7 +189,7 @@ certificate_bring(struct certificate *own, const char *cert,
 	if (own->local->peers == NULL)
 		done(arg, "this node is not a member yet");
 	else if (strlen(cert) >= PEM_MAX)
-		done(arg, "that is too long for a certificate");
+		done(arg, "the certificate is too long");
 	else if (!job_begin(own, &job))
 		done(arg, "out of memory");
 }
@@ -209,7 +209,8 @@ install_done(struct certificate_job *job)
 
 	if (job->result != 0) {
 		log_error(
-		    "join", "a new certificate was not taken: %s", job->errmsg);
+		    "join", "could not install the new certificate: %s",
+		    job->errmsg);
 		return;
 	}
 	own->renewed = own->local->now;
@@ -270,9 +271,9 @@ take_signed(const struct certificate *own, const char *name, const char *text,
 
 	cert[0] = '\0';
 	if (strncmp(text, "-----BEGIN CERTIFICATE-----", 27) != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "the CA of this cluster is kept "
-		    "elsewhere: on the host of %s run failover-provision "
-		    "--make-request %s, and have that signed first", name,
+		snprintf(errmsg, ERRMSG_MAX, "this cluster uses an external "
+		    "CA: on the host of %s, run failover-provision "
+		    "--make-request %s and have the request signed first", name,
 		    name);
 		return -1;
 	}
@@ -368,7 +369,8 @@ certificate_renew(struct certificate *own, const struct member *member,
 	if (state_key_is_known(member, key_hash))
 		return SIGNED;
 	if (member->key_ordered == 0) {
-		snprintf(errmsg, ERRMSG_MAX, "no new key of %s is wanted",
+		snprintf(errmsg, ERRMSG_MAX, "no key rotation was requested "
+		    "for %s",
 		    member->name);
 		return SIGN_REFUSED;
 	}
@@ -399,7 +401,8 @@ answered(void *arg, json_t *line)
 		install(own, cert);
 	else if (line != NULL && json_integer_value(json_object_get(line,
 	    "exit")) != EXIT_DONE) {
-		log_warning("join", "no new certificate for this node: %s",
+		log_warning("join", "could not renew the certificate of this "
+		    "node: %s",
 		    text != NULL ? text : "no reason given");
 		ask_again(own, REFUSED_MS);
 	}
@@ -436,7 +439,8 @@ have_signed(struct certificate *own, const char *csr)
 	if (done == SIGNED)
 		install(own, cert);
 	else if (done == SIGN_REFUSED) {
-		log_warning("join", "no new certificate for this node: %s",
+		log_warning("join", "could not renew the certificate of this "
+		    "node: %s",
 		    errmsg);
 		ask_again(own, REFUSED_MS);
 	}

@@ -63,7 +63,7 @@ put_in_place(
 	path_of(conf, from, next);
 	path_of(conf, to, name);
 	if (rename(from, to) != 0 && errno != ENOENT) {
-		snprintf(errmsg, ERRMSG_MAX, "could not rename \"%s\": %s",
+		snprintf(errmsg, ERRMSG_MAX, "could not rename file \"%s\": %s",
 		    from, strerror(errno));
 		return -1;
 	}
@@ -143,7 +143,8 @@ certificate_files_recover(
 		if (describe(conf, exchange(conf, errmsg), files) == 0)
 			return 0;
 		log_warning(
-		    "join", "a new certificate was not taken: %s", errmsg);
+		    "join", "could not install the new certificate: %s",
+		    errmsg);
 		remove_next(conf);
 	}
 	return certificate_files_load(conf, files, errmsg);
@@ -178,8 +179,7 @@ take_next(
 		return -1;
 	}
 	log_info("join",
-	    "this node has taken the certificate that was put "
-	    "beside the present one");
+	    "installed the new certificate from node.crt.next");
 	return describe(conf, ctx, files);
 }
 
@@ -207,8 +207,7 @@ certificate_files_import(const struct conf *conf, const char *cert,
 		return -1;
 	if (memcmp(key_hash, own_key_hash, KEY_HASH_LEN) != 0)
 		return fail(errmsg,
-		    "the certificate is for another key than "
-		    "that of %s",
+		    "the certificate does not match the key of %s",
 		    conf->node);
 	path_of(conf, path, CERT NEXT);
 	if (file_write_text(path, cert, errmsg) != 0)

@@ -106,7 +106,8 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	asking->facts = error == NULL && row_count == 1 && column_count == 1 &&
 	    rows[0] != NULL ? json_loads(rows[0], 0, NULL) : NULL;
 	if (error != NULL)
-		log_warning("clone", "what the data need: %s", error);
+		log_warning("clone", "could not determine the requirements for "
+		    "a new standby: %s", error);
 	asking->work.data = asking;
 	if (asking->facts == NULL || workers_queue(asking->loop,
 	    WORKERS_INSPECT, &asking->work, includes_run, includes_done) != 0)

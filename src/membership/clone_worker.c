@@ -94,7 +94,8 @@ say_to_worker(struct clone_worker *worker, json_t *line)
 
 	if (text != NULL && worker->child != NULL &&
 	    child_write(worker->child, text) != 0)
-		log_warning("clone", "the worker does not listen");
+		log_warning("clone", "could not send a message to the "
+		    "provision worker");
 	free(text);
 }
 
@@ -133,7 +134,7 @@ admitted(void *arg, enum admission_result result, const char *text)
 		say_to_worker(worker, json_pack("{s:s,s:s}", "type", "refused",
 		    "text", text));
 	else {
-		log_info("clone", "job %u: %s is no member yet: %s",
+		log_info("clone", "job %u: %s is not a member yet: %s",
 		    worker->job.id, worker->job.name, text);
 		end_worker(watch);
 	}
@@ -276,11 +277,12 @@ add_remains(const struct clone_worker *worker, const struct job *job,
 {
 	size_t line = strcspn(job->text, "\n");
 
-	snprintf(text, JOB_TEXT_MAX + 1, "%.*s; what was put on its host "
-	    "could not be taken back: %.*s%s", line < 380 ? (int)line : 380,
+	snprintf(text, JOB_TEXT_MAX + 1, "%.*s; could not undo the changes on "
+	    "its host: %.*s%s", line < 380 ? (int)line : 380,
 	    job->text, (int)strcspn(worker->text, "\n") < 250 ?
 	    (int)strcspn(worker->text, "\n") : 250, worker->text,
-	    "\nThe same command, run again, removes it first.");
+	    "\n"
+	    "Run the same command again; it removes the leftovers first.");
 }
 
 static void
@@ -291,7 +293,7 @@ propose_removal(struct clones *clones, const struct job *job)
 
 	command.u.member_id = job->member_id;
 	snprintf(command.why, sizeof(command.why),
-	    "%s was not made a member", job->name);
+	    "%s could not be added as a member", job->name);
 	raftio_propose(clones->local->raftio, &command, NULL, NULL);
 }
 
@@ -308,7 +310,7 @@ undo_ended(struct clone_worker *worker)
 	char text[JOB_TEXT_MAX + 1];
 
 	if (worker->failed)
-		log_warning("clone", "%s: not everything was taken back: %s",
+		log_warning("clone", "%s: could not undo all changes: %s",
 		    worker->job.name, worker->text);
 	if (job == NULL || job->status != JOB_RUNNING)
 		return;
@@ -353,7 +355,7 @@ worker_done(void *arg, const struct child_result *result)
 		/* Nobody knows how far it came. */
 		worker->changed = worker->child != NULL;
 		snprintf(worker->text, sizeof(worker->text),
-		    "the provision worker ended: %.*s", said != NULL ?
+		    "the provision worker exited: %.*s", said != NULL ?
 		    (int)(said - result->error) : 200, result->error);
 	}
 	clones->local->now = monotime_now();
@@ -546,8 +548,7 @@ start_child(struct clone_worker *worker, const json_t *facts)
 	json_t *request = worker_request(worker, facts);
 
 	if (request == NULL) {
-		worker_fails(worker, "the request of this job is not "
-		    "complete");
+		worker_fails(worker, "the request for this job is incomplete");
 		return;
 	}
 	spec.argv = argv;
@@ -740,8 +741,8 @@ follow_token(struct clone_watch *watch, const struct job *job)
 	if (job->member_id == 0 && (undo || (!monotime_is_never(since) &&
 	    monotime_diff_ms(clones->local->now, since) > TOKEN_JOB_MS)))
 		propose_end(clones, job->id, undo ? job->text : "the "
-		    "coordinator ended before it had joined\nRun the same "
-		    "command on its host again.");
+		    "coordinator stopped before the node had joined\n"
+		    "Run the same command on that host again.");
 	else if (undo && job->member_id != 0 && may_undo(clones, job))
 		propose_removal(clones, job);
 	else
@@ -756,7 +757,7 @@ follow(struct clone_watch *watch, const struct job *job)
 	struct clone_worker *worker = NULL;
 
 	if (watch->worker != NULL && is_outdated(watch->worker)) {
-		log_info("clone", "job %u: its worker is ended", job->id);
+		log_info("clone", "job %u: stopping its worker", job->id);
 		end_worker(watch);
 	}
 	note_progress(watch, job);

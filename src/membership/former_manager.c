@@ -125,7 +125,8 @@ take_found(struct former_manager *former, struct former_run *run)
 
 	if (is->runs != was->runs)
 		log_info("adopt", "%s %s", manager_name(is->kind), is->runs ?
-		    "runs on this data directory" : "has ended here");
+		    "is running on this data directory"
+		    : "has stopped on this node");
 	if (is->kind != was->kind || is->runs != was->runs || is->paused !=
 	    was->paused || is->enabled != was->enabled || is->rewrote != was->rewrote)
 		local_ask_turn(former->local, TURN_REPORT);

@@ -32,8 +32,8 @@ guests_accept(const struct guests *guests, const struct peer_hello *hello,
 	if (state_invitation(&guests->local->state, hello->node,
 		hello->key_hash, local_wall_us(guests->local)) != NULL)
 		return true;
-	snprintf(errmsg, ERRMSG_MAX, "the token for \"%s\" was used, or is "
-	    "older than an hour", hello->node);
+	snprintf(errmsg, ERRMSG_MAX, "the token for \"%s\" was already used or "
+	    "is more than an hour old", hello->node);
 	return false;
 }
 
@@ -58,7 +58,7 @@ guests_up(struct guests *guests, const struct peer_hello *hello)
 	}
 	memcpy(guest->node, hello->node, sizeof(guest->node));
 	memcpy(guest->key_hash, hello->key_hash, KEY_HASH_LEN);
-	log_info("link", "%s is connected, with a token", hello->node);
+	log_info("link", "%s is connected with a token", hello->node);
 }
 
 void

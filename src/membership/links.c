@@ -119,14 +119,15 @@ refuse_other_id(const struct local *local, const struct peer_hello *hello,
 	    state_key_is_known(member, key_hash)) {
 		refusal->code = REFUSED_WENT_BACK;
 		snprintf(refusal->text, sizeof(refusal->text), "the state of "
-		    "\"%s\" " WORDS_WENT_BACK ": it is that of member %u, and "
-		    "the node has since become member %u; it needs a new "
+		    "\"%s\" " WORDS_WENT_BACK ": it belongs to member %u, but "
+		    "the node has since become member %u; the node needs a new "
 		    "identity", hello->node, hello->member_id, member->id);
 		return;
 	}
 	refusal->code = REFUSED_ANOTHER_MEMBER;
 	snprintf(refusal->text, sizeof(refusal->text), "\"%s\" "
-	    WORDS_ANOTHER_MEMBER " %u of cluster \"%s\", but %u", hello->node,
+	    WORDS_ANOTHER_MEMBER " %u of cluster \"%s\"; that name now belongs "
+	    "to member %u", hello->node,
 	    hello->member_id, local->state.cluster, member->id);
 }
 
@@ -173,9 +174,9 @@ on_accept(void *arg, const struct peer_hello *hello,
 	 */
 	if (hello->expired && member->phase == MEMBER_JOINING) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "the certificate of new member "
-		    "\"%s\" is not valid by the clock of \"%s\": set the "
-		    "clocks of both hosts",
+		    "the certificate of new member \"%s\" is not valid "
+		    "according to the clock of \"%s\": check the clocks of "
+		    "both hosts",
 		    hello->node, local->conf.node);
 		return false;
 	}
@@ -191,9 +192,8 @@ on_accept(void *arg, const struct peer_hello *hello,
 	}
 	if (hello->level < local->state.level) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "the failoverd of \"%s\" "
-		    "understands level %u, cluster \"%s\" is at level %u; "
-		    "install a newer failoverd there",
+		    "failoverd on \"%s\" supports format level %u, but cluster "
+		    "\"%s\" is at level %u; install a newer failoverd there",
 		    hello->node, hello->level, local->state.cluster,
 		    local->state.level);
 		return false;
@@ -222,8 +222,8 @@ say_expired(struct links *links, const char *node)
 	command.type = CMD_EVENT;
 	command.time_us = local_wall_us(local);
 	snprintf(command.why, sizeof(command.why), "the certificate of %s is "
-	    "not valid by the clock of %s; its links are kept, run "
-	    "failoverctl check", node, local->conf.node);
+	    "not valid by the clock of %s; it stays connected; run failoverctl "
+	    "check", node, local->conf.node);
 	raftio_propose(local->raftio, &command, NULL, NULL);
 }
 
@@ -304,7 +304,7 @@ on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 		return;
 	local->removed = true;
 	log_error("link", "this node was removed from cluster \"%s\": its "
-	    "PostgreSQL is stopped, its data is kept", state->cluster);
+	    "PostgreSQL is stopped and its data is kept", state->cluster);
 	local_ask_turn(local, TURN_NEWS);
 }
 
@@ -457,7 +457,7 @@ links_hand_over(struct local *local)
 		if (!member->voter || member->id == local_self(local) ||
 		    links_find(local, member->name) == NULL)
 			continue;
-		log_info("agree", "handing the coordinator over to %s",
+		log_info("agree", "transferring the coordinator role to %s",
 		    member->name);
 		raftio_transfer(local->raftio, member->id);
 		return;

@@ -300,7 +300,7 @@ secrets_frame(struct held_secrets *held, const char *from, const uint8_t *data,
 			take(held, from, &secret);
 		else
 			log_debug("join", "%s sent a secret that was not "
-			    "asked of it", from);
+			    "requested", from);
 	}
 	explicit_bzero(&secret, sizeof(secret));
 }

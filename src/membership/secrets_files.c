@@ -142,13 +142,11 @@ authorize(const struct conf *conf, const char *new_key)
 	result = authorized_replace(path, old_key, new_key, errmsg);
 	if (result > 0)
 		log_info("join",
-		    "the new SSH key stands in the place of the "
-		    "old one in \"%s\"",
+		    "replaced the old SSH key with the new one in \"%s\"",
 		    path);
 	else if (result < 0)
 		log_error("join",
-		    "the old SSH key is still let in on this "
-		    "host: %s",
+		    "the old SSH key is still authorized on this host: %s",
 		    errmsg);
 }
 
@@ -174,7 +172,8 @@ activate_next(const struct conf *conf, unsigned kind)
 		path_of(conf, from, sizeof(from), kind, i - 1, NEXT);
 		path_of(conf, to, sizeof(to), kind, i - 1, "");
 		if (rename(from, to) != 0 && errno != ENOENT)
-			log_error("join", "could not rename \"%s\": %s", from,
+			log_error("join", "could not rename file \"%s\": %s",
+			    from,
 			    strerror(errno));
 	}
 	if (file_sync_parent(to, errmsg) != 0)
@@ -308,6 +307,6 @@ secrets_files_take(const struct conf *conf, const struct wire_secret *secret,
 	if (secrets_write(conf, secret, next, errmsg) != 0)
 		log_error("join", "%s", errmsg);
 	else
-		log_info("join", "the %s%s received from %s",
+		log_info("join", "received the %s%s from %s",
 		    next ? "new " : "", secret_text(secret->kind), from);
 }

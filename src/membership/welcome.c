@@ -51,8 +51,8 @@ renew(struct local *local, struct agent_link *link,
 	command.time_us = local_wall_us(local);
 	command.u.renew.member_id = member->id;
 	command.u.renew.agent_start = link->agent_start;
-	snprintf(command.why, sizeof(command.why), "%s has lost the state of "
-	    "its agent and becomes a new member", member->name);
+	snprintf(command.why, sizeof(command.why), "%s has lost its agent "
+	    "state and becomes a new member", member->name);
 	raftio_propose(local->raftio, &command, NULL, NULL);
 }
 
@@ -156,7 +156,7 @@ take_welcome(struct links *links, const char *from,
 	 */
 	for (i = local->link_count; i > 0; i--)
 		local->world->close_link(local->world, local->links[i - 1].node,
-		    "a new identity was given");
+		    "this node has a new identity");
 }
 
 void

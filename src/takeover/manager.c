@@ -346,8 +346,8 @@ manager_read_config(const char *data_dir, const struct manager *manager,
 		    repmgr_config_load(manager->config, errmsg) :
 		    patroni_config_load(manager->config, NULL, errmsg);
 	if (manager->pid == 0 || kind_of(&process) != kind) {
-		fail(errmsg, "%s does not run, and no readable configuration in "
-		    "/etc or in its unit names this data directory",
+		fail(errmsg, "%s is not running, and no readable configuration "
+		    "in /etc or in its systemd unit names this data directory",
 		    manager_name(kind));
 		return NULL;
 	}
@@ -356,7 +356,8 @@ manager_read_config(const char *data_dir, const struct manager *manager,
 	    manager_config_data_dir(kind, config), data_dir) == NAMES_OURS)
 		return config;
 	json_decref(config);
-	fail(errmsg, "%s of process %d names no existing data directory",
+	fail(errmsg, "%s of process %d does not name an existing data "
+	    "directory",
 	    path[0] != '\0' ? path : "the environment", (int)manager->pid);
 	return NULL;
 }

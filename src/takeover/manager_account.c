@@ -81,8 +81,9 @@ manager_key_judge_programs(struct manager_key *key)
 	    fnmatch("/usr/?(lib/postgresql/*/|pgsql-*/)bin?(/)", theirs,
 	    FNM_EXTMATCH) == 0))
 		return;
-	manager_key_decide(key, FATE_NOT_KEPT, "other programs may be started, "
-	    "unless postgresql.bin_dir in failoverd.conf is \"%s\"", theirs);
+	manager_key_decide(key, FATE_NOT_KEPT, "different PostgreSQL binaries "
+	    "may be used unless postgresql.bin_dir in failoverd.conf is \"%s\"",
+	    theirs);
 }
 
 /* ---- building the list of keys ---- */
@@ -105,8 +106,8 @@ judge_key(struct manager_key *key, const struct key_rule *rule,
 	if (rule->pattern == NULL)
 		manager_key_decide(key, FATE_NOT_KEPT, "unknown to failoverd");
 	else if ((rule->place & place) == 0)
-		manager_key_decide(key, FATE_NOT_KEPT, "in the %s, where Patroni "
-		    "ignores it too", place == IN_FILE ? "local file" :
+		manager_key_decide(key, FATE_NOT_KEPT, "set in the %s, where "
+		    "Patroni ignores it too", place == IN_FILE ? "local file" :
 		    "dynamic configuration");
 	else {
 		manager_key_decide(key, rule->fate, "%s", rule->note);
@@ -165,13 +166,14 @@ add_file(struct account *account)
 	add_section(account, "", config, IN_FILE);
 	if (config != NULL) {
 		if (problem[0] != '\0')
-			record(account, "recent changes of the configuration",
+			record(account, "recent changes to the configuration",
 			    FATE_NOT_KEPT, problem);
 		return;
 	}
 	snprintf(note, sizeof(note), "they are unknown: %s; if this node must "
 	    "never be promoted, run failoverctl set NODE no_failover=on",
-	    problem[0] != '\0' ? problem : "an older agent has read the file");
+	    problem[0] != '\0' ? problem : "the file was read by an older "
+	    "agent");
 	record(account, patroni ? "Patroni's tags, REST port, watchdog, "
 	    "callbacks and other local keys" : "the priority and the other "
 	    "settings of repmgr.conf", FATE_NOT_KEPT, note);
@@ -211,15 +213,16 @@ add_auto_failover(struct account *account)
 	char path[CONF_PATH_MAX];
 
 	record(account, "candidate-priority, replication-quorum and "
-	    "number-sync-standbys", FATE_NOT_KEPT, "the monitor has them; see "
-	    "the tags priority, no_failover and no_sync, and sync_standbys");
+	    "number-sync-standbys", FATE_NOT_KEPT, "they are stored in the "
+	    "monitor; see the tags priority, no_failover and no_sync, and the "
+	    "setting sync_standbys");
 	if (manager_autoctl_file(conf->data_dir, conf->state_dir, path))
-		record(account, path, FATE_NOT_KEPT, "the file is set aside, so "
-		    "that pg_autoctl does not start");
+		record(account, path, FATE_NOT_KEPT, "the file is renamed so "
+		    "that pg_autoctl cannot start");
 	else
-		record(account, "pg_autoctl.cfg", FATE_NOT_KEPT, "the file was "
-		    "not found; rename it yourself, or a pg_autoctl that starts "
-		    "again stops this server");
+		record(account, "pg_autoctl.cfg", FATE_NOT_KEPT,
+		    "the file was not found; rename it yourself, or pg_autoctl "
+		    "will stop this server if it starts again");
 }
 
 static void

@@ -91,6 +91,7 @@ manager_lock_out(const char *data_dir, const char *state_dir, bool out,
 	snprintf(aside, sizeof(aside), "%s" ASIDE, own);
 	if (rename(out ? own : aside, out ? aside : own) == 0 || errno == ENOENT)
 		return 0;
-	return fail(errmsg, "could not rename \"%.500s\": %s", out ? own : aside,
+	return fail(errmsg, "could not rename file \"%.500s\": %s",
+	    out ? own : aside,
 	    strerror(errno));
 }

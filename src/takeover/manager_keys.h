@@ -58,19 +58,20 @@ void	manager_key_judge_tag(struct manager_key *key);
 /* Rule callback for a key that names PostgreSQL's bin directory. */
 void	manager_key_judge_programs(struct manager_key *key);
 
-#define NOTE_HOOKS	"failoverd runs no script of the old manager; see " \
-			"HOOKS in failoverd(8)"
+#define NOTE_HOOKS	"failoverd does not run the old manager's scripts; " \
+			"see HOOKS in failoverd(8)"
 #define NOTE_TIMING	"failoverd has its own timeouts; see detect, lease " \
 			"and on_crash in failover-settings(7)"
-#define NOTE_CLONING	"failoverd copies new standbys itself, or runs the " \
+#define NOTE_CLONING	"failoverd clones new standbys itself, or uses the " \
 			"setting clone_command"
 #define NOTE_RESTORE	"standbys use only the cluster's setting: failoverctl " \
 			"config set restore_command=COMMAND"
 #define NOTE_DELAY	"the delay of a running standby becomes its tag " \
 			"apply_delay"
 #define NOTE_IDENTITY	"failoverd.conf has the names, addresses and paths"
-#define NOTE_ROLES	"the roles stay, and failoverd connects with its own"
+#define NOTE_ROLES	"the roles remain, but failoverd connects with its " \
+	    "own role"
 #define NOTE_LOG	"the agent has its own log; see failoverd(8)"
-#define NOTE_SLOTS	"every standby gets a slot of failoverd's"
+#define NOTE_SLOTS	"failoverd creates a slot for every standby"
 
 #endif

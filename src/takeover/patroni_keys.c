@@ -12,8 +12,8 @@
 #include "manager_keys.h"
 #include "takeover/patroni.h"
 
-#define NOTE_CLUSTER	"a standby follows the settings of the cluster"
-#define NOTE_NO_EFFECT	"without effect in Patroni"
+#define NOTE_CLUSTER	"a standby uses the settings of the cluster"
+#define NOTE_NO_EFFECT	"has no effect in Patroni"
 
 static void
 judge_switched_off(struct manager_key *key)
@@ -32,7 +32,7 @@ compare_setting(struct manager_key *key, const char *name, const char *ours,
 		manager_key_decide(key, FATE_TRANSLATED, "%s=%s", name, ours);
 	else
 		manager_key_decide(key, FATE_NOT_KEPT, "%s is %s, unless you "
-		    "give --set %s=%s", name, ours, name, theirs);
+		    "specify --set %s=%s", name, ours, name, theirs);
 }
 
 static void
@@ -130,11 +130,12 @@ judge_listen(struct manager_key *key)
 	const char *ours = key->input->conf->http;
 
 	if (json_is_true(json_object_get(description, "tls")))
-		manager_key_decide(key, FATE_NOT_KEPT, "health checks by HTTPS "
-		    "at %s end; failoverd.conf has http = \"%s\"", theirs, ours);
+		manager_key_decide(key, FATE_NOT_KEPT, "HTTPS health checks at "
+		    "%s will stop working; failoverd.conf has http = \"%s\"",
+		    theirs, ours);
 	else if (strcmp(theirs, ours) != 0)
 		manager_key_decide(key, FATE_NOT_KEPT, "Patroni listens on %s, "
-		    "and failoverd.conf has http = \"%s\"", theirs, ours);
+		    "but failoverd.conf has http = \"%s\"", theirs, ours);
 }
 
 static void
@@ -174,28 +175,31 @@ const struct key_rule patroni_key_rules[] = {
 	{ "failsafe_mode", IN_DYNAMIC, FATE_NOT_KEPT,
 	    "the primary needs a majority of the agents", judge_switched_off },
 	{ "pause", IN_DYNAMIC, FATE_NOT_NEEDED,
-	    "Patroni stays paused, and failoverd fails over", NULL },
+	    "Patroni stays paused, and failoverd handles failover", NULL },
 	{ "watchdog.*", IN_FILE, FATE_NOT_KEPT,
-	    "the watchdog works as failover-guard(8) says", judge_watchdog },
+	    "see failover-guard(8) for how the watchdog works",
+	    judge_watchdog },
 	{ "postgresql.@(callbacks.*|pre_promote|before_stop)", IN_BOTH,
 	    FATE_NOT_KEPT, NOTE_HOOKS, NULL },
 	{ "@(standby_cluster|citus).*", IN_BOTH, FATE_NOT_KEPT,
-	    "failoverd runs neither standby clusters nor Citus", NULL },
+	    "failoverd supports neither standby clusters nor Citus", NULL },
 
 	/* Tags */
 	{ "tags.@(nofailover|nosync|failover_priority)", IN_FILE,
 	    FATE_NOT_NEEDED, NOTE_NO_EFFECT, manager_key_judge_tag },
 	{ "tags.sync_priority", IN_FILE, FATE_NOT_KEPT,
-	    "synchronous standbys have no order", manager_key_judge_tag },
+	    "synchronous standbys have no priority order",
+	    manager_key_judge_tag },
 	{ "tags.replicatefrom", IN_FILE, FATE_NOT_KEPT,
 	    "afterwards, run failoverctl set NODE upstream=NODE",
 	    judge_switched_off },
 	{ "tags.clonefrom", IN_FILE, FATE_NOT_KEPT,
-	    "clone-standby chooses the source of a copy", judge_switched_off },
+	    "clone-standby chooses which node to copy from",
+	    judge_switched_off },
 	{ "tags.nostream", IN_FILE, FATE_NOT_KEPT,
 	    "every standby streams", judge_switched_off },
 	{ "tags.*", IN_FILE, FATE_NOT_KEPT,
-	    "health checks know only the tags in failoverd.conf",
+	    "health checks use only the tags in failoverd.conf",
 	    judge_http_tag },
 
 	/* The REST API */
@@ -204,15 +208,15 @@ const struct key_rule patroni_key_rules[] = {
 	{ "restapi.@(certfile|keyfile*|cafile|ciphers|verify_client)", IN_FILE,
 	    FATE_NOT_KEPT, "the agent's HTTP port has no TLS", NULL },
 	{ "restapi.@(auth|authentication|allowlist*)", IN_FILE, FATE_NOT_KEPT,
-	    "the agent's HTTP port is read-only, and open to all who reach it",
+	    "the agent's HTTP port is read-only and has no access control",
 	    NULL },
 	{ "restapi.!(connect_address)", IN_FILE, FATE_NOT_KEPT,
 	    "the agent's HTTP port has no such option", NULL },
 
 	/* Replication */
 	{ "?(permanent_|permanent_replication_)slots.*", IN_DYNAMIC,
-	    FATE_NOT_KEPT, "the slots stay, but failoverd neither creates nor "
-	    "advances them on other nodes, where they hold WAL back", NULL },
+	    FATE_NOT_KEPT, "the slots remain, but failoverd neither creates "
+	    "nor advances them on other nodes, where they retain WAL", NULL },
 	{ "ignore_slots", IN_DYNAMIC, FATE_NOT_NEEDED,
 	    "failoverd leaves your own slots alone", NULL },
 	{ "member_slots_ttl", IN_DYNAMIC, FATE_NOT_KEPT,
@@ -247,11 +251,11 @@ const struct key_rule patroni_key_rules[] = {
 	    "wal_retrieve_retry_interval|idle_replication_slot_timeout)",
 	    IN_BOTH, FATE_NOT_KEPT, "failoverd sets its own value", NULL },
 	{ "postgresql.@(parameters.*|pg_hba|pg_ident|custom_conf|listen)",
-	    IN_BOTH, FATE_KEPT, "as Patroni wrote them into PostgreSQL's files, "
+	    IN_BOTH, FATE_KEPT, "as Patroni wrote them to PostgreSQL's files, "
 	    "unless a note says that failoverd overrides one", NULL },
 	{ "postgresql.@(parameters|pg_hba|pg_ident)_@(primary|replica|standby*)",
-	    IN_BOTH, FATE_NOT_KEPT, "the present values stay when the role of "
-	    "the node changes", NULL },
+	    IN_BOTH, FATE_NOT_KEPT, "the current values do not change with the "
+	    "role of the node", NULL },
 
 	/* Keys that concern only Patroni itself */
 	{ "@(name|scope|@(restapi|postgresql).connect_address|"
@@ -266,8 +270,8 @@ const struct key_rule patroni_key_rules[] = {
 	    "primary through Consul", judge_switched_off },
 	{ "@(namespace|max_timelines_history|@(etcd|etcd3|consul|zookeeper|"
 	    "exhibitor|kubernetes|raft).*)", IN_BOTH, FATE_NOT_NEEDED,
-	    "failoverd uses no store; tools that read the leader there, such as "
-	    "vip-manager, no longer find it", NULL },
+	    "failoverd uses no DCS; tools that read the leader from the DCS, "
+	    "such as vip-manager, will no longer find it", NULL },
 	{ "bootstrap.*", IN_FILE, FATE_NOT_NEEDED,
 	    "Patroni used them only to create the cluster", NULL },
 	{ "ctl.*", IN_FILE, FATE_NOT_NEEDED, "for patronictl only", NULL },

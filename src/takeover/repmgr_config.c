@@ -52,8 +52,8 @@ repmgr_config_load(const char *path, char *errmsg)
 		fail(errmsg, "\"%s\" has no settings, or is not UTF-8 text with "
 		    "LF or CRLF line ends", path);
 	else if (has_double_quotes(config))
-		fail(errmsg, "\"%s\" has a value in double quotes, and repmgr "
-		    "takes only single ones", path);
+		fail(errmsg, "\"%s\" has a value in double quotes, but repmgr "
+		    "accepts only single quotes", path);
 	else
 		return config;
 	json_decref(config);

@@ -11,9 +11,9 @@ static void
 judge_failover(struct manager_key *key)
 {
 	if (strcmp(json_text(key->section, "failover"), "automatic") != 0)
-		manager_key_decide(key, FATE_NOT_KEPT, "it is manual, and "
-		    "failoverd promotes this node by itself unless you run "
-		    "failoverctl set NODE no_failover=on");
+		manager_key_decide(key, FATE_NOT_KEPT, "failover is manual in "
+		    "repmgr, but failoverd may promote this node automatically "
+		    "unless you run failoverctl set NODE no_failover=on");
 }
 
 const struct key_rule repmgr_key_rules[] = {
@@ -35,14 +35,15 @@ const struct key_rule repmgr_key_rules[] = {
 	{ "recovery_min_apply_delay", IN_FILE, FATE_TRANSLATED, NOTE_DELAY,
 	    NULL },
 	{ "archive_cleanup_command", IN_FILE, FATE_NOT_KEPT,
-	    "failoverd does not give it to new standbys", NULL },
+	    "failoverd does not set it on new standbys", NULL },
 	{ "@(service_*_command|pg_ctl_options)", IN_FILE, FATE_NOT_KEPT,
 	    "failoverd starts and stops PostgreSQL itself", NULL },
 	{ "repmgrd_@(service_*|pid_file|exit_on_inactive_node)", IN_FILE,
 	    FATE_NOT_NEEDED, "for repmgrd only", NULL },
 	{ "@(child_nodes_*|primary_visibility_consensus|"
 	    "standby_disconnect_on_failover)", IN_FILE, FATE_NOT_KEPT,
-	    "failoverd fences a primary by its lease; see failover(7)", NULL },
+	    "failoverd fences a primary by means of its lease; see failover(7)",
+	    NULL },
 	{ "@(*_command|event_notifications)", IN_FILE, FATE_NOT_KEPT, NOTE_HOOKS,
 	    NULL },
 	{ "@(barman_*|pg_backupapi_*|@(pg_basebackup|rsync|ssh)_options|"

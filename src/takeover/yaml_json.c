@@ -159,7 +159,7 @@ read_alias(struct yaml_reader *reader, unsigned depth)
 	    (const char *)reader->event.data.alias.anchor);
 
 	if (value == NULL)
-		return refuse(reader, "an alias has no anchor before it");
+		return refuse(reader, "an alias refers to an undefined anchor");
 	if (!fits_limits(reader, value, depth))
 		return refuse(reader, "the aliases expand to too many values");
 	return json_deep_copy(value);
@@ -252,7 +252,8 @@ read_value(struct yaml_reader *reader, unsigned depth)
 	json_t *anchor, *value;
 
 	if (!fits_limits(reader, NULL, depth))
-		return refuse(reader, "the document is too large or too deep");
+		return refuse(reader, "the document is too large or too deeply "
+		    "nested");
 	if (event->type == YAML_ALIAS_EVENT)
 		return read_alias(reader, depth);
 	if (event->type == YAML_SCALAR_EVENT) {
@@ -284,7 +285,8 @@ read_stream(struct yaml_reader *reader)
 		if (reader->event.type != YAML_DOCUMENT_START_EVENT)
 			continue;
 		if (document != NULL) {
-			(void)refuse(reader, "a second document begins");
+			(void)refuse(reader, "a second document is not "
+			    "allowed");
 			break;
 		}
 		document = advance(reader) ? read_value(reader, 0) : NULL;

@@ -113,7 +113,7 @@ set_secret(struct credentials_reader *reader, const char *name, const char *valu
 
 	if (json_object_get(secrets, name) != NULL &&
 	    strcmp(json_text(secrets, name), value) != 0)
-		set_error(reader, "gives a second, different value for a key");
+		set_error(reader, "sets a key again to a different value");
 	else if (len == 0 && strncmp(name, "s3-key", strlen("s3-key")) == 0)
 		set_error(reader, "has an empty key");
 	else if (len > 0 && !is_passphrase(name) &&
@@ -183,8 +183,8 @@ read_assignment(struct credentials_reader *reader, char *line, bool after_secret
 	const char *name = known_name(reader, strsep(&value, "=:"));
 
 	if (name == NULL && continues)
-		set_error(reader, "seems to continue the key before it; put "
-		    "each key on one line");
+		set_error(reader, "seems to continue the key on the previous "
+		    "line; put each key on one line");
 	if (name == NULL || value == NULL)
 		return;
 	if (!is_passphrase(name))
@@ -195,8 +195,8 @@ read_assignment(struct credentials_reader *reader, char *line, bool after_secret
 		return;
 	}
 	if (!is_passphrase(name) && needs_shell(value, shell))
-		set_error(reader, "needs a shell to be understood; write one "
-		    "NAME='VALUE' on each line, with the key itself");
+		set_error(reader, "uses shell syntax that is not supported; "
+		    "write one NAME='VALUE' per line, with the literal key");
 	set_secret(reader, name, typed_bare(value));
 	reader->after_secret = true;
 }
@@ -265,7 +265,8 @@ read_row(struct credentials_reader *reader, const char *header, char *row)
 			set_secret(reader, name, value);
 	}
 	if (titles != NULL || (row != NULL && row[strspn(row, ",;")] != '\0'))
-		set_error(reader, "does not have the columns of the header");
+		set_error(reader, "does not have the same columns as the "
+		    "header");
 	free(copy);
 }
 
@@ -290,7 +291,7 @@ choose_profile(const struct credentials_reader *reader, const char *wanted, char
 	    json_object_get(reader->profiles, "default") != NULL)
 		wanted = "default";
 	if (last == NULL)
-		fail(errmsg, "it has no credentials, such as "
+		fail(errmsg, "it contains no credentials, such as "
 		    "aws_access_key_id=... and aws_secret_access_key=...; "
 		    "role_arn, SSO and credential_process are not supported");
 	else if (json_object_size(usable) == 1 &&
@@ -322,10 +323,10 @@ read_lines(struct credentials_reader *reader, const json_t *lines, char *errmsg)
 		char *line;
 
 		if (text[0] == '{')
-			return fail(errmsg, "it is JSON; write the keys as "
-			    "aws_access_key_id=... and "
-			    "aws_secret_access_key=..., or name the key file "
-			    "of Google Cloud with --option gcs-key=FILE");
+			return fail(errmsg, "it is a JSON file; write the keys "
+			    "as aws_access_key_id=... and "
+			    "aws_secret_access_key=..., or pass a Google Cloud "
+			    "key file with --option gcs-key=FILE");
 		line = strdup(text);
 		if (line == NULL)
 			return fail(errmsg, "out of memory");

@@ -129,11 +129,11 @@ choose_stanza(struct repo_adoption *a, char *errmsg)
 	if (a->stanza[0] != '\0')
 		return 0;
 	if (json_object_size(stanzas) == 0)
-		return fail(errmsg, "the configuration has no section for a "
-		    "stanza; name the stanza with --stanza");
+		return fail(errmsg, "the configuration has no stanza section; "
+		    "specify the stanza with --stanza");
 	if (json_object_size(stanzas) > 1)
 		return fail(errmsg, "the configuration has several stanzas "
-		    "(%s); name one with --stanza", names);
+		    "(%s); choose one with --stanza", names);
 	a->stanza = json_object_iter_key(json_object_iter(stanzas));
 	return 0;
 }
@@ -290,8 +290,9 @@ leave_out(const struct repo_adoption *a, const struct pgbackrest_option *o,
 			return set_outcome(entry, NOT_KEPT, "it has no effect "
 			    "without repo%u-type=%s", a->repo, stores[i].type);
 	if (equals(o->name, REPOSITORY_KEY) && !is_encrypted(a))
-		return set_outcome(entry, NOT_KEPT, "nothing is encrypted "
-		    "without repo%u-cipher-type=aes-256-cbc", a->repo);
+		return set_outcome(entry, NOT_KEPT, "the repository is not "
+		    "encrypted without repo%u-cipher-type=aes-256-cbc",
+		    a->repo);
 	used = find(a, o->repo, o->name);
 	if (used == NULL)
 		return set_outcome(entry, NOT_KEPT, "the default applies, "
@@ -325,7 +326,7 @@ option_error(const struct repo_adoption *a, const struct pgbackrest_option *o)
 		return "must be posix, cifs, s3, azure, gcs or sftp";
 	if (equals(o->name, "type") && store != NULL &&
 	    find(a, a->repo, store->location_option) == NULL)
-		return "needs a bucket, container or host, and none is set";
+		return "requires a bucket, container or host, but none is set";
 	if (equals(o->name, "cipher-type") && !is_encrypted(a) &&
 	    !equals(value, "none"))
 		return "must be none or aes-256-cbc";
@@ -347,7 +348,7 @@ translate(struct repo_adoption *a, const struct pgbackrest_option *o, json_t *en
 
 	if (equals(o->name, "host") && store != NULL)
 		return set_outcome(entry, NOT_KEPT, "every data node connects "
-		    "to the object store itself");
+		    "directly to the object store");
 	if (equals(o->name, "path") || equals(o->name, "host") ||
 	    (equals(o->name, "type") && !equals(o->value, "cifs")) ||
 	    (store != NULL && equals(o->name, store->location_option))) {
@@ -359,7 +360,8 @@ translate(struct repo_adoption *a, const struct pgbackrest_option *o, json_t *en
 	if (!equals(o->name, "compress"))
 		return false;
 	if (find(a, 0, "compress-type") != NULL)
-		return set_outcome(entry, NOT_KEPT, "compress-type applies");
+		return set_outcome(entry, NOT_KEPT, "compress-type takes "
+		    "precedence");
 	json_object_set_new(a->options, "compress-type",
 	    json_string(compression));
 	json_object_set_new(entry, "kept_as", json_string("compress-type"));
@@ -387,8 +389,8 @@ keep(struct repo_adoption *a, const struct pgbackrest_option *o, json_t *entry)
 	    a->options, o->name, o->value);
 	json_object_set_new(entry, "kept_as", json_string(o->name));
 	if (equals(o->command, "expire"))
-		set_outcome(entry, TRANSLATED, "it now applies to the expiry "
-		    "after each backup");
+		set_outcome(entry, TRANSLATED, "it now applies when backups "
+		    "are expired after each backup");
 	else if (o->command[0] != '\0' && !is_only_for_backup(o->name))
 		set_outcome(entry, TRANSLATED, "it now applies to all commands");
 	else if (strstr(o->written, o->name) == NULL)
@@ -401,8 +403,8 @@ static int
 adopt_option(struct repo_adoption *a, const struct pgbackrest_option *o,
     json_t *entry, char *errmsg)
 {
-	static const char literal[] = "; pgBackRest takes quotes and a comment "
-	    "on the same line as part of the value";
+	static const char literal[] = "; pgBackRest treats quotes and a "
+	    "comment on the same line as part of the value";
 	const bool decorated = o->value[0] == '"' || o->value[0] == '\'' ||
 	    o->value[text_lines_comment_offset(o->value)] != '\0';
 
@@ -502,7 +504,8 @@ pgbackrest_adopt_override(json_t *report, const json_t *adopted,
 			set_outcome(entry, alike == 1 ? TRANSLATED : NOT_KEPT,
 			    "the repository is %s", place);
 		else if (days != 0 && starts_with(name, "retention-full"))
-			set_outcome(entry, NOT_KEPT, "--keep %lldd applies",
+			set_outcome(entry, NOT_KEPT, "--keep %lldd overrides "
+			    "it",
 			    days);
 		else if (kept_value(adopted, name) != NULL && !json_equal(
 		    kept_value(adopted, name), kept_value(final, name)))

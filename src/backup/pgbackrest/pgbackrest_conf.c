@@ -148,8 +148,8 @@ parse_option(struct pgbackrest_conf *conf, struct pgbackrest_option *option,
 		return "expected NAME=VALUE, [SECTION] or a comment";
 	for (const char *c = name; *c != '\0'; c++)
 		if (!isalnum((unsigned char)*c) && strchr("-_.", *c) == NULL)
-			return "the option's name has a blank, or an invisible "
-			    "or special character";
+			return "the option name contains a space, or an "
+			    "invisible or special character";
 	if (option->stanza == NULL)
 		return "the option is not in a section such as [global]";
 	option->written = keep(conf, name);
@@ -267,7 +267,7 @@ include_directory(struct pgbackrest_conf *conf, const char *file)
 	    access(join(conf, parent, "postgresql.conf"), F_OK) != 0))
 		return directory;
 	json_array_append_new(conf->warnings, json_sprintf("\"%s\" was not "
-	    "read; if pgBackRest uses that directory, name it in " INCLUDE_PATH,
+	    "read; if pgBackRest uses that directory, specify it in " INCLUDE_PATH,
 	    directory));
 	return NULL;
 }

@@ -17,13 +17,13 @@ static const struct {
 	{ { "db-host", "db-socket-path", "db-ssh-port", "db-user" },
 	    "failoverd tells pgBackRest where the servers are" },
 	{ { "cmd", "cmd-ssh", "db-cmd", "db-config" },
-	    "the agents start the pgbackrest in their PATH, without SSH" },
+	    "the agents run the pgbackrest found in their PATH, without SSH" },
 	{ { "tls-server-*" },
 	    "the members connect through their agents, not a pgBackRest server" },
 	{ { "log-*" },
 	    "pgBackRest writes no log file; failoverd reports its errors" },
 	{ { "lock-path" },
-	    "failoverd has its own locks, which a pgbackrest that you run "
+	    "failoverd uses its own locks, which a manually started pgbackrest "
 	    "does not see" },
 	{ { "archive-async", "spool-path", "archive-get-queue-max" },
 	    "WAL files are transferred one at a time, which can be slower" },
@@ -38,7 +38,8 @@ static const struct {
 	{ { "start-fast" }, "every backup starts with an immediate checkpoint" },
 	{ { "stop-auto" }, "only PostgreSQL before 9.6 needs it" },
 	{ { "backup-standby" },
-	    "backups come from a standby if possible, else from the primary" },
+	    "backups are taken from a standby if possible, otherwise from the "
+	    "primary" },
 	{ { "delta" },
 	    "backups compare checksums only after a change of node or "
 	    "timeline, and restores copy every file" },

@@ -96,7 +96,7 @@ repository_secret_merge(char secret[REPOSITORY_SECRET_MAX],
 		value = json_string_value(json_object_get(values,
 		    secret_names[i]));
 		if (value != NULL && has_control(value))
-			return fail(errmsg, "%s has a control character",
+			return fail(errmsg, "%s contains a control character",
 			    secret_names[i]);
 		len += (size_t)snprintf(merged + len, sizeof(merged) - len,
 		    "%.*s\n", value != NULL ? (int)strlen(value) : line_len,
@@ -218,7 +218,7 @@ read_schedule(const json_t *object, const char *key, struct schedule *schedule,
 	if (text[0] == '\0' || schedule_parse(text, schedule) == 0)
 		return 0;
 	return fail(errmsg, "--%s takes a time such as \"02:00\", \"sun "
-	    "02:00\" or \"mon,thu 23:30\", or \"off\"; not \"%.100s\"", key,
+	    "02:00\" or \"mon,thu 23:30\", or \"off\", not \"%.100s\"", key,
 	    text);
 }
 
@@ -232,14 +232,14 @@ append_option(char text[OPTIONS_MAX_LEN + 1], const char *name,
 	for (size_t i = 0; (value = value_at(name, values, i)) != NULL; i++) {
 		if (json_string_length(value) == 0 ||
 		    has_control(json_string_value(value)))
-			return fail(errmsg, "option %s needs a value of one "
-			    "line", name);
+			return fail(errmsg, "option %s requires a non-empty "
+			    "value on a single line", name);
 		len += (size_t)snprintf(text + len, OPTIONS_MAX_LEN + 1 - len,
 		    "%s=%s\n", name, json_string_value(value));
 		if (len > OPTIONS_MAX_LEN)
 			return fail(errmsg, "the options are longer than %d "
-			    "bytes together; leave some out with --option "
-			    "NAME=", OPTIONS_MAX_LEN);
+			    "bytes in total; remove some with --option NAME=",
+			    OPTIONS_MAX_LEN);
 	}
 	return 0;
 }
@@ -252,7 +252,8 @@ check_type(const char *type, const struct place *place, char *errmsg)
 	    strcmp(type, "posix") == 0)))
 		return 0;
 	return fail(errmsg, "option type can only be cifs or posix, for a "
-	    "directory; name an object store as in s3://bucket/path");
+	    "directory; specify an object store as a URL such as "
+	    "s3://bucket/path");
 }
 
 static int
@@ -263,11 +264,12 @@ read_options(json_t *options, char text[OPTIONS_MAX_LEN + 1], char *errmsg)
 
 	json_object_foreach(options, name, value) {
 		if (repository_is_secret(name))
-			return fail(errmsg, "%s is a secret: give it in a file, "
-			    "by --credentials or --key-file", name);
+			return fail(errmsg, "%s is a secret; pass it in a file "
+			    "with --credentials or --key-file", name);
 		if (!repository_is_option(name))
-			return fail(errmsg, "\"%.100s\" is no option that can be "
-			    "given; failover-backup(7) lists them", name);
+			return fail(errmsg, "\"%.100s\" is not a supported "
+			    "option; failover-backup(7) lists the supported "
+			    "ones", name);
 		if (append_option(text, name, value, errmsg) != 0)
 			return -1;
 	}
@@ -300,10 +302,11 @@ repository_spec_read(const json_t *object, struct repository_spec *spec,
 	    "options"), "type"), &place, errmsg) != 0)
 		return -1;
 	if (spec->stanza[0] != '\0' && !repository_is_stanza(spec->stanza))
-		return fail(errmsg, "\"%s\" is no name of a stanza: use letters, "
+		return fail(errmsg, "invalid stanza name \"%s\": use letters, "
 		    "digits, \"-\", \"_\" and \".\"", spec->stanza);
 	if (days < 0 || days > KEEP_DAYS_MAX)
-		return fail(errmsg, "backups are kept for 1 to %d days",
+		return fail(errmsg, "the backup retention must be between 1 "
+		    "and %d days",
 		    KEEP_DAYS_MAX);
 	spec->keep_days = (uint32_t)days;
 	spec->secret = strtoull(json_text(object, "mark"), NULL, 16);
