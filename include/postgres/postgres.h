@@ -554,14 +554,6 @@ struct postgres_divergence {
 void	postgres_keep_wal(const struct postgres *pg,
 	    struct postgres_divergence *divergence);
 
-/*
- * Crash recovery of a stopped cluster by a single-user run without input,
- * standby.signal aside and the synchronous list empty (a commit would wait
- * for ever), as a rewind needs it.  [worker]
- */
-int	postgres_recover(const struct postgres *pg, uint32_t timeout_ms,
-	    char *errmsg);
-
 /* Is data_dir empty or missing (lost+found and dot files do not count)? */
 bool	postgres_is_empty(const char *data_dir);
 /*

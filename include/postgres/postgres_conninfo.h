@@ -8,6 +8,23 @@
 #include "postgres/postgres.h"
 
 #define POSTGRES_CONNINFO_MAX	2048
+#define TLS_PATH_MAX	(2 * CONF_PATH_MAX + 2)
+/* From libpq 16 on, this sslrootcert means the CAs of the operating system. */
+#define TLS_SYSTEM_ROOTS	"system"
+
+/* Resolves a file name relative to the data directory.  Returns path. */
+const char *postgres_tls_path(const struct postgres *pg, const char *file,
+	    char path[TLS_PATH_MAX]);
+/* Returns the part of a path that is below the data directory, or NULL. */
+const char *postgres_tls_in_data_dir(const struct postgres *pg,
+	    const char *path);
+/*
+ * Returns the value of sslrootcert for a connection, or "" for none.  While the
+ * node is being cloned (copying), the data directory may be empty, so the copy
+ * made by postgres_tls_save_root() replaces a file in it.  Does no I/O.
+ */
+const char *postgres_tls_root(const struct postgres *pg, bool copying,
+	    char path[TLS_PATH_MAX]);
 
 /*
  * As REPLICATION_ROLE with the passfile, no password, deadlines on everything

@@ -9,10 +9,10 @@
 #include <openssl/x509.h>
 
 #include "postgres/postgres.h"
+#include "postgres/postgres_conninfo.h"
 
 struct state;
 
-#define TLS_PATH_MAX	(2 * CONF_PATH_MAX + 2)
 #define TLS_HINT_PAGE	"See REPLICATION OVER TLS in failover-replication(7)."
 
 /* ---- postgres_tls.c ---- */
@@ -22,16 +22,6 @@ json_t	*replication_tls_json(const struct replication_tls *tls);
 /* A missing or invalid member is read as the default. */
 struct replication_tls replication_tls_from_json(const json_t *object);
 
-/*
- * The value of sslrootcert for a connection, or "" for none.  With copying, the
- * data directory may be empty, so a file in it is replaced by the copy that
- * postgres_tls_save_root() has made.  Touches no disk.
- */
-const char *postgres_tls_root(const struct postgres *pg, bool copying,
-	    char path[TLS_PATH_MAX]);
-/* The part of a path that is below the data directory, or NULL. */
-const char *postgres_tls_in_data_dir(const struct postgres *pg,
-	    const char *path);
 /* [worker] */
 void	postgres_tls_save_root(const struct postgres *pg);
 

@@ -241,6 +241,21 @@ postgres_locate(struct postgres *pg, const struct conf *conf, char *errmsg)
 	return postgres_locate_below("", pg, conf, errmsg);
 }
 
+void
+postgres_user_value(const struct postgres *pg, const char *name,
+    const char *def, char *value, size_t size)
+{
+	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+
+	if (postgres_path(path, pg->data_dir, "postgresql.auto.conf",
+	    errmsg) == 0 &&
+	    postgres_find_setting(path, name, NULL, value, size))
+		return;
+	if (!postgres_find_setting(pg->config_file, name, pg->owned_file,
+	    value, size))
+		snprintf(value, size, "%s", def);
+}
+
 /* --- The postmaster ------------------------------------------------------- */
 
 /*

@@ -154,21 +154,6 @@ is_enough(const char *name, const char *value, unsigned long needed)
 	return strtoul(value, NULL, 10) >= needed;
 }
 
-void
-postgres_user_value(const struct postgres *pg, const char *name,
-    const char *def, char *value, size_t size)
-{
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
-	if (postgres_path(path, pg->data_dir, "postgresql.auto.conf",
-	    errmsg) == 0 &&
-	    postgres_find_setting(path, name, NULL, value, size))
-		return;
-	if (!postgres_find_setting(pg->config_file, name, pg->owned_file,
-	    value, size))
-		snprintf(value, size, "%s", def);
-}
-
 bool
 postgres_defeats_owned(const struct postgres *pg, const char *line, char *name,
     size_t size)

@@ -13,12 +13,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "lib/file_shared.h"
 #include "postgres/postgres_alone.h"
+#include "postgres/postgres_restored.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define VALUE_MAX    1024
@@ -226,26 +226,13 @@ count_entries(const struct postgres *pg, const char *name)
 	return count;
 }
 
-/* The file has a magic number, 16 bytes for each origin, and a checksum. */
-static unsigned
-count_origins(const struct postgres *pg)
-{
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	struct stat st;
-
-	if (postgres_path(path, pg->data_dir,
-		"pg_logical/replorigin_checkpoint", errmsg) != 0 ||
-	    stat(path, &st) != 0)
-		return 0;
-	return (unsigned)(st.st_size / 16);
-}
-
 static void
 require_room_for_contents(struct repair *r)
 {
 	unsigned slots = count_entries(r->pg, "pg_replslot");
 	/* From 18 on, origins have a limit of their own. */
-	unsigned origins = r->pg->major < 18 ? count_origins(r->pg) : 0;
+	unsigned origins = r->pg->major < 18 ?
+	    (unsigned)restored_count_origins(r->pg) : 0;
 	char value[VALUE_MAX];
 
 	require_number(r, "max_prepared_transactions", "0",

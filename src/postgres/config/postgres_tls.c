@@ -22,10 +22,6 @@
 #include "lib/json_text.h"
 #include "lib/log.h"
 
-/* From libpq 16 on, this value stands for the CAs of the operating system. */
-#define SYSTEM_ROOTS	"system"
-#define SAVED_ROOT	"replication_root.crt"
-
 json_t *
 replication_tls_json(const struct replication_tls *tls)
 {
@@ -47,42 +43,6 @@ replication_tls_from_json(const json_t *object)
 }
 
 /* ---- the root certificate ---- */
-
-static const char *
-absolute_path(const struct postgres *pg, const char *file,
-    char path[TLS_PATH_MAX])
-{
-	snprintf(path, TLS_PATH_MAX, "%s%s%.*s", file[0] == '/' ? "" :
-	    pg->data_dir, file[0] == '/' ? "" : "/", CONF_PATH_MAX, file);
-	return path;
-}
-
-const char *
-postgres_tls_in_data_dir(const struct postgres *pg, const char *path)
-{
-	const size_t len = strlen(pg->data_dir);
-
-	if (path[0] == '\0' || strcmp(path, SYSTEM_ROOTS) == 0)
-		return NULL;
-	if (path[0] != '/')
-		return path;
-	return strncmp(path, pg->data_dir, len) == 0 && path[len] == '/' ?
-	    path + len + strspn(path + len, "/") : NULL;
-}
-
-const char *
-postgres_tls_root(const struct postgres *pg, bool copying,
-    char path[TLS_PATH_MAX])
-{
-	if (pg->tls.mode == SSLMODE_PREFER)
-		return "";
-	if (postgres_tls_in_data_dir(pg, pg->tls.rootcert) == NULL)
-		return pg->tls.rootcert;
-	if (!copying)
-		return absolute_path(pg, pg->tls.rootcert, path);
-	snprintf(path, TLS_PATH_MAX, "%s/" SAVED_ROOT, pg->state_dir);
-	return path;
-}
 
 void
 postgres_tls_save_root(const struct postgres *pg)
@@ -118,7 +78,7 @@ default_root(char path[TLS_PATH_MAX])
 static int
 load_root(SSL_CTX *context, const char *root, char *errmsg)
 {
-	if (strcmp(root, SYSTEM_ROOTS) == 0)
+	if (strcmp(root, TLS_SYSTEM_ROOTS) == 0)
 		return SSL_CTX_set_default_verify_paths(context) == 1 ?
 		    0 :
 		    fail(errmsg,
@@ -196,7 +156,7 @@ complete_chain(const struct postgres *pg, SSL_CTX *context, const char *file)
 	}
 	if (sk_X509_num(chain) > 0 || file[0] == '\0')
 		return;
-	in = fopen(absolute_path(pg, file, path), "re");
+	in = fopen(postgres_tls_path(pg, file, path), "re");
 	if (in == NULL)
 		return;
 	while ((certificate = PEM_read_X509(in, NULL, NULL, NULL)) != NULL)
@@ -277,7 +237,7 @@ postgres_tls_check_certificate(const struct postgres *pg, const char *file,
 
 	if (context == NULL)
 		return fail(errmsg, "out of memory");
-	result = check_in_context(pg, context, absolute_path(pg, file, path),
+	result = check_in_context(pg, context, postgres_tls_path(pg, file, path),
 	    ca_file, errmsg);
 	SSL_CTX_free(context);
 	ERR_clear_error();

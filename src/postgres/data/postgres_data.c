@@ -7,9 +7,7 @@
  */
 #include "postgres/postgres.h"
 
-#include <arpa/inet.h>
 #include <assert.h>
-#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -27,11 +25,9 @@
 #include "lib/tunables.h"
 #include "postgres/child.h"
 #include "postgres/postgres_conninfo.h"
-#include "postgres/postgres_good.h"
 #include "postgres/postgres_others.h"
 #include "postgres/postgres_session.h"
 #include "postgres/postgres_stage.h"
-#include "postgres/postgres_tls.h"
 #include "postgres_timeline.h"
 
 #define SERVICE		"source"	/* in a file of libpq's services */
@@ -230,73 +226,6 @@ postgres_is_empty(const char *data_dir)
 }
 
 /* --- Copying and rewinding ------------------------------------------------ */
-
-/* name='value' with libpq's quoting, at text + len.  -1: does not fit. */
-static int
-put_option(char *text, size_t *len, const char *name, const char *value)
-{
-	const size_t size = POSTGRES_CONNINFO_MAX;
-	int n;
-
-	n = snprintf(text + *len, size - *len, "%s%s='", *len == 0 ? "" : " ",
-	    name);
-	if (n < 0 || (size_t)n >= size - *len)
-		return -1;
-	*len += (size_t)n;
-	for (; *value != '\0'; value++) {
-		if (*len + 4 > size || iscntrl((unsigned char)*value))
-			return -1;
-		if (*value == '\'' || *value == '\\')
-			text[(*len)++] = '\\';
-		text[(*len)++] = *value;
-	}
-	if (*len + 2 > size)
-		return -1;
-	text[(*len)++] = '\'';
-	text[*len] = '\0';
-	return 0;
-}
-
-int
-postgres_conninfo(const struct postgres *pg, const char *host,
-    const char *address, const char *port, const char *application_name,
-    const char *database, char *conninfo, char *errmsg)
-{
-	char constants[160], path[TLS_PATH_MAX];
-	const char *root = postgres_tls_root(pg, strcmp(application_name,
-	    CLONE_NAME) == 0, path);
-	unsigned char number[sizeof(struct in6_addr)];
-	size_t len = 0;
-
-	snprintf(constants, sizeof(constants), " connect_timeout=5"
-	    " tcp_user_timeout=5000 keepalives=1 keepalives_idle=2"
-	    " keepalives_interval=1 keepalives_count=3 sslmode=%s"
-	    " gssencmode=disable", sslmode_name(pg->tls.mode));
-	if ((address == NULL || address[0] == '\0') &&
-	    (inet_pton(AF_INET, host, number) == 1 ||
-	    inet_pton(AF_INET6, host, number) == 1))
-		address = host;
-	/* Resolving a name inside libpq could not be interrupted. */
-	if (put_option(conninfo, &len, "host", host) != 0 ||
-	    (address != NULL && address[0] != '\0' &&
-	    put_option(conninfo, &len, "hostaddr", address) != 0) ||
-	    put_option(conninfo, &len, "port", port) != 0 ||
-	    put_option(conninfo, &len, "user", REPLICATION_ROLE) != 0 ||
-	    (database != NULL &&
-	    put_option(conninfo, &len, "dbname", database) != 0) ||
-	    put_option(conninfo, &len, "passfile", pg->passfile) != 0 ||
-	    put_option(conninfo, &len, "application_name",
-	    application_name) != 0 ||
-	    (root[0] != '\0' &&
-	    put_option(conninfo, &len, "sslrootcert", root) != 0) ||
-	    len + sizeof(constants) > POSTGRES_CONNINFO_MAX) {
-		conninfo[0] = '\0';
-		return fail(errmsg, "the connection string for host "
-		    "\"%.200s\" is too long", host);
-	}
-	memcpy(conninfo + len, constants, strlen(constants) + 1);
-	return 0;
-}
 
 /* "PGOPTIONS=..." for children of ours that connect as REPLICATION_ROLE. */
 #define PGOPTIONS	"PGOPTIONS="
@@ -644,38 +573,6 @@ postgres_parse_progress(const char *line, uint64_t *done_bytes,
 	*done_bytes = done * 1024;
 	*total_bytes = total * 1024;
 	return true;
-}
-
-int
-postgres_recover(const struct postgres *pg, uint32_t timeout_ms, char *errmsg)
-{
-	char program[CONF_PATH_MAX], config[CONF_PATH_MAX + 16];
-	const char *const argv[] = { program, "--single", "-D", pg->data_dir,
-	    "-c", config, "-c", "synchronous_standby_names=", "template1",
-	    NULL };
-	char ignored[ERRMSG_MAX] = "", words[TEXT_MAX_LEN + 1];
-	struct postgres started;
-	bool standby;
-	int result;
-
-	if (postgres_check_stopped(pg, errmsg) != 0)
-		return -1;
-	if (postgres_path(program, pg->bin_dir, "postgres", errmsg) != 0)
-		return -1;
-	/* A slip in the user's file is no reason to do without it. */
-	if (postgres_pick_conf(pg, 0, &started, words, sizeof(words),
-	    errmsg) != 0)
-		return -1;
-	snprintf(config, sizeof(config), "config_file=%s",
-	    started.config_file);
-	standby = postgres_is_standby_configured(pg);
-	if (postgres_set_standby(pg, false, errmsg) != 0)
-		return -1;
-	result = child_run(argv, plain_env, NULL, timeout_ms, NULL, 0, errmsg);
-	if (standby && postgres_set_standby(pg, true,
-	    result == 0 ? errmsg : ignored) != 0)
-		return -1;
-	return result == 0 ? 0 : -1;
 }
 
 /* --- Setting aside, removing ---------------------------------------------- */
