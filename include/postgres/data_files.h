@@ -11,9 +11,10 @@ struct postgres;
 #define DATA_CATALOG_MAX	1024
 #define DEFAULT_TABLESPACE	1663U	/* the OID of pg_default */
 
-/* The tablespaces and databases that the server has, up to that many. */
+/* The server's tablespaces and databases, up to DATA_CATALOG_MAX entries. */
 struct data_catalog {
-	monotime_t read;	/* when the query was sent; never = not known */
+	/* when the query was sent; never = not read yet */
+	monotime_t read;
 	uint32_t count;
 	struct {
 		uint32_t tablespace;
@@ -21,26 +22,30 @@ struct data_catalog {
 	} entries[DATA_CATALOG_MAX];
 };
 
-/* text: "TABLESPACE/DATABASE" as OIDs, with a space between entries. */
+/* Parses a space-separated list of "TABLESPACE/DATABASE" OID pairs. */
 void	data_catalog_parse(struct data_catalog *catalog, const char *text,
 	    monotime_t read);
 
 /*
- * Finds the first file that is missing or cannot be read.  It checks a few files
- * of the cluster and of each database, not those of tables.  [worker]
+ * Finds the first required file that is missing or unreadable.  Only a few
+ * files of the cluster and of each database are checked, not the files of
+ * tables.  [worker]
  */
 void	data_files_check(const struct postgres *pg,
 	    const struct data_catalog *catalog, struct damage_finding *finding);
 
-/* What the agent knows of its files.  All zero at first. */
+/* What the agent knows about missing data files.  Initialize with zeroes. */
 struct data_files {
-	bool running;		/* PostgreSQL, under our guard */
-	struct data_catalog catalog;	/* the last one that was read */
+	bool running;		/* PostgreSQL runs under the guard */
+	struct data_catalog catalog;	/* the catalog that was read last */
 	struct damage damage;
 	uint32_t generation;	/* counts replacements of the data directory */
 };
 
-/* One look, which belongs to a worker between its beginning and its end. */
+/*
+ * One check of the data files.  A worker thread owns this struct between
+ * data_files_begin() and data_files_end().
+ */
 struct data_files_look {
 	bool wanted;
 	uint32_t generation;
@@ -48,17 +53,20 @@ struct data_files_look {
 	struct damage_look seen;
 };
 
-/* To be called after every probe of the server.  catalog is copied. */
+/* Records the server's state and a copy of its catalog after every probe. */
 void	data_files_learn(struct data_files *files, bool running,
 	    const struct data_catalog *catalog);
-/* The data directory has been replaced by a copy. */
+/* Discards all findings after a clone has replaced the data directory. */
 void	data_files_forget(struct data_files *files);
 
 void	data_files_begin(const struct data_files *files,
 	    struct data_files_look *look);
 void	data_files_look(const struct postgres *pg,
 	    struct data_files_look *look);	/* [worker] */
-/* Logs what is new.  True: the damage has begun, changed or ended. */
+/*
+ * Records and logs the result of a check.  Returns true if damage has appeared,
+ * changed or disappeared.
+ */
 bool	data_files_end(struct data_files *files,
 	    const struct data_files_look *look, monotime_t now);
 

@@ -1,8 +1,8 @@
 /*
- * hba_rules.h - the rules in the text of a pg_hba.conf or pg_ident.conf.
+ * hba_rules.h - parses the text of a pg_hba.conf or pg_ident.conf into rules.
  *
- * Lines are split as in PostgreSQL's hba.c.  Whether a rule is valid is left to
- * PostgreSQL.  Nothing here touches a disk.
+ * Lines are split as in PostgreSQL's hba.c.  Validating a rule is left to
+ * PostgreSQL.  No function here does any I/O.
  */
 #ifndef FAILOVERD_HBA_RULES_H
 #define FAILOVERD_HBA_RULES_H
@@ -10,19 +10,24 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The rules between these two lines belong to one node alone. */
+/* The rules between these two marker lines apply to one node only. */
 #define HBA_OWN_BEGIN	"# failoverd: begin of this node's own rules"
 #define HBA_OWN_END	"# failoverd: end of this node's own rules"
 
 struct hba_rule {
 	unsigned first_line, last_line;
 	bool own;
-	/* With single spaces, only the quotes that matter, and CIDR addresses. */
+	/*
+	 * The normalized rule: single spaces, no needless quotes, CIDR
+	 * addresses.
+	 */
 	char *text;
-	char *shown;		/* the same without passwords */
-	/* Parts of a rule of pg_hba.conf, as in text; "" where it has none. */
+	char *shown;		/* the rule's text with passwords masked */
+	/*
+	 * The normalized fields of a pg_hba.conf rule; "" if a field is absent.
+	 */
 	const char *type, *databases, *users, *address, *method;
-	char *storage;		/* of those parts */
+	char *storage;		/* buffer that the fields point into */
 };
 
 struct hba_rules {
@@ -30,17 +35,25 @@ struct hba_rules {
 	struct hba_rule *rules;
 };
 
-/* 0, and the caller frees the rules; or -1 with errmsg, and there are none. */
+/*
+ * Returns 0 with rules that the caller must free, or -1 with errmsg and no
+ * rules.
+ */
 int	hba_rules_parse(struct hba_rules *rules, const char *text, bool ident,
 	    char *errmsg);
 void	hba_rules_free(struct hba_rules *rules);
 
-/* Does the line begin with that mark, after any blanks? */
+/* Returns true if the line starts with the marker, ignoring leading blanks. */
 bool	hba_is_mark(const char *line, const char *mark);
-/* Is it certain that every client of the later rule matches the earlier one? */
+/*
+ * Returns true if every client that matches the later rule is certain to match
+ * the earlier rule too.
+ */
 bool	hba_rule_hides(const struct hba_rule *earlier,
 	    const struct hba_rule *later);
-/* Is the network, in CIDR form, certain to contain the other one? */
+/*
+ * Returns true if the outer CIDR network is certain to contain the inner one.
+ */
 bool	hba_network_contains(const char *outer, const char *inner);
 
 #endif

@@ -1,9 +1,10 @@
 /*
- * lineage.h - the timelines that lead to one, by its history file, and which of
- * their files an archive has.  Touches nothing.
+ * lineage.h - computes the ancestry of a timeline from its history file, and
+ * which of the ancestors' WAL files an archive has.  Does no I/O.
  *
- * A restore that is accepted adds a comment to its history: when that was, and
- * which timeline was left for it.  PostgreSQL hands it on to all that follow.
+ * When a restore is accepted, a comment is added to the history file that
+ * records the time and the abandoned timeline.  PostgreSQL copies this comment
+ * into the history files of all later timelines.
  */
 #ifndef FAILOVERD_LINEAGE_H
 #define FAILOVERD_LINEAGE_H
@@ -12,47 +13,56 @@
 
 #include "core/wal_file.h"
 
-#define LINEAGE_MAX		4096	/* timelines; older ones are left out */
+#define LINEAGE_MAX		4096	/* newest timelines that are kept */
 #define LINEAGE_MARK_MAX	128
 
 struct lineage_turn {
 	int64_t at_us;		/* unix time; 0 = there was no restore */
-	uint32_t left;		/* timeline */
-	lsn_t left_end;		/* no commit of it lies beyond; 0 = not known */
+	uint32_t left;		/* the timeline that the restore abandoned */
+	/* that timeline has no later commit; 0 = unknown */
+	lsn_t left_end;
 };
 
 struct lineage {
 	size_t count;
 	struct {
 		uint32_t timeline;
-		lsn_t begin;	/* 0 of the first */
+		lsn_t begin;	/* 0 for the first timeline */
 	} list[LINEAGE_MAX];	/* oldest first */
-	struct lineage_turn turn;	/* the last one */
+	struct lineage_turn turn;	/* the most recent restore */
 };
 
-/* The segments of an archive, in the order of wal_is_before(). */
+/* The WAL segments in an archive, sorted by wal_is_before(). */
 struct wal_stock {
 	uint32_t segment_bytes;
 	size_t count;
 	struct wal_range *ranges;
 };
 
-/* history: its file, "" where there is none. */
+/* Parses the text of a timeline's history file; pass "" if it has none. */
 void	lineage_read(const char *history, uint32_t timeline,
 	    struct lineage *lineage);
-/* The comment, with its end of line.  Returns text. */
+/*
+ * Formats the history file comment for a restore, with a newline.  Returns
+ * text.
+ */
 char	*lineage_mark(const struct lineage_turn *turn,
 	    char text[LINEAGE_MARK_MAX]);
 
-/* Is the WAL of that timeline, up to end, a part of it? */
+/* Returns true if the lineage includes the timeline's WAL up to end. */
 bool	lineage_has(const struct lineage *lineage, uint32_t timeline, lsn_t end);
-/* The file that recovery reads for that byte. */
+/* Returns the WAL file that recovery reads for the given LSN. */
 struct wal_range lineage_file(const struct lineage *lineage, lsn_t at,
 	    uint32_t segment_bytes);
-/* Where the first file begins that is missing, from that of `from` on. */
+/*
+ * Returns the start of the first WAL file that is missing from the archive,
+ * searching forward from the file that contains `from`.
+ */
 lsn_t	lineage_reach(const struct lineage *lineage,
 	    const struct wal_stock *stock, lsn_t from);
-/* Where the last file ends that is there; 0 = none is. */
+/*
+ * Returns the end of the lineage's last archived WAL file, or 0 if none exists.
+ */
 lsn_t	lineage_end(const struct lineage *lineage,
 	    const struct wal_stock *stock);
 

@@ -1,9 +1,10 @@
 /*
- * postgres_access.h - who the user lets in, in one piece.
+ * postgres_access.h - reads the user's pg_hba.conf and pg_ident.conf with all
+ * referenced files expanded.
  *
- * pg_hba.conf and pg_ident.conf may take lines and names from other files.  A
- * slip in one of these, or one that is gone, keeps PostgreSQL from starting,
- * so what was found to be right is kept with all that belongs to it.
+ * Both files may take lines and names from other files.  An error in such a
+ * file, or a missing one, prevents PostgreSQL from starting, so the last valid
+ * rules are saved as a single self-contained text.
  */
 #ifndef FAILOVERD_POSTGRES_ACCESS_H
 #define FAILOVERD_POSTGRES_ACCESS_H
@@ -13,16 +14,19 @@
 #include "postgres/postgres.h"
 
 /*
- * The file with the content of what it includes (16 and later) and of its
- * @files in their places; what cannot be read stays as it is, for PostgreSQL
- * to name.  Comments say where the lines that follow come from.  Returns as
- * postgres_file_read().  [worker]
+ * Reads a file and expands its include directives (PostgreSQL 16 and later) and
+ * @file references.  A reference that cannot be read is left in place for
+ * PostgreSQL to report.  Comments record which file the following lines come
+ * from.  Returns the same codes as postgres_file_read().  [worker]
  */
 int	postgres_access_read(const char *path, unsigned major, char **text,
 	    char *errmsg);
 
-/* The same of text that stood in the file at path; what was made by this comes
- * out as it is.  NULL: out of memory.  [worker] */
+/*
+ * Like postgres_access_read(), but expands raw as if it were the content of
+ * path.  Text that is already expanded comes out unchanged.  Returns NULL if
+ * memory runs out.  [worker]
+ */
 char	*postgres_access_text(const char *path, unsigned major,
 	    const char *raw);
 
@@ -34,19 +38,22 @@ bool	postgres_access_lacks_file(const char *path, unsigned major,
 	    const char *raw);
 
 /*
- * Calls found for each file that can be read and that the file at path refers
- * to, directly or not.  text is NULL for the directory of an include_dir.
- * [worker]
+ * Calls found for each readable file that the file at path refers to, directly
+ * or indirectly.  text is NULL for the directory of an include_dir.  [worker]
  */
 typedef void postgres_access_fn(void *arg, const char *path, const char *text);
 void	postgres_access_each_file(const char *path, unsigned major,
 	    postgres_access_fn *found, void *arg);
 
-/* Another number whenever the user has changed anything of it; 0 = there is
- * nothing.  [worker] */
+/*
+ * Returns a hash of the user's expanded pg_hba.conf and pg_ident.conf, or 0 if
+ * neither can be read.  [worker]
+ */
 uint64_t postgres_access_stamp(const struct postgres *pg);
 
-/* Before lines of another file than those above it. */
+/*
+ * This comment is written wherever the lines start to come from another file.
+ */
 #define ACCESS_FROM	"# From line %u of \"%s\":\n"
 
 #endif

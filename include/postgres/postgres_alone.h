@@ -1,9 +1,9 @@
 /*
- * postgres_alone.h - how a PostgreSQL that no guard holds was running, so that
- * it runs so again when its adoption comes to nothing, or is taken back.
+ * postgres_alone.h - records how a PostgreSQL without a guard was started, so
+ * that it can be started the same way if its adoption fails or is undone.
  *
- * postgres_stop_alone() and postgres_start_alone() of postgres.h go by it.
- * Everything here is for a libuv worker; 0, or -1 with errmsg.
+ * postgres_stop_alone() and postgres_start_alone() in postgres.h use this
+ * record.  The functions run in a libuv worker and return 0, or -1 with errmsg.
  */
 #ifndef FAILOVERD_POSTGRES_ALONE_H
 #define FAILOVERD_POSTGRES_ALONE_H
@@ -17,38 +17,48 @@
 #define ALONE_UNIT_MAX	PACKAGE_UNIT_MAX
 
 /*
- * Notes program, arguments, environment, log file and systemd unit of the
- * server that runs now, in STATE_DIR/ran.before-failoverd.  Of none that runs
- * there is no note.  An older note is replaced.
+ * Records the running server's program, arguments, environment, log file and
+ * systemd unit in STATE_DIR/ran.before-failoverd, replacing any older record.
+ * If no server is running, the record is removed.
  */
 int	postgres_note_alone(const struct postgres *pg, char *errmsg);
 int	postgres_forget_alone(const struct postgres *pg, char *errmsg);
-/* Is there a note? */
+/* Returns true if postgres_note_alone() has recorded a running server. */
 bool	postgres_ran_alone(const struct postgres *pg);
 
-/* Finds the value that the noted command line gives a setting, if any. */
+/* Finds the value, if any, that the recorded command line gives a setting. */
 bool	postgres_option_before(const struct postgres *pg, const char *name,
 	    char *value, size_t size);
-/* Appends "-c option" to the noted command line, where it beats earlier ones. */
+/*
+ * Appends "-c option" to the recorded command line, overriding earlier options.
+ */
 int	postgres_add_option(const struct postgres *pg, const char *option,
 	    char *errmsg);
 
-/* The systemd unit whose server that process is; "" = of none. */
+/*
+ * Finds the systemd unit that runs the server with this pid; "" if none does.
+ */
 void	postgres_unit_of(pid_t pid, char unit[ALONE_UNIT_MAX]);
-/* Would it start its server again after a stop in order? */
+/* Returns true if the unit would restart its server after a clean shutdown. */
 bool	postgres_unit_restarts(const char *unit);
-/* The one that is noted; without a note, one that we have disabled. */
+/*
+ * Finds the recorded systemd unit or, if there is no record, a unit that
+ * failoverd has disabled.
+ */
 void	postgres_unit_before(const struct postgres *pg,
 	    char unit[ALONE_UNIT_MAX]);
 
-/* What starts it as it ran before, to be typed by PostgreSQL's own user. */
+/*
+ * Formats the shell command with which the PostgreSQL user can start the server
+ * as it ran before.
+ */
 void	postgres_start_command(const struct postgres *pg, char *text,
 	    size_t size);
 
 /*
- * Gives this process, and with it whatever it starts, the environment that the
- * adopted server had, and what Debian's file "environment" says: archive
- * commands rest on it.  In the loop, or before it.
+ * Gives this process, and so its children, the environment that the adopted
+ * server had, plus the variables in Debian's "environment" file.  Archive
+ * commands depend on them.  Call this in the main loop or before it starts.
  */
 void	postgres_take_environment(const struct postgres *pg);
 

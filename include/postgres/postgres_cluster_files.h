@@ -1,9 +1,10 @@
 /*
- * postgres_cluster_files.h - the two files that hold the values of `config set`.
+ * postgres_cluster_files.h - the two files that hold the values of `config
+ * set`.
  *
- * They are in the data directory, so that clones and backups carry them.
- * postgresql.conf includes the first one after the user's own lines and before
- * owned.conf, and the first one includes the second.  [worker]
+ * The files are in the data directory, so that clones and backups carry them.
+ * postgresql.conf includes the cluster file after the user's own lines and
+ * before owned.conf, and the cluster file includes the node file.  [worker]
  */
 #ifndef FAILOVERD_POSTGRES_CLUSTER_FILES_H
 #define FAILOVERD_POSTGRES_CLUSTER_FILES_H
@@ -14,15 +15,23 @@
 
 #define POSTGRES_CLUSTER_CONF	"failoverd.cluster.conf"
 #define POSTGRES_NODE_CONF	"failoverd.node.conf"
-/* Ends the line by which postgresql.conf includes them. */
+/*
+ * This comment ends the line in postgresql.conf that includes the cluster file.
+ */
 #define POSTGRES_CLUSTER_MARK	"# failoverd: the cluster's settings"
 
-/* Writes both with these lines.  1: a file has changed; 0; -1 with errmsg. */
+/*
+ * Writes the cluster file and the node file.  Returns 1 if either has changed,
+ * 0 if neither has, or -1 with errmsg.
+ */
 int	cluster_files_write(const struct postgres *pg, const char *cluster_lines,
 	    const char *node_lines, char *errmsg);
-/* Prints the line for postgresql.conf, if the files exist. */
+/* Prints the include line for postgresql.conf, if the cluster file exists. */
 void	cluster_files_put_include(const struct postgres *pg, FILE *out);
-/* Prints their settings, for a node that leaves.  -1: one cannot be read. */
+/*
+ * Prints the settings of both files, for a node that leaves the cluster.
+ * Returns -1 if a file cannot be read.
+ */
 int	cluster_files_put_values(const struct postgres *pg, FILE *out);
 int	cluster_files_remove(const struct postgres *pg, char *errmsg);
 

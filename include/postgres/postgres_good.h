@@ -1,11 +1,11 @@
 /*
- * postgres_good.h - the configuration that PostgreSQL was last well with.
+ * postgres_good.h - saves the last working PostgreSQL configuration and falls
+ * back to it.
  *
- * A slip in postgresql.conf, in a file that it includes or by ALTER SYSTEM
- * keeps no running server from going on, but it keeps one from starting, and a
- * failover may have to start one.  So what a server runs with is kept, and it
- * is started with that while its own files are refused.  Everything here may
- * block.  [worker]
+ * An error in postgresql.conf, in an included file or in ALTER SYSTEM does not
+ * stop a running server, but prevents a start, and a failover may need one.  So
+ * the settings of a running server are saved, and the server is started with
+ * them while it rejects its own files.  All functions may block.  [worker]
  */
 #ifndef FAILOVERD_POSTGRES_GOOD_H
 #define FAILOVERD_POSTGRES_GOOD_H
@@ -18,55 +18,63 @@
 
 struct postgres;
 
-/* What stands for the user's files: STATE_DIR/kept.conf. */
+/* The saved configuration in STATE_DIR, which replaces the user's files. */
 #define POSTGRES_KEPT_CONF	"kept.conf"
-/* Beside postgresql.auto.conf: the one that no start was possible with. */
+/*
+ * The suffix of a postgresql.auto.conf that prevented a start and was set
+ * aside.
+ */
 #define POSTGRES_REFUSED	".refused"
 
 /*
- * Keeps lines, the settings of a running server's files without failoverd's
- * own, as it says them itself; it found no error there.  proven: all of them
- * are in force, none waits for a restart.  asked_us: unix time in us when it
- * was asked; files that have changed since, or are open for writing, are
- * another matter, and nothing is kept.  0 or -1.
+ * Saves a working configuration.  lines holds the settings from the user's
+ * files, as reported by a running server that found no error in them.  proven
+ * means that all of them are in effect and none is pending a restart.  asked_us
+ * is the Unix time of the query, in microseconds; nothing is saved if a file
+ * has changed since then or is open for writing.  Returns 0 or -1.
  */
 int	postgres_keep_conf(const struct postgres *pg, const char *lines,
 	    bool proven, int64_t asked_us, char *errmsg);
 
 /*
- * Before a start: a postgresql.conf that is gone is written anew from what was
- * kept, if there is anything.  0 or -1.
+ * Recreates a missing postgresql.conf from the saved configuration, if there is
+ * one.  Call this before a start.  Returns 0 or -1.
  */
 int	postgres_restore_conf(const struct postgres *pg, char *errmsg);
 
 /*
- * Before a start, and before postgres_note_start(): *started is *pg with the
- * config_file to start with.  words: why that is not the user's, "" = it is.
- * log_from: where the log of the start before began.  0 or -1.
+ * Chooses the configuration for the next start; call this before
+ * postgres_note_start().  *started becomes a copy of *pg with the chosen
+ * config_file.  words gets the reason why the user's files are not used, or "".
+ * log_from is the log offset of the previous start.  Returns 0 or -1.
  */
 int	postgres_pick_conf(const struct postgres *pg, int64_t log_from,
 	    struct postgres *started, char *words, size_t size, char *errmsg);
 
 /*
- * After that.  A Patroni that is started rewrites postgresql.conf without our
- * line, and reloads: where one has been, *started gets a file of ours that
- * includes the user's.  0 or -1.
+ * Protects the configuration from Patroni; call this after
+ * postgres_pick_conf().  A Patroni that is started again rewrites
+ * postgresql.conf without failoverd's include and reloads.  So if Patroni has
+ * managed this server, *started gets a config_file of failoverd's that includes
+ * the user's file.  Returns 0 or -1.
  */
 int	postgres_shield_conf(const struct postgres *pg, struct postgres *started,
 	    char *errmsg);
 
 /*
- * Of a running server that refuses its files, config_file being what it was
- * started with: 1: a start with what was kept is sure to help.  0: that one has
- * been before, and a reload will do.  -1: no way is known.
+ * Prepares a running server that rejects its files to fall back to the saved
+ * configuration.  config_file is the file that the server was started with.
+ * Returns 1 if a restart with the saved configuration will help, 0 if the
+ * server was already started that way so that a reload is enough, or -1 if no
+ * fallback is available.
  */
 int	postgres_go_back(const struct postgres *pg, const char *config_file,
 	    char *errmsg);
 
 /*
- * Of a server that was started with what was kept: are the user's files right
- * by now?  0: yes, and it follows them again once it is reloaded.  1: no, and
- * words say why.  -1: that could not be found out.
+ * For a server that was started with the saved configuration, tests whether the
+ * user's files have been corrected.  Returns 0 if so, and the next reload uses
+ * them again; 1 if not, with the reason in words; or -1 if the test failed.
  */
 int	postgres_return_conf(const struct postgres *pg, char *words,
 	    size_t size, char *errmsg);

@@ -1,8 +1,9 @@
 /*
- * postgres_host_files.h - the host's own files in a data directory.
+ * postgres_host_files.h - handles the files in a data directory that belong to
+ * the host rather than to the database.
  *
- * data_rule.h says which these are.  Everything here blocks, returns -1 with
- * errmsg, and may be repeated after an interruption.
+ * data_rule.h defines which files these are.  All functions block, return -1
+ * with errmsg on failure, and may be repeated after an interruption.
  */
 #ifndef FAILOVERD_POSTGRES_HOST_FILES_H
 #define FAILOVERD_POSTGRES_HOST_FILES_H
@@ -12,25 +13,29 @@
 #include "postgres/data_rule.h"
 #include "postgres/postgres.h"
 
-/* The rule for this host, from the configuration that it has now. */
+/* Builds this host's data rule from its current PostgreSQL configuration. */
 int	host_files_read_rule(const struct postgres *pg, struct data_rule *rule,
 	    char *errmsg);
-/* How many entries of the host the directory has, and their size in bytes. */
+/*
+ * Returns the number of host entries in a directory, and their size in *bytes.
+ */
 int	host_files_count(const struct data_rule *rule, const char *directory,
 	    uint64_t *bytes, char *errmsg);
-/* Moves them durably; they replace what "to" has of the same names. */
+/*
+ * Moves the host's entries durably, replacing entries of the same name in "to".
+ */
 int	host_files_move(const struct data_rule *rule, const char *from,
 	    const char *to, char *errmsg);
-/* Removes them from a copy, where they are those of another host. */
+/* Removes the host entries from a copy, where they came from another host. */
 int	host_files_remove(const struct data_rule *rule, const char *directory,
 	    char *errmsg);
 /*
- * Copies the small ones into a data directory that was set aside, so that it
- * can still be started.  A failure is only logged.
+ * Copies the host's small entries into a data directory that was set aside, so
+ * that the directory can still be started.  A failure is only logged.
  */
 void	host_files_copy_small(const struct data_rule *rule, const char *from,
 	    const char *to);
-/* Makes pg_stat_tmp, which no copy brings, if the host has none. */
+/* Creates pg_stat_tmp if it is missing; that directory is never copied. */
 void	host_files_complete(const struct postgres *pg);
 /* Removes the database with its WAL and tablespaces, and nothing else. */
 int	host_files_remove_database(const struct data_rule *rule,

@@ -1,6 +1,6 @@
 /*
- * postgres_inventory.h - what a server has that is not in its WAL: replication
- * slots, unlogged relations, sessions and running backups.
+ * postgres_inventory.h - lists the server state that is not replicated through
+ * WAL: replication slots, unlogged relations, sessions and running backups.
  */
 #ifndef FAILOVERD_POSTGRES_INVENTORY_H
 #define FAILOVERD_POSTGRES_INVENTORY_H

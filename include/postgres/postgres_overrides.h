@@ -1,9 +1,9 @@
 /*
- * postgres_overrides.h - the user's settings that failoverd overrides.
+ * postgres_overrides.h - finds the user's settings that failoverd overrides.
  *
- * A setting counts if postgresql.conf, a file that it includes, or ALTER SYSTEM
- * gives it another value than failoverd does.  Both functions read those files.
- * [worker]
+ * A setting is overridden if postgresql.conf, an included file or ALTER SYSTEM
+ * gives it a different value than failoverd does.  The functions that find and
+ * predict overrides read those files.  [worker]
  */
 #ifndef FAILOVERD_POSTGRES_OVERRIDES_H
 #define FAILOVERD_POSTGRES_OVERRIDES_H
@@ -16,12 +16,16 @@
 
 struct postgres;
 
-/* The values are quoted and fit to be shown, or are words in place of a value. */
+/*
+ * One overridden setting.  Each value is ready for display: either quoted, or
+ * replaced by a description.
+ */
 struct postgres_override {
 	char name[64];
 	char users[POSTGRES_OVERRIDE_VALUE_MAX];
 	char ours[POSTGRES_OVERRIDE_VALUE_MAX];
-	bool removed;		/* from postgresql.auto.conf, until detach */
+	/* removed from postgresql.auto.conf until detach */
+	bool removed;
 };
 
 struct postgres_overrides {
@@ -30,17 +34,18 @@ struct postgres_overrides {
 };
 
 /*
- * Finds what is overridden now.  restore_command is the cluster's: it is not in
- * owned.conf at all times, but overrides nothing if the user has set the same.
+ * Finds the settings that are overridden now.  The cluster's restore_command is
+ * passed in because it is not always in owned.conf; it is no override if the
+ * user has set the same command.
  */
 void	postgres_find_overrides(const struct postgres *pg,
 	    const char *restore_command, struct postgres_overrides *overrides);
 
-/* Finds what an adoption into a cluster of that many nodes would override. */
+/* Predicts the overrides after adoption into a cluster with `members` nodes. */
 void	postgres_predict_overrides(const struct postgres *pg, bool standby,
 	    unsigned members, struct postgres_overrides *overrides);
 
-/* A sentence with the name and both values, without a full stop. */
+/* Describes an override in one sentence, without a final period. */
 #define POSTGRES_OVERRIDE_TEXT_MAX	(2 * POSTGRES_OVERRIDE_VALUE_MAX + 200)
 void	postgres_describe_override(const struct postgres_override *override,
 	    char text[POSTGRES_OVERRIDE_TEXT_MAX]);

@@ -1,5 +1,6 @@
 /*
- * postgres_plain.h - a stopped server of ours becomes a plain one.
+ * postgres_plain.h - converts a stopped server back to PostgreSQL without
+ * failoverd.
  */
 #ifndef FAILOVERD_POSTGRES_PLAIN_H
 #define FAILOVERD_POSTGRES_PLAIN_H
@@ -7,14 +8,16 @@
 #include "postgres/postgres.h"
 
 struct postgres_plain {
-	char changes[4096];		/* in the user's files, a line each */
-	char slots[ERRMSG_MAX / 2];	/* of others, which stay: "a, b" */
+	/* one line per change to the user's files */
+	char changes[4096];
+	/* names of the user's remaining slots: "a, b" */
+	char slots[ERRMSG_MAX / 2];
 };
 
 /*
- * Our roles and slots go, and the user's files are as they were, except for
- * what postgres_make_startable() has to add.  Its data are not touched.  0, or
- * -1 with errmsg.  [worker]
+ * Drops failoverd's roles and slots and restores the user's files, except for
+ * settings that postgres_make_startable() has to add.  The user's data is not
+ * touched.  Returns 0, or -1 with errmsg.  [worker]
  */
 int	postgres_make_plain(const struct postgres *pg, struct postgres_plain *plain,
 	    char *errmsg);

@@ -1,9 +1,11 @@
 /*
- * postgres_restored.h - a restored copy of the database, beside this node's own.
+ * postgres_restored.h - manages a restored copy of the database next to this
+ * node's own data directory.
  *
- * Its directory has data/, tablespaces/, and the configuration and log of its
- * server.  A marker in STATE_DIR/markers names it from before it is made until
- * it is gone: nothing else is ever removed.  All of it blocks; -1 with errmsg.
+ * The copy's directory contains data/, tablespaces/, and the configuration and
+ * log of its server.  A marker in STATE_DIR/markers names the directory from
+ * before its creation until after its removal, and no other directory is ever
+ * removed.  All functions block, and return -1 with errmsg on failure.
  */
 #ifndef FAILOVERD_POSTGRES_RESTORED_H
 #define FAILOVERD_POSTGRES_RESTORED_H
@@ -11,42 +13,49 @@
 #include "postgres/lineage.h"
 #include "postgres/postgres.h"
 
-#define RESTORED_COPY	"restore"	/* the marker of one to look at ... */
-#define RESTORED_TEST	"restore-test"	/* ... and of a test */
-#define RESTORED_PORT	"15432"		/* of its socket in RUN_DIR/backup */
-/* The text of a finished restore; notes follow it, each after "; ". */
+#define RESTORED_COPY	"restore"	/* marker of a copy for an operator */
+#define RESTORED_TEST	"restore-test"	/* marker of a restore test's copy */
+/* for the copy's socket in RUN_DIR/backup */
+#define RESTORED_PORT	"15432"
+/* The status text of a finished restore.  Notes may follow, each after "; ". */
 #define RESTORED_READY	"the copy is ready"
 
 struct restored {
 	uint32_t timeline;
 	char dir[CONF_PATH_MAX];
-	struct postgres pg;	/* the node's, but for data_dir */
+	struct postgres pg;	/* the node's paths, with the copy's data_dir */
 };
 
 int	restored_init(const struct postgres *pg, const char *dir,
 	    uint32_t timeline, struct restored *copy, char *errmsg);
 int	restored_mark(const struct restored *copy, const char *marker,
 	    char *errmsg);
-/* 1, or 0: there is none. */
+/* Finds the copy that a marker names.  Returns 1, 0 if there is none, or -1. */
 int	restored_find(const struct postgres *pg, const char *marker,
 	    struct restored *copy, char *errmsg);
-/* Stops its server and removes it; 0 also when there is none. */
+/*
+ * Stops the copy's server and removes the copy.  Succeeds if there is no copy.
+ */
 int	restored_discard(const struct postgres *pg, const char *marker,
 	    char *errmsg);
 
 /*
- * PostgreSQL does not start without room for every replication origin, and a
- * restored database may have more of them than the configuration allows.
+ * Returns the number of replication origins in a data directory.  PostgreSQL
+ * does not start unless its settings allow for all of them, and a restored
+ * database may have more origins than the configuration allows.
  */
 unsigned long restored_count_origins(const struct postgres *pg);
 
-/* Adds that to the history of its timeline, unless it has it. */
+/*
+ * Records the restore in the copy's timeline history file, unless already done.
+ */
 int	restored_note_turn(const struct restored *copy,
 	    const struct lineage_turn *turn, char *errmsg);
 /*
- * In two steps it becomes the data directory of pg, which is stopped; each may be
- * repeated from wherever it broke off.  The first touches only the copy.  The
- * host's own files stay in the data directory, see data_rule.h.
+ * These two steps make the copy the data directory of pg, which must be
+ * stopped.  Each step can be repeated after an interruption, and the first
+ * changes only the copy.  The host's own files stay in the data directory; see
+ * data_rule.h.
  */
 int	restored_prepare(const struct postgres *pg, const struct restored *copy,
 	    const struct lineage_turn *turn, char *errmsg);

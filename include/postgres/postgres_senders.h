@@ -1,5 +1,6 @@
 /*
- * postgres_senders.h - the walsenders that hold up a stop, by their titles.
+ * postgres_senders.h - finds the walsenders that delay a shutdown, by their
+ * process titles.
  */
 #ifndef FAILOVERD_POSTGRES_SENDERS_H
 #define FAILOVERD_POSTGRES_SENDERS_H
@@ -10,13 +11,17 @@
 #include "core/lsn.h"
 
 /*
- * Is that the title of a walsender that a postmaster, whose other sessions have
- * ended, waits for before its shutdown checkpoint?  sent: as far as any other
- * has got.  *own gets how far it has got itself, 0 = it does not say.
+ * Returns true if the title belongs to a walsender that the postmaster waits
+ * for before its shutdown checkpoint, once all other sessions have exited.
+ * sent is the highest LSN that any walsender has sent.  *own is set to this
+ * walsender's LSN, or to 0 if the title does not show it.
  */
 bool	postgres_sender_holds(const char *title, lsn_t sent, lsn_t *own);
 
-/* SIGTERM to each of these.  How many there were, -1 on error.  [worker] */
+/*
+ * Sends SIGTERM to every walsender that delays the shutdown.  Returns their
+ * number, or -1 on error.  [worker]
+ */
 int	postgres_end_holders(pid_t postmaster);
 
 #endif

@@ -1,9 +1,10 @@
 /*
- * postgres_session.h - what every session of ours begins with.
+ * postgres_session.h - the settings that all of failoverd's sessions start
+ * with.
  *
- * A user may change any setting for the whole server, for a role or for a
- * database; what comes with the startup packet beats all of these.  So
- * whatever our statements and programs rest on stands here, once.
+ * A user may change any setting for the whole server, a role or a database, but
+ * options in the startup packet override all of these.  So every setting that
+ * failoverd's statements and programs depend on is defined here.
  */
 #ifndef FAILOVERD_POSTGRES_SESSION_H
 #define FAILOVERD_POSTGRES_SESSION_H
@@ -11,25 +12,26 @@
 #include <stddef.h>
 
 enum postgres_session {
-	SESSION_SUPERUSER,	/* the agent's own, on the local server */
-	SESSION_REPLICATION	/* REPLICATION_ROLE's: copies and rewinds */
+	SESSION_SUPERUSER,	/* the agent's sessions on the local server */
+	SESSION_REPLICATION	/* REPLICATION_ROLE, for clones and rewinds */
 };
 
 /*
- * For libpq's "options" or a child's PGOPTIONS.  major: of the server, because
- * one that does not know a setting refuses the session; 0 = not known, then
- * only what 13 knows.  Two timeouts end what hangs, see postgres_session.c;
- * a child has a deadline of its own and gets none.
+ * Formats the settings for libpq's "options" or a child's PGOPTIONS.  major is
+ * the server's version, because a server refuses a session with an unknown
+ * setting; 0 selects only the settings of version 13.  The agent's sessions get
+ * a statement and a lock timeout.  Child programs have their own deadlines and
+ * get neither.
  */
 #define POSTGRES_SESSION_OPTIONS_MAX	2048
 void	postgres_session_options(unsigned major, enum postgres_session kind,
 	    char options[POSTGRES_SESSION_OPTIONS_MAX]);
 
 /*
- * datname: the database for a session that needs none in particular, asked by
- * a role that may not connect to all.  The agent of the primary gives the
- * rights of REPLICATION_ROLE in the same one.  Nobody stays in template1:
- * while somebody does, no database can be created.
+ * Selects a database for a session that needs no particular one, among those
+ * that the current role may connect to.  The primary's agent grants the
+ * privileges of REPLICATION_ROLE in the same database.  template1 comes last,
+ * because no database can be created while a session is connected to it.
  */
 #define POSTGRES_SQL_DATABASE						\
 	"SELECT datname FROM pg_catalog.pg_database WHERE datallowconn"	\

@@ -1,6 +1,6 @@
 /*
- * postgres_tls.h - whether TLS between members works on this host, given the
- * settings in pg->tls.
+ * postgres_tls.h - checks whether TLS between members works on this host with
+ * the settings in pg->tls.
  */
 #ifndef FAILOVERD_POSTGRES_TLS_H
 #define FAILOVERD_POSTGRES_TLS_H
@@ -17,27 +17,31 @@ struct state;
 
 /* ---- postgres_tls.c ---- */
 
-/* {"sslmode", "sslrootcert"}; the caller owns the result. */
+/* Returns {"sslmode", "sslrootcert"}; the caller owns the result. */
 json_t	*replication_tls_json(const struct replication_tls *tls);
-/* A missing or invalid member is read as the default. */
+/* Parses the TLS settings; a missing or invalid key gets its default. */
 struct replication_tls replication_tls_from_json(const json_t *object);
 
-/* [worker] */
+/*
+ * Copies a root certificate from the data directory to the state directory,
+ * where it survives a clone.  [worker]
+ */
 void	postgres_tls_save_root(const struct postgres *pg);
 
-/* Whether a client with sslmode=verify-full accepts it for that host. */
+/* Returns true if sslmode=verify-full accepts the certificate for this host. */
 bool	postgres_tls_names_host(X509 *certificate, const char *host);
-/* Whether PostgreSQL reads that value of the parameter ssl as true. */
+/* Returns true if PostgreSQL reads this value of the ssl parameter as on. */
 bool	postgres_tls_is_on(const char *value);
 /*
- * Could members accept that file as this node's certificate?  ca_file is the
- * server's ssl_ca_file, or NULL for the configured one.  [worker]
+ * Checks that members would accept the file as this node's certificate.
+ * ca_file is the server's ssl_ca_file, or NULL to use the configured one.
+ * [worker]
  */
 int	postgres_tls_check_certificate(const struct postgres *pg,
 	    const char *file, const char *ca_file, char *errmsg);
 /*
- * Could this node serve and verify TLS after its next reload or start?  0, or -1
- * with errmsg.  [worker]
+ * Checks that this node could serve and verify TLS after its next reload or
+ * start.  Returns 0, or -1 with errmsg.  [worker]
  */
 int	postgres_tls_check_files(const struct postgres *pg, char *errmsg);
 
@@ -47,11 +51,13 @@ enum handshake_result { HANDSHAKE_NO_ANSWER, HANDSHAKE_FAILED, HANDSHAKE_OK };
 
 struct tls_server {
 	char name[NAME_MAX_LEN + 1], address[ADDRESS_MAX_LEN + 1];
-	bool must_answer;		/* silence counts as a failure */
+	bool must_answer;		/* no answer counts as a failure */
 	enum handshake_result result;
 	char error[ERRMSG_MAX];		/* a sentence that names the server */
-	int days_left;			/* of a verified chain, else INT_MAX */
-	bool names_this_host;		/* its certificate would do here too */
+	/* until the verified chain expires, else INT_MAX */
+	int days_left;
+	/* the certificate is valid for this host too */
+	bool names_this_host;
 };
 
 struct tls_servers {
@@ -59,12 +65,15 @@ struct tls_servers {
 	struct tls_server each[MEMBERS_MAX];
 };
 
-/* {name: address} of the data nodes that are not being cloned; to be freed. */
+/*
+ * Returns {name: address} for the data nodes that are not being cloned.  The
+ * caller owns the result.
+ */
 json_t	*tls_servers_json(const struct state *state);
 void	tls_servers_from_json(struct tls_servers *servers, json_t *object);
 /*
- * Has libpq set up TLS with all servers at once, without logging in.  Returns
- * the first one that has failed, or NULL.  [worker]
+ * Performs a TLS handshake with all servers in parallel, without logging in.
+ * Returns the first server that failed, or NULL.  [worker]
  */
 const struct tls_server *postgres_tls_handshake(const struct postgres *pg,
 	    struct tls_servers *servers, int timeout_ms);

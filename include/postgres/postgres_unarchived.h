@@ -1,6 +1,7 @@
 /*
- * postgres_unarchived.h - WAL of this node that the archive lacks: in pg_wal,
- * or set aside in STATE_DIR/unarchived.  All of it blocks.
+ * postgres_unarchived.h - handles this node's WAL that is missing from the
+ * archive, whether in pg_wal or set aside in STATE_DIR/unarchived.  All
+ * functions block.
  */
 #ifndef FAILOVERD_POSTGRES_UNARCHIVED_H
 #define FAILOVERD_POSTGRES_UNARCHIVED_H
@@ -10,47 +11,59 @@
 
 #define UNARCHIVED_DIRECTORY	"unarchived"
 
-/* Of whole files only; timeline 0 = there is none. */
+/*
+ * A search for unarchived WAL.  Only complete files are found, and a result
+ * with timeline 0 means that no file was found.
+ */
 struct unarchived_search {
 	uint64_t system_identifier;
 	struct archive_lacks wanted;
-	struct archive_notes pushed;	/* these are not */
+	struct archive_notes pushed;	/* files to skip as already archived */
 	struct wal_range after;
-	/* found */
+	/* The search fills in the remaining members. */
 	struct wal_range first;
-	struct wal_range next;		/* the first behind after ... */
-	bool next_is_aside;		/* ... and where it is */
-	lsn_t needed;			/* the first segment in pg_wal, or 0 */
-	bool has_aside;			/* anything, wanted now or not */
+	/* the first file that follows `after` */
+	struct wal_range next;
+	bool next_is_aside;		/* `next` is set aside, not in pg_wal */
+	/* first wanted segment in pg_wal, or 0 */
+	lsn_t needed;
+	/* some file is set aside, wanted or not */
+	bool has_aside;
 };
 
-/* -1 with errmsg: nothing may rest on what was not found. */
+/*
+ * Searches for unarchived WAL.  If this returns -1 with errmsg, the result may
+ * be incomplete, and a file that was not found may still exist.
+ */
 int	postgres_find_unarchived(const struct postgres *pg,
 	    struct unarchived_search *search, char *errmsg);
 
 struct unarchived_keep {
 	uint64_t system_identifier;
 	struct archive_lacks lacking;
-	/* found */
+	/* postgres_keep_unarchived() fills in the remaining members. */
 	uint32_t kept;
-	char why_not[TEXT_MAX_LEN + 1];	/* the rest; "" = that was all */
+	/* why some files were not kept, or "" */
+	char why_not[TEXT_MAX_LEN + 1];
 };
 
 /*
- * Before the data directory of a stopped server is overwritten: sets them
- * aside, oldest first, as long as that leaves the agent room for its own files.
+ * Sets unarchived WAL aside before the data directory of a stopped server is
+ * overwritten.  Files are copied oldest first, as long as the agent has enough
+ * free space left for its own files.
  */
 void	postgres_keep_unarchived(const struct postgres *pg,
 	    struct unarchived_keep *keep);
 
 /*
- * Removes what was set aside and is not lacking; if crowded the newest of the
- * others too.  Returns whether anything is left.
+ * Removes the set-aside files that the archive no longer needs.  If crowded is
+ * set, the newest needed file is removed too.  Returns true if any needed file
+ * was found.
  */
 bool	postgres_tidy_unarchived(const struct postgres *pg,
 	    const struct archive_lacks *lacking, bool crowded);
 
-/* Marks the segments before end as archived.  -1 with errmsg. */
+/* Marks the segments before end as archived.  Returns 0, or -1 with errmsg. */
 int	postgres_give_up_archiving(const struct postgres *pg, lsn_t end,
 	    uint32_t segment_bytes, char *errmsg);
 

@@ -11,18 +11,19 @@
 #include "postgres/postgres.h"
 
 /*
- * The last complete record of that timeline, or of the newest one if timeline is
- * 0.  If from is known, only segments count that follow the segment of that LSN
- * without a gap, as in recovery.  *tail is all 0 if there is no such record.
+ * Finds the last complete record of a timeline, or of the newest timeline if
+ * timeline is 0.  If from is known, only the segments that follow that LSN
+ * without a gap are considered, as in recovery.  *tail is zeroed if there is no
+ * such record.
  */
 int	postgres_find_wal_tail(const struct postgres *pg,
 	    uint64_t system_identifier, uint32_t timeline, lsn_t from,
 	    struct wal_tail *tail, char *errmsg);
 
 /*
- * The last complete record that ends at or before limit, in the history of the
- * chain's first timeline.  *tail is all 0 if pg_wal does not have the segment in
- * which limit lies.
+ * Finds the last complete record that ends at or before limit, in the history
+ * of the chain's first timeline.  *tail is zeroed if pg_wal does not have the
+ * segment that contains limit.
  */
 int	postgres_find_wal_record(const struct postgres *pg,
 	    uint64_t system_identifier, const struct wal_chain *chain,

@@ -1,7 +1,7 @@
 /*
  * postgres_wal_walk.h - reads the records of WAL pages and checks their CRCs.
  *
- * The layout is that of xlog_internal.h and xlogrecord.h, which is the same from
+ * The layout follows xlog_internal.h and xlogrecord.h, and is the same from
  * PostgreSQL 13 to 18.
  */
 #ifndef FAILOVERD_POSTGRES_WAL_WALK_H
@@ -20,28 +20,38 @@ struct wal_page_header {
 	uint16_t magic, info;
 	uint32_t timeline;
 	uint64_t address;
-	uint32_t rest;		/* of a record that began before */
-	/* in the first page of a segment */
+	uint32_t rest;		/* remaining bytes of a continued record */
+	/* These members exist only in the first page of a segment. */
 	uint64_t system_identifier;
 	uint32_t segment_bytes, page_bytes;
 };
 
 struct wal_walk {
 	uint32_t table[256];
-	uint32_t left;		/* of the record that is being read */
-	uint32_t read;		/* of it; UINT32_MAX: it began before */
+	uint32_t left;		/* unread bytes of the current record */
+	/*
+	 * header bytes read; UINT32_MAX if the record started before the first
+	 * page
+	 */
+	uint32_t read;
 	uint32_t crc;
 	uint8_t header[WAL_RECORD_HEADER];
 	bool begun;		/* a page has been read */
-	bool switched;		/* the last record ended its segment */
-	bool checks_links;	/* each record must point to the one before */
-	uint64_t start;		/* of the record that is being read */
-	uint64_t previous;	/* start of the one before; 0 = not known */
-	uint64_t limit;		/* no record is begun from here on; 0 = none */
-	uint64_t last_end;	/* of the last record with a correct CRC that
-				 * ends within the limit; 0 = none */
+	bool switched;		/* the last record was a WAL switch */
+	bool checks_links;	/* each record must point to its predecessor */
+	uint64_t start;		/* start LSN of the current record */
+	uint64_t previous;	/* start LSN of the previous record, or 0 */
+	uint64_t limit;		/* LSN at which reading stops; 0 = no limit */
+	/*
+	 * end LSN of the last record within the limit that has a correct CRC; 0
+	 * = none
+	 */
+	uint64_t last_end;
 	uint32_t last_crc;
-	/* Optional: each piece of a record after its header, then its end. */
+	/*
+	 * Optional callbacks: on_bytes gets each piece of a record's body, and
+	 * on_record is called at the end of each record.
+	 */
 	void (*on_bytes)(void *arg, const uint8_t *bytes, size_t len);
 	void (*on_record)(void *arg);
 	void *arg;
@@ -49,16 +59,22 @@ struct wal_walk {
 
 void	wal_walk_begin(struct wal_walk *walk);
 /*
- * Reads the page that belongs at this address.  first: the header of the
- * segment's first page.  Returns false where the WAL ends or is damaged.
+ * Reads the page that is expected at address.  first is the header of the
+ * segment's first page.  Returns false if the WAL ends or is damaged in this
+ * page.
  */
 bool	wal_walk_page(struct wal_walk *walk, const uint8_t *page,
 	    uint64_t address, const struct wal_page_header *first);
 
-/* Returns a descriptor for reading, or -1 with errno. */
+/*
+ * Opens a WAL segment for reading.  Returns the descriptor, or -1 with errno.
+ */
 int	wal_open_segment(const char *directory, struct wal_range file,
 	    const char *suffix);
-/* False unless the file begins as that segment of that system does. */
+/*
+ * Reads a segment's first page header.  Returns false unless it matches the
+ * expected segment and system identifier.
+ */
 bool	wal_read_first_header(int fd, struct wal_range file,
 	    uint64_t system_identifier, struct wal_page_header *header);
 

@@ -1,10 +1,10 @@
 /*
- * postgres_way_in.h - how the agent gets into the local PostgreSQL.
+ * postgres_way_in.h - sets up the agent's access to the local PostgreSQL.
  *
- * A role, a socket and a line of pg_hba.conf of its own, so that it needs
- * nothing of the user's and takes nothing away: neither a role "postgres" nor
- * a socket in /tmp has to be there.  The role is let in by "peer", through a
- * map in an ident_file that has the user's lines as well.
+ * The agent has its own role, socket and pg_hba.conf line, so it neither
+ * depends on the user's setup nor restricts it: no role "postgres" and no
+ * socket in /tmp is required.  The role uses peer authentication, through a map
+ * in an ident_file that also contains the user's maps.
  */
 #ifndef FAILOVERD_POSTGRES_WAY_IN_H
 #define FAILOVERD_POSTGRES_WAY_IN_H
@@ -14,55 +14,69 @@
 
 #include "postgres/postgres.h"
 
-#define AGENT_ROLE	"failoverd_agent"	/* and the map's name */
-#define WAY_IN_DIRECTORY "pg"	/* in RUN_DIR, for a socket and nobody else */
+/* also the name of the ident map */
+#define AGENT_ROLE	"failoverd_agent"
+#define WAY_IN_DIRECTORY "pg"	/* private socket directory in RUN_DIR */
 
 /*
- * Before a start: makes the socket's directory and notes, in STATE_DIR, what
- * the server that starts now needs.  These are settings that no running server
- * changes, so it may not be called at another time.  What cannot be had is
- * left out.  [worker]
+ * Creates the agent's socket directory, and saves in STATE_DIR the settings
+ * that the server needs for the agent's access.  These settings require a
+ * restart, so call this only just before a start.  Any part that cannot be set
+ * up is left out.  [worker]
  */
 int	postgres_open_way_in(const struct postgres *pg, char *errmsg);
-/* The same settings for owned.conf, which is written again and again; none
- * while an older agent's server runs.  [worker] */
+/*
+ * Prints the settings saved by postgres_open_way_in(), for each rewrite of
+ * owned.conf.  There are none if an older agent started the server.  [worker]
+ */
 int	postgres_put_way_in(const struct postgres *pg, FILE *out,
 	    char *errmsg);
 
 /*
- * Of a stopped server, in a single-user session, which asks for no role, no
- * password and no socket: makes AGENT_ROLE, or takes it away.  [worker]
+ * Creates or drops AGENT_ROLE on a stopped server.  This uses single-user mode,
+ * which needs no role, password or socket.  [worker]
  */
 int	postgres_make_agent_role(const struct postgres *pg, bool wanted,
 	    char *errmsg);
 
 /*
- * own: AGENT_ROLE has been let in, so the superuser's line can go from our
- * pg_hba.conf; else it comes back, until it is.  Outlives agent and server.
- * Tells a running server when anything has changed.  [worker]
+ * Records whether AGENT_ROLE can log in.  If it can (own), the superuser's line
+ * is removed from failoverd's pg_hba.conf; otherwise the line is restored.  The
+ * state survives restarts of the agent and the server.  A running server is
+ * reloaded if the file has changed.  [worker]
  */
 int	postgres_own_way(const struct postgres *pg, bool own, char *errmsg);
-/* What it is.  [worker] */
+/* Returns true if AGENT_ROLE is recorded as able to log in.  [worker] */
 bool	postgres_has_own_way(const struct postgres *pg);
 
-/* The agent's lines of the pg_hba.conf that is there, by what it is.  1: they
- * were others; 0; -1.  [worker] */
+/*
+ * Updates the agent's lines in failoverd's pg_hba.conf to match
+ * postgres_has_own_way().  Returns 1 if the lines changed, 0 if not, or -1.
+ * [worker]
+ */
 int	postgres_mend_hba(const struct postgres *pg, char *errmsg);
-/* STATE_DIR/pg_ident.conf: the map of AGENT_ROLE, then the user's lines, those
- * that are none aside.  1: it has changed; 0; -1.  [worker] */
+/*
+ * Writes STATE_DIR/pg_ident.conf with the map for AGENT_ROLE, followed by the
+ * user's maps; incomplete lines are commented out.  Returns 1 if the file
+ * changed, 0 if not, or -1.  [worker]
+ */
 int	postgres_write_ident(const struct postgres *pg, char *errmsg);
 
 /*
- * A session with a running server that may not be ours yet, as whoever gets
- * in: AGENT_ROLE, postgresql.user, PGUSER, our own user; by the sockets, then
- * 127.0.0.1.  NULL with errmsg.  [worker]
+ * Connects to a running server that may not be adopted yet.  The roles tried
+ * are AGENT_ROLE, postgresql.user and the operating system user, first on the
+ * agent's socket and then at the address in postmaster.pid.  Returns NULL with
+ * errmsg on failure.  [worker]
  */
 PGconn	*postgres_connect(const struct postgres *pg, char *errmsg);
-/* As AGENT_ROLE by our own socket; the caller checks PQstatus().  [worker] */
+/*
+ * Connects as AGENT_ROLE on the agent's socket.  The caller checks PQstatus().
+ * [worker]
+ */
 PGconn	*postgres_connect_as_agent(const struct postgres *pg,
 	    const char *database);
 
-/* SQL: makes the role, or makes it whole again. */
+/* These statements create the agent's role and reset its attributes. */
 #define AGENT_ROLE_CREATE	"CREATE ROLE " AGENT_ROLE
 #define AGENT_ROLE_ALTER						\
 	"ALTER ROLE " AGENT_ROLE " SUPERUSER LOGIN PASSWORD NULL"	\

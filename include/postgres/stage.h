@@ -1,11 +1,11 @@
 /*
- * stage.h - a data directory is replaced by what stands ready beside it.
+ * stage.h - stages changes to a data directory and applies them crash-safely.
  *
- * In STAGE_NAME of the data directory lies a tree that has all that is to
- * change in it, and a journal that says what to do with that.  The data
- * directory is what it was until the journal is whole; from then on nothing but
- * this host is needed to come to its end, however often that is broken off, by
- * a power cut as well.  Everything here blocks; -1 with errmsg.
+ * The staging area, STAGE_NAME in the data directory, holds a tree with all new
+ * data and a journal that says how to apply it.  The data directory is
+ * unchanged until the journal is complete.  From then on the changes can be
+ * applied without any other host, however often this is interrupted, even by a
+ * power failure.  All functions block, and return -1 with errmsg on failure.
  */
 #ifndef FAILOVERD_STAGE_H
 #define FAILOVERD_STAGE_H
@@ -18,53 +18,65 @@
 #include "lib/conf.h"
 
 #define STAGE_NAME	"pg_failoverd_stage"
-#define STAGE_TREE	"tree"		/* in it, like the data directory */
-/* In the marker of a rewind; what older programs began wrote to the data
- * directory itself. */
+/* subdirectory laid out like the data directory */
+#define STAGE_TREE	"tree"
+/*
+ * This text in a rewind's marker file shows that the rewind is staged.  Rewinds
+ * by older versions wrote directly to the data directory.
+ */
 #define STAGE_MARK	"what is to change is fetched into a stage"
 
-/* path[CONF_PATH_MAX * 2]: of a file of the data directory, in the tree. */
+/*
+ * Computes the path of a data file in the staged tree.  path must have room for
+ * 2 * CONF_PATH_MAX bytes.
+ */
 void	stage_path(const char *data_dir, const char *relative, char *path);
 
 struct stage_journal {
 	FILE *out;
 	char data_dir[CONF_PATH_MAX];
-	/* a range that goes on is one line */
+	/* The pending byte range; adjacent ranges are merged into one line. */
 	char path[CONF_PATH_MAX];
 	uint64_t at, len;
 };
 
-/* Makes an empty tree, in the place of any that was not whole. */
+/* Creates an empty staging area, replacing any incomplete one. */
 int	stage_begin(struct stage_journal *journal, const char *data_dir,
 	    char *errmsg);
 /*
- * What is to be done, in any order, by paths of the data directory.  Nothing
- * that is removed may be made again.
+ * These functions add steps to the journal, in any order.  Paths are relative
+ * to the data directory.  A path that is removed must not be created again.
  */
 void	stage_remove(struct stage_journal *journal, const char *path);
 void	stage_directory(struct stage_journal *journal, const char *path);
 void	stage_link(struct stage_journal *journal, const char *path);
 void	stage_file(struct stage_journal *journal, const char *path);
-/* Only that of a file that is there, and how long it is after that. */
+/*
+ * These two functions overwrite a byte range of an existing file and set the
+ * file's final length.
+ */
 void	stage_range(struct stage_journal *journal, const char *path,
 	    uint64_t at, uint64_t len);
 void	stage_length(struct stage_journal *journal, const char *path,
 	    uint64_t len);
-/* Has all of it on the disk: from now on it is to be put in place. */
+/*
+ * Flushes the tree and completes the journal.  From now on the staged changes
+ * must be applied.
+ */
 int	stage_end(struct stage_journal *journal, char *errmsg);
-/* Closes a journal that is given up. */
+/* Closes a journal that is abandoned. */
 void	stage_close(struct stage_journal *journal);
 
-/* Is there one that is whole?  1, 0, or -1. */
+/* Returns 1 if a complete journal exists, 0 if not, or -1. */
 int	stage_is_whole(const char *data_dir, char *errmsg);
 /*
- * Puts it in place and removes it.  go_on, which may be NULL, is asked before
- * every step: when it says no the rest is left for the next time, and that is
- * an error.
+ * Applies the staged changes and removes the staging area.  go_on, if not NULL,
+ * is called before every step.  If it returns false, this function fails and
+ * leaves the remaining steps for the next call.
  */
 int	stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg),
 	    void *arg, char *errmsg);
-/* Removes one that is not whole; none is success. */
+/* Removes an incomplete staging area.  Succeeds if there is none. */
 int	stage_forget(const char *data_dir, char *errmsg);
 
 #endif

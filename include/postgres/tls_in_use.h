@@ -1,5 +1,6 @@
 /*
- * tls_in_use.h - how a server protects replication before it is adopted.
+ * tls_in_use.h - detects the TLS settings that a server uses for replication
+ * before it is adopted.
  */
 #ifndef FAILOVERD_TLS_IN_USE_H
 #define FAILOVERD_TLS_IN_USE_H
@@ -10,31 +11,40 @@
 #include "postgres/postgres.h"
 
 struct tls_in_use {
-	struct replication_tls tls;	/* the settings that would keep it */
+	/* settings that keep the same protection */
+	struct replication_tls tls;
 	char evidence[80];		/* "streams with sslmode=require" */
-	json_t *not_kept;		/* an array of sentences */
+	/* messages about protection that is lost */
+	json_t *not_kept;
 };
 
-/* The mode in effect: require with a root certificate verifies the chain. */
+/*
+ * Returns the effective sslmode.  With a root certificate, "require" acts like
+ * "verify-ca".
+ */
 unsigned replication_tls_strength(const struct replication_tls *tls);
-/* Lowers the strength by one step. */
+/* Lowers the effective sslmode by one step. */
 void	replication_tls_weaken(struct replication_tls *tls);
 
-/* Adds what the text of a pg_hba.conf requires of physical replication. */
+/*
+ * Adds the TLS requirements that a pg_hba.conf sets for physical replication.
+ */
 void	tls_in_use_read_hba(struct tls_in_use *use, const char *text);
-/* Adds what a standby's connection string requires.  [worker] */
+/* Adds the TLS requirements of a standby's connection string.  [worker] */
 void	tls_in_use_read_conninfo(struct tls_in_use *use,
 	    const struct postgres *pg, const char *conninfo);
 
 /*
- * Both for the server in pg: {"sslmode", "sslrootcert", "evidence", "not_kept"}.
- * The caller owns the result.  [worker]
+ * Examines the server's pg_hba.conf and primary_conninfo, and returns
+ * {"sslmode", "sslrootcert", "evidence", "not_kept"}.  The caller owns the
+ * result.  [worker]
  */
 json_t	*tls_in_use_describe(const struct postgres *pg);
 
 /*
- * For "init --adopt": raises tls to what the primary requires, unless the user
- * has given a mode, and reports what is kept and what is not.  [worker]
+ * For "init --adopt", raises the sslmode in tls to what the primary requires,
+ * unless the user has given a mode.  Reports which protection is kept and which
+ * is lost.  [worker]
  */
 void	tls_in_use_adopt_primary(const struct postgres *pg, bool mode_given,
 	    struct replication_tls *tls, struct findings *findings);

@@ -1,9 +1,9 @@
 /*
- * untouched.h - does a data directory hold anything of anybody's?
+ * untouched.h - checks whether a data directory is unused since initdb.
  *
- * Debian's packages make a cluster as soon as they are installed.  One in
- * which nobody has ever made anything may be used, or make room for another;
- * one with anything in it is its owner's.
+ * Debian's packages create a cluster as soon as they are installed.  If no user
+ * has ever created anything in that cluster, failoverd may use or replace it.
+ * Otherwise the cluster must be left alone.
  */
 #ifndef FAILOVERD_UNTOUCHED_H
 #define FAILOVERD_UNTOUCHED_H
@@ -12,19 +12,18 @@
 #include <stddef.h>
 
 /*
- * Runs a program of PostgreSQL's without a shell: its exit status, or -1 with
- * errmsg.  out: what it writes, NUL terminated.
+ * Runs a PostgreSQL program without a shell.  Returns its exit status, or -1
+ * with errmsg.  out receives the program's output, NUL-terminated.
  */
 typedef int untouched_run_fn(const char *const argv[], char *out, size_t size,
 	    char *errmsg);
 
 /*
- * True: no database but the three, no role but the superuser, no object, no
- * slot and no setting of anybody's is in data_dir.  Its configuration
- * elsewhere, as in /etc/postgresql, does not count: it is not in the way.
- * False: why says what is there, or what could not be found out, which
- * counts as somebody's.  A running server is asked as superuser over its
- * socket.  Changes nothing.  [worker]
+ * Returns true if data_dir has only the three default databases and the
+ * superuser, and no user's object, slot or setting.  Configuration outside the
+ * directory, as in /etc/postgresql, is ignored.  Otherwise returns false, and
+ * why says what was found or what could not be checked.  A running server is
+ * queried as superuser over its socket.  Nothing is changed.  [worker]
  */
 bool	untouched_look(const char *data_dir, const char *bin_dir,
 	    const char *superuser, untouched_run_fn *run, char *why);

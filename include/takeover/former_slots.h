@@ -1,9 +1,10 @@
 /*
- * former_slots.h - the replication slots by which a standby streamed before it
- * was adopted, and those that its manager kept on it for the others.
+ * former_slots.h - handles replication slots from before a standby's adoption:
+ * the slot that it streamed from, and the slots that its previous manager kept
+ * on it for other nodes.
  *
- * Left alone they hold WAL back for ever.  Everything here is for a libuv
- * worker; what cannot be done is logged, and `check` names the slot.
+ * Left alone, these slots would retain WAL forever.  All functions run in a
+ * libuv worker.  Failures are logged, and `check` then reports the slot.
  */
 #ifndef FAILOVERD_FORMER_SLOTS_H
 #define FAILOVERD_FORMER_SLOTS_H
@@ -15,21 +16,33 @@
 
 struct json_t;
 
-/* Where the servers of other members are; the primary's comes first. */
+/* The PostgreSQL addresses of the other members, with the primary first. */
 struct former_servers {
 	uint32_t count;
 	char addresses[VOTERS_MAX][ADDRESS_MAX_LEN + 1];
 };
 
-/* Is that a manager's, for one of its nodes?  dynamic: Patroni's, or NULL. */
+/*
+ * Returns true if the previous manager created this slot for one of its nodes.
+ * dynamic is Patroni's dynamic configuration, or NULL.
+ */
 bool	former_slot_is_managers(const struct json_t *dynamic, const char *name);
 
-/* Before its files are changed: remembers the slot that it streams by. */
+/*
+ * Saves the standby's primary_slot_name.  Call this before adoption changes the
+ * configuration.
+ */
 int	former_slots_note(const struct postgres *pg, char *errmsg);
-/* It streams as a member: that slot goes everywhere, its manager's go here. */
+/*
+ * Drops the standby's former slot on all servers, and the previous manager's
+ * slots on this server.  Call this once the standby streams as a member.
+ */
 void	former_slots_drop(const struct postgres *pg,
 	    const struct former_servers *servers);
-/* Its files are its own again: the primary gets the slot that they name. */
+/*
+ * Recreates, on the primary, the slot that the standby's own configuration
+ * names.  Call this after the configuration has been handed back.
+ */
 void	former_slots_remake(const struct postgres *pg,
 	    const struct former_servers *servers);
 

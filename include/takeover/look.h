@@ -1,8 +1,9 @@
 /*
- * look.h - what stands in the way of an init, found before anything is touched.
+ * look.h - preflight checks that find what would prevent an init, before
+ * anything is changed.
  *
- * The dry run and the run see the same, all of it at once, each finding with
- * what helps.  Everything here is for a libuv worker, and changes nothing.
+ * A dry run and a real run report the same findings, all at once and each with
+ * a hint.  All functions run in a libuv worker and change nothing.
  */
 #ifndef FAILOVERD_LOOK_H
 #define FAILOVERD_LOOK_H
@@ -15,41 +16,54 @@
 #include "postgres/postgres.h"
 #include "takeover/manager.h"
 
-/* All zero: the primary of a new cluster, to be adopted now. */
+/*
+ * Options of the checks.  All zero means that the server is adopted now, as the
+ * primary of a new cluster.
+ */
 struct look_for {
 	bool standby;
-	bool managers_end;	/* as if other managers had ended */
-	unsigned members;	/* standbys that are known to the cluster */
+	/* assume that other managers have been stopped */
+	bool managers_end;
+	unsigned members;	/* number of standbys that the cluster knows */
 };
 
-/* ---- look.c: everything ---- */
-/* The PostgreSQL in pg->data_dir that is to be adopted. */
+/* ---- look.c: entry points ---- */
+/* Checks whether the PostgreSQL in pg->data_dir can be adopted. */
 void	look_at_adoption(const struct postgres *pg, const struct look_for *what,
 	    struct findings *look);
-/* ... or only to be watched: it must run, and let us in. */
+/*
+ * Checks whether the server can be observed: it must be running and accept the
+ * agent's connections.
+ */
 void	look_at_watching(const struct postgres *pg, struct findings *look);
-/* A new one is to be made there. */
+/* Checks whether a new data directory can be created in pg->data_dir. */
 void	look_at_new(const struct postgres *pg, struct findings *look);
 
-/* ---- look_config.c: would it start again as it is configured now? ---- */
+/* ---- look_config.c: would the server restart with its configuration?  ---- */
 void	look_at_config(const struct postgres *pg, struct findings *look);
 
-/* ---- look_server.c: what only the running server knows ---- */
+/* ---- look_server.c: checks that query the running server ---- */
 void	look_at_server(const struct postgres *pg, const struct look_for *what,
 	    struct findings *look);
 
-/* ---- look_manager.c: does something else decide who is primary? ---- */
+/*
+ * ---- look_manager.c: does another failover manager control the server?  ----
+ */
 void	look_at_managers(const struct postgres *pg, PGconn *conn,
 	    const struct look_for *what, struct findings *look);
-/* As those of manager.h, and by the libraries that the server loads. */
+/*
+ * These two detect another failover manager like the functions in manager.h,
+ * but also consider the server's shared_preload_libraries.
+ */
 void	look_for_manager(const struct postgres *pg, struct manager *manager);
 enum manager_kind look_for_traces(const struct postgres *pg);
 
 /* ---- starters.c ---- */
 /*
- * A service that starts a server in data_dir when the host boots, by the files
- * below root ("" = this host): its name, or "" .  Debian's own, which go by
- * start.conf, are none, nor is one that package_unit.h has disabled.
+ * Finds a service that starts a server in data_dir at boot, by reading the
+ * files below root ("" = this host).  name is set to the service's name, or to
+ * "".  Debian's own services, which obey start.conf, do not count, nor does a
+ * unit that package_unit.h has disabled.
  */
 void	starter_find(const char *root, const char *data_dir, char *name,
 	    size_t size);

@@ -1,6 +1,7 @@
 /*
- * children_test.c - what /proc tells of a postmaster's children.  This program
- * is the postmaster; its children give themselves titles as PostgreSQL's do.
+ * children_test.c - tests the inspection of a postmaster's children through
+ * /proc.  This program acts as the postmaster, and its children set process
+ * titles as PostgreSQL's do.
  */
 #include "postgres/postgres.h"
 
@@ -17,7 +18,7 @@
 
 #define SEGMENT	(16ull << 20)
 
-/* As set_ps_display() does where the arguments can be written over. */
+/* Sets the process title by overwriting argv, as set_ps_display() does. */
 static void
 show_title(char **argv, const char *title)
 {
@@ -28,7 +29,10 @@ show_title(char **argv, const char *title)
 	memcpy(argv[0], title, strlen(title));
 }
 
-/* "TITLE FILE": with that title and that file open, until it is ended. */
+/*
+ * Runs as a child with the arguments "TITLE FILE": sets the title, opens the
+ * file, and waits to be killed.
+ */
 static int
 be_a_child(char **argv)
 {
@@ -77,7 +81,10 @@ end(pid_t pid)
 	waitpid(pid, NULL, 0);
 }
 
-/* Where the file begins that a startup process with that title replays. */
+/*
+ * Returns the start LSN of the WAL file that is detected for a startup process
+ * with this title.
+ */
 static uint64_t
 place(const char *title, const char *file, uint64_t segment_bytes)
 {
@@ -134,8 +141,8 @@ test_walreceiver(void)
 }
 
 /*
- * What a postmaster has just forked and that runs: the backend of a client that
- * it let in, or something of its own.  It has a door in any case.
+ * Forks a busy child that has no title yet, acting as a client's backend or as
+ * an auxiliary process.  Either way, the child inherits a listening socket.
  */
 static pid_t
 fork_busy(bool client)

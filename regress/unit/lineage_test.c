@@ -1,5 +1,6 @@
 /*
- * lineage_test.c - which files recovery reads, and how far an archive lets it get.
+ * lineage_test.c - tests which WAL files recovery reads, and how far it gets
+ * with a given archive.
  */
 #include "postgres/lineage.h"
 
@@ -8,7 +9,9 @@
 #define SEGMENT		0x1000000U
 #define AT(number)	((lsn_t){ (uint64_t)(number) * SEGMENT })
 
-/* 2 was given up; 3 and 5 begin in the middle of files 5 and 9. */
+/*
+ * Timeline 2 was abandoned.  Timelines 3 and 5 start inside segments 5 and 9.
+ */
 static const char history[] = "1\t0/5000098\tno recovery target specified\n\n"
     "# failoverd: restored, in the place of timeline 2 0/8000028 1700000000000001\n"
     "3\t0/9000100\tbefore 2026-01-01\n";

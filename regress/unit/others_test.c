@@ -1,5 +1,6 @@
 /*
- * others_test.c - what lies among the data and is not PostgreSQL's.
+ * others_test.c - tests the handling of entries in a data directory that do not
+ * belong to PostgreSQL.
  */
 #include "postgres/postgres_others.h"
 
@@ -95,7 +96,7 @@ main(void)
 {
 	char command[64];
 
-	/* Root may read everything. */
+	/* Drop privileges, because root can read every directory. */
 	if (geteuid() == 0 && (setgid(NOBODY) != 0 || setuid(NOBODY) != 0))
 		return 1;
 	if (mkdtemp(scratch) == NULL)

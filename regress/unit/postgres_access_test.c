@@ -1,6 +1,6 @@
 /*
- * postgres_access_test.c - who is let in: the user's files in one piece, the
- * agent's own way beside them, and what its sessions bring along.
+ * postgres_access_test.c - tests the expansion of the user's pg_hba.conf and
+ * pg_ident.conf, the agent's own access, and the options of its sessions.
  */
 #include "postgres/postgres_access.h"
 #include "configuration/rule_list.h"
@@ -67,7 +67,7 @@ remove_scratch(void)
 	nftw(scratch, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 }
 
-/* A node without a server. */
+/* Sets up the paths of a node that has no running server. */
 static void
 begin(struct postgres *pg, unsigned major)
 {
@@ -89,8 +89,10 @@ begin(struct postgres *pg, unsigned major)
 
 /* --- The user's files ----------------------------------------------------- */
 
-/* A file that the user's takes lines or names from can change or go: what was
- * right is kept whole. */
+/*
+ * A file that pg_hba.conf refers to can change or disappear, so the last valid
+ * rules are saved with all references expanded.
+ */
 static void
 test_hba_in_one_piece(void)
 {
@@ -145,7 +147,10 @@ test_hba_in_one_piece(void)
 	free(text);
 }
 
-/* The paths of one list of the facts, relative to the scratch directory. */
+/*
+ * Returns the paths listed under a key of facts, relative to the scratch
+ * directory.
+ */
 static const char *
 listed(const json_t *facts, const char *key)
 {
@@ -260,7 +265,7 @@ test_large_configuration(void)
 	json_decref(facts);
 }
 
-/* The way in of the agent, and the user's maps. */
+/* Tests the agent's own access rules and the user's ident maps. */
 static void
 test_own_way(void)
 {
@@ -302,8 +307,10 @@ test_own_way(void)
 
 /* --- Sessions ------------------------------------------------------------- */
 
-/* A setting that a server does not know, or that a role may not set, would end
- * every session of ours. */
+/*
+ * A setting that the server does not know, or that the role may not set, would
+ * terminate all of failoverd's sessions.
+ */
 static void
 test_options(void)
 {
@@ -339,7 +346,7 @@ test_options(void)
 	ok(strlen(options) + 64 < sizeof(options), "with room left");
 }
 
-/* --- Which way in --------------------------------------------------------- */
+/* ---- choosing the socket, role and database ---- */
 
 static void
 test_way(void)

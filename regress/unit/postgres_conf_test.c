@@ -1,7 +1,8 @@
 /*
- * postgres_conf_test.c - what is taken out of the user's files comes back.
+ * postgres_conf_test.c - tests that settings removed from the user's files are
+ * restored.
  *
- * The marks themselves are looked at in postgres_test.c.
+ * postgres_test.c tests the lines that failoverd adds to those files.
  */
 #include "postgres/postgres.h"
 
@@ -79,7 +80,7 @@ test_same(void)
 	    "and no copy is left");
 }
 
-/* What the user did meanwhile counts. */
+/* Changes that the user made after the adoption are preserved. */
 static void
 test_changed(void)
 {
@@ -185,7 +186,10 @@ test_overrides(void)
 	(void)unlink(path_of("state/owned.conf"));
 }
 
-/* What postgres_make_startable() adds to an empty postgresql.auto.conf. */
+/*
+ * Returns the lines that postgres_make_startable() adds to an empty
+ * postgresql.auto.conf.
+ */
 static const char *
 added_for(const char *conf, unsigned senders)
 {

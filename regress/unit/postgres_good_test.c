@@ -1,6 +1,7 @@
 /*
- * postgres_good_test.c - what PostgreSQL is started with when it refuses its own
- * files.  A script stands for it: it refuses what has the word WRONG.
+ * postgres_good_test.c - tests which configuration PostgreSQL is started with
+ * when it rejects its own files.  A script stands in for PostgreSQL, and
+ * rejects any file that contains the word WRONG.
  */
 #include "postgres/postgres_good.h"
 
@@ -167,7 +168,7 @@ test_gone(void)
 	    has("user.conf", "work_mem = '8MB'"), "so is a link to nowhere");
 }
 
-/* PostgreSQL reads them, and ends before it turns to its data. */
+/* PostgreSQL accepts the files, but exits before it reads the data. */
 static void
 test_refused(void)
 {

@@ -1,6 +1,6 @@
 /*
- * postgres_unarchived_test.c - which files of pg_wal are offered to the
- * archive, and what is set aside.  The segments are small, and made here.
+ * postgres_unarchived_test.c - tests which files in pg_wal are offered to the
+ * archive, and which are set aside.  The test generates its own small segments.
  */
 #include "postgres/postgres_unarchived.h"
 
@@ -38,7 +38,7 @@ put(const char *path, const void *bytes, size_t len)
 		abort();
 }
 
-/* With the content of that one. */
+/* Writes a WAL file with the contents of generated segment `number`. */
 static void
 put_segment(struct wal_range file, uint32_t number)
 {
@@ -53,7 +53,10 @@ is_whole(uint32_t number)
 	    errmsg);
 }
 
-/* 1 ends with a switch, a record leads from 2 through 3 into 4; 5 is begun. */
+/*
+ * Generates WAL in which segment 1 ends with a switch, one record spans
+ * segments 2 to 4, and segment 5 is partly written.
+ */
 static void
 write_wal(void)
 {

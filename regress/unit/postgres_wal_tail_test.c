@@ -1,5 +1,6 @@
 /*
- * postgres_wal_tail_test.c - the last record in pg_wal, found without PostgreSQL.
+ * postgres_wal_tail_test.c - tests finding the last record in pg_wal without
+ * PostgreSQL.
  */
 #include "postgres/postgres_wal_tail.h"
 
@@ -26,7 +27,7 @@ path_of(uint32_t timeline, uint32_t number)
 	return path;
 }
 
-/* Writes the segment of that name with the content of segment `content`. */
+/* Writes segment `number` with the contents of generated segment `content`. */
 static void
 put_segment(uint32_t timeline, uint32_t number, uint32_t content)
 {
@@ -77,7 +78,9 @@ record_at(uint64_t limit)
 	return tail;
 }
 
-/* Records of many lengths, so that they end anywhere in pages and segments. */
+/*
+ * Uses records of many lengths, which end at all offsets in pages and segments.
+ */
 static void
 test_every_end(void)
 {
@@ -136,7 +139,7 @@ test_odd_files(void)
 	    "nothing is found in a segment that is gone");
 }
 
-/* A standby has received the beginning of a segment that it uses a second time. */
+/* A standby has received only the start of a recycled segment. */
 static void
 test_recycled_page(void)
 {

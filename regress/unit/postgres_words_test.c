@@ -1,6 +1,7 @@
 /*
- * postgres_words_test.c - the last words of a server: which of them counts, and
- * are they about its data?  The lines are PostgreSQL's own.
+ * postgres_words_test.c - tests which log message explains a server's exit, and
+ * whether the data or the host is the cause.  The log lines are real PostgreSQL
+ * output.
  */
 #include "../../src/postgres/postgres_words.h"
 
@@ -17,7 +18,7 @@ read_log(const char *text)
 	postgres_find_words(log, &words);
 }
 
-/* Is it for the host?  Of one line with that code. */
+/* Checks whether a single error line is attributed to the host. */
 static void
 judges(const char *error, bool of_host)
 {

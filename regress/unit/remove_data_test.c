@@ -1,5 +1,6 @@
 /*
- * remove_data_test.c - emptying a data directory: everything, or nothing.
+ * remove_data_test.c - tests that a data directory is emptied completely or not
+ * at all.
  */
 #include "postgres/postgres.h"
 
@@ -43,7 +44,7 @@ main(void)
 		return 1;
 	snprintf(pg.data_dir, sizeof(pg.data_dir), "%s", at("data"));
 	make_data();
-	/* Only root can give something away; for another it is not ours yet. */
+	/* Only root can create a directory that belongs to another user. */
 	if (geteuid() == 0) {
 		mkdir(at("data/backup"), 0755);
 		ok(chown(at("data/backup"), 65534, 65534) == 0, "with "

@@ -1,5 +1,6 @@
 /*
- * senders_test.c - whom a primary that stops waits for, by their titles.
+ * senders_test.c - tests which process titles identify walsenders that delay a
+ * shutdown.
  */
 #include "postgres/postgres_senders.h"
 

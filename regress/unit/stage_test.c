@@ -1,5 +1,6 @@
 /*
- * stage_test.c - what is put in place is whole, however often it breaks off.
+ * stage_test.c - tests that staged changes are applied completely, however
+ * often the process is interrupted.
  */
 #include "postgres/stage.h"
 
@@ -14,7 +15,7 @@
 static char dir[] = "/tmp/failoverd-stage-XXXXXX";
 static char errmsg[ERRMSG_MAX];
 
-/* What the test itself needs has failed. */
+/* Aborts the test when its own setup fails. */
 static void
 bail_out(const char *why)
 {
@@ -49,7 +50,7 @@ put(const char *path, const char *text)
 		bail_out(path);
 }
 
-/* What is there, "" if nothing is. */
+/* Returns the contents of a file, or "" if the file does not exist. */
 static const char *
 get(const char *name)
 {
@@ -148,7 +149,7 @@ test_not_whole(void)
 	ok(is_old() && access(at(STAGE_NAME), F_OK) != 0, "without a trace");
 }
 
-/* Each time it gets one step further, and begins again. */
+/* Each attempt starts over and is interrupted one step later than the last. */
 static void
 test_broken_off(void)
 {

@@ -1,6 +1,6 @@
 /*
- * start_argv_test.c - what a standby is started with, beside its files: as much
- * of some settings as its primary has, whatever ALTER SYSTEM has said here.
+ * start_argv_test.c - tests that a standby's command line raises some settings
+ * to the primary's values, even if ALTER SYSTEM has set them lower.
  */
 #include "postgres/postgres.h"
 
@@ -23,7 +23,7 @@ put(const char *path, const char *text)
 	}
 }
 
-/* The arguments behind "hba_file=...", each followed by a blank. */
+/* Returns the arguments after "hba_file=...", each followed by a blank. */
 static const char *
 floors(const struct postgres *pg)
 {

@@ -1,6 +1,7 @@
 /*
- * starters_test.c - which services would start a data directory at boot, how
- * the units of RPMs are kept from it, and where packages have PostgreSQL.
+ * starters_test.c - tests which services would start a data directory at boot,
+ * how the units of RPM packages are disabled, and where packages install
+ * PostgreSQL.
  */
 #include <ftw.h>
 #include <stdio.h>

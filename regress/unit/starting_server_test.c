@@ -1,6 +1,6 @@
 /*
- * starting_server_test.c - the agent finds the socket of a server that is
- * starting, at whatever moment it looks.
+ * starting_server_test.c - tests that the agent finds the socket of a starting
+ * server, whenever it reads postmaster.pid.
  */
 #include <stdlib.h>
 
@@ -26,7 +26,7 @@ enum { VERSIONS = sizeof(versions) / sizeof(versions[0]), FIRST_WITH_SOCKET = 3 
 /* The next read begins in versions[present] and ends in versions[coming]. */
 static size_t present, coming;
 
-/* The linker sends the reads here, and prescribes the reserved name. */
+/* The linker redirects file reads here, and requires the reserved name. */
 /* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 __typeof__(postgres_file_read) __wrap_postgres_file_read;
 

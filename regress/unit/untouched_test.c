@@ -1,7 +1,9 @@
 /*
- * untouched_test.c - which data directories hold something of somebody's.
+ * untouched_test.c - tests the detection of data directories that are unused
+ * since initdb.
  *
- * The directory is one as initdb leaves it, the programs are played here.
+ * The test builds a directory like a fresh one, and mocks PostgreSQL's
+ * programs.
  */
 #include "postgres/untouched.h"
 

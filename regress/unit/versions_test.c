@@ -1,5 +1,6 @@
 /*
- * versions_test.c - what differs in PostgreSQL 18 and 19, without a server.
+ * versions_test.c - tests the differences in PostgreSQL 18 and 19, without a
+ * server.
  */
 #include "../../src/postgres/data/postgres_timeline.h"
 
@@ -59,7 +60,9 @@ test_owned(void)
 
 static char wal[CONF_PATH_MAX + 64];
 
-/* A record of that length, in a page that says where it is. */
+/*
+ * Writes a record of length len into a page whose header has the given address.
+ */
 static void
 put_record(uint64_t at, uint32_t len, uint64_t address)
 {
@@ -112,7 +115,7 @@ test_checkpoint(void)
 
 /* ---- the walreceiver ---- */
 
-/* Columns of the answer of a standby. */
+/* The column numbers in the result of the standby query. */
 enum { RECOVERY = 0, STATUS = 10, RESTORES = 15, COLUMNS };
 
 static struct sample

@@ -1,9 +1,9 @@
 /*
- * postgres_children.c - the postmaster and its children as /proc shows them.
+ * postgres_children.c - inspects the postmaster and its children through /proc.
  *
- * Tells them apart by the titles that PostgreSQL gives them, for when nobody
- * can be asked in a session.  Must never send SIGKILL to any of them; a program
- * that copies into the data directory is none.
+ * Children are identified by their process titles, which works even when no
+ * session can be opened.  No PostgreSQL process must ever be sent SIGKILL; only
+ * programs that copy into the data directory may be killed.
  */
 #include "postgres/postgres.h"
 
@@ -23,9 +23,9 @@
 #define SEGMENT_BYTES_DEFAULT	(UINT64_C(16) << 20)
 
 /*
- * A file of /proc/PID as text; NULs become blanks.  Its length, or -1 with
- * errno.  Behind a title that a process gave itself the kernel shows the rest
- * of where its arguments were, as NULs: these are no part of it.
+ * Reads a file in /proc/PID as text, replacing NULs by blanks.  Returns its
+ * length, or -1 with errno.  Trailing NULs are dropped: the kernel pads a
+ * process title with them to the length of the original arguments.
  */
 static ssize_t
 read_proc(pid_t pid, const char *name, char *text, size_t size)
@@ -54,7 +54,7 @@ read_proc(pid_t pid, const char *name, char *text, size_t size)
 	return n;
 }
 
-/* "LABEL value" in a file of /proc like status. */
+/* Returns the number after a label in a /proc file such as "status", or 0. */
 static uint64_t
 proc_value(const char *text, const char *label, int base)
 {
@@ -81,19 +81,22 @@ postgres_read_activity(pid_t postmaster, uint64_t *cpu_ticks,
 	*cpu_ticks = user + system;
 	if (read_proc(postmaster, "status", text, sizeof(text)) <= 0)
 		return -1;
-	/* The longer label contains the shorter one: match from the line's
-	 * beginning. */
+	/*
+	 * One label is a suffix of the other, so match from the start of the
+	 * line.
+	 */
 	*context_switches =
 	    proc_value(text, "\nvoluntary_ctxt_switches:", 10) +
 	    proc_value(text, "\nnonvoluntary_ctxt_switches:", 10);
 	return 0;
 }
 
-/* ---- children by their titles ---- */
+/* ---- identifying children by their titles ---- */
 
 /*
- * What follows ": WORD" in a title, without the blank before it; NULL if the
- * title is of something else.  "postgres: CLUSTER: walreceiver streaming ..."
+ * Returns the text after ": WORD " in a process title, or NULL if the title
+ * does not contain the word.  A title looks like "postgres: CLUSTER:
+ * walreceiver streaming ...".
  */
 static const char *
 title_rest(const char *title, const char *word)
@@ -112,7 +115,10 @@ title_rest(const char *title, const char *word)
 	return NULL;
 }
 
-/* A backend of a role called walreceiver must not be taken for one. */
+/*
+ * Recognizes a walreceiver's title.  The state is checked too, because the
+ * backend of a role named "walreceiver" has a similar title.
+ */
 static bool
 is_walreceiver(const char *title)
 {
@@ -174,8 +180,8 @@ walk_all(pid_t postmaster, walk_fn *visit)
 }
 
 /*
- * Calls visit for every child that postmaster has now and adds up what it
- * returns.  -1 on error.
+ * Calls visit for every current child of the postmaster.  Returns the sum of
+ * the results, or -1 on error.
  */
 static int
 walk_children(pid_t postmaster, walk_fn *visit)
@@ -205,12 +211,15 @@ visit_terminate(const struct procfs_entry *entry, const char *title)
 {
 	if (!is_walreceiver(title))
 		return 0;
-	/* Gone meanwhile: counted. */
+	/* A walreceiver that has exited in the meantime is still counted. */
 	(void)procfs_signal_child(entry->pid, entry->ppid, SIGTERM);
 	return 1;
 }
 
-/* A role called walsender has a backend whose title goes on otherwise. */
+/*
+ * Terminates a walsender.  The backend of a role named "walsender" matches too,
+ * although the rest of its title differs.
+ */
 static int
 visit_end_walsender(const struct procfs_entry *entry, const char *title)
 {
@@ -232,7 +241,10 @@ postgres_count_walreceivers(pid_t postmaster)
 	return walk_children(postmaster, visit_count);
 }
 
-/* 1: a program that writes to our data directory, 0: none, -1 with errno. */
+/*
+ * Returns 1 if the process is a copy or rewind program that writes to the data
+ * directory, 0 if it is not, or -1 with errno.
+ */
 static int
 is_copier(const struct postgres *pg, pid_t pid, struct procfs_entry *entry)
 {
@@ -253,7 +265,9 @@ is_copier(const struct postgres *pg, pid_t pid, struct procfs_entry *entry)
 	return 0;
 }
 
-/* How many there were; each was sent SIGKILL. */
+/*
+ * Sends SIGKILL to all copy and rewind programs.  Returns their number, or -1.
+ */
 static int
 kill_copiers(const struct postgres *pg, char *errmsg)
 {
@@ -305,7 +319,7 @@ postgres_terminate_walreceivers(pid_t postmaster, char *errmsg)
 	return count;
 }
 
-#define HANGUP	(UINT64_C(1) << (SIGHUP - 1))	/* as /proc shows them */
+#define HANGUP	(UINT64_C(1) << (SIGHUP - 1))	/* signal mask bits in /proc */
 #define REQUEST	(UINT64_C(1) << (SIGUSR1 - 1))
 
 static int
@@ -313,14 +327,16 @@ has_pending(pid_t pid, uint64_t signals)
 {
 	char text[4096];
 
-	/* Of one that cannot be looked at nobody knows: it is asked again. */
+	/*
+	 * If the status is unreadable, assume a pending signal and check later.
+	 */
 	if (read_proc(pid, "status", text, sizeof(text)) < 0)
 		return !procfs_is_gone(errno);
 	return ((proc_value(text, "\nSigPnd:", 16) |
 	    proc_value(text, "\nShdPnd:", 16)) & signals) != 0;
 }
 
-/* It runs, or would if it got a processor or its disk answered. */
+/* Returns true if the process is running, or waiting for a CPU or a disk. */
 static bool
 is_at_it(pid_t pid)
 {
@@ -330,16 +346,18 @@ is_at_it(pid_t pid)
 	    now.state == 'D');
 }
 
-/* ---- what the postmaster has just forked ---- */
+/* ---- newly forked children ---- */
 
-#define SOCKETS_MAX	256	/* a postmaster listens on 64 at most */
+#define SOCKETS_MAX	256	/* a postmaster listens on at most 64 sockets */
 
 struct sockets {
-	int count;		/* -1: nobody knows */
+	int count;		/* -1 = unknown */
 	uint64_t inodes[SOCKETS_MAX];
 };
 
-/* Of one postmaster; the loop alone asks. */
+/*
+ * The listening sockets of one postmaster.  Only the main loop uses this cache.
+ */
 static struct {
 	pid_t pid;
 	uint64_t start;
@@ -383,8 +401,9 @@ has_socket(const struct sockets *sockets, uint64_t inode)
 }
 
 /*
- * What the postmaster listens on: what it has had at every look.  Whatever else
- * it holds is a connection that it has just accepted.
+ * Updates the set of the postmaster's listening sockets, which are the sockets
+ * that it had open at every check.  Any other socket is a connection that it
+ * has just accepted.
  */
 static void
 note_standing(pid_t postmaster)
@@ -411,10 +430,11 @@ note_standing(pid_t postmaster)
 }
 
 /*
- * Has that child, which has not said yet what it is, a client?  The postmaster
- * accepts a connection, forks the backend with it and closes it before it does
- * anything else: what it forks for itself has no other sockets than its own.  A
- * walreceiver has its title before it connects.
+ * Returns true if a child that has not set its title yet has a client
+ * connection.  The postmaster accepts a connection, forks the backend and
+ * closes the connection before it does anything else, so an auxiliary process
+ * inherits only the listening sockets.  A walreceiver sets its title before it
+ * connects.
  */
 static bool
 has_client(const struct procfs_entry *entry)
@@ -430,8 +450,8 @@ has_client(const struct procfs_entry *entry)
 }
 
 /*
- * A child has the postmaster's title until it has run for a moment, and none
- * once it ends.
+ * Returns true if a child has not set its own title yet.  A new child briefly
+ * has the postmaster's title; an exiting child has an empty one.
  */
 static bool
 is_untitled(const char *title)
@@ -461,7 +481,7 @@ postgres_is_unsettled(pid_t postmaster)
 	return count > 0 ? 1 : count;
 }
 
-/* There is one startup process: the sum is its pid. */
+/* There is only one startup process, so the sum of the results is its pid. */
 static int
 visit_startup(const struct procfs_entry *entry, const char *title)
 {
@@ -476,7 +496,8 @@ visit_any(const struct procfs_entry *entry, const char *title)
 	return 1;
 }
 
-static uint64_t let_in_after;	/* for visit_let_in(), in the loop alone */
+/* start time limit for visit_let_in(); main loop only */
+static uint64_t let_in_after;
 
 static int
 visit_let_in(const struct procfs_entry *entry, const char *title)
@@ -488,8 +509,9 @@ visit_let_in(const struct procfs_entry *entry, const char *title)
 }
 
 /*
- * Between two connections it acts on every signal that it has taken, and a
- * crowd of clients may keep it from ever sleeping.
+ * A steady stream of clients may keep the postmaster from ever sleeping.  It
+ * handles all received signals between two connections, so two new backends
+ * also prove that it has handled them.
  */
 bool
 postgres_has_acted(pid_t postmaster, monotime_t since)
@@ -518,9 +540,10 @@ postgres_is_restoring(pid_t postmaster)
 	return startup <= 0 ? startup : walk_children(startup, visit_any);
 }
 
-#define WAL_NAME_LEN	24	/* timeline, high and low half of its place */
+/* hex digits: timeline, log and segment number */
+#define WAL_NAME_LEN	24
 
-/* Where the WAL file begins whose name text ends with; 0 if it is none. */
+/* Returns the start LSN of the WAL file whose name ends the text, or 0. */
 static lsn_t
 place_of_file(const char *text, uint64_t segment_bytes)
 {
@@ -538,7 +561,10 @@ place_of_file(const char *text, uint64_t segment_bytes)
 	return (lsn_t){ ((uint64_t)high << 32) + low * segment_bytes };
 }
 
-/* With update_process_title off the title says nothing, its open files do. */
+/*
+ * Finds the WAL file that the startup process has open.  This is needed when
+ * update_process_title is off, so that the title does not name the file.
+ */
 static lsn_t
 place_of_open_file(pid_t startup, uint64_t segment_bytes)
 {
@@ -560,7 +586,10 @@ place_of_open_file(pid_t startup, uint64_t segment_bytes)
 	return place;
 }
 
-/* "startup recovering 0000000100000A2B000000FF", or "waiting for" it. */
+/*
+ * Parses a title such as "startup recovering 0000000100000A2B000000FF" or
+ * "startup waiting for ...".
+ */
 lsn_t
 postgres_replayed_file(pid_t postmaster, uint64_t segment_bytes)
 {
@@ -571,7 +600,7 @@ postgres_replayed_file(pid_t postmaster, uint64_t segment_bytes)
 	if (startup <= 0 || read_proc(startup, "cmdline", title,
 	    sizeof(title)) < 0 || title_rest(title, "startup") == NULL)
 		return (lsn_t){ 0 };
-	/* Of a copy that has just been made that is not known yet. */
+	/* The segment size of a fresh clone is not known yet. */
 	if (segment_bytes == 0)
 		segment_bytes = SEGMENT_BYTES_DEFAULT;
 	place = place_of_file(title, segment_bytes);

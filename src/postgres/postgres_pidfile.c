@@ -1,8 +1,9 @@
 /*
- * postgres_pidfile.c - reads postmaster.pid, to find the way to a running server.
+ * postgres_pidfile.c - reads postmaster.pid to find how to connect to a running
+ * server.
  *
- * The file has the first entry of unix_socket_directories as it was written:
- * it may be relative to the data directory, abstract ("@name") or missing.
+ * The file has the first entry of unix_socket_directories as it was written: it
+ * may be relative to the data directory, abstract ("@name") or missing.
  */
 #include <errno.h>
 #include <netdb.h>
@@ -20,13 +21,13 @@
 #define LINK_NAME	"pg-link"
 #define READS_MAX	20	/* a start rewrites the file about six times */
 
-/* See pidfile.h of PostgreSQL. */
+/* The line numbers of postmaster.pid, from PostgreSQL's pidfile.h. */
 enum { LINE_PID = 1, LINE_PORT = 4, LINE_SOCKET, LINE_ADDRESS, LINE_STATUS = 8 };
 
 /*
- * PostgreSQL rewrites the file in place and inserts text in the middle, so one
- * read can return the beginning of an old version with the end of a new one.
- * This reads until two results agree.  The caller frees the result.
+ * Reads postmaster.pid until two reads agree.  PostgreSQL rewrites the file in
+ * place and inserts text in the middle, so one read can return the beginning of
+ * an old version with the end of a new one.  The caller frees the result.
  */
 static char *
 read_one_version(const char *path, char *errmsg)
@@ -47,7 +48,9 @@ read_one_version(const char *path, char *errmsg)
 	return NULL;
 }
 
-/* The n-th line (from 1) of text into line; "" if there is none. */
+/*
+ * Copies the n-th line of text, counted from 1, or "" if there is no such line.
+ */
 static void
 nth_line(const char *text, int n, char *line, size_t size)
 {
@@ -58,7 +61,7 @@ nth_line(const char *text, int n, char *line, size_t size)
 		if (text != NULL)
 			text++;
 	}
-	/* A line without its end is still being written. */
+	/* A line without a newline is still being written. */
 	if (text == NULL || strchr(text, '\n') == NULL) {
 		line[0] = '\0';
 		return;
@@ -67,7 +70,10 @@ nth_line(const char *text, int n, char *line, size_t size)
 	snprintf(line, size, "%.*s", (int)len, text);
 }
 
-/* libpq splits a host at commas, and a socket's path has a small limit. */
+/*
+ * Returns true if libpq can use this socket directory.  libpq splits a host at
+ * commas, and the length of a socket path is limited.
+ */
 static bool
 is_usable_by_libpq(const char *directory, const char *port)
 {
@@ -97,7 +103,10 @@ find_directory(const struct postgres *pg, const char *written, const char *port,
 		snprintf(host, size, "%s", link);
 }
 
-/* The result is numeric, so that the agent's loop need not resolve it. */
+/*
+ * Converts a listen address to a numeric address to connect to, so that the
+ * main loop does not have to resolve a name.
+ */
 static void
 find_address(const char *written, char *host, size_t size)
 {
@@ -131,7 +140,7 @@ postgres_read_pidfile(const struct postgres *pg, pid_t *pid, char *host,
 		return -1;
 	nth_line(text, LINE_PID, line, sizeof(line));
 	value = strtol(line, NULL, 10);
-	/* Negative: a single-user server. */
+	/* A negative pid means a single-user server. */
 	if (value <= 0 || value > 0x7fffffff) {
 		free(text);
 		return fail(errmsg, "file \"%.300s\" names no postmaster", path);

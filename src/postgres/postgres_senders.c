@@ -1,10 +1,11 @@
 /*
- * postgres_senders.c - the walsenders that hold up a stop, by their titles.
+ * postgres_senders.c - finds the walsenders that delay a shutdown, by their
+ * process titles.
  *
- * Before PostgreSQL writes its shutdown checkpoint, every consumer of logical
- * replication has to confirm all there is, and every standby whose connection is
- * full has to take what was sent.  Ends these and no others: a standby that has
- * got everything may be the next primary.
+ * Before PostgreSQL writes its shutdown checkpoint, every logical replication
+ * consumer must confirm all WAL, and every standby with a full connection must
+ * read what was sent.  Only these walsenders are terminated, because a standby
+ * that has received everything may become the next primary.
  */
 #include "postgres/postgres_senders.h"
 
@@ -17,8 +18,10 @@
 #include "guard/procfs.h"
 #include "postgres/postgres.h"
 
-#define SENDERS_MOST	256	/* others are ended the next time */
-#define STILL_MS	100	/* who gets on is waited for */
+/* any further children wait for the next call */
+#define SENDERS_MOST	256
+/* a walsender that advances in this time is spared */
+#define STILL_MS	100
 
 struct children {
 	struct {
@@ -40,7 +43,10 @@ postgres_sender_holds(const char *title, lsn_t sent, lsn_t *own)
 		return false;
 	rest += sizeof(word) - 1;
 	at = strstr(rest, does);
-	/* A standby of ours says nothing with update_process_title off. */
+	/*
+	 * With update_process_title off, the title of a member's walsender
+	 * shows no LSN, so members are recognized by their role.
+	 */
 	if (at == NULL)
 		return strncmp(rest, REPLICATION_ROLE " ",
 		    sizeof(REPLICATION_ROLE)) != 0;
@@ -58,7 +64,7 @@ take_child(pid_t pid, const void *arg)
 		children->each[children->count++].pid = pid;
 }
 
-/* "" when it has ended. */
+/* Reads a process title; the title is "" if the process has exited. */
 static void
 read_title(pid_t pid, char *title, size_t size)
 {

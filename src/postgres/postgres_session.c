@@ -1,32 +1,37 @@
 /*
- * postgres_session.c - what every session of ours begins with.
+ * postgres_session.c - the settings that all of failoverd's sessions start
+ * with.
  *
- * Decides which settings of a server could change what our statements mean,
- * end them, or keep us out.  Must never name one that the server does not
- * know, or that the role may not set: either would end the session.
+ * The list covers the server settings that could change the meaning of a
+ * statement, cancel it, or block the login.  It must never name a setting that
+ * the server does not know or that the role may not set, because either would
+ * terminate the session.
  */
 #include "postgres/postgres_session.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* Who may set it: anybody, or a superuser alone. */
+/* The privilege that is needed to change a setting. */
 enum right { ANYBODY, SUPERUSER };
 
 static const struct option {
-	unsigned since;		/* major version */
+	unsigned since;		/* first major version with this setting */
 	enum right right;
 	const char *setting;
 } options_of_ours[] = {
-	/* What a transaction may do.  A standby has no serializable ones. */
+	/*
+	 * Transaction modes.  A standby does not support serializable
+	 * transactions.
+	 */
 	{ 13, ANYBODY, "default_transaction_isolation=read\\ committed" },
 	{ 13, ANYBODY, "default_transaction_read_only=off" },
 	{ 13, ANYBODY, "default_transaction_deferrable=off" },
-	/* Who we are, and what a name means. */
+	/* The current role, name resolution and row security. */
 	{ 13, ANYBODY, "role=none" },
 	{ 13, ANYBODY, "search_path=pg_catalog" },
 	{ 13, ANYBODY, "row_security=on" },
-	/* How values are written and read. */
+	/* Input and output formats of values. */
 	{ 13, ANYBODY, "standard_conforming_strings=on" },
 	{ 13, ANYBODY, "bytea_output=hex" },
 	{ 13, ANYBODY, "datestyle=ISO,YMD" },
@@ -34,24 +39,34 @@ static const struct option {
 	{ 13, ANYBODY, "extra_float_digits=1" },
 	{ 13, ANYBODY, "transform_null_equals=off" },
 	{ 13, ANYBODY, "exit_on_error=off" },
-	/* What would end a session of ours that is silent or takes long. */
+	/* Timeouts that would terminate an idle or long-running session. */
 	{ 13, ANYBODY, "idle_in_transaction_session_timeout=0" },
 	{ 14, ANYBODY, "idle_session_timeout=0" },
 	{ 14, ANYBODY, "client_connection_check_interval=0" },
 	{ 17, ANYBODY, "transaction_timeout=0" },
-	/* Not worth a process of its own, ten times a second. */
+	/*
+	 * JIT and parallel workers cost too much for ten small queries a
+	 * second.
+	 */
 	{ 13, ANYBODY, "jit=off" },
 	{ 13, ANYBODY, "max_parallel_workers_per_gather=0" },
-	/* Code of others: a library that is missing lets nobody in, and a
-	 * trigger may refuse what it does not expect. */
+	/*
+	 * Third-party code: a missing library blocks every login, and a trigger
+	 * may reject statements that it does not expect.
+	 */
 	{ 13, ANYBODY, "local_preload_libraries=" },
 	{ 13, SUPERUSER, "session_preload_libraries=" },
 	{ 13, SUPERUSER, "session_replication_role=replica" },
 	{ 17, SUPERUSER, "event_triggers=off" },
-	/* English, because we read some of it. */
+	/*
+	 * Messages must be in English, because failoverd parses some of them.
+	 */
 	{ 13, SUPERUSER, "lc_messages=C" },
-	/* Nothing of ours in the server's log: a role's verifier must not be
-	 * there, and ten looks a second would drown the rest. */
+	/*
+	 * Keep failoverd's statements out of the server log.  A password
+	 * verifier must not be logged, and ten probes a second would flood the
+	 * log.
+	 */
 	{ 13, SUPERUSER, "log_statement=none" },
 	{ 13, SUPERUSER, "log_min_duration_statement=-1" },
 	{ 13, SUPERUSER, "log_min_duration_sample=-1" },
@@ -62,8 +77,8 @@ static const struct option {
 };
 
 /*
- * The agent's own sessions are many and short: what hangs is ended.  A copy
- * or a rewind takes as long as it takes.
+ * The agent's own statements are frequent and short, so they time out if they
+ * hang.  A clone or a rewind may take any amount of time.
  */
 static const char *const timeouts[] = {
 	[SESSION_SUPERUSER] = " -c statement_timeout=5000"

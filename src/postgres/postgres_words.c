@@ -1,8 +1,8 @@
 /*
- * postgres_words.c - what a PostgreSQL that ended by itself has said last.
+ * postgres_words.c - finds the error with which PostgreSQL exited in its log.
  *
- * Reads text alone.  The words themselves may be in any language and are only
- * passed on; what they mean is told by their SQLSTATE.
+ * This file only parses text.  Messages may be in any language and are passed
+ * on unchanged; errors are classified by their SQLSTATE.
  */
 #include "postgres_words.h"
 
@@ -12,12 +12,13 @@
 
 #include "core/shorten.h"
 
-#define SEVERITY_LEN	(sizeof("PANIC:") - 1)	/* of FATAL: as well */
+/* "FATAL:" has the same length */
+#define SEVERITY_LEN	(sizeof("PANIC:") - 1)
 #define CODE_LEN	5
 #define DETAIL		"DETAIL:"
 #define KILLED		"57P01"			/* admin_shutdown */
 
-/* "58P01: ..." -> "..." */
+/* Extracts the SQLSTATE from "58P01: message".  Returns the message. */
 static const char *
 take_code(const char *text, char code[CODE_LEN + 1])
 {
@@ -45,7 +46,10 @@ take_path(struct postgres_words *words)
 		    (int)strcspn(from + 1, "\""), from + 1);
 }
 
-/* What clients and others are told while it starts and ends is no cause. */
+/*
+ * Recognizes errors that clients and other processes get while the server
+ * starts or stops.  They are not the cause of its exit.
+ */
 static bool
 is_no_cause(const char *code, const char *text)
 {
@@ -55,7 +59,9 @@ is_no_cause(const char *code, const char *text)
 	    strcmp(code, "3D000") == 0 || strcmp(code, "53300") == 0;
 }
 
-/* False: it says nothing of the cause. */
+/*
+ * Parses a FATAL or PANIC line.  Returns false if it does not show the cause.
+ */
 static bool
 take_line(const char *line, struct postgres_words *words)
 {
@@ -71,7 +77,10 @@ take_line(const char *line, struct postgres_words *words)
 	return true;
 }
 
-/* Why "could not access status of transaction 733", for instance. */
+/*
+ * Appends a DETAIL line, which explains errors such as "could not access status
+ * of transaction 733".
+ */
 static void
 take_detail(const char *detail, struct postgres_words *words)
 {
@@ -81,7 +90,10 @@ take_detail(const char *detail, struct postgres_words *words)
 	    detail + strspn(detail, " "));
 }
 
-/* A signal that nobody sends for what is in the data. */
+/*
+ * Detects a startup process that was killed by SIGKILL or SIGTERM.  Damaged
+ * data does not cause these signals.
+ */
 static void
 take_signal(const char *line, struct postgres_words *words)
 {
@@ -123,7 +135,10 @@ postgres_find_words(char *log, struct postgres_words *words)
 	}
 }
 
-/* A file that is missing among the data is another matter. */
+/*
+ * Returns true if the missing file is outside the data directory.  A missing
+ * data file is not the host's fault.
+ */
 static bool
 is_elsewhere(const struct postgres_words *words, const char *data_dir)
 {
@@ -138,8 +153,11 @@ is_elsewhere(const struct postgres_words *words, const char *data_dir)
 bool
 postgres_is_of_host(const struct postgres_words *words, const char *data_dir)
 {
-	/* Too little of something, no permission, an I/O error, killed; errors
-	 * in a configuration file or of a parameter. */
+	/*
+	 * These SQLSTATEs mean insufficient resources, a missing permission, an
+	 * I/O error, a killed process, and errors in a configuration file or
+	 * parameter.
+	 */
 	static const char *const classes[] = { "53", "42501", "58030", "57P",
 		"F0", "22023", "42704" };
 	size_t i;
@@ -149,7 +167,10 @@ postgres_is_of_host(const struct postgres_words *words, const char *data_dir)
 			return true;
 	if (strncmp(words->code, "58P0", 4) == 0)
 		return is_elsewhere(words, data_dir);
-	/* pg_hba.conf, a library, a module that it is to be replayed with. */
+	/*
+	 * These messages concern pg_hba.conf, a library, or an extension that
+	 * is needed to replay the WAL.
+	 */
 	return words->code[0] != '\0' && (strncmp(words->text,
 	    "could not load ", strlen("could not load ")) == 0 ||
 	    strncmp(words->text, "resource manager with ID ",

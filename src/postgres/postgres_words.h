@@ -1,5 +1,5 @@
 /*
- * postgres_words.h - what a PostgreSQL that ended by itself has said last.
+ * postgres_words.h - finds the error with which PostgreSQL exited in its log.
  */
 #ifndef FAILOVERD_POSTGRES_WORDS_H
 #define FAILOVERD_POSTGRES_WORDS_H
@@ -10,22 +10,26 @@
 #include "lib/conf.h"
 
 struct postgres_words {
-	char code[6];			/* SQLSTATE, "" = it is not said */
-	char text[TEXT_MAX_LEN + 1];	/* "" = nothing of it is known */
-	char path[CONF_PATH_MAX];	/* the first that text names, or "" */
+	/* SQLSTATE, or "" if it was not logged */
+	char code[6];
+	/* error message, or "" if none was found */
+	char text[TEXT_MAX_LEN + 1];
+	/* first quoted path in the message, or "" */
+	char path[CONF_PATH_MAX];
 };
 
 /*
- * Of the last start in a log, which is cut into lines.  The error that counts is
- * the startup process's; codes are there when log_error_verbosity is verbose.
+ * Finds the error that ended the last start in a log, preferring the startup
+ * process's error.  The log is split into lines in place.  SQLSTATEs are logged
+ * only if log_error_verbosity is verbose.
  */
 void	postgres_find_words(char *log, struct postgres_words *words);
 
 /*
- * Is that an error of the host or of a configuration: a full disk, a directory,
- * library or permission that is missing, a process that was killed?  Another
- * copy of the data would end in the same way.  Without a code nobody knows, and
- * it is false.
+ * Returns true if the error is caused by the host or the configuration, such as
+ * a full disk, a missing directory, library or permission, or a killed process.
+ * A new clone would fail in the same way.  Returns false if the SQLSTATE is
+ * unknown.
  */
 bool	postgres_is_of_host(const struct postgres_words *words,
 	    const char *data_dir);

@@ -1,7 +1,7 @@
 /*
- * hba_rules.c - the rules in the text of a pg_hba.conf or pg_ident.conf.
+ * hba_rules.c - parses the text of a pg_hba.conf or pg_ident.conf into rules.
  *
- * Two rules that mean different things must never get the same text.
+ * Two rules with different meanings must never be normalized to the same text.
  */
 #include "postgres/hba_rules.h"
 
@@ -13,7 +13,8 @@
 #include "lib/fail.h"
 
 #define BLANKS		" \t\r"
-#define FIELDS_MAX	64	/* the rest of a longer line is one more field */
+/* further fields are merged into the last one */
+#define FIELDS_MAX	64
 #define CIDR_SIZE	(INET6_ADDRSTRLEN + 16)
 
 /* ---- networks ---- */
@@ -65,7 +66,10 @@ hba_network_contains(const char *outer, const char *inner)
 	return true;
 }
 
-/* Writes the CIDR form, and returns how many fields it replaces: 0, 1 or 2. */
+/*
+ * Converts an address and an optional netmask to CIDR form.  Returns the number
+ * of fields that the result replaces: 0, 1 or 2.
+ */
 static unsigned
 to_cidr(const char *address, const char *mask_text, char cidr[CIDR_SIZE])
 {
@@ -102,7 +106,7 @@ token_length(const char *at)
 	return len;
 }
 
-/* Is the token in the list, whose tokens have commas between them? */
+/* Returns true if the comma-separated list contains the token. */
 static bool
 is_in_list(const char *list, const char *token, size_t len)
 {
@@ -126,7 +130,10 @@ has_needless_quotes(const char *token, size_t len)
 	    "sameuser,samerole,samegroup,samehost,samenet", token + 1, len - 2);
 }
 
-/* Splits the line into storage, which has its size.  Returns the count. */
+/*
+ * Splits a line into fields and returns their number.  storage must be as large
+ * as the line.
+ */
 static unsigned
 split_fields(const char *at, char *storage, const char *fields[FIELDS_MAX])
 {
@@ -173,7 +180,7 @@ join_fields(const char *const *fields, unsigned count, bool masked)
 	return NULL;
 }
 
-/* Returns false when there is no memory. */
+/* Returns false if memory runs out. */
 static bool
 fill_rule(struct hba_rule *rule, const char *line, bool ident)
 {
@@ -204,7 +211,7 @@ fill_rule(struct hba_rule *rule, const char *line, bool ident)
 	return rule->text != NULL && rule->shown != NULL;
 }
 
-/* ---- the file ---- */
+/* ---- parsing a file ---- */
 
 bool
 hba_is_mark(const char *line, const char *mark)
@@ -212,7 +219,10 @@ hba_is_mark(const char *line, const char *mark)
 	return strncmp(line + strspn(line, " \t"), mark, strlen(mark)) == 0;
 }
 
-/* Copies a line with those that a backslash joins to it, and counts them. */
+/*
+ * Copies one line together with its backslash continuation lines, and advances
+ * the line number.  Returns the rest of the text.
+ */
 static const char *
 take_line(const char *text, char *line, unsigned *number)
 {
@@ -249,7 +259,10 @@ hba_rules_parse(struct hba_rules *rules, const char *text, bool ident,
 	while (good && *text != '\0') {
 		first = number + 1;
 		text = take_line(text, line, &number);
-		/* A mark that is never closed must not hide the rest. */
+		/*
+		 * A begin marker without an end marker is ignored, so that it
+		 * cannot hide the rest of the file.
+		 */
 		own = own ? !hba_is_mark(line, HBA_OWN_END) :
 		    hba_is_mark(line, HBA_OWN_BEGIN) &&
 		    strstr(text, HBA_OWN_END) != NULL;
@@ -282,9 +295,12 @@ hba_rules_free(struct hba_rules *rules)
 	memset(rules, 0, sizeof(*rules));
 }
 
-/* ---- one rule against another ---- */
+/* ---- comparing rules ---- */
 
-/* "all" stands for every name except the one given. */
+/*
+ * Returns true if the outer list matches every name in the inner list.  The
+ * keyword "all" matches every name but the one in except.
+ */
 static bool
 covers(const char *outer, const char *inner, const char *except)
 {

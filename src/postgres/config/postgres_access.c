@@ -1,8 +1,9 @@
 /*
- * postgres_access.c - who the user lets in, in one piece.
+ * postgres_access.c - reads the user's pg_hba.conf and pg_ident.conf with all
+ * referenced files expanded.
  *
- * Reads pg_hba.conf and pg_ident.conf as PostgreSQL does, as far as other
- * files are concerned.  Judges nothing, and never writes to a user's file.
+ * References to other files are resolved as PostgreSQL resolves them.  This
+ * file validates no rules and never writes to the user's files.
  */
 #include "postgres/postgres_access.h"
 
@@ -15,22 +16,27 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 
-#define DEPTH_MAX	10	/* as PostgreSQL has it */
-#define LIST_MAX_13	4000	/* of a line; 14 and later have no limit */
+#define DEPTH_MAX	10	/* PostgreSQL's limit for nested includes */
+/* bytes in a line; 14 and later have no limit */
+#define LIST_MAX_13	4000
 
 struct reading {
 	FILE *out;
 	unsigned major;
 	unsigned depth;
-	postgres_access_fn *found;	/* or NULL */
+	/* called for each referenced file, or NULL */
+	postgres_access_fn *found;
 	void *arg;
-	bool *lacks_file;		/* or NULL */
+	/* set if a file is unreadable, or NULL */
+	bool *lacks_file;
 };
 
 static void	put_file(struct reading *r, const char *path,
 	    const char *text);
 
-/* As in the file at path: what is not absolute is beside that. */
+/*
+ * Resolves a file name relative to the directory of the referring file, path.
+ */
 static void
 resolve(const char *path, const char *name, size_t len,
     char resolved[CONF_PATH_MAX])
@@ -39,7 +45,7 @@ resolve(const char *path, const char *name, size_t len,
 
 	if (len == 0 || name[0] != '/')
 		file_directory_of(path, directory, sizeof(directory));
-	/* Cut short, it could be the name of another file. */
+	/* A truncated path could name a different file. */
 	if (snprintf(resolved, CONF_PATH_MAX, "%s%s%.*s", directory,
 	    directory[0] != '\0' ? "/" : "", (int)len, name) >= CONF_PATH_MAX)
 		resolved[0] = '\0';
@@ -59,7 +65,7 @@ note_missing(const struct reading *r)
 		*r->lacks_file = true;
 }
 
-/* A word, in quotes or not; *end is behind it. */
+/* Finds a possibly quoted word and returns its length.  *end points past it. */
 static size_t
 word(const char *at, const char *stops, const char **begin, const char **end)
 {
@@ -77,7 +83,7 @@ word(const char *at, const char *stops, const char **begin, const char **end)
 static bool	put_names(struct reading *r, FILE *out, const char *path,
 	    const char *text, bool begun);
 
-/* @file at `at`: the names in it with commas between them. */
+/* Expands the @file reference at `at` into a comma-separated list of names. */
 static const char *
 put_list(struct reading *r, FILE *out, const char *path, const char *at,
     bool *begun)
@@ -205,7 +211,10 @@ by_bytes(const struct dirent **a, const struct dirent **b)
 	return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-/* 1: there is no such file; -1: it cannot be read, or has itself in it. */
+/*
+ * Expands an included file.  Returns 0, 1 if the file does not exist, or -1 if
+ * it is unreadable or nested too deeply.
+ */
 static int
 put_included(struct reading *r, const char *path)
 {
@@ -271,7 +280,9 @@ put_file(struct reading *r, const char *path, const char *text)
 		    put_included(r, target);
 		if (result != 0)
 			note_missing(r);
-		/* PostgreSQL says what is the matter with it. */
+		/*
+		 * Keep a failed include, so that PostgreSQL reports the error.
+		 */
 		if (result < 0 || (result > 0 && kind == INCLUDE)) {
 			fprintf(r->out, ACCESS_FROM, number, path);
 			fprintf(r->out, "%s \"%s\"\n", words[kind], target);

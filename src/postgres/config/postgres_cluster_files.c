@@ -1,8 +1,10 @@
 /*
- * postgres_cluster_files.c - the two files that hold the values of `config set`.
+ * postgres_cluster_files.c - the two files that hold the values of `config
+ * set`.
  *
- * They count as the user's configuration and not as part of owned.conf, so that
- * a server that does not start with them falls back to the previous values.
+ * The files count as the user's configuration and not as part of owned.conf, so
+ * that a server that does not start with them falls back to the previous
+ * values.
  */
 #include "postgres/postgres_cluster_files.h"
 

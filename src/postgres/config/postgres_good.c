@@ -1,10 +1,11 @@
 /*
- * postgres_good.c - the configuration that PostgreSQL was last well with.
+ * postgres_good.c - saves the last working PostgreSQL configuration and falls
+ * back to it.
  *
- * Owns kept.conf, kept.auto.conf and started.conf in the state directory.  Must
- * never change a file of the user's that is there, but postgresql.auto.conf,
- * which cannot be left out, and that only where no start is possible with it;
- * it stays beside.
+ * This file owns kept.conf, kept.auto.conf and started.conf in the state
+ * directory.  It must never change an existing file of the user's, except
+ * postgresql.auto.conf, which PostgreSQL always reads.  That file is replaced
+ * only if it prevents a start, and the original is kept next to it.
  */
 #include "postgres/postgres_good.h"
 
@@ -29,22 +30,24 @@
 #include "takeover/manager.h"
 
 #define KEPT_AUTO	"kept.auto.conf"
-#define STARTED		"started.conf"	/* the config_file of such a start */
+#define STARTED		"started.conf"	/* config_file of a fallback start */
 #define TRIED		"markers/conf"
 #define AUTO_CONF	"postgresql.auto.conf"
-#define DEPTH_MAX	10		/* of includes, as PostgreSQL's */
+/* PostgreSQL's limit for nested includes */
+#define DEPTH_MAX	10
 #define TEST_MS		5000
-#define STAMP_US	20000	/* so late may the kernel's times of files be */
+#define STAMP_US	20000	/* file timestamps may lag by this much */
 #define OUTPUT_MAX	4096
 
-/* ---- what the user's files say, as a number ---- */
+/* ---- hashing the user's files ---- */
 
 struct sum {
 	const struct postgres *pg;
 	uint64_t hash;
-	int64_t changed_us;		/* the last time that any of them was */
-	bool wary;			/* it is asked ... */
-	bool written_to;		/* ... whether any is open for writing */
+	int64_t changed_us;		/* latest change time of any file */
+	/* check whether files are open for writing */
+	bool wary;
+	bool written_to;		/* some file is open for writing */
 	int depth;
 };
 
@@ -103,7 +106,7 @@ add_file(struct sum *sum, const char *path)
 	int64_t changed_us;
 	struct stat st;
 
-	/* Ours is written anew before every start. */
+	/* Skip owned.conf, which failoverd rewrites before every start. */
 	if (sum->depth >= DEPTH_MAX || strcmp(path, sum->pg->owned_file) == 0)
 		return;
 	add(sum, path);
@@ -144,9 +147,9 @@ sum_up(const struct postgres *pg, bool wary, struct sum *sum, char *errmsg)
 	return 0;
 }
 
-/* ---- keeping ---- */
+/* ---- saving the configuration ---- */
 
-/* The same text costs no disk write. */
+/* Writes a file unless it already has this content. */
 static int
 write_changed(const char *path, const char *text, char *errmsg)
 {
@@ -193,7 +196,10 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 	    "PostgreSQL runs with, to start it with while\n# it refuses its "
 	    "own files.\n%s", proven ? sum.hash : 0, lines) < 0)
 		return fail(errmsg, "out of memory");
-	/* Without the one the other is not used. */
+	/*
+	 * Write kept.conf last: kept.auto.conf is used only if kept.conf
+	 * exists.
+	 */
 	if (copy_file(from, to, errmsg) >= 0)
 		result = write_changed(kept, text, errmsg);
 	free(text);
@@ -206,7 +212,9 @@ postgres_restore_conf(const struct postgres *pg, char *errmsg)
 	char kept[CONF_PATH_MAX], *text;
 	int result;
 
-	/* Something else than its absence is for whoever reads it to say. */
+	/*
+	 * Errors other than a missing file are reported when the file is read.
+	 */
 	if (access(pg->config_file, F_OK) == 0 || errno != ENOENT)
 		return 0;
 	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF, errmsg) != 0)
@@ -214,7 +222,7 @@ postgres_restore_conf(const struct postgres *pg, char *errmsg)
 	result = postgres_file_read(kept, &text, errmsg);
 	if (result != 0)
 		return result < 0 ? -1 : 0;
-	/* An editor that has renamed it away is about to create it. */
+	/* An editor may have renamed the file and be about to recreate it. */
 	(void)file_await_saved(pg->config_file, FILE_PATIENTLY_MS, errmsg);
 	result = file_replace_saved(pg->config_file, NULL, text, 0600, errmsg);
 	free(text);
@@ -224,9 +232,9 @@ postgres_restore_conf(const struct postgres *pg, char *errmsg)
 	return result == -1 ? -1 : 0;
 }
 
-/* ---- what PostgreSQL says of them ---- */
+/* ---- testing a configuration ---- */
 
-/* Its first complaint, without time and process. */
+/* Extracts PostgreSQL's first message from output, without the log prefix. */
 static void
 find_words(const char *output, char *words, size_t size)
 {
@@ -239,7 +247,10 @@ find_words(const char *output, char *words, size_t size)
 	shorten_line(words, size, at);
 }
 
-/* 0: it reads them.  1: it does not.  -1: it could not be asked. */
+/*
+ * Tests a configuration with "postgres -C".  Returns 0 if PostgreSQL accepts
+ * it, 1 if PostgreSQL rejects it, or -1 if the test could not be run.
+ */
 static int
 test(const struct postgres *pg, const char *config_file, char *words,
     size_t size, char *errmsg)
@@ -262,19 +273,24 @@ test(const struct postgres *pg, const char *config_file, char *words,
 	return 1;
 }
 
-/* ---- which to start with ---- */
+/* ---- choosing the configuration for a start ---- */
 
-/* What stands in for postgresql.conf, and for what ALTER SYSTEM wrote. */
+/*
+ * A "way" to start is a combination of these flags, which select the saved
+ * version of postgresql.conf and of postgresql.auto.conf.
+ */
 #define KEPT_MAIN	1u
 #define KEPT_SYSTEM	2u
 #define WAYS		4u
 
-/* How the last start was tried. */
+/* Records which configuration the last start used. */
 struct attempt {
-	uint64_t hash;			/* of the user's files */
+	uint64_t hash;			/* hash of the user's files */
 	unsigned way;
-	char words[TEXT_MAX_LEN + 1];	/* PostgreSQL ended with these, when
-					 * it was started with them; or "" */
+	/*
+	 * PostgreSQL's error when it was started with the user's files, or ""
+	 */
+	char words[TEXT_MAX_LEN + 1];
 };
 
 static void
@@ -319,8 +335,9 @@ kept_hash(const char *kept)
 }
 
 /*
- * The start before was with the same files, did not get as far as its data, and
- * nothing else is known to be the matter: another way, then.
+ * Returns the first combination of user's and saved files to try.  If the
+ * previous start used the same files and failed before it read the data, with
+ * no other known cause, the next combination is tried.
  */
 static unsigned
 first_way(const struct postgres *pg, int64_t log_from,
@@ -341,7 +358,7 @@ first_way(const struct postgres *pg, int64_t log_from,
 	return 0;
 }
 
-/* What ALTER SYSTEM wrote, and what it had written when all was well. */
+/* Sets postgresql.auto.conf aside and replaces it with the saved version. */
 static int
 put_system_aside(const char *path, const char *kept, char *errmsg)
 {
@@ -350,7 +367,7 @@ put_system_aside(const char *path, const char *kept, char *errmsg)
 	int result = 0;
 
 	snprintf(aside, sizeof(aside), "%s" POSTGRES_REFUSED, path);
-	/* Somebody may be correcting it. */
+	/* An operator may be saving a corrected file right now. */
 	(void)file_await_saved(path, FILE_PATIENTLY_MS, errmsg);
 	if (postgres_file_read(path, &refused, errmsg) < 0 ||
 	    postgres_file_read(kept, &good, errmsg) < 0 ||
@@ -375,7 +392,10 @@ is_same(const char *path, const char *other)
 	return same;
 }
 
-/* The file that stands for the user's postgresql.conf. */
+/*
+ * Writes a substitute for postgresql.conf that includes the given file and
+ * owned.conf.
+ */
 static int
 write_instead(const struct postgres *pg, const char *name, const char *because,
     const char *includes, char *path, char *errmsg)
@@ -416,7 +436,10 @@ postgres_shield_conf(const struct postgres *pg, struct postgres *started,
 	    started->config_file, errmsg);
 }
 
-/* 1: this way is none. */
+/*
+ * Sets up the files for one combination of user's and saved configuration.
+ * Returns 0, -1 on error, or 1 if the combination would change nothing.
+ */
 static int
 prepare(const struct postgres *pg, unsigned way, const char *kept,
     struct postgres *started, char *errmsg)
@@ -440,7 +463,10 @@ prepare(const struct postgres *pg, unsigned way, const char *kept,
 	    started->config_file, errmsg) : 0;
 }
 
-/* The first way from there on that PostgreSQL does not refuse; WAYS: none. */
+/*
+ * Finds the first combination of files that PostgreSQL accepts, starting at
+ * `first`.  *way is set to WAYS if PostgreSQL rejects them all.
+ */
 static int
 find_way(const struct postgres *pg, const char *kept, unsigned first,
     struct postgres *started, unsigned *way, char *words, size_t size,
@@ -457,7 +483,7 @@ find_way(const struct postgres *pg, const char *kept, unsigned first,
 			return -1;
 		if (result > 0)
 			continue;
-		/* One that cannot be asked is no reason to start none. */
+		/* If the test itself fails, try to start the server anyway. */
 		if (test(pg, started->config_file, found, sizeof(found),
 		    errmsg) <= 0)
 			return 0;
@@ -483,7 +509,10 @@ postgres_pick_conf(const struct postgres *pg, int64_t log_from,
 	    errmsg) != 0 || postgres_path(tried, pg->state_dir, TRIED,
 	    errmsg) != 0 || sum_up(pg, false, &sum, errmsg) != 0)
 		return -1;
-	/* What it ran with before needs no test, nor is there a choice. */
+	/*
+	 * No test is needed if nothing is saved to fall back to, or if the
+	 * server has already run with exactly these files.
+	 */
 	if (access(kept, F_OK) != 0 || kept_hash(kept) == sum.hash)
 		return 0;
 	read_attempt(tried, &attempt);
@@ -491,12 +520,17 @@ postgres_pick_conf(const struct postgres *pg, int64_t log_from,
 	snprintf(words, size, "%s", attempt.words);
 	if (find_way(pg, kept, way, started, &way, words, size, errmsg) != 0)
 		return -1;
-	/* None of them: PostgreSQL itself says what is wrong. */
+	/*
+	 * If no combination works, start with the user's files so that
+	 * PostgreSQL reports the error itself.
+	 */
 	if (way == WAYS || way == 0) {
 		*started = *pg;
 		words[0] = '\0';
 	}
-	/* What was put aside is no longer among them. */
+	/*
+	 * Hash the files again, as postgresql.auto.conf may have been replaced.
+	 */
 	if (sum_up(pg, false, &sum, errmsg) != 0)
 		return -1;
 	attempt.hash = sum.hash;
@@ -544,7 +578,10 @@ postgres_return_conf(const struct postgres *pg, char *words, size_t size,
 	result = test(pg, pg->config_file, words, size, errmsg);
 	if (result != 0)
 		return result;
-	/* It reads them, but could not start with them: not as they are. */
+	/*
+	 * Files that pass the test but made the last start fail count as
+	 * invalid until they change.
+	 */
 	read_attempt(tried, &attempt);
 	if (attempt.hash == sum.hash && attempt.words[0] != '\0') {
 		snprintf(words, size, "%s", attempt.words);

@@ -1,9 +1,9 @@
 /*
- * postgres_listen.c - where the local PostgreSQL listens.
+ * postgres_listen.c - computes listen_addresses for the local PostgreSQL.
  *
- * It has to be reached where this node is advertised, whatever its
- * configuration says, which may be a copy of another node's.  Must never keep
- * it from starting for an address that this host does not have.
+ * The server must be reachable at this node's advertised address, even if its
+ * configuration was copied from another node.  An address that this host does
+ * not have must never prevent the server from starting.
  */
 #include "postgres/postgres.h"
 
@@ -20,9 +20,10 @@
 
 #define NUMBERS_MAX	8
 #define EVERYWHERE	"*"
-#define ALTERED		"ALTER SYSTEM: "	/* begins such a mark */
+/* prefix in POSTGRES_LISTEN_MARK if the list came from ALTER SYSTEM */
+#define ALTERED		"ALTER SYSTEM: "
 
-/* What a host name leads to, as this host sees it. */
+/* The IP addresses that a host name resolves to on this host. */
 struct numbers {
 	unsigned count;
 	struct sockaddr_storage address[NUMBERS_MAX];
@@ -89,7 +90,10 @@ is_any(const struct sockaddr_storage *address)
 	    &((const struct sockaddr_in6 *)address)->sin6_addr);
 }
 
-/* As the kernel sees it, which may be told to take strange addresses, too. */
+/*
+ * Returns true if the address can be bound.  The kernel may be configured to
+ * allow binding nonlocal addresses too.
+ */
 static bool
 is_local(const struct sockaddr_storage *address)
 {
@@ -112,7 +116,10 @@ number_text(const struct sockaddr_storage *address, char *text, size_t size)
 		text[0] = '\0';
 }
 
-/* The next entry of a list as PostgreSQL reads it; NULL at its end. */
+/*
+ * Reads the next entry of a listen_addresses list.  Returns the rest of the
+ * list, or NULL at its end.
+ */
 static const char *
 next_entry(const char *list, char *entry, size_t size)
 {
@@ -124,14 +131,16 @@ next_entry(const char *list, char *entry, size_t size)
 	return len > 0 ? list + len : NULL;
 }
 
-/* ---- what has to be added ---- */
+/* ---- addresses that must be added ---- */
 
-/* The user's list against what the node is advertised as. */
+/* A comparison of the user's listen_addresses with the advertised addresses. */
 struct judging {
 	struct numbers advertised;
 	bool covered[NUMBERS_MAX];
-	bool leads_out;			/* some entry can be reached */
-	char kept[POSTGRES_LISTEN_MAX];	/* what this host has of it */
+	/* some entry is reachable from other hosts */
+	bool leads_out;
+	/* the entries that this host can bind */
+	char kept[POSTGRES_LISTEN_MAX];
 };
 
 static void
@@ -168,8 +177,9 @@ judge_entry(struct judging *j, const char *entry)
 }
 
 /*
- * What this host has of it.  A name of its own often leads to a loopback
- * address here, and for the others to another one.
+ * Finds the local addresses of the advertised host.  A host's own name often
+ * resolves to a loopback address locally but not on other hosts, so loopback
+ * addresses count only for "localhost" and numeric addresses.
  */
 static void
 find_advertised(const char *host, struct numbers *numbers)
@@ -188,7 +198,9 @@ find_advertised(const char *host, struct numbers *numbers)
 			numbers->address[numbers->count++] = all.address[i];
 }
 
-/* "" when the user's list will do. */
+/*
+ * Builds the listen_addresses to set, or "" if the user's list is sufficient.
+ */
 static void
 make_list(const struct postgres *pg, const char *users, char *list,
     size_t size)
@@ -203,8 +215,10 @@ make_list(const struct postgres *pg, const char *users, char *list,
 	find_advertised(pg->host, &j.advertised);
 	while ((rest = next_entry(rest, entry, sizeof(entry))) != NULL)
 		judge_entry(&j, entry);
-	/* An address of another host leads here, and nobody knows to which of
-	 * this one. */
+	/*
+	 * The advertised address is not local, so it is forwarded to one of
+	 * this host's addresses, and there is no way to tell which.
+	 */
 	if (j.advertised.count == 0) {
 		if (!j.leads_out)
 			snprintf(list, size, EVERYWHERE);
@@ -235,9 +249,12 @@ postgres_can_listen(const char *list)
 	return j.kept[0] != '\0';
 }
 
-/* ---- what was found before ---- */
+/* ---- reusing the previous result ---- */
 
-/* Has this host still what was added, which stands last? */
+/*
+ * Returns true if this host still has the address that failoverd added, which
+ * is the last one in the list.
+ */
 static bool
 is_still_there(const char *list)
 {
@@ -257,8 +274,9 @@ is_still_there(const char *list)
 }
 
 /*
- * Is it what owned.conf says already?  While the server runs nothing else
- * would come into force, and during a failover nobody looks names up.
+ * Reuses the list in owned.conf if it was computed from the same input.  A new
+ * list would not take effect while the server runs, and a failover must not
+ * wait for name lookups.
  */
 static bool
 recall(const struct postgres *pg, const char *mark, char *list, size_t size)
@@ -273,11 +291,12 @@ recall(const struct postgres *pg, const char *mark, char *list, size_t size)
 	return is_still_there(list);
 }
 
-/* ---- what the user says ---- */
+/* ---- the user's setting ---- */
 
 /*
- * What he had said by ALTER SYSTEM is taken out there when it does not do,
- * because it would be read last: from then on it stands in the mark.
+ * Recovers a listen_addresses that the user had set with ALTER SYSTEM.  An
+ * insufficient value is removed from postgresql.auto.conf, where it would
+ * override owned.conf, and is kept in POSTGRES_LISTEN_MARK from then on.
  */
 static bool
 recall_altered(const struct postgres *pg, char *list, size_t size)
@@ -295,7 +314,10 @@ recall_altered(const struct postgres *pg, char *list, size_t size)
 	return at != NULL;
 }
 
-/* False: nothing.  *source: where it stands. */
+/*
+ * Finds the user's listen_addresses; returns false if it is not set.  *source
+ * becomes ALTERED if the value came from ALTER SYSTEM, otherwise "".
+ */
 static bool
 find_users(const struct postgres *pg, const char **source, char *list,
     size_t size)

@@ -1,9 +1,9 @@
 /*
- * postgres_overrides.c - the user's settings that failoverd overrides.
+ * postgres_overrides.c - finds the user's settings that failoverd overrides.
  *
- * Compares the text of owned.conf with the user's files, so that a new setting
- * of failoverd's needs no entry here.  Must never change a file, nor show a
- * password.
+ * The text of owned.conf is compared with the user's files, so a setting that
+ * failoverd starts to manage needs no entry here.  This code must never change
+ * a file or show a password.
  */
 #include "postgres/postgres_overrides.h"
 
@@ -20,7 +20,7 @@
 
 /* ---- comparing values ---- */
 
-/* 1 or 0 for a Boolean value, otherwise -1. */
+/* Returns 1 or 0 for a Boolean value, or -1 for any other text. */
 static int
 parse_boolean(const char *value)
 {
@@ -34,7 +34,10 @@ parse_boolean(const char *value)
 	return -1;
 }
 
-/* The milliseconds of a time whose unit is unit_ms if it names none, or -1. */
+/*
+ * Parses a time into milliseconds; the default unit is unit_ms.  Returns -1 if
+ * the value is not a time.
+ */
 static long long
 parse_time(const char *value, int unit_ms)
 {
@@ -61,7 +64,9 @@ is_same(const char *name, const char *users, const char *ours)
 	int unit_ms =
 	    strcmp(name, "wal_receiver_status_interval") == 0 ? 1000 : 1;
 
-	/* failoverd's own versions of these have all that the user's have. */
+	/*
+	 * failoverd's versions of these two files contain all the user's rules.
+	 */
 	if (strcmp(name, "hba_file") == 0 || strcmp(name, "ident_file") == 0)
 		return true;
 	if (strcmp(name, "unix_socket_directories") == 0 &&
@@ -75,7 +80,7 @@ is_same(const char *name, const char *users, const char *ours)
 		parse_boolean(users) == parse_boolean(ours));
 }
 
-/* ---- the list ---- */
+/* ---- building the list of overrides ---- */
 
 static void
 show_value(const char *name, const char *value,
@@ -94,7 +99,10 @@ show_value(const char *name, const char *value,
 		    value, strlen(value) > (size_t)room ? "..." : "");
 }
 
-/* ours is NULL if no file sets a value.  Returns NULL if the list is full. */
+/*
+ * Adds an override.  ours is NULL if PostgreSQL's default applies.  Returns
+ * NULL if the list is full.
+ */
 static struct postgres_override *
 add(struct postgres_overrides *overrides, const char *name, const char *users,
     const char *ours)
@@ -115,7 +123,7 @@ add(struct postgres_overrides *overrides, const char *name, const char *users,
 	return override;
 }
 
-/* Reads the next setting of a text and moves on; false at the end. */
+/* Parses the next setting and advances *text.  Returns false at the end. */
 static bool
 next_setting(const char **text, char name[64], char value[VALUE_MAX])
 {
@@ -148,7 +156,7 @@ find_in_text(const char *text, const char *name, char value[VALUE_MAX])
 	return found;
 }
 
-/* The text of a file, to be freed, or NULL. */
+/* Returns the contents of a file, which the caller frees, or NULL. */
 static char *
 read_file(const char *directory, const char *name)
 {
@@ -164,11 +172,14 @@ read_file(const char *directory, const char *name)
 struct texts {
 	char *owned;	/* owned.conf */
 	char *system;	/* postgresql.auto.conf */
-	char *before;	/* the same, before failoverd removed settings */
-	bool predicted; /* the adoption is still to come */
+	char *before;	/* postgresql.auto.conf before failoverd edited it */
+	bool predicted; /* the server has not been adopted yet */
 };
 
-/* ALTER SYSTEM beats owned.conf, unless failoverd removes it or passes -c. */
+/*
+ * Returns true if failoverd overrides a value from ALTER SYSTEM.  Such a value
+ * normally overrides owned.conf, unless failoverd removes it or passes -c.
+ */
 static bool
 beats_alter_system(const struct postgres *pg, const struct texts *texts,
     const char *name, const char *users, bool *removed)
@@ -210,7 +221,9 @@ compare_setting(const struct postgres *pg, const struct texts *texts,
 		override->removed = removed;
 }
 
-/* Frees the texts. */
+/*
+ * Compares owned.conf with the user's files, then frees the strings in texts.
+ */
 static void
 compare(const struct postgres *pg, struct texts *texts,
     const char *restore_command, struct postgres_overrides *overrides)
@@ -222,7 +235,10 @@ compare(const struct postgres *pg, struct texts *texts,
 	while (next_setting(&rest, name, ours)) {
 		if (find_in_text(rest, name, later))
 			continue;
-		/* The cluster's command is run by a program of failoverd's. */
+		/*
+		 * archive_command runs a wrapper, so compare the cluster's own
+		 * command.
+		 */
 		if (strcmp(name, "archive_command") == 0)
 			(void)find_in_text(
 			    texts->owned, POSTGRES_ARCHIVE_MARK, ours);
@@ -231,7 +247,10 @@ compare(const struct postgres *pg, struct texts *texts,
 							   ours,
 		    overrides);
 	}
-	/* Where failoverd has only removed a setting, the other files apply. */
+	/*
+	 * If failoverd has removed an ALTER SYSTEM setting and sets no value
+	 * itself, the value from postgresql.conf applies.
+	 */
 	for (rest = texts->before; next_setting(&rest, name, later);) {
 		if (!postgres_is_owned_setting(name) ||
 		    find_in_text(texts->owned, name, later))
@@ -262,7 +281,7 @@ postgres_find_overrides(const struct postgres *pg, const char *restore_command,
 	compare(pg, &texts, restore_command, overrides);
 }
 
-/* Some values are not known before the node is a member. */
+/* Replaces values that are not known before the node joins by a description. */
 static void
 describe_unknown(struct postgres_override *override, bool standby)
 {
@@ -307,7 +326,9 @@ postgres_predict_overrides(const struct postgres *pg, bool standby,
 	if (standby && postgres_read_control(pg, &control, errmsg) == 0 &&
 	    control.exists)
 		owned.control = &control;
-	/* The primary's command becomes the cluster's. */
+	/*
+	 * The primary's restore_command becomes the cluster's restore_command.
+	 */
 	if (!standby)
 		postgres_user_value(pg, "restore_command", "", restore_command,
 		    sizeof(restore_command));

@@ -1,8 +1,9 @@
 /*
- * postgres_owned.c - the settings of the local PostgreSQL that are ours.
+ * postgres_owned.c - writes the PostgreSQL settings that failoverd manages.
  *
- * Owns owned.conf, which the user's postgresql.conf includes, and the
- * replication passfile.  Must never put a password anywhere but into that.
+ * This file owns owned.conf, which the user's postgresql.conf includes, and the
+ * replication passfile.  A password must never be written anywhere but the
+ * passfile.
  */
 #include "postgres/postgres.h"
 
@@ -26,16 +27,18 @@
 #include "postgres/postgres_restored.h"
 #include "postgres/postgres_way_in.h"
 
-#define SLOT_KEEP_MIN_MB	64ul	/* whatever the disk */
+/* lower limit, however small the disk is */
+#define SLOT_KEEP_MIN_MB	64ul
 #define WAL_KEEP_MB	256
 #define WAL_KEEP_MIN_MB	64ul
-#define ARCHIVE_TIMEOUT		"60s"	/* where the user has set none */
+/* used unless the user has set a value */
+#define ARCHIVE_TIMEOUT		"60s"
 #define SENDERS_MIN	10
 #define SENDERS_MAX	(2 * MEMBERS_MAX + 4)
 
-/* --- Texts that are made whole, then written ------------------------------ */
+/* ---- building and writing texts ---- */
 
-/* What open_memstream() filled *text with; NULL when anything failed. */
+/* Closes a memory stream and returns its text, or NULL if anything failed. */
 static char *
 end_text(FILE *out, char **text, int result, char *errmsg)
 {
@@ -47,7 +50,10 @@ end_text(FILE *out, char **text, int result, char *errmsg)
 	return NULL;
 }
 
-/* Takes text; NULL: it could not be made, as errmsg says. */
+/*
+ * Writes text to a file and frees it.  If text is NULL, returns -1 and leaves
+ * errmsg as it is.
+ */
 static int
 write_text(const char *path, char *text, bool durable, char *errmsg)
 {
@@ -55,19 +61,21 @@ write_text(const char *path, char *text, bool durable, char *errmsg)
 
 	if (text == NULL)
 		return -1;
-	/* No secret in it, but nobody's business either. */
+	/* The file contains no secret, but other users need not read it. */
 	result = durable ? postgres_file_write(path, text, 0600, NULL,
 	    errmsg) : postgres_file_show(path, text, 0600, errmsg);
 	free(text);
 	return result;
 }
 
-/* --- Which settings are ours ---------------------------------------------- */
+/* ---- settings that failoverd manages ---- */
 
 /*
- * FLOOR: the user's, unless it is too little.  A user's wal_level=logical,
- * larger wal_keep_size or more walsenders stay.  USERS: the user's.  Older
- * agents removed these from postgresql.auto.conf, and detach restores them.
+ * failoverd sets an OWNED setting.  A FLOOR setting keeps the user's value
+ * unless it is too low, so wal_level = logical, a larger wal_keep_size or more
+ * walsenders are preserved.  A USERS setting always keeps the user's value; it
+ * is listed because older agents removed it from postgresql.auto.conf, and
+ * detach restores it.
  */
 enum ownership { OWNED, FLOOR, USERS };
 
@@ -126,7 +134,7 @@ postgres_is_owned_setting(const char *name)
 	return find_owned(name) != NULL;
 }
 
-/* "1GB", "512MB", "65536kB", "300" -> megabytes. */
+/* Converts a size such as "1GB", "512MB", "65536kB" or "300" to megabytes. */
 static unsigned long
 parse_megabytes(const char *text)
 {
@@ -170,8 +178,11 @@ postgres_defeats_owned(const struct postgres *pg, const char *line, char *name,
 		return !is_enough(setting->name, value,
 		    strcmp(setting->name, "wal_keep_size") == 0 ?
 		    WAL_KEEP_MB : SENDERS_MIN);
-	/* These two are ours only when there is a reason, and the others can
-	 * stay where they have no effect. */
+	/*
+	 * failoverd sets listen_addresses and unix_socket_directories only when
+	 * necessary.  The archive settings and hba_file may stay in
+	 * postgresql.auto.conf for now.
+	 */
 	if (strcmp(setting->name, "listen_addresses") == 0)
 		return postgres_find_setting(pg->owned_file, setting->name,
 		    NULL, value, sizeof(value));
@@ -212,7 +223,7 @@ put_floor(FILE *out, const struct postgres *pg, const char *name,
 		    strcmp(name, "wal_keep_size") == 0 ? "MB" : "");
 }
 
-/* Settings that are the same on every node and at all times. */
+/* Writes the settings that are the same on every node and at all times. */
 static void
 put_constants(FILE *out, const struct postgres *pg)
 {
@@ -242,7 +253,10 @@ put_constants(FILE *out, const struct postgres *pg)
 	    "wal_receiver_status_interval = '1s'\n", out);
 }
 
-/* On a primary these would apply to the user's subscriptions. */
+/*
+ * Writes the walreceiver settings, but only for a standby: on a primary they
+ * would affect the user's logical replication subscriptions.
+ */
 static void
 put_receiver(FILE *out, const struct postgres *pg,
     const struct postgres_owned *owned)
@@ -274,9 +288,15 @@ put_floors(FILE *out, const struct postgres *pg,
 		senders = SENDERS_MIN;
 	if (senders > SENDERS_MAX)
 		senders = SENDERS_MAX;
-	/* WAL asks for no slots: while it runs nobody looks at control. */
+	/*
+	 * Replay needs no minimum number of slots, so this value does not
+	 * depend on pg_control, which is not read while the server runs.
+	 */
 	slots = pg->major < 18 && origins > senders ? origins : senders;
-	/* An observed standby would stop at a value above its own. */
+	/*
+	 * An observed standby would stop if the primary's max_wal_senders
+	 * exceeded its own.
+	 */
 	if (owned->some_observed)
 		senders = owned->max_members;
 	if (control != NULL && control->max_wal_senders > senders)
@@ -291,14 +311,19 @@ put_floors(FILE *out, const struct postgres *pg,
 	if (pg->major >= 18)
 		put_floor(out, pg, "max_active_replication_origins", "10",
 		    origins);
-	/* A quarter of a small disk. */
+	/*
+	 * On a small disk, wal_keep_size is limited to a quarter of the disk.
+	 */
 	put_floor(out, pg, "wal_keep_size", "0", owned->slot_keep_mb == 0 ||
 	    owned->slot_keep_mb / 2 >= WAL_KEEP_MB ? WAL_KEEP_MB :
 	    owned->slot_keep_mb / 2 > WAL_KEEP_MIN_MB ?
 	    owned->slot_keep_mb / 2 : WAL_KEEP_MIN_MB);
 	if (control == NULL)
 		return;
-	/* With less than its primary had a standby does not start. */
+	/*
+	 * A standby does not start if these settings are lower than the
+	 * primary's.
+	 */
 	put_floor(out, pg, "max_connections", "100",
 	    control->max_connections);
 	put_floor(out, pg, "max_worker_processes", "8",
@@ -310,8 +335,9 @@ put_floors(FILE *out, const struct postgres *pg,
 }
 
 /*
- * Without a bound a standby that is away fills the disk of the primary; with
- * one it is cloned again when it comes back too late.
+ * Sets max_slot_wal_keep_size unless the user has.  Without a limit, a standby
+ * that is down fills the primary's disk.  With a limit, a standby that returns
+ * too late is cloned again.
  */
 static void
 put_slot_bound(FILE *out, const struct postgres *pg,
@@ -338,16 +364,17 @@ postgres_slot_keep_mb(const struct postgres *pg)
 	    statvfs(path, &fs) == -1)
 		return 0;
 	mb = (uint64_t)fs.f_blocks * fs.f_frsize / 2 / 1024 / 1024;
-	/* It is an int of PostgreSQL's, in megabytes. */
+	/* PostgreSQL stores this setting as an int, in megabytes. */
 	if (mb > INT_MAX)
 		mb = INT_MAX;
 	return mb < SLOT_KEEP_MIN_MB ? SLOT_KEEP_MIN_MB : (unsigned long)mb;
 }
 
 /*
- * Can a logical slot survive a failover?  From 17 on standbys keep a copy of
- * those that are made for it.  19 has logical slots with a lower wal_level too;
- * they are said to be lost, by PROBE_SQL_SLOT_IS_COPIED.
+ * Returns true if logical slots can survive a failover.  From PostgreSQL 17 on,
+ * standbys keep a copy of slots with failover = true.  Version 19 also allows
+ * logical slots with a lower wal_level; PROBE_SQL_SLOT_IS_COPIED reports those
+ * as not copied.
  */
 static bool
 syncs_logical_slots(const struct postgres *pg)
@@ -392,7 +419,10 @@ put_upstream(FILE *out, const struct postgres *pg,
 	    syncs_logical_slots(pg) ? "postgres" : NULL, conninfo,
 	    errmsg) != 0)
 		return -1;
-	/* For this connection alone: other walsenders keep the user's value. */
+	/*
+	 * Set wal_sender_timeout for this connection only, so that other
+	 * walsenders keep the user's value.
+	 */
 	if (conninfo[0] != '\0')
 		snprintf(conninfo + strlen(conninfo), 64,
 		    " options='-c wal_sender_timeout=%ds'",
@@ -446,7 +476,7 @@ put_archive(FILE *out, const struct postgres *pg,
 	return put_setting(out, "archive_command", line, errmsg);
 }
 
-/* What the others have to reach. */
+/* Writes listen_addresses, so that the other nodes can reach this server. */
 static int
 put_listen(FILE *out, const struct postgres *pg, char *errmsg)
 {

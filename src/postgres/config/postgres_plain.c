@@ -1,7 +1,8 @@
 /*
- * postgres_plain.c - a stopped server of ours becomes a plain one.
+ * postgres_plain.c - converts a stopped server back to PostgreSQL without
+ * failoverd.
  *
- * Must never touch the data, nor a slot that is not ours.
+ * The user's data and replication slots must never be touched.
  */
 #include "postgres/postgres_plain.h"
 
@@ -18,11 +19,11 @@
 #include "postgres_startable.h"
 #include "takeover/manager.h"
 
-#define SINGLE_MS	60000	/* a single-user session */
+#define SINGLE_MS	60000	/* timeout of a single-user session */
 
 /*
- * What standbys came as.  It may have rights in either database, and goes with
- * the last of them.
+ * Drops the role that standbys connect as.  The role may have privileges in
+ * postgres and in template1, and can be dropped only when both are revoked.
  */
 static void
 drop_replication_role(const struct postgres *pg)
@@ -43,7 +44,10 @@ drop_replication_role(const struct postgres *pg)
 	snprintf(config, sizeof(config), "config_file=%s", pg->config_file);
 	for (i = 0; i < sizeof(databases) / sizeof(databases[0]); i++) {
 		argv[sizeof(argv) / sizeof(argv[0]) - 2] = databases[i];
-		/* A database that is not there has no rights of it. */
+		/*
+		 * A failure is only logged: a missing database has no
+		 * privileges to revoke.
+		 */
 		if (child_run(argv, env, "DROP OWNED BY " REPLICATION_ROLE
 		    "\nDROP ROLE IF EXISTS " REPLICATION_ROLE "\n", SINGLE_MS,
 		    NULL, 0, errmsg) != 0)
@@ -52,8 +56,9 @@ drop_replication_role(const struct postgres *pg)
 }
 
 /*
- * Ours would hold WAL back for ever.  As PostgreSQL itself does it: one that
- * is called .tmp is removed by the next start.
+ * Drops a slot of a stopped server, which would otherwise retain WAL forever.
+ * Like PostgreSQL, this renames the slot to *.tmp, which the next start
+ * removes.
  */
 static int
 drop_slot(const char *directory, const char *name, char *errmsg)
@@ -67,7 +72,7 @@ drop_slot(const char *directory, const char *name, char *errmsg)
 	    "\"%.300s\": %s", path, strerror(errno));
 }
 
-/* PostgreSQL is stopped.  What others made stays, and is named. */
+/* Drops failoverd's slots of a stopped server, and lists all other slots. */
 static int
 look_at_slots(const struct postgres *pg, char *others, size_t size,
     char *errmsg)
@@ -104,7 +109,10 @@ postgres_make_plain(const struct postgres *pg, struct postgres_plain *plain,
 {
 	struct postgres_control control;
 
-	/* In a standby they stay until that is promoted. */
+	/*
+	 * A standby is read-only, so it keeps failoverd's roles until it is
+	 * promoted.
+	 */
 	if (!postgres_is_standby_configured(pg)) {
 		drop_replication_role(pg);
 		if (postgres_make_agent_role(pg, false, errmsg) != 0)
@@ -116,7 +124,10 @@ postgres_make_plain(const struct postgres *pg, struct postgres_plain *plain,
 		return -1;
 	if (look_at_slots(pg, plain->slots, sizeof(plain->slots), errmsg) != 0)
 		return -1;
-	/* Damaged data are given back too; no setting would make them start. */
+	/*
+	 * A damaged data directory is handed back too; no setting would make it
+	 * start.
+	 */
 	if (postgres_read_control(pg, &control, errmsg) != 0) {
 		log_warning("stop", "%s", errmsg);
 		return 0;

@@ -1,9 +1,10 @@
 /*
- * postgres_startable.c - what a server needs to start without owned.conf.
+ * postgres_startable.c - adds the settings that a server needs to start without
+ * owned.conf.
  *
- * A data directory remembers some of what failoverd has set, and a clone has the
- * configuration of another host.  Must never change a setting with which the
- * server would start, nor change one without saying so.
+ * A data directory depends on some settings that failoverd made, and a clone
+ * has the configuration of another host.  A setting must never be changed if
+ * the server would start with it, and every change must be reported.
  */
 #include "postgres_startable.h"
 
@@ -103,8 +104,9 @@ rank(const char *name, const char *value)
 }
 
 /*
- * The command line beats the files.  pg_ctlcluster does not repeat the options
- * that the server once had, so on Debian the files need the value in any case.
+ * Raises a setting to at least `needed`.  The command line overrides the files,
+ * so it is corrected first.  pg_ctlcluster does not reuse the server's previous
+ * options, so on Debian the files always need the value too.
  */
 static void
 require(struct repair *r, const char *name, const char *builtin,
@@ -138,7 +140,7 @@ require_number(struct repair *r, const char *name, const char *builtin,
 	require(r, name, builtin, text, why);
 }
 
-/* The value that the next start would have. */
+/* Returns the value that a setting would have at the next start. */
 static const char *
 next_value(const struct postgres *pg, const char *name, const char *builtin,
     char value[VALUE_MAX])
@@ -158,7 +160,10 @@ is_off(const char *value)
 
 /* ---- what a standby needs ---- */
 
-/* As CheckRequiredParameterValues() of PostgreSQL demands them. */
+/*
+ * Raises the settings that PostgreSQL's CheckRequiredParameterValues() requires
+ * to be at least as high as on the primary.
+ */
 static void
 require_primarys_limits(
     struct repair *r, const struct postgres_control *control)
@@ -181,7 +186,10 @@ require_primarys_limits(
 	    control->max_locks_per_transaction, why);
 }
 
-/* A primary that was once restored may have these left, without effect. */
+/*
+ * Clears recovery targets.  A primary that was once restored may still have
+ * them set, without effect, and its clones inherit them.
+ */
 static void
 drop_recovery_target(struct repair *r)
 {
@@ -204,9 +212,12 @@ drop_recovery_target(struct repair *r)
 		    r, "recovery_target_timeline", "latest", users, why);
 }
 
-/* ---- what the data directory holds ---- */
+/* ---- settings that the contents of the data directory require ---- */
 
-/* PostgreSQL removes the entries that have a dot in their name, or skips them. */
+/*
+ * Counts the entries of a subdirectory.  Names with a dot are not counted,
+ * because PostgreSQL removes or skips them.
+ */
 static unsigned
 count_entries(const struct postgres *pg, const char *name)
 {
@@ -230,7 +241,7 @@ static void
 require_room_for_contents(struct repair *r)
 {
 	unsigned slots = count_entries(r->pg, "pg_replslot");
-	/* From 18 on, origins have a limit of their own. */
+	/* From PostgreSQL 18 on, replication origins have a separate limit. */
 	unsigned origins = r->pg->major < 18 ?
 	    (unsigned)restored_count_origins(r->pg) : 0;
 	char value[VALUE_MAX];
@@ -248,7 +259,7 @@ require_room_for_contents(struct repair *r)
 		    "walsenders, slots and archiving need it");
 }
 
-/* ---- where a server is reached that has never run without failoverd ---- */
+/* ---- addresses of a server that has never run without failoverd ---- */
 
 static void
 keep_addresses(struct repair *r)

@@ -1,5 +1,6 @@
 /*
- * postgres_tls.c - the files that TLS between members needs on this host.
+ * postgres_tls.c - checks the files that TLS between members needs on this
+ * host.
  *
  * A running server may still use a certificate that has since been replaced on
  * disk, so a handshake does not tell what happens after the next reload.  The
@@ -109,7 +110,10 @@ has_ip_name(X509 *certificate)
 	return found;
 }
 
-/* The common name counts unless there is an alternative name of the host's kind. */
+/*
+ * As in libpq, the common name is used only if the certificate has no subject
+ * alternative name of the same type (DNS or IP) as the host.
+ */
 bool
 postgres_tls_names_host(X509 *certificate, const char *host)
 {
@@ -125,8 +129,9 @@ postgres_tls_names_host(X509 *certificate, const char *host)
 }
 
 /*
- * Before 15, libpq takes an address for a DNS name.  A server that brings its
- * own libpq may therefore reject a certificate that ours accepts.
+ * Before version 15, libpq treats an IP address as a DNS name.  A server that
+ * ships its own libpq may therefore reject a certificate that the agent's libpq
+ * accepts.
  */
 static bool
 old_libpq_rejects(const struct postgres *pg, X509 *certificate)
@@ -165,7 +170,9 @@ complete_chain(const struct postgres *pg, SSL_CTX *context, const char *file)
 	fclose(in);
 }
 
-/* X509_V_OK, or why a client would reject the context's certificate. */
+/*
+ * Returns X509_V_OK, or the reason why a client would reject the certificate.
+ */
 static int
 verify_chain(SSL_CTX *context)
 {
@@ -244,7 +251,7 @@ postgres_tls_check_certificate(const struct postgres *pg, const char *file,
 	return result;
 }
 
-/* PostgreSQL takes any unambiguous prefix of a Boolean value. */
+/* PostgreSQL accepts any unambiguous prefix of a Boolean value. */
 bool
 postgres_tls_is_on(const char *value)
 {

@@ -1,8 +1,9 @@
 /*
- * postgres_tls_handshake.c - tries TLS to the members' servers with libpq.
+ * postgres_tls_handshake.c - tests TLS to the members' servers with libpq.
  *
- * A connection ends before its startup packet.  It needs no password, no line in
- * pg_hba.conf and no free walsender, so it works before a node is a member.
+ * Each connection is closed before the startup packet.  The test therefore
+ * needs no password, pg_hba.conf rule or free walsender, and works before a
+ * node is a member.
  */
 #include "postgres/postgres_tls.h"
 
@@ -92,7 +93,10 @@ note_success(const struct postgres *pg, struct tls_server *server, PGconn *conn)
 			server->days_left = days;
 }
 
-/* libpq has one message for each address of the host; the last one counts. */
+/*
+ * Records libpq's error.  libpq reports one error for each address of the host,
+ * and the last one is used.
+ */
 static void
 note_failure(struct tls_server *server, const PGconn *conn)
 {
@@ -104,7 +108,10 @@ note_failure(struct tls_server *server, const PGconn *conn)
 	    server->address, (int)strcspn(text, "\n"), text);
 }
 
-/* A server that is just stopping says nothing about its TLS. */
+/*
+ * Returns true if the server closed the connection.  It may just be shutting
+ * down, which does not mean that its TLS setup is wrong.
+ */
 static bool
 was_cut_off(const PGconn *conn)
 {
@@ -112,7 +119,10 @@ was_cut_off(const PGconn *conn)
 	    strstr(PQerrorMessage(conn), "SSL SYSCALL") != NULL;
 }
 
-/* Sets fd to what the connection waits for next, or to -1 when it is over. */
+/*
+ * Advances a handshake.  fd is set to the next event to wait for, or to -1 when
+ * the handshake is over.
+ */
 static void
 advance(const struct postgres *pg, struct tls_server *server, PGconn *conn,
     struct pollfd *fd)

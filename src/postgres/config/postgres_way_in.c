@@ -1,9 +1,9 @@
 /*
- * postgres_way_in.c - how the agent gets into the local PostgreSQL.
+ * postgres_way_in.c - sets up the agent's access to the local PostgreSQL.
  *
- * Owns the socket's directory and the marker that says that our own role has
- * been let in.  Must never open a socket to more people than the user did: its
- * directory is for us alone.
+ * This file owns the agent's socket directory and the marker that records that
+ * the agent's role can log in.  The server must never become accessible to more
+ * users than before, so the socket directory is private.
  */
 #include "postgres/postgres_way_in.h"
 
@@ -26,7 +26,7 @@
 
 #define SINGLE_USER_MS	60000
 #define DESCRIBE_MS	5000
-#define DIRECTORIES_MAX	4096	/* the list unix_socket_directories */
+#define DIRECTORIES_MAX	4096	/* length of unix_socket_directories */
 #define WAY_IN_FILE	"way_in.conf"
 #define SOCKET_NAME_LEN	sizeof("/.s.PGSQL.65535.lock")
 
@@ -38,8 +38,8 @@ static const char *const plain_env[] = {
 /* --- The socket ----------------------------------------------------------- */
 
 /*
- * What a killed server left: its lock file names a pid that may be somebody
- * else's by now, and then the next one would not start.
+ * Removes the sockets and lock files that a killed server left behind.  A lock
+ * file's pid may have been reused, which would prevent the next start.
  */
 static void
 clear_sockets(const char *directory)
@@ -54,7 +54,9 @@ clear_sockets(const char *directory)
 		closedir(dir);
 }
 
-/* False: there can be none of ours. */
+/*
+ * Creates the agent's socket directory.  Returns false if that is not possible.
+ */
 static bool
 make_directory(const struct postgres *pg, char path[CONF_PATH_MAX])
 {
@@ -75,7 +77,7 @@ make_directory(const struct postgres *pg, char path[CONF_PATH_MAX])
 	return true;
 }
 
-/* What the program was built with, as nobody has set anything else. */
+/* Gets the compiled-in default of unix_socket_directories. */
 static void
 built_in_directories(const struct postgres *pg, char *value, size_t size)
 {
@@ -92,7 +94,7 @@ built_in_directories(const struct postgres *pg, char *value, size_t size)
 	    errmsg) == 0 && child_run(argv, plain_env, NULL, DESCRIBE_MS,
 	    output, output_size, errmsg) == 0 &&
 	    (at = strstr(output, name)) != NULL) {
-		/* name, context, group, type, value */
+		/* The columns are name, context, group, type and value. */
 		for (i = 0, at++; i < 4 && at != NULL; i++)
 			at = strchr(at, '\t') != NULL ?
 			    strchr(at, '\t') + 1 : NULL;
@@ -103,7 +105,10 @@ built_in_directories(const struct postgres *pg, char *value, size_t size)
 	free(output);
 }
 
-/* The user's, and ours behind them: the first one stands in postmaster.pid. */
+/*
+ * Builds unix_socket_directories.  The agent's directory comes after the
+ * user's, because postmaster.pid shows the first entry.
+ */
 static void
 socket_directories(const struct postgres *pg, const char *ours, char *value,
     size_t size)
@@ -191,7 +196,10 @@ postgres_put_way_in(const struct postgres *pg, FILE *out, char *errmsg)
 int
 postgres_make_agent_role(const struct postgres *pg, bool wanted, char *errmsg)
 {
-	/* One statement a line.  The first fails where there is the role. */
+	/*
+	 * Single-user mode reads one statement per line.  CREATE ROLE fails
+	 * harmlessly if the role exists.
+	 */
 	static const char make[] = AGENT_ROLE_CREATE "\n" AGENT_ROLE_ALTER
 	    "\nSELECT 'role ' || count(*) AS found FROM pg_roles"
 	    " WHERE rolname = '" AGENT_ROLE "' AND rolsuper\n";
@@ -257,7 +265,7 @@ postgres_own_way(const struct postgres *pg, bool own, char *errmsg)
 	return postgres_reload(pg, errmsg);
 }
 
-/* --- A session with a server that may not be ours yet --------------------- */
+/* ---- connecting to a server that may not be adopted yet ---- */
 
 static PGconn *
 try_session(const struct postgres *pg, const char *host, const char *port,
@@ -310,7 +318,10 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 	    port, sizeof(port), errmsg) != 0)
 		return NULL;
 	for (i = 0; i < 2 * 3 * 2; i++) {
-		/* Who has never been ours would log that role as refused. */
+		/*
+		 * Skip AGENT_ROLE on a server that was never adopted, where it
+		 * would only log a failed login.
+		 */
 		if (hosts[i / 6][0] == '\0' || (i / 2 % 3 == 0 &&
 		    access(pg->owned_file, F_OK) != 0))
 			continue;
@@ -318,7 +329,10 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 		    databases[i % 2]);
 		if (PQstatus(conn) == CONNECTION_OK)
 			return conn;
-		/* Of the user's own way: that is what can be mended. */
+		/*
+		 * Report the error for the user's socket and superuser, since
+		 * the user can correct that one.
+		 */
 		if (i == 6 + 2)
 			snprintf(first, sizeof(first), "%.*s", (int)strcspn(
 			    PQerrorMessage(conn), "\n"),

@@ -1,8 +1,9 @@
 /*
- * tls_in_use.c - how a server protects replication before it is adopted.
+ * tls_in_use.c - detects the TLS settings that a server uses for replication
+ * before it is adopted.
  *
- * Reads only what PostgreSQL itself uses, so it does not matter which manager
- * has written it.  Must never put a password into a message.
+ * Only PostgreSQL's own configuration is read, so it does not matter which
+ * manager wrote it.  A password must never appear in a message.
  */
 #include "postgres/tls_in_use.h"
 
@@ -80,7 +81,10 @@ is_loopback(const char *address)
 	    strcmp(address, "samehost") == 0;
 }
 
-/* A "host" rule needs TLS too if an earlier rule rejects its other clients. */
+/*
+ * Returns true if a rule requires TLS.  A "host" rule does so if an earlier
+ * "hostnossl" rule rejects the same clients.
+ */
 static bool
 needs_tls(const struct hba_rules *rules, size_t number)
 {
@@ -161,7 +165,10 @@ tls_in_use_read_hba(struct tls_in_use *use, const char *text)
 
 /* ---- primary_conninfo ---- */
 
-/* Without a value, every value protects something. */
+/*
+ * Connection options that failoverd does not preserve.  A NULL value means that
+ * any value of the option adds protection.
+ */
 static const struct {
 	const char *name, *value, *instead;
 } lost_options[] = {
@@ -216,8 +223,9 @@ cut_value(char *value)
 }
 
 /*
- * Returns {keyword: value}, or NULL for a syntax error.  PQconninfoParse()
- * would reject the options of a server that is newer than our libpq.
+ * Parses a connection string into {keyword: value}; returns NULL on a syntax
+ * error.  PQconninfoParse() would reject the options of a server that is newer
+ * than the agent's libpq.
  */
 static json_t *
 parse_conninfo(const char *conninfo)
@@ -271,11 +279,14 @@ read_mode(struct tls_in_use *use, const struct postgres *pg,
 		tls->mode = SSLMODE_REQUIRE;
 	if (tls->mode == SSLMODE_PREFER)
 		return;
-	/* The other nodes may have their data directories elsewhere. */
+	/*
+	 * Prefer a relative path, as other nodes may have different data
+	 * directories.
+	 */
 	if (replication_tls_set_rootcert(
 		tls, relative != NULL ? relative : root, errmsg) != 0)
 		not_kept(use, "sslrootcert=%s is not kept: %s", root, errmsg);
-	/* In this mode libpq ignores a file that does not exist. */
+	/* With sslmode=require, libpq ignores a missing root certificate. */
 	if (tls->mode == SSLMODE_REQUIRE &&
 	    access(postgres_tls_root(&standby, false, path), F_OK) != 0)
 		memset(tls->rootcert, 0, sizeof(tls->rootcert));
@@ -317,8 +328,9 @@ tls_in_use_read_conninfo(struct tls_in_use *use, const struct postgres *pg,
 }
 
 /*
- * The walreceiver also shows options from its environment and from a service
- * file, but it shows them without quotes.  They are quoted here.
+ * Prints the TLS options of the running walreceiver, including those from its
+ * environment or a service file.  pg_stat_wal_receiver shows the values
+ * unquoted, so quotes are added here.
  */
 static void
 put_receiver_options(const struct postgres *pg, FILE *out)
@@ -330,7 +342,7 @@ put_receiver_options(const struct postgres *pg, FILE *out)
 	    "pg_stat_wal_receiver, regexp_split_to_table(conninfo, "
 	    "' (?=[a-z_]+=)') AS o, regexp_match(o, '^(ssl[a-z_]*|channel_binding|"
 	    "gssencmode|require_auth)=(.*)') AS m WHERE m IS NOT NULL AND "
-	    "octet_length(conninfo) < 1023"); /* or else it is truncated */
+	    "octet_length(conninfo) < 1023"); /* conninfo is truncated at 1023 */
 	const char *at;
 	int row;
 

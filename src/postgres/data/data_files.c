@@ -1,9 +1,9 @@
 /*
  * data_files.c - checks that the files which PostgreSQL needs are in place.
  *
- * The layout is that of "Database File Layout" in PostgreSQL's documentation.
- * Changes nothing, and must never take a shortage of the agent's own memory or
- * file descriptors for damage.
+ * The layout is described under "Database File Layout" in PostgreSQL's
+ * documentation.  The check changes nothing, and must never report damage just
+ * because the agent has run out of memory or file descriptors.
  */
 #include "postgres/data_files.h"
 
@@ -25,7 +25,8 @@
 struct inspection {
 	const struct postgres *pg;
 	struct damage_finding *finding;
-	bool from_catalog, bars_sessions;	/* of the file being checked */
+	/* copied into a finding about the current file */
+	bool from_catalog, bars_sessions;
 };
 
 void
@@ -55,7 +56,7 @@ make_path(const struct inspection *in, const char *name, char path[PATH_SIZE])
 	snprintf(path, PATH_SIZE, "%s/%s", in->pg->data_dir, name);
 }
 
-/* Returns false, which ends the inspection. */
+/* Records a finding.  Always returns false, which stops the inspection. */
 static bool
 found(const struct inspection *in, enum damage_kind kind, const char *name,
     const char *what)
@@ -70,7 +71,10 @@ found(const struct inspection *in, enum damage_kind kind, const char *name,
 	return false;
 }
 
-/* Judges the errno of a call that failed; true: the file is not to blame. */
+/*
+ * Classifies the errno of a failed call.  Returns true if the error is not the
+ * file's fault; otherwise records a finding and returns false.
+ */
 static bool
 judge_error(const struct inspection *in, const char *name, int error)
 {
@@ -101,7 +105,7 @@ check_file(const struct inspection *in, const char *name, int mode)
 	return access(path, mode) == 0 || judge_error(in, name, errno);
 }
 
-/* Finds an entry whose name begins so.  Returns 0, or an errno. */
+/* Finds a directory entry that starts with prefix.  Returns 0 or an errno. */
 static int
 find_entry(const struct inspection *in, const char *name, const char *prefix,
     char entry_path[RELATIVE_SIZE])
@@ -145,7 +149,9 @@ check_cluster(const struct inspection *in)
 	for (size_t i = 0; i < COUNT(files); i++)
 		if (!check_file(in, files[i], R_OK))
 			return false;
-	/* Without any database, no session can tell us the catalog. */
+	/*
+	 * With no database left, the catalog cannot be queried, so check here.
+	 */
 	if (find_entry(in, "base", "", entry) == ENOENT &&
 	    find_entry(in, "pg_tblspc", "", entry) == ENOENT)
 		return found(in, DAMAGE_REMOVED, "base", "is empty");
@@ -167,7 +173,10 @@ check_database(const struct inspection *in, const char *parent, uint32_t oid)
 	return true;
 }
 
-/* An empty tablespace is what the mount point of an absent disk looks like. */
+/*
+ * Checks one tablespace or database.  An empty tablespace directory is reported
+ * as inaccessible, because the mount point of an unmounted disk looks the same.
+ */
 static bool
 check_entry(const struct inspection *in, uint32_t tablespace, uint32_t database)
 {
@@ -211,7 +220,7 @@ data_files_check(const struct postgres *pg, const struct data_catalog *catalog,
 	}
 }
 
-/* ---- from one look to the next ---- */
+/* ---- state kept between checks ---- */
 
 void
 data_files_learn(struct data_files *files, bool running,

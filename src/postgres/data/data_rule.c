@@ -1,7 +1,8 @@
 /*
- * data_rule.c - which entries of a data directory are the database.
+ * data_rule.c - decides which entries of a data directory belong to the
+ * database.
  *
- * This is the only place that knows PostgreSQL's names, for versions 13 to 18.
+ * This is the only list of PostgreSQL's own file names, for versions 13 to 18.
  */
 #include "postgres/data_rule.h"
 
@@ -20,8 +21,8 @@
 
 /*
  * See "Database File Layout" in PostgreSQL's documentation.  pg_stat_tmp is
- * missing on purpose: nothing in it outlives a start, and it is often a link to
- * a file system in memory.
+ * left out on purpose: its contents do not survive a restart, and it is often a
+ * link to an in-memory file system.
  */
 static const char *const postgres_names[] = {
 	"PG_VERSION", "base", "global", "pg_commit_ts", "pg_dynshmem",
@@ -63,7 +64,10 @@ has_line(const struct data_rule *rule, const char *kind, const char *name,
 	return false;
 }
 
-/* Libraries and their directories do not agree on having this prefix. */
+/*
+ * Strips "pg_", which may be in the name of a library but not of its directory,
+ * or the reverse.
+ */
 static const char *
 without_prefix(const char *name)
 {

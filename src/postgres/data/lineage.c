@@ -1,8 +1,8 @@
 /*
- * lineage.c - which files recovery would read on its way to a timeline.
+ * lineage.c - computes which WAL files recovery would read to reach a timeline.
  *
- * Must never count a file from beyond a fork: it has the right name, and WAL that
- * was given up.
+ * A file from beyond a timeline's fork point must never be counted: its name
+ * looks right, but it contains abandoned WAL.
  */
 #include "postgres/lineage.h"
 
@@ -25,7 +25,10 @@ lineage_mark(const struct lineage_turn *turn, char text[LINEAGE_MARK_MAX])
 	return text;
 }
 
-/* "3 0/5000028", and where it ends; NULL: it is not that. */
+/*
+ * Parses a timeline and an LSN, such as "3 0/5000028".  Returns the rest of the
+ * text, or NULL on a syntax error.
+ */
 static const char *
 read_pair(const char *text, uint32_t *timeline, lsn_t *lsn)
 {
@@ -42,8 +45,9 @@ read_pair(const char *text, uint32_t *timeline, lsn_t *lsn)
 }
 
 /*
- * The parent of a restored copy is the timeline that its recovery followed, which
- * may begin after the point where it stopped: nothing of such a one is left.
+ * Appends a timeline to the lineage.  The parent of a restored copy is the
+ * timeline that its recovery followed, which may start after the point where
+ * recovery stopped.  Such a parent contributes no WAL and is removed.
  */
 static void
 add(struct lineage *lineage, uint32_t timeline, lsn_t begin)
@@ -97,7 +101,10 @@ lineage_has(const struct lineage *lineage, uint32_t timeline, lsn_t end)
 	return false;
 }
 
-/* The files of one of its timelines; from >= to: a later one has them all. */
+/*
+ * Returns the range of WAL files that recovery reads from the i-th timeline.
+ * The range is empty (from >= to) if a later timeline replaces all of them.
+ */
 static struct wal_range
 files_of(const struct lineage *lineage, size_t i, uint32_t segment_bytes)
 {
@@ -135,7 +142,9 @@ lineage_reach(const struct lineage *lineage, const struct wal_stock *stock,
 	struct wal_range files;
 	size_t i;
 
-	/* Both go upward, by timeline and by place. */
+	/*
+	 * The lineage and the archive are both sorted by timeline, then by LSN.
+	 */
 	for (i = 0; i < stock->count; i++) {
 		range = &stock->ranges[i];
 		files = files_at(lineage, at, stock->segment_bytes);

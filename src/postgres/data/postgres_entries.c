@@ -1,7 +1,7 @@
 /*
- * postgres_entries.c - listing, moving and removing the entries of a directory.
+ * postgres_entries.c - lists, moves and removes the entries of a directory.
  *
- * Must never remove an original before its copy is on the disk.
+ * An original must never be removed before its copy is flushed to disk.
  */
 #include "postgres_entries.h"
 
@@ -108,7 +108,7 @@ run(const char *const *argv, char *errmsg)
 	return child_run(argv, env, NULL, 0, NULL, 0, errmsg) == 0 ? 0 : -1;
 }
 
-/* After a failure errno is that of rename(). */
+/* Renames an entry.  On failure, errno is left as rename() set it. */
 static int
 rename_entry(const char *from, const char *name, const char *to,
     const char *new_name, char *errmsg)
@@ -135,7 +135,11 @@ entry_copy(const char *from, const char *to, const char *name, char *errmsg)
 	    postgres_path(half, to, ENTRY_MOVING, errmsg) != 0 ||
 	    entry_remove(to, ENTRY_MOVING, errmsg) != 0 || run(copy, errmsg) != 0)
 		return -1;
-	/* PostgreSQL lets the group read a key of root's, but none of its own. */
+	/*
+	 * PostgreSQL accepts a group-readable key only if root owns it.  The
+	 * copy belongs to the PostgreSQL user, so remove the group's
+	 * permissions.
+	 */
 	if (lstat(source, &st) == 0 && S_ISREG(st.st_mode) &&
 	    st.st_uid != geteuid())
 		(void)chmod(half, st.st_mode & 0700);
@@ -145,7 +149,10 @@ entry_copy(const char *from, const char *to, const char *name, char *errmsg)
 	return file_sync_directory(to, errmsg);
 }
 
-/* An entry loses its name before it loses any of its contents. */
+/*
+ * Removes an entry after renaming it, so that an interruption cannot leave a
+ * partial entry under the real name.
+ */
 static int
 discard(const char *directory, const char *name, char *errmsg)
 {

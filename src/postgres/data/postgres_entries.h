@@ -1,8 +1,8 @@
 /*
- * postgres_entries.h - listing, moving and removing the entries of a directory.
+ * postgres_entries.h - lists, moves and removes the entries of a directory.
  *
- * Everything here blocks, and returns -1 with errmsg.  An entry is a file, a
- * link, which is never followed, or a directory with all that is in it.
+ * All functions block, and return -1 with errmsg on failure.  An entry is a
+ * file, a symbolic link (never followed), or a directory with all its contents.
  */
 #ifndef FAILOVERD_POSTGRES_ENTRIES_H
 #define FAILOVERD_POSTGRES_ENTRIES_H
@@ -10,26 +10,32 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The name of what is being copied into a directory, or removed from it. */
+/* The temporary name of an entry while it is being copied or removed. */
 #define ENTRY_MOVING	"failoverd.moving"
 
 typedef int entry_fn(const char *directory, const char *name, void *arg,
 	    char *errmsg);
 
-/* Stops at the first result other than 0.  A missing directory is empty. */
+/*
+ * Calls visit for each entry until it returns nonzero.  A missing directory
+ * counts as empty.
+ */
 int	entry_each(const char *directory, entry_fn *visit, void *arg,
 	    char *errmsg);
 bool	entry_exists(const char *directory, const char *name);
 uint64_t entry_bytes(const char *directory, const char *name);
-/* An entry that does not exist is no error. */
+/* Removes an entry.  It is not an error if the entry does not exist. */
 int	entry_remove(const char *directory, const char *name, char *errmsg);
-/* The copy gets its name when it is whole and on the disk. */
+/*
+ * Copies an entry.  The copy gets its final name only when it is complete and
+ * flushed to disk.
+ */
 int	entry_copy(const char *from, const char *to, const char *name,
 	    char *errmsg);
 /*
- * Replaces what "to" has of that name.  Between file systems the entry is
- * copied.  However this is interrupted, an entry that still has its name, on
- * either side, is whole, so that the move can be repeated.
+ * Moves an entry, replacing any entry of the same name in "to".  Between file
+ * systems the entry is copied.  After an interruption, an entry that has its
+ * real name in either directory is complete, so the move can be repeated.
  */
 int	entry_move(const char *from, const char *to, const char *name,
 	    char *errmsg);

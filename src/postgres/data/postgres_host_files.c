@@ -1,7 +1,8 @@
 /*
- * postgres_host_files.c - the host's own files in a data directory.
+ * postgres_host_files.c - handles the files in a data directory that belong to
+ * the host rather than to the database.
  *
- * Must never touch lost+found, another user's directory or a mount point.
+ * lost+found, other users' directories and mount points must never be touched.
  */
 #include "postgres/postgres_host_files.h"
 
@@ -22,7 +23,7 @@
 
 /* ---- the rule ---- */
 
-/* What ALTER SYSTEM has set overrides postgresql.conf. */
+/* Reads a setting.  A value from ALTER SYSTEM overrides postgresql.conf. */
 static bool
 find_setting(const struct postgres *pg, const char *name, char *value,
     size_t size)
@@ -52,7 +53,9 @@ host_files_read_rule(const struct postgres *pg, struct data_rule *rule,
 {
 	static const char *const libraries[] = { "shared_preload_libraries",
 		"session_preload_libraries" };
-	/* They matter only where their directory is named like a library. */
+	/*
+	 * These paths matter only if their directory is named like a library.
+	 */
 	static const char *const paths[] = { "log_directory", "ssl_ca_file",
 		"ssl_cert_file", "ssl_crl_dir", "ssl_crl_file", "ssl_key_file" };
 	char value[DATA_RULE_MAX];
@@ -94,7 +97,10 @@ is_hosts(const struct walk *walk, const char *directory, const char *name)
 	if (data_rule_is_database(walk->rule, name) ||
 	    strcmp(name, "lost+found") == 0 || strcmp(name, ENTRY_MOVING) == 0)
 		return false;
-	/* Whoever acts on an entry that cannot be looked at reports why. */
+	/*
+	 * An entry that cannot be inspected counts as the host's, so that the
+	 * operation on it fails and reports the error.
+	 */
 	return postgres_path(path, directory, name, errmsg) != 0 ||
 	    lstat(path, &st) != 0 || stat(directory, &parent) != 0 ||
 	    !postgres_is_others(name, &st, parent.st_dev);
@@ -207,7 +213,7 @@ host_files_complete(const struct postgres *pg)
 		(void)mkdir(path, 0700);
 }
 
-/* ---- the database around them ---- */
+/* ---- removing the database ---- */
 
 static int
 empty_tablespace(const char *directory, const char *name, void *arg,
@@ -239,7 +245,9 @@ host_files_remove_database(const struct data_rule *rule,
 	if (postgres_check_stopped(pg, errmsg) != 0)
 		return -1;
 	postgres_tidy(pg);
-	/* What lies behind links is removed before the links are. */
+	/*
+	 * Empty the tablespaces and pg_wal before removing the links to them.
+	 */
 	if (postgres_path(path, pg->data_dir, "pg_tblspc", errmsg) != 0 ||
 	    entry_each(path, empty_tablespace, &stopped, errmsg) != 0 ||
 	    postgres_path(path, pg->data_dir, "pg_wal", errmsg) != 0 ||

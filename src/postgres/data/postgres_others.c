@@ -1,8 +1,9 @@
 /*
- * postgres_others.c - what lies in a data directory and is not PostgreSQL's.
+ * postgres_others.c - handles entries in a data directory that do not belong to
+ * PostgreSQL.
  *
- * Removes nothing but an empty lost+found.  Must never look into what belongs
- * to others.
+ * Nothing but an empty lost+found is removed.  The contents of other users'
+ * directories must never be read.
  */
 #include "postgres/postgres_others.h"
 
@@ -17,7 +18,7 @@
 
 #define LOST_FOUND	"lost+found"
 
-/* As root alone may read it, and nothing is in it: rmdir() takes no other. */
+/* Removes an unreadable lost+found.  rmdir() ensures that it is empty. */
 static void
 tidy_one(const char *directory)
 {
@@ -58,13 +59,16 @@ postgres_tidy(const struct postgres *pg)
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
 	tidy_one(pg->data_dir);
-	/* pg_wal and others may be file systems of their own. */
+	/* pg_wal and other subdirectories may be separate file systems. */
 	tidy_below(pg->data_dir);
 	if (postgres_path(path, pg->data_dir, "pg_tblspc", errmsg) == 0)
 		tidy_below(path);
 }
 
-/* Every server has them, so that a rewind does not take them away. */
+/*
+ * Recognizes the directories that every server has, which a rewind never
+ * removes.
+ */
 static bool
 is_known(const char *name)
 {

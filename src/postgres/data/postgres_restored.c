@@ -1,7 +1,7 @@
 /*
- * postgres_restored.c - where a restored copy is, and its removal.
+ * postgres_restored.c - locates and removes a restored copy of the database.
  *
- * Must never remove a directory that no marker names.
+ * A directory must never be removed unless a marker names it.
  */
 #include "postgres/postgres_restored.h"
 
@@ -85,7 +85,7 @@ restored_discard(const struct postgres *pg, const char *marker, char *errmsg)
 
 	if (found != 1)
 		return found;
-	/* Nothing of it is needed: no checkpoint. */
+	/* The copy is discarded, so stop its server without a checkpoint. */
 	if (postgres_is_running(&copy.pg, &pid) && pid > 1)
 		(void)kill(pid, SIGQUIT);
 	if ((postgres_stop_alone(&copy.pg, POSTGRES_ALONE_MS, errmsg) != 0 &&
@@ -119,7 +119,7 @@ restored_note_turn(const struct restored *copy, const struct lineage_turn *turn,
 	return result;
 }
 
-/* The file has 16 bytes for each origin, and 8 more (origin.c). */
+/* replorigin_checkpoint has 16 bytes for each origin, plus 8 (see origin.c). */
 unsigned long
 restored_count_origins(const struct postgres *pg)
 {

@@ -1,8 +1,8 @@
 /*
- * postgres_restored_take.c - a restored copy becomes the data directory.
+ * postgres_restored_take.c - replaces the data directory with a restored copy.
  *
- * By renaming where both are on one file system, else by copying.  Must never
- * remove a part of the copy before that is durably in its place.
+ * Files are renamed within one file system, and copied otherwise.  No part of
+ * the copy must be removed before it is durably stored at its destination.
  */
 #include "postgres/postgres_restored.h"
 
@@ -24,14 +24,17 @@
 #include "postgres/tablespaces.h"
 #include "postgres_entries.h"
 
-/* Files in the directory of the copy. */
-#define RULE		"data-rule"	/* the host's, see data_rule.h */
-#define SET_ASIDE	"set-aside"	/* the old data are being renamed */
-#define CLEARED		"cleared"	/* the old data are gone */
+/* These state files are kept in the directory of the restored copy. */
+#define RULE		"data-rule"	/* the host's rule; see data_rule.h */
+#define SET_ASIDE	"set-aside"	/* the old data is being renamed */
+#define CLEARED		"cleared"	/* the old data has been removed */
 
-/* ---- before ---- */
+/* ---- preparation ---- */
 
-/* The rule is read once: later the configuration may be on its way. */
+/*
+ * The host's data rule is read once and saved, because a later retry may find
+ * the configuration files half moved.
+ */
 int
 restored_prepare(const struct postgres *pg, const struct restored *copy,
     const struct lineage_turn *turn, char *errmsg)
@@ -58,7 +61,10 @@ struct move {
 	const struct data_rule *rule;	/* NULL: everything is moved */
 };
 
-/* What has its name there is whole: a copy gets it last. */
+/*
+ * Moves one entry.  An entry that exists at the destination is skipped: it must
+ * be complete, because a copy gets its real name last.
+ */
 static int
 move_one(const char *from, const char *name, void *arg, char *errmsg)
 {
@@ -84,7 +90,10 @@ move_all(const char *from, const char *to, const struct data_rule *rule,
 	    file_sync_directory(to, errmsg);
 }
 
-/* What is behind that name goes to place, and the name becomes a link to it. */
+/*
+ * Moves the contents of directory/name to place, and replaces the name by a
+ * symbolic link to place.
+ */
 static int
 move_behind_link(const char *directory, const char *name, const char *place,
     char *errmsg)
@@ -114,7 +123,11 @@ struct places {
 	char text[PLACES_SIZE];
 };
 
-/* One that has been dropped since has no place here any more. */
+/*
+ * Moves a tablespace to its location on this host.  A tablespace that was
+ * dropped after the backup has no recorded location, and is put next to the
+ * data directory.
+ */
 static int
 move_tablespace(const char *from, const char *name, void *arg, char *errmsg)
 {
@@ -135,7 +148,10 @@ move_tablespace(const char *from, const char *name, void *arg, char *errmsg)
 
 /* ---- the old data ---- */
 
-/* A directory of others would be set aside with the rest. */
+/*
+ * Returns true if the old data directory can be renamed.  It must not contain
+ * another user's directory or a mount point, which would move with it.
+ */
 static bool
 may_set_aside(const struct postgres *pg)
 {
@@ -154,7 +170,11 @@ mark(const struct restored *copy, const char *name, char *errmsg)
 	    file_write_text(path, "", errmsg);
 }
 
-/* Leaves only the host's files.  What is kept elsewhere can exist only once. */
+/*
+ * Clears the data directory of everything but the host's files.  The old data
+ * is set aside if possible, but not if it has tablespaces or a separate pg_wal,
+ * whose locations the restored copy needs.
+ */
 static int
 clear(const struct postgres *pg, const struct restored *copy,
     const struct data_rule *rule, bool has_places, char *errmsg)

@@ -1,5 +1,5 @@
 /*
- * postgres_segment.c - reads a WAL segment as far as it takes to trust it.
+ * postgres_segment.c - reads a WAL segment to verify that it is complete.
  */
 #include "postgres_segment.h"
 
@@ -11,7 +11,10 @@
 #include "lib/fail.h"
 #include "postgres/postgres_wal_walk.h"
 
-/* A segment is on the disk before the next one is begun. */
+/*
+ * Returns true if the following segment has been started, which PostgreSQL does
+ * only after it has flushed this one.
+ */
 static bool
 next_is_begun(const char *directory, struct wal_range file,
     uint64_t system_identifier)
@@ -31,7 +34,10 @@ next_is_begun(const char *directory, struct wal_range file,
 	return begun;
 }
 
-/* As postgres_segment_is_whole(), but for a last record that goes on. */
+/*
+ * Like postgres_segment_is_whole(), but does not verify a last record that
+ * continues in the next segment.
+ */
 static int
 walk_segment(int fd, struct wal_range file, uint64_t system_identifier,
     struct wal_walk *walk)

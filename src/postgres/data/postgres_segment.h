@@ -1,5 +1,5 @@
 /*
- * postgres_segment.h - is a file of pg_wal all that its name says?
+ * postgres_segment.h - checks whether a WAL segment file is complete.
  */
 #ifndef FAILOVERD_POSTGRES_SEGMENT_H
 #define FAILOVERD_POSTGRES_SEGMENT_H
@@ -9,8 +9,9 @@
 #include "core/wal_file.h"
 
 /*
- * 1: that directory has the segment, of that system, written to its end.  0: it
- * has not.  -1 with errmsg: it could not be read.  [worker]
+ * Returns 1 if the directory has the segment, completely written and with this
+ * system identifier; 0 if it does not; or -1 with errmsg on a read error.
+ * [worker]
  */
 int	postgres_segment_is_whole(const char *directory, struct wal_range file,
 	    uint64_t system_identifier, char *errmsg);

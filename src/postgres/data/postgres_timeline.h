@@ -1,5 +1,5 @@
 /*
- * postgres_timeline.h - what pg_control leaves to be read from the WAL.
+ * postgres_timeline.h - reads facts from the WAL that pg_control does not have.
  */
 #ifndef FAILOVERD_POSTGRES_TIMELINE_H
 #define FAILOVERD_POSTGRES_TIMELINE_H
@@ -7,9 +7,10 @@
 #include "postgres/postgres.h"
 
 /*
- * Where the latest checkpoint record ends, the headers of the pages that it
- * runs over included.  Its length differs between versions, so the record
- * itself is asked; where it cannot be read, the version says.  [worker]
+ * Returns the LSN at which the latest checkpoint record ends, including the
+ * headers of any pages that it spans.  The record's length differs between
+ * versions, so it is read from the WAL; if that fails, the known length for the
+ * version is used.  [worker]
  */
 lsn_t	postgres_checkpoint_end(const struct postgres *pg,
 	    const struct postgres_control *control);

@@ -1,9 +1,9 @@
 /*
- * postgres_unarchived.c - finds WAL that the archive lacks, and sets it aside
- * before the data directory is overwritten.
+ * postgres_unarchived.c - finds WAL that is missing from the archive, and sets
+ * it aside before the data directory is overwritten.
  *
- * Must never take a file for one of the cluster's by its name alone: a timeline
- * of that number may have been begun here by hand.
+ * A file's name never proves that it belongs to the cluster, because an
+ * operator may have started a timeline with the same number on this node.
  */
 #include "postgres/postgres_unarchived.h"
 
@@ -30,7 +30,7 @@ struct places {
 	char wal[CONF_PATH_MAX], aside[CONF_PATH_MAX];
 };
 
-/* The files of one directory that are lacking, in order. */
+/* A sorted list of the files in one directory that the archive is missing. */
 struct listing {
 	struct wal_range *files;
 	size_t count, room;
@@ -92,7 +92,10 @@ add_file(struct listing *listing, struct wal_range file)
 	return 0;
 }
 
-/* No such directory has none.  The caller frees the files, in any case. */
+/*
+ * Lists the files in a directory that the archive is missing.  A missing
+ * directory counts as empty.  The caller frees listing->files, even on failure.
+ */
 static int
 list_lacking(const char *directory, const struct archive_lacks *lacks,
     struct listing *listing, char *errmsg)
@@ -125,7 +128,10 @@ list_lacking(const char *directory, const struct archive_lacks *lacks,
 	return 0;
 }
 
-/* Of pg_wal.  1: it is whole and the cluster's; 0; -1 with errmsg. */
+/*
+ * Returns 1 if a file in pg_wal is complete and belongs to the cluster's
+ * history, 0 if not, or -1 with errmsg.
+ */
 static int
 is_good(const struct places *places, const struct archive_lacks *lacks,
     struct wal_range file, char *errmsg)
@@ -151,7 +157,9 @@ is_better(struct wal_range file, struct wal_range best)
 	return best.timeline == 0 || wal_is_before(file, best);
 }
 
-/* Reads no file that could not change what is found. */
+/*
+ * Searches one listing.  A file is verified only if it would change the result.
+ */
 static int
 search_in(const struct places *places, const struct listing *listing,
     bool aside, struct unarchived_search *search, char *errmsg)
@@ -186,7 +194,10 @@ search_in(const struct places *places, const struct listing *listing,
 	return 0;
 }
 
-/* In this order: a file is set aside before it leaves pg_wal. */
+/*
+ * pg_wal is searched first.  A file is set aside before it leaves pg_wal, so
+ * this order cannot miss it.
+ */
 int
 postgres_find_unarchived(const struct postgres *pg,
     struct unarchived_search *search, char *errmsg)
@@ -207,7 +218,9 @@ postgres_find_unarchived(const struct postgres *pg,
 
 /* ---- setting aside ---- */
 
-/* The agent cannot do without its disk. */
+/*
+ * Checks that the agent's disk keeps enough free space after writing `bytes`.
+ */
 static int
 check_room(const char *directory, uint64_t bytes, char *errmsg)
 {
@@ -226,7 +239,10 @@ check_room(const char *directory, uint64_t bytes, char *errmsg)
 	    directory);
 }
 
-/* 1: it is there now; 0: it is of no use; -1 with errmsg. */
+/*
+ * Sets one WAL file aside.  Returns 1 if the copy exists now, 0 if the file is
+ * incomplete or not the cluster's, or -1 with errmsg.
+ */
 static int
 keep_file(const struct places *places, const struct archive_lacks *lacks,
     struct wal_range file, char *errmsg)
@@ -289,9 +305,12 @@ postgres_keep_unarchived(const struct postgres *pg,
 		    keep->why_not, sizeof(keep->why_not), errmsg);
 }
 
-/* ---- letting go ---- */
+/* ---- discarding ---- */
 
-/* A full list may not be all that is lacking. */
+/*
+ * Returns true if the archive may be missing the file.  A full list may have
+ * been truncated, so any file after its last entry counts as missing.
+ */
 static bool
 may_be_lacking(const struct archive_lacks *lacking, struct wal_range file)
 {

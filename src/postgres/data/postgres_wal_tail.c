@@ -18,13 +18,16 @@
 #include "lib/fail.h"
 #include "postgres/postgres_wal_walk.h"
 
-/* The pages of one timeline, with the segment that was read last still open. */
+/*
+ * A reader for the WAL pages of one timeline.  It keeps the last segment open.
+ */
 struct wal_pages {
 	char directory[CONF_PATH_MAX];
 	uint64_t system_identifier;
 	uint32_t timeline, segment_bytes;
 	int fd;				/* -1 = no segment is open */
-	struct wal_page_header first;	/* of the open segment */
+	/* first page header of the open segment */
+	struct wal_page_header first;
 	int error;			/* errno of a call that failed, or 0 */
 };
 
@@ -36,7 +39,10 @@ close_segment(struct wal_pages *pages)
 	pages->fd = -1;
 }
 
-/* Opens the segment that holds this byte; false if it was never written. */
+/*
+ * Opens the segment that contains address.  Returns false if it was never
+ * written.
+ */
 static bool
 open_segment_at(struct wal_pages *pages, uint32_t timeline, uint64_t address)
 {
@@ -76,8 +82,8 @@ read_page(struct wal_pages *pages, uint64_t address, void *page, size_t len)
 }
 
 /*
- * The last page of the open segment, up to that address, that was written.  The
- * pages behind it are empty or still have the addresses of a recycled segment.
+ * Returns the last written page of the open segment, up to address.  Later
+ * pages are empty or still have the page addresses of a recycled segment.
  */
 static uint64_t
 last_written_page(struct wal_pages *pages, uint64_t address)
@@ -114,8 +120,9 @@ walk_pages(struct wal_pages *pages, uint64_t from, uint64_t last,
 }
 
 /*
- * Finds the last record up to that address, whose segment is open.  A record can
- * be checked only from its beginning, so the walk begins earlier and earlier.
+ * Finds the last record up to address, whose segment must be open.  A record
+ * can be verified only from its start, so the scan is retried from earlier and
+ * earlier pages.
  */
 static void
 find_record(struct wal_pages *pages, uint64_t address, lsn_t limit,
@@ -147,8 +154,9 @@ find_record(struct wal_pages *pages, uint64_t address, lsn_t limit,
 }
 
 /*
- * Finds the newest segment that was written to, of that timeline or of any, and
- * with it the size of segments.  newest->timeline stays 0 if there is none.
+ * Finds the newest written segment of a timeline, or of any timeline if
+ * timeline is 0, and determines the segment size.  newest->timeline stays 0 if
+ * there is no segment.
  */
 static void
 find_newest_segment(struct wal_pages *pages, uint32_t timeline,
@@ -204,14 +212,16 @@ close_pages(struct wal_pages *pages, const struct postgres *pg,
 	if (pages->error != 0)
 		return fail(errmsg, "could not read the WAL in \"%.300s\": %s",
 		    pages->directory, strerror(pages->error));
-	/* Without a history file the beginning is simply not known. */
+	/* Without a history file, the start of the timeline is left unknown. */
 	if (tail->timeline > 1 && postgres_timeline_begin(pg, tail->timeline,
 	    &parent, &tail->begin, unused) != 0)
 		tail->begin.value = 0;
 	return 0;
 }
 
-/* The end of the last segment in the unbroken run that begins at from. */
+/*
+ * Returns the end of the contiguous sequence of segments that starts at from.
+ */
 static uint64_t
 end_of_run(struct wal_pages *pages, uint32_t timeline, lsn_t from)
 {
@@ -240,7 +250,10 @@ postgres_find_wal_tail(const struct postgres *pg, uint64_t system_identifier,
 	return close_pages(&pages, pg, tail, errmsg);
 }
 
-/* The first segment of a timeline is a copy of its parent's, up to the fork. */
+/*
+ * Returns the timeline whose segment file contains lsn.  Up to the fork point,
+ * a timeline's first segment is a copy of its parent's.
+ */
 static uint32_t
 timeline_of_segment(const struct wal_chain *chain, lsn_t lsn,
     uint32_t segment_bytes)

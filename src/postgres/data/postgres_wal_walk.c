@@ -1,8 +1,9 @@
 /*
  * postgres_wal_walk.c - reads the records of WAL pages and checks their CRCs.
  *
- * The name of a segment proves nothing: PostgreSQL gives old files the names of
- * future ones, and a standby's last file is only partly received.
+ * The name of a segment proves nothing about its contents: PostgreSQL recycles
+ * old files under future names, and a standby's last file is only partly
+ * received.
  */
 #include "postgres/postgres_wal_walk.h"
 
@@ -47,7 +48,10 @@ add_to_crc(struct wal_walk *walk, const uint8_t *bytes, size_t len)
 	walk->crc = crc;
 }
 
-/* The next bytes of a record; false: it ends here, and is damaged. */
+/*
+ * Consumes the next bytes of a record.  Returns false if they complete the
+ * record and its CRC is wrong.
+ */
 static bool
 take(struct wal_walk *walk, const uint8_t *bytes, uint32_t len)
 {
@@ -83,7 +87,11 @@ overwrites_record(const struct wal_page_header *header)
 	    (header->magic > MAGIC_OF_18 && (header->info & 0x0004U) != 0);
 }
 
-/* The second eight bytes of a page are its LSN; the first is taken as it is. */
+/*
+ * Returns true if the page has the expected address and continues the current
+ * record.  On the first page of a walk, the length of a continued record is
+ * accepted unchecked.
+ */
 static bool
 goes_on(struct wal_walk *walk, const struct wal_page_header *header,
     uint64_t address)
@@ -99,9 +107,10 @@ goes_on(struct wal_walk *walk, const struct wal_page_header *header,
 }
 
 /*
- * A standby writes part of a page into a recycled segment.  The rest of that
- * page still holds old records, whose CRCs are correct.  Only their links,
- * which point at least a whole segment back, tell them from new ones.
+ * Checks a record's link to its predecessor.  A standby writes part of a page
+ * into a recycled segment, and the rest of that page still holds old records
+ * with correct CRCs.  Only their links, which point at least a whole segment
+ * back, distinguish them from new records.
  */
 static bool
 is_linked(const struct wal_walk *walk, uint32_t segment_bytes)
@@ -114,7 +123,10 @@ is_linked(const struct wal_walk *walk, uint32_t segment_bytes)
 	return link < walk->start && walk->start - link <= segment_bytes;
 }
 
-/* As in PostgreSQL, a WAL switch ends where its segment does. */
+/*
+ * Remembers the end and CRC of a record.  As in PostgreSQL, a WAL switch record
+ * extends to the end of its segment.
+ */
 static void
 note_record(struct wal_walk *walk, uint64_t end, uint32_t segment_bytes)
 {
@@ -127,7 +139,10 @@ note_record(struct wal_walk *walk, uint64_t end, uint32_t segment_bytes)
 	    sizeof(walk->last_crc));
 }
 
-/* Records begin at multiples of eight, so their length is never divided. */
+/*
+ * Records are aligned to eight bytes, so a record's length field is never split
+ * across pages.
+ */
 bool
 wal_walk_page(struct wal_walk *walk, const uint8_t *page, uint64_t address,
     const struct wal_page_header *first)

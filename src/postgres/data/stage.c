@@ -1,9 +1,9 @@
 /*
- * stage.c - a data directory is replaced by what stands ready beside it.
+ * stage.c - stages changes to a data directory and applies them crash-safely.
  *
- * The journal has a line for each step: a letter, one or two numbers, the path.
- * Every step may be done again after any other.  Must never change the data
- * directory before the journal and what it speaks of are on the disk.
+ * The journal has one line per step: a letter, two numbers and a path.  Any
+ * step can safely be repeated after any other.  The data directory must never
+ * be changed before the journal and the staged files are flushed to disk.
  */
 #include "postgres/stage.h"
 
@@ -44,7 +44,7 @@ stage_path(const char *data_dir, const char *relative, char *path)
 	    "%s%s", data_dir, relative[0] != '\0' ? "/" : "", relative);
 }
 
-/* Everything on the file system of that directory, or behind a link to one. */
+/* Flushes the whole file system of a directory, following a symbolic link. */
 static int
 sync_all(const char *directory, char *errmsg)
 {
@@ -71,7 +71,7 @@ stage_begin(struct stage_journal *journal, const char *data_dir, char *errmsg)
 		return -1;
 	path_of(data_dir, "", path);
 	stage_path(data_dir, "", tree);
-	/* What is made by others in it gets its mode by that of the tree. */
+	/* Programs that write into the tree derive file modes from its mode. */
 	if (stat(data_dir, &st) != 0 || mkdir(path, 0700) != 0 ||
 	    mkdir(tree, 0700) != 0 || chmod(tree, st.st_mode & 0777) != 0)
 		return give_up("create directory", path, errmsg);
@@ -174,13 +174,15 @@ stage_end(struct stage_journal *journal, char *errmsg)
 	return file_sync_parent(name, errmsg);
 }
 
-/* ---- putting it in place ---- */
+/* ---- applying the journal ---- */
 
 struct place {
 	const char *data_dir;
 	bool (*go_on)(void *arg);
 	void *arg;
-	/* of the file that ranges are of: */
+	/*
+	 * The open file that byte ranges are copied to, and its staged version.
+	 */
 	char path[CONF_PATH_MAX];
 	int from, to;
 	char *block;
@@ -224,7 +226,7 @@ open_files(struct place *place, const char *relative, int flags,
 	return 0;
 }
 
-/* len UINT64_MAX: to the end of the file. */
+/* Copies a byte range; a len of UINT64_MAX means up to the end of the file. */
 static int
 copy_range(struct place *place, uint64_t at, uint64_t len, char *errmsg)
 {
@@ -247,7 +249,10 @@ copy_range(struct place *place, uint64_t at, uint64_t len, char *errmsg)
 	    "file \"%.300s\" is too short in " STAGE_NAME, place->path);
 }
 
-/* Moved; to another file system, copied.  What is no more there was moved. */
+/*
+ * Moves a staged file into place, or copies it to another file system.  If only
+ * the destination exists, an earlier attempt has already moved the file.
+ */
 static int
 put_file(struct place *place, const char *relative, char *errmsg)
 {
@@ -339,7 +344,10 @@ do_step(struct place *place, char step, uint64_t a, uint64_t b,
 	}
 }
 
-/* The steps of a letter alone, or of all that are not. */
+/*
+ * Runs the journal steps whose letter is in `letters` or, if `others` is set,
+ * all the other steps.
+ */
 static int
 do_steps(struct place *place, FILE *in, const char *letters, bool others,
     char *errmsg)
@@ -368,7 +376,10 @@ do_steps(struct place *place, FILE *in, const char *letters, bool others,
 	    " has no end");
 }
 
-/* What was written may be behind links, on other file systems. */
+/*
+ * Flushes the data directory, and also pg_wal and the tablespaces if the
+ * journal names them, since they may be on other file systems.
+ */
 static int
 sync_places(const char *data_dir, FILE *in, char *errmsg)
 {
@@ -422,7 +433,10 @@ stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg), void *arg,
 		free(place.block);
 		return rc;
 	}
-	/* Directories first, whatever is in them, and links. */
+	/*
+	 * Create directories and links first, since other steps write into
+	 * them.
+	 */
 	rc = do_steps(&place, in, "dl", false, errmsg) != 0 ||
 	    do_steps(&place, in, "dl", true, errmsg) != 0 ||
 	    sync_places(data_dir, in, errmsg) != 0 ? -1 : 0;

@@ -1,7 +1,7 @@
 /*
- * untouched.c - does a data directory hold anything of anybody's?
+ * untouched.c - checks whether a data directory is unused since initdb.
  *
- * Must never say so of one that it could not look into.
+ * A directory that could not be inspected must never be reported as unused.
  */
 #include "postgres/untouched.h"
 
@@ -16,12 +16,17 @@
 #include "lib/conf.h"
 #include "lib/fail.h"
 
-/* PostgreSQL's FirstNormalObjectId: whatever a user makes has one from it. */
+/*
+ * PostgreSQL's FirstNormalObjectId, the lowest OID of an object created by a
+ * user.
+ */
 #define FIRST_OF_USERS	16384
 
 #define PATH_SIZE	(CONF_PATH_MAX + 300)
 
-/* Everything in the database that it runs in, and what all of them share. */
+/*
+ * Counts the user objects in the current database and in the shared catalogs.
+ */
 static const char objects_sql[] =
     "SELECT (SELECT count(*) FROM pg_catalog.pg_database WHERE oid >= 16384)"
     " + (SELECT count(*) FROM pg_catalog.pg_roles WHERE oid >= 16384)"
@@ -46,7 +51,10 @@ static const char objects_sql[] =
     " + (SELECT count(*) FROM pg_catalog.pg_foreign_data_wrapper)"
     " + (SELECT count(*) FROM pg_catalog.pg_largeobject_metadata)";
 
-/* The first entry that is none of "." and "..", or "" . */
+/*
+ * Gets the name of a directory's first entry other than "."  and "..", or "".
+ * Returns false if the directory cannot be opened.
+ */
 static bool
 first_entry(const char *path, char *name, size_t size)
 {
@@ -71,7 +79,10 @@ is_later(const struct timespec *a, const struct timespec *b)
 	    a->tv_nsec > b->tv_nsec;
 }
 
-/* When initdb made the last of its databases; false: one is a user's. */
+/*
+ * Finds the time at which initdb created its last database.  Returns false if a
+ * user has created a database, or if the check fails.
+ */
 static bool
 look_at_databases(const char *data_dir, struct timespec *made, char *why)
 {
@@ -103,7 +114,10 @@ look_at_databases(const char *data_dir, struct timespec *made, char *why)
 	return why[0] == '\0';
 }
 
-/* What lies in it and has no number of its own. */
+/*
+ * Checks for changes that have no OID: edited configuration files, recovery
+ * files and replication slots.
+ */
 static bool
 look_at_files(const char *data_dir, const struct timespec *made, char *why)
 {
@@ -115,7 +129,10 @@ look_at_files(const char *data_dir, const struct timespec *made, char *why)
 	struct stat st;
 	size_t i;
 
-	/* initdb writes them before the databases. */
+	/*
+	 * initdb writes the configuration files before it creates the
+	 * databases.
+	 */
 	for (i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
 		snprintf(path, sizeof(path), "%s/%s", data_dir, files[i]);
 		if (stat(path, &st) == 0 && is_later(&st.st_mtim, made)) {
@@ -138,7 +155,10 @@ look_at_files(const char *data_dir, const struct timespec *made, char *why)
 	return true;
 }
 
-/* Socket directory and port of the server that runs there; false: none. */
+/*
+ * Gets the running server's socket directory and port.  Returns false if no
+ * server is running.
+ */
 static bool
 find_server(const char *data_dir, char *socket_dir, char *port)
 {
@@ -168,7 +188,7 @@ find_server(const char *data_dir, char *socket_dir, char *port)
 	return pid > 1 && (kill((pid_t)pid, 0) == 0 || errno == EPERM);
 }
 
-/* Objects in a database of a running server; -1 with why. */
+/* Counts the user objects in one database.  Returns -1 with why on failure. */
 static long
 count_objects(const char *psql, const char *socket_dir, const char *port,
     const char *superuser, const char *database, untouched_run_fn *run,
@@ -190,8 +210,8 @@ count_objects(const char *psql, const char *socket_dir, const char *port,
 }
 
 /*
- * Of a stopped one: which number the next object would get.  It is a
- * user's as soon as there was any object of one, gone ones included.
+ * Checks the next OID of a stopped server.  It exceeds FIRST_OF_USERS once a
+ * user has created any object, even one that was dropped since.
  */
 static bool
 look_at_control(const char *data_dir, const char *bin_dir,
@@ -208,7 +228,7 @@ look_at_control(const char *data_dir, const char *bin_dir,
 		fail(why, "could not read its pg_control: %s", errmsg);
 		return false;
 	}
-	/* After a crash the latest of it is in the WAL alone. */
+	/* After a crash, the latest OID is recorded only in the WAL. */
 	if (strstr(out, " shut down\n") == NULL) {
 		fail(why, "its server was not shut down in order");
 		return false;

@@ -18,8 +18,9 @@
 #define OPTIONS_MAX 64
 
 /*
- * Connects in the same way as the agent's other sessions.  A walsender that is
- * connected to a database needs no line of its own in pg_hba.conf.
+ * Opens a walsender connection with the same options as the agent's other
+ * sessions.  A walsender that is connected to a database needs no line of its
+ * own in pg_hba.conf.
  */
 static PGconn *
 connect_walsender(const struct postgres *pg, char *errmsg)
@@ -52,7 +53,7 @@ connect_walsender(const struct postgres *pg, char *errmsg)
 	return conn;
 }
 
-/* Starts at the end of the WAL, so that the server has little to send. */
+/* Starts streaming at the end of the WAL, so that the server sends little. */
 static bool
 start_streaming(PGconn *conn, const char *slot)
 {
@@ -76,7 +77,10 @@ start_streaming(PGconn *conn, const char *slot)
 static bool
 send_empty_feedback(PGconn *conn)
 {
-	/* The type, a time, then xmin and catalog_xmin with their epochs. */
+	/*
+	 * The message has a type byte, a timestamp, then xmin and catalog_xmin
+	 * with their epochs.
+	 */
 	static const char message[1 + 8 + 4 * 4] = { 'h' };
 	PGresult *result;
 	bool ended;

@@ -1,8 +1,9 @@
 /*
- * postgres_inventory.c - lists what a server has that is not in its WAL.
+ * postgres_inventory.c - lists the server state that is not replicated through
+ * WAL.
  *
- * Must never lock a relation of the user's, and uses one connection at a time,
- * because the application may hold all others.
+ * The queries must never lock a user's relation.  Only one connection is open
+ * at a time, because the application may be using all the others.
  */
 #include "postgres/postgres_inventory.h"
 
@@ -14,11 +15,13 @@
 #include "postgres/probe_sql.h"
 #include "postgres_timed.h"
 
-#define DATABASE_MS	2000	/* to connect; its catalog may be locked */
-#define KIND_BYTES	10000	/* of JSON; all kinds must fit into a frame */
-#define RELATIONS	60	/* names of each kind, over all databases */
+/* to connect to a database, which may be locked */
+#define DATABASE_MS	2000
+/* JSON per kind; all kinds must fit into a frame */
+#define KIND_BYTES	10000
+#define RELATIONS	60	/* names listed per kind, over all databases */
 
-/* The columns are those of an item: kind, name, database and detail. */
+/* Lists replication slots.  The columns are kind, name, database and detail. */
 static const char slots_sql[] =
     "SELECT slot_type || '_slot', slot_name, database,"
     " CASE WHEN slot_type = 'physical' OR " PROBE_SQL_SLOT_IS_COPIED " THEN ''"
@@ -35,7 +38,10 @@ static const char slots_sql[] =
     "   ELSE NOT pg_is_in_recovery() OR to_jsonb(s) ->> 'synced' = 'true' END"
     " ORDER BY 4 DESC, 2";
 
-/* No view shows a backup that pg_backup_start() has begun. */
+/*
+ * Lists backups and replication clients.  No view shows a backup started by
+ * pg_backup_start(), so the query text is matched.
+ */
 static const char clients_sql[] =
     "SELECT CASE WHEN is_backup THEN 'backup' ELSE 'replication_client' END,"
     " coalesce(nullif(application_name, ''), usename), datname,"
@@ -94,8 +100,9 @@ struct inventory {
 	const struct inventory_options *options;
 	monotime_t deadline;
 	json_t *result;
-	json_t *bytes;		/* used so far, by kind */
-	long per_database;	/* relations of each kind that are named */
+	json_t *bytes;		/* JSON bytes used so far, by kind */
+	/* most relations to list per kind and database */
+	long per_database;
 	char errmsg[ERRMSG_MAX];
 };
 
@@ -132,7 +139,9 @@ add_item(struct inventory *inventory, const char *kind, const char *name,
 	json_decref(item);
 }
 
-/* Takes over rows; false if they are NULL. */
+/*
+ * Adds an item for each row and frees the rows.  Returns false if rows is NULL.
+ */
 static bool
 add_items(struct inventory *inventory, PGresult *rows)
 {
@@ -171,7 +180,8 @@ count_sessions(struct inventory *inventory, PGconn *conn)
 }
 
 /*
- * As add_items(), but a database with many relations must not hide the others.
+ * Like add_items(), but lists a limited number of relations, so that one large
+ * database cannot crowd out the others.
  */
 static bool
 add_relations(struct inventory *inventory, PGresult *rows, const char *database)

@@ -31,7 +31,9 @@ await_socket(PGconn *conn, short events, monotime_t deadline, char *errmsg)
 	return false;
 }
 
-/* Keeps the server's own words, without the socket's path and the severity. */
+/*
+ * Copies the server's error message without the socket path and the severity.
+ */
 static void
 copy_error(const PGconn *conn, char *errmsg)
 {
@@ -88,7 +90,10 @@ postgres_timed_connect(const struct postgres *pg, const char *database,
 	    postgres_read_pidfile(pg, &pid, users, sizeof(users), port,
 	    sizeof(port), errmsg) != 0)
 		return NULL;
-	/* libpq tries the user's socket if the server has not got ours. */
+	/*
+	 * libpq falls back to the user's socket if the agent's socket is
+	 * missing.
+	 */
 	snprintf(hosts, sizeof(hosts), "%s%s%s", ours,
 	    users[0] == '/' ? "," : "", users[0] == '/' ? users : "");
 	postgres_session_options(pg->major, SESSION_SUPERUSER, options);

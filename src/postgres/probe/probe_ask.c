@@ -1,9 +1,9 @@
 /*
- * probe_ask.c - what a look asks PostgreSQL, and what the answers say.
+ * probe_ask.c - defines the queries of a probe and parses their results.
  *
- * Decides which questions a look consists of.  What changes at any moment is
- * asked by calls of functions; views, which cost ten times as much, only when
- * such an answer leaves something open, and now and then.
+ * This file decides which queries a probe runs.  Values that change constantly
+ * are read with function calls.  Views cost ten times as much, so they are read
+ * only periodically, or when a result leaves a question open.
  */
 #include "probe_ask.h"
 
@@ -16,16 +16,16 @@
 #include "postgres/probe_sql.h"
 
 #define RARE_MS		5000
-#define PAGE_HEADER	40	/* the longest one */
+#define PAGE_HEADER	40	/* bytes in the longest WAL page header */
 
 #define FIELD_END	'\x1f'
 #define ROW_END		'\x1e'
 
 #define BIT(question)	(1u << (question))
 
-/* ---- the questions ---- */
+/* ---- queries ---- */
 
-/* The role comes first, then what every server is asked. */
+/* The first columns of both the primary's and the standby's query. */
 enum common {
 	C_RECOVERY, C_WALSENDERS, C_SYNC_NAMES, C_LOADED, C_REPLAY_TIME,
 	C_COMMON
@@ -53,11 +53,12 @@ enum standby {
 };
 
 /*
- * The timeline of a standby is the greatest of what it has replayed, what it
- * receives and, when it receives nothing, what its WAL files are called.  While
- * timelines change, no LSN may be read after the timeline that it is said to be
- * of: what was replayed is read first, and what was received together with its
- * timeline.  Whoever streams has replayed no later one than it receives.
+ * A standby's timeline is the highest of the timelines that it has replayed,
+ * that it receives and, if it is not receiving, that its WAL file names show.
+ * During a timeline switch, an LSN must not be read later than the timeline
+ * reported with it.  So the replay LSN is read first, and the receive LSN is
+ * read together with its timeline.  A streaming standby cannot have replayed a
+ * later timeline than the one it receives.
  */
 #define SQL_STANDBY							\
 	" one.replay, coalesce(r.flushed_lsn, pg_last_wal_receive_lsn())," \
@@ -76,8 +77,8 @@ enum standby {
 enum primary { P_TIMELINE = C_COMMON, P_INSERT, P_FLUSH, P_COUNT };
 
 /*
- * That of a primary comes from the name of its WAL file, never from pg_control,
- * which follows at the next checkpoint.
+ * A primary's timeline is taken from the name of its current WAL file, because
+ * pg_control is updated only at the next checkpoint.
  */
 #define SQL_PRIMARY							\
 	" substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8),"	\
@@ -87,7 +88,10 @@ enum primary { P_TIMELINE = C_COMMON, P_INSERT, P_FLUSH, P_COUNT };
 	"SELECT string_agg(concat(pid, E'\\x1f', application_name),"	\
 	"  E'\\x1e') FROM pg_stat_replication"
 
-/* Whoever holds the lock writes or syncs; the others wait for the lock. */
+/*
+ * The process that holds WALWriteLock waits for a write or sync, and all others
+ * wait for the lock.
+ */
 #define SQL_WAITS							\
 	"SELECT EXISTS (SELECT FROM pg_stat_activity"			\
 	"  WHERE lower(wait_event) IN ('walsync', 'walwrite',"		\
@@ -97,12 +101,18 @@ enum primary { P_TIMELINE = C_COMMON, P_INSERT, P_FLUSH, P_COUNT };
 	"SELECT (SELECT wait_event FROM pg_stat_activity"		\
 	"  WHERE backend_type = 'startup')"
 
-/* Names of one length: the greatest has the greatest timeline. */
+/*
+ * WAL file names have a fixed length, so the last name has the highest
+ * timeline.
+ */
 #define SQL_FILES							\
 	"SELECT max(name) FROM pg_ls_waldir()"				\
 	"  WHERE name ~ '^[0-9A-F]{24}$'"
 
-/* To drop or copy a database takes that others leave it within 5 s. */
+/*
+ * Dropping or copying a database fails unless other sessions leave it within 5
+ * s.
+ */
 #define SQL_WANTED							\
 	"SELECT EXISTS (SELECT FROM pg_locks l, pg_database d"		\
 	"  WHERE l.locktype = 'object' AND l.classid = 'pg_database'::regclass" \
@@ -110,10 +120,11 @@ enum primary { P_TIMELINE = C_COMMON, P_INSERT, P_FLUSH, P_COUNT };
 	"   AND l.pid <> pg_backend_pid() AND l.mode <> 'RowExclusiveLock')"
 
 /*
- * DROP removes the files before it commits, which a delayed standby replays much
- * later; xmax shows that the row is being deleted.  A connection limit of -2
- * marks a DROP DATABASE that was interrupted.  Some people keep tablespaces for
- * temporary files on disks that a reboot empties.
+ * Lists the databases and tablespaces whose files must exist.  DROP removes the
+ * files before it commits, and a delayed standby replays the commit much later;
+ * xmax shows that the row is being deleted.  A connection limit of -2 marks an
+ * interrupted DROP DATABASE.  Temporary tablespaces are skipped, because they
+ * may be on disks that a reboot empties.
  */
 #define SQL_CATALOG							\
 	"(SELECT string_agg(concat(spc, '/', db), ' ') FROM ("		\
@@ -135,8 +146,8 @@ enum rare {
 	"  (SELECT string_agg(substr(slot_name, 11), ' ')"		\
 	"   FROM pg_replication_slots"					\
 	"   WHERE wal_status = 'lost' AND slot_name LIKE 'failoverd\\_%') END," \
-	/* From 17 on those with failover = true are copied to the standbys, */ \
-	/* where they are temporary until they have all that they need. */ \
+	/* From 17 on, standbys keep a copy of slots with failover = true. */ \
+	/* Such a copy is a temporary slot until it has caught up. */ \
 	" (SELECT string_agg(slot_name, ', ' ORDER BY slot_name)"	\
 	"   FROM pg_replication_slots s WHERE slot_type = 'logical'"	\
 	"    AND CASE WHEN pg_is_in_recovery() THEN to_jsonb(s) ->> 'synced'" \
@@ -149,7 +160,7 @@ enum rare {
 	"   ORDER BY datname <> 'postgres', oid LIMIT 4) d),"		\
 	" (SELECT current_setting('ident_file') FROM pg_roles"		\
 	"   WHERE rolname = '" AGENT_ROLE "' AND rolsuper AND rolcanlogin)," \
-	/* What pg_rewind and failover-copy need, in this database. */	\
+	/* The privileges that pg_rewind and failover-copy need. */	\
 	" CASE WHEN NOT pg_is_in_recovery() THEN EXISTS (SELECT"	\
 	"  FROM pg_roles r WHERE rolname = '" REPLICATION_ROLE "'"	\
 	"   AND rolcanlogin AND rolreplication"				\
@@ -167,7 +178,7 @@ enum setting { T_SYSTEM, T_STARTED, T_ALTERED, T_PENDING, T_COUNT };
 	"SELECT (pg_control_system()).system_identifier,"		\
 	" (extract(epoch FROM pg_postmaster_start_time())"		\
 	"  * 1000000)::bigint,"						\
-	/* Eight fit into PROBE_ALTERED_MAX; the rest is for the next look. */ \
+	/* PROBE_ALTERED_MAX holds eight names; later probes get the rest. */ \
 	" (SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_settings" \
 	"  WHERE sourcefile ~ '/postgresql[.]auto[.]conf$'"		\
 	"  AND name IN ('primary_conninfo', 'primary_slot_name',"	\
@@ -188,8 +199,8 @@ enum setting { T_SYSTEM, T_STARTED, T_ALTERED, T_PENDING, T_COUNT };
 	"   FROM pg_file_settings WHERE pg_file_settings.name = s.name"	\
 	"   ORDER BY seqno DESC LIMIT 1) f ON true"			\
 	"  WHERE s.pending_restart"					\
-	/* A restart changes neither what we give ourselves nor what is so */ \
-	/* already. */							\
+	/* Skip command-line settings and unchanged defaults, because a */ \
+	/* restart would not change them. */				\
 	"   AND s.source <> 'command line' AND (f.setting IS NOT NULL"	\
 	"    OR s.boot_val IS DISTINCT FROM s.setting))"
 
@@ -207,7 +218,7 @@ const struct ask_text ask_texts[QUESTIONS] = {
 	[ASK_SETTINGS] = { "failoverd_settings", SQL_SETTINGS, T_COUNT },
 };
 
-/* ---- the answers ---- */
+/* ---- parsing results ---- */
 
 static const char *
 column_text(const PGresult *result, int column)
@@ -238,7 +249,7 @@ column_u32(const PGresult *result, int column, int base)
 	return (uint32_t)strtoul(column_text(result, column), NULL, base);
 }
 
-/* Copies the text up to the next separator; *at is moved behind it. */
+/* Copies the text up to the next separator, and advances *at past the field. */
 static void
 next_field(const char **at, char *field, size_t size)
 {
@@ -275,7 +286,10 @@ find_name(const struct ask *ask, uint32_t pid)
 	return NULL;
 }
 
-/* A node may become a member after its walsender was there. */
+/*
+ * Maps a walsender to a member.  This is repeated at every probe, because a
+ * node may become a member after its walsender has started.
+ */
 static void
 name_walsender(struct ask *ask, uint32_t pid, struct walsender *walsender)
 {
@@ -322,8 +336,9 @@ parse_walsender(struct ask *ask, const char **at,
 }
 
 /*
- * When there are more than we report, members come before others.  Whose they
- * are is asked whenever one has come or gone: the next may have its pid.
+ * Parses the list of walsenders.  If there are more than a report can hold,
+ * members take priority.  The names are queried again whenever a walsender
+ * starts or exits, because a new one may reuse the pid.
  */
 static void
 parse_walsenders(struct ask *ask, const char *at)
@@ -376,12 +391,14 @@ take_names(struct ask *ask, const char *at)
 	}
 	ask->name_count = (uint32_t)(name - ask->names);
 	ask->has_names = true;
-	/* Once more, now that they are known. */
+	/* Repeat the main query, now that the walsenders' names are known. */
 	ask->due |= BIT(ask->next.role == PG_ROLE_PRIMARY ? ASK_PRIMARY :
 	    ASK_STANDBY);
 }
 
-/* What stands for the "-" of a node's name in that of its slot. */
+/*
+ * Maps lost slots to members.  A slot name has "_" where the node name has "-".
+ */
 static void
 parse_lost_slots(struct ask *ask, const char *at)
 {
@@ -445,7 +462,10 @@ take_standby(struct ask *ask, const PGresult *result)
 	sample->receive_lsn = column_lsn(result, S_RECEIVE);
 	sample->replay_lsn = column_lsn(result, S_REPLAY);
 	sample->replay_paused = column_bool(result, S_PAUSED);
-	/* Remembered: the receiver's is gone once it is ended by a seal. */
+	/*
+	 * Remember the highest timeline, because the walreceiver's timeline is
+	 * no longer visible once a seal has stopped it.
+	 */
 	put_greatest(&ask->timeline, column_u32(result, S_TLI, 10));
 	put_greatest(&ask->timeline, column_u32(result, S_CHECKPOINT_TLI, 10));
 	put_greatest(&ask->timeline, column_u32(result, S_RECOVERY_TLI, 10));
@@ -468,7 +488,10 @@ take_standby(struct ask *ask, const PGresult *result)
 		ask->due |= BIT(ASK_REPLAY);
 }
 
-/* The next byte to be written lies behind the header of its page. */
+/*
+ * Returns true if all inserted WAL has been flushed.  At a page boundary, the
+ * insert LSN is ahead by the size of the page header.
+ */
 static bool
 is_written(lsn_t insert, lsn_t flush)
 {
@@ -490,7 +513,9 @@ take_primary(struct ask *ask, const PGresult *result)
 	sample->timeline = column_u32(result, P_TIMELINE, 16);
 	sample->insert_lsn = column_lsn(result, P_INSERT);
 	sample->flush_lsn = column_lsn(result, P_FLUSH);
-	/* Of what is being written at this moment nobody has to be asked. */
+	/*
+	 * Wait events are queried only if the flush LSN has stopped advancing.
+	 */
 	sample->wal_waits = !is_written(sample->insert_lsn, sample->flush_lsn);
 	if (sample->wal_waits &&
 	    sample->flush_lsn.value == ask->sample.flush_lsn.value)
@@ -597,7 +622,7 @@ ask_take(struct ask *ask, enum question question, const PGresult *result)
 	return 0;
 }
 
-/* ---- a look ---- */
+/* ---- running a probe ---- */
 
 void
 ask_forget(struct ask *ask)
@@ -629,7 +654,10 @@ ask_begin(struct ask *ask, bool is_home, monotime_t now)
 		ask->due |= BIT(ASK_SETTINGS);
 }
 
-/* Does everybody have all there is, and say what he said before? */
+/*
+ * Returns true if nothing has changed since the previous sample and all
+ * standbys have replayed all WAL.
+ */
 static bool
 is_at_rest(const struct sample *before, const struct sample *sample)
 {

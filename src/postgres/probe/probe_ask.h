@@ -1,10 +1,10 @@
 /*
- * probe_ask.h - what a look asks PostgreSQL, and what the answers say.
+ * probe_ask.h - defines the queries of a probe and parses their results.
  *
- * For probe.c: pure over the results of libpq.  A look is one short question
- * as a rule; its answer says what else has to be asked before the sample is
- * whole.  Every question is a statement without parameters, so that a server
- * plans it once for each session.
+ * This header is private to the probe; the functions only process libpq results
+ * and do no I/O.  A probe is usually one short query, whose result determines
+ * which other queries are needed to complete the sample.  No query has
+ * parameters, so the server plans each one only once per session.
  */
 #ifndef FAILOVERD_PROBE_ASK_H
 #define FAILOVERD_PROBE_ASK_H
@@ -18,22 +18,24 @@
 #include "probe_way.h"
 
 enum question {
-	ASK_STANDBY,		/* answered by a primary, too: by its role */
+	/* also works on a primary, and shows the role */
+	ASK_STANDBY,
 	ASK_PRIMARY,
-	ASK_NAMES,		/* of walsenders */
-	ASK_WAITS,		/* does anybody wait for WAL to be written? */
+	ASK_NAMES,		/* application names of the walsenders */
+	ASK_WAITS,		/* does any process wait for a WAL write? */
 	ASK_REPLAY,		/* what does replay wait for? */
-	ASK_FILES,		/* whose name has the greatest timeline */
-	ASK_WANTED,		/* does anybody want our database? */
+	ASK_FILES,		/* the WAL file with the highest timeline */
+	/* is the agent's database being dropped or copied? */
+	ASK_WANTED,
 	ASK_RARE,		/* slots, databases, roles */
 	ASK_SETTINGS,
 	QUESTIONS
 };
 
-/* What an answered look saw. */
+/* The server state that one successful probe has seen. */
 struct sample {
 	bool known;
-	monotime_t sent;		/* the first question */
+	monotime_t sent;		/* when the first query was sent */
 	enum pg_role role;
 	uint32_t server_version;
 	uint32_t timeline;
@@ -46,12 +48,14 @@ struct sample {
 	uint32_t walsender_count;
 	struct walsender walsenders[WALSENDERS_MAX];
 	char sync_names[PROBE_SYNC_NAMES_MAX];
-	int64_t loaded_us;		/* when it read its configuration */
-	/* asked less often */
+	/* when the server loaded its configuration */
+	int64_t loaded_us;
+	/* The remaining members are queried less often. */
 	uint32_t lost_slot_count;
 	uint32_t lost_slots[LOST_SLOTS_MAX];
 	char logical[SLOTS_TEXT_MAX + 1];
-	bool roles_lack;		/* something that standbys rest on */
+	/* a role or privilege of failoverd is missing */
+	bool roles_lack;
 	uint64_t system_identifier;
 	bool pending_restart;
 	char pending[PENDING_MAX_LEN + 1];
@@ -59,10 +63,10 @@ struct sample {
 	char altered[PROBE_ALTERED_MAX];
 };
 
-/* Whose walsender a process is: that never changes. */
+/* The node that a walsender serves, which never changes for a given process. */
 struct ask_name {
 	uint32_t pid, incarnation;
-	char node[NAME_MAX_LEN + 1];	/* "": none of ours */
+	char node[NAME_MAX_LEN + 1];	/* "" if the client is not a member */
 };
 
 struct ask {
@@ -70,41 +74,53 @@ struct ask {
 	probe_upstream_fn *upstream;
 	void *arg;
 
-	/* Of one postmaster; all zero = nothing is known. */
-	struct sample sample;		/* the last whole one */
-	struct sample next;		/* the one under way */
-	unsigned due;			/* what it lacks, a bit for each */
+	/* The remaining members describe one postmaster; zero means unknown. */
+	struct sample sample;		/* the last complete sample */
+	struct sample next;		/* the sample being collected */
+	/* bit mask of the queries still to run */
+	unsigned due;
 	monotime_t rare_asked;
-	uint32_t timeline;		/* the greatest seen while it replayed */
-	unsigned parked;		/* looks in a row; 2 stays */
-	bool at_rest;			/* nothing moves, nobody is behind */
-	bool is_unsettled;		/* settings that wait for somebody */
-	bool has_names;			/* in this look */
-	uint32_t strangers;		/* walsenders without a name */
+	/* highest timeline seen during recovery */
+	uint32_t timeline;
+	/* consecutive probes that found replay waiting for WAL, up to 2 */
+	unsigned parked;
+	bool at_rest;			/* no new WAL, and no standby lags */
+	/* a setting needs a restart or a reset */
+	bool is_unsettled;
+	bool has_names;			/* this probe has run ASK_NAMES */
+	/* walsenders whose name is not known yet */
+	uint32_t strangers;
 	uint32_t name_count;
 	struct ask_name names[WALSENDERS_MAX];
 	struct data_catalog catalog;
 
-	/* Of the last look, for the way in. */
+	/* The last probe's results for choosing a database and role. */
 	bool is_wanted, has_databases;
 	char databases[WAY_NAMES_MAX * WAY_NAME_MAX];
-	char ident_file[CONF_PATH_MAX];	/* "": there is no role of ours */
+	/* "" if AGENT_ROLE is missing or unusable */
+	char ident_file[CONF_PATH_MAX];
 };
 
 struct ask_text {
-	const char *name;		/* of the prepared statement */
+	const char *name;		/* name of the prepared statement */
 	const char *sql;
 	int columns;
 };
 extern const struct ask_text ask_texts[QUESTIONS];
 
-/* Forgets what belongs to a postmaster. */
+/* Forgets everything that is known about the current postmaster. */
 void	ask_forget(struct ask *ask);
-/* A look begins; is_home: our session is where nobody minds it. */
+/*
+ * Starts a probe.  is_home means that the session is in the database
+ * "postgres", which it never has to leave.
+ */
 void	ask_begin(struct ask *ask, bool is_home, monotime_t now);
-/* What to ask next; QUESTIONS: the sample is whole, and is the last one now. */
+/*
+ * Returns the next query to run.  When the sample is complete, stores it in
+ * ask->sample and returns QUESTIONS.
+ */
 enum question ask_next(struct ask *ask);
-/* Takes an answer; -1: it is not the answer to this question. */
+/* Processes a query result.  Returns -1 if it does not fit the query. */
 int	ask_take(struct ask *ask, enum question question,
 	    const PGresult *result);
 

@@ -1,6 +1,6 @@
 /*
- * probe_clients.c - opens a session to one database after the other, as a client
- * would.  login_check.c judges the results.
+ * probe_clients.c - opens a session to each database in turn, as a client
+ * would.  login_check.c evaluates the results.
  */
 #include "probe_clients.h"
 
@@ -17,7 +17,10 @@ open_session(struct clients *clients)
 	session_open(&clients->session, clients->pg, &clients->way, &kind);
 }
 
-/* Leaves out the socket's path, which libpq puts before an error without code. */
+/*
+ * Returns the error without the socket path, which libpq puts before errors
+ * that have no SQLSTATE.
+ */
 static const char *
 reason_in(const char *error)
 {
@@ -61,7 +64,7 @@ is_due(const struct clients *clients, const struct sample *sample,
 	if (monotime_is_never(clients->round_began) ||
 	    sample->loaded_us != clients->loaded_us)
 		return true;
-	/* A slow server gets time to answer the round that is under way. */
+	/* Give a slow server time to finish the current round of logins. */
 	if (clients->session.state != SESSION_CLOSED)
 		return since_ms >= LOGIN_ROUND_MS;
 	return since_ms >= login_pause_ms(&clients->check);

@@ -1,5 +1,6 @@
 /*
- * probe_door.c - whether the agent is let in as its own role.
+ * probe_door.c - tracks whether the agent can log in as its own role, and
+ * updates pg_hba.conf to match.
  */
 #include "probe_door.h"
 
@@ -11,7 +12,8 @@
 #include "lib/workers.h"
 #include "postgres/postgres_way_in.h"
 
-#define DOUBT_MS	1000	/* between rewrites while it is refused */
+/* between pg_hba.conf updates while logins fail */
+#define DOUBT_MS	1000
 
 struct own_job {
 	uv_work_t work;
@@ -39,7 +41,10 @@ own_done(uv_work_t *work, int status)
 	free(job);
 }
 
-/* pg_hba.conf has the superuser's line only as long as we need it. */
+/*
+ * Updates pg_hba.conf in a worker, so that it has the superuser's line only as
+ * long as the agent needs that line.
+ */
 static void
 tell_own(struct door *door, bool own)
 {

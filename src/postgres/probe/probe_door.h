@@ -1,7 +1,8 @@
 /*
- * probe_door.h - whether the agent is let in as its own role.
+ * probe_door.h - tracks whether the agent can log in as its own role.
  *
- * For probe*.c: follows every answered look of one probe.
+ * This header is private to the probe, which calls it after every answer from
+ * the server.
  */
 #ifndef FAILOVERD_PROBE_DOOR_H
 #define FAILOVERD_PROBE_DOOR_H
@@ -11,7 +12,7 @@
 #include "postgres/probe.h"
 #include "probe_session.h"
 
-struct door {			/* read only */
+struct door {			/* read-only for other files */
 	const struct postgres *pg;
 	uv_loop_t *loop;
 	monotime_t asked;
@@ -20,9 +21,12 @@ struct door {			/* read only */
 
 void	door_init(struct door *door, uv_loop_t *loop,
 	    const struct postgres *pg);
-/* way: that of the session which has just been answered, or refused. */
+/*
+ * Records the result of a login.  way belongs to the session that the server
+ * has just answered or refused.
+ */
 void	door_turn(struct door *door, const struct way *way, monotime_t now);
-/* The server has ended. */
+/* Resets the retry timer after the server has exited. */
 void	door_forget(struct door *door);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * probe_internal.h - the probe from within.
+ * probe_internal.h - the internal state of the probe.
  *
- * probe.c fills it by asking a server, the simulator from its model;
- * probe_seen.c answers from it.
+ * probe.c fills this state by querying a server, and the simulator fills it
+ * from its model.  probe_seen.c provides the accessors.
  */
 #ifndef FAILOVERD_PROBE_INTERNAL_H
 #define FAILOVERD_PROBE_INTERNAL_H
@@ -24,7 +24,8 @@ struct probe {
 	unsigned handles;
 	bool freed;
 
-	pid_t postmaster;		/* 0 = known not to run */
+	/* 0 if PostgreSQL is known to be stopped */
+	pid_t postmaster;
 	bool guest;
 	bool located, locating;
 	struct way way;
@@ -33,14 +34,17 @@ struct probe {
 	uv_timer_t timer;
 	enum look look;
 	struct ask ask;
-	enum question question;		/* under way; QUESTIONS: none */
-	unsigned prepared;		/* in this session, a bit for each */
-	bool is_preparing;		/* it, else asking it */
-	bool renews;			/* the session, for the next look */
-	bool in_call;			/* of probe_look(): tell later */
+	enum question question;		/* the running query, or QUESTIONS */
+	/* bit mask of queries prepared in the session */
+	unsigned prepared;
+	/* the query is being prepared, not run */
+	bool is_preparing;
+	bool renews;			/* the next probe opens a new session */
+	/* inside probe_look(), so defer the callback */
+	bool in_call;
 	monotime_t look_began, session_opened;
 
-	enum probe_layer layer;		/* of the last look */
+	enum probe_layer layer;		/* result of the last probe */
 	char error[ERRMSG_MAX];
 	monotime_t silent_since;
 

@@ -1,7 +1,7 @@
 /*
- * probe_seen.c - what the looks at the local PostgreSQL have seen.
+ * probe_seen.c - accessors for the results of probing the local PostgreSQL.
  *
- * Asks nobody: probe.c does.
+ * This file runs no queries; probe.c does.
  */
 #include "probe_internal.h"
 

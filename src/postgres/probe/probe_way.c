@@ -1,9 +1,10 @@
 /*
- * probe_way.c - which way a session gets into the local PostgreSQL.
+ * probe_way.c - chooses the socket, role and database with which the agent
+ * connects to the local PostgreSQL.
  *
- * Decides what an error of an opening says about the way: the socket, the user
- * or the database.  Must never stay in a database that somebody wants to drop
- * or copy, template1 above all, as long as there is another.
+ * A connection error shows which of the three to change.  While another
+ * database is available, the agent must never stay in one that a user wants to
+ * drop or copy, least of all template1.
  */
 #include "probe_way.h"
 
@@ -66,21 +67,29 @@ count_of(const struct way *way, enum way_part part)
 	return part == WAY_DATABASE ? way->name_count + 2 : 2;
 }
 
-/* Which part of the way is wrong; WAY_PARTS: none, the server is. */
+/*
+ * Returns the part of the connection that an error is caused by, or WAY_PARTS
+ * if the server itself is the cause.
+ */
 static enum way_part
 part_of(const struct way *way, const char *state)
 {
 	if (state == NULL)
 		return WAY_SOCKET;
-	/* No such role, or one that pg_hba.conf refuses. */
+	/* The role does not exist, or pg_hba.conf rejects it. */
 	if (strncmp(state, "28", 2) == 0)
 		return WAY_USER;
-	/* No such database, one that lets nobody in, or not this role. */
+	/*
+	 * The database does not exist, allows no connections, or denies this
+	 * role.
+	 */
 	if (strncmp(state, "3D000", 5) == 0 ||
 	    strncmp(state, "55000", 5) == 0 ||
 	    strncmp(state, "42501", 5) == 0)
 		return WAY_DATABASE;
-	/* Its locale or a library is missing on this host. */
+	/*
+	 * The database needs a locale or library that this host does not have.
+	 */
 	if (!way->client && (strncmp(state, "XX", 2) == 0 ||
 	    strncmp(state, "58", 2) == 0))
 		return WAY_DATABASE;
@@ -102,7 +111,7 @@ way_next(struct way *way, const char *state, uint8_t tried[WAY_PARTS])
 	if (part != WAY_USER)
 		return false;
 	way->refused = true;
-	/* Our own socket may have been opened since it was last tried. */
+	/* The agent's socket may have been opened since it was last tried. */
 	if (!way->client)
 		way->at[WAY_SOCKET] = 0;
 	return false;
@@ -138,7 +147,9 @@ way_learn(struct way *way, const char *names)
 	for (i = 0; !has_home && i < way->name_count; i++)
 		if (strcmp(way->names[i], now) == 0)
 			way->at[WAY_DATABASE] = (uint8_t)(i + 1);
-	/* The first of the others, or template1. */
+	/*
+	 * Without "postgres", use the first other database, or else template1.
+	 */
 	if (!has_home && way->at[WAY_DATABASE] == 0)
 		way->at[WAY_DATABASE] = 1;
 	return strcmp(way_database(way), now) != 0;

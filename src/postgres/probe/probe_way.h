@@ -1,8 +1,10 @@
 /*
- * probe_way.h - which way a session gets into the local PostgreSQL.
+ * probe_way.h - chooses the socket, role and database with which the agent
+ * connects to the local PostgreSQL.
  *
- * For probe*.c: one of these for all sessions of a probe, so that what one has
- * found out the others need not.  Pure: no clock, no I/O.
+ * This header is private to the probe.  All sessions of a probe share one
+ * "way", so that a working combination has to be found only once.  The
+ * functions use no clock and do no I/O.
  */
 #ifndef FAILOVERD_PROBE_WAY_H
 #define FAILOVERD_PROBE_WAY_H
@@ -12,69 +14,83 @@
 
 #include "lib/conf.h"
 
-/* Each is tried in the order in which it stands here. */
+/*
+ * The parts of a connection.  Their alternatives are tried in the order shown.
+ */
 enum way_part {
-	WAY_SOCKET,		/* our own, the user's */
-	WAY_USER,		/* our own role, the user's superuser */
-	WAY_DATABASE,		/* "postgres", others, template1 */
+	WAY_SOCKET,		/* the agent's socket, then the user's */
+	WAY_USER,		/* AGENT_ROLE, then the user's superuser */
+	/* "postgres", other databases, then template1 */
+	WAY_DATABASE,
 	WAY_PARTS
 };
 
-#define WAY_NAME_MAX	64	/* of a database, as PostgreSQL has it */
+#define WAY_NAME_MAX	64	/* PostgreSQL's limit for a database name */
 #define WAY_NAMES_MAX	4
 #define WAY_NAME_END	'\x1e'
 
-struct way {			/* changed by way_*() alone */
+struct way {			/* changed only by the way_*() functions */
 	char sockets[2][CONF_PATH_MAX];
 	char port[16];
 	char names[WAY_NAMES_MAX][WAY_NAME_MAX];
 	unsigned name_count;
 	uint8_t at[WAY_PARTS];
-	bool refused;		/* neither user is let in */
-	bool client;		/* of way_as_client() */
+	bool refused;		/* the server refuses both roles */
+	bool client;		/* set by way_as_client() */
 };
 
-/* A server that was just found: its socket's directory, and ours.  What was
- * found out about another one is forgotten. */
+/*
+ * Starts over for a newly found server, with the given socket directory and the
+ * agent's own.  Everything learned about the previous server is forgotten.
+ */
 void	way_found(struct way *way, const char *run_dir,
 	    const char *socket_dir, const char *port);
 
-/* One that has no socket and no role of ours. */
+/*
+ * Selects the user's socket and superuser, for an observed server that has
+ * neither the agent's socket nor its role.
+ */
 void	way_as_guest(struct way *way);
 
 const char *way_socket(const struct way *way);
 const char *way_database(const struct way *way);
-/* As the role that is ours alone? */
+/* Returns true if sessions log in as AGENT_ROLE. */
 bool	way_is_own(const struct way *way);
-/* In the database where sessions may stay as long as they like? */
+/* Returns true if sessions use "postgres", where they may stay indefinitely. */
 bool	way_is_home(const struct way *way);
 
 /*
- * An opening has failed: state is the SQLSTATE of what the server said, NULL
- * when nobody answered on the socket.  True: there is another way that this
- * opening has not tried; tried is all 0 when it begins.
+ * Selects the next alternative after a failed connection attempt.  state is the
+ * server's SQLSTATE, or NULL if nothing answered on the socket.  Returns true
+ * if an untried alternative remains.  Zero `tried` before the first attempt.
  */
 bool	way_next(struct way *way, const char *state, uint8_t tried[WAY_PARTS]);
 void	way_worked(struct way *way);
 
 /*
- * The databases that let anybody in, "postgres" first if it is one of them,
- * with WAY_NAME_END between them.  True: this session's is not the one to stay
- * in, the next one goes elsewhere.
+ * Updates the list of databases that accept connections.  names is separated by
+ * WAY_NAME_END and starts with "postgres" if that database is among them.
+ * Returns true if the next session should use a different database.
  */
 bool	way_learn(struct way *way, const char *names);
-/* Somebody waits for the others to leave this database: go elsewhere. */
+/*
+ * Selects the next database, because a DROP or CREATE DATABASE is waiting for
+ * sessions to leave the current one.
+ */
 void	way_leave(struct way *way);
-/* Our own role should be let in by now. */
+/* Switches back to AGENT_ROLE, which should be able to log in by now. */
 void	way_try_own(struct way *way);
 
 /*
- * A client comes by the user's socket, and to one database after the other.
- * It has to take ours when the user's is gone.
+ * Copies a way for test logins.  These use the user's socket and each database
+ * in turn, and fall back to the agent's socket if the user's is missing.
  */
 void	way_as_client(struct way *client, const struct way *way);
 bool	way_is_own_socket(const struct way *client);
-/* Database 0 is "postgres".  False: there are not so many. */
+/*
+ * Selects a database by index; 0 is "postgres".  Returns false past the last
+ * one.
+ */
 bool	way_choose_database(struct way *client, unsigned number);
 
 #endif

@@ -1,8 +1,10 @@
 /*
- * former_slots.c - the slots of a standby from before its adoption.
+ * former_slots.c - drops and recreates the slots from before a standby's
+ * adoption.
  *
- * Must never drop one that is in use.  But for the one that this node has streamed
- * by, nor one that is permanent to Patroni or that somebody has made for himself.
+ * An active slot must never be dropped.  Neither must a permanent slot of
+ * Patroni or a slot that a user created, unless this node itself streamed from
+ * it.
  */
 #include "takeover/former_slots.h"
 
@@ -37,7 +39,10 @@ former_slot_is_managers(const json_t *dynamic, const char *name)
 	if (strncmp(name, "pgautofailover_standby_", 23) == 0 ||
 	    strncmp(name, "repmgr_slot_", 12) == 0)
 		return true;
-	/* Patroni drops whichever it does not know, unless it is told not to. */
+	/*
+	 * Patroni drops unknown slots unless it is configured not to, so any
+	 * remaining slot that is not permanent must belong to one of its nodes.
+	 */
 	return dynamic != NULL && (uses == NULL || patroni_is_true(uses)) &&
 	    json_array_size(json_object_get(dynamic, "ignore_slots")) == 0 &&
 	    json_object_get(patroni_permanent_slots(dynamic), name) == NULL;
@@ -53,7 +58,10 @@ former_slots_note(const struct postgres *pg, char *errmsg)
 	    postgres_file_write(path, slot, 0600, NULL, errmsg);
 }
 
-/* As a standby comes.  False with errmsg, which then has the SQLSTATE. */
+/*
+ * Runs a command over a replication connection to another server.  On failure,
+ * returns false with errmsg, which includes the SQLSTATE.
+ */
 static bool
 tell(const struct postgres *pg, const char *address, const char *command,
     char *errmsg)

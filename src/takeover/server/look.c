@@ -1,8 +1,10 @@
 /*
- * look.c - what stands in the way of an init, found before anything is touched.
+ * look.c - preflight checks that find what would prevent an init, before
+ * anything is changed.
  *
- * Whatever can be known beforehand is found here and nowhere else.  Changes
- * nothing, and goes on after a finding: all of them are said at once.
+ * Every problem that can be known in advance is detected here and nowhere else.
+ * The checks change nothing and continue after a finding, so that all problems
+ * are reported at once.
  */
 #include "takeover/look.h"
 
@@ -25,8 +27,8 @@
 #include "postgres/postgres_overrides.h"
 #include "postgres/postgres_way_in.h"
 
-#define ROOM_MIN_MB	64ul	/* for some WAL */
-#define STATE_MIN_MB	8ul	/* failoverd's own files */
+#define ROOM_MIN_MB	64ul	/* free space for some WAL */
+#define STATE_MIN_MB	8ul	/* free space for failoverd's own files */
 
 /* ---- files ---- */
 
@@ -51,7 +53,10 @@ look_at_mode(const struct postgres *pg, const struct stat *st,
 	}
 }
 
-/* What is written there has to be put back beside it, and renamed. */
+/*
+ * Checks that a file's directory is writable, because a file is changed by
+ * writing a new one next to it and renaming that.
+ */
 static void
 look_at_writable(const char *file, struct findings *look)
 {
@@ -105,7 +110,7 @@ look_at_files(const struct postgres *pg, struct findings *look)
 
 /* ---- the port ---- */
 
-/* Why a server could not listen there, as errno; 0: it could. */
+/* Tries to bind the address.  Returns errno on failure, or 0. */
 static int
 port_error(int family, const void *address, socklen_t len)
 {

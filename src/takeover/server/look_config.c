@@ -1,9 +1,10 @@
 /*
- * look_config.c - would PostgreSQL start again as it is configured now?
+ * look_config.c - checks whether PostgreSQL would restart with its current
+ * configuration.
  *
- * A server that has run for a year has read its files a year ago.  What is
- * asked is PostgreSQL itself, by "postgres -C", and then what that does not
- * look at before it starts.
+ * A server that has run for a year last loaded some settings a year ago.  The
+ * files are first tested with "postgres -C".  This file then checks the things
+ * that PostgreSQL only examines during a real start.
  */
 #include <errno.h>
 #include <openssl/ssl.h>
@@ -23,7 +24,10 @@
 #define VALUE_MAX	4096
 #define PATH_SIZE	(CONF_PATH_MAX + VALUE_MAX)
 
-/* What PostgreSQL says first about its files, without date and process. */
+/*
+ * Returns PostgreSQL's first message in output, without the log prefix, or
+ * NULL.
+ */
 static const char *
 complaint_in(char *output)
 {
@@ -44,8 +48,8 @@ complaint_in(char *output)
 }
 
 /*
- * The value that a start would have, in PostgreSQL's own units.  -1 with
- * errmsg: it would not start.
+ * Gets the value that a setting would have after a restart, in PostgreSQL's
+ * base unit.  Returns -1 with errmsg if the server would not start.
  */
 static int
 ask_config(const struct postgres *pg, const char *name, char *value,
@@ -71,7 +75,7 @@ ask_config(const struct postgres *pg, const char *name, char *value,
 	return 0;
 }
 
-/* A path as the server takes it, from its data directory. */
+/* Resolves a path relative to the data directory, as the server does. */
 static const char *
 from_data_dir(const struct postgres *pg, const char *name, char *path)
 {
@@ -92,7 +96,9 @@ no_passphrase(char *buf, int size, int writing, void *arg)
 	return 0;
 }
 
-/* As be_tls_init() of PostgreSQL does it at a start. */
+/*
+ * Loads the certificate and key as PostgreSQL's be_tls_init() does at startup.
+ */
 static void
 look_at_key_pair(const char *cert, const char *key, struct findings *look)
 {
@@ -157,7 +163,7 @@ look_at_tls(const struct postgres *pg, struct findings *look)
 
 /* ---- libraries ---- */
 
-/* Where the libraries of this PostgreSQL are: plpgsql is always there. */
+/* Finds PostgreSQL's library directory by searching for plpgsql.so. */
 static bool
 find_libraries(const struct postgres *pg, char *dir, size_t size)
 {
@@ -210,7 +216,7 @@ look_at_libraries(const struct postgres *pg, struct findings *look)
 
 /* ---- memory ---- */
 
-/* In kB; 0: there is no such line. */
+/* Returns a value from /proc/meminfo in kB, or 0 if the label is missing. */
 static unsigned long long
 meminfo(const char *text, const char *label)
 {
@@ -266,7 +272,9 @@ look_at_log_directory(const struct postgres *pg, struct findings *look)
 	    "log_directory", value, sizeof(value), errmsg) != 0)
 		return;
 	from_data_dir(pg, value, path);
-	/* One that is missing below the data directory is made. */
+	/*
+	 * PostgreSQL creates a missing log_directory below the data directory.
+	 */
 	if (access(path, W_OK | X_OK) == 0 || (errno == ENOENT &&
 	    value[0] != '/'))
 		return;

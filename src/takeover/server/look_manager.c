@@ -1,6 +1,7 @@
 /*
- * look_manager.c - what another manager means for the adoption of this server,
- * as far as only its settings and its sessions tell; the rest is manager.h's.
+ * look_manager.c - checks how another failover manager affects the adoption of
+ * this server.  Only the checks that need the server's settings or a session
+ * are here; manager.h has the others.
  */
 #include <stdio.h>
 #include <string.h>
@@ -41,7 +42,10 @@ look_for_manager(const struct postgres *pg, struct manager *manager)
 	manager_find(pg->data_dir, manager);
 }
 
-/* Members are asked by their agents; these are the standbys of nobody. */
+/*
+ * Searches for a running Patroni on the host of each connected standby.
+ * Members are checked by their own agents, but these standbys have no agent.
+ */
 static void
 ask_the_others(PGconn *conn, struct findings *look)
 {
@@ -101,7 +105,10 @@ look_at_permanent_slots(const struct postgres *pg, const json_t *dynamic,
 			    "not", name);
 }
 
-/* The slot of a standby that is adopted goes by itself. */
+/*
+ * Warns about the previous manager's inactive slots.  The slot of a standby is
+ * dropped automatically when that standby is adopted.
+ */
 static void
 look_at_idle_slots(const json_t *dynamic, PGconn *conn, struct findings *look)
 {

@@ -1,8 +1,8 @@
 /*
- * look_server.c - what only a running server can say about its adoption.
+ * look_server.c - adoption checks that query the running server.
  *
- * One that lets nobody in is adopted all the same; it is said that these
- * things could not be asked.
+ * A server that refuses connections can still be adopted.  A warning then says
+ * that these checks were skipped.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 #include "postgres/probe_sql.h"
 #include "takeover/look.h"
 
-/* Calls tell for each row, the first columns as text. */
+/* A callback that each_row() calls with the first four columns of a row. */
 typedef void row_fn(struct findings *look, const char *const column[4]);
 
 static void
@@ -33,7 +33,7 @@ each_row(PGconn *conn, const char *sql, row_fn *tell, struct findings *look)
 	PQclear(result);
 }
 
-/* ---- its files ---- */
+/* ---- configuration files ---- */
 
 static void
 bad_hba(struct findings *look, const char *const column[4])
@@ -46,7 +46,10 @@ bad_hba(struct findings *look, const char *const column[4])
 	    column[0], column[1]);
 }
 
-/* Its options are those of failoverd from then on. */
+/*
+ * Reports a command-line option that would be lost, because failoverd starts
+ * the server with its own command line.
+ */
 static void
 lost_option(struct findings *look, const char *const column[4])
 {
@@ -68,8 +71,9 @@ lost_socket(struct findings *look, const char *const column[4])
 }
 
 /*
- * The command line or ALTER SYSTEM may have named the file, and a relative name
- * depends on the directory from which the server was started.
+ * Checks that the server uses the hba_file or ident_file that failoverd
+ * expects.  The command line or ALTER SYSTEM may have named another file, and a
+ * relative name depends on the directory from which the server was started.
  */
 static void
 look_at_rule_file(const struct postgres *pg, PGconn *conn, const char *setting,
@@ -93,7 +97,10 @@ look_at_rule_file(const struct postgres *pg, PGconn *conn, const char *setting,
 	PQclear(result);
 }
 
-/* It may have been told on its command line where that is. */
+/*
+ * Checks that the server uses the postgresql.conf that failoverd expects.  Its
+ * command line may have named another file.
+ */
 static void
 look_at_config_file(const struct postgres *pg, PGconn *conn,
     struct findings *look)
@@ -118,7 +125,7 @@ look_at_config_file(const struct postgres *pg, PGconn *conn,
 	PQclear(result);
 }
 
-/* ---- who rests on it ---- */
+/* ---- activity that depends on the server ---- */
 
 static void
 base_backup(struct findings *look, const char *const column[4])
@@ -157,7 +164,11 @@ logical_slot(struct findings *look, const char *const column[4])
 	    "consumer begins anew", column[0]);
 }
 
-/* No line of the user's is overridden, but the default protects slots. */
+/*
+ * Notes that failoverd will limit max_slot_wal_keep_size.  No explicit setting
+ * is overridden, but the user may rely on the unlimited default to protect
+ * slots.
+ */
 static void
 unlimited_slots(struct findings *look, const char *const column[4])
 {
@@ -166,7 +177,7 @@ unlimited_slots(struct findings *look, const char *const column[4])
 	    "further behind is lost", column[0]);
 }
 
-/* ---- standbys that were made by hand ---- */
+/* ---- standbys that were set up manually ---- */
 
 struct standbys {
 	int count, synchronous;
@@ -221,7 +232,7 @@ look_at_standbys(PGconn *conn, unsigned members, struct findings *look)
 		    standbys.synchronous);
 }
 
-/* ---- all of it ---- */
+/* ---- running all checks ---- */
 
 static void
 ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
@@ -238,7 +249,10 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	each_row(conn, "SELECT line_number, error FROM "
 	    "pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL AND "
 	    "error !~ 'cannot match' LIMIT 3", bad_hba, look);
-	/* These are failoverd's, or say where things are, which it knows. */
+	/*
+	 * The excluded settings are managed by failoverd, or name locations
+	 * that failoverd already knows.
+	 */
 	each_row(conn, "SELECT s.name, pg_catalog.current_setting(s.name), "
 	    "f.setting FROM pg_catalog.pg_settings s LEFT JOIN "
 	    "(SELECT DISTINCT ON (name) name, setting FROM "
@@ -247,10 +261,10 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	    "NOT IN ('config_file', 'hba_file', 'ident_file', 'port', "
 	    "'data_directory', 'external_pid_file', 'listen_addresses', "
 	    "'unix_socket_directories', 'hot_standby', 'wal_log_hints') AND "
-	    /* failoverd gives at least this much of these. */
+	    /* failoverd raises these settings to at least these values. */
 	    "NOT (s.name IN ('max_wal_senders', 'max_replication_slots', "
 	    "'wal_level') AND s.setting ~ '^([0-9]|10|minimal|replica)$') AND "
-	    /* A standby gets what its primary has of these. */
+	    /* A standby gets its max_* settings from the primary. */
 	    "NOT (pg_catalog.pg_is_in_recovery() AND s.name ~ '^max_') AND "
 	    "f.setting IS DISTINCT FROM pg_catalog.current_setting(s.name) "
 	    "AND f.setting IS DISTINCT FROM s.setting AND "

@@ -1,8 +1,9 @@
 /*
- * starters.c - who else would start a data directory when its host boots?
+ * starters.c - finds other services that would start a data directory at boot.
  *
- * An enabled unit of systemd or a start script that names the directory.
- * Reads files only, so that it needs neither rights nor a running systemd.
+ * Such a service is an enabled systemd unit or an init script that names the
+ * directory.  Only files are read, so neither privileges nor a running systemd
+ * are needed.
  */
 #include <ctype.h>
 #include <dirent.h>
@@ -17,7 +18,9 @@
 
 #define PLACE_MAX	(2 * CONF_PATH_MAX)
 
-/* As a path of its own, not as the beginning of another one. */
+/*
+ * Returns true if the text contains data_dir as a whole path, not as a prefix.
+ */
 static bool
 names_directory(const char *text, const char *data_dir)
 {
@@ -50,7 +53,10 @@ file_names(const char *path, const char *data_dir)
 	return found;
 }
 
-/* A file in that directory that names data_dir, and begins with prefix. */
+/*
+ * Finds a file in the directory whose name starts with prefix and whose
+ * contents mention data_dir.
+ */
 static bool
 directory_names(const char *directory, const char *prefix,
     const char *data_dir, char *name, size_t size)
@@ -75,7 +81,7 @@ directory_names(const char *directory, const char *prefix,
 	return found;
 }
 
-/* The unit itself, or what was added to it with systemctl edit. */
+/* Returns true if the unit or one of its drop-in files mentions data_dir. */
 static bool
 unit_names(const char *root, const char *wants, const char *unit,
     const char *data_dir)
