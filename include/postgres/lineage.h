@@ -59,11 +59,11 @@ struct wal_range lineage_file(const struct lineage *lineage, lsn_t at,
  * searching forward from the file that contains `from`.
  */
 lsn_t	lineage_reach(const struct lineage *lineage,
-	    const struct wal_stock *stock, lsn_t from);
+	    const struct wal_stock *archived, lsn_t from);
 /*
  * Returns the end of the lineage's last archived WAL file, or 0 if none exists.
  */
 lsn_t	lineage_end(const struct lineage *lineage,
-	    const struct wal_stock *stock);
+	    const struct wal_stock *archived);
 
 #endif

@@ -25,7 +25,7 @@ void	postgres_tidy(const struct postgres *pg);
  * a rewind would destroy; a rewind removes whatever its source does not have.
  * device is the device of the parent directory.
  */
-bool	postgres_is_others(const char *name, const struct stat *st,
+bool	postgres_is_foreign_dir(const char *name, const struct stat *st,
 	    dev_t device);
 
 /*

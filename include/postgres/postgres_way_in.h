@@ -45,16 +45,16 @@ int	postgres_make_agent_role(const struct postgres *pg, bool wanted,
  * state survives restarts of the agent and the server.  A running server is
  * reloaded if the file has changed.  [worker]
  */
-int	postgres_own_way(const struct postgres *pg, bool own, char *errmsg);
+int	postgres_set_agent_login(const struct postgres *pg, bool own, char *errmsg);
 /* Returns true if AGENT_ROLE is recorded as able to log in.  [worker] */
-bool	postgres_has_own_way(const struct postgres *pg);
+bool	postgres_has_agent_login(const struct postgres *pg);
 
 /*
  * Updates the agent's lines in failoverd's pg_hba.conf to match
- * postgres_has_own_way().  Returns 1 if the lines changed, 0 if not, or -1.
+ * postgres_has_agent_login().  Returns 1 if the lines changed, 0 if not, or -1.
  * [worker]
  */
-int	postgres_mend_hba(const struct postgres *pg, char *errmsg);
+int	postgres_update_agent_hba(const struct postgres *pg, char *errmsg);
 /*
  * Writes STATE_DIR/pg_ident.conf with the map for AGENT_ROLE, followed by the
  * user's maps; incomplete lines are commented out.  Returns 1 if the file

@@ -187,7 +187,7 @@ static void
 test_crowd(void)
 {
 	const struct timespec ticks = { 0, 30000000 };
-	int door = socket(AF_UNIX, SOCK_STREAM, 0), i;
+	int listener = socket(AF_UNIX, SOCK_STREAM, 0), i;
 	pid_t clients[10], other;
 	monotime_t since;
 
@@ -209,7 +209,7 @@ test_crowd(void)
 	    "others since");
 	while (i > 0)
 		end(clients[--i]);
-	close(door);
+	close(listener);
 }
 
 int

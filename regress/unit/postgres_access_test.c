@@ -279,7 +279,7 @@ test_own_way(void)
 	    "written");
 	ok(strstr(get("state/pg_hba.conf"), user_line) != NULL,
 	    "until our role gets in, the superuser does");
-	is_int(postgres_own_way(&pg, true, errmsg), 0, "it gets in");
+	is_int(postgres_set_agent_login(&pg, true, errmsg), 0, "it gets in");
 	ok(strstr(get("state/pg_hba.conf"), user_line) == NULL &&
 	    strstr(get("state/pg_hba.conf"), "\"failoverd_agent\"  peer") !=
 	    NULL && strstr(get("state/pg_hba.conf"), "all all md5") != NULL,
@@ -290,7 +290,7 @@ test_own_way(void)
 	is_int(postgres_write_hba(&pg, addresses, 1, false, errmsg), 0,
 	    "written again");
 	ok(strstr(get("state/pg_hba.conf"), user_line) == NULL, "as well");
-	is_int(postgres_own_way(&pg, false, errmsg), 0, "it does not");
+	is_int(postgres_set_agent_login(&pg, false, errmsg), 0, "it does not");
 	ok(strstr(get("state/pg_hba.conf"), user_line) != NULL,
 	    "so the line is back");
 
@@ -352,7 +352,7 @@ static void
 test_way(void)
 {
 	uint8_t tried[WAY_PARTS] = { 0 };
-	struct way way, client;
+	struct session_way way, client;
 
 	way_found(&way, "/run/f", "/tmp", "5432");
 	is_text(way_socket(&way), "/run/f/pg", "our socket first");

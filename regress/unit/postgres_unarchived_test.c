@@ -49,7 +49,7 @@ put_segment(struct wal_range file, uint32_t number)
 static int
 is_whole(uint32_t number)
 {
-	return postgres_segment_is_whole(wal_dir, segment(1, number), SYSTEM,
+	return postgres_segment_is_complete(wal_dir, segment(1, number), SYSTEM,
 	    errmsg);
 }
 
@@ -85,7 +85,7 @@ test_whole(void)
 	is_int(is_whole(6), 0, "one that is not there");
 	put_segment(segment(1, 6), 1);
 	is_int(is_whole(6), 0, "an old one under a new name");
-	is_int(postgres_segment_is_whole(wal_dir, segment(1, 1), SYSTEM + 1,
+	is_int(postgres_segment_is_complete(wal_dir, segment(1, 1), SYSTEM + 1,
 	    errmsg), 0, "one of another system");
 	wal[inside] ^= 1U;
 	put_segment(segment(1, 2), 2);

@@ -7,7 +7,7 @@
 
 #include "tap.h"
 
-static struct postgres_words words;
+static struct postgres_last_error words;
 
 static void
 read_log(const char *text)
@@ -15,7 +15,7 @@ read_log(const char *text)
 	char log[2048];
 
 	snprintf(log, sizeof(log), "%s", text);
-	postgres_find_words(log, &words);
+	postgres_find_last_error(log, &words);
 }
 
 /* Checks whether a single error line is attributed to the host. */
@@ -27,7 +27,7 @@ judges(const char *error, bool of_host)
 	snprintf(line, sizeof(line), "2026-12-23 UTC [7] FATAL:  %s\n"
 	    "2026-12-23 UTC [7] LOCATION:  StartupXLOG, xlog.c:1\n", error);
 	read_log(line);
-	is_int(postgres_is_of_host(&words, "/data"), of_host, error);
+	is_int(postgres_is_host_error(&words, "/data"), of_host, error);
 }
 
 static void
@@ -53,7 +53,7 @@ test_find(void)
 	is_text(words.text, "could not locate a valid checkpoint record",
 	    "a PANIC comes first");
 	is_text(words.code, "", "without a code");
-	is_int(postgres_is_of_host(&words, "/data"), false,
+	is_int(postgres_is_host_error(&words, "/data"), false,
 	    "... nobody knows, and it is not for the host");
 	read_log("FATAL:  42501: could not access status of transaction 733\n"
 	    "DETAIL:  Could not open file \"pg_xact/0000\": Permission "
@@ -63,11 +63,11 @@ test_find(void)
 	    "the detail says why");
 	read_log("LOG:  00000: startup process (PID 2) was terminated by "
 	    "signal 9: Killed\n");
-	is_int(postgres_is_of_host(&words, "/data"), true, "killed: for want "
+	is_int(postgres_is_host_error(&words, "/data"), true, "killed: for want "
 	    "of memory, or by somebody");
 	read_log("LOG:  00000: startup process (PID 2) was terminated by "
 	    "signal 11: Segmentation fault\n");
-	is_int(postgres_is_of_host(&words, "/data"), false, "crashed");
+	is_int(postgres_is_host_error(&words, "/data"), false, "crashed");
 }
 
 int

@@ -11,7 +11,7 @@ is_holder(const char *title, bool holds, uint64_t at, const char *what)
 {
 	lsn_t own;
 
-	ok(postgres_sender_holds(title, (lsn_t){ 0x3000100 }, &own) == holds,
+	ok(postgres_sender_blocks_stop(title, (lsn_t){ 0x3000100 }, &own) == holds,
 	    "%s", what);
 	is_int((long long)own.value, (long long)at, "... how far it has got");
 }

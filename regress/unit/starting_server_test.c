@@ -60,7 +60,7 @@ test_rewritten_during_read(size_t from, size_t to)
 
 /* Returns after a connection attempt in which the server refused every role. */
 static void
-refuse_all_roles(struct way *way)
+refuse_all_roles(struct session_way *way)
 {
 	uint8_t tried[WAY_PARTS] = { 0 };
 
@@ -72,7 +72,7 @@ static void
 test_own_socket_comes_later(void)
 {
 	uint8_t tried[WAY_PARTS] = { 0 };
-	struct way way, client;
+	struct session_way way, client;
 
 	way_found(&way, "/run/failoverd", SOCKET_DIR, "5433");
 	ok(way_next(&way, NULL, tried), "the agent's socket is not open yet");

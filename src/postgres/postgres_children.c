@@ -362,7 +362,7 @@ static struct {
 	pid_t pid;
 	uint64_t start;
 	struct sockets sockets;
-} standing;
+} listeners;
 
 static void
 read_sockets(pid_t pid, struct sockets *sockets)
@@ -406,7 +406,7 @@ has_socket(const struct sockets *sockets, uint64_t inode)
  * has just accepted.
  */
 static void
-note_standing(pid_t postmaster)
+update_listeners(pid_t postmaster)
 {
 	struct procfs_entry entry;
 	struct sockets now;
@@ -415,18 +415,18 @@ note_standing(pid_t postmaster)
 	read_sockets(postmaster, &now);
 	if (procfs_read(postmaster, &entry) != 0)
 		now.count = -1;
-	if (now.count < 0 || standing.sockets.count < 0 ||
-	    standing.pid != postmaster || standing.start != entry.start) {
-		standing.sockets = now;
-		standing.pid = postmaster;
-		standing.start = entry.start;
+	if (now.count < 0 || listeners.sockets.count < 0 ||
+	    listeners.pid != postmaster || listeners.start != entry.start) {
+		listeners.sockets = now;
+		listeners.pid = postmaster;
+		listeners.start = entry.start;
 		return;
 	}
-	for (i = 0; i < standing.sockets.count; i++)
-		if (has_socket(&now, standing.sockets.inodes[i]))
-			standing.sockets.inodes[count++] =
-			    standing.sockets.inodes[i];
-	standing.sockets.count = count;
+	for (i = 0; i < listeners.sockets.count; i++)
+		if (has_socket(&now, listeners.sockets.inodes[i]))
+			listeners.sockets.inodes[count++] =
+			    listeners.sockets.inodes[i];
+	listeners.sockets.count = count;
 }
 
 /*
@@ -443,8 +443,8 @@ has_client(const struct procfs_entry *entry)
 	int i;
 
 	read_sockets(entry->pid, &own);
-	for (i = 0; i < own.count && standing.sockets.count >= 0; i++)
-		if (!has_socket(&standing.sockets, own.inodes[i]))
+	for (i = 0; i < own.count && listeners.sockets.count >= 0; i++)
+		if (!has_socket(&listeners.sockets, own.inodes[i]))
 			return true;
 	return false;
 }
@@ -476,7 +476,7 @@ postgres_is_unsettled(pid_t postmaster)
 
 	if (has_pending(postmaster, HANGUP | REQUEST))
 		return 1;
-	note_standing(postmaster);
+	update_listeners(postmaster);
 	count = walk_children(postmaster, visit_unsettled);
 	return count > 0 ? 1 : count;
 }
@@ -496,16 +496,16 @@ visit_any(const struct procfs_entry *entry, const char *title)
 	return 1;
 }
 
-/* start time limit for visit_let_in(); main loop only */
-static uint64_t let_in_after;
+/* start time limit for visit_accepted(); main loop only */
+static uint64_t accepted_after;
 
 static int
-visit_let_in(const struct procfs_entry *entry, const char *title)
+visit_accepted(const struct procfs_entry *entry, const char *title)
 {
 	struct procfs_entry now;
 
 	return is_untitled(title) && procfs_read(entry->pid, &now) == 0 &&
-	    now.start > let_in_after && has_client(entry);
+	    now.start > accepted_after && has_client(entry);
 }
 
 /*
@@ -518,10 +518,10 @@ postgres_has_acted(pid_t postmaster, monotime_t since)
 {
 	if (!is_at_it(postmaster))
 		return true;
-	note_standing(postmaster);
-	let_in_after = (uint64_t)(since.ns / (1000000000 /
+	update_listeners(postmaster);
+	accepted_after = (uint64_t)(since.ns / (1000000000 /
 	    sysconf(_SC_CLK_TCK)));
-	return walk_children(postmaster, visit_let_in) >= 2;
+	return walk_children(postmaster, visit_accepted) >= 2;
 }
 
 bool
@@ -545,7 +545,7 @@ postgres_is_restoring(pid_t postmaster)
 
 /* Returns the start LSN of the WAL file whose name ends the text, or 0. */
 static lsn_t
-place_of_file(const char *text, uint64_t segment_bytes)
+lsn_of_file(const char *text, uint64_t segment_bytes)
 {
 	size_t len = strcspn(text, "\n");
 	unsigned timeline, high, low;
@@ -566,7 +566,7 @@ place_of_file(const char *text, uint64_t segment_bytes)
  * update_process_title is off, so that the title does not name the file.
  */
 static lsn_t
-place_of_open_file(pid_t startup, uint64_t segment_bytes)
+lsn_of_open_file(pid_t startup, uint64_t segment_bytes)
 {
 	char path[64], name[64], file[CONF_PATH_MAX];
 	struct dirent *entry;
@@ -579,7 +579,7 @@ place_of_open_file(pid_t startup, uint64_t segment_bytes)
 	    (entry = readdir(dir)) != NULL) {
 		snprintf(name, sizeof(name), "fd/%.32s", entry->d_name);
 		if (procfs_link(startup, name, file, sizeof(file)) == 0)
-			place = place_of_file(file, segment_bytes);
+			place = lsn_of_file(file, segment_bytes);
 	}
 	if (dir != NULL)
 		closedir(dir);
@@ -603,7 +603,7 @@ postgres_replayed_file(pid_t postmaster, uint64_t segment_bytes)
 	/* The segment size of a fresh clone is not known yet. */
 	if (segment_bytes == 0)
 		segment_bytes = SEGMENT_BYTES_DEFAULT;
-	place = place_of_file(title, segment_bytes);
+	place = lsn_of_file(title, segment_bytes);
 	return lsn_is_known(place) ? place :
-	    place_of_open_file(startup, segment_bytes);
+	    lsn_of_open_file(startup, segment_bytes);
 }

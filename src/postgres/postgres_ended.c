@@ -57,7 +57,7 @@ postgres_note_start(const struct postgres *pg, int64_t *log_from,
 /* ---- its last words ---- */
 
 static void
-read_log(const char *path, int64_t from, struct postgres_words *words)
+read_log(const char *path, int64_t from, struct postgres_last_error *words)
 {
 	char text[LOG_TAIL + 1];
 	struct stat st;
@@ -76,7 +76,7 @@ read_log(const char *path, int64_t from, struct postgres_words *words)
 			from = st.st_size - LOG_TAIL;
 		n = pread(fd, text, LOG_TAIL, (off_t)from);
 		text[n > 0 ? n : 0] = '\0';
-		postgres_find_words(text, words);
+		postgres_find_last_error(text, words);
 	}
 	close(fd);
 }
@@ -103,7 +103,7 @@ find_collected(const struct postgres *pg, char path[CONF_PATH_MAX])
 
 static void
 read_words(const struct postgres *pg, int64_t from,
-    struct postgres_words *words)
+    struct postgres_last_error *words)
 {
 	char path[CONF_PATH_MAX];
 
@@ -165,11 +165,11 @@ check_port(const struct postgres *pg, char *errmsg)
 
 /* The directory of a new tablespace, say: it goes on once that is there. */
 static int
-check_missing(const struct postgres *pg, const struct postgres_words *words,
-    char *errmsg)
+check_missing(const struct postgres *pg,
+    const struct postgres_last_error *words, char *errmsg)
 {
 	if (strcmp(words->code, "58P01") != 0 || words->path[0] != '/' ||
-	    !postgres_is_of_host(words, pg->data_dir) ||
+	    !postgres_is_host_error(words, pg->data_dir) ||
 	    access(words->path, F_OK) == 0 || errno != ENOENT)
 		return 0;
 	return fail(errmsg, "%s", words->text);
@@ -179,7 +179,7 @@ int
 postgres_judge_end(const struct postgres *pg, int64_t log_from, bool *data,
     char *words, size_t size, char *errmsg)
 {
-	struct postgres_words last;
+	struct postgres_last_error last;
 	char path[CONF_PATH_MAX];
 
 	*data = false;
@@ -190,6 +190,6 @@ postgres_judge_end(const struct postgres *pg, int64_t log_from, bool *data,
 	    check_missing(pg, &last, errmsg) != 0)
 		return -1;
 	*data = access(path, F_OK) == 0 &&
-	    !postgres_is_of_host(&last, pg->data_dir);
+	    !postgres_is_host_error(&last, pg->data_dir);
 	return 0;
 }

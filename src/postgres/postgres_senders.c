@@ -32,7 +32,7 @@ struct children {
 };
 
 bool
-postgres_sender_holds(const char *title, lsn_t sent, lsn_t *own)
+postgres_sender_blocks_stop(const char *title, lsn_t sent, lsn_t *own)
 {
 	static const char word[] = ": walsender ", does[] = " streaming ";
 	const char *rest = strstr(title, word), *at;
@@ -94,13 +94,13 @@ postgres_end_holders(pid_t postmaster)
 		return -1;
 	for (i = 0; i < list.count; i++) {
 		read_title(list.each[i].pid, title, sizeof(title));
-		(void)postgres_sender_holds(title, most, &list.each[i].sent);
+		(void)postgres_sender_blocks_stop(title, most, &list.each[i].sent);
 		most = lsn_max(most, list.each[i].sent);
 	}
 	(void)nanosleep(&moment, NULL);
 	for (i = 0; i < list.count; i++) {
 		read_title(list.each[i].pid, title, sizeof(title));
-		if (postgres_sender_holds(title, most, &own) &&
+		if (postgres_sender_blocks_stop(title, most, &own) &&
 		    own.value == list.each[i].sent.value && procfs_signal_child(
 		    list.each[i].pid, postmaster, SIGTERM) == 0)
 			ended++;

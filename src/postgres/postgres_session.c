@@ -15,11 +15,11 @@
 /* The privilege that is needed to change a setting. */
 enum right { ANYBODY, SUPERUSER };
 
-static const struct option {
+static const struct session_setting {
 	unsigned since;		/* first major version with this setting */
 	enum right right;
 	const char *setting;
-} options_of_ours[] = {
+} session_settings[] = {
 	/*
 	 * Transaction modes.  A standby does not support serializable
 	 * transactions.
@@ -91,9 +91,9 @@ void
 postgres_session_options(unsigned major, enum postgres_session kind,
     char options[POSTGRES_SESSION_OPTIONS_MAX])
 {
-	const struct option *option = options_of_ours;
-	const struct option *end = option + sizeof(options_of_ours) /
-	    sizeof(options_of_ours[0]);
+	const struct session_setting *option = session_settings;
+	const struct session_setting *end = option + sizeof(session_settings) /
+	    sizeof(session_settings[0]);
 	size_t len = 0;
 
 	for (; option < end; option++) {

@@ -36,7 +36,7 @@ take_code(const char *text, char code[CODE_LEN + 1])
 }
 
 static void
-take_path(struct postgres_words *words)
+take_path(struct postgres_last_error *words)
 {
 	const char *from = strchr(words->text, '"');
 
@@ -63,7 +63,7 @@ is_no_cause(const char *code, const char *text)
  * Parses a FATAL or PANIC line.  Returns false if it does not show the cause.
  */
 static bool
-take_line(const char *line, struct postgres_words *words)
+take_line(const char *line, struct postgres_last_error *words)
 {
 	char code[CODE_LEN + 1];
 	const char *text = line + SEVERITY_LEN;
@@ -82,7 +82,7 @@ take_line(const char *line, struct postgres_words *words)
  * of transaction 733".
  */
 static void
-take_detail(const char *detail, struct postgres_words *words)
+take_detail(const char *detail, struct postgres_last_error *words)
 {
 	size_t len = strlen(words->text);
 
@@ -95,7 +95,7 @@ take_detail(const char *detail, struct postgres_words *words)
  * data does not cause these signals.
  */
 static void
-take_signal(const char *line, struct postgres_words *words)
+take_signal(const char *line, struct postgres_last_error *words)
 {
 	if (words->text[0] != '\0' || (strstr(line, "by signal 9") == NULL &&
 	    strstr(line, "by signal 15") == NULL))
@@ -107,7 +107,7 @@ take_signal(const char *line, struct postgres_words *words)
 }
 
 void
-postgres_find_words(char *log, struct postgres_words *words)
+postgres_find_last_error(char *log, struct postgres_last_error *words)
 {
 	bool panic = false, ended = false, taken = false;
 	char *line, *save = NULL, *at;
@@ -140,7 +140,7 @@ postgres_find_words(char *log, struct postgres_words *words)
  * data file is not the host's fault.
  */
 static bool
-is_elsewhere(const struct postgres_words *words, const char *data_dir)
+is_elsewhere(const struct postgres_last_error *words, const char *data_dir)
 {
 	size_t len = strlen(data_dir);
 
@@ -151,7 +151,7 @@ is_elsewhere(const struct postgres_words *words, const char *data_dir)
 }
 
 bool
-postgres_is_of_host(const struct postgres_words *words, const char *data_dir)
+postgres_is_host_error(const struct postgres_last_error *words, const char *data_dir)
 {
 	/*
 	 * These SQLSTATEs mean insufficient resources, a missing permission, an

@@ -9,7 +9,7 @@
 #include "core/limits.h"
 #include "lib/conf.h"
 
-struct postgres_words {
+struct postgres_last_error {
 	/* SQLSTATE, or "" if it was not logged */
 	char code[6];
 	/* error message, or "" if none was found */
@@ -23,7 +23,7 @@ struct postgres_words {
  * process's error.  The log is split into lines in place.  SQLSTATEs are logged
  * only if log_error_verbosity is verbose.
  */
-void	postgres_find_words(char *log, struct postgres_words *words);
+void	postgres_find_last_error(char *log, struct postgres_last_error *words);
 
 /*
  * Returns true if the error is caused by the host or the configuration, such as
@@ -31,7 +31,7 @@ void	postgres_find_words(char *log, struct postgres_words *words);
  * A new clone would fail in the same way.  Returns false if the SQLSTATE is
  * unknown.
  */
-bool	postgres_is_of_host(const struct postgres_words *words,
+bool	postgres_is_host_error(const struct postgres_last_error *words,
 	    const char *data_dir);
 
 #endif

@@ -41,28 +41,28 @@
 
 /* ---- hashing the user's files ---- */
 
-struct sum {
+struct conf_digest {
 	const struct postgres *pg;
 	uint64_t hash;
 	int64_t changed_us;		/* latest change time of any file */
 	/* check whether files are open for writing */
-	bool wary;
+	bool check_writers;
 	bool written_to;		/* some file is open for writing */
 	int depth;
 };
 
 static void
-add(struct sum *sum, const char *text)
+add(struct conf_digest *sum, const char *text)
 {
 	for (; *text != '\0'; text++)
 		sum->hash = (sum->hash ^ (uint8_t)*text) * 1099511628211u;
 	sum->hash = sum->hash * 1099511628211u + 1;
 }
 
-static void	add_file(struct sum *sum, const char *path);
+static void	add_file(struct conf_digest *sum, const char *path);
 
 static void
-add_directory(struct sum *sum, const char *directory)
+add_directory(struct conf_digest *sum, const char *directory)
 {
 	char path[2 * CONF_PATH_MAX + 256];
 	struct dirent **entries;
@@ -82,7 +82,7 @@ add_directory(struct sum *sum, const char *directory)
 }
 
 static void
-add_include(struct sum *sum, const char *file, const char *line)
+add_include(struct conf_digest *sum, const char *file, const char *line)
 {
 	char name[128], value[CONF_PATH_MAX], directory[CONF_PATH_MAX];
 	char path[2 * CONF_PATH_MAX];
@@ -100,7 +100,7 @@ add_include(struct sum *sum, const char *file, const char *line)
 }
 
 static void
-add_file(struct sum *sum, const char *path)
+add_file(struct conf_digest *sum, const char *path)
 {
 	char errmsg[ERRMSG_MAX], *text, *line, *next;
 	int64_t changed_us;
@@ -117,7 +117,7 @@ add_file(struct sum *sum, const char *path)
 	    st.st_ctim.tv_nsec / 1000;
 	if (changed_us > sum->changed_us)
 		sum->changed_us = changed_us;
-	if (sum->wary && file_has_writer(path))
+	if (sum->check_writers && file_has_writer(path))
 		sum->written_to = true;
 	add(sum, text);
 	sum->depth++;
@@ -132,13 +132,13 @@ add_file(struct sum *sum, const char *path)
 }
 
 static int
-sum_up(const struct postgres *pg, bool wary, struct sum *sum, char *errmsg)
+sum_up(const struct postgres *pg, bool check_writers, struct conf_digest *sum, char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 
 	memset(sum, 0, sizeof(*sum));
 	sum->pg = pg;
-	sum->wary = wary;
+	sum->check_writers = check_writers;
 	sum->hash = 14695981039346656037u;
 	if (postgres_path(path, pg->data_dir, AUTO_CONF, errmsg) != 0)
 		return -1;
@@ -182,7 +182,7 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 {
 	char kept[CONF_PATH_MAX], from[CONF_PATH_MAX], to[CONF_PATH_MAX];
 	char *text = NULL;
-	struct sum sum;
+	struct conf_digest sum;
 	int result = -1;
 
 	if (postgres_path(kept, pg->state_dir, POSTGRES_KEPT_CONF,
@@ -252,7 +252,7 @@ find_words(const char *output, char *words, size_t size)
  * it, 1 if PostgreSQL rejects it, or -1 if the test could not be run.
  */
 static int
-test(const struct postgres *pg, const char *config_file, char *words,
+test_config(const struct postgres *pg, const char *config_file, char *words,
     size_t size, char *errmsg)
 {
 	static const char *const env[] = { "LC_ALL=C",
@@ -284,7 +284,7 @@ test(const struct postgres *pg, const char *config_file, char *words,
 #define WAYS		4u
 
 /* Records which configuration the last start used. */
-struct attempt {
+struct start_attempt {
 	uint64_t hash;			/* hash of the user's files */
 	unsigned way;
 	/*
@@ -294,7 +294,7 @@ struct attempt {
 };
 
 static void
-read_attempt(const char *path, struct attempt *attempt)
+read_attempt(const char *path, struct start_attempt *attempt)
 {
 	char errmsg[ERRMSG_MAX], *text;
 	const char *line;
@@ -311,7 +311,7 @@ read_attempt(const char *path, struct attempt *attempt)
 }
 
 static int
-write_attempt(const char *path, const struct attempt *attempt, char *errmsg)
+write_attempt(const char *path, const struct start_attempt *attempt, char *errmsg)
 {
 	char text[TEXT_MAX_LEN + 64];
 
@@ -341,7 +341,7 @@ kept_hash(const char *kept)
  */
 static unsigned
 first_way(const struct postgres *pg, int64_t log_from,
-    struct attempt *attempt, uint64_t hash)
+    struct start_attempt *attempt, uint64_t hash)
 {
 	char errmsg[ERRMSG_MAX], words[TEXT_MAX_LEN + 1] = "";
 	bool data = true;
@@ -484,7 +484,7 @@ find_way(const struct postgres *pg, const char *kept, unsigned first,
 		if (result > 0)
 			continue;
 		/* If the test itself fails, try to start the server anyway. */
-		if (test(pg, started->config_file, found, sizeof(found),
+		if (test_config(pg, started->config_file, found, sizeof(found),
 		    errmsg) <= 0)
 			return 0;
 		if (words[0] == '\0')
@@ -499,8 +499,8 @@ postgres_pick_conf(const struct postgres *pg, int64_t log_from,
     struct postgres *started, char *words, size_t size, char *errmsg)
 {
 	char kept[CONF_PATH_MAX], tried[CONF_PATH_MAX];
-	struct attempt attempt;
-	struct sum sum;
+	struct start_attempt attempt;
+	struct conf_digest sum;
 	unsigned way;
 
 	*started = *pg;
@@ -553,7 +553,7 @@ postgres_go_back(const struct postgres *pg, const char *config_file,
 		return fail(errmsg, "no configuration of before is kept");
 	if (write_started(pg, kept, path, errmsg) != 0)
 		return -1;
-	result = test(pg, path, words, sizeof(words), errmsg);
+	result = test_config(pg, path, words, sizeof(words), errmsg);
 	if (result > 0)
 		return fail(errmsg, "nor is the one of before of use: %s",
 		    words);
@@ -567,15 +567,15 @@ postgres_return_conf(const struct postgres *pg, char *words, size_t size,
     char *errmsg)
 {
 	char path[CONF_PATH_MAX], tried[CONF_PATH_MAX];
-	struct attempt attempt;
-	struct sum sum;
+	struct start_attempt attempt;
+	struct conf_digest sum;
 	int result;
 
 	words[0] = '\0';
 	if (postgres_path(tried, pg->state_dir, TRIED, errmsg) != 0 ||
 	    sum_up(pg, false, &sum, errmsg) != 0)
 		return -1;
-	result = test(pg, pg->config_file, words, size, errmsg);
+	result = test_config(pg, pg->config_file, words, size, errmsg);
 	if (result != 0)
 		return result;
 	/*

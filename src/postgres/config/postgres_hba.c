@@ -105,7 +105,7 @@ postgres_hba_text(const struct postgres *pg, const char *const *addresses,
 		fail(errmsg, "out of memory");
 		return NULL;
 	}
-	agent = agent_lines(pg, postgres_has_own_way(pg));
+	agent = agent_lines(pg, postgres_has_agent_login(pg));
 	fprintf(out, "# Written by failoverd; edits are lost.  Yours is\n"
 	    "# \"%s\".\n\n%s"
 	    "# The members of the cluster, and nobody else as this role.\n",
@@ -242,9 +242,9 @@ postgres_trust_hba(const struct postgres *pg, char *errmsg)
 }
 
 int
-postgres_mend_hba(const struct postgres *pg, char *errmsg)
+postgres_update_agent_hba(const struct postgres *pg, char *errmsg)
 {
-	bool own = postgres_has_own_way(pg);
+	bool own = postgres_has_agent_login(pg);
 	char *text, *lines, *mended = NULL, *at, *end;
 	int result = postgres_file_read(pg->hba_file, &text, errmsg);
 

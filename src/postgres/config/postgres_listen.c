@@ -24,7 +24,7 @@
 #define ALTERED		"ALTER SYSTEM: "
 
 /* The IP addresses that a host name resolves to on this host. */
-struct numbers {
+struct ip_addresses {
 	unsigned count;
 	struct sockaddr_storage address[NUMBERS_MAX];
 };
@@ -37,7 +37,7 @@ length_of(const struct sockaddr_storage *address)
 }
 
 static void
-find_numbers(const char *host, struct numbers *numbers)
+resolve_host(const char *host, struct ip_addresses *numbers)
 {
 	struct addrinfo hints = { .ai_family = AF_UNSPEC,
 	    .ai_socktype = SOCK_STREAM }, *list = NULL, *ai;
@@ -134,11 +134,11 @@ next_entry(const char *list, char *entry, size_t size)
 /* ---- addresses that must be added ---- */
 
 /* A comparison of the user's listen_addresses with the advertised addresses. */
-struct judging {
-	struct numbers advertised;
+struct listen_coverage {
+	struct ip_addresses advertised;
 	bool covered[NUMBERS_MAX];
 	/* some entry is reachable from other hosts */
-	bool leads_out;
+	bool is_reachable;
 	/* the entries that this host can bind */
 	char kept[POSTGRES_LISTEN_MAX];
 };
@@ -152,20 +152,20 @@ append(char *list, size_t size, const char *entry)
 }
 
 static void
-judge_entry(struct judging *j, const char *entry)
+judge_entry(struct listen_coverage *j, const char *entry)
 {
-	struct numbers numbers;
+	struct ip_addresses numbers;
 	bool local = false;
 	unsigned i, k;
 
-	find_numbers(entry, &numbers);
+	resolve_host(entry, &numbers);
 	for (i = 0; i < numbers.count; i++) {
 		const struct sockaddr_storage *number = &numbers.address[i];
 
 		if (!is_local(number))
 			continue;
 		local = true;
-		j->leads_out = j->leads_out || !is_loopback(number);
+		j->is_reachable = j->is_reachable || !is_loopback(number);
 		for (k = 0; k < j->advertised.count; k++)
 			if (is_same_number(number, &j->advertised.address[k]) ||
 			    (is_any(number) && number->ss_family ==
@@ -182,15 +182,15 @@ judge_entry(struct judging *j, const char *entry)
  * addresses count only for "localhost" and numeric addresses.
  */
 static void
-find_advertised(const char *host, struct numbers *numbers)
+find_advertised(const char *host, struct ip_addresses *numbers)
 {
 	bool here = strcasecmp(host, "localhost") == 0 ||
 	    strchr(host, ':') != NULL ||
 	    host[strspn(host, "0123456789.")] == '\0';
-	struct numbers all;
+	struct ip_addresses all;
 	unsigned i;
 
-	find_numbers(host, &all);
+	resolve_host(host, &all);
 	numbers->count = 0;
 	for (i = 0; i < all.count; i++)
 		if (is_local(&all.address[i]) && (here ||
@@ -206,7 +206,7 @@ make_list(const struct postgres *pg, const char *users, char *list,
     size_t size)
 {
 	char entry[256], number[INET6_ADDRSTRLEN + 32];
-	struct judging j = { .leads_out = false };
+	struct listen_coverage j = { .is_reachable = false };
 	const char *rest = users;
 	bool complete = true;
 	unsigned i;
@@ -220,7 +220,7 @@ make_list(const struct postgres *pg, const char *users, char *list,
 	 * this host's addresses, and there is no way to tell which.
 	 */
 	if (j.advertised.count == 0) {
-		if (!j.leads_out)
+		if (!j.is_reachable)
 			snprintf(list, size, EVERYWHERE);
 		return;
 	}
@@ -238,7 +238,7 @@ make_list(const struct postgres *pg, const char *users, char *list,
 bool
 postgres_can_listen(const char *list)
 {
-	struct judging j = { .leads_out = false };
+	struct listen_coverage j = { .is_reachable = false };
 	char entry[256];
 
 	while ((list = next_entry(list, entry, sizeof(entry))) != NULL) {

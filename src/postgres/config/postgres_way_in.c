@@ -229,7 +229,7 @@ postgres_make_agent_role(const struct postgres *pg, bool wanted, char *errmsg)
 		return fail(errmsg, "could not %s role \"%s\" in a "
 		    "single-user session: %s", wanted ? "make" : "drop",
 		    AGENT_ROLE, errors);
-	return postgres_own_way(pg, wanted, errmsg);
+	return postgres_set_agent_login(pg, wanted, errmsg);
 }
 
 static int
@@ -239,7 +239,7 @@ marker_path(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
 }
 
 bool
-postgres_has_own_way(const struct postgres *pg)
+postgres_has_agent_login(const struct postgres *pg)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 
@@ -248,7 +248,7 @@ postgres_has_own_way(const struct postgres *pg)
 }
 
 int
-postgres_own_way(const struct postgres *pg, bool own, char *errmsg)
+postgres_set_agent_login(const struct postgres *pg, bool own, char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 	int result;
@@ -259,7 +259,7 @@ postgres_own_way(const struct postgres *pg, bool own, char *errmsg)
 	    " has been let in\n", 0600, NULL, errmsg) :
 	    postgres_file_remove(path, errmsg);
 	if (result == 0)
-		result = postgres_mend_hba(pg, errmsg);
+		result = postgres_update_agent_hba(pg, errmsg);
 	if (result <= 0 || !postgres_is_running(pg, NULL))
 		return result < 0 ? -1 : 0;
 	return postgres_reload(pg, errmsg);

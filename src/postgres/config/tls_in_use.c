@@ -342,7 +342,7 @@ put_receiver_options(const struct postgres *pg, FILE *out)
 	    "pg_stat_wal_receiver, regexp_split_to_table(conninfo, "
 	    "' (?=[a-z_]+=)') AS o, regexp_match(o, '^(ssl[a-z_]*|channel_binding|"
 	    "gssencmode|require_auth)=(.*)') AS m WHERE m IS NOT NULL AND "
-	    "octet_length(conninfo) < 1023"); /* conninfo is truncated at 1023 */
+	    "octet_length(conninfo) < 1023"); /* not truncated */
 	const char *at;
 	int row;
 

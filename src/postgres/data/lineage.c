@@ -134,10 +134,10 @@ lineage_file(const struct lineage *lineage, lsn_t at, uint32_t segment_bytes)
 }
 
 lsn_t
-lineage_reach(const struct lineage *lineage, const struct wal_stock *stock,
+lineage_reach(const struct lineage *lineage, const struct wal_stock *archived,
     lsn_t from)
 {
-	lsn_t at = wal_segment_begin(from, stock->segment_bytes);
+	lsn_t at = wal_segment_begin(from, archived->segment_bytes);
 	const struct wal_range *range;
 	struct wal_range files;
 	size_t i;
@@ -145,9 +145,9 @@ lineage_reach(const struct lineage *lineage, const struct wal_stock *stock,
 	/*
 	 * The lineage and the archive are both sorted by timeline, then by LSN.
 	 */
-	for (i = 0; i < stock->count; i++) {
-		range = &stock->ranges[i];
-		files = files_at(lineage, at, stock->segment_bytes);
+	for (i = 0; i < archived->count; i++) {
+		range = &archived->ranges[i];
+		files = files_at(lineage, at, archived->segment_bytes);
 		if (range->timeline == files.timeline &&
 		    range->from.value <= at.value && at.value < range->to.value)
 			at = range->to.value < files.to.value ? range->to :
@@ -157,7 +157,7 @@ lineage_reach(const struct lineage *lineage, const struct wal_stock *stock,
 }
 
 lsn_t
-lineage_end(const struct lineage *lineage, const struct wal_stock *stock)
+lineage_end(const struct lineage *lineage, const struct wal_stock *archived)
 {
 	const struct wal_range *range;
 	struct wal_range files;
@@ -165,9 +165,9 @@ lineage_end(const struct lineage *lineage, const struct wal_stock *stock)
 	size_t i, j;
 
 	for (i = 0; i < lineage->count; i++) {
-		files = files_of(lineage, i, stock->segment_bytes);
-		for (j = 0; j < stock->count; j++) {
-			range = &stock->ranges[j];
+		files = files_of(lineage, i, archived->segment_bytes);
+		for (j = 0; j < archived->count; j++) {
+			range = &archived->ranges[j];
 			to = range->to.value < files.to.value ? range->to :
 			    files.to;
 			if (range->timeline == files.timeline &&

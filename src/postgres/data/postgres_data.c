@@ -728,7 +728,7 @@ check_removable(const struct postgres *pg, char *errmsg)
 		    strcmp(entry->d_name, "..") != 0 &&
 		    postgres_path(path, pg->data_dir, entry->d_name,
 		    errmsg) == 0 && lstat(path, &st) == 0 &&
-		    postgres_is_others(entry->d_name, &st, parent.st_dev))
+		    postgres_is_foreign_dir(entry->d_name, &st, parent.st_dev))
 			result = fail(errmsg, "\"%.300s\" is not "
 			    "PostgreSQL's: move it away", path);
 	if (dir != NULL)

@@ -90,7 +90,7 @@ look_at(int dirfd, const char *name, int depth, struct look *look)
 	if (S_ISLNK(st.st_mode) && leads_to_data(name, depth) &&
 	    fstatat(dirfd, name, &target, 0) == -1)
 		return -1;
-	if (postgres_is_others(name, &st, parent.st_dev))
+	if (postgres_is_foreign_dir(name, &st, parent.st_dev))
 		note_others(dirfd, name, look);
 	else if (S_ISDIR(target.st_mode)) {
 		fd = openat(dirfd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -89,7 +89,7 @@ struct walk {
 };
 
 static bool
-is_hosts(const struct walk *walk, const char *directory, const char *name)
+is_host_entry(const struct walk *walk, const char *directory, const char *name)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	struct stat st, parent;
@@ -103,7 +103,7 @@ is_hosts(const struct walk *walk, const char *directory, const char *name)
 	 */
 	return postgres_path(path, directory, name, errmsg) != 0 ||
 	    lstat(path, &st) != 0 || stat(directory, &parent) != 0 ||
-	    !postgres_is_others(name, &st, parent.st_dev);
+	    !postgres_is_foreign_dir(name, &st, parent.st_dev);
 }
 
 static int
@@ -112,7 +112,7 @@ count_one(const char *directory, const char *name, void *arg, char *errmsg)
 	struct walk *walk = arg;
 
 	errmsg[0] = '\0';
-	if (is_hosts(walk, directory, name)) {
+	if (is_host_entry(walk, directory, name)) {
 		walk->count++;
 		walk->bytes += entry_bytes(directory, name);
 	}
@@ -135,7 +135,7 @@ move_one(const char *directory, const char *name, void *arg, char *errmsg)
 {
 	const struct walk *walk = arg;
 
-	return is_hosts(walk, directory, name) ? entry_move(directory, walk->to,
+	return is_host_entry(walk, directory, name) ? entry_move(directory, walk->to,
 	    name, errmsg) : 0;
 }
 
@@ -159,7 +159,7 @@ host_files_move(const struct data_rule *rule, const char *from, const char *to,
 static int
 remove_one(const char *directory, const char *name, void *arg, char *errmsg)
 {
-	return is_hosts(arg, directory, name) ? entry_remove(directory, name,
+	return is_host_entry(arg, directory, name) ? entry_remove(directory, name,
 	    errmsg) : 0;
 }
 
@@ -182,7 +182,7 @@ copy_small_one(const char *directory, const char *name, void *arg, char *errmsg)
 	const char *const argv[] = { "/bin/cp", "-a", "--", source, target, NULL };
 	const char *const env[] = { "LC_ALL=C", NULL };
 
-	if (!is_hosts(walk, directory, name) || entry_exists(walk->to, name) ||
+	if (!is_host_entry(walk, directory, name) || entry_exists(walk->to, name) ||
 	    entry_bytes(directory, name) > SMALL_BYTES)
 		return 0;
 	if (postgres_path(source, directory, name, errmsg) != 0 ||

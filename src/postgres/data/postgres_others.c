@@ -77,7 +77,7 @@ is_known(const char *name)
 }
 
 bool
-postgres_is_others(const char *name, const struct stat *st, dev_t device)
+postgres_is_foreign_dir(const char *name, const struct stat *st, dev_t device)
 {
 	return S_ISDIR(st->st_mode) && !is_known(name) &&
 	    (st->st_uid != geteuid() || st->st_dev != device);

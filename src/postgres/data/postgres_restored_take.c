@@ -118,7 +118,7 @@ move_behind_link(const char *directory, const char *name, const char *place,
 	return file_sync_directory(directory, errmsg);
 }
 
-struct places {
+struct tablespace_locations {
 	const char *data_dir;
 	char text[PLACES_SIZE];
 };
@@ -131,7 +131,7 @@ struct places {
 static int
 move_tablespace(const char *from, const char *name, void *arg, char *errmsg)
 {
-	const struct places *places = arg;
+	const struct tablespace_locations *places = arg;
 	char place[CONF_PATH_MAX];
 	struct stat st;
 
@@ -210,7 +210,7 @@ int
 restored_put_in_place(const struct postgres *pg, const struct restored *copy,
     char *errmsg)
 {
-	struct places places = { .data_dir = pg->data_dir };
+	struct tablespace_locations places = { .data_dir = pg->data_dir };
 	char path[CONF_PATH_MAX];
 	struct data_rule rule;
 	int found;

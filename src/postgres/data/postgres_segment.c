@@ -35,7 +35,7 @@ next_is_begun(const char *directory, struct wal_range file,
 }
 
 /*
- * Like postgres_segment_is_whole(), but does not verify a last record that
+ * Like postgres_segment_is_complete(), but does not verify a last record that
  * continues in the next segment.
  */
 static int
@@ -66,7 +66,7 @@ walk_segment(int fd, struct wal_range file, uint64_t system_identifier,
 }
 
 int
-postgres_segment_is_whole(const char *directory, struct wal_range file,
+postgres_segment_is_complete(const char *directory, struct wal_range file,
     uint64_t system_identifier, char *errmsg)
 {
 	const int fd = wal_open_segment(directory, file, "");

@@ -24,27 +24,27 @@
 #include "lib/file.h"
 #include "postgres_segment.h"
 
-struct places {
+struct wal_dirs {
 	const struct postgres *pg;
 	uint64_t system_identifier;
 	char wal[CONF_PATH_MAX], aside[CONF_PATH_MAX];
 };
 
 /* A sorted list of the files in one directory that the archive is missing. */
-struct listing {
+struct wal_listing {
 	struct wal_range *files;
 	size_t count, room;
 };
 
 static int
-find_places(const struct postgres *pg, uint64_t system_identifier,
-    struct places *places, char *errmsg)
+find_dirs(const struct postgres *pg, uint64_t system_identifier,
+    struct wal_dirs *dirs, char *errmsg)
 {
-	places->pg = pg;
-	places->system_identifier = system_identifier;
-	if (postgres_path(places->wal, pg->data_dir, "pg_wal", errmsg) != 0)
+	dirs->pg = pg;
+	dirs->system_identifier = system_identifier;
+	if (postgres_path(dirs->wal, pg->data_dir, "pg_wal", errmsg) != 0)
 		return -1;
-	return postgres_path(places->aside, pg->state_dir, UNARCHIVED_DIRECTORY,
+	return postgres_path(dirs->aside, pg->state_dir, UNARCHIVED_DIRECTORY,
 	    errmsg);
 }
 
@@ -76,7 +76,7 @@ compare_files(const void *a, const void *b)
 }
 
 static int
-add_file(struct listing *listing, struct wal_range file)
+add_file(struct wal_listing *listing, struct wal_range file)
 {
 	struct wal_range *files;
 
@@ -98,7 +98,7 @@ add_file(struct listing *listing, struct wal_range file)
  */
 static int
 list_lacking(const char *directory, const struct archive_lacks *lacks,
-    struct listing *listing, char *errmsg)
+    struct wal_listing *listing, char *errmsg)
 {
 	DIR *dir = opendir(directory);
 	const struct dirent *entry;
@@ -133,7 +133,7 @@ list_lacking(const char *directory, const struct archive_lacks *lacks,
  * history, 0 if not, or -1 with errmsg.
  */
 static int
-is_good(const struct places *places, const struct archive_lacks *lacks,
+is_good(const struct wal_dirs *dirs, const struct archive_lacks *lacks,
     struct wal_range file, char *errmsg)
 {
 	const struct archive_lack *lack = lack_of(lacks, file);
@@ -141,12 +141,12 @@ is_good(const struct places *places, const struct archive_lacks *lacks,
 	uint32_t parent;
 	lsn_t begin;
 
-	if (lsn_is_known(lack->begin) && (postgres_timeline_begin(places->pg,
+	if (lsn_is_known(lack->begin) && (postgres_timeline_begin(dirs->pg,
 	    file.timeline, &parent, &begin, errmsg) != 0 ||
 	    begin.value / blur != lack->begin.value / blur))
 		return 0;
-	return wal_is_history(file) ? 1 : postgres_segment_is_whole(places->wal,
-	    file, places->system_identifier, errmsg);
+	return wal_is_history(file) ? 1 : postgres_segment_is_complete(dirs->wal,
+	    file, dirs->system_identifier, errmsg);
 }
 
 /* ---- finding ---- */
@@ -161,7 +161,7 @@ is_better(struct wal_range file, struct wal_range best)
  * Searches one listing.  A file is verified only if it would change the result.
  */
 static int
-search_in(const struct places *places, const struct listing *listing,
+search_in(const struct wal_dirs *dirs, const struct wal_listing *listing,
     bool aside, struct unarchived_search *search, char *errmsg)
 {
 	struct wal_range file;
@@ -180,7 +180,7 @@ search_in(const struct places *places, const struct listing *listing,
 		    is_better(file, search->next);
 		if (!first && !next)
 			continue;
-		good = aside ? 1 : is_good(places, &search->wanted, file,
+		good = aside ? 1 : is_good(dirs, &search->wanted, file,
 		    errmsg);
 		if (good < 0)
 			return -1;
@@ -202,15 +202,15 @@ int
 postgres_find_unarchived(const struct postgres *pg,
     struct unarchived_search *search, char *errmsg)
 {
-	struct listing in_wal = { 0 }, aside = { 0 };
-	struct places places;
+	struct wal_listing in_wal = { 0 }, aside = { 0 };
+	struct wal_dirs dirs;
 	int result = -1;
 
-	if (find_places(pg, search->system_identifier, &places, errmsg) == 0 &&
-	    list_lacking(places.wal, &search->wanted, &in_wal, errmsg) == 0 &&
-	    search_in(&places, &in_wal, false, search, errmsg) == 0 &&
-	    list_lacking(places.aside, &search->wanted, &aside, errmsg) == 0)
-		result = search_in(&places, &aside, true, search, errmsg);
+	if (find_dirs(pg, search->system_identifier, &dirs, errmsg) == 0 &&
+	    list_lacking(dirs.wal, &search->wanted, &in_wal, errmsg) == 0 &&
+	    search_in(&dirs, &in_wal, false, search, errmsg) == 0 &&
+	    list_lacking(dirs.aside, &search->wanted, &aside, errmsg) == 0)
+		result = search_in(&dirs, &aside, true, search, errmsg);
 	free(in_wal.files);
 	free(aside.files);
 	return result;
@@ -244,7 +244,7 @@ check_room(const char *directory, uint64_t bytes, char *errmsg)
  * incomplete or not the cluster's, or -1 with errmsg.
  */
 static int
-keep_file(const struct places *places, const struct archive_lacks *lacks,
+keep_file(const struct wal_dirs *dirs, const struct archive_lacks *lacks,
     struct wal_range file, char *errmsg)
 {
 	char from[CONF_PATH_MAX], to[CONF_PATH_MAX], part[CONF_PATH_MAX];
@@ -252,19 +252,19 @@ keep_file(const struct places *places, const struct archive_lacks *lacks,
 	int good;
 
 	wal_name(file, lacks->segment_bytes, name);
-	if (postgres_path(from, places->wal, name, errmsg) != 0 ||
-	    postgres_path(to, places->aside, name, errmsg) != 0 ||
-	    postgres_path(part, places->aside, ".part", errmsg) != 0)
+	if (postgres_path(from, dirs->wal, name, errmsg) != 0 ||
+	    postgres_path(to, dirs->aside, name, errmsg) != 0 ||
+	    postgres_path(part, dirs->aside, ".part", errmsg) != 0)
 		return -1;
 	if (access(to, F_OK) == 0)
 		return 1;
-	good = is_good(places, lacks, file, errmsg);
+	good = is_good(dirs, lacks, file, errmsg);
 	if (good != 1)
 		return good;
-	if (mkdir(places->aside, 0700) != 0 && errno != EEXIST)
+	if (mkdir(dirs->aside, 0700) != 0 && errno != EEXIST)
 		return fail(errmsg, "could not create directory \"%.150s\": %s",
-		    places->aside, strerror(errno));
-	if (check_room(places->aside, lacks->segment_bytes, errmsg) != 0)
+		    dirs->aside, strerror(errno));
+	if (check_room(dirs->aside, lacks->segment_bytes, errmsg) != 0)
 		return -1;
 	good = postgres_file_copy(from, part, errmsg);
 	if (good == 0 && rename(part, to) != 0)
@@ -279,26 +279,26 @@ void
 postgres_keep_unarchived(const struct postgres *pg,
     struct unarchived_keep *keep)
 {
-	struct listing listing = { 0 };
+	struct wal_listing listing = { 0 };
 	char errmsg[ERRMSG_MAX];
-	struct places places;
+	struct wal_dirs dirs;
 	int result;
 	size_t i;
 
 	if (keep->lacking.count == 0)
 		return;
-	result = find_places(pg, keep->system_identifier, &places, errmsg);
+	result = find_dirs(pg, keep->system_identifier, &dirs, errmsg);
 	if (result == 0)
-		result = list_lacking(places.wal, &keep->lacking, &listing,
+		result = list_lacking(dirs.wal, &keep->lacking, &listing,
 		    errmsg);
 	for (i = 0; i < listing.count && result >= 0; i++) {
-		result = keep_file(&places, &keep->lacking, listing.files[i],
+		result = keep_file(&dirs, &keep->lacking, listing.files[i],
 		    errmsg);
 		keep->kept += result == 1;
 	}
 	free(listing.files);
-	if (keep->kept > 0 && (file_sync_directory(places.aside, errmsg) != 0 ||
-	    file_sync_parent(places.aside, errmsg) != 0))
+	if (keep->kept > 0 && (file_sync_directory(dirs.aside, errmsg) != 0 ||
+	    file_sync_parent(dirs.aside, errmsg) != 0))
 		result = -1;
 	if (result < 0)
 		shorten_copy(

@@ -24,7 +24,7 @@
 #define BLOCK		((size_t)1024 * 1024)
 
 static int
-give_up(const char *what, const char *path, char *errmsg)
+fail_errno(const char *what, const char *path, char *errmsg)
 {
 	return fail(errmsg, "could not %s \"%.300s\": %s", what, path,
 	    strerror(errno));
@@ -49,7 +49,7 @@ static int
 sync_all(const char *directory, char *errmsg)
 {
 	int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : give_up("fsync what is in",
+	int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : fail_errno("fsync what is in",
 	    directory, errmsg);
 
 	if (fd >= 0)
@@ -74,10 +74,10 @@ stage_begin(struct stage_journal *journal, const char *data_dir, char *errmsg)
 	/* Programs that write into the tree derive file modes from its mode. */
 	if (stat(data_dir, &st) != 0 || mkdir(path, 0700) != 0 ||
 	    mkdir(tree, 0700) != 0 || chmod(tree, st.st_mode & 0777) != 0)
-		return give_up("create directory", path, errmsg);
+		return fail_errno("create directory", path, errmsg);
 	path_of(data_dir, UNFINISHED, path);
 	journal->out = fopen(path, "we");
-	return journal->out != NULL ? 0 : give_up("create file", path, errmsg);
+	return journal->out != NULL ? 0 : fail_errno("create file", path, errmsg);
 }
 
 static void
@@ -164,19 +164,19 @@ stage_end(struct stage_journal *journal, char *errmsg)
 	journal->out = NULL;
 	path_of(journal->data_dir, UNFINISHED, path);
 	if (failed)
-		return give_up("write file", path, errmsg);
+		return fail_errno("write file", path, errmsg);
 	path_of(journal->data_dir, "", name);
 	if (sync_all(name, errmsg) != 0)
 		return -1;
 	path_of(journal->data_dir, JOURNAL, name);
 	if (rename(path, name) != 0)
-		return give_up("rename file", path, errmsg);
+		return fail_errno("rename file", path, errmsg);
 	return file_sync_parent(name, errmsg);
 }
 
 /* ---- applying the journal ---- */
 
-struct place {
+struct stage_apply {
 	const char *data_dir;
 	bool (*go_on)(void *arg);
 	void *arg;
@@ -189,64 +189,64 @@ struct place {
 };
 
 static int
-close_files(struct place *place, char *errmsg)
+close_files(struct stage_apply *apply, char *errmsg)
 {
 	int rc = 0;
 
-	if (place->from >= 0)
-		close(place->from);
-	if (place->to >= 0 && close(place->to) != 0)
-		rc = give_up("write file", place->path, errmsg);
-	place->from = place->to = -1;
-	place->path[0] = '\0';
+	if (apply->from >= 0)
+		close(apply->from);
+	if (apply->to >= 0 && close(apply->to) != 0)
+		rc = fail_errno("write file", apply->path, errmsg);
+	apply->from = apply->to = -1;
+	apply->path[0] = '\0';
 	return rc;
 }
 
 static int
-open_files(struct place *place, const char *relative, int flags,
+open_files(struct stage_apply *apply, const char *relative, int flags,
     char *errmsg)
 {
 	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
 	struct stat st;
 
-	if (place->to >= 0 && strcmp(place->path, relative) == 0)
+	if (apply->to >= 0 && strcmp(apply->path, relative) == 0)
 		return 0;
-	if (close_files(place, errmsg) != 0)
+	if (close_files(apply, errmsg) != 0)
 		return -1;
-	stage_path(place->data_dir, relative, from);
-	snprintf(to, sizeof(to), "%s/%s", place->data_dir, relative);
-	place->from = open(from, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	if (place->from < 0 || fstat(place->from, &st) != 0)
-		return give_up("open file", from, errmsg);
-	place->to = open(to, O_WRONLY | O_NOFOLLOW | O_CLOEXEC | flags,
+	stage_path(apply->data_dir, relative, from);
+	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
+	apply->from = open(from, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (apply->from < 0 || fstat(apply->from, &st) != 0)
+		return fail_errno("open file", from, errmsg);
+	apply->to = open(to, O_WRONLY | O_NOFOLLOW | O_CLOEXEC | flags,
 	    st.st_mode & 0777);
-	if (place->to < 0)
-		return give_up("open file", to, errmsg);
-	snprintf(place->path, sizeof(place->path), "%s", relative);
+	if (apply->to < 0)
+		return fail_errno("open file", to, errmsg);
+	snprintf(apply->path, sizeof(apply->path), "%s", relative);
 	return 0;
 }
 
 /* Copies a byte range; a len of UINT64_MAX means up to the end of the file. */
 static int
-copy_range(struct place *place, uint64_t at, uint64_t len, char *errmsg)
+copy_range(struct stage_apply *apply, uint64_t at, uint64_t len, char *errmsg)
 {
 	ssize_t n, put;
 
 	while (len > 0) {
-		n = pread(place->from, place->block, len < BLOCK ?
+		n = pread(apply->from, apply->block, len < BLOCK ?
 		    (size_t)len : BLOCK, (off_t)at);
 		if (n < 0)
-			return give_up("read file", place->path, errmsg);
+			return fail_errno("read file", apply->path, errmsg);
 		if (n == 0)
 			break;
-		put = pwrite(place->to, place->block, (size_t)n, (off_t)at);
+		put = pwrite(apply->to, apply->block, (size_t)n, (off_t)at);
 		if (put <= 0)
-			return give_up("write file", place->path, errmsg);
+			return fail_errno("write file", apply->path, errmsg);
 		at += (uint64_t)put;
 		len -= (uint64_t)put;
 	}
 	return len == 0 || len > UINT64_MAX / 2 ? 0 : fail(errmsg,
-	    "file \"%.300s\" is too short in " STAGE_NAME, place->path);
+	    "file \"%.300s\" is too short in " STAGE_NAME, apply->path);
 }
 
 /*
@@ -254,90 +254,90 @@ copy_range(struct place *place, uint64_t at, uint64_t len, char *errmsg)
  * the destination exists, an earlier attempt has already moved the file.
  */
 static int
-put_file(struct place *place, const char *relative, char *errmsg)
+put_file(struct stage_apply *apply, const char *relative, char *errmsg)
 {
 	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
 
-	stage_path(place->data_dir, relative, from);
-	snprintf(to, sizeof(to), "%s/%s", place->data_dir, relative);
+	stage_path(apply->data_dir, relative, from);
+	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	if (rename(from, to) == 0)
 		return 0;
 	if (errno == ENOENT && access(to, F_OK) == 0)
 		return 0;
 	if (errno != EXDEV)
-		return give_up("put in place", to, errmsg);
-	if (open_files(place, relative, O_CREAT | O_TRUNC, errmsg) != 0 ||
-	    copy_range(place, 0, UINT64_MAX, errmsg) != 0)
+		return fail_errno("put in place", to, errmsg);
+	if (open_files(apply, relative, O_CREAT | O_TRUNC, errmsg) != 0 ||
+	    copy_range(apply, 0, UINT64_MAX, errmsg) != 0)
 		return -1;
-	return close_files(place, errmsg);
+	return close_files(apply, errmsg);
 }
 
 static int
-put_link(struct place *place, const char *relative, char *errmsg)
+put_link(struct stage_apply *apply, const char *relative, char *errmsg)
 {
 	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
 	char target[CONF_PATH_MAX];
 	ssize_t n;
 
-	stage_path(place->data_dir, relative, from);
-	snprintf(to, sizeof(to), "%s/%s", place->data_dir, relative);
+	stage_path(apply->data_dir, relative, from);
+	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	n = readlink(from, target, sizeof(target) - 1);
 	if (n < 0)
-		return give_up("read link", from, errmsg);
+		return fail_errno("read link", from, errmsg);
 	target[n] = '\0';
 	return symlink(target, to) == 0 || errno == EEXIST ? 0 :
-	    give_up("create link", to, errmsg);
+	    fail_errno("create link", to, errmsg);
 }
 
 static int
-put_directory(struct place *place, const char *relative, char *errmsg)
+put_directory(struct stage_apply *apply, const char *relative, char *errmsg)
 {
 	char from[2 * CONF_PATH_MAX], to[2 * CONF_PATH_MAX];
 	struct stat st;
 
-	stage_path(place->data_dir, relative, from);
-	snprintf(to, sizeof(to), "%s/%s", place->data_dir, relative);
+	stage_path(apply->data_dir, relative, from);
+	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	if (stat(from, &st) != 0)
-		return give_up("look at", from, errmsg);
+		return fail_errno("look at", from, errmsg);
 	return mkdir(to, st.st_mode & 0777) == 0 || errno == EEXIST ? 0 :
-	    give_up("create directory", to, errmsg);
+	    fail_errno("create directory", to, errmsg);
 }
 
 static int
-remove_one(struct place *place, const char *relative, char *errmsg)
+remove_one(struct stage_apply *apply, const char *relative, char *errmsg)
 {
 	char path[2 * CONF_PATH_MAX];
 	struct stat st;
 
-	snprintf(path, sizeof(path), "%s/%s", place->data_dir, relative);
+	snprintf(path, sizeof(path), "%s/%s", apply->data_dir, relative);
 	if (lstat(path, &st) != 0)
-		return errno == ENOENT ? 0 : give_up("look at", path, errmsg);
+		return errno == ENOENT ? 0 : fail_errno("look at", path, errmsg);
 	if (S_ISDIR(st.st_mode) && file_empty_directory(path, errmsg) != 0)
 		return -1;
 	return (S_ISDIR(st.st_mode) ? rmdir(path) : unlink(path)) == 0 ? 0 :
-	    give_up("remove", path, errmsg);
+	    fail_errno("remove", path, errmsg);
 }
 
 static int
-do_step(struct place *place, char step, uint64_t a, uint64_t b,
+do_step(struct stage_apply *apply, char step, uint64_t a, uint64_t b,
     const char *path, char *errmsg)
 {
 	switch (step) {
 	case 'r':
-		return remove_one(place, path, errmsg);
+		return remove_one(apply, path, errmsg);
 	case 'd':
-		return put_directory(place, path, errmsg);
+		return put_directory(apply, path, errmsg);
 	case 'l':
-		return put_link(place, path, errmsg);
+		return put_link(apply, path, errmsg);
 	case 'f':
-		return put_file(place, path, errmsg);
+		return put_file(apply, path, errmsg);
 	case 'p':
-		return open_files(place, path, 0, errmsg) != 0 ? -1 :
-		    copy_range(place, a, b, errmsg);
+		return open_files(apply, path, 0, errmsg) != 0 ? -1 :
+		    copy_range(apply, a, b, errmsg);
 	case 's':
-		return open_files(place, path, 0, errmsg) != 0 ? -1 :
-		    ftruncate(place->to, (off_t)a) == 0 ? 0 :
-		    give_up("truncate file", path, errmsg);
+		return open_files(apply, path, 0, errmsg) != 0 ? -1 :
+		    ftruncate(apply->to, (off_t)a) == 0 ? 0 :
+		    fail_errno("truncate file", path, errmsg);
 	default:
 		return fail(errmsg, "the journal in " STAGE_NAME " has a step "
 		    "that is none");
@@ -349,7 +349,7 @@ do_step(struct place *place, char step, uint64_t a, uint64_t b,
  * all the other steps.
  */
 static int
-do_steps(struct place *place, FILE *in, const char *letters, bool others,
+do_steps(struct stage_apply *apply, FILE *in, const char *letters, bool others,
     char *errmsg)
 {
 	char line[CONF_PATH_MAX + 64];
@@ -360,7 +360,7 @@ do_steps(struct place *place, FILE *in, const char *letters, bool others,
 	rewind(in);
 	while (rc == 0 && fgets(line, sizeof(line), in) != NULL) {
 		if (strcmp(line, LAST_LINE) == 0)
-			return close_files(place, errmsg);
+			return close_files(apply, errmsg);
 		line[strcspn(line, "\n")] = '\0';
 		if (sscanf(line, "%c %llu %llu %n", &step, &a, &b,
 		    &path) != 3)
@@ -368,9 +368,9 @@ do_steps(struct place *place, FILE *in, const char *letters, bool others,
 			    " cannot be understood");
 		if ((strchr(letters, step) != NULL) == others)
 			continue;
-		if (place->go_on != NULL && !place->go_on(place->arg))
+		if (apply->go_on != NULL && !apply->go_on(apply->arg))
 			return fail(errmsg, "it was interrupted");
-		rc = do_step(place, step, a, b, line + path, errmsg);
+		rc = do_step(apply, step, a, b, line + path, errmsg);
 	}
 	return rc != 0 ? rc : fail(errmsg, "the journal in " STAGE_NAME
 	    " has no end");
@@ -420,31 +420,31 @@ int
 stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg), void *arg,
     char *errmsg)
 {
-	struct place place = { data_dir, go_on, arg, "", -1, -1,
+	struct stage_apply apply = { data_dir, go_on, arg, "", -1, -1,
 	    malloc(BLOCK) };
 	char path[2 * CONF_PATH_MAX], ignored[ERRMSG_MAX];
 	FILE *in;
 	int rc;
 
 	path_of(data_dir, JOURNAL, path);
-	in = place.block != NULL ? fopen(path, "re") : NULL;
+	in = apply.block != NULL ? fopen(path, "re") : NULL;
 	if (in == NULL) {
-		rc = give_up("open file", path, errmsg);
-		free(place.block);
+		rc = fail_errno("open file", path, errmsg);
+		free(apply.block);
 		return rc;
 	}
 	/*
 	 * Create directories and links first, since other steps write into
 	 * them.
 	 */
-	rc = do_steps(&place, in, "dl", false, errmsg) != 0 ||
-	    do_steps(&place, in, "dl", true, errmsg) != 0 ||
+	rc = do_steps(&apply, in, "dl", false, errmsg) != 0 ||
+	    do_steps(&apply, in, "dl", true, errmsg) != 0 ||
 	    sync_places(data_dir, in, errmsg) != 0 ? -1 : 0;
-	(void)close_files(&place, ignored);
+	(void)close_files(&apply, ignored);
 	fclose(in);
-	free(place.block);
+	free(apply.block);
 	if (rc == 0 && unlink(path) != 0)
-		rc = give_up("remove file", path, errmsg);
+		rc = fail_errno("remove file", path, errmsg);
 	if (rc == 0)
 		rc = file_sync_parent(path, errmsg);
 	return rc == 0 ? stage_forget(data_dir, errmsg) : -1;
@@ -463,5 +463,5 @@ stage_forget(const char *data_dir, char *errmsg)
 	if (file_empty_directory(path, errmsg) != 0)
 		return -1;
 	return rmdir(path) == 0 || errno == ENOENT ? 0 :
-	    give_up("remove directory", path, errmsg);
+	    fail_errno("remove directory", path, errmsg);
 }

@@ -80,7 +80,7 @@ postgres_timed_connect(const struct postgres *pg, const char *database,
 	const char *const keys[] = { "host", "port", "user", "dbname",
 	    "options", "client_encoding", "application_name", "gssencmode",
 	    "passfile", NULL };
-	const char *const values[] = { hosts, port, postgres_has_own_way(pg) ?
+	const char *const values[] = { hosts, port, postgres_has_agent_login(pg) ?
 	    AGENT_ROLE : pg->superuser, database, options, encoding,
 	    "failoverd", "disable", pg->agent_passfile, NULL };
 	pid_t pid;

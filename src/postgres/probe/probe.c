@@ -109,7 +109,7 @@ static void
 forget(struct probe *probe)
 {
 	session_close(&probe->session);
-	door_forget(&probe->door);
+	role_check_forget(&probe->role_check);
 	clients_forget(&probe->clients);
 	ask_forget(&probe->ask);
 	probe->located = false;
@@ -160,7 +160,7 @@ locate_done(uv_work_t *work, int status)
 		way_found(&probe->way, probe->pg->run_dir, locate->socket_dir,
 		    locate->port);
 		if (probe->guest)
-			way_as_guest(&probe->way);
+			way_as_observer(&probe->way);
 	}
 	free(locate);
 	if (probe->look == LOOK_UNDER_WAY && probe->postmaster != 0) {
@@ -256,9 +256,9 @@ go_on(struct probe *probe)
 static void
 check_logins(struct probe *probe)
 {
-	door_turn(&probe->door, &probe->way, monotime_now());
+	role_check_update(&probe->role_check, &probe->way, monotime_now());
 	if (!probe->way.refused)
-		clients_turn(&probe->clients, &probe->way, &probe->ask.sample,
+		clients_poll(&probe->clients, &probe->way, &probe->ask.sample,
 		    monotime_now());
 }
 
@@ -402,7 +402,7 @@ probe_new(uv_loop_t *loop, const struct postgres *pg, probe_member_fn *member,
 	uv_timer_init(loop, &probe->timer);
 	probe->timer.data = probe;
 	session_init(&probe->session, loop, on_session, probe);
-	door_init(&probe->door, loop, pg);
+	role_check_init(&probe->role_check, loop, pg);
 	clients_init(&probe->clients, loop, pg);
 	for (i = 0; i < PROBE_LANES; i++)
 		lane_init(&probe->lanes[i], probe, loop, (enum probe_lane)i);

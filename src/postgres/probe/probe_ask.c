@@ -295,7 +295,7 @@ name_walsender(struct ask *ask, uint32_t pid, struct walsender *walsender)
 {
 	const struct ask_name *name = find_name(ask, pid);
 
-	ask->strangers += name == NULL;
+	ask->unnamed += name == NULL;
 	if (name != NULL && name->node[0] != '\0' && ask->member != NULL) {
 		walsender->member_id = ask->member(ask->arg, name->node);
 		walsender->incarnation = name->incarnation;
@@ -348,7 +348,7 @@ parse_walsenders(struct ask *ask, const char *at)
 	uint32_t i, count = 0;
 
 	sample->walsender_count = 0;
-	ask->strangers = 0;
+	ask->unnamed = 0;
 	for (; *at != '\0'; count++) {
 		parse_walsender(ask, &at, &walsender);
 		while (*at != '\0' && *at != ROW_END)
@@ -366,7 +366,7 @@ parse_walsenders(struct ask *ask, const char *at)
 		if (i == sample->walsender_count)
 			sample->walsender_count++;
 	}
-	if ((ask->strangers > 0 || count != ask->name_count) &&
+	if ((ask->unnamed > 0 || count != ask->name_count) &&
 	    !ask->has_names)
 		ask->due |= BIT(ASK_NAMES);
 }

@@ -89,7 +89,7 @@ struct ask {
 	bool is_unsettled;
 	bool has_names;			/* this probe has run ASK_NAMES */
 	/* walsenders whose name is not known yet */
-	uint32_t strangers;
+	uint32_t unnamed;
 	uint32_t name_count;
 	struct ask_name names[WALSENDERS_MAX];
 	struct data_catalog catalog;

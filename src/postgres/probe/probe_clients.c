@@ -71,7 +71,7 @@ is_due(const struct clients *clients, const struct sample *sample,
 }
 
 void
-clients_turn(struct clients *clients, const struct way *way,
+clients_poll(struct clients *clients, const struct session_way *way,
     const struct sample *sample, monotime_t now)
 {
 	if (!is_due(clients, sample, now))

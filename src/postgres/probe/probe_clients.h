@@ -15,7 +15,7 @@
 struct clients {		/* read-only outside probe_clients.c */
 	const struct postgres *pg;
 	struct session session;
-	struct way way;
+	struct session_way way;
 	unsigned database;	/* index of the database being tested */
 	struct login_round round;
 	monotime_t round_began;
@@ -34,7 +34,7 @@ void	clients_init(struct clients *clients, uv_loop_t *loop,
  * Starts a round of test logins if one is due.  way and sample come from the
  * agent's own session.
  */
-void	clients_turn(struct clients *clients, const struct way *way,
+void	clients_poll(struct clients *clients, const struct session_way *way,
 	    const struct sample *sample, monotime_t now);
 /*
  * Resets the check after the server has exited, but remembers whether the

@@ -13,7 +13,7 @@
 #include "postgres/postgres_way_in.h"
 
 /* between pg_hba.conf updates while logins fail */
-#define DOUBT_MS	1000
+#define RETRY_HBA_MS	1000
 
 struct own_job {
 	uv_work_t work;
@@ -28,7 +28,7 @@ own_work(uv_work_t *work)
 {
 	struct own_job *job = work->data;
 
-	job->result = postgres_own_way(&job->pg, job->own, job->errmsg);
+	job->result = postgres_set_agent_login(&job->pg, job->own, job->errmsg);
 }
 
 static void
@@ -46,48 +46,48 @@ own_done(uv_work_t *work, int status)
  * long as the agent needs that line.
  */
 static void
-tell_own(struct door *door, bool own)
+update_hba(struct role_check *check, bool own)
 {
 	struct own_job *job = calloc(1, sizeof(*job));
 
 	if (job == NULL)
 		return;
 	job->work.data = job;
-	job->pg = *door->pg;
+	job->pg = *check->pg;
 	job->own = own;
-	if (workers_queue(door->loop, WORKERS_DATA, &job->work,
+	if (workers_queue(check->loop, WORKERS_DATA, &job->work,
 		own_work, own_done) != 0)
 		free(job);
 	else
-		door->own = own ? OWN_WORKS : OWN_REFUSED;
+		check->own = own ? OWN_WORKS : OWN_REFUSED;
 }
 
 void
-door_turn(struct door *door, const struct way *way, monotime_t now)
+role_check_update(struct role_check *check, const struct session_way *way, monotime_t now)
 {
 	if (way->refused) {
-		if (monotime_is_never(door->asked) || monotime_diff_ms(now,
-		    door->asked) >= DOUBT_MS) {
-			door->asked = now;
-			tell_own(door, false);
+		if (monotime_is_never(check->asked) || monotime_diff_ms(now,
+		    check->asked) >= RETRY_HBA_MS) {
+			check->asked = now;
+			update_hba(check, false);
 		}
 		return;
 	}
-	if (way_is_own(way) && door->own != OWN_WORKS)
-		tell_own(door, true);
+	if (way_is_own(way) && check->own != OWN_WORKS)
+		update_hba(check, true);
 }
 
 void
-door_forget(struct door *door)
+role_check_forget(struct role_check *check)
 {
-	door->asked = monotime_never();
+	check->asked = monotime_never();
 }
 
 void
-door_init(struct door *door, uv_loop_t *loop, const struct postgres *pg)
+role_check_init(struct role_check *check, uv_loop_t *loop, const struct postgres *pg)
 {
-	memset(door, 0, sizeof(*door));
-	door->pg = pg;
-	door->asked = monotime_never();
-	door->loop = loop;
+	memset(check, 0, sizeof(*check));
+	check->pg = pg;
+	check->asked = monotime_never();
+	check->loop = loop;
 }

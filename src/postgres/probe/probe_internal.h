@@ -28,7 +28,7 @@ struct probe {
 	pid_t postmaster;
 	bool guest;
 	bool located, locating;
-	struct way way;
+	struct session_way way;
 
 	struct session session;
 	uv_timer_t timer;
@@ -49,7 +49,7 @@ struct probe {
 	monotime_t silent_since;
 
 	struct lane lanes[PROBE_LANES];
-	struct door door;
+	struct role_check role_check;
 	struct clients clients;
 };
 

@@ -343,7 +343,7 @@ static void
 open_now(struct session *session)
 {
 	const struct postgres *pg = session->pg;
-	const struct way *way = session->way;
+	const struct session_way *way = session->way;
 	bool has_passfile = !way_is_own(way) && pg->agent_passfile[0] != '\0';
 	char options[SESSION_OPTIONS_MAX];
 	const char *keywords[] = { "host", "port", "user", "dbname",
@@ -373,7 +373,7 @@ open_now(struct session *session)
 
 void
 session_open(struct session *session, const struct postgres *pg,
-    struct way *way, const struct session_kind *kind)
+    struct session_way *way, const struct session_kind *kind)
 {
 	session->pg = pg;
 	session->way = way;

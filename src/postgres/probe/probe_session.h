@@ -43,7 +43,7 @@ struct session {		/* read only; owned by the embedding struct */
 	enum session_state state;
 	PGresult *result;	/* of the query under way */
 	const struct postgres *pg;	/* of the last opening, as are */
-	struct way *way;
+	struct session_way *way;
 	const struct session_kind *kind;
 	uint8_t tried[WAY_PARTS];
 	bool connected;		/* a socket was connected in that opening */
@@ -68,7 +68,7 @@ struct session_kind {
  * as well.  pg, way and kind must outlive the session.
  */
 void	session_open(struct session *session, const struct postgres *pg,
-	    struct way *way, const struct session_kind *kind);
+	    struct session_way *way, const struct session_kind *kind);
 
 /*
  * On an idle session: sends a query with text parameters; the name of a

@@ -17,7 +17,7 @@
 #define LAST_RESORT	"template1"
 
 void
-way_found(struct way *way, const char *run_dir, const char *socket_dir,
+way_found(struct session_way *way, const char *run_dir, const char *socket_dir,
     const char *port)
 {
 	memset(way, 0, sizeof(*way));
@@ -28,19 +28,19 @@ way_found(struct way *way, const char *run_dir, const char *socket_dir,
 }
 
 void
-way_as_guest(struct way *way)
+way_as_observer(struct session_way *way)
 {
 	way->at[WAY_SOCKET] = way->at[WAY_USER] = 1;
 }
 
 const char *
-way_socket(const struct way *way)
+way_socket(const struct session_way *way)
 {
 	return way->sockets[way->at[WAY_SOCKET]];
 }
 
 const char *
-way_database(const struct way *way)
+way_database(const struct session_way *way)
 {
 	unsigned at = way->at[WAY_DATABASE];
 
@@ -50,19 +50,19 @@ way_database(const struct way *way)
 }
 
 bool
-way_is_own(const struct way *way)
+way_is_own(const struct session_way *way)
 {
 	return way->at[WAY_USER] == 0;
 }
 
 bool
-way_is_home(const struct way *way)
+way_is_home(const struct session_way *way)
 {
 	return way->at[WAY_DATABASE] == 0;
 }
 
 static unsigned
-count_of(const struct way *way, enum way_part part)
+count_of(const struct session_way *way, enum way_part part)
 {
 	return part == WAY_DATABASE ? way->name_count + 2 : 2;
 }
@@ -72,7 +72,7 @@ count_of(const struct way *way, enum way_part part)
  * if the server itself is the cause.
  */
 static enum way_part
-part_of(const struct way *way, const char *state)
+part_of(const struct session_way *way, const char *state)
 {
 	if (state == NULL)
 		return WAY_SOCKET;
@@ -97,7 +97,7 @@ part_of(const struct way *way, const char *state)
 }
 
 bool
-way_next(struct way *way, const char *state, uint8_t tried[WAY_PARTS])
+way_next(struct session_way *way, const char *state, uint8_t tried[WAY_PARTS])
 {
 	enum way_part part = part_of(way, state);
 	unsigned count;
@@ -118,13 +118,13 @@ way_next(struct way *way, const char *state, uint8_t tried[WAY_PARTS])
 }
 
 void
-way_worked(struct way *way)
+way_worked(struct session_way *way)
 {
 	way->refused = false;
 }
 
 bool
-way_learn(struct way *way, const char *names)
+way_learn(struct session_way *way, const char *names)
 {
 	char now[WAY_NAME_MAX];
 	bool has_home = false;
@@ -156,14 +156,14 @@ way_learn(struct way *way, const char *names)
 }
 
 void
-way_leave(struct way *way)
+way_leave(struct session_way *way)
 {
 	way->at[WAY_DATABASE] = (uint8_t)((way->at[WAY_DATABASE] + 1u) %
 	    count_of(way, WAY_DATABASE));
 }
 
 void
-way_try_own(struct way *way)
+way_try_own(struct session_way *way)
 {
 	way->at[WAY_USER] = 0;
 }
@@ -171,7 +171,7 @@ way_try_own(struct way *way)
 /* --- As a client ---------------------------------------------------------- */
 
 void
-way_as_client(struct way *client, const struct way *way)
+way_as_client(struct session_way *client, const struct session_way *way)
 {
 	*client = *way;
 	client->client = true;
@@ -179,14 +179,14 @@ way_as_client(struct way *client, const struct way *way)
 }
 
 bool
-way_is_own_socket(const struct way *client)
+way_is_own_socket(const struct session_way *client)
 {
 	return client->at[WAY_SOCKET] == 0 &&
 	    strcmp(client->sockets[0], client->sockets[1]) != 0;
 }
 
 bool
-way_choose_database(struct way *client, unsigned number)
+way_choose_database(struct session_way *client, unsigned number)
 {
 	if (number > client->name_count)
 		return false;

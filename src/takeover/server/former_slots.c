@@ -63,7 +63,7 @@ former_slots_note(const struct postgres *pg, char *errmsg)
  * returns false with errmsg, which includes the SQLSTATE.
  */
 static bool
-tell(const struct postgres *pg, const char *address, const char *command,
+run_remote(const struct postgres *pg, const char *address, const char *command,
     char *errmsg)
 {
 	char host[ADDRESS_MAX_LEN + 1], port[16], text[POSTGRES_CONNINFO_MAX];
@@ -100,7 +100,7 @@ drop_own(const struct postgres *pg, const struct former_servers *servers)
 		return;
 	snprintf(command, sizeof(command), "DROP_REPLICATION_SLOT \"%.63s\"", slot);
 	for (i = 0; i < servers->count && is_slot_name(slot); i++)
-		if (tell(pg, servers->addresses[i], command, errmsg))
+		if (run_remote(pg, servers->addresses[i], command, errmsg))
 			log_info("adopt", "the slot \"%s\" that this node has streamed "
 			    "by is dropped at %s", slot, servers->addresses[i]);
 		else if (strstr(errmsg, "42704") == NULL)
@@ -155,7 +155,7 @@ former_slots_remake(const struct postgres *pg,
 	postgres_user_value(pg, "primary_slot_name", "", slot, sizeof(slot));
 	snprintf(command, sizeof(command), "CREATE_REPLICATION_SLOT \"%s\" "
 	    "PHYSICAL RESERVE_WAL", slot);
-	if (is_slot_name(slot) && servers->count > 0 && !tell(pg,
+	if (is_slot_name(slot) && servers->count > 0 && !run_remote(pg,
 	    servers->addresses[0], command, errmsg) &&
 	    strstr(errmsg, "42710") == NULL)
 		log_warning("adopt", "could not make the slot \"%s\" at %s: %s", slot,

@@ -47,7 +47,7 @@ look_for_manager(const struct postgres *pg, struct manager *manager)
  * Members are checked by their own agents, but these standbys have no agent.
  */
 static void
-ask_the_others(PGconn *conn, struct findings *look)
+find_patroni_on_standbys(PGconn *conn, struct findings *look)
 {
 	PGresult *result = PQexec(conn, "SELECT DISTINCT "
 	    "pg_catalog.host(client_addr) FROM pg_catalog.pg_stat_replication "
@@ -147,7 +147,7 @@ look_at_managers(const struct postgres *pg, PGconn *conn,
 	if (!what->managers_end) {
 		manager_judge_now(pg->data_dir, &manager, look);
 		if (conn != NULL && manager.is.kind == MANAGER_PATRONI)
-			ask_the_others(conn, look);
+			find_patroni_on_standbys(conn, look);
 	}
 	json_decref(dynamic);
 }

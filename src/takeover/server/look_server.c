@@ -18,7 +18,7 @@
 typedef void row_fn(struct findings *look, const char *const column[4]);
 
 static void
-each_row(PGconn *conn, const char *sql, row_fn *tell, struct findings *look)
+each_row(PGconn *conn, const char *sql, row_fn *report_row, struct findings *look)
 {
 	PGresult *result = PQexec(conn, sql);
 	const char *column[4];
@@ -28,7 +28,7 @@ each_row(PGconn *conn, const char *sql, row_fn *tell, struct findings *look)
 		for (i = 0; i < 4; i++)
 			column[i] = i < PQnfields(result) ?
 			    PQgetvalue(result, row, i) : "";
-		tell(look, column);
+		report_row(look, column);
 	}
 	PQclear(result);
 }
