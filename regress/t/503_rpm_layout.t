@@ -38,7 +38,7 @@ sub check_of { return ($_[0]->postgres('failoverctl check'))[1] =~ s/\s+/ /gr }
 
 my $plan = $n1->postgres_ok('failoverctl init --cluster sales --node n1 '
     . '--advertise n1.example.org --dry-run');
-like($plan, qr/\Q$pg{n1}{unit}\E: is disabled/, 'init says what it would do');
+like($plan, qr/\Q$pg{n1}{unit}\E: disabled/, 'init says what it would do');
 unlike($plan, qr/systemctl disable/, '... and asks nothing of root');
 is($n1->root_ok('find /etc/failoverd -name "*.disabled"'), '',
     '... and a dry run does not do it');

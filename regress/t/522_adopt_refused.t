@@ -48,7 +48,7 @@ my @cases = (
 	    "echo \"shared_preload_libraries = 'gone'\" >>$conf",
 	    "sed -i '\$d' $conf", qr/"gone", which is not installed/ ],
 	[ 'TLS without a certificate', "echo 'ssl = on' >>$conf",
-	    "sed -i '\$d' $conf", qr/server\.crt" is no certificate/ ],
+	    "sed -i '\$d' $conf", qr/server\.crt" is not a readable certificate/ ],
 	[ 'more memory than there is',
 	    "echo 'shared_buffers = 7000GB' >>$conf", "sed -i '\$d' $conf",
 	    qr/shared_buffers is 7168000 MB/ ],
@@ -86,7 +86,7 @@ $n1->postgres_ok("initdb -N -D /srv/pg/other >/dev/null; pg_ctl -s -w -D \\
 my ($exit, $out, $err) = init('--pg-advertise ' . $n1->address . ':5999');
 like($err, qr/port 5999 is in use/, 'a port that another program has');
 ($exit, $out, $err) = init('--pg-advertise ' . $n1->address . ':22');
-like($err, qr/may not listen on port 22/, 'a port that it may not have');
+like($err, qr/not allowed to listen on port 22/, 'a port that it may not have');
 is(since(), $running, 'both are said before anything happens');
 
 # Its own service would be faster than the guard.
@@ -152,7 +152,7 @@ ok($lan->wait_until(sub { ($n1->postgres("psql -p 5433 -XAtqc 'SELECT state "
     . "FROM pg_stat_replication'"))[1] eq "streaming\n" }, 30, 'a standby'),
     'it has a standby');
 ($exit, $out, $err) = init('--dry-run');
-like($err, qr/a Patroni runs on \Q${\$n2->address}\E/,
+like($err, qr/Patroni is running on \Q${\$n2->address}\E/,
     'another node that would be promoted is found');
 $n1->postgres_ok("rm $dir/patroni.dynamic.json");
 $n2->power_off;
@@ -179,7 +179,7 @@ my ($guard) = $n1->root_ok('find /usr -name failover-guard -type f') =~ /(.+)/;
 $n1->root_ok("mv $guard $guard.away");
 ($exit, $out, $err) = init();
 is($exit, 3, 'its guard cannot be started: refused');
-like($err, qr/PostgreSQL runs again as before/, '... and it is said');
+like($err, qr/PostgreSQL is running again as before/, '... and it is said');
 is_as_before('no guard');
 $n1->root_ok("mv $guard.away $guard");
 

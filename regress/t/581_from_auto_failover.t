@@ -21,7 +21,7 @@ my $writer = HostWriter->start($lan, $w1, @nodes);
 like($page->type('WATCHING'), qr/observed, run by pg_auto_failover/, 'whose it is');
 my $mark = $writer->goes_on('while it is observed');
 like($page->type('FROM PG_AUTO_FAILOVER'),
-    qr/nobody streams by the slot "pgautofailover_standby_2".*pg_drop_replication_slot/,
+    qr/slot "pgautofailover_standby_2" is inactive.*pg_drop_replication_slot/,
     'its idle slots are named');
 $lan->healthy($n1);
 like($n2->sql('SHOW primary_conninfo'), qr/failoverd_replication.* sslmode=require/,

@@ -55,7 +55,7 @@ subtest 'refused' => sub {
 	    'a permanent slot');
 	$n1->postgres_ok("echo \"shared_preload_libraries = 'citus'\" "
 	    . '>"$(echo /etc/postgresql/*/main/conf.d)/citus.conf"');
-	like(said('n1', "$adopt --dry-run"), qr/^3: .*node of Citus/, 'Citus');
+	like(said('n1', "$adopt --dry-run"), qr/^3: .*Citus node/, 'Citus');
 	$n1->postgres_ok("rm $dynamic /etc/postgresql/*/main/conf.d/citus.conf");
 	$n1->postgres_ok('KUBERNETES_SERVICE_HOST=10.77.0.1 bash -c "exec -a patroni '
 	    . 'sleep 600" >/dev/null 2>&1 & echo $! >/tmp/pid');

@@ -170,7 +170,7 @@ test_run_stderr(void)
 	argv[2] = "echo 'FATAL:  no room' >&2; echo 'HINT:  wait' >&2; exit 1";
 	is_int(child_run(argv, environment, NULL, ENOUGH_MS, NULL, 0, errmsg),
 	    1, "a program fails with a hint");
-	is_text(errmsg, "\"sh\" ended with exit status 1: FATAL:  no room",
+	is_text(errmsg, "\"sh\" failed with exit status 1: FATAL:  no room",
 	    "the message has the error, not the hint");
 }
 
@@ -201,7 +201,7 @@ test_run(void)
 	argv[1] = "lines";
 	is_int(child_run(argv, environment, NULL, ENOUGH_MS, output,
 	    sizeof(output), errmsg), 3, "exit status 3");
-	ok(strstr(errmsg, "ended with exit status 3: ") != NULL,
+	ok(strstr(errmsg, "failed with exit status 3: ") != NULL,
 	    "the message says so: %s", errmsg);
 	ok(strstr(errmsg, "a word of warning") != NULL, "with stderr");
 	is_text(output, "first\nsecond\r\nprogress 1\rprogress 2\rlast without "

@@ -129,7 +129,7 @@ test_places(void)
 	snprintf(text, sizeof(text), "16401 %s\n", at("disk"));
 	put(at("state/markers/" PLACES_FILE), "w", text);
 	is_int(judge(0), -1, "a tablespace is not there");
-	ok(strstr(errmsg, "is a disk not mounted?") != NULL, "it is asked "
+	ok(strstr(errmsg, "its disk is mounted") != NULL, "it is asked "
 	    "for: %s", errmsg);
 	mkdir(at("disk"), 0700);
 	is_int(judge(0), 1, "with it the data are to blame");
@@ -148,7 +148,7 @@ test_port(void)
 	    &len) == 0, "another program listens");
 	snprintf(pg.port, sizeof(pg.port), "%u", ntohs(address.sin_port));
 	is_int(judge(0), -1, "on its port");
-	ok(strstr(errmsg, "another program listens") != NULL, "%s", errmsg);
+	ok(strstr(errmsg, "is listening on port") != NULL, "%s", errmsg);
 	close(fd);
 	is_int(judge(0), 1, "it has gone");
 }

@@ -301,7 +301,7 @@ test_own_way(void)
 	ok(strstr(get("state/pg_ident.conf"), "\nfailoverd_agent  \"") !=
 	    NULL, "ours");
 	ok(strstr(get("state/pg_ident.conf"), "\nadm \"o p\" "
-	    "postgres\nadm /^(.*)@x$ \\1\n# is no map: adm only\n") !=
+	    "postgres\nadm /^(.*)@x$ \\1\n# not a valid map: adm only\n") !=
 	    NULL, "and the user's, but for what would void them all");
 }
 

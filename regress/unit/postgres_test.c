@@ -326,7 +326,7 @@ test_locate(void)
 	put("real/PG_VERSION", "12\n");
 	is_int(postgres_locate_below(at("root"), &pg, &conf, errmsg), -1,
 	    "too old");
-	ok(strstr(errmsg, "needs 13 or later") != NULL, "%s", errmsg);
+	ok(strstr(errmsg, "13 or later") != NULL, "%s", errmsg);
 	put("real/PG_VERSION", "16\n");
 	setenv("PATH", "/nonexistent", 1);
 	is_int(postgres_locate_below(at("root"), &pg, &conf, errmsg), -1,
@@ -367,15 +367,15 @@ static const char owned_golden[] =
 "listen_addresses = '10.0.0.11,127.0.0.1'\n"
 "unix_socket_directories = '/run/pg''s'\n"
 "\n"
-"# A crashed backend ends the postmaster: every crash passes the\n"
-"# agent, so that nobody sees what was never acknowledged.\n"
+"# A backend crash stops the postmaster, so that the agent handles\n"
+"# every crash and no client sees unacknowledged commits.\n"
 "restart_after_crash = off\n"
 "hot_standby = on\n"
-"# So that a former primary can be rewound instead of copied.\n"
+"# This lets a former primary be rewound instead of cloned.\n"
 "wal_log_hints = on\n"
 "\n"
-"# Following: the newest timeline, and no other end of\n"
-"# recovery.\n"
+"# A standby follows the newest timeline and has no recovery\n"
+"# target.\n"
 "recovery_target_timeline = 'latest'\n"
 "recovery_target = ''\n"
 "recovery_target_lsn = ''\n"
@@ -388,9 +388,9 @@ static const char owned_golden[] =
 "wal_retrieve_retry_interval = '200ms'\n"
 "wal_receiver_timeout = '20s'\n"
 "\n"
-"# Only what postgresql.conf has less of.  A walsender and a\n"
-"# slot for every member, another while it is copied; some WAL\n"
-"# for those that change their primary before they have a slot.\n"
+"# These are raised only if your value is too low.  Each member needs\n"
+"# a walsender and a slot, and one more while it is cloned.  Some WAL\n"
+"# is kept for standbys that have no slot on a new primary yet.\n"
 "max_wal_senders = 12\n"
 "max_replication_slots = 12\n"
 "wal_keep_size = 256MB\n"
@@ -646,12 +646,12 @@ test_hba(void)
 	reset_scratch();
 	fake(&pg, 15);
 	snprintf(golden, sizeof(golden),
-	    "# Written by failoverd; edits are lost.  Yours is\n"
+	    "# Written by failoverd; edits are lost.  Your own file is\n"
 	    "# \"%s/data/pg_hba.conf\".\n\n"
 	    "# The agent of this node.\n"
 	    "local   all  \"failoverd_agent\"  peer map=failoverd_agent\n"
 	    "local   all  \"postgres\"  peer\n\n"
-	    "# The members of the cluster, and nobody else as this role.\n"
+	    "# Only members of the cluster may connect as this role.\n"
 	    "host    all,replication  \"failoverd_replication\"  "
 	    "10.0.0.11/32  scram-sha-256\n"
 	    "host    all,replication  \"failoverd_replication\"  "
@@ -769,8 +769,8 @@ test_take_over(void)
 	    errmsg), 0, "a dry run");
 	is_text(get("data/postgresql.conf"), before, "changes nothing");
 	is_text(get("etc/start.conf"), "# a comment\nauto\n", "anywhere");
-	ok(strstr(changes, "start.conf: \"auto\" becomes \"disabled\"") != NULL
-	    && strstr(changes, "\"primary_conninfo\" is removed") != NULL &&
+	ok(strstr(changes, "start.conf: \"auto\" is changed to") != NULL &&
+	    strstr(changes, "\"primary_conninfo\" is removed") != NULL &&
 	    strstr(changes, "\"max_wal_senders\" is removed") != NULL &&
 	    strstr(changes, "wal_level") == NULL, "but says it all");
 
@@ -887,7 +887,7 @@ test_timelines(void)
 	    "twice is as once");
 	is_int(postgres_plant_histories(&pg, 1, 3, replay, errmsg), -1,
 	    "one that exists cannot be chosen");
-	ok(strstr(errmsg, "exists already") != NULL, "%s", errmsg);
+	ok(strstr(errmsg, "already exists") != NULL, "%s", errmsg);
 	is_int(postgres_plant_histories(&pg, 4, 4, replay, errmsg), -1,
 	    "nor the current one");
 
@@ -1292,7 +1292,7 @@ test_no_descriptors(void)
 	put("data/postmaster.pid", "4194304\n");
 	is_int(postgres_check_stopped(&pg, errmsg), -1,
 	    "a backend without its postmaster");
-	ok(strstr(errmsg, "lost its postmaster") != NULL, "%s", errmsg);
+	ok(strstr(errmsg, "postmaster has exited") != NULL, "%s", errmsg);
 	is_int(postgres_remove_data(&pg, errmsg), -1, "keeps its data");
 
 	leave_descriptors(0);
@@ -1359,7 +1359,7 @@ test_hung_stop(void)
 		nanosleep(&(struct timespec){ 0, 10000000 }, NULL);
 	is_int(postgres_stop_alone(&pg, 50, errmsg), -1,
 	    "a fast stop that does not end");
-	ok(strstr(errmsg, "stopped at once") != NULL, "%s", errmsg);
+	ok(strstr(errmsg, "in immediate mode") != NULL, "%s", errmsg);
 	ok(!postgres_is_running(&pg, NULL), "does not stand in the way of the "
 	    "next start");
 	kill(pid, SIGKILL);

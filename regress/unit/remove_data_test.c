@@ -50,8 +50,8 @@ main(void)
 		ok(chown(at("data/backup"), 65534, 65534) == 0, "with "
 		    "somebody else's directory in it");
 		is_int(postgres_remove_data(&pg, errmsg), -1, "is refused");
-		ok(strstr(errmsg, "/data/backup\" is not PostgreSQL's: move it "
-		    "away") != NULL, "... by name: %s", errmsg);
+		ok(strstr(errmsg, "/data/backup\" does not belong to "
+		    "PostgreSQL") != NULL, "... by name: %s", errmsg);
 		ok(access(at("data/PG_VERSION"), F_OK) == 0 &&
 		    access(at("data/base"), F_OK) == 0, "nothing is removed");
 		rmdir(at("data/backup"));

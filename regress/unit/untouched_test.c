@@ -127,7 +127,7 @@ test_running(void)
 	objects[1] = "1";
 	ok(!look(), "something in template1: %s", why);
 	objects[0] = "3";
-	ok(!look() && strstr(why, "3 objects") != NULL, "said: %s", why);
+	ok(!look() && strstr(why, "3 user objects") != NULL, "said: %s", why);
 	objects[0] = "";
 	ok(!look(), "who does not answer may have anything: %s", why);
 }

@@ -119,12 +119,12 @@ describe(struct child_result *result, const char *program,
 		    timeout_ms, colon, result->last_line);
 	else if (result->signal != 0)
 		shorten_format(result->error, sizeof(result->error),
-		    "\"%.64s\" was ended by signal %d (%s)%s%s", name,
+		    "\"%.64s\" was terminated by signal %d (%s)%s%s", name,
 		    result->signal, strsignal(result->signal), colon,
 		    result->last_line);
 	else
 		shorten_format(result->error, sizeof(result->error),
-		    "\"%.64s\" ended with exit status %d%s%s", name,
+		    "\"%.64s\" failed with exit status %d%s%s", name,
 		    result->exit_status, colon, result->last_line);
 }
 

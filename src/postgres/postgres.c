@@ -63,8 +63,9 @@ read_major(struct postgres *pg, char *errmsg)
 		return -1;
 	pg->major = parse_major(text);
 	result = pg->major >= MAJOR_MIN ? 0 : fail(errmsg,
-	    "data directory \"%.200s\" is of PostgreSQL %.*s; failoverd needs "
-	    "%d or later", pg->data_dir, (int)strcspn(text, "\n") % 16, text,
+	    "data directory \"%.200s\" belongs to PostgreSQL %.*s; failoverd "
+	    "needs version %d or later",
+	    pg->data_dir, (int)strcspn(text, "\n") % 16, text,
 	    MAJOR_MIN);
 	free(text);
 	return result;
@@ -144,9 +145,9 @@ find_programs(const char *root, struct postgres *pg, char *errmsg)
 		return fail(errmsg, "could not find PostgreSQL's "
 		    "programs; install PostgreSQL, or set postgresql.bin_dir "
 		    "in failoverd.conf");
-	return fail(errmsg, "could not find the programs of "
-	    "PostgreSQL %u; install them, or set postgresql.bin_dir in "
-	    "failoverd.conf", pg->major);
+	return fail(errmsg, "could not find the programs for PostgreSQL %u; "
+	    "install them, or set postgresql.bin_dir in failoverd.conf",
+	    pg->major);
 }
 
 /* A file that the user's postgresql.conf names, or NAME in data_dir. */
@@ -203,8 +204,8 @@ postgres_locate_below(const char *root, struct postgres *pg,
 	memset(pg, 0, sizeof(*pg));
 	errmsg[0] = '\0';
 	if (!conf->has_postgresql)
-		return fail(errmsg, "failoverd.conf has no section "
-		    "\"postgresql\": this node is a witness");
+		return fail(errmsg, "failoverd.conf has no \"postgresql\" "
+		    "section, so this node is a witness");
 	memcpy(pg->data_dir, conf->data_dir, sizeof(pg->data_dir));
 	memcpy(pg->state_dir, conf->state_dir, sizeof(pg->state_dir));
 	memcpy(pg->run_dir, conf->run_dir, sizeof(pg->run_dir));
@@ -229,7 +230,7 @@ postgres_locate_below(const char *root, struct postgres *pg,
 		return find_programs(root, pg, errmsg);
 	memcpy(pg->bin_dir, conf->bin_dir, sizeof(pg->bin_dir));
 	if (!layout_has_server(pg->bin_dir))
-		return fail(errmsg, "there is no program "
+		return fail(errmsg, "could not find program "
 		    "\"%.300s/postgres\"; set postgresql.bin_dir in "
 		    "failoverd.conf", pg->bin_dir);
 	return 0;
@@ -311,8 +312,9 @@ postgres_check_stopped(const struct postgres *pg, char *errmsg)
 		return fail(errmsg, "PostgreSQL is running in \"%.300s\"",
 		    pg->data_dir);
 	if (postgres_find_orphan(pg, &orphan))
-		return fail(errmsg, "process %d of a PostgreSQL that has lost "
-		    "its postmaster is at work in \"%.300s\"", (int)orphan.pid,
+		return fail(errmsg, "PostgreSQL process %d is still running in "
+		    "\"%.300s\" although its postmaster has exited",
+		    (int)orphan.pid,
 		    pg->data_dir);
 	return 0;
 }
@@ -414,8 +416,8 @@ postgres_reload_pid(pid_t postmaster, char *errmsg)
 
 	if (postmaster <= 1 || procfs_read(postmaster, &entry) != 0 ||
 	    procfs_link(postmaster, "exe", exe, sizeof(exe)) != 0)
-		return fail(errmsg, "could not reload PostgreSQL: "
-		    "there is no process %d", (int)postmaster);
+		return fail(errmsg, "could not reload PostgreSQL: process %d "
+		    "does not exist", (int)postmaster);
 	if (!is_program_postgres(exe))
 		return fail(errmsg, "could not reload PostgreSQL: "
 		    "process %d is \"%.200s\"", (int)postmaster, exe);
@@ -433,7 +435,7 @@ postgres_reload(const struct postgres *pg, char *errmsg)
 
 	if (!postgres_is_running(pg, &pid))
 		return fail(errmsg, "could not reload PostgreSQL: no "
-		    "postmaster runs in \"%.300s\"", pg->data_dir);
+		    "postmaster is running in \"%.300s\"", pg->data_dir);
 	return postgres_reload_pid(pid, errmsg);
 }
 

@@ -118,8 +118,8 @@ await_unit_rest(const char *unit, char *errmsg)
 			return 0;
 		nanosleep(&pause, NULL);
 	} while (monotime_diff_ms(monotime_now(), begun) < UNIT_REST_MS);
-	return fail(errmsg, "the service \"%s\" is still %s after its "
-	    "PostgreSQL was stopped", unit, state);
+	return fail(errmsg, "service \"%s\" is still %s although PostgreSQL "
+	    "has stopped", unit, state);
 }
 
 /* ---- the note ---- */
@@ -442,17 +442,20 @@ postgres_stop_alone(const struct postgres *pg, uint32_t timeout_ms,
 	if (!postgres_is_running(pg, &pid))
 		return 0;
 	if (pid <= 1)
-		return fail(errmsg, "could not find out whether PostgreSQL runs "
-		    "in \"%.300s\"", pg->data_dir);
+		return fail(errmsg, "could not determine whether PostgreSQL is "
+		    "running in \"%.300s\"", pg->data_dir);
 	if (kill(pid, 0) != 0 && errno != ESRCH)
-		return fail(errmsg, "could not stop PostgreSQL %d: %s",
+		return fail(errmsg, "could not stop PostgreSQL (PID %d): %s",
 		    (int)pid, strerror(errno));
 	postgres_unit_of(pid, unit);
 	if (ends_by(pg, pid, SIGINT, timeout_ms))
 		return await_unit_rest(unit, errmsg);
-	return fail(errmsg, "PostgreSQL %d did not stop within %u s%s", (int)pid,
+	return fail(errmsg, "PostgreSQL (PID %d) did not stop within %u s%s",
+	    (int)pid,
 	    timeout_ms / 1000, ends_by(pg, pid, SIGQUIT, IMMEDIATE_MS) ?
-	    " and was stopped at once" : ", nor at once");
+	    " and was shut down in immediate mode"
+	    : ", and an immediate shutdown failed "
+	    "too");
 }
 
 /* A word as a shell takes it, and a blank before it. */

@@ -304,8 +304,8 @@ postgres_end_copiers(const struct postgres *pg, char *errmsg)
 			return count;
 		(void)nanosleep(&pause, NULL);
 	}
-	return fail(errmsg, "a program that writes to \"%.300s\" cannot be "
-	    "ended", pg->data_dir);
+	return fail(errmsg, "could not terminate a program that is writing to "
+	    "\"%.300s\"", pg->data_dir);
 }
 
 int

@@ -133,8 +133,8 @@ check_places(const struct postgres *pg, char *errmsg)
 	rest = text;
 	while (result == 0 && (rest = places_next(rest, name, path)) != NULL)
 		if (access(path, F_OK) != 0)
-			result = fail(errmsg, "\"%.300s\" of its %s is not "
-			    "there: is a disk not mounted?", path,
+			result = fail(errmsg, "directory \"%.300s\" for %s is "
+			    "missing; check that its disk is mounted", path,
 			    strcmp(name, PLACES_WAL) == 0 ? "WAL" :
 			    "tablespaces");
 	free(text);
@@ -157,8 +157,8 @@ check_port(const struct postgres *pg, char *errmsg)
 	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
 	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) != 0 &&
 	    errno == EADDRINUSE)
-		result = fail(errmsg, "another program listens on its port "
-		    "%s", pg->port);
+		result = fail(errmsg, "another program is listening on port %s",
+		    pg->port);
 	close(fd);
 	return result;
 }

@@ -143,7 +143,8 @@ postgres_read_pidfile(const struct postgres *pg, pid_t *pid, char *host,
 	/* A negative pid means a single-user server. */
 	if (value <= 0 || value > 0x7fffffff) {
 		free(text);
-		return fail(errmsg, "file \"%.300s\" names no postmaster", path);
+		return fail(errmsg, "file \"%.300s\" does not contain the PID "
+		    "of a postmaster", path);
 	}
 	*pid = (pid_t)value;
 	nth_line(text, LINE_PORT, port, port_size);

@@ -102,8 +102,7 @@ take_signal(const char *line, struct postgres_last_error *words)
 		return;
 	memcpy(words->code, KILLED, sizeof(words->code));
 	shorten_format(words->text, sizeof(words->text),
-	    "its startup process was "
-	    "killed");
+	    "the startup process was killed");
 }
 
 void

@@ -186,7 +186,7 @@ set_include(const struct postgres *pg, bool add, struct changes *changes,
 	else if (strcmp(edited, text) != 0) {
 		if (strstr(add ? edited : text, POSTGRES_CLUSTER_MARK) != NULL)
 			changes_add(changes, add ? "%s: includes %s" :
-			    "%s: now has the values of %s itself", path,
+			    "%s: now contains the values from %s", path,
 			    POSTGRES_CLUSTER_CONF);
 		changes_add(changes, add ? "%s: the last line includes %s" :
 		    "%s: no longer includes %s", path, pg->owned_file);
@@ -264,8 +264,8 @@ take_start_conf(const struct postgres *pg, struct changes *changes,
 		free(text);
 		return 0;
 	}
-	changes_add(changes, "%s: \"%s\" becomes \"disabled\", so that only "
-	    "failoverd starts this cluster", pg->start_conf, word);
+	changes_add(changes, "%s: \"%s\" is changed to \"disabled\", so that "
+	    "only failoverd starts this cluster", pg->start_conf, word);
 	snprintf(before, sizeof(before), "%s%s", pg->start_conf, BEFORE);
 	result = changes->dry_run ? 0 : replace_and_keep(pg->start_conf, text,
 	    START_TEXT, before, 0644, errmsg);
@@ -316,8 +316,9 @@ take_auto_conf(const struct postgres *pg, struct changes *changes,
 			changes_add(changes, changes->dry_run ? "%s: setting "
 			    "\"%s\" " POSTGRES_REMOVED ", until failoverctl "
 			    "detach" :
-			    running ? "%s: setting \"%s\" defeats failoverd; "
-			    "run ALTER SYSTEM RESET" : "%s: setting \"%s\" "
+			    running ? "%s: setting \"%s\" overrides "
+			    "failoverd's value; run ALTER SYSTEM RESET"
+			    : "%s: setting \"%s\" "
 			    POSTGRES_REMOVED, path, name);
 		}
 		free(line);
@@ -359,7 +360,7 @@ take_units(const struct postgres *pg, struct changes *changes)
 	while (package_unit_next("", pg->data_dir, PACKAGE_UNIT_FREE, unit)) {
 		if (changes->dry_run || package_unit_disable("", unit,
 		    pg->data_dir, errmsg) == 0)
-			changes_add(changes, "%s: is disabled, so that only "
+			changes_add(changes, "%s: disabled, so that only "
 			    "failoverd starts this cluster", unit);
 		else
 			log_warning("act", "could not disable %s: %s", unit,
@@ -556,7 +557,7 @@ give_back_auto_conf(const struct postgres *pg, struct changes *changes,
 	if (out == NULL || fclose(out) != 0)
 		result = fail(errmsg, "out of memory");
 	else {
-		changes_add(changes, "%s: its settings are back", path);
+		changes_add(changes, "%s: removed settings are restored", path);
 		result = file_replace_saved(path, now, text, 0600, errmsg);
 	}
 	free(text);
@@ -578,7 +579,7 @@ say_archive_command(const struct postgres *pg, struct changes *changes)
 	postgres_user_value(pg, "archive_command", "", users, sizeof(users));
 	if (strcmp(ours, users) != 0)
 		changes_add(changes, "archive_command = '%s' was set by the "
-		    "cluster: to go on archiving, set it in %s", ours,
+		    "cluster; to continue archiving, set it in %s", ours,
 		    pg->config_file);
 }
 

@@ -192,9 +192,11 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 		return -1;
 	if (sum.changed_us + STAMP_US >= asked_us || sum.written_to)
 		return 0;
-	if (asprintf(&text, "# %016" PRIx64 "\n# Written by failoverd: what "
-	    "PostgreSQL runs with, to start it with while\n# it refuses its "
-	    "own files.\n%s", proven ? sum.hash : 0, lines) < 0)
+	if (asprintf(&text, "# %016" PRIx64 "\n"
+	    "# Written by failoverd: the last working configuration, which is "
+	    "used\n"
+	    "# while PostgreSQL rejects its own files.\n"
+	    "%s", proven ? sum.hash : 0, lines) < 0)
 		return fail(errmsg, "out of memory");
 	/*
 	 * Write kept.conf last: kept.auto.conf is used only if kept.conf
@@ -227,8 +229,8 @@ postgres_restore_conf(const struct postgres *pg, char *errmsg)
 	result = file_replace_saved(pg->config_file, NULL, text, 0600, errmsg);
 	free(text);
 	if (result == 0)
-		log_warning("act", "\"%s\" was gone, and is made again from "
-		    "what PostgreSQL ran with", pg->config_file);
+		log_warning("act", "\"%s\" was missing and has been recreated "
+		    "from the last working configuration", pg->config_file);
 	return result == -1 ? -1 : 0;
 }
 
@@ -351,7 +353,7 @@ first_way(const struct postgres *pg, int64_t log_from,
 		if (attempt->words[0] == '\0')
 			snprintf(attempt->words, sizeof(attempt->words),
 			    "%s", words[0] != '\0' ? words :
-			    "PostgreSQL ended at once");
+			    "PostgreSQL exited immediately");
 		return (attempt->way + 1) % WAYS;
 	}
 	attempt->words[0] = '\0';
@@ -420,8 +422,8 @@ static int
 write_started(const struct postgres *pg, const char *includes, char *path,
     char *errmsg)
 {
-	return write_instead(pg, STARTED, "it refused its own.  From the next "
-	    "restart on that is in force itself", includes, path, errmsg);
+	return write_instead(pg, STARTED, "it rejected its own configuration, "
+	    "which the next restart tries again", includes, path, errmsg);
 }
 
 int
@@ -431,8 +433,9 @@ postgres_shield_conf(const struct postgres *pg, struct postgres *started,
 	if (strcmp(started->config_file, pg->config_file) != 0 ||
 	    manager_by_traces(pg->data_dir) != MANAGER_PATRONI)
 		return 0;
-	return write_instead(pg, "shielded.conf", "a Patroni that comes back "
-	    "rewrites yours.  Edit that one", pg->config_file,
+	return write_instead(pg, "shielded.conf", "Patroni would rewrite your "
+	    "file if it came back.  Edit your file, not this one",
+	    pg->config_file,
 	    started->config_file, errmsg);
 }
 
@@ -550,12 +553,13 @@ postgres_go_back(const struct postgres *pg, const char *config_file,
 	    errmsg) != 0)
 		return -1;
 	if (access(kept, F_OK) != 0)
-		return fail(errmsg, "no configuration of before is kept");
+		return fail(errmsg, "no previous configuration has been saved");
 	if (write_started(pg, kept, path, errmsg) != 0)
 		return -1;
 	result = test_config(pg, path, words, sizeof(words), errmsg);
 	if (result > 0)
-		return fail(errmsg, "nor is the one of before of use: %s",
+		return fail(errmsg, "the previous configuration is not usable "
+		    "either: %s",
 		    words);
 	if (result < 0)
 		return -1;

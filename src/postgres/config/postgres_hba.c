@@ -43,7 +43,7 @@ put_hba_address(FILE *out, bool tls, const char *address, char *errmsg)
 	    strcasecmp(address, "all") == 0 ||
 	    strcasecmp(address, "samehost") == 0 ||
 	    strcasecmp(address, "samenet") == 0)
-		return fail(errmsg, "\"%.200s\" is no host for "
+		return fail(errmsg, "\"%.200s\" is not a valid host for "
 		    "pg_hba.conf", address);
 	fprintf(out, "%-7s all,replication  \"%s\"  %s%s  scram-sha-256\n",
 	    tls ? "hostssl" : "host", REPLICATION_ROLE, address, mask);
@@ -106,9 +106,10 @@ postgres_hba_text(const struct postgres *pg, const char *const *addresses,
 		return NULL;
 	}
 	agent = agent_lines(pg, postgres_has_agent_login(pg));
-	fprintf(out, "# Written by failoverd; edits are lost.  Yours is\n"
-	    "# \"%s\".\n\n%s"
-	    "# The members of the cluster, and nobody else as this role.\n",
+	fprintf(out, "# Written by failoverd; edits are lost.  Your own file "
+	    "is\n"
+	    "# \"%s\".\n\n"
+	    "%s# Only members of the cluster may connect as this role.\n",
 	    pg->user_hba_file, agent != NULL ? agent : "");
 	free(agent);
 	for (i = 0; i < address_count && result == 0; i++)
@@ -119,8 +120,10 @@ postgres_hba_text(const struct postgres *pg, const char *const *addresses,
 		    "local   all,replication  \"%s\"  reject\n", roles[i],
 		    roles[i]);
 	if (result == 0 && user == NULL)
-		fprintf(out, "\n# Closed until enough standbys have caught up, "
-		    "but for who has to look.\nlocal   all  \"%s\"  %s\n",
+		fprintf(out, "\n"
+		    "# Closed until enough standbys have caught up, except to "
+		    "the local superuser.\n"
+		    "local   all  \"%s\"  %s\n",
 		    pg->superuser, superuser_method(pg));
 	else if (result == 0)
 		result = put_user_hba(out, pg, user, errmsg);
@@ -284,7 +287,7 @@ put_maps(FILE *out, const char *text, char *errmsg)
 	/* The third field of a map is where a rule has its users. */
 	for (i = 0; i < maps.count; i++)
 		fprintf(out, "%s%s\n", maps.rules[i].users[0] == '\0' ?
-		    "# is no map: " : "", maps.rules[i].text);
+		    "# not a valid map: " : "", maps.rules[i].text);
 	hba_rules_free(&maps);
 	return 0;
 }
@@ -306,8 +309,10 @@ postgres_write_ident(const struct postgres *pg, char *errmsg)
 		free(user);
 		return -1;
 	}
-	fprintf(out, "# Written by failoverd; edits are lost.  Yours is\n"
-	    "# \"%s\".\n\n%s  \"%s\"  \"%s\"\n\n", pg->ident_file,
+	fprintf(out, "# Written by failoverd; edits are lost.  Your own file "
+	    "is\n"
+	    "# \"%s\".\n\n"
+	    "%s  \"%s\"  \"%s\"\n\n", pg->ident_file,
 	    AGENT_ROLE, self->pw_name, AGENT_ROLE);
 	result = put_maps(out, user != NULL ? user : "", errmsg);
 	free(user);

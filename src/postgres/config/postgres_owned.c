@@ -201,8 +201,8 @@ put_setting(FILE *out, const char *name, const char *value, char *errmsg)
 	char quoted[4096];
 
 	if (postgres_quote_setting(value, quoted, sizeof(quoted)) != 0)
-		return fail(errmsg, "setting %s has a value that is "
-		    "too long or has a control character", name);
+		return fail(errmsg, "the value of %s is too long or contains a "
+		    "control character", name);
 	fprintf(out, "%s = %s\n", name, quoted);
 	return 0;
 }
@@ -228,15 +228,15 @@ static void
 put_constants(FILE *out, const struct postgres *pg)
 {
 	fputs("\n"
-	    "# A crashed backend ends the postmaster: every crash passes the\n"
-	    "# agent, so that nobody sees what was never acknowledged.\n"
+	    "# A backend crash stops the postmaster, so that the agent "
+	    "handles\n"
+	    "# every crash and no client sees unacknowledged commits.\n"
 	    "restart_after_crash = off\n"
 	    "hot_standby = on\n"
-	    "# So that a former primary can be rewound instead of copied.\n"
-	    "wal_log_hints = on\n"
-	    "\n"
-	    "# Following: the newest timeline, and no other end of\n"
-	    "# recovery.\n"
+	    "# This lets a former primary be rewound instead of cloned.\n"
+	    "wal_log_hints = on\n\n"
+	    "# A standby follows the newest timeline and has no recovery\n"
+	    "# target.\n"
 	    "recovery_target_timeline = 'latest'\n"
 	    "recovery_target = ''\n"
 	    "recovery_target_lsn = ''\n"
@@ -246,8 +246,9 @@ put_constants(FILE *out, const struct postgres *pg)
 	if (pg->major <= 15)
 		fputs("promote_trigger_file = ''\n", out);
 	if (pg->major >= 18)
-		fputs("# What a node that is away needs is bounded by\n"
-		    "# max_slot_wal_keep_size alone.\n"
+		fputs("# Only max_slot_wal_keep_size limits the WAL that is "
+		    "kept\n"
+		    "# for a node that is down.\n"
 		    "idle_replication_slot_timeout = 0\n", out);
 	fputs("# With 0, commits would wait for the sender's ping.\n"
 	    "wal_receiver_status_interval = '1s'\n", out);
@@ -301,9 +302,12 @@ put_floors(FILE *out, const struct postgres *pg,
 		senders = owned->max_members;
 	if (control != NULL && control->max_wal_senders > senders)
 		senders = control->max_wal_senders;
-	fputs("\n# Only what postgresql.conf has less of.  A walsender and a\n"
-	    "# slot for every member, another while it is copied; some WAL\n"
-	    "# for those that change their primary before they have a slot.\n",
+	fputs("\n"
+	    "# These are raised only if your value is too low.  Each member "
+	    "needs\n"
+	    "# a walsender and a slot, and one more while it is cloned.  Some "
+	    "WAL\n"
+	    "# is kept for standbys that have no slot on a new primary yet.\n",
 	    out);
 	put_floor(out, pg, "wal_level", "replica", 0);
 	put_floor(out, pg, "max_wal_senders", "10", senders);
@@ -349,7 +353,7 @@ put_slot_bound(FILE *out, const struct postgres *pg,
 	    sizeof(value));
 	if (owned->slot_keep_mb == 0 || strcmp(value, "-1") != 0)
 		return;
-	fprintf(out, "# Half of the disk that the WAL is on.\n"
+	fprintf(out, "# Half the size of the disk that holds the WAL.\n"
 	    "max_slot_wal_keep_size = %luMB\n", owned->slot_keep_mb);
 }
 
@@ -393,8 +397,8 @@ put_logical(FILE *out, const struct postgres *pg,
 	if (!syncs_logical_slots(pg))
 		return 0;
 	fputs("\n"
-	    "# Standbys keep a copy of logical slots with failover = true;\n"
-	    "# nobody is sent what a synchronous standby does not have.\n"
+	    "# Standbys keep a copy of logical slots with failover = true.\n"
+	    "# Consumers get only WAL that the synchronous standbys have.\n"
 	    "sync_replication_slots = on\n"
 	    "hot_standby_feedback = on\n", out);
 	return put_setting(out, "synchronized_standby_slots",
@@ -430,8 +434,9 @@ put_upstream(FILE *out, const struct postgres *pg,
 	fprintf(out, "\nrecovery_min_apply_delay = %" PRIu32 "\n",
 	    owned->apply_delay_ms);
 	if (owned->new_timeline)
-		fputs("# While the primary changes: commits wait for the first\n"
-		    "# WAL file of the new timeline, which is made here.\n"
+		fputs("# During a change of primary, commits wait until this "
+		    "node has\n"
+		    "# created the first WAL file of the new timeline.\n"
 		    "wal_init_zero = off\n", out);
 	if (put_setting(out, "primary_conninfo", conninfo, errmsg) != 0 ||
 	    put_setting(out, "primary_slot_name",
@@ -559,8 +564,8 @@ postgres_write_passfile(const struct postgres *pg, const char *password,
 	text[len] = '\0';
 	if (*password != '\0') {
 		explicit_bzero(text, sizeof(text));
-		return fail(errmsg, "the replication password is "
-		    "too long or has a control character");
+		return fail(errmsg, "the replication password is too long or "
+		    "contains a control character");
 	}
 	file_directory_of(pg->passfile, directory, sizeof(directory));
 	if (mkdir(directory, 0700) == -1 && errno != EEXIST)

@@ -168,7 +168,8 @@ static void
 require_primarys_limits(
     struct repair *r, const struct postgres_control *control)
 {
-	static const char why[] = "a standby needs as much as its primary had";
+	static const char why[] = "a standby needs at least its primary's "
+	    "value";
 	char value[VALUE_MAX];
 
 	if (is_off(next_value(r->pg, "hot_standby", "on", value)))
@@ -256,7 +257,7 @@ require_room_for_contents(struct repair *r)
 	    rank("", next_value(r->pg, "max_wal_senders", "10", value)) > 0 ||
 	    !is_off(next_value(r->pg, "archive_mode", "off", value)))
 		require(r, "wal_level", "replica", "replica",
-		    "walsenders, slots and archiving need it");
+		    "walsenders, replication slots and archiving require it");
 }
 
 /* ---- addresses of a server that has never run without failoverd ---- */
@@ -264,7 +265,8 @@ require_room_for_contents(struct repair *r)
 static void
 keep_addresses(struct repair *r)
 {
-	static const char why[] = "clients have reached this server there";
+	static const char why[] = "clients have been connecting to this server "
+	    "there";
 	const struct postgres *pg = r->pg;
 	char users[VALUE_MAX], ours[VALUE_MAX];
 

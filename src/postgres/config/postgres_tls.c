@@ -224,13 +224,14 @@ check_in_context(const struct postgres *pg, SSL_CTX *context, const char *file,
 	    !postgres_tls_names_host(
 		SSL_CTX_get0_certificate(context), pg->host))
 		return fail(errmsg,
-		    "server certificate \"%s\" lacks the host name "
-		    "\"%s\", by which members connect",
+		    "server certificate \"%s\" lacks the host name \"%s\" that "
+		    "members connect to",
 		    file, pg->host);
 	if (pg->tls.mode == SSLMODE_VERIFY_FULL &&
 	    old_libpq_rejects(pg, SSL_CTX_get0_certificate(context)))
-		return fail(errmsg, "server certificate \"%s\" lacks \"%s\" as "
-		    "a DNS name, which libpq before 15 needs", file, pg->host);
+		return fail(errmsg, "server certificate \"%s\" does not list "
+		    "\"%s\" as a DNS name, which libpq before version 15 "
+		    "requires", file, pg->host);
 	return 0;
 }
 

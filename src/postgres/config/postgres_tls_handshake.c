@@ -69,7 +69,7 @@ start_connection(const struct postgres *pg, struct tls_server *server)
 		conninfo, server->error) != 0)
 		return NULL;
 	server->result = HANDSHAKE_NO_ANSWER;
-	fail(server->error, "PostgreSQL of %s does not answer at %s",
+	fail(server->error, "PostgreSQL on %s does not answer at %s",
 	    server->name, server->address);
 	return PQconnectStart(conninfo);
 }

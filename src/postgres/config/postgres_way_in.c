@@ -154,7 +154,8 @@ postgres_open_way_in(const struct postgres *pg, char *errmsg)
 
 	if (out == NULL)
 		return fail(errmsg, "out of memory");
-	fputs("\n# How the agent gets in, and who else does.\n", out);
+	fputs("\n"
+	    "# Access for the agent and for other clients.\n", out);
 	result = put_setting(out, "hba_file", pg->hba_file, errmsg);
 	if (result == 0 && postgres_write_ident(pg, unwritten) >= 0 &&
 	    postgres_path(path, pg->state_dir, "pg_ident.conf",
@@ -227,7 +228,7 @@ postgres_make_agent_role(const struct postgres *pg, bool wanted, char *errmsg)
 		return -1;
 	if (strstr(output, wanted ? "\"role 1\"" : "\"role 0\"") == NULL)
 		return fail(errmsg, "could not %s role \"%s\" in a "
-		    "single-user session: %s", wanted ? "make" : "drop",
+		    "single-user session: %s", wanted ? "create" : "drop",
 		    AGENT_ROLE, errors);
 	return postgres_set_agent_login(pg, wanted, errmsg);
 }
@@ -302,7 +303,7 @@ postgres_connect(const struct postgres *pg, char *errmsg)
 	const struct passwd *self = getpwuid(geteuid());
 	const char *const users[] = { AGENT_ROLE, pg->superuser,
 	    self != NULL ? self->pw_name : "" };
-	char first[ERRMSG_MAX] = "it has no socket";
+	char first[ERRMSG_MAX] = "the server has no socket";
 	PGconn *conn;
 	unsigned i;
 	pid_t pid;

@@ -114,14 +114,14 @@ note_authentication(struct tls_in_use *use, const struct hba_rule *rule)
 	    (option != NULL &&
 		strchr("0n", option[strlen(" clientcert=")]) == NULL))
 		not_kept(use,
-		    "the client certificate that \"%s\" in pg_hba.conf "
-		    "asks for is not kept: members log in with a SCRAM password",
+		    "the client certificate required by \"%s\" in pg_hba.conf "
+		    "will not be used: members log in with a SCRAM password",
 		    rule->shown);
 	if (strcmp(rule->type, "hostgssenc") == 0 ||
 	    strcmp(rule->method, "gss") == 0)
 		not_kept(use,
-		    "GSSAPI, which \"%s\" in pg_hba.conf asks for, is not "
-		    "kept: members use a SCRAM password and " SETTING_SSLMODE,
+		    "GSSAPI, required by \"%s\" in pg_hba.conf, will not be "
+		    "used: members use a SCRAM password and " SETTING_SSLMODE,
 		    rule->shown);
 }
 
@@ -156,8 +156,7 @@ tls_in_use_read_hba(struct tls_in_use *use, const char *text)
 	if (with != NULL && use->tls.mode == SSLMODE_PREFER) {
 		use->tls.mode = SSLMODE_REQUIRE;
 		snprintf(use->evidence, sizeof(use->evidence),
-		    "admits %sreplication "
-		    "by hostssl only",
+		    "accepts %sreplication connections only through hostssl",
 		    without != NULL ? "some " : "");
 	}
 	hba_rules_free(&rules);
@@ -320,7 +319,7 @@ tls_in_use_read_conninfo(struct tls_in_use *use, const struct postgres *pg,
 		if (value[0] != '\0' && (lost_options[i].value == NULL ||
 		    strcasecmp(value, lost_options[i].value) == 0))
 			not_kept(use,
-			    "%s=%s of primary_conninfo is not kept: %s",
+			    "%s=%s in primary_conninfo is not kept: %s",
 			    lost_options[i].name, value,
 			    lost_options[i].instead);
 	}
@@ -399,7 +398,7 @@ tls_in_use_adopt_primary(const struct postgres *pg, bool mode_given,
     struct replication_tls *tls, struct findings *findings)
 {
 	json_t *use = tls_in_use_describe(pg), *line;
-	char why[ERRMSG_MAX] = "that was given with --set";
+	char why[ERRMSG_MAX] = "that mode was specified with --set";
 	struct postgres adopted = *pg;
 	size_t i;
 

@@ -193,7 +193,7 @@ check_entry(const struct inspection *in, uint32_t tablespace, uint32_t database)
 	error = find_entry(in, link, prefix, version_dir);
 	if (error == ENOENT)
 		return found(in, DAMAGE_INACCESSIBLE, link,
-		    "does not lead to the files of that tablespace");
+		    "does not point to the files of its tablespace");
 	if (error != 0)
 		return judge_error(in, link, error);
 	if (database == 0)
@@ -269,6 +269,6 @@ data_files_end(struct data_files *files, const struct data_files_look *look,
 	if (files->damage.certain.kind != DAMAGE_NONE)
 		log_error("look", "%s", files->damage.certain.text);
 	else
-		log_info("look", "no file is known to be missing any more");
+		log_info("look", "no data files are missing any longer");
 	return true;
 }

@@ -159,8 +159,8 @@ postgres_read_control(const struct postgres *pg,
 		return fail(errmsg, "file \"%.300s\" is damaged: its "
 		    "checksum does not match", path);
 	if (control->system_identifier == 0 || control->state[0] == '\0')
-		return fail(errmsg, "could not understand the output "
-		    "of \"%.300s\"", program);
+		return fail(errmsg, "could not parse the output of \"%.300s\"",
+		    program);
 	found = postgres_path(path, pg->data_dir, "backup_label",
 	    errmsg) != 0 ? -1 : file_exists(path, errmsg);
 	if (found < 0)
@@ -453,8 +453,8 @@ postgres_source_timeline(const struct postgres *pg, const char *host,
 	errmsg[0] = '\0';
 	*timeline = (uint32_t)strtoul(output, &database, 10);
 	if (*timeline == 0 || *database != '|')
-		return fail(errmsg, "could not understand \"%.100s\" of host "
-		    "\"%.100s\"", output, host);
+		return fail(errmsg, "could not parse the response \"%.100s\" "
+		    "from host \"%.100s\"", output, host);
 	database++;
 	database[strcspn(database, "\n")] = '\0';
 	return note_database(pg, database, errmsg);
@@ -497,7 +497,7 @@ postgres_write_rewind_conf(const struct postgres *pg,
 	command[len] = '\0';
 	if (*restore_command != '\0' || postgres_quote_setting(command, quoted,
 	    sizeof(quoted)) != 0)
-		return fail(errmsg, "restore_command is too long or has a "
+		return fail(errmsg, "restore_command is too long or contains a "
 		    "control character");
 	snprintf(text, sizeof(text), "restore_command = %s\n", quoted);
 	return postgres_file_show(path, text, 0600, errmsg);
@@ -553,7 +553,7 @@ postgres_stage_copy(struct postgres_child *child, char *errmsg)
 		count++;
 	/* The last one is no option. */
 	if (!add_argument(args, &count, args->argv[count - 1]))
-		return fail(errmsg, "a copy has too many arguments");
+		return fail(errmsg, "too many arguments for failover-copy");
 	snprintf(args->storage[count - 2], sizeof(args->storage[0]), "-g");
 	return 0;
 }
@@ -615,8 +615,8 @@ postgres_set_aside(const struct postgres *pg, const char *suffix,
 	if (aside_paths(pg, suffix, path, aside, errmsg) != 0)
 		return -1;
 	if (access(aside, F_OK) == 0)
-		return fail(errmsg, "\"%.300s\" exists already; "
-		    "remove it or rename it", aside);
+		return fail(errmsg, "\"%.300s\" already exists; remove or "
+		    "rename it", aside);
 	if (file_move_directory(path, aside, errmsg) != 0)
 		return -1;
 	if (mkdir(path, 0700) == -1)
@@ -729,8 +729,8 @@ check_removable(const struct postgres *pg, char *errmsg)
 		    postgres_path(path, pg->data_dir, entry->d_name,
 		    errmsg) == 0 && lstat(path, &st) == 0 &&
 		    postgres_is_foreign_dir(entry->d_name, &st, parent.st_dev))
-			result = fail(errmsg, "\"%.300s\" is not "
-			    "PostgreSQL's: move it away", path);
+			result = fail(errmsg, "\"%.300s\" does not belong to "
+			    "PostgreSQL; move it elsewhere", path);
 	if (dir != NULL)
 		closedir(dir);
 	return result;

@@ -145,8 +145,8 @@ look_through(const struct postgres *pg, struct look *look, char *errmsg)
 
 	if (fd != -1 && look_below(fd, LOOK_DEPTH_MAX, look) == 0)
 		return 0;
-	return fail(errmsg, "could not look through directory \"%.300s\": "
-	    "%s", pg->data_dir, strerror(errno));
+	return fail(errmsg, "could not scan directory \"%.300s\": %s",
+	    pg->data_dir, strerror(errno));
 }
 
 int
@@ -198,28 +198,31 @@ postgres_may_set_aside(const struct postgres *pg, const char *suffix,
 	uint64_t room;
 
 	if (has_elsewhere(pg)) {
-		fail(errmsg, "it has tablespaces or its WAL elsewhere");
+		fail(errmsg, "it has tablespaces or a separate WAL directory");
 		return false;
 	}
 	if (snprintf(aside, sizeof(aside), "%s.%s", pg->data_dir, suffix) >=
 	    (int)sizeof(aside) || access(aside, F_OK) == 0) {
-		fail(errmsg, "there is an earlier one in \"%.300s\"", aside);
+		fail(errmsg, "an earlier copy already exists in \"%.300s\"",
+		    aside);
 		return false;
 	}
 	if (look_through(pg, &seen, errmsg) != 0)
 		return false;
 	if (seen.others[0] != '\0') {
-		fail(errmsg, "\"%s\" could not stay where it is", seen.others);
+		fail(errmsg, "\"%s\" does not belong to PostgreSQL and must "
+		    "not be moved", seen.others);
 		return false;
 	}
 	if (statvfs(pg->data_dir, &fs) == -1) {
-		fail(errmsg, "could not ask for the free space of "
+		fail(errmsg, "could not determine the free space in "
 		    "\"%.300s\": %s", pg->data_dir, strerror(errno));
 		return false;
 	}
 	room = (uint64_t)fs.f_bavail * fs.f_frsize;
 	if (room < seen.bytes + seen.bytes / 4 + ROOM_BYTES) {
-		fail(errmsg, "it holds %llu bytes, and %llu are free",
+		fail(errmsg, "not enough space: it holds %llu bytes, and %llu "
+		    "bytes are free",
 		    (unsigned long long)seen.bytes, (unsigned long long)room);
 		return false;
 	}
@@ -389,12 +392,12 @@ keep(const struct postgres *pg, struct postgres_divergence *d, char *errmsg)
 		    "\"%.300s\": %s", divergent, strerror(errno));
 	make_room(divergent);
 	if (statvfs(divergent, &fs) == -1)
-		return fail(errmsg, "could not ask for the free space of "
+		return fail(errmsg, "could not determine the free space in "
 		    "\"%.300s\": %s", divergent, strerror(errno));
 	room = (uint64_t)fs.f_bavail * fs.f_frsize;
 	if (bytes > KEPT_BYTES_MAX || room < 2 * bytes + ROOM_BYTES)
-		return fail(errmsg, "%llu bytes are too many to be kept, "
-		    "%llu are free", (unsigned long long)bytes,
+		return fail(errmsg, "it is too large (%llu bytes, with %llu "
+		    "bytes free)", (unsigned long long)bytes,
 		    (unsigned long long)room);
 	snprintf(name, sizeof(name), "%08X-%016llX", d->timeline,
 	    (unsigned long long)d->from.value);
@@ -457,8 +460,8 @@ postgres_keep_wal(const struct postgres *pg, struct postgres_divergence *d)
 	d->kept[0] = d->why_not[0] = '\0';
 	if (d->segment_bytes == 0 || !lsn_is_known(d->from) ||
 	    d->to.value <= d->from.value) {
-		snprintf(d->why_not, sizeof(d->why_not), "where it began to "
-		    "diverge is not known");
+		snprintf(d->why_not, sizeof(d->why_not), "the point of "
+		    "divergence is unknown");
 		return;
 	}
 	count_commits(pg, d);

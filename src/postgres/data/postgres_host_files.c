@@ -188,8 +188,8 @@ copy_small_one(const char *directory, const char *name, void *arg, char *errmsg)
 	if (postgres_path(source, directory, name, errmsg) != 0 ||
 	    postgres_path(target, walk->to, name, errmsg) != 0 ||
 	    child_run(argv, env, NULL, 0, NULL, 0, errmsg) != 0)
-		log_info("act", "\"%s\" gets no copy of \"%s\": %s", walk->to,
-		    name, errmsg);
+		log_info("act", "could not copy \"%s\" to \"%s\": %s", name,
+		    walk->to, errmsg);
 	return 0;
 }
 

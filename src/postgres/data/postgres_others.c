@@ -30,11 +30,12 @@ tidy_one(const char *directory)
 	    access(path, R_OK | X_OK) == 0)
 		return;
 	if (rmdir(path) == 0)
-		log_info("act", "\"%s\" was empty and is removed: no copy of "
-		    "these data passes it, and fsck makes another", path);
+		log_info("act", "removed the empty directory \"%s\", which "
+		    "would prevent cloning; fsck recreates it when needed",
+		    path);
 	else
-		log_warning("act", "\"%s\" keeps every copy of these data "
-		    "from being made: %s; move it away as root", path,
+		log_warning("act", "could not remove \"%s\", which prevents "
+		    "cloning: %s; move it away as root", path,
 		    strerror(errno));
 }
 

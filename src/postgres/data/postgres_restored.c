@@ -70,7 +70,8 @@ restored_find(const struct postgres *pg, const char *marker,
 	text[strcspn(text, "\n")] = '\0';
 	timeline = strtoul(text, &dir, 10);
 	if (dir[0] != ' ' || dir[1] != '/' || dir[2] == '\0')
-		return fail(errmsg, "\"%s\" names no directory", path);
+		return fail(errmsg, "marker file \"%s\" does not contain a "
+		    "directory name", path);
 	return restored_init(pg, dir + 1, (uint32_t)timeline, copy,
 	    errmsg) == 0 ? 1 : -1;
 }

@@ -113,7 +113,8 @@ move_behind_link(const char *directory, const char *name, const char *place,
 	if ((lstat(path, &st) == 0 && S_ISDIR(st.st_mode) &&
 	    rename(path, old) != 0) || symlink(place, fresh) != 0 ||
 	    rename(fresh, path) != 0)
-		return fail(errmsg, "could not make the link \"%s\": %s", path,
+		return fail(errmsg, "could not create symbolic link \"%s\": %s",
+		    path,
 		    strerror(errno));
 	return file_sync_directory(directory, errmsg);
 }

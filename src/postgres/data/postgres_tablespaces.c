@@ -32,8 +32,8 @@ add_link(const char *link, const char *name, char text[PLACES_SIZE],
 	if (n >= (ssize_t)sizeof(target) || snprintf(text + len, PLACES_SIZE -
 	    len, "%s %.*s\n", name, (int)n, target) >=
 	    (int)(PLACES_SIZE - len))
-		return fail(errmsg, "the places of the tablespaces are too "
-		    "long to be noted");
+		return fail(errmsg, "the tablespace paths are too long to be "
+		    "recorded");
 	return 0;
 }
 

@@ -80,8 +80,8 @@ postgres_timeline_begin(const struct postgres *pg, uint32_t timeline,
 	    postgres_file_read(path, &text, errmsg) != 0)
 		return -1;
 	if (!parse_history(text, parent, begin))
-		result = fail(errmsg, "file \"%.300s\" names no "
-		    "parent timeline", path);
+		result = fail(errmsg, "file \"%.300s\" does not name a parent "
+		    "timeline", path);
 	free(text);
 	return result;
 }
@@ -100,9 +100,9 @@ check_history(const struct postgres *pg, uint32_t timeline, lsn_t replay_lsn,
 		return -1;
 	if (begin.value < replay_lsn.value)
 		return 0;
-	return fail(errmsg, "timeline %u forks off at %s, ahead of "
-	    "this node's replay: PostgreSQL would follow it instead of "
-	    "beginning a new one", timeline, lsn_format(begin, lsn));
+	return fail(errmsg, "timeline %u forks off at %s, ahead of this node's "
+	    "replay position; PostgreSQL would follow it instead of starting a "
+	    "new timeline", timeline, lsn_format(begin, lsn));
 }
 
 /*
@@ -125,8 +125,8 @@ planted_fork(const struct postgres *pg, uint32_t current, lsn_t replay_lsn,
 		if (!parse_history(*ancestors, &parent, fork)) {
 			free(*ancestors);
 			*ancestors = NULL;
-			return fail(errmsg, "file \"%.300s\" names "
-			    "no parent timeline", path);
+			return fail(errmsg, "file \"%.300s\" does not name a "
+			    "parent timeline", path);
 		}
 	}
 	if (fork->value >= replay_lsn.value)
@@ -172,13 +172,13 @@ postgres_plant_histories(const struct postgres *pg, uint32_t current,
 	lsn_t fork;
 
 	if (current == 0 || expected <= current || replay_lsn.value < 2)
-		return fail(errmsg, "could not prepare timeline %u: "
-		    "the current one is %u", expected, current);
+		return fail(errmsg, "could not prepare timeline %u: the "
+		    "current timeline is %u", expected, current);
 	if (history_path(pg, expected, path, errmsg) != 0)
 		return -1;
 	if (access(path, F_OK) == 0)
-		return fail(errmsg, "could not prepare timeline %u: "
-		    "\"%.300s\" exists already", expected, path);
+		return fail(errmsg, "could not prepare timeline %u: \"%.300s\" "
+		    "already exists", expected, path);
 	if (expected == current + 1)
 		return 0;
 	if (planted_fork(pg, current, replay_lsn, &ancestors, &fork,
@@ -286,7 +286,7 @@ postgres_cut_wal(const struct postgres *pg, uint64_t segment_bytes,
 	ssize_t got;
 
 	if (segment_bytes == 0)
-		return fail(errmsg, "the size of WAL files is not known");
+		return fail(errmsg, "the WAL segment size is unknown");
 	offset = fork.value % segment_bytes;
 	if (wal_path(pg, timeline, fork.value / segment_bytes, segment_bytes,
 	    path, errmsg) != 0)
@@ -439,8 +439,8 @@ received_bytes(const char *path, uint64_t begin,
 	if (fd != -1)
 		close(fd);
 	if (!whole)
-		return fail(errmsg, "could not read all of file \"%.300s\": it "
-		    "is left as it is", path);
+		return fail(errmsg, "could not read all of file \"%.300s\"; "
+		    "leaving it unchanged", path);
 	while (len > 0 && page[len - 1] == '\0')
 		len--;
 	*received = len > 0 ? last + (uint64_t)len : 0;
@@ -512,7 +512,7 @@ postgres_mend_first_files(const struct postgres *pg,
 
 	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
 	    control->page_bytes > WAL_PAGE_MAX)
-		return fail(errmsg, "the size of WAL files is not known");
+		return fail(errmsg, "the WAL segment size is unknown");
 	for (timeline = 2;; timeline++) {
 		if (history_path(pg, timeline, path, errmsg) != 0)
 			return -1;

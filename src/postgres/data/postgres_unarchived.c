@@ -228,14 +228,14 @@ check_room(const char *directory, uint64_t bytes, char *errmsg)
 	struct statvfs fs;
 
 	if (statvfs(directory, &fs) != 0)
-		return fail(errmsg, "could not ask for the free space of "
+		return fail(errmsg, "could not determine the free space in "
 		    "\"%.150s\": %s", directory, strerror(errno));
 	space.total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
 	space.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
 	space.free_bytes -= bytes < space.free_bytes ? bytes : space.free_bytes;
 	if (space_judge(&space, SPACE_ENOUGH, bytes, 0) == SPACE_ENOUGH)
 		return 0;
-	return fail(errmsg, "there is too little room in \"%.150s\"",
+	return fail(errmsg, "not enough free space in \"%.150s\"",
 	    directory);
 }
 

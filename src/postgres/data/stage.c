@@ -49,7 +49,8 @@ static int
 sync_all(const char *directory, char *errmsg)
 {
 	int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : fail_errno("fsync what is in",
+	int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : fail_errno("sync the file "
+	    "system of",
 	    directory, errmsg);
 
 	if (fd >= 0)
@@ -265,7 +266,7 @@ put_file(struct stage_apply *apply, const char *relative, char *errmsg)
 	if (errno == ENOENT && access(to, F_OK) == 0)
 		return 0;
 	if (errno != EXDEV)
-		return fail_errno("put in place", to, errmsg);
+		return fail_errno("move a staged file to", to, errmsg);
 	if (open_files(apply, relative, O_CREAT | O_TRUNC, errmsg) != 0 ||
 	    copy_range(apply, 0, UINT64_MAX, errmsg) != 0)
 		return -1;
@@ -283,10 +284,10 @@ put_link(struct stage_apply *apply, const char *relative, char *errmsg)
 	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	n = readlink(from, target, sizeof(target) - 1);
 	if (n < 0)
-		return fail_errno("read link", from, errmsg);
+		return fail_errno("read symbolic link", from, errmsg);
 	target[n] = '\0';
 	return symlink(target, to) == 0 || errno == EEXIST ? 0 :
-	    fail_errno("create link", to, errmsg);
+	    fail_errno("create symbolic link", to, errmsg);
 }
 
 static int
@@ -298,7 +299,7 @@ put_directory(struct stage_apply *apply, const char *relative, char *errmsg)
 	stage_path(apply->data_dir, relative, from);
 	snprintf(to, sizeof(to), "%s/%s", apply->data_dir, relative);
 	if (stat(from, &st) != 0)
-		return fail_errno("look at", from, errmsg);
+		return fail_errno("stat", from, errmsg);
 	return mkdir(to, st.st_mode & 0777) == 0 || errno == EEXIST ? 0 :
 	    fail_errno("create directory", to, errmsg);
 }
@@ -311,7 +312,7 @@ remove_one(struct stage_apply *apply, const char *relative, char *errmsg)
 
 	snprintf(path, sizeof(path), "%s/%s", apply->data_dir, relative);
 	if (lstat(path, &st) != 0)
-		return errno == ENOENT ? 0 : fail_errno("look at", path, errmsg);
+		return errno == ENOENT ? 0 : fail_errno("stat", path, errmsg);
 	if (S_ISDIR(st.st_mode) && file_empty_directory(path, errmsg) != 0)
 		return -1;
 	return (S_ISDIR(st.st_mode) ? rmdir(path) : unlink(path)) == 0 ? 0 :
@@ -339,8 +340,8 @@ do_step(struct stage_apply *apply, char step, uint64_t a, uint64_t b,
 		    ftruncate(apply->to, (off_t)a) == 0 ? 0 :
 		    fail_errno("truncate file", path, errmsg);
 	default:
-		return fail(errmsg, "the journal in " STAGE_NAME " has a step "
-		    "that is none");
+		return fail(errmsg, "the journal in " STAGE_NAME " contains an "
+		    "unknown step");
 	}
 }
 
@@ -364,16 +365,17 @@ do_steps(struct stage_apply *apply, FILE *in, const char *letters, bool others,
 		line[strcspn(line, "\n")] = '\0';
 		if (sscanf(line, "%c %llu %llu %n", &step, &a, &b,
 		    &path) != 3)
-			return fail(errmsg, "the journal in " STAGE_NAME
-			    " cannot be understood");
+			return fail(errmsg, "could not parse the journal in "
+			    STAGE_NAME);
 		if ((strchr(letters, step) != NULL) == others)
 			continue;
 		if (apply->go_on != NULL && !apply->go_on(apply->arg))
-			return fail(errmsg, "it was interrupted");
+			return fail(errmsg, "interrupted while applying the "
+			    "staged changes");
 		rc = do_step(apply, step, a, b, line + path, errmsg);
 	}
-	return rc != 0 ? rc : fail(errmsg, "the journal in " STAGE_NAME
-	    " has no end");
+	return rc != 0 ? rc : fail(errmsg, "the journal in " STAGE_NAME " is "
+	    "truncated");
 }
 
 /*
@@ -457,8 +459,9 @@ stage_forget(const char *data_dir, char *errmsg)
 	int whole = stage_is_whole(data_dir, errmsg);
 
 	if (whole != 0)
-		return whole < 0 ? -1 : fail(errmsg, "what is in \"%.200s/"
-		    STAGE_NAME "\" is to be put in place first", data_dir);
+		return whole < 0 ? -1 : fail(errmsg, "the changes staged in "
+		    "\"%.200s/" STAGE_NAME "\" must be applied first",
+		    data_dir);
 	path_of(data_dir, "", path);
 	if (file_empty_directory(path, errmsg) != 0)
 		return -1;

@@ -102,7 +102,7 @@ look_at_databases(const char *data_dir, struct timespec *made, char *why)
 	why[0] = '\0';
 	while (why[0] == '\0' && (entry = readdir(dir)) != NULL) {
 		if (strtoul(entry->d_name, NULL, 10) >= FIRST_OF_USERS)
-			fail(why, "it has a database that somebody made");
+			fail(why, "it contains a user database");
 		snprintf(file, sizeof(file), "%s/%s/PG_VERSION", path,
 		    entry->d_name);
 		if (stat(file, &st) == 0 && is_later(&st.st_mtim, made))
@@ -110,7 +110,8 @@ look_at_databases(const char *data_dir, struct timespec *made, char *why)
 	}
 	closedir(dir);
 	if (why[0] == '\0' && made->tv_sec == 0)
-		fail(why, "\"%.300s\" is no whole data directory", data_dir);
+		fail(why, "\"%.300s\" is not a complete data directory",
+		    data_dir);
 	return why[0] == '\0';
 }
 
@@ -143,7 +144,7 @@ look_at_files(const char *data_dir, const struct timespec *made, char *why)
 	for (i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
 		snprintf(path, sizeof(path), "%s/%s", data_dir, others[i]);
 		if (stat(path, &st) == 0) {
-			fail(why, "it has a %s", others[i]);
+			fail(why, "it contains a %s file", others[i]);
 			return false;
 		}
 	}
@@ -205,7 +206,7 @@ count_objects(const char *psql, const char *socket_dir, const char *port,
 	count = strtol(out, &end, 10);
 	if (status == 0 && end != out && *end == '\n')
 		return count;
-	return fail(why, "it could not be asked what is in it: %s",
+	return fail(why, "could not query its contents: %s",
 	    errmsg[0] != '\0' ? errmsg : out);
 }
 
@@ -230,12 +231,12 @@ look_at_control(const char *data_dir, const char *bin_dir,
 	}
 	/* After a crash, the latest OID is recorded only in the WAL. */
 	if (strstr(out, " shut down\n") == NULL) {
-		fail(why, "its server was not shut down in order");
+		fail(why, "its server was not shut down cleanly");
 		return false;
 	}
 	if (strtoul(at + sizeof(label) - 1, NULL, 10) <= FIRST_OF_USERS)
 		return true;
-	fail(why, "somebody has made something in it");
+	fail(why, "user objects have been created in it");
 	return false;
 }
 
@@ -259,7 +260,7 @@ untouched_look(const char *data_dir, const char *bin_dir,
 		count = count_objects(psql, socket_dir, port, superuser,
 		    databases[i], run, why);
 	if (count > 0)
-		fail(why, "it has %ld object%s that somebody made", count,
+		fail(why, "it contains %ld user object%s", count,
 		    count == 1 ? "" : "s");
 	return count == 0;
 }

@@ -270,8 +270,8 @@ take_answer(struct probe *probe, const PGresult *result)
 
 	if (ask_take(ask, probe->question, result) != 0) {
 		probe->question = QUESTIONS;
-		finish_look(probe, PROBE_QUERY, "XX000: not the answer to "
-		    "this question");
+		finish_look(probe, PROBE_QUERY, "XX000: unexpected query "
+		    "result");
 		return false;
 	}
 	ask->next.server_version =
@@ -331,7 +331,7 @@ on_timer(uv_timer_t *timer)
 	}
 	if (state == SESSION_CLOSED || state == SESSION_OPENING) {
 		finish_look(probe, PROBE_CONNECT_TIMEOUT,
-		    "08006: no answer to a connection");
+		    "08006: no answer to a connection attempt");
 		return;
 	}
 	age_ms = monotime_diff_ms(monotime_now(), probe->session_opened);
@@ -352,7 +352,7 @@ probe_look(struct probe *probe, pid_t postmaster_pid, uint32_t timeout_ms)
 		forget(probe);
 		for (i = 0; i < PROBE_LANES && !probe->freed; i++)
 			lane_fail_all(&probe->lanes[i],
-			    "08006: the server has ended");
+			    "08006: the server has exited");
 		if (probe->freed)
 			return;
 		/* One under way starts over with the new postmaster. */

@@ -350,5 +350,5 @@ probe_cancel_commands(struct probe *probe)
 
 	for (i = 0; i < PROBE_LANES; i++)
 		lane_fail_all(probe_lane(probe, (enum probe_lane)i),
-		    "57014: given up");
+		    "57014: command cancelled");
 }

@@ -208,7 +208,7 @@ go_on_opening(struct session *session)
 	if (status == PGRES_POLLING_WRITING)
 		events = UV_WRITABLE;
 	if (poll_for(session, events) != 0) {
-		fail(session, PROBE_SOCKET, "could not watch a socket");
+		fail(session, PROBE_SOCKET, "could not poll the socket");
 		return;
 	}
 	if (status != PGRES_POLLING_OK)
@@ -307,7 +307,8 @@ on_poll(uv_poll_t *poll, int status, int events)
 	if (session->state == SESSION_BUSY) {
 		if (poll_for(session, flushed == 1 ?
 		    UV_READABLE | UV_WRITABLE : UV_READABLE) != 0) {
-			fail(session, PROBE_SOCKET, "could not watch a socket");
+			fail(session, PROBE_SOCKET, "could not poll the "
+			    "socket");
 			return;
 		}
 		go_on_reading(session);
@@ -368,7 +369,7 @@ open_now(struct session *session)
 	if (PQstatus(session->conn) == CONNECTION_BAD)
 		opening_failed(session);
 	else if (poll_for(session, UV_WRITABLE) != 0)
-		fail(session, PROBE_SOCKET, "could not watch a socket");
+		fail(session, PROBE_SOCKET, "could not poll the socket");
 }
 
 void
@@ -410,5 +411,5 @@ session_query(struct session *session, const char *name, bool prepared,
 	}
 	if (poll_for(session, flushed == 1 ? UV_READABLE | UV_WRITABLE :
 	    UV_READABLE) != 0)
-		fail(session, PROBE_SOCKET, "could not watch a socket");
+		fail(session, PROBE_SOCKET, "could not poll the socket");
 }

@@ -28,8 +28,8 @@ probe_sql_replication_role(const char *verifier, char *sql, size_t size,
 	sql[0] = '\0';
 	if (strncmp(verifier, SCRAM, strlen(SCRAM)) != 0 ||
 	    verifier[strspn(verifier, SCRAM_CHARACTERS)] != '\0') {
-		snprintf(errmsg, ERRMSG_MAX, "what is to be stored for role "
-		    "\"%s\" is no SCRAM-SHA-256 verifier", REPLICATION_ROLE);
+		snprintf(errmsg, ERRMSG_MAX, "the password for role \"%s\" is "
+		    "not a SCRAM-SHA-256 verifier", REPLICATION_ROLE);
 		return -1;
 	}
 	n = snprintf(sql, size, "ALTER ROLE %s %s PASSWORD '%s'",
@@ -49,8 +49,8 @@ probe_sql_reset_setting(const char *name, char *sql, size_t size,
 	sql[0] = '\0';
 	if (!postgres_is_owned_setting(name) ||
 	    snprintf(sql, size, "ALTER SYSTEM RESET %s", name) >= (int)size) {
-		snprintf(errmsg, ERRMSG_MAX, "setting \"%.100s\" is not ours "
-		    "to reset", name);
+		snprintf(errmsg, ERRMSG_MAX, "cannot reset setting \"%.100s\": "
+		    "it is not managed by failoverd", name);
 		return -1;
 	}
 	return 0;

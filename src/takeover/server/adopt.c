@@ -90,9 +90,11 @@ adopt_stop(const struct postgres *pg, monotime_t *stopped, char *errmsg)
 		return 0;
 	/* While clients go on: the stop then has little left to write. */
 	if (adopt_measure(pg, &cost, errmsg) != 0)
-		log_warning("init", "no checkpoint before the stop: %s",
+		log_warning("init", "could not run a checkpoint before "
+		    "stopping PostgreSQL: %s",
 		    errmsg);
-	log_info("init", "stopping PostgreSQL %d to start it under its guard",
+	log_info("init", "stopping PostgreSQL (PID %d) to restart it under the "
+	    "guard",
 	    (int)pid);
 	*stopped = monotime_now();
 	return postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg);
@@ -133,10 +135,11 @@ adopt_undo(const struct postgres *pg, char *said)
 	    manager_lock_out(pg->data_dir, pg->state_dir, false, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 	if (!postgres_ran_alone(pg))
-		snprintf(said, ERRMSG_MAX, "PostgreSQL is as it was");
+		snprintf(said, ERRMSG_MAX, "PostgreSQL is unchanged");
 	else if (postgres_is_running(pg, NULL) ||
 	    postgres_start_alone(pg, errmsg) == 0)
-		snprintf(said, ERRMSG_MAX, "PostgreSQL runs again as before");
+		snprintf(said, ERRMSG_MAX, "PostgreSQL is running again as "
+		    "before");
 	else {
 		log_error("init", "PostgreSQL could not be started again: %s",
 		    errmsg);

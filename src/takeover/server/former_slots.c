@@ -101,10 +101,12 @@ drop_own(const struct postgres *pg, const struct former_servers *servers)
 	snprintf(command, sizeof(command), "DROP_REPLICATION_SLOT \"%.63s\"", slot);
 	for (i = 0; i < servers->count && is_slot_name(slot); i++)
 		if (run_remote(pg, servers->addresses[i], command, errmsg))
-			log_info("adopt", "the slot \"%s\" that this node has streamed "
-			    "by is dropped at %s", slot, servers->addresses[i]);
+			log_info("adopt", "dropped this node's former "
+			    "replication slot \"%s\" on %s",
+			    slot, servers->addresses[i]);
 		else if (strstr(errmsg, "42704") == NULL)
-			log_warning("adopt", "could not drop the slot \"%s\" at %s: %s",
+			log_warning("adopt", "could not drop replication slot "
+			    "\"%s\" on %s: %s",
 			    slot, servers->addresses[i], errmsg);
 	free(slot);
 	(void)postgres_file_remove(path, errmsg);
@@ -129,8 +131,9 @@ drop_here(const struct postgres *pg)
 			continue;
 		result = PQexecParams(conn, "SELECT pg_drop_replication_slot($1)", 1,
 		    NULL, &name, NULL, NULL, 0);
-		log_info("adopt", "the slot \"%s\" of the old manager %s", name,
-		    PQresultStatus(result) == PGRES_TUPLES_OK ? "is dropped" :
+		log_info("adopt", "the previous manager's replication slot "
+		    "\"%s\" %s", name,
+		    PQresultStatus(result) == PGRES_TUPLES_OK ? "was dropped" :
 		    "could not be dropped");
 		PQclear(result);
 	}
@@ -158,6 +161,7 @@ former_slots_remake(const struct postgres *pg,
 	if (is_slot_name(slot) && servers->count > 0 && !run_remote(pg,
 	    servers->addresses[0], command, errmsg) &&
 	    strstr(errmsg, "42710") == NULL)
-		log_warning("adopt", "could not make the slot \"%s\" at %s: %s", slot,
+		log_warning("adopt", "could not create replication slot \"%s\" "
+		    "on %s: %s", slot,
 		    servers->addresses[0], errmsg);
 }

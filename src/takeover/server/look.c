@@ -41,14 +41,14 @@ look_at_mode(const struct postgres *pg, const struct stat *st,
 
 	if (st->st_uid != geteuid()) {
 		owner = getpwuid(st->st_uid);
-		finding_fail(look, "Run failoverctl and failoverd as the user "
-		    "that owns it.", "\"%.300s\" belongs to %s",
+		finding_fail(look, "Run failoverctl and failoverd as the owner "
+		    "of the directory.", "\"%.300s\" belongs to %s",
 		    pg->data_dir, owner != NULL ? owner->pw_name :
 		    "an unknown user");
 	} else if ((st->st_mode & 027) != 0) {
 		snprintf(hint, sizeof(hint), "Run: chmod 700 %s", pg->data_dir);
-		finding_fail(look, hint, "\"%.300s\" has mode %04o: PostgreSQL "
-		    "would not start again", pg->data_dir,
+		finding_fail(look, hint, "\"%.300s\" has mode %04o, so "
+		    "PostgreSQL would not start again", pg->data_dir,
 		    (unsigned)st->st_mode & 07777);
 	}
 }
@@ -69,10 +69,11 @@ look_at_writable(const char *file, struct findings *look)
 	free(real);
 	if (access(dir, W_OK | X_OK) == 0)
 		return;
-	snprintf(hint, sizeof(hint), "As root: \"chown postgres %s\".", dir);
+	snprintf(hint, sizeof(hint), "As root, run \"chown postgres %s\".",
+	    dir);
 	finding_fail(look, hint,
-	    "\"%.300s\" gets a line of failoverd's, and this "
-	    "user cannot write to its directory",
+	    "failoverd needs to modify \"%.300s\", but this user cannot write "
+	    "to its directory",
 	    file);
 }
 
@@ -86,8 +87,10 @@ look_at_room(const char *path, unsigned long least_mb, struct findings *look)
 		return;
 	mb = (uint64_t)fs.f_bavail * fs.f_frsize / 1024 / 1024;
 	if (mb < least_mb)
-		finding_fail(look, "Make room there.", "the disk of \"%.300s\" "
-		    "has %llu MB left", path, (unsigned long long)mb);
+		finding_fail(look, "Free some space on that disk.",
+		    "the disk that holds "
+		    "\"%.300s\" has only %llu MB free",
+		    path, (unsigned long long)mb);
 }
 
 static void
@@ -99,7 +102,7 @@ look_at_files(const struct postgres *pg, struct findings *look)
 	look_at_writable(pg->start_conf, look);
 	look_at_writable(pg->log_file, look);
 	if (access(pg->user_hba_file, R_OK) != 0)
-		finding_fail(look, "Make it readable for this user.",
+		finding_fail(look, "Make the file readable by this user.",
 		    "could not read \"%.300s\": %s", pg->user_hba_file,
 		    strerror(errno));
 	look_at_room(pg->state_dir, STATE_MIN_MB, look);
@@ -145,20 +148,23 @@ look_at_port(const struct postgres *pg, struct findings *look)
 	if (strcmp(port, pg->port) == 0)
 		return;
 	if (port[0] != '\0')
-		finding_warn(look, "Leave the port of --pg-advertise, or of "
-		    "postgresql.advertise, as it is.", "PostgreSQL listens on "
-		    "port %s now, and on %s from then on", port, pg->port);
+		finding_warn(look, "To keep the current port, specify it in "
+		    "--pg-advertise or postgresql.advertise.",
+		    "PostgreSQL listens on "
+		    "port %s now, but will listen on port %s after the restart",
+		    port, pg->port);
 	any.sin_port = any6.sin6_port = number;
 	error = port_error(AF_INET, &any, sizeof(any));
 	if (error == 0)
 		error = port_error(AF_INET6, &any6, sizeof(any6));
 	if (error == EACCES)
-		finding_fail(look, "Give another one with --pg-advertise "
-		    "HOST:PORT.", "this user may not listen on port %s",
+		finding_fail(look, "Choose another port with --pg-advertise "
+		    "HOST:PORT.", "this user is not allowed to listen on port "
+		    "%s",
 		    pg->port);
 	else if (error == EADDRINUSE)
 		finding_fail(look,
-		    "\"ss -ltnp\" shows by which; stop it, or give "
+		    "Find the program with \"ss -ltnp\" and stop it, or choose "
 		    "another port with --pg-advertise HOST:PORT.",
 		    "port %s is "
 		    "in use by another program",
@@ -172,8 +178,9 @@ look_at_listening(const struct postgres *pg, struct findings *look)
 
 	postgres_listen(pg, &listen);
 	if (listen.list[0] != '\0')
-		finding_note(look, "listen_addresses \"%.300s\" becomes "
-		    "\"%.300s\", so that the other nodes reach it",
+		finding_note(look, "listen_addresses will change from "
+		    "\"%.300s\" to \"%.300s\", so that the other nodes can "
+		    "connect",
 		    listen.users[0] != '\0' ? listen.users : "localhost",
 		    listen.list);
 }
@@ -191,7 +198,7 @@ look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 	if (postgres_read_control(pg, &control, errmsg) != 0 ||
 	    !control.exists) {
 		finding_fail(look, NULL, "%s", control.exists ? errmsg :
-		    "there is no pg_control in it");
+		    "the data directory has no pg_control file");
 		return;
 	}
 	if (standby)
@@ -201,10 +208,10 @@ look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 	    (postgres_path(recovery, pg->data_dir, "recovery.signal",
 	    errmsg) == 0 && access(recovery, F_OK) == 0)) {
 		finding_fail(look,
-		    "Run this on its primary; then make this one a "
-		    "member by \"failoverctl clone-standby HOST --adopt DIR\", or "
+		    "Run this command on the primary, then add this standby "
+		    "with \"failoverctl clone-standby HOST --adopt DIR\" or "
 		    "--observe DIR.",
-		    "\"%.300s\" is a standby; a cluster is founded on its "
+		    "\"%.300s\" is a standby; a cluster must be created on the "
 		    "primary",
 		    pg->data_dir);
 		return;
@@ -212,12 +219,13 @@ look_at_state(const struct postgres *pg, bool standby, struct findings *look)
 	if (running)
 		return;
 	if (postgres_check_stopped(pg, errmsg) != 0)
-		finding_fail(look, "Wait until it has ended, or end it.",
+		finding_fail(look, "Wait for the process to exit, or terminate "
+		    "it.",
 		    "%s", errmsg);
 	if (!control.shut_down) {
 		postgres_start_command(pg, command, sizeof(command));
-		snprintf(hint, sizeof(hint), "Start it once, so that it "
-		    "recovers: %.1500s", command);
+		snprintf(hint, sizeof(hint), "Start the server once to run "
+		    "crash recovery: %.1500s", command);
 		finding_fail(look, hint, "\"%.300s\" was not stopped cleanly "
 		    "(pg_control says \"%.60s\")", pg->data_dir,
 		    control.state);
@@ -233,11 +241,11 @@ look_at_starters(const struct postgres *pg, struct findings *look)
 	if (postgres_is_running(pg, &pid)) {
 		postgres_unit_of(pid, unit);
 		if (unit[0] != '\0' && postgres_unit_restarts(unit)) {
-			snprintf(hint, sizeof(hint), "As root: \"systemctl "
-			    "disable --now %s\"; then run this again.", unit);
+			snprintf(hint, sizeof(hint), "As root, run \"systemctl "
+			    "disable --now %s\", then try again.", unit);
 			finding_fail(look, hint,
-			    "%s would start this PostgreSQL "
-			    "again at once when it is stopped",
+			    "%s would restart this PostgreSQL as soon as it is "
+			    "stopped",
 			    unit);
 			return;
 		}
@@ -248,11 +256,11 @@ look_at_starters(const struct postgres *pg, struct findings *look)
 	    PACKAGE_UNIT_FREE)
 		return;
 	if (strstr(name, ".service") != NULL)
-		snprintf(hint, sizeof(hint), "As root: \"systemctl disable "
+		snprintf(hint, sizeof(hint), "As root, run \"systemctl disable "
 		    "%s\".", name);
 	else
-		snprintf(hint, sizeof(hint), "Take it out of the start of "
-		    "this host.");
+		snprintf(hint, sizeof(hint), "Remove the script from this "
+		    "host's boot sequence.");
 	finding_warn(look, hint, "%s would start this PostgreSQL without its "
 	    "guard when the host boots", name);
 }
@@ -263,16 +271,18 @@ is_data_directory(const struct postgres *pg, struct findings *look)
 	struct stat st;
 
 	if (stat(pg->data_dir, &st) != 0) {
-		finding_fail(look, "\"SHOW data_directory\" says where it is.",
+		finding_fail(look, "Run \"SHOW data_directory\" to find the "
+		    "right path.",
 		    "could not open data directory \"%.300s\": %s",
 		    pg->data_dir, strerror(errno));
 		return false;
 	}
 	look_at_mode(pg, &st, look);
 	if (pg->major == 0) {
-		finding_fail(look, "\"SHOW data_directory\" says where it is.",
-		    "\"%.300s\" is no data directory of PostgreSQL: there is "
-		    "nothing to adopt", pg->data_dir);
+		finding_fail(look, "Run \"SHOW data_directory\" to find the "
+		    "right path.",
+		    "\"%.300s\" is not a PostgreSQL data directory, so there "
+		    "is nothing to adopt", pg->data_dir);
 		return false;
 	}
 	return true;
@@ -291,17 +301,19 @@ look_at_watching(const struct postgres *pg, struct findings *look)
 	manager.is.enabled = false;
 	manager_judge_kind(pg->data_dir, &manager, look);
 	if (!postgres_is_running(pg, NULL)) {
-		finding_fail(look, "Start it, or let its manager do so.",
-		    "PostgreSQL does not run in \"%.300s\"", pg->data_dir);
+		finding_fail(look, "Start PostgreSQL, or let its current "
+		    "manager start it.",
+		    "PostgreSQL is not running in \"%.300s\"", pg->data_dir);
 		return;
 	}
 	look_at_state(pg, false, look);
 	look_at_room(pg->state_dir, STATE_MIN_MB, look);
 	conn = postgres_connect(pg, errmsg);
 	if (conn == NULL)
-		finding_fail(look, "Name a superuser with --conf postgresql.user=NAME, "
-		    "and if it needs a password a file for that with --conf "
-		    "postgresql.passfile=FILE.", "%s", errmsg);
+		finding_fail(look, "Specify a superuser with --conf "
+		    "postgresql.user=NAME and, if it needs a password, a "
+		    "password file with --conf postgresql.passfile=FILE.",
+		    "%s", errmsg);
 	PQfinish(conn);
 }
 
@@ -352,7 +364,7 @@ look_at_new(const struct postgres *pg, struct findings *look)
 		memcpy(dir, above, sizeof(dir));
 	}
 	if (access(dir, W_OK | X_OK) != 0) {
-		snprintf(hint, sizeof(hint), "As root: \"install -d -o "
+		snprintf(hint, sizeof(hint), "As root, run \"install -d -o "
 		    "postgres -g postgres -m 700 %s\".",
 		    typed_quote(pg->data_dir, quoted, sizeof(quoted)));
 		finding_fail(look, hint, "this user cannot write to \"%.300s\"",

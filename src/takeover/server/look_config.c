@@ -111,25 +111,26 @@ look_at_key_pair(const char *cert, const char *key, struct findings *look)
 	SSL_CTX_set_default_passwd_cb(ctx, no_passphrase);
 	SSL_CTX_set_default_passwd_cb_userdata(ctx, &encrypted);
 	if (SSL_CTX_use_certificate_chain_file(ctx, cert) != 1)
-		finding_fail(look, "Put a certificate there, or set ssl = off.",
-		    "ssl is on, and \"%.300s\" is no certificate that can be "
-		    "read: PostgreSQL would not start again", cert);
+		finding_fail(look, "Install a valid certificate, or set ssl = "
+		    "off.",
+		    "ssl is on, but \"%.300s\" is not a readable certificate; "
+		    "PostgreSQL would not start again", cert);
 	else if (stat(key, &st) != 0 || access(key, R_OK) != 0)
-		finding_fail(look, "Put the key there, or set ssl = off.",
-		    "ssl is on, and the key \"%.300s\" cannot be read: %s: "
+		finding_fail(look, "Install the private key, or set ssl = off.",
+		    "ssl is on, but the key \"%.300s\" cannot be read: %s; "
 		    "PostgreSQL would not start again", key, strerror(errno));
 	else if ((st.st_mode & (st.st_uid == 0 ? 027 : 077)) != 0)
-		finding_fail(look, "Run \"chmod 600\" on it.", "the key "
-		    "\"%.300s\" is open to others: PostgreSQL would not start "
-		    "again", key);
+		finding_fail(look, "Run \"chmod 600\" on the key file.",
+		    "the key "
+		    "\"%.300s\" has group or world access; PostgreSQL would "
+		    "not start again", key);
 	else if (SSL_CTX_use_PrivateKey_file(ctx, key, SSL_FILETYPE_PEM) !=
 	    1 && !encrypted)
 		finding_fail(look,
-		    "Put the key that belongs to it there; pg_ctl "
-		    "reload says in the log whether it is right.",
-		    "the key "
-		    "\"%.300s\" is not that of the certificate \"%.300s\": "
-		    "PostgreSQL would not start again",
+		    "Install the matching key, then run \"pg_ctl reload\" and "
+		    "check the server log.",
+		    "the key \"%.300s\" does not match the certificate "
+		    "\"%.300s\"; PostgreSQL would not start again",
 		    key, cert);
 	SSL_CTX_free(ctx);
 }
@@ -155,8 +156,8 @@ look_at_tls(const struct postgres *pg, struct findings *look)
 		if (ask_config(pg, optional[i], value, sizeof(value),
 		    errmsg) == 0 && value[0] != '\0' &&
 		    access(from_data_dir(pg, value, key), R_OK) != 0)
-			finding_fail(look, "Put the file there, or reset the "
-			    "setting.", "%s \"%.300s\" cannot be read: %s: "
+			finding_fail(look, "Install the file, or reset the "
+			    "setting.", "%s \"%.300s\" cannot be read: %s; "
 			    "PostgreSQL would not start again", optional[i],
 			    key, strerror(errno));
 }
@@ -207,10 +208,11 @@ look_at_libraries(const struct postgres *pg, struct findings *look)
 		strncat(path, ".so", sizeof(path) - strlen(path) - 1);
 		if (access(path, R_OK) == 0)
 			continue;
-		finding_fail(look, "Install its package, or take it out of the "
-		    "setting.", "shared_preload_libraries names "
-		    "\"%.200s\", which is not installed: PostgreSQL would not "
-		    "start again", name);
+		finding_fail(look, "Install the library's package, or remove "
+		    "the library from the setting.",
+		    "shared_preload_libraries names \"%.200s\", "
+		    "which is not installed; PostgreSQL would not start again",
+		    name);
 	}
 }
 
@@ -243,8 +245,9 @@ look_at_memory(const struct postgres *pg, struct findings *look)
 	all = meminfo(text, "MemTotal:") + meminfo(text, "SwapTotal:");
 	if (all > 0 && buffers > all)
 		finding_fail(look, "Set shared_buffers to a quarter of the "
-		    "memory.", "shared_buffers is %llu MB, and this host has "
-		    "%llu MB: PostgreSQL would not start again",
+		    "memory.", "shared_buffers is %llu MB, but this host has "
+		    "only %llu MB of memory and swap; PostgreSQL would not "
+		    "start again",
 		    buffers / 1024, all / 1024);
 	if (ask_config(pg, "huge_pages", value, sizeof(value), errmsg) != 0 ||
 	    strcmp(value, "on") != 0)
@@ -252,10 +255,11 @@ look_at_memory(const struct postgres *pg, struct findings *look)
 	pages = meminfo(text, "HugePages_Total:") *
 	    meminfo(text, "Hugepagesize:");
 	if (pages < buffers)
-		finding_fail(look, "Set vm.nr_hugepages, or huge_pages = try.",
-		    "huge_pages is on, and this host has %llu MB of them for "
-		    "%llu MB of shared_buffers: PostgreSQL would not start "
-		    "again", pages / 1024, buffers / 1024);
+		finding_fail(look, "Raise vm.nr_hugepages, or set huge_pages = "
+		    "try.",
+		    "huge_pages is on, but this host has only %llu MB of huge "
+		    "pages for %llu MB of shared_buffers; PostgreSQL would not "
+		    "start again", pages / 1024, buffers / 1024);
 }
 
 /* ---- directories ---- */
@@ -278,11 +282,11 @@ look_at_log_directory(const struct postgres *pg, struct findings *look)
 	if (access(path, W_OK | X_OK) == 0 || (errno == ENOENT &&
 	    value[0] != '/'))
 		return;
-	snprintf(hint, sizeof(hint), "As root: \"install -d -o postgres "
+	snprintf(hint, sizeof(hint), "As root, run \"install -d -o postgres "
 	    "%.800s\".", typed_quote(path, quoted, sizeof(quoted)));
 	finding_fail(look, hint,
-	    "log_directory \"%.300s\" cannot be written to: "
-	    "%s: PostgreSQL would not start again",
+	    "log_directory \"%.300s\" is not writable: %s; PostgreSQL would "
+	    "not start again",
 	    path, strerror(errno));
 }
 
@@ -292,8 +296,9 @@ look_at_config(const struct postgres *pg, struct findings *look)
 	char output[VALUE_MAX], errmsg[ERRMSG_MAX];
 
 	if (ask_config(pg, "port", output, sizeof(output), errmsg) != 0) {
-		finding_fail(look, "Correct it; \"pg_ctl reload\" then says in "
-		    "the log whether it is right.", "PostgreSQL would not "
+		finding_fail(look, "Correct the configuration, then run "
+		    "\"pg_ctl reload\" and check the server log.",
+		    "PostgreSQL would not "
 		    "start again: %s", errmsg);
 		return;
 	}

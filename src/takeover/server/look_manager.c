@@ -63,9 +63,11 @@ find_patroni_on_standbys(PGconn *conn, struct findings *look)
 		    "[%s]" : "%s", host);
 		said = patroni_ask(address);
 		if (said != NULL)
-			finding_fail(look, "Run \"patronictl pause --wait\"; then end "
-			    "it on every node, the primary's last.", "a Patroni runs "
-			    "on %s, and would promote it", host);
+			finding_fail(look, "Run \"patronictl pause --wait\", "
+			    "then stop Patroni on every node, on the primary "
+			    "last.",
+			    "Patroni is running on %s and could promote that "
+			    "standby", host);
 		json_decref(said);
 	}
 	PQclear(result);
@@ -79,14 +81,18 @@ look_at_libraries(const struct postgres *pg, const struct manager *manager,
 	size_t i;
 
 	if (manager->is.kind != MANAGER_NONE && preloads(pg, "citus"))
-		finding_fail(look, "Leave it to its manager.", "this is a node of "
-		    "Citus: %s tells the coordinator of every failover, and "
-		    "failoverd would not", manager_name(manager->is.kind));
+		finding_fail(look, "Keep this server under its current "
+		    "manager.", "this is a "
+		    "Citus node: %s notifies the Citus coordinator of every "
+		    "failover, but failoverd would not",
+		    manager_name(manager->is.kind));
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (preloads(pg, names[i]))
-			finding_warn(look, "Take it out of the setting before its "
-			    "package is removed.", "shared_preload_libraries names "
-			    "%s: without that PostgreSQL does not start", names[i]);
+			finding_warn(look, "Remove the library from the "
+			    "setting before you uninstall its package.",
+			    "shared_preload_libraries "
+			    "names %s, so PostgreSQL will not start without "
+			    "that library", names[i]);
 }
 
 static void
@@ -98,11 +104,13 @@ look_at_permanent_slots(const struct postgres *pg, const json_t *dynamic,
 
 	json_object_foreach(patroni_permanent_slots(dynamic), name, slot)
 		if (json_object_get(slot, "plugin") != NULL)
-			finding_warn(look, pg->major >= 17 ? "Make it anew with "
-			    "failover = true." : "From PostgreSQL 17 on such slots "
-			    "can be kept.", "Patroni keeps the permanent logical "
-			    "slot \"%.64s\" across failovers, and failoverd does "
-			    "not", name);
+			finding_warn(look, pg->major >= 17 ? "Recreate the "
+			    "slot with failover = true."
+			    : "Logical slots can survive a "
+			    "failover in PostgreSQL 17 and later.",
+			    "Patroni keeps the permanent "
+			    "logical slot \"%.64s\" across failovers, but "
+			    "failoverd does not", name);
 }
 
 /*
@@ -122,11 +130,12 @@ look_at_idle_slots(const json_t *dynamic, PGconn *conn, struct findings *look)
 
 	for (i = 0; i < PQntuples(result); i++) {
 		name = PQgetvalue(result, i, 0);
-		snprintf(hint, sizeof(hint), "Adopt its standby; if that is gone "
-		    "for good: SELECT pg_drop_replication_slot('%.64s').", name);
+		snprintf(hint, sizeof(hint), "Adopt the slot's standby or, if "
+		    "it no longer exists, run SELECT "
+		    "pg_drop_replication_slot('%.64s').", name);
 		if (former_slot_is_managers(dynamic, name))
-			finding_warn(look, hint, "nobody streams by the slot "
-			    "\"%.64s\" of the old manager, which holds WAL back", name);
+			finding_warn(look, hint, "the previous manager's slot "
+			    "\"%.64s\" is inactive and retains WAL", name);
 	}
 	PQclear(result);
 }

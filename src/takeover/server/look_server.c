@@ -39,10 +39,10 @@ static void
 bad_hba(struct findings *look, const char *const column[4])
 {
 	finding_fail(look,
-	    "Correct it; \"SELECT * FROM pg_hba_file_rules\" shows "
-	    "what PostgreSQL reads.",
-	    "line %s of pg_hba.conf has an error: "
-	    "%s: PostgreSQL would not start again",
+	    "Correct the line; \"SELECT * FROM pg_hba_file_rules\" shows how "
+	    "PostgreSQL reads the file.",
+	    "line %s of pg_hba.conf has an error: %s; PostgreSQL would not "
+	    "start again",
 	    column[0], column[1]);
 }
 
@@ -57,17 +57,17 @@ lost_option(struct findings *look, const char *const column[4])
 
 	snprintf(hint, sizeof(hint), "Run: ALTER SYSTEM SET %.64s = '%.200s'.",
 	    column[0], column[1]);
-	finding_fail(look, hint, "%s = %.200s stands on the server's command "
-	    "line alone, and would be %s after the restart", column[0],
+	finding_fail(look, hint, "%s = %.200s is set only on the server's "
+	    "command line, and would be %s after the restart", column[0],
 	    column[1], column[2][0] != '\0' ? column[2] : "the default");
 }
 
 static void
 lost_socket(struct findings *look, const char *const column[4])
 {
-	finding_warn(look, "Put it into postgresql.conf to keep it.",
+	finding_warn(look, "Add the setting to postgresql.conf to keep it.",
 	    "unix_socket_directories = '%.300s' is set only on the server's "
-	    "command line, and is not kept", column[0]);
+	    "command line, and will be lost", column[0]);
 }
 
 /*
@@ -91,8 +91,8 @@ look_at_rule_file(const struct postgres *pg, PGconn *conn, const char *setting,
 	    file, pg->config_file);
 	if (stat(file, &st) == 0 && !file_is_same(file, expected) &&
 	    !file_is_same(directory, pg->state_dir))
-		finding_fail(look, hint, "the server runs with the %s \"%.300s\", "
-		    "and would be started with \"%.300s\"", setting, file,
+		finding_fail(look, hint, "the server is using %s \"%.300s\", "
+		    "but would be restarted with \"%.300s\"", setting, file,
 		    expected);
 	PQclear(result);
 }
@@ -117,8 +117,8 @@ look_at_config_file(const struct postgres *pg, PGconn *conn,
 		    ours.st_dev != its.st_dev)) {
 			snprintf(hint, sizeof(hint), "Add --conf "
 			    "postgresql.config_file=%.500s.", file);
-			finding_fail(look, hint, "the server runs with "
-			    "\"%.300s\", and would be started with "
+			finding_fail(look, hint, "the server is using "
+			    "\"%.300s\", but would be restarted with "
 			    "\"%.300s\"", file, pg->config_file);
 		}
 	}
@@ -130,8 +130,9 @@ look_at_config_file(const struct postgres *pg, PGconn *conn,
 static void
 base_backup(struct findings *look, const char *const column[4])
 {
-	finding_fail(look, "Wait for its end, or end it.", "a base backup is "
-	    "running (process %s), and would be cut off by the restart",
+	finding_fail(look, "Wait for the backup to finish, or cancel it.",
+	    "a base backup is "
+	    "running (process %s), and the restart would abort it",
 	    column[0]);
 }
 
@@ -140,9 +141,9 @@ prepared(struct findings *look, const char *const column[4])
 {
 	if (strcmp(column[0], "0") != 0)
 		finding_warn(look,
-		    "SELECT * FROM pg_prepared_xacts shows them.",
-		    "%s prepared transaction%s, the oldest of %s: kept with "
-		    "the locks that they hold",
+		    "List them with \"SELECT * FROM pg_prepared_xacts\".",
+		    "%s prepared transaction%s (oldest from %s) will survive "
+		    "the restart and keep holding locks",
 		    column[0], strcmp(column[0], "1") == 0 ? "" : "s",
 		    column[1]);
 }
@@ -150,18 +151,19 @@ prepared(struct findings *look, const char *const column[4])
 static void
 old_transaction(struct findings *look, const char *const column[4])
 {
-	finding_warn(look, NULL, "the restart ends a transaction of \"%.64s\" "
-	    "that has run for %s (process %s)", column[1], column[2],
+	finding_warn(look, NULL, "the restart will abort a transaction of user "
+	    "\"%.64s\" that has been running for %s (process %s)",
+	    column[1], column[2],
 	    column[0]);
 }
 
 static void
 logical_slot(struct findings *look, const char *const column[4])
 {
-	finding_warn(look, "From PostgreSQL 17 on, slots that are made with "
-	    "failover = true are kept, if wal_level is logical.", "the logical "
-	    "slot \"%.64s\" is not on the next primary: after a failover its "
-	    "consumer begins anew", column[0]);
+	finding_warn(look, "In PostgreSQL 17 and later, slots created with "
+	    "failover = true are kept if wal_level is logical.",
+	    "the logical slot \"%.64s\" will be lost in a failover, and its "
+	    "consumer will have to start over", column[0]);
 }
 
 /*
@@ -219,16 +221,18 @@ look_at_standbys(PGconn *conn, unsigned members, struct findings *look)
 	read_standbys(conn, &standbys);
 	if ((unsigned)standbys.count <= members)
 		return;
-	finding_warn(look, "Make each a member, without a copy, by "
-	    "\"failoverctl clone-standby HOST --adopt DIR\".", "%d standby%s "
-	    "made by hand: %s: %s on, and %s never promoted",
+	finding_warn(look, "Add each standby to the cluster with \"failoverctl "
+	    "clone-standby HOST --adopt DIR\"; no data is copied.",
+	    "%d standby%s "
+	    "set up manually: %s; %s will keep streaming, but will never be "
+	    "promoted",
 	    standbys.count, standbys.count == 1 ? " was" : "s were",
-	    standbys.names, standbys.count == 1 ? "it streams" :
-	    "they stream", standbys.count == 1 ? "is" : "are");
+	    standbys.names, standbys.count == 1 ? "it" : "they");
 	if (standbys.synchronous > 0)
-		finding_warn(look, NULL, "commits wait for %d of them now, and "
-		    "for none until a standby is a member: "
-		    "synchronous_standby_names is failoverd's from then on",
+		finding_warn(look, NULL, "commits currently wait for %d of "
+		    "these standbys, but will wait for none until a standby is "
+		    "a member, because failoverd manages "
+		    "synchronous_standby_names",
 		    standbys.synchronous);
 }
 
@@ -298,8 +302,8 @@ look_at_server(const struct postgres *pg, const struct look_for *what,
 		conn = postgres_connect(pg, errmsg);
 		if (conn == NULL)
 			finding_warn(look, NULL,
-			    "the running server could not be asked who uses "
-			    "it: %.300s",
+			    "could not check the activity on the running "
+			    "server: %.300s",
 			    errmsg);
 		else
 			ask_server(pg, conn, look);
