@@ -92,14 +92,14 @@ char	*statement_fill(PGconn *conn, const char *sql, int param_count,
 int	statement_make_binary(PGresult *res, char *errmsg);
 
 /* ---- relay.c ---- */
-struct relay {
+struct rewind_relay {
 	pid_t pid;
 	int directory_fd;	/* has its socket */
 	char conninfo[96];	/* by which a child of this process reaches it */
 };
 /* Serves one client, for which it takes over copy->conn.  Needs a stage. */
-int	relay_start(struct copy *copy, struct relay *relay, char *errmsg);
-void	relay_stop(const struct relay *relay);
+int	rewind_relay_start(struct copy *copy, struct rewind_relay *relay, char *errmsg);
+void	rewind_relay_stop(const struct rewind_relay *relay);
 
 /* ---- failover-copy.c ---- */
 /* The first line of libpq's last error into errmsg; returns -1. */

@@ -28,7 +28,7 @@
 #define PARAMS_MAX	8
 #define NULL_LENGTH	UINT32_MAX
 
-struct session {
+struct relay_session {
 	PGconn *conn;
 	FILE *in, *out;
 	char *body;		/* of the last message, with a NUL behind it */
@@ -44,7 +44,7 @@ struct session {
 
 /* Length and body; the startup message has nothing else. */
 static int
-read_body(struct session *s)
+read_body(struct relay_session *s)
 {
 	unsigned char head[4];
 	size_t len;
@@ -63,7 +63,7 @@ read_body(struct session *s)
 }
 
 static const char *
-get_bytes(struct session *s, size_t len)
+get_bytes(struct relay_session *s, size_t len)
 {
 	if (len > s->len - s->at) {
 		s->malformed = true;
@@ -74,7 +74,7 @@ get_bytes(struct session *s, size_t len)
 }
 
 static uint32_t
-get_number(struct session *s, size_t size)
+get_number(struct relay_session *s, size_t size)
 {
 	const char *bytes = get_bytes(s, size);
 	uint32_t value = 0;
@@ -86,7 +86,7 @@ get_number(struct session *s, size_t size)
 }
 
 static const char *
-get_string(struct session *s)
+get_string(struct relay_session *s)
 {
 	const char *text = get_bytes(s, strlen(s->body + s->at) + 1);
 
@@ -95,7 +95,7 @@ get_string(struct session *s)
 
 /* A list of format codes: is any of them that of the binary format? */
 static bool
-get_is_binary(struct session *s)
+get_is_binary(struct relay_session *s)
 {
 	uint32_t count = get_number(s, 2);
 	bool binary = false;
@@ -108,27 +108,27 @@ get_is_binary(struct session *s)
 /* ---- writing ---- */
 
 static void
-put_number(struct session *s, size_t value, int size)
+put_number(struct relay_session *s, size_t value, int size)
 {
 	while (size-- > 0)
 		fputc((int)(value >> (8 * size) & 0xff), s->out);
 }
 
 static void
-put_head(struct session *s, char type, size_t len)
+put_head(struct relay_session *s, char type, size_t len)
 {
 	fputc(type, s->out);
 	put_number(s, len + 4, 4);
 }
 
 static void
-put_string(struct session *s, const char *text)
+put_string(struct relay_session *s, const char *text)
 {
 	fwrite(text, 1, strlen(text) + 1, s->out);
 }
 
 static void
-put_ready(struct session *s)
+put_ready(struct relay_session *s)
 {
 	put_head(s, 'Z', 1);
 	fputc('I', s->out);
@@ -136,7 +136,7 @@ put_ready(struct session *s)
 }
 
 static void
-put_error(struct session *s)
+put_error(struct relay_session *s)
 {
 	static const char severity[] = "SERROR";
 
@@ -149,7 +149,7 @@ put_error(struct session *s)
 }
 
 static void
-put_description(struct session *s, const PGresult *res, bool binary)
+put_description(struct relay_session *s, const PGresult *res, bool binary)
 {
 	size_t len = 2;
 	int i;
@@ -170,7 +170,7 @@ put_description(struct session *s, const PGresult *res, bool binary)
 }
 
 static void
-put_row(struct session *s, const PGresult *res, int row)
+put_row(struct relay_session *s, const PGresult *res, int row)
 {
 	size_t len = 2;
 	int i;
@@ -190,7 +190,7 @@ put_row(struct session *s, const PGresult *res, int row)
 
 /* pg_rewind 13 sends the list of what it wants with COPY. */
 static int
-pass_copy(struct session *s, const PGresult *res)
+pass_copy(struct relay_session *s, const PGresult *res)
 {
 	int i, type;
 
@@ -211,7 +211,7 @@ pass_copy(struct session *s, const PGresult *res)
 }
 
 static int
-pass_result(struct session *s, PGresult *res, bool binary, bool *described)
+pass_result(struct relay_session *s, PGresult *res, bool binary, bool *described)
 {
 	const ExecStatusType status = PQresultStatus(res);
 	int row;
@@ -237,7 +237,7 @@ pass_result(struct session *s, PGresult *res, bool binary, bool *described)
 
 /* Row by row, because one result may be as large as the database. */
 static int
-pass_statement(struct session *s, const char *sql, bool binary)
+pass_statement(struct relay_session *s, const char *sql, bool binary)
 {
 	bool described = false;
 	PGresult *res;
@@ -253,7 +253,7 @@ pass_statement(struct session *s, const char *sql, bool binary)
 }
 
 static int
-take_parse(struct session *s)
+handle_parse(struct relay_session *s)
 {
 	char **sql = &s->prepared[get_string(s)[0] != '\0'];
 
@@ -266,7 +266,7 @@ take_parse(struct session *s)
 }
 
 static int
-take_bind(struct session *s)
+handle_bind(struct relay_session *s)
 {
 	char *params[PARAMS_MAX] = { NULL };
 	const char *sql, *bytes;
@@ -297,14 +297,14 @@ take_bind(struct session *s)
 }
 
 static int
-take_message(struct session *s, int type)
+handle_message(struct relay_session *s, int type)
 {
 	if (read_body(s) != 0)
 		return -1;
 	if (type == 'P')
-		return take_parse(s);
+		return handle_parse(s);
 	if (type == 'B')
-		return take_bind(s);
+		return handle_bind(s);
 	if (type == 'D')	/* The description is sent before the rows. */
 		return 0;
 	if (type == 'E' && s->bound != NULL)
@@ -319,7 +319,7 @@ take_message(struct session *s, int type)
 }
 
 static void
-greet(struct session *s)
+send_startup_reply(struct relay_session *s)
 {
 	static const char *const names[] = { "server_version", "client_encoding",
 		"standard_conforming_strings" };
@@ -343,7 +343,7 @@ greet(struct session *s)
 static void
 serve(PGconn *conn, int listener)
 {
-	static struct session s;
+	static struct relay_session s;
 	const int fd = accept(listener, NULL, NULL);
 	int type, rc = 0;
 
@@ -353,9 +353,9 @@ serve(PGconn *conn, int listener)
 	s.out = fdopen(fd, "w");
 	if (s.in == NULL || s.out == NULL || read_body(&s) != 0)
 		_exit(1);
-	greet(&s);
+	send_startup_reply(&s);
 	while (rc == 0 && (type = fgetc(s.in)) != EOF && type != 'X') {
-		rc = take_message(&s, type);
+		rc = handle_message(&s, type);
 		if (s.malformed)
 			rc = fail(s.errmsg, "could not understand a message of "
 			    "pg_rewind");
@@ -385,7 +385,7 @@ listen_in(int directory_fd)
 }
 
 int
-relay_start(struct copy *copy, struct relay *relay, char *errmsg)
+rewind_relay_start(struct copy *copy, struct rewind_relay *relay, char *errmsg)
 {
 	const pid_t parent = getpid();
 	char path[2 * CONF_PATH_MAX];
@@ -415,7 +415,7 @@ relay_start(struct copy *copy, struct relay *relay, char *errmsg)
 }
 
 void
-relay_stop(const struct relay *relay)
+rewind_relay_stop(const struct rewind_relay *relay)
 {
 	kill(relay->pid, SIGKILL);
 	while (waitpid(relay->pid, NULL, 0) < 0 && errno == EINTR)

@@ -37,17 +37,17 @@ struct range {
 struct rewind {
 	struct copy *copy;
 	const char *data_dir;
-	char ours[32];		/* begins the name of our directory in a
+	char version_prefix[32];		/* begins the name of our directory in a
 				 * tablespace */
 	struct range *ranges;
-	size_t count, room;
+	size_t count, capacity;
 	bool connected;		/* pg_rewind has reached the source */
-	bool said_chunks;	/* it has told of any */
+	bool saw_chunks;	/* it has told of any */
 	char error[ERRMSG_MAX];	/* the first that pg_rewind complains of */
 };
 
 static int
-give_up(const char *what, const char *path, char *errmsg)
+file_error(const char *what, const char *path, char *errmsg)
 {
 	return fail(errmsg, "could not %s \"%.300s\": %s", what, path,
 	    strerror(errno));
@@ -67,7 +67,7 @@ is_tablespace(const char *relative)
 
 /* Beside what is this server's. */
 static bool
-is_others(const struct rewind *rewind, const char *directory,
+is_excluded(const struct rewind *rewind, const char *directory,
     const char *name)
 {
 	return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
@@ -75,7 +75,7 @@ is_others(const struct rewind *rewind, const char *directory,
 	    (directory[0] == '\0' && strcmp(name, STAGE_NAME) == 0) ||
 	    (directory[0] == '\0' && tree_is_hosts(rewind->copy, name)) ||
 	    (is_tablespace(directory) &&
-	    strncmp(name, rewind->ours, strlen(rewind->ours)) != 0);
+	    strncmp(name, rewind->version_prefix, strlen(rewind->version_prefix)) != 0);
 }
 
 /*
@@ -95,9 +95,9 @@ walk(struct rewind *rewind, const char *root, const char *directory,
 	snprintf(path, sizeof(path), "%s/%s", root, directory);
 	dir = opendir(path);
 	if (dir == NULL)
-		return give_up("open directory", path, errmsg);
+		return file_error("open directory", path, errmsg);
 	while (rc == 0 && (errno = 0, entry = readdir(dir)) != NULL) {
-		if (is_others(rewind, directory, entry->d_name))
+		if (is_excluded(rewind, directory, entry->d_name))
 			continue;
 		if (snprintf(relative, sizeof(relative), "%s%s%s", directory,
 		    directory[0] != '\0' ? "/" : "", entry->d_name) >=
@@ -108,7 +108,7 @@ walk(struct rewind *rewind, const char *root, const char *directory,
 		}
 		snprintf(path, sizeof(path), "%s/%s", root, relative);
 		if (lstat(path, &st) != 0) {
-			rc = give_up("look at", path, errmsg);
+			rc = file_error("look at", path, errmsg);
 			break;
 		}
 		rc = visit(rewind, relative, path, &st, errmsg);
@@ -116,13 +116,13 @@ walk(struct rewind *rewind, const char *root, const char *directory,
 		if (rc == 0 && S_ISLNK(st.st_mode) &&
 		    (is_tablespace(relative) || strcmp(relative, "pg_wal") ==
 		    0) && stat(path, &target) != 0)
-			rc = give_up("look at", path, errmsg);
+			rc = file_error("look at", path, errmsg);
 		if (rc == 0 && S_ISDIR(target.st_mode))
 			rc = walk(rewind, root, relative, visit, errmsg);
 		rc = rc > 0 ? 0 : rc;
 	}
 	if (rc == 0 && errno != 0)
-		rc = give_up("read directory", path, errmsg);
+		rc = file_error("read directory", path, errmsg);
 	closedir(dir);
 	return rc;
 }
@@ -160,7 +160,7 @@ copy_small(const char *from, const char *to, char *errmsg)
 		if (file_write_all(out, bytes, (size_t)n) != 0)
 			break;
 	if (in < 0 || out < 0 || n != 0)
-		rc = give_up("copy file", from, errmsg);
+		rc = file_error("copy file", from, errmsg);
 	if (in >= 0)
 		close(in);
 	if (out >= 0)
@@ -185,16 +185,16 @@ write_conf(const struct rewind *rewind, const char *conf, char *errmsg)
 		archive = strchr(text, '\'');
 		fclose(file);
 	} else if (errno != ENOENT)
-		return give_up("read file", conf, errmsg);
+		return file_error("read file", conf, errmsg);
 	stage_path(rewind->data_dir, "postgresql.conf", path);
 	file = fopen(path, "we");
 	if (file == NULL)
-		return give_up("create file", path, errmsg);
+		return file_error("create file", path, errmsg);
 	fprintf(file, "restore_command = 'p=\"%%p\"; cp \"${p%%%%/*}/../../../"
 	    "pg_wal/%%f\" \"%%p\"%s%s", archive != NULL ? " 2>/dev/null || " :
 	    "", archive != NULL ? archive + 1 : "'\n");
 	failed = ferror(file) != 0;
-	return fclose(file) == 0 && !failed ? 0 : give_up("write file", path,
+	return fclose(file) == 0 && !failed ? 0 : file_error("write file", path,
 	    errmsg);
 }
 
@@ -203,7 +203,7 @@ make_empty(const char *path, off_t size, char *errmsg)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	int rc = fd >= 0 && ftruncate(fd, size) == 0 ? 0 :
-	    give_up("create file", path, errmsg);
+	    file_error("create file", path, errmsg);
 
 	if (fd >= 0)
 		close(fd);
@@ -222,14 +222,14 @@ make_link(const struct rewind *rewind, const char *relative,
 		snprintf(target, sizeof(target), "%s/" STAGE_NAME "/%s",
 		    rewind->data_dir, strrchr(relative, '/') + 1);
 		if (mkdir(target, 0700) != 0)
-			return give_up("create directory", target, errmsg);
+			return file_error("create directory", target, errmsg);
 	} else {
 		n = readlink(path, target, sizeof(target) - 1);
 		if (n < 0)
-			return give_up("read link", path, errmsg);
+			return file_error("read link", path, errmsg);
 		target[n] = '\0';
 	}
-	return symlink(target, staged) == 0 ? 0 : give_up("create link",
+	return symlink(target, staged) == 0 ? 0 : file_error("create link",
 	    staged, errmsg);
 }
 
@@ -244,7 +244,7 @@ stage_one(struct rewind *rewind, const char *relative, const char *path,
 	stage_path(rewind->data_dir, relative, staged);
 	if (S_ISDIR(st->st_mode) || strcmp(relative, "pg_wal") == 0)
 		return mkdir(staged, S_ISDIR(st->st_mode) ? st->st_mode &
-		    0777 : 0700) == 0 ? 0 : give_up("create directory", staged,
+		    0777 : 0700) == 0 ? 0 : file_error("create directory", staged,
 		    errmsg);
 	if (S_ISLNK(st->st_mode))
 		return make_link(rewind, relative, path, staged, errmsg);
@@ -275,9 +275,9 @@ note_range(struct rewind *rewind, const char *path, uint64_t at, uint64_t len)
 		last->len += len;
 		return 0;
 	}
-	if (rewind->ranges == NULL || rewind->count == rewind->room) {
-		rewind->room = rewind->room * 2 + 1024;
-		more = realloc(rewind->ranges, rewind->room * sizeof(*more));
+	if (rewind->ranges == NULL || rewind->count == rewind->capacity) {
+		rewind->capacity = rewind->capacity * 2 + 1024;
+		more = realloc(rewind->ranges, rewind->capacity * sizeof(*more));
 		if (more == NULL)
 			return -1;
 		rewind->ranges = more;
@@ -290,16 +290,16 @@ note_range(struct rewind *rewind, const char *path, uint64_t at, uint64_t len)
 
 /* What it says at debug level is for us, the rest for whoever started us. */
 static int
-take_line(struct rewind *rewind, const char *line)
+parse_line(struct rewind *rewind, const char *line)
 {
 	static const char chunk[] = "received chunk for file \"";
-	static const char *const told[] = { "error: ", "fatal: ", "detail: ",
+	static const char *const forwarded[] = { "error: ", "fatal: ", "detail: ",
 	    "hint: ", "warning: ", "connected to", "diverged", "rewinding",
 	    "reading ", "need to copy", "creating backup label",
 	    "no rewind", " kB (" };
 	/* The server's warnings come the same way, without this beginning. */
-	const bool is_own = strncmp(line, "pg_rewind: ", 11) == 0;
-	const char *at = is_own ? strstr(line, chunk) : NULL, *end;
+	const bool has_prefix = strncmp(line, "pg_rewind: ", 11) == 0;
+	const char *at = has_prefix ? strstr(line, chunk) : NULL, *end;
 	char path[CONF_PATH_MAX];
 	unsigned long long offset, len;
 	size_t i;
@@ -312,22 +312,22 @@ take_line(struct rewind *rewind, const char *line)
 		    &len) != 2)
 			return -1;
 		snprintf(path, sizeof(path), "%.*s", (int)(end - at), at);
-		rewind->said_chunks = true;
+		rewind->saw_chunks = true;
 		return note_range(rewind, path, offset, len);
 	}
 	if (strcmp(line, "pg_rewind: connected to server\n") == 0)
 		rewind->connected = true;
-	for (i = 0; i < 2 && is_own && rewind->error[0] == '\0'; i++)
-		if ((at = strstr(line, told[i])) != NULL)
+	for (i = 0; i < 2 && has_prefix && rewind->error[0] == '\0'; i++)
+		if ((at = strstr(line, forwarded[i])) != NULL)
 			fail(rewind->error, "%.*s", (int)strcspn(at +
-			    strlen(told[i]), "\n"), at + strlen(told[i]));
-	for (i = 0; i < sizeof(told) / sizeof(told[0]); i++)
-		if (strstr(line, told[i]) != NULL) {
+			    strlen(forwarded[i]), "\n"), at + strlen(forwarded[i]));
+	for (i = 0; i < sizeof(forwarded) / sizeof(forwarded[0]); i++)
+		if (strstr(line, forwarded[i]) != NULL) {
 			fputs(line, stderr);
 			break;
 		}
 	/* A message may have more than one line. */
-	if (i == sizeof(told) / sizeof(told[0]) && !is_own)
+	if (i == sizeof(forwarded) / sizeof(forwarded[0]) && !has_prefix)
 		fputs(line, stderr);
 	return 0;
 }
@@ -369,11 +369,11 @@ run(struct rewind *rewind, const char *program, const char *conninfo,
 
 	if (pipe2(fds, O_CLOEXEC) != 0 ||
 	    (pid = start(rewind, program, conninfo, fds[1])) < 0)
-		return give_up("start", program, errmsg);
+		return file_error("start", program, errmsg);
 	close(fds[1]);
 	in = fdopen(fds[0], "r");
 	while (in != NULL && rc == 0 && fgets(line, sizeof(line), in) != NULL)
-		rc = take_line(rewind, line);
+		rc = parse_line(rewind, line);
 	if (in == NULL || rc != 0)
 		kill(pid, SIGKILL);
 	if (in != NULL)
@@ -403,10 +403,10 @@ was_refused(const struct rewind *rewind)
 
 /* If the source has no connection left for pg_rewind, it gets ours. */
 static int
-run_anyhow(struct rewind *rewind, const char *program, const char *conninfo,
+run_with_fallback(struct rewind *rewind, const char *program, const char *conninfo,
     char *errmsg)
 {
-	struct relay relay;
+	struct rewind_relay relay;
 	int rc;
 
 	if (!rewind->copy->is_replication) {
@@ -415,10 +415,10 @@ run_anyhow(struct rewind *rewind, const char *program, const char *conninfo,
 			return rc;
 		rewind->error[0] = '\0';
 	}
-	if (relay_start(rewind->copy, &relay, errmsg) != 0)
+	if (rewind_relay_start(rewind->copy, &relay, errmsg) != 0)
 		return -1;
 	rc = run(rewind, program, relay.conninfo, errmsg);
-	relay_stop(&relay);
+	rewind_relay_stop(&relay);
 	return rc;
 }
 
@@ -454,30 +454,30 @@ note_new(struct rewind *rewind, const char *relative, const char *staged,
     const struct stat *st, char *errmsg)
 {
 	char path[2 * CONF_PATH_MAX];
-	struct stat here;
-	bool there;
+	struct stat local;
+	bool exists;
 	size_t i;
 
 	(void)staged;
 	snprintf(path, sizeof(path), "%s/%s", rewind->data_dir, relative);
-	there = lstat(path, &here) == 0;
-	if (there && strcmp(relative, "pg_wal") == 0)
+	exists = lstat(path, &local) == 0;
+	if (exists && strcmp(relative, "pg_wal") == 0)
 		return 0;
-	if (there && (here.st_mode & S_IFMT) != (st->st_mode & S_IFMT))
+	if (exists && (local.st_mode & S_IFMT) != (st->st_mode & S_IFMT))
 		return fail(errmsg, "\"%.300s\" is something else on the "
 		    "source", relative);
 	if (S_ISLNK(st->st_mode)) {
-		if (!there)
+		if (!exists)
 			stage_link(rewind->copy->stage, relative);
 		/* What pg_rewind has put behind a new one is in its place. */
-		return !there;
+		return !exists;
 	}
 	if (S_ISDIR(st->st_mode)) {
-		if (!there)
+		if (!exists)
 			stage_directory(rewind->copy->stage, relative);
 		return 0;
 	}
-	if (!there || !is_relation(relative)) {
+	if (!exists || !is_relation(relative)) {
 		stage_file(rewind->copy->stage, relative);
 		return 0;
 	}
@@ -485,7 +485,7 @@ note_new(struct rewind *rewind, const char *relative, const char *staged,
 	    strcmp(rewind->ranges[i].path, relative) == 0; i++)
 		stage_range(rewind->copy->stage, relative, rewind->ranges[i].at,
 		    rewind->ranges[i].len);
-	if (here.st_size != st->st_size)
+	if (local.st_size != st->st_size)
 		stage_length(rewind->copy->stage, relative,
 		    (uint64_t)st->st_size);
 	return 0;
@@ -493,16 +493,16 @@ note_new(struct rewind *rewind, const char *relative, const char *staged,
 
 /* What has no place in the tree any more; of a tablespace, what is ours. */
 static int
-note_gone(struct rewind *rewind, const char *relative, const char *path,
+note_removed(struct rewind *rewind, const char *relative, const char *path,
     const struct stat *st, char *errmsg)
 {
 	char staged[2 * CONF_PATH_MAX];
-	struct stat there;
+	struct stat staged_st;
 
 	(void)path;
 	(void)errmsg;
 	stage_path(rewind->data_dir, relative, staged);
-	if (lstat(staged, &there) == 0)
+	if (lstat(staged, &staged_st) == 0)
 		return 0;
 	stage_remove(rewind->copy->stage, relative);
 	return !(S_ISLNK(st->st_mode) && is_tablespace(relative));
@@ -518,7 +518,7 @@ write_journal(struct rewind *rewind, char *errmsg)
 		    by_path);
 	stage_path(rewind->data_dir, "", tree);
 	if (walk(rewind, tree, "", note_new, errmsg) != 0 ||
-	    walk(rewind, rewind->data_dir, "", note_gone, errmsg) != 0)
+	    walk(rewind, rewind->data_dir, "", note_removed, errmsg) != 0)
 		return -1;
 	fprintf(stderr, "failover-copy: " PROGRESS_SYNCING "\n");
 	return stage_end(rewind->copy->stage, errmsg);
@@ -534,14 +534,14 @@ rewind_stage(struct copy *copy, const char *conf, const char *conninfo,
 	lsn_t from;
 	int rc;
 
-	snprintf(rewind.ours, sizeof(rewind.ours), "PG_%d_",
+	snprintf(rewind.version_prefix, sizeof(rewind.version_prefix), "PG_%d_",
 	    PQserverVersion(copy->conn) / 10000);
 	if (wal_ask_flushed(copy, &from, errmsg) != 0 ||
 	    stage_begin(copy->stage, copy->data_dir, errmsg) != 0)
 		return -1;
 	rc = walk(&rewind, copy->data_dir, "", stage_one, errmsg) != 0 ||
 	    write_conf(&rewind, conf, errmsg) != 0 ||
-	    run_anyhow(&rewind, program, conninfo, errmsg) != 0 ? -1 : 0;
+	    run_with_fallback(&rewind, program, conninfo, errmsg) != 0 ? -1 : 0;
 	/* It writes one unless it has found that there is nothing to do. */
 	stage_path(copy->data_dir, "backup_label", label);
 	idle = rc == 0 && access(label, F_OK) != 0 && errno == ENOENT;
@@ -549,7 +549,7 @@ rewind_stage(struct copy *copy, const char *conf, const char *conninfo,
 		rc = stage_end(copy->stage, errmsg);
 	/* Some files are always copied whole: another version may speak
 	 * otherwise, and half of what is to change would be missing. */
-	else if (rc == 0 && !rewind.said_chunks)
+	else if (rc == 0 && !rewind.saw_chunks)
 		rc = fail(errmsg, "pg_rewind did not say what it has written; "
 		    "this version of it is not known");
 	else if (rc == 0)

@@ -19,7 +19,7 @@
 #define WAL_PART	((uint64_t)4 * 1024 * 1024)	/* is fetched at once */
 
 static int
-give_up(const char *what, const char *path, char *errmsg)
+file_error(const char *what, const char *path, char *errmsg)
 {
 	return fail(errmsg, "could not %s \"%.300s\": %s", what, path,
 	    strerror(errno));
@@ -27,7 +27,7 @@ give_up(const char *what, const char *path, char *errmsg)
 
 /* One value as text. */
 static int
-ask_one(struct copy *copy, const char *sql, char *value, size_t size,
+query_value(struct copy *copy, const char *sql, char *value, size_t size,
     char *errmsg)
 {
 	PGresult *res = copy_ask(copy, sql, 0, NULL, false, errmsg);
@@ -45,7 +45,7 @@ wal_ask_flushed(struct copy *copy, lsn_t *lsn, char *errmsg)
 {
 	char text[64];
 
-	if (ask_one(copy, "SELECT pg_current_wal_flush_lsn()", text,
+	if (query_value(copy, "SELECT pg_current_wal_flush_lsn()", text,
 	    sizeof(text), errmsg) != 0)
 		return -1;
 	return lsn_parse(text, lsn) == 0 ? 0 : fail(errmsg, "the source does "
@@ -73,7 +73,7 @@ fetch_part(struct copy *copy, int fd, const char *name, uint64_t at,
 		rc = fail(errmsg, "the source has WAL file %s no more", name);
 	else if (pwrite(fd, PQgetvalue(res, 0, 0), len, (off_t)at) !=
 	    (ssize_t)len)
-		rc = give_up("write file", name, errmsg);
+		rc = file_error("write file", name, errmsg);
 	PQclear(res);
 	return rc;
 }
@@ -92,14 +92,14 @@ fetch_file(struct copy *copy, uint64_t segment, uint64_t from,
 
 	snprintf(sql, sizeof(sql), "SELECT pg_walfile_name('%s')",
 	    lsn_format((lsn_t){ begin + 1 }, text));
-	if (ask_one(copy, sql, name, sizeof(name), errmsg) != 0)
+	if (query_value(copy, sql, name, sizeof(name), errmsg) != 0)
 		return -1;
 	snprintf(relative, sizeof(relative), "pg_wal/%s", name);
 	stage_path(copy->data_dir, relative, path);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	rc = fd >= 0 && fstat(fd, &st) == 0 && ((uint64_t)st.st_size >=
 	    segment || ftruncate(fd, (off_t)segment) == 0) ? 0 :
-	    give_up("create file", path, errmsg);
+	    file_error("create file", path, errmsg);
 	/* PostgreSQL looks at the first page of every file. */
 	if (rc == 0 && st.st_size == 0)
 		from = begin;
@@ -127,10 +127,10 @@ wal_fetch(struct copy *copy, lsn_t from, char *errmsg)
 	int rc = 0;
 
 	PQclear(PQexec(copy->conn, "SET synchronous_commit = local"));
-	(void)ask_one(copy, "SELECT pg_logical_emit_message(true, "
+	(void)query_value(copy, "SELECT pg_logical_emit_message(true, "
 	    "'failoverd', '')", text, sizeof(text), ignored);
 	if (wal_ask_flushed(copy, &to, errmsg) != 0 ||
-	    ask_one(copy, "SELECT setting FROM pg_settings WHERE name "
+	    query_value(copy, "SELECT setting FROM pg_settings WHERE name "
 	    "= 'wal_segment_size'", text, sizeof(text), errmsg) != 0)
 		return -1;
 	segment = strtoull(text, NULL, 10);

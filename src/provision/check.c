@@ -627,7 +627,7 @@ check_occupied(struct job *job, struct findings *findings)
 	const char *data_dir = job->conf.data_dir;
 	char why[ERRMSG_MAX];
 
-	job->unused = unused_look(job, data_dir, why);
+	job->unused = unused_check(job, data_dir, why);
 	if (job->unused)
 		finding_warn(findings, NULL, "the cluster in \"%s\", which "
 		    "nobody has used, will be set aside", data_dir);

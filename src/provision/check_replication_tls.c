@@ -105,7 +105,7 @@ describe_standby(const struct job *job, const struct postgres *pg)
 
 /* A token does not entitle its holder to change the cluster's settings. */
 static void
-tell_token_holder(const json_t *use, const struct replication_tls *cluster,
+report_to_token_holder(const json_t *use, const struct replication_tls *cluster,
     struct findings *findings)
 {
 	const struct replication_tls used = replication_tls_from_json(use);
@@ -166,6 +166,6 @@ check_replication_tls(const struct job *job, struct findings *findings)
 		return NULL;
 	use = describe_standby(job, &pg);
 	if (job->by_person)
-		tell_token_holder(use, &tls, findings);
+		report_to_token_holder(use, &tls, findings);
 	return json_pack("{s:O?,s:o}", "cluster", cluster, "in_use", use);
 }

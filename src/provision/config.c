@@ -60,10 +60,10 @@ config_is_of_source(const struct job *job)
 }
 
 void
-config_find_place(const struct job *job, char dir[CONF_PATH_MAX])
+config_find_directory(const struct job *job, char dir[CONF_PATH_MAX])
 {
 	char version[16], name[64], file[CONF_PATH_MAX + 32];
-	char above[CONF_PATH_MAX];
+	char parent[CONF_PATH_MAX];
 
 	dir[0] = '\0';
 	if (!job->conf.has_postgresql || job->adopt ||
@@ -75,9 +75,9 @@ config_find_place(const struct job *job, char dir[CONF_PATH_MAX])
 	    version, name) == 2) {
 		snprintf(dir, CONF_PATH_MAX, DEBIAN "/%s/%s", version, name);
 		snprintf(file, sizeof(file), "%s/" NAME, dir);
-		check_existing_ancestor(dir, above);
+		check_existing_ancestor(dir, parent);
 		if ((access(file, F_OK) != 0 || job->unused) &&
-		    access(above, W_OK | X_OK) == 0)
+		    access(parent, W_OK | X_OK) == 0)
 			return;
 	}
 	snprintf(dir, CONF_PATH_MAX, "%.400s/postgresql",
@@ -108,23 +108,23 @@ decode(char *text)
 
 /* Below the directory of postgresql.conf as it was there, else in ours. */
 static void
-place_of(const char *path, const char *from, const char *dir,
-    char place[CONF_PATH_MAX])
+local_path_of(const char *path, const char *from, const char *dir,
+    char local_path[CONF_PATH_MAX])
 {
 	size_t len = strlen(from);
 	const char *name = strrchr(path, '/');
 
 	if (strncmp(path, from, len) == 0 && path[len] == '/')
 		name = path + len;
-	snprintf(place, CONF_PATH_MAX, "%.300s%.200s", dir,
+	snprintf(local_path, CONF_PATH_MAX, "%.300s%.200s", dir,
 	    name != NULL ? name : "/unnamed");
 }
 
 static bool
-has_other_text(const char *place, const char *encoded)
+has_other_text(const char *local_path, const char *encoded)
 {
 	char errmsg[ERRMSG_MAX], *own = NULL, *text = strdup(encoded);
-	const int found = postgres_file_read(place, &own, errmsg);
+	const int found = postgres_file_read(local_path, &own, errmsg);
 	bool other = found != 1;
 
 	if (found == 0 && text != NULL) {
@@ -142,7 +142,7 @@ check_kept_files(const struct job *job, const char *dir,
     struct findings *findings)
 {
 	const json_t *files = json_object_get(job->facts, "config"), *file;
-	char from[CONF_PATH_MAX], place[CONF_PATH_MAX];
+	char from[CONF_PATH_MAX], local_path[CONF_PATH_MAX];
 	size_t i;
 
 	/* The whole configuration of an unused cluster is set aside. */
@@ -151,12 +151,12 @@ check_kept_files(const struct job *job, const char *dir,
 	file_directory_of(message_text(json_array_get(files, 0), "path", "/"),
 	    from, sizeof(from));
 	json_array_foreach(files, i, file) {
-		place_of(message_text(file, "path", ""), from, dir, place);
+		local_path_of(message_text(file, "path", ""), from, dir, local_path);
 		if (json_is_false(json_object_get(file, "directory")) &&
-		    has_other_text(place, message_text(file, "text", "")))
+		    has_other_text(local_path, message_text(file, "text", "")))
 			finding_fail(findings, "Move it away to get the "
 			    "source's file.", "this host already has \"%s\", "
-			    "with other contents than the source", place);
+			    "with other contents than the source", local_path);
 	}
 }
 
@@ -175,7 +175,7 @@ config_check(const struct job *job, struct findings *findings)
 		    "configuration in \"%s\" is larger than the %d kB that can "
 		    "be sent to a new host", dir, PROVISION_CONFIG_MAX / 1024);
 	}
-	config_find_place(job, dir);
+	config_find_directory(job, dir);
 	if (dir[0] == '\0')
 		return;
 	finding_pass(findings, "the source's configuration, which is not in its "
@@ -187,15 +187,15 @@ config_check(const struct job *job, struct findings *findings)
 
 /* With the modes that Debian's tools give them, which everybody may use. */
 static int
-write_one(struct job *job, const char *place, const char *text,
+write_one(struct job *job, const char *local_path, const char *text,
     const char *end, bool has_rules, struct problem *problem)
 {
-	const size_t len = strlen(place);
+	const size_t len = strlen(local_path);
 	const bool rules = has_rules ||
-	    (len > 8 && strcmp(place + len - 8, "hba.conf") == 0) ||
-	    (len > 10 && strcmp(place + len - 10, "ident.conf") == 0);
+	    (len > 8 && strcmp(local_path + len - 8, "hba.conf") == 0) ||
+	    (len > 10 && strcmp(local_path + len - 10, "ident.conf") == 0);
 
-	char above[CONF_PATH_MAX], *whole, *decoded = strdup(text);
+	char parent[CONF_PATH_MAX], *whole, *decoded = strdup(text);
 	int rc;
 
 	if (decoded != NULL)
@@ -204,31 +204,31 @@ write_one(struct job *job, const char *place, const char *text,
 		free(decoded);
 		return problem_set(problem, "out of memory");
 	}
-	snprintf(above, sizeof(above), "%s", place);
-	*strrchr(above, '/') = '\0';
-	rc = marker_make_directory(&job->marker, above, 0755, problem) != 0 ?
-	    -1 : marker_write_file(&job->marker, place, whole, problem);
-	if (rc == 0 && chmod(place, rules ? 0640 : 0644) != 0)
+	snprintf(parent, sizeof(parent), "%s", local_path);
+	*strrchr(parent, '/') = '\0';
+	rc = marker_make_directory(&job->marker, parent, 0755, problem) != 0 ?
+	    -1 : marker_write_file(&job->marker, local_path, whole, problem);
+	if (rc == 0 && chmod(local_path, rules ? 0640 : 0644) != 0)
 		rc = problem_set(problem, "could not set the mode of \"%s\"",
-		    place);
+		    local_path);
 	free(decoded);
 	free(whole);
 	return rc;
 }
 
 static int
-install_one(struct job *job, const json_t *file, const char *place,
+install_one(struct job *job, const json_t *file, const char *local_path,
     struct problem *problem)
 {
 	const json_t *rules = json_object_get(file, "rules");
 
 	/* Do not overwrite an included file that this host already has. */
-	if (rules != NULL && access(place, F_OK) == 0)
+	if (rules != NULL && access(local_path, F_OK) == 0)
 		return 0;
 	if (json_is_true(json_object_get(file, "directory")))
-		return marker_make_directory(&job->marker, place, 0755,
+		return marker_make_directory(&job->marker, local_path, 0755,
 		    problem);
-	return write_one(job, place, message_text(file, "text", ""), "",
+	return write_one(job, local_path, message_text(file, "text", ""), "",
 	    json_is_true(rules), problem);
 }
 
@@ -265,13 +265,13 @@ put_setting(FILE *out, const char *name, const char *path)
 
 /* The settings that say where this node has what. */
 static void
-own_places(const struct job *job, const json_t *files, const char *from,
+format_path_settings(const struct job *job, const json_t *files, const char *from,
     const char *dir, char *text, size_t size)
 {
 	static const char *const settings[] = { NULL, "hba_file",
 	    "ident_file" };
 	FILE *out = fmemopen(text, size, "w");
-	char place[CONF_PATH_MAX];
+	char local_path[CONF_PATH_MAX];
 	size_t i;
 
 	text[0] = '\0';
@@ -280,9 +280,9 @@ own_places(const struct job *job, const json_t *files, const char *from,
 	fputs("\n# Of this node.\n", out);
 	put_setting(out, "data_directory", job->conf.data_dir);
 	for (i = 1; i < 3 && i < json_array_size(files); i++) {
-		place_of(message_text(json_array_get(files, i), "path", ""),
-		    from, dir, place);
-		put_setting(out, settings[i], place);
+		local_path_of(message_text(json_array_get(files, i), "path", ""),
+		    from, dir, local_path);
+		put_setting(out, settings[i], local_path);
 	}
 	fclose(out);
 }
@@ -292,38 +292,38 @@ int
 config_install(struct job *job, struct problem *problem)
 {
 	const json_t *files = json_object_get(job->facts, "config"), *file;
-	char dir[CONF_PATH_MAX], from[CONF_PATH_MAX], place[CONF_PATH_MAX];
+	char dir[CONF_PATH_MAX], from[CONF_PATH_MAX], local_path[CONF_PATH_MAX];
 	char own[8 * CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	const char *text;
 	size_t i;
 
-	config_find_place(job, dir);
+	config_find_directory(job, dir);
 	if (dir[0] == '\0')
 		return 0;
 	snprintf(from, sizeof(from), "%s", message_text(json_array_get(files,
 	    0), "path", "/"));
 	*strrchr(from, '/') = '\0';
-	own_places(job, files, from, dir, own, sizeof(own));
+	format_path_settings(job, files, from, dir, own, sizeof(own));
 	json_array_foreach(files, i, file) {
 		text = message_text(file, "text", "");
-		place_of(message_text(file, "path", ""), from, dir, place);
+		local_path_of(message_text(file, "path", ""), from, dir, local_path);
 		if (i == 0 && make_include_dirs(job, text, dir, problem) != 0)
 			return -1;
 		/* Last of all: it says that they are there. */
-		if (i != 0 && install_one(job, file, place, problem) != 0)
+		if (i != 0 && install_one(job, file, local_path, problem) != 0)
 			return -1;
 	}
-	place_of(message_text(json_array_get(files, 0), "path", ""), from, dir,
-	    place);
-	if (write_one(job, place, message_text(json_array_get(files, 0),
+	local_path_of(message_text(json_array_get(files, 0), "path", ""), from, dir,
+	    local_path);
+	if (write_one(job, local_path, message_text(json_array_get(files, 0),
 	    "text", ""), own, false, problem) != 0)
 		return -1;
 	if (strncmp(dir, DEBIAN "/", strlen(DEBIAN "/")) == 0) {
 		/* What detach gives back. */
-		snprintf(place, sizeof(place), "%.480s/start.conf", dir);
-		return write_one(job, place, "auto\n", "", false, problem);
+		snprintf(local_path, sizeof(local_path), "%.480s/start.conf", dir);
+		return write_one(job, local_path, "auto\n", "", false, problem);
 	}
-	if (conf_set(&job->conf, "postgresql.config_file", place,
+	if (conf_set(&job->conf, "postgresql.config_file", local_path,
 	    errmsg) != 0)
 		return problem_set(problem, "%s", errmsg);
 	return 0;

@@ -11,7 +11,7 @@
 #include "job.h"
 
 /* Where they are to be: DIR, "" = this host needs none. */
-void	config_find_place(const struct job *job, char dir[CONF_PATH_MAX]);
+void	config_find_directory(const struct job *job, char dir[CONF_PATH_MAX]);
 
 /* Will PostgreSQL run here with what the source's files say? */
 bool	config_is_of_source(const struct job *job);

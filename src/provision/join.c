@@ -406,7 +406,7 @@ join_run(const char *token_file, char *const words[])
 		return 1;
 	umask(077);
 	j->steps = (struct join_steps){ .ask_host = ask_host,
-		.ask_admission = ask_admission, .say = say, .arg = j };
+		.ask_admission = ask_admission, .progress = say, .arg = j };
 	if (read_words(&j->options, words) != 0)
 		rc = EXIT_USAGE_ERROR;
 	else if (read_token(token_file, &j->token, &problem) != 0) {

@@ -20,7 +20,7 @@
 
 __attribute__((format(printf, 2, 3)))
 static void
-say(const struct join_steps *steps, const char *format, ...)
+progress(const struct join_steps *steps, const char *format, ...)
 {
 	char text[1024];
 	int len = snprintf(text, sizeof(text), "%.255s: ",
@@ -31,11 +31,11 @@ say(const struct join_steps *steps, const char *format, ...)
 	shorten_vformat(text + len, sizeof(text) - (size_t)len, format, ap);
 	va_end(ap);
 	message_clean(text);
-	steps->say(text);
+	steps->progress(text);
 }
 
 static json_t *
-act(struct join_steps *steps, const char *op, const char *wanted,
+run_on_host(struct join_steps *steps, const char *op, const char *wanted,
     int timeout_ms, struct problem *problem)
 {
 	problem->text[0] = problem->hint[0] = '\0';
@@ -55,7 +55,7 @@ node_of(const struct join_steps *steps)
 json_t *
 join_check(struct join_steps *steps, struct problem *problem)
 {
-	json_t *checked = act(steps, "check", "checked", CHECK_MS, problem);
+	json_t *checked = run_on_host(steps, "check", "checked", CHECK_MS, problem);
 	int fails = (int)json_integer_value(json_object_get(checked, "fails"));
 
 	steps->resumed = json_is_true(json_object_get(checked, "touched"));
@@ -84,12 +84,12 @@ static int
 get_certificate(struct join_steps *steps, const json_t *checked,
     struct problem *problem)
 {
-	json_t *answer = act(steps, "request", "request", REQUEST_MS, problem);
+	json_t *answer = run_on_host(steps, "request", "request", REQUEST_MS, problem);
 	json_t *request;
 
 	if (answer == NULL)
 		return -1;
-	say(steps, "key made, asking for its certificate");
+	progress(steps, "key made, asking for its certificate");
 	request = json_pack("{s:s, s:s, s:s, s:s, s:s}", "node", node_of(steps),
 	    "csr", message_text(answer, "csr", ""),
 	    "advertise", message_text(checked, "advertise", ""),
@@ -114,17 +114,17 @@ join_install(
 	steps->touched = true;
 	if (get_certificate(steps, checked, problem) != 0)
 		return -1;
-	answer = act(steps, "install", "installed", INSTALL_MS, problem);
+	answer = run_on_host(steps, "install", "installed", INSTALL_MS, problem);
 	if (answer == NULL)
 		return -1;
 	if (message_text(answer, "text", "")[0] != '\0')
-		say(steps, "%s", message_text(answer, "text", ""));
+		progress(steps, "%s", message_text(answer, "text", ""));
 	json_decref(answer);
-	say(steps, "configuration and certificate written");
-	answer = act(steps, "start", "started", START_MS, problem);
+	progress(steps, "configuration and certificate written");
+	answer = run_on_host(steps, "start", "started", START_MS, problem);
 	if (answer == NULL)
 		return -1;
-	say(steps, "agent started, pid %d",
+	progress(steps, "agent started, pid %d",
 	    (int)json_integer_value(json_object_get(answer, "pid")));
 	json_decref(answer);
 	return 0;
@@ -133,11 +133,11 @@ join_install(
 json_t *
 join_undo(struct join_steps *steps, struct problem *problem)
 {
-	json_t *answer = act(steps, "undo", "undone", UNDO_MS, problem), *entry;
+	json_t *answer = run_on_host(steps, "undo", "undone", UNDO_MS, problem), *entry;
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "left"), i, entry)
-		say(steps, "\"%s\" is not empty and stays",
+		progress(steps, "\"%s\" is not empty and stays",
 		    json_is_string(entry) ? json_string_value(entry) : "?");
 	return answer;
 }

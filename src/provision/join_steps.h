@@ -22,7 +22,7 @@ struct join_steps {
 	    int timeout_ms, struct problem *problem);
 	json_t *(*ask_admission)(void *arg, json_t *request,
 	    struct problem *problem);
-	void (*say)(const char *text);
+	void (*progress)(const char *text);
 	void *arg;
 	bool resumed;		/* the check found this job begun there */
 	bool touched;		/* join_install() has begun */

@@ -421,7 +421,7 @@ do_install(struct job *job, const json_t *request, struct findings *findings,
 	if (install_tls(job, cert, problem) != 0 ||
 	    /* As systemd makes it: control_group has to reach the socket. */
 	    marker_make_directory(&job->marker, job->conf.run_dir, 0755,
-	    problem) != 0 || unused_make_room(job, said, sizeof(said),
+	    problem) != 0 || unused_set_aside(job, said, sizeof(said),
 	    problem) != 0 || make_places(job, problem) != 0 ||
 	    config_install(job, problem) != 0 ||
 	    install_conf(job, problem) != 0)

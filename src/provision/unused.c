@@ -18,21 +18,21 @@
 #include "lib/file.h"
 #include "postgres/untouched.h"
 
-#define LOOK_MS		10000
+#define CHECK_MS		10000
 #define STOP_MS		60000
 #define UNIT_MS		20000
 #define UNIT_PAUSE_MS	200
-#define MADE_S		5
+#define CREATION_S		5
 #define ASIDE_MAX	(CONF_PATH_MAX + 64)
 
 static int
 run(const char *const argv[], char *out, size_t size, char *errmsg)
 {
-	return argv_run(argv, out, size, LOOK_MS, errmsg);
+	return argv_run(argv, out, size, CHECK_MS, errmsg);
 }
 
 bool
-unused_look(const struct job *job, const char *data_dir,
+unused_check(const struct job *job, const char *data_dir,
     char why[ERRMSG_MAX])
 {
 	char bin_dir[CONF_PATH_MAX];
@@ -71,7 +71,7 @@ await_unit(const char *data_dir)
 	snprintf(unit, sizeof(unit), "postgresql@%s-%s.service", version,
 	    name);
 	for (waited = 0; waited < UNIT_MS; waited += UNIT_PAUSE_MS) {
-		if (argv_run(argv, state, sizeof(state), LOOK_MS,
+		if (argv_run(argv, state, sizeof(state), CHECK_MS,
 		    errmsg) != 0 || strncmp(state, "inactive", 8) == 0 ||
 		    strncmp(state, "failed", 6) == 0)
 			return;
@@ -87,7 +87,7 @@ stop(struct job *job, struct problem *problem)
 	char bin_dir[CONF_PATH_MAX], program[CONF_PATH_MAX + 16];
 	const char *const argv[] = { program, "-D", data_dir, "-m", "fast",
 		"-w", "-s", "stop", NULL };
-	char said[512] = "", errmsg[ERRMSG_MAX] = "";
+	char output[512] = "", errmsg[ERRMSG_MAX] = "";
 	const bool runs = check_postmaster(data_dir) != 0;
 
 	if (job_find_bin_dir(job, bin_dir) != 0 ||
@@ -96,7 +96,7 @@ stop(struct job *job, struct problem *problem)
 	if (!runs)
 		return 0;
 	snprintf(program, sizeof(program), "%s/pg_ctl", bin_dir);
-	if (argv_run(argv, said, sizeof(said), STOP_MS, errmsg) != 0 &&
+	if (argv_run(argv, output, sizeof(output), STOP_MS, errmsg) != 0 &&
 	    check_postmaster(data_dir) != 0)
 		return problem_set(problem, "could not stop the unused "
 		    "cluster in \"%s\": %s", data_dir, errmsg);
@@ -166,7 +166,7 @@ unused_has_plain_config(const struct job *job)
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		snprintf(path, sizeof(path), "%s/%s", dir, names[i]);
 		if (stat(path, &st) != 0 || st.st_uid != geteuid() ||
-		    labs((long)(st.st_mtime - made.st_mtime)) > MADE_S)
+		    labs((long)(st.st_mtime - made.st_mtime)) > CREATION_S)
 			return false;
 	}
 	snprintf(path, sizeof(path), "%s/conf.d", dir);
@@ -208,7 +208,7 @@ unused_put_config_back(const char *data_dir)
 
 /* Is it to be set aside?  1, 0, or -1 when it is somebody's. */
 static int
-is_in_the_way(const struct job *job, struct problem *problem)
+must_set_aside(const struct job *job, struct problem *problem)
 {
 	const char *data_dir = job->conf.data_dir;
 	char noted[CONF_PATH_MAX], why[ERRMSG_MAX];
@@ -219,26 +219,26 @@ is_in_the_way(const struct job *job, struct problem *problem)
 	    check_count_entries(data_dir) <= 0)
 		return 0;
 	(void)unused_directory(&job->marker, noted);
-	if (strcmp(noted, data_dir) == 0 || unused_look(job, data_dir, why))
+	if (strcmp(noted, data_dir) == 0 || unused_check(job, data_dir, why))
 		return 1;
 	return job->replace ? 0 : problem_set(problem, "the data directory "
 	    "\"%s\" is not empty: %s", data_dir, why);
 }
 
 int
-unused_make_room(struct job *job, char *said, size_t size,
+unused_set_aside(struct job *job, char *summary, size_t size,
     struct problem *problem)
 {
 	const char *data_dir = job->conf.data_dir;
 	char path[CONF_PATH_MAX], text[64];
 	int found;
 
-	said[0] = '\0';
+	summary[0] = '\0';
 	snprintf(path, sizeof(path), "%.400s/markers/" UNUSED_MARKER,
 	    job->conf.state_dir);
 	if (access(path, F_OK) == 0)
 		return 0;
-	found = is_in_the_way(job, problem);
+	found = must_set_aside(job, problem);
 	if (found <= 0)
 		return found;
 	if (stop(job, problem) != 0 || set_aside(job, problem) != 0 ||
@@ -247,7 +247,7 @@ unused_make_room(struct job *job, char *said, size_t size,
 	snprintf(text, sizeof(text), "%s\n", job->owner.job);
 	if (marker_write_file(&job->marker, path, text, problem) != 0)
 		return -1;
-	snprintf(said, size, "the cluster in \"%s\", which nobody has used, is "
+	snprintf(summary, size, "the cluster in \"%s\", which nobody has used, is "
 	    "set aside as \"%s.before-clone-%s\"", data_dir, data_dir,
 	    job->owner.job);
 	return 0;
@@ -278,7 +278,7 @@ void
 unused_start(const struct job *job, const char *data_dir)
 {
 	char version[16], name[64], bin_dir[CONF_PATH_MAX];
-	char program[CONF_PATH_MAX + 16], said[512], errmsg[ERRMSG_MAX];
+	char program[CONF_PATH_MAX + 16], output[512], errmsg[ERRMSG_MAX];
 	const char *const debian[] = { "/usr/bin/pg_ctlcluster", version, name,
 		"start", NULL };
 	const char *const plain[] = { program, "-D", data_dir, "-l",
@@ -287,11 +287,11 @@ unused_start(const struct job *job, const char *data_dir)
 	if (data_dir[0] == '\0' || check_postmaster(data_dir) != 0)
 		return;
 	if (is_debian(data_dir, version, name)) {
-		(void)argv_run(debian, said, sizeof(said), STOP_MS, errmsg);
+		(void)argv_run(debian, output, sizeof(output), STOP_MS, errmsg);
 		return;
 	}
 	if (job_find_bin_dir(job, bin_dir) != 0)
 		return;
 	snprintf(program, sizeof(program), "%s/pg_ctl", bin_dir);
-	(void)argv_run(plain, said, sizeof(said), STOP_MS, errmsg);
+	(void)argv_run(plain, output, sizeof(output), STOP_MS, errmsg);
 }

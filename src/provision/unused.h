@@ -14,14 +14,14 @@
 #define UNUSED_MARKER	"unused"
 
 /* Does this data directory hold nothing of anybody's?  why: what it holds. */
-bool	unused_look(const struct job *job, const char *data_dir,
+bool	unused_check(const struct job *job, const char *data_dir,
 	    char why[ERRMSG_MAX]);
 
 /*
  * Stops what runs in the job's data directory, if that is unused, sets it
  * aside, and leaves the marker.  said: what was done, "" = nothing.
  */
-int	unused_make_room(struct job *job, char *said, size_t size,
+int	unused_set_aside(struct job *job, char *summary, size_t size,
 	    struct problem *problem);
 
 /* The directory that was set aside, or will be; "" = none.  True: its server

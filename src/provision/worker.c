@@ -487,7 +487,7 @@ worker_run(void)
 	if (worker == NULL)
 		return 1;
 	worker->steps = (struct join_steps){ .ask_host = ask_host,
-		.ask_admission = ask_admission, .say = progress,
+		.ask_admission = ask_admission, .progress = progress,
 		.arg = worker };
 	rc = message_read_line(STDIN_FILENO, &worker->input, FIRST_MS, &line,
 	    &problem);
