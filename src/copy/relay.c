@@ -1,11 +1,12 @@
 /*
- * relay.c - lets pg_rewind use the connection that this program has.
+ * relay.c - lets pg_rewind share failover-copy's connection to the source.
  *
- * When the application holds every connection of the source, only replication
- * connections are left, and those refuse the extended query protocol that
- * pg_rewind speaks.  So pg_rewind connects to a socket in the stage, and a child
- * process passes its statements on as simple queries.  See "Message Formats" in
- * PostgreSQL's documentation.  Only the owner of the stage can reach the socket.
+ * When the application has used up the source's connection slots, only
+ * replication connections are available, and they reject the extended query
+ * protocol that pg_rewind uses.  So pg_rewind connects to a socket in the
+ * staging directory, and a child process forwards its statements as simple
+ * queries.  See "Message Formats" in PostgreSQL's documentation.  Only the
+ * owner of the staging directory can reach the socket.
  */
 #include "copy.h"
 
@@ -31,18 +32,25 @@
 struct relay_session {
 	PGconn *conn;
 	FILE *in, *out;
-	char *body;		/* of the last message, with a NUL behind it */
+	char *body;		/* body of the last message, NUL-terminated */
 	size_t len, at;
-	bool malformed;		/* it was read beyond its end */
-	char *prepared[2];	/* the unnamed statement, and the one with a name */
-	char *bound;		/* with its parameters, to be executed */
-	bool binary;		/* its result is wanted in binary format */
+	/* a read went past the end of the message body */
+	bool malformed;
+	/* SQL of the unnamed and of the named prepared statement */
+	char *prepared[2];
+	/* SQL to execute, with the parameters filled in */
+	char *bound;
+	/* pg_rewind wants the result in binary format */
+	bool binary;
 	char errmsg[ERRMSG_MAX];
 };
 
-/* ---- reading ---- */
+/* ---- reading messages from pg_rewind ---- */
 
-/* Length and body; the startup message has nothing else. */
+/*
+ * Reads the length and body of a protocol message.  The caller has already read
+ * the type byte, except for the startup message, which has none.
+ */
 static int
 read_body(struct relay_session *s)
 {
@@ -93,7 +101,7 @@ get_string(struct relay_session *s)
 	return text != NULL ? text : "";
 }
 
-/* A list of format codes: is any of them that of the binary format? */
+/* Reads a list of format codes and returns true if any code asks for binary. */
 static bool
 get_is_binary(struct relay_session *s)
 {
@@ -105,7 +113,7 @@ get_is_binary(struct relay_session *s)
 	return binary;
 }
 
-/* ---- writing ---- */
+/* ---- writing messages to pg_rewind ---- */
 
 static void
 put_number(struct relay_session *s, size_t value, int size)
@@ -186,9 +194,12 @@ put_row(struct relay_session *s, const PGresult *res, int row)
 	}
 }
 
-/* ---- statements ---- */
+/* ---- forwarding statements ---- */
 
-/* pg_rewind 13 sends the list of what it wants with COPY. */
+/*
+ * Forwards COPY FROM STDIN data to the source.  pg_rewind 13 uses COPY to send
+ * the list of file ranges that it needs.
+ */
 static int
 pass_copy(struct relay_session *s, const PGresult *res)
 {
@@ -235,7 +246,10 @@ pass_result(struct relay_session *s, PGresult *res, bool binary, bool *described
 	return 0;
 }
 
-/* Row by row, because one result may be as large as the database. */
+/*
+ * Runs a statement on the source and forwards the result to pg_rewind row by
+ * row, because a single result may be as large as the database.
+ */
 static int
 pass_statement(struct relay_session *s, const char *sql, bool binary)
 {
@@ -272,7 +286,7 @@ handle_bind(struct relay_session *s)
 	const char *sql, *bytes;
 	uint32_t count, len, i;
 
-	(void)get_string(s);	/* the portal */
+	(void)get_string(s);	/* skip the portal name */
 	sql = s->prepared[get_string(s)[0] != '\0'];
 	if (sql == NULL || get_is_binary(s) ||
 	    (count = get_number(s, 2)) > PARAMS_MAX)
@@ -305,7 +319,11 @@ handle_message(struct relay_session *s, int type)
 		return handle_parse(s);
 	if (type == 'B')
 		return handle_bind(s);
-	if (type == 'D')	/* The description is sent before the rows. */
+	/*
+	 * Describe needs no reply here: the row description is sent just before
+	 * the rows.
+	 */
+	if (type == 'D')
 		return 0;
 	if (type == 'E' && s->bound != NULL)
 		return pass_statement(s, s->bound, s->binary);
@@ -339,7 +357,10 @@ send_startup_reply(struct relay_session *s)
 	put_ready(s);
 }
 
-/* In the child process, which ends with its one client. */
+/*
+ * Main loop of the relay's child process.  Serves a single client, pg_rewind,
+ * and exits when that client disconnects.
+ */
 static void
 serve(PGconn *conn, int listener)
 {
@@ -366,9 +387,13 @@ serve(PGconn *conn, int listener)
 	_exit(rc != 0);
 }
 
-/* ---- the process ---- */
+/* ---- starting and stopping the relay process ---- */
 
-/* By way of a descriptor, because the path of a socket has to be short. */
+/*
+ * Creates the listening socket in the given directory.  The socket is addressed
+ * through /proc/self/fd, because the directory's real path may be too long for
+ * a Unix socket.
+ */
 static int
 listen_in(int directory_fd)
 {
@@ -391,7 +416,10 @@ rewind_relay_start(struct copy *copy, struct rewind_relay *relay, char *errmsg)
 	char path[2 * CONF_PATH_MAX];
 	int listener;
 
-	/* pg_rewind inherits this descriptor. */
+	/*
+	 * No O_CLOEXEC: pg_rewind inherits the directory's descriptor and
+	 * reaches the socket through it.
+	 */
 	tree_path(copy->data_dir, STAGE_NAME, path);
 	relay->directory_fd = open(path, O_RDONLY | O_DIRECTORY);
 	listener = relay->directory_fd < 0 ? -1 : listen_in(relay->directory_fd);
@@ -405,7 +433,11 @@ rewind_relay_start(struct copy *copy, struct rewind_relay *relay, char *errmsg)
 		serve(copy->conn, listener);
 	}
 	close(listener);
-	/* The session is the child's now: our farewell must not reach it. */
+	/*
+	 * The child process now owns the database session.  Replace the
+	 * parent's socket, so that the Terminate message of PQfinish() does not
+	 * reach the server.
+	 */
 	(void)dup2(relay->directory_fd, PQsocket(copy->conn));
 	PQfinish(copy->conn);
 	copy->conn = NULL;

@@ -1,11 +1,11 @@
 /*
- * rewind.c - pg_rewind, without touching the data directory.
+ * rewind.c - runs pg_rewind without modifying the data directory.
  *
- * pg_rewind looks at nothing in its target but the names and sizes of files,
- * pg_control and WAL.  So it gets a tree in which the files of relations are
- * as long as here and empty, fetches into that whatever is to change, and the
- * WAL that its result needs to become consistent comes after.  Only then is
- * the stage whole: see stage.h.
+ * pg_rewind reads only the names and sizes of its target's files, pg_control
+ * and WAL.  So it is run on a staging tree in which each relation file is a
+ * sparse file of the original size, and it fetches all changes into that tree.
+ * Then the WAL that the result needs to become consistent is fetched.  Only
+ * after that is the stage complete; see stage.h.
  */
 #include "copy.h"
 
@@ -28,22 +28,27 @@
 
 #define LINE_MAX_LEN	8192
 
-/* What pg_rewind says that it has written to a file that was there. */
+/* A byte range of a relation file that pg_rewind reports having written. */
 struct range {
-	char *path;		/* shared with the one before, or its own */
+	/* file name; consecutive ranges of one file share the string */
+	char *path;
 	uint64_t at, len;
 };
 
 struct rewind {
 	struct copy *copy;
 	const char *data_dir;
-	char version_prefix[32];		/* begins the name of our directory in a
-				 * tablespace */
+	/*
+	 * "PG_<major>_", the start of this server's directory name in a
+	 * tablespace
+	 */
+	char version_prefix[32];
 	struct range *ranges;
 	size_t count, capacity;
-	bool connected;		/* pg_rewind has reached the source */
-	bool saw_chunks;	/* it has told of any */
-	char error[ERRMSG_MAX];	/* the first that pg_rewind complains of */
+	bool connected;		/* pg_rewind has connected to the source */
+	/* pg_rewind has reported at least one received chunk */
+	bool saw_chunks;
+	char error[ERRMSG_MAX];	/* first error that pg_rewind reported */
 };
 
 static int
@@ -53,7 +58,7 @@ file_error(const char *what, const char *path, char *errmsg)
 	    strerror(errno));
 }
 
-/* ---- the files of a data directory ---- */
+/* ---- traversing a data directory ---- */
 
 typedef int visit_fn(struct rewind *rewind, const char *relative,
 	    const char *path, const struct stat *st, char *errmsg);
@@ -65,7 +70,11 @@ is_tablespace(const char *relative)
 	    strchr(relative + 10, '/') == NULL;
 }
 
-/* Beside what is this server's. */
+/*
+ * Returns true for directory entries that are not part of this database:
+ * lost+found, the staging directory, files that belong to the host, and other
+ * servers' directories in a tablespace.
+ */
 static bool
 is_excluded(const struct rewind *rewind, const char *directory,
     const char *name)
@@ -79,8 +88,9 @@ is_excluded(const struct rewind *rewind, const char *directory,
 }
 
 /*
- * Every entry below, a directory before what is in it.  visit returns 1 when it
- * is not to be entered.  Through no links but those of tablespaces and WAL.
+ * Calls visit() for every entry below a directory, visiting each subdirectory
+ * before its contents.  visit() returns 1 to skip the contents.  Only the
+ * symbolic links of tablespaces and pg_wal are followed.
  */
 static int
 walk(struct rewind *rewind, const char *root, const char *directory,
@@ -127,7 +137,10 @@ walk(struct rewind *rewind, const char *root, const char *directory,
 	return rc;
 }
 
-/* Of the main fork: of the others pg_rewind takes the whole file. */
+/*
+ * Returns true if the path is a file of a relation's main fork.  pg_rewind
+ * copies the files of other forks in full.
+ */
 static bool
 is_relation(const char *relative)
 {
@@ -146,7 +159,7 @@ is_relation(const char *relative)
 	    name[len + 1 + strspn(name + len + 1, digits)] == '\0'));
 }
 
-/* ---- the tree that pg_rewind gets ---- */
+/* ---- building the staging tree for pg_rewind ---- */
 
 static int
 copy_small(const char *from, const char *to, char *errmsg)
@@ -169,8 +182,10 @@ copy_small(const char *from, const char *to, char *errmsg)
 }
 
 /*
- * WAL that pg_rewind misses in the tree is that of the data directory; what is
- * not there either comes as the file says, if there is one, with its quotes.
+ * Writes the staging tree's postgresql.conf, with the restore_command by which
+ * pg_rewind gets WAL.  The command first tries pg_wal of the real data
+ * directory.  If the file "conf" exists, the quoted restore_command in that
+ * file is used as the fallback.
  */
 static int
 write_conf(const struct rewind *rewind, const char *conf, char *errmsg)
@@ -210,7 +225,10 @@ make_empty(const char *path, off_t size, char *errmsg)
 	return rc;
 }
 
-/* A tablespace gets a place of its own beside the tree. */
+/*
+ * Recreates a symbolic link in the staging tree.  A tablespace link points to a
+ * new directory next to the tree, so that the real tablespace is not modified.
+ */
 static int
 make_link(const struct rewind *rewind, const char *relative,
     const char *path, const char *staged, char *errmsg)
@@ -250,7 +268,11 @@ stage_one(struct rewind *rewind, const char *relative, const char *path,
 		return make_link(rewind, relative, path, staged, errmsg);
 	if (!S_ISREG(st->st_mode))
 		return 0;
-	/* That of a database as well: not every pg_rewind copies it. */
+	/*
+	 * Copy the files whose contents are needed.  That includes each
+	 * database's PG_VERSION, because not every version of pg_rewind fetches
+	 * it.
+	 */
 	if (strcmp(slash != NULL ? slash + 1 : relative, "PG_VERSION") == 0 ||
 	    strcmp(relative, "global/pg_control") == 0 ||
 	    (strncmp(relative, "pg_wal/", 7) == 0 && dot != NULL &&
@@ -260,7 +282,7 @@ stage_one(struct rewind *rewind, const char *relative, const char *path,
 	    errmsg) : 0;
 }
 
-/* ---- pg_rewind ---- */
+/* ---- running pg_rewind ---- */
 
 static int
 note_range(struct rewind *rewind, const char *path, uint64_t at, uint64_t len)
@@ -288,7 +310,11 @@ note_range(struct rewind *rewind, const char *path, uint64_t at, uint64_t len)
 	return rewind->ranges[rewind->count++].path != NULL ? 0 : -1;
 }
 
-/* What it says at debug level is for us, the rest for whoever started us. */
+/*
+ * Handles one line of pg_rewind's output.  Debug lines are parsed for the
+ * ranges that pg_rewind wrote; errors and progress lines are forwarded to
+ * stderr.
+ */
 static int
 parse_line(struct rewind *rewind, const char *line)
 {
@@ -297,7 +323,10 @@ parse_line(struct rewind *rewind, const char *line)
 	    "hint: ", "warning: ", "connected to", "diverged", "rewinding",
 	    "reading ", "need to copy", "creating backup label",
 	    "no rewind", " kB (" };
-	/* The server's warnings come the same way, without this beginning. */
+	/*
+	 * Warnings from the server arrive on the same pipe, but without the
+	 * "pg_rewind: " prefix.
+	 */
 	const bool has_prefix = strncmp(line, "pg_rewind: ", 11) == 0;
 	const char *at = has_prefix ? strstr(line, chunk) : NULL, *end;
 	char path[CONF_PATH_MAX];
@@ -326,7 +355,10 @@ parse_line(struct rewind *rewind, const char *line)
 			fputs(line, stderr);
 			break;
 		}
-	/* A message may have more than one line. */
+	/*
+	 * Also forward lines without the prefix: they continue a multi-line
+	 * message.
+	 */
 	if (i == sizeof(forwarded) / sizeof(forwarded[0]) && !has_prefix)
 		fputs(line, stderr);
 	return 0;
@@ -393,7 +425,11 @@ run(struct rewind *rewind, const char *program, const char *conninfo,
 	return 0;
 }
 
-/* Before version 14, libpq gives the server's words without any of its own. */
+/*
+ * Returns true if pg_rewind failed because it could not connect.  Before
+ * version 14, libpq reports only the server's FATAL message, without
+ * "connection to server".
+ */
 static bool
 was_refused(const struct rewind *rewind)
 {
@@ -401,7 +437,10 @@ was_refused(const struct rewind *rewind)
 	    strstr(rewind->error, "connection to server") != NULL);
 }
 
-/* If the source has no connection left for pg_rewind, it gets ours. */
+/*
+ * Runs pg_rewind.  If the source has no free connection slot for pg_rewind,
+ * failover-copy's own connection is relayed to it.
+ */
 static int
 run_with_fallback(struct rewind *rewind, const char *program, const char *conninfo,
     char *errmsg)
@@ -422,7 +461,7 @@ run_with_fallback(struct rewind *rewind, const char *program, const char *connin
 	return rc;
 }
 
-/* ---- what is to be done with all that ---- */
+/* ---- recording the changes in the stage's journal ---- */
 
 static int
 by_path(const void *a, const void *b)
@@ -433,7 +472,10 @@ by_path(const void *a, const void *b)
 	return order != 0 ? order : x->at < y->at ? -1 : x->at > y->at;
 }
 
-/* The first range of that file, count if there is none. */
+/*
+ * Searches the sorted ranges and returns the index of the first whose path is
+ * not less than the given path, or rewind->count if there is none.
+ */
 static size_t
 find_ranges(const struct rewind *rewind, const char *path)
 {
@@ -469,7 +511,10 @@ note_new(struct rewind *rewind, const char *relative, const char *staged,
 	if (S_ISLNK(st->st_mode)) {
 		if (!exists)
 			stage_link(rewind->copy->stage, relative);
-		/* What pg_rewind has put behind a new one is in its place. */
+		/*
+		 * Do not descend into a new link: pg_rewind has already written
+		 * those files to their final location.
+		 */
 		return !exists;
 	}
 	if (S_ISDIR(st->st_mode)) {
@@ -491,7 +536,11 @@ note_new(struct rewind *rewind, const char *relative, const char *staged,
 	return 0;
 }
 
-/* What has no place in the tree any more; of a tablespace, what is ours. */
+/*
+ * Records the removal of a data directory entry that is no longer in the
+ * staging tree.  A dropped tablespace is descended into, so that this server's
+ * files in it are removed too.
+ */
 static int
 note_removed(struct rewind *rewind, const char *relative, const char *path,
     const struct stat *st, char *errmsg)
@@ -542,13 +591,19 @@ rewind_stage(struct copy *copy, const char *conf, const char *conninfo,
 	rc = walk(&rewind, copy->data_dir, "", stage_one, errmsg) != 0 ||
 	    write_conf(&rewind, conf, errmsg) != 0 ||
 	    run_with_fallback(&rewind, program, conninfo, errmsg) != 0 ? -1 : 0;
-	/* It writes one unless it has found that there is nothing to do. */
+	/*
+	 * pg_rewind writes a backup_label unless it found that no rewind is
+	 * needed.
+	 */
 	stage_path(copy->data_dir, "backup_label", label);
 	idle = rc == 0 && access(label, F_OK) != 0 && errno == ENOENT;
 	if (idle)
 		rc = stage_end(copy->stage, errmsg);
-	/* Some files are always copied whole: another version may speak
-	 * otherwise, and half of what is to change would be missing. */
+	/*
+	 * pg_rewind always copies some files in full, so it must have reported
+	 * chunks.  If none were seen, this version uses a different debug
+	 * format, and the journal would miss changes.
+	 */
 	else if (rc == 0 && !rewind.saw_chunks)
 		rc = fail(errmsg, "pg_rewind did not say what it has written; "
 		    "this version of it is not known");
@@ -557,6 +612,6 @@ rewind_stage(struct copy *copy, const char *conf, const char *conninfo,
 		    wal_fetch(copy, from, errmsg) != 0 ||
 		    write_journal(&rewind, errmsg) != 0 ? -1 : 0;
 	stage_close(copy->stage);
-	/* The process ends: its memory goes with it. */
+	/* The ranges are not freed, because the process is about to exit. */
 	return rc;
 }

@@ -1,9 +1,10 @@
 /*
- * statement.c - SQL with parameters and binary results, without the protocol
- * for them.
+ * statement.c - emulates query parameters and binary results on top of the
+ * simple query protocol.
  *
- * A replication connection needs none of the source's max_connections.  It runs
- * SQL, but only as simple queries, whose results are text.
+ * A replication connection does not count against the source's max_connections.
+ * It can run SQL, but only as simple queries, which take no parameters and
+ * return text.
  */
 #include "copy.h"
 
@@ -14,7 +15,7 @@
 
 #include "lib/fail.h"
 
-/* From pg_type.dat. */
+/* Type OIDs, from PostgreSQL's pg_type.dat. */
 #define BYTEAOID	17
 #define INT8OID		20
 #define INT4OID		23

@@ -1,7 +1,9 @@
 /*
- * wal.c - the WAL that a copy needs to become consistent, into its stage.
+ * wal.c - fetches the WAL that a copy needs to become consistent into the
+ * staging directory.
  *
- * Without it the copy would be of no use until it has streamed.
+ * Without this WAL, the copy would be unusable until it had streamed from the
+ * source.
  */
 #include "copy.h"
 
@@ -16,7 +18,8 @@
 #include "lib/fail.h"
 
 #define WAL_PAGE	8192
-#define WAL_PART	((uint64_t)4 * 1024 * 1024)	/* is fetched at once */
+/* bytes fetched per query */
+#define WAL_PART	((uint64_t)4 * 1024 * 1024)
 
 static int
 file_error(const char *what, const char *path, char *errmsg)
@@ -25,7 +28,7 @@ file_error(const char *what, const char *path, char *errmsg)
 	    strerror(errno));
 }
 
-/* One value as text. */
+/* Runs a query that returns a single value, and stores the value as text. */
 static int
 query_value(struct copy *copy, const char *sql, char *value, size_t size,
     char *errmsg)
@@ -52,7 +55,10 @@ wal_ask_flushed(struct copy *copy, lsn_t *lsn, char *errmsg)
 	    "not say where its WAL ends");
 }
 
-/* Bytes of one WAL file: up to len from there on. */
+/*
+ * Fetches len bytes at offset "at" of a WAL file on the source, and writes them
+ * to fd at the same offset.
+ */
 static int
 fetch_part(struct copy *copy, int fd, const char *name, uint64_t at,
     uint64_t len, char *errmsg)
@@ -78,7 +84,10 @@ fetch_part(struct copy *copy, int fd, const char *name, uint64_t at,
 	return rc;
 }
 
-/* What lies between the two in one WAL file, which gets its whole length. */
+/*
+ * Fetches the WAL between the LSNs "from" and "to", which lie in one segment.
+ * The staged file is extended to the full segment size.
+ */
 static int
 fetch_file(struct copy *copy, uint64_t segment, uint64_t from,
     uint64_t to, char *errmsg)
@@ -100,7 +109,10 @@ fetch_file(struct copy *copy, uint64_t segment, uint64_t from,
 	rc = fd >= 0 && fstat(fd, &st) == 0 && ((uint64_t)st.st_size >=
 	    segment || ftruncate(fd, (off_t)segment) == 0) ? 0 :
 	    file_error("create file", path, errmsg);
-	/* PostgreSQL looks at the first page of every file. */
+	/*
+	 * Fetch a new file from its start, because PostgreSQL validates the
+	 * first page of every WAL segment.
+	 */
 	if (rc == 0 && st.st_size == 0)
 		from = begin;
 	for (; rc == 0 && from < to; from += len) {
@@ -115,8 +127,9 @@ fetch_file(struct copy *copy, uint64_t segment, uint64_t from,
 }
 
 /*
- * Its end is where the source inserted WAL just now: a commit of ours there has
- * everything before it on the disk.
+ * Fetches WAL from the given LSN up to the source's current insert position.  A
+ * small transaction is committed on the source first, which flushes all earlier
+ * WAL to disk.
  */
 int
 wal_fetch(struct copy *copy, lsn_t from, char *errmsg)

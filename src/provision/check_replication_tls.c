@@ -1,6 +1,7 @@
 /*
- * check_replication_tls.c - can a new node serve and verify the TLS that the
- * cluster requires, and does a standby that is to be adopted require more?
+ * check_replication_tls.c - checks that a new node can offer and verify the TLS
+ * that the cluster requires for replication, and whether a standby being
+ * adopted uses stricter TLS than the cluster.
  *
  * Must never change anything on the host.
  */
@@ -17,7 +18,10 @@
 
 #define HANDSHAKE_MS	4000
 
-/* A member that is down does not keep a new node out. */
+/*
+ * Tries a TLS handshake with the PostgreSQL of each member.  A member that is
+ * down is not an error, so that it cannot block the new node.
+ */
 static int
 try_members(const struct job *job, const struct postgres *pg,
     struct tls_servers *servers, char *errmsg)
@@ -38,7 +42,11 @@ try_configured(const struct job *job, const struct postgres *pg, char *errmsg)
 	    try_members(job, pg, &servers, errmsg);
 }
 
-/* NULL if the source has that file in its data directory, or has none. */
+/*
+ * Returns the path that a setting such as ssl_cert_file has on the source.
+ * Returns NULL if the file is inside the source's data directory or is not
+ * configured.
+ */
 static const char *
 source_file(const struct job *job, const char *setting)
 {
@@ -84,7 +92,11 @@ try_clone(const struct job *job, const struct postgres *pg, char *errmsg)
 	return 0;
 }
 
-/* Adds "possible", the most that works on this host, and "why" no more does. */
+/*
+ * Describes the TLS settings that the standby uses now.  Adds the keys
+ * "possible", the strictest settings that work on this host, and "why", the
+ * reason why stricter settings do not.
+ */
 static json_t *
 describe_standby(const struct job *job, const struct postgres *pg)
 {
@@ -103,7 +115,11 @@ describe_standby(const struct job *job, const struct postgres *pg)
 	return use;
 }
 
-/* A token does not entitle its holder to change the cluster's settings. */
+/*
+ * Refuses a standby that joins with a token if it uses stricter TLS than the
+ * cluster.  The cluster's settings would have to be raised, and a token does
+ * not entitle its holder to change them.
+ */
 static void
 report_to_token_holder(const json_t *use, const struct replication_tls *cluster,
     struct findings *findings)

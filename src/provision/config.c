@@ -1,8 +1,8 @@
 /*
- * config.c - the configuration files of the source, where it keeps them
- * outside of its data directory, as Debian does.
+ * config.c - installs the source's PostgreSQL configuration files on a new host
+ * when they are outside the data directory, as on Debian.
  *
- * Must never write over a file that is there.
+ * Must never overwrite an existing file.
  */
 #include "config.h"
 
@@ -22,7 +22,10 @@
 #define NAME		"postgresql.conf"
 #define DEBIAN		"/etc/postgresql"
 
-/* The last data_directory counts; as Debian's tools write it. */
+/*
+ * Returns true if the last data_directory setting in the file names data_dir.
+ * Only the syntax that Debian's tools write is recognized.
+ */
 static bool
 names_directory(const char *file, const char *data_dir)
 {
@@ -36,7 +39,7 @@ names_directory(const char *file, const char *data_dir)
 	return strcmp(value, data_dir) == 0;
 }
 
-/* Has Debian's configuration of some cluster this data directory? */
+/* Returns true if a cluster configured under /etc/postgresql uses data_dir. */
 static bool
 is_configured(const char *data_dir)
 {
@@ -70,7 +73,10 @@ config_find_directory(const struct job *job, char dir[CONF_PATH_MAX])
 	    json_array_size(json_object_get(job->facts, "config")) == 0 ||
 	    !config_is_of_source(job))
 		return;
-	/* Where its own tools find them, if that is free. */
+	/*
+	 * Prefer the directory in which Debian's tools look, if it is writable
+	 * and no cluster in use has its configuration there.
+	 */
 	if (sscanf(job->conf.data_dir, "/var/lib/postgresql/%15[0-9]/%63[^/]",
 	    version, name) == 2) {
 		snprintf(dir, CONF_PATH_MAX, DEBIAN "/%s/%s", version, name);
@@ -84,7 +90,7 @@ config_find_directory(const struct job *job, char dir[CONF_PATH_MAX])
 	    job->conf.state_dir);
 }
 
-/* As encode(..., 'escape') of SQL has written it; in place. */
+/* Decodes, in place, text produced by SQL's encode(..., 'escape'). */
 static void
 decode(char *text)
 {
@@ -106,7 +112,12 @@ decode(char *text)
 	*to = '\0';
 }
 
-/* Below the directory of postgresql.conf as it was there, else in ours. */
+/*
+ * Maps the path of a configuration file on the source to a path in "dir" on
+ * this host.  A file below "from", the directory of the source's
+ * postgresql.conf, keeps its relative path; any other file goes directly into
+ * "dir".
+ */
 static void
 local_path_of(const char *path, const char *from, const char *dir,
     char local_path[CONF_PATH_MAX])
@@ -136,7 +147,10 @@ has_other_text(const char *local_path, const char *encoded)
 	return other;
 }
 
-/* install_one() keeps an included file of this host, so the two must agree. */
+/*
+ * Reports included files that already exist on this host and differ from the
+ * source's.  install_one() would not overwrite them.
+ */
 static void
 check_kept_files(const struct job *job, const char *dir,
     struct findings *findings)
@@ -145,7 +159,10 @@ check_kept_files(const struct job *job, const char *dir,
 	char from[CONF_PATH_MAX], local_path[CONF_PATH_MAX];
 	size_t i;
 
-	/* The whole configuration of an unused cluster is set aside. */
+	/*
+	 * No file can conflict if the whole configuration of an unused cluster
+	 * is going to be set aside.
+	 */
 	if (job->unused && unused_has_plain_config(job))
 		return;
 	file_directory_of(message_text(json_array_get(files, 0), "path", "/"),
@@ -185,7 +202,10 @@ config_check(const struct job *job, struct findings *findings)
 	check_kept_files(job, dir, findings);
 }
 
-/* With the modes that Debian's tools give them, which everybody may use. */
+/*
+ * Writes one configuration file with the permissions that Debian's tools use:
+ * 0640 for authentication rules, and world-readable otherwise.
+ */
 static int
 write_one(struct job *job, const char *local_path, const char *text,
     const char *end, bool has_rules, struct problem *problem)
@@ -232,8 +252,11 @@ install_one(struct job *job, const json_t *file, const char *local_path,
 	    json_is_true(rules), problem);
 }
 
-/* PostgreSQL ends at an include_dir that is not there; an empty one is in no
- * list of files. */
+/*
+ * Creates the directories that postgresql.conf names in include_dir.
+ * PostgreSQL does not start if one is missing, and an empty directory does not
+ * appear in the list of the source's files.
+ */
 static int
 make_include_dirs(struct job *job, const char *text, const char *dir,
     struct problem *problem)
@@ -263,7 +286,10 @@ put_setting(FILE *out, const char *name, const char *path)
 	fputs("'\n", out);
 }
 
-/* The settings that say where this node has what. */
+/*
+ * Formats the data_directory, hba_file and ident_file settings for this node,
+ * which are appended to postgresql.conf.
+ */
 static void
 format_path_settings(const struct job *job, const json_t *files, const char *from,
     const char *dir, char *text, size_t size)
@@ -287,7 +313,10 @@ format_path_settings(const struct job *job, const json_t *files, const char *fro
 	fclose(out);
 }
 
-/* The first three are postgresql.conf, pg_hba.conf and pg_ident.conf. */
+/*
+ * The source's list of files starts with postgresql.conf, pg_hba.conf and
+ * pg_ident.conf, in that order.
+ */
 int
 config_install(struct job *job, struct problem *problem)
 {
@@ -309,7 +338,10 @@ config_install(struct job *job, struct problem *problem)
 		local_path_of(message_text(file, "path", ""), from, dir, local_path);
 		if (i == 0 && make_include_dirs(job, text, dir, problem) != 0)
 			return -1;
-		/* Last of all: it says that they are there. */
+		/*
+		 * postgresql.conf (entry 0) is written last, because its
+		 * presence shows that the configuration is complete.
+		 */
 		if (i != 0 && install_one(job, file, local_path, problem) != 0)
 			return -1;
 	}
@@ -319,7 +351,10 @@ config_install(struct job *job, struct problem *problem)
 	    "text", ""), own, false, problem) != 0)
 		return -1;
 	if (strncmp(dir, DEBIAN "/", strlen(DEBIAN "/")) == 0) {
-		/* What detach gives back. */
+		/*
+		 * Write Debian's default start.conf, which "failoverctl detach"
+		 * later restores.
+		 */
 		snprintf(local_path, sizeof(local_path), "%.480s/start.conf", dir);
 		return write_one(job, local_path, "auto\n", "", false, problem);
 	}

@@ -1,26 +1,38 @@
 /*
- * config.h - the configuration files of the source, where it keeps them
- * outside of its data directory.
+ * config.h - installs the source's PostgreSQL configuration files on a new host
+ * when they are outside the data directory.
  *
- * They do not come with a copy.  A host that has none for its data directory
- * gets them before the agent starts, with its own places in them.
+ * Such files are not part of a base backup.  A host that has no configuration
+ * for its data directory receives them before its agent starts, with the paths
+ * adjusted for that host.
  */
 #ifndef FAILOVERD_PROVISION_CONFIG_H
 #define FAILOVERD_PROVISION_CONFIG_H
 
 #include "job.h"
 
-/* Where they are to be: DIR, "" = this host needs none. */
+/*
+ * Sets dir to the directory in which the source's configuration files will be
+ * installed, or to "" if this host does not need them.
+ */
 void	config_find_directory(const struct job *job, char dir[CONF_PATH_MAX]);
 
-/* Will PostgreSQL run here with what the source's files say? */
+/*
+ * Returns true if PostgreSQL on this host will use the source's configuration
+ * files rather than files that the host already has.
+ */
 bool	config_is_of_source(const struct job *job);
 
-/* Writes them, and postgresql.config_file where PostgreSQL's packages would not
- * look. */
+/*
+ * Writes the source's configuration files.  Also sets postgresql.config_file if
+ * they are not where Debian's tools look for them.
+ */
 int	config_install(struct job *job, struct problem *problem);
 
-/* Says where the files will be copied to, or why they cannot be copied. */
+/*
+ * Reports where the source's configuration files will be copied to, or why they
+ * cannot be copied.
+ */
 struct findings;
 void	config_check(const struct job *job, struct findings *findings);
 

@@ -1,7 +1,8 @@
 /*
- * join_steps.c - the steps by which a host becomes a node, in their order.
+ * join_steps.c - runs the steps that turn a host into a node of the cluster.
  *
- * Must never sign anything or write a file: coordinator and target do.
+ * Must never sign a certificate or write a file: the coordinator signs, and
+ * target.c writes.
  */
 #include "join_steps.h"
 
@@ -79,7 +80,10 @@ join_check(struct join_steps *steps, struct problem *problem)
 	return NULL;
 }
 
-/* A key of the host, and the cluster's certificate for it in the job. */
+/*
+ * Has the host generate a key, asks the coordinator to sign it, and stores the
+ * certificate in the job.
+ */
 static int
 get_certificate(struct join_steps *steps, const json_t *checked,
     struct problem *problem)

@@ -1,8 +1,8 @@
 /*
- * join_steps.h - the steps by which a host becomes a node.
+ * join_steps.h - the steps that turn a host into a node of the cluster.
  *
- * They are the same over SSH (worker.c) and with a token (join.c).  What
- * differs is how the host and the coordinator are reached from here.
+ * The steps are the same over SSH (worker.c) and with a token (join.c).  The
+ * two differ only in how they reach the host and the coordinator.
  */
 #ifndef FAILOVERD_PROVISION_JOIN_STEPS_H
 #define FAILOVERD_PROVISION_JOIN_STEPS_H
@@ -12,11 +12,13 @@
 #include "message.h"
 
 struct join_steps {
-	json_t *job;		/* see provision.h */
+	json_t *job;		/* description of the job; see provision.h */
 	/*
-	 * Both return the answer, the caller's, or NULL with problem.  To the
-	 * host: a request of target.h, and an answer of type `wanted`.  To the
-	 * coordinator: the request of admission.h, and {"cert"}.
+	 * ask_host sends the new host a request described in target.h and
+	 * expects an answer of type "wanted".  ask_admission sends the
+	 * coordinator the request described in admission.h and expects
+	 * {"cert"}.  Both return the answer, which the caller owns, or NULL
+	 * with problem set.
 	 */
 	json_t *(*ask_host)(void *arg, json_t *request, const char *wanted,
 	    int timeout_ms, struct problem *problem);
@@ -24,16 +26,27 @@ struct join_steps {
 	    struct problem *problem);
 	void (*progress)(const char *text);
 	void *arg;
-	bool resumed;		/* the check found this job begun there */
-	bool touched;		/* join_install() has begun */
+	/* the check found that this job had already started on the host */
+	bool resumed;
+	/* join_install() was called, so the host may have been changed */
+	bool touched;
 };
 
-/* Changes nothing.  "checked" of target.h, the caller's; NULL with problem. */
+/*
+ * Checks the host without changing it.  Returns the "checked" answer (see
+ * target.h), which the caller owns, or NULL with problem set.
+ */
 json_t	*join_check(struct join_steps *steps, struct problem *problem);
-/* Key, admission, files, agent.  Continues what it finds begun. */
+/*
+ * Creates the node's key, has the coordinator admit the node, writes its files
+ * and starts its agent.  Resumes an interrupted attempt.
+ */
 int	join_install(struct join_steps *steps, const json_t *checked,
 	    struct problem *problem);
-/* Takes back what the job has put there.  "undone"; NULL with problem. */
+/*
+ * Removes everything that the job has put on the host.  Returns the "undone"
+ * answer (see target.h), or NULL with problem set.
+ */
 json_t	*join_undo(struct join_steps *steps, struct problem *problem);
 
 #endif

@@ -1,7 +1,9 @@
 /*
- * unused.c - the cluster that the packages of this host have made.
+ * unused.c - sets aside the unused default cluster that the PostgreSQL packages
+ * created on this host.
  *
- * Must never stop one that holds anything of anybody's, nor remove one.
+ * Must never stop a cluster that contains user data, and must never delete a
+ * cluster.
  */
 #include "unused.h"
 
@@ -43,7 +45,10 @@ unused_check(const struct job *job, const char *data_dir,
 	    bin_dir, job->conf.pg_user, run, why);
 }
 
-/* Version and name of a cluster where Debian's tools keep it. */
+/*
+ * Returns true, with the version and cluster name, if data_dir is a cluster in
+ * the standard location of Debian's tools.
+ */
 static bool
 is_debian(const char *data_dir, char version[16], char name[64])
 {
@@ -53,8 +58,9 @@ is_debian(const char *data_dir, char version[16], char name[64])
 }
 
 /*
- * systemd runs a stop command of its own after a server has ended, which must
- * not meet the next one.
+ * Waits until the systemd unit of a Debian cluster is inactive.  After the
+ * server exits, systemd still runs the unit's stop command, which must not hit
+ * the next server in that directory.
  */
 static void
 await_unit(const char *data_dir)
@@ -79,7 +85,10 @@ await_unit(const char *data_dir)
 	}
 }
 
-/* Noted first: what was running is started again when the job is undone. */
+/*
+ * Stops the unused cluster.  Whether it was running is first recorded in the
+ * job's marker file, so that undoing the job can start it again.
+ */
 static int
 stop(struct job *job, struct problem *problem)
 {
@@ -104,7 +113,7 @@ stop(struct job *job, struct problem *problem)
 	return 0;
 }
 
-/* ---- its place ---- */
+/* ---- moving the data directory aside ---- */
 
 static void
 aside_path(const struct marker *marker, const char *data_dir,
@@ -129,9 +138,12 @@ set_aside(struct job *job, struct problem *problem)
 	return 0;
 }
 
-/* ---- Debian's configuration of it ---- */
+/* ---- moving Debian's configuration files aside ---- */
 
-/* In the directory that is set aside. */
+/*
+ * Subdirectory of the set-aside data directory that receives the cluster's
+ * configuration files from /etc/postgresql.
+ */
 #define CONFIG_ASIDE	"etc-of-this-host"
 
 static bool
@@ -146,7 +158,10 @@ config_path(const char *data_dir, char path[CONF_PATH_MAX])
 	return true;
 }
 
-/* pg_createcluster writes them all at once. */
+/*
+ * pg_createcluster writes all configuration files at once, so a file counts as
+ * unedited if its modification time is close to that of start.conf.
+ */
 bool
 unused_has_plain_config(const struct job *job)
 {
@@ -204,16 +219,23 @@ unused_put_config_back(const char *data_dir)
 		(void)rmdir(from);
 }
 
-/* ---- the two halves ---- */
+/* ---- setting the cluster aside and restoring it ---- */
 
-/* Is it to be set aside?  1, 0, or -1 when it is somebody's. */
+/*
+ * Returns 1 if the data directory holds an unused cluster that must be set
+ * aside, 0 if there is nothing to do here, and -1 if it holds user data and
+ * --replace was not given.
+ */
 static int
 must_set_aside(const struct job *job, struct problem *problem)
 {
 	const char *data_dir = job->conf.data_dir;
 	char noted[CONF_PATH_MAX], why[ERRMSG_MAX];
 
-	/* With a running agent of this job the copy may have begun. */
+	/*
+	 * If this job's agent is already running, the files in the data
+	 * directory may be the start of the copy.
+	 */
 	if (!job->conf.has_postgresql || job->adopt ||
 	    agent_find(job->conf.run_dir) != 0 ||
 	    check_count_entries(data_dir) <= 0)
@@ -268,12 +290,18 @@ unused_put_back(const struct marker *marker)
 
 	(void)unused_directory(marker, data_dir);
 	aside_path(marker, data_dir, aside);
-	/* It replaces an empty directory, and no other. */
+	/*
+	 * rename() replaces only an empty directory, so no data can be
+	 * overwritten.
+	 */
 	if (data_dir[0] != '\0' && access(aside, F_OK) == 0)
 		(void)rename(aside, data_dir);
 }
 
-/* A failure is no reason to say that something was not taken back. */
+/*
+ * Errors are ignored: a server that fails to start does not mean that undoing
+ * the job has failed.
+ */
 void
 unused_start(const struct job *job, const char *data_dir)
 {
