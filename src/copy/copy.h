@@ -98,7 +98,8 @@ struct rewind_relay {
 	char conninfo[96];	/* by which a child of this process reaches it */
 };
 /* Serves one client, for which it takes over copy->conn.  Needs a stage. */
-int	rewind_relay_start(struct copy *copy, struct rewind_relay *relay, char *errmsg);
+int	rewind_relay_start(struct copy *copy, struct rewind_relay *relay,
+	    char *errmsg);
 void	rewind_relay_stop(const struct rewind_relay *relay);
 
 /* ---- failover-copy.c ---- */
