@@ -422,7 +422,7 @@ like(slurp("$dir/key.pub"), qr/^ssh-ed25519 \S+ failoverd:sales$/,
 	open STDERR, '>&', $saved;
 	ok($status != 0 && slurp("$dir/key") eq $before,
 	    '--make-key: never over an existing key');
-	like(slurp("$dir/err"), qr/exists and is left as it is/,
+	like(slurp("$dir/err"), qr/already exists and was not changed/,
 	    '--make-key: and says so');
 }
 
@@ -455,7 +455,7 @@ refused($host, work(job($host)), in_order('unknown host "127.0.0.1"',
     "--accept-host-key $ed25519"), qr/ssh-keygen -lf .*ssh-keyscan/,
     'unknown host');
 refused($host, work(job($host, @check, accept_host_key =>
-    'SHA256:' . 'A' x 43)), in_order($ed25519, 'it is not the accepted',
+    'SHA256:' . 'A' x 43)), in_order($ed25519, 'is not the accepted',
     'SHA256:AAAA'),
     qr/Compare/, 'another fingerprint accepted');
 {
@@ -495,12 +495,12 @@ delete $host->{before};
 know($host, name_of($host) . ' ' . public("$dir/other"));
 $host->{before} = tree_of($host);
 refused($host, work(job($host)), in_order('THE HOST KEY OF "127.0.0.1"',
-    'HAS CHANGED', $ed25519, 'line 1 holds SHA256:'),
+    'HAS CHANGED', $ed25519, 'line 1 has SHA256:'),
     qr/ssh-keygen -f \S+ -R/, 'changed host key');
 {
 	my $result = work(job($host, @check, accept_host_key => $ed25519));
 	done_ok($result, 'changed, but the new fingerprint was typed');
-	like((findings($result, 'warn'))[0] // '', qr/holds another key/,
+	like((findings($result, 'warn'))[0] // '', qr/has a different key/,
 	    'with a warning');
 }
 delete $host->{before};
@@ -513,7 +513,7 @@ refused($host, work(job($host)), qr/^unknown host/, qr/Compare/,
     'a certificate authority makes no key known');
 know($host, name_of($host) . ' ' . public("$dir/host_rsa"));
 refused($host, work(job($host)), in_order('unknown host',
-    'only by an RSA key, and libssh2 1.10 cannot use RSA host keys'),
+    'only an RSA key', 'libssh2 1.10 cannot use RSA host keys'),
     qr/Compare/,
     'known only by an RSA key');
 {
@@ -529,7 +529,7 @@ refused($host, work(job($host)), in_order('unknown host',
 know($host, name_of($host) . ' ' . public("$dir/host_ed25519"));
 $host->{before} = tree_of($host);
 refused($host, work(job($host, port => free_port())),
-    qr/could not connect .*: Connection refused/, qr/No sshd listens/,
+    qr/could not connect .*: Connection refused/, qr/Start sshd/,
     'no sshd');
 {
 	my $listener = IO::Socket::INET->new(LocalAddr => '127.0.0.1',
@@ -542,7 +542,7 @@ refused($host, work(job($host, port => free_port())),
 		POSIX::_exit(0);
 	}
 	refused($host, work(job($host, port => $listener->sockport)),
-	    qr/does not speak SSH|no SSH session/, qr/port|log of sshd/,
+	    qr/does not speak SSH|establish an SSH session/, qr/port|sshd log/,
 	    'what listens is no sshd');
 	waitpid $pid, 0;
 }
@@ -554,9 +554,9 @@ refused($host, work(job($host, ssh_key => "$dir/locked_key")),
 refused($host, work(job($host, ssh_key => "$dir/nothing")),
     qr/could not open the SSH key/, qr/init/, 'no key');
 refused($host, work(job($host, ssh_key => "$dir/key.pub")),
-    qr/no private key|may be read/, qr/./, 'a public key is no key');
+    qr/not a private key|accessible to other/, qr/./, 'a public key is no key');
 chmod 0640, "$dir/key";
-refused($host, work(job($host)), qr/may be read by others/, qr/chmod 600/,
+refused($host, work(job($host)), qr/accessible to other users/, qr/chmod 600/,
     'a key that others can read');
 chmod 0600, "$dir/key";
 refused($host, work(job($host, ssh_key => "$dir/other")),
@@ -569,14 +569,14 @@ refused($host, work(job($host, ssh_key => "$dir/other")),
 	my $key = public("$dir/key");
 	for my $case (
 		["restrict,command=\"$dir/none/failover-provision --target\" ",
-		    '', qr/has no failover-provision \(exit status 127/,
-		    qr/Install the package/, 'no failover-provision'],
-		['', '', qr/has no failover-provision \(exit status 127/,
-		    qr/path in command=/, 'no forced command, none in PATH'],
+		    '', qr/not run failover-provision .*status 127/,
+		    qr/Install .* package/, 'no failover-provision'],
+		['', '', qr/not run failover-provision .*status 127/,
+		    qr/command=.* path/, 'no forced command, none in PATH'],
 		['command="/bin/echo welcome" ', '',
 		    qr/did not start failover-provision .*"welcome"/,
 		    qr/command=/, 'another forced command'],
-		['command="/bin/true" ', '', qr/ended at once/, qr/key's line/,
+		['command="/bin/true" ', '', qr/exited immediately/, qr/key's line/,
 		    'a forced command that says nothing'],
 		['command="/bin/cat" ', '', undef, undef, 'echo'],
 		['', " PATH=$bin:/usr/bin:/bin", undef, undef,
@@ -601,7 +601,7 @@ refused($host, work(job($host, ssh_key => "$dir/other")),
 		stop_host($other);
 	}
 }
-refused(undef, work({ op => 'provision' }), qr/is no host|lacks/, qr//,
+refused(undef, work({ op => 'provision' }), qr/invalid host|missing/, qr//,
     'a job without anything');
 
 # --- A tunnel -------------------------------------------------------------
@@ -638,11 +638,11 @@ refused(undef, work({ op => 'provision' }), qr/is no host|lacks/, qr//,
 	know($other, name_of($other) . ' ' . public("$dir/host_ed25519"));
 	refused($other, work(job($other, op => 'tunnel', tunnel => {
 	    port => free_port(), host => '127.0.0.1', host_port => '1' })),
-	    qr/ssh cannot carry the copy .*forwarding failed/,
+	    qr/could not open an SSH tunnel .*forwarding failed/,
 	    qr/"port-forwarding"/, 'tunnel: not permitted');
 	stop_host($other);
 }
-refused(undef, work(job($host, host => '-oProxyCommand=x')), qr/is no host/,
+refused(undef, work(job($host, host => '-oProxyCommand=x')), qr/invalid host/,
     qr//, 'a host name that is an option');
 
 # --- Findings -------------------------------------------------------------
@@ -666,14 +666,14 @@ sub check_job { return job($host, @check, @_) }
 		[qr/PostgreSQL 99 is not installed|the cluster runs 99/,
 		    'version'],
 		[qr{pg/main" is not empty}, 'data directory'],
-		[qr/MB free, and the copy needs/, 'space'],
+		[qr/MB free, but the copy needs/, 'space'],
 		[qr/port $host->{pg_port} \(postgresql.advertise\) is in use/,
 		    'port'],
 	) {
 		has_fail($result, $want->[0],
 		    "every finding in one go: $want->[1]");
 	}
-	like(last_of($result, 'error')->{text}, qr/6 findings/, 'counted');
+	like(last_of($result, 'error')->{text}, qr/6 checks failed/, 'counted');
 	ok(!(grep { $_->{level} eq 'fail' && ($_->{text} =~ /\n/) }
 	    of_type($result, 'finding')), 'one line each');
 	is_deeply(tree_of($host), $before, 'nothing changed on the host');
@@ -687,7 +687,7 @@ has_fail(work(check_job(conf => {
     'postgresql.data_dir' => '/usr/share/nodata/main' })),
     qr/cannot write to "\/usr\/share"/, 'parent directory not writable');
 has_fail(work(check_job(conf => { listen => '192.0.2.77:7432' })),
-    qr/is no address of this host/, 'listen on an address of another host');
+    qr/is not an address of this host/, 'listen on an address of another host');
 {
 	my $data = "$host->{root}/pg/main";
 	my $replace = { replace => JSON::PP::true };
@@ -696,7 +696,7 @@ has_fail(work(check_job(conf => { listen => '192.0.2.77:7432' })),
 	done_ok(work(check_job()), 'lost+found and dotfiles count as empty');
 	spew("$data/notes.txt", 'mine');
 	has_fail(work(check_job(facts => $replace)),
-	    qr/is no data directory of PostgreSQL/,
+	    qr/is not a PostgreSQL data directory/,
 	    'replace does not take any directory');
 	spew("$data/PG_VERSION", "$pg_major\n");
 	has_fail(work(check_job()), qr/is not empty/,
@@ -709,7 +709,7 @@ has_fail(work(check_job(conf => { listen => '192.0.2.77:7432' })),
 	}
 	spew("$data/postmaster.pid", "$$\n$data\n");
 	has_fail(work(check_job(facts => $replace)),
-	    qr/a running server \(pid $$\) uses/,
+	    qr/a running server \(pid $$\) is using/,
 	    'replace of a running server');
 	spew("$data/postmaster.pid", "4194304\n$data\n");
 	done_ok(work(check_job(facts => $replace)),
@@ -733,7 +733,7 @@ has_fail(work(check_job(conf => { listen => '192.0.2.77:7432' })),
 	my $result = work(check_job());
 	done_ok($result, 'a cluster that nobody has used is not in the way');
 	like(join("\n", findings($result, 'warn')),
-	    qr/nobody has used, will be set aside/, '... and that is said');
+	    qr/unused cluster .* will be set aside/, '... and that is said');
 	spew("$data/postgresql.auto.conf", "work_mem = '8MB'\n");
 	has_fail(work(check_job()), qr/is not empty: its postgresql.auto.conf/,
 	    'one that somebody has set something in is');
@@ -751,7 +751,7 @@ has_fail(work(check_job(conf => { listen => '192.0.2.77:7432' })),
 	    "-c listen_addresses= -k $data", '-l', "$data/log", 'start');
 	run(undef, @as_user, "$bin_dir/pg_ctl", '-D', $data, '-m',
 	    'immediate', 'stop');
-	has_fail($other->(), qr/primary of another database system .* not stopped/,
+	has_fail($other->(), qr/primary of another database system .* not shut down/,
 	    'not of a primary that was not stopped');
 	remove_tree($data);
 }
@@ -762,17 +762,17 @@ for my $case (
 	[{ timezones => ['Europe/Atlantis'] }, qr/zone "Europe\/Atlantis"/],
 	[{ libraries => ['no_such_extension'] },
 	    qr/library "no_such_extension"/],
-	[{ walsenders_free => 1 }, qr/has 1 free wal senders/],
+	[{ walsenders_free => 1 }, qr/has 1 free WAL senders/],
 	[{ slots_free => 0 }, qr/no free replication slot/],
 	[{ tablespaces => [{ location => '/usr/share', bytes => 5 }] },
 	    qr{tablespace directory "/usr/share" is not empty}],
 	[{ tablespaces => [{ location => '/usr/nospace', bytes => 5 }] },
 	    qr{"/usr/nospace": this user cannot write to "/usr"}],
-	[{ wal_bytes => 100_000_000_000_000_000 }, qr/and the copy needs/],
+	[{ wal_bytes => 100_000_000_000_000_000 }, qr/but the copy needs/],
 	[{ files => [{ setting => 'ssl_cert_file', path => '/no/such.crt' }] },
-	    qr{names "/no/such.crt" \(ssl_cert_file\)}],
+	    qr{refers to "/no/such.crt" \(ssl_cert_file\)}],
 	[{ files => [{ setting => 'log_directory', path => '/usr/no/log' }] },
-	    qr{names "/usr/no/log" \(log_directory\)}],
+	    qr{refers to "/usr/no/log" \(log_directory\)}],
 ) {
 	has_fail(work(check_job(facts => $case->[0])), $case->[1],
 	    'the source: ' . (keys %{$case->[0]})[0]);
@@ -800,10 +800,10 @@ done_ok(work(check_job(facts => { locales => ['C', 'POSIX', 'C.UTF-8'],
 	};
 
 	$with->('other', 'n2');
-	has_fail(work(check_job()), qr/is of node "n2" of cluster "other"/,
+	has_fail(work(check_job()), qr/belongs to node "n2" of cluster "other"/,
 	    'failoverd.conf of another cluster');
 	$with->('sales', 'n3');
-	has_fail(work(check_job()), qr/is of node "n3" of cluster "sales"/,
+	has_fail(work(check_job()), qr/belongs to node "n3" of cluster "sales"/,
 	    'failoverd.conf of another node');
 	spew($file, "cluster = ;\n");
 	has_fail(work(check_job()), qr/failoverd\.conf:1/,
@@ -811,7 +811,7 @@ done_ok(work(check_job(facts => { locales => ['C', 'POSIX', 'C.UTF-8'],
 	$with->('sales', 'n2');
 	done_ok(work(check_job()), 'failoverd.conf of this node');
 	has_fail(work(check_job(conf => { http => '127.0.0.1:1234' })),
-	    qr/has another "http"/, 'which says something else');
+	    qr/"http" differs/, 'which says something else');
 	my $before = tree_of($host);
 	done_ok(work(job($host)), 'provision with the operator\'s own file');
 	is(slurp($file), $before->{$file} =~ s/^file \d+ //r,
@@ -823,7 +823,7 @@ done_ok(work(check_job(facts => { locales => ['C', 'POSIX', 'C.UTF-8'],
 	has_fail(work(check_job(%witness)), qr/a witness must not have/,
 	    'failoverd.conf with PostgreSQL, for a witness');
 	spew($file, slurp($file) =~ s/ postgresql: .*//r . "\n");
-	has_fail(work(check_job()), qr/is that of a witness/,
+	has_fail(work(check_job()), qr/configures a witness/,
 	    'failoverd.conf of a witness, for a standby');
 	done_ok(work(check_job(%witness)), 'the same, for a witness');
 	unlink $file;
@@ -884,11 +884,11 @@ my ($first_csr, $pid);
 	ok(kill(0, $pid), 'the agent was left running');
 	like($result->{raw}, qr/agent started, pid $pid\b/, 'and is named');
 	has_fail(work(job($host, job => '13', conf => { node => 'n3' })),
-	    qr/this host is node "n2" .* already \(job 12\)/,
+	    qr/this host is already node "n2" .* \(job 12\)/,
 	    'a job for another node while it runs');
 	my $error = last_of(work(job($host, op => 'undo', job => '13')),
 	    'error');
-	ok(($error->{text} // '') =~ /of job 12 .* not of job 13/ &&
+	ok(($error->{text} // '') =~ /to job 12 .* not to job 13/ &&
 	    $error->{changed} && -e "$state/tls/node.key" && kill(0, $pid),
 	    'undo of another job removes nothing') or
 	    diag($json->encode($error));
@@ -899,7 +899,7 @@ ok(wait_until(sub { !kill 0, $pid }), 'the agent has ended');
 	my %other = (job => '13', conf => { node => 'n3' });
 
 	has_fail(work(job($host, %other, facts => { members => ['n1', 'n2'] })),
-	    qr/this host is node "n2" .* already \(job 12\), .* is down/,
+	    qr/this host is already node "n2" .* \(job 12\), .* is down/,
 	    'a job for another node while the agent of a member is down');
 	ok(-e "$state/tls/node.key", 'its files stay');
 	done_ok(work(job($host, %other, @check, facts => {
@@ -942,12 +942,12 @@ unlink "$dir/refuse-start";
 	$result = work(job($host));
 	done_ok($result, 'the same job goes on');
 	like(join("\n", findings($result, 'pass')),
-	    qr/job 12 continues where it was cut/, 'and says so');
+	    qr/job 12 resumes where it was interrupted/, 'and says so');
 	is(last_of($result, 'sign')->{csr}, $csr, 'with the same key');
 	done_ok(work(job($host, op => 'undo')), 'undo');
 	is_deeply(tree_of($host), $before, 'nothing is left');
 }
-for my $word ('key made', 'configuration and certificate', 'agent started') {
+for my $word ('key created', 'configuration and certificate', 'agent started') {
 	my $result = work(job($host), progress => sub {
 	    $_[0]{text} =~ /$word/ ? 'kill' : undef });
 	# After its last word it may be at its end sooner than it is killed.
@@ -963,7 +963,7 @@ for my $word ('key made', 'configuration and certificate', 'agent started') {
 	$result = work(job($host, job => '14'));
 	done_ok($result, 'a new job after one that was lost');
 	like(join("\n", findings($result, 'warn')),
-	    qr/what job 12 has left here .* will be removed first/,
+	    qr/job 12 left here .* will be removed first/,
 	    'says what it found');
 	done_ok(work(job($host, job => '14', op => 'undo')), 'undo');
 	is_deeply(tree_of($host), $before, 'nothing is left of either');
@@ -975,7 +975,7 @@ for my $word ('key made', 'configuration and certificate', 'agent started') {
 	my $result = work(job($host, job => '15'));
 	done_ok($result, 'a new job for the same node');
 	like(join("\n", findings($result, 'warn')),
-	    qr/job 12 has left .* its agent included, will be removed first/,
+	    qr/job 12 left .* its running agent, will be removed first/,
 	    'says what it found');
 	ok(wait_until(sub { !kill 0, $left }), 'the old agent has ended');
 	done_ok(work(job($host, job => '15', op => 'undo')), 'undo');
@@ -990,10 +990,10 @@ for my $word ('key made', 'configuration and certificate', 'agent started') {
 	done_ok(work(job($host)), 'provision into an existing directory');
 	spew("$host->{root}/run/fo/stranger", 'x');
 	my $result = work(job($host, op => 'undo'));
-	like(last_of($result, 'done')->{text}, qr/hold other files stay/,
+	like(last_of($result, 'done')->{text}, qr/other files were kept/,
 	    'undo names what had to stay');
 	ok(-e "$host->{root}/run/fo/stranger", 'a stranger\'s file stays');
-	like($result->{raw}, qr{run/fo\\" is not empty and stays},
+	like($result->{raw}, qr{run/fo\\" is not empty and was not removed},
 	    'and is named');
 	remove_tree("$host->{root}/run/fo");
 	is_deeply(tree_of($host), $mine, 'and all else is as before');
@@ -1005,7 +1005,7 @@ for my $word ('key made', 'configuration and certificate', 'agent started') {
 	done_ok(work(job($host)), 'provision');
 	spew("$host->{root}/pg/main/PG_VERSION", "$pg_major\n");
 	my $result = work(job($host, op => 'undo'));
-	like($result->{raw}, qr{pg/main\\" is not empty and stays},
+	like($result->{raw}, qr{pg/main\\" is not empty and was not removed},
 	    'undo names a data directory that is no longer empty');
 	ok(-e "$host->{root}/pg/main/PG_VERSION", 'and never touches it');
 	remove_tree("$host->{root}/pg/main");
@@ -1020,7 +1020,7 @@ for my $word ('key made', 'configuration and certificate', 'agent started') {
 	spew($marker, $text =~
 	    s{"conf_file": "[^"]*"}{"conf_file": "$dir/else.conf"}r);
 	my $error = last_of(work(job($host, op => 'undo')), 'error');
-	ok(($error->{text} // '') =~ /it is not failoverd with .*else\.conf/ &&
+	ok(($error->{text} // '') =~ /not a failoverd that uses .*else\.conf/ &&
 	    $error->{changed}, 'undo leaves another process alone') or
 	    diag($json->encode($error));
 	spew($marker, $text);

@@ -123,7 +123,7 @@ give($_) for $n2->data_dir, $n2->data_dir . '/precious';
 refused('a directory with something in it',
     qr/\Q@{[$n2->data_dir]}\E.*not empty/, $n2->ssh_target, @place);
 refused('not even --replace takes what is no PostgreSQL',
-    qr/\Q@{[$n2->data_dir]}\E.*no data directory/, $n2->ssh_target, @place,
+    qr/\Q@{[$n2->data_dir]}\E.*not a PostgreSQL data directory/, $n2->ssh_target, @place,
     '--replace');
 is(slurp($n2->data_dir . '/precious'), "do not lose this\n",
     'it is still there');
@@ -295,7 +295,7 @@ subtest 'adopted' => sub {
 	unlink "$data/standby.signal";
 	my ($code, $text, $error) = $t->ctl(@adopt);
 	is($code, 3, 'what is no standby is refused') or diag($text);
-	like($error, qr/is no standby/, '... in words');
+	like($error, qr/standby\.signal/, '... in words');
 	write_file("$data/standby.signal", '');
 	give("$data/standby.signal");
 

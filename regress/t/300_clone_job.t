@@ -44,9 +44,9 @@ subtest 'every finding at once' => sub {
 		is($exit, 3, 'refused') or diag($out, $err);
 		like("$out$err", qr/WAL directory "\Q$occupied\E" is not empty/,
 		    'the first');
-		like("$out$err", qr{"/nowhere" is the location of no},
+		like("$out$err", qr{"/nowhere" is not the location of},
 		    'the second');
-		like("$out$err", qr/PostgreSQL \d+ is not installed here/,
+		like("$out$err", qr/PostgreSQL \d+ is not installed/,
 		    'the third');
 	}
 	is($t->host_files($n2), $files, 'the host is as it was');

@@ -83,7 +83,7 @@ subtest 'the coordinator vanishes, then its sshd is killed' => sub {
 	$t->sandbox_ok('host', 'n2');
 	my $end = $t->job_end($job) or return;
 	is($end->{state}, 'failed', 'it has failed');
-	like($end->{text}, qr/SSH connection that carries the copy was lost/,
+	like($end->{text}, qr/SSH tunnel for the copy was lost/,
 	    '... and says why');
 	$t->is_as_before($n2, $files, undef, 'n1');
 	is(scalar $t->has_event(qr/job $job failed|job $job: the SSH/, 'the end'),

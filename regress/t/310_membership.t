@@ -56,7 +56,7 @@ subtest 'a member that is gone for good' => sub {
 		return $err !~ /not known to be gone/;
 	}, 30, 'a coordinator that knows');
 	is($exit, 3, 'not for a host that is not fit');
-	like("$out$err", qr/is not installed here/, '... as it says');
+	like("$out$err", qr/is not installed/, '... as it says');
 	is(scalar @{$t->agreed->{nodes}}, 3, '... and nobody is removed');
 	# That may have passed on its office since.
 	$t->wait_until(sub {

@@ -315,7 +315,7 @@ is_deeply([ $secrets->in_text('what was said',
 	my ($exit, $out, $err) = join_with($token);
 
 	is($exit, 1, 'the same token again: refused');
-	like($err, qr/does not know this token: it was used/, 'it was used')
+	like($err, qr/does not know this token: .*used/, 'it was used')
 	    or diag($err);
 	is($n4->status($t->agreed)->{state}, 'streaming', 'n4 does not mind');
 }

@@ -46,7 +46,7 @@ like($suggested, qr/ --max-rate 1M --tablespace-mapping '\/srv\/a b=/,
 my ($accept) = $suggested =~ /( --accept-host-key \S+)/;
 ($exit, $out, $err) = $n1->postgres("$clone --dry-run$accept");
 is($exit, 0, 'with the key the host will do') or diag($out, $err);
-like($err, qr{cluster in "/var/lib/postgresql/\d+/main", which nobody has used},
+like($err, qr{unused cluster in "/var/lib/postgresql/\d+/main"},
     'it says what will become of the cluster that the package has made');
 is($n2->sql('SELECT 1'), 1, 'which runs on meanwhile');
 

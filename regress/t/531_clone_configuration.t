@@ -55,7 +55,7 @@ $n1->write("$etc/conf.d/many.conf", settings(30));
 $n2->root_ok("install -d -o postgres /etc/postgresql/$version $etc;
     echo '# of n2' > $etc/blank.conf");
 like(join(' ', $n1->postgres($clone)) =~ s/\s+/ /gr,
-    qr{^3 .*already has "\Q$etc\E/blank.conf"},
+    qr{^3 .*"\Q$etc\E/blank.conf" already exists},
     'so is an included file that the host has with other contents');
 $n2->write("$etc/blank.conf", $n1->read("$etc/blank.conf"));
 ($exit, $out, $err) = $n1->postgres($clone);

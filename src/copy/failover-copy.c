@@ -153,8 +153,8 @@ write_label(struct copy *copy, lsn_t *from, char *errmsg)
 		snprintf(text, sizeof(text), "%.*s", (int)strcspn(at +
 		    strlen(start), " "), at + strlen(start));
 	if (lsn_parse(text, from) != 0)
-		rc = fail(errmsg, "the source does not say where the WAL of "
-		    "its backup begins");
+		rc = fail(errmsg, "could not get the WAL start location of the "
+		    "backup from the source");
 	if (copy->stage != NULL) {
 		stage_path(copy->data_dir, "backup_label", path);
 		stage_file(copy->stage, "backup_label");
@@ -177,7 +177,7 @@ sync_one(const char *path, char *errmsg)
 {
 	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : fail(errmsg,
-	    "could not fsync what is in \"%.300s\": %s", path,
+	    "could not fsync the files in \"%.300s\": %s", path,
 	    strerror(errno));
 
 	if (fd >= 0)
@@ -249,13 +249,14 @@ begin_backup(struct copy *copy, char *errmsg)
 static int
 run(struct copy *copy, const char *slot, char *errmsg)
 {
-	static const char lost[] = "the source has not kept the WAL since this "
-	    "copy began: max_slot_wal_keep_size is too small for it";
+	static const char lost[] = "the source has removed WAL that this copy "
+	    "needs: max_slot_wal_keep_size is too small";
 	const lsn_t anywhere = { 0 };
 	lsn_t from;
 
-	if (check_slot(copy, slot, anywhere, "the source keeps no WAL for this "
-	    "copy yet", errmsg) != 0 || begin_backup(copy, errmsg) != 0 ||
+	if (check_slot(copy, slot, anywhere, "the source is not yet retaining "
+	    "WAL for this copy",
+	    errmsg) != 0 || begin_backup(copy, errmsg) != 0 ||
 	    tree_read(copy, errmsg) != 0 || (copy->stage != NULL &&
 	    stage_begin(copy->stage, copy->data_dir, errmsg) != 0) ||
 	    tree_shape(copy, errmsg) != 0 || (copy->stage == NULL &&

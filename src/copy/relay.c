@@ -58,7 +58,8 @@ read_body(struct relay_session *s)
 	size_t len;
 
 	if (fread(head, 1, sizeof(head), s->in) != sizeof(head))
-		return fail(s->errmsg, "a message of pg_rewind has no length");
+		return fail(s->errmsg, "could not read the length of a message "
+		    "from pg_rewind");
 	len = (size_t)head[0] << 24 | (size_t)head[1] << 16 |
 	    (size_t)head[2] << 8 | head[3];
 	free(s->body);
@@ -66,7 +67,8 @@ read_body(struct relay_session *s)
 	s->len = len - 4;
 	s->at = 0;
 	if (s->body == NULL || fread(s->body, 1, s->len, s->in) != s->len)
-		return fail(s->errmsg, "could not read a message of pg_rewind");
+		return fail(s->errmsg, "could not read a message from "
+		    "pg_rewind");
 	return 0;
 }
 
@@ -272,7 +274,8 @@ handle_parse(struct relay_session *s)
 	char **sql = &s->prepared[get_string(s)[0] != '\0'];
 
 	if (*sql != NULL && sql != &s->prepared[0])
-		return fail(s->errmsg, "pg_rewind prepares a second statement");
+		return fail(s->errmsg, "pg_rewind prepared a second named "
+		    "statement, which is not supported");
 	free(*sql);
 	*sql = strdup(get_string(s));
 	put_head(s, '1', 0);
@@ -290,8 +293,8 @@ handle_bind(struct relay_session *s)
 	sql = s->prepared[get_string(s)[0] != '\0'];
 	if (sql == NULL || get_is_binary(s) ||
 	    (count = get_number(s, 2)) > PARAMS_MAX)
-		return fail(s->errmsg, "pg_rewind sends parameters that cannot "
-		    "be passed on");
+		return fail(s->errmsg, "pg_rewind sent parameters that cannot "
+		    "be forwarded");
 	for (i = 0; i < count; i++) {
 		len = get_number(s, 4);
 		if (len == NULL_LENGTH)
@@ -328,8 +331,8 @@ handle_message(struct relay_session *s, int type)
 	if (type == 'E' && s->bound != NULL)
 		return pass_statement(s, s->bound, s->binary);
 	if (type != 'Q' && type != 'S')
-		return fail(s->errmsg, "pg_rewind sends a message of type %d, "
-		    "which cannot be passed on", type);
+		return fail(s->errmsg, "pg_rewind sent a message of "
+		    "unsupported type %d", type);
 	if (type == 'Q' && pass_statement(s, s->body, false) != 0)
 		return -1;
 	put_ready(s);
@@ -378,7 +381,7 @@ serve(PGconn *conn, int listener)
 	while (rc == 0 && (type = fgetc(s.in)) != EOF && type != 'X') {
 		rc = handle_message(&s, type);
 		if (s.malformed)
-			rc = fail(s.errmsg, "could not understand a message of "
+			rc = fail(s.errmsg, "received a malformed message from "
 			    "pg_rewind");
 	}
 	if (rc != 0)

@@ -112,13 +112,13 @@ walk(struct rewind *rewind, const char *root, const char *directory,
 		if (snprintf(relative, sizeof(relative), "%s%s%s", directory,
 		    directory[0] != '\0' ? "/" : "", entry->d_name) >=
 		    (int)sizeof(relative) || strchr(relative, '\n') != NULL) {
-			rc = fail(errmsg, "the name of file \"%.300s\" is too "
-			    "long or has a line break", relative);
+			rc = fail(errmsg, "file name \"%.300s\" is too long or "
+			    "contains a line break", relative);
 			break;
 		}
 		snprintf(path, sizeof(path), "%s/%s", root, relative);
 		if (lstat(path, &st) != 0) {
-			rc = file_error("look at", path, errmsg);
+			rc = file_error("stat", path, errmsg);
 			break;
 		}
 		rc = visit(rewind, relative, path, &st, errmsg);
@@ -126,7 +126,7 @@ walk(struct rewind *rewind, const char *root, const char *directory,
 		if (rc == 0 && S_ISLNK(st.st_mode) &&
 		    (is_tablespace(relative) || strcmp(relative, "pg_wal") ==
 		    0) && stat(path, &target) != 0)
-			rc = file_error("look at", path, errmsg);
+			rc = file_error("stat", path, errmsg);
 		if (rc == 0 && S_ISDIR(target.st_mode))
 			rc = walk(rewind, root, relative, visit, errmsg);
 		rc = rc > 0 ? 0 : rc;
@@ -413,13 +413,14 @@ run(struct rewind *rewind, const char *program, const char *conninfo,
 	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
 		;
 	if (rc != 0)
-		return fail(errmsg, "could not understand what pg_rewind says: "
+		return fail(errmsg, "could not parse the output of pg_rewind: "
 		    "%s", line);
 	if (status != 0 && rewind->error[0] != '\0')
 		return fail(errmsg, "%s", rewind->error);
 	if (status != 0)
-		return fail(errmsg, WIFSIGNALED(status) ? "pg_rewind was ended "
-		    "by signal %d" : "pg_rewind ended with status %d",
+		return fail(errmsg, WIFSIGNALED(status) ? "pg_rewind was "
+		    "terminated by signal %d"
+		    : "pg_rewind exited with status %d",
 		    WIFSIGNALED(status) ? WTERMSIG(status) :
 		    WEXITSTATUS(status));
 	return 0;
@@ -506,8 +507,8 @@ note_new(struct rewind *rewind, const char *relative, const char *staged,
 	if (exists && strcmp(relative, "pg_wal") == 0)
 		return 0;
 	if (exists && (local.st_mode & S_IFMT) != (st->st_mode & S_IFMT))
-		return fail(errmsg, "\"%.300s\" is something else on the "
-		    "source", relative);
+		return fail(errmsg, "\"%.300s\" has a different file type on "
+		    "the source", relative);
 	if (S_ISLNK(st->st_mode)) {
 		if (!exists)
 			stage_link(rewind->copy->stage, relative);
@@ -605,8 +606,8 @@ rewind_stage(struct copy *copy, const char *conf, const char *conninfo,
 	 * format, and the journal would miss changes.
 	 */
 	else if (rc == 0 && !rewind.saw_chunks)
-		rc = fail(errmsg, "pg_rewind did not say what it has written; "
-		    "this version of it is not known");
+		rc = fail(errmsg, "pg_rewind did not report what it wrote; "
+		    "this version of pg_rewind is not supported");
 	else if (rc == 0)
 		rc = copy_connect(copy, conninfo, errmsg) != 0 ||
 		    wal_fetch(copy, from, errmsg) != 0 ||

@@ -57,7 +57,7 @@ statement_fill(PGconn *conn, const char *sql, int param_count,
 	if (out != NULL && fclose(out) == 0 && good)
 		return text;
 	free(text);
-	fail(errmsg, "could not put the parameters into a statement");
+	fail(errmsg, "could not substitute the parameters of a statement");
 	return NULL;
 }
 

@@ -121,8 +121,8 @@ tree_read(struct copy *copy, char *errmsg)
 		if (!is_inside(PQgetvalue(res, i, 0)) ||
 		    PQgetlength(res, i, 3) >= CONF_PATH_MAX) {
 			PQclear(res);
-			return fail(errmsg, "the source has a file with a "
-			    "name that cannot be");
+			return fail(errmsg, "the source has a file with an "
+			    "invalid name");
 		}
 		entry->path = strdup(PQgetvalue(res, i, 0));
 		entry->size = strtoull(PQgetvalue(res, i, 1), NULL, 10);
@@ -183,7 +183,7 @@ remove_one(const char *path, char *errmsg)
 	struct stat st;
 
 	if (lstat(path, &st) != 0)
-		return errno == ENOENT ? 0 : give_up("look at", path, errmsg);
+		return errno == ENOENT ? 0 : give_up("stat", path, errmsg);
 	if (S_ISDIR(st.st_mode) && (file_empty_directory(path, errmsg) != 0 ||
 	    rmdir(path) != 0))
 		return give_up("remove directory", path, errmsg);
@@ -276,7 +276,7 @@ prune_one(struct copy *copy, const char *relative, const char *name,
 
 	if (snprintf(inside, sizeof(inside), "%s%s%s", relative,
 	    relative[0] != '\0' ? "/" : "", name) >= (int)sizeof(inside))
-		return fail(errmsg, "\"%.300s\" is too long a path", inside);
+		return fail(errmsg, "path \"%.300s\" is too long", inside);
 	tree_path(copy->data_dir, inside, path);
 	entry = find(copy, inside);
 	if (entry == NULL && (is_others(relative, name) ||
@@ -292,7 +292,8 @@ prune_one(struct copy *copy, const char *relative, const char *name,
 	if (stat(path, &st) != 0 || S_ISDIR(st.st_mode) !=
 	    entry->is_directory)
 		return copy->stage == NULL ? remove_one(path, errmsg) :
-		    fail(errmsg, "\"%.300s\" is something else on the source",
+		    fail(errmsg, "\"%.300s\" has a different file type on the "
+		    "source",
 		    inside);
 	return entry->is_directory ? prune(copy, inside, errmsg) : 0;
 }
@@ -337,8 +338,8 @@ check_free(const struct copy *copy, const char *path, char *errmsg)
 	while (dir != NULL && rc == 0 && (entry = readdir(dir)) != NULL)
 		if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0)
 			rc = fail(errmsg, "tablespace directory \"%.300s\" is "
-			    "in use by another server; if it is not, remove "
-			    "what is in it", path);
+			    "in use by another server; if that server no "
+			    "longer exists, empty the directory", path);
 	if (dir != NULL)
 		closedir(dir);
 	return rc;
@@ -405,8 +406,8 @@ make_staged(const struct copy *copy, const struct entry *entry,
 
 	if (lstat(path, &st) == 0 && !S_ISDIR(st.st_mode) &&
 	    (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)))
-		return fail(errmsg, "\"%.300s\" is something else on the "
-		    "source", entry->path);
+		return fail(errmsg, "\"%.300s\" has a different file type on "
+		    "the source", entry->path);
 	stage_path(copy->data_dir, entry->path, staged);
 	return mkdir(staged, 0700) == 0 ? 0 : give_up("create directory",
 	    staged, errmsg);

@@ -51,8 +51,8 @@ wal_ask_flushed(struct copy *copy, lsn_t *lsn, char *errmsg)
 	if (query_value(copy, "SELECT pg_current_wal_flush_lsn()", text,
 	    sizeof(text), errmsg) != 0)
 		return -1;
-	return lsn_parse(text, lsn) == 0 ? 0 : fail(errmsg, "the source does "
-	    "not say where its WAL ends");
+	return lsn_parse(text, lsn) == 0 ? 0 : fail(errmsg, "could not get the "
+	    "current WAL position of the source");
 }
 
 /*
@@ -76,7 +76,8 @@ fetch_part(struct copy *copy, int fd, const char *name, uint64_t at,
 	if (res == NULL)
 		return -1;
 	if ((uint64_t)PQgetlength(res, 0, 0) != len)
-		rc = fail(errmsg, "the source has WAL file %s no more", name);
+		rc = fail(errmsg, "WAL file %s is no longer available on the "
+		    "source", name);
 	else if (pwrite(fd, PQgetvalue(res, 0, 0), len, (off_t)at) !=
 	    (ssize_t)len)
 		rc = file_error("write file", name, errmsg);
@@ -148,8 +149,8 @@ wal_fetch(struct copy *copy, lsn_t from, char *errmsg)
 		return -1;
 	segment = strtoull(text, NULL, 10);
 	if (segment == 0)
-		return fail(errmsg, "the source does not say how large its WAL "
-		    "files are");
+		return fail(errmsg, "could not get the WAL segment size of the "
+		    "source");
 	for (at = from.value - from.value % WAL_PAGE; rc == 0 &&
 	    at < to.value; at = end) {
 		end = at - at % segment + segment;

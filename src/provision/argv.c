@@ -125,7 +125,7 @@ run(const char *const argv[], char *out, size_t size, int error_fd,
 	close(output[0]);
 	close(status[0]);
 	if (pid < 0)
-		return fail(errmsg, "could not fork for \"%s\"", argv[0]);
+		return fail(errmsg, "could not fork to run \"%s\"", argv[0]);
 	if (late)
 		return fail(errmsg, "program \"%s\" did not end within %d ms",
 		    argv[0], timeout_ms);
@@ -133,7 +133,8 @@ run(const char *const argv[], char *out, size_t size, int error_fd,
 		return fail(errmsg, "could not execute \"%s\": %s", argv[0],
 		    strerror(error));
 	if (!WIFEXITED(wstatus))
-		return fail(errmsg, "program \"%s\" was ended by signal %d",
+		return fail(errmsg, "program \"%s\" was terminated by signal "
+		    "%d",
 		    argv[0], WTERMSIG(wstatus));
 	return WEXITSTATUS(wstatus);
 }
@@ -166,13 +167,13 @@ argv_run(const char *const argv[], char *out, size_t size, int timeout_ms,
 
 	out[0] = '\0';
 	if (error_fd < 0)
-		return fail(errmsg, "could not make a file in memory: %s",
+		return fail(errmsg, "could not create an in-memory file: %s",
 		    strerror(errno));
 	status = run(argv, out, size, error_fd, timeout_ms, errmsg);
 	if (status > 0)
 		argv_read_errors(error_fd, errmsg);
 	if (status > 0 && errmsg[0] == '\0')
-		fail(errmsg, "program \"%s\" ended with exit status %d",
+		fail(errmsg, "program \"%s\" exited with status %d",
 		    argv[0], status);
 	close(error_fd);
 	return status;

@@ -116,9 +116,9 @@ static void
 check_user(struct findings *findings)
 {
 	if (geteuid() == 0)
-		finding_fail(findings, "Put the authorized_keys line into the "
-		    "account of postgres, not of root.", "failover-provision "
-		    "runs as root, and PostgreSQL refuses to run as root");
+		finding_fail(findings, "Add the authorized_keys line to the "
+		    "postgres account instead of root's.", "failover-provision "
+		    "is running as root, but PostgreSQL cannot run as root");
 }
 
 /* Exists and is ours, or can be made. */
@@ -135,7 +135,7 @@ check_directory(const char *what, const char *path,
 	    typed_quote(path, quoted, sizeof(quoted)));
 	check_existing_ancestor(path, dir);
 	if (stat(dir, &st) != 0 || !S_ISDIR(st.st_mode))
-		finding_fail(findings, hint, "%s \"%s\": \"%s\" is no "
+		finding_fail(findings, hint, "%s \"%s\": \"%s\" is not a "
 		    "directory", what, path, dir);
 	else if (access(dir, W_OK | X_OK) != 0)
 		finding_fail(findings, hint, "%s \"%s\": this user cannot "
@@ -170,24 +170,25 @@ check_marker(const struct job *job, int agent, struct findings *findings)
 	if (job->marker.content == NULL || job->resumed)
 		return;
 	if (strcmp(owner->ca, job->owner.ca) != 0)
-		finding_fail(findings, "Is this the right host?  If that "
-		    "cluster is lost, run \"failoverctl detach --cluster-lost\" "
-		    "on this host; that keeps its backups.",
+		finding_fail(findings, "Check that this is the right host. If "
+		    "that cluster is lost, run \"failoverctl detach "
+		    "--cluster-lost\" on this host; its backups are kept.",
 		    "\"%s\" belongs to node \"%s\" of another cluster, "
 		    "\"%s\"", job->conf.state_dir, owner->node,
 		    owner->cluster);
 	else if (job_is_of_member(job, agent))
 		finding_fail(findings, "Remove that member with \"failoverctl "
-		    "remove\", then stop its agent on the host.", "this host "
-		    "is node \"%s\" of cluster \"%s\" already (job %s), and "
-		    "its agent %s", owner->node, owner->cluster, owner->job,
-		    agent != 0 ? "runs" : "is down");
+		    "remove\", then stop its agent on the host.",
+		    "this host is already node \"%s\" of cluster \"%s\" (job "
+		    "%s), and its agent %s",
+		    owner->node, owner->cluster, owner->job,
+		    agent != 0 ? "is running" : "is down");
 	else
 		/* The cluster has no member of that name, or it would not come
 		 * with another job for one. */
-		finding_warn(findings, NULL, "what job %s has left here for "
-		    "node \"%s\"%s will be removed first", owner->job,
-		    owner->node, agent != 0 ? ", its agent included," : "");
+		finding_warn(findings, NULL, "the files that job %s left here "
+		    "for node \"%s\"%s will be removed first", owner->job,
+		    owner->node, agent != 0 ? ", and its running agent," : "");
 }
 
 /* Where the CA is kept elsewhere, the certificate has to be here before. */
@@ -203,25 +204,28 @@ check_brought(const struct job *job, struct findings *findings)
 	job_tls_path(job, "node.crt", path);
 	job_tls_path(job, "ca.crt", ca);
 	snprintf(hint, sizeof(hint), "On this host run \"failover-provision "
-	    "--make-request %s %s\", and do what it says.", job->conf.node,
+	    "--make-request %s %s\" and follow its instructions.",
+	    job->conf.node,
 	    job->conf.state_dir);
 	file = fopen(path, "re");
 	if (file == NULL) {
-		finding_fail(findings, hint, "the CA of this cluster is kept "
-		    "elsewhere, and there is no certificate in \"%s\"", path);
+		finding_fail(findings, hint, "this cluster uses an external "
+		    "CA, and there is no certificate in \"%s\"", path);
 		return;
 	}
 	n = fread(text, 1, sizeof(text) - 1, file);
 	fclose(file);
 	text[n] = '\0';
 	if (!job_has_ca(job, ca))
-		finding_fail(findings, "Copy tls/ca.crt of a member there.",
-		    "\"%s\" is not the CA of the cluster", ca);
+		finding_fail(findings, "Copy tls/ca.crt from a member to that "
+		    "path.",
+		    "\"%s\" is not the cluster's CA certificate", ca);
 	else if (tls_judge_certificate(ca, job->conf.node, text, key_hash,
 	    errmsg) != 0)
 		finding_fail(findings, hint, "\"%s\": %s", path, errmsg);
 	else
-		finding_pass(findings, "the certificate in \"%s\" fits", path);
+		finding_pass(findings, "the certificate in \"%s\" is valid for "
+		    "this node", path);
 }
 
 /* Certificates and state that no marker explains: another life's. */
@@ -244,12 +248,13 @@ check_old_state(const struct job *job, struct findings *findings)
 		if (access(path, F_OK) != 0)
 			continue;
 		job_tls_path(job, "ca.crt", path);
-		finding_fail(findings, "If its cluster is lost and its agent "
-		    "runs, run \"failoverctl detach --cluster-lost\" on this "
-		    "host. Otherwise, if that node is gone for good, move "
-		    "the state directory away.", job_has_ca(job, path) ?
-		    "\"%s/tls\" holds the key of an earlier node of this "
-		    "cluster" : "\"%s/tls\" holds certificates of another "
+		finding_fail(findings, "If that node's cluster is lost and its "
+		    "agent is running, run \"failoverctl detach "
+		    "--cluster-lost\" on this host. Otherwise, if the node is "
+		    "gone for good, move the state directory away.",
+		    job_has_ca(job, path) ?
+		    "\"%s/tls\" contains the key of an earlier node of this "
+		    "cluster" : "\"%s/tls\" contains certificates of another "
 		    "cluster", job->conf.state_dir);
 		return;
 	}
@@ -257,7 +262,7 @@ check_old_state(const struct job *job, struct findings *findings)
 	    job->conf.state_dir);
 	if (access(path, F_OK) == 0)
 		finding_fail(findings, "If that node is gone for good, move "
-		    "the state directory away.", "\"%s\" holds the state of "
+		    "the state directory away.", "\"%s\" contains the state of "
 		    "an earlier node", job->conf.state_dir);
 }
 
@@ -272,13 +277,14 @@ program_major(const char *program, struct problem *problem)
 	text[strcspn(text, "\r\n")] = '\0';
 	message_clean(text);
 	if (status != 0) {
-		problem_set(problem, "\"%s --version\" does not work: %s",
+		problem_set(problem, "\"%s --version\" failed: %s",
 		    program, errmsg);
 		return -1;
 	}
 	number = strstr(text, "(PostgreSQL) ");
 	if (number == NULL || !isdigit((unsigned char)number[13])) {
-		problem_set(problem, "\"%s --version\" says \"%s\"", program,
+		problem_set(problem, "unexpected output from \"%s --version\": "
+		    "\"%s\"", program,
 		    text);
 		return -1;
 	}
@@ -299,13 +305,13 @@ check_postgres(const struct job *job, struct findings *findings)
 	    "\"dnf install postgresql%d-server\".", job->pg_major,
 	    job->pg_major, job->pg_major);
 	if (job->pg_major <= 0) {
-		finding_fail(findings, NULL, "the request does not say which "
-		    "PostgreSQL the cluster runs");
+		finding_fail(findings, NULL, "the request does not specify the "
+		    "cluster's PostgreSQL version");
 		return;
 	}
 	if (job_find_bin_dir(job, dir) != 0) {
 		finding_fail(findings, hint, "PostgreSQL %d is not installed "
-		    "here", job->pg_major);
+		    "on this host", job->pg_major);
 		return;
 	}
 	snprintf(path, sizeof(path), "%s/postgres", dir);
@@ -315,8 +321,8 @@ check_postgres(const struct job *job, struct findings *findings)
 		return;
 	}
 	if (major != job->pg_major) {
-		finding_fail(findings, hint, "\"%s\" is PostgreSQL %d, and "
-		    "the cluster runs %d", path, major, job->pg_major);
+		finding_fail(findings, hint, "\"%s\" is PostgreSQL %d, but the "
+		    "cluster runs %d", path, major, job->pg_major);
 		return;
 	}
 	finding_pass(findings, "PostgreSQL %d in \"%s\"", major, dir);
@@ -338,8 +344,8 @@ check_own_programs(const struct job *job, struct findings *findings)
 	for (size_t i = 0; i < count; i++) {
 		if (launch_find_program(names[i], path, sizeof(path),
 		    errmsg) != 0)
-			finding_fail(findings, "As root install the package "
-			    "failoverd.", "%s", errmsg);
+			finding_fail(findings, "As root install the failoverd "
+			    "package.", "%s", errmsg);
 	}
 }
 
@@ -435,14 +441,17 @@ check_foreign(const struct job *job, uint64_t identifier, bool in_production,
     struct findings *findings)
 {
 	if (in_production)
-		finding_fail(findings, "If nobody needs it, move it away "
-		    "yourself.", "the data directory \"%s\" is the primary "
-		    "of another database system (identifier %" PRIu64 ", this "
-		    "cluster's is %" PRIu64 ") and was not stopped",
+		finding_fail(findings, "If the data is no longer needed, move "
+		    "the directory away manually.",
+		    "the data directory \"%s\" belongs to the "
+		    "primary of another database system (identifier %" PRIu64
+		    ", this cluster's is %" PRIu64 ") and was not shut down "
+		    "cleanly",
 		    job->conf.data_dir, identifier, job->system_identifier);
 	else
-		finding_warn(findings, "It is set aside, not removed.",
-		    "what is in \"%s\" belongs to another database system "
+		finding_warn(findings, "The directory will be set aside, not "
+		    "removed.",
+		    "the data in \"%s\" belongs to another database system "
 		    "(identifier %" PRIu64 ", this cluster's is %" PRIu64 ")",
 		    job->conf.data_dir, identifier, job->system_identifier);
 }
@@ -478,9 +487,10 @@ check_control(const struct job *job, struct findings *findings)
 		check_foreign(job, identifier, strstr(text, "in production") !=
 		    NULL, findings);
 	else if (strstr(text, "in production") != NULL)
-		finding_warn(findings, "Look at it before it is replaced.",
+		finding_warn(findings, "Inspect the data before it is "
+		    "replaced.",
 		    "the control file of \"%s\" says \"in production\": its "
-		    "server was a primary and has crashed",
+		    "server was a primary and crashed",
 		    job->conf.data_dir);
 }
 
@@ -493,17 +503,18 @@ check_replaced(const struct job *job, struct findings *findings)
 
 	snprintf(path, sizeof(path), "%s/PG_VERSION", data_dir);
 	if (access(path, F_OK) != 0) {
-		finding_fail(findings, "Move the files away, or name another "
-		    "directory with --conf postgresql.data_dir=DIR.",
-		    "\"%s\" is not empty and is no data directory of "
-		    "PostgreSQL", data_dir);
+		finding_fail(findings, "Move the files away, or specify "
+		    "another directory with --conf postgresql.data_dir=DIR.",
+		    "\"%s\" is not empty and is not a PostgreSQL data "
+		    "directory", data_dir);
 		return;
 	}
 	pid = check_postmaster(data_dir);
 	if (pid != 0) {
-		finding_fail(findings, "Stop that server first; on Debian "
-		    "\"pg_lsclusters\" names it.", "a running server (pid "
-		    "%d) uses the data directory \"%s\"", pid, data_dir);
+		finding_fail(findings, "Stop that server first; on Debian, "
+		    "\"pg_lsclusters\" lists the servers.",
+		    "a running server (pid %d) "
+		    "is using the data directory \"%s\"", pid, data_dir);
 		return;
 	}
 	finding_warn(findings, NULL, "the data directory \"%s\" will be "
@@ -573,8 +584,8 @@ check_adopted(const struct job *job, struct findings *findings)
 
 	snprintf(path, sizeof(path), "%s/standby.signal", data_dir);
 	if (identifier == 0)
-		finding_fail(findings, "Without --adopt the data are copied.",
-		    "\"%s\" is no data directory of PostgreSQL %d: there is "
+		finding_fail(findings, "Omit --adopt to copy the data instead.",
+		    "\"%s\" is not a PostgreSQL %d data directory: there is "
 		    "nothing to adopt", data_dir, job->pg_major);
 	else if (job->system_identifier != 0 &&
 	    identifier != job->system_identifier)
@@ -584,8 +595,9 @@ check_adopted(const struct job *job, struct findings *findings)
 		    "is %" PRIu64 ")", data_dir, identifier,
 		    job->system_identifier);
 	else if (!job->observe && access(path, F_OK) != 0)
-		finding_fail(findings, "With --replace instead of --adopt it "
-		    "is set aside and the data are copied.", "\"%s\" is no "
+		finding_fail(findings, "Use --replace instead of --adopt to "
+		    "set the directory aside and copy the data.",
+		    "\"%s\" is not a "
 		    "standby: it has no standby.signal", data_dir);
 	else {
 		finding_pass(findings, "\"%s\" is a standby of this database "
@@ -613,7 +625,8 @@ check_parent(const char *data_dir, struct findings *findings)
 	    "postgres %s\".", typed_quote(parent, quoted, sizeof(quoted)));
 	if (access(dir, W_OK | X_OK) != 0)
 		finding_fail(findings, hint, "this user cannot write to "
-		    "\"%s\", where the data directory \"%s\" is to be", dir,
+		    "\"%s\", which is to contain the data directory \"%s\"",
+		    dir,
 		    data_dir);
 }
 
@@ -629,13 +642,14 @@ check_occupied(struct job *job, struct findings *findings)
 
 	job->unused = unused_check(job, data_dir, why);
 	if (job->unused)
-		finding_warn(findings, NULL, "the cluster in \"%s\", which "
-		    "nobody has used, will be set aside", data_dir);
+		finding_warn(findings, NULL, "the unused cluster in \"%s\" "
+		    "will be set aside", data_dir);
 	else if (job->replace)
 		check_replaced(job, findings);
 	else
-		finding_fail(findings, "Add --replace to set it aside, or name "
-		    "another directory with --data-dir DIR.", "the data "
+		finding_fail(findings, "Add --replace to set it aside, or "
+		    "specify another directory with --data-dir DIR.",
+		    "the data "
 		    "directory \"%s\" is not empty: %s", data_dir, why);
 }
 
@@ -655,21 +669,22 @@ check_data_dir(struct job *job, struct findings *findings)
 	check_parent(data_dir, findings);
 	if (stat(data_dir, &st) != 0) {
 		if (errno != ENOENT)
-			finding_fail(findings, NULL, "could not look at data "
+			finding_fail(findings, NULL, "could not access data "
 			    "directory \"%s\": %s", data_dir,
 			    strerror(errno));
 		else
-			finding_pass(findings, "the data directory \"%s\" is "
-			    "still to be made", data_dir);
+			finding_pass(findings, "the data directory \"%s\" will "
+			    "be created", data_dir);
 		return;
 	}
 	count = check_count_entries(data_dir);
 	if (!S_ISDIR(st.st_mode) || count < 0)
-		finding_fail(findings, NULL, "the data directory \"%s\" "
-		    "cannot be read: %s", data_dir, strerror(
+		finding_fail(findings, NULL, "could not read data directory "
+		    "\"%s\": %s", data_dir, strerror(
 		    S_ISDIR(st.st_mode) ? errno : ENOTDIR));
 	else if (st.st_uid != geteuid())
-		finding_fail(findings, "As root run \"chown\" on it.", "the "
+		finding_fail(findings, "As root change the owner of the "
+		    "directory with \"chown\".", "the "
 		    "data directory \"%s\" belongs to another user",
 		    data_dir);
 	else if (count == 0)
@@ -715,8 +730,9 @@ check_port(const char *key, const char *host, const char *port,
 	int error = try_bind(host, port);
 	char hint[160];
 
-	snprintf(hint, sizeof(hint), "\"ss -ltnp\" on the host shows who "
-	    "listens; name another port with --conf %s=ADDRESS:PORT.", key);
+	snprintf(hint, sizeof(hint), "Run \"ss -ltnp\" on the host to see what "
+	    "is using the port, or specify another port with --conf "
+	    "%s=ADDRESS:PORT.", key);
 	if (error == 0)
 		finding_pass(findings, "port %s of \"%s\" is free", port,
 		    host == NULL ? "*" : host);
@@ -724,7 +740,7 @@ check_port(const char *key, const char *host, const char *port,
 		finding_fail(findings, hint, "port %s (%s) is in use on this "
 		    "host", port, key);
 	else if (error == EADDRNOTAVAIL || error == -1)
-		finding_fail(findings, NULL, "\"%s\" (%s) is no address of "
+		finding_fail(findings, NULL, "\"%s\" (%s) is not an address of "
 		    "this host", host == NULL ? "*" : host, key);
 	else
 		finding_fail(findings, NULL, "could not listen on port %s "
@@ -763,12 +779,12 @@ check_agent(const struct job *job, int agent, struct findings *findings)
 	if (agent == 0 || (job->marker.content != NULL && !job->resumed))
 		return;		/* check_marker() has said it */
 	if (job->resumed && agent_is_ours(agent, job->conf.file))
-		finding_pass(findings, "the agent of this job runs already "
-		    "(pid %d)", agent);
+		finding_pass(findings, "the agent of this job is already "
+		    "running (pid %d)", agent);
 	else
-		finding_fail(findings, "Stop it first, on a host with systemd "
-		    "with \"systemctl stop failoverd\".", "an agent (pid %d) "
-		    "runs already with run_dir \"%s\"", agent,
+		finding_fail(findings, "Stop that agent first; with systemd, "
+		    "run \"systemctl stop failoverd\".", "an agent (pid %d) "
+		    "is already running with run_dir \"%s\"", agent,
 		    job->conf.run_dir);
 }
 
@@ -778,7 +794,8 @@ job_check(struct job *job, struct findings *findings)
 	int agent = agent_find(job->conf.run_dir);
 
 	if (job->resumed)
-		finding_pass(findings, "job %s continues where it was cut",
+		finding_pass(findings, "job %s resumes where it was "
+		    "interrupted",
 		    job->owner.job);
 	check_user(findings);
 	check_marker(job, agent, findings);

@@ -68,9 +68,9 @@ try_clone(const struct job *job, const struct postgres *pg, char *errmsg)
 
 	if (postgres_tls_in_data_dir(pg, pg->tls.rootcert) != NULL)
 		return fail(errmsg,
-		    "the root certificate \"%s\" is in the data "
-		    "directory, which is yet to be copied; set " SETTING_SSLROOTCERT
-		    " to a file outside of it",
+		    "the root certificate \"%s\" is in the data directory, "
+		    "which has not been copied yet; set " SETTING_SSLROOTCERT
+		    " to a file outside the data directory",
 		    pg->tls.rootcert);
 	if (!config_is_of_source(job))
 		return try_configured(job, pg, errmsg);
@@ -84,10 +84,10 @@ try_clone(const struct job *job, const struct postgres *pg, char *errmsg)
 		if (servers.each[i].result == HANDSHAKE_OK &&
 		    !servers.each[i].names_this_host)
 			return fail(errmsg,
-			    "the certificate would be copied with "
-			    "the data directory, and that of %s lacks the host "
-			    "name \"%s\"; set ssl_cert_file and ssl_key_file to "
-			    "files outside of it",
+			    "the certificate of %s would be copied with the "
+			    "data directory, but does not include the host "
+			    "name \"%s\"; set ssl_cert_file and ssl_key_file "
+			    "to files outside the data directory",
 			    servers.each[i].name, pg->host);
 	return 0;
 }
@@ -144,7 +144,7 @@ report_to_token_holder(const json_t *use, const struct replication_tls *cluster,
 		typed_quote(used.rootcert, quoted, sizeof(quoted)) :
 		"");
 	finding_fail(findings, hint,
-	    "this standby %s, but members use sslmode=%s",
+	    "this standby %s, but the cluster's members use sslmode=%s",
 	    json_text(use, "evidence"), sslmode_name(cluster->mode));
 }
 
@@ -162,8 +162,7 @@ check_replication_tls(const struct job *job, struct findings *findings)
 	if (postgres_locate(&pg, &job->conf, errmsg) != 0) {
 		if (findings->failed == 0)
 			finding_warn(findings, NULL,
-			    "TLS for replication is not "
-			    "checked: %s",
+			    "could not check TLS for replication: %s",
 			    errmsg);
 		return NULL;
 	}
@@ -172,11 +171,10 @@ check_replication_tls(const struct job *job, struct findings *findings)
 	if (tls.mode != SSLMODE_PREFER &&
 	    (job->adopt ? try_configured : try_clone)(job, &pg, errmsg) != 0)
 		finding_fail(findings, TLS_HINT_PAGE,
-		    SETTING_SSLMODE "=%s would "
-				    "not work here: %s",
+		    SETTING_SSLMODE "=%s would not work on this host: %s",
 		    sslmode_name(tls.mode), errmsg);
 	else if (tls.mode != SSLMODE_PREFER)
-		finding_pass(findings, SETTING_SSLMODE "=%s works here",
+		finding_pass(findings, SETTING_SSLMODE "=%s works on this host",
 		    sslmode_name(tls.mode));
 	if (!job->adopt)
 		return NULL;

@@ -72,16 +72,17 @@ check_place(const struct place *place, struct findings *findings)
 	uint64_t free_bytes;
 
 	if (statvfs(place->dir, &vfs) != 0) {
-		finding_fail(findings, NULL, "could not look at the file "
-		    "system of \"%s\": %s", place->dir, strerror(errno));
+		finding_fail(findings, NULL, "could not determine the free "
+		    "space in \"%s\": %s", place->dir, strerror(errno));
 		return;
 	}
 	free_bytes = (uint64_t)vfs.f_bavail * vfs.f_frsize;
 	if (free_bytes < place->needed)
-		finding_fail(findings, "Make room, or name directories on "
-		    "another file system with --data-dir, --wal-dir or "
-		    "--tablespace-mapping.", "\"%s\" has %.0f MB free, "
-		    "and the copy needs %.0f MB", place->dir,
+		finding_fail(findings, "Free some disk space, or specify "
+		    "directories on another file system with --data-dir, "
+		    "--wal-dir or --tablespace-mapping.",
+		    "\"%s\" has %.0f MB free, but the "
+		    "copy needs %.0f MB", place->dir,
 		    (double)free_bytes / MB, (double)place->needed / MB);
 	else
 		finding_pass(findings, "\"%s\" has %.0f MB free, the copy "
@@ -106,7 +107,7 @@ check_empty(const char *what, const char *option, const char *path,
 	char dir[CONF_PATH_MAX], hint[CONF_PATH_MAX + 160];
 	int count = check_count_entries(path);
 
-	snprintf(hint, sizeof(hint), "Name another directory with %s, or as "
+	snprintf(hint, sizeof(hint), "Specify another directory with %s, or as "
 	    "root run \"install -d -o postgres -g postgres -m 700 %s\".",
 	    option, typed_quote(path, quoted, sizeof(quoted)));
 	check_existing_ancestor(path, dir);
@@ -174,9 +175,10 @@ check_mappings(const struct job *job, struct findings *findings)
 			    old) == 0)
 				break;
 		if (i == json_array_size(tablespaces))
-			finding_fail(findings, "On the source \\db in psql "
-			    "lists the locations.", "\"%s\" is the location "
-			    "of no tablespace of the source", old);
+			finding_fail(findings, "Run \\db in psql on the source "
+			    "to list the tablespace locations.",
+			    "\"%s\" is not the "
+			    "location of a tablespace on the source", old);
 	}
 }
 
@@ -196,14 +198,14 @@ check_locales(const struct job *job, struct findings *findings)
 			continue;
 		locale = newlocale(LC_ALL_MASK, name, (locale_t)0);
 		if (locale == (locale_t)0) {
-			finding_fail(findings, "As root on Debian run "
-			    "\"dpkg-reconfigure locales\", elsewhere "
-			    "\"localedef\".", "the locale \"%s\", which a "
-			    "database of the source uses, is not known here",
+			finding_fail(findings, "As root run \"dpkg-reconfigure "
+			    "locales\" on Debian, or \"localedef\" on other "
+			    "systems.", "locale \"%s\", which a database "
+			    "on the source uses, is not available on this host",
 			    name);
 			continue;
 		}
-		finding_pass(findings, "locale \"%s\" is known", name);
+		finding_pass(findings, "locale \"%s\" is available", name);
 		freelocale(locale);
 	}
 }
@@ -243,9 +245,9 @@ check_zones(const struct job *job, const char *bin_dir,
 		    has_zone(bin_dir, name))
 			continue;
 		finding_fail(findings, "As root install the time zone data, "
-		    "on Debian with \"apt-get install tzdata\".", "the time "
-		    "zone \"%s\", which the source is set to, is not known "
-		    "here", name);
+		    "on Debian with \"apt-get install tzdata\".",
+		    "time zone \"%s\", which the source uses, is not available "
+		    "on this host", name);
 	}
 }
 
@@ -285,9 +287,9 @@ check_libraries(const struct job *job, const char *bin_dir,
 		if (name == NULL || name[0] == '\0' ||
 		    has_library(bin_dir, name))
 			continue;
-		finding_fail(findings, "Install the package of that extension "
-		    "for the same PostgreSQL.", "the library \"%s\", which "
-		    "the source loads at its start, is not installed here",
+		finding_fail(findings, "Install that extension's package for "
+		    "the same PostgreSQL version.", "library \"%s\", which the "
+		    "source loads at startup, is not installed on this host",
 		    name);
 	}
 }
@@ -316,16 +318,18 @@ check_files(const struct job *job, struct findings *findings)
 		there = access(log && above[0] == '\0' ? "/" : above,
 		    log ? W_OK | X_OK : R_OK) == 0;
 		snprintf(hint, sizeof(hint), log ? "As root run \"install -d "
-		    "-o postgres -g postgres %.400s\"." : "Copy it from the "
-		    "source, readable for the user of PostgreSQL: %.400s",
+		    "-o postgres -g postgres %.400s\"." : "Copy this file from "
+		    "the source and make it readable by the PostgreSQL user: "
+		    "%.400s",
 		    typed_quote(path, quoted, sizeof(quoted)));
 		if (there)
 			finding_pass(findings, "\"%s\" (%s) can be used", path,
 			    name);
 		else
-			finding_fail(findings, hint, "the configuration of the "
-			    "source names \"%s\" (%s), which this user cannot "
-			    "%s here", path, name, log ? "write to" : "read");
+			finding_fail(findings, hint, "the source's "
+			    "configuration refers to \"%s\" (%s), which this "
+			    "user cannot %s on this host",
+			    path, name, log ? "write to" : "read");
 	}
 }
 
@@ -342,10 +346,10 @@ check_spare(const struct job *job, struct findings *findings)
 	    json_integer_value(senders) < COPY_SENDERS)
 		finding_fail(findings, "Raise max_wal_senders on the primary "
 		    "and restart it with a switchover.", "the primary has %d "
-		    "free wal senders, and the copy needs %d",
+		    "free WAL senders, but the copy needs %d",
 		    (int)json_integer_value(senders), COPY_SENDERS);
 	if (json_is_integer(slots) && json_integer_value(slots) < 1)
-		finding_fail(findings, "Drop slots that nobody needs, or "
+		finding_fail(findings, "Drop unused replication slots, or "
 		    "raise max_replication_slots.", "the primary has no free "
 		    "replication slot");
 }
@@ -364,13 +368,13 @@ check_clock(const struct job *job, struct findings *findings)
 		finding_pass(findings, "the clock agrees with the "
 		    "coordinator's");
 	else if (off <= CLOCK_FAIL_S && off >= -CLOCK_FAIL_S)
-		finding_warn(findings, "Let chrony or another NTP client set "
-		    "it.", "the clock is %" PRId64 " s %s the "
+		finding_warn(findings, "Synchronize the clock with chrony or "
+		    "another NTP client.", "the clock is %" PRId64 " s %s the "
 		    "coordinator's", off > 0 ? off : -off, off > 0 ?
 		    "ahead of" : "behind");
 	else
-		finding_fail(findings, "Set it, with chrony or another NTP "
-		    "client.", "the clock is %" PRId64 " s %s the "
+		finding_fail(findings, "Synchronize the clock with chrony or "
+		    "another NTP client.", "the clock is %" PRId64 " s %s the "
 		    "coordinator's: certificates would not be valid",
 		    off > 0 ? off : -off, off > 0 ? "ahead of" : "behind");
 }
@@ -381,9 +385,9 @@ check_source(const struct job *job, struct findings *findings)
 	char bin_dir[CONF_PATH_MAX];
 
 	if (bytes_of(job->facts, "data_bytes") == 0)
-		finding_warn(findings, "Run \"failoverctl status\".", "the "
-		    "primary does not say how large it is: room for the copy "
-		    "is not checked");
+		finding_warn(findings, "Run \"failoverctl status\".",
+		    "the primary has not reported its size, so free space for "
+		    "the copy was not checked");
 	check_spare(job, findings);
 	check_mappings(job, findings);
 	check_space(job, findings);

@@ -171,9 +171,11 @@ check_kept_files(const struct job *job, const char *dir,
 		local_path_of(message_text(file, "path", ""), from, dir, local_path);
 		if (json_is_false(json_object_get(file, "directory")) &&
 		    has_other_text(local_path, message_text(file, "text", "")))
-			finding_fail(findings, "Move it away to get the "
-			    "source's file.", "this host already has \"%s\", "
-			    "with other contents than the source", local_path);
+			finding_fail(findings, "Move the file away so that the "
+			    "source's file can be installed.",
+			    "\"%s\" already exists on this "
+			    "host and differs from the source's file",
+			    local_path);
 	}
 }
 
@@ -195,8 +197,8 @@ config_check(const struct job *job, struct findings *findings)
 	config_find_directory(job, dir);
 	if (dir[0] == '\0')
 		return;
-	finding_pass(findings, "the source's configuration, which is not in its "
-	    "data directory, will be copied to \"%s\"%s", dir,
+	finding_pass(findings, "the source's configuration files, which are "
+	    "outside its data directory, will be copied to \"%s\"%s", dir,
 	    json_object_get(job->facts, "config_without_comments") != NULL ?
 	    ", without the comment lines of " NAME : "");
 	check_kept_files(job, dir, findings);
@@ -229,7 +231,7 @@ write_one(struct job *job, const char *local_path, const char *text,
 	rc = marker_make_directory(&job->marker, parent, 0755, problem) != 0 ?
 	    -1 : marker_write_file(&job->marker, local_path, whole, problem);
 	if (rc == 0 && chmod(local_path, rules ? 0640 : 0644) != 0)
-		rc = problem_set(problem, "could not set the mode of \"%s\"",
+		rc = problem_set(problem, "could not set permissions of \"%s\"",
 		    local_path);
 	free(decoded);
 	free(whole);
@@ -303,7 +305,8 @@ format_path_settings(const struct job *job, const json_t *files, const char *fro
 	text[0] = '\0';
 	if (out == NULL)
 		return;
-	fputs("\n# Of this node.\n", out);
+	fputs("\n"
+	    "# File locations on this node.\n", out);
 	put_setting(out, "data_directory", job->conf.data_dir);
 	for (i = 1; i < 3 && i < json_array_size(files); i++) {
 		local_path_of(message_text(json_array_get(files, i), "path", ""),

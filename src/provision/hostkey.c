@@ -293,7 +293,7 @@ hostkey_list_read(struct hostkey_list *list, const char *path, char *errmsg)
 		rc = -1;
 	} else if (list->overflow) {
 		snprintf(errmsg, ERRMSG_MAX, "more than %d lines of \"%s\" "
-		    "name host \"%s\"", HOSTKEY_ENTRIES_MAX, path,
+		    "match host \"%s\"", HOSTKEY_ENTRIES_MAX, path,
 		    list->host);
 		rc = -1;
 	}

@@ -56,8 +56,8 @@ set_keys(struct job *job, const json_t *keys, struct findings *findings)
 
 	json_object_foreach((json_t *)(uintptr_t)keys, key, value) {
 		if (value_text(value, text, sizeof(text)) != 0)
-			finding_fail(findings, NULL, "key \"%s\": must be "
-			    "text or a list of texts", key);
+			finding_fail(findings, NULL, "key \"%s\" must be a "
+			    "string or a list of strings", key);
 		else if (conf_set(&job->conf, key, text, errmsg) != 0)
 			finding_fail(findings, "failoverd.conf(5) lists the "
 			    "keys.", "%s", errmsg);
@@ -84,13 +84,14 @@ compare_keys(const struct job *job, const json_t *keys,
 		if (value_text(value, text, sizeof(text)) != 0 ||
 		    conf_set(&copy, key, text, errmsg) != 0)
 			finding_fail(findings, "failoverd.conf(5) lists the "
-			    "keys.", "key \"%s\" = \"%s\" is not possible",
+			    "keys.", "invalid setting \"%s\" = \"%s\"",
 			    key, text);
 		else if (memcmp(&copy, &job->conf, sizeof(copy)) != 0)
-			finding_fail(findings, "Move the file away, change it "
-			    "there, or ask for what it says.",
-			    "\"%s\" exists and has another \"%s\" than the "
-			    "\"%s\" asked for", job->conf.file, key, text);
+			finding_fail(findings, "Move the file away, edit it, "
+			    "or specify the value that it contains.",
+			    "\"%s\" already exists, and its \"%s\" differs "
+			    "from the requested \"%s\"",
+			    job->conf.file, key, text);
 	}
 }
 
@@ -204,26 +205,28 @@ load_conf(struct job *job, const json_t *keys, struct findings *findings)
 	if (access(file, F_OK) != 0 || marker_has(&job->marker, file))
 		return;
 	if (conf_read(&found, file, errmsg) != 0) {
-		finding_fail(findings, "Correct it or move it away.", "%s",
+		finding_fail(findings, "Correct the file or move it away.",
+		    "%s",
 		    errmsg);
 		return;
 	}
 	if (strcmp(found.cluster, job->conf.cluster) != 0 ||
 	    strcmp(found.node, job->conf.node) != 0) {
-		finding_fail(findings, "Is this the right host?  If that "
-		    "cluster is lost, run \"failoverctl detach --cluster-lost\" "
-		    "on this host, or move the file away.", "\"%s\" exists "
-		    "and is of node \"%s\" of cluster \"%s\"", file,
+		finding_fail(findings, "Check that this is the right host. If "
+		    "that cluster is lost, run \"failoverctl detach "
+		    "--cluster-lost\" on this host, or move the file away.",
+		    "\"%s\" already "
+		    "exists and belongs to node \"%s\" of cluster \"%s\"", file,
 		    found.node, found.cluster);
 		return;
 	}
 	/* The keys of a witness are those of PostgreSQL that are not there. */
 	if (found.has_postgresql != job->conf.has_postgresql)
 		finding_fail(findings, "Move the file away.", found.
-		    has_postgresql ? "\"%s\" exists and has a group "
-		    "\"postgresql\", which a witness must not have" :
-		    "\"%s\" exists and is that of a witness: it has no group "
-		    "\"postgresql\"", file);
+		    has_postgresql ? "\"%s\" already exists and has a "
+		    "\"postgresql\" group, which a witness must not have" :
+		    "\"%s\" already exists and configures a witness: it has no "
+		    "\"postgresql\" group", file);
 	job->conf = found;
 	job->keeps_conf = true;
 	compare_keys(job, keys, findings);
@@ -276,15 +279,15 @@ job_load(struct job *job, const json_t *request, struct findings *findings)
 	job->adopt = json_is_true(json_object_get(facts, "adopt"));
 	job->observe = json_is_true(json_object_get(facts, "observe"));
 	if (job->owner.job[0] == '\0' || !json_is_object(keys)) {
-		finding_fail(findings, NULL, "the request has no job or no "
-		    "conf");
+		finding_fail(findings, NULL, "the request is missing \"job\" "
+		    "or \"conf\"");
 		return;
 	}
 	load_conf(job, keys, findings);
 	job->resumed = marker_is_of(&job->marker, &job->owner);
 	if (findings->failed == 0 && conf_check(&job->conf, errmsg) != 0)
-		finding_fail(findings, "Name the key with --conf KEY=VALUE; "
-		    "failoverd.conf(5) lists them.", "%s", errmsg);
+		finding_fail(findings, "Set the key with --conf KEY=VALUE; "
+		    "failoverd.conf(5) lists the keys.", "%s", errmsg);
 }
 
 void

@@ -90,13 +90,13 @@ read_token(const char *path, struct token *token, struct problem *problem)
 	if (rc != 0) {
 		problem_set(problem, "\"%s\": %s", path, errmsg);
 		return problem_hint(problem, "Copy the whole line that "
-		    "\"failoverctl invite\" printed, or make another one.");
+		    "\"failoverctl invite\" printed, or create a new token.");
 	}
 	age_s = (int64_t)time(NULL) - token->until_s;
 	if (age_s < 0)
 		return 0;
-	problem_set(problem, "the token has expired %lld minutes ago, by the "
-	    "clock of this host", (long long)(age_s / 60));
+	problem_set(problem, "the token expired %lld minutes ago, according to "
+	    "this host's clock", (long long)(age_s / 60));
 	return problem_hint(problem, "Run \"failoverctl invite %s\" again on "
 	    "a member.", token->node);
 }
@@ -173,18 +173,18 @@ make_request(struct joining *j, json_t *look, struct problem *problem)
 	json_t *facts = json_object_get(look, "facts");
 
 	if (visit_check(j->visit, ca, problem) != 0) {
-		problem_hint(problem, "Somebody else answers at the address of "
-		    "the cluster, or its CA was changed since; make another "
-		    "token.");
+		problem_hint(problem, "Another server is answering at the "
+		    "cluster's address, or the cluster's CA has changed; "
+		    "create a new token with \"failoverctl invite\".");
 		return -1;
 	}
 	if (!json_is_object(conf) || !json_is_object(facts))
-		return problem_set(problem, "the answer of the cluster is not "
-		    "complete");
+		return problem_set(problem, "the response from the cluster is "
+		    "incomplete");
 	/* A coordinator of before would adopt it instead. */
 	if (j->options.observe && json_object_get(facts, "observe") == NULL)
-		return problem_set(problem, "the failoverd of the cluster is too old to "
-		    "observe");
+		return problem_set(problem, "the cluster's failoverd is too "
+		    "old to support --observe");
 	json_object_update(conf, j->options.conf);
 	json_object_set_new(facts, "replace",
 	    json_boolean(j->options.replace));
@@ -193,8 +193,8 @@ make_request(struct joining *j, json_t *look, struct problem *problem)
 	j->steps.job = json_pack("{s:s,s:s,s:s,s:O,s:O,s:O}", "job", j->id,
 	    "host", visit_own_host(j->visit), "ca", ca, "conf", conf, "facts",
 	    facts, "copy", j->options.copy);
-	return j->steps.job != NULL ? 0 : problem_set(problem, "the answer of "
-	    "the cluster is not complete");
+	return j->steps.job != NULL ? 0 : problem_set(problem, "the response "
+	    "from the cluster is incomplete");
 }
 
 static void
@@ -207,7 +207,7 @@ take_back(struct joining *j)
 		return;
 	answer = join_undo(&j->steps, &problem);
 	say(answer != NULL ? message_text(answer, "text", "undone") :
-	    "what was put on this host could not be taken back:");
+	    "could not undo the changes made on this host:");
 	if (answer == NULL)
 		fail_with(&problem);
 	json_decref(answer);

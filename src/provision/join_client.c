@@ -123,7 +123,7 @@ send_frame(struct visit *visit, uint8_t type, const struct buf *buf,
 	    SSL_write(visit->ssl, buf->data, (int)buf->len) > 0)
 		return 0;
 	return problem_set(problem, buf->failed ? "the request is too long" :
-	    "the connection to the cluster broke");
+	    "the connection to the cluster was lost");
 }
 
 static int
@@ -162,8 +162,8 @@ read_frame(struct visit *visit, size_t *len, struct problem *problem)
 	size = (uint32_t)head[0] << 24 | (uint32_t)head[1] << 16 |
 	    (uint32_t)head[2] << 8 | head[3];
 	if (size == 0 || size - 1 > FRAME_MAX)
-		return problem_set(problem, "the cluster sent a frame of %u "
-		    "bytes", size);
+		return problem_set(problem, "the cluster sent a frame with an "
+		    "invalid length of %u bytes", size);
 	*len = size - 1;
 	if (*len > 0 && read_bytes(visit, visit->frame, *len, problem) != 0)
 		return -1;
@@ -173,7 +173,8 @@ read_frame(struct visit *visit, size_t *len, struct problem *problem)
 	if (wire_get_refused(&reader, &refusal) != 0)
 		snprintf(refusal.text, sizeof(refusal.text), "no reason given");
 	message_clean(refusal.text);
-	return problem_set(problem, "the cluster refuses: %s", refusal.text);
+	return problem_set(problem, "the cluster refused the connection: %s",
+	    refusal.text);
 }
 
 static int
@@ -198,14 +199,14 @@ greet(struct visit *visit, struct problem *problem)
 		/* Their first word after a handshake that we believed in. */
 		if (!visit->refused)
 			return -1;
-		problem_set(problem, "the cluster does not know this token: "
-		    "it was used already, or has expired, or is of another "
+		problem_set(problem, "the cluster does not know this token: it "
+		    "has already been used, has expired, or belongs to another "
 		    "cluster");
-		return problem_hint(problem, "Run \"failoverctl invite %s\" "
-		    "on a member for another one.", token->node);
+		return problem_hint(problem, "Run \"failoverctl invite %s\" on "
+		    "a member to get a new token.", token->node);
 	default:
-		return problem_set(problem, "what answers is no agent of a "
-		    "cluster");
+		return problem_set(problem, "the server that answered is not a "
+		    "failoverd agent");
 	}
 }
 
@@ -219,7 +220,8 @@ begin(struct visit *visit, struct problem *problem)
 		return problem_set(problem, "could not set up TLS");
 	if (SSL_connect(visit->ssl) != 1) {
 		tls_explain(visit->ssl, errmsg);
-		return problem_set(problem, "no TLS connection to %s: %s",
+		return problem_set(problem, "could not establish a TLS "
+		    "connection to %s: %s",
 		    visit->token->addresses[visit->number], errmsg);
 	}
 	return greet(visit, problem);
@@ -306,7 +308,7 @@ take_result(json_t *line, bool *moved, struct problem *problem)
 	snprintf(text, sizeof(text), "%s", message_text(line, "text",
 	    "no reason given"));
 	message_clean(text);
-	problem_set(problem, "the cluster refuses: %s", text);
+	problem_set(problem, "the cluster refused the request: %s", text);
 	snprintf(text, sizeof(text), "%s", message_text(line, "hint", ""));
 	message_clean(text);
 	problem_hint(problem, "%s", text);
@@ -343,8 +345,8 @@ visit_ask(struct visit *visit, const char *cmd, json_t *args, bool *moved,
 		if (wire_get_control_reply(&reader, &control) != 0 ||
 		    (line = json_loadb((const char *)control.text,
 		    control.len, 0, NULL)) == NULL) {
-			problem_set(problem, "the answer of the cluster is "
-			    "damaged");
+			problem_set(problem, "the response from the cluster is "
+			    "malformed");
 			return NULL;
 		}
 		data = control.last ? take_result(line, moved, problem) :

@@ -63,19 +63,21 @@ join_check(struct join_steps *steps, struct problem *problem)
 	if (checked != NULL && json_is_true(json_object_get(json_object_get(
 	    steps->job, "facts"), "observe")) &&
 	    !json_is_true(json_object_get(checked, "observes"))) {
-		problem_set(problem, "the failoverd of host \"%s\" is too old to "
-		    "observe", message_text(steps->job, "host", ""));
-		problem_hint(problem, "Install this version there.");
+		problem_set(problem, "failoverd on host \"%s\" is too old to "
+		    "support --observe", message_text(steps->job, "host", ""));
+		problem_hint(problem, "Install this version of failoverd on "
+		    "that host.");
 		json_decref(checked);
 		return NULL;
 	}
 	if (fails == 0)
 		return checked;
-	problem_set(problem, "host \"%s\" is not fit for node \"%s\": %d "
-	    "finding%s", message_text(steps->job, "host", ""), node_of(steps),
+	problem_set(problem, "host \"%s\" is not ready for node \"%s\": %d "
+	    "check%s failed",
+	    message_text(steps->job, "host", ""), node_of(steps),
 	    fails, fails == 1 ? "" : "s");
-	problem_hint(problem, "The findings above say what to do about each; "
-	    "then run the command again.");
+	problem_hint(problem, "Fix the problems listed above, then run the "
+	    "command again.");
 	json_decref(checked);
 	return NULL;
 }
@@ -93,7 +95,7 @@ get_certificate(struct join_steps *steps, const json_t *checked,
 
 	if (answer == NULL)
 		return -1;
-	progress(steps, "key made, asking for its certificate");
+	progress(steps, "key created, requesting its certificate");
 	request = json_pack("{s:s, s:s, s:s, s:s, s:s}", "node", node_of(steps),
 	    "csr", message_text(answer, "csr", ""),
 	    "advertise", message_text(checked, "advertise", ""),
@@ -141,7 +143,7 @@ join_undo(struct join_steps *steps, struct problem *problem)
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "left"), i, entry)
-		progress(steps, "\"%s\" is not empty and stays",
+		progress(steps, "\"%s\" is not empty and was not removed",
 		    json_is_string(entry) ? json_string_value(entry) : "?");
 	return answer;
 }

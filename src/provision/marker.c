@@ -101,12 +101,11 @@ marker_load(struct marker *marker, const char *state_dir,
 	marker->content = json_load_file(marker->path, 0, &error);
 	if (marker->content == NULL ||
 	    !json_is_array(json_object_get(marker->content, "made"))) {
-		problem_set(problem, "the marker \"%s\" cannot be read: %s",
+		problem_set(problem, "could not read marker file \"%s\": %s",
 		    marker->path, marker->content == NULL ? error.text :
-		    "it lists nothing");
-		return problem_hint(problem, "It names what an earlier job "
-		    "has put on this host; move it away only after looking "
-		    "into it.");
+		    "it has no list of created files");
+		return problem_hint(problem, "The file lists what an earlier "
+		    "job put on this host; review it before you move it away.");
 	}
 	copy_text(marker->owner.job, sizeof(marker->owner.job),
 	    marker->content, "job");
@@ -153,9 +152,10 @@ take_lock(int fd, struct problem *problem)
 	while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
 		if (clock_now_ms() >= deadline) {
 			problem_set(problem, "another failover-provision is "
-			    "at work on this host");
+			    "running on this host");
 			return problem_hint(problem, "Wait until its job has "
-			    "ended (failoverctl jobs), then try again.");
+			    "finished (see \"failoverctl jobs\"), then try "
+			    "again.");
 		}
 		nanosleep(&pause, NULL);
 	}

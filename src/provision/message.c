@@ -130,13 +130,13 @@ message_parse(const char *line, struct problem *problem)
 	json_t *message = json_loads(line, JSON_REJECT_DUPLICATES, &error);
 
 	if (message == NULL) {
-		problem_set(problem, "a message is not JSON: %s at position "
-		    "%d", error.text, error.position);
+		problem_set(problem, "a message is not valid JSON: %s at "
+		    "position %d", error.text, error.position);
 		return NULL;
 	}
 	if (!json_is_object(message)) {
 		json_decref(message);
-		problem_set(problem, "a message is no JSON object");
+		problem_set(problem, "a message is not a JSON object");
 		return NULL;
 	}
 	return message;

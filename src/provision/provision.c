@@ -35,8 +35,9 @@ make_key(const char *file, const char *comment)
 
 	snprintf(public_file, sizeof(public_file), "%s.pub", file);
 	if (access(file, F_OK) == 0 || access(public_file, F_OK) == 0) {
-		fprintf(stderr, "failover-provision: file \"%s\" exists and "
-		    "is left as it is\n", access(file, F_OK) == 0 ? file :
+		fprintf(stderr, "failover-provision: file \"%s\" already "
+		    "exists and was not changed\n",
+		    access(file, F_OK) == 0 ? file :
 		    public_file);
 		return 1;
 	}
@@ -45,8 +46,8 @@ make_key(const char *file, const char *comment)
 	if (status == 0 && chmod(file, 0600) == 0 &&
 	    chmod(public_file, 0600) == 0)
 		return 0;
-	fprintf(stderr, "failover-provision: could not make the SSH key "
-	    "\"%s\": %s\n", file, status != 0 ? errmsg : strerror(errno));
+	fprintf(stderr, "failover-provision: could not create SSH key \"%s\": "
+	    "%s\n", file, status != 0 ? errmsg : strerror(errno));
 	if (status < 0 && strstr(errmsg, "No such file") != NULL)
 		fprintf(stderr, "HINT: ssh-keygen is missing; as root run "
 		    "\"apt-get install openssh-client\".\n");
@@ -77,10 +78,12 @@ make_request(const char *node, const char *state_dir)
 		fprintf(stderr, "failover-provision: %s\n", errmsg);
 		return 1;
 	}
-	printf("Have \"%s\" signed by your CA, as \"%s\" for TLS client and "
-	    "server.\nPut the certificate into \"%s/node.crt\", what stands "
-	    "between it and the CA behind it,\nand ca.crt of a member beside "
-	    "it.\n", csr_file, node, dir);
+	printf("Have your CA sign \"%s\" for the name \"%s\", for TLS client "
+	    "and server use.\n"
+	    "Save the certificate as \"%s/node.crt\", followed by any "
+	    "intermediate certificates,\n"
+	    "and copy ca.crt from a member into the same directory.\n",
+	    csr_file, node, dir);
 	return 0;
 }
 

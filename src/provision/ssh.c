@@ -93,10 +93,10 @@ resolve(const struct ssh_destination *to, struct problem *problem)
 	if (rc == 0)
 		return request.ar_result;
 	problem_set(problem, "could not resolve host name \"%s\": %s",
-	    to->host, rc == EAI_INPROGRESS ? "no answer in time" :
+	    to->host, rc == EAI_INPROGRESS ? "timed out" :
 	    gai_strerror(rc));
-	problem_hint(problem, "Check it with \"getent hosts %s\" on this "
-	    "node, or give the address of the host.", to->host);
+	problem_hint(problem, "Check the name with \"getent hosts %s\" on this "
+	    "node, or specify the host's IP address.", to->host);
 	return NULL;
 }
 
@@ -156,11 +156,11 @@ connect_host(const struct ssh_destination *to, struct problem *problem)
 	problem_set(problem, "could not connect to host \"%s\", port %d: %s",
 	    to->host, to->port, strerror(error));
 	if (error == ECONNREFUSED)
-		problem_hint(problem, "No sshd listens there: start it on the "
-		    "host, or give the right port.");
+		problem_hint(problem, "Start sshd on the host, or specify the "
+		    "port on which it listens.");
 	else
 		problem_hint(problem, "Check that the host is up and that no "
-		    "firewall drops port %d between it and this node.",
+		    "firewall blocks port %d between this node and the host.",
 		    to->port);
 	return -1;
 }
@@ -199,7 +199,7 @@ session_error(struct ssh *ssh, long rc)
 	char *text = NULL;
 
 	if (rc == LIBSSH2_ERROR_TIMEOUT)
-		return "no answer in time";
+		return "timed out";
 	libssh2_session_last_error(ssh->session, &text, NULL, 0);
 	return text == NULL || text[0] == '\0' ? "connection lost" : text;
 }
@@ -296,9 +296,10 @@ handshake_problem(struct ssh *ssh, int rc, struct problem *problem)
 
 	snprintf(reason, sizeof(reason), "%s", session_error(ssh, rc));
 	if (rc == LIBSSH2_ERROR_BANNER_RECV) {
-		problem_set(problem, "what listens on port %d of host \"%s\" "
+		problem_set(problem, "the service on port %d of host \"%s\" "
 		    "does not speak SSH", to->port, to->host);
-		return problem_hint(problem, "Give the port of its sshd.");
+		return problem_hint(problem, "Specify the port on which sshd "
+		    "listens.");
 	}
 	if ((rc == LIBSSH2_ERROR_KEX_FAILURE ||
 	    rc == LIBSSH2_ERROR_KEY_EXCHANGE_FAILURE ||
@@ -309,14 +310,16 @@ handshake_problem(struct ssh *ssh, int rc, struct problem *problem)
 		    "(%.200s), and libssh2 1.10 cannot use RSA host keys",
 		    to->host, offered);
 		return problem_hint(problem, "As root on the host run "
-		    "\"ssh-keygen -A\", which makes the missing Ed25519 host "
-		    "key, see that no HostKey line of sshd_config leaves it "
-		    "out, restart sshd, then try again.");
+		    "\"ssh-keygen -A\" to create the missing Ed25519 host key, "
+		    "make sure that the HostKey lines of sshd_config do not "
+		    "exclude it, restart sshd, then try again.");
 	}
-	problem_set(problem, "no SSH session with host \"%s\", port %d: %s",
+	problem_set(problem, "could not establish an SSH session with host "
+	    "\"%s\", port %d: %s",
 	    to->host, to->port, reason);
-	return problem_hint(problem, "Look into the log of sshd on the host; "
-	    "\"ssh -v -p %d %s@%s\" on this node shows how far it gets.",
+	return problem_hint(problem, "Check the sshd log on the host, or run "
+	    "\"ssh -v -p %d %s@%s\" on this node to see where the connection "
+	    "fails.",
 	    to->port, to->user, to->host);
 }
 
@@ -366,7 +369,7 @@ start_session(struct ssh *ssh, const char *algorithms,
 	if (blob == NULL || hostkey_format_line(ssh->to->host, ssh->to->port,
 	    (const unsigned char *)blob, len, ssh->line,
 	    sizeof(ssh->line)) != 0)
-		return problem_set(problem, "host \"%s\" showed a host key "
+		return problem_set(problem, "host \"%s\" presented a host key "
 		    "that is too long or has no type", ssh->to->host);
 	hostkey_type((const unsigned char *)blob, len, ssh->type);
 	hostkey_fingerprint((const unsigned char *)blob, len,
@@ -393,24 +396,27 @@ refuse_unknown(const struct ssh *ssh, enum hostkey_verdict verdict,
 	if (to->port != 22)
 		snprintf(port, sizeof(port), ", port %d", to->port);
 	if (to->accept_host_key[0] != '\0')
-		snprintf(note, sizeof(note), " (it is not the accepted %s)",
+		snprintf(note, sizeof(note), " (this key is not the accepted "
+		    "key %s)",
 		    to->accept_host_key);
 	else if (verdict == HOSTKEY_OTHER_TYPE && hostkey_only_rsa(&ssh->known))
-		snprintf(note, sizeof(note), " (%s line %u knows it only by "
-		    "an RSA key, and libssh2 1.10 cannot use RSA host keys)",
+		snprintf(note, sizeof(note), " (%s line %u has only an RSA key "
+		    "for this host, and libssh2 1.10 cannot use RSA host keys)",
 		    which->file, which->line);
 	else if (verdict == HOSTKEY_OTHER_TYPE)
-		snprintf(note, sizeof(note), " (%s line %u knows it only by "
-		    "a key of another type, %s)", which->file, which->line,
+		snprintf(note, sizeof(note), " (%s line %u has a key of "
+		    "another type for this host, %s)", which->file, which->line,
 		    which->type);
 	/* Short enough for what the cluster remembers of a job. */
 	problem_set(problem, "unknown host \"%s\"%s: it shows the %s key %s; "
-	    "if that is its own, run \"%s --accept-host-key %s\"%s", to->host,
+	    "if this key is correct, run \"%s --accept-host-key %s\"%s",
+	    to->host,
 	    port, ssh->type, ssh->fingerprint, to->command, ssh->fingerprint,
 	    note);
-	return problem_hint(problem, "Compare the fingerprint first: "
+	return problem_hint(problem, "Compare the fingerprint first: run "
 	    "\"ssh-keygen -lf %s\" on the host, or \"ssh-keyscan -p %d %s | "
-	    "ssh-keygen -lf -\" from a machine whose way to it you trust.",
+	    "ssh-keygen -lf -\" on a machine with a trusted network path to "
+	    "the host.",
 	    path, to->port, to->host);
 }
 
@@ -427,13 +433,13 @@ refuse_changed(const struct ssh *ssh, const struct hostkey_entry *which,
 	else
 		snprintf(name, sizeof(name), "[%s]:%d", to->host, to->port);
 	problem_set(problem, "THE HOST KEY OF \"%s\", PORT %d, HAS CHANGED: it "
-	    "shows the %s key %s, but %s line %u holds %s; somebody may be "
+	    "shows the %s key %s, but %s line %u has %s; someone may be "
 	    "intercepting this connection, so nothing was sent", to->host,
 	    to->port, ssh->type, ssh->fingerprint, which->file, which->line,
 	    old);
-	return problem_hint(problem, "Only if the host was installed anew: "
-	    "compare with \"ssh-keygen -lf\" on its console, remove the old "
-	    "line with \"ssh-keygen -f %s -R '%s'\", then run \"%s "
+	return problem_hint(problem, "Only if the host was reinstalled: verify "
+	    "the fingerprint with \"ssh-keygen -lf\" on its console, remove "
+	    "the old line with \"ssh-keygen -f %s -R '%s'\", then run \"%s "
 	    "--accept-host-key %s\".", which->file, name, to->command,
 	    ssh->fingerprint);
 }
@@ -456,26 +462,28 @@ judge_host_key(struct ssh *ssh, struct problem *problem)
 	accepted = to->accept_host_key[0] != '\0' &&
 	    hostkey_fingerprint_equal(to->accept_host_key, ssh->fingerprint);
 	if (verdict == HOSTKEY_REVOKED) {
-		problem_set(problem, "host \"%s\" shows the %s key %s, which "
-		    "%s line %u marks as revoked", to->host, ssh->type,
+		problem_set(problem, "host \"%s\" presented the %s key %s, "
+		    "which %s line %u marks as revoked", to->host, ssh->type,
 		    ssh->fingerprint, which->file, which->line);
-		return problem_hint(problem, "Make a new host key on the host "
-		    "with \"ssh-keygen\"; a revoked one is never accepted.");
+		return problem_hint(problem, "Create a new host key on the "
+		    "host with \"ssh-keygen\"; a revoked key is never "
+		    "accepted.");
 	}
 	if (verdict == HOSTKEY_KNOWN) {
 		if (to->accept_host_key[0] != '\0' && !accepted)
 			snprintf(ssh->warning, sizeof(ssh->warning),
-			    "--accept-host-key is not the key the host shows "
-			    "(%s), but %s line %u knows that one",
+			    "--accept-host-key does not match the host's key "
+			    "(%s), but that key is already trusted in %s line "
+			    "%u",
 			    ssh->fingerprint, which->file, which->line);
 		return 0;
 	}
 	if (accepted) {
 		if (verdict == HOSTKEY_CHANGED)
 			snprintf(ssh->warning, sizeof(ssh->warning),
-			    "%s line %u holds another key for this host; "
-			    "accepted because --accept-host-key names the new "
-			    "one", which->file, which->line);
+			    "%s line %u has a different key for this host; the "
+			    "new key was accepted because it matches "
+			    "--accept-host-key", which->file, which->line);
 		return 0;
 	}
 	if (verdict == HOSTKEY_CHANGED) {
@@ -495,14 +503,14 @@ read_known_hosts(struct ssh *ssh, struct problem *problem)
 	hostkey_list_init(&ssh->known, to->host, to->port);
 	if (to->known_host_line[0] != '\0')
 		hostkey_list_add(&ssh->known, to->known_host_line,
-		    "the accepted key of this job,", 1);
+		    "this job's saved known_hosts", 1);
 	for (unsigned i = 0; i < to->known_hosts_count; i++) {
 		if (hostkey_list_read(&ssh->known, to->known_hosts[i],
 		    errmsg) != 0) {
 			problem_set(problem, "%s", errmsg);
-			return problem_hint(problem, "Make \"%s\" readable "
-			    "for this user; a host key must not be judged "
-			    "without it.", to->known_hosts[i]);
+			return problem_hint(problem, "Make \"%s\" readable by "
+			    "this user; host keys cannot be verified without "
+			    "it.", to->known_hosts[i]);
 		}
 	}
 	return 0;
@@ -588,9 +596,9 @@ refuse_key(const struct ssh_destination *to, const char *what,
     struct problem *problem)
 {
 	problem_set(problem, "the SSH key \"%s\" %s", to->key_file, what);
-	return problem_hint(problem, "Make an Ed25519 key with "
-	    "\"failover-provision --make-key %s failoverd:%s\" after moving "
-	    "the old one away.", to->key_file, to->cluster);
+	return problem_hint(problem, "Move the old key away, then create an "
+	    "Ed25519 key with \"failover-provision --make-key %s "
+	    "failoverd:%s\".", to->key_file, to->cluster);
 }
 
 /* Before any connection: a key that cannot work is said plainly. */
@@ -606,8 +614,8 @@ check_user_key(const struct ssh_destination *to, struct problem *problem)
 	if (fd < 0) {
 		problem_set(problem, "could not open the SSH key \"%s\": %s",
 		    to->key_file, strerror(errno));
-		return problem_hint(problem, "\"failoverctl init\" makes it; "
-		    "the job has to run on a voter.");
+		return problem_hint(problem, "The key is created by "
+		    "\"failoverctl init\"; the job must run on a voter.");
 	}
 	n = fstat(fd, &st) == 0 ? read(fd, text, sizeof(text) - 1) : -1;
 	close(fd);
@@ -615,8 +623,8 @@ check_user_key(const struct ssh_destination *to, struct problem *problem)
 	private_key_type(text, type, &encrypted);
 	explicit_bzero(text, sizeof(text));
 	if (n >= 0 && (st.st_mode & 077) != 0) {
-		problem_set(problem, "the SSH key \"%s\" may be read by "
-		    "others (mode %03o)", to->key_file, st.st_mode & 0777);
+		problem_set(problem, "the SSH key \"%s\" is accessible to "
+		    "other users (mode %03o)", to->key_file, st.st_mode & 0777);
 		return problem_hint(problem, "Run \"chmod 600 %s\".",
 		    to->key_file);
 	}
@@ -624,10 +632,10 @@ check_user_key(const struct ssh_destination *to, struct problem *problem)
 		return refuse_key(to, "is an RSA key, and libssh2 1.10 cannot "
 		    "use RSA user keys", problem);
 	if (encrypted)
-		return refuse_key(to, "is protected by a passphrase, which "
-		    "nobody is there to type", problem);
+		return refuse_key(to, "is protected by a passphrase, so it "
+		    "cannot be used unattended", problem);
 	if (type[0] == '\0')
-		return refuse_key(to, "is no private key in OpenSSH format",
+		return refuse_key(to, "is not a private key in OpenSSH format",
 		    problem);
 	return 0;
 }
@@ -643,20 +651,20 @@ login_problem(struct ssh *ssh, int rc, struct problem *problem)
 	    rc != LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED) {
 		problem_set(problem, "could not log in to host \"%s\" as "
 		    "\"%s\": %s", to->host, to->user, session_error(ssh, rc));
-		return problem_hint(problem, "Look into the log of sshd on "
-		    "the host.");
+		return problem_hint(problem, "Check the sshd log on the host.");
 	}
 	problem_set(problem, "host \"%s\" refused the cluster's SSH key for "
 	    "user \"%s\"", to->host, to->user);
 	snprintf(public_file, sizeof(public_file), "%s.pub", to->key_file);
 	if (provision_authorized_keys_line(public_file, to->cluster, line,
 	    sizeof(line), errmsg) != 0)
-		return problem_hint(problem, "The key must stand in "
-		    "~%s/.ssh/authorized_keys on the host (the line cannot be "
-		    "shown: %s).", to->user, errmsg);
+		return problem_hint(problem, "The key must be listed in "
+		    "~%s/.ssh/authorized_keys on the host (could not show the "
+		    "line to add: %s).", to->user, errmsg);
 	return problem_hint(problem, "Append this line to "
-	    "~%s/.ssh/authorized_keys on the host, and see that only that "
-	    "user can write to it and its directory: %s", to->user, line);
+	    "~%s/.ssh/authorized_keys on the host, and make sure that only "
+	    "that user can write to the file and its directory: %s",
+	    to->user, line);
 }
 
 static int
@@ -733,8 +741,8 @@ ssh_exec(struct ssh *ssh, const char *command, int timeout_ms,
 		    libssh2_channel_exec(ssh->channel, command));
 	if (rc == 0)
 		return 0;
-	return problem_set(problem, "host \"%s\" did not start a program for "
-	    "us: %s", ssh->to->host, session_error(ssh, rc));
+	return problem_set(problem, "could not run a command on host \"%s\": "
+	    "%s", ssh->to->host, session_error(ssh, rc));
 }
 
 static int

@@ -70,25 +70,26 @@ stop_agent(const char *run_dir, const char *conf_file,
 		    "watch process %d: %s", pid, strerror(errno));
 	if (!agent_is_ours(pid, conf_file)) {
 		close(pfd.fd);
-		problem_set(problem, "process %d has \"%s/control.sock\", but "
-		    "it is not failoverd with \"%s\"; it was left alone", pid,
+		problem_set(problem, "process %d is listening on "
+		    "\"%s/control.sock\", but it is not a failoverd that uses "
+		    "\"%s\"; it was left alone", pid,
 		    run_dir, conf_file);
-		return problem_hint(problem, "Look at it on the host with "
-		    "\"ps -fp %d\".", pid);
+		return problem_hint(problem, "Run \"ps -fp %d\" on the host to "
+		    "identify the process.", pid);
 	}
 	if (syscall(SYS_pidfd_send_signal, pfd.fd, SIGTERM, NULL, 0) != 0 &&
 	    errno != ESRCH)
 		rc = problem_set(problem, "could not stop the agent (pid "
 		    "%d): %s", pid, strerror(errno));
 	else if (poll(&pfd, 1, TARGET_STOP_MS) != 1)
-		rc = problem_set(problem, "the agent (pid %d) has not ended "
-		    "%d s after SIGTERM", pid, TARGET_STOP_MS / 1000);
+		rc = problem_set(problem, "the agent (pid %d) did not exit "
+		    "within %d s of SIGTERM", pid, TARGET_STOP_MS / 1000);
 	else
 		rc = 0;
 	close(pfd.fd);
 	if (rc != 0)
-		problem_hint(problem, "Its log on the host says why; undo "
-		    "can be repeated.");
+		problem_hint(problem, "Check the agent's log on the host; the "
+		    "undo can be repeated.");
 	return rc;
 }
 
@@ -160,10 +161,10 @@ undo_marker(struct job *job, json_t *left, struct problem *problem)
 	    marker->conf_file, problem) != 0)
 		return -1;
 	if (guard_answers(marker->run_dir)) {
-		problem_set(problem, "a PostgreSQL of this job still runs "
-		    "under its guard on this host");
-		return problem_hint(problem, "Stop it with \"pg_ctl stop\" "
-		    "on the host, then repeat.");
+		problem_set(problem, "the PostgreSQL server of this job is "
+		    "still running under its guard on this host");
+		return problem_hint(problem, "Stop it with \"pg_ctl stop\" on "
+		    "the host, then try again.");
 	}
 	if (give_back_units(job, problem) != 0)
 		return -1;
@@ -272,7 +273,7 @@ do_request(struct job *job, const json_t *request, struct findings *findings,
 		return NULL;
 	/* What it had to wait for may have been the undoing of this job. */
 	if (!job->by_person && is_abandoned()) {
-		problem_set(problem, "nobody waits for this any more");
+		problem_set(problem, "the request was abandoned by its sender");
 		return NULL;
 	}
 	job->resumed = marker_is_of(&job->marker, &job->owner);
@@ -281,8 +282,8 @@ do_request(struct job *job, const json_t *request, struct findings *findings,
 	if (job->marker.content != NULL && !job->resumed) {
 		if (strcmp(job->marker.owner.ca, job->owner.ca) != 0 ||
 		    job_is_of_member(job, agent_find(job->marker.run_dir))) {
-			problem_set(problem, "the marker \"%s\" is of another "
-			    "job", job->marker.path);
+			problem_set(problem, "marker file \"%s\" belongs to "
+			    "another job", job->marker.path);
 			return NULL;
 		}
 		left = json_array();
@@ -297,7 +298,7 @@ do_request(struct job *job, const json_t *request, struct findings *findings,
 	    problem) != 0)
 		return NULL;
 	if (!marker_is_of(&job->marker, &job->owner)) {
-		problem_set(problem, "job %s has begun on this host in the "
+		problem_set(problem, "job %s has started on this host in the "
 		    "meantime", job->marker.owner.job);
 		return NULL;
 	}
@@ -313,7 +314,7 @@ own_marker(struct job *job, struct problem *problem)
 		return -1;
 	if (marker_is_of(&job->marker, &job->owner))
 		return 0;
-	return problem_set(problem, "job %s has not begun on this host, or "
+	return problem_set(problem, "job %s has not started on this host, or "
 	    "was undone in the meantime", job->owner.job);
 }
 
@@ -415,7 +416,8 @@ do_install(struct job *job, const json_t *request, struct findings *findings,
 	if (own_marker(job, problem) != 0)
 		return NULL;
 	if (cert[0] == '\0' || job->ca[0] == '\0') {
-		problem_set(problem, "the request brings no certificate");
+		problem_set(problem, "the request does not contain a "
+		    "certificate");
 		return NULL;
 	}
 	if (install_tls(job, cert, problem) != 0 ||
@@ -452,10 +454,12 @@ do_start(struct job *job, const json_t *request, struct findings *findings,
 			problem_set(problem, "the agent did not start: %s",
 			    errmsg);
 			launch_unit(job->conf.file, unit);
-			problem_hint(problem, managed ? "As root on the host: "
-			    "\"systemctl enable --now %s.path\"; its log says "
-			    "why it ended, if it did." : "Try it on the host "
-			    "with \"failoverd -c %s\".", managed ? unit :
+			problem_hint(problem, managed ? "As root on the host "
+			    "run \"systemctl enable --now %s.path\"; if the "
+			    "agent started and then exited, its log shows why."
+			    : "Try starting it on "
+			    "the host with \"failoverd -c %s\".",
+			    managed ? unit :
 			    job->conf.file);
 			return NULL;
 		}
@@ -463,8 +467,9 @@ do_start(struct job *job, const json_t *request, struct findings *findings,
 	}
 	if (pid != 0 && agent_is_ours(pid, job->conf.file))
 		return json_pack("{s:s, s:i}", "type", "started", "pid", pid);
-	problem_set(problem, "process %d has \"%s/control.sock\", but it is "
-	    "not failoverd with \"%s\"", pid, job->conf.run_dir,
+	problem_set(problem, "process %d is listening on \"%s/control.sock\", "
+	    "but it is not a failoverd that uses \"%s\"",
+	    pid, job->conf.run_dir,
 	    job->conf.file);
 	return NULL;
 }
@@ -474,7 +479,7 @@ do_undo(struct job *job, const json_t *request, struct findings *findings,
     struct problem *problem)
 {
 	json_t *left = json_array();
-	const char *text = "removed everything this job has put on the host";
+	const char *text = "removed everything that this job put on the host";
 
 	(void)request;
 	(void)findings;	/* a configuration that is wrong stops no undo */
@@ -483,16 +488,16 @@ do_undo(struct job *job, const json_t *request, struct findings *findings,
 	if (job->marker.content == NULL)
 		text = "nothing to undo: no job has put anything on the host";
 	else if (!marker_is_of(&job->marker, &job->owner)) {
-		problem_set(problem, "what stands on this host is of job %s "
-		    "(node \"%s\" of cluster \"%s\"), not of job %s",
+		problem_set(problem, "the files on this host belong to job %s "
+		    "(node \"%s\" of cluster \"%s\"), not to job %s",
 		    job->marker.owner.job, job->marker.owner.node,
 		    job->marker.owner.cluster, job->owner.job);
 		goto failed;
 	} else if (undo_marker(job, left, problem) != 0)
 		goto failed;
 	if (json_array_size(left) > 0)
-		text = "removed what this job has put on the host; "
-		    "directories that hold other files stay";
+		text = "removed what this job put on the host; directories "
+		    "that contain other files were kept";
 	return json_pack("{s:s, s:s, s:o}", "type", "undone", "text", text,
 	    "left", left);
 failed:

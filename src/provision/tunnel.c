@@ -43,7 +43,7 @@ make_known_hosts(const char *host_line, struct problem *problem)
 
 	if (fd >= 0 && dprintf(fd, "%s\n", host_line) > 0)
 		return fd;
-	problem_set(problem, "could not make a file in memory: %s",
+	problem_set(problem, "could not create an in-memory file: %s",
 	    strerror(errno));
 	if (fd >= 0)
 		close(fd);
@@ -80,7 +80,7 @@ become_ssh(const struct ssh_destination *to, const struct way *way,
 	signal(SIGPIPE, SIG_DFL);
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
 		execvp(argv[0], argv);
-	dprintf(STDERR_FILENO, "could not execute it: %s\n", strerror(errno));
+	dprintf(STDERR_FILENO, "could not execute ssh: %s\n", strerror(errno));
 	_exit(127);
 }
 
@@ -93,8 +93,8 @@ start(struct tunnel *tunnel, const struct ssh_destination *to,
 
 	tunnel->error_fd = memfd_create("stderr", MFD_CLOEXEC);
 	if (tunnel->error_fd < 0)
-		return problem_set(problem, "could not make a file in memory: "
-		    "%s", strerror(errno));
+		return problem_set(problem, "could not create an in-memory "
+		    "file: %s", strerror(errno));
 	if (pipe2(in, O_CLOEXEC) != 0)
 		return problem_set(problem, "could not create a pipe: %s",
 		    strerror(errno));
@@ -145,7 +145,7 @@ explain_end(const struct tunnel *tunnel, struct problem *problem)
 
 	argv_read_errors(tunnel->error_fd, errors);
 	return problem_set(problem, "%s", errors[0] != '\0' ? errors :
-	    "it has ended");
+	    "ssh exited unexpectedly");
 }
 
 /* The next line has to be a message of that type from the new host. */
@@ -222,11 +222,12 @@ tunnel_open(const struct ssh_destination *to, const char *host_line,
 	close(known_fd);
 	if (tunnel != NULL)
 		return tunnel;
-	problem_set(problem, "ssh cannot carry the copy from port %d of host "
-	    "\"%s\": %s", way->port, to->host, why.text);
-	problem_hint(problem, "This node needs the program ssh. sshd there "
-	    "must not have AllowTcpForwarding \"no\" or \"local\", and the "
-	    "line in authorized_keys must have \"port-forwarding\".");
+	problem_set(problem, "could not open an SSH tunnel for the copy from "
+	    "port %d of host \"%s\": %s", way->port, to->host, why.text);
+	problem_hint(problem, "Check that ssh is installed on this node, that "
+	    "sshd on the new host does not set AllowTcpForwarding to \"no\" or "
+	    "\"local\", and that the line in authorized_keys includes "
+	    "\"port-forwarding\".");
 	return NULL;
 }
 
@@ -260,8 +261,6 @@ tunnel_run(struct tunnel *tunnel, int stop_fd, struct problem *problem)
 	end(tunnel);
 	if (fds[0].revents != 0)
 		return 0;
-	problem_set(problem, "the SSH connection that carries the copy was "
-	    "lost");
-	return problem_hint(problem, "Look into the log of sshd on the new "
-	    "host.");
+	problem_set(problem, "the SSH tunnel for the copy was lost");
+	return problem_hint(problem, "Check the sshd log on the new host.");
 }

@@ -39,7 +39,7 @@ unused_check(const struct job *job, const char *data_dir,
 {
 	char bin_dir[CONF_PATH_MAX];
 
-	snprintf(why, ERRMSG_MAX, "PostgreSQL %d is not installed here",
+	snprintf(why, ERRMSG_MAX, "PostgreSQL %d is not installed on this host",
 	    job->pg_major);
 	return job_find_bin_dir(job, bin_dir) == 0 && untouched_look(data_dir,
 	    bin_dir, job->conf.pg_user, run, why);
@@ -269,8 +269,8 @@ unused_set_aside(struct job *job, char *summary, size_t size,
 	snprintf(text, sizeof(text), "%s\n", job->owner.job);
 	if (marker_write_file(&job->marker, path, text, problem) != 0)
 		return -1;
-	snprintf(summary, size, "the cluster in \"%s\", which nobody has used, is "
-	    "set aside as \"%s.before-clone-%s\"", data_dir, data_dir,
+	snprintf(summary, size, "the unused cluster in \"%s\" was set aside as "
+	    "\"%s.before-clone-%s\"", data_dir, data_dir,
 	    job->owner.job);
 	return 0;
 }

@@ -66,7 +66,7 @@ copy_key(const json_t *object, const char *key, char *to, size_t size,
 	const char *text = message_text(object, key, fallback);
 
 	if (strlen(text) >= size)
-		return problem_set(problem, "\"%s\" of the job is too long",
+		return problem_set(problem, "job field \"%s\" is too long",
 		    key);
 	strcpy(to, text);
 	return 0;
@@ -123,20 +123,20 @@ read_destination(struct worker *worker, struct problem *problem)
 		return -1;
 	to->port = port == 0 ? 22 : (int)port;
 	if (!is_plain_host(to->host) || port < 0 || port > 65535)
-		return problem_set(problem, "\"%s\", port %d, is no host",
+		return problem_set(problem, "invalid host \"%s\" or port %d",
 		    to->host, (int)port);
 	if (to->user[0] == '\0' || to->key_file[0] == '\0' ||
 	    !conf_is_name(to->cluster) || !conf_is_name(node) ||
 	    message_text(job, "job", "")[0] == '\0')
-		return problem_set(problem, "the job lacks one of job, user, "
-		    "ssh_key, conf.cluster, conf.node");
+		return problem_set(problem, "the job is missing one of the "
+		    "fields job, user, ssh_key, conf.cluster, conf.node");
 	json_array_foreach(files, i, entry) {
 		const char *file = json_string_value(entry);
 
 		if (file == NULL || strlen(file) >= CONF_PATH_MAX ||
 		    i >= SSH_KNOWN_HOSTS_MAX)
-			return problem_set(problem, "\"known_hosts\" of the "
-			    "job is too long");
+			return problem_set(problem, "job field \"known_hosts\" "
+			    "is too long");
 		strcpy(to->known_hosts[i], file);
 		to->known_hosts_count = (unsigned)i + 1;
 	}
@@ -164,29 +164,29 @@ no_hello(struct worker *worker, const char *line, struct problem *problem)
 		snprintf(copy, sizeof(copy), "%.100s", line);
 		message_clean(copy);
 		problem_set(problem, "host \"%s\" did not start "
-		    "failover-provision for the cluster's SSH key, it "
-		    "answered \"%s\"", to->host, copy);
+		    "failover-provision for the cluster's SSH key; it answered "
+		    "\"%s\"", to->host, copy);
 		return problem_hint(problem, "The key's line in "
 		    "~%s/.ssh/authorized_keys must begin with "
 		    "restrict,...,command=\"...failover-provision --target\", "
-		    "and the shell's start files there must not print "
+		    "and that user's shell startup files must not print "
 		    "anything.", to->user);
 	}
 	status = ssh_exit_status(worker->ssh, said, sizeof(said));
 	if (status == STATUS_NOT_FOUND || status == STATUS_NOT_EXECUTABLE) {
-		problem_set(problem, "host \"%s\" has no failover-provision "
-		    "(exit status %d%s%s)", to->host, status,
+		problem_set(problem, "could not run failover-provision on host "
+		    "\"%s\" (exit status %d%s%s)", to->host, status,
 		    said[0] == '\0' ? "" : ": ", said);
-		return problem_hint(problem, "Install the package failoverd "
-		    "there; the path in command=\"...\" of "
-		    "~%s/.ssh/authorized_keys must be the one it is installed "
-		    "under.", to->user);
+		return problem_hint(problem, "Install the failoverd package on "
+		    "the host, and check that command=\"...\" in "
+		    "~%s/.ssh/authorized_keys has the correct path.", to->user);
 	}
 	problem_set(problem, "the program that host \"%s\" started for the "
-	    "cluster's SSH key ended at once (exit status %d%s%s)", to->host,
+	    "cluster's SSH key exited immediately (exit status %d%s%s)",
+	    to->host,
 	    status, said[0] == '\0' ? "" : ": ", said);
-	return problem_hint(problem, "Look at the key's line in "
-	    "~%s/.ssh/authorized_keys there.", to->user);
+	return problem_hint(problem, "Check the key's line in "
+	    "~%s/.ssh/authorized_keys on the host.", to->user);
 }
 
 static int
@@ -212,7 +212,7 @@ read_hello(struct worker *worker, struct problem *problem)
 	} else if (json_integer_value(json_object_get(hello, "protocol")) !=
 	    TARGET_PROTOCOL) {
 		rc = problem_set(problem, "host \"%s\" has failoverd %.32s, "
-		    "this node has " FAILOVERD_VERSION, worker->to.host,
+		    "but this node has " FAILOVERD_VERSION, worker->to.host,
 		    message_text(hello, "version", "?"));
 		problem_hint(problem, "Install the same version of failoverd "
 		    "on both hosts.");
@@ -220,8 +220,9 @@ read_hello(struct worker *worker, struct problem *problem)
 		rc = 0;
 		if (!json_is_true(json_object_get(hello, "forced")))
 			warn("the cluster's SSH key is not limited to "
-			    "failover-provision on that host", "Its line in "
-			    "authorized_keys lacks command=\"...\".");
+			    "failover-provision on that host", "Add "
+			    "command=\"...\" to the key's line in "
+			    "authorized_keys.");
 	}
 	json_decref(hello);
 	return rc;
@@ -256,7 +257,7 @@ take_error(struct worker *worker, const json_t *answer,
 {
 	problem_set(problem, "%s: %s", message_text(json_object_get(
 	    worker->steps.job, "conf"), "node", worker->to.host),
-	    message_text(answer, "text", "failed without a word"));
+	    message_text(answer, "text", "failed without an error message"));
 	problem_hint(problem, "%s", message_text(answer, "hint", ""));
 }
 
@@ -304,7 +305,8 @@ ask_host(void *arg, json_t *job, const char *wanted, int timeout_ms,
 		    problem) != 1) {
 			if (problem->text[0] == '\0')
 				problem_set(problem, "failover-provision on "
-				    "host \"%s\" has ended", worker->to.host);
+				    "host \"%s\" exited unexpectedly",
+				    worker->to.host);
 			break;
 		}
 		answer = message_parse(line, problem);
@@ -321,8 +323,8 @@ ask_host(void *arg, json_t *job, const char *wanted, int timeout_ms,
 		if (strcmp(type, "error") == 0)
 			take_error(worker, answer, problem);
 		else
-			problem_set(problem, "host \"%s\" gave an answer of "
-			    "another kind", worker->to.host);
+			problem_set(problem, "host \"%s\" sent an unexpected "
+			    "response", worker->to.host);
 		json_decref(answer);
 		return NULL;
 	}
@@ -347,9 +349,9 @@ give_up(struct worker *worker, struct problem *problem)
 		json_object_set_new(message, "hint",
 		    json_string(problem->hint));
 	else if (worker->undoing)
-		json_object_set_new(message, "hint", json_string("What is on "
-		    "the host stays until the job is cancelled again: "
-		    "\"failoverctl jobs --cancel ID\"."));
+		json_object_set_new(message, "hint", json_string(
+		    "The job's files remain on the host until you cancel the "
+		    "job again with \"failoverctl jobs --cancel ID\"."));
 	tell(message);
 	return 1;
 }
@@ -368,13 +370,13 @@ ask_admission(void *arg, json_t *request, struct problem *problem)
 	rc = message_read_line(STDIN_FILENO, &worker->input, SIGN_MS, &line,
 	    problem);
 	if (rc == 0)
-		problem_set(problem, "the agent has gone away before it "
-		    "signed");
+		problem_set(problem, "the agent exited before it signed the "
+		    "certificate");
 	answer = rc == 1 ? message_parse(line, problem) : NULL;
 	if (answer == NULL || message_text(answer, "cert", "")[0] != '\0')
 		return answer;
 	problem_set(problem, "%s", message_text(answer, "text",
-	    "the agent did not sign"));
+	    "the agent did not sign the certificate"));
 	problem_hint(problem, "%s", message_text(answer, "hint", ""));
 	json_decref(answer);
 	return NULL;
@@ -426,7 +428,7 @@ run_tunnel(struct worker *worker, struct problem *problem)
 	struct way way;
 
 	if (!wants_tunnel(worker, &way))
-		problem_set(problem, "the job wants no tunnel");
+		problem_set(problem, "the job does not specify a tunnel");
 	else if (open_target(worker, problem) == 0 &&
 	    carry(worker, &way, problem) == 0)
 		return finish(worker, "the tunnel is closed");
@@ -451,8 +453,8 @@ run_job(struct worker *worker, const char *op, struct problem *problem)
 	    ssh_host_line(worker->ssh), "fingerprint",
 	    ssh_host_fingerprint(worker->ssh)));
 	if (ssh_warning(worker->ssh)[0] != '\0')
-		warn(ssh_warning(worker->ssh), "Put the known_hosts file in "
-		    "order.");
+		warn(ssh_warning(worker->ssh), "Check the entries for this "
+		    "host in the known_hosts file.");
 	answer = worker->undoing ? join_undo(&worker->steps, problem) :
 	    join_check(&worker->steps, problem);
 	if (strcmp(op, "check") == 0)
@@ -468,8 +470,8 @@ run_job(struct worker *worker, const char *op, struct problem *problem)
 		rc = carry(worker, &way, problem);
 	snprintf(text, sizeof(text), "%s: %s", worker->to.host,
 	    worker->undoing ? message_text(answer, "text", "") :
-	    strcmp(op, "check") == 0 ? "fit for the new node" :
-	    "its agent runs");
+	    strcmp(op, "check") == 0 ? "ready for the new node" :
+	    "its agent is running");
 	json_decref(answer);
 	return rc == 0 ? finish(worker, text) : give_up(worker, problem);
 }
@@ -492,7 +494,7 @@ worker_run(void)
 	rc = message_read_line(STDIN_FILENO, &worker->input, FIRST_MS, &line,
 	    &problem);
 	if (rc == 0)
-		problem_set(&problem, "no job arrived");
+		problem_set(&problem, "no job was received");
 	if (rc == 1)
 		worker->steps.job = message_parse(line, &problem);
 	if (worker->steps.job != NULL) {
