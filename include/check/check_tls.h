@@ -1,5 +1,6 @@
 /*
- * check_tls.h - tries settings for TLS between members on this node.
+ * check_tls.h - tests on this node the TLS settings for replication between
+ * members.
  */
 #ifndef FAILOVERD_CHECK_TLS_H
 #define FAILOVERD_CHECK_TLS_H
@@ -10,26 +11,36 @@
 #include "execute/server.h"
 
 enum tls_purpose {
-	TLS_WATCH, /* of settings in force; silent servers are passed over */
-	TLS_CHANGE,	/* before a change; managed servers have to answer */
-	TLS_ADOPTION,	/* like TLS_WATCH, and finds what is in use here */
-	TLS_CERTIFICATE	/* only of the file that is to become ssl_cert_file */
+	/* check the current settings; skip servers that do not answer */
+	TLS_WATCH,
+	/* check proposed settings; managed servers must answer */
+	TLS_CHANGE,
+	/* like TLS_WATCH, and also detect this node's existing TLS setup */
+	TLS_ADOPTION,
+	TLS_CERTIFICATE	/* check only the file that will become ssl_cert_file */
 };
 
 struct tls_verdict {
 	enum check_level level;
-	bool own_files;		/* the cause is in this node's files */
+	/* the problem is in this node's own TLS files */
+	bool own_files;
 	char text[ERRMSG_MAX];
-	json_t *in_use;		/* tls_in_use_describe(), or NULL */
+	json_t *in_use;		/* result of tls_in_use_describe(), or NULL */
 };
 
 typedef void tls_verdict_fn(void *arg, const struct tls_verdict *verdict);
 
-/* done is called once from the loop, unless -1 says that memory is short. */
+/*
+ * Starts a TLS check and calls done once, from the loop.  Returns -1 without
+ * calling done if out of memory.
+ */
 int	check_tls(struct server *server, const struct replication_tls *tls,
 	    enum tls_purpose purpose, const char *file, tls_verdict_fn *done,
 	    void *arg);
-/* On the coordinator: why that node failed its last check of TLS, or NULL. */
+/*
+ * On the coordinator, returns the reason why a node failed its last TLS check.
+ * Returns NULL if the node did not fail.
+ */
 const char *check_tls_failure(const struct checker *checker, const char *node);
 
 #endif

@@ -1,13 +1,14 @@
 /*
- * other_slots.h - physical replication slots that are not failoverd's.
+ * other_slots.h - physical replication slots that do not belong to failoverd.
  *
- * A backup tool or a standby from outside of the cluster streams from the
- * primary by a slot of its own.  Where that is safe, standbys have a copy of
- * it, which is moved on with the primary's, so that its user finds it on
- * whoever is primary, and none is left behind to hold back WAL.
+ * A backup tool, or a standby outside the cluster, may stream from the primary
+ * through its own slot.  Where it is safe, each standby keeps a copy of such a
+ * slot and advances the copy along with the original.  The slot's consumer then
+ * finds the slot on any new primary, and no stale copy is left to retain WAL.
  *
- * They travel with `check`: the answer of a node says which it has, and the
- * next question of the coordinator says which there are to be.
+ * The slot lists are carried by `check` messages: a node's answer lists the
+ * slots that the node has, and the coordinator's next request lists the slots
+ * that the node should have.
  */
 #ifndef FAILOVERD_OTHER_SLOTS_H
 #define FAILOVERD_OTHER_SLOTS_H
@@ -19,32 +20,51 @@
 struct check_facts;
 struct server;
 
-/* ---- of the coordinator ---- */
+/* ---- on the coordinator ---- */
 
 struct other_slots {
-	uint64_t epoch;		/* of the primary that has these: */
-	json_t *there;		/* {name: LSN} */
-	json_t *gone;		/* {name: true}: it has dropped them */
-	json_t *wanted;		/* {name: LSN}: the one before had them */
+	uint64_t epoch;		/* epoch to which the lists below apply */
+	/* {name: LSN}: slots that exist on the primary */
+	json_t *there;
+	/* {name: true}: slots that were dropped on the primary */
+	json_t *gone;
+	/*
+	 * {name: LSN}: slots of the previous primary that the new primary is
+	 * missing
+	 */
+	json_t *wanted;
 };
 
 /*
- * What the members have answered.  primary: its slots, NULL = it did not
- * answer; left: those that others have from when they were the primary; fresh:
- * the primary is a new one.
+ * Records the slots that the members reported.  "primary" holds the primary's
+ * slots, or is NULL if the primary did not answer.  "left" holds the slots that
+ * other members still have from an earlier primary.  "fresh" is true if the
+ * primary was promoted recently.
  */
 void	other_slots_heard(struct other_slots *slots, uint64_t epoch,
 	    const json_t *primary, const json_t *left, bool fresh);
-/* What to tell a member with its next question; the caller owns it. */
+/*
+ * Returns the slot orders to send with the next check request to a member.  The
+ * caller owns the result.
+ */
 json_t	*other_slots_orders(const struct other_slots *slots, bool primary);
 
-/* ---- of every node ---- */
+/* ---- on every node ---- */
 
-/* Is name a line of record, the slot_record of check_facts? */
+/*
+ * Returns true if a slot name is listed in record, which is the slot_record of
+ * struct check_facts and has one name per line.
+ */
 bool	other_slots_is_recorded(const char *record, const char *name);
-/* {name: LSN}; the caller owns it. */
+/*
+ * Returns the slots that this node reports to the coordinator, as {name: LSN}.
+ * The caller owns the result.
+ */
 json_t	*other_slots_answer(const struct check_facts *facts);
-/* Does what it was told; orders may be NULL. */
+/*
+ * Creates, advances and drops slot copies on this node as the coordinator
+ * ordered.  orders may be NULL.
+ */
 void	other_slots_follow(struct server *server,
 	    const struct check_facts *facts, const json_t *orders);
 

@@ -1,8 +1,10 @@
 /*
- * xmin_holders.h - the slots and walsenders that keep VACUUM from removing rows.
+ * xmin_holders.h - the slots and walsenders that keep VACUUM from removing
+ * rows.
  *
- * Pure.  Follows each holder from one look at the server to the next, and
- * decides which slots failoverd clears and which holder is worth a warning.
+ * Does no I/O.  Tracks each holder of an xmin from one check of the server to
+ * the next, and decides which slots failoverd clears and which holder deserves
+ * a warning.
  */
 #ifndef FAILOVERD_XMIN_HOLDERS_H
 #define FAILOVERD_XMIN_HOLDERS_H
@@ -14,10 +16,13 @@
 
 #define XMIN_HOLDERS_MAX	(2 * MEMBERS_MAX)
 
-/* A slot is cleared when it has been inactive this long ... */
+/* How long a slot must be inactive before failoverd clears its xmin. */
 #define XMIN_MOVED_MS		3000	/* if its standby streams elsewhere */
 #define XMIN_AWAY_MS		30000	/* if its standby may be restarting */
-/* A holder is named when it has held back the same rows this long. */
+/*
+ * How long a slot or walsender may hold back the same rows before failoverd
+ * warns about it.
+ */
 #define XMIN_INACTIVE_WARN_MS	60000
 #define XMIN_ACTIVE_WARN_MS	300000
 /* A healthy logical slot stays a few transactions behind on an idle server. */
@@ -26,24 +31,26 @@
 enum xmin_kind {
 	XMIN_PHYSICAL = 'p',
 	XMIN_LOGICAL = 'l',
-	XMIN_WALSENDER = 'w'	/* of a standby that uses no slot */
+	XMIN_WALSENDER = 'w'	/* walsender of a standby without a slot */
 };
 
 struct xmin_holder {
-	/* As the server shows it. */
-	char name[64];		/* of the slot; of a walsender, its pid */
+	/* Values reported by PostgreSQL. */
+	char name[64];		/* slot name, or pid of the walsender */
 	enum xmin_kind kind;
 	bool active;
 	uint32_t xmin, catalog_xmin;	/* 0 = none */
-	uint32_t horizon;	/* the oldest transaction that is running */
+	uint32_t horizon;	/* ID of the oldest running transaction */
 
 	/* Set by the caller of xmin_holders_follow(). */
-	char member[NAME_MAX_LEN + 1];	/* whose slot it is, or "" */
-	bool kept;		/* failoverd keeps this slot */
-	bool awaited;		/* its standby is meant to stream from here */
+	char member[NAME_MAX_LEN + 1];	/* member that uses the slot, or "" */
+	bool kept;		/* failoverd manages this slot */
+	/* the slot's standby should stream from this node */
+	bool awaited;
 
 	/* Set by xmin_holders_follow(). */
-	uint32_t mark;		/* the horizon of held_ms ago, not passed since */
+	/* the horizon as of held_ms ago, which the holder has not yet passed */
+	uint32_t mark;
 	int64_t held_ms, inactive_ms;
 };
 
@@ -59,19 +66,29 @@ struct xmin_holders {
 void	xmin_holders_add(struct xmin_holders *holders, const char *name,
 	    const char *text);
 
-/* Continues the times of before, which was seen elapsed_ms earlier. */
+/*
+ * Carries each holder's held_ms and inactive_ms forward from the previous
+ * sample ("before"), which was taken elapsed_ms earlier.
+ */
 void	xmin_holders_follow(struct xmin_holders *holders,
 	    const struct xmin_holders *before, int64_t elapsed_ms);
 
-/* Is it time to clear xmin and catalog_xmin of this slot? */
+/*
+ * Returns true if the slot has been inactive long enough for its xmin and
+ * catalog_xmin to be cleared.
+ */
 bool	xmin_holder_is_stale(const struct xmin_holder *holder);
 
-/* By how many transactions the holder is behind those that are running. */
+/*
+ * Returns how many transactions the holder's xmin is behind the oldest running
+ * transaction.
+ */
 uint32_t xmin_holder_age(const struct xmin_holder *holder);
 
 /*
- * Of the holders that have held back VACUUM for long, the one to name, or NULL.
- * Slots come before the feedback of standbys, then the oldest comes first.
+ * Returns the holder to name in a warning, or NULL if none has held back VACUUM
+ * for long.  Slots take precedence over hot standby feedback; after that, the
+ * oldest xmin wins.
  */
 const struct xmin_holder *xmin_holders_worst(const struct xmin_holders *holders);
 

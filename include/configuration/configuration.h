@@ -1,9 +1,10 @@
 /*
- * configuration.h - the cluster's PostgreSQL configuration, as a JSON document.
+ * configuration.h - the cluster-wide PostgreSQL configuration, as a JSON
+ * document.
  *
- * failoverctl builds the next document from the agreed one, and each agent
- * writes the agreed one into its node's files.  failover-protocol(7) lists the
- * keys.  Nothing here touches a disk.
+ * failoverctl builds each new version of the document from the current version,
+ * and each agent writes the current version into its node's files.
+ * failover-protocol(7) lists the keys.  These functions do no disk I/O.
  */
 #ifndef FAILOVERD_CONFIGURATION_H
 #define FAILOVERD_CONFIGURATION_H
@@ -19,58 +20,91 @@
 #define CONFIGURATION_NAME_MAX		127
 #define CONFIGURATION_VALUE_MAX		4000
 #define CONFIGURATION_FILE_MAX		3000000		/* bytes of one file */
-#define CONFIGURATION_TEXT_MAX		32000000	/* of a document */
-/* A document travels in pieces that fit a frame even if all is escaped. */
+/* bytes of a whole document */
+#define CONFIGURATION_TEXT_MAX		32000000
+/*
+ * A document is sent in pieces, each small enough to fit in one frame even if
+ * every byte has to be escaped.
+ */
 #define CONFIGURATION_PIECE_MAX		49152
 #define CONFIGURATION_HEX_SIZE		(2 * CONFIGURATION_DIGEST_LEN + 1)
 
-/* A scope is the name of a node, or this for the whole cluster. */
+/*
+ * The scope of a setting is either a node name or this value, which stands for
+ * the whole cluster.
+ */
 #define CONFIGURATION_ALL	"*"
 
-/* The two lists of rules; "ident" chooses between them everywhere. */
+/*
+ * Name of a rule file.  Throughout this module, an "ident" argument selects
+ * pg_ident.conf instead of pg_hba.conf.
+ */
 #define RULES_FILE(ident)	((ident) ? "pg_ident.conf" : "pg_hba.conf")
 
-/* The object under that key, borrowed; it is added if it is missing. */
+/*
+ * Returns a borrowed reference to the JSON object stored under key, creating
+ * the object if it is missing.
+ */
 json_t	*configuration_child(json_t *object, const char *key);
-/* document[part][scope], borrowed; NULL if it is missing. */
+/* Returns a borrowed reference to document[part][scope], or NULL if missing. */
 json_t	*configuration_scope(const json_t *document, const char *part,
 	    const char *scope);
-/* The value that is set in that very scope, borrowed; NULL if there is none. */
+/*
+ * Returns a parameter's value in exactly the given scope, or NULL if it is not
+ * set there.  The string belongs to the document.
+ */
 const char *configuration_value(const json_t *document, const char *scope,
 	    const char *name);
-/* The node's value, else the cluster's, else NULL. */
+/*
+ * Returns a parameter's value for a node: the node-specific value if there is
+ * one, otherwise the cluster-wide value, otherwise NULL.
+ */
 const char *configuration_value_for(const json_t *document, const char *node,
 	    const char *name);
-/* A value of NULL unsets the parameter. */
+/* Sets a parameter in the given scope, or unsets it if value is NULL. */
 void	configuration_set(json_t *document, const char *scope, const char *name,
 	    const char *value);
 
-/* The text that is stored and sent, all ASCII.  The caller frees it. */
+/*
+ * Serializes a document to the ASCII text that is stored and sent to other
+ * nodes.  The caller frees the text.
+ */
 char	*configuration_dump(const json_t *document);
 /*
- * The document that the id stands for, which the caller owns.  Returns NULL with
- * errmsg if the text does not have the id's digest, or is not well formed.
+ * Parses text and returns the document identified by id, which the caller owns.
+ * Returns NULL with errmsg set if the text is malformed or does not match the
+ * digest in id.
  */
 json_t	*configuration_load(const char *text, const struct configuration_id *id,
 	    char *errmsg);
 
-/* SHA-256 of a text in hexadecimal digits.  Returns hex. */
+/* Writes the SHA-256 of text to hex as hexadecimal digits, and returns hex. */
 char	*configuration_digest(const char *text, char hex[CONFIGURATION_HEX_SIZE]);
-/* {"version", "digest", "taken_back"}, and back; false if it is no such thing. */
+/*
+ * Convert a configuration ID to and from the JSON object {"version", "digest",
+ * "taken_back"}.  The parser returns false if the JSON is not a valid ID.
+ */
 json_t	*configuration_id_json(const struct configuration_id *id);
 bool	configuration_id_parse(const json_t *json, struct configuration_id *id);
 
 /*
- * A user's file need not be UTF-8, so each of its bytes becomes one character of
- * a JSON string.  The caller owns either result; NULL gives NULL.
+ * Convert the contents of a user's file to and from a JSON string.  The file
+ * need not be UTF-8, so each byte becomes one character.  The caller owns the
+ * result.  Both functions return NULL if given NULL.
  */
 json_t	*configuration_from_bytes(const char *bytes);
 char	*configuration_to_bytes(const json_t *string);
 
-/* Can that name and value stand in postgresql.conf?  0, or -1 with errmsg. */
+/*
+ * Checks that a name and value can safely be written to postgresql.conf.
+ * Returns 0, or -1 with errmsg set.
+ */
 int	configuration_check_syntax(const char *name, const char *value,
 	    char *errmsg);
-/* {name: value} as lines of postgresql.conf, sorted.  The caller frees them. */
+/*
+ * Formats {name: value} as postgresql.conf lines, sorted by name.  The caller
+ * frees the result.
+ */
 char	*configuration_lines(json_t *values);
 
 #endif

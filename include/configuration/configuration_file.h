@@ -8,17 +8,18 @@
 #include "configuration/configuration.h"
 
 /*
- * Reads a file, or standard input for "-", as conf_text_normalize() leaves it.
- * The caller frees the text.  NULL with errmsg.
+ * Reads a file, or standard input if path is "-", and normalizes the text with
+ * conf_text_normalize().  The caller frees the text.  Returns NULL with errmsg
+ * set on failure.
  */
 char	*configuration_file_read(const char *path, char *errmsg);
 
 /*
- * Returns an object with a key for each section that the text has:
+ * Parses the file and returns an object with a key for each of its sections:
  *   "loose", "failoverd"	{name: value}; loose lines precede all sections
  *   "settings"			{scope: {name: value}}
  *   "pg_hba.conf", "pg_ident.conf"	configuration_from_bytes() of the lines
- * NULL with errmsg, which begins with the line number.
+ * On error, returns NULL with errmsg set; errmsg starts with the line number.
  */
 json_t	*configuration_file_parse(const char *text, char *errmsg);
 

@@ -1,6 +1,7 @@
 /*
- * configuration_keeper.h - keeps this node at the agreed PostgreSQL
- * configuration: fetches a text that it lacks, and installs it.
+ * configuration_keeper.h - keeps this node in step with the cluster-wide
+ * PostgreSQL configuration: fetches the document if the node does not have it,
+ * and installs it.
  */
 #ifndef FAILOVERD_CONFIGURATION_KEEPER_H
 #define FAILOVERD_CONFIGURATION_KEEPER_H
@@ -8,25 +9,41 @@
 #include "consensus/node_asker.h"
 #include "execute/server.h"
 
-/* To be zeroed, and then given server and asker, which must outlive it. */
+/*
+ * Initialize a keeper by zeroing it and setting server and asker, which must
+ * outlive it.
+ */
 struct configuration_keeper {
 	struct server *server;
 	const struct node_asker *asker;
-	bool busy;			/* a worker or another agent is awaited */
-	struct configuration_id stored;	/* its text is on this node */
+	/* waiting for a worker or for another agent */
+	bool busy;
+	/* version whose document is stored on this node */
+	struct configuration_id stored;
 	struct configuration_id installed;
-	pid_t postmaster;		/* that ran when it was installed */
-	bool recheck;			/* the files are to be looked at again */
+	/* postmaster that was running at the last installation */
+	pid_t postmaster;
+	/* the node's files must be checked again */
+	bool recheck;
 	uint32_t next_source;		/* index of the member to ask next */
 	monotime_t failed_at, failing_since;
 	char error[TEXT_MAX_LEN + 1];
 };
 
-/* Called every turn, before the order is carried out. */
+/*
+ * Called on every main loop iteration, before the node's current order is
+ * carried out.
+ */
 void	configuration_keeper_turn(struct configuration_keeper *keeper);
-/* Has the files compared with the agreed configuration once more. */
+/*
+ * Asks the keeper to compare the node's files with the cluster-wide
+ * configuration again.
+ */
 void	configuration_keeper_recheck(struct configuration_keeper *keeper);
-/* Is that done?  keeper->error then says whether it has failed. */
+/*
+ * Returns true once the keeper has finished updating the node's files or has
+ * been failing for a while.  keeper->error is non-empty in the latter case.
+ */
 bool	configuration_keeper_is_done(const struct configuration_keeper *keeper);
 void	configuration_keeper_fill_report(
 	    const struct configuration_keeper *keeper, struct report *report);

@@ -1,7 +1,9 @@
 /*
- * configuration_node.h - the cluster's configuration and this node's files.
+ * configuration_node.h - applies the cluster-wide configuration to this node's
+ * files.
  *
- * All functions block, and return -1 or NULL with errmsg on an error.  [worker]
+ * All functions block, and return -1 or NULL with errmsg set on error.
+ * [worker]
  */
 #ifndef FAILOVERD_CONFIGURATION_NODE_H
 #define FAILOVERD_CONFIGURATION_NODE_H
@@ -9,7 +11,9 @@
 #include "configuration/configuration.h"
 #include "postgres/postgres.h"
 
-/* The ending of the copy that is kept when a list of rules is replaced. */
+/*
+ * Suffix of the backup copy made when pg_hba.conf or pg_ident.conf is replaced.
+ */
 #define CONFIGURATION_PREVIOUS	".previous"
 
 /* ---- configuration_install.c ---- */
@@ -19,15 +23,19 @@ struct configuration_install {
 	const char *node;
 	uint32_t member_id;
 	bool starting;		/* PostgreSQL is about to be started */
-	/* results */
-	bool changed;		/* PostgreSQL has to read its files again */
-	bool untried;		/* PostgreSQL has not yet started with some of
-				 * the settings that need a restart */
+	/* Results of configuration_install(). */
+	bool changed;		/* PostgreSQL must reload its configuration */
+	/*
+	 * some settings that need a restart have new values with which
+	 * PostgreSQL has never started
+	 */
+	bool untried;
 };
 
 /*
- * Writes the stored configuration into the node's files.  This may be repeated,
- * and does nothing unless PostgreSQL runs or is about to be started.
+ * Writes the stored configuration into the node's files.  Safe to call
+ * repeatedly.  Does nothing unless PostgreSQL is running or is about to be
+ * started.
  */
 int	configuration_install(const struct postgres *pg,
 	    struct configuration_install *install, char *errmsg);
@@ -35,21 +43,24 @@ int	configuration_install(const struct postgres *pg,
 /* ---- configuration_node.c ---- */
 
 /*
- * What the node's files say, for failoverctl; the caller owns the result.
+ * Describes the node's configuration files for failoverctl.  The caller owns
+ * the result, which has these keys:
  *   "cluster", "own"	{name: value} of the two files of `config set`
- *   "altered"		the same of postgresql.auto.conf
+ *   "altered"		{name: value} of postgresql.auto.conf
  *   "patroni"		the parameters that Patroni had set on all nodes
  *   "pg_hba.conf", "pg_ident.conf"
- *			only with_rules: {"text", "own", "digest"}, that is the
- *			file without and with the node's own rules, and
- *			rule_list_digest() of it with all that it includes
+ *			only if with_rules is set: "text" is the file without
+ *			the node-specific rules, "own" the whole file if it has
+ *			any, and "digest" the rule_list_digest() of the file
+ *			together with the files that it includes
  */
 json_t	*configuration_node_facts(const struct postgres *pg, bool with_rules,
 	    char *errmsg);
 
 /*
- * Has PostgreSQL check what the document would change on this node.  Returns
- * {file: digest} of each new list of rules with all that it includes here.
+ * Has PostgreSQL validate the changes that the document would make on this
+ * node.  Returns {file: digest} for each changed rule file; the digest also
+ * covers the files that the rule file includes on this node.
  */
 json_t	*configuration_node_check(const struct postgres *pg, const char *node,
 	    const json_t *document, char *errmsg);

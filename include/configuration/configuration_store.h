@@ -1,8 +1,10 @@
 /*
- * configuration_store.h - the texts of the configuration that this node stores.
+ * configuration_store.h - stores versions of the cluster-wide configuration on
+ * this node.
  *
- * Every member stores them, witnesses too, in STATE_DIR/configuration.  All
- * functions block, and return -1 or NULL with errmsg on an error.  [worker]
+ * Every member, including a witness, keeps them in STATE_DIR/configuration.
+ * All functions block, and return -1 or NULL with errmsg set on error.
+ * [worker]
  */
 #ifndef FAILOVERD_CONFIGURATION_STORE_H
 #define FAILOVERD_CONFIGURATION_STORE_H
@@ -12,27 +14,37 @@
 #define CONFIGURATION_DIRECTORY	"configuration"
 
 /*
- * Stores a piece of a text; the pieces come in order.  Returns 0 while more are
- * needed, and 1 once all size bytes are durable and match the digest.
+ * Stores one piece of a document's text.  Pieces must arrive in order.  Returns
+ * 0 if more are needed, or 1 once all "size" bytes are durable and match the
+ * digest.
  */
 int	configuration_store_piece(const char *state_dir,
 	    const struct configuration_id *id, size_t offset, size_t size,
 	    const char *piece, char *errmsg);
 
-/* The stored text, not verified.  The caller frees it. */
+/*
+ * Returns the stored text of a document without verifying it.  The caller frees
+ * the text.
+ */
 char	*configuration_store_text(const char *state_dir,
 	    const struct configuration_id *id, char *errmsg);
-/* The same through configuration_load(). */
+/*
+ * Reads a stored document, and verifies and parses it with
+ * configuration_load().
+ */
 json_t	*configuration_store_load(const char *state_dir,
 	    const struct configuration_id *id, char *errmsg);
 
-/* Removes a text that was only tried. */
+/* Removes a document that was stored only to be validated. */
 void	configuration_store_discard(const char *state_dir,
 	    const struct configuration_id *id);
-/* Removes the texts that can no longer be agreed, now that this one is. */
+/*
+ * Removes the documents that can no longer be committed, now that the version
+ * "agreed" has been.
+ */
 void	configuration_store_prune(const char *state_dir,
 	    const struct configuration_id *agreed);
-/* Removes all texts, for a node that leaves its cluster. */
+/* Removes all stored documents, when the node leaves its cluster. */
 int	configuration_store_clear(const char *state_dir, char *errmsg);
 
 #endif

@@ -9,22 +9,36 @@
 
 #include "configuration/configuration_keeper.h"
 
-/* To be zeroed, and then given the keeper, which must outlive it. */
+/*
+ * Initialize a drift_watch by zeroing it and setting keeper, which must outlive
+ * it.
+ */
 struct drift_watch {
 	const struct configuration_keeper *keeper;
-	/* Rounds are numbered.  One makes the summary, and then compares it. */
+	/*
+	 * Each round builds this node's summary and then compares it with the
+	 * primary's.  These are the numbers of the latest round to reach each
+	 * stage.
+	 */
 	uint64_t wanted, begun, summarized, ended;
 	bool scan_wanted;
 	monotime_t due, scanned_at;
 	json_t *scanned;		/* see drift_scan_databases() */
-	char *summary;			/* of this node, as text; may be NULL */
-	pid_t replaced;			/* this postmaster's program is gone */
-	struct report_differences found;	/* holds only for ... */
-	uint64_t epoch, version;	/* ... this primary and configuration */
+	/* this node's summary as JSON text, or NULL */
+	char *summary;
+	/* postmaster whose executable was replaced, or 0 */
+	pid_t replaced;
+	/* result of the last comparison */
+	struct report_differences found;
+	/* epoch and configuration version for which "found" is valid */
+	uint64_t epoch, version;
 };
 
 void	drift_watch_turn(struct drift_watch *watch);
-/* Asks for a round that begins after this call, and returns its number. */
+/*
+ * Requests a new round of comparison that starts after this call, and returns
+ * the round's number.
+ */
 uint64_t drift_watch_ask(struct drift_watch *watch, bool scan);
 void	drift_watch_fill_report(const struct drift_watch *watch,
 	    struct report *report);

@@ -1,8 +1,9 @@
 /*
- * curves_keep.h - an agent's copy of the curves of the last day (curves.h).
+ * curves_keep.h - an agent's copy of the last day's graph data (curves.h).
  *
- * In memory only.  The coordinator measures; the others fetch from it, and it from
- * them, so the day outlives any agent as long as another one runs.
+ * The data is kept in memory only.  The coordinator measures it, the other
+ * agents fetch it from the coordinator, and a new coordinator fetches it from
+ * them.  The data therefore survives as long as any agent keeps running.
  */
 #ifndef FAILOVERD_CURVES_KEEP_H
 #define FAILOVERD_CURVES_KEEP_H
@@ -14,16 +15,23 @@
 
 struct curve_keeper;
 
-/* Both must outlive it.  NULL: out of memory. */
+/*
+ * Creates a store for graph data.  coordinator and asker must outlive the
+ * store.  Returns NULL if out of memory.
+ */
 struct curve_keeper *curve_keeper_new(const struct coordinator *coordinator,
 	    const struct node_asker *asker);
 void	curve_keeper_beat(struct curve_keeper *keeper);
 
-/* As curves_json(), up to now; minutes 0 = the whole day. */
+/*
+ * Returns the graph data up to the present, in the format of curves_json().  If
+ * minutes is 0, returns the whole day.
+ */
 json_t	*curve_keeper_json(struct curve_keeper *keeper, int64_t minutes);
 /*
- * For how long there has been no commit: now, which only a coordinator knows, and
- * at most in this minute and the one before.  Negative: not known.
+ * Reports how long commits have been blocked.  now_ms receives the current
+ * duration, which only the coordinator knows.  peak_ms receives the maximum
+ * over this minute and the previous minute.  A negative value means unknown.
  */
 void	curve_keeper_no_commit(struct curve_keeper *keeper, int64_t *now_ms,
 	    int64_t *peak_ms);

@@ -1,7 +1,8 @@
 /*
- * explain.h - why the coordinator does what it does, and what it would do.
+ * explain.h - explains the coordinator's decisions, and what it would do if the
+ * primary failed.
  *
- * The caller owns the JSON that is returned.
+ * The caller owns the returned JSON.
  */
 #ifndef FAILOVERD_EXPLAIN_H
 #define FAILOVERD_EXPLAIN_H
@@ -10,16 +11,19 @@
 
 #include "consensus/coordinator.h"
 
-/* member_id 0: of no node in particular.  NULL: there is no cluster yet. */
+/*
+ * Returns the output of `failoverctl explain`, with details on one member
+ * unless member_id is 0.  Returns NULL if no cluster exists yet.
+ */
 json_t	*explain_json(struct coordinator *coordinator, uint32_t member_id);
 /*
- * If the primary died now: {"node","in_ms","lost_bytes","text"}, null where
- * it is not known.
+ * Predicts the failover that would follow if the primary failed now.  Returns
+ * {"node","in_ms","lost_bytes","text"}, with null for unknown values.
  */
 json_t	*explain_next(struct coordinator *coordinator, bool reasons_follow);
 /*
- * Who would be promoted with --accept-data-loss, 0 = nobody, and what it would
- * cost, as a sentence.
+ * Returns the ID of the member that --accept-data-loss would promote, or 0 if
+ * there is none.  Writes a sentence about the possible data loss to text.
  */
 uint32_t explain_loss(const struct decide_input *input, uint32_t target,
 	    char text[TEXT_MAX_LEN + 1]);

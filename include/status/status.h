@@ -1,5 +1,5 @@
 /*
- * status.h - the cluster as `failoverctl status` and /cluster show it.
+ * status.h - the cluster status shown by `failoverctl status` and /cluster.
  */
 #ifndef FAILOVERD_STATUS_H
 #define FAILOVERD_STATUS_H
@@ -11,26 +11,38 @@
 #include "lib/agent_parts.h"
 #include "lib/ip_address.h"
 
-/* The caller owns it.  NULL: this node is no member of a cluster yet. */
+/*
+ * Returns the cluster status, which the caller owns.  Returns NULL if this node
+ * is not yet a member of a cluster.
+ */
 json_t	*status_json(const struct control_parts *parts, int *exit_status);
-/* Voters that this node can talk to, itself included. */
+/* Returns the number of voters that this node can reach, including itself. */
 int	status_linked_voters(const struct local *local);
-/* The name of another data node that this node can talk to, or NULL. */
+/* Returns the name of another data node that this node can reach, or NULL. */
 const char *status_linked_data_node(const struct local *local);
 
-/* "backups" of it; the caller owns that. */
+/* Returns the "backups" object of the status.  The caller owns the result. */
 json_t	*status_backups_json(const struct state *state);
-/* Has a backup been due for an hour, and nothing is under way? */
+/*
+ * Returns true if a scheduled backup is an hour overdue and no backup job is
+ * running for the repository.
+ */
 bool	status_backup_is_late(const struct state *state, unsigned number);
 
-/* Its warnings about nodes that are configured differently; the caller's. */
+/*
+ * Returns the status warnings about nodes whose configuration differs from the
+ * primary's.  The caller owns the result.
+ */
 json_t	*status_differences(const struct coordinator *coordinator);
 
-/* Whether the member is known to have an address in the subnet address/bits. */
+/*
+ * Returns true if the member is known to have an address in the subnet
+ * address/bits.
+ */
 bool	virtual_ip_covers(const struct server *server,
 	    const struct member *member, const struct ip_address *address,
 	    unsigned bits);
-/* The port of the member's PostgreSQL; 0 for a witness. */
+/* Returns the member's PostgreSQL port, or 0 for a witness. */
 int	virtual_ip_port(const struct member *member);
 
 #endif

@@ -1,9 +1,10 @@
 /*
  * archive_push_test.c - PostgreSQL's archiver and the agent never run the
- * archive command for one file at the same time.
+ * archive command for the same file at the same time.
  *
- * A child process pushes first, and its command waits.  This process pushes
- * second, and lets that command end only when it has to wait for it.
+ * A child process pushes first, and its command blocks.  This process pushes
+ * second, and releases the child's command only once it has to wait for the
+ * lock.
  */
 #include <fcntl.h>
 #include <stdlib.h>
@@ -47,7 +48,7 @@ end_slow_command(void)
 	go_on = -1;
 }
 
-/* ---- these stand in for the C library and for the agent ---- */
+/* ---- stubs for the C library and the agent ---- */
 
 int
 flock(int fd, int operation)
@@ -92,7 +93,10 @@ complain(const char *format, ...)
 
 /* ---- the tests ---- */
 
-/* Returns when the command of the child is running. */
+/*
+ * Starts a push in a child process, and returns once the child's archive
+ * command is running.
+ */
 static pid_t
 begin_slow_push(push_fn push)
 {

@@ -1,5 +1,5 @@
 /*
- * check_rows_test.c - what is kept of a server's answer, and what is not.
+ * check_rows_test.c - tests which rows of the check query are cached.
  */
 #include "../../src/check/check_rows.h"
 

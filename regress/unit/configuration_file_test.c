@@ -1,11 +1,14 @@
 /*
- * configuration_file_test.c - the file of `config apply`.
+ * configuration_file_test.c - tests the parser for the file of `config apply`.
  */
 #include "configuration/configuration_file.h"
 
 #include "tap.h"
 
-/* expected is a part of the result as JSON, or of the error. */
+/*
+ * Parses text, and checks that "expected" occurs in the resulting JSON or in
+ * the error message.
+ */
 static void
 gives(const char *text, const char *expected)
 {

@@ -1,6 +1,6 @@
 /*
- * curves_test.c - the ring of a day, what is measured into it, and how a terminal
- * shows it.
+ * curves_test.c - tests the graph data: the ring buffer, the measurements, and
+ * their display in a terminal.
  */
 #include "../../src/status/curves.h"
 
@@ -8,7 +8,7 @@
 #include "../../src/status/curves_measure.h"
 #include "cluster.h"
 
-#define NOW	INT64_C(30000000)	/* a minute: 2027-01-15 08:00 UTC */
+#define NOW	INT64_C(30000000)	/* the minute 2027-01-15 08:00 UTC */
 
 static struct curves curves, other;
 static struct curve_meter meter;
@@ -80,7 +80,10 @@ start(void)
 	say_all();
 }
 
-/* A second later: the primary has so much more than HERE, its standbys so much. */
+/*
+ * Advances one second, and puts the WAL positions of the primary and its two
+ * standbys the given numbers of bytes past HERE.
+ */
 static void
 write_on(uint64_t primary, uint64_t first, uint64_t second, uint32_t lag_ms)
 {

@@ -1,5 +1,6 @@
 /*
- * drift_test.c - what counts as a difference between two nodes.
+ * drift_test.c - tests what counts as a configuration difference between two
+ * nodes.
  */
 #include "configuration/drift.h"
 
@@ -8,7 +9,10 @@
 #define A	"local a all peer\n"
 #define B	"local b all peer\n"
 
-/* Two values of one parameter; NULL is a file that does not set it. */
+/*
+ * Returns true if two values of a parameter count as different.  NULL means
+ * that the node's file does not set the parameter.
+ */
 static bool
 differ(const char *name, const char *type, const char *unit,
     const char *built_in, const char *first, const char *second)

@@ -1,6 +1,6 @@
 /*
- * other_slots_test.c - what the coordinator wants of the replication slots of
- * others, by what the members have.
+ * other_slots_test.c - tests the coordinator's orders about replication slots
+ * that do not belong to failoverd, given the slots that the members report.
  */
 #include "check/other_slots.h"
 

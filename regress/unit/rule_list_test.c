@@ -1,6 +1,7 @@
 /*
- * rule_list_test.c - rules of pg_hba.conf: their spelling, which one hides
- * which, and where a node's own rules stay when the list changes.
+ * rule_list_test.c - tests pg_hba.conf rules: how they are normalized, which
+ * rule shadows which, and where node-specific rules go when the cluster-wide
+ * list changes.
  */
 #include "configuration/rule_list.h"
 

@@ -1,7 +1,7 @@
 /*
  * status_test.c - status, failover and switchover agree on whether the primary
- * is well, and status names no primary before its epoch is open, and no copy
- * before it is made.
+ * is healthy.  status shows no primary before its epoch is open, and no clone
+ * before it is complete.
  */
 #define raftio_may_decide	test_may_decide
 #define raftio_raft		test_raft
@@ -61,7 +61,10 @@ test_result(struct request *r, int exit_status, const char *text,
 	snprintf(answer, sizeof(answer), "%s", text);
 }
 
-/* There is no PostgreSQL to ask here; losses_test and t/058 cover that. */
+/*
+ * A stub, because there is no PostgreSQL to query here.  losses_test and t/058
+ * cover the real function.
+ */
 bool
 test_awaits_losses(struct request *r, enum losses_method method,
     uint32_t target, void (*again)(struct request *))
@@ -126,7 +129,10 @@ compare(int phase)
 	json_decref(status);
 }
 
-/* Heard just now, late, not for `detect`, and never. */
+/*
+ * Runs the comparison with a last report that is fresh, late, older than
+ * `detect`, and missing.
+ */
 static void
 compare_ages(int phase, uint32_t primary)
 {

@@ -1,5 +1,6 @@
 /*
- * xmin_holders_test.c - which slots are cleared, and which holders are named.
+ * xmin_holders_test.c - tests which slots are cleared and which holders of an
+ * xmin cause a warning.
  */
 #include "check/xmin_holders.h"
 
@@ -9,7 +10,10 @@
 
 static struct xmin_holders seen;
 
-/* The next look at a server with one holder, some seconds after the last. */
+/*
+ * Simulates the next check of a server with one holder, the given number of
+ * seconds after the previous check.
+ */
 static struct xmin_holder *
 look(int64_t seconds, const char *text)
 {

@@ -12,7 +12,7 @@
 #include "execute/hooks.h"
 #include "lib/fail.h"
 
-#define TURN_MS		50	/* between turns while something is going on */
+#define TURN_MS		50	/* between turns, unless is_calm() */
 #define LIVELY_MS	1000	/* something is, so long after news */
 #define EVENT_NEWS_US	10000000	/* an event this old is still news */
 #define REFUSED_BEATS	5

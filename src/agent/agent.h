@@ -4,8 +4,13 @@
  *
  * Every turn: look (probe, guard), say (report), agree (raftio, on its own
  * timer), decide (coordinate.c, only the coordinator), fence (lease), act
- * (execute).  All of it runs in one loop that never blocks, in the world that
- * it is given: that of a host, or of the simulator.
+ * (execute).  All of it runs in one loop, in the world that it is given: that
+ * of a host, or of the simulator.
+ *
+ * A turn runs at every heartbeat and whenever something happens.  Turns run
+ * every 50 ms only for a second after a change, and while the primary is not
+ * heard from.  Slow work runs in workers and child processes; loop_disk.h
+ * describes when the loop can still wait for a disk.
  */
 #ifndef FAILOVERD_AGENT_H
 #define FAILOVERD_AGENT_H

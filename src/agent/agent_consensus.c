@@ -1,5 +1,6 @@
 /*
- * agent_consensus.c - which parts of the agent hear what consensus has to tell.
+ * agent_consensus.c - passes Raft events on to the parts of the agent that need
+ * them.
  */
 #include "agent.h"
 
@@ -35,7 +36,10 @@ raft_applied(void *arg, const struct raft_entry *entry, uint64_t index,
 			    (state->event_first + state->event_count - 1) %
 			    EVENTS_MAX];
 
-			/* What a restart applies again is no news. */
+			/*
+			 * Do not log or run hooks for old events that are
+			 * replayed after the agent restarts.
+			 */
 			if (event->id != agent->last_event_said &&
 			    event->time_us >= local->start_us) {
 				log_info("event", "%s", event->text);

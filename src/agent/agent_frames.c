@@ -1,5 +1,6 @@
 /*
- * agent_frames.c - which part of the agent gets a frame from a peer.
+ * agent_frames.c - dispatches each frame from a peer to the part of the agent
+ * that handles it.
  */
 #include "agent.h"
 
@@ -8,7 +9,11 @@
 #include "net/wire.h"
 #include "report_hear.h"
 
-/* What it says of itself counts: our state may be behind.  0 = nobody. */
+/*
+ * Returns the sender's member ID, or 0 if it is unknown.  The ID that the peer
+ * gave on its link takes precedence, because the local state may be out of
+ * date.
+ */
 static uint32_t
 sender_of(const struct agent *agent, const struct agent_link *link,
     const char *node)
@@ -21,7 +26,10 @@ sender_of(const struct agent *agent, const struct agent_link *link,
 	return member != NULL ? member->id : 0;
 }
 
-/* Nobody speaks for another: one voter could make a majority. */
+/*
+ * Accepts a lease message only from the member that it names.  Otherwise a
+ * single voter could forge a majority.
+ */
 static void
 on_lease(struct agent *agent, uint32_t from, const uint8_t *data, size_t len)
 {
@@ -67,7 +75,7 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	struct agent_link *link = links_find(local, node);
 
 	local->now = local_clock(local);
-	/* Until a guest is a member it has one thing to say. */
+	/* A joining host may send only control frames until it is a member. */
 	if (link == NULL && type != FRAME_CONTROL)
 		return;
 	if (link != NULL)

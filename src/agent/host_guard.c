@@ -1,7 +1,7 @@
 /*
- * host_guard.c - the guard's socket and process, watched by libuv.
+ * host_guard.c - watches the guard's socket and process with libuv.
  *
- * Only carries: what its news mean is guard_watch.c's.
+ * This file only delivers events; guard_watch.c interprets them.
  */
 #include "host_world.h"
 
@@ -13,15 +13,19 @@
 
 #define ENDED_AGAIN_MS	100
 
-/* Handles cannot be used again before they are closed: one set a guard. */
+/*
+ * The libuv handles for one guard.  Each guard gets a new set, because a handle
+ * cannot be reused until it has finished closing.
+ */
 struct guard_polls {
-	struct guard_link *link;	/* NULL: detached */
+	/* NULL after detaching from the guard */
+	struct guard_link *link;
 	const struct guard_callbacks *callbacks;
 	void *arg;
 	uv_poll_t socket, process;
 	uv_timer_t timer;
 	bool has_socket, has_process;
-	unsigned open;			/* handles */
+	unsigned open;			/* number of handles not yet closed */
 };
 
 static void
@@ -33,7 +37,10 @@ on_closed(uv_handle_t *handle)
 		free(polls);
 }
 
-/* Where there are no pidfds nobody tells that the guard has ended. */
+/*
+ * Polls for the guard's exit, because kernels without pidfds give no
+ * notification.
+ */
 static void
 on_timer(uv_timer_t *timer)
 {

@@ -1,8 +1,9 @@
 /*
- * host_world.c - the world of a real host: libuv, libpq, the guard's socket.
+ * host_world.c - implements struct world on a real host, with libuv, libpq and
+ * the guard's socket.
  *
- * Only carries: whatever decides stands on the other side of world.h, where
- * the simulator runs it too.
+ * This file makes no decisions.  All decision logic is on the other side of
+ * world.h, where the simulator can run it too.
  */
 #include "host_world.h"
 
@@ -58,7 +59,7 @@ struct bell {
 	struct alarm *alarm;
 	uv_timer_t timer;
 	uv_idle_t idle;
-	unsigned open;		/* handles */
+	unsigned open;		/* number of handles not yet closed */
 };
 
 static void
@@ -86,7 +87,7 @@ host_set_alarm(struct world *world, struct alarm *alarm, int64_t in_ms)
 	if (bell == NULL) {
 		bell = calloc(1, sizeof(*bell));
 		if (bell == NULL)
-			abort();	/* no lease can be kept without time */
+			abort();	/* leases need working timers */
 		uv_timer_init(host_of(world)->loop, &bell->timer);
 		uv_idle_init(host_of(world)->loop, &bell->idle);
 		bell->timer.data = bell->idle.data = bell;
@@ -129,10 +130,12 @@ host_drop_alarm(struct world *world, struct alarm *alarm)
 /* ---- tasks ---- */
 
 /*
- * The store is written from the loop only when this node gets or loses its
- * identity, or at force-quorum.  The node has no lease or vote to keep then, and
- * must not go on before the write is done.  TASK_LOCATE follows other work on
- * the data directory, and a timeout would leave its result half made.
+ * Runs a task synchronously, blocking the loop.  Store writes and TASK_LOCATE
+ * are exempt from the rules in loop_disk.h.  The store is written from the loop
+ * only when this node gains or loses its identity, or on force-quorum; the node
+ * has no lease or vote to maintain then, and must not continue until the write
+ * is done.  TASK_LOCATE follows other work on the data directory, and a timeout
+ * would leave its result incomplete.
  */
 static int
 host_perform(struct world *world, struct task *task)
@@ -150,8 +153,9 @@ host_perform(struct world *world, struct task *task)
 
 struct errand {
 	uv_work_t req;
-	uv_sem_t over;		/* the worker has let go of the task */
-	struct task *task;	/* NULL = abandoned */
+	/* posted when the worker has finished with the task */
+	uv_sem_t over;
+	struct task *task;	/* NULL if the task was abandoned */
 };
 
 static void
@@ -182,7 +186,10 @@ after_worker(uv_work_t *req, int status)
 	task->done(task);
 }
 
-/* Which workers run a task depends on what it may have to wait for. */
+/*
+ * Chooses the worker pool for a task, according to the resource that the task
+ * may block on.
+ */
 static enum workers_kind
 workers_for(enum task_kind kind)
 {
@@ -294,9 +301,12 @@ host_knock(struct world *world, const char *address, uint32_t timeout_ms,
 	return probe_port(host_of(world)->loop, address, timeout_ms, done, arg);
 }
 
-#define CANNOT_RUN	"TtDZX"		/* states in /proc/PID/stat */
+#define CANNOT_RUN	"TtDZX"		/* process states in /proc/PID/stat */
 
-/* Asked every beat, so the file stays open. */
+/*
+ * Returns true if a process is stopped, dead or in uninterruptible sleep.  This
+ * is called on every heartbeat, so /proc/PID/stat is kept open.
+ */
 static bool
 host_is_stuck(struct world *world, pid_t pid)
 {
@@ -315,9 +325,13 @@ host_is_stuck(struct world *world, pid_t pid)
 	return state != 0 && strchr(CANNOT_RUN, state) != NULL;
 }
 
-/* ---- statements and children ---- */
+/* ---- SQL statements and child processes ---- */
 
-/* What takes its time, or is to wait, holds up no other statement. */
+/*
+ * Chooses the session for a statement.  Slow statements, and commits that wait
+ * for standbys, get separate sessions so that they do not delay other
+ * statements.
+ */
 static enum probe_lane
 lane_of(enum statement_kind kind)
 {

@@ -1,5 +1,6 @@
 /*
- * host_world.h - the world of a real host: libuv, libpq, the guard's socket.
+ * host_world.h - implements struct world on a real host, with libuv, libpq and
+ * the guard's socket.
  */
 #ifndef FAILOVERD_HOST_WORLD_H
 #define FAILOVERD_HOST_WORLD_H
@@ -12,18 +13,20 @@ struct guard_polls;
 struct peers;
 
 struct host_world {
-	struct world world;	/* first: its functions are given this */
+	/* must be first: callbacks cast it to struct host_world */
+	struct world world;
 	uv_loop_t *loop;
 	struct peers *peers;		/* NULL until the links are opened */
-	struct guard_polls *guard;	/* NULL: not attached */
-	pid_t stat_pid;			/* not 0: whose /proc/PID/stat ... */
-	int stat_fd;			/* ... this is */
+	struct guard_polls *guard;	/* NULL if not attached to a guard */
+	/* process that stat_fd refers to, or 0 */
+	pid_t stat_pid;
+	int stat_fd;			/* open /proc/PID/stat of stat_pid */
 };
 
-/* Fills the table; the loop must outlive it. */
+/* Initializes host and its table of functions.  The loop must outlive host. */
 void	host_world_init(struct host_world *host, uv_loop_t *loop);
 
-/* ---- host_guard.c: the entries for the guard ---- */
+/* ---- host_guard.c: the guard functions of struct world ---- */
 int	host_attach_guard(struct world *world, const char *socket_path,
 	    struct guard_link *link, const struct guard_callbacks *callbacks,
 	    void *arg, char *errmsg);

@@ -1,8 +1,9 @@
 /*
- * location.c - the search for PostgreSQL's files, and the copy of its result.
+ * location.c - locates PostgreSQL's files, and caches the result in the run
+ * directory.
  *
- * The copy is an image of memory.  It is used only by the same program with the
- * same configuration, so it is no format that has to stay readable.
+ * The cache file is a raw memory image.  Only the same executable with the same
+ * configuration uses it, so its format need not stay compatible.
  */
 #include "location.h"
 
@@ -36,10 +37,12 @@ static struct {
 	struct postgres pg;
 	int result;
 	char errmsg[ERRMSG_MAX];
-	bool is_late; /* the agent runs with the copy */
+	/* the agent is using the cached result until the search ends */
+	bool is_late;
 } search;
 
-static struct location_copy copy; /* as it was last read or written */
+/* contents of the cache file as last read or written */
+static struct location_copy copy;
 static char copy_path[CONF_PATH_MAX + 16];
 static uv_work_t saving;
 static bool is_saving;
@@ -73,7 +76,10 @@ is_same(const void *a, const void *b, size_t size)
 	return memcmp(a, b, size) == 0;
 }
 
-/* Whether the copy that was left is from this program and configuration. */
+/*
+ * Loads the cache file.  Returns false unless it was written by this executable
+ * with this configuration.
+ */
 static bool
 read_copy(void)
 {
@@ -147,7 +153,7 @@ save_run(uv_work_t *work)
 	if (file_write(copy_path, &how, errmsg) == 0)
 		return;
 	log_warning("start", "%s", errmsg);
-	unlink(copy_path); /* it is out of date */
+	unlink(copy_path); /* the old file is out of date */
 }
 
 static void

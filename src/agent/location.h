@@ -1,10 +1,10 @@
 /*
- * location.h - finds PostgreSQL's files at the start of the agent, also while
- * the data disk hangs.
+ * location.h - locates PostgreSQL's files when the agent starts, even if the
+ * data disk is hung.
  *
- * An agent leaves a copy of its struct postgres in the run directory.  If the
- * data disk does not answer when the agent is restarted, the new agent goes on
- * with that copy, so that the node keeps its vote.
+ * The agent caches its struct postgres in the run directory.  If the data disk
+ * does not respond when the agent restarts, the new agent continues with the
+ * cached copy, so that the node can still vote.
  */
 #ifndef FAILOVERD_LOCATION_H
 #define FAILOVERD_LOCATION_H
@@ -12,15 +12,22 @@
 #include "execute/server.h"
 
 /*
- * Fills server->pg, before the loop runs.  Returns 0, or 1 if the data disk does
- * not answer and the copy was used, or -1 with errmsg.
+ * Fills server->pg.  Must be called before the loop runs.  Returns 0 on
+ * success, 1 if the data disk did not respond and the cached copy was used, or
+ * -1 with errmsg set.
  */
 int	location_find(struct server *server, char *errmsg);
 
-/* After location_find() has returned 1: blocks until the data disk answers. */
+/*
+ * Blocks until the data disk responds.  Call only after location_find() has
+ * returned 1.
+ */
 void	location_await(void);
 
-/* Every beat: has a worker update the copy if server->pg has changed. */
+/*
+ * Called on every heartbeat.  Starts a worker to update the cache file if
+ * server->pg has changed.
+ */
 void	location_beat(const struct server *server);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * loop_disk.c - the file watcher of the loop's thread.
+ * loop_disk.c - limits how long the main loop waits for a file read, and
+ * reports file writes from the loop.
  */
 #include "loop_disk.h"
 
@@ -25,20 +26,26 @@
 #define PATIENCE_MAX_MS 1000
 #define PAUSE_NS	10000000L
 #define SECOND_NS	1000000000L
-#define READ_BYTES	16384 /* more than any file that the loop reads */
+#define READ_BYTES	16384 /* larger than any file that the loop reads */
 
-/* The worker may outlast the read that it was started for. */
+/*
+ * A test read of a file by a worker.  It is allocated on the heap because the
+ * worker may still be blocked after the loop has stopped waiting.
+ */
 struct trial {
 	uv_work_t work;
 	char path[CONF_PATH_MAX + 64], directory[CONF_PATH_MAX + 64];
 	sem_t over;
-	atomic_int thread; /* 0 until the worker has begun */
+	atomic_int thread; /* the worker's thread ID; 0 until it has started */
 	int64_t took_ms;
 };
 
 static uv_loop_t *watched_loop;
 static struct trial *stuck[WORKERS_TRIALS];
-/* A disk that is slow but answers is given more time. */
+/*
+ * How long the loop waits for a test read.  The limit grows if the disk is slow
+ * but still responds.
+ */
 static int64_t patience_ms = PATIENCE_MIN_MS;
 
 static void
@@ -77,7 +84,10 @@ trial_done(uv_work_t *work, int status)
 	free(trial);
 }
 
-/* A worker that only waits for a processor says nothing about the disk. */
+/*
+ * Returns true if the worker is only waiting for a CPU, in which case its delay
+ * says nothing about the disk.
+ */
 static bool
 is_runnable(const struct trial *trial)
 {
@@ -108,7 +118,11 @@ ends_in_time(struct trial *trial)
 	return sem_trywait(&trial->over) == 0;
 }
 
-/* Where a trial is noted if it gets stuck; NULL if it need not be begun. */
+/*
+ * Returns the entry of stuck[] in which to record a test read if it hangs.
+ * Returns NULL if a read in the same directory is already stuck or all entries
+ * are taken, so that no test should be started.
+ */
 static struct trial **
 place_for(const char *directory)
 {
@@ -128,7 +142,10 @@ before_read(const char *path, char *errmsg)
 {
 	struct trial *trial = calloc(1, sizeof(*trial)), **place;
 
-	/* Without memory or a thread, the read itself is the better risk. */
+	/*
+	 * If there is no memory or thread for a test read, risk blocking rather
+	 * than fail the real read.
+	 */
 	if (trial == NULL)
 		return 0;
 	trial->work.data = trial;

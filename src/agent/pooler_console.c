@@ -1,8 +1,9 @@
 /*
- * pooler_console.c - statements for the admin consoles of PgBouncers.
+ * pooler_console.c - runs commands on PgBouncer admin consoles.
  *
- * Non-blocking libpq with one deadline for all; a console knows only the
- * simple protocol.  Must never wait for one before it asks the next.
+ * Uses non-blocking libpq with a single deadline for all consoles, and the
+ * simple query protocol, which is the only one that the console supports.  A
+ * slow console must never delay the commands to the others.
  */
 #include "pooler_console.h"
 
@@ -15,7 +16,10 @@
 
 #include "lib/clock.h"
 
-/* What is as it should be already is no failure. */
+/*
+ * Returns true if an error only says that the database is already in the
+ * requested state.
+ */
 static bool
 is_harmless(const PGresult *result)
 {
@@ -123,7 +127,10 @@ connect_begin(struct console *console, char *errmsg)
 {
 	PQconninfoOption *options = PQconninfoParse(console->conninfo, NULL);
 
-	/* libpq's own message could quote a part of a password. */
+	/*
+	 * Do not use libpq's error message, which could quote part of a
+	 * password.
+	 */
 	if (options == NULL) {
 		console->over = true;
 		if (errmsg[0] == '\0')

@@ -1,5 +1,5 @@
 /*
- * pooler_console.h - statements for the admin consoles of PgBouncers.
+ * pooler_console.h - runs commands on PgBouncer admin consoles.
  */
 #ifndef FAILOVERD_POOLER_CONSOLE_H
 #define FAILOVERD_POOLER_CONSOLE_H
@@ -12,24 +12,30 @@
 
 #define STATEMENT_MAX	160
 
-/* One statement on a connection of its own: PAUSE waits for transactions. */
+/*
+ * One console command.  Each command gets its own connection, because PAUSE
+ * blocks until open transactions end.
+ */
 struct console {
 	const char *conninfo;
 	char statement[STATEMENT_MAX];
-	char address[128];	/* for messages: conninfo may hold a password */
-	bool done;		/* carried out, or so already */
-	bool late;		/* no answer in time */
-	PGresult *rows;		/* of SHOW; PQclear() is the caller's */
+	/* host:port for messages, because conninfo may contain a password */
+	char address[128];
+	bool done;		/* the command succeeded or was not needed */
+	bool late;		/* the console did not answer in time */
+	/* result of a SHOW command; the caller must PQclear() it */
+	PGresult *rows;
 
-	PGconn *conn;		/* the rest is console_ask()'s own */
+	/* this and the following members are private to console_ask() */
+	PGconn *conn;
 	bool connected, over;
 	short events;
 };
 
 /*
- * All of them at once, until every one is over or so many milliseconds have
- * passed.  The first that went wrong is said in errmsg, unless that holds
- * something already.  Blocks: for a worker.
+ * Runs all the commands concurrently, until they have finished or timeout_ms
+ * has passed.  The first failure is written to errmsg, unless errmsg already
+ * holds a message.  Blocks, so it must be called from a worker.
  */
 void	console_ask(struct console *consoles, unsigned count,
 	    int64_t timeout_ms, char *errmsg);

@@ -1,5 +1,6 @@
 /*
- * pooler_inspect.c - judges what a PgBouncer's admin console shows.
+ * pooler_inspect.c - checks the output of PgBouncer's SHOW commands for
+ * problems.
  *
  * Columns are found by name, because their order differs between versions.
  */
@@ -11,9 +12,13 @@
 
 #include "core/shorten.h"
 
-#define HANG_MAX_MS	10000	/* that a client may wait for a lost host */
+/* Longest acceptable time for a client to wait on a lost host. */
+#define HANG_MAX_MS	10000
 
-/* A column of the row whose first column is key; NULL if there is none. */
+/*
+ * Returns the named column of the row whose first column equals key, or NULL if
+ * there is no such row or column.
+ */
 static const char *
 value_of(const PGresult *rows, const char *key, const char *column)
 {
@@ -52,9 +57,9 @@ pooler_inspect_timeouts(struct pooler_work *work, const struct console *shown)
 	const double limit_ms = (double)(2 * work->detect_ms > HANG_MAX_MS ?
 	    2 * work->detect_ms : HANG_MAX_MS);
 	/*
-	 * tcp_user_timeout ends a connection whose query was not received, and
-	 * keepalives end one that waits for an answer.  A value of 0 selects
-	 * the kernel's default, which is minutes or hours.
+	 * tcp_user_timeout closes a connection whose query was never received,
+	 * and keepalives close a connection that is waiting for an answer.  A
+	 * value of 0 selects the kernel's default, which is minutes or hours.
 	 */
 	const struct {
 		const char *name;

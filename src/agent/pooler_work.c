@@ -1,9 +1,11 @@
 /*
- * pooler_work.c - what is done at the PgBouncers, in a libuv worker.
+ * pooler_work.c - pauses, redirects, resumes and inspects the PgBouncers, in a
+ * libuv worker.
  *
- * Owns the ini file that they include, and the marker that says which pauses
- * are ours.  Must never leave one of them paused without that marker, nor end
- * the pause of somebody else.
+ * Maintains the ini file that the PgBouncers include, and a marker file that
+ * lists the databases paused by failoverd.  Must never leave a database paused
+ * without listing it in the marker file, and never resume a database that an
+ * operator paused.
  */
 #include "pooler_work.h"
 
@@ -25,15 +27,22 @@
 #define POOLERS_MAX	16
 #define DATABASES_MAX	32
 #define CONSOLES_MAX	((size_t)POOLERS_MAX * DATABASES_MAX)
-/* SHOW DATABASES does not list "*", so this entry is written beside it. */
+/*
+ * SHOW DATABASES does not list the "*" entry, so an entry with this name and
+ * the same address is added, which can be verified instead.
+ */
 #define WILDCARD_TWIN	"failoverd_wildcard"
 
 struct database {
 	char name[64];
-	char rest[192];			/* "pool_size=20" */
+	/* options after the name, such as "pool_size=20" */
+	char rest[192];
 };
 
-/* The next item of a list, blanks around it removed; NULL at the end. */
+/*
+ * Returns the next item of a list with surrounding blanks removed, or NULL at
+ * the end of the list.
+ */
 static char *
 next_item(char **list, char separator)
 {
@@ -105,12 +114,13 @@ pooler_ini(const char *databases, const char *host, const char *port)
 	return text;
 }
 
-/* ---- whose pause it is ---- */
+/* ---- the marker file of paused databases ---- */
 
 /*
- * The marker has a line for each pause of ours, the console and the database;
- * so it can be ended whatever failoverd.conf says by then, and one that
- * somebody else has made is left alone.
+ * Parses the marker file into one command per line.  Each line holds the
+ * console's connection string and a database that failoverd paused.  This lets
+ * failoverd resume the database even if failoverd.conf has changed since, and
+ * leave alone any database that an operator paused.
  */
 static unsigned
 read_paused(char *text, struct console *consoles, const char *verb)
@@ -131,7 +141,11 @@ read_paused(char *text, struct console *consoles, const char *verb)
 	return count;
 }
 
-/* A marker without them is of an older agent, which had paused all. */
+/*
+ * Builds RESUME commands for all configured databases.  This handles a marker
+ * file written by an older agent, which paused everything and listed no
+ * databases.
+ */
 static unsigned
 resume_all(const struct pooler_work *work, char *admin,
     struct console *consoles)
@@ -156,7 +170,10 @@ resume_all(const struct pooler_work *work, char *admin,
 	return count;
 }
 
-/* Those that are not over yet; the marker goes with the last. */
+/*
+ * Writes the paused databases to the marker file, omitting those whose command
+ * has succeeded if without_done is set.  Removes the file when none is left.
+ */
 static int
 write_marker(struct pooler_work *work, const struct console *consoles,
     unsigned count, bool without_done)
@@ -174,7 +191,10 @@ write_marker(struct pooler_work *work, const struct console *consoles,
 
 		if (without_done && consoles[i].done)
 			continue;
-		/* All of a PgBouncer, by an older agent: as it was. */
+		/*
+		 * An older agent paused a whole PgBouncer; keep its marker file
+		 * unchanged.
+		 */
 		if (name == NULL) {
 			fclose(out);
 			free(text);
@@ -193,7 +213,10 @@ write_marker(struct pooler_work *work, const struct console *consoles,
 
 /* ---- the worker ---- */
 
-/* The same statement for every PgBouncer; those that answered are counted. */
+/*
+ * Sends the same command to every PgBouncer, and counts in work->reached how
+ * many answered.
+ */
 static void
 ask_each(struct pooler_work *work, const char *statement, char *admin,
     struct console *consoles, char *errmsg)
@@ -229,9 +252,11 @@ is_ours(const struct console *consoles, unsigned count, const char *conninfo,
 }
 
 /*
- * Adds those of one PgBouncer that lead to the primary and are not paused.
- * Its own list counts: it knows which there are, and which somebody paused; by
- * an older agent, as its marker says, it was none of them but us.
+ * Adds a PAUSE command for each database of one PgBouncer that points at the
+ * primary and is not yet paused.  PgBouncer's SHOW DATABASES is the authority
+ * on which databases exist and which an operator has paused.  all_ours means
+ * that the marker file was written by an older agent, so any existing pause is
+ * failoverd's.
  */
 static unsigned
 add_unpaused(const struct pooler_work *work, const struct console *shown,
@@ -248,7 +273,10 @@ add_unpaused(const struct pooler_work *work, const struct console *shown,
 	for (row = 0; row < PQntuples(shown->rows) && name >= 0; row++) {
 		const char *text = PQgetvalue(shown->rows, row, name);
 
-		/* "*" is each that a client has asked for. */
+		/*
+		 * A "*" entry matches every database that a client has
+		 * connected to.
+		 */
 		for (i = 0; i < databases && strcmp(list[i].name, text) != 0 &&
 		    strcmp(list[i].name, "*") != 0; i++)
 			;
@@ -292,8 +320,8 @@ resume_run(struct pooler_work *work)
 }
 
 /*
- * Whose transaction is in the way?  While its database is paused no other
- * server is active.
+ * Finds the transaction that keeps PAUSE from finishing.  While a database is
+ * being paused, only such transactions still have an active server connection.
  */
 static void
 find_blocker(struct pooler_work *work)
@@ -305,7 +333,10 @@ find_blocker(struct pooler_work *work)
 
 	snprintf(work->blocked_by, sizeof(work->blocked_by),
 	    "a transaction behind PgBouncer");
-	/* Nobody gets in meanwhile. */
+	/*
+	 * Clients are held up during this query, so limit it to the PAUSE
+	 * timeout.
+	 */
 	work->look_ms = work->timeout_ms;
 	memcpy(admin, work->admin, sizeof(admin));
 	ask_each(work, "SHOW SERVERS", admin, consoles, errmsg);
@@ -332,7 +363,10 @@ find_blocker(struct pooler_work *work)
 		PQclear(consoles[i].rows);
 }
 
-/* All databases at once: one long transaction holds up none but its own. */
+/*
+ * Pauses all databases concurrently, so that a long transaction delays only its
+ * own database.
+ */
 static void
 pause_run(struct pooler_work *work)
 {
@@ -355,7 +389,10 @@ pause_run(struct pooler_work *work)
 		if (shown[i].rows != NULL)
 			count = add_unpaused(work, &shown[i], before != NULL &&
 			    strchr(before, '\t') == NULL, consoles, count);
-	/* First the marker: whoever comes after us must know to resume. */
+	/*
+	 * Write the marker file before pausing, so that the next agent process
+	 * knows what to resume if this one dies.
+	 */
 	if (count > 0 && write_marker(work, consoles, count, false) != 0)
 		goto out;
 	console_ask(consoles, count, work->timeout_ms, errmsg);
@@ -376,7 +413,10 @@ out:
 	free(consoles);
 }
 
-/* A client that is let go too early waits for PgBouncer's own retry. */
+/*
+ * Returns true if the primary accepts connections.  If clients were resumed
+ * before that, they would have to wait for PgBouncer's retry interval.
+ */
 static bool
 takes_connections(const struct pooler_work *work)
 {
@@ -387,7 +427,10 @@ takes_connections(const struct pooler_work *work)
 	return PQpingParams(keywords, values, 0) == PQPING_OK;
 }
 
-/* The agents of several nodes may write the same one. */
+/*
+ * Writes the ini file if its contents have changed.  The agents of several
+ * nodes may share the file, so each uses its own temporary name.
+ */
 static int
 write_ini(struct pooler_work *work)
 {
@@ -409,7 +452,7 @@ write_ini(struct pooler_work *work)
 	return result;
 }
 
-/* Judges the databases whose address this agent has written. */
+/* Checks the databases whose address this agent wrote into the ini file. */
 static void
 inspect_databases(struct pooler_work *work, const struct console *shown)
 {
@@ -455,7 +498,10 @@ point_run(struct pooler_work *work)
 	char admin[sizeof(work->admin)];
 
 	memcpy(admin, work->admin, sizeof(admin));
-	/* A file that cannot be written must not keep clients paused. */
+	/*
+	 * Resume below even if the ini file cannot be written, so that clients
+	 * do not stay paused.
+	 */
 	if (work->ini[0] == '\0' || write_ini(work) == 0)
 		ask_each(work, "RELOAD", admin, consoles, work->errmsg);
 	if (access(work->marker, F_OK) == 0) {

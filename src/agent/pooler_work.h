@@ -1,5 +1,6 @@
 /*
- * pooler_work.h - what is done at the PgBouncers, for a libuv worker.
+ * pooler_work.h - pauses, redirects, resumes and inspects the PgBouncers, in a
+ * libuv worker.
  */
 #ifndef FAILOVERD_POOLER_WORK_H
 #define FAILOVERD_POOLER_WORK_H
@@ -14,43 +15,64 @@
 
 enum pooler_task {
 	POOLER_PAUSE,
-	POOLER_POINT,		/* and resume if they are paused */
+	POOLER_POINT,		/* point at the primary, and resume if paused */
 	POOLER_RESUME,
-	POOLER_INSPECT		/* changes nothing; may run beside the others */
+	/* read-only; may run concurrently with the other tasks */
+	POOLER_INSPECT
 };
 
 struct pooler_work {
 	uint8_t task;			/* enum pooler_task */
-	bool take_back;			/* a PAUSE that does not succeed */
-	int64_t look_ms;		/* for any statement but PAUSE, ... */
-	int64_t timeout_ms;		/* ... and for that */
-	int64_t detect_ms;		/* the cluster's setting */
-	/* of failoverd.conf */
+	bool take_back;			/* resume again if a PAUSE times out */
+	/* timeout for commands other than PAUSE */
+	int64_t look_ms;
+	/*
+	 * timeout for PAUSE, and for waiting until the primary accepts
+	 * connections
+	 */
+	int64_t timeout_ms;
+	int64_t detect_ms;		/* the cluster's "detect" setting */
+	/* Settings from failoverd.conf. */
 	char admin[1024], databases[1024], ini[CONF_PATH_MAX];
-	char node[NAME_MAX_LEN + 1];	/* whose agent it is */
-	char marker[CONF_PATH_MAX + 64];	/* says what we have paused */
-	char host[ADDRESS_MAX_LEN + 1], port[16];	/* of the primary */
+	char node[NAME_MAX_LEN + 1];	/* name of this node */
+	/* path of the file that lists the databases paused by failoverd */
+	char marker[CONF_PATH_MAX + 64];
+	/* address of the primary */
+	char host[ADDRESS_MAX_LEN + 1], port[16];
 
-	/* what became of it */
-	bool resumed;			/* something, and ... */
-	bool over;			/* ... nothing of ours is paused */
-	unsigned reached, count;	/* PgBouncers */
-	unsigned paused, wanted;	/* databases behind them */
-	char blocked_by[TEXT_MAX_LEN + 1];	/* the transaction that a PAUSE
-					 * was taken back for; or "" */
-	/* Each of these is about the first such PgBouncer, or is "". */
-	char misdirected[TEXT_MAX_LEN + 1];	/* it points elsewhere */
-	char slow[TEXT_MAX_LEN + 1];	/* it would not notice a lost host ... */
-	char settings[TEXT_MAX_LEN + 1];	/* ... without these settings */
-	char errmsg[ERRMSG_MAX];	/* the first that went wrong */
+	/* Results of the task. */
+	bool resumed;			/* RESUME commands were sent */
+	/* no database paused by failoverd is still paused */
+	bool over;
+	/* PgBouncers that answered, and PgBouncers configured */
+	unsigned reached, count;
+	/* databases paused, and databases to be paused */
+	unsigned paused, wanted;
+	/* the transaction that caused a PAUSE to be undone, or "" */
+	char blocked_by[TEXT_MAX_LEN + 1];
+	/*
+	 * Each message below describes the first PgBouncer with that problem,
+	 * or is "".
+	 */
+	/* PgBouncer does not point at the primary */
+	char misdirected[TEXT_MAX_LEN + 1];
+	/* PgBouncer would be slow to notice a lost host */
+	char slow[TEXT_MAX_LEN + 1];
+	/* settings that would fix the problem in "slow" */
+	char settings[TEXT_MAX_LEN + 1];
+	char errmsg[ERRMSG_MAX];	/* first error that occurred */
 };
 
-/* Blocks, at the most for timeout_ms and a few times the above. */
+/*
+ * Runs a PgBouncer task.  Blocks for at most timeout_ms plus a few times
+ * POOLER_CONNECT_MS or look_ms.
+ */
 void	pooler_work_run(struct pooler_work *work);
 
 /*
- * The ini file for these databases ("app, reports pool_size=20") and this
- * primary; to be freed.  NULL: out of memory.
+ * Returns the text of an ini file that points a list of databases, such as
+ * "app, reports pool_size=20", at the given host and port.  The caller frees
+ * the text.  Returns NULL if out of memory.
  */
 char	*pooler_ini(const char *databases, const char *host,
 	    const char *port);

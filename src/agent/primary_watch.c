@@ -1,6 +1,6 @@
 /*
- * primary_watch.c - how the primary looks from this node: how long its agent
- * has been silent, and whether its PostgreSQL still answers.
+ * primary_watch.c - monitors the primary from this node: how long its agent has
+ * been silent, and whether its PostgreSQL port still answers.
  */
 #include "primary_watch.h"
 
@@ -19,7 +19,10 @@ port_answered(void *arg, int answer)
 	local_ask_turn(watch->local, TURN_REPORT);
 }
 
-/* Silence after which the primary is suspected from here. */
+/*
+ * Returns how long the primary may be silent before this node suspects that it
+ * has failed.
+ */
 static int64_t
 detect_ms(const struct primary_watch *watch)
 {
@@ -27,7 +30,11 @@ detect_ms(const struct primary_watch *watch)
 	    &watch->local->state.settings, watch->local->now);
 }
 
-/* A port that says nothing is known to be silent when its agent is. */
+/*
+ * Returns the timeout for probing the primary's port.  Where possible the probe
+ * times out just as the primary's agent is declared silent, so both results are
+ * known together.
+ */
 static uint32_t
 port_patience_ms(int64_t silence_ms, int64_t most_ms)
 {
@@ -37,9 +44,10 @@ port_patience_ms(int64_t silence_ms, int64_t most_ms)
 }
 
 /*
- * Leases are asked of voters: who has no vote hears no primary, and would ask
- * its port without end.  Whether it is gone the voters say; but who has lost its
- * stream has something to add.
+ * Returns true if this node should not probe the primary's port.  The primary
+ * requests leases only from voters, so a learner never hears from it and would
+ * probe forever.  The voters decide whether the primary is down; a learner adds
+ * evidence only when it has lost its replication connection.
  */
 static bool
 has_no_reason_to_look(const struct primary_watch *watch)
@@ -80,7 +88,10 @@ primary_watch_turn(struct primary_watch *watch)
 	bool silent = silence_ms >= detect_ms(watch);
 	bool is_news = silent && !watch->silence_said;
 
-	/* Not with the next beat: by then it may have to be known. */
+	/*
+	 * Probe now rather than at the next heartbeat, because the result may
+	 * be needed by then.
+	 */
 	if (!silent)
 		look_at_port(watch, silence_ms);
 	watch->silence_said = silent;

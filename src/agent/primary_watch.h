@@ -1,6 +1,6 @@
 /*
- * primary_watch.h - how the primary looks from this node: how long its agent
- * has been silent, and whether its PostgreSQL still answers.
+ * primary_watch.h - monitors the primary from this node: how long its agent has
+ * been silent, and whether its PostgreSQL port still answers.
  */
 #ifndef FAILOVERD_PRIMARY_WATCH_H
 #define FAILOVERD_PRIMARY_WATCH_H
@@ -10,17 +10,21 @@
 struct primary_watch {
 	struct local *local;
 	struct lease_client *lease;
-	uint64_t epoch;		/* whose primary is watched */
-	uint8_t port;		/* enum port_answer: its last answer */
+	uint64_t epoch;		/* epoch of the monitored primary */
+	/* result of the last port probe (enum port_answer) */
+	uint8_t port;
 	bool asking;
 	bool silence_said;
 };
 
-/* Every beat: tries its port once it has been silent for a while. */
+/*
+ * Called on every heartbeat.  Probes the primary's PostgreSQL port once its
+ * agent has been silent for a while.
+ */
 void	primary_watch_beat(struct primary_watch *watch);
 /*
- * Every turn.  True at the moment at which it has been silent for `detect`:
- * that is to be reported at once.
+ * Called on every main loop iteration.  Returns true once, when the primary has
+ * been silent for `detect`; the caller must then send a report immediately.
  */
 bool	primary_watch_turn(struct primary_watch *watch);
 

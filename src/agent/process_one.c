@@ -1,9 +1,9 @@
 /*
- * process_one.c - the agent as the first process of a container.
+ * process_one.c - runs the agent as process 1 of a container.
  *
- * The guard, and what PostgreSQL leaves when the guard has died, become children
- * of process 1.  Must never do more than reap and pass signals on: when it ends,
- * the kernel ends everything in the container.
+ * Process 1 inherits the guard, and any PostgreSQL processes left behind if the
+ * guard dies.  It must never do more than reap children and forward signals,
+ * because the kernel kills everything in the container when process 1 exits.
  */
 #include "process_one.h"
 
@@ -15,7 +15,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Ends with the agent, as the agent did. */
+/*
+ * Reaps all exited children.  If the agent is among them, exits with the
+ * agent's exit status.
+ */
 static void
 reap(pid_t agent)
 {
@@ -29,7 +32,10 @@ reap(pid_t agent)
 			exit(128 + WTERMSIG(status));
 }
 
-/* What a terminal says to its jobs is not for a daemon. */
+/*
+ * Returns true if a signal should be forwarded to the agent.  Terminal
+ * job-control signals are not meant for a daemon.
+ */
 static int
 is_for_agent(int sig)
 {
@@ -54,7 +60,10 @@ process_one(void)
 		fprintf(stderr, "failoverd: could not fork: %s\n",
 		    strerror(errno));
 	if (agent <= 0) {
-		/* A key that interrupts is passed on, and heard once. */
+		/*
+		 * Give the agent its own session, so that Ctrl-C reaches it
+		 * only once, forwarded by process 1.
+		 */
 		if (agent == 0)
 			setsid();
 		sigprocmask(SIG_SETMASK, &before, NULL);

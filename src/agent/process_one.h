@@ -1,13 +1,14 @@
 /*
- * process_one.h - the agent as the first process of a container.
+ * process_one.h - runs the agent as process 1 of a container.
  */
 #ifndef FAILOVERD_PROCESS_ONE_H
 #define FAILOVERD_PROCESS_ONE_H
 
 /*
- * As process 1, which inherits every orphan, divides in two: one reaps and
- * passes signals on, and ends as the agent ends; the other returns and is the
- * agent.  Elsewhere returns at once.  Before any thread, lock or descriptor.
+ * Forks if the caller is process 1, which inherits all orphans.  The parent
+ * reaps children, forwards signals and exits when the agent does; the child
+ * returns and becomes the agent.  Does nothing in any other process.  Must be
+ * called before any thread, lock or file descriptor is created.
  */
 void	process_one(void);
 

@@ -1,5 +1,6 @@
 /*
- * report_hear.c - the coordinator takes reports into its view.
+ * report_hear.c - adds the members' reports to the coordinator's view of the
+ * cluster.
  */
 #include "report_hear.h"
 
@@ -9,7 +10,10 @@
 #include "core/news.h"
 #include "net/wire.h"
 
-/* Nobody but a coordinator can make it an event. */
+/*
+ * Proposes an event for each notable change in a report.  Only the coordinator
+ * can add events.
+ */
 static void
 propose_news(struct coordinator *coordinator, const struct report *report)
 {
@@ -40,7 +44,10 @@ report_hear(struct coordinator *coordinator, const struct report *report)
 	state_hear(&coordinator->view, report, coordinator->local->now);
 }
 
-/* The member's slot, or else a slot that no member uses; NULL = none. */
+/*
+ * Returns the buffer for a member's FRAME_PARTS data: the member's own buffer,
+ * or else an unused one.  Returns NULL if none is free.
+ */
 static struct early_parts *
 early_slot(struct coordinator *coordinator, uint32_t member_id)
 {
@@ -76,7 +83,11 @@ report_hear_parts(struct coordinator *coordinator, const char *from,
 	    member->id : 0;
 }
 
-/* Parts count for one report.  The report of an older agent has none. */
+/*
+ * Returns the FRAME_PARTS data that preceded a member's report, and releases
+ * its buffer, since the data applies to one report only.  Older agents send no
+ * such frame, so the result is empty for them.
+ */
 static const struct report_more *
 take_parts(struct coordinator *coordinator, uint32_t member_id)
 {
@@ -100,7 +111,10 @@ report_hear_frame(struct coordinator *coordinator, struct report *report)
 	if (!raftio_is_leader(coordinator->local->raftio))
 		return;
 	hearing = view_of(&coordinator->view, report->member_id);
-	/* The frame behind this one says what has changed of it. */
+	/*
+	 * Keep the previous values in report->more; the FRAME_MORE that follows
+	 * the report will update them.
+	 */
 	if (hearing != NULL &&
 	    hearing->report.agent_start_ns == report->agent_start_ns)
 		report->more = hearing->report.more;

@@ -1,8 +1,8 @@
 /*
- * services.c - the agent on a real host: its world, and all that the
- * simulator has no model of.
+ * services.c - assembles the agent on a real host: the host's struct world, and
+ * all the services that the simulator does not model.
  *
- * Only wiring: each service decides for itself.
+ * This file only connects the services; each makes its own decisions.
  */
 #include "services.h"
 
@@ -53,7 +53,11 @@ look(struct agent_services *table, bool beat)
 	drift_watch_turn(&services->drift);
 }
 
-/* The address may be that of the manager whose server is only watched. */
+/*
+ * Starts or stops the HTTP server.  It stays off while the node is only
+ * observed, because the other failover manager may be listening on the same
+ * address.
+ */
 static void
 follow_http(struct services *services)
 {
@@ -119,7 +123,10 @@ retire(struct agent_services *table)
 	clone_worker_retire(&services_of(table)->membership.clones);
 }
 
-/* Whoever got the token may be here already. */
+/*
+ * Updates the accepted join tokens right after each applied entry, because the
+ * host that was given a token may already be connecting.
+ */
 static void
 applied(struct agent_services *table, const struct raft_entry *entry,
     uint64_t index)
@@ -186,7 +193,10 @@ send_secrets(void *arg, const struct member *member)
 	secrets_send(&services->membership.secrets, member);
 }
 
-/* Once the PKI is there. */
+/*
+ * Opens the links to the other agents.  Requires the node's certificate to
+ * exist.
+ */
 static int
 open_links(struct services *services, char *errmsg)
 {
@@ -235,13 +245,19 @@ founded(void *arg)
 {
 	struct services *services = arg;
 	char errmsg[ERRMSG_MAX];
-	/* As at the start of the agent, there is no lease or vote to keep yet. */
+	/*
+	 * Blocking on the disk is acceptable here: as at agent startup, there
+	 * is no lease or vote to maintain yet.
+	 */
 	const struct file_watcher *watcher = file_watch(NULL);
 
 	if (open_links(services, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 	(void)file_watch(watcher);
-	/* With a certificate there may have been links before. */
+	/*
+	 * If the node already had a certificate, open_links() did nothing, so
+	 * update the link targets here.
+	 */
 	links_set_targets(&services->agent.links);
 }
 
@@ -275,7 +291,7 @@ wire_membership(struct services *services)
 	services->membership.bootstrap.arg = services;
 }
 
-/* ---- what src/control asks of the agent ---- */
+/* ---- callbacks for src/control ---- */
 
 static void
 own_report(void *arg, struct report *report)
@@ -342,7 +358,7 @@ wire_control(struct services *services, struct control_parts *parts)
 	    parts->curves != NULL && services->ui != NULL ? 0 : -1;
 }
 
-/* ---- start and end ---- */
+/* ---- startup and shutdown ---- */
 
 int
 services_start(struct services *services, const struct conf *conf,
@@ -385,7 +401,10 @@ services_start(struct services *services, const struct conf *conf,
 	former_open(&services->membership.former, !data_disk_hangs);
 	follow_http(services);
 	agent_start(agent);
-	/* A primary that cannot be probed must lose its lease. */
+	/*
+	 * A primary whose data disk is hung cannot be probed and must lose its
+	 * lease, so do not start the loop until the disk responds.
+	 */
 	if (data_disk_hangs && agent->server.armed)
 		location_await();
 	return 0;

@@ -1,6 +1,6 @@
 /*
- * services.h - the agent on a real host: its world, and all that the
- * simulator has no model of.
+ * services.h - assembles the agent on a real host: the host's struct world, and
+ * all the services that the simulator does not model.
  */
 #ifndef FAILOVERD_SERVICES_H
 #define FAILOVERD_SERVICES_H
@@ -15,7 +15,8 @@
 #include "pooler.h"
 
 struct services {
-	struct agent_services table;	/* first: its functions get this */
+	/* must be first: callbacks cast it to struct services */
+	struct agent_services table;
 	struct host_world host;
 	struct agent agent;
 
@@ -32,17 +33,28 @@ struct services {
 	struct http *http;
 	struct ui *ui;
 	struct pooler pooler;
-	struct leave *leave;		/* NULL until the start is over */
-	monotime_t stop_at;		/* detached: the agent ends */
+	/* shutdown state; NULL until startup is complete */
+	struct leave *leave;
+	/* when the agent is to exit, as after `detach`; or "never" */
+	monotime_t stop_at;
 	int exit_status;
 };
 
-/* Starts a zeroed one in that loop.  -1 with errmsg. */
+/*
+ * Starts the agent and its services on the given loop.  services must be
+ * zeroed.  Returns -1 with errmsg set on failure.
+ */
 int	services_start(struct services *services, const struct conf *conf,
 	    uv_loop_t *loop, char *errmsg);
-/* Ends the loop; the first exit status counts. */
+/*
+ * Stops the main loop.  If called more than once, the first exit status is
+ * kept.
+ */
 void	services_end(struct services *services, int exit_status);
-/* The loop has ended: what is queued leaves, the store is closed. */
+/*
+ * Called after the loop has stopped.  Sends any queued frames and closes the
+ * store.
+ */
 void	services_stop(struct services *services);
 
 #endif

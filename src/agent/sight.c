@@ -1,9 +1,10 @@
 /*
- * sight.c - how the PostgreSQL of the other nodes looks from here.
+ * peer_reachability.c - probes whether this node can reach PostgreSQL on the
+ * other nodes.
  *
- * One connection at a time, that asks for one byte: an idle agent and an idle
- * server must not notice.  reach.c says whose turn it is and what an answer
- * means.
+ * Only one connection is open at a time and it asks for a single byte, so the
+ * load on an idle agent or server is negligible.  reach.c chooses the node to
+ * probe next and interprets the result.
  */
 #include "sight.h"
 
@@ -11,13 +12,16 @@
 
 #define PATIENCE_MS	(REACH_LOOK_MS * 3 / 4)
 
-/* Is there a primary, and is all well with it as far as can be seen? */
+/* Returns true if there is a primary and it appears healthy from this node. */
 static bool
 is_calm(const struct sights *watch)
 {
 	if (state_phase(&watch->local->state) != REIGN_OPEN)
 		return false;
-	/* Who has no vote hears of no lease. */
+	/*
+	 * A learner gets no lease requests from the primary, so it goes by
+	 * whether there is a coordinator.
+	 */
 	if (!raft_is_voter(&raftio_raft(watch->local->raftio)->config,
 	    local_self(watch->local)))
 		return local_coordinator(watch->local) != 0;

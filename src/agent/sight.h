@@ -1,5 +1,6 @@
 /*
- * sight.h - how the PostgreSQL of the other nodes looks from here.
+ * peer_reachability.h - probes whether this node can reach PostgreSQL on the
+ * other nodes.
  */
 #ifndef FAILOVERD_SIGHT_H
 #define FAILOVERD_SIGHT_H
@@ -14,10 +15,13 @@ struct sights {
 	const struct primary_watch *primary;
 	struct reach_log *log;
 	monotime_t looked;
-	uint32_t asked_id;		/* 0 = nobody is asked now */
+	uint32_t asked_id;		/* member being probed, or 0 */
 };
 
-/* Every beat: looks at one of them when it is time, see reach.h. */
+/*
+ * Called on every heartbeat.  Probes the next node's PostgreSQL port if a probe
+ * is due; see reach.h.
+ */
 void	sight_beat(struct sights *watch);
 
 #endif

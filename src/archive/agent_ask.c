@@ -1,7 +1,8 @@
 /*
- * agent_ask.c - one question to the agent of this node.
+ * agent_ask.c - sends one request from failoverd-archive to the local agent.
  *
- * Must never wait for long, because PostgreSQL's archiver waits for us.
+ * Must never wait long, because PostgreSQL's archiver is waiting for this
+ * program.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -37,7 +38,9 @@ complain(const char *format, ...)
 	return -1;
 }
 
-/* NULL, or why there was no line. */
+/*
+ * Reads one line from the agent.  Returns NULL on success, or an error message.
+ */
 static const char *
 read_answer(int fd, char line[ANSWER_MAX])
 {
@@ -60,7 +63,10 @@ read_answer(int fd, char line[ANSWER_MAX])
 	return NULL;
 }
 
-/* NULL, or why there is no answer in line.  Takes args. */
+/*
+ * Sends a request to the agent and reads the answer into line.  Takes ownership
+ * of args.  Returns NULL on success, or an error message.
+ */
 static const char *
 exchange(const char *socket_path, const char *cmd, json_t *args,
     char line[ANSWER_MAX])
@@ -91,9 +97,10 @@ exchange(const char *socket_path, const char *cmd, json_t *args,
 }
 
 /*
- * PostgreSQL tries again every few seconds and logs each time; so the reason
- * is said once, until it has worked in between (why NULL).  The note stands
- * beside the agent's socket.
+ * Prints why archiving was refused, but only once until archiving works again
+ * (why is NULL), because PostgreSQL retries every few seconds and would log the
+ * message each time.  A marker file next to the agent's socket records that the
+ * reason has been printed.
  */
 static void
 say_refusal(const char *socket_path, const char *why)

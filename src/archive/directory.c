@@ -1,7 +1,7 @@
 /*
- * directory.c - an archive that is a directory.
+ * directory.c - archives WAL files into a directory.
  *
- * Must never replace a file, nor leave half of one under its name.
+ * Must never replace a file, or leave a partial file under its final name.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -32,7 +32,9 @@ read_block(int fd, char *block, size_t *len)
 	return 0;
 }
 
-/* LIKENESS_UNKNOWN with errno. */
+/*
+ * Compares two open files.  Returns LIKENESS_UNKNOWN with errno set on error.
+ */
 static enum likeness
 compare(int source, int other)
 {
@@ -79,8 +81,9 @@ copy(int source, int target)
 }
 
 /*
- * The file is there already: after a crash PostgreSQL may offer what has been
- * archived before.  The same content is a success, once it is on the disk.
+ * Handles a file that already exists in the archive.  After a crash, PostgreSQL
+ * may archive a file a second time.  If the contents are identical, that counts
+ * as success once the file has been flushed to disk.
  */
 static int
 accept_existing(int directory, const char *name, int source)
@@ -106,7 +109,10 @@ accept_existing(int directory, const char *name, int source)
 	return result;
 }
 
-/* -1 with errno EEXIST when somebody was faster. */
+/*
+ * Renames a file without replacing the target.  Returns -1 with errno EEXIST if
+ * another process created the target first.
+ */
 static int
 rename_new(int directory, const char *from, const char *to)
 {
@@ -114,7 +120,10 @@ rename_new(int directory, const char *from, const char *to)
 		return 0;
 	if (errno != EINVAL && errno != ENOSYS)
 		return -1;
-	/* A file system without it: a link replaces nothing either. */
+	/*
+	 * The file system does not support RENAME_NOREPLACE; linkat() never
+	 * replaces a file either.
+	 */
 	if (linkat(directory, from, directory, to, 0) == -1)
 		return -1;
 	unlinkat(directory, from, 0);
@@ -130,7 +139,10 @@ push(const char *socket_path, int directory, const char *name, int source)
 
 	if (fstatat(directory, name, &st, 0) == 0)
 		return accept_existing(directory, name, source);
-	/* Ours alone: host names and pids repeat, the clock's digits hardly. */
+	/*
+	 * Host names and pids can repeat, so the clock is added to make the
+	 * temporary name unique.
+	 */
 	snprintf(temporary, sizeof(temporary), ".%.200s.%d.%lld", name,
 	    (int)getpid(), (long long)clock_now_ms());
 	fd = openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL |
@@ -140,7 +152,7 @@ push(const char *socket_path, int directory, const char *name, int source)
 		    strerror(errno));
 	if (copy(source, fd) == -1)
 		complain("could not copy \"%s\": %s", name, strerror(errno));
-	/* It may have taken a while: may we still? */
+	/* The copy may have taken a while, so check the lease again. */
 	else if (agent_check_lease(socket_path) == 0) {
 		if (rename_new(directory, temporary, name) == 0 &&
 		    fsync(directory) == 0)

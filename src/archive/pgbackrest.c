@@ -1,9 +1,10 @@
 /*
- * pgbackrest.c - what an archive_command needs if it runs pgBackRest.
+ * pgbackrest.c - special handling for an archive_command that runs pgBackRest.
  *
- * With archive-async, pgBackRest pushes whatever has a .ready file, from a
- * background process.  That bypasses the check of the lease, and fails for an
- * overdue file, which has no .ready file.  So it is turned off.
+ * With archive-async, pgBackRest pushes every file that has a .ready file, from
+ * a background process.  That bypasses the lease check, and fails for an
+ * overdue file, which has no .ready file.  archive-async is therefore turned
+ * off.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +15,7 @@
 #include "backup/pgbackrest_async.h"
 #include "core/archive_command.h"
 
-#define LOG_MAX	65536	/* of the end of a log that is read */
+#define LOG_MAX	65536	/* how many bytes are read from the end of a log */
 
 static void
 unset_variables(void)
@@ -32,7 +33,10 @@ unset_variables(void)
 void
 pgbackrest_prepare(char *command)
 {
-	/* An adopted server may have variables that name another repository. */
+	/*
+	 * An adopted server may have PGBACKREST_* environment variables that
+	 * point to another repository.
+	 */
 	if (strstr(command, "$" REPOSITORY_VARIABLE) != NULL)
 		unset_variables();
 	(void)setenv(PGBACKREST_ASYNC_VARIABLE, "n", 1);

@@ -2,9 +2,9 @@
  * push.c - runs the cluster's archive_command for one file, as PostgreSQL
  * would.
  *
- * Must never say that a file is archived unless the command has said so, the
- * same file is there, or the agent has said that it is not to be pushed from
- * here.
+ * Must never report a file as archived unless the command succeeded, an
+ * identical file is already in the archive, or the agent said that this node
+ * should not push the file.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -31,12 +31,17 @@
 #define STATUS_SIGNAL	128
 
 struct outcome {
-	int status;		/* as a shell would have it */
-	int said;		/* a file with its stderr; -1 = that is ours */
+	int status;		/* exit status, as a shell would report it */
+	/* file that captured the command's stderr, or -1 if not captured */
+	int said;
 	struct pgbackrest_messages messages;
 };
 
-/* A new pgBackRest logs to stdout, even its errors.  Closes printed. */
+/*
+ * Scans the command's captured stdout, forwards it, and closes stdout_fd.
+ * Recent pgBackRest versions log even errors to stdout, so output that contains
+ * an error is appended to the captured stderr.
+ */
 static void
 read_output(int printed, struct outcome *outcome)
 {
@@ -54,7 +59,10 @@ read_output(int printed, struct outcome *outcome)
 	close(printed);
 }
 
-/* Not a pipe: a command may leave a process behind that writes on. */
+/*
+ * Runs the command and captures its output in memory files.  A pipe would not
+ * do, because the command may leave behind a process that keeps writing.
+ */
 static struct outcome
 run(const char *command)
 {
@@ -91,8 +99,10 @@ run(const char *command)
 }
 
 /*
- * "test ! -f THERE && cp ...", as in PostgreSQL's manual, refuses its own copy,
- * and the half of one that a host has left when it was lost.
+ * Runs the archive command.  The command suggested in PostgreSQL's manual,
+ * "test ! -f DEST && cp ...", fails if DEST exists.  An identical DEST is
+ * treated as success here, and a truncated DEST left by a lost host is
+ * replaced.
  */
 static struct outcome
 push(const char *path, const char *command)
@@ -102,7 +112,10 @@ push(const char *path, const char *command)
 	char there[CONF_PATH_MAX];
 	struct stat st;
 
-	/* Not where it was the copying that failed, and has said so. */
+	/*
+	 * "test" fails silently with status 1.  Output on stderr means that the
+	 * copy itself failed.
+	 */
 	if (outcome.status == 1 && fstat(outcome.said, &st) == 0 &&
 	    st.st_size == 0 &&
 	    archive_tested_path(command, there, sizeof(there)))
@@ -120,8 +133,9 @@ push(const char *path, const char *command)
 }
 
 /*
- * Passes on what it has said, and keeps the last line that is not indented, or
- * the one that this announces with a colon.
+ * Copies the command's captured stderr to this program's stderr, and stores a
+ * one-line summary in "last".  The summary is the last unindented line, or the
+ * indented line after it if the former ends in a colon.
  */
 static void
 pass_on(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
@@ -138,7 +152,10 @@ pass_on(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
 		fputs(line, stderr);
 		line[strcspn(line, "\r\n")] = '\0';
 		len = strlen(last);
-		/* pgBackRest follows its error with "command end". */
+		/*
+		 * Skip the "command end" line that pgBackRest logs after an
+		 * error.
+		 */
 		if (outcome.messages.has_error && strstr(line, " INFO: ") != NULL)
 			continue;
 		if (strchr(" \t", line[0]) == NULL)
@@ -154,13 +171,14 @@ pass_on(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
 }
 
 /*
- * After a restore, PostgreSQL's archiver and the agent both push the WAL that
- * the copy wrote.  Two runs of pgBackRest would write to one temporary file,
- * and an encrypted repository would get a segment that cannot be read.
+ * Waits until no other process is pushing this file, and returns the descriptor
+ * that holds the lock.  If the file cannot be opened or locked, the archive
+ * command runs without the lock.
  *
- * Waits until no other process pushes this file.  Returns the descriptor that
- * holds the lock.  If the file cannot be opened or locked, the archive command
- * runs without the lock.
+ * After a restore, PostgreSQL's archiver and the agent both push the WAL that
+ * the restored copy wrote.  Two runs of pgBackRest would write to the same
+ * temporary file, and an encrypted repository would end up with an unreadable
+ * segment.
  */
 static int
 lock_file(const char *path)
@@ -217,7 +235,10 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 	if (outcome.messages.warning[0] != '\0')
 		json_object_set_new(file, "warning",
 		    control_text(outcome.messages.warning));
-	/* PostgreSQL may go on, but the file does not count as archived. */
+	/*
+	 * If pgBackRest dropped the file, PostgreSQL may continue, but the
+	 * agent must not count the file as archived.
+	 */
 	if (outcome.status != 0 || outcome.messages.dropped)
 		json_object_set_new(file, "error", control_text(last));
 	else if (twice) {
@@ -227,7 +248,10 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 		pass_on(again, last);
 	}
 	agent_tell(socket_path, "archived", file);
-	/* These would end the archiver, which counts no failure then. */
+	/*
+	 * An exit status above 125 would make PostgreSQL's archiver exit
+	 * without counting a failure, so return 1 instead.
+	 */
 	return outcome.status < STATUS_NOT_RUN ? outcome.status : 1;
 }
 
@@ -269,7 +293,10 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 	outcome = push(path, filled);
 	unlock_file(lock);
 	pass_on(outcome, last);
-	/* PostgreSQL renames a file before it uses it again. */
+	/*
+	 * PostgreSQL renames a WAL file before recycling it.  If the file is
+	 * gone, its contents may have changed during the copy.
+	 */
 	if (outcome.status == 0 && access(path, F_OK) != 0) {
 		complain(
 		    "\"%s\" was removed while it was being archived", name);

@@ -1,9 +1,10 @@
 /*
- * check_conf.c - keeps the configuration that PostgreSQL runs with, and gives a
- * server that was started with it back to its own files.
+ * check_conf.c - saves the last working PostgreSQL configuration, and switches
+ * a server that was started with the saved copy back to its own files once they
+ * are valid.
  *
- * What is kept and when it is used postgres_good.c says.  One worker at a time;
- * must never hold up a look.
+ * postgres_good.c describes what is saved and when the copy is used.  Only one
+ * worker runs at a time, and it must never delay a check.
  */
 #include "check/check.h"
 
@@ -21,7 +22,8 @@ struct conf_run {
 	uv_work_t work;
 	struct checker *checker;
 	struct postgres pg;
-	char *lines;			/* NULL: back to the user's files */
+	/* settings to save, or NULL to switch back to the user's files */
+	char *lines;
 	bool proven;
 	int64_t asked_us;
 	int result;

@@ -1,9 +1,10 @@
 /*
- * check_round.c - every member asked for what it finds, one answer.
+ * check_round.c - collects the check results of all members into one answer.
  *
- * Asks each agent for what it finds on its own host, the own one like the
- * others, and adds what only a comparison shows.  A member that does not
- * answer is a finding; it never keeps the others from being shown.
+ * Asks every agent, including the local one, to check its own host, then adds
+ * the findings that require comparing nodes.  A member that does not answer
+ * gets a finding that says so, and never prevents the other results from being
+ * shown.
  */
 #include "check/check_round.h"
 
@@ -17,7 +18,7 @@
 #include "core/backup_outcome.h"
 #include "lib/json_text.h"
 
-/* ---- of this node ---- */
+/* ---- this node's answer ---- */
 
 static json_t *
 finding_json(unsigned id, const struct check_finding *finding)
@@ -56,7 +57,10 @@ limits_json(const struct check_facts *facts)
 	return array;
 }
 
-/* Whose PostgreSQL does not answer here, and how. */
+/*
+ * Lists the members whose PostgreSQL port does not answer this node, and how
+ * each probe failed.
+ */
 static json_t *
 unreached_json(const struct check_facts *facts)
 {
@@ -72,7 +76,10 @@ unreached_json(const struct check_facts *facts)
 	return array;
 }
 
-/* These are meant to be so, and are not counted as checks. */
+/*
+ * Lists the user's settings that failoverd overrides.  Overrides are
+ * intentional, so they do not count as checks.
+ */
 static json_t *
 overrides_json(const struct postgres_overrides *overrides)
 {
@@ -155,12 +162,13 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	return data;
 }
 
-/* ---- of every member ---- */
+/* ---- collecting the answers of all members ---- */
 
 struct asked {
 	struct round *round;
 	struct check_member member;
-	json_t *checks;			/* as it answered, or NULL */
+	/* the member's findings, or NULL if it did not answer */
+	json_t *checks;
 	json_t *unreached, *slots, *overrides;
 	int64_t sent_us;
 };
@@ -187,7 +195,10 @@ take_limits(struct check_member *member, const json_t *limits)
 	member->limits_known = true;
 }
 
-/* Half of the way there and back is what the offset cannot tell. */
+/*
+ * Estimates a member's clock offset.  The estimate is uncertain by half the
+ * round-trip time.
+ */
 static void
 take_clock(struct asked *asked, const json_t *data, int64_t now_us)
 {
@@ -245,7 +256,10 @@ take_answer(struct asked *asked, json_t *line)
 	take_clock(asked, data, clock_wall_us());
 }
 
-/* That member does not reach the PostgreSQL of these. */
+/*
+ * Adds the member "from" to the unreached_from list of every member whose
+ * PostgreSQL it could not reach.
+ */
 static void
 spread_unreached(struct round *round, const struct asked *from)
 {
@@ -434,7 +448,10 @@ check_round(struct checker *checker, bool often, check_round_fn *done,
 	round->checker = checker;
 	round->done = done;
 	round->arg = arg;
-	/* An answer may come from within: the last one must find them all. */
+	/*
+	 * A callback may run before its request returns, so all members are set
+	 * up before the first request is sent.
+	 */
 	round->starting = true;
 	round->count = round->waiting = state->member_count;
 	for (i = 0; i < round->count; i++)

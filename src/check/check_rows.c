@@ -1,7 +1,8 @@
 /*
- * check_rows.c - what a PostgreSQL says of itself, for the checks.
+ * check_rows.c - queries PostgreSQL for the facts that the checks need.
  *
- * Decides what is asked, and which fact a row is.  Judges nothing.
+ * Defines the SQL and stores each result row in struct check_facts.  The facts
+ * are evaluated in check_judge.c.
  */
 #include "check_rows.h"
 
@@ -14,10 +15,11 @@
 #include "postgres/probe_sql.h"
 
 /*
- * One statement, so that the lane of orders is never held up for long.
- * synchronous_commit is read from the files, because our sessions have their
- * own.  A wrong value and one that waits for a restart have the same error in
- * the files; reading these marks the latter as pending.
+ * All facts are fetched in one statement, so that the session that also runs
+ * orders is never busy for long.  synchronous_commit is read from the files
+ * because failoverd's sessions override it.  pg_file_settings shows the same
+ * error for an invalid value and for a value that needs a restart; reading that
+ * view sets pending_restart for the latter, which tells them apart.
  */
 #define SQL_SETTINGS							\
 	"SELECT 'setting', name, setting FROM pg_settings"		\
@@ -56,8 +58,10 @@
 	"   AND NOT " CHECK_SQL_TAKEN_OUT("f")
 
 /*
- * What its own files say, to start it with while they are refused: of what
- * waits for a restart what is in force, since nothing is known of the other.
+ * Selects the settings in the user's files, which are saved so that PostgreSQL
+ * can be started if the files later become invalid.  For a setting with a
+ * pending restart the running value is saved, because the new value is
+ * untested.
  */
 #define SQL_KEPT							\
 	" UNION ALL SELECT 'conf_blocked', '', '' FROM files"		\
@@ -106,8 +110,9 @@
 	"  WHERE c ~ '^synchronous_commit=(off|local|remote_write)$'"
 
 /*
- * The rows of xmin_holders_add().  An invalidated slot holds back nothing, and a
- * synchronized one is named on the primary.
+ * Produces the rows for xmin_holders_add().  Invalidated slots are left out
+ * because they hold nothing back, and synchronized slots because they are
+ * reported on the primary.
  */
 #define SQL_XMIN							\
 	"SELECT 'xmin', name, concat_ws(' ', kind, active,"		\
@@ -126,7 +131,7 @@
 	"    WHERE active_pid = r.pid))"				\
 	"  AS holders (name, kind, active, rows_xmin, catalog_xmin)"
 
-/* What changes without anybody having changed a setting. */
+/* Selects the facts that can change without any change of configuration. */
 #define SQL_OFTEN							\
 	"SELECT 'slot', slot_name, CASE WHEN active THEN '+'" \
 	"  ELSE '-' END || greatest(pg_wal_lsn_diff(CASE WHEN"		\
@@ -194,7 +199,10 @@ take_remark(struct check_remark *remark, const char *name, const char *value)
 	snprintf(remark->value, sizeof(remark->value), "%s", value);
 }
 
-/* value: "+" if somebody streams by it, else "-"; then the bytes it keeps. */
+/*
+ * Stores a "slot" row.  value is "+" for an active slot or "-" for an inactive
+ * one, followed by the number of WAL bytes that the slot retains.
+ */
 static void
 take_slot(struct check_facts *facts, const char *name, const char *value)
 {
@@ -208,7 +216,10 @@ take_slot(struct check_facts *facts, const char *name, const char *value)
 	facts->slot_count++;
 }
 
-/* value: "+" if somebody streams by it, else "-"; LSN, space, bytes. */
+/*
+ * Stores an "other_slot" row.  value is "+" for an active slot or "-" for an
+ * inactive one, then restart_lsn, a space, and the number of retained bytes.
+ */
 static void
 take_other_slot(struct check_facts *facts, const char *name,
     const char *value)
@@ -277,7 +288,7 @@ check_rows_take(struct check_facts *facts, const char *kind, const char *name,
 		facts->role_until_s = strtoll(name, NULL, 10);
 }
 
-/* ---- what is kept ---- */
+/* ---- cache of rows that rarely change ---- */
 
 static bool
 is_often(const char *kind)

@@ -1,9 +1,10 @@
 /*
- * check_rows.h - what a PostgreSQL says of itself, for the checks.
+ * check_rows.h - queries PostgreSQL for the facts that the checks need.
  *
- * For check.c.  An answer has three columns: kind, name, value.  What only an
- * edit of a file or an ALTER changes takes the server ten times as long as the
- * rest: whoever looks often keeps that part for a while.
+ * Used by check.c.  Each result row has three columns: kind, name and value.
+ * The facts that change only through a file edit or an ALTER command take ten
+ * times as long to query as the rest, so periodic checks cache them for a
+ * while.
  */
 #ifndef FAILOVERD_CHECK_ROWS_H
 #define FAILOVERD_CHECK_ROWS_H
@@ -13,23 +14,29 @@
 
 #include "check/check.h"
 
-/* Everything; two parameters: owned.conf, kept.conf. */
+/*
+ * Query for all facts.  Its two parameters are the paths of owned.conf and
+ * kept.conf.
+ */
 extern const char check_rows_all[];
-/* Only what changes by itself; none. */
+/* Query for the frequently changing facts only.  It has no parameters. */
 extern const char check_rows_often[];
 
 void	check_rows_take(struct check_facts *facts, const char *kind,
 	    const char *name, const char *value);
 
-struct check_kept {		/* all zero = nothing */
+struct check_kept {		/* cached rows; all zero when empty */
 	char *text;
 	size_t size;
 };
 
-/* Keeps what check_rows_often would not tell.  Out of memory: nothing. */
+/*
+ * Caches the rows that the check_rows_often query does not return.  Leaves the
+ * cache empty if out of memory.
+ */
 void	check_rows_keep(struct check_kept *kept, int row_count,
 	    const char *const *rows);
-/* False: there is nothing. */
+/* Fills facts from the cached rows.  Returns false if the cache is empty. */
 bool	check_rows_recall(const struct check_kept *kept,
 	    struct check_facts *facts);
 

@@ -1,10 +1,12 @@
 /*
- * check_senders.c - ends the walsenders of members that have fallen silent.
+ * check_senders.c - terminates the walsenders of members that have stopped
+ * replying.
  *
- * A standby sets wal_sender_timeout on its own connection, but one with an older
- * agent does not, and the server's value is the user's.  A walsender that never
- * times out would keep the member's slot when the member connects again.  Must
- * never end a walsender of anybody else.
+ * A standby sets wal_sender_timeout on its own connection, but a standby with
+ * an older agent does not, and the server-wide value is up to the user.  A
+ * walsender that never times out would still hold the member's slot when the
+ * member reconnects.  This file must never terminate the walsender of a
+ * non-member.
  */
 #include "check/check.h"
 
@@ -17,9 +19,10 @@
 #define SQL_MS 1000
 
 /*
- * A standby replies every second.  $1 is the list that this statement returned
- * last time: a walsender that is still in it has had no reply since.  A copy has
- * no incarnation in its name.
+ * A standby replies every second.  $1 is the list of reply times that this
+ * statement returned last time, so a walsender whose entry is unchanged has had
+ * no reply since.  Base backups are left alone, because their application_name
+ * does not end in an incarnation number.
  */
 #define SQL_END_SILENT                                                         \
 	"WITH senders AS MATERIALIZED (SELECT pid, application_name,"          \

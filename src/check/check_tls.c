@@ -1,8 +1,9 @@
 /*
- * check_tls.c - tries settings for TLS between members on this node.
+ * check_tls.c - tests on this node the TLS settings for replication between
+ * members.
  *
  * After a failover any data node may stream from any other, so each node checks
- * its own files and connects to all of them.
+ * its own files and connects to every data node.
  */
 #include "check/check_tls.h"
 
@@ -43,7 +44,10 @@ own_server(const struct tls_trial *trial)
 	return NULL;
 }
 
-/* In the regular check, a node fails only for a fault of its own. */
+/*
+ * Tries a TLS handshake with every server.  In the periodic check, a problem on
+ * another node is only a warning for this node.
+ */
 static enum check_level
 try_servers(struct tls_trial *trial, char *text)
 {
@@ -90,7 +94,10 @@ trial_run(uv_work_t *work)
 		verdict->level = CHECK_FAIL;
 	else if (trial->purpose != TLS_CERTIFICATE)
 		verdict->level = try_servers(trial, verdict->text);
-	/* The user may have renewed the file since the last start. */
+	/*
+	 * The user may have renewed the root certificate since PostgreSQL
+	 * started, so refresh failoverd's copy.
+	 */
 	if (trial->purpose == TLS_WATCH && !verdict->own_files)
 		postgres_tls_save_root(pg);
 }
@@ -107,8 +114,9 @@ trial_done(uv_work_t *work, int status)
 }
 
 /*
- * An observed server may have been stopped with its manager, just before its
- * adoption.  Its own agent still checks its files.
+ * Lists the servers to connect to.  An observed server need not answer, because
+ * it may have been stopped along with its previous manager just before
+ * adoption.  The agent on that node still checks the server's files.
  */
 static void
 list_servers(struct tls_trial *trial, const struct state *state)

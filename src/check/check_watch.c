@@ -1,8 +1,9 @@
 /*
- * check_watch.c - the coordinator looks at all members all the time.
+ * check_watch.c - the coordinator's periodic check of all members.
  *
- * Keeps what the last round has found, for `status` to say before a failover
- * meets it.  Judges nothing; whoever is no coordinator knows nothing.
+ * Keeps the findings of the last round, so that `status` can warn about a
+ * problem before a failover runs into it.  The findings are evaluated
+ * elsewhere.  Only the coordinator keeps any.
  */
 #include "check/check_round.h"
 
@@ -14,15 +15,19 @@
 #include "lib/json_text.h"
 #include "lib/log.h"
 
-#define ROUND_MS	15000	/* `status` is to know within a minute */
-#define FRESH_US	INT64_C(600000000)	/* a primary so young may lack
-					 * a slot of the one before */
+/* `status` should show a new problem within a minute */
+#define ROUND_MS	15000
+/*
+ * For this long after a promotion, slots that only the previous primary had are
+ * recreated on the new primary.
+ */
+#define FRESH_US	INT64_C(600000000)
 
 struct check_watch {
 	bool asking;
 	bool restarting;		/* a restart job was seen running */
 	monotime_t asked;
-	json_t *nodes;			/* as check_round() gives them */
+	json_t *nodes;			/* last result of check_round() */
 	struct other_slots slots;
 };
 
@@ -42,7 +47,11 @@ checks_of(const json_t *nodes, const char *node)
 	return NULL;
 }
 
-/* Its text may count, and is another one each time. */
+/*
+ * Returns true if checks already has a finding of this name that `status`
+ * shows.  Texts are not compared, because they may contain numbers that change
+ * each time.
+ */
 static bool
 is_known(const json_t *checks, const char *name)
 {
@@ -57,7 +66,7 @@ is_known(const json_t *checks, const char *name)
 	return false;
 }
 
-/* Once, when it is found. */
+/* Logs each finding once, in the round in which it first appears. */
 static void
 log_news(const json_t *before, const json_t *nodes)
 {
@@ -99,7 +108,10 @@ check_watch_slots(struct checker *checker, const json_t *primary,
 {
 	const struct reign *reign = state_reign(&checker->local->state);
 
-	/* Those of observed standbys go when these are adopted. */
+	/*
+	 * Do not copy slots while any standby is observed: the slots of such
+	 * standbys are dropped when the standbys are adopted.
+	 */
 	if (checker->rounds != NULL && reign != NULL && reign->opened &&
 	    state_watched_members(&checker->local->state) == 0 &&
 	    raftio_may_decide(checker->local->raftio))
@@ -126,7 +138,10 @@ round_done(void *arg, json_t *nodes)
 	json_decref(nodes);
 }
 
-/* A restart may have turned archive_mode on; status must not ask for another. */
+/*
+ * Checks again as soon as a restart job ends.  The restart may have turned
+ * archive_mode on, and `status` must not keep asking for a restart.
+ */
 static void
 recheck_after_restart(struct check_watch *watch, const struct state *state)
 {

@@ -1,10 +1,12 @@
 /*
- * check_xmin.c - the slots that failoverd keeps hold back WAL only.
+ * check_xmin.c - makes sure that failoverd's inactive slots retain only WAL,
+ * not dead rows.
  *
- * A slot keeps the last hot standby feedback of a standby that has left it.  On
- * the primary that stops VACUUM, and a standby passes it on to the primary.
- * After each look at the server, this file has such slots cleared.  It runs one
- * worker at a time, and must never hold up a look.
+ * A slot keeps the last hot standby feedback of a standby that has
+ * disconnected.  On the primary, that xmin holds back VACUUM; on a standby, it
+ * is passed on to the primary.  After each check of the server, this file
+ * clears the xmin of such slots.  It runs one worker at a time and must never
+ * delay a check.
  */
 #include "check/check.h"
 
@@ -75,7 +77,10 @@ clear_slots(struct checker *checker, const struct xmin_holders *slots)
 		free(clearing);
 }
 
-/* On a standby, failoverd also keeps the copies of the primary's other slots. */
+/*
+ * Determines whether failoverd manages a slot, and which member uses it.  On a
+ * standby, the copies of the primary's third-party slots also count as managed.
+ */
 static void
 find_owner(const struct local *local, const struct check_facts *facts,
     struct xmin_holder *holder)

@@ -1,5 +1,5 @@
 /*
- * checker.h - what the checks of one node keep between two looks.
+ * checker.h - the state that a node's checks keep from one run to the next.
  */
 #ifndef FAILOVERD_CHECKER_H
 #define FAILOVERD_CHECKER_H
@@ -15,38 +15,62 @@ struct checker {
 	struct server *server;
 	const struct node_asker *asker;
 	const struct control_calls *calls;
-	struct check_watch *rounds;	/* check_watch.c, once it coordinates */
-	struct conf_run *conf_run;	/* check_conf.c, under way */
+	/*
+	 * state of check_watch.c; allocated when this node first becomes
+	 * coordinator
+	 */
+	struct check_watch *rounds;
+	/* running worker of check_conf.c, or NULL */
+	struct conf_run *conf_run;
 
-	/* check.c */
-	struct look *look;		/* that can still be joined */
+	/* State of check.c. */
+	/* running check, which further callers can share */
+	struct look *look;
 	struct look *watch;
 	bool files_busy, login_busy, tls_busy;
-	monotime_t logged_in;		/* with these answers: */
+	/*
+	 * time of the last login test, whose results are login_without and
+	 * login_with
+	 */
+	monotime_t logged_in;
 	uint8_t login_without, login_with;
 	monotime_t watched;
-	int64_t watched_start_us;	/* postmaster it was done for */
-	bool watched_well;		/* and it answered */
-	struct check_kept kept;		/* of a server without fault */
+	/* start time of the postmaster at the last periodic check */
+	int64_t watched_start_us;
+	/* PostgreSQL answered the last periodic check */
+	bool watched_well;
+	/* cached query results; kept only while the server has no findings */
+	struct check_kept kept;
 	monotime_t kept_since;
-	int64_t kept_loaded_us;		/* when the server had read it */
+	/* the server's configuration load time when the results were cached */
+	int64_t kept_loaded_us;
 	uint32_t dangers;
 	unsigned slot_count;
 	struct check_slot slots[CHECK_SLOTS_MAX];
 	struct check_finding notes[CHECK_COUNT];
-	char archive_command[SETTING_LINE_MAX + 1];	/* with this one ... */
-	char unarchived[64];		/* ... the next to be archived ... */
-	monotime_t unarchived_since;	/* ... was first seen then */
+	/* archive_command at the last check */
+	char archive_command[SETTING_LINE_MAX + 1];
+	/* oldest WAL file waiting to be archived */
+	char unarchived[64];
+	/*
+	 * when that WAL file was first seen waiting with the current
+	 * archive_command
+	 */
+	monotime_t unarchived_since;
 	uint32_t unarchived_count;
 
-	/* check_xmin.c */
-	struct xmin_holders xmin_holders;	/* of the last look ... */
-	monotime_t xmin_seen;			/* ... which was then */
-	bool clearing_xmin;			/* a worker is under way */
+	/* State of check_xmin.c. */
+	/* holders found by the last check */
+	struct xmin_holders xmin_holders;
+	/* when xmin_holders was sampled */
+	monotime_t xmin_seen;
+	bool clearing_xmin;			/* a worker is clearing slots */
 
-	/* check_senders.c */
-	char replies[MEMBERS_MAX * 32];		/* last replies of standbys ... */
-	monotime_t replies_seen;		/* ... as they were then */
+	/* State of check_senders.c. */
+	/* pid and last reply time of each standby's walsender */
+	char replies[MEMBERS_MAX * 32];
+	/* when the reply times were sampled */
+	monotime_t replies_seen;
 };
 
 #endif

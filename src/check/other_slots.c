@@ -1,9 +1,9 @@
 /*
- * other_slots.c - physical replication slots that are not failoverd's.
+ * other_slots.c - physical replication slots that do not belong to failoverd.
  *
- * Which of them belong to whoever is primary a node remembers in a file of its
- * own.  Must never touch one that is in use, nor one that somebody has made on
- * a standby for himself.
+ * Each node records in a file which of these slots should follow the primary.
+ * This code must never touch an active slot, or a slot that a user created
+ * directly on a standby.
  */
 #include "check/other_slots.h"
 
@@ -20,7 +20,7 @@
 
 #define SQL_MS		2000
 
-/* ---- of the coordinator ---- */
+/* ---- on the coordinator ---- */
 
 static void
 replace(json_t **to, json_t *with)
@@ -50,7 +50,10 @@ other_slots_heard(struct other_slots *slots, uint64_t epoch,
 	replace(&slots->wanted, json_object());
 	json_object_foreach(slots->there, name, value)
 		json_object_del(slots->gone, name);
-	/* Later somebody may have dropped it there on purpose. */
+	/*
+	 * Missing slots are recreated only on a recently promoted primary.
+	 * Later on, an operator may have dropped a slot on purpose.
+	 */
 	for (void *at = json_object_iter((json_t *)(uintptr_t)left);
 	    at != NULL && fresh; at = json_object_iter_next(
 	    (json_t *)(uintptr_t)left, at)) {
@@ -73,7 +76,7 @@ other_slots_orders(const struct other_slots *slots, bool primary)
 	    json_object());
 }
 
-/* ---- of every node ---- */
+/* ---- on every node ---- */
 
 bool
 other_slots_is_recorded(const char *record, const char *name)
@@ -105,10 +108,12 @@ other_slots_answer(const struct check_facts *facts)
 }
 
 /*
- * $1, $2: those that there are to be, and from where on their users need WAL;
- * $3: those to be dropped; $4: the recorded ones.  A new one begins where
- * another one of this server does, which may be earlier than the last
- * checkpoint; one that would not hold all that is needed is not made.
+ * Creates, advances and drops slot copies.  $1 names the slots that should
+ * exist, and $2 gives the LSN from which each slot's consumer needs WAL.  $3
+ * names the slots to drop, and $4 the slots that this node has recorded as
+ * copies.  A new slot is copied from an existing slot if possible, so that it
+ * can start before the last checkpoint.  A slot that could not retain all the
+ * WAL its consumer needs is not created.
  */
 #define SQL_FOLLOW							\
 	"WITH given AS MATERIALIZED (SELECT name, lsn"			\
@@ -148,7 +153,8 @@ struct follow {
 	uv_work_t work;
 	uv_loop_t *loop;
 	char path[CONF_PATH_MAX];
-	char record[CHECK_SLOT_RECORD];	/* as it is to be */
+	/* new contents of the file that lists the slots */
+	char record[CHECK_SLOT_RECORD];
 	bool changed;
 };
 
@@ -216,7 +222,11 @@ followed(void *arg, const char *error, int row_count, int column_count,
 	write_record(f);
 }
 
-/* {a,b}: names alone, as PostgreSQL allows them. */
+/*
+ * Formats the keys of object as a PostgreSQL array literal such as {a,b}, and
+ * the values likewise into lsns unless it is NULL.  Skips invalid slot names
+ * and failoverd's own slots.
+ */
 static void
 put_names(const json_t *object, char *names, char *lsns, size_t size)
 {
@@ -266,7 +276,10 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
 	f->loop = server->local->loop;
 	snprintf(f->path, sizeof(f->path), "%.*s/" CHECK_SLOT_FILE,
 	    CONF_PATH_MAX - 32, server->local->conf.state_dir);
-	/* On the primary all are the primary's. */
+	/*
+	 * On the primary every slot is recorded.  A standby keeps only the
+	 * slots that it has already recorded.
+	 */
 	for (i = 0; i < facts->other_count; i++)
 		if (facts->is_primary ||
 		    other_slots_is_recorded(facts->slot_record,

@@ -1,9 +1,11 @@
 /*
- * xmin_holders.c - the slots and walsenders that keep VACUUM from removing rows.
+ * xmin_holders.c - the slots and walsenders that keep VACUUM from removing
+ * rows.
  *
- * A holder is measured against the oldest running transaction, so it is blamed
- * neither for a long transaction on the primary nor for an idle server.  Must
- * never call a slot stale that is active, or that failoverd does not keep.
+ * A holder's xmin is compared with the oldest running transaction, so the
+ * holder is blamed neither for a long transaction on the primary nor for an
+ * idle server.  A slot that is active, or that failoverd does not manage, must
+ * never be reported as stale.
  */
 #include "check/xmin_holders.h"
 
@@ -26,13 +28,19 @@ xmin_holders_add(
 	holder.active = text[2] == 't';
 	holder.xmin = (uint32_t)strtoull(text + 3, &end, 10);
 	holder.catalog_xmin = (uint32_t)strtoull(end, &end, 10);
-	/* The server gives this one with its epoch, which the cast removes. */
+	/*
+	 * PostgreSQL reports the horizon as a 64-bit transaction ID; the cast
+	 * removes the xid epoch.
+	 */
 	holder.horizon = (uint32_t)strtoull(end, &end, 10);
 	if (*end == '\0' && holder.horizon != 0)
 		holders->each[holders->count++] = holder;
 }
 
-/* Transaction IDs wrap around; 0 is no transaction. */
+/*
+ * Returns how many transactions xid precedes "later" by, allowing for
+ * wraparound.  Returns 0 if xid is 0 (invalid) or is not older.
+ */
 static uint32_t
 distance(uint32_t xid, uint32_t later)
 {
@@ -76,7 +84,10 @@ xmin_holders_follow(struct xmin_holders *holders,
 			holder->mark = last->mark;
 			holder->held_ms = last->held_ms + elapsed_ms;
 		}
-		/* Other values mean that the slot was in use in between. */
+		/*
+		 * If either xmin has changed, the slot was active between the
+		 * two samples.
+		 */
 		if (!holder->active && !last->active &&
 		    holder->xmin == last->xmin &&
 		    holder->catalog_xmin == last->catalog_xmin)
@@ -109,7 +120,10 @@ holds_for_long(const struct xmin_holder *holder)
 		holder->inactive_ms >= XMIN_INACTIVE_WARN_MS);
 }
 
-/* A standby may only be passing on what a logical slot here holds back. */
+/*
+ * Ranks holders for the warning.  Hot standby feedback ranks lowest, because
+ * the standby may only be echoing the xmin of a logical slot on this server.
+ */
 static uint64_t
 rank(const struct xmin_holder *holder)
 {

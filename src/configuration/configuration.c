@@ -1,8 +1,9 @@
 /*
- * configuration.c - the cluster's PostgreSQL configuration, as a JSON document.
+ * configuration.c - the cluster-wide PostgreSQL configuration, as a JSON
+ * document.
  *
- * A document that loads has only names and values that stay text in
- * postgresql.conf, so that no setting can add a line or include a file.
+ * Names and values are validated whenever a document is loaded, so that no
+ * setting can inject a line or an include directive into postgresql.conf.
  */
 #include "configuration/configuration.h"
 
@@ -97,7 +98,10 @@ by_name(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Unlike postgres_quote_setting(), this takes a tab, as in log_line_prefix. */
+/*
+ * Writes one name = 'value' line.  Unlike postgres_quote_setting(), this
+ * function allows tabs, which log_line_prefix may contain.
+ */
 static void
 put_line(FILE *out, const char *name, const char *value)
 {

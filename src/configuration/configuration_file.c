@@ -1,7 +1,9 @@
 /*
- * configuration_file.c - reads the file of `config apply`, as people save it.
+ * configuration_file.c - parses the file given to `config apply`, however the
+ * user's editor saved it.
  *
- * A line is either understood completely or refused; no part of it is dropped.
+ * A line is either understood completely or rejected; no part of it is silently
+ * ignored.
  */
 #include "configuration/configuration_file.h"
 
@@ -48,9 +50,10 @@ configuration_file_read(const char *path, char *errmsg)
 
 struct file_parser {
 	json_t *result;
-	json_t *values;		/* of the present section, or else ... */
-	const char *rules;	/* ... its name, and ... */
-	const char *rules_from;	/* ... where its lines begin */
+	/* settings of the current section, or NULL in a rules section */
+	json_t *values;
+	const char *rules;	/* name of the current rules section, or NULL */
+	const char *rules_from;	/* first line of the current rules section */
 	char errmsg[ERRMSG_MAX];
 };
 
@@ -63,7 +66,10 @@ is_comment(const char *text)
 
 /* ---- settings ---- */
 
-/* Where a value in single quotes ends; NULL if the closing quote is missing. */
+/*
+ * Returns the position just past a single-quoted value, or NULL if the closing
+ * quote is missing.
+ */
 static const char *
 after_quotes(const char *at)
 {
@@ -104,7 +110,7 @@ add_setting(struct file_parser *p, const char *name, const char *value)
 	return 0;
 }
 
-/* The syntax is that of postgresql.conf. */
+/* Parses one setting, written as in postgresql.conf. */
 static int
 read_setting(struct file_parser *p, const char *line)
 {

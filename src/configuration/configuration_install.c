@@ -1,10 +1,11 @@
 /*
- * configuration_install.c - writes the agreed configuration into this node's
- * files.
+ * configuration_install.c - writes the cluster-wide configuration into this
+ * node's files.
  *
- * The two files of `config set` are ours, and always follow the document.  The
- * user's files are changed once for each command, so that a later edit or ALTER
- * SYSTEM is never undone.  The file "installed" records what has been done.
+ * The two files written for `config set` belong to failoverd and always match
+ * the document.  The user's files are changed only once per command, so that a
+ * later edit or ALTER SYSTEM is never undone.  The file "installed" records
+ * which changes have been made.
  */
 #include "configuration/configuration_node.h"
 
@@ -34,10 +35,16 @@ struct installer {
 	char *errmsg;
 };
 
-/* A start of PostgreSQL and a command may both get here. */
+/*
+ * Serializes installations, which both a start of PostgreSQL and a
+ * configuration command can trigger.
+ */
 static pthread_mutex_t install_lock = PTHREAD_MUTEX_INITIALIZER;
 
-/* Such a node has copied its files from a node that had made the change. */
+/*
+ * Returns true if this node joined after the change was made.  Such a node
+ * copied its files from a node that already had the change.
+ */
 static bool
 joined_after(const struct installer *in, const json_t *change)
 {
@@ -143,7 +150,10 @@ install_settings(struct installer *in)
 	return 0;
 }
 
-/* kept.conf has the values with which PostgreSQL last ran. */
+/*
+ * Returns true if a setting that needs a restart differs from its value in
+ * kept.conf, which holds the values that PostgreSQL last ran with.
+ */
 static bool
 has_untried(const struct installer *in, const char *scope)
 {
@@ -171,9 +181,10 @@ has_untried(const struct installer *in, const char *scope)
 /* ---- rules ---- */
 
 /*
- * The file may be replaced if its rules are those that this agent wrote last,
- * or those from which one of the outstanding commands began.  A new node keeps
- * a copy of another node's file, which may be newer than the list.
+ * Returns true if the rule file may be overwritten: its rules must be either
+ * those that this agent last wrote, or those on which a change not yet
+ * installed was based.  A newly joined node keeps the file that it copied from
+ * another node, which may be newer than the cluster-wide list.
  */
 static bool
 may_replace(const struct installer *in, const struct rule_file *file,
@@ -228,7 +239,7 @@ install_rules(struct installer *in, bool ident)
 	return result;
 }
 
-/* ---- the whole ---- */
+/* ---- installing settings and rules ---- */
 
 static int
 install_and_record(struct installer *in)
@@ -244,7 +255,7 @@ install_and_record(struct installer *in)
 	in->record = json_number_of(before, "member") == in->install->member_id ?
 	    json_deep_copy(before) : json_pack("{s:I}", "member",
 	    (json_int_t)in->install->member_id);
-	/* A newer version may have overtaken this one. */
+	/* Skip this version if a newer one has already been installed. */
 	if ((uint64_t)json_number_of(in->record, "version") <=
 	    in->install->id.version && (install_settings(in) != 0 ||
 	    install_rules(in, false) != 0 || install_rules(in, true) != 0))
@@ -273,7 +284,10 @@ configuration_install(const struct postgres *pg,
 	if (in.document == NULL)
 		return -1;
 	pthread_mutex_lock(&install_lock);
-	/* A stopped server's directory may be the target of a copy. */
+	/*
+	 * Leave a stopped server's data directory alone: a clone may be writing
+	 * to it.
+	 */
 	if (install->starting || postgres_is_running(pg, NULL))
 		result = install_and_record(&in);
 	pthread_mutex_unlock(&install_lock);

@@ -1,6 +1,7 @@
 /*
- * configuration_node.c - what this node's files say, and whether PostgreSQL here
- * accepts a new configuration.  Nothing is changed.
+ * configuration_node.c - reads this node's configuration files, and checks
+ * whether the local PostgreSQL accepts a new configuration.  Nothing is
+ * modified.
  */
 #include "configuration/configuration_node.h"
 
@@ -21,7 +22,7 @@
 #include "takeover/patroni.h"
 #include "trial_start.h"
 
-/* {name: value} of one file in the data directory. */
+/* Returns the settings in one file of the data directory, as {name: value}. */
 static json_t *
 values_in(const struct postgres *pg, const char *file)
 {
@@ -40,7 +41,10 @@ values_in(const struct postgres *pg, const char *file)
 	return values;
 }
 
-/* Patroni has written its parameters into postgresql.conf. */
+/*
+ * Returns the parameters that Patroni managed cluster-wide, with the values
+ * that Patroni wrote into postgresql.conf.
+ */
 static json_t *
 values_of_patroni(const struct postgres *pg)
 {
@@ -98,7 +102,10 @@ configuration_node_facts(const struct postgres *pg, bool with_rules,
 
 /* ---- checking a document ---- */
 
-/* Adds the values of that scope which are not in that file yet. */
+/*
+ * Adds to "values" each setting of the scope that the file does not yet contain
+ * with the same value.
+ */
 static void
 add_new_values(json_t *values, const struct postgres *pg, const char *file,
     json_t *scope)

@@ -1,8 +1,10 @@
 /*
- * configuration_store.c - the texts of the configuration that this node stores.
+ * configuration_store.c - stores versions of the cluster-wide configuration on
+ * this node.
  *
- * A file is named by version and digest, and gets that name only when it is
- * complete and durable.  A text that may yet be agreed is never pruned.
+ * Each file is named after its version and digest, and gets that name only once
+ * it is complete and durable.  A version that could still be committed is never
+ * pruned.
  */
 #include "configuration/configuration_store.h"
 

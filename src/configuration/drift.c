@@ -1,6 +1,7 @@
 /*
- * drift.c - compares the summaries of a standby and its primary, and puts the
- * result into words.  The result has names and line numbers, but never a value.
+ * drift.c - compares the configuration summaries of a standby and its primary,
+ * and describes the differences.  The result contains names and line numbers,
+ * but never a setting's value.
  */
 #include "configuration/drift.h"
 
@@ -11,13 +12,17 @@
 #include "core/shorten.h"
 #include "postgres/hba_rules.h"
 
-#define NAMED_MAX	3	/* settings or files that a warning names */
+/* most settings or files named in one warning */
+#define NAMED_MAX	3
 #define DIGEST_DIGITS	16
 
 json_t *
 drift_rules(const char *text, bool ident)
 {
-	/* With included files, the line numbers would not be the user's. */
+	/*
+	 * Once included files have been expanded, the line numbers no longer
+	 * match the user's file.
+	 */
 	const bool numbered = strstr(text, "# From line ") == NULL;
 	char errmsg[ERRMSG_MAX], hex[CONFIGURATION_HEX_SIZE];
 	const struct hba_rule *rule;
@@ -54,7 +59,7 @@ is_only_in(const json_t *list, size_t index, const json_t *other)
 	return index < json_array_size(list);
 }
 
-/* The first rule that differs decides what is said. */
+/* Compares two rule lists.  Only the first rule that differs is reported. */
 static void
 compare_rules(const json_t *primary, const json_t *standby,
     struct report_differences *found)
@@ -91,7 +96,10 @@ append(char *text, size_t size, const char *format, ...)
 	va_end(ap);
 }
 
-/* Names the first keys that the other object lacks, and counts them all. */
+/*
+ * Writes to text the first few keys of "object" that are missing from "other",
+ * and returns the total number of such keys.
+ */
 static uint32_t
 name_keys(json_t *object, const json_t *other, char *text, size_t size)
 {

@@ -1,9 +1,10 @@
 /*
- * drift_host.c - the parts of a node's summary that need its disk or sessions of
- * their own.
+ * drift_host.c - the parts of a node's summary that need disk access or
+ * separate database connections.
  *
- * A standby has the primary's catalogs, so it can find out by itself which
- * extensions and libraries its host lacks.  Each session lasts for one query.
+ * A standby has the same catalogs as the primary, so it can find out by itself
+ * which extensions and libraries are missing on its host.  Each connection is
+ * used for one query.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,7 +26,10 @@
 static const char databases_sql[] = "SELECT datname FROM pg_database"
     " WHERE datallowconn AND NOT datistemplate AND datconnlimit <> -2";
 
-/* A library is searched for as in expand_dynamic_library_name(). */
+/*
+ * Lists missing extensions and libraries.  Libraries are searched for the way
+ * PostgreSQL's expand_dynamic_library_name() does.
+ */
 static const char missing_sql[] =
     "SELECT 'extension ' || extname FROM pg_extension"
     "  WHERE extname <> 'plpgsql'"
@@ -83,7 +87,10 @@ drift_add_files(const struct postgres *pg, bool hba_is_wrong, json_t *summary)
 	json_object_set_new(summary, "edited_us", json_integer(newest_us));
 }
 
-/* The first column of the result as the keys of an object, or NULL. */
+/*
+ * Runs a query and returns an object whose keys are the values in the first
+ * column.  Returns NULL on error.
+ */
 static json_t *
 ask_database(const struct postgres *pg, const char *database, const char *sql)
 {
@@ -100,7 +107,10 @@ ask_database(const struct postgres *pg, const char *database, const char *sql)
 	return keys;
 }
 
-/* An object keeps the order of its keys, so a key that is set anew goes last. */
+/*
+ * JSON objects keep their keys in insertion order, so "scanned" serves as a
+ * queue: a database is removed and added again to move it to the end.
+ */
 void
 drift_scan_databases(const struct postgres *pg, const char *first,
     json_t *scanned)

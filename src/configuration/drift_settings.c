@@ -1,9 +1,10 @@
 /*
- * drift_settings.c - which settings of two nodes are compared, and when two
- * values are the same.
+ * drift_settings.c - decides which settings are compared between two nodes, and
+ * when two values are equal.
  *
- * The values are those of the files.  pg_settings would show what the agent's
- * own session overrides, and would not show what waits for a restart.
+ * The values come from the configuration files.  pg_settings would show the
+ * overrides of the agent's own session, and would not show values that are
+ * waiting for a restart.
  */
 #include <fnmatch.h>
 #include <stdio.h>
@@ -21,7 +22,10 @@
 
 enum { NAME, TEXT, TYPE, UNIT, BUILT_IN, OWN, WRONG };
 
-/* A value that waits for a restart has the same error as a wrong one. */
+/*
+ * pg_file_settings shows the same error for a value that needs a restart as for
+ * an invalid value, so errors on postmaster settings are ignored.
+ */
 const char drift_settings_sql[] =
     "WITH files AS MATERIALIZED (SELECT * FROM pg_file_settings"
     "  WHERE sourcefile <> $1)"
@@ -48,12 +52,18 @@ is_compared(const char *name)
 		"*_keyfile", "*library_path", "extension_control_path",
 		"unix_socket_*", "ssl_passphrase_command", "cluster_name",
 		"bonjour*", "log_filename", "syslog_ident", "cron.host", NULL };
-	/* archive_mode has a check of its own. */
+	/*
+	 * Settings that depend on a node's role.  archive_mode is compared by a
+	 * separate check.
+	 */
 	static const char *const of_role[] = { "recovery_*", "archive_mode",
 		"archive_cleanup_command", "hot_standby_feedback",
 		"max_standby_*", "wal_receiver_create_temp_slot", "failoverd.*",
 		NULL };
-	/* failoverd only raises these, or leaves them alone. */
+	/*
+	 * These settings are compared even though failoverd manages them,
+	 * because it only raises them or leaves the user's value alone.
+	 */
 	static const char *const of_user[] = { "wal_level", "wal_keep_size",
 		"max_*", "wal_*_timeout", NULL };
 
@@ -74,9 +84,12 @@ drift_shown_value(const char *name, const char *value)
 	    matches(value, values)) ? "[secret]" : value;
 }
 
-/* ---- one spelling for each value ---- */
+/* ---- normalizing values ---- */
 
-/* In bytes or microseconds; a parameter's unit may be "8kB".  1 for no unit. */
+/*
+ * Returns the size of a unit in bytes or microseconds, or 1 if there is no
+ * unit.  A parameter's unit may include a multiplier, as in "8kB".
+ */
 static double
 size_of_unit(const char *unit)
 {
@@ -186,7 +199,10 @@ has(const json_t *setting, const char *flag)
 	return json_is_true(json_object_get(setting, flag));
 }
 
-/* One of the two may be NULL, and then has the default. */
+/*
+ * Compares one setting between two nodes.  Either model or other may be NULL,
+ * which means that the node uses the default value.
+ */
 static void
 compare_one(const char *name, const json_t *model, const json_t *other,
     json_t *differences)

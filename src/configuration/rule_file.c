@@ -1,8 +1,8 @@
 /*
- * rule_file.c - this node's own pg_hba.conf or pg_ident.conf.
+ * rule_file.c - reads and replaces this node's pg_hba.conf or pg_ident.conf.
  *
- * The file is the user's.  It is never replaced without a copy, nor while
- * somebody is saving it, nor with a text that PostgreSQL refuses.
+ * The file belongs to the user.  It is never replaced without a backup copy,
+ * while an editor is saving it, or with contents that PostgreSQL rejects.
  */
 #include "rule_file.h"
 
@@ -41,7 +41,10 @@ rule_file_read(struct rule_file *file, const struct postgres *pg, bool ident,
 {
 	*file = (struct rule_file){ .pg = pg, .ident = ident,
 		.path = ident ? pg->ident_file : pg->user_hba_file };
-	/* If the save takes longer, rule_file_replace() notices it. */
+	/*
+	 * Wait for an editor to finish saving the file.  If that takes too
+	 * long, rule_file_replace() will notice that the file has changed.
+	 */
 	(void)file_await_saved(file->path, FILE_PATIENTLY_MS, errmsg);
 	if (postgres_file_read(file->path, &file->text, errmsg) < 0)
 		return -1;

@@ -1,7 +1,7 @@
 /*
- * rule_file.h - this node's own pg_hba.conf or pg_ident.conf.
+ * rule_file.h - reads and replaces this node's pg_hba.conf or pg_ident.conf.
  *
- * All functions block, and return -1 with errmsg on an error.  [worker]
+ * All functions block, and return -1 with errmsg set on error.  [worker]
  */
 #ifndef FAILOVERD_RULE_FILE_H
 #define FAILOVERD_RULE_FILE_H
@@ -9,24 +9,37 @@
 #include "configuration/configuration.h"
 #include "postgres/postgres.h"
 
-/* A digest covers the shared rules, with the files that they include. */
+/*
+ * A rule file being updated.  Each digest covers the cluster-wide rules and the
+ * files that they include.
+ */
 struct rule_file {
 	const struct postgres *pg;
 	bool ident;
 	const char *path;
-	char *text;			/* NULL: there is no such file */
+	/* current contents, or NULL if the file does not exist */
+	char *text;
 	char digest[CONFIGURATION_HEX_SIZE];
-	char *next;			/* the text with the cluster's list */
+	/* new contents, with the cluster-wide rules merged in */
+	char *next;
 	char next_digest[CONFIGURATION_HEX_SIZE];
 };
 
-/* Whatever this returns, rule_file_close() follows. */
+/*
+ * Reads the rule file.  The caller must call rule_file_close() even on failure.
+ */
 int	rule_file_read(struct rule_file *file, const struct postgres *pg,
 	    bool ident, char *errmsg);
-/* Makes file->next from that list of a document, and has PostgreSQL check it. */
+/*
+ * Builds file->next by merging in a rule list from the configuration document,
+ * and has PostgreSQL validate the result.
+ */
 int	rule_file_prepare(struct rule_file *file, const json_t *list,
 	    char *errmsg);
-/* Keeps a copy, and writes file->next unless the file has changed meanwhile. */
+/*
+ * Makes a backup copy of the file, then writes file->next, unless the file has
+ * changed since it was read.
+ */
 int	rule_file_replace(const struct rule_file *file, char *errmsg);
 void	rule_file_close(struct rule_file *file);
 

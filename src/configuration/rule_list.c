@@ -1,6 +1,7 @@
 /*
- * rule_list.c - takes the cluster's list of rules out of a node's file, and puts
- * another list in.  The node's own rules are never dropped or reordered.
+ * rule_list.c - extracts the cluster-wide rules from a node's rule file, and
+ * replaces them with a new list.  Node-specific rules are never dropped or
+ * reordered.
  */
 #include "configuration/rule_list.h"
 
@@ -99,7 +100,10 @@ rule_list_find(const struct hba_rules *rules, const struct hba_rule *rule)
 	return NULL;
 }
 
-/* The line of the list before which the block at that line of the file goes. */
+/*
+ * Returns the line of the new list before which a block of node-specific rules
+ * belongs.  "line" is where the block starts in the node's current file.
+ */
 static unsigned
 place_of_block(const struct hba_rules *list, const struct hba_rules *file,
     unsigned line)
@@ -154,7 +158,7 @@ rule_list_merge(const char *list, const char *file, bool ident, char *errmsg)
 	size_t size = 0;
 	FILE *out;
 
-	/* The marks of the file have to be in order. */
+	/* Fail if a block of node-specific rules has no end marker. */
 	if (text == NULL)
 		return NULL;
 	free(text);

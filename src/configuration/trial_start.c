@@ -1,12 +1,13 @@
 /*
- * trial_start.c - PostgreSQL itself checks settings and rules before they are
- * agreed.
+ * trial_start.c - has PostgreSQL itself validate settings and rules before they
+ * are committed.
  *
- * A postmaster is started in a scratch directory that has only PG_VERSION and a
- * copy of pg_control.  In the order of PostmasterMain() it reads its settings,
- * loads libraries and certificates, creates shared memory, reads pg_hba.conf and
- * pg_ident.conf, and then fails for lack of WAL.  Its messages are the verdict.
- * It must never see the real data directory or listen on a network address.
+ * A postmaster is started in a scratch directory that contains only PG_VERSION
+ * and a copy of pg_control.  Following PostmasterMain(), it reads its settings,
+ * loads libraries and certificates, creates shared memory, reads pg_hba.conf
+ * and pg_ident.conf, and then fails because there is no WAL.  Its log messages
+ * show whether the configuration is valid.  This postmaster must never see the
+ * real data directory or listen on a network address.
  */
 #include "trial_start.h"
 
@@ -27,7 +28,8 @@
 #include "postgres/child.h"
 
 #define TRIAL_MS	20000
-#define OUTPUT_SIZE	8000000	/* a message for each of 10,000 rules */
+/* Enough for one error message for each of 10,000 rules. */
+#define OUTPUT_SIZE	8000000
 #define ARGS_MAX	40
 #define VALUE_SIZE	(CONFIGURATION_VALUE_MAX + 1)
 
@@ -74,7 +76,10 @@ copy_from_data(struct trial_start *trial, const char *name)
 	return postgres_file_copy(from, to, trial->errmsg);
 }
 
-/* Whatever this returns, trial_close() follows. */
+/*
+ * Creates the scratch directory and the basic command line.  The caller must
+ * call trial_close() even on failure.
+ */
 static int
 trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 {
@@ -123,7 +128,10 @@ trial_close(struct trial_start *trial)
 	free(trial->output);
 }
 
-/* The environment is the agent's, as it is for the real server. */
+/*
+ * Runs the trial postmaster.  Like the real server, it inherits the agent's
+ * environment.
+ */
 static int
 trial_run(struct trial_start *trial)
 {
@@ -137,7 +145,7 @@ trial_run(struct trial_start *trial)
 	    -1 : 0;
 }
 
-/* ---- reading what PostgreSQL wrote ---- */
+/* ---- parsing PostgreSQL's log output ---- */
 
 struct server_message {
 	const char *level, *text, *detail, *hint, *context;
@@ -152,7 +160,10 @@ take_field(const char *line, const char *label, const char **field)
 	return true;
 }
 
-/* Takes the next message off *rest, which is cut into lines. */
+/*
+ * Parses the next log message from *rest, which is split into lines in place.
+ * Returns false at the end of the output.
+ */
 static bool
 next_message(char **rest, struct server_message *message)
 {
@@ -175,7 +186,10 @@ next_message(char **rest, struct server_message *message)
 	return true;
 }
 
-/* The name of a scratch file would mean nothing to the user. */
+/*
+ * Fails with PostgreSQL's message, leaving out the name of the scratch file,
+ * which would mean nothing to the user.
+ */
 static int
 refuse_with(struct trial_start *trial, const char *place,
     const struct server_message *message)
@@ -230,7 +244,10 @@ next_value(const struct postgres *pg, json_t *values, const char *name,
 	return value;
 }
 
-/* These files are named relative to the real data directory. */
+/*
+ * Passes the TLS files by absolute path, because relative paths refer to the
+ * real data directory.
+ */
 static void
 add_certificates(struct trial_start *trial, json_t *values)
 {
@@ -255,8 +272,9 @@ add_certificates(struct trial_start *trial, json_t *values)
 }
 
 /*
- * A library that sessions load is loaded here by the postmaster, since every
- * client would be refused if the library were missing.
+ * Makes the trial postmaster load all preload libraries, including the
+ * per-session ones, because a missing session library would lock out every
+ * client.
  */
 static void
 add_libraries(struct trial_start *trial, json_t *values)
@@ -307,7 +325,10 @@ write_settings(struct trial_start *trial, json_t *values)
 static int
 judge_settings(struct trial_start *trial, json_t *values)
 {
-	/* Releases before 13.5 get as far as the second of these errors. */
+	/*
+	 * Either error means that all settings were accepted.  PostgreSQL
+	 * releases before 13.5 stop at the second error rather than the first.
+	 */
 	const bool passed = strstr(trial->output, "FATAL:  huge pages not "
 	    "supported") != NULL || strstr(trial->output, "FATAL:  no socket "
 	    "created") != NULL;
@@ -318,7 +339,10 @@ judge_settings(struct trial_start *trial, json_t *values)
 
 	while (next_message(&rest, &message)) {
 		is_warning = strcmp(message.level, "WARNING") == 0;
-		/* An extension only warns of a wrong name or value. */
+		/*
+		 * An extension reports an invalid name or value only as a
+		 * warning.
+		 */
 		if (is_warning && names_a_value(message.text, values))
 			return refuse_with(trial, "", &message);
 		if (!passed && !is_warning && message.text[0] != '\0' &&
@@ -337,7 +361,10 @@ try_settings(const struct postgres *pg, json_t *values, bool with_libraries,
 	struct trial_start trial;
 	int result = trial_open(&trial, pg, errmsg);
 
-	/* This pair stops the postmaster before it allocates shared memory. */
+	/*
+	 * These two settings conflict, which stops the postmaster before it
+	 * allocates shared memory.
+	 */
 	add_arg(&trial, "--huge_pages=on");
 	add_arg(&trial, "--shared_memory_type=sysv");
 	add_arg(&trial, "--unix_socket_directories=");
@@ -361,7 +388,11 @@ trial_start_settings(const struct postgres *pg, json_t *values, char *errmsg)
 	if (has_name_with(values, ".") || has_name_with(values, "_librar")) {
 		if (try_settings(pg, values, true, errmsg) == 0)
 			return 0;
-		/* A library in use may not load without the real data. */
+		/*
+		 * A library already in use may fail to load without the real
+		 * data directory.  If the current settings fail in the same
+		 * way, validate without libraries.
+		 */
 		if (try_settings(pg, NULL, true, before) == 0 ||
 		    strcmp(before, errmsg) != 0)
 			return -1;
@@ -371,7 +402,10 @@ trial_start_settings(const struct postgres *pg, json_t *values, char *errmsg)
 
 /* ---- rules ---- */
 
-/* Quotes the line up to its first option, which may be a password. */
+/*
+ * Fails with PostgreSQL's message and the offending rule.  The rule is quoted
+ * only up to its first option, which may be a password.
+ */
 static int
 refuse_line(struct trial_start *trial, const char *text,
     const struct server_message *message)
@@ -399,12 +433,18 @@ judge_rules(struct trial_start *trial, const char *text)
 	bool listens = false;
 
 	while (next_message(&rest, &message)) {
-		/* The startup process speaks once both files are loaded. */
+		/*
+		 * The startup process logs its first message only after both
+		 * rule files have been loaded.
+		 */
 		if (strncmp(message.text, "database system ", 16) == 0)
 			return 0;
 		if (strcmp(message.level, "FATAL") == 0)
 			return refuse_with(trial, "", &message);
-		/* TLS is off here, so that no hostssl rule can match. */
+		/*
+		 * TLS is off in the trial, so ignore the complaint that hostssl
+		 * rules cannot match.
+		 */
 		if (listens && strstr(message.text, "SSL is disabled") == NULL)
 			return refuse_line(trial, text, &message);
 		listens = listens ||
@@ -417,7 +457,10 @@ int
 trial_start_rules(const struct postgres *pg, bool ident, const char *text,
     char *errmsg)
 {
-	/* The WAL sizes are enough for the largest WAL segments. */
+	/*
+	 * min_wal_size and max_wal_size are large enough for any WAL segment
+	 * size.
+	 */
 	static const char settings[] = "unix_socket_directories = '.'\n"
 	    "huge_pages = off\nmin_wal_size = 2GB\nmax_wal_size = 2GB\n"
 	    "dynamic_shared_memory_type = sysv\n";

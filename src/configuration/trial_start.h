@@ -1,9 +1,9 @@
 /*
- * trial_start.h - PostgreSQL itself checks settings and rules before they are
- * agreed.
+ * trial_start.h - has PostgreSQL itself validate settings and rules before they
+ * are committed.
  *
- * The running server is not involved, and need not run.  Both functions return
- * 0, or -1 with PostgreSQL's reason in errmsg.  [worker]
+ * The real server is not involved and need not be running.  Both functions
+ * return 0, or -1 with PostgreSQL's error in errmsg.  [worker]
  */
 #ifndef FAILOVERD_TRIAL_START_H
 #define FAILOVERD_TRIAL_START_H
@@ -12,10 +12,16 @@
 
 #include "postgres/postgres.h"
 
-/* Checks {name: value} on top of the node's present configuration. */
+/*
+ * Validates the settings {name: value} on top of the node's current
+ * configuration.
+ */
 int	trial_start_settings(const struct postgres *pg, json_t *values,
 	    char *errmsg);
-/* Checks the text of a pg_hba.conf or pg_ident.conf that includes no file. */
+/*
+ * Validates the text of a pg_hba.conf or pg_ident.conf.  The text must not
+ * contain include directives.
+ */
 int	trial_start_rules(const struct postgres *pg, bool ident, const char *text,
 	    char *errmsg);
 

@@ -15,10 +15,13 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-/* Longer than the longest heartbeat. */
+/* Socket timeout.  It exceeds the longest possible heartbeat interval. */
 static const struct timeval patience = { .tv_sec = 10 };
 
-/* NULL with errno. */
+/*
+ * Connects to the agent and sends a line.  Returns a stream for the answer, or
+ * NULL with errno set.
+ */
 static FILE *
 send_line(const struct sockaddr_un *to, const char *line)
 {

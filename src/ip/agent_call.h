@@ -6,7 +6,10 @@
 
 #include <jansson.h>
 
-/* Takes args.  Returns the result line, which the caller owns, or NULL. */
+/*
+ * Sends a request to the agent, taking ownership of args.  Returns the result,
+ * which the caller owns, or NULL with errmsg set.
+ */
 json_t	*agent_call(const char *run_dir, const char *cmd, json_t *args,
 	    char *errmsg);
 

@@ -1,9 +1,10 @@
 /*
- * failover-ip.c - gives this host one address while it is the primary.
+ * failover-ip.c - assigns a virtual IP to this host while it is the primary.
  *
- * Only the command line names the address; the agent merely says when.  The
- * program leaves the address to its lifetime when it ends or the agent is
- * silent, so a restart of either interrupts no client.
+ * The address comes only from the command line; the agent only says when to
+ * hold it.  If this program exits or the agent stops answering, the address is
+ * left to expire by itself, so restarting either one does not interrupt
+ * clients.
  */
 #include <errno.h>
 #include <getopt.h>
@@ -28,7 +29,11 @@
 #include "net/control.h"
 
 #define RETRY_US	200000
-#define OWNER_TRIES	10	/* a primary needs a moment to report */
+/*
+ * Several tries, because a primary needs a moment to report that it holds the
+ * address.
+ */
+#define OWNER_TRIES	10
 #define USAGE		"usage: failover-ip [-c FILE] [CLUSTER@]ADDRESS"
 
 #define QUIT(status, ...)						\
@@ -42,14 +47,18 @@ struct ip_service {
 	struct interface interface;
 	char file[CONF_PATH_MAX + NAME_MAX_LEN + 8];
 	char run_dir[CONF_PATH_MAX];
-	char order[16];			/* the last one; see virtual_ip.h */
-	char error[ERRMSG_MAX];		/* why that order failed, or "" */
-	char waiting[ERRMSG_MAX];	/* the reason that was logged last */
+	/* the agent's last order; see virtual_ip.h */
+	char order[16];
+	char error[ERRMSG_MAX];		/* why the last order failed, or "" */
+	char waiting[ERRMSG_MAX];	/* the last logged reason for waiting */
 };
 
-/* ---- the agent ---- */
+/* ---- talking to the agent ---- */
 
-/* Waiting is no failure: the boot of the host must go on meanwhile. */
+/*
+ * Logs why the service is waiting, and sleeps briefly.  Tells systemd that the
+ * service is ready, so that the wait does not hold up the host's boot.
+ */
 static void
 wait_because(struct ip_service *service, const char *why)
 {
@@ -61,7 +70,10 @@ wait_because(struct ip_service *service, const char *why)
 	usleep(RETRY_US);
 }
 
-/* A file that is being edited must not cost the primary its address. */
+/*
+ * Reads run_dir from failoverd.conf.  Keeps the previous value if the file is
+ * invalid, so that a half-edited file does not cost the primary its address.
+ */
 static int
 find_run_dir(struct ip_service *service, char *errmsg)
 {
@@ -73,7 +85,10 @@ find_run_dir(struct ip_service *service, char *errmsg)
 	return service->run_dir[0] != '\0' ? 0 : -1;
 }
 
-/* The data of the answer, which the caller owns; NULL after a short wait. */
+/*
+ * Asks the agent for the next order.  Returns the data of the answer, which the
+ * caller owns.  On failure, sleeps briefly and returns NULL.
+ */
 static json_t *
 ask_for_order(struct ip_service *service, bool starting)
 {
@@ -104,7 +119,10 @@ ask_for_order(struct ip_service *service, bool starting)
 	return data;
 }
 
-/* 1 if a member has the address, 0 if none has, -1 if that is not known. */
+/*
+ * Returns 1 if a cluster member holds the address, 0 if none does, or -1 if
+ * unknown.
+ */
 static int
 member_has_address(const struct ip_service *service)
 {
@@ -202,9 +220,12 @@ serve_once(struct ip_service *service)
 	json_decref(answer);
 }
 
-/* ---- refusals at the start ---- */
+/* ---- startup checks ---- */
 
-/* A standby must not find this out only when it is promoted. */
+/*
+ * Exits unless the process has the capabilities that it needs.  A standby must
+ * not discover their absence only when it is promoted.
+ */
 static void
 require_capabilities(void)
 {
@@ -220,7 +241,10 @@ require_capabilities(void)
 		    "CAP_NET_RAW; start it as the service failoverd-ip@");
 }
 
-/* The first address of a subnet is reserved, and in IPv4 the last one too. */
+/*
+ * Returns true for a reserved address: the first of its subnet or, in IPv4, the
+ * last.
+ */
 static bool
 is_reserved(const struct ip_address *address, unsigned prefix)
 {
@@ -248,8 +272,9 @@ require_subnet(struct ip_service *service)
 }
 
 /*
- * Two clusters with one address would take it from each other.  The name of an
- * abstract socket is a lock that ends with the process.
+ * Exits if another failover-ip on this host serves the same address, because
+ * two clusters would keep taking it from each other.  An abstract socket name
+ * serves as a lock that is released when the process exits.
  */
 static void
 require_only_service(const struct ip_address *address)

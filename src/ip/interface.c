@@ -13,7 +13,7 @@
 
 #include "lib/fail.h"
 
-#define LIFETIME_MAX_S	120	/* the longest lease */
+#define LIFETIME_MAX_S	120	/* the longest possible lease */
 
 struct address_request {
 	struct nlmsghdr header;
@@ -33,7 +33,10 @@ add_attribute(struct address_request *request, uint16_t type, const void *data,
 	request->header.nlmsg_len += (uint32_t)RTA_SPACE(size);
 }
 
-/* Without an index, the request is about all addresses of the family. */
+/*
+ * Initializes a netlink request.  If index is 0, the request covers all
+ * addresses of the family.
+ */
 static void
 begin_request(struct address_request *request, uint16_t type, uint16_t flags,
     const struct ip_address *address, unsigned index)
@@ -84,7 +87,7 @@ note_address(struct nlmsghdr *header, const struct ip_address *address,
 	}
 }
 
-/* Returns 0 or an errno. */
+/* Reads the kernel's replies to a netlink request.  Returns 0 or an errno. */
 static int
 read_replies(int fd, const struct ip_address *address, struct interface *found)
 {
@@ -94,7 +97,10 @@ read_replies(int fd, const struct ip_address *address, struct interface *found)
 	while ((left = recv(fd, buffer, sizeof(buffer), 0)) > 0)
 		for (at = buffer; NLMSG_OK(at, left);
 		    at = NLMSG_NEXT(at, left)) {
-			/* Both begin with 0 or a negative errno. */
+			/*
+			 * The payload of both message types starts with 0 or a
+			 * negative errno.
+			 */
 			if (at->nlmsg_type == NLMSG_DONE ||
 			    at->nlmsg_type == NLMSG_ERROR)
 				return -*(int *)NLMSG_DATA(at);
@@ -104,7 +110,7 @@ read_replies(int fd, const struct ip_address *address, struct interface *found)
 	return left < 0 ? errno : EPROTO;
 }
 
-/* Returns 0 or an errno. */
+/* Sends a netlink request and reads the replies.  Returns 0 or an errno. */
 static int
 ask_kernel(const struct address_request *request,
     const struct ip_address *address, struct interface *found)
@@ -135,10 +141,11 @@ interface_find(const struct ip_address *address, struct interface *found,
 }
 
 /*
- * The host must not use the address for its own connections.  IPv4 prefers the
- * address that has the subnet, and IPv6 avoids a deprecated address (RFC 6724,
- * rule 3), which is one with a preferred lifetime of 0.  Duplicate address
- * detection would take a second, and fail while the old primary has the address.
+ * The host must not use the virtual IP as the source of its own connections.
+ * IPv4 prefers the address that has the subnet prefix, and IPv6 avoids a
+ * deprecated address (RFC 6724, rule 3), meaning one with a preferred lifetime
+ * of 0.  Duplicate address detection is disabled: it would take a second, and
+ * would fail while the old primary still has the address.
  */
 int
 interface_add(const struct ip_address *address, unsigned index,

@@ -8,12 +8,18 @@
 
 #include "lib/ip_address.h"
 
-/* Interfaces are named by their index; 0 means none. */
+/*
+ * Where the virtual IP belongs on this host.  Interfaces are identified by
+ * index, and 0 means none.
+ */
 struct interface {
-	unsigned index;		/* has the narrowest subnet with the address */
-	unsigned prefix;	/* the length of that subnet's prefix */
-	unsigned held_on;	/* has the address, as failover-ip adds it */
-	bool foreign;		/* somebody else gave this host the address */
+	/* interface with the narrowest subnet that contains the address */
+	unsigned index;
+	unsigned prefix;	/* prefix length of the narrowest subnet */
+	/* interface on which failover-ip has added the address */
+	unsigned held_on;
+	/* the host has the address, but not from failover-ip */
+	bool foreign;
 };
 
 int	interface_find(const struct ip_address *address,

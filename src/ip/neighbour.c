@@ -1,7 +1,8 @@
 /*
- * neighbour.c - announces the virtual IP, and asks whether a host has it.
+ * neighbour.c - announces the virtual IP, and probes whether another host has
+ * it.
  *
- * A question has no sender address, so that it changes no cache of a neighbour.
+ * Probes carry no sender address, so they do not change any neighbour's cache.
  */
 #include "neighbour.h"
 
@@ -24,7 +25,10 @@
 #define QUESTIONS	3
 #define QUESTION_MS	100
 
-/* A solicitation has the same layout, and is sent without the option. */
+/*
+ * An IPv6 neighbour advertisement.  A solicitation has the same layout, but is
+ * sent without the option.
+ */
 struct discovery {
 	struct ip6_hdr ip;
 	struct nd_neighbor_advert message;
@@ -50,7 +54,10 @@ make_arp(struct ether_arp *arp, const struct ip_address *address,
 	return sizeof(*arp);
 }
 
-/* RFC 4443, 2.3: both addresses, the length, the protocol and the message. */
+/*
+ * Computes the ICMPv6 checksum, which covers both addresses, the length, the
+ * protocol and the message (RFC 4443, section 2.3).
+ */
 static uint16_t
 icmp_checksum(const struct discovery *packet, size_t size)
 {
@@ -138,7 +145,7 @@ send_packet(int fd, const struct ip_address *address, unsigned index,
 	return 0;
 }
 
-/* The socket receives nothing until it is bound. */
+/* Opens a packet socket, which receives nothing until it is bound. */
 static int
 open_packet_socket(char *errmsg)
 {
@@ -153,7 +160,10 @@ int
 neighbour_announce(const struct ip_address *address, unsigned index,
     char *errmsg)
 {
-	/* It stays open, because closing a packet socket takes many ms. */
+	/*
+	 * The socket is kept open, because closing a packet socket takes many
+	 * milliseconds.
+	 */
 	static int fd = -1;
 
 	if (fd < 0)
@@ -161,7 +171,10 @@ neighbour_announce(const struct ip_address *address, unsigned index,
 	return fd < 0 ? -1 : send_packet(fd, address, index, true, errmsg);
 }
 
-/* Reads one packet.  The fields that a short packet lacks stay zero. */
+/*
+ * Reads one packet and returns true if its sender claims the address.  Fields
+ * missing from a short packet stay zero.
+ */
 static bool
 receive_claim(int fd, const struct ip_address *address,
     char owner[MAC_TEXT_SIZE])

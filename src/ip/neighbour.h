@@ -1,6 +1,6 @@
 /*
  * neighbour.h - ARP (RFC 5227) and neighbour discovery (RFC 4861) for the
- * virtual IP, on the Ethernet interface with that index.
+ * virtual IP.  The "index" argument identifies the Ethernet interface.
  */
 #ifndef FAILOVERD_NEIGHBOUR_H
 #define FAILOVERD_NEIGHBOUR_H
@@ -9,12 +9,16 @@
 
 #define MAC_TEXT_SIZE	18
 
-/* Tells the subnet that this host has the address.  0, or -1 with errmsg. */
+/*
+ * Announces to the subnet that this host has the address.  Returns 0, or -1
+ * with errmsg set.
+ */
 int	neighbour_announce(const struct ip_address *address, unsigned index,
 	    char *errmsg);
 /*
- * Asks the subnet for the address, for up to 0.3 s.  Returns 1 and the hardware
- * address of another host that has it, 0 if none answers, or -1 with errmsg.
+ * Probes the subnet for the address for up to 0.3 s.  Returns 1 if another host
+ * has the address, and stores that host's hardware address in owner.  Returns 0
+ * if no host answers, or -1 with errmsg set.
  */
 int	neighbour_find(const struct ip_address *address, unsigned index,
 	    char owner[MAC_TEXT_SIZE], char *errmsg);

@@ -1,8 +1,8 @@
 /*
- * curves.c - the ring of a day's minutes.
+ * curves.c - a ring buffer with one day of per-minute graph data.
  *
- * A slot says which minute it is of, so a clock that is set, or an agent that
- * stood still, never shows old values at a new time.
+ * Each slot records which minute it belongs to, so old values never show up at
+ * a new time after a clock change or after the agent was suspended.
  */
 #include "curves.h"
 

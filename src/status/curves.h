@@ -1,8 +1,10 @@
 /*
- * curves.h - the last day of a cluster: of each minute the highest values.
+ * curves.h - graph data for the cluster's last day: the maximum of each series
+ * (curve) in each minute.
  *
- * Pure.  A minute is unix time / 60.  Noting a value twice changes nothing, nor
- * does the order, so agents can exchange what they have as often as they like.
+ * Does no I/O.  A minute is Unix time divided by 60.  Values can be recorded
+ * repeatedly and in any order with the same result, so agents can exchange
+ * their data as often as they like.
  */
 #ifndef FAILOVERD_CURVES_H
 #define FAILOVERD_CURVES_H
@@ -14,12 +16,12 @@
 #define CURVE_UNKNOWN	INT64_C(-1)
 
 #define CURVE_LIST(X)							\
-	/* of the standby that is furthest behind */			\
+	/* lag of the standby that is furthest behind */		\
 	X(CURVE_LAG_BYTES, "lag_bytes")					\
 	X(CURVE_LAG_MS, "lag_ms")					\
-	/* for how long no commit could be acknowledged */		\
+	/* how long no commit could be acknowledged */			\
 	X(CURVE_NO_COMMIT_MS, "no_commit_ms")				\
-	/* WAL that only the primary has */				\
+	/* amount of WAL that only the primary has */			\
 	X(CURVE_UNACKNOWLEDGED_BYTES, "unacknowledged_bytes")
 
 enum curve {
@@ -29,7 +31,7 @@ enum curve {
 	CURVE_COUNT
 };
 
-/* All zero: nothing is known. */
+/* One day of graph data.  A zeroed struct is valid and empty. */
 struct curves {
 	struct curve_slot {
 		int64_t minute;
@@ -37,21 +39,28 @@ struct curves {
 	} slots[CURVE_MINUTES];
 };
 
-/* What is unknown, or not of the day that ends with the minute now, is dropped. */
+/*
+ * Records a value for a minute.  Ignores unknown values, and minutes outside
+ * the 24 hours that end with the minute "now".
+ */
 void	curves_note(struct curves *curves, int64_t now, int64_t minute,
 	    enum curve curve, int64_t value);
 int64_t	curves_value(const struct curves *curves, int64_t minute,
 	    enum curve curve);
-/* A time without commits, in each minute as long as it had been by then. */
+/*
+ * Records a period without commits.  Each minute of the period gets the
+ * duration that the outage had reached by the end of that minute.
+ */
 void	curves_note_outage(struct curves *curves, int64_t now, int64_t begun_ms,
 	    int64_t ms);
 
 /*
- * The last so many minutes, from the first of them of which anything is known:
- * {"from":UNIX TIME,"lag_bytes":[N or null...],...}.  The caller owns it.
+ * Returns the data of the last "minutes" minutes, starting at the first minute
+ * that has any data: {"from":UNIX TIME,"lag_bytes":[N or null...],...}.  The
+ * caller owns the result.
  */
 json_t	*curves_json(const struct curves *curves, int64_t now, int64_t minutes);
-/* Notes all of such an object; what is none adds nothing. */
+/* Merges in an object produced by curves_json().  Any other JSON is ignored. */
 void	curves_merge(struct curves *curves, int64_t now, const json_t *other);
 
 #endif

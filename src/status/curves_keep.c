@@ -1,8 +1,9 @@
 /*
- * curves_keep.c - measures the curves on the coordinator, and exchanges them
+ * curves_keep.c - measures the graph data on the coordinator, and exchanges it
  * between agents.
  *
- * Nothing of it is written to a disk or agreed upon: it is only shown.
+ * The data is for display only, so it is neither written to disk nor replicated
+ * through the consensus log.
  */
 #include "status/curves_keep.h"
 
@@ -10,22 +11,38 @@
 
 #include "curves_measure.h"
 
-#define FETCH_MS	10000	/* what a coordinator may take along as it dies */
-#define WHOLE_MS	600000	/* the other may have learnt of older minutes */
+/*
+ * Interval between fetches.  At most this much data is lost if the coordinator
+ * dies.
+ */
+#define FETCH_MS	10000
+/*
+ * Interval between fetches of the whole day.  The other agent may have received
+ * older data in the meantime.
+ */
+#define WHOLE_MS	600000
 #define MINUTE_US	INT64_C(60000000)
 
 struct curve_keeper {
 	const struct coordinator *coordinator;
 	const struct node_asker *asker;
 	struct curve_meter meter;
-	int64_t no_commit_ms;		/* of the last beat */
+	/* how long commits had been blocked at the last heartbeat */
+	int64_t no_commit_ms;
 	bool asking;
 	monotime_t asked;
 	uint32_t asked_id;
-	/* Who has answered last, and when: the next answer begins there. */
+	/*
+	 * The agent that answered last, and when.  The next request to that
+	 * agent asks only for newer data.
+	 */
 	uint32_t answered_id;
 	monotime_t answered, asked_whole;
-	uint64_t fetched_term;		/* as a coordinator, from another */
+	/*
+	 * Raft term in which this node, as coordinator, last started fetching
+	 * from the other agents
+	 */
+	uint64_t fetched_term;
 	unsigned next_link;
 	struct curves curves;
 };
@@ -79,8 +96,10 @@ fetched(void *arg, json_t *line)
 }
 
 /*
- * The others ask the coordinator.  That may have been started a moment ago, or have
- * missed the last seconds of the one before: once in office it asks each of them.
+ * Returns the ID of the member to fetch graph data from, or 0.  Ordinary agents
+ * ask the coordinator.  A newly elected coordinator asks each other agent once,
+ * because it may have just started or missed the last seconds measured by its
+ * predecessor.
  */
 static uint32_t
 whom_to_ask(struct curve_keeper *keeper, bool coordinates)
@@ -134,7 +153,7 @@ curve_keeper_beat(struct curve_keeper *keeper)
 		measure(keeper);
 	else
 		keeper->meter = (struct curve_meter){ 0 };
-	/* A failover has better things to do. */
+	/* Do not add traffic while a failover is in progress. */
 	if (keeper->asking || state_phase(&local->state) < REIGN_OPEN)
 		return;
 	if (monotime_is_never(keeper->asked) ||

@@ -1,8 +1,9 @@
 /*
- * curves_measure.c - lag, and the time without a commit, at this moment.
+ * curves_measure.c - measures the current replication lag and how long commits
+ * have been blocked.
  *
- * Must never take an idle database, or a silent agent whose PostgreSQL may still
- * commit, for an outage.
+ * Must never report an outage for an idle database, or for a primary whose
+ * agent is silent but whose PostgreSQL may still be committing.
  */
 #include "curves_measure.h"
 
@@ -11,7 +12,7 @@
 #include "core/primary_health.h"
 
 #define WAL_PAGE	8192
-#define RECORD_BYTES	32768	/* few are longer */
+#define RECORD_BYTES	32768	/* few WAL records are longer */
 
 static void
 raise_to(int64_t *value, int64_t another)
@@ -21,8 +22,10 @@ raise_to(int64_t *value, int64_t another)
 }
 
 /*
- * Of an open transaction a primary flushes whole pages.  The record that the last
- * of them cuts cannot be replayed, however long that transaction idles.
+ * Returns true if a standby's replay lag is only an incomplete WAL record.
+ * During an open transaction the primary flushes whole pages only.  A record
+ * that continues past the last flushed page cannot be replayed for as long as
+ * the transaction stays idle.
  */
 static bool
 awaits_rest_of_record(const struct state *state, const struct view *view,
@@ -35,7 +38,11 @@ awaits_rest_of_record(const struct state *state, const struct view *view,
 	    primary->report.flush_lsn.value % WAL_PAGE == 0;
 }
 
-/* A silent standby has no lag, but it keeps what it has acknowledged. */
+/*
+ * Measures the largest standby lag, and the WAL that only the primary has.  A
+ * standby that is not reporting is ignored for lag, but the WAL that it
+ * acknowledged still counts as replicated.
+ */
 static void
 measure_lag(const struct state *state, const struct view *view, monotime_t now,
     int64_t values[CURVE_COUNT])
@@ -64,8 +71,8 @@ measure_lag(const struct state *state, const struct view *view, monotime_t now,
 }
 
 /*
- * After a pause in the writes PostgreSQL counts that pause as lag.  No standby lags
- * for longer than one has been seen behind.
+ * Limits the time lag to how long some standby has been seen to be behind.
+ * After a pause in writes, PostgreSQL would otherwise count the pause as lag.
  */
 static void
 limit_lag(struct curve_meter *meter, monotime_t now, int64_t values[CURVE_COUNT])
@@ -84,7 +91,10 @@ limit_lag(struct curve_meter *meter, monotime_t now, int64_t values[CURVE_COUNT]
 		values[CURVE_LAG_MS] = seen_ms;
 }
 
-/* Do as many standbys as a commit needs have the WAL up to there? */
+/*
+ * Returns true if as many synchronous standbys as a commit needs have flushed
+ * the WAL up to lsn.
+ */
 static bool
 is_acknowledged(const struct state *state, const struct report *primary,
     lsn_t lsn)
@@ -100,7 +110,10 @@ is_acknowledged(const struct state *state, const struct report *primary,
 	return count >= state->sync.k;
 }
 
-/* From the first sample in which WAL waited to the last in which it still does. */
+/*
+ * Returns how long WAL has been waiting for acknowledgement by standbys,
+ * measured from the first sample that showed it waiting to the latest sample.
+ */
 static int64_t
 wait_for_standbys(struct commit_stall *stall, const struct state *state,
     const struct hearing *primary)
@@ -132,7 +145,11 @@ wait_for_primary(struct commit_stall *stall, monotime_t now)
 	return monotime_diff_ms(now, stall->since);
 }
 
-/* Its PostgreSQL commits for as long as a majority may have renewed its lease. */
+/*
+ * Returns how long commits have been blocked when the primary's agent is not
+ * reporting.  Its PostgreSQL may keep committing as long as a majority may have
+ * renewed its lease; until then the result is CURVE_UNKNOWN.
+ */
 static int64_t
 wait_for_unheard(struct commit_stall *stall, const struct state *state,
     const struct view *view, monotime_t now)
@@ -161,7 +178,10 @@ curves_measure(struct curve_meter *meter, const struct state *state,
 		values[i] = CURVE_UNKNOWN;
 	if (state_reign(state) == NULL)
 		return;
-	/* An observed primary holds no lease of ours. */
+	/*
+	 * An observed primary holds no lease, so a missing lease is not an
+	 * outage.
+	 */
 	if (state->watch.on && state_open_outage(state) != NULL)
 		health = PRIMARY_NONE;
 	else if (state->watch.on && health == PRIMARY_NO_LEASE)
@@ -175,11 +195,15 @@ curves_measure(struct curve_meter *meter, const struct state *state,
 		    state_reign(state)->primary_id));
 	} else if (health == PRIMARY_UNHEARD)
 		*stalled = wait_for_unheard(stall, state, view, now);
-	else if (health != PRIMARY_NO_LEASE)	/* its agent may just have begun */
+	/* its agent may have just started */
+	else if (health != PRIMARY_NO_LEASE)
 		*stalled = wait_for_primary(stall, now);
 }
 
-/* At least so long: a phase that nobody has measured adds nothing. */
+/*
+ * Returns a lower bound on the outage of a failover or switchover: phases that
+ * were not measured count as zero.
+ */
 static int64_t
 measured_ms(const struct record *record)
 {

@@ -1,8 +1,8 @@
 /*
- * curves_measure.h - the values of the curves at this moment, from what a
- * coordinator has heard.
+ * curves_measure.h - computes the current values for the graphs from the
+ * reports that the coordinator has received.
  *
- * Pure, and of no influence on any decision.
+ * Does no I/O and does not affect any decision.
  */
 #ifndef FAILOVERD_CURVES_MEASURE_H
 #define FAILOVERD_CURVES_MEASURE_H
@@ -11,21 +11,34 @@
 #include "core/view.h"
 #include "curves.h"
 
-/* What is remembered between two measurements; all zero at first. */
+/* State kept between two measurements.  Must be zeroed initially. */
 struct curve_meter {
 	struct commit_stall {
-		monotime_t since;	/* never = commits are acknowledged */
-		lsn_t awaited;		/* of the standbys; 0 = a primary is */
+		/* when commits became blocked; "never" if they are not */
+		monotime_t since;
+		/*
+		 * LSN that the standbys have yet to acknowledge; 0 while
+		 * waiting for a primary
+		 */
+		lsn_t awaited;
 	} stall;
-	bool was_level;			/* no standby lagged, at some time */
-	monotime_t behind_since;	/* never = none does */
+	/* the standbys were known to have caught up before behind_since */
+	bool was_level;
+	/* since when some standby has been behind; "never" if none is */
+	monotime_t behind_since;
 };
 
-/* CURVE_UNKNOWN where nobody can say. */
+/*
+ * Stores the current value of each graph series in values, or CURVE_UNKNOWN if
+ * a value cannot be determined.
+ */
 void	curves_measure(struct curve_meter *meter, const struct state *state,
 	    const struct view *view, monotime_t now, int64_t values[CURVE_COUNT]);
 
-/* Notes the outages that the cluster has agreed upon; now is a minute. */
+/*
+ * Adds the outages recorded in the replicated state to the graph data.  "now"
+ * is the current minute.
+ */
 void	curves_note_history(struct curves *curves, const struct state *state,
 	    int64_t now);
 

@@ -31,7 +31,10 @@ json_position(lsn_t lsn)
 	    json_null();
 }
 
-/* What is known of every one, also of the one that is under way. */
+/*
+ * Returns the fields common to all failovers and switchovers, including one
+ * that is still in progress.
+ */
 static json_t *
 record_json(const struct state *state, const struct record *record,
     uint64_t epoch)
@@ -66,7 +69,10 @@ reign_json(const struct state *state, const struct reign *reign)
 	return item;
 }
 
-/* A seal is open: nobody is primary, and nobody named yet. */
+/*
+ * Returns the history entry for a failover that is still sealing the old epoch,
+ * so no new primary has been chosen yet.
+ */
 static json_t *
 sealing_json(const struct state *state)
 {
@@ -79,7 +85,10 @@ sealing_json(const struct state *state)
 	return item;
 }
 
-/* Those of the ring from the first one of a record to that of the next. */
+/*
+ * Returns the events with IDs from "first" up to but excluding "end", which are
+ * the events of one history entry.
+ */
 static json_t *
 events_json(const struct state *state, uint64_t first, uint64_t end)
 {
@@ -100,7 +109,10 @@ events_json(const struct state *state, uint64_t first, uint64_t end)
 	return events;
 }
 
-/* The traces are kept of the last one only. */
+/*
+ * Adds events and traces to a history entry.  The evidence and decision traces
+ * are stored only for the newest entry.
+ */
 static void
 add_details(const struct state *state, json_t *item, uint64_t first,
     uint64_t end, bool newest)
@@ -112,7 +124,7 @@ add_details(const struct state *state, json_t *item, uint64_t first,
 	    control_lines(state->last_decision) : json_null());
 }
 
-/* Newest first. */
+/* Returns the outages seen in observed mode, newest first. */
 static json_t *
 outages_json(const struct watch *watch)
 {

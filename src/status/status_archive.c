@@ -1,8 +1,8 @@
 /*
- * status_archive.c - in status: how far the archive is complete, what it lacks,
- * and its holes.
+ * status_archive.c - the WAL archive in `status`: how far it is complete, which
+ * files are overdue, and where it has gaps.
  *
- * That PostgreSQL's own archiver stands still is one of the checks.
+ * A stalled PostgreSQL archiver is detected by `check`, not here.
  */
 #include <stdio.h>
 
@@ -12,10 +12,14 @@
 #include "lib/clock.h"
 #include "status_internal.h"
 
-#define OVERDUE_MS	20000	/* some are, for a moment, after any failover */
+/*
+ * Delay before warning: some WAL files are briefly overdue after every
+ * failover.
+ */
+#define OVERDUE_MS	20000
 #define HOLE_SAID_US	INT64_C(86400000000)
 
-/* A member with data that is not heard, or NULL. */
+/* Returns a data node that is not reporting, or NULL if all are. */
 static const struct member *
 absent_member(const struct status *s)
 {
@@ -92,7 +96,10 @@ holes_json(struct status *s)
 	return holes;
 }
 
-/* Where the first segment begins that it lacks. */
+/*
+ * Returns the LSN up to which the archive is complete, which is the start of
+ * the first missing segment.
+ */
 static json_t *
 complete_json(const struct state *state)
 {

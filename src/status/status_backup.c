@@ -1,6 +1,6 @@
 /*
- * status_backup.c - in status: the repositories, how their last backups and tests
- * went, and the restored copy.
+ * status_backup.c - backups in `status`: the repositories, the results of their
+ * last backups and restore tests, and any restored copy.
  */
 #include <stdio.h>
 #include <string.h>
@@ -11,8 +11,13 @@
 #include "lib/json_text.h"
 #include "status_internal.h"
 
-#define LATE_US		INT64_C(3600000000)	/* due, and not even begun */
-#define QUEUED_US	(12 * LATE_US)	/* behind the other repository's */
+/* A backup is late if it has not started this long after it was due. */
+#define LATE_US		INT64_C(3600000000)
+/*
+ * A backup may start this late while a backup to the other repository is
+ * running.
+ */
+#define QUEUED_US	(12 * LATE_US)
 
 static json_t *
 time_json(int64_t at_us)
@@ -30,7 +35,10 @@ outcome_json(const struct chore_outcome *outcome)
 	    (json_int_t)outcome->failures, "text", control_text(outcome->text));
 }
 
-/* An attempt that found no room is not a failure. */
+/*
+ * Returns the result of the last restore test.  A test that was skipped for
+ * lack of free space does not count as a failure.
+ */
 static json_t *
 test_json(const struct chore_outcome *test)
 {
@@ -128,7 +136,10 @@ warn_of_test(struct status *s, const struct repository *repository)
 		    "; the first test is running" : "");
 }
 
-/* A standby with corrupt pages that a sound primary can replace, or NULL. */
+/*
+ * Returns the name of a standby that has corrupt pages and can be cloned again
+ * from an undamaged primary, or NULL.
+ */
 static const char *
 standby_to_reclone(const struct state *state, const char *text)
 {

@@ -1,6 +1,6 @@
 /*
- * status_drift.c - the warnings about nodes that are not configured like the
- * primary.  Standbys that differ in the same way share one warning.
+ * status_drift.c - warnings about nodes whose configuration differs from the
+ * primary's.  Standbys that differ in the same way share one warning.
  */
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +10,10 @@
 #include "core/shorten.h"
 #include "status_internal.h"
 
-/* NULL unless that member has found differences from the present primary. */
+/*
+ * Returns the differences that a member reported, or NULL if it has not
+ * compared itself with the current primary.
+ */
 static const struct report_differences *
 found_by(const struct status *s, uint32_t index)
 {
@@ -22,8 +25,10 @@ found_by(const struct status *s, uint32_t index)
 }
 
 /*
- * Right after a failover it is the former primary that has what the clients are
- * used to, unless the new primary has been edited since.
+ * Returns the node to suggest for `failoverctl config share`.  Normally that is
+ * the primary.  Right after a failover it is the former primary, whose
+ * configuration the clients rely on, unless the new primary's files have been
+ * edited since.
  */
 static const char *
 node_to_share(const struct status *s)

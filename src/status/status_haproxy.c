@@ -1,7 +1,8 @@
 /*
- * status_haproxy.c - the warning about data nodes that an HAProxy does not know.
+ * status_haproxy.c - the warning about data nodes that are missing from an
+ * HAProxy configuration.
  *
- * Anybody who reaches the HTTP port can cause this warning, so it must never
+ * Anyone who can reach the HTTP port can trigger this warning, so it must never
  * change the health of the cluster.
  */
 #include "status_internal.h"
@@ -9,7 +10,11 @@
 #include "core/liveness.h"
 #include "core/shorten.h"
 
-/* Every node that the HAProxy knows reports the same gap; said has those. */
+/*
+ * Warns that a node is missing from an HAProxy configuration.  Every node that
+ * HAProxy polls reports the same omission, so "warned" collects the warnings
+ * already given.
+ */
 static void
 warn_once(struct status *s, const struct haproxy_gap *gap, json_t *said)
 {

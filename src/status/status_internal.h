@@ -1,5 +1,6 @@
 /*
- * status_internal.h - one status while it is made, shared by status*.c.
+ * status_internal.h - the context in which a status is built, shared by
+ * status*.c.
  */
 #ifndef FAILOVERD_STATUS_INTERNAL_H
 #define FAILOVERD_STATUS_INTERNAL_H
@@ -13,21 +14,31 @@ struct status {
 	const struct state *state;
 	const struct reign *reign;
 	const struct view *view;
-	bool stale;			/* no coordinator: view is of this node */
-	bool degraded;			/* by one of the warnings */
+	/* no coordinator is available, so the view covers only this node */
+	bool stale;
+	/* a warning has marked the cluster as degraded */
+	bool degraded;
 	json_t *warnings;
 };
 
 /* ---- status.c ---- */
-/* Adds a warning; command, what to run about it, may be NULL. */
+/*
+ * Adds a warning.  "command" is the command suggested to the operator, or NULL.
+ */
 __attribute__((format(printf, 4, 5)))
 void	status_warn(struct status *s, bool degrades, const char *command,
 	    const char *format, ...);
-/* Without a coordinator: is there a link to that agent? */
+/*
+ * Returns true if this node has a working connection to the member's agent.
+ * Used when there is no coordinator.
+ */
 bool	status_has_link(const struct local *local, const struct member *member);
 
 /* ---- status_archive.c ---- */
-/* Adds its warnings, too; null without an archive. */
+/*
+ * Returns the "archive" object and adds the warnings about the WAL archive.
+ * Returns JSON null if no archive is configured.
+ */
 json_t	*status_archive_json(struct status *s);
 
 /* ---- status_backup.c ---- */
@@ -40,11 +51,17 @@ void	status_warn_of_differences(struct status *s);
 void	status_warn_of_haproxy(struct status *s);
 
 /* ---- status_node.c ---- */
-/* Adds the member's warnings, too; the caller owns it. */
+/*
+ * Returns a member's entry in the status and adds the member's warnings.  The
+ * caller owns the result.
+ */
 json_t	*status_node_json(struct status *s, const struct member *member);
 
 /* ---- status_warn_node.c ---- */
-/* hearing is NULL when it was never heard; node is its JSON. */
+/*
+ * Adds the warnings about a member.  hearing is NULL if the member has never
+ * reported; node is the member's JSON entry in the status.
+ */
 void	status_warn_of_node(struct status *s, const struct member *member,
 	    const struct hearing *hearing, json_t *node);
 
@@ -53,9 +70,16 @@ void	status_warn_of_node(struct status *s, const struct member *member,
 void	status_add_virtual_ip(struct status *s, json_t *data);
 
 /* ---- status_watch.c ---- */
-/* null unless the primary is only observed. */
+/*
+ * Returns the "observed" object, or JSON null unless the primary is in observed
+ * mode.
+ */
 json_t	*status_watch_json(const struct status *s);
-/* Of the cluster; of a node that is observed; of one that is ours. */
+/*
+ * These three functions add warnings about, in order: observed mode in the
+ * cluster as a whole, an observed node, and another failover manager found on
+ * an adopted node.
+ */
 void	status_warn_of_watching(struct status *s);
 void	status_warn_of_watched(struct status *s, const struct member *member,
 	    const struct report *report);
@@ -66,7 +90,10 @@ void	status_warn_of_manager(struct status *s, const struct member *member,
 void	status_warn_of_cluster(struct status *s);
 
 /* ---- status_warn_wal.c ---- */
-/* True if this warning says all that there is to say about its replication. */
+/*
+ * Warns if a member's WAL is not what the cluster expected.  Returns true if
+ * other warnings about the member's replication should be omitted.
+ */
 bool	status_warn_of_wal(struct status *s, const struct member *member,
 	    const struct report *report);
 

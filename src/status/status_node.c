@@ -1,7 +1,8 @@
 /*
- * status_node.c - one member in `status`: its role, state, positions and disks.
+ * status_node.c - one member in `status`: its role, state, WAL positions and
+ * disks.
  *
- * null means unknown, never 0.
+ * An unknown value is null, never 0.
  */
 #include "status_internal.h"
 
@@ -129,7 +130,10 @@ lag_json(const struct lag_part *part)
 	    json_integer((json_int_t)part->ms));
 }
 
-/* What was the lag of a node that is silent now is no lag. */
+/*
+ * Adds the lag fields.  They are null for a node that is not reporting, because
+ * its last known lag is out of date.
+ */
 static void
 add_lag(const struct status *s, json_t *node, const struct member *member,
     bool reachable)
@@ -169,7 +173,10 @@ add_unheard(json_t *node, bool reachable)
 	json_object_set_new(node, "reachable", json_boolean(reachable));
 }
 
-/* What the host let the guard have: without it, it does what it can. */
+/*
+ * Returns the operating system features that the guard was able to obtain.  The
+ * guard still runs, as well as it can, without the missing features.
+ */
 static json_t *
 guard_json(const struct report *r)
 {
@@ -192,7 +199,7 @@ guard_json(const struct report *r)
 	    (int)r->guard_margin_ms);
 }
 
-/* What is not known has no entry. */
+/* Returns the space on a node's disks, omitting disks of unknown size. */
 static json_t *
 disks_json(const struct report *r)
 {
@@ -216,7 +223,10 @@ disks_json(const struct report *r)
 	return disks;
 }
 
-/* Of what use is its data directory, if no other comes back? */
+/*
+ * Describes whether a node's data directory is usable and how far its WAL goes,
+ * which matters if all other nodes are lost.
+ */
 static json_t *
 copy_json(const struct report *r)
 {
@@ -256,7 +266,10 @@ add_heard(struct status *s, json_t *node, const struct member *member,
 	    json_known(r->server_version));
 	json_object_set_new(node, "agent_version",
 	    control_text(r->agent_version));
-	/* Of the sample, where there is one; else of the report. */
+	/*
+	 * age_ms is the age of the PostgreSQL sample if there is one, and
+	 * otherwise the age of the report.
+	 */
 	if (r->sample_age_ms != UINT32_MAX)
 		age += r->sample_age_ms;
 	json_object_set_new(node, "age_ms", json_integer(age));

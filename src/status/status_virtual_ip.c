@@ -1,6 +1,6 @@
 /*
- * status_virtual_ip.c - who has the virtual IP, and whether applications would
- * still reach the primary by it after a failover.
+ * status_virtual_ip.c - reports which node holds the virtual IP, and whether
+ * applications could still reach the primary at that address after a failover.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,9 +10,13 @@
 #include "host/launch.h"
 #include "status_internal.h"
 
-#define TAKE_MS	1000	/* for a new primary to take the address and say so */
+/* time allowed for a new primary to acquire the address and report it */
+#define TAKE_MS	1000
 
-/* The address that the cluster uses, and the node that it was learned from. */
+/*
+ * The cluster's virtual IP, the node that reported it, and the node that holds
+ * it.
+ */
 struct cluster_ip {
 	const struct member *source, *holder;
 	struct ip_address address;
@@ -50,7 +54,10 @@ virtual_ip_covers(const struct server *server, const struct member *member,
 	return false;
 }
 
-/* NULL if the member's agent has not been heard lately. */
+/*
+ * Returns what a member reported about its failover-ip service, or NULL if the
+ * member has not reported recently.
+ */
 static const struct report_virtual_ip *
 service_of(const struct status *s, const struct member *member)
 {
@@ -61,7 +68,10 @@ service_of(const struct status *s, const struct member *member)
 	    NULL;
 }
 
-/* The primary's address counts, then one that is held, then the first. */
+/*
+ * Determines the cluster's virtual IP.  Prefers the address configured on the
+ * primary, then an address that some node holds, then the first address found.
+ */
 static bool
 find_cluster_ip(const struct status *s, struct cluster_ip *ip)
 {
@@ -97,7 +107,11 @@ warn_of_missing_service(struct status *s, const struct cluster_ip *ip,
 	char unit[UNIT_NAME_MAX], command[UNIT_NAME_MAX + 128];
 	const char *instance;
 
-	/* The members may know each other by another network altogether. */
+	/*
+	 * Do not warn about a node outside the virtual IP's subnet.  That is
+	 * only known if the source node is inside it, because the members may
+	 * communicate over a different network altogether.
+	 */
 	if (!inside &&
 	    virtual_ip_covers(server, ip->source, &ip->address, ip->prefix))
 		return;
@@ -119,7 +133,9 @@ warn_of_candidate(struct status *s, const struct cluster_ip *ip,
 		warn_of_missing_service(s, ip, member);
 		return;
 	}
-	/* Another site may have an address of its own. */
+	/*
+	 * A node at another site may have its own virtual IP in another subnet.
+	 */
 	if (!ip_address_contains(&ip->address, ip->prefix, service->address))
 		return;
 	if (strcmp(service->address, ip->address.text) != 0)

@@ -1,6 +1,6 @@
 /*
- * status_warn_cluster.c - what `status` warns of about the cluster as a whole:
- * majority, primary, copies, jobs.
+ * status_warn_cluster.c - the `status` warnings about the cluster as a whole:
+ * majority, primary, redundancy and jobs.
  */
 #include "status_internal.h"
 
@@ -12,7 +12,10 @@
 #include "core/tags.h"
 #include "membership/membership.h"
 
-/* Voters are added one at a time, a lease apart. */
+/*
+ * Warns while the cluster has fewer voters than it should.  Voters are added
+ * one at a time, one lease period apart.
+ */
 static void
 warn_of_voters(struct status *s)
 {
@@ -32,7 +35,7 @@ warn_of_voters(struct status *s)
 		    "failover until the others vote as well", voters, wanted);
 }
 
-/* "n2, n3": the agents this node has no link to. */
+/* Lists the agents that this node cannot reach, for example "n2, n3". */
 static void
 list_missing(const struct status *s, char *text, size_t size)
 {
@@ -50,7 +53,10 @@ list_missing(const struct status *s, char *text, size_t size)
 	}
 }
 
-/* A voter that writes does not answer: a coordinator takes that for silence. */
+/*
+ * Warns if a slow state disk may be preventing an election.  A voter does not
+ * answer while it is writing, so to a coordinator it appears to be down.
+ */
 static void
 warn_of_slow_disk(struct status *s)
 {
@@ -67,7 +73,10 @@ warn_of_slow_disk(struct status *s)
 		    (long long)election_ms);
 }
 
-/* Without a coordinator, no report of this node says that a disk hangs. */
+/*
+ * Warns about hung disks on this node.  Without a coordinator, the usual
+ * per-node warnings that would say so are not produced.
+ */
 static void
 warn_of_own_disks(struct status *s)
 {
@@ -97,7 +106,10 @@ warn_of_missing(struct status *s)
 		return;
 	}
 	if (linked >= (int)quorum_majority(voters)) {
-		/* This node cannot follow a coordinator, but there may be one. */
+		/*
+		 * With a hung state disk this node cannot follow a coordinator,
+		 * so it cannot tell whether there is one.
+		 */
 		if (s->parts->server->disks.space[SPACE_STATE].level ==
 		    SPACE_STUCK)
 			return;
@@ -119,8 +131,8 @@ warn_of_missing(struct status *s)
 }
 
 /*
- * The headline says that there is no primary: why.  A seal, a silent agent and
- * the restart gate have warnings of their own.
+ * Explains why the status shows no primary.  A sealed epoch, an agent that is
+ * not reporting and the restart gate have their own warnings.
  */
 static void
 warn_of_primary(struct status *s)
@@ -135,7 +147,7 @@ warn_of_primary(struct status *s)
 	    s->reign->primary_id, s->local->now) == LIVENESS_LATE)
 		status_warn(s, true, "failoverctl explain", "a majority of the "
 		    "voters does not hear %s any more", name);
-	/* What it said last may tell why it is silent. */
+	/* The primary's last report may explain why it stopped reporting. */
 	if (health == PRIMARY_UNHEARD && primary != NULL)
 		health = primary_health_reported(&primary->report, epoch);
 	if (health == PRIMARY_PROMOTING)
@@ -151,7 +163,10 @@ warn_of_primary(struct status *s)
 		    "the lease of epoch %llu", name, epoch);
 }
 
-/* One voter is a majority of its own, as long as it is there. */
+/*
+ * Warns about a two-node cluster.  Its only voter is a majority by itself, so
+ * the cluster depends on that voter's host.
+ */
 static void
 warn_of_two(struct status *s)
 {
@@ -177,7 +192,10 @@ warn_of_two(struct status *s)
 		    state_name(voter, s->state) : "either node");
 }
 
-/* Witnesses vote, but there is nobody to vote for. */
+/*
+ * Warns that there is only one data node: witnesses can vote, but there is no
+ * standby to promote.
+ */
 static void
 warn_of_single_copy(struct status *s)
 {
@@ -185,7 +203,7 @@ warn_of_single_copy(struct status *s)
 	    "failover: no other node has the data; add a standby");
 }
 
-/* What everybody's commits rest on, as long as that is so. */
+/* Warns while recent commits exist only on the primary. */
 static void
 warn_of_last_copy(struct status *s)
 {
@@ -265,7 +283,10 @@ warn_of_jobs(struct status *s)
 	}
 }
 
-/* A coordinator that lacks a new secret asks everybody for it. */
+/*
+ * Warns that a secret rotation is stuck.  The coordinator is missing the new
+ * secret and keeps asking all members for it.
+ */
 static void
 warn_of_secrets(struct status *s)
 {

@@ -1,6 +1,6 @@
 /*
- * status_warn_node.c - what `status` warns of about one member, and the
- * command that helps.
+ * status_warn_node.c - the `status` warnings about a single member, each with
+ * the command that helps.
  */
 #include "status_internal.h"
 
@@ -16,7 +16,7 @@
 #include "host/launch.h"
 #include "membership/certificate.h"
 
-/* Of its settings: what makes the promise void comes in words. */
+/* Warns about settings on a member that put acknowledged commits at risk. */
 static void
 warn_of_dangers(struct status *s, const struct member *member,
     const struct report *report)
@@ -34,8 +34,9 @@ warn_of_dangers(struct status *s, const struct member *member,
 }
 
 /*
- * What the coordinator's own look at that node found.  What is to be done is a
- * command, or a sentence.
+ * Turns the findings of the coordinator's periodic check of a member into
+ * warnings.  A fix that is a failoverctl command becomes the warning's command;
+ * any other fix is appended to the text.
  */
 static void
 warn_of_findings(struct status *s, const struct member *member)
@@ -67,7 +68,10 @@ warn_of_findings(struct status *s, const struct member *member)
 	}
 }
 
-/* Who has a session already goes on, and sees nothing of it. */
+/*
+ * Warns if new clients cannot connect to a member.  Existing sessions keep
+ * working, so such a problem is easy to miss.
+ */
 static void
 warn_of_clients(struct status *s, const struct member *member,
     const struct report *report)
@@ -94,7 +98,10 @@ warn_of_clients(struct status *s, const struct member *member,
 		    member->name);
 }
 
-/* Returns true if files are missing, which explains the node's other troubles. */
+/*
+ * Warns about missing or inaccessible data files.  Returns true if it did,
+ * since that explains the node's other problems.
+ */
 static bool
 warn_of_damage(struct status *s, const struct member *member,
     const struct report *report)
@@ -131,7 +138,10 @@ warn_of_damage(struct status *s, const struct member *member,
 #define DAY_S		INT64_C(86400)
 #define CERTIFICATE_WARN_DAYS	60
 
-/* By then it should have been renewed long ago. */
+/*
+ * Warns when a member's certificate is close to expiry.  By then the
+ * certificate should have been renewed long ago.
+ */
 static void
 warn_of_certificate(struct status *s, const struct member *member,
     int64_t ends_s)
@@ -160,7 +170,7 @@ warn_of_certificate(struct status *s, const struct member *member,
 	}
 }
 
-/* Of a standby that answers: what keeps it from following the primary. */
+/* Warns about whatever keeps a reachable standby from following the primary. */
 static void
 warn_of_standby(struct status *s, const struct member *member,
     const struct report *report, const char *state)
@@ -224,7 +234,10 @@ warn_of_standby(struct status *s, const struct member *member,
 		    member->name, state);
 }
 
-/* It follows, but not as it is told or not closely. */
+/*
+ * Warns about a standby that streams from a node other than its configured
+ * upstream, or that lags too far behind.
+ */
 static void
 warn_of_following(struct status *s, const struct member *member)
 {
@@ -270,7 +283,10 @@ warn_of_space(struct status *s, const struct member *member,
 		    space_is_repeated(report->space, i))
 			continue;
 		space_sentence(i, space, text, sizeof(text));
-		/* It could not be primary. */
+		/*
+		 * The cluster is degraded only if the node has too little WAL
+		 * space to become primary.
+		 */
 		status_warn(s, i == SPACE_WAL && !space_takes_wal(space,
 		    report->wal_needed), command, "%s: %s", member->name,
 		    text);
@@ -285,11 +301,17 @@ status_warn_of_node(struct status *s, const struct member *member,
 	    "state"));
 	char start[UNIT_NAME_MAX + 32], unit[UNIT_NAME_MAX];
 
-	/* Whoever works on it knows, and so does the job that restarts it. */
+	/*
+	 * Do not warn about a standby that is in maintenance or is being
+	 * restarted by a job: its downtime is expected.
+	 */
 	if (member->id != s->reign->primary_id &&
 	    (member->maintenance_us != 0 || is_restarted(s->state, member)))
 		return;
-	/* Called there as it is here. */
+	/*
+	 * Assume that the systemd unit has the same name on the member's host
+	 * as on this host.
+	 */
 	launch_unit(s->local->conf.file, unit);
 	snprintf(start, sizeof(start), "systemctl start %s", unit);
 	if (hearing == NULL) {

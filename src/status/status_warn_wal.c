@@ -1,6 +1,6 @@
 /*
- * status_warn_wal.c - what `status` says about a data directory that is older, or
- * other, than the cluster believed.
+ * status_warn_wal.c - the `status` warnings about a data directory whose WAL is
+ * older than, or different from, what the cluster expected.
  */
 #include "status_internal.h"
 

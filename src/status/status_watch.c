@@ -1,6 +1,6 @@
 /*
- * status_watch.c - what `status` says of nodes that are only observed, and of
- * other managers.
+ * status_watch.c - what `status` reports about observed nodes and about other
+ * failover managers.
  */
 #include "status_internal.h"
 
@@ -9,7 +9,7 @@
 #include "core/liveness.h"
 #include "takeover/manager.h"
 
-/* NULL: its agent is not heard. */
+/* Returns a member's latest report, or NULL if its agent is not reporting. */
 static const struct report *
 report_of(const struct status *s, const struct member *member)
 {
@@ -20,7 +20,10 @@ report_of(const struct status *s, const struct member *member)
 	    &view_of(s->view, member->id)->report : NULL;
 }
 
-/* One that runs says more than one that has. */
+/*
+ * Returns the other failover manager found in the cluster, preferring one that
+ * is running to one that is stopped.
+ */
 static struct report_manager
 manager_of_cluster(const struct status *s)
 {

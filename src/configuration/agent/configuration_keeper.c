@@ -1,10 +1,11 @@
 /*
- * configuration_keeper.c - keeps this node at the agreed PostgreSQL
- * configuration.
+ * configuration_keeper.c - keeps this node in step with the cluster-wide
+ * PostgreSQL configuration.
  *
- * Nobody orders this: each agent compares the agreed digest with what it has,
- * so a change is completed even if failoverctl or the coordinator dies.  A
- * server that is stopped gets the configuration when it is started.
+ * No order from the coordinator is needed: each agent compares the committed
+ * digest with its own, so a change completes even if failoverctl or the
+ * coordinator dies.  A stopped server gets the configuration when it next
+ * starts.
  */
 #include "configuration/configuration_keeper.h"
 
@@ -22,7 +23,8 @@
 #include "postgres/postgres_good.h"
 
 #define RETRY_MS	1000
-#define REPORT_AFTER_MS	3000	/* a shorter failure is no warning */
+/* Failures that clear up sooner than this are not reported. */
+#define REPORT_AFTER_MS	3000
 
 struct keeper_job {
 	uv_work_t work;
@@ -30,9 +32,10 @@ struct keeper_job {
 	struct configuration_install install;
 	struct postgres pg;
 	pid_t postmaster;
-	bool fell_back;			/* it runs with the previous values */
+	/* PostgreSQL was started with the previous values */
+	bool fell_back;
 	char state_dir[CONF_PATH_MAX], node[NAME_MAX_LEN + 1];
-	char *text;			/* fetched from another node */
+	char *text;			/* document fetched from another node */
 	uint32_t sources_left;
 	int result;
 	char errmsg[ERRMSG_MAX];
@@ -71,7 +74,7 @@ queue(struct keeper_job *job, enum workers_kind kind, uv_work_cb run,
 	finish(job);
 }
 
-/* ---- getting the text ---- */
+/* ---- fetching the document ---- */
 
 static void
 store_run(uv_work_t *work)
@@ -129,7 +132,10 @@ text_arrived(void *arg, char *text)
 		ask_next_source(job);
 }
 
-/* The coordinator is asked first, since it is certain to answer. */
+/*
+ * Requests the document from another node.  The coordinator is asked first,
+ * since it is known to be reachable.
+ */
 static void
 ask_for_text(struct keeper_job *job)
 {
@@ -145,7 +151,7 @@ ask_for_text(struct keeper_job *job)
 	    text_arrived, job);
 }
 
-/* ---- installing it ---- */
+/* ---- installing the document ---- */
 
 static void
 install_run(uv_work_t *work)
@@ -155,7 +161,10 @@ install_run(uv_work_t *work)
 
 	job->result = configuration_install(&job->pg, &job->install,
 	    job->errmsg);
-	/* Such a server reads no new value until it follows its files again. */
+	/*
+	 * A server that was started with the previous values ignores new ones
+	 * until it is switched back to its own files.
+	 */
 	if (job->fell_back && job->install.changed)
 		(void)postgres_return_conf(&job->pg, refusal, sizeof(refusal),
 		    ignored);
@@ -168,7 +177,11 @@ install_done(uv_work_t *work, int status)
 	struct configuration_keeper *keeper = job->keeper;
 
 	(void)status;
-	/* The previous agent may have died between writing and reloading. */
+	/*
+	 * Also reload when this agent sees a version for the first time: the
+	 * previous agent process may have died between writing the files and
+	 * reloading.
+	 */
 	if (job->install.changed || (job->result == 0 &&
 	    !configuration_id_equals(&keeper->installed, &job->install.id)))
 		execute_reload(keeper->server->execute);
@@ -179,7 +192,7 @@ install_done(uv_work_t *work, int status)
 	finish(job);
 }
 
-/* ---- the turn ---- */
+/* ---- main loop ---- */
 
 static bool
 lacks_text(const struct configuration_keeper *keeper)

@@ -1,8 +1,9 @@
 /*
  * drift_watch.c - a standby compares its configuration with the primary's.
  *
- * A round that cannot be completed leaves the previous result as it is.  No
- * result is drawn while a change of the cluster's configuration is on its way.
+ * A round that cannot be completed leaves the previous result unchanged.  No
+ * result is recorded while a change to the cluster-wide configuration is still
+ * being applied.
  */
 #include "configuration/drift_watch.h"
 
@@ -17,8 +18,9 @@
 #include "lib/workers.h"
 
 #define ROUND_MS	20000
-#define SOON_MS		5000	/* after a change of the result or the primary */
-#define SCAN_MS		39000	/* every second round */
+/* Delay until the next round after the result or the primary has changed. */
+#define SOON_MS		5000
+#define SCAN_MS		39000	/* databases are scanned every second round */
 #define QUERY_MS	3000
 
 struct drift_round {
@@ -30,7 +32,8 @@ struct drift_round {
 	bool scan, hba_is_wrong, replaced;
 	uint64_t epoch, version;
 	json_t *summary;
-	char *text;		/* of the summary; later of the primary's */
+	/* this node's summary at first, then the primary's */
+	char *text;
 	bool compared;
 	int64_t primary_edited_us;
 	struct report_differences found;
@@ -127,7 +130,10 @@ summarize_run(uv_work_t *work)
 	round->text = configuration_dump(round->summary);
 }
 
-/* The primary scans its databases only if a standby misses something. */
+/*
+ * Fetches the primary's summary.  The primary is asked to scan its databases
+ * only if this standby is missing an extension or library.
+ */
 static void
 summarize_done(uv_work_t *work, int status)
 {
@@ -196,7 +202,7 @@ begin_round(struct drift_watch *watch, struct drift_round *round)
 	    settings_answered, round);
 }
 
-/* ---- the turn ---- */
+/* ---- main loop ---- */
 
 static void
 forget_if_outdated(struct drift_watch *watch, const struct local *local)

@@ -1,7 +1,8 @@
 /*
- * text_fetch.c - gets a text that may be longer than a frame from another agent.
+ * text_fetch.c - fetches from another agent a text that may not fit in one
+ * frame.
  *
- * One piece is under way at a time, so that heartbeats are not held up.
+ * Only one piece is requested at a time, so that heartbeats are not delayed.
  */
 #include "configuration/text_fetch.h"
 
