@@ -25,7 +25,7 @@ struct server;
 struct other_slots {
 	uint64_t epoch;		/* epoch to which the lists below apply */
 	/* {name: LSN}: slots that exist on the primary */
-	json_t *there;
+	json_t *existing;
 	/* {name: true}: slots that were dropped on the primary */
 	json_t *gone;
 	/*
@@ -41,7 +41,7 @@ struct other_slots {
  * other members still have from an earlier primary.  "fresh" is true if the
  * primary was promoted recently.
  */
-void	other_slots_heard(struct other_slots *slots, uint64_t epoch,
+void	other_slots_update(struct other_slots *slots, uint64_t epoch,
 	    const json_t *primary, const json_t *left, bool fresh);
 /*
  * Returns the slot orders to send with the next check request to a member.  The

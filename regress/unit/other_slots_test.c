@@ -16,7 +16,7 @@ heard(uint64_t epoch, const char *primary, const char *left, bool fresh)
 	json_t *there = json_loads(primary, JSON_DECODE_ANY, NULL);
 	json_t *others = json_loads(left, 0, NULL);
 
-	other_slots_heard(&slots, epoch, there, others, fresh);
+	other_slots_update(&slots, epoch, there, others, fresh);
 	json_decref(there);
 	json_decref(others);
 }

@@ -83,7 +83,7 @@ agent_turn(struct agent *agent)
 			look(agent);
 		guarded_beat(&agent->server);
 		if (state_reign(&local->state) != NULL)
-			sight_beat(&agent->sights);
+			peer_reachability_beat(&agent->reachability);
 		primary_watch_beat(&agent->primary);
 		fence_renew(&agent->lease);
 		links_beat(&agent->links);
@@ -270,10 +270,10 @@ agent_init(struct agent *agent, const struct conf *conf, struct world *world,
 	    .coordinator = &agent->coordinator, .arg = agent };
 	agent->primary.local = local;
 	agent->primary.lease = &agent->lease;
-	agent->sights.local = local;
-	agent->sights.coordinator = &agent->coordinator;
-	agent->sights.log = &agent->server.reach;
-	agent->sights.primary = &agent->primary;
+	agent->reachability.local = local;
+	agent->reachability.coordinator = &agent->coordinator;
+	agent->reachability.log = &agent->server.reach;
+	agent->reachability.primary = &agent->primary;
 }
 
 int

@@ -25,8 +25,8 @@
 #include "membership/links.h"
 #include "membership/state_rollback.h"
 #include "membership/welcome.h"
+#include "peer_reachability.h"
 #include "primary_watch.h"
-#include "sight.h"
 
 /*
  * What the turn calls of the things that only a real host has: commands, HTTP,
@@ -70,7 +70,7 @@ struct agent {
 	uint64_t last_event_said;	/* logged */
 
 	struct primary_watch primary;
-	struct sights sights;
+	struct peer_reachability reachability;
 	struct agent_services *services;
 
 	struct alarm beat, wake;

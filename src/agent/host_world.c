@@ -55,7 +55,7 @@ host_random(struct world *world)
 	return value;
 }
 
-struct bell {
+struct host_timer {
 	struct alarm *alarm;
 	uv_timer_t timer;
 	uv_idle_t idle;
@@ -65,66 +65,66 @@ struct bell {
 static void
 on_timer(uv_timer_t *timer)
 {
-	const struct bell *bell = timer->data;
+	const struct host_timer *handles = timer->data;
 
-	bell->alarm->ring(bell->alarm->arg);
+	handles->alarm->ring(handles->alarm->arg);
 }
 
 static void
 on_idle(uv_idle_t *idle)
 {
-	const struct bell *bell = idle->data;
+	const struct host_timer *handles = idle->data;
 
 	uv_idle_stop(idle);
-	bell->alarm->ring(bell->alarm->arg);
+	handles->alarm->ring(handles->alarm->arg);
 }
 
 static void
 host_set_alarm(struct world *world, struct alarm *alarm, int64_t in_ms)
 {
-	struct bell *bell = alarm->handle;
+	struct host_timer *handles = alarm->handle;
 
-	if (bell == NULL) {
-		bell = calloc(1, sizeof(*bell));
-		if (bell == NULL)
+	if (handles == NULL) {
+		handles = calloc(1, sizeof(*handles));
+		if (handles == NULL)
 			abort();	/* leases need working timers */
-		uv_timer_init(host_of(world)->loop, &bell->timer);
-		uv_idle_init(host_of(world)->loop, &bell->idle);
-		bell->timer.data = bell->idle.data = bell;
-		bell->open = 2;
-		bell->alarm = alarm;
-		alarm->handle = bell;
+		uv_timer_init(host_of(world)->loop, &handles->timer);
+		uv_idle_init(host_of(world)->loop, &handles->idle);
+		handles->timer.data = handles->idle.data = handles;
+		handles->open = 2;
+		handles->alarm = alarm;
+		alarm->handle = handles;
 	}
 	if (in_ms == ALARM_WHEN_IDLE) {
-		uv_timer_stop(&bell->timer);
-		uv_idle_start(&bell->idle, on_idle);
+		uv_timer_stop(&handles->timer);
+		uv_idle_start(&handles->idle, on_idle);
 	} else {
-		uv_idle_stop(&bell->idle);
+		uv_idle_stop(&handles->idle);
 		uv_update_time(host_of(world)->loop);
-		uv_timer_start(&bell->timer, on_timer, (uint64_t)in_ms, 0);
+		uv_timer_start(&handles->timer, on_timer, (uint64_t)in_ms, 0);
 	}
 }
 
 static void
 on_closed(uv_handle_t *handle)
 {
-	struct bell *bell = handle->data;
+	struct host_timer *handles = handle->data;
 
-	if (--bell->open == 0)
-		free(bell);
+	if (--handles->open == 0)
+		free(handles);
 }
 
 static void
 host_drop_alarm(struct world *world, struct alarm *alarm)
 {
-	struct bell *bell = alarm->handle;
+	struct host_timer *handles = alarm->handle;
 
 	(void)world;
-	if (bell == NULL)
+	if (handles == NULL)
 		return;
 	alarm->handle = NULL;
-	uv_close((uv_handle_t *)&bell->timer, on_closed);
-	uv_close((uv_handle_t *)&bell->idle, on_closed);
+	uv_close((uv_handle_t *)&handles->timer, on_closed);
+	uv_close((uv_handle_t *)&handles->idle, on_closed);
 }
 
 /* ---- tasks ---- */
@@ -151,7 +151,7 @@ host_perform(struct world *world, struct task *task)
 	return task->result;
 }
 
-struct errand {
+struct work_item {
 	uv_work_t req;
 	/* posted when the worker has finished with the task */
 	uv_sem_t over;
@@ -161,20 +161,20 @@ struct errand {
 static void
 in_worker(uv_work_t *req)
 {
-	struct errand *errand = req->data;
+	struct work_item *item = req->data;
 
-	errand->task->result = errand->task->run(errand->task);
-	uv_sem_post(&errand->over);
+	item->task->result = item->task->run(item->task);
+	uv_sem_post(&item->over);
 }
 
 static void
 after_worker(uv_work_t *req, int status)
 {
-	struct errand *errand = req->data;
-	struct task *task = errand->task;
+	struct work_item *item = req->data;
+	struct task *task = item->task;
 
-	uv_sem_destroy(&errand->over);
-	free(errand);
+	uv_sem_destroy(&item->over);
+	free(item);
 	if (task == NULL)
 		return;
 	task->handle = NULL;
@@ -212,34 +212,34 @@ workers_for(enum task_kind kind)
 static int
 host_begin(struct world *world, struct task *task)
 {
-	struct errand *errand = calloc(1, sizeof(*errand));
+	struct work_item *item = calloc(1, sizeof(*item));
 
-	if (errand == NULL || uv_sem_init(&errand->over, 0) != 0) {
-		free(errand);
+	if (item == NULL || uv_sem_init(&item->over, 0) != 0) {
+		free(item);
 		return -1;
 	}
-	errand->req.data = task->handle = errand;
-	errand->task = task;
+	item->req.data = task->handle = item;
+	item->task = task;
 	if (workers_queue(host_of(world)->loop, workers_for(task->kind),
-		&errand->req, in_worker, after_worker) == 0)
+		&item->req, in_worker, after_worker) == 0)
 		return 0;
 	task->handle = NULL;
-	uv_sem_destroy(&errand->over);
-	free(errand);
+	uv_sem_destroy(&item->over);
+	free(item);
 	return -1;
 }
 
 static void
 host_abandon(struct world *world, struct task *task)
 {
-	struct errand *errand = task->handle;
+	struct work_item *item = task->handle;
 
 	(void)world;
-	if (errand == NULL)
+	if (item == NULL)
 		return;
-	if (!workers_cancel(&errand->req))
-		uv_sem_wait(&errand->over);
-	errand->task = NULL;
+	if (!workers_cancel(&item->req))
+		uv_sem_wait(&item->over);
+	item->task = NULL;
 	task->handle = NULL;
 }
 
@@ -295,7 +295,7 @@ host_look(struct world *world, struct probe *probe, pid_t postmaster,
 }
 
 static int
-host_knock(struct world *world, const char *address, uint32_t timeout_ms,
+host_probe_port(struct world *world, const char *address, uint32_t timeout_ms,
     probe_port_fn *done, void *arg)
 {
 	return probe_port(host_of(world)->loop, address, timeout_ms, done, arg);
@@ -333,7 +333,7 @@ host_is_stuck(struct world *world, pid_t pid)
  * statements.
  */
 static enum probe_lane
-lane_of(enum statement_kind kind)
+session_queue_for(enum statement_kind kind)
 {
 	if (kind == SQL_CHECKPOINT || kind == SQL_END_BLOCKERS)
 		return PROBE_SLOW;
@@ -345,7 +345,7 @@ host_sql(struct world *world, struct probe *probe,
     const struct statement *statement)
 {
 	(void)world;
-	probe_command_on(probe, lane_of(statement->kind),
+	probe_command_on(probe, session_queue_for(statement->kind),
 	    statement->text, statement->param_count, statement->params,
 	    statement->timeout_ms, statement->done, statement->arg);
 }
@@ -396,7 +396,7 @@ host_world_init(struct host_world *host, uv_loop_t *loop)
 		.set_targets = host_set_targets,
 
 		.look = host_look,
-		.knock = host_knock,
+		.knock = host_probe_port,
 		.is_stuck = host_is_stuck,
 		.sql = host_sql,
 		.cancel_sql = host_cancel_sql,

@@ -124,23 +124,23 @@ ends_in_time(struct trial *trial)
  * are taken, so that no test should be started.
  */
 static struct trial **
-place_for(const char *directory)
+stuck_slot_for(const char *directory)
 {
-	struct trial **place = NULL;
+	struct trial **slot = NULL;
 	unsigned i;
 
 	for (i = 0; i < WORKERS_TRIALS; i++)
 		if (stuck[i] == NULL)
-			place = &stuck[i];
+			slot = &stuck[i];
 		else if (strcmp(stuck[i]->directory, directory) == 0)
 			return NULL;
-	return place;
+	return slot;
 }
 
 static int
 before_read(const char *path, char *errmsg)
 {
-	struct trial *trial = calloc(1, sizeof(*trial)), **place;
+	struct trial *trial = calloc(1, sizeof(*trial)), **slot;
 
 	/*
 	 * If there is no memory or thread for a test read, risk blocking rather
@@ -152,8 +152,8 @@ before_read(const char *path, char *errmsg)
 	snprintf(trial->path, sizeof(trial->path), "%s", path);
 	file_directory_of(path, trial->directory, sizeof(trial->directory));
 	sem_init(&trial->over, 0, 0);
-	place = place_for(trial->directory);
-	if (place == NULL)
+	slot = stuck_slot_for(trial->directory);
+	if (slot == NULL)
 		free(trial);
 	else if (workers_queue(watched_loop, WORKERS_TRIAL, &trial->work,
 		     trial_run, trial_done) != 0) {
@@ -162,7 +162,7 @@ before_read(const char *path, char *errmsg)
 	} else if (ends_in_time(trial))
 		return 0;
 	else
-		*place = trial;
+		*slot = trial;
 	errno = ETIMEDOUT;
 	return fail(errmsg,
 	    "could not read file \"%.300s\": its disk does not "

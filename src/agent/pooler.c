@@ -39,7 +39,7 @@
 #define HOLD_MS		500
 #define EVERY_MS	1500
 
-struct errand {
+struct pooler_job {
 	uv_work_t req;
 	struct pooler *pooler;
 	uint64_t id;			/* job step, or epoch */
@@ -47,17 +47,17 @@ struct errand {
 };
 
 static void
-errand_run(uv_work_t *req)
+pooler_job_run(uv_work_t *req)
 {
-	struct errand *errand = req->data;
+	struct pooler_job *job = req->data;
 
-	pooler_work_run(&errand->work);
+	pooler_work_run(&job->work);
 }
 
 static void
-paused(struct pooler *pooler, const struct errand *errand)
+paused(struct pooler *pooler, const struct pooler_job *job)
 {
-	const struct pooler_work *work = &errand->work;
+	const struct pooler_work *work = &job->work;
 
 	memcpy(pooler->waits_for, work->blocked_by, sizeof(work->blocked_by));
 	if (work->blocked_by[0] != '\0') {
@@ -67,18 +67,18 @@ paused(struct pooler *pooler, const struct errand *errand)
 		return;
 	}
 	/* Those that did not do it are not waited for any longer. */
-	pooler->paused_step = errand->id;
+	pooler->paused_step = job->id;
 	log_info("pooler", "%u of %u PgBouncers answer, %u of %u databases "
 	    "there are paused", work->reached, work->count, work->paused,
 	    work->wanted);
 }
 
 static void
-errand_done(uv_work_t *req, int status)
+pooler_job_done(uv_work_t *req, int status)
 {
-	struct errand *errand = req->data;
-	const struct pooler_work *work = &errand->work;
-	struct pooler *pooler = errand->pooler;
+	struct pooler_job *job = req->data;
+	const struct pooler_work *work = &job->work;
+	struct pooler *pooler = job->pooler;
 
 	(void)status;
 	pooler->working = false;
@@ -88,7 +88,7 @@ errand_done(uv_work_t *req, int status)
 		log_warning("pooler", "%s", work->errmsg);
 	memcpy(pooler->error, work->errmsg, sizeof(pooler->error));
 	if (work->task == POOLER_PAUSE)
-		paused(pooler, errand);
+		paused(pooler, job);
 	else {
 		/* What did not succeed is tried again, but not at once. */
 		pooler->retry_at = monotime_add_ms(pooler->local->now,
@@ -97,12 +97,12 @@ errand_done(uv_work_t *req, int status)
 	}
 	if (work->task == POOLER_POINT && work->count > 0 &&
 	    work->reached == work->count && work->misdirected[0] == '\0') {
-		pooler->pointed_epoch = errand->id;
+		pooler->pointed_epoch = job->id;
 		log_info("pooler", "%u PgBouncers lead to %s:%s%s",
 		    work->count, work->host, work->port, work->resumed ?
 		    " and go on" : "");
 	}
-	free(errand);
+	free(job);
 	local_ask_turn(pooler->local, TURN_REPORT);
 }
 
@@ -148,9 +148,9 @@ note_findings(const struct pooler *pooler, const struct pooler_work *work)
 static void
 inspection_done(uv_work_t *req, int status)
 {
-	struct errand *errand = req->data;
-	const struct pooler_work *work = &errand->work;
-	struct pooler *pooler = errand->pooler;
+	struct pooler_job *job = req->data;
+	const struct pooler_work *work = &job->work;
+	struct pooler *pooler = job->pooler;
 	const struct local *local = pooler->local;
 	const bool wrong = work->misdirected[0] != '\0';
 
@@ -158,13 +158,13 @@ inspection_done(uv_work_t *req, int status)
 	pooler->inspect_at = monotime_add_ms(local->now, wrong ||
 	    work->errmsg[0] != '\0' ? 3 * local->state.settings.election_ms :
 	    INSPECT_MS);
-	if (status == 0 && errand->id == pooler->tried_epoch) {
+	if (status == 0 && job->id == pooler->tried_epoch) {
 		pooler->misdirected = wrong ? pooler->misdirected + 1 : 0;
 		note_findings(pooler, work);
 		if (pooler->misdirected > 1)
 			pooler->pointed_epoch = 0;
 	}
-	free(errand);
+	free(job);
 }
 
 /* ---- starting a worker ---- */
@@ -176,17 +176,17 @@ begin(struct pooler *pooler, enum pooler_task task, uint64_t id,
 	const struct reign *reign = state_reign(&pooler->local->state);
 	const struct member *primary = state_member(&pooler->local->state,
 	    reign->primary_id);
-	struct errand *errand = calloc(1, sizeof(*errand));
+	struct pooler_job *job = calloc(1, sizeof(*job));
 	struct pooler_work *work;
 	bool *busy = task == POOLER_INSPECT ? &pooler->inspecting :
 	    &pooler->working;
 	char errmsg[ERRMSG_MAX];
 
-	if (errand == NULL)
+	if (job == NULL)
 		return;
-	errand->pooler = pooler;
-	errand->id = id;
-	work = &errand->work;
+	job->pooler = pooler;
+	job->id = id;
+	work = &job->work;
 	work->task = (uint8_t)task;
 	work->take_back = take_back;
 	work->timeout_ms = timeout_ms;
@@ -208,15 +208,15 @@ begin(struct pooler *pooler, enum pooler_task task, uint64_t id,
 	    (primary == NULL || conf_split_address(
 	    primary->pg_address, "5432", work->host, sizeof(work->host),
 	    work->port, sizeof(work->port), errmsg) != 0)) {
-		free(errand);
+		free(job);
 		return;
 	}
-	errand->req.data = errand;
-	*busy = workers_queue(pooler->local->loop, WORKERS_NETWORK, &errand->req,
-	    errand_run, task == POOLER_INSPECT ? inspection_done :
-	    errand_done) == 0;
+	job->req.data = job;
+	*busy = workers_queue(pooler->local->loop, WORKERS_NETWORK, &job->req,
+	    pooler_job_run, task == POOLER_INSPECT ? inspection_done :
+	    pooler_job_done) == 0;
 	if (!*busy)
-		free(errand);
+		free(job);
 }
 
 /* ---- the turn ---- */

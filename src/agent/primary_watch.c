@@ -50,7 +50,7 @@ port_patience_ms(int64_t silence_ms, int64_t most_ms)
  * evidence only when it has lost its replication connection.
  */
 static bool
-has_no_reason_to_look(const struct primary_watch *watch)
+skips_port_probe(const struct primary_watch *watch)
 {
 	return !raft_is_voter(&raftio_raft(watch->local->raftio)->config,
 	    local_self(watch->local)) && (watch->lease->server->probe == NULL ||
@@ -66,7 +66,7 @@ look_at_port(struct primary_watch *watch, int64_t silence_ms)
 	if (reign == NULL || reign->epoch != watch->epoch)
 		return;
 	if (silence_ms < detect_ms(watch) / 2 ||
-	    has_no_reason_to_look(watch)) {
+	    skips_port_probe(watch)) {
 		watch->port = PORT_NOT_TRIED;
 		return;
 	}
@@ -86,7 +86,7 @@ primary_watch_turn(struct primary_watch *watch)
 	int64_t silence_ms = monotime_diff_ms(watch->local->now,
 	    watch->lease->primary_heard);
 	bool silent = silence_ms >= detect_ms(watch);
-	bool is_news = silent && !watch->silence_said;
+	bool just_fell_silent = silent && !watch->silence_said;
 
 	/*
 	 * Probe now rather than at the next heartbeat, because the result may
@@ -95,7 +95,7 @@ primary_watch_turn(struct primary_watch *watch)
 	if (!silent)
 		look_at_port(watch, silence_ms);
 	watch->silence_said = silent;
-	return is_news;
+	return just_fell_silent;
 }
 
 void

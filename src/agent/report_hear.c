@@ -15,7 +15,7 @@
  * can add events.
  */
 static void
-propose_news(struct coordinator *coordinator, const struct report *report)
+propose_events(struct coordinator *coordinator, const struct report *report)
 {
 	struct local *local = coordinator->local;
 	struct command command;
@@ -40,7 +40,7 @@ propose_news(struct coordinator *coordinator, const struct report *report)
 void
 report_hear(struct coordinator *coordinator, const struct report *report)
 {
-	propose_news(coordinator, report);
+	propose_events(coordinator, report);
 	state_hear(&coordinator->view, report, coordinator->local->now);
 }
 

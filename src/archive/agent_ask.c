@@ -103,7 +103,7 @@ exchange(const char *socket_path, const char *cmd, json_t *args,
  * reason has been printed.
  */
 static void
-say_refusal(const char *socket_path, const char *why)
+print_refusal(const char *socket_path, const char *why)
 {
 	char directory[CONF_PATH_MAX], note[CONF_PATH_MAX + 32];
 	int fd;
@@ -136,7 +136,7 @@ agent_ask(const char *socket_path, const char *cmd, json_t *args)
 	    json_integer_value(status) != EXIT_DONE))
 		why = said != NULL && said[0] != '\0' ? said :
 		    "the agent said something else";
-	say_refusal(socket_path, why);
+	print_refusal(socket_path, why);
 	data = why == NULL ? json_incref(data) : NULL;
 	json_decref(answer);
 	return data;

@@ -33,7 +33,7 @@
 struct outcome {
 	int status;		/* exit status, as a shell would report it */
 	/* file that captured the command's stderr, or -1 if not captured */
-	int said;
+	int stderr_fd;
 	struct pgbackrest_messages messages;
 };
 
@@ -43,20 +43,20 @@ struct outcome {
  * an error is appended to the captured stderr.
  */
 static void
-read_output(int printed, struct outcome *outcome)
+read_output(int stdout_fd, struct outcome *outcome)
 {
 	char bytes[4096];
 	ssize_t got;
 	off_t at = 0;
 	int to;
 
-	pgbackrest_read_log(outcome->said, &outcome->messages);
-	pgbackrest_read_log(printed, &outcome->messages);
-	to = outcome->messages.has_error ? outcome->said : STDOUT_FILENO;
-	while ((got = pread(printed, bytes, sizeof(bytes), at)) > 0 &&
+	pgbackrest_read_log(outcome->stderr_fd, &outcome->messages);
+	pgbackrest_read_log(stdout_fd, &outcome->messages);
+	to = outcome->messages.has_error ? outcome->stderr_fd : STDOUT_FILENO;
+	while ((got = pread(stdout_fd, bytes, sizeof(bytes), at)) > 0 &&
 	    write(to, bytes, (size_t)got) == got)
 		at += got;
-	close(printed);
+	close(stdout_fd);
 }
 
 /*
@@ -69,18 +69,18 @@ run(const char *command)
 	char shell[] = "sh", option[] = "-c", *text = strdup(command);
 	char *const argv[] = { shell, option, text, NULL };
 	struct outcome outcome = { .status = STATUS_NOT_RUN,
-	    .said = memfd_create("stderr", MFD_CLOEXEC) };
-	const int printed = memfd_create("stdout", MFD_CLOEXEC);
+	    .stderr_fd = memfd_create("stderr", MFD_CLOEXEC) };
+	const int stdout_fd = memfd_create("stdout", MFD_CLOEXEC);
 	posix_spawn_file_actions_t actions;
 	int status;
 	pid_t pid = -1;
 
 	posix_spawn_file_actions_init(&actions);
-	if (outcome.said != -1)
-		posix_spawn_file_actions_adddup2(&actions, outcome.said,
+	if (outcome.stderr_fd != -1)
+		posix_spawn_file_actions_adddup2(&actions, outcome.stderr_fd,
 		    STDERR_FILENO);
-	if (printed != -1)
-		posix_spawn_file_actions_adddup2(&actions, printed,
+	if (stdout_fd != -1)
+		posix_spawn_file_actions_adddup2(&actions, stdout_fd,
 		    STDOUT_FILENO);
 	if (text != NULL)
 		pgbackrest_prepare(text);
@@ -93,8 +93,8 @@ run(const char *command)
 		    STATUS_SIGNAL + WTERMSIG(status);
 	posix_spawn_file_actions_destroy(&actions);
 	free(text);
-	if (printed != -1)
-		read_output(printed, &outcome);
+	if (stdout_fd != -1)
+		read_output(stdout_fd, &outcome);
 	return outcome;
 }
 
@@ -116,7 +116,7 @@ push(const char *path, const char *command)
 	 * "test" fails silently with status 1.  Output on stderr means that the
 	 * copy itself failed.
 	 */
-	if (outcome.status == 1 && fstat(outcome.said, &st) == 0 &&
+	if (outcome.status == 1 && fstat(outcome.stderr_fd, &st) == 0 &&
 	    st.st_size == 0 &&
 	    archive_tested_path(command, there, sizeof(there)))
 		likeness = directory_compare(path, there);
@@ -124,10 +124,10 @@ push(const char *path, const char *command)
 		outcome.status = 0;
 	else if (likeness == LIKENESS_CUT_SHORT && unlink(there) == 0) {
 		complain("\"%s\" was cut short, and is made again", there);
-		close(outcome.said);
+		close(outcome.stderr_fd);
 		outcome = run(command);
 	} else if (likeness != LIKENESS_UNKNOWN)
-		dprintf(outcome.said, "\"%s\" is there already, and is no "
+		dprintf(outcome.stderr_fd, "\"%s\" is there already, and is no "
 		    "plain copy of this file\n", there);
 	return outcome;
 }
@@ -138,17 +138,17 @@ push(const char *path, const char *command)
  * indented line after it if the former ends in a colon.
  */
 static void
-pass_on(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
+forward_stderr(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
 {
-	FILE *said = outcome.said != -1 ? fdopen(outcome.said, "r") : NULL;
+	FILE *captured = outcome.stderr_fd != -1 ? fdopen(outcome.stderr_fd, "r") : NULL;
 	char *line = NULL;
 	size_t size = 0, len;
 
 	snprintf(last, TEXT_MAX_LEN + 1, "exit status %d", outcome.status);
-	if (said == NULL)
+	if (captured == NULL)
 		return;
-	rewind(said);
-	while (getline(&line, &size, said) > 0) {
+	rewind(captured);
+	while (getline(&line, &size, captured) > 0) {
 		fputs(line, stderr);
 		line[strcspn(line, "\r\n")] = '\0';
 		len = strlen(last);
@@ -165,7 +165,7 @@ pass_on(struct outcome outcome, char last[TEXT_MAX_LEN + 1])
 			    line + strspn(line, " \t"));
 	}
 	free(line);
-	fclose(said);
+	fclose(captured);
 	if (outcome.messages.dropped)
 		shorten_copy(last, TEXT_MAX_LEN + 1, outcome.messages.warning);
 }
@@ -231,7 +231,7 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 	json_decref(answer);
 	(void)setenv(SOCKET_VARIABLE, socket_path, 1);
 	outcome = push(path, command);
-	pass_on(outcome, last);
+	forward_stderr(outcome, last);
 	if (outcome.messages.warning[0] != '\0')
 		json_object_set_new(file, "warning",
 		    control_text(outcome.messages.warning));
@@ -245,7 +245,7 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 		again = push(path, command);
 		json_object_set_new(file, "again",
 		    json_boolean(again.status == 0));
-		pass_on(again, last);
+		forward_stderr(again, last);
 	}
 	agent_tell(socket_path, "archived", file);
 	/*
@@ -292,7 +292,7 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 	lock = lock_file(path);
 	outcome = push(path, filled);
 	unlock_file(lock);
-	pass_on(outcome, last);
+	forward_stderr(outcome, last);
 	/*
 	 * PostgreSQL renames a WAL file before recycling it.  If the file is
 	 * gone, its contents may have changed during the copy.

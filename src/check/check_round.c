@@ -164,7 +164,7 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 
 /* ---- collecting the answers of all members ---- */
 
-struct asked {
+struct member_check {
 	struct round *round;
 	struct check_member member;
 	/* the member's findings, or NULL if it did not answer */
@@ -179,7 +179,7 @@ struct round {
 	void *arg;
 	unsigned count, waiting;
 	bool starting;
-	struct asked asked[MEMBERS_MAX];
+	struct member_check asked[MEMBERS_MAX];
 };
 
 static void
@@ -200,7 +200,7 @@ take_limits(struct check_member *member, const json_t *limits)
  * round-trip time.
  */
 static void
-take_clock(struct asked *asked, const json_t *data, int64_t now_us)
+take_clock(struct member_check *asked, const json_t *data, int64_t now_us)
 {
 	int64_t received = json_integer_value(json_object_get(data,
 	    "received_us"));
@@ -231,7 +231,7 @@ has_passed(const json_t *checks, const char *name)
 }
 
 static void
-take_answer(struct asked *asked, json_t *line)
+take_answer(struct member_check *asked, json_t *line)
 {
 	const json_t *data = json_object_get(line, "data");
 	json_t *checks = json_object_get(data, "checks");
@@ -261,7 +261,7 @@ take_answer(struct asked *asked, json_t *line)
  * PostgreSQL it could not reach.
  */
 static void
-spread_unreached(struct round *round, const struct asked *from)
+spread_unreached(struct round *round, const struct member_check *from)
 {
 	char asker[NAME_MAX_LEN + 1];
 	const char *name, *answer;
@@ -330,7 +330,7 @@ check_count(const json_t *checks, int counts[CHECK_FAIL + 1])
 }
 
 static json_t *
-node_json(struct asked *asked)
+node_json(struct member_check *asked)
 {
 	struct check_finding findings[CHECK_COUNT];
 	int counts[CHECK_FAIL + 1] = { 0 };
@@ -354,7 +354,7 @@ node_json(struct asked *asked)
 }
 
 static void
-hear_slots(struct round *round)
+collect_slots(struct round *round)
 {
 	json_t *primary = NULL, *left = json_object();
 	unsigned i;
@@ -375,7 +375,7 @@ round_end(struct round *round)
 	unsigned i;
 
 	compare(round);
-	hear_slots(round);
+	collect_slots(round);
 	for (i = 0; i < round->count; i++) {
 		json_array_append_new(nodes, node_json(&round->asked[i]));
 		json_decref(round->asked[i].checks);
@@ -391,7 +391,7 @@ round_end(struct round *round)
 static void
 round_answered(void *arg, json_t *line)
 {
-	struct asked *asked = arg;
+	struct member_check *asked = arg;
 	struct round *round = asked->round;
 
 	if (line != NULL)
@@ -404,7 +404,7 @@ round_answered(void *arg, json_t *line)
 static void
 self_done(void *arg, const struct check_facts *facts)
 {
-	struct asked *asked = arg;
+	struct member_check *asked = arg;
 	json_t *line = json_pack("{s:o}", "data", check_answer(
 	    asked->round->checker, facts, asked->sent_us));
 	json_t *orders = check_watch_orders(asked->round->checker,
@@ -417,7 +417,7 @@ self_done(void *arg, const struct check_facts *facts)
 }
 
 static void
-fill_member(struct asked *asked, const struct local *local,
+fill_member(struct member_check *asked, const struct local *local,
     const struct member *member)
 {
 	const struct reign *reign = state_reign(&local->state);
@@ -438,7 +438,7 @@ check_round(struct checker *checker, bool often, check_round_fn *done,
 {
 	const struct state *state = &checker->local->state;
 	struct round *round = calloc(1, sizeof(*round));
-	struct asked *asked;
+	struct member_check *asked;
 	uint32_t i;
 
 	if (round == NULL) {

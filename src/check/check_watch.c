@@ -68,7 +68,7 @@ is_known(const json_t *checks, const char *name)
 
 /* Logs each finding once, in the round in which it first appears. */
 static void
-log_news(const json_t *before, const json_t *nodes)
+log_new_findings(const json_t *before, const json_t *nodes)
 {
 	const json_t *checks, *check, *known;
 	const char *node, *name;
@@ -96,7 +96,7 @@ check_watch_take(struct checker *checker, const json_t *nodes)
 
 	if (watch == NULL || !raftio_may_decide(checker->local->raftio))
 		return;
-	log_news(watch->nodes, nodes);
+	log_new_findings(watch->nodes, nodes);
 	json_decref(watch->nodes);
 	watch->nodes = json_deep_copy(nodes);
 	watch->asked = checker->local->now;
@@ -115,7 +115,7 @@ check_watch_slots(struct checker *checker, const json_t *primary,
 	if (checker->rounds != NULL && reign != NULL && reign->opened &&
 	    state_watched_members(&checker->local->state) == 0 &&
 	    raftio_may_decide(checker->local->raftio))
-		other_slots_heard(&checker->rounds->slots, reign->epoch,
+		other_slots_update(&checker->rounds->slots, reign->epoch,
 		    primary, left, reign->record.cause != CAUSE_FOUNDED &&
 		    reign->record.begun_us > clock_wall_us() - FRESH_US);
 }

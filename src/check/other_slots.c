@@ -30,7 +30,7 @@ replace(json_t **to, json_t *with)
 }
 
 void
-other_slots_heard(struct other_slots *slots, uint64_t epoch,
+other_slots_update(struct other_slots *slots, uint64_t epoch,
     const json_t *primary, const json_t *left, bool fresh)
 {
 	const char *name;
@@ -38,17 +38,17 @@ other_slots_heard(struct other_slots *slots, uint64_t epoch,
 
 	if (slots->epoch != epoch || slots->gone == NULL) {
 		slots->epoch = epoch;
-		replace(&slots->there, json_object());
+		replace(&slots->existing, json_object());
 		replace(&slots->gone, json_object());
 	}
 	if (!json_is_object(primary))
 		return;
-	json_object_foreach(slots->there, name, value)
+	json_object_foreach(slots->existing, name, value)
 		if (json_object_get(primary, name) == NULL)
 			json_object_set_new(slots->gone, name, json_true());
-	replace(&slots->there, json_deep_copy(primary));
+	replace(&slots->existing, json_deep_copy(primary));
 	replace(&slots->wanted, json_object());
-	json_object_foreach(slots->there, name, value)
+	json_object_foreach(slots->existing, name, value)
 		json_object_del(slots->gone, name);
 	/*
 	 * Missing slots are recreated only on a recently promoted primary.
@@ -58,7 +58,7 @@ other_slots_heard(struct other_slots *slots, uint64_t epoch,
 	    at != NULL && fresh; at = json_object_iter_next(
 	    (json_t *)(uintptr_t)left, at)) {
 		name = json_object_iter_key(at);
-		if (json_object_get(slots->there, name) == NULL &&
+		if (json_object_get(slots->existing, name) == NULL &&
 		    json_object_get(slots->gone, name) == NULL)
 			json_object_set(slots->wanted, name,
 			    json_object_iter_value(at));
@@ -68,10 +68,10 @@ other_slots_heard(struct other_slots *slots, uint64_t epoch,
 json_t *
 other_slots_orders(const struct other_slots *slots, bool primary)
 {
-	const json_t *there = primary ? slots->wanted : slots->there;
+	const json_t *names = primary ? slots->wanted : slots->existing;
 
-	return json_pack("{s:o,s:o}", "slots", there != NULL ?
-	    json_deep_copy(there) : json_object(), "gone",
+	return json_pack("{s:o,s:o}", "slots", names != NULL ?
+	    json_deep_copy(names) : json_object(), "gone",
 	    slots->gone != NULL ? json_deep_copy(slots->gone) :
 	    json_object());
 }
@@ -264,8 +264,8 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
     const json_t *orders)
 {
 	char names[CHECK_SLOT_RECORD], lsns[CHECK_SLOT_RECORD];
-	char gone[CHECK_SLOT_RECORD], ours[CHECK_SLOT_RECORD] = "{";
-	const char *params[4] = { names, lsns, gone, ours };
+	char gone[CHECK_SLOT_RECORD], recorded[CHECK_SLOT_RECORD] = "{";
+	const char *params[4] = { names, lsns, gone, recorded };
 	struct follow *f;
 	unsigned i;
 
@@ -285,10 +285,10 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
 		    other_slots_is_recorded(facts->slot_record,
 		    facts->others[i].name)) {
 			record_add(f->record, facts->others[i].name);
-			sprintf(ours + strlen(ours), "%s%s", ours[1] != '\0' ?
+			sprintf(recorded + strlen(recorded), "%s%s", recorded[1] != '\0' ?
 			    "," : "", facts->others[i].name);
 		}
-	snprintf(ours + strlen(ours), sizeof(ours) - strlen(ours), "}");
+	snprintf(recorded + strlen(recorded), sizeof(recorded) - strlen(recorded), "}");
 	f->changed = strcmp(f->record, facts->slot_record) != 0;
 	put_names(json_object_get(orders, "slots"), names, lsns,
 	    sizeof(names));

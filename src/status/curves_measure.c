@@ -80,14 +80,14 @@ limit_lag(struct curve_meter *meter, monotime_t now, int64_t values[CURVE_COUNT]
 	int64_t seen_ms;
 
 	if (values[CURVE_LAG_BYTES] <= 0) {
-		meter->was_level = values[CURVE_LAG_BYTES] == 0;
+		meter->was_caught_up = values[CURVE_LAG_BYTES] == 0;
 		meter->behind_since = monotime_never();
 		return;
 	}
 	if (monotime_is_never(meter->behind_since))
 		meter->behind_since = now;
 	seen_ms = monotime_diff_ms(now, meter->behind_since);
-	if (meter->was_level && values[CURVE_LAG_MS] > seen_ms)
+	if (meter->was_caught_up && values[CURVE_LAG_MS] > seen_ms)
 		values[CURVE_LAG_MS] = seen_ms;
 }
 

@@ -23,7 +23,7 @@ struct curve_meter {
 		lsn_t awaited;
 	} stall;
 	/* the standbys were known to have caught up before behind_since */
-	bool was_level;
+	bool was_caught_up;
 	/* since when some standby has been behind; "never" if none is */
 	monotime_t behind_since;
 };

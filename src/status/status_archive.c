@@ -17,7 +17,7 @@
  * failover.
  */
 #define OVERDUE_MS	20000
-#define HOLE_SAID_US	INT64_C(86400000000)
+#define HOLE_WARN_US	INT64_C(86400000000)
 
 /* Returns a data node that is not reporting, or NULL if all are. */
 static const struct member *
@@ -74,7 +74,7 @@ holes_json(struct status *s)
 	char first[WAL_NAME_MAX], last[WAL_NAME_MAX];
 	const struct archived_range *range;
 	json_t *holes = json_array();
-	bool said = false;
+	bool warned = false;
 	uint32_t i;
 
 	for (i = archived->count; i-- > 0;) {
@@ -86,9 +86,9 @@ holes_json(struct status *s)
 		json_array_insert_new(holes, 0, json_pack("{s:s,s:s,s:f}",
 		    "first", first, "last", last, "time",
 		    (double)range->lost_us / 1e6));
-		if (said || clock_wall_us() - range->lost_us >= HOLE_SAID_US)
+		if (warned || clock_wall_us() - range->lost_us >= HOLE_WARN_US)
 			continue;
-		said = true;
+		warned = true;
 		status_warn(s, false, "failoverctl events", "the archive has a "
 		    "hole that ends with %s: no older backup can be recovered "
 		    "past it, take a new one", last);

@@ -16,7 +16,7 @@
  * already given.
  */
 static void
-warn_once(struct status *s, const struct haproxy_gap *gap, json_t *said)
+warn_once(struct status *s, const struct haproxy_gap *gap, json_t *warned)
 {
 	const struct member *member = state_member(s->state, gap->member_id);
 	char text[TEXT_MAX_LEN + 1];
@@ -25,16 +25,16 @@ warn_once(struct status *s, const struct haproxy_gap *gap, json_t *said)
 		return;
 	shorten_format(text, sizeof(text), "HAProxy at %s does not know %s",
 	    gap->address, member->name);
-	if (json_object_get(said, text) != NULL)
+	if (json_object_get(warned, text) != NULL)
 		return;
-	json_object_set_new(said, text, json_true());
+	json_object_set_new(warned, text, json_true());
 	status_warn(s, false, "failoverctl haproxy", "%s", text);
 }
 
 void
 status_warn_of_haproxy(struct status *s)
 {
-	json_t *said = json_object();
+	json_t *warned = json_object();
 	uint32_t i, j;
 
 	for (i = 0; i < s->state->member_count; i++) {
@@ -45,7 +45,7 @@ status_warn_of_haproxy(struct status *s)
 		    s->local->now) > LIVENESS_LATE)
 			continue;
 		for (j = 0; j < hearing->report.more.haproxy.gap_count; j++)
-			warn_once(s, &hearing->report.more.haproxy.gaps[j], said);
+			warn_once(s, &hearing->report.more.haproxy.gaps[j], warned);
 	}
-	json_decref(said);
+	json_decref(warned);
 }

@@ -6,7 +6,7 @@
  * load on an idle agent or server is negligible.  reach.c chooses the node to
  * probe next and interprets the result.
  */
-#include "sight.h"
+#include "peer_reachability.h"
 
 #include "lib/log.h"
 
@@ -14,7 +14,7 @@
 
 /* Returns true if there is a primary and it appears healthy from this node. */
 static bool
-is_calm(const struct sights *watch)
+is_calm(const struct peer_reachability *watch)
 {
 	if (state_phase(&watch->local->state) != REIGN_OPEN)
 		return false;
@@ -34,7 +34,7 @@ is_calm(const struct sights *watch)
 static void
 answered(void *arg, int answer)
 {
-	struct sights *watch = arg;
+	struct peer_reachability *watch = arg;
 	uint32_t asked_id = watch->asked_id;
 
 	watch->asked_id = 0;
@@ -48,7 +48,7 @@ answered(void *arg, int answer)
 }
 
 void
-sight_beat(struct sights *watch)
+peer_reachability_beat(struct peer_reachability *watch)
 {
 	const struct member *member;
 
@@ -56,10 +56,10 @@ sight_beat(struct sights *watch)
 		(void)reach_suspect(watch->log, &watch->local->state,
 		    &watch->coordinator->view, watch->local->now);
 	if (watch->asked_id != 0 || local_self(watch->local) == 0 ||
-	    monotime_diff_ms(watch->local->now, watch->looked) <
+	    monotime_diff_ms(watch->local->now, watch->probed) <
 	    reach_pause_ms(watch->log))
 		return;
-	watch->looked = watch->local->now;
+	watch->probed = watch->local->now;
 	member = state_member(&watch->local->state, reach_next(watch->log,
 	    &watch->local->state, local_self(watch->local)));
 	if (member != NULL &&

@@ -2,19 +2,19 @@
  * peer_reachability.h - probes whether this node can reach PostgreSQL on the
  * other nodes.
  */
-#ifndef FAILOVERD_SIGHT_H
-#define FAILOVERD_SIGHT_H
+#ifndef FAILOVERD_PEER_REACHABILITY_H
+#define FAILOVERD_PEER_REACHABILITY_H
 
 #include "consensus/coordinator.h"
 #include "core/reach.h"
 #include "primary_watch.h"
 
-struct sights {
+struct peer_reachability {
 	struct local *local;
 	const struct coordinator *coordinator;
 	const struct primary_watch *primary;
 	struct reach_log *log;
-	monotime_t looked;
+	monotime_t probed;
 	uint32_t asked_id;		/* member being probed, or 0 */
 };
 
@@ -22,6 +22,6 @@ struct sights {
  * Called on every heartbeat.  Probes the next node's PostgreSQL port if a probe
  * is due; see reach.h.
  */
-void	sight_beat(struct sights *watch);
+void	peer_reachability_beat(struct peer_reachability *watch);
 
 #endif
