@@ -16,9 +16,13 @@
 
 #define XMIN_HOLDERS_MAX	(2 * MEMBERS_MAX)
 
-/* How long a slot must be inactive before failoverd clears its xmin. */
-#define XMIN_MOVED_MS		3000	/* if its standby streams elsewhere */
-#define XMIN_AWAY_MS		30000	/* if its standby may be restarting */
+/*
+ * How long a slot must be inactive before failoverd clears its xmin:
+ * XMIN_MOVED_MS if the slot's standby now streams from another node, and
+ * XMIN_AWAY_MS if the standby may only be restarting.
+ */
+#define XMIN_MOVED_MS		3000
+#define XMIN_AWAY_MS		30000
 /*
  * How long a slot or walsender may hold back the same rows before failoverd
  * warns about it.

@@ -19,7 +19,7 @@
 #define CONFIGURATION_RULES_MAX		10000
 #define CONFIGURATION_NAME_MAX		127
 #define CONFIGURATION_VALUE_MAX		4000
-#define CONFIGURATION_FILE_MAX		3000000		/* bytes of one file */
+#define CONFIGURATION_FILE_MAX		3000000		/* bytes per file */
 /* bytes of a whole document */
 #define CONFIGURATION_TEXT_MAX		32000000
 /*

@@ -2,8 +2,9 @@
  * drift.h - finds configuration differences between two nodes.
  *
  * A node describes itself in a summary, a JSON object:
- *   "settings"	{name: {"text", "value", "default", "is_default", "own"}} for
- *		the settings in the user's files; absent if those have an error
+ *   "settings"	{name: {"text", "value", "default", "is_default", "own"}}
+ *		for the settings in the user's files;
+ *		absent if the files contain an error
  *   "pg_hba.conf", "pg_ident.conf"	[[digest, line, rejects]] of shared rules
  *   "missing"	{"extension NAME" or "library NAME": true}
  *   "edited_us"	when one of the files was last changed

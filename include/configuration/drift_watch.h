@@ -23,7 +23,7 @@ struct drift_watch {
 	uint64_t wanted, begun, summarized, ended;
 	bool scan_wanted;
 	monotime_t due, scanned_at;
-	json_t *scanned;		/* see drift_scan_databases() */
+	json_t *scanned;		/* results of drift_scan_databases() */
 	/* this node's summary as JSON text, or NULL */
 	char *summary;
 	/* postmaster whose executable was replaced, or 0 */
