@@ -27,27 +27,25 @@
  * them by number.
  */
 #define CHECK_LIST(X)							\
-	X(FSYNC, "fsync", NODE, NEVER, "fsync is off: commits that "	\
-	    "were acknowledged are lost when the host crashes")		\
+	X(FSYNC, "fsync", NODE, NEVER, "fsync is off: acknowledged commits " \
+	    "can be lost if the host crashes")				\
 	X(FULL_PAGE_WRITES, "full_page_writes", NODE, NEVER,		\
-	    "full_page_writes is off: a crash of the host can leave "	\
-	    "torn pages")						\
+	    "full_page_writes is off: a host crash can leave torn pages") \
 	X(COMMIT, "synchronous_commit", NODE, NEVER, "synchronous_commit " \
 	    "is too low: commits are acknowledged before a standby has " \
 	    "them, and a failover can lose them")			\
-	X(WAL_LEVEL, "wal_level", NODE, NEVER, "wal_level is minimal: "	\
-	    "nothing can follow this server")				\
-	X(HOT_STANDBY, "hot_standby", NODE, NEVER, "hot_standby is off: " \
-	    "a standby cannot be asked where it is, so it cannot be "	\
+	X(WAL_LEVEL, "wal_level", NODE, NEVER, "wal_level is minimal: no " \
+	    "standby can replicate from this server")			\
+	X(HOT_STANDBY, "hot_standby", NODE, NEVER, "hot_standby is off: a " \
+	    "standby cannot be queried for its WAL position, so it cannot be " \
 	    "promoted")							\
-	X(REWIND, "rewind", NODE, NEVER, "neither wal_log_hints nor "	\
-	    "data checksums are on: a former primary has to be copied "	\
-	    "anew")							\
+	X(REWIND, "rewind", NODE, NEVER, "neither wal_log_hints nor data " \
+	    "checksums are on: a former primary has to be cloned again") \
 	X(STATUS_INTERVAL, "wal_receiver_status_interval", NODE, NEVER,	\
-	    "wal_receiver_status_interval is 0: commits wait for the "	\
-	    "sender's ping")						\
-	X(OVERRIDDEN, "overridden", NODE, NEVER, "settings of failoverd " \
-	    "are overridden: what it decides may not be in force")	\
+	    "wal_receiver_status_interval is 0: commits have to wait for the " \
+	    "walsender's keepalive")					\
+	X(OVERRIDDEN, "overridden", NODE, NEVER, "settings managed by "	\
+	    "failoverd are overridden, so its decisions may not take effect") \
 	X(HBA, "pg_hba", NODE, NEVER, "pg_hba.conf does not protect the " \
 	    "replication role")						\
 	X(AGENT, "agent", MEMBER, NEVER, NULL)				\
@@ -99,8 +97,8 @@ enum check_level {
 };
 
 #define CHECK_FIX_MAX	767
-#define CHECK_OLD_PROGRAM "PostgreSQL's package was upgraded, but the old " \
-	"program is still running"
+#define CHECK_OLD_PROGRAM "the PostgreSQL package was upgraded, but the old " \
+	"binary is still running"
 
 struct check_finding {
 	enum check_level level;

@@ -150,7 +150,7 @@ subtest 'SIGHUP' => sub {
 	close $file;
 	kill HUP => $pid;
 	logs_ok($standby, $before,
-	    qr/"log_level" has changed and is in force/, 'what is live');
+	    qr/"log_level" has changed and is now in effect/, 'what is live');
 	logs_ok($standby, $before,
 	    qr/"control_group" has changed and needs a restart/,
 	    'what is not');
@@ -169,7 +169,7 @@ subtest 'SIGHUP' => sub {
 	ok($t->wait_until(sub {
 		kill HUP => $pid;
 		return substr(agent_log($standby), length $before) =~
-		    /read again, nothing has changed/;
+		    /reloaded .*, nothing has changed/;
 	}, 30, 'an answer to a second SIGHUP'), 'back at the old level');
 	unlike(substr(agent_log($standby), length $before),
 	    qr/"log_level" has changed/, '... which was "error" meanwhile');
@@ -215,7 +215,7 @@ subtest 'a binary or file that does not work is not executed' => sub {
 	print $file $conf, "nonsense = 1;\n";
 	close $file;
 	kill USR2 => $pid;
-	logs_ok($standby, $before, qr/the agent goes on as it is: .*nonsense/,
+	logs_ok($standby, $before, qr/the agent was not restarted: .*nonsense/,
 	    'the agent stays');
 	open $file, '>', $standby->conf or die $!;
 	print $file $conf;
@@ -300,13 +300,13 @@ subtest 'SIGTERM of a standby: it leaves the set first' => sub {
 	    'the agent has left');
 	is_deeply([ $other->pids('postmaster') ], [],
 	    'with its PostgreSQL');
-	like(agent_log($other), qr/stop: left\n\z/, 'in order');
+	like(agent_log($other), qr/stop: stopped\n\z/, 'in order');
 	my ($exit, $out) = finish($load);
 	is($exit, 0, 'no commit failed') or diag($out);
 	my ($max) = map { /latency max[^0-9]*([0-9.]+)/ } split /\n/, $out;
 	diag(map { "pgbench: $_\n" } grep { /latency|lag|processed/ }
 	    split /\n/, $out);
-	unlike(agent_log($other), qr/still in the synchronous set/,
+	unlike(agent_log($other), qr/still a synchronous standby/,
 	    'it was out of the set before');
 	$other->start;
 	ok($t->wait_status(sub {
@@ -329,7 +329,7 @@ subtest 'SIGTERM of the primary: a switchover' => sub {
 	    'the agent has left');
 	like(agent_log($primary), qr/stop: handed over|PostgreSQL is gone, no process left \(stopped\)/,
 	    'after a hand-over');
-	unlike(agent_log($primary), qr/no hand-over/, '... that worked');
+	unlike(agent_log($primary), qr/could not hand over/, '... that worked');
 	is_deeply([ $primary->pids('postmaster') ], [],
 	    'no PostgreSQL is left');
 	my $status = $t->wait_status(sub {
@@ -342,7 +342,7 @@ subtest 'SIGTERM of the primary: a switchover' => sub {
 	like($bytes, qr/\A\n*V\z/, 'its watchdog device was disarmed');
 	ok($t->wait_status(sub {
 		return grep { $_->{text} =~
-		    /its watchdog device could not be opened/ }
+		    /could not open the watchdog device/ }
 		    @{$_[0]{warnings}};
 	}, 30, 'a warning'), 'one that cannot be opened is a warning');
 	make_dog();

@@ -104,7 +104,7 @@ like(substr(agent_log(), $before),
     qr/started as \w+ behind the restart gate/, 'the log says so');
 ok($t->wait_until(sub {
 	my $s = $t->status // return 0;
-	return grep { $_->{text} =~ /clients stay out/ } @{$s->{warnings}};
+	return grep { $_->{text} =~ /after a crash: clients are refused/ } @{$s->{warnings}};
 }, 20, 'a warning in status'), 'so does status');
 
 my $light = IO::Socket::INET->new(PeerAddr => '127.0.0.1',

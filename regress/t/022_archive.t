@@ -72,7 +72,7 @@ subtest 'the primary' => sub {
 	($exit, $text, $err) = push_file($primary, $two,
 	    '000000010000000000000001');
 	is($exit, 1, 'different content is refused');
-	like($err, qr/is in the archive already, with different content/,
+	like($err, qr/already exists in the archive with different content/,
 	    '... in words');
 	is(slurp("$archive/000000010000000000000001"), slurp($one),
 	    'and the first one stands');

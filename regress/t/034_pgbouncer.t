@@ -163,7 +163,7 @@ like(($t->ctl('switchover', '--dry-run'))[1], qr/have 60000 ms to end/,
 my $switchover = start("$dir/switchover", undef, $t->sandbox_argv('ctl',
     'switchover', '--yes'));
 ok($t->wait_until(sub { (($t->ctl('jobs'))[1] // '') =~
-    /for a transaction of \Q$t->{user}\E in database busy/ }, 60,
+    /for a transaction of user \Q$t->{user}\E in database busy/ }, 60,
     'the text of the job'), 'the switchover says what it waits for');
 my $rows = psql('postgres', 'SELECT count(*) FROM bounced') // 0;
 ok($t->wait_until(sub { (psql('postgres', 'SELECT count(*) FROM bounced')
@@ -239,7 +239,7 @@ my $seen = length slurp($log);
 $t->start($away);
 my @led;
 ok($t->wait_until(sub { @led = substr(slurp($log), $seen) =~
-    /PgBouncers lead to \S+:(\d+)/g }, 60, 'what it leads to'),
+    /PgBouncers now point at \S+:(\d+)/g }, 60, 'what it leads to'),
     "the agent of $away is back");
 is("@led", $t->node($next)->pg_port, '... and leads to the new primary alone');
 

@@ -46,7 +46,7 @@ ok($t->wait_until(sub { (() = slurp($t->path('began')) =~ /began/g) == 2 },
     60, 'two rewinds'), 'both are rewound at the same time');
 is($t->status->{copies}, 1, 'status counts one copy with everything');
 like(join("\n", map { $_->{text} } @{$t->status->{warnings}}),
-    qr/only $status->{primary} has all that was committed/, 'and says so');
+    qr/commits exist only on $status->{primary}/, 'and says so');
 
 $t->node($status->{primary})->kill9('host');
 my $after = $t->another_epoch($status);

@@ -204,7 +204,7 @@ subtest 'a state directory goes back in time' => sub {
 		$t->ctl('pause');
 		$t->ctl('resume');
 		my (undef, $out) = $t->ctl('explain', $name);
-		return $out =~ s/\s+/ /gr =~ /had come to write (\d+)/ &&
+		return $out =~ s/\s+/ /gr =~ /state file generation (\d+)/ &&
 		    $1 > $then;
 	}, 30, 'a later state'), "$name has written a later state");
 	$node->kill9('agent');

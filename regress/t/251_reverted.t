@@ -91,7 +91,7 @@ is_kept
 	my ($node, $count) = @_;
 	my $name = $node->name;
 
-	ok(wait_warning(qr/^$name has WAL up to \S+ that the primary lacks/),
+	ok(wait_warning(qr/^$name has WAL up to \S+ that the primary does not have/),
 	    'status says what it holds');
 	Outcome::suspect('acknowledged rows are destroyed');
 	is($node->answer('SELECT count(*) FROM t'), $count, 'its rows can be read');
@@ -127,7 +127,7 @@ case "the primary's data disk" => sub {
 	power_off;
 	$primary->revert;
 	$_->boot for $primary, $first;
-	ok(wait_warning(qr/^$name: its data directory is older than it was/),
+	ok(wait_warning(qr/^$name: its data directory is older/),
 	    'status names the node');
 	is_waiting(qr/not met/, $primary, $first);
 	$second->boot;

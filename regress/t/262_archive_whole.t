@@ -76,7 +76,7 @@ $t->survives('only a node that has been rewound has them' => sub {
 	$old->boot;
 	ok($t->wait_whole, 'it is a standby') or return;
 	ok((grep { $_ eq $files[0] } aside($old)), '... that has them still');
-	$t->warned(qr/^the archive lacks \d+ files, from \w+ on; archive_command /,
+	$t->warned(qr/^the WAL archive is missing \d+ files, starting at \w+; archive_command /,
 	    'status says what is lacking');
 	my ($exit, undef, $err) = $t->ctl('remove', $old->name, '--yes');
 	is($exit, 3, 'it is not removed');

@@ -17,11 +17,11 @@ my $pushes = $t->scratch('pushes');
 $t->sql($_->name, "ALTER SYSTEM SET max_wal_size = '64MB'"),
     $t->sql($_->name, "ALTER SYSTEM SET min_wal_size = '32MB'") for $t->nodes;
 like($t->archive_with('always', "no-such-tool %p"),
-    qr/there is no program "no-such-tool"/, 'a command that cannot work');
+    qr/program "no-such-tool" was not found/, 'a command that cannot work');
 like($t->set_command("cp %p $archive/not/there/%f"),
     qr/archive_command fails.*cp: cannot create/, 'one that fails');
 like($t->set_command("test ! -f $archive/%f.gz && gzip -1 <%p >$archive/%f.gz"),
-    qr/fails for a file that it has archived already/,
+    qr/fails for a file that is already archived/,
     'one that refuses a second push');
 is($t->set_command(qq{echo "it's 100%% %f" >>$pushes && cp %p $archive/%f}),
     'changed ', 'one that is good');
@@ -66,7 +66,7 @@ $t->survives('the archive stays away' => sub {
 	$t->is_same_reign($before);
 	$t->back;
 	ok($t->wait_complete, 'what is left is pushed');
-	$t->warned(qr/^the archive has a hole that ends with/, 'status warns');
+	$t->warned(qr/^the WAL archive has a gap that ends with/, 'status warns');
 	my $holes = $t->agreed->{archive}{holes};
 	# Nobody trusts the copy of a file that was given up while it was read.
 	my $logs = join '', map { FailoverdTest::slurp($_->state_dir .

@@ -96,7 +96,7 @@ subtest 'tests of a restore' => sub {
 	my ($exit, $out, $err) = $t->ctl('backup', 'test');
 
 	like("$exit $err", qr/^4 .*the test query returns 0/s, 'the query fails');
-	like(($t->ctl('status'))[1], qr/last test/, '... and status says so');
+	like(($t->ctl('status'))[1], qr/last restore test/, '... and status says so');
 	insert(1);
 	wait_archived($place, switch());
 	like($t->done('it passes', 'backup', 'test'), qr/restored on n\d and read/,

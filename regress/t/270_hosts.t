@@ -105,7 +105,7 @@ $t->survives('an fsync takes 1000 ms on both standbys' => sub {
 	my @standbys = $t->standbys($before);
 	my $is_said = sub {
 		return grep { ($_->ctl('status'))[1] =~
-		    /the disk of "\S+state" takes \d+ ms to keep/ } @standbys;
+		    /"\S+state" takes \d+ ms/ } @standbys;
 	};
 
 	$_->set_host(fsync_ms => 1000) for @standbys;

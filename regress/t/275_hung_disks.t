@@ -146,7 +146,7 @@ $t->survives('the data disk of a standby hangs' => sub {
 	ok($t->wait_until(sub { !$standby->pids('agent') }, 20, 'its end'),
 	    'its agent stops although workers are stuck');
 	like(slurp($standby->state_dir . '/failoverd.log'),
-	    qr/waiting for PostgreSQL's files for \d+ s and is abandoned/,
+	    qr/abandoning .* waiting for PostgreSQL's files for \d+ s/,
 	    'and says so');
 	$standby->start;
 	ok($t->wait_status(sub { $_[0]{quorum}{reachable} == 3 }, 20, 'its vote'),

@@ -134,7 +134,7 @@ my $lag;
 subtest 'lag is drawn' => sub {
 	$t->psql('n2', 'SELECT pg_wal_replay_pause()');
 	$t->psql('n1', 'CREATE TABLE t AS SELECT generate_series(1, 100000)');
-	$t->shows('#warnings', qr/n2: its replay is paused.*Run: failoverctl restart n2/,
+	$t->shows('#warnings', qr/n2: WAL replay is paused.*Run: failoverctl restart n2/,
 	    'a warning, with the command that helps');
 	$t->shows('h1', qr/degraded/, '... and the verdict');
 	$t->shows('#nodes', qr/lag [\d.]+ MB/, 'the lag, on the way to that node');

@@ -173,7 +173,7 @@ subtest 'export and apply' => sub {
 	is($t->succeeds(qw(config apply), $file), "no change\n", 'from Windows');
 	spew($file, $text =~ s/^\[postgresql n3\]\n//mr =~
 	    s/^\[pg_hba.conf\]\n\K/local all all nonsense\n/mr);
-	$t->refuses(qr/"local all all nonsense" is wrong/, qw(config apply), $file);
+	$t->refuses(qr/"local all all nonsense" is invalid/, qw(config apply), $file);
 	spew($file, $text =~ s/^\[postgresql n3\]\n//mr =~ s/^lag_warn.*//mr);
 	like($t->succeeds(qw(config apply), $file),
 	    qr/^work_mem on n3: 1GB -> unset.*^lag_warn: 32MB -> /ms,

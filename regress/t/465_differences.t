@@ -40,9 +40,9 @@ sub edit
 subtest 'rules' => sub {
 	edit('n1', 'pg_hba.conf', RULE . "\n$hba");
 	is($t->sees('work_mem'), '4MB refused refused', 'a new rule is in force');
-	warns(qr/^n1 lets in clients that n2 and n3 refuse \(pg_hba.conf line 1\)/,
+	warns(qr/^n1 accepts clients that n2 and n3 refuse \(pg_hba.conf line 1\)/,
 	    'status names it');
-	like(join('', $t->ctl(@$_)) =~ s/\s+/ /gr, qr/n1 lets in clients that n2/,
+	like(join('', $t->ctl(@$_)) =~ s/\s+/ /gr, qr/n1 accepts clients that n2/,
 	    "so does @$_") for [ 'reload' ], [ 'check' ],
 	    [ qw(switchover n2 --dry-run) ], [ qw(maintenance n1 on) ],
 	    [ qw(restart --rolling) ];
@@ -50,7 +50,7 @@ subtest 'rules' => sub {
 	is($t->sees('work_mem', 'n1'), 'refused', 'a removed rule is gone');
 	warns(qr/\A\z/, 'comments and spacing are no difference');
 	edit('n3', 'pg_hba.conf', RULE . "\n$hba");
-	warns(qr/^n3 lets in clients that the primary n1 refuses/, 'on a standby');
+	warns(qr/^n3 accepts clients that the primary n1 refuses/, 'on a standby');
 	edit('n3', 'pg_hba.conf', $hba);
 	edit('n1', 'pg_ident.conf', "staff alice shop\n");
 	warns(qr/\(pg_ident.conf line 1\)/, 'a map');

@@ -99,7 +99,7 @@ is(($t->ctl('check', '--nagios', '--format', 'json'))[0], 64,
 
 sql($primary, 'ALTER SYSTEM SET fsync = off');
 my $found = check_says($primary, 'fsync', 'fail',
-    qr/^fsync is off: commits that were acknowledged are lost/,
+    qr/^fsync is off: acknowledged commits can be lost/,
     qr/ALTER SYSTEM RESET fsync; SELECT pg_reload_conf\(\);/);
 ($exit, $out) = $t->ctl('check');
 is($exit, 2, 'a failure: exit 2');
@@ -144,7 +144,7 @@ sql($n2);
 check_says($n2, 'wal_receiver_status_interval', 'fail', qr/is 0/, qr/RESET/);
 check_says($n2, 'overridden', 'fail',
     qr/wal_receiver_status_interval.*postgresql\.conf/,
-    qr/^Take "wal_receiver_status_interval" out of "\Q$conf\E"/);
+    qr/^Remove "wal_receiver_status_interval" from "\Q$conf\E"/);
 put_conf($conf_kept);
 sql($n2);
 
@@ -175,7 +175,7 @@ sql($primary, q{ALTER ROLE failoverd_replication VALID UNTIL 'infinity'});
 
 put_conf($conf_kept, "shared_buffers = 'many'\n");
 check_says($n2, 'configuration', 'warn',
-    qr/^line \d+ of "\Q$conf\E" is wrong, .*: shared_buffers/,
+    qr/^line \d+ of "\Q$conf\E" is invalid, .*: shared_buffers/,
     qr/failoverctl reload $n2/);
 put_conf($conf_kept);
 

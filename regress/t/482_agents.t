@@ -53,7 +53,7 @@ $t->node($second)->ctl('jobs');
 like(slurp($log), qr/ DEBUG control: jobs$/m, 'it logs more');
 kill HUP => $t->node($second)->pids('agent');
 ok($t->wait_until(sub { slurp($log) =~
-    /conf: "log_level" has changed and is in force/ }, 20, 'SIGHUP'),
+    /conf: "log_level" has changed and is now in effect/ }, 20, 'SIGHUP'),
     'SIGHUP: the file counts again, and the log says so');
 for my $case ([ 3, 'log_level=loud' ], [ 3, 'http=' ], [ 64, 'loud' ],
     [ 3, 'n9', 'log_level=info' ], [ 64, 'n:9', 'log_level=info' ],

@@ -49,7 +49,7 @@ mask
 		s{\b[0-9A-F]+/[0-9A-F]+\b}{LSN}g;
 		s/\b\d+(?:\.\d+)? (?:ms|s|[kMGT]?B)\b/AMOUNT/g;
 		s/coordinator n\d/coordinator NODE/g;
-		s/has not been heard [^;]*/has not been heard/g;
+		s/has not been heard [^;]*/has not reported/g;
 		s/^(n\d .* unknown ).*$/$1/mg;
 		s/\bn[13]\b(\.example\.org)?/n1 or n3/g if $failed_over;
 		s/^10\.77\.0\.1[13]$/n1 or n3/mg if $failed_over;
@@ -90,7 +90,7 @@ my %by_hand = (
 			return ($s->{primary} // $on) ne $on &&
 			    $s->{health} ne 'no-primary' &&
 			    @{$s->{warnings}} == 1 &&
-			    $s->{warnings}[0]{text} =~ /has not been heard/ &&
+			    $s->{warnings}[0]{text} =~ /has not reported/ &&
 			    $s->{quorum}{reachable} == 2 &&
 			    (grep { $_->{state} eq 'streaming' &&
 			    ($_->{lag_bytes} // 1) == 0 } @{$s->{nodes}}) == 1;
@@ -259,7 +259,7 @@ my %night = (
 	'Who would be next, how soon, and would anything be lost?' =>
 	    [ sub { }, 0, qr/\AIf n\d died now: n\d in about .*, 0 bytes at\s+risk\./ ],
 	'Why is it not n3?' =>
-	    [ sub { }, 0, qr/n3: member \d.*its agent was heard/s ],
+	    [ sub { }, 0, qr/n3: member \d.*its agent reported/s ],
 	# t/507 has a repository.
 	'Somebody has dropped a table' =>
 	    [ sub { }, 3, qr/no repository for backups is set.*backup setup/s ],

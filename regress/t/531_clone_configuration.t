@@ -85,7 +85,7 @@ $n2->root_ok("cd /usr/lib/postgresql/$version/bin && cp -p postgres new &&
     mv new postgres && rm /usr/share/postgresql/$version/extension/hstore*");
 $n1->sql('CREATE EXTENSION hstore');
 for my $warning (qr/missing on n2 \(extension hstore\)/,
-    qr/n2: PostgreSQL's package was upgraded.* restart --rolling/) {
+    qr/n2: the PostgreSQL package was upgraded.* restart --rolling/) {
 	ok($lan->wait_until(sub {
 		($n1->postgres('failoverctl check >/dev/null; failoverctl status'))[1]
 		    =~ s/\s+/ /gr =~ $warning;

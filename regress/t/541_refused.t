@@ -22,7 +22,7 @@ sub said
 	my $explained = $t->ctl_json('explain') // {};
 
 	return join(' ', @{$explained->{data}{trace} // []}) =~ s/\s+/ /gr =~
-	    s/what the coordinator thought of last.*//r;
+	    s/the coordinator's latest evaluation.*//r;
 }
 
 is(($t->ctl('set', 'n3', 'priority=10'))[0], 0, 'n3 is to be the next');

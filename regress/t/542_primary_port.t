@@ -34,7 +34,7 @@ $t->survives('one node does not get there' => sub {
 	$net->rules($node->name, [ 'ip saddr ' . $other->address
 	    . ' tcp dport ' . $node->pg_port . ' drop' ], []);
 	ok($t->wait_until(sub { slurp($other->state_dir . '/failoverd.log') =~
-	    /PostgreSQL of $before->{primary} / }, 60, 'it to look'),
+	    /PostgreSQL on $before->{primary} / }, 60, 'it to look'),
 	    'it has looked');
 	my $until = FailoverdTest::now() + 10;
 	$t->wait_until(sub { FailoverdTest::now() > $until }, 60, 'a while');

@@ -48,7 +48,7 @@ sub content
 	my ($what) = @_;
 
 	look(1);
-	ok($t->wait_status(sub { !grep { $_->{text} =~ /onfiguration|wrong|SYSTEM/ }
+	ok($t->wait_status(sub { !grep { $_->{text} =~ /onfiguration|wrong|invalid|SYSTEM/ }
 	    @{$_[0]{warnings}} }, 60, $what), $what);
 }
 
@@ -83,7 +83,7 @@ for my $node ($n2, $n3) {
 # --- One line -----------------------------------------------------------------
 
 put($conf{$n2}, "work_mem = 64MB MB\n$good{$n2}");
-warned(qr/^$n2: line 1 of "\Q$conf{$n2}\E" is wrong, .*: syntax error/,
+warned(qr/^$n2: line 1 of "\Q$conf{$n2}\E" is invalid, .*: syntax error/,
     'a syntax error is named with node, file and line');
 my ($exit, undef, $err) = $t->ctl('restart', $n2, '--yes');
 is($exit, 3, 'nobody restarts it for nothing');
@@ -96,7 +96,7 @@ ok($t->wait_until(sub {
 	return defined $now && $now ne $first;
 }, 60, 'another start'), 'where it has to start, it does');
 is(setting($n2, 'work_mem'), '5MB', '... with what was in force');
-warned(qr/^$n2: PostgreSQL refused its configuration.*syntax error in file "\Q$conf{$n2}\E" line 1/,
+warned(qr/^$n2: PostgreSQL rejected its configuration.*syntax error in file "\Q$conf{$n2}\E" line 1/,
     '... which is said');
 put($conf{$n2}, "maintenance_work_mem = 77MB\n$good{$n2}");
 content('corrected, it is in force without a command');
@@ -116,7 +116,7 @@ content('what the warning says ends it');
 # --- A failover ---------------------------------------------------------------
 
 put($conf{$_}, "include 'gone.conf'\n$good{$_}") for $n2, $n3;
-warned(qr/^$n3: line 1 of "\Q$conf{$n3}\E" is wrong, .*gone\.conf/,
+warned(qr/^$n3: line 1 of "\Q$conf{$n3}\E" is invalid, .*gone\.conf/,
     'an included file is gone');
 $t->kill9($primary, 'host');
 my $after = $t->wait_status(sub {

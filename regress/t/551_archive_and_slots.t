@@ -46,7 +46,7 @@ is(($t->ctl('restart', '--rolling', '--yes'))[0], 0, 'that is mended');
 ($primary, $n2, $n3) = map { $_->{name} } sort { ($b->{role} eq 'primary') <=>
     ($a->{role} eq 'primary') } @{$t->wait_healthy(60)->{nodes}};
 look();
-warned(qr/^$n2: archive_command cannot work: there is no program "no-such"/,
+warned(qr/^$n2: archive_command cannot work: program "no-such" was not found/,
     'a program that is not there, on each node');
 
 # Sets archive_command, and completes a segment once the primary has reloaded.
@@ -100,10 +100,10 @@ use_slot($primary);
 has_slots($n2, 'tool', 'a standby has the slot of a tool as well');
 has_slots($n3, 'own tool', '... beside one of its own');
 
-warned(qr/^$primary: nothing is archived: \w+(?:\.\w+)? has been waiting for/,
+warned(qr/^$primary: archiving is stalled: \w+(?:\.\w+)? has been waiting for/,
     'archiving stands still');
 $t->ctl('config', 'set', 'archive_command=true');
-ok($t->wait_status(sub { !grep { $_->{text} =~ /archive/ }
+ok($t->wait_status(sub { !grep { $_->{text} =~ /archiv/ }
     @{$_[0]{warnings}} }, 90, 'it goes on'), '... until it goes on');
 
 is(($t->ctl('switchover', $n2, '--yes'))[0], 0, 'another primary');

@@ -84,7 +84,7 @@ ok($ledger->wait_more(20, 60), 'commits go on when the last standby is lost');
 is(setting('synchronous_standby_names'), '', 'they wait for nobody');
 isnt(started(), $first, 'for that it was started again');
 is($t->agreed->{epoch}, 1, '... in the same epoch');
-warned(qr/^n1: PostgreSQL refused its configuration.*line 1/,
+warned(qr/^n1: PostgreSQL rejected its configuration.*line 1/,
     '... with the configuration of before, which is said');
 put("maintenance_work_mem = 77MB\n$good");
 shows('maintenance_work_mem', '77MB', 'corrected, it is in force');
@@ -106,7 +106,7 @@ shows('maintenance_work_mem', '76MB', 'corrected, it is in force');
 $n2->start;
 ok($t->wait_sync('n2'), 'commits wait for the standby again');
 put("work_mem = 64MB MB\n$good");
-warned(qr/no change of any setting is taken/, 'a slip, and nothing is lost');
+warned(qr/no setting can be changed/, 'a slip, and nothing is lost');
 put("maintenance_work_mem = 78MB\n$good");
 shows('maintenance_work_mem', '78MB', 'corrected, it is in force');
 
@@ -115,7 +115,7 @@ shows('maintenance_work_mem', '78MB', 'corrected, it is in force');
 put("work_mem = 64MB MB\n$good");
 unlink $kept or die "$kept: $!\n";
 $n2->kill9('host');
-warned(qr/^commits may still wait for a standby that is gone: .* n1 /,
+warned(qr/^commits may still wait for an unavailable standby: .* n1 /,
     'commits wait, and status does not hide it');
 put($good);
 ok($ledger->wait_more(20, 60), 'corrected, they go on without a command');

@@ -167,7 +167,7 @@ subtest 'Patroni comes back' => sub {
 	# At its old address it ends at once, for want of the port.
 	$_->root_ok("sed -i s/:8008/:8009/ /etc/patroni/*-main.yml; systemctl start $unit")
 	    for @nodes;
-	$page->says('n3', qr/^1: .*$_: Patroni runs there.*?disable --now $unit/,
+	$page->says('n3', qr/^1: .*$_: Patroni is running there.*?disable --now $unit/,
 	    "it is named on $_") for qw(n1 n2 n3);
 	$page->says('n3', qr/n2: Patroni was started there and has rewritten/, 'a file');
 	$writer->goes_on('beside it');

@@ -33,7 +33,7 @@ is($n1->sql("SELECT count(*) FROM pg_replication_slots WHERE slot_name ~ 'auto'"
 
 my $since = $n1->sql('SELECT pg_postmaster_start_time()');
 $n1->root_ok('systemctl enable --now pgautofailover');
-$page->says('n2', qr/n1: (pg_auto_failover runs|pgautofailover is still enabled)/,
+$page->says('n2', qr/n1: (pg_auto_failover is running|pgautofailover is still enabled)/,
     'it comes back, and is named');
 $lan->wait_until(sub { $n1->root_ok('systemctl show -P NRestarts pgautofailover') > 0 },
     30, 'it to give up');

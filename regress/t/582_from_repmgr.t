@@ -31,7 +31,7 @@ $writer->goes_on('under failoverd');
 note($writer->longest_gap($mark), ' s without a commit');
 
 $n2->root_ok('systemctl start repmgrd');
-$page->says('n1', qr/n2: repmgrd runs there.*systemctl kill repmgrd/, 'it is named');
+$page->says('n1', qr/n2: repmgrd is running there.*systemctl kill repmgrd/, 'it is named');
 $n2->root_ok('systemctl kill repmgrd; systemctl stop repmgrd');
 
 $n1->postgres_ok('failoverctl --yes switchover n2');

@@ -124,7 +124,7 @@ subtest 'two that are read-write' => sub {
 	$n2->sql('SELECT pg_promote()');
 	$page->says('n2', qr/Primary n2/, 'somebody promotes n2');
 	$n1->heal;
-	$page->says('n2', qr/n1 is read-write beside n2.*stop it/, 'that is said');
+	$page->says('n2', qr/n1 is read-write at the same time as n2.*stop it/, 'that is said');
 	like(said('n1', 'failoverctl --yes adopt n2'), qr/^3: .*both read-write.*Stop the/,
 	    '... and nothing adopted');
 };

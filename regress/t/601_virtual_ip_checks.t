@@ -58,9 +58,9 @@ refused($_, 3, 'another host, with the hardware') for "$net.254", "$net6:254";
 ok(!exists $t->agreed->{virtual_ip}, 'status knows of no virtual IP');
 
 $t->serve($ip, 'n2');
-degraded("The primary n1 does not have the virtual IP $ip");
+degraded("the primary n1 does not have the virtual IP $ip");
 like(($t->ctl('status'))[1], qr/^Virtual IP .* is on no node\.$/m, 'no holder');
-is(degraded('n3: failover-ip does not run')->{command},
+is(degraded('n3: failover-ip is not running')->{command},
     "systemctl enable --now failoverd-ip\@$ip", '... with the command');
 $t->serve($ip, 'n1');
 is_deeply($t->wait_on_primary($ip)->{virtual_ip},
@@ -90,7 +90,7 @@ $t->serve(uc $ip6, qw(n1 n2));
 ok($t->wait_on_primary($ip6), 'the primary takes an IPv6 address');
 like($t->ip('n1', qw(route get), "$net6:101"), qr/ src $net6:1 /,
     'the host does not connect from the address');
-degraded('n2: its PostgreSQL does not listen on all addresses');
+degraded('n2: PostgreSQL does not listen on all addresses');
 $t->append('n2', 'postgresql.conf', "listen_addresses = '*'");
 ctl_ok(qw(restart n2 --yes));
 ok($t->wait_healthy, 'the advice helps');
@@ -107,9 +107,9 @@ ok($t->wait_on_primary($ip6) && $t->wait_healthy, 'the address has moved');
 # --- A primary outside the subnet, as at another site -------------------------
 
 $t->ip(qw(n1 address del), "$net6:1/64", qw(dev eth0));
-degraded("n1: failover-ip: $ip6 is in no subnet");
+degraded("n1: failover-ip: $ip6 is not in any subnet");
 ctl_ok(qw(switchover n1 --yes));
-degraded("The primary n1 does not have the virtual IP $ip6");
+degraded("the primary n1 does not have the virtual IP $ip6");
 ok($t->wait_until(sub { $t->holders($ip6) eq '' }, 20, 'no holder'),
     'the address does not stay on a standby');
 

@@ -53,7 +53,7 @@ sub check_says
 	}, 30, "check to say $pattern") || diag($out);
 }
 
-ok(check_says(qr/PgBouncer at \Q$dir\E:5432: no connection/),
+ok(check_says(qr/PgBouncer at \Q$dir\E:5432: could not connect/),
     'check reports a PgBouncer that is down');
 unlike(join('', $t->ctl('check'), slurp($t->node('n1')->state_dir
     . '/failoverd.log')), qr/console-secret/, '... without its password');

@@ -307,14 +307,14 @@ static const struct {
 	const char *text, *fix;
 } cases[] = {
 	{ "fsync off", fsync_off, CHECK_FSYNC, CHECK_FAIL,
-	    "fsync is off: commits that were acknowledged are lost",
+	    "fsync is off: acknowledged commits can be lost",
 	    "ALTER SYSTEM RESET fsync; SELECT pg_reload_conf();" },
 	{ "fsync unknown", fsync_unknown, CHECK_FSYNC, CHECK_FAIL,
 	    "fsync is unknown", "ALTER SYSTEM RESET fsync" },
 	{ "full_page_writes off", pages_off, CHECK_FULL_PAGE_WRITES,
 	    CHECK_FAIL, "torn pages", "RESET full_page_writes;" },
 	{ "hot_standby off", standby_off, CHECK_HOT_STANDBY, CHECK_FAIL,
-	    "cannot be asked", "RESET hot_standby;" },
+	    "cannot be queried", "RESET hot_standby;" },
 	{ "synchronous_commit off", commit_off, CHECK_COMMIT, CHECK_FAIL,
 	    "synchronous_commit is off", "RESET synchronous_commit;" },
 	{ "synchronous_commit local", commit_local, CHECK_COMMIT, CHECK_FAIL,
@@ -335,21 +335,21 @@ static const struct {
 	{ "status interval long", status_long, CHECK_STATUS_INTERVAL,
 	    CHECK_WARN, "is 60 s", "RESET wal_receiver_status_interval;" },
 	{ "ALTER SYSTEM against us", by_system, CHECK_OVERRIDDEN, CHECK_FAIL,
-	    "primary_conninfo, a setting of failoverd, is overridden by "
+	    "primary_conninfo, which failoverd manages, is overridden by "
 	    "\"/data/postgresql.auto.conf\"",
 	    "ALTER SYSTEM RESET primary_conninfo; SELECT pg_reload_conf();" },
 	{ "a file against us", by_file, CHECK_OVERRIDDEN, CHECK_FAIL,
-	    "/etc/late.conf", "Take \"wal_log_hints\" out of" },
+	    "/etc/late.conf", "Remove \"wal_log_hints\" from" },
 	{ "our file is not included", not_included, CHECK_OVERRIDDEN,
 	    CHECK_FAIL, "does not include", "include '/state/owned.conf'" },
 	{ "let in without password", let_in, CHECK_HBA, CHECK_FAIL,
-	    "let in without its password", "failoverctl reload n1" },
+	    "log in without a password", "failoverctl reload n1" },
 	{ "another hba_file", other_hba, CHECK_HBA, CHECK_FAIL,
 	    "is not \"/state/pg_hba.conf\"", "failoverctl restart n1" },
 	{ "a line of trust", weak_hba, CHECK_HBA, CHECK_FAIL,
-	    "line 7 of \"/state/pg_hba.conf\" lets the replication role in "
-	    "by \"trust\"", "failoverctl reload n1" },
-	{ "no reject", no_reject, CHECK_HBA, CHECK_FAIL, "has lost",
+	    "line 7 of \"/state/pg_hba.conf\" admits the replication role "
+	    "with method \"trust\"", "failoverctl reload n1" },
+	{ "no reject", no_reject, CHECK_HBA, CHECK_FAIL, "is missing",
 	    "failoverctl reload n1" },
 	{ "an error in pg_hba.conf", bad_hba, CHECK_HBA, CHECK_FAIL,
 	    "odd word", "failoverctl reload n1" },
@@ -357,25 +357,25 @@ static const struct {
 	    "line 3 of", "Correct that line" },
 	{ "no answer", silent, CHECK_SERVER, CHECK_FAIL, "does not answer",
 	    "failoverctl explain n1" },
-	{ "being copied", copying, CHECK_SERVER, CHECK_WARN, "copied",
+	{ "being copied", copying, CHECK_SERVER, CHECK_WARN, "cloned",
 	    "failoverctl jobs" },
 	{ "restart_after_crash", restarts, CHECK_RESTART_AFTER_CRASH,
 	    CHECK_FAIL, "is on", "RESET restart_after_crash;" },
 	{ "an error in a file", bad_conf, CHECK_CONF_ERROR, CHECK_FAIL,
-	    "line 7 of \"/etc/more.conf\" is wrong, PostgreSQL would not "
-	    "start again: shared_buffers: no number",
+	    "line 7 of \"/etc/more.conf\" is invalid, so PostgreSQL would "
+	    "fail to restart: shared_buffers: no number",
 	    "failoverctl reload n1" },
 	{ "... where the files of before are kept", bad_conf_kept,
-	    CHECK_CONF_ERROR, CHECK_WARN, "read before stays in force",
+	    CHECK_CONF_ERROR, CHECK_WARN, "previous value stays",
 	    "failoverctl reload n1" },
 	{ "... that keeps all changes out", bad_conf_blocked,
-	    CHECK_CONF_ERROR, CHECK_FAIL, "no change of any setting is taken",
-	    "taken over by itself" },
+	    CHECK_CONF_ERROR, CHECK_FAIL, "no setting can be changed",
+	    "picked up automatically" },
 	{ "a service beside us", other_service, CHECK_SERVICE, CHECK_FAIL,
 	    "postgresql-15.service starts this PostgreSQL",
 	    "systemctl disable postgresql-15.service" },
 	{ "a slot that nobody uses", other_slot, CHECK_OTHER_SLOTS,
-	    CHECK_WARN, "slot barman, which holds back 80 MB",
+	    CHECK_WARN, "barman is inactive and holds back 80 MB",
 	    "pg_drop_replication_slot('barman')" },
 	{ "a slot that stops VACUUM", old_xmin, CHECK_VACUUM, CHECK_WARN,
 	    "slot report has held back VACUUM",
@@ -384,11 +384,11 @@ static const struct {
 	    CHECK_CONF_ERROR, CHECK_WARN, "postgresql.auto.conf.refused",
 	    "remove that file" },
 	{ "waiting for a restart", pending, CHECK_PENDING_RESTART,
-	    CHECK_WARN, "shared_buffers waits", "failoverctl restart n1" },
+	    CHECK_WARN, "shared_buffers needs", "failoverctl restart n1" },
 	{ "too few walsenders", few_senders, CHECK_WALSENDERS, CHECK_FAIL,
-	    "max_wal_senders is 1: 2 members", "RESET max_wal_senders;" },
+	    "max_wal_senders is 1, but 2 standbys", "RESET max_wal_senders;" },
 	{ "no walsender to spare", tight_senders, CHECK_WALSENDERS,
-	    CHECK_WARN, "not for a copy", "RESET max_wal_senders;" },
+	    CHECK_WARN, "not for cloning", "RESET max_wal_senders;" },
 	{ "too few slots", few_slots, CHECK_SLOTS, CHECK_FAIL,
 	    "each of 2 other members", "RESET max_replication_slots;" },
 	{ "a lost slot", lost_slot, CHECK_WAL_KEPT, CHECK_FAIL,
@@ -397,9 +397,9 @@ static const struct {
 	    "about to lose", "max_slot_wal_keep_size" },
 	{ "a logical slot", logical_slot, CHECK_LOGICAL, CHECK_WARN,
 	    "logical slot debezium does not survive a failover",
-	    "After a failover make it again" },
+	    "After a failover, recreate" },
 	{ "one of 17", slot_of_17, CHECK_LOGICAL, CHECK_WARN,
-	    "does not survive", "Make it again with failover => true" },
+	    "does not survive", "Recreate the slot with failover => true" },
 	{ "one of 19, with wal_level replica", slot_of_19, CHECK_LOGICAL,
 	    CHECK_WARN, "does not survive", "Set wal_level = logical" },
 	{ "no WAL kept", little_wal, CHECK_WAL_KEPT, CHECK_WARN, "is 0 MB",
@@ -407,15 +407,15 @@ static const struct {
 	{ "no archive_command", no_command, CHECK_ARCHIVE, CHECK_WARN,
 	    "piles up", "archive_command" },
 	{ "archiving fails", not_archived, CHECK_ARCHIVE, CHECK_WARN,
-	    "00000001000000000000000A", "log file" },
-	{ "no role", no_role, CHECK_PASSWORD, CHECK_FAIL, "there is no role",
+	    "00000001000000000000000A", "PostgreSQL log" },
+	{ "no role", no_role, CHECK_PASSWORD, CHECK_FAIL, "does not exist",
 	    "failoverctl agent-restart n3" },
 	{ "md5", role_md5, CHECK_PASSWORD, CHECK_FAIL, "SCRAM",
 	    "failoverctl rotate replication-password" },
 	{ "no password", role_none, CHECK_PASSWORD, CHECK_FAIL,
 	    "has no password", "rotate replication-password" },
 	{ "a role that may not log in", role_off, CHECK_PASSWORD, CHECK_FAIL,
-	    "may not log in", "LOGIN REPLICATION;" },
+	    "LOGIN and REPLICATION", "LOGIN REPLICATION;" },
 	{ "a password that ends soon", role_ends, CHECK_PASSWORD, CHECK_WARN,
 	    "expires in 3 days", "VALID UNTIL 'infinity';" },
 	{ "a password that has ended", role_ended, CHECK_PASSWORD,
@@ -428,37 +428,37 @@ static const struct {
 	{ "no guard", unguarded, CHECK_GUARD, CHECK_FAIL,
 	    "cannot be fenced", "failoverctl restart n1" },
 	{ "a disk that hangs", hung_disk, CHECK_DISK, CHECK_FAIL,
-	    "did not answer", "dmesg" },
+	    "did not respond", "dmesg" },
 	{ "a disk that is not there", no_disk, CHECK_DISK, CHECK_WARN,
-	    "\"/disk1\" is not known", "mounted" },
+	    "free space of \"/disk1\"", "mounted" },
 	{ "a disk that fills", low_disk, CHECK_DISK, CHECK_WARN,
 	    "its WAL is filling up: 8000 MB left (\"/disk1\")",
 	    "pg_replication_slots" },
 	{ "a disk that will be full soon", filling_disk, CHECK_DISK,
 	    CHECK_WARN, "50 GB left, full in 42 min (\"/disk2\")",
-	    "Make room" },
+	    "Free some space" },
 	{ "a disk without room for WAL", no_segment_left, CHECK_DISK,
 	    CHECK_FAIL, "its WAL is nearly full", "pg_stat_archiver" },
 	{ "a disk that is full", full_disk, CHECK_DISK, CHECK_FAIL,
 	    "data directory is nearly full: 900 MB left (\"/disk0\")",
-	    "Make room" },
+	    "Free some space" },
 	{ "a certificate of a month", cert_soon, CHECK_CERTIFICATE,
 	    CHECK_WARN, "of this node expires in 30 days", "rotate certificate" },
 	{ "a certificate of days", cert_now, CHECK_CERTIFICATE, CHECK_FAIL,
 	    "expires in 3 days", "rotate certificate" },
 	{ "a certificate that has ended", cert_over, CHECK_CERTIFICATE,
-	    CHECK_FAIL, "has expired", "renews itself" },
+	    CHECK_FAIL, "has expired", "renewed automatically" },
 	{ "a certificate of somebody else's CA", cert_brought,
 	    CHECK_CERTIFICATE, CHECK_WARN, "expires in 30 days, on 20",
-	    "prints what your CA has to sign" },
+	    "prints a signing request for your CA" },
 	{ "a certificate of tomorrow", cert_early, CHECK_CERTIFICATE,
 	    CHECK_FAIL, "not valid yet", "timedatectl" },
 	{ "an authority of a month", ca_soon, CHECK_CERTIFICATE, CHECK_WARN,
-	    "authority expires in 30 days", "rotate ca" },
+	    "built-in CA expires in 30 days", "rotate ca" },
 	{ "no certificate", cert_gone, CHECK_CERTIFICATE, CHECK_FAIL,
 	    "could not open file", "Restore \"/disk3/tls\"" },
 	{ "a port that refuses", refused, CHECK_PORTS, CHECK_FAIL,
-	    "1 of 2 ports answer from here; PostgreSQL of n2 at "
+	    "1 of 2 ports answer from this node; PostgreSQL of n2 at "
 	    "10.0.0.12:7433 refuses connections", "Start the PostgreSQL" },
 	{ "a port that is silent", unheard, CHECK_PORTS, CHECK_FAIL,
 	    "agent of n2 at 10.0.0.12:7432 is silent", "firewall" },
@@ -585,7 +585,7 @@ test_archive(void)
 	set(SETTING_archive_mode, "on");
 	archived(CHECK_PASS, "", "");
 	strcpy(facts.no_program, "push");
-	archived(CHECK_WARN, "no program \"push\"", "config set");
+	archived(CHECK_WARN, "\"push\" was not found", "config set");
 	facts.no_program[0] = '\0';
 	strcpy(facts.unarchived_first, "000000010000000000000007");
 	facts.unarchived = 3;
@@ -593,26 +593,26 @@ test_archive(void)
 	archived(CHECK_PASS, "", "");
 	facts.is_primary = true;
 	archived(CHECK_WARN, "000000010000000000000007 has been waiting for 45 "
-	    "s, 3 files", "log file");
+	    "s, 3 files", "PostgreSQL log");
 	facts.unarchived_ms = 5000;
 	archived(CHECK_PASS, "", "");
 	facts.is_primary = false;
 	remark(&facts.archiver, "000000010000000000000007", "");
 	archived(CHECK_PASS, "", "");
 	set(SETTING_archive_mode, "always");
-	archived(CHECK_WARN, "could not be archived", "log file");
+	archived(CHECK_WARN, "could not be archived", "PostgreSQL log");
 	strcpy(facts.archive_error, "cp: no space left");
-	archived(CHECK_WARN, "cp: no space left", "log file");
+	archived(CHECK_WARN, "cp: no space left", "PostgreSQL log");
 
 	good_node();
 	facts.is_primary = facts.archive_refuses = true;
 	strcpy(facts.archive_command, "push %p");
 	set(SETTING_archive_mode, "on");
-	archived(CHECK_WARN, "that it has archived already", "same file");
+	archived(CHECK_WARN, "that is already archived", "identical file");
 	facts.archive_refuses = false;
 	facts.archive_command[0] = '\0';
 	set(SETTING_archive_command, "push %p");
-	archived(CHECK_WARN, "not for the cluster", "config set");
+	archived(CHECK_WARN, "not cluster-wide", "config set");
 	set(SETTING_archive_command, "/bin/true");
 	archived(CHECK_PASS, "", "");
 }
@@ -656,13 +656,13 @@ test_reached(void)
 	strcpy(member.port_answer, "is silent");
 	judged(CHECK_REACHED, CHECK_NONE, "", "");
 	member.answers = true;
-	judged(CHECK_REACHED, CHECK_FAIL, "from n1, n3 10.0.0.12:5432 is "
+	judged(CHECK_REACHED, CHECK_FAIL, "from n1, n3, 10.0.0.12:5432 is "
 	    "silent", "firewall");
 	member.unreached_from[0] = '\0';
 	judged(CHECK_REACHED, CHECK_PASS, "", "");
 	judged(CHECK_ARCHIVES, CHECK_NONE, "", "");
 	member.primary_archives = true;
-	judged(CHECK_ARCHIVES, CHECK_WARN, "off here and on on the primary",
+	judged(CHECK_ARCHIVES, CHECK_WARN, "off here but enabled on the",
 	    "failoverctl restart n2");
 	member.archives = true;
 	judged(CHECK_ARCHIVES, CHECK_PASS, "", "");
@@ -686,14 +686,14 @@ test_members(void)
 {
 	good_member();
 	judged(CHECK_AGENT, CHECK_PASS, "answers", "");
-	judged(CHECK_CLOCK, CHECK_PASS, "agrees", "");
+	judged(CHECK_CLOCK, CHECK_PASS, "in sync", "");
 	judged(CHECK_VERSION, CHECK_PASS, "PostgreSQL 15.20, failoverd 1.0",
 	    "");
-	judged(CHECK_LIMITS, CHECK_PASS, "as much", "");
+	judged(CHECK_LIMITS, CHECK_PASS, "as high as", "");
 	member.offset_us = -2300000;
 	judged(CHECK_CLOCK, CHECK_WARN, "2.3 s behind", "chrony");
 	member.error_us = 1500000;
-	judged(CHECK_CLOCK, CHECK_PASS, "agrees", "");
+	judged(CHECK_CLOCK, CHECK_PASS, "in sync", "");
 	member.offset_us = INT64_C(90000000);
 	judged(CHECK_CLOCK, CHECK_FAIL, "88.5 s ahead of", "chrony");
 	good_member();

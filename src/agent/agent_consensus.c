@@ -59,7 +59,7 @@ raft_restored(void *arg)
 {
 	struct agent *agent = arg;
 
-	log_info("agree", "state of entry %llu taken over",
+	log_info("agree", "loaded the cluster state as of entry %llu",
 	    (unsigned long long)agent->local.state.applied);
 	links_set_targets(&agent->links);
 	local_ask_turn(&agent->local, TURN_REPORT);
@@ -99,7 +99,7 @@ raft_promise_kept(void *arg, uint64_t promise)
 	struct agent *agent = arg;
 
 	agent->lease.voter.promise = promise;
-	log_info("seal", "promised: nothing more for epochs before %llu",
+	log_info("seal", "promised to take no part in epochs before %llu",
 	    (unsigned long long)promise);
 	local_ask_turn(&agent->local, TURN_REPORT);
 }

@@ -56,7 +56,7 @@ on_report(struct agent *agent, const char *from, const uint8_t *data,
 
 	reader_init(&reader, data, len);
 	if (wire_get_report(&reader, &report) != 0) {
-		log_warning("say", "report of %s is damaged", from);
+		log_warning("say", "received a malformed report from %s", from);
 		return;
 	}
 	if (member == NULL || member->id != report.member_id)

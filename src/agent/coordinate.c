@@ -101,7 +101,7 @@ follow_pace(struct agent *agent)
 	    &agent->lease.pace, &agent->local.state.settings, agent->local.now);
 
 	if (ms != agent->coordinator.view.detect_ms)
-		log_info("decide", "a primary is suspected after %lld ms "
+		log_info("decide", "the primary is now suspected after %lld ms "
 		    "of silence", (long long)ms);
 	agent->coordinator.view.detect_ms = ms;
 }

@@ -45,8 +45,7 @@ usage(FILE *out)
 	fprintf(out, "usage: failoverd [-c FILE] [-n | -T] [-d]\n"
 	    "       failoverd -D rules\n"
 	    "  -c FILE  read FILE instead of " FAILOVERD_CONF_PATH "\n"
-	    "  -D rules print the rules and settings this program has and "
-	    "exit\n"
+	    "  -D rules print the built-in rules and settings and exit\n"
 	    "  -n       check the configuration and exit\n"
 	    "  -T       print every key with its value and exit\n"
 	    "  -d       log debug messages\n"
@@ -66,7 +65,7 @@ take_lock(const struct conf *conf)
 		return -1;
 	}
 	if (flock(lock_fd, LOCK_EX | LOCK_NB) != 0) {
-		fprintf(stderr, "failoverd: another failoverd uses state "
+		fprintf(stderr, "failoverd: another failoverd is using state "
 		    "directory \"%s\"\n", conf->state_dir);
 		return -1;
 	}
@@ -133,7 +132,8 @@ take_conf(const struct conf *conf)
 	    (key = conf_next_change(&agent->local.conf, conf, &at)) != NULL) {
 		changes++;
 		if (conf_is_live(key))
-			log_info("conf", "\"%s\" has changed and is in force",
+			log_info("conf", "\"%s\" has changed and is now in "
+			    "effect",
 			    key);
 		else
 			log_warning("conf", "\"%s\" has changed and needs a "
@@ -141,7 +141,7 @@ take_conf(const struct conf *conf)
 			    "failoverd", key);
 	}
 	if (changes == 0)
-		log_info("conf", "\"%s\" was read again, nothing has changed",
+		log_info("conf", "reloaded \"%s\", nothing has changed",
 		    conf->file);
 	conf_take_live(&agent->local.conf, conf);
 	if (log_level_parse(conf->log_level, &level) == 0 && !debugging)
@@ -172,7 +172,8 @@ read_again(void)
 			   &reading.work, read_run, read_done) == 0;
 	if (!reading.busy)
 		log_error(
-		    "conf", "no worker could be started; nothing was changed");
+		    "conf", "could not start a worker thread; nothing was "
+		    "changed");
 }
 
 static void
@@ -212,7 +213,8 @@ dump(const char *topic)
 		return EXIT_USAGE_ERROR;
 	}
 	if (fflush(stdout) != 0) {
-		fprintf(stderr, "failoverd: could not write: %s\n",
+		fprintf(stderr, "failoverd: could not write to standard "
+		    "output: %s\n",
 		    strerror(errno));
 		return EXIT_FAILURE;
 	}
@@ -245,14 +247,14 @@ end_without_workers(void)
 	for (kind = 0; kind < WORKERS_KIND_COUNT; kind++)
 		if (workers_busy_ms(kind) > 0)
 			log_warning("stop",
-			    "a call has been waiting for %s "
-			    "for %lld s and is abandoned",
+			    "abandoning an operation that has been waiting for "
+			    "%s for %lld s",
 			    workers_resource(kind),
 			    (long long)(workers_busy_ms(kind) / 1000));
 	peers_flush(agent->local.peers);
 	hooks_free(agent->server.hooks);
 	leave_execute(services.leave);
-	log_info("stop", "left");
+	log_info("stop", "stopped");
 	/*
 	 * A thread that the kernel cannot interrupt would keep the lock and the
 	 * ports of this process from the next agent.
@@ -274,7 +276,8 @@ run(const struct conf *conf, char **argv)
 	}
 	services.leave = leave_new(&services, argv);
 	if (services.leave == NULL || watch_signals(loop) != 0) {
-		fprintf(stderr, "failoverd: could not watch for signals\n");
+		fprintf(stderr, "failoverd: could not install signal "
+		    "handlers\n");
 		return EXIT_FAILURE;
 	}
 	log_info("start", "failoverd " FAILOVERD_VERSION ", node %s of "
@@ -289,7 +292,7 @@ run(const struct conf *conf, char **argv)
 	services_stop(&services);
 	leave_execute(services.leave);
 	found_forget(conf);		/* what it was detached from */
-	log_info("stop", "left");
+	log_info("stop", "stopped");
 	return services.exit_status;
 }
 
@@ -363,8 +366,8 @@ main(int argc, char **argv)
 	}
 	if (geteuid() == 0) {
 		fprintf(stderr, "failoverd: must not run as root, because "
-		    "PostgreSQL does not; run it as the user that owns the "
-		    "data directory\n");
+		    "PostgreSQL cannot; run it as the user that owns the data "
+		    "directory\n");
 		return EXIT_BAD_CONFIG;
 	}
 	process_one();

@@ -121,13 +121,12 @@ location_find(struct server *server, char *errmsg)
 	sem_init(&search.over, 0, 0);
 	if (workers_queue(server->local->loop, WORKERS_DATA, &search.work,
 		search_run, search_done) != 0)
-		return fail(errmsg, "no worker could be started");
+		return fail(errmsg, "could not start a worker thread");
 	clock_gettime(CLOCK_MONOTONIC, &until);
 	until.tv_sec += PATIENCE_S;
 	if (sem_clockwait(&search.over, CLOCK_MONOTONIC, &until) != 0) {
 		log_warning("start",
-		    "the disk of the data directory \"%s\" does "
-		    "not answer",
+		    "the disk of the data directory \"%s\" is not responding",
 		    copy.conf.data_dir);
 		search.is_late = read_copy();
 		if (search.is_late) {

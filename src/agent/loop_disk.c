@@ -165,8 +165,7 @@ before_read(const char *path, char *errmsg)
 		*slot = trial;
 	errno = ETIMEDOUT;
 	return fail(errmsg,
-	    "could not read file \"%.300s\": its disk does not "
-	    "answer",
+	    "could not read file \"%.300s\": its disk is not responding",
 	    path);
 }
 
@@ -176,8 +175,8 @@ before_write(const char *path)
 	const int saved_errno = errno;
 
 	log_error("store",
-	    "assertion failed: the loop writes \"%s\" and so "
-	    "waits for a disk; please report this as a bug",
+	    "assertion failed: the main loop writes \"%s\" and could block on "
+	    "the disk; please report this as a bug",
 	    path);
 	errno = saved_errno;
 }

@@ -42,7 +42,7 @@ answered(void *arg, int answer)
 	if (!reach_note(watch->log, asked_id, (uint8_t)answer,
 	    is_calm(watch), watch->local->now))
 		return;
-	log_info("look", "PostgreSQL of %s %s", state_name(asked_id,
+	log_info("look", "PostgreSQL on %s %s", state_name(asked_id,
 	    &watch->local->state), port_answer_name((unsigned)answer));
 	local_ask_turn(watch->local, TURN_REPORT);
 }

@@ -62,14 +62,15 @@ paused(struct pooler *pooler, const struct pooler_job *job)
 	memcpy(pooler->waits_for, work->blocked_by, sizeof(work->blocked_by));
 	if (work->blocked_by[0] != '\0') {
 		pooler->holding = !work->over;
-		log_info("pooler", "%s is waited for, clients go on meanwhile",
+		log_info("pooler", "waiting for %s; other clients are resumed "
+		    "in the meantime",
 		    work->blocked_by);
 		return;
 	}
 	/* Those that did not do it are not waited for any longer. */
 	pooler->paused_step = job->id;
-	log_info("pooler", "%u of %u PgBouncers answer, %u of %u databases "
-	    "there are paused", work->reached, work->count, work->paused,
+	log_info("pooler", "%u of %u PgBouncers answered, %u of %u databases "
+	    "are paused", work->reached, work->count, work->paused,
 	    work->wanted);
 }
 
@@ -98,9 +99,9 @@ pooler_job_done(uv_work_t *req, int status)
 	if (work->task == POOLER_POINT && work->count > 0 &&
 	    work->reached == work->count && work->misdirected[0] == '\0') {
 		pooler->pointed_epoch = job->id;
-		log_info("pooler", "%u PgBouncers lead to %s:%s%s",
+		log_info("pooler", "%u PgBouncers now point at %s:%s%s",
 		    work->count, work->host, work->port, work->resumed ?
-		    " and go on" : "");
+		    " and have been resumed" : "");
 	}
 	free(job);
 	local_ask_turn(pooler->local, TURN_REPORT);
@@ -129,8 +130,8 @@ note_findings(const struct pooler *pooler, const struct pooler_work *work)
 		    "every PgBouncer %s", work->ini[0] != '\0' &&
 		    work->databases[0] != '\0' ? "points at the primary" :
 		    "answers");
-	shorten_format(fix, sizeof(fix), "Set %s in its section [pgbouncer], "
-	    "and restart it.", work->settings);
+	shorten_format(fix, sizeof(fix), "Set %s in its [pgbouncer] section, "
+	    "and restart PgBouncer.", work->settings);
 	if (work->slow[0] != '\0')
 		check_note(pooler->checker, CHECK_PGBOUNCER_TIMEOUTS, CHECK_WARN,
 		    fix, "%s", work->slow);

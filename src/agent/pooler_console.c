@@ -56,10 +56,10 @@ connect_on(struct console *console, char *errmsg)
 		console->connected = true;
 		console->events = POLLIN;
 		if (PQsendQuery(console->conn, console->statement) == 0)
-			end(console, "could not send", errmsg);
+			end(console, "could not send the command", errmsg);
 		return;
 	default:
-		end(console, "no connection", errmsg);
+		end(console, "could not connect", errmsg);
 		return;
 	}
 }
@@ -134,8 +134,8 @@ connect_begin(struct console *console, char *errmsg)
 	if (options == NULL) {
 		console->over = true;
 		if (errmsg[0] == '\0')
-			snprintf(errmsg, ERRMSG_MAX, "pgbouncer_admin holds an "
-			    "invalid connection string");
+			snprintf(errmsg, ERRMSG_MAX, "pgbouncer_admin contains "
+			    "an invalid connection string");
 		return;
 	}
 	PQconninfoFree(options);
@@ -146,7 +146,7 @@ connect_begin(struct console *console, char *errmsg)
 		    "%.110s:%.10s", PQhost(console->conn),
 		    PQport(console->conn) != NULL ? PQport(console->conn) : "");
 	if (PQstatus(console->conn) == CONNECTION_BAD)
-		end(console, "no connection", errmsg);
+		end(console, "could not connect", errmsg);
 }
 
 void
@@ -164,7 +164,7 @@ console_ask(struct console *consoles, unsigned count, int64_t timeout_ms,
 	for (i = 0; i < count; i++) {
 		consoles[i].late = !consoles[i].over;
 		if (consoles[i].late)
-			end(&consoles[i], "no answer in time", errmsg);
+			end(&consoles[i], "timed out", errmsg);
 		PQfinish(consoles[i].conn);
 		consoles[i].conn = NULL;
 	}

@@ -332,7 +332,7 @@ find_blocker(struct pooler_work *work)
 	int row;
 
 	snprintf(work->blocked_by, sizeof(work->blocked_by),
-	    "a transaction behind PgBouncer");
+	    "a transaction running through PgBouncer");
 	/*
 	 * Clients are held up during this query, so limit it to the PAUSE
 	 * timeout.
@@ -354,7 +354,7 @@ find_blocker(struct pooler_work *work)
 			    "active") == 0)
 				snprintf(work->blocked_by,
 				    sizeof(work->blocked_by), "a transaction "
-				    "of %.63s in database %.63s (process "
+				    "of user %.63s in database %.63s (process "
 				    "%.10s)", PQgetvalue(rows, row, user),
 				    PQgetvalue(rows, row, database),
 				    PQgetvalue(rows, row, pid));

@@ -418,7 +418,7 @@ services_end(struct services *services, int exit_status)
 	if (!agent->local.stopping) {
 		agent->local.stopping = true;
 		services->exit_status = exit_status;
-		log_info("stop", "leaving");
+		log_info("stop", "shutting down");
 	}
 	uv_stop(agent->local.loop);
 }

@@ -114,7 +114,7 @@ handed_over(void *arg, json_t *line)
 	if (exit_status == EXIT_DONE)
 		log_info("stop", "handed over: %s", text);
 	else
-		log_warning("stop", "no hand-over: %s", text);
+		log_warning("stop", "could not hand over: %s", text);
 	leave->answered = true;
 	leave->given_up = exit_status == EXIT_BEGUN_FAILED;
 }
@@ -160,14 +160,15 @@ look_at_hand_over(struct leave *leave)
 	    !is_late(leave, HAND_OVER_DEADLINE_MS))
 		ask_for_switchover(leave);
 	if (!leave->answered && unheard) {
-		log_warning("stop", "no hand-over: no majority answers");
+		log_warning("stop", "could not hand over: no majority of the "
+		    "voters is reachable");
 		leave->answered = true;
 	}
 	if (!leave->answered && !over &&
 	    !is_late(leave, HAND_OVER_DEADLINE_MS))
 		return;
 	if (!leave->answered && !over)
-		log_warning("stop", "the switchover did not end in time");
+		log_warning("stop", "the switchover did not finish in time");
 	enter(leave, PHASE_SET);
 }
 
@@ -179,8 +180,9 @@ look_at_set(struct leave *leave)
 	if (is_in_set(agent) && !is_late(leave, SET_DEADLINE_MS))
 		return;
 	if (is_in_set(agent))
-		log_warning("stop", "this node is still in the synchronous "
-		    "set; commits may wait until it has been taken out");
+		log_warning("stop", "this node is still a synchronous standby; "
+		    "commits may wait until it has been removed from "
+		    "synchronous_standby_names");
 	links_hand_over(&agent->local);
 	enter(leave, PHASE_STOP);
 }
@@ -207,7 +209,7 @@ look_at_stop(struct leave *leave)
 		return;
 	if (is_late(leave, STOP_DEADLINE_MS)) {
 		log_error("stop", "PostgreSQL did not stop in time");
-		guarded_kill(&agent->server, "this node is leaving");
+		guarded_kill(&agent->server, "the agent is shutting down");
 		services_end(leave->services, 1);
 	}
 }
@@ -217,7 +219,7 @@ look_at_stop(struct leave *leave)
 static void
 give_up(struct leave *leave, const char *why)
 {
-	log_error("start", "the agent goes on as it is: %s", why);
+	log_error("start", "the agent was not restarted: %s", why);
 	snprintf(leave->failure, sizeof(leave->failure), "%s", why);
 	enter(leave, PHASE_NONE);
 	uv_timer_stop(&leave->timer);
@@ -238,7 +240,7 @@ checked(void *arg, const struct child_result *result)
 		enter(leave, PHASE_IDLE);
 		return;
 	}
-	shorten_format(text, sizeof(text), "\"%.200s -t\" says: %s",
+	shorten_format(text, sizeof(text), "\"%.200s -t\" failed: %s",
 	    leave->program, result->last_line[0] != '\0' ?
 	    result->last_line : result->error);
 	give_up(leave, text);
@@ -255,9 +257,9 @@ look_at_idle(struct leave *leave)
 	    agent->server.writing_kill_time || agent->server.wal.writing) {
 		if (!is_late(leave, IDLE_DEADLINE_MS))
 			return;
-		snprintf(text, sizeof(text), "\"%.200s\" is under way; ask "
-		    "again when it has ended", busy != NULL ? busy :
-		    "a kill");
+		snprintf(text, sizeof(text), "\"%.200s\" is in progress; try "
+		    "again when it has finished", busy != NULL ? busy :
+		    "killing PostgreSQL");
 		give_up(leave, text);
 		return;
 	}
@@ -353,7 +355,7 @@ leave_begin(struct leave *leave, const char *why)
 
 	if (agent->local.leaving)
 		return;
-	log_info("stop", "asked to leave (%s)", why);
+	log_info("stop", "asked to shut down (%s)", why);
 	agent->local.leaving = true;
 	agent->local.now = monotime_now();
 	local_ask_turn(&agent->local, TURN_REPORT);
@@ -392,7 +394,7 @@ leave_replace(struct leave *leave)
 	if (leave->agent->local.leaving || leave->phase != PHASE_NONE)
 		return;
 	leave->failure[0] = '\0';
-	log_info("start", "asked to become \"%s\"", leave->program);
+	log_info("start", "asked to restart as \"%s\"", leave->program);
 	leave->agent->local.now = monotime_now();
 	if (has_hung_disk(leave->agent, errmsg, sizeof(errmsg))) {
 		give_up(leave, errmsg);

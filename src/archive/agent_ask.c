@@ -80,7 +80,7 @@ exchange(const char *socket_path, const char *cmd, json_t *args,
 
 	json_decref(request);
 	if (len == 0 || len >= ANSWER_MAX)
-		return "the name of the file is too long";
+		return "the file name is too long";
 	line[len++] = '\n';
 	if (strlen(socket_path) >= sizeof(address.sun_path))
 		return "the path of the agent's socket is too long";
@@ -116,7 +116,7 @@ print_refusal(const char *socket_path, const char *why)
 	}
 	fd = open(note, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd != -1 || errno != EEXIST)
-		complain("not archived, and tried again: %s", why);
+		complain("file not archived, PostgreSQL will retry: %s", why);
 	if (fd != -1)
 		close(fd);
 }
@@ -135,7 +135,7 @@ agent_ask(const char *socket_path, const char *cmd, json_t *args)
 	if (why == NULL && (!json_is_integer(status) || data == NULL ||
 	    json_integer_value(status) != EXIT_DONE))
 		why = said != NULL && said[0] != '\0' ? said :
-		    "the agent said something else";
+		    "unexpected answer from the agent";
 	print_refusal(socket_path, why);
 	data = why == NULL ? json_incref(data) : NULL;
 	json_decref(answer);

@@ -99,7 +99,7 @@ accept_existing(int directory, const char *name, int source)
 	if (likeness == LIKENESS_UNKNOWN)
 		complain("could not compare \"%s\": %s", name, strerror(errno));
 	else if (likeness != LIKENESS_SAME)
-		complain("\"%s\" is in the archive already, with different "
+		complain("\"%s\" already exists in the archive with different "
 		    "content; nothing was changed", name);
 	else if (fsync(fd) == -1 || fsync(directory) == -1)
 		complain("could not fsync \"%s\": %s", name, strerror(errno));
@@ -160,7 +160,8 @@ push(const char *socket_path, int directory, const char *name, int source)
 		else if (errno == EEXIST)
 			result = accept_existing(directory, name, source);
 		else
-			complain("could not name \"%s\" in the archive: %s",
+			complain("could not rename the temporary file to "
+			    "\"%s\" in the archive: %s",
 			    name, strerror(errno));
 	}
 	if (result == -1)
@@ -176,7 +177,7 @@ directory_push(const char *socket_path, const char *path,
 	int directory, source, result = -1;
 
 	if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != NULL)
-		return complain("\"%s\" cannot be the name of a file", name);
+		return complain("invalid file name \"%s\"", name);
 	source = open(source_path, O_RDONLY | O_CLOEXEC);
 	if (source == -1)
 		return complain("could not open \"%s\": %s", source_path,

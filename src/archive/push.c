@@ -123,12 +123,13 @@ push(const char *path, const char *command)
 	if (likeness == LIKENESS_SAME)
 		outcome.status = 0;
 	else if (likeness == LIKENESS_CUT_SHORT && unlink(there) == 0) {
-		complain("\"%s\" was cut short, and is made again", there);
+		complain("\"%s\" is truncated, archiving the file again",
+		    there);
 		close(outcome.stderr_fd);
 		outcome = run(command);
 	} else if (likeness != LIKENESS_UNKNOWN)
-		dprintf(outcome.stderr_fd, "\"%s\" is there already, and is no "
-		    "plain copy of this file\n", there);
+		dprintf(outcome.stderr_fd, "\"%s\" already exists and is not "
+		    "an identical copy of this file\n", there);
 	return outcome;
 }
 
@@ -281,12 +282,13 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 
 	if (chdir(data_dir) != 0 || setenv("PWD", data_dir, 1) != 0 ||
 	    setenv(OVERDUE_VARIABLE, name, 1) != 0) {
-		complain("could not enter \"%s\": %s", data_dir,
+		complain("could not change directory to \"%s\": %s", data_dir,
 		    strerror(errno));
 		return 1;
 	}
 	if (!archive_fill_in(command, path, name, filled, sizeof(filled))) {
-		complain("archive_command is too long with \"%s\"", path);
+		complain("archive_command is too long after substituting "
+		    "\"%s\"", path);
 		return 1;
 	}
 	lock = lock_file(path);

@@ -457,7 +457,7 @@ tls_checked(void *arg, const struct tls_verdict *verdict)
 
 	look->checker->tls_busy = false;
 	check_note(look->checker, CHECK_TLS, verdict->level,
-	    verdict->level == CHECK_PASS ? "" : "Correct that and run "
+	    verdict->level == CHECK_PASS ? "" : "Correct the problem and run "
 	    "failoverctl reload, or lower " SETTING_SSLMODE ". " TLS_HINT_PAGE,
 	    "replication needs sslmode=%s, %s %s", sslmode_name(look->pg.tls.mode),
 	    verdict->level == CHECK_PASS ? "and" : "but", verdict->text);
@@ -704,15 +704,15 @@ note_clients(struct checker *checker)
 	snprintf(restart, sizeof(restart), "failoverctl restart %s",
 	    checker->local->conf.node);
 	if (answer == CLIENTS_REFUSED)
-		check_note(checker, CHECK_CLIENTS, CHECK_FAIL, "Install here "
-		    "what the primary has, or take the setting back.",
-		    "PostgreSQL lets no client in: %s", error);
+		check_note(checker, CHECK_CLIENTS, CHECK_FAIL, "Install the "
+		    "same packages as on the primary, or revert the setting.",
+		    "PostgreSQL rejects all client connections: %s", error);
 	else
 		check_note(checker, CHECK_CLIENTS, CHECK_NONE, "", "%s", "");
 	if (answer == CLIENTS_NO_SOCKET)
-		check_note(checker, CHECK_SOCKET, CHECK_WARN, restart, "the "
-		    "socket of PostgreSQL in \"%s\" was removed: clients get "
-		    "in by TCP alone", error);
+		check_note(checker, CHECK_SOCKET, CHECK_WARN, restart,
+		    "PostgreSQL's Unix socket in \"%s\" was removed: clients "
+		    "can connect only over TCP", error);
 	else
 		check_note(checker, CHECK_SOCKET, CHECK_NONE, "", "%s", "");
 }

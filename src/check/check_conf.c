@@ -53,18 +53,18 @@ done(uv_work_t *work, int status)
 
 	r->checker->conf_run = NULL;
 	if (status != 0 || r->result < 0)
-		log_warning("check", "configuration: %s", r->errmsg);
+		log_warning("check", "could not save or restore the PostgreSQL "
+		    "configuration: %s", r->errmsg);
 	else if (r->lines == NULL && r->result == 0) {
-		log_info("check", "\"%s\" is right again, and in force",
+		log_info("check", "\"%s\" is valid again and is now in effect",
 		    r->pg.config_file);
 		check_note(r->checker, CHECK_CONF_ERROR, CHECK_NONE, "", "%s",
 		    "");
 	} else if (r->lines == NULL)
 		check_note(r->checker, CHECK_CONF_ERROR, CHECK_WARN,
-		    "Correct it, "
-		    "and it is taken over by itself.", "PostgreSQL refused "
-		    "its configuration and was started with the one of "
-		    "before: %.180s", r->words);
+		    "Correct the error; the change is picked up automatically.",
+		    "PostgreSQL rejected its configuration and was started "
+		    "with the previous one: %.180s", r->words);
 	free(r->lines);
 	free(r);
 }

@@ -164,7 +164,8 @@ judge_on(const struct check_facts *f, enum check_setting setting,
 	if (is_set_to(f, setting, "on"))
 		return;
 	snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM RESET %s;"
-	    RELOAD_TOO " Take \"%s\" out of \"%.300s\" if it is there.", name,
+	    RELOAD_TOO " Also remove \"%s\" from \"%.300s\" if it is set "
+	    "there.", name,
 	    name, f->config_file);
 	say(finding, CHECK_FAIL, fix, "%s is %s: %s", name,
 	    f->setting[setting][0] != '\0' ? f->setting[setting] : "unknown",
@@ -184,17 +185,18 @@ judge_commit(const struct check_facts *f, struct check_finding *finding)
 	pass(finding, "synchronous_commit is %s", value);
 	if (off || (low && !async)) {
 		snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM RESET "
-		    "synchronous_commit;" RELOAD_TOO " Take it out of "
-		    "\"%.300s\" if it is there. Sessions that can bear a "
-		    "loss may set it for themselves.", f->config_file);
+		    "synchronous_commit;" RELOAD_TOO " Also remove it from "
+		    "\"%.300s\" if it is set there. Sessions that can tolerate "
+		    "losing commits may still set it themselves.",
+		    f->config_file);
 		say(finding, async ? CHECK_WARN : CHECK_FAIL, fix, async ?
 		    "synchronous_commit is %s: commits are acknowledged "
 		    "before they are on disk" : "synchronous_commit is %s: "
 		    "commits are acknowledged before a standby has them on "
-		    "disk, a failover can lose them", value);
+		    "disk, so a failover can lose them", value);
 	}
 	if (f->commit_low.name[0] != '\0' && !async) {
-		snprintf(fix, sizeof(fix), "If that is not on purpose: ALTER "
+		snprintf(fix, sizeof(fix), "If this is not intended: ALTER "
 		    "%.150s RESET synchronous_commit;", f->commit_low.name);
 		say(finding, CHECK_WARN, fix, "%s for %s%s: its commits can "
 		    "be lost in a failover", f->commit_low.value,
@@ -212,8 +214,8 @@ judge_wal_level(const struct check_facts *f, struct check_finding *finding)
 	if (is_set_to(f, SETTING_wal_level, "replica") ||
 	    is_set_to(f, SETTING_wal_level, "logical"))
 		return;
-	snprintf(text, sizeof(text), "wal_level is %s: nothing can follow "
-	    "this server", f->setting[SETTING_wal_level]);
+	snprintf(text, sizeof(text), "wal_level is %s: no standby can "
+	    "replicate from this server", f->setting[SETTING_wal_level]);
 	say_reset(f, finding, CHECK_FAIL, "wal_level", text);
 }
 
@@ -225,9 +227,10 @@ judge_rewind(const struct check_facts *f, struct check_finding *finding)
 	pass(finding, checksums ? "data checksums are on" :
 	    "wal_log_hints is on");
 	if (!checksums && !is_set_to(f, SETTING_wal_log_hints, "on"))
-		say_reset(f, finding, CHECK_FAIL, "wal_log_hints", "neither "
-		    "wal_log_hints nor data checksums are on: pg_rewind "
-		    "cannot be used, a former primary has to be copied anew");
+		say_reset(f, finding, CHECK_FAIL, "wal_log_hints",
+		    "neither wal_log_hints nor data checksums are on: "
+		    "pg_rewind cannot be used, so a former primary has to be "
+		    "cloned again");
 }
 
 static void
@@ -240,11 +243,11 @@ judge_status_interval(const struct check_facts *f,
 
 	pass(finding, "wal_receiver_status_interval is %ld s", seconds);
 	if (seconds <= 0)
-		say(finding, CHECK_FAIL, fix, "wal_receiver_status_interval "
-		    "is 0: commits wait for the sender's ping");
+		say(finding, CHECK_FAIL, fix, "wal_receiver_status_interval is "
+		    "0: commits have to wait for the walsender's keepalive");
 	else if (seconds > STATUS_INTERVAL_MAX_S)
-		say(finding, CHECK_WARN, fix, "wal_receiver_status_interval "
-		    "is %ld s: what a standby has is known too late",
+		say(finding, CHECK_WARN, fix, "wal_receiver_status_interval is "
+		    "%ld s: standbys report their WAL position too late",
 		    seconds);
 }
 
@@ -255,14 +258,14 @@ judge_overridden(const struct check_facts *f, struct check_finding *finding)
 	    "postgresql.auto.conf") != NULL;
 	char fix[CHECK_FIX_MAX + 1];
 
-	pass(finding, "the settings of failoverd are in force");
+	pass(finding, "failoverd's settings are in effect");
 	/* What stands behind an error is not read, and nothing is lost yet. */
 	if (!f->has_our_file && !f->conf_blocked) {
 		snprintf(fix, sizeof(fix), "Add as the last line of "
 		    "\"%.250s\": include '%.250s', then: SELECT "
 		    "pg_reload_conf();", f->config_file, f->owned_file);
 		say(finding, CHECK_FAIL, fix, "postgresql.conf does not "
-		    "include the settings of failoverd");
+		    "include failoverd's settings");
 	}
 	if (f->overridden.name[0] == '\0')
 		return;
@@ -270,14 +273,15 @@ judge_overridden(const struct check_facts *f, struct check_finding *finding)
 		snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM RESET "
 		    "%s;" RELOAD_TOO, f->overridden.name);
 	else
-		snprintf(fix, sizeof(fix), "Take \"%s\" out of \"%.250s\", "
-		    "or put it before the include of failoverd's file, then: "
-		    "SELECT pg_reload_conf();", f->overridden.name,
+		snprintf(fix, sizeof(fix), "Remove \"%s\" from \"%.250s\", or "
+		    "move it above the line that includes failoverd's file, "
+		    "then: SELECT pg_reload_conf();", f->overridden.name,
 		    f->overridden.value);
 	say(finding, CHECK_FAIL, fix, "%s%s overridden by \"%s\"",
 	    f->overridden.name, f->overridden.count > 1 ?
-	    " and other settings of failoverd are" : ", a setting of "
-	    "failoverd, is", f->overridden.value);
+	    " and other settings managed by failoverd are"
+	    : ", which failoverd "
+	    "manages, is", f->overridden.value);
 }
 
 static void
@@ -288,29 +292,29 @@ judge_hba(const struct check_facts *f, struct check_finding *finding)
 	/* The file is failoverd's, and made anew by either. */
 	snprintf(fix, sizeof(fix), "failoverctl reload %s", f->node);
 	snprintf(restart, sizeof(restart), "failoverctl restart %s", f->node);
-	pass(finding, "the replication role needs its password");
+	pass(finding, "the replication role requires a password");
 	if (!f->hba_file_is_ours)
-		say(finding, CHECK_FAIL, restart, "hba_file in force is not "
+		say(finding, CHECK_FAIL, restart, "the hba_file in use is not "
 		    "\"%.180s\"", f->hba_file);
 	if (f->hba_weak.name[0] != '\0')
-		say(finding, CHECK_FAIL, fix, "line %.20s of \"%.100s\" lets "
-		    "the replication role in by \"%.40s\", without its "
+		say(finding, CHECK_FAIL, fix, "line %.20s of \"%.100s\" admits "
+		    "the replication role with method \"%.40s\", without its "
 		    "password", f->hba_weak.name, f->hba_file,
 		    f->hba_weak.value);
 	if (!f->hba_has_reject)
-		say(finding, CHECK_FAIL, fix, "\"%.100s\" has lost the "
-		    "lines that keep strangers from the replication role",
+		say(finding, CHECK_FAIL, fix, "\"%.100s\" is missing the lines "
+		    "that restrict access to the replication role",
 		    f->hba_file);
 	if (f->hba_error.name[0] != '\0')
 		say(finding, CHECK_FAIL, fix, "line %.20s of \"%.100s\" is "
-		    "wrong, so that no change of it is taken: %.100s",
+		    "invalid, so the file cannot be reloaded: %.100s",
 		    f->hba_error.name, f->hba_file, f->hba_error.value);
 	if (f->login_without == LOGIN_ACCEPTED)
-		say(finding, CHECK_FAIL, fix, "the replication role is let "
-		    "in without its password");
+		say(finding, CHECK_FAIL, fix, "the replication role can log in "
+		    "without a password");
 	if (f->hba_user_error[0] != '\0')
-		say(finding, CHECK_WARN, "Correct that line; the file is "
-		    "taken over by itself.", "%s", f->hba_user_error);
+		say(finding, CHECK_WARN, "Correct that line; the file is then "
+		    "reloaded automatically.", "%s", f->hba_user_error);
 }
 
 /* ---- what works less well without ---- */
@@ -324,43 +328,46 @@ judge_conf(const struct check_facts *f,
 
 	pass(finding, "the configuration files have no errors");
 	if (f->conf_blocked)
-		snprintf(fix, sizeof(fix), "Correct it, and it is taken over "
-		    "by itself.");
+		snprintf(fix, sizeof(fix), "Correct the error; the change is "
+		    "picked up automatically.");
 	else
-		snprintf(fix, sizeof(fix), "Correct it, then: failoverctl "
-		    "reload %s", f->node);
+		snprintf(fix, sizeof(fix), "Correct the error, then: "
+		    "failoverctl reload %s", f->node);
 	/* It reaches failoverd's own settings, too. */
 	if (f->conf_error.name[0] != '\0')
 		say(finding, f->conf_blocked || !f->conf_kept ? CHECK_FAIL :
-		    CHECK_WARN, fix, "%.120s is wrong, %s: %s",
-		    f->conf_error.name, !f->conf_kept ? "PostgreSQL would not "
-		    "start again" : f->conf_blocked ? "so that no change of "
-		    "any setting is taken" : "what was read before stays in "
-		    "force", f->conf_error.value);
+		    CHECK_WARN, fix, "%.120s is invalid, %s: %s",
+		    f->conf_error.name, !f->conf_kept ? "so PostgreSQL would "
+		    "fail to restart"
+		    : f->conf_blocked ? "so no setting can be "
+		    "changed" : "so the previous value stays in "
+		    "effect", f->conf_error.value);
 	if (f->system_refused[0] != '\0') {
-		snprintf(fix, sizeof(fix), "Set again by ALTER SYSTEM what is "
-		    "right of it, then remove that file.");
-		say(finding, CHECK_WARN, fix, "PostgreSQL did not start with "
-		    "what ALTER SYSTEM had set; that was put into \"%.140s\"",
+		snprintf(fix, sizeof(fix), "Use ALTER SYSTEM to set the valid "
+		    "settings again, then remove that file.");
+		say(finding, CHECK_WARN, fix, "PostgreSQL could not start with "
+		    "the ALTER SYSTEM settings, so they were moved to "
+		    "\"%.140s\"",
 		    f->system_refused);
 	}
 	finding = &findings[CHECK_PENDING_RESTART];
-	pass(finding, "no setting waits for a restart");
+	pass(finding, "no setting needs a restart");
 	if (f->pending.name[0] != '\0') {
 		snprintf(fix, sizeof(fix), "failoverctl restart %s; or, for "
-		    "all that wait: failoverctl restart --rolling --pending",
+		    "all nodes that need it: failoverctl restart --rolling "
+		    "--pending",
 		    f->node);
 		say(finding, CHECK_WARN, fix, "%s%s a restart of PostgreSQL",
 		    f->pending.name, f->pending.count > 1 ?
-		    " and other settings wait for" : " waits for");
+		    " and other settings need" : " needs");
 	}
 	finding = &findings[CHECK_RESTART_AFTER_CRASH];
 	pass(finding, "restart_after_crash is off");
 	if (!is_set_to(f, SETTING_restart_after_crash, "off"))
 		say(finding, CHECK_FAIL, "On this node: ALTER SYSTEM RESET "
-		    "restart_after_crash;" RELOAD_TOO, "restart_after_crash "
-		    "is on: after a crash clients see what no standby has "
-		    "acknowledged");
+		    "restart_after_crash;" RELOAD_TOO, "restart_after_crash is "
+		    "on: after a crash, clients could see commits that no "
+		    "standby has acknowledged");
 }
 
 static void
@@ -373,21 +380,22 @@ judge_senders(const struct check_facts *f,
 	long needed = (long)f->other_data_members;
 	char text[TEXT_MAX_LEN + 1];
 
-	pass(finding, "max_wal_senders is %ld, %ld can follow", senders,
+	pass(finding, "max_wal_senders is %ld, %ld needed", senders,
 	    needed);
 	if (senders < needed || senders == 0) {
-		snprintf(text, sizeof(text), "max_wal_senders is %ld: %ld "
-		    "members have to follow this one if it is primary",
+		snprintf(text, sizeof(text), "max_wal_senders is %ld, but %ld "
+		    "standbys must be able to stream from this node when it is "
+		    "the primary",
 		    senders, needed);
 		say_reset(f, finding, CHECK_FAIL, "max_wal_senders", text);
 	} else if (senders < needed + COPY_SENDERS) {
 		snprintf(text, sizeof(text), "max_wal_senders is %ld: enough "
-		    "for the %ld members that may follow, but not for a copy "
-		    "besides", senders, needed);
+		    "for %ld standbys, but not for cloning a node at the same "
+		    "time", senders, needed);
 		say_reset(f, finding, CHECK_WARN, "max_wal_senders", text);
 	}
 	finding = &findings[CHECK_SLOTS];
-	pass(finding, "max_replication_slots is %ld, %ld are needed", slots,
+	pass(finding, "max_replication_slots is %ld, %ld needed", slots,
 	    needed);
 	if (slots < needed || slots == 0) {
 		snprintf(text, sizeof(text), "max_replication_slots is %ld: a "
@@ -411,18 +419,19 @@ judge_wal_kept(const struct check_facts *f, struct check_finding *finding)
 	    strcmp(f->slot_lost.value, "lost") == 0) {
 		snprintf(fix, sizeof(fix), "failoverctl reclone %s", member);
 		say(finding, CHECK_FAIL, fix, "slot %s has lost WAL that its "
-		    "member needs", f->slot_lost.name);
+		    "standby needs", f->slot_lost.name);
 	} else if (f->slot_lost.name[0] != '\0') {
 		snprintf(fix, sizeof(fix), "Start the agent of %s, or on this "
 		    "node: ALTER SYSTEM SET max_slot_wal_keep_size = '...';"
 		    RELOAD_TOO, member);
 		say(finding, CHECK_WARN, fix, "slot %s is about to lose WAL "
-		    "that its member needs", f->slot_lost.name);
+		    "that its standby needs", f->slot_lost.name);
 	}
 	if (keep < WAL_KEEP_MIN_MB)
 		say(finding, CHECK_WARN, "On this node: ALTER SYSTEM RESET "
 		    "wal_keep_size;" RELOAD_TOO, "wal_keep_size is %ld MB: a "
-		    "standby that changes its primary may find WAL gone",
+		    "standby that switches to a new primary may find that the "
+		    "WAL it needs has been removed",
 		    keep);
 }
 
@@ -433,17 +442,17 @@ judge_other_slots(const struct check_facts *f, struct check_finding *finding)
 	char fix[CHECK_FIX_MAX + 1];
 	unsigned i;
 
-	pass(finding, "no slot of others holds back WAL for nobody");
+	pass(finding, "no unused replication slot holds back WAL");
 	for (i = 0; i < f->other_count; i++) {
 		const struct check_other *slot = &f->others[i];
 
 		if (slot->active || slot->kept_bytes < OTHER_SLOT_BYTES)
 			continue;
-		snprintf(fix, sizeof(fix), "Start what streams by it; if that "
-		    "is gone for ever, on this node: SELECT "
+		snprintf(fix, sizeof(fix), "Start its consumer; if that is "
+		    "gone for good, on this node: SELECT "
 		    "pg_drop_replication_slot('%s');", slot->name);
-		say(finding, CHECK_WARN, fix, "nobody uses the replication "
-		    "slot %s, which holds back %llu MB of WAL", slot->name,
+		say(finding, CHECK_WARN, fix, "replication slot %s is inactive "
+		    "and holds back %llu MB of WAL", slot->name,
 		    (unsigned long long)(slot->kept_bytes >> 20));
 	}
 }
@@ -476,7 +485,7 @@ describe_holder(const struct xmin_holder *holder, char name[128],
 		    holder->member);
 	} else if (holder->active)
 		snprintf(fix, size, "%s", holder->kind == XMIN_LOGICAL ?
-		    "Find out why its consumer does not catch up." :
+		    "Find out why its consumer is not catching up." :
 		    "End the oldest transaction on the standby that uses it, "
 		    "or turn hot_standby_feedback off there.");
 	else if (holder->kept)
@@ -510,17 +519,18 @@ judge_logical(const struct check_facts *f, struct check_finding *finding)
 {
 	if (f->other_data_members == 0)
 		return;
-	pass(finding, "no logical slot would be lost by a failover");
+	pass(finding, "no logical slot would be lost in a failover");
 	if (f->logical.name[0] == '\0')
 		return;
 	say(finding, CHECK_WARN, f->pg_major >= 19 && !is_set_to(f,
 	    SETTING_wal_level, "logical") ? "Set wal_level = logical on every "
-	    "node and restart them; the slot needs failover => true, too." :
-	    f->pg_major >= 17 ? "Make it again with "
-	    "failover => true (a subscription: ALTER SUBSCRIPTION ... SET "
-	    "(failover = true))." : "After a failover make it again on the "
-	    "new primary, and have its consumer copy the data anew; "
-	    "PostgreSQL 17 keeps such slots.", "logical slot %s%s not "
+	    "node and restart them; the slot also needs failover => true." :
+	    f->pg_major >= 17 ? "Recreate the slot with failover => true (for "
+	    "a subscription: ALTER SUBSCRIPTION ... SET (failover = true))."
+	    : "After a failover, recreate the slot on "
+	    "the new primary and have its consumer copy the data again; "
+	    "PostgreSQL 17 and later can keep such slots.",
+	    "logical slot %s%s not "
 	    "survive a failover", f->logical.name, f->logical.count > 1 ?
 	    " and others do" : " does");
 }
@@ -529,27 +539,29 @@ judge_logical(const struct check_facts *f, struct check_finding *finding)
 static void
 judge_archiver(const struct check_facts *f, struct check_finding *finding)
 {
-	static const char fix[] = "Look into the log file of PostgreSQL for "
-	    "what archive_command says.";
+	static const char fix[] = "See the PostgreSQL log for the output of "
+	    "archive_command.";
 
 	if (!f->is_primary && !is_set_to(f, SETTING_archive_mode, "always"))
 		return;
 	if (f->archive_error[0] != '\0')
-		say(finding, CHECK_WARN, fix, "archive_command fails, and WAL "
-		    "piles up until it works: %s", f->archive_error);
+		say(finding, CHECK_WARN, fix, "archive_command fails, and "
+		    "WAL will pile up until it works: %s", f->archive_error);
 	else if (f->archiver.name[0] != '\0')
 		say(finding, CHECK_WARN, fix, "segment %s could not be "
-		    "archived: WAL piles up until it can", f->archiver.name);
+		    "archived: WAL will pile up until archiving works",
+		    f->archiver.name);
 	else if (f->unarchived_ms >= ARCHIVE_STILL_MS)
-		say(finding, CHECK_WARN, fix, "nothing is archived: %s has "
+		say(finding, CHECK_WARN, fix, "archiving is stalled: %s has "
 		    "been waiting for %lld s, %u files in all",
 		    f->unarchived_first, (long long)f->unarchived_ms / 1000,
 		    f->unarchived);
 	else if (f->archive_refuses)
-		say(finding, CHECK_WARN, "Make it succeed if the same file is "
-		    "there, as failoverd-archive -d does.", "archive_command "
-		    "fails for a file that it has archived already; after a "
-		    "failover the last ones are pushed again");
+		say(finding, CHECK_WARN, "Make the command succeed if an "
+		    "identical file is already archived, as failoverd-archive "
+		    "-d does.", "archive_command "
+		    "fails for a file that is already archived, but the most "
+		    "recent files are archived again after a failover");
 }
 
 static void
@@ -573,10 +585,10 @@ judge_archive(const struct check_facts *f, struct check_finding *finding)
 		    "archive_mode is on without an archive_command: WAL "
 		    "piles up on the primary");
 	if (f->no_program[0] != '\0')
-		say(finding, CHECK_WARN, "Install it on this node, or correct "
-		    "the command: failoverctl config set "
+		say(finding, CHECK_WARN, "Install the program on this node, or "
+		    "correct the command: failoverctl config set "
 		    "archive_command='...'", "archive_command cannot work: "
-		    "there is no program \"%.100s\"", f->no_program);
+		    "program \"%.100s\" was not found", f->no_program);
 	judge_archiver(f, finding);
 	/* "true" is how archiving is held ready, to need no restart later. */
 	if (f->is_primary && f->other_data_members > 0 &&
@@ -584,8 +596,8 @@ judge_archive(const struct check_facts *f, struct check_finding *finding)
 	    strchr(f->setting[SETTING_archive_command], '%') != NULL)
 		say(finding, CHECK_WARN, "failoverctl config set "
 		    "archive_command='...'", "archive_command is set on this "
-		    "node, not for the cluster: a failover may leave a hole in "
-		    "the archive");
+		    "node only, not cluster-wide: a failover may leave a gap "
+		    "in the WAL archive");
 }
 
 static void
@@ -601,13 +613,14 @@ judge_password(const struct check_facts *f, struct check_finding *finding)
 	snprintf(restart, sizeof(restart), "failoverctl agent-restart %s",
 	    f->primary);
 	if (f->role.name[0] == '\0')
-		say(finding, CHECK_FAIL, restart, "there is no role "
-		    "\"failoverd_replication\"");
+		say(finding, CHECK_FAIL, restart, "role "
+		    "\"failoverd_replication\" does not exist");
 	else if (strcmp(kind, "scram") != 0)
 		say(finding, CHECK_FAIL, strcmp(kind, "disabled") == 0 ?
 		    "On the primary: ALTER ROLE failoverd_replication LOGIN "
 		    "REPLICATION;" : fix, strcmp(kind, "disabled") == 0 ?
-		    "the replication role may not log in or not replicate" :
+		    "the replication role does not have the LOGIN and "
+		    "REPLICATION attributes" :
 		    strcmp(kind, "none") == 0 ?
 		    "the replication role has no password" :
 		    "the password of the replication role is not stored as "
@@ -620,8 +633,8 @@ judge_password(const struct check_facts *f, struct check_finding *finding)
 		    "replication role expires in %lld days",
 		    (long long)(left / DAY_S));
 	else if (f->login_with == LOGIN_REFUSED)
-		say(finding, CHECK_FAIL, fix, "the replication role cannot "
-		    "log in with the password of this node");
+		say(finding, CHECK_FAIL, fix, "the replication role cannot log "
+		    "in with the password stored on this node");
 }
 
 /* ---- the host ---- */
@@ -646,21 +659,22 @@ judge_host(const struct check_facts *f,
 	}
 	finding = &findings[CHECK_SERVICE];
 	if (ours) {
-		pass(finding, "no service starts PostgreSQL besides failoverd");
+		pass(finding, "no service other than failoverd starts "
+		    "PostgreSQL");
 		snprintf(fix, sizeof(fix), "On this node, as root: systemctl "
 		    "disable %s", f->service);
 		if (f->service[0] != '\0')
 			say(finding, CHECK_FAIL, fix, "%s starts this "
-			    "PostgreSQL when the host boots: it would be a "
-			    "second primary", f->service);
+			    "PostgreSQL when the host boots, which could "
+			    "create a second primary", f->service);
 	}
 	finding = &findings[CHECK_GUARD];
 	if (f->has_data && f->server_answered) {
-		pass(finding, "PostgreSQL runs inside its guard");
+		pass(finding, "PostgreSQL is running under its guard");
 		snprintf(fix, sizeof(fix), "failoverctl restart %s", f->node);
 		if (!f->guarded)
-			say(finding, CHECK_FAIL, fix, "PostgreSQL runs, but "
-			    "not inside a guard: it cannot be fenced");
+			say(finding, CHECK_FAIL, fix, "PostgreSQL is running "
+			    "without a guard, so it cannot be fenced");
 	}
 }
 
@@ -669,13 +683,13 @@ static const char *
 room_for(unsigned kind)
 {
 	if (kind == SPACE_STATE)
-		return "Make room: an agent that cannot write what is agreed "
-		    "upon takes no part in it.";
+		return "Free some space: an agent that cannot write the "
+		    "cluster state cannot vote.";
 	if (kind == SPACE_WAL)
-		return "Make room, or find out what keeps the WAL: SELECT "
-		    "slot_name, active, wal_status FROM pg_replication_slots; "
-		    "SELECT * FROM pg_stat_archiver;";
-	return "Make room: a full disk stops PostgreSQL.";
+		return "Free some space, or find out what is retaining WAL: "
+		    "SELECT slot_name, active, wal_status FROM "
+		    "pg_replication_slots; SELECT * FROM pg_stat_archiver;";
+	return "Free some space: a full disk stops PostgreSQL.";
 }
 
 static void
@@ -687,8 +701,10 @@ judge_space(const struct check_facts *f, unsigned kind,
 	char text[TEXT_MAX_LEN + 1];
 
 	if (space.total_bytes == 0) {
-		say(finding, CHECK_WARN, "Look whether it is mounted.",
-		    "the space of \"%.180s\" is not known", place->path);
+		say(finding, CHECK_WARN, "Check that the file system is "
+		    "mounted.",
+		    "could not determine the free space of \"%.180s\"",
+		    place->path);
 		return;
 	}
 	space.level = (uint8_t)space_judge(&space, SPACE_ENOUGH,
@@ -706,12 +722,13 @@ judge_disk(const struct check_facts *f, struct check_finding *finding)
 	unsigned i;
 
 	if (!f->files_known) {
-		say(finding, CHECK_FAIL, "Look at the disks of this host: "
-		    "dmesg, df, iostat.", "a disk did not answer within "
-		    "%d ms", CHECK_DEADLINE_MS);
+		say(finding, CHECK_FAIL, "Check the disks of this host with "
+		    "dmesg, df and iostat.",
+		    "a disk did not respond within %d ms",
+		    CHECK_DEADLINE_MS);
 		return;
 	}
-	pass(finding, "there is room");
+	pass(finding, "there is enough free space");
 	for (i = 0; i < SPACE_COUNT; i++)
 		if (f->disk[i].path[0] != '\0')
 			judge_space(f, i, finding);
@@ -722,24 +739,24 @@ static void
 describe_renewal(const struct check_facts *f, bool is_ca, bool is_over,
     char fix[CHECK_FIX_MAX + 1])
 {
-	const char *over = is_over ? " Members stay connected, new nodes are "
-	    "refused." : "";
+	const char *over = is_over ? " Existing members stay connected, but "
+	    "new nodes are refused." : "";
 
 	if (f->ca_elsewhere && is_ca)
-		snprintf(fix, CHECK_FIX_MAX + 1, "It is your own CA, which "
-		    "failoverd cannot exchange.%s", over);
+		snprintf(fix, CHECK_FIX_MAX + 1, "This is your own CA, so "
+		    "failoverd cannot replace it.%s", over);
 	else if (f->ca_elsewhere)
 		snprintf(fix, CHECK_FIX_MAX + 1, "\"failoverctl rotate "
-		    "certificate %s\" prints what your CA has to sign; the "
-		    "same with --certificate FILE brings what it has "
-		    "signed.%s", f->node, over);
+		    "certificate %s\" prints a signing request for your CA; "
+		    "run it again with --certificate FILE to install the "
+		    "signed certificate.%s", f->node, over);
 	else if (is_ca)
 		snprintf(fix, CHECK_FIX_MAX + 1, "failoverctl rotate ca%s%s",
 		    is_over ? ";" : "", over);
 	else if (is_over)
-		snprintf(fix, CHECK_FIX_MAX + 1, "It renews itself once this "
-		    "node reaches the coordinator and the clocks are "
-		    "right.%s", over);
+		snprintf(fix, CHECK_FIX_MAX + 1, "The certificate is renewed "
+		    "automatically once this node reaches the coordinator and "
+		    "the clocks are correct.%s", over);
 	else
 		snprintf(fix, CHECK_FIX_MAX + 1, "failoverctl rotate "
 		    "certificate %s", f->node);
@@ -752,7 +769,7 @@ judge_certificate(const struct check_facts *f, struct check_finding *finding)
 	int64_t ends = is_ca ? f->ca_ends_s : f->certificate_ends_s;
 	const char *whose = !is_ca ? "the certificate of this node" :
 	    f->ca_elsewhere ? "the certificate of your CA" :
-	    "the certificate of the cluster's own authority";
+	    "the certificate of the cluster's built-in CA";
 	char fix[CHECK_FIX_MAX + 1], date[32];
 	time_t when = (time_t)ends;
 	int64_t left = ends - f->now_s;
@@ -761,10 +778,10 @@ judge_certificate(const struct check_facts *f, struct check_finding *finding)
 		return;
 	if (!f->certificate_known) {
 		snprintf(fix, sizeof(fix), "Restore \"%.400s/tls\", or remove "
-		    "this node and clone it anew.",
+		    "this node and clone it again.",
 		    f->disk[SPACE_STATE].path);
-		say(finding, CHECK_FAIL, fix, "the certificate cannot be "
-		    "read: %.180s", f->certificate_error);
+		say(finding, CHECK_FAIL, fix, "could not read the certificate: "
+		    "%.180s", f->certificate_error);
 		return;
 	}
 	pass(finding, "%s is valid for %lld days", whose,
@@ -801,11 +818,12 @@ judge_ports(const struct check_facts *f, struct check_finding *finding)
 			continue;
 		snprintf(fix, sizeof(fix), port->answer == PORT_REFUSED ?
 		    "Start the %s of %s, or correct its address: nothing "
-		    "listens on %s." : "See that the %s of %s runs and that "
-		    "this node may reach %s: firewall, routes.", port->what,
+		    "listens on %s." : "Check that the %s of %s is running and "
+		    "that firewalls and routes let this node reach %s.",
+		    port->what,
 		    port->node, port->address);
-		say(finding, CHECK_FAIL, fix, "%u of %u ports answer from "
-		    "here; %s of %s at %.120s %s", answering, f->port_count,
+		say(finding, CHECK_FAIL, fix, "%u of %u ports answer from this "
+		    "node; %s of %s at %.120s %s", answering, f->port_count,
 		    port->what, port->node, port->address,
 		    port_answer_name(port->answer));
 	}
@@ -817,13 +835,13 @@ static void
 judge_server(const struct check_facts *f,
     struct check_finding findings[CHECK_COUNT])
 {
-	judge_on(f, SETTING_fsync, "fsync", "commits that were acknowledged "
-	    "are lost when the host crashes", &findings[CHECK_FSYNC]);
-	judge_on(f, SETTING_full_page_writes, "full_page_writes", "a crash of "
-	    "the host can leave torn pages, and pg_rewind cannot be used",
+	judge_on(f, SETTING_fsync, "fsync", "acknowledged commits can be lost "
+	    "if the host crashes", &findings[CHECK_FSYNC]);
+	judge_on(f, SETTING_full_page_writes, "full_page_writes",
+	    "a host crash can leave torn pages, and pg_rewind cannot be used",
 	    &findings[CHECK_FULL_PAGE_WRITES]);
 	judge_on(f, SETTING_hot_standby, "hot_standby", "a standby cannot be "
-	    "asked where it is", &findings[CHECK_HOT_STANDBY]);
+	    "queried for its WAL position", &findings[CHECK_HOT_STANDBY]);
 	judge_commit(f, &findings[CHECK_COMMIT]);
 	judge_wal_level(f, &findings[CHECK_WAL_LEVEL]);
 	judge_rewind(f, &findings[CHECK_REWIND]);
@@ -852,19 +870,21 @@ check_judge(const struct check_facts *f,
 		if (checks[id].who == NODE)
 			memset(&findings[id], 0, sizeof(findings[id]));
 	if (f->has_data) {
-		pass(server, f->is_primary ? "PostgreSQL answers, primary" :
-		    "PostgreSQL answers, standby");
-		snprintf(fix, sizeof(fix), "failoverctl explain %s; then look "
-		    "into the log file of its PostgreSQL.", f->node);
+		pass(server, f->is_primary ? "PostgreSQL is running as the "
+		    "primary" :
+		    "PostgreSQL is running as a standby");
+		snprintf(fix, sizeof(fix), "failoverctl explain %s; then check "
+		    "the PostgreSQL log on that node.", f->node);
 		if (!f->server_answered && f->server_expected)
 			say(server, CHECK_FAIL, fix, "PostgreSQL does not "
-			    "answer, so "
-			    "that its settings are not known: %.160s",
+			    "answer, so its settings could not be checked: "
+			    "%.160s",
 			    f->server_error);
 		else if (!f->server_answered)
-			say(server, CHECK_WARN, "Wait until the copy is done "
-			    "(failoverctl jobs), then check again.",
-			    "PostgreSQL is still being copied");
+			say(server, CHECK_WARN, "Wait until the clone has "
+			    "finished (see failoverctl jobs), then check "
+			    "again.",
+			    "this node is still being cloned");
 		else
 			judge_server(f, findings);
 	}
@@ -883,12 +903,12 @@ judge_clock(const struct check_member *m, struct check_finding *finding)
 
 	/* What the way there and back may explain is not held against it. */
 	off = off > m->error_us ? off - m->error_us : 0;
-	pass(finding, "its clock agrees");
+	pass(finding, "its clock is in sync");
 	if (off > CLOCK_WARN_US)
 		say(finding, off > CLOCK_FAIL_US ? CHECK_FAIL : CHECK_WARN,
 		    "On both hosts: timedatectl set-ntp true; or let chrony "
-		    "set their clocks.", "its clock is "
-		    "%lld.%lld s %s that of the node that was asked",
+		    "set their clocks.", "its clock is %lld.%lld s %s the "
+		    "clock of the node that ran this check",
 		    (long long)(off / 1000000),
 		    (long long)(off / 100000 % 10), m->offset_us < 0 ?
 		    "behind" : "ahead of");
@@ -906,8 +926,10 @@ judge_version(const struct check_member *m, struct check_finding *finding)
 		pass(finding, "failoverd %s", m->agent_version);
 	if (mine != 0 && primary != 0 && mine / 10000 != primary / 10000)
 		say(finding, CHECK_FAIL, "Install the primary's major version "
-		    "on this host and clone it anew.", "PostgreSQL %u here, "
-		    "%u on the primary: it cannot follow", mine / 10000,
+		    "on this host and clone the node again.",
+		    "PostgreSQL %u here, %u "
+		    "on the primary: this node cannot replicate from the "
+		    "primary", mine / 10000,
 		    primary / 10000);
 	else if (mine != 0 && primary != 0 && mine != primary)
 		say(finding, CHECK_WARN, "Bring every host to the same minor "
@@ -918,8 +940,8 @@ judge_version(const struct check_member *m, struct check_finding *finding)
 	if (strcmp(m->agent_version, m->our_version) != 0)
 		say(finding, CHECK_WARN, "Install the same version of "
 		    "failoverd on every host, then: failoverctl agent-restart "
-		    "--rolling", "failoverd %s here, %s on "
-		    "the node that was asked", m->agent_version,
+		    "--rolling", "failoverd %s here, %s on the node that ran "
+		    "this check", m->agent_version,
 		    m->our_version);
 }
 
@@ -936,7 +958,8 @@ judge_limits(const struct check_member *m, struct check_finding *finding)
 
 	if (!m->limits_known || !m->primary_known || m->is_primary)
 		return;
-	pass(finding, "it has as much of everything as the primary");
+	pass(finding, "max_connections and related limits are at least as high "
+	    "as on the primary");
 	for (i = 0; i < CHECK_LIMIT_COUNT; i++) {
 		const char *name = names[CHECK_LIMIT_FIRST + i];
 
@@ -946,7 +969,8 @@ judge_limits(const struct check_member *m, struct check_finding *finding)
 		    "= %u; Then: failoverctl restart %s", name,
 		    m->primary_limits[i], m->name);
 		say(finding, CHECK_FAIL, fix, "%s is %u here and %u on the "
-		    "primary: this standby will pause or not start", name,
+		    "primary: this standby will pause replay or fail to start",
+		    name,
 		    m->limits[i], m->primary_limits[i]);
 	}
 }
@@ -959,13 +983,14 @@ judge_reached(const struct check_member *m, struct check_finding *finding)
 
 	if (!m->answers)
 		return;
-	pass(finding, "the others reach its PostgreSQL");
-	snprintf(fix, sizeof(fix), "See that its listen_addresses has the "
-	    "address of %s, and that no firewall keeps the others out.",
+	pass(finding, "the other nodes can reach its PostgreSQL");
+	snprintf(fix, sizeof(fix), "Check that its listen_addresses covers %s, "
+	    "and that no firewall blocks the other nodes.",
 	    m->pg_address);
 	if (m->unreached_from[0] != '\0')
-		say(finding, CHECK_FAIL, fix, "its PostgreSQL runs, but from "
-		    "%.80s %.100s %s", m->unreached_from, m->pg_address,
+		say(finding, CHECK_FAIL, fix, "PostgreSQL is running, but as "
+		    "seen from %.80s, %.100s %s",
+		    m->unreached_from, m->pg_address,
 		    m->port_answer);
 }
 
@@ -981,9 +1006,9 @@ judge_archives(const struct check_member *m, struct check_finding *finding)
 	snprintf(fix, sizeof(fix), "On this node: ALTER SYSTEM SET "
 	    "archive_mode = on; Then: failoverctl restart %s", m->name);
 	if (!m->archives)
-		say(finding, CHECK_WARN, fix, "archive_mode is off here and "
-		    "on on the primary: after a failover to this node nothing "
-		    "is archived");
+		say(finding, CHECK_WARN, fix, "archive_mode is off here but "
+		    "enabled on the primary: after a failover to this node, no "
+		    "WAL would be archived");
 }
 
 void
@@ -999,11 +1024,11 @@ check_judge_member(const struct check_member *m,
 			memset(&findings[id], 0, sizeof(findings[id]));
 	if (!m->heard) {
 		snprintf(fix, sizeof(fix), "Start its agent (systemctl start "
-		    "failoverd on the host of %s), or look at the network "
-		    "between; if it is gone for ever: failoverctl remove %s",
+		    "failoverd on the host of %s), or check the network; if "
+		    "the node is gone for good: failoverctl remove %s",
 		    m->name, m->name);
-		say(agent, CHECK_FAIL, fix, "its agent did not answer, so "
-		    "that nothing is known of this node");
+		say(agent, CHECK_FAIL, fix, "its agent did not answer, so this "
+		    "node could not be checked");
 		return;
 	}
 	pass(agent, "its agent answers");

@@ -105,8 +105,8 @@ note_differences(struct checker *checker, const struct check_facts *facts,
 	    facts->node, 1, text);
 
 	check_note(checker, CHECK_DIFFERENCES, found ? CHECK_WARN : CHECK_NONE,
-	    "Run failoverctl config share with the name of the node that is "
-	    "right.", "%s", text);
+	    "Run failoverctl config share with the name of the node whose "
+	    "configuration is correct.", "%s", text);
 	found = drift_describe_missing(&more->differences, facts->node, text);
 	check_note(checker, CHECK_EXTENSIONS, found ? CHECK_WARN : CHECK_NONE, "",
 	    "%s", text);

@@ -50,7 +50,8 @@ answered(void *arg, const char *error, int row_count, int column_count,
 		    checker->replies, sizeof(checker->replies), "%s", rows[0]);
 	if (rows[1] != NULL)
 		log_warning("check",
-		    "ended the walsender of %s, which has not replied for %d s",
+		    "terminated the walsender of %s, which has not replied for "
+		    "%d s",
 		    rows[1], POSTGRES_SENDER_TIMEOUT_S);
 }
 

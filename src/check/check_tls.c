@@ -70,7 +70,8 @@ try_servers(struct tls_trial *trial, char *text)
 		    own->days_left == 0 ? "" : "s");
 		return CHECK_WARN;
 	}
-	snprintf(text, ERRMSG_MAX, "this node can serve and use it");
+	snprintf(text, ERRMSG_MAX, "this node supports it as both server and "
+	    "client");
 	return CHECK_PASS;
 }
 

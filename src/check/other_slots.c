@@ -204,17 +204,19 @@ followed(void *arg, const char *error, int row_count, int column_count,
 	char made[CHECK_SLOT_RECORD], *name, *rest = NULL;
 
 	if (error != NULL)
-		log_warning("act", "replication slots of others: %s", error);
+		log_warning("act", "could not update the copies of the "
+		    "primary's replication slots: %s", error);
 	else if (row_count == 1 && column_count == 2) {
 		if (rows[1] != NULL && rows[1][0] != '\0')
-			log_info("act", "replication slots that the primary "
-			    "no longer has are dropped: %s", rows[1]);
+			log_info("act", "dropped replication slots that no "
+			    "longer exist on the primary: %s", rows[1]);
 		snprintf(made, sizeof(made), "%s", rows[0] != NULL ?
 		    rows[0] : "");
 		for (name = strtok_r(made, "\n", &rest); name != NULL;
 		    name = strtok_r(NULL, "\n", &rest)) {
-			log_info("act", "replication slot %s is kept here as "
-			    "well, for its user", name);
+			log_info("act", "created replication slot %s on this "
+			    "node, so that its consumer can continue after a "
+			    "failover", name);
 			record_add(f->record, name);
 			f->changed = true;
 		}

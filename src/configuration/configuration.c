@@ -87,8 +87,8 @@ configuration_check_syntax(const char *name, const char *value, char *errmsg)
 		    name, CONFIGURATION_VALUE_MAX);
 	for (; *value != '\0'; value++)
 		if (iscntrl((unsigned char)*value) && *value != '\t')
-			return fail(errmsg, "the value of %s has a line break "
-			    "or another control character", name);
+			return fail(errmsg, "the value of %s contains a line "
+			    "break or another control character", name);
 	return 0;
 }
 
@@ -174,8 +174,8 @@ check_document(const json_t *document, char *errmsg)
 	json_t *values, *value;
 
 	if (json_number_of(document, "format") != CONFIGURATION_FORMAT)
-		return fail(errmsg, "the configuration has a format that this "
-		    "version of failoverd does not know");
+		return fail(errmsg, "the configuration is in a format that "
+		    "this version of failoverd does not support");
 	json_object_foreach(json_object_get(document, "settings"), scope, values)
 		json_object_foreach(values, name, value)
 			if (configuration_check_syntax(name,
@@ -193,7 +193,8 @@ configuration_load(const char *text, const struct configuration_id *id,
 
 	SHA256((const unsigned char *)text, strlen(text), digest);
 	if (memcmp(digest, id->digest, sizeof(digest)) != 0) {
-		fail(errmsg, "the text of the configuration is damaged");
+		fail(errmsg, "the configuration is damaged: its digest does "
+		    "not match");
 		return NULL;
 	}
 	document = json_loads(text, 0, NULL);

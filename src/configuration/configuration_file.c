@@ -90,8 +90,9 @@ check_ascii(struct file_parser *p, const char *text, size_t len)
 
 	for (i = 0; i < len; i++)
 		if ((unsigned char)text[i] >= 0x80)
-			return fail(p->errmsg, "%s stands outside of single "
-			    "quotes", conf_text_character(text + i, character));
+			return fail(p->errmsg, "%s is allowed only inside "
+			    "single quotes",
+			    conf_text_character(text + i, character));
 	return 0;
 }
 
@@ -156,7 +157,7 @@ begin_section(struct file_parser *p, char *line)
 	const char *key = title;
 
 	if (end == NULL || !is_comment(end + 1))
-		return fail(p->errmsg, "a section title must end with \"]\"");
+		return fail(p->errmsg, "a section header must end with \"]\"");
 	*end = '\0';
 	typed_word(line + 1, title, sizeof(title));
 	if (strcmp(title, RULES_FILE(false)) == 0 ||

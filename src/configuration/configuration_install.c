@@ -89,7 +89,7 @@ hides_new_value(const struct installer *in, const char *line)
 	    json_number_of(in->record, "version"))
 		return false;
 	log_info("conf", "removing the ALTER SYSTEM value of %s, which would "
-	    "hide the value of \"failoverctl config\"", name);
+	    "override the value set with \"failoverctl config\"", name);
 	return true;
 }
 
@@ -210,7 +210,7 @@ replace_rules(struct installer *in, struct rule_file *file, const json_t *list,
 			return -1;
 	} else if (strcmp(file->digest, file->next_digest) != 0) {
 		log_warning("conf", "\"%s\" was edited on this node, so the "
-		    "cluster's rules are not written into it", file->path);
+		    "cluster's rules were not written to it", file->path);
 		return 0;
 	}
 	in->install->changed = true;

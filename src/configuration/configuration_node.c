@@ -161,7 +161,8 @@ check_rules(const struct postgres *pg, const json_t *document, bool ident,
 	result = rule_file_read(&file, pg, ident, errmsg);
 	if (result == 0 && json_number_of(json_object_get(list, "replaces"),
 	    file.digest) != version)
-		result = fail(errmsg, "\"%s\" was edited meanwhile", file.path);
+		result = fail(errmsg, "\"%s\" was edited in the meantime",
+		    file.path);
 	if (result == 0)
 		result = check_writable(file.path, errmsg);
 	if (result == 0)

@@ -144,13 +144,14 @@ drift_describe(const struct report_differences *found, const char *primary,
 
 	text[0] = '\0';
 	if (found->rules == RULES_PRIMARY_ADMITS_MORE)
-		append(text, ERRMSG_MAX, "%s lets in clients that %s refuse%s",
+		append(text, ERRMSG_MAX, "%s accepts clients that %s refuse%s",
 		    primary, standbys, s);
 	else if (found->rules == RULES_STANDBY_ADMITS_MORE)
-		append(text, ERRMSG_MAX, "%s let%s in clients that the primary "
+		append(text, ERRMSG_MAX, "%s accept%s clients that the primary "
 		    "%s refuses", standbys, s, primary);
 	else if (found->rules == RULES_OTHER)
-		append(text, ERRMSG_MAX, "%s has other rules for clients than %s",
+		append(text, ERRMSG_MAX, "%s has different client "
+		    "authentication rules than %s",
 		    primary, standbys);
 	if (found->rules != RULES_SAME)
 		append(text, ERRMSG_MAX, " (%s%s%.0u)%s", RULES_FILE(found->ident),

@@ -350,7 +350,7 @@ judge_settings(struct trial_start *trial, json_t *values)
 		    (bad_file || strcmp(message.level, "LOG") != 0))
 			return refuse_with(trial, "", &message);
 	}
-	return passed ? 0 : fail(trial->errmsg, "PostgreSQL ended without a "
+	return passed ? 0 : fail(trial->errmsg, "PostgreSQL exited without a "
 	    "message");
 }
 
@@ -421,7 +421,8 @@ refuse_line(struct trial_start *trial, const char *text,
 	len = strcspn(text, "=\r\n");
 	if (number == 1)
 		shorten_format(place, sizeof(place), "the line \"%.*s%s\" is "
-		    "wrong: ", (int)len, text, text[len] == '=' ? "=..." : "");
+		    "invalid: ",
+		    (int)len, text, text[len] == '=' ? "=..." : "");
 	return refuse_with(trial, place, message);
 }
 
@@ -450,7 +451,7 @@ judge_rules(struct trial_start *trial, const char *text)
 		listens = listens ||
 		    strncmp(message.text, "listening on", 12) == 0;
 	}
-	return fail(trial->errmsg, "PostgreSQL ended without a message");
+	return fail(trial->errmsg, "PostgreSQL exited without a message");
 }
 
 int

@@ -149,8 +149,8 @@ check_interface(const struct ip_service *service, char *errmsg)
 		return fail(errmsg, "%s is already an address of this host; "
 		    "choose an unused address", service->address.text);
 	if (service->interface.index == 0)
-		return fail(errmsg, "%s is in no subnet of this host; \"ip "
-		    "address show scope global\" lists the subnets",
+		return fail(errmsg, "%s is not in any subnet of this host; "
+		    "\"ip address show scope global\" lists the subnets",
 		    service->address.text);
 	return 0;
 }
@@ -206,7 +206,7 @@ serve_once(struct ip_service *service)
 	if (answer == NULL)
 		return;
 	if (service->waiting[0] != '\0')
-		log_info("ip", "the agent answers");
+		log_info("ip", "the agent is answering again");
 	service->waiting[0] = '\0';
 	(void)snprintf(service->order, sizeof(service->order), "%s",
 	    json_text(answer, "order"));
@@ -308,7 +308,8 @@ require_unused_address(struct ip_service *service)
 			return;
 		if (ours < 0) {
 			wait_because(service, "another host has the address, "
-			    "and no coordinator says whether it is a member");
+			    "and there is no coordinator to confirm that it is "
+			    "a member");
 			continue;
 		}
 		tries++;
@@ -383,7 +384,7 @@ main(int argc, char **argv)
 	json_decref(answer);
 	if (service.interface.held_on == 0)
 		require_unused_address(&service);
-	log_info("ip", "this host takes %s whenever it is the primary",
+	log_info("ip", "this host will hold %s whenever it is the primary",
 	    service.address.text);
 	notify_ready();
 	for (;;)

@@ -21,7 +21,7 @@ static const char *
 result_word(unsigned result)
 {
 	static const char *const words[] = {
-		[ORDER_IDLE] = "not begun", [ORDER_RUNNING] = "under way",
+		[ORDER_IDLE] = "not started", [ORDER_RUNNING] = "in progress",
 		[ORDER_DONE] = "done", [ORDER_FAILED] = "failed"
 	};
 
@@ -41,14 +41,14 @@ explain_hearing(const struct coordinator *coordinator,
 	long long age_ms = monotime_diff_ms(local->now, hearing->at);
 
 	if (!member->has_data) {
-		trace_add(trace, heard ? "  its agent was heard %lld ms ago" :
+		trace_add(trace, heard ? "  its agent reported %lld ms ago" :
 		    "  its agent has been silent for %lld ms", age_ms);
 		return;
 	}
 	trace_add(trace, heard ?
-	    "  its agent was heard %lld ms ago: PostgreSQL %s%s" :
-	    "  its agent has been silent for %lld ms; before, PostgreSQL was "
-	    "%s%s", age_ms, pg_state_name(r->pg_state),
+	    "  its agent reported %lld ms ago: PostgreSQL %s%s" :
+	    "  its agent has been silent for %lld ms; at its last report, "
+	    "PostgreSQL was %s%s", age_ms, pg_state_name(r->pg_state),
 	    r->pg_state != PG_RUNNING ? "" :
 	    r->pg_role == PG_ROLE_PRIMARY ? ", read-write" :
 	    r->receiver_streaming ? ", streaming" : ", not streaming");
@@ -63,14 +63,15 @@ explain_copy(const struct coordinator *coordinator, const struct member *member,
 	char lsn[LSN_TEXT_MAX];
 
 	if (more->copy == COPY_BROKEN)
-		trace_add(trace, "  its data directory is gone, or half a "
-		    "copy");
+		trace_add(trace, "  its data directory is missing or is an "
+		    "incomplete copy");
 	else if (more->copy != COPY_UNKNOWN && more->copy_end.epoch != 0 &&
 	    !copies_is_current(&local->state, &coordinator->view, member,
 	    local->now) &&
 	    member->id != state_reign(&local->state)->primary_id)
-		trace_add(trace, "  its data could be started alone, up to "
-		    "epoch %llu, %s", (unsigned long long)more->copy_end.epoch,
+		trace_add(trace, "  if started on its own, it would have the "
+		    "data up to epoch %llu, %s",
+		    (unsigned long long)more->copy_end.epoch,
 		    lsn_format(more->copy_end.lsn, lsn));
 }
 
@@ -95,24 +96,24 @@ explain_tags(const struct local *local, const struct member *member,
 	if (member->id == state_reign(state)->primary_id)
 		return;
 	if (!tag_may_acknowledge(member))
-		trace_add(trace, "  never in the synchronous set: tagged %s",
+		trace_add(trace, "  never a synchronous standby: tagged %s",
 		    member->no_sync ? "no_sync" : "apply_delay");
 	else if (tag_upstream_of(state, member) !=
 	    state_reign(state)->primary_id)
-		trace_add(trace, "  not in the synchronous set: %s hears it, "
-		    "not the primary", upstream);
+		trace_add(trace, "  not a synchronous standby: it streams from "
+		    "%s, not from the primary", upstream);
 	else if (r->replay_paused)
-		trace_add(trace, "  in the synchronous set only while others "
-		    "are too few: its replay is paused");
+		trace_add(trace, "  a synchronous standby only if there are "
+		    "too few others: its replay is paused");
 	if (member->upstream_id == 0 || member->direct == DIRECT_NOT)
 		return;
 	trace_add(trace, member->direct == DIRECT_NEEDED ?
 	    "  it streams from the primary, not from %s, because commits "
 	    "need its acknowledgement" : member->direct == DIRECT_FAILED ?
-	    "  it streams from the primary because it could not from %s; "
-	    "that is tried again after ten minutes" :
-	    "  it streams from the primary until %s has been well for a while "
-	    "and no commit waits for it", upstream);
+	    "  it streams from the primary because streaming from %s failed; "
+	    "that is retried after ten minutes" :
+	    "  it streams from the primary until %s has been healthy for a "
+	    "while and no commit waits for it", upstream);
 }
 
 /* What the coordinator knows of one node, and what it wants of it. */
@@ -129,9 +130,9 @@ explain_member(const struct coordinator *coordinator,
 	state_order(&local->state, member->id, &order);
 	trace_add(trace, "%s: member %u, incarnation %u, %s%s", member->name,
 	    member->id, member->incarnation, member->has_data ? "" :
-	    "witness, ", member->voter ? "voter" : "without a vote");
+	    "witness, ", member->voter ? "voter" : "learner");
 	if (r == NULL) {
-		trace_add(trace, "  its agent has not been heard by this "
+		trace_add(trace, "  its agent has not reported to this "
 		    "coordinator");
 		trace_add(trace, "  order: %s", order_name(order.kind));
 		return;
@@ -147,16 +148,17 @@ explain_member(const struct coordinator *coordinator,
 		explain_copy(coordinator, member, &r->more, trace);
 	explain_tags(local, member, r, trace);
 	if (r->lease_epoch != 0)
-		trace_add(trace, "  it holds the lease of epoch %llu, %u ms "
-		    "are left", (unsigned long long)r->lease_epoch,
+		trace_add(trace, "  it holds the lease of epoch %llu, with %u "
+		    "ms left", (unsigned long long)r->lease_epoch,
 		    r->lease_left_ms);
 	if (local_heard_generation(local, member->id) != 0)
-		trace_add(trace, "  the state of its agent had come to write "
-		    "%llu", (unsigned long long)local_heard_generation(local,
+		trace_add(trace, "  its agent last reported state file "
+		    "generation %llu",
+		    (unsigned long long)local_heard_generation(local,
 		    member->id));
 	if (r->promise != 0)
-		trace_add(trace, "  it has promised to have nothing to do "
-		    "with epochs before %llu",
+		trace_add(trace, "  it has promised to take no part in epochs "
+		    "before %llu",
 		    (unsigned long long)r->promise);
 }
 
@@ -236,10 +238,10 @@ next_make(const struct coordinator *coordinator, uint32_t best,
 		snprintf(risk, sizeof(risk), "%llu bytes at risk%s",
 		    (unsigned long long)next->risk,
 		    state->settings.durability == DURABILITY_ASYNC ?
-		    ", by what was heard last" : "");
+		    " as of the last reports" : "");
 	if (next->ms == MS_UNKNOWN)
-		snprintf(next->text, sizeof(next->text), "%s, %s; how soon is "
-		    "not known, no failover has been measured here yet",
+		snprintf(next->text, sizeof(next->text), "%s, %s; the time is "
+		    "unknown because no failover has been measured yet",
 		    state_name(best, state), risk);
 	else
 		snprintf(next->text, sizeof(next->text), "%s in about %s, %s",
@@ -259,8 +261,8 @@ explain_forecast(const struct coordinator *coordinator, uint32_t best,
 	trace_add(trace, "-> %s", next.text);
 	if (next.ms == MS_UNKNOWN)
 		return;
-	trace_add(trace, "   (as %u %s%s took, the median; about %s if its "
-	    "whole host were lost)", next.forecast.count,
+	trace_add(trace, "   (median of %u %s%s; about %s if its whole host "
+	    "were lost)", next.forecast.count,
 	    next.forecast.failovers != 0 ? "failover" : "switchover",
 	    next.forecast.count > 1 ? "s" : "", seconds_text(record_add_ms(
 	    next.forecast.act_ms, (uint32_t)settings->detect_ms), host));
@@ -303,11 +305,12 @@ explain_next(struct coordinator *coordinator, bool reasons_follow)
 	best = decide_dry_run(&input, 0, false, &trace);
 	if (best == 0 || local->state.paused_until_us > clock_wall_us())
 		return json_pack("{s:n,s:n,s:n,s:s}", "node", "in_ms",
-		    "lost_bytes", "text", best != 0 ? "nobody would be "
-		    "promoted, automatic failover is paused" : reasons_follow ?
-		    "nobody would be promoted by itself, as the rules below "
-		    "have it" : "nobody would be promoted by itself, "
-		    "\"failoverctl explain\" says why");
+		    "lost_bytes", "text", best != 0 ? "no standby would be "
+		    "promoted: automatic failover is paused" : reasons_follow ?
+		    "no standby would be promoted automatically, for the "
+		    "reasons below"
+		    : "no standby would be promoted automatically; "
+		    "\"failoverctl explain\" shows why");
 	next_make(coordinator, best, &next);
 	return json_pack("{s:s,s:o,s:o,s:s}", "node", state_name(best,
 	    &local->state), "in_ms", next.ms != MS_UNKNOWN ?
@@ -324,7 +327,7 @@ explain_nobody(const struct local *local, const struct decide_input *input,
 	char loss[TEXT_MAX_LEN + 1];
 	uint32_t best = explain_loss(input, 0, loss);
 
-	trace_add(trace, "-> nobody would be promoted by itself");
+	trace_add(trace, "-> no standby would be promoted automatically");
 	if (best != 0)
 		trace_add(trace, "   \"failoverctl failover "
 		    "--accept-data-loss\" would promote %s: %s",
@@ -358,7 +361,7 @@ explain_json(struct coordinator *coordinator, uint32_t member_id)
 	else
 		explain_nobody(local, &input, &trace);
 	if (coordinator->trace.len > 0)
-		trace_add(&trace, "what the coordinator thought of last:\n"
+		trace_add(&trace, "the coordinator's latest evaluation:\n"
 		    "%.*s", (int)(coordinator->trace.len < 1500 ?
 		    coordinator->trace.len - 1 : 1500),
 		    coordinator->trace.text);

@@ -47,10 +47,11 @@ warn_of_overdue(struct status *s, const struct archive_lacks *overdue)
 
 	wal_name(overdue->list[0].wal, overdue->segment_bytes, name);
 	if (count == 1)
-		snprintf(what, sizeof(what), "the archive lacks %s", name);
+		snprintf(what, sizeof(what), "the WAL archive is missing %s",
+		    name);
 	else
-		snprintf(what, sizeof(what), "the archive lacks %llu files, "
-		    "from %s on", (unsigned long long)count, name);
+		snprintf(what, sizeof(what), "the WAL archive is missing %llu "
+		    "files, starting at %s", (unsigned long long)count, name);
 	if (pusher != NULL && pusher->report.more.archive.push_error[0] != '\0')
 		status_warn(s, false, NULL, "%s; archive_command fails on %s: "
 		    "%s", what, state_name(pusher_id, s->state),
@@ -61,7 +62,7 @@ warn_of_overdue(struct status *s, const struct archive_lacks *overdue)
 		    "hangs on %s", what, state_name(pusher_id, s->state));
 	else if (absent != NULL)
 		status_warn(s, false, NULL, "%s; only %s may have that WAL, "
-		    "and is away", what, absent->name);
+		    "and it is not reporting", what, absent->name);
 	else
 		status_warn(s, false, "failoverctl events", "%s", what);
 }
@@ -89,9 +90,9 @@ holes_json(struct status *s)
 		if (warned || clock_wall_us() - range->lost_us >= HOLE_WARN_US)
 			continue;
 		warned = true;
-		status_warn(s, false, "failoverctl events", "the archive has a "
-		    "hole that ends with %s: no older backup can be recovered "
-		    "past it, take a new one", last);
+		status_warn(s, false, "failoverctl events", "the WAL archive "
+		    "has a gap that ends with %s: older backups cannot be "
+		    "recovered past it, so take a new backup", last);
 	}
 	return holes;
 }
@@ -124,8 +125,8 @@ status_archive_json(struct status *s)
 	if (s->state->settings.archive_command[0] == '\0')
 		return json_null();
 	if (!archived_is_kept(s->state)) {
-		status_warn(s, false, NULL, "a failover may leave a hole in "
-		    "the archive until every member answers and runs this "
+		status_warn(s, false, NULL, "a failover may leave a gap in the "
+		    "WAL archive until every member is reachable and runs this "
 		    "version of failoverd");
 		return json_null();
 	}

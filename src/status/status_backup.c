@@ -124,8 +124,9 @@ warn_of_test(struct status *s, const struct repository *repository)
 	const bool running = repository->run.chore == CHORE_TEST;
 
 	if (outcome_test_failed(test))
-		status_warn(s, false, "failoverctl backup test", "the last test "
-		    "of a restore from %s has failed: %s", place, test->text);
+		status_warn(s, false, "failoverctl backup test",
+		    "the last restore test from %s failed: %s",
+		    place, test->text);
 	else if (outcome_had_no_room(test->text) && !running)
 		status_warn(s, false, "failoverctl backup test", "the backups in "
 		    "%s were %s, because %s", place, test->good_us == 0 ?
@@ -163,9 +164,10 @@ warn_of_corruption(struct status *s, const struct repository *repository)
 	char command[NAME_MAX_LEN + 32] = "man failover-backup";
 
 	if (outcome_is_corrupt(repository->backup.text))
-		status_warn(s, false, "failoverctl backup list", "the last backup "
-		    "to %s is damaged, and older sound ones do not expire until "
-		    "it is replaced: %s", repository->spec.place,
+		status_warn(s, false, "failoverctl backup list",
+		    "the last backup to %s is damaged, and older good backups "
+		    "will not expire until it is replaced: %s",
+		    repository->spec.place,
 		    repository->backup.text);
 	if (standby != NULL)
 		snprintf(command, sizeof(command), "failoverctl reclone %s",
@@ -182,14 +184,14 @@ warn_of_repository(struct status *s, unsigned number)
 	const char *place = repository->spec.place;
 
 	if (repository->backup.failures > 0)
-		status_warn(s, false, "failoverctl backup", "the last backup to "
-		    "%s has failed: %s", place, repository->backup.text);
+		status_warn(s, false, "failoverctl backup", "the last backup "
+		    "to %s failed: %s", place, repository->backup.text);
 	else if (status_backup_is_late(s->state, number))
-		status_warn(s, false, "failoverctl backup", "the backup to %s "
-		    "that is due has not begun", place);
+		status_warn(s, false, "failoverctl backup", "the scheduled "
+		    "backup to %s is overdue and has not started", place);
 	else if (warning != NULL)
-		status_warn(s, false, NULL, "the last backup to %s is done, but "
-		    "%s", place, warning);
+		status_warn(s, false, NULL, "the last backup to %s completed, "
+		    "but %s", place, warning);
 	warn_of_corruption(s, repository);
 	warn_of_test(s, repository);
 	if (repository->walk.failures > 0 &&
@@ -197,7 +199,8 @@ warn_of_repository(struct status *s, unsigned number)
 		status_warn(s, false, "failoverctl backup list", "%s: %s", place,
 		    repository->walk.text);
 	if (repository->feed_error[0] != '\0')
-		status_warn(s, false, NULL, "WAL does not reach %s: %s", place,
+		status_warn(s, false, NULL, "WAL is not being archived to %s: "
+		    "%s", place,
 		    repository->feed_error);
 }
 
@@ -211,6 +214,7 @@ status_warn_of_backups(struct status *s)
 		warn_of_repository(s, i);
 	if (state->restore.step == RESTORE_READY)
 		status_warn(s, false, "failoverctl restore", "a restored copy "
-		    "takes room on %s until it is accepted or cancelled",
+		    "is using disk space on %s until it is accepted or "
+		    "cancelled",
 		    state_name(state->restore.member_id, state));
 }

@@ -23,7 +23,8 @@ warn_once(struct status *s, const struct haproxy_gap *gap, json_t *warned)
 
 	if (member == NULL)
 		return;
-	shorten_format(text, sizeof(text), "HAProxy at %s does not know %s",
+	shorten_format(text, sizeof(text), "HAProxy at %s is not configured "
+	    "for %s",
 	    gap->address, member->name);
 	if (json_object_get(warned, text) != NULL)
 		return;

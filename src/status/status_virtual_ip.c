@@ -120,8 +120,8 @@ warn_of_missing_service(struct status *s, const struct cluster_ip *ip,
 	(void)snprintf(command, sizeof(command),
 	    "systemctl enable --now failoverd-ip%s@%s",
 	    instance != NULL ? instance : "", ip->address.text);
-	status_warn(s, inside, command, "%s: failover-ip does not run there, "
-	    "so it cannot take the virtual IP %s", member->name,
+	status_warn(s, inside, command, "%s: failover-ip is not running there, "
+	    "so the node cannot take over the virtual IP %s", member->name,
 	    ip->address.text);
 }
 
@@ -140,16 +140,18 @@ warn_of_candidate(struct status *s, const struct cluster_ip *ip,
 		return;
 	if (strcmp(service->address, ip->address.text) != 0)
 		status_warn(s, true, NULL, "%s: its virtual IP is %s, but %s "
-		    "has %s. Enable the same service on both", member->name,
+		    "has %s. Enable the same failoverd-ip service on both "
+		    "nodes", member->name,
 		    service->address, ip->source->name, ip->address.text);
 	if (virtual_ip_port(member) != virtual_ip_port(ip->source))
-		status_warn(s, true, NULL, "%s: its PostgreSQL has port %d, "
+		status_warn(s, true, NULL, "%s: PostgreSQL listens on port %d, "
 		    "but clients of the virtual IP use port %d", member->name,
 		    virtual_ip_port(member), virtual_ip_port(ip->source));
 	if (service->no_listener)
-		status_warn(s, true, NULL, "%s: its PostgreSQL does not listen "
-		    "on all addresses, so it cannot answer at the virtual IP. "
-		    "Set listen_addresses = '*' there and restart it",
+		status_warn(s, true, NULL, "%s: PostgreSQL does not listen on "
+		    "all addresses, so it cannot be reached at the virtual IP. "
+		    "Set listen_addresses = '*' on that node and restart "
+		    "PostgreSQL",
 		    member->name);
 	if (service->error[0] != '\0')
 		status_warn(s, true, NULL, "%s: failover-ip: %s", member->name,
@@ -172,7 +174,7 @@ warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
 	uint32_t i;
 
 	if (ip->holder == NULL && primary_is_settled(s))
-		status_warn(s, true, NULL, "The primary %s does not have the "
+		status_warn(s, true, NULL, "the primary %s does not have the "
 		    "virtual IP %s, so applications cannot connect to that "
 		    "address", s->reign->name, ip->address.text);
 	for (i = 0; i < s->state->member_count; i++) {
@@ -188,9 +190,10 @@ warn_of_virtual_ip(struct status *s, const struct cluster_ip *ip)
 		if (ip->holder != NULL && service->unanswered &&
 		    strcmp(service->address, ip->address.text) == 0)
 			status_warn(s, true, NULL, "%s gets no answer at the "
-			    "virtual IP %s, although %s has it. A firewall "
-			    "may block it, and most clouds do; see "
-			    "failover-ip(8)", member->name, ip->address.text,
+			    "virtual IP %s, although %s has it. A firewall may "
+			    "be blocking the address, as most cloud networks "
+			    "do; see failover-ip(8)",
+			    member->name, ip->address.text,
 			    ip->holder->name);
 	}
 }

@@ -31,8 +31,8 @@ warn_of_voters(struct status *s)
 	wanted -= wanted % 2 == 0 ? 1 : 0;
 	if (voters < wanted)
 		status_warn(s, true, NULL,
-		    "%u of %u voters so far: no automatic "
-		    "failover until the others vote as well", voters, wanted);
+		    "%u of %u voters so far: no automatic failover until the "
+		    "remaining nodes have become voters", voters, wanted);
 }
 
 /* Lists the agents that this node cannot reach, for example "n2, n3". */
@@ -65,10 +65,10 @@ warn_of_slow_disk(struct status *s)
 
 	if (write_ms > election_ms / 3)
 		status_warn(s, true, NULL,
-		    "%s: the disk of \"%.150s\" takes %lld ms "
-		    "to keep what is agreed upon: while a majority is that "
-		    "slow, an \"election\" of %lld ms may be too short to "
-		    "have a coordinator", s->local->conf.node,
+		    "%s: writing the cluster state to \"%.150s\" takes %lld "
+		    "ms; if most voters are this slow, the \"election\" "
+		    "setting of %lld ms may be too short to elect a "
+		    "coordinator", s->local->conf.node,
 		    s->local->conf.state_dir, (long long)write_ms,
 		    (long long)election_ms);
 }
@@ -114,17 +114,16 @@ warn_of_missing(struct status *s)
 		    SPACE_STUCK)
 			return;
 		status_warn(s, true, NULL,
-		    "%s reaches %d of %u voters: they have "
-		    "no coordinator at the moment, an election is under way",
+		    "%s reaches %d of %u voters, but there is no coordinator "
+		    "yet: an election is in progress",
 		    s->local->conf.node, linked, voters);
 		warn_of_slow_disk(s);
 		return;
 	}
 	list_missing(s, missing, sizeof(missing));
 	status_warn(s, true, NULL,
-	    "%sno majority: %s reaches %d of %u voters, %u "
-	    "needed; start the agents that are missing, or their network: "
-	    "%s", own != NULL &&
+	    "%sno majority: %s reaches %d of %u voters, %u needed; start the "
+	    "missing agents or repair the network to them: %s", own != NULL &&
 	    own->report.pg_state == PG_RUNNING && own->report.pg_role ==
 	    PG_ROLE_STANDBY ? "read-only: " : "", s->local->conf.node,
 	    linked, voters, quorum_majority(voters), missing);
@@ -146,7 +145,7 @@ warn_of_primary(struct status *s)
 	if (health == PRIMARY_UNHEARD && liveness_of(s->state, s->view,
 	    s->reign->primary_id, s->local->now) == LIVENESS_LATE)
 		status_warn(s, true, "failoverctl explain", "a majority of the "
-		    "voters does not hear %s any more", name);
+		    "voters has lost contact with %s", name);
 	/* The primary's last report may explain why it stopped reporting. */
 	if (health == PRIMARY_UNHEARD && primary != NULL)
 		health = primary_health_reported(&primary->report, epoch);
@@ -155,7 +154,7 @@ warn_of_primary(struct status *s)
 		    "promoted to primary of epoch %llu", name, epoch);
 	else if (health == PRIMARY_NOT_WRITING && primary != NULL)
 		status_warn(s, true, "failoverctl explain", "PostgreSQL on %s "
-		    "does not take writes (%s)", name,
+		    "does not accept writes (%s)", name,
 		    primary->report.pg_state == PG_RUNNING ? "read-only" :
 		    pg_state_name(primary->report.pg_state));
 	else if (health == PRIMARY_NO_LEASE)
@@ -179,9 +178,9 @@ warn_of_two(struct status *s)
 			voter = config->servers[i].id;
 	if (voter != 0 && voter != s->reign->primary_id)
 		status_warn(s, false, "failoverctl add-witness HOST",
-		    "writes stop if "
-		    "the host of %s is lost, though %s is the primary: its "
-		    "vote is needed; add a third node or a witness",
+		    "writes stop if the host of %s is lost, even though %s is "
+		    "the primary, because its vote is needed; add a third node "
+		    "or a witness",
 		    state_name(voter, s->state),
 		    state_name(s->reign->primary_id, s->state));
 	else
@@ -221,8 +220,7 @@ warn_of_last_copy(struct status *s)
 		snprintf(command, sizeof(command), "failoverctl rejoin %s",
 		    member->name);
 		status_warn(s, false, command,
-		    "only %s has all that was committed: "
-		    "what came last is lost with its disk, until %s follows",
+		    "recent commits exist only on %s until %s has caught up",
 		    state_name(s->reign->primary_id, s->state), member->name);
 		return;
 	}
@@ -237,9 +235,10 @@ warn_of_degraded(struct status *s)
 
 	if (!s->state->sync_settled) {
 		status_warn(s, true, "failoverctl check",
-		    "commits may still wait for "
-		    "a standby that is gone: the PostgreSQL of %s has yet to "
-		    "take the list without it", state_name(s->reign->primary_id,
+		    "commits may still wait for an unavailable standby: "
+		    "PostgreSQL on %s has not yet applied the new "
+		    "synchronous_standby_names",
+		    state_name(s->reign->primary_id,
 		    s->state));
 		return;
 	}
@@ -256,16 +255,16 @@ warn_of_degraded(struct status *s)
 	}
 	if (tagged > 0 && streaming < s->state->settings.sync_standbys)
 		status_warn(s, true, "failoverctl status --verbose",
-		    "commits are "
-		    "not replicated synchronously: %u standbys are tagged "
-		    "no_sync or apply_delay, too few others stream", tagged);
+		    "commits are not replicated synchronously: %u standbys are "
+		    "tagged no_sync or apply_delay, and too few others are "
+		    "streaming", tagged);
 	else if (streaming < s->state->settings.sync_standbys)
 		status_warn(s, true, NULL, "commits are not replicated "
-		    "synchronously: too few standbys stream");
+		    "synchronously: too few standbys are streaming");
 	else
 		status_warn(s, true, NULL, "commits are not replicated "
-		    "synchronously yet: a standby counts once it has "
-		    "streamed for %lld ms",
+		    "synchronously yet: a standby becomes synchronous once it "
+		    "has streamed for %lld ms",
 		    (long long)s->state->settings.sync_join_ms);
 }
 
@@ -302,9 +301,9 @@ warn_of_secrets(struct status *s)
 		snprintf(command, sizeof(command), "failoverctl rotate %s",
 		    secret_name(i));
 		status_warn(s, false, command,
-		    "a new %s was ordered, and no node "
-		    "that answers has it; the old one stays in force until "
-		    "the one that made it is back, or you order another",
+		    "a new %s was requested, but no reachable node has it; the "
+		    "old one stays in effect until the node that generated the "
+		    "new one is back, or you rotate it again",
 		    secret_text(i));
 	}
 }
@@ -314,9 +313,10 @@ warn_of_lost_data_nodes(struct status *s)
 {
 	if (!s->local->conf.has_postgresql && repository_is_set(s->state, 0) &&
 	    status_linked_data_node(s->local) == NULL)
-		status_warn(s, true, "failoverctl backup list", "%s reaches no "
-		    "data node; if none will come back, follow ALL DATA NODES ARE "
-		    "LOST in failover-backup(7)", s->local->conf.node);
+		status_warn(s, true, "failoverctl backup list", "%s cannot "
+		    "reach any data node; if none will come back, follow ALL "
+		    "DATA NODES ARE LOST in failover-backup(7)",
+		    s->local->conf.node);
 }
 
 void
@@ -327,8 +327,8 @@ status_warn_of_cluster(struct status *s)
 	if (s->stale && (s->local->removed ||
 	    state_member(state, local_self(s->local)) == NULL)) {
 		status_warn(s, true, NULL,
-		    "%s was removed from the cluster, its data "
-		    "are kept; ask a node that is a member",
+		    "%s was removed from the cluster, and its data was kept; "
+		    "run this command on a node that is still a member",
 		    s->local->conf.node);
 		return;
 	}

@@ -84,17 +84,17 @@ warn_of_clients(struct status *s, const struct member *member,
 	    s->view, member->id, s->local->now))
 		status_warn(s, true, "failoverctl explain",
 		    "%s: clients cannot reach the primary: %s; open its port, "
-		    "or another node takes over where one can", member->name,
+		    "or a standby will take over if one can", member->name,
 		    reach_problem(s->state, s->view, member->id, s->local->now,
 		    problem));
 	if (report->more.clients == CLIENTS_REFUSED)
 		status_warn(s, true, NULL,
-		    "%s: PostgreSQL lets no client in: %s",
+		    "%s: PostgreSQL rejects all client connections: %s",
 		    member->name, report->more.clients_error);
 	else if (report->more.clients == CLIENTS_NO_SOCKET)
 		status_warn(s, false, command,
-		    "%s: the socket files of PostgreSQL "
-		    "were removed; clients get in by TCP alone",
+		    "%s: PostgreSQL's Unix socket files were removed; clients "
+		    "can connect only over TCP",
 		    member->name);
 }
 
@@ -127,7 +127,7 @@ warn_of_damage(struct status *s, const struct member *member,
 		    command);
 	else if (primary != NULL && damage_is_reported(&primary->report))
 		status_warn(s, true, NULL, "%s: %s; it cannot be cloned again "
-		    "while the primary lacks files too", member->name,
+		    "while the primary is also missing files", member->name,
 		    health->damage_text);
 	else
 		status_warn(s, true, command, "%s: %s; it has to be cloned "
@@ -158,14 +158,14 @@ warn_of_certificate(struct status *s, const struct member *member,
 	    "certificate %s" : "failoverctl check %s", member->name);
 	if (left_s <= 0)
 		status_warn(s, false, command,
-		    "%s: its certificate has expired; it "
-		    "stays connected, new nodes are refused", member->name);
+		    "%s: its certificate has expired; existing members stay "
+		    "connected, but new nodes are refused", member->name);
 	else {
 		strftime(date, sizeof(date), "%Y-%m-%d", gmtime(&when));
 		status_warn(s, false, command, "%s: its certificate "
 		    "expires in %lld days, on %s, and %s", member->name,
 		    (long long)(left_s / DAY_S), date,
-		    external ? "your CA has to sign another one" :
+		    external ? "your CA has to sign a new one" :
 		    "has not been renewed");
 	}
 }
@@ -183,16 +183,16 @@ warn_of_standby(struct status *s, const struct member *member,
 	    member->name);
 	if (report->replay_paused == REPLAY_NEEDS_RESTART) {
 		status_warn(s, true, command,
-		    "%s: %s; that follows by itself%s",
+		    "%s: %s; it will be restarted automatically%s",
 		    member->name, report->message, s->state->paused_until_us >
 		    clock_wall_us() ? ", but not while failover is paused" :
-		    " as soon as commits can do without it");
+		    " as soon as commits do not depend on it");
 		return;
 	}
 	if (report->replay_paused) {
 		status_warn(s, true, command,
-		    "%s: its replay is paused, and readers "
-		    "are sent elsewhere; a restart resumes it", member->name);
+		    "%s: WAL replay is paused, so read-only clients are sent "
+		    "to other nodes; a restart resumes replay", member->name);
 		return;
 	}
 	if (report->receiver_streaming && report->timeline <
@@ -207,8 +207,9 @@ warn_of_standby(struct status *s, const struct member *member,
 		return;
 	if (!report->receiver_streaming && member->apply_delay_ms != 0 &&
 	    report->pg_state == PG_RUNNING) {
-		status_warn(s, false, NULL, "%s does not stream yet: first it "
-		    "replays what it has, %s late as its tag apply_delay says",
+		status_warn(s, false, NULL, "%s is not streaming yet: it is "
+		    "first replaying the WAL that it already has, with an "
+		    "apply_delay of %s",
 		    member->name, tag_format(s->state, TAG_APPLY_DELAY,
 		    member->apply_delay_ms, delay));
 		return;
@@ -219,7 +220,8 @@ warn_of_standby(struct status *s, const struct member *member,
 		snprintf(command, sizeof(command), "failoverctl reclone %s",
 		    member->name);
 		status_warn(s, true, s->state->settings.reclone == RECLONE_ASK ?
-		    command : NULL, "%s cannot follow: %s", member->name,
+		    command : NULL, "%s cannot follow the primary: %s",
+		    member->name,
 		    lacks);
 		return;
 	}
@@ -230,7 +232,7 @@ warn_of_standby(struct status *s, const struct member *member,
 		    strstr(report->message, "failoverctl") != NULL ? NULL :
 		    command, "%s: %s", member->name, report->message);
 	else
-		status_warn(s, true, command, "%s does not stream (%s)",
+		status_warn(s, true, command, "%s is not streaming (%s)",
 		    member->name, state);
 }
 
@@ -247,8 +249,8 @@ warn_of_following(struct status *s, const struct member *member)
 	    member->name);
 	if (member->upstream_id != 0 && member->direct != DIRECT_NOT &&
 	    member->upstream_id != s->reign->primary_id)
-		status_warn(s, false, command, "%s streams from the "
-		    "primary for now, not from its upstream %s", member->name,
+		status_warn(s, false, command, "%s is temporarily streaming "
+		    "from the primary instead of its upstream %s", member->name,
 		    state_name(member->upstream_id, s->state));
 	if (member->lagging)
 		status_warn(s, true, "failoverctl status --verbose", "%s lags "
@@ -256,7 +258,7 @@ warn_of_following(struct status *s, const struct member *member)
 		    "lag_warn or lag_warn_time", member->name);
 }
 
-#define IF_UP		"; if its host is up, start it there"
+#define IF_UP		"; if its host is up, start the agent there"
 
 static bool
 is_restarted(const struct state *state, const struct member *member)
@@ -315,31 +317,32 @@ status_warn_of_node(struct status *s, const struct member *member,
 	launch_unit(s->local->conf.file, unit);
 	snprintf(start, sizeof(start), "systemctl start %s", unit);
 	if (hearing == NULL) {
-		status_warn(s, true, start, "%s: its agent has not been heard "
-		    "by this coordinator" IF_UP, member->name);
+		status_warn(s, true, start, "%s: its agent has not reported to "
+		    "this coordinator" IF_UP, member->name);
 		return;
 	}
 	if (json_is_false(json_object_get(node, "reachable"))) {
-		status_warn(s, true, start, "%s: its agent has not been heard "
-		    "for %lld s" IF_UP, member->name,
+		status_warn(s, true, start, "%s: its agent has not reported for "
+		    "%lld s" IF_UP, member->name,
 		    (long long)(monotime_diff_ms(s->local->now, hearing->at) /
 		    1000));
 		return;
 	}
 	if (hearing->report.watchdog_missing)
 		status_warn(s, true, NULL,
-		    "%s: its watchdog device could not be "
-		    "opened, so a host that hangs is not reset; the agent's "
-		    "user needs write permission on it, and its timeout must "
-		    "fit into a lease", member->name);
+		    "%s: could not open the watchdog device, so the host will "
+		    "not be reset if it hangs; the agent's user needs write "
+		    "permission on the device, and its timeout must fit within "
+		    "the lease", member->name);
 	if (hearing->report.secrets_missing && member->phase == MEMBER_READY)
 		status_warn(s, true, NULL,
-		    "%s lacks secrets of the cluster; its "
-		    "coordinator sends them unless it lacks them too",
+		    "%s is missing the cluster's secrets; the coordinator will "
+		    "send them unless it is missing them too",
 		    member->name);
 	if (hearing->report.more.configuration.error[0] != '\0')
 		status_warn(s, false, "failoverctl config diff",
-		    "%s lacks the cluster's PostgreSQL configuration: %s",
+		    "%s could not apply the cluster's PostgreSQL "
+		    "configuration: %s",
 		    member->name, hearing->report.more.configuration.error);
 	if (hearing->report.more.program.replaced)
 		status_warn(s, false, "failoverctl restart --rolling",
@@ -359,43 +362,45 @@ status_warn_of_node(struct status *s, const struct member *member,
 	if (hearing->report.logical[0] != '\0' &&
 	    member->id != s->reign->primary_id)
 		status_warn(s, false, NULL,
-		    "%s: logical replication slots that have "
-		    "yet to be copied there would not survive a failover to "
-		    "it: %s", member->name, hearing->report.logical);
+		    "%s: these logical replication slots have not been copied "
+		    "to it yet and would not survive a failover to it: %s",
+		    member->name, hearing->report.logical);
 	else if (hearing->report.logical[0] != '\0' &&
 	    state_data_members(s->state) > 1)
 		status_warn(s, false, NULL,
 		    "%s: logical replication slots do not "
 		    "survive a failover%s: %s", member->name,
 		    hearing->report.server_version >= 190000 ?
-		    " unless they are made with failover = true and wal_level "
-		    "is logical" : hearing->report.server_version >= 170000 ?
-		    " unless they are made with failover = true" : " before "
+		    " unless they are created with failover = true and "
+		    "wal_level is logical"
+		    : hearing->report.server_version >= 170000 ?
+		    " unless they are created with failover = true" : " before "
 		    "PostgreSQL 17", hearing->report.logical);
 	if (hearing->report.hba_error[0] != '\0')
 		status_warn(s, false, NULL,
-		    "%s: %s; correct it, and it is taken "
-		    "over", member->name, hearing->report.hba_error);
+		    "%s: %s; correct the file, and it will be reloaded "
+		    "automatically", member->name, hearing->report.hba_error);
 	if (hearing->report.leaving)
 		status_warn(s, true, NULL,
-		    "%s is leaving: its agent was asked to stop", member->name);
+		    "%s is shutting down: its agent was asked to stop",
+		    member->name);
 	if (hearing->report.sync_lost)
 		status_warn(s, true, NULL,
-		    "%s: synchronous_standby_names was set by "
-		    "somebody else, clients are sent elsewhere and no failover "
-		    "is safe until failoverd's is in force again",
+		    "%s: synchronous_standby_names was changed outside "
+		    "failoverd; clients are sent elsewhere and no failover is "
+		    "safe until failoverd's value is in effect again",
 		    member->name);
 	if (status_warn_of_wal(s, member, &hearing->report))
 		return;
 	if (hearing->report.gated && member->id != s->reign->primary_id)
 		status_warn(s, true, NULL,
-		    "%s crashed as a primary: readers stay "
-		    "out until it streams", member->name);
+		    "%s crashed while it was the primary: read-only clients "
+		    "are refused until it is streaming again", member->name);
 	else if (hearing->report.gated)
 		status_warn(s, true, "failoverctl explain",
-		    "%s was restarted after "
-		    "a crash: clients stay out until enough standbys have "
-		    "what it recovered", member->name);
+		    "%s was restarted after a crash: clients are refused until "
+		    "enough standbys have the WAL that it recovered",
+		    member->name);
 	if (member->has_data && member->id != s->reign->primary_id) {
 		warn_of_standby(s, member, &hearing->report, state);
 		warn_of_following(s, member);

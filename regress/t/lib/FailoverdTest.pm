@@ -519,7 +519,7 @@ sub lengthen_lease
 	    $self->wait_until(sub {
 		my (undef, $out) = $self->ctl('explain', $self->primary // return 0);
 
-		return $out =~ /(\d+)\s+ms\s+are\s+left/ && $1 > 500 * $seconds;
+		return $out =~ /(\d+)\s+ms\s+(?:are\s+)?left/ && $1 > 500 * $seconds;
 	}, 30, 'the longer lease');
 }
 

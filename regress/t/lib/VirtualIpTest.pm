@@ -117,7 +117,7 @@ sub serve
 
 			$self->spawn($host, $self->service_argv($host, $address))
 			    if !$pid || waitpid($pid, POSIX::WNOHANG) != 0;
-			return scalar $self->log_of($host) =~ /this host takes/;
+			return scalar $self->log_of($host) =~ /this host will hold/;
 		}, 20, "failover-ip on $host") or die $self->log_of($host);
 	}
 }

@@ -101,7 +101,7 @@ ask_next_source(struct keeper_job *job)
 		ask_for_text(job);
 		return;
 	}
-	job->result = fail(job->errmsg, "no reachable node has the text of the "
+	job->result = fail(job->errmsg, "no reachable node has a copy of the "
 	    "cluster's configuration");
 	finish(job);
 }
