@@ -1,8 +1,8 @@
 /*
- * coordinator.h - what an agent knows as the coordinator: the reports that it
- * has heard, and since when things are as they are.
+ * coordinator.h - the state that an agent keeps while it is the coordinator:
+ * the reports it has received, and the times at which conditions began.
  *
- * Nothing of it is replicated: it is empty after an election.
+ * None of this state is replicated, so it is empty after an election.
  */
 #ifndef FAILOVERD_COORDINATOR_H
 #define FAILOVERD_COORDINATOR_H
@@ -11,9 +11,9 @@
 #include "core/decide.h"
 #include "core/scheduling_stall.h"
 
-/* The parts of a report whose main frame is yet to come. */
+/* Holds the extra parts of a report until the report's main frame arrives. */
 struct early_parts {
-	uint32_t member_id;		/* 0 = free */
+	uint32_t member_id;		/* 0 = unused slot */
 	struct report_more more;
 };
 
@@ -21,21 +21,33 @@ struct coordinator {
 	struct local *local;
 	struct view view;
 	uint64_t view_term;
-	struct trace trace;		/* of the last look at the table */
+	/* trace of the last evaluation of the decision table */
+	struct trace trace;
 	struct late late;
 	monotime_t leader_since, phase_since;
 	uint64_t phase_index;
-	monotime_t phase_seen;		/* coordinator or not; never = late */
+	/*
+	 * when this agent applied the current phase, kept on every agent; never
+	 * = it was applied too late to tell
+	 */
+	monotime_t phase_seen;
 	uint64_t seen_index;
-	monotime_t current_at;		/* nothing of the log was missing */
+	/* last time this agent had applied its whole log and knew the leader */
+	monotime_t current_at;
 	struct early_parts early[MEMBERS_MAX];	/* kept across elections */
 };
 
-/* Another term or role: nothing that was heard counts any more. */
+/* Discards all received reports.  Called when the Raft term or role changes. */
 void	coordinator_reset(struct coordinator *coordinator);
-/* Every turn, on every agent: notes when a phase or a step has begun. */
+/*
+ * Records when a phase or a job step began.  Every agent calls this in every
+ * iteration of the main loop.
+ */
 void	coordinator_keep_time(struct coordinator *coordinator);
-/* What decide() is given now; it borrows from the coordinator. */
+/*
+ * Fills in the current input for decide().  The input points into the
+ * coordinator's memory.
+ */
 void	coordinator_input(const struct coordinator *coordinator,
 	    struct decide_input *input);
 

@@ -1,8 +1,9 @@
 /*
- * local.h - the local member: who it is, what it knows of the agreed state,
- * whom it has a link to, and how another turn is asked for.
+ * local.h - the local member: its identity, its copy of the replicated state,
+ * its links to other agents, and the way to wake up the main loop.
  *
- * Every module of the agent is given this; it knows none of them.
+ * Every module of the agent receives struct local, which depends on none of
+ * those modules.  A "turn" is one iteration of the main loop.
  */
 #ifndef FAILOVERD_LOCAL_H
 #define FAILOVERD_LOCAL_H
@@ -21,136 +22,184 @@
 
 #define LOCAL_PASSWORD_MAX	64
 
-/* Why another turn is wanted; each does what the one above it does. */
+/*
+ * The reason for requesting another main loop iteration, in order of urgency.
+ * Each value includes the effect of the values before it.
+ */
 enum turn_cause {
-	TURN_ROUTINE,	/* seen or heard, and no news: the next beat will do,
-			 * unless something is under way */
-	TURN_STEP,	/* as soon as the loop is idle */
-	TURN_NEWS,	/* and turns are frequent for a while */
-	TURN_REPORT,	/* and the coordinator is told at once */
+	/*
+	 * A probe or report showed no change.  The iteration can wait for the
+	 * next heartbeat, unless an operation is in progress.
+	 */
+	TURN_ROUTINE,
+	TURN_STEP,	/* iterate as soon as the loop is idle */
+	TURN_NEWS,	/* also iterate frequently for a while */
+	TURN_REPORT,	/* also report to the coordinator at once */
 };
 
-/* What has been said about WAL over one link; see wal_check.h. */
+/* The state of the WAL comparison on one link; see wal_check.h. */
 struct wal_link {
-	bool greeted;			/* this agent has sent a FRAME_WAL_CHECK */
-	bool understands;		/* the other agent has sent one */
-	struct acknowledged told;	/* as it was sent last */
-	uint64_t told_epoch;		/* of the flush position sent last */
+	/* this agent has sent a FRAME_WAL_CHECK */
+	bool greeted;
+	/* the peer has sent a FRAME_WAL_CHECK */
+	bool understands;
+	/* acknowledged WAL position that was last sent to the peer */
+	struct acknowledged told;
+	/* epoch of the last flush position sent */
+	uint64_t told_epoch;
 
-	/* this node as the primary */
-	uint64_t asked, answered;	/* numbers of start checks */
-	struct wal_tail tail;		/* the other node's last record */
-	bool tail_known;		/* it has sent one */
-	bool rejected;			/* it was told not to follow */
+	/* Used while this node is the primary. */
+	/*
+	 * sequence numbers of the last startup WAL check sent to the peer and
+	 * of the last one it answered
+	 */
+	uint64_t asked, answered;
+	struct wal_tail tail;		/* the peer's last WAL record */
+	/* the peer has sent its last WAL record */
+	bool tail_known;
+	/* the peer was told not to follow this node */
+	bool rejected;
 	bool compare_due;
-	uint8_t match;			/* enum wal_match of tail */
+	/* result of comparing tail with the local WAL (enum wal_match) */
+	uint8_t match;
 
-	/* this node as a standby */
-	uint64_t question;		/* yet to be answered; 0 = none */
+	/* Used while this node is a standby. */
+	/* number of the peer's unanswered WAL check; 0 = none */
+	uint64_t question;
 	struct wal_tail sent;
 	monotime_t sent_at;
 	uint64_t sent_epoch;
 	bool verdict_due;
-	bool agreed;			/* the primary has that record too */
+	/* the primary also has the WAL record that this node sent */
+	bool agreed;
 };
 
-struct agent_link {			/* one link that is up */
+/* an established link to another agent */
+struct agent_link {
 	char node[NAME_MAX_LEN + 1];
-	uint32_t member_id;		/* as its hello said */
+	uint32_t member_id;		/* member id from the peer's hello */
 	uint64_t agent_start;
 	uint8_t key_hash[KEY_HASH_LEN];
 	monotime_t up_since, welcomed;
-	bool heard;			/* a frame came: it has accepted us */
-	bool lost;			/* it says that its state is gone */
-	monotime_t renewed;		/* when that was proposed last */
+	/* a frame has arrived, so the peer has accepted this node */
+	bool heard;
+	/* the peer reports that it has lost its stored state */
+	bool lost;
+	/* when a new identity was last proposed for the peer */
+	monotime_t renewed;
 	monotime_t secrets_sent;
-	/* See link_ping.h. */
+	/* Liveness of the link; see link_ping.h. */
 	monotime_t last_frame;
 	monotime_t unanswered_since;	/* never = no ping is unanswered */
 	bool pinged, knows_pings;
 	struct wal_link wal;
 };
 
-struct heard_store {			/* how far a member was last heard */
+/* the progress that a member last reported */
+struct heard_store {
 	uint32_t member_id;
-	uint64_t agent_start, generation;	/* of its store */
-	lsn_t wal;			/* 0 = not known */
+	/* the member's agent start time and the generation of its store */
+	uint64_t agent_start, generation;
+	/* end of the member's WAL; 0 = unknown */
+	lsn_t wal;
 };
 
 struct local {
 	struct world *world;
-	uv_loop_t *loop;	/* for what only a real host has; else NULL */
+	uv_loop_t *loop;	/* event loop; NULL in the simulator */
 	struct conf conf;
 	uint64_t start_ns;
-	int64_t start_us;		/* unix time, a little before */
-	monotime_t now;			/* read once a turn */
+	/* Unix time shortly before the agent started */
+	int64_t start_us;
+	monotime_t now;			/* read once per main loop iteration */
 	bool stopping;
-	bool leaving;			/* asked to: see shutdown.h */
+	/* the agent was asked to stop; see shutdown.h */
+	bool leaving;
 	void (*ask_turn)(void *arg, enum turn_cause cause);
 	void *ask_arg;
 
-	struct state state;		/* written by raftio only */
+	/* replicated state; only raftio writes it */
+	struct state state;
 	struct raftio *raftio;
 	const struct raftio_callbacks *raft_callbacks;
 	void *raft_arg;
-	uint64_t log_at_start;		/* last entry in the own log then */
-	bool lost_state;		/* was a member: needs a new identity */
-	bool removed;			/* a majority says "not a member" */
+	/* index of the last local log entry when the agent started */
+	uint64_t log_at_start;
+	/*
+	 * this node was a member, but lost its store and needs a new identity
+	 */
+	bool lost_state;
+	/* a majority reports that this node is not a member */
+	bool removed;
 	struct wal_memory wal_memory;
-	uint64_t password_mark;		/* of the file in force */
-	char password[LOCAL_PASSWORD_MAX];	/* as last read from that file */
+	/* secrets_mark() of the password file in effect */
+	uint64_t password_mark;
+	/* replication password as last read from its file */
+	char password[LOCAL_PASSWORD_MAX];
 
-	struct peers *peers;		/* a real host's, once it has a PKI */
+	/*
+	 * peer links; NULL in the simulator and until the node has certificates
+	 */
+	struct peers *peers;
 	unsigned link_count;
 	struct agent_link links[MEMBERS_MAX];
 	struct heard_store stores[MEMBERS_MAX];
 };
 
 /*
- * Reads the store and starts local->raftio, which calls back with arg; a
- * damaged store sets lost_state.  -1 with errmsg.  [blocking; at start only]
+ * Reads the store and starts local->raftio, which passes arg to the callbacks.
+ * Sets lost_state if the store is damaged.  Returns -1 with errmsg on failure.
+ * Blocks, so it is called only at startup.
  */
 int	local_open_store(struct local *local,
 	    const struct raftio_callbacks *callbacks, void *arg, char *errmsg);
 /*
- * Forgets who this node was, as if its store had been found damaged: it takes
- * no part until it has been given a new identity.  -1: out of memory, and
- * local->raftio is gone.
+ * Discards the identity of this node, as if its store were damaged.  The node
+ * does not take part in the cluster until it has been given a new identity.
+ * Returns -1 if out of memory; local->raftio is then NULL.
  */
 int	local_lose_state(struct local *local, char *errmsg);
 
-/* The one way to have the agent take another turn. */
+/* Requests another main loop iteration.  There is no other way to get one. */
 void	local_ask_turn(struct local *local, enum turn_cause cause);
 
-/* The clock read anew; local->now stays. */
+/* Reads the monotonic clock without updating local->now. */
 monotime_t local_clock(const struct local *local);
 int64_t	local_wall_us(const struct local *local);
 
-/* Begins a task beside the loop; false: done does not come. */
+/*
+ * Starts a task outside the main loop.  Returns false if the task could not be
+ * started; done is then never called.
+ */
 bool	local_begin(struct local *local, struct task *task, enum task_kind kind,
 	    int (*run)(struct task *), void (*done)(struct task *));
 
-/* Member ids of this node and of the coordinator; 0 = none. */
+/* Return the member ids of this node and of the coordinator; 0 = none. */
 uint32_t local_self(const struct local *local);
 uint32_t local_coordinator(const struct local *local);
-/* By the state, or else by a link; NULL = unknown. */
+/*
+ * Returns the name of a member, from the replicated state or else from a link.
+ * Returns NULL if the id is unknown.
+ */
 const char *local_member_name(const struct local *local, uint32_t id);
-/* Sends a frame to a member by id; -1 when no link is up. */
+/* Sends a frame to a member.  Returns -1 if there is no link to the member. */
 int	local_send(struct local *local, uint32_t member_id, uint8_t type,
 	    const void *data, size_t len);
-/* Where the WAL of that member ended when it said so last; 0 = unknown. */
+/* Returns the end of WAL that a member last reported; 0 = unknown. */
 lsn_t	local_heard_wal(const struct local *local, uint32_t member_id);
-/* The highest generation heard of that member's store; 0 = none. */
+/* Returns the highest store generation that a member reported; 0 = none. */
 uint64_t local_heard_generation(const struct local *local, uint32_t member_id);
 
 /*
- * Every other member has been met, or had time to be: whoever knows that the
- * cluster went on without this node has been able to say so.
+ * Returns true once every other member is connected or has had time to connect.
+ * By then, any member that knows that the cluster has continued without this
+ * node has had a chance to report it.
  */
 bool	local_has_looked_around(const struct local *local);
 /*
- * True until everything that stood in the own log at the start is applied:
- * orders may be older than what this node has promised or agreed to.
+ * Returns true until all entries that were in the local log at startup are
+ * applied.  Until then, orders may be older than the promises and votes that
+ * this node has already given.
  */
 bool	local_is_behind(const struct local *local);
 

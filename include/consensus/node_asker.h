@@ -1,12 +1,16 @@
 /*
- * node_asker.h - how a module puts a question to the agent of another node.
+ * node_asker.h - the interface through which a module sends a request to the
+ * agent of another node.
  */
 #ifndef FAILOVERD_NODE_ASKER_H
 #define FAILOVERD_NODE_ASKER_H
 
 #include <jansson.h>
 
-/* The result line, borrowed; NULL: no link, or no answer in time. */
+/*
+ * Receives the result line of a request, as a borrowed reference.  line is NULL
+ * if there is no link to the node or the request timed out.
+ */
 typedef void node_answer_fn(void *arg, json_t *line);
 
 struct node_asker {
@@ -16,8 +20,9 @@ struct node_asker {
 };
 
 /*
- * cmd is one that the node answers by itself; args is taken over.  answer may
- * be NULL; else it comes once, from the loop or from within.
+ * Sends cmd to a node.  The command must be one that the node answers without
+ * the coordinator.  Takes ownership of args.  Unless answer is NULL, it is
+ * called exactly once, either from the main loop or before node_ask() returns.
  */
 void node_ask(const struct node_asker *asker, const char *node, const char *cmd,
     json_t *args, node_answer_fn *answer, void *arg);

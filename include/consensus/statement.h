@@ -1,64 +1,110 @@
 /*
- * statement.h - one SQL statement for the local PostgreSQL, as it is handed to
- * the world.
+ * statement.h - an SQL statement for the local PostgreSQL, as it is passed to
+ * struct world.
  *
- * A real host sends the text.  The simulator goes by the kind, and answers with
- * the rows that are named here, as PostgreSQL would spell them.
+ * A real host sends the text to PostgreSQL.  The simulator looks only at the
+ * kind, and returns the rows described here, formatted as PostgreSQL would.
  */
 #ifndef FAILOVERD_STATEMENT_H
 #define FAILOVERD_STATEMENT_H
 
 #include <stdint.h>
 
-/* No rows are read of a kind that names none.  NAMES is {"n2.1","n3.1"}. */
+/*
+ * The comments list the result columns.  The result is ignored for a kind that
+ * lists none.  NAMES stands for an array like {"n2.1","n3.1"}.
+ */
 enum statement_kind {
-	/* the seal */
-	SQL_COUNT_SOURCES,	/* how many settings name a source of WAL */
-	SQL_PLACE,		/* received, replayed, timeline of the last
-				 * checkpoint, that of the minimum recovery
-				 * point, last WAL file, 't' */
-	SQL_PLACE_PARKED,	/* ends a pause; the last column: is replay at
-				 * the end of its WAL? */
-	SQL_END_BLOCKERS,	/* a row for each reader that was ended */
+	/* Statements for sealing a standby. */
+	/* returns how many settings name a source of WAL */
+	SQL_COUNT_SOURCES,
+	/*
+	 * Returns the receive LSN, the replay LSN, the timelines of the last
+	 * checkpoint and of the minimum recovery point, the last WAL file, and
+	 * 't'.
+	 */
+	SQL_PLACE,
+	/*
+	 * Resumes paused replay and returns the same columns as SQL_PLACE,
+	 * except that the last one tells whether replay has reached the end of
+	 * the WAL.
+	 */
+	SQL_PLACE_PARKED,
+	/* terminates the queries that block replay; returns a row for each */
+	SQL_END_BLOCKERS,
 
-	/* promotion and switchover */
+	/* Statements for promotion and switchover. */
 	SQL_PROMOTE,
-	SQL_IS_OPEN,		/* read-write, timeline in hex, flushed */
+	/*
+	 * returns whether the server is read-write, its timeline in hex, and
+	 * its flush LSN
+	 */
+	SQL_IS_OPEN,
 	SQL_CHECKPOINT,
 	SQL_SWITCH_WAL,
-	SQL_MARK_WAL,		/* commits; inserted before, transaction */
-	SQL_FLUSHED_BY,		/* $1 application_name: flushed there */
-	SQL_SLOTS_COPIED,	/* are the copies of logical slots complete? */
+	/*
+	 * Commits a transaction.  Returns the insert LSN before the commit and
+	 * the transaction id.
+	 */
+	SQL_MARK_WAL,
+	/* returns the flush LSN of the standby whose application_name is $1 */
+	SQL_FLUSHED_BY,
+	/* returns whether the copies of logical slots are complete */
+	SQL_SLOTS_COPIED,
 
-	/* the synchronous list */
-	SQL_SHOW_LIST,		/* synchronous_standby_names */
-	SQL_COMMIT,		/* returns when the list lets it */
-	SQL_COMMIT_WAITS,	/* a row while that waits */
-	SQL_SENDERS,		/* $1 NAMES.  For each walsender, or once for
-				 * none: the list, flushed here, streaming,
-				 * place in $1, priority, flushed there, member */
-	SQL_REFUSAL,		/* $1 NAMES.  Is the configuration refused, the
-				 * oldest waiter, how many of $1 stream,
-				 * config_file, the list */
+	/* Statements for the list of synchronous standbys. */
+	SQL_SHOW_LIST,		/* returns synchronous_standby_names */
+	/* finishes when the synchronous standbys have acknowledged a commit */
+	SQL_COMMIT,
+	SQL_COMMIT_WAITS,	/* returns a row while SQL_COMMIT is waiting */
+	/*
+	 * $1 is NAMES.  Returns a row for each walsender, or a single row if
+	 * there is none: synchronous_standby_names, the local flush LSN,
+	 * whether the standby is streaming, its index in $1, its priority, its
+	 * flush LSN, and its member.
+	 */
+	SQL_SENDERS,
+	/*
+	 * $1 is NAMES.  Returns whether PostgreSQL rejects its configuration,
+	 * the session that has waited longest for a standby, how many standbys
+	 * of $1 are streaming, config_file, and synchronous_standby_names.
+	 */
+	SQL_REFUSAL,
 
-	/* settings */
-	SQL_RESET_SETTING,	/* ALTER SYSTEM RESET */
+	/* Statements for settings. */
+	SQL_RESET_SETTING,	/* runs ALTER SYSTEM RESET */
 	SQL_RELOAD,
-	SQL_HBA_ERRORS,		/* line, error, file of each wrong line */
-	SQL_SETTINGS_LACK,	/* in words, what replay waits for, or NULL */
+	/*
+	 * returns line number, error and file of each invalid pg_hba.conf line
+	 */
+	SQL_HBA_ERRORS,
+	/*
+	 * returns a description of the too low settings for which replay is
+	 * paused, or NULL
+	 */
+	SQL_SETTINGS_LACK,
 
-	/* roles and slots */
-	SQL_CHANGE_ROLE,	/* CREATE, ALTER or GRANT */
-	SQL_MAY_CONNECT,	/* may the replication role? */
-	SQL_MAKE_SLOTS,		/* how many slots of nobody are in use, the
-				 * logical ones that were dropped */
+	/* Statements for roles and replication slots. */
+	SQL_CHANGE_ROLE,	/* runs CREATE ROLE, ALTER ROLE or GRANT */
+	/* returns whether the replication role may connect */
+	SQL_MAY_CONNECT,
+	/*
+	 * Returns how many slots that belong to no member are in use, and the
+	 * logical slots that were dropped.
+	 */
+	SQL_MAKE_SLOTS,
 	SQL_ADVANCE_SLOTS,
-	SQL_MOVE_ARCHIVE_SLOT	/* $1 LSN.  A row if it is there, and of use */
+	/*
+	 * Advances the archive's slot to the LSN $1.  Returns a row if the slot
+	 * exists and is usable.
+	 */
+	SQL_MOVE_ARCHIVE_SLOT
 };
 
 /*
- * error is NULL, or "SQLSTATE: message".  rows[row * column_count + column] is
- * text, NULL for SQL NULL, and borrowed for the call.
+ * Receives the result of a statement.  error is NULL or "SQLSTATE: message".
+ * rows[row * column_count + column] is text, or NULL for SQL NULL, and is valid
+ * only during the call.
  */
 typedef void statement_done_fn(void *arg, const char *error, int row_count,
 	    int column_count, const char *const *rows);
@@ -68,7 +114,11 @@ struct statement {
 	const char *text;
 	int param_count;
 	const char *const *params;
-	uint32_t timeout_ms;	/* then it is given up, and may have had effect */
+	/*
+	 * After this time the statement is abandoned, but may still have taken
+	 * effect.
+	 */
+	uint32_t timeout_ms;
 	statement_done_fn *done;
 	void *arg;
 };

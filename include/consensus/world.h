@@ -1,12 +1,15 @@
 /*
- * world.h - all that the agent needs of the world, as one table of functions.
+ * world.h - the agent's interface to its environment, as one table of
+ * functions.
  *
- * Consensus, the lease, the coordinator and the execution of orders reach
- * clock, disk, peers, PostgreSQL and guard only through this table.  failoverd
- * fills it with libuv and libpq (src/agent/host_world.c), the simulator with
- * its model (regress/sim), and both run the same objects.
+ * Consensus, the lease, the coordinator and the execution of orders reach the
+ * clock, the disk, peers, PostgreSQL and the guard only through this table.
+ * failoverd implements the table with libuv and libpq (src/agent/host_world.c),
+ * and the simulator with its model (regress/sim), so both run the same object
+ * files.
  *
- * No function here calls back from within: callbacks come from the loop.
+ * No function here invokes a callback before it returns; callbacks are called
+ * from the main loop.
  */
 #ifndef FAILOVERD_WORLD_H
 #define FAILOVERD_WORLD_H
@@ -20,14 +23,18 @@
 #include "core/monotime.h"
 #include "lib/task.h"
 
-/* Zeroed but for ring and arg, it is not set. */
+/*
+ * A one-shot timer.  An alarm that is all zero except for ring and arg is not
+ * set.
+ */
 struct alarm {
 	void (*ring)(void *arg);
 	void *arg;
-	void *handle;		/* the world's */
+	/* private to the implementation of struct world */
+	void *handle;
 };
 
-/* As in_ms: as soon as nothing else is to be done. */
+/* A value for in_ms: fire the alarm as soon as the loop is idle. */
 #define ALARM_WHEN_IDLE	(-1)
 
 struct child;
@@ -41,37 +48,49 @@ struct statement;
 
 struct guard_callbacks {
 	void (*status)(void *arg, const struct guard_page_guard *status);
-	/* Its connection has ended; ended: and so has its process. */
+	/*
+	 * Called when the connection to the guard is closed.  ended is true if
+	 * the guard process has also exited.
+	 */
 	void (*lost)(void *arg, bool ended);
 };
 
 struct world {
-	/* The highest level that the program on this host understands. */
+	/* The highest format level that the failoverd on this host supports. */
 	uint32_t level;
 
 	/* ---- clock ---- */
 	monotime_t (*now)(struct world *world);
 	int64_t	(*wall_us)(struct world *world);
-	/* For timeouts that must differ between nodes; not for secrets. */
+	/*
+	 * Randomizes timeouts that must differ between nodes.  Not suitable for
+	 * secrets.
+	 */
 	uint64_t (*random)(struct world *world);
-	/* Rings once; an alarm that is set already is moved. */
+	/*
+	 * Sets an alarm to fire once.  An alarm that is already set is
+	 * rescheduled.
+	 */
 	void	(*set_alarm)(struct world *world, struct alarm *alarm,
 		    int64_t in_ms);
-	/* It does not ring any more, and its memory may go. */
+	/* Cancels an alarm, after which its memory may be freed. */
 	void	(*drop_alarm)(struct world *world, struct alarm *alarm);
 
-	/* ---- disk, and whatever else may block: see task.h ---- */
-	/* Beside the loop.  0: task->done comes once.  -1: it does not. */
+	/* ---- disk access and other blocking work; see task.h ---- */
+	/*
+	 * Runs a task outside the main loop.  If the result is 0, task->done
+	 * will be called once; if it is -1, never.
+	 */
 	int	(*begin)(struct world *world, struct task *task);
-	/* Here and now, for what is quick or rare; returns task->result. */
+	/* Runs a quick or rare task synchronously.  Returns task->result. */
 	int	(*perform)(struct world *world, struct task *task);
 	/*
-	 * Of a task that was begun: calls it off, or blocks until it has run.
-	 * task->done does not come, and its memory may go.
+	 * Cancels a started task, or blocks until the task has finished.
+	 * task->done is not called, and the task may then be freed.
 	 */
 	void	(*abandon)(struct world *world, struct task *task);
 
-	/* ---- peers: as in peer.h; without links they do nothing ---- */
+	/* ---- peers, as in peer.h; no-ops while there are no links ---- */
 	int	(*send)(struct world *world, const char *node, uint8_t type,
 		    const void *data, size_t len);
 	void	(*close_link)(struct world *world, const char *node,
@@ -84,39 +103,58 @@ struct world {
 		    const struct peer_target *targets, unsigned count);
 
 	/* ---- PostgreSQL ---- */
-	/* As probe_look(): the result is in the probe, server_looked() comes. */
+	/*
+	 * Probes PostgreSQL like probe_look().  Stores the result in the probe
+	 * and then calls server_looked().
+	 */
 	void	(*look)(struct world *world, struct probe *probe,
 		    pid_t postmaster, uint32_t timeout_ms);
-	/* As probe_port(): does a PostgreSQL answer there? */
+	/* Checks whether a PostgreSQL answers at address, like probe_port(). */
 	int	(*knock)(struct world *world, const char *address,
 		    uint32_t timeout_ms, void (*done)(void *arg, int answer),
 		    void *arg);
-	/* Is that process stopped, dead, or waiting for a disk? */
+	/*
+	 * Returns true if the process is stopped, dead, or waiting for a disk.
+	 */
 	bool	(*is_stuck)(struct world *world, pid_t pid);
-	/* See statement.h; all of it is copied, and its done comes once. */
+	/*
+	 * Runs a statement; see statement.h.  The statement is copied in full,
+	 * and its done callback is called once.
+	 */
 	void	(*sql)(struct world *world, struct probe *probe,
 		    const struct statement *statement);
-	/* Gives up all statements.  The one exception: each done gets its error
-	 * from within this call. */
+	/*
+	 * Abandons all statements.  This is the only function that invokes
+	 * callbacks before it returns: each done callback receives an error.
+	 */
 	void	(*cancel_sql)(struct world *world, struct probe *probe);
-	/* See work_copy.h.  NULL with errmsg: it could not be started. */
+	/*
+	 * Starts a child process; see work_copy.h.  Returns NULL with errmsg if
+	 * the process could not be started.
+	 */
 	struct child *(*spawn)(struct world *world, const struct spawn *spawn,
 		    char *errmsg);
-	/* Asks it to end, and its done comes.  With forget it is killed, nothing
-	 * comes any more and it is freed; every child ends with that. */
+	/*
+	 * Asks a child to exit; its done callback follows.  With forget, the
+	 * child is killed and freed and no more callbacks follow.  Every child
+	 * must eventually be stopped with forget.
+	 */
 	void	(*stop_child)(struct world *world, struct child *child,
 		    bool forget);
 
 	/* ---- guard ---- */
-	/* As guard_attach(), but 1 when there is none; callbacks must stay. */
+	/*
+	 * Works like guard_attach(), but returns 1 if no guard is running.
+	 * callbacks must remain valid.
+	 */
 	int	(*attach_guard)(struct world *world, const char *socket_path,
 		    struct guard_link *link,
 		    const struct guard_callbacks *callbacks, void *arg,
 		    char *errmsg);
-	/* As guard_send(). */
+	/* Sends a message to the guard, like guard_send(). */
 	int	(*tell_guard)(struct world *world, struct guard_link *link,
 		    unsigned type, char *errmsg);
-	/* Nothing is called back any more. */
+	/* Disconnects from the guard.  No more callbacks follow. */
 	void	(*detach_guard)(struct world *world, struct guard_link *link);
 };
 

@@ -1,12 +1,12 @@
 /*
  * virtual_ip.h - the agent's side of failover-ip(8).
  *
- * failover-ip sends the command "virtual-ip" again and again:
+ * failover-ip sends the command "virtual-ip" repeatedly:
  *
  *	{"address":"10.0.0.10","prefix":24,"held":bool,"error":"...",
- *	 "starting":bool,"order":"the last order that it got"}
+ *	 "starting":bool,"order":"the last order received"}
  *
- * The agent answers {"order","until_ms"} as soon as the order is another one,
+ * The agent answers {"order","until_ms"} as soon as the order changes,
  * and otherwise when a renewal is due.  until_ms is the end of the lease on
  * CLOCK_BOOTTIME, so a delayed answer cannot prolong the address; 0 means that
  * there is no lease.  The orders are:
@@ -24,17 +24,21 @@
 #include "execute/server.h"
 #include "lib/ip_address.h"
 
-/* All zero at the start. */
+/* The agent's state for the virtual IP; initially all zero. */
 struct virtual_ip {
 	struct report_virtual_ip report;
-	monotime_t heard;	/* the last request of failover-ip */
-	uint64_t open_epoch;	/* in which another node is the primary, or 0 */
+	monotime_t heard;	/* time of the last request from failover-ip */
+	/* current epoch if another node is its running primary, otherwise 0 */
+	uint64_t open_epoch;
 	monotime_t probed;	/* when the last probe of the address began */
 	bool probing;
-	unsigned failures;	/* probes in a row without an answer */
+	unsigned failures;	/* consecutive probes without an answer */
 };
 
-/* Adds nothing unless failover-ip has been heard lately. */
+/*
+ * Adds the state of the virtual IP to a report, but only if failover-ip has
+ * sent a request recently.
+ */
 void	virtual_ip_fill_report(const struct virtual_ip *ip, monotime_t now,
 	    struct report *report);
 

@@ -1,6 +1,6 @@
 /*
- * password.h - the replication password of this node, and the mark by which
- * the agreed state knows a secret.
+ * password.h - the replication password of this node, and the fingerprint
+ * ("mark") that identifies a secret in the replicated state.
  */
 #ifndef FAILOVERD_PASSWORD_H
 #define FAILOVERD_PASSWORD_H
@@ -10,11 +10,16 @@
 
 #include "lib/conf.h"
 
-/* From its file below the state directory.  -1 with errmsg. */
+/*
+ * Reads the replication password from its file in the state directory.  Returns
+ * -1 with errmsg on failure.
+ */
 int	password_read(const struct conf *conf, char *password, size_t size,
 	    char *errmsg);
-/* By this the state knows one: a part of the hash of its first file; 0 = there
- * is nothing. */
+/*
+ * Returns the mark that identifies a secret in the replicated state: part of
+ * the hash of the secret's first file.  Returns 0 if the text is empty.
+ */
 uint64_t secrets_mark(const char *text);
 
 #endif

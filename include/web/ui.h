@@ -1,7 +1,8 @@
 /*
- * ui.h - the page at /ui, and the JSON below it that it is drawn from.
+ * ui.h - the web UI at /ui, and the JSON documents below /ui that it displays.
  *
- * Read only.  It does nothing, and asks nobody, while no browser asks.
+ * The web UI is read-only.  It does no work and sends no requests to other
+ * agents unless a browser requests it.
  */
 #ifndef FAILOVERD_UI_H
 #define FAILOVERD_UI_H
@@ -20,15 +21,21 @@ struct ui_request {
 	bool crowded;		/* the connection must not be kept open */
 };
 
-/* parts must outlive it.  NULL: out of memory. */
+/* Creates the web UI; parts must outlive it.  Returns NULL if out of memory. */
 struct ui *ui_new(const struct control_parts *parts);
-/* Those who wait for a coordinator that does not answer get what is known. */
+/*
+ * Answers requests that have waited too long for the coordinator, using what
+ * this agent knows.
+ */
 void	ui_turn(struct ui *ui);
 
 bool	ui_has_path(const char *path);
-/* Answers; or suspends the connection, and is called again when it is resumed. */
+/*
+ * Answers a request, or suspends its connection.  In the latter case the
+ * function is called again when the connection is resumed.
+ */
 enum MHD_Result ui_answer(struct ui *ui, const struct ui_request *request);
-/* Resumes every connection that waits: the server is about to end. */
+/* Resumes all suspended connections before the HTTP server stops. */
 void	ui_release(struct ui *ui);
 
 #endif

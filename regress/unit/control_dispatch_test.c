@@ -1,7 +1,7 @@
 /*
- * control_dispatch_test.c - a coordinator that has just been elected does not
- * take nodes for missing whose first report is on its way; one that leaves
- * office passes on what it could not do.
+ * control_dispatch_test.c - tests that a newly elected coordinator does not
+ * treat nodes as missing before their first report arrives, and that an agent
+ * that loses the coordinator role forwards the requests it could not carry out.
  */
 #define control_promote		test_promote
 #define raftio_may_decide	test_may_decide

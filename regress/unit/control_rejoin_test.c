@@ -1,6 +1,6 @@
 /*
- * control_rejoin_test.c - an order to copy a node again is not refused merely
- * because the coordinator had another entry under way.
+ * control_rejoin_test.c - tests that an order to clone a node again is not
+ * refused merely because the coordinator was committing another log entry.
  */
 #define raftio_is_leader	test_is_leader
 #define raftio_propose		test_propose

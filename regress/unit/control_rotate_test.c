@@ -1,6 +1,6 @@
 /*
- * control_rotate_test.c - a new key is not called done by a node that has yet
- * to hear that it was ordered.
+ * control_rotate_test.c - tests that a node does not report a key rotation as
+ * complete before it has applied the log entry that orders the rotation.
  */
 #define request_progress	test_progress
 #define request_result		test_result

@@ -1,5 +1,6 @@
 /*
- * http_haproxy_test.c - when 503 becomes 404, and which nodes count as unknown.
+ * http_haproxy_test.c - tests when 503 becomes 404, and which nodes are
+ * reported as unknown to HAProxy.
  */
 #include "../../src/web/http_haproxy.h"
 

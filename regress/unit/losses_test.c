@@ -1,6 +1,6 @@
 /*
- * losses_test.c - what a change of the primary loses, and when a restart is
- * done in place instead.
+ * losses_test.c - tests what is lost in a change of the primary, and when a
+ * restart is done in place instead.
  */
 #include "../../src/control/losses.h"
 
@@ -20,7 +20,10 @@ const char *mutant;
 
 static json_t *report;
 
-/* The inventories are members of a JSON object, written with single quotes. */
+/*
+ * Builds the loss report.  members holds the nodes' inventories as members of a
+ * JSON object, written with single quotes.
+ */
 static void
 judge(enum losses_method method, const char *members)
 {

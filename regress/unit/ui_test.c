@@ -1,6 +1,6 @@
 /*
- * ui_test.c - by which names the page is served, the lines of other clusters, and
- * the keys of failoverd.conf that say both.
+ * ui_test.c - tests the host names under which the web UI is served, the
+ * summaries of other clusters, and the failoverd.conf keys for both.
  */
 #include <stdlib.h>
 #include <unistd.h>
@@ -14,7 +14,10 @@ static struct conf conf;
 static struct state state;
 static char errmsg[ERRMSG_MAX];
 
-/* The value of http_clusters with that line in a file, or the error. */
+/*
+ * Parses a configuration file that sets http_clusters to value.  Returns the
+ * parsed value or the error message.
+ */
 static const char *
 clusters_of(const char *value)
 {

@@ -1,12 +1,13 @@
 /*
- * wire_parts_test.c - the frame of tagged parts of a report.
+ * wire_parts_test.c - tests the frame that carries the tagged parts of a
+ * report.
  */
 #include "net/wire.h"
 
 #include "tap.h"
 
 #define VERSION		"\001"
-/* 258 bytes of WAL in 3 ms. */
+/* An encoded "writing" part: 258 bytes of WAL in 3 ms. */
 #define WRITING		"\007\000\014\0\0\0\0\0\0\001\002\0\0\0\003"
 #define UNKNOWN		"\372\000\002ab"
 #define READ(text)	read_frame(text, sizeof(text) - 1)

@@ -1,7 +1,9 @@
 /*
- * wire_refused_test.c - codes of refusals, to and from agents that have none.
+ * wire_refused_test.c - tests refusal codes, including exchanges with older
+ * agents that do not know them.
  *
- * The older agent is written out here, with its own copy of the words.
+ * The older agent's logic is reimplemented here, with its own copy of the
+ * phrases.
  */
 #include "net/wire.h"
 
@@ -9,7 +11,9 @@
 
 static uint8_t memory[2 * ERRMSG_MAX];
 
-/* What older agents say, and the code that it means. */
+/*
+ * The refusals that older agents send, each with the code that it stands for.
+ */
 static const struct peer_refusal said[] = {
 	{ 2, "\"n3\" is not a member of cluster \"sales\"" },
 	{ 3, "\"db-3\" is no longer member 3 of cluster \"sales\", but 9" },
@@ -32,7 +36,10 @@ older_writes(const char *text)
 	return buf.len;
 }
 
-/* What it would act upon, as a code; -1 when it cannot read the frame. */
+/*
+ * Decodes a frame as an older agent would.  Returns the code that corresponds
+ * to the agent's reaction, or -1 if the agent cannot read the frame.
+ */
 static int
 older_reads(size_t len)
 {
@@ -64,7 +71,10 @@ we_write(uint8_t code, const char *text)
 	return buf.len;
 }
 
-/* The code; -1 when the frame cannot be read or its text is another. */
+/*
+ * Decodes a frame and returns its code, or -1 if the frame is unreadable or its
+ * text differs from the expected text.
+ */
 static int
 we_read(size_t len, const char *text)
 {
@@ -101,7 +111,10 @@ test_both_ages(void)
 	    "a code of the future is read as none of ours");
 }
 
-/* Names, addresses and subjects of certificates stand in texts. */
+/*
+ * A refusal can contain names, addresses and certificate subjects, which must
+ * not be able to fake a code.
+ */
 static void
 test_no_faking(void)
 {

@@ -1,5 +1,6 @@
 /*
- * coordinator.c - what an agent knows as the coordinator, and since when.
+ * coordinator.c - the reports and timestamps that an agent keeps as the
+ * coordinator.
  */
 #include "consensus/coordinator.h"
 
@@ -29,12 +30,14 @@ phase_index(const struct state *state)
 	return state->opened_index > index ? state->opened_index : index;
 }
 
-#define MISSED_MS	500	/* an entry may have been on its way so long */
+/* longest time that a log entry is assumed to take to arrive */
+#define MISSED_MS	500
 
 /*
- * When was the entry of the present phase applied here?  Every agent looks,
- * because another one may have to say how long the phase took.  What is
- * found after a start, or by one that was away, has no time.
+ * Records when this agent applied the log entry of the current phase.  Every
+ * agent does so, because a later coordinator may have to report how long the
+ * phase took.  No time is recorded for an entry that is applied after a restart
+ * or while catching up.
  */
 static void
 see_phase(struct coordinator *coordinator)
@@ -56,7 +59,7 @@ see_phase(struct coordinator *coordinator)
 	    missed ? monotime_never() : coordinator->local->now;
 }
 
-/* When did this coordinator first see the present phase and steps? */
+/* Records when this coordinator first saw the current phase and job steps. */
 static void
 follow_times(struct coordinator *coordinator)
 {

@@ -1,12 +1,16 @@
 /*
- * local.c - the local member: what every module of the agent may ask.
+ * local.c - functions on the local member that every module may call.
  */
 #include "consensus/local.h"
 
 #include "core/mutant.h"
 #include "core/step.h"
 
-#define LOOK_AROUND_MS	2000	/* after a start; far more than a refusal takes */
+/*
+ * time after startup for peers to connect; far longer than a peer needs to
+ * refuse this node
+ */
+#define LOOK_AROUND_MS	2000
 
 void
 local_ask_turn(struct local *local, enum turn_cause cause)

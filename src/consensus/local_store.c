@@ -1,9 +1,9 @@
 /*
- * local_store.c - the local member and its store: found at the start, given
- * up when it cannot be trusted.
+ * local_store.c - loads the local member's store at startup, and discards the
+ * store when it cannot be trusted.
  *
- * Must never let a node take part under an identity whose votes and promises
- * it may have forgotten.
+ * A node must never take part in the cluster under an identity whose votes and
+ * promises it may have forgotten.
  */
 #include "consensus/local.h"
 
@@ -27,7 +27,9 @@ static int
 start_with(struct local *local, struct store_load_task *read, char *errmsg)
 {
 	if (read->found == STORE_DAMAGED) {
-		/* It would vote twice: it takes no part until it rejoins. */
+		/*
+		 * The node could vote twice, so it stays out until it rejoins.
+		 */
 		log_error("store", "%s", read->task.errmsg);
 		log_error("store", "this node takes no part until the "
 		    "coordinator has given it a new identity");
@@ -81,8 +83,9 @@ give_up(struct task *task)
 }
 
 /*
- * Or a restart would bring the old identity back, which the others may have
- * replaced by then.  Returns the generation that the store has now.
+ * Records on disk that the node's identity is lost.  Otherwise a restart would
+ * bring back the old identity, which the other members may have replaced by
+ * then.  Returns the resulting generation of the store.
  */
 static uint64_t
 store_loss(struct local *local, uint64_t generation)

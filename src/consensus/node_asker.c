@@ -1,5 +1,5 @@
 /*
- * node_asker.c - a question to the agent of another node.
+ * node_asker.c - sends a request to the agent of another node.
  */
 #include "consensus/node_asker.h"
 

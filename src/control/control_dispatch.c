@@ -1,8 +1,10 @@
 /*
- * control_dispatch.c - the table of commands, and where each is run.
+ * control_dispatch.c - the table of commands, and the choice of the agent that
+ * runs each command.
  *
- * What only the coordinator can answer is forwarded to it, or waits until there
- * is one.  What a command does is in the file that is named after it.
+ * A request that only the coordinator can answer is forwarded to the
+ * coordinator, or waits until one is elected.  Each command is implemented in
+ * the file that is named after it.
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,14 +18,18 @@
 
 typedef void command_fn(struct request *r);
 
-/* In an answer to another agent: ask whoever is coordinator now. */
+/*
+ * A key in an answer that tells the forwarding agent to retry with the current
+ * coordinator.
+ */
 #define NOT_HERE	"not_coordinator"
 
 static const struct {
 	const char *cmd;
 	command_fn *run;
-	bool coordinator;	/* only it can answer */
-	bool acts;		/* on a PostgreSQL, which must be ours */
+	bool coordinator;	/* only the coordinator can answer */
+	/* changes PostgreSQL, so it is refused for observed nodes */
+	bool acts;
 } commands[] = {
 	{ "ping", control_ping, false, false },
 	{ "agent-restart", control_agent_restart, false, false },
@@ -102,7 +108,11 @@ control_command(unsigned number)
 	    commands[number].cmd : NULL;
 }
 
-/* Settings are changed one by one, here or by the coordinator that was asked. */
+/*
+ * Returns true if a config-set request may have been partly applied.  Settings
+ * are changed one at a time, by this agent or by the coordinator that the
+ * request was forwarded to.
+ */
 static bool
 may_be_half_done(const struct request *r)
 {
@@ -113,7 +123,7 @@ may_be_half_done(const struct request *r)
 void
 control_without_coordinator(struct request *r)
 {
-	/* Looking is still possible, and says that it is stale. */
+	/* status works without a coordinator, and marks its answer as stale. */
 	if (strcmp(r->cmd, "status") == 0 && r->remote_node[0] == '\0')
 		control_status(r);
 	else if (local_self(r->local) == 0)
@@ -152,7 +162,10 @@ find_command(const char *cmd)
 	return i;
 }
 
-/* Just elected, it has yet to get the first report of somebody who is there. */
+/*
+ * Returns true if the coordinator was just elected and is still waiting for the
+ * first report of a connected member.
+ */
 static bool
 awaits_reports(const struct coordinator *coordinator)
 {
@@ -191,7 +204,11 @@ run(struct request *r)
 	request_result(r, EXIT_REFUSED, text, hint, NULL);
 }
 
-/* failoverctl begins maintenance and a restart with a dry run. */
+/*
+ * Returns true if the request may lead to a change of the primary.  For
+ * maintenance and restart only the dry run counts, because failoverctl always
+ * starts those commands with one.
+ */
 static bool
 may_change_primary(const struct request *r)
 {
@@ -233,7 +250,10 @@ request_starts_over(struct request *r)
 	return true;
 }
 
-/* It has said already that it is not the one, or has not answered. */
+/*
+ * Returns true if the request was already forwarded to the current coordinator,
+ * which then denied having that role or did not answer.
+ */
 static bool
 was_asked(const struct request *r)
 {
@@ -244,8 +264,9 @@ was_asked(const struct request *r)
 }
 
 /*
- * The office changes hands in a moment, an election takes a little longer.
- * Whoever has just given it away, or has not quite got it, is asked again.
+ * Retries a request until there is a coordinator.  A leadership transfer takes
+ * a moment and an election a little longer, so an agent that has just given up
+ * the role, or has not quite assumed it, is asked again.
  */
 static void
 watch_coordinator(struct request *r)
@@ -265,7 +286,10 @@ watch_coordinator(struct request *r)
 		r->waiting = watch_coordinator;
 }
 
-/* Can one be elected, by those that this node is connected to? */
+/*
+ * Returns true if this node is connected to enough voters to elect a
+ * coordinator.
+ */
 static bool
 has_majority(const struct local *local)
 {
@@ -274,8 +298,8 @@ has_majority(const struct local *local)
 }
 
 /*
- * Nothing has been done yet.  Whoever only looks is kept waiting for the
- * moment of a hand-over, not for agents that are missing.
+ * Makes a request that has had no effect yet wait for a coordinator.  A status
+ * request waits only for a brief leadership transfer, not for missing agents.
  */
 void
 control_await_coordinator(struct request *r)
@@ -417,7 +441,7 @@ control_dispatch(struct request *r, json_t *line)
 		request_result(r, EXIT_USAGE_ERROR, text, NULL, NULL);
 		return;
 	}
-	/* Whoever is no member yet may ask to be one, and nothing else. */
+	/* A host that is not a member yet may only ask to join. */
 	if (strcmp(cmd, "join") != 0 && r->remote_node[0] != '\0' &&
 	    guests_find(&r->membership->guests, r->remote_node) != NULL) {
 		request_result(r, EXIT_NOT_PERMITTED, "a token is good for "

@@ -1,8 +1,8 @@
 /*
- * control_jobs.c - jobs: begun, watched to their end, and listed.
+ * control_jobs.c - starts jobs, follows them until they finish, and lists them.
  *
- * The node that was asked watches a job in its own copy of the state, so that a
- * change of coordinator loses no answer.
+ * The node that received the request follows the job in its own copy of the
+ * replicated state, so the answer is not lost when the coordinator changes.
  */
 #include <string.h>
 
@@ -23,7 +23,7 @@ watch_job(struct request *r)
 			    NULL);
 		return;
 	}
-	/* A second line is the hint. */
+	/* The second line of the job's text, if any, is the hint. */
 	memcpy(text, job->text, sizeof(text));
 	hint = strchr(text, '\n');
 	if (hint != NULL)
@@ -47,7 +47,10 @@ request_watch_job(struct request *r, uint32_t job_id)
 	r->waiting_since = r->local->now;
 }
 
-/* Others may have begun since: a clone is known by its name. */
+/*
+ * Finds the job that a request started.  Other jobs may have started since, so
+ * a clone job is identified by its node name.
+ */
 static const struct job *
 job_of(const struct request *r)
 {
@@ -65,7 +68,7 @@ job_of(const struct request *r)
 	return NULL;
 }
 
-/* The job's entry was applied, or had no effect. */
+/* Called when the log entry that starts a job was applied or had no effect. */
 static void
 job_started(void *arg, bool effect, const char *why)
 {

@@ -1,9 +1,10 @@
 /*
- * control_losses.c - asks the nodes what a change of the primary would lose.
+ * control_losses.c - asks the nodes what would be lost by a change of the
+ * primary.
  *
  * The primary is asked first, while it still serves its clients.  Standbys are
- * asked only if it has slots that they should have copied.  Must never refuse a
- * command, or delay one during an outage.
+ * asked only if the primary has slots that they should have copied.  This check
+ * must never refuse a command, or delay one during an outage.
  */
 #include "control_losses.h"
 
@@ -38,7 +39,10 @@ failed_inventory(const char *why)
 	return json_pack("{s:s}", "error", why);
 }
 
-/* Takes over the call and the inventory. */
+/*
+ * Passes a node's inventory to the waiting request.  Takes ownership of call
+ * and inventory.
+ */
 static void
 deliver(struct inventory_call *call, json_t *inventory)
 {
@@ -84,7 +88,10 @@ node_answered(void *arg, json_t *line)
 	    "its agent is an older version" : "its agent does not answer"));
 }
 
-/* False: out of memory, and nothing will be delivered. */
+/*
+ * Starts taking a node's inventory.  Returns false if out of memory; deliver()
+ * is then not called.
+ */
 static bool
 begin_inventory(struct request *r, const char *node, bool unlogged,
     bool empty_tables)
@@ -128,7 +135,7 @@ control_inventory(struct request *r)
 		    NULL);
 }
 
-/* ---- the coordinator collects them ---- */
+/* ---- collecting inventories on the coordinator ---- */
 
 static bool
 is_primary_healthy(const struct request *r)
@@ -149,7 +156,9 @@ await_inventories(struct request *r)
 	}
 }
 
-/* False: the node has been asked before. */
+/*
+ * Asks a node for its inventory.  Returns false if the node was already asked.
+ */
 static bool
 ask_once(struct request *r, const char *node, bool unlogged, bool empty_tables)
 {
@@ -177,7 +186,10 @@ may_take_over(const struct request *r, const struct member *member)
 	    LIVENESS_LATE;
 }
 
-/* False: no node is left to ask. */
+/*
+ * Asks the next nodes for their inventories.  Returns false if no node is left
+ * to ask.
+ */
 static bool
 ask_nodes(struct request *r, enum losses_method method, const char *primary,
     uint32_t target)
@@ -233,7 +245,7 @@ request_awaits_losses(struct request *r, enum losses_method method,
 	return false;
 }
 
-/* ---- telling the operator ---- */
+/* ---- reporting to the operator ---- */
 
 void
 request_answer_dry_run(struct request *r, const char *text, json_t *data)
@@ -265,13 +277,16 @@ request_announce_losses(struct request *r)
 	    message) {
 		const char *text = json_string_value(message);
 
-		/* The log has its own levels, so the first word is left out. */
+		/*
+		 * Omit the leading "WARNING:" or "NOTICE:"; the log has its own
+		 * levels.
+		 */
 		log_info("control", "%s:%s", r->cmd, text + strcspn(text, " "));
 		if (!losses_was_shown(message,
 		    json_object_get(r->args, "shown")))
 			request_progress(r, text);
 	}
-	/* Otherwise the last message would be repeated as a sign of life. */
+	/* Keep the last message from being repeated as a keepalive. */
 	r->last_progress[0] = '\0';
 }
 

@@ -1,6 +1,6 @@
 /*
- * control_losses.h - the check that precedes every ordered change of the
- * primary.
+ * control_losses.h - the check for possible losses that precedes every change
+ * of the primary requested by the operator.
  */
 #ifndef FAILOVERD_CONTROL_LOSSES_H
 #define FAILOVERD_CONTROL_LOSSES_H
@@ -12,25 +12,39 @@
 struct request;
 
 /*
- * For the coordinator.  True: the nodes are being asked, and again is called
- * afterwards to judge the request anew.  False: r->losses.report is set, and
- * will be part of the answer.  target is the next primary, or 0 if any standby
- * may be.  Never waits for a primary that is not healthy, or before a failover.
+ * Checks, on the coordinator, what a change of the primary would lose.  Returns
+ * true if the nodes are being asked; again is called afterwards to evaluate the
+ * request once more.  Returns false when r->losses.report is set; the report
+ * will be part of the answer.
+ *
+ * target is the next primary, or 0 if it may be any standby.  The check never
+ * waits for an unhealthy primary, or before a failover.
  */
 bool	request_awaits_losses(struct request *r, enum losses_method method,
 	    uint32_t target, void (*again)(struct request *));
 
-/* Ends a dry run with text and one line for each loss; takes over data. */
+/*
+ * Answers a dry run with text, followed by one line for each loss.  Takes
+ * ownership of data.
+ */
 void	request_answer_dry_run(struct request *r, const char *text,
 	    json_t *data);
 
-/* Before the change begins: logs the losses, and sends them as progress. */
+/*
+ * Logs the losses and sends them to the client as progress.  Called before the
+ * change of the primary begins.
+ */
 void	request_announce_losses(struct request *r);
 
-/* The command "inventory": what this node has that is not in its WAL. */
+/*
+ * The command "inventory": lists the data on this node that is not in its WAL.
+ */
 void	control_inventory(struct request *r);
 
-/* The command "restore-losses": what accepting a restored copy would lose. */
+/*
+ * The command "restore-losses": lists what would be lost if a restored copy
+ * became the primary.
+ */
 void	control_restore_losses(struct request *r);
 
 #endif

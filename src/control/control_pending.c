@@ -1,9 +1,10 @@
 /*
- * control_pending.c - what a restart of PostgreSQL would change on each node, by
- * what its files say at this moment.
+ * control_pending.c - finds out what a restart of PostgreSQL would change on
+ * each node, according to the node's current configuration files.
  *
- * Reports are some seconds old, and know of nothing that no reload has read.
- * PostgreSQL itself reads the files for it, and takes nothing over.
+ * Reports are not sufficient: they are some seconds old, and miss edits that no
+ * reload has read.  PostgreSQL itself reads the files for this check, without
+ * applying them.
  */
 #include "control_pending.h"
 
@@ -11,17 +12,23 @@
 #include "net/control.h"
 #include "postgres/probe.h"
 
-#define TOLD	"told"	/* of a request: by node, what it has said */
-#define LOOK_MS	3000	/* who has not answered by then is as it was heard */
+/* key in a request's args under which each node's answer is kept */
+#define TOLD	"told"
+/* for a node that has not answered by then, its last report is used */
+#define LOOK_MS	3000
 
-/* For its effect: this session knows then what waits for a restart. */
+/*
+ * This query is run for its side effect: it updates pending_restart in the
+ * session.
+ */
 static const char read_sql[] =
     "SELECT count(error) FROM pg_file_settings";
 
 /*
- * What a restart would change; what is on the command line stays.  Then the
- * first error, with which PostgreSQL would not start at all: a line that was
- * taken out and waits for a restart is listed as one, without a file.
+ * The first column lists the settings that a restart would change, except those
+ * set on the command line.  The second column is the first error that would
+ * keep PostgreSQL from starting.  Errors without a file are skipped, because
+ * that is how PostgreSQL lists a removed line that is waiting for a restart.
  */
 static const char pending_sql[] =
     "SELECT (SELECT string_agg(concat(s.name, ' ', s.setting, ' -> ',"
@@ -59,7 +66,10 @@ files_read(void *arg, const char *error, int row_count, int column_count,
 	(void)request_release(r);
 }
 
-/* False: there is nobody to ask. */
+/*
+ * Sends the queries to the local PostgreSQL.  Returns false if it is not
+ * running.
+ */
 static bool
 ask_here(struct request *r, probe_result_fn *done)
 {
@@ -73,7 +83,7 @@ ask_here(struct request *r, probe_result_fn *done)
 	return true;
 }
 
-/* ---- one node's half ---- */
+/* ---- answering for this node ---- */
 
 static void
 tell(void *arg, const char *error, int row_count, int column_count,
@@ -101,7 +111,10 @@ control_pending(struct request *r)
 
 /* ---- asking every node ---- */
 
-/* An agent of before knows no such command: its report has to do. */
+/*
+ * Stores another node's answer.  An older agent does not know the command, so
+ * its report is used instead.
+ */
 static void
 node_told(void *arg, json_t *line)
 {

@@ -1,8 +1,8 @@
 /*
- * losses.c - decides what a change of the primary loses, and puts it into
- * words.
+ * losses.c - determines what is lost in a change of the primary, and describes
+ * it for the operator.
  *
- * Must never count anything as safe that could not be checked.
+ * Anything that could not be checked must never be counted as safe.
  */
 #include "losses.h"
 
@@ -13,7 +13,9 @@
 #include "core/mutant.h"
 #include "lib/json_text.h"
 
-/* A message lists names until it is this long, and then counts the rest. */
+/*
+ * A message lists names up to this length, and only counts the remaining ones.
+ */
 #define MESSAGE_BYTES	2500
 
 static const char *const method_names[] = {
@@ -25,7 +27,11 @@ static const char *const method_names[] = {
 static const struct item_kind {
 	const char *name;
 	const char *lost;
-	const char *kept;	/* NULL: a restart in place loses it too */
+	/*
+	 * what a restart in place preserves; NULL if such a restart also loses
+	 * the item
+	 */
+	const char *kept;
 } kinds[] = {
 	{ "logical_slot", "these logical replication slots will be lost, and "
 	    "their consumers must be synchronized again",
@@ -87,7 +93,7 @@ has_item(const json_t *inventory, const json_t *wanted)
 	return false;
 }
 
-/* A copy of the item if it does not survive, otherwise NULL. */
+/* Returns a copy of the item if it would be lost, otherwise NULL. */
 static json_t *
 judge_item(enum losses_method method, const json_t *item, json_t *inventories)
 {
@@ -136,7 +142,10 @@ add_message(json_t *report, json_t *text)
 	json_array_append_new(json_object_get(report, "messages"), text);
 }
 
-/* Neighbours with the same database and detail share one mention of them. */
+/*
+ * Prints a list of items.  For consecutive items with the same database and
+ * detail, those two are printed only once.
+ */
 static void
 print_items(FILE *out, const json_t *items, json_int_t omitted)
 {
@@ -307,7 +316,10 @@ losses_report(enum losses_method method, const char *primary,
 	return report;
 }
 
-/* Only the message of report_sessions() has this form. */
+/*
+ * Returns true if text is the message that report_sessions() produces; no other
+ * message has that form.
+ */
 static bool
 counts_sessions(const char *text)
 {

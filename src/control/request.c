@@ -1,6 +1,6 @@
 /*
- * request.c - what many commands do with a request: read its arguments, begin
- * an entry for it, put lines of text into its answer.
+ * request.c - helpers that many commands share: reading a request's arguments,
+ * preparing a log entry for it, and adding lines of text to its answer.
  */
 #include <string.h>
 

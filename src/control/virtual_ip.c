@@ -1,7 +1,8 @@
 /*
- * virtual_ip.c - tells failover-ip whether this host is to have the address.
+ * virtual_ip.c - tells failover-ip whether this host should hold the virtual
+ * IP.
  *
- * The address is never a fence: no promotion waits for it.
+ * The address is never used for fencing, so no promotion waits for it.
  */
 #include "control/virtual_ip.h"
 
@@ -18,7 +19,8 @@
 #include "web/http.h"
 
 #define RENEW_MS	1000
-#define GONE_MS		3000	/* without a request, failover-ip has ended */
+/* failover-ip is considered stopped after this long without a request */
+#define GONE_MS		3000
 #define PROBE_EVERY_MS	5000
 #define PROBE_WAIT_MS	900
 #define PROBE_FAILURES	3
@@ -43,8 +45,10 @@ virtual_ip_fill_report(const struct virtual_ip *ip, monotime_t now,
 }
 
 /*
- * The address and PostgreSQL's port can be bound only if no listening socket
- * covers them.  With SO_REUSEADDR the test does not hinder a starting server.
+ * Returns true if PostgreSQL is running but does not listen on the virtual IP.
+ * The test binds the address and PostgreSQL's port, which succeeds only if no
+ * listening socket covers them.  SO_REUSEADDR keeps the test from blocking a
+ * server that is starting.
  */
 static bool
 lacks_listener(const struct server *server, const struct ip_address *address)
@@ -70,7 +74,10 @@ lacks_listener(const struct server *server, const struct ip_address *address)
 	return bound;
 }
 
-/* The primary, if it is another node and has opened its epoch. */
+/*
+ * Returns the primary if it is another node and has opened its epoch, otherwise
+ * NULL.  Resets the count of failed probes when the epoch changes.
+ */
 static const struct member *
 follow_primary(struct virtual_ip *ip, const struct local *local)
 {
@@ -140,10 +147,11 @@ note_request(struct request *r, const struct ip_address *address)
 /* ---- the command ---- */
 
 /*
- * A primary keeps the address until its last process has ended, so that its
- * clients learn that their sessions are over.  The host then refuses new
- * connections until the next primary has the address.  Without the address it
- * would drop them, and a client repeats a lost SYN only after a second.
+ * Chooses the order for failover-ip.  A primary keeps the address until its
+ * last process has exited, so that its clients learn that their sessions are
+ * closed.  The host then refuses new connections until the next primary has the
+ * address.  Without the address the host would drop the connection attempts,
+ * and a client repeats a lost SYN only after a second.
  */
 static const char *
 choose_order(const struct request *r)
@@ -165,7 +173,7 @@ answer_when_due(struct request *r)
 	const struct settings *settings = &r->local->state.settings;
 	const struct lease_client *lease = r->server->lease;
 	const char *order = choose_order(r);
-	/* The next turn may be a heartbeat away. */
+	/* The next main loop iteration may be a whole heartbeat away. */
 	int64_t next_ms = monotime_diff_ms(r->local->now, r->waiting_since) +
 	    settings->heartbeat_ms;
 	json_int_t until_ms = 0;

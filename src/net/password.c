@@ -1,6 +1,6 @@
 /*
- * password.c - the replication password of this node, and the mark by which
- * the agreed state knows a secret.
+ * password.c - the replication password of this node, and the fingerprint
+ * ("mark") that identifies a secret in the replicated state.
  */
 #include "net/password.h"
 

@@ -1,8 +1,8 @@
 /*
- * peer_cluster.c - do two hellos belong to one cluster, and one generation?
+ * peer_cluster.c - checks whether two hello messages come from the same cluster
+ * and the same generation.
  *
- * Only compares: the links of a real host and those of the simulator are
- * judged here alike.
+ * These functions only compare, so real hosts and the simulator both use them.
  */
 #include "net/peer.h"
 

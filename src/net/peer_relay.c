@@ -1,10 +1,12 @@
 /*
- * peer_relay.c - carries the stream of a member between TLS and a local socket.
+ * peer_relay.c - relays a member's backup stream between TLS and a local
+ * socket.
  *
- * A TLS session cannot be passed to another process, so the agent that has
- * checked the caller decrypts for failover-backup.  Each stream has a thread,
- * because a backup must never delay the loop.  The thread shares nothing with
- * the loop.  Both ends ask and answer in turn, so its writes may block.
+ * A TLS session cannot be passed to another process, so the agent, which has
+ * authenticated the caller, decrypts for failover-backup.  Each stream has its
+ * own thread, because a backup must never delay the main loop.  The thread
+ * shares nothing with the loop.  Its writes may safely block, because the two
+ * ends take turns sending requests and answers.
  */
 #include "peer_relay.h"
 
@@ -23,7 +25,7 @@
 
 #define RELAY_BYTES	65536
 #define STACK_BYTES	((size_t)512 * 1024)
-#define SILENT_MS	60000	/* a host that has vanished */
+#define SILENT_MS	60000	/* TCP timeout that detects a dead host */
 
 struct relay {
 	SSL *ssl;
@@ -31,7 +33,10 @@ struct relay {
 	char bytes[RELAY_BYTES];
 };
 
-/* OpenSSL frees its tables when the process exits.  No thread may use it then. */
+/*
+ * OpenSSL frees its tables when the process exits.  This lock keeps the relay
+ * threads out of OpenSSL from then on.
+ */
 static pthread_rwlock_t openssl_lock = PTHREAD_RWLOCK_INITIALIZER;
 
 static void
@@ -62,7 +67,10 @@ send_all(int fd, const char *bytes, size_t len)
 	return true;
 }
 
-/* Passes on every whole record that has arrived.  False: the stream is over. */
+/*
+ * Decrypts every complete TLS record that has arrived and sends it to the local
+ * socket.  Returns false when the stream has ended.
+ */
 static bool
 pass_inward(struct relay *relay)
 {
@@ -97,7 +105,7 @@ pass_outward(struct relay *relay)
 	}
 }
 
-/* Reads once from one of the two sockets, and gives the bytes to TLS. */
+/* Reads once from one of the two sockets, and passes the bytes to OpenSSL. */
 static bool
 take_from(struct relay *relay, int fd)
 {
@@ -113,7 +121,10 @@ take_from(struct relay *relay, int fd)
 	return taken == n;
 }
 
-/* The first bytes may have arrived together with the end of the handshake. */
+/*
+ * Relays data until either side closes.  Buffered data is passed on before the
+ * first poll(), because it may have arrived with the end of the handshake.
+ */
 static void
 carry(struct relay *relay)
 {
@@ -152,7 +163,10 @@ run(void *arg)
 	return NULL;
 }
 
-/* Signals are for the loop. */
+/*
+ * Starts the relay thread with all signals blocked, because the main loop
+ * handles them.
+ */
 static int
 start_thread(struct relay *relay)
 {

@@ -1,5 +1,6 @@
 /*
- * peer_relay.h - carries the stream of a member between TLS and a local socket.
+ * peer_relay.h - relays a member's backup stream between TLS and a local
+ * socket.
  */
 #ifndef FAILOVERD_PEER_RELAY_H
 #define FAILOVERD_PEER_RELAY_H
@@ -7,9 +8,10 @@
 #include <openssl/ssl.h>
 
 /*
- * ssl has finished its handshake and has memory BIOs; outer is its TCP socket.
- * 0: a thread owns all three, and frees them when either side ends.  -1: they
- * remain the caller's.
+ * Starts relaying between the TCP socket outer and the local socket inner.  ssl
+ * must have finished its handshake and use memory BIOs.  On success (0), a
+ * thread owns ssl and both sockets, and frees them when either side closes.  On
+ * failure (-1), the caller still owns them.
  */
 int	relay_start(SSL *ssl, int outer, int inner);
 

@@ -1,8 +1,9 @@
 /*
- * wire_more.c - the frame with what reports have had since their version 1.
+ * wire_more.c - the frame for the report fields that were added after version 1
+ * of the report.
  *
- * Released programs refuse this frame if it is longer than theirs, so it can
- * take no further field.  New fields go into wire_parts.c.
+ * Released agents refuse this frame if it is longer than they expect, so no
+ * field can be added to it.  New fields go into wire_parts.c.
  */
 #include "net/wire.h"
 
@@ -68,7 +69,10 @@ says_nothing(const struct report_manager *manager)
 	return manager->kind == MANAGER_NONE && manager->interrupted_ms == 0;
 }
 
-/* The fields about another manager are sent only if there is one. */
+/*
+ * The fields about another cluster manager are sent only if the node has such a
+ * manager.
+ */
 static bool
 has_manager(const struct codec *codec, const struct report_manager *manager)
 {

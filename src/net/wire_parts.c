@@ -2,17 +2,17 @@
  * wire_parts.c - the frame that carries every new field of a report.
  *
  * The frame is a version and a series of parts.  A part is a u8 tag, a u16
- * length and that many bytes.  An agent passes over a part whose tag it does
- * not know, and released agents pass over the whole frame.  A value has one
+ * length and that many bytes.  An agent skips any part whose tag it does
+ * not know, and released agents ignore the whole frame.  A value has only one
  * encoding: tags ascend, and a part whose bytes are all zero is not sent.
  *
- * The frame is sent just before the report, and the coordinator takes both
- * into its view together.  A part that is all zero there was either empty or
- * comes from an older agent, so zero must mean "not known".
+ * The frame is sent just before the report, and the coordinator adds both
+ * to its view together.  A part that is all zero in the view was either empty
+ * or comes from an older agent, so zero must mean "not known".
  *
  * To add a part NAME:
  *  1. In report.h, declare struct report_NAME and add X(TAG, NAME) to
- *     REPORT_PART_LIST.  That makes the member report->more.NAME.
+ *     REPORT_PART_LIST.  This creates the member report->more.NAME.
  *  2. Write format_NAME() here.
  *  3. List its fields under "Part: TAG NAME" in failover-protocol(7).
  *  4. If a field changes all the time, clear it in leave_out_measures() in
@@ -122,7 +122,7 @@ format_counted(struct codec *codec, struct report_counted *counted)
 	codec_i64(codec, &counted->divergences_us);
 }
 
-/* ---- the table, made from REPORT_PART_LIST ---- */
+/* ---- the table of parts, generated from REPORT_PART_LIST ---- */
 
 #define X(tag, name)							\
 	static void							\
@@ -135,7 +135,8 @@ REPORT_PART_LIST(X)
 
 static const struct part {
 	uint8_t tag;
-	size_t offset, size;	/* of the member of struct report_more */
+	/* location of the part within struct report_more */
+	size_t offset, size;
 	codec_format_fn *format;
 } parts[] = {
 #define X(tag, name) { (tag), offsetof(struct report_more, name),	\
@@ -146,7 +147,7 @@ static const struct part {
 
 #define PART_COUNT	(sizeof(parts) / sizeof(parts[0]))
 
-/* NULL: this program does not know the tag. */
+/* Returns the part with that tag, or NULL if this version does not know it. */
 static const struct part *
 part_of(unsigned tag)
 {
@@ -199,7 +200,9 @@ wire_put_parts(struct buf *buf, const struct report_more *more)
 		put_part(buf, &parts[i], more);
 }
 
-/* Reads one part, whose tag must be above *last_tag.  0 or -1. */
+/*
+ * Reads one part, whose tag must be greater than *last_tag.  Returns 0 or -1.
+ */
 static int
 get_part(struct reader *reader, uint8_t *last_tag, struct report_more *more)
 {

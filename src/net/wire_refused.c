@@ -1,10 +1,12 @@
 /*
- * wire_refused.c - the last frame of a link: a code, and a text for people.
+ * wire_refused.c - the frame that refuses and closes a link: a code and a
+ * human-readable reason.
  *
- * Older agents take no other version of this frame and no byte behind its
- * text, and would lose the reason that they act upon.  So the code travels as
- * the first bytes of the text, "[002] ", where no name ever stands.  A code
- * must never be taken from any other place that a user can write to.
+ * Older agents accept no other version of this frame and no bytes after its
+ * text, and would then miss the reason that they act on.  The code is therefore
+ * sent as the first bytes of the text, as in "[002] ", where a name can never
+ * appear.  A code must never be read from any other position, because a user
+ * may control the text there.
  */
 #include "net/wire.h"
 
@@ -15,7 +17,7 @@
 #include "core/codec.h"
 
 #define REFUSED_VERSION	1u
-#define CODE_LEN	6	/* "[002] " */
+#define CODE_LEN	6	/* length of a prefix like "[002] " */
 
 static void
 format_refused(struct codec *codec, void *text)
@@ -61,7 +63,10 @@ wire_get_refused(struct reader *reader, struct peer_refusal *refusal)
 	return rc;
 }
 
-/* How the sentences of older agents begin: before a node's name, and behind. */
+/*
+ * The refusals of older agents, which send no code, are recognized by the text
+ * before and after the node name.
+ */
 static const struct {
 	const char *before, *behind;
 	uint8_t code;
@@ -71,7 +76,10 @@ static const struct {
 	{ "the state of \"", "\" " WORDS_WENT_BACK ":", REFUSED_WENT_BACK },
 };
 
-/* What follows `start` in text; NULL when text does not begin with it. */
+/*
+ * Returns the rest of text after the prefix start, or NULL if text does not
+ * begin with that prefix.
+ */
 static const char *
 skip(const char *text, const char *start)
 {
@@ -88,7 +96,7 @@ wire_refusal_code(const struct peer_refusal *refusal)
 	for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
 		const char *name = skip(refusal->text, sentences[i].before);
 
-		/* No name has a quote or a space in it. */
+		/* A node name never contains a quote or a space. */
 		if (name != NULL && skip(name + strcspn(name, "\" "),
 		    sentences[i].behind) != NULL)
 			return sentences[i].code;

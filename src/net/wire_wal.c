@@ -1,7 +1,7 @@
 /*
- * wire_wal.c - the frame in which agents tell each other about their WAL.
+ * wire_wal.c - the frame in which agents exchange information about their WAL.
  *
- * Released agents pass over this frame.  wal_check.h says what it is for.
+ * Released agents ignore this frame.  wal_check.h explains its purpose.
  */
 #include "net/wire.h"
 

@@ -1,5 +1,5 @@
 /*
- * http_crowd.c - chooses the HTTP connection that gives way to a new one.
+ * http_crowd.c - chooses which HTTP connection to close in favor of a new one.
  */
 #include "http_crowd.h"
 
@@ -31,7 +31,10 @@ count_from(const struct http_crowd *crowd, const struct in6_addr *host)
 	return count;
 }
 
-/* The socket to end before that host gets another; -1: there is room. */
+/*
+ * Returns the socket to close before the host may open another connection, or
+ * -1 if no limit has been reached.
+ */
 static int
 choose(const struct http_crowd *crowd, const struct in6_addr *host)
 {

@@ -1,9 +1,10 @@
 /*
- * http_crowd.h - makes room on the HTTP port for a new connection.
+ * http_crowd.h - limits HTTP connections by closing an old one when a new one
+ * arrives.
  *
- * A client can keep a connection from being idle with a byte now and then.  If
- * new connections were refused at the limit, such clients would shut out the
- * health checks of a load balancer.  So an old connection is ended instead.
+ * A client can avoid the idle timeout by sending a byte now and then.  If new
+ * connections were refused at the limit, such clients would lock out the health
+ * checks of a load balancer.  An old connection is therefore closed instead.
  */
 #ifndef FAILOVERD_HTTP_CROWD_H
 #define FAILOVERD_HTTP_CROWD_H
@@ -14,21 +15,23 @@
 #define HTTP_CONNECTIONS_MAX	64
 #define HTTP_PER_HOST_MAX	16
 
-struct http_crowd {		/* all zero at first */
+struct http_crowd {		/* initially all zero */
 	unsigned count;
 	struct http_client {
 		int fd;
-		struct in6_addr host;	/* IPv4 in its first bytes */
-	} clients[HTTP_CONNECTIONS_MAX];	/* the oldest first */
+		/* an IPv4 address uses the first four bytes */
+		struct in6_addr host;
+	} clients[HTTP_CONNECTIONS_MAX];	/* oldest first */
 };
 
 /*
- * Notes a new connection.  At a limit it shuts down the oldest connection of the
- * host that has most; the owner of that socket still closes it.
+ * Registers a new connection.  If a limit is reached, shuts down the oldest
+ * connection of the host with the most connections.  The owner of that socket
+ * must still close it.
  */
 void	http_crowd_add(struct http_crowd *crowd, int fd,
 	    const struct sockaddr *from);
-/* Before a socket is closed. */
+/* Unregisters a connection.  Must be called before its socket is closed. */
 void	http_crowd_remove(struct http_crowd *crowd, int fd);
 
 #endif

@@ -1,7 +1,8 @@
 /*
- * http_haproxy.c - health checks that carry "?haproxy=n1,n2,n3".
+ * http_haproxy.c - handles health checks that carry "?haproxy=n1,n2,n3".
  *
- * Pure.  Must never turn another status into 200.
+ * These functions do no I/O.  They must never turn another status code into
+ * 200.
  */
 #include "http_haproxy.h"
 
@@ -10,7 +11,8 @@
 #include "core/shorten.h"
 
 #define GRACE_MIN_MS	2000
-#define FORGET_MS	3000	/* HAProxy asks several times a second */
+/* how long a gap is remembered; HAProxy checks several times a second */
+#define FORGET_MS	3000
 
 static bool
 is_within(monotime_t now, monotime_t then, int64_t limit_ms)
@@ -48,7 +50,10 @@ http_haproxy_knows(const char *list, const char *name)
 	}
 }
 
-/* A full table keeps its entries, so that the report does not keep changing. */
+/*
+ * Records that the HAProxy at address does not know a member.  A full table
+ * keeps its entries, so that the node's report does not keep changing.
+ */
 static void
 note_gap(struct http_haproxy *haproxy, const char *address, uint32_t member_id,
     monotime_t now)

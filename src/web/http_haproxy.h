@@ -1,8 +1,10 @@
 /*
- * http_haproxy.h - health checks that carry "?haproxy=n1,n2,n3".
+ * http_haproxy.h - handles health checks that carry "?haproxy=n1,n2,n3".
  *
- * The file that `failoverctl haproxy` prints sends this query.  Anybody else can
- * send it too, so its text is only compared, and never kept or shown.
+ * The configuration that `failoverctl haproxy` prints makes HAProxy send this
+ * query.  Any other client can send it too, so its text is only compared, and
+ * never stored or displayed.  A "gap" is a data node that an HAProxy does not
+ * list.
  */
 #ifndef FAILOVERD_HTTP_HAPROXY_H
 #define FAILOVERD_HTTP_HAPROXY_H
@@ -12,31 +14,39 @@
 #include "core/state.h"
 #include "web/http.h"
 
-/* Begins as zeroes and started. */
+/* Initialize this struct to zero, and then set started. */
 struct http_haproxy {
-	monotime_t started;			/* of this agent */
-	monotime_t passed[HTTP_PATH_COUNT];	/* the last answer of 200 */
+	monotime_t started;			/* when this agent started */
+	/* when each path last returned 200 */
+	monotime_t passed[HTTP_PATH_COUNT];
 	struct haproxy_gap gaps[HAPROXY_GAPS_MAX];
-	monotime_t seen[HAPROXY_GAPS_MAX];	/* each of the gaps */
+	/* when each entry of gaps was last seen */
+	monotime_t seen[HAPROXY_GAPS_MAX];
 };
 
 /*
- * The status to send in place of code.  503 becomes 404 shortly after the last
- * 200 and after the agent's start: HAProxy then sends no new clients, but keeps
- * the open sessions.
+ * Returns the status to send in place of code.  503 becomes 404 shortly after
+ * the last 200 and shortly after the agent's start.  HAProxy then sends no new
+ * clients to the node, but keeps the open sessions.
  */
 int	http_haproxy_code(struct http_haproxy *haproxy, enum http_path path,
 	    int code, int64_t detect_ms, monotime_t now);
 
-/* Whether name is in the list, which has commas between its names. */
+/* Returns true if name is in the comma-separated list. */
 bool	http_haproxy_knows(const char *list, const char *name);
 
-/* Notes the data nodes that the HAProxy at address does not have in its list. */
+/*
+ * Records the data nodes that are missing from the list of the HAProxy at
+ * address.
+ */
 void	http_haproxy_hear(struct http_haproxy *haproxy,
 	    const struct state *state, const char *address, const char *list,
 	    monotime_t now);
 
-/* The gaps that were noted in the last few seconds. */
+/*
+ * Reports the data nodes that some HAProxy has failed to list in the last few
+ * seconds.
+ */
 void	http_haproxy_report(const struct http_haproxy *haproxy, monotime_t now,
 	    struct report_haproxy *report);
 

@@ -1,7 +1,8 @@
 /*
- * http_tags.c - the tags that a health check may ask for.
+ * http_tags.c - matches the tags that a health check asks for.
  *
- * Pure.  A list is "region=eu, noloadbalance"; a name alone is true.
+ * These functions do no I/O.  A tag list looks like "region=eu, noloadbalance";
+ * a name without a value means true.
  */
 #include "web/http.h"
 
@@ -12,7 +13,10 @@
 
 #define VALUE_MAX	128
 
-/* Its value; false: the list does not have it. */
+/*
+ * Copies the value of the named tag.  Returns false if the list has no such
+ * tag.
+ */
 static bool
 find(const char *tags, const char *name, char value[VALUE_MAX])
 {

@@ -1,9 +1,9 @@
 /*
- * ui.c - the paths of the page, what each answers, and with which headers.
+ * ui.c - the paths of the web UI, their content and their HTTP headers.
  *
- * Judges nothing: it puts together what status, explain and history say.  Must
- * never let another web site read an answer, so there is no CORS header, and the
- * other clusters are asked by this agent, not by the browser.
+ * This file only assembles the output of status, explain and history.  Another
+ * web site must never be able to read an answer, so no CORS header is sent, and
+ * other clusters are queried by this agent rather than by the browser.
  */
 #include "web/ui.h"
 
@@ -43,7 +43,7 @@ struct ui {
 	char policy[UI_POLICY_MAX];
 };
 
-/* ---- what is answered ---- */
+/* ---- content of the answers ---- */
 
 static json_t *
 own_status(const struct control_parts *parts)
@@ -106,7 +106,7 @@ make_clusters(void *arg, json_t *said)
 	const json_t *status = json_object_get(data, "status");
 
 	(void)said;
-	/* The own one, as the page has just been told. */
+	/* Add this agent's own cluster, with the status last sent to the UI. */
 	if (json_is_object(status) && monotime_diff_ms(ui->parts->local->now,
 	    ui->sources[SOURCE_DATA].made) < OWN_LINE_MS)
 		ui_line_insert(lines, ui_line_of_status(NULL, status));
@@ -119,14 +119,17 @@ static const struct {
 	int64_t good_ms;
 	json_t *(*make)(void *arg, json_t *said);
 } paths[SOURCES] = {
-	/* A little less than the page waits, at the least, before it asks again. */
+	/*
+	 * Answers are cached for slightly less than the web UI's shortest
+	 * refresh interval.
+	 */
 	[SOURCE_DATA] = { "/ui/data", "status", 1900, make_data },
 	[SOURCE_EXPLAIN] = { "/ui/explain", "explain", 1900, make_explain },
 	[SOURCE_CURVES] = { "/ui/curves", NULL, 1900, make_curves },
 	[SOURCE_CLUSTERS] = { "/ui/clusters", NULL, 500, make_clusters },
 };
 
-/* ---- how ---- */
+/* ---- HTTP responses ---- */
 
 static enum MHD_Result
 respond(const struct ui_request *request, unsigned code, const char *type,

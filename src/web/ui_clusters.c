@@ -1,9 +1,9 @@
 /*
- * ui_clusters.c - asks the agents of other clusters for their status, while
- * somebody looks.
+ * ui_clusters.c - polls the agents of other clusters for their status while a
+ * browser shows the web UI.
  *
- * Asks only the addresses in failoverd.conf.  Must never show a cluster that does
- * not answer as it once was.
+ * Only the addresses in failoverd.conf are contacted.  A cluster that does not
+ * answer must never be shown with its previous status.
  */
 #include "ui_clusters.h"
 
@@ -18,25 +18,37 @@
 #define AGAIN_MS	7000
 #define OLD_MS		30000
 #define TIMEOUT_MS	3000
-#define ASKING_MAX	16	/* at a time */
+#define ASKING_MAX	16	/* maximum number of concurrent requests */
 
 struct entry {
 	struct ui_clusters *clusters;
-	const char *agents;	/* "10.0.1.11:8008 10.0.1.12:8008" */
-	unsigned count, at;	/* of these: the one that is asked first */
-	unsigned tried;		/* in this round */
+	/*
+	 * addresses of the cluster's agents, like "10.0.1.11:8008
+	 * 10.0.1.12:8008"
+	 */
+	const char *agents;
+	/* number of addresses, and index of the address to try first */
+	unsigned count, at;
+	unsigned tried;		/* addresses tried in this round */
 	bool due, asking;
 	char address[ADDRESS_MAX_LEN + 1];
-	json_t *line, *best;	/* of the last round, and of this one */
+	/* result of the previous round, and best result so far in this round */
+	json_t *line, *best;
 	monotime_t heard;
 };
 
 struct ui_clusters {
 	const struct local *local;
-	char listed[CONF_LIST_MAX];	/* what the entries were made from */
-	char agents[CONF_LIST_MAX];	/* the same, cut into them */
+	/* value of http_clusters from which entries was built */
+	char listed[CONF_LIST_MAX];
+	/* copy of listed, split into one string per cluster */
+	char agents[CONF_LIST_MAX];
 	unsigned count, asking;
-	unsigned next;			/* in turn, or silent ones take all */
+	/*
+	 * round-robin index, so that unresponsive clusters cannot occupy all
+	 * request slots
+	 */
+	unsigned next;
 	struct entry entries[CONF_CLUSTERS_MAX];
 };
 
@@ -98,7 +110,10 @@ ask(struct entry *entry)
 	    TIMEOUT_MS, answered, entry) == 0;
 }
 
-/* An agent that is cut off from its coordinator is not the last word. */
+/*
+ * Handles the answer of one agent.  If that agent does not answer or is cut off
+ * from its coordinator, the cluster's next agent is tried.
+ */
 static void
 answered(void *arg, const char *error, const char *body, size_t len)
 {
@@ -116,7 +131,10 @@ answered(void *arg, const char *error, const char *body, size_t len)
 		if (entry->tried < entry->count && ask(entry))
 			return;
 	}
-	/* It is easier to find by the name that it had. */
+	/*
+	 * Keep the last known name of an unresponsive cluster, so that the user
+	 * can recognize it.
+	 */
 	if (ui_line_knows(entry->best) == KNOWS_NOTHING && entry->line != NULL)
 		json_object_set(entry->best, "cluster", json_object_get(entry->line,
 		    "cluster"));

@@ -1,5 +1,5 @@
 /*
- * ui_clusters.h - one line about each cluster of http_clusters.
+ * ui_clusters.h - provides a one-line summary of each cluster in http_clusters.
  */
 #ifndef FAILOVERD_UI_CLUSTERS_H
 #define FAILOVERD_UI_CLUSTERS_H
@@ -10,13 +10,14 @@
 
 struct ui_clusters;
 
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 struct ui_clusters *ui_clusters_new(const struct local *local);
 
 /*
- * An array of lines (ui_line.h), worst first; the caller owns it.  It does not wait:
- * those whose line is old are asked for the next call, and "health" is "asking"
- * where nothing recent is known.
+ * Returns an array of cluster summaries (ui_line.h), worst first, which the
+ * caller owns.  Never waits: a cluster with an old summary is queried in the
+ * background for the next call, and its "health" is "asking" if nothing recent
+ * is known.
  */
 json_t	*ui_clusters_json(struct ui_clusters *clusters);
 

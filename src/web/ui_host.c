@@ -1,5 +1,6 @@
 /*
- * ui_host.c - is the name in a request one that no stranger can own?
+ * ui_host.c - checks that the Host header of a request is a name that no
+ * outsider can control.
  */
 #include "ui_host.h"
 
@@ -7,11 +8,14 @@
 #include <string.h>
 #include <strings.h>
 
-/* Reserved, or never to be given out. */
+/* Domains that are reserved or will never be assigned in the public DNS. */
 #define PRIVATE_NAMES	"*.localhost, *.localdomain, *.local, *.internal, " \
 	"*.home.arpa"
 
-/* The host of "host:port", without a closing dot; false: that is no address. */
+/*
+ * Extracts the host from "host:port", without a trailing dot.  Returns false if
+ * the address is invalid.
+ */
 static bool
 host_of(const char *address, char host[ADDRESS_MAX_LEN + 1])
 {
@@ -35,7 +39,7 @@ is_host_of(const char *host, const char *address)
 	return host_of(address, other) && strcasecmp(host, other) == 0;
 }
 
-/* "db.example.org, *.example.net" */
+/* Returns true if host matches a list like "db.example.org, *.example.net". */
 static bool
 is_listed(const char *host, const char *names)
 {

@@ -1,8 +1,9 @@
 /*
- * ui_host.h - by which names the page may be asked for.
+ * ui_host.h - the host names under which the web UI may be requested.
  *
- * Any web site can have a name of its own point to this agent, and a browser then
- * lets it read the answers (DNS rebinding).  That name is in the Host header.
+ * Any web site can point one of its own names at this agent, and a browser then
+ * lets the site read the answers (DNS rebinding).  The Host header reveals that
+ * name.
  */
 #ifndef FAILOVERD_UI_HOST_H
 #define FAILOVERD_UI_HOST_H
@@ -13,8 +14,9 @@
 #include "lib/conf.h"
 
 /*
- * True of an IP address, of a name that the public DNS cannot have, of own_name,
- * of the hosts of the members, and of http_names.  header may be NULL.  Pure.
+ * Returns true if the Host header is an IP address, a name that cannot exist in
+ * the public DNS, own_name, the host of a member, or listed in http_names.
+ * header may be NULL.  Does no I/O.
  */
 bool	ui_host_is_ours(const char *header, const char *own_name,
 	    const struct conf *conf, const struct state *state);

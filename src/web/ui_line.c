@@ -1,5 +1,6 @@
 /*
- * ui_line.c - what is kept of another cluster's status, and which is the worse.
+ * ui_line.c - summarizes a cluster's status, and sorts the summaries by
+ * severity.
  */
 #include "ui_line.h"
 
@@ -8,7 +9,10 @@
 
 #include "lib/json_text.h"
 
-/* Worst first.  A cluster that says nothing may be gone altogether. */
+/*
+ * The health values, worst first.  "silent" ranks high because a cluster that
+ * does not answer may be down completely.
+ */
 static const struct {
 	const char *health;
 	enum ui_knows knows;
@@ -90,7 +94,10 @@ ui_line_of(const char *address, const char *body, size_t len)
 	return line;
 }
 
-/* Names alone do not tell: production and staging often share one. */
+/*
+ * Compares the hosts as well as the names, because production and staging
+ * clusters often have the same name.
+ */
 static bool
 is_same_cluster(const json_t *a, const json_t *b)
 {

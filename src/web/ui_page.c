@@ -1,7 +1,8 @@
 /*
- * ui_page.c - the Content-Security-Policy of the page.
+ * ui_page.c - builds the Content-Security-Policy of the web UI.
  *
- * Script and style are named by their hashes, and no text may ever become markup.
+ * The policy allows the script and the style sheet by their hashes, and forbids
+ * turning any text into markup.
  */
 #include "ui_page.h"
 
@@ -10,9 +11,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#define HASH_TEXT_MAX	48	/* SHA-256 in base 64 */
+#define HASH_TEXT_MAX	48	/* size of a SHA-256 hash in base64 */
 
-/* Of what stands between the two; "" matches nothing. */
+/*
+ * Hashes the part of ui.html between the tags begin and end.  On failure the
+ * hash is "", which matches nothing.
+ */
 static void
 hash_element(const char *begin, const char *end, unsigned char text[HASH_TEXT_MAX])
 {
@@ -35,7 +39,10 @@ ui_page_policy(char policy[UI_POLICY_MAX])
 
 	hash_element("<script>", "</script>", script);
 	hash_element("<style>", "</style>", style);
-	/* The only image is the icon, or browsers ask for /favicon.ico. */
+	/*
+	 * Allow data: images for the icon; without an icon, browsers request
+	 * /favicon.ico.
+	 */
 	snprintf(policy, UI_POLICY_MAX, "default-src 'none'; script-src "
 	    "'sha256-%s'; style-src 'sha256-%s'; connect-src 'self'; img-src "
 	    "data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "

@@ -1,15 +1,21 @@
 /*
- * ui_page.h - ui.html as a part of the program, and what it is allowed to do.
+ * ui_page.h - the copy of ui.html that is built into the program, and its
+ * security policy.
  */
 #ifndef FAILOVERD_UI_PAGE_H
 #define FAILOVERD_UI_PAGE_H
 
 #define UI_POLICY_MAX	512
 
-/* Ends with a NUL; make writes it. */
+/*
+ * The contents of ui.html, NUL-terminated.  The Makefile generates this array.
+ */
 extern const unsigned char ui_page_bytes[];
 
-/* The Content-Security-Policy under which its script and style, alone, work. */
+/*
+ * Builds a Content-Security-Policy that allows only the script and the style
+ * sheet in ui.html.
+ */
 void	ui_page_policy(char policy[UI_POLICY_MAX]);
 
 #endif

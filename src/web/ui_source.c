@@ -1,8 +1,9 @@
 /*
- * ui_source.c - keeps an answer to the page for a moment, and gets the next one
- * from the coordinator.
+ * ui_source.c - briefly caches an answer for the web UI, and refreshes it from
+ * the coordinator.
  *
- * Must never give out an old answer as a new one: whoever asks waits instead.
+ * An expired answer must never be served as current; the client waits for the
+ * refresh instead.
  */
 #include "ui_source.h"
 
@@ -10,9 +11,11 @@
 
 #include "web/http.h"
 
-#define PATIENCE_MS	2500	/* with a coordinator that does not answer */
+#define PATIENCE_MS	2500	/* how long to wait for the coordinator */
 
-/* Only the answer to the last one counts. */
+/*
+ * A request to the coordinator.  Only the answer to the latest request is used.
+ */
 struct question {
 	struct ui_source *source;
 	uint64_t number;

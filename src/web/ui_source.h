@@ -1,5 +1,6 @@
 /*
- * ui_source.h - one answer to the page, made once for all who ask for a while.
+ * ui_source.h - a cached answer for the web UI, shared by all browsers for a
+ * short time.
  */
 #ifndef FAILOVERD_UI_SOURCE_H
 #define FAILOVERD_UI_SOURCE_H
@@ -10,27 +11,42 @@
 #include "consensus/local.h"
 #include "lib/agent_parts.h"
 
-/* Few: health checks need the connections that these would hold. */
+/*
+ * Only a few requests may wait, because they hold connections that health
+ * checks need.
+ */
 #define UI_WAITING_MAX	8
 
 struct ui_source {
 	struct local *local;
 	const struct control_calls *calls;
-	const char *command;		/* for the coordinator; NULL = none */
-	int64_t good_ms;		/* unless something is agreed meanwhile */
-	/* said: the coordinator's data, borrowed; NULL = this agent's own. */
+	/* request to send to the coordinator; NULL = none */
+	const char *command;
+	/* cache lifetime; a change of the replicated state ends it early */
+	int64_t good_ms;
+	/*
+	 * Builds the answer.  said is a borrowed reference to the coordinator's
+	 * data, or NULL if this agent must use its own.
+	 */
 	json_t *(*make)(void *arg, json_t *said);
 	void *arg;
 
-	char *text;			/* NULL: there is none yet */
-	monotime_t made, asked;		/* asked: never = nobody is */
+	char *text;			/* the cached answer; NULL = none yet */
+	/*
+	 * when text was built, and when the pending request was sent (never =
+	 * no request is pending)
+	 */
+	monotime_t made, asked;
 	uint64_t applied, question;
 	uint32_t coordinator;
 	unsigned waiting_count;
 	struct MHD_Connection *waiting[UI_WAITING_MAX];
 };
 
-/* Sees to it that text is current.  True: connection is suspended until it is. */
+/*
+ * Refreshes source->text if it is out of date.  Returns true if the connection
+ * was suspended to wait for the refresh.
+ */
 bool	ui_source_await(struct ui_source *source,
 	    struct MHD_Connection *connection);
 void	ui_source_turn(struct ui_source *source);

@@ -1,9 +1,10 @@
 /*
- * control_adopt.c - the commands behind `failoverctl adopt`: the order, a look at
- * a node, and how far it is.
+ * control_adopt.c - the requests behind `failoverctl adopt`: ordering an
+ * adoption, inspecting a node, and reporting progress.
  *
- * What may be is handover.c's to say.  Nothing waits here: the order stands in the
- * agreed state, whatever becomes of whoever gave it.
+ * handover.c decides whether an adoption is allowed.  No request here waits for
+ * the adoption: the order is in the replicated state and is carried out even if
+ * the client goes away.
  */
 #include <stdio.h>
 
@@ -11,7 +12,10 @@
 #include "core/handover.h"
 #include "net/control.h"
 
-/* NULL: the request has its answer. */
+/*
+ * Returns the member that the request names.  If there is none, answers the
+ * request with an error and returns NULL.
+ */
 static const struct member *
 member_asked(struct request *r)
 {
@@ -103,7 +107,10 @@ control_adopt_look(struct request *r)
 	    r->server->watched.on, looked, r);
 }
 
-/* The standbys first: in that order their managers are to end. */
+/*
+ * Lists the data nodes with the standbys first, which is the order in which
+ * their previous cluster managers must be stopped.
+ */
 static json_t *
 data_nodes(const struct state *state)
 {

@@ -1,6 +1,6 @@
 /*
- * control_archive.c - what failoverd-archive asks and tells: lease, archive,
- * archived.  Of this node alone.
+ * control_archive.c - the requests of failoverd-archive: "lease", "archive" and
+ * "archived".  They concern only the local node.
  */
 #include "../control_internal.h"
 #include "backup/backups.h"
@@ -25,7 +25,7 @@ refuse(struct request *r)
 	request_result(r, EXIT_REFUSED, why, NULL, NULL);
 }
 
-/* May the primary of this node archive? */
+/* Tells the client whether this node is a primary that may archive WAL. */
 void
 control_lease(struct request *r)
 {

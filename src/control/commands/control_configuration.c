@@ -2,9 +2,10 @@
  * control_configuration.c - the requests by which failoverctl changes the
  * cluster's PostgreSQL configuration.
  *
- * failoverctl reads the agreed document and the nodes' files, stores a new
- * document on each node, has each node check it, and commits its digest.  Only
- * the commit changes anything, and it is a single entry.
+ * failoverctl reads the cluster-wide configuration document and the nodes'
+ * files, stores a new document on each node, has each node check it, and
+ * commits its digest.  Only the commit changes anything, and it is a single log
+ * entry.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +23,8 @@
 #include "net/control.h"
 
 #define INSTALL_MS	30000
-#define WORKER_MS	65000	/* three trial starts that all time out */
+/* long enough for three trial starts of PostgreSQL that all time out */
+#define WORKER_MS	65000
 
 /* ---- config-state ---- */
 
@@ -65,12 +67,13 @@ control_config_state(struct request *r)
 	    "nodes", nodes));
 }
 
-/* ---- requests that a worker answers ---- */
+/* ---- requests that are answered in a worker thread ---- */
 
 struct file_request {
 	uv_work_t work;
 	struct request *request;
-	json_t *(*answer)(struct file_request *f);	/* NULL with errmsg */
+	/* builds the answer; returns NULL with errmsg on failure */
+	json_t *(*answer)(struct file_request *f);
 	json_t *args, *data;
 	struct configuration_id id;
 	struct postgres pg;
@@ -233,7 +236,11 @@ read_change(const struct request *r, struct configuration_change *change)
 	    &change->id);
 }
 
-/* failoverctl repeats a request whose answer was lost with the coordinator. */
+/*
+ * Returns true if the requested configuration is already committed.  This
+ * happens when failoverctl repeats a request because the coordinator failed
+ * before it answered.
+ */
 static bool
 is_agreed(const struct request *r)
 {

@@ -1,8 +1,9 @@
 /*
- * control_drift.c - requests that have the nodes' configurations compared now.
+ * control_drift.c - requests that compare the nodes' configurations
+ * immediately.
  *
- * A node that is slow to answer holds no command up for long: its last result
- * counts instead.
+ * A slow node never delays a command for long: the node's previous result is
+ * used instead.
  */
 #include "../control_internal.h"
 #include "configuration/drift_watch.h"
@@ -12,9 +13,11 @@
 #include "net/control.h"
 #include "status/status.h"
 
-#define ROUND_MS	10000	/* for one node's round */
-#define PATIENT_MS	3000	/* for the answers, in check and reload */
-#define HURRIED_MS	300	/* the same before the primary changes */
+#define ROUND_MS	10000	/* timeout for a comparison on one node */
+/* how long check and reload wait for the nodes' answers */
+#define PATIENT_MS	3000
+/* how long a change of the primary waits for the nodes' answers */
+#define HURRIED_MS	300
 
 static bool
 has_waited(const struct request *r, int64_t ms)
@@ -22,7 +25,10 @@ has_waited(const struct request *r, int64_t ms)
 	return monotime_diff_ms(r->local->now, r->waiting_since) > ms;
 }
 
-/* Without a PostgreSQL here there is no round to wait for. */
+/*
+ * Starts a comparison on this node and makes the request wait for it.  A node
+ * without PostgreSQL has no comparison to wait for.
+ */
 static void
 await_round(struct request *r, bool scan, void (*waiting)(struct request *))
 {
@@ -62,7 +68,10 @@ control_config_summary(struct request *r)
 	await_summary(r);
 }
 
-/* A turn sends its report before it answers requests. */
+/*
+ * The main loop sends its report before it answers requests, so the coordinator
+ * has the result of the comparison when this answer arrives.
+ */
 static void
 await_comparison(struct request *r)
 {

@@ -1,5 +1,6 @@
 /*
- * control_haproxy.c - what `failoverctl haproxy` has to know about one node.
+ * control_haproxy.c - reports the facts about one node that `failoverctl
+ * haproxy` needs.
  */
 #include "../control_internal.h"
 #include "core/shorten.h"
@@ -9,7 +10,10 @@
 
 #define QUERY_MS	4000
 
-/* The first rule that believes a host other than loopback without a secret. */
+/*
+ * Finds the first pg_hba.conf rule that admits a host other than loopback
+ * without a password or certificate.
+ */
 #define SQL_TRUSTING_RULE						\
 	"SELECT concat_ws(' ', type, array_to_string(database, ','),"	\
 	"  array_to_string(user_name, ','), address, netmask, auth_method)" \

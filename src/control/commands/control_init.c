@@ -1,6 +1,6 @@
 /*
- * control_init.c - the command `init`: founds the cluster, and answers when its
- * primary accepts writes.
+ * control_init.c - the command `init`: creates the cluster, and answers when
+ * its primary accepts writes.
  */
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +30,10 @@ control_authorized_keys(const struct local *local)
 	return json_string(line);
 }
 
-/* What the client is told of a restore; NULL if there was none. */
+/*
+ * Returns the result of the restore for the client, or NULL if init did not
+ * restore a backup.
+ */
 static json_t *
 restored_json(const struct request *r)
 {
@@ -103,9 +106,12 @@ founded(void *arg, int exit_status, const char *text, const char *hint)
 	r->waiting_since = r->local->now;
 }
 
-/* ---- following a restore ---- */
+/* ---- reporting the progress of a restore ---- */
 
-/* job_id counts the lines that this client has been sent. */
+/*
+ * Sends new progress lines of the restore to the client.  r->job_id counts the
+ * lines that were already sent.
+ */
 static void
 watch_restore(struct request *r)
 {
@@ -137,7 +143,10 @@ restore_ended(void *arg, int exit_status, const char *text, const char *hint)
 	    control_text(text), "hint", control_text(hint));
 }
 
-/* What makes two requests the same restore. */
+/*
+ * Returns the arguments that must be equal for two requests to mean the same
+ * restore.
+ */
 static json_t *
 restore_args(const struct request *r)
 {
@@ -148,7 +157,11 @@ restore_args(const struct request *r)
 	    request_flag_arg(r, "dry_run"));
 }
 
-/* True: a restore runs or has ended unseen, and the request is dealt with. */
+/*
+ * Attaches the request to a restore that is running or whose result no client
+ * has seen yet, or refuses it if a different restore is running.  Returns true
+ * if the request was handled either way.
+ */
 static bool
 joins_restore(struct request *r)
 {
@@ -192,7 +205,7 @@ begin_restore(struct request *r, const struct settings *settings,
 	    request_flag_arg(r, "external_ca"), false, restore_ended, &restore);
 }
 
-/* ---- the request ---- */
+/* ---- the init request ---- */
 
 static int
 read_settings(struct request *r, struct settings *settings, char *errmsg)
@@ -215,7 +228,10 @@ read_settings(struct request *r, struct settings *settings, char *errmsg)
 	return settings_check(settings, errmsg);
 }
 
-/* False: the request has its answer, or is run again later. */
+/*
+ * Reads from the request which repository to restore from, if any.  Returns
+ * false if the request was refused or will be run again later.
+ */
 static bool
 read_source(struct request *r, struct found_source *source)
 {

@@ -1,6 +1,7 @@
 /*
- * control_member.c - what the agent of another member asks about itself: a
- * certificate, its addresses, and what a copy of this node's data needs.
+ * control_member.c - requests that another member's agent makes on its own
+ * behalf: to renew its certificate, to update its addresses, and to learn what
+ * it needs to clone this node.
  */
 #include "../control_internal.h"
 #include "membership/clone_facts.h"

@@ -1,5 +1,6 @@
 /*
- * control_parameters.c - what this node's PostgreSQL says about some parameters.
+ * control_parameters.c - queries the local PostgreSQL for the values of given
+ * parameters.
  */
 #include <stdlib.h>
 
@@ -8,14 +9,17 @@
 
 #define QUERY_MS	5000
 
-/* Reading the files makes pending_restart current in this session. */
+/*
+ * Reading pg_file_settings brings pending_restart up to date in this session.
+ */
 static const char read_sql[] = "SELECT count(error) FROM pg_file_settings";
 
 /*
- * The agent's session overrides some parameters; clients get the value of the
- * files for those.  A parameter of an extension that is not loaded is in the
- * files only, and has no context.  pending_restart stays set when a line is added
- * and removed again, though a restart would then change nothing.
+ * The agent's session overrides some parameters; for those, the query returns
+ * the value from the configuration files.  A parameter of an extension that is
+ * not loaded exists only in the files, and has no context.  pending_restart
+ * stays set when a line is added and removed again, though a restart would then
+ * change nothing.
  */
 static const char parameters_sql[] =
     "SELECT coalesce(json_object_agg(n, json_strip_nulls(json_build_object("
@@ -31,7 +35,10 @@ static const char parameters_sql[] =
     "   ON lower(f.name) = n"
     " WHERE s.name IS NOT NULL OR f.name IS NOT NULL";
 
-/* The values last for this one statement. */
+/*
+ * Tests whether PostgreSQL accepts the given values.  They stay in effect only
+ * for this statement.
+ */
 static const char try_sql[] = "SELECT json_agg(set_config(key, value, true))"
     " FROM json_each_text($1::json)";
 
@@ -42,7 +49,10 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	struct request *r = arg;
 	json_t *text;
 
-	/* The first of the two statements has no result to pass on. */
+	/*
+	 * Two statements were sent; only the second has a result for the
+	 * client.
+	 */
 	if (request_release(r) || r->pending > 0)
 		return;
 	if (error != NULL || row_count != 1 || column_count != 1 ||

@@ -1,5 +1,6 @@
 /*
- * control_pause.c - pause and resume: automatic failover off and on.
+ * control_pause.c - the commands `pause` and `resume`, which turn automatic
+ * failover off and on.
  */
 #include <stdio.h>
 #include <time.h>
@@ -9,7 +10,7 @@
 
 #define PAUSE_MAX_S	(30LL * 24 * 3600)
 
-/* "until 2026-03-01 02:30", in the time zone of this node. */
+/* Formats "until 2026-03-01 02:30" in the time zone of this node. */
 static void
 until_text(int64_t until_us, char *text, size_t size)
 {

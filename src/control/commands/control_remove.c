@@ -1,5 +1,6 @@
 /*
- * control_remove.c - the command `remove`: a member leaves, and keeps its data.
+ * control_remove.c - the command `remove`: takes a member out of the cluster
+ * and keeps its data.
  */
 #include <stdio.h>
 
@@ -7,13 +8,17 @@
 #include "core/liveness.h"
 #include "net/control.h"
 
-/* Voters change a lease apart, and the others must have answered. */
+/*
+ * A removal takes time: changes to the voters are one lease apart, and the
+ * other members must have answered.
+ */
 #define REMOVAL_GRACE_MS	60000
 #define ARCHIVE_MS		10000
 
 /*
- * Until it is no member any more.  The agent of that very node may never hear
- * of it, but is told so by the others.
+ * Waits until the node is no longer a member.  The removed node's own agent may
+ * never receive that log entry, but the other members tell it that it was
+ * removed.
  */
 static void
 watch_removal(struct request *r)
@@ -68,7 +73,10 @@ removal_begun(void *arg, bool effect, const char *why)
 		control_await_removal(r, r->job_id);
 }
 
-/* NULL: it does not answer. */
+/*
+ * Returns the archive part of a member's report, or NULL if the member is not
+ * reporting.
+ */
 static const struct report_archive *
 heard_of(const struct request *r, const struct member *member)
 {
@@ -81,9 +89,10 @@ heard_of(const struct request *r, const struct member *member)
 }
 
 /*
- * May an overdue file be on that member alone?  *file is it, or the first of
- * all while the member has not looked.  One that is gone already is beyond
- * that.
+ * Returns true if the member may have the only copy of an overdue WAL file.
+ * Sets *file to that file, or to the first overdue file if the member has not
+ * searched its WAL yet.  Returns false for a member that is not reporting,
+ * because its files are out of reach anyway.
  */
 static bool
 archive_may_need(const struct request *r, const struct member *member,
@@ -120,7 +129,10 @@ judge_again(struct request *r)
 		control_remove(r);
 }
 
-/* After every switchover a file is overdue for a moment. */
+/*
+ * Waits briefly for the archive before refusing the removal, because a WAL file
+ * is overdue for a moment after every switchover.
+ */
 static void
 wait_for_archive(struct request *r, const struct member *member,
     struct wal_range file)

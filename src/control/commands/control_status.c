@@ -1,5 +1,6 @@
 /*
- * control_status.c - the commands that only look: status, explain, curves.
+ * control_status.c - the read-only commands "status", "explain" and "curves"
+ * (the data for graphs).
  */
 #include <stdio.h>
 
@@ -52,7 +53,7 @@ control_explain(struct request *r)
 		request_result(r, EXIT_CANNOT_TELL,
 		    "this node is not a member of a cluster yet", NULL, NULL);
 	else {
-		/* The answer first, then the reasons. */
+		/* State the conclusion before the reasons. */
 		if (member == NULL && state_phase(state) >= REIGN_OPEN) {
 			next = explain_next(r->coordinator, true);
 			snprintf(text, sizeof(text), "If %s died now: %s.",

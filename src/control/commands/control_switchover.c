@@ -1,8 +1,10 @@
 /*
- * control_switchover.c - another primary, because somebody asks for it.
+ * control_switchover.c - the commands that change the primary at the operator's
+ * request: switchover, failover and promote.
  *
- * Says what would happen, what is in the way and what would be lost; then
- * proposes the job.  Decides nothing about who may be promoted: core/decide.c.
+ * Each command reports what would happen, what prevents it and what would be
+ * lost, and then proposes the job.  The decision about which node may be
+ * promoted is made in core/decide, not here.
  */
 #include <stdio.h>
 #include <string.h>
@@ -27,7 +29,10 @@ finds_primary_well(const struct request *r)
 	    r->local->now);
 }
 
-/* 0 and target, or the request has been refused. */
+/*
+ * Sets *target to the member that the request names, or to 0 if it names none.
+ * Returns -1 if the request was refused.
+ */
 static int
 resolve_target(struct request *r, uint32_t *target)
 {
@@ -77,7 +82,10 @@ resolve_target(struct request *r, uint32_t *target)
 	return -1;
 }
 
-/* What the last one like it has cost, as its own record says. */
+/*
+ * Appends to text how long the previous switchover or failover took, according
+ * to the epoch history.
+ */
 static void
 add_estimate(const struct state *state, bool switchover, char *text,
     size_t size)
@@ -101,7 +109,10 @@ add_estimate(const struct state *state, bool switchover, char *text,
 	    "has not been measured here yet");
 }
 
-/* Whom it would end: that is known only when it comes to it. */
+/*
+ * Appends a note about PgBouncer's pause to text.  Which transactions would be
+ * terminated is not known until the switchover happens.
+ */
 static void
 add_pause(const struct coordinator *coordinator, char *text, size_t size)
 {
@@ -123,14 +134,17 @@ add_pause(const struct coordinator *coordinator, char *text, size_t size)
 	}
 }
 
-/* 0 = at once; -1: not a time to come, and the request has its answer. */
+/*
+ * Returns the scheduled time of a switchover, or 0 for now.  Refuses the
+ * request and returns -1 if the time is in the past or too far ahead.
+ */
 static int64_t
 time_arg(struct request *r)
 {
 	int64_t at_us = json_integer_value(json_object_get(r->args, "at"));
 	int64_t now_us = clock_wall_us();
 
-	/* A time that has come while the losses were checked is still good. */
+	/* Accept a time that passed while the possible losses were checked. */
 	if (at_us == 0 || r->losses.inventories != NULL || (at_us > now_us &&
 	    at_us - now_us <= (int64_t)AHEAD_MAX_S * 1000000))
 		return at_us;
@@ -139,7 +153,10 @@ time_arg(struct request *r)
 	return -1;
 }
 
-/* Why nobody can switch over to it now; "" = it can take over. */
+/*
+ * Writes into text why a switchover to target is not possible now, or "" if the
+ * target can take over.
+ */
 static void
 say_hindrance(const struct coordinator *coordinator, uint32_t target,
     bool at_once, char *text, char *hint, size_t hint_size)
@@ -176,7 +193,11 @@ say_hindrance(const struct coordinator *coordinator, uint32_t target,
 	}
 }
 
-/* Clients would have no primary, while another standby could be theirs. */
+/*
+ * Writes a refusal into text if clients cannot reach the target but can reach
+ * another standby.  Such a switchover would needlessly leave them without a
+ * primary.
+ */
 static void
 say_unreached(struct coordinator *coordinator, uint32_t target, char *text,
     char *hint, size_t hint_size)
@@ -200,7 +221,10 @@ say_unreached(struct coordinator *coordinator, uint32_t target, char *text,
 	    "--force.", state_name(other, &local->state));
 }
 
-/* No standby could follow a primary that cannot serve the required TLS. */
+/*
+ * Writes a refusal into text if the target cannot serve the required TLS,
+ * because no standby could then follow it.
+ */
 static void
 say_tls_failure(const struct request *r, uint32_t target, char *text, char *hint,
     size_t hint_size)
@@ -235,7 +259,10 @@ preview_switchover(struct request *r, uint32_t target, const struct trace *trace
 	request_answer_dry_run(r, text, control_trace(trace));
 }
 
-/* again: the command, which is run once more when the losses are known. */
+/*
+ * Checks and starts a switchover.  again is the command's handler, which is
+ * called once more when the possible losses are known.
+ */
 static void
 do_switchover(struct request *r, uint32_t target,
     void (*again)(struct request *))
@@ -297,7 +324,10 @@ do_switchover(struct request *r, uint32_t target,
 	request_start_job(r, &command);
 }
 
-/* Says what --accept-data-loss would do, and what it would cost. */
+/*
+ * Refuses a failover, and explains what --accept-data-loss would do and what
+ * would be lost.
+ */
 static void
 refuse_failover(struct request *r, const struct decide_input *input,
     uint32_t target, struct trace *trace)
@@ -375,7 +405,10 @@ control_switchover(struct request *r)
 	do_switchover(r, target, control_switchover);
 }
 
-/* Whoever has just seen its host die is told why that is not believed yet. */
+/*
+ * Refuses a failover from a healthy primary.  An operator who has just seen the
+ * primary's host die is told why the primary does not count as lost yet.
+ */
 static void
 refuse_while_well(struct request *r)
 {
@@ -398,7 +431,10 @@ refuse_while_well(struct request *r)
 	request_result(r, EXIT_REFUSED, text, "Try again in a moment.", NULL);
 }
 
-/* The primary may still let clients into its other databases. */
+/*
+ * Returns true if the primary reports damaged data or refuses clients.  Such a
+ * primary may still accept clients in its other databases.
+ */
 static bool
 finds_primary_faulty(const struct request *r)
 {

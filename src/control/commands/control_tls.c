@@ -1,9 +1,10 @@
 /*
- * control_tls.c - the requests that come before a change to TLS between members.
+ * control_tls.c - the checks that precede a change to the TLS settings for
+ * replication between members.
  *
- * Stricter settings are agreed only after every data node has tried them.  Weaker
- * ones are never held up, because they are the way out when a certificate has
- * expired and a node is down.
+ * Stricter settings are committed only after every data node has tested them.
+ * Weaker settings are never delayed, because they are the way to recover when a
+ * certificate has expired and a node is down.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -85,7 +86,11 @@ struct tls_round {
 	struct tls_answer answers[MEMBERS_MAX];
 };
 
-/* A fault in one node's files also fails the others, which are then left out. */
+/*
+ * Lists either the problems in nodes' own TLS files or the other problems, and
+ * returns true if there are any.  A fault in one node's files also makes the
+ * test fail on other nodes, so the caller omits their problems in that case.
+ */
 static bool
 describe_problems(const struct tls_round *round, bool own_files, char *text,
     size_t size)
@@ -204,7 +209,8 @@ request_awaits_tls(struct request *r, const struct replication_tls *wanted)
 	}
 	round->request = r;
 	round->mode = wanted->mode;
-	round->waiting = 1;	/* an answer may come before all are asked */
+	/* an answer may arrive before all nodes have been asked */
+	round->waiting = 1;
 	r->pending++;
 	for (i = 0; i < state->member_count; i++)
 		if (state->members[i].has_data)
