@@ -18,7 +18,7 @@ struct ui_request {
 	struct MHD_Connection *connection;
 	const char *path;
 	bool resumed;
-	bool crowded;		/* the connection must not be kept open */
+	bool must_close;		/* the connection must not be kept open */
 };
 
 /* Creates the web UI; parts must outlive it.  Returns NULL if out of memory. */

@@ -56,18 +56,18 @@ test_gaps(void)
 	char address[32];
 	int i;
 
-	http_haproxy_hear(&haproxy, &state, "10.0.0.50", "n2,n1,gone", at(0));
+	http_haproxy_note_gaps(&haproxy, &state, "10.0.0.50", "n2,n1,gone", at(0));
 	http_haproxy_report(&haproxy, at(0), &report);
 	is_int(report.gap_count, 0, "a witness and a clone are not missed");
 	for (i = 0; i < 2; i++)
-		http_haproxy_hear(&haproxy, &state, "10.0.0.50", "n1,n22,,n",
+		http_haproxy_note_gaps(&haproxy, &state, "10.0.0.50", "n1,n22,,n",
 		    at(0));
 	http_haproxy_report(&haproxy, at(0), &report);
 	is_int(report.gap_count, 1, "a missing node is noted once");
 	is_int(report.gaps[0].member_id, 2, "... by its whole name");
 	for (i = 0; i < 100; i++) {
 		(void)snprintf(address, sizeof(address), "10.0.1.%d", i);
-		http_haproxy_hear(&haproxy, &state, address, "n1", at(1));
+		http_haproxy_note_gaps(&haproxy, &state, address, "n1", at(1));
 	}
 	http_haproxy_report(&haproxy, at(1), &report);
 	is_int(report.gap_count, HAPROXY_GAPS_MAX, "many hosts fill the table");

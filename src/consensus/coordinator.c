@@ -40,7 +40,7 @@ phase_index(const struct state *state)
  * or while catching up.
  */
 static void
-see_phase(struct coordinator *coordinator)
+note_phase(struct coordinator *coordinator)
 {
 	const struct raft *raft = raftio_raft(coordinator->local->raftio);
 	uint64_t index = phase_index(&coordinator->local->state);
@@ -76,7 +76,7 @@ follow_times(struct coordinator *coordinator)
 void
 coordinator_keep_time(struct coordinator *coordinator)
 {
-	see_phase(coordinator);
+	note_phase(coordinator);
 	if (raftio_is_leader(coordinator->local->raftio))
 		follow_times(coordinator);
 }

@@ -10,7 +10,7 @@
  * time after startup for peers to connect; far longer than a peer needs to
  * refuse this node
  */
-#define LOOK_AROUND_MS	2000
+#define MEET_PEERS_MS	2000
 
 void
 local_ask_turn(struct local *local, enum turn_cause cause)
@@ -94,7 +94,7 @@ local_has_looked_around(const struct local *local)
 	return RULE_OFF("looked-around") ||
 	    local->link_count + 1 >= local->state.member_count ||
 	    local->now.ns - (int64_t)local->start_ns >
-	    (int64_t)LOOK_AROUND_MS * 1000000;
+	    (int64_t)MEET_PEERS_MS * 1000000;
 }
 
 lsn_t

@@ -13,9 +13,9 @@
 #include "postgres/probe.h"
 
 /* key in a request's args under which each node's answer is kept */
-#define TOLD	"told"
+#define ANSWERS	"told"
 /* for a node that has not answered by then, its last report is used */
-#define LOOK_MS	3000
+#define ANSWER_MS	3000
 
 /*
  * This query is run for its side effect: it updates pending_restart in the
@@ -46,7 +46,7 @@ static const char pending_sql[] =
     "     AND s.pending_restart)) ORDER BY seqno LIMIT 1)";
 
 static json_t *
-told_json(const char *const *rows)
+answer_json(const char *const *rows)
 {
 	return json_pack("{s:o,s:o}",
 	    "pending", rows[0] != NULL ? control_text(rows[0]) : json_null(),
@@ -77,16 +77,16 @@ ask_here(struct request *r, probe_result_fn *done)
 		return false;
 	r->pending += 2;
 	probe_command_on(r->server->probe, PROBE_SLOW, read_sql, 0, NULL,
-	    LOOK_MS, files_read, r);
+	    ANSWER_MS, files_read, r);
 	probe_command_on(r->server->probe, PROBE_SLOW, pending_sql, 0, NULL,
-	    LOOK_MS, done, r);
+	    ANSWER_MS, done, r);
 	return true;
 }
 
 /* ---- answering for this node ---- */
 
 static void
-tell(void *arg, const char *error, int row_count, int column_count,
+send_answer(void *arg, const char *error, int row_count, int column_count,
     const char *const *rows)
 {
 	struct request *r = arg;
@@ -98,13 +98,13 @@ tell(void *arg, const char *error, int row_count, int column_count,
 		    "PostgreSQL does not answer here", NULL, NULL);
 	else
 		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s,s:o}",
-		    "node", r->local->conf.node, "told", told_json(rows)));
+		    "node", r->local->conf.node, "told", answer_json(rows)));
 }
 
 void
 control_pending(struct request *r)
 {
-	if (!ask_here(r, tell))
+	if (!ask_here(r, send_answer))
 		request_result(r, EXIT_CANNOT_TELL,
 		    "PostgreSQL does not run here", NULL, NULL);
 }
@@ -116,28 +116,28 @@ control_pending(struct request *r)
  * its report is used instead.
  */
 static void
-node_told(void *arg, json_t *line)
+node_answered(void *arg, json_t *line)
 {
 	struct request *r = arg;
 	json_t *data = json_object_get(line, "data");
 	const char *node = json_string_value(json_object_get(data, "node"));
 
 	if (node != NULL)
-		json_object_set(json_object_get(r->args, TOLD), node,
+		json_object_set(json_object_get(r->args, ANSWERS), node,
 		    json_object_get(data, "told"));
 	if (!request_release(r))
 		local_ask_turn(r->local, TURN_NEWS);
 }
 
 static void
-told_here(void *arg, const char *error, int row_count, int column_count,
+self_answered(void *arg, const char *error, int row_count, int column_count,
     const char *const *rows)
 {
 	struct request *r = arg;
 
 	if (error == NULL && row_count == 1 && column_count == 2)
-		json_object_set_new(json_object_get(r->args, TOLD),
-		    r->local->conf.node, told_json(rows));
+		json_object_set_new(json_object_get(r->args, ANSWERS),
+		    r->local->conf.node, answer_json(rows));
 	if (!request_release(r))
 		local_ask_turn(r->local, TURN_NEWS);
 }
@@ -148,35 +148,35 @@ pending_ask(struct request *r)
 	const struct state *state = &r->local->state;
 	uint32_t i;
 
-	json_object_set_new(r->args, TOLD, json_object());
+	json_object_set_new(r->args, ANSWERS, json_object());
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
 		if (member->id == local_self(r->local))
-			(void)ask_here(r, told_here);
+			(void)ask_here(r, self_answered);
 		else if (member->has_data && !member->leaving) {
 			r->pending++;
 			control_ask_node(r->control, member->name, "pending",
-			    json_object(), node_told, r);
+			    json_object(), node_answered, r);
 		}
 	}
 }
 
 bool
-pending_is_told(const struct request *r)
+pending_is_done(const struct request *r)
 {
 	return r->pending == 0 || monotime_diff_ms(r->local->now,
-	    r->waiting_since) > LOOK_MS;
+	    r->waiting_since) > ANSWER_MS;
 }
 
 const char *
 pending_of(const struct request *r, const char *node, const char **error)
 {
-	const json_t *told = json_object_get(json_object_get(r->args, TOLD),
+	const json_t *answer = json_object_get(json_object_get(r->args, ANSWERS),
 	    node);
-	const char *pending = json_string_value(json_object_get(told,
+	const char *pending = json_string_value(json_object_get(answer,
 	    "pending"));
 
-	*error = json_string_value(json_object_get(told, "error"));
-	return told == NULL ? NULL : pending != NULL ? pending : "";
+	*error = json_string_value(json_object_get(answer, "error"));
+	return answer == NULL ? NULL : pending != NULL ? pending : "";
 }

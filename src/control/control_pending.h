@@ -17,11 +17,11 @@ void	control_pending(struct request *r);
 
 /*
  * pending_ask() asks every data node which settings are waiting for a restart.
- * pending_is_told() returns true once all nodes have answered or timed out;
+ * pending_is_done() returns true once all nodes have answered or timed out;
  * call it from r->waiting.
  */
 void	pending_ask(struct request *r);
-bool	pending_is_told(const struct request *r);
+bool	pending_is_done(const struct request *r);
 
 /*
  * Returns a node's pending settings in the format of pending.h, "" if there are

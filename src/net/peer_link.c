@@ -473,7 +473,7 @@ link_relay(struct link *link, int inner)
 	link_close(link, "its stream could not be passed to failover-backup");
 	if (outer == -1)
 		return -1;
-	if (relay_start(ssl, outer, inner) != 0) {
+	if (peer_relay_start(ssl, outer, inner) != 0) {
 		(void)close(outer);
 		return -1;
 	}

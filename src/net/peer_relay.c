@@ -27,7 +27,7 @@
 #define STACK_BYTES	((size_t)512 * 1024)
 #define SILENT_MS	60000	/* TCP timeout that detects a dead host */
 
-struct relay {
+struct peer_relay {
 	SSL *ssl;
 	int outer, inner;
 	char bytes[RELAY_BYTES];
@@ -72,7 +72,7 @@ send_all(int fd, const char *bytes, size_t len)
  * socket.  Returns false when the stream has ended.
  */
 static bool
-pass_inward(struct relay *relay)
+pass_inward(struct peer_relay *relay)
 {
 	for (;;) {
 		int n, error;
@@ -90,7 +90,7 @@ pass_inward(struct relay *relay)
 }
 
 static bool
-pass_outward(struct relay *relay)
+pass_outward(struct peer_relay *relay)
 {
 	for (;;) {
 		int n;
@@ -107,7 +107,7 @@ pass_outward(struct relay *relay)
 
 /* Reads once from one of the two sockets, and passes the bytes to OpenSSL. */
 static bool
-take_from(struct relay *relay, int fd)
+take_from(struct peer_relay *relay, int fd)
 {
 	const int n = (int)read(fd, relay->bytes, RELAY_BYTES);
 	int taken;
@@ -126,7 +126,7 @@ take_from(struct relay *relay, int fd)
  * first poll(), because it may have arrived with the end of the handshake.
  */
 static void
-carry(struct relay *relay)
+carry(struct peer_relay *relay)
 {
 	struct pollfd fds[2] = { { relay->inner, POLLIN, 0 },
 		{ relay->outer, POLLIN, 0 } };
@@ -144,7 +144,7 @@ carry(struct relay *relay)
 }
 
 static void
-free_relay(struct relay *relay)
+free_relay(struct peer_relay *relay)
 {
 	(void)close(relay->inner);
 	(void)close(relay->outer);
@@ -168,7 +168,7 @@ run(void *arg)
  * handles them.
  */
 static int
-start_thread(struct relay *relay)
+start_thread(struct peer_relay *relay)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	pthread_attr_t attributes;
@@ -190,10 +190,10 @@ start_thread(struct relay *relay)
 }
 
 int
-relay_start(SSL *ssl, int outer, int inner)
+peer_relay_start(SSL *ssl, int outer, int inner)
 {
 	const unsigned silent_ms = SILENT_MS;
-	struct relay *relay = malloc(sizeof(*relay));
+	struct peer_relay *relay = malloc(sizeof(*relay));
 
 	if (relay == NULL)
 		return -1;

@@ -64,7 +64,7 @@ format_manager(struct codec *codec, struct report_manager *manager)
 }
 
 static bool
-says_nothing(const struct report_manager *manager)
+is_empty(const struct report_manager *manager)
 {
 	return manager->kind == MANAGER_NONE && manager->interrupted_ms == 0;
 }
@@ -78,7 +78,7 @@ has_manager(const struct codec *codec, const struct report_manager *manager)
 {
 	if (codec->reader != NULL)
 		return codec->reader->pos < codec->reader->size;
-	return !says_nothing(manager);
+	return !is_empty(manager);
 }
 
 static void
@@ -99,7 +99,7 @@ format_more(struct codec *codec, void *value)
 	format_archive(codec, &more->archive);
 	if (has_manager(codec, &more->manager)) {
 		format_manager(codec, &more->manager);
-		codec_expect(codec, !says_nothing(&more->manager));
+		codec_expect(codec, !is_empty(&more->manager));
 	}
 }
 

@@ -133,7 +133,7 @@ format_counted(struct codec *codec, struct report_counted *counted)
 REPORT_PART_LIST(X)
 #undef X
 
-static const struct part {
+static const struct frame_part {
 	uint8_t tag;
 	/* location of the part within struct report_more */
 	size_t offset, size;
@@ -148,7 +148,7 @@ static const struct part {
 #define PART_COUNT	(sizeof(parts) / sizeof(parts[0]))
 
 /* Returns the part with that tag, or NULL if this version does not know it. */
-static const struct part *
+static const struct frame_part *
 part_of(unsigned tag)
 {
 	size_t i;
@@ -171,7 +171,7 @@ is_empty(const uint8_t *bytes, size_t len)
 }
 
 static void
-put_part(struct buf *buf, const struct part *part,
+put_part(struct buf *buf, const struct frame_part *part,
     const struct report_more *more)
 {
 	uint8_t memory[2 * sizeof(*more)];
@@ -208,7 +208,7 @@ get_part(struct reader *reader, uint8_t *last_tag, struct report_more *more)
 {
 	uint8_t tag = reader_get_u8(reader);
 	size_t len = reader_get_u16(reader);
-	const struct part *part = part_of(tag);
+	const struct frame_part *part = part_of(tag);
 	struct reader body;
 
 	if (reader->failed || tag <= *last_tag ||

@@ -29,7 +29,7 @@
 #include "status/status.h"
 #include "web/ui.h"
 
-#define CROWD		8	/* more, and no browser keeps its own open */
+#define BUSY_COUNT		8	/* more, and no browser keeps its own open */
 #define IDLE_S		10
 #define MEMORY_MAX	(16 * 1024)	/* of one connection */
 #define RETRY_MS	5000
@@ -54,7 +54,7 @@ struct http {
 	uv_poll_t poll;
 	uv_timer_t timer;		/* the library's timeouts, or a retry */
 	uv_getaddrinfo_t lookup;	/* of a name in conf.http */
-	struct http_crowd crowd;
+	struct http_limiter limiter;
 	struct http_haproxy haproxy;
 	char bound[INET6_ADDRSTRLEN];	/* where the daemon listens */
 	bool resumed;			/* a connection, since the last run */
@@ -285,7 +285,7 @@ serve_haproxy(struct http *http, struct MHD_Connection *connection,
 	if (http_haproxy_knows(list, http->local->conf.node)) {
 		format_host(MHD_get_connection_info(connection,
 		    MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr, host);
-		http_haproxy_hear(&http->haproxy, state, host, list, now);
+		http_haproxy_note_gaps(&http->haproxy, state, host, list, now);
 	}
 	return http_haproxy_code(&http->haproxy, path, code,
 	    state->settings.detect_ms, now);
@@ -470,10 +470,10 @@ on_connection(void *arg, struct MHD_Connection *connection, void **context,
 
 	*context = http;		/* for http_resume() */
 	if (what == MHD_CONNECTION_NOTIFY_STARTED)
-		http_crowd_add(&http->crowd, fd, MHD_get_connection_info(
+		http_limiter_add(&http->limiter, fd, MHD_get_connection_info(
 		    connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr);
 	else
-		http_crowd_remove(&http->crowd, fd);
+		http_limiter_remove(&http->limiter, fd);
 }
 
 static enum MHD_Result
@@ -484,7 +484,7 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 	struct http *http = arg;
 	const struct ui_request page = { .connection = connection, .path = url,
 		.resumed = *context == &waited,
-		.crowded = http->crowd.count > CROWD };
+		.must_close = http->limiter.count > BUSY_COUNT };
 	enum http_path path;
 
 	(void)version;

@@ -21,12 +21,12 @@ host_of(const struct sockaddr *from)
 }
 
 static unsigned
-count_from(const struct http_crowd *crowd, const struct in6_addr *host)
+count_from(const struct http_limiter *limiter, const struct in6_addr *host)
 {
 	unsigned count = 0;
 
-	for (unsigned i = 0; i < crowd->count; i++)
-		count += memcmp(&crowd->clients[i].host, host,
+	for (unsigned i = 0; i < limiter->count; i++)
+		count += memcmp(&limiter->clients[i].host, host,
 		    sizeof(*host)) == 0;
 	return count;
 }
@@ -36,17 +36,17 @@ count_from(const struct http_crowd *crowd, const struct in6_addr *host)
  * -1 if no limit has been reached.
  */
 static int
-choose(const struct http_crowd *crowd, const struct in6_addr *host)
+choose(const struct http_limiter *limiter, const struct in6_addr *host)
 {
-	const bool at_own_limit = count_from(crowd, host) >= HTTP_PER_HOST_MAX;
+	const bool at_own_limit = count_from(limiter, host) >= HTTP_PER_HOST_MAX;
 	unsigned most = 0;
 	int fd = -1;
 
-	if (!at_own_limit && crowd->count < HTTP_CONNECTIONS_MAX)
+	if (!at_own_limit && limiter->count < HTTP_CONNECTIONS_MAX)
 		return -1;
-	for (unsigned i = 0; i < crowd->count; i++) {
-		const struct http_client *client = &crowd->clients[i];
-		const unsigned count = count_from(crowd, &client->host);
+	for (unsigned i = 0; i < limiter->count; i++) {
+		const struct http_client *client = &limiter->clients[i];
+		const unsigned count = count_from(limiter, &client->host);
 
 		if (count > most && (!at_own_limit ||
 		    memcmp(&client->host, host, sizeof(*host)) == 0)) {
@@ -58,26 +58,26 @@ choose(const struct http_crowd *crowd, const struct in6_addr *host)
 }
 
 void
-http_crowd_add(struct http_crowd *crowd, int fd, const struct sockaddr *from)
+http_limiter_add(struct http_limiter *limiter, int fd, const struct sockaddr *from)
 {
 	const struct http_client client = { fd, host_of(from) };
-	const int old = choose(crowd, &client.host);
+	const int old = choose(limiter, &client.host);
 
 	if (old != -1) {
 		(void)shutdown(old, SHUT_RDWR);
-		http_crowd_remove(crowd, old);
+		http_limiter_remove(limiter, old);
 	}
-	if (crowd->count < HTTP_CONNECTIONS_MAX)
-		crowd->clients[crowd->count++] = client;
+	if (limiter->count < HTTP_CONNECTIONS_MAX)
+		limiter->clients[limiter->count++] = client;
 }
 
 void
-http_crowd_remove(struct http_crowd *crowd, int fd)
+http_limiter_remove(struct http_limiter *limiter, int fd)
 {
 	unsigned kept = 0;
 
-	for (unsigned i = 0; i < crowd->count; i++)
-		if (crowd->clients[i].fd != fd)
-			crowd->clients[kept++] = crowd->clients[i];
-	crowd->count = kept;
+	for (unsigned i = 0; i < limiter->count; i++)
+		if (limiter->clients[i].fd != fd)
+			limiter->clients[kept++] = limiter->clients[i];
+	limiter->count = kept;
 }

@@ -6,8 +6,8 @@
  * connections were refused at the limit, such clients would lock out the health
  * checks of a load balancer.  An old connection is therefore closed instead.
  */
-#ifndef FAILOVERD_HTTP_CROWD_H
-#define FAILOVERD_HTTP_CROWD_H
+#ifndef FAILOVERD_HTTP_LIMITER_H
+#define FAILOVERD_HTTP_LIMITER_H
 
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -15,7 +15,7 @@
 #define HTTP_CONNECTIONS_MAX	64
 #define HTTP_PER_HOST_MAX	16
 
-struct http_crowd {		/* initially all zero */
+struct http_limiter {		/* initially all zero */
 	unsigned count;
 	struct http_client {
 		int fd;
@@ -29,9 +29,9 @@ struct http_crowd {		/* initially all zero */
  * connection of the host with the most connections.  The owner of that socket
  * must still close it.
  */
-void	http_crowd_add(struct http_crowd *crowd, int fd,
+void	http_limiter_add(struct http_limiter *limiter, int fd,
 	    const struct sockaddr *from);
 /* Unregisters a connection.  Must be called before its socket is closed. */
-void	http_crowd_remove(struct http_crowd *crowd, int fd);
+void	http_limiter_remove(struct http_limiter *limiter, int fd);
 
 #endif

@@ -74,7 +74,7 @@ note_gap(struct http_haproxy *haproxy, const char *address, uint32_t member_id,
 }
 
 void
-http_haproxy_hear(struct http_haproxy *haproxy, const struct state *state,
+http_haproxy_note_gaps(struct http_haproxy *haproxy, const struct state *state,
     const char *address, const char *list, monotime_t now)
 {
 	uint32_t i;

@@ -39,7 +39,7 @@ bool	http_haproxy_knows(const char *list, const char *name);
  * Records the data nodes that are missing from the list of the HAProxy at
  * address.
  */
-void	http_haproxy_hear(struct http_haproxy *haproxy,
+void	http_haproxy_note_gaps(struct http_haproxy *haproxy,
 	    const struct state *state, const char *address, const char *list,
 	    monotime_t now);
 

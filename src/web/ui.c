@@ -29,12 +29,12 @@
 #define RECENT_MINUTES	3
 #define OWN_LINE_MS	10000
 
-#define NOT_OURS	"This agent does not know the name in the address as its " \
+#define UNKNOWN_HOST	"This agent does not know the name in the address as its " \
 	"own, and other web sites must not read this page.  Use the host's IP " \
 	"address, or add the name to http_names in failoverd.conf and send the " \
 	"agent SIGHUP.\n"
 
-enum { SOURCE_DATA, SOURCE_EXPLAIN, SOURCE_CURVES, SOURCE_CLUSTERS, SOURCES };
+enum { SOURCE_DATA, SOURCE_EXPLAIN, SOURCE_GRAPHS, SOURCE_CLUSTERS, SOURCES };
 
 struct ui {
 	const struct control_parts *parts;
@@ -58,7 +58,7 @@ own_status(const struct control_parts *parts)
 }
 
 static json_t *
-make_data(void *arg, json_t *said)
+make_data(void *arg, json_t *reply)
 {
 	const struct control_parts *parts = ((struct ui *)arg)->parts;
 	const struct local *local = parts->local;
@@ -66,7 +66,7 @@ make_data(void *arg, json_t *said)
 	json_t *more = json_pack("{s:s,s:s,s:I,s:o?,s:o,s:o,s:b}", "node",
 	    local->conf.node, "version", FAILOVERD_VERSION, "time",
 	    (json_int_t)(local_wall_us(local) / 1000000), "status",
-	    json_is_array(json_object_get(said, "nodes")) ? json_incref(said) :
+	    json_is_array(json_object_get(reply, "nodes")) ? json_incref(reply) :
 	    own_status(parts), "curves", curve_keeper_json(parts->curves,
 	    RECENT_MINUTES), "restorable", backups_restorable(parts->backups),
 	    "clusters", local->conf.http_clusters[0] != '\0');
@@ -77,27 +77,27 @@ make_data(void *arg, json_t *said)
 }
 
 static json_t *
-make_explain(void *arg, json_t *said)
+make_explain(void *arg, json_t *reply)
 {
 	const struct control_parts *parts = ((struct ui *)arg)->parts;
 	json_t *own = NULL;
 
-	if (json_is_array(json_object_get(said, "trace")))
-		return json_incref(said);
+	if (json_is_array(json_object_get(reply, "trace")))
+		return json_incref(reply);
 	if (raftio_may_decide(parts->local->raftio))
 		own = explain_json(parts->coordinator, 0);
 	return own != NULL ? own : json_pack("{s:n,s:n}", "trace", "last");
 }
 
 static json_t *
-make_curves(void *arg, json_t *said)
+make_graphs(void *arg, json_t *reply)
 {
-	(void)said;
+	(void)reply;
 	return curve_keeper_json(((struct ui *)arg)->parts->curves, 0);
 }
 
 static json_t *
-make_clusters(void *arg, json_t *said)
+make_clusters(void *arg, json_t *reply)
 {
 	const struct ui *ui = arg;
 	const char *text = ui->sources[SOURCE_DATA].text;
@@ -105,7 +105,7 @@ make_clusters(void *arg, json_t *said)
 	json_t *lines = ui_clusters_json(ui->clusters);
 	const json_t *status = json_object_get(data, "status");
 
-	(void)said;
+	(void)reply;
 	/* Add this agent's own cluster, with the status last sent to the UI. */
 	if (json_is_object(status) && monotime_diff_ms(ui->parts->local->now,
 	    ui->sources[SOURCE_DATA].made) < OWN_LINE_MS)
@@ -116,8 +116,8 @@ make_clusters(void *arg, json_t *said)
 
 static const struct {
 	const char *path, *command;
-	int64_t good_ms;
-	json_t *(*make)(void *arg, json_t *said);
+	int64_t cache_ms;
+	json_t *(*make)(void *arg, json_t *reply);
 } paths[SOURCES] = {
 	/*
 	 * Answers are cached for slightly less than the web UI's shortest
@@ -125,7 +125,7 @@ static const struct {
 	 */
 	[SOURCE_DATA] = { "/ui/data", "status", 1900, make_data },
 	[SOURCE_EXPLAIN] = { "/ui/explain", "explain", 1900, make_explain },
-	[SOURCE_CURVES] = { "/ui/curves", NULL, 1900, make_curves },
+	[SOURCE_GRAPHS] = { "/ui/curves", NULL, 1900, make_graphs },
 	[SOURCE_CLUSTERS] = { "/ui/clusters", NULL, 500, make_clusters },
 };
 
@@ -160,7 +160,7 @@ respond(const struct ui_request *request, unsigned code, const char *type,
 		if (MHD_add_response_header(response, headers[i][0],
 		    headers[i][1]) != MHD_YES)
 			result = MHD_NO;
-	if (request->crowded)
+	if (request->must_close)
 		(void)MHD_add_response_header(response, "Connection", "close");
 	if (result == MHD_YES)
 		result = MHD_queue_response(request->connection, code, response);
@@ -196,7 +196,7 @@ ui_answer(struct ui *ui, const struct ui_request *request)
 	if (!ui_host_is_ours(MHD_lookup_connection_value(request->connection,
 	    MHD_HEADER_KIND, "Host"), own_name, &local->conf, &local->state))
 		return respond(request, MHD_HTTP_FORBIDDEN, "text/plain", NULL,
-		    NOT_OURS);
+		    UNKNOWN_HOST);
 	if (number == SOURCES) {
 		if (ui->policy[0] == '\0')
 			ui_page_policy(ui->policy);
@@ -228,7 +228,7 @@ ui_new(const struct control_parts *parts)
 	for (i = 0; i < SOURCES; i++)
 		ui->sources[i] = (struct ui_source){ .local = parts->local,
 		    .calls = parts->calls, .command = paths[i].command,
-		    .good_ms = paths[i].good_ms, .make = paths[i].make, .arg = ui };
+		    .cache_ms = paths[i].cache_ms, .make = paths[i].make, .arg = ui };
 	return ui;
 }
 

@@ -20,7 +20,7 @@
 #define TIMEOUT_MS	3000
 #define ASKING_MAX	16	/* maximum number of concurrent requests */
 
-struct entry {
+struct cluster_entry {
 	struct ui_clusters *clusters;
 	/*
 	 * addresses of the cluster's agents, like "10.0.1.11:8008
@@ -34,7 +34,7 @@ struct entry {
 	char address[ADDRESS_MAX_LEN + 1];
 	/* result of the previous round, and best result so far in this round */
 	json_t *line, *best;
-	monotime_t heard;
+	monotime_t updated;
 };
 
 struct ui_clusters {
@@ -49,7 +49,7 @@ struct ui_clusters {
 	 * request slots
 	 */
 	unsigned next;
-	struct entry entries[CONF_CLUSTERS_MAX];
+	struct cluster_entry entries[CONF_CLUSTERS_MAX];
 };
 
 static void	ask_due(struct ui_clusters *clusters);
@@ -70,7 +70,7 @@ static void
 read_list(struct ui_clusters *clusters)
 {
 	char *save = NULL, *agents;
-	struct entry *entry;
+	struct cluster_entry *entry;
 
 	while (clusters->count > 0)
 		json_decref(clusters->entries[--clusters->count].line);
@@ -82,7 +82,7 @@ read_list(struct ui_clusters *clusters)
 	    agents = strtok_r(NULL, ",", &save)) {
 		agents += strspn(agents, " ");
 		entry = &clusters->entries[clusters->count++];
-		*entry = (struct entry){ .clusters = clusters, .agents = agents,
+		*entry = (struct cluster_entry){ .clusters = clusters, .agents = agents,
 		    .count = 1 };
 		for (; *agents != '\0'; agents++)
 			entry->count += *agents == ' ';
@@ -90,7 +90,7 @@ read_list(struct ui_clusters *clusters)
 }
 
 static void
-choose_address(struct entry *entry)
+choose_address(struct cluster_entry *entry)
 {
 	const char *address = entry->agents;
 	unsigned i;
@@ -102,7 +102,7 @@ choose_address(struct entry *entry)
 }
 
 static bool
-ask(struct entry *entry)
+ask(struct cluster_entry *entry)
 {
 	choose_address(entry);
 	entry->tried++;
@@ -117,7 +117,7 @@ ask(struct entry *entry)
 static void
 answered(void *arg, const char *error, const char *body, size_t len)
 {
-	struct entry *entry = arg;
+	struct cluster_entry *entry = arg;
 	json_t *line = error != NULL ? ui_line_without(entry->address, "silent",
 	    error) : ui_line_of(entry->address, body, len);
 
@@ -141,7 +141,7 @@ answered(void *arg, const char *error, const char *body, size_t len)
 	json_decref(entry->line);
 	entry->line = entry->best;
 	entry->best = NULL;
-	entry->heard = local_clock(entry->clusters->local);
+	entry->updated = local_clock(entry->clusters->local);
 	entry->asking = false;
 	entry->clusters->asking--;
 	ask_due(entry->clusters);
@@ -150,7 +150,7 @@ answered(void *arg, const char *error, const char *body, size_t len)
 static void
 ask_due(struct ui_clusters *clusters)
 {
-	struct entry *entry;
+	struct cluster_entry *entry;
 	unsigned i;
 
 	for (i = 0; i < clusters->count && clusters->asking < ASKING_MAX; i++) {
@@ -169,7 +169,7 @@ ui_clusters_json(struct ui_clusters *clusters)
 {
 	monotime_t now = local_clock(clusters->local);
 	json_t *lines = json_array();
-	struct entry *entry;
+	struct cluster_entry *entry;
 	bool changed;
 	int64_t age_ms;
 	unsigned i;
@@ -181,7 +181,7 @@ ui_clusters_json(struct ui_clusters *clusters)
 	}
 	for (i = 0; i < clusters->count; i++) {
 		entry = &clusters->entries[i];
-		age_ms = entry->line != NULL ? monotime_diff_ms(now, entry->heard) :
+		age_ms = entry->line != NULL ? monotime_diff_ms(now, entry->updated) :
 		    OLD_MS;
 		entry->due = !changed && !entry->asking && age_ms >= AGAIN_MS;
 		if (!entry->asking && age_ms >= OLD_MS)

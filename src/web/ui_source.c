@@ -16,7 +16,7 @@
 /*
  * A request to the coordinator.  Only the answer to the latest request is used.
  */
-struct question {
+struct ui_query {
 	struct ui_source *source;
 	uint64_t number;
 };
@@ -29,9 +29,9 @@ ui_source_release(struct ui_source *source)
 }
 
 static void
-make(struct ui_source *source, json_t *said)
+make(struct ui_source *source, json_t *reply)
 {
-	json_t *json = source->make(source->arg, said);
+	json_t *json = source->make(source->arg, reply);
 
 	free(source->text);
 	source->text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
@@ -45,7 +45,7 @@ make(struct ui_source *source, json_t *said)
 static void
 answered(void *arg, json_t *line)
 {
-	struct question *question = arg;
+	struct ui_query *question = arg;
 
 	if (question->number == question->source->question)
 		make(question->source, json_object_get(line, "data"));
@@ -56,7 +56,7 @@ static void
 renew(struct ui_source *source)
 {
 	struct local *local = source->local;
-	struct question *question = NULL;
+	struct ui_query *question = NULL;
 
 	source->applied = local->state.applied;
 	source->coordinator = local_coordinator(local);
@@ -66,7 +66,7 @@ renew(struct ui_source *source)
 		make(source, NULL);
 		return;
 	}
-	*question = (struct question){ source, ++source->question };
+	*question = (struct ui_query){ source, ++source->question };
 	source->asked = local_clock(local);
 	source->calls->ask(source->calls->arg, source->command,
 	    json_pack("{s:b}", "verbose", 1), answered, question);
@@ -79,7 +79,7 @@ is_current(const struct ui_source *source)
 
 	return source->text != NULL && source->applied == local->state.applied &&
 	    source->coordinator == local_coordinator(local) &&
-	    monotime_diff_ms(local_clock(local), source->made) < source->good_ms;
+	    monotime_diff_ms(local_clock(local), source->made) < source->cache_ms;
 }
 
 bool

@@ -23,12 +23,12 @@ struct ui_source {
 	/* request to send to the coordinator; NULL = none */
 	const char *command;
 	/* cache lifetime; a change of the replicated state ends it early */
-	int64_t good_ms;
+	int64_t cache_ms;
 	/*
-	 * Builds the answer.  said is a borrowed reference to the coordinator's
+	 * Builds the answer.  reply is a borrowed reference to the coordinator's
 	 * data, or NULL if this agent must use its own.
 	 */
-	json_t *(*make)(void *arg, json_t *said);
+	json_t *(*make)(void *arg, json_t *reply);
 	void *arg;
 
 	char *text;			/* the cached answer; NULL = none yet */

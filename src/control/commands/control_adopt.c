@@ -17,7 +17,7 @@
  * request with an error and returns NULL.
  */
 static const struct member *
-member_asked(struct request *r)
+requested_member(struct request *r)
 {
 	const struct member *member = state_member_named(&r->local->state,
 	    request_text_arg(r, "node"));
@@ -54,7 +54,7 @@ ordered(void *arg, bool effect, const char *why)
 void
 control_adopt(struct request *r)
 {
-	const struct member *member = member_asked(r);
+	const struct member *member = requested_member(r);
 	bool dry_run = request_flag_arg(r, "dry_run");
 	struct decide_input input;
 	struct hindrance hindrance;
@@ -81,7 +81,7 @@ control_adopt(struct request *r)
 }
 
 static void
-looked(void *arg, json_t *preview)
+inspection_done(void *arg, json_t *preview)
 {
 	struct request *r = arg;
 
@@ -104,7 +104,7 @@ control_adopt_look(struct request *r)
 	}
 	r->pending++;
 	former_look(&r->membership->former, request_flag_arg(r, "whole") &&
-	    r->server->watched.on, looked, r);
+	    r->server->watched.on, inspection_done, r);
 }
 
 /*
@@ -126,7 +126,7 @@ data_nodes(const struct state *state)
 }
 
 static json_t *
-still_watched(const struct state *state)
+next_observed(const struct state *state)
 {
 	uint32_t i;
 
@@ -143,7 +143,7 @@ control_adopt_state(struct request *r)
 		[HANDOVER_TAKE] = "adopted", [HANDOVER_LEAVE] = "given back",
 		[HANDOVER_GIVE] = "given back" };
 	const struct state *state = &r->local->state;
-	const struct member *member = member_asked(r);
+	const struct member *member = requested_member(r);
 
 	if (member == NULL)
 		return;
@@ -153,5 +153,5 @@ control_adopt_state(struct request *r)
 	    member->id == state_reign(state)->primary_id, "being",
 	    words[member->handover], "index", (json_int_t)member->handover_index,
 	    "outcome", control_text(state->watch.outcome), "nodes", data_nodes(state), "next",
-	    still_watched(state)));
+	    next_observed(state)));
 }

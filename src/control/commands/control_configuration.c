@@ -33,14 +33,14 @@ member_json(const struct request *r, const struct member *member)
 {
 	const struct view *view = &r->coordinator->view;
 	const struct hearing *hearing = view_of(view, member->id);
-	const bool heard = hearing != NULL && liveness_of(&r->local->state, view,
+	const bool reporting = hearing != NULL && liveness_of(&r->local->state, view,
 	    member->id, r->local->now) <= LIVENESS_LATE;
 
 	return json_pack("{s:s,s:b,s:b,s:b,s:b,s:b}", "name", member->name,
-	    "data", member->has_data, "heard", heard,
-	    "older", heard && hearing->report.level < LEVEL_CONFIGURATION,
+	    "data", member->has_data, "heard", reporting,
+	    "older", reporting && hearing->report.level < LEVEL_CONFIGURATION,
 	    "observed", member->phase == MEMBER_WATCHED,
-	    "running", heard && hearing->report.pg_state == PG_RUNNING);
+	    "running", reporting && hearing->report.pg_state == PG_RUNNING);
 }
 
 void
@@ -242,7 +242,7 @@ read_change(const struct request *r, struct configuration_change *change)
  * before it answered.
  */
 static bool
-is_agreed(const struct request *r)
+is_committed(const struct request *r)
 {
 	struct configuration_id id;
 
@@ -257,7 +257,7 @@ committed(void *arg, bool effect, const char *why)
 
 	if (request_release(r))
 		return;
-	if (effect || is_agreed(r))
+	if (effect || is_committed(r))
 		request_result(r, EXIT_DONE, "", NULL, NULL);
 	else
 		request_not_agreed(r, why);
@@ -276,7 +276,7 @@ control_config_commit(struct request *r)
 	}
 	if (request_awaits_level(r, LEVEL_CONFIGURATION))
 		return;
-	if (request_flag_arg(r, "dry_run") || is_agreed(r)) {
+	if (request_flag_arg(r, "dry_run") || is_committed(r)) {
 		request_result(r, EXIT_DONE, "", NULL, NULL);
 		return;
 	}

@@ -15,9 +15,9 @@
 
 #define ROUND_MS	10000	/* timeout for a comparison on one node */
 /* how long check and reload wait for the nodes' answers */
-#define PATIENT_MS	3000
+#define NORMAL_WAIT_MS	3000
 /* how long a change of the primary waits for the nodes' answers */
-#define HURRIED_MS	300
+#define SHORT_WAIT_MS	300
 
 static bool
 has_waited(const struct request *r, int64_t ms)
@@ -101,7 +101,7 @@ node_compared(void *arg, json_t *line)
 }
 
 static void
-say_differences(struct request *r)
+send_differences(struct request *r)
 {
 	json_t *warnings = status_differences(r->coordinator), *one;
 	char text[2 * ERRMSG_MAX];
@@ -144,7 +144,7 @@ request_compare(struct request *r, void (*then)(struct request *))
 	}
 	primary = state_reign(state)->primary_id;
 	r->comparing.then = then;
-	r->comparing.patience_ms = PATIENT_MS;
+	r->comparing.patience_ms = NORMAL_WAIT_MS;
 	await_round(r, primary != local_self(r->local), await_nodes);
 	for (member = state->members; member < state->members +
 	    state->member_count; member++) {
@@ -165,11 +165,11 @@ request_names_differences(struct request *r, void (*again)(struct request *))
 
 	if (r->comparing.then != NULL || state_phase(state) != REIGN_OPEN ||
 	    !primary_is_well(state, &r->coordinator->view, r->local->now)) {
-		say_differences(r);
+		send_differences(r);
 		return false;
 	}
 	request_compare(r, again);
-	r->comparing.patience_ms = HURRIED_MS;
+	r->comparing.patience_ms = SHORT_WAIT_MS;
 	return true;
 }
 
@@ -178,7 +178,7 @@ answer_differences(struct request *r)
 {
 	if (request_starts_over(r))
 		return;
-	say_differences(r);
+	send_differences(r);
 	request_result(r, EXIT_DONE, "", NULL, NULL);
 }
 

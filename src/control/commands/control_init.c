@@ -92,7 +92,7 @@ watch_init(struct request *r)
 }
 
 static void
-founded(void *arg, int exit_status, const char *text, const char *hint)
+cluster_created(void *arg, int exit_status, const char *text, const char *hint)
 {
 	struct request *r = arg;
 
@@ -301,7 +301,7 @@ control_init(struct request *r)
 		r->pending++;
 		found_cluster(&r->membership->bootstrap, &settings,
 		    request_flag_arg(r, "adopt"), &source, request_flag_arg(r,
-		    "external_ca"), request_flag_arg(r, "dry_run"), founded, r);
+		    "external_ca"), request_flag_arg(r, "dry_run"), cluster_created, r);
 	}
 	json_decref(source.order);
 }

@@ -35,7 +35,7 @@ control_sign(struct request *r)
 }
 
 static void
-taken(void *arg, bool effect, const char *why)
+address_committed(void *arg, bool effect, const char *why)
 {
 	struct request *r = arg;
 
@@ -58,7 +58,7 @@ control_address(struct request *r)
 		return;
 	}
 	r->pending++;
-	address_propose(r->local, member, address, pg_address, taken,
+	address_propose(r->local, member, address, pg_address, address_committed,
 	    r);
 }
 
@@ -79,7 +79,7 @@ control_origin(struct request *r)
 }
 
 static void
-tell_facts(void *arg, const json_t *facts)
+send_facts(void *arg, const json_t *facts)
 {
 	struct request *r = arg;
 
@@ -97,5 +97,5 @@ void
 control_clone_facts(struct request *r)
 {
 	r->pending++;
-	clone_facts_here(r->server, tell_facts, r);
+	clone_facts_here(r->server, send_facts, r);
 }

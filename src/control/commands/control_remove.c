@@ -78,7 +78,7 @@ removal_begun(void *arg, bool effect, const char *why)
  * reporting.
  */
 static const struct report_archive *
-heard_of(const struct request *r, const struct member *member)
+archive_report_of(const struct request *r, const struct member *member)
 {
 	const struct view *view = &r->coordinator->view;
 
@@ -99,7 +99,7 @@ archive_may_need(const struct request *r, const struct member *member,
     struct wal_range *file)
 {
 	const struct state *state = &r->local->state;
-	const struct report_archive *own = heard_of(r, member), *other;
+	const struct report_archive *own = archive_report_of(r, member), *other;
 	struct archive_lacks overdue;
 	uint32_t i;
 
@@ -110,7 +110,7 @@ archive_may_need(const struct request *r, const struct member *member,
 	*file = own->looked_for == archived_mark(&overdue) ? own->offer :
 	    overdue.list[0].wal;
 	for (i = 0; i < state->member_count && file->timeline != 0; i++) {
-		other = heard_of(r, &state->members[i]);
+		other = archive_report_of(r, &state->members[i]);
 		if (other != NULL && other != own &&
 		    !state->members[i].leaving &&
 		    other->looked_for == archived_mark(&overdue) &&
@@ -122,7 +122,7 @@ archive_may_need(const struct request *r, const struct member *member,
 }
 
 static void
-judge_again(struct request *r)
+retry_removal(struct request *r)
 {
 	r->waiting = NULL;
 	if (!request_starts_over(r))
@@ -146,7 +146,7 @@ wait_for_archive(struct request *r, const struct member *member,
 		r->waiting_since = r->local->now;
 	if (monotime_diff_ms(r->local->now, r->waiting_since) < ARCHIVE_MS) {
 		request_progress(r, "waiting for the last WAL to be archived");
-		r->waiting = judge_again;
+		r->waiting = retry_removal;
 		return;
 	}
 	request_result(r, EXIT_REFUSED, text, "Run this again when failoverctl "

@@ -323,7 +323,7 @@ restart_told(struct request *r)
 	struct restart restart;
 	char text[ERRMSG_MAX];
 
-	if (request_starts_over(r) || !pending_is_told(r))
+	if (request_starts_over(r) || !pending_is_done(r))
 		return;
 	r->waiting = NULL;
 	memset(&restart, 0, sizeof(restart));

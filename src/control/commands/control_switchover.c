@@ -23,7 +23,7 @@
 #define AHEAD_MAX_S	(30 * 24 * 3600)
 
 static bool
-finds_primary_well(const struct request *r)
+is_primary_healthy(const struct request *r)
 {
 	return primary_is_well(&r->local->state, &r->coordinator->view,
 	    r->local->now);
@@ -158,7 +158,7 @@ time_arg(struct request *r)
  * target can take over.
  */
 static void
-say_hindrance(const struct coordinator *coordinator, uint32_t target,
+check_target(const struct coordinator *coordinator, uint32_t target,
     bool at_once, char *text, char *hint, size_t hint_size)
 {
 	const struct local *local = coordinator->local;
@@ -199,7 +199,7 @@ say_hindrance(const struct coordinator *coordinator, uint32_t target,
  * primary.
  */
 static void
-say_unreached(struct coordinator *coordinator, uint32_t target, char *text,
+check_reachable(struct coordinator *coordinator, uint32_t target, char *text,
     char *hint, size_t hint_size)
 {
 	const struct local *local = coordinator->local;
@@ -226,7 +226,7 @@ say_unreached(struct coordinator *coordinator, uint32_t target, char *text,
  * because no standby could then follow it.
  */
 static void
-say_tls_failure(const struct request *r, uint32_t target, char *text, char *hint,
+check_target_tls(const struct request *r, uint32_t target, char *text, char *hint,
     size_t hint_size)
 {
 	const char *name = state_name(target, &r->local->state);
@@ -287,12 +287,12 @@ do_switchover(struct request *r, uint32_t target,
 		trace_add(&trace, "best standby: %s", state_name(target,
 		    &r->local->state));
 	}
-	say_hindrance(r->coordinator, target, at_us == 0, text, hint,
+	check_target(r->coordinator, target, at_us == 0, text, hint,
 	    sizeof(hint));
 	if (text[0] == '\0' && at_us == 0 && !request_flag_arg(r, "force"))
-		say_unreached(r->coordinator, target, text, hint, sizeof(hint));
+		check_reachable(r->coordinator, target, text, hint, sizeof(hint));
 	if (text[0] == '\0' && at_us == 0 && !request_flag_arg(r, "force"))
-		say_tls_failure(r, target, text, hint, sizeof(hint));
+		check_target_tls(r, target, text, hint, sizeof(hint));
 	if (text[0] != '\0') {
 		request_result(r, EXIT_REFUSED, text, hint,
 		    control_trace(&trace));
@@ -396,7 +396,7 @@ control_switchover(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (!finds_primary_well(r)) {
+	if (!is_primary_healthy(r)) {
 		request_result(r, EXIT_REFUSED, "the primary is not well: a "
 		    "switchover needs it to stop cleanly",
 		    "Run failoverctl failover instead.", NULL);
@@ -410,7 +410,7 @@ control_switchover(struct request *r)
  * primary's host die is told why the primary does not count as lost yet.
  */
 static void
-refuse_while_well(struct request *r)
+refuse_while_healthy(struct request *r)
 {
 	const struct state *state = &r->local->state;
 	const struct view *view = &r->coordinator->view;
@@ -436,7 +436,7 @@ refuse_while_well(struct request *r)
  * primary may still accept clients in its other databases.
  */
 static bool
-finds_primary_faulty(const struct request *r)
+is_primary_faulty(const struct request *r)
 {
 	const struct hearing *primary = view_of(&r->coordinator->view,
 	    state_reign(&r->local->state)->primary_id);
@@ -452,8 +452,8 @@ control_failover(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (finds_primary_well(r) && !finds_primary_faulty(r)) {
-		refuse_while_well(r);
+	if (is_primary_healthy(r) && !is_primary_faulty(r)) {
+		refuse_while_healthy(r);
 		return;
 	}
 	do_failover(r, target);
@@ -466,7 +466,7 @@ control_promote(struct request *r)
 
 	if (resolve_target(r, &target) != 0)
 		return;
-	if (finds_primary_well(r) ||
+	if (is_primary_healthy(r) ||
 	    json_object_get(r->args, "at") != NULL)
 		do_switchover(r, target, control_promote);
 	else
