@@ -128,11 +128,11 @@
 	X(EXIT_DEGRADED, 1, "degraded")					\
 	X(EXIT_NO_PRIMARY, 2, "no primary")				\
 	X(EXIT_REFUSED, 3, "refused; nothing was changed")		\
-	X(EXIT_BEGUN_FAILED, 4, "begun and failed, or outcome unknown")	\
-	X(EXIT_CANNOT_TELL, 5, "cannot tell: no agent, no majority")	\
+	X(EXIT_BEGUN_FAILED, 4, "started but failed, or outcome unknown") \
+	X(EXIT_CANNOT_TELL, 5, "state unknown: no agent or no majority") \
 	X(EXIT_USAGE_ERROR, 64, "usage")				\
 	X(EXIT_NOT_PERMITTED, 77, "not permitted")			\
-	X(EXIT_BAD_CONFIG, 78, "configuration missing or wrong")
+	X(EXIT_BAD_CONFIG, 78, "configuration missing or invalid")
 
 enum control_exit {
 #define X(name, status, text) name = status,

@@ -43,31 +43,32 @@ struct http_facts {
 /* path, aliases of it in one text, help */
 #define HTTP_PATH_LIST(X)						\
 	X(HTTP_PRIMARY, "/primary", "/ /leader /master /read-write",	\
-	    "takes writes: read-write with a lease that a majority renews")\
+	    "the primary: read-write, with a lease that a majority is "	\
+	    "renewing")							\
 	X(HTTP_REPLICA, "/replica", "/standby",				\
-	    "a standby that answers; ?lag=SIZE: no more than that behind; " \
-	    "?replication_state=streaming: which streams; ?tag_NAME=VALUE: " \
-	    "which has that tag")					\
+	    "a responding standby; ?lag=SIZE: at most SIZE behind; "	\
+	    "?replication_state=streaming: only if streaming; "		\
+	    "?tag_NAME=VALUE: only with that tag")			\
 	X(HTTP_SYNC, "/sync", "/synchronous /quorum",			\
-	    "a streaming standby in the synchronous list")		\
+	    "a streaming synchronous standby")				\
 	X(HTTP_ASYNC, "/async", "/asynchronous",			\
-	    "a standby outside of it; ?lag=SIZE")			\
+	    "an asynchronous standby; ?lag=SIZE")			\
 	X(HTTP_READ_ONLY, "/read-only", "",				\
-	    "the primary or a standby that answers; ?lag=SIZE")		\
+	    "the primary or a responding standby; ?lag=SIZE")		\
 	X(HTTP_READ_ONLY_SYNC, "/read-only-sync", "/read-only-quorum",	\
 	    "the primary or a synchronous standby")			\
 	X(HTTP_STANDBY_LEADER, "/standby-leader", "/standby_leader",	\
-	    "never 200: there are no standby clusters")			\
+	    "never 200: standby clusters are not supported")		\
 	X(HTTP_HEALTH, "/health", "",					\
-	    "PostgreSQL answers")					\
+	    "PostgreSQL is responding")					\
 	X(HTTP_PATRONI, "/patroni", "",					\
-	    "always 200: what the agent knows of its node")		\
+	    "always 200: the state of this node")			\
 	X(HTTP_LIVENESS, "/liveness", "",				\
-	    "the agent itself is at work")				\
+	    "the agent is running")					\
 	X(HTTP_READINESS, "/readiness", "",				\
-	    "the primary, or a standby that streams and is no further "	\
-	    "behind than max_lag_bytes, or ?lag=SIZE; ?mode=write: that " \
-	    "has received it")
+	    "the primary, or a streaming standby at most max_lag_bytes or " \
+	    "?lag=SIZE behind; ?mode=write: count received instead of "	\
+	    "replayed WAL")
 
 enum http_path {
 #define X(name, path, aliases, help) name,

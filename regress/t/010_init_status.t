@@ -268,11 +268,11 @@ subtest 'init --external-ca' => sub {
 	$sign->($n2, 'n2', 'clientAuth');
 	($exit, $out, $err) = $ctl->(@init);
 	is($exit, 3, 'one that will not do');
-	like($err, qr/not good for TLS server/, '... and why') or diag($err);
+	like($err, qr/not valid for TLS server/, '... and why') or diag($err);
 	$sign->($n2, 'n3', 'clientAuth,serverAuth');
 	($exit, $out, $err) = $ctl->(@init);
 	is($exit, 3, 'another name');
-	like($err, qr/common name|two names|it has to be "n2"/, '... is said')
+	like($err, qr/common name|must be "n2"/, '... is said')
 	    or diag($err);
 	$sign->($n2, 'n2', 'clientAuth,serverAuth');
 	($exit, $out, $err) = $ctl->(@init);
@@ -322,14 +322,14 @@ subtest 'init --external-ca' => sub {
 	$as_user->('sh', '-c', "printf %s '$present' > $crt");
 	($exit, $out, $err) = $by_n3->('n3', '--certificate', $signed);
 	is($exit, 3, 'it is not for n3');
-	like($err, qr/is for "n2", this node is "n3"/, '... and that is said')
+	like($err, qr/is for "n2", but this node is "n3"/, '... and that is said')
 	    or diag($err);
 	($exit, $out, $err) = $by_n3->('n2', '--certificate',
 	    $n3->state_dir . '/secrets/ssh_key.pub');
 	is($exit, 3, 'what is none is refused');
 	($exit, $out, $err) = $by_n3->('n2', '--certificate', $signed);
 	is($exit, 0, 'it is brought') or diag($err);
-	like($out, qr/^n2 uses its new certificate$/, '... which it says');
+	like($out, qr/^n2 is using its new certificate$/, '... which it says');
 	is(slurp($crt), slurp($signed), '... and does');
 
 	# Put beside the present one by hand.
@@ -342,7 +342,7 @@ subtest 'init --external-ca' => sub {
 	    'the new certificate'), 'it is taken without a restart');
 	($exit, $out, $err) = $ctl->('rotate', 'ca');
 	is($exit, 3, 'nobody here can sign');
-	like($err, qr/kept elsewhere/, '... and it says so') or diag($err);
+	like($err, qr/external CA/, '... and it says so') or diag($err);
 	is(scalar(grep { slurp($_->state_dir . '/secrets/ca.key') =~
 	    /PRIVATE/ } $n2, $n3), 0, 'the key of that CA is nowhere');
 };

@@ -336,7 +336,7 @@ refused_ok(64, qr/must be absolute: "log"/, 'relative path', '-s', $socket,
     '-l', 'log', '-D', $data, '--', '/bin/true');
 refused_ok(64, qr/needs a lease/, 'primary without a lease', @common, '-p',
     '--', '/bin/true');
-refused_ok(1, qr/^failover-guard: the lease of epoch 9 has already ended\n\z/,
+refused_ok(1, qr/^failover-guard: the lease of epoch 9 has already expired\n\z/,
     'lease in the past', @common, '-p', '-d', 1, '-e', 9, '--', '/bin/true');
 refused_ok(1, qr{^failover-guard: could not execute .*: No such file .*\n\z},
     'no such program', @common, '--', '/nonexistent');
@@ -422,7 +422,7 @@ is(field($line, 'exit'), 0, 'fast stop: exit status 0');
 released_ok($guard_pid, 'fast stop');
 like(join('', map { slurp($_) } glob "$data/collected/*"),
     qr/database system is shut down/, 'the logger wrote the last line');
-like(slurp($log), qr/LOG:  failover-guard: the fast shutdown .* none is left/,
+like(slurp($log), qr/LOG:  failover-guard: the requested fast shutdown .* none is left/,
     'and the guard its own');
 
 # --- the postmaster dies -------------------------------------------------

@@ -112,7 +112,7 @@ subtest 'a primary that no majority hears' => sub {
 		return $exit == 1;
 	}, 20, 'a refusal');
 	ok($refused, 'refused');
-	like($err, qr/no majority has renewed|not the primary/,
+	like($err, qr/not been renewed by a majority|not the primary/,
 	    '... in words');
 	$_->thaw for $standby, $third;
 	ok($t->wait_healthy, 'healthy again');

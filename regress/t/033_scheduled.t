@@ -33,7 +33,7 @@ ok(one_line($err), 'in one line');
 is($exit, 3, 'a time that has passed');
 ($exit, $out) = $t->ctl('switchover', $target, '--dry-run');
 is($exit, 0, 'dry run');
-like($out, qr/has not been measured here yet/, 'nothing to go by');
+like($out, qr/has not been measured/, 'nothing to go by');
 
 my $answer = $t->ctl_json('promote', $target, '--at', '2h', '--yes');
 is($answer->{exit}, 0, 'ordered for later') or diag(explain($answer));
@@ -45,7 +45,7 @@ is($exit, 0, 'called off');
 is(job($id)->{state}, 'failed', 'it is over');
 ($exit, $out, $err) = $t->ctl('jobs', '--cancel', $id);
 is($exit, 3, 'once');
-like($err, qr/has ended/, 'and says why');
+like($err, qr/has already ended/, 'and says why');
 
 $answer = $t->ctl_json('switchover', $target, '--at', '3s', '--yes');
 is($answer->{exit}, 0, 'ordered for soon');

@@ -29,7 +29,7 @@ ok($ledger->wait_more(20, 30), 'a client writes');
 note($gone->kill9('host'));
 my ($exit, $out, $err) = $t->ctl('remove', 'n3', '--yes');
 is($exit, 0, 'n3 is removed while it is down') or diag($out, $err);
-like($err . $out, qr/removed; its data are kept/, '... and it says so');
+like($err . $out, qr/removed; its data is kept/, '... and it says so');
 is(scalar @{$t->agreed->{nodes}}, 2, 'two members are left by then');
 ok($ledger->wait_more(20, 30), 'the client goes on');
 

@@ -153,7 +153,7 @@ subtest 'what is wrong is named' => sub {
 	my $at = join '|', $line - 1, $line;
 	like($err, qr{^n2: \S+/postgresql\.conf, line (?:$at): .*work_mem}m,
 	    'its place') or diag($err);
-	like($err, qr/^n1 has read its configuration/m, 'the others did');
+	like($err, qr/^n1 has reloaded its configuration/m, 'the others did');
 };
 
 $ledger->stop;

@@ -77,7 +77,7 @@ like($two->{text}, qr/no automatic failover.*third node or a witness/,
 is($two->{command}, 'failoverctl add-witness HOST', 'and how it is had');
 
 my @place = ($w1->ssh_target, '--name', 'w1', $w1->witness_place);
-refused(qr/"n2" is a member already/, 'add-witness', $w1->ssh_target,
+refused(qr/"n2" is already a member/, 'add-witness', $w1->ssh_target,
     '--name', 'n2', $w1->witness_place);
 refused(qr/connect|refused/i, 'add-witness', "$t->{user}\@127.0.0.1:1",
     @place[1 .. $#place]);
@@ -95,7 +95,7 @@ subtest 'a dry run' => sub {
 	my ($exit, $out, $err) = $t->ctl('add-witness', @place, '--dry-run');
 
 	is($exit, 0, 'it would do') or diag($err);
-	like($out, qr/nothing stands in its way; nothing was changed/, 'it says what');
+	like($out, qr/all checks passed; nothing was changed/, 'it says what');
 	is(host_files(), $files, 'nothing was touched');
 	is(scalar @{$t->agreed->{nodes}}, 2, 'nor became a member');
 };
@@ -133,7 +133,7 @@ unlike($out =~ s/if the primary died now.*//sr, qr/PostgreSQL \w+$/m,
 
 refused(qr/w1 is a witness and holds no data/, $_, 'w1', '--yes')
     for qw(promote switchover failover);
-refused(qr/"w1" is a member already, a witness/, 'clone-standby',
+refused(qr/"w1" is already a member \(a witness/, 'clone-standby',
     $w1->ssh_target, '--name', 'w1', '--data-dir', $w1->data_dir,
     $w1->witness_place);
 

@@ -223,7 +223,7 @@ subtest 'and only as itself' => sub {
 	my ($bytes) = call($n1, hello('n2'), own($n3));
 	is_deeply([ map { $_->[0] } frames($bytes) ], [ REFUSED ],
 	    'another name in its HELLO: refused');
-	like(log_of($n1), qr/calls itself "n2".*certificate.*"n3"/,
+	like(log_of($n1), qr/identifies itself as "n2".*certificate.*"n3"/,
 	    'and logged');
 };
 $t->start('n3');
@@ -311,7 +311,7 @@ subtest 'a certificate that wants to write into the log' => sub {
 	my ($bytes) = call($n1, hello('n2'), @forged);
 	is($bytes, '', 'not a byte');
 	ok($t->wait_until(sub {
-		substr(log_of($n1), $before) =~ /could not set up/
+		substr(log_of($n1), $before) =~ /could not establish link/
 	}, 5, 'the line in the log'), 'one line in the log');
 	unlike(log_of($n1), qr/^2026-01-01 00:00:00/m, 'and no other');
 };
@@ -320,7 +320,7 @@ subtest 'a name is not enough to be told anything' => sub {
 	my ($bytes) = call($n1, '', @outsider);
 	is_deeply([ grep { $_->[0] != REFUSED } frames($bytes) ], [],
 	    'who says nothing hears nothing');
-	like(log_of($n1), qr/did not introduce itself in time/,
+	like(log_of($n1), qr/did not complete the handshake in time/,
 	    'the log says why');
 };
 
@@ -354,9 +354,9 @@ plain
 	};
 }
 
-plain('plain text', "GET / HTTP/1.0\r\n\r\n", 0, qr/peer: .*is not TLS/);
+plain('plain text', "GET / HTTP/1.0\r\n\r\n", 0, qr/peer: .*did not send TLS data/);
 plain('a PostgreSQL client', pack('N N', 8, 80877103), 0,
-    qr/peer: .*is not TLS/);
+    qr/peer: .*did not send TLS data/);
 plain('half a greeting', "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 0,
     qr/peer: could not set up .*closed the connection/);
 plain('a record of nonsense', "\x16\x03\x01\x00\x20" . "\xff" x 32, 7,
@@ -446,7 +446,7 @@ subtest 'a stream' => sub {
 	is(stream($n1, $order), '', 'is closed without a certificate');
 	is(stream($n1, $order, @outsider), '', '... for a name that is no member');
 	is(stream($n1, $order, @impostor), '', '... and for a key not pinned');
-	like(log_of($n1), qr/refused a backup stream of n2 .*not with the key/,
+	like(log_of($n1), qr/refused a backup stream from n2 .*not with the key/,
 	    'the log says why');
 	like(stream($n1, $order, own($n2)), qr/n1 knows no order/,
 	    'of a member reaches failover-backup');
@@ -516,7 +516,7 @@ subtest 'another member, at the address of n3' => sub {
 	is_deeply([ map { $_->[0] } frames($bytes) ], [ REFUSED ],
 	    'the caller says that it will not, and no more');
 	is_deeply([ leaks($bytes) ], [], 'nothing leaks');
-	ok(callers_logged(qr/"n3" was expected .* that of "n9"/, \%before),
+	ok(callers_logged(qr/"n3" was expected .* belongs to "n9"/, \%before),
 	    'the log says why');
 };
 subtest 'the name of n3 with another key, at its address' => sub {
@@ -577,7 +577,7 @@ subtest 'a removed member' => sub {
 	# be behind itself.
 	ok($t->wait_until(sub {
 		return 2 == grep { substr(log_of($_), length $logs{$_}) =~
-		    /refused the link with n1 .*"n1" is not a member/ }
+		    /refused connection with n1 .*"n1" is not a member/ }
 		    $n2, $n3;
 	}, 20, 'the refusals of both'), 'both refuse it');
 	my $data = tree($n1->data_dir);
@@ -589,11 +589,11 @@ subtest 'a removed member' => sub {
 	$t->start('n1');
 	ok($t->wait_until(sub {
 		substr(log_of($n2), $before) =~
-		    /refused the link with n1 .*"n1" is not a member/
+		    /refused connection with n1 .*"n1" is not a member/
 	}, 20, 'the refusal'), 'its next connection is refused');
 	ok($t->wait_until(sub {
 		substr(log_of($n1), $own_before) =~
-		    /this node is refused by n[23] .*"n1" is not a member/
+		    /this node was refused by n[23] .*"n1" is not a member/
 	}, 20, 'the refusal on n1'), 'it is told so');
 	my ($bytes) = call($n2, hello('n1'), own($n1));
 	is_deeply([ map { $_->[0] } frames($bytes) ], [ REFUSED ],

@@ -47,10 +47,10 @@ stays_out
 		    ->{warnings} // []};
 		return $warning && $warning->{text};
 	}, 60, $node->name . ' says why it stays out');
-	like($text // '', qr/belongs to generation \d+, the cluster is at \d/,
+	like($text // '', qr/belongs to generation \d+, but the cluster is at generation \d/,
 	    $node->name . ' says why in its status');
 	like(slurp($node->state_dir . '/failoverd.log'),
-	    qr/the cluster is at $generation:/, '... and in its log');
+	    qr/the cluster is at generation $generation:/, '... and in its log');
 	ok($t->wait_until(sub {
 		$found{$node->psql('SELECT pg_is_in_recovery()', 2)
 		    // 'silent'}++;
@@ -78,27 +78,27 @@ subtest 'a standby survives' => sub {
 	    ($b->name eq $before->{primary}) } others($t, $survivor->name);
 
 	my ($exit, $out, $err) = $survivor->ctl('force-quorum', '--dry-run');
-	is($exit, 3, 'refused while a majority is there');
-	like($err, qr/a majority is there/, '... with the reason');
+	is($exit, 3, 'refused while a majority is available');
+	like($err, qr/a majority is available/, '... with the reason');
 
 	# Their connections stay open, as those of hosts that lose power do.
 	$_->freeze for @dead;
 	($exit, $out, $err) = $survivor->ctl('force-quorum', '--dry-run');
 	is($exit, 0, 'silent connections are no majority') or diag($err);
-	unlike($out, qr/answers now/, '... and are not said to answer');
+	unlike($out, qr/responding\s+now/, '... and are not said to answer');
 	is((own_status($survivor)->{data} // own_status($survivor))
 	    ->{quorum}{reachable}, 1, '... nor does status count them');
 	$_->kill9('host') for @dead;
 	for my $node (@dead) {
 		my $name = $node->name;
-		like($out, qr/assumed dead for ever: $name /,
+		like($out, qr/assumed permanently lost: $name /,
 		    "$name is listed");
 	}
-	like($out, qr/stands at epoch 1, /, 'its position');
+	like($out, qr/is at epoch 1, /, 'its position');
 	like($out =~ s/\s+/ /gr,
 	    qr/at risk: (?:an unknown amount|at least [1-9]\d* bytes) of WAL \(the primary was (?:writing|idle)/,
 	    'the WAL at risk, and how fast the primary was writing');
-	like($out, qr/cannot be known here:/, 'what cannot be known');
+	like($out, qr/unknown to this node:/, 'what cannot be known');
 
 	($exit, undef, $err) = $survivor->ctl('force-quorum', '--yes');
 	is($exit, 64, 'without a terminal it needs the name');
@@ -122,7 +122,7 @@ subtest 'a standby survives' => sub {
 	    'this time nothing acknowledged was lost');
 	(undef, $out) = $survivor->ctl('events');
 	like($out =~ s/\s+/ /gr,
-	    qr/force-quorum: .*generation 2; at risk: .*given up:/,
+	    qr/force-quorum: .*generation 2; at risk: .*dropped:/,
 	    'an event says what was given up');
 
 	# Both at once: they are a majority of what they remember.

@@ -101,7 +101,7 @@ is_kept
 	    . "'failoverd_replication' = ANY (user_name)") // '') eq '0' }, 30,
 	    'replication to be refused'), 'no standby can stream from it');
 	my ($exit, $out, $err) = $t->ctl('rejoin', $name);
-	like($err, qr/may hold acknowledged commits/, 'rejoin is refused');
+	like($err, qr/may contain acknowledged commits/, 'rejoin is refused');
 	($exit, $out, $err) = $t->ctl('reclone', $name, '--yes');
 	is($exit, 0, 'reclone is not') or diag($out, $err);
 }

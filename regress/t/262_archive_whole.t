@@ -80,7 +80,7 @@ $t->survives('only a node that has been rewound has them' => sub {
 	    'status says what is lacking');
 	my ($exit, undef, $err) = $t->ctl('remove', $old->name, '--yes');
 	is($exit, 3, 'it is not removed');
-	like($err, qr/only $old->{name} has it/, '... for that reason');
+	like($err, qr/only $old->{name} has that file/, '... for that reason');
 	$t->back;
 	ok($t->wait_for_files(@files), 'it pushes them');
 	ok($t->wait_complete, 'and the rest');

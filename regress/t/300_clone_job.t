@@ -95,8 +95,8 @@ subtest 'called off half way, beside another' => sub {
 	    . 'on to its end');
 	$t->is_as_before($n2, $files, $processes, 'n1', 'n3');
 	$t->has_event(qr/job $job: n2: copying .* \d\d %/, 'progress');
-	$t->has_event(qr/job $job \(n2\) is called off/, 'the order');
-	$t->has_event(qr/job $job: called off by the operator/, 'the end');
+	$t->has_event(qr/job $job \(n2\) cancelled/, 'the order');
+	$t->has_event(qr/job $job: cancelled by the operator/, 'the end');
 	($exit, $out, $err) = $t->ctl('clone-standby', '--cancel', $job);
 	is($exit, 3, 'not twice');
 };

@@ -33,11 +33,11 @@ subtest 'a member that is not gone' => sub {
 	my $files = $t->host_files($n4);
 	my ($exit, $out, $err) = clone_as('n3');
 	is($exit, 3, 'its name is taken');
-	like($err, qr/"n3" is a member already/, '... and it says so');
+	like($err, qr/"n3" is already a member/, '... and it says so');
 	like($err, qr/--replace-node/, '... and what to do');
 	($exit, $out, $err) = clone_as('n3', '--replace-node');
 	is($exit, 3, 'it answers, so it is not replaced');
-	like($err, qr/n3 is not known to be gone/, '... and it says so');
+	like($err, qr/n3 is not known to be down/, '... and it says so');
 	is($t->host_files($n4), $files, 'the host is as it was');
 };
 
@@ -53,7 +53,7 @@ subtest 'a member that is gone for good' => sub {
 	$t->wait_until(sub {
 		($exit, $out, $err) = clone_as('n3', '--replace-node',
 		    '--conf', 'postgresql.bin_dir=/nonexistent');
-		return $err !~ /not known to be gone/;
+		return $err !~ /not known to be down/;
 	}, 30, 'a coordinator that knows');
 	is($exit, 3, 'not for a host that is not fit');
 	like("$out$err", qr/is not installed/, '... as it says');
@@ -61,14 +61,14 @@ subtest 'a member that is gone for good' => sub {
 	# That may have passed on its office since.
 	$t->wait_until(sub {
 		($exit, $out, $err) = clone_as('n3', '--replace-node');
-		return $err !~ /not known to be gone/;
+		return $err !~ /not known to be down/;
 	}, 30, 'a coordinator that knows');
 	is($exit, 0, 'replaced') or diag($out, $err);
 	my $status = $t->wait_healthy(90);
 	ok($status, 'three healthy members') or return;
 	cmp_ok(incarnation(), '>', $before, 'another incarnation');
 	is($n4->psql('SELECT pg_is_in_recovery()'), 't', 'on the other host');
-	$t->has_event(qr/n3 is to be replaced/, 'the order');
+	$t->has_event(qr/replacement of n3 requested/, 'the order');
 } or die "stopped\n";
 
 subtest 'another address' => sub {

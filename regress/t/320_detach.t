@@ -74,7 +74,7 @@ for my $node ($n2, $n1) {
 		is($exit, 0, 'a dry run') or diag($out, $err);
 		($exit, $out, $err) = $node->ctl('detach', '--yes');
 		is($exit, 0, 'detached') or diag($out, $err);
-		my ($start) = "$out$err" =~ /^HINT: Start it: (.*)$/m;
+		my ($start) = "$out$err" =~ /^HINT: To start PostgreSQL, run: (.*)$/m;
 		is_deeply([ "$out$err" =~ /added (max_\w+ = '\d+')/g ],
 		    $name eq 'n1' ? [] :
 		    [ "max_connections = '120'", "max_wal_senders = '12'" ],

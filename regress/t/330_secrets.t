@@ -223,7 +223,7 @@ is($t->agreed->{epoch}, $epoch, 'nor was there a failover');
 
 # --- What is refused ------------------------------------------------------
 
-for my $case ([ qr/there is no "passwords"/, 'passwords' ],
+for my $case ([ qr/cannot rotate "passwords"/, 'passwords' ],
     [ qr/is the same on every node/, 'ssh-key', 'n2' ],
     [ qr/"n9" is not a member/, 'certificate', 'n9' ]) {
 	my ($pattern, @args) = @$case;
@@ -278,7 +278,7 @@ token_refused
 	is(tree($n4->dir), $files, 'nothing was touched');
 }
 
-token_refused('half a token', substr($token, 0, 90), qr/not copied whole/);
+token_refused('half a token', substr($token, 0, 90), qr/copied incompletely/);
 token_refused('an old one', make_older($token), qr/expired \d+ minutes ago/);
 {
 	my $bytes = decode_base64url($token =~ s/^failoverd-//r);

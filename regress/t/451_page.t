@@ -74,7 +74,7 @@ subtest 'a healthy cluster' => sub {
 	$browser->press($_) for qw(Tab Enter);
 	$t->shows('#explain', qr/if the primary died now:/, 'the keyboard opens "Why"');
 	$browser->press($_) for qw(Tab End);
-	$t->shows('[data-curve=lag_bytes] small', qr/^\S.* at \d\d:\d\d$/,
+	$t->shows('[data-graph=lag_bytes] small', qr/^\S.* at \d\d:\d\d$/,
 	    '... and reads a curve');
 	my $footer = $browser->text('footer');
 	$t->wait_until(sub { $browser->text('footer') ne $footer }, 20, 'a renewal');
@@ -123,7 +123,7 @@ END
 	is($browser->js('document.querySelectorAll("img, script").length'), 1,
 	    '... makes no element');
 	$browser->js('window.oldest = span().last - 1430; minutes.set(oldest, {}); '
-	    . 'showCurves()');
+	    . 'showGraphs()');
 	like($browser->text('.axis'), qr/^(?:yesterday \d\d:\d\d|00:0\d 23:5\d)/,
 	    'a whole day says where it begins');
 	$t->is_tidy('long names');
@@ -142,7 +142,7 @@ subtest 'lag is drawn' => sub {
 	$t->wait_healthy;
 	$lag = highest(host_of($t->coordinator), 'lag_bytes');
 	cmp_ok($lag, '>', 3e6, 'the coordinator has it in its curve');
-	$t->shows('[data-curve=lag_bytes] small', qr/^highest [\d.]+ MB, at/,
+	$t->shows('[data-graph=lag_bytes] small', qr/^highest [\d.]+ MB, at/,
 	    "and so has another agent's page, when it is over");
 	ok($t->wait_until(sub { highest($_, 'lag_bytes') >= $lag }, 30, 'the curve'),
 	    "$_ has it") for qw(n1 n2 n3);
@@ -158,7 +158,7 @@ subtest "the primary's host is lost" => sub {
 	my $other = $new eq 'n2' ? 'n3' : 'n2';
 
 	$t->shows('.node.primary', qr/^$new primary, running/, 'another primary');
-	$t->shows('[data-node=n1]', qr/not heard/, 'the lost one, also without colour');
+	$t->shows('[data-node=n1]', qr/not reporting/, 'the lost one, also without colour');
 	ok($t->wait_until(sub { streams_from($new) eq $other }, 20, 'the picture'),
 	    'the other standby streams from it');
 	$t->shows('#history', qr/^n1 \x{2192} $new, outage .* Cause: .* Nothing lost/,
@@ -171,7 +171,7 @@ subtest "the primary's host is lost" => sub {
 	ok($t->wait_until(sub { "@ms" eq $browser->js('[...document.querySelectorAll('
 	    . '".bar i")].map(e => e.style.flexGrow).join(" ")') }, 10, 'the bars'),
 	    "... as bars of the history's @ms ms");
-	$t->shows('[data-curve=no_commit_ms] small', qr/^highest [1-9]/,
+	$t->shows('[data-graph=no_commit_ms] small', qr/^highest [1-9]/,
 	    'the outage is in its curve');
 	$t->is_tidy('after a failover');
 	ok($browser->js('window.loadedOnce'), 'all without a reload');
@@ -202,7 +202,7 @@ subtest 'the coordinator stands still' => sub {
 subtest 'its own agent stands still' => sub {
 	$t->shows('#stale', qr/^$/, 'the page is current');
 	$t->freeze('n3', 'agent');
-	$t->shows('#stale', qr/^OUT OF DATE\. This is how it was at .* on n3/,
+	$t->shows('#stale', qr/^OUT OF DATE\. Showing the state as of .* on n3/,
 	    'it says that it is out of date');
 	like($browser->js('document.title'), qr/^OUT OF DATE/, '... also on its tab');
 	$t->thaw('n3');
@@ -211,7 +211,7 @@ subtest 'its own agent stands still' => sub {
 
 subtest 'no majority' => sub {
 	$t->kill9($_, 'host') for qw(n1 n2 w1);
-	$t->shows('header', qr/health unknown.* this is what n3 itself knows/,
+	$t->shows('header', qr/health unknown.* local view of n3/,
 	    'the page does not guess');
 	$t->shows('#warnings', qr/no majority/, '... and says why');
 	is($browser->js('data.status.primary = null; showAll(); document.querySelector('

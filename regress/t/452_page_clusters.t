@@ -72,7 +72,7 @@ unlike($browser->text('h2'), qr/clusters/, '... and no list');
 $t->configure('n1', 'http_clusters = [ ' . join(",\n", map { qq("$_") } "$own/ui",
     "$closed " . $second =~ s/127\.0\.0\.1/localhost/r, values(%mock),
     address($mute), $closed) . ' ];');
-$t->shows('#clusters', qr/^(?!.*being asked).*request timed out/,
+$t->shows('#clusters', qr/^(?!.*loading).*request timed out/,
     'the list, without a restart or a reload');
 my @lines = @{$browser->js('[...document.querySelectorAll("#clusters li")].map(e =>'
     . ' e.innerText.replace(/\s+/g, " "))')};
@@ -81,12 +81,12 @@ like($lines[0], qr/^\Q$TAG\E . NO PRIMARY .*\Q$TAG\E$/, 'the worst first, as tex
 like($browser->text('header'), qr/Worst of 9 clusters: \Q$TAG\E, NO PRIMARY/,
     '... also at the top');
 like("@lines[1 .. 6]", qr/\Q$_->[0] ? no answer $_->[1]\E/, $_->[1]) for
-    [ $mock{patroni}, 'it is no agent of failoverd' ],
+    [ $mock{patroni}, 'the server is not a failoverd agent' ],
     [ $mock{moved}, 'HTTP status 302' ],
     [ $mock{endless}, 'response is too long' ],
     [ $mock{postgres}, 'not an HTTP server' ],
     [ address($mute), 'request timed out' ], [ $closed, 'connection refused' ];
-like($lines[7], qr/^sandbox . healthy primary n1, 1 of 1 heard/,
+like($lines[7], qr/^sandbox . healthy primary n1, 1 of 1 reachable/,
     'a cluster of the same name, by name and by its second address');
 like($lines[8], qr/^sandbox \(this one\) . healthy/, 'and the own one');
 like($browser->text('#clusters .hint'), qr/listens on loopback/, 'what to check');

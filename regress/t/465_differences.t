@@ -88,7 +88,7 @@ subtest 'settings' => sub {
 	spew($t->path('n3', 'postgresql.conf'),
 	    "statement_timeout = 2h\n" . $t->file('n3', 'postgresql.conf'));
 	like(($t->ctl('reload'))[2],
-	    qr/^n3 .* hides .*statement_timeout \(\S+postgresql.conf, line 1\)/m,
+	    qr/^n3 .* overrides .*statement_timeout \(\S+postgresql.conf, line 1\)/m,
 	    'reload says that an edit is hidden');
 	warns(qr/\A\z/, 'no difference is left');
 	is($t->answer('n2', $segment), $before,

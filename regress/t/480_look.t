@@ -72,11 +72,11 @@ like($out, qr/^    its agent reported \d+ ms ago: PostgreSQL running, stream/m,
     '... what is known of it');
 ($exit, $out) = $t->ctl('promote', $next, '--dry-run');
 is($exit, 0, 'promote --dry-run');
-like($out, qr/^would be a switchover from \Q$primary\E to \Q$next\E: /,
+like($out, qr/^would perform a switchover from \Q$primary\E to \Q$next\E: /,
     '... says which of the two');
 ($exit, $out, $err) = $t->ctl('failover', '--dry-run');
 is($exit, 3, 'failover --dry-run of a healthy cluster');
-like($err, qr/the primary is well/, '... says why not');
+like($err, qr/the primary is healthy/, '... says why not');
 is($t->agreed->{epoch}, $before->{epoch}, 'nothing was changed');
 
 ($exit, $out) = $t->ctl('check', '--nagios');

@@ -264,12 +264,12 @@ my %night = (
 	'Somebody has dropped a table' =>
 	    [ sub { }, 3, qr/no repository for backups is set.*backup setup/s ],
 	'The host of the primary has to be rebooted' =>
-	    [ sub { }, 0, qr/would be a switchover from n\d to n\d/ ],
+	    [ sub { }, 0, qr/would perform a switchover from n\d to n\d/ ],
 	'Network maintenance is planned: no failover now' =>
-	    [ sub { }, 0, qr/no automatic failover until \d/ ],
+	    [ sub { }, 0, qr/automatic failover is paused until \d/ ],
 	'status says: automatic failover is paused' =>
 	    [ sub { $lan->wait_until(sub { $host{$primary}->status->{paused} },
-	    20, 'a pause') }, 0, qr/automatic failover again/ ],
+	    20, 'a pause') }, 0, qr/automatic failover is enabled again/ ],
 	'Is anything misconfigured?' =>
 	    [ sub { }, undef, qr/\d+ failed, \d+ with a warning/ ],
 	'The application is refused since the failover' =>

@@ -50,7 +50,7 @@ for my $host (@hosts) {
 	    '... in place, and its PostgreSQL noticed nothing');
 	next if $host == $n3;
 	my ($exit, undef, $err) = $n1->postgres('failoverctl clone-standby n4 --observe /x');
-	like("$exit: $err", qr/^3: .*not every member/, '... and nothing is observed yet');
+	like("$exit: $err", qr/^3: .*(?:not every member|all members must)/, '... and nothing is observed yet');
 }
 $client->none_refused($mark, 'during the upgrade');
 

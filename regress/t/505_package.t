@@ -206,7 +206,7 @@ $client->goes_on('the client goes on');
 $client->finish;
 type_in($n2, refused($n2, 'apt remove failoverd', qr/member n2 of a cluster/));
 my ($start) = type_in($n1, refused($n1, 'apt remove failoverd',
-    qr/give it back/)) =~ /Start it: (.*)/;
+    qr/give it back/)) =~ /To start PostgreSQL, run: (.*)/;
 
 # --- Purged -------------------------------------------------------------------
 

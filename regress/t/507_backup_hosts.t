@@ -181,7 +181,7 @@ type_through
 
 subtest 'only the witness is left' => sub {
 	like(said($w1, 'failoverctl detach --cluster-lost --yes'),
-	    qr/^3: .*not lost: the agent of data node n\d answers/,
+	    qr/^3: .*not lost: the agent of data node n\d is responding/,
 	    'the witness does not leave a cluster that is alive');
 	$n1->postgres_ok(<<'END', timeout => 180);
 set -e

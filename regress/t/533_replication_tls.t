@@ -160,7 +160,7 @@ subtest 'while a node is down' => sub {
 	eventually_says(qr/^0 /, 'the mode can be lowered',
 	    qw(config set replication_sslmode=require replication_sslrootcert=));
 	streams_with($n2, 'require', '... and is in force');
-	eventually_says(qr/^3 .*on n3, the agent does not answer/, 'but not raised',
+	eventually_says(qr/^3 .*on n3, the agent is not responding/, 'but not raised',
 	    qw(config set replication_sslmode=verify-ca),
 	    "replication_sslrootcert=$root");
 };

@@ -109,7 +109,7 @@ main(void)
 	sync_begin(1, 2, 0);
 	say_all();
 	commit_proposal();
-	is_text(answer, "n3 is being cloned again already",
+	is_text(answer, "n3 is already being cloned again",
 	    "what has changed meanwhile is the reason of a refusal");
 	return done_testing();
 }

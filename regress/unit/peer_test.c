@@ -809,7 +809,7 @@ test_identity(void)
 	struct peer_hello hello = hello_of("n2");
 
 	refused("name is not the certificate's", "n3", &hello,
-	    "it calls itself \"n2\", but its certificate is that of \"n3\"");
+	    "itself as \"n2\", but its certificate belongs to \"n3\"");
 	hello = hello_of("n3");
 	snprintf(hello.cluster, sizeof(hello.cluster), "other");
 	refused("another cluster", "n3", &hello, "belongs to cluster \"other\"");
@@ -819,9 +819,9 @@ test_identity(void)
 	    "another cluster that is also named \"sales\"");
 	hello = hello_of("n3");
 	hello.generation = 2;
-	refused("another generation", "n3", &hello, "is of generation 2");
+	refused("another generation", "n3", &hello, "is in generation 2");
 	hello = hello_of("N 3");
-	refused("no name", "n3", &hello, "no valid names");
+	refused("no name", "n3", &hello, "invalid node or cluster name");
 	hello = hello_of("n3");
 	snprintf(hello.advertise, sizeof(hello.advertise), "a b:c");
 	refused("no address", "n3", &hello, "address \"a b:c\"");
@@ -846,7 +846,7 @@ test_first_frame(void)
 	raw_connect(&r, ctx, a.port);
 	raw_frame(r.first, &r.first_len, FRAME_HELLO, "garbage", 7, 8);
 	until(r.ended);
-	ok(got_refused(&r, "its hello is not one"), "garbage as hello");
+	ok(got_refused(&r, "invalid hello message"), "garbage as hello");
 	raw_close(&r);
 
 	raw_connect(&r, ctx, a.port);
@@ -982,7 +982,7 @@ test_strangers(void)
 	raw_hello(&r, &hello);
 	until(r.ended);
 	ok(r.ended && r.total == 0, "no certificate: nothing");
-	if (!ok(strstr(r.error, "it got no certificate from us") != NULL,
+	if (!ok(strstr(r.error, "received no certificate") != NULL,
 	    "it learns why"))
 		printf("# %s\n", r.error);
 	raw_close(&r);
@@ -1033,7 +1033,7 @@ test_servers(void)
 	port = raw_listen(&r, good);
 	dial(&a, "n2", "127.0.0.1", port);
 	until(r.ended);
-	ok(r.shaken && got_refused(&r, "the certificate there is that of "
+	ok(r.shaken && got_refused(&r, "the certificate there belongs to "
 	    "\"n3\""), "a server of another name is refused, without hello");
 	raw_close(&r);
 
@@ -1086,7 +1086,7 @@ test_queue(void)
 	is_int(a.downs, 0, "no callback from inside peers_send()");
 	is_int(send_from(&a, "n3", 40, 1), -1, "nothing more is sent");
 	until(a.downs == 1);
-	ok(a.downs == 1 && strstr(a.reason, "does not read") != NULL &&
+	ok(a.downs == 1 && strstr(a.reason, "not reading") != NULL &&
 	    !a.called_inside, "down, with the reason");
 	raw_close(&r);
 	agent_end(&a);
@@ -1430,7 +1430,7 @@ main(void)
 	test_expired();
 	test_flood();
 
-	is_int(count_lines(log_file, "could not set up the link with "
+	is_int(count_lines(log_file, "could not establish link with "
 	    "127.0.0.1:"), 5, "five kinds of strangers, a line each");
 	is_int(count_lines(log_file, "subject \"/CN=n2\", issuer "
 	    "\"/CN=failoverd CA sales\") was not issued by the CA"), 2,

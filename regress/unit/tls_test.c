@@ -270,9 +270,9 @@ test_bad_requests(void)
 	char csr[PEM_MAX], cert[PEM_MAX], errmsg[ERRMSG_MAX] = "";
 	uint8_t hash[KEY_HASH_LEN];
 
-	refuse_request("empty", "", "is not one");
+	refuse_request("empty", "", "is invalid");
 	refuse_request("garbage", "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n"
-	    "-----END CERTIFICATE REQUEST-----\n", "is not one");
+	    "-----END CERTIFICATE REQUEST-----\n", "is invalid");
 	odd_request(csr, one, two, NULL, "n9", NULL);
 	refuse_request("signed by another key", csr, "with its own key");
 	odd_request(csr, ec, ec, EVP_sha256(), "n9", NULL);
@@ -314,15 +314,15 @@ test_context(void)
 	ok(ctx != NULL, "context");
 	SSL_CTX_free(ctx);
 	context_fails("another name", "ca.crt", "n1.crt", "n1.key", "n2",
-	    "is that of node \"n1\", but this node is \"n2\"");
+	    "belongs to node \"n1\", but this node is \"n2\"");
 	context_fails("another key", "ca.crt", "n1.crt", "n2.key", "n1",
-	    "is not that of the certificate");
+	    "does not match the certificate");
 	context_fails("another CA", "foreign.crt", "n1.crt", "n1.key", "n1",
 	    "was not issued by the CA in");
 	context_fails("no such file", "ca.crt", "none.crt", "n1.key", "n1",
 	    "No such file");
 	context_fails("no certificate", "ca.crt", "n1.key", "n1.key", "n1",
-	    "holds no certificate");
+	    "contains no certificate");
 	context_fails("a directory", "", "n1.crt", "n1.key", "n1",
 	    "is not a file");
 	chmod(at("n1.key"), 0640);
@@ -532,20 +532,20 @@ static void
 test_judge(void)
 {
 	judge("ca.crt", "n1.crt", "n1", "");
-	judge("ca.crt", "n1.crt", "n2", "is for \"n1\", this node is \"n2\"");
-	judge("foreign.crt", "n1.crt", "n1", "does not lead to a CA");
-	judge("ca.crt", "n1.key", "n1", "no certificate");
+	judge("ca.crt", "n1.crt", "n2", "is for \"n1\", but this node is \"n2\"");
+	judge("foreign.crt", "n1.crt", "n1", "does not chain to a CA");
+	judge("ca.crt", "n1.key", "n1", "invalid certificate");
 	make_odd("odd.crt", "n1", "DNS:n1", "clientAuth", -DAY, DAY);
 	judge("ca.crt", "odd.crt", "n1", "serverAuth");
 	make_odd("odd.crt", "n1", "DNS:n1", "serverAuth", -DAY, DAY);
 	judge("ca.crt", "odd.crt", "n1", "clientAuth");
 	make_odd("odd.crt", "n1", "DNS:db.example.org", BOTH, -DAY, DAY);
-	judge("ca.crt", "odd.crt", "n1", "has to be \"n1\", in both");
+	judge("ca.crt", "odd.crt", "n1", "both names must be \"n1\"");
 	make_odd("odd.crt", "n1", "DNS:n1", BOTH, -9 * DAY, -DAY);
 	judge("ca.crt", "odd.crt", "n1", "expired");
 	/* Of a CA that another one has certified. */
 	judge("ca.crt", "chain.crt", "n2", "");
-	judge("ca.crt", "m2.crt", "n2", "what stands between");
+	judge("ca.crt", "m2.crt", "n2", "intermediate certificates");
 }
 
 static void
@@ -574,13 +574,13 @@ test_refused(void)
 	    raw_context("f1.crt", "f1.key", TLS1_3_VERSION),
 	    "was not issued by the CA of this cluster");
 	client_fails("no certificate", raw_context(NULL, NULL,
-	    TLS1_3_VERSION), "it sent no certificate");
+	    TLS1_3_VERSION), "sent no certificate");
 	client_fails("TLS 1.2", raw_context("n1.crt", "n1.key",
-	    TLS1_2_VERSION), "it does not speak TLS 1.3");
+	    TLS1_2_VERSION), "does not support TLS 1.3");
 	make_odd("server.crt", "n1", "DNS:n1", "serverAuth", -DAY, DAY);
 	client_fails("certificate for servers only",
 	    raw_context("server.crt", "n1.key", TLS1_3_VERSION),
-	    "not one for both");
+	    "not valid for both");
 
 	one = context_of("ca.crt", "n1.crt", "n1.key", "n1");
 	two = context_of("foreign.crt", "f1.crt", "f1.key", "n1");
@@ -626,7 +626,7 @@ test_dates(void)
 	make_odd("oldserver.crt", "n1", "DNS:n1", "serverAuth", -9 * DAY,
 	    -DAY);
 	client_fails("expired and wrong otherwise", raw_context(
-	    "oldserver.crt", "n1.key", TLS1_3_VERSION), "not one for both");
+	    "oldserver.crt", "n1.key", TLS1_3_VERSION), "not valid for both");
 }
 
 static void

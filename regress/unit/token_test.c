@@ -53,9 +53,9 @@ main(void)
 	is_int(accepted, 0, "no letter can be another, and none be missing");
 	strcpy(copy, text);
 	copy[len / 2] = '\0';
-	refused(copy, "was not copied whole", "half a token");
-	refused("", "is no token", "an empty file");
-	refused("ssh-ed25519 AAAA", "is no token", "another file");
+	refused(copy, "copied incompletely", "half a token");
+	refused("", "is not a token", "an empty file");
+	refused("ssh-ed25519 AAAA", "is not a token", "another file");
 	refused("\xff\xfe" "f", "save it as plain text", "UTF-16");
 	snprintf(copy, sizeof(copy), "\xef\xbb\xbf'%.40s\r\n %s'\r\n", text,
 	    text + 40);
@@ -73,6 +73,6 @@ main(void)
 	is_int(token_format(&in, text), 0, "the longest fits");
 	in.address_count = 0;
 	token_format(&in, text);
-	refused(text, "understands", "nowhere to go");
+	refused(text, "not supported", "nowhere to go");
 	return done_testing();
 }

@@ -31,15 +31,15 @@ start_with(struct local *local, struct store_load_task *read, char *errmsg)
 		 * The node could vote twice, so it stays out until it rejoins.
 		 */
 		log_error("store", "%s", read->task.errmsg);
-		log_error("store", "this node takes no part until the "
-		    "coordinator has given it a new identity");
+		log_error("store", "this node cannot take part in the cluster "
+		    "until the coordinator has given it a new identity");
 		local->lost_state = true;
 		memset(&read->identity, 0, sizeof(read->identity));
 	}
 	if (read->found == STORE_WHOLE &&
 	    strcmp(read->identity.cluster, local->conf.cluster) != 0)
 		return fail(errmsg, "\"%s\" belongs to cluster \"%s\", but "
-		    "failoverd.conf says \"%s\"", local->conf.state_dir,
+		    "failoverd.conf specifies \"%s\"", local->conf.state_dir,
 		    read->identity.cluster, local->conf.cluster);
 	local->raftio = raftio_new(local->world, local->conf.state_dir,
 	    &local->state, &read->identity, read->generation,

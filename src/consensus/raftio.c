@@ -96,13 +96,13 @@ decode_body(struct raftio *raftio, const void *body, size_t body_len,
 	if (raft_decode(&raftio->raft, &reader, errmsg) != 0)
 		return -1;
 	if (!reader_is_done(&reader)) {
-		snprintf(errmsg, ERRMSG_MAX, "%zu bytes follow the consensus "
-		    "state", reader.size - reader.pos);
+		snprintf(errmsg, ERRMSG_MAX, "%zu unexpected bytes follow the "
+		    "consensus state", reader.size - reader.pos);
 		return -1;
 	}
 	if (raftio->raft.self != raftio->identity.member_id) {
-		snprintf(errmsg, ERRMSG_MAX, "stored consensus state is that "
-		    "of member %u, but this node is member %u",
+		snprintf(errmsg, ERRMSG_MAX, "stored consensus state belongs "
+		    "to member %u, but this node is member %u",
 		    raftio->raft.self, raftio->identity.member_id);
 		return -1;
 	}
@@ -226,14 +226,14 @@ check_newcomer(const struct raftio *raftio,
 	static const uint8_t none[sizeof(identity->cluster_id)];
 
 	if (raftio->closed || raftio->identity.member_id != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "this node is member %u of "
-		    "cluster \"%s\" already", raftio->identity.member_id,
+		snprintf(errmsg, ERRMSG_MAX, "this node is already member %u "
+		    "of cluster \"%s\"", raftio->identity.member_id,
 		    raftio->identity.cluster);
 		return -1;
 	}
 	if (identity->member_id == 0 ||
 	    memcmp(identity->cluster_id, none, sizeof(none)) == 0) {
-		snprintf(errmsg, ERRMSG_MAX, "identity of a member needs a "
+		snprintf(errmsg, ERRMSG_MAX, "a member's identity requires a "
 		    "member number and a cluster id");
 		return -1;
 	}
@@ -259,8 +259,8 @@ raftio_bootstrap(struct raftio *raftio,
 	buf_init(&buf, raftio->founding, sizeof(raftio->founding));
 	command_encode(command, &buf);
 	if (buf.failed) {
-		snprintf(errmsg, ERRMSG_MAX, "the command that founds the "
-		    "cluster does not fit in one entry");
+		snprintf(errmsg, ERRMSG_MAX, "the command that creates the "
+		    "cluster does not fit in one log entry");
 		return -1;
 	}
 	raft_init(&raftio->raft, mine.member_id);

@@ -51,8 +51,8 @@ static void
 halt(struct raftio *raftio, const char *why)
 {
 	snprintf(raftio->halted, sizeof(raftio->halted), "%s", why);
-	log_error("raft", "this node takes part in no vote and no decision "
-	    "any more: %s. Install a newer failoverd here.", why);
+	log_error("raft", "this node no longer takes part in votes or "
+	    "decisions: %s. Install a newer failoverd on this node.", why);
 }
 
 static void
@@ -80,7 +80,7 @@ restore_state(struct raftio *raftio)
 	}
 	*raftio->state = *raftio->scratch;
 	raftio_retime(raftio);
-	log_info("raft", "took over the state at entry %llu from a snapshot",
+	log_info("raft", "restored the state at entry %llu from a snapshot",
 	    ull(raft->snapshot_index));
 	raftio->callbacks.restored(raftio->arg);
 }
@@ -123,7 +123,7 @@ raftio_notify(struct raftio *raftio)
 		    "newer failoverd");
 	if (raft->role != RAFT_LEADER || raft->term != raftio->term)
 		raftio_give_up(raftio, "outcome unknown: this node lost the "
-		    "leadership before a majority had stored it");
+		    "leadership before a majority had stored the change");
 	if (raft->role == raftio->role && raft->leader == raftio->leader &&
 	    raft->term == raftio->term)
 		return;
@@ -131,13 +131,13 @@ raftio_notify(struct raftio *raftio)
 	raftio->leader = raft->leader;
 	raftio->term = raft->term;
 	if (raft->role == RAFT_LEADER) {
-		log_info("raft", "leads term %llu", ull(raft->term));
+		log_info("raft", "became leader in term %llu", ull(raft->term));
 		raftio_propose_founding(raftio);
 	} else if (raft->leader != RAFT_NOBODY) {
-		log_info("raft", "follows %s in term %llu",
+		log_info("raft", "following %s in term %llu",
 		    state_name(raft->leader, raftio->state), ull(raft->term));
 	} else {
-		log_info("raft", "knows of no leader in term %llu",
+		log_info("raft", "no known leader in term %llu",
 		    ull(raft->term));
 	}
 	raftio->callbacks.role(raftio->arg);

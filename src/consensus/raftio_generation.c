@@ -72,8 +72,8 @@ static void
 say_superseded(struct raftio *raftio)
 {
 	snprintf(raftio->halted, sizeof(raftio->halted), "this agent belongs "
-	    "to generation %llu, the cluster is at %llu: it went on without "
-	    "this node after \"failoverctl force-quorum\"",
+	    "to generation %llu, but the cluster is at generation %llu: it "
+	    "continued without this node after \"failoverctl force-quorum\"",
 	    ull(raftio->identity.generation), ull(raftio->superseded_by));
 	log_error("raft", "%s. PostgreSQL is stopped here and its data is "
 	    "kept; run failoverctl clone-standby on a member to bring this "
@@ -178,7 +178,7 @@ raftio_force(struct raftio *raftio, const struct command *command,
 	int rc = -1;
 
 	snprintf(errmsg, ERRMSG_MAX, "%s", raftio->halted[0] != '\0' ?
-	    raftio->halted : "this node is no member of a cluster yet");
+	    raftio->halted : "this node is not a member of a cluster yet");
 	if (!raftio->is_member || raftio->halted[0] != '\0' || raftio->closed)
 		return -1;
 	if (raftio->writing || raftio->stepping || raftio->disk_failing ||

@@ -38,8 +38,8 @@ raftio_resolve_pending(struct raftio *raftio, uint64_t index, uint64_t term,
 		if (item->term == term)
 			raftio_item_finish(item, effect, why);
 		else
-			raftio_item_finish(item, false, "not carried out: an "
-			    "entry of another coordinator took its place");
+			raftio_item_finish(item, false, "not carried out: the "
+			    "log entry was overwritten by another coordinator");
 		return;
 	}
 }
@@ -68,11 +68,11 @@ raftio_settle_request(struct raftio *raftio, struct item *item)
 		return;
 	}
 	if (result != 0 && item->kind == ITEM_TRANSFER)
-		log_info("raft", "leadership was not handed to %s: %s",
+		log_info("raft", "could not transfer leadership to %s: %s",
 		    state_name(item->member_id, raftio->state),
 		    raft_strerror(result));
 	if (result != 0 && item->kind == ITEM_CHANGE)
-		log_debug("raft", "membership of %s was not changed: %s",
+		log_debug("raft", "could not change membership of %s: %s",
 		    state_name(item->member_id, raftio->state),
 		    raft_strerror(result));
 	raftio_item_finish(item, false, raft_strerror(result));
@@ -116,7 +116,7 @@ request_obstacle(const struct raftio *raftio)
 	if (raftio->closed)
 		return "this agent is stopping";
 	if (!raftio->is_member)
-		return "this node is no member of a cluster yet";
+		return "this node is not a member of a cluster yet";
 	if (raftio->halted[0] != '\0')
 		return raftio->halted;
 	if (raftio->requests >= REQUESTS_QUEUED_MAX)

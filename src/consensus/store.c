@@ -200,8 +200,8 @@ store_save(const char *state_dir, const struct store_identity *identity,
 		put_head(&buf, identity, store_generation, body_len);
 	if (store_generation == 0 || body_len > STORE_MAX || buf.failed ||
 	    buf.len + body_len > STORE_MAX)
-		return fail(errmsg, "state of %zu bytes in generation %llu "
-		    "cannot be stored in \"%s\"", body_len,
+		return fail(errmsg, "could not store state of %zu bytes with "
+		    "generation %llu in \"%s\"", body_len,
 		    (unsigned long long)store_generation, state_dir);
 	set_crc(head, buf.len, body, body_len);
 	dir = open_dir(state_dir, errmsg);
@@ -325,8 +325,8 @@ check_mode(const struct stat *st, const char *path, mode_t widest,
 {
 	if ((st->st_mode & 07777 & ~widest) == 0)
 		return 0;
-	return fail(errmsg, "\"%s\" has mode %04o, which is wider than %04o. "
-	    "Correct it with: chmod %04o %s", path,
+	return fail(errmsg, "\"%s\" has mode %04o, which is more permissive "
+	    "than %04o. Correct it with: chmod %04o %s", path,
 	    (unsigned int)(st->st_mode & 07777), (unsigned int)widest,
 	    (unsigned int)widest, path);
 }
@@ -405,23 +405,23 @@ check_head(struct reader *reader, const char *path, uint64_t generation,
 	length = reader_get_u64(reader);
 	written_as = reader_get_u64(reader);
 	if (memcmp(magic, STORE_MAGIC, MAGIC_LEN) != 0) {
-		fail(errmsg, "\"%s\" is damaged: it does not begin with its "
-		    "mark", path);
+		fail(errmsg, "\"%s\" is damaged: it has an invalid magic "
+		    "number", path);
 		return 1;
 	}
 	if (crc != found) {
-		fail(errmsg, "\"%s\" is damaged: its checksum is %08x, its "
-		    "contents have %08x", path, crc, found);
+		fail(errmsg, "\"%s\" is damaged: its stored checksum is %08x, "
+		    "but the calculated checksum is %08x", path, crc, found);
 		return 1;
 	}
 	if (version != STORE_VERSION)
-		return fail(errmsg, "\"%s\" has format version %u, this "
+		return fail(errmsg, "\"%s\" has format version %u, but this "
 		    "failoverd reads version %d. Install the failoverd that "
 		    "wrote it, or a newer one.", path, version,
 		    STORE_VERSION);
 	if (length != reader->size) {
 		fail(errmsg, "\"%s\" is damaged: it was written with %llu "
-		    "bytes and has %zu", path, (unsigned long long)length,
+		    "bytes but now has %zu", path, (unsigned long long)length,
 		    reader->size);
 		return 1;
 	}
@@ -466,8 +466,8 @@ judge_absence(int dir, const char *state_dir, enum store_found *found,
 
 	if (fstatat(dir, WITNESS, &st, AT_SYMLINK_NOFOLLOW) == 0) {
 		*found = STORE_DAMAGED;
-		fail(errmsg, "\"%s/%s\" says that this node has been a "
-		    "member, but there is no state file beside it",
+		fail(errmsg, "\"%s/%s\" shows that this node has been a "
+		    "member, but there is no state file in that directory",
 		    state_dir, WITNESS);
 		return 0;
 	}

@@ -540,7 +540,7 @@ take_line(struct request *r, const char *text, size_t len)
 
 	if (line == NULL || !json_is_object(line))
 		request_result(r, EXIT_USAGE_ERROR,
-		    "the request is not one JSON object", NULL, NULL);
+		    "the request is not a single JSON object", NULL, NULL);
 	else
 		control_dispatch(r, line);
 	json_decref(line);
@@ -575,8 +575,8 @@ on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buf)
 	if (got < 0 && !r->dispatched && r->input_len > 0) {
 		r->dispatched = true;
 		request_result(r, EXIT_USAGE_ERROR, got == UV_ENOBUFS ?
-		    "the request is too long" : "the request ends before its "
-		    "line does", NULL, NULL);
+		    "the request is too long" : "the request does not end with "
+		    "a newline", NULL, NULL);
 		return;
 	}
 	if (got < 0) {
@@ -615,7 +615,8 @@ on_connection(uv_stream_t *server, int status)
 	}
 	if (!is_permitted(r->local, &r->pipe)) {
 		request_result(r, EXIT_NOT_PERMITTED, "only root, the agent's "
-		    "own user and control_group may use failoverctl here",
+		    "own user and members of control_group may use failoverctl "
+		    "on this node",
 		    NULL, NULL);
 		return;
 	}

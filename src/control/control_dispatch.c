@@ -131,22 +131,22 @@ control_without_coordinator(struct request *r)
 	else if (r->local->removed || state_member(&r->local->state,
 	    local_self(r->local)) == NULL)
 		request_result(r, EXIT_CANNOT_TELL, "this node was removed "
-		    "from the cluster, its data are kept", "Ask a node that "
-		    "is a member, with -S SOCKET or on its host.",
+		    "from the cluster; its data is kept", "Run the command on "
+		    "a member's host, or select a member with -S SOCKET.",
 		    strcmp(r->cmd, "explain") == 0 ?
 		    json_pack("{s:b}", "removed", 1) : NULL);
 	else
-		request_result(r, EXIT_CANNOT_TELL, "no coordinator with a "
-		    "majority can be reached from this node",
+		request_result(r, EXIT_CANNOT_TELL, "this node cannot reach a "
+		    "coordinator that has a majority",
 		    may_be_half_done(r) ? "Some of the settings may have been "
-		    "changed: run failoverctl config show once failoverctl "
-		    "status names a coordinator." :
+		    "changed. Run failoverctl config show once failoverctl "
+		    "status shows a coordinator." :
 		    strcmp(r->cmd, "remove") == 0 &&
 		    !r->local->conf.has_postgresql ? "Run failoverctl status. If "
 		    "all data nodes are lost, run failoverctl detach "
 		    "--cluster-lost instead." :
-		    "Run failoverctl status to see which agents are missing; "
-		    "failover(7) says what to do if they are lost for ever.",
+		    "Run failoverctl status to see which agents are missing. "
+		    "If they are permanently lost, see failover(7).",
 		    r->remote_node[0] != '\0' ? json_pack("{s:b}", NOT_HERE,
 		    1) : NULL);
 }
@@ -197,10 +197,11 @@ run(struct request *r)
 		commands[i].run(r);
 		return;
 	}
-	snprintf(text, sizeof(text), "%s is only observed: failoverd changes "
-	    "nothing there", state->watch.on ? "the cluster" : member->name);
-	snprintf(hint, sizeof(hint), "Ask its manager, or run failoverctl adopt %s "
-	    "first.", state->watch.on ? state_reign(state)->name : member->name);
+	snprintf(text, sizeof(text), "%s is only observed, so failoverd makes "
+	    "no changes to it", state->watch.on ? "the cluster" : member->name);
+	snprintf(hint, sizeof(hint), "Use its current cluster manager, or run "
+	    "failoverctl adopt %s first.",
+	    state->watch.on ? state_reign(state)->name : member->name);
 	request_result(r, EXIT_REFUSED, text, hint, NULL);
 }
 
@@ -318,9 +319,9 @@ void
 request_not_agreed(struct request *r, const char *why)
 {
 	if (raftio_outcome_is_unknown(why)) {
-		request_result(r, EXIT_BEGUN_FAILED, why, "It may still take "
-		    "effect: look at failoverctl events before you run it "
-		    "again.", NULL);
+		request_result(r, EXIT_BEGUN_FAILED, why, "The command may "
+		    "still take effect. Check failoverctl events before you "
+		    "run it again.", NULL);
 	} else if (raftio_may_decide(r->local->raftio)) {
 		request_result(r, EXIT_REFUSED, why, NULL, NULL);
 	} else {
@@ -351,17 +352,20 @@ request_awaits_level(struct request *r, uint32_t level)
 		return false;
 	if (!decide_level_is_understood(&r->local->state, &r->coordinator->view,
 	    level)) {
-		request_result(r, EXIT_REFUSED, "not every member answers and "
-		    "runs this version of failoverd", "Run failoverctl status "
-		    "--verbose to see which.", NULL);
+		request_result(r, EXIT_REFUSED, "all members must be reachable "
+		    "and run this version of failoverd",
+		    "Run failoverctl status "
+		    "--verbose to see the state and version of each member.",
+		    NULL);
 		return true;
 	}
 	if (request_flag_arg(r, "dry_run"))
 		return false;
 	request_new_command(&command, CMD_LEVEL);
 	r->job_id = command.u.level = level;
-	snprintf(command.why, sizeof(command.why), "the cluster is at level %u "
-	    "from here on: an older failoverd takes no part any more", level);
+	snprintf(command.why, sizeof(command.why), "the cluster is now at "
+	    "format level %u; older versions of failoverd can no longer take "
+	    "part", level);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, level_raised, r);
 	return true;
@@ -428,7 +432,7 @@ control_dispatch(struct request *r, json_t *line)
 	r->args = json_is_object(args) ? json_incref(args) : json_object();
 	if (json_integer_value(json_object_get(line, "v")) !=
 	    CONTROL_VERSION) {
-		request_result(r, EXIT_USAGE_ERROR, "this agent speaks "
+		request_result(r, EXIT_USAGE_ERROR, "this agent supports only "
 		    "version 1 of the control protocol", NULL, NULL);
 		return;
 	}
@@ -444,13 +448,13 @@ control_dispatch(struct request *r, json_t *line)
 	/* A host that is not a member yet may only ask to join. */
 	if (strcmp(cmd, "join") != 0 && r->remote_node[0] != '\0' &&
 	    guests_find(&r->membership->guests, r->remote_node) != NULL) {
-		request_result(r, EXIT_NOT_PERMITTED, "a token is good for "
-		    "joining alone", NULL, NULL);
+		request_result(r, EXIT_NOT_PERMITTED, "a token can only be "
+		    "used to join the cluster", NULL, NULL);
 		return;
 	}
 	snprintf(r->cmd, sizeof(r->cmd), "%s", cmd);
 	log_debug("control", "%s%s%s", cmd, r->remote_node[0] != '\0' ?
-	    ", asked by way of " : "", r->remote_node);
+	    ", forwarded by " : "", r->remote_node);
 	if (commands[i].coordinator && !control_rotates_here(r))
 		run_at_coordinator(r);
 	else

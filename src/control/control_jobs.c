@@ -18,8 +18,9 @@ watch_job(struct request *r)
 
 	if (job == NULL) {
 		if (monotime_diff_ms(r->local->now, r->waiting_since) > 5000)
-			request_result(r, EXIT_BEGUN_FAILED, "the job is not "
-			    "known here any more", "Run failoverctl jobs.",
+			request_result(r, EXIT_BEGUN_FAILED, "this node no "
+			    "longer has a record of the job",
+			    "Run failoverctl jobs.",
 			    NULL);
 		return;
 	}

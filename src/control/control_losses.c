@@ -85,7 +85,7 @@ node_answered(void *arg, json_t *line)
 
 	deliver(arg, json_is_object(data) ? json_incref(data) :
 	    failed_inventory(json_number_of(line, "exit") == EXIT_USAGE_ERROR ?
-	    "its agent is an older version" : "its agent does not answer"));
+	    "its agent runs an older version" : "its agent is not responding"));
 }
 
 /*

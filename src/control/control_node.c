@@ -33,10 +33,11 @@ answered(void *arg, json_t *line)
 	if (request_release(r))
 		return;
 	if (line == NULL) {
-		snprintf(silence, sizeof(silence), "the agent of %.*s does "
-		    "not answer", NAME_MAX_LEN, text_arg(r, "node"));
+		snprintf(silence, sizeof(silence), "the agent of %.*s is not "
+		    "responding", NAME_MAX_LEN, text_arg(r, "node"));
 		request_result(r, EXIT_CANNOT_TELL, silence,
-		    "Run failoverctl status to see whether it is heard.",
+		    "Run failoverctl status to see whether the node is "
+		    "reporting.",
 		    NULL);
 		return;
 	}
@@ -59,7 +60,7 @@ request_is_for_another(struct request *r)
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    node);
 		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl status to see the names.", NULL);
+		    "Run failoverctl status to list the members.", NULL);
 		return true;
 	}
 	r->pending++;
@@ -99,7 +100,8 @@ control_agent_restart(struct request *r)
 		return;
 	if (r->local->leaving || !calls->replace(calls->arg)) {
 		request_result(r, EXIT_REFUSED, r->local->leaving ?
-		    "this agent is leaving" : "this agent is starting", NULL,
+		    "this agent is shutting down"
+		    : "this agent is starting", NULL,
 		    NULL);
 		return;
 	}
@@ -128,19 +130,19 @@ refuse_to_set(struct request *r, const char *key, const char *value)
 	char text[ERRMSG_MAX], hint[ERRMSG_MAX], word[512], pasted[700];
 
 	if (is_of_cluster(&r->local->state.settings, key)) {
-		snprintf(text, sizeof(text), "\"%.64s\" is a setting of the "
-		    "whole cluster", key);
+		snprintf(text, sizeof(text), "\"%.64s\" is a cluster-wide "
+		    "setting", key);
 		snprintf(word, sizeof(word), "%.64s=%.400s", key, value);
-		snprintf(hint, sizeof(hint), "To change it: failoverctl "
+		snprintf(hint, sizeof(hint), "To change it, run: failoverctl "
 		    "config set %s", typed_quote(word, pasted,
 		    sizeof(pasted)));
 	} else {
 		snprintf(text, sizeof(text), "\"%.64s\" cannot be set while "
-		    "the agent runs, only log_level and the tags of a node",
+		    "the agent is running; only log_level and node tags can",
 		    key);
-		snprintf(hint, sizeof(hint), "Run failoverctl set --help for "
-		    "the tags; change anything else in failoverd.conf of that "
-		    "node, then run failoverctl agent-restart.");
+		snprintf(hint, sizeof(hint), "Run failoverctl set --help to "
+		    "list the tags. Change anything else in the node's "
+		    "failoverd.conf, then run failoverctl agent-restart.");
 	}
 	request_result(r, EXIT_REFUSED, text, hint, NULL);
 }
@@ -161,7 +163,7 @@ control_set(struct request *r)
 		return;
 	}
 	if (log_level_parse(value, &level) != 0) {
-		snprintf(text, sizeof(text), "\"%.64s\" is none of error, "
+		snprintf(text, sizeof(text), "\"%.64s\" is not one of error, "
 		    "warning, info, debug", value);
 		request_result(r, EXIT_REFUSED, text, NULL, NULL);
 		return;
@@ -170,9 +172,9 @@ control_set(struct request *r)
 	/* As the file's would be, so that SIGHUP says that it is another. */
 	snprintf(r->local->conf.log_level, sizeof(r->local->conf.log_level),
 	    "%s", value);
-	log_info("conf", "log_level is %s, by failoverctl", value);
-	snprintf(text, sizeof(text), "%s: log_level is %s until its agent is "
-	    "restarted or reads its configuration again", r->local->conf.node,
+	log_info("conf", "log_level set to %s by failoverctl", value);
+	snprintf(text, sizeof(text), "%s: log_level is %s until the agent "
+	    "restarts or reloads its configuration", r->local->conf.node,
 	    value);
 	request_result(r, EXIT_DONE, text, NULL, NULL);
 }

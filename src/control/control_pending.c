@@ -95,7 +95,7 @@ send_answer(void *arg, const char *error, int row_count, int column_count,
 		return;
 	if (error != NULL || row_count != 1 || column_count != 2)
 		request_result(r, EXIT_CANNOT_TELL,
-		    "PostgreSQL does not answer here", NULL, NULL);
+		    "PostgreSQL is not responding on this node", NULL, NULL);
 	else
 		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:s,s:o}",
 		    "node", r->local->conf.node, "told", answer_json(rows)));
@@ -106,7 +106,7 @@ control_pending(struct request *r)
 {
 	if (!ask_here(r, send_answer))
 		request_result(r, EXIT_CANNOT_TELL,
-		    "PostgreSQL does not run here", NULL, NULL);
+		    "PostgreSQL is not running on this node", NULL, NULL);
 }
 
 /* ---- asking every node ---- */

@@ -310,9 +310,9 @@ losses_report(enum losses_method method, const char *primary,
 		json_object_set_new(report, "method",
 		    json_string(method_names[LOSSES_SWITCHOVER]));
 	if (method == LOSSES_SCHEDULED)
-		add_message(report, json_string("NOTICE: what the switchover "
-		    "loses was checked now, and is not checked again at the "
-		    "scheduled time"));
+		add_message(report, json_string("NOTICE: possible losses were "
+		    "checked now, and will not be checked again at the "
+		    "scheduled time of the switchover"));
 	return report;
 }
 

@@ -200,9 +200,11 @@ check_address(const struct request *r, struct ip_address *address,
 	uint32_t i;
 
 	if (!ip_address_parse(request_text_arg(r, "address"), address))
-		return fail(errmsg, "the request names no IP address");
+		return fail(errmsg, "the request does not specify a valid IP "
+		    "address");
 	if (r->remote_node[0] != '\0')
-		return fail(errmsg, "failover-ip must ask its own agent");
+		return fail(errmsg, "failover-ip must connect to the agent on "
+		    "its own host");
 	if (!r->local->conf.has_postgresql)
 		return fail(errmsg, "%s is a witness and never becomes the "
 		    "primary; enable the service on the data nodes",
@@ -212,8 +214,8 @@ check_address(const struct request *r, struct ip_address *address,
 	for (i = 0; i < state->member_count; i++)
 		if (virtual_ip_covers(r->server, &state->members[i], address,
 		    address->size * 8U))
-			return fail(errmsg, "%s is an address of the member "
-			    "%s; choose an unused address", address->text,
+			return fail(errmsg, "%s is an address of member %s; "
+			    "choose an unused address", address->text,
 			    state->members[i].name);
 	return 0;
 }

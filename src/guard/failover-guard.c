@@ -46,7 +46,7 @@ number(const char *text, long long most)
 	errno = 0;
 	n = strtoll(text, &rest, 10);
 	if (errno != 0 || rest == text || *rest != '\0' || n < 0 || n > most)
-		refuse("not a number in the range of this option", text);
+		refuse("invalid or out-of-range number for this option", text);
 	return n;
 }
 
@@ -195,7 +195,7 @@ report(int ready_fd)
 	if (filled == 1 && text[0] == '\0')
 		return 0;
 	fprintf(stderr, "failover-guard: %s\n",
-	    filled > 0 ? text : "the guard ended while it started");
+	    filled > 0 ? text : "the guard exited during startup");
 	return 1;
 }
 

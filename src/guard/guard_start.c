@@ -157,15 +157,15 @@ make_page(struct guard *guard, char *errmsg)
 	    MFD_CLOEXEC | MFD_ALLOW_SEALING);
 	if (guard->page_fd == -1 ||
 	    ftruncate(guard->page_fd, sizeof(*page)) == -1)
-		return fail(errmsg, "create page", "memfd");
+		return fail(errmsg, "create shared page", "memfd");
 	/* Nobody who holds it can make it shorter under our feet. */
 	if (fcntl(guard->page_fd, F_ADD_SEALS,
 	    F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) == -1)
-		return fail(errmsg, "seal page", "memfd");
+		return fail(errmsg, "seal shared page", "memfd");
 	page = mmap(NULL, sizeof(*page), PROT_READ | PROT_WRITE, MAP_SHARED,
 	    guard->page_fd, 0);
 	if (page == MAP_FAILED)
-		return fail(errmsg, "map page", "memfd");
+		return fail(errmsg, "map shared page", "memfd");
 	page->version = GUARD_VERSION;
 	page->guard_pid = getpid();
 	real = realpath(guard->arguments->data_dir, NULL);
@@ -380,7 +380,7 @@ guard_fork_postmaster(struct guard *guard, char *errmsg)
 
 	if (guard_kill_time_ns(&guard->agent) <= guard_now_ns()) {
 		snprintf(errmsg, ERRMSG_MAX, "the lease of epoch %llu has "
-		    "already ended", (unsigned long long)guard->agent.epoch);
+		    "already expired", (unsigned long long)guard->agent.epoch);
 		return -1;
 	}
 	oom_score(&score, false);
@@ -391,7 +391,7 @@ guard_fork_postmaster(struct guard *guard, char *errmsg)
 	guard->postmaster = fork();
 	if (guard->postmaster == -1) {
 		guard->postmaster = 0;
-		return fail(errmsg, "fork for",
+		return fail(errmsg, "fork process for",
 		    guard->arguments->postgres_argv[0]);
 	}
 	if (guard->postmaster == 0)

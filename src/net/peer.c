@@ -133,7 +133,7 @@ refuse_with(struct link *link, uint8_t code, const char *reason)
 	struct buf buf;
 
 	snprintf(refusal.text, sizeof(refusal.text), "%s", reason);
-	say_refused(link, "refused the link with", reason);
+	say_refused(link, "refused connection with", reason);
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_refused(&buf, &refusal);
 	if (!buf.failed && link_send(link, FRAME_REFUSED, buf.data,
@@ -159,7 +159,7 @@ send_hello(struct link *link)
 	buf_init(&buf, memory, sizeof(memory));
 	wire_put_hello(&buf, &link->peers->hello);
 	if (buf.failed) {
-		link_close(link, "our own hello is too long");
+		link_close(link, "this node's hello message is too long");
 		return -1;
 	}
 	return link_send(link, FRAME_HELLO, buf.data, buf.len);
@@ -206,7 +206,7 @@ on_closed(struct link *link)
 	if (peers->stopped)
 		return;
 	if (is_worth_a_line(link))
-		say_refused(link, "could not set up the link with",
+		say_refused(link, "could not establish link with",
 		    link->reason);
 	dial_link_closed(link);
 	if (link->was_up)
@@ -227,7 +227,7 @@ pass_stream(struct link *link)
 		refusal = errmsg;
 	else if (peers->take_stream == NULL || socketpair(AF_UNIX,
 	    SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
-		refusal = "this agent cannot take a stream now";
+		refusal = "this agent cannot accept a backup stream now";
 	else {
 		refusal = peers->take_stream(peers->stream_arg, link->node,
 		    link->key_hash, pair[0]);
@@ -240,7 +240,7 @@ pass_stream(struct link *link)
 	}
 	if (refusal == NULL)
 		refusal = "this agent is out of threads or file descriptors";
-	say_refused(link, "refused a backup stream of", refusal);
+	say_refused(link, "refused a backup stream from", refusal);
 	link_close(link, refusal);
 }
 
@@ -263,13 +263,13 @@ on_secure(struct link *link)
 	if (!link->dialled)
 		return;
 	if (target == NULL) {
-		link_close(link, "its address is no longer wanted");
+		link_close(link, "the peer's address is no longer in use");
 		return;
 	}
 	if (target->want.node[0] != '\0' &&
 	    strcmp(target->want.node, link->node) != 0) {
 		snprintf(errmsg, sizeof(errmsg), "node \"%s\" was expected at "
-		    "%s, but the certificate there is that of \"%s\"",
+		    "%s, but the certificate there belongs to \"%s\"",
 		    target->want.node, target->want.address, link->node);
 		refuse(link, errmsg);
 		return;
@@ -284,12 +284,14 @@ judge(const struct link *link, const struct peer_hello *hello, char *errmsg)
 	char host[ADDRESS_MAX_LEN + 1], port[8];
 
 	if (!conf_is_name(hello->node) || !conf_is_name(hello->cluster)) {
-		snprintf(errmsg, ERRMSG_MAX, "its hello has no valid names");
+		snprintf(errmsg, ERRMSG_MAX, "the hello message has an invalid "
+		    "node or cluster name");
 		return -1;
 	}
 	if (strcmp(hello->node, link->node) != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "it calls itself \"%s\", but its "
-		    "certificate is that of \"%s\"", hello->node, link->node);
+		snprintf(errmsg, ERRMSG_MAX, "the node identifies itself as "
+		    "\"%s\", but its certificate belongs to \"%s\"",
+		    hello->node, link->node);
 		return -1;
 	}
 	if (strcmp(hello->node, own->node) == 0) {
@@ -330,13 +332,14 @@ raise_link(struct link *link)
 	/* The other side would take us for nobody as long as it lasts. */
 	if (link->dialled && link->greeted_as != peers->hello.member_id) {
 		link->logged = true;
-		link_close(link, "this node has become another member since "
-		    "it called");
+		link_close(link, "this node's member identity changed while it "
+		    "was connecting");
 		return;
 	}
 	if (older != NULL && keeps_older(older, link)) {
 		link->logged = true;
-		link_close(link, "both nodes called; the other link stays");
+		link_close(link, "both nodes connected at once; keeping the "
+		    "other link");
 		return;
 	}
 	if (!link->dialled && send_hello(link) != 0)
@@ -388,7 +391,7 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 
 	reader_init(&reader, data, len);
 	if (wire_get_hello(&reader, &link->hello) != 0) {
-		refuse(link, "its hello is not one; do both nodes run a "
+		refuse(link, "invalid hello message; do both nodes run a "
 		    "supported version of failoverd?");
 		return;
 	}
@@ -399,7 +402,7 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 	    link->hello.agent_start == peers->hello.agent_start) {
 		/* Our own address among the seeds: no news to anybody. */
 		link->logged = true;
-		link_close(link, "this is our own address");
+		link_close(link, "the address is this node's own");
 		return;
 	}
 	if (judge(link, &link->hello, errmsg) != 0) {
@@ -445,12 +448,13 @@ on_refused(struct link *link, const uint8_t *data, size_t len)
 	if (wire_get_refused(&reader, &refusal) != 0)
 		snprintf(refusal.text, sizeof(refusal.text), "no reason given");
 	refusal.code = wire_refusal_code(&refusal);
-	say_refused(link, "this node is refused by", refusal.text);
+	say_refused(link, "this node was refused by", refusal.text);
 	if (link->node[0] != '\0' &&
 	    link->peers->callbacks.refused != NULL)
 		link->peers->callbacks.refused(link->peers->arg, link->node,
 		    &refusal);
-	snprintf(text, sizeof(text), "it refuses this node: %s", refusal.text);
+	snprintf(text, sizeof(text), "the peer refused this node: %s",
+	    refusal.text);
 	link_close(link, text);
 }
 
@@ -464,9 +468,9 @@ on_frame(struct link *link, uint8_t type, const uint8_t *data, size_t len)
 	else if (link->state == LINK_SECURE && type == FRAME_HELLO)
 		on_hello(link, data, len);
 	else if (link->state == LINK_SECURE)
-		refuse(link, "its first frame is not a hello");
+		refuse(link, "the first frame is not a hello message");
 	else if (type == FRAME_HELLO)
-		link_close(link, "it sent a second hello");
+		link_close(link, "the peer sent a second hello message");
 	else
 		peers->callbacks.frame(peers->arg, link->node, type, data,
 		    len);
@@ -559,7 +563,8 @@ bound_pending(struct peers *peers)
 			worst = link;
 		}
 	}
-	link_close(worst, "too many connections wait to introduce themselves");
+	link_close(worst, "too many connections are waiting to complete the "
+	    "handshake");
 }
 
 static void
@@ -630,8 +635,8 @@ start_listening(struct peers *peers, const char *where, char *errmsg)
 		return -1;
 	rc = getaddrinfo(host, port, &hints, &list);
 	if (rc != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "could not resolve \"%s\" to "
-		    "listen on: %s", host, gai_strerror(rc));
+		snprintf(errmsg, ERRMSG_MAX, "could not resolve listen address "
+		    "\"%s\": %s", host, gai_strerror(rc));
 		return -1;
 	}
 	for (address = list; address != NULL && rc == 0 &&
@@ -756,7 +761,7 @@ peers_stop(struct peers *peers)
 		uv_close((uv_handle_t *)&peers->listeners[i],
 		    on_listener_closed);
 	for (struct link *link = peers->links; link != NULL; link = link->next)
-		link_close(link, "this agent stops");
+		link_close(link, "this agent is stopping");
 	dial_stop(peers);
 }
 

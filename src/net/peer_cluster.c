@@ -25,7 +25,8 @@ peer_judge_cluster(const struct peer_hello *own,
 {
 	if (strcmp(hello->cluster, own->cluster) != 0) {
 		snprintf(errmsg, ERRMSG_MAX, "node \"%s\" belongs to cluster "
-		    "\"%s\", node \"%s\" to cluster \"%s\"", hello->node,
+		    "\"%s\", but node \"%s\" belongs to cluster \"%s\"",
+		    hello->node,
 		    hello->cluster, own->node, own->cluster);
 		return -1;
 	}
@@ -39,10 +40,10 @@ peer_judge_cluster(const struct peer_hello *own,
 	}
 	if (hello->generation != own->generation &&
 	    !RULE_OFF("generation-refused")) {
-		snprintf(errmsg, ERRMSG_MAX, "node \"%s\" is of generation "
-		    "%llu of this cluster, node \"%s\" of generation %llu; "
-		    "after \"failoverctl force-quorum\" the members of the "
-		    "older generation must be removed and cloned again",
+		snprintf(errmsg, ERRMSG_MAX, "node \"%s\" is in generation "
+		    "%llu of this cluster, but node \"%s\" is in generation "
+		    "%llu; after \"failoverctl force-quorum\" the members of "
+		    "the older generation must be removed and cloned again",
 		    hello->node, (unsigned long long)hello->generation,
 		    own->node, (unsigned long long)own->generation);
 		return -1;

@@ -62,7 +62,7 @@ forget(struct target *target)
 		target->link->target = NULL;
 		if (target->link->state != LINK_UP)
 			link_close(target->link,
-			    "its address is no longer wanted");
+			    "the peer's address is no longer in use");
 		target->link = NULL;
 	}
 	if (target->is_resolving)

@@ -113,9 +113,10 @@ on_deadline(uv_timer_t *timer)
 	struct link *link = timer->data;
 
 	if (link->state == LINK_CONNECTING)
-		link_close(link, "no answer to the connection attempt");
+		link_close(link, "connection attempt timed out");
 	else
-		link_close(link, "it did not introduce itself in time");
+		link_close(link, "the peer did not complete the handshake in "
+		    "time");
 }
 
 static void
@@ -247,7 +248,7 @@ link_send(struct link *link, uint8_t type, const void *data, size_t len)
 	if (!is_open(link) || len > FRAME_MAX)
 		return -1;
 	if (link->queued + len > PEER_QUEUE_MAX) {
-		link_close(link, "it does not read what we send");
+		link_close(link, "the peer is not reading the data sent to it");
 		return -1;
 	}
 	chunk[0] = (uint8_t)((len + 1) >> 24);
@@ -324,7 +325,7 @@ tls_stopped(struct link *link, int rc)
 	if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE)
 		return;
 	if (error == SSL_ERROR_ZERO_RETURN) {
-		link_close(link, "it closed the connection");
+		link_close(link, "the peer closed the connection");
 		return;
 	}
 	tls_explain(link->ssl, errmsg);
@@ -345,8 +346,8 @@ begin_data(struct link *link)
 	char text[128];
 
 	if (len == 0 || len - 1 > max) {
-		snprintf(text, sizeof(text), "it sent a frame of %u bytes; "
-		    "the limit is %u", len, max);
+		snprintf(text, sizeof(text), "the peer sent a frame of %u "
+		    "bytes; the limit is %u", len, max);
 		link_close(link, text);
 		return;
 	}
@@ -470,7 +471,7 @@ link_relay(struct link *link, int inner)
 
 	if (uv_fileno((uv_handle_t *)&link->tcp, &fd) == 0)
 		outer = fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-	link_close(link, "its stream could not be passed to failover-backup");
+	link_close(link, "could not pass the stream to failover-backup");
 	if (outer == -1)
 		return -1;
 	if (peer_relay_start(ssl, outer, inner) != 0) {
@@ -504,8 +505,8 @@ on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 	if (link->state == LINK_CLOSED || n == 0)
 		return;
 	if (n < 0) {
-		link_close(link, n == UV_EOF ? "it closed the connection" :
-		    uv_strerror((int)n));
+		link_close(link, n == UV_EOF ?
+		    "the peer closed the connection" : uv_strerror((int)n));
 		return;
 	}
 	if (link->state == LINK_LINGER)
@@ -518,8 +519,8 @@ on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 			return;
 		if (first != TLS_HANDSHAKE &&
 		    !(link->dialled && first == TLS_ALERT)) {
-			link_close(link, "what it sent is not TLS; is this "
-			    "the port of another program?");
+			link_close(link, "the peer did not send TLS data; does "
+			    "the port belong to another program?");
 			return;
 		}
 	}

@@ -144,8 +144,8 @@ explain_verify(const SSL *ssl, char *errmsg)
 		    subject, issuer);
 		break;
 	case X509_V_ERR_INVALID_PURPOSE:
-		fail(errmsg, "its certificate (subject \"%.100s\") is not one "
-		    "for both TLS client and TLS server", subject);
+		fail(errmsg, "its certificate (subject \"%.100s\") is not "
+		    "valid for both TLS client and TLS server use", subject);
 		break;
 	default:
 		fail(errmsg, "its certificate (subject \"%.100s\") was "
@@ -160,27 +160,28 @@ static const struct {
 	const char *text;
 } meanings[] = {
 	{ SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE,
-	    "it sent no certificate" },
-	{ SSL_R_UNSUPPORTED_PROTOCOL, "it does not speak TLS 1.3" },
-	{ SSL_R_WRONG_VERSION_NUMBER, "it does not speak TLS" },
-	{ SSL_R_HTTP_REQUEST, "it speaks HTTP, not TLS" },
-	{ SSL_R_TLSV1_ALERT_PROTOCOL_VERSION, "it does not speak TLS 1.3" },
+	    "the peer sent no certificate" },
+	{ SSL_R_UNSUPPORTED_PROTOCOL, "the peer does not support TLS 1.3" },
+	{ SSL_R_WRONG_VERSION_NUMBER, "the peer is not using TLS" },
+	{ SSL_R_HTTP_REQUEST, "the peer is using HTTP, not TLS" },
+	{ SSL_R_TLSV1_ALERT_PROTOCOL_VERSION, "the peer does not support TLS "
+	    "1.3" },
 	{ SSL_R_TLSV1_ALERT_UNKNOWN_CA,
-	    "it does not accept our certificate: it was not issued by the CA "
-	    "of its cluster" },
+	    "the peer does not accept our certificate, which was not issued by "
+	    "the CA of its cluster" },
 	{ SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED,
-	    "it got no certificate from us" },
+	    "the peer received no certificate from this node" },
 	{ SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED,
-	    "it does not accept our certificate: it has expired" },
+	    "the peer does not accept our certificate, which has expired" },
 	{ SSL_R_SSLV3_ALERT_BAD_CERTIFICATE,
-	    "it does not accept our certificate" },
+	    "the peer does not accept our certificate" },
 	{ SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN,
-	    "it does not accept our certificate" },
+	    "the peer does not accept our certificate" },
 	{ SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE,
-	    "it does not accept our certificate: wrong purpose" },
+	    "the peer does not accept our certificate: wrong purpose" },
 	{ SSL_R_TLSV1_ALERT_DECRYPT_ERROR,
-	    "it does not accept our certificate: it was not issued by the CA "
-	    "of its cluster" },
+	    "the peer does not accept our certificate, which was not issued by "
+	    "the CA of its cluster" },
 };
 
 bool
@@ -205,7 +206,7 @@ tls_explain(const SSL *ssl, char *errmsg)
 	int code = ERR_GET_REASON(error);
 
 	if (error == 0) {
-		fail(errmsg, "the TLS connection ended early");
+		fail(errmsg, "the TLS connection was closed unexpectedly");
 		return;
 	}
 	if (ERR_GET_LIB(error) == ERR_LIB_SSL &&
@@ -240,13 +241,13 @@ certificate_name(X509 *cert, char name[NAME_MAX_LEN + 1], char *errmsg)
 		fail(errmsg, "the certificate does not have exactly one name "
 		    "(one DNS subjectAltName)");
 	else if (tls_common_name(X509_get_subject_name(cert), name) != 0)
-		fail(errmsg, "the certificate's common name is not the name "
-		    "of a node");
+		fail(errmsg, "the certificate's common name is not a valid "
+		    "node name");
 	else if ((size_t)ASN1_STRING_length(only->d.dNSName) !=
 	    strlen(name) || memcmp(ASN1_STRING_get0_data(only->d.dNSName),
 	    name, strlen(name)) != 0)
-		fail(errmsg, "the certificate has two names: its common name "
-		    "is \"%s\", its subjectAltName is another", name);
+		fail(errmsg, "the certificate's common name \"%s\" differs "
+		    "from its subjectAltName", name);
 	else
 		rc = 0;
 	if (rc != 0)
@@ -265,7 +266,7 @@ tls_peer_identity(SSL *ssl, char name[NAME_MAX_LEN + 1],
 	name[0] = '\0';
 	memset(key_hash, 0, KEY_HASH_LEN);
 	if (cert == NULL || SSL_get_verify_result(ssl) != X509_V_OK)
-		fail(errmsg, "it has no verified certificate");
+		fail(errmsg, "the peer has no verified certificate");
 	else if (certificate_name(cert, name, errmsg) == 0)
 		rc = tls_hash_of_key(cert, key_hash, errmsg);
 	X509_free(cert);
@@ -293,7 +294,7 @@ load_anchors(SSL_CTX *ctx, const char *ca_file, char *errmsg)
 		count++;
 	}
 	if (count == 0)
-		rc = fail(errmsg, "file \"%s\" holds no certificate: %s",
+		rc = fail(errmsg, "file \"%s\" contains no certificate: %s",
 		    ca_file, tls_reason());
 	ERR_clear_error();
 	BIO_free(bio);
@@ -314,12 +315,13 @@ load_certificate(SSL_CTX *ctx, const char *cert_file, const char *node,
 		return -1;
 	cert = PEM_read_bio_X509(bio, NULL, tls_no_passphrase, NULL);
 	if (cert == NULL)
-		fail(errmsg, "file \"%s\" holds no certificate: %s", cert_file,
+		fail(errmsg, "file \"%s\" contains no certificate: %s",
+		    cert_file,
 		    tls_reason());
 	else if (certificate_name(cert, name, inner) != 0)
 		fail(errmsg, "file \"%s\": %s", cert_file, inner);
 	else if (strcmp(name, node) != 0)
-		fail(errmsg, "the certificate in \"%s\" is that of node "
+		fail(errmsg, "the certificate in \"%s\" belongs to node "
 		    "\"%s\", but this node is \"%s\"", cert_file, name, node);
 	else if (SSL_CTX_use_certificate(ctx, cert) != 1)
 		fail(errmsg, "could not use the certificate in \"%s\": %s",
@@ -408,9 +410,9 @@ judge_chain(SSL_CTX *anchors, const char *ca_file, X509 *cert,
 	else if (X509_verify_cert(check) == 1)
 		rc = 0;
 	else
-		fail(errmsg, "the certificate does not lead to a CA in "
-		    "\"%s\": %s; what stands between belongs behind it, in the "
-		    "same file", ca_file, X509_verify_cert_error_string(
+		fail(errmsg, "the certificate does not chain to a CA in "
+		    "\"%s\": %s; append any intermediate certificates to the "
+		    "certificate file", ca_file, X509_verify_cert_error_string(
 		    X509_STORE_CTX_get_error(check)));
 	X509_STORE_CTX_free(check);
 	return rc;
@@ -429,15 +431,15 @@ tls_judge_certificate(const char *ca_file, const char *node, const char *pem,
 	int rc = -1;
 
 	if (anchors == NULL || cert == NULL)
-		fail(errmsg, "that is no certificate: %s", tls_reason());
+		fail(errmsg, "invalid certificate: %s", tls_reason());
 	else if (certificate_name(cert, name, inner) != 0)
-		fail(errmsg, "%s; it has to be \"%s\", in both", inner, node);
+		fail(errmsg, "%s; both names must be \"%s\"", inner, node);
 	else if (strcmp(name, node) != 0)
-		fail(errmsg, "the certificate is for \"%s\", this node is "
+		fail(errmsg, "the certificate is for \"%s\", but this node is "
 		    "\"%s\"", name, node);
 	else if (wrong_use(cert) != NULL)
-		fail(errmsg, "the certificate is not good for %s; a node "
-		    "needs both ends", wrong_use(cert));
+		fail(errmsg, "the certificate is not valid for %s; a node acts "
+		    "as both client and server", wrong_use(cert));
 	else if (load_anchors(anchors, ca_file, errmsg) == 0 &&
 	    judge_chain(anchors, ca_file, cert, chain, errmsg) == 0)
 		rc = tls_hash_of_key(cert, key_hash, errmsg);
@@ -484,8 +486,8 @@ tls_context(const char *ca_file, const char *cert_file, const char *key_file,
 		goto out;
 	if (SSL_CTX_use_PrivateKey(ctx, key) != 1 ||
 	    SSL_CTX_check_private_key(ctx) != 1) {
-		fail(errmsg, "the key in \"%s\" is not that of the "
-		    "certificate in \"%s\"", key_file, cert_file);
+		fail(errmsg, "the key in \"%s\" does not match the certificate "
+		    "in \"%s\"", key_file, cert_file);
 		goto out;
 	}
 	rc = check_own_chain(ctx, ca_file, cert_file, errmsg);

@@ -82,7 +82,8 @@ read_whole(const char *path, size_t *size, bool secret, char *errmsg)
 		len += n > 0 ? (size_t)n : 0;
 	if (text == NULL || len != *size) {
 		fail(errmsg, "could not read file \"%s\": %s", path,
-		    n < 0 ? strerror(errno) : "it is shorter than it was");
+		    n < 0 ? strerror(errno) : "the file shrank while it was "
+		    "being read");
 		goto failed;
 	}
 	close(fd);
@@ -153,8 +154,8 @@ tls_read_key(const char *path, char *errmsg)
 		return NULL;
 	key = PEM_read_bio_PrivateKey(bio, NULL, tls_no_passphrase, NULL);
 	if (key == NULL)
-		fail(errmsg, "file \"%s\" holds no private key without a "
-		    "passphrase: %s", path, tls_reason());
+		fail(errmsg, "file \"%s\" contains no unencrypted private key: "
+		    "%s", path, tls_reason());
 	BIO_free(bio);
 	return key;
 }
@@ -170,7 +171,7 @@ tls_read_certificate(const char *path, char *errmsg)
 		return NULL;
 	cert = PEM_read_bio_X509(bio, NULL, tls_no_passphrase, NULL);
 	if (cert == NULL)
-		fail(errmsg, "file \"%s\" holds no certificate: %s", path,
+		fail(errmsg, "file \"%s\" contains no certificate: %s", path,
 		    tls_reason());
 	BIO_free(bio);
 	return cert;

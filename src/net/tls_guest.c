@@ -108,8 +108,8 @@ tls_guest_hash(const char *secret, const char *node,
 	EVP_PKEY *key = key_of(secret);
 	X509 *cert = key == NULL ? NULL : tls_self_signed(node, key,
 	    GUEST_LIFE);
-	int rc = cert == NULL ? fail(errmsg, "could not make the key of a "
-	    "guest: %s", tls_reason()) : tls_hash_of_key(cert, key_hash,
+	int rc = cert == NULL ? fail(errmsg, "could not generate the key for a "
+	    "joining host: %s", tls_reason()) : tls_hash_of_key(cert, key_hash,
 	    errmsg);
 
 	X509_free(cert);
@@ -180,8 +180,8 @@ tls_check_server(const SSL *ssl, const char *ca_text,
 	int rc = -1;
 
 	if (ca == NULL) {
-		fail(errmsg, "the CA of the cluster is not the one that the "
-		    "token names");
+		fail(errmsg, "the cluster's CA does not match the CA in the "
+		    "token");
 	} else if (cert == NULL || store == NULL || check == NULL ||
 	    X509_STORE_add_cert(store, ca) != 1 ||
 	    X509_STORE_CTX_init(check, store, cert,
@@ -192,8 +192,8 @@ tls_check_server(const SSL *ssl, const char *ca_text,
 		/* The clock of a new host may be wrong; that is told later. */
 		X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
 		rc = X509_verify_cert(check) == 1 ? 0 : fail(errmsg,
-		    "whoever answered has no certificate of the CA that the "
-		    "token names");
+		    "the server's certificate was not issued by the CA in the "
+		    "token");
 	}
 	ERR_clear_error();
 	X509_STORE_CTX_free(check);

@@ -33,7 +33,7 @@ take_pem(BIO *bio, char text[PEM_MAX], char *errmsg)
 	long len = BIO_get_mem_data(bio, &data);
 
 	if (len <= 0 || len >= PEM_MAX)
-		return fail(errmsg, "a PEM text of %ld bytes does not fit",
+		return fail(errmsg, "PEM data of %ld bytes is too long",
 		    len);
 	memcpy(text, data, (size_t)len);
 	text[len] = '\0';
@@ -138,7 +138,7 @@ tls_make_ca(const char *cluster, const char *key_file, const char *cert_file,
 	int rc = -1;
 
 	if (!conf_is_name(cluster)) {
-		fail(errmsg, "\"%s\" is not a name of a cluster", cluster);
+		fail(errmsg, "\"%s\" is not a valid cluster name", cluster);
 		goto out;
 	}
 	snprintf(subject, sizeof(subject), "failoverd CA %s", cluster);
@@ -148,7 +148,7 @@ tls_make_ca(const char *cluster, const char *key_file, const char *cert_file,
 	    !add_ca_extensions(cert, cert, "critical,CA:TRUE,pathlen:1") ||
 	    X509_sign(cert, key, NULL) == 0 ||
 	    PEM_write_bio_X509(bio, cert) != 1) {
-		fail(errmsg, "could not make the certificate of the CA: %s",
+		fail(errmsg, "could not create the CA certificate: %s",
 		    tls_reason());
 		goto out;
 	}
@@ -177,7 +177,7 @@ request_for(const char *node, EVP_PKEY *key, char csr[PEM_MAX], char *errmsg)
 
 	csr[0] = '\0';
 	if (!conf_is_name(node))
-		fail(errmsg, "\"%s\" is not a name of a node", node);
+		fail(errmsg, "\"%s\" is not a valid node name", node);
 	else if (key == NULL || bio == NULL || name == NULL ||
 	    request == NULL ||
 	    X509_REQ_set_version(request, X509_REQ_VERSION_1) != 1 ||
@@ -185,7 +185,7 @@ request_for(const char *node, EVP_PKEY *key, char csr[PEM_MAX], char *errmsg)
 	    X509_REQ_set_pubkey(request, key) != 1 ||
 	    X509_REQ_sign(request, key, NULL) == 0 ||
 	    PEM_write_bio_X509_REQ(bio, request) != 1)
-		fail(errmsg, "could not make a signing request: %s",
+		fail(errmsg, "could not create a signing request: %s",
 		    tls_reason());
 	else
 		rc = take_pem(bio, csr, errmsg);
@@ -277,7 +277,7 @@ read_request(const char *csr, const char *node, char *errmsg)
 		    NULL);
 	BIO_free(bio);
 	if (request == NULL) {
-		fail(errmsg, "the signing request of node \"%s\" is not one: "
+		fail(errmsg, "the signing request of node \"%s\" is invalid: "
 		    "%s", node, tls_reason());
 		return NULL;
 	}
@@ -343,15 +343,15 @@ tls_sign_request(const char *ca_key_file, const char *ca_cert_file,
 	cert_text[0] = '\0';
 	memset(key_hash, 0, KEY_HASH_LEN);
 	if (!conf_is_name(node)) {
-		fail(errmsg, "\"%s\" is not a name of a node", node);
+		fail(errmsg, "\"%s\" is not a valid node name", node);
 		goto out;
 	}
 	if ((ca_key = tls_read_key(ca_key_file, errmsg)) == NULL ||
 	    (ca = tls_read_certificate(ca_cert_file, errmsg)) == NULL)
 		goto out;
 	if (X509_check_private_key(ca, ca_key) != 1) {
-		fail(errmsg, "the key in \"%s\" is not that of the "
-		    "certificate in \"%s\"", ca_key_file, ca_cert_file);
+		fail(errmsg, "the key in \"%s\" does not match the certificate "
+		    "in \"%s\"", ca_key_file, ca_cert_file);
 		goto out;
 	}
 	if ((request = read_request(csr, node, errmsg)) == NULL)
@@ -409,7 +409,7 @@ tls_cross_sign(const char *old_key_file, const char *old_cert_file,
 	rc = take_pem(bio, cross_text, errmsg);
 	goto out;
 failed:
-	fail(errmsg, "could not introduce the new CA by the old one: %s",
+	fail(errmsg, "could not cross-sign the new CA with the old one: %s",
 	    tls_reason());
 out:
 	X509_free(cross);

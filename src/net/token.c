@@ -185,20 +185,21 @@ token_parse(const char *text, struct token *token, char *errmsg)
 	memset(token, 0, sizeof(*token));
 	if (start == NULL && (strncmp(text, "\xff\xfe", 2) == 0 ||
 	    strncmp(text, "\xfe\xff", 2) == 0))
-		return fail(errmsg, "this is in UTF-16; save it as plain text");
+		return fail(errmsg, "the token is encoded in UTF-16; save it "
+		    "as plain text");
 	if (start == NULL)
-		return fail(errmsg, "this is no token of \"failoverctl "
+		return fail(errmsg, "this is not a token from \"failoverctl "
 		    "invite\"");
 	start += sizeof(prefix) - 1;
 	len = decode_whole(start, strspn(start, digits), bytes);
 	if (len == 0)
 		len = decode_whole(joined, join_lines(start, joined), bytes);
 	if (len == 0)
-		rc = fail(errmsg, "the token is damaged: it was not copied "
-		    "whole, or was changed");
+		rc = fail(errmsg, "the token is damaged: it was copied "
+		    "incompletely or modified");
 	else if (read_token(bytes, len, token) != 0)
-		rc = fail(errmsg, "the token is not one that this version of "
-		    "failoverd understands");
+		rc = fail(errmsg, "the token is not supported by this version "
+		    "of failoverd");
 	explicit_bzero(joined, sizeof(joined));
 	explicit_bzero(bytes, sizeof(bytes));
 	if (rc != 0)

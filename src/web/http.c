@@ -29,7 +29,7 @@
 #include "status/status.h"
 #include "web/ui.h"
 
-#define BUSY_COUNT		8	/* more, and no browser keeps its own open */
+#define BUSY_COUNT	8	/* more, and no browser keeps its own open */
 #define IDLE_S		10
 #define MEMORY_MAX	(16 * 1024)	/* of one connection */
 #define RETRY_MS	5000
@@ -391,8 +391,8 @@ show_cluster(struct viewer *viewer)
 		status = status_json(&viewer->http->parts, &exit_status);
 	if (status == NULL)
 		return respond_json(viewer->connection, 503, json_pack(
-		    "{s:s}", "why", "this agent belongs to no cluster yet; "
-		    "run failoverctl init or failoverctl clone-standby"));
+		    "{s:s}", "why", "this agent does not belong to a cluster "
+		    "yet; run failoverctl init or failoverctl clone-standby"));
 	http_add_members(status);
 	return respond_json(viewer->connection, MHD_HTTP_OK, status);
 }
@@ -430,13 +430,13 @@ no_such_path(struct MHD_Connection *connection)
 		    http_path_name((enum http_path)i), "help",
 		    http_path_help((enum http_path)i)));
 	json_array_append_new(list, json_pack("{s:s,s:s}", "path", "/cluster",
-	    "help", "what failoverctl status --format json prints"));
+	    "help", "the output of failoverctl status --format json"));
 	json_array_append_new(list, json_pack("{s:s,s:s}", "path", "/history",
-	    "help", "where each timeline ended"));
+	    "help", "the timeline history"));
 	json_array_append_new(list, json_pack("{s:s,s:s}", "path", "/metrics",
-	    "help", "for Prometheus"));
+	    "help", "metrics for Prometheus"));
 	json_array_append_new(list, json_pack("{s:s,s:s}", "path", "/ui",
-	    "help", "the cluster at a glance, for a browser"));
+	    "help", "the web UI"));
 	return respond_json(connection, MHD_HTTP_NOT_FOUND,
 	    json_pack("{s:s,s:o}", "why", "there is no such path", "paths",
 	    list));
@@ -503,8 +503,8 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0 &&
 	    strcmp(method, "OPTIONS") != 0)
 		return respond_json(connection, MHD_HTTP_METHOD_NOT_ALLOWED,
-		    json_pack("{s:s}", "why", "only GET, HEAD and OPTIONS: "
-		    "nothing can be changed here; use failoverctl"));
+		    json_pack("{s:s}", "why", "only GET, HEAD and OPTIONS are "
+		    "allowed; use failoverctl to make changes"));
 	path = http_path_of(url);
 	if (path != HTTP_PATH_COUNT)
 		return health(http, connection, path);
@@ -574,7 +574,7 @@ static void
 give_up(struct http *http, const char *why)
 {
 	if (strcmp(http->error, why) != 0)
-		log_error("http", "%s; tried again every %d s", why,
+		log_error("http", "%s; retrying every %d s", why,
 		    RETRY_MS / 1000);
 	snprintf(http->error, sizeof(http->error), "%s", why);
 	uv_timer_start(&http->timer, on_timer, RETRY_MS, 0);
@@ -611,7 +611,7 @@ listen_on(struct http *http, const struct sockaddr *address)
 	if (http->daemon == NULL) {
 		snprintf(why, sizeof(why), "could not listen on http "
 		    "address \"%s\": %s", http->local->conf.http,
-		    errno != 0 ? strerror(errno) : "not possible");
+		    errno != 0 ? strerror(errno) : "unknown error");
 		give_up(http, why);
 		return;
 	}
@@ -620,7 +620,7 @@ listen_on(struct http *http, const struct sockaddr *address)
 	    info->epoll_fd) != 0) {
 		MHD_stop_daemon(http->daemon);
 		http->daemon = NULL;
-		give_up(http, "could not watch the http address");
+		give_up(http, "could not poll the http socket");
 		return;
 	}
 	format_host(address, http->bound);

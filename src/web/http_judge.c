@@ -14,8 +14,8 @@
 #include "core/shorten.h"
 #include "core/typed.h"
 
-#define GATED	"the restart gate keeps clients out after a crash"
-#define DAMAGED	"files of the data directory are missing"
+#define GATED	"the restart gate is blocking clients after a crash"
+#define DAMAGED	"files are missing from the data directory"
 
 static const struct {
 	const char *path, *aliases, *help;
@@ -84,8 +84,8 @@ judge_primary(const struct http_facts *f, char *why)
 	if (!f->primary)
 		return answer(why, 503, "not the primary");
 	if (!f->green)
-		return answer(why, 503, "read-write, but no majority has "
-		    "renewed its lease lately");
+		return answer(why, 503, "read-write, but its lease has not "
+		    "been renewed by a majority recently");
 	if (f->gated)
 		return answer(why, 503, GATED);
 	return answer(why, 200, "primary");
@@ -95,7 +95,7 @@ static int
 judge_lag(const struct http_facts *f, int64_t limit, uint64_t lag, char *why)
 {
 	if (!f->lag_known)
-		return answer(why, 503, "its lag is not known");
+		return answer(why, 503, "the standby's lag is unknown");
 	if (lag > (uint64_t)limit)
 		return answer(why, 503, "%llu bytes behind, %lld allowed",
 		    (unsigned long long)lag, (long long)limit);
@@ -109,8 +109,8 @@ judge_given_lag(const struct http_facts *f, const char *text, char *why)
 	int64_t limit;
 
 	if (typed_size(text, 1, &limit) != 0)
-		return answer(why, 400, "lag must be a number of bytes, or "
-		    "one with kB, MB or GB");
+		return answer(why, 400, "lag must be a number of bytes, "
+		    "optionally with the unit kB, MB or GB");
 	return judge_lag(f, limit, f->lag_bytes, why);
 }
 
@@ -135,10 +135,10 @@ judge_standby(const struct http_facts *f, const struct http_query *query,
 	if (f->paused)
 		return answer(why, 503, "a standby whose replay is paused");
 	if (f->delayed)
-		return answer(why, 503, "a standby that replays late, as its "
-		    "tag apply_delay says");
+		return answer(why, 503, "a standby whose replay is delayed by "
+		    "the tag apply_delay");
 	if (f->astray)
-		return answer(why, 503, "a standby that does not follow the "
+		return answer(why, 503, "a standby that is not following the "
 		    "primary");
 	if (state != NULL && (strcmp(state, "streaming") != 0 ||
 	    !f->streaming))
@@ -147,7 +147,7 @@ judge_standby(const struct http_facts *f, const struct http_query *query,
 	return query->lag != NULL ?
 	    judge_given_lag(f, query->lag, why) :
 	    answer(why, 200, f->streaming ? "streaming standby" :
-	    "a standby that does not stream");
+	    "a standby that is not streaming");
 }
 
 static int
@@ -155,7 +155,7 @@ judge_streaming(const struct http_facts *f, const struct http_query *query,
     char *why)
 {
 	if (f->standby && !f->streaming)
-		return answer(why, 503, "a standby that does not stream");
+		return answer(why, 503, "a standby that is not streaming");
 	return judge_standby(f, query, why);
 }
 
@@ -171,17 +171,17 @@ judge_readiness(const struct http_facts *f, const struct http_query *query,
 	int64_t limit = (int64_t)f->max_lag_bytes;
 
 	if (query->mode != NULL && !write && !typed_is(query->mode, "apply"))
-		return answer(why, 400, "mode is apply or write");
+		return answer(why, 400, "mode must be apply or write");
 	if (query->lag != NULL && typed_size(query->lag, 1, &limit) != 0)
 		return judge_given_lag(f, query->lag, why);
 	if (f->primary)
 		return judge_primary(f, why);
 	if (!f->standby || !f->streaming)
-		return answer(why, 503, "a standby that does not stream");
+		return answer(why, 503, "a standby that is not streaming");
 	if (f->gated)
 		return answer(why, 503, GATED);
 	if (f->astray)
-		return answer(why, 503, "a standby that does not follow the "
+		return answer(why, 503, "a standby that is not following the "
 		    "primary");
 	if (!write && f->paused)
 		return answer(why, 503, "a standby whose replay is paused");
@@ -196,7 +196,7 @@ judge_sync(const struct http_facts *f, const struct http_query *query,
 	int code = judge_streaming(f, query, why);
 
 	return code != 200 || f->synchronous ? code : answer(why, 503,
-	    "a standby, but not in the synchronous list");
+	    "not a synchronous standby");
 }
 
 static int
@@ -206,7 +206,7 @@ judge_async(const struct http_facts *f, const struct http_query *query,
 	int code = judge_standby(f, query, why);
 
 	return code != 200 || !f->synchronous ? code : answer(why, 503,
-	    "a standby in the synchronous list");
+	    "a synchronous standby");
 }
 
 static int
@@ -214,13 +214,14 @@ judge_path(const struct http_facts *f, enum http_path path,
     const struct http_query *query, char why[TEXT_MAX_LEN + 1])
 {
 	if (path == HTTP_PATRONI)
-		return answer(why, 200, f->running ? "PostgreSQL answers" :
-		    "PostgreSQL does not answer");
+		return answer(why, 200, f->running ?
+		    "PostgreSQL is responding" :
+		    "PostgreSQL is not responding");
 	if (path == HTTP_LIVENESS)
-		return f->looping ? answer(why, 200, "the agent is at work") :
-		    answer(why, 503, "the agent's loop does not turn");
+		return f->looping ? answer(why, 200, "the agent is running") :
+		    answer(why, 503, "the agent's main loop is stalled");
 	if (!f->running)
-		return answer(why, 503, "PostgreSQL does not answer");
+		return answer(why, 503, "PostgreSQL is not responding");
 	if (f->barred)
 		return answer(why, 503, f->damaged ? DAMAGED :
 		    "PostgreSQL refuses new sessions");
@@ -245,9 +246,9 @@ judge_path(const struct http_facts *f, enum http_path path,
 		return f->primary ? judge_primary(f, why) :
 		    judge_sync(f, query, why);
 	case HTTP_STANDBY_LEADER:
-		return answer(why, 503, "there are no standby clusters here");
+		return answer(why, 503, "standby clusters are not supported");
 	case HTTP_HEALTH:
-		return answer(why, 200, "PostgreSQL answers");
+		return answer(why, 200, "PostgreSQL is responding");
 	default:
 		return answer(why, 404, "there is no such path");
 	}

@@ -55,25 +55,26 @@ put_identity(FILE *out, const struct control_parts *parts)
 {
 	const struct reign *reign = state_reign(&parts->local->state);
 
-	family(out, "info", "gauge", "1; the labels say which node this is");
+	family(out, "info", "gauge", "Always 1; the labels identify this node");
 	/* Names are [a-z0-9-]: nothing in them needs escaping. */
 	fprintf(out, "failoverd_info{cluster=\"%s\",node=\"%s\",version=\"%s\""
 	    "} 1\n", parts->local->conf.cluster, parts->local->conf.node,
 	    FAILOVERD_VERSION);
-	gauge(out, "start_time_seconds", "Since when the agent has been "
-	    "running, unix time", (double)parts->local->start_us / 1e6);
+	gauge(out, "start_time_seconds", "Start time of the agent, in Unix "
+	    "time", (double)parts->local->start_us / 1e6);
 	if (parts->membership->certificate.ends_s != 0)
-		gauge(out, "certificate_expiry_time_seconds", "When the "
-		    "certificate of this node expires, unix time; it is "
-		    "renewed at two thirds of its life",
+		gauge(out, "certificate_expiry_time_seconds", "Expiry time of "
+		    "this node's certificate, in Unix time; it is renewed "
+		    "after two thirds of its lifetime",
 		    (double)parts->membership->certificate.ends_s);
 	if (reign == NULL)
 		return;
-	gauge(out, "epoch", "Number of the present primary's reign",
+	gauge(out, "epoch", "Current epoch; every new primary has a higher one",
 	    (double)reign->epoch);
-	flag(out, "epoch_open", "1: somebody is primary, 0: sealed or being "
-	    "promoted", state_phase(&parts->local->state) == REIGN_OPEN);
-	flag(out, "paused", "1: automatic failover is paused",
+	flag(out, "epoch_open", "1 if there is a primary, 0 while the epoch is "
+	    "sealed or a promotion is in progress",
+	    state_phase(&parts->local->state) == REIGN_OPEN);
+	flag(out, "paused", "1 if automatic failover is paused",
 	    parts->local->state.paused_until_us > clock_wall_us());
 }
 
@@ -86,37 +87,41 @@ put_postgres(FILE *out, const struct server *server)
 	if (server->probe == NULL)
 		return;
 	running = guarded_state(server) == PG_RUNNING;
-	flag(out, "postgres_running", "1: PostgreSQL of this node answers",
+	flag(out, "postgres_running", "1 if PostgreSQL on this node is "
+	    "responding",
 	    running);
 	if (!running)
 		return;
 	memset(&own, 0, sizeof(own));
 	probe_fill_report(server->probe, server->local->now, &own);
-	flag(out, "postgres_primary", "1: read-write, 0: in recovery",
+	flag(out, "postgres_primary", "1 if PostgreSQL is read-write, 0 if it "
+	    "is in recovery",
 	    own.pg_role == PG_ROLE_PRIMARY);
 	if (own.timeline != 0)
-		gauge(out, "postgres_timeline", "Timeline",
+		gauge(out, "postgres_timeline", "Current timeline",
 		    (double)own.timeline);
-	gauge(out, "postgres_server_version", "server_version_num",
+	gauge(out, "postgres_server_version", "Value of server_version_num",
 	    (double)own.server_version);
-	flag(out, "postgres_pending_restart", "1: a changed setting waits for "
+	flag(out, "postgres_pending_restart", "1 if a changed setting requires "
 	    "a restart", own.pending_restart);
 	if (own.pg_role == PG_ROLE_PRIMARY) {
-		position(out, "wal_insert_bytes", "WAL position of inserts",
+		position(out, "wal_insert_bytes", "Current WAL insert location",
 		    own.insert_lsn);
-		position(out, "wal_flush_bytes", "WAL position on disk",
+		position(out, "wal_flush_bytes", "Current WAL flush location",
 		    own.flush_lsn);
 		return;
 	}
-	position(out, "wal_receive_bytes", "WAL received and flushed",
+	position(out, "wal_receive_bytes", "Last WAL location received and "
+	    "flushed",
 	    own.receive_lsn);
-	position(out, "wal_replay_bytes", "WAL replayed", own.replay_lsn);
-	flag(out, "replay_paused", "1: replay is paused", own.replay_paused);
-	flag(out, "streaming", "1: the WAL receiver streams",
+	position(out, "wal_replay_bytes", "Last WAL location replayed",
+	    own.replay_lsn);
+	flag(out, "replay_paused", "1 if replay is paused", own.replay_paused);
+	flag(out, "streaming", "1 if the WAL receiver is streaming",
 	    own.receiver_streaming);
 	if (own.replay_time_us != 0)
-		gauge(out, "replay_time_seconds", "When the last replayed "
-		    "commit was made, unix time",
+		gauge(out, "replay_time_seconds", "Commit time of the last "
+		    "replayed transaction, in Unix time",
 		    (double)own.replay_time_us / 1e6);
 }
 
@@ -145,27 +150,35 @@ put_standbys(FILE *out, const struct server *server)
 			    &server->local->state), value);			\
 		}							\
 	} while (0)
-	STANDBYS("standby_streaming", "1: that standby streams from here",
+	STANDBYS("standby_streaming", "1 if the standby is streaming from this "
+	    "node",
 	    "%d", true, ws->streaming ? 1 : 0);
-	STANDBYS("standby_synchronous", "1: it may acknowledge commits",
+	STANDBYS("standby_synchronous", "1 if the standby may acknowledge "
+	    "commits",
 	    "%d", true, ws->sync == SYNC_SYNC || ws->sync == SYNC_QUORUM);
-	STANDBYS("standby_write_lag_bytes", "WAL it has not written yet",
+	STANDBYS("standby_write_lag_bytes", "WAL that the standby has not "
+	    "written yet",
 	    "%llu", lsn_is_known(ws->write) && lsn_is_known(own.flush_lsn),
 	    own.flush_lsn.value > ws->write.value ? (unsigned long long)
 	    (own.flush_lsn.value - ws->write.value) : 0);
-	STANDBYS("standby_flush_lag_bytes", "WAL it has not flushed yet",
+	STANDBYS("standby_flush_lag_bytes", "WAL that the standby has not "
+	    "flushed yet",
 	    "%llu", lsn_is_known(ws->flush) && lsn_is_known(own.flush_lsn),
 	    own.flush_lsn.value > ws->flush.value ? (unsigned long long)
 	    (own.flush_lsn.value - ws->flush.value) : 0);
-	STANDBYS("standby_replay_lag_bytes", "WAL it has not replayed yet",
+	STANDBYS("standby_replay_lag_bytes", "WAL that the standby has not "
+	    "replayed yet",
 	    "%llu", lsn_is_known(ws->replay) && lsn_is_known(own.flush_lsn),
 	    own.flush_lsn.value > ws->replay.value ? (unsigned long long)
 	    (own.flush_lsn.value - ws->replay.value) : 0);
-	STANDBYS("standby_write_lag_seconds", "As the primary measured it",
+	STANDBYS("standby_write_lag_seconds", "Write lag of the standby, as "
+	    "measured by the primary",
 	    "%.3f", ws->streaming, (double)ws->write_lag_ms / 1e3);
-	STANDBYS("standby_flush_lag_seconds", "As the primary measured it",
+	STANDBYS("standby_flush_lag_seconds", "Flush lag of the standby, as "
+	    "measured by the primary",
 	    "%.3f", ws->streaming, (double)ws->flush_lag_ms / 1e3);
-	STANDBYS("standby_replay_lag_seconds", "As the primary measured it",
+	STANDBYS("standby_replay_lag_seconds", "Replay lag of the standby, as "
+	    "measured by the primary",
 	    "%.3f", ws->streaming, (double)ws->replay_lag_ms / 1e3);
 #undef STANDBYS
 }
@@ -180,13 +193,14 @@ put_slots(FILE *out, const struct checker *checker)
 	slots = check_slots(checker, &count);
 	if (slots == NULL)
 		return;
-	family(out, "slot_retained_bytes", "gauge", "WAL that a replication "
-	    "slot of this node holds back, looked at once a minute");
+	family(out, "slot_retained_bytes", "gauge", "WAL retained by a "
+	    "replication slot on this node, checked once a minute");
 	for (i = 0; i < count; i++)
 		fprintf(out, "failoverd_slot_retained_bytes{slot=\"%s\"} "
 		    "%llu\n", slots[i].name,
 		    (unsigned long long)slots[i].kept_bytes);
-	family(out, "slot_active", "gauge", "1: somebody streams by it");
+	family(out, "slot_active", "gauge", "1 if the replication slot is in "
+	    "use");
 	for (i = 0; i < count; i++)
 		fprintf(out, "failoverd_slot_active{slot=\"%s\"} %d\n",
 		    slots[i].name, slots[i].active);
@@ -202,25 +216,27 @@ put_archive(FILE *out, const struct control_parts *parts)
 
 	if (parts->server->armed) {
 		waiting = check_unarchived(parts->checker, &still_ms);
-		gauge(out, "archive_waiting_files", "Primary only: files that "
-		    "its archiver has yet to push", waiting);
-		gauge(out, "archive_waiting_seconds", "For how long the next "
-		    "of them has been the same", (double)still_ms / 1e3);
+		gauge(out, "archive_waiting_files", "Primary only: WAL files "
+		    "waiting to be archived", waiting);
+		gauge(out, "archive_waiting_seconds", "Time for which the same "
+		    "WAL file has been next in line for archiving",
+		    (double)still_ms / 1e3);
 	}
 	if (state_reign(state) == NULL)
 		return;
 	if (archived_is_kept(state) && state->archived.noted_us != 0)
-		gauge(out, "archive_age_seconds", "Since the archive last got a "
-		    "file; it grows on a database that writes nothing",
+		gauge(out, "archive_age_seconds", "Time since a file was last "
+		    "archived; it also grows while the database is idle",
 		    age_us > 0 ? (double)age_us / 1e6 : 0);
 	overdue = archiver_overdue(parts->server->execute, &still_ms);
-	gauge(out, "archive_overdue_files", "Files that the archive lacks, and "
-	    "that the primary's archiver will not come to",
+	gauge(out, "archive_overdue_files", "WAL files missing from the "
+	    "archive that the primary's archiver will not archive",
 	    (double)archived_file_count(overdue));
-	gauge(out, "archive_overdue_seconds", "For how long none of them has "
-	    "been pushed", (double)still_ms / 1e3);
-	family(out, "archive_lost_files_total", "counter", "Files that the "
-	    "archive lacks for ever");
+	gauge(out, "archive_overdue_seconds", "Time for which WAL files have "
+	    "been overdue without any of them being archived",
+	    (double)still_ms / 1e3);
+	family(out, "archive_lost_files_total", "counter", "WAL files "
+	    "permanently missing from the archive");
 	fprintf(out, "failoverd_archive_lost_files_total %llu\n",
 	    (unsigned long long)state->archived.lost_files);
 }
@@ -248,17 +264,19 @@ put_backups(FILE *out, const struct state *state)
 		    outcome_test_failed(&repository->test);
 		corrupt = corrupt || outcome_corruption(repository) != NULL;
 	}
-	gauge(out, "backup_repositories", "Places that keep backups", i);
-	gauge(out, "backup_last_timestamp_seconds", "When the last backup "
-	    "began; 0 = there is none", (double)backup_us / 1e6);
-	gauge(out, "backup_failing", "1 when a backup has failed or is late, or "
-	    "a repository lacks WAL", failing);
-	gauge(out, "backup_tested_timestamp_seconds", "When the last good test "
-	    "of a restore began; 0 = there is none", (double)test_us / 1e6);
-	gauge(out, "backup_test_failing", "1 when the last test of a restore "
-	    "has failed", test_failing);
-	gauge(out, "backup_corrupt_pages", "1 when the last backup has corrupt "
-	    "pages, or a node still has those that a backup found", corrupt);
+	gauge(out, "backup_repositories", "Number of backup repositories", i);
+	gauge(out, "backup_last_timestamp_seconds", "Start time of the last "
+	    "backup; 0 if there is none", (double)backup_us / 1e6);
+	gauge(out, "backup_failing", "1 if a backup has failed or is late, or "
+	    "a repository is missing WAL", failing);
+	gauge(out, "backup_tested_timestamp_seconds", "Start time of the last "
+	    "successful restore test; 0 if there is none",
+	    (double)test_us / 1e6);
+	gauge(out, "backup_test_failing", "1 if the last restore test failed",
+	    test_failing);
+	gauge(out, "backup_corrupt_pages", "1 if the last backup has corrupt "
+	    "pages, or a node still has corrupt pages that a backup found",
+	    corrupt);
 }
 
 /* The disks of this node, by what is on them. */
@@ -281,17 +299,20 @@ put_disks(FILE *out, const struct server *server)
 				    space_name(i), (double)(value));	\
 		}							\
 	} while (0)
-	DISKS("disk_free_bytes", "Left where this node keeps its files", true,
+	DISKS("disk_free_bytes", "Free space on a file system that this node "
+	    "uses", true,
 	    space->free_bytes);
-	DISKS("disk_total_bytes", "Size of that file system", true,
+	DISKS("disk_total_bytes", "Total size of a file system that this node "
+	    "uses", true,
 	    space->total_bytes);
-	DISKS("disk_fill_bytes_per_second", "How fast it fills, over ten "
-	    "minutes", true, space->fill_rate);
-	DISKS("disk_full_in_seconds", "Until it is full at that rate; none if "
-	    "it does not fill", space_full_in_s(space) != SPACE_NEVER,
+	DISKS("disk_fill_bytes_per_second", "Rate at which the file system is "
+	    "filling, averaged over ten minutes", true, space->fill_rate);
+	DISKS("disk_full_in_seconds", "Time until the file system is full at "
+	    "the current rate; absent if it is not filling",
+	    space_full_in_s(space) != SPACE_NEVER,
 	    space_full_in_s(space));
-	DISKS("disk_level", "0 enough, 1 low, 2 nearly full, 3 it does not "
-	    "answer", true, space->level);
+	DISKS("disk_level", "Free space level: 0 sufficient, 1 low, 2 nearly "
+	    "full, 3 disk not responding", true, space->level);
 #undef DISKS
 }
 
@@ -301,13 +322,16 @@ put_lease(FILE *out, const struct server *server)
 	monotime_t now = monotime_now();
 	bool held = lease_holder_is_valid(&server->lease->holder, now);
 
-	flag(out, "lease_held", "1: this node may accept writes", held);
-	gauge(out, "lease_left_seconds", "Until the lease ends; 0 without one",
+	flag(out, "lease_held", "1 if this node holds the lease and may accept "
+	    "writes", held);
+	gauge(out, "lease_left_seconds", "Time until the lease expires; 0 "
+	    "without a lease",
 	    held ? (double)monotime_diff_ms(server->lease->holder.deadline,
 	    now) / 1e3 : 0);
-	flag(out, "guard_present", "1: PostgreSQL runs inside its guard",
+	flag(out, "guard_present", "1 if PostgreSQL is running under its guard",
 	    server->guarded);
-	gauge(out, "guard_kill_seconds", "How long the last kill took",
+	gauge(out, "guard_kill_seconds", "Time that the guard last took to "
+	    "kill PostgreSQL",
 	    (double)server->status.kill_ms / 1e3);
 }
 
@@ -317,22 +341,25 @@ put_consensus(FILE *out, const struct local *local)
 	const struct raft *raft = raftio_raft(local->raftio);
 	bool leads = raftio_is_leader(local->raftio);
 
-	gauge(out, "raft_term", "Term of the consensus", (double)raft->term);
-	flag(out, "raft_coordinator", "1: this agent is the coordinator",
+	gauge(out, "raft_term", "Current Raft term", (double)raft->term);
+	flag(out, "raft_coordinator", "1 if this agent is the coordinator",
 	    leads);
-	flag(out, "raft_coordinator_known", "1: some agent is",
+	flag(out, "raft_coordinator_known", "1 if this agent knows of a "
+	    "coordinator",
 	    raft->leader != RAFT_NOBODY);
-	gauge(out, "raft_commit_index", "Newest committed entry",
+	gauge(out, "raft_commit_index", "Index of the last committed log entry",
 	    (double)raft->commit);
-	gauge(out, "raft_applied_index", "Newest entry in effect here",
+	gauge(out, "raft_applied_index", "Index of the last log entry applied "
+	    "on this node",
 	    (double)local->state.applied);
-	gauge(out, "raft_voters", "Agents that vote",
+	gauge(out, "raft_voters", "Number of voters",
 	    raft_voters(&raft->config));
 	if (leads)
-		gauge(out, "raft_voters_fresh", "Voters that answered lately, "
-		    "the coordinator included",
+		gauge(out, "raft_voters_fresh", "Voters that responded "
+		    "recently, including the coordinator",
 		    raft_fresh_voters(raft, local->now));
-	gauge(out, "links", "Other agents this one is connected to",
+	gauge(out, "links", "Number of other agents that this agent is "
+	    "connected to",
 	    local->link_count);
 	gauge(out, "sealed_epoch", "Highest epoch this node has sealed",
 	    (double)raftio_kept_promise(local->raftio));
@@ -348,28 +375,29 @@ put_cluster(FILE *out, const struct coordinator *coordinator)
 
 	if (state_reign(state) == NULL)
 		return;
-	gauge(out, "members", "Members of the cluster", state->member_count);
+	gauge(out, "members", "Number of cluster members", state->member_count);
 	gauge(out, "sync_standbys_needed", "Standbys that must acknowledge a "
 	    "commit; 0 = commits are not replicated synchronously",
 	    state->sync.k);
-	gauge(out, "sync_standbys_listed", "Standbys in the synchronous list",
+	gauge(out, "sync_standbys_listed", "Standbys listed in "
+	    "synchronous_standby_names",
 	    state->sync.count);
 	for (i = 0; i < state->job_count; i++) {
 		running += state->jobs[i].status == JOB_RUNNING;
 		failed += state->jobs[i].status == JOB_FAILED;
 	}
-	gauge(out, "jobs_running", "Jobs under way", running);
-	gauge(out, "jobs_failed", "Jobs that failed, of those still listed",
+	gauge(out, "jobs_running", "Number of running jobs", running);
+	gauge(out, "jobs_failed", "Number of failed jobs that are still listed",
 	    failed);
 	if (!raftio_may_decide(local->raftio))
 		return;
 	copies = copies_count(state, &coordinator->view, monotime_now());
 	if (copies >= 0)
 		gauge(out, "copies", "Coordinator only: data directories that "
-		    "could be started now, alone, with all that was "
-		    "acknowledged", copies);
+		    "could be started on their own now and contain all "
+		    "acknowledged commits", copies);
 	family(out, "member_silence_seconds", "gauge",
-	    "Coordinator only: since when an agent was heard last");
+	    "Coordinator only: time since the member's last report");
 	for (i = 0; i < state->member_count; i++) {
 		const struct hearing *hearing = view_of(&coordinator->view,
 		    state->members[i].id);
@@ -394,18 +422,21 @@ put_verdict(FILE *out, const struct control_parts *parts)
 	if (status != NULL) {
 		gauge(out, "health", "Coordinator only: 0 healthy, 1 degraded, 2 no "
 		    "primary", exit_status);
-		gauge(out, "warnings", "Coordinator only: warnings of status",
+		gauge(out, "warnings", "Coordinator only: number of warnings "
+		    "in failoverctl status",
 		    (double)json_array_size(json_object_get(status, "warnings")));
 		json_decref(status);
 	}
 	curve_keeper_no_commit(parts->curves, &now_ms, &peak_ms);
 	if (now_ms >= 0)
-		gauge(out, "no_commit_seconds", "Coordinator only: for how long no "
-		    "commit could be acknowledged, for want of a primary or of its "
-		    "synchronous standbys", (double)now_ms / 1e3);
+		gauge(out, "no_commit_seconds", "Coordinator only: time for "
+		    "which no commit could be acknowledged, because the "
+		    "primary or its synchronous standbys are missing",
+		    (double)now_ms / 1e3);
 	if (peak_ms >= 0)
-		gauge(out, "no_commit_peak_seconds", "The longest such time in this "
-		    "minute and the one before", (double)peak_ms / 1e3);
+		gauge(out, "no_commit_peak_seconds", "Highest value of "
+		    "failoverd_no_commit_seconds in the current and the "
+		    "previous minute", (double)peak_ms / 1e3);
 }
 
 /* One phase of one kind: buckets that hold all below them, sum and count. */
@@ -440,10 +471,10 @@ put_tallies(FILE *out, const struct state *state)
 	static const char *const kinds[2] = { "failover", "switchover" };
 	unsigned kind, phase;
 
-	family(out, "failover_phase_seconds", "histogram", "How long each "
-	    "phase took, in every failover and switchover since the cluster "
-	    "was founded; agreed upon, so the same on every node. outage is "
-	    "detect to first_commit");
+	family(out, "failover_phase_seconds", "histogram", "Duration of each "
+	    "phase in all failovers and switchovers since the cluster was "
+	    "created; the same on every node. The phase outage spans detect to "
+	    "first_commit");
 	for (kind = 0; kind < 2; kind++)
 		for (phase = 0; phase < PHASE_COUNT; phase++)
 			put_tally(out, kinds[kind], phase,
@@ -463,10 +494,11 @@ put_failover(FILE *out, const struct local *local)
 	put_tallies(out, &local->state);
 	if (record->cause == CAUSE_FOUNDED)
 		return;
-	gauge(out, "last_failover_start_time_seconds", "When the last failover "
-	    "or switchover began, unix time", (double)record->begun_us / 1e6);
+	gauge(out, "last_failover_start_time_seconds", "Start time of the last "
+	    "failover or switchover, in Unix time",
+	    (double)record->begun_us / 1e6);
 	family(out, "last_failover_phase_seconds", "gauge",
-	    "How long each phase of the last failover or switchover took");
+	    "Duration of each phase of the last failover or switchover");
 	for (phase = 0; phase < PHASE_COUNT; phase++)
 		if (phase_ms(record, phase) != MS_UNKNOWN)
 			fprintf(out, "failoverd_last_failover_phase_seconds{"

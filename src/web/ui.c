@@ -29,10 +29,10 @@
 #define RECENT_MINUTES	3
 #define OWN_LINE_MS	10000
 
-#define UNKNOWN_HOST	"This agent does not know the name in the address as its " \
-	"own, and other web sites must not read this page.  Use the host's IP " \
-	"address, or add the name to http_names in failoverd.conf and send the " \
-	"agent SIGHUP.\n"
+#define UNKNOWN_HOST	"This agent does not recognize the host name in the " \
+	"URL, and refuses the request so that other web sites cannot read " \
+	"the web UI.  Use the host's IP address, or add the name to "	\
+	"http_names in failoverd.conf and send the agent SIGHUP.\n"
 
 enum { SOURCE_DATA, SOURCE_EXPLAIN, SOURCE_GRAPHS, SOURCE_CLUSTERS, SOURCES };
 
@@ -208,8 +208,8 @@ ui_answer(struct ui *ui, const struct ui_request *request)
 		return MHD_YES;
 	if (ui->sources[number].text == NULL)
 		return respond(request, MHD_HTTP_SERVICE_UNAVAILABLE,
-		    "text/plain", NULL, "Too many wait for the coordinator; "
-		    "ask again in a moment.\n");
+		    "text/plain", NULL, "Too many requests are waiting for the "
+		    "coordinator; try again in a moment.\n");
 	return respond(request, MHD_HTTP_OK, "application/json", NULL,
 	    ui->sources[number].text);
 }

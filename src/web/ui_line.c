@@ -88,7 +88,7 @@ ui_line_of(const char *address, const char *body, size_t len)
 	json_t *status = json_loadb(body, len, 0, NULL);
 	json_t *line = ui_line_knows(status) != KNOWS_NOTHING ?
 	    ui_line_of_status(address, status) : ui_line_without(address, "silent",
-	    "it is no agent of failoverd");
+	    "the server is not a failoverd agent");
 
 	json_decref(status);
 	return line;

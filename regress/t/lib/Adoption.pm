@@ -168,8 +168,8 @@ sub detach
 	my ($self, $case, $before) = @_;
 	my $n1 = $self->{n1};
 	my ($exit, $out, $err) = $n1->postgres('failoverctl --yes detach');
-	my ($start) = "$out$err" =~ /^HINT: Start it: (.*)$/m;
-	my ($unit) = "$out$err" =~ /^HINT: Start it, as root: (.*)$/m;
+	my ($start) = "$out$err" =~ /^HINT: To start PostgreSQL, run: (.*)$/m;
+	my ($unit) = "$out$err" =~ /^HINT: To start PostgreSQL, run as root: (.*)$/m;
 
 	Test::More::is($exit, 0, 'detached') or Test::More::diag($out, $err);
 	($exit, $out, $err) = defined $unit ? $n1->root($unit) :

@@ -81,8 +81,8 @@ round_done(void *arg, json_t *nodes)
 		json_array_append(shown, node);
 	}
 	json_decref(nodes);
-	snprintf(text, sizeof(text), "%d failed, %d with a warning, %d "
-	    "passed", total[CHECK_FAIL], total[CHECK_WARN],
+	snprintf(text, sizeof(text), "%d failed, %d with a warning, %d passed",
+	    total[CHECK_FAIL], total[CHECK_WARN],
 	    total[CHECK_PASS]);
 	request_result(r, total[CHECK_FAIL] > 0 ? 2 : total[CHECK_WARN] > 0 ?
 	    1 : 0, text, NULL, json_pack("{s:o,s:i,s:i,s:i}", "nodes", shown,
@@ -117,7 +117,7 @@ control_check(struct request *r)
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    node);
 		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl status to see the names.", NULL);
+		    "Run failoverctl status to list the members.", NULL);
 		return;
 	}
 	request_compare(r, check_all);

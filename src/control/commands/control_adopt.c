@@ -28,9 +28,9 @@ requested_member(struct request *r)
 	else if (member == NULL) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    request_text_arg(r, "node"));
-		request_result(r, EXIT_REFUSED, text, "Run failoverctl status to "
-		    "see the names; failoverctl clone-standby HOST --observe DIR "
-		    "makes one.", NULL);
+		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
+		    "to list the members. To add one, run failoverctl "
+		    "clone-standby HOST --observe DIR.", NULL);
 	}
 	return member;
 }

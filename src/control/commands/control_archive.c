@@ -16,12 +16,13 @@ refuse(struct request *r)
 	const char *why = "this node is not the primary";
 
 	if (execute_list_is_lost(r->server->execute))
-		why = "synchronous_standby_names of this node is not that of "
-		    "failoverd";
+		why = "synchronous_standby_names on this node is not the value "
+		    "that failoverd set";
 	else if (fence_is_fresh(r->server->lease))
 		why = "the primary is changing";
 	else if (r->server->armed)
-		why = "no majority has renewed the lease of this node lately";
+		why = "this node's lease has not been renewed by a majority "
+		    "recently";
 	request_result(r, EXIT_REFUSED, why, NULL, NULL);
 }
 

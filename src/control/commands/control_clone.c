@@ -43,8 +43,8 @@ hindrance(const struct coordinator *coordinator, const struct member *member)
 		monotime_diff_ms(
 		    coordinator->local->now, coordinator->leader_since) <
 		    2 * coordinator->local->state.settings.detect_ms))
-		return "is not known to be gone: its agent answers, or this "
-		    "coordinator has not waited long enough for it";
+		return "is not known to be down: its agent is responding, or "
+		    "the coordinator has not waited long enough for it";
 	return NULL;
 }
 
@@ -59,22 +59,23 @@ check_newcomer(struct request *r, const char *name, bool witness)
 	char text[ERRMSG_MAX];
 
 	if (!conf_is_name(name)) {
-		snprintf(text, sizeof(text), "\"%.64s\" cannot be a node "
-		    "name: a letter, then letters, digits and \"-\", at most "
-		    "31", name);
+		snprintf(text, sizeof(text), "\"%.64s\" is not a valid node "
+		    "name: it must start with a letter and have at most 31 "
+		    "letters, digits and \"-\"", name);
 	} else if (known != NULL && !request_flag_arg(r, "replace_node")) {
-		snprintf(text, sizeof(text), "\"%s\" is a member already%s",
-		    name, known->has_data ? "" : ", a witness");
-		hint = "If that node is gone for good, add --replace-node; "
-		    "else run failoverctl remove first.";
+		snprintf(text, sizeof(text), "\"%s\" is already a member%s",
+		    name, known->has_data ? "" : " (a witness)");
+		hint = "If that node is permanently lost, add --replace-node; "
+		    "otherwise run failoverctl remove first.";
 	} else if (known != NULL && hindrance(r->coordinator, known) != NULL) {
 		snprintf(text, sizeof(text), "%s %s", name,
 		    hindrance(r->coordinator, known));
-		hint = "--replace-node is for a node that is gone for good.";
+		hint = "Use --replace-node only for a node that is permanently "
+		    "lost.";
 	} else if (key != NULL) {
-		snprintf(text, sizeof(text), "a witness runs no PostgreSQL "
-		    "and has no key \"%.100s\"", key);
-		hint = "Run failoverctl clone-standby for a node with data.";
+		snprintf(text, sizeof(text), "a witness runs no PostgreSQL and "
+		    "does not accept the key \"%.100s\"", key);
+		hint = "Run failoverctl clone-standby to add a data node.";
 	} else
 		return 0;
 	request_result(r, EXIT_REFUSED, text, hint, NULL);
@@ -151,10 +152,10 @@ choose_source(struct request *r, json_t *copy)
 	if (strcmp(wanted, "command") == 0) {
 		if (state->settings.clone_command[0] != '\0')
 			return 0;
-		request_result(r, EXIT_REFUSED, "--source command needs the "
+		request_result(r, EXIT_REFUSED, "--source command requires the "
 		    "setting clone_command", "Set it with failoverctl config "
-		    "set clone_command=..., and restore_command for the WAL "
-		    "since the backup.", NULL);
+		    "set clone_command=..., and set restore_command to fetch "
+		    "the WAL written since the backup.", NULL);
 		return -1;
 	}
 	source = state_member_named(state, wanted);
@@ -164,8 +165,8 @@ choose_source(struct request *r, json_t *copy)
 	snprintf(text, sizeof(text), "\"%.64s\" is %s", wanted,
 	    source == NULL ? "not a member" : !source->has_data ?
 	    "a witness and has no data" : "still being cloned itself");
-	request_result(r, EXIT_REFUSED, text, "Run failoverctl status to see "
-	    "the nodes, or leave --source out.", NULL);
+	request_result(r, EXIT_REFUSED, text, "Run failoverctl status to list "
+	    "the nodes, or omit --source.", NULL);
 	return -1;
 }
 
@@ -182,10 +183,10 @@ may_compress(struct request *r, const json_t *copy)
 	if (how == NULL || strcmp(how, "none") == 0 ||
 	    r->local->state.pg_major >= 15)
 		return true;
-	snprintf(text, sizeof(text), "--compress needs PostgreSQL 15, and this "
-	    "cluster runs %u", r->local->state.pg_major);
-	request_result(r, EXIT_REFUSED, text, "Leave it out; --via ssh does "
-	    "not compress either.", NULL);
+	snprintf(text, sizeof(text), "--compress requires PostgreSQL 15 or "
+	    "later, but this cluster runs %u", r->local->state.pg_major);
+	request_result(r, EXIT_REFUSED, text, "Omit --compress. Note that "
+	    "--via ssh does not compress either.", NULL);
 	return false;
 }
 
@@ -197,9 +198,10 @@ minds_watching(struct request *r, bool witness)
 		return request_awaits_level(r, LEVEL_WATCH);
 	if (witness || !r->local->state.watch.on)
 		return false;
-	request_result(r, EXIT_REFUSED, "the cluster is only observed: nothing is "
-	    "copied or adopted before its primary is adopted", "A standby that is "
-	    "there joins with --observe DIR.", NULL);
+	request_result(r, EXIT_REFUSED, "the cluster is only observed: no "
+	    "standby can be cloned or adopted until the primary is adopted",
+	    "To add an "
+	    "existing standby, use --observe DIR.", NULL);
 	return true;
 }
 
@@ -237,7 +239,7 @@ control_job_args(struct request *r, json_t *args)
 	json_decref(args);
 	if (dump != NULL && strlen(dump) <= JOB_ARGS_MAX)
 		return dump;
-	request_result(r, EXIT_REFUSED, dump == NULL ? "the request lacks "
+	request_result(r, EXIT_REFUSED, dump == NULL ? "the request is missing "
 	    "host, port or user" : "the request is too long", NULL, NULL);
 	free(dump);
 	return NULL;
@@ -279,8 +281,8 @@ check_done(void *arg, bool good, const char *text, const char *hint,
 	if (!good)
 		request_result(r, EXIT_REFUSED, text, hint, NULL);
 	else
-		request_result(r, EXIT_DONE, "nothing stands in its way; "
-		    "nothing was changed", NULL, json_incref(data));
+		request_result(r, EXIT_DONE, "all checks passed; nothing was "
+		    "changed", NULL, json_incref(data));
 }
 
 /* --dry-run: everything that is looked at before, and nothing of the rest. */
@@ -292,8 +294,8 @@ check_only(struct request *r, const struct job *job, clone_done_fn *done)
 	    request_flag_arg(r, "quiet") ? NULL : say_finding, done, r) == 0)
 		return;
 	(void)request_release(r);
-	request_result(r, EXIT_REFUSED, "another new node is being looked at "
-	    "or brought up", "Run failoverctl jobs, and try again later.",
+	request_result(r, EXIT_REFUSED, "another new node is being checked or "
+	    "set up", "Run failoverctl jobs, and try again later.",
 	    json_pack("{s:b}", "busy", 1));
 }
 
@@ -314,7 +316,8 @@ watch_gone(struct request *r)
 		control_clone(r);
 		return;
 	}
-	snprintf(text, sizeof(text), "%s is leaving, to be replaced",
+	snprintf(text, sizeof(text), "%s is being removed so that it can be "
+	    "replaced",
 	    member->name);
 	request_progress(r, text);
 	if (raftio_may_decide(r->local->raftio) &&
@@ -322,8 +325,8 @@ watch_gone(struct request *r)
 		GONE_MS + 3 * r->local->state.settings.lease_ms)
 		return;
 	r->waiting = NULL;
-	request_result(r, EXIT_BEGUN_FAILED, text, "When failoverctl status "
-	    "shows that it has gone, run the command again.", NULL);
+	request_result(r, EXIT_BEGUN_FAILED, text, "Run the command again when "
+	    "failoverctl status no longer lists the node.", NULL);
 }
 
 static void
@@ -355,15 +358,15 @@ replace_checked(void *arg, bool good, const char *text, const char *hint,
 	if (request_release(r))
 		return;
 	if (!good || member == NULL) {
-		request_result(r, EXIT_REFUSED, good ? "it is no member any "
-		    "more" : text, good ? "Run the command again." : hint,
+		request_result(r, EXIT_REFUSED, good ? "the node is no longer "
+		    "a member" : text, good ? "Run the command again." : hint,
 		    NULL);
 		return;
 	}
 	request_new_command(&command, CMD_MEMBER_REMOVE);
 	command.u.member_id = member->id;
-	snprintf(command.why, sizeof(command.why), "%s is to be replaced, by "
-	    "order of the operator", member->name);
+	snprintf(command.why, sizeof(command.why), "replacement of %s "
+	    "requested by the operator", member->name);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, gone_marked, r);
 }
@@ -389,7 +392,7 @@ control_clone(struct request *r)
 	snprintf(command.u.job.args, sizeof(command.u.job.args), "%s", args);
 	snprintf(command.u.job.text, sizeof(command.u.job.text),
 	    "connecting to %.200s", request_text_arg(r, "host"));
-	snprintf(command.why, sizeof(command.why), "%s %s begun", r->cmd,
+	snprintf(command.why, sizeof(command.why), "%s %s started", r->cmd,
 	    name);
 	free(args);
 	if (request_flag_arg(r, "dry_run"))
@@ -462,7 +465,7 @@ struck_off(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	if (effect)
-		request_result(r, EXIT_DONE, "called off", NULL, NULL);
+		request_result(r, EXIT_DONE, "cancelled", NULL, NULL);
 	else
 		request_not_agreed(r, why);
 }
@@ -480,9 +483,9 @@ end_job(struct request *r, const struct job *job)
 	command.u.job_step.id = job->id;
 	command.u.job_step.status = JOB_FAILED;
 	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
-	    "called off by the operator");
-	snprintf(command.why, sizeof(command.why), "job %u is called off by "
-	    "the operator", job->id);
+	    "cancelled by the operator");
+	snprintf(command.why, sizeof(command.why), "job %u cancelled by the "
+	    "operator", job->id);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, struck_off, r);
 }
@@ -500,25 +503,27 @@ control_cancel(struct request *r)
 		snprintf(text, sizeof(text), "there is no job %lld",
 		    (long long)id);
 	else if (job->status != JOB_RUNNING)
-		snprintf(text, sizeof(text), "job %u has ended", job->id);
+		snprintf(text, sizeof(text), "job %u has already ended",
+		    job->id);
 	else if (job->step == JOB_STEP_AT || job->kind == JOB_RESTART) {
 		end_job(r, job);
 		return;
 	} else if (job->kind != JOB_CLONE)
-		snprintf(text, sizeof(text), "job %u is no clone: it goes "
-		    "back by itself when it cannot be done", job->id);
+		snprintf(text, sizeof(text), "job %u is not a clone and cannot "
+		    "be cancelled; it is rolled back automatically if it fails",
+		    job->id);
 	if (text[0] != '\0') {
 		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl jobs to see them.", NULL);
+		    "Run failoverctl jobs to list the jobs.", NULL);
 		return;
 	}
 	request_new_command(&command, CMD_JOB_STEP);
 	command.u.job_step.id = job->id;
 	command.u.job_step.step = JOB_STEP_UNDO;
 	snprintf(command.u.job_step.text, sizeof(command.u.job_step.text),
-	    "called off by the operator; what it had done is taken back");
-	snprintf(command.why, sizeof(command.why), "job %u (%s) is called "
-	    "off by the operator", job->id, job->name);
+	    "cancelled by the operator; its changes are being undone");
+	snprintf(command.why, sizeof(command.why), "job %u (%s) cancelled by "
+	    "the operator", job->id, job->name);
 	r->job_id = job->id;
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, called_off, r);

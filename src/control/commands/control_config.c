@@ -85,7 +85,7 @@ check_archive(const struct settings *wanted, char *errmsg)
 	    sizeof(program)) || strchr(program, '%') == NULL)
 		return 0;
 	snprintf(errmsg, ERRMSG_MAX, "archive_command would run a program "
-	    "that is called \"%.300s\": leave out the inner quotes", program);
+	    "named \"%.300s\": remove the inner quotes", program);
 	return -1;
 }
 
@@ -108,7 +108,7 @@ read_wanted(const struct request *r, struct settings *wanted, char *errmsg)
 	json_object_foreach(set, name, value) {
 		if (!json_is_string(value)) {
 			snprintf(errmsg, ERRMSG_MAX, "the value of \"%.64s\" "
-			    "must be text", name);
+			    "must be a string", name);
 			return -1;
 		}
 		if (strcmp(name, "profile") == 0)
@@ -319,8 +319,8 @@ change_next(struct request *r)
 
 	if (read_wanted(r, &wanted, errmsg) != 0) {
 		request_result(r, r->committed == 0 ? EXIT_REFUSED :
-		    EXIT_BEGUN_FAILED, errmsg, "Run failoverctl config show "
-		    "for the settings and their bounds.", NULL);
+		    EXIT_BEGUN_FAILED, errmsg, "Run failoverctl config show to "
+		    "list the settings and their limits.", NULL);
 		return;
 	}
 	step = next_change(&r->local->state.settings, &wanted, &command);
@@ -331,8 +331,8 @@ change_next(struct request *r)
 	}
 	if (step <= 0) {
 		request_result(r, step == 0 ? EXIT_DONE : EXIT_BEGUN_FAILED,
-		    step < 0 ? "the settings were changed by somebody else "
-		    "at the same time" : r->committed == 0 ?
+		    step < 0 ? "the settings were changed concurrently by "
+		    "another command" : r->committed == 0 ?
 		    "nothing to change" : "changed", NULL, NULL);
 		return;
 	}
@@ -351,7 +351,7 @@ control_config_set(struct request *r)
 
 	if (read_wanted(r, &wanted, errmsg) != 0) {
 		request_result(r, EXIT_REFUSED, errmsg, "Run failoverctl "
-		    "config show for the settings and their bounds.", NULL);
+		    "config show to list the settings and their limits.", NULL);
 		return;
 	}
 	if (request_awaits_tls(r, &wanted.tls))

@@ -109,7 +109,8 @@ static void
 await_worker(struct request *r)
 {
 	if (monotime_diff_ms(r->local->now, r->waiting_since) > WORKER_MS)
-		request_result(r, EXIT_CANNOT_TELL, "a disk does not answer",
+		request_result(r, EXIT_CANNOT_TELL, "timed out waiting for "
+		    "disk access",
 		    NULL, NULL);
 }
 
@@ -270,8 +271,8 @@ control_config_commit(struct request *r)
 
 	request_new_command(&command, CMD_CONFIGURATION);
 	if (!read_change(r, &command.u.configuration)) {
-		request_result(r, EXIT_USAGE_ERROR, "the request names no "
-		    "configuration", NULL, NULL);
+		request_result(r, EXIT_USAGE_ERROR, "the request does not "
+		    "specify a configuration", NULL, NULL);
 		return;
 	}
 	if (request_awaits_level(r, LEVEL_CONFIGURATION))
@@ -297,8 +298,8 @@ await_install(struct request *r)
 		request_result(r, keeper->error[0] == '\0' ? EXIT_DONE :
 		    EXIT_BEGUN_FAILED, keeper->error, NULL, NULL);
 	else if (monotime_diff_ms(r->local->now, r->waiting_since) > INSTALL_MS)
-		request_result(r, EXIT_BEGUN_FAILED, "the configuration was not "
-		    "written in time", NULL, NULL);
+		request_result(r, EXIT_BEGUN_FAILED, "timed out writing the "
+		    "configuration", NULL, NULL);
 }
 
 void

@@ -115,10 +115,11 @@ static void
 describe_start(const struct giving *g, char *hint, size_t size)
 {
 	if (g->unit[0] != '\0')
-		snprintf(hint, size, "Start it, as root: systemctl start %s",
+		snprintf(hint, size, "To start PostgreSQL, run as root: "
+		    "systemctl start %s",
 		    g->unit);
 	else
-		snprintf(hint, size, "Start it: %s", g->start);
+		snprintf(hint, size, "To start PostgreSQL, run: %s", g->start);
 }
 
 static void
@@ -140,26 +141,31 @@ give_back_done(uv_work_t *req, int status)
 			request_progress(r, strsep(&rest, "\n"));
 		if (g->plain.slots[0] != '\0') {
 			snprintf(text, sizeof(text), "these replication slots "
-			    "stay, and hold WAL back as long as nobody uses "
-			    "them: %s", g->plain.slots);
+			    "remain, and retain WAL as long as they are "
+			    "unused: %s", g->plain.slots);
 			request_progress(r, text);
 		}
 		if (g->result != 0)
 			request_result(r, EXIT_BEGUN_FAILED, g->errmsg,
-			    "Restart failoverd to go on as before.", NULL);
+			    "Restart failoverd to resume normal operation.",
+			    NULL);
 		else if (g->lost)
-			request_result(r, EXIT_DONE, "detached: this host has "
-			    "forgotten its cluster; backups and data are kept",
-			    g->conf.has_postgresql ? "A restored cluster can add it "
-			    "with clone-standby --replace." : "A restored cluster can "
-			    "add it with add-witness.", repositories_json(g));
+			request_result(r, EXIT_DONE, "detached: this host no "
+			    "longer belongs to a cluster; backups and data are "
+			    "kept",
+			    g->conf.has_postgresql ? "To add this host to a "
+			    "restored cluster, run failoverctl clone-standby "
+			    "--replace." : "To add this "
+			    "host to a restored cluster, run failoverctl "
+			    "add-witness.", repositories_json(g));
 		else if (!g->managed)
-			request_result(r, EXIT_DONE, "detached: failoverd is "
-			    "not started here any more", NULL, repositories_json(g));
+			request_result(r, EXIT_DONE, "detached: failoverd will "
+			    "no longer start on this host",
+			    NULL, repositories_json(g));
 		else
 			request_result(r, EXIT_DONE, "detached: PostgreSQL is "
-			    "stopped and is a plain one from now on; failoverd "
-			    "is not started here any more", hint,
+			    "stopped and no longer managed; failoverd will no "
+			    "longer start on this host", hint,
 			    repositories_json(g));
 	}
 	json_decref(g->repositories);
@@ -219,7 +225,8 @@ watch_stop(struct request *r)
 		return;
 	if (execute_shut_down(r->server->execute)) {
 		r->waiting = NULL;
-		log_info("stop", "PostgreSQL is stopped, to be detached");
+		log_info("stop", "PostgreSQL was stopped in order to detach "
+		    "this node");
 		give_back(r);
 		return;
 	}
@@ -228,8 +235,9 @@ watch_stop(struct request *r)
 	    STOP_LIMIT_MS)
 		return;
 	r->waiting = NULL;
-	request_result(r, EXIT_BEGUN_FAILED, "PostgreSQL does not stop",
-	    "Look at its log; restart failoverd to go on as before.", NULL);
+	request_result(r, EXIT_BEGUN_FAILED, "PostgreSQL did not stop in time",
+	    "Check the PostgreSQL log. Restart failoverd to resume normal "
+	    "operation.", NULL);
 }
 
 static void
@@ -284,19 +292,21 @@ watch_silence(struct request *r)
 		return;
 	r->waiting = NULL;
 	if (alive != NULL) {
-		snprintf(text, sizeof(text), "the cluster is not lost: the agent "
-		    "of data node %s answers", alive);
+		snprintf(text, sizeof(text), "the cluster is not lost: the "
+		    "agent of data node %s is responding", alive);
 		request_result(r, EXIT_REFUSED, text, alive == r->local->conf.node ?
 		    "This node has data and a majority. Run failoverctl status." :
 		    "Run failoverctl status. If that node has lost its data, stop "
 		    "failoverd there first.", NULL);
 	} else if (request_flag_arg(r, "dry_run"))
-		request_result(r, EXIT_DONE, has_usable_data(r) ? "this node still "
-		    "has data, which may be newer than the backups: failoverctl "
-		    "force-quorum goes on with them\nwould stop PostgreSQL, leave "
-		    "it a standby, and end the agent; nothing was changed" :
-		    "no data node answers: would forget the cluster and end the "
-		    "agent; nothing was changed", NULL, NULL);
+		request_result(r, EXIT_DONE, has_usable_data(r) ?
+		    "this node still has data, which may be newer than the "
+		    "backups: run failoverctl force-quorum to continue with "
+		    "that data\n"
+		    "would stop PostgreSQL, leave it as a standby, and stop "
+		    "the agent; nothing was changed" :
+		    "no data node is responding: would leave the cluster and "
+		    "stop the agent; nothing was changed", NULL, NULL);
 	else
 		begin_detach(r);
 }
@@ -314,11 +324,11 @@ control_detach(struct request *r)
 		return;
 	}
 	if (has_other_members(r)) {
-		snprintf(text, sizeof(text), "%s is one of %u members, and "
-		    "the others count on it", r->local->conf.node,
+		snprintf(text, sizeof(text), "%s is one of %u members, and the "
+		    "others depend on it", r->local->conf.node,
 		    state->member_count);
-		snprintf(hint, sizeof(hint), "%s failoverctl remove %s "
-		    "first; the last one can be detached as it is.%s",
+		snprintf(hint, sizeof(hint), "%s failoverctl remove %s first; "
+		    "only the last member can be detached directly.%s",
 		    reign != NULL && reign->primary_id == local_self(r->local) ?
 		    "Remove the others, or run failoverctl switchover and then" :
 		    "Run", r->local->conf.node, find_live_node(r) != NULL ? "" :
@@ -329,18 +339,19 @@ control_detach(struct request *r)
 	}
 	if (state_handed_over(state) != NULL && is_member(r)) {
 		request_result(r, EXIT_REFUSED, "this node is being adopted or "
-		    "given back", "Run this again when that is over.", NULL);
+		    "handed back", "Run this command again when that has "
+		    "finished.", NULL);
 		return;
 	}
 	if (request_flag_arg(r, "dry_run")) {
 		request_result(r, EXIT_DONE, is_managed(r) ?
-		    "would stop PostgreSQL, take failoverd's line out of its "
-		    "configuration, add to postgresql.auto.conf any setting "
-		    "that it needs to start, and end the agent; nothing was "
+		    "would stop PostgreSQL, remove failoverd's line from its "
+		    "configuration, add any settings that it needs to start to "
+		    "postgresql.auto.conf, and stop the agent; nothing was "
 		    "changed" :
-		    r->server->watched.on ? "would end the agent, and leave "
-		    "PostgreSQL alone; nothing was changed" :
-		    "would end the agent of this witness; nothing was changed",
+		    r->server->watched.on ? "would stop the agent and leave "
+		    "PostgreSQL untouched; nothing was changed" :
+		    "would stop the agent of this witness; nothing was changed",
 		    NULL, NULL);
 		return;
 	}

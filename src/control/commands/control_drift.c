@@ -50,8 +50,8 @@ await_summary(struct request *r)
 		    text_fetch_piece(watch->summary, r->args));
 	else if (has_waited(r, ROUND_MS) || (watch->ended == watch->begun &&
 	    watch->ended >= r->comparing.round))
-		request_result(r, EXIT_CANNOT_TELL, "PostgreSQL does not answer, "
-		    "or the primary is changing", NULL, NULL);
+		request_result(r, EXIT_CANNOT_TELL, "PostgreSQL is not "
+		    "responding, or the primary is changing", NULL, NULL);
 }
 
 void

@@ -40,10 +40,10 @@ tell_gone(const struct local *local, struct loss *loss)
 
 		if (member->id == local_self(local))
 			continue;
-		trace_add(&loss->trace, "assumed dead for ever: %s (%s)%s",
+		trace_add(&loss->trace, "assumed permanently lost: %s (%s)%s",
 		    member->name, member->address, link_ping_reaches(local,
-		    member->name) ? "; it answers now, and will have to be "
-		    "cloned again" : "");
+		    member->name) ? "; it is responding now, and will have to "
+		    "be cloned again" : "");
 		if (len < sizeof(loss->gone))
 			len += (size_t)snprintf(loss->gone + len,
 			    sizeof(loss->gone) - len, "%s%s", len > 0 ? ", " :
@@ -69,18 +69,19 @@ tell_position(struct request *r, struct loss *loss)
 		    report.replay_lsn), lsn_max(report.flush_lsn,
 		    report.shutdown_lsn));
 	}
-	trace_add(&loss->trace, "%s stands at epoch %llu, %s; the newest "
-	    "epoch it knows is %llu, of %s", r->local->conf.node,
+	trace_add(&loss->trace, "%s is at epoch %llu, %s; the newest epoch it "
+	    "knows is %llu, with primary %s", r->local->conf.node,
 	    (unsigned long long)own.epoch, lsn_is_known(own.lsn) ?
-	    lsn_format(own.lsn, here) : "an unknown place",
+	    lsn_format(own.lsn, here) : "LSN unknown",
 	    (unsigned long long)reign->epoch,
 	    state_name(reign->primary_id, state));
 	if (reign->primary_id == local_self(r->local) &&
 	    state_phase(state) == REIGN_OPEN)
-		snprintf(loss->risk, sizeof(loss->risk), "no WAL of its own");
+		snprintf(loss->risk, sizeof(loss->risk), "none of its own WAL");
 	else if (heard.epoch == reign->epoch) {
-		trace_add(&loss->trace, "the primary was last heard %lld s ago, "
-		    "at %s", (long long)report.primary_silence_ms / 1000,
+		trace_add(&loss->trace, "the last contact with the primary was "
+		    "%lld s ago, at %s",
+		    (long long)report.primary_silence_ms / 1000,
 		    lsn_format(heard.lsn, there));
 		write_rate_risk(heard.epoch == own.epoch &&
 		    lsn_is_known(own.lsn) && heard.lsn.value > own.lsn.value ?
@@ -89,11 +90,10 @@ tell_position(struct request *r, struct loss *loss)
 	} else
 		write_rate_risk(BYTES_UNKNOWN, (struct report_writing){ 0, 0 },
 		    loss->risk);
-	trace_add(&loss->trace, "at risk: %s, of commits that were "
-	    "acknowledged", loss->risk);
-	trace_add(&loss->trace, "cannot be known here: what was committed "
-	    "after this node last heard of the others, and whether they "
-	    "have made another node primary since");
+	trace_add(&loss->trace, "acknowledged commits at risk: %s", loss->risk);
+	trace_add(&loss->trace, "unknown to this node: what was committed "
+	    "after its last contact with the others, and whether they have "
+	    "promoted another node since");
 }
 
 static void
@@ -126,30 +126,29 @@ check_survivor(struct request *r)
 		refuse(r, raftio_halted(r->local->raftio), NULL);
 	else if (self == NULL || state_reign(&r->local->state) == NULL)
 		refuse(r, "this node is not a member of a cluster",
-		    "Run failoverctl force-quorum on a member that has "
-		    "survived.");
+		    "Run failoverctl force-quorum on a surviving member.");
 	else if (!self->has_data) {
 		snprintf(text, sizeof(text), "%s is a witness and holds no "
-		    "data: alone it would be a cluster without a database",
+		    "data, so it cannot form a cluster on its own",
 		    self->name);
 		refuse(r, text, "Run failoverctl force-quorum on a node with "
 		    "data; if none is left, follow ALL DATA NODES ARE LOST "
 		    "in failover-backup(7).");
 	} else if (self->phase != MEMBER_READY) {
-		snprintf(text, sizeof(text), "%s is still being cloned: it "
-		    "has no whole copy of the data", self->name);
+		snprintf(text, sizeof(text), "%s is still being cloned and has "
+		    "no complete copy of the data", self->name);
 		refuse(r, text, "Run failoverctl force-quorum on another "
 		    "node.");
 	} else if (!has_copy(r)) {
 		snprintf(text, sizeof(text),
-		    "the data directory of %s is gone, "
-		    "or half a copy: nothing could be started from it",
+		    "the data directory of %s is missing or incomplete, so "
+		    "PostgreSQL cannot start from it",
 		    self->name);
-		refuse(r, text, "Run failoverctl force-quorum on a node whose "
-		    "data are whole.");
+		refuse(r, text, "Run failoverctl force-quorum on a node with a "
+		    "complete data directory.");
 	} else if (linked >= (int)quorum_majority(voters)) {
-		snprintf(text, sizeof(text), "a majority is there: %s "
-		    "reaches %d of %u voters, %u are needed", self->name,
+		snprintf(text, sizeof(text), "a majority is available: %s can "
+		    "reach %d of %u voters, and %u are needed", self->name,
 		    linked, voters, quorum_majority(voters));
 		refuse(r, text, "Run failoverctl status.");
 	} else
@@ -174,7 +173,7 @@ watch_survivor(struct request *r)
 		    (unsigned long long)state_reign(&r->local->state)->epoch,
 		    (unsigned long long)r->local->state.generation);
 		request_result(r, EXIT_DONE, text, "Run failoverctl "
-		    "clone-standby HOST to have standbys again.", NULL);
+		    "clone-standby HOST to add standbys again.", NULL);
 		return;
 	}
 	request_progress(r, report.message);
@@ -182,8 +181,8 @@ watch_survivor(struct request *r)
 	    FORCE_DEADLINE_MS) {
 		r->waiting = NULL;
 		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
-		    ? report.message : "the new generation has begun, but "
-		    "PostgreSQL does not take writes yet",
+		    ? report.message : "the new generation has started, but "
+		    "PostgreSQL does not accept writes yet",
 		    "Run failoverctl status.", NULL);
 	}
 }
@@ -198,8 +197,9 @@ fill_command(struct local *local, const struct loss *loss,
 	command->u.generation.generation =
 	    raftio_identity(local->raftio)->generation + 1;
 	command->u.generation.survivor_id = local_self(local);
-	snprintf(command->why, sizeof(command->why), "force-quorum: %s goes "
-	    "on alone in generation %llu; at risk: %.84s; given up: %.55s",
+	snprintf(command->why, sizeof(command->why), "force-quorum: %s "
+	    "continues alone in generation %llu; at risk: %.84s; dropped: "
+	    "%.55s",
 	    local->conf.node,
 	    (unsigned long long)command->u.generation.generation, loss->risk,
 	    loss->gone);
@@ -233,7 +233,7 @@ force(struct request *r)
 	log_warning("agree", "%s", command.why);
 	/* Nobody of the old generation is heard now that it is durable. */
 	links_drop_all(r->local,
-	    "this node goes on alone: failoverctl force-quorum");
+	    "this node continues alone after failoverctl force-quorum");
 	r->waiting = watch_survivor;
 	local_ask_turn(r->local, TURN_NEWS);
 }
@@ -267,7 +267,8 @@ await_pings(struct request *r)
 	if (cluster == NULL || strcmp(cluster, r->local->conf.cluster) != 0) {
 		snprintf(text, sizeof(text), "\"%.64s\" is not the name of "
 		    "this cluster", cluster != NULL ? cluster : "");
-		refuse(r, text, "Give its name with --cluster NAME.");
+		refuse(r, text, "Specify the cluster's name with --cluster "
+		    "NAME.");
 		return;
 	}
 	r->waiting_since = r->local->now;

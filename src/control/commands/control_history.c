@@ -25,10 +25,11 @@ control_history(struct request *r)
 	data = control_history_json(state, (uint64_t)epoch, SIZE_MAX);
 	if (json_array_size(json_object_get(data, "history")) == 0 && epoch != 0) {
 		json_decref(data);
-		snprintf(text, sizeof(text), "epoch %lld is not remembered",
+		snprintf(text, sizeof(text), "epoch %lld is not in the history",
 		    (long long)epoch);
 		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl history to see those that are.", NULL);
+		    "Run failoverctl history to list the recorded epochs.",
+		    NULL);
 		return;
 	}
 	request_result(r, EXIT_DONE, "", NULL, data);

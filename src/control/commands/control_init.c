@@ -54,8 +54,8 @@ watch_init(struct request *r)
 	execute_fill_report(r->server->execute, &report);
 	if (r->server->watched.on && guarded_state(r->server) == PG_RUNNING) {
 		r->waiting = NULL;
-		request_result(r, EXIT_DONE, "the cluster is observed; nothing of its "
-		    "PostgreSQL was changed", NULL, json_pack("{s:o}",
+		request_result(r, EXIT_DONE, "the cluster is now observed; "
+		    "PostgreSQL was not changed", NULL, json_pack("{s:o}",
 		    "authorized_keys", control_authorized_keys(r->local)));
 		return;
 	}
@@ -71,10 +71,11 @@ watch_init(struct request *r)
 			    r->membership->bootstrap.adopt_stopped) / 1000);
 		if (request_text_arg(r, "from_backup")[0] != '\0')
 			snprintf(text + strlen(text), sizeof(text) -
-			    strlen(text), "; its system identifier is that of "
-			    "the database which was backed up: if that one "
-			    "lives on, let the two never archive to the same "
-			    "place, nor a standby of one follow the other");
+			    strlen(text), "; it has the same system identifier "
+			    "as the database that was backed up: if that "
+			    "database is still in use, the two must never "
+			    "archive to the same location, and a standby of "
+			    "one must never follow the other");
 		request_result(r, EXIT_DONE, text, NULL, json_pack("{s:o,s:O*}",
 		    "authorized_keys", control_authorized_keys(r->local),
 		    "restored", restored_json(r)));
@@ -86,7 +87,7 @@ watch_init(struct request *r)
 		r->waiting = NULL;
 		request_result(r, EXIT_BEGUN_FAILED, report.message[0] != '\0'
 		    ? report.message : "PostgreSQL did not become primary in "
-		    "time", "Look at its log file and run failoverctl "
+		    "time", "Check the PostgreSQL log and run failoverctl "
 		    "status.", NULL);
 	}
 }
@@ -179,8 +180,8 @@ joins_restore(struct request *r)
 		r->waiting = watch_restore;
 	else if (restore->outcome == NULL)
 		request_result(r, EXIT_REFUSED, "another init is restoring a backup "
-		    "on this node", "Run that command again to follow it. To stop "
-		    "it, restart failoverd.", NULL);
+		    "on this node", "Run the same init command again to follow "
+		    "its progress. To stop it, restart failoverd.", NULL);
 	return same || restore->outcome == NULL;
 }
 
@@ -217,8 +218,8 @@ read_settings(struct request *r, struct settings *settings, char *errmsg)
 	json_object_foreach(json_object_get(r->args, "settings"), name,
 	    value) {
 		if (!json_is_string(value)) {
-			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" must be "
-			    "text", name);
+			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" must be a "
+			    "string", name);
 			return -1;
 		}
 		if (settings_set_text(settings, name,
@@ -274,8 +275,8 @@ control_init(struct request *r)
 	if (joins_restore(r))
 		return;
 	if (local_self(r->local) != 0) {
-		snprintf(errmsg, sizeof(errmsg), "this node is a member of "
-		    "cluster \"%s\" already", r->local->conf.cluster);
+		snprintf(errmsg, sizeof(errmsg), "this node is already a "
+		    "member of cluster \"%s\"", r->local->conf.cluster);
 		request_result(r, EXIT_REFUSED, errmsg, json_object_get(r->args,
 		    "from_repository") == NULL ? NULL : "Run failoverctl status. "
 		    "If that cluster has lost all its data, run failoverctl "

@@ -83,8 +83,8 @@ invited(void *arg, bool effect, const char *why)
 		request_result(r, EXIT_REFUSED, "the addresses of the cluster "
 		    "do not fit into a token", NULL, NULL);
 	else {
-		snprintf(line, sizeof(line), "%s may join once, within an "
-		    "hour", inviting->token.node);
+		snprintf(line, sizeof(line), "%s can use this token once, "
+		    "within an hour", inviting->token.node);
 		request_result(r, EXIT_DONE, line, NULL, json_pack(
 		    "{s:s,s:s,s:b}", "token", text, "node",
 		    inviting->token.node, "witness",
@@ -103,9 +103,9 @@ fill_token(struct request *r, struct token *token, char *errmsg)
 	if (request_text_arg(r, "name")[0] == '\0')
 		free_name(r->local, token->node);
 	else if (!conf_is_name(request_text_arg(r, "name"))) {
-		snprintf(errmsg, ERRMSG_MAX, "\"%.64s\" cannot be a node "
-		    "name: a letter, then letters, digits and \"-\", at most "
-		    "31", request_text_arg(r, "name"));
+		snprintf(errmsg, ERRMSG_MAX, "\"%.64s\" is not a valid node "
+		    "name: it must start with a letter and have at most 31 "
+		    "letters, digits and \"-\"", request_text_arg(r, "name"));
 		return -1;
 	} else
 		snprintf(token->node, sizeof(token->node), "%s",
@@ -140,8 +140,8 @@ control_invite(struct request *r)
 	    sizeof(command.u.invitation.name));
 	command.u.invitation.until_us = inviting->token.until_s * 1000000;
 	command.u.invitation.witness = inviting->token.witness;
-	snprintf(command.why, sizeof(command.why), "%s is invited, by order "
-	    "of the operator", inviting->token.node);
+	snprintf(command.why, sizeof(command.why), "%s was invited by the "
+	    "operator", inviting->token.node);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, invited, inviting);
 }
@@ -161,7 +161,7 @@ tell_facts(void *arg, const json_t *facts)
 	struct request *r = arg;
 	const struct invitation *invitation;
 	struct job job = { .id = 0 };
-	char errmsg[ERRMSG_MAX] = "the token has run out";
+	char errmsg[ERRMSG_MAX] = "the token has expired";
 	json_t *data = NULL;
 
 	if (request_release(r))
@@ -218,8 +218,8 @@ control_join(struct request *r)
 	char *args;
 
 	if (invitation == NULL) {
-		request_result(r, EXIT_REFUSED, "this is for hosts that come "
-		    "with a token", NULL, NULL);
+		request_result(r, EXIT_REFUSED, "joining requires a token",
+		    NULL, NULL);
 		return;
 	}
 	/* Also at its first question, before anything is put there. */

@@ -74,7 +74,8 @@ watch_maintenance(struct request *r)
 	if (member == NULL || (member->maintenance_us == 0 &&
 	    (r->committed > 0 || waited_ms > SHOWN_MS))) {
 		r->waiting = NULL;
-		request_result(r, EXIT_BEGUN_FAILED, "it was called off",
+		request_result(r, EXIT_BEGUN_FAILED, "maintenance was "
+		    "cancelled",
 		    "Run failoverctl events to see why.", NULL);
 		return;
 	}
@@ -90,8 +91,8 @@ watch_maintenance(struct request *r)
 		return;
 	}
 	snprintf(text, sizeof(text), is_primary(state, member) ?
-	    "another node takes over from %s" : "%s leaves the synchronous "
-	    "standbys", member->name);
+	    "another node is taking over from %s" : "removing %s from the "
+	    "synchronous standbys", member->name);
 	request_progress(r, text);
 	if (waited_ms < FREE_MS)
 		return;
@@ -121,8 +122,9 @@ maintenance_begun(void *arg, bool effect, const char *why)
 	if (!effect)
 		request_not_agreed(r, why);
 	else if (!request_awaits_end(r))
-		request_result(r, EXIT_DONE, "agreed; \"failoverctl status\" "
-		    "shows when it may be stopped", NULL, json_pack("{s:i}",
+		request_result(r, EXIT_DONE, "maintenance requested; "
+		    "\"failoverctl status\" shows when the node may be stopped",
+		    NULL, json_pack("{s:i}",
 		    "maintenance", (int)r->job_id));
 	else
 		control_await_maintenance(r, r->job_id);
@@ -136,7 +138,8 @@ maintenance_ended(void *arg, bool effect, const char *why)
 	if (request_release(r))
 		return;
 	if (effect)
-		request_result(r, EXIT_DONE, "maintenance is over", NULL, NULL);
+		request_result(r, EXIT_DONE, "maintenance has ended",
+		    NULL, NULL);
 	else
 		request_not_agreed(r, why);
 }
@@ -153,11 +156,12 @@ may_hand_over(struct request *r, const struct member *member)
 
 	coordinator_input(r->coordinator, &input);
 	if (job != NULL) {
-		snprintf(text, sizeof(text), "%s is the primary, and no other "
-		    "can take over while job %u is running", member->name,
+		snprintf(text, sizeof(text), "%s is the primary, and no "
+		    "standby can take over while job %u is running",
+		    member->name,
 		    job->id);
 		request_result(r, EXIT_REFUSED, text, "Run failoverctl jobs to "
-		    "see it.", NULL);
+		    "see its progress.", NULL);
 		return false;
 	}
 	if (decide_successor(&input) != 0)
@@ -179,10 +183,10 @@ answer_preview(struct request *r, const struct member *member,
 	char text[ERRMSG_MAX];
 
 	snprintf(text, sizeof(text), "%s would be in maintenance for %s%s%s",
-	    member->name, time, is_primary(state, member) ? "; a standby "
-	    "takes over from it first, which interrupts writes for a moment" :
-	    "", few ? "; commits would be on one node alone until it is back" :
-	    "");
+	    member->name, time, is_primary(state, member) ? "; a standby takes "
+	    "over from it first, which briefly interrupts writes" :
+	    "", few ? "; commits would exist on only one node until it is "
+	    "back" : "");
 	request_answer_dry_run(r, text, json_pack("{s:b}", "asks",
 	    few || is_primary(state, member)));
 }
@@ -223,8 +227,8 @@ begin_maintenance(struct request *r, const struct member *member)
 	request_new_command(&command, CMD_MEMBER_MAINTENANCE);
 	command.u.maintenance.id = member->id;
 	command.u.maintenance.until_us = clock_wall_us() + seconds * 1000000;
-	snprintf(command.why, sizeof(command.why), "%s is in maintenance for "
-	    "%s, by order of the operator", member->name, time);
+	snprintf(command.why, sizeof(command.why), "%s was put into "
+	    "maintenance for %s by the operator", member->name, time);
 	r->job_id = member->id;
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, maintenance_begun, r);
@@ -243,7 +247,7 @@ control_maintenance(struct request *r)
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member%s",
 		    node, member != NULL ? " yet" : "");
 		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
-		    "to see the nodes.", NULL);
+		    "to list the nodes.", NULL);
 		return;
 	}
 	if (request_flag_arg(r, "on")) {
@@ -252,8 +256,8 @@ control_maintenance(struct request *r)
 	}
 	request_new_command(&command, CMD_MEMBER_MAINTENANCE);
 	command.u.maintenance.id = member->id;
-	snprintf(command.why, sizeof(command.why), "maintenance of %s is over, "
-	    "by order of the operator", member->name);
+	snprintf(command.why, sizeof(command.why), "maintenance of %s was "
+	    "ended by the operator", member->name);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, maintenance_ended, r);
 }

@@ -15,8 +15,8 @@ control_sign(struct request *r)
 	char cert[PEM_MAX], errmsg[ERRMSG_MAX];
 
 	if (member == NULL) {
-		request_result(r, EXIT_REFUSED, "certificates are for members "
-		    "alone", NULL, NULL);
+		request_result(r, EXIT_REFUSED, "certificates are issued only "
+		    "to members", NULL, NULL);
 		return;
 	}
 	switch (certificate_renew(&r->membership->certificate, member,
@@ -70,7 +70,7 @@ control_origin(struct request *r)
 	if (state_member_named(&r->local->state, r->remote_node) ==
 		NULL ||
 	    !origin_is_number(number)) {
-		request_result(r, EXIT_REFUSED, "that is no address of a "
+		request_result(r, EXIT_REFUSED, "not a valid address of a "
 		    "member", NULL, NULL);
 		return;
 	}
@@ -87,7 +87,7 @@ send_facts(void *arg, const json_t *facts)
 		return;
 	if (facts == NULL)
 		request_result(r, EXIT_CANNOT_TELL,
-		    "PostgreSQL does not answer here", NULL, NULL);
+		    "PostgreSQL is not responding on this node", NULL, NULL);
 	else
 		request_result(r, EXIT_DONE, "", NULL, json_pack("{s:O}",
 		    "facts", facts));

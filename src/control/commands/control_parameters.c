@@ -58,7 +58,7 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	if (error != NULL || row_count != 1 || column_count != 1 ||
 	    rows[0] == NULL) {
 		request_result(r, EXIT_CANNOT_TELL, error != NULL ? error :
-		    "PostgreSQL gave no answer", NULL, NULL);
+		    "PostgreSQL returned no result", NULL, NULL);
 		return;
 	}
 	text = control_text(rows[0]);

@@ -37,10 +37,11 @@ pause_changed(void *arg, bool effect, const char *why)
 	}
 	until_text(until_us, until, sizeof(until));
 	if (until_us != 0)
-		snprintf(text, sizeof(text), "no automatic failover %s, or "
-		    "until \"failoverctl resume\"", until);
+		snprintf(text, sizeof(text), "automatic failover is paused %s, "
+		    "or until \"failoverctl resume\"", until);
 	else
-		snprintf(text, sizeof(text), "automatic failover again");
+		snprintf(text, sizeof(text), "automatic failover is enabled "
+		    "again");
 	request_result(r, EXIT_DONE, text, NULL, NULL);
 }
 

@@ -23,10 +23,11 @@ member_asked(struct request *r)
 
 	if (member != NULL && member->has_data)
 		return member;
-	snprintf(text, sizeof(text), "\"%.64s\" is not a member with data",
+	snprintf(text, sizeof(text), "\"%.64s\" is not a data node of this "
+	    "cluster",
 	    request_text_arg(r, "node"));
-	request_result(r, EXIT_REFUSED, text, "Run failoverctl status to see "
-	    "the names.", NULL);
+	request_result(r, EXIT_REFUSED, text, "Run failoverctl status to list "
+	    "the members.", NULL);
 	return NULL;
 }
 
@@ -40,9 +41,10 @@ fresh_report(struct request *r, const struct member *member)
 	if (hearing != NULL && liveness_of(&r->local->state,
 	    &r->coordinator->view, member->id, r->local->now) <= LIVENESS_LATE)
 		return &hearing->report;
-	snprintf(text, sizeof(text), "the agent of %s does not answer",
+	snprintf(text, sizeof(text), "the agent of %s is not responding",
 	    member->name);
-	request_result(r, EXIT_CANNOT_TELL, text, "Start failoverd there.",
+	request_result(r, EXIT_CANNOT_TELL, text, "Start failoverd on that "
+	    "node.",
 	    NULL);
 	return NULL;
 }
@@ -63,13 +65,13 @@ say_wal(const struct report *report, struct trace *trace)
 	char end[LSN_TEXT_MAX], begin[LSN_TEXT_MAX];
 
 	if (report->end_timeline == 0) {
-		trace_add(trace, "where its WAL ends is not known yet");
+		trace_add(trace, "the end of its WAL is not known yet");
 		return;
 	}
 	trace_add(trace, "its WAL ends at %s on timeline %u",
 	    lsn_format(report->end_lsn, end), report->end_timeline);
 	if (lsn_is_known(report->end_begin))
-		trace_add(trace, "there that timeline began at %s",
+		trace_add(trace, "on that node, the timeline began at %s",
 		    lsn_format(report->end_begin, begin));
 }
 
@@ -85,11 +87,11 @@ say_ledger(const struct state *state, const struct report *report,
 	if (report->end_timeline == 0)
 		return;
 	if (reign == NULL)
-		trace_add(trace, "the ledger has no timeline %u",
+		trace_add(trace, "the epoch history has no timeline %u",
 		    report->end_timeline);
 	else if (lsn_is_known(reign->begin_lsn))
-		trace_add(trace, "in the ledger timeline %u is that of epoch "
-		    "%llu, begun at %s", report->end_timeline,
+		trace_add(trace, "in the epoch history, timeline %u belongs to "
+		    "epoch %llu and began at %s", report->end_timeline,
 		    (unsigned long long)epoch,
 		    lsn_format(reign->begin_lsn, begin));
 	if (lsn_is_known(report->fork_lsn))
@@ -111,12 +113,13 @@ verdict_text(const struct report *report, uint8_t plan)
 {
 	switch (plan) {
 	case REJOIN_ATTACH:
-		return report->receiver_streaming ? "it follows" :
-		    "it follows by itself";
+		return report->receiver_streaming ? "it is following the "
+		    "primary" :
+		    "it will follow the primary automatically";
 	case REJOIN_REWIND:
-		return "it is rewound by itself";
+		return "it will be rewound automatically";
 	case REJOIN_WAIT:
-		return "it waits until more is known";
+		return "it is waiting for more information";
 	default:
 		return "";
 	}
@@ -164,8 +167,8 @@ ordered(void *arg, bool effect, const char *why)
 		return;
 	}
 	if (effect)
-		request_result(r, EXIT_DONE, "it is cloned again; failoverctl "
-		    "status shows how far it is", NULL, NULL);
+		request_result(r, EXIT_DONE, "the node is being cloned again; "
+		    "failoverctl status shows the progress", NULL, NULL);
 	else
 		request_not_agreed(r, why);
 }
@@ -179,7 +182,7 @@ order_copy(struct request *r, const struct member *member)
 	command.based_on = r->judged_version = r->local->state.version;
 	command.u.reclone.id = member->id;
 	snprintf(command.why, sizeof(command.why), "%s is cloned again, under "
-	    "a new incarnation, by order of the operator", member->name);
+	    "a new incarnation, at the operator's request", member->name);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, ordered, r);
 }
@@ -204,10 +207,10 @@ may_copy(struct request *r, const struct member *member,
 		return false;
 	}
 	if (member->reclone != 0) {
-		snprintf(text, sizeof(text), "%s is being cloned again "
-		    "already", member->name);
+		snprintf(text, sizeof(text), "%s is already being cloned again",
+		    member->name);
 		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
-		    "to see how far it is.", NULL);
+		    "to see the progress.", NULL);
 		return false;
 	}
 	if (copies_hold_copy(&r->local->state, &r->coordinator->view, member,
@@ -215,16 +218,17 @@ may_copy(struct request *r, const struct member *member,
 		snprintf(text, sizeof(text), "the data of %s may be needed: %s",
 		    member->name, hold);
 		request_result(r, EXIT_REFUSED, text,
-		    "Run this again when that "
-		    "is over; failoverctl status shows it.", NULL);
+		    "Run this command again when failoverctl status shows that "
+		    "this no longer applies.", NULL);
 		return false;
 	}
 	if (report->plan != REJOIN_REFUSE || (report->more.wal_state.fault ==
 	    WAL_FAULT_CONFLICT && strcmp(r->cmd, "reclone") == 0))
 		return true;
 	if (report->more.wal_state.fault == WAL_FAULT_CONFLICT) {
-		snprintf(text, sizeof(text), "%s has WAL that the primary lacks, "
-		    "and it may hold acknowledged commits", member->name);
+		snprintf(text, sizeof(text), "%s has WAL that the primary does "
+		    "not have, which may contain acknowledged commits",
+		    member->name);
 		snprintf(hold, sizeof(hold), "Copy the rows that you need from "
 		    "it, then run failoverctl reclone %s.", member->name);
 		request_result(r, EXIT_REFUSED, text, hold, NULL);
@@ -232,8 +236,8 @@ may_copy(struct request *r, const struct member *member,
 	}
 	snprintf(text, sizeof(text), "the data directory of %s belongs to "
 	    "another database system", member->name);
-	request_result(r, EXIT_REFUSED, text, "Move it away on that host, then "
-	    "run this again.", NULL);
+	request_result(r, EXIT_REFUSED, text, "Move the directory out of the "
+	    "way on that host, then run this command again.", NULL);
 	return false;
 }
 
@@ -249,8 +253,8 @@ control_rejoin(struct request *r)
 	if (member == NULL || (report = fresh_report(r, member)) == NULL)
 		return;
 	if (is_primary(r, member)) {
-		snprintf(text, sizeof(text), "%s is the primary: it has "
-		    "nobody to get back to", member->name);
+		snprintf(text, sizeof(text), "%s is the primary and does not "
+		    "need to rejoin", member->name);
 		request_result(r, EXIT_DONE, text, NULL, NULL);
 		return;
 	}

@@ -86,22 +86,23 @@ reload_looked(void *arg, const char *error, int row_count, int column_count,
 		snprintf(text, sizeof(text), "%s: %s", r->local->conf.node,
 		    own.hba_error);
 		request_result(r, EXIT_BEGUN_FAILED, text, "Correct that line; "
-		    "the file is taken over by itself.", NULL);
+		    "the file is then applied automatically.", NULL);
 		return;
 	}
 	if (row_count == 1) {
-		shorten_format(text, sizeof(text), "%s has read its "
+		shorten_format(text, sizeof(text), "%s has reloaded its "
 		    "configuration%s%s", r->local->conf.node, rows[1] != NULL ?
-		    ", but a value of \"failoverctl config set\" hides " : "",
+		    ", but a value from \"failoverctl config set\" overrides "
+		    : "",
 		    rows[1] != NULL ? rows[1] : "");
 		request_result(r, EXIT_DONE, text, NULL, NULL);
 		return;
 	}
 	shorten_format(text, sizeof(text), "%s: %s, line %s: %s%s",
 	    r->local->conf.node, rows[3], rows[4], rows[5], row_count > 2 ?
-	    "; and more" : "");
-	request_result(r, EXIT_BEGUN_FAILED, text, "What is wrong is not in "
-	    "force; correct it and run failoverctl reload again.",
+	    "; there are more errors" : "");
+	request_result(r, EXIT_BEGUN_FAILED, text, "The invalid lines are not "
+	    "in effect. Correct them and run failoverctl reload again.",
 	    json_pack("{s:o}", "errors", errors_json(row_count, rows)));
 }
 
@@ -114,9 +115,10 @@ await_reload(struct request *r)
 
 	if (monotime_diff_ms(r->local->now, r->waiting_since) > RELOAD_MS) {
 		r->waiting = NULL;
-		request_result(r, EXIT_BEGUN_FAILED, "PostgreSQL has not read "
-		    "its configuration in time", "Run failoverctl status to "
-		    "see how it is.", NULL);
+		request_result(r, EXIT_BEGUN_FAILED, "PostgreSQL did not "
+		    "reload its configuration in time",
+		    "Run failoverctl status to "
+		    "check its state.", NULL);
 		return;
 	}
 	if (!execute_is_reloaded(r->server->execute))
@@ -137,7 +139,7 @@ control_reload(struct request *r)
 	if (r->server->probe == NULL || !guarded_is_running(r->server)) {
 		request_result(r, EXIT_REFUSED, r->server->probe == NULL ?
 		    "this node is a witness and runs no PostgreSQL" :
-		    "PostgreSQL does not run here", NULL, NULL);
+		    "PostgreSQL is not running on this node", NULL, NULL);
 		return;
 	}
 	json_object_set_new(r->args, "begun", json_integer(clock_wall_us()));

@@ -29,14 +29,14 @@ watch_removal(struct request *r)
 
 	if (member == NULL || r->local->removed) {
 		r->waiting = NULL;
-		request_result(r, EXIT_DONE, "removed; its data are kept",
+		request_result(r, EXIT_DONE, "node removed; its data is kept",
 		    NULL, NULL);
 		return;
 	}
-	stage = member->voter ? "it has a vote still, which is taken when "
-	    "enough of the others answer" : state_counts_on(&r->local->state,
-	    member->id, member->incarnation) ? "what it has acknowledged is "
-	    "counted on still" : "it is taken out now";
+	stage = member->voter ? "it is still a voter, and loses its vote once "
+	    "enough other members respond" : state_counts_on(&r->local->state,
+	    member->id, member->incarnation) ? "the cluster still depends on "
+	    "commits that it acknowledged" : "it is being removed now";
 	snprintf(text, sizeof(text), "%s is leaving: %s", member->name,
 	    stage);
 	request_progress(r, text);
@@ -44,8 +44,9 @@ watch_removal(struct request *r)
 	    REMOVAL_GRACE_MS + 3 * r->local->state.settings.lease_ms)
 		return;
 	r->waiting = NULL;
-	request_result(r, EXIT_BEGUN_FAILED, text, "It goes as soon as that "
-	    "is over; run failoverctl status to see whether it has.", NULL);
+	request_result(r, EXIT_BEGUN_FAILED, text, "The removal continues in "
+	    "the background. Run failoverctl status to see whether it has "
+	    "finished.", NULL);
 }
 
 void
@@ -66,8 +67,9 @@ removal_begun(void *arg, bool effect, const char *why)
 	if (!effect)
 		request_not_agreed(r, why);
 	else if (!request_awaits_end(r))
-		request_result(r, EXIT_DONE, "it is leaving; \"failoverctl "
-		    "status\" shows when it has gone", NULL,
+		request_result(r, EXIT_DONE, "the node is leaving; "
+		    "\"failoverctl status\" shows when it has been removed",
+		    NULL,
 		    json_pack("{s:i}", "leaving", (int)r->job_id));
 	else
 		control_await_removal(r, r->job_id);
@@ -139,7 +141,8 @@ wait_for_archive(struct request *r, const struct member *member,
 {
 	char text[ERRMSG_MAX], name[WAL_NAME_MAX];
 
-	snprintf(text, sizeof(text), "the archive lacks %s, and only %s has it",
+	snprintf(text, sizeof(text), "the archive is missing %s, and only %s "
+	    "has that file",
 	    wal_name(file, r->local->state.archived.segment_bytes, name),
 	    member->name);
 	if (monotime_is_never(r->waiting_since))
@@ -149,9 +152,10 @@ wait_for_archive(struct request *r, const struct member *member,
 		r->waiting = retry_removal;
 		return;
 	}
-	request_result(r, EXIT_REFUSED, text, "Run this again when failoverctl "
-	    "status no longer says that the archive lacks WAL. To accept the "
-	    "hole, stop failoverd on that node first.", NULL);
+	request_result(r, EXIT_REFUSED, text, "Run this command again when "
+	    "failoverctl status no longer reports WAL missing from the "
+	    "archive. To accept the gap, stop failoverd on that node first.",
+	    NULL);
 }
 
 void
@@ -169,7 +173,7 @@ control_remove(struct request *r)
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    request_text_arg(r, "node"));
 		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl status to see the names.", NULL);
+		    "Run failoverctl status to list the members.", NULL);
 		return;
 	}
 	if (reign != NULL && reign->primary_id == member->id) {
@@ -181,10 +185,11 @@ control_remove(struct request *r)
 	}
 	if (member == repository_keeper(state, 0) ||
 	    member == repository_keeper(state, 1)) {
-		snprintf(text, sizeof(text), "%s keeps the backups",
+		snprintf(text, sizeof(text), "%s stores the backups",
 		    member->name);
-		request_result(r, EXIT_REFUSED, text, "Run failoverctl backup "
-		    "setup with another repository first, or backup off.", NULL);
+		request_result(r, EXIT_REFUSED, text, "First run failoverctl "
+		    "backup setup with another repository, or failoverctl "
+		    "backup off.", NULL);
 		return;
 	}
 	if (archive_may_need(r, member, &file)) {
@@ -193,8 +198,8 @@ control_remove(struct request *r)
 	}
 	request_new_command(&command, CMD_MEMBER_REMOVE);
 	command.u.member_id = member->id;
-	snprintf(command.why, sizeof(command.why), "%s is to be removed, by "
-	    "order of the operator", member->name);
+	snprintf(command.why, sizeof(command.why), "removal of %s requested by "
+	    "the operator", member->name);
 	r->job_id = member->id;
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, removal_begun, r);

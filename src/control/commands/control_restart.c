@@ -87,7 +87,7 @@ take_node(const struct coordinator *coordinator, struct restart *restart,
 	if (member->phase != MEMBER_READY)
 		return "is still being cloned";
 	if (report == NULL)
-		return "is not heard";
+		return "is not reporting";
 	if (restart->pending && pending_there(coordinator, restart,
 	    member)[0] == '\0' && !cluster_lowers(coordinator, restart))
 		return NULL;
@@ -99,8 +99,8 @@ take_node(const struct coordinator *coordinator, struct restart *restart,
 		return restart->error;
 	}
 	if (restart->only == NULL && !primary && !report->receiver_streaming)
-		return "does not stream, and must be well before others are "
-		    "restarted";
+		return "is not streaming, and must be healthy before other "
+		    "nodes are restarted";
 	restart->job.left[restart->job.left_count++] = member->id;
 	restart->with_primary = restart->with_primary || primary;
 	return NULL;
@@ -149,9 +149,9 @@ choose_order(const struct coordinator *coordinator, struct restart *restart)
 	    &lowers);
 	there = raises && is_raised_there(coordinator, restart, primary);
 	if (there && restart->only != NULL)
-		return "a setting is raised that standbys must not have less "
-		    "of than their primary, and they have to be restarted "
-		    "first";
+		return "the standbys must be restarted first, because a "
+		    "setting is being raised that must not be lower on a "
+		    "standby than on the primary";
 	restart->job.primary = lowers ? RESTART_IN_PLACE_FIRST :
 	    restart->only != NULL || raises != there ?
 	    RESTART_IN_PLACE : RESTART_HAND_OVER;
@@ -186,11 +186,12 @@ say_what(const struct state *state, const struct restart *restart, char *text,
 		    "; %s is the primary and is "
 		    "restarted in place: every connection to it is closed, "
 		    "and nothing can be written until it is back" :
-		    "; a standby takes over from %s first, which interrupts "
-		    "writes for a moment", state_name(primary, state));
+		    "; a standby takes over from %s first, which briefly "
+		    "interrupts writes", state_name(primary, state));
 	if (len < size && restart->job.alone)
 		snprintf(text + len, size - len, "; commits wait while a "
-		    "standby restarts, because no other acknowledges them");
+		    "standby restarts, because no other standby can "
+		    "acknowledge them");
 }
 
 static void
@@ -240,19 +241,20 @@ find_nodes(struct request *r, struct restart *restart)
 		if (why == NULL)
 			continue;
 		refuse(r, state->members[i].name, why, why == restart->error ?
-		    "Correct it and run the command again." :
+		    "Correct the error and run the command again." :
 		    "Run failoverctl status to see why.");
 		return false;
 	}
 	if (restart->job.left_count == 0) {
-		request_result(r, EXIT_DONE, "no setting waits for a restart",
+		request_result(r, EXIT_DONE, "no setting is waiting for a "
+		    "restart",
 		    NULL, NULL);
 		return false;
 	}
 	if (restart->job.left_count > 1 &&
 	    state->paused_until_us > clock_wall_us()) {
-		refuse(r, "", "the cluster is paused, and a rolling restart "
-		    "would stand still", "Run failoverctl resume first.");
+		refuse(r, "", "the cluster is paused, so a rolling restart "
+		    "cannot proceed", "Run failoverctl resume first.");
 		return false;
 	}
 	why = choose_order(r->coordinator, restart);
@@ -288,10 +290,10 @@ begin_restart(struct request *r, const struct restart *restart)
 		snprintf(command.u.job.name, sizeof(command.u.job.name), "%s",
 		    state_name(restart->job.left[0], &r->local->state));
 	snprintf(command.u.job.text, sizeof(command.u.job.text),
-	    "the first node is chosen");
-	snprintf(command.why, sizeof(command.why), "restart of %s begun, by "
-	    "order of the operator", command.u.job.name[0] != '\0' ?
-	    command.u.job.name : "one node after the other");
+	    "choosing the first node");
+	snprintf(command.why, sizeof(command.why), "restart of %s started by "
+	    "the operator", command.u.job.name[0] != '\0' ?
+	    command.u.job.name : "one node at a time");
 	request_start_job(r, &command);
 }
 
@@ -305,9 +307,9 @@ may_restart(struct request *r, const char *node)
 	if (node[0] != '\0' && (only == NULL || !only->has_data))
 		refuse(r, node, only == NULL ? "is not a member" :
 		    "is a witness and runs no PostgreSQL",
-		    "Run failoverctl status to see the nodes.");
+		    "Run failoverctl status to list the nodes.");
 	else if (state_phase(state) != REIGN_OPEN)
-		refuse(r, "", "nobody is primary at the moment",
+		refuse(r, "", "there is no primary at the moment",
 		    "Run failoverctl status to see why.");
 	else
 		return true;

@@ -67,21 +67,22 @@ watch_keys(struct request *r, const json_t *members, uint64_t entry)
 
 	/* The coordinator's answer may be here before the entry that orders. */
 	if (r->local->state.applied < entry) {
-		snprintf(names, sizeof(names), "each node that is to get one");
+		snprintf(names, sizeof(names), "each selected node");
 	} else if (keys_left(&r->local->state, members, names,
 	    sizeof(names)) == 0) {
 		finish(r, EXIT_DONE, json_array_size(members) == 1 ?
-		    "it has a new key and a certificate for it; the old key "
-		    "is accepted no more" : "all that answer have new keys "
-		    "and certificates; the old keys are accepted no more",
+		    "the node has a new key and certificate; the old key is no "
+		    "longer accepted" : "all reachable nodes have new keys "
+		    "and certificates; the old keys are no longer accepted",
 		    NULL);
 		return;
 	}
 	snprintf(text, sizeof(text), "waiting for the new key of %s", names);
 	request_progress(r, text);
 	if (monotime_diff_ms(r->local->now, r->waiting_since) > WATCH_MS)
-		finish(r, EXIT_BEGUN_FAILED, text, "It goes on by itself; "
-		    "failoverctl events shows when it is done.");
+		finish(r, EXIT_BEGUN_FAILED, text, "The rotation continues in "
+		    "the background; failoverctl events shows when it is "
+		    "done.");
 }
 
 /* ---- does the primary take the new password? ---- */
@@ -162,15 +163,15 @@ is_taken(struct request *r)
 		return true;
 	if (!json_is_true(json_object_get(r->args, "asking")))
 		ask_primary(r, primary);
-	snprintf(text, sizeof(text), "waiting for PostgreSQL of %s to take "
+	snprintf(text, sizeof(text), "waiting for PostgreSQL on %s to accept "
 	    "the new replication password", primary->name);
 	request_progress(r, text);
 	if (monotime_diff_ms(r->local->now, r->waiting_since) > WATCH_MS) {
-		snprintf(text, sizeof(text), "PostgreSQL of %s does not take "
-		    "the new replication password: a standby that connects "
-		    "anew is not let in", primary->name);
-		finish(r, EXIT_BEGUN_FAILED, text, "failoverctl check says "
-		    "why; it is tried again by itself.");
+		snprintf(text, sizeof(text), "PostgreSQL on %s does not accept "
+		    "the new replication password, so standbys cannot "
+		    "reconnect", primary->name);
+		finish(r, EXIT_BEGUN_FAILED, text, "Run failoverctl check to "
+		    "see why. The change is retried automatically.");
 	}
 	return false;
 }
@@ -187,7 +188,7 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
 	    r->membership->secrets.seen >= secret->index) {
 		if (kind == SECRET_PASSWORD && !is_taken(r))
 			return;
-		snprintf(text, sizeof(text), "the new %s is in force",
+		snprintf(text, sizeof(text), "the new %s is in effect",
 		    secret_text(kind));
 		r->waiting = NULL;
 		request_result(r, EXIT_DONE, text, NULL, kind ==
@@ -199,21 +200,21 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
 	if (secret->next != mark && secret->mark != mark &&
 	    r->local->state.applied >= entry &&
 	    monotime_diff_ms(r->local->now, r->waiting_since) > 2000) {
-		snprintf(text, sizeof(text), "another new %s was ordered in "
+		snprintf(text, sizeof(text), "another new %s was requested in "
 		    "the meantime", secret_text(kind));
 		finish(r, EXIT_BEGUN_FAILED, text, NULL);
 		return;
 	}
-	snprintf(text, sizeof(text), "handing out the new %s",
+	snprintf(text, sizeof(text), "distributing the new %s",
 	    secret_text(kind));
 	request_progress(r, text);
 	if (monotime_diff_ms(r->local->now, r->waiting_since) <= WATCH_MS)
 		return;
-	snprintf(text, sizeof(text), "not every member that answers has the "
+	snprintf(text, sizeof(text), "some reachable members do not have the "
 	    "new %s yet, or a data directory is being copied; the old one "
-	    "stays in force until then", secret_text(kind));
-	finish(r, EXIT_BEGUN_FAILED, text, "It goes on by itself; "
-	    "failoverctl events shows when it is done.");
+	    "stays in effect for now", secret_text(kind));
+	finish(r, EXIT_BEGUN_FAILED, text, "The rotation continues in the "
+	    "background; failoverctl events shows when it is done.");
 }
 
 static void
@@ -252,8 +253,9 @@ begun(struct request *r, json_t *rotation)
 	if (request_awaits_end(r))
 		control_await_rotation(r, rotation);
 	else
-		request_result(r, EXIT_DONE, "begun; failoverctl events shows "
-		    "when it is done", NULL, json_pack("{s:O}", "rotation",
+		request_result(r, EXIT_DONE, "rotation started; failoverctl "
+		    "events shows when it is done",
+		    NULL, json_pack("{s:O}", "rotation",
 		    rotation));
 	json_decref(rotation);
 }
@@ -393,7 +395,7 @@ make_done(uv_work_t *req, int status)
 		secrets_follow(m->secrets);
 		if (!request_release(r))
 			request_result(r, EXIT_REFUSED, status != 0 ?
-			    "no worker could be started" : m->errmsg, NULL,
+			    "could not start a worker thread" : m->errmsg, NULL,
 			    NULL);
 	} else {
 		json_object_set_new(r->args, "rotation", json_pack(
@@ -403,8 +405,8 @@ make_done(uv_work_t *req, int status)
 		command.u.secret.kind = kind;
 		command.u.secret.change = SECRET_OFFER;
 		command.u.secret.mark = mark;
-		snprintf(command.why, sizeof(command.why), "a new %s is "
-		    "handed out, by order of the operator",
+		snprintf(command.why, sizeof(command.why), "distributing a new "
+		    "%s at the operator's request",
 		    secret_text(kind));
 		raftio_propose(m->local->raftio, &command, offered, r);
 	}
@@ -421,8 +423,9 @@ rotate_secret(struct request *r, unsigned kind)
 	if (r->membership->secrets.made[kind] ||
 	    r->membership->secrets.missing) {
 		snprintf(text, sizeof(text), r->membership->secrets.made[kind] ?
-		    "a new %s is being made already" : "the coordinator has "
-		    "not got the present %s itself yet", secret_text(kind));
+		    "a new %s is already being generated"
+		    : "the coordinator has "
+		    "not received the current %s yet", secret_text(kind));
 		request_result(r, EXIT_REFUSED, text, "Try again in a "
 		    "moment.", NULL);
 		return;
@@ -500,8 +503,8 @@ order_next(struct request *r)
 	request_new_command(&command, CMD_MEMBER_KEY);
 	command.u.key.id = member->id;
 	command.u.key.change = KEY_ORDER;
-	snprintf(command.why, sizeof(command.why), "%s is to get a new key, "
-	    "by order of the operator", member->name);
+	snprintf(command.why, sizeof(command.why), "new key for %s requested "
+	    "by the operator", member->name);
 	r->pending++;
 	raftio_propose(r->local->raftio, &command, ordered, r);
 }
@@ -523,8 +526,8 @@ rotate_keys(struct request *r)
 			json_array_append_new(members,
 			    json_integer(member->id));
 		else
-			snprintf(text, sizeof(text), "the agent of %s does "
-			    "not answer", member->name);
+			snprintf(text, sizeof(text), "the agent of %s is not "
+			    "responding", member->name);
 	}
 	if (json_array_size(members) == 0 || (node[0] == '\0' &&
 	    text[0] != '\0')) {
@@ -533,8 +536,8 @@ rotate_keys(struct request *r)
 			    "member", node);
 		json_decref(members);
 		request_result(r, EXIT_REFUSED, text, "Run failoverctl status "
-		    "to see the nodes; with the name of one, only that one "
-		    "gets a new key.", NULL);
+		    "to list the nodes. Specify a node to rotate only that "
+		    "node's key.", NULL);
 		return;
 	}
 	json_object_set_new(r->args, "members", members);
@@ -561,8 +564,9 @@ brought(void *arg, const char *error)
 		return;
 	snprintf(text, sizeof(text),
 	    error == NULL ?
-		"%s uses its new certificate" :
-		"failoverctl rotate certificate %s prints what your CA has to sign.",
+		"%s is using its new certificate" :
+		"Run failoverctl rotate certificate %s to print the signing "
+		"request for your CA.",
 	    r->local->conf.node);
 	if (error == NULL)
 		request_result(r, EXIT_DONE, text, NULL, NULL);
@@ -579,10 +583,10 @@ bring_certificate(struct request *r)
 	const char *node = r->local->conf.node;
 
 	if (request_text_arg(r, "node")[0] == '\0') {
-		request_result(r, EXIT_REFUSED, "the CA of this cluster is "
-		    "kept elsewhere, so nobody here can sign", "Name a node: "
-		    "failoverctl rotate certificate NODE prints what your CA "
-		    "has to sign for it.", NULL);
+		request_result(r, EXIT_REFUSED, "this cluster uses an external "
+		    "CA, so failoverd cannot sign certificates", "Specify a "
+		    "node: failoverctl rotate certificate NODE prints its "
+		    "signing request for your CA.", NULL);
 		return;
 	}
 	if (request_is_for_another(r))
@@ -597,7 +601,8 @@ bring_certificate(struct request *r)
 		request_result(r, EXIT_REFUSED, text, NULL, NULL);
 		return;
 	}
-	snprintf(text, sizeof(text), "your CA has to sign this for %s", node);
+	snprintf(text, sizeof(text), "have your CA sign this request for %s",
+	    node);
 	request_result(
 	    r, EXIT_DONE, text, NULL, json_pack("{s:s}", "request", csr));
 }
@@ -614,14 +619,14 @@ control_rotate(struct request *r)
 		return;
 	}
 	if (json_object_get(r->args, "certificate") != NULL) {
-		request_result(r, EXIT_REFUSED, "this cluster signs its "
-		    "certificates itself", "Leave --certificate out.", NULL);
+		request_result(r, EXIT_REFUSED, "this cluster signs its own "
+		    "certificates", "Omit --certificate.", NULL);
 		return;
 	}
 	if (strcmp(what, "ca") == 0 &&
 	    certificate_is_external(r->local->conf.state_dir)) {
-		request_result(r, EXIT_REFUSED, "the CA of this cluster is "
-		    "kept elsewhere, so nobody here can exchange it", NULL,
+		request_result(r, EXIT_REFUSED, "this cluster uses an external "
+		    "CA, so failoverd cannot replace it", NULL,
 		    NULL);
 		return;
 	}
@@ -637,11 +642,11 @@ control_rotate(struct request *r)
 		return;
 	}
 	snprintf(text, sizeof(text), kind < SECRET_COUNT ? "the %s is the "
-	    "same on every node" : "there is no \"%.64s\" to be changed",
+	    "same on every node" : "cannot rotate \"%.64s\"",
 	    kind < SECRET_COUNT ? secret_text(kind) : what);
 	request_result(r, EXIT_REFUSED, text, kind < SECRET_COUNT ?
-	    "Leave the node out." : "It is one of certificate, ca, "
-	    "replication-password and ssh-key.", NULL);
+	    "Omit the node name." : "Specify certificate, ca, "
+	    "replication-password or ssh-key.", NULL);
 }
 
 /* ---- a coordinator that lacks some ---- */
@@ -654,8 +659,8 @@ control_secrets(struct request *r)
 	    r->remote_node);
 
 	if (member == NULL || member->id != local_coordinator(r->local)) {
-		request_result(r, EXIT_REFUSED, "secrets are sent to a "
-		    "coordinator that lacks them, and to nobody else", NULL,
+		request_result(r, EXIT_REFUSED, "secrets are sent only to a "
+		    "coordinator that is missing them", NULL,
 		    NULL);
 		return;
 	}

@@ -20,8 +20,8 @@ control_status(struct request *r)
 	if (data == NULL)
 		request_not_member(r);
 	else if (json_is_true(json_object_get(data, "stale"))) {
-		snprintf(text, sizeof(text), "no coordinator answers; this "
-		    "is what %s itself knows.", r->local->conf.node);
+		snprintf(text, sizeof(text), "no coordinator is reachable; "
+		    "showing the local view of %s.", r->local->conf.node);
 		request_result(r, exit_status, text, NULL, data);
 	} else {
 		if (request_flag_arg(r, "verbose"))
@@ -45,7 +45,7 @@ control_explain(struct request *r)
 		snprintf(text, sizeof(text), "\"%.64s\" is not a member",
 		    node);
 		request_result(r, EXIT_REFUSED, text,
-		    "Run failoverctl status to see the names.", NULL);
+		    "Run failoverctl status to list the members.", NULL);
 		return;
 	}
 	data = explain_json(r->coordinator, member != NULL ? member->id : 0);

@@ -45,7 +45,8 @@ prepare(uv_work_t *work)
 		part->text = support_read(&part->conf, part->file, PART_MAX,
 		    &part->len);
 	if (part->text == NULL) {
-		snprintf(part->errmsg, sizeof(part->errmsg), "no \"%s\": %s",
+		snprintf(part->errmsg, sizeof(part->errmsg), "could not read "
+		    "\"%s\": %s",
 		    part->file, strerror(errno));
 	} else {
 		text = secrets_hide(secrets, part->text, part->len,

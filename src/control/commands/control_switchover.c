@@ -39,7 +39,7 @@ resolve_target(struct request *r, uint32_t *target)
 	const struct state *state = &r->local->state;
 	const struct reign *reign = state_reign(state);
 	const char *node = request_text_arg(r, "node");
-	const char *hint = "Run failoverctl status to see the nodes.";
+	const char *hint = "Run failoverctl status to list the nodes.";
 	const struct member *member;
 	char text[ERRMSG_MAX];
 
@@ -60,18 +60,18 @@ resolve_target(struct request *r, uint32_t *target)
 		    "data", node);
 	else if (member->id == reign->primary_id &&
 	    state_phase(state) == REIGN_OPEN)
-		snprintf(text, sizeof(text), "%s is the primary already",
+		snprintf(text, sizeof(text), "%s is already the primary",
 		    node);
 	else if (member->phase != MEMBER_READY)
 		snprintf(text, sizeof(text), "%s is still being cloned",
 		    node);
 	else if (member->maintenance_us != 0) {
-		snprintf(text, sizeof(text), "%s is in maintenance; end that "
-		    "with \"failoverctl maintenance %s off\"", node, node);
+		snprintf(text, sizeof(text), "%s is in maintenance; run "
+		    "\"failoverctl maintenance %s off\" first", node, node);
 		hint = NULL;
 	} else if (member->no_failover) {
-		snprintf(text, sizeof(text), "%s is tagged no_failover; end "
-		    "that with \"failoverctl set %s no_failover=off\"", node,
+		snprintf(text, sizeof(text), "%s is tagged no_failover; run "
+		    "\"failoverctl set %s no_failover=off\" first", node,
 		    node);
 		hint = NULL;
 	} else {
@@ -105,8 +105,8 @@ add_estimate(const struct state *state, bool switchover, char *text,
 		    "until the first commit", outage);
 		return;
 	}
-	snprintf(text + len, size - len, "; how long it takes "
-	    "has not been measured here yet");
+	snprintf(text + len, size - len, "; its duration has not been measured "
+	    "in this cluster yet");
 }
 
 /*
@@ -127,9 +127,9 @@ add_pause(const struct coordinator *coordinator, char *text, size_t size)
 
 		if (hearing == NULL || !hearing->report.has_poolers)
 			continue;
-		snprintf(text + len, size - len, "; transactions behind "
-		    "PgBouncer have %lld ms to end before, the others go on "
-		    "meanwhile", wait_ms);
+		snprintf(text + len, size - len, "; transactions through "
+		    "PgBouncer first get %lld ms to finish, while other "
+		    "clients continue", wait_ms);
 		return;
 	}
 }
@@ -148,8 +148,8 @@ time_arg(struct request *r)
 	if (at_us == 0 || r->losses.inventories != NULL || (at_us > now_us &&
 	    at_us - now_us <= (int64_t)AHEAD_MAX_S * 1000000))
 		return at_us;
-	request_result(r, EXIT_REFUSED, "the time must be one to come, within "
-	    "30 days", NULL, NULL);
+	request_result(r, EXIT_REFUSED, "the time must be in the future, at "
+	    "most 30 days from now", NULL, NULL);
 	return -1;
 }
 
@@ -168,28 +168,28 @@ check_target(const struct coordinator *coordinator, uint32_t target,
 	snprintf(hint, hint_size, "Run failoverctl status to see why.");
 	text[0] = '\0';
 	if (target == 0)
-		snprintf(text, ERRMSG_MAX, "no standby is streaming, there "
-		    "is nobody to switch over to");
+		snprintf(text, ERRMSG_MAX, "cannot switch over because no "
+		    "standby is streaming");
 	else if (there == NULL || liveness_of(&local->state, &coordinator->view,
 	    target, local->now) > LIVENESS_LATE)
-		snprintf(text, ERRMSG_MAX, "the agent of %s is not heard",
+		snprintf(text, ERRMSG_MAX, "the agent of %s is not reporting",
 		    name);
 	else if (damage_is_reported(&there->report))
 		snprintf(text, ERRMSG_MAX, "%s cannot take over: %.200s", name,
 		    there->report.more.health.damage_text);
 	else if (!there->report.receiver_streaming)
-		snprintf(text, ERRMSG_MAX, "%s does not stream from the "
+		snprintf(text, ERRMSG_MAX, "%s is not streaming from the "
 		    "primary", name);
 	else if (!space_takes_wal(&there->report.space[SPACE_WAL],
 	    there->report.wal_needed))
-		snprintf(text, ERRMSG_MAX, "the disk of %s has no room for "
-		    "WAL", name);
+		snprintf(text, ERRMSG_MAX, "the disk of %s has no free space "
+		    "for WAL", name);
 	else if (there->report.replay_paused == REPLAY_NEEDS_RESTART &&
 	    at_once) {
 		shorten_format(text, ERRMSG_MAX, "%s cannot take over yet: %s",
 		    name, there->report.message);
-		snprintf(hint, hint_size, "That follows by itself; or run "
-		    "failoverctl restart %s now.", name);
+		snprintf(hint, hint_size, "Wait for the automatic restart, or "
+		    "run failoverctl restart %s now.", name);
 	}
 }
 
@@ -235,8 +235,8 @@ check_target_tls(const struct request *r, uint32_t target, char *text, char *hin
 	if (failure == NULL)
 		return;
 	shorten_format(text, ERRMSG_MAX, "%s cannot take over: %s", name, failure);
-	snprintf(hint, hint_size, "Correct that and wait until failoverctl status "
-	    "stops warning, or name another node.");
+	snprintf(hint, hint_size, "Fix the problem and wait until the warning "
+	    "in failoverctl status clears, or choose another node.");
 }
 
 static void
@@ -247,9 +247,9 @@ preview_switchover(struct request *r, uint32_t target, const struct trace *trace
 	    target)->report;
 	char text[ERRMSG_MAX];
 
-	snprintf(text, sizeof(text), "would be a switchover from %s to %s: "
-	    "checkpoints, clean stop, promotion; %s has %llu bytes of WAL to "
-	    "replay; nothing was changed",
+	snprintf(text, sizeof(text), "would perform a switchover from %s to "
+	    "%s: checkpoints, clean shutdown, promotion; %s has %llu bytes of "
+	    "WAL to replay; nothing was changed",
 	    state_name(state_reign(state)->primary_id, state),
 	    state_name(target, state), state_name(target, state),
 	    (unsigned long long)(lsn_max(there->receive_lsn,
@@ -314,13 +314,14 @@ do_switchover(struct request *r, uint32_t target,
 	command.u.job.alone = request_flag_arg(r, "force");
 	memcpy(command.u.job.name, named, sizeof(named));
 	snprintf(command.u.job.text, sizeof(command.u.job.text), at_us != 0 ?
-	    "waits for its time" : "checkpoints on %s and %s",
+	    "waiting for the scheduled time"
+	    : "running checkpoints on %s and %s",
 	    state_name(reign->primary_id, &r->local->state),
 	    state_name(target, &r->local->state));
 	snprintf(command.why, sizeof(command.why), "switchover from %s to %s "
 	    "%s", state_name(reign->primary_id, &r->local->state),
 	    state_name(target, &r->local->state), at_us != 0 ?
-	    "ordered for later" : "begun");
+	    "scheduled" : "started");
 	request_start_job(r, &command);
 }
 
@@ -336,17 +337,17 @@ refuse_failover(struct request *r, const struct decide_input *input,
 	uint32_t best = explain_loss(input, target, loss);
 
 	if (best == 0) {
-		request_result(r, EXIT_REFUSED, "no node that answers has "
-		    "data that could be promoted, whatever may be lost",
-		    "Read the reasons above; start the nodes that are "
-		    "missing.", control_trace(trace));
+		request_result(r, EXIT_REFUSED, "no reachable node can be "
+		    "promoted, even if data loss is accepted",
+		    "See the reasons above, and start the missing nodes.",
+		    control_trace(trace));
 		return;
 	}
-	snprintf(text, sizeof(text), "no node that answers can be promoted "
-	    "without risking acknowledged commits; with data loss %s could: "
-	    "%s", state_name(best, &r->local->state), loss);
-	snprintf(hint, sizeof(hint), "Start the nodes that are missing; if "
-	    "they are lost for good, add --accept-data-loss.");
+	snprintf(text, sizeof(text), "no reachable node can be promoted "
+	    "without risking acknowledged commits; %s could be promoted with "
+	    "data loss: %s", state_name(best, &r->local->state), loss);
+	snprintf(hint, sizeof(hint), "Start the missing nodes. If they are "
+	    "permanently lost, add --accept-data-loss.");
 	request_result(r, EXIT_REFUSED, text, hint, control_trace(trace));
 }
 
@@ -369,8 +370,8 @@ do_failover(struct request *r, uint32_t target)
 	}
 	(void)request_awaits_losses(r, LOSSES_FAILOVER, best, NULL);
 	if (request_flag_arg(r, "dry_run")) {
-		snprintf(text, sizeof(text), "would be a failover: %s would "
-		    "be promoted; nothing was changed",
+		snprintf(text, sizeof(text), "would perform a failover: %s "
+		    "would be promoted; nothing was changed",
 		    state_name(best, &r->local->state));
 		add_estimate(&r->local->state, false, text, sizeof(text));
 		request_answer_dry_run(r, text, control_trace(&trace));
@@ -383,8 +384,8 @@ do_failover(struct request *r, uint32_t target)
 	command.u.job.member_id = target;
 	command.u.job.accept_data_loss = accept;
 	snprintf(command.u.job.text, sizeof(command.u.job.text),
-	    "failover ordered");
-	snprintf(command.why, sizeof(command.why), "failover ordered by the "
+	    "failover requested");
+	snprintf(command.why, sizeof(command.why), "failover requested by the "
 	    "operator%s", accept ? ", data loss accepted" : "");
 	request_start_job(r, &command);
 }
@@ -397,8 +398,8 @@ control_switchover(struct request *r)
 	if (resolve_target(r, &target) != 0)
 		return;
 	if (!is_primary_healthy(r)) {
-		request_result(r, EXIT_REFUSED, "the primary is not well: a "
-		    "switchover needs it to stop cleanly",
+		request_result(r, EXIT_REFUSED, "the primary is not healthy, "
+		    "and a switchover requires a clean shutdown",
 		    "Run failoverctl failover instead.", NULL);
 		return;
 	}
@@ -419,13 +420,13 @@ refuse_while_healthy(struct request *r)
 
 	if (liveness_of(state, view, primary, r->local->now) ==
 	    LIVENESS_FRESH) {
-		request_result(r, EXIT_REFUSED, "the primary is well: it "
-		    "answers and holds its lease", "Run failoverctl "
+		request_result(r, EXIT_REFUSED, "the primary is healthy: it is "
+		    "responding and holds its lease", "Run failoverctl "
 		    "switchover instead.", NULL);
 		return;
 	}
-	snprintf(text, sizeof(text), "the primary is well as far as is known: "
-	    "its agent has been silent for %lld ms, and counts as lost after "
+	snprintf(text, sizeof(text), "the primary still counts as healthy: its "
+	    "agent has been silent for %lld ms, and is considered lost after "
 	    "%lld ms", (long long)monotime_diff_ms(r->local->now,
 	    view_of(view, primary)->at), (long long)state->settings.detect_ms);
 	request_result(r, EXIT_REFUSED, text, "Try again in a moment.", NULL);

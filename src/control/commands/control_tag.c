@@ -32,12 +32,12 @@ consequence(const struct state *state, unsigned tag, int64_t value)
 {
 	if (value != 0 && (tag == TAG_NO_SYNC || tag == TAG_APPLY_DELAY) &&
 	    !enough_acknowledge(state))
-		return "Commits are not replicated synchronously from now on, "
-		    "and no failover happens by itself: too few standbys "
+		return "Commits are no longer replicated synchronously and "
+		    "there is no automatic failover, because too few standbys "
 		    "without that tag are left.";
 	if (value != 0 && tag == TAG_UPSTREAM)
-		return "It goes there once no commit waits for it; "
-		    "failoverctl status shows when.";
+		return "The standby switches to that upstream once no commit "
+		    "waits for it; failoverctl status shows when.";
 	return NULL;
 }
 
@@ -107,14 +107,14 @@ control_tag(struct request *r)
 		snprintf(errmsg, sizeof(errmsg), "\"%.64s\" is not a member",
 		    request_text_arg(r, "node"));
 		request_result(r, EXIT_REFUSED, errmsg, "Run failoverctl "
-		    "status to see the names.", NULL);
+		    "status to list the members.", NULL);
 		return;
 	}
 	if (tag == TAG_COUNT) {
 		snprintf(errmsg, sizeof(errmsg), "there is no tag \"%.64s\"",
 		    request_text_arg(r, "tag"));
 		request_result(r, EXIT_REFUSED, errmsg, "Run failoverctl set "
-		    "--help for the list.", NULL);
+		    "--help to list the tags.", NULL);
 		return;
 	}
 	if (tag_parse(state, tag, request_text_arg(r, "value"), &value,

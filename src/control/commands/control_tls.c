@@ -163,7 +163,7 @@ node_answered(void *arg, json_t *line)
 	const json_t *data = json_object_get(line, "data");
 
 	if (json_object_get(data, "problem") == NULL)
-		take_answer(arg, line == NULL ? "the agent does not answer" :
+		take_answer(arg, line == NULL ? "the agent is not responding" :
 		    "the agent is too old for this setting", true);
 	else
 		take_answer(arg, json_text(data, "problem"),
@@ -188,7 +188,7 @@ ask_member(struct tls_round *round, const struct member *member,
 		round->waiting++;
 	else
 		snprintf(answer->problem, sizeof(answer->problem),
-		    "memory is short");
+		    "the agent is out of memory");
 }
 
 bool
