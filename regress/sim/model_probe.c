@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../src/execute/server_tasks.h"
+#include "../../src/execute/fence/server_tasks.h"
 #include "../../src/postgres/probe/probe_internal.h"
 #include "model_handover.h"
 

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "../../src/execute/server_tasks.h"
+#include "../../src/execute/fence/server_tasks.h"
 
 static struct wal_tail
 tail_of(const struct pg_disk *disk, uint32_t record)

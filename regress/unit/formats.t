@@ -20,7 +20,7 @@ my %fixtures = (
 	'src/net/wire_link.c WELCOME_VERSION' => [ 'frame-welcome' ],
 	'src/net/wire_link.c PING_VERSION' => [ 'frame-ping' ],
 	'src/net/wire_wal.c WAL_VERSION' => [ 'frame-wal-check' ],
-	'src/execute/wal_memory_file.c FILE_VERSION' => [ 'wal-position' ],
+	'src/execute/fence/wal_memory_file.c FILE_VERSION' => [ 'wal-position' ],
 	'src/net/wire_link.c SECRET_VERSION' => [ 'frame-secret' ],
 	'src/net/wire.c RAFT_VERSION' => [ map { "frame-raft-$_" } qw(vote
 	    vote-reply append append-reply snapshot timeout-now) ],

@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../../src/execute/work_host_files.h"
-#include "../../src/execute/work_internal.h"
+#include "../../src/execute/tasks/work_host_files.h"
+#include "../../src/execute/tasks/work_internal.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "postgres/postgres_restored.h"

@@ -18,7 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "../../src/execute/work_internal.h"
+#include "../../src/execute/tasks/work_internal.h"
 #include "../../src/membership/authorized.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"

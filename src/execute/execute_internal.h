@@ -5,18 +5,18 @@
 #ifndef FAILOVERD_EXECUTE_INTERNAL_H
 #define FAILOVERD_EXECUTE_INTERNAL_H
 
-#include "archiver_internal.h"
+#include "archive/archive_internal.h"
 #include "core/refusal.h"
 #include "execute/execute.h"
 #include "execute/lease_client.h"
-#include "execute_clone.h"
-#include "execute_handover.h"
-#include "execute_primary.h"
-#include "execute_seal.h"
-#include "execute_standby.h"
-#include "execute_start.h"
 #include "execute_work.h"
+#include "handover/execute_handover.h"
 #include "postgres/probe.h"
+#include "primary/execute_primary.h"
+#include "rejoin/rejoin_internal.h"
+#include "standby/execute_seal.h"
+#include "standby/execute_standby.h"
+#include "start/execute_start.h"
 
 struct execute {
 	struct local *local;

@@ -1,0 +1,247 @@
+/*
+ * archiver_push.c - looks which overdue files this node has, and pushes them
+ * when the coordinator says so.
+ *
+ * Beside the steps of an order, and whether PostgreSQL runs or not.  Needs no
+ * lease: a file that is overdue is the same wherever it is, for ever.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "core/backup_outcome.h"
+#include "core/mutant.h"
+#include "core/shorten.h"
+#include "lib/log.h"
+
+#define NEWS_MS		500	/* between searches, while others push */
+#define AGAIN_MS	10000	/* for the same files: one may have come */
+#define FAILED_MS	3000
+#define PUSH_MS		600000
+#define REFUSALS	3U
+
+static bool
+is_pusher(const struct execute *ex)
+{
+	return ex->local->state.archived.pusher_id == local_self(ex->local);
+}
+
+/* An older state may not know the files that were set aside here. */
+static bool
+takes_part(const struct execute *ex)
+{
+	return state_phase(&ex->local->state) == REIGN_OPEN &&
+	    ex->order.kind != ORDER_NOTHING && ex->order.kind != ORDER_LEAVE &&
+	    ex->order.kind != ORDER_RETIRE && !local_is_behind(ex->local);
+}
+
+/* ---- searching ---- */
+
+static void
+searched(struct task *task)
+{
+	struct unarchived_work *work = (struct unarchived_work *)task;
+	const struct unarchived_search *found = &work->search;
+	struct execute *ex = work->work.ex;
+	struct archiver *archiver = &ex->archiver;
+
+	archiver->search.under_way = false;
+	archiver->search.ended = local_clock(ex->local);
+	if (task->result != 0) {
+		log_warning("archive", "%s", task->errmsg);
+		archiver->report.looked_for = 0;
+		archiver->push.not_before = monotime_add_ms(
+		    archiver->search.ended, AGAIN_MS);
+		free(work);
+		return;
+	}
+	archiver->search.tidy = !found->has_aside;
+	archiver->search.needed = found->needed;
+	archiver->report.looked_for = work->mark;
+	archiver->report.offer = found->first;
+	archiver->push.next = found->next;
+	archiver->push.next_is_aside = found->next_is_aside;
+	/* Round and round, so that none holds up the others. */
+	if (found->next.timeline == 0)
+		archiver->push.file = (struct wal_range){ 0 };
+	if (found->first.timeline == 0)
+		archiver->report.push_error[0] = '\0';
+	free(work);
+	local_ask_turn(ex->local, TURN_STEP);
+}
+
+static void
+search(struct execute *ex)
+{
+	const struct state *state = &ex->local->state;
+	struct archiver *archiver = &ex->archiver;
+	struct unarchived_work *work = execute_work_new(ex,
+	    TASK_FIND_UNARCHIVED, sizeof(*work));
+
+	if (work == NULL)
+		return;
+	work->mark = archiver->mark;
+	archived_lacking(state, &work->lacking);
+	work->crowded = ex->server->disks.space[SPACE_STATE].level == SPACE_OUT;
+	work->search.system_identifier = state->system_identifier;
+	work->search.wanted = archiver->overdue;
+	work->search.pushed = archiver->report.notes;
+	work->search.after = archiver->push.file;
+	work->work.task.done = searched;
+	archiver->search.under_way = ex->local->world->begin(ex->local->world,
+	    &work->work.task) == 0;
+	if (!archiver->search.under_way)
+		free(work);
+}
+
+static bool
+search_is_due(const struct execute *ex)
+{
+	const struct archiver *archiver = &ex->archiver;
+	const int64_t since_ms = monotime_is_never(archiver->search.ended) ?
+	    AGAIN_MS : monotime_diff_ms(ex->local->now, archiver->search.ended);
+
+	if (archiver->overdue.count == 0)
+		return !archiver->search.tidy && since_ms >= AGAIN_MS;
+	if (is_pusher(ex) && archiver->report.offer.timeline != 0)
+		return true;
+	return since_ms >= (archiver->report.looked_for != archiver->mark ?
+	    NEWS_MS : AGAIN_MS);
+}
+
+/* ---- pushing ---- */
+
+/*
+ * A command that refuses a second push cannot say that the file is there.  It
+ * is taken to be once the archive has taken others between the refusals.
+ */
+static bool
+is_refused_for_good(struct execute *ex)
+{
+	const struct archived *archived = &ex->local->state.archived;
+	struct archiver *archiver = &ex->archiver;
+
+	if (archived->trial != TRIAL_REFUSED ||
+	    !wal_range_has(archiver->report.offer, archiver->push.file))
+		return false;
+	if (!wal_range_has(archiver->push.refused, archiver->push.file)) {
+		archiver->push.refused = archiver->push.file;
+		archiver->push.refusals = 0;
+	} else if (archiver->push.noted_us != archived->noted_us)
+		archiver->push.refusals++;
+	archiver->push.noted_us = archived->noted_us;
+	return archiver->push.refusals >= REFUSALS;
+}
+
+static void
+push_failed(struct execute *ex, const char *error)
+{
+	struct archiver *archiver = &ex->archiver;
+	char name[WAL_NAME_MAX];
+
+	if (archiver->report.push_error[0] == '\0')
+		log_warning("archive", "could not archive %s, which is tried "
+		    "again: %s", wal_name(archiver->push.file,
+		    archiver->overdue.segment_bytes, name), error);
+	shorten_copy(archiver->report.push_error,
+	    sizeof(archiver->report.push_error), error);
+	archiver->push.not_before = monotime_add_ms(local_clock(ex->local),
+	    FAILED_MS);
+}
+
+static void
+pushed(void *arg, const struct child_result *result)
+{
+	struct execute *ex = arg;
+	struct archiver *archiver = &ex->archiver;
+	const uint32_t bytes = ex->local->state.archived.segment_bytes;
+	char name[WAL_NAME_MAX];
+
+	if (result->ok) {
+		if (strstr(result->last_line, OUTCOME_WARNING) != NULL)
+			log_warning("archive", "%s", result->last_line);
+		log_info("archive", "%s was overdue, and is archived",
+		    wal_name(archiver->push.file, bytes, name));
+		archiver->report.push_error[0] = '\0';
+		archiver_note(ex, bytes, archiver->push.file, false);
+	} else if (result->exit_status > 0 && is_refused_for_good(ex))
+		archiver_note(ex, bytes, archiver->push.file, true);
+	else
+		push_failed(ex, result->exit_status > 0 &&
+		    result->last_line[0] != '\0' ? result->last_line :
+		    result->error);
+	archiver_end(ex);
+	local_ask_turn(ex->local, TURN_STEP);
+}
+
+static void
+push(struct execute *ex)
+{
+	const struct state *state = &ex->local->state;
+	struct archiver *archiver = &ex->archiver;
+	char name[WAL_NAME_MAX], errmsg[ERRMSG_MAX];
+	const struct spawn spawn = { .kind = SPAWN_PUSH, .pg = &ex->server->pg,
+	    .archive_program = ex->server->archive_program,
+	    .command = state->settings.archive_command, .wal_name = name,
+	    .wal_is_aside = archiver->push.next_is_aside, .timeout_ms = PUSH_MS,
+	    .done = pushed, .arg = ex };
+
+	archiver->push.file = archiver->push.next;
+	archiver->push.next = (struct wal_range){ 0 };
+	/* It was found some time ago. */
+	if (archived_knows(&state->archived, archiver->push.file) ||
+	    !archived_is_tracked(state, archiver->push.file))
+		return;
+	wal_name(archiver->push.file, state->archived.segment_bytes, name);
+	archiver->push.child = ex->local->world->spawn(ex->local->world, &spawn,
+	    errmsg);
+	if (archiver->push.child == NULL)
+		push_failed(ex, errmsg);
+}
+
+void
+archiver_push_turn(struct execute *ex)
+{
+	struct archiver *archiver = &ex->archiver;
+
+	if (!is_pusher(ex) || archiver->overdue.count == 0) {
+		archiver->report.push_error[0] = '\0';
+		archiver->push.next = (struct wal_range){ 0 };
+	}
+	if (archiver->overdue.count == 0)
+		archiver->report.offer = (struct wal_range){ 0 };
+	if (archiver->search.under_way || archiver->push.child != NULL ||
+	    !takes_part(ex) ||
+	    monotime_before(ex->local->now, archiver->push.not_before))
+		return;
+	if (archiver->push.next.timeline == 0) {
+		if (search_is_due(ex))
+			search(ex);
+	} else if (archiver->report.notes.count < ARCHIVE_NOTES_MAX &&
+	    !RULE_OFF("overdue-pushed"))
+		push(ex);
+}
+
+/* ---- before the data directory is overwritten ---- */
+
+void
+archiver_fill_keep(const struct execute *ex, struct unarchived_keep *keep)
+{
+	keep->system_identifier = ex->local->state.system_identifier;
+	if (!RULE_OFF("unarchived-set-aside"))
+		archived_lacking(&ex->local->state, &keep->lacking);
+}
+
+void
+archiver_kept(struct execute *ex, const struct unarchived_keep *keep)
+{
+	if (keep->kept > 0) {
+		ex->archiver.search.tidy = false;
+		log_info("archive", "WAL that the archive lacks is set aside: "
+		    "%u files", keep->kept);
+	}
+	if (keep->why_not[0] != '\0')
+		log_warning("archive", "not all WAL that the archive lacks is "
+		    "set aside: %s", keep->why_not);
+}

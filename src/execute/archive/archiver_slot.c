@@ -1,0 +1,197 @@
+/*
+ * archiver_slot.c - a running server keeps the WAL that the archive lacks.
+ *
+ * By a replication slot that nobody streams by, moved on by hand.  Must never
+ * let the database stop for it: the oldest files go before the disk is full.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "core/mutant.h"
+#include "lib/log.h"
+
+#define MOVE_MS		2000
+#define TAKEN_MS	200	/* until the archiver has read a new command */
+
+bool
+archiver_has_slot(const struct state *state)
+{
+	return archived_is_kept(state) && lsn_is_known(state->archived.from);
+}
+
+static bool
+has_passed(const struct execute *ex, monotime_t since, int64_t ms)
+{
+	return monotime_is_never(since) ||
+	    monotime_diff_ms(ex->local->now, since) >= ms;
+}
+
+/* The first segment here that the archive lacks; 0 = not known just now. */
+static lsn_t
+first_needed(const struct archiver *archiver)
+{
+	if (archiver->overdue.count == 0)
+		return archiver->due;
+	if (archiver->report.looked_for != archiver->mark)
+		return (lsn_t){ 0 };
+	return lsn_is_known(archiver->search.needed) ?
+	    archiver->search.needed : archiver->due;
+}
+
+/* ---- moving the slot on ---- */
+
+static void
+moved(struct execute *ex, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	(void)column_count;
+	(void)rows;
+	if (error != NULL) {
+		log_warning("archive", "slot %s could not be moved on: %s",
+		    ARCHIVE_SLOT, error);
+		ex->archiver.slot.at.value = 0;
+	} else if (row_count == 0) {
+		/* It is lost, or was dropped: another is made. */
+		if (monotime_is_never(ex->in_force.slots_again))
+			ex->in_force.slots_again = ex->local->now;
+	} else if (ex->archiver.slot.wants_room)
+		primary_checkpoint(ex);
+	ex->archiver.slot.wants_room = false;
+}
+
+/* A slot that reaches its bound loses all at once: it is kept clear of that. */
+static void
+move(struct execute *ex, lsn_t to)
+{
+	char lsn[LSN_TEXT_MAX];
+	const char *const params[] = { lsn_format(to, lsn) };
+
+	ex->archiver.slot.at = to;
+	ex->archiver.slot.moved = ex->local->now;
+	execute_sql(ex, "slot of the archive", SQL_MOVE_ARCHIVE_SLOT,
+	    "SELECT CASE WHEN restart_lsn < upto THEN "
+	    "pg_replication_slot_advance(slot_name, upto)::text END "
+	    "FROM (SELECT slot_name, restart_lsn, least(here, greatest("
+	    "$1::pg_lsn, CASE WHEN kept > 0 AND here - restart_lsn > kept THEN "
+	    "(to_hex((here - '0/0' - kept)::bigint >> 32) || '/' || "
+	    "to_hex((here - '0/0' - kept)::bigint & 4294967295))::pg_lsn END)) "
+	    "AS upto FROM pg_replication_slots, (SELECT CASE WHEN "
+	    "pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE "
+	    "pg_current_wal_flush_lsn() END AS here, setting::bigint * 786432 "
+	    "AS kept FROM pg_settings WHERE name = 'max_slot_wal_keep_size') s "
+	    "WHERE slot_name = '" ARCHIVE_SLOT "' AND restart_lsn IS NOT NULL "
+	    "AND wal_status IS DISTINCT FROM 'lost') AS ours", 1, params, 5000,
+	    moved);
+}
+
+/* ---- when the disk fills ---- */
+
+static void
+gave_up(struct work *work)
+{
+	struct execute *ex = work->ex;
+
+	if (work->task.result != 0)
+		log_error("archive", "%s", work->task.errmsg);
+	ex->archiver.slot.wants_room = true;
+}
+
+static bool
+give_up(struct execute *ex, lsn_t end)
+{
+	struct give_up_work *work = execute_work_new(ex, TASK_GIVE_UP_WAL,
+	    sizeof(*work));
+	char lsn[LSN_TEXT_MAX];
+
+	if (work == NULL)
+		return false;
+	log_warning("archive", "the disk of the WAL is nearly full: what the "
+	    "archive lacks is kept here only from %s on", lsn_format(end, lsn));
+	ex->archiver.slot.given_up = work->end = end;
+	ex->archiver.slot.gave_up = ex->local->now;
+	work->segment_bytes = ex->local->state.archived.segment_bytes;
+	execute_work(&work->work, "give up WAL", gave_up);
+	return true;
+}
+
+/* Has the disk been looked at since the last files went? */
+static bool
+has_seen_room(struct execute *ex)
+{
+	const struct disks *disks = &ex->server->disks;
+
+	if (ex->checkpointing || ex->archiver.slot.wants_room)
+		ex->archiver.slot.gave_up = ex->local->now;
+	return disks->run == NULL &&
+	    monotime_before(ex->archiver.slot.gave_up, disks->asked);
+}
+
+bool
+archiver_slot_turn(struct execute *ex)
+{
+	const struct state *state = &ex->local->state;
+	const uint32_t bytes = state->archived.segment_bytes;
+	const struct disks *disks = &ex->server->disks;
+	struct archiver *archiver = &ex->archiver;
+	lsn_t needed = first_needed(archiver), end, oldest, keep;
+	struct report report;
+
+	if (!archiver_has_slot(state) || local_is_behind(ex->local) ||
+	    !lsn_is_known(needed))
+		return false;
+	memset(&report, 0, sizeof(report));
+	probe_fill_report(ex->server->probe, ex->local->now, &report);
+	end = lsn_max(report.flush_lsn, report.replay_lsn);
+	if (RULE_OFF("unarchived-kept"))
+		needed = end;
+	needed = lsn_max(needed, archiver->slot.given_up);
+	oldest = lsn_max(needed, disks->wal_from);
+	keep = archive_keep_from(&disks->space[SPACE_WAL], oldest, end, bytes);
+	if (keep.value > oldest.value && has_seen_room(ex))
+		return give_up(ex, keep);
+	/* Where it is to be already, it may still come near its bound. */
+	if (!archiver->slot.wants_room &&
+	    (!has_passed(ex, archiver->slot.moved, MOVE_MS) ||
+	    (archiver->slot.at.value == needed.value &&
+	    end.value < needed.value + 2 * (uint64_t)bytes)))
+		return false;
+	move(ex, needed);
+	/* A standby's goes no further than its replay. */
+	if (end.value < needed.value)
+		archiver->slot.at.value = 0;
+	return true;
+}
+
+/* ---- a new command ---- */
+
+static void
+switched(struct execute *ex, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	(void)ex;
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	if (error != NULL)
+		log_warning("archive", "WAL could not be switched: %s", error);
+}
+
+/* The restore point is for a server that has written nothing to switch from. */
+bool
+archiver_trial_turn(struct execute *ex)
+{
+	const struct state *state = &ex->local->state;
+
+	if (!archived_is_kept(state) ||
+	    state->archived.trial != TRIAL_NOT_YET ||
+	    ex->in_force.tried_command == ex->archiver.report.command ||
+	    !has_passed(ex, ex->in_force.written, TAKEN_MS))
+		return false;
+	ex->in_force.tried_command = ex->archiver.report.command;
+	execute_sql(ex, "WAL: a file for the archive", SQL_SWITCH_WAL,
+	    "SELECT pg_create_restore_point('failoverd'), pg_switch_wal() "
+	    "WHERE current_setting('archive_mode') <> 'off'", 0, NULL, 2000,
+	    switched);
+	return true;
+}

@@ -1,0 +1,282 @@
+/*
+ * execute_handover.c - the turn of a node that is watched, adopted or given back.
+ *
+ * Gathers the facts for the table of handover_steps.c and carries out what it
+ * names.  Must never leave a server stopped that ran: an adoption that does not
+ * come to its end is taken back here, without any coordinator.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "core/handover_steps.h"
+#include "core/mutant.h"
+#include "execute/work_handover.h"
+#include "lib/log.h"
+
+#define FALLS_MAX	3
+#define START_MS	5000	/* nothing runs for so long */
+#define SERVE_MS	60000	/* it runs, and takes no writes or does not stream */
+#define AGAIN_MS	5000
+#define FLUSH_MS	600000
+
+static bool
+read_markers(struct execute *ex)
+{
+	struct handover_run *run = &ex->handover;
+	struct handover_look found = { 0 };
+
+	if (run->known)
+		return true;
+	if (execute_perform(ex, TASK_READ_HANDOVER, &found.look) != 0) {
+		execute_result(ex, ORDER_RUNNING, "%s", found.look.task.errmsg);
+		return false;
+	}
+	run->watched = found.watched;
+	run->moving = found.moving;
+	run->known = true;
+	return true;
+}
+
+/* ---- how an adoption goes ---- */
+
+static void
+give_up(struct execute *ex, const char *why)
+{
+	snprintf(ex->handover.failure, sizeof(ex->handover.failure), "%.*s",
+	    TEXT_MAX_LEN, why);
+	log_error("adopt", "%s", why);
+}
+
+static void
+follow_attempt(struct execute *ex)
+{
+	const struct member *self = state_member(&ex->local->state,
+	    local_self(ex->local));
+	struct handover_run *run = &ex->handover;
+
+	if (self == NULL || self->handover != HANDOVER_TAKE ||
+	    self->handover_index == run->attempt)
+		return;
+	run->attempt = self->handover_index;
+	run->failure[0] = '\0';
+	run->stopped = run->taken = monotime_never();
+	run->falls = run->interrupted_ms = 0;
+	run->ran = run->served = false;
+}
+
+void
+handover_note_result(struct execute *ex)
+{
+	struct handover_run *run = &ex->handover;
+
+	if (ex->order.handover != HANDOVER_TAKE || run->served ||
+	    ex->result != ORDER_DONE || !ex->server->guarded)
+		return;
+	run->served = true;
+	if (!monotime_is_never(run->stopped))
+		run->interrupted_ms = record_elapsed_ms(ex->local->now, run->stopped);
+}
+
+/* Once it has served as ours, only an order takes it back. */
+static void
+judge_start(struct execute *ex)
+{
+	struct handover_run *run = &ex->handover;
+	bool runs = guarded_is_running(ex->server);
+	int64_t ms;
+
+	if (run->watched || ex->order.handover != HANDOVER_TAKE || run->served ||
+	    run->failure[0] != '\0' || local_is_behind(ex->local))
+		return;
+	/* A standby may have much to replay before it streams. */
+	if (monotime_is_never(run->taken) ||
+	    run->replayed.value != ex->server->looked.replay_lsn.value)
+		run->taken = ex->local->now;
+	run->replayed = ex->server->looked.replay_lsn;
+	ms = monotime_diff_ms(ex->local->now, run->taken);
+	run->falls += run->ran && !runs;
+	run->ran = runs;
+	if (run->falls >= FALLS_MAX || ms > SERVE_MS || (ms > START_MS && !runs) ||
+	    ex->result == ORDER_FAILED ||
+	    (ex->order.kind == ORDER_PRIMARY && run->falls > 0))
+		give_up(ex, ex->message[0] != '\0' ? ex->message :
+		    "PostgreSQL did not start under its guard; see its log");
+}
+
+/* ---- the steps ---- */
+
+static void
+files_changed(struct execute *ex)
+{
+	ex->handover.known = ex->markers_known = ex->gate.known = false;
+	ex->history.known = false;
+	guarded_forget_control(ex->server);
+	local_ask_turn(ex->local, TURN_REPORT);
+}
+
+static void
+taken(struct work *work)
+{
+	struct execute *ex = work->ex;
+
+	files_changed(ex);
+	ex->handover.stopped = ((struct take_work *)work)->stopped;
+	if (work->task.result != 0)
+		give_up(ex, work->task.errmsg);
+}
+
+static void
+take(struct execute *ex)
+{
+	bool primary = ex->order.kind == ORDER_PRIMARY;
+	struct ssn ssn = primary ? sync_of_order(ex) : ssn_of_standby();
+	struct work_look locate = { 0 };
+	struct take_work *work;
+
+	if (execute_perform(ex, TASK_LOCATE, &locate) != 0) {
+		give_up(ex, locate.task.errmsg);
+		return;
+	}
+	work = execute_work_new(ex, TASK_TAKE, sizeof(*work));
+	if (work == NULL)
+		return;
+	work->state = ex->local->state;
+	work->timeline = primary ? ex->order.timeline : 0;
+	work->work.outlasts_order = true;
+	start_fill(&work->work, &work->files, ex->order.upstream_id, &ssn);
+	execute_result(ex, ORDER_RUNNING, "%s", "it is being adopted");
+	execute_work(&work->work, "adopt", taken);
+}
+
+void
+handover_fill_servers(const struct execute *ex, struct former_servers *servers)
+{
+	const struct state *state = &ex->local->state;
+	uint32_t i, pass;
+
+	for (pass = 0; pass < 2; pass++)
+		for (i = 0; i < state->member_count; i++) {
+			const struct member *member = &state->members[i];
+
+			if (member->has_data && member->phase == MEMBER_READY &&
+			    member->id != local_self(ex->local) &&
+			    (member->id != state_reign(state)->primary_id) == pass &&
+			    servers->count < VOTERS_MAX)
+				memcpy(servers->addresses[servers->count++],
+				    member->pg_address, sizeof(member->pg_address));
+		}
+}
+
+static void
+moved(struct work *work)
+{
+	struct execute *ex = work->ex;
+
+	files_changed(ex);
+	if (work->task.result == 0)
+		return;
+	ex->handover.retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
+	execute_result(ex, ORDER_RUNNING, "%s: %s", work->task.kind ==
+	    TASK_GIVE_BACK ? "PostgreSQL is not given back yet" :
+	    "its adoption is not over yet", work->task.errmsg);
+}
+
+/* False: not now. */
+static bool
+move(struct execute *ex, enum task_kind kind, const char *name)
+{
+	struct give_work *work;
+
+	if (monotime_before(ex->local->now, ex->handover.retry_at) ||
+	    (work = execute_work_new(ex, kind, sizeof(*work))) == NULL)
+		return false;
+	work->leads = ex->order.leads || ex->order.kind == ORDER_PRIMARY;
+	work->work.outlasts_order = true;
+	handover_fill_servers(ex, &work->servers);
+	execute_work(&work->work, name, moved);
+	return true;
+}
+
+static void
+flushed(struct execute *ex, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	if (error != NULL)
+		log_warning("adopt", "no checkpoint before the stop: %s", error);
+	execute_again(ex, 0);
+}
+
+static void
+stop(struct execute *ex, const char *why)
+{
+	execute_result(ex, ORDER_RUNNING, "%s", why);
+	if (ex->order.leads && ex->handover.flushed != ex->order.index &&
+	    guarded_state(ex->server) == PG_RUNNING) {
+		ex->handover.flushed = ex->order.index;
+		execute_sql(ex, "checkpoint", SQL_CHECKPOINT, PROBE_SQL_CHECKPOINT, 0,
+		    NULL, FLUSH_MS, flushed);
+	} else
+		guarded_stop(ex->server);
+}
+
+static void
+look_on(struct execute *ex)
+{
+	if (ex->order.kind != ORDER_WATCH && ex->handover.failure[0] != '\0' &&
+	    ex->order.kind != ORDER_LEAVE)
+		execute_result(ex, ORDER_FAILED, "%s", ex->handover.failure);
+	else
+		execute_result(ex, ORDER_DONE, "%s", "");
+}
+
+bool
+handover_turn(struct execute *ex)
+{
+	struct handover_run *run = &ex->handover;
+	struct hand_facts facts;
+	enum hand_step step;
+	const char *why;
+
+	if (!ex->local->conf.has_postgresql)
+		return false;
+	if (!read_markers(ex))
+		return !ex->server->guarded;
+	follow_attempt(ex);
+	judge_start(ex);
+	watch_turn(ex, run->watched && !ex->server->guarded);
+	facts = (struct hand_facts){ .order = ex->order,
+		.watched = run->watched && !RULE_OFF("watched-marker"),
+		.moving = run->moving, .log_applied = !local_is_behind(ex->local),
+		.guarded = ex->server->guarded,
+		.may_write = fence_may_write(ex->lease, ex->order.epoch),
+		.failed = run->failure[0] != '\0',
+		.at_rest = ex->result == ORDER_DONE };
+	step = hand_next(&facts, &why);
+	if (step == HAND_PASS || ex->busy != NULL)
+		return step != HAND_PASS && step != HAND_KEEP;
+	switch (step) {
+	case HAND_LOOK:
+		look_on(ex);
+		break;
+	case HAND_TAKE:
+		take(ex);
+		break;
+	case HAND_KEEP:
+		return move(ex, TASK_KEEP_TAKEN, "adopt: end");
+	case HAND_STOP:
+		stop(ex, why);
+		break;
+	case HAND_GIVE:
+		if (!monotime_before(ex->local->now, run->retry_at))
+			execute_result(ex, ORDER_RUNNING, "%s", "");
+		(void)move(ex, TASK_GIVE_BACK, "give back");
+		break;
+	default:
+		execute_result(ex, ORDER_RUNNING, "%s", why);
+	}
+	return true;
+}

@@ -1,0 +1,246 @@
+/*
+ * execute_primary.c - what a running primary owes its standbys.
+ *
+ * The roles, a checkpoint after a promotion, and what comes ahead of a
+ * switchover, on either side of it.  When each is due is core/node/duty.c's to
+ * say.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "core/shorten.h"
+#include "lib/log.h"
+#include "net/password.h"
+#include "postgres/postgres_way_in.h"
+#include "postgres/probe_sql.h"
+
+/* What failed is tried again later, and nothing waits for it meanwhile. */
+#define AGAIN_MS	1000
+
+static void
+try_later(struct execute *ex, const char *what, const char *error)
+{
+	log_error("act", "%s: %s", what, error);
+	shorten_format(ex->server->role_error, sizeof(ex->server->role_error),
+	    "%s could not be made or changed, so standbys may not get in: %s",
+	    what, error);
+	ex->in_force.retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
+	execute_again(ex, 0);
+}
+
+static void
+granted(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	if (error != NULL)
+		try_later(ex, "replication role", error);
+	else {
+		probe_roles_made(ex->server->probe);
+		ex->server->role_error[0] = '\0';
+	}
+	ex->in_force.role_made = error == NULL;
+	ex->in_force.role_password = ex->role_password;
+}
+
+static void
+may_connect(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	if (error != NULL) {
+		try_later(ex, "replication role", error);
+		return;
+	}
+	execute_sql(ex, "replication role: grants", SQL_CHANGE_ROLE,
+	    ex->server->pg.major >= 15 ? PROBE_SQL_GRANT_REWIND :
+	    PROBE_SQL_GRANT_REWIND_14, 0, NULL, 5000, granted);
+}
+
+/* Everybody may, unless somebody has taken that from PUBLIC. */
+static void
+asked_connect(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	bool may = error == NULL && row_count == 1 && column_count == 1 &&
+	    rows[0] != NULL && rows[0][0] == 't';
+	char sql[256];
+
+	if (error != NULL || may)
+		may_connect(ex, error, 0, 0, NULL);
+	else if (probe_sql_grant_connect(probe_database(ex->server->probe),
+	    sql, sizeof(sql)) == 0)
+		execute_sql(ex, "replication role: database", SQL_CHANGE_ROLE,
+		    sql, 0, NULL, 5000, may_connect);
+}
+
+static void
+role_made(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	if (error != NULL)
+		try_later(ex, "replication role", error);
+	else
+		execute_sql(ex, "replication role: database", SQL_MAY_CONNECT,
+		    PROBE_SQL_MAY_CONNECT, 0, NULL, 5000, asked_connect);
+}
+
+static void
+verifier_done(struct work *work)
+{
+	struct verifier_work *role = (struct verifier_work *)work;
+	struct execute *ex = work->ex;
+
+	if (work->task.result != 0) {
+		try_later(ex, "replication role", work->task.errmsg);
+		return;
+	}
+	ex->role_password = role->password_mark;
+	execute_sql(ex, "replication role", SQL_CHANGE_ROLE, role->sql, 0, NULL,
+	    5000, role_made);
+	explicit_bzero(role->sql, sizeof(role->sql));
+}
+
+static void
+make_verifier(struct execute *ex)
+{
+	struct verifier_work *role = execute_work_new(ex, TASK_MAKE_VERIFIER,
+	    sizeof(*role));
+	char errmsg[ERRMSG_MAX];
+
+	if (role == NULL)
+		return;
+	if (execute_read_password(ex, role->password, errmsg) != 0) {
+		try_later(ex, "replication role", errmsg);
+		free(role);
+		return;
+	}
+	role->password_mark = secrets_mark(role->password);
+	execute_work(&role->work, "replication role: verifier", verifier_done);
+}
+
+static void
+agent_is_whole(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	if (error != NULL)
+		try_later(ex, "role " AGENT_ROLE, error);
+	else
+		make_verifier(ex);
+}
+
+/* A role that is there already is as good. */
+static void
+agent_is_there(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	if (error != NULL && !probe_error_is(error, PROBE_DUPLICATE))
+		try_later(ex, "role " AGENT_ROLE, error);
+	else
+		execute_sql(ex, "role " AGENT_ROLE, SQL_CHANGE_ROLE,
+		    AGENT_ROLE_ALTER, 0, NULL, 5000, agent_is_whole);
+}
+
+static void
+role_is_there(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	if (error != NULL && !probe_error_is(error, PROBE_DUPLICATE))
+		try_later(ex, "replication role", error);
+	else
+		execute_sql(ex, "role " AGENT_ROLE, SQL_CHANGE_ROLE,
+		    AGENT_ROLE_CREATE, 0, NULL, 5000, agent_is_there);
+}
+
+/* One statement at a time, and none that needs a language: a database may have
+ * none. */
+void
+primary_make_roles(struct execute *ex)
+{
+	execute_sql(ex, "replication role", SQL_CHANGE_ROLE,
+	    PROBE_SQL_ROLE_CREATE, 0, NULL, 5000, role_is_there);
+}
+
+static void
+checkpoint_done(void *arg, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	struct execute *ex = arg;
+
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	ex->local->now = local_clock(ex->local);
+	ex->checkpointing = false;
+	ex->checkpoint_error = error != NULL;
+	if (error != NULL) {
+		log_warning("act", "checkpoint: %s", error);
+		ex->checkpoint_at = monotime_add_ms(ex->local->now, AGAIN_MS);
+	} else
+		ex->checkpoint_index = ex->checkpoint_asked;
+	execute_again(ex, 0);
+}
+
+/* On its own lane: it may take long, and nothing else waits for it. */
+void
+primary_checkpoint(struct execute *ex)
+{
+	if (ex->checkpointing)
+		return;
+	ex->checkpointing = true;
+	ex->checkpoint_error = false;
+	ex->checkpoint_asked = ex->order.index;
+	execute_sql_beside(ex, SQL_CHECKPOINT, PROBE_SQL_CHECKPOINT,
+	    (uint32_t)ex->local->state.settings.promote_timeout_ms,
+	    checkpoint_done);
+}
+
+#define COPIES_AGAIN_MS	200
+
+static void
+copies_read(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	if (error == NULL && row_count == 1 && column_count == 1 &&
+	    rows[0] != NULL && rows[0][0] == 'f')
+		execute_again(ex, COPIES_AGAIN_MS);
+	else
+		execute_result(ex, ORDER_DONE, "%s", "");
+}
+
+void
+primary_await_copies(struct execute *ex)
+{
+	execute_sql(ex, "copies of logical slots", SQL_SLOTS_COPIED, "SELECT "
+	    "current_setting('sync_replication_slots') <> 'on' OR ("
+	    "EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = "
+	    "'slotsync worker' AND wait_event = "
+	    "'ReplicationSlotsyncMain') AND NOT EXISTS (SELECT FROM "
+	    "pg_replication_slots WHERE synced AND temporary))", 0, NULL, 1000,
+	    copies_read);
+}
+
+/* One ahead of a switchover to this node was on the timeline before. */
+bool
+primary_is_checkpointed(const struct execute *ex)
+{
+	return ex->checkpoint_index >= ex->local->state.opened_index;
+}

@@ -1,0 +1,110 @@
+/*
+ * execute_successor.c - before a primary stops for another one: does that take
+ * its WAL at this very moment?
+ *
+ * A transaction without a word is committed, and the walsender of the next
+ * primary says when that has been flushed there: a link that was cut, a server
+ * that has ended or stands still shows by that alone.  Stops nothing.
+ */
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "core/tags.h"
+
+#define POLL_MS		10
+#define ANSWER_MS	1500	/* at least, on a busy host as well */
+
+/* Commits wait for no standby in our sessions; a commit record follows. */
+#define MARK_SQL							\
+	"SELECT pg_current_wal_insert_lsn(), pg_current_xact_id()"
+
+static const struct member *
+successor_of(const struct execute *ex)
+{
+	const struct state *state = &ex->local->state;
+	const struct job *job = state_running_job(state, JOB_SWITCHOVER);
+
+	return job != NULL && job != state_restore_job(state) ?
+	    state_member(state, job->member_id) : NULL;
+}
+
+static void
+marked(struct execute *ex, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	struct successor_run *run = &ex->successor;
+
+	if (error != NULL || row_count != 1 || column_count != 2 ||
+	    rows[0] == NULL || lsn_parse(rows[0], &run->mark) != 0)
+		run->mark = (lsn_t){ 0 };
+	execute_again(ex, error != NULL ? POLL_MS : 0);
+}
+
+static void
+flushed_read(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	struct successor_run *run = &ex->successor;
+	lsn_t flush;
+
+	if (error == NULL && row_count == 1 && column_count == 1 &&
+	    rows[0] != NULL && lsn_parse(rows[0], &flush) == 0 &&
+	    flush.value > run->flushed.value) {
+		run->flushed = flush;
+		run->moved = ex->local->now;
+	}
+	if (run->flushed.value <= run->mark.value)
+		execute_again(ex, POLL_MS);
+}
+
+static void
+ask(struct execute *ex, const struct member *member)
+{
+	char name[80];
+	const char *params[1] = { name };
+
+	if (!lsn_is_known(ex->successor.mark)) {
+		execute_sql(ex, "next primary: mark", SQL_MARK_WAL, MARK_SQL, 0,
+		    NULL, 1000, marked);
+		return;
+	}
+	postgres_application_name(member->name, member->incarnation, name,
+	    sizeof(name));
+	execute_sql(ex, "next primary: answer", SQL_FLUSHED_BY,
+	    "SELECT max(flush_lsn) FROM "
+	    "pg_stat_replication WHERE application_name = $1 AND "
+	    "state = 'streaming'", 1, params, 1000, flushed_read);
+}
+
+bool
+successor_answers(struct execute *ex, bool patient)
+{
+	const struct member *member = successor_of(ex);
+	struct successor_run *run = &ex->successor;
+	const struct settings *settings = &ex->local->state.settings;
+	int64_t limit_ms = patient ? settings->hang_ms : settings->detect_ms;
+
+	/* A restart in place; or it streams from another one. */
+	if (member == NULL ||
+	    tag_upstream_of(&ex->local->state, member) != local_self(ex->local))
+		return true;
+	if (run->index != ex->order.index) {
+		memset(run, 0, sizeof(*run));
+		run->index = ex->order.index;
+		run->begun = run->moved = ex->local->now;
+	}
+	if (lsn_is_known(run->mark) && run->flushed.value > run->mark.value)
+		return true;
+	if (ex->result == ORDER_FAILED)
+		return false;
+	if (limit_ms < ANSWER_MS)
+		limit_ms = ANSWER_MS;
+	if (monotime_diff_ms(
+		ex->local->now, patient ? run->moved : run->begun) > limit_ms)
+		execute_result(ex, ORDER_FAILED, "%s has not confirmed within "
+		    "%lld ms the WAL that was written for it", member->name,
+		    (long long)limit_ms);
+	else
+		ask(ex, member);
+	return false;
+}

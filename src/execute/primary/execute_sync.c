@@ -1,0 +1,355 @@
+/*
+ * execute_sync.c - synchronous_standby_names as SQL text, and carrying out
+ * the steps by which a list is taken into force.
+ *
+ * sync_steps.c says what is to be done and judges what came of it.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "core/mutant.h"
+#include "lib/log.h"
+#include "postgres/probe_sql.h"
+
+#define WAITER_DEADLINE_MS 10000
+
+struct ssn
+sync_of_order(const struct execute *ex)
+{
+	struct ssn ssn;
+
+	ssn_from_list(&ssn, &ex->order.sync);
+	return ssn;
+}
+
+/* "n2.2","n3.3" at text + len; every name has its place. */
+static size_t
+add_names(const struct execute *ex, const struct ssn *ssn, char *text,
+    size_t size, size_t len)
+{
+	const struct member *member;
+	char name[80];
+	uint8_t i;
+
+	for (i = 0; i < ssn->list.count && len < size; i++) {
+		member = state_member(&ex->local->state,
+		    ssn->list.names[i].member_id);
+		postgres_application_name(member != NULL ? member->name :
+		    SSN_DUMMY_NAME, ssn->list.names[i].incarnation, name,
+		    sizeof(name));
+		len += (size_t)snprintf(text + len, size - len, "%s\"%s\"",
+		    i > 0 ? "," : "", name);
+	}
+	return len;
+}
+
+void
+sync_text(const struct execute *ex, const struct ssn *ssn, char *text,
+    size_t size)
+{
+	size_t len;
+
+	text[0] = '\0';
+	if (ssn->kind == SSN_EMPTY || ssn->kind == SSN_OTHER)
+		return;
+	if (ssn->kind == SSN_DUMMY) {
+		snprintf(text, size, "ANY 1 (\"%s\")", SSN_DUMMY_NAME);
+		return;
+	}
+	len = ssn->kind == SSN_ANY ?
+	    (size_t)snprintf(text, size, "ANY %u (", ssn->list.k) :
+	    (size_t)snprintf(text, size, "FIRST %u (\"%s\",", ssn->list.k,
+	    SSN_DUMMY_NAME);
+	len = add_names(ex, ssn, text, size, len);
+	if (len < size)
+		snprintf(text + len, size - len, ")");
+}
+
+void
+sync_names(const struct execute *ex, const struct ssn *ssn, char *text,
+    size_t size)
+{
+	size_t len = add_names(ex, ssn, text, size, 1);
+
+	text[0] = '{';
+	if (len < size)
+		snprintf(text + len, size - len, "}");
+}
+
+/* ---- what a session shows after a start of the agent ---- */
+
+static bool
+is_text_of(const struct execute *ex, const struct ssn *ssn, const char *text)
+{
+	char own[SYNC_TEXT_MAX];
+
+	sync_text(ex, ssn, own, sizeof(own));
+	return strcmp(own, text) == 0;
+}
+
+static void
+learned(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	struct ssn ssn;
+
+	if (error != NULL || row_count != 1 || column_count != 1 ||
+	    rows[0] == NULL) {
+		execute_again(ex, 50);
+		return;
+	}
+	ssn = sync_of_order(ex);
+	if (!is_text_of(ex, &ssn, rows[0]))
+		for (ssn.kind = SSN_EMPTY; ssn.kind < SSN_OTHER; ssn.kind++)
+			if ((ssn.kind < SSN_ANY || ssn.list.count > 0) &&
+			    is_text_of(ex, &ssn, rows[0]))
+				break;
+	snprintf(ex->in_force.sync_text, sizeof(ex->in_force.sync_text), "%s",
+	    rows[0]);
+	ex->in_force.sync_before[0] = '\0';
+	ex->in_force.hba_hash = 0;
+	run_sync_learn(&ex->in_force.sync, &ssn,
+	    state_cover(&ex->local->state));
+	if (ex->in_force.sync.lost)
+		log_warning("sync", "list that was found is not ours: %s",
+		    rows[0][0] != '\0' ? rows[0] : "empty");
+}
+
+/*
+ * A session reads the files by itself, at its first query after a reload.  If
+ * they have an error by then it keeps the list of before for good, and tells
+ * nothing about the server: the next look is through a new one.  A session that
+ * has loaded anything since is believed, since what it read the checkpointer
+ * may have read too.  This look counts in either case.
+ */
+static void
+renew_stale_session(struct execute *ex, bool shows_ours)
+{
+	struct probe *probe = ex->server->probe;
+
+	if (!shows_ours && ex->in_force.unseen_us != 0 &&
+	    (ex->in_force.unseen_us == probe_loaded_us(probe) ||
+	    RULE_OFF("reader-believed")))
+		probe_renew_session(probe);
+	ex->in_force.unseen_us = 0;
+}
+
+void
+sync_look(struct execute *ex)
+{
+	struct in_force *in_force = &ex->in_force;
+	const char *text = probe_sync_names(ex->server->probe);
+	struct ssn shown = { .kind = SSN_OTHER };
+
+	/* A worker may just have written the list. */
+	if (ex->order.kind != ORDER_PRIMARY || ex->working ||
+	    !in_force->sync.known || text == NULL)
+		return;
+	/* It takes nobody's list, so this one is of before. */
+	if (ex->refusal.refused)
+		return;
+	renew_stale_session(ex, strcmp(text, in_force->sync_text) == 0);
+	if (strcmp(text, in_force->sync_text) == 0)
+		shown = in_force->sync.files;
+	else if (strcmp(text, in_force->sync_before) == 0)
+		shown = in_force->sync.before;
+	if (!run_sync_take_look(&in_force->sync, &shown))
+		return;
+	log_warning("sync", "synchronous_standby_names is not ours: %s%s",
+	    text[0] != '\0' ? text : "empty", in_force->sync.lost ?
+	    "; clients are sent elsewhere until it is" : "");
+	local_ask_turn(ex->local, TURN_REPORT);
+}
+
+void
+sync_learn(struct execute *ex)
+{
+	execute_sql(ex, "synchronous list: read", SQL_SHOW_LIST,
+	    "SHOW synchronous_standby_names", 0, NULL, 2000, learned);
+}
+
+/* ---- the steps ---- */
+
+static void
+written(struct work *work)
+{
+	struct execute *ex = work->ex;
+
+	if (work->task.result == 0)
+		start_wrote(ex, &((struct files_work *)work)->files);
+	else
+		log_error("sync", "%s", work->task.errmsg);
+	execute_row(ex, "sync", run_sync_take_written(&ex->in_force.sync,
+	    work->task.result == 0));
+}
+
+static void
+repaired(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	if (error != NULL)
+		log_error("sync", "could not take back the list of others: "
+		    "%s", error);
+	execute_row(ex, "sync", run_sync_take_repaired(&ex->in_force.sync,
+	    error == NULL));
+}
+
+static void
+write_list(struct execute *ex)
+{
+	struct files_work *rewrite;
+	struct ssn ssn;
+
+	run_sync_setting(&ex->in_force.sync, &ssn);
+	rewrite = start_rewrite_new(ex, 0, &ssn);
+	if (rewrite != NULL)
+		execute_work(&rewrite->work, "synchronous list", written);
+}
+
+static void
+waiter_done(void *arg, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	struct execute *ex = arg;
+
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	ex->waiter_pending = false;
+	/* It returned: fine once it has been seen waiting, a lie before. */
+	if (error != NULL)
+		log_debug("sync", "probe commit: %s", error);
+}
+
+static void
+waiting_read(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	(void)column_count;
+	(void)rows;
+	execute_row(ex, "sync", run_sync_take_waiter(&ex->in_force.sync,
+	    error == NULL && row_count > 0));
+}
+
+/* A commit that returned unseen did not wait, or was quick: once more. */
+static void
+watch_waiter(struct execute *ex)
+{
+	if (!ex->waiter_pending) {
+		ex->waiter_pending = true;
+		execute_sql_beside(ex, SQL_COMMIT, PROBE_SQL_COMMIT,
+		    WAITER_DEADLINE_MS, waiter_done);
+	}
+	execute_sql(ex, "synchronous list: waiter", SQL_COMMIT_WAITS,
+	    PROBE_SQL_COMMIT_WAITS, 0, NULL, 1000, waiting_read);
+}
+
+#define COLUMNS 7
+
+static void
+fill_senders(struct run_sync_sender *senders, int row_count,
+    const char *const *rows)
+{
+	int i;
+
+	for (i = 0; i < row_count; i++, rows += COLUMNS) {
+		senders[i].streaming = rows[2] != NULL && rows[2][0] == 't';
+		senders[i].place = rows[3] != NULL ?
+		    (uint8_t)strtoul(rows[3], NULL, 10) : 0;
+		senders[i].priority = rows[4] != NULL ?
+		    (uint8_t)strtoul(rows[4], NULL, 10) : 0;
+		if (rows[5] != NULL)
+			(void)lsn_parse(rows[5], &senders[i].flush);
+		senders[i].member = rows[6] != NULL && rows[6][0] == 't';
+	}
+}
+
+static void
+senders_read(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	struct in_force *in_force = &ex->in_force;
+	struct run_sync_senders facts = { 0 };
+	struct run_sync_sender *senders = NULL;
+	const struct run_row *row;
+
+	if (error == NULL && row_count > 0 && column_count == COLUMNS)
+		senders = calloc((size_t)row_count, sizeof(*senders));
+	if (senders != NULL) {
+		fill_senders(senders, row_count, rows);
+		facts.answered = true;
+		facts.shown = rows[0] != NULL &&
+		    strcmp(rows[0], in_force->sync_text) == 0;
+		if (rows[1] != NULL)
+			(void)lsn_parse(rows[1], &facts.flush);
+		facts.senders = senders;
+		facts.count = (uint32_t)row_count;
+	}
+	row = run_sync_take_senders(&in_force->sync, &facts);
+	free(senders);
+	execute_row(ex, "sync", row);
+	if (row->next != LIST_IN_FORCE)
+		return;
+	memset(&ex->refusal, 0, sizeof(ex->refusal));
+	in_force->unseen_us = probe_loaded_us(ex->server->probe);
+	log_info("sync", "list %llu is in force: %s",
+	    (unsigned long long)in_force->sync.confirmed,
+	    in_force->sync_text[0] != '\0' ? in_force->sync_text : "empty");
+	local_ask_turn(ex->local, TURN_REPORT);
+}
+
+/* One row at least: without a walsender its columns are NULL. */
+static void
+read_senders(struct execute *ex)
+{
+	char names[SYNC_TEXT_MAX];
+	const char *params[1] = { names };
+
+	sync_names(ex, &ex->in_force.sync.want, names, sizeof(names));
+	execute_sql(ex, "synchronous list: confirm", SQL_SENDERS,
+	    "SELECT current_setting('synchronous_standby_names'), "
+	    "pg_current_wal_flush_lsn(), state = 'streaming', "
+	    "array_position($1::text[], application_name), sync_priority, "
+	    "flush_lsn, usename = '" REPLICATION_ROLE "' AND "
+	    "application_name <> '" CLONE_NAME "' "
+	    "FROM (SELECT) AS one LEFT JOIN pg_stat_replication ON true", 1,
+	    params, 1000, senders_read);
+}
+
+void
+sync_turn(struct execute *ex)
+{
+	enum list_step step;
+
+	if (refusal_turn(ex))
+		return;
+	step = run_sync_next(&ex->in_force.sync, ex->order.sync_version,
+	    &ex->order.sync);
+	execute_say_step(ex, &run_sync_table, step, ex->order_since);
+	if (ex->in_force.sync.why[0] != '\0')
+		log_info("sync", "%s", ex->in_force.sync.why);
+	switch (step) {
+	case LIST_REPAIR:
+		repair_setting(ex, "synchronous_standby_names", repaired);
+		break;
+	case LIST_DUMMY:
+	case LIST_RISE:
+	case LIST_WRITE:
+		write_list(ex);
+		break;
+	case LIST_WAITER:
+		watch_waiter(ex);
+		break;
+	case LIST_RISEN:
+	case LIST_CONFIRM:
+		read_senders(ex);
+		break;
+	default:
+		break;
+	}
+}

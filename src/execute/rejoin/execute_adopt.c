@@ -1,0 +1,64 @@
+/*
+ * execute_adopt.c - a standby that is there already becomes a member's.
+ *
+ * Only asks for it, and for the way back: the steps are work_adopt.c's.
+ */
+#include "../execute_internal.h"
+#include "lib/log.h"
+
+static void
+adopted(struct work *work)
+{
+	struct execute *ex = work->ex;
+
+	ex->markers_known = false;
+	guarded_forget_control(ex->server);
+	ex->history.known = false;
+	if (work->task.result == 0)
+		execute_result(ex, ORDER_DONE, "%s", "");
+	else
+		execute_result(ex, ORDER_FAILED, "%s", work->task.errmsg);
+}
+
+void
+adopt_begin(struct execute *ex)
+{
+	struct ssn ssn = ssn_of_standby();
+	struct work_look locate = { 0 };
+	struct adopt_work *adopt;
+
+	if (ex->result == ORDER_DONE)
+		return;
+	if (execute_perform(ex, TASK_LOCATE, &locate) != 0) {
+		execute_result(ex, ORDER_FAILED, "%s", locate.task.errmsg);
+		return;
+	}
+	adopt = execute_work_new(ex, TASK_ADOPT, sizeof(*adopt));
+	if (adopt == NULL)
+		return;
+	adopt->state = ex->local->state;
+	start_fill(&adopt->work, &adopt->files, ex->order.upstream_id, &ssn);
+	execute_work(&adopt->work, "adopt", adopted);
+}
+
+static void
+ended(struct work *work)
+{
+	if (work->task.result != 0)
+		log_error("clone", "%s", work->task.errmsg);
+	work->ex->markers_known = false;
+	guarded_forget_control(work->ex->server);
+}
+
+void
+adopt_end(struct execute *ex, bool keep)
+{
+	struct end_work *end = execute_work_new(ex, TASK_END_ADOPTION,
+	    sizeof(*end));
+
+	if (end == NULL)
+		return;
+	end->keep = keep;
+	handover_fill_servers(ex, &end->servers);
+	execute_work(&end->work, "adopt: end", ended);
+}

@@ -1,0 +1,365 @@
+/*
+ * execute_copy.c - the children of a clone: from where it is copied, how far it
+ * is, and what follows when it breaks off or its source falls silent.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "core/shorten.h"
+#include "host/provision.h"
+#include "lib/log.h"
+#include "lib/progress.h"
+
+#define SLOT_WAIT_MS	15000	/* the source makes slot and hba line first */
+#define TUNNEL_WAIT_MS	60000	/* a new coordinator makes another tunnel */
+#define COPY_ATTEMPTS	3
+/*
+ * So many times clone_timeout may a source be silent, and twice as long before
+ * the first byte: it has to write a checkpoint.  That one goes on when the copy
+ * is ended, so that the next has less to wait for.
+ */
+#define COPY_SILENCES	5
+
+/* ---- the one child of a clone or a rewind ---- */
+
+int
+clone_spawn(struct execute *ex, struct spawn *spawn, char *errmsg)
+{
+	struct clone_run *clone = &ex->clone;
+
+	ex->server->pg.tls = ex->local->state.settings.tls;
+	spawn->pg = &ex->server->pg;
+	spawn->copy_program = ex->server->copy_program;
+	spawn->arg = ex;
+	clone->error[0] = '\0';
+	clone->source_id = spawn->source_id;
+	clone->heard = ex->local->now;
+	clone->syncing = false;
+	clone->child = ex->local->world->spawn(ex->local->world, spawn, errmsg);
+	return clone->child != NULL ? 0 : -1;
+}
+
+void
+clone_stop_child(struct execute *ex)
+{
+	ex->local->world->stop_child(ex->local->world, ex->clone.child, false);
+}
+
+void
+clone_child_ended(struct execute *ex)
+{
+	ex->local->world->stop_child(ex->local->world, ex->clone.child, true);
+	ex->clone.child = NULL;
+	ex->local->now = local_clock(ex->local);
+}
+
+/* ---- the copy ---- */
+
+/* Every second: for the report, and not for the log. */
+static void
+say_progress(struct execute *ex)
+{
+	char text[PROGRESS_TEXT_MAX];
+
+	snprintf(ex->message, sizeof(ex->message), "copying from %s: %s",
+	    state_name(ex->clone.source_id, &ex->local->state),
+	    progress_format(ex->clone.done_bytes, ex->clone.total_bytes,
+	    monotime_diff_ms(local_clock(ex->local), ex->clone.copying_since),
+	    text));
+	local_ask_turn(ex->local, TURN_REPORT);
+}
+
+/* The first error is the cause; what follows is what became of it. */
+static void
+note_error(struct execute *ex, const char *line)
+{
+	const char *at = strstr(line, "error: ");
+
+	if (at != NULL && ex->clone.error[0] == '\0')
+		shorten_copy(ex->clone.error, sizeof(ex->clone.error),
+		    at + strlen("error: "));
+}
+
+static void
+copy_line(void *arg, const char *line, bool is_error)
+{
+	struct execute *ex = arg;
+	uint64_t done, total;
+
+	ex->clone.heard = local_clock(ex->local);
+	if (strstr(line, PROGRESS_SYNCING) != NULL)
+		ex->clone.syncing = true;
+	if (postgres_parse_progress(line, &done, &total)) {
+		ex->clone.done_bytes = done;
+		ex->clone.total_bytes = total;
+		if (done != 0)
+			say_progress(ex);
+	} else if (is_error) {
+		log_info("clone", "%s: %s", ex->clone.delta ? "failover-copy" :
+		    "pg_basebackup", line);
+		note_error(ex, line);
+	}
+}
+
+/*
+ * Another source, or the same once more, helps against all but a full disk.
+ * Who has asked for a backup has a reason not to burden the primary.
+ */
+static bool
+may_try_again(const struct execute *ex, const char *error)
+{
+	return ex->clone.attempt + 1 < COPY_ATTEMPTS &&
+	    (!ex->clone.from_backup || ex->order.kind != ORDER_CLONE) &&
+	    strstr(error, strerror(ENOSPC)) == NULL;
+}
+
+/* Whoever has to open the way to the source may be at it. */
+static bool
+is_early(const struct clone_run *clone, monotime_t now)
+{
+	return clone->done_bytes == 0 && monotime_diff_ms(now, clone->begun) <
+	    (clone->options.tunnel_port != 0 ? TUNNEL_WAIT_MS : SLOT_WAIT_MS);
+}
+
+static const char *
+source_name(const struct execute *ex)
+{
+	return ex->clone.from_backup ? "the backup" :
+	    state_name(ex->clone.source_id, &ex->local->state);
+}
+
+/*
+ * Words of a source that has refused this node name the address that it saw,
+ * which may be another one on the way: the agent there is to be told.
+ */
+static void
+note_refusal(struct execute *ex, const char *node, const char *words)
+{
+	struct origin *seen = &ex->server->refused_from;
+	const char *at = strstr(words, " host \"");
+
+	if (at == NULL || strstr(words, "pg_hba.conf") == NULL)
+		return;
+	at += strlen(" host \"");
+	snprintf(seen->number, sizeof(seen->number), "%.*s",
+	    (int)strcspn(at, "\""), at);
+	snprintf(seen->node, sizeof(seen->node), "%s",
+	    origin_is_number(seen->number) ? node : "");
+}
+
+void
+copy_failed(struct execute *ex, const struct child_result *result)
+{
+	struct clone_run *clone = &ex->clone;
+	const char *error = clone->error[0] != '\0' ? clone->error :
+	    result->error;
+
+	if (!clone->from_backup && is_early(clone, ex->local->now)) {
+		clone->refused++;
+		log_info("clone", "not yet: %s", error);
+		note_refusal(ex, source_name(ex), error);
+	} else if (may_try_again(ex, error)) {
+		clone->attempt++;
+		clone->whole = clone->delta && (clone->done_bytes == 0 ||
+			clone->attempt + 1 == COPY_ATTEMPTS) &&
+		    !(clone_is_staged(ex) && clone_may_be_last(ex));
+		if (clone->done_bytes != 0)
+			clone->begun = ex->local->now;
+		log_warning("clone", "the copy from %s broke off: %s; it is "
+		    "begun again%s", source_name(ex), error,
+		    clone->from_backup ? ", from the primary" : "");
+	} else {
+		execute_result(ex, ORDER_FAILED, "the copy from %s broke "
+		    "off: %s", source_name(ex), error);
+		/* The old data are in the way of it. */
+		clone->whole = clone_is_staged(ex) && !clone_may_be_last(ex);
+		clone_give_up(ex);
+		return;
+	}
+	clone->retry_at = monotime_add_ms(ex->local->now, 500);
+	clone->done_bytes = clone->total_bytes = 0;
+	clone->step = CLONE_BEGIN;
+	execute_again(ex, 500);
+}
+
+int64_t
+clone_silence_ms(const struct execute *ex)
+{
+	return ex->local->state.settings.clone_timeout_ms * COPY_SILENCES;
+}
+
+/*
+ * A source that hangs keeps its connection open, and whoever copies from it
+ * would wait for ever.
+ */
+void
+copy_watch(struct execute *ex)
+{
+	struct clone_run *clone = &ex->clone;
+	int64_t limit_ms = clone_silence_ms(ex) *
+	    (clone->done_bytes == 0 ? 2 : 1);
+
+	if (clone->from_backup || clone->syncing ||
+	    monotime_diff_ms(ex->local->now, clone->heard) < limit_ms)
+		return;
+	snprintf(clone->error, sizeof(clone->error), "it has sent nothing for "
+	    "%lld s", (long long)limit_ms / 1000);
+	clone->heard = ex->local->now;
+	clone_stop_child(ex);
+}
+
+static void
+copy_done(void *arg, const struct child_result *result)
+{
+	struct execute *ex = arg;
+
+	clone_child_ended(ex);
+	if (!result->ok) {
+		copy_failed(ex, result);
+		return;
+	}
+	/* A backup has been checked by whoever keeps it, and what differed
+	 * page by page. */
+	ex->clone.step = ex->clone.from_backup || ex->clone.delta ?
+	    CLONE_FINISH : CLONE_VERIFY;
+	execute_again(ex, 0);
+}
+
+/*
+ * The one that was asked for; after that has failed, or when it is no member
+ * any more, the primary.
+ */
+static const struct member *
+choose_source(const struct execute *ex)
+{
+	const struct state *state = &ex->local->state;
+	const struct member *named = state_member_named(state,
+	    ex->clone.options.source);
+
+	if (ex->clone.attempt == 0 && !ex->clone.delta && named != NULL &&
+	    named->has_data && named->phase == MEMBER_READY && !named->leaving)
+		return named;
+	return state_member(state, ex->order.source_id);
+}
+
+static bool
+address_of(struct execute *ex, const struct member *source, char *host,
+    size_t host_size, char *port, size_t port_size)
+{
+	char errmsg[ERRMSG_MAX];
+
+	if (source == NULL || conf_split_address(source->pg_address, "5432",
+	    host, host_size, port, port_size, errmsg) != 0) {
+		clone_fail(ex, "clone", "the source has no address");
+		return false;
+	}
+	return true;
+}
+
+bool
+clone_source(struct execute *ex, char *host, size_t host_size, char *port,
+    size_t port_size)
+{
+	return address_of(ex, state_member(&ex->local->state,
+	    ex->order.source_id), host, host_size, port, port_size);
+}
+
+void
+copy_begin(struct execute *ex)
+{
+	struct clone_run *clone = &ex->clone;
+	struct postgres_copy *how = &clone->options.copy;
+	const struct member *source = choose_source(ex);
+	char host[ADDRESS_MAX_LEN + 1], port[16], slot[80];
+	char errmsg[ERRMSG_MAX];
+	struct spawn spawn = { .copy = how, .line = copy_line,
+	    .done = copy_done };
+
+	clone->from_backup = backup_is_wanted(ex);
+	if (clone->from_backup) {
+		if (backup_begin(ex, copy_done, errmsg) != 0)
+			clone_fail(ex, "clone", errmsg);
+		else
+			clone->step = CLONE_COPYING;
+		return;
+	}
+	if (!address_of(ex, source, host, sizeof(host), port, sizeof(port)))
+		return;
+	how->address = NULL;
+	if (clone->options.tunnel_port != 0) {
+		/* The certificate is still checked against the source's name. */
+		how->address = "127.0.0.1";
+		snprintf(port, sizeof(port), "%u", clone->options.tunnel_port +
+		    clone->refused % PROVISION_TUNNEL_PORTS);
+	}
+	/* What is needed later the primary keeps: of a standby's WAL only
+	 * that of the copy itself. */
+	slot[0] = '\0';
+	if (source->id == ex->order.source_id)
+		postgres_slot_name(ex->local->conf.node, slot, sizeof(slot));
+	how->host = host;
+	how->port = port;
+	how->slot = slot;
+	how->archived = ex->local->state.settings.restore_command[0] != '\0';
+	spawn.kind = clone->delta ? SPAWN_DELTA : SPAWN_BASEBACKUP;
+	spawn.source_id = source->id;
+	spawn.staged = clone_is_staged(ex);
+	if (clone->like[0] != '\0' && !spawn.staged)
+		spawn.like = clone->like;
+	if (clone_spawn(ex, &spawn, errmsg) != 0) {
+		clone_fail(ex, "clone", errmsg);
+		return;
+	}
+	clone->copying_since = ex->local->now;
+	clone->step = CLONE_COPYING;
+	execute_result(ex, ORDER_RUNNING, "copying from %s",
+	    state_name(clone->source_id, &ex->local->state));
+}
+
+/* ---- the copy against its manifest ---- */
+
+static void
+verify_line(void *arg, const char *line, bool is_error)
+{
+	struct execute *ex = arg;
+
+	(void)is_error;
+	log_info("clone", "pg_verifybackup: %s", line);
+	note_error(ex, line);
+}
+
+static void
+verified(void *arg, const struct child_result *result)
+{
+	struct execute *ex = arg;
+
+	clone_child_ended(ex);
+	if (!result->ok) {
+		clone_fail(ex, "the copy is not as its manifest says",
+		    ex->clone.error[0] != '\0' ? ex->clone.error :
+		    result->error);
+		return;
+	}
+	ex->clone.step = CLONE_FINISH;
+	execute_again(ex, 0);
+}
+
+void
+copy_verify(struct execute *ex)
+{
+	struct spawn spawn = { .kind = SPAWN_VERIFY,
+	    .source_id = ex->clone.source_id,
+	    .every_byte = ex->clone.options.verify,
+	    .line = verify_line, .done = verified };
+	char errmsg[ERRMSG_MAX];
+
+	if (clone_spawn(ex, &spawn, errmsg) != 0) {
+		clone_fail(ex, "clone", errmsg);
+		return;
+	}
+	ex->clone.step = CLONE_VERIFYING;
+	execute_result(ex, ORDER_RUNNING, "copied; checking it against its "
+	    "manifest%s", ex->clone.options.verify ? ", every byte" : "");
+}

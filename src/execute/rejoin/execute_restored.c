@@ -1,0 +1,48 @@
+/*
+ * execute_restored.c - the step by which a restored copy becomes the data
+ * directory.  What it does to the disk is work_restored.c's.
+ */
+#include "../execute_internal.h"
+#include "lib/log.h"
+
+#define AGAIN_MS	2000
+
+static void
+taken(struct work *work)
+{
+	struct execute *ex = work->ex;
+	struct work_look locate = { 0 };
+
+	/* Nothing that was known of the old data counts. */
+	guarded_forget_control(ex->server);
+	run_seal_forget(&ex->server->seal);
+	relapse_forget(ex);
+	ex->markers_known = ex->history.known = false;
+	if (work->task.result != 0) {
+		ex->start_failed = ex->local->now;
+		execute_result(ex, ORDER_RUNNING, "the restored copy is not in "
+		    "place yet: %s", work->task.errmsg);
+		return;
+	}
+	if (execute_perform(ex, TASK_LOCATE, &locate) != 0)
+		log_warning("backup", "%s", locate.task.errmsg);
+	log_info("backup", "the restored copy is the data directory now");
+	execute_result(ex, ORDER_RUNNING, "%s", "");
+}
+
+void
+restored_take(struct execute *ex)
+{
+	struct restored_work *work;
+
+	if (!monotime_is_never(ex->start_failed) &&
+	    monotime_diff_ms(ex->local->now, ex->start_failed) < AGAIN_MS)
+		return;
+	work = execute_work_new(ex, TASK_TAKE_RESTORED, sizeof(*work));
+	if (work == NULL)
+		return;
+	work->restore = ex->local->state.restore;
+	work->work.outlasts_order = true;
+	guarded_forget_control(ex->server);
+	execute_work(&work->work, "restored copy", taken);
+}

@@ -1,0 +1,121 @@
+/*
+ * execute_crash_loop.c - a standby whose PostgreSQL ends again and again, or does
+ * not get on.
+ *
+ * What an accident is and what is not crash_loop.c says; whether the data are to
+ * blame, postgres_ended.c.  Never stops one that serves readers for what a
+ * start has not helped against before.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "lib/log.h"
+#include "postgres/disks.h"
+
+#define EXAMINED_ENDS	2	/* in a row: the cause is looked for */
+
+void
+execute_ended(struct execute *ex, bool answered)
+{
+	/* A primary that ends is the cluster's business. */
+	if (!ex->server->armed)
+		relapse_ended(&ex->relapse.count, ex->local->now);
+	/* The next time it says more of why. */
+	ex->server->pg.examined = !ex->server->armed &&
+	    (!answered || ex->relapse.count.ends >= EXAMINED_ENDS);
+	if (answered)
+		return;
+	ex->start_failed = ex->local->now;
+	if (ex->relapse.words[0] != '\0')
+		execute_result(ex, ORDER_RUNNING, "PostgreSQL ended while it "
+		    "was starting: %s", ex->relapse.words);
+	else
+		execute_result(ex, ORDER_RUNNING, "PostgreSQL ended while it "
+		    "was starting; why stands at the end of \"%.150s\"",
+		    ex->server->pg.log_file);
+}
+
+void
+relapse_forget(struct execute *ex)
+{
+	memset(&ex->relapse, 0, sizeof(ex->relapse));
+	ex->server->pg.examined = false;
+	data_files_forget(&ex->server->disks.files);
+}
+
+/* Without room no copy helps, and it may start when there is some. */
+static bool
+has_room(const struct execute *ex)
+{
+	struct report report;
+
+	memset(&report, 0, sizeof(report));
+	disks_fill_report(&ex->server->disks, &report);
+	return report.space[SPACE_DATA].level != SPACE_OUT &&
+	    report.space[SPACE_WAL].level != SPACE_OUT;
+}
+
+bool
+relapse_is_suspected(const struct execute *ex)
+{
+	const struct relapse_run *run = &ex->relapse;
+
+	/* Under a seal whatever there is may be needed. */
+	return ex->order.kind == ORDER_FOLLOW &&
+	    run->count.ends >= EXAMINED_ENDS &&
+	    run->judged != run->count.ends && has_room(ex);
+}
+
+void
+relapse_judged(struct execute *ex, const struct start_work *start)
+{
+	struct relapse_run *run = &ex->relapse;
+	bool hopeless = relapse_is_hopeless(&run->count);
+
+	/* Data are to blame only when there was time for an accident to pass. */
+	if ((hopeless || !start->blamed) && (start->words[0] == '\0' ||
+	    strcmp(run->words, start->words) != 0))
+		log_warning("rejoin", "PostgreSQL has ended %u times and was "
+		    "never well for long: its data are %sto blame%s%s",
+		    run->count.ends, start->blamed ? "" : "not ",
+		    start->words[0] != '\0' ? ": " : "", start->words);
+	run->blamed = start->blamed && hopeless;
+	snprintf(run->words, sizeof(run->words), "%s", start->words);
+	/* What was not for its data says nothing of them. */
+	if (!start->blamed && hopeless)
+		run->count.ends = EXAMINED_ENDS;
+	run->judged = run->count.ends;
+}
+
+bool
+relapse_is_resting(const struct execute *ex)
+{
+	const struct relapse_run *run = &ex->relapse;
+
+	return run->blamed && run->judged == run->count.ends &&
+	    relapse_rests(&run->count, ex->local->now);
+}
+
+bool
+relapse_turn(struct execute *ex, const struct report *report)
+{
+	struct relapse_run *run = &ex->relapse;
+	const struct relapse_look look = {
+		.streams = report->receiver_streaming,
+		.end = lsn_max(report->receive_lsn, report->replay_lsn),
+		.there = local_heard_wal(ex->local, ex->order.upstream_id),
+		.limit_ms = ex->local->state.settings.clone_timeout_ms
+	};
+
+	run->stuck = relapse_is_stuck(&run->count, &look, ex->local->now);
+	if (!run->stuck || relapse_is_hopeless(&run->count))
+		return false;
+	log_warning("rejoin", "%s lets it in, and it has got no WAL for %lld "
+	    "s: PostgreSQL is started again",
+	    state_name(ex->order.upstream_id, &ex->local->state),
+	    (long long)look.limit_ms / 1000);
+	relapse_ended(&run->count, ex->local->now);
+	guarded_stop(ex->server);
+	return true;
+}

@@ -1,0 +1,49 @@
+/*
+ * execute_damage.c - what a node does when files of its PostgreSQL are missing.
+ *
+ * Must never stop a primary: only the coordinator knows whether a standby can
+ * take over.
+ */
+#include "../execute_internal.h"
+#include "core/damage.h"
+
+static const struct damage *
+damage_of(const struct execute *ex)
+{
+	return &ex->server->disks.files.damage;
+}
+
+bool
+damaged_stays_down(struct execute *ex)
+{
+	if (!damage_prevents_start(damage_of(ex),
+	    ex->order.kind == ORDER_FOLLOW))
+		return false;
+	execute_result(ex, ORDER_RUNNING, "PostgreSQL is not started: %.200s",
+	    damage_of(ex)->certain.text);
+	return true;
+}
+
+/* A standby with removed files runs on until a new copy can be made. */
+bool
+damaged_standby_stops(struct execute *ex)
+{
+	if (!damage_prevents_start(damage_of(ex), false))
+		return false;
+	execute_result(ex, ORDER_RUNNING, "stopping PostgreSQL: %.200s",
+	    damage_of(ex)->certain.text);
+	guarded_stop(ex->server);
+	return true;
+}
+
+void
+damaged_fill_report(const struct execute *ex, struct report *report)
+{
+	const struct damage *damage = damage_of(ex);
+
+	damage_fill_report(damage, &report->more.health);
+	if (damage->certain.kind != DAMAGE_REMOVED || ex->foreign ||
+	    ex->order.kind != ORDER_FOLLOW)
+		return;
+	report->plan = REJOIN_RECLONE;
+}

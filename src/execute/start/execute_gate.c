@@ -1,0 +1,128 @@
+/*
+ * execute_gate.c - the restart gate of this node.
+ *
+ * Owns the marker that outlives the agent: while it is there, clients of a
+ * primary stay out.  When it opens is core/gate.c's to say.  The marker is
+ * made before the gate closes and removed when it opens, so a crash between
+ * the two leaves it closed.
+ */
+#include "core/gate.h"
+
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "core/wal_end.h"
+#include "execute/wal_check.h"
+#include "lib/log.h"
+
+bool
+gate_is_closed(struct execute *ex)
+{
+	if (!ex->gate.known) {
+		struct gate_look found = { 0 };
+
+		ex->gate.known = execute_perform(ex, TASK_READ_GATE,
+		    &found.look) == 0;
+		ex->gate.portless = found.portless;
+		ex->gate.closed = found.closed;
+	}
+	return ex->gate.closed;
+}
+
+bool
+gate_is_portless(const struct execute *ex)
+{
+	return ex->server->guarded && ex->gate.portless;
+}
+
+/* Where the next primary went on, unless pg_control is beyond that already. */
+static bool
+find_fork(struct execute *ex, struct start_work *start)
+{
+	const struct postgres_control *control = &ex->server->control;
+	struct walend_timelines timelines = { .checkpoint = control->timeline,
+	    .min_recovery = control->min_recovery_timeline };
+	struct rejoin_wal wal = { .timeline = walend_timeline(&timelines) };
+	struct rejoin_found found = { 0 };
+
+	wal.end = lsn_max((lsn_t){ control->checkpoint_lsn.value + 1 },
+	    control->min_recovery_lsn);
+	if (!plan_history(ex, wal.timeline, &wal.begin))
+		return false;
+	if (rejoin_plan(&ex->local->state, &wal, &found) == REJOIN_ATTACH)
+		start->gate_end.fork = found.fork;
+	start->gate_timeline = wal.timeline;
+	return true;
+}
+
+bool
+gate_for_start(struct execute *ex, struct start_work *start)
+{
+	const struct server *server = ex->server;
+	const struct postgres_control *control = &server->control;
+	struct gate_end *end = &start->gate_end;
+
+	end->closed = gate_is_closed(ex);
+	end->clean = server->control_known && control->shut_down;
+	if (!start->files.standby || !server->control_known)
+		return true;
+	/* A copy, or a standby that crashed, never was read-write. */
+	end->copied = control->backup_label;
+	/* A conflicting node stays open, so that its rows can be saved. */
+	end->went_back = wal_check_went_back(server) &&
+	    !wal_check_has_conflict(server);
+	end->clean = end->clean ||
+	    strcmp(control->state, "in archive recovery") == 0;
+	start->portless = gate_shuts_port(&ex->order,
+	    raftio_kept_promise(ex->local->raftio));
+	if (ex->order.kind != ORDER_FOLLOW || end->copied ||
+	    (end->clean && !end->closed && !end->went_back))
+		return true;
+	return find_fork(ex, start);
+}
+
+void
+gate_started(struct execute *ex, const struct start_work *start)
+{
+	/* One that did not start may have got as far as the markers. */
+	ex->gate.known = start->work.task.result == 0 && !start->blamed;
+	ex->gate.closed = start->files.gated;
+	ex->gate.portless = start->portless;
+	ex->gate.recovered = (lsn_t){ 0 };
+}
+
+void
+gate_follow(struct execute *ex)
+{
+	struct ssn ssn = ssn_of_standby();
+
+	ex->gate.closed = false;
+	log_info("act", "restart gate: open, it streams from %s",
+	    state_name(ex->order.upstream_id, &ex->local->state));
+	start_rewrite(ex, ex->order.upstream_id, &ssn);
+}
+
+void
+gate_look(struct execute *ex)
+{
+	struct report report;
+	char text[LSN_TEXT_MAX];
+
+	if (!gate_is_closed(ex) || local_is_behind(ex->local))
+		return;
+	memset(&report, 0, sizeof(report));
+	probe_fill_report(ex->server->probe, ex->local->now, &report);
+	if (report.probe != PROBE_OK || report.pg_role != PG_ROLE_PRIMARY)
+		return;
+	if (!lsn_is_known(ex->gate.recovered)) {
+		ex->gate.recovered = report.flush_lsn;
+		log_info("act", "restart gate: clients stay out until %u of "
+		    "the synchronous standbys have flushed %s",
+		    ex->order.sync.k, lsn_format(report.flush_lsn, text));
+	}
+	if (!gate_may_open(&ex->order.sync, report.walsenders,
+	    report.walsender_count, ex->gate.recovered))
+		return;
+	ex->gate.closed = false;
+	log_info("act", "restart gate: open");
+}

@@ -1,0 +1,139 @@
+/*
+ * execute_hba.c - takes over what the user changes in pg_hba.conf.
+ *
+ * It is written into ours and looked at by PostgreSQL; only what it
+ * understands is kept and taken into force.  Otherwise the previous one goes
+ * back, and the line is named.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "core/shorten.h"
+#include "lib/file_shared.h"
+#include "lib/log.h"
+#include "postgres/disks.h"
+#include "postgres/probe_sql.h"
+
+static struct work *
+work_of(struct execute *ex, enum task_kind kind)
+{
+	struct hba_work *hba = execute_work_new(ex, kind, sizeof(*hba));
+
+	if (hba == NULL)
+		return NULL;
+	start_fill_addresses(ex, &hba->addresses);
+	return &hba->work;
+}
+
+/* Judged: until the file changes again nothing is to be done. */
+static void
+judged(struct execute *ex, const char *error)
+{
+	struct hba_run *run = &ex->hba;
+
+	run->judged = run->stamp;
+	run->answering = false;
+	if (strcmp(run->error, error) == 0)
+		return;
+	shorten_copy(run->error, sizeof(run->error), error);
+	local_ask_turn(ex->local, TURN_REPORT);
+}
+
+/* ---- the three steps in a worker ---- */
+
+static void
+kept(struct work *work)
+{
+	struct execute *ex = work->ex;
+
+	if (work->task.result != 0) {
+		log_error("act", "%s", work->task.errmsg);
+		return;
+	}
+	log_info("act", "what has changed in \"%s\" is in force",
+	    work->pg.user_hba_file);
+	judged(ex, "");
+}
+
+static void
+back_done(struct work *work)
+{
+	struct execute *ex = work->ex;
+
+	if (work->task.result != 0) {
+		log_error("act", "%s", work->task.errmsg);
+		return;
+	}
+	log_error("act", "%s", ex->hba.found);
+	judged(ex, ex->hba.found);
+}
+
+static void
+checked(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	struct hba_run *run = &ex->hba;
+	const char *path = ex->server->pg.user_hba_file;
+	unsigned long line;
+	struct work *work;
+
+	/* It is tried again: nobody has judged it. */
+	if (error != NULL || column_count != 3 || (work = work_of(ex,
+	    row_count == 0 ? TASK_KEEP_HBA : TASK_RESTORE_HBA)) == NULL)
+		return;
+	if (row_count == 0) {
+		execute_work(work, "pg_hba.conf: keep", kept);
+		return;
+	}
+	line = rows[0] != NULL ? strtoul(rows[0], NULL, 10) : 0;
+	if (rows[2] != NULL)
+		path = rows[2];
+	snprintf(run->found, sizeof(run->found), "line %lu of \"%.120s\" is "
+	    "wrong (%.60s): the pg_hba.conf of before stays in force", line,
+	    path, rows[1] != NULL ? rows[1] : "");
+	execute_work(work, "pg_hba.conf: take back", back_done);
+}
+
+static void
+tried(struct work *work)
+{
+	struct execute *ex = work->ex;
+	const bool answering = ex->hba.answering;
+
+	if (work->task.result != 0)
+		judged(ex, work->task.result < 0 ? work->task.errmsg : "");
+	else
+		execute_sql(ex, "pg_hba.conf: look", SQL_HBA_ERRORS,
+		    PROBE_SQL_HBA_ERRORS, 0, NULL, 5000, checked);
+	/* The writer may leave without changing it again. */
+	if (work->task.result == FILE_BEING_SAVED) {
+		ex->hba.judged = 0;
+		ex->hba.answering = answering;
+	}
+}
+
+bool
+hba_turn(struct execute *ex)
+{
+	uint64_t stamp = ex->server->disks.hba_stamp;
+	struct work *work;
+
+	/* Behind the gate the user's part is not in force at all. */
+	if (ex->in_force.gated || gate_is_closed(ex))
+		return false;
+	if (!ex->hba.asked && (monotime_diff_ms(ex->local->now, ex->hba.tried) <
+	    1000 || (!ex->hba.answering && (stamp == 0 ||
+	    stamp == ex->hba.judged))))
+		return false;
+	work = work_of(ex, TASK_TRY_HBA);
+	if (work == NULL)
+		return false;
+	ex->hba.answering |= ex->hba.asked;
+	ex->hba.asked = false;
+	ex->hba.stamp = stamp;
+	ex->hba.tried = ex->local->now;
+	execute_work(work, "pg_hba.conf: try", tried);
+	return true;
+}

@@ -1,0 +1,144 @@
+/*
+ * execute_refusal.c - asks a primary that does not take its list why, and has
+ * it run with the configuration of before where commits wait for that.
+ *
+ * When, core/refusal.c says; with what, postgres_good.c.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "lib/log.h"
+
+#define COLUMNS 5
+
+/* A transaction waits once, at its end: the oldest of them is the stuck one. */
+#define REFUSAL_SQL							\
+	"SELECT NOT EXISTS (SELECT FROM pg_file_settings WHERE applied),"	\
+	" (SELECT concat(pid, ' ', xact_start) FROM pg_stat_activity"	\
+	"  WHERE wait_event = 'SyncRep'"				\
+	"   AND application_name <> 'failoverd_commit'"			\
+	"  ORDER BY xact_start LIMIT 1),"				\
+	" (SELECT count(DISTINCT application_name) FROM"		\
+	"  pg_stat_replication WHERE state = 'streaming'"		\
+	"   AND application_name = ANY ($1::text[])),"			\
+	" current_setting('config_file'),"				\
+	" current_setting('synchronous_standby_names')"
+
+static uint64_t
+mark_of(const char *text)
+{
+	uint64_t hash = 14695981039346656037u;
+
+	if (text == NULL)
+		return 0;
+	for (; *text != '\0'; text++)
+		hash = (hash ^ (uint8_t)*text) * 1099511628211u;
+	return hash | 1;
+}
+
+static void
+go_back_done(struct work *work)
+{
+	const struct go_back_work *back = (struct go_back_work *)work;
+	struct execute *ex = work->ex;
+
+	if (work->task.result != 0) {
+		log_error("sync", "commits wait for standbys that are gone, "
+		    "because PostgreSQL refuses its configuration; correct "
+		    "it: %s", work->task.errmsg);
+		return;
+	}
+	log_warning("sync", "commits wait for standbys that are gone, because "
+	    "PostgreSQL refuses its configuration: it %s the one of before",
+	    back->needs_restart ? "is started again with" : "goes back to");
+	if (!back->needs_restart)
+		return;
+	ex->restarting = (uint32_t)ex->server->status.postmaster_pid;
+	guarded_stop(ex->server);
+}
+
+static void
+go_back(struct execute *ex, const char *config_file)
+{
+	struct go_back_work *back = execute_work_new(ex, TASK_GO_BACK,
+	    sizeof(*back));
+
+	if (back == NULL)
+		return;
+	snprintf(back->config_file, sizeof(back->config_file), "%s",
+	    config_file);
+	execute_work(&back->work, "configuration of before", go_back_done);
+}
+
+static void
+answered(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	struct refusal_answer answer = { 0 };
+	bool before = ex->refusal.refused;
+	struct postmaster_look reload = { 0 };
+
+	if (error != NULL || row_count != 1 || column_count != COLUMNS ||
+	    rows[0] == NULL || rows[2] == NULL || rows[3] == NULL ||
+	    rows[4] == NULL)
+		return;
+	answer.refused = rows[0][0] == 't';
+	answer.shown = strcmp(rows[4], ex->in_force.sync_text) == 0;
+	answer.waiter = mark_of(rows[1]);
+	answer.enough = strtoul(rows[2], NULL, 10) >= ex->order.sync.k;
+	switch (refusal_judge(&ex->refusal, &answer, ex->local->now)) {
+	case REFUSAL_OVER:
+		log_info("sync", "PostgreSQL has not read the list, though it "
+		    "would take it: once more");
+		if (execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0)
+			log_error("sync", "%s", reload.look.task.errmsg);
+		break;
+	case REFUSAL_GO_ROUND:
+		go_back(ex, rows[3]);
+		break;
+	default:
+		if (answer.refused && !before)
+			log_warning("sync", "PostgreSQL refuses its whole "
+			    "configuration, and with it the list");
+	}
+}
+
+bool
+refusal_turn(struct execute *ex)
+{
+	char names[SYNC_TEXT_MAX];
+	const char *params[1] = { names };
+	struct ssn ssn = sync_of_order(ex);
+
+	if (!refusal_is_due(&ex->refusal, ex->order.sync_version,
+	    ex->local->now))
+		return false;
+	sync_names(ex, &ssn, names, sizeof(names));
+	execute_sql(ex, "synchronous list: refused?", SQL_REFUSAL, REFUSAL_SQL,
+	    1, params, 2000, answered);
+	return true;
+}
+
+void
+execute_conf_seen(struct execute *ex, bool refused)
+{
+	if (ex->conf_refused && !refused) {
+		log_info("act", "PostgreSQL takes its configuration again: "
+		    "it is read anew");
+		execute_reload(ex);
+	}
+	ex->conf_refused = refused;
+}
+
+bool
+execute_restarts(const struct execute *ex)
+{
+	const struct server *server = ex->server;
+
+	/* One that has to stop for want of its lease gives that up. */
+	return ex->restarting != 0 && !ex->shutting_down &&
+	    ex->order.kind == ORDER_PRIMARY &&
+	    (uint32_t)server->fenced_pid != ex->restarting;
+}

@@ -1,0 +1,96 @@
+/*
+ * execute_repair.c - settings of ours that others have set by ALTER SYSTEM.
+ *
+ * postgresql.auto.conf beats every file of ours: what stands there is reset,
+ * wherever it was found.  What that means for the synchronous list of a
+ * primary is sync_steps.c's to say.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "../execute_internal.h"
+#include "lib/log.h"
+#include "postgres/probe_sql.h"
+
+static void
+reset_done(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	if (error != NULL) {
+		ex->after_reload(ex, error, row_count, column_count, rows);
+		return;
+	}
+	ex->taken_back++;
+	ex->counted.taken_back_us = local_wall_us(ex->local);
+	execute_sql(ex, "altered setting: reload", SQL_RELOAD, PROBE_SQL_RELOAD,
+	    0, NULL, 2000, ex->after_reload);
+}
+
+void
+repair_setting(struct execute *ex, const char *name, execute_sql_fn *done)
+{
+	char sql[128], errmsg[ERRMSG_MAX];
+
+	if (probe_sql_reset_setting(name, sql, sizeof(sql), errmsg) != 0) {
+		log_error("repair", "%s", errmsg);
+		return;
+	}
+	ex->after_reload = done;
+	execute_sql(ex, "altered setting: reset", SQL_RESET_SETTING, sql, 0,
+	    NULL, 2000, reset_done);
+}
+
+static void
+repaired(struct execute *ex, const char *error, int row_count,
+    int column_count, const char *const *rows)
+{
+	(void)row_count;
+	(void)column_count;
+	(void)rows;
+	if (error != NULL)
+		log_error("repair", "could not take back what stands in "
+		    "postgresql.auto.conf: %s", error);
+	local_ask_turn(ex->local, TURN_REPORT);
+	execute_again(ex, error == NULL ? 0 : 1000);
+}
+
+/* The first of the names; the rest is for the next turns. */
+static void
+next_name(struct execute *ex, char *name, size_t size)
+{
+	size_t len = strcspn(ex->altered, " ");
+
+	snprintf(name, size, "%.*s", (int)len, ex->altered);
+	len += strspn(ex->altered + len, " ");
+	memmove(ex->altered, ex->altered + len,
+	    strlen(ex->altered + len) + 1);
+}
+
+bool
+repair_turn(struct execute *ex)
+{
+	const char *shown = probe_sync_names(ex->server->probe);
+	char name[64];
+
+	if (ex->altered[0] == '\0')
+		probe_take_altered(ex->server->probe, ex->altered);
+	if (ex->altered[0] == '\0')
+		return false;
+	next_name(ex, name, sizeof(name));
+	/* As long as the cluster has none it is the user's. */
+	if (strcmp(name, "archive_command") == 0 &&
+	    ex->local->state.settings.archive_command[0] == '\0')
+		return false;
+	if (strcmp(name, "archive_library") == 0 &&
+	    !archived_is_kept(&ex->local->state))
+		return false;
+	/* A list that is not ours has a procedure of its own. */
+	if (ex->order.kind == ORDER_PRIMARY &&
+	    strcmp(name, "synchronous_standby_names") == 0 &&
+	    (shown == NULL || strcmp(shown, ex->in_force.sync_text) != 0))
+		return false;
+	log_warning("repair", "\"%s\" was set by ALTER SYSTEM and beats what "
+	    "failoverd writes: it is taken back", name);
+	repair_setting(ex, name, repaired);
+	return true;
+}
