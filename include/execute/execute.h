@@ -21,8 +21,6 @@ void	execute_free(struct execute *execute);
 /* Looks again; called every turn. */
 void	execute_turn(struct execute *execute);
 
-/* The probe has looked at PostgreSQL. */
-void	execute_look(struct execute *execute);
 /* Was a synchronous list in force that is not ours, and none since? */
 bool	execute_list_is_lost(const struct execute *execute);
 
@@ -47,11 +45,6 @@ void	execute_conf_seen(struct execute *execute, bool refused);
 
 const struct order *execute_order(const struct execute *execute);
 
-/* PostgreSQL ended by itself; if it had never answered, the next start waits a
- * moment. */
-void	execute_ended(struct execute *execute, bool answered);
-/* It was stopped to be started here at once: the lease is kept for that. */
-bool	execute_restarts(const struct execute *execute);
 /* The postmaster is another one, or none: forget what was in force. */
 void	execute_forget(struct execute *execute);
 

@@ -11,6 +11,7 @@
 #include "core/promote_steps.h"
 #include "core/reach.h"
 #include "core/seal_steps.h"
+#include "core/sync_steps.h"
 #include "execute/guard_link.h"
 #include "execute/origin_table.h"
 #include "execute/wal_check.h"
@@ -41,10 +42,25 @@ struct watched {
 	pid_t postmaster;		/* 0 = it has none */
 };
 
+/* The functions of execute.c that the server calls; execute_new() sets them. */
+struct server_callbacks {
+	/* The probe has a new result. */
+	void (*probed)(struct execute *);
+	/* PostgreSQL exited by itself, with or without ever having answered. */
+	void (*exited)(struct execute *, bool answered);
+	/* No PostgreSQL process is left. */
+	void (*gone)(struct execute *);
+	/* Returns true if PostgreSQL was stopped only to be restarted. */
+	bool (*restarts)(const struct execute *);
+};
+
 struct server {
 	struct local *local;
 	struct lease_client *lease;
 	struct execute *execute;
+	const struct server_callbacks *callbacks;
+	const struct order *order;	/* the order being carried out */
+	const struct run_sync *sync;	/* state of synchronous_standby_names */
 	struct hooks *hooks;
 	struct disks disks;
 	struct origin_table origins;
@@ -110,7 +126,7 @@ struct server {
 	struct run_promote promote;	/* and what it opened */
 };
 
-/* ---- server_look.c ---- */
+/* ---- server.c ---- */
 /* On a real host: sessions by libpq.  -1 with errmsg. */
 int	server_open_probe(struct server *server, char *errmsg);
 /* Of a server that runs, under our guard or watched; else 0. */

@@ -5,7 +5,7 @@
  */
 #include "scenario.h"
 
-#include "core/rejoin.h"
+#include "../../src/execute/rejoin/rejoin_internal.h"
 
 static struct node *lost, *other;
 
@@ -95,8 +95,8 @@ is_led_anew(void)
 static bool
 waits_or_is_rewound(void)
 {
-	return lost->agent->server.execute->plan == REJOIN_REWIND ||
-	    other->agent->server.execute->plan == REJOIN_REWIND;
+	return lost->agent->server.execute->rejoin->plan == REJOIN_REWIND ||
+	    other->agent->server.execute->rejoin->plan == REJOIN_REWIND;
 }
 
 /* Both former primaries are back at once, and their source is lost. */
@@ -137,7 +137,7 @@ scenario_copies_of_three(void)
 static bool
 is_to_be_rewound(void)
 {
-	return lost->agent->server.execute->plan == REJOIN_REWIND;
+	return lost->agent->server.execute->rejoin->plan == REJOIN_REWIND;
 }
 
 /* As programs of before do it, half a rewind is nothing. */

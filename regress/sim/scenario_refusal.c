@@ -4,6 +4,8 @@
  */
 #include "scenario.h"
 
+#include "../../src/execute/start/start_internal.h"
+
 static struct node *slipped;
 
 static bool
@@ -67,7 +69,7 @@ scenario_refused_list_awaited(void)
 static uint32_t
 repairs(void)
 {
-	return slipped->agent->server.execute->taken_back;
+	return slipped->agent->server.execute->start->taken_back;
 }
 
 static bool

@@ -31,6 +31,10 @@
 
 #include "../../src/agent/agent.h"
 #include "../../src/execute/execute_internal.h"
+#include "execute/archiver.h"
+#include "execute/execute.h"
+#include "execute/work_archive.h"
+#include "execute/work_copy.h"
 #include "net/wire.h"
 
 #define NODES_MAX	12

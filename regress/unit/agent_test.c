@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "../../src/agent/host_world.h"
-#include "../../src/execute/execute_internal.h"
+#include "../../src/execute/start/start_internal.h"
 #include "execute/execute.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -277,13 +277,13 @@ test_reload_during_reload(void)
 	start_fill(&rewrite.work, &rewrite.files, 0, &no_list);
 	execute_reload(ex);
 	start_wrote(ex, &rewrite.files);
-	ok(ex->reload_wanted && ex->in_force.hba_hash == 0,
+	ok(ex->start->reload_wanted && ex->in_force.hba_hash == 0,
 	    "a reload that is asked for during another one stays wanted");
 	start_fill(&rewrite.work, &rewrite.files, 0, &no_list);
 	start_wrote(ex, &rewrite.files);
-	ok(!ex->reload_wanted && ex->in_force.hba_hash != 0,
+	ok(!ex->start->reload_wanted && ex->in_force.hba_hash != 0,
 	    "... until the files have been written again");
-	free(ex);
+	execute_free(ex);
 }
 
 static const struct peer_refusal *

@@ -18,9 +18,14 @@ my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 
 # A subfolder that is not listed here is a part of its parent.
 my @layers = qw(core core/raft core/state core/health core/decide core/node
-    lib host takeover guard net consensus postgres takeover/server configuration
-    execute configuration/agent backup/pgbackrest membership backup/agent check
-    status web control agent);
+    lib host takeover guard net consensus
+    postgres postgres/data postgres/config postgres/probe takeover/server
+    configuration execute/fence execute/tasks execute execute/archive
+    execute/start execute/primary execute/standby execute/rejoin
+    execute/handover execute/dispatch configuration/agent backup/pgbackrest
+    membership backup/agent check status web control agent);
+# These files call the parts of execute, which call the rest of src/execute.
+my $dispatch = qr{^src/execute/execute(?:_duty)?\.[ch]$};
 # Programs of their own: they may use every layer, and nothing may use them.
 my @programs = qw(provision cli copy archive backup/program ip);
 
@@ -64,6 +69,7 @@ sub layer_of
 {
 	my ($name) = dirname($_[0]) =~ m{^\w+/(.*)};
 
+	return 'execute/dispatch' if $_[0] =~ $dispatch;
 	$name = dirname($name) while !exists $rank{$name} && $name =~ m{/};
 	return $name;
 }
@@ -123,6 +129,11 @@ none('a header that one folder uses stands beside its .c', map {
     (basename($_) . ' is not shared' => join ' ', keys %{ $users{$_} }) }
     grep { keys %{ $users{$_} } < 2 } @shared);
 
+none("only its own folder includes the state of a part of execute", map {
+    ("$_ is included elsewhere" => join ' ', keys %{ $users{$_} }) }
+    grep { m{^src/execute/\w+/\w+_internal\.h$} &&
+    grep({ /^src/ } keys %{ $users{$_} }) > 1 } keys %users);
+
 # --- symbols ------------------------------------------------------------------
 
 my %source_of = map { ("$build/obj/" . s/c$/o/r => $_) } @sources;
@@ -145,6 +156,7 @@ $declared{$_} = [ $text{$_} =~
     for grep { /\.h$/ } keys %folder;
 
 # beyond VERB, PATH => [SYMBOL...]...: those that only later folders define.
+# postgres.h declares functions of all the subfolders of src/postgres.
 sub beyond
 {
 	my ($verb, %symbols) = @_;
@@ -157,7 +169,9 @@ sub beyond
 			$count++;
 			$found{"$folder{$path} $verb $name"} =
 			    "$path; it is in @folders"
-			    if !grep { may_use($folder{$path}, $_) } @folders;
+			    if !grep { may_use($folder{$path}, $_) ||
+			    ($verb eq 'declares' && $path =~ m{^include/postgres/} &&
+			    m{^postgres/}) } @folders;
 		}
 	}
 	cmp_ok($count, '>', scalar @sources, "what each file $verb is read");

@@ -6,136 +6,23 @@
  */
 #include "execute/execute.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "archive/execute_archive.h"
 #include "core/mutant.h"
-#include "core/shorten.h"
-#include "execute_internal.h"
+#include "execute_duty.h"
+#include "handover/execute_handover.h"
 #include "lib/log.h"
+#include "primary/execute_primary.h"
+#include "rejoin/execute_rejoin.h"
+#include "standby/execute_standby.h"
+#include "start/execute_start.h"
 
 #define BUSY_SAID_MS	2000	/* a step that takes longer is named in status */
 
-/* ---- steps under way ---- */
-
-static void
-on_again(void *arg)
-{
-	struct execute *ex = arg;
-
-	local_ask_turn(ex->local, TURN_STEP);
-}
-
-void
-execute_again(struct execute *ex, uint32_t in_ms)
-{
-	ex->again_asked = true;
-	ex->local->world->set_alarm(ex->local->world, &ex->again, in_ms);
-}
-
-void
-execute_result(struct execute *ex, uint8_t result, const char *format, ...)
-{
-	char text[TEXT_MAX_LEN + 1];
-	va_list ap;
-
-	va_start(ap, format);
-	shorten_vformat(text, sizeof(text), format, ap);
-	va_end(ap);
-	if (ex->result == result && strcmp(ex->message, text) == 0)
-		return;
-	if (text[0] != '\0') {
-		if (result == ORDER_FAILED)
-			log_error("act", "%s: %s",
-			    order_name(ex->order.kind), text);
-		else
-			log_info("act", "%s: %s", order_name(ex->order.kind),
-			    text);
-	}
-	ex->result = result;
-	memcpy(ex->message, text, sizeof(text));
-	handover_note_result(ex);
-	local_ask_turn(ex->local, TURN_REPORT);
-}
-
-#define LOOK_OFTEN_MS	20
-
-void
-execute_look_often(struct execute *ex)
-{
-	ex->server->look_is_news = true;
-	server_look(ex->server);
-	execute_again(ex, LOOK_OFTEN_MS);
-}
-
-void
-execute_row(struct execute *ex, const char *tag, const struct run_row *row)
-{
-	if (row->why[0] != '\0')
-		log_info(tag, "%s", row->why);
-	execute_again(ex, row->wait_ms);
-}
-
-void
-execute_say_step(struct execute *ex, const struct run_table *table,
-    unsigned step, monotime_t begun)
-{
-	const char *name = table->step_name(step);
-
-	if (name == ex->last_run_step)
-		return;
-	ex->last_run_step = name;
-	log_debug("act", "%s: %s, after %lld ms", table->name, name,
-	    (long long)monotime_diff_ms(local_clock(ex->local), begun));
-}
-
 /* ---- facts ---- */
-
-static void
-read_markers(struct execute *ex)
-{
-	struct markers_look found = { 0 };
-
-	ex->markers_run = ex->run;
-	ex->markers_known = execute_perform(ex, TASK_READ_MARKERS,
-	    &found.look) == 0;
-	shorten_copy(ex->markers_error, sizeof(ex->markers_error),
-	    ex->markers_known ? "" : found.look.task.errmsg);
-	if (!ex->markers_known)
-		return;
-	ex->clone_marker = found.clone;
-	ex->clone_half = found.clone_half;
-	ex->cloned = found.cloned;
-	ex->restored = found.restored;
-	ex->rewind_marker = found.rewind;
-	ex->adopt_marker = found.adopt;
-}
-
-static void
-gather_markers(struct execute *ex, struct step_facts *f)
-{
-	/* The disk is asked only when the answer can have changed. */
-	if (ex->markers_run != ex->run || !ex->markers_known)
-		read_markers(ex);
-	/* What a stopped server is, pg_control alone does not say. */
-	if (!ex->markers_known) {
-		f->control_known = false;
-		return;
-	}
-	f->clone_marker = ex->clone_marker || ex->adopt_marker;
-	f->clone_half = ex->clone_half;
-	f->rewind_marked = ex->rewind_marker && !f->guarded &&
-	    !ex->rewind.judged;
-	f->rewind_unfinished = rewind_is_hopeless(ex) ||
-	    (ex->rewind_marker && !f->guarded);
-	f->restore_wanted = ex->order.restore != 0 && (ex->clone_half ||
-	    ex->restored != ex->order.restore);
-	f->relapsed = relapse_is_resting(ex);
-	f->reclone_wanted = ex->order.reclone != 0 && (ex->clone_half ||
-	    ex->cloned != ex->order.reclone);
-}
 
 static void
 gather_standby(struct execute *ex, struct step_facts *f)
@@ -147,8 +34,8 @@ gather_standby(struct execute *ex, struct step_facts *f)
 
 	/* Once removed, what it was last decides whose the data are. */
 	if (self != NULL)
-		ex->newcomer = self->phase != MEMBER_READY;
-	f->newcomer = ex->newcomer;
+		ex->dispatcher->newcomer = self->phase != MEMBER_READY;
+	f->newcomer = ex->dispatcher->newcomer;
 	f->counted_on = self != NULL && state_counts_on(state, self->id,
 	    self->incarnation);
 	f->upstream_in_force = upstream != NULL && ex->in_force.sync.known &&
@@ -162,9 +49,7 @@ gather_standby(struct execute *ex, struct step_facts *f)
 	    ex->in_force.upstream_id != 0 && !f->upstream_in_force;
 	f->gated = gate_is_closed(ex);
 	f->portless = gate_is_portless(ex);
-	plan_make(ex, f);
-	gather_markers(ex, f);
-	ex->foreign = f->data_foreign;
+	rejoin_gather(ex, f);
 }
 
 static void
@@ -266,10 +151,11 @@ static void
 do_read_control(struct execute *ex, const char *why)
 {
 	const char *error = ex->server->control_error;
+	const char *markers_error = rejoin_markers_error(ex);
 
 	(void)why;
-	if (ex->markers_error[0] != '\0') {
-		execute_result(ex, ORDER_RUNNING, "%s", ex->markers_error);
+	if (markers_error[0] != '\0') {
+		execute_result(ex, ORDER_RUNNING, "%s", markers_error);
 		return;
 	}
 	if (error[0] != '\0')
@@ -285,19 +171,21 @@ do_start_primary(struct execute *ex, const char *why)
 	struct ssn ssn = sync_of_order(ex);
 
 	(void)why;
-	start_postgres(ex, false, 0, &ssn);
+	start_postgres(ex, false, 0, &ssn, NULL);
 }
 
 static void
 do_start_standby(struct execute *ex, const char *why)
 {
 	struct ssn ssn = ssn_of_standby();
+	struct wal_cut cut = rejoin_wal_cut(ex);
 
 	(void)why;
 	/* Where it stopped for a switchover is soon not where it is. */
 	if (!RULE_OFF("stop-is-past"))
 		run_seal_withdraw(&ex->server->seal);
-	start_postgres(ex, true, ex->order.upstream_id, &ssn);
+	start_postgres(ex, true, ex->order.upstream_id, &ssn,
+	    ex->order.upstream_id != 0 ? &cut : NULL);
 }
 
 static void
@@ -306,16 +194,7 @@ do_start_alone(struct execute *ex, const char *why)
 	struct ssn ssn = ssn_of_standby();
 
 	(void)why;
-	start_postgres(ex, true, 0, &ssn);
-}
-
-void
-execute_configure(struct execute *ex)
-{
-	struct ssn ssn = ssn_of_standby();
-
-	run_seal_withdraw(&ex->server->seal);
-	start_rewrite(ex, ex->order.upstream_id, &ssn);
+	start_postgres(ex, true, 0, &ssn, NULL);
 }
 
 static void
@@ -346,32 +225,8 @@ static void do_clone(struct execute *ex, const char *why)
 static void do_take_restored(struct execute *ex, const char *why)
     { (void)why; wal_check_forget(ex->server); restored_take(ex); }
 
-/* The copy, or what was adopted instead. */
-static void
-end_clone(struct execute *ex, bool keep)
-{
-	if (ex->adopt_marker)
-		adopt_end(ex, keep);
-	else
-		clone_end(ex, keep);
-}
-
 static void do_keep_clone(struct execute *ex, const char *why)
-    { (void)why; end_clone(ex, true); }
-
-/* The coordinator has it cloned again, or the operator says when. */
-static void
-do_ask_clone(struct execute *ex, const char *why)
-{
-	bool asked = ex->local->state.settings.reclone == RECLONE_ASK;
-	const char *words = relapse_is_resting(ex) ? ex->relapse.words : "";
-
-	execute_result(ex, ORDER_FAILED, "%s%s%s; %s%.40s",
-	    rewind_is_hopeless(ex) ? ex->rewind.error : why[0] != '\0' ? why :
-	    ex->found.why, words[0] != '\0' ? ": " : "", words,
-	    asked ? "clone it again: failoverctl reclone " :
-	    "it has to be cloned again", asked ? ex->local->conf.node : "");
-}
+    { (void)why; rejoin_conclude(ex, true); }
 
 static void
 do_undo_clone(struct execute *ex, const char *why)
@@ -380,7 +235,7 @@ do_undo_clone(struct execute *ex, const char *why)
 	if (ex->server->guarded)
 		guarded_stop(ex->server);
 	else
-		end_clone(ex, false);
+		rejoin_conclude(ex, false);
 }
 
 static void (*const steps[STEP_COUNT])(struct execute *, const char *why) = {
@@ -404,7 +259,7 @@ static void (*const steps[STEP_COUNT])(struct execute *, const char *why) = {
 	[STEP_RENEW] = do_wait,
 	[STEP_REWIND] = do_rewind,
 	[STEP_JUDGE_REWIND] = do_judge_rewind,
-	[STEP_ASK_CLONE] = do_ask_clone,
+	[STEP_ASK_CLONE] = rejoin_ask_for_clone,
 	[STEP_RECLONE] = do_clone,
 	[STEP_CLONE] = do_clone,
 	[STEP_TAKE_RESTORED] = do_take_restored,
@@ -435,12 +290,12 @@ take_up(struct execute *ex, const struct order *order)
 		    (unsigned long long)order->epoch,
 		    (unsigned long long)order->index);
 	if (ex->order.upstream_id != order->upstream_id)
-		ex->rewind.errors = 0;
+		rejoin_forget_errors(ex);
 	ex->order = *order;
 	ex->run++;
 	/* Nothing that an older order began may delay a seal. */
 	if (ex->server->probe != NULL && order->kind == ORDER_SEAL &&
-	    (ex->busy != NULL || ex->checkpointing))
+	    (ex->busy != NULL || ex->checkpoint.running))
 		ex->local->world->cancel_sql(ex->local->world,
 		    ex->server->probe);
 	ex->order_since = ex->local->now;
@@ -505,10 +360,10 @@ execute_turn(struct execute *ex)
 	archiver_turn(ex);
 	gather(ex, &facts);
 	step = step_next(&facts, &why);
-	if (step != ex->last_step) {
+	if (step != ex->dispatcher->last_step) {
 		log_debug("act", "step: %s%s%s", step_name(step),
 		    why[0] != '\0' ? ": " : "", why);
-		ex->last_step = step;
+		ex->dispatcher->last_step = step;
 	}
 	/* The kill waits for nothing, nor does the deadline of a seal. */
 	if (ex->busy != NULL && step != STEP_KILL) {
@@ -521,6 +376,46 @@ execute_turn(struct execute *ex)
 
 /* ---- life ---- */
 
+static void
+on_again(void *arg)
+{
+	struct execute *ex = arg;
+
+	local_ask_turn(ex->local, TURN_STEP);
+}
+
+static const struct server_callbacks callbacks = {
+	.probed = sync_look,
+	.exited = relapse_note_exit,
+	.gone = execute_forget,
+	.restarts = refusal_restarts
+};
+
+static bool
+new_parts(struct execute *ex)
+{
+	return (ex->archive = archive_part_new()) != NULL &&
+	    (ex->start = start_part_new()) != NULL &&
+	    (ex->primary = primary_part_new()) != NULL &&
+	    (ex->standby = standby_part_new()) != NULL &&
+	    (ex->rejoin = rejoin_part_new()) != NULL &&
+	    (ex->handover = handover_part_new()) != NULL &&
+	    (ex->dispatcher = calloc(1, sizeof(*ex->dispatcher))) != NULL;
+}
+
+static void
+free_with_parts(struct execute *ex)
+{
+	free(ex->archive);
+	free(ex->start);
+	free(ex->primary);
+	free(ex->standby);
+	free(ex->rejoin);
+	free(ex->handover);
+	free(ex->dispatcher);
+	free(ex);
+}
+
 struct execute *
 execute_new(struct server *server)
 {
@@ -528,6 +423,10 @@ execute_new(struct server *server)
 
 	if (ex == NULL)
 		return NULL;
+	if (!new_parts(ex)) {
+		free_with_parts(ex);
+		return NULL;
+	}
 	ex->server = server;
 	ex->local = server->local;
 	ex->lease = server->lease;
@@ -535,6 +434,10 @@ execute_new(struct server *server)
 	ex->in_force.fed = true;
 	ex->again.ring = on_again;
 	ex->again.arg = ex;
+	ex->result_changed = handover_note_result;
+	server->callbacks = &callbacks;
+	server->order = &ex->order;
+	server->sync = &ex->in_force.sync;
 	return ex;
 }
 
@@ -546,7 +449,7 @@ execute_free(struct execute *ex)
 	clone_forget(ex);
 	archiver_end(ex);
 	ex->local->world->drop_alarm(ex->local->world, &ex->again);
-	free(ex);
+	free_with_parts(ex);
 }
 
 void
@@ -557,27 +460,17 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	report->sync_version = ex->in_force.sync.confirmed;
 	report->sync_lost = ex->in_force.sync.lost;
 	archive_fill_report(ex, report);
-	report->more.archive = ex->archiver.report;
-	if (ex->order.handover == HANDOVER_TAKE)
-		report->more.manager.interrupted_ms = ex->handover.interrupted_ms;
+	start_fill_report(ex, report);
+	handover_fill_report(ex, report);
 	if (report->replay_paused && pause_needs_restart(ex))
 		report->replay_paused = REPLAY_NEEDS_RESTART;
-	report->taken_back = ex->taken_back;
-	report->strays = ex->strays;
-	report->more.counted = ex->counted;
-	memcpy(report->hba_error, ex->hba.error, sizeof(report->hba_error));
 	if ((ex->order.kind == ORDER_CLONE && ex->result == ORDER_RUNNING) ||
-	    ex->last_step == STEP_RECLONE)
+	    ex->dispatcher->last_step == STEP_RECLONE)
 		report->pg_state = PG_CLONING;
-	plan_fill_report(ex, report);
+	plan_fill_report(ex, ex->dispatcher->last_step, report);
 	/* The coordinator gives it a new incarnation before. */
-	if (ex->last_step == STEP_RENEW)
+	if (ex->dispatcher->last_step == STEP_RENEW)
 		report->pg_state = PG_REWINDING;
-	report->progress_bytes = ex->clone.done_bytes;
-	report->total_bytes = ex->clone.total_bytes;
-	/* Closed before it is in force, and in force until it is open. */
-	report->gated = ex->in_force.gated || ex->gate.closed ||
-	    gate_is_portless(ex);
 	if (ex->message[0] == '\0' && ex->busy != NULL && monotime_diff_ms(
 	    ex->local->now, ex->busy_since) > BUSY_SAID_MS)
 		snprintf(report->message, sizeof(report->message),
@@ -585,12 +478,6 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	else
 		memcpy(report->message, ex->message,
 		    sizeof(report->message));
-}
-
-void
-execute_look(struct execute *ex)
-{
-	sync_look(ex);
 }
 
 bool
@@ -619,27 +506,40 @@ execute_forget(struct execute *ex)
 
 	memset(&ex->in_force, 0, sizeof(ex->in_force));
 	ex->in_force.hba_hash = hba_hash;
-	ex->gate.recovered = (lsn_t){ 0 };
-	ex->archive.moved = monotime_never();
-	ex->archiver.slot.at = (lsn_t){ 0 };
-	ex->checkpoint_index = 0;
-	ex->checkpoint_error = false;
+	ex->checkpoint.done_index = 0;
+	ex->checkpoint.failed = false;
+	archive_forget(ex);
+	start_forget(ex);
+	primary_forget(ex);
 }
 
 void
 execute_reload(struct execute *ex)
 {
-	ex->reload_wanted = true;
-	ex->reloads_asked++;
-	ex->hba.asked = true;
-	ex->in_force.hba_hash = 0;
+	start_reload(ex);
 }
 
 bool
 execute_is_reloaded(const struct execute *ex)
 {
-	return !ex->reload_wanted && (ex->in_force.gated ||
-	    (!ex->hba.asked && !ex->hba.answering));
+	return start_is_reloaded(ex);
+}
+
+void
+execute_conf_seen(struct execute *ex, bool refused)
+{
+	if (ex->dispatcher->conf_refused && !refused) {
+		log_info("act", "PostgreSQL takes its configuration again: "
+		    "it is read anew");
+		execute_reload(ex);
+	}
+	ex->dispatcher->conf_refused = refused;
+}
+
+bool
+execute_slots_pending(const struct execute *ex)
+{
+	return slots_pending(ex);
 }
 
 bool
@@ -658,5 +558,5 @@ const char *
 execute_busy(const struct execute *ex)
 {
 	return ex->busy != NULL ? ex->busy :
-	    ex->clone.child != NULL ? "copying the data directory" : NULL;
+	    rejoin_has_child(ex) ? "copying the data directory" : NULL;
 }

@@ -7,10 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/duty.h"
-#include "execute_internal.h"
+#include "archive/execute_archive.h"
+#include "execute_duty.h"
 #include "lib/log.h"
+#include "primary/execute_primary.h"
+#include "standby/execute_standby.h"
+#include "start/execute_start.h"
 
+#define LOOK_OFTEN_MS	20
 #define COPIES_SLOTS	17	/* from this PostgreSQL on */
 
 struct turn {
@@ -29,9 +33,9 @@ gather(struct execute *ex, struct duty_facts *f)
 	f->done = ex->result == ORDER_DONE;
 	f->failed = ex->result == ORDER_FAILED;
 	f->checkpoint_ordered = ex->order.checkpoint;
-	f->checkpoint_made = ex->checkpoint_index == ex->order.index;
-	f->checkpoint_broke = ex->checkpoint_error &&
-	    ex->checkpoint_asked == ex->order.index;
+	f->checkpoint_made = ex->checkpoint.done_index == ex->order.index;
+	f->checkpoint_broke = ex->checkpoint.failed &&
+	    ex->checkpoint.asked_index == ex->order.index;
 	f->gate_closed = gate_is_closed(ex);
 	f->gate_written = ex->in_force.gated;
 	f->slots_changed = slots_due(ex);
@@ -66,20 +70,35 @@ gather_primary(const struct execute *ex, struct duty_facts *f)
 	f->list_known = in_force->sync.known;
 	f->list_confirmed = in_force->sync.confirmed == ex->order.sync_version;
 	f->addresses_changed = in_force->hba_hash != start_hba_hash(ex);
-	f->roles_stale = !in_force->role_made ||
-	    probe_roles_lack(ex->server->probe) ||
-	    in_force->role_password != local->password_mark;
-	f->roles_resting = monotime_before(local->now, in_force->retry_at);
+	primary_gather_roles(ex, f);
 	/* A restored database may be from before there was a password. */
 	f->password_agreed = local->state.secrets[SECRET_PASSWORD].mark != 0 ||
 	    local->state.restore.epoch != 0;
 	f->promoted = ex->server->promote.opened_epoch == ex->order.epoch;
 	f->committed = reign != NULL && reign->record.commit_ms != MS_UNKNOWN;
-	f->checkpointed = primary_is_checkpointed(ex);
-	f->checkpoint_resting = monotime_before(local->now, ex->checkpoint_at);
+	f->checkpointed = execute_is_checkpointed(ex);
+	f->checkpoint_resting = monotime_before(local->now,
+	    ex->checkpoint.retry_at);
 }
 
 /* ---- duties ---- */
+
+void
+execute_look_often(struct execute *ex)
+{
+	ex->server->look_is_news = true;
+	server_look(ex->server);
+	execute_again(ex, LOOK_OFTEN_MS);
+}
+
+void
+execute_configure(struct execute *ex)
+{
+	struct ssn ssn = ssn_of_standby();
+
+	run_seal_withdraw(&ex->server->seal);
+	start_rewrite(ex, ex->order.upstream_id, &ssn);
+}
 
 /* One that is only tried.  True: it has begun something, or has to wait. */
 static bool
@@ -91,7 +110,7 @@ try_duty(struct turn *turn, enum duty duty)
 
 	switch (duty) {
 	case DUTY_CHECKPOINT_ASIDE:
-		primary_checkpoint(ex);
+		execute_checkpoint(ex);
 		break;
 	case DUTY_ASK_HOOKS:
 		return !promote_is_agreed(ex);
@@ -100,7 +119,7 @@ try_duty(struct turn *turn, enum duty duty)
 	case DUTY_WATCH_ARCHIVE:
 		begun = archive_turn(ex, turn->report);
 		f->commands_changed = archive_is_due(ex);
-		f->fed = ex->archive.feeds;
+		f->fed = archive_is_feeding(ex);
 		break;
 	case DUTY_WATCH_PAUSE:
 		begun = pause_turn(ex, turn->report);
@@ -108,7 +127,7 @@ try_duty(struct turn *turn, enum duty duty)
 		break;
 	case DUTY_WATCH_PROGRESS:
 		begun = relapse_turn(ex, turn->report);
-		f->stuck = ex->relapse.stuck;
+		f->stuck = relapse_is_stalled(ex);
 		break;
 	case DUTY_WATCH_GATE:
 		gate_look(ex);
@@ -199,7 +218,7 @@ do_duty(struct execute *ex, bool standby, const struct duty_row *row)
 		sync_turn(ex);
 		break;
 	case DUTY_CHECKPOINT:
-		primary_checkpoint(ex);
+		execute_checkpoint(ex);
 		break;
 	case DUTY_AWAIT_COPIES:
 		primary_await_copies(ex);
@@ -218,10 +237,10 @@ take_turn(struct turn *turn)
 	do
 		row = duty_next(turn->role, &turn->facts, row);
 	while (duty_is_tried(row->duty) && !try_duty(turn, row->duty));
-	if (row != ex->last_duty)
+	if (row != ex->dispatcher->last_duty)
 		log_debug("act", "duty: %s%s%s", duty_name(row->duty),
 		    row->why[0] != '\0' ? ": " : "", row->why);
-	ex->last_duty = row;
+	ex->dispatcher->last_duty = row;
 	if (!duty_is_tried(row->duty))
 		do_duty(ex, turn->role == DUTY_OF_STANDBY, row);
 }

@@ -1,110 +1,132 @@
 /*
- * execute_internal.h - what the files of execute share: its state, and
- * through a header for each job their functions.
+ * execute_internal.h - the state and functions that all parts of execute share.
+ *
+ * The code is layered, and a layer calls only those that are listed before it:
+ *
+ *	fence/		the guard, the lease, and the WAL check before a start
+ *	tasks/		the blocking operations on the host
+ *	this header	the order, its result, and the running step
+ *	archive/	WAL archiving and replication slots
+ *	start/		PostgreSQL's configuration files, and starting it
+ *	primary/	roles and synchronous_standby_names
+ *	standby/	seal and promotion
+ *	rejoin/		rewind and clone
+ *	handover/	a PostgreSQL that failoverd does not manage
+ *	execute.c	chooses the next step, together with execute_duty.c
+ *
+ * From archive/ to handover/, each folder has its interface in execute_NAME.h
+ * and its state in NAME_internal.h, which no other folder includes.
  */
 #ifndef FAILOVERD_EXECUTE_INTERNAL_H
 #define FAILOVERD_EXECUTE_INTERNAL_H
 
-#include "archive/archive_internal.h"
-#include "core/refusal.h"
-#include "execute/execute.h"
+#include "core/sync_steps.h"
 #include "execute/lease_client.h"
+#include "execute/work_start.h"
 #include "execute_work.h"
-#include "handover/execute_handover.h"
 #include "postgres/probe.h"
-#include "primary/execute_primary.h"
-#include "rejoin/rejoin_internal.h"
-#include "standby/execute_seal.h"
-#include "standby/execute_standby.h"
-#include "start/execute_start.h"
+
+/*
+ * The configuration that the running PostgreSQL was last given.  Except for the
+ * hashes, it is valid only while sync.known is true, which it is not after the
+ * agent has started.
+ */
+struct in_force {
+	struct run_sync sync;
+	char sync_text[SYNC_TEXT_MAX];	/* synchronous_standby_names */
+	char sync_before[SYNC_TEXT_MAX];	/* the previous sync_text */
+	monotime_t written;		/* when the files were last written */
+	uint32_t upstream_id;		/* 0 if there is no upstream */
+	char upstream[ADDRESS_MAX_LEN + 1];
+	uint32_t incarnation;		/* incarnation in application_name */
+	uint32_t apply_delay_ms;
+	uint64_t hba_hash;		/* hash of the members' addresses */
+	uint64_t lines_hash;		/* hash of the archive commands */
+	bool fed;			/* restore_command has been set */
+	bool gated;			/* pg_hba.conf omits the user's rules */
+	uint64_t password;		/* hash of the passfile's password */
+	bool new_timeline;		/* configured for a timeline switch */
+};
+
+/* A CHECKPOINT that runs in the background, on a session of its own. */
+struct checkpoint_run {
+	bool running;
+	bool failed;			/* the last checkpoint failed */
+	monotime_t retry_at;		/* earliest retry after a failure */
+	uint64_t asked_index;		/* order index at the last request */
+	uint64_t done_index;		/* asked_index of the last success */
+};
+
+/* The result of the last read of a timeline history file. */
+struct history_cache {
+	bool known;
+	uint32_t timeline;
+	lsn_t begin;			/* where the timeline starts */
+};
 
 struct execute {
 	struct local *local;
 	struct server *server;
 	struct lease_client *lease;
+	bool shutting_down;
+
 	struct order order;
+	monotime_t order_since;
+	uint64_t run;			/* rises when the order changes */
 	uint8_t result;			/* enum order_result */
 	char message[TEXT_MAX_LEN + 1];
-	const char *busy;		/* step under way */
+	void (*result_changed)(struct execute *);
+
+	const char *busy;		/* name of the running step, or NULL */
 	monotime_t busy_since;
-	bool working;			/* ... in a worker */
-	execute_sql_fn *sql_done;	/* ... or as a statement, ... */
-	uint64_t sql_run;		/* ... under this order */
-	uint64_t run;			/* rises when the order changes */
-	struct alarm again;		/* a look sooner than the next turn */
+	bool working;			/* the running step is a task */
+	execute_sql_fn *sql_done;	/* callback of the running SQL step */
+	uint64_t sql_run;		/* run when that SQL step started */
+	struct alarm again;		/* timer of execute_again() */
 	bool again_asked;
+	const char *last_run_step;	/* last step execute_say_step() saw */
+
 	struct in_force in_force;
-	struct clone_run clone;
-	struct gate_run gate;
-	struct pause_run pause;
-	struct successor_run successor;
-	struct archive_run archive;
-	struct archiver archiver;
-	struct hba_run hba;
-	struct handover_run handover;
-	bool checkpointing, checkpoint_error;
-	monotime_t checkpoint_at;	/* not before, after an error */
-	uint64_t checkpoint_asked, checkpoint_index;	/* orders' entries */
-	monotime_t start_failed;	/* last failed start */
-	monotime_t rewrite_failed;	/* ... and writing of the files */
-	monotime_t order_since;
-	uint64_t role_password;		/* mark of the one being set */
-	bool waiter_pending;		/* our own commit, on lane COMMIT */
-	monotime_t blockers_ended;	/* sessions that replay waited for */
-	char altered[PROBE_ALTERED_MAX];	/* settings to be taken back */
-	execute_sql_fn *after_reload;
-	uint32_t taken_back, strays;	/* since this agent began */
-	struct report_counted counted;
-	struct rewind_run rewind;
-	struct relapse_run relapse;
-	struct refusal refusal;		/* of the list by this server */
-	bool conf_refused;		/* its whole configuration was */
-	uint32_t restarting;		/* postmaster that is stopped, to be
-					 * started here again under the same
-					 * lease; 0 = none */
-	bool rewinding;			/* clone.child is pg_rewind, ... */
-	bool rewind_copies;		/* ... and says that it writes */
-	bool newcomer;			/* when last a member, no full one */
-	bool markers_known, clone_half, clone_marker, rewind_marker;
-	bool adopt_marker;
-	char markers_error[ERRMSG_MAX];	/* they cannot be read; "" = they can */
-	uint32_t cloned;		/* incarnation that marker names */
-	uint32_t restored;		/* timeline of the copy taken last */
-	uint64_t markers_run;
-	struct {
-		bool known;
-		uint32_t timeline;
-		lsn_t begin;
-	} history;			/* of the timeline asked for last */
-	struct rejoin_wal end;		/* of the own WAL ... */
-	bool end_known, foreign;
-	struct rejoin_found found;	/* ... and what that means */
-	enum rejoin plan;
-	monotime_t plan_since;		/* it is that plan */
-	unsigned last_step;
-	const struct duty_row *last_duty;
-	const char *last_run_step;	/* of the machine under way */
-	bool shutting_down;
-	bool reload_wanted;		/* the user's files may be others */
-	uint64_t reloads_asked;		/* calls of execute_reload() */
-	bool stray_looking;
-	monotime_t stray_looked;
+	struct checkpoint_run checkpoint;
+	struct history_cache history;
+	/* false forces a reread of the markers */
+	bool markers_known;
+
+	struct archive_part *archive;
+	struct start_part *start;
+	struct primary_part *primary;
+	struct standby_part *standby;
+	struct rejoin_part *rejoin;
+	struct handover_part *handover;
+	struct dispatcher *dispatcher;
 };
 
-/* ---- execute.c ---- */
+/* ---- execute_step.c ---- */
+/* Has execute_turn() called again after in_ms. */
 void	execute_again(struct execute *ex, uint32_t in_ms);
+/* Sets the order's result and message, and logs and reports a change. */
 void	execute_result(struct execute *ex, uint8_t result,
 	    const char *format, ...) __attribute__((format(printf, 3, 4)));
-/* A machine has judged: logs the reason, and waits as its row says. */
+/* Logs the reason for a state machine's transition, and waits for its delay. */
 void	execute_row(struct execute *ex, const char *tag,
 	    const struct run_row *row);
-/* Every look at PostgreSQL is news for the coordinator now: looks again soon,
- * and tells what it saw at once. */
-void	execute_look_often(struct execute *ex);
-/* Names the upstream of the order in the files of a running standby. */
-void	execute_configure(struct execute *ex);
-/* At debug level, once per step. */
+/* Logs a state machine's step at debug level, unless it was just logged. */
 void	execute_say_step(struct execute *ex, const struct run_table *table,
 	    unsigned step, monotime_t begun);
+
+/* ---- execute_checkpoint.c ---- */
+/* Starts a CHECKPOINT in the background, unless one is already running. */
+void	execute_checkpoint(struct execute *ex);
+/* Returns true if a checkpoint has completed since the epoch was opened. */
+bool	execute_is_checkpointed(const struct execute *ex);
+
+/* ---- execute_history.c ---- */
+/*
+ * Sets *begin to the LSN at which the timeline starts according to the local
+ * history file, or to 0 if there is no such file.  Returns false while the file
+ * has not been read yet; the caller then tries again later.
+ */
+bool	execute_timeline_begin(struct execute *ex, uint32_t timeline,
+	    lsn_t *begin);
 
 #endif

@@ -4,9 +4,8 @@
 #ifndef FAILOVERD_ARCHIVE_INTERNAL_H
 #define FAILOVERD_ARCHIVE_INTERNAL_H
 
-#include "core/report.h"
 #include "execute/archiver.h"
-#include "execute/work_archive.h"
+#include "execute_archive.h"
 
 struct archiver {
 	struct report_archive report;
@@ -45,26 +44,48 @@ struct archiver {
 	} slot;
 };
 
+/* State of restore_command on a standby, and of lost slots on a primary. */
+struct archive_run {
+	bool feeds;		/* restore_command should be in effect */
+	lsn_t end;		/* end of the standby's WAL */
+	monotime_t moved;	/* when the standby last made progress */
+	monotime_t broken;	/* when the standby was last not streaming */
+	monotime_t slots_made;	/* when the slots were last created */
+	/* Members whose slot was lost and that have not streamed since. */
+	uint32_t lost_count;
+	uint32_t lost[LOST_SLOTS_MAX];
+};
+
+/* What has been done about replication slots since PostgreSQL started. */
+struct slots_run {
+	uint64_t hash;		/* hash of the members that were given slots */
+	monotime_t retry_at;	/* when to create and drop slots again */
+	monotime_t advanced;	/* when the slots were last advanced */
+	uint64_t wal_hash;	/* hash of the LSNs they were advanced to */
+	uint64_t switched_epoch;	/* last epoch that had a WAL switch */
+};
+
+struct archive_part {
+	struct archiver archiver;
+	struct archive_run run;
+	struct slots_run slots;
+	/* Hash of the last archive_command that was tested by a WAL switch. */
+	uint64_t tried_command;
+};
+
 /* ---- archiver.c ---- */
-/* Every turn, whatever the order. */
-void	archiver_turn(struct execute *ex);
-void	archiver_end(struct execute *ex);
-/* For the coordinator; without room it is not, and is pushed once more. */
+/*
+ * Records for the coordinator that the WAL was archived or lost.  If the list
+ * of notes is full, nothing is recorded and the WAL is pushed again later.
+ */
 void	archiver_note(struct execute *ex, uint32_t segment_bytes,
 	    struct wal_range wal, bool lost);
 
 /* ---- archiver_push.c ---- */
 void	archiver_push_turn(struct execute *ex);
-/* For the task that precedes a rewind or a copy, and what came of it. */
-void	archiver_fill_keep(const struct execute *ex,
-	    struct unarchived_keep *keep);
-void	archiver_kept(struct execute *ex, const struct unarchived_keep *keep);
 
 /* ---- archiver_slot.c ---- */
+/* Returns true if every data node should have the slot ARCHIVE_SLOT. */
 bool	archiver_has_slot(const struct state *state);
-/* Of a running server: true when a step has begun. */
-bool	archiver_slot_turn(struct execute *ex);
-/* The same of a primary: a file for a command that has yet to be tried. */
-bool	archiver_trial_turn(struct execute *ex);
 
 #endif

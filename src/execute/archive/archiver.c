@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "archive_internal.h"
 #include "core/shorten.h"
 
 /* ---- notes ---- */
@@ -18,7 +18,7 @@ void
 archiver_note(struct execute *ex, uint32_t segment_bytes, struct wal_range wal,
     bool lost)
 {
-	struct archive_notes *notes = &ex->archiver.report.notes;
+	struct archive_notes *notes = &ex->archive->archiver.report.notes;
 	uint32_t i;
 
 	/* The ledger does not say where the timelines before its own end. */
@@ -53,7 +53,7 @@ static void
 follow_state(struct execute *ex)
 {
 	const struct state *state = &ex->local->state;
-	struct archiver *archiver = &ex->archiver;
+	struct archiver *archiver = &ex->archive->archiver;
 	struct report_archive *report = &archiver->report;
 	const uint64_t command = archived_command_mark(state);
 
@@ -84,7 +84,7 @@ follow_state(struct execute *ex)
 void
 archiver_turn(struct execute *ex)
 {
-	if (ex->archiver.applied != ex->local->state.applied)
+	if (ex->archive->archiver.applied != ex->local->state.applied)
 		follow_state(ex);
 	if (ex->local->conf.has_postgresql)
 		archiver_push_turn(ex);
@@ -93,19 +93,22 @@ archiver_turn(struct execute *ex)
 void
 archiver_end(struct execute *ex)
 {
+	struct archive_part *part = ex->archive;
 	struct world *world = ex->local->world;
 
-	if (ex->archiver.push.child != NULL)
-		world->stop_child(world, ex->archiver.push.child, true);
-	ex->archiver.push.child = NULL;
+	if (part->archiver.push.child != NULL)
+		world->stop_child(world, part->archiver.push.child, true);
+	part->archiver.push.child = NULL;
 }
 
 const struct archive_lacks *
 archiver_overdue(const struct execute *ex, int64_t *still_ms)
 {
-	*still_ms = ex->archiver.overdue.count == 0 ? 0 :
-	    monotime_diff_ms(ex->local->now, ex->archiver.marked);
-	return &ex->archiver.overdue;
+	const struct archive_part *part = ex->archive;
+
+	*still_ms = part->archiver.overdue.count == 0 ? 0 :
+	    monotime_diff_ms(ex->local->now, part->archiver.marked);
+	return &part->archiver.overdue;
 }
 
 /* ---- PostgreSQL's archiver ---- */
@@ -114,7 +117,7 @@ enum archive_verdict
 archiver_ask(struct execute *ex, const char *name, uint64_t bytes, bool *twice)
 {
 	const struct state *state = &ex->local->state;
-	const struct archive_notes *notes = &ex->archiver.report.notes;
+	const struct archive_notes *notes = &ex->archive->archiver.report.notes;
 	struct archive_ask ask = { .leads = fence_is_fresh(ex->lease) };
 	enum archive_verdict verdict;
 
@@ -140,7 +143,7 @@ void
 archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
     const char *error, enum archive_trial trial)
 {
-	struct report_archive *report = &ex->archiver.report;
+	struct report_archive *report = &ex->archive->archiver.report;
 	struct wal_range file;
 	const enum wal_kind kind = wal_parse_name(name, bytes, &file);
 
@@ -156,5 +159,5 @@ archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
 const char *
 archiver_error(const struct execute *ex)
 {
-	return ex->server->armed ? ex->archiver.report.error : "";
+	return ex->server->armed ? ex->archive->archiver.report.error : "";
 }

@@ -9,10 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "archive_internal.h"
 #include "core/backup_outcome.h"
 #include "core/mutant.h"
 #include "core/shorten.h"
+#include "execute/work_copy.h"
 #include "lib/log.h"
 
 #define NEWS_MS		500	/* between searches, while others push */
@@ -44,7 +45,7 @@ searched(struct task *task)
 	struct unarchived_work *work = (struct unarchived_work *)task;
 	const struct unarchived_search *found = &work->search;
 	struct execute *ex = work->work.ex;
-	struct archiver *archiver = &ex->archiver;
+	struct archiver *archiver = &ex->archive->archiver;
 
 	archiver->search.under_way = false;
 	archiver->search.ended = local_clock(ex->local);
@@ -75,7 +76,7 @@ static void
 search(struct execute *ex)
 {
 	const struct state *state = &ex->local->state;
-	struct archiver *archiver = &ex->archiver;
+	struct archiver *archiver = &ex->archive->archiver;
 	struct unarchived_work *work = execute_work_new(ex,
 	    TASK_FIND_UNARCHIVED, sizeof(*work));
 
@@ -98,7 +99,7 @@ search(struct execute *ex)
 static bool
 search_is_due(const struct execute *ex)
 {
-	const struct archiver *archiver = &ex->archiver;
+	const struct archiver *archiver = &ex->archive->archiver;
 	const int64_t since_ms = monotime_is_never(archiver->search.ended) ?
 	    AGAIN_MS : monotime_diff_ms(ex->local->now, archiver->search.ended);
 
@@ -120,7 +121,7 @@ static bool
 is_refused_for_good(struct execute *ex)
 {
 	const struct archived *archived = &ex->local->state.archived;
-	struct archiver *archiver = &ex->archiver;
+	struct archiver *archiver = &ex->archive->archiver;
 
 	if (archived->trial != TRIAL_REFUSED ||
 	    !wal_range_has(archiver->report.offer, archiver->push.file))
@@ -137,7 +138,7 @@ is_refused_for_good(struct execute *ex)
 static void
 push_failed(struct execute *ex, const char *error)
 {
-	struct archiver *archiver = &ex->archiver;
+	struct archiver *archiver = &ex->archive->archiver;
 	char name[WAL_NAME_MAX];
 
 	if (archiver->report.push_error[0] == '\0')
@@ -154,7 +155,7 @@ static void
 pushed(void *arg, const struct child_result *result)
 {
 	struct execute *ex = arg;
-	struct archiver *archiver = &ex->archiver;
+	struct archiver *archiver = &ex->archive->archiver;
 	const uint32_t bytes = ex->local->state.archived.segment_bytes;
 	char name[WAL_NAME_MAX];
 
@@ -179,7 +180,7 @@ static void
 push(struct execute *ex)
 {
 	const struct state *state = &ex->local->state;
-	struct archiver *archiver = &ex->archiver;
+	struct archiver *archiver = &ex->archive->archiver;
 	char name[WAL_NAME_MAX], errmsg[ERRMSG_MAX];
 	const struct spawn spawn = { .kind = SPAWN_PUSH, .pg = &ex->server->pg,
 	    .archive_program = ex->server->archive_program,
@@ -203,7 +204,7 @@ push(struct execute *ex)
 void
 archiver_push_turn(struct execute *ex)
 {
-	struct archiver *archiver = &ex->archiver;
+	struct archiver *archiver = &ex->archive->archiver;
 
 	if (!is_pusher(ex) || archiver->overdue.count == 0) {
 		archiver->report.push_error[0] = '\0';
@@ -237,7 +238,7 @@ void
 archiver_kept(struct execute *ex, const struct unarchived_keep *keep)
 {
 	if (keep->kept > 0) {
-		ex->archiver.search.tidy = false;
+		ex->archive->archiver.search.tidy = false;
 		log_info("archive", "WAL that the archive lacks is set aside: "
 		    "%u files", keep->kept);
 	}

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "archive_internal.h"
 #include "core/mutant.h"
 #include "lib/log.h"
 
@@ -45,19 +45,21 @@ static void
 moved(struct execute *ex, const char *error, int row_count, int column_count,
     const char *const *rows)
 {
+	struct archive_part *part = ex->archive;
+
 	(void)column_count;
 	(void)rows;
 	if (error != NULL) {
 		log_warning("archive", "slot %s could not be moved on: %s",
 		    ARCHIVE_SLOT, error);
-		ex->archiver.slot.at.value = 0;
+		part->archiver.slot.at.value = 0;
 	} else if (row_count == 0) {
 		/* It is lost, or was dropped: another is made. */
-		if (monotime_is_never(ex->in_force.slots_again))
-			ex->in_force.slots_again = ex->local->now;
-	} else if (ex->archiver.slot.wants_room)
-		primary_checkpoint(ex);
-	ex->archiver.slot.wants_room = false;
+		if (monotime_is_never(part->slots.retry_at))
+			part->slots.retry_at = ex->local->now;
+	} else if (part->archiver.slot.wants_room)
+		execute_checkpoint(ex);
+	part->archiver.slot.wants_room = false;
 }
 
 /* A slot that reaches its bound loses all at once: it is kept clear of that. */
@@ -67,8 +69,8 @@ move(struct execute *ex, lsn_t to)
 	char lsn[LSN_TEXT_MAX];
 	const char *const params[] = { lsn_format(to, lsn) };
 
-	ex->archiver.slot.at = to;
-	ex->archiver.slot.moved = ex->local->now;
+	ex->archive->archiver.slot.at = to;
+	ex->archive->archiver.slot.moved = ex->local->now;
 	execute_sql(ex, "slot of the archive", SQL_MOVE_ARCHIVE_SLOT,
 	    "SELECT CASE WHEN restart_lsn < upto THEN "
 	    "pg_replication_slot_advance(slot_name, upto)::text END "
@@ -94,7 +96,7 @@ gave_up(struct work *work)
 
 	if (work->task.result != 0)
 		log_error("archive", "%s", work->task.errmsg);
-	ex->archiver.slot.wants_room = true;
+	ex->archive->archiver.slot.wants_room = true;
 }
 
 static bool
@@ -108,8 +110,8 @@ give_up(struct execute *ex, lsn_t end)
 		return false;
 	log_warning("archive", "the disk of the WAL is nearly full: what the "
 	    "archive lacks is kept here only from %s on", lsn_format(end, lsn));
-	ex->archiver.slot.given_up = work->end = end;
-	ex->archiver.slot.gave_up = ex->local->now;
+	ex->archive->archiver.slot.given_up = work->end = end;
+	ex->archive->archiver.slot.gave_up = ex->local->now;
 	work->segment_bytes = ex->local->state.archived.segment_bytes;
 	execute_work(&work->work, "give up WAL", gave_up);
 	return true;
@@ -119,12 +121,13 @@ give_up(struct execute *ex, lsn_t end)
 static bool
 has_seen_room(struct execute *ex)
 {
+	struct archive_part *part = ex->archive;
 	const struct disks *disks = &ex->server->disks;
 
-	if (ex->checkpointing || ex->archiver.slot.wants_room)
-		ex->archiver.slot.gave_up = ex->local->now;
+	if (ex->checkpoint.running || part->archiver.slot.wants_room)
+		part->archiver.slot.gave_up = ex->local->now;
 	return disks->run == NULL &&
-	    monotime_before(ex->archiver.slot.gave_up, disks->asked);
+	    monotime_before(part->archiver.slot.gave_up, disks->asked);
 }
 
 bool
@@ -133,7 +136,7 @@ archiver_slot_turn(struct execute *ex)
 	const struct state *state = &ex->local->state;
 	const uint32_t bytes = state->archived.segment_bytes;
 	const struct disks *disks = &ex->server->disks;
-	struct archiver *archiver = &ex->archiver;
+	struct archiver *archiver = &ex->archive->archiver;
 	lsn_t needed = first_needed(archiver), end, oldest, keep;
 	struct report report;
 
@@ -181,14 +184,15 @@ switched(struct execute *ex, const char *error, int row_count, int column_count,
 bool
 archiver_trial_turn(struct execute *ex)
 {
+	struct archive_part *part = ex->archive;
 	const struct state *state = &ex->local->state;
 
 	if (!archived_is_kept(state) ||
 	    state->archived.trial != TRIAL_NOT_YET ||
-	    ex->in_force.tried_command == ex->archiver.report.command ||
+	    part->tried_command == part->archiver.report.command ||
 	    !has_passed(ex, ex->in_force.written, TAKEN_MS))
 		return false;
-	ex->in_force.tried_command = ex->archiver.report.command;
+	part->tried_command = part->archiver.report.command;
 	execute_sql(ex, "WAL: a file for the archive", SQL_SWITCH_WAL,
 	    "SELECT pg_create_restore_point('failoverd'), pg_switch_wal() "
 	    "WHERE current_setting('archive_mode') <> 'off'", 0, NULL, 2000,

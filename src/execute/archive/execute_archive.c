@@ -6,14 +6,38 @@
  * promotion that follows it.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "archive_internal.h"
 #include "core/archive.h"
 #include "lib/log.h"
 
 #define RELOADS_RESTORE	14	/* before, restore_command takes a start */
 #define SLOTS_EVERY_MS	1000
+
+struct archive_part *
+archive_part_new(void)
+{
+	return calloc(1, sizeof(struct archive_part));
+}
+
+void
+archive_forget(struct execute *ex)
+{
+	struct archive_part *part = ex->archive;
+
+	memset(&part->slots, 0, sizeof(part->slots));
+	part->tried_command = 0;
+	part->run.moved = monotime_never();
+	part->archiver.slot.at = (lsn_t){ 0 };
+}
+
+bool
+archive_is_feeding(const struct execute *ex)
+{
+	return ex->archive->run.feeds;
+}
 
 static bool
 is_counted(const struct execute *ex)
@@ -30,7 +54,7 @@ static void
 fill_facts(const struct execute *ex, uint32_t timeline,
     struct archive_facts *f)
 {
-	const struct archive_run *run = &ex->archive;
+	const struct archive_run *run = &ex->archive->run;
 
 	f->is_set = ex->local->state.settings.restore_command[0] != '\0';
 	f->follows = ex->order.kind == ORDER_FOLLOW &&
@@ -49,7 +73,7 @@ decide_start(struct execute *ex)
 	struct archive_facts facts = { .unfinished = control->backup_label };
 
 	fill_facts(ex, control->timeline, &facts);
-	ex->archive.feeds = archive_feeds(&facts);
+	ex->archive->run.feeds = archive_feeds(&facts);
 }
 
 /*
@@ -81,7 +105,7 @@ doubt_end(struct execute *ex)
 bool
 archive_turn(struct execute *ex, const struct report *report)
 {
-	struct archive_run *run = &ex->archive;
+	struct archive_run *run = &ex->archive->run;
 	struct archive_facts facts = { 0 };
 	lsn_t before = run->end;
 	bool fed = run->feeds;
@@ -144,7 +168,8 @@ static const char *
 restore_line(const struct execute *ex, uint32_t upstream_id)
 {
 	return upstream_id != 0 && ex->order.kind == ORDER_FOLLOW &&
-	    ex->archive.feeds ? ex->local->state.settings.restore_command : "";
+	    ex->archive->run.feeds ?
+	    ex->local->state.settings.restore_command : "";
 }
 
 static uint64_t
@@ -182,7 +207,7 @@ archive_fill(struct execute *ex, struct files *files, uint32_t upstream_id)
 	if (!ex->server->guarded)
 		decide_start(ex);
 	else if (ex->order.kind != ORDER_FOLLOW || upstream_id == 0)
-		ex->archive.feeds = false;
+		ex->archive->run.feeds = false;
 	files->archives = archive_line(ex, &line);
 	snprintf(files->archive_command, sizeof(files->archive_command), "%s",
 	    line);
@@ -246,7 +271,7 @@ archive_slots_due(struct execute *ex)
 {
 	const struct state *state = &ex->local->state;
 	const bool archived = state->settings.restore_command[0] != '\0';
-	struct archive_run *run = &ex->archive;
+	struct archive_run *run = &ex->archive->run;
 	struct report report;
 	bool wanted = archived, due = false;
 	uint32_t i;
@@ -273,10 +298,11 @@ archive_slots_due(struct execute *ex)
 void
 archive_fill_report(const struct execute *ex, struct report *report)
 {
-	const struct archive_run *run = &ex->archive;
+	const struct archive_run *run = &ex->archive->run;
 	const struct server *server = ex->server;
 	uint32_t i;
 
+	report->more.archive = ex->archive->archiver.report;
 	/* A copy that is not consistent yet answers nobody; a primary replays
 	 * nothing, and has a hundred children to look at in vain. */
 	if (server->guarded && report->pg_role != PG_ROLE_PRIMARY &&

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "archive_internal.h"
 #include "core/tags.h"
 #include "lib/log.h"
 
@@ -46,6 +46,7 @@ static void
 made(struct execute *ex, const char *error, int row_count, int column_count,
     const char *const *rows)
 {
+	struct archive_part *part = ex->archive;
 	bool again = error != NULL;
 
 	if (error != NULL)
@@ -58,9 +59,9 @@ made(struct execute *ex, const char *error, int row_count, int column_count,
 		log_warning("act", "logical replication slots of the time when "
 		    "this node was the primary are dropped: %s", rows[1]);
 	/* Where there is no room for another, the rest goes on meanwhile. */
-	ex->in_force.slots_hash = slots_hash(ex);
-	ex->archiver.slot.at = (lsn_t){ 0 };
-	ex->in_force.slots_again = again ? monotime_add_ms(ex->local->now,
+	part->slots.hash = slots_hash(ex);
+	part->archiver.slot.at = (lsn_t){ 0 };
+	part->slots.retry_at = again ? monotime_add_ms(ex->local->now,
 	    error != NULL ? FAILED_AGAIN_MS : AGAIN_MS) : monotime_never();
 	execute_again(ex, 0);
 }
@@ -68,17 +69,19 @@ made(struct execute *ex, const char *error, int row_count, int column_count,
 bool
 slots_due(const struct execute *ex)
 {
-	return ex->in_force.slots_hash != slots_hash(ex) ||
-	    (!monotime_is_never(ex->in_force.slots_again) &&
-	    !monotime_before(ex->local->now, ex->in_force.slots_again));
+	const struct archive_part *part = ex->archive;
+
+	return part->slots.hash != slots_hash(ex) ||
+	    (!monotime_is_never(part->slots.retry_at) &&
+	    !monotime_before(ex->local->now, part->slots.retry_at));
 }
 
 bool
-execute_slots_pending(const struct execute *ex)
+slots_pending(const struct execute *ex)
 {
 	return ex->order.kind == ORDER_PRIMARY && ex->server->guarded &&
-	    (ex->in_force.slots_hash != slots_hash(ex) ||
-	    !monotime_is_never(ex->in_force.slots_again));
+	    (ex->archive->slots.hash != slots_hash(ex) ||
+	    !monotime_is_never(ex->archive->slots.retry_at));
 }
 
 /*
@@ -128,7 +131,7 @@ slots_make(struct execute *ex, bool standby)
 	char names[4096], recloned[4096];
 	const char *params[3] = { names, standby ? "t" : "f", recloned };
 
-	ex->archive.slots_made = ex->local->now;
+	ex->archive->run.slots_made = ex->local->now;
 	slot_names(ex, false, names, sizeof(names));
 	slot_names(ex, true, recloned, sizeof(recloned));
 	execute_sql(ex, "replication slots", SQL_MAKE_SLOTS,
@@ -240,9 +243,9 @@ static bool
 is_switch_due(const struct execute *ex)
 {
 	return ex->order.kind == ORDER_PRIMARY &&
-	    primary_is_checkpointed(ex) &&
+	    execute_is_checkpointed(ex) &&
 	    ex->server->promote.opened_epoch == ex->order.epoch &&
-	    ex->in_force.switched_epoch != ex->order.epoch &&
+	    ex->archive->slots.switched_epoch != ex->order.epoch &&
 	    (timelines_pile_up(ex) ||
 	    ex->local->state.settings.archive_command[0] != '\0');
 }
@@ -253,8 +256,9 @@ slots_advance_due(const struct execute *ex)
 	uint64_t hash = wal_hash(ex);
 
 	return is_switch_due(ex) || (hash != 0 &&
-	    ex->in_force.wal_hash != hash && monotime_diff_ms(ex->local->now,
-	    ex->in_force.advanced) >= ADVANCE_MS);
+	    ex->archive->slots.wal_hash != hash &&
+	    monotime_diff_ms(ex->local->now, ex->archive->slots.advanced) >=
+	    ADVANCE_MS);
 }
 
 static void
@@ -267,7 +271,7 @@ advanced(struct execute *ex, const char *error, int row_count,
 	/* An invalidated slot retains no WAL, so the standby recreates it. */
 	else if (row_count == 1 && column_count == 2 && rows[1] != NULL &&
 	    strcmp(rows[1], "t") == 0)
-		ex->in_force.slots_again = ex->local->now;
+		ex->archive->slots.retry_at = ex->local->now;
 	execute_again(ex, 0);
 }
 
@@ -281,8 +285,8 @@ advance(struct execute *ex)
 	size_t n = 1, l = 1;
 	uint32_t i;
 
-	ex->in_force.advanced = ex->local->now;
-	ex->in_force.wal_hash = wal_hash(ex);
+	ex->archive->slots.advanced = ex->local->now;
+	ex->archive->slots.wal_hash = wal_hash(ex);
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 		lsn_t wal = local_heard_wal(ex->local, member->id);
@@ -326,7 +330,7 @@ void
 slots_advance(struct execute *ex)
 {
 	if (is_switch_due(ex)) {
-		ex->in_force.switched_epoch = ex->order.epoch;
+		ex->archive->slots.switched_epoch = ex->order.epoch;
 		execute_sql(ex, "WAL: next file", SQL_SWITCH_WAL,
 		    "SELECT pg_switch_wal()", 0, NULL, 2000, switched);
 		return;

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "execute/execute.h"
 #include "execute/lease_client.h"
 #include "guard/watchdog.h"
 #include "lib/file.h"
@@ -252,17 +251,18 @@ none_left(struct server *server)
 	    server->local->world, &server->guard);
 	server->guarded = false;
 	if (server->status.reason == GUARD_REASON_EXITED)
-		execute_ended(server->execute, server->was_answering);
+		server->callbacks->exited(server->execute,
+		    server->was_answering);
 	server->was_answering = false;
 	guarded_forget_control(server);
 	run_seal_forget(&server->seal);
 	run_promote_forget(&server->promote);
-	execute_forget(server->execute);
+	server->callbacks->gone(server->execute);
 	server_look(server);
 	/* An ordered hand-over keeps its lease until the seal. */
 	if (epoch != 0 && !(server->status.reason == GUARD_REASON_STOPPED &&
-	    (execute_order(server->execute)->kind == ORDER_STOP ||
-	    execute_restarts(server->execute))))
+	    (server->order->kind == ORDER_STOP ||
+	    server->callbacks->restarts(server->execute))))
 		fence_release(server->lease, epoch);
 	guarded_read_control(server);
 	local_ask_turn(server->local, TURN_REPORT);

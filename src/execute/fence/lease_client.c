@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "core/mutant.h"
-#include "execute/execute.h"
 #include "execute/lease_client.h"
 #include "lib/log.h"
 #include "net/wire.h"
@@ -223,8 +222,7 @@ fence_is_fresh(const struct lease_client *lease)
 {
 	const struct server *server = lease->server;
 
-	return server->guarded && server->armed &&
-	    !execute_list_is_lost(lease->server->execute) &&
+	return server->guarded && server->armed && !server->sync->lost &&
 	    fence_may_write(lease, server->armed_epoch) &&
 	    monotime_diff_ms(
 		local_clock(lease->local), lease->holder.majority_heard) <

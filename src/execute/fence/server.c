@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "execute/execute.h"
 #include "lib/fail.h"
 
 pid_t
@@ -36,7 +35,7 @@ server_looked(void *arg)
 
 	run_seal_look(&server->seal, false,
 	    probe_has_parked(server->probe));
-	execute_look(server->execute);
+	server->callbacks->probed(server->execute);
 	data_files_learn(&server->disks.files, guarded_is_running(server),
 	    probe_catalog(server->probe));
 	memset(&seen, 0, sizeof(seen));

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "core/mutant.h"
-#include "execute/execute.h"
 #include "postgres/postgres_wal_tail.h"
 #include "server_tasks.h"
 
@@ -58,7 +57,7 @@ is_comparing(const struct server *server)
 static bool
 has_resumed(const struct server *server)
 {
-	const struct order *order = execute_order(server->execute);
+	const struct order *order = server->order;
 
 	return order->kind == ORDER_PRIMARY && !wal_check_has_conflict(server) &&
 	    (server->guarded ?
@@ -150,7 +149,7 @@ send_tail(struct server *server, struct agent_link *link,
 	link->wal.question = 0;
 	link->wal.sent = message.tail;
 	link->wal.sent_at = server->local->now;
-	link->wal.sent_epoch = execute_order(server->execute)->epoch;
+	link->wal.sent_epoch = server->order->epoch;
 	link->wal.verdict_due = true;
 	link->wal.agreed = false;
 	wal_announce_send(server, link, &message);
@@ -261,7 +260,7 @@ read_done(struct task *task)
 static void
 begin_read(struct server *server, const struct agent_link *link, bool compare)
 {
-	const struct order *order = execute_order(server->execute);
+	const struct order *order = server->order;
 	struct wal_tail_work *work = calloc(1, sizeof(*work));
 
 	if (work == NULL)
@@ -290,7 +289,7 @@ begin_read(struct server *server, const struct agent_link *link, bool compare)
 static bool
 is_tail_due(const struct server *server, const struct agent_link *link)
 {
-	const struct order *order = execute_order(server->execute);
+	const struct order *order = server->order;
 
 	if (order->kind != ORDER_FOLLOW || !guarded_is_running(server) ||
 	    wal_check_has_conflict(server) || !link->wal.understands)

@@ -6,12 +6,14 @@
  * come to its end is taken back here, without any coordinator.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "../rejoin/execute_rejoin.h"
 #include "core/handover_steps.h"
 #include "core/mutant.h"
 #include "execute/work_handover.h"
+#include "handover_internal.h"
 #include "lib/log.h"
 
 #define FALLS_MAX	3
@@ -23,7 +25,7 @@
 static bool
 read_markers(struct execute *ex)
 {
-	struct handover_run *run = &ex->handover;
+	struct handover_part *run = ex->handover;
 	struct handover_look found = { 0 };
 
 	if (run->known)
@@ -43,7 +45,7 @@ read_markers(struct execute *ex)
 static void
 give_up(struct execute *ex, const char *why)
 {
-	snprintf(ex->handover.failure, sizeof(ex->handover.failure), "%.*s",
+	snprintf(ex->handover->failure, sizeof(ex->handover->failure), "%.*s",
 	    TEXT_MAX_LEN, why);
 	log_error("adopt", "%s", why);
 }
@@ -53,7 +55,7 @@ follow_attempt(struct execute *ex)
 {
 	const struct member *self = state_member(&ex->local->state,
 	    local_self(ex->local));
-	struct handover_run *run = &ex->handover;
+	struct handover_part *run = ex->handover;
 
 	if (self == NULL || self->handover != HANDOVER_TAKE ||
 	    self->handover_index == run->attempt)
@@ -68,7 +70,7 @@ follow_attempt(struct execute *ex)
 void
 handover_note_result(struct execute *ex)
 {
-	struct handover_run *run = &ex->handover;
+	struct handover_part *run = ex->handover;
 
 	if (ex->order.handover != HANDOVER_TAKE || run->served ||
 	    ex->result != ORDER_DONE || !ex->server->guarded)
@@ -82,7 +84,7 @@ handover_note_result(struct execute *ex)
 static void
 judge_start(struct execute *ex)
 {
-	struct handover_run *run = &ex->handover;
+	struct handover_part *run = ex->handover;
 	bool runs = guarded_is_running(ex->server);
 	int64_t ms;
 
@@ -109,7 +111,8 @@ judge_start(struct execute *ex)
 static void
 files_changed(struct execute *ex)
 {
-	ex->handover.known = ex->markers_known = ex->gate.known = false;
+	ex->handover->known = ex->markers_known = false;
+	gate_forget(ex);
 	ex->history.known = false;
 	guarded_forget_control(ex->server);
 	local_ask_turn(ex->local, TURN_REPORT);
@@ -121,7 +124,7 @@ taken(struct work *work)
 	struct execute *ex = work->ex;
 
 	files_changed(ex);
-	ex->handover.stopped = ((struct take_work *)work)->stopped;
+	ex->handover->stopped = ((struct take_work *)work)->stopped;
 	if (work->task.result != 0)
 		give_up(ex, work->task.errmsg);
 }
@@ -149,25 +152,6 @@ take(struct execute *ex)
 	execute_work(&work->work, "adopt", taken);
 }
 
-void
-handover_fill_servers(const struct execute *ex, struct former_servers *servers)
-{
-	const struct state *state = &ex->local->state;
-	uint32_t i, pass;
-
-	for (pass = 0; pass < 2; pass++)
-		for (i = 0; i < state->member_count; i++) {
-			const struct member *member = &state->members[i];
-
-			if (member->has_data && member->phase == MEMBER_READY &&
-			    member->id != local_self(ex->local) &&
-			    (member->id != state_reign(state)->primary_id) == pass &&
-			    servers->count < VOTERS_MAX)
-				memcpy(servers->addresses[servers->count++],
-				    member->pg_address, sizeof(member->pg_address));
-		}
-}
-
 static void
 moved(struct work *work)
 {
@@ -176,7 +160,7 @@ moved(struct work *work)
 	files_changed(ex);
 	if (work->task.result == 0)
 		return;
-	ex->handover.retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
+	ex->handover->retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
 	execute_result(ex, ORDER_RUNNING, "%s: %s", work->task.kind ==
 	    TASK_GIVE_BACK ? "PostgreSQL is not given back yet" :
 	    "its adoption is not over yet", work->task.errmsg);
@@ -188,12 +172,12 @@ move(struct execute *ex, enum task_kind kind, const char *name)
 {
 	struct give_work *work;
 
-	if (monotime_before(ex->local->now, ex->handover.retry_at) ||
+	if (monotime_before(ex->local->now, ex->handover->retry_at) ||
 	    (work = execute_work_new(ex, kind, sizeof(*work))) == NULL)
 		return false;
 	work->leads = ex->order.leads || ex->order.kind == ORDER_PRIMARY;
 	work->work.outlasts_order = true;
-	handover_fill_servers(ex, &work->servers);
+	adopt_fill_servers(ex, &work->servers);
 	execute_work(&work->work, name, moved);
 	return true;
 }
@@ -214,9 +198,9 @@ static void
 stop(struct execute *ex, const char *why)
 {
 	execute_result(ex, ORDER_RUNNING, "%s", why);
-	if (ex->order.leads && ex->handover.flushed != ex->order.index &&
+	if (ex->order.leads && ex->handover->flushed != ex->order.index &&
 	    guarded_state(ex->server) == PG_RUNNING) {
-		ex->handover.flushed = ex->order.index;
+		ex->handover->flushed = ex->order.index;
 		execute_sql(ex, "checkpoint", SQL_CHECKPOINT, PROBE_SQL_CHECKPOINT, 0,
 		    NULL, FLUSH_MS, flushed);
 	} else
@@ -226,9 +210,9 @@ stop(struct execute *ex, const char *why)
 static void
 look_on(struct execute *ex)
 {
-	if (ex->order.kind != ORDER_WATCH && ex->handover.failure[0] != '\0' &&
+	if (ex->order.kind != ORDER_WATCH && ex->handover->failure[0] != '\0' &&
 	    ex->order.kind != ORDER_LEAVE)
-		execute_result(ex, ORDER_FAILED, "%s", ex->handover.failure);
+		execute_result(ex, ORDER_FAILED, "%s", ex->handover->failure);
 	else
 		execute_result(ex, ORDER_DONE, "%s", "");
 }
@@ -236,7 +220,7 @@ look_on(struct execute *ex)
 bool
 handover_turn(struct execute *ex)
 {
-	struct handover_run *run = &ex->handover;
+	struct handover_part *run = ex->handover;
 	struct hand_facts facts;
 	enum hand_step step;
 	const char *why;
@@ -279,4 +263,23 @@ handover_turn(struct execute *ex)
 		execute_result(ex, ORDER_RUNNING, "%s", why);
 	}
 	return true;
+}
+
+/* ---- state ---- */
+
+struct handover_part *
+handover_part_new(void)
+{
+	return calloc(1, sizeof(struct handover_part));
+}
+
+void
+handover_fill_report(const struct execute *ex, struct report *report)
+{
+	const struct handover_part *part = ex->handover;
+
+	if (ex->order.handover == HANDOVER_TAKE)
+		report->more.manager.interrupted_ms = part->interrupted_ms;
+	report->strays = part->strays;
+	report->more.counted.strays_us = part->strays_us;
 }

@@ -1,45 +1,28 @@
 /*
- * execute_handover.h - a PostgreSQL that is not ours, or is between the two.
+ * execute_handover.h - a PostgreSQL that failoverd does not manage.
+ *
+ * Such a server is observed, is being adopted or handed back, or was started
+ * without a guard.
  */
 #ifndef FAILOVERD_EXECUTE_HANDOVER_H
 #define FAILOVERD_EXECUTE_HANDOVER_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "core/limits.h"
-#include "core/lsn.h"
-#include "core/monotime.h"
-
-struct execute;
-struct former_servers;
-
-struct handover_run {
-	bool known, watched, moving;	/* the markers */
-	uint64_t attempt;		/* entry of the adoption that these are of: */
-	char failure[TEXT_MAX_LEN + 1];	/* "" = none */
-	monotime_t stopped, taken;
-	lsn_t replayed;
-	unsigned falls;			/* starts that ended by themselves */
-	bool ran, served;
-	uint32_t interrupted_ms;
-	uint64_t flushed;		/* entry of the checkpoint before a stop */
-	monotime_t retry_at;
-	bool looking;			/* for its postmaster */
-	monotime_t looked;
-};
+#include "../execute_internal.h"
 
 /* ---- execute_handover.c ---- */
-/* True: this turn is over, and the table of the order is not to be read. */
+/* Returns NULL if out of memory.  The result is released with free(). */
+struct handover_part *handover_part_new(void);
+/*
+ * Takes the next step of an adoption or of handing PostgreSQL back.  Returns
+ * true if the order's own steps must be skipped in this main loop iteration.
+ */
 bool	handover_turn(struct execute *ex);
-/* The order has another result: an adoption may have come to its end. */
+/* Checks whether the order's new result has completed an adoption. */
 void	handover_note_result(struct execute *ex);
-/* The other members whose PostgreSQL is ours. */
-void	handover_fill_servers(const struct execute *ex,
-	    struct former_servers *servers);
+void	handover_fill_report(const struct execute *ex, struct report *report);
 
-/* ---- execute_watch.c ---- */
-/* Every turn: is the server here only watched?  Then it is looked for. */
-void	watch_turn(struct execute *ex, bool watched);
+/* ---- execute_unmanaged.c ---- */
+/* Kills any PostgreSQL that runs in the data directory without a guard. */
+void	stray_turn(struct execute *ex);
 
 #endif

@@ -8,8 +8,9 @@
  */
 #include <stdlib.h>
 
-#include "../execute_internal.h"
+#include "../rejoin/execute_rejoin.h"
 #include "core/unmanaged_postgres.h"
+#include "handover_internal.h"
 #include "lib/log.h"
 
 static void
@@ -39,8 +40,8 @@ end_stray(struct execute *ex, const struct procfs_entry *process)
 	log_error("fence", "PostgreSQL in \"%s\" has outlived its guard, or "
 	    "was started outside failoverd (process %d): killing it",
 	    ex->server->pg.data_dir, (int)process->pid);
-	ex->strays++;
-	ex->counted.strays_us = local_wall_us(ex->local);
+	ex->handover->strays++;
+	ex->handover->strays_us = local_wall_us(ex->local);
 	execute_result(ex, ORDER_RUNNING, "%s",
 	    "a PostgreSQL without a guard is killed");
 	/* Of this node, whatever order comes meanwhile. */
@@ -55,8 +56,9 @@ fill_facts(const struct execute *ex, struct stray_facts *facts)
 {
 	facts->order = ex->order.kind;
 	facts->guarded = ex->server->guarded;
-	facts->busy = ex->shutting_down || execute_busy(ex) != NULL ||
-	    ex->server->watched.on || !ex->handover.known;
+	facts->busy = ex->shutting_down || ex->busy != NULL ||
+	    rejoin_has_child(ex) || ex->server->watched.on ||
+	    !ex->handover->known;
 }
 
 /* It was no step: others have gone on meanwhile. */
@@ -66,7 +68,7 @@ look_done(struct task *task)
 	struct stray_work *look = (struct stray_work *)task;
 	struct execute *ex = look->work.ex;
 
-	ex->stray_looking = false;
+	ex->handover->stray_looking = false;
 	ex->local->now = local_clock(ex->local);
 	fill_facts(ex, &look->facts);
 	switch (task->result == 0 ? stray_judge(&look->facts) : STRAY_LEAVE) {
@@ -85,21 +87,22 @@ look_done(struct task *task)
 void
 stray_turn(struct execute *ex)
 {
+	struct handover_part *part = ex->handover;
 	struct stray_facts facts = { 0 };
 	struct world *world = ex->local->world;
 	struct stray_work *look;
 
 	fill_facts(ex, &facts);
-	if (!ex->local->conf.has_postgresql || ex->stray_looking ||
+	if (!ex->local->conf.has_postgresql || part->stray_looking ||
 	    !stray_is_ours(&facts) || monotime_diff_ms(ex->local->now,
-	    ex->stray_looked) < ex->local->state.settings.heartbeat_ms)
+	    part->stray_looked) < ex->local->state.settings.heartbeat_ms)
 		return;
 	look = execute_work_new(ex, TASK_FIND_STRAY, sizeof(*look));
 	if (look == NULL)
 		return;
 	look->work.task.done = look_done;
-	ex->stray_looked = ex->local->now;
-	ex->stray_looking = world->begin(world, &look->work.task) == 0;
-	if (!ex->stray_looking)
+	part->stray_looked = ex->local->now;
+	part->stray_looking = world->begin(world, &look->work.task) == 0;
+	if (!part->stray_looking)
 		free(look);
 }

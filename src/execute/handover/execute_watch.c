@@ -6,8 +6,8 @@
  */
 #include <stdlib.h>
 
-#include "../execute_internal.h"
 #include "execute/work_handover.h"
+#include "handover_internal.h"
 #include "lib/log.h"
 
 static void
@@ -18,7 +18,7 @@ found(struct task *task)
 	struct server *server = ex->server;
 	struct watched *watched = &server->watched;
 
-	ex->handover.looking = false;
+	ex->handover->looking = false;
 	if (task->result == 0 && watched->on && (!watched->known ||
 	    watched->postmaster != work->pid)) {
 		log_info("look", "the observed PostgreSQL %s", work->pid != 0 ?
@@ -40,7 +40,7 @@ found(struct task *task)
 void
 watch_turn(struct execute *ex, bool watched)
 {
-	struct handover_run *run = &ex->handover;
+	struct handover_part *run = ex->handover;
 	struct server *server = ex->server;
 	struct world *world = ex->local->world;
 	struct postmaster_work *work;

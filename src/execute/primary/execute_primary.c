@@ -1,23 +1,47 @@
 /*
  * execute_primary.c - what a running primary owes its standbys.
  *
- * The roles, a checkpoint after a promotion, and what comes ahead of a
- * switchover, on either side of it.  When each is due is core/node/duty.c's to
- * say.
+ * The roles, and the wait for logical slots ahead of a switchover.  When each
+ * is due is core/node/duty.c's to say.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
 #include "core/shorten.h"
 #include "lib/log.h"
 #include "net/password.h"
 #include "postgres/postgres_way_in.h"
 #include "postgres/probe_sql.h"
+#include "primary_internal.h"
 
 /* What failed is tried again later, and nothing waits for it meanwhile. */
 #define AGAIN_MS	1000
+
+struct primary_part *
+primary_part_new(void)
+{
+	return calloc(1, sizeof(struct primary_part));
+}
+
+void
+primary_forget(struct execute *ex)
+{
+	struct primary_part *part = ex->primary;
+
+	memset(&part->roles, 0, sizeof(part->roles));
+	part->unseen_us = 0;
+}
+
+void
+primary_gather_roles(const struct execute *ex, struct duty_facts *f)
+{
+	const struct roles_run *roles = &ex->primary->roles;
+
+	f->roles_stale = !roles->made || probe_roles_lack(ex->server->probe) ||
+	    roles->password != ex->local->password_mark;
+	f->roles_resting = monotime_before(ex->local->now, roles->retry_at);
+}
 
 static void
 try_later(struct execute *ex, const char *what, const char *error)
@@ -26,7 +50,7 @@ try_later(struct execute *ex, const char *what, const char *error)
 	shorten_format(ex->server->role_error, sizeof(ex->server->role_error),
 	    "%s could not be made or changed, so standbys may not get in: %s",
 	    what, error);
-	ex->in_force.retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
+	ex->primary->roles.retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
 	execute_again(ex, 0);
 }
 
@@ -34,6 +58,8 @@ static void
 granted(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
+	struct primary_part *part = ex->primary;
+
 	(void)row_count;
 	(void)column_count;
 	(void)rows;
@@ -43,8 +69,8 @@ granted(struct execute *ex, const char *error, int row_count,
 		probe_roles_made(ex->server->probe);
 		ex->server->role_error[0] = '\0';
 	}
-	ex->in_force.role_made = error == NULL;
-	ex->in_force.role_password = ex->role_password;
+	part->roles.made = error == NULL;
+	part->roles.password = part->new_password;
 }
 
 static void
@@ -104,7 +130,7 @@ verifier_done(struct work *work)
 		try_later(ex, "replication role", work->task.errmsg);
 		return;
 	}
-	ex->role_password = role->password_mark;
+	ex->primary->new_password = role->password_mark;
 	execute_sql(ex, "replication role", SQL_CHANGE_ROLE, role->sql, 0, NULL,
 	    5000, role_made);
 	explicit_bzero(role->sql, sizeof(role->sql));
@@ -179,40 +205,6 @@ primary_make_roles(struct execute *ex)
 	    PROBE_SQL_ROLE_CREATE, 0, NULL, 5000, role_is_there);
 }
 
-static void
-checkpoint_done(void *arg, const char *error, int row_count,
-    int column_count, const char *const *rows)
-{
-	struct execute *ex = arg;
-
-	(void)row_count;
-	(void)column_count;
-	(void)rows;
-	ex->local->now = local_clock(ex->local);
-	ex->checkpointing = false;
-	ex->checkpoint_error = error != NULL;
-	if (error != NULL) {
-		log_warning("act", "checkpoint: %s", error);
-		ex->checkpoint_at = monotime_add_ms(ex->local->now, AGAIN_MS);
-	} else
-		ex->checkpoint_index = ex->checkpoint_asked;
-	execute_again(ex, 0);
-}
-
-/* On its own lane: it may take long, and nothing else waits for it. */
-void
-primary_checkpoint(struct execute *ex)
-{
-	if (ex->checkpointing)
-		return;
-	ex->checkpointing = true;
-	ex->checkpoint_error = false;
-	ex->checkpoint_asked = ex->order.index;
-	execute_sql_beside(ex, SQL_CHECKPOINT, PROBE_SQL_CHECKPOINT,
-	    (uint32_t)ex->local->state.settings.promote_timeout_ms,
-	    checkpoint_done);
-}
-
 #define COPIES_AGAIN_MS	200
 
 static void
@@ -236,11 +228,4 @@ primary_await_copies(struct execute *ex)
 	    "'ReplicationSlotsyncMain') AND NOT EXISTS (SELECT FROM "
 	    "pg_replication_slots WHERE synced AND temporary))", 0, NULL, 1000,
 	    copies_read);
-}
-
-/* One ahead of a switchover to this node was on the timeline before. */
-bool
-primary_is_checkpointed(const struct execute *ex)
-{
-	return ex->checkpoint_index >= ex->local->state.opened_index;
 }

@@ -8,8 +8,8 @@
  */
 #include <string.h>
 
-#include "../execute_internal.h"
 #include "core/tags.h"
+#include "primary_internal.h"
 
 #define POLL_MS		10
 #define ANSWER_MS	1500	/* at least, on a busy host as well */
@@ -32,7 +32,7 @@ static void
 marked(struct execute *ex, const char *error, int row_count, int column_count,
     const char *const *rows)
 {
-	struct successor_run *run = &ex->successor;
+	struct successor_run *run = &ex->primary->successor;
 
 	if (error != NULL || row_count != 1 || column_count != 2 ||
 	    rows[0] == NULL || lsn_parse(rows[0], &run->mark) != 0)
@@ -44,7 +44,7 @@ static void
 flushed_read(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
-	struct successor_run *run = &ex->successor;
+	struct successor_run *run = &ex->primary->successor;
 	lsn_t flush;
 
 	if (error == NULL && row_count == 1 && column_count == 1 &&
@@ -63,7 +63,7 @@ ask(struct execute *ex, const struct member *member)
 	char name[80];
 	const char *params[1] = { name };
 
-	if (!lsn_is_known(ex->successor.mark)) {
+	if (!lsn_is_known(ex->primary->successor.mark)) {
 		execute_sql(ex, "next primary: mark", SQL_MARK_WAL, MARK_SQL, 0,
 		    NULL, 1000, marked);
 		return;
@@ -80,7 +80,7 @@ bool
 successor_answers(struct execute *ex, bool patient)
 {
 	const struct member *member = successor_of(ex);
-	struct successor_run *run = &ex->successor;
+	struct successor_run *run = &ex->primary->successor;
 	const struct settings *settings = &ex->local->state.settings;
 	int64_t limit_ms = patient ? settings->hang_ms : settings->detect_ms;
 

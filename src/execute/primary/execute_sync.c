@@ -1,6 +1,6 @@
 /*
- * execute_sync.c - synchronous_standby_names as SQL text, and carrying out
- * the steps by which a list is taken into force.
+ * execute_sync.c - carries out the steps by which a new value of
+ * synchronous_standby_names is put into effect.
  *
  * sync_steps.c says what is to be done and judges what came of it.
  */
@@ -8,75 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "../start/execute_start.h"
 #include "core/mutant.h"
 #include "lib/log.h"
 #include "postgres/probe_sql.h"
+#include "primary_internal.h"
 
 #define WAITER_DEADLINE_MS 10000
-
-struct ssn
-sync_of_order(const struct execute *ex)
-{
-	struct ssn ssn;
-
-	ssn_from_list(&ssn, &ex->order.sync);
-	return ssn;
-}
-
-/* "n2.2","n3.3" at text + len; every name has its place. */
-static size_t
-add_names(const struct execute *ex, const struct ssn *ssn, char *text,
-    size_t size, size_t len)
-{
-	const struct member *member;
-	char name[80];
-	uint8_t i;
-
-	for (i = 0; i < ssn->list.count && len < size; i++) {
-		member = state_member(&ex->local->state,
-		    ssn->list.names[i].member_id);
-		postgres_application_name(member != NULL ? member->name :
-		    SSN_DUMMY_NAME, ssn->list.names[i].incarnation, name,
-		    sizeof(name));
-		len += (size_t)snprintf(text + len, size - len, "%s\"%s\"",
-		    i > 0 ? "," : "", name);
-	}
-	return len;
-}
-
-void
-sync_text(const struct execute *ex, const struct ssn *ssn, char *text,
-    size_t size)
-{
-	size_t len;
-
-	text[0] = '\0';
-	if (ssn->kind == SSN_EMPTY || ssn->kind == SSN_OTHER)
-		return;
-	if (ssn->kind == SSN_DUMMY) {
-		snprintf(text, size, "ANY 1 (\"%s\")", SSN_DUMMY_NAME);
-		return;
-	}
-	len = ssn->kind == SSN_ANY ?
-	    (size_t)snprintf(text, size, "ANY %u (", ssn->list.k) :
-	    (size_t)snprintf(text, size, "FIRST %u (\"%s\",", ssn->list.k,
-	    SSN_DUMMY_NAME);
-	len = add_names(ex, ssn, text, size, len);
-	if (len < size)
-		snprintf(text + len, size - len, ")");
-}
-
-void
-sync_names(const struct execute *ex, const struct ssn *ssn, char *text,
-    size_t size)
-{
-	size_t len = add_names(ex, ssn, text, size, 1);
-
-	text[0] = '{';
-	if (len < size)
-		snprintf(text + len, size - len, "}");
-}
 
 /* ---- what a session shows after a start of the agent ---- */
 
@@ -127,13 +65,14 @@ learned(struct execute *ex, const char *error, int row_count,
 static void
 renew_stale_session(struct execute *ex, bool shows_ours)
 {
+	struct primary_part *part = ex->primary;
 	struct probe *probe = ex->server->probe;
 
-	if (!shows_ours && ex->in_force.unseen_us != 0 &&
-	    (ex->in_force.unseen_us == probe_loaded_us(probe) ||
+	if (!shows_ours && part->unseen_us != 0 &&
+	    (part->unseen_us == probe_loaded_us(probe) ||
 	    RULE_OFF("reader-believed")))
 		probe_renew_session(probe);
-	ex->in_force.unseen_us = 0;
+	part->unseen_us = 0;
 }
 
 void
@@ -148,7 +87,7 @@ sync_look(struct execute *ex)
 	    !in_force->sync.known || text == NULL)
 		return;
 	/* It takes nobody's list, so this one is of before. */
-	if (ex->refusal.refused)
+	if (refusal_is_seen(ex))
 		return;
 	renew_stale_session(ex, strcmp(text, in_force->sync_text) == 0);
 	if (strcmp(text, in_force->sync_text) == 0)
@@ -220,7 +159,7 @@ waiter_done(void *arg, const char *error, int row_count, int column_count,
 	(void)row_count;
 	(void)column_count;
 	(void)rows;
-	ex->waiter_pending = false;
+	ex->primary->waiter_pending = false;
 	/* It returned: fine once it has been seen waiting, a lie before. */
 	if (error != NULL)
 		log_debug("sync", "probe commit: %s", error);
@@ -240,8 +179,8 @@ waiting_read(struct execute *ex, const char *error, int row_count,
 static void
 watch_waiter(struct execute *ex)
 {
-	if (!ex->waiter_pending) {
-		ex->waiter_pending = true;
+	if (!ex->primary->waiter_pending) {
+		ex->primary->waiter_pending = true;
 		execute_sql_beside(ex, SQL_COMMIT, PROBE_SQL_COMMIT,
 		    WAITER_DEADLINE_MS, waiter_done);
 	}
@@ -295,8 +234,8 @@ senders_read(struct execute *ex, const char *error, int row_count,
 	execute_row(ex, "sync", row);
 	if (row->next != LIST_IN_FORCE)
 		return;
-	memset(&ex->refusal, 0, sizeof(ex->refusal));
-	in_force->unseen_us = probe_loaded_us(ex->server->probe);
+	refusal_forget(ex);
+	ex->primary->unseen_us = probe_loaded_us(ex->server->probe);
 	log_info("sync", "list %llu is in force: %s",
 	    (unsigned long long)in_force->sync.confirmed,
 	    in_force->sync_text[0] != '\0' ? in_force->sync_text : "empty");

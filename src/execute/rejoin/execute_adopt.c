@@ -3,8 +3,10 @@
  *
  * Only asks for it, and for the way back: the steps are work_adopt.c's.
  */
-#include "../execute_internal.h"
+#include <string.h>
+
 #include "lib/log.h"
+#include "rejoin_internal.h"
 
 static void
 adopted(struct work *work)
@@ -59,6 +61,25 @@ adopt_end(struct execute *ex, bool keep)
 	if (end == NULL)
 		return;
 	end->keep = keep;
-	handover_fill_servers(ex, &end->servers);
+	adopt_fill_servers(ex, &end->servers);
 	execute_work(&end->work, "adopt: end", ended);
+}
+
+void
+adopt_fill_servers(const struct execute *ex, struct former_servers *servers)
+{
+	const struct state *state = &ex->local->state;
+	uint32_t i, pass;
+
+	for (pass = 0; pass < 2; pass++)
+		for (i = 0; i < state->member_count; i++) {
+			const struct member *member = &state->members[i];
+
+			if (member->has_data && member->phase == MEMBER_READY &&
+			    member->id != local_self(ex->local) &&
+			    (member->id != state_reign(state)->primary_id) == pass &&
+			    servers->count < VOTERS_MAX)
+				memcpy(servers->addresses[servers->count++],
+				    member->pg_address, sizeof(member->pg_address));
+		}
 }

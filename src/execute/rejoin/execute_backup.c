@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../execute_internal.h"
 #include "core/shorten.h"
 #include "execute/backup.h"
 #include "lib/log.h"
+#include "rejoin_internal.h"
 
 #define COMMAND_SOURCE	"command"	/* of --source */
 
@@ -25,11 +25,13 @@ backup_is_wanted(const struct execute *ex)
 	const struct member *self = state_member(state, local_self(ex->local));
 
 	if (ex->order.kind == ORDER_CLONE)
-		return strcmp(ex->clone.options.source, COMMAND_SOURCE) == 0;
+		return strcmp(ex->rejoin->clone.options.source,
+		    COMMAND_SOURCE) == 0;
 	/* The last backup is of the database that a restore has given up. */
 	return state->settings.clone_command[0] != '\0' &&
 	    state_reign(state)->record.cause != CAUSE_RESTORE &&
-	    ex->clone.attempt == 0 && self != NULL && self->reclone_tries <= 1;
+	    ex->rejoin->clone.attempt == 0 && self != NULL &&
+	    self->reclone_tries <= 1;
 }
 
 static void
@@ -55,7 +57,7 @@ fill_order(const struct execute *ex, const char *host, const char *port,
 	order->major = ex->local->state.pg_major;
 	order->host = host;
 	order->port = port;
-	order->copy = &ex->clone.options.copy;
+	order->copy = &ex->rejoin->clone.options.copy;
 }
 
 int

@@ -8,16 +8,19 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "../archive/execute_archive.h"
 #include "lib/log.h"
+#include "rejoin_internal.h"
 
 void
 clone_forget(struct execute *ex)
 {
-	if (ex->clone.child != NULL)
-		ex->local->world->stop_child(ex->local->world, ex->clone.child,
-		    true);
-	memset(&ex->clone, 0, sizeof(ex->clone));
+	struct rejoin_part *part = ex->rejoin;
+
+	if (part->clone.child != NULL)
+		ex->local->world->stop_child(ex->local->world,
+		    part->clone.child, true);
+	memset(&part->clone, 0, sizeof(part->clone));
 }
 
 /*
@@ -27,20 +30,22 @@ clone_forget(struct execute *ex)
 bool
 clone_is_staged(const struct execute *ex)
 {
-	return strcmp(ex->clone.like, ex->server->pg.data_dir) == 0;
+	return strcmp(ex->rejoin->clone.like, ex->server->pg.data_dir) == 0;
 }
 
 void
 clone_interrupt(struct execute *ex)
 {
-	if (!ex->rewinding) {
+	struct rejoin_part *part = ex->rejoin;
+
+	if (!part->rewind.running) {
 		/* Whatever comes now looks at what it has left. */
 		if (clone_is_staged(ex))
-			ex->rewind.judged = false;
+			part->rewind.judged = false;
 		clone_forget(ex);
-	} else if (!ex->rewind_copies || ex->local->leaving ||
+	} else if (!part->rewind.copying || ex->local->leaving ||
 	    ex->order.kind != ORDER_FOLLOW ||
-	    ex->order.source_id != ex->clone.source_id) {
+	    ex->order.source_id != part->clone.source_id) {
 		log_info("rejoin", "pg_rewind is ended, and has changed "
 		    "nothing");
 		clone_stop_child(ex);
@@ -51,7 +56,7 @@ clone_interrupt(struct execute *ex)
 void
 clone_give_up(struct execute *ex)
 {
-	struct clone_run *run = &ex->clone;
+	struct clone_run *run = &ex->rejoin->clone;
 
 	if (ex->order.kind == ORDER_CLONE)
 		return;
@@ -86,6 +91,7 @@ prepare_done(struct work *work)
 {
 	const struct clone_work *clone = (struct clone_work *)work;
 	struct execute *ex = work->ex;
+	struct rejoin_part *part = ex->rejoin;
 
 	ex->markers_known = false;
 	archiver_kept(ex, &clone->keep);
@@ -93,13 +99,13 @@ prepare_done(struct work *work)
 		clone_fail(ex, "clone", work->task.errmsg);
 		return;
 	}
-	ex->rewind.errors = 0;
+	part->rewind.errors = 0;
 	/* The marker of a stage is that of this copy. */
-	ex->rewind.judged = true;
-	ex->rewind.changed = false;
-	ex->clone.delta = clone->delta;
-	memcpy(ex->clone.like, clone->like, sizeof(clone->like));
-	ex->clone.step = CLONE_COPY;
+	part->rewind.judged = true;
+	part->rewind.changed = false;
+	part->clone.delta = clone->delta;
+	memcpy(part->clone.like, clone->like, sizeof(clone->like));
+	part->clone.step = CLONE_COPY;
 }
 
 /*
@@ -109,7 +115,7 @@ prepare_done(struct work *work)
 static void
 read_options(struct execute *ex)
 {
-	struct clone_options *options = &ex->clone.options;
+	struct clone_options *options = &ex->rejoin->clone.options;
 	const struct job *job = state_job(&ex->local->state,
 	    ex->order.job_id);
 	char args[JOB_ARGS_MAX + 1];
@@ -130,6 +136,7 @@ read_options(struct execute *ex)
 static void
 prepare(struct execute *ex)
 {
+	struct rejoin_part *part = ex->rejoin;
 	const struct job *job;
 	struct clone_work *clone;
 	char errmsg[ERRMSG_MAX], password[WORK_PASSWORD_MAX];
@@ -145,23 +152,24 @@ prepare(struct execute *ex)
 		return;
 	memcpy(clone->password, password, sizeof(password));
 	clone->major = ex->local->state.pg_major;
-	clone->replace = ex->clone.options.replace;
+	clone->replace = part->clone.options.replace;
 	clone->job_id = ex->order.job_id;
 	clone->again = ex->order.kind != ORDER_CLONE;
 	clone->system_identifier = ex->local->state.system_identifier;
 	/* There is a manifest only of what is sent as a whole, and a backup is
 	 * put into an empty place. */
-	clone->send_all = ex->clone.whole || ex->clone.options.verify ||
+	clone->send_all = part->clone.whole || part->clone.options.verify ||
 	    backup_is_wanted(ex);
 	memcpy(clone->copy_program, ex->server->copy_program,
 	    sizeof(clone->copy_program));
 	job = state_job(&ex->local->state, ex->order.job_id);
 	if (!clone->again && job != NULL)
 		snprintf(clone->args, sizeof(clone->args), "%s", job->args);
-	clone->whole = clone->again && ex->clone_marker && !ex->clone_half;
+	clone->whole = clone->again && part->markers.clone &&
+	    !part->markers.clone_half;
 	/* Half rewound, by an older program, it is of no use to anybody. */
 	clone->aside = clone->again && !clone_may_be_last(ex) &&
-	    !(ex->rewind_marker && ex->rewind.changed);
+	    !(part->markers.rewind && part->rewind.changed);
 	if (clone->again)
 		archiver_fill_keep(ex, &clone->keep);
 	execute_work(&clone->work, "clone: prepare", prepare_done);
@@ -175,7 +183,7 @@ finish_failed(struct execute *ex, const char *error)
 {
 	struct child_result result = { 0 };
 
-	if (!ex->clone.from_backup || ex->rewinding) {
+	if (!ex->rejoin->clone.from_backup || ex->rejoin->rewind.running) {
 		clone_fail(ex, "clone", error);
 		return;
 	}
@@ -200,7 +208,7 @@ finish_done(struct work *work)
 	ex->markers_known = false;
 	ex->history.known = false;
 	relapse_forget(ex);
-	ex->clone.step = CLONE_DONE;
+	ex->rejoin->clone.step = CLONE_DONE;
 	if (ex->order.kind == ORDER_CLONE)
 		execute_result(ex, ORDER_DONE, "%s", "");
 }
@@ -224,7 +232,7 @@ clone_finish(struct execute *ex, const char *name)
 	/* Nobody is to go by what the directory was. */
 	guarded_forget_control(ex->server);
 	finish->conf = ex->local->conf;
-	finish->cloned = ex->clone.step == CLONE_FINISH;
+	finish->cloned = ex->rejoin->clone.step == CLONE_FINISH;
 	finish->system_identifier = ex->local->state.system_identifier;
 	execute_work(&finish->work, name, finish_done);
 }
@@ -233,55 +241,57 @@ clone_finish(struct execute *ex, const char *name)
 static bool
 is_made(const struct execute *ex)
 {
+	const struct rejoin_part *part = ex->rejoin;
 	const struct member *self = state_member(&ex->local->state,
 	    local_self(ex->local));
 
-	return ex->order.kind == ORDER_CLONE && ex->clone.step ==
-	    CLONE_BEGIN && ex->clone_marker && !ex->clone_half &&
-	    self != NULL && ex->cloned == self->incarnation;
+	return ex->order.kind == ORDER_CLONE && part->clone.step ==
+	    CLONE_BEGIN && part->markers.clone && !part->markers.clone_half &&
+	    self != NULL && part->markers.cloned == self->incarnation;
 }
 
 void
 clone_turn(struct execute *ex)
 {
+	struct rejoin_part *part = ex->rejoin;
 	uint64_t index = ex->order.kind == ORDER_CLONE ? ex->order.index :
 	    ex->order.reclone;
 
-	if (ex->clone.step == CLONE_DONE && ex->clone.index == index) {
+	if (part->clone.step == CLONE_DONE && part->clone.index == index) {
 		/* Report it again: a step that waits resets the result. */
 		if (ex->order.kind == ORDER_CLONE)
 			execute_result(ex, ORDER_DONE, "%s", "");
 		return;
 	}
-	if (ex->clone.index != index) {
+	if (part->clone.index != index) {
 		clone_forget(ex);
-		ex->clone.index = index;
-		ex->clone.begun = ex->local->now;
+		part->clone.index = index;
+		part->clone.begun = ex->local->now;
 		read_options(ex);
 	}
-	if (monotime_before(ex->local->now, ex->clone.retry_at))
+	if (monotime_before(ex->local->now, part->clone.retry_at))
 		return;
 	if (is_made(ex)) {
-		ex->clone.step = CLONE_DONE;
+		part->clone.step = CLONE_DONE;
 		execute_result(ex, ORDER_DONE, "%s", "");
 		return;
 	}
-	if (ex->clone.options.adopt) {
+	if (part->clone.options.adopt) {
 		adopt_begin(ex);
 		return;
 	}
-	switch (ex->clone.step) {
+	switch (part->clone.step) {
 	case CLONE_BEGIN:
 		prepare(ex);
 		break;
 	case CLONE_COPY:
-		copy_begin(ex);
+		clone_start_copy(ex);
 		break;
 	case CLONE_COPYING:
 		copy_watch(ex);
 		break;
 	case CLONE_VERIFY:
-		copy_verify(ex);
+		clone_start_verify(ex);
 		break;
 	case CLONE_FINISH:
 		clone_finish(ex, "clone: finish");

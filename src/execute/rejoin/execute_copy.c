@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../execute_internal.h"
 #include "core/shorten.h"
 #include "host/provision.h"
 #include "lib/log.h"
 #include "lib/progress.h"
+#include "rejoin_internal.h"
 
 #define SLOT_WAIT_MS	15000	/* the source makes slot and hba line first */
 #define TUNNEL_WAIT_MS	60000	/* a new coordinator makes another tunnel */
@@ -27,7 +27,7 @@
 int
 clone_spawn(struct execute *ex, struct spawn *spawn, char *errmsg)
 {
-	struct clone_run *clone = &ex->clone;
+	struct clone_run *clone = &ex->rejoin->clone;
 
 	ex->server->pg.tls = ex->local->state.settings.tls;
 	spawn->pg = &ex->server->pg;
@@ -44,14 +44,16 @@ clone_spawn(struct execute *ex, struct spawn *spawn, char *errmsg)
 void
 clone_stop_child(struct execute *ex)
 {
-	ex->local->world->stop_child(ex->local->world, ex->clone.child, false);
+	ex->local->world->stop_child(ex->local->world, ex->rejoin->clone.child,
+	    false);
 }
 
 void
 clone_child_ended(struct execute *ex)
 {
-	ex->local->world->stop_child(ex->local->world, ex->clone.child, true);
-	ex->clone.child = NULL;
+	ex->local->world->stop_child(ex->local->world, ex->rejoin->clone.child,
+	    true);
+	ex->rejoin->clone.child = NULL;
 	ex->local->now = local_clock(ex->local);
 }
 
@@ -61,12 +63,13 @@ clone_child_ended(struct execute *ex)
 static void
 say_progress(struct execute *ex)
 {
+	struct rejoin_part *part = ex->rejoin;
 	char text[PROGRESS_TEXT_MAX];
 
 	snprintf(ex->message, sizeof(ex->message), "copying from %s: %s",
-	    state_name(ex->clone.source_id, &ex->local->state),
-	    progress_format(ex->clone.done_bytes, ex->clone.total_bytes,
-	    monotime_diff_ms(local_clock(ex->local), ex->clone.copying_since),
+	    state_name(part->clone.source_id, &ex->local->state),
+	    progress_format(part->clone.done_bytes, part->clone.total_bytes,
+	    monotime_diff_ms(local_clock(ex->local), part->clone.copying_since),
 	    text));
 	local_ask_turn(ex->local, TURN_REPORT);
 }
@@ -75,10 +78,11 @@ say_progress(struct execute *ex)
 static void
 note_error(struct execute *ex, const char *line)
 {
+	struct rejoin_part *part = ex->rejoin;
 	const char *at = strstr(line, "error: ");
 
-	if (at != NULL && ex->clone.error[0] == '\0')
-		shorten_copy(ex->clone.error, sizeof(ex->clone.error),
+	if (at != NULL && part->clone.error[0] == '\0')
+		shorten_copy(part->clone.error, sizeof(part->clone.error),
 		    at + strlen("error: "));
 }
 
@@ -86,18 +90,20 @@ static void
 copy_line(void *arg, const char *line, bool is_error)
 {
 	struct execute *ex = arg;
+	struct rejoin_part *part = ex->rejoin;
 	uint64_t done, total;
 
-	ex->clone.heard = local_clock(ex->local);
+	part->clone.heard = local_clock(ex->local);
 	if (strstr(line, PROGRESS_SYNCING) != NULL)
-		ex->clone.syncing = true;
+		part->clone.syncing = true;
 	if (postgres_parse_progress(line, &done, &total)) {
-		ex->clone.done_bytes = done;
-		ex->clone.total_bytes = total;
+		part->clone.done_bytes = done;
+		part->clone.total_bytes = total;
 		if (done != 0)
 			say_progress(ex);
 	} else if (is_error) {
-		log_info("clone", "%s: %s", ex->clone.delta ? "failover-copy" :
+		log_info("clone", "%s: %s",
+		    part->clone.delta ? "failover-copy" :
 		    "pg_basebackup", line);
 		note_error(ex, line);
 	}
@@ -110,8 +116,8 @@ copy_line(void *arg, const char *line, bool is_error)
 static bool
 may_try_again(const struct execute *ex, const char *error)
 {
-	return ex->clone.attempt + 1 < COPY_ATTEMPTS &&
-	    (!ex->clone.from_backup || ex->order.kind != ORDER_CLONE) &&
+	return ex->rejoin->clone.attempt + 1 < COPY_ATTEMPTS &&
+	    (!ex->rejoin->clone.from_backup || ex->order.kind != ORDER_CLONE) &&
 	    strstr(error, strerror(ENOSPC)) == NULL;
 }
 
@@ -126,8 +132,8 @@ is_early(const struct clone_run *clone, monotime_t now)
 static const char *
 source_name(const struct execute *ex)
 {
-	return ex->clone.from_backup ? "the backup" :
-	    state_name(ex->clone.source_id, &ex->local->state);
+	return ex->rejoin->clone.from_backup ? "the backup" :
+	    state_name(ex->rejoin->clone.source_id, &ex->local->state);
 }
 
 /*
@@ -152,7 +158,7 @@ note_refusal(struct execute *ex, const char *node, const char *words)
 void
 copy_failed(struct execute *ex, const struct child_result *result)
 {
-	struct clone_run *clone = &ex->clone;
+	struct clone_run *clone = &ex->rejoin->clone;
 	const char *error = clone->error[0] != '\0' ? clone->error :
 	    result->error;
 
@@ -197,7 +203,7 @@ clone_silence_ms(const struct execute *ex)
 void
 copy_watch(struct execute *ex)
 {
-	struct clone_run *clone = &ex->clone;
+	struct clone_run *clone = &ex->rejoin->clone;
 	int64_t limit_ms = clone_silence_ms(ex) *
 	    (clone->done_bytes == 0 ? 2 : 1);
 
@@ -214,6 +220,7 @@ static void
 copy_done(void *arg, const struct child_result *result)
 {
 	struct execute *ex = arg;
+	struct rejoin_part *part = ex->rejoin;
 
 	clone_child_ended(ex);
 	if (!result->ok) {
@@ -222,7 +229,7 @@ copy_done(void *arg, const struct child_result *result)
 	}
 	/* A backup has been checked by whoever keeps it, and what differed
 	 * page by page. */
-	ex->clone.step = ex->clone.from_backup || ex->clone.delta ?
+	part->clone.step = part->clone.from_backup || part->clone.delta ?
 	    CLONE_FINISH : CLONE_VERIFY;
 	execute_again(ex, 0);
 }
@@ -234,11 +241,12 @@ copy_done(void *arg, const struct child_result *result)
 static const struct member *
 choose_source(const struct execute *ex)
 {
+	const struct rejoin_part *part = ex->rejoin;
 	const struct state *state = &ex->local->state;
 	const struct member *named = state_member_named(state,
-	    ex->clone.options.source);
+	    part->clone.options.source);
 
-	if (ex->clone.attempt == 0 && !ex->clone.delta && named != NULL &&
+	if (part->clone.attempt == 0 && !part->clone.delta && named != NULL &&
 	    named->has_data && named->phase == MEMBER_READY && !named->leaving)
 		return named;
 	return state_member(state, ex->order.source_id);
@@ -267,9 +275,9 @@ clone_source(struct execute *ex, char *host, size_t host_size, char *port,
 }
 
 void
-copy_begin(struct execute *ex)
+clone_start_copy(struct execute *ex)
 {
-	struct clone_run *clone = &ex->clone;
+	struct clone_run *clone = &ex->rejoin->clone;
 	struct postgres_copy *how = &clone->options.copy;
 	const struct member *source = choose_source(ex);
 	char host[ADDRESS_MAX_LEN + 1], port[16], slot[80];
@@ -334,24 +342,26 @@ static void
 verified(void *arg, const struct child_result *result)
 {
 	struct execute *ex = arg;
+	struct rejoin_part *part = ex->rejoin;
 
 	clone_child_ended(ex);
 	if (!result->ok) {
 		clone_fail(ex, "the copy is not as its manifest says",
-		    ex->clone.error[0] != '\0' ? ex->clone.error :
+		    part->clone.error[0] != '\0' ? part->clone.error :
 		    result->error);
 		return;
 	}
-	ex->clone.step = CLONE_FINISH;
+	part->clone.step = CLONE_FINISH;
 	execute_again(ex, 0);
 }
 
 void
-copy_verify(struct execute *ex)
+clone_start_verify(struct execute *ex)
 {
+	struct rejoin_part *part = ex->rejoin;
 	struct spawn spawn = { .kind = SPAWN_VERIFY,
-	    .source_id = ex->clone.source_id,
-	    .every_byte = ex->clone.options.verify,
+	    .source_id = part->clone.source_id,
+	    .every_byte = part->clone.options.verify,
 	    .line = verify_line, .done = verified };
 	char errmsg[ERRMSG_MAX];
 
@@ -359,7 +369,7 @@ copy_verify(struct execute *ex)
 		clone_fail(ex, "clone", errmsg);
 		return;
 	}
-	ex->clone.step = CLONE_VERIFYING;
+	part->clone.step = CLONE_VERIFYING;
 	execute_result(ex, ORDER_RUNNING, "copied; checking it against its "
-	    "manifest%s", ex->clone.options.verify ? ", every byte" : "");
+	    "manifest%s", part->clone.options.verify ? ", every byte" : "");
 }

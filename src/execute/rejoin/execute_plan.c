@@ -6,35 +6,7 @@
  */
 #include <string.h>
 
-#include "../execute_internal.h"
-
-/* Of a file that is not there nothing is known: 0. */
-static void
-history_done(struct work *work)
-{
-	const struct history_work *history = (struct history_work *)work;
-	struct execute *ex = work->ex;
-
-	ex->history.known = true;
-	ex->history.timeline = history->timeline;
-	ex->history.begin = history->begin;
-}
-
-bool
-plan_history(struct execute *ex, uint32_t timeline, lsn_t *begin)
-{
-	struct history_work *history;
-
-	*begin = ex->history.begin;
-	if (ex->history.known && ex->history.timeline == timeline)
-		return true;
-	if (ex->busy != NULL || (history = execute_work_new(ex,
-	    TASK_READ_HISTORY, sizeof(*history))) == NULL)
-		return false;
-	history->timeline = timeline;
-	execute_work(&history->work, "timeline history", history_done);
-	return false;
-}
+#include "rejoin_internal.h"
 
 /* Where the WAL of this node ends, if that can be known now. */
 static bool
@@ -65,27 +37,29 @@ known_end(const struct execute *ex, uint32_t *timeline, lsn_t *end)
 void
 plan_make(struct execute *ex, struct step_facts *f)
 {
+	struct rejoin_part *part = ex->rejoin;
 	const struct server *server = ex->server;
 	const struct postgres_control *control = &server->control;
 
-	memset(&ex->end, 0, sizeof(ex->end));
-	f->end_known = known_end(ex, &ex->end.timeline, &ex->end.end) &&
-	    plan_history(ex, ex->end.timeline, &ex->end.begin);
-	ex->end_known = f->end_known;
-	ex->end.no_rewind = !server->guarded && server->control_known &&
+	memset(&part->end, 0, sizeof(part->end));
+	f->end_known = known_end(ex, &part->end.timeline, &part->end.end) &&
+	    execute_timeline_begin(ex, part->end.timeline, &part->end.begin);
+	part->end_known = f->end_known;
+	part->end.no_rewind = !server->guarded && server->control_known &&
 	    !control->checksums && !control->wal_log_hints;
-	memset(&ex->found, 0, sizeof(ex->found));
-	f->plan = f->end_known ? rejoin_plan(&ex->local->state, &ex->end,
-	    &ex->found) : REJOIN_WAIT;
-	if (f->plan != ex->plan || monotime_is_never(ex->plan_since)) {
-		ex->plan = f->plan;
-		ex->plan_since = ex->local->now;
+	memset(&part->found, 0, sizeof(part->found));
+	f->plan = f->end_known ? rejoin_plan(&ex->local->state, &part->end,
+	    &part->found) : REJOIN_WAIT;
+	if (f->plan != part->plan || monotime_is_never(part->plan_since)) {
+		part->plan = f->plan;
+		part->plan_since = ex->local->now;
 	}
-	f->plan_age_ms = monotime_diff_ms(ex->local->now, ex->plan_since);
+	f->plan_age_ms = monotime_diff_ms(ex->local->now, part->plan_since);
 	if (f->end_known && f->plan != REJOIN_ATTACH &&
 	    (!server->guarded || f->plan_age_ms >= STEP_SETTLED_MS))
-		wal_check_rewind(ex->server, &ex->order, &ex->end,
-		    server->guarded ? server->looked.replay_lsn : ex->end.end);
+		wal_check_rewind(ex->server, &ex->order, &part->end,
+		    server->guarded ? server->looked.replay_lsn :
+		    part->end.end);
 	if (!wal_check_has_conflict(server))
 		return;
 	f->plan = REJOIN_REFUSE;
@@ -95,51 +69,59 @@ plan_make(struct execute *ex, struct step_facts *f)
 
 /* What is in the data directory, should nobody else come back. */
 static void
-fill_copy(const struct execute *ex, struct report_more *more)
+fill_copy(const struct execute *ex, enum step step, struct report_more *more)
 {
+	const struct rejoin_part *part = ex->rejoin;
 	const struct server *server = ex->server;
 
 	if (!server->guarded && (!ex->markers_known || !server->control_known))
 		return;
 	/* What a rewind has begun is come to an end without its source. */
-	if (!server->guarded && (ex->clone_half || !server->control.exists ||
-	    (ex->rewind_marker && ex->rewind.changed))) {
+	if (!server->guarded &&
+	    (part->markers.clone_half || !server->control.exists ||
+	    (part->markers.rewind && part->rewind.changed))) {
 		more->copy = COPY_BROKEN;
 		return;
 	}
 	/* A copy into a stage has the marker of a rewind. */
-	more->copy = !server->guarded && ex->rewind_marker &&
-	    ex->last_step == STEP_RECLONE ? COPY_KEPT : COPY_WHOLE;
-	if (ex->end_known)
+	more->copy = !server->guarded && part->markers.rewind &&
+	    step == STEP_RECLONE ? COPY_KEPT : COPY_WHOLE;
+	if (part->end_known)
 		more->copy_end = (struct position){ rejoin_epoch(
-		    &ex->local->state, ex->end.timeline, ex->end.begin),
-		    ex->end.end };
+		    &ex->local->state, part->end.timeline, part->end.begin),
+		    part->end.end };
 }
 
 void
-plan_fill_report(const struct execute *ex, struct report *report)
+plan_fill_report(const struct execute *ex, enum step step,
+    struct report *report)
 {
-	fill_copy(ex, &report->more);
-	report->plan = (uint8_t)ex->plan;
-	if (ex->last_step == STEP_ASK_CLONE || ex->last_step == STEP_RECLONE ||
-	    (ex->relapse.stuck && relapse_is_hopeless(&ex->relapse.count)))
+	const struct rejoin_part *part = ex->rejoin;
+
+	fill_copy(ex, step, &report->more);
+	report->plan = (uint8_t)part->plan;
+	if (step == STEP_ASK_CLONE || step == STEP_RECLONE ||
+	    relapse_needs_clone(ex))
 		report->plan = REJOIN_RECLONE;
 	else if (wal_check_has_conflict(ex->server))
 		report->plan = REJOIN_REFUSE;
-	else if (ex->plan == REJOIN_RECLONE)
+	else if (part->plan == REJOIN_RECLONE)
 		report->plan = REJOIN_WAIT;	/* not for long enough yet */
-	else if (ex->foreign)
+	else if (part->foreign)
 		report->plan = REJOIN_REFUSE;
-	damaged_fill_report(ex, report);
-	if (ex->end_known) {
-		report->end_timeline = ex->end.timeline;
-		report->end_lsn = ex->end.end;
-		report->end_begin = ex->end.begin;
-		report->fork_lsn = ex->found.fork;
+	damaged_fill_report(ex, part->foreign, report);
+	if (part->end_known) {
+		report->end_timeline = part->end.timeline;
+		report->end_lsn = part->end.end;
+		report->end_begin = part->end.begin;
+		report->fork_lsn = part->found.fork;
 	}
-	report->cloned = ex->cloned;
-	report->divergences = ex->rewind.count;
-	report->divergent_bytes = ex->rewind.bytes;
-	report->divergent_commits = ex->rewind.counted ?
-	    ex->rewind.commits : UINT64_MAX;
+	report->cloned = part->markers.cloned;
+	report->progress_bytes = part->clone.done_bytes;
+	report->total_bytes = part->clone.total_bytes;
+	report->more.counted.divergences_us = part->rewind.diverged_us;
+	report->divergences = part->rewind.count;
+	report->divergent_bytes = part->rewind.bytes;
+	report->divergent_commits = part->rewind.counted ?
+	    part->rewind.commits : UINT64_MAX;
 }

@@ -2,8 +2,8 @@
  * execute_restored.c - the step by which a restored copy becomes the data
  * directory.  What it does to the disk is work_restored.c's.
  */
-#include "../execute_internal.h"
 #include "lib/log.h"
+#include "rejoin_internal.h"
 
 #define AGAIN_MS	2000
 
@@ -19,7 +19,7 @@ taken(struct work *work)
 	relapse_forget(ex);
 	ex->markers_known = ex->history.known = false;
 	if (work->task.result != 0) {
-		ex->start_failed = ex->local->now;
+		start_note_failure(ex);
 		execute_result(ex, ORDER_RUNNING, "the restored copy is not in "
 		    "place yet: %s", work->task.errmsg);
 		return;
@@ -35,8 +35,7 @@ restored_take(struct execute *ex)
 {
 	struct restored_work *work;
 
-	if (!monotime_is_never(ex->start_failed) &&
-	    monotime_diff_ms(ex->local->now, ex->start_failed) < AGAIN_MS)
+	if (start_failed_within(ex, AGAIN_MS))
 		return;
 	work = execute_work_new(ex, TASK_TAKE_RESTORED, sizeof(*work));
 	if (work == NULL)

@@ -10,11 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "../archive/execute_archive.h"
 #include "core/mutant.h"
 #include "core/shorten.h"
 #include "lib/log.h"
 #include "lib/progress.h"
+#include "rejoin_internal.h"
 
 #define REWIND_AGAIN_MS	2000
 #define ROOM_AGAIN_MS	30000	/* after the disk was full */
@@ -25,7 +26,7 @@ rewind_is_hopeless(const struct execute *ex)
 {
 	/* The directory is what it was, and of use in any other order. */
 	return ex->order.kind == ORDER_FOLLOW &&
-	    ex->rewind.errors >= REWIND_ERRORS;
+	    ex->rejoin->rewind.errors >= REWIND_ERRORS;
 }
 
 /* ---- what has become of it? ---- */
@@ -35,11 +36,12 @@ judged(struct work *work)
 {
 	const struct stage_work *stage = (struct stage_work *)work;
 	struct execute *ex = work->ex;
-	const char *error = ex->rewind.error;
+	struct rejoin_part *part = ex->rejoin;
+	const char *error = part->rewind.error;
 
 	ex->markers_known = false;
-	ex->rewind.judged = stage->changed;
-	ex->rewind.changed = stage->changed;
+	part->rewind.judged = stage->changed;
+	part->rewind.changed = stage->changed;
 	if (stage->changed) {
 		log_warning("rejoin", "the rewind that broke off had begun to "
 		    "write%s%s", work->task.errmsg[0] != '\0' ?
@@ -48,12 +50,12 @@ judged(struct work *work)
 	}
 	if (work->task.result == 0 && stage->whole) {
 		log_info("rejoin", "rewound");
-		ex->rewind.errors = 0;
-		ex->rewind.done = ex->rewind.kept;
+		part->rewind.errors = 0;
+		part->rewind.done = part->rewind.kept;
 		clone_finish(ex, "rewind: finish");
 		return;
 	}
-	ex->rewind.ended = ex->local->now;
+	part->rewind.ended = ex->local->now;
 	if (work->task.result != 0)
 		execute_result(ex, ORDER_RUNNING, "%s: %s", stage->whole ?
 		    "what was fetched for its rewind is not in place yet" :
@@ -68,10 +70,11 @@ judged(struct work *work)
 static bool
 is_too_early(const struct execute *ex)
 {
-	bool full = strstr(ex->rewind.error, strerror(ENOSPC)) != NULL;
+	const struct rejoin_part *part = ex->rejoin;
+	bool full = strstr(part->rewind.error, strerror(ENOSPC)) != NULL;
 
-	return !monotime_is_never(ex->rewind.ended) && monotime_diff_ms(
-	    ex->local->now, ex->rewind.ended) < (full ? ROOM_AGAIN_MS :
+	return !monotime_is_never(part->rewind.ended) && monotime_diff_ms(
+	    ex->local->now, part->rewind.ended) < (full ? ROOM_AGAIN_MS :
 	    REWIND_AGAIN_MS);
 }
 
@@ -120,17 +123,18 @@ static void
 rewound(void *arg, const struct child_result *result)
 {
 	struct execute *ex = arg;
+	struct rejoin_part *part = ex->rejoin;
 	const char *said = strstr(result->error, "error: ");
 
 	clone_child_ended(ex);
-	ex->rewinding = false;
+	part->rewind.running = false;
 	ex->busy = NULL;
 	said = said != NULL ? said + strlen("error: ") : result->error;
-	shorten_copy(ex->rewind.error, sizeof(ex->rewind.error),
-	    ex->clone.error[0] != '\0' ? ex->clone.error : said);
+	shorten_copy(part->rewind.error, sizeof(part->rewind.error),
+	    part->clone.error[0] != '\0' ? part->clone.error : said);
 	if (result->exit_status > 0 && !is_absence(result->error))
-		ex->rewind.errors++;
-	ex->rewind.judged = false;
+		part->rewind.errors++;
+	part->rewind.judged = false;
 	ex->markers_known = false;
 	judge(ex);
 }
@@ -139,19 +143,20 @@ static void
 rewind_line(void *arg, const char *line, bool is_error)
 {
 	struct execute *ex = arg;
+	struct rejoin_part *part = ex->rejoin;
 
 	(void)is_error;
 	log_info("rejoin", "%s", line);
-	ex->clone.heard = local_clock(ex->local);
+	part->clone.heard = local_clock(ex->local);
 	/* A warning of the server says nothing about the progress. */
 	if (strncmp(line, "WARNING: ", 9) == 0 ||
 	    strncmp(line, "DETAIL: ", 8) == 0 || strncmp(line, "HINT: ", 6) == 0)
 		return;
 	if (strstr(line, "need to copy") != NULL)
-		ex->rewind_copies = true;
+		part->rewind.copying = true;
 	/* What it does next here: looks for the last common checkpoint, reads
 	 * the target's files and WAL, has all on the disk. */
-	ex->clone.syncing = strstr(line, "servers diverged") != NULL ||
+	part->clone.syncing = strstr(line, "servers diverged") != NULL ||
 	    strstr(line, "target") != NULL ||
 	    strstr(line, PROGRESS_SYNCING) != NULL;
 }
@@ -160,10 +165,10 @@ rewind_line(void *arg, const char *line, bool is_error)
 void
 rewind_watch(struct execute *ex)
 {
-	struct clone_run *run = &ex->clone;
+	struct clone_run *run = &ex->rejoin->clone;
 	int64_t limit_ms = clone_silence_ms(ex);
 
-	if (!ex->rewinding || run->syncing ||
+	if (!ex->rejoin->rewind.running || run->syncing ||
 	    monotime_diff_ms(ex->local->now, run->heard) < limit_ms)
 		return;
 	snprintf(run->error, sizeof(run->error), "its source has sent nothing "
@@ -184,12 +189,12 @@ start_child(struct execute *ex, bool restores)
 
 	if (!clone_source(ex, host, sizeof(host), port, sizeof(port)))
 		return;
-	ex->rewind_copies = false;
+	ex->rejoin->rewind.copying = false;
 	if (clone_spawn(ex, &spawn, errmsg) != 0) {
 		execute_result(ex, ORDER_FAILED, "rewind: %s", errmsg);
 		return;
 	}
-	ex->rewinding = true;
+	ex->rejoin->rewind.running = true;
 	ex->busy = "pg_rewind";
 	ex->busy_since = ex->local->now;
 }
@@ -199,13 +204,15 @@ start_child(struct execute *ex, bool restores)
 static void
 note_divergence(struct execute *ex, const struct postgres_divergence *d)
 {
+	struct rejoin_part *part = ex->rejoin;
+
 	if (!lsn_is_known(d->from) || d->to.value <= d->from.value)
 		return;
-	ex->rewind.count++;
-	ex->counted.divergences_us = local_wall_us(ex->local);
-	ex->rewind.bytes = d->to.value - d->from.value;
-	ex->rewind.commits = d->commits;
-	ex->rewind.counted = d->counted;
+	part->rewind.count++;
+	part->rewind.diverged_us = local_wall_us(ex->local);
+	part->rewind.bytes = d->to.value - d->from.value;
+	part->rewind.commits = d->commits;
+	part->rewind.counted = d->counted;
 	if (d->kept[0] != '\0')
 		log_warning("rejoin", "the WAL that is rewound is kept in "
 		    "\"%s\"", d->kept);
@@ -217,32 +224,34 @@ note_divergence(struct execute *ex, const struct postgres_divergence *d)
 static void
 say_rewinding(struct execute *ex)
 {
+	struct rejoin_part *part = ex->rejoin;
 	char from[LSN_TEXT_MAX], to[LSN_TEXT_MAX];
 
-	if (lsn_is_known(ex->found.fork))
+	if (lsn_is_known(part->found.fork))
 		execute_result(ex, ORDER_RUNNING, "rewinding: its WAL ends at "
 		    "%s, the cluster left that timeline at %s (%llu bytes "
 		    "were never on the new primary)",
-		    lsn_format(ex->end.end, from),
-		    lsn_format(ex->found.fork, to), (unsigned long long)
-		    (ex->end.end.value - ex->found.fork.value));
+		    lsn_format(part->end.end, from),
+		    lsn_format(part->found.fork, to), (unsigned long long)
+		    (part->end.end.value - part->found.fork.value));
 	else
 		execute_result(ex, ORDER_RUNNING, "rewinding: its timeline %u "
-		    "is none of the present primary's", ex->end.timeline);
+		    "is none of the present primary's", part->end.timeline);
 }
 
 /* Nothing was kept, marked or begun: it is asked again. */
 static void
 source_is_silent(struct execute *ex, const struct rewind_work *rewind)
 {
+	struct rejoin_part *part = ex->rejoin;
 	const char *errmsg = rewind->work.task.errmsg;
 
-	shorten_copy(ex->rewind.error, sizeof(ex->rewind.error), errmsg);
+	shorten_copy(part->rewind.error, sizeof(part->rewind.error), errmsg);
 	if (!is_absence(errmsg))
-		ex->rewind.errors++;
-	ex->rewind.ended = ex->local->now;
+		part->rewind.errors++;
+	part->rewind.ended = ex->local->now;
 	if (!rewind->again)
-		ex->rewind.kept.timeline = 0;
+		part->rewind.kept.timeline = 0;
 	execute_result(ex, ORDER_RUNNING, "before it is rewound, the timeline "
 	    "of %s has to be known: %s", state_name(ex->order.source_id,
 	    &ex->local->state), errmsg);
@@ -252,11 +261,13 @@ source_is_silent(struct execute *ex, const struct rewind_work *rewind)
 static void
 cannot_pass(struct execute *ex, const char *directory)
 {
-	shorten_format(ex->rewind.error, sizeof(ex->rewind.error),
+	struct rejoin_part *part = ex->rejoin;
+
+	shorten_format(part->rewind.error, sizeof(part->rewind.error),
 	    "it cannot be rewound, because \"%s\" is not PostgreSQL's",
 	    directory);
-	log_warning("rejoin", "%s", ex->rewind.error);
-	ex->rewind.errors = REWIND_ERRORS;
+	log_warning("rejoin", "%s", part->rewind.error);
+	part->rewind.errors = REWIND_ERRORS;
 }
 
 static void
@@ -264,6 +275,7 @@ marked(struct work *work)
 {
 	const struct rewind_work *rewind = (struct rewind_work *)work;
 	struct execute *ex = work->ex;
+	struct rejoin_part *part = ex->rejoin;
 
 	ex->markers_known = false;
 	archiver_kept(ex, &rewind->keep);
@@ -274,7 +286,7 @@ marked(struct work *work)
 	if (work->task.result != 0) {
 		execute_result(ex, ORDER_FAILED, "rewind: %s",
 		    work->task.errmsg);
-		ex->rewind.ended = ex->local->now;
+		part->rewind.ended = ex->local->now;
 		return;
 	}
 	if (rewind->foreign[0] != '\0') {
@@ -285,15 +297,15 @@ marked(struct work *work)
 		execute_result(ex, ORDER_RUNNING, "it is rewound as soon as "
 		    "%s has written a checkpoint on its timeline",
 		    state_name(ex->order.source_id, &ex->local->state));
-		ex->rewind.ended = ex->local->now;
+		part->rewind.ended = ex->local->now;
 		if (!rewind->again)
-			ex->rewind.kept.timeline = 0;
+			part->rewind.kept.timeline = 0;
 		return;
 	}
 	say_rewinding(ex);
 	if (!rewind->again)
 		note_divergence(ex, &rewind->divergence);
-	ex->rewind.judged = ex->rewind.changed = false;
+	part->rewind.judged = part->rewind.changed = false;
 	start_child(ex, postgres_rewind_restores(&work->pg,
 	    rewind->restore_command));
 }
@@ -306,10 +318,11 @@ marked(struct work *work)
 static bool
 gives_up_unchanged(struct execute *ex)
 {
-	struct rewind_run *run = &ex->rewind;
+	struct rejoin_part *part = ex->rejoin;
+	struct rewind_run *run = &part->rewind;
 
-	if (run->done.timeline != ex->end.timeline ||
-	    run->done.end.value != ex->end.end.value)
+	if (run->done.timeline != part->end.timeline ||
+	    run->done.end.value != part->end.end.value)
 		return false;
 	run->done.timeline = 0;
 	snprintf(run->error, sizeof(run->error), "pg_rewind reports success, "
@@ -323,6 +336,7 @@ gives_up_unchanged(struct execute *ex)
 void
 rewind_begin(struct execute *ex)
 {
+	struct rejoin_part *part = ex->rejoin;
 	struct rewind_work *rewind;
 	char errmsg[ERRMSG_MAX];
 
@@ -341,12 +355,12 @@ rewind_begin(struct execute *ex)
 	snprintf(rewind->restore_command, sizeof(rewind->restore_command), "%s",
 	    ex->local->state.settings.restore_command);
 	/* The same WAL is kept and counted once. */
-	rewind->again = ex->rewind.kept.timeline == ex->end.timeline &&
-	    ex->rewind.kept.end.value == ex->end.end.value;
-	ex->rewind.kept = ex->end;
-	rewind->divergence.timeline = ex->end.timeline;
-	rewind->divergence.from = ex->found.fork;
-	rewind->divergence.to = ex->end.end;
+	rewind->again = part->rewind.kept.timeline == part->end.timeline &&
+	    part->rewind.kept.end.value == part->end.end.value;
+	part->rewind.kept = part->end;
+	rewind->divergence.timeline = part->end.timeline;
+	rewind->divergence.from = part->found.fork;
+	rewind->divergence.to = part->end.end;
 	rewind->divergence.segment_bytes = ex->server->control.segment_bytes;
 	archiver_fill_keep(ex, &rewind->keep);
 	if (execute_read_password(ex, rewind->password, errmsg) != 0) {

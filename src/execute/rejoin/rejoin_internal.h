@@ -1,16 +1,13 @@
 /*
- * rejoin_internal.h - how a data directory comes to follow the primary: plan,
- * rewind, clone, adoption.
+ * rejoin_internal.h - the private state and functions of this folder.
  */
 #ifndef FAILOVERD_REJOIN_INTERNAL_H
 #define FAILOVERD_REJOIN_INTERNAL_H
 
 #include "core/rejoin.h"
-#include "core/step.h"
 #include "execute/clone_options.h"
 #include "execute/work_copy.h"
-
-struct execute;
+#include "execute_rejoin.h"
 
 enum clone_step {
 	CLONE_BEGIN,
@@ -24,115 +21,133 @@ enum clone_step {
 
 struct clone_run {
 	enum clone_step step;
-	unsigned tries;			/* of a member's own copy */
-	uint64_t index;			/* entry of a job's, incarnation of a
-					 * member's own copy */
+	unsigned tries;			/* failed reclones, for the backoff */
+	/* The order's index for a new node, or the incarnation of a reclone. */
+	uint64_t index;
 	monotime_t begun, retry_at;
 	struct child *child;
 	uint64_t done_bytes, total_bytes;
 	uint32_t source_id;
 	monotime_t copying_since;
-	monotime_t heard;		/* the copy last said something */
-	bool syncing;			/* ... and needs the source no more */
-	unsigned attempt;		/* copies that broke off */
-	unsigned refused;		/* ... and those that never began */
-	bool from_backup;		/* by clone_command */
-	bool delta;			/* much of it may be here already ... */
-	char like[CONF_PATH_MAX];	/* ... or there; "" = nowhere else */
-	bool whole;			/* it does not help: all is sent */
-	char error[TEXT_MAX_LEN + 1];	/* first that the child complained of */
+	monotime_t heard;		/* time of the child's last output */
+	bool syncing;			/* the child is not using the source */
+	unsigned attempt;		/* copies that were interrupted */
+	unsigned refused;		/* copies that could not start */
+	bool from_backup;		/* clone_command makes the copy */
+	bool delta;			/* only differences are transferred */
+	/* directory to reuse data from, or "" */
+	char like[CONF_PATH_MAX];
+	bool whole;			/* do not try a delta copy again */
+	char error[TEXT_MAX_LEN + 1];	/* the child's first error message */
 	struct clone_options options;
 };
 
-/* pg_rewind, and what became of the last one. */
+/* The running pg_rewind, and the outcome of the last one. */
 struct rewind_run {
-	bool judged;		/* the marker that stands was looked into ... */
-	bool changed;		/* ... and it had begun to write */
-	unsigned errors;	/* that the source's absence does not explain */
-	monotime_t ended;	/* the last one, nothing changed */
+	bool running;		/* clone.child is pg_rewind */
+	bool copying;		/* pg_rewind has started to fetch data */
+	bool judged;		/* the existing rewind marker was examined */
+	bool changed;		/* an interrupted rewind has modified data */
+	unsigned errors;	/* failures although the source was reachable */
+	/* end of the last attempt that changed nothing */
+	monotime_t ended;
 	char error[TEXT_MAX_LEN + 1];
-	struct rejoin_wal kept;	/* the WAL that was kept last */
-	struct rejoin_wal done;	/* the WAL that was rewound last, without error */
-	/* for an event: what it was */
+	struct rejoin_wal kept;	/* the diverged WAL that was last saved */
+	struct rejoin_wal done;	/* the WAL that was last rewound successfully */
+	/*
+	 * Statistics on diverged WAL, from which the coordinator makes events.
+	 */
 	uint32_t count;
+	int64_t diverged_us;	/* wall clock time of the last divergence */
 	uint64_t bytes, commits;
-	bool counted;
+	bool counted;		/* the number of commits is known */
 };
 
+/* The contents of the marker files; valid while ex->markers_known is true. */
+struct marker_cache {
+	uint64_t run;		/* ex->run when the markers were read */
+	bool clone, rewind, adopt;
+	bool clone_half;	/* the clone is incomplete */
+	uint32_t cloned;	/* incarnation of the completed clone */
+	uint32_t restored;	/* timeline of the last restored copy */
+	char error[ERRMSG_MAX];	/* why the markers are unreadable, or "" */
+};
+
+struct rejoin_part {
+	struct clone_run clone;
+	struct rewind_run rewind;
+	struct marker_cache markers;
+	struct rejoin_wal end;		/* end of this node's WAL */
+	bool end_known;
+	bool foreign;			/* data of another database system */
+	enum rejoin plan;
+	struct rejoin_found found;	/* fork point and reason for the plan */
+	monotime_t plan_since;		/* when the plan last changed */
+};
+
+/* ---- execute_plan.c ---- */
+/* Decides how this node can get back to following the primary. */
+void	plan_make(struct execute *ex, struct step_facts *f);
+
 /* ---- execute_clone.c ---- */
-void	clone_turn(struct execute *ex);
-void	clone_forget(struct execute *ex);
-/*
- * Another order has come, or the agent ends: a copy is given up.  So is a rewind,
- * which has changed nothing yet; one that has begun to fetch goes on as long as
- * its source is the same.
- */
-void	clone_interrupt(struct execute *ex);
-/* A copy whose marker goes: keep = it is a member's; else it goes too. */
+/* Removes the clone marker, and unless keep is true the copied data as well. */
 void	clone_end(struct execute *ex, bool keep);
-/* The last step of a copy, and of a rewind. */
+/* Checks and configures the data directory after a copy or a rewind. */
 void	clone_finish(struct execute *ex, const char *name);
-/* The order has failed; a member's own copy is tried again later. */
+/* Fails the order with "what: detail", and calls clone_give_up(). */
 void	clone_fail(struct execute *ex, const char *what, const char *detail);
-/* The same, where the failure has been said. */
+/*
+ * Schedules a failed reclone for a retry.  A new node's clone is not retried.
+ */
 void	clone_give_up(struct execute *ex);
-/* Does the copy under way leave the data directory alone? */
+/*
+ * Returns true if the copy goes to a staging area, not to the data directory.
+ */
 bool	clone_is_staged(const struct execute *ex);
-/* May the old data be all that there is when the source is lost? */
+/* Returns true if losing the source could make the old data the only copy. */
 bool	clone_may_be_last(const struct execute *ex);
 
 /* ---- execute_copy.c ---- */
-void	copy_begin(struct execute *ex);
-/* While it runs: ends it when its source hangs. */
+void	clone_start_copy(struct execute *ex);
+/* Stops a running copy if its source has been silent for too long. */
 void	copy_watch(struct execute *ex);
-/* It is begun again, or given up. */
+/* Schedules another attempt at a failed copy, or fails the order. */
 void	copy_failed(struct execute *ex, const struct child_result *result);
-void	copy_verify(struct execute *ex);
-/* So long may a source that is waited for say nothing. */
+void	clone_start_verify(struct execute *ex);
+/* Returns how long the source of a copy or rewind may be silent. */
 int64_t	clone_silence_ms(const struct execute *ex);
-/* Host and port of the order's source; false: failed. */
+/*
+ * Finds the host and port of the order's source.  If there is no such address,
+ * fails the order and returns false.
+ */
 bool	clone_source(struct execute *ex, char *host, size_t host_size,
 	    char *port, size_t port_size);
-/* Fills in what all children have, and starts it.  -1 with errmsg. */
+/*
+ * Fills in the common members of spawn and starts the child process.  Returns
+ * 0, or -1 with errmsg.
+ */
 int	clone_spawn(struct execute *ex, struct spawn *spawn, char *errmsg);
-/* Its done will come ... */
+/* Stops the child process.  Its completion callback is still called. */
 void	clone_stop_child(struct execute *ex);
-/* ... and begins with this. */
+/* Releases the child process.  Every completion callback calls this first. */
 void	clone_child_ended(struct execute *ex);
 
 /* ---- execute_backup.c ---- */
-/* Is this copy to be made by clone_command? */
+/* Returns true if clone_command should make this copy. */
 bool	backup_is_wanted(const struct execute *ex);
-/* Its end is done's.  -1: it could not be started. */
+/*
+ * Starts clone_command, and calls done when it exits.  Returns -1 on failure.
+ */
 int	backup_begin(struct execute *ex, child_done_fn *done, char *errmsg);
 
 /* ---- execute_adopt.c ---- */
-/* Takes over the standby in the data directory, or leaves it as it is. */
+/* Takes over an existing standby.  On failure the standby is left as it was. */
 void	adopt_begin(struct execute *ex);
-/* keep = it is a member's now; else it is given back as it was. */
+/* Makes the adoption permanent if keep is true, or else undoes it. */
 void	adopt_end(struct execute *ex, bool keep);
 
-/* ---- execute_restored.c ---- */
-/* The order's restored copy becomes the data directory. */
-void	restored_take(struct execute *ex);
-
 /* ---- execute_rewind.c ---- */
-/* Rewinds a stopped standby to the fork that gather() found. */
-void	rewind_begin(struct execute *ex);
-/* A marker that stands from an earlier one: had it begun to write? */
-void	rewind_judge(struct execute *ex);
-/* While pg_rewind runs: ends it when its source hangs. */
-void	rewind_watch(struct execute *ex);
+/* Returns true if rewinding has failed so often that a new clone is needed. */
 bool	rewind_is_hopeless(const struct execute *ex);
-
-/* ---- execute_plan.c ---- */
-/* How does this node get back to the primary? */
-void	plan_make(struct execute *ex, struct step_facts *f);
-/*
- * Where the local history file says that this timeline began, 0 = it does
- * not; false: it is being read, ask again.
- */
-bool	plan_history(struct execute *ex, uint32_t timeline, lsn_t *begin);
-void	plan_fill_report(const struct execute *ex, struct report *report);
 
 #endif

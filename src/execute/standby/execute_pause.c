@@ -9,35 +9,37 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../execute_internal.h"
 #include "lib/log.h"
+#include "standby_internal.h"
 
 #define LOOK_EVERY_MS	5000
 
 bool
 pause_needs_restart(const struct execute *ex)
 {
-	return ex->pause.why[0] != '\0' && ex->server->guarded &&
-	    ex->pause.postmaster == ex->server->status.postmaster_pid;
+	return ex->standby->pause.why[0] != '\0' && ex->server->guarded &&
+	    ex->standby->pause.postmaster == ex->server->status.postmaster_pid;
 }
 
 const char *
 pause_why(const struct execute *ex)
 {
-	return pause_needs_restart(ex) ? ex->pause.why : "";
+	return pause_needs_restart(ex) ? ex->standby->pause.why : "";
 }
 
 static void
 compared(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
+	struct standby_part *part = ex->standby;
+
 	if (error != NULL || row_count != 1 || column_count != 1 ||
 	    rows[0] == NULL)
 		return;
-	ex->pause.postmaster = ex->server->status.postmaster_pid;
-	snprintf(ex->pause.why, sizeof(ex->pause.why), "its replay stands "
+	part->pause.postmaster = ex->server->status.postmaster_pid;
+	snprintf(part->pause.why, sizeof(part->pause.why), "its replay stands "
 	    "still until it is restarted: %.150s", rows[0]);
-	log_warning("act", "%s", ex->pause.why);
+	log_warning("act", "%s", part->pause.why);
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
@@ -71,7 +73,7 @@ needs_read(struct work *work)
 bool
 pause_turn(struct execute *ex, const struct report *report)
 {
-	struct pause_run *run = &ex->pause;
+	struct pause_run *run = &ex->standby->pause;
 	struct work *work;
 
 	if (!report->replay_paused) {

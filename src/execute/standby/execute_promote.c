@@ -7,10 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "../start/execute_start.h"
 #include "execute/hooks.h"
 #include "lib/log.h"
 #include "postgres/probe_sql.h"
+#include "standby_internal.h"
 
 /* Carried out, or over: a failure keeps the words of what failed. */
 static void

@@ -8,10 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "../start/execute_start.h"
 #include "execute/hooks.h"
 #include "lib/log.h"
 #include "postgres/probe_sql.h"
+#include "standby_internal.h"
 
 /*
  * The seal is kept either way; who has failed is no candidate, and what a
@@ -193,8 +194,8 @@ know_begin(struct execute *ex, struct run_seal_place *place,
 {
 	uint32_t timeline = walend_timeline(&place->timelines);
 
-	return !place->answered || plan_history(ex, received > timeline ?
-	    received : timeline, &place->begin);
+	return !place->answered || execute_timeline_begin(ex,
+	    received > timeline ? received : timeline, &place->begin);
 }
 
 static void
@@ -247,9 +248,9 @@ seal_end_blockers(struct execute *ex, monotime_t since)
 	monotime_t now = ex->local->now;
 
 	if (monotime_diff_ms(now, since) < BLOCKED_MS ||
-	    monotime_diff_ms(now, ex->blockers_ended) < BLOCKERS_MS)
+	    monotime_diff_ms(now, ex->standby->blockers_ended) < BLOCKERS_MS)
 		return;
-	ex->blockers_ended = now;
+	ex->standby->blockers_ended = now;
 	execute_sql_beside(ex, SQL_END_BLOCKERS, PROBE_SQL_END_BLOCKERS,
 	    BLOCKERS_MS, blockers_ended);
 }
@@ -402,11 +403,17 @@ seal_stopped(struct execute *ex)
 	struct server *server = ex->server;
 	lsn_t begin;
 
-	if (!plan_history(ex, server->control.timeline, &begin) ||
+	if (!execute_timeline_begin(ex, server->control.timeline, &begin) ||
 	    !run_seal_take_stopped(&server->seal, ex->order.seal_epoch,
 	    server->control.timeline, begin, server->control.shutdown_end_lsn,
 	    &ex->local->state))
 		return;
 	execute_result(ex, ORDER_DONE, "%s", "");
 	local_ask_turn(ex->local, TURN_REPORT);
+}
+
+struct standby_part *
+standby_part_new(void)
+{
+	return calloc(1, sizeof(struct standby_part));
 }

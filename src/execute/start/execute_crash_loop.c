@@ -9,27 +9,29 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../execute_internal.h"
 #include "lib/log.h"
 #include "postgres/disks.h"
+#include "start_internal.h"
 
 #define EXAMINED_ENDS	2	/* in a row: the cause is looked for */
 
 void
-execute_ended(struct execute *ex, bool answered)
+relapse_note_exit(struct execute *ex, bool answered)
 {
+	struct start_part *part = ex->start;
+
 	/* A primary that ends is the cluster's business. */
 	if (!ex->server->armed)
-		relapse_ended(&ex->relapse.count, ex->local->now);
+		relapse_ended(&part->relapse.count, ex->local->now);
 	/* The next time it says more of why. */
 	ex->server->pg.examined = !ex->server->armed &&
-	    (!answered || ex->relapse.count.ends >= EXAMINED_ENDS);
+	    (!answered || part->relapse.count.ends >= EXAMINED_ENDS);
 	if (answered)
 		return;
-	ex->start_failed = ex->local->now;
-	if (ex->relapse.words[0] != '\0')
+	start_note_failure(ex);
+	if (part->relapse.words[0] != '\0')
 		execute_result(ex, ORDER_RUNNING, "PostgreSQL ended while it "
-		    "was starting: %s", ex->relapse.words);
+		    "was starting: %s", part->relapse.words);
 	else
 		execute_result(ex, ORDER_RUNNING, "PostgreSQL ended while it "
 		    "was starting; why stands at the end of \"%.150s\"",
@@ -39,7 +41,7 @@ execute_ended(struct execute *ex, bool answered)
 void
 relapse_forget(struct execute *ex)
 {
-	memset(&ex->relapse, 0, sizeof(ex->relapse));
+	memset(&ex->start->relapse, 0, sizeof(ex->start->relapse));
 	ex->server->pg.examined = false;
 	data_files_forget(&ex->server->disks.files);
 }
@@ -59,7 +61,7 @@ has_room(const struct execute *ex)
 bool
 relapse_is_suspected(const struct execute *ex)
 {
-	const struct relapse_run *run = &ex->relapse;
+	const struct relapse_run *run = &ex->start->relapse;
 
 	/* Under a seal whatever there is may be needed. */
 	return ex->order.kind == ORDER_FOLLOW &&
@@ -70,7 +72,7 @@ relapse_is_suspected(const struct execute *ex)
 void
 relapse_judged(struct execute *ex, const struct start_work *start)
 {
-	struct relapse_run *run = &ex->relapse;
+	struct relapse_run *run = &ex->start->relapse;
 	bool hopeless = relapse_is_hopeless(&run->count);
 
 	/* Data are to blame only when there was time for an accident to pass. */
@@ -91,7 +93,7 @@ relapse_judged(struct execute *ex, const struct start_work *start)
 bool
 relapse_is_resting(const struct execute *ex)
 {
-	const struct relapse_run *run = &ex->relapse;
+	const struct relapse_run *run = &ex->start->relapse;
 
 	return run->blamed && run->judged == run->count.ends &&
 	    relapse_rests(&run->count, ex->local->now);
@@ -100,7 +102,7 @@ relapse_is_resting(const struct execute *ex)
 bool
 relapse_turn(struct execute *ex, const struct report *report)
 {
-	struct relapse_run *run = &ex->relapse;
+	struct relapse_run *run = &ex->start->relapse;
 	const struct relapse_look look = {
 		.streams = report->receiver_streaming,
 		.end = lsn_max(report->receive_lsn, report->replay_lsn),
@@ -118,4 +120,23 @@ relapse_turn(struct execute *ex, const struct report *report)
 	relapse_ended(&run->count, ex->local->now);
 	guarded_stop(ex->server);
 	return true;
+}
+
+bool
+relapse_is_stalled(const struct execute *ex)
+{
+	return ex->start->relapse.stuck;
+}
+
+bool
+relapse_needs_clone(const struct execute *ex)
+{
+	return ex->start->relapse.stuck &&
+	    relapse_is_hopeless(&ex->start->relapse.count);
+}
+
+const char *
+relapse_words(const struct execute *ex)
+{
+	return ex->start->relapse.words;
 }

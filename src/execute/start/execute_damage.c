@@ -4,8 +4,8 @@
  * Must never stop a primary: only the coordinator knows whether a standby can
  * take over.
  */
-#include "../execute_internal.h"
 #include "core/damage.h"
+#include "start_internal.h"
 
 static const struct damage *
 damage_of(const struct execute *ex)
@@ -37,12 +37,13 @@ damaged_standby_stops(struct execute *ex)
 }
 
 void
-damaged_fill_report(const struct execute *ex, struct report *report)
+damaged_fill_report(const struct execute *ex, bool foreign,
+    struct report *report)
 {
 	const struct damage *damage = damage_of(ex);
 
 	damage_fill_report(damage, &report->more.health);
-	if (damage->certain.kind != DAMAGE_REMOVED || ex->foreign ||
+	if (damage->certain.kind != DAMAGE_REMOVED || foreign ||
 	    ex->order.kind != ORDER_FOLLOW)
 		return;
 	report->plan = REJOIN_RECLONE;

@@ -10,29 +10,38 @@
 
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "core/rejoin.h"
 #include "core/wal_end.h"
 #include "execute/wal_check.h"
 #include "lib/log.h"
+#include "start_internal.h"
 
 bool
 gate_is_closed(struct execute *ex)
 {
-	if (!ex->gate.known) {
+	struct start_part *part = ex->start;
+
+	if (!part->gate.known) {
 		struct gate_look found = { 0 };
 
-		ex->gate.known = execute_perform(ex, TASK_READ_GATE,
+		part->gate.known = execute_perform(ex, TASK_READ_GATE,
 		    &found.look) == 0;
-		ex->gate.portless = found.portless;
-		ex->gate.closed = found.closed;
+		part->gate.portless = found.portless;
+		part->gate.closed = found.closed;
 	}
-	return ex->gate.closed;
+	return part->gate.closed;
+}
+
+void
+gate_forget(struct execute *ex)
+{
+	ex->start->gate.known = false;
 }
 
 bool
 gate_is_portless(const struct execute *ex)
 {
-	return ex->server->guarded && ex->gate.portless;
+	return ex->server->guarded && ex->start->gate.portless;
 }
 
 /* Where the next primary went on, unless pg_control is beyond that already. */
@@ -47,7 +56,7 @@ find_fork(struct execute *ex, struct start_work *start)
 
 	wal.end = lsn_max((lsn_t){ control->checkpoint_lsn.value + 1 },
 	    control->min_recovery_lsn);
-	if (!plan_history(ex, wal.timeline, &wal.begin))
+	if (!execute_timeline_begin(ex, wal.timeline, &wal.begin))
 		return false;
 	if (rejoin_plan(&ex->local->state, &wal, &found) == REJOIN_ATTACH)
 		start->gate_end.fork = found.fork;
@@ -84,11 +93,13 @@ gate_for_start(struct execute *ex, struct start_work *start)
 void
 gate_started(struct execute *ex, const struct start_work *start)
 {
+	struct start_part *part = ex->start;
+
 	/* One that did not start may have got as far as the markers. */
-	ex->gate.known = start->work.task.result == 0 && !start->blamed;
-	ex->gate.closed = start->files.gated;
-	ex->gate.portless = start->portless;
-	ex->gate.recovered = (lsn_t){ 0 };
+	part->gate.known = start->work.task.result == 0 && !start->blamed;
+	part->gate.closed = start->files.gated;
+	part->gate.portless = start->portless;
+	part->gate.recovered = (lsn_t){ 0 };
 }
 
 void
@@ -96,7 +107,7 @@ gate_follow(struct execute *ex)
 {
 	struct ssn ssn = ssn_of_standby();
 
-	ex->gate.closed = false;
+	ex->start->gate.closed = false;
 	log_info("act", "restart gate: open, it streams from %s",
 	    state_name(ex->order.upstream_id, &ex->local->state));
 	start_rewrite(ex, ex->order.upstream_id, &ssn);
@@ -105,6 +116,7 @@ gate_follow(struct execute *ex)
 void
 gate_look(struct execute *ex)
 {
+	struct start_part *part = ex->start;
 	struct report report;
 	char text[LSN_TEXT_MAX];
 
@@ -114,15 +126,15 @@ gate_look(struct execute *ex)
 	probe_fill_report(ex->server->probe, ex->local->now, &report);
 	if (report.probe != PROBE_OK || report.pg_role != PG_ROLE_PRIMARY)
 		return;
-	if (!lsn_is_known(ex->gate.recovered)) {
-		ex->gate.recovered = report.flush_lsn;
+	if (!lsn_is_known(part->gate.recovered)) {
+		part->gate.recovered = report.flush_lsn;
 		log_info("act", "restart gate: clients stay out until %u of "
 		    "the synchronous standbys have flushed %s",
 		    ex->order.sync.k, lsn_format(report.flush_lsn, text));
 	}
 	if (!gate_may_open(&ex->order.sync, report.walsenders,
-	    report.walsender_count, ex->gate.recovered))
+	    report.walsender_count, part->gate.recovered))
 		return;
-	ex->gate.closed = false;
+	part->gate.closed = false;
 	log_info("act", "restart gate: open");
 }

@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
 #include "core/shorten.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
 #include "postgres/disks.h"
 #include "postgres/probe_sql.h"
+#include "start_internal.h"
 
 static struct work *
 work_of(struct execute *ex, enum task_kind kind)
@@ -31,7 +31,7 @@ work_of(struct execute *ex, enum task_kind kind)
 static void
 judged(struct execute *ex, const char *error)
 {
-	struct hba_run *run = &ex->hba;
+	struct hba_run *run = &ex->start->hba;
 
 	run->judged = run->stamp;
 	run->answering = false;
@@ -66,15 +66,15 @@ back_done(struct work *work)
 		log_error("act", "%s", work->task.errmsg);
 		return;
 	}
-	log_error("act", "%s", ex->hba.found);
-	judged(ex, ex->hba.found);
+	log_error("act", "%s", ex->start->hba.found);
+	judged(ex, ex->start->hba.found);
 }
 
 static void
 checked(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
-	struct hba_run *run = &ex->hba;
+	struct hba_run *run = &ex->start->hba;
 	const char *path = ex->server->pg.user_hba_file;
 	unsigned long line;
 	struct work *work;
@@ -100,7 +100,8 @@ static void
 tried(struct work *work)
 {
 	struct execute *ex = work->ex;
-	const bool answering = ex->hba.answering;
+	struct start_part *part = ex->start;
+	const bool answering = part->hba.answering;
 
 	if (work->task.result != 0)
 		judged(ex, work->task.result < 0 ? work->task.errmsg : "");
@@ -109,31 +110,32 @@ tried(struct work *work)
 		    PROBE_SQL_HBA_ERRORS, 0, NULL, 5000, checked);
 	/* The writer may leave without changing it again. */
 	if (work->task.result == FILE_BEING_SAVED) {
-		ex->hba.judged = 0;
-		ex->hba.answering = answering;
+		part->hba.judged = 0;
+		part->hba.answering = answering;
 	}
 }
 
 bool
 hba_turn(struct execute *ex)
 {
+	struct hba_run *run = &ex->start->hba;
 	uint64_t stamp = ex->server->disks.hba_stamp;
 	struct work *work;
 
 	/* Behind the gate the user's part is not in force at all. */
 	if (ex->in_force.gated || gate_is_closed(ex))
 		return false;
-	if (!ex->hba.asked && (monotime_diff_ms(ex->local->now, ex->hba.tried) <
-	    1000 || (!ex->hba.answering && (stamp == 0 ||
-	    stamp == ex->hba.judged))))
+	if (!run->asked &&
+	    (monotime_diff_ms(ex->local->now, run->tried) < 1000 ||
+	    (!run->answering && (stamp == 0 || stamp == run->judged))))
 		return false;
 	work = work_of(ex, TASK_TRY_HBA);
 	if (work == NULL)
 		return false;
-	ex->hba.answering |= ex->hba.asked;
-	ex->hba.asked = false;
-	ex->hba.stamp = stamp;
-	ex->hba.tried = ex->local->now;
+	run->answering |= run->asked;
+	run->asked = false;
+	run->stamp = stamp;
+	run->tried = ex->local->now;
 	execute_work(work, "pg_hba.conf: try", tried);
 	return true;
 }

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
 #include "lib/log.h"
+#include "start_internal.h"
 
 #define COLUMNS 5
 
@@ -55,7 +55,7 @@ go_back_done(struct work *work)
 	    back->needs_restart ? "is started again with" : "goes back to");
 	if (!back->needs_restart)
 		return;
-	ex->restarting = (uint32_t)ex->server->status.postmaster_pid;
+	ex->start->restarting = (uint32_t)ex->server->status.postmaster_pid;
 	guarded_stop(ex->server);
 }
 
@@ -77,7 +77,7 @@ answered(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
 	struct refusal_answer answer = { 0 };
-	bool before = ex->refusal.refused;
+	bool before = ex->start->refusal.refused;
 	struct postmaster_look reload = { 0 };
 
 	if (error != NULL || row_count != 1 || column_count != COLUMNS ||
@@ -88,7 +88,7 @@ answered(struct execute *ex, const char *error, int row_count,
 	answer.shown = strcmp(rows[4], ex->in_force.sync_text) == 0;
 	answer.waiter = mark_of(rows[1]);
 	answer.enough = strtoul(rows[2], NULL, 10) >= ex->order.sync.k;
-	switch (refusal_judge(&ex->refusal, &answer, ex->local->now)) {
+	switch (refusal_judge(&ex->start->refusal, &answer, ex->local->now)) {
 	case REFUSAL_OVER:
 		log_info("sync", "PostgreSQL has not read the list, though it "
 		    "would take it: once more");
@@ -112,7 +112,7 @@ refusal_turn(struct execute *ex)
 	const char *params[1] = { names };
 	struct ssn ssn = sync_of_order(ex);
 
-	if (!refusal_is_due(&ex->refusal, ex->order.sync_version,
+	if (!refusal_is_due(&ex->start->refusal, ex->order.sync_version,
 	    ex->local->now))
 		return false;
 	sync_names(ex, &ssn, names, sizeof(names));
@@ -121,24 +121,25 @@ refusal_turn(struct execute *ex)
 	return true;
 }
 
-void
-execute_conf_seen(struct execute *ex, bool refused)
+bool
+refusal_is_seen(const struct execute *ex)
 {
-	if (ex->conf_refused && !refused) {
-		log_info("act", "PostgreSQL takes its configuration again: "
-		    "it is read anew");
-		execute_reload(ex);
-	}
-	ex->conf_refused = refused;
+	return ex->start->refusal.refused;
+}
+
+void
+refusal_forget(struct execute *ex)
+{
+	memset(&ex->start->refusal, 0, sizeof(ex->start->refusal));
 }
 
 bool
-execute_restarts(const struct execute *ex)
+refusal_restarts(const struct execute *ex)
 {
 	const struct server *server = ex->server;
 
 	/* One that has to stop for want of its lease gives that up. */
-	return ex->restarting != 0 && !ex->shutting_down &&
+	return ex->start->restarting != 0 && !ex->shutting_down &&
 	    ex->order.kind == ORDER_PRIMARY &&
-	    (uint32_t)server->fenced_pid != ex->restarting;
+	    (uint32_t)server->fenced_pid != ex->start->restarting;
 }

@@ -8,22 +8,24 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../execute_internal.h"
 #include "lib/log.h"
 #include "postgres/probe_sql.h"
+#include "start_internal.h"
 
 static void
 reset_done(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
+	struct start_part *part = ex->start;
+
 	if (error != NULL) {
-		ex->after_reload(ex, error, row_count, column_count, rows);
+		part->after_reload(ex, error, row_count, column_count, rows);
 		return;
 	}
-	ex->taken_back++;
-	ex->counted.taken_back_us = local_wall_us(ex->local);
+	part->taken_back++;
+	part->taken_back_us = local_wall_us(ex->local);
 	execute_sql(ex, "altered setting: reload", SQL_RELOAD, PROBE_SQL_RELOAD,
-	    0, NULL, 2000, ex->after_reload);
+	    0, NULL, 2000, part->after_reload);
 }
 
 void
@@ -35,7 +37,7 @@ repair_setting(struct execute *ex, const char *name, execute_sql_fn *done)
 		log_error("repair", "%s", errmsg);
 		return;
 	}
-	ex->after_reload = done;
+	ex->start->after_reload = done;
 	execute_sql(ex, "altered setting: reset", SQL_RESET_SETTING, sql, 0,
 	    NULL, 2000, reset_done);
 }
@@ -58,23 +60,25 @@ repaired(struct execute *ex, const char *error, int row_count,
 static void
 next_name(struct execute *ex, char *name, size_t size)
 {
-	size_t len = strcspn(ex->altered, " ");
+	struct start_part *part = ex->start;
+	size_t len = strcspn(part->altered, " ");
 
-	snprintf(name, size, "%.*s", (int)len, ex->altered);
-	len += strspn(ex->altered + len, " ");
-	memmove(ex->altered, ex->altered + len,
-	    strlen(ex->altered + len) + 1);
+	snprintf(name, size, "%.*s", (int)len, part->altered);
+	len += strspn(part->altered + len, " ");
+	memmove(part->altered, part->altered + len,
+	    strlen(part->altered + len) + 1);
 }
 
 bool
 repair_turn(struct execute *ex)
 {
+	struct start_part *part = ex->start;
 	const char *shown = probe_sync_names(ex->server->probe);
 	char name[64];
 
-	if (ex->altered[0] == '\0')
-		probe_take_altered(ex->server->probe, ex->altered);
-	if (ex->altered[0] == '\0')
+	if (part->altered[0] == '\0')
+		probe_take_altered(ex->server->probe, part->altered);
+	if (part->altered[0] == '\0')
 		return false;
 	next_name(ex, name, sizeof(name));
 	/* As long as the cluster has none it is the user's. */

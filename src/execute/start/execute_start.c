@@ -7,8 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../execute_internal.h"
+#include "../archive/execute_archive.h"
 #include "lib/log.h"
+#include "start_internal.h"
 
 /* A primary that may write has passed the check of its WAL. */
 static bool
@@ -118,7 +119,7 @@ start_fill(struct work *work, struct files *files, uint32_t upstream_id,
 	start_fill_addresses(ex, &files->addresses);
 	files->hba_hash = start_hba_hash(ex);
 	files->gated = gate_is_closed(ex);
-	files->reloads_asked = ex->reloads_asked;
+	files->reloads_asked = ex->start->reloads_asked;
 	files->hba_stands = ex->server->guarded && ex->in_force.gated ==
 	    files->gated && ex->in_force.hba_hash == files->hba_hash;
 	archive_fill(ex, files, upstream_id);
@@ -127,6 +128,7 @@ start_fill(struct work *work, struct files *files, uint32_t upstream_id,
 static void
 now_in_force(struct execute *ex, const struct files *files)
 {
+	struct start_part *part = ex->start;
 	struct in_force *in_force = &ex->in_force;
 	const struct member *upstream = state_member(&ex->local->state,
 	    files->upstream_id);
@@ -151,8 +153,8 @@ now_in_force(struct execute *ex, const struct files *files)
 	 * PostgreSQL may have got SIGHUP before the request.  The files are
 	 * then written again, and PostgreSQL gets another SIGHUP.
 	 */
-	ex->reload_wanted = files->reloads_asked != ex->reloads_asked;
-	in_force->hba_hash = ex->reload_wanted ? 0 : files->hba_hash;
+	part->reload_wanted = files->reloads_asked != part->reloads_asked;
+	in_force->hba_hash = part->reload_wanted ? 0 : files->hba_hash;
 }
 
 void
@@ -176,22 +178,36 @@ has_just_failed(const struct execute *ex, monotime_t failed)
 #define CONFIGURATION_WAIT_MS	10000
 #define VIRTUAL_IP_MS	500	/* for failover-ip to remove the address */
 
+void
+start_note_failure(struct execute *ex)
+{
+	ex->start->start_failed = ex->local->now;
+}
+
+bool
+start_failed_within(const struct execute *ex, int64_t ms)
+{
+	return !monotime_is_never(ex->start->start_failed) &&
+	    monotime_diff_ms(ex->local->now, ex->start->start_failed) < ms;
+}
+
 static void
 start_done(struct work *work)
 {
 	const struct start_work *start = (struct start_work *)work;
 	struct execute *ex = work->ex;
+	struct start_part *part = ex->start;
 	char errmsg[ERRMSG_MAX];
 
 	if (start->taken_back) {
-		ex->taken_back++;
-		ex->counted.taken_back_us = local_wall_us(ex->local);
+		part->taken_back++;
+		part->taken_back_us = local_wall_us(ex->local);
 	}
 	gate_started(ex, start);
-	ex->restarting = 0;
-	ex->refusal.refused = false;
+	part->restarting = 0;
+	part->refusal.refused = false;
 	if (work->task.result != 0) {
-		ex->start_failed = ex->local->now;
+		start_note_failure(ex);
 		execute_result(ex, ORDER_RUNNING,
 		    "could not start PostgreSQL: %s", work->task.errmsg);
 		return;
@@ -200,16 +216,18 @@ start_done(struct work *work)
 		relapse_judged(ex, start);
 	if (start->blamed)
 		return;
-	ex->relapse.log_from = start->log_from;
+	part->relapse.log_from = start->log_from;
 	ex->server->configuration.start = start->fallback;
 	if (guarded_attach(ex->server, errmsg) != 0) {
-		ex->start_failed = ex->local->now;
+		start_note_failure(ex);
 		execute_result(ex, ORDER_RUNNING, "could not reach the guard "
 		    "of PostgreSQL: %s", errmsg);
 		return;
 	}
-	/* What the one before could not make, a primary is asked for again; of a
-	 * standby nobody wants it. */
+	/*
+	 * What the one before could not make, a primary is asked for again; of
+	 * a standby nobody wants it.
+	 */
 	ex->server->role_error[0] = '\0';
 	ex->in_force.fed = false;
 	now_in_force(ex, &start->files);
@@ -242,8 +260,8 @@ wal_allows_start(struct execute *ex, bool standby, uint32_t upstream_id)
 }
 
 /*
- * A node that was away learns the cluster's configuration before it lets clients
- * in.  A failover does not wait for that, and no start waits for ever.
+ * A node that was away learns the cluster's configuration before it lets
+ * clients in.  A failover does not wait for that, and no start waits for ever.
  */
 static bool
 awaits_configuration(struct execute *ex)
@@ -288,12 +306,12 @@ awaits_virtual_ip(struct execute *ex, bool standby)
 
 void
 start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
-    const struct ssn *ssn)
+    const struct ssn *ssn, const struct wal_cut *cut)
 {
 	struct start_work *start;
 
-	if (has_just_failed(ex, ex->start_failed) || damaged_stays_down(ex) ||
-	    awaits_configuration(ex) ||
+	if (has_just_failed(ex, ex->start->start_failed) ||
+	    damaged_stays_down(ex) || awaits_configuration(ex) ||
 	    !wal_allows_start(ex, standby, upstream_id) ||
 	    awaits_virtual_ip(ex, standby))
 		return;
@@ -305,10 +323,10 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	start->work.outlasts_order = true;
 	start->configuration = ex->local->state.configuration;
 	start->suspected = standby && relapse_is_suspected(ex);
-	start->log_from = ex->relapse.log_from;
-	if (upstream_id != 0 && ex->end_known && ex->plan == REJOIN_ATTACH) {
-		start->cut_timeline = ex->end.timeline;
-		start->cut = ex->found.fork;
+	start->log_from = ex->start->relapse.log_from;
+	if (cut != NULL) {
+		start->cut_timeline = cut->timeline;
+		start->cut = cut->lsn;
 	}
 	if (!gate_for_start(ex, start)) {
 		free(start);
@@ -349,7 +367,7 @@ rewrite_done(struct work *work)
 	if (work->task.result == 0)
 		start_wrote(work->ex, &((struct files_work *)work)->files);
 	else {
-		work->ex->rewrite_failed = work->ex->local->now;
+		work->ex->start->rewrite_failed = work->ex->local->now;
 		log_error("act", "%s", work->task.errmsg);
 	}
 	local_ask_turn(work->ex->local, TURN_NEWS);
@@ -360,7 +378,7 @@ start_rewrite(struct execute *ex, uint32_t upstream_id, const struct ssn *ssn)
 {
 	struct files_work *rewrite;
 
-	if (has_just_failed(ex, ex->rewrite_failed))
+	if (has_just_failed(ex, ex->start->rewrite_failed))
 		return;
 	rewrite = start_rewrite_new(ex, upstream_id, ssn != NULL ? ssn :
 	    &ex->in_force.sync.files);
@@ -371,4 +389,53 @@ start_rewrite(struct execute *ex, uint32_t upstream_id, const struct ssn *ssn)
 		memcpy(rewrite->files.sync_text, ex->in_force.sync_text,
 		    sizeof(rewrite->files.sync_text));
 	execute_work(&rewrite->work, "configuration", rewrite_done);
+}
+
+void
+start_reload(struct execute *ex)
+{
+	struct start_part *part = ex->start;
+
+	part->reload_wanted = true;
+	part->reloads_asked++;
+	part->hba.asked = true;
+	ex->in_force.hba_hash = 0;
+}
+
+bool
+start_is_reloaded(const struct execute *ex)
+{
+	const struct start_part *part = ex->start;
+
+	return !part->reload_wanted && (ex->in_force.gated ||
+	    (!part->hba.asked && !part->hba.answering));
+}
+
+/* ---- state ---- */
+
+struct start_part *
+start_part_new(void)
+{
+	return calloc(1, sizeof(struct start_part));
+}
+
+void
+start_forget(struct execute *ex)
+{
+	ex->start->gate.recovered = (lsn_t){ 0 };
+}
+
+void
+start_fill_report(const struct execute *ex, struct report *report)
+{
+	const struct start_part *part = ex->start;
+
+	report->taken_back = part->taken_back;
+	report->more.counted.taken_back_us = part->taken_back_us;
+	memcpy(report->hba_error, part->hba.error, sizeof(report->hba_error));
+	/*
+	 * The gate counts as closed until PostgreSQL has been told to open it.
+	 */
+	report->gated = ex->in_force.gated || part->gate.closed ||
+	    gate_is_portless(ex);
 }

@@ -1,106 +1,149 @@
 /*
- * execute_start.h - the files of PostgreSQL, its start and its gate.
+ * execute_start.h - writes PostgreSQL's configuration files and starts it.
  */
 #ifndef FAILOVERD_EXECUTE_START_H
 #define FAILOVERD_EXECUTE_START_H
 
-#include "core/sync_steps.h"
-#include "execute/work_start.h"
+#include "../execute_internal.h"
 
-struct execute;
-
-/*
- * What owned.conf and the passfile say now; all but the hashes only while
- * sync.known, so not after a start of the agent.
- */
-struct in_force {
-	struct run_sync sync;
-	char sync_text[SYNC_TEXT_MAX];	/* synchronous_standby_names ... */
-	char sync_before[SYNC_TEXT_MAX];	/* ... and before that */
-	int64_t unseen_us;		/* probe_loaded_us() when the list was
-					 * confirmed; 0 after the next look */
-	monotime_t written;
-	uint32_t upstream_id;		/* 0 = none */
-	char upstream[ADDRESS_MAX_LEN + 1];
-	uint32_t incarnation;		/* in the name that it streams under */
-	uint32_t apply_delay_ms;
-	uint64_t hba_hash;		/* of the members' addresses */
-	uint64_t lines_hash;		/* of the commands of the archive */
-	uint64_t tried_command;		/* WAL was switched for that one */
-	bool fed;			/* this server has had restore_command */
-	bool gated;			/* pg_hba.conf without the user's part */
-	uint64_t slots_hash;
-	uint64_t switched_epoch;	/* WAL has gone on in another file */
-	monotime_t slots_again;		/* one of nobody was in use */
-	monotime_t advanced;		/* of a standby: moved on then ... */
-	uint64_t wal_hash;		/* ... to this */
-	bool role_made;			/* replication role, this server ... */
-	uint64_t role_password;		/* ... with the password of this mark */
-	uint64_t password;		/* mark of that in the passfile */
-	bool new_timeline;		/* WAL files are made quickly */
-	monotime_t retry_at;		/* the role, after a failure */
-};
-
-/* The restart gate, see gate.h; on disk a marker stands for it. */
-struct gate_run {
-	bool known;			/* closed has been read */
-	bool closed;
-	bool portless;			/* the last start; a marker as well */
-	lsn_t recovered;		/* flushed when first read-write */
-};
-
-/* What the user has changed in pg_hba.conf, and what became of it. */
-struct hba_run {
-	uint64_t judged, stamp;		/* of the file: last, now */
-	bool asked;		/* a reload wants the files read again ... */
-	bool answering;		/* ... and they are not judged yet */
-	monotime_t tried;
-	char found[TEXT_MAX_LEN + 1];	/* now */
-	char error[TEXT_MAX_LEN + 1];	/* of the last one; "" = in force */
+/* The point at which a standby's WAL is truncated before the standby starts. */
+struct wal_cut {
+	uint32_t timeline;
+	lsn_t lsn;		/* 0 if nothing is truncated */
 };
 
 /* ---- execute_start.c ---- */
-/* Fills what owned.conf, pg_hba.conf and passfile are to say. */
+/* Returns NULL if out of memory.  The result is released with free(). */
+struct start_part *start_part_new(void);
+/* Discards the state that applied only to the previous postmaster. */
+void	start_forget(struct execute *ex);
+void	start_fill_report(const struct execute *ex, struct report *report);
+/*
+ * Fills in the intended contents of owned.conf, pg_hba.conf and the passfile.
+ */
 void	start_fill(struct work *work, struct files *files,
 	    uint32_t upstream_id, const struct ssn *ssn);
-/* ... and of that only who is let in by pg_hba.conf. */
-void	start_fill_addresses(const struct execute *ex,
-	    struct hba_addresses *addresses);
-void	start_postgres(struct execute *ex, bool standby,
-	    uint32_t upstream_id, const struct ssn *ssn);
-/* Rewrites the files of a running server and reloads it; ssn NULL: the list
- * that stands there. */
+/* Starts PostgreSQL under a guard.  cut may be NULL. */
+void	start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
+	    const struct ssn *ssn, const struct wal_cut *cut);
+/* Records that an attempt to start PostgreSQL has just failed. */
+void	start_note_failure(struct execute *ex);
+bool	start_failed_within(const struct execute *ex, int64_t ms);
+/*
+ * Rewrites the files of a running server and reloads it.  If ssn is NULL,
+ * synchronous_standby_names keeps its value.
+ */
 void	start_rewrite(struct execute *ex, uint32_t upstream_id,
 	    const struct ssn *ssn);
-/* The task of that, for whoever has a done of its own; NULL: out of memory. */
+/*
+ * Returns the task that start_rewrite() would run, for a caller that has its
+ * own completion callback.  Returns NULL if out of memory.
+ */
 struct files_work *start_rewrite_new(struct execute *ex, uint32_t upstream_id,
 	    const struct ssn *ssn);
-/* What a task wrote under a running server is in force. */
+/* Records that a task has written these files and reloaded the server. */
 void	start_wrote(struct execute *ex, const struct files *files);
+/* Returns a hash that changes when pg_hba.conf has to be rewritten. */
 uint64_t start_hba_hash(const struct execute *ex);
+/* These two implement execute_reload() and execute_is_reloaded(). */
+void	start_reload(struct execute *ex);
+bool	start_is_reloaded(const struct execute *ex);
+
+/* ---- execute_sync_text.c ---- */
+/* Returns the synchronous standbys that the order asks for. */
+struct ssn sync_of_order(const struct execute *ex);
+/* Formats ssn as a value of synchronous_standby_names. */
+void	sync_text(const struct execute *ex, const struct ssn *ssn,
+	    char *text, size_t size);
+/* Formats the standby names of ssn as an SQL array. */
+void	sync_names(const struct execute *ex, const struct ssn *ssn,
+	    char *text, size_t size);
 
 /* ---- execute_gate.c ---- */
 bool	gate_is_closed(struct execute *ex);
-/* A server runs that was started without its port. */
+/* Returns true if the running server was started without a TCP port. */
 bool	gate_is_portless(const struct execute *ex);
-/*
- * Is a start to be behind the gate?  What the loop knows (false: not yet, ask
- * again); the task finds the answer; then what came of it.
- */
-bool	gate_for_start(struct execute *ex, struct start_work *start);
-void	gate_started(struct execute *ex, const struct start_work *start);
-/* A standby that streams: opens it. */
+/* Makes the next gate_is_closed() read the marker files again. */
+void	gate_forget(struct execute *ex);
+/* Opens the restart gate of a standby that has started to stream. */
 void	gate_follow(struct execute *ex);
-/* Of a running primary: opens it when its rule holds, for primary_turn() to
- * write.  */
+/*
+ * Opens the restart gate of a running primary if gate_may_open() allows it.
+ * primary_turn() then rewrites pg_hba.conf.
+ */
 void	gate_look(struct execute *ex);
 
 /* ---- execute_hba.c ---- */
-/* The user has changed pg_hba.conf: true when a step has begun. */
+/*
+ * Applies the user's changes to pg_hba.conf.  Returns true if a step started.
+ */
 bool	hba_turn(struct execute *ex);
 
-/* ---- execute_unmanaged.c ---- */
-/* Looks for a PostgreSQL here that no guard holds, and ends it. */
-void	stray_turn(struct execute *ex);
+/* ---- execute_repair.c ---- */
+/*
+ * Runs ALTER SYSTEM RESET for the setting and then reloads.  done receives the
+ * error of whichever statement failed.
+ */
+void	repair_setting(struct execute *ex, const char *name,
+	    execute_sql_fn *done);
+/*
+ * Removes settings that failoverd manages from postgresql.auto.conf, one per
+ * call.  Returns true if a setting is being removed.
+ */
+bool	repair_turn(struct execute *ex);
+
+/* ---- execute_refusal.c ---- */
+/*
+ * While a new synchronous_standby_names is not in effect, checks whether
+ * PostgreSQL is rejecting its whole configuration.  Returns true if a step
+ * started.
+ */
+bool	refusal_turn(struct execute *ex);
+/* Returns true if the last check found the configuration to be rejected. */
+bool	refusal_is_seen(const struct execute *ex);
+void	refusal_forget(struct execute *ex);
+/*
+ * Returns true if PostgreSQL was stopped in order to be restarted at once, in
+ * which case the lease is kept.
+ */
+bool	refusal_restarts(const struct execute *ex);
+
+/* ---- execute_crash_loop.c ---- */
+/*
+ * Records that PostgreSQL exited by itself.  If it had never answered, the next
+ * start is delayed.
+ */
+void	relapse_note_exit(struct execute *ex, bool answered);
+/*
+ * Restarts a following standby that receives no WAL.  Returns true if
+ * PostgreSQL is being stopped.
+ */
+bool	relapse_turn(struct execute *ex, const struct report *report);
+/* Returns true if relapse_turn() found that the standby receives no WAL. */
+bool	relapse_is_stalled(const struct execute *ex);
+/* Returns true if the standby is stalled and restarts have not helped. */
+bool	relapse_needs_clone(const struct execute *ex);
+/*
+ * Returns true if starts are suspended because the data directory is the cause
+ * of repeated crashes.
+ */
+bool	relapse_is_resting(const struct execute *ex);
+/* Returns PostgreSQL's last log message before it crashed, or "". */
+const char *relapse_words(const struct execute *ex);
+/* Discards the crash history after the data directory has been replaced. */
+void	relapse_forget(struct execute *ex);
+
+/* ---- execute_damage.c ---- */
+/*
+ * Stops a following standby if files are missing without which it could not
+ * start.  Returns true if the standby is being stopped.
+ */
+bool	damaged_standby_stops(struct execute *ex);
+/*
+ * Adds missing files to the report, and asks for a new clone if that would
+ * repair them.  foreign is true if the data belongs to another database system.
+ */
+void	damaged_fill_report(const struct execute *ex, bool foreign,
+	    struct report *report);
 
 #endif

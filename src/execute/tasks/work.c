@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "execute/guard_link.h"
-#include "execute/work_archive.h"
 #include "lib/fail.h"
 #include "postgres/postgres_good.h"
 #include "work_internal.h"
@@ -84,24 +83,6 @@ find_stray(const struct postgres *pg, struct stray_work *stray)
 	return 0;
 }
 
-static int
-find_unarchived(const struct postgres *pg, struct unarchived_work *work,
-    char *errmsg)
-{
-	work->search.has_aside = postgres_tidy_unarchived(pg, &work->lacking,
-	    work->crowded);
-	return work->search.wanted.count == 0 ? 0 :
-	    postgres_find_unarchived(pg, &work->search, errmsg);
-}
-
-static int
-give_up_wal(const struct postgres *pg, const struct give_up_work *work,
-    char *errmsg)
-{
-	return postgres_give_up_archiving(pg, work->end, work->segment_bytes,
-	    errmsg);
-}
-
 int
 work_run(struct task *task)
 {
@@ -146,9 +127,9 @@ work_run(struct task *task)
 	case TASK_TAKE_RESTORED:
 		return work_take_restored(pg, work, errmsg);
 	case TASK_FIND_UNARCHIVED:
-		return find_unarchived(pg, work, errmsg);
+		return work_find_unarchived(pg, work, errmsg);
 	case TASK_GIVE_UP_WAL:
-		return give_up_wal(pg, work, errmsg);
+		return work_give_up_wal(pg, work, errmsg);
 	case TASK_READ_HISTORY:
 		return read_history(pg, work, errmsg);
 	case TASK_READ_NEEDS:

@@ -29,7 +29,7 @@
 #define RECORD_MAX	(DATA_RULE_MAX + 2 * CONF_PATH_MAX + 32)
 #define ROOM_BYTES	(UINT64_C(64) << 20)	/* stays free on another disk */
 
-struct record {
+struct host_files_record {
 	char state[16];		/* "" = there is no record */
 	char home[CONF_PATH_MAX];
 	char place[CONF_PATH_MAX];
@@ -37,7 +37,7 @@ struct record {
 };
 
 static bool
-is_in(const struct record *record, const char *state)
+is_in(const struct host_files_record *record, const char *state)
 {
 	return strcmp(record->state, state) == 0;
 }
@@ -52,7 +52,8 @@ take_line(const char *text, char *line, size_t size)
 }
 
 static int
-read_record(const struct postgres *pg, struct record *record, char *errmsg)
+read_record(const struct postgres *pg, struct host_files_record *record,
+    char *errmsg)
 {
 	const int found = marker_exists(pg, MARKER_HOST_FILES, errmsg);
 	char text[RECORD_MAX];
@@ -74,7 +75,7 @@ read_record(const struct postgres *pg, struct record *record, char *errmsg)
 }
 
 static int
-write_record(const struct postgres *pg, struct record *record,
+write_record(const struct postgres *pg, struct host_files_record *record,
     const char *state, char *errmsg)
 {
 	char text[RECORD_MAX];
@@ -126,7 +127,7 @@ choose_place(const struct postgres *pg, uint64_t bytes,
 int
 host_files_note(const struct postgres *pg, const char *suffix, char *errmsg)
 {
-	struct record record;
+	struct host_files_record record;
 	uint64_t bytes;
 	int count;
 
@@ -153,7 +154,7 @@ host_files_note(const struct postgres *pg, const char *suffix, char *errmsg)
 int
 host_files_take(const struct postgres *pg, bool is_marked, char *errmsg)
 {
-	struct record record;
+	struct host_files_record record;
 	bool is_aside;
 
 	if (read_record(pg, &record, errmsg) != 0)
@@ -183,7 +184,7 @@ host_files_take(const struct postgres *pg, bool is_marked, char *errmsg)
 int
 host_files_return(const struct postgres *pg, char *errmsg)
 {
-	struct record record;
+	struct host_files_record record;
 
 	if (read_record(pg, &record, errmsg) != 0)
 		return -1;
@@ -204,7 +205,7 @@ host_files_return(const struct postgres *pg, char *errmsg)
 int
 host_files_forget(const struct postgres *pg, char *errmsg)
 {
-	struct record record;
+	struct host_files_record record;
 
 	if (read_record(pg, &record, errmsg) != 0)
 		return -1;

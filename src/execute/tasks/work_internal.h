@@ -5,6 +5,7 @@
 #ifndef FAILOVERD_WORK_INTERNAL_H
 #define FAILOVERD_WORK_INTERNAL_H
 
+#include "execute/work_archive.h"
 #include "execute/work_copy.h"
 #include "execute/work_handover.h"
 #include "work_marker.h"
@@ -21,6 +22,12 @@ int	work_start(const struct postgres *pg, struct start_work *start,
 	    char *errmsg);
 int	work_hba(const struct postgres *pg, const struct hba_work *hba,
 	    char *errmsg);
+
+/* ---- work_archive.c ---- */
+int	work_find_unarchived(const struct postgres *pg,
+	    struct unarchived_work *work, char *errmsg);
+int	work_give_up_wal(const struct postgres *pg,
+	    const struct give_up_work *work, char *errmsg);
 
 /* ---- work_copy.c ---- */
 int	work_prepare_clone(const struct postgres *pg, struct clone_work *clone,

@@ -1,0 +1,123 @@
+/*
+ * execute_rejoin.c - gathers the facts about the data directory for execute.c.
+ */
+#include <stdlib.h>
+
+#include "core/shorten.h"
+#include "rejoin_internal.h"
+
+struct rejoin_part *
+rejoin_part_new(void)
+{
+	return calloc(1, sizeof(struct rejoin_part));
+}
+
+static void
+read_markers(struct execute *ex)
+{
+	struct rejoin_part *part = ex->rejoin;
+	struct markers_look found = { 0 };
+
+	part->markers.run = ex->run;
+	ex->markers_known = execute_perform(ex, TASK_READ_MARKERS,
+	    &found.look) == 0;
+	shorten_copy(part->markers.error, sizeof(part->markers.error),
+	    ex->markers_known ? "" : found.look.task.errmsg);
+	if (!ex->markers_known)
+		return;
+	part->markers.clone = found.clone;
+	part->markers.clone_half = found.clone_half;
+	part->markers.cloned = found.cloned;
+	part->markers.restored = found.restored;
+	part->markers.rewind = found.rewind;
+	part->markers.adopt = found.adopt;
+}
+
+static void
+gather_markers(struct execute *ex, struct step_facts *f)
+{
+	struct rejoin_part *part = ex->rejoin;
+
+	/* The markers are read only when they may have changed. */
+	if (part->markers.run != ex->run || !ex->markers_known)
+		read_markers(ex);
+	/*
+	 * Without the markers, pg_control does not tell whether data is usable.
+	 */
+	if (!ex->markers_known) {
+		f->control_known = false;
+		return;
+	}
+	f->clone_marker = part->markers.clone || part->markers.adopt;
+	f->clone_half = part->markers.clone_half;
+	f->rewind_marked = part->markers.rewind && !f->guarded &&
+	    !part->rewind.judged;
+	f->rewind_unfinished = rewind_is_hopeless(ex) ||
+	    (part->markers.rewind && !f->guarded);
+	f->restore_wanted = ex->order.restore != 0 &&
+	    (part->markers.clone_half ||
+	    part->markers.restored != ex->order.restore);
+	f->relapsed = relapse_is_resting(ex);
+	f->reclone_wanted = ex->order.reclone != 0 &&
+	    (part->markers.clone_half ||
+	    part->markers.cloned != ex->order.reclone);
+}
+
+void
+rejoin_gather(struct execute *ex, struct step_facts *f)
+{
+	plan_make(ex, f);
+	gather_markers(ex, f);
+	ex->rejoin->foreign = f->data_foreign;
+}
+
+const char *
+rejoin_markers_error(const struct execute *ex)
+{
+	return ex->rejoin->markers.error;
+}
+
+struct wal_cut
+rejoin_wal_cut(const struct execute *ex)
+{
+	const struct rejoin_part *part = ex->rejoin;
+
+	if (!part->end_known || part->plan != REJOIN_ATTACH)
+		return (struct wal_cut){ 0 };
+	return (struct wal_cut){ part->end.timeline, part->found.fork };
+}
+
+void
+rejoin_ask_for_clone(struct execute *ex, const char *why)
+{
+	bool asked = ex->local->state.settings.reclone == RECLONE_ASK;
+	const char *words = relapse_is_resting(ex) ? relapse_words(ex) : "";
+
+	execute_result(ex, ORDER_FAILED, "%s%s%s; %s%.40s",
+	    rewind_is_hopeless(ex) ? ex->rejoin->rewind.error :
+	    why[0] != '\0' ? why : ex->rejoin->found.why,
+	    words[0] != '\0' ? ": " : "", words,
+	    asked ? "clone it again: failoverctl reclone " :
+	    "it has to be cloned again", asked ? ex->local->conf.node : "");
+}
+
+void
+rejoin_conclude(struct execute *ex, bool keep)
+{
+	if (ex->rejoin->markers.adopt)
+		adopt_end(ex, keep);
+	else
+		clone_end(ex, keep);
+}
+
+bool
+rejoin_has_child(const struct execute *ex)
+{
+	return ex->rejoin->clone.child != NULL;
+}
+
+void
+rejoin_forget_errors(struct execute *ex)
+{
+	ex->rejoin->rewind.errors = 0;
+}

@@ -1,0 +1,69 @@
+/*
+ * execute_sync_text.c - formats a list of synchronous standbys for PostgreSQL.
+ */
+#include <stdio.h>
+
+#include "execute_start.h"
+
+struct ssn
+sync_of_order(const struct execute *ex)
+{
+	struct ssn ssn;
+
+	ssn_from_list(&ssn, &ex->order.sync);
+	return ssn;
+}
+
+/* Appends "n2.2","n3.3" at text + len.  Removed members get a dummy name. */
+static size_t
+add_names(const struct execute *ex, const struct ssn *ssn, char *text,
+    size_t size, size_t len)
+{
+	const struct member *member;
+	char name[80];
+	uint8_t i;
+
+	for (i = 0; i < ssn->list.count && len < size; i++) {
+		member = state_member(&ex->local->state,
+		    ssn->list.names[i].member_id);
+		postgres_application_name(member != NULL ? member->name :
+		    SSN_DUMMY_NAME, ssn->list.names[i].incarnation, name,
+		    sizeof(name));
+		len += (size_t)snprintf(text + len, size - len, "%s\"%s\"",
+		    i > 0 ? "," : "", name);
+	}
+	return len;
+}
+
+void
+sync_text(const struct execute *ex, const struct ssn *ssn, char *text,
+    size_t size)
+{
+	size_t len;
+
+	text[0] = '\0';
+	if (ssn->kind == SSN_EMPTY || ssn->kind == SSN_OTHER)
+		return;
+	if (ssn->kind == SSN_DUMMY) {
+		snprintf(text, size, "ANY 1 (\"%s\")", SSN_DUMMY_NAME);
+		return;
+	}
+	len = ssn->kind == SSN_ANY ?
+	    (size_t)snprintf(text, size, "ANY %u (", ssn->list.k) :
+	    (size_t)snprintf(text, size, "FIRST %u (\"%s\",", ssn->list.k,
+	    SSN_DUMMY_NAME);
+	len = add_names(ex, ssn, text, size, len);
+	if (len < size)
+		snprintf(text + len, size - len, ")");
+}
+
+void
+sync_names(const struct execute *ex, const struct ssn *ssn, char *text,
+    size_t size)
+{
+	size_t len = add_names(ex, ssn, text, size, 1);
+
+	text[0] = '{';
+	if (len < size)
+		snprintf(text + len, size - len, "}");
+}
