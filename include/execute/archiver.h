@@ -1,30 +1,47 @@
 /*
- * archiver.h - this node's part in an archive without holes, as others see it.
+ * archiver.h - this node's part in keeping the WAL archive free of gaps.
  *
- * PostgreSQL's archiver runs failoverd-archive, which asks before each file and
- * tells afterwards.  The rest is in src/execute/archiver*.c.
+ * PostgreSQL's archiver runs failoverd-archive, which asks the agent before
+ * each file and reports the result afterwards.  The implementation is in
+ * src/execute/archive.
  */
 #ifndef FAILOVERD_ARCHIVER_H
 #define FAILOVERD_ARCHIVER_H
 
 #include "core/archive_gate.h"
 
-/* Holds back WAL on every data node; no member's slot can have this name. */
+/*
+ * The slot that retains unarchived WAL on every data node.  No member's slot
+ * can have this name.
+ */
 #define ARCHIVE_SLOT	"failoverd__archive"
 
 struct execute;
 
-/* bytes: the size of that file.  *twice: the command is yet to be tried so. */
+/*
+ * Decides whether the named file, whose size is bytes, may be archived.  Sets
+ * *twice if the file should be pushed twice, to test how archive_command
+ * handles duplicates.
+ */
 enum archive_verdict archiver_ask(struct execute *ex, const char *name,
 	    uint64_t bytes, bool *twice);
-/* error "": it is in the archive.  trial: TRIAL_NOT_YET unless pushed twice. */
+/*
+ * Records the result of archiving a file; error is "" on success.  trial is
+ * TRIAL_NOT_YET unless the file was pushed twice.
+ */
 void	archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
 	    const char *error, enum archive_trial trial);
 
-/* What is overdue as far as this node knows, and since when just that. */
+/*
+ * Returns the WAL files that this node knows to be overdue.  Sets *still_ms to
+ * the time for which that set has not changed.
+ */
 const struct archive_lacks *archiver_overdue(const struct execute *ex,
 	    int64_t *still_ms);
-/* The last words of the command when PostgreSQL ran it; "" = it has worked. */
+/*
+ * Returns the error message from PostgreSQL's last run of archive_command, or
+ * "" if the command succeeded.
+ */
 const char *archiver_error(const struct execute *ex);
 
 #endif

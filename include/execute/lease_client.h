@@ -1,5 +1,6 @@
 /*
- * lease_client.h - the lease, as a voter and as its holder, and the guard's page.
+ * lease_client.h - requests and grants leases, and passes the deadline to the
+ * guard.
  */
 #ifndef FAILOVERD_LEASE_CLIENT_H
 #define FAILOVERD_LEASE_CLIENT_H
@@ -13,31 +14,45 @@ struct lease_client {
 	struct local *local;
 	struct server *server;
 	struct lease_voter voter;
-	struct lease_message early_request;	/* of an epoch that is not
-						 * known here yet; 0 = none */
+	/*
+	 * A request for an epoch that this node does not know yet.  Its epoch
+	 * is 0 if there is no such request.
+	 */
+	struct lease_message early_request;
 	struct lease_holder holder;
-	monotime_t renewed;		/* last request sent */
-	monotime_t primary_heard;	/* its last request */
-	struct pace pace;		/* how regularly those come */
-	struct write_rate write_rate;	/* by the positions in them */
+	monotime_t renewed;		/* when this node last sent a request */
+	monotime_t primary_heard;	/* when the primary's last request
+					 * arrived */
+	struct pace pace;		/* regularity of the primary's
+					 * requests */
+	struct write_rate write_rate;	/* derived from the LSNs in those
+					 * requests */
 };
 
 void	fence_renew(struct lease_client *lease);
 void fence_message(struct lease_client *lease, const struct lease_message *m);
-/* An entry has been applied: answers a request that came ahead of it. */
+/*
+ * Call this after applying a log entry.  It answers a lease request that
+ * arrived before the entry for its epoch.
+ */
 void	fence_applied(struct lease_client *lease);
-/* Writes the page; begins the fast stop at half of the lease. */
+/*
+ * Writes the lease deadline to the guard's shared page, and starts a fast
+ * shutdown once less than half of the lease is left.
+ */
 void	fence_check(struct lease_client *lease);
-/* The PostgreSQL of that epoch is gone: gives the lease up. */
+/*
+ * Releases the lease of the epoch.  No process of its PostgreSQL may be left.
+ */
 void	fence_release(struct lease_client *lease, uint64_t epoch);
 bool	fence_may_write(const struct lease_client *lease, uint64_t epoch);
 /*
- * Has a majority granted the lease of the PostgreSQL that is read-write here
- * within `detect`?  Else it neither archives nor is offered to clients, long
- * before the lease ends.
+ * Returns true if the local PostgreSQL is read-write and a majority has renewed
+ * its lease within the "detect" time.  If not, the server stops archiving and
+ * is not offered to clients, long before the lease expires.
  */
 bool	fence_is_fresh(const struct lease_client *lease);
-/* How long before the deadline the guard begins to kill. */
+/* Returns how long before the lease deadline the guard starts to kill. */
 uint32_t fence_margin_ms(const struct lease_client *lease);
 
 #endif

@@ -1,11 +1,12 @@
 /*
- * origin_table.h - from which addresses the connections of the members come.
+ * origin_table.h - the addresses from which the members connect.
  *
- * pg_hba.conf lets the replication role in from there and from nowhere else.
- * PostgreSQL believes a name only when the address leads back to it, which in
- * most networks it does not; and a host may have more addresses than the one
- * that it is advertised as.  So that file gets numbers: those that the names
- * lead to, and those from which the members' agents come.
+ * pg_hba.conf accepts the replication role only from these addresses.  Host
+ * names are not enough: PostgreSQL accepts a name only if a reverse lookup of
+ * the client address returns it, which fails in most networks, and a host may
+ * have more addresses than the one it advertises.  So pg_hba.conf lists numeric
+ * addresses: those that the members' names resolve to, and those from which the
+ * members' agents connect.
  */
 #ifndef FAILOVERD_ORIGIN_TABLE_H
 #define FAILOVERD_ORIGIN_TABLE_H
@@ -17,14 +18,14 @@
 #include "core/limits.h"
 #include "core/monotime.h"
 
-#define ORIGINS_MAX	256	/* addresses */
-#define ORIGIN_LEN	45	/* of one, as text */
+#define ORIGINS_MAX	256	/* maximum number of addresses */
+#define ORIGIN_LEN	45	/* maximum length of an address as text */
 #define ORIGIN_LINE_MAX	(NAME_MAX_LEN + ORIGIN_LEN + 16)
 
 /*
- * What is known, as a plain table.  An address that was right once goes only
- * when others of its kind and node have been confirmed for ORIGIN_KEPT_MS
- * without it: not while names cannot be looked up.
+ * An address is removed only after other addresses of the same kind and node
+ * have been confirmed for ORIGIN_KEPT_MS without it.  Nothing is therefore
+ * removed while name resolution is failing.
  */
 #define ORIGIN_KEPT_MS	600000
 enum origin_kind { ORIGIN_NAME, ORIGIN_AGENT };
@@ -35,23 +36,28 @@ struct origin {
 	monotime_t seen;
 };
 struct origin_table {
-	uint64_t version;	/* raised by whoever changes it */
+	uint64_t version;	/* callers increment this after each change */
 	unsigned count;
 	struct origin origins[ORIGINS_MAX];
 };
-/* Is it an address, and no name? */
+/* Returns true if the text is a numeric address and not a host name. */
 bool	origin_is_number(const char *text);
-/* True: it was not known. */
+/* Adds or confirms an address.  Returns true if the address is new. */
 bool	origin_note(struct origin_table *table, const char *node,
 	    const char *number, enum origin_kind kind, monotime_t now);
-/* Those of this node and kind that are out of date; true: there were some. */
+/*
+ * Removes the outdated addresses of this node and kind.  Returns true if any
+ * were removed.
+ */
 bool	origin_expire(struct origin_table *table, const char *node,
 	    enum origin_kind kind, monotime_t now);
-/* Is host a name, and known where that of this node leads?  table may be
- * NULL. */
+/*
+ * Returns true if host is a name and the table has resolved addresses for the
+ * node.  table may be NULL.
+ */
 bool	origin_replaces(const struct origin_table *table, const char *node,
 	    const char *host);
-/* A line each; the text is as long as size allows. */
+/* Formats one address per line, and omits the lines that do not fit. */
 void	origin_format(const struct origin_table *table, char *text,
 	    size_t size);
 void	origin_parse(struct origin_table *table, const char *text,

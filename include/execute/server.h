@@ -1,7 +1,7 @@
 /*
- * server.h - the PostgreSQL of this node under its guard, as the agent knows it.
+ * server.h - the agent's view of this node's PostgreSQL and its guard.
  *
- * A witness has one too, in which nothing ever runs.
+ * A witness also has a struct server, but never runs PostgreSQL.
  */
 #ifndef FAILOVERD_SERVER_H
 #define FAILOVERD_SERVER_H
@@ -23,23 +23,26 @@ struct execute;
 struct hooks;
 struct lease_client;
 
-/* Does it hang?  See hang_probe.c. */
+/* The state of hang detection for the local PostgreSQL; see hang_probe.c. */
 struct pulse {
-	struct hang hang;		/* of this postmaster ... */
+	struct hang hang;		/* applies to the postmaster below */
 	pid_t postmaster;
-	uint8_t door;			/* enum port_answer: its last answer
-					 * to a new connection */
+	uint8_t door;			/* enum port_answer of the last
+					 * connection attempt */
 	bool asking;
-	unsigned way;			/* the next one to be tried */
+	unsigned way;			/* the next socket or address to try */
 	monotime_t asked;
 	int32_t asked_pid;
 };
 
-/* A PostgreSQL that is somebody else's.  See execute_watch.c. */
+/*
+ * A PostgreSQL that failoverd observes but does not manage; see
+ * execute_watch.c.
+ */
 struct watched {
 	bool on;
-	bool known;			/* whether it has a ... */
-	pid_t postmaster;		/* 0 = it has none */
+	bool known;			/* postmaster has been looked up */
+	pid_t postmaster;		/* 0 if PostgreSQL is not running */
 };
 
 /* The functions of execute.c that the server calls; execute_new() sets them. */
@@ -64,102 +67,140 @@ struct server {
 	struct hooks *hooks;
 	struct disks disks;
 	struct origin_table origins;
-	struct origin refused_from;	/* as the server of that node saw this
-					 * one; node "" = nothing to tell */
+	/*
+	 * The address from which another node's PostgreSQL saw and rejected
+	 * this node.  Its node name is "" if there is nothing to report.
+	 */
+	struct origin refused_from;
 	char guard_program[CONF_PATH_MAX], copy_program[CONF_PATH_MAX];
 	char archive_program[CONF_PATH_MAX];
 
 	struct postgres pg;
 	struct probe *probe;		/* NULL on a witness */
-	struct report looked;		/* what its last look saw */
-	bool look_is_news;		/* the one under way */
-	struct {			/* whose address that is, as of ... */
+	struct report looked;		/* result of the last probe */
+	bool look_is_news;		/* report the next probe result at
+					 * once */
+	struct {			/* cached member ID of an address */
 		char host[ADDRESS_MAX_LEN + 1], port[16];
 		uint32_t id;
-		uint64_t applied;	/* ... this entry */
+		uint64_t applied;	/* log index of the cached lookup */
 	} upstream;
-	struct reach_log reach;		/* the others, as seen from here */
-	char role_error[ERRMSG_MAX];	/* of making our roles; "" = none */
+	struct reach_log reach;		/* reachability of the other nodes */
+	char role_error[ERRMSG_MAX];	/* error from creating the roles, or
+					 * "" */
 
 	struct watched watched;
 	bool reading_control;
-	bool killing;			/* the guard died: a worker kills */
+	bool killing;			/* the guard died, so a worker is
+					 * killing PostgreSQL */
 	struct guard_link guard;
-	bool guarded;			/* attached to a living guard */
-	struct guard_page_guard status;	/* last heard of it */
-	bool was_answering;		/* since this postmaster started */
-	bool control_known;		/* control is of the stopped server */
-	uint32_t control_changes;	/* how often it has been forgotten */
-	char control_error[ERRMSG_MAX];	/* why it could not be read, or "" */
-	monotime_t control_read;	/* when that was tried last */
+	bool guarded;			/* the agent is attached to a running
+					 * guard */
+	struct guard_page_guard status;	/* the guard's last status */
+	bool was_answering;		/* this postmaster has answered a
+					 * probe */
+	bool control_known;		/* control matches the stopped server */
+	uint32_t control_changes;	/* number of times control was
+					 * invalidated */
+	char control_error[ERRMSG_MAX];	/* error from reading pg_control, or
+					 * "" */
+	monotime_t control_read;	/* last attempt to read pg_control */
 	struct postgres_control control;
-	bool armed;			/* started or promoted read-write */
+	bool armed;			/* PostgreSQL was started or promoted
+					 * read-write */
 	uint64_t armed_epoch;
-	int32_t fenced_pid;		/* this postmaster's deadline stays */
-	uint32_t kill_ms;		/* what a kill took here; 0 = unknown */
+	int32_t fenced_pid;		/* postmaster whose lease deadline is no
+					 * longer extended */
+	uint32_t kill_ms;		/* measured duration of a kill, or 0 */
 	struct pulse pulse;
 	bool writing_kill_time;
 
-	/* the end of a read-write PostgreSQL */
-	bool died;			/* none left, without an order */
-	monotime_t ended_at;		/* its last sign of life, or its death */
-	bool ended_hung;		/* killed for not answering */
-	monotime_t gone_at;		/* no process of it was left */
-	monotime_t stopping;		/* a fast stop goes on since then ... */
-	monotime_t checkpointed;	/* ... and its shutdown checkpoint has
-					 * been seen */
+	/* How and when a read-write PostgreSQL stopped. */
+	bool died;			/* PostgreSQL exited without being told
+					 * to */
+	monotime_t ended_at;		/* time of the exit, or of the last sign
+					 * of life */
+	bool ended_hung;		/* PostgreSQL was killed as hung */
+	monotime_t gone_at;		/* when no process was left */
+	monotime_t stopping;		/* when the current fast shutdown
+					 * started */
+	monotime_t checkpointed;	/* when the shutdown checkpoint was
+					 * seen */
 	bool reading_stop;
-	uint64_t released_epoch;	/* the lease of it was given up ... */
-	uint64_t released_index;	/* ... under the order of this entry */
+	uint64_t released_epoch;	/* epoch whose lease was last
+					 * released */
+	uint64_t released_index;	/* order index at that release */
 
-	bool has_virtual_ip;		/* as failover-ip said last */
-	monotime_t standby_due;		/* since then, a start as a standby has
-					 * waited for the address to be removed */
+	bool has_virtual_ip;		/* failover-ip last reported the address
+					 * as assigned */
+	/*
+	 * Since when the start of a standby has been waiting for the virtual IP
+	 * address to be removed.
+	 */
+	monotime_t standby_due;
 
 	struct wal_check wal;
 	struct {			/* see configuration_keeper.h */
-		bool awaited;		/* the node may lack the agreed one */
-		monotime_t since;	/* a start has waited since then */
-		struct report_configuration start;	/* of the last start */
+		bool awaited;		/* the node may not have the
+					 * cluster-wide configuration yet */
+		monotime_t since;	/* when a start began to wait */
+		/* Configuration problems at the last start. */
+		struct report_configuration start;
 	} configuration;
-	struct run_seal seal;		/* and the answer to it */
-	struct run_promote promote;	/* and what it opened */
+	struct run_seal seal;		/* progress and result of a seal */
+	struct run_promote promote;	/* progress and result of a promotion */
 };
 
 /* ---- server.c ---- */
-/* On a real host: sessions by libpq.  -1 with errmsg. */
+/*
+ * Creates a probe that connects through libpq; the simulator has its own.
+ * Returns 0, or -1 with errmsg.
+ */
 int	server_open_probe(struct server *server, char *errmsg);
-/* Of a server that runs, under our guard or watched; else 0. */
+/* Returns the PID of the guarded or observed postmaster, or 0 if none runs. */
 pid_t	server_postmaster(const struct server *server);
-/* Begins a look, unless one is under way. */
+/* Starts to probe PostgreSQL, unless a probe is already running. */
 void	server_look(struct server *server);
-/* The probe of this server (arg) has a new result: a probe_done_fn. */
+/* The probe_done_fn that handles a new probe result.  arg is the server. */
 void	server_looked(void *arg);
 
 /* ---- guard_watch.c ---- */
-/* Attaches to a guard that lives already, if there is one. */
+/* Attaches to a guard that is already running, if there is one. */
 void	guarded_find(struct server *server);
-/* 0; else errmsg, and 1 when there is no guard, -1 otherwise. */
+/*
+ * Attaches to the guard and returns 0.  Otherwise sets errmsg, and returns 1 if
+ * there is no guard or -1 on any other error.
+ */
 int	guarded_attach(struct server *server, char *errmsg);
-/* Sends an enum guard_message_type.  -1 with errmsg. */
+/*
+ * Sends an enum guard_message_type to the guard.  Returns 0, or -1 with errmsg.
+ */
 int	guarded_tell(struct server *server, unsigned type, char *errmsg);
-void	guarded_stop(struct server *server);	/* fast */
-/* Every beat: a stop that waits for standbys is not waited for long. */
+void	guarded_stop(struct server *server);	/* fast shutdown */
+/*
+ * Must be called at every heartbeat.  Limits how long a fast shutdown waits for
+ * standbys.
+ */
 void	guarded_beat(struct server *server);
 void	guarded_kill(struct server *server, const char *why);
 enum pg_state guarded_state(const struct server *server);
 bool	guarded_is_running(const struct server *server);
-/* What a kill took on this host, from its file; at the start. */
+/* Loads the saved duration of a kill on this host when the agent starts. */
 void	guarded_recall_kill_time(struct server *server);
-/* Reads pg_control of a stopped server in a worker, then wakes. */
+/* Reads a stopped server's pg_control in a worker, then wakes the main loop. */
 void	guarded_read_control(struct server *server);
-/* After every change to the data directory that is not the server's. */
+/*
+ * Invalidates the cached pg_control.  Must be called whenever anything other
+ * than PostgreSQL has changed the data directory.
+ */
 void	guarded_forget_control(struct server *server);
 
 /* ---- hang_probe.c ---- */
-/* Every beat, after the look. */
+/* Must be called at every heartbeat, after PostgreSQL has been probed. */
 void	pulse_beat(struct server *server);
-/* Does the PostgreSQL here hang, and for how long has it? */
+/*
+ * Returns true if the local PostgreSQL hangs, and sets *elapsed_ms to how long.
+ */
 bool	pulse_is_hung(const struct server *server, int64_t *elapsed_ms);
 
 #endif

@@ -1,10 +1,11 @@
 /*
- * work.h - the tasks of orders: their arguments and results, and the small ones.
+ * work.h - arguments and results of the tasks that carry out orders.
  *
- * The execute*.c files decide and never touch the host; the work*.c files touch
- * it and know nothing but the struct that they are given.  Above each struct
- * stand the kinds of task.h that use it; what follows "found" is filled by the
- * task.  The larger ones are in work_start.h and work_copy.h.
+ * The execute*.c files make the decisions and never touch the host.  The
+ * work*.c files do the I/O and see only the struct that they are given.  The
+ * comment above each struct names the task kinds of task.h that use it.
+ * Members marked as results are filled in by the task.  The larger tasks are in
+ * work_start.h and work_copy.h.
  */
 #ifndef FAILOVERD_WORK_H
 #define FAILOVERD_WORK_H
@@ -20,11 +21,14 @@
 
 #define WORK_PASSWORD_MAX	64
 
-/* The run of every task that begins with a struct work, and of every look. */
+/*
+ * The run functions of all tasks that begin with a struct work, and of all that
+ * begin with a struct work_look.
+ */
 int	work_run(struct task *task);
 int	work_look(struct task *task);
 
-/* ---- beside the loop; each is one block that free() releases ---- */
+/* ---- tasks that run in a worker; each is a single allocation ---- */
 
 struct execute;
 
@@ -32,55 +36,67 @@ struct work {
 	struct task task;
 	struct postgres pg;
 
-	/* for the loop alone */
+	/* Only the main loop may use the remaining members. */
 	struct execute *ex;
 	void (*done)(struct work *work);
-	uint64_t run;		/* of the order that it was begun under */
-	bool outlasts_order;	/* done is called under any other, too */
-	bool writes_files;	/* of work_start.h */
+	uint64_t run;		/* ex->run when the task was created */
+	bool outlasts_order;	/* call done even if the order has changed */
+	bool writes_files;	/* the task writes a struct files */
 };
 
-/* TASK_READ_HISTORY: fails where the timeline has no history file. */
+/*
+ * TASK_READ_HISTORY finds where a timeline starts.  It fails if the timeline
+ * has no history file.
+ */
 struct history_work {
 	struct work work;
 	uint32_t timeline;
-	/* found */
+	/* Result of the task. */
 	lsn_t begin;
 };
 
-/* TASK_READ_NEEDS: what the WAL of a running standby asks of its settings. */
+/*
+ * TASK_READ_NEEDS reads the minimum settings that a running standby needs in
+ * order to replay its WAL.
+ */
 struct needs_work {
 	struct work work;
-	/* found */
+	/* Result of the task. */
 	struct postgres_control control;
 };
 
-/* TASK_GO_BACK: to the configuration of before, see postgres_go_back(). */
+/* TASK_GO_BACK restores the previous configuration; see postgres_go_back(). */
 struct go_back_work {
 	struct work work;
 	char config_file[CONF_PATH_MAX + 64];
-	/* found */
-	bool needs_restart;	/* else it has been reloaded */
+	/* Result of the task. */
+	bool needs_restart;	/* false if a reload was enough */
 };
 
-/* TASK_MAKE_VERIFIER: the password is wiped. */
+/* TASK_MAKE_VERIFIER computes a SCRAM verifier and wipes the password. */
 struct verifier_work {
 	struct work work;
 	char password[WORK_PASSWORD_MAX];
 	uint64_t password_mark;
-	/* found */
-	char sql[PROBE_SQL_ROLE_MAX];	/* gives it to the replication role */
+	/* Result of the task. */
+	char sql[PROBE_SQL_ROLE_MAX];	/* sets the replication role's
+					 * password */
 };
 
-/* TASK_FIND_STRAY, and TASK_KILL_STRAY of the process that was found. */
+/*
+ * TASK_FIND_STRAY looks for a PostgreSQL without a guard, and TASK_KILL_STRAY
+ * kills the process that was found.
+ */
 struct stray_work {
 	struct work work;
-	/* found */
-	struct stray_facts facts;	/* from at_work on */
-	struct procfs_entry process;	/* the postmaster, or the oldest */
+	/* Results of TASK_FIND_STRAY. */
+	struct stray_facts facts;	/* only at_work and the members after
+					 * it */
+	struct procfs_entry process;	/* the postmaster, or else the oldest
+					 * process */
 };
 
-/* ---- looks: in the loop, by world->perform ---- */
+/* ---- quick checks that world->perform runs in the main loop ---- */
 
 struct work_look {
 	struct task task;
@@ -88,48 +104,59 @@ struct work_look {
 	const struct conf *conf;
 };
 
-/* TASK_LOCATE has no more than that: it fills *pg anew. */
+/* TASK_LOCATE needs only a struct work_look.  It fills in *pg again. */
 
-/* TASK_READ_MARKERS: see work_marker.h. */
+/* TASK_READ_MARKERS reads the marker files of work_marker.h. */
 struct markers_look {
 	struct work_look look;
-	/* found */
+	/* Results of the task. */
 	bool clone, rewind, adopt;
-	bool clone_half;	/* that copy has not come to its end ... */
-	uint32_t cloned;	/* ... or it has, under this incarnation */
-	uint32_t restored;	/* timeline of the restored copy taken last */
+	bool clone_half;	/* the clone is incomplete */
+	uint32_t cloned;	/* incarnation of the completed clone */
+	uint32_t restored;	/* timeline of the last restored copy */
 };
 
-/* TASK_READ_GATE: fails when either marker cannot be looked for. */
+/*
+ * TASK_READ_GATE reads the two markers of the restart gate.  It fails if either
+ * cannot be checked.
+ */
 struct gate_look {
 	struct work_look look;
-	/* found, also when it fails */
-	bool closed;		/* or may be */
+	/* Results of the task, which are set even if it fails. */
+	bool closed;		/* also true if the marker is unreadable */
 	bool portless;
 };
 
-/* TASK_READ_PASSWORD; TASK_READ_CLONE_ARGS: of the job that made this copy. */
+/*
+ * TASK_READ_PASSWORD reads the replication password.  TASK_READ_CLONE_ARGS
+ * reads the arguments of the job that cloned this node.
+ */
 struct text_look {
 	struct work_look look;
-	char *text;		/* found */
+	char *text;		/* receives the result */
 	size_t size;
 };
 
-/* By /proc and signals; postgres.h has a function for each. */
+/*
+ * Tasks that inspect the postmaster through /proc or signal it.  Each has a
+ * corresponding function in postgres.h.
+ */
 struct postmaster_look {
 	struct work_look look;
 	pid_t pid;
-	/* TASK_RELOAD needs no more; TASK_END_RECEIVERS finds: */
-	int receivers;		/* -1 = not known */
-	/* TASK_IS_UNSETTLED */
+	/*
+	 * TASK_RELOAD needs only pid.  TASK_END_RECEIVERS returns this count.
+	 */
+	int receivers;		/* walreceivers found, or -1 if unknown */
+	/* Arguments and result of TASK_IS_UNSETTLED. */
 	bool restoring_counts, replaying_counts;
-	bool unsettled;		/* found */
-	/* TASK_HAS_ACTED */
+	bool unsettled;
+	/* Argument and result of TASK_HAS_ACTED. */
 	monotime_t since;
-	bool acted;		/* found */
-	/* TASK_READ_REPLAYED */
+	bool acted;
+	/* Argument and result of TASK_READ_REPLAYED. */
 	uint64_t segment_bytes;
-	lsn_t replayed;		/* found */
+	lsn_t replayed;
 };
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * work_archive.h - the tasks about WAL that the archive lacks.
+ * work_archive.h - the tasks for WAL that is not archived yet.
  */
 #ifndef FAILOVERD_WORK_ARCHIVE_H
 #define FAILOVERD_WORK_ARCHIVE_H
@@ -7,16 +7,20 @@
 #include "execute/work.h"
 #include "postgres/postgres_unarchived.h"
 
-/* TASK_FIND_UNARCHIVED; what was set aside and is lacking no more goes. */
+/*
+ * TASK_FIND_UNARCHIVED searches for overdue WAL files.  It also removes files
+ * that were set aside and have been archived since.
+ */
 struct unarchived_work {
 	struct work work;
-	uint64_t mark;			/* archived_mark() of the overdue */
+	uint64_t mark;			/* archived_mark() of the overdue
+					 * files */
 	struct archive_lacks lacking;
 	bool crowded;			/* the agent's disk is nearly full */
 	struct unarchived_search search;
 };
 
-/* TASK_GIVE_UP_WAL: PostgreSQL's archiver is spared the segments before end. */
+/* TASK_GIVE_UP_WAL makes PostgreSQL's archiver skip the segments before end. */
 struct give_up_work {
 	struct work work;
 	lsn_t end;

@@ -1,6 +1,6 @@
 /*
- * work_copy.h - the tasks and the children that fill or mend a data directory:
- * clone, adoption, rewind.
+ * work_copy.h - the tasks and child processes that clone, adopt or rewind a
+ * data directory.
  */
 #ifndef FAILOVERD_WORK_COPY_H
 #define FAILOVERD_WORK_COPY_H
@@ -11,120 +11,149 @@
 #include "postgres/postgres_unarchived.h"
 #include "takeover/former_slots.h"
 
-/* TASK_PREPARE_CLONE: makes room, and writes the marker. */
+/* TASK_PREPARE_CLONE clears the data directory and writes the clone marker. */
 struct clone_work {
 	struct work work;
 	uint64_t system_identifier;
-	unsigned major;			/* of the cluster */
+	unsigned major;			/* the cluster's PostgreSQL major
+					 * version */
 	char password[WORK_PASSWORD_MAX];
 	char copy_program[CONF_PATH_MAX];
-	bool send_all;			/* nothing that is here is to be used */
-	/* a member's own copy */
-	bool again;
-	bool whole;			/* the marker is of one that has ended */
-	bool aside;			/* the old data need not stay in place */
+	bool send_all;			/* do not reuse any local data */
+	bool again;			/* arguments for the reclone of an
+					 * existing member */
+	bool whole;			/* the marker is from a completed
+					 * clone */
+	bool aside;			/* the old data may be moved away */
 	struct unarchived_keep keep;
-	/* a job's */
+	/* Arguments for a job that clones a new node. */
 	uint32_t job_id;
-	bool replace;			/* old data may be set aside */
+	bool replace;			/* existing data may be set aside */
 	char args[JOB_ARGS_MAX + 1];
-	/* found */
-	char suffix[64];		/* of what was set aside and comes back */
-	bool delta;			/* much of it may be here already ... */
-	char like[CONF_PATH_MAX];	/* ... or there; the data directory
-					 * itself: the copy goes into a stage */
+	/* Results of the task. */
+	char suffix[64];		/* suffix of old data to restore on
+					 * failure */
+	bool delta;			/* much of the data may already be
+					 * here */
+	/*
+	 * Another directory whose data can be reused, or "".  If this is the
+	 * data directory itself, the copy goes to a staging area.
+	 */
+	char like[CONF_PATH_MAX];
 };
 
-/* TASK_FINISH_COPY: of a clone or a rewind; the rewind's marker goes. */
+/*
+ * TASK_FINISH_COPY configures the data directory after a clone or rewind, and
+ * removes the rewind marker.
+ */
 struct finish_work {
 	struct work work;
 	struct files files;
-	struct conf conf;		/* to find the host's files again */
+	struct conf conf;		/* for locating the configuration files
+					 * again */
 	uint64_t system_identifier;
-	bool cloned;			/* the clone's marker is to say so */
+	bool cloned;			/* mark the clone as complete */
 };
 
-/* TASK_ADOPT */
+/* TASK_ADOPT takes over an existing standby. */
 struct adopt_work {
 	struct work work;
 	struct files files;
 	struct state state;
 };
 
-/* TASK_END_CLONE, TASK_END_ADOPTION: the marker goes. */
+/* TASK_END_CLONE and TASK_END_ADOPTION remove the clone or adoption marker. */
 struct end_work {
 	struct work work;
-	struct former_servers servers;	/* of an adoption */
-	bool keep;			/* else all is as it was before */
-	unsigned major;			/* of the cluster */
+	struct former_servers servers;	/* used only for an adoption */
+	bool keep;			/* if false, the clone or adoption is
+					 * undone */
+	unsigned major;			/* the cluster's PostgreSQL major
+					 * version */
 };
 
-/* TASK_PREPARE_REWIND: keeps the WAL, and writes the marker. */
+/* TASK_PREPARE_REWIND saves the diverged WAL and writes the rewind marker. */
 struct rewind_work {
 	struct work work;
 	uint32_t source_id;
 	char host[ADDRESS_MAX_LEN + 1], port[16];
-	uint32_t timeline;		/* that the source is to be on */
+	uint32_t timeline;		/* timeline that the source must be
+					 * on */
 	char password[WORK_PASSWORD_MAX];
 	char restore_command[SETTING_LINE_MAX + 1];
-	bool again;			/* this WAL has been kept before */
+	bool again;			/* the diverged WAL was already saved */
 	struct postgres_divergence divergence;
 	struct unarchived_keep keep;
-	/* found; with any of these nothing was marked */
+	/* Results of the task.  If any is set, no marker was written. */
 	bool unasked;			/* the source did not answer */
-	bool early;			/* its pg_control is not there yet */
-	char foreign[CONF_PATH_MAX];	/* a directory that no rewind passes */
+	bool early;			/* the source's pg_control has another
+					 * timeline */
+	char foreign[CONF_PATH_MAX];	/* a directory that prevents a rewind */
 };
 
-/* TASK_PLACE_STAGE: puts in place what was fetched whole, or forgets it. */
+/*
+ * TASK_PLACE_STAGE moves a complete staging area into the data directory, or
+ * discards an incomplete one.
+ */
 struct stage_work {
 	struct work work;
-	const bool *stop;		/* the loop sets it to break that off */
-	/* found */
-	bool whole;
-	bool changed;			/* it was not, and data were written */
+	const bool *stop;		/* the main loop sets *stop to
+					 * interrupt */
+	bool whole;			/* results of the task */
+	bool changed;			/* an incomplete rewind has modified
+					 * data */
 };
 
-/* TASK_TAKE_RESTORED: that copy takes the place of the data directory. */
+/* TASK_TAKE_RESTORED replaces the data directory with the restored copy. */
 struct restored_work {
 	struct work work;
 	struct restore restore;
 };
 
-/* ---- children ---- */
+/* ---- child processes ---- */
 
 enum spawn_kind {
 	SPAWN_BASEBACKUP,
-	SPAWN_DELTA,		/* failover-copy: only what differs */
+	/* failover-copy, which sends only differences. */
+	SPAWN_DELTA,
 	SPAWN_BACKUP,		/* clone_command */
 	SPAWN_VERIFY,
 	SPAWN_REWIND,
 	SPAWN_PUSH		/* archive_command, for an overdue file */
 };
 
-/* All that it points to is needed only while it is being started. */
+/*
+ * Describes a child process.  The pointers need to stay valid only until the
+ * process has started.
+ */
 struct spawn {
 	enum spawn_kind kind;
 	const struct postgres *pg;
 	const char *copy_program;
 	uint32_t source_id;
-	const struct postgres_copy *copy;	/* names host and port */
-	bool staged;			/* into a stage, see stage.h */
-	const char *like;		/* delta: see postgres_delta_child() */
-	bool every_byte;		/* verify */
-	bool restores;			/* rewind: WAL from the archive */
-	const char *command;		/* backup, push */
+	/* Includes the source's host and port. */
+	const struct postgres_copy *copy;
+	bool staged;			/* write to a staging area; see
+					 * stage.h */
+	const char *like;		/* for SPAWN_DELTA; see
+					 * postgres_delta_child() */
+	bool every_byte;		/* SPAWN_VERIFY reads every byte */
+	bool restores;			/* SPAWN_REWIND may fetch archived
+					 * WAL */
+	const char *command;		/* for SPAWN_BACKUP and SPAWN_PUSH */
 	const struct backup_order *order;
-	const char *archive_program;	/* push */
+	const char *archive_program;	/* for SPAWN_PUSH */
 	const char *wal_name;
 	bool wal_is_aside;
-	uint32_t timeout_ms;		/* 0 = none */
+	uint32_t timeout_ms;		/* 0 for no timeout */
 	child_line_fn *line;
 	child_done_fn *done;
 	void *arg;
 };
 
-/* On a real host; as child_start(). */
+/*
+ * Starts the child process on a real host.  Returns the same as child_start().
+ */
 struct child *work_spawn(uv_loop_t *loop, const struct spawn *spawn,
 	    char *errmsg);
 

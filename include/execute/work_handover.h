@@ -1,5 +1,5 @@
 /*
- * work_handover.h - the tasks of a node that is watched, adopted or given back.
+ * work_handover.h - the tasks that observe, adopt or hand back a PostgreSQL.
  */
 #ifndef FAILOVERD_WORK_HANDOVER_H
 #define FAILOVERD_WORK_HANDOVER_H
@@ -10,40 +10,49 @@
 #include "execute/work_start.h"
 #include "takeover/former_slots.h"
 
-/* In STATE_DIR/markers, as long as the server is not ours. */
+/* This file exists in STATE_DIR/markers while the server is only observed. */
 #define MARKER_WATCHED	"observed"
 #define WATCHED_TEXT	"this PostgreSQL is only observed\n"
 
-/* TASK_READ_HANDOVER, a look: see handover_steps.h. */
+/* TASK_READ_HANDOVER reads the markers that handover_steps.h describes. */
 struct handover_look {
 	struct work_look look;
-	/* found */
+	/* Results of the task. */
 	bool watched, moving;
 };
 
-/* TASK_FIND_POSTMASTER */
+/* TASK_FIND_POSTMASTER checks postmaster.pid for a running server. */
 struct postmaster_work {
 	struct work work;
-	/* found */
-	pid_t pid;		/* 0 = none runs */
-	bool crashed;		/* ... and it has left its pid file */
+	/* Results of the task. */
+	pid_t pid;		/* 0 if no postmaster is running */
+	bool crashed;		/* a stale postmaster.pid was left behind */
 };
 
-/* TASK_TAKE: fails with the server as it was, or with the marker `moving`. */
+/*
+ * TASK_TAKE puts an observed server under failoverd's control.  If it fails,
+ * either the server is unchanged or MARKER_MOVING exists.
+ */
 struct take_work {
 	struct work work;
 	struct state state;
 	struct files files;
-	uint32_t timeline;	/* of a primary, as agreed; 0: it is a standby */
-	/* found */
-	monotime_t stopped;	/* never: it was so already */
+	uint32_t timeline;	/* a primary's expected timeline; 0 for a
+				 * standby */
+	/* Result of the task. */
+	monotime_t stopped;	/* when the server was stopped; never if it was
+				 * not running */
 };
 
-/* TASK_KEEP_TAKEN, TASK_GIVE_BACK */
+/*
+ * TASK_KEEP_TAKEN makes an adoption permanent, and TASK_GIVE_BACK hands the
+ * server back.
+ */
 struct give_work {
 	struct work work;
 	struct former_servers servers;
-	bool leads;		/* else it is not started read-write */
+	bool leads;		/* only if true may the server start
+				 * read-write */
 };
 
 #endif

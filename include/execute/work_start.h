@@ -1,5 +1,5 @@
 /*
- * work_start.h - the tasks that write the files of PostgreSQL, and its start.
+ * work_start.h - the tasks that write PostgreSQL's files and start it.
  */
 #ifndef FAILOVERD_WORK_START_H
 #define FAILOVERD_WORK_START_H
@@ -14,22 +14,28 @@
 #define SYNC_TEXT_MAX		1024
 #define HBA_ADDRESSES_MAX	(MEMBERS_MAX + ORIGINS_MAX)
 
-/* From where pg_hba.conf lets the replication role in. */
+/* The addresses from which pg_hba.conf accepts the replication role. */
 struct hba_addresses {
 	uint32_t count;
 	char list[HBA_ADDRESSES_MAX][ADDRESS_MAX_LEN + 1];
 };
 
-/* What owned.conf, the passfile, pg_hba.conf and the gate's marker are to say. */
+/*
+ * The intended contents of owned.conf, the passfile, pg_hba.conf and the
+ * restart gate's marker.
+ */
 struct files {
 	uint32_t self_id, self_incarnation, member_count, apply_delay_ms;
-	bool some_observed;		/* members are yet to be adopted */
+	bool some_observed;		/* some members are not adopted yet */
 	char self_name[NAME_MAX_LEN + 1];
-	bool standby;			/* it is being started as one */
-	bool new_timeline;		/* it may soon be on another one */
-	bool need_not_last;		/* no wait for the disk */
+	bool standby;			/* the server is being started as a
+					 * standby */
+	bool new_timeline;		/* the server may soon switch
+					 * timelines */
+	bool need_not_last;		/* owned.conf need not be synced to
+					 * disk */
 
-	uint32_t upstream_id;		/* 0 = none */
+	uint32_t upstream_id;		/* 0 if there is no upstream */
 	char host[ADDRESS_MAX_LEN + 1], port[16], slot[64];
 	char password[WORK_PASSWORD_MAX];
 	uint64_t password_mark;
@@ -37,67 +43,85 @@ struct files {
 	struct ssn ssn;
 	char sync_text[SYNC_TEXT_MAX], sync_slots[SYNC_TEXT_MAX];
 
-	bool archives;			/* archive_command is the cluster's */
-	bool archive_mode;		/* is needed */
+	bool archives;			/* failoverd manages archive_command */
+	bool archive_mode;		/* archive_mode must be enabled */
 	char archive_command[SETTING_LINE_MAX + 1];
-	char archive_gate[CONF_PATH_MAX];	/* "" = it stands as it is */
+	/*
+	 * The program that wraps archive_command, or "" to run the command
+	 * directly.
+	 */
+	char archive_gate[CONF_PATH_MAX];
 	char restore_command[SETTING_LINE_MAX + 1];
 	uint64_t lines_hash;
 
 	/* The number of reload requests when this struct was filled. */
 	uint64_t reloads_asked;
-	bool hba_stands;		/* the rest is on the disk already */
+	bool hba_stands;		/* pg_hba.conf and the marker are up to
+					 * date */
 	bool gated;
 	uint64_t hba_hash;
 	struct hba_addresses addresses;
 };
 
-/* TASK_REWRITE: under a running server, which is reloaded. */
+/* TASK_REWRITE rewrites the files of a running server and reloads it. */
 struct files_work {
 	struct work work;
 	struct files files;
 };
 
-/* TASK_PREPARE_PROMOTION: the same, and see postgres_plant_histories(). */
+/*
+ * TASK_PREPARE_PROMOTION rewrites the files, calls postgres_plant_histories(),
+ * and reloads the server.
+ */
 struct promotion_work {
 	struct work work;
 	struct files files;
 	uint32_t timeline;
-	uint32_t expected;		/* 0 = no history is planted */
+	uint32_t expected;		/* the new timeline; 0 to create no
+					 * history files */
 	lsn_t replayed;
 };
 
-/* TASK_START: all files, then a guard with PostgreSQL in it. */
+/* TASK_START writes all files, then starts PostgreSQL under a guard. */
 struct start_work {
 	struct work work;
-	struct files files;		/* gated is found */
-	bool suspected;			/* are the data to blame for its ends? */
+	struct files files;		/* the task sets files.gated */
+	bool suspected;			/* check whether the data caused the
+					 * crashes */
 	uint32_t cut_timeline;		/* see postgres_cut_wal() */
-	lsn_t cut;			/* 0 = nowhere */
-	struct gate_end gate_end;	/* of the server before ... */
-	uint32_t gate_timeline;		/* ... and what its fork is of */
+	lsn_t cut;			/* 0 if the WAL is not truncated */
+	struct gate_end gate_end;	/* how the previous server stopped */
+	uint32_t gate_timeline;		/* timeline of gate_end.fork */
 	struct guard_page_agent page;
 	char guard_program[CONF_PATH_MAX], watchdog[CONF_PATH_MAX];
-	struct configuration_id configuration;	/* to be installed first */
-	/* given, and found anew */
+	struct configuration_id configuration;	/* installed before the start */
+	/* Arguments that the task also updates. */
 	bool portless;
-	int64_t log_from;		/* where its log begins */
-	/* found */
-	bool blamed;			/* they are: nothing was started */
-	char words[TEXT_MAX_LEN + 1];	/* the last of its log */
-	bool taken_back;		/* settings that others had set */
-	struct report_configuration fallback;	/* why not with its own files */
+	int64_t log_from;		/* log file offset at the server's
+					 * start */
+	/* Results of the task. */
+	bool blamed;			/* the data caused the crashes; nothing
+					 * was started */
+	char words[TEXT_MAX_LEN + 1];	/* PostgreSQL's last log message */
+	bool taken_back;		/* settings that override failoverd's
+					 * were removed */
+	/*
+	 * Why the server was started with its previous configuration, if it
+	 * was.
+	 */
+	struct report_configuration fallback;
 };
 
 /*
- * Sets files.gated and portless by the rules of gate.h and the two facts of
- * gate_end that only the disk has.
+ * Sets files.gated and portless according to gate.h.  waited and beyond are the
+ * two members of gate_end that have to be read from disk.
  */
 void	work_judge_gate(struct start_work *start, bool waited, bool beyond);
 
 /*
- * TASK_TRY_HBA, whose result is 1 when the user's file says what was kept last;
- * then TASK_KEEP_HBA or TASK_RESTORE_HBA.  See postgres_try_hba().
+ * TASK_TRY_HBA installs the user's pg_hba.conf for validation, and returns 1 if
+ * the file is the same as the last accepted one.  TASK_KEEP_HBA then accepts
+ * the new file, or TASK_RESTORE_HBA undoes it.  See postgres_try_hba().
  */
 struct hba_work {
 	struct work work;

@@ -1,6 +1,6 @@
 /*
- * model_probe.c - what an agent sees when it looks: at its own PostgreSQL, at
- * a port, at the pg_control of a stopped server.
+ * model_probe.c - simulates an agent's probes of its own PostgreSQL, of a port,
+ * and of a stopped server's pg_control.
  */
 #include "sim.h"
 
@@ -12,7 +12,7 @@
 #include "../../src/postgres/probe/probe_internal.h"
 #include "model_handover.h"
 
-#define AGAIN	(25 * MS)	/* whoever stands still is asked that often */
+#define AGAIN	(25 * MS)	/* how often a frozen server is polled */
 
 static bool
 stands_still(const struct node *node)
@@ -21,7 +21,7 @@ stands_still(const struct node *node)
 	    (node->pg.run != PG_OFF && node->pg.hung_until > sim.now);
 }
 
-/* ---- the own server ---- */
+/* ---- probing the local server ---- */
 
 static lsn_t
 lsn_of(uint32_t record)
@@ -49,7 +49,7 @@ sample_standby(const struct node *node, struct ask *ask)
 	if (s->receiver_streaming &&
 	    wal_get(pg->written)->timeline > ask->timeline)
 		ask->timeline = wal_get(pg->written)->timeline;
-	/* An agent that has just begun saw no walreceiver. */
+	/* An agent that has just started has not seen a walreceiver yet. */
 	timelines.received = ask->timeline;
 	s->timeline = walend_timeline(&timelines);
 	if (ask->parked < 2)
@@ -132,7 +132,7 @@ look_at_files(const struct node *node, struct server *server)
 	    (monotime_t){ node_local(node) });
 }
 
-/* a: which look; b: when it is given up. */
+/* event->a identifies the probe, and event->b is its deadline. */
 static void
 look_ends(struct sim_event *event)
 {
@@ -211,7 +211,7 @@ struct knock {
 	void *arg;
 };
 
-/* The kernel refuses; only a living server answers. */
+/* The kernel can refuse a connection, but only a running server answers. */
 static int
 answer_of(const struct node *from, const struct node *to)
 {
@@ -238,13 +238,16 @@ knock_ends(struct sim_event *event)
 		knock->done(knock->arg, answer);
 		return;
 	}
-	/* What is not answered is sent again. */
+	/* An unanswered connection attempt is repeated until its deadline. */
 	sim_plan(left < 4 * AGAIN ? left : 4 * AGAIN, knock_ends, event->node,
 	    LAYER_AGENT)->data = event->data;
 	event->data = NULL;
 }
 
-/* Sockets and loopback are the node's own; the others end in their number. */
+/*
+ * Unix sockets and the loopback address belong to the node itself.  Any other
+ * address ends in the number of its node.
+ */
 static const struct node *
 node_at(const struct node *node, const char *address)
 {
@@ -297,7 +300,10 @@ read_control(const struct pg_disk *disk, struct postgres_control *control)
 	    disk->standby_signal ? "in archive recovery" : "in production");
 }
 
-/* Its checkpoint is written at once; then it waits for its standbys. */
+/*
+ * The simulated server writes its shutdown checkpoint at once, and then waits
+ * for its standbys.
+ */
 static void
 watch_stop(struct node *node, struct stop_work *work)
 {

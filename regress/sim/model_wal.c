@@ -1,7 +1,7 @@
 /*
- * model_wal.c - the tasks of wal_check.h, done to the model.
+ * model_wal.c - simulates the tasks of wal_check.h.
  *
- * The number of a record in the tree of all WAL stands for its CRC.
+ * A record's number in the simulator's tree of all WAL serves as its CRC.
  */
 #include "model.h"
 

@@ -1,7 +1,9 @@
 /*
- * scenario_copy.c - the data of every acknowledged commit could be started
- * from something at any moment: a former primary comes back, is rewound, and
- * its source is lost for good.
+ * scenario_copy.c - a rewind must never destroy the last usable copy of an
+ * acknowledged commit.
+ *
+ * In these scenarios a former primary returns and is rewound, and its source is
+ * lost permanently.
  */
 #include "scenario.h"
 
@@ -9,7 +11,7 @@
 
 static struct node *lost, *other;
 
-/* WAL that nobody else has, so that it must be rewound. */
+/* Gives the node WAL that no other node has, so that it must be rewound. */
 static void
 diverge(struct node *node)
 {
@@ -20,7 +22,7 @@ diverge(struct node *node)
 	disk->shut_down = false;
 }
 
-/* Its host goes down, and another one leads. */
+/* Crashes the primary's host and waits until another node is the primary. */
 static struct node *
 lose_primary(void)
 {
@@ -34,7 +36,10 @@ lose_primary(void)
 	return node;
 }
 
-/* Is all that it acknowledged itself on the present primary? */
+/*
+ * Returns true if the current primary has every commit that the former primary
+ * acknowledged.
+ */
 static bool
 has_all_of(const struct node *former)
 {
@@ -61,7 +66,7 @@ leads_again(void)
 	return is_open() && primary() == lost && lost->pg.run == PG_OPEN;
 }
 
-/* At that moment of the rewind, the only other copy is gone for ever. */
+/* The only other copy is lost permanently at the given point of the rewind. */
 static void
 one_of_two(uint32_t point)
 {
@@ -99,7 +104,7 @@ waits_or_is_rewound(void)
 	    other->agent->server.execute->rejoin->plan == REJOIN_REWIND;
 }
 
-/* Both former primaries are back at once, and their source is lost. */
+/* Both former primaries return at the same time, and their source is lost. */
 static void
 two_of_three(uint32_t point)
 {
@@ -140,14 +145,19 @@ is_to_be_rewound(void)
 	return lost->agent->server.execute->rejoin->plan == REJOIN_REWIND;
 }
 
-/* As programs of before do it, half a rewind is nothing. */
+/*
+ * Older releases rewind in place, so an interrupted rewind leaves no usable
+ * data.
+ */
 static void
 two_in_place(uint32_t point)
 {
 	lose_two();
 	lost->rewinds_in_place = other->rewinds_in_place = true;
-	/* The one that holds more is the first to have stopped: the other
-	 * one stands still when it is told to. */
+	/*
+	 * In half of the runs, one server hangs when it is told to stop, so
+	 * that the node with more WAL stops first.
+	 */
 	if (point % 2 == 1) {
 		until(is_to_be_rewound, 20000, "the first is to be rewound");
 		hang_postgres(lost, 300);
@@ -162,8 +172,9 @@ scenario_copies_in_place(void)
 }
 
 /*
- * Three nodes and no more: the one is rewound when the other comes back.  It
- * was there, with WAL that has to go, when their source was promoted.
+ * In a cluster of three, one former primary is being rewound when the other
+ * returns.  The first was present, with diverged WAL, when their source was
+ * promoted.
  */
 static void
 one_by_one(uint32_t point)

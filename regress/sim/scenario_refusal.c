@@ -1,6 +1,6 @@
 /*
- * scenario_refusal.c - a primary that refuses its configuration, and with it
- * every change of its synchronous list.
+ * scenario_refusal.c - a primary rejects its configuration, and therefore every
+ * change of synchronous_standby_names.
  */
 #include "scenario.h"
 
@@ -20,7 +20,7 @@ is_paired(void)
 	return sim.truth->sync.k == 1 && sim.truth->sync_settled;
 }
 
-/* The standby is lost: commits wait for it no longer than for another start. */
+/* When the standby is lost, commits wait only as long as a restart takes. */
 void
 scenario_refused_list(void)
 {
@@ -41,7 +41,10 @@ scenario_refused_list(void)
 	end_well();
 }
 
-/* Nobody writes, so nobody is disturbed; it takes the list when it can. */
+/*
+ * Without writers, the primary is not restarted.  It accepts the new
+ * synchronous_standby_names once its configuration is corrected.
+ */
 void
 scenario_refused_list_awaited(void)
 {
@@ -81,7 +84,10 @@ is_confirmed_empty(void)
 	    ex->in_force.sync.confirmed == ex->order.sync_version;
 }
 
-/* The list is emptied, and the session of the looks keeps the old one. */
+/*
+ * Empties synchronous_standby_names while the probe's session keeps showing the
+ * old value.
+ */
 static void
 empty_unseen(void)
 {
@@ -98,7 +104,10 @@ empty_unseen(void)
 	until(is_confirmed_empty, 15000, "the list is empty");
 }
 
-/* It came to read the files only after the slip: there is nothing to repair. */
+/*
+ * The probe's session read the files only after they became invalid, so its old
+ * value is no reason for a repair.
+ */
 void
 scenario_refused_list_stale(void)
 {
@@ -116,7 +125,10 @@ is_repaired(void)
 	return repairs() > 0;
 }
 
-/* It has read a list that the postmaster has not: who else may have? */
+/*
+ * The probe's session has loaded a value that the postmaster has not.  Other
+ * processes may have loaded it too, so the agent must repair it.
+ */
 void
 scenario_refused_list_misread(void)
 {

@@ -23,7 +23,8 @@
 static char top[] = "/tmp/failoverd-host-files-XXXXXX";
 static char errmsg[ERRMSG_MAX];
 static struct postgres pg;
-static int steps_left;		/* until the process is killed; 0 = never */
+/* Steps until the process is killed; 0 for never. */
+static int steps_left;
 
 /* ---- every durable step is a rename or an fsync ---- */
 
@@ -71,7 +72,7 @@ at(const char *directory, const char *name)
 	return path;
 }
 
-/* Makes the directories on its way, too. */
+/* Writes a file, and creates its parent directories. */
 static void
 put(const char *directory, const char *name, const char *text)
 {
@@ -153,7 +154,7 @@ is_right(void)
 	return good;
 }
 
-/* ---- what is interrupted ---- */
+/* ---- the operations that are interrupted ---- */
 
 static int
 reclone(bool aside)
@@ -195,7 +196,9 @@ restore(void)
 	return restored_put_in_place(&pg, &copy, errmsg);
 }
 
-/* With a place outside of the data directory, nothing is set aside. */
+/*
+ * With a tablespace outside the data directory, the old data is not set aside.
+ */
 static int
 restore_over(void)
 {

@@ -1,6 +1,6 @@
 /*
- * origin_table_test.c - an address that let a member in is not forgotten because
- * names cannot be looked up, and goes when the name leads elsewhere.
+ * origin_table_test.c - a member's address is kept while name resolution fails,
+ * and is removed when the name resolves to another address.
  */
 #include "execute/origin_table.h"
 

@@ -1,9 +1,9 @@
 /*
- * saving_test.c - nothing is lost of a file that is saved while the agent
- * changes it.
+ * saving_test.c - no edit is lost when a user saves a file while the agent is
+ * changing it.
  *
- * The editor is this program.  It acts when the code under test pauses, or
- * just before or after that exchanges two files: see nanosleep() and
+ * This program plays the editor.  It acts when the code under test sleeps, or
+ * just before or after that code exchanges two files; see nanosleep() and
  * renameat2() below.
  */
 #include "lib/file_shared.h"
@@ -37,7 +37,7 @@ static struct postgres pg;
 
 /* ---- the editor ---- */
 
-static const char *edited, *rest;	/* the file; what is yet to come */
+static const char *edited, *rest;	/* the file, and its unsaved text */
 static int editor = -1;
 static void (*at_pause)(void), (*before_exchange)(void),
     (*after_exchange)(void);
@@ -62,7 +62,10 @@ nanosleep(const struct timespec *pause, struct timespec *left)
 	return clock_nanosleep(CLOCK_MONOTONIC, 0, pause, left);
 }
 
-/* However slow this machine is, an emptied or absent file was so just now. */
+/*
+ * Fakes the time, so that an emptied or removed file looks freshly changed
+ * however slow this machine is.
+ */
 int
 clock_gettime(clockid_t clock, struct timespec *now)
 {
@@ -101,7 +104,7 @@ must(bool good)
 	exit(1);
 }
 
-/* Only the descriptor tells that this save is not over. */
+/* Starts a save that can be detected only by its open file descriptor. */
 static void
 begin(const char *name, const char *first, const char *second)
 {
@@ -124,7 +127,7 @@ finish(void)
 	editor = -1;
 }
 
-/* Saved long ago; finish() appends to it. */
+/* Writes a file with an old modification time.  finish() appends to it. */
 static void
 put(const char *name, const char *text, const char *later)
 {
@@ -194,7 +197,10 @@ test_look(void)
 	cannot_exchange = false;
 }
 
-/* In vain, after which the editor finishes; the file then. */
+/*
+ * Lets the editor act during a replacement, which must fail.  Returns the
+ * file's contents after the editor has finished.
+ */
 static const char *
 crossed_by(void (*act)(void))
 {

@@ -1,8 +1,9 @@
 /*
- * execute_duty.c - the turn of a PostgreSQL that runs in its role.
+ * execute_duty.c - the routine work on a running primary or standby.
  *
- * Gathers the facts, asks the tables of core/node/duty.c, and carries out what
- * they name.  Must never decide what comes first.
+ * This file gathers the facts, looks up the next duty in the tables of
+ * core/node/duty.c, and carries it out.  Only those tables may decide the order
+ * of the duties.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,13 +16,13 @@
 #include "start/execute_start.h"
 
 #define LOOK_OFTEN_MS	20
-#define COPIES_SLOTS	17	/* from this PostgreSQL on */
+#define COPIES_SLOTS	17	/* first version that can synchronize slots */
 
 struct turn {
 	struct execute *ex;
 	enum duty_role role;
 	struct duty_facts facts;
-	const struct report *report;	/* of a standby */
+	const struct report *report;	/* NULL on a primary */
 };
 
 /* ---- facts ---- */
@@ -71,7 +72,7 @@ gather_primary(const struct execute *ex, struct duty_facts *f)
 	f->list_confirmed = in_force->sync.confirmed == ex->order.sync_version;
 	f->addresses_changed = in_force->hba_hash != start_hba_hash(ex);
 	primary_gather_roles(ex, f);
-	/* A restored database may be from before there was a password. */
+	/* A restored database may be older than the cluster's password. */
 	f->password_agreed = local->state.secrets[SECRET_PASSWORD].mark != 0 ||
 	    local->state.restore.epoch != 0;
 	f->promoted = ex->server->promote.opened_epoch == ex->order.epoch;
@@ -100,7 +101,10 @@ execute_configure(struct execute *ex)
 	start_rewrite(ex, ex->order.upstream_id, &ssn);
 }
 
-/* One that is only tried.  True: it has begun something, or has to wait. */
+/*
+ * Tries a duty that may have nothing to do.  Returns true if the duty has
+ * started a step or has to wait, and false if the next duty may follow.
+ */
 static bool
 try_duty(struct turn *turn, enum duty duty)
 {
@@ -143,7 +147,10 @@ try_duty(struct turn *turn, enum duty duty)
 	case DUTY_TRY_ARCHIVE:
 		return archiver_trial_turn(ex);
 	case DUTY_EMPTY_ARCHIVE:
-		/* A disk that takes no file is a reason to hand over. */
+		/*
+		 * If the disk rejects the write, the switchover is all the more
+		 * needed and goes ahead.
+		 */
 		start_rewrite(ex, 0, NULL);
 		return ex->busy != NULL;
 	case DUTY_REPAIR:
@@ -166,7 +173,7 @@ say_why(struct execute *ex, uint8_t result, const struct duty_row *row)
 	execute_result(ex, result, "%s", text);
 }
 
-/* One that ends the turn. */
+/* Carries out a duty after which no other runs in this main loop iteration. */
 static void
 do_duty(struct execute *ex, bool standby, const struct duty_row *row)
 {

@@ -1,9 +1,8 @@
 /*
- * execute_work.c - how a step reaches the world: as a task, a look or a
- * statement.
+ * execute_work.c - runs a step as a worker task or as an SQL statement.
  *
- * Keeps the one step that is under way, and sees to it that no answer is taken
- * for that of another order.
+ * Only one step runs at a time.  The result of a step that was started under an
+ * earlier order is discarded.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -28,7 +27,7 @@ step_ends(struct execute *ex)
 	ex->again_asked = false;
 }
 
-/* The next step follows at once, unless this one has said when. */
+/* Schedules the next step at once, unless the finished step has set a delay. */
 static void
 go_on(struct execute *ex)
 {
@@ -69,7 +68,7 @@ work_done(struct task *task)
 		work->done(work);
 	else
 		ex->markers_known = false;
-	/* The files may have been written, whoever asked for it. */
+	/* Even an unwanted or failed task may have changed the files. */
 	if (work->writes_files && (!wanted || task->result != 0))
 		run_sync_lost(&ex->in_force.sync);
 	free(work);
@@ -91,7 +90,7 @@ execute_work(struct work *work, const char *name, void (*done)(struct work *))
 	ex->working = true;
 }
 
-/* ---- looks ---- */
+/* ---- synchronous checks ---- */
 
 int
 execute_perform(const struct execute *ex, enum task_kind kind,
@@ -131,7 +130,7 @@ execute_read_password(const struct execute *ex,
 	return -1;
 }
 
-/* ---- statements ---- */
+/* ---- SQL statements ---- */
 
 static void
 sql_done(void *arg, const char *error, int row_count, int column_count,

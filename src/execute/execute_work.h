@@ -1,5 +1,5 @@
 /*
- * execute_work.h - how a step reaches the world.
+ * execute_work.h - runs a step as a worker task or as an SQL statement.
  */
 #ifndef FAILOVERD_EXECUTE_WORK_H
 #define FAILOVERD_EXECUTE_WORK_H
@@ -10,19 +10,24 @@
 struct execute;
 
 /*
- * A task of that kind, zeroed; size is that of its struct, which begins with a
- * struct work.  To be given to execute_work() or free().  NULL: out of memory.
+ * Allocates a zeroed task of the given kind.  size is the size of the task's
+ * struct, which must begin with a struct work.  Pass the result to
+ * execute_work() or free().  Returns NULL if out of memory.
  */
 void	*execute_work_new(struct execute *ex, enum task_kind kind, size_t size);
 /*
- * Begins it as the step under way.  done is called in the loop, unless the order
- * has changed, in which case only the step is over.  If start_fill() was called
- * and it went wrong or nobody waited, nobody knows what the files say.
+ * Starts the task as the running step.  done is called in the main loop, unless
+ * the order has changed in the meantime.  If the task writes PostgreSQL's files
+ * (see start_fill()) and either fails or is outdated by a new order, the
+ * contents of those files are treated as unknown.
  */
 void	execute_work(struct work *work, const char *name,
 	    void (*done)(struct work *));
 
-/* Looks of work.h, here and now.  0, or -1 with the task's errmsg. */
+/*
+ * Runs one of the quick checks of work.h synchronously.  Returns 0, or -1 with
+ * the error in the task's errmsg.
+ */
 int	execute_perform(const struct execute *ex, enum task_kind kind,
 	    struct work_look *look);
 int	execute_ask_postmaster(const struct execute *ex, enum task_kind kind,
@@ -30,14 +35,20 @@ int	execute_ask_postmaster(const struct execute *ex, enum task_kind kind,
 int	execute_read_password(const struct execute *ex,
 	    char password[WORK_PASSWORD_MAX], char *errmsg);
 
-/* A statement as the step under way; no done when the order has changed. */
+/*
+ * execute_sql() runs a statement as the current step.  Its callback is not
+ * called if the order has changed in the meantime.
+ */
 typedef void execute_sql_fn(struct execute *ex, const char *error,
 	    int row_count, int column_count, const char *const *rows);
 void	execute_sql(struct execute *ex, const char *name,
 	    enum statement_kind kind, const char *text, int param_count,
 	    const char *const *params, uint32_t timeout_ms,
 	    execute_sql_fn *done);
-/* One that no step waits for; done always comes, and gets the execute. */
+/*
+ * Runs a statement in the background, without making it a step.  done is always
+ * called, with ex as its argument.
+ */
 void	execute_sql_beside(struct execute *ex, enum statement_kind kind,
 	    const char *text, uint32_t timeout_ms, statement_done_fn *done);
 

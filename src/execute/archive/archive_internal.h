@@ -1,5 +1,5 @@
 /*
- * archive_internal.h - what a node keeps in mind for the archive.
+ * archive_internal.h - the private state and functions of this folder.
  */
 #ifndef FAILOVERD_ARCHIVE_INTERNAL_H
 #define FAILOVERD_ARCHIVE_INTERNAL_H
@@ -9,38 +9,44 @@
 
 struct archiver {
 	struct report_archive report;
-	uint64_t applied;		/* as of this entry: */
+	uint64_t applied;		/* log index that overdue and due
+					 * reflect */
 	struct archive_lacks overdue;
-	uint64_t mark;			/* of those, ... */
-	monotime_t marked;		/* ... since then */
+	uint64_t mark;			/* hash of the overdue files */
+	monotime_t marked;		/* when that hash last changed */
 	lsn_t due;
-	uint64_t restore_epoch;		/* the last that it has seen */
+	uint64_t restore_epoch;		/* epoch of the last known restore */
 
 	struct {
 		bool under_way;
-		bool tidy;		/* nothing is set aside */
+		bool tidy;		/* no WAL files are set aside */
 		monotime_t ended;
-		lsn_t needed;		/* see struct unarchived_search */
+		lsn_t needed;		/* first wanted segment in pg_wal, or
+					 * 0 */
 	} search;
 
 	struct {
 		struct child *child;
-		struct wal_range file;	/* under way, or tried last */
-		struct wal_range next;	/* timeline 0 = to be searched for */
+		struct wal_range file;	/* the current or last file */
+		struct wal_range next;	/* timeline 0 until a search finds the
+					 * next file */
 		bool next_is_aside;
 		monotime_t not_before;
-		/* It has failed so often while the archive took others. */
+		/*
+		 * The file that the archive keeps rejecting while it accepts
+		 * other files, and the number of rejections.
+		 */
 		struct wal_range refused;
 		uint32_t refusals;
 		int64_t noted_us;
 	} push;
 
 	struct {
-		lsn_t at;		/* the slot was moved there ... */
-		monotime_t moved;	/* ... then */
-		lsn_t given_up;		/* nothing before it is kept */
+		lsn_t at;		/* LSN the slot was last advanced to */
+		monotime_t moved;	/* when the slot was last advanced */
+		lsn_t given_up;		/* WAL before this LSN is not kept */
 		monotime_t gave_up;
-		bool wants_room;	/* a checkpoint is to follow */
+		bool wants_room;	/* a checkpoint must free space */
 	} slot;
 };
 

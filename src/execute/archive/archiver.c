@@ -1,8 +1,9 @@
 /*
- * archiver.c - answers the archiver of this node's PostgreSQL, and remembers
- * what was pushed from here until the cluster knows.
+ * archiver.c - answers PostgreSQL's archiver, and records archived files.
  *
- * To forget a push is harmless: the file is overdue one day, and pushed again.
+ * A file that this node has archived is remembered until the replicated state
+ * includes it.  Forgetting one is harmless: the file eventually becomes overdue
+ * and is archived again.
  */
 #include "execute/archiver.h"
 
@@ -12,7 +13,7 @@
 #include "archive_internal.h"
 #include "core/shorten.h"
 
-/* ---- notes ---- */
+/* ---- notes of archived files ---- */
 
 void
 archiver_note(struct execute *ex, uint32_t segment_bytes, struct wal_range wal,
@@ -21,7 +22,10 @@ archiver_note(struct execute *ex, uint32_t segment_bytes, struct wal_range wal,
 	struct archive_notes *notes = &ex->archive->archiver.report.notes;
 	uint32_t i;
 
-	/* The ledger does not say where the timelines before its own end. */
+	/*
+	 * The epoch history does not record where timelines older than its
+	 * first entry end.
+	 */
 	if (wal.timeline < ex->local->state.reigns[0].timeline)
 		return;
 	if (!wal_is_history(wal))
@@ -58,7 +62,7 @@ follow_state(struct execute *ex)
 	const uint64_t command = archived_command_mark(state);
 
 	archiver->applied = state->applied;
-	/* After a restore the same places in the WAL come again. */
+	/* After a restore, the same LSNs are used again. */
 	if (archiver->restore_epoch < state->restore.epoch) {
 		archiver->restore_epoch = state->restore.epoch;
 		archiver->slot.given_up.value = 0;
@@ -131,7 +135,10 @@ archiver_ask(struct execute *ex, const char *name, uint64_t bytes, bool *twice)
 		return verdict;
 	*twice = state->archived.trial == TRIAL_NOT_YET &&
 	    notes->trial == TRIAL_NOT_YET;
-	/* From the first file on, also if the archive never takes it. */
+	/*
+	 * An empty note starts the tracking at this first file, even if the
+	 * file is never archived.
+	 */
 	if (!lsn_is_known(state->archived.from)) {
 		ask.file.to = ask.file.from;
 		archiver_note(ex, (uint32_t)bytes, ask.file, false);

@@ -1,9 +1,10 @@
 /*
- * archiver_push.c - looks which overdue files this node has, and pushes them
- * when the coordinator says so.
+ * archiver_push.c - finds overdue WAL files on this node and archives them.
  *
- * Beside the steps of an order, and whether PostgreSQL runs or not.  Needs no
- * lease: a file that is overdue is the same wherever it is, for ever.
+ * The coordinator chooses which node does the archiving.  This work is
+ * independent of the order's steps and of whether PostgreSQL is running.  It
+ * needs no lease, because an overdue file is identical on every node and never
+ * changes.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,8 +17,10 @@
 #include "execute/work_copy.h"
 #include "lib/log.h"
 
-#define NEWS_MS		500	/* between searches, while others push */
-#define AGAIN_MS	10000	/* for the same files: one may have come */
+/* Search interval while the overdue files are changing. */
+#define NEWS_MS		500
+/* Search interval otherwise; a file may have arrived. */
+#define AGAIN_MS	10000
 #define FAILED_MS	3000
 #define PUSH_MS		600000
 #define REFUSALS	3U
@@ -28,7 +31,10 @@ is_pusher(const struct execute *ex)
 	return ex->local->state.archived.pusher_id == local_self(ex->local);
 }
 
-/* An older state may not know the files that were set aside here. */
+/*
+ * A node with outdated state does not take part, because that state may not
+ * cover the WAL files that were set aside here.
+ */
 static bool
 takes_part(const struct execute *ex)
 {
@@ -63,7 +69,10 @@ searched(struct task *task)
 	archiver->report.offer = found->first;
 	archiver->push.next = found->next;
 	archiver->push.next_is_aside = found->next_is_aside;
-	/* Round and round, so that none holds up the others. */
+	/*
+	 * Wrap around to the first file, so that no failing file blocks the
+	 * others.
+	 */
 	if (found->next.timeline == 0)
 		archiver->push.file = (struct wal_range){ 0 };
 	if (found->first.timeline == 0)
@@ -114,8 +123,9 @@ search_is_due(const struct execute *ex)
 /* ---- pushing ---- */
 
 /*
- * A command that refuses a second push cannot say that the file is there.  It
- * is taken to be once the archive has taken others between the refusals.
+ * An archive_command that rejects duplicates cannot report that a file is
+ * already archived.  The file is assumed to be there once it has been rejected
+ * repeatedly while other files were accepted in between.
  */
 static bool
 is_refused_for_good(struct execute *ex)
@@ -190,7 +200,7 @@ push(struct execute *ex)
 
 	archiver->push.file = archiver->push.next;
 	archiver->push.next = (struct wal_range){ 0 };
-	/* It was found some time ago. */
+	/* The file may have been archived since the search found it. */
 	if (archived_knows(&state->archived, archiver->push.file) ||
 	    !archived_is_tracked(state, archiver->push.file))
 		return;

@@ -1,8 +1,9 @@
 /*
- * archiver_slot.c - a running server keeps the WAL that the archive lacks.
+ * archiver_slot.c - makes a running server keep WAL that is not archived yet.
  *
- * By a replication slot that nobody streams by, moved on by hand.  Must never
- * let the database stop for it: the oldest files go before the disk is full.
+ * The WAL is held by a replication slot that has no consumer and is advanced by
+ * the agent.  The slot must never stop the database, so the oldest files are
+ * abandoned before the disk is full.
  */
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +13,8 @@
 #include "lib/log.h"
 
 #define MOVE_MS		2000
-#define TAKEN_MS	200	/* until the archiver has read a new command */
+/* Time for the archiver to load a new command. */
+#define TAKEN_MS	200
 
 bool
 archiver_has_slot(const struct state *state)
@@ -27,7 +29,10 @@ has_passed(const struct execute *ex, monotime_t since, int64_t ms)
 	    monotime_diff_ms(ex->local->now, since) >= ms;
 }
 
-/* The first segment here that the archive lacks; 0 = not known just now. */
+/*
+ * Returns the start of the first local segment that is not archived yet, or 0
+ * if that is currently unknown.
+ */
 static lsn_t
 first_needed(const struct archiver *archiver)
 {
@@ -39,7 +44,7 @@ first_needed(const struct archiver *archiver)
 	    archiver->search.needed : archiver->due;
 }
 
-/* ---- moving the slot on ---- */
+/* ---- advancing the slot ---- */
 
 static void
 moved(struct execute *ex, const char *error, int row_count, int column_count,
@@ -54,7 +59,7 @@ moved(struct execute *ex, const char *error, int row_count, int column_count,
 		    ARCHIVE_SLOT, error);
 		part->archiver.slot.at.value = 0;
 	} else if (row_count == 0) {
-		/* It is lost, or was dropped: another is made. */
+		/* The slot was invalidated or dropped, so have it recreated. */
 		if (monotime_is_never(part->slots.retry_at))
 			part->slots.retry_at = ex->local->now;
 	} else if (part->archiver.slot.wants_room)
@@ -62,7 +67,10 @@ moved(struct execute *ex, const char *error, int row_count, int column_count,
 	part->archiver.slot.wants_room = false;
 }
 
-/* A slot that reaches its bound loses all at once: it is kept clear of that. */
+/*
+ * A slot that reaches max_slot_wal_keep_size loses all its WAL at once, so the
+ * query also keeps the slot within three quarters of that limit.
+ */
 static void
 move(struct execute *ex, lsn_t to)
 {
@@ -117,7 +125,7 @@ give_up(struct execute *ex, lsn_t end)
 	return true;
 }
 
-/* Has the disk been looked at since the last files went? */
+/* Returns true if free space has been measured since WAL was last abandoned. */
 static bool
 has_seen_room(struct execute *ex)
 {
@@ -153,20 +161,23 @@ archiver_slot_turn(struct execute *ex)
 	keep = archive_keep_from(&disks->space[SPACE_WAL], oldest, end, bytes);
 	if (keep.value > oldest.value && has_seen_room(ex))
 		return give_up(ex, keep);
-	/* Where it is to be already, it may still come near its bound. */
+	/*
+	 * Even a slot that is already at the wanted LSN may have to be
+	 * advanced, because it can approach max_slot_wal_keep_size.
+	 */
 	if (!archiver->slot.wants_room &&
 	    (!has_passed(ex, archiver->slot.moved, MOVE_MS) ||
 	    (archiver->slot.at.value == needed.value &&
 	    end.value < needed.value + 2 * (uint64_t)bytes)))
 		return false;
 	move(ex, needed);
-	/* A standby's goes no further than its replay. */
+	/* On a standby, the slot cannot advance beyond the replay position. */
 	if (end.value < needed.value)
 		archiver->slot.at.value = 0;
 	return true;
 }
 
-/* ---- a new command ---- */
+/* ---- testing a new archive_command ---- */
 
 static void
 switched(struct execute *ex, const char *error, int row_count, int column_count,
@@ -180,7 +191,9 @@ switched(struct execute *ex, const char *error, int row_count, int column_count,
 		log_warning("archive", "WAL could not be switched: %s", error);
 }
 
-/* The restore point is for a server that has written nothing to switch from. */
+/*
+ * The restore point ensures that even an idle server has a segment to switch.
+ */
 bool
 archiver_trial_turn(struct execute *ex)
 {

@@ -1,5 +1,5 @@
 /*
- * origin_table.c - from which addresses the connections of the members come.
+ * origin_table.c - the addresses from which the members connect.
  */
 #include "execute/origin_table.h"
 

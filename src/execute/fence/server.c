@@ -1,5 +1,5 @@
 /*
- * server.c - a look at the PostgreSQL of this node, and who is told of it.
+ * server.c - probes this node's PostgreSQL and passes on the result.
  */
 #include "execute/server.h"
 
@@ -78,7 +78,7 @@ find_address(const struct server *server, const char *host, const char *port)
 	return 0;
 }
 
-/* Asked after every look, and hardly ever another. */
+/* The answer is cached, because every probe asks and it rarely changes. */
 static uint32_t
 member_of_address(void *arg, const char *host, const char *port)
 {

@@ -1,18 +1,19 @@
 /*
- * server_tasks.h - the tasks of guard_watch.c and hang_probe.c, see task.h.
+ * server_tasks.h - the worker tasks of this folder; see task.h.
  */
 #ifndef FAILOVERD_SERVER_TASKS_H
 #define FAILOVERD_SERVER_TASKS_H
 
 #include "execute/server.h"
 
-/* TASK_READ_CONTROL: pg_control of a stopped server. */
+/* TASK_READ_CONTROL reads the pg_control of a stopped server. */
 struct control_work {
 	struct task task;
 	struct server *server;
 	struct postgres pg;
-	uint32_t of;			/* control_changes when it began */
-	struct postgres_control control;	/* the result */
+	uint32_t of;			/* control_changes when the task
+					 * started */
+	struct postgres_control control;	/* result of the task */
 };
 
 /* TASK_KEEP_KILL_TIME writes text to path, TASK_RECALL_KILL_TIME reads it. */
@@ -32,41 +33,55 @@ struct wal_memory_work {
 	char path[CONF_PATH_MAX + 64], text[WAL_MEMORY_TEXT_MAX];
 };
 
-/* TASK_READ_WAL_TAIL: the last record in pg_wal, and a standby's, if wanted. */
+/*
+ * TASK_READ_WAL_TAIL finds the last record in pg_wal.  If wanted is set, it
+ * also looks for a standby's last record.
+ */
 struct wal_tail_work {
 	struct task task;
 	struct server *server;
 	struct postgres pg;
 	uint64_t system_identifier;
-	uint32_t member_id;		/* it is read for; 0 = for a start */
-	uint64_t check;			/* number of that start's check */
-	bool as_primary;		/* as a read-write start would see it, */
-	uint32_t timeline;		/* on this timeline, */
-	lsn_t begin;			/* which began here */
-	struct wal_tail wanted;		/* timeline 0 = nothing is looked for */
-	struct wal_chain chain;		/* in which it is looked for */
-	struct wal_tail tail, found;	/* the results */
+	uint32_t member_id;		/* member the read is for; 0 for a
+					 * start */
+	uint64_t check;			/* start_check.number when the read
+					 * started */
+	bool as_primary;		/* read the WAL as a read-write start
+					 * would */
+	uint32_t timeline;		/* timeline that the order names */
+	lsn_t begin;			/* where that timeline starts */
+	struct wal_tail wanted;		/* record to find; timeline 0 for
+					 * none */
+	struct wal_chain chain;		/* timeline history to search */
+	struct wal_tail tail, found;	/* results of the task */
 };
 
-/* TASK_KILL_ALL: what a guard that died has left. */
+/* TASK_KILL_ALL kills the processes that a dead guard has left behind. */
 struct kill_work {
 	struct task task;
 	struct server *server;
 };
 
-/* TASK_WATCH_STOP: how far is a fast stop?  Ends who holds it up. */
+/*
+ * TASK_WATCH_STOP checks the progress of a fast shutdown, and terminates the
+ * walsenders that delay it.
+ */
 struct stop_work {
 	struct task task;
 	struct server *server;
 	struct postgres pg;
 	pid_t postmaster;
-	bool end_holders;		/* before its checkpoint */
-	bool end;			/* all walsenders, after it */
-	bool checkpointed;		/* results */
+	bool end_holders;		/* before the shutdown checkpoint,
+					 * terminate those that block it */
+	bool end;			/* after the checkpoint, terminate all
+					 * walsenders */
+	bool checkpointed;		/* the shutdown checkpoint is written */
 	int holders, ended;
 };
 
-/* TASK_READ_ACTIVITY: a number that changes whenever the process has run. */
+/*
+ * TASK_READ_ACTIVITY returns a number that changes whenever the process runs.
+ */
 struct activity_work {
 	struct task task;
 	pid_t pid;

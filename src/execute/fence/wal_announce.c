@@ -102,8 +102,9 @@ look_at_standby(struct server *server)
 }
 
 /*
- * The memory is up to a second old, so a standby that went back may have
- * acknowledged more than it remembers, but not more than the primary has now.
+ * The remembered position is up to a second old, so a standby that has lost WAL
+ * may have acknowledged more than it remembers.  It cannot have acknowledged
+ * more than the primary has now, so it must catch up to that position.
  */
 static void
 set_needed(struct server *server)
@@ -120,7 +121,7 @@ set_needed(struct server *server)
 	wal->urgent = true;
 }
 
-/* False if this agent is not a member, and so has nothing to remember. */
+/* Returns false if this agent is not a member, and so has no WAL position. */
 static bool
 refresh_owner(struct local *local)
 {

@@ -1,9 +1,9 @@
 /*
- * wal_check.c - decides whether PostgreSQL may be started on the WAL that is there.
+ * wal_check.c - decides whether PostgreSQL may be started on the existing WAL.
  *
- * A primary that lacks WAL gives its lease up, which leads to a failover.  A node
- * whose WAL conflicts with the cluster's follows nobody, and keeps its data until
- * the operator has it cloned again.
+ * A primary that is missing WAL releases its lease, which leads to a failover.
+ * A node whose WAL conflicts with the cluster's does not follow any primary,
+ * and keeps its data until the operator has it cloned again.
  */
 #include "execute/wal_check.h"
 
@@ -15,9 +15,12 @@
 
 /* How long a start waits for another agent that is connected and silent. */
 #define ANSWER_WAIT_MS		2000
-/* An agent that has not greeted within this time is of an older release. */
+/*
+ * An agent that sends no WAL announcement within this time is assumed to run an
+ * older release.
+ */
 #define GREETING_WAIT_MS	300
-/* A check that nobody has asked about for this long is begun again. */
+/* A check that has not been polled for this long is started again. */
 #define CHECK_STALE_MS		1000
 
 bool
@@ -125,8 +128,8 @@ has_answered(const struct server *server, const struct agent_link *link)
 }
 
 /*
- * Records a conflict if the standbys' last records prove one.  Returns the end of
- * the record that this node lacks, or 0.
+ * Records a conflict if the standbys' last records prove one.  Returns the end
+ * of the record that this node is missing, or 0.
  */
 static lsn_t
 judge_records(struct server *server)
@@ -150,7 +153,10 @@ judge_records(struct server *server)
 	return worst->end;
 }
 
-/* If a standby has WAL that this primary lacks, remembers where it ends. */
+/*
+ * If a standby has WAL that this primary is missing, records where that WAL
+ * ends.
+ */
 static void
 judge_comparisons(struct server *server, const struct order *order)
 {
@@ -159,14 +165,17 @@ judge_comparisons(struct server *server, const struct order *order)
 
 	if (!lsn_is_known(lacking))
 		return;
-	/* That standby may have acknowledged all that it has. */
+	/* The standby may have acknowledged all the WAL that it has. */
 	wal_memory_hear(&local->wal_memory, (struct acknowledged){
 	    { order->epoch, lacking },
 	    local->state.settings.durability != DURABILITY_ASYNC,
 	    local->wal_memory.cluster.revision });
 }
 
-/* The primary goes on, so a standby that differs from it must not follow. */
+/*
+ * The primary is going to start, so tell every standby whose WAL differs from
+ * the primary's that it must not follow.
+ */
 static void
 tell_outvoted(struct server *server)
 {
@@ -184,8 +193,9 @@ tell_outvoted(struct server *server)
 }
 
 /*
- * The data directory of a primary is on its epoch's timeline.  The only data
- * node may be on a later one, after a recovery by hand.
+ * A primary's data directory must be on its epoch's timeline.  If the cluster
+ * has only one data node, a later timeline is accepted, since it can result
+ * from a manual recovery.
  */
 static void
 judge_timeline(struct server *server, const struct order *order)
@@ -370,7 +380,10 @@ wal_check_fill_report(const struct server *server, struct report *report)
 		    wal_memory_expected(memory, &local->state).lsn };
 	else
 		return;
-	/* A coordinator of an older release must not count on it either. */
+	/*
+	 * Withdraw the position, so that a coordinator of an older release does
+	 * not rely on this node either.
+	 */
 	if (!report->has_position)
 		memset(&report->position, 0, sizeof(report->position));
 	report->has_position = false;

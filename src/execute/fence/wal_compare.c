@@ -1,10 +1,11 @@
 /*
- * wal_compare.c - compares the last WAL record of a standby with the primary's WAL.
+ * wal_compare.c - compares a standby's last WAL record with the primary's WAL.
  *
- * A primary asks for those records before it starts.  A standby sends its record
- * unasked before it starts, and once on every new link to the primary.  PostgreSQL
- * makes no such comparison: within one timeline it streams from wherever the
- * standby's WAL ends, and overwrites the standby's last segment.
+ * A primary asks the standbys for their last records before it starts.  A
+ * standby sends its record unprompted before it starts, and once on every new
+ * link to the primary.  PostgreSQL makes no such comparison: within one
+ * timeline it streams from wherever the standby's WAL ends, and overwrites the
+ * standby's last segment.
  */
 #include "execute/wal_check.h"
 
@@ -15,7 +16,8 @@
 #include "postgres/postgres_wal_tail.h"
 #include "server_tasks.h"
 
-#define SEND_AGAIN_MS	700	/* while the primary cannot tell */
+/* Resend interval while the primary has no verdict. */
+#define SEND_AGAIN_MS	700
 
 static struct agent_link *
 link_of(struct local *local, uint32_t member_id)
@@ -53,7 +55,7 @@ is_comparing(const struct server *server)
 	    !monotime_is_never(start->begun);
 }
 
-/* True if this node's WAL is the one that the epoch goes on with. */
+/* Returns true if the current epoch continues on this node's WAL. */
 static bool
 has_resumed(const struct server *server)
 {
@@ -66,8 +68,9 @@ has_resumed(const struct server *server)
 }
 
 /*
- * True if this node's WAL should contain that record.  A record beyond a fork is a
- * matter for a rewind.  Before a start only the newest epoch is of interest.
+ * Returns true if this node's WAL should contain the given record.  A record
+ * beyond a fork point is left to pg_rewind.  Before a start, only records of
+ * the newest epoch are compared.
  */
 static bool
 should_contain(const struct server *server, const struct wal_tail *tail)
@@ -88,8 +91,8 @@ should_contain(const struct server *server, const struct wal_tail *tail)
 /* ---- reading pg_wal, in a worker ---- */
 
 /*
- * Where a read-write start would go on.  After a clean shutdown PostgreSQL
- * replays nothing, whatever else pg_wal holds.
+ * Finds the point from which a read-write start would continue.  After a clean
+ * shutdown PostgreSQL replays nothing, whatever else pg_wal contains.
  */
 static int
 read_as_primary(struct wal_tail_work *work, char *errmsg)
@@ -112,7 +115,7 @@ read_as_primary(struct wal_tail_work *work, char *errmsg)
 	work->tail.timeline = timeline;
 	work->tail.end = lsn_max(control.checkpoint_lsn,
 	    control.shutdown_end_lsn);
-	/* Without a history file the beginning is simply not known. */
+	/* Without a history file, the start of the timeline stays unknown. */
 	(void)postgres_timeline_begin(&work->pg, timeline, &parent,
 	    &work->tail.begin, errmsg);
 	return 0;
@@ -134,7 +137,7 @@ read_run(struct task *task)
 	    &work->chain, work->wanted.end, &work->found, task->errmsg);
 }
 
-/* ---- what was read, in the loop ---- */
+/* ---- handling the result, in the main loop ---- */
 
 static void
 send_tail(struct server *server, struct agent_link *link,
@@ -143,7 +146,7 @@ send_tail(struct server *server, struct agent_link *link,
 	struct wal_message message = { .type = WAL_TAIL,
 	    .number = link->wal.question };
 
-	/* WAL that is known to conflict says nothing about the primary's. */
+	/* WAL that is known to conflict is no evidence against the primary. */
 	if (!wal_check_has_conflict(server))
 		message.tail = *tail;
 	link->wal.question = 0;
@@ -182,8 +185,9 @@ start_read(struct server *server, const struct wal_tail_work *work)
 }
 
 /*
- * A virtual machine that resumes from a snapshot of its memory has a running
- * primary, which no check before a start has seen.
+ * Decides what a running primary does when standbys have more WAL than it has.
+ * This can happen when a virtual machine resumes from a memory snapshot, which
+ * bypasses the check before a start.
  */
 static enum wal_response
 respond_to_standbys_ahead(struct server *server)
@@ -206,7 +210,10 @@ respond_to_standbys_ahead(struct server *server)
 	return wal_primary_response(list->count, ahead, following);
 }
 
-/* Until the primary has decided to go on, it is the one that may be wrong. */
+/*
+ * Until the primary has decided to continue, a mismatch may be the primary's
+ * fault, so no standby is rejected.
+ */
 static void
 compared(struct server *server, struct agent_link *link,
     const struct wal_tail_work *work)
@@ -256,7 +263,10 @@ read_done(struct task *task)
 	free(work);
 }
 
-/* link: whom the result is for; NULL = the start of PostgreSQL. */
+/*
+ * Starts to read pg_wal for the node on link, or for a local start of
+ * PostgreSQL if link is NULL.
+ */
 static void
 begin_read(struct server *server, const struct agent_link *link, bool compare)
 {
@@ -283,9 +293,12 @@ begin_read(struct server *server, const struct agent_link *link, bool compare)
 		free(work);
 }
 
-/* ---- what is due ---- */
+/* ---- scheduling reads and requests ---- */
 
-/* Once for each link and epoch, and again while nothing comes of it. */
+/*
+ * A standby sends its last record once per link and epoch, and repeats it while
+ * it is neither confirmed nor streaming.
+ */
 static bool
 is_tail_due(const struct server *server, const struct agent_link *link)
 {

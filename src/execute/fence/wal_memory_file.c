@@ -18,7 +18,7 @@
 #define SAVE_EVERY_MS	1000
 #define FILE_VERSION	1U
 
-/* The file has one line for each of these: the name, and a hexadecimal number. */
+/* The file has one line per field, with its name and a hexadecimal number. */
 #define FIELD_LIST(X)							\
 	X(version) X(cluster_high) X(cluster_low)			\
 	X(acknowledged_epoch) X(acknowledged_lsn) X(acknowledged_promised) \
@@ -88,7 +88,10 @@ wal_memory_format(const struct wal_memory *memory,
 #undef X
 }
 
-/* Returns where the next line begins; NULL if this is not the expected line. */
+/*
+ * Returns the start of the next line, or NULL if this line is not the expected
+ * field.
+ */
 static const char *
 get_line(const char *text, const char *name, uint64_t *number)
 {
@@ -111,7 +114,7 @@ wal_memory_parse(const char *text, struct wal_memory *memory)
 	struct fields fields = { 0 };
 
 	memset(memory, 0, sizeof(*memory));
-	/* A later program may add lines at the end. */
+	/* A later release may append more lines. */
 #define X(name) text = get_line(text, #name, &fields.name);
 	FIELD_LIST(X)
 #undef X

@@ -1,9 +1,10 @@
 /*
- * execute_handover.c - the turn of a node that is watched, adopted or given back.
+ * execute_handover.c - observes, adopts or hands back this node's PostgreSQL.
  *
- * Gathers the facts for the table of handover_steps.c and carries out what it
- * names.  Must never leave a server stopped that ran: an adoption that does not
- * come to its end is taken back here, without any coordinator.
+ * This file gathers the facts for the table in handover_steps.c and carries out
+ * the step that the table chooses.  A server that was running must never be
+ * left stopped, so a failed adoption is undone here without waiting for a
+ * coordinator.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,8 +18,9 @@
 #include "lib/log.h"
 
 #define FALLS_MAX	3
-#define START_MS	5000	/* nothing runs for so long */
-#define SERVE_MS	60000	/* it runs, and takes no writes or does not stream */
+#define START_MS	5000	/* time allowed for the postmaster to start */
+/* Time allowed until it accepts writes or streams. */
+#define SERVE_MS	60000
 #define AGAIN_MS	5000
 #define FLUSH_MS	600000
 
@@ -40,7 +42,7 @@ read_markers(struct execute *ex)
 	return true;
 }
 
-/* ---- how an adoption goes ---- */
+/* ---- progress of an adoption ---- */
 
 static void
 give_up(struct execute *ex, const char *why)
@@ -80,7 +82,10 @@ handover_note_result(struct execute *ex)
 		run->interrupted_ms = record_elapsed_ms(ex->local->now, run->stopped);
 }
 
-/* Once it has served as ours, only an order takes it back. */
+/*
+ * Abandons the adoption if PostgreSQL does not come up under its guard.  Once
+ * the server has served under failoverd, only an order can undo the adoption.
+ */
 static void
 judge_start(struct execute *ex)
 {
@@ -91,7 +96,7 @@ judge_start(struct execute *ex)
 	if (run->watched || ex->order.handover != HANDOVER_TAKE || run->served ||
 	    run->failure[0] != '\0' || local_is_behind(ex->local))
 		return;
-	/* A standby may have much to replay before it streams. */
+	/* The timeout restarts while a standby is still replaying WAL. */
 	if (monotime_is_never(run->taken) ||
 	    run->replayed.value != ex->server->looked.replay_lsn.value)
 		run->taken = ex->local->now;
@@ -166,7 +171,10 @@ moved(struct work *work)
 	    "its adoption is not over yet", work->task.errmsg);
 }
 
-/* False: not now. */
+/*
+ * Starts the task.  Returns false if it is too early to retry, or out of
+ * memory.
+ */
 static bool
 move(struct execute *ex, enum task_kind kind, const char *name)
 {

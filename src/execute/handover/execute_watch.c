@@ -1,8 +1,8 @@
 /*
- * execute_watch.c - the state of a PostgreSQL that no guard of ours holds, and
- * none is to: by its postmaster.pid, every beat.
+ * execute_watch.c - tracks the state of an observed PostgreSQL.
  *
- * Must never signal it, nor write anything.
+ * An observed server has no guard, so its postmaster.pid is checked at every
+ * heartbeat.  This code must never signal the server or write any file.
  */
 #include <stdlib.h>
 

@@ -1,10 +1,9 @@
 /*
- * execute_successor.c - before a primary stops for another one: does that take
- * its WAL at this very moment?
+ * execute_successor.c - checks the next primary just before a switchover.
  *
- * A transaction without a word is committed, and the walsender of the next
- * primary says when that has been flushed there: a link that was cut, a server
- * that has ended or stands still shows by that alone.  Stops nothing.
+ * The primary commits an empty transaction and waits until the next primary has
+ * flushed it.  This one test detects a broken connection, a stopped server and
+ * a hung server.  Nothing is stopped here.
  */
 #include <string.h>
 
@@ -12,9 +11,12 @@
 #include "primary_internal.h"
 
 #define POLL_MS		10
-#define ANSWER_MS	1500	/* at least, on a busy host as well */
+#define ANSWER_MS	1500	/* minimum timeout, to allow for a busy host */
 
-/* Commits wait for no standby in our sessions; a commit record follows. */
+/*
+ * Taking a transaction ID makes PostgreSQL write a commit record after the
+ * returned LSN.  The agent's sessions do not wait for standbys at commit.
+ */
 #define MARK_SQL							\
 	"SELECT pg_current_wal_insert_lsn(), pg_current_xact_id()"
 
@@ -84,7 +86,10 @@ successor_answers(struct execute *ex, bool patient)
 	const struct settings *settings = &ex->local->state.settings;
 	int64_t limit_ms = patient ? settings->hang_ms : settings->detect_ms;
 
-	/* A restart in place; or it streams from another one. */
+	/*
+	 * There is nothing to check for a restart in place, or if the next
+	 * primary streams from another standby.
+	 */
 	if (member == NULL ||
 	    tag_upstream_of(&ex->local->state, member) != local_self(ex->local))
 		return true;

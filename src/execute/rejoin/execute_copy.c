@@ -1,6 +1,8 @@
 /*
- * execute_copy.c - the children of a clone: from where it is copied, how far it
- * is, and what follows when it breaks off or its source falls silent.
+ * execute_copy.c - runs the child processes of a clone.
+ *
+ * This file chooses the source, reports progress, and decides what happens when
+ * a copy fails or its source stops sending.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -12,17 +14,19 @@
 #include "lib/progress.h"
 #include "rejoin_internal.h"
 
-#define SLOT_WAIT_MS	15000	/* the source makes slot and hba line first */
-#define TUNNEL_WAIT_MS	60000	/* a new coordinator makes another tunnel */
+/* The source must first add a slot and a pg_hba.conf line. */
+#define SLOT_WAIT_MS	15000
+#define TUNNEL_WAIT_MS	60000	/* a new coordinator has to open a new tunnel */
 #define COPY_ATTEMPTS	3
 /*
- * So many times clone_timeout may a source be silent, and twice as long before
- * the first byte: it has to write a checkpoint.  That one goes on when the copy
- * is ended, so that the next has less to wait for.
+ * The source may be silent for this many times clone_timeout.  The limit is
+ * doubled before the first byte, because the source must first write a
+ * checkpoint.  That checkpoint continues even if the copy is stopped, so the
+ * next attempt waits less.
  */
 #define COPY_SILENCES	5
 
-/* ---- the one child of a clone or a rewind ---- */
+/* ---- the child process of a clone or rewind ---- */
 
 int
 clone_spawn(struct execute *ex, struct spawn *spawn, char *errmsg)
@@ -59,7 +63,7 @@ clone_child_ended(struct execute *ex)
 
 /* ---- the copy ---- */
 
-/* Every second: for the report, and not for the log. */
+/* Progress changes every second, so it goes into the report but not the log. */
 static void
 say_progress(struct execute *ex)
 {
@@ -74,7 +78,9 @@ say_progress(struct execute *ex)
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
-/* The first error is the cause; what follows is what became of it. */
+/*
+ * Keeps only the child's first error, because later ones are its consequences.
+ */
 static void
 note_error(struct execute *ex, const char *line)
 {
@@ -110,8 +116,9 @@ copy_line(void *arg, const char *line, bool is_error)
 }
 
 /*
- * Another source, or the same once more, helps against all but a full disk.
- * Who has asked for a backup has a reason not to burden the primary.
+ * A retry, possibly from another source, can help with any error except a full
+ * disk.  A clone that was explicitly ordered from a backup is not retried from
+ * the primary, because the operator had a reason to spare the primary.
  */
 static bool
 may_try_again(const struct execute *ex, const char *error)
@@ -121,7 +128,7 @@ may_try_again(const struct execute *ex, const char *error)
 	    strstr(error, strerror(ENOSPC)) == NULL;
 }
 
-/* Whoever has to open the way to the source may be at it. */
+/* Returns true if the source or the tunnel to it may still be being set up. */
 static bool
 is_early(const struct clone_run *clone, monotime_t now)
 {
@@ -137,8 +144,9 @@ source_name(const struct execute *ex)
 }
 
 /*
- * Words of a source that has refused this node name the address that it saw,
- * which may be another one on the way: the agent there is to be told.
+ * When the source rejects this node, its error message names the client address
+ * that it saw, which address translation may have changed.  The address is
+ * recorded so that the source's agent can be told to accept it.
  */
 static void
 note_refusal(struct execute *ex, const char *node, const char *words)
@@ -179,7 +187,7 @@ copy_failed(struct execute *ex, const struct child_result *result)
 	} else {
 		execute_result(ex, ORDER_FAILED, "the copy from %s broke "
 		    "off: %s", source_name(ex), error);
-		/* The old data are in the way of it. */
+		/* The old data may be blocking the copy. */
 		clone->whole = clone_is_staged(ex) && !clone_may_be_last(ex);
 		clone_give_up(ex);
 		return;
@@ -197,8 +205,8 @@ clone_silence_ms(const struct execute *ex)
 }
 
 /*
- * A source that hangs keeps its connection open, and whoever copies from it
- * would wait for ever.
+ * A hung source keeps its connection open, so without this timeout the copy
+ * would wait forever.
  */
 void
 copy_watch(struct execute *ex)
@@ -227,16 +235,19 @@ copy_done(void *arg, const struct child_result *result)
 		copy_failed(ex, result);
 		return;
 	}
-	/* A backup has been checked by whoever keeps it, and what differed
-	 * page by page. */
+	/*
+	 * Only pg_basebackup needs verification: a backup is checked by the
+	 * backup tool, and a delta copy is checked page by page.
+	 */
 	part->clone.step = part->clone.from_backup || part->clone.delta ?
 	    CLONE_FINISH : CLONE_VERIFY;
 	execute_again(ex, 0);
 }
 
 /*
- * The one that was asked for; after that has failed, or when it is no member
- * any more, the primary.
+ * Returns the source that the operator asked for.  Falls back to the primary
+ * after a failed attempt, for a delta copy, or if that source is no longer a
+ * usable member.
  */
 static const struct member *
 choose_source(const struct execute *ex)
@@ -297,13 +308,18 @@ clone_start_copy(struct execute *ex)
 		return;
 	how->address = NULL;
 	if (clone->options.tunnel_port != 0) {
-		/* The certificate is still checked against the source's name. */
+		/*
+		 * The certificate is still checked against the source's name.
+		 */
 		how->address = "127.0.0.1";
 		snprintf(port, sizeof(port), "%u", clone->options.tunnel_port +
 		    clone->refused % PROVISION_TUNNEL_PORTS);
 	}
-	/* What is needed later the primary keeps: of a standby's WAL only
-	 * that of the copy itself. */
+	/*
+	 * The slot is used only on the primary, which retains the WAL that is
+	 * needed later.  A standby source supplies only the WAL of the copy
+	 * itself.
+	 */
 	slot[0] = '\0';
 	if (source->id == ex->order.source_id)
 		postgres_slot_name(ex->local->conf.node, slot, sizeof(slot));
@@ -326,7 +342,7 @@ clone_start_copy(struct execute *ex)
 	    state_name(clone->source_id, &ex->local->state));
 }
 
-/* ---- the copy against its manifest ---- */
+/* ---- verifying the copy against its manifest ---- */
 
 static void
 verify_line(void *arg, const char *line, bool is_error)

@@ -1,6 +1,7 @@
 /*
- * execute_restored.c - the step by which a restored copy becomes the data
- * directory.  What it does to the disk is work_restored.c's.
+ * execute_restored.c - the step that makes a restored copy the data directory.
+ *
+ * The file operations are in work_restored.c.
  */
 #include "lib/log.h"
 #include "rejoin_internal.h"
@@ -13,7 +14,7 @@ taken(struct work *work)
 	struct execute *ex = work->ex;
 	struct work_look locate = { 0 };
 
-	/* Nothing that was known of the old data counts. */
+	/* Everything that was known about the old data is now invalid. */
 	guarded_forget_control(ex->server);
 	run_seal_forget(&ex->server->seal);
 	relapse_forget(ex);

@@ -1,8 +1,8 @@
 /*
- * execute_damage.c - what a node does when files of its PostgreSQL are missing.
+ * execute_damage.c - reacts to missing files in this node's data directory.
  *
- * Must never stop a primary: only the coordinator knows whether a standby can
- * take over.
+ * This code must never stop a primary, because only the coordinator knows
+ * whether a standby can take over.
  */
 #include "core/damage.h"
 #include "start_internal.h"
@@ -24,7 +24,10 @@ damaged_stays_down(struct execute *ex)
 	return true;
 }
 
-/* A standby with removed files runs on until a new copy can be made. */
+/*
+ * If its files were merely removed, a standby keeps running until a new clone
+ * can be made.
+ */
 bool
 damaged_standby_stops(struct execute *ex)
 {

@@ -1,8 +1,10 @@
 /*
- * execute_refusal.c - asks a primary that does not take its list why, and has
- * it run with the configuration of before where commits wait for that.
+ * execute_refusal.c - handles a primary that rejects its configuration.
  *
- * When, core/refusal.c says; with what, postgres_good.c.
+ * If a new synchronous_standby_names does not take effect, the primary is asked
+ * why.  If commits are blocked as a result, it falls back to its previous
+ * configuration.  core/refusal.c decides when, and postgres_good.c supplies
+ * that configuration.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +15,10 @@
 
 #define COLUMNS 5
 
-/* A transaction waits once, at its end: the oldest of them is the stuck one. */
+/*
+ * A transaction waits for standbys only once, at commit.  The query therefore
+ * identifies the oldest waiting transaction, to see whether it is stuck.
+ */
 #define REFUSAL_SQL							\
 	"SELECT NOT EXISTS (SELECT FROM pg_file_settings WHERE applied),"	\
 	" (SELECT concat(pid, ' ', xact_start) FROM pg_stat_activity"	\
@@ -138,7 +143,10 @@ refusal_restarts(const struct execute *ex)
 {
 	const struct server *server = ex->server;
 
-	/* One that has to stop for want of its lease gives that up. */
+	/*
+	 * A server that is stopped because its lease is expiring releases the
+	 * lease.
+	 */
 	return ex->start->restarting != 0 && !ex->shutting_down &&
 	    ex->order.kind == ORDER_PRIMARY &&
 	    (uint32_t)server->fenced_pid != ex->start->restarting;

@@ -1,6 +1,9 @@
 /*
- * work.c - the tasks of orders on a real host: which function does which, and
- * the small ones.  Runs beside the loop, and touches only the task's struct.
+ * work.c - dispatches the worker tasks on a real host, and implements the small
+ * ones.
+ *
+ * This code runs outside the main loop and may touch only the task's own
+ * struct.
  */
 #include "execute/work.h"
 
@@ -38,8 +41,9 @@ go_back(const struct postgres *pg, struct go_back_work *back, char *errmsg)
 }
 
 /*
- * The verifier is made here, so that neither the server nor its log sees the
- * password.  libpq wants a connection object for it, but no connection.
+ * The verifier is computed here so that neither the server nor its log sees the
+ * password.  libpq needs a connection object for this, but it does not have to
+ * be connected.
  */
 static int
 make_verifier(struct verifier_work *role, char *errmsg)

@@ -1,10 +1,11 @@
 /*
- * work_adopt.c - takes over a standby that is there already, on a real host.
+ * work_adopt.c - takes over an existing standby on a real host.
  *
- * No byte is copied: the planner says whether its WAL lies on the cluster's
- * chain, twice, since only a stopped server shows where it ends.  A marker
- * outside PGDATA keeps what is changed in it.  Must never remove data, and
- * leaves the server as it was, running, when anything is in the way.
+ * No data is copied.  The rejoin planner checks that the standby's WAL is part
+ * of the cluster's timeline history.  It checks twice, because only a stopped
+ * server shows where its WAL ends.  A marker outside PGDATA records the
+ * original state.  This code must never remove data, and on any failure leaves
+ * the server as it was, running if it was running.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,11 +23,11 @@
 #define RAN_NOT		"it was stopped\n"
 #define AUTO_CONF	"postgresql.auto.conf"
 
-/* ---- may it be? ---- */
+/* ---- checks before an adoption ---- */
 
 /*
- * Of a running server pg_control names an earlier end: enough to see most of
- * what cannot be before it is stopped.
+ * The pg_control of a running server understates where its WAL ends, but is
+ * enough to detect most problems before the server is stopped.
  */
 static int
 plan(const struct postgres *pg, const struct state *state,
@@ -41,7 +42,7 @@ plan(const struct postgres *pg, const struct state *state,
 	wal.timeline = control->min_recovery_timeline > control->timeline ?
 	    control->min_recovery_timeline : control->timeline;
 	wal.end = lsn_max(control->min_recovery_lsn, control->checkpoint_lsn);
-	/* Of a file that is not there nothing is known: 0. */
+	/* If there is no history file, wal.begin stays 0. */
 	(void)postgres_timeline_begin(pg, wal.timeline, &parent,
 	    &wal.begin, unread);
 	plan = rejoin_plan(state, &wal, &found);
@@ -73,7 +74,7 @@ work_check_standby(const struct postgres *pg, const struct state *state,
 	return plan(pg, state, &control, errmsg);
 }
 
-/* One may have been started since the host was looked at. */
+/* Another cluster manager may have started since the host was inspected. */
 static int
 check(const struct postgres *pg, const struct state *state, char *errmsg)
 {
@@ -86,7 +87,7 @@ check(const struct postgres *pg, const struct state *state, char *errmsg)
 	    work_check_standby(pg, state, errmsg);
 }
 
-/* ---- what is changed, and how it is taken back ---- */
+/* ---- making and undoing the changes ---- */
 
 static int
 auto_conf(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
@@ -94,7 +95,7 @@ auto_conf(const struct postgres *pg, char path[CONF_PATH_MAX], char *errmsg)
 	return postgres_path(path, pg->data_dir, AUTO_CONF, errmsg);
 }
 
-/* What it is now, for give_back(). */
+/* Records the server's current state, so that give_back() can restore it. */
 static int
 note(const struct postgres *pg, bool running, char *errmsg)
 {
@@ -116,7 +117,7 @@ note(const struct postgres *pg, bool running, char *errmsg)
 	return result;
 }
 
-/* The server is stopped. */
+/* Undoes the adoption.  The server must be stopped. */
 static int
 give_back(const struct postgres *pg, char *errmsg)
 {

@@ -1,6 +1,8 @@
 /*
- * work_child.c - starts the programs that copy, check or rewind a data
- * directory, or archive a file of it, on a real host.
+ * work_child.c - starts child processes on a real host.
+ *
+ * They copy, verify or rewind a data directory, or archive one of its WAL
+ * files.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,7 +48,7 @@ fill_child(const struct spawn *spawn, struct postgres_child *child,
 	    spawn->copy_program, child, errmsg) : 0;
 }
 
-/* Inserts "-k FILE" behind "failover-copy -D DIRECTORY". */
+/* Inserts "-k FILE" after "failover-copy -D DIRECTORY". */
 static int
 add_data_rule(const struct postgres *pg, struct postgres_argv *args,
     char *errmsg)
@@ -82,7 +84,7 @@ start_backup(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
 	return child;
 }
 
-/* With the environment that PostgreSQL would give it. */
+/* Runs archive_command with the environment that PostgreSQL would give it. */
 static struct child *
 start_push(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
     char *errmsg)
@@ -119,7 +121,7 @@ work_spawn(uv_loop_t *loop, const struct spawn *spawn, char *errmsg)
 		return NULL;
 	spec.argv = program.args.argv;
 	spec.env = program.env;
-	/* A line a second, for days. */
+	/* A copy may print a progress line every second for days. */
 	spec.output_max = SIZE_MAX;
 	return child_start(loop, &spec, errmsg);
 }

@@ -1,12 +1,15 @@
 /*
- * work_copy.c - before and after a copy of a data directory, on a real host.
+ * work_copy.c - prepares and finishes a copy of a data directory on a real
+ * host.
  *
- * A marker outside PGDATA stands from before the first byte until the copy is
- * whole, so that a half copy is never started and only our own is removed.
- * What a member's directory held is set aside once, where that can be done.
- * Else the copy is fetched into a stage, see stage.h: then the marker is that
- * of a rewind, which is come to its end, or forgotten, in the same way.
- * Whatever is left of an earlier copy need not be sent again.
+ * A marker outside PGDATA exists from before the first byte is copied until the
+ * copy is complete.  It ensures that a partial copy is never started, and that
+ * only failoverd's own copies are removed.
+ *
+ * A member's old data directory is set aside the first time, if possible.
+ * Otherwise the copy goes to a staging area (see stage.h), which uses the
+ * rewind marker and is completed or discarded like a rewind.  Data that an
+ * earlier copy left behind is not transferred again.
  */
 #include "execute/work_copy.h"
 
@@ -27,15 +30,18 @@
 #include "work_host_files.h"
 #include "work_internal.h"
 
-/* In the marker: what DIR.SUFFIX holds was there before, and comes back. */
+/*
+ * This line of the marker names the SUFFIX of DIR.SUFFIX, which holds the
+ * previous data and is moved back if the clone is undone.
+ */
 #define ASIDE_LINE	"before it: "
 #define HALF_LINE	"a copy of ours is being made\n"
 
 #define ASIDE		"before-reclone"
 
-/* ---- before: the directory must be empty, or a half copy of ours ---- */
+/* ---- before the copy: clearing the data directory ---- */
 
-/* The line of the marker that names what was set aside, without its end. */
+/* Reads from the marker the suffix of the directory that was set aside. */
 static int
 read_aside(const struct postgres *pg, char *suffix, size_t size, char *errmsg)
 {
@@ -63,7 +69,10 @@ write_marker(const struct postgres *pg, const char *first, const char *suffix,
 	return marker_write(pg, MARKER_CLONE, text, errmsg);
 }
 
-/* Comes to the end of what was fetched whole: 1, or 0 where there is none. */
+/*
+ * Moves a complete staging area into place.  Returns 1 if there was one, 0 if
+ * not, or -1 on error.
+ */
 static int
 place_stage(const struct postgres *pg, char *errmsg)
 {
@@ -75,7 +84,7 @@ place_stage(const struct postgres *pg, char *errmsg)
 	return whole;
 }
 
-/* What is there is made like the source, instead of being removed. */
+/* Keeps the existing data, so that only the differences are copied. */
 static int
 go_on_with(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 {
@@ -83,7 +92,10 @@ go_on_with(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 	return postgres_check_stopped(pg, errmsg);
 }
 
-/* One that never got so far is begun as any other, from any source. */
+/*
+ * Returns true if the existing data is worth reusing.  A copy that has no base
+ * directory yet starts from scratch, and may use any source.
+ */
 static bool
 is_worth_it(const struct postgres *pg, const struct clone_work *clone)
 {
@@ -93,7 +105,7 @@ is_worth_it(const struct postgres *pg, const struct clone_work *clone)
 	return !clone->send_all && access(path, F_OK) == 0;
 }
 
-/* Another directory of this database system may have much of the copy. */
+/* Reuses DIR.SUFFIX for a delta copy if it holds the same database system. */
 static void
 note_like(const struct postgres *pg, struct clone_work *clone,
     const char *suffix)
@@ -111,7 +123,10 @@ note_like(const struct postgres *pg, struct clone_work *clone,
 	memcpy(clone->like, other.data_dir, sizeof(clone->like));
 }
 
-/* Without the host's files it is no data directory that may be started. */
+/*
+ * The marker is written first, because the data directory must not be started
+ * once the host's files have been moved out.
+ */
 static int
 remove_old(const struct postgres *pg, char *errmsg)
 {
@@ -124,8 +139,9 @@ remove_old(const struct postgres *pg, char *errmsg)
 }
 
 /*
- * A member's own directory, which leads nowhere: the first one is kept, what
- * cannot be set aside is written over once all of the copy is here.
+ * Clears a member's data directory that can no longer follow the primary.  The
+ * first such directory is set aside.  One that cannot be set aside is
+ * overwritten once the whole copy has arrived.
  */
 static int
 clear_away(const struct postgres *pg, struct clone_work *clone, char *errmsg)
@@ -145,8 +161,10 @@ clear_away(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 	return host_files_take(pg, false, errmsg);
 }
 
-/* Has this job set aside a cluster that nobody has used?  It has the name that
- * an old data directory gets here, too. */
+/*
+ * Returns true if this job has already set aside an unused PostgreSQL cluster.
+ * That directory has the same suffix that old data would get here.
+ */
 static bool
 is_unused(const struct postgres *pg, uint32_t job_id)
 {
@@ -156,7 +174,9 @@ is_unused(const struct postgres *pg, uint32_t job_id)
 	    errmsg) == 0 && strtoul(text, NULL, 10) == job_id;
 }
 
-/* Of a newcomer: only on the word of the operator. */
+/*
+ * A new node's existing data is set aside only if the operator asked for that.
+ */
 static int
 clear_for_job(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 {
@@ -168,7 +188,7 @@ clear_for_job(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 		note_like(pg, clone, clone->suffix);
 		return 0;
 	}
-	/* What stood there comes back when this copy comes to nothing. */
+	/* Data that was set aside is moved back if this copy fails. */
 	if (!is_unused(pg, clone->job_id))
 		clone->suffix[0] = '\0';
 	if (postgres_is_empty(pg->data_dir))
@@ -178,7 +198,7 @@ clear_for_job(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 	return -1;
 }
 
-/* A copy of ours, and what it had put into its tablespaces. */
+/* Removes a copy that failoverd made, including its files in tablespaces. */
 static int
 remove_copy(const struct postgres *pg, unsigned major, char *errmsg)
 {
@@ -188,7 +208,7 @@ remove_copy(const struct postgres *pg, unsigned major, char *errmsg)
 	const char *rest = text;
 	int noted;
 
-	/* Before PG_VERSION is there nobody else knows. */
+	/* The copy may not have a PG_VERSION file yet. */
 	if (copy.major == 0)
 		copy.major = major;
 	noted = marker_exists(pg, PLACES_FILE, errmsg);
@@ -226,14 +246,17 @@ clear(const struct postgres *pg, struct clone_work *clone, bool begun,
 	    clear_away(pg, clone, errmsg) != 0))
 		return -1;
 	note_like(pg, clone, ASIDE);
-	/* What it has elsewhere is there, whatever became of the rest. */
+	/* Tablespaces outside the data directory still hold reusable data. */
 	marker_path(pg, PLACES_FILE, places);
 	if (!clone->send_all && access(places, F_OK) == 0)
 		clone->delta = true;
 	return 0;
 }
 
-/* Into a stage, when a database stands there that is no copy of ours. */
+/*
+ * Sends the copy to a staging area, because the data directory holds a database
+ * and not a partial copy.
+ */
 static int
 mark_stage(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 {
@@ -245,8 +268,9 @@ mark_stage(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 }
 
 /*
- * The marker comes after old data were set aside: where it stands, what is in
- * the data directory is taken for a copy of ours and removed.
+ * The marker is written only after old data has been set aside, because while
+ * the marker exists the data directory counts as failoverd's copy and may be
+ * removed.
  */
 int
 work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
@@ -274,11 +298,11 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 	    host_files_take(pg, true, errmsg) != 0)
 		return -1;
 	postgres_tidy(pg);
-	/* For a clone_command, which is given an empty one. */
+	/* clone_command expects an empty directory to exist. */
 	if (mkdir(pg->data_dir, 0700) != 0 && errno != EEXIST)
 		return fail(errmsg, "could not create directory \"%s\": %s",
 		    pg->data_dir, strerror(errno));
-	/* Whatever a rewind had begun here is gone. */
+	/* Nothing is left of any unfinished rewind. */
 	if (marker_remove(pg, MARKER_REWIND, errmsg) != 0)
 		return -1;
 	if (clone->args[0] != '\0' && marker_write(pg, MARKER_ARGS, clone->args,
@@ -287,9 +311,9 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 	return postgres_write_passfile(pg, clone->password, errmsg);
 }
 
-/* ---- after: identity checked, configuration ours ---- */
+/* ---- after the copy: checking and configuring it ---- */
 
-/* The host's own configuration may name other files than the copy's did. */
+/* The host's own configuration may use other file paths than the copied one. */
 static int
 configure(const struct postgres *pg, const struct finish_work *finish,
     char *errmsg)
@@ -325,7 +349,7 @@ work_finish_copy(const struct postgres *pg, const struct finish_work *finish,
 		    (unsigned long long)control.system_identifier);
 	if (configure(pg, finish, errmsg) != 0)
 		return -1;
-	/* The clone's own marker goes when the member is one for good. */
+	/* The clone marker stays until the node is a full member. */
 	if (finish->cloned) {
 		snprintf(text, sizeof(text), CLONE_WHOLE "%u\n",
 		    finish->files.self_incarnation);

@@ -1,10 +1,10 @@
 /*
- * work_handover.c - a watched PostgreSQL becomes ours, and is given back, on a
- * real host.
+ * work_handover.c - adopts or hands back an observed PostgreSQL on a real host.
  *
- * MARKER_WATCHED goes last and comes first, so that whatever a crash leaves is
- * either done again or left alone.  Must never start a server read-write that
- * is not the primary, nor one that another manager runs beside.
+ * MARKER_WATCHED is removed last in an adoption and written first in a
+ * hand-back, so after a crash the work is either repeated or the server is left
+ * alone.  This code must never start a server read-write unless it is the
+ * primary, and never start one that another cluster manager is running.
  */
 #include "execute/work_handover.h"
 
@@ -36,7 +36,7 @@ work_find_postmaster(const struct postgres *pg, struct postmaster_work *found,
 	return 0;
 }
 
-/* ---- to us ---- */
+/* ---- adopting the server ---- */
 
 static int
 check_primary(const struct postgres *pg, const struct take_work *take,
@@ -56,7 +56,7 @@ check_primary(const struct postgres *pg, const struct take_work *take,
 	return 0;
 }
 
-/* Changes nothing. */
+/* Checks that the server can be adopted, without changing anything. */
 static int
 look_before(const struct postgres *pg, const struct take_work *take, char *errmsg)
 {
@@ -71,7 +71,7 @@ look_before(const struct postgres *pg, const struct take_work *take, char *errms
 	    work_check_standby(pg, &take->state, errmsg) : 0;
 }
 
-/* While clients go on: the stop then has little left to write. */
+/* Runs a checkpoint while clients are still served, to shorten the shutdown. */
 static void
 write_ahead(const struct postgres *pg)
 {
@@ -84,7 +84,10 @@ write_ahead(const struct postgres *pg)
 	PQfinish(conn);
 }
 
-/* How it ran is noted once: a second attempt finds it stopped. */
+/*
+ * Records how the server was running.  This is done only once, because a second
+ * attempt would find the server stopped.
+ */
 static int
 begin_move(const struct postgres *pg, char *errmsg)
 {
@@ -103,7 +106,10 @@ work_take(const struct postgres *pg, struct take_work *take, char *errmsg)
 	bool primary = take->timeline != 0;
 	char changes[2048];
 
-	/* It may take minutes: what is looked at after it is still so. */
+	/*
+	 * The checkpoint may take minutes, so it comes before the checks, whose
+	 * results would otherwise be outdated.
+	 */
 	if (postgres_is_running(pg, NULL))
 		write_ahead(pg);
 	if (look_before(pg, take, errmsg) != 0 || begin_move(pg, errmsg) != 0)
@@ -131,9 +137,12 @@ work_keep_taken(const struct postgres *pg, const struct give_work *keep,
 	return marker_remove(pg, MARKER_MOVING, errmsg);
 }
 
-/* ---- and back ---- */
+/* ---- handing the server back ---- */
 
-/* What we had of it would be out of date at the next adoption. */
+/*
+ * Removes failoverd's files for this server, which would be out of date at the
+ * next adoption.
+ */
 static int
 forget_files(const struct postgres *pg, char *errmsg)
 {
@@ -155,7 +164,9 @@ give_files(const struct postgres *pg, const struct give_work *give, char *errmsg
 {
 	struct postgres_plain plain = { "", "" };
 
-	/* A start that failed may have been followed by one as a standby. */
+	/*
+	 * After a failed start, the primary may have been started as a standby.
+	 */
 	if ((give->leads && postgres_set_standby(pg, false, errmsg) != 0) ||
 	    postgres_make_plain(pg, &plain, errmsg) != 0)
 		return -1;
@@ -171,7 +182,9 @@ may_start(const struct postgres *pg, const struct give_work *give)
 	struct manager manager = { 0 };
 
 	look_for_manager(pg, &manager);
-	/* A paused Patroni starts nothing, nor does repmgrd ever. */
+	/*
+	 * A paused Patroni does not start PostgreSQL, and repmgrd never does.
+	 */
 	if (manager.is.runs && !manager.is.paused &&
 	    manager.is.kind != MANAGER_REPMGR)
 		return false;
@@ -185,14 +198,19 @@ work_give_back(const struct postgres *pg, const struct give_work *give,
 	int moving = marker_exists(pg, MARKER_MOVING, errmsg);
 	bool ours = access(pg->owned_file, F_OK) == 0;
 
-	/* A newcomer's was never anything but its owner's. */
+	/*
+	 * On a new node that has no owned.conf yet, there is nothing to undo.
+	 */
 	if (moving < 0 || (ours && marker_write(pg, MARKER_MOVING,
 	    "it is being given back\n", errmsg) != 0) ||
 	    marker_write(pg, MARKER_WATCHED, WATCHED_TEXT, errmsg) != 0)
 		return -1;
 	if (!ours && moving == 0)
 		return 0;
-	/* Whoever has started it since, it runs with files of ours. */
+	/*
+	 * A running server is stopped whoever started it, because it uses
+	 * failoverd's files.
+	 */
 	if (ours && (postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
 	    give_files(pg, give, errmsg) != 0))
 		return -1;

@@ -1,9 +1,10 @@
 /*
- * work_host_files.c - the host's files survive a new copy of the database.
+ * work_host_files.c - preserves the host's own files during a new clone.
  *
- * Owns MARKER_HOST_FILES.  Its lines are the state, the directory that had the
- * files, the directory in which they wait, and the rule.  Must never take the
- * files of a half copy for the host's.
+ * MARKER_HOST_FILES records the progress.  Its lines hold the state, the
+ * directory that had the files, the directory where they are kept meanwhile,
+ * and the rule that selects them.  Files of a partial copy must never be
+ * mistaken for the host's.
  */
 #include "work_host_files.h"
 
@@ -22,15 +23,18 @@
 #include "postgres/postgres_others.h"
 #include "work_marker.h"
 
-#define AT_HOME		"at-home"	/* in "home", unless already moved */
-#define WAITING		"waiting"	/* all of them are in "place" */
-#define RETURNING	"returning"	/* the copy's own are removed */
+/* The files are in "home", or are being moved. */
+#define AT_HOME		"at-home"
+#define WAITING		"waiting"	/* all the files are in "place" */
+/* The copy's versions have been removed. */
+#define RETURNING	"returning"
 
 #define RECORD_MAX	(DATA_RULE_MAX + 2 * CONF_PATH_MAX + 32)
-#define ROOM_BYTES	(UINT64_C(64) << 20)	/* stays free on another disk */
+/* Space to leave free on another disk. */
+#define ROOM_BYTES	(UINT64_C(64) << 20)
 
 struct host_files_record {
-	char state[16];		/* "" = there is no record */
+	char state[16];		/* "" if there is no record */
 	char home[CONF_PATH_MAX];
 	char place[CONF_PATH_MAX];
 	struct data_rule rule;
@@ -96,7 +100,10 @@ host_files_write_rule(const struct postgres *pg, char *errmsg)
 	return marker_write(pg, MARKER_DATA_RULE, rule.text, errmsg);
 }
 
-/* Beside the data directory a rename does it, and keeps each file's owner. */
+/*
+ * Prefers a directory next to the data directory, because the files can then be
+ * moved by a rename, which also preserves their owners.
+ */
 static int
 choose_place(const struct postgres *pg, uint64_t bytes,
     char place[CONF_PATH_MAX], char *errmsg)
@@ -159,7 +166,9 @@ host_files_take(const struct postgres *pg, bool is_marked, char *errmsg)
 
 	if (read_record(pg, &record, errmsg) != 0)
 		return -1;
-	/* Those that were returned to an unfinished copy leave it again. */
+	/*
+	 * Files that were returned to an unfinished copy are moved out again.
+	 */
 	if (is_in(&record, RETURNING) && is_marked) {
 		memcpy(record.home, pg->data_dir, sizeof(record.home));
 		if (host_files_return(pg, errmsg) < 0 ||

@@ -1,9 +1,10 @@
 /*
- * work_host_files.h - the host's files survive a new copy of the database.
+ * work_host_files.h - preserves the host's own files during a new clone.
  *
- * A staged copy or rewind is given the rule and leaves them where they are.
- * Any other copy owns the whole data directory, so they wait elsewhere until it
- * is complete.  Every step may be repeated after a crash; -1 with errmsg.
+ * A staged copy or rewind is given the rule that selects these files, and
+ * leaves them in place.  Any other copy needs the whole data directory, so the
+ * files are kept elsewhere until it is complete.  Every function can be
+ * repeated after a crash, and returns -1 with errmsg on failure.
  */
 #ifndef FAILOVERD_WORK_HOST_FILES_H
 #define FAILOVERD_WORK_HOST_FILES_H
@@ -12,25 +13,32 @@
 
 #include "postgres/postgres.h"
 
-#define MARKER_DATA_RULE	"data-rule"	/* for failover-copy -k */
-#define MARKER_HOST_FILES	"host-files"	/* where they are now */
+/* The rule file for failover-copy -k. */
+#define MARKER_DATA_RULE	"data-rule"
+/* Records where the host's files are. */
+#define MARKER_HOST_FILES	"host-files"
 
 int	host_files_write_rule(const struct postgres *pg, char *errmsg);
 
 /*
- * Records that the data directory has the host's files, and moves nothing.
- * suffix: the directory is about to be set aside with it, or NULL.
+ * Records that the data directory contains the host's files, without moving
+ * them.  suffix is the suffix with which the directory is about to be set
+ * aside, or NULL.
  */
 int	host_files_note(const struct postgres *pg, const char *suffix,
 	    char *errmsg);
 /*
- * Moves the recorded files to where they wait.  They leave the data directory
- * itself only with is_marked: MARKER_CLONE keeps it from being started.
+ * Moves the recorded files to their temporary directory.  They are moved out of
+ * the data directory itself only if is_marked is true, meaning that
+ * MARKER_CLONE prevents it from being started.
  */
 int	host_files_take(const struct postgres *pg, bool is_marked, char *errmsg);
-/* They replace those that the copy has brought.  1, or 0: none were waiting. */
+/*
+ * Moves the host's files back, replacing those that came with the copy.
+ * Returns 1, or 0 if there were no files to move back.
+ */
 int	host_files_return(const struct postgres *pg, char *errmsg);
-/* Removes the record, unless files are still waiting. */
+/* Removes the record, unless files are still in the temporary directory. */
 int	host_files_forget(const struct postgres *pg, char *errmsg);
 
 #endif

@@ -1,6 +1,8 @@
 /*
- * work_internal.h - one function for each of the larger tasks, as a real host
- * does them.  All may block; 0, or -1 with errmsg.
+ * work_internal.h - the functions that carry out the larger tasks on a real
+ * host.
+ *
+ * All of them may block.  They return 0, or -1 with errmsg.
  */
 #ifndef FAILOVERD_WORK_INTERNAL_H
 #define FAILOVERD_WORK_INTERNAL_H
@@ -11,7 +13,7 @@
 #include "work_marker.h"
 
 /* ---- work_start.c ---- */
-/* The passfile, owned.conf and pg_hba.conf. */
+/* Writes the passfile, owned.conf and pg_hba.conf. */
 int	work_write_files(const struct postgres *pg, const struct files *files,
 	    char *errmsg);
 int	work_rewrite(const struct postgres *pg, const struct files *files,
@@ -52,7 +54,10 @@ int	work_give_back(const struct postgres *pg, const struct give_work *give,
 	    char *errmsg);
 
 /* ---- work_adopt.c ---- */
-/* Is it a standby whose WAL lies on the cluster's chain?  Changes nothing. */
+/*
+ * Checks that the data directory is a standby whose WAL is part of the
+ * cluster's timeline history.  Changes nothing.
+ */
 int	work_check_standby(const struct postgres *pg, const struct state *state,
 	    char *errmsg);
 int	work_adopt(const struct postgres *pg, const struct adopt_work *adopt,

@@ -1,6 +1,7 @@
 /*
- * work_look.c - the looks of orders on a real host: small files, /proc and
- * signals.  They run in the loop, so nothing here may wait for PostgreSQL.
+ * work_look.c - the quick checks of small files and of the postmaster.
+ *
+ * They run in the main loop, so nothing here may wait for PostgreSQL.
  */
 #include <stdlib.h>
 #include <string.h>

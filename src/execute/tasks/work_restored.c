@@ -1,9 +1,8 @@
 /*
- * work_restored.c - the restored copy takes the place of the data directory, on a
- * real host.
+ * work_restored.c - replaces the data directory with a restored copy.
  *
- * From before the old data are touched until all is in place the marker of half a
- * copy stands, so that no server is started in between.
+ * The marker of an incomplete clone exists from before the old data is touched
+ * until everything is in place, so that no server is started in between.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +12,11 @@
 #include "work_host_files.h"
 #include "work_internal.h"
 
-/* A tablespace may be newer than the note; half removed data would tell less. */
+/*
+ * Records the tablespaces again, since one may have been added.  A repeated
+ * attempt skips this, because partly removed data would give an incomplete
+ * list.
+ */
 static int
 note_places(const struct postgres *pg, char *errmsg)
 {
@@ -24,7 +27,9 @@ note_places(const struct postgres *pg, char *errmsg)
 	return postgres_note_places(pg, errmsg);
 }
 
-/* A re-clone that the restore interrupts may have moved them away. */
+/*
+ * A reclone that the restore interrupted may have moved the host's files away.
+ */
 static int
 return_host_files(const struct postgres *pg, char *errmsg)
 {

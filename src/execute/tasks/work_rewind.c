@@ -1,8 +1,8 @@
 /*
- * work_rewind.c - before and after pg_rewind, on a real host.
+ * work_rewind.c - prepares and finishes a run of pg_rewind on a real host.
  *
- * A marker outside PGDATA stands from before anything is fetched until all of it
- * is in place.
+ * A marker outside PGDATA exists from before any data is fetched until all of
+ * it is in place.
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,11 +13,12 @@
 #include "work_host_files.h"
 #include "work_internal.h"
 
-/* ---- before: the WAL kept, the marker written ---- */
+/* ---- before the rewind: saving the WAL and writing the marker ---- */
 
 /*
- * Until its checkpoint after the promotion is over, the new primary has the
- * timeline before in pg_control, and pg_rewind would make this one end there.
+ * Until its first checkpoint after the promotion, the new primary still has the
+ * previous timeline in pg_control, and pg_rewind would rewind this node to that
+ * timeline.
  */
 static int
 ask_source(const struct postgres *pg, struct rewind_work *rewind,
@@ -62,9 +63,12 @@ work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
 	return marker_write(pg, MARKER_REWIND, text, errmsg);
 }
 
-/* ---- what has become of it? ---- */
+/* ---- after the rewind: installing or discarding the result ---- */
 
-/* The marker's second line is what the directory looked like. */
+/*
+ * Returns true if the data directory is unchanged.  The marker's second line is
+ * a fingerprint of the directory from before the rewind.
+ */
 static bool
 is_as_before(const struct postgres *pg, const char *marker, char *errmsg)
 {
@@ -76,7 +80,9 @@ is_as_before(const struct postgres *pg, const char *marker, char *errmsg)
 	    strcmp(before + 1 + strlen(look), "\n") == 0;
 }
 
-/* Half of what is put in place is gone on with when it is asked again. */
+/*
+ * Installing the staging area may be interrupted; the next attempt resumes it.
+ */
 static bool
 may_go_on(void *arg)
 {

@@ -1,9 +1,10 @@
 /*
- * work_start.c - writes the files of PostgreSQL and starts it, on a real host.
+ * work_start.c - writes PostgreSQL's files and starts it on a real host.
  *
- * Everything a start needs is written in one task, in an order in which a crash
- * between any two leaves a server that stays a standby.  The gate's marker is
- * made before the gate closes, so a crash between the two leaves it closed.
+ * One task writes everything that a start needs, in such an order that a
+ * standby remains a standby after a crash at any point.  The restart gate's
+ * marker is written before pg_hba.conf, so a crash between the two leaves the
+ * gate closed.
  */
 #include "execute/work_start.h"
 
@@ -33,7 +34,7 @@ list_addresses(const struct hba_addresses *addresses,
 	return addresses->count;
 }
 
-/* Makes it with that text, or removes it. */
+/* Writes the marker with the given text if it is wanted, or else removes it. */
 static int
 set_marker(const struct postgres *pg, const char *name, bool wanted,
     const char *text, char *errmsg)
@@ -66,7 +67,7 @@ work_write_files( const struct postgres *pg, const struct files *files,
 	owned.max_members = files->member_count;
 	owned.some_observed = files->some_observed;
 	owned.slot_keep_mb = postgres_slot_keep_mb(pg);
-	/* A standby is never given less than its WAL needs. */
+	/* A standby's settings must never be lower than its WAL requires. */
 	if (files->standby || files->host[0] != '\0') {
 		if (postgres_read_control(pg, &control,
 		    errmsg) != 0 && files->standby)
@@ -84,7 +85,7 @@ work_write_files( const struct postgres *pg, const struct files *files,
 	owned.need_not_last = files->need_not_last;
 	if (postgres_write_owned(pg, &owned, errmsg) != 0)
 		return -1;
-	/* What stands there already costs no disk write during a failover. */
+	/* Skipping unchanged files saves disk writes during a failover. */
 	if (files->hba_stands)
 		return 0;
 	postgres_tls_save_root(pg);
@@ -96,8 +97,9 @@ work_write_files( const struct postgres *pg, const struct files *files,
 }
 
 /*
- * Others may have changed the user's files since: without its include nothing
- * of ours is in force, and postgresql.auto.conf beats what is.
+ * Undoes other people's changes that would override failoverd's settings: a
+ * missing include directive in postgresql.conf, and entries in
+ * postgresql.auto.conf.
  */
 static int
 take_back_files(const struct postgres *pg, bool patient, bool *taken_back,
@@ -117,17 +119,19 @@ take_back_files(const struct postgres *pg, bool patient, bool *taken_back,
 		    (int)strcspn(line, "\n"), line);
 		line += strcspn(line, "\n");
 	}
-	/* Of a running server they are taken back in a session. */
+	/* On a running server, such settings are reset through SQL instead. */
 	*taken_back = strstr(changes, POSTGRES_REMOVED) != NULL;
 	return 0;
 }
 
-/* ---- under a running server ---- */
+/* ---- rewriting the files of a running server ---- */
 
 /*
- * A reload of a file that is being saved and lacks our include would empty the
- * synchronous list, so nothing is written then.  Only a standby without an
- * upstream needs nothing of ours: a seal waits for no editor.
+ * Nothing is written while another program is saving postgresql.conf, because
+ * reloading a partial file without the include directive would clear
+ * synchronous_standby_names.  The exception is a standby without an upstream,
+ * which needs none of failoverd's settings, so a seal never waits for an
+ * editor.
  */
 static int
 write_for_reload(const struct postgres *pg, const struct files *files,
@@ -138,7 +142,7 @@ write_for_reload(const struct postgres *pg, const struct files *files,
 
 	if (result == FILE_BEING_SAVED && !sealing)
 		return -1;
-	/* Whoever needs to know what is in force asks a session. */
+	/* This is not fatal: callers verify the settings in effect by SQL. */
 	if (result != 0)
 		log_error("act", "%s", errmsg);
 	return work_write_files(pg, files, errmsg);
@@ -166,7 +170,10 @@ work_prepare_promotion(const struct postgres *pg,
 	return postgres_reload(pg, errmsg);
 }
 
-/* This comes first, since no reload may see a pg_hba.conf that is on trial. */
+/*
+ * pg_ident.conf is handled first, because its reload must not happen while an
+ * unvalidated pg_hba.conf is installed.
+ */
 static int
 take_ident(const struct postgres *pg, char *errmsg)
 {
@@ -208,7 +215,10 @@ work_judge_gate(struct start_work *start, bool waited, bool beyond)
 	start->portless = start->portless && start->files.gated;
 }
 
-/* Before any other file is written. */
+/*
+ * Decides whether the restart gate is closed.  This must run before owned.conf
+ * is rewritten.
+ */
 static int
 find_gate(const struct postgres *pg, struct start_work *start, char *errmsg)
 {
@@ -216,7 +226,10 @@ find_gate(const struct postgres *pg, struct start_work *start, char *errmsg)
 	char names[SYNC_TEXT_MAX];
 	bool waited, beyond = false;
 
-	/* Its own files still say it.  If they are gone, nobody knows. */
+	/*
+	 * owned.conf still shows whether the previous server waited for
+	 * standbys.  If the file is gone, assume that it did.
+	 */
 	waited = !postgres_find_setting(pg->owned_file,
 	    "synchronous_standby_names", NULL, names, sizeof(names)) ||
 	    names[0] != '\0';
@@ -231,17 +244,20 @@ find_gate(const struct postgres *pg, struct start_work *start, char *errmsg)
 	    "started without TCP\n", errmsg);
 }
 
-/* What PostgreSQL would follow, and not the upstream. */
+/*
+ * Removes the WAL and history files that would lead PostgreSQL onto another
+ * timeline than the upstream's.
+ */
 static int
 drop_dead_ends(const struct postgres *pg, const struct start_work *start,
     char *errmsg)
 {
 	struct postgres_control control;
 
-	/* One that could not be read this time is asked for again. */
+	/* If pg_control cannot be read now, the start is retried later. */
 	if (postgres_read_control(pg, &control, errmsg) != 0)
 		return -1;
-	/* Without one PostgreSQL says what is wrong. */
+	/* If pg_control is missing, let PostgreSQL report the problem. */
 	if (!control.exists)
 		return 0;
 	if (lsn_is_known(start->cut) && postgres_cut_wal(pg,
@@ -250,13 +266,16 @@ drop_dead_ends(const struct postgres *pg, const struct start_work *start,
 		return -1;
 	if (postgres_drop_dead_ends(pg, &control, errmsg) != 0)
 		return -1;
-	/* PostgreSQL may start all the same. */
+	/* PostgreSQL may be able to start even if this repair fails. */
 	if (postgres_mend_first_files(pg, &control, errmsg) != 0)
 		log_warning("act", "%s", errmsg);
 	return 0;
 }
 
-/* A failure is no reason to stay down; the agent tries again and warns. */
+/*
+ * Installs the cluster-wide configuration.  A failure does not prevent the
+ * start; the agent warns and tries again later.
+ */
 static void
 install_configuration(const struct postgres *pg, struct start_work *start)
 {
@@ -271,7 +290,10 @@ install_configuration(const struct postgres *pg, struct start_work *start)
 		start->fallback.suspect_version = install.id.version;
 }
 
-/* Its own files, or what it ran with before where it refuses them. */
+/*
+ * Builds the command line.  If PostgreSQL rejects its configuration files, it
+ * is started with the last configuration that worked.
+ */
 static int
 fill_argv(const struct postgres *pg, struct start_work *start,
     struct postgres_argv *argv, char *errmsg)
@@ -300,8 +322,10 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	char socket_path[CONF_PATH_MAX + 32];
 	bool standby = start->files.standby;
 
-	/* One that this agent does not know of may be streaming into the very
-	 * files that are put in order here. */
+	/*
+	 * A server that this agent does not know about could be streaming into
+	 * the files that are about to be changed.
+	 */
 	if (postgres_check_stopped(pg, errmsg) != 0)
 		return -1;
 	postgres_tidy(pg);
@@ -310,7 +334,10 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 		return -1;
 	if (start->blamed)
 		return 0;
-	/* standby.signal first: whatever else is lost, it stays a standby. */
+	/*
+	 * standby.signal comes first, so that a standby remains one after a
+	 * crash.
+	 */
 	if (postgres_set_standby(pg, standby, errmsg) != 0)
 		return -1;
 	if (standby && drop_dead_ends(pg, start, errmsg) != 0)
@@ -321,7 +348,7 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	    work_write_files(pg, &start->files, errmsg) != 0 ||
 	    take_back_files(pg, true, &start->taken_back, errmsg) != 0)
 		return -1;
-	/* Of use when it has to be copied again, and to nobody before. */
+	/* The list of tablespaces is needed only for a later reclone. */
 	if (postgres_note_places(pg, errmsg) != 0)
 		log_warning("act", "%s", errmsg);
 	if (postgres_free_pidfile(pg, errmsg) != 0)
