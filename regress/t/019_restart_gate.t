@@ -117,7 +117,7 @@ like($answer, qr/restart gate/, '... and says why');
 # The agent starts again: the gate stays.
 $t->replace_agent($primary);
 ok($t->wait_until(sub { substr(agent_log(), $before) =~
-    /found PostgreSQL running.*restart gate: clients stay out/s }, 30,
+    /found PostgreSQL running.*restart gate: rejecting clients/s }, 30,
     'the gate after a restart of the agent'),
     'a restarted agent keeps it closed');
 like(app('SELECT count(*) FROM t'), qr/no pg_hba.conf entry/,

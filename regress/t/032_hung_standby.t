@@ -34,7 +34,7 @@ with_frozen
 	$third->freeze_postgres;
 	$stop->($old, $target);
 	ok($t->wait_until(sub { substr(log_of($old), $length) =~
-	    /their walsenders are ended/ }, 60, 'the walsender to be ended'),
+	    /terminated the walsenders/ }, 60, 'the walsender to be ended'),
 	    'it was not waited for');
 	ok($t->wait_moved($before), 'another primary');
 	$third->thaw;
@@ -116,7 +116,7 @@ $t->survives('a switchover while a backend hangs' => sub {
 	($exit) = $t->ctl('switchover', $target->name, '--yes');
 	isnt($exit, 0, 'it does not succeed');
 	ok($t->wait_until(sub { log_of($old) =~
-	    /killing PostgreSQL: its fast stop does not end/ }, 60,
+	    /killing PostgreSQL: the fast shutdown did not finish/ }, 60,
 	    'the end of the stop'), 'its PostgreSQL is ended');
 	waitpid $client, 0;
 	ok($ledger->wait_more(10, 60), 'the clients write');

@@ -30,7 +30,7 @@ sub log_of
 sub confirmed
 {
 	my ($node) = @_;
-	my @lists = log_of($node) =~ /list \d+ is in force: (.*)/g;
+	my @lists = log_of($node) =~ /version \d+ is in effect: (.*)/g;
 
 	return @lists && $lists[-1] eq $list->();
 }
@@ -56,12 +56,12 @@ my $ledger = $t->ledger;
 ok($ledger->wait_more(20, 30), 'a client writes');
 
 subtest 'the agent begins anew' => sub {
-	my $before = () = log_of('n1') =~ /is in force/g;
+	my $before = () = log_of('n1') =~ /version \d+ is in effect/g;
 	my $rises = () = log_of('n1') =~ /verified only with FIRST/g;
 
 	$t->replace_agent($t->node('n1'));
 	ok($t->wait_until(sub {
-		my $now = () = log_of('n1') =~ /is in force/g;
+		my $now = () = log_of('n1') =~ /version \d+ is in effect/g;
 		return $now > $before && confirmed('n1');
 	}, 30, 'the list is confirmed again'), 'the list is confirmed again');
 	like($list->(), qr/^ANY 2 /, 'it is the same');

@@ -63,7 +63,7 @@ subtest 'the synchronous list of the primary' => sub {
 
 	alter('n1', 'synchronous_standby_names', '');
 	ok($t->wait_until(sub { log_of('n1') =~
-		/synchronous_standby_names is not ours: empty/ }, 20,
+		/synchronous_standby_names was not set by failoverd: empty/ }, 20,
 	    'it is found'), 'it is found');
 	ok($t->wait_until(sub { show('n1', 'synchronous_standby_names') eq
 		$list && auto_conf('n1') !~ /synchronous_standby_names/ },

@@ -103,7 +103,7 @@ subtest 'the new primary has yet to write a checkpoint' => sub {
 	$old->start;
 	ok($t->wait_status(sub {
 		($old->status($_[0])->{message} // '') =~
-		    /as soon as \w+ has written a checkpoint/;
+		    /until \w+ has written a checkpoint/;
 	}, 40, 'the reason in status'), 'status says what it waits for');
 	is(count_began(), $began, 'pg_rewind is not run');
 	unlink $t->path('early') or die;
@@ -123,7 +123,7 @@ subtest 'the new primary does not say what it has written' => sub {
 	$old->start;
 	ok($t->wait_status(sub {
 		($old->status($_[0])->{message} // '') =~
-		    /the timeline of \w+ has to be known/;
+		    /the timeline of \w+ is known/;
 	}, 40, 'the reason in status'), 'status says what it waits for');
 	is(count_began(), $began, 'pg_rewind is not run');
 	unlink $t->path('deaf') or die;

@@ -89,7 +89,7 @@ $t->survives('a standby whose configuration is wrong' => sub {
 	close $file or die "$conf: $!\n";
 	$standby->boot;
 	ok($t->wait_until(sub { log_of($standby) =~
-	    /its data are not to blame/ }, 90, 'the verdict'),
+	    /data directory is not the cause/ }, 90, 'the verdict'),
 	    'its data are not to blame');
 	is(incarnation($standby), $was, 'it is not cloned again');
 	open $file, '>', $conf or die "$conf: $!\n";
@@ -112,7 +112,7 @@ $t->survives('a standby whose files it may not read' => sub {
 	says($standby, qr/pg_xact.*Permission denied/, 'why it waits');
 	# The agent may see the directory before PostgreSQL has failed twice.
 	ok($t->wait_until(sub { log_of($standby) =~
-	    /(?:its data are not to blame|is not started): .*pg_xact/ }, 90,
+	    /(?:is not the cause|not starting PostgreSQL): .*pg_xact/ }, 90,
 	    'the verdict'), 'its data are not to blame');
 	chmod 0700, $directory or die "$directory: $!\n";
 	ok($t->wait_whole, 'with its permissions it is back');
@@ -128,7 +128,7 @@ $t->survives('a walreceiver that hangs' => sub {
 
 	kill STOP => $pid or die "no walreceiver\n";
 	ok($t->wait_until(sub { log_of($standby) =~
-	    /has got no WAL for \d+ s: PostgreSQL is started again/ }, 90,
+	    /received no WAL for \d+ s; restarting PostgreSQL/ }, 90,
 	    'a start'), 'PostgreSQL is started again');
 	ok($t->wait_whole, 'it streams');
 	is(incarnation($standby), $was, 'with the data it had');

@@ -161,7 +161,7 @@ subtest 'a standby that lost its slot' => sub {
 		($n2->psql('SELECT count(*) FROM ledger') // '') eq '2'
 	}, 60, 'the row'), 'with the new row');
 	is(incarnation($n2), $was, 'it was not cloned again');
-	like(log_of($n2), qr/it comes from the archive, by restore_command/,
+	like(log_of($n2), qr/from the archive with restore_command/,
 	    'it was fed from the archive');
 };
 
@@ -176,7 +176,7 @@ subtest 'cloned again, without a backup' => sub {
 		return ($line->{state} // '') eq 'streaming' &&
 		    $line->{incarnation} != $was;
 	}, 90, 'another incarnation that streams'), 'it streams');
-	like(log_of($n2), qr/the backup broke off.*no backup today.*primary/,
+	like(log_of($n2), qr/the backup failed.*no backup today.*primary/,
 	    'the backup was tried first');
 	unlink "$script.broken";
 };

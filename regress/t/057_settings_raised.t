@@ -56,7 +56,7 @@ sub stands_still
 	my ($t) = @_;
 
 	ok($t->wait_status(sub { grep { $_->{text} =~
-	    /^n2: its replay stands still until it is restarted: max_connections is 100 here and 150 on the primary/
+	    /^n2: replay is paused until PostgreSQL is restarted: max_connections is 100 here and 150 on the primary/
 	    } @{$_[0]{warnings}} }, 30, 'a warning'),
 	    'status says why n2 does not replay');
 	my ($exit, $out, $err) = $t->ctl('switchover', 'n2', '--yes');

@@ -81,7 +81,7 @@ $source->kill9('host');
 unlink $t->path('hold') or die;
 
 ok($t->wait_status(sub { ($old->status($_[0])->{message} // '') =~
-    /nothing was changed|has to be known/ }, 60, 'the reason in status'),
+    /nothing was changed|cannot rewind until the timeline/ }, 60, 'the reason in status'),
     'status says that nothing was changed');
 wait_lost($source);
 fail_over_with_loss($status);

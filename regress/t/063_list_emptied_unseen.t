@@ -28,7 +28,7 @@ ok($t->wait_until(sub { ($t->ctl('events'))[1] =~
     /n1 had a synchronous_standby_names that is not ours/ }, 30, 'an event'),
     'the cluster learns that no failover was safe');
 like(slurp($n1->state_dir . '/failoverd.log'),
-    qr/list that was found is not ours: empty/, 'at the first look');
+    qr/found a synchronous_standby_names .*: empty/, 'at the first look');
 ok($t->wait_until(sub { $list->() =~ /^ANY 1 \("n/ }, 60, 'the list'),
     'the list is back');
 

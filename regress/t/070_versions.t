@@ -122,7 +122,7 @@ subtest 'pg_hba.conf includes a file' => sub {
 		    'the guest'), 'from 16 on it is, by that file');
 	} else {
 		ok($t->wait_until(sub { warnings_of() =~
-		    /line 2 of .*pg_hba\.conf" is wrong/ }, 30, 'a warning'),
+		    /line 2 of .*pg_hba\.conf" is invalid/ }, 30, 'a warning'),
 		    'before 16 status names the line as an error');
 	}
 	truncate "$data/pg_hba.conf", length $before or die "truncate: $!\n";

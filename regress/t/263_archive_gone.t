@@ -72,7 +72,7 @@ $t->survives('the archive stays away' => sub {
 	my $logs = join '', map { FailoverdTest::slurp($_->state_dir .
 	    '/failoverd.log') } $t->nodes;
 	my %torn = map { $_ => 1 } $logs =~ /"(\w+)" was removed while it was/g;
-	delete @torn{$logs =~ /(\w+) was overdue, and is archived/g};
+	delete @torn{$logs =~ /archived overdue WAL file (\w+)/g};
 	my @lost = grep { !$t->has($_) || $torn{$_} } @files;
 	is_deeply([ grep {
 		my $name = $_;

@@ -83,7 +83,7 @@ subtest 'the primary dies when the copy has come to its end' => sub {
 	my $log = $n6->state_dir . '/failoverd.log';
 	my $job = $t->clone_begin($n6);
 
-	$t->wait_until(sub { -e $log && slurp($log) =~ /copied; checking/ },
+	$t->wait_until(sub { -e $log && slurp($log) =~ /verifying the copy/ },
 	    60, 'the copy to end') or return;
 	$t->node($t->primary)->kill9('postmaster');
 	my $end = $t->job_end($job, 90) or return;

@@ -70,7 +70,7 @@ subtest 'the same again, cut off for a moment' => sub {
 	my $job = begin();
 	$t->half_way($job) or return;
 	$n2->cut;
-	ok($t->wait_until(sub { log_of($n2) =~ /the copy from n1 broke off/ },
+	ok($t->wait_until(sub { log_of($n2) =~ /the copy from n1 failed/ },
 	    60, 'the copy to break off'), 'the copy breaks off');
 	$n2->heal;
 	my $end = $t->job_end($job, 120) or return;

@@ -150,7 +150,7 @@ subtest 'the source hangs' => sub {
 	is(($end // {})->{state}, 'done', 'the clone comes to its end') or
 	    diag($end->{text});
 	like(slurp($n5->state_dir . '/failoverd.log'),
-	    qr/the copy from n4 broke off: it has sent nothing for 25 s/,
+	    qr/the copy from n4 failed: the source has sent nothing for 25 s/,
 	    'n4 was given up');
 	my $primary = $t->node($t->primary);
 	is($n5->answer('SELECT count(*) FROM large'),

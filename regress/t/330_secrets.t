@@ -293,7 +293,7 @@ token_refused('an old one', make_older($token), qr/expired \d+ minutes ago/);
 
 my ($no_way, undef, $why) = join_with($token, '--max-rate', 'much');
 is($no_way, 1, 'a copy that cannot be');
-like($why, qr/--max-rate is from/, '... is refused before anything is done')
+like($why, qr/--max-rate must be/, '... is refused before anything is done')
     or diag($why);
 my $wal = $n4->dir . '/wal';
 my ($joined, $said, $told) = join_with($token, '--wal-dir', $wal, '--source',

@@ -41,23 +41,23 @@ test_check(void)
 		{ "{\"max_rate\":\"32k\",\"compress\":\"none\","
 		    "\"via\":\"ssh\",\"wal_dir\":\"/w\"}", "" },
 		{ "{\"max_rate\":\"1024M\"}", "" },
-		{ "{\"max_rate\":\"31\"}", "--max-rate is from 32k to 1024M a "
-		    "second, not \"31\"" },
-		{ "{\"max_rate\":\"1025M\"}", "--max-rate is from 32k to "
-		    "1024M a second, not \"1025M\"" },
-		{ "{\"max_rate\":\"99999999999999999999M\"}", "--max-rate is "
-		    "from 32k to 1024M a second, not "
+		{ "{\"max_rate\":\"31\"}", "--max-rate must be between 32k and "
+		    "1024M per second, not \"31\"" },
+		{ "{\"max_rate\":\"1025M\"}", "--max-rate must be between 32k "
+		    "and 1024M per second, not \"1025M\"" },
+		{ "{\"max_rate\":\"99999999999999999999M\"}", "--max-rate must "
+		    "be between 32k and 1024M per second, not "
 		    "\"99999999999999999999M\"" },
-		{ "{\"max_rate\":\"-5M\"}", "--max-rate is from 32k to 1024M "
-		    "a second, not \"-5M\"" },
-		{ "{\"compress\":\"lz4\"}", "--compress is zstd, gzip or "
+		{ "{\"max_rate\":\"-5M\"}", "--max-rate must be between 32k "
+		    "and 1024M per second, not \"-5M\"" },
+		{ "{\"compress\":\"lz4\"}", "--compress must be zstd, gzip or "
 		    "none, not \"lz4\"" },
-		{ "{\"via\":\"mail\"}", "--via is direct or ssh, not "
+		{ "{\"via\":\"mail\"}", "--via must be direct or ssh, not "
 		    "\"mail\"" },
-		{ "{\"wal_dir\":\"w\"}", "--wal-dir \"w\" is no absolute "
-		    "path" },
+		{ "{\"wal_dir\":\"w\"}", "--wal-dir \"w\" is not an "
+		    "absolute path" },
 		{ "{\"tablespaces\":{\"/a\":\"b\"}}", "tablespace \"b\" is "
-		    "no absolute path" },
+		    "not an absolute path" },
 	};
 	char errmsg[ERRMSG_MAX];
 	json_t *copy;

@@ -160,8 +160,9 @@ do_read_control(struct execute *ex, const char *why)
 	}
 	if (error[0] != '\0')
 		execute_result(ex, ORDER_RUNNING, "%s%s", error,
-		    ex->order.kind == ORDER_FOLLOW ? "; if it stays so, move "
-		    "the data directory away, and it is cloned again" : "");
+		    ex->order.kind == ORDER_FOLLOW ? "; if this persists, move "
+		    "the data directory away to have the node cloned again"
+		    : "");
 	guarded_read_control(ex->server);
 }
 
@@ -319,7 +320,7 @@ note_first_answer(struct execute *ex)
 	if (report.probe != PROBE_OK)
 		return;
 	ex->server->was_answering = true;
-	log_info("look", "PostgreSQL answers");
+	log_info("look", "PostgreSQL accepts connections");
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
@@ -474,7 +475,7 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	if (ex->message[0] == '\0' && ex->busy != NULL && monotime_diff_ms(
 	    ex->local->now, ex->busy_since) > BUSY_SAID_MS)
 		snprintf(report->message, sizeof(report->message),
-		    "%s is not over yet", ex->busy);
+		    "step \"%s\" is still running", ex->busy);
 	else
 		memcpy(report->message, ex->message,
 		    sizeof(report->message));
@@ -529,8 +530,8 @@ void
 execute_conf_seen(struct execute *ex, bool refused)
 {
 	if (ex->dispatcher->conf_refused && !refused) {
-		log_info("act", "PostgreSQL takes its configuration again: "
-		    "it is read anew");
+		log_info("act", "PostgreSQL's configuration is valid again; "
+		    "reloading it");
 		execute_reload(ex);
 	}
 	ex->dispatcher->conf_refused = refused;

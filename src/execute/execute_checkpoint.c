@@ -19,7 +19,7 @@ checkpoint_done(void *arg, const char *error, int row_count,
 	ex->checkpoint.running = false;
 	ex->checkpoint.failed = error != NULL;
 	if (error != NULL) {
-		log_warning("act", "checkpoint: %s", error);
+		log_warning("act", "checkpoint failed: %s", error);
 		ex->checkpoint.retry_at = monotime_add_ms(ex->local->now,
 		    AGAIN_MS);
 	} else

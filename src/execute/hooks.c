@@ -162,8 +162,9 @@ take_entry(struct hook_run *run, int directory, const char *name)
 		read_ahead(directory, name);
 		insert_name(run, name);
 	} else
-		snprintf(run->said, sizeof(run->said), "\"%.300s/%.100s\" is "
-		    "not run: others than root and this user may write it",
+		snprintf(run->said, sizeof(run->said), "skipping "
+		    "\"%.300s/%.100s\": it is writable by users other than "
+		    "root and the agent's user",
 		    run->directory, name);
 }
 
@@ -183,8 +184,9 @@ list(uv_work_t *work)
 		return;
 	}
 	if (fstat(dirfd(dir), &st) == 0 && !is_ours(&st))
-		snprintf(run->said, sizeof(run->said), "nothing in \"%.300s\""
-		    " is run: others than root and this user may write it",
+		snprintf(run->said, sizeof(run->said), "skipping all programs "
+		    "in \"%.300s\": it is writable by users other than root "
+		    "and the agent's user",
 		    run->directory);
 	else
 		while ((entry = readdir(dir)) != NULL)
@@ -278,7 +280,7 @@ ended(void *arg, const struct child_result *result)
 		return;
 	}
 	if (result->ok)
-		log_debug("hook", "%s: \"%s\" has ended well",
+		log_debug("hook", "%s: \"%s\" succeeded",
 		    kinds[run->hook].name, name);
 	else
 		log_warning("hook", "%s: \"%s\": %s", kinds[run->hook].name,
@@ -302,7 +304,7 @@ next_program(struct hook_run *run)
 	    run->hooks->local->conf.file);
 	for (; run->at < run->count; run->at++) {
 		if (left_ms(run) <= 0) {
-			log_warning("hook", "%s: no time is left for \"%s\"",
+			log_warning("hook", "%s: no time is left to run \"%s\"",
 			    kinds[run->hook].name, run->names[run->at]);
 			break;
 		}
@@ -381,8 +383,8 @@ enqueue(struct hooks *hooks, enum hook hook, json_t *input)
 	if (hooks->queued == QUEUE_MAX) {
 		json_decref(input);
 		if (!hooks->full)
-			log_warning("hook", "more than %d events wait for "
-			    "their programs; those of now are left out",
+			log_warning("hook", "more than %d events are waiting "
+			    "for their hooks; new events are dropped",
 			    QUEUE_MAX);
 		hooks->full = true;
 		return;
@@ -447,7 +449,7 @@ look_at_deadline(struct hook_run *run)
 	if (run == NULL || left_ms(run) > 0 ||
 	    (!run->listing && run->hook != HOOK_BEFORE_PROMOTE))
 		return;
-	log_warning("hook", "%s: \"%s\" was not done in %u ms",
+	log_warning("hook", "%s: \"%s\" did not finish within %u ms",
 	    kinds[run->hook].name, run->listing ? run->directory :
 	    run->names[run->at], kinds[run->hook].deadline_ms);
 	end(run);

@@ -152,8 +152,8 @@ push_failed(struct execute *ex, const char *error)
 	char name[WAL_NAME_MAX];
 
 	if (archiver->report.push_error[0] == '\0')
-		log_warning("archive", "could not archive %s, which is tried "
-		    "again: %s", wal_name(archiver->push.file,
+		log_warning("archive", "could not archive %s, will retry: %s",
+		    wal_name(archiver->push.file,
 		    archiver->overdue.segment_bytes, name), error);
 	shorten_copy(archiver->report.push_error,
 	    sizeof(archiver->report.push_error), error);
@@ -172,7 +172,7 @@ pushed(void *arg, const struct child_result *result)
 	if (result->ok) {
 		if (strstr(result->last_line, OUTCOME_WARNING) != NULL)
 			log_warning("archive", "%s", result->last_line);
-		log_info("archive", "%s was overdue, and is archived",
+		log_info("archive", "archived overdue WAL file %s",
 		    wal_name(archiver->push.file, bytes, name));
 		archiver->report.push_error[0] = '\0';
 		archiver_note(ex, bytes, archiver->push.file, false);
@@ -249,10 +249,10 @@ archiver_kept(struct execute *ex, const struct unarchived_keep *keep)
 {
 	if (keep->kept > 0) {
 		ex->archive->archiver.search.tidy = false;
-		log_info("archive", "WAL that the archive lacks is set aside: "
-		    "%u files", keep->kept);
+		log_info("archive", "set aside %u WAL files that are not "
+		    "archived yet", keep->kept);
 	}
 	if (keep->why_not[0] != '\0')
-		log_warning("archive", "not all WAL that the archive lacks is "
-		    "set aside: %s", keep->why_not);
+		log_warning("archive", "could not set aside all WAL that is "
+		    "not archived yet: %s", keep->why_not);
 }

@@ -55,7 +55,7 @@ moved(struct execute *ex, const char *error, int row_count, int column_count,
 	(void)column_count;
 	(void)rows;
 	if (error != NULL) {
-		log_warning("archive", "slot %s could not be moved on: %s",
+		log_warning("archive", "could not advance slot %s: %s",
 		    ARCHIVE_SLOT, error);
 		part->archiver.slot.at.value = 0;
 	} else if (row_count == 0) {
@@ -79,7 +79,7 @@ move(struct execute *ex, lsn_t to)
 
 	ex->archive->archiver.slot.at = to;
 	ex->archive->archiver.slot.moved = ex->local->now;
-	execute_sql(ex, "slot of the archive", SQL_MOVE_ARCHIVE_SLOT,
+	execute_sql(ex, "advance archive slot", SQL_MOVE_ARCHIVE_SLOT,
 	    "SELECT CASE WHEN restart_lsn < upto THEN "
 	    "pg_replication_slot_advance(slot_name, upto)::text END "
 	    "FROM (SELECT slot_name, restart_lsn, least(here, greatest("
@@ -116,12 +116,12 @@ give_up(struct execute *ex, lsn_t end)
 
 	if (work == NULL)
 		return false;
-	log_warning("archive", "the disk of the WAL is nearly full: what the "
-	    "archive lacks is kept here only from %s on", lsn_format(end, lsn));
+	log_warning("archive", "the WAL disk is nearly full; no longer keeping "
+	    "unarchived WAL before %s", lsn_format(end, lsn));
 	ex->archive->archiver.slot.given_up = work->end = end;
 	ex->archive->archiver.slot.gave_up = ex->local->now;
 	work->segment_bytes = ex->local->state.archived.segment_bytes;
-	execute_work(&work->work, "give up WAL", gave_up);
+	execute_work(&work->work, "abandon unarchived WAL", gave_up);
 	return true;
 }
 
@@ -188,7 +188,8 @@ switched(struct execute *ex, const char *error, int row_count, int column_count,
 	(void)column_count;
 	(void)rows;
 	if (error != NULL)
-		log_warning("archive", "WAL could not be switched: %s", error);
+		log_warning("archive", "could not switch to a new WAL file: %s",
+		    error);
 }
 
 /*
@@ -206,7 +207,7 @@ archiver_trial_turn(struct execute *ex)
 	    !has_passed(ex, ex->in_force.written, TAKEN_MS))
 		return false;
 	part->tried_command = part->archiver.report.command;
-	execute_sql(ex, "WAL: a file for the archive", SQL_SWITCH_WAL,
+	execute_sql(ex, "test archive_command", SQL_SWITCH_WAL,
 	    "SELECT pg_create_restore_point('failoverd'), pg_switch_wal() "
 	    "WHERE current_setting('archive_mode') <> 'off'", 0, NULL, 2000,
 	    switched);

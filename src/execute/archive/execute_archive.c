@@ -123,8 +123,8 @@ archive_turn(struct execute *ex, const struct report *report)
 	if (!archive_is_due(ex))
 		return false;
 	if (run->feeds && !fed) {
-		log_info("act", "%s has no more of the WAL that is needed "
-		    "here: it comes from the archive, by restore_command",
+		log_info("act", "%s no longer has the WAL that this node "
+		    "needs; fetching it from the archive with restore_command",
 		    state_name(ex->order.upstream_id, &ex->local->state));
 		if (ex->server->pg.major < RELOADS_RESTORE) {
 			guarded_stop(ex->server);

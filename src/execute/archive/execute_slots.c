@@ -50,14 +50,15 @@ made(struct execute *ex, const char *error, int row_count, int column_count,
 	bool again = error != NULL;
 
 	if (error != NULL)
-		log_error("act", "replication slots: %s", error);
+		log_error("act", "could not update the replication slots: %s",
+		    error);
 	/* Whoever streams by the slot of nobody was just told to end. */
 	else if (row_count == 1 && column_count == 2 && rows[0] != NULL)
 		again = strcmp(rows[0], "0") != 0;
 	if (error == NULL && row_count == 1 && column_count == 2 &&
 	    rows[1] != NULL)
-		log_warning("act", "logical replication slots of the time when "
-		    "this node was the primary are dropped: %s", rows[1]);
+		log_warning("act", "dropped logical replication slots left "
+		    "from when this node was the primary: %s", rows[1]);
 	/* Where there is no room for another, the rest goes on meanwhile. */
 	part->slots.hash = slots_hash(ex);
 	part->archiver.slot.at = (lsn_t){ 0 };
@@ -266,7 +267,7 @@ advanced(struct execute *ex, const char *error, int row_count,
     int column_count, const char *const *rows)
 {
 	if (error != NULL)
-		log_warning("act", "replication slots could not be moved on: "
+		log_warning("act", "could not advance the replication slots: "
 		    "%s", error);
 	/* An invalidated slot retains no WAL, so the standby recreates it. */
 	else if (row_count == 1 && column_count == 2 && rows[1] != NULL &&
@@ -322,7 +323,8 @@ switched(struct execute *ex, const char *error, int row_count,
 	(void)column_count;
 	(void)rows;
 	if (error != NULL)
-		log_warning("act", "WAL could not be switched: %s", error);
+		log_warning("act", "could not switch to a new WAL file: %s",
+		    error);
 	execute_again(ex, 0);
 }
 
@@ -331,7 +333,7 @@ slots_advance(struct execute *ex)
 {
 	if (is_switch_due(ex)) {
 		ex->archive->slots.switched_epoch = ex->order.epoch;
-		execute_sql(ex, "WAL: next file", SQL_SWITCH_WAL,
+		execute_sql(ex, "switch WAL file", SQL_SWITCH_WAL,
 		    "SELECT pg_switch_wal()", 0, NULL, 2000, switched);
 		return;
 	}

@@ -232,7 +232,7 @@ guard_start(const struct guard_options *options, char *errmsg)
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		return 0;
 	snprintf(errmsg, ERRMSG_MAX, "could not start the guard: %s",
-	    line[0] != '\0' ? line : "it ended without a message");
+	    line[0] != '\0' ? line : "it exited without a message");
 	return -1;
 }
 
@@ -320,8 +320,9 @@ receive_page(const char *path, struct guard_link *link, int *page_fd,
 		memcpy(page_fd, CMSG_DATA(cmsg), sizeof(int));
 	if (n >= (ssize_t)offsetof(struct guard_message, status) &&
 	    answer.version != GUARD_VERSION) {
-		snprintf(errmsg, ERRMSG_MAX, "the guard (process %d) speaks "
-		    "version %u, this program version %u", link->guard_pid,
+		snprintf(errmsg, ERRMSG_MAX, "the guard (process %d) uses "
+		    "protocol version %u, but this program uses version %u",
+		    link->guard_pid,
 		    answer.version, GUARD_VERSION);
 		errno = EPROTO;
 		return -1;
@@ -346,15 +347,15 @@ map_page(struct guard_link *link, int page_fd, char *errmsg)
 	if (fstat(page_fd, &st) == -1 ||
 	    st.st_size < (off_t)sizeof(struct guard_page) ||
 	    (fcntl(page_fd, F_GET_SEALS) & F_SEAL_SHRINK) == 0) {
-		snprintf(errmsg, ERRMSG_MAX, "the guard (process %d) sent "
-		    "something that is not its page", link->guard_pid);
+		snprintf(errmsg, ERRMSG_MAX, "the guard (process %d) sent an "
+		    "invalid shared memory page", link->guard_pid);
 		errno = EPROTO;
 		return -1;
 	}
 	page = mmap(NULL, sizeof(struct guard_page), PROT_READ | PROT_WRITE,
 	    MAP_SHARED, page_fd, 0);
 	if (page == MAP_FAILED)
-		return fail(errmsg, "map page of", "guard");
+		return fail(errmsg, "map the shared page of", "failover-guard");
 	link->page = page;
 	return 0;
 }
@@ -372,7 +373,7 @@ identify_guard(struct guard_link *link, char *errmsg)
 	link->pidfd = (int)syscall(SYS_pidfd_open, link->guard_pid, 0);
 	if (link->pidfd == -1 && errno != ESRCH && errno != ENOSYS &&
 	    errno != EPERM)
-		return fail(errmsg, "open descriptor of process of", "guard");
+		return fail(errmsg, "open a pidfd for", "failover-guard");
 	if (procfs_read(link->guard_pid, &entry) == 0)
 		link->guard_start = entry.start;
 	if (link->guard_start != 0 && poll(&pfd, 1, 0) >= 0 &&
@@ -385,8 +386,8 @@ identify_guard(struct guard_link *link, char *errmsg)
 		link->guard_start = 0;
 		return 0;
 	}
-	snprintf(errmsg, ERRMSG_MAX, "the guard (process %d) ended while "
-	    "attaching to it", link->guard_pid);
+	snprintf(errmsg, ERRMSG_MAX, "the guard (process %d) exited while the "
+	    "agent was attaching to it", link->guard_pid);
 	errno = ESRCH;
 	return -1;
 }

@@ -223,13 +223,13 @@ measure_kill(struct server *server)
 		return;
 	server->kill_ms = took_ms > before / 2 ? took_ms : before / 2;
 	log_info("guard",
-	    "the kill took %u ms: from now on it begins %u ms "
-	    "before the end of a lease",
+	    "the kill took %u ms; future kills start %u ms before the lease "
+	    "expires",
 	    took_ms, fence_margin_ms(server->lease));
 	if (3 * (uint64_t)server->kill_ms > fence_margin_ms(server->lease))
-		log_warning("guard", "three times the kill time do not fit "
-		    "into a lease of %lld ms: run failoverctl config set "
-		    "lease to a longer one",
+		log_warning("guard", "a lease of %lld ms is too short for the "
+		    "time that killing PostgreSQL takes on this host; increase "
+		    "it with \"failoverctl config set lease\"",
 		    (long long)server->local->state.settings.lease_ms);
 	if (server->kill_ms != before)
 		keep_kill_time(server);
@@ -472,11 +472,12 @@ stop_looked(struct task *task)
 	    monotime_is_never(server->checkpointed))
 		server->checkpointed = local_clock(server->local);
 	if (work->holders > 0)
-		log_warning("guard", "%d consumers or standbys have not taken "
-		    "what there is: their walsenders are ended", work->holders);
+		log_warning("guard", "terminated the walsenders of %d logical "
+		    "consumers or standbys that were delaying the shutdown",
+		    work->holders);
 	if (work->ended > 0)
-		log_warning("guard", "PostgreSQL has stopped but for %d "
-		    "standbys that do not answer: their walsenders are ended",
+		log_warning("guard", "terminated the walsenders of %d "
+		    "unresponsive standbys to complete the shutdown",
 		    work->ended);
 	free(work);
 }
@@ -507,7 +508,8 @@ guarded_beat(struct server *server)
 	if (monotime_is_never(server->stopping))
 		server->stopping = server->local->now;
 	if (stop_is_hung(server)) {
-		guarded_kill(server, "its fast stop does not end");
+		guarded_kill(server, "the fast shutdown did not finish in "
+		    "time");
 		return;
 	}
 	if (server->reading_stop ||

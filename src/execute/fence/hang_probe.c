@@ -34,8 +34,9 @@ door_answered(void *arg, int answer)
 	if (pulse->asked_pid != server->status.postmaster_pid)
 		return;
 	if (answer != PORT_ANSWERS && pulse->door != answer)
-		log_warning("look", "PostgreSQL does not take a new "
-		    "connection: %s", port_answer_name((unsigned)answer));
+		log_warning("look", "PostgreSQL does not accept new "
+		    "connections: its socket %s",
+		    port_answer_name((unsigned)answer));
 	pulse->door = (uint8_t)answer;
 }
 
@@ -174,8 +175,8 @@ pulse_beat(struct server *server)
 	hang_turn(&pulse->hang, &facts, settings, server->local->now);
 	why = hang_verdict(&pulse->hang, settings);
 	if (why != before)
-		log_warning("look", why == HANG_NOT ? "PostgreSQL does not "
-		    "hang any more: %s" : "PostgreSQL hangs: %s",
+		log_warning("look", why == HANG_NOT ? "PostgreSQL no longer "
+		    "hangs: %s" : "PostgreSQL hangs: %s",
 		    hang_text(why));
 }
 

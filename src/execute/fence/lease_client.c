@@ -113,7 +113,7 @@ fence_renew(struct lease_client *lease)
 	update_voters(lease);
 	if (lease->holder.epoch != epoch) {
 		if (epoch != 0)
-			log_info("lease", "asking for the lease of epoch %llu",
+			log_info("lease", "requesting the lease of epoch %llu",
 			    (unsigned long long)epoch);
 		lease_holder_begin(&lease->holder, epoch,
 		    lease->local->start_ns, local_clock(lease->local));
@@ -291,7 +291,7 @@ fence_check(struct lease_client *lease)
 	if (left_ms < monotime_diff_ms(lease->holder.deadline,
 	    lease->holder.majority_heard) / 2) {
 		log_warning("fence", "no majority has renewed the lease of "
-		    "epoch %llu, %lld ms are left: stopping PostgreSQL",
+		    "epoch %llu, which expires in %lld ms: stopping PostgreSQL",
 		    (unsigned long long)server->armed_epoch,
 		    (long long)left_ms);
 		server->fenced_pid = server->status.postmaster_pid;

@@ -39,7 +39,7 @@ wal_check_conflict(struct server *server, lsn_t end, const char *why)
 	server->local->wal_memory.conflict_end = lsn_max(end, (lsn_t){ 1 });
 	server->wal.urgent = true;
 	log_error("act", "the WAL of this node, which ends at %s, conflicts "
-	    "with the cluster's: %s; the data directory is left as it is",
+	    "with the cluster's: %s; the data directory is left unchanged",
 	    lsn_format(end, text), why);
 	local_ask_turn(server->local, TURN_REPORT);
 }
@@ -149,7 +149,8 @@ judge_records(struct server *server)
 		return (lsn_t){ 0 };
 	if (worst->match == WAL_MATCH_DIFFERENT)
 		wal_check_conflict(server, server->wal.start.tail.end,
-		    "a standby has other WAL records in the same places");
+		    "a standby has different WAL records at the same "
+		    "positions");
 	return worst->end;
 }
 
@@ -211,8 +212,8 @@ judge_timeline(struct server *server, const struct order *order)
 	    !lsn_is_known(order->begin_lsn))))
 		return;
 	if (server->wal.end.epoch == 0)
-		wal_check_conflict(server, tail->end, "its timeline is not one "
-		    "of the cluster's");
+		wal_check_conflict(server, tail->end, "its timeline is not in "
+		    "the cluster's history");
 	else if (position_compare(begin, local->wal_memory.needed) > 0)
 		local->wal_memory.needed = begin;
 }
@@ -225,8 +226,9 @@ note_going_back(struct server *server)
 
 	if (!wal_check_went_back(server))
 		return false;
-	log_error("act", "the data directory is older than it was: its WAL ends "
-	    "at %s, and had reached %s", lsn_format(server->wal.end.lsn, end),
+	log_error("act", "the data directory has reverted to an older state: "
+	    "its WAL ends at %s, but had reached %s",
+	    lsn_format(server->wal.end.lsn, end),
 	    lsn_format(wal_memory_expected(&local->wal_memory,
 	    &local->state).lsn, expected));
 	server->wal.urgent = true;
@@ -263,7 +265,7 @@ wal_check_rewind(struct server *server, const struct order *order,
 	    wal_memory_forbids_rewind(&server->local->wal_memory,
 	    &server->local->state, wal, replayed))
 		wal_check_conflict(server, wal->end, "it has acknowledged "
-		    "commits that the primary lacks");
+		    "commits that the primary does not have");
 }
 
 static enum start_verdict

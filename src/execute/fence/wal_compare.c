@@ -234,7 +234,7 @@ compared(struct server *server, struct agent_link *link,
 	if (response == WAL_RESPONSE_YIELD) {
 		wal_check_conflict(server, work->tail.end, "every synchronous "
 		    "standby has more WAL than this primary");
-		guarded_kill(server, "it lacks acknowledged commits");
+		guarded_kill(server, "it is missing acknowledged commits");
 	}
 	if (match != WAL_MATCH_SAME && response != WAL_RESPONSE_GO_ON)
 		match = WAL_MATCH_UNKNOWN;

@@ -153,7 +153,7 @@ take(struct execute *ex)
 	work->timeline = primary ? ex->order.timeline : 0;
 	work->work.outlasts_order = true;
 	start_fill(&work->work, &work->files, ex->order.upstream_id, &ssn);
-	execute_result(ex, ORDER_RUNNING, "%s", "it is being adopted");
+	execute_result(ex, ORDER_RUNNING, "%s", "adopting PostgreSQL");
 	execute_work(&work->work, "adopt", taken);
 }
 
@@ -167,8 +167,8 @@ moved(struct work *work)
 		return;
 	ex->handover->retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
 	execute_result(ex, ORDER_RUNNING, "%s: %s", work->task.kind ==
-	    TASK_GIVE_BACK ? "PostgreSQL is not given back yet" :
-	    "its adoption is not over yet", work->task.errmsg);
+	    TASK_GIVE_BACK ? "PostgreSQL has not been handed back yet" :
+	    "the adoption is not complete yet", work->task.errmsg);
 }
 
 /*
@@ -198,7 +198,8 @@ flushed(struct execute *ex, const char *error, int row_count, int column_count,
 	(void)column_count;
 	(void)rows;
 	if (error != NULL)
-		log_warning("adopt", "no checkpoint before the stop: %s", error);
+		log_warning("adopt", "checkpoint before shutdown failed: %s",
+		    error);
 	execute_again(ex, 0);
 }
 
@@ -258,14 +259,14 @@ handover_turn(struct execute *ex)
 		take(ex);
 		break;
 	case HAND_KEEP:
-		return move(ex, TASK_KEEP_TAKEN, "adopt: end");
+		return move(ex, TASK_KEEP_TAKEN, "finish adoption");
 	case HAND_STOP:
 		stop(ex, why);
 		break;
 	case HAND_GIVE:
 		if (!monotime_before(ex->local->now, run->retry_at))
 			execute_result(ex, ORDER_RUNNING, "%s", "");
-		(void)move(ex, TASK_GIVE_BACK, "give back");
+		(void)move(ex, TASK_GIVE_BACK, "hand back PostgreSQL");
 		break;
 	default:
 		execute_result(ex, ORDER_RUNNING, "%s", why);

@@ -21,10 +21,11 @@ kill_done(struct work *work)
 	if (work->task.result != 0) {
 		log_error("fence", "%s", work->task.errmsg);
 		execute_result(work->ex, ORDER_RUNNING, "PostgreSQL was "
-		    "started outside failoverd and could not be ended: %s",
+		    "started outside failoverd and could not be killed: %s",
 		    work->task.errmsg);
 	} else
-		log_info("fence", "it is gone, no process left");
+		log_info("fence", "the unguarded PostgreSQL was killed, no "
+		    "process left");
 	guarded_forget_control(ex->server);
 	guarded_read_control(ex->server);
 }
@@ -43,11 +44,11 @@ end_stray(struct execute *ex, const struct procfs_entry *process)
 	ex->handover->strays++;
 	ex->handover->strays_us = local_wall_us(ex->local);
 	execute_result(ex, ORDER_RUNNING, "%s",
-	    "a PostgreSQL without a guard is killed");
+	    "killing a PostgreSQL that runs without a guard");
 	/* Of this node, whatever order comes meanwhile. */
 	stray->work.outlasts_order = true;
 	stray->process = *process;
-	execute_work(&stray->work, "end a PostgreSQL outside failoverd",
+	execute_work(&stray->work, "kill unguarded PostgreSQL",
 	    kill_done);
 }
 

@@ -22,7 +22,7 @@ found(struct task *task)
 	if (task->result == 0 && watched->on && (!watched->known ||
 	    watched->postmaster != work->pid)) {
 		log_info("look", "the observed PostgreSQL %s", work->pid != 0 ?
-		    "has a postmaster" : "does not run");
+		    "is running" : "is not running");
 		if (watched->postmaster != 0) {
 			server->ended_at = local_clock(ex->local);
 			server->died = work->crashed;

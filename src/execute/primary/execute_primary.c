@@ -48,7 +48,8 @@ try_later(struct execute *ex, const char *what, const char *error)
 {
 	log_error("act", "%s: %s", what, error);
 	shorten_format(ex->server->role_error, sizeof(ex->server->role_error),
-	    "%s could not be made or changed, so standbys may not get in: %s",
+	    "%s could not be created or altered, so standbys may be unable to "
+	    "connect: %s",
 	    what, error);
 	ex->primary->roles.retry_at = monotime_add_ms(ex->local->now, AGAIN_MS);
 	execute_again(ex, 0);
@@ -221,7 +222,7 @@ copies_read(struct execute *ex, const char *error, int row_count,
 void
 primary_await_copies(struct execute *ex)
 {
-	execute_sql(ex, "copies of logical slots", SQL_SLOTS_COPIED, "SELECT "
+	execute_sql(ex, "synchronize logical slots", SQL_SLOTS_COPIED, "SELECT "
 	    "current_setting('sync_replication_slots') <> 'on' OR ("
 	    "EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = "
 	    "'slotsync worker' AND wait_event = "

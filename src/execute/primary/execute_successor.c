@@ -66,13 +66,14 @@ ask(struct execute *ex, const struct member *member)
 	const char *params[1] = { name };
 
 	if (!lsn_is_known(ex->primary->successor.mark)) {
-		execute_sql(ex, "next primary: mark", SQL_MARK_WAL, MARK_SQL, 0,
+		execute_sql(ex, "next primary: write WAL",
+		    SQL_MARK_WAL, MARK_SQL, 0,
 		    NULL, 1000, marked);
 		return;
 	}
 	postgres_application_name(member->name, member->incarnation, name,
 	    sizeof(name));
-	execute_sql(ex, "next primary: answer", SQL_FLUSHED_BY,
+	execute_sql(ex, "next primary: await flush", SQL_FLUSHED_BY,
 	    "SELECT max(flush_lsn) FROM "
 	    "pg_stat_replication WHERE application_name = $1 AND "
 	    "state = 'streaming'", 1, params, 1000, flushed_read);
@@ -106,8 +107,8 @@ successor_answers(struct execute *ex, bool patient)
 		limit_ms = ANSWER_MS;
 	if (monotime_diff_ms(
 		ex->local->now, patient ? run->moved : run->begun) > limit_ms)
-		execute_result(ex, ORDER_FAILED, "%s has not confirmed within "
-		    "%lld ms the WAL that was written for it", member->name,
+		execute_result(ex, ORDER_FAILED, "%s did not confirm newly "
+		    "written WAL within %lld ms", member->name,
 		    (long long)limit_ms);
 	else
 		ask(ex, member);

@@ -51,7 +51,8 @@ learned(struct execute *ex, const char *error, int row_count,
 	run_sync_learn(&ex->in_force.sync, &ssn,
 	    state_cover(&ex->local->state));
 	if (ex->in_force.sync.lost)
-		log_warning("sync", "list that was found is not ours: %s",
+		log_warning("sync", "found a synchronous_standby_names that "
+		    "failoverd did not set: %s",
 		    rows[0][0] != '\0' ? rows[0] : "empty");
 }
 
@@ -96,16 +97,18 @@ sync_look(struct execute *ex)
 		shown = in_force->sync.before;
 	if (!run_sync_take_look(&in_force->sync, &shown))
 		return;
-	log_warning("sync", "synchronous_standby_names is not ours: %s%s",
+	log_warning("sync", "synchronous_standby_names was not set by "
+	    "failoverd: %s%s",
 	    text[0] != '\0' ? text : "empty", in_force->sync.lost ?
-	    "; clients are sent elsewhere until it is" : "");
+	    "; this node is not offered to clients until the setting is "
+	    "restored" : "");
 	local_ask_turn(ex->local, TURN_REPORT);
 }
 
 void
 sync_learn(struct execute *ex)
 {
-	execute_sql(ex, "synchronous list: read", SQL_SHOW_LIST,
+	execute_sql(ex, "synchronous standbys: read", SQL_SHOW_LIST,
 	    "SHOW synchronous_standby_names", 0, NULL, 2000, learned);
 }
 
@@ -132,7 +135,7 @@ repaired(struct execute *ex, const char *error, int row_count,
 	(void)column_count;
 	(void)rows;
 	if (error != NULL)
-		log_error("sync", "could not take back the list of others: "
+		log_error("sync", "could not reset synchronous_standby_names: "
 		    "%s", error);
 	execute_row(ex, "sync", run_sync_take_repaired(&ex->in_force.sync,
 	    error == NULL));
@@ -147,7 +150,8 @@ write_list(struct execute *ex)
 	run_sync_setting(&ex->in_force.sync, &ssn);
 	rewrite = start_rewrite_new(ex, 0, &ssn);
 	if (rewrite != NULL)
-		execute_work(&rewrite->work, "synchronous list", written);
+		execute_work(&rewrite->work, "synchronous standbys: write",
+		    written);
 }
 
 static void
@@ -162,7 +166,7 @@ waiter_done(void *arg, const char *error, int row_count, int column_count,
 	ex->primary->waiter_pending = false;
 	/* It returned: fine once it has been seen waiting, a lie before. */
 	if (error != NULL)
-		log_debug("sync", "probe commit: %s", error);
+		log_debug("sync", "test commit failed: %s", error);
 }
 
 static void
@@ -184,7 +188,7 @@ watch_waiter(struct execute *ex)
 		execute_sql_beside(ex, SQL_COMMIT, PROBE_SQL_COMMIT,
 		    WAITER_DEADLINE_MS, waiter_done);
 	}
-	execute_sql(ex, "synchronous list: waiter", SQL_COMMIT_WAITS,
+	execute_sql(ex, "synchronous standbys: test commit", SQL_COMMIT_WAITS,
 	    PROBE_SQL_COMMIT_WAITS, 0, NULL, 1000, waiting_read);
 }
 
@@ -236,7 +240,8 @@ senders_read(struct execute *ex, const char *error, int row_count,
 		return;
 	refusal_forget(ex);
 	ex->primary->unseen_us = probe_loaded_us(ex->server->probe);
-	log_info("sync", "list %llu is in force: %s",
+	log_info("sync", "synchronous_standby_names version %llu is in effect: "
+	    "%s",
 	    (unsigned long long)in_force->sync.confirmed,
 	    in_force->sync_text[0] != '\0' ? in_force->sync_text : "empty");
 	local_ask_turn(ex->local, TURN_REPORT);
@@ -250,7 +255,7 @@ read_senders(struct execute *ex)
 	const char *params[1] = { names };
 
 	sync_names(ex, &ex->in_force.sync.want, names, sizeof(names));
-	execute_sql(ex, "synchronous list: confirm", SQL_SENDERS,
+	execute_sql(ex, "synchronous standbys: confirm", SQL_SENDERS,
 	    "SELECT current_setting('synchronous_standby_names'), "
 	    "pg_current_wal_flush_lsn(), state = 'streaming', "
 	    "array_position($1::text[], application_name), sync_priority, "

@@ -88,7 +88,7 @@ check_path(const char *what, const char *path, char *errmsg)
 {
 	if (path[0] == '/' && strlen(path) < CONF_PATH_MAX)
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "%s \"%.200s\" is no absolute path",
+	snprintf(errmsg, ERRMSG_MAX, "%s \"%.200s\" is not an absolute path",
 	    what, path);
 	return -1;
 }
@@ -107,8 +107,8 @@ clone_options_check(const json_t *copy, char *errmsg)
 	if (text[0] != '\0' && check_path("--wal-dir", text, errmsg) != 0)
 		return -1;
 	if (json_object_size(tablespaces) > POSTGRES_MAPPINGS_MAX) {
-		snprintf(errmsg, ERRMSG_MAX, "more than %d tablespaces cannot "
-		    "be mapped", POSTGRES_MAPPINGS_MAX);
+		snprintf(errmsg, ERRMSG_MAX, "cannot map more than %d "
+		    "tablespaces", POSTGRES_MAPPINGS_MAX);
 		return -1;
 	}
 	json_object_foreach((json_t *)(uintptr_t)tablespaces, old, new)
@@ -118,13 +118,13 @@ clone_options_check(const json_t *copy, char *errmsg)
 			return -1;
 	text = json_text(copy, "max_rate");
 	if (text[0] != '\0' && parse_rate(text) == 0)
-		snprintf(errmsg, ERRMSG_MAX, "--max-rate is from 32k to 1024M "
-		    "a second, not \"%.64s\"", text);
+		snprintf(errmsg, ERRMSG_MAX, "--max-rate must be between 32k "
+		    "and 1024M per second, not \"%.64s\"", text);
 	else if (!is_one_of(text = json_text(copy, "compress"), compress))
-		snprintf(errmsg, ERRMSG_MAX, "--compress is zstd, gzip or "
+		snprintf(errmsg, ERRMSG_MAX, "--compress must be zstd, gzip or "
 		    "none, not \"%.64s\"", text);
 	else if (!is_one_of(text = json_text(copy, "via"), via))
-		snprintf(errmsg, ERRMSG_MAX, "--via is direct or ssh, not "
+		snprintf(errmsg, ERRMSG_MAX, "--via must be direct or ssh, not "
 		    "\"%.64s\"", text);
 	else
 		return 0;

@@ -62,7 +62,7 @@ adopt_end(struct execute *ex, bool keep)
 		return;
 	end->keep = keep;
 	adopt_fill_servers(ex, &end->servers);
-	execute_work(&end->work, "adopt: end", ended);
+	execute_work(&end->work, "finish adoption", ended);
 }
 
 void

@@ -82,7 +82,7 @@ backup_begin(struct execute *ex, child_done_fn *done, char *errmsg)
 	if (clone_spawn(ex, &spawn, errmsg) != 0)
 		return -1;
 	if (words_split(spawn.command, &words, errmsg) == 0)
-		execute_result(ex, ORDER_RUNNING, "copying from the backup, by "
-		    "%s", words.argv[0]);
+		execute_result(ex, ORDER_RUNNING, "copying from the backup "
+		    "with %s", words.argv[0]);
 	return 0;
 }

@@ -46,8 +46,8 @@ clone_interrupt(struct execute *ex)
 	} else if (!part->rewind.copying || ex->local->leaving ||
 	    ex->order.kind != ORDER_FOLLOW ||
 	    ex->order.source_id != part->clone.source_id) {
-		log_info("rejoin", "pg_rewind is ended, and has changed "
-		    "nothing");
+		log_info("rejoin", "stopping pg_rewind; the data directory is "
+		    "unchanged");
 		clone_stop_child(ex);
 	}
 }

@@ -172,7 +172,7 @@ copy_failed(struct execute *ex, const struct child_result *result)
 
 	if (!clone->from_backup && is_early(clone, ex->local->now)) {
 		clone->refused++;
-		log_info("clone", "not yet: %s", error);
+		log_info("clone", "could not start the copy yet: %s", error);
 		note_refusal(ex, source_name(ex), error);
 	} else if (may_try_again(ex, error)) {
 		clone->attempt++;
@@ -181,12 +181,12 @@ copy_failed(struct execute *ex, const struct child_result *result)
 		    !(clone_is_staged(ex) && clone_may_be_last(ex));
 		if (clone->done_bytes != 0)
 			clone->begun = ex->local->now;
-		log_warning("clone", "the copy from %s broke off: %s; it is "
-		    "begun again%s", source_name(ex), error,
-		    clone->from_backup ? ", from the primary" : "");
+		log_warning("clone", "the copy from %s failed: %s; retrying%s",
+		    source_name(ex), error,
+		    clone->from_backup ? " from the primary" : "");
 	} else {
-		execute_result(ex, ORDER_FAILED, "the copy from %s broke "
-		    "off: %s", source_name(ex), error);
+		execute_result(ex, ORDER_FAILED, "the copy from %s failed: %s",
+		    source_name(ex), error);
 		/* The old data may be blocking the copy. */
 		clone->whole = clone_is_staged(ex) && !clone_may_be_last(ex);
 		clone_give_up(ex);
@@ -218,8 +218,8 @@ copy_watch(struct execute *ex)
 	if (clone->from_backup || clone->syncing ||
 	    monotime_diff_ms(ex->local->now, clone->heard) < limit_ms)
 		return;
-	snprintf(clone->error, sizeof(clone->error), "it has sent nothing for "
-	    "%lld s", (long long)limit_ms / 1000);
+	snprintf(clone->error, sizeof(clone->error), "the source has sent "
+	    "nothing for %lld s", (long long)limit_ms / 1000);
 	clone->heard = ex->local->now;
 	clone_stop_child(ex);
 }
@@ -362,7 +362,7 @@ verified(void *arg, const struct child_result *result)
 
 	clone_child_ended(ex);
 	if (!result->ok) {
-		clone_fail(ex, "the copy is not as its manifest says",
+		clone_fail(ex, "the copy does not match its manifest",
 		    part->clone.error[0] != '\0' ? part->clone.error :
 		    result->error);
 		return;
@@ -386,6 +386,7 @@ clone_start_verify(struct execute *ex)
 		return;
 	}
 	part->clone.step = CLONE_VERIFYING;
-	execute_result(ex, ORDER_RUNNING, "copied; checking it against its "
-	    "manifest%s", part->clone.options.verify ? ", every byte" : "");
+	execute_result(ex, ORDER_RUNNING, "verifying the copy against its "
+	    "manifest%s", part->clone.options.verify ? ", including all "
+	    "checksums" : "");
 }

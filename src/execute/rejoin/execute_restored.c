@@ -27,7 +27,7 @@ taken(struct work *work)
 	}
 	if (execute_perform(ex, TASK_LOCATE, &locate) != 0)
 		log_warning("backup", "%s", locate.task.errmsg);
-	log_info("backup", "the restored copy is the data directory now");
+	log_info("backup", "the restored copy is now the data directory");
 	execute_result(ex, ORDER_RUNNING, "%s", "");
 }
 

@@ -43,9 +43,10 @@ judged(struct work *work)
 	part->rewind.judged = stage->changed;
 	part->rewind.changed = stage->changed;
 	if (stage->changed) {
-		log_warning("rejoin", "the rewind that broke off had begun to "
-		    "write%s%s", work->task.errmsg[0] != '\0' ?
-		    ", or may have: " : "", work->task.errmsg);
+		log_warning("rejoin", "the interrupted rewind had already "
+		    "modified the data directory%s%s",
+		    work->task.errmsg[0] != '\0' ?
+		    ", or may have done so: " : "", work->task.errmsg);
 		return;
 	}
 	if (work->task.result == 0 && stage->whole) {
@@ -58,13 +59,13 @@ judged(struct work *work)
 	part->rewind.ended = ex->local->now;
 	if (work->task.result != 0)
 		execute_result(ex, ORDER_RUNNING, "%s: %s", stage->whole ?
-		    "what was fetched for its rewind is not in place yet" :
-		    "a rewind that broke off is still in the way",
+		    "the data fetched for the rewind is not in place yet" :
+		    "an interrupted rewind has not been cleaned up yet",
 		    work->task.errmsg);
 	else
-		execute_result(ex, ORDER_RUNNING, "pg_rewind: %s; nothing "
-		    "was changed, it is tried again", error[0] != '\0' ?
-		    error : "it was interrupted");
+		execute_result(ex, ORDER_RUNNING, "pg_rewind: %s; nothing was "
+		    "changed, retrying", error[0] != '\0' ?
+		    error : "interrupted");
 }
 
 static bool
@@ -171,7 +172,7 @@ rewind_watch(struct execute *ex)
 	if (!ex->rejoin->rewind.running || run->syncing ||
 	    monotime_diff_ms(ex->local->now, run->heard) < limit_ms)
 		return;
-	snprintf(run->error, sizeof(run->error), "its source has sent nothing "
+	snprintf(run->error, sizeof(run->error), "the source has sent nothing "
 	    "for %lld s", (long long)limit_ms / 1000);
 	run->heard = ex->local->now;
 	clone_stop_child(ex);
@@ -214,11 +215,11 @@ note_divergence(struct execute *ex, const struct postgres_divergence *d)
 	part->rewind.commits = d->commits;
 	part->rewind.counted = d->counted;
 	if (d->kept[0] != '\0')
-		log_warning("rejoin", "the WAL that is rewound is kept in "
-		    "\"%s\"", d->kept);
+		log_warning("rejoin", "the diverged WAL is saved in \"%s\"",
+		    d->kept);
 	else
-		log_warning("rejoin", "the WAL that is rewound is not kept: "
-		    "%s", d->why_not);
+		log_warning("rejoin", "could not save the diverged WAL: %s",
+		    d->why_not);
 }
 
 static void
@@ -228,15 +229,15 @@ say_rewinding(struct execute *ex)
 	char from[LSN_TEXT_MAX], to[LSN_TEXT_MAX];
 
 	if (lsn_is_known(part->found.fork))
-		execute_result(ex, ORDER_RUNNING, "rewinding: its WAL ends at "
-		    "%s, the cluster left that timeline at %s (%llu bytes "
-		    "were never on the new primary)",
+		execute_result(ex, ORDER_RUNNING, "rewinding: the local WAL "
+		    "ends at %s, but the cluster left that timeline at %s "
+		    "(%llu bytes never reached the new primary)",
 		    lsn_format(part->end.end, from),
 		    lsn_format(part->found.fork, to), (unsigned long long)
 		    (part->end.end.value - part->found.fork.value));
 	else
-		execute_result(ex, ORDER_RUNNING, "rewinding: its timeline %u "
-		    "is none of the present primary's", part->end.timeline);
+		execute_result(ex, ORDER_RUNNING, "rewinding: timeline %u is "
+		    "not in the current primary's history", part->end.timeline);
 }
 
 /* Nothing was kept, marked or begun: it is asked again. */
@@ -252,8 +253,8 @@ source_is_silent(struct execute *ex, const struct rewind_work *rewind)
 	part->rewind.ended = ex->local->now;
 	if (!rewind->again)
 		part->rewind.kept.timeline = 0;
-	execute_result(ex, ORDER_RUNNING, "before it is rewound, the timeline "
-	    "of %s has to be known: %s", state_name(ex->order.source_id,
+	execute_result(ex, ORDER_RUNNING, "cannot rewind until the timeline of "
+	    "%s is known: %s", state_name(ex->order.source_id,
 	    &ex->local->state), errmsg);
 }
 
@@ -264,7 +265,7 @@ cannot_pass(struct execute *ex, const char *directory)
 	struct rejoin_part *part = ex->rejoin;
 
 	shorten_format(part->rewind.error, sizeof(part->rewind.error),
-	    "it cannot be rewound, because \"%s\" is not PostgreSQL's",
+	    "cannot rewind because \"%s\" does not belong to PostgreSQL",
 	    directory);
 	log_warning("rejoin", "%s", part->rewind.error);
 	part->rewind.errors = REWIND_ERRORS;
@@ -294,8 +295,8 @@ marked(struct work *work)
 		return;
 	}
 	if (rewind->early) {
-		execute_result(ex, ORDER_RUNNING, "it is rewound as soon as "
-		    "%s has written a checkpoint on its timeline",
+		execute_result(ex, ORDER_RUNNING, "waiting to rewind until %s "
+		    "has written a checkpoint on its timeline",
 		    state_name(ex->order.source_id, &ex->local->state));
 		part->rewind.ended = ex->local->now;
 		if (!rewind->again)

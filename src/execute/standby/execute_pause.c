@@ -37,8 +37,8 @@ compared(struct execute *ex, const char *error, int row_count,
 	    rows[0] == NULL)
 		return;
 	part->pause.postmaster = ex->server->status.postmaster_pid;
-	snprintf(part->pause.why, sizeof(part->pause.why), "its replay stands "
-	    "still until it is restarted: %.150s", rows[0]);
+	snprintf(part->pause.why, sizeof(part->pause.why), "replay is paused "
+	    "until PostgreSQL is restarted: %.150s", rows[0]);
 	log_warning("act", "%s", part->pause.why);
 	local_ask_turn(ex->local, TURN_REPORT);
 }

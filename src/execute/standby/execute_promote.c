@@ -105,7 +105,8 @@ timeline_read(struct execute *ex, const char *error, int row_count,
 	row = run_promote_take_timeline(run, timeline);
 	judged(ex, row, NULL);
 	if (row->next == PROMOTE_KILL)
-		log_error("promote", "opened on timeline %u, expected %u",
+		log_error("promote", "promoted to timeline %u, but expected "
+		    "timeline %u",
 		    timeline, run->expected);
 }
 
@@ -164,7 +165,8 @@ take_step(struct execute *ex, enum promote_step step)
 		write_files(ex);
 		break;
 	case PROMOTE_LIST:
-		execute_sql(ex, "promotion: list", SQL_SHOW_LIST,
+		execute_sql(ex, "promotion: synchronous standbys",
+		    SQL_SHOW_LIST,
 		    "SHOW synchronous_standby_names", 0, NULL, 1000, list_read);
 		break;
 	case PROMOTE_CALL:

@@ -90,8 +90,8 @@ settings_read(struct execute *ex, const char *error, int row_count,
 	    column_count == 1 && rows[0] != NULL;
 
 	if (!answered)
-		log_warning("seal", "settings could not be read: %s",
-		    error != NULL ? error : "no row");
+		log_warning("seal", "could not read the recovery settings: %s",
+		    error != NULL ? error : "no row returned");
 	execute_row(ex, "seal", run_seal_take_settings(&ex->server->seal,
 	    answered ? atoi(rows[0]) : -1));
 }
@@ -174,8 +174,8 @@ fill_place(struct run_seal_place *place, const char *error, int row_count,
 	place->answered = error == NULL && row_count == 1 &&
 	    column_count == 6;
 	if (!place->answered) {
-		log_warning("seal", "position could not be read: %s",
-		    error != NULL ? error : "no row");
+		log_warning("seal", "could not read the WAL position: %s",
+		    error != NULL ? error : "no row returned");
 		return;
 	}
 	lsn_parse(rows[0] != NULL ? rows[0] : "0/0", &place->receive);
@@ -235,10 +235,11 @@ blockers_ended(void *arg, const char *error, int row_count, int column_count,
 	(void)column_count;
 	(void)rows;
 	if (error != NULL)
-		log_warning("seal", "sessions in the way of replay: %s", error);
+		log_warning("seal", "could not terminate the sessions that "
+		    "block replay: %s", error);
 	else if (row_count > 0)
-		log_warning("seal", "replay waited for %d sessions of readers: "
-		    "they are ended", row_count);
+		log_warning("seal", "terminated %d read-only sessions that "
+		    "were blocking replay", row_count);
 }
 
 /* max_standby_streaming_delay may have replay wait for them for ever. */
@@ -312,7 +313,7 @@ fetch(struct execute *ex)
 {
 	char text[LSN_TEXT_MAX];
 
-	log_info("seal", "fetches WAL up to %s from %s",
+	log_info("seal", "fetching WAL up to %s from %s",
 	    lsn_format(ex->order.fetch_to.lsn, text),
 	    state_name(ex->order.fetch_from, &ex->local->state));
 	local_ask_turn(ex->local, TURN_REPORT);
@@ -381,7 +382,8 @@ seal_turn(struct execute *ex)
 		fetch(ex);
 		break;
 	case SEAL_RECEIVE:
-		execute_sql(ex, "seal: rest", SQL_PLACE, PLACE_SQL "true", 0,
+		execute_sql(ex, "seal: fetch WAL",
+		    SQL_PLACE, PLACE_SQL "true", 0,
 		    NULL, SEAL_DEADLINE_MS, received_read);
 		break;
 	case SEAL_JOIN:

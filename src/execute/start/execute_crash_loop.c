@@ -30,11 +30,11 @@ relapse_note_exit(struct execute *ex, bool answered)
 		return;
 	start_note_failure(ex);
 	if (part->relapse.words[0] != '\0')
-		execute_result(ex, ORDER_RUNNING, "PostgreSQL ended while it "
-		    "was starting: %s", part->relapse.words);
+		execute_result(ex, ORDER_RUNNING, "PostgreSQL exited during "
+		    "startup: %s", part->relapse.words);
 	else
-		execute_result(ex, ORDER_RUNNING, "PostgreSQL ended while it "
-		    "was starting; why stands at the end of \"%.150s\"",
+		execute_result(ex, ORDER_RUNNING, "PostgreSQL exited during "
+		    "startup; see the end of \"%.150s\"",
 		    ex->server->pg.log_file);
 }
 
@@ -78,8 +78,8 @@ relapse_judged(struct execute *ex, const struct start_work *start)
 	/* Data are to blame only when there was time for an accident to pass. */
 	if ((hopeless || !start->blamed) && (start->words[0] == '\0' ||
 	    strcmp(run->words, start->words) != 0))
-		log_warning("rejoin", "PostgreSQL has ended %u times and was "
-		    "never well for long: its data are %sto blame%s%s",
+		log_warning("rejoin", "PostgreSQL has exited %u times without "
+		    "staying healthy; the data directory is %sthe cause%s%s",
 		    run->count.ends, start->blamed ? "" : "not ",
 		    start->words[0] != '\0' ? ": " : "", start->words);
 	run->blamed = start->blamed && hopeless;
@@ -113,8 +113,8 @@ relapse_turn(struct execute *ex, const struct report *report)
 	run->stuck = relapse_is_stuck(&run->count, &look, ex->local->now);
 	if (!run->stuck || relapse_is_hopeless(&run->count))
 		return false;
-	log_warning("rejoin", "%s lets it in, and it has got no WAL for %lld "
-	    "s: PostgreSQL is started again",
+	log_warning("rejoin", "connected to %s but received no WAL for %lld s; "
+	    "restarting PostgreSQL",
 	    state_name(ex->order.upstream_id, &ex->local->state),
 	    (long long)look.limit_ms / 1000);
 	relapse_ended(&run->count, ex->local->now);

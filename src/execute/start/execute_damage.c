@@ -19,7 +19,7 @@ damaged_stays_down(struct execute *ex)
 	if (!damage_prevents_start(damage_of(ex),
 	    ex->order.kind == ORDER_FOLLOW))
 		return false;
-	execute_result(ex, ORDER_RUNNING, "PostgreSQL is not started: %.200s",
+	execute_result(ex, ORDER_RUNNING, "not starting PostgreSQL: %.200s",
 	    damage_of(ex)->certain.text);
 	return true;
 }

@@ -108,7 +108,7 @@ gate_follow(struct execute *ex)
 	struct ssn ssn = ssn_of_standby();
 
 	ex->start->gate.closed = false;
-	log_info("act", "restart gate: open, it streams from %s",
+	log_info("act", "restart gate: open, streaming from %s",
 	    state_name(ex->order.upstream_id, &ex->local->state));
 	start_rewrite(ex, ex->order.upstream_id, &ssn);
 }
@@ -128,7 +128,7 @@ gate_look(struct execute *ex)
 		return;
 	if (!lsn_is_known(part->gate.recovered)) {
 		part->gate.recovered = report.flush_lsn;
-		log_info("act", "restart gate: clients stay out until %u of "
+		log_info("act", "restart gate: rejecting clients until %u of "
 		    "the synchronous standbys have flushed %s",
 		    ex->order.sync.k, lsn_format(report.flush_lsn, text));
 	}

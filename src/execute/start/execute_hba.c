@@ -52,7 +52,7 @@ kept(struct work *work)
 		log_error("act", "%s", work->task.errmsg);
 		return;
 	}
-	log_info("act", "what has changed in \"%s\" is in force",
+	log_info("act", "the changes in \"%s\" are now in effect",
 	    work->pg.user_hba_file);
 	judged(ex, "");
 }
@@ -91,9 +91,9 @@ checked(struct execute *ex, const char *error, int row_count,
 	if (rows[2] != NULL)
 		path = rows[2];
 	snprintf(run->found, sizeof(run->found), "line %lu of \"%.120s\" is "
-	    "wrong (%.60s): the pg_hba.conf of before stays in force", line,
+	    "invalid (%.60s); the previous pg_hba.conf stays in effect", line,
 	    path, rows[1] != NULL ? rows[1] : "");
-	execute_work(work, "pg_hba.conf: take back", back_done);
+	execute_work(work, "pg_hba.conf: restore", back_done);
 }
 
 static void
@@ -106,7 +106,7 @@ tried(struct work *work)
 	if (work->task.result != 0)
 		judged(ex, work->task.result < 0 ? work->task.errmsg : "");
 	else
-		execute_sql(ex, "pg_hba.conf: look", SQL_HBA_ERRORS,
+		execute_sql(ex, "pg_hba.conf: validate", SQL_HBA_ERRORS,
 		    PROBE_SQL_HBA_ERRORS, 0, NULL, 5000, checked);
 	/* The writer may leave without changing it again. */
 	if (work->task.result == FILE_BEING_SAVED) {

@@ -50,14 +50,15 @@ go_back_done(struct work *work)
 	struct execute *ex = work->ex;
 
 	if (work->task.result != 0) {
-		log_error("sync", "commits wait for standbys that are gone, "
-		    "because PostgreSQL refuses its configuration; correct "
-		    "it: %s", work->task.errmsg);
+		log_error("sync", "commits are waiting for unavailable "
+		    "standbys because PostgreSQL rejects its configuration; "
+		    "correct the configuration: %s", work->task.errmsg);
 		return;
 	}
-	log_warning("sync", "commits wait for standbys that are gone, because "
-	    "PostgreSQL refuses its configuration: it %s the one of before",
-	    back->needs_restart ? "is started again with" : "goes back to");
+	log_warning("sync", "commits are waiting for unavailable standbys "
+	    "because PostgreSQL rejects its configuration; %s the previous "
+	    "configuration",
+	    back->needs_restart ? "restarting it with" : "reverting to");
 	if (!back->needs_restart)
 		return;
 	ex->start->restarting = (uint32_t)ex->server->status.postmaster_pid;
@@ -74,7 +75,8 @@ go_back(struct execute *ex, const char *config_file)
 		return;
 	snprintf(back->config_file, sizeof(back->config_file), "%s",
 	    config_file);
-	execute_work(&back->work, "configuration of before", go_back_done);
+	execute_work(&back->work, "restore previous configuration",
+	    go_back_done);
 }
 
 static void
@@ -95,8 +97,9 @@ answered(struct execute *ex, const char *error, int row_count,
 	answer.enough = strtoul(rows[2], NULL, 10) >= ex->order.sync.k;
 	switch (refusal_judge(&ex->start->refusal, &answer, ex->local->now)) {
 	case REFUSAL_OVER:
-		log_info("sync", "PostgreSQL has not read the list, though it "
-		    "would take it: once more");
+		log_info("sync", "PostgreSQL has not loaded the new "
+		    "synchronous_standby_names although its configuration is "
+		    "valid; reloading again");
 		if (execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0)
 			log_error("sync", "%s", reload.look.task.errmsg);
 		break;
@@ -105,8 +108,9 @@ answered(struct execute *ex, const char *error, int row_count,
 		break;
 	default:
 		if (answer.refused && !before)
-			log_warning("sync", "PostgreSQL refuses its whole "
-			    "configuration, and with it the list");
+			log_warning("sync", "PostgreSQL rejects its whole "
+			    "configuration, including the new "
+			    "synchronous_standby_names");
 	}
 }
 
@@ -121,7 +125,8 @@ refusal_turn(struct execute *ex)
 	    ex->local->now))
 		return false;
 	sync_names(ex, &ssn, names, sizeof(names));
-	execute_sql(ex, "synchronous list: refused?", SQL_REFUSAL, REFUSAL_SQL,
+	execute_sql(ex, "synchronous standbys: check configuration",
+	    SQL_REFUSAL, REFUSAL_SQL,
 	    1, params, 2000, answered);
 	return true;
 }

@@ -50,7 +50,7 @@ repaired(struct execute *ex, const char *error, int row_count,
 	(void)column_count;
 	(void)rows;
 	if (error != NULL)
-		log_error("repair", "could not take back what stands in "
+		log_error("repair", "could not reset a setting in "
 		    "postgresql.auto.conf: %s", error);
 	local_ask_turn(ex->local, TURN_REPORT);
 	execute_again(ex, error == NULL ? 0 : 1000);
@@ -93,8 +93,8 @@ repair_turn(struct execute *ex)
 	    strcmp(name, "synchronous_standby_names") == 0 &&
 	    (shown == NULL || strcmp(shown, ex->in_force.sync_text) != 0))
 		return false;
-	log_warning("repair", "\"%s\" was set by ALTER SYSTEM and beats what "
-	    "failoverd writes: it is taken back", name);
+	log_warning("repair", "\"%s\" was set by ALTER SYSTEM and overrides "
+	    "failoverd's value; resetting it", name);
 	repair_setting(ex, name, repaired);
 	return true;
 }

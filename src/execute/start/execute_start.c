@@ -235,7 +235,8 @@ start_done(struct work *work)
 	log_info("act", "PostgreSQL started as %s%s%s, postmaster %d",
 	    start->files.standby ? "standby" : "primary", start->files.gated ?
 	    " behind the restart gate" : "", start->portless ?
-	    ", without its port" : "", (int)ex->server->status.postmaster_pid);
+	    ", without a TCP port"
+	    : "", (int)ex->server->status.postmaster_pid);
 	/* It has begun: a failure of the past is over. */
 	local_ask_turn(ex->local, TURN_REPORT);
 }
@@ -248,7 +249,7 @@ wal_allows_start(struct execute *ex, bool standby, uint32_t upstream_id)
 	    &ex->order, !standby, upstream_id != 0);
 
 	if (verdict == START_WAITS_FOR_MAJORITY)
-		execute_result(ex, ORDER_RUNNING, "PostgreSQL is not started "
+		execute_result(ex, ORDER_RUNNING, "not starting PostgreSQL "
 		    "until a majority of the agents is reachable, because its "
 		    "WAL must first be compared with that of the standbys");
 	if (verdict == START_WAITS && error[0] != '\0')

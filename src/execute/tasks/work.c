@@ -56,8 +56,8 @@ make_verifier(struct verifier_work *role, char *errmsg)
 	    REPLICATION_ROLE, "scram-sha-256");
 	explicit_bzero(role->password, sizeof(role->password));
 	if (verifier == NULL)
-		result = fail(errmsg, "could not make the verifier of the "
-		    "replication password: %s", PQerrorMessage(conn));
+		result = fail(errmsg, "could not compute the SCRAM verifier of "
+		    "the replication password: %s", PQerrorMessage(conn));
 	else
 		result = probe_sql_replication_role(verifier, role->sql,
 		    sizeof(role->sql), errmsg);
@@ -149,7 +149,7 @@ work_run(struct task *task)
 		return guard_kill_stray(&((struct stray_work *)work)->process,
 		    KILL_MS, errmsg);
 	default:
-		return fail(errmsg, "task %d is no work of an order",
+		return fail(errmsg, "unexpected kind of worker task: %d",
 		    (int)task->kind);
 	}
 }

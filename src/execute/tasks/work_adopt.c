@@ -62,14 +62,14 @@ work_check_standby(const struct postgres *pg, const struct state *state,
 	if (postgres_read_control(pg, &control, errmsg) != 0)
 		return -1;
 	if (!control.exists)
-		return fail(errmsg, "\"%.300s\" is no data directory: there "
-		    "is nothing to adopt", dir);
+		return fail(errmsg, "\"%.300s\" is not a data directory, so "
+		    "there is nothing to adopt", dir);
 	if (control.system_identifier != state->system_identifier)
 		return fail(errmsg, "\"%.300s\" belongs to another database "
 		    "system (identifier %llu)", dir,
 		    (unsigned long long)control.system_identifier);
 	if (!postgres_is_standby_configured(pg))
-		return fail(errmsg, "\"%.300s\" is no standby: it has no "
+		return fail(errmsg, "\"%.300s\" is not a standby: it has no "
 		    "standby.signal", dir);
 	return plan(pg, state, &control, errmsg);
 }
@@ -168,7 +168,8 @@ work_adopt(const struct postgres *pg, const struct adopt_work *adopt,
 	    &adopt->state, errmsg) == 0 && take(pg, &adopt->files, errmsg) == 0)
 		return 0;
 	if (give_back(pg, why) != 0)
-		log_error("clone", "the standby is not as it was: %s", why);
+		log_error("clone", "could not restore the standby to its "
+		    "previous state: %s", why);
 	return -1;
 }
 

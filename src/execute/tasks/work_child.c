@@ -58,7 +58,7 @@ add_data_rule(const struct postgres *pg, struct postgres_argv *args,
 	while (args->argv[count] != NULL)
 		count++;
 	if (count + 2 > POSTGRES_ARGV_MAX)
-		return fail(errmsg, "a copy has too many arguments");
+		return fail(errmsg, "too many arguments for failover-copy");
 	memmove(&args->argv[5], &args->argv[3], (count - 2) *
 	    sizeof(args->argv[0]));
 	marker_path(pg, MARKER_DATA_RULE, args->storage[count]);

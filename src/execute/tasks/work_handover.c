@@ -50,8 +50,9 @@ check_primary(const struct postgres *pg, const struct take_work *take,
 		return fail(errmsg, "\"%.300s\" belongs to another database system",
 		    pg->data_dir);
 	if (!control.shut_down || control.timeline != take->timeline)
-		return fail(errmsg, "PostgreSQL is \"%s\" on timeline %u, and was "
-		    "to be shut down on %u", control.state, control.timeline,
+		return fail(errmsg, "PostgreSQL is \"%s\" on timeline %u, but "
+		    "should be shut down on timeline %u",
+		    control.state, control.timeline,
 		    take->timeline);
 	return 0;
 }
@@ -170,7 +171,7 @@ give_files(const struct postgres *pg, const struct give_work *give, char *errmsg
 	if ((give->leads && postgres_set_standby(pg, false, errmsg) != 0) ||
 	    postgres_make_plain(pg, &plain, errmsg) != 0)
 		return -1;
-	log_info("adopt", "given back: %s", plain.changes);
+	log_info("adopt", "handed back: %s", plain.changes);
 	if (!give->leads)
 		former_slots_remake(pg, &give->servers);
 	return forget_files(pg, errmsg);

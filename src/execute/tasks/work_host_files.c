@@ -116,7 +116,7 @@ choose_place(const struct postgres *pg, uint64_t bytes,
 		return -1;
 	file_directory_of(place, parent, sizeof(parent));
 	if (stat(pg->data_dir, &data) != 0)
-		return fail(errmsg, "could not look at \"%s\": %s", pg->data_dir,
+		return fail(errmsg, "could not stat \"%s\": %s", pg->data_dir,
 		    strerror(errno));
 	if (access(parent, W_OK) == 0 && access(place, F_OK) != 0 &&
 	    stat(parent, &there) == 0 && there.st_dev == data.st_dev)
@@ -124,9 +124,10 @@ choose_place(const struct postgres *pg, uint64_t bytes,
 	if (stat(pg->state_dir, &there) == 0 && there.st_dev != data.st_dev &&
 	    statvfs(pg->state_dir, &fs) == 0 &&
 	    (uint64_t)fs.f_bavail * fs.f_frsize < bytes + ROOM_BYTES)
-		return fail(errmsg, "\"%s\" has no room for the %llu bytes of "
-		    "logs and other files of this host in the data directory; "
-		    "move the large ones away", pg->state_dir,
+		return fail(errmsg, "\"%s\" does not have enough free space "
+		    "for the %llu bytes of logs and other host files in the "
+		    "data directory; move the large ones elsewhere",
+		    pg->state_dir,
 		    (unsigned long long)bytes);
 	return postgres_path(place, pg->state_dir, MARKER_HOST_FILES, errmsg);
 }
@@ -153,7 +154,8 @@ host_files_note(const struct postgres *pg, const char *suffix, char *errmsg)
 	else if (postgres_beside(pg, suffix, record.home, errmsg) != 0)
 		return -1;
 	else if (access(record.home, F_OK) == 0)
-		return fail(errmsg, "there is an earlier one in \"%s\"",
+		return fail(errmsg, "an earlier data directory already exists "
+		    "at \"%s\"",
 		    record.home);
 	return write_record(pg, &record, AT_HOME, errmsg);
 }
@@ -183,8 +185,8 @@ host_files_take(const struct postgres *pg, bool is_marked, char *errmsg)
 	if (host_files_move(&record.rule, record.home, record.place,
 	    errmsg) != 0 || write_record(pg, &record, WAITING, errmsg) != 0)
 		return -1;
-	log_info("clone", "this host's configuration, logs and other files wait "
-	    "in \"%s\" until the copy is complete", record.place);
+	log_info("clone", "this host's configuration, logs and other files are "
+	    "kept in \"%s\" until the copy is complete", record.place);
 	if (is_aside)
 		host_files_copy_small(&record.rule, record.place, record.home);
 	return 0;

@@ -88,7 +88,7 @@ ask_postmaster(struct postmaster_look *ask, char *errmsg)
 		ask->replayed = postgres_replayed_file(pid, ask->segment_bytes);
 		return 0;
 	default:
-		return fail(errmsg, "task %d is no look of an order",
+		return fail(errmsg, "unexpected kind of synchronous task: %d",
 		    (int)ask->look.task.kind);
 	}
 }

@@ -53,7 +53,8 @@ work_take_restored(const struct postgres *pg, const struct restored_work *work,
 	if (found < 0)
 		return -1;
 	if (found == 0 || copy.timeline != restore->timeline)
-		return fail(errmsg, "the copy is not on this node any more");
+		return fail(errmsg, "the restored copy is no longer on this "
+		    "node");
 	snprintf(text, sizeof(text), "%" PRIu32 "\n", restore->timeline);
 	if (postgres_end_copiers(pg, errmsg) != 0 ||
 	    postgres_check_stopped(pg, errmsg) != 0 ||

@@ -115,7 +115,7 @@ take_back_files(const struct postgres *pg, bool patient, bool *taken_back,
 	if (result != 0)
 		return result;
 	for (line = changes; *line != '\0'; line += strspn(line, "\n")) {
-		log_warning("act", "configuration of others: %.*s",
+		log_warning("act", "corrected PostgreSQL's configuration: %.*s",
 		    (int)strcspn(line, "\n"), line);
 		line += strcspn(line, "\n");
 	}
@@ -307,8 +307,8 @@ fill_argv(const struct postgres *pg, struct start_work *start,
 		return -1;
 	if (words[0] != '\0')
 		log_warning("act",
-		    "PostgreSQL refuses its configuration and is "
-		    "started with the one of before: %s", words);
+		    "PostgreSQL rejects its configuration; starting it with "
+		    "the previous one: %s", words);
 	memcpy(start->fallback.start_error, words, sizeof(words));
 	started.portless = start->portless;
 	return postgres_start_argv(&started, argv, errmsg);
