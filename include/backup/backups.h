@@ -10,6 +10,7 @@
 
 #include <jansson.h>
 
+#include "backup/messages.h"
 #include "backup/repository_conf.h"
 #include "consensus/node_asker.h"
 #include "execute/server.h"
@@ -37,13 +38,14 @@ json_t	*backups_restorable(struct backups *backups);
 /* A line for whoever waits; and once its end, {"data"} or {"error"}, borrowed. */
 struct errand_callbacks {
 	void (*progress)(void *arg, const char *text);
-	void (*done)(void *arg, json_t *result);
+	void (*done)(void *arg, const struct backup_reply *reply);
 };
 
 struct errand;
 
 /* Takes order.  NULL with errmsg; else it is freed after done. */
-struct errand *errand_start(struct backups *backups, json_t *order,
+struct errand *errand_start(struct backups *backups,
+	    const struct backup_request *request,
 	    const struct errand_callbacks *callbacks, void *arg, char *errmsg);
 /* Ends it now; nothing is called any more.  NULL is legal. */
 void	errand_abandon(struct errand *errand);

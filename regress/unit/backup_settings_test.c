@@ -114,7 +114,6 @@ int
 main(void)
 {
 	mutant = getenv("MUTANT");
-	test_run.order = json_pack("{s:b}", "alone", 1);
 	if (!ok(mkdtemp(scratch) != NULL && chdir(scratch) == 0 &&
 	    mkdir("node", 0700) == 0 && mkdir("data", 0700) == 0 &&
 	    mkdir("data/" SAVED_DIRECTORY, 0700) == 0, "a node and a copy"))

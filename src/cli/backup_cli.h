@@ -6,6 +6,7 @@
 #ifndef FAILOVERCTL_BACKUP_CLI_H
 #define FAILOVERCTL_BACKUP_CLI_H
 
+#include "backup/messages.h"
 #include "cli.h"
 #include "lib/json_text.h"
 #include "net/control.h"
@@ -16,7 +17,7 @@
 /* The repositories and the restored copy, as node (NULL = this one) knows them. */
 json_t	*backup_state(struct cli *cli, const char *node, struct answer *answer);
 /* Has failover-backup find something out; takes args, returns its data. */
-json_t	*backup_work(struct cli *cli, const char *verb, json_t *args,
+json_t	*backup_work(struct cli *cli, const struct backup_request *request,
 	    struct answer *answer);
 /* Between two looks at work that goes on without us. */
 int	backup_pause(struct cli *cli, struct answer *answer);
@@ -35,10 +36,6 @@ int	backup_off(struct cli *cli);
 int	backup_read_access(struct cli *cli, json_t *spec, struct answer *answer);
 /* Its object of that name, which is made if it has none. */
 json_t	*backup_part(json_t *spec, const char *name);
-
-/* ---- backup_former.c ---- */
-/* True if spec was a repository of the lost cluster, and is now filled in. */
-bool	backup_take_former(struct cli *cli, unsigned number, json_t *spec);
 
 /* ---- cmd_restore_find.c ---- */
 /* Ends the command. */

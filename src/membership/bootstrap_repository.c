@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/messages.h"
 #include "core/mutant.h"
 #include "host/postgres_file.h"
 #include "lib/fail.h"
@@ -52,7 +53,7 @@ on_line(void *arg, const char *line, bool is_error)
 	struct output *output = arg;
 
 	(void)is_error;
-	if (line[0] == '+')
+	if (line[0] == BACKUP_PROGRESS_MARK)
 		report(output->source, line + 1);
 	else
 		fputs(line, output->answer);
@@ -60,17 +61,19 @@ on_line(void *arg, const char *line, bool is_error)
 
 /* Returns the answer's data, which the caller releases. */
 static json_t *
-run(const struct found_source *source, const char *verb, bool dry_run,
+run(const struct found_source *source, enum backup_verb verb, bool dry_run,
     char *errmsg, char *hint)
 {
 	char *line, *text = NULL;
 	size_t size = 0;
 	struct output output = { source, open_memstream(&text, &size) };
+	struct backup_request request = backup_request_read(source->order);
+	struct backup_reply reply;
 	json_t *result = NULL, *data;
 
-	json_object_set_new(source->order, "verb", json_string(verb));
-	json_object_set_new(source->order, "dry_run", json_boolean(dry_run));
-	line = json_line(json_incref(source->order));
+	request.verb = verb;
+	request.dry_run = dry_run;
+	line = json_line(backup_request_json(&request));
 	fail(errmsg, "out of memory");
 	if (line != NULL && output.answer != NULL)
 		(void)child_run_lines(source->argv, (const char *const *)environ,
@@ -79,10 +82,11 @@ run(const struct found_source *source, const char *verb, bool dry_run,
 		result = json_loads(text, 0, NULL);
 	free(line);
 	free(text);
-	if (json_object_get(result, "error") != NULL)
-		fail(errmsg, "%s", json_text(result, "error"));
-	snprintf(hint, ERRMSG_MAX, "%s", json_text(result, "hint"));
-	data = json_incref(json_object_get(result, "data"));
+	reply = backup_reply_read(result);
+	if (reply.error != NULL)
+		fail(errmsg, "%s", reply.error);
+	snprintf(hint, ERRMSG_MAX, "%s", reply.hint);
+	data = json_incref(reply.data);
 	json_decref(result);
 	return data;
 }
@@ -183,15 +187,16 @@ found_repository_look(const struct found_source *source,
 {
 	json_t *plan;
 
-	json_object_set_new(source->order, "again",
-	    json_boolean(found_repository_owns_data(pg)));
-	plan = run(source, "found", true, errmsg, hint);
+	MESSAGE_SET(backup_request, source->order, is_retry,
+	    found_repository_owns_data(pg));
+	plan = run(source, VERB_FOUND, true, errmsg, hint);
 	if (plan == NULL)
 		return -1;
 	snprintf(text, ERRMSG_MAX, "would restore backup %.100s and recover it\n",
-	    json_text(plan, "label"));
+	    restore_plan_read(plan).label);
 	errmsg[0] = '\0';
-	json_object_set_new(source->order, "plan", plan);
+	MESSAGE_SET(backup_request, source->order, plan, plan);
+	json_decref(plan);
 	return 0;
 }
 
@@ -201,7 +206,7 @@ remove_restored(const struct postgres *pg, const json_t *plan, char *errmsg)
 {
 	struct postgres restored = *pg;
 
-	restored.major = (unsigned)json_number_of(plan, "major");
+	restored.major = (unsigned)restore_plan_read(plan).major;
 	if (!postgres_is_empty(pg->data_dir) &&
 	    (postgres_stop_alone(&restored, STOP_MS, errmsg) != 0 ||
 	    postgres_remove_data(&restored, errmsg) != 0))
@@ -218,7 +223,7 @@ take_earlier_attempt(const struct found_source *source,
 	int status;
 
 	if (json_object_get(record, "result") != NULL &&
-	    json_equal(plan, json_object_get(source->order, "plan"))) {
+	    json_equal(plan, backup_request_read(source->order).plan)) {
 		report(source, "continuing with the data that are restored already");
 		status = postgres_stop_alone(pg, STOP_MS, errmsg);
 		if (status == 0)
@@ -235,7 +240,7 @@ static json_t *
 restore(const struct found_source *source, const struct postgres *pg,
     char *errmsg, char *hint)
 {
-	json_t *plan = json_object_get(source->order, "plan"), *result = NULL;
+	json_t *plan = backup_request_read(source->order).plan, *result = NULL;
 	char second[ERRMSG_MAX];
 
 	if (!postgres_is_empty(pg->data_dir) && found_repository_owns_data(pg) &&
@@ -248,7 +253,7 @@ restore(const struct found_source *source, const struct postgres *pg,
 	}
 	if (write_record(pg, plan, NULL, errmsg) != 0)
 		return NULL;
-	result = run(source, "found", false, errmsg, hint);
+	result = run(source, VERB_FOUND, false, errmsg, hint);
 	if (result != NULL && write_record(pg, plan, result, errmsg) == 0)
 		return result;
 	json_decref(result);
@@ -262,8 +267,7 @@ static int
 keep_secret(const struct found_source *source, const struct postgres *pg,
     char *errmsg)
 {
-	const char *secret = json_text(json_array_get(json_object_get(
-	    source->order, "repositories"), 0), "secret");
+	const char *secret = json_text(json_array_get(backup_request_read(source->order).repositories, 0), "secret");
 	char path[CONF_PATH_MAX + 64];
 
 	snprintf(path, sizeof(path), "%s/secrets/repository-%016" PRIx64,
@@ -275,12 +279,13 @@ keep_secret(const struct found_source *source, const struct postgres *pg,
 static void
 take_settings(json_t *result, json_t *given, struct settings *settings)
 {
-	json_t *notes = json_object_get(result, "notes"), *value;
+	const struct restore_summary summary = restore_summary_read(result);
+	json_t *notes = summary.notes, *value;
 	struct settings merged = *settings;
 	char errmsg[ERRMSG_MAX];
 	const char *name;
 
-	json_object_foreach(json_object_get(result, "settings"), name, value)
+	json_object_foreach(summary.settings, name, value)
 		if (json_object_get(given, name) == NULL &&
 		    json_is_string(value) && settings_set_text(&merged, name,
 		    json_string_value(value), errmsg) != 0)
@@ -291,7 +296,7 @@ take_settings(json_t *result, json_t *given, struct settings *settings)
 	else
 		json_array_append_new(notes, json_sprintf("The cluster settings "
 		    "are not restored: %s.", errmsg));
-	json_object_del(result, "settings");
+	MESSAGE_SET(restore_summary, result, settings, NULL);
 }
 
 int
@@ -303,8 +308,8 @@ found_repository(const struct found_source *source, const struct postgres *pg,
 	source->restore->result = result;
 	if (result == NULL)
 		return -1;
-	take_settings(result, json_object_get(source->order, "settings"), settings);
-	started = run(source, "try-start", false, errmsg, hint);
+	take_settings(result, backup_request_read(source->order).settings, settings);
+	started = run(source, VERB_TRY_START, false, errmsg, hint);
 	if (started == NULL)
 		return -1;
 	json_decref(started);

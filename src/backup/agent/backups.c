@@ -45,45 +45,48 @@ backups_new(struct server *server, const struct node_asker *asker,
 	return backups;
 }
 
-static bool
-has_failed(const json_t *result)
+/* A text that was missing in the result must still be sent, as "". */
+static const char *
+or_empty(const char *text)
 {
-	return json_object_get(result, "error") != NULL;
+	return text[0] != '\0' ? text : "";
 }
 
 /* Its words, or those of its data. */
 static const char *
-words_of(const json_t *result)
+words_of(const struct backup_reply *reply)
 {
-	return has_failed(result) ? json_text(result, "error") :
-	    json_text(json_object_get(result, "data"), "text");
+	return reply->error != NULL ? reply->error :
+	    or_empty(backup_result_read(reply->data).text);
 }
 
 /* ---- chores ---- */
 
 static json_t *
-judge_chore(struct shift *shift, const json_t *result)
+judge_chore(struct shift *shift, const struct backup_reply *reply)
 {
 	const struct chore_run *run =
 	    &shift->backups->local->state.repositories[shift->number].run;
-	const json_t *data = json_object_get(result, "data");
-	int change = has_failed(result) ? CHORE_FAILED : CHORE_DONE;
+	const struct backup_result result = backup_result_read(reply->data);
+	int change = reply->error != NULL ? CHORE_FAILED : CHORE_DONE;
 
-	if (json_is_true(json_object_get(data, "broken")))
+	if (result.needs_backup.value)
 		change = CHORE_BROKEN;
 	shift->backups->looked = false;
-	return json_pack("{s:i,s:i,s:I,s:i,s:o}", "chore_change", change,
-	    "number", (int)shift->number, "run", (json_int_t)strtoul(shift->key,
-	    NULL, 10), "chore", json_is_true(json_object_get(data, "full")) ?
-	    CHORE_FULL : run->chore, "text", control_text(words_of(result)));
+	return backup_report_json(&(struct backup_report){
+	    .job_change = change,
+	    .number = { true, shift->number },
+	    .run = { true, (json_int_t)strtoul(shift->key, NULL, 10) },
+	    .job_kind = { true, result.full.value ? CHORE_FULL : run->chore },
+	    .text = words_of(reply) });
 }
 
 /* A backup that has lost its primary would hang for a minute. */
 static void
 chore_turn(struct shift *shift)
 {
-	static const char *const verbs[CHORE_COUNT] = { "", "backup", "backup",
-		"test", "walk" };
+	static const enum backup_verb verbs[CHORE_COUNT] = { VERB_UNKNOWN,
+		VERB_BACKUP, VERB_BACKUP, VERB_TEST, VERB_WALK };
 	const struct local *local = shift->backups->local;
 	const struct state *state = &local->state;
 	const struct chore_run *run = &state->repositories[shift->number].run;
@@ -100,39 +103,43 @@ chore_turn(struct shift *shift)
 		return;
 	if (run->chore != CHORE_WALK)
 		log_info("backup", "the %s begins", chore_name(run->chore));
-	shift_begin(shift, json_pack("{s:s,s:i,s:b,s:s,s:o}", "verb",
-	    verbs[run->chore], "number", (int)shift->number, "full",
-	    run->chore == CHORE_FULL, "source", state_name(run->source_id,
-	    state), "known", control_text(
-	    state->repositories[shift->number].walk.text)), judge_chore);
+	shift_begin(shift, &(struct backup_request){
+	    .verb = verbs[run->chore],
+	    .number = shift->number,
+	    .full = run->chore == CHORE_FULL,
+	    .source = state_name(run->source_id, state),
+	    .known_damage = state->repositories[shift->number].walk.text },
+	    judge_chore);
 }
 
 /* ---- the restored copy ---- */
 
 static json_t *
-judge_restore(struct shift *shift, const json_t *result)
+judge_restore(struct shift *shift, const struct backup_reply *reply)
 {
 	const struct state *state = &shift->backups->local->state;
-	const json_t *data = json_object_get(result, "data");
+	const struct backup_result result = backup_result_read(reply->data);
 	const struct job *job = state_restore_job(state);
-	const char *verb = strchr(shift->key, ' ') + 1;
+	const enum backup_verb verb = shift->verb;
 	int change = RESTORE_FAIL;
 
 	shift->backups->looked = false;
-	if (strncmp(verb, "close", strlen("close")) == 0) {
+	if (verb == VERB_CLOSE) {
 		/* The job gives up, and the copy is opened again. */
-		if (has_failed(result) || job == NULL)
+		if (reply->error != NULL || job == NULL)
 			return NULL;
 		change = RESTORE_CLOSE;
-	} else if (!has_failed(result) && strcmp(verb, "open") == 0)
+	} else if (reply->error == NULL && verb == VERB_OPEN)
 		return NULL;
-	else if (!has_failed(result))
+	else if (reply->error == NULL)
 		change = RESTORE_MADE;
-	return json_pack("{s:i,s:I,s:I,s:I,s:s,s:o}", "restore_change", change,
-	    "timeline", (json_int_t)strtoul(shift->key, NULL, 10), "job",
-	    (json_int_t)(job != NULL ? job->id : 0), "parent",
-	    json_number_of(data, "parent"), "fork", json_text(data, "fork"),
-	    "text", control_text(words_of(result)));
+	return backup_report_json(&(struct backup_report){
+	    .restore_change = change,
+	    .timeline = { true, (json_int_t)strtoul(shift->key, NULL, 10) },
+	    .closed_for = { true, job != NULL ? job->id : 0 },
+	    .parent = { true, result.parent.value },
+	    .fork = or_empty(result.fork),
+	    .text = words_of(reply) });
 }
 
 static bool
@@ -172,22 +179,24 @@ restore_turn(struct backups *backups)
 {
 	const struct restore *restore = &backups->local->state.restore;
 	const struct job *job = state_restore_job(&backups->local->state);
-	const char *verb = job != NULL ? "close" : "open";
+	struct backup_request request = { .timeline = restore->timeline,
+		.verb = job != NULL ? VERB_CLOSE : VERB_OPEN };
 	char key[SHIFT_KEY_MAX] = "";
 
 	if (restore->step == RESTORE_MAKING)
-		verb = "make";
+		request.verb = VERB_MAKE;
 	if (is_ours(backups) && restore->step != RESTORE_TAKEN)
-		snprintf(key, sizeof(key), job != NULL ? "%" PRIu32 " %s %"
-		    PRIu32 : "%" PRIu32 " %s", restore->timeline, verb,
+		snprintf(key, sizeof(key), "%" PRIu32 " %d %" PRIu32,
+		    restore->timeline, (int)request.verb,
 		    job != NULL ? job->id : 0);
 	/* Also one that is called off may have left something. */
 	if (strcmp(key, backups->restore.key) != 0)
 		backups->looked = false;
-	if (shift_is_due(&backups->restore, key) && !waits_for_test(backups))
-		shift_begin(&backups->restore, json_pack("{s:s,s:I,s:o?}", "verb",
-		    verb, "timeline", (json_int_t)restore->timeline, "plan",
-		    json_loads(restore->plan, 0, NULL)), judge_restore);
+	if (!shift_is_due(&backups->restore, key) || waits_for_test(backups))
+		return;
+	request.plan = json_loads(restore->plan, 0, NULL);
+	shift_begin(&backups->restore, &request, judge_restore);
+	json_decref(request.plan);
 }
 
 /* ---- what is left of one ---- */
@@ -203,10 +212,10 @@ has_marker(const struct conf *conf, const char *name)
 }
 
 static json_t *
-judge_tidy(struct shift *shift, const json_t *result)
+judge_tidy(struct shift *shift, const struct backup_reply *reply)
 {
 	shift->backups->looked = false;
-	shift_again(shift, has_failed(result) ? TIDY_AGAIN_MS : 0);
+	shift_again(shift, reply->error != NULL ? TIDY_AGAIN_MS : 0);
 	return NULL;
 }
 
@@ -234,8 +243,8 @@ tidy_turn(struct backups *backups)
 	else if (backups->has_test && !is_testing(backups))
 		marker = RESTORED_TEST;
 	if (shift_is_due(&backups->tidy, marker))
-		shift_begin(&backups->tidy, json_pack("{s:s,s:s}", "verb",
-		    "discard", "marker", marker), judge_tidy);
+		shift_begin(&backups->tidy, &(struct backup_request){
+		    .verb = VERB_DISCARD, .marker = marker }, judge_tidy);
 }
 
 bool
@@ -247,21 +256,23 @@ backups_has_copy(const struct backups *backups)
 /* ---- the second repository ---- */
 
 static json_t *
-judge_feed(struct shift *shift, const json_t *result)
+judge_feed(struct shift *shift, const struct backup_reply *reply)
 {
 	struct backups *backups = shift->backups;
-	const json_t *data = json_object_get(result, "data");
+	const struct backup_result result = backup_result_read(reply->data);
 	char text[LSN_TEXT_MAX];
 	lsn_t lsn;
 
-	if (lsn_parse(json_text(data, "lsn"), &lsn) == 0)
+	if (lsn_parse(result.lsn, &lsn) == 0)
 		backups->fed.lsn = lsn;
-	shift_again(shift, words_of(result)[0] != '\0' ? FEED_AGAIN_MS :
+	shift_again(shift, words_of(reply)[0] != '\0' ? FEED_AGAIN_MS :
 	    FEED_EVERY_MS);
-	return json_pack("{s:i,s:i,s:I,s:s,s:o}", "chore_change", CHORE_FED,
-	    "number", 1, "epoch", (json_int_t)backups->fed.epoch, "lsn",
-	    lsn_format(backups->fed.lsn, text), "text",
-	    control_text(words_of(result)));
+	return backup_report_json(&(struct backup_report){
+	    .job_change = CHORE_FED,
+	    .number = { true, 1 },
+	    .epoch = { true, (json_int_t)backups->fed.epoch },
+	    .lsn = lsn_format(backups->fed.lsn, text),
+	    .text = words_of(reply) });
 }
 
 /* Under the lease, as the gate has it: no other WAL is the cluster's. */
@@ -288,9 +299,10 @@ feed_turn(struct backups *backups)
 	probe_fill_report(backups->server->probe, backups->local->now, &report);
 	end = wal_segment_begin(report.flush_lsn, state->archived.segment_bytes);
 	if (end.value > backups->fed.lsn.value)
-		shift_begin(&backups->feed, json_pack("{s:s,s:s,s:s}", "verb",
-		    "feed", "from", lsn_format(backups->fed.lsn, text[0]), "to",
-		    lsn_format(end, text[1])), judge_feed);
+		shift_begin(&backups->feed, &(struct backup_request){
+		    .verb = VERB_FEED,
+		    .from_lsn = lsn_format(backups->fed.lsn, text[0]),
+		    .to_lsn = lsn_format(end, text[1]) }, judge_feed);
 }
 
 void

@@ -14,10 +14,11 @@ struct shift {
 	struct backups *backups;
 	char key[SHIFT_KEY_MAX];	/* what it is for; "" = nothing */
 	struct errand *errand;
+	enum backup_verb verb;		/* of the last request */
 	bool ended;
 	monotime_t not_before;		/* it is begun again then */
 	/* What the coordinator is to hear of that; NULL = nothing. */
-	json_t *(*judge)(struct shift *shift, const json_t *result);
+	json_t *(*judge)(struct shift *shift, const struct backup_reply *reply);
 	json_t *news;			/* told until the key is another */
 	monotime_t told;
 	unsigned number;		/* of the repository */
@@ -82,8 +83,8 @@ void	backups_tell(struct backups *backups, json_t *news);
  */
 bool	shift_is_due(struct shift *shift, const char *key);
 /* Takes order, which gets the repositories. */
-void	shift_begin(struct shift *shift, json_t *order,
-	    json_t *(*judge)(struct shift *, const json_t *));
+void	shift_begin(struct shift *shift, struct backup_request *request,
+	    json_t *(*judge)(struct shift *, const struct backup_reply *));
 /* From judge: the same once more, after that time. */
 void	shift_again(struct shift *shift, int64_t in_ms);
 

@@ -59,11 +59,11 @@ keep_test_failure(const struct state *state, struct chore_news *news)
 }
 
 static bool
-read_chore(const struct state *state, const json_t *object,
+read_chore(const struct state *state, const struct backup_report *report,
     struct command *command)
 {
-	const json_int_t change = json_number_of(object, "chore_change");
-	const json_int_t chore = json_number_of(object, "chore");
+	const json_int_t change = report->job_change;
+	const json_int_t chore = report->job_kind.value;
 	struct chore_news *news = &command->u.chore;
 
 	if (change < CHORE_DONE || change > CHORE_FED || chore < 0 ||
@@ -71,34 +71,34 @@ read_chore(const struct state *state, const json_t *object,
 		return false;
 	command->type = CMD_CHORE;
 	news->change = (uint8_t)change;
-	news->number = json_number_of(object, "number") != 0;
-	news->run.id = (uint32_t)json_number_of(object, "run");
+	news->number = report->number.value != 0;
+	news->run.id = (uint32_t)report->run.value;
 	news->run.chore = (uint8_t)chore;
-	news->fed.epoch = (uint64_t)json_number_of(object, "epoch");
-	(void)lsn_parse(json_text(object, "lsn"), &news->fed.lsn);
-	shorten_copy(news->text, sizeof(news->text), json_text(object, "text"));
+	news->fed.epoch = (uint64_t)report->epoch.value;
+	(void)lsn_parse(report->lsn, &news->fed.lsn);
+	shorten_copy(news->text, sizeof(news->text), report->text);
 	say_of_chore(state, command);
 	keep_test_failure(state, news);
 	return true;
 }
 
 static bool
-read_restore(const struct state *state, const json_t *object,
+read_restore(const struct state *state, const struct backup_report *report,
     struct command *command)
 {
-	const json_int_t change = json_number_of(object, "restore_change");
+	const json_int_t change = report->restore_change;
 	struct restore *restore = &command->u.restore.restore;
 
 	if (change < RESTORE_SAY || change > RESTORE_CLOSE)
 		return false;
 	command->type = CMD_RESTORE;
 	command->u.restore.change = (uint8_t)change;
-	restore->timeline = (uint32_t)json_number_of(object, "timeline");
-	restore->parent = (uint32_t)json_number_of(object, "parent");
-	restore->closed_for = (uint32_t)json_number_of(object, "job");
-	(void)lsn_parse(json_text(object, "fork"), &restore->fork);
+	restore->timeline = (uint32_t)report->timeline.value;
+	restore->parent = (uint32_t)report->parent.value;
+	restore->closed_for = (uint32_t)report->closed_for.value;
+	(void)lsn_parse(report->fork, &restore->fork);
 	snprintf(restore->text, sizeof(restore->text), "%s",
-	    json_text(object, "text"));
+	    report->text);
 	if (change == RESTORE_MADE)
 		snprintf(command->why, sizeof(command->why), "a restored copy is "
 		    "ready on %s", state_name(state->restore.member_id, state));
@@ -111,18 +111,19 @@ read_restore(const struct state *state, const json_t *object,
 }
 
 static bool
-read_event(const json_t *object, struct command *command)
+read_event(const struct backup_report *report, struct command *command)
 {
-	if (json_text(object, "event")[0] == '\0')
+	if (report->event[0] == '\0')
 		return false;
 	command->type = CMD_EVENT;
-	shorten_line(command->why, sizeof(command->why), json_text(object, "event"));
+	shorten_line(command->why, sizeof(command->why), report->event);
 	return true;
 }
 
 void
 backups_hear(struct local *local, const json_t *news)
 {
+	const struct backup_report report = backup_report_read(news);
 	struct command command;
 
 	memset(&command, 0, sizeof(command));
@@ -130,8 +131,54 @@ backups_hear(struct local *local, const json_t *news)
 	if (!raftio_may_decide(local->raftio))
 		return;
 	/* A user's own archive_command has warnings at any level. */
-	if (read_event(news, &command) || (local->state.level >= LEVEL_BACKUP &&
-	    (read_chore(&local->state, news, &command) ||
-	    read_restore(&local->state, news, &command))))
+	if (read_event(&report, &command) || (local->state.level >= LEVEL_BACKUP &&
+	    (read_chore(&local->state, &report, &command) ||
+	    read_restore(&local->state, &report, &command))))
 		raftio_propose(local->raftio, &command, NULL, NULL);
+}
+
+/* ---- warnings of pgBackRest ---- */
+
+/*
+ * A warning that comes with every WAL file must not push the other events out,
+ * so each kind of warning becomes an event at most once an hour.
+ */
+#define QUIET_MS	3600000
+
+/* Numbers and the names of WAL files do not make another kind. */
+static uint32_t
+kind_of(const char *text)
+{
+	uint32_t hash = 0;
+
+	for (; *text != '\0'; text++)
+		if (*text >= 'a' && *text <= 'z')
+			hash = hash * 31U + (unsigned char)*text;
+	return hash;
+}
+
+bool
+backups_announce(struct backups *backups, const char *warning)
+{
+	const struct local *local = backups->local;
+	struct announcement *unused = NULL;
+	char text[TEXT_MAX_LEN + 1];
+	json_t *news;
+	unsigned i;
+
+	for (i = 0; i < ANNOUNCEMENTS_MAX; i++)
+		if (!monotime_before(local->now, backups->announced[i].until))
+			unused = &backups->announced[i];
+		else if (backups->announced[i].kind == kind_of(warning))
+			return false;
+	if (unused == NULL)
+		return false;
+	*unused = (struct announcement){ kind_of(warning),
+		monotime_add_ms(local->now, QUIET_MS) };
+	shorten_format(text, sizeof(text), "pgBackRest warns on %s: %s",
+	    local->conf.node, warning);
+	news = backup_report_json(&(struct backup_report){ .event = text });
+	backups_tell(backups, news);
+	json_decref(news);
+	return true;
 }

@@ -35,19 +35,22 @@ keep(struct backups *backups, json_t *repositories, const char *error)
 }
 
 static void
-listed(void *arg, json_t *result)
+listed(void *arg, const struct backup_reply *reply)
 {
-	const json_t *all = json_object_get(json_object_get(result, "data"),
-	    "repositories"), *one;
-	json_t *kept = json_array();
+	const json_t *all = repository_list_read(reply->data).repositories;
+	json_t *kept = json_array(), *one;
 	size_t i;
 
-	json_array_foreach(all, i, one)
-		json_array_append_new(kept, json_pack("{s:O?,s:i,s:O?}", "windows",
-		    json_object_get(one, "windows"), "backups", (int)json_array_size(
-		    json_object_get(one, "backups")), "error", json_object_get(one,
-		    "error")));
-	keep(arg, kept, json_text(result, "error"));
+	json_array_foreach(all, i, one) {
+		const struct repository_contents contents =
+		    repository_contents_read(one);
+
+		json_array_append_new(kept, json_pack("{s:O?,s:i,s:s?}",
+		    "windows", contents.windows, "backups",
+		    (int)json_array_size(contents.backups), "error",
+		    contents.error));
+	}
+	keep(arg, kept, reply->error != NULL ? reply->error : "");
 }
 
 static void
@@ -59,9 +62,10 @@ begin(struct backups *backups)
 
 	backups->listing.begun = backups->local->now;
 	if (list != NULL)
-		backups->listing.errand = errand_start(backups, json_pack(
-		    "{s:s,s:o}", "verb", "list", "repositories", list), &callbacks,
-		    backups, errmsg);
+		backups->listing.errand = errand_start(backups,
+		    &(struct backup_request){ .verb = VERB_LIST,
+		    .repositories = list }, &callbacks, backups, errmsg);
+	json_decref(list);
 	if (backups->listing.errand == NULL)
 		keep(backups, json_array(), errmsg);
 }

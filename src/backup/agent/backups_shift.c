@@ -30,15 +30,16 @@ progress(void *arg, const char *text)
 	log_info("backup", "%s", text);
 	if (shift != &shift->backups->restore)
 		return;
-	news = json_pack("{s:i,s:I,s:o}", "restore_change", RESTORE_SAY,
-	    "timeline", (json_int_t)strtoul(shift->key, NULL, 10), "text",
-	    control_text(text));
+	news = backup_report_json(&(struct backup_report){
+	    .restore_change = RESTORE_SAY,
+	    .timeline = { true, (json_int_t)strtoul(shift->key, NULL, 10) },
+	    .text = text });
 	backups_tell(shift->backups, news);
 	json_decref(news);
 }
 
 static void
-done(void *arg, json_t *result)
+done(void *arg, const struct backup_reply *reply)
 {
 	struct shift *shift = arg;
 	struct local *local = shift->backups->local;
@@ -46,16 +47,16 @@ done(void *arg, json_t *result)
 	size_t i;
 
 	local->now = local_clock(local);
-	json_array_foreach(json_object_get(result, "warnings"), i, warning)
+	json_array_foreach(reply->warnings, i, warning)
 		if (json_is_string(warning))
 			(void)backups_announce(shift->backups,
 			    json_string_value(warning));
-	if (json_object_get(result, "error") != NULL)
-		log_warning("backup", "%s", json_text(result, "error"));
+	if (reply->error != NULL)
+		log_warning("backup", "%s", reply->error);
 	shift->errand = NULL;
 	shift->ended = true;
 	json_decref(shift->news);
-	shift->news = shift->judge(shift, result);
+	shift->news = shift->judge(shift, reply);
 	if (shift->news != NULL)
 		tell(shift);
 	local_ask_turn(local, TURN_STEP);
@@ -93,24 +94,22 @@ shift_is_due(struct shift *shift, const char *key)
 }
 
 void
-shift_begin(struct shift *shift, json_t *order,
-    json_t *(*judge)(struct shift *, const json_t *))
+shift_begin(struct shift *shift, struct backup_request *request,
+    json_t *(*judge)(struct shift *, const struct backup_reply *))
 {
 	static const struct errand_callbacks callbacks = { progress, done };
 	char errmsg[ERRMSG_MAX];
-	json_t *result;
 
 	shift->judge = judge;
+	shift->verb = request->verb;
 	/* What needs them says so if they are not there. */
-	json_object_set_new(order, "repositories",
-	    backups_repositories(shift->backups->local, errmsg));
-	shift->errand = errand_start(shift->backups, order, &callbacks, shift,
+	request->repositories = backups_repositories(shift->backups->local,
 	    errmsg);
-	if (shift->errand != NULL)
-		return;
-	result = json_pack("{s:o}", "error", control_text(errmsg));
-	done(shift, result);
-	json_decref(result);
+	shift->errand = errand_start(shift->backups, request, &callbacks, shift,
+	    errmsg);
+	json_decref(request->repositories);
+	if (shift->errand == NULL)
+		done(shift, &(struct backup_reply){ .error = errmsg });
 }
 
 void

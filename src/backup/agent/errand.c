@@ -48,7 +48,7 @@ on_line(void *arg, const char *line, bool is_error)
 
 	if (is_error || errand->out == NULL)
 		log_warning("backup", "%s", line);
-	else if (line[0] == '+')
+	else if (line[0] == BACKUP_PROGRESS_MARK)
 		errand->callbacks->progress(errand->arg, line + 1);
 	else
 		fputs(line, errand->out);
@@ -60,17 +60,18 @@ on_done(void *arg, const struct child_result *ended)
 	struct errand *errand = arg;
 	json_t *result = fflush(errand->out) == 0 ?
 	    json_loadb(errand->text, errand->size, 0, NULL) : NULL;
+	struct backup_reply reply = backup_reply_read(result);
 
 	if (result == NULL)
-		result = json_pack("{s:o}", "error", control_text(ended->ok ?
-		    "failover-backup has given no answer" : ended->error));
-	errand->callbacks->done(errand->arg, result);
+		reply.error = ended->ok ?
+		    "failover-backup has given no answer" : ended->error;
+	errand->callbacks->done(errand->arg, &reply);
 	json_decref(result);
 	errand_abandon(errand);
 }
 
 struct errand *
-errand_start(struct backups *backups, json_t *order,
+errand_start(struct backups *backups, const struct backup_request *request,
     const struct errand_callbacks *callbacks, void *arg, char *errmsg)
 {
 	struct errand *errand = calloc(1, sizeof(*errand));
@@ -78,7 +79,7 @@ errand_start(struct backups *backups, json_t *order,
 	const struct child_spec spec = { .argv = argv,
 	    .env = (const char *const *)environ, .interactive = true,
 	    .line = on_line, .done = on_done, .arg = errand };
-	char *line = json_line(order);
+	char *line = json_line(backup_request_json(request));
 
 	fail(errmsg, "out of memory");
 	if (errand != NULL && line != NULL) {

@@ -19,6 +19,7 @@
 #include "core/shorten.h"
 #include "host/postgres_file.h"
 #include "lib/file.h"
+#include "postgres/postgres_way_in.h"
 
 /* They would beat the files that we write. */
 static void
@@ -92,10 +93,10 @@ run_say(struct run *run, const char *format, ...)
 	va_end(args);
 	text[strcspn(text, "\r\n")] = '\0';
 	if (run->caller != NULL)
-		(void)channel_send(run->caller, json_pack("{s:o}", "progress",
-		    control_text(text)));
+		(void)channel_send(run->caller, backup_reply_json(
+		    &(struct backup_reply){ .progress = text }));
 	else {
-		printf("+%s\n", text);
+		printf("%c%s\n", BACKUP_PROGRESS_MARK, text);
 		(void)fflush(stdout);
 	}
 }
@@ -227,5 +228,48 @@ run_primary(struct run *run)
 	if (primary[0] != '\0')
 		return primary;
 	fail(run->errmsg, "the cluster has no primary just now");
+	return NULL;
+}
+
+/* ---- sessions on this node's PostgreSQL ---- */
+
+PGresult *
+session_ask(struct run *run, PGconn *conn, const char *sql)
+{
+	PGresult *result = PQexec(conn, sql);
+	const char *said = PQerrorMessage(conn);
+
+	if (PQresultStatus(result) == PGRES_TUPLES_OK ||
+	    PQresultStatus(result) == PGRES_COMMAND_OK)
+		return result;
+	fail(run->errmsg, "%.*s", (int)strcspn(said, "\n"), said);
+	PQclear(result);
+	return NULL;
+}
+
+int
+session_do(struct run *run, PGconn *conn, const char *sql, char *text,
+    size_t size)
+{
+	PGresult *result = session_ask(run, conn, sql);
+
+	if (result == NULL)
+		return -1;
+	if (text != NULL)
+		snprintf(text, size, "%s", PQntuples(result) > 0 &&
+		    PQnfields(result) > 0 ? PQgetvalue(result, 0, 0) : "");
+	PQclear(result);
+	return 0;
+}
+
+PGconn *
+session_open(struct run *run)
+{
+	PGconn *conn = postgres_connect(&run->pg, run->errmsg);
+
+	if (conn == NULL || session_do(run, conn, "SET statement_timeout = 0; "
+	    "SET lock_timeout = 0; SET synchronous_commit = local", NULL, 0) == 0)
+		return conn;
+	PQfinish(conn);
 	return NULL;
 }

@@ -10,6 +10,7 @@
 #include <jansson.h>
 #include <libpq-fe.h>
 
+#include "backup/messages.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
@@ -28,7 +29,7 @@ struct run {
 	struct conf conf;
 	struct postgres pg;		/* of a data node */
 	json_t *cluster;		/* cluster.json */
-	json_t *order;
+	struct backup_request request;
 	struct channel *caller;		/* NULL: the agent */
 	char scratch[CONF_PATH_MAX];	/* "" until it is needed */
 
@@ -61,6 +62,14 @@ void	nearest_directory(const char *path, char found[CONF_PATH_MAX]);
 /* On the disk that it is or would be on; -1 = not known. */
 int64_t	free_bytes(const char *path);
 
+/* Without the timeouts that the agent's own sessions have. */
+PGconn	*session_open(struct run *run);
+/* The caller clears it. */
+PGresult *session_ask(struct run *run, PGconn *conn, const char *sql);
+/* The first value, if text is not NULL. */
+int	session_do(struct run *run, PGconn *conn, const char *sql, char *text,
+	    size_t size);
+
 /* ---- program.c ---- */
 /*
  * Runs argv[0], which is looked for in PATH.  Returns its exit status, or -1;
@@ -78,7 +87,6 @@ pid_t	program_launch(struct run *run, const char *const *argv, const char *log,
 /* With that socket as stdin and stdout. */
 pid_t	program_attach(struct run *run, const char *const *argv, int fd);
 
-/* ---- warnings.c ---- */
 /* Logs a warning of one line, and adds it to run->warnings. */
 void	warnings_add(struct run *run, const char *text);
 /* The same for each warning in pgBackRest's log that is not harmless. */
@@ -87,20 +95,12 @@ json_t	*warnings_json(const struct run *run);
 /* "pgBackRest warns: " and the first warning, or "".  Returns text. */
 const char *warnings_summary(const struct run *run, char text[ERRMSG_MAX]);
 
-/* ---- session.c ---- */
-/* Without the timeouts that the agent's own sessions have. */
-PGconn	*session_open(struct run *run);
-/* The caller clears it. */
-PGresult *session_ask(struct run *run, PGconn *conn, const char *sql);
-/* The first value, if text is not NULL. */
-int	session_do(struct run *run, PGconn *conn, const char *sql, char *text,
-	    size_t size);
-
 /* ---- verbs.c ---- */
 /* Carries out run->order: {"data"} or {"error", "hint", "nearest_us"}. */
 json_t	*verbs_answer(struct run *run);
 /* The same on a member, this one too.  Takes order; returns its data. */
-json_t	*verbs_ask(struct run *run, const char *node, json_t *order);
+json_t	*verbs_ask(struct run *run, const char *node,
+	    const struct backup_request *request);
 
 /* Each returns its data. */
 json_t	*verb_backup(struct run *run);

@@ -12,10 +12,15 @@
 #define MB	(INT64_C(1024) * 1024)
 
 static json_t *
-ask_server(struct engine *engine, const char *node, const char *verb)
+ask_server(struct engine *engine, const char *node, enum backup_verb verb)
 {
-	return verbs_ask(engine->run, node, json_pack("{s:s,s:b,s:[O]}", "verb",
-	    verb, "server", 1, "repositories", engine->given));
+	const struct backup_request request = { .verb = verb,
+		.needs_server = true,
+		.repositories = json_pack("[O]", engine->given) };
+	json_t *facts = verbs_ask(engine->run, node, &request);
+
+	json_decref(request.repositories);
+	return facts;
 }
 
 static json_t *
@@ -32,34 +37,32 @@ describe(struct catalog *catalog)
 		    PRId64 " MB stored%s%s", last->label, last->node,
 		    (last->bytes + MB - 1) / MB, (last->stored_bytes + MB - 1) / MB,
 		    warning[0] != '\0' ? "; " : "", warning);
-	return json_pack("{s:b,s:o}", "full", strcmp(last->kind, "full") == 0,
-	    "text", control_text(text));
+	return backup_result_json(&(struct backup_result){
+	    .full = { true, strcmp(last->kind, "full") == 0 }, .text = text });
 }
 
 json_t *
 verb_backup(struct run *run)
 {
 	static struct catalog catalog;
-	const char *source = json_text(run->order, "source");
+	const char *source = run->request.source;
 	const char *primary = run_primary(run);
-	struct engine_backup how = { json_is_true(json_object_get(run->order,
-		"full")), false, NULL, NULL };
+	struct engine_backup how = { run->request.full, false, NULL, NULL };
 	struct engine *engine = &catalog.engine;
 	static json_t *servers[2];
 	const struct backup *last;
 
-	if (primary == NULL || catalog_open(run, (size_t)json_number_of(run->order,
-	    "number"), &catalog) != 0)
+	if (primary == NULL || catalog_open(run, (size_t)run->request.number, &catalog) != 0)
 		return NULL;
 	/* The times of one node's files say nothing of another's. */
 	last = catalog.count > 0 ? &catalog.backups[catalog.count - 1] : NULL;
 	how.delta = last != NULL && (last->damaged ||
 	    strcmp(last->node, source) != 0);
-	how.primary = servers[0] = ask_server(engine, primary, "prepare");
+	how.primary = servers[0] = ask_server(engine, primary, VERB_PREPARE);
 	if (how.primary == NULL)
 		return NULL;
 	if (strcmp(source, primary) != 0 && (how.standby = servers[1] =
-	    ask_server(engine, source, "facts")) == NULL)
+	    ask_server(engine, source, VERB_FACTS)) == NULL)
 		return NULL;
 	if (engine_backup(engine, &how) != 0 || catalog_read(&catalog) != 0)
 		return NULL;
@@ -91,13 +94,13 @@ compare_versions(struct run *run)
 		if (result != 0 || !run_has_data(run, node))
 			continue;
 		run->hint[0] = '\0';
-		facts = verbs_ask(run, node, json_pack("{s:s}", "verb", "facts"));
+		facts = verbs_ask(run, node,
+		    &(struct backup_request){ .verb = VERB_FACTS });
 		if (facts == NULL && run->hint[0] != '\0')
 			result = -1;
-		if (facts != NULL && strcmp(json_text(facts, "version"), own) != 0)
+		if (facts != NULL && strcmp(backup_facts_read(facts).version, own) != 0)
 			result = fail(run->errmsg, "%s has pgBackRest %s, and %s has "
-			    "%s: they must be the same", node, json_text(facts,
-			    "version"), run->conf.node, own);
+			    "%s: they must be the same", node, backup_facts_read(facts).version, run->conf.node, own);
 		json_decref(facts);
 	}
 	return result;
@@ -109,18 +112,21 @@ verb_walk(struct run *run)
 	static struct catalog catalog;
 	static struct era era;
 	struct stretch stretch = { 0 };
-	char name[WAL_NAME_MAX];
+	char name[WAL_NAME_MAX], text[ERRMSG_MAX];
 	int found;
 
-	if (compare_versions(run) != 0 || catalog_open(run, (size_t)json_number_of(
-	    run->order, "number"), &catalog) != 0 ||
+	if (compare_versions(run) != 0 || catalog_open(run, (size_t)run->request.number, &catalog) != 0 ||
 	    (found = era_first(&catalog, &era)) < 0)
 		return NULL;
 	if (found == 0 || !era_next_stretch(&era, &stretch))
-		return json_pack("{s:b,s:s}", "broken", 1, "text",
-		    "no backup can be restored; one is taken");
+		return backup_result_json(&(struct backup_result){
+		    .needs_backup = { true, true },
+		    .text = "no backup can be restored; one is taken" });
 	if (!era_ends_in_gap(&era, &stretch, name))
-		return corruption_survey(&catalog, json_text(run->order, "known"));
-	return json_pack("{s:b,s:o}", "broken", 1, "text", json_sprintf("WAL file "
-	    "%s is missing; a backup is taken", name));
+		return corruption_survey(&catalog, run->request.known_damage);
+	snprintf(text, sizeof(text),
+	    "WAL file "
+	    "%s is missing; a backup is taken", name);
+	return backup_result_json(&(struct backup_result){
+	    .needs_backup = { true, true }, .text = text });
 }

@@ -121,9 +121,9 @@ static void
 survey_node(struct run *run, const char *node, json_t *files, bool was_corrupt,
     struct survey *survey)
 {
-	json_t *answer = verbs_ask(run, node, json_pack("{s:s,s:O}", "verb",
-	    "pages", "files", files));
-	const char *file = json_text(answer, "corrupt");
+	json_t *answer = verbs_ask(run, node, &(struct backup_request){
+	    .verb = VERB_PAGES, .files = files });
+	const char *file = page_check_read(answer).corrupt_file;
 	const size_t len = strlen(survey->names);
 
 	survey->nodes++;
@@ -145,6 +145,7 @@ corruption_survey(struct catalog *catalog, const char *known)
 	const char *source = damaged ? catalog->backups[catalog->count - 1].node :
 	    "", *node;
 	struct survey survey = { 0 };
+	char text[2 * ERRMSG_MAX + CONF_PATH_MAX];
 	json_t *files, *member;
 	bool again;
 
@@ -164,10 +165,13 @@ corruption_survey(struct catalog *catalog, const char *known)
 	json_decref(files);
 	again = survey.sound > 0 && may_try_again(catalog, survey.nodes);
 	if (survey.names[0] == '\0')
-		return json_pack("{s:b,s:s}", "broken", again, "text", again ?
+		snprintf(text, sizeof(text), "%s", again ?
 		    "the last backup is damaged; another one is taken" : "");
-	return json_pack("{s:b,s:o}", "broken", again, "text", json_sprintf(
-	    OUTCOME_CORRUPT "%s: %s%s", survey.names, survey.file, again ?
+	else
+		snprintf(text, sizeof(text),
+		    OUTCOME_CORRUPT "%s: %s%s", survey.names, survey.file, again ?
 	    "; a backup is taken from another node" : survey.sound == 0 ?
-	    "; no node is known to have a sound copy" : ""));
+	    "; no node is known to have a sound copy" : "");
+	return backup_result_json(&(struct backup_result){
+	    .needs_backup = { true, again }, .text = text });
 }

@@ -28,6 +28,8 @@ int	engine_configure(struct engine *engine);
 int	engine_version(struct run *run, char version[VERSION_SIZE]);
 /* NULL if that will do for that PostgreSQL; else the first that does. */
 const char *engine_needed(const char *version, unsigned major);
+/* Contacts neither the repository nor PostgreSQL.  -1 with errmsg and hint. */
+int	option_check(struct engine *engine);
 
 /* What `info` says of the stanza, or without one of all: an array. */
 json_t	*engine_info(struct engine *engine);

@@ -36,11 +36,11 @@ read_order(struct run *run)
 	pthread_t thread;
 
 	if (getline(&line, &size, stdin) > 0)
-		run->order = json_loads(line, 0, NULL);
+		run->request = backup_request_read(json_loads(line, 0, NULL));
 	free(line);
-	if (!json_is_object(run->order))
+	if (!json_is_object(run->request.received))
 		return fail(run->errmsg, "the order is no line of JSON");
-	if (!json_is_true(json_object_get(run->order, "alone")) &&
+	if (!run->request.stdin_closes &&
 	    pthread_create(&thread, NULL, watch_agent, NULL) != 0)
 		return fail(run->errmsg, "could not start a thread");
 	return 0;
@@ -50,11 +50,13 @@ static int
 obey(struct run *run, const char *dir)
 {
 	json_t *answer = run_init(run, dir) == 0 && read_order(run) == 0 ?
-	    verbs_answer(run) : json_pack("{s:o}", "error",
-	    control_text(run->errmsg));
+	    verbs_answer(run) :
+	    backup_reply_json(&(struct backup_reply){ .error = run->errmsg });
+	json_t *warnings = warnings_json(run);
 
 	if (run->warnings[0] != '\0')
-		json_object_set_new(answer, "warnings", warnings_json(run));
+		MESSAGE_SET(backup_reply, answer, warnings, warnings);
+	json_decref(warnings);
 	run_end(run);
 	/* Indented: the agent cuts long lines. */
 	(void)json_dumpf(answer, stdout, JSON_INDENT(1));

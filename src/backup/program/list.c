@@ -126,31 +126,34 @@ static json_t *
 repository_json(struct run *run, size_t number)
 {
 	static struct catalog catalog;
-	json_t *one;
+	struct repository_contents contents = { 0 };
+	json_t *one = NULL;
 
 	run->warnings[0] = '\0';
 	if (catalog_open(run, number, &catalog) == 0) {
-		one = json_pack("{s:o,s:[]}", "backups", backups_json(&catalog),
-		    "windows");
-		json_object_set_new(one, "warnings", warnings_json(run));
-		if (!era_can_measure(run))
-			json_object_set_new(one, "estimated", json_true());
-		if (walk_eras(&catalog, json_object_get(one, "backups"),
-		    json_object_get(one, "windows")) == 0)
-			return one;
-		json_decref(one);
+		contents.backups = backups_json(&catalog);
+		contents.windows = json_array();
+		contents.warnings = warnings_json(run);
+		contents.estimated = !era_can_measure(run);
+		if (walk_eras(&catalog, contents.backups, contents.windows) == 0)
+			one = repository_contents_json(&contents);
+		json_decref(contents.backups);
+		json_decref(contents.windows);
+		json_decref(contents.warnings);
 	}
-	return json_pack("{s:o}", "error", control_text(run->errmsg));
+	return one != NULL ? one : repository_contents_json(
+	    &(struct repository_contents){ .error = run->errmsg });
 }
 
 json_t *
 verb_list(struct run *run)
 {
-	json_t *list = json_array();
+	json_t *list = json_array(), *data;
 	size_t i;
 
-	for (i = 0; i < json_array_size(json_object_get(run->order,
-	    "repositories")); i++)
+	for (i = 0; i < json_array_size(run->request.repositories); i++)
 		json_array_append_new(list, repository_json(run, i));
-	return json_pack("{s:o}", "repositories", list);
+	data = repository_list_json(&(struct repository_list){ list });
+	json_decref(list);
+	return data;
 }

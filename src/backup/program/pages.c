@@ -143,12 +143,12 @@ verb_pages(struct run *run)
 
 	if (read_geometry(run, &geometry) != 0)
 		return NULL;
-	json_object_foreach(json_object_get(run->order, "files"), name, unused) {
+	json_object_foreach(run->request.files, name, unused) {
 		const int found = verify_file(run, name, geometry);
 
 		if (found != 0)
-			return found < 0 ? NULL : json_pack("{s:s}", "corrupt",
-			    name);
+			return found < 0 ? NULL : page_check_json(
+			    &(struct page_check){ .corrupt_file = name });
 	}
-	return json_pack("{s:s}", "corrupt", "");
+	return page_check_json(&(struct page_check){ .corrupt_file = "" });
 }

@@ -155,12 +155,13 @@ verb_feed(struct run *run)
 	lsn_t at, to;
 	int result;
 
-	if (lsn_parse(json_text(run->order, "from"), &at) != 0 ||
-	    lsn_parse(json_text(run->order, "to"), &to) != 0) {
+	if (lsn_parse(run->request.from_lsn, &at) != 0 ||
+	    lsn_parse(run->request.to_lsn, &to) != 0) {
 		fail(run->errmsg, "the order names no WAL");
 		return NULL;
 	}
 	result = feed(run, &at, to);
-	return json_pack("{s:s,s:o}", "lsn", lsn_format(at, text), "text",
-	    control_text(result == 0 ? "" : run->errmsg));
+	return backup_result_json(&(struct backup_result){
+	    .lsn = lsn_format(at, text),
+	    .text = result == 0 ? "" : run->errmsg });
 }

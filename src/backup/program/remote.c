@@ -22,17 +22,20 @@ remote_call(struct run *run, const char *host, const char *command)
 {
 	const char *at = strchr(host, '@');
 	struct channel *channel = channel_dial(run, at != NULL ? at + 1 : host);
+	const struct backup_request request = { .verb = VERB_ENGINE,
+		.command = command };
+	const char *error;
 	json_t *answer = NULL;
 	int result = 0;
 
 	if (channel == NULL)
 		return -1;
-	if (channel_send(channel, json_pack("{s:s,s:o}", "verb", "engine",
-	    "command", control_text(command))) == 0)
+	if (channel_send(channel, backup_request_json(&request)) == 0)
 		answer = channel_receive(channel);
-	if (answer == NULL || json_object_get(answer, "error") != NULL)
+	error = backup_reply_read(answer).error;
+	if (answer == NULL || error != NULL)
 		result = fail(run->errmsg, "%s: %s", at != NULL ? at + 1 : host,
-		    answer != NULL ? json_text(answer, "error") :
+		    answer != NULL ? error :
 		    "it does not take this node for a member");
 	else
 		channel_relay(channel, STDIN_FILENO, STDOUT_FILENO);
@@ -98,7 +101,7 @@ start_engine(struct run *run, char *command, int fd)
 static int
 serve_engine(struct run *run)
 {
-	char *command = strdup(json_text(run->order, "command"));
+	char *command = strdup(run->request.command);
 	int pair[2] = { -1, -1 };
 	pid_t pid = -1;
 
@@ -110,8 +113,8 @@ serve_engine(struct run *run)
 	}
 	free(command);
 	if (pid == -1)
-		return channel_send(run->caller, json_pack("{s:o}", "error",
-		    control_text(run->errmsg)));
+		return channel_send(run->caller, backup_reply_json(
+		    &(struct backup_reply){ .error = run->errmsg }));
 	if (channel_send(run->caller, json_object()) == 0)
 		channel_relay(run->caller, pair[0], pair[0]);
 	(void)close(pair[0]);
@@ -130,8 +133,8 @@ remote_serve(struct run *run, bool checked)
 	run->caller = checked ? channel_from_agent(run) : channel_accept(run);
 	if (run->caller == NULL)
 		return -1;
-	run->order = channel_receive(run->caller);
-	if (strcmp(json_text(run->order, "verb"), "engine") == 0)
+	run->request = backup_request_read(channel_receive(run->caller));
+	if (run->request.verb == VERB_ENGINE)
 		return serve_engine(run);
 	answer = verbs_answer(run);
 	run_end(run);

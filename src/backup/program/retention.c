@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/messages.h"
 #include "backup/repository_conf.h"
 #include "core/mutant.h"
 #include "lib/json_text.h"
@@ -157,17 +158,19 @@ expire_archive(const json_t *archive, const json_t *kept,
 		return NULL;
 	/* The coming backup has no label yet. */
 	if (json_object_get(from, "label") == NULL)
-		return json_pack("{s:s}", "archive", json_text(archive, "id"));
+		return wal_expiry_json(&(struct wal_expiry){
+		    .archive = json_text(archive, "id") });
 	start = json_text(json_object_get(from, "archive"), "start");
 	if (strcmp(oldest, start) >= 0)
 		return NULL;
-	return json_pack("{s:s,s:s,s:s}", "archive", json_text(archive, "id"),
-	    "before_backup", json_text(from, "label"), "before_file", start);
+	return wal_expiry_json(&(struct wal_expiry){
+	    .archive = json_text(archive, "id"),
+	    .before_backup = json_text(from, "label"), .before_file = start });
 }
 
 static void
 expire(const struct policy *policy, const json_t *stanza, int64_t now_s,
-    json_t *result)
+    const struct backup_expiry *expiry)
 {
 	const json_t *databases = json_object_get(stanza, "db"), *archive;
 	json_t *backups = json_array(), *kept;
@@ -183,7 +186,7 @@ expire(const struct policy *policy, const json_t *stanza, int64_t now_s,
 	first_full = oldest_required(backups, policy, now_s);
 	kept = expire_backups(backups, first_full,
 	    nth_newest(backups, TYPE_DIFF, policy->diff_count),
-	    json_object_get(result, "expiring"));
+	    expiry->backups);
 	first_wal = nth_newest(kept, policy->archive_type,
 	    policy->archive_count);
 	/* pgBackRest 2.55 does this even when no backup expires by time. */
@@ -193,7 +196,7 @@ expire(const struct policy *policy, const json_t *stanza, int64_t now_s,
 	json_array_foreach(json_object_get(stanza, "archive"), i, archive)
 		if (first_wal >= 0)
 			json_array_append_new(
-			    json_object_get(result, "expiring_wal"),
+			    expiry->wal,
 			    expire_archive(archive, kept, policy->archive_type,
 			    first_wal));
 	json_decref(kept);
@@ -298,15 +301,21 @@ retention_predict(const struct repository_spec *spec, const json_t *stanza,
 	const struct policy policy = read_policy(spec);
 	const int fulls_a_week = __builtin_popcount(spec->full.days);
 	json_t *warnings = json_array();
-	json_t *result = json_pack("{s:[],s:[],s:o,s:o}", "expiring",
-	    "expiring_wal", "retention", describe(&policy, fulls_a_week),
-	    "warnings", warnings);
+	json_t *rule = describe(&policy, fulls_a_week), *result;
+	const struct backup_expiry expiry = { .backups = json_array(),
+		.wal = json_array(), .retention = json_string_value(rule),
+		.warnings = warnings };
 
 	if (policy.automatic)
-		expire(&policy, stanza, now_s, result);
+		expire(&policy, stanza, now_s, &expiry);
 	json_array_append_new(warnings, warn_of_growth(&policy, fulls_a_week));
 	json_array_append_new(warnings, warn_of_short_archive(&policy));
 	json_array_append_new(warnings, warn_of_schedule(&policy, fulls_a_week,
 	    json_object_get(stanza, "backup")));
+	result = backup_expiry_json(&expiry);
+	json_decref(expiry.backups);
+	json_decref(expiry.wal);
+	json_decref(warnings);
+	json_decref(rule);
 	return result;
 }

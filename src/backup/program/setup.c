@@ -6,7 +6,9 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <inttypes.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,12 +16,171 @@
 
 #include "catalog.h"
 #include "core/mutant.h"
+#include "core/typed.h"
+#include "host/postgres_file.h"
 #include "lib/clock.h"
-#include "option_check.h"
 #include "retention.h"
 
 #define MB		(INT64_C(1024) * 1024)
 #define OTHER_STANZA	"Name another place, or another stanza with --stanza."
+
+/* ---- on each node: its pgBackRest and PostgreSQL ---- */
+
+/* How the engine gets in: as the agent does. */
+static json_t *
+server_json(struct run *run)
+{
+	PGconn *conn = session_open(run);
+	json_t *server;
+
+	if (conn == NULL) {
+		run_blame(run, run->conf.node);
+		return NULL;
+	}
+	server = backup_server_json(&(struct backup_server){
+	    .path = run->pg.data_dir,
+	    .socket_path = PQhost(conn),
+	    .port = PQport(conn),
+	    .user = PQuser(conn),
+	    .database = PQdb(conn) });
+	PQfinish(conn);
+	return server;
+}
+
+/* With "server": PostgreSQL has to answer, too. */
+json_t *
+verb_facts(struct run *run)
+{
+	char version[VERSION_SIZE];
+	struct backup_facts facts = { .node = run->conf.node,
+		.version = version };
+	json_t *data;
+
+	if (engine_version(run, version) != 0 || (run->request.needs_server &&
+	    (facts.server = server_json(run)) == NULL))
+		return NULL;
+	data = backup_facts_json(&facts);
+	json_decref(facts.server);
+	return data;
+}
+
+/* ---- before a repository is set ---- */
+
+static bool
+runs_engine(char *text)
+{
+	const char *line;
+
+	while ((line = strsep(&text, "\n")) != NULL)
+		if (line[strspn(line, " \t")] != '#' && strstr(line, ENGINE) != NULL)
+			return true;
+	return false;
+}
+
+/* As far as this user may read them. */
+static json_t *
+schedules_json(struct run *run)
+{
+	static const char *const crontab[] = { "crontab", "-l", NULL };
+	json_t *list = json_array();
+	char errmsg[ERRMSG_MAX], *text = NULL;
+	glob_t found = { 0 };
+	size_t i;
+
+	if (program_run(run, crontab, &text) == 0 && runs_engine(text))
+		json_array_append_new(list, json_string("the crontab of its user"));
+	free(text);
+	(void)glob("/etc/{crontab,cron.*/*,systemd/system/*.service}", GLOB_BRACE,
+	    NULL, &found);
+	for (i = 0; i < found.gl_pathc; i++) {
+		text = NULL;
+		if (postgres_file_read(found.gl_pathv[i], &text, errmsg) == 0 &&
+		    runs_engine(text))
+			json_array_append_new(list,
+			    control_text(found.gl_pathv[i]));
+		free(text);
+	}
+	globfree(&found);
+	return list;
+}
+
+static int
+add_database(struct run *run, json_t *data)
+{
+	PGconn *conn = session_open(run);
+	char text[ERRMSG_MAX];
+	int result = conn != NULL ? session_do(run, conn, "SELECT "
+	    "sum(pg_database_size(oid)) FROM pg_database", text, sizeof(text)) : -1;
+
+	if (result == 0) {
+		MESSAGE_SET(backup_facts, data, database_bytes,
+		    { true, strtoll(text, NULL, 10) });
+		result = session_do(run, conn, "SHOW archive_mode", text,
+		    sizeof(text));
+	}
+	PQfinish(conn);
+	if (result == 0)
+		MESSAGE_SET(backup_facts, data, archive_mode,
+		    { true, strcmp(text, "off") != 0 });
+	return result;
+}
+
+/* With "witness": a file that another node has put there must be seen here. */
+static int
+check_directory(struct run *run, const char *path, json_t *data)
+{
+	char quoted[CONF_PATH_MAX];
+	const char *witness = run->request.shared_file;
+	const struct passwd *user = getpwuid(geteuid());
+	char there[CONF_PATH_MAX], hint[ERRMSG_MAX];
+
+	nearest_directory(path, there);
+	snprintf(hint, sizeof(hint), "As root on %s: install -d -o %s -m 750 %s",
+	    run->conf.node, user != NULL ? user->pw_name : "postgres",
+	    typed_quote(path, quoted, sizeof(quoted)));
+	if (access(there, R_OK | W_OK | X_OK) != 0)
+		return run_refuse(run, hint, "could not write to \"%s\": %s", there,
+		    strerror(errno));
+	if (run->conf.has_postgresql && strncmp(path, run->conf.data_dir,
+	    strlen(run->conf.data_dir)) == 0 && strchr("/",
+	    path[strlen(run->conf.data_dir)]) != NULL)
+		return fail(run->errmsg, "\"%s\" is inside the data directory", path);
+	if (witness[0] != '\0' && access(witness, F_OK) != 0)
+		return run_refuse(run, "Mount it on every data node, or have one "
+		    "member keep the backups: NODE:DIRECTORY.", "\"%s\" is not the "
+		    "same directory as on the other nodes", path);
+	MESSAGE_SET(backup_facts, data, free_bytes, { true, free_bytes(path) });
+	return 0;
+}
+
+json_t *
+verb_probe(struct run *run)
+{
+	json_t *data = verb_facts(run), *info = NULL, *schedules;
+	struct engine engine;
+	const struct place *place = &engine.place;
+
+	if (data == NULL)
+		return NULL;
+	schedules = schedules_json(run);
+	MESSAGE_SET(backup_facts, data, schedules, schedules);
+	json_decref(schedules);
+	if (engine_open(run, 0, &engine) != 0 ||
+	    ((place->kind == PLACE_MOUNTED || (place->kind == PLACE_HOST &&
+	    strcmp(place->host, run->conf.node) == 0)) &&
+	    check_directory(run, place->path, data) != 0) ||
+	    (run->request.reads_repository &&
+	    (info = engine_info(&engine)) == NULL) ||
+	    (run->conf.has_postgresql && add_database(run, data) != 0)) {
+		run_blame(run, run->conf.node);
+		json_decref(data);
+		data = NULL;
+	}
+	json_decref(info);
+	return data;
+}
+
+/* ---- on the node that leads the setup ---- */
 
 static bool
 is_keeper(const struct engine *engine, const char *node)
@@ -32,6 +193,8 @@ is_keeper(const struct engine *engine, const char *node)
 static int
 probe_all(struct engine *engine, const char *witness, bool read, json_t *nodes)
 {
+	struct backup_request request = { .verb = VERB_PROBE,
+		.shared_file = witness, .reads_repository = read };
 	struct run *run = engine->run;
 	json_t *member, *facts;
 	const char *node;
@@ -40,9 +203,9 @@ probe_all(struct engine *engine, const char *witness, bool read, json_t *nodes)
 	    member) {
 		if (!run_has_data(run, node) && !is_keeper(engine, node))
 			continue;
-		facts = verbs_ask(run, node, json_pack("{s:s,s:[O],s:s,s:b}", "verb",
-		    "probe", "repositories", engine->given, "witness", witness,
-		    "read", read));
+		request.repositories = json_pack("[O]", engine->given);
+		facts = verbs_ask(run, node, &request);
+		json_decref(request.repositories);
 		if (facts == NULL)
 			return -1;
 		json_object_set_new(nodes, node, facts);
@@ -54,12 +217,12 @@ static int
 check_versions(struct run *run, json_t *nodes)
 {
 	const unsigned major = (unsigned)json_number_of(run->cluster, "major");
-	const char *own = json_text(json_object_get(nodes, run->conf.node),
-	    "version"), *node, *version;
+	const char *own = backup_facts_read(json_object_get(nodes,
+	    run->conf.node)).version, *node, *version;
 	json_t *facts;
 
 	json_object_foreach(nodes, node, facts) {
-		version = json_text(facts, "version");
+		version = backup_facts_read(facts).version;
 		if (engine_needed(version, major) != NULL)
 			return run_refuse(run, "The packages of postgresql.org have "
 			    "the newest.", "%s has pgBackRest %s; PostgreSQL %u "
@@ -133,19 +296,18 @@ check_owner(struct run *run, const struct catalog *catalog)
 static int
 check_room(struct run *run, const struct catalog *catalog, json_t *nodes)
 {
-	const json_int_t bytes = json_number_of(json_object_get(nodes,
-	    run->conf.node), "bytes");
-	const json_t *room;
+	const json_int_t bytes = backup_facts_read(json_object_get(nodes,
+	    run->conf.node)).database_bytes.value;
+	struct optional_number room;
 	const char *node;
 	json_t *facts;
 
 	json_object_foreach(nodes, node, facts) {
-		room = json_object_get(facts, "free_bytes");
-		if (catalog->count == 0 && json_integer_value(room) >= 0 &&
-		    room != NULL && json_integer_value(room) < bytes / 10 + 16 * MB)
+		room = backup_facts_read(facts).free_bytes;
+		if (catalog->count == 0 && room.present && room.value >= 0 && room.value < bytes / 10 + 16 * MB)
 			return run_refuse(run, "Make room, or name another place.",
 			    "%s has %lld MB free, and the database has %lld MB",
-			    catalog->engine.spec.place, json_integer_value(room) / MB,
+			    catalog->engine.spec.place, room.value / MB,
 			    bytes / MB);
 	}
 	return 0;
@@ -171,10 +333,13 @@ verb_look(struct run *run)
 	    "archive_command")[0] != '\0')
 		snprintf(own, sizeof(own), "%s", json_text(json_object_get(
 		    run->cluster, "settings"), "archive_command"));
-	found = json_pack("{s:o,s:b,s:I,s:o}", "nodes", nodes, "encrypted",
-	    strcspn(json_text(catalog.engine.given, "secret"), "\n") > 0,
-	    "backups", (json_int_t)catalog.count, "archive_command",
-	    control_text(own));
+	found = backup_preview_json(&(struct backup_preview){
+	    .nodes = nodes,
+	    .encrypted = strcspn(json_text(catalog.engine.given, "secret"),
+	    "\n") > 0,
+	    .backups = (json_int_t)catalog.count,
+	    .archive_command = own });
+	json_decref(nodes);
 	json_object_update_new(found, retention_predict(&catalog.engine.spec,
 	    json_array_get(info, 0), clock_wall_us() / SECOND_US));
 	json_decref(info);

@@ -13,56 +13,59 @@ enum {
 };
 
 static const struct verb {
-	const char *name;
 	json_t *(*run)(struct run *run);
 	unsigned flags;
-} verbs[] = {
-	{ "backup", verb_backup, 0 },
-	{ "close", verb_close, DATA },
-	{ "create", verb_create, MEMBERS | DATA | ANYWHERE },
-	{ "discard", verb_discard, DATA },
-	{ "facts", verb_facts, MEMBERS },
-	{ "feed", verb_feed, DATA },
-	{ "former", verb_former, MEMBERS | DATA | ANYWHERE },
-	{ "find", verb_find, MEMBERS | DATA | ANYWHERE },
-	{ "found", verb_found, DATA },
-	{ "kept", verb_kept, MEMBERS },
-	{ "list", verb_list, MEMBERS | ANYWHERE },
-	{ "look", verb_look, MEMBERS | DATA | ANYWHERE },
-	{ "make", verb_make, DATA },
-	{ "mark", verb_mark, MEMBERS | DATA },
-	{ "open", verb_open, DATA },
-	{ "pages", verb_pages, MEMBERS | DATA },
-	{ "plan", verb_plan, MEMBERS | DATA | ANYWHERE },
-	{ "prepare", verb_prepare, MEMBERS | DATA },
-	{ "probe", verb_probe, MEMBERS },
-	{ "room", verb_room, MEMBERS | DATA },
-	{ "test", verb_test, DATA },
-	{ "try-start", verb_try_start, DATA },
-	{ "walk", verb_walk, 0 },
-	{ "weigh", verb_weigh, MEMBERS | DATA | ANYWHERE },
+} verbs[VERB_COUNT] = {
+	[VERB_BACKUP] = { verb_backup, 0 },
+	[VERB_CLOSE] = { verb_close, DATA },
+	[VERB_CREATE] = { verb_create, MEMBERS | DATA | ANYWHERE },
+	[VERB_DISCARD] = { verb_discard, DATA },
+	[VERB_FACTS] = { verb_facts, MEMBERS },
+	[VERB_FEED] = { verb_feed, DATA },
+	[VERB_FORMER] = { verb_former, MEMBERS | DATA | ANYWHERE },
+	[VERB_FIND] = { verb_find, MEMBERS | DATA | ANYWHERE },
+	[VERB_FOUND] = { verb_found, DATA },
+	[VERB_KEPT] = { verb_kept, MEMBERS },
+	[VERB_LIST] = { verb_list, MEMBERS | ANYWHERE },
+	[VERB_LOOK] = { verb_look, MEMBERS | DATA | ANYWHERE },
+	[VERB_MAKE] = { verb_make, DATA },
+	[VERB_MARK] = { verb_mark, MEMBERS | DATA },
+	[VERB_OPEN] = { verb_open, DATA },
+	[VERB_PAGES] = { verb_pages, MEMBERS | DATA },
+	[VERB_PLAN] = { verb_plan, MEMBERS | DATA | ANYWHERE },
+	[VERB_PREPARE] = { verb_prepare, MEMBERS | DATA },
+	[VERB_PROBE] = { verb_probe, MEMBERS },
+	[VERB_ROOM] = { verb_room, MEMBERS | DATA },
+	[VERB_TEST] = { verb_test, DATA },
+	[VERB_TRY_START] = { verb_try_start, DATA },
+	[VERB_WALK] = { verb_walk, 0 },
+	[VERB_WEIGH] = { verb_weigh, MEMBERS | DATA | ANYWHERE },
 };
 
 static json_t *
 ask_over(struct run *run, struct channel *channel, const char *node,
-    json_t *order)
+    const struct backup_request *request)
 {
+	struct backup_reply reply = { 0 };
 	json_t *answer = NULL, *data;
 
-	if (channel_send(channel, order) == 0)
-		while (json_object_get(answer = channel_receive(channel),
-		    "progress") != NULL) {
-			run_say(run, "%s", json_text(answer, "progress"));
+	if (channel_send(channel, backup_request_json(request)) == 0)
+		for (;;) {
+			answer = channel_receive(channel);
+			reply = backup_reply_read(answer);
+			if (reply.progress == NULL)
+				break;
+			run_say(run, "%s", reply.progress);
 			json_decref(answer);
 		}
 	channel_close(channel);
-	data = json_incref(json_object_get(answer, "data"));
+	data = json_incref(reply.data);
 	if (answer == NULL)
 		fail(run->errmsg, "%s has not answered", node);
 	else if (data == NULL)
-		run_refuse(run, json_text(answer, "hint"), "%s",
-		    json_text(answer, "error"));
-	run->nearest_us = json_number_of(answer, "nearest_us");
+		run_refuse(run, reply.hint, "%s",
+		    reply.error != NULL ? reply.error : "");
+	run->nearest_us = reply.nearest_us;
 	json_decref(answer);
 	return data;
 }
@@ -76,11 +79,10 @@ hand_on(struct run *run, const struct verb *verb)
 	json_t *member;
 
 	json_object_foreach(json_object_get(run->cluster, "members"), node, member)
-		if (run_has_data(run, node) && !json_is_true(json_object_get(
-		    run->order, "no_data_node")) &&
+		if (run_has_data(run, node) && !run->request.no_data_node.value &&
 		    (channel = channel_dial(run, node)) != NULL)
 			return ask_over(run, channel, node,
-			    json_incref(run->order));
+			    &run->request);
 	if ((verb->flags & DATA) == 0)
 		return verb->run(run);
 	run_refuse(run, "If all data nodes are lost, see failover-backup(7).",
@@ -91,14 +93,10 @@ hand_on(struct run *run, const struct verb *verb)
 static json_t *
 carry_out(struct run *run, bool for_member)
 {
-	const char *name = json_text(run->order, "verb");
-	const struct verb *verb = NULL;
-	size_t i;
+	const char *name = run->request.verb_name;
+	const struct verb *verb = &verbs[run->request.verb];
 
-	for (i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++)
-		if (strcmp(verbs[i].name, name) == 0)
-			verb = &verbs[i];
-	if (verb == NULL || (for_member && (verb->flags & MEMBERS) == 0))
+	if (verb->run == NULL || (for_member && (verb->flags & MEMBERS) == 0))
 		fail(run->errmsg, "%s knows no order \"%.40s\"", run->conf.node,
 		    name);
 	else if (verb->run == verb_plan && run->conf.has_postgresql &&
@@ -121,30 +119,39 @@ carry_out(struct run *run, bool for_member)
 json_t *
 verbs_answer(struct run *run)
 {
-	json_t *data = carry_out(run, run->caller != NULL), *answer;
+	struct backup_reply reply = {
+		.data = carry_out(run, run->caller != NULL)
+	};
+	json_t *answer;
 
-	if (data != NULL)
-		return json_pack("{s:o}", "data", data);
-	answer = json_pack("{s:o,s:o}", "error", control_text(run->errmsg),
-	    "hint", control_text(run->hint));
-	if (run->nearest_us != 0)
-		json_object_set_new(answer, "nearest_us",
-		    json_integer(run->nearest_us));
+	if (reply.data == NULL) {
+		reply.error = run->errmsg;
+		reply.hint = run->hint;
+		reply.nearest_us = run->nearest_us;
+	}
+	answer = backup_reply_json(&reply);
+	json_decref(reply.data);
 	return answer;
 }
 
 json_t *
-verbs_ask(struct run *run, const char *node, json_t *order)
+verbs_ask(struct run *run, const char *node,
+    const struct backup_request *request)
 {
-	json_t *own = run->order, *data = NULL;
+	const struct backup_request own = run->request;
 	struct channel *channel;
+	json_t *sent, *data;
 
-	if (strcmp(node, run->conf.node) == 0) {
-		run->order = order;
-		data = carry_out(run, true);
-		run->order = own;
-	} else if ((channel = channel_dial(run, node)) != NULL)
-		data = ask_over(run, channel, node, json_incref(order));
-	json_decref(order);
+	if (strcmp(node, run->conf.node) != 0) {
+		channel = channel_dial(run, node);
+		return channel != NULL ? ask_over(run, channel, node, request) :
+		    NULL;
+	}
+	/* This node sees the request exactly as another node would. */
+	sent = backup_request_json(request);
+	run->request = backup_request_read(sent);
+	data = carry_out(run, true);
+	run->request = own;
+	json_decref(sent);
 	return data;
 }

@@ -37,7 +37,7 @@ backup_state(struct cli *cli, const char *node, struct answer *answer)
 }
 
 json_t *
-backup_work(struct cli *cli, const char *verb, json_t *args,
+backup_work(struct cli *cli, const struct backup_request *request,
     struct answer *answer)
 {
 	const int timeout_ms = cli->timeout_ms;
@@ -47,10 +47,9 @@ backup_work(struct cli *cli, const char *verb, json_t *args,
 	/* An archive may be long, and far away. */
 	if (!cli_has(cli, "--timeout"))
 		cli->timeout_ms = 86400 * 1000;
-	json_object_set_new(args, "verb", json_string(verb));
-	cli_call(cli, "backup-work", args, NULL, answer);
+	cli_call(cli, "backup-work", backup_request_json(request), NULL, answer);
 	cli->timeout_ms = timeout_ms;
-	nearest_us = json_number_of(answer_data(answer), "nearest_us");
+	nearest_us = backup_reply_read(answer_data(answer)).nearest_us;
 	if (nearest_us != 0)
 		json_object_set_new(answer->object, "hint", json_sprintf("The "
 		    "nearest that can be restored is --to \"%s\".",
@@ -218,15 +217,16 @@ backup_list(struct cli *cli, json_t *previews)
 {
 	const struct table_style style = cli_style(cli, stdout);
 	struct answer answer = { 0 };
-	json_t *found = backup_work(cli, "list", json_object(), &answer), *one;
+	json_t *found = backup_work(cli,
+	    &(struct backup_request){ .verb = VERB_LIST }, &answer), *one;
 	json_t *state = found != NULL ? backup_state(cli, NULL, &answer) : NULL;
 	int status = EXIT_DONE;
 	size_t i;
 
 	json_array_foreach(json_object_get(state, "repositories"), i, one) {
-		json_object_update(one, json_array_get(json_object_get(found,
-		    "repositories"), i));
-		if (json_array_size(json_object_get(one, "windows")) == 0)
+		json_object_update(one, json_array_get(
+		    repository_list_read(found).repositories, i));
+		if (json_array_size(repository_contents_read(one).windows) == 0)
 			status = EXIT_DEGRADED;
 		if (!cli->json && i > 0)
 			putchar('\n');

@@ -11,7 +11,6 @@
 
 #include "../backup_adopt.h"
 #include "../backup_cli.h"
-#include "../backup_expiry.h"
 #include "../primary_change.h"
 #include "../text.h"
 #include "backup/repository_conf.h"
@@ -27,6 +26,7 @@ struct setup {
 	struct cli *cli;
 	unsigned number;
 	json_t *spec, *look;
+	struct backup_preview preview;	/* read from look */
 	json_t *before;		/* the repository of that number, or NULL */
 	bool same;		/* ... and it stays the same */
 	const char *other;	/* the place of the other repository, or "" */
@@ -42,6 +42,54 @@ misuse(struct setup *s, const char *text)
 {
 	answer_set(&s->answer, EXIT_USAGE_ERROR, NULL, "%s", text);
 	return -1;
+}
+
+/* ---- the lost cluster's setup, in a restored cluster ---- */
+
+/* A directory may be on a member with another name now. */
+static bool
+is_same_repository(const json_t *spec, const json_t *former)
+{
+	const char *place = json_text(spec, "place");
+	const char *stanza = json_text(spec, "stanza");
+
+	if (stanza[0] != '\0' && strcmp(stanza, json_text(former, "stanza")) != 0)
+		return false;
+	return strcmp(strchrnul(place, '/'), strchrnul(json_text(former, "place"),
+	    '/')) == 0 || strcmp(strchrnul(place, '/'), strchrnul(json_text(former,
+	    "given_place"), '/')) == 0;
+}
+
+/*
+ * If spec names a repository of the lost cluster, fills in its missing members
+ * (schedule, retention and key) from that cluster's setup and returns true.
+ */
+static bool
+take_former(struct cli *cli, unsigned number, json_t *spec)
+{
+	struct answer answer = { 0 };
+	json_t *data = backup_work(cli,
+	    &(struct backup_request){ .verb = VERB_FORMER }, &answer), *one;
+	bool found = false;
+	size_t i;
+
+	/* An older agent refuses this request, and has no such record. */
+	answer_clear(&answer);
+	json_array_foreach(repository_list_read(data).repositories, i, one) {
+		found = json_object_get(spec, "place") == NULL ? i == number :
+		    is_same_repository(spec, one);
+		if (!found)
+			continue;
+		cli_note("continuing the lost cluster's backups in %s, %s",
+		    json_text(one, "place"), json_object_get(one, "full") != NULL ?
+		    "with its schedule and retention" : "whose schedule and "
+		    "retention are not known: the defaults apply");
+		json_object_del(one, "given_place");
+		json_object_update_missing(spec, one);
+		break;
+	}
+	json_decref(data);
+	return found;
 }
 
 /* ---- what is asked for ---- */
@@ -126,7 +174,7 @@ find_before(struct setup *s)
 	if (s->same)
 		json_object_update_missing_new(s->spec, json_deep_copy(before));
 	else if (before == NULL && !cli_has(s->cli, "--adopt"))
-		s->resumed = backup_take_former(s->cli, s->number, s->spec);
+		s->resumed = take_former(s->cli, s->number, s->spec);
 }
 
 /* NULL if the repository is new to the cluster. */
@@ -195,6 +243,82 @@ read_spec(struct setup *s, const char *place)
 	return name_stanza(s);
 }
 
+/* ---- what the retention will delete ---- */
+
+static json_t *
+retention_options(const json_t *spec)
+{
+	json_t *found = json_object(), *value;
+	const char *name;
+
+	json_object_foreach(json_object_get(spec, "options"), name, value)
+		if (strstr(name, "retention-") == name ||
+		    strcmp(name, "expire-auto") == 0)
+			json_object_set(found, name, value);
+	return found;
+}
+
+static void
+print_deletions(const struct backup_expiry *expiry, const char *subject)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(expiry->backups, i, one)
+		cli_note("%s deletes %s", subject, json_string_value(one));
+	json_array_foreach(expiry->wal, i, one) {
+		const struct wal_expiry wal = wal_expiry_read(one);
+
+		if (wal.before_backup != NULL)
+			cli_note("%s deletes the WAL in archive %s from before "
+			    "backup %s, which ends point-in-time recovery to "
+			    "earlier times", subject, wal.archive,
+			    wal.before_backup);
+		else
+			cli_note("%s deletes the WAL that is now in archive %s, "
+			    "which ends point-in-time recovery to those times",
+			    subject, wal.archive);
+	}
+}
+
+/*
+ * Prints the predicted deletions on stderr.  before is the current setup of the
+ * same repository, or NULL.  Returns the sentence that needs consent, followed
+ * by a space, or "".  No consent is needed if the retention is unchanged.
+ */
+static const char *
+print_expiry(const json_t *look, const json_t *spec, const json_t *before)
+{
+	const struct backup_expiry expiry = backup_expiry_read(look);
+	json_t *now = retention_options(spec), *then = retention_options(before);
+	const bool has_options = json_object_size(now) > 0;
+	const bool same_options = before != NULL && json_equal(now, then);
+	const bool unchanged = same_options &&
+	    json_number_of(spec, "keep_days") ==
+	    json_number_of(before, "keep_days");
+	/* An agent of an earlier release predicts only the effect of --keep. */
+	const bool predicted = expiry.retention != NULL;
+
+	json_decref(now);
+	json_decref(then);
+	if (predicted)
+		cli_note("%s", expiry.retention);
+	print_deletions(&expiry, before != NULL ? "the next full backup, at the "
+	    "latest," : "the next backup");
+	if (unchanged)
+		return "";
+	if (json_array_size(expiry.backups) > 0)
+		return "Old backups are deleted. ";
+	/* Then --keep deletes only WAL that no backup can use. */
+	if (same_options)
+		return "";
+	if (json_array_size(expiry.wal) > 0)
+		return "Old WAL is deleted. ";
+	if (!predicted && has_options && backup_preview_read(look).backups > 0)
+		return "The retention options may delete old backups. ";
+	return "";
+}
+
 /* ---- what is found ---- */
 
 static void
@@ -202,17 +326,20 @@ tell_of_nodes(struct setup *s, FILE *out)
 {
 	char text[3][TEXT_NUMBER_MAX];
 	json_int_t bytes = 0, room = -1;
-	json_t *facts, *file;
+	json_t *answer, *file;
 	const char *node;
 	size_t i;
 
-	json_object_foreach(json_object_get(s->look, "nodes"), node, facts) {
-		s->restart |= json_is_false(json_object_get(facts, "archives"));
-		if (json_number_of(facts, "bytes") > bytes)
-			bytes = json_number_of(facts, "bytes");
-		if (json_object_get(facts, "free_bytes") != NULL)
-			room = json_number_of(facts, "free_bytes");
-		json_array_foreach(json_object_get(facts, "schedules"), i, file)
+	json_object_foreach(s->preview.nodes, node, answer) {
+		const struct backup_facts facts = backup_facts_read(answer);
+
+		s->restart |= facts.archive_mode.present &&
+		    !facts.archive_mode.value;
+		if (facts.database_bytes.value > bytes)
+			bytes = facts.database_bytes.value;
+		if (facts.free_bytes.present)
+			room = facts.free_bytes.value;
+		json_array_foreach(facts.schedules, i, file)
 			fprintf(out, "pgBackRest is run on %s by %s, too: take that "
 			    "out if it is for this database\n", node,
 			    json_string_value(file));
@@ -224,12 +351,12 @@ tell_of_nodes(struct setup *s, FILE *out)
 }
 
 static void
-print_warnings(const json_t *report)
+print_warnings(const json_t *warnings)
 {
 	const json_t *warning;
 	size_t i;
 
-	json_array_foreach(json_object_get(report, "warnings"), i, warning)
+	json_array_foreach(warnings, i, warning)
 		cli_note("warning: %s", json_string_value(warning));
 }
 
@@ -238,21 +365,20 @@ static const char *
 tell(struct setup *s, FILE *out, char question[ERRMSG_MAX])
 {
 	const bool replaces = s->number == 0 && s->before == NULL &&
-	    json_text(s->look, "archive_command")[0] != '\0';
+	    s->preview.archive_command[0] != '\0';
 	const char *deletion;
 
 	backup_adopt_print(&s->adoption);
 	tell_of_nodes(s, out);
 	fprintf(out, "%s, stanza %s: %lld backups so far; full: %s, incremental: "
 	    "%s, test: %s\n", json_text(s->spec, "place"), json_text(s->spec,
-	    "stanza"), json_number_of(s->look, "backups"), json_text(s->spec,
+	    "stanza"), s->preview.backups, json_text(s->spec,
 	    "full"), json_text(s->spec, "incremental"), json_text(s->spec, "test"));
-	deletion = backup_expiry_tell(s->look, s->spec, present_setup(s));
-	print_warnings(s->adoption.report);
-	print_warnings(s->look);
+	deletion = print_expiry(s->look, s->spec, present_setup(s));
+	print_warnings(json_object_get(s->adoption.report, "warnings"));
+	print_warnings(backup_expiry_read(s->look).warnings);
 	if (replaces)
-		fprintf(out, "archive_command is now: %s\n", json_text(s->look,
-		    "archive_command"));
+		fprintf(out, "archive_command is now: %s\n", s->preview.archive_command);
 	snprintf(question, ERRMSG_MAX, "%s%s%s%s", s->restart ? "archive_mode needs "
 	    "a rolling restart, the primary last. " : "", replaces ? "The "
 	    "archive_command is not run any more. " : "", deletion,
@@ -266,7 +392,7 @@ static bool
 deserves_question(const struct setup *s)
 {
 	return cli_is_asking(s->cli) && (cli_has(s->cli, "--adopt") ||
-	    json_array_size(json_object_get(s->look, "warnings")) > 0);
+	    json_array_size(backup_expiry_read(s->look).warnings) > 0);
 }
 
 static int
@@ -274,19 +400,21 @@ look(struct setup *s)
 {
 	char question[ERRMSG_MAX], whole[ERRMSG_MAX + 8];
 
-	s->look = backup_work(s->cli, "look", json_pack("{s:O}", "spec", s->spec),
+	s->look = backup_work(s->cli, &(struct backup_request){
+	    .verb = VERB_LOOK, .spec = s->spec },
 	    &s->answer);
 	if (s->look == NULL) {
-		print_warnings(s->adoption.report);
+		print_warnings(json_object_get(s->adoption.report, "warnings"));
 		return -1;
 	}
-	json_object_set(s->look, "adopted", s->adoption.report);
-	if (json_number_of(s->look, "backups") == 0)
+	MESSAGE_SET(backup_preview, s->look, adopted, s->adoption.report);
+	s->preview = backup_preview_read(s->look);
+	if (s->preview.backups == 0)
 		json_array_append_new(json_object_get(s->adoption.report,
 		    "warnings"), json_string("the repository has no backups of "
 		    "this database; check its location and the stanza"));
 	if (cli_has(s->cli, "--encrypt") &&
-	    !json_is_true(json_object_get(s->look, "encrypted"))) {
+	    !s->preview.encrypted) {
 		answer_set(&s->answer, EXIT_REFUSED, "Name another place.", "a "
 		    "repository that is in use cannot be encrypted afterwards");
 		return -1;
@@ -337,8 +465,8 @@ hand_over_key(struct setup *s)
 static int
 set(struct setup *s)
 {
-	json_t *made = backup_work(s->cli, "create", json_pack("{s:O}", "spec",
-	    s->spec), &s->answer);
+	json_t *made = backup_work(s->cli, &(struct backup_request){
+	    .verb = VERB_CREATE, .spec = s->spec }, &s->answer);
 	struct answer restart = { 0 };
 
 	json_decref(made);
@@ -356,12 +484,12 @@ set(struct setup *s)
 		s->answer = restart;
 		return -1;
 	}
-	if (s->same && json_number_of(s->look, "backups") == 0 &&
+	if (s->same && s->preview.backups == 0 &&
 	    json_number_of(json_object_get(s->before, "backup"), "run") != 0) {
 		answer_clear(&s->answer);
 		cli_call(s->cli, "backup", json_pack("{s:s,s:i}", "what", "full",
 		    "number", (int)s->number), "backup list", &s->answer);
-	} else if (s->same && json_number_of(s->look, "backups") > 0)
+	} else if (s->same && s->preview.backups > 0)
 		return 0;
 	if (!s->cli->wait)
 		return -1;
@@ -381,7 +509,7 @@ continue_dry_run(struct setup *s, json_t *previews)
 		cli_note("%s", answer_text(&s->answer));
 		return true;
 	}
-	json_object_set(first, "also", s->look);
+	MESSAGE_SET(backup_preview, first, also, s->look);
 	json_object_set(s->answer.object, "data", first);
 	return false;
 }

@@ -28,43 +28,45 @@ is_at(const json_t *restore, const char *step)
 static const char *
 point_of(const json_t *plan, char text[ERRMSG_MAX])
 {
-	const bool before = strcmp(json_text(plan, "kind"), "before") == 0;
+	const struct restore_plan planned = restore_plan_read(plan);
+	const bool before = strcmp(planned.kind, "before") == 0;
 	char time[POINT_TEXT_MAX];
 
-	if (json_number_of(plan, "at_us") == 0)
-		snprintf(text, ERRMSG_MAX, "as of %s", json_text(plan, "value"));
-	else if (json_number_of(plan, "xid") != 0)
+	if (planned.at_us == 0)
+		snprintf(text, ERRMSG_MAX, "as of %s", planned.value);
+	else if (planned.xid != 0)
 		snprintf(text, ERRMSG_MAX, "as before the commit of %s "
-		    "(transaction %lld)", point_text(json_number_of(plan, "at_us"),
-		    time), json_number_of(plan, "xid"));
+		    "(transaction %lld)", point_text(planned.at_us,
+		    time), planned.xid);
 	else
 		snprintf(text, ERRMSG_MAX, "as %s %s", before ? "before the commit "
-		    "of" : "of", point_text(json_number_of(plan, "at_us"), time));
+		    "of" : "of", point_text(planned.at_us, time));
 	return text;
 }
 
 static void
 print_last_commit(const json_t *plan)
 {
+	const struct restore_plan planned = restore_plan_read(plan);
 	char time[POINT_TEXT_MAX];
 
-	if (json_number_of(plan, "commit_us") != 0)
+	if (planned.commit_us.value != 0)
 		cli_note("the last commit in the copy is from %s",
-		    point_text(json_number_of(plan, "commit_us"), time));
-	else if (json_object_get(plan, "commit_us") != NULL)
+		    point_text(planned.commit_us.value, time));
+	else if (planned.commit_us.present)
 		cli_note("the last commit in the copy is older than backup %s",
-		    json_text(plan, "label"));
-	if (json_number_of(plan, "skipped") != 0)
+		    planned.label);
+	if (planned.skipped != 0)
 		cli_note("the copy ends before a DROP DATABASE or DROP TABLESPACE "
 		    "that was under way; commits of other sessions that are left "
-		    "out with it: %lld", json_number_of(plan, "skipped"));
+		    "out with it: %lld", planned.skipped);
 }
 
 /* As libpq reads it. */
 static void
 conninfo_of(const json_t *plan, char text[ERRMSG_MAX])
 {
-	const char *dir = json_text(plan, "socket");
+	const char *dir = restore_location_read(plan).socket;
 	const char *quote = strpbrk(dir, " '\\") != NULL ? "'" : "";
 	size_t len = (size_t)snprintf(text, ERRMSG_MAX, "host=%s", quote);
 
@@ -173,19 +175,36 @@ await_removal(struct cli *cli, const json_t *restore)
 
 /* ---- the three things that it does ---- */
 
+static bool
+is_utf8(const char *text)
+{
+	json_t *string = json_string(text);
+	const bool valid = string != NULL;
+
+	json_decref(string);
+	return valid;
+}
+
 static json_t *
 make_plan(struct cli *cli, struct answer *answer)
 {
 	char errmsg[ERRMSG_MAX];
 	json_t *to =
 	    point_read_aloud(cli_value(cli, "--to"), clock_wall_us(), errmsg);
+	const struct backup_request request = { .verb = VERB_PLAN, .target = to,
+		.on_node = cli_value(cli, "--node"),
+		.dir = cli_value(cli, "--data-dir") };
+	json_t *plan = NULL;
 
-	if (to != NULL)
-		return backup_work(cli, "plan", json_pack("{s:o,s:s?,s:s?}", "to", to,
-		    "on", cli_value(cli, "--node"), "dir",
-		    cli_value(cli, "--data-dir")), answer);
-	answer_set(answer, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
-	return NULL;
+	if (to == NULL)
+		answer_set(answer, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	else if (request.dir != NULL && !is_utf8(request.dir))
+		answer_set(answer, EXIT_USAGE_ERROR, NULL,
+		    "--data-dir must be valid UTF-8");
+	else
+		plan = backup_work(cli, &request, answer);
+	json_decref(to);
+	return plan;
 }
 
 static int
@@ -198,16 +217,16 @@ make(struct cli *cli)
 	if (plan != NULL && cli_has(cli, "--dry-run")) {
 		answer_set(&answer, EXIT_DONE, NULL, "would make a copy of the "
 		    "database %s from backup %s (%s) in \"%s\" on %s",
-		    point_of(plan, point), json_text(plan, "label"),
-		    text_bytes(size, json_number_of(plan, "bytes")),
-		    json_text(plan, "dir"), json_text(plan, "node"));
+		    point_of(plan, point), restore_plan_read(plan).label,
+		    text_bytes(size, restore_plan_read(plan).bytes),
+		    restore_location_read(plan).dir, restore_location_read(plan).node);
 		print_last_commit(plan);
 		json_object_set_new(answer.object, "data", plan);
 		return cli_finish(cli, &answer);
 	}
 	if (plan != NULL)
 		cli_call(cli, "restore", json_pack("{s:s,s:s,s:o}", "what", "begin",
-		    "on", json_text(plan, "node"), "plan", plan), "restore", &answer);
+		    "on", restore_location_read(plan).node, "plan", plan), "restore", &answer);
 	restore = await(cli, "making", &answer);
 	if (restore != NULL && is_at(restore, "none")) {
 		await_removal(cli, restore);

@@ -74,11 +74,11 @@ print_commit(const json_t *commit)
 }
 
 static void
-print_found(const json_t *found, bool has_name)
+print_found(const json_t *data, bool has_name)
 {
-	const json_t *commits = json_object_get(found, "commits"), *commit;
-	const int64_t from_us = json_number_of(found, "from_us");
-	const int64_t to_us = json_number_of(found, "to_us");
+	const struct drop_search found = drop_search_read(data);
+	const json_t *commits = found.commits, *commit;
+	const int64_t from_us = found.from_us, to_us = found.to_us;
 	char from[WHEN_TEXT_MAX], to[WHEN_TEXT_MAX];
 	size_t i;
 
@@ -88,18 +88,18 @@ print_found(const json_t *found, bool has_name)
 		printf("Found no commit that dropped or truncated anything%s.\n"
 		    "DELETE, UPDATE and dropped columns are not listed.\n",
 		    has_name ? " of that name" : "");
-	if (json_number_of(found, "more_commits") > 0)
+	if (found.more_commits > 0)
 		printf("Rewrites and older commits that are not shown: %lld. Give "
-		    "a name, or --until.\n", json_number_of(found, "more_commits"));
+		    "a name, or --until.\n", found.more_commits);
 	if (from_us <= to_us)
 		printf("Searched the archive from %s to %s.\n",
 		    when_text(from_us, from), when_text(to_us, to));
 	else
 		puts("No backup covers that period; run failoverctl backup list.");
-	if (json_number_of(found, "gaps") > 0)
+	if (found.gaps > 0)
 		puts("The archive has gaps in that period; run failoverctl backup "
 		    "list.");
-	if (json_is_true(json_object_get(found, "has_older")))
+	if (found.has_older)
 		puts("The archive goes further back; use --since or --until to "
 		    "search there.");
 }
@@ -137,12 +137,12 @@ restore_find(struct cli *cli)
 	if (since_us > (until_us != 0 ? until_us : clock_wall_us()))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--since is %s",
 		    until_us != 0 ? "later than --until" : "in the future");
-	found = backup_work(cli, "find", json_pack("{s:o,s:I,s:I}", "pattern",
-	    control_text(name), "since_us", (json_int_t)since_us, "until_us",
-	    (json_int_t)until_us), &answer);
+	found = backup_work(cli, &(struct backup_request){ .verb = VERB_FIND,
+	    .pattern = name, .since_us = since_us, .until_us = until_us },
+	    &answer);
 	if (found == NULL)
 		return cli_finish(cli, &answer);
-	json_array_foreach(json_object_get(found, "commits"), i, commit) {
+	json_array_foreach(drop_search_read(found).commits, i, commit) {
 		json_object_set_new(commit, "time", json_string(point_text(
 		    json_number_of(commit, "time_us"), time)));
 		json_object_set_new(commit, "command", json_sprintf("failoverctl%s "

@@ -18,7 +18,7 @@ doubt_about(const json_t *repository)
 
 	if (json_number_of(json_object_get(repository, "test"), "failures") > 0)
 		return ", but a restore may fail";
-	json_array_foreach(json_object_get(repository, "backups"), i, backup)
+	json_array_foreach(repository_contents_read(repository).backups, i, backup)
 		if (json_is_true(json_object_get(backup, "restorable")))
 			return json_is_true(json_object_get(backup, "damaged")) ?
 			    ", but a restore may have corrupt pages" : NULL;
@@ -28,14 +28,15 @@ doubt_about(const json_t *repository)
 static void
 print_windows(FILE *out, const json_t *repository, const struct table_style *style)
 {
-	const json_t *windows = json_object_get(repository, "windows"), *window;
+	const struct repository_contents contents =
+	    repository_contents_read(repository);
+	const json_t *windows = contents.windows, *window;
 	const char *doubt = doubt_about(repository);
 	char text[2][WHEN_TEXT_MAX];
 	size_t i;
 
-	if (json_object_get(repository, "error") != NULL)
-		table_say(out, style, TONE_ALARM, 2, "%s", json_text(repository,
-		    "error"));
+	if (contents.error != NULL)
+		table_say(out, style, TONE_ALARM, 2, "%s", contents.error);
 	else if (json_array_size(windows) == 0)
 		table_say(out, style, TONE_ALARM, 2, "nothing can be restored");
 	json_array_foreach(windows, i, window)
@@ -45,7 +46,7 @@ print_windows(FILE *out, const json_t *repository, const struct table_style *sty
 		    when_text(json_number_of(window, "from_us") + 999999, text[0]),
 		    when_text(json_number_of(window, "to_us"), text[1]),
 		    doubt != NULL ? doubt : "");
-	if (i > 0 && json_is_true(json_object_get(repository, "estimated")))
+	if (i > 0 && contents.estimated)
 		table_say(out, style, TONE_NONE, 2, "the end is when the last WAL "
 		    "file was archived; the last commit may be earlier");
 }
@@ -102,11 +103,11 @@ print_warnings(FILE *out, const json_t *repository,
 	if (last != NULL)
 		table_say(out, style, TONE_CARE, 2, "the last backup is done, but "
 		    "%s", last);
-	json_array_foreach(json_object_get(repository, "warnings"), i, one)
+	json_array_foreach(repository_contents_read(repository).warnings, i, one)
 		if (json_is_string(one))
 			table_say(out, style, TONE_CARE, 2, OUTCOME_WARNING "%s",
 			    json_string_value(one));
-	json_array_foreach(json_object_get(repository, "backups"), i, one)
+	json_array_foreach(repository_contents_read(repository).backups, i, one)
 		if (json_is_true(json_object_get(one, "damaged")))
 			print_damage(out, one, style);
 }
@@ -144,7 +145,7 @@ table_backups(FILE *out, const json_t *repository, const struct table_style *sty
 		{ .title = "Kind" }, { .title = "Size", .right = true },
 		{ .title = "WAL", .right = true }, { .title = "Node" },
 		{ .title = "Epochs" }, { .title = "" } };
-	const json_t *backups = json_object_get(repository, "backups"), *backup;
+	const json_t *backups = repository_contents_read(repository).backups, *backup;
 	const json_t *setup = json_object_get(repository, "setup");
 	char kept[48] = "as its options say";
 	struct grid grid;

@@ -150,37 +150,36 @@ work_progress(void *arg, const char *text)
 }
 
 static void
-work_done(void *arg, json_t *result)
+work_done(void *arg, const struct backup_reply *reply)
 {
+	const struct backup_reply nearest = { .nearest_us = reply->nearest_us };
 	struct request *r = arg;
-	json_t *nearest = json_object_get(result, "nearest_us");
 
 	if (request_release(r))
 		return;
-	if (json_object_get(result, "error") == NULL)
-		request_result(r, EXIT_DONE, "", NULL,
-		    json_incref(json_object_get(result, "data")));
+	if (reply->error == NULL)
+		request_result(r, EXIT_DONE, "", NULL, json_incref(reply->data));
 	else
-		request_result(r, EXIT_REFUSED, json_text(result, "error"),
-		    json_text(result, "hint"), nearest == NULL ? NULL :
-		    json_pack("{s:O}", "nearest_us", nearest));
+		request_result(r, EXIT_REFUSED, reply->error, reply->hint,
+		    reply->nearest_us != 0 ? backup_reply_json(&nearest) : NULL);
 }
 
 /* NULL: the request has its answer. */
 static json_t *
-repositories_for(struct request *r, const char *verb)
+repositories_for(struct request *r, const struct backup_request *work)
 {
+	const enum backup_verb verb = work->verb;
 	char errmsg[ERRMSG_MAX];
 	json_t *list;
 
-	if (strcmp(verb, "former") == 0)
+	if (verb == VERB_FORMER)
 		return json_array();
-	if (strcmp(verb, "look") == 0 || strcmp(verb, "create") == 0) {
-		list = request_repository(r, json_object_get(r->args, "spec"));
+	if (verb == VERB_LOOK || verb == VERB_CREATE) {
+		list = request_repository(r, work->spec);
 		return list != NULL ? json_pack("[o]", list) : NULL;
 	}
-	if (strcmp(verb, "list") != 0 && strcmp(verb, "plan") != 0 &&
-	    strcmp(verb, "find") != 0 && strcmp(verb, "weigh") != 0) {
+	if (verb != VERB_LIST && verb != VERB_PLAN &&
+	    verb != VERB_FIND && verb != VERB_WEIGH) {
 		request_result(r, EXIT_USAGE_ERROR, "there is no such work",
 		    NULL, NULL);
 		return NULL;
@@ -198,8 +197,8 @@ control_backup_work(struct request *r)
 {
 	static const struct errand_callbacks callbacks = { work_progress,
 		work_done };
+	struct backup_request work = backup_request_read(r->args);
 	char errmsg[ERRMSG_MAX];
-	json_t *order, *list;
 
 	if (state_reign(&r->local->state) == NULL) {
 		request_not_member(r);
@@ -210,19 +209,18 @@ control_backup_work(struct request *r)
 	    control_backup_work;
 	if (r->waiting != NULL)
 		return;
-	list = repositories_for(r, request_text_arg(r, "verb"));
-	if (list == NULL)
+	work.repositories = repositories_for(r, &work);
+	if (work.repositories == NULL)
 		return;
-	order = json_deep_copy(r->args);
-	json_object_del(order, "spec");
+	work.spec = NULL;
 	/* Each host that is lost would cost a witness a connection timeout. */
-	json_object_set_new(order, "no_data_node",
-	    json_boolean(status_linked_data_node(r->local) == NULL));
-	json_object_set_new(order, "repositories", list);
-	if (errand_start(r->parts->backups, order, &callbacks, r, errmsg) == NULL)
+	work.no_data_node = (struct optional_flag){ true,
+		status_linked_data_node(r->local) == NULL };
+	if (errand_start(r->parts->backups, &work, &callbacks, r, errmsg) == NULL)
 		refuse(r, errmsg);
 	else
 		r->pending++;
+	json_decref(work.repositories);
 }
 
 /* ---- what the coordinator agrees to ---- */

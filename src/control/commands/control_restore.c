@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "../control_internal.h"
+#include "backup/messages.h"
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "net/control.h"
@@ -42,7 +43,7 @@ begin(struct request *r)
 		return;
 	}
 	restore->member_id = member->id;
-	restore->timeline = (uint32_t)json_number_of(plan, "newest");
+	restore->timeline = (uint32_t)restore_plan_read(plan).newest_timeline;
 	snprintf(command.why, sizeof(command.why), "%s restores a copy of the "
 	    "database, by order of the operator", member->name);
 	request_agree(r, &command);

@@ -61,11 +61,11 @@ copy_restore(struct copy *copy, struct engine *engine, json_t *plan)
 
 	if (copy_fetch(copy, engine, plan) != 0)
 		return -1;
-	if (json_is_true(json_object_get(plan, "damaged")))
+	if (restore_plan_read(plan).damaged)
 		copy_note(copy, "backup %s has corrupt pages, and no sound backup "
-		    "leads to this point", json_text(plan, "label"));
-	if (json_object_get(plan, "missing_wal") != NULL)
-		copy_note(copy, MISSING_WAL_FORMAT, json_text(plan, "missing_wal"));
+		    "leads to this point", restore_plan_read(plan).label);
+	if (restore_plan_read(plan).missing_wal[0] != '\0')
+		copy_note(copy, MISSING_WAL_FORMAT, restore_plan_read(plan).missing_wal);
 	if (warnings_summary(run, warning)[0] != '\0')
 		copy_note(copy, "%s", warning);
 	/* Only now is it known which PostgreSQL it needs. */
@@ -83,13 +83,13 @@ init_copy(struct run *run, struct copy *copy)
 {
 	*copy = (struct copy){ .run = run, .port = RESTORED_PORT, .beside = true,
 	    .keeps_wal = true };
-	copy->place.timeline = (uint32_t)json_number_of(run->order, "timeline");
+	copy->place.timeline = (uint32_t)run->request.timeline;
 }
 
 json_t *
 verb_make(struct run *run)
 {
-	json_t *plan = json_object_get(run->order, "plan");
+	json_t *plan = run->request.plan;
 	char text[LSN_TEXT_MAX], said[TEXT_MAX_LEN + 1];
 	struct engine engine;
 	struct copy copy;
@@ -97,16 +97,17 @@ verb_make(struct run *run)
 	lsn_t fork;
 
 	init_copy(run, &copy);
-	if (engine_open(run, (size_t)json_number_of(plan, "number"), &engine) != 0 ||
-	    copy_begin(&copy, RESTORED_COPY, json_text(plan, "dir"),
-	    json_number_of(plan, "bytes")) != 0 ||
+	if (engine_open(run, (size_t)restore_plan_read(plan).number, &engine) != 0 ||
+	    copy_begin(&copy, RESTORED_COPY, restore_location_read(plan).dir,
+	    restore_plan_read(plan).bytes) != 0 ||
 	    copy_restore(&copy, &engine, plan) != 0 ||
 	    postgres_timeline_begin(&copy.place.pg, copy.place.timeline, &parent,
 	    &fork, run->errmsg) != 0 || copy_inspect(&copy) != 0)
 		return NULL;
 	shorten_format(said, sizeof(said), RESTORED_READY "%s", copy.notes);
-	return json_pack("{s:I,s:s,s:o}", "parent", (json_int_t)parent, "fork",
-	    lsn_format(fork, text), "text", control_text(said));
+	return backup_result_json(&(struct backup_result){
+	    .parent = { true, parent }, .fork = lsn_format(fork, text),
+	    .text = said });
 }
 
 static int
@@ -116,8 +117,7 @@ find_copy(struct run *run, struct copy *copy)
 
 	init_copy(run, copy);
 	found = restored_find(&run->pg, RESTORED_COPY, &copy->place, run->errmsg);
-	if (found == 1 && copy->place.timeline == json_number_of(run->order,
-	    "timeline"))
+	if (found == 1 && copy->place.timeline == run->request.timeline)
 		return 0;
 	return found < 0 ? -1 : fail(run->errmsg, "the copy is not on %s any more",
 	    run->conf.node);
@@ -145,7 +145,7 @@ verb_close(struct run *run)
 json_t *
 verb_discard(struct run *run)
 {
-	return restored_discard(&run->pg, strcmp(json_text(run->order, "marker"),
+	return restored_discard(&run->pg, strcmp(run->request.marker,
 	    RESTORED_TEST) == 0 ? RESTORED_TEST : RESTORED_COPY,
 	    run->errmsg) == 0 ? json_object() : NULL;
 }

@@ -12,18 +12,19 @@
 static bool
 open_era(struct run *run, size_t number, const json_t *plan, struct era *era)
 {
+	const struct restore_plan planned = restore_plan_read(plan);
 	struct catalog *catalog = era->catalog;
 
-	return (number == (size_t)json_number_of(plan, "number") ?
+	return (number == (size_t)planned.number ?
 	    catalog_read(catalog) : catalog_open(run, number, catalog)) == 0 &&
-	    era_read(era, (uint32_t)json_number_of(plan, "timeline")) == 1;
+	    era_read(era, (uint32_t)planned.timeline) == 1;
 }
 
 /* Looks among the older backups first, and then in the second repository. */
 static bool
 choose_another(struct catalog *catalog, json_t *plan)
 {
-	const size_t number = (size_t)json_number_of(plan, "number");
+	const size_t number = (size_t)restore_plan_read(plan).number;
 	struct run *run = catalog->engine.run;
 	const struct backup *found;
 	static struct era era;
@@ -31,7 +32,7 @@ choose_another(struct catalog *catalog, json_t *plan)
 
 	era.catalog = catalog;
 	if (!open_era(run, number, plan, &era) ||
-	    (found = catalog_find(catalog, json_text(plan, "label"))) == NULL)
+	    (found = catalog_find(catalog, restore_plan_read(plan).label)) == NULL)
 		return false;
 	failed = *found;
 	if (plan_fall_back(plan, &failed, &era, true))
@@ -39,7 +40,7 @@ choose_another(struct catalog *catalog, json_t *plan)
 	if (!open_era(run, number + 1, plan, &era) ||
 	    !plan_fall_back(plan, &failed, &era, false))
 		return false;
-	json_object_set_new(plan, "number", json_integer((json_int_t)number + 1));
+	MESSAGE_SET(restore_plan, plan, number, (json_int_t)number + 1);
 	return true;
 }
 
@@ -62,7 +63,7 @@ fall_back(struct copy *copy, struct engine *engine, json_t *plan)
 
 	/* The remedy comes last, because a long message loses its middle. */
 	shorten_format(why, sizeof(why), "backup %s is damaged in the repository"
-	    ": %s%s", json_text(plan, "label"), run->errmsg, copy->is_test ?
+	    ": %s%s", restore_plan_read(plan).label, run->errmsg, copy->is_test ?
 	    "; replace it with failoverctl backup full" : "");
 	catalog.engine = *engine;
 	if (copy->is_test || !choose_another(&catalog, plan))
@@ -76,18 +77,17 @@ int
 copy_fetch(struct copy *copy, struct engine *engine, json_t *plan)
 {
 	char tablespaces[CONF_PATH_MAX], planned[LABEL_SIZE];
-	const json_int_t number = json_number_of(plan, "number");
+	const json_int_t number = restore_plan_read(plan).number;
 	struct run *run = copy->run;
 	int result, attempts = 0;
 
 	if (postgres_path(tablespaces, copy->place.dir, "tablespaces",
 	    run->errmsg) != 0)
 		return -1;
-	shorten_copy(planned, sizeof(planned), json_text(plan, "label"));
+	shorten_copy(planned, sizeof(planned), restore_plan_read(plan).label);
 	do {
 		attempts++;
-		run_say(run, "restoring backup %s, %lld MB", json_text(plan,
-		    "label"), json_number_of(plan, "bytes") / 1024 / 1024);
+		run_say(run, "restoring backup %s, %lld MB", restore_plan_read(plan).label, restore_plan_read(plan).bytes / 1024 / 1024);
 		result = copy_restore_files(copy, engine, plan,
 		    copy->beside ? tablespaces : NULL);
 	} while (result == 1 && fall_back(copy, engine, plan) == 0);
@@ -96,7 +96,7 @@ copy_fetch(struct copy *copy, struct engine *engine, json_t *plan)
 	if (attempts > 1)
 		copy_note(copy, "backup %s is damaged in the repository, so the "
 		    "same point is restored from backup %s%s", planned,
-		    json_text(plan, "label"), json_number_of(plan, "number") !=
+		    restore_plan_read(plan).label, restore_plan_read(plan).number !=
 		    number ? " of the second repository" : "");
 	return 0;
 }

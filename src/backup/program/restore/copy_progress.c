@@ -72,12 +72,13 @@ int
 copy_restore_files(struct copy *copy, struct engine *engine, const json_t *plan,
     const char *tablespaces)
 {
+	const struct restore_plan planned = restore_plan_read(plan);
 	struct watch watch = { .copy = copy,
-		.total_bytes = json_number_of(plan, "bytes") };
+		.total_bytes = planned.bytes };
 	pthread_t thread;
 	const bool watched = sem_init(&watch.ended, 0, 0) == 0 &&
 	    pthread_create(&thread, NULL, watch_files, &watch) == 0;
-	const int result = engine_restore(engine, json_text(plan, "label"),
+	const int result = engine_restore(engine, planned.label,
 	    copy->place.pg.data_dir, tablespaces);
 
 	if (watched) {

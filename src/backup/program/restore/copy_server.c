@@ -150,7 +150,7 @@ prepare_recovery(struct copy *copy, const json_t *plan)
 		return -1;
 	copy->replay = (struct replay_progress){ .from = control.redo_lsn,
 	    .segment_bytes = control.segment_bytes, .said = monotime_now() };
-	(void)lsn_parse(json_text(plan, "value"), &copy->replay.to);
+	(void)lsn_parse(restore_plan_read(plan).value, &copy->replay.to);
 	copy_settings_read(copy, &control);
 	/* The limits may have been raised since the backup. */
 	if (postgres_read_control(&copy->run->pg, &control, errmsg) == 0)
@@ -174,7 +174,7 @@ prepare_recovery(struct copy *copy, const json_t *plan)
 int
 copy_recover(struct copy *copy, struct engine *engine, const json_t *plan)
 {
-	const uint32_t line = (uint32_t)json_number_of(plan, "timeline");
+	const uint32_t line = (uint32_t)restore_plan_read(plan).timeline;
 	char links[PATH_SIZE];
 	int result = -1;
 

@@ -349,13 +349,14 @@ copy_settings_read(struct copy *copy, const struct postgres_control *control)
 static void
 put_target(json_t *own, const json_t *plan)
 {
-	const char *kind = json_text(plan, "kind");
+	const struct restore_plan planned = restore_plan_read(plan);
+	const char *kind = planned.kind;
 
-	if (json_number_of(plan, "line") == 0)
+	if (planned.target_timeline == 0)
 		set_text(own, "recovery_target_timeline", "current");
 	else
 		set_number(own, "recovery_target_timeline",
-		    json_number_of(plan, "line"), "");
+		    planned.target_timeline, "");
 	set_text(own, "recovery_target_action", "promote");
 	set_text(own, "recovery_target_inclusive", strcmp(kind, "before") == 0 ?
 	    "off" : "on");
@@ -363,7 +364,7 @@ put_target(json_t *own, const json_t *plan)
 		set_text(own, "recovery_target", kind);
 	else if (strcmp(kind, "end") != 0)
 		set_text(own, strcmp(kind, "time") == 0 ? "recovery_target_time" :
-		    "recovery_target_lsn", json_text(plan, "value"));
+		    "recovery_target_lsn", planned.value);
 }
 
 static void

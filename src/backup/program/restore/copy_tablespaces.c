@@ -54,6 +54,7 @@ copy_forget_tablespaces(struct copy *copy)
 int
 copy_find_tablespaces(struct copy *copy, struct engine *engine, const json_t *plan)
 {
+	const struct restore_plan planned = restore_plan_read(plan);
 	static struct catalog catalog;
 	static struct era era;
 	struct stretch stretch = { 0 };
@@ -62,10 +63,10 @@ copy_find_tablespaces(struct copy *copy, struct engine *engine, const json_t *pl
 	catalog.engine = *engine;
 	era.catalog = &catalog;
 	if (catalog_read(&catalog) != 0 ||
-	    era_read(&era, (uint32_t)json_number_of(plan, "timeline")) != 1)
+	    era_read(&era, (uint32_t)planned.timeline) != 1)
 		return -1;
 	for (i = 0; i < catalog.count; i++)
-		if (strcmp(catalog.backups[i].label, json_text(plan, "label")) == 0)
+		if (strcmp(catalog.backups[i].label, planned.label) == 0)
 			stretch.first = &catalog.backups[i];
 	if (stretch.first == NULL)
 		return fail(copy->run->errmsg, "the backup has just expired");

@@ -127,7 +127,8 @@ verb_kept(struct run *run)
 static void
 update_from_witness(struct run *run, const char *node, json_t *former)
 {
-	json_t *kept = verbs_ask(run, node, json_pack("{s:s}", "verb", "kept"));
+	json_t *kept = verbs_ask(run, node,
+		    &(struct backup_request){ .verb = VERB_KEPT });
 	json_t *one, *newer;
 	size_t i, j;
 

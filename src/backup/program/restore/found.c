@@ -9,7 +9,6 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "../option_check.h"
 #include "copy.h"
 #include "found.h"
 #include "host/postgres_file.h"
@@ -70,7 +69,7 @@ static json_t *
 make_plan(struct run *run, struct catalog *catalog)
 {
 	struct engine *engine = &catalog->engine;
-	const json_t *to = json_object_get(run->order, "to");
+	const json_t *to = run->request.target;
 	char version[VERSION_SIZE];
 
 	if (json_number_of(to, "time_us") > clock_wall_us()) {
@@ -140,7 +139,7 @@ restore(struct run *run, struct catalog *catalog, json_t *plan,
 {
 	const struct lineage_turn turn = { clock_wall_us(), catalog->newest, { 0 } };
 	struct copy copy = { .run = run, .port = RESTORED_PORT };
-	json_t *notes = json_object_get(result, "notes");
+	json_t *notes = restore_summary_read(result).notes;
 
 	copy.place.timeline = catalog->newest + TIMELINES_LEFT_OUT;
 	copy.place.pg = run->pg;
@@ -156,11 +155,13 @@ restore(struct run *run, struct catalog *catalog, json_t *plan,
 	if (copy_stop(&copy) != 0 ||
 	    restored_note_turn(&copy.place, &turn, run->errmsg) != 0)
 		return -1;
-	json_object_set(result, "label", json_object_get(plan, "label"));
-	json_object_set(result, "taken_us", json_object_get(plan, "taken_us"));
+	MESSAGE_SET(restore_summary, result, label,
+	    restore_plan_read(plan).label);
+	MESSAGE_SET(restore_summary, result, taken_us,
+	    restore_plan_read(plan).taken_us);
 	if (copy.reached_us != 0)
-		json_object_set_new(result, "last_commit_us",
-		    json_integer(copy.reached_us));
+		MESSAGE_SET(restore_summary, result, last_commit_us,
+		    copy.reached_us);
 	return saved_install(run, &copy.place.pg, notes) != 0 ? -1 :
 	    raise_limits(run, notes);
 }
@@ -171,20 +172,25 @@ describe_lost_cluster(const struct engine *engine, json_t *result)
 	char path[PATH_SIZE];
 	json_t *saved = json_load_file(copy_path(path, engine->run->conf.data_dir,
 	    SAVED_DIRECTORY "/cluster.json"), 0, NULL);
-	json_t *witnesses = json_object(), *member;
+	json_t *witnesses = json_object(), *member, *repositories;
 	const char *name;
-	int status;
 
 	json_object_foreach(json_object_get(saved, "members"), name, member)
 		if (!json_is_true(json_object_get(member, "data")))
 			json_object_set(witnesses, name, json_object_get(member,
 			    "address"));
-	json_object_set_new(result, "witnesses", witnesses);
-	json_object_set(result, "settings", json_object_get(saved, "settings"));
-	status = json_object_set_new(result, "repositories", former_backups_write(
-	    engine, saved, json_number_of(result, "taken_us")));
+	repositories = former_backups_write(engine, saved,
+	    restore_summary_read(result).taken_us);
+	MESSAGE_SET(restore_summary, result, witnesses, witnesses);
+	MESSAGE_SET(restore_summary, result, settings,
+	    json_object_get(saved, "settings"));
+	MESSAGE_SET(restore_summary, result, repositories, repositories);
+	json_decref(witnesses);
 	json_decref(saved);
-	return status;
+	if (repositories == NULL)
+		return -1;
+	json_decref(repositories);
+	return 0;
 }
 
 static void
@@ -208,16 +214,17 @@ preview(struct run *run, struct catalog *catalog, json_t *plan)
 {
 	const struct wal_stock *stock = &catalog->stock;
 
-	if (found_check_tablespaces(&catalog->engine, json_text(plan, "label")) != 0)
+	if (found_check_tablespaces(&catalog->engine, restore_plan_read(plan).label) != 0)
 		return NULL;
 	/* The data of an earlier attempt take up the room until they are removed. */
-	if (!json_is_true(json_object_get(run->order, "again")) && copy_check_room(
-	    run, run->conf.data_dir, json_number_of(plan, "bytes")) != 0)
+	if (!run->request.is_retry && copy_check_room(
+	    run, run->conf.data_dir, restore_plan_read(plan).bytes) != 0)
 		return NULL;
-	json_object_update_new(plan, json_pack("{s:i,s:I,s:I}", "major",
-	    (int)catalog->major, "system_identifier",
-	    (json_int_t)catalog->system_identifier, "archive_end",
-	    (json_int_t)stock->ranges[stock->count - 1].to.value));
+	MESSAGE_SET(restore_plan, plan, major, catalog->major);
+	MESSAGE_SET(restore_plan, plan, system_identifier,
+	    (json_int_t)catalog->system_identifier);
+	MESSAGE_SET(restore_plan, plan, archive_end,
+	    (json_int_t)stock->ranges[stock->count - 1].to.value);
 	return json_incref(plan);
 }
 
@@ -231,12 +238,15 @@ verb_found(struct run *run)
 	plan = make_plan(run, &catalog);
 	if (plan == NULL)
 		return NULL;
-	if (json_is_true(json_object_get(run->order, "dry_run")))
+	if (run->request.dry_run)
 		result = preview(run, &catalog, plan);
 	else {
-		result = json_pack("{s:[]}", "notes");
-		if (copy_check_room(run, run->conf.data_dir, json_number_of(plan,
-		    "bytes")) != 0 || restore(run, &catalog, plan, result) != 0 ||
+		json_t *notes = json_array();
+
+		result = restore_summary_json(&(struct restore_summary){
+		    .notes = notes });
+		json_decref(notes);
+		if (copy_check_room(run, run->conf.data_dir, restore_plan_read(plan).bytes) != 0 || restore(run, &catalog, plan, result) != 0 ||
 		    describe_lost_cluster(&catalog.engine, result) != 0) {
 			json_decref(result);
 			result = NULL;

@@ -52,12 +52,6 @@ span_of(const struct search *s, lsn_t from, lsn_t to)
 	return (struct wal_span){ &s->era, from, to, s->stretch.reach };
 }
 
-static void
-set_number(json_t *plan, const char *key, int64_t number)
-{
-	json_object_set_new(plan, key, json_integer(number));
-}
-
 /* The last backup of the stretch that was over at that time and place. */
 static const struct backup *
 choose_backup(const struct search *s, int64_t time_us, lsn_t lsn)
@@ -78,15 +72,18 @@ static int
 settle(struct search *s, const struct backup *backup, const char *kind,
     const char *value, int64_t at_us)
 {
-	s->plan = json_pack("{s:s,s:I,s:I,s:I,s:s,s:s,s:I,s:I,s:I}", "label",
-	    backup->label, "timeline", (json_int_t)s->era.timeline,
-	    "taken_us", (json_int_t)backup->ready_us, "line",
-	    (json_int_t)(backup->timeline == s->era.timeline ? 0 :
-	    s->era.timeline), "kind", kind, "value", value, "at_us",
-	    (json_int_t)at_us, "newest", (json_int_t)s->era.catalog->newest,
-	    "bytes", (json_int_t)backup->bytes);
-	if (backup->damaged)
-		json_object_set_new(s->plan, "damaged", json_true());
+	s->plan = restore_plan_json(&(struct restore_plan){
+	    .label = backup->label,
+	    .timeline = s->era.timeline,
+	    .taken_us = backup->ready_us,
+	    .target_timeline = backup->timeline == s->era.timeline ? 0 :
+	    s->era.timeline,
+	    .kind = kind,
+	    .value = value,
+	    .at_us = at_us,
+	    .newest_timeline = s->era.catalog->newest,
+	    .bytes = backup->bytes,
+	    .damaged = backup->damaged });
 	return 1;
 }
 
@@ -126,9 +123,9 @@ settle_before(struct search *s, lsn_t limit, uint32_t dropper, int64_t at_us)
 		settle(s, backup, "immediate", "", at_us);
 	else
 		settle(s, backup, "through", lsn_format(stop.last, text), at_us);
-	set_number(s->plan, "commit_us", stop.commit.at_us);
+	MESSAGE_SET(restore_plan, s->plan, commit_us, { true, stop.commit.at_us });
 	if (stop.skipped > 0)
-		set_number(s->plan, "skipped", stop.skipped);
+		MESSAGE_SET(restore_plan, s->plan, skipped, stop.skipped);
 	return 1;
 }
 
@@ -218,8 +215,7 @@ try_latest(struct search *s)
 	else
 		settle_record(s, s->stretch.last, "through");
 	if (era_ends_in_gap(&s->era, &s->stretch, s->missing))
-		json_object_set_new(s->plan, "missing_wal",
-		    json_string(s->missing));
+		MESSAGE_SET(restore_plan, s->plan, missing_wal, s->missing);
 	return 1;
 }
 
@@ -242,7 +238,7 @@ try_xid(struct search *s, const struct wal_span *span, uint32_t xid)
 		found = settle_before(s, commit.lsn, commit.detail != 0 ? xid : 0,
 		    commit.at_us);
 	if (found == 1)
-		set_number(s->plan, "xid", xid);
+		MESSAGE_SET(restore_plan, s->plan, xid, xid);
 	return found;
 }
 
@@ -365,7 +361,7 @@ accept_early_end(struct search *s)
 	if (settle_time(s) != 1)
 		return -1;
 	if (s->stretch.to_us != 0)
-		set_number(s->plan, "at_us", s->stretch.to_us);
+		MESSAGE_SET(restore_plan, s->plan, at_us, s->stretch.to_us);
 	return 1;
 }
 
@@ -377,11 +373,11 @@ plan_complete(const struct engine *engine, json_t *plan)
 	const struct backup *best, *restored;
 	int found;
 
-	if (strcmp(json_text(plan, "kind"), "time") != 0)
+	if (strcmp(restore_plan_read(plan).kind, "time") != 0)
 		return 0;
 	catalog.engine = *engine;
 	s = (struct search){ .run = engine->run,
-		.time_us = json_number_of(plan, "at_us") };
+		.time_us = restore_plan_read(plan).at_us };
 	found = catalog_read(&catalog) == 0 ? era_first(&catalog, &s.era) : -1;
 	while (found == 1 && s.time_us <= s.era.lineage.turn.at_us)
 		found = era_before(&s.era);
@@ -397,13 +393,13 @@ plan_complete(const struct engine *engine, json_t *plan)
 	wal_archive_release();
 	if (found != 1)
 		return -1;
-	best = catalog_find(&catalog, json_text(s.plan, "label"));
-	restored = catalog_find(&catalog, json_text(plan, "label"));
+	best = catalog_find(&catalog, restore_plan_read(s.plan).label);
+	restored = catalog_find(&catalog, restore_plan_read(plan).label);
 	if (restored == best || (restored != NULL &&
 	    plan_change_backup(s.plan, best, &s.era, restored)))
 		return json_object_update_new(plan, s.plan);
 	json_decref(s.plan);
 	return run_refuse(s.run, "Choose a time before the drop began.", "a "
 	    "database or tablespace was being dropped at that time, and backup %s "
-	    "does not have it", json_text(plan, "label"));
+	    "does not have it", restore_plan_read(plan).label);
 }

@@ -33,19 +33,22 @@ plan_change_backup(json_t *plan, const struct backup *from,
 	lsn_t target;
 
 	/* Without an LSN, recovery has to get to the end of the other backup. */
-	if (lsn_parse(json_text(plan, "value"), &target) != 0)
+	if (lsn_parse(restore_plan_read(plan).value, &target) != 0)
 		target = from->stop;
 	if (!leads_to_target(era, to, target))
 		return false;
 	/* "immediate" would now mean the end of an earlier backup. */
-	if (strcmp(json_text(plan, "kind"), "immediate") == 0 &&
-	    !RULE_OFF("fallback-same-point"))
-		json_object_update_new(plan, json_pack("{s:s,s:s}", "kind",
-		    "before", "value", lsn_format(target, text)));
-	json_object_update_new(plan, json_pack("{s:s,s:I,s:I,s:I,s:b}", "label",
-	    to->label, "taken_us", (json_int_t)to->ready_us, "line",
-	    (json_int_t)(to->timeline == era->timeline ? 0 : era->timeline),
-	    "bytes", (json_int_t)to->bytes, "damaged", to->damaged));
+	if (strcmp(restore_plan_read(plan).kind, "immediate") == 0 &&
+	    !RULE_OFF("fallback-same-point")) {
+		MESSAGE_SET(restore_plan, plan, kind, "before");
+		MESSAGE_SET(restore_plan, plan, value, lsn_format(target, text));
+	}
+	MESSAGE_SET(restore_plan, plan, label, to->label);
+	MESSAGE_SET(restore_plan, plan, taken_us, to->ready_us);
+	MESSAGE_SET(restore_plan, plan, target_timeline,
+	    to->timeline == era->timeline ? 0 : era->timeline);
+	MESSAGE_SET(restore_plan, plan, bytes, to->bytes);
+	MESSAGE_SET(restore_plan, plan, damaged, to->damaged);
 	return true;
 }
 

@@ -314,7 +314,7 @@ static json_t *
 answer_of(const struct finder *f)
 {
 	size_t spare = f->losses < COMMITS_MAX ? COMMITS_MAX - f->losses : 0;
-	json_t *list = json_array(), *commit;
+	json_t *list = json_array(), *commit, *data;
 	size_t bytes = 0, i;
 
 	json_array_foreach(f->commits, i, commit) {
@@ -326,11 +326,17 @@ answer_of(const struct finder *f)
 			break;
 		json_array_insert(list, 0, commit);
 	}
-	return json_pack("{s:o,s:I,s:I,s:I,s:b,s:i}", "commits", list,
-	    "more_commits", (json_int_t)(json_array_size(f->commits) -
-	    json_array_size(list)), "from_us", (json_int_t)f->from_us, "to_us",
-	    (json_int_t)(f->until_us != 0 && f->until_us < f->to_us ?
-	    f->until_us : f->to_us), "has_older", f->has_older, "gaps", f->gaps);
+	data = drop_search_json(&(struct drop_search){
+	    .commits = list,
+	    .more_commits = (json_int_t)(json_array_size(f->commits) -
+	    json_array_size(list)),
+	    .from_us = f->from_us,
+	    .to_us = f->until_us != 0 && f->until_us < f->to_us ?
+	    f->until_us : f->to_us,
+	    .has_older = f->has_older,
+	    .gaps = f->gaps });
+	json_decref(list);
+	return data;
 }
 
 json_t *
@@ -342,16 +348,14 @@ verb_find(struct run *run)
 
 	f = (struct finder){ .run = run, .names = json_object(),
 		.commits = json_array(),
-		.since_us = json_number_of(run->order, "since_us"),
-		.until_us = json_number_of(run->order, "until_us") };
-	snprintf(f.pattern, sizeof(f.pattern), "%s", json_text(run->order,
-	    "pattern"));
+		.since_us = run->request.since_us,
+		.until_us = run->request.until_us };
+	snprintf(f.pattern, sizeof(f.pattern), "%s", run->request.pattern);
 	(void)remove_quotes(f.pattern);
 	archive_the_present(run);
 	ask_names(&f, postgres_connect(&run->pg, run->errmsg), 0);
 	result = search_repository(&f, 0);
-	if (result != 0 && json_array_size(json_object_get(run->order,
-	    "repositories")) > 1) {
+	if (result != 0 && json_array_size(run->request.repositories) > 1) {
 		run_say(run, "%s; trying the second repository", run->errmsg);
 		wal_archive_release();
 		result = search_repository(&f, 1);

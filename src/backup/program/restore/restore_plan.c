@@ -19,20 +19,21 @@ verb_room(struct run *run)
 {
 	char dir[CONF_PATH_MAX];
 
-	if (copy_choose_directory(run, json_text(run->order, "dir"), ".restore",
+	if (copy_choose_directory(run, run->request.dir, ".restore",
 	    dir) != 0 || copy_check_directory(run, dir,
-	    json_number_of(run->order, "bytes")) != 0)
+	    run->request.bytes) != 0)
 		return NULL;
-	return json_pack("{s:s,s:o,s:o}", "node", run->conf.node, "dir",
-	    control_text(dir), "socket", control_text(run->dir));
+	return restore_location_json(&(struct restore_location){
+	    .node = run->conf.node, .dir = dir, .socket = run->dir });
 }
 
 static bool
 try_node(struct run *run, const char *node, json_t *plan)
 {
-	json_t *room = verbs_ask(run, node, json_pack("{s:s,s:s,s:I}", "verb",
-	    "room", "dir", json_text(run->order, "dir"), "bytes",
-	    json_number_of(plan, "bytes")));
+	json_t *room = verbs_ask(run, node, &(struct backup_request){
+	    .verb = VERB_ROOM,
+	    .dir = run->request.dir[0] != '\0' ? run->request.dir : "",
+	    .bytes = restore_plan_read(plan).bytes });
 
 	return room != NULL && json_object_update_new(plan, room) == 0;
 }
@@ -41,7 +42,7 @@ try_node(struct run *run, const char *node, json_t *plan)
 static int
 choose_node(struct run *run, json_t *plan)
 {
-	const char *node = json_text(run->order, "on");
+	const char *node = run->request.on_node;
 	char errmsg[ERRMSG_MAX], hint[ERRMSG_MAX];
 	json_t *member;
 
@@ -50,7 +51,7 @@ choose_node(struct run *run, json_t *plan)
 		    "%s is no member with PostgreSQL", node);
 	if (try_node(run, node[0] != '\0' ? node : run->conf.node, plan))
 		return 0;
-	if (node[0] != '\0' || json_text(run->order, "dir")[0] != '\0')
+	if (node[0] != '\0' || run->request.dir[0] != '\0')
 		return -1;
 	memcpy(errmsg, run->errmsg, sizeof(errmsg));
 	memcpy(hint, run->hint, sizeof(hint));
@@ -71,7 +72,8 @@ archive_the_present(struct run *run)
 
 	if (primary != NULL) {
 		run_say(run, "%s archives its newest WAL", primary);
-		done = verbs_ask(run, primary, json_pack("{s:s}", "verb", "mark"));
+		done = verbs_ask(run, primary,
+		    &(struct backup_request){ .verb = VERB_MARK });
 	}
 	if (done == NULL)
 		run_say(run, "the newest commits may be missing: %s", run->errmsg);
@@ -83,7 +85,7 @@ static json_t *
 plan_from(struct run *run, size_t number, bool *marked)
 {
 	static struct catalog catalog;
-	const json_t *to = json_object_get(run->order, "to");
+	const json_t *to = run->request.target;
 	const int64_t time_us = json_number_of(to, "time_us");
 	json_t *plan = NULL;
 
@@ -110,13 +112,13 @@ second_goes_further(struct run *run, json_t **plan)
 	json_t *other = plan_from(run, 1, &marked);
 
 	run->hint[0] = '\0';
-	if (json_number_of(other, "at_us") <= json_number_of(*plan, "at_us")) {
+	if (restore_plan_read(other).at_us <= restore_plan_read(*plan).at_us) {
 		json_decref(other);
 		return false;
 	}
 	run_say(run, "the first repository lacks WAL file %s; using the second "
 	    "repository, which can be behind the primary",
-	    json_text(*plan, "missing_wal"));
+	    restore_plan_read(*plan).missing_wal);
 	json_decref(*plan);
 	*plan = other;
 	return true;
@@ -125,14 +127,13 @@ second_goes_further(struct run *run, json_t **plan)
 json_t *
 verb_plan(struct run *run)
 {
-	const size_t count = json_array_size(json_object_get(run->order,
-	    "repositories"));
+	const size_t count = json_array_size(run->request.repositories);
 	static struct run first;
 	bool marked = false;
 	size_t number = 0;
 	json_t *plan = plan_from(run, 0, &marked);
 
-	if (count > 1 && json_object_get(plan, "missing_wal") != NULL &&
+	if (count > 1 && restore_plan_read(plan).missing_wal[0] != '\0' &&
 	    second_goes_further(run, &plan))
 		number = 1;
 	if (plan == NULL && count > 1) {
@@ -147,8 +148,8 @@ verb_plan(struct run *run)
 	}
 	if (plan == NULL)
 		return NULL;
-	json_object_set_new(plan, "number", json_integer((json_int_t)number));
-	if (json_is_true(json_object_get(plan, "damaged")))
+	MESSAGE_SET(restore_plan, plan, number, (json_int_t)number);
+	if (restore_plan_read(plan).damaged)
 		run_say(run, "only a damaged backup leads to this point; run "
 		    "failoverctl backup list to see its corrupt files");
 	if (choose_node(run, plan) == 0)
@@ -173,9 +174,9 @@ verb_weigh(struct run *run)
 	if (primary == NULL)
 		return NULL;
 	if (strcmp(primary, run->conf.node) != 0 &&
-	    json_object_get(run->order, "here") == NULL)
-		return verbs_ask(run, primary, json_pack("{s:s,s:b}", "verb",
-		    "weigh", "here", 1));
+	    !run->request.forwarded)
+		return verbs_ask(run, primary, &(struct backup_request){
+		    .verb = VERB_WEIGH, .forwarded = true });
 	conn = session_open(run);
 	rows = conn != NULL ? session_ask(run, conn, "SELECT slot_name FROM "
 	    "pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1") : NULL;

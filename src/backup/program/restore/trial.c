@@ -50,7 +50,7 @@ check_room(struct run *run, const char *dir, const json_t *plan)
 
 	if (restored_discard(&run->pg, RESTORED_TEST, run->errmsg) != 0)
 		return -1;
-	if (copy_check_room(run, dir, json_number_of(plan, "bytes")) == 0)
+	if (copy_check_room(run, dir, restore_plan_read(plan).bytes) == 0)
 		return 0;
 	memcpy(why, run->errmsg, sizeof(why));
 	return fail(run->errmsg, OUTCOME_NO_ROOM "%s", why);
@@ -63,7 +63,7 @@ check_room(struct run *run, const char *dir, const json_t *plan)
 static int
 check_gap(struct catalog *catalog, const json_t *plan)
 {
-	const char *missing = json_text(plan, "missing_wal");
+	const char *missing = restore_plan_read(plan).missing_wal;
 	struct run *run = catalog->engine.run;
 	json_t *again;
 	bool stays;
@@ -73,7 +73,7 @@ check_gap(struct catalog *catalog, const json_t *plan)
 	if (catalog_read(catalog) != 0 ||
 	    (again = plan_make(catalog, NULL, false)) == NULL)
 		return -1;
-	stays = strcmp(json_text(again, "missing_wal"), missing) == 0;
+	stays = strcmp(restore_plan_read(again).missing_wal, missing) == 0;
 	json_decref(again);
 	return !stays ? 0 : fail(run->errmsg, MISSING_WAL_FORMAT "; take a backup "
 	    "with failoverctl backup", missing);
@@ -85,7 +85,7 @@ verb_test(struct run *run)
 	static struct catalog catalog;
 	struct copy copy = { .run = run, .port = TEST_PORT, .beside = true,
 	    .is_test = true };
-	char dir[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	char dir[CONF_PATH_MAX], errmsg[ERRMSG_MAX], text[2 * ERRMSG_MAX];
 	json_t *plan, *data = NULL;
 	const char *how = "";
 
@@ -93,18 +93,21 @@ verb_test(struct run *run)
 	(void)syscall(SYS_ioprio_set, 1, 0, IO_LOWEST);
 	/* Only a later WAL file shows that the newest ones are missing. */
 	archive_the_present(run);
-	if (catalog_open(run, (size_t)json_number_of(run->order, "number"),
+	if (catalog_open(run, (size_t)run->request.number,
 	    &catalog) != 0 || (plan = plan_make(&catalog, NULL, false)) == NULL)
 		return NULL;
 	if (copy_choose_directory(run, "", ".restore-test", dir) == 0 &&
 	    check_room(run, dir, plan) == 0 &&
-	    copy_begin(&copy, RESTORED_TEST, dir, json_number_of(plan,
-	    "bytes")) == 0 && copy_restore(&copy, &catalog.engine, plan) == 0 &&
+	    copy_begin(&copy, RESTORED_TEST, dir, restore_plan_read(plan).bytes) == 0 && copy_restore(&copy, &catalog.engine, plan) == 0 &&
 	    examine(&copy, &catalog.engine.spec, &how) == 0 &&
-	    check_gap(&catalog, plan) == 0)
-		data = json_pack("{s:o}", "text", json_sprintf("%s restored on %s "
-		    "and read by %s%s", json_text(plan, "label"), run->conf.node,
-		    how, copy.notes));
+	    check_gap(&catalog, plan) == 0) {
+		snprintf(text, sizeof(text),
+		    "%s restored on %s "
+		    "and read by %s%s", restore_plan_read(plan).label, run->conf.node,
+		    how, copy.notes);
+		data = backup_result_json(&(struct backup_result){
+		    .text = text });
+	}
 	/* If that fails the agent tries again, and says why. */
 	(void)restored_discard(&run->pg, RESTORED_TEST, errmsg);
 	json_decref(plan);

@@ -1,0 +1,361 @@
+/*
+ * messages.h - the messages between failoverctl, the agent and failover-backup.
+ *
+ * Each message is a struct that is generated from a table of its fields, and is
+ * sent as a JSON object.  Programs of different releases exchange these objects
+ * during an upgrade, so keys and types must not change.  For a message NAME:
+ *
+ *	struct NAME NAME_read(const json_t *object);
+ *	json_t	*NAME_json(const struct NAME *message);
+ *	MESSAGE_SET(NAME, object, member, value);
+ *
+ * A struct never owns its strings and JSON values.  After NAME_read() they
+ * belong to the object, which may be NULL.  The caller owns the result of
+ * NAME_json().  MESSAGE_SET() writes one field into an existing object, even
+ * if the value is 0 or false; a NULL pointer removes the key.
+ */
+#ifndef FAILOVERD_BACKUP_MESSAGES_H
+#define FAILOVERD_BACKUP_MESSAGES_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+/* ---- the types of fields ---- */
+
+struct optional_number {
+	bool present;
+	json_int_t value;
+};
+
+struct optional_flag {
+	bool present, value;
+};
+
+/*
+ * A missing key is read as "", 0, false or NULL.  Only the optional types let
+ * the reader tell a missing key from an empty value.
+ */
+#define MESSAGE_TEXT		const char *
+#define MESSAGE_NUMBER		json_int_t
+#define MESSAGE_FLAG		bool
+#define MESSAGE_JSON		json_t *
+#define MESSAGE_OPTIONAL_TEXT	const char *
+#define MESSAGE_OPTIONAL_NUMBER	struct optional_number
+#define MESSAGE_OPTIONAL_FLAG	struct optional_flag
+
+/*
+ * A row of a table is X(type, member, JSON key, when).  The last column says
+ * when the key is written although the member is 0, false or NULL: ALWAYS,
+ * never (IF_SET), or in a request with one of the named verbs.  A NULL pointer
+ * is then written as null.
+ */
+
+/* ---- requests ---- */
+
+/*
+ * The kinds of request.
+ *
+ *	backup, test	take a backup; test a restore
+ *	walk		verify the archive, and recheck corrupt pages
+ *	feed		copy WAL to the second repository
+ *	look, create	check a repository for `backup setup`; create its stanza
+ *	probe		do one node's part of "look"
+ *	list, find	`backup list`; `restore --find`
+ *	plan, room	plan a restore; check one node's directory for it
+ *	make		restore a copy
+ *	open, close	start the copy's server; stop it
+ *	discard		remove a copy
+ *	found		restore the first node of a new cluster
+ *	try-start	check that PostgreSQL starts after "found"
+ *	former, kept	return the lost cluster's repositories, as known to a
+ *			data node and to a surviving witness
+ *	facts		describe this node
+ *	prepare		prepare the primary for a backup
+ *	mark		archive the primary's current WAL file
+ *	pages		verify the page checksums of some files
+ *	weigh		list the logical slots, for an older failoverctl
+ *	engine		run pgBackRest as the remote end of a connection
+ */
+#define BACKUP_VERBS(X)                                                        \
+	X(BACKUP, "backup")                                                    \
+	X(CLOSE, "close")                                                      \
+	X(CREATE, "create")                                                    \
+	X(DISCARD, "discard")                                                  \
+	X(ENGINE, "engine")                                                    \
+	X(FACTS, "facts")                                                      \
+	X(FEED, "feed")                                                        \
+	X(FIND, "find")                                                        \
+	X(FORMER, "former")                                                    \
+	X(FOUND, "found")                                                      \
+	X(KEPT, "kept")                                                        \
+	X(LIST, "list")                                                        \
+	X(LOOK, "look")                                                        \
+	X(MAKE, "make")                                                        \
+	X(MARK, "mark")                                                        \
+	X(OPEN, "open")                                                        \
+	X(PAGES, "pages")                                                      \
+	X(PLAN, "plan")                                                        \
+	X(PREPARE, "prepare")                                                  \
+	X(PROBE, "probe")                                                      \
+	X(ROOM, "room")                                                        \
+	X(TEST, "test")                                                        \
+	X(TRY_START, "try-start")                                              \
+	X(WALK, "walk")                                                        \
+	X(WEIGH, "weigh")
+
+#define MESSAGE_VERB(name, text) VERB_##name,
+enum backup_verb { VERB_UNKNOWN, BACKUP_VERBS(MESSAGE_VERB) VERB_COUNT };
+
+/*
+ * A request to failover-backup.  The key "to" holds a recovery target (see
+ * cli/point.h), except in "feed", where it holds an LSN.  "repositories" and
+ * "spec" have the form of repository_spec_json(), with the secrets added.
+ */
+#define BACKUP_REQUEST_FIELDS(X)                                               \
+	X(TEXT, verb_name, "verb", IF_SET)                                     \
+	X(NUMBER, number, "number", JOB_VERBS)                                 \
+	X(FLAG, full, "full", JOB_VERBS)                                       \
+	X(TEXT, source, "source", IF_SET)                                      \
+	X(TEXT, known_damage, "known", IF_SET)                                 \
+	X(NUMBER, timeline, "timeline", COPY_VERBS)                            \
+	X(JSON, plan, "plan", COPY_VERBS)                                      \
+	X(TEXT, marker, "marker", IF_SET)                                      \
+	X(TEXT, from_lsn, "from", IF_SET)                                      \
+	X(TEXT, to_lsn, "to", IF_SET)                                          \
+	X(JSON, target, "to", INIT_VERBS)                                      \
+	X(TEXT, on_node, "on", ONLY(PLAN))                                     \
+	X(TEXT, dir, "dir", ONLY(PLAN))                                        \
+	X(NUMBER, bytes, "bytes", ONLY(ROOM))                                  \
+	X(TEXT, pattern, "pattern", IF_SET)                                    \
+	X(NUMBER, since_us, "since_us", ONLY(FIND))                            \
+	X(NUMBER, until_us, "until_us", ONLY(FIND))                            \
+	X(JSON, spec, "spec", IF_SET)                                          \
+	X(JSON, repositories, "repositories", IF_SET)                          \
+	X(OPTIONAL_FLAG, no_data_node, "no_data_node", IF_SET)                 \
+	X(FLAG, needs_server, "server", IF_SET)                                \
+	X(TEXT, shared_file, "witness", IF_SET)                                \
+	X(FLAG, reads_repository, "read", ONLY(PROBE))                         \
+	X(JSON, files, "files", IF_SET)                                        \
+	X(FLAG, forwarded, "here", IF_SET)                                     \
+	X(TEXT, command, "command", IF_SET)                                    \
+	X(FLAG, stdin_closes, "alone", IF_SET)                                 \
+	X(JSON, settings, "settings", INIT_VERBS)                              \
+	X(FLAG, is_retry, "again", INIT_VERBS)                                 \
+	X(FLAG, dry_run, "dry_run", INIT_VERBS)
+
+/* ---- replies ---- */
+
+/*
+ * What failover-backup answers: either data or an error.  nearest_us is the
+ * restorable time that is closest to a refused one.  Between nodes, objects
+ * with only "progress" may come first.
+ */
+#define BACKUP_REPLY_FIELDS(X)                                                 \
+	X(JSON, data, "data", IF_SET)                                          \
+	X(OPTIONAL_TEXT, error, "error", IF_SET)                               \
+	X(TEXT, hint, "hint", IF_SET)                                          \
+	X(NUMBER, nearest_us, "nearest_us", IF_SET)                            \
+	X(JSON, warnings, "warnings", IF_SET)                                  \
+	X(OPTIONAL_TEXT, progress, "progress", IF_SET)
+
+/* The data of "backup", "test", "walk", "make" and "feed". */
+#define BACKUP_RESULT_FIELDS(X)                                                \
+	X(OPTIONAL_FLAG, full, "full", IF_SET)                                 \
+	X(OPTIONAL_FLAG, needs_backup, "broken", IF_SET)                       \
+	X(OPTIONAL_NUMBER, parent, "parent", IF_SET)                           \
+	X(TEXT, fork, "fork", IF_SET)                                          \
+	X(TEXT, lsn, "lsn", IF_SET)                                            \
+	X(TEXT, text, "text", IF_SET)
+
+/*
+ * The data of "facts", "prepare" and "probe".  server is a backup_server.  Only
+ * "probe" fills in the members after it.
+ */
+#define BACKUP_FACTS_FIELDS(X)                                                 \
+	X(TEXT, node, "node", IF_SET)                                          \
+	X(TEXT, version, "version", IF_SET)                                    \
+	X(JSON, server, "server", IF_SET)                                      \
+	X(JSON, schedules, "schedules", IF_SET)                                \
+	X(OPTIONAL_NUMBER, free_bytes, "free_bytes", IF_SET)                   \
+	X(OPTIONAL_NUMBER, database_bytes, "bytes", IF_SET)                    \
+	X(OPTIONAL_FLAG, archive_mode, "archives", IF_SET)
+
+/* How pgBackRest connects to a node's PostgreSQL. */
+#define BACKUP_SERVER_FIELDS(X)                                                \
+	X(TEXT, path, "path", IF_SET)                                          \
+	X(TEXT, socket_path, "socket-path", IF_SET)                            \
+	X(TEXT, port, "port", IF_SET)                                          \
+	X(TEXT, user, "user", IF_SET)                                          \
+	X(TEXT, database, "database", IF_SET)
+
+/*
+ * The data of "look", which also has the keys of a backup_expiry.  nodes maps
+ * names to backup_facts.  failoverctl adds "adopted" and "also".
+ */
+#define BACKUP_PREVIEW_FIELDS(X)                                               \
+	X(JSON, nodes, "nodes", IF_SET)                                        \
+	X(FLAG, encrypted, "encrypted", ALWAYS)                                \
+	X(NUMBER, backups, "backups", ALWAYS)                                  \
+	X(TEXT, archive_command, "archive_command", IF_SET)                    \
+	X(JSON, adopted, "adopted", IF_SET)                                    \
+	X(JSON, also, "also", IF_SET)
+
+/*
+ * What the next full backup deletes: the labels of backups, and a wal_expiry
+ * for each archive that loses WAL.  retention states the rule as a sentence;
+ * older releases do not send it.  warnings has sentences about a rule that
+ * keeps too little or too much.
+ */
+#define BACKUP_EXPIRY_FIELDS(X)                                                \
+	X(JSON, backups, "expiring", IF_SET)                                   \
+	X(JSON, wal, "expiring_wal", IF_SET)                                   \
+	X(OPTIONAL_TEXT, retention, "retention", IF_SET)                       \
+	X(JSON, warnings, "warnings", IF_SET)
+
+/* The archive ("15-1") keeps its WAL from before_backup on, or else none. */
+#define WAL_EXPIRY_FIELDS(X)                                                   \
+	X(TEXT, archive, "archive", IF_SET)                                    \
+	X(OPTIONAL_TEXT, before_backup, "before_backup", IF_SET)               \
+	X(TEXT, before_file, "before_file", IF_SET)
+
+/*
+ * The data of "list", whose elements are repository_contents, and of "former",
+ * whose elements have the form of repository_spec_json().
+ */
+#define REPOSITORY_LIST_FIELDS(X)                                              \
+	X(JSON, repositories, "repositories", IF_SET)
+
+/* The backups and restorable periods of a repository, for display. */
+#define REPOSITORY_CONTENTS_FIELDS(X)                                          \
+	X(JSON, backups, "backups", IF_SET)                                    \
+	X(JSON, windows, "windows", IF_SET)                                    \
+	X(JSON, warnings, "warnings", IF_SET)                                  \
+	X(FLAG, estimated, "estimated", IF_SET)                                \
+	X(OPTIONAL_TEXT, error, "error", IF_SET)
+
+/* The data of "pages": the first corrupt file, or "". */
+#define PAGE_CHECK_FIELDS(X)                                                   \
+	X(TEXT, corrupt_file, "corrupt", IF_SET)
+
+/* The data of "find".  The commits are described in wal_drops.h. */
+#define DROP_SEARCH_FIELDS(X)                                                  \
+	X(JSON, commits, "commits", IF_SET)                                    \
+	X(NUMBER, more_commits, "more_commits", ALWAYS)                        \
+	X(NUMBER, from_us, "from_us", ALWAYS)                                  \
+	X(NUMBER, to_us, "to_us", ALWAYS)                                      \
+	X(FLAG, has_older, "has_older", ALWAYS)                                \
+	X(NUMBER, gaps, "gaps", ALWAYS)
+
+/*
+ * The data of "plan", which also has the keys of a restore_location, and of a
+ * dry run of "found", which adds the last three members.  kind and value give
+ * the recovery target; a target_timeline of 0 means "current".  commit_us is the
+ * time of the last restored commit, or 0 if that is older than the backup.
+ * missing_wal names the file at which a restore to the end has to stop early.
+ */
+#define RESTORE_PLAN_FIELDS(X)                                                 \
+	X(TEXT, label, "label", IF_SET)                                        \
+	X(NUMBER, timeline, "timeline", ALWAYS)                                \
+	X(NUMBER, taken_us, "taken_us", ALWAYS)                                \
+	X(NUMBER, target_timeline, "line", ALWAYS)                             \
+	X(TEXT, kind, "kind", IF_SET)                                          \
+	X(TEXT, value, "value", IF_SET)                                        \
+	X(NUMBER, at_us, "at_us", ALWAYS)                                      \
+	X(NUMBER, newest_timeline, "newest", ALWAYS)                           \
+	X(NUMBER, bytes, "bytes", ALWAYS)                                      \
+	X(FLAG, damaged, "damaged", IF_SET)                                    \
+	X(OPTIONAL_NUMBER, commit_us, "commit_us", IF_SET)                     \
+	X(NUMBER, skipped, "skipped", IF_SET)                                  \
+	X(NUMBER, xid, "xid", IF_SET)                                          \
+	X(TEXT, missing_wal, "missing_wal", IF_SET)                            \
+	X(NUMBER, number, "number", IF_SET)                                    \
+	X(NUMBER, major, "major", IF_SET)                                      \
+	X(NUMBER, system_identifier, "system_identifier", IF_SET)              \
+	X(NUMBER, archive_end, "archive_end", IF_SET)
+
+/* The data of "room": where a copy will be made. */
+#define RESTORE_LOCATION_FIELDS(X)                                             \
+	X(TEXT, node, "node", IF_SET)                                          \
+	X(TEXT, dir, "dir", IF_SET)                                            \
+	X(TEXT, socket, "socket", IF_SET)
+
+/* The data of "found". */
+#define RESTORE_SUMMARY_FIELDS(X)                                              \
+	X(JSON, notes, "notes", IF_SET)                                        \
+	X(TEXT, label, "label", IF_SET)                                        \
+	X(NUMBER, taken_us, "taken_us", IF_SET)                                \
+	X(NUMBER, last_commit_us, "last_commit_us", IF_SET)                    \
+	X(JSON, witnesses, "witnesses", IF_SET)                                \
+	X(JSON, settings, "settings", IF_SET)                                  \
+	X(JSON, repositories, "repositories", IF_SET)
+
+/*
+ * What an agent tells the coordinator with "backup-news": the result of a backup
+ * job, a change of the restored copy, or an event.
+ */
+#define BACKUP_REPORT_FIELDS(X)                                                \
+	X(NUMBER, job_change, "chore_change", IF_SET)                          \
+	X(OPTIONAL_NUMBER, number, "number", IF_SET)                           \
+	X(OPTIONAL_NUMBER, run, "run", IF_SET)                                 \
+	X(OPTIONAL_NUMBER, job_kind, "chore", IF_SET)                          \
+	X(OPTIONAL_NUMBER, epoch, "epoch", IF_SET)                             \
+	X(TEXT, lsn, "lsn", IF_SET)                                            \
+	X(NUMBER, restore_change, "restore_change", IF_SET)                    \
+	X(OPTIONAL_NUMBER, timeline, "timeline", IF_SET)                       \
+	X(OPTIONAL_NUMBER, closed_for, "job", IF_SET)                          \
+	X(OPTIONAL_NUMBER, parent, "parent", IF_SET)                           \
+	X(TEXT, fork, "fork", IF_SET)                                          \
+	X(TEXT, text, "text", IF_SET)                                          \
+	X(TEXT, event, "event", IF_SET)
+
+/* ---- the structs and their functions ---- */
+
+#define BACKUP_REPLIES(X)                                                      \
+	X(backup_reply, BACKUP_REPLY_FIELDS)                                   \
+	X(backup_result, BACKUP_RESULT_FIELDS)                                 \
+	X(backup_facts, BACKUP_FACTS_FIELDS)                                   \
+	X(backup_server, BACKUP_SERVER_FIELDS)                                 \
+	X(backup_preview, BACKUP_PREVIEW_FIELDS)                               \
+	X(backup_expiry, BACKUP_EXPIRY_FIELDS)                                 \
+	X(wal_expiry, WAL_EXPIRY_FIELDS)                                       \
+	X(repository_list, REPOSITORY_LIST_FIELDS)                             \
+	X(repository_contents, REPOSITORY_CONTENTS_FIELDS)                     \
+	X(page_check, PAGE_CHECK_FIELDS)                                       \
+	X(drop_search, DROP_SEARCH_FIELDS)                                     \
+	X(restore_plan, RESTORE_PLAN_FIELDS)                                   \
+	X(restore_location, RESTORE_LOCATION_FIELDS)                           \
+	X(restore_summary, RESTORE_SUMMARY_FIELDS)                             \
+	X(backup_report, BACKUP_REPORT_FIELDS)
+
+#define MESSAGE_MEMBER(type, member, key, when) MESSAGE_##type member;
+
+struct backup_request {
+	enum backup_verb verb;
+	/* The object that was read.  Keys unknown to this release are sent on. */
+	const json_t *received;
+	BACKUP_REQUEST_FIELDS(MESSAGE_MEMBER)
+};
+
+#define MESSAGE_STRUCT(name, fields)                                           \
+	struct name {                                                          \
+		fields(MESSAGE_MEMBER)                                         \
+	};
+BACKUP_REPLIES(MESSAGE_STRUCT)
+
+#define MESSAGE_FUNCTIONS(name, fields)                                        \
+	struct name name##_read(const json_t *object);                         \
+	json_t *name##_json(const struct name *message);                       \
+	void name##_set(json_t *object, const struct name *message,            \
+	    size_t offset);
+MESSAGE_FUNCTIONS(backup_request, BACKUP_REQUEST_FIELDS)
+BACKUP_REPLIES(MESSAGE_FUNCTIONS)
+
+#define MESSAGE_SET(name, object, member, ...)                                 \
+	name##_set(object, &(struct name){ .member = __VA_ARGS__ },            \
+	    offsetof(struct name, member))
+
+/* failover-backup marks each line of progress on its stdout with this prefix. */
+#define BACKUP_PROGRESS_MARK	'+'
+
+#endif
