@@ -36,19 +36,19 @@ json_t	*backups_restorable(struct backups *backups);
 /* ---- errands ---- */
 
 /* A line for whoever waits; and once its end, {"data"} or {"error"}, borrowed. */
-struct errand_callbacks {
+struct backup_process_callbacks {
 	void (*progress)(void *arg, const char *text);
 	void (*done)(void *arg, const struct backup_reply *reply);
 };
 
-struct errand;
+struct backup_process;
 
 /* Takes order.  NULL with errmsg; else it is freed after done. */
-struct errand *errand_start(struct backups *backups,
+struct backup_process *backup_process_start(struct backups *backups,
 	    const struct backup_request *request,
-	    const struct errand_callbacks *callbacks, void *arg, char *errmsg);
+	    const struct backup_process_callbacks *callbacks, void *arg, char *errmsg);
 /* Ends it now; nothing is called any more.  NULL is legal. */
-void	errand_abandon(struct errand *errand);
+void	backup_process_kill(struct backup_process *process);
 /*
  * Has a worker update what the program reads in RUN_DIR/backup.  Returns false
  * while the worker is busy; a turn follows when it is done.
@@ -79,7 +79,7 @@ json_t	*backups_repositories(const struct local *local, char *errmsg);
 /* ---- news ---- */
 
 /* On the coordinator: proposes what the program of some node has found. */
-void	backups_hear(struct local *local, const json_t *news);
+void	backups_propose_report(struct local *local, const json_t *report);
 /* Makes a warning of pgBackRest an event.  False if that was done lately. */
 bool	backups_announce(struct backups *backups, const char *warning);
 /* Is a restored copy on this node, or what is left of one? */

@@ -16,7 +16,7 @@
 const char *mutant;
 
 static char scratch[] = "/tmp/backup_place_test.XXXXXX";
-static struct run test_run;
+static struct backup_run test_run;
 
 static int
 remove_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)

@@ -7,10 +7,10 @@
  * loses.  Every moment of it is asked for, and the plan is carried out by a model
  * of recovery that shares no code with lineage.c.
  */
-#define engine_read	test_engine_read
+#define pgbackrest_read	test_pgbackrest_read
 #define wal_events_read	test_wal_events_read
 /* NOLINTBEGIN(bugprone-suspicious-include) */
-#include "../../src/backup/program/restore/era.c"
+#include "../../src/backup/program/restore/timeline_branch.c"
 #include "../../src/backup/program/restore/plan.c"
 #include "../../src/backup/program/restore/plan_fallback.c"
 #include "../../src/backup/program/wal/wal_scan.c"
@@ -53,7 +53,7 @@ static struct life {
 	uint64_t lost;			/* no timeline has this segment; 0 */
 } life;
 static struct catalog repository;
-static struct run test_run;
+static struct backup_run test_run;
 
 static uint64_t
 draw(uint64_t below)
@@ -107,7 +107,7 @@ back_up(void)
 }
 
 static void
-branch(uint32_t parent, uint64_t fork, const char *mark)
+fork_timeline(uint32_t parent, uint64_t fork, const char *mark)
 {
 	struct timeline *next = &life.timelines[++life.timeline];
 	char lsn[LSN_TEXT_MAX], before[sizeof(next->history)];
@@ -128,7 +128,7 @@ fail_over(void)
 
 	if (draw(2) == 0)
 		back_up();
-	branch(life.timeline, fork, "");
+	fork_timeline(life.timeline, fork, "");
 }
 
 /*
@@ -148,14 +148,14 @@ accept_restore(void)
 	last = &life.commits[life.newest];
 	while (!leads_to(parent, last->timeline, last->lsn + 8))
 		parent--;
-	branch(parent, last->lsn + 8, lineage_mark(&turn, mark));
+	fork_timeline(parent, last->lsn + 8, lineage_mark(&turn, mark));
 }
 
 static void
-stock(uint32_t timeline, uint64_t from, uint64_t to)
+segments(uint32_t timeline, uint64_t from, uint64_t to)
 {
 	if (from < to)
-		life.ranges[repository.stock.count++] =
+		life.ranges[repository.segments.count++] =
 		    (struct wal_range){ timeline, { from }, { to } };
 }
 
@@ -167,9 +167,9 @@ fill_archive(void)
 		const uint64_t to = life.timelines[i].archived;
 
 		if (i > 1)
-			life.ranges[repository.stock.count++] = wal_history(i);
-		stock(i, from, to < life.lost ? to : life.lost);
-		stock(i, from > life.lost ? from : life.lost + SEGMENT, to);
+			life.ranges[repository.segments.count++] = wal_history(i);
+		segments(i, from, to < life.lost ? to : life.lost);
+		segments(i, from > life.lost ? from : life.lost + SEGMENT, to);
 	}
 	repository.newest = life.timeline;
 }
@@ -179,8 +179,8 @@ live(uint64_t seed)
 {
 	life = (struct life){ .random = seed, .lsn = SEGMENT, .timeline = 1,
 		.now_us = BEGIN_US - STEP_US };
-	repository = (struct catalog){ .engine.run = &test_run,
-		.backups = life.backups, .stock = { SEGMENT, 0, life.ranges } };
+	repository = (struct catalog){ .repo.run = &test_run,
+		.backups = life.backups, .segments = { SEGMENT, 0, life.ranges } };
 	commit();
 	back_up();
 	for (int step = 0; step < STEPS; step++) {
@@ -218,9 +218,9 @@ last_commit(uint32_t line, int64_t at_us, uint64_t lsn)
 }
 
 char *
-test_engine_read(struct engine *engine, const char *directory, const char *name)
+test_pgbackrest_read(struct pgbackrest *repo, const char *directory, const char *name)
 {
-	(void)engine;
+	(void)repo;
 	(void)directory;
 	return strdup(life.timelines[strtoul(name, NULL, 16)].history);
 }
@@ -247,7 +247,7 @@ test_wal_events_read(const struct wal_span *span, struct wal_events *events)
 			.at_us = life.commits[i].at_us };
 		if (event.lsn.value >= span->from.value &&
 		    event.lsn.value < span->to.value && (script != NULL ||
-		    leads_to(span->era->timeline, life.commits[i].timeline,
+		    leads_to(span->branch->timeline, life.commits[i].timeline,
 		    event.lsn.value + 8)))
 			events->list[events->count++] = event;
 	}
@@ -284,9 +284,9 @@ test_latest(void)
 
 		live(seed);
 		back_up();
-		repository.stock.count = 0;
+		repository.segments.count = 0;
 		fill_archive();
-		plan = plan_make(&repository, NULL, false);
+		plan = plan_restore(&repository, NULL, false);
 		wrong += plan == NULL || recover(plan) != life.newest ||
 		    strtoul(json_text(plan, "label"), NULL, 10) != repository.count - 1;
 		json_decref(plan);
@@ -306,7 +306,7 @@ test_latest_with_gap(void)
 		json_t *plan;
 
 		live(seed);
-		plan = plan_make(&repository, NULL, false);
+		plan = plan_restore(&repository, NULL, false);
 		if (plan == NULL || life.lost >= life.lsn / SEGMENT * SEGMENT ||
 		    json_number_of(plan, "timeline") != life.timeline) {
 			json_decref(plan);
@@ -334,12 +334,12 @@ test_damaged(void)
 		live(seed);
 		for (size_t i = 1; i < repository.count; i++)
 			life.backups[i].damaged = true;
-		plan = plan_make(&repository, NULL, false);
+		plan = plan_restore(&repository, NULL, false);
 		wrong += strcmp(json_text(plan, "label"), "000") != 0 ||
 		    recover(plan) != life.newest;
 		json_decref(plan);
 		life.backups[0].damaged = true;
-		plan = plan_make(&repository, NULL, false);
+		plan = plan_restore(&repository, NULL, false);
 		unsaid += !json_is_true(json_object_get(plan, "damaged"));
 		json_decref(plan);
 	}
@@ -350,13 +350,13 @@ test_damaged(void)
 static bool
 fall_back(json_t *plan)
 {
-	static struct era era = { .catalog = &repository };
+	static struct timeline_branch branch = { .catalog = &repository };
 	const struct backup *failed = catalog_find(&repository,
 	    json_text(plan, "label"));
 
 	return failed != NULL &&
-	    era_read(&era, (uint32_t)json_number_of(plan, "timeline")) == 1 &&
-	    plan_fall_back(plan, failed, &era, true);
+	    branch_read(&branch, (uint32_t)json_number_of(plan, "timeline")) == 1 &&
+	    plan_fall_back(plan, failed, &branch, true);
 }
 
 /* For every moment of a life, one backup after the other proves unreadable. */
@@ -370,7 +370,7 @@ test_unreadable(void)
 		for (int step = 0; step < STEPS - 1; step++) {
 			json_t *to = json_pack("{s:I}", "time_us",
 			    (json_int_t)BEGIN_US + step * STEP_US + STEP_US / 2);
-			json_t *plan = plan_make(&repository, to, false);
+			json_t *plan = plan_restore(&repository, to, false);
 
 			for (; fall_back(plan); tried++)
 				wrong += recover(plan) != life.seen[step];
@@ -402,9 +402,9 @@ use_script(const struct wal_event *events, size_t count)
 {
 	script = events;
 	script_len = count;
-	repository.count = repository.stock.count = 0;
+	repository.count = repository.segments.count = 0;
 	repository.newest = 1;
-	stock(1, SEGMENT, (events[count - 1].lsn.value / SEGMENT + 1) * SEGMENT);
+	segments(1, SEGMENT, (events[count - 1].lsn.value / SEGMENT + 1) * SEGMENT);
 	add_backup(1);
 }
 
@@ -414,7 +414,7 @@ stops(const char *xid, int second, const char *expected, const char *name)
 {
 	json_t *to = xid != NULL ? json_pack("{s:s}", "xid", xid) :
 	    json_pack("{s:I}", "time_us", (json_int_t)AT(second));
-	json_t *plan = plan_make(&repository, to, false);
+	json_t *plan = plan_restore(&repository, to, false);
 	char got[64] = "refused";
 	lsn_t lsn = { 0 };
 
@@ -471,7 +471,7 @@ test_order_of_attempts(void)
 		add_backup(i + 1);
 		snprintf(life.backups[i].label, LABEL_SIZE, "%s", labels[i]);
 	}
-	plan = plan_make(&repository, NULL, false);
+	plan = plan_restore(&repository, NULL, false);
 	while (fall_back(plan))
 		snprintf(tried + strlen(tried), sizeof(tried) - strlen(tried),
 		    "%s ", json_text(plan, "label"));
@@ -507,7 +507,7 @@ main(void)
 			    STEP_US / 2;
 			json_t *to = json_pack("{s:I}", "time_us",
 			    (json_int_t)time_us);
-			json_t *plan = plan_make(&repository, to, false);
+			json_t *plan = plan_restore(&repository, to, false);
 
 			if (plan == NULL) {
 				refused++;

@@ -12,9 +12,9 @@
 const char *mutant;
 
 static char scratch[] = "/tmp/backup_settings_test.XXXXXX";
-static struct run test_run = { .dir = "/run/x", .conf.node = "n1",
+static struct backup_run test_run = { .dir = "/run/x", .conf.node = "n1",
 	.pg = { .data_dir = "node", .config_file = "node/postgresql.conf" } };
-static struct copy test_copy = { .run = &test_run, .port = "1", .beside = true,
+static struct restored_copy test_copy = { .run = &test_run, .port = "1", .beside = true,
 	.place = { .dir = ".", .pg = { .data_dir = "data", .major = 15 } } };
 
 static void
@@ -91,12 +91,12 @@ static void
 test_log(void)
 {
 	put_file(COPY_LOG, "FATAL:  could not load library \"/l/citus.so\": x\n");
-	ok(copy_log_mend_cause(&test_copy), "a broken library is left out");
-	ok(!copy_log_mend_cause(&test_copy), "... once");
+	ok(copy_log_fix_cause(&test_copy), "a broken library is left out");
+	ok(!copy_log_fix_cause(&test_copy), "... once");
 	expect(LIBRARIES, "a,\"b c\"");
 	put_file(COPY_LOG, "LOG:  invalid value for parameter \"Work_Mem\": \"x\"\n"
 	    "FATAL:  configuration file \"x\" contains errors\n");
-	ok(copy_log_mend_cause(&test_copy), "an invalid value is left out");
+	ok(copy_log_fix_cause(&test_copy), "an invalid value is left out");
 	expect("work_mem", "(not set)");
 	ok(strstr(test_copy.notes, "citus") != NULL && strstr(test_copy.notes,
 	    "work_mem") != NULL, "both are named");
@@ -107,7 +107,7 @@ test_log(void)
 	    "the time of the last commit");
 	ok(copy_log_position(&test_copy, 64 * MB).value == UINT64_C(0x108000000),
 	    "the position of recovery");
-	ok(!copy_log_mend_cause(&test_copy), "other failures are final");
+	ok(!copy_log_fix_cause(&test_copy), "other failures are final");
 }
 
 int

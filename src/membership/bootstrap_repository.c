@@ -31,7 +31,7 @@
 
 /* ---- running failover-backup ---- */
 
-struct output {
+struct restore_output {
 	const struct found_source *source;
 	FILE *answer;
 };
@@ -50,7 +50,7 @@ report(const struct found_source *source, const char *text)
 static void
 on_line(void *arg, const char *line, bool is_error)
 {
-	struct output *output = arg;
+	struct restore_output *output = arg;
 
 	(void)is_error;
 	if (line[0] == BACKUP_PROGRESS_MARK)
@@ -66,7 +66,7 @@ run(const struct found_source *source, enum backup_verb verb, bool dry_run,
 {
 	char *line, *text = NULL;
 	size_t size = 0;
-	struct output output = { source, open_memstream(&text, &size) };
+	struct restore_output output = { source, open_memstream(&text, &size) };
 	struct backup_request request = backup_request_read(source->order);
 	struct backup_reply reply;
 	json_t *result = NULL, *data;

@@ -18,7 +18,7 @@
 #include "lib/log.h"
 #include "postgres/postgres_restored.h"
 
-#define TIDY_AGAIN_MS	30000
+#define CLEANUP_RETRY_MS	30000
 #define FEED_EVERY_MS	1000
 #define FEED_AGAIN_MS	5000
 
@@ -38,9 +38,9 @@ backups_new(struct server *server, const struct node_asker *asker,
 	snprintf(backups->dir, sizeof(backups->dir), "%s/" REPOSITORY_DIRECTORY,
 	    server->local->conf.run_dir);
 	for (i = 0; i < REPOSITORIES_MAX; i++)
-		backups->chores[i] = (struct shift){ .backups = backups,
+		backups->jobs[i] = (struct backup_runner){ .backups = backups,
 		    .number = i };
-	backups->restore.backups = backups->tidy.backups = backups;
+	backups->restore.backups = backups->cleanup.backups = backups;
 	backups->feed.backups = backups;
 	return backups;
 }
@@ -54,7 +54,7 @@ or_empty(const char *text)
 
 /* Its words, or those of its data. */
 static const char *
-words_of(const struct backup_reply *reply)
+reply_text(const struct backup_reply *reply)
 {
 	return reply->error != NULL ? reply->error :
 	    or_empty(backup_result_read(reply->data).text);
@@ -63,67 +63,67 @@ words_of(const struct backup_reply *reply)
 /* ---- chores ---- */
 
 static json_t *
-judge_chore(struct shift *shift, const struct backup_reply *reply)
+job_ended(struct backup_runner *runner, const struct backup_reply *reply)
 {
 	const struct chore_run *run =
-	    &shift->backups->local->state.repositories[shift->number].run;
+	    &runner->backups->local->state.repositories[runner->number].run;
 	const struct backup_result result = backup_result_read(reply->data);
 	int change = reply->error != NULL ? CHORE_FAILED : CHORE_DONE;
 
 	if (result.needs_backup.value)
 		change = CHORE_BROKEN;
-	shift->backups->looked = false;
+	runner->backups->markers_checked = false;
 	return backup_report_json(&(struct backup_report){
 	    .job_change = change,
-	    .number = { true, shift->number },
-	    .run = { true, (json_int_t)strtoul(shift->key, NULL, 10) },
+	    .number = { true, runner->number },
+	    .run = { true, (json_int_t)strtoul(runner->key, NULL, 10) },
 	    .job_kind = { true, result.full.value ? CHORE_FULL : run->chore },
-	    .text = words_of(reply) });
+	    .text = reply_text(reply) });
 }
 
 /* A backup that has lost its primary would hang for a minute. */
 static void
-chore_turn(struct shift *shift)
+advance_job(struct backup_runner *runner)
 {
 	static const enum backup_verb verbs[CHORE_COUNT] = { VERB_UNKNOWN,
 		VERB_BACKUP, VERB_BACKUP, VERB_TEST, VERB_WALK };
-	const struct local *local = shift->backups->local;
+	const struct local *local = runner->backups->local;
 	const struct state *state = &local->state;
-	const struct chore_run *run = &state->repositories[shift->number].run;
-	char key[SHIFT_KEY_MAX] = "";
+	const struct chore_run *run = &state->repositories[runner->number].run;
+	char key[RUNNER_KEY_MAX] = "";
 
 	if (run->chore != CHORE_NONE && run->runner_id == local_self(local) &&
 	    (run->chore == CHORE_TEST || (state_phase(state) == REIGN_OPEN &&
 	    run->epoch == state_reign(state)->epoch)))
 		snprintf(key, sizeof(key), "%" PRIu32, run->id);
 	/* A test that is interrupted leaves its copy behind. */
-	if (strcmp(key, shift->key) != 0)
-		shift->backups->looked = false;
-	if (!shift_is_due(shift, key))
+	if (strcmp(key, runner->key) != 0)
+		runner->backups->markers_checked = false;
+	if (!runner_is_due(runner, key))
 		return;
 	if (run->chore != CHORE_WALK)
 		log_info("backup", "the %s begins", chore_name(run->chore));
-	shift_begin(shift, &(struct backup_request){
+	runner_start(runner, &(struct backup_request){
 	    .verb = verbs[run->chore],
-	    .number = shift->number,
+	    .number = runner->number,
 	    .full = run->chore == CHORE_FULL,
 	    .source = state_name(run->source_id, state),
-	    .known_damage = state->repositories[shift->number].walk.text },
-	    judge_chore);
+	    .known_damage = state->repositories[runner->number].walk.text },
+	    job_ended);
 }
 
 /* ---- the restored copy ---- */
 
 static json_t *
-judge_restore(struct shift *shift, const struct backup_reply *reply)
+restore_ended(struct backup_runner *runner, const struct backup_reply *reply)
 {
-	const struct state *state = &shift->backups->local->state;
+	const struct state *state = &runner->backups->local->state;
 	const struct backup_result result = backup_result_read(reply->data);
 	const struct job *job = state_restore_job(state);
-	const enum backup_verb verb = shift->verb;
+	const enum backup_verb verb = runner->verb;
 	int change = RESTORE_FAIL;
 
-	shift->backups->looked = false;
+	runner->backups->markers_checked = false;
 	if (verb == VERB_CLOSE) {
 		/* The job gives up, and the copy is opened again. */
 		if (reply->error != NULL || job == NULL)
@@ -135,15 +135,15 @@ judge_restore(struct shift *shift, const struct backup_reply *reply)
 		change = RESTORE_MADE;
 	return backup_report_json(&(struct backup_report){
 	    .restore_change = change,
-	    .timeline = { true, (json_int_t)strtoul(shift->key, NULL, 10) },
+	    .timeline = { true, (json_int_t)strtoul(runner->key, NULL, 10) },
 	    .closed_for = { true, job != NULL ? job->id : 0 },
 	    .parent = { true, result.parent.value },
 	    .fork = or_empty(result.fork),
-	    .text = words_of(reply) });
+	    .text = reply_text(reply) });
 }
 
 static bool
-is_ours(const struct backups *backups)
+is_restoring_here(const struct backups *backups)
 {
 	const struct restore *restore = &backups->local->state.restore;
 
@@ -171,31 +171,31 @@ static bool
 waits_for_test(const struct backups *backups)
 {
 	return backups->local->state.restore.step == RESTORE_MAKING &&
-	    (is_testing(backups) || backups->tidy.errand != NULL);
+	    (is_testing(backups) || backups->cleanup.process != NULL);
 }
 
 static void
-restore_turn(struct backups *backups)
+advance_restore(struct backups *backups)
 {
 	const struct restore *restore = &backups->local->state.restore;
 	const struct job *job = state_restore_job(&backups->local->state);
 	struct backup_request request = { .timeline = restore->timeline,
 		.verb = job != NULL ? VERB_CLOSE : VERB_OPEN };
-	char key[SHIFT_KEY_MAX] = "";
+	char key[RUNNER_KEY_MAX] = "";
 
 	if (restore->step == RESTORE_MAKING)
 		request.verb = VERB_MAKE;
-	if (is_ours(backups) && restore->step != RESTORE_TAKEN)
+	if (is_restoring_here(backups) && restore->step != RESTORE_TAKEN)
 		snprintf(key, sizeof(key), "%" PRIu32 " %d %" PRIu32,
 		    restore->timeline, (int)request.verb,
 		    job != NULL ? job->id : 0);
 	/* Also one that is called off may have left something. */
 	if (strcmp(key, backups->restore.key) != 0)
-		backups->looked = false;
-	if (!shift_is_due(&backups->restore, key) || waits_for_test(backups))
+		backups->markers_checked = false;
+	if (!runner_is_due(&backups->restore, key) || waits_for_test(backups))
 		return;
 	request.plan = json_loads(restore->plan, 0, NULL);
-	shift_begin(&backups->restore, &request, judge_restore);
+	runner_start(&backups->restore, &request, restore_ended);
 	json_decref(request.plan);
 }
 
@@ -212,21 +212,21 @@ has_marker(const struct conf *conf, const char *name)
 }
 
 static json_t *
-judge_tidy(struct shift *shift, const struct backup_reply *reply)
+cleanup_ended(struct backup_runner *runner, const struct backup_reply *reply)
 {
-	shift->backups->looked = false;
-	shift_again(shift, reply->error != NULL ? TIDY_AGAIN_MS : 0);
+	runner->backups->markers_checked = false;
+	runner_repeat(runner, reply->error != NULL ? CLEANUP_RETRY_MS : 0);
 	return NULL;
 }
 
 static void
-tidy_turn(struct backups *backups)
+advance_cleanup(struct backups *backups)
 {
 	const char *marker = "";
 
 	/* The markers of work that is under way here do not matter yet. */
-	if (!backups->looked) {
-		int copy = is_ours(backups) ?
+	if (!backups->markers_checked) {
+		int copy = is_restoring_here(backups) ?
 		    0 :
 		    has_marker(&backups->local->conf, RESTORED_COPY);
 		int test = is_testing(backups) ?
@@ -235,16 +235,16 @@ tidy_turn(struct backups *backups)
 
 		backups->has_copy = copy == 1;
 		backups->has_test = test == 1;
-		backups->looked = copy >= 0 && test >= 0 &&
-		    !is_testing(backups) && !is_ours(backups);
+		backups->markers_checked = copy >= 0 && test >= 0 &&
+		    !is_testing(backups) && !is_restoring_here(backups);
 	}
-	if (backups->has_copy && !is_ours(backups))
+	if (backups->has_copy && !is_restoring_here(backups))
 		marker = RESTORED_COPY;
 	else if (backups->has_test && !is_testing(backups))
 		marker = RESTORED_TEST;
-	if (shift_is_due(&backups->tidy, marker))
-		shift_begin(&backups->tidy, &(struct backup_request){
-		    .verb = VERB_DISCARD, .marker = marker }, judge_tidy);
+	if (runner_is_due(&backups->cleanup, marker))
+		runner_start(&backups->cleanup, &(struct backup_request){
+		    .verb = VERB_DISCARD, .marker = marker }, cleanup_ended);
 }
 
 bool
@@ -256,32 +256,32 @@ backups_has_copy(const struct backups *backups)
 /* ---- the second repository ---- */
 
 static json_t *
-judge_feed(struct shift *shift, const struct backup_reply *reply)
+feed_ended(struct backup_runner *runner, const struct backup_reply *reply)
 {
-	struct backups *backups = shift->backups;
+	struct backups *backups = runner->backups;
 	const struct backup_result result = backup_result_read(reply->data);
 	char text[LSN_TEXT_MAX];
 	lsn_t lsn;
 
 	if (lsn_parse(result.lsn, &lsn) == 0)
 		backups->fed.lsn = lsn;
-	shift_again(shift, words_of(reply)[0] != '\0' ? FEED_AGAIN_MS :
+	runner_repeat(runner, reply_text(reply)[0] != '\0' ? FEED_AGAIN_MS :
 	    FEED_EVERY_MS);
 	return backup_report_json(&(struct backup_report){
 	    .job_change = CHORE_FED,
 	    .number = { true, 1 },
 	    .epoch = { true, (json_int_t)backups->fed.epoch },
 	    .lsn = lsn_format(backups->fed.lsn, text),
-	    .text = words_of(reply) });
+	    .text = reply_text(reply) });
 }
 
 /* Under the lease, as the gate has it: no other WAL is the cluster's. */
 static void
-feed_turn(struct backups *backups)
+advance_feed(struct backups *backups)
 {
 	const struct state *state = &backups->local->state;
 	const struct repository *second = &state->repositories[1];
-	char key[SHIFT_KEY_MAX] = "", text[2][LSN_TEXT_MAX];
+	char key[RUNNER_KEY_MAX] = "", text[2][LSN_TEXT_MAX];
 	struct report report;
 	lsn_t end;
 
@@ -293,16 +293,16 @@ feed_turn(struct backups *backups)
 	if (key[0] != '\0' && strcmp(key, backups->feed.key) != 0)
 		backups->fed = (struct position){ state_reign(state)->epoch,
 		    repository_to_feed(state, second->fed) };
-	if (!shift_is_due(&backups->feed, key))
+	if (!runner_is_due(&backups->feed, key))
 		return;
 	memset(&report, 0, sizeof(report));
 	probe_fill_report(backups->server->probe, backups->local->now, &report);
 	end = wal_segment_begin(report.flush_lsn, state->archived.segment_bytes);
 	if (end.value > backups->fed.lsn.value)
-		shift_begin(&backups->feed, &(struct backup_request){
+		runner_start(&backups->feed, &(struct backup_request){
 		    .verb = VERB_FEED,
 		    .from_lsn = lsn_format(backups->fed.lsn, text[0]),
-		    .to_lsn = lsn_format(end, text[1]) }, judge_feed);
+		    .to_lsn = lsn_format(end, text[1]) }, feed_ended);
 }
 
 void
@@ -320,13 +320,13 @@ backups_turn(struct backups *backups)
 	/* Work for which a secret is lacking waits for it. */
 	if (backups_files_are_complete(backups))
 		for (i = 0; i < REPOSITORIES_MAX; i++)
-			chore_turn(&backups->chores[i]);
+			advance_job(&backups->jobs[i]);
 	if (!local->conf.has_postgresql)
 		return;
 	/* A restore waits for a removal, and a cancelled one needs a removal. */
 	if (local->state.restore.step == RESTORE_MAKING)
-		tidy_turn(backups);
-	restore_turn(backups);
-	tidy_turn(backups);
-	feed_turn(backups);
+		advance_cleanup(backups);
+	advance_restore(backups);
+	advance_cleanup(backups);
+	advance_feed(backups);
 }

@@ -65,7 +65,7 @@ settings_json(const struct settings *settings)
 }
 
 static json_t *
-ledger_json(const struct state *state)
+epoch_history_json(const struct state *state)
 {
 	json_t *ledger = json_array();
 	const struct reign *reign;
@@ -101,7 +101,7 @@ cluster_json(const struct state *state)
 	    (json_int_t)state->archived.segment_bytes, "primary",
 	    state_phase(state) == REIGN_OPEN ? reign->name : "", "members",
 	    members_json(state), "settings", settings_json(&state->settings),
-	    "ledger", ledger_json(state), "repositories",
+	    "ledger", epoch_history_json(state), "repositories",
 	    kept_repositories_list(state, false));
 }
 

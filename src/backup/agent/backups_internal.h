@@ -6,27 +6,27 @@
 
 #include "backup/backups.h"
 
-#define SHIFT_KEY_MAX	48
+#define RUNNER_KEY_MAX	48
 #define ANNOUNCEMENTS_MAX 8
 
 /* One kind of work that the agreed state may have for this node. */
-struct shift {
+struct backup_runner {
 	struct backups *backups;
-	char key[SHIFT_KEY_MAX];	/* what it is for; "" = nothing */
-	struct errand *errand;
+	char key[RUNNER_KEY_MAX];	/* what it is for; "" = nothing */
+	struct backup_process *process;
 	enum backup_verb verb;		/* of the last request */
 	bool ended;
 	monotime_t not_before;		/* it is begun again then */
 	/* What the coordinator is to hear of that; NULL = nothing. */
-	json_t *(*judge)(struct shift *shift, const struct backup_reply *reply);
-	json_t *news;			/* told until the key is another */
-	monotime_t told;
+	json_t *(*on_result)(struct backup_runner *runner, const struct backup_reply *reply);
+	json_t *report;			/* told until the key is another */
+	monotime_t sent_at;
 	unsigned number;		/* of the repository */
 };
 
 /* Of backups_restorable(). */
-struct listing {
-	struct errand *errand;
+struct restorable_cache {
+	struct backup_process *process;
 	monotime_t begun, again;
 	int64_t set_us;			/* these two: another, and it is old */
 	uint64_t runs;
@@ -57,9 +57,9 @@ struct backups {
 	unsigned asks;			/* whom to ask for a secret next */
 	bool keeping;			/* a fetched secret is being stored */
 
-	struct shift chores[REPOSITORIES_MAX], restore, tidy, feed;
-	bool looked, has_copy, has_test;	/* by their markers */
-	struct listing listing;
+	struct backup_runner jobs[REPOSITORIES_MAX], restore, cleanup, feed;
+	bool markers_checked, has_copy, has_test;	/* by their markers */
+	struct restorable_cache listing;
 	struct position fed;		/* by this agent */
 	struct announcement announced[ANNOUNCEMENTS_MAX];
 };
@@ -73,19 +73,19 @@ bool	backups_files_are_complete(const struct backups *backups);
 void	backups_fetch_secret(struct backups *backups, uint64_t mark);
 void	backups_forget_secret(struct backups *backups, uint64_t mark);
 
-/* ---- backups_news.c ---- */
-void	backups_tell(struct backups *backups, json_t *news);
+/* ---- backups_report.c ---- */
+void	backups_send_report(struct backups *backups, json_t *report);
 
-/* ---- backups_shift.c ---- */
+/* ---- backup_runner.c ---- */
 /*
  * The shift is for key now; whatever it was for before is ended.  True: it is to
  * be begun, by shift_begin().
  */
-bool	shift_is_due(struct shift *shift, const char *key);
+bool	runner_is_due(struct backup_runner *runner, const char *key);
 /* Takes order, which gets the repositories. */
-void	shift_begin(struct shift *shift, struct backup_request *request,
-	    json_t *(*judge)(struct shift *, const struct backup_reply *));
+void	runner_start(struct backup_runner *runner, struct backup_request *request,
+	    json_t *(*on_result)(struct backup_runner *, const struct backup_reply *));
 /* From judge: the same once more, after that time. */
-void	shift_again(struct shift *shift, int64_t in_ms);
+void	runner_repeat(struct backup_runner *runner, int64_t in_ms);
 
 #endif

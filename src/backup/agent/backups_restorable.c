@@ -8,10 +8,10 @@
 
 #include "lib/json_text.h"
 
-#define GOOD_MS		600000
-#define LEAST_MS	10000	/* between two listings, whatever has changed */
+#define CACHE_MS		600000
+#define MIN_INTERVAL_MS	10000	/* between two listings, whatever has changed */
 #define RETRY_MS	60000
-#define PATIENCE_MS	1800000
+#define TIMEOUT_MS	1800000
 
 static void
 ignore_progress(void *arg, const char *text)
@@ -23,15 +23,15 @@ ignore_progress(void *arg, const char *text)
 static void
 keep(struct backups *backups, json_t *repositories, const char *error)
 {
-	struct listing *listing = &backups->listing;
+	struct restorable_cache *listing = &backups->listing;
 
 	json_decref(listing->result);
 	listing->result = json_pack("{s:I,s:o,s:o}", "time", (json_int_t)(
 	    local_wall_us(backups->local) / 1000000), "repositories", repositories,
 	    "error", error[0] != '\0' ? control_text(error) : json_null());
-	listing->errand = NULL;
+	listing->process = NULL;
 	listing->again = monotime_add_ms(backups->local->now, error[0] != '\0' ?
-	    RETRY_MS : GOOD_MS);
+	    RETRY_MS : CACHE_MS);
 }
 
 static void
@@ -56,17 +56,17 @@ listed(void *arg, const struct backup_reply *reply)
 static void
 begin(struct backups *backups)
 {
-	static const struct errand_callbacks callbacks = { ignore_progress, listed };
+	static const struct backup_process_callbacks callbacks = { ignore_progress, listed };
 	char errmsg[ERRMSG_MAX];
 	json_t *list = backups_repositories(backups->local, errmsg);
 
 	backups->listing.begun = backups->local->now;
 	if (list != NULL)
-		backups->listing.errand = errand_start(backups,
+		backups->listing.process = backup_process_start(backups,
 		    &(struct backup_request){ .verb = VERB_LIST,
 		    .repositories = list }, &callbacks, backups, errmsg);
 	json_decref(list);
-	if (backups->listing.errand == NULL)
+	if (backups->listing.process == NULL)
 		keep(backups, json_array(), errmsg);
 }
 
@@ -74,7 +74,7 @@ json_t *
 backups_restorable(struct backups *backups)
 {
 	const struct state *state = &backups->local->state;
-	struct listing *listing = &backups->listing;
+	struct restorable_cache *listing = &backups->listing;
 	int64_t age_ms = monotime_diff_ms(backups->local->now, listing->begun);
 	int64_t set_us = 0;
 	uint64_t runs = 0;
@@ -85,17 +85,17 @@ backups_restorable(struct backups *backups)
 		runs += state->repositories[i].backup.good_id;
 	}
 	if (set_us != listing->set_us) {
-		errand_abandon(listing->errand);
+		backup_process_kill(listing->process);
 		json_decref(listing->result);
-		*listing = (struct listing){ .set_us = set_us };
+		*listing = (struct restorable_cache){ .set_us = set_us };
 	}
 	if (i == 0)
 		return json_null();
-	if (listing->errand != NULL && age_ms > PATIENCE_MS) {
-		errand_abandon(listing->errand);
+	if (listing->process != NULL && age_ms > TIMEOUT_MS) {
+		backup_process_kill(listing->process);
 		keep(backups, json_array(), "the repository does not answer");
-	} else if (listing->errand == NULL && (!monotime_before(backups->local->now,
-	    listing->again) || (runs != listing->runs && age_ms >= LEAST_MS))) {
+	} else if (listing->process == NULL && (!monotime_before(backups->local->now,
+	    listing->again) || (runs != listing->runs && age_ms >= MIN_INTERVAL_MS))) {
 		listing->runs = runs;
 		begin(backups);
 	}

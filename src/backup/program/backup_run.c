@@ -39,7 +39,7 @@ clean_environment(void)
 
 /* Whatever the user has set for everybody: a backup is a long, idle session. */
 static void
-free_sessions(unsigned major)
+disable_timeouts(unsigned major)
 {
 	char options[256];
 
@@ -51,7 +51,7 @@ free_sessions(unsigned major)
 }
 
 static int
-read_cluster(struct run *run)
+read_cluster(struct backup_run *run)
 {
 	char path[CONF_PATH_MAX];
 	json_t *cluster;
@@ -66,7 +66,7 @@ read_cluster(struct run *run)
 }
 
 int
-run_init(struct run *run, const char *dir)
+run_init(struct backup_run *run, const char *dir)
 {
 	char path[CONF_PATH_MAX];
 
@@ -76,14 +76,14 @@ run_init(struct run *run, const char *dir)
 	    conf_read(&run->conf, path, run->errmsg) != 0 ||
 	    read_cluster(run) != 0)
 		return -1;
-	free_sessions((unsigned)json_number_of(run->cluster, "major"));
+	disable_timeouts((unsigned)json_number_of(run->cluster, "major"));
 	return 0;
 }
 
 /* ---- words ---- */
 
 void
-run_say(struct run *run, const char *format, ...)
+run_progress(struct backup_run *run, const char *format, ...)
 {
 	char text[ERRMSG_MAX];
 	va_list args;
@@ -102,7 +102,7 @@ run_say(struct run *run, const char *format, ...)
 }
 
 int
-run_refuse(struct run *run, const char *hint, const char *format, ...)
+run_fail_hint(struct backup_run *run, const char *hint, const char *format, ...)
 {
 	char text[ERRMSG_MAX];
 	va_list args;
@@ -115,7 +115,7 @@ run_refuse(struct run *run, const char *hint, const char *format, ...)
 }
 
 int
-run_blame(struct run *run, const char *words)
+run_prefix_error(struct backup_run *run, const char *words)
 {
 	char cause[ERRMSG_MAX];
 
@@ -155,7 +155,7 @@ sweep(const char *parent)
 }
 
 int
-run_scratch(struct run *run, const char *name, char path[CONF_PATH_MAX])
+run_scratch(struct backup_run *run, const char *name, char path[CONF_PATH_MAX])
 {
 	char parent[CONF_PATH_MAX], pid[24];
 
@@ -176,7 +176,7 @@ run_scratch(struct run *run, const char *name, char path[CONF_PATH_MAX])
 }
 
 void
-run_end(struct run *run)
+run_end(struct backup_run *run)
 {
 	if (run->scratch[0] != '\0')
 		remove_tree(run->scratch);
@@ -209,19 +209,19 @@ free_bytes(const char *path)
 /* ---- the cluster ---- */
 
 json_t *
-run_member(const struct run *run, const char *node)
+run_member(const struct backup_run *run, const char *node)
 {
 	return json_object_get(json_object_get(run->cluster, "members"), node);
 }
 
 bool
-run_has_data(const struct run *run, const char *node)
+run_has_data(const struct backup_run *run, const char *node)
 {
 	return json_is_true(json_object_get(run_member(run, node), "data"));
 }
 
 const char *
-run_primary(struct run *run)
+run_primary(struct backup_run *run)
 {
 	const char *primary = json_text(run->cluster, "primary");
 
@@ -234,24 +234,24 @@ run_primary(struct run *run)
 /* ---- sessions on this node's PostgreSQL ---- */
 
 PGresult *
-session_ask(struct run *run, PGconn *conn, const char *sql)
+run_query(struct backup_run *run, PGconn *conn, const char *sql)
 {
 	PGresult *result = PQexec(conn, sql);
-	const char *said = PQerrorMessage(conn);
+	const char *message = PQerrorMessage(conn);
 
 	if (PQresultStatus(result) == PGRES_TUPLES_OK ||
 	    PQresultStatus(result) == PGRES_COMMAND_OK)
 		return result;
-	fail(run->errmsg, "%.*s", (int)strcspn(said, "\n"), said);
+	fail(run->errmsg, "%.*s", (int)strcspn(message, "\n"), message);
 	PQclear(result);
 	return NULL;
 }
 
 int
-session_do(struct run *run, PGconn *conn, const char *sql, char *text,
+run_execute(struct backup_run *run, PGconn *conn, const char *sql, char *text,
     size_t size)
 {
-	PGresult *result = session_ask(run, conn, sql);
+	PGresult *result = run_query(run, conn, sql);
 
 	if (result == NULL)
 		return -1;
@@ -263,11 +263,11 @@ session_do(struct run *run, PGconn *conn, const char *sql, char *text,
 }
 
 PGconn *
-session_open(struct run *run)
+run_connect(struct backup_run *run)
 {
 	PGconn *conn = postgres_connect(&run->pg, run->errmsg);
 
-	if (conn == NULL || session_do(run, conn, "SET statement_timeout = 0; "
+	if (conn == NULL || run_execute(run, conn, "SET statement_timeout = 0; "
 	    "SET lock_timeout = 0; SET synchronous_commit = local", NULL, 0) == 0)
 		return conn;
 	PQfinish(conn);

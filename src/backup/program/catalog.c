@@ -81,7 +81,7 @@ read_stanza(struct catalog *catalog, const json_t *stanza)
 {
 	const json_t *list = below(stanza, "db"), *backups = below(stanza, "backup");
 	const json_t *db = json_array_get(list, json_array_size(list) - 1), *one;
-	struct run *run = catalog->engine.run;
+	struct backup_run *run = catalog->repo.run;
 	size_t i;
 
 	catalog->exists = db != NULL;
@@ -90,10 +90,10 @@ read_stanza(struct catalog *catalog, const json_t *stanza)
 	catalog->major = (unsigned)strtoul(json_text(db, "version"), NULL, 10);
 	snprintf(catalog->directory, sizeof(catalog->directory), "%.8s-%d",
 	    json_text(db, "version"), (int)json_number_of(db, "id"));
-	catalog->stock.segment_bytes = (uint32_t)json_number_of(run->cluster,
+	catalog->segments.segment_bytes = (uint32_t)json_number_of(run->cluster,
 	    "segment_bytes");
-	if (catalog->stock.segment_bytes == 0)
-		catalog->stock.segment_bytes = guess_segment_bytes(backups);
+	if (catalog->segments.segment_bytes == 0)
+		catalog->segments.segment_bytes = guess_segment_bytes(backups);
 	catalog->backups = calloc(json_array_size(backups) + 1,
 	    sizeof(*catalog->backups));
 	if (catalog->backups == NULL)
@@ -101,7 +101,7 @@ read_stanza(struct catalog *catalog, const json_t *stanza)
 	json_array_foreach(backups, i, one)
 		if (json_number_of(below(one, "database"), "id") ==
 		    json_number_of(db, "id") && read_backup(one,
-		    catalog->stock.segment_bytes,
+		    catalog->segments.segment_bytes,
 		    &catalog->backups[catalog->count]))
 			catalog->count++;
 	return 0;
@@ -134,26 +134,26 @@ compare_files(const void *a, const void *b)
 }
 
 static int
-read_stock(struct catalog *catalog, char *names)
+read_segments(struct catalog *catalog, char *names)
 {
-	struct wal_stock *stock = &catalog->stock;
+	struct wal_stock *segments = &catalog->segments;
 	size_t count = 0, room = 1, i;
 	char *line;
 
 	for (line = names; *line != '\0'; line++)
 		room += *line == '\n';
-	stock->ranges = calloc(room, sizeof(*stock->ranges));
-	if (stock->ranges == NULL)
-		return fail(catalog->engine.run->errmsg, "out of memory");
+	segments->ranges = calloc(room, sizeof(*segments->ranges));
+	if (segments->ranges == NULL)
+		return fail(catalog->repo.run->errmsg, "out of memory");
 	while ((line = strsep(&names, "\n")) != NULL)
-		count += read_name(line, stock->segment_bytes,
-		    &stock->ranges[count]);
-	qsort(stock->ranges, count, sizeof(*stock->ranges), compare_files);
+		count += read_name(line, segments->segment_bytes,
+		    &segments->ranges[count]);
+	qsort(segments->ranges, count, sizeof(*segments->ranges), compare_files);
 	for (i = 0; i < count; i++) {
-		catalog->newest = stock->ranges[i].timeline;
-		if (stock->count == 0 || !wal_range_join(
-		    &stock->ranges[stock->count - 1], stock->ranges[i]))
-			stock->ranges[stock->count++] = stock->ranges[i];
+		catalog->newest = segments->ranges[i].timeline;
+		if (segments->count == 0 || !wal_range_join(
+		    &segments->ranges[segments->count - 1], segments->ranges[i]))
+			segments->ranges[segments->count++] = segments->ranges[i];
 	}
 	return 0;
 }
@@ -161,32 +161,32 @@ read_stock(struct catalog *catalog, char *names)
 int
 catalog_read(struct catalog *catalog)
 {
-	json_t *info = engine_info(&catalog->engine);
+	json_t *info = pgbackrest_info(&catalog->repo);
 	char *names;
 	int result;
 
 	free(catalog->backups);
-	free(catalog->stock.ranges);
-	*catalog = (struct catalog){ .engine = catalog->engine };
+	free(catalog->segments.ranges);
+	*catalog = (struct catalog){ .repo = catalog->repo };
 	if (info == NULL)
 		return -1;
 	result = read_stanza(catalog, json_array_get(info, 0));
 	json_decref(info);
 	if (result != 0 || !catalog->exists)
 		return result;
-	names = engine_list(&catalog->engine, catalog->directory);
-	result = names != NULL ? read_stock(catalog, names) : -1;
+	names = pgbackrest_list(&catalog->repo, catalog->directory);
+	result = names != NULL ? read_segments(catalog, names) : -1;
 	free(names);
 	return result;
 }
 
 int
-catalog_open(struct run *run, size_t number, struct catalog *catalog)
+catalog_open(struct backup_run *run, size_t number, struct catalog *catalog)
 {
-	if (engine_open(run, number, &catalog->engine) != 0 ||
+	if (pgbackrest_open(run, number, &catalog->repo) != 0 ||
 	    catalog_read(catalog) != 0)
 		return -1;
-	return catalog->exists ? 0 : run_refuse(run, "Is its disk mounted? If it "
+	return catalog->exists ? 0 : run_fail_hint(run, "Is its disk mounted? If it "
 	    "was emptied, run failoverctl backup setup again.", "%s has no stanza "
-	    "\"%s\"", catalog->engine.spec.place, catalog->engine.spec.stanza);
+	    "\"%s\"", catalog->repo.spec.place, catalog->repo.spec.stanza);
 }

@@ -7,7 +7,7 @@
 #ifndef FAILOVER_BACKUP_CATALOG_H
 #define FAILOVER_BACKUP_CATALOG_H
 
-#include "engine.h"
+#include "pgbackrest.h"
 #include "postgres/lineage.h"
 
 #define LABEL_SIZE	64
@@ -26,18 +26,18 @@ struct backup {
 };
 
 struct catalog {
-	struct engine engine;
+	struct pgbackrest repo;
 	bool exists;			/* the stanza */
 	char directory[32];		/* of its archive: "15-1" */
 	uint64_t system_identifier;
 	unsigned major;
 	size_t count;
 	struct backup *backups;		/* oldest first */
-	struct wal_stock stock;		/* history files too */
+	struct wal_stock segments;		/* history files too */
 	uint32_t newest;		/* timeline; 0 = none */
 };
 
-struct era {
+struct timeline_branch {
 	struct catalog *catalog;
 	uint32_t timeline;		/* its last */
 	struct lineage lineage;		/* turn: how it began */
@@ -50,7 +50,7 @@ struct wal_record {
 	int64_t at_us;
 };
 
-struct stretch {
+struct recovery_window {
 	const struct backup *first;
 	lsn_t reach;			/* where its WAL ends */
 	/* era_measure(): */
@@ -62,30 +62,30 @@ struct stretch {
 /* Of catalog->engine, which is open. */
 int	catalog_read(struct catalog *catalog);
 /* Opens that of the order, too; the stanza has to be there. */
-int	catalog_open(struct run *run, size_t number, struct catalog *catalog);
+int	catalog_open(struct backup_run *run, size_t number, struct catalog *catalog);
 
-/* ---- era.c ---- */
+/* ---- timeline_branch.c ---- */
 /* 1 when *era is the present one, or the one before it; 0: there is none. */
-int	era_first(struct catalog *catalog, struct era *era);
-int	era_before(struct era *era);
+int	branch_current(struct catalog *catalog, struct timeline_branch *branch);
+int	branch_previous(struct timeline_branch *branch);
 /* The one that ends with that timeline, of era->catalog. */
-int	era_read(struct era *era, uint32_t timeline);
+int	branch_read(struct timeline_branch *branch, uint32_t timeline);
 /* Is it of this line, and has the WAL that it needs itself? */
-bool	era_can_use(const struct era *era, const struct backup *backup);
+bool	branch_can_use(const struct timeline_branch *branch, const struct backup *backup);
 /* Newest first; stretch->first NULL = begin.  False behind the oldest. */
-bool	era_next_stretch(const struct era *era, struct stretch *stretch);
+bool	branch_next_window(const struct timeline_branch *branch, struct recovery_window *window);
 /*
  * Returns true if the stretch ends at a missing WAL file although the archive has
  * later ones, and then sets name to the name of the missing file.
  */
-bool	era_ends_in_gap(const struct era *era, const struct stretch *stretch,
+bool	branch_ends_in_gap(const struct timeline_branch *branch, const struct recovery_window *window,
 	    char name[WAL_NAME_MAX]);
 /* Reads WAL to find its times. */
-int	era_measure(const struct era *era, struct stretch *stretch);
+int	branch_measure(const struct timeline_branch *branch, struct recovery_window *window);
 
 /* ---- wal_scan.c ---- */
 /* The locations of the tablespaces that it creates, as keys of an object. */
-json_t	*wal_tablespaces(const struct era *era, const struct stretch *stretch);
+json_t	*wal_tablespaces(const struct timeline_branch *branch, const struct recovery_window *window);
 
 /* ---- plan.c ---- */
 /*
@@ -94,9 +94,9 @@ json_t	*wal_tablespaces(const struct era *era, const struct stretch *stretch);
  * WAL.  "commit_us" in the plan is the time of the last commit that is restored.
  * "missing_wal" names the file at which a plan to the end has to stop early.
  */
-json_t	*plan_make(struct catalog *catalog, const json_t *to, bool blind);
+json_t	*plan_restore(struct catalog *catalog, const json_t *to, bool blind);
 /* Gives a blind plan its exact target, once its backup has been restored. */
-int	plan_complete(const struct engine *engine, json_t *plan);
+int	plan_complete(const struct pgbackrest *repo, json_t *plan);
 
 /* ---- plan_fallback.c ---- */
 /* Returns the backup with that label, or NULL. */
@@ -108,13 +108,13 @@ const struct backup *catalog_find(const struct catalog *catalog,
  * its era do not lead to that target.
  */
 bool	plan_change_backup(json_t *plan, const struct backup *from,
-	    const struct era *era, const struct backup *to);
+	    const struct timeline_branch *branch, const struct backup *to);
 /*
  * The plan's backup could not be read.  Changes the plan to the best backup of
  * the era that has not been tried, or returns false.  same_repository says
  * whether the era is of the repository that has the failed backup.
  */
 bool	plan_fall_back(json_t *plan, const struct backup *failed,
-	    const struct era *era, bool same_repository);
+	    const struct timeline_branch *branch, bool same_repository);
 
 #endif

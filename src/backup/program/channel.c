@@ -72,7 +72,7 @@ tune(int fd)
 }
 
 static SSL *
-new_session(struct run *run)
+new_session(struct backup_run *run)
 {
 	static const char *const names[] = { "tls/ca.crt", "tls/node.crt",
 		"tls/node.key" };
@@ -92,7 +92,7 @@ new_session(struct run *run)
 
 /* node NULL: any member. */
 static int
-check_member(struct run *run, SSL *ssl, const char *node)
+check_member(struct backup_run *run, SSL *ssl, const char *node)
 {
 	char name[NAME_MAX_LEN + 1], key[2 * KEY_HASH_LEN + 1];
 	uint8_t hash[KEY_HASH_LEN];
@@ -113,7 +113,7 @@ check_member(struct run *run, SSL *ssl, const char *node)
 
 /* Takes fd. */
 static struct channel *
-secure(struct run *run, int fd, const char *node)
+secure(struct backup_run *run, int fd, const char *node)
 {
 	struct channel *channel = calloc(1, sizeof(*channel));
 
@@ -140,7 +140,7 @@ secure(struct run *run, int fd, const char *node)
 }
 
 static int
-connect_to(struct run *run, const char *address)
+connect_to(struct backup_run *run, const char *address)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	char host[ADDRESS_MAX_LEN + 1], port[16];
@@ -171,7 +171,7 @@ connect_to(struct run *run, const char *address)
 
 /* The byte that comes back says that the other side is ready for TLS. */
 struct channel *
-channel_dial(struct run *run, const char *node)
+channel_dial(struct backup_run *run, const char *node)
 {
 	const json_t *member = run_member(run, node);
 	struct channel *channel = NULL;
@@ -188,13 +188,13 @@ channel_dial(struct run *run, const char *node)
 	}
 	if (channel == NULL) {
 		snprintf(words, sizeof(words), "could not reach %s", node);
-		run_blame(run, words);
+		run_prefix_error(run, words);
 	}
 	return channel;
 }
 
 struct channel *
-channel_accept(struct run *run)
+channel_accept(struct backup_run *run)
 {
 	const char byte = PEER_STREAM;
 	struct channel *channel = NULL;
@@ -209,7 +209,7 @@ channel_accept(struct run *run)
 }
 
 struct channel *
-channel_from_agent(struct run *run)
+channel_from_agent(struct backup_run *run)
 {
 	struct channel *channel = calloc(1, sizeof(*channel));
 

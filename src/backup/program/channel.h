@@ -9,14 +9,14 @@
 
 #include "backup_run.h"
 
-struct channel *channel_dial(struct run *run, const char *node);
+struct channel *channel_dial(struct backup_run *run, const char *node);
 /* On stdin, from an agent that has checked the caller and does the TLS. */
-struct channel *channel_from_agent(struct run *run);
+struct channel *channel_from_agent(struct backup_run *run);
 /*
  * On stdin, from an older agent, which runs on after its package was upgraded and
  * passes the bare socket.  NULL with an empty errmsg: the caller is a stranger.
  */
-struct channel *channel_accept(struct run *run);
+struct channel *channel_accept(struct backup_run *run);
 void	channel_close(struct channel *channel);
 
 /* Takes value. */

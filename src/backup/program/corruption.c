@@ -27,7 +27,7 @@ void
 corruption_describe(struct catalog *catalog, const struct backup *backup,
     char text[ERRMSG_MAX])
 {
-	json_t *files = engine_corrupt_files(&catalog->engine, backup->label);
+	json_t *files = pgbackrest_corrupt_files(&catalog->repo, backup->label);
 	const size_t count = json_array_size(files);
 	char more[48] = "";
 
@@ -85,7 +85,7 @@ suspect_files(struct catalog *catalog)
 		if (!backup->damaged || json_object_get(nodes, backup->node) != NULL)
 			continue;
 		json_object_set_new(nodes, backup->node, json_true());
-		files = engine_corrupt_files(&catalog->engine, backup->label);
+		files = pgbackrest_corrupt_files(&catalog->repo, backup->label);
 		for (k = 0; k < json_array_size(files) && k < FILES_MAX; k++)
 			json_object_set_new(all, json_string_value(
 			    json_array_get(files, k)), json_true());
@@ -111,15 +111,15 @@ add_known_file(json_t *files, const char *known)
 		json_object_set_new(files, name, json_true());
 }
 
-struct survey {
+struct page_survey {
 	size_t nodes, sound;
 	char names[ERRMSG_MAX], file[CONF_PATH_MAX];
 };
 
 /* A node that cannot answer stays what it was known to be. */
 static void
-survey_node(struct run *run, const char *node, json_t *files, bool was_corrupt,
-    struct survey *survey)
+survey_node(struct backup_run *run, const char *node, json_t *files, bool was_corrupt,
+    struct page_survey *survey)
 {
 	json_t *answer = verbs_ask(run, node, &(struct backup_request){
 	    .verb = VERB_PAGES, .files = files });
@@ -140,11 +140,11 @@ survey_node(struct run *run, const char *node, json_t *files, bool was_corrupt,
 json_t *
 corruption_survey(struct catalog *catalog, const char *known)
 {
-	struct run *run = catalog->engine.run;
+	struct backup_run *run = catalog->repo.run;
 	const bool damaged = newest_is_damaged(catalog);
 	const char *source = damaged ? catalog->backups[catalog->count - 1].node :
 	    "", *node;
-	struct survey survey = { 0 };
+	struct page_survey survey = { 0 };
 	char text[2 * ERRMSG_MAX + CONF_PATH_MAX];
 	json_t *files, *member;
 	bool again;

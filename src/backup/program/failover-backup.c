@@ -29,7 +29,7 @@ watch_agent(void *unused)
 }
 
 static int
-read_order(struct run *run)
+read_request(struct backup_run *run)
 {
 	char *line = NULL;
 	size_t size = 0;
@@ -47,9 +47,9 @@ read_order(struct run *run)
 }
 
 static int
-obey(struct run *run, const char *dir)
+serve_agent(struct backup_run *run, const char *dir)
 {
-	json_t *answer = run_init(run, dir) == 0 && read_order(run) == 0 ?
+	json_t *answer = run_init(run, dir) == 0 && read_request(run) == 0 ?
 	    verbs_answer(run) :
 	    backup_reply_json(&(struct backup_reply){ .error = run->errmsg });
 	json_t *warnings = warnings_json(run);
@@ -67,7 +67,7 @@ obey(struct run *run, const char *dir)
 
 /* The agent is spared when memory runs out; a restored copy is not to be. */
 static void
-give_up_protection(void)
+reset_oom_score(void)
 {
 	FILE *file = fopen("/proc/self/oom_score_adj", "we");
 
@@ -88,13 +88,13 @@ usage(FILE *out, int status)
 int
 main(int argc, char **argv)
 {
-	static struct run run;
+	static struct backup_run run;
 	const char *name = strrchr(argv[0], '/');
 	char dir[CONF_PATH_MAX];
 
 	(void)signal(SIGPIPE, SIG_IGN);
 	(void)umask(077);
-	give_up_protection();
+	reset_oom_score();
 	if (name != NULL && strcmp(name, "/ssh") == 0 && argc > 2) {
 		file_directory_of(argv[0], dir, sizeof(dir));
 		if (run_init(&run, dir) == 0 &&
@@ -103,7 +103,7 @@ main(int argc, char **argv)
 	} else if (argc == 2 && strcmp(argv[1], "--help") == 0)
 		return usage(stdout, EXIT_SUCCESS);
 	else if (argc == 2 && argv[1][0] != '-')
-		return obey(&run, argv[1]);
+		return serve_agent(&run, argv[1]);
 	else if (argc != 3 || (strcmp(argv[2], "answer") != 0 &&
 	    strcmp(argv[2], "serve") != 0))
 		return usage(stderr, EX_USAGE);

@@ -4,26 +4,26 @@
  */
 #include <stdlib.h>
 
-#include "restore/found.h"
+#include "restore/new_cluster.h"
 
 /* Newest first; one that ends where the last begins is a part of that. */
 static void
-add_window(json_t *windows, const struct stretch *stretch)
+add_window(json_t *windows, const struct recovery_window *window)
 {
 	json_t *later = json_array_get(windows, 0);
 
-	if (later != NULL && json_number_of(later, "from_us") <= stretch->to_us)
+	if (later != NULL && json_number_of(later, "from_us") <= window->to_us)
 		json_object_set_new(later, "from_us",
-		    json_integer(stretch->from_us));
+		    json_integer(window->from_us));
 	else
 		json_array_insert_new(windows, 0, json_pack("{s:I,s:I}", "from_us",
-		    (json_int_t)stretch->from_us, "to_us",
-		    (json_int_t)stretch->to_us));
+		    (json_int_t)window->from_us, "to_us",
+		    (json_int_t)window->to_us));
 }
 
 /* Those whose WAL leads from one backup to the next, or to the present. */
 static json_t *
-epochs_json(const struct run *run, const struct backup *backup, bool is_last)
+epochs_json(const struct backup_run *run, const struct backup *backup, bool is_last)
 {
 	json_t *epochs = json_array(), *reign;
 	json_int_t timeline;
@@ -49,8 +49,8 @@ wal_bytes(const struct catalog *catalog, const struct backup *backup,
 	int64_t bytes = 0;
 	size_t i;
 
-	for (i = 0; i < catalog->stock.count; i++) {
-		range = catalog->stock.ranges[i];
+	for (i = 0; i < catalog->segments.count; i++) {
+		range = catalog->segments.ranges[i];
 		if (wal_is_history(range) || range.timeline < first.timeline ||
 		    (!is_last && range.timeline > next.timeline))
 			continue;
@@ -70,8 +70,8 @@ add_damage(json_t *object, struct catalog *catalog, const struct backup *backup)
 {
 	json_object_set_new(object, "damaged", json_boolean(backup->damaged));
 	if (backup->damaged)
-		json_object_set_new(object, "corrupt_files", engine_corrupt_files(
-		    &catalog->engine, backup->label));
+		json_object_set_new(object, "corrupt_files", pgbackrest_corrupt_files(
+		    &catalog->repo, backup->label));
 }
 
 static json_t *
@@ -91,7 +91,7 @@ backups_json(struct catalog *catalog)
 		    "bytes", (json_int_t)backup->bytes, "stored_bytes",
 		    (json_int_t)backup->stored_bytes, "wal_bytes",
 		    (json_int_t)wal_bytes(catalog, backup, is_last), "node",
-		    backup->node, "epochs", epochs_json(catalog->engine.run, backup,
+		    backup->node, "epochs", epochs_json(catalog->repo.run, backup,
 		    is_last), "restorable", 0));
 		add_damage(json_array_get(list, i), catalog, backup);
 	}
@@ -99,31 +99,31 @@ backups_json(struct catalog *catalog)
 }
 
 static int
-walk_eras(struct catalog *catalog, json_t *backups, json_t *windows)
+find_windows(struct catalog *catalog, json_t *backups, json_t *windows)
 {
-	static struct era era;
-	struct stretch stretch;
+	static struct timeline_branch branch;
+	struct recovery_window window;
 	size_t i;
 	int more;
 
-	for (more = era_first(catalog, &era); more == 1; more = era_before(&era)) {
+	for (more = branch_current(catalog, &branch); more == 1; more = branch_previous(&branch)) {
 		for (i = 0; i < catalog->count; i++)
-			if (era_can_use(&era, &catalog->backups[i]))
+			if (branch_can_use(&branch, &catalog->backups[i]))
 				json_object_set_new(json_array_get(backups, i),
 				    "restorable", json_true());
-		stretch.first = NULL;
-		while (era_next_stretch(&era, &stretch)) {
-			if (era_measure_or_estimate(&era, &stretch) != 0)
+		window.first = NULL;
+		while (branch_next_window(&branch, &window)) {
+			if (branch_measure_or_estimate(&branch, &window) != 0)
 				return -1;
-			if (stretch.to_us != 0)
-				add_window(windows, &stretch);
+			if (window.to_us != 0)
+				add_window(windows, &window);
 		}
 	}
 	return more;
 }
 
 static json_t *
-repository_json(struct run *run, size_t number)
+repository_json(struct backup_run *run, size_t number)
 {
 	static struct catalog catalog;
 	struct repository_contents contents = { 0 };
@@ -134,8 +134,8 @@ repository_json(struct run *run, size_t number)
 		contents.backups = backups_json(&catalog);
 		contents.windows = json_array();
 		contents.warnings = warnings_json(run);
-		contents.estimated = !era_can_measure(run);
-		if (walk_eras(&catalog, contents.backups, contents.windows) == 0)
+		contents.estimated = !branch_can_measure(run);
+		if (find_windows(&catalog, contents.backups, contents.windows) == 0)
 			one = repository_contents_json(&contents);
 		json_decref(contents.backups);
 		json_decref(contents.windows);
@@ -146,7 +146,7 @@ repository_json(struct run *run, size_t number)
 }
 
 json_t *
-verb_list(struct run *run)
+verb_list(struct backup_run *run)
 {
 	json_t *list = json_array(), *data;
 	size_t i;

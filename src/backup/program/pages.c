@@ -89,7 +89,7 @@ has_corrupt_page(int fd, size_t bytes, uint32_t block)
 
 /* name is like "base/5/16384.2".  Returns 1 if it is corrupt, else 0 or -1. */
 static int
-verify_file(struct run *run, const char *name, struct geometry geometry)
+verify_file(struct backup_run *run, const char *name, struct geometry geometry)
 {
 	const char *dot = strrchr(name, '.');
 	const uint32_t segment = dot != NULL ? (uint32_t)strtoul(dot + 1, NULL,
@@ -114,11 +114,11 @@ verify_file(struct run *run, const char *name, struct geometry geometry)
 }
 
 static int
-read_geometry(struct run *run, struct geometry *geometry)
+read_geometry(struct backup_run *run, struct geometry *geometry)
 {
-	PGconn *conn = session_open(run);
+	PGconn *conn = run_connect(run);
 	char text[64] = "", *rest;
-	const int result = conn == NULL ? -1 : session_do(run, conn,
+	const int result = conn == NULL ? -1 : run_execute(run, conn,
 	    "SELECT current_setting('block_size') || ' ' || setting"
 	    " FROM pg_settings WHERE name = 'segment_size'"
 	    " AND current_setting('data_checksums') = 'on'", text, sizeof(text));
@@ -135,7 +135,7 @@ read_geometry(struct run *run, struct geometry *geometry)
 
 /* Returns {"corrupt": the first of the order's "files" that is, or ""}. */
 json_t *
-verb_pages(struct run *run)
+verb_pages(struct backup_run *run)
 {
 	struct geometry geometry;
 	const char *name;

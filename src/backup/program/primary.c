@@ -17,7 +17,7 @@
 #define FEED_FILES	64	/* then the cluster hears of it */
 
 static const char *
-wal_path(const struct run *run, const char *name, char path[PATH_SIZE])
+wal_path(const struct backup_run *run, const char *name, char path[PATH_SIZE])
 {
 	snprintf(path, PATH_SIZE, "%s/pg_wal/%s", run->pg.data_dir, name);
 	return path;
@@ -25,12 +25,12 @@ wal_path(const struct run *run, const char *name, char path[PATH_SIZE])
 
 /* The statement, and then the timeline; on a standby that is an error. */
 static int
-ask_timeline(struct run *run, const char *sql, uint32_t *timeline)
+ask_timeline(struct backup_run *run, const char *sql, uint32_t *timeline)
 {
-	PGconn *conn = session_open(run);
+	PGconn *conn = run_connect(run);
 	char text[16] = "";
-	const int result = conn != NULL && session_do(run, conn, sql, NULL,
-	    0) == 0 ? session_do(run, conn, "SELECT left(pg_walfile_name("
+	const int result = conn != NULL && run_execute(run, conn, sql, NULL,
+	    0) == 0 ? run_execute(run, conn, "SELECT left(pg_walfile_name("
 	    "pg_current_wal_insert_lsn()), 8)", text, sizeof(text)) : -1;
 
 	PQfinish(conn);
@@ -39,7 +39,7 @@ ask_timeline(struct run *run, const char *sql, uint32_t *timeline)
 }
 
 static const char *
-history_path(const struct run *run, uint32_t timeline, char path[PATH_SIZE])
+history_path(const struct backup_run *run, uint32_t timeline, char path[PATH_SIZE])
 {
 	char name[WAL_NAME_MAX];
 
@@ -49,37 +49,37 @@ history_path(const struct run *run, uint32_t timeline, char path[PATH_SIZE])
 
 /* Its timeline may be older than the repository. */
 static int
-push_history(struct engine *engine, uint32_t timeline)
+push_history(struct pgbackrest *repo, uint32_t timeline)
 {
 	char path[PATH_SIZE];
 
-	return access(history_path(engine->run, timeline, path), F_OK) != 0 ? 0 :
-	    engine_push(engine, path);
+	return access(history_path(repo->run, timeline, path), F_OK) != 0 ? 0 :
+	    pgbackrest_push(repo, path);
 }
 
 /* Until its first checkpoint a new primary seems to be on the old timeline. */
 json_t *
-verb_prepare(struct run *run)
+verb_prepare(struct backup_run *run)
 {
-	struct engine engine;
+	struct pgbackrest repo;
 	uint32_t timeline;
 
 	if (ask_timeline(run, "CHECKPOINT", &timeline) != 0 ||
 	    saved_write(run) != 0 || copy_settings_save(run) != 0 ||
-	    engine_open(run, 0, &engine) != 0 ||
-	    push_history(&engine, timeline) != 0)
+	    pgbackrest_open(run, 0, &repo) != 0 ||
+	    push_history(&repo, timeline) != 0)
 		return NULL;
 	return verb_facts(run);
 }
 
 /* Recovery knows that it has passed a time only by a later commit. */
 json_t *
-verb_mark(struct run *run)
+verb_mark(struct backup_run *run)
 {
-	PGconn *conn = session_open(run);
+	PGconn *conn = run_connect(run);
 	char name[WAL_NAME_MAX] = "", path[PATH_SIZE];
-	const bool switched = conn != NULL && session_do(run, conn,
-	    "SELECT txid_current()", NULL, 0) == 0 && session_do(run, conn,
+	const bool switched = conn != NULL && run_execute(run, conn,
+	    "SELECT txid_current()", NULL, 0) == 0 && run_execute(run, conn,
 	    "SELECT pg_walfile_name(pg_switch_wal())", name, sizeof(name)) == 0;
 	int polls;
 
@@ -103,33 +103,33 @@ verb_mark(struct run *run)
  * used again; else from the first repository.  What neither has is left out.
  */
 static int
-feed_file(struct engine engines[REPOSITORIES_MAX], const char *name)
+feed_file(struct pgbackrest repos[REPOSITORIES_MAX], const char *name)
 {
-	struct run *run = engines[0].run;
+	struct backup_run *run = repos[0].run;
 	char own[PATH_SIZE], path[CONF_PATH_MAX];
 	int result = run_scratch(run, name, path);
 
 	if (result == 0 && (postgres_file_copy(wal_path(run, name, own), path,
 	    run->errmsg) != 0 || access(own, F_OK) != 0))
-		result = engine_get(&engines[0], name, path);
+		result = pgbackrest_get(&repos[0], name, path);
 	if (result == 0)
-		result = engine_push(&engines[1], path);
+		result = pgbackrest_push(&repos[1], path);
 	(void)unlink(path);
 	return result < 0 ? -1 : 0;
 }
 
 static int
-feed(struct run *run, lsn_t *at, lsn_t to)
+feed(struct backup_run *run, lsn_t *at, lsn_t to)
 {
 	const uint32_t bytes = (uint32_t)json_number_of(run->cluster,
 	    "segment_bytes");
-	static struct engine engines[REPOSITORIES_MAX];
+	static struct pgbackrest repos[REPOSITORIES_MAX];
 	static struct lineage lineage;
 	char path[PATH_SIZE], name[WAL_NAME_MAX], *history = NULL;
 	uint32_t timeline, files;
 
-	if (engine_open(run, 0, &engines[0]) != 0 ||
-	    engine_open(run, 1, &engines[1]) != 0 ||
+	if (pgbackrest_open(run, 0, &repos[0]) != 0 ||
+	    pgbackrest_open(run, 1, &repos[1]) != 0 ||
 	    ask_timeline(run, "SELECT 1", &timeline) != 0 ||
 	    postgres_file_read(history_path(run, timeline, path), &history,
 	    run->errmsg) < 0)
@@ -137,10 +137,10 @@ feed(struct run *run, lsn_t *at, lsn_t to)
 	lineage_read(history != NULL ? history : "", timeline, &lineage);
 	free(history);
 	if (at->value <= lineage.list[lineage.count - 1].begin.value &&
-	    push_history(&engines[1], timeline) != 0)
+	    push_history(&repos[1], timeline) != 0)
 		return -1;
 	for (files = 0; files < FEED_FILES && at->value < to.value; files++) {
-		if (feed_file(engines, wal_name(lineage_file(&lineage, *at, bytes),
+		if (feed_file(repos, wal_name(lineage_file(&lineage, *at, bytes),
 		    bytes, name)) != 0)
 			return -1;
 		at->value += bytes;
@@ -149,7 +149,7 @@ feed(struct run *run, lsn_t *at, lsn_t to)
 }
 
 json_t *
-verb_feed(struct run *run)
+verb_feed(struct backup_run *run)
 {
 	char text[LSN_TEXT_MAX];
 	lsn_t at, to;

@@ -22,7 +22,7 @@
 
 /* fds: its 0, 1 and 2; -1 = /dev/null. */
 static pid_t
-start(struct run *run, const char *const *argv, const int fds[3])
+start(struct backup_run *run, const char *const *argv, const int fds[3])
 {
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
@@ -67,17 +67,17 @@ take_text(int fd)
 
 /* From its error on, without the engine's number, on one line. */
 static void
-complain(struct run *run, const char *name, const char *said, int status)
+set_error_from_output(struct backup_run *run, const char *name, const char *message, int status)
 {
-	const char *error = strstr(said, "ERROR: [");
+	const char *error = strstr(message, "ERROR: [");
 	size_t len = 0;
 
 	if (error != NULL && strstr(error, "]: ") != NULL)
-		said = strstr(error, "]: ") + strlen("]: ");
-	for (; *said != '\0' && len + 1 < sizeof(run->errmsg); said++)
-		if ((unsigned char)*said > ' ')
-			run->errmsg[len++] = *said;
-		else if (len > 0 && (unsigned char)said[1] > ' ')
+		message = strstr(error, "]: ") + strlen("]: ");
+	for (; *message != '\0' && len + 1 < sizeof(run->errmsg); message++)
+		if ((unsigned char)*message > ' ')
+			run->errmsg[len++] = *message;
+		else if (len > 0 && (unsigned char)message[1] > ' ')
 			run->errmsg[len++] = ' ';
 	run->errmsg[len] = '\0';
 	if (len == 0)
@@ -91,7 +91,7 @@ complain(struct run *run, const char *name, const char *said, int status)
  * say.  Those messages are taken out of its output.
  */
 static void
-take_early_warnings(struct run *run, char *printed)
+take_early_warnings(struct backup_run *run, char *printed)
 {
 	const size_t len = pgbackrest_log_length(printed);
 	const char first = printed[len];
@@ -103,29 +103,29 @@ take_early_warnings(struct run *run, char *printed)
 }
 
 int
-program_run(struct run *run, const char *const *argv, char **output)
+program_run(struct backup_run *run, const char *const *argv, char **output)
 {
 	const int fds[3] = { -1, memfd_create("output", MFD_CLOEXEC),
 	    memfd_create("errors", MFD_CLOEXEC) };
 	const pid_t pid = start(run, argv, fds);
-	char *printed, *said;
+	char *printed, *message;
 	int status = 0, result = -1;
 
 	while (pid != -1 && waitpid(pid, &status, 0) == -1 && errno == EINTR)
 		continue;
 	printed = take_text(fds[1]);
-	said = take_text(fds[2]);
-	if (printed == NULL || said == NULL)
+	message = take_text(fds[2]);
+	if (printed == NULL || message == NULL)
 		fail(run->errmsg, "could not read what %s has printed", argv[0]);
 	else if (pid != -1) {
 		take_early_warnings(run, printed);
-		warnings_collect(run, said);
+		warnings_collect(run, message);
 		if (status != 0)
-			complain(run, argv[0], strstr(printed, "ERROR: [") !=
-			    NULL ? printed : said, status);
+			set_error_from_output(run, argv[0], strstr(printed, "ERROR: [") !=
+			    NULL ? printed : message, status);
 		result = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 	}
-	free(said);
+	free(message);
 	if (output != NULL)
 		*output = printed;
 	else
@@ -134,7 +134,7 @@ program_run(struct run *run, const char *const *argv, char **output)
 }
 
 pid_t
-program_launch(struct run *run, const char *const *argv, const char *log,
+program_launch(struct backup_run *run, const char *const *argv, const char *log,
     int (*before)(const void *arg), const void *arg)
 {
 	const int fd = open(log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -161,7 +161,7 @@ program_launch(struct run *run, const char *const *argv, const char *log,
 }
 
 pid_t
-program_attach(struct run *run, const char *const *argv, int fd)
+program_attach(struct backup_run *run, const char *const *argv, int fd)
 {
 	const int fds[3] = { fd, fd, STDERR_FILENO };
 
@@ -171,7 +171,7 @@ program_attach(struct run *run, const char *const *argv, int fd)
 /* ---- warnings of pgBackRest ---- */
 
 void
-warnings_add(struct run *run, const char *text)
+warnings_add(struct backup_run *run, const char *text)
 {
 	static const char more[] = "there are more warnings than are kept\n";
 	const size_t len = strlen(run->warnings);
@@ -190,7 +190,7 @@ warnings_add(struct run *run, const char *text)
 }
 
 void
-warnings_collect(struct run *run, const char *log)
+warnings_collect(struct backup_run *run, const char *log)
 {
 	char text[PGBACKREST_WARNING_MAX];
 
@@ -200,7 +200,7 @@ warnings_collect(struct run *run, const char *log)
 }
 
 json_t *
-warnings_json(const struct run *run)
+warnings_json(const struct backup_run *run)
 {
 	char text[PGBACKREST_WARNING_MAX];
 	json_t *list = json_array();
@@ -214,7 +214,7 @@ warnings_json(const struct run *run)
 }
 
 const char *
-warnings_summary(const struct run *run, char text[ERRMSG_MAX])
+warnings_summary(const struct backup_run *run, char text[ERRMSG_MAX])
 {
 	const size_t len = strcspn(run->warnings, "\n");
 	const char *hint = memmem(run->warnings, len, " HINT: ", strlen(" HINT: "));

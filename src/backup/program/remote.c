@@ -13,12 +13,12 @@
 #include <unistd.h>
 
 #include "channel.h"
-#include "engine.h"
+#include "pgbackrest.h"
 
 #define WORDS_MAX	128
 
 int
-remote_call(struct run *run, const char *host, const char *command)
+remote_call(struct backup_run *run, const char *host, const char *command)
 {
 	const char *at = strchr(host, '@');
 	struct channel *channel = channel_dial(run, at != NULL ? at + 1 : host);
@@ -75,9 +75,9 @@ begins(const char *word, const char *with)
  * the caller holds what has to be exclusive.
  */
 static pid_t
-start_engine(struct run *run, char *command, int fd)
+start_remote(struct backup_run *run, char *command, int fd)
 {
-	const char *argv[WORDS_MAX] = { ENGINE, "--no-config" };
+	const char *argv[WORDS_MAX] = { PGBACKREST, "--no-config" };
 	const char *word, *name;
 	char lock[CONF_PATH_MAX];
 	size_t count = 2;
@@ -99,7 +99,7 @@ start_engine(struct run *run, char *command, int fd)
 }
 
 static int
-serve_engine(struct run *run)
+serve_remote(struct backup_run *run)
 {
 	char *command = strdup(run->request.command);
 	int pair[2] = { -1, -1 };
@@ -108,7 +108,7 @@ serve_engine(struct run *run)
 	fail(run->errmsg, "out of memory or of files");
 	if (command != NULL && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0,
 	    pair) == 0) {
-		pid = start_engine(run, command, pair[1]);
+		pid = start_remote(run, command, pair[1]);
 		(void)close(pair[1]);
 	}
 	free(command);
@@ -126,7 +126,7 @@ serve_engine(struct run *run)
 }
 
 int
-remote_serve(struct run *run, bool checked)
+remote_serve(struct backup_run *run, bool checked)
 {
 	json_t *answer;
 
@@ -135,7 +135,7 @@ remote_serve(struct run *run, bool checked)
 		return -1;
 	run->request = backup_request_read(channel_receive(run->caller));
 	if (run->request.verb == VERB_ENGINE)
-		return serve_engine(run);
+		return serve_remote(run);
 	answer = verbs_answer(run);
 	run_end(run);
 	(void)channel_send(run->caller, answer);

@@ -22,7 +22,7 @@
 enum backup_type { TYPE_FULL, TYPE_DIFF, TYPE_INCR };
 
 /* The retention-* options; 0 = not set. */
-struct policy {
+struct retention_policy {
 	bool automatic;
 	long long full_count, full_days, diff_count, archive_count;
 	enum backup_type archive_type;
@@ -54,13 +54,13 @@ database_of(const json_t *object)
 	return json_number_of(json_object_get(object, "database"), "id");
 }
 
-static struct policy
+static struct retention_policy
 read_policy(const struct repository_spec *spec)
 {
 	json_t *whole = repository_spec_json(spec);
 	const json_t *o = json_object_get(whole, "options");
 	const long long full = strtoll(json_text(o, "retention-full"), NULL, 10);
-	struct policy policy = {
+	struct retention_policy policy = {
 		.automatic = strcmp(json_text(o, "expire-auto"), "n") != 0,
 		.diff_count = strtoll(json_text(o, "retention-diff"), NULL, 10),
 		.archive_count = strtoll(json_text(o, "retention-archive"),
@@ -95,7 +95,7 @@ nth_newest(const json_t *backups, enum backup_type type, long long n)
 
 /* The index of the oldest full backup that the policy requires, or -1. */
 static long
-oldest_required(const json_t *backups, const struct policy *policy,
+oldest_required(const json_t *backups, const struct retention_policy *policy,
     int64_t now_s)
 {
 	long found = nth_newest(backups, TYPE_FULL, policy->full_count);
@@ -169,7 +169,7 @@ expire_archive(const json_t *archive, const json_t *kept,
 }
 
 static void
-expire(const struct policy *policy, const json_t *stanza, int64_t now_s,
+expire(const struct retention_policy *policy, const json_t *stanza, int64_t now_s,
     const struct backup_expiry *expiry)
 {
 	const json_t *databases = json_object_get(stanza, "db"), *archive;
@@ -212,7 +212,7 @@ plural(long long count)
 }
 
 static json_t *
-describe(const struct policy *policy, int fulls_a_week)
+describe(const struct retention_policy *policy, int fulls_a_week)
 {
 	const long long count = policy->full_count;
 
@@ -232,7 +232,7 @@ describe(const struct policy *policy, int fulls_a_week)
 
 /* Each of the following functions returns a warning, or NULL. */
 static json_t *
-warn_of_growth(const struct policy *policy, int fulls_a_week)
+warn_of_growth(const struct retention_policy *policy, int fulls_a_week)
 {
 	if (!policy->automatic && policy->full_count + policy->full_days > 0)
 		return json_string("with expire-auto=n nothing is ever deleted, "
@@ -255,7 +255,7 @@ warn_of_growth(const struct policy *policy, int fulls_a_week)
 }
 
 static json_t *
-warn_of_short_archive(const struct policy *policy)
+warn_of_short_archive(const struct retention_policy *policy)
 {
 	if (!policy->automatic || policy->archive_count == 0 ||
 	    (policy->archive_type != TYPE_INCR && policy->full_count > 0 &&
@@ -269,7 +269,7 @@ warn_of_short_archive(const struct policy *policy)
 
 /* A count that was meant for monthly backups covers less with weekly ones. */
 static json_t *
-warn_of_schedule(const struct policy *policy, int fulls_a_week,
+warn_of_schedule(const struct retention_policy *policy, int fulls_a_week,
     const json_t *backups)
 {
 	long long count = 0, first_s = 0, last_s = 0, days;
@@ -298,7 +298,7 @@ json_t *
 retention_predict(const struct repository_spec *spec, const json_t *stanza,
     int64_t now_s)
 {
-	const struct policy policy = read_policy(spec);
+	const struct retention_policy policy = read_policy(spec);
 	const int fulls_a_week = __builtin_popcount(spec->full.days);
 	json_t *warnings = json_array();
 	json_t *rule = describe(&policy, fulls_a_week), *result;

@@ -27,7 +27,7 @@
 
 /* One that is not there is no error. */
 static int
-copy_file(struct run *run, const char *from, const char *directory,
+copy_file(struct backup_run *run, const char *from, const char *directory,
     const char *name)
 {
 	char to[CONF_PATH_MAX];
@@ -78,7 +78,7 @@ put_setting(void *out, const char *name, const char *value)
 
 /* The saved file first includes the target, so that all nesting is followed. */
 static int
-save_included(struct run *run, const char *target, const char *name)
+save_included(struct backup_run *run, const char *target, const char *name)
 {
 	char path[PATH_SIZE], *text = NULL;
 	size_t size = 0, head;
@@ -106,7 +106,7 @@ save_included(struct run *run, const char *target, const char *name)
 
 /* Saves a configuration file, and the settings of whatever it includes. */
 static int
-save_config(struct run *run, const char *from, const char *directory,
+save_config(struct backup_run *run, const char *from, const char *directory,
     const char *name, json_t *unused)
 {
 	char dir[CONF_PATH_MAX], target[2 * PATH_SIZE], included[NAME_SIZE];
@@ -147,7 +147,7 @@ whole_rules(const struct postgres *pg, const char *path, const char *raw)
 }
 
 static int
-save_rules(struct run *run, const char *from, const char *directory,
+save_rules(struct backup_run *run, const char *from, const char *directory,
     const char *name)
 {
 	char path[PATH_SIZE], errmsg[ERRMSG_MAX], *raw = NULL, *whole;
@@ -167,8 +167,8 @@ save_rules(struct run *run, const char *from, const char *directory,
 /* ---- before a backup ---- */
 
 static int
-copy_parts(struct run *run, const char *from, const char *to, json_t *notes,
-    int (*copy)(struct run *run, const char *from, const char *directory,
+copy_parts(struct backup_run *run, const char *from, const char *to, json_t *notes,
+    int (*copy)(struct backup_run *run, const char *from, const char *directory,
     const char *name, json_t *notes))
 {
 	char source[CONF_PATH_MAX], target[CONF_PATH_MAX], path[CONF_PATH_MAX];
@@ -197,7 +197,7 @@ copy_parts(struct run *run, const char *from, const char *to, json_t *notes,
 
 /* Commands may have a password in them, and are of those hosts. */
 static int
-save_cluster(struct run *run, const char *saved)
+save_cluster(struct backup_run *run, const char *saved)
 {
 	json_t *cluster = json_deep_copy(run->cluster);
 	char path[CONF_PATH_MAX], *text;
@@ -217,7 +217,7 @@ save_cluster(struct run *run, const char *saved)
 }
 
 int
-saved_write(struct run *run)
+saved_write(struct backup_run *run)
 {
 	char saved[CONF_PATH_MAX], beside[CONF_PATH_MAX], path[CONF_PATH_MAX];
 	const struct postgres *pg = &run->pg;
@@ -275,7 +275,7 @@ put_lines(FILE *out, char *text, bool of_host)
 
 /* What the new host has outside of the data directory is kept beside it. */
 static int
-install(struct run *run, const struct postgres *pg, const char *path,
+install(struct backup_run *run, const struct postgres *pg, const char *path,
     const char *text)
 {
 	char kept[PATH_SIZE], directory[CONF_PATH_MAX];
@@ -335,7 +335,7 @@ put_config(const struct postgres *pg, FILE *out, char *text, const char *dir,
 }
 
 static int
-install_part(struct run *run, const char *from, const char *directory,
+install_part(struct backup_run *run, const char *from, const char *directory,
     const char *name, json_t *notes)
 {
 	char path[CONF_PATH_MAX], *saved = NULL, *text = NULL;
@@ -358,7 +358,7 @@ install_part(struct run *run, const char *from, const char *directory,
 }
 
 static int
-install_main(struct run *run, const struct postgres *pg, const char *beside,
+install_main(struct backup_run *run, const struct postgres *pg, const char *beside,
     json_t *notes)
 {
 	char *saved = read_saved(pg, "postgresql.conf"), *own = NULL, *text = NULL;
@@ -428,7 +428,7 @@ note_unsaved_rules(const struct postgres *pg, const char *name, const char *path
 }
 
 static int
-install_rules(struct run *run, const struct postgres *pg, const char *name,
+install_rules(struct backup_run *run, const struct postgres *pg, const char *name,
     const char *path, json_t *notes)
 {
 	char *text = read_saved(pg, name);
@@ -458,7 +458,7 @@ note_node_value(void *notes, const char *name, const char *value)
 
 /* The values of `config set --node` were meant for a host that is lost. */
 static int
-set_node_values_aside(struct run *run, const struct postgres *pg, json_t *notes)
+set_node_values_aside(struct backup_run *run, const struct postgres *pg, json_t *notes)
 {
 	char path[CONF_PATH_MAX], kept[PATH_SIZE];
 
@@ -489,7 +489,7 @@ note_archive_command(const struct postgres *pg, json_t *notes)
 }
 
 int
-saved_install(struct run *run, const struct postgres *pg, json_t *notes)
+saved_install(struct backup_run *run, const struct postgres *pg, json_t *notes)
 {
 	char saved[CONF_PATH_MAX], beside[CONF_PATH_MAX];
 

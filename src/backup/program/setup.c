@@ -28,13 +28,13 @@
 
 /* How the engine gets in: as the agent does. */
 static json_t *
-server_json(struct run *run)
+server_json(struct backup_run *run)
 {
-	PGconn *conn = session_open(run);
+	PGconn *conn = run_connect(run);
 	json_t *server;
 
 	if (conn == NULL) {
-		run_blame(run, run->conf.node);
+		run_prefix_error(run, run->conf.node);
 		return NULL;
 	}
 	server = backup_server_json(&(struct backup_server){
@@ -49,14 +49,14 @@ server_json(struct run *run)
 
 /* With "server": PostgreSQL has to answer, too. */
 json_t *
-verb_facts(struct run *run)
+verb_facts(struct backup_run *run)
 {
 	char version[VERSION_SIZE];
 	struct backup_facts facts = { .node = run->conf.node,
 		.version = version };
 	json_t *data;
 
-	if (engine_version(run, version) != 0 || (run->request.needs_server &&
+	if (pgbackrest_version(run, version) != 0 || (run->request.needs_server &&
 	    (facts.server = server_json(run)) == NULL))
 		return NULL;
 	data = backup_facts_json(&facts);
@@ -67,19 +67,19 @@ verb_facts(struct run *run)
 /* ---- before a repository is set ---- */
 
 static bool
-runs_engine(char *text)
+runs_pgbackrest(char *text)
 {
 	const char *line;
 
 	while ((line = strsep(&text, "\n")) != NULL)
-		if (line[strspn(line, " \t")] != '#' && strstr(line, ENGINE) != NULL)
+		if (line[strspn(line, " \t")] != '#' && strstr(line, PGBACKREST) != NULL)
 			return true;
 	return false;
 }
 
 /* As far as this user may read them. */
 static json_t *
-schedules_json(struct run *run)
+schedules_json(struct backup_run *run)
 {
 	static const char *const crontab[] = { "crontab", "-l", NULL };
 	json_t *list = json_array();
@@ -87,7 +87,7 @@ schedules_json(struct run *run)
 	glob_t found = { 0 };
 	size_t i;
 
-	if (program_run(run, crontab, &text) == 0 && runs_engine(text))
+	if (program_run(run, crontab, &text) == 0 && runs_pgbackrest(text))
 		json_array_append_new(list, json_string("the crontab of its user"));
 	free(text);
 	(void)glob("/etc/{crontab,cron.*/*,systemd/system/*.service}", GLOB_BRACE,
@@ -95,7 +95,7 @@ schedules_json(struct run *run)
 	for (i = 0; i < found.gl_pathc; i++) {
 		text = NULL;
 		if (postgres_file_read(found.gl_pathv[i], &text, errmsg) == 0 &&
-		    runs_engine(text))
+		    runs_pgbackrest(text))
 			json_array_append_new(list,
 			    control_text(found.gl_pathv[i]));
 		free(text);
@@ -105,17 +105,17 @@ schedules_json(struct run *run)
 }
 
 static int
-add_database(struct run *run, json_t *data)
+add_database(struct backup_run *run, json_t *data)
 {
-	PGconn *conn = session_open(run);
+	PGconn *conn = run_connect(run);
 	char text[ERRMSG_MAX];
-	int result = conn != NULL ? session_do(run, conn, "SELECT "
+	int result = conn != NULL ? run_execute(run, conn, "SELECT "
 	    "sum(pg_database_size(oid)) FROM pg_database", text, sizeof(text)) : -1;
 
 	if (result == 0) {
 		MESSAGE_SET(backup_facts, data, database_bytes,
 		    { true, strtoll(text, NULL, 10) });
-		result = session_do(run, conn, "SHOW archive_mode", text,
+		result = run_execute(run, conn, "SHOW archive_mode", text,
 		    sizeof(text));
 	}
 	PQfinish(conn);
@@ -127,10 +127,10 @@ add_database(struct run *run, json_t *data)
 
 /* With "witness": a file that another node has put there must be seen here. */
 static int
-check_directory(struct run *run, const char *path, json_t *data)
+check_directory(struct backup_run *run, const char *path, json_t *data)
 {
 	char quoted[CONF_PATH_MAX];
-	const char *witness = run->request.shared_file;
+	const char *shared_file = run->request.shared_file;
 	const struct passwd *user = getpwuid(geteuid());
 	char there[CONF_PATH_MAX], hint[ERRMSG_MAX];
 
@@ -139,14 +139,14 @@ check_directory(struct run *run, const char *path, json_t *data)
 	    run->conf.node, user != NULL ? user->pw_name : "postgres",
 	    typed_quote(path, quoted, sizeof(quoted)));
 	if (access(there, R_OK | W_OK | X_OK) != 0)
-		return run_refuse(run, hint, "could not write to \"%s\": %s", there,
+		return run_fail_hint(run, hint, "could not write to \"%s\": %s", there,
 		    strerror(errno));
 	if (run->conf.has_postgresql && strncmp(path, run->conf.data_dir,
 	    strlen(run->conf.data_dir)) == 0 && strchr("/",
 	    path[strlen(run->conf.data_dir)]) != NULL)
 		return fail(run->errmsg, "\"%s\" is inside the data directory", path);
-	if (witness[0] != '\0' && access(witness, F_OK) != 0)
-		return run_refuse(run, "Mount it on every data node, or have one "
+	if (shared_file[0] != '\0' && access(shared_file, F_OK) != 0)
+		return run_fail_hint(run, "Mount it on every data node, or have one "
 		    "member keep the backups: NODE:DIRECTORY.", "\"%s\" is not the "
 		    "same directory as on the other nodes", path);
 	MESSAGE_SET(backup_facts, data, free_bytes, { true, free_bytes(path) });
@@ -154,25 +154,25 @@ check_directory(struct run *run, const char *path, json_t *data)
 }
 
 json_t *
-verb_probe(struct run *run)
+verb_probe(struct backup_run *run)
 {
 	json_t *data = verb_facts(run), *info = NULL, *schedules;
-	struct engine engine;
-	const struct place *place = &engine.place;
+	struct pgbackrest repo;
+	const struct place *place = &repo.place;
 
 	if (data == NULL)
 		return NULL;
 	schedules = schedules_json(run);
 	MESSAGE_SET(backup_facts, data, schedules, schedules);
 	json_decref(schedules);
-	if (engine_open(run, 0, &engine) != 0 ||
+	if (pgbackrest_open(run, 0, &repo) != 0 ||
 	    ((place->kind == PLACE_MOUNTED || (place->kind == PLACE_HOST &&
 	    strcmp(place->host, run->conf.node) == 0)) &&
 	    check_directory(run, place->path, data) != 0) ||
 	    (run->request.reads_repository &&
-	    (info = engine_info(&engine)) == NULL) ||
+	    (info = pgbackrest_info(&repo)) == NULL) ||
 	    (run->conf.has_postgresql && add_database(run, data) != 0)) {
-		run_blame(run, run->conf.node);
+		run_prefix_error(run, run->conf.node);
 		json_decref(data);
 		data = NULL;
 	}
@@ -183,27 +183,27 @@ verb_probe(struct run *run)
 /* ---- on the node that leads the setup ---- */
 
 static bool
-is_keeper(const struct engine *engine, const char *node)
+stores_repository(const struct pgbackrest *repo, const char *node)
 {
-	return engine->place.kind == PLACE_HOST &&
-	    strcmp(engine->place.host, node) == 0;
+	return repo->place.kind == PLACE_HOST &&
+	    strcmp(repo->place.host, node) == 0;
 }
 
 /* Every node's answer, by name. */
 static int
-probe_all(struct engine *engine, const char *witness, bool read, json_t *nodes)
+probe_all(struct pgbackrest *repo, const char *shared_file, bool read, json_t *nodes)
 {
 	struct backup_request request = { .verb = VERB_PROBE,
-		.shared_file = witness, .reads_repository = read };
-	struct run *run = engine->run;
+		.shared_file = shared_file, .reads_repository = read };
+	struct backup_run *run = repo->run;
 	json_t *member, *facts;
 	const char *node;
 
 	json_object_foreach(json_object_get(run->cluster, "members"), node,
 	    member) {
-		if (!run_has_data(run, node) && !is_keeper(engine, node))
+		if (!run_has_data(run, node) && !stores_repository(repo, node))
 			continue;
-		request.repositories = json_pack("[O]", engine->given);
+		request.repositories = json_pack("[O]", repo->given);
 		facts = verbs_ask(run, node, &request);
 		json_decref(request.repositories);
 		if (facts == NULL)
@@ -214,7 +214,7 @@ probe_all(struct engine *engine, const char *witness, bool read, json_t *nodes)
 }
 
 static int
-check_versions(struct run *run, json_t *nodes)
+check_versions(struct backup_run *run, json_t *nodes)
 {
 	const unsigned major = (unsigned)json_number_of(run->cluster, "major");
 	const char *own = backup_facts_read(json_object_get(nodes,
@@ -223,13 +223,13 @@ check_versions(struct run *run, json_t *nodes)
 
 	json_object_foreach(nodes, node, facts) {
 		version = backup_facts_read(facts).version;
-		if (engine_needed(version, major) != NULL)
-			return run_refuse(run, "The packages of postgresql.org have "
+		if (pgbackrest_required_version(version, major) != NULL)
+			return run_fail_hint(run, "The packages of postgresql.org have "
 			    "the newest.", "%s has pgBackRest %s; PostgreSQL %u "
 			    "needs %s or later", node, version, major,
-			    engine_needed(version, major));
+			    pgbackrest_required_version(version, major));
 		if (strcmp(version, own) != 0)
-			return run_refuse(run, "Install the same version on all.",
+			return run_fail_hint(run, "Install the same version on all.",
 			    "%s has pgBackRest %s, and %s has %s", node, version,
 			    run->conf.node, own);
 	}
@@ -238,54 +238,54 @@ check_versions(struct run *run, json_t *nodes)
 
 /* Engines of different versions cannot even say so: that is looked at first. */
 static int
-look_at_nodes(struct engine *engine, json_t *nodes)
+check_nodes(struct pgbackrest *repo, json_t *nodes)
 {
-	struct run *run = engine->run;
-	char witness[PATH_SIZE] = "", there[CONF_PATH_MAX];
+	struct backup_run *run = repo->run;
+	char shared_file[PATH_SIZE] = "", there[CONF_PATH_MAX];
 	int fd, result;
 
-	if (engine->place.kind == PLACE_HOST &&
-	    run_member(run, engine->place.host) == NULL)
-		return run_refuse(run, "Make that host a witness with failoverctl "
+	if (repo->place.kind == PLACE_HOST &&
+	    run_member(run, repo->place.host) == NULL)
+		return run_fail_hint(run, "Make that host a witness with failoverctl "
 		    "add-witness, or mount its directory on every data node. If "
 		    "it is a member under another name, give NODE:DIRECTORY.",
-		    "%s is no member of the cluster", engine->place.host);
-	if (probe_all(engine, "", false, nodes) != 0 ||
-	    check_versions(run, nodes) != 0 || option_check(engine) != 0)
+		    "%s is no member of the cluster", repo->place.host);
+	if (probe_all(repo, "", false, nodes) != 0 ||
+	    check_versions(run, nodes) != 0 || pgbackrest_check_options(repo) != 0)
 		return -1;
-	if (engine->place.kind == PLACE_MOUNTED) {
-		nearest_directory(engine->place.path, there);
-		snprintf(witness, sizeof(witness), "%s/.failoverd-%" PRId64, there,
+	if (repo->place.kind == PLACE_MOUNTED) {
+		nearest_directory(repo->place.path, there);
+		snprintf(shared_file, sizeof(shared_file), "%s/.failoverd-%" PRId64, there,
 		    clock_wall_us());
 		/* An SMB mount may refuse chmod, and fsync of a directory. */
-		fd = open(witness, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+		fd = open(shared_file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 		if (fd == -1)
 			return fail(run->errmsg, "could not create file \"%s\": "
-			    "%s", witness, strerror(errno));
+			    "%s", shared_file, strerror(errno));
 		(void)close(fd);
 	}
-	result = probe_all(engine, witness, true, nodes);
-	if (witness[0] != '\0')
-		(void)unlink(witness);
+	result = probe_all(repo, shared_file, true, nodes);
+	if (shared_file[0] != '\0')
+		(void)unlink(shared_file);
 	return result;
 }
 
 static int
-check_owner(struct run *run, const struct catalog *catalog)
+check_owner(struct backup_run *run, const struct catalog *catalog)
 {
-	const struct repository_spec *spec = &catalog->engine.spec;
+	const struct repository_spec *spec = &catalog->repo.spec;
 	const json_t *ledger = json_object_get(run->cluster, "ledger");
 
 	if (!catalog->exists || RULE_OFF("backup-own-stanza"))
 		return 0;
 	if (catalog->system_identifier != strtoull(json_text(run->cluster,
 	    "system_identifier"), NULL, 10))
-		return run_refuse(run, OTHER_STANZA, "stanza \"%s\" in %s has the "
+		return run_fail_hint(run, OTHER_STANZA, "stanza \"%s\" in %s has the "
 		    "backups of another database (system identifier %" PRIu64 ")",
 		    spec->stanza, spec->place, catalog->system_identifier);
 	if (catalog->newest > json_number_of(json_array_get(ledger,
 	    json_array_size(ledger) - 1), "timeline"))
-		return run_refuse(run, OTHER_STANZA, "stanza \"%s\" in %s has "
+		return run_fail_hint(run, OTHER_STANZA, "stanza \"%s\" in %s has "
 		    "timeline %" PRIu32 ", which this cluster never had: another "
 		    "copy of the database writes there", spec->stanza, spec->place,
 		    catalog->newest);
@@ -294,7 +294,7 @@ check_owner(struct run *run, const struct catalog *catalog)
 
 /* Few databases shrink to less than a tenth. */
 static int
-check_room(struct run *run, const struct catalog *catalog, json_t *nodes)
+check_space(struct backup_run *run, const struct catalog *catalog, json_t *nodes)
 {
 	const json_int_t bytes = backup_facts_read(json_object_get(nodes,
 	    run->conf.node)).database_bytes.value;
@@ -305,26 +305,26 @@ check_room(struct run *run, const struct catalog *catalog, json_t *nodes)
 	json_object_foreach(nodes, node, facts) {
 		room = backup_facts_read(facts).free_bytes;
 		if (catalog->count == 0 && room.present && room.value >= 0 && room.value < bytes / 10 + 16 * MB)
-			return run_refuse(run, "Make room, or name another place.",
+			return run_fail_hint(run, "Make room, or name another place.",
 			    "%s has %lld MB free, and the database has %lld MB",
-			    catalog->engine.spec.place, room.value / MB,
+			    catalog->repo.spec.place, room.value / MB,
 			    bytes / MB);
 	}
 	return 0;
 }
 
 json_t *
-verb_look(struct run *run)
+verb_look(struct backup_run *run)
 {
 	static struct catalog catalog;
 	json_t *nodes = json_object(), *info = NULL, *found;
 	char own[ERRMSG_MAX];
 
-	if (engine_open(run, 0, &catalog.engine) != 0 ||
-	    look_at_nodes(&catalog.engine, nodes) != 0 ||
+	if (pgbackrest_open(run, 0, &catalog.repo) != 0 ||
+	    check_nodes(&catalog.repo, nodes) != 0 ||
 	    catalog_read(&catalog) != 0 || check_owner(run, &catalog) != 0 ||
-	    check_room(run, &catalog, nodes) != 0 ||
-	    (info = engine_info(&catalog.engine)) == NULL) {
+	    check_space(run, &catalog, nodes) != 0 ||
+	    (info = pgbackrest_info(&catalog.repo)) == NULL) {
 		json_decref(nodes);
 		return NULL;
 	}
@@ -335,22 +335,22 @@ verb_look(struct run *run)
 		    run->cluster, "settings"), "archive_command"));
 	found = backup_preview_json(&(struct backup_preview){
 	    .nodes = nodes,
-	    .encrypted = strcspn(json_text(catalog.engine.given, "secret"),
+	    .encrypted = strcspn(json_text(catalog.repo.given, "secret"),
 	    "\n") > 0,
 	    .backups = (json_int_t)catalog.count,
 	    .archive_command = own });
 	json_decref(nodes);
-	json_object_update_new(found, retention_predict(&catalog.engine.spec,
+	json_object_update_new(found, retention_predict(&catalog.repo.spec,
 	    json_array_get(info, 0), clock_wall_us() / SECOND_US));
 	json_decref(info);
 	return found;
 }
 
 json_t *
-verb_create(struct run *run)
+verb_create(struct backup_run *run)
 {
-	struct engine engine;
+	struct pgbackrest repo;
 
-	return engine_open(run, 0, &engine) == 0 && engine_create(&engine) == 0 ?
+	return pgbackrest_open(run, 0, &repo) == 0 && pgbackrest_create(&repo) == 0 ?
 	    json_object() : NULL;
 }

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "channel.h"
-#include "restore/found.h"
+#include "restore/new_cluster.h"
 
 enum {
 	MEMBERS = 1,	/* another member may ask for it */
@@ -13,7 +13,7 @@ enum {
 };
 
 static const struct verb {
-	json_t *(*run)(struct run *run);
+	json_t *(*run)(struct backup_run *run);
 	unsigned flags;
 } verbs[VERB_COUNT] = {
 	[VERB_BACKUP] = { verb_backup, 0 },
@@ -43,7 +43,7 @@ static const struct verb {
 };
 
 static json_t *
-ask_over(struct run *run, struct channel *channel, const char *node,
+ask_over(struct backup_run *run, struct channel *channel, const char *node,
     const struct backup_request *request)
 {
 	struct backup_reply reply = { 0 };
@@ -55,7 +55,7 @@ ask_over(struct run *run, struct channel *channel, const char *node,
 			reply = backup_reply_read(answer);
 			if (reply.progress == NULL)
 				break;
-			run_say(run, "%s", reply.progress);
+			run_progress(run, "%s", reply.progress);
 			json_decref(answer);
 		}
 	channel_close(channel);
@@ -63,7 +63,7 @@ ask_over(struct run *run, struct channel *channel, const char *node,
 	if (answer == NULL)
 		fail(run->errmsg, "%s has not answered", node);
 	else if (data == NULL)
-		run_refuse(run, reply.hint, "%s",
+		run_fail_hint(run, reply.hint, "%s",
 		    reply.error != NULL ? reply.error : "");
 	run->nearest_us = reply.nearest_us;
 	json_decref(answer);
@@ -72,7 +72,7 @@ ask_over(struct run *run, struct channel *channel, const char *node,
 
 /* For a witness: the first data node that answers, or else as best it can. */
 static json_t *
-hand_on(struct run *run, const struct verb *verb)
+forward_request(struct backup_run *run, const struct verb *verb)
 {
 	struct channel *channel;
 	const char *node;
@@ -85,13 +85,13 @@ hand_on(struct run *run, const struct verb *verb)
 			    &run->request);
 	if ((verb->flags & DATA) == 0)
 		return verb->run(run);
-	run_refuse(run, "If all data nodes are lost, see failover-backup(7).",
+	run_fail_hint(run, "If all data nodes are lost, see failover-backup(7).",
 	    "%s is a witness, and no data node answers", run->conf.node);
 	return NULL;
 }
 
 static json_t *
-carry_out(struct run *run, bool for_member)
+carry_out(struct backup_run *run, bool for_member)
 {
 	const char *name = run->request.verb_name;
 	const struct verb *verb = &verbs[run->request.verb];
@@ -100,15 +100,15 @@ carry_out(struct run *run, bool for_member)
 		fail(run->errmsg, "%s knows no order \"%.40s\"", run->conf.node,
 		    name);
 	else if (verb->run == verb_plan && run->conf.has_postgresql &&
-	    !era_can_measure(run))
-		run_refuse(run, "Run this on a node that has data. If none has, "
+	    !branch_can_measure(run))
+		run_fail_hint(run, "Run this on a node that has data. If none has, "
 		    "follow ALL DATA NODES ARE LOST in failover-backup(7).",
 		    "%s has lost its data directory", run->conf.node);
 	else if (run->conf.has_postgresql)
 		return postgres_locate(&run->pg, &run->conf, run->errmsg) == 0 ?
 		    verb->run(run) : NULL;
 	else if ((verb->flags & ANYWHERE) != 0 && !for_member)
-		return hand_on(run, verb);
+		return forward_request(run, verb);
 	else if ((verb->flags & DATA) == 0)
 		return verb->run(run);
 	else
@@ -117,7 +117,7 @@ carry_out(struct run *run, bool for_member)
 }
 
 json_t *
-verbs_answer(struct run *run)
+verbs_answer(struct backup_run *run)
 {
 	struct backup_reply reply = {
 		.data = carry_out(run, run->caller != NULL)
@@ -135,7 +135,7 @@ verbs_answer(struct run *run)
 }
 
 json_t *
-verbs_ask(struct run *run, const char *node,
+verbs_ask(struct backup_run *run, const char *node,
     const struct backup_request *request)
 {
 	const struct backup_request own = run->request;

@@ -68,16 +68,16 @@ backup_pause(struct cli *cli, struct answer *answer)
 }
 
 /* What is remembered between two looks at a backup or a test. */
-struct waiting {
+struct job_wait {
 	json_int_t last_run;	/* before ours */
 	json_int_t failures;	/* before ours; -1 = not known yet */
 	unsigned idle_polls;	/* in a row, with nothing running */
-	char said[REPOSITORIES_MAX][ERRMSG_MAX];
+	char printed[REPOSITORIES_MAX][ERRMSG_MAX];
 };
 
 /* Of both repositories, because one may have to wait for the other. */
 static void
-note_running(const json_t *all, unsigned number, struct waiting *waiting)
+note_running(const json_t *all, unsigned number, struct job_wait *waiting)
 {
 	const json_t *running;
 	char text[ERRMSG_MAX];
@@ -92,15 +92,15 @@ note_running(const json_t *all, unsigned number, struct waiting *waiting)
 		snprintf(text, sizeof(text), "%s on %s%s ...", json_text(running,
 		    "what"), json_text(running, "node"), i == number ? "" :
 		    ", for the other repository");
-		if (strcmp(text, waiting->said[i]) != 0)
+		if (strcmp(text, waiting->printed[i]) != 0)
 			cli_note("%s", text);
-		memcpy(waiting->said[i], text, sizeof(text));
+		memcpy(waiting->printed[i], text, sizeof(text));
 	}
 }
 
 /* True: it is over, and the answer says how. */
 static bool
-judge(json_t *outcome, const char *what, struct waiting *waiting,
+has_finished(json_t *outcome, const char *what, struct job_wait *waiting,
     struct answer *answer)
 {
 	const json_int_t now = json_number_of(outcome, "failures");
@@ -128,7 +128,7 @@ backup_await(struct cli *cli, const char *what, unsigned number,
 {
 	json_t *agreed = take_data(answer), *state, *all, *repository;
 	const json_int_t applied = json_number_of(agreed, "applied");
-	struct waiting waiting = { .failures = -1,
+	struct job_wait waiting = { .failures = -1,
 		.last_run = json_number_of(agreed, "last_run") };
 	bool over = agreed == NULL;
 
@@ -140,7 +140,7 @@ backup_await(struct cli *cli, const char *what, unsigned number,
 			if (repository == NULL)
 				answer_set(answer, EXIT_BEGUN_FAILED, NULL, "the "
 				    "repository is not set any more");
-			over = repository == NULL || judge(json_object_get(
+			over = repository == NULL || has_finished(json_object_get(
 			    repository, what), what, &waiting, answer);
 		}
 		if (!over)
@@ -166,7 +166,7 @@ void
 backup_await_first_test(struct cli *cli, unsigned number)
 {
 	const int64_t until_ms = clock_now_ms() + FIRST_TEST_MS;
-	struct waiting waiting = { 0 };
+	struct job_wait waiting = { 0 };
 	struct answer answer = { 0 };
 	bool more = cli->wait && !cli_has(cli, "--timeout");
 	json_t *state, *all;
@@ -199,7 +199,7 @@ report_damage(struct answer *answer)
 }
 
 static int
-order(struct cli *cli, const char *what)
+request_job(struct cli *cli, const char *what)
 {
 	const unsigned number = cli_has(cli, "--also");
 	struct answer answer = { 0 };
@@ -283,7 +283,7 @@ cmd_backup(struct cli *cli)
 		return backup_off(cli);
 	for (i = 0; i < 3; i++)
 		if (typed_is(action, actions[i]))
-			return order(cli, actions[i]);
+			return request_job(cli, actions[i]);
 	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "backup is followed by setup, "
 	    "list, full, incremental, test or off; not by \"%.100s\"", action);
 }

@@ -22,7 +22,7 @@
 #define BYTES_A_MS	50000	/* what is expected of a first backup */
 #define KEY_TRIES	3
 
-struct setup {
+struct backup_setup {
 	struct cli *cli;
 	unsigned number;
 	json_t *spec, *look;
@@ -38,7 +38,7 @@ struct setup {
 };
 
 static int
-misuse(struct setup *s, const char *text)
+usage_error(struct backup_setup *s, const char *text)
 {
 	answer_set(&s->answer, EXIT_USAGE_ERROR, NULL, "%s", text);
 	return -1;
@@ -110,7 +110,7 @@ read_days(const char *text, int64_t *ms)
 }
 
 static int
-read_schedule(struct setup *s)
+read_schedule(struct backup_setup *s)
 {
 	static const struct {
 		const char *option, *key, *usual;
@@ -127,7 +127,7 @@ read_schedule(struct setup *s)
 	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		text = cli_value(cli, texts[i].option);
 		if (text != NULL && text[0] == '\0' && texts[i].usual[0] != '\0')
-			return misuse(s, "--full, --incremental and --test need a "
+			return usage_error(s, "--full, --incremental and --test need a "
 			    "time here, such as \"sun 02:00\", or \"off\"");
 		if (text != NULL || json_object_get(s->spec, texts[i].key) == NULL)
 			json_object_set_new(s->spec, texts[i].key,
@@ -135,7 +135,7 @@ read_schedule(struct setup *s)
 	}
 	if (cli_has(cli, "--keep") &&
 	    read_days(cli_value(cli, "--keep"), &ms) != 0)
-		return misuse(s, "--keep takes days or weeks, at least one: 14d, 2w");
+		return usage_error(s, "--keep takes days or weeks, at least one: 14d, 2w");
 	if (cli_has(cli, "--keep") || (!cli_has(cli, "--adopt") &&
 	    json_object_get(s->spec, "keep_days") == NULL))
 		json_object_set_new(s->spec, "keep_days",
@@ -145,7 +145,7 @@ read_schedule(struct setup *s)
 
 /* "W1:/srv/backups/" is w1:/srv/backups. */
 static json_t *
-plain_place(const char *text)
+normalize_location(const char *text)
 {
 	char place[2 * PLACE_MAX_LEN];
 	const size_t before = strcspn(text, ":/");
@@ -162,7 +162,7 @@ plain_place(const char *text)
 
 /* What is not said of a repository that is set stays as it is. */
 static void
-find_before(struct setup *s)
+find_before(struct backup_setup *s)
 {
 	json_t *before = json_object_get(s->before, "setup");
 	const char *stanza = json_text(s->spec, "stanza");
@@ -179,13 +179,13 @@ find_before(struct setup *s)
 
 /* NULL if the repository is new to the cluster. */
 static const json_t *
-present_setup(const struct setup *s)
+current_setup(const struct backup_setup *s)
 {
 	return s->same ? json_object_get(s->before, "setup") : NULL;
 }
 
 static int
-name_stanza(struct setup *s)
+name_stanza(struct backup_setup *s)
 {
 	if (json_text(s->spec, "stanza")[0] != '\0')
 		return 0;
@@ -198,7 +198,7 @@ name_stanza(struct setup *s)
 }
 
 static int
-read_spec(struct setup *s, const char *place)
+read_spec(struct backup_setup *s, const char *place)
 {
 	const struct cli *cli = s->cli;
 	json_t *secrets;
@@ -213,11 +213,11 @@ read_spec(struct setup *s, const char *place)
 	    &s->answer) != 0)
 		return -1;
 	if (place != NULL || cli_has(cli, "--adopt"))
-		json_object_set_new(s->spec, "place", plain_place(place != NULL ?
+		json_object_set_new(s->spec, "place", normalize_location(place != NULL ?
 		    place : json_text(s->spec, "place")));
 	find_before(s);
 	if (json_object_get(s->spec, "place") == NULL)
-		return misuse(s, "say where backups are to be kept: NODE:/directory, "
+		return usage_error(s, "say where backups are to be kept: NODE:/directory, "
 		    "/directory or s3://bucket/path");
 	/* --keep would have no effect with an adopted expire-auto=n. */
 	if (cli_has(cli, "--keep"))
@@ -226,20 +226,20 @@ read_spec(struct setup *s, const char *place)
 	    backup_read_access(s->cli, s->spec, &s->answer) != 0)
 		return -1;
 	if (repository_spec_read(s->spec, &spec, errmsg) != 0)
-		return misuse(s, errmsg);
+		return usage_error(s, errmsg);
 	secrets = backup_part(s->spec, "secrets");
 	if (cli_has(s->cli, "--encrypt") && !s->same && !s->resumed &&
 	    json_object_get(secrets, REPOSITORY_KEY) == NULL) {
 		if (tls_random_secret(s->key, errmsg) != 0)
-			return misuse(s, errmsg);
+			return usage_error(s, errmsg);
 		json_object_set_new(secrets, REPOSITORY_KEY, json_string(s->key));
 	}
 	if (json_is_true(json_object_get(s->adoption.report, "encrypted")) &&
 	    !s->same && json_object_get(secrets, REPOSITORY_KEY) == NULL)
-		return misuse(s, "the configuration sets cipher-type but no "
+		return usage_error(s, "the configuration sets cipher-type but no "
 		    "cipher-pass; give the key with --key-file");
 	if (cli_has(cli, "--adopt"))
-		backup_adopt_finish(&s->adoption, cli, s->spec, present_setup(s));
+		backup_adopt_finish(&s->adoption, cli, s->spec, current_setup(s));
 	return name_stanza(s);
 }
 
@@ -322,7 +322,7 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 /* ---- what is found ---- */
 
 static void
-tell_of_nodes(struct setup *s, FILE *out)
+print_nodes(struct backup_setup *s, FILE *out)
 {
 	char text[3][TEXT_NUMBER_MAX];
 	json_int_t bytes = 0, room = -1;
@@ -362,19 +362,19 @@ print_warnings(const json_t *warnings)
 
 /* Returns what has to be confirmed: "", or sentences with a blank behind each. */
 static const char *
-tell(struct setup *s, FILE *out, char question[ERRMSG_MAX])
+print_preview(struct backup_setup *s, FILE *out, char question[ERRMSG_MAX])
 {
 	const bool replaces = s->number == 0 && s->before == NULL &&
 	    s->preview.archive_command[0] != '\0';
 	const char *deletion;
 
 	backup_adopt_print(&s->adoption);
-	tell_of_nodes(s, out);
+	print_nodes(s, out);
 	fprintf(out, "%s, stanza %s: %lld backups so far; full: %s, incremental: "
 	    "%s, test: %s\n", json_text(s->spec, "place"), json_text(s->spec,
 	    "stanza"), s->preview.backups, json_text(s->spec,
 	    "full"), json_text(s->spec, "incremental"), json_text(s->spec, "test"));
-	deletion = print_expiry(s->look, s->spec, present_setup(s));
+	deletion = print_expiry(s->look, s->spec, current_setup(s));
 	print_warnings(json_object_get(s->adoption.report, "warnings"));
 	print_warnings(backup_expiry_read(s->look).warnings);
 	if (replaces)
@@ -389,14 +389,14 @@ tell(struct setup *s, FILE *out, char question[ERRMSG_MAX])
 
 /* An operator is asked about changes that delete nothing yet; a script is not. */
 static bool
-deserves_question(const struct setup *s)
+deserves_question(const struct backup_setup *s)
 {
 	return cli_is_asking(s->cli) && (cli_has(s->cli, "--adopt") ||
 	    json_array_size(backup_expiry_read(s->look).warnings) > 0);
 }
 
 static int
-look(struct setup *s)
+check_and_confirm(struct backup_setup *s)
 {
 	char question[ERRMSG_MAX], whole[ERRMSG_MAX + 8];
 
@@ -419,7 +419,7 @@ look(struct setup *s)
 		    "repository that is in use cannot be encrypted afterwards");
 		return -1;
 	}
-	snprintf(whole, sizeof(whole), "%sGo on?", tell(s, stderr, question));
+	snprintf(whole, sizeof(whole), "%sGo on?", print_preview(s, stderr, question));
 	if (s->restart && primary_change_preview_restart(s->cli, &s->answer) != 0)
 		return -1;
 	if (cli_has(s->cli, "--dry-run")) {
@@ -438,7 +438,7 @@ look(struct setup *s)
 /* ---- what is done ---- */
 
 static int
-hand_over_key(struct setup *s)
+hand_over_key(struct backup_setup *s)
 {
 	const char *path = cli_value(s->cli, "--key-file");
 	char line[256], errmsg[ERRMSG_MAX];
@@ -447,7 +447,7 @@ hand_over_key(struct setup *s)
 	int tries;
 
 	if (path != NULL && file_write(path, &how, errmsg) != 0)
-		return misuse(s, errmsg);
+		return usage_error(s, errmsg);
 	cli_note("Without the key no backup can be read. Keep it away from these "
 	    "hosts; it is %s\n  %s", path != NULL ? "in" : "shown only now:",
 	    path != NULL ? path : s->key);
@@ -463,7 +463,7 @@ hand_over_key(struct setup *s)
 }
 
 static int
-set(struct setup *s)
+apply_setup(struct backup_setup *s)
 {
 	json_t *made = backup_work(s->cli, &(struct backup_request){
 	    .verb = VERB_CREATE, .spec = s->spec }, &s->answer);
@@ -498,7 +498,7 @@ set(struct setup *s)
 
 /* A dry run of two repositories goes on to the second; returns true if so. */
 static bool
-continue_dry_run(struct setup *s, json_t *previews)
+continue_dry_run(struct backup_setup *s, json_t *previews)
 {
 	json_t *first = json_array_get(previews, 0);
 
@@ -522,7 +522,7 @@ static int
 set_up(struct cli *cli, unsigned number, const char *place, json_t *previews,
     int *status)
 {
-	struct setup s = { .cli = cli, .number = number, .spec = json_object() };
+	struct backup_setup s = { .cli = cli, .number = number, .spec = json_object() };
 	json_t *state = backup_state(cli, NULL, &s.answer);
 	const json_t *all = json_object_get(state, "repositories");
 	int result = state != NULL ? 0 : -1;
@@ -532,10 +532,10 @@ set_up(struct cli *cli, unsigned number, const char *place, json_t *previews,
 	    "setup"), "place");
 	if (result == 0 && json_array_size(all) < number &&
 	    json_array_size(previews) == 0)
-		result = misuse(&s, "--also is for a second repository, and there "
+		result = usage_error(&s, "--also is for a second repository, and there "
 		    "is no first one yet");
-	if (result != 0 || read_spec(&s, place) != 0 || look(&s) != 0 ||
-	    (s.key[0] != '\0' && hand_over_key(&s) != 0) || set(&s) != 0)
+	if (result != 0 || read_spec(&s, place) != 0 || check_and_confirm(&s) != 0 ||
+	    (s.key[0] != '\0' && hand_over_key(&s) != 0) || apply_setup(&s) != 0)
 		result = continue_dry_run(&s, previews) ? 0 : -1;
 	json_array_append(previews, s.look);
 	if (result != 0) {

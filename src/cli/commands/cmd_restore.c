@@ -15,7 +15,7 @@
 #include "postgres/postgres_way_in.h"
 
 #define DECIDE		"Run failoverctl restore --accept, or --cancel."
-#define TIDY_LOOKS	600
+#define REMOVAL_POLLS	600
 
 static bool
 is_at(const json_t *restore, const char *step)
@@ -129,7 +129,7 @@ static json_t *
 await(struct cli *cli, const char *step, struct answer *answer)
 {
 	const json_int_t applied = json_number_of(answer_data(answer), "applied");
-	char said[ERRMSG_MAX] = "";
+	char printed[ERRMSG_MAX] = "";
 	json_t *state, *restore;
 	bool known;
 
@@ -143,11 +143,11 @@ await(struct cli *cli, const char *step, struct answer *answer)
 		if (known && (!cli->wait || (step != NULL ? !is_at(restore, step) :
 		    is_at(restore, "none"))))
 			return restore;
-		if (known && is_at(restore, "making") && strcmp(said,
+		if (known && is_at(restore, "making") && strcmp(printed,
 		    json_text(restore, "text")) != 0)
 			cli_note("%s: %s", json_text(restore, "node"),
 			    json_text(restore, "text"));
-		snprintf(said, sizeof(said), "%s", json_text(restore, "text"));
+		snprintf(printed, sizeof(printed), "%s", json_text(restore, "text"));
 		json_decref(restore);
 		if (backup_pause(cli, answer) != 0)
 			break;
@@ -162,9 +162,9 @@ await_removal(struct cli *cli, const json_t *restore)
 	struct answer answer = { 0 };
 	bool there = cli->wait;
 	json_t *state;
-	int looks;
+	int polls;
 
-	for (looks = 0; there && looks < TIDY_LOOKS; looks++) {
+	for (polls = 0; there && polls < REMOVAL_POLLS; polls++) {
 		state = backup_state(cli, json_text(restore, "node"), &answer);
 		there = json_is_true(json_object_get(state, "has_copy")) &&
 		    backup_pause(cli, &answer) == 0;

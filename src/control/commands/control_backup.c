@@ -60,7 +60,7 @@ control_backup_state(struct request *r)
 void
 control_backup_news(struct request *r)
 {
-	backups_hear(r->local, r->args);
+	backups_propose_report(r->local, r->args);
 	request_result(r, EXIT_DONE, "", NULL, NULL);
 }
 
@@ -195,7 +195,7 @@ repositories_for(struct request *r, const struct backup_request *work)
 void
 control_backup_work(struct request *r)
 {
-	static const struct errand_callbacks callbacks = { work_progress,
+	static const struct backup_process_callbacks callbacks = { work_progress,
 		work_done };
 	struct backup_request work = backup_request_read(r->args);
 	char errmsg[ERRMSG_MAX];
@@ -216,7 +216,7 @@ control_backup_work(struct request *r)
 	/* Each host that is lost would cost a witness a connection timeout. */
 	work.no_data_node = (struct optional_flag){ true,
 		status_linked_data_node(r->local) == NULL };
-	if (errand_start(r->parts->backups, &work, &callbacks, r, errmsg) == NULL)
+	if (backup_process_start(r->parts->backups, &work, &callbacks, r, errmsg) == NULL)
 		refuse(r, errmsg);
 	else
 		r->pending++;
@@ -278,20 +278,20 @@ control_backup(struct request *r)
 {
 	const char *what = request_text_arg(r, "what");
 	struct command command;
-	struct chore_news *news = &command.u.chore;
+	struct chore_news *update = &command.u.chore;
 
 	if (request_lacks_repository(r))
 		return;
 	request_new_command(&command, CMD_CHORE);
-	news->number = (uint8_t)number_arg(r);
-	news->change = CHORE_WANT;
-	news->run.chore = CHORE_INCREMENTAL;
+	update->number = (uint8_t)number_arg(r);
+	update->change = CHORE_WANT;
+	update->run.chore = CHORE_INCREMENTAL;
 	if (strcmp(what, "full") == 0)
-		news->run.chore = CHORE_FULL;
+		update->run.chore = CHORE_FULL;
 	else if (strcmp(what, "test") == 0)
-		news->run.chore = CHORE_TEST;
-	if (news->run.chore == CHORE_TEST &&
-	    r->local->state.repositories[news->number].backup.good_us == 0)
+		update->run.chore = CHORE_TEST;
+	if (update->run.chore == CHORE_TEST &&
+	    r->local->state.repositories[update->number].backup.good_us == 0)
 		refuse(r, "there is no backup to be tested yet");
 	else
 		request_agree(r, &command);

@@ -63,7 +63,7 @@ cancel(struct request *r)
 
 /* NULL, or why its node cannot become primary. */
 static const char *
-hindrance(const struct request *r, const struct member *member)
+why_not_promotable(const struct request *r, const struct member *member)
 {
 	const struct state *state = &r->local->state;
 
@@ -106,7 +106,7 @@ accept_copy(struct request *r)
 	const struct state *state = &r->local->state;
 	const struct member *member = state_member(state,
 	    state->restore.member_id);
-	const char *why = hindrance(r, member);
+	const char *why = why_not_promotable(r, member);
 	char text[ERRMSG_MAX];
 	struct command command;
 

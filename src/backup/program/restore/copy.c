@@ -25,7 +25,7 @@ copy_path(char path[PATH_SIZE], const char *directory, const char *name)
 }
 
 void
-copy_note(struct copy *copy, const char *format, ...)
+copy_note(struct restored_copy *copy, const char *format, ...)
 {
 	const size_t len = strlen(copy->notes);
 	char text[ERRMSG_MAX];
@@ -35,13 +35,13 @@ copy_note(struct copy *copy, const char *format, ...)
 	shorten_vformat(text, sizeof(text), format, args);
 	va_end(args);
 	shorten_format(copy->notes + len, sizeof(copy->notes) - len, "; %s", text);
-	run_say(copy->run, "%s", text);
+	run_progress(copy->run, "%s", text);
 }
 
 int
-copy_begin(struct copy *copy, const char *marker, const char *dir, int64_t bytes)
+copy_create(struct restored_copy *copy, const char *marker, const char *dir, int64_t bytes)
 {
-	struct run *run = copy->run;
+	struct backup_run *run = copy->run;
 	const char *const make[] = { "mkdir", "-p", "--", dir, NULL };
 
 	if (restored_discard(&run->pg, marker, run->errmsg) != 0 ||
@@ -54,12 +54,12 @@ copy_begin(struct copy *copy, const char *marker, const char *dir, int64_t bytes
 }
 
 int
-copy_restore(struct copy *copy, struct engine *engine, json_t *plan)
+copy_restore(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 {
-	struct run *run = copy->run;
+	struct backup_run *run = copy->run;
 	char warning[ERRMSG_MAX];
 
-	if (copy_fetch(copy, engine, plan) != 0)
+	if (copy_fetch(copy, repo, plan) != 0)
 		return -1;
 	if (restore_plan_read(plan).damaged)
 		copy_note(copy, "backup %s has corrupt pages, and no sound backup "
@@ -72,46 +72,46 @@ copy_restore(struct copy *copy, struct engine *engine, json_t *plan)
 	if (!copy->beside && postgres_locate(&copy->place.pg, &run->conf,
 	    run->errmsg) != 0)
 		return -1;
-	if (plan_complete(engine, plan) != 0)
+	if (plan_complete(repo, plan) != 0)
 		return -1;
-	run_say(run, "replaying the WAL since then");
-	return copy_recover(copy, engine, plan);
+	run_progress(run, "replaying the WAL since then");
+	return copy_recover(copy, repo, plan);
 }
 
 static void
-init_copy(struct run *run, struct copy *copy)
+init_copy(struct backup_run *run, struct restored_copy *copy)
 {
-	*copy = (struct copy){ .run = run, .port = RESTORED_PORT, .beside = true,
+	*copy = (struct restored_copy){ .run = run, .port = RESTORED_PORT, .beside = true,
 	    .keeps_wal = true };
 	copy->place.timeline = (uint32_t)run->request.timeline;
 }
 
 json_t *
-verb_make(struct run *run)
+verb_make(struct backup_run *run)
 {
 	json_t *plan = run->request.plan;
-	char text[LSN_TEXT_MAX], said[TEXT_MAX_LEN + 1];
-	struct engine engine;
-	struct copy copy;
+	char text[LSN_TEXT_MAX], message[TEXT_MAX_LEN + 1];
+	struct pgbackrest repo;
+	struct restored_copy copy;
 	uint32_t parent;
 	lsn_t fork;
 
 	init_copy(run, &copy);
-	if (engine_open(run, (size_t)restore_plan_read(plan).number, &engine) != 0 ||
-	    copy_begin(&copy, RESTORED_COPY, restore_location_read(plan).dir,
+	if (pgbackrest_open(run, (size_t)restore_plan_read(plan).number, &repo) != 0 ||
+	    copy_create(&copy, RESTORED_COPY, restore_location_read(plan).dir,
 	    restore_plan_read(plan).bytes) != 0 ||
-	    copy_restore(&copy, &engine, plan) != 0 ||
+	    copy_restore(&copy, &repo, plan) != 0 ||
 	    postgres_timeline_begin(&copy.place.pg, copy.place.timeline, &parent,
 	    &fork, run->errmsg) != 0 || copy_inspect(&copy) != 0)
 		return NULL;
-	shorten_format(said, sizeof(said), RESTORED_READY "%s", copy.notes);
+	shorten_format(message, sizeof(message), RESTORED_READY "%s", copy.notes);
 	return backup_result_json(&(struct backup_result){
 	    .parent = { true, parent }, .fork = lsn_format(fork, text),
-	    .text = said });
+	    .text = message });
 }
 
 static int
-find_copy(struct run *run, struct copy *copy)
+find_copy(struct backup_run *run, struct restored_copy *copy)
 {
 	int found;
 
@@ -124,9 +124,9 @@ find_copy(struct run *run, struct copy *copy)
 }
 
 json_t *
-verb_open(struct run *run)
+verb_open(struct backup_run *run)
 {
-	struct copy copy;
+	struct restored_copy copy;
 
 	return find_copy(run, &copy) == 0 && copy_start(&copy) == 0 ?
 	    json_object() : NULL;
@@ -134,16 +134,16 @@ verb_open(struct run *run)
 
 /* One that has crashed is recovered first: it must end with a checkpoint. */
 json_t *
-verb_close(struct run *run)
+verb_close(struct backup_run *run)
 {
-	struct copy copy;
+	struct restored_copy copy;
 
 	return find_copy(run, &copy) == 0 && copy_start(&copy) == 0 &&
 	    copy_stop(&copy) == 0 ? json_object() : NULL;
 }
 
 json_t *
-verb_discard(struct run *run)
+verb_discard(struct backup_run *run)
 {
 	return restored_discard(&run->pg, strcmp(run->request.marker,
 	    RESTORED_TEST) == 0 ? RESTORED_TEST : RESTORED_COPY,

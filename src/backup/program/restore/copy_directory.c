@@ -26,7 +26,7 @@
 	"another node with --node."
 
 int
-copy_choose_directory(struct run *run, const char *given, const char *suffix,
+copy_choose_directory(struct backup_run *run, const char *given, const char *suffix,
     char dir[CONF_PATH_MAX])
 {
 	char above[CONF_PATH_MAX];
@@ -77,7 +77,7 @@ has_entry(const char *directory, const char *around)
 }
 
 static bool
-is_in_use(const struct run *run, const char *path)
+is_in_use(const struct backup_run *run, const char *path)
 {
 	char links[PATH_SIZE];
 
@@ -101,7 +101,7 @@ count_blocks(const char *path, const struct stat *st, int type, struct FTW *ftw)
 
 /* What a restore test uses on the disk of dir.  It gives way to a restore. */
 static int64_t
-bytes_of_test(struct run *run, const char *dir)
+bytes_of_test(struct backup_run *run, const char *dir)
 {
 	char there[CONF_PATH_MAX];
 	struct stat ours, tests;
@@ -117,7 +117,7 @@ bytes_of_test(struct run *run, const char *dir)
 }
 
 int
-copy_check_room(struct run *run, const char *dir, int64_t bytes)
+copy_check_space(struct backup_run *run, const char *dir, int64_t bytes)
 {
 	const int64_t room = free_bytes(dir);
 	const int64_t wal_bytes = 4 * json_number_of(run->cluster,
@@ -128,25 +128,25 @@ copy_check_room(struct run *run, const char *dir, int64_t bytes)
 	if (room < 0 || room >= needed ||
 	    bytes_of_test(run, dir) + free_bytes(dir) >= needed)
 		return 0;
-	return run_refuse(run, "Make room, or name another place.", "%s has %"
+	return run_fail_hint(run, "Make room, or name another place.", "%s has %"
 	    PRId64 " MB free for \"%s\", and the restore needs %" PRId64 " MB",
 	    run->conf.node, room / MB, dir, needed / MB);
 }
 
 int
-copy_check_directory(struct run *run, const char *dir, int64_t bytes)
+copy_check_directory(struct backup_run *run, const char *dir, int64_t bytes)
 {
 	char there[CONF_PATH_MAX];
 
 	nearest_directory(dir, there);
 	if (is_in_use(run, there) && !RULE_OFF("backup-not-in-use"))
-		return run_refuse(run, ELSEWHERE, "\"%s\" is in use by the database "
+		return run_fail_hint(run, ELSEWHERE, "\"%s\" is in use by the database "
 		    "of %s", dir, run->conf.node);
 	if (has_entry(dir, NULL) && !RULE_OFF("backup-into-empty"))
-		return run_refuse(run, ELSEWHERE, "\"%s\" on %s is no empty "
+		return run_fail_hint(run, ELSEWHERE, "\"%s\" on %s is no empty "
 		    "directory", dir, run->conf.node);
 	if (access(there, W_OK | X_OK) != 0)
-		return run_refuse(run, ELSEWHERE, "%s cannot write to \"%s\": %s",
+		return run_fail_hint(run, ELSEWHERE, "%s cannot write to \"%s\": %s",
 		    run->conf.node, there, strerror(errno));
-	return copy_check_room(run, dir, bytes);
+	return copy_check_space(run, dir, bytes);
 }

@@ -10,14 +10,14 @@
 #include "host/postgres_file.h"
 
 static bool
-open_era(struct run *run, size_t number, const json_t *plan, struct era *era)
+open_branch(struct backup_run *run, size_t number, const json_t *plan, struct timeline_branch *branch)
 {
 	const struct restore_plan planned = restore_plan_read(plan);
-	struct catalog *catalog = era->catalog;
+	struct catalog *catalog = branch->catalog;
 
 	return (number == (size_t)planned.number ?
 	    catalog_read(catalog) : catalog_open(run, number, catalog)) == 0 &&
-	    era_read(era, (uint32_t)planned.timeline) == 1;
+	    branch_read(branch, (uint32_t)planned.timeline) == 1;
 }
 
 /* Looks among the older backups first, and then in the second repository. */
@@ -25,20 +25,20 @@ static bool
 choose_another(struct catalog *catalog, json_t *plan)
 {
 	const size_t number = (size_t)restore_plan_read(plan).number;
-	struct run *run = catalog->engine.run;
+	struct backup_run *run = catalog->repo.run;
 	const struct backup *found;
-	static struct era era;
+	static struct timeline_branch branch;
 	struct backup failed;
 
-	era.catalog = catalog;
-	if (!open_era(run, number, plan, &era) ||
+	branch.catalog = catalog;
+	if (!open_branch(run, number, plan, &branch) ||
 	    (found = catalog_find(catalog, restore_plan_read(plan).label)) == NULL)
 		return false;
 	failed = *found;
-	if (plan_fall_back(plan, &failed, &era, true))
+	if (plan_fall_back(plan, &failed, &branch, true))
 		return true;
-	if (!open_era(run, number + 1, plan, &era) ||
-	    !plan_fall_back(plan, &failed, &era, false))
+	if (!open_branch(run, number + 1, plan, &branch) ||
+	    !plan_fall_back(plan, &failed, &branch, false))
 		return false;
 	MESSAGE_SET(restore_plan, plan, number, (json_int_t)number + 1);
 	return true;
@@ -46,7 +46,7 @@ choose_another(struct catalog *catalog, json_t *plan)
 
 /* Tablespaces are found by the version, and PG_VERSION may not be there yet. */
 static int
-remove_attempt(struct copy *copy, unsigned major)
+remove_attempt(struct restored_copy *copy, unsigned major)
 {
 	struct postgres restored = copy->place.pg;
 
@@ -55,30 +55,30 @@ remove_attempt(struct copy *copy, unsigned major)
 }
 
 static int
-fall_back(struct copy *copy, struct engine *engine, json_t *plan)
+fall_back(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 {
 	static struct catalog catalog;
-	struct run *run = copy->run;
+	struct backup_run *run = copy->run;
 	char why[ERRMSG_MAX];
 
 	/* The remedy comes last, because a long message loses its middle. */
 	shorten_format(why, sizeof(why), "backup %s is damaged in the repository"
 	    ": %s%s", restore_plan_read(plan).label, run->errmsg, copy->is_test ?
 	    "; replace it with failoverctl backup full" : "");
-	catalog.engine = *engine;
+	catalog.repo = *repo;
 	if (copy->is_test || !choose_another(&catalog, plan))
-		return run_refuse(run, "", "%s", why);
-	run_say(run, "%s", why);
-	*engine = catalog.engine;
+		return run_fail_hint(run, "", "%s", why);
+	run_progress(run, "%s", why);
+	*repo = catalog.repo;
 	return remove_attempt(copy, catalog.major);
 }
 
 int
-copy_fetch(struct copy *copy, struct engine *engine, json_t *plan)
+copy_fetch(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 {
 	char tablespaces[CONF_PATH_MAX], planned[LABEL_SIZE];
 	const json_int_t number = restore_plan_read(plan).number;
-	struct run *run = copy->run;
+	struct backup_run *run = copy->run;
 	int result, attempts = 0;
 
 	if (postgres_path(tablespaces, copy->place.dir, "tablespaces",
@@ -87,10 +87,10 @@ copy_fetch(struct copy *copy, struct engine *engine, json_t *plan)
 	shorten_copy(planned, sizeof(planned), restore_plan_read(plan).label);
 	do {
 		attempts++;
-		run_say(run, "restoring backup %s, %lld MB", restore_plan_read(plan).label, restore_plan_read(plan).bytes / 1024 / 1024);
-		result = copy_restore_files(copy, engine, plan,
+		run_progress(run, "restoring backup %s, %lld MB", restore_plan_read(plan).label, restore_plan_read(plan).bytes / 1024 / 1024);
+		result = copy_restore_files(copy, repo, plan,
 		    copy->beside ? tablespaces : NULL);
-	} while (result == 1 && fall_back(copy, engine, plan) == 0);
+	} while (result == 1 && fall_back(copy, repo, plan) == 0);
 	if (result != 0)
 		return -1;
 	if (attempts > 1)

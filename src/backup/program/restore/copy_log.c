@@ -18,7 +18,7 @@
 
 /* Reads the end of the log; "" if there is none. */
 static char *
-read_tail(const struct copy *copy, char tail[TAIL_SIZE])
+read_tail(const struct restored_copy *copy, char tail[TAIL_SIZE])
 {
 	char path[PATH_SIZE];
 	FILE *log = fopen(copy_path(path, copy->place.dir, COPY_LOG), "re");
@@ -56,7 +56,7 @@ copy_quoted(const char *text, char name[CONF_PATH_MAX])
 /* ---- how far recovery has come ---- */
 
 lsn_t
-copy_log_position(const struct copy *copy, uint64_t segment_bytes)
+copy_log_position(const struct restored_copy *copy, uint64_t segment_bytes)
 {
 	char tail[TAIL_SIZE], name[CONF_PATH_MAX];
 	const char *at = after_last(read_tail(copy, tail), "restored log file \"");
@@ -70,7 +70,7 @@ copy_log_position(const struct copy *copy, uint64_t segment_bytes)
 
 /* PostgreSQL writes "2026-03-01 02:30:07.25+05:30", whatever DateStyle is. */
 int64_t
-copy_log_last_commit_us(const struct copy *copy)
+copy_log_last_commit_us(const struct restored_copy *copy)
 {
 	char tail[TAIL_SIZE];
 	const char *at = after_last(read_tail(copy, tail),
@@ -115,24 +115,24 @@ find_message(char *log, const char *word, int *len)
 }
 
 int
-copy_log_explain_end(struct copy *copy)
+copy_log_explain_exit(struct restored_copy *copy)
 {
 	static const char *const words[] = { "ERROR: [", "PANIC:  ", "FATAL:  " };
 	const int64_t room = free_bytes(copy->place.dir);
-	const char *said = NULL;
+	const char *message = NULL;
 	char log[TAIL_SIZE];
 	int len = 0;
 	size_t i;
 
 	copy->blocked = strstr(read_tail(copy, log), "Tablespace/CREATE: ") != NULL;
-	for (i = 0; i < 3 && said == NULL; i++)
-		said = find_message(log, words[i], &len);
+	for (i = 0; i < 3 && message == NULL; i++)
+		message = find_message(log, words[i], &len);
 	/* The log is on the same disk, and may lack the message. */
 	if (strstr(log, strerror(ENOSPC)) != NULL || (room >= 0 && room < FULL_BYTES))
 		return fail(copy->run->errmsg, "the disk of \"%s\" is full; make "
 		    "room, or name another place with --data-dir", copy->place.dir);
 	return fail(copy->run->errmsg, "the server of the copy has ended: %s%.*s",
-	    i == 1 ? "[" : "", len, said != NULL ? said : "");
+	    i == 1 ? "[" : "", len, message != NULL ? message : "");
 }
 
 /* ---- whether that can be put right ---- */
@@ -142,7 +142,7 @@ copy_log_explain_end(struct copy *copy)
  * that this host lacks.
  */
 static bool
-drop_refused_parameters(struct copy *copy, const char *log)
+drop_refused_parameters(struct restored_copy *copy, const char *log)
 {
 	static const char words[] = "parameter \"";
 	char name[CONF_PATH_MAX];
@@ -163,7 +163,7 @@ drop_refused_parameters(struct copy *copy, const char *log)
 
 /* Recovery stops by itself if the WAL has records of such a library. */
 static bool
-drop_missing_library(struct copy *copy, const char *log)
+drop_missing_library(struct restored_copy *copy, const char *log)
 {
 	const char *at = after_last(log, "FATAL:  could not access file \"");
 	char name[CONF_PATH_MAX];
@@ -179,7 +179,7 @@ drop_missing_library(struct copy *copy, const char *log)
 
 /* On a new host, a tablespace that the WAL creates goes to its former path. */
 static bool
-make_tablespace_directory(struct copy *copy, const char *log)
+make_tablespace_directory(struct restored_copy *copy, const char *log)
 {
 	const char *at = after_last(log, "FATAL:  directory \"");
 	char path[CONF_PATH_MAX];
@@ -190,7 +190,7 @@ make_tablespace_directory(struct copy *copy, const char *log)
 }
 
 bool
-copy_log_mend_cause(struct copy *copy)
+copy_log_fix_cause(struct restored_copy *copy)
 {
 	char log[TAIL_SIZE], errmsg[ERRMSG_MAX];
 	struct postgres_control control;

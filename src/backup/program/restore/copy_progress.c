@@ -18,8 +18,8 @@
 #define PAUSE_MAX_MS	30000
 #define OPEN_FILES	16
 
-struct watch {
-	struct copy *copy;
+struct progress_watch {
+	struct restored_copy *copy;
 	int64_t total_bytes;
 	sem_t ended;
 };
@@ -49,7 +49,7 @@ count_file(const char *path, const struct stat *st, int type, struct FTW *ftw)
 static void *
 watch_files(void *arg)
 {
-	struct watch *watch = arg;
+	struct progress_watch *watch = arg;
 	struct timespec until;
 	int64_t pause_ms = 0;
 
@@ -63,22 +63,22 @@ watch_files(void *arg)
 		(void)nftw(watch->copy->place.pg.data_dir, count_file, OPEN_FILES,
 		    0);
 		if (counted_bytes < watch->total_bytes)
-			run_say(watch->copy->run, "restored %" PRId64 " of %" PRId64
+			run_progress(watch->copy->run, "restored %" PRId64 " of %" PRId64
 			    " MB", counted_bytes / MB, watch->total_bytes / MB);
 	}
 }
 
 int
-copy_restore_files(struct copy *copy, struct engine *engine, const json_t *plan,
+copy_restore_files(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan,
     const char *tablespaces)
 {
 	const struct restore_plan planned = restore_plan_read(plan);
-	struct watch watch = { .copy = copy,
+	struct progress_watch watch = { .copy = copy,
 		.total_bytes = planned.bytes };
 	pthread_t thread;
 	const bool watched = sem_init(&watch.ended, 0, 0) == 0 &&
 	    pthread_create(&thread, NULL, watch_files, &watch) == 0;
-	const int result = engine_restore(engine, planned.label,
+	const int result = pgbackrest_restore(repo, planned.label,
 	    copy->place.pg.data_dir, tablespaces);
 
 	if (watched) {
@@ -90,24 +90,24 @@ copy_restore_files(struct copy *copy, struct engine *engine, const json_t *plan,
 }
 
 void
-copy_report_replay(struct copy *copy)
+copy_report_replay(struct restored_copy *copy)
 {
 	struct replay_progress *replay = &copy->replay;
 	const uint64_t from = replay->from.value;
 	lsn_t at;
 
-	if (from == 0 || monotime_diff_ms(monotime_now(), replay->said) <
+	if (from == 0 || monotime_diff_ms(monotime_now(), replay->reported_at) <
 	    next_pause_ms(replay->pause_ms))
 		return;
-	replay->said = monotime_now();
+	replay->reported_at = monotime_now();
 	replay->pause_ms = next_pause_ms(replay->pause_ms);
 	at = copy_log_position(copy, replay->segment_bytes);
 	if (at.value <= from)
 		return;
 	if (replay->to.value >= at.value)
-		run_say(copy->run, "replayed %" PRIu64 " of %" PRIu64 " MB of WAL",
+		run_progress(copy->run, "replayed %" PRIu64 " of %" PRIu64 " MB of WAL",
 		    (at.value - from) / MB, (replay->to.value - from) / MB);
 	else
-		run_say(copy->run, "replayed %" PRIu64 " MB of WAL",
+		run_progress(copy->run, "replayed %" PRIu64 " MB of WAL",
 		    (at.value - from) / MB);
 }

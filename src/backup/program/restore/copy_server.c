@@ -34,7 +34,7 @@ copy_server_is_ready(const struct postgres *pg, pid_t pid)
 }
 
 int
-copy_start(struct copy *copy)
+copy_start(struct restored_copy *copy)
 {
 	const struct postgres *pg = &copy->place.pg;
 	char program[PATH_SIZE], config[PATH_SIZE], log[PATH_SIZE];
@@ -60,7 +60,7 @@ copy_start(struct copy *copy)
 		return -1;
 	while (!copy_server_is_ready(pg, pid)) {
 		if (waitpid(pid, NULL, WNOHANG) != 0)
-			return copy_log_explain_end(copy);
+			return copy_log_explain_exit(copy);
 		copy_report_replay(copy);
 		(void)usleep(POLL_US);
 	}
@@ -68,7 +68,7 @@ copy_start(struct copy *copy)
 }
 
 int
-copy_stop(struct copy *copy)
+copy_stop(struct restored_copy *copy)
 {
 	const struct postgres *pg = &copy->place.pg;
 	char path[PATH_SIZE], aside[PATH_SIZE];
@@ -88,7 +88,7 @@ copy_stop(struct copy *copy)
  * What stands in them does not matter to that, and they go again.
  */
 static int
-plant_histories(struct copy *copy, uint32_t from, bool planted)
+set_dummy_histories(struct restored_copy *copy, uint32_t from, bool planted)
 {
 	char path[PATH_SIZE], name[32];
 	uint32_t timeline;
@@ -107,11 +107,11 @@ plant_histories(struct copy *copy, uint32_t from, bool planted)
 
 /* Each new attempt goes on from the last restartpoint. */
 static int
-start_recovery(struct copy *copy, struct engine *engine, const json_t *plan)
+start_recovery(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)
 {
 	char command[4 * PATH_SIZE];
 
-	if (engine_restore_command(engine, copy->place.pg.data_dir, command,
+	if (pgbackrest_restore_command(repo, copy->place.pg.data_dir, command,
 	    sizeof(command)) != 0)
 		return -1;
 	do {
@@ -121,26 +121,26 @@ start_recovery(struct copy *copy, struct engine *engine, const json_t *plan)
 			copy->reached_us = copy_log_last_commit_us(copy);
 			return 0;
 		}
-	} while (copy_log_mend_cause(copy));
+	} while (copy_log_fix_cause(copy));
 	return -1;
 }
 
 static int
-recover_covered(struct copy *copy, struct engine *engine, const json_t *plan)
+recover_covered(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)
 {
-	run_say(copy->run, "a tablespace was made since the backup; looking for more");
-	if (copy_find_tablespaces(copy, engine, plan) != 0)
+	run_progress(copy->run, "a tablespace was made since the backup; looking for more");
+	if (copy_find_tablespaces(copy, repo, plan) != 0)
 		return -1;
-	if (start_recovery(copy, engine, plan) != 0)
+	if (start_recovery(copy, repo, plan) != 0)
 		return copy->blocked || strstr(copy->run->errmsg, "could not run") !=
-		    NULL ? run_blame(copy->run, "a new tablespace needs its "
+		    NULL ? run_prefix_error(copy->run, "a new tablespace needs its "
 		    "directory and user namespaces") : -1;
-	return copy_stop(copy) == 0 && copy_bend_links(copy) == 0 ?
+	return copy_stop(copy) == 0 && copy_redirect_links(copy) == 0 ?
 	    copy_start(copy) : -1;
 }
 
 static int
-prepare_recovery(struct copy *copy, const json_t *plan)
+prepare_recovery(struct restored_copy *copy, const json_t *plan)
 {
 	char path[PATH_SIZE], aside[PATH_SIZE], *errmsg = copy->run->errmsg;
 	const char *data_dir = copy->place.pg.data_dir;
@@ -149,7 +149,7 @@ prepare_recovery(struct copy *copy, const json_t *plan)
 	if (postgres_read_control(&copy->place.pg, &control, errmsg) != 0)
 		return -1;
 	copy->replay = (struct replay_progress){ .from = control.redo_lsn,
-	    .segment_bytes = control.segment_bytes, .said = monotime_now() };
+	    .segment_bytes = control.segment_bytes, .reported_at = monotime_now() };
 	(void)lsn_parse(restore_plan_read(plan).value, &copy->replay.to);
 	copy_settings_read(copy, &control);
 	/* The limits may have been raised since the backup. */
@@ -172,7 +172,7 @@ prepare_recovery(struct copy *copy, const json_t *plan)
  * creates one.
  */
 int
-copy_recover(struct copy *copy, struct engine *engine, const json_t *plan)
+copy_recover(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)
 {
 	const uint32_t line = (uint32_t)restore_plan_read(plan).timeline;
 	char links[PATH_SIZE];
@@ -180,19 +180,19 @@ copy_recover(struct copy *copy, struct engine *engine, const json_t *plan)
 
 	copy_path(links, copy->place.pg.data_dir, "pg_tblspc");
 	if (prepare_recovery(copy, plan) != 0 ||
-	    plant_histories(copy, line, true) != 0)
+	    set_dummy_histories(copy, line, true) != 0)
 		goto out;
 	if (copy->beside && chmod(links, 0500) != 0) {
 		fail(copy->run->errmsg, "could not protect \"%s\": %s", links,
 		    strerror(errno));
 		goto out;
 	}
-	result = start_recovery(copy, engine, plan);
+	result = start_recovery(copy, repo, plan);
 	(void)chmod(links, 0700);
 	if (result != 0 && copy->beside && copy->blocked)
-		result = recover_covered(copy, engine, plan);
+		result = recover_covered(copy, repo, plan);
 	if (result == 0)
-		result = plant_histories(copy, line, false);
+		result = set_dummy_histories(copy, line, false);
 out:
 	copy_forget_tablespaces(copy);
 	json_decref(copy->settings);

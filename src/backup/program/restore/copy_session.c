@@ -13,7 +13,7 @@
  * role.  pg_amcheck inherits them.
  */
 static void
-override_database_settings(const struct copy *copy)
+override_database_settings(const struct restored_copy *copy)
 {
 	static const char ours[] = " -c default_transaction_read_only=off "
 	    "-c role=none -c client_min_messages=error";
@@ -28,24 +28,24 @@ override_database_settings(const struct copy *copy)
 }
 
 static PGconn *
-connect_to(struct copy *copy, const char *user, const char *database)
+connect_to(struct restored_copy *copy, const char *user, const char *database)
 {
 	const char *const keys[] = { "host", "port", "user", "dbname", NULL };
 	const char *const values[] = { copy->run->dir, copy->port, user,
 		database, NULL };
 	PGconn *conn = PQconnectdbParams(keys, values, 0);
-	const char *said = PQerrorMessage(conn);
+	const char *message = PQerrorMessage(conn);
 
 	if (PQstatus(conn) == CONNECTION_OK)
 		return conn;
-	fail(copy->run->errmsg, "%.*s", (int)strcspn(said, "\n"), said);
+	fail(copy->run->errmsg, "%.*s", (int)strcspn(message, "\n"), message);
 	PQfinish(conn);
 	return NULL;
 }
 
 /* Either of the two standard databases may have been dropped or closed. */
 static PGconn *
-connect_as(struct copy *copy, const char *user, const char *database)
+connect_as(struct restored_copy *copy, const char *user, const char *database)
 {
 	PGconn *conn = connect_to(copy, user, database[0] != '\0' ? database :
 	    "postgres");
@@ -55,7 +55,7 @@ connect_as(struct copy *copy, const char *user, const char *database)
 }
 
 PGconn *
-copy_connect(struct copy *copy, const char *database)
+copy_open_session(struct restored_copy *copy, const char *database)
 {
 	PGconn *conn;
 
@@ -64,15 +64,15 @@ copy_connect(struct copy *copy, const char *database)
 	if (conn != NULL)
 		return conn;
 	conn = connect_as(copy, copy->run->pg.superuser, "");
-	if (conn != NULL && session_do(copy->run, conn, AGENT_ROLE_CREATE, NULL,
+	if (conn != NULL && run_execute(copy->run, conn, AGENT_ROLE_CREATE, NULL,
 	    0) == 0)
-		(void)session_do(copy->run, conn, AGENT_ROLE_ALTER, NULL, 0);
+		(void)run_execute(copy->run, conn, AGENT_ROLE_ALTER, NULL, 0);
 	PQfinish(conn);
 	return connect_as(copy, AGENT_ROLE, database);
 }
 
 int
-copy_inspect(struct copy *copy)
+copy_inspect(struct restored_copy *copy)
 {
 	static const struct {
 		const char *sql, *note;
@@ -86,13 +86,13 @@ copy_inspect(struct copy *copy)
 		  "WHERE subenabled",
 		  "subscriptions that would miss later changes after --accept" },
 	};
-	PGconn *conn = copy_connect(copy, "");
+	PGconn *conn = copy_open_session(copy, "");
 	int result = conn != NULL ? 0 : -1;
 	char found[80];
 
 	for (size_t i = 0; result == 0 &&
 	    i < sizeof(findings) / sizeof(findings[0]); i++) {
-		result = session_do(copy->run, conn, findings[i].sql, found,
+		result = run_execute(copy->run, conn, findings[i].sql, found,
 		    sizeof(found));
 		if (result == 0 && found[0] != '\0')
 			copy_note(copy, "%s: %s", findings[i].note, found);

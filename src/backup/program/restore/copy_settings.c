@@ -169,7 +169,7 @@ write_settings(json_t *settings, const char *path, char *errmsg)
 }
 
 int
-copy_settings_save(struct run *run)
+copy_settings_save(struct backup_run *run)
 {
 	json_t *settings = read_node_settings(&run->pg);
 	char path[PATH_SIZE];
@@ -244,7 +244,7 @@ is_same_library(const char *a, const char *b)
 }
 
 bool
-copy_settings_drop_library(struct copy *copy, const char *library)
+copy_settings_drop_library(struct restored_copy *copy, const char *library)
 {
 	json_t *names = json_object(), *unused;
 	const char *name;
@@ -273,7 +273,7 @@ raise_to(json_t *settings, const char *name, long long unset, long long needed)
 }
 
 bool
-copy_settings_raise(struct copy *copy, const struct postgres_control *control)
+copy_settings_raise(struct restored_copy *copy, const struct postgres_control *control)
 {
 	(void)raise_to(copy->settings, "max_connections", 0,
 	    control->max_connections);
@@ -284,7 +284,7 @@ copy_settings_raise(struct copy *copy, const struct postgres_control *control)
 }
 
 bool
-copy_settings_allow_more_origins(struct copy *copy)
+copy_settings_allow_more_origins(struct restored_copy *copy)
 {
 	const char *name = origin_limits[copy->place.pg.major >= 18];
 	const long long now = get_number(copy->settings, name, DEFAULT_SLOTS);
@@ -298,7 +298,7 @@ copy_settings_allow_more_origins(struct copy *copy)
  * demands two WAL segments at least, which its defaults may not reach.
  */
 static void
-bound_sizes(const struct copy *copy, int64_t segment_bytes)
+bound_sizes(const struct restored_copy *copy, int64_t segment_bytes)
 {
 	static const char *const names[] = { "min_wal_size", "max_wal_size" };
 	const int64_t least = 2 * segment_bytes;
@@ -319,7 +319,7 @@ bound_sizes(const struct copy *copy, int64_t segment_bytes)
 /* ---- the whole configuration ---- */
 
 void
-copy_settings_read(struct copy *copy, const struct postgres_control *control)
+copy_settings_read(struct restored_copy *copy, const struct postgres_control *control)
 {
 	const struct postgres *restored = &copy->place.pg;
 	json_t *node = read_node_settings(&copy->run->pg);
@@ -368,7 +368,7 @@ put_target(json_t *own, const json_t *plan)
 }
 
 static void
-put_own(json_t *own, const struct copy *copy)
+put_own(json_t *own, const struct restored_copy *copy)
 {
 	char path[PATH_SIZE];
 
@@ -383,7 +383,7 @@ put_own(json_t *own, const struct copy *copy)
 }
 
 int
-copy_settings_write(struct copy *copy, const char *restore_command,
+copy_settings_write(struct restored_copy *copy, const char *restore_command,
     const json_t *plan)
 {
 	char path[PATH_SIZE], *errmsg = copy->run->errmsg;

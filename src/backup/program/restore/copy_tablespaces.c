@@ -20,7 +20,7 @@
 #include "lib/file.h"
 
 static const char *
-cover_of(const struct copy *copy, size_t number, char path[PATH_SIZE])
+cover_of(const struct restored_copy *copy, size_t number, char path[PATH_SIZE])
 {
 	snprintf(path, PATH_SIZE, "%s/tablespace-%zu", copy->place.dir, number);
 	return path;
@@ -39,7 +39,7 @@ make_mount_points(json_t *locations)
 }
 
 void
-copy_forget_tablespaces(struct copy *copy)
+copy_forget_tablespaces(struct restored_copy *copy)
 {
 	const char *location;
 	json_t *made;
@@ -52,27 +52,27 @@ copy_forget_tablespaces(struct copy *copy)
 }
 
 int
-copy_find_tablespaces(struct copy *copy, struct engine *engine, const json_t *plan)
+copy_find_tablespaces(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)
 {
 	const struct restore_plan planned = restore_plan_read(plan);
 	static struct catalog catalog;
-	static struct era era;
-	struct stretch stretch = { 0 };
+	static struct timeline_branch branch;
+	struct recovery_window window = { 0 };
 	size_t i;
 
-	catalog.engine = *engine;
-	era.catalog = &catalog;
+	catalog.repo = *repo;
+	branch.catalog = &catalog;
 	if (catalog_read(&catalog) != 0 ||
-	    era_read(&era, (uint32_t)planned.timeline) != 1)
+	    branch_read(&branch, (uint32_t)planned.timeline) != 1)
 		return -1;
 	for (i = 0; i < catalog.count; i++)
 		if (strcmp(catalog.backups[i].label, planned.label) == 0)
-			stretch.first = &catalog.backups[i];
-	if (stretch.first == NULL)
+			window.first = &catalog.backups[i];
+	if (window.first == NULL)
 		return fail(copy->run->errmsg, "the backup has just expired");
-	stretch.reach = lineage_reach(&era.lineage, &catalog.stock,
-	    stretch.first->start);
-	copy->covered = wal_tablespaces(&era, &stretch);
+	window.reach = lineage_reach(&branch.lineage, &catalog.segments,
+	    window.first->start);
+	copy->covered = wal_tablespaces(&branch, &window);
 	make_mount_points(copy->covered);
 	return copy->covered != NULL ? 0 : -1;
 }
@@ -92,7 +92,7 @@ write_own(const char *path, const char *text)
 int
 copy_cover_tablespaces(const void *arg)
 {
-	const struct copy *copy = arg;
+	const struct restored_copy *copy = arg;
 	char user[48], group[48], cover[PATH_SIZE];
 	const char *location;
 	size_t number = 0;
@@ -115,7 +115,7 @@ copy_cover_tablespaces(const void *arg)
 }
 
 static int
-bend_link(struct copy *copy, int directory, const char *name)
+redirect_link(struct restored_copy *copy, int directory, const char *name)
 {
 	char target[PATH_SIZE] = "", cover[PATH_SIZE];
 	const char *location;
@@ -134,7 +134,7 @@ bend_link(struct copy *copy, int directory, const char *name)
 }
 
 int
-copy_bend_links(struct copy *copy)
+copy_redirect_links(struct restored_copy *copy)
 {
 	char path[PATH_SIZE];
 	const struct dirent *entry;
@@ -144,7 +144,7 @@ copy_bend_links(struct copy *copy)
 	snprintf(path, sizeof(path), "%s/pg_tblspc", copy->place.pg.data_dir);
 	dir = opendir(path);
 	while (dir != NULL && result == 0 && (entry = readdir(dir)) != NULL)
-		result = bend_link(copy, dirfd(dir), entry->d_name);
+		result = redirect_link(copy, dirfd(dir), entry->d_name);
 	if (dir == NULL || result != 0)
 		result = fail(copy->run->errmsg, "could not change the links in "
 		    "\"%s\": %s", path, strerror(errno));

@@ -31,36 +31,36 @@
 	"AND NOT relisshared"
 
 static int
-run_statements(struct run *run, PGconn *conn, const char *query)
+run_statements(struct backup_run *run, PGconn *conn, const char *query)
 {
-	PGresult *rows = session_ask(run, conn, query);
+	PGresult *rows = run_query(run, conn, query);
 	int result = rows != NULL ? 0 : -1;
 
 	for (int i = 0; result == 0 && i < PQntuples(rows); i++)
-		result = session_do(run, conn, PQgetvalue(rows, i, 0), NULL, 0);
+		result = run_execute(run, conn, PQgetvalue(rows, i, 0), NULL, 0);
 	PQclear(rows);
 	return result;
 }
 
 static int
-run_in_database(struct copy *copy, const char *database, const char *query)
+run_in_database(struct restored_copy *copy, const char *database, const char *query)
 {
-	struct run *run = copy->run;
-	PGconn *conn = copy_connect(copy, database);
-	const bool done = conn != NULL && session_do(run, conn, "SET search_path "
+	struct backup_run *run = copy->run;
+	PGconn *conn = copy_open_session(copy, database);
+	const bool done = conn != NULL && run_execute(run, conn, "SET search_path "
 	    "= pg_catalog; SELECT set_config('client_encoding', "
 	    "current_setting('server_encoding'), false)", NULL, 0) == 0 &&
 	    run_statements(run, conn, END_PREPARED) == 0 &&
 	    run_statements(run, conn, query) == 0;
 
 	PQfinish(conn);
-	return done ? 0 : run_blame(run, database);
+	return done ? 0 : run_prefix_error(run, database);
 }
 
 static int
-run_amcheck(struct copy *copy, const char *program)
+run_amcheck(struct restored_copy *copy, const char *program)
 {
-	struct run *run = copy->run;
+	struct backup_run *run = copy->run;
 	const char *const argv[] = { program, "-h", run->dir, "-p", copy->port,
 		"-U", AGENT_ROLE, "--all", NULL };
 	char *output = NULL;
@@ -69,23 +69,23 @@ run_amcheck(struct copy *copy, const char *program)
 	if (status != 0 && output != NULL && output[0] != '\0')
 		fail(run->errmsg, "%s", output);
 	free(output);
-	return status == 0 ? 0 : run_blame(run, "pg_amcheck");
+	return status == 0 ? 0 : run_prefix_error(run, "pg_amcheck");
 }
 
 int
-copy_verify(struct copy *copy, const char **how)
+copy_check_data(struct restored_copy *copy, const char **how)
 {
-	struct run *run = copy->run;
-	PGconn *conn = copy_connect(copy, "");
+	struct backup_run *run = copy->run;
+	PGconn *conn = copy_open_session(copy, "");
 	char program[PATH_SIZE], found[8] = "";
 	PGresult *databases = NULL;
 	bool has_amcheck;
 	int result = 0;
 
-	if (conn != NULL && session_do(run, conn, "SELECT 1 FROM "
+	if (conn != NULL && run_execute(run, conn, "SELECT 1 FROM "
 	    "pg_catalog.pg_available_extensions WHERE name = 'amcheck'", found,
 	    sizeof(found)) == 0)
-		databases = session_ask(run, conn, "SELECT datname FROM pg_catalog."
+		databases = run_query(run, conn, "SELECT datname FROM pg_catalog."
 		    "pg_database WHERE datallowconn AND datconnlimit <> -2");
 	PQfinish(conn);
 	if (databases == NULL)
@@ -93,7 +93,7 @@ copy_verify(struct copy *copy, const char **how)
 	has_amcheck = found[0] != '\0' && access(copy_path(program,
 	    run->pg.bin_dir, "pg_amcheck"), X_OK) == 0;
 	*how = has_amcheck ? "pg_amcheck" : "COPY";
-	run_say(run, "reading the copy through with %s", *how);
+	run_progress(run, "reading the copy through with %s", *how);
 	for (int i = 0; result == 0 && i < PQntuples(databases); i++)
 		result = run_in_database(copy, PQgetvalue(databases, i, 0),
 		    has_amcheck ? INSTALL_AMCHECK : READ_TABLES);

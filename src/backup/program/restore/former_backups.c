@@ -13,16 +13,16 @@
 #include "backup/backups.h"
 #include "backup/kept_repositories.h"
 #include "copy.h"
-#include "found.h"
 #include "lib/file.h"
 #include "net/password.h"
+#include "new_cluster.h"
 
 /* In the data directory, so that every clone has it. */
 #define FORMER_FILE	"failoverd.former-backups"
 
 /* A new host may reach the repository by another name, or have a copy of it. */
 static size_t
-find_restored(const json_t *list, const struct engine *engine)
+find_restored(const json_t *list, const struct pgbackrest *repo)
 {
 	size_t i, best = 0, score, best_score = 0;
 	char errmsg[ERRMSG_MAX];
@@ -32,10 +32,10 @@ find_restored(const json_t *list, const struct engine *engine)
 	json_array_foreach(list, i, one) {
 		(void)repository_read_place(json_text(one, "place"), &place, errmsg);
 		score = (size_t)((place.kind == PLACE_STORE) ==
-		    (engine->place.kind == PLACE_STORE)) +
-		    (strcmp(place.path, engine->place.path) == 0) +
-		    (strcmp(place.host, engine->place.host) == 0) +
-		    (strstr(engine->place.host, place.host) != NULL);
+		    (repo->place.kind == PLACE_STORE)) +
+		    (strcmp(place.path, repo->place.path) == 0) +
+		    (strcmp(place.host, repo->place.host) == 0) +
+		    (strstr(repo->place.host, place.host) != NULL);
 		if (score > best_score) {
 			best = i;
 			best_score = score;
@@ -46,26 +46,26 @@ find_restored(const json_t *list, const struct engine *engine)
 
 /* add-witness calls the host user@w1.example.org w1. */
 static json_t *
-place_for_setup(const struct engine *engine, const char *former)
+place_for_setup(const struct pgbackrest *repo, const char *former)
 {
-	const char *at = strchr(engine->place.host, '@');
-	const char *host = at != NULL ? at + 1 : engine->place.host;
+	const char *at = strchr(repo->place.host, '@');
+	const char *host = at != NULL ? at + 1 : repo->place.host;
 	char errmsg[ERRMSG_MAX];
 	struct place place;
 
-	if (engine->place.kind != PLACE_STORE && repository_read_place(former,
+	if (repo->place.kind != PLACE_STORE && repository_read_place(former,
 	    &place, errmsg) == 0 && place.kind == PLACE_HOST)
 		return json_string(former);
-	if (engine->place.kind != PLACE_HOST)
-		return control_text(engine->spec.place);
+	if (repo->place.kind != PLACE_HOST)
+		return control_text(repo->spec.place);
 	return json_sprintf("%.*s:%s", (int)strcspn(host, "."), host,
-	    engine->place.path);
+	    repo->place.path);
 }
 
 static void
-describe_restored(json_t *one, const struct engine *engine)
+describe_restored(json_t *one, const struct pgbackrest *repo)
 {
-	json_t *options = json_deep_copy(json_object_get(engine->given, "options"));
+	json_t *options = json_deep_copy(json_object_get(repo->given, "options"));
 
 	/* These served only the restore. */
 	json_object_del(options, "cmd-ssh");
@@ -73,22 +73,22 @@ describe_restored(json_t *one, const struct engine *engine)
 	json_object_del(options, "host-user");
 	json_object_del(options, "process-max");
 	json_object_set_new(one, "given_options", options);
-	json_object_set_new(one, "given_place", control_text(engine->spec.place));
-	json_object_set_new(one, "place", place_for_setup(engine,
+	json_object_set_new(one, "given_place", control_text(repo->spec.place));
+	json_object_set_new(one, "place", place_for_setup(repo,
 	    json_text(one, "place")));
-	json_object_set_new(one, "stanza", json_string(engine->spec.stanza));
+	json_object_set_new(one, "stanza", json_string(repo->spec.stanza));
 	json_object_set_new(one, "mark", json_sprintf("%016" PRIx64,
-	    secrets_mark(json_text(engine->given, "secret"))));
+	    secrets_mark(json_text(repo->given, "secret"))));
 }
 
 json_t *
-former_backups_write(const struct engine *engine, const json_t *saved,
+former_backups_write(const struct pgbackrest *repo, const json_t *saved,
     int64_t saved_us)
 {
 	const json_t *known = json_object_get(saved, "repositories");
-	const size_t restored = find_restored(known, engine);
+	const size_t restored = find_restored(known, repo);
 	json_t *list = json_pack("[{}]"), *one;
-	char path[PATH_SIZE], *text, *errmsg = engine->run->errmsg;
+	char path[PATH_SIZE], *text, *errmsg = repo->run->errmsg;
 	size_t i;
 
 	json_array_foreach(known, i, one)
@@ -96,12 +96,12 @@ former_backups_write(const struct engine *engine, const json_t *saved,
 			json_object_update(json_array_get(list, 0), one);
 		else
 			json_array_append(list, one);
-	describe_restored(json_array_get(list, 0), engine);
+	describe_restored(json_array_get(list, 0), repo);
 	text = json_line(json_pack("{s:O,s:I}", "repositories", list, "time_us",
 	    (json_int_t)saved_us));
 	fail(errmsg, "out of memory");
 	if (text == NULL || file_write_text(copy_path(path,
-	    engine->run->conf.data_dir, FORMER_FILE), text, errmsg) != 0) {
+	    repo->run->conf.data_dir, FORMER_FILE), text, errmsg) != 0) {
 		json_decref(list);
 		list = NULL;
 	}
@@ -119,13 +119,13 @@ load(const char *dir, const char *name)
 }
 
 json_t *
-verb_kept(struct run *run)
+verb_kept(struct backup_run *run)
 {
 	return load(run->conf.state_dir, KEPT_DIRECTORY "/" KEPT_LIST);
 }
 
 static void
-update_from_witness(struct run *run, const char *node, json_t *former)
+update_from_witness(struct backup_run *run, const char *node, json_t *former)
 {
 	json_t *kept = verbs_ask(run, node,
 		    &(struct backup_request){ .verb = VERB_KEPT });
@@ -146,7 +146,7 @@ update_from_witness(struct run *run, const char *node, json_t *former)
 }
 
 json_t *
-verb_former(struct run *run)
+verb_former(struct backup_run *run)
 {
 	json_t *former = load(run->conf.data_dir, FORMER_FILE), *one;
 	char secret[REPOSITORY_SECRET_MAX];

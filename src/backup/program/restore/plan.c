@@ -22,12 +22,12 @@
 
 #define SEE_LIST	"Run failoverctl backup list."
 
-struct search {
-	struct run *run;
+struct plan_search {
+	struct backup_run *run;
 	const json_t *to;
 	bool blind;
-	struct era era;
-	struct stretch stretch;
+	struct timeline_branch branch;
+	struct recovery_window window;
 	int64_t time_us;		/* asked for; 0 = another kind of point */
 	int64_t earlier_us, later_us;	/* the nearest that work */
 	char missing[WAL_NAME_MAX];	/* the first WAL file of a gap, or "" */
@@ -36,32 +36,32 @@ struct search {
 
 /* An older backup leads to the same point, with more WAL to replay. */
 static const struct backup *
-prefer_sound(const struct search *s, const struct backup *chosen)
+prefer_sound(const struct plan_search *s, const struct backup *chosen)
 {
 	const struct backup *backup = chosen;
 
-	while (backup > s->stretch.first && (backup->damaged ||
-	    !era_can_use(&s->era, backup)))
+	while (backup > s->window.first && (backup->damaged ||
+	    !branch_can_use(&s->branch, backup)))
 		backup--;
 	return backup->damaged || RULE_OFF("backup-prefers-sound") ? chosen : backup;
 }
 
 static struct wal_span
-span_of(const struct search *s, lsn_t from, lsn_t to)
+span_of(const struct plan_search *s, lsn_t from, lsn_t to)
 {
-	return (struct wal_span){ &s->era, from, to, s->stretch.reach };
+	return (struct wal_span){ &s->branch, from, to, s->window.reach };
 }
 
 /* The last backup of the stretch that was over at that time and place. */
 static const struct backup *
-choose_backup(const struct search *s, int64_t time_us, lsn_t lsn)
+choose_backup(const struct plan_search *s, int64_t time_us, lsn_t lsn)
 {
-	const struct catalog *catalog = s->era.catalog;
+	const struct catalog *catalog = s->branch.catalog;
 	const struct backup *backup = &catalog->backups[catalog->count - 1];
 
 	if (RULE_OFF("backup-before-target"))
 		time_us = INT64_MAX;
-	while (backup > s->stretch.first && (!era_can_use(&s->era, backup) ||
+	while (backup > s->window.first && (!branch_can_use(&s->branch, backup) ||
 	    backup->stop.value > lsn.value || backup->ready_us > time_us))
 		backup--;
 	return prefer_sound(s, backup);
@@ -69,39 +69,39 @@ choose_backup(const struct search *s, int64_t time_us, lsn_t lsn)
 
 /* kind: of recovery_target.  Returns 1. */
 static int
-settle(struct search *s, const struct backup *backup, const char *kind,
+make_plan(struct plan_search *s, const struct backup *backup, const char *kind,
     const char *value, int64_t at_us)
 {
 	s->plan = restore_plan_json(&(struct restore_plan){
 	    .label = backup->label,
-	    .timeline = s->era.timeline,
+	    .timeline = s->branch.timeline,
 	    .taken_us = backup->ready_us,
-	    .target_timeline = backup->timeline == s->era.timeline ? 0 :
-	    s->era.timeline,
+	    .target_timeline = backup->timeline == s->branch.timeline ? 0 :
+	    s->branch.timeline,
 	    .kind = kind,
 	    .value = value,
 	    .at_us = at_us,
-	    .newest_timeline = s->era.catalog->newest,
+	    .newest_timeline = s->branch.catalog->newest,
 	    .bytes = backup->bytes,
 	    .damaged = backup->damaged });
 	return 1;
 }
 
 static int
-settle_record(struct search *s, struct wal_record record, const char *kind)
+plan_to_record(struct plan_search *s, struct wal_record record, const char *kind)
 {
 	char text[LSN_TEXT_MAX];
 
 	if (!lsn_is_known(record.lsn))
-		return settle(s, s->stretch.first, "immediate", "",
-		    s->stretch.first->ready_us);
-	return settle(s, choose_backup(s, INT64_MAX, record.lsn), kind,
+		return make_plan(s, s->window.first, "immediate", "",
+		    s->window.first->ready_us);
+	return make_plan(s, choose_backup(s, INT64_MAX, record.lsn), kind,
 	    lsn_format(record.lsn, text), record.at_us);
 }
 
 /* Plans for the last commit before limit; see wal_find_stop(). */
 static int
-settle_before(struct search *s, lsn_t limit, uint32_t dropper, int64_t at_us)
+plan_before(struct plan_search *s, lsn_t limit, uint32_t dropper, int64_t at_us)
 {
 	struct wal_stop stop = { .limit = limit };
 	const struct backup *backup;
@@ -112,17 +112,17 @@ settle_before(struct search *s, lsn_t limit, uint32_t dropper, int64_t at_us)
 		backup = choose_backup(s, s->time_us != 0 ? s->time_us :
 		    INT64_MAX, stop.limit);
 		if (backup->stop.value > stop.limit.value)
-			return run_refuse(s->run, SEE_LIST, "a database or "
+			return run_fail_hint(s->run, SEE_LIST, "a database or "
 			    "tablespace was being dropped at that point, and no "
 			    "backup had ended before the drop began");
-		span = span_of(s, s->stretch.first->start, limit);
+		span = span_of(s, s->window.first->start, limit);
 		if (wal_find_stop(&span, backup->start, dropper, &stop) != 0)
 			return -1;
 	} while (backup->stop.value > stop.limit.value);
 	if (stop.last.value < backup->stop.value)
-		settle(s, backup, "immediate", "", at_us);
+		make_plan(s, backup, "immediate", "", at_us);
 	else
-		settle(s, backup, "through", lsn_format(stop.last, text), at_us);
+		make_plan(s, backup, "through", lsn_format(stop.last, text), at_us);
 	MESSAGE_SET(restore_plan, s->plan, commit_us, { true, stop.commit.at_us });
 	if (stop.skipped > 0)
 		MESSAGE_SET(restore_plan, s->plan, skipped, stop.skipped);
@@ -130,21 +130,21 @@ settle_before(struct search *s, lsn_t limit, uint32_t dropper, int64_t at_us)
 }
 
 static int
-settle_time(struct search *s)
+plan_to_time(struct plan_search *s)
 {
-	const lsn_t reach = s->stretch.reach;
+	const lsn_t reach = s->window.reach;
 	const struct wal_span span = span_of(s, choose_backup(s, s->time_us,
 	    reach)->stop, reach);
 	struct wal_event next;
 	const int found = wal_find_time(&span, s->time_us, &next);
 
-	return found < 0 ? -1 : settle_before(s, found == 1 ? next.lsn : reach,
+	return found < 0 ? -1 : plan_before(s, found == 1 ? next.lsn : reach,
 	    next.detail != 0 ? next.xid : 0, s->time_us);
 }
 
 /* plan_complete() does the rest. */
 static int
-settle_blindly(struct search *s)
+plan_without_wal(struct plan_search *s)
 {
 	const time_t seconds = (time_t)(s->time_us / SECOND_US);
 	char text[64] = "";
@@ -155,87 +155,87 @@ settle_blindly(struct search *s)
 		len = strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &tm);
 	snprintf(text + len, sizeof(text) - len, ".%06d+00",
 	    (int)(s->time_us % SECOND_US));
-	return settle(s, choose_backup(s, s->time_us, s->stretch.reach), "time",
+	return make_plan(s, choose_backup(s, s->time_us, s->window.reach), "time",
 	    text, s->time_us);
 }
 
 /* ---- is it in this stretch?  1, 0 or -1 ---- */
 
 static int
-try_time(struct search *s)
+try_time(struct plan_search *s)
 {
-	struct stretch *stretch = &s->stretch;
-	const int64_t begin_us = s->era.lineage.turn.at_us;
+	struct recovery_window *window = &s->window;
+	const int64_t begin_us = s->branch.lineage.turn.at_us;
 
 	if (s->time_us <= begin_us && !RULE_OFF("backup-of-era"))
 		return 0;
-	if (s->time_us < stretch->first->ready_us) {
-		s->later_us = stretch->first->ready_us;
+	if (s->time_us < window->first->ready_us) {
+		s->later_us = window->first->ready_us;
 		return 0;
 	}
 	if (s->blind)
-		return settle_blindly(s);
+		return plan_without_wal(s);
 	if (s->earlier_us != 0)
 		return 0;
-	if (era_measure(&s->era, stretch) != 0)
+	if (branch_measure(&s->branch, window) != 0)
 		return -1;
-	if (s->time_us > stretch->to_us && !RULE_OFF("backup-no-gap")) {
-		s->earlier_us = stretch->to_us;
-		(void)era_ends_in_gap(&s->era, stretch, s->missing);
+	if (s->time_us > window->to_us && !RULE_OFF("backup-no-gap")) {
+		s->earlier_us = window->to_us;
+		(void)branch_ends_in_gap(&s->branch, window, s->missing);
 		return 0;
 	}
-	return settle_time(s);
+	return plan_to_time(s);
 }
 
 static int
-try_lsn(struct search *s, lsn_t lsn)
+try_lsn(struct plan_search *s, lsn_t lsn)
 {
-	if (lsn.value < s->stretch.first->stop.value ||
-	    lsn.value > s->stretch.reach.value)
+	if (lsn.value < s->window.first->stop.value ||
+	    lsn.value > s->window.reach.value)
 		return 0;
-	if (!s->blind && era_measure(&s->era, &s->stretch) != 0)
+	if (!s->blind && branch_measure(&s->branch, &s->window) != 0)
 		return -1;
-	if (!s->blind && lsn.value > s->stretch.last.lsn.value)
-		return settle_record(s, s->stretch.last, "through");
-	return settle_record(s, (struct wal_record){ lsn, 0 }, "before");
+	if (!s->blind && lsn.value > s->window.last.lsn.value)
+		return plan_to_record(s, s->window.last, "through");
+	return plan_to_record(s, (struct wal_record){ lsn, 0 }, "before");
 }
 
 /* A backup with no commit since has the same, and it is the one to be tested. */
 static int
-try_latest(struct search *s)
+try_latest(struct plan_search *s)
 {
-	const struct backup *last = choose_backup(s, INT64_MAX, s->stretch.reach);
+	const struct backup *last = choose_backup(s, INT64_MAX, s->window.reach);
 
 	if (s->blind)
-		settle(s, last, "end", "", 0);
-	else if (era_measure(&s->era, &s->stretch) != 0)
+		make_plan(s, last, "end", "", 0);
+	else if (branch_measure(&s->branch, &s->window) != 0)
 		return -1;
-	else if (s->stretch.last.lsn.value < last->stop.value)
-		settle(s, last, "immediate", "", last->ready_us);
+	else if (s->window.last.lsn.value < last->stop.value)
+		make_plan(s, last, "immediate", "", last->ready_us);
 	else
-		settle_record(s, s->stretch.last, "through");
-	if (era_ends_in_gap(&s->era, &s->stretch, s->missing))
+		plan_to_record(s, s->window.last, "through");
+	if (branch_ends_in_gap(&s->branch, &s->window, s->missing))
 		MESSAGE_SET(restore_plan, s->plan, missing_wal, s->missing);
 	return 1;
 }
 
 static int
-try_label(struct search *s, const char *label)
+try_label(struct plan_search *s, const char *label)
 {
-	const struct backup *backup = catalog_find(s->era.catalog, label);
+	const struct backup *backup = catalog_find(s->branch.catalog, label);
 
-	return backup == NULL || !era_can_use(&s->era, backup) ? 0 :
-	    settle(s, backup, "immediate", "", backup->ready_us);
+	return backup == NULL || !branch_can_use(&s->branch, backup) ? 0 :
+	    make_plan(s, backup, "immediate", "", backup->ready_us);
 }
 
 static int
-try_xid(struct search *s, const struct wal_span *span, uint32_t xid)
+try_xid(struct plan_search *s, const struct wal_span *span, uint32_t xid)
 {
 	struct wal_event commit;
 	int found = wal_find_commit(span, xid, &commit);
 
 	if (found == 1)
-		found = settle_before(s, commit.lsn, commit.detail != 0 ? xid : 0,
+		found = plan_before(s, commit.lsn, commit.detail != 0 ? xid : 0,
 		    commit.at_us);
 	if (found == 1)
 		MESSAGE_SET(restore_plan, s->plan, xid, xid);
@@ -243,11 +243,11 @@ try_xid(struct search *s, const struct wal_span *span, uint32_t xid)
 }
 
 static int
-try_stretch(struct search *s)
+try_window(struct plan_search *s)
 {
 	const char *xid = json_text(s->to, "xid"), *name = json_text(s->to, "name");
-	const struct wal_span span = span_of(s, s->stretch.first->stop,
-	    s->stretch.reach);
+	const struct wal_span span = span_of(s, s->window.first->stop,
+	    s->window.reach);
 	struct wal_record record;
 	lsn_t lsn;
 	int found;
@@ -266,76 +266,76 @@ try_stretch(struct search *s)
 	if (xid[0] != '\0')
 		return try_xid(s, &span, (uint32_t)strtoull(xid, NULL, 10));
 	found = wal_find_name(&span, name, &record);
-	return found != 1 ? found : settle_record(s, record, "through");
+	return found != 1 ? found : plan_to_record(s, record, "through");
 }
 
 /* ---- it is in none ---- */
 
 static void
-refuse_time(struct search *s)
+refuse_time(struct plan_search *s)
 {
-	struct run *run = s->run;
+	struct backup_run *run = s->run;
 
 	run->nearest_us = s->later_us == 0 || (s->earlier_us != 0 && s->time_us -
 	    s->earlier_us <= s->later_us - s->time_us) ? s->earlier_us :
 	    s->later_us;
 	if (s->time_us > clock_wall_us())
-		run_refuse(run, SEE_LIST, "that time is in the future");
+		run_fail_hint(run, SEE_LIST, "that time is in the future");
 	else if (s->earlier_us == 0)
-		run_refuse(run, SEE_LIST, "no backup leads back to that time");
+		run_fail_hint(run, SEE_LIST, "no backup leads back to that time");
 	else if (s->missing[0] != '\0')
-		run_refuse(run, SEE_LIST, "that time is in a gap: the archive "
+		run_fail_hint(run, SEE_LIST, "that time is in a gap: the archive "
 		    "lacks WAL file %s", s->missing);
-	else if (s->later_us == 0 && s->era.end.at_us == 0)
-		run_refuse(run, SEE_LIST, "that time is after the last commit "
+	else if (s->later_us == 0 && s->branch.end.at_us == 0)
+		run_fail_hint(run, SEE_LIST, "that time is after the last commit "
 		    "that is archived");
 	else
-		run_refuse(run, SEE_LIST, "that time is in a gap: the archive "
+		run_fail_hint(run, SEE_LIST, "that time is in a gap: the archive "
 		    "lacks its WAL");
 }
 
 static void
-refuse(struct search *s)
+refuse(struct plan_search *s)
 {
 	const char *xid = json_text(s->to, "xid"), *name = json_text(s->to, "name");
 
 	if (s->time_us != 0)
 		refuse_time(s);
 	else if (json_object_get(s->to, "label") != NULL)
-		run_refuse(s->run, SEE_LIST, "there is no restorable backup %.60s",
+		run_fail_hint(s->run, SEE_LIST, "there is no restorable backup %.60s",
 		    json_text(s->to, "label"));
 	else if (xid[0] != '\0')
-		run_refuse(s->run, SEE_LIST, "the archive has no commit of "
+		run_fail_hint(s->run, SEE_LIST, "the archive has no commit of "
 		    "transaction %.30s", xid);
 	else if (name[0] != '\0')
-		run_refuse(s->run, "A time is written \"2026-03-01 02:30\", "
+		run_fail_hint(s->run, "A time is written \"2026-03-01 02:30\", "
 		    "\"02:30\" or \"10 min ago\".", "\"%.100s\" is no time, and "
 		    "the archive has no restore point of that name", name);
 	else
-		run_refuse(s->run, SEE_LIST, "no backup with its WAL leads to "
+		run_fail_hint(s->run, SEE_LIST, "no backup with its WAL leads to "
 		    "that point");
 }
 
 json_t *
-plan_make(struct catalog *catalog, const json_t *to, bool blind)
+plan_restore(struct catalog *catalog, const json_t *to, bool blind)
 {
-	static struct search s;
+	static struct plan_search s;
 	int more, found = 0;
 
-	s = (struct search){ .run = catalog->engine.run, .to = to, .blind = blind,
+	s = (struct plan_search){ .run = catalog->repo.run, .to = to, .blind = blind,
 	    .time_us = json_number_of(to, "time_us") };
 	if (catalog->count == 0) {
-		run_refuse(s.run, "Run failoverctl backup.", "%s has no backup yet",
-		    catalog->engine.spec.place);
+		run_fail_hint(s.run, "Run failoverctl backup.", "%s has no backup yet",
+		    catalog->repo.spec.place);
 		return NULL;
 	}
-	for (more = era_first(catalog, &s.era); more == 1;
-	    more = era_before(&s.era)) {
-		s.stretch.first = NULL;
-		while (found == 0 && era_next_stretch(&s.era, &s.stretch) &&
-		    s.stretch.first != NULL)
-			found = try_stretch(&s);
-		if (found != 0 || s.time_us > s.era.lineage.turn.at_us)
+	for (more = branch_current(catalog, &s.branch); more == 1;
+	    more = branch_previous(&s.branch)) {
+		s.window.first = NULL;
+		while (found == 0 && branch_next_window(&s.branch, &s.window) &&
+		    s.window.first != NULL)
+			found = try_window(&s);
+		if (found != 0 || s.time_us > s.branch.lineage.turn.at_us)
 			break;
 		if (s.time_us != 0)
 			s.later_us = 0;
@@ -348,43 +348,43 @@ plan_make(struct catalog *catalog, const json_t *to, bool blind)
 
 /* A blind plan could not know that the WAL ends before its time. */
 static int
-accept_early_end(struct search *s)
+accept_early_end(struct plan_search *s)
 {
-	if (era_ends_in_gap(&s->era, &s->stretch, s->missing)) {
-		s->run->nearest_us = s->stretch.to_us;
-		return run_refuse(s->run, "Choose an earlier time, or one after "
+	if (branch_ends_in_gap(&s->branch, &s->window, s->missing)) {
+		s->run->nearest_us = s->window.to_us;
+		return run_fail_hint(s->run, "Choose an earlier time, or one after "
 		    "the next backup.", "that time is in a gap: the archive lacks "
 		    "WAL file %s", s->missing);
 	}
-	run_say(s->run, "the archive ends before the time that was asked for; "
+	run_progress(s->run, "the archive ends before the time that was asked for; "
 	    "restoring up to its last commit");
-	if (settle_time(s) != 1)
+	if (plan_to_time(s) != 1)
 		return -1;
-	if (s->stretch.to_us != 0)
-		MESSAGE_SET(restore_plan, s->plan, at_us, s->stretch.to_us);
+	if (s->window.to_us != 0)
+		MESSAGE_SET(restore_plan, s->plan, at_us, s->window.to_us);
 	return 1;
 }
 
 int
-plan_complete(const struct engine *engine, json_t *plan)
+plan_complete(const struct pgbackrest *repo, json_t *plan)
 {
 	static struct catalog catalog;
-	static struct search s;
+	static struct plan_search s;
 	const struct backup *best, *restored;
 	int found;
 
 	if (strcmp(restore_plan_read(plan).kind, "time") != 0)
 		return 0;
-	catalog.engine = *engine;
-	s = (struct search){ .run = engine->run,
+	catalog.repo = *repo;
+	s = (struct plan_search){ .run = repo->run,
 		.time_us = restore_plan_read(plan).at_us };
-	found = catalog_read(&catalog) == 0 ? era_first(&catalog, &s.era) : -1;
-	while (found == 1 && s.time_us <= s.era.lineage.turn.at_us)
-		found = era_before(&s.era);
-	while (found == 1 && era_next_stretch(&s.era, &s.stretch) &&
-	    s.stretch.first->ready_us > s.time_us)
+	found = catalog_read(&catalog) == 0 ? branch_current(&catalog, &s.branch) : -1;
+	while (found == 1 && s.time_us <= s.branch.lineage.turn.at_us)
+		found = branch_previous(&s.branch);
+	while (found == 1 && branch_next_window(&s.branch, &s.window) &&
+	    s.window.first->ready_us > s.time_us)
 		continue;
-	if (s.stretch.first == NULL)
+	if (s.window.first == NULL)
 		return found < 0 ? -1 : fail(s.run->errmsg, "the backup has just "
 		    "expired");
 	found = try_time(&s);
@@ -396,10 +396,10 @@ plan_complete(const struct engine *engine, json_t *plan)
 	best = catalog_find(&catalog, restore_plan_read(s.plan).label);
 	restored = catalog_find(&catalog, restore_plan_read(plan).label);
 	if (restored == best || (restored != NULL &&
-	    plan_change_backup(s.plan, best, &s.era, restored)))
+	    plan_change_backup(s.plan, best, &s.branch, restored)))
 		return json_object_update_new(plan, s.plan);
 	json_decref(s.plan);
-	return run_refuse(s.run, "Choose a time before the drop began.", "a "
+	return run_fail_hint(s.run, "Choose a time before the drop began.", "a "
 	    "database or tablespace was being dropped at that time, and backup %s "
 	    "does not have it", restore_plan_read(plan).label);
 }

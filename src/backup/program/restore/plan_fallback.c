@@ -18,16 +18,16 @@ catalog_find(const struct catalog *catalog, const char *label)
 }
 
 static bool
-leads_to_target(const struct era *era, const struct backup *backup, lsn_t target)
+leads_to_target(const struct timeline_branch *branch, const struct backup *backup, lsn_t target)
 {
-	return era_can_use(era, backup) && backup->stop.value <= target.value &&
-	    (lineage_reach(&era->lineage, &era->catalog->stock,
+	return branch_can_use(branch, backup) && backup->stop.value <= target.value &&
+	    (lineage_reach(&branch->lineage, &branch->catalog->segments,
 	    backup->start).value > target.value || RULE_OFF("fallback-has-wal"));
 }
 
 bool
 plan_change_backup(json_t *plan, const struct backup *from,
-    const struct era *era, const struct backup *to)
+    const struct timeline_branch *branch, const struct backup *to)
 {
 	char text[LSN_TEXT_MAX];
 	lsn_t target;
@@ -35,7 +35,7 @@ plan_change_backup(json_t *plan, const struct backup *from,
 	/* Without an LSN, recovery has to get to the end of the other backup. */
 	if (lsn_parse(restore_plan_read(plan).value, &target) != 0)
 		target = from->stop;
-	if (!leads_to_target(era, to, target))
+	if (!leads_to_target(branch, to, target))
 		return false;
 	/* "immediate" would now mean the end of an earlier backup. */
 	if (strcmp(restore_plan_read(plan).kind, "immediate") == 0 &&
@@ -46,7 +46,7 @@ plan_change_backup(json_t *plan, const struct backup *from,
 	MESSAGE_SET(restore_plan, plan, label, to->label);
 	MESSAGE_SET(restore_plan, plan, taken_us, to->ready_us);
 	MESSAGE_SET(restore_plan, plan, target_timeline,
-	    to->timeline == era->timeline ? 0 : era->timeline);
+	    to->timeline == branch->timeline ? 0 : branch->timeline);
 	MESSAGE_SET(restore_plan, plan, bytes, to->bytes);
 	MESSAGE_SET(restore_plan, plan, damaged, to->damaged);
 	return true;
@@ -66,14 +66,14 @@ is_worth_trying(const struct backup *backup, const struct backup *failed)
 }
 
 bool
-plan_fall_back(json_t *plan, const struct backup *failed, const struct era *era,
+plan_fall_back(json_t *plan, const struct backup *failed, const struct timeline_branch *branch,
     bool same_repository)
 {
-	for (size_t i = era->catalog->count; i-- > 0;) {
-		const struct backup *backup = &era->catalog->backups[i];
+	for (size_t i = branch->catalog->count; i-- > 0;) {
+		const struct backup *backup = &branch->catalog->backups[i];
 
 		if ((!same_repository || is_worth_trying(backup, failed)) &&
-		    plan_change_backup(plan, failed, era, backup))
+		    plan_change_backup(plan, failed, branch, backup))
 			return true;
 	}
 	return false;

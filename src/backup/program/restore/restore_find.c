@@ -22,9 +22,9 @@
 #define KEY_SIZE		48
 #define TEXT_SIZE		1024
 
-struct finder {
-	struct run *run;
-	struct era era;
+struct drop_finder {
+	struct backup_run *run;
+	struct timeline_branch branch;
 	char pattern[TEXT_SIZE];
 	int64_t since_us, until_us;	/* 0 = not given */
 	json_t *names;		/* "0/DATABASE" and "DATABASE/SCHEMA", by OID */
@@ -32,7 +32,7 @@ struct finder {
 	size_t losses;		/* the commits among them that are no rewrites */
 	int64_t from_us, to_us;	/* what has been searched */
 	bool has_older;
-	int stretches, gaps;
+	int window_count, gaps;
 };
 
 /* ---- names ---- */
@@ -46,7 +46,7 @@ name_key(json_int_t database, json_int_t oid, char key[KEY_SIZE])
 
 /* Closes conn.  Without a server, only the names from the WAL are known. */
 static void
-ask_names(struct finder *f, PGconn *conn, json_int_t database)
+ask_names(struct drop_finder *f, PGconn *conn, json_int_t database)
 {
 	PGresult *rows = PQexec(conn, database == 0 ?
 	    "SELECT oid, datname FROM pg_catalog.pg_database" :
@@ -62,7 +62,7 @@ ask_names(struct finder *f, PGconn *conn, json_int_t database)
 }
 
 static json_t *
-name_of(const struct finder *f, json_int_t database, json_int_t oid)
+name_of(const struct drop_finder *f, json_int_t database, json_int_t oid)
 {
 	char key[KEY_SIZE];
 	json_t *name = json_object_get(f->names, name_key(database, oid, key));
@@ -73,7 +73,7 @@ name_of(const struct finder *f, json_int_t database, json_int_t oid)
 
 /* False if the database has been asked for its schemas, or is gone. */
 static bool
-first_visit(struct finder *f, json_int_t database)
+first_visit(struct drop_finder *f, json_int_t database)
 {
 	char key[KEY_SIZE];
 
@@ -83,7 +83,7 @@ first_visit(struct finder *f, json_int_t database)
 
 /* Commits come newest first, so a drop supplies the name for earlier ones. */
 static void
-add_names(struct finder *f, json_t *commit)
+add_names(struct drop_finder *f, json_t *commit)
 {
 	json_int_t database = json_number_of(commit, "database_oid");
 	json_t *objects = json_object_get(commit, "objects"), *object, *name;
@@ -129,7 +129,7 @@ remove_quotes(char *text)
 
 /* An object without a name, or without a schema's, may be the one sought. */
 static bool
-matches(const struct finder *f, const json_t *commit, const json_t *object)
+matches(const struct drop_finder *f, const json_t *commit, const json_t *object)
 {
 	const char *database = json_text(commit, "database");
 	const char *name = json_text(object, "name");
@@ -167,7 +167,7 @@ is_loss(const json_t *commit)
 
 /* Puts the objects that match first, and shortens the list.  False: none does. */
 static bool
-choose_objects(const struct finder *f, json_t *commit)
+choose_objects(const struct drop_finder *f, json_t *commit)
 {
 	json_t *objects = json_object_get(commit, "objects"), *object;
 	json_t *chosen = json_array();
@@ -187,7 +187,7 @@ choose_objects(const struct finder *f, json_t *commit)
 }
 
 static void
-choose_commits(struct finder *f, json_t *commits, const struct wal_span *span)
+choose_commits(struct drop_finder *f, json_t *commits, const struct wal_span *span)
 {
 	for (size_t i = json_array_size(commits); i > 0; i--) {
 		json_t *commit = json_array_get(commits, i - 1);
@@ -208,9 +208,9 @@ choose_commits(struct finder *f, json_t *commits, const struct wal_span *span)
 
 /* Reading begins at the redo point of a checkpoint before the span. */
 static int
-search_span(struct finder *f, const struct wal_span *span, lsn_t floor)
+search_span(struct drop_finder *f, const struct wal_span *span, lsn_t floor)
 {
-	struct wal_span wider = { &f->era, floor, span->from, span->reach };
+	struct wal_span wider = { &f->branch, floor, span->from, span->reach };
 	struct wal_event checkpoint;
 	struct wal_drops drops;
 	int result;
@@ -240,32 +240,32 @@ cut_at(const struct wal_span *span, int64_t time_us, lsn_t *edge)
 }
 
 static bool
-has_enough(const struct finder *f)
+has_enough(const struct drop_finder *f)
 {
 	return f->since_us == 0 ? f->losses > 0 : f->losses >= COMMITS_MAX;
 }
 
 /* Searches backwards in parts that double in size. */
 static int
-search_stretch(struct finder *f, const struct stretch *stretch)
+search_window(struct drop_finder *f, const struct recovery_window *window)
 {
 	const uint64_t least = (uint64_t)FIRST_LOOK_FILES *
-	    f->era.catalog->stock.segment_bytes;
+	    f->branch.catalog->segments.segment_bytes;
 	uint64_t bytes = least > FIRST_LOOK_BYTES ? least : FIRST_LOOK_BYTES;
-	struct wal_span rest = { &f->era, stretch->first->stop, stretch->reach,
-		stretch->reach }, part;
-	const int64_t begin_us = stretch->first->ready_us;
+	struct wal_span rest = { &f->branch, window->first->stop, window->reach,
+		window->reach }, part;
+	const int64_t begin_us = window->first->ready_us;
 	struct wal_record last;
 
 	if ((f->until_us != 0 && cut_at(&rest, f->until_us, &rest.to) < 0) ||
 	    (f->since_us != 0 && cut_at(&rest, f->since_us - 1, &rest.from) < 0))
 		return -1;
-	f->gaps += f->stretches > 1 && rest.to.value == stretch->reach.value;
+	f->gaps += f->window_count > 1 && rest.to.value == window->reach.value;
 	for (; rest.from.value < rest.to.value && !has_enough(f); bytes *= 2) {
 		part = rest;
 		if (part.to.value - part.from.value > bytes)
 			part.from.value = part.to.value - bytes;
-		if (search_span(f, &part, stretch->first->start) != 0)
+		if (search_span(f, &part, window->first->start) != 0)
 			return -1;
 		rest.to = part.from;
 	}
@@ -278,40 +278,40 @@ search_stretch(struct finder *f, const struct stretch *stretch)
 }
 
 static int
-search_repository(struct finder *f, size_t number)
+search_repository(struct drop_finder *f, size_t number)
 {
 	static struct catalog catalog;
-	struct stretch stretch = { 0 };
+	struct recovery_window window = { 0 };
 
 	json_array_clear(f->commits);
 	f->losses = 0;
-	f->stretches = f->gaps = 0;
+	f->window_count = f->gaps = 0;
 	f->has_older = false;
 	if (catalog_open(f->run, number, &catalog) != 0 ||
-	    era_first(&catalog, &f->era) < 0)
+	    branch_current(&catalog, &f->branch) < 0)
 		return -1;
 	while (!f->has_older && catalog.newest != 0 &&
-	    era_next_stretch(&f->era, &stretch)) {
+	    branch_next_window(&f->branch, &window)) {
 		f->has_older = has_enough(f);
 		if (f->has_older)
 			break;
-		if (f->stretches++ == 0) {
-			if (era_measure(&f->era, &stretch) != 0)
+		if (f->window_count++ == 0) {
+			if (branch_measure(&f->branch, &window) != 0)
 				return -1;
-			f->to_us = stretch.to_us != 0 ? stretch.to_us :
-			    stretch.from_us;
+			f->to_us = window.to_us != 0 ? window.to_us :
+			    window.from_us;
 		}
-		if (search_stretch(f, &stretch) != 0)
+		if (search_window(f, &window) != 0)
 			return -1;
 	}
-	return f->stretches > 0 ? 0 : run_refuse(f->run, "Run failoverctl "
+	return f->window_count > 0 ? 0 : run_fail_hint(f->run, "Run failoverctl "
 	    "backup list.", "%s has no backup that can be restored",
-	    catalog.engine.spec.place);
+	    catalog.repo.spec.place);
 }
 
 /* Rewrites get only the room that drops and truncations leave. */
 static json_t *
-answer_of(const struct finder *f)
+answer_of(const struct drop_finder *f)
 {
 	size_t spare = f->losses < COMMITS_MAX ? COMMITS_MAX - f->losses : 0;
 	json_t *list = json_array(), *commit, *data;
@@ -340,23 +340,23 @@ answer_of(const struct finder *f)
 }
 
 json_t *
-verb_find(struct run *run)
+verb_find(struct backup_run *run)
 {
-	static struct finder f;
+	static struct drop_finder f;
 	json_t *answer;
 	int result;
 
-	f = (struct finder){ .run = run, .names = json_object(),
+	f = (struct drop_finder){ .run = run, .names = json_object(),
 		.commits = json_array(),
 		.since_us = run->request.since_us,
 		.until_us = run->request.until_us };
 	snprintf(f.pattern, sizeof(f.pattern), "%s", run->request.pattern);
 	(void)remove_quotes(f.pattern);
-	archive_the_present(run);
+	archive_current_wal(run);
 	ask_names(&f, postgres_connect(&run->pg, run->errmsg), 0);
 	result = search_repository(&f, 0);
 	if (result != 0 && json_array_size(run->request.repositories) > 1) {
-		run_say(run, "%s; trying the second repository", run->errmsg);
+		run_progress(run, "%s; trying the second repository", run->errmsg);
 		wal_archive_release();
 		result = search_repository(&f, 1);
 	}

@@ -15,7 +15,7 @@
 /* ---- where ---- */
 
 json_t *
-verb_room(struct run *run)
+verb_room(struct backup_run *run)
 {
 	char dir[CONF_PATH_MAX];
 
@@ -28,7 +28,7 @@ verb_room(struct run *run)
 }
 
 static bool
-try_node(struct run *run, const char *node, json_t *plan)
+try_node(struct backup_run *run, const char *node, json_t *plan)
 {
 	json_t *room = verbs_ask(run, node, &(struct backup_request){
 	    .verb = VERB_ROOM,
@@ -40,14 +40,14 @@ try_node(struct run *run, const char *node, json_t *plan)
 
 /* Here, where the operator is, if it fits; else on a standby. */
 static int
-choose_node(struct run *run, json_t *plan)
+choose_node(struct backup_run *run, json_t *plan)
 {
 	const char *node = run->request.on_node;
 	char errmsg[ERRMSG_MAX], hint[ERRMSG_MAX];
 	json_t *member;
 
 	if (node[0] != '\0' && !run_has_data(run, node))
-		return run_refuse(run, "Run failoverctl status to see the names.",
+		return run_fail_hint(run, "Run failoverctl status to see the names.",
 		    "%s is no member with PostgreSQL", node);
 	if (try_node(run, node[0] != '\0' ? node : run->conf.node, plan))
 		return 0;
@@ -59,30 +59,30 @@ choose_node(struct run *run, json_t *plan)
 		if (run_has_data(run, node) && strcmp(node, json_text(run->cluster,
 		    "primary")) != 0 && try_node(run, node, plan))
 			return 0;
-	return run_refuse(run, hint, "%s", errmsg);
+	return run_fail_hint(run, hint, "%s", errmsg);
 }
 
 /* ---- from where ---- */
 
 void
-archive_the_present(struct run *run)
+archive_current_wal(struct backup_run *run)
 {
 	const char *primary = run_primary(run);
 	json_t *done = NULL;
 
 	if (primary != NULL) {
-		run_say(run, "%s archives its newest WAL", primary);
+		run_progress(run, "%s archives its newest WAL", primary);
 		done = verbs_ask(run, primary,
 		    &(struct backup_request){ .verb = VERB_MARK });
 	}
 	if (done == NULL)
-		run_say(run, "the newest commits may be missing: %s", run->errmsg);
+		run_progress(run, "the newest commits may be missing: %s", run->errmsg);
 	json_decref(done);
 }
 
 /* A time of long ago needs nothing of the primary. */
 static json_t *
-plan_from(struct run *run, size_t number, bool *marked)
+plan_from(struct backup_run *run, size_t number, bool *marked)
 {
 	static struct catalog catalog;
 	const json_t *to = run->request.target;
@@ -92,13 +92,13 @@ plan_from(struct run *run, size_t number, bool *marked)
 	if (catalog_open(run, number, &catalog) != 0)
 		return NULL;
 	if (time_us != 0 || *marked)
-		plan = plan_make(&catalog, to, false);
+		plan = plan_restore(&catalog, to, false);
 	if (plan != NULL || *marked || time_us > clock_wall_us() ||
 	    (time_us != 0 && run->nearest_us > time_us))
 		return plan;
 	*marked = true;
-	archive_the_present(run);
-	return catalog_read(&catalog) == 0 ? plan_make(&catalog, to, false) : NULL;
+	archive_current_wal(run);
+	return catalog_read(&catalog) == 0 ? plan_restore(&catalog, to, false) : NULL;
 }
 
 /*
@@ -106,7 +106,7 @@ plan_from(struct run *run, size_t number, bool *marked)
  * returns true if the second repository leads to a later commit.
  */
 static bool
-second_goes_further(struct run *run, json_t **plan)
+second_goes_further(struct backup_run *run, json_t **plan)
 {
 	bool marked = true;
 	json_t *other = plan_from(run, 1, &marked);
@@ -116,7 +116,7 @@ second_goes_further(struct run *run, json_t **plan)
 		json_decref(other);
 		return false;
 	}
-	run_say(run, "the first repository lacks WAL file %s; using the second "
+	run_progress(run, "the first repository lacks WAL file %s; using the second "
 	    "repository, which can be behind the primary",
 	    restore_plan_read(*plan).missing_wal);
 	json_decref(*plan);
@@ -125,10 +125,10 @@ second_goes_further(struct run *run, json_t **plan)
 }
 
 json_t *
-verb_plan(struct run *run)
+verb_plan(struct backup_run *run)
 {
 	const size_t count = json_array_size(run->request.repositories);
-	static struct run first;
+	static struct backup_run first;
 	bool marked = false;
 	size_t number = 0;
 	json_t *plan = plan_from(run, 0, &marked);
@@ -138,11 +138,11 @@ verb_plan(struct run *run)
 		number = 1;
 	if (plan == NULL && count > 1) {
 		first = *run;
-		run_say(run, "%s; trying the second repository", first.errmsg);
+		run_progress(run, "%s; trying the second repository", first.errmsg);
 		plan = plan_from(run, ++number, &marked);
 		if (plan == NULL && (first.hint[0] != '\0' ||
 		    run->hint[0] == '\0')) {
-			run_refuse(run, first.hint, "%s", first.errmsg);
+			run_fail_hint(run, first.hint, "%s", first.errmsg);
 			run->nearest_us = first.nearest_us;
 		}
 	}
@@ -150,7 +150,7 @@ verb_plan(struct run *run)
 		return NULL;
 	MESSAGE_SET(restore_plan, plan, number, (json_int_t)number);
 	if (restore_plan_read(plan).damaged)
-		run_say(run, "only a damaged backup leads to this point; run "
+		run_progress(run, "only a damaged backup leads to this point; run "
 		    "failoverctl backup list to see its corrupt files");
 	if (choose_node(run, plan) == 0)
 		return plan;
@@ -163,7 +163,7 @@ verb_plan(struct run *run)
 
 /* Without a primary nobody knows. */
 json_t *
-verb_weigh(struct run *run)
+verb_weigh(struct backup_run *run)
 {
 	const char *primary = run_primary(run);
 	json_t *slots;
@@ -177,8 +177,8 @@ verb_weigh(struct run *run)
 	    !run->request.forwarded)
 		return verbs_ask(run, primary, &(struct backup_request){
 		    .verb = VERB_WEIGH, .forwarded = true });
-	conn = session_open(run);
-	rows = conn != NULL ? session_ask(run, conn, "SELECT slot_name FROM "
+	conn = run_connect(run);
+	rows = conn != NULL ? run_query(run, conn, "SELECT slot_name FROM "
 	    "pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1") : NULL;
 	PQfinish(conn);
 	if (rows == NULL)

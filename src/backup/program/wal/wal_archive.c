@@ -14,15 +14,15 @@
 
 #define CACHE_FILES	4
 #define CACHE_BYTES	(UINT32_C(64) * 1024 * 1024)
-#define SAY_EVERY	64	/* files */
+#define PROGRESS_EVERY	64	/* files */
 
 /* The files are unlinked already.  A free slot has timeline 0. */
-static struct cached {
+static struct cached_segment {
 	struct wal_range file;
 	int fd;
 } cache[CACHE_FILES];
 
-struct reader {
+struct archive_reader {
 	struct wal_walk walk;
 	const struct wal_span *span;
 	bool (*visit)(void *arg, const struct decoded_record *record);
@@ -34,11 +34,11 @@ struct reader {
 };
 
 static void
-release(struct cached *slot)
+release(struct cached_segment *slot)
 {
 	if (slot->file.timeline != 0)
 		(void)close(slot->fd);
-	*slot = (struct cached){ 0 };
+	*slot = (struct cached_segment){ 0 };
 }
 
 void
@@ -49,7 +49,7 @@ wal_archive_release(void)
 }
 
 static long long
-distance(const struct cached *slot, struct wal_range file)
+distance(const struct cached_segment *slot, struct wal_range file)
 {
 	return slot->file.timeline == 0 ? INT64_MAX :
 	    llabs((long long)(slot->file.from.value - file.from.value));
@@ -59,12 +59,12 @@ distance(const struct cached *slot, struct wal_range file)
 static int
 fetch(struct catalog *catalog, struct wal_range file)
 {
-	const uint32_t bytes = catalog->stock.segment_bytes;
+	const uint32_t bytes = catalog->segments.segment_bytes;
 	const size_t slots = bytes > CACHE_BYTES / CACHE_FILES ? 2 :
 	    CACHE_FILES;
-	struct run *run = catalog->engine.run;
+	struct backup_run *run = catalog->repo.run;
 	char name[WAL_NAME_MAX], path[CONF_PATH_MAX];
-	struct cached *slot = cache;
+	struct cached_segment *slot = cache;
 	static unsigned fetched;
 	int result;
 
@@ -76,11 +76,11 @@ fetch(struct catalog *catalog, struct wal_range file)
 			slot = &cache[i];
 	}
 	release(slot);
-	if (++fetched % SAY_EVERY == 0)
-		run_say(run, "searching the archive: %u files read", fetched);
+	if (++fetched % PROGRESS_EVERY == 0)
+		run_progress(run, "searching the archive: %u files read", fetched);
 	if (run_scratch(run, wal_name(file, bytes, name), path) != 0)
 		return -1;
-	result = engine_get(&catalog->engine, name, path);
+	result = pgbackrest_get(&catalog->repo, name, path);
 	if (result != 0)
 		return result != 1 ? -1 : fail(run->errmsg, "%s has just left "
 		    "the archive", name);
@@ -96,7 +96,7 @@ fetch(struct catalog *catalog, struct wal_range file)
 static void
 keep_bytes(void *arg, const uint8_t *bytes, size_t len)
 {
-	struct reader *r = arg;
+	struct archive_reader *r = arg;
 	uint8_t *larger;
 
 	if (r->record.lsn.value != r->walk.start)
@@ -118,7 +118,7 @@ keep_bytes(void *arg, const uint8_t *bytes, size_t len)
 static void
 visit_record(void *arg)
 {
-	struct reader *r = arg;
+	struct archive_reader *r = arg;
 
 	if (r->error != NULL || r->walk.start < r->span->from.value ||
 	    r->walk.start >= r->span->to.value)
@@ -132,7 +132,7 @@ visit_record(void *arg)
 
 /* The last record of the span may end in a later segment. */
 static bool
-needs_page(const struct reader *r, uint64_t address)
+needs_page(const struct archive_reader *r, uint64_t address)
 {
 	return r->error == NULL && address < r->span->reach.value &&
 	    r->walk.start < r->span->to.value && (address < r->span->to.value ||
@@ -140,11 +140,11 @@ needs_page(const struct reader *r, uint64_t address)
 }
 
 static int
-read_segment(struct reader *r, lsn_t begin)
+read_segment(struct archive_reader *r, lsn_t begin)
 {
-	struct catalog *catalog = r->span->era->catalog;
-	const uint32_t bytes = catalog->stock.segment_bytes;
-	const struct wal_range file = lineage_file(&r->span->era->lineage,
+	struct catalog *catalog = r->span->branch->catalog;
+	const uint32_t bytes = catalog->segments.segment_bytes;
+	const struct wal_range file = lineage_file(&r->span->branch->lineage,
 	    begin, bytes);
 	const int fd = fetch(catalog, file);
 	static uint8_t page[WAL_PAGE_BYTES_MAX];
@@ -166,7 +166,7 @@ read_segment(struct reader *r, lsn_t begin)
 	/* Only in the last segment may the WAL simply end. */
 	if (!valid && file.to.value < r->span->reach.value)
 		r->error = "it is damaged";
-	return r->error == NULL ? 0 : fail(catalog->engine.run->errmsg, "could "
+	return r->error == NULL ? 0 : fail(catalog->repo.run->errmsg, "could "
 	    "not read archived WAL file %s: %s", wal_name(file, bytes, name),
 	    r->error);
 }
@@ -175,10 +175,10 @@ int
 wal_archive_read(const struct wal_span *span,
     bool (*visit)(void *arg, const struct decoded_record *record), void *arg)
 {
-	const struct catalog *catalog = span->era->catalog;
-	struct reader r = { .span = span, .visit = visit, .arg = arg,
+	const struct catalog *catalog = span->branch->catalog;
+	struct archive_reader r = { .span = span, .visit = visit, .arg = arg,
 		.record.major = catalog->major };
-	lsn_t at = wal_segment_begin(span->from, catalog->stock.segment_bytes);
+	lsn_t at = wal_segment_begin(span->from, catalog->segments.segment_bytes);
 	int result = 0;
 
 	wal_walk_begin(&r.walk);
@@ -186,7 +186,7 @@ wal_archive_read(const struct wal_span *span,
 	r.walk.on_record = visit_record;
 	r.walk.arg = &r;
 	for (; result == 0 && needs_page(&r, at.value);
-	    at.value += catalog->stock.segment_bytes)
+	    at.value += catalog->segments.segment_bytes)
 		result = read_segment(&r, at);
 	free(r.body);
 	return result;

@@ -18,7 +18,7 @@
 
 enum verdict { GO_ON, FOUND, ABSENT };
 
-struct scan {
+struct wal_search {
 	const struct wal_span *span;
 	uint64_t bytes, first, end;	/* the size and numbers of segments */
 	struct wal_events events;	/* of the segment that was read last */
@@ -27,19 +27,19 @@ struct scan {
 	struct wal_event found;
 };
 
-static struct scan
+static struct wal_search
 scan_begin(const struct wal_span *span)
 {
-	const uint64_t bytes = span->era->catalog->stock.segment_bytes;
+	const uint64_t bytes = span->branch->catalog->segments.segment_bytes;
 	const uint64_t first = span->from.value / bytes;
 
-	return (struct scan){ .span = span, .bytes = bytes, .first = first,
+	return (struct wal_search){ .span = span, .bytes = bytes, .first = first,
 		.end = span->from.value >= span->to.value ? first :
 		(span->to.value + bytes - 1) / bytes };
 }
 
 static int
-scan_end(struct scan *scan, int verdict, struct wal_event *found)
+scan_end(struct wal_search *scan, int verdict, struct wal_event *found)
 {
 	free(scan->events.list);
 	*found = verdict == FOUND ? scan->found : (struct wal_event){ 0 };
@@ -47,7 +47,7 @@ scan_end(struct scan *scan, int verdict, struct wal_event *found)
 }
 
 static struct wal_span
-segment_span(const struct scan *scan, uint64_t segment)
+segment_span(const struct wal_search *scan, uint64_t segment)
 {
 	struct wal_span part = *scan->span;
 
@@ -59,7 +59,7 @@ segment_span(const struct scan *scan, uint64_t segment)
 }
 
 static int
-read_events(struct scan *scan, uint64_t segment)
+read_events(struct wal_search *scan, uint64_t segment)
 {
 	const struct wal_span part = segment_span(scan, segment);
 
@@ -68,8 +68,8 @@ read_events(struct scan *scan, uint64_t segment)
 
 /* Shows each event to judge, from the start of a segment in one direction. */
 static int
-walk(struct scan *scan, uint64_t segment, bool forward,
-    enum verdict (*judge)(const struct scan *, const struct wal_event *))
+walk(struct wal_search *scan, uint64_t segment, bool forward,
+    enum verdict (*judge)(const struct wal_search *, const struct wal_event *))
 {
 	const struct wal_events *events = &scan->events;
 	const struct wal_event *event;
@@ -95,7 +95,7 @@ walk(struct scan *scan, uint64_t segment, bool forward,
 /* ---- times and transactions ---- */
 
 static bool
-is_late(const struct scan *scan, const struct wal_event *event)
+is_late(const struct wal_search *scan, const struct wal_event *event)
 {
 	return scan->time_us != 0 ? event->at_us > scan->time_us :
 	    event->xid != 0 && (int32_t)(event->xid - scan->xid) >= 0;
@@ -106,7 +106,7 @@ is_late(const struct scan *scan, const struct wal_event *event)
  * unreadable segment counts as late: it does not hinder an earlier target.
  */
 static enum verdict
-probe(struct scan *scan, uint64_t *segment, uint64_t end)
+probe(struct wal_search *scan, uint64_t *segment, uint64_t end)
 {
 	bool early = false;
 
@@ -131,7 +131,7 @@ probe(struct scan *scan, uint64_t *segment, uint64_t end)
  * because most targets are recent, and because transaction ids wrap around.
  */
 static uint64_t
-bisect(struct scan *scan)
+bisect(struct wal_search *scan)
 {
 	uint64_t low = scan->first, high = scan->end, step = 1, middle, segment;
 	uint64_t late = scan->end;
@@ -156,7 +156,7 @@ bisect(struct scan *scan)
 }
 
 static enum verdict
-judge_time(const struct scan *scan, const struct wal_event *event)
+judge_time(const struct wal_search *scan, const struct wal_event *event)
 {
 	return is_late(scan, event) ? FOUND : GO_ON;
 }
@@ -165,7 +165,7 @@ int
 wal_find_time(const struct wal_span *span, int64_t time_us,
     struct wal_event *found)
 {
-	struct scan scan = scan_begin(span);
+	struct wal_search scan = scan_begin(span);
 
 	scan.time_us = time_us;
 	return scan_end(&scan, walk(&scan, bisect(&scan), true, judge_time),
@@ -182,7 +182,7 @@ is_running(const struct wal_event *snapshot, uint32_t xid)
 }
 
 static enum verdict
-judge_until_ended(const struct scan *scan, const struct wal_event *event)
+judge_until_ended(const struct wal_search *scan, const struct wal_event *event)
 {
 	if (event->kind == WAL_COMMIT && event->xid == scan->xid)
 		return FOUND;
@@ -191,7 +191,7 @@ judge_until_ended(const struct scan *scan, const struct wal_event *event)
 }
 
 static enum verdict
-judge_until_begun(const struct scan *scan, const struct wal_event *event)
+judge_until_begun(const struct wal_search *scan, const struct wal_event *event)
 {
 	if (event->kind == WAL_COMMIT && event->xid == scan->xid)
 		return FOUND;
@@ -204,7 +204,7 @@ int
 wal_find_commit(const struct wal_span *span, uint32_t xid,
     struct wal_event *found)
 {
-	struct scan scan = scan_begin(span);
+	struct wal_search scan = scan_begin(span);
 	uint64_t late;
 	int verdict;
 
@@ -219,7 +219,7 @@ wal_find_commit(const struct wal_span *span, uint32_t xid,
 /* ---- the last record of a kind ---- */
 
 static enum verdict
-judge_end(const struct scan *scan, const struct wal_event *event)
+judge_end(const struct wal_search *scan, const struct wal_event *event)
 {
 	(void)scan;
 	return event->at_us != 0 ? FOUND : GO_ON;
@@ -228,7 +228,7 @@ judge_end(const struct scan *scan, const struct wal_event *event)
 int
 wal_find_last(const struct wal_span *span, struct wal_record *found)
 {
-	struct scan scan = scan_begin(span);
+	struct wal_search scan = scan_begin(span);
 	int result = walk(&scan, scan.end, false, judge_end);
 	struct wal_event last;
 
@@ -241,7 +241,7 @@ wal_find_last(const struct wal_span *span, struct wal_record *found)
 }
 
 static enum verdict
-judge_checkpoint(const struct scan *scan, const struct wal_event *event)
+judge_checkpoint(const struct wal_search *scan, const struct wal_event *event)
 {
 	(void)scan;
 	return event->kind == WAL_CHECKPOINT ? FOUND : GO_ON;
@@ -250,7 +250,7 @@ judge_checkpoint(const struct scan *scan, const struct wal_event *event)
 int
 wal_find_checkpoint(const struct wal_span *span, struct wal_event *found)
 {
-	struct scan scan = scan_begin(span);
+	struct wal_search scan = scan_begin(span);
 
 	return scan_end(&scan, walk(&scan, scan.end, false, judge_checkpoint),
 	    found);
@@ -291,7 +291,7 @@ int
 wal_find_name(const struct wal_span *span, const char *name,
     struct wal_record *found)
 {
-	const struct scan scan = scan_begin(span);
+	const struct wal_search scan = scan_begin(span);
 	struct named_point point = { .name = name };
 	struct wal_span part;
 
@@ -317,10 +317,10 @@ note_tablespace(void *locations, const struct decoded_record *record)
 }
 
 json_t *
-wal_tablespaces(const struct era *era, const struct stretch *stretch)
+wal_tablespaces(const struct timeline_branch *branch, const struct recovery_window *window)
 {
-	const struct wal_span span = { era, stretch->first->start,
-		stretch->reach, stretch->reach };
+	const struct wal_span span = { branch, window->first->start,
+		window->reach, window->reach };
 	json_t *locations = json_object();
 	const int result = wal_archive_read(&span, note_tablespace, locations);
 
@@ -413,7 +413,7 @@ step_back(struct stop_search *s, const struct wal_event *event)
 
 /* Returns 1 if the segment before this one has to be read too, 0 or -1. */
 static int
-search_segment(struct stop_search *s, struct scan *scan, uint64_t segment)
+search_segment(struct stop_search *s, struct wal_search *scan, uint64_t segment)
 {
 	uint64_t *larger;
 
@@ -422,7 +422,7 @@ search_segment(struct stop_search *s, struct scan *scan, uint64_t segment)
 	larger = realloc(s->ended, (s->count + scan->events.count + 1) *
 	    sizeof(*larger));
 	if (larger == NULL)
-		return fail(scan->span->era->catalog->engine.run->errmsg,
+		return fail(scan->span->branch->catalog->repo.run->errmsg,
 		    "out of memory");
 	s->ended = larger;
 	for (size_t i = scan->events.count; i > 0; i--)
@@ -438,7 +438,7 @@ wal_find_stop(const struct wal_span *span, lsn_t floor, uint32_t dropper,
     struct wal_stop *stop)
 {
 	struct stop_search s = { .stop = stop, .dropper = dropper };
-	struct scan scan = scan_begin(span);
+	struct wal_search scan = scan_begin(span);
 	int more = 1;
 
 	*stop = (struct wal_stop){ .limit = span->to };

@@ -11,7 +11,7 @@
 
 /* The records that begin at from or later, and before to. */
 struct wal_span {
-	const struct era *era;
+	const struct timeline_branch *branch;
 	lsn_t from, to;
 	lsn_t reach;		/* the archive has no file from here on */
 };

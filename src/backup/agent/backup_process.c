@@ -1,5 +1,5 @@
 /*
- * errand.c - one run of failover-backup: for an order, or for a connection from
+ * backup_process.c - one run of failover-backup: for an order, or for a connection from
  * another node.
  *
  * The order is a line on its stdin, which stays open: it ends when that does.  It
@@ -19,10 +19,10 @@
 
 #define STREAMS_MAX	64U	/* at a time */
 
-struct errand {
+struct backup_process {
 	struct backups *backups;
 	struct child *child;
-	const struct errand_callbacks *callbacks;
+	const struct backup_process_callbacks *callbacks;
 	void *arg;
 	FILE *out;
 	char *text;
@@ -30,74 +30,74 @@ struct errand {
 };
 
 void
-errand_abandon(struct errand *errand)
+backup_process_kill(struct backup_process *process)
 {
-	if (errand == NULL)
+	if (process == NULL)
 		return;
-	child_free(errand->child);
-	if (errand->out != NULL)
-		fclose(errand->out);
-	free(errand->text);
-	free(errand);
+	child_free(process->child);
+	if (process->out != NULL)
+		fclose(process->out);
+	free(process->text);
+	free(process);
 }
 
 static void
 on_line(void *arg, const char *line, bool is_error)
 {
-	struct errand *errand = arg;
+	struct backup_process *process = arg;
 
-	if (is_error || errand->out == NULL)
+	if (is_error || process->out == NULL)
 		log_warning("backup", "%s", line);
 	else if (line[0] == BACKUP_PROGRESS_MARK)
-		errand->callbacks->progress(errand->arg, line + 1);
+		process->callbacks->progress(process->arg, line + 1);
 	else
-		fputs(line, errand->out);
+		fputs(line, process->out);
 }
 
 static void
 on_done(void *arg, const struct child_result *ended)
 {
-	struct errand *errand = arg;
-	json_t *result = fflush(errand->out) == 0 ?
-	    json_loadb(errand->text, errand->size, 0, NULL) : NULL;
+	struct backup_process *process = arg;
+	json_t *result = fflush(process->out) == 0 ?
+	    json_loadb(process->text, process->size, 0, NULL) : NULL;
 	struct backup_reply reply = backup_reply_read(result);
 
 	if (result == NULL)
 		reply.error = ended->ok ?
 		    "failover-backup has given no answer" : ended->error;
-	errand->callbacks->done(errand->arg, &reply);
+	process->callbacks->done(process->arg, &reply);
 	json_decref(result);
-	errand_abandon(errand);
+	backup_process_kill(process);
 }
 
-struct errand *
-errand_start(struct backups *backups, const struct backup_request *request,
-    const struct errand_callbacks *callbacks, void *arg, char *errmsg)
+struct backup_process *
+backup_process_start(struct backups *backups, const struct backup_request *request,
+    const struct backup_process_callbacks *callbacks, void *arg, char *errmsg)
 {
-	struct errand *errand = calloc(1, sizeof(*errand));
+	struct backup_process *process = calloc(1, sizeof(*process));
 	const char *argv[3] = { NULL };
 	const struct child_spec spec = { .argv = argv,
 	    .env = (const char *const *)environ, .interactive = true,
-	    .line = on_line, .done = on_done, .arg = errand };
+	    .line = on_line, .done = on_done, .arg = process };
 	char *line = json_line(backup_request_json(request));
 
 	fail(errmsg, "out of memory");
-	if (errand != NULL && line != NULL) {
-		*errand = (struct errand){ .backups = backups,
+	if (process != NULL && line != NULL) {
+		*process = (struct backup_process){ .backups = backups,
 		    .callbacks = callbacks, .arg = arg };
-		errand->out = open_memstream(&errand->text, &errand->size);
-		if (errand->out != NULL &&
+		process->out = open_memstream(&process->text, &process->size);
+		if (process->out != NULL &&
 		    backups_prepare(backups, argv, errmsg) == 0)
-			errand->child = child_start(backups->local->loop, &spec,
+			process->child = child_start(backups->local->loop, &spec,
 			    errmsg);
 	}
-	if (errand != NULL && (errand->child == NULL ||
-	    child_write(errand->child, line) != 0)) {
-		errand_abandon(errand);
-		errand = NULL;
+	if (process != NULL && (process->child == NULL ||
+	    child_write(process->child, line) != 0)) {
+		backup_process_kill(process);
+		process = NULL;
 	}
 	free(line);
-	return errand;
+	return process;
 }
 
 /* ---- for another node ---- */
@@ -105,34 +105,34 @@ errand_start(struct backups *backups, const struct backup_request *request,
 static void
 on_served(void *arg, const struct child_result *ended)
 {
-	struct errand *errand = arg;
+	struct backup_process *process = arg;
 
 	(void)ended;
-	errand->backups->streams--;
-	errand_abandon(errand);
+	process->backups->streams--;
+	backup_process_kill(process);
 }
 
 static const char *
 start_serving(struct backups *backups, int fd)
 {
-	struct errand *errand = calloc(1, sizeof(*errand));
+	struct backup_process *process = calloc(1, sizeof(*process));
 	const char *argv[4] = { NULL, NULL, "answer", NULL };
 	const struct child_spec spec = { .argv = argv,
 	    .env = (const char *const *)environ, .stdin_fd = fd,
-	    .line = on_line, .done = on_served, .arg = errand };
+	    .line = on_line, .done = on_served, .arg = process };
 	char errmsg[ERRMSG_MAX];
 
-	if (errand == NULL)
+	if (process == NULL)
 		return "out of memory";
-	errand->backups = backups;
+	process->backups = backups;
 	if (backups_prepare(backups, argv, errmsg) == 0)
-		errand->child = child_start(backups->local->loop, &spec, errmsg);
-	if (errand->child != NULL) {
+		process->child = child_start(backups->local->loop, &spec, errmsg);
+	if (process->child != NULL) {
 		backups->streams++;
 		return NULL;
 	}
 	log_warning("backup", "%s", errmsg);
-	errand_abandon(errand);
+	backup_process_kill(process);
 	return "failover-backup could not be started";
 }
 

@@ -1,7 +1,7 @@
 /*
- * engine.c - the command lines of pgBackRest.
+ * pgbackrest.c - the command lines of pgBackRest.
  */
-#include "engine.h"
+#include "pgbackrest.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -18,21 +18,21 @@
 #include "lib/clock.h"
 
 #define WORDS_MAX	32
-#define PATIENCE_S	10
+#define IO_TIMEOUT_S	10
 #define DAY_S		86400
 #define STATUS_UNREADABLE	99	/* of `info` */
 
-struct words {
+struct command_line {
 	size_t count;
 	const char *argv[WORDS_MAX + 1];
 	char text[WORDS_MAX][PATH_SIZE];
 };
 
-static void	add(struct words *words, const char *format, ...)
+static void	add(struct command_line *words, const char *format, ...)
 		    __attribute__((format(printf, 2, 3)));
 
 static void
-add(struct words *words, const char *format, ...)
+add(struct command_line *words, const char *format, ...)
 {
 	va_list args;
 
@@ -44,29 +44,29 @@ add(struct words *words, const char *format, ...)
 }
 
 static void
-begin(struct words *words, const struct engine *engine, const char *command)
+begin(struct command_line *words, const struct pgbackrest *repo, const char *command)
 {
 	words->count = 0;
-	add(words, ENGINE);
-	add(words, "%s", engine->config);
-	if (engine->spec.stanza[0] != '\0' && strncmp(command, "repo-",
+	add(words, PGBACKREST);
+	add(words, "%s", repo->config);
+	if (repo->spec.stanza[0] != '\0' && strncmp(command, "repo-",
 	    strlen("repo-")) != 0)
-		add(words, "--stanza=%s", engine->spec.stanza);
+		add(words, "--stanza=%s", repo->spec.stanza);
 	add(words, "%s", command);
 }
 
 static int
-finish(struct engine *engine, const struct words *words)
+finish(struct pgbackrest *repo, const struct command_line *words)
 {
-	return program_run(engine->run, words->argv, NULL) == 0 ? 0 : -1;
+	return program_run(repo->run, words->argv, NULL) == 0 ? 0 : -1;
 }
 
 static char *
-output_of(struct engine *engine, const struct words *words)
+output_of(struct pgbackrest *repo, const struct command_line *words)
 {
 	char *output = NULL;
 
-	if (program_run(engine->run, words->argv, &output) == 0)
+	if (program_run(repo->run, words->argv, &output) == 0)
 		return output;
 	free(output);
 	return NULL;
@@ -76,12 +76,12 @@ output_of(struct engine *engine, const struct words *words)
 
 /* Before there is a cluster, a host is no member. */
 int
-engine_configure(struct engine *engine)
+pgbackrest_configure(struct pgbackrest *repo)
 {
-	struct run *run = engine->run;
+	struct backup_run *run = repo->run;
 	const bool by_ssh = json_object_size(json_object_get(run->cluster,
 	    "members")) == 0;
-	char *text = repository_conf_text(&engine->spec, json_text(engine->given,
+	char *text = repository_conf_text(&repo->spec, json_text(repo->given,
 	    "secret"), &run->conf, by_ssh, run->errmsg);
 	char path[CONF_PATH_MAX], name[32];
 	static unsigned made;
@@ -89,7 +89,7 @@ engine_configure(struct engine *engine)
 
 	snprintf(name, sizeof(name), "engine%u.conf", ++made);
 	if (text != NULL && run_scratch(run, name, path) == 0) {
-		snprintf(engine->config, sizeof(engine->config), "--config=%s",
+		snprintf(repo->config, sizeof(repo->config), "--config=%s",
 		    path);
 		result = postgres_file_show(path, text, 0600, run->errmsg);
 	}
@@ -98,38 +98,38 @@ engine_configure(struct engine *engine)
 }
 
 int
-engine_open(struct run *run, size_t number, struct engine *engine)
+pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo)
 {
-	engine->run = run;
-	engine->given = json_array_get(run->request.repositories, number);
-	if (engine->given == NULL)
+	repo->run = run;
+	repo->given = json_array_get(run->request.repositories, number);
+	if (repo->given == NULL)
 		return fail(run->errmsg, "%s does not know the repository, or has "
 		    "not got its key", run->conf.node);
-	if (repository_spec_read(engine->given, &engine->spec, run->errmsg) != 0 ||
-	    repository_read_place(engine->spec.place, &engine->place,
+	if (repository_spec_read(repo->given, &repo->spec, run->errmsg) != 0 ||
+	    repository_read_place(repo->spec.place, &repo->place,
 	    run->errmsg) != 0)
 		return -1;
-	return engine_configure(engine);
+	return pgbackrest_configure(repo);
 }
 
 /* ---- its version ---- */
 
 int
-engine_version(struct run *run, char version[VERSION_SIZE])
+pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE])
 {
-	static const char *const argv[] = { ENGINE, "version", NULL };
+	static const char *const argv[] = { PGBACKREST, "version", NULL };
 	char *output = NULL;
 	const bool known = program_run(run, argv, &output) == 0 &&
 	    sscanf(output, "%*s %31s", version) == 1;
 
 	free(output);
-	return known ? 0 : run_refuse(run, "Install the package pgbackrest on "
+	return known ? 0 : run_fail_hint(run, "Install the package pgbackrest on "
 	    "every data node, and on a member that keeps backups.",
-	    "%s has no " ENGINE " that can be run", run->conf.node);
+	    "%s has no " PGBACKREST " that can be run", run->conf.node);
 }
 
 const char *
-engine_needed(const char *version, unsigned major)
+pgbackrest_required_version(const char *version, unsigned major)
 {
 	static const char *const first[] = { "2.41", "2.46", "2.53.1", "2.55",
 		"2.59.1" };
@@ -144,7 +144,7 @@ engine_needed(const char *version, unsigned major)
 
 /* "[Kind] unable to load ...:", and on the next line why. */
 static void
-explain_unreadable(struct engine *engine, const char *message)
+explain_unreadable(struct pgbackrest *repo, const char *message)
 {
 	const char *line = strstr(message, ":\n");
 
@@ -153,29 +153,29 @@ explain_unreadable(struct engine *engine, const char *message)
 	if ((strstr(message, "CryptoError") != NULL || strstr(message,
 	    "FormatError") != NULL) && strstr(message, "certificate") == NULL &&
 	    strstr(message, "TLS") == NULL)
-		run_refuse(engine->run, "Give the key that it was made with by "
+		run_fail_hint(repo->run, "Give the key that it was made with by "
 		    "--key-file FILE, and none if it is not encrypted.", "%s "
 		    "cannot be read: the key is wrong, or missing",
-		    engine->spec.place);
+		    repo->spec.place);
 	else
-		fail(engine->run->errmsg, "%s cannot be read: %.*s",
-		    engine->spec.place, (int)strcspn(line, "\n"), line);
+		fail(repo->run->errmsg, "%s cannot be read: %.*s",
+		    repo->spec.place, (int)strcspn(line, "\n"), line);
 }
 
 json_t *
-engine_info(struct engine *engine)
+pgbackrest_info(struct pgbackrest *repo)
 {
 	const json_t *status;
-	struct words words;
+	struct command_line words;
 	char *output, *byte;
 	json_t *info;
 
-	begin(&words, engine, "info");
+	begin(&words, repo, "info");
 	add(&words, "--output=json");
 	/* It would go on trying for a minute, whatever is wrong. */
-	if (strstr(engine->spec.options, "io-timeout=") == NULL)
-		add(&words, "--io-timeout=%d", PATIENCE_S);
-	output = output_of(engine, &words);
+	if (strstr(repo->spec.options, "io-timeout=") == NULL)
+		add(&words, "--io-timeout=%d", IO_TIMEOUT_S);
+	output = output_of(repo, &words);
 	if (output == NULL)
 		return NULL;
 	/* It quotes what a wrong key has made of a file. */
@@ -187,9 +187,9 @@ engine_info(struct engine *engine)
 	status = json_object_get(json_array_get(json_object_get(
 	    json_array_get(info, 0), "repo"), 0), "status");
 	if (!json_is_array(info))
-		fail(engine->run->errmsg, ENGINE " info has printed no list");
+		fail(repo->run->errmsg, PGBACKREST " info has printed no list");
 	else if (json_number_of(status, "code") == STATUS_UNREADABLE)
-		explain_unreadable(engine, json_text(status, "message"));
+		explain_unreadable(repo, json_text(status, "message"));
 	else
 		return info;
 	json_decref(info);
@@ -197,38 +197,38 @@ engine_info(struct engine *engine)
 }
 
 char *
-engine_list(struct engine *engine, const char *directory)
+pgbackrest_list(struct pgbackrest *repo, const char *directory)
 {
-	struct words words;
+	struct command_line words;
 
-	begin(&words, engine, "repo-ls");
+	begin(&words, repo, "repo-ls");
 	add(&words, "--recurse");
-	add(&words, "archive/%s/%s", engine->spec.stanza, directory);
-	return output_of(engine, &words);
+	add(&words, "archive/%s/%s", repo->spec.stanza, directory);
+	return output_of(repo, &words);
 }
 
 char *
-engine_read(struct engine *engine, const char *directory, const char *name)
+pgbackrest_read(struct pgbackrest *repo, const char *directory, const char *name)
 {
-	struct words words;
+	struct command_line words;
 
-	begin(&words, engine, "repo-get");
-	add(&words, "archive/%s/%s/%s", engine->spec.stanza, directory, name);
-	return output_of(engine, &words);
+	begin(&words, repo, "repo-get");
+	add(&words, "archive/%s/%s/%s", repo->spec.stanza, directory, name);
+	return output_of(repo, &words);
 }
 
 /* Old versions list them only in the text form of `info`. */
 json_t *
-engine_corrupt_files(struct engine *engine, const char *label)
+pgbackrest_corrupt_files(struct pgbackrest *repo, const char *label)
 {
 	static const char mark[] = "  error list: ";
 	char *output, *list, *name;
-	struct words words;
+	struct command_line words;
 	json_t *files;
 
-	begin(&words, engine, "info");
+	begin(&words, repo, "info");
 	add(&words, "--set=%s", label);
-	output = output_of(engine, &words);
+	output = output_of(repo, &words);
 	if (output == NULL)
 		return NULL;
 	files = json_array();
@@ -247,52 +247,52 @@ engine_corrupt_files(struct engine *engine, const char *label)
 /* ---- WAL ---- */
 
 int
-engine_create(struct engine *engine)
+pgbackrest_create(struct pgbackrest *repo)
 {
-	struct words words;
+	struct command_line words;
 
-	begin(&words, engine, "stanza-create");
+	begin(&words, repo, "stanza-create");
 	add(&words, "--no-online");
-	return finish(engine, &words);
+	return finish(repo, &words);
 }
 
 int
-engine_push(struct engine *engine, const char *path)
+pgbackrest_push(struct pgbackrest *repo, const char *path)
 {
-	struct words words;
+	struct command_line words;
 
-	begin(&words, engine, "archive-push");
+	begin(&words, repo, "archive-push");
 	add(&words, "%s", path);
-	return finish(engine, &words);
+	return finish(repo, &words);
 }
 
 int
-engine_get(struct engine *engine, const char *name, const char *path)
+pgbackrest_get(struct pgbackrest *repo, const char *name, const char *path)
 {
-	struct words words;
+	struct command_line words;
 	int status;
 
-	begin(&words, engine, "archive-get");
+	begin(&words, repo, "archive-get");
 	add(&words, "%s", name);
 	add(&words, "%s", path);
-	status = program_run(engine->run, words.argv, NULL);
+	status = program_run(repo->run, words.argv, NULL);
 	return status == 0 || status == 1 ? status : -1;
 }
 
 /* PostgreSQL takes a status up to 125 for "there is no such file". */
 int
-engine_restore_command(struct engine *engine, const char *data_dir,
+pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
     char *command, size_t size)
 {
 	char quoted[2][2 * PATH_SIZE];
 
-	if (strchr(engine->config, '%') != NULL || strchr(data_dir, '%') != NULL ||
-	    (size_t)snprintf(command, size, ENGINE " %s --pg1-path=%s "
+	if (strchr(repo->config, '%') != NULL || strchr(data_dir, '%') != NULL ||
+	    (size_t)snprintf(command, size, PGBACKREST " %s --pg1-path=%s "
 	    "--stanza=%s archive-get %%f \"%%p\" || exit $(($? == 1 ? 1 : 126))",
-	    typed_quote(engine->config, quoted[0], sizeof(quoted[0])),
+	    typed_quote(repo->config, quoted[0], sizeof(quoted[0])),
 	    typed_quote(data_dir, quoted[1], sizeof(quoted[1])),
-	    engine->spec.stanza) >= size)
-		return fail(engine->run->errmsg, "a path has a \"%%\", or is too "
+	    repo->spec.stanza) >= size)
+		return fail(repo->run->errmsg, "a path has a \"%%\", or is too "
 		    "long for a restore_command");
 	return 0;
 }
@@ -300,7 +300,7 @@ engine_restore_command(struct engine *engine, const char *data_dir,
 /* ---- backups ---- */
 
 static void
-add_server(struct words *words, const struct run *run, int number,
+add_server(struct command_line *words, const struct backup_run *run, int number,
     const json_t *answer)
 {
 	const struct backup_facts facts = backup_facts_read(answer);
@@ -342,29 +342,29 @@ label_lead_s(const char *error)
  * because expired and unfinished backups count too.
  */
 static int
-run_backup(struct engine *engine, const struct words *words)
+run_backup(struct pgbackrest *repo, const struct command_line *words)
 {
 	char zone[32];
 	int lead_s;
 
 	(void)setenv("TZ", "UTC0", 1);
-	if (finish(engine, words) == 0)
+	if (finish(repo, words) == 0)
 		return 0;
-	lead_s = label_lead_s(engine->run->errmsg);
+	lead_s = label_lead_s(repo->run->errmsg);
 	if (lead_s == 0)
 		return -1;
 	snprintf(zone, sizeof(zone), "EAST-%d:%02d:%02d", lead_s / 3600,
 	    lead_s / 60 % 60, lead_s % 60);
 	(void)setenv("TZ", zone, 1);
-	return finish(engine, words);
+	return finish(repo, words);
 }
 
 int
-engine_backup(struct engine *engine, const struct engine_backup *how)
+pgbackrest_backup(struct pgbackrest *repo, const struct pgbackrest_backup_options *how)
 {
-	struct words words;
+	struct command_line words;
 
-	begin(&words, engine, "backup");
+	begin(&words, repo, "backup");
 	add(&words, "--type=%s", how->full ? "full" : "incr");
 	add(&words, "--start-fast");
 	add(&words, "--no-expire-auto");
@@ -372,23 +372,23 @@ engine_backup(struct engine *engine, const struct engine_backup *how)
 	    how->standby != NULL ? how->standby : how->primary).node);
 	if (how->delta)
 		add(&words, "--delta");
-	add_server(&words, engine->run, 1, how->primary);
+	add_server(&words, repo->run, 1, how->primary);
 	if (how->standby != NULL) {
 		add(&words, "--backup-standby");
-		add_server(&words, engine->run, 2, how->standby);
+		add_server(&words, repo->run, 2, how->standby);
 	}
-	return run_backup(engine, &words);
+	return run_backup(repo, &words);
 }
 
 int
-engine_expire(struct engine *engine)
+pgbackrest_expire(struct pgbackrest *repo)
 {
-	struct words words;
+	struct command_line words;
 
-	if (strstr(engine->spec.options, "expire-auto=n") != NULL)
+	if (strstr(repo->spec.options, "expire-auto=n") != NULL)
 		return 0;
-	begin(&words, engine, "expire");
-	return finish(engine, &words);
+	begin(&words, repo, "expire");
+	return finish(repo, &words);
 }
 
 /* ---- restoring ---- */
@@ -454,17 +454,17 @@ means_damage(int status)
  * it locks the stanza, so each one gets directories of its own.
  */
 int
-engine_restore(struct engine *engine, const char *label, const char *data_dir,
+pgbackrest_restore(struct pgbackrest *repo, const char *label, const char *data_dir,
     const char *tablespaces)
 {
 	char locks[CONF_PATH_MAX], spool[CONF_PATH_MAX];
-	struct words words;
+	struct command_line words;
 	int status;
 
-	if (run_scratch(engine->run, "lock", locks) != 0 ||
-	    run_scratch(engine->run, "spool", spool) != 0)
+	if (run_scratch(repo->run, "lock", locks) != 0 ||
+	    run_scratch(repo->run, "spool", spool) != 0)
 		return -1;
-	begin(&words, engine, "restore");
+	begin(&words, repo, "restore");
 	add(&words, "--set=%s", label);
 	add(&words, "--type=immediate");
 	add(&words, "--lock-path=%s", locks);
@@ -472,10 +472,10 @@ engine_restore(struct engine *engine, const char *label, const char *data_dir,
 	add(&words, "--pg1-path=%s", data_dir);
 	if (tablespaces != NULL)
 		add(&words, "--tablespace-map-all=%s", tablespaces);
-	status = program_run(engine->run, words.argv, NULL);
+	status = program_run(repo->run, words.argv, NULL);
 	if (status != 0)
 		return means_damage(status) ? 1 : -1;
-	return remove_recovery_settings(data_dir, engine->run->errmsg);
+	return remove_recovery_settings(data_dir, repo->run->errmsg);
 }
 
 /* ---- checking the options ---- */
@@ -499,12 +499,12 @@ engine_restore(struct engine *engine, const char *label, const char *data_dir,
 
 /* Returns the exit status, or -1. */
 static int
-run_stopped_backup(struct engine *engine)
+run_stopped_backup(struct pgbackrest *repo)
 {
-	struct run *run = engine->run;
+	struct backup_run *run = repo->run;
 	char directory[CONF_PATH_MAX], stop_file[CONF_PATH_MAX];
 	char lock_path[PATH_SIZE], pg_path[PATH_SIZE];
-	const char *const argv[] = { ENGINE, engine->config,
+	const char *const argv[] = { PGBACKREST, repo->config,
 		"--stanza=option-check", lock_path, pg_path, "backup", NULL };
 
 	if (run_scratch(run, "option-check", directory) != 0 ||
@@ -519,7 +519,7 @@ run_stopped_backup(struct engine *engine)
 }
 
 static int
-refuse_unknown(struct run *run, const char *version, const char *name)
+refuse_unknown(struct backup_run *run, const char *version, const char *name)
 {
 	char hint[ERRMSG_MAX];
 	int len;
@@ -530,27 +530,27 @@ refuse_unknown(struct run *run, const char *version, const char *name)
 	snprintf(hint, sizeof(hint), "Correct its spelling, or install a newer "
 	    "pgBackRest. To drop a stored or adopted option, add --option %.*s=",
 	    len < 200 ? len : 200, name);
-	return run_refuse(run, hint, "pgBackRest %s does not know the option "
+	return run_fail_hint(run, hint, "pgBackRest %s does not know the option "
 	    "\"%.*s\"", version, len, name);
 }
 
 int
-option_check(struct engine *engine)
+pgbackrest_check_options(struct pgbackrest *repo)
 {
-	struct run *run = engine->run;
-	const bool sftp = strcmp(engine->place.type, "sftp") == 0;
+	struct backup_run *run = repo->run;
+	const bool sftp = strcmp(repo->place.type, "sftp") == 0;
 	char version[VERSION_SIZE], cause[ERRMSG_MAX];
 	const char *unknown;
 	int status;
 
-	if (engine_version(run, version) != 0)
+	if (pgbackrest_version(run, version) != 0)
 		return -1;
 	if (sftp && strverscmp(version, FIRST_WITH_SFTP) < 0)
-		return run_refuse(run, "The packages of postgresql.org have the "
+		return run_fail_hint(run, "The packages of postgresql.org have the "
 		    "newest. " SFTP_HINT, "sftp:// needs pgBackRest "
 		    FIRST_WITH_SFTP " or later, and %s has %s", run->conf.node,
 		    version);
-	status = run_stopped_backup(engine);
+	status = run_stopped_backup(repo);
 	unknown = strstr(run->warnings, UNKNOWN_OPTION);
 	if (unknown != NULL)
 		return refuse_unknown(run, version,
@@ -562,7 +562,7 @@ option_check(struct engine *engine)
 	if (status < 0)
 		return -1;
 	memcpy(cause, run->errmsg, sizeof(cause));
-	return run_refuse(run, sftp ? SFTP_HINT : "Set an option with --option "
+	return run_fail_hint(run, sftp ? SFTP_HINT : "Set an option with --option "
 	    "NAME=VALUE, or remove it with --option NAME=", "pgBackRest %s "
 	    "refuses the options: %s", version, cause);
 }

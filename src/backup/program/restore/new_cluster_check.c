@@ -1,5 +1,5 @@
 /*
- * found_check.c - can this host run the database of a lost cluster?
+ * new_cluster_check.c - can this host run the database of a lost cluster?
  *
  * What can be known before the restore is checked before it, because a restore
  * may take hours.  The configuration is tried by PostgreSQL itself afterwards;
@@ -14,10 +14,10 @@
 
 #include "copy.h"
 #include "core/typed.h"
-#include "found.h"
 #include "host/layout.h"
 #include "host/postgres_file.h"
 #include "lib/file.h"
+#include "new_cluster.h"
 
 #define POLL_US		10000
 #define STOP_MS		3600000
@@ -26,7 +26,7 @@
 /* ---- before the restore ---- */
 
 static bool
-has_programs(struct run *run, unsigned major)
+has_programs(struct backup_run *run, unsigned major)
 {
 	char program[PATH_SIZE], *output = NULL;
 	const char *const argv[] = { program, "--version", NULL }, *number = NULL;
@@ -43,7 +43,7 @@ has_programs(struct run *run, unsigned major)
 }
 
 int
-found_check_version(struct run *run, unsigned major)
+new_cluster_check_version(struct backup_run *run, unsigned major)
 {
 	const char *dir = run->conf.data_dir;
 	char hint[ERRMSG_MAX], *end = NULL;
@@ -52,14 +52,14 @@ found_check_version(struct run *run, unsigned major)
 	snprintf(hint, sizeof(hint), "As root, run \"apt-get install "
 	    "postgresql-%u\" or \"dnf install postgresql%u-server\".", major, major);
 	if (!has_programs(run, major))
-		return run_refuse(run, hint, "the backups need PostgreSQL %u, "
+		return run_fail_hint(run, hint, "the backups need PostgreSQL %u, "
 		    "which is not installed on this host", major);
 	if (strncmp(dir, DEBIAN_DATA, strlen(DEBIAN_DATA)) == 0)
 		named = strtoul(dir + strlen(DEBIAN_DATA), &end, 10);
 	if (named == 0 || named == major || *end != '/')
 		return 0;
 	snprintf(hint, sizeof(hint), "Add --data-dir " DEBIAN_DATA "%u/main.", major);
-	return run_refuse(run, hint, "the backups need PostgreSQL %u, but \"%s\" "
+	return run_fail_hint(run, hint, "the backups need PostgreSQL %u, but \"%s\" "
 	    "is a directory of PostgreSQL %lu", major, dir, named);
 }
 
@@ -85,17 +85,17 @@ note_unwritable(const char *line, char paths[ERRMSG_MAX / 2])
 }
 
 int
-found_check_tablespaces(struct engine *engine, const char *label)
+new_cluster_check_tablespaces(struct pgbackrest *repo, const char *label)
 {
 	char file[PATH_SIZE], paths[ERRMSG_MAX / 2] = "", hint[ERRMSG_MAX];
-	const char *const argv[] = { ENGINE, engine->config, "repo-get", file, NULL };
+	const char *const argv[] = { PGBACKREST, repo->config, "repo-get", file, NULL };
 	const struct passwd *user = getpwuid(geteuid());
 	char *manifest = NULL, *rest;
 
 	snprintf(file, sizeof(file), "backup/%s/%s/backup.manifest",
-	    engine->spec.stanza, label);
+	    repo->spec.stanza, label);
 	/* If this file is damaged, the restore can still use its second copy. */
-	if (program_run(engine->run, argv, &manifest) == 0)
+	if (program_run(repo->run, argv, &manifest) == 0)
 		for (rest = manifest; rest != NULL;)
 			note_unwritable(strsep(&rest, "\n"), paths);
 	free(manifest);
@@ -103,7 +103,7 @@ found_check_tablespaces(struct engine *engine, const char *label)
 		return 0;
 	snprintf(hint, sizeof(hint), "As root: install -d -o %s -m 700%s",
 	    user != NULL ? user->pw_name : "postgres", paths);
-	return run_refuse(engine->run, hint, "the database has tablespaces in "
+	return run_fail_hint(repo->run, hint, "the database has tablespaces in "
 	    "directories that this user cannot create or write to:%s", paths);
 }
 
@@ -111,7 +111,7 @@ found_check_tablespaces(struct engine *engine, const char *label)
 
 /* Of an invalid setting, the first line of the log says more than FATAL does. */
 static int
-explain_failed_start(struct run *run, const char *log)
+explain_failed_start(struct backup_run *run, const char *log)
 {
 	const char *reason = NULL;
 	char hint[ERRMSG_MAX], *text = NULL;
@@ -124,7 +124,7 @@ explain_failed_start(struct run *run, const char *log)
 	fail(hint, "Provide what is missing, or change the setting in \"%s\" or in "
 	    "the .conf files of the data directory. Then run the same command "
 	    "again; it continues with the restored data.", run->pg.config_file);
-	run_refuse(run, hint, "the database is restored, but PostgreSQL cannot "
+	run_fail_hint(run, hint, "the database is restored, but PostgreSQL cannot "
 	    "start with its configuration on this host: %.*s",
 	    (int)strcspn(reason, "\n"), reason);
 	free(text);
@@ -132,7 +132,7 @@ explain_failed_start(struct run *run, const char *log)
 }
 
 json_t *
-verb_try_start(struct run *run)
+verb_try_start(struct backup_run *run)
 {
 	char program[PATH_SIZE], config[PATH_SIZE], sockets[PATH_SIZE];
 	char hba[PATH_SIZE], rules[CONF_PATH_MAX], log[CONF_PATH_MAX];

@@ -1,5 +1,5 @@
 /*
- * engine.h - pgBackRest, on one repository.  Nothing else knows its options or
+ * pgbackrest.h - pgBackRest, on one repository.  Nothing else knows its options or
  * what it prints.
  */
 #ifndef FAILOVER_BACKUP_ENGINE_H
@@ -8,11 +8,11 @@
 #include "backup_run.h"
 #include "core/repository.h"
 
-#define ENGINE		"pgbackrest"
+#define PGBACKREST		"pgbackrest"
 #define VERSION_SIZE	32
 
-struct engine {
-	struct run *run;
+struct pgbackrest {
+	struct backup_run *run;
 	struct repository_spec spec;
 	struct place place;
 	const json_t *given;		/* in the order */
@@ -20,48 +20,48 @@ struct engine {
 };
 
 /* Of the order's repositories. */
-int	engine_open(struct run *run, size_t number, struct engine *engine);
+int	pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo);
 /* The same again, after spec.stanza was changed. */
-int	engine_configure(struct engine *engine);
+int	pgbackrest_configure(struct pgbackrest *repo);
 
 /* "2.45", of this host. */
-int	engine_version(struct run *run, char version[VERSION_SIZE]);
+int	pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE]);
 /* NULL if that will do for that PostgreSQL; else the first that does. */
-const char *engine_needed(const char *version, unsigned major);
+const char *pgbackrest_required_version(const char *version, unsigned major);
 /* Contacts neither the repository nor PostgreSQL.  -1 with errmsg and hint. */
-int	option_check(struct engine *engine);
+int	pgbackrest_check_options(struct pgbackrest *repo);
 
 /* What `info` says of the stanza, or without one of all: an array. */
-json_t	*engine_info(struct engine *engine);
+json_t	*pgbackrest_info(struct pgbackrest *repo);
 /* The names below a directory of the stanza's archive, one a line. */
-char	*engine_list(struct engine *engine, const char *directory);
-char	*engine_read(struct engine *engine, const char *directory,
+char	*pgbackrest_list(struct pgbackrest *repo, const char *directory);
+char	*pgbackrest_read(struct pgbackrest *repo, const char *directory,
 	    const char *name);
 /* The files of a backup that have corrupt pages: an array of paths. */
-json_t	*engine_corrupt_files(struct engine *engine, const char *label);
+json_t	*pgbackrest_corrupt_files(struct pgbackrest *repo, const char *label);
 
-int	engine_create(struct engine *engine);
-int	engine_push(struct engine *engine, const char *path);
+int	pgbackrest_create(struct pgbackrest *repo);
+int	pgbackrest_push(struct pgbackrest *repo, const char *path);
 /* 1: the archive does not have it. */
-int	engine_get(struct engine *engine, const char *name, const char *path);
+int	pgbackrest_get(struct pgbackrest *repo, const char *name, const char *path);
 /* The same as a restore_command; an error is no end of the WAL. */
-int	engine_restore_command(struct engine *engine, const char *data_dir,
+int	pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
 	    char *command, size_t size);
 
-struct engine_backup {
+struct pgbackrest_backup_options {
 	bool full, delta;
 	/* as verb_facts() has them; standby NULL = the primary is copied */
 	const json_t *primary, *standby;
 };
 /* Changes the time zone of this process.  Lets no backup expire. */
-int	engine_backup(struct engine *engine, const struct engine_backup *how);
+int	pgbackrest_backup(struct pgbackrest *repo, const struct pgbackrest_backup_options *how);
 /* Deletes the backups and the WAL that the retention does not keep. */
-int	engine_expire(struct engine *engine);
+int	pgbackrest_expire(struct pgbackrest *repo);
 /*
  * If tablespaces is NULL, each tablespace goes to its former path.  Returns 1,
  * with errmsg, if a file of the backup is missing or damaged in the repository.
  */
-int	engine_restore(struct engine *engine, const char *label,
+int	pgbackrest_restore(struct pgbackrest *repo, const char *label,
 	    const char *data_dir, const char *tablespaces);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * found.c - `init --from-repository`: the data directory of a new cluster's first
+ * new_cluster.c - `init --from-repository`: the data directory of a new cluster's first
  * node, with the configuration and the settings of the one that is lost.
  */
 #include <signal.h>
@@ -10,18 +10,18 @@
 #include <unistd.h>
 
 #include "copy.h"
-#include "found.h"
 #include "host/postgres_file.h"
 #include "lib/clock.h"
+#include "new_cluster.h"
 
 /* Nodes of the old cluster may have had timelines that they never archived. */
-#define TIMELINES_LEFT_OUT	16
+#define TIMELINES_SKIPPED	16
 
 /* The one that has the cluster's name, or the only one. */
 static int
-choose_stanza(struct run *run, struct engine *engine)
+choose_stanza(struct backup_run *run, struct pgbackrest *repo)
 {
-	json_t *info = engine_info(engine), *one;
+	json_t *info = pgbackrest_info(repo), *one;
 	char names[ERRMSG_MAX / 2] = "";
 	const char *name;
 	size_t i;
@@ -34,22 +34,22 @@ choose_stanza(struct run *run, struct engine *engine)
 		    "%s%s", i > 0 ? ", " : "", name);
 		if (repository_is_stanza(name) && (json_array_size(info) == 1 ||
 		    strcmp(name, run->conf.cluster) == 0))
-			snprintf(engine->spec.stanza, sizeof(engine->spec.stanza),
+			snprintf(repo->spec.stanza, sizeof(repo->spec.stanza),
 			    "%s", name);
 	}
 	json_decref(info);
-	if (engine->spec.stanza[0] != '\0')
-		return engine_configure(engine);
+	if (repo->spec.stanza[0] != '\0')
+		return pgbackrest_configure(repo);
 	if (names[0] == '\0')
 		return fail(run->errmsg, "there are no backups in %s",
-		    engine->spec.place);
-	return run_refuse(run, "Name one with --stanza.", "%s has the backups of "
-	    "several databases: %s", engine->spec.place, names);
+		    repo->spec.place);
+	return run_fail_hint(run, "Name one with --stanza.", "%s has the backups of "
+	    "several databases: %s", repo->spec.place, names);
 }
 
 /* The agent there lets nobody in but the members of the cluster that is lost. */
 static json_t *
-explain_host(struct run *run, const struct place *place)
+explain_host(struct backup_run *run, const struct place *place)
 {
 	if (place->kind != PLACE_HOST || run->hint[0] != '\0')
 		return NULL;
@@ -66,34 +66,34 @@ explain_host(struct run *run, const struct place *place)
 }
 
 static json_t *
-make_plan(struct run *run, struct catalog *catalog)
+make_plan(struct backup_run *run, struct catalog *catalog)
 {
-	struct engine *engine = &catalog->engine;
+	struct pgbackrest *repo = &catalog->repo;
 	const json_t *to = run->request.target;
 	char version[VERSION_SIZE];
 
 	if (json_number_of(to, "time_us") > clock_wall_us()) {
-		run_refuse(run, "Leave --to out to get all that there is.",
+		run_fail_hint(run, "Leave --to out to get all that there is.",
 		    "that time is in the future");
 		return NULL;
 	}
-	if (engine_version(run, version) != 0 ||
-	    engine_open(run, 0, engine) != 0 || option_check(engine) != 0)
+	if (pgbackrest_version(run, version) != 0 ||
+	    pgbackrest_open(run, 0, repo) != 0 || pgbackrest_check_options(repo) != 0)
 		return NULL;
-	if ((engine->spec.stanza[0] == '\0' && choose_stanza(run, engine) != 0) ||
+	if ((repo->spec.stanza[0] == '\0' && choose_stanza(run, repo) != 0) ||
 	    catalog_read(catalog) != 0)
-		return explain_host(run, &engine->place);
-	if (catalog->count > 0 && found_check_version(run, catalog->major) != 0)
+		return explain_host(run, &repo->place);
+	if (catalog->count > 0 && new_cluster_check_version(run, catalog->major) != 0)
 		return NULL;
 	if (catalog->count > 0)
-		return plan_make(catalog, to, true);
-	fail(run->errmsg, "%s has no backup in stanza \"%s\"", engine->spec.place,
-	    engine->spec.stanza);
+		return plan_restore(catalog, to, true);
+	fail(run->errmsg, "%s has no backup in stanza \"%s\"", repo->spec.place,
+	    repo->spec.stanza);
 	return NULL;
 }
 
 static int
-raise_limit(struct run *run, const char *name, const char *builtin,
+raise_limit(struct backup_run *run, const char *name, const char *builtin,
     unsigned long needed, json_t *notes)
 {
 	char path[PATH_SIZE], value[32], *before = NULL, *after;
@@ -119,7 +119,7 @@ raise_limit(struct run *run, const char *name, const char *builtin,
 
 /* These limits may have been raised after the backup saved the settings. */
 static int
-raise_limits(struct run *run, json_t *notes)
+raise_limits(struct backup_run *run, json_t *notes)
 {
 	struct postgres_control control;
 
@@ -134,18 +134,18 @@ raise_limits(struct run *run, json_t *notes)
 
 /* The turn in its history lets the new cluster use the same repository. */
 static int
-restore(struct run *run, struct catalog *catalog, json_t *plan,
+restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
     json_t *result)
 {
 	const struct lineage_turn turn = { clock_wall_us(), catalog->newest, { 0 } };
-	struct copy copy = { .run = run, .port = RESTORED_PORT };
+	struct restored_copy copy = { .run = run, .port = RESTORED_PORT };
 	json_t *notes = restore_summary_read(result).notes;
 
-	copy.place.timeline = catalog->newest + TIMELINES_LEFT_OUT;
+	copy.place.timeline = catalog->newest + TIMELINES_SKIPPED;
 	copy.place.pg = run->pg;
 	if (run_scratch(run, ".", copy.place.dir) != 0)
 		return -1;
-	if (copy_restore(&copy, &catalog->engine, plan) != 0) {
+	if (copy_restore(&copy, &catalog->repo, plan) != 0) {
 		if (copy.blocked)
 			fail(run->hint, "A tablespace was created after the backup. "
 			    "Create its directory, empty and owned by this user, "
@@ -167,10 +167,10 @@ restore(struct run *run, struct catalog *catalog, json_t *plan,
 }
 
 static int
-describe_lost_cluster(const struct engine *engine, json_t *result)
+describe_lost_cluster(const struct pgbackrest *repo, json_t *result)
 {
 	char path[PATH_SIZE];
-	json_t *saved = json_load_file(copy_path(path, engine->run->conf.data_dir,
+	json_t *saved = json_load_file(copy_path(path, repo->run->conf.data_dir,
 	    SAVED_DIRECTORY "/cluster.json"), 0, NULL);
 	json_t *witnesses = json_object(), *member, *repositories;
 	const char *name;
@@ -179,7 +179,7 @@ describe_lost_cluster(const struct engine *engine, json_t *result)
 		if (!json_is_true(json_object_get(member, "data")))
 			json_object_set(witnesses, name, json_object_get(member,
 			    "address"));
-	repositories = former_backups_write(engine, saved,
+	repositories = former_backups_write(repo, saved,
 	    restore_summary_read(result).taken_us);
 	MESSAGE_SET(restore_summary, result, witnesses, witnesses);
 	MESSAGE_SET(restore_summary, result, settings,
@@ -210,26 +210,26 @@ end_with_agent(void)
 
 /* Two equal plans give the same database, so the plan names the archive's end. */
 static json_t *
-preview(struct run *run, struct catalog *catalog, json_t *plan)
+preview(struct backup_run *run, struct catalog *catalog, json_t *plan)
 {
-	const struct wal_stock *stock = &catalog->stock;
+	const struct wal_stock *segments = &catalog->segments;
 
-	if (found_check_tablespaces(&catalog->engine, restore_plan_read(plan).label) != 0)
+	if (new_cluster_check_tablespaces(&catalog->repo, restore_plan_read(plan).label) != 0)
 		return NULL;
 	/* The data of an earlier attempt take up the room until they are removed. */
-	if (!run->request.is_retry && copy_check_room(
+	if (!run->request.is_retry && copy_check_space(
 	    run, run->conf.data_dir, restore_plan_read(plan).bytes) != 0)
 		return NULL;
 	MESSAGE_SET(restore_plan, plan, major, catalog->major);
 	MESSAGE_SET(restore_plan, plan, system_identifier,
 	    (json_int_t)catalog->system_identifier);
 	MESSAGE_SET(restore_plan, plan, archive_end,
-	    (json_int_t)stock->ranges[stock->count - 1].to.value);
+	    (json_int_t)segments->ranges[segments->count - 1].to.value);
 	return json_incref(plan);
 }
 
 json_t *
-verb_found(struct run *run)
+verb_found(struct backup_run *run)
 {
 	static struct catalog catalog;
 	json_t *plan, *result;
@@ -246,8 +246,8 @@ verb_found(struct run *run)
 		result = restore_summary_json(&(struct restore_summary){
 		    .notes = notes });
 		json_decref(notes);
-		if (copy_check_room(run, run->conf.data_dir, restore_plan_read(plan).bytes) != 0 || restore(run, &catalog, plan, result) != 0 ||
-		    describe_lost_cluster(&catalog.engine, result) != 0) {
+		if (copy_check_space(run, run->conf.data_dir, restore_plan_read(plan).bytes) != 0 || restore(run, &catalog, plan, result) != 0 ||
+		    describe_lost_cluster(&catalog.repo, result) != 0) {
 			json_decref(result);
 			result = NULL;
 		}

@@ -1,5 +1,5 @@
 /*
- * trial.c - the test of a restore: the last backup is restored, recovered to the
+ * test_restore.c - the test of a restore: the last backup is restored, recovered to the
  * end of the archive, read through and removed.
  */
 #include <stdio.h>
@@ -18,16 +18,16 @@
 #define IO_LOWEST	(2 << 13 | 7)	/* best effort, last */
 
 static int
-ask_query(struct copy *copy, const struct repository_spec *spec)
+ask_query(struct restored_copy *copy, const struct repository_spec *spec)
 {
-	PGconn *conn = copy_connect(copy, spec->database);
+	PGconn *conn = copy_open_session(copy, spec->database);
 	char value[8] = "";
-	const int result = conn != NULL ? session_do(copy->run, conn, spec->query,
+	const int result = conn != NULL ? run_execute(copy->run, conn, spec->query,
 	    value, sizeof(value)) : -1;
 
 	PQfinish(conn);
 	if (result != 0)
-		return run_blame(copy->run, "the test query");
+		return run_prefix_error(copy->run, "the test query");
 	if (value[0] == '\0' || strcmp(value, "f") == 0 || strcmp(value, "0") == 0)
 		return fail(copy->run->errmsg, "the test query returns %s",
 		    value[0] == '\0' ? "nothing" : value[0] == 'f' ? "false" : "0");
@@ -35,22 +35,22 @@ ask_query(struct copy *copy, const struct repository_spec *spec)
 }
 
 static int
-examine(struct copy *copy, const struct repository_spec *spec, const char **how)
+examine(struct restored_copy *copy, const struct repository_spec *spec, const char **how)
 {
-	if (copy_verify(copy, how) != 0)
+	if (copy_check_data(copy, how) != 0)
 		return -1;
 	return spec->query[0] != '\0' ? ask_query(copy, spec) : 0;
 }
 
 /* What an interrupted test has left does not count as used room. */
 static int
-check_room(struct run *run, const char *dir, const json_t *plan)
+check_space(struct backup_run *run, const char *dir, const json_t *plan)
 {
 	char why[ERRMSG_MAX];
 
 	if (restored_discard(&run->pg, RESTORED_TEST, run->errmsg) != 0)
 		return -1;
-	if (copy_check_room(run, dir, restore_plan_read(plan).bytes) == 0)
+	if (copy_check_space(run, dir, restore_plan_read(plan).bytes) == 0)
 		return 0;
 	memcpy(why, run->errmsg, sizeof(why));
 	return fail(run->errmsg, OUTCOME_NO_ROOM "%s", why);
@@ -64,14 +64,14 @@ static int
 check_gap(struct catalog *catalog, const json_t *plan)
 {
 	const char *missing = restore_plan_read(plan).missing_wal;
-	struct run *run = catalog->engine.run;
+	struct backup_run *run = catalog->repo.run;
 	json_t *again;
 	bool stays;
 
 	if (missing[0] == '\0')
 		return 0;
 	if (catalog_read(catalog) != 0 ||
-	    (again = plan_make(catalog, NULL, false)) == NULL)
+	    (again = plan_restore(catalog, NULL, false)) == NULL)
 		return -1;
 	stays = strcmp(restore_plan_read(again).missing_wal, missing) == 0;
 	json_decref(again);
@@ -80,10 +80,10 @@ check_gap(struct catalog *catalog, const json_t *plan)
 }
 
 json_t *
-verb_test(struct run *run)
+verb_test(struct backup_run *run)
 {
 	static struct catalog catalog;
-	struct copy copy = { .run = run, .port = TEST_PORT, .beside = true,
+	struct restored_copy copy = { .run = run, .port = TEST_PORT, .beside = true,
 	    .is_test = true };
 	char dir[CONF_PATH_MAX], errmsg[ERRMSG_MAX], text[2 * ERRMSG_MAX];
 	json_t *plan, *data = NULL;
@@ -92,14 +92,14 @@ verb_test(struct run *run)
 	(void)setpriority(PRIO_PROCESS, 0, NICEST);
 	(void)syscall(SYS_ioprio_set, 1, 0, IO_LOWEST);
 	/* Only a later WAL file shows that the newest ones are missing. */
-	archive_the_present(run);
+	archive_current_wal(run);
 	if (catalog_open(run, (size_t)run->request.number,
-	    &catalog) != 0 || (plan = plan_make(&catalog, NULL, false)) == NULL)
+	    &catalog) != 0 || (plan = plan_restore(&catalog, NULL, false)) == NULL)
 		return NULL;
 	if (copy_choose_directory(run, "", ".restore-test", dir) == 0 &&
-	    check_room(run, dir, plan) == 0 &&
-	    copy_begin(&copy, RESTORED_TEST, dir, restore_plan_read(plan).bytes) == 0 && copy_restore(&copy, &catalog.engine, plan) == 0 &&
-	    examine(&copy, &catalog.engine.spec, &how) == 0 &&
+	    check_space(run, dir, plan) == 0 &&
+	    copy_create(&copy, RESTORED_TEST, dir, restore_plan_read(plan).bytes) == 0 && copy_restore(&copy, &catalog.repo, plan) == 0 &&
+	    examine(&copy, &catalog.repo.spec, &how) == 0 &&
 	    check_gap(&catalog, plan) == 0) {
 		snprintf(text, sizeof(text),
 		    "%s restored on %s "

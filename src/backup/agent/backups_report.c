@@ -1,5 +1,5 @@
 /*
- * backups_news.c - what the program of a node has found gets to the coordinator,
+ * backups_report.c - what the program of a node has found gets to the coordinator,
  * and becomes a command there.
  *
  * To hear the same twice is harmless: each names the run or the copy it is of.
@@ -14,71 +14,71 @@
 #include "lib/json_text.h"
 
 void
-backups_tell(struct backups *backups, json_t *news)
+backups_send_report(struct backups *backups, json_t *update)
 {
 	struct local *local = backups->local;
 	const char *node = local_member_name(local, local_coordinator(local));
 
 	if (local_coordinator(local) == local_self(local))
-		backups_hear(local, news);
+		backups_propose_report(local, update);
 	else if (node != NULL)
-		node_ask(backups->asker, node, "backup-news", json_incref(news),
+		node_ask(backups->asker, node, "backup-news", json_incref(update),
 		    NULL, NULL);
 }
 
 static void
-say_of_chore(const struct state *state, struct command *command)
+describe_job(const struct state *state, struct command *command)
 {
-	const struct chore_news *news = &command->u.chore;
-	const struct repository *repository = &state->repositories[news->number];
-	const char *result = news->change == CHORE_DONE ? "done" : "failed";
+	const struct chore_news *update = &command->u.chore;
+	const struct repository *repository = &state->repositories[update->number];
+	const char *result = update->change == CHORE_DONE ? "done" : "failed";
 
-	if (outcome_is_corrupt(news->text) &&
-	    strcmp(news->text, repository->walk.text) != 0)
+	if (outcome_is_corrupt(update->text) &&
+	    strcmp(update->text, repository->walk.text) != 0)
 		result = "found damage";
-	else if (outcome_had_no_room(news->text))
+	else if (outcome_had_no_room(update->text))
 		result = "skipped";
-	else if (news->change == CHORE_FED ||
-	    (news->change == CHORE_DONE && news->run.chore == CHORE_WALK))
+	else if (update->change == CHORE_FED ||
+	    (update->change == CHORE_DONE && update->run.chore == CHORE_WALK))
 		return;
 	shorten_format(command->why, sizeof(command->why), "%.40s: %s %s: %s",
-	    repository->spec.place, chore_name(news->run.chore), result,
-	    news->text);
+	    repository->spec.place, chore_name(update->run.chore), result,
+	    update->text);
 }
 
 /* A test that could not run does not make up for one that has failed. */
 static void
-keep_test_failure(const struct state *state, struct chore_news *news)
+keep_test_failure(const struct state *state, struct chore_news *update)
 {
 	static const char note[] = " (a later test found no room)";
-	const struct chore_outcome *test = &state->repositories[news->number].test;
+	const struct chore_outcome *test = &state->repositories[update->number].test;
 
-	if (outcome_had_no_room(news->text) && outcome_test_failed(test))
-		shorten_format(news->text, sizeof(news->text), "%s%s", test->text,
+	if (outcome_had_no_room(update->text) && outcome_test_failed(test))
+		shorten_format(update->text, sizeof(update->text), "%s%s", test->text,
 		    strstr(test->text, note) == NULL ? note : "");
 }
 
 static bool
-read_chore(const struct state *state, const struct backup_report *report,
+read_job(const struct state *state, const struct backup_report *report,
     struct command *command)
 {
 	const json_int_t change = report->job_change;
 	const json_int_t chore = report->job_kind.value;
-	struct chore_news *news = &command->u.chore;
+	struct chore_news *update = &command->u.chore;
 
 	if (change < CHORE_DONE || change > CHORE_FED || chore < 0 ||
 	    chore >= CHORE_COUNT)
 		return false;
 	command->type = CMD_CHORE;
-	news->change = (uint8_t)change;
-	news->number = report->number.value != 0;
-	news->run.id = (uint32_t)report->run.value;
-	news->run.chore = (uint8_t)chore;
-	news->fed.epoch = (uint64_t)report->epoch.value;
-	(void)lsn_parse(report->lsn, &news->fed.lsn);
-	shorten_copy(news->text, sizeof(news->text), report->text);
-	say_of_chore(state, command);
-	keep_test_failure(state, news);
+	update->change = (uint8_t)change;
+	update->number = report->number.value != 0;
+	update->run.id = (uint32_t)report->run.value;
+	update->run.chore = (uint8_t)chore;
+	update->fed.epoch = (uint64_t)report->epoch.value;
+	(void)lsn_parse(report->lsn, &update->fed.lsn);
+	shorten_copy(update->text, sizeof(update->text), report->text);
+	describe_job(state, command);
+	keep_test_failure(state, update);
 	return true;
 }
 
@@ -121,9 +121,9 @@ read_event(const struct backup_report *report, struct command *command)
 }
 
 void
-backups_hear(struct local *local, const json_t *news)
+backups_propose_report(struct local *local, const json_t *update)
 {
-	const struct backup_report report = backup_report_read(news);
+	const struct backup_report report = backup_report_read(update);
 	struct command command;
 
 	memset(&command, 0, sizeof(command));
@@ -132,7 +132,7 @@ backups_hear(struct local *local, const json_t *news)
 		return;
 	/* A user's own archive_command has warnings at any level. */
 	if (read_event(&report, &command) || (local->state.level >= LEVEL_BACKUP &&
-	    (read_chore(&local->state, &report, &command) ||
+	    (read_job(&local->state, &report, &command) ||
 	    read_restore(&local->state, &report, &command))))
 		raftio_propose(local->raftio, &command, NULL, NULL);
 }
@@ -163,7 +163,7 @@ backups_announce(struct backups *backups, const char *warning)
 	const struct local *local = backups->local;
 	struct announcement *unused = NULL;
 	char text[TEXT_MAX_LEN + 1];
-	json_t *news;
+	json_t *update;
 	unsigned i;
 
 	for (i = 0; i < ANNOUNCEMENTS_MAX; i++)
@@ -177,8 +177,8 @@ backups_announce(struct backups *backups, const char *warning)
 		monotime_add_ms(local->now, QUIET_MS) };
 	shorten_format(text, sizeof(text), "pgBackRest warns on %s: %s",
 	    local->conf.node, warning);
-	news = backup_report_json(&(struct backup_report){ .event = text });
-	backups_tell(backups, news);
-	json_decref(news);
+	update = backup_report_json(&(struct backup_report){ .event = text });
+	backups_send_report(backups, update);
+	json_decref(update);
 	return true;
 }

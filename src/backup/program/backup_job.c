@@ -1,5 +1,5 @@
 /*
- * chore.c - a backup, and the walk that finds out whether the last one still leads
+ * backup_job.c - a backup, and the walk that finds out whether the last one still leads
  * to the present.
  */
 #include <inttypes.h>
@@ -12,12 +12,12 @@
 #define MB	(INT64_C(1024) * 1024)
 
 static json_t *
-ask_server(struct engine *engine, const char *node, enum backup_verb verb)
+ask_server(struct pgbackrest *repo, const char *node, enum backup_verb verb)
 {
 	const struct backup_request request = { .verb = verb,
 		.needs_server = true,
-		.repositories = json_pack("[O]", engine->given) };
-	json_t *facts = verbs_ask(engine->run, node, &request);
+		.repositories = json_pack("[O]", repo->given) };
+	json_t *facts = verbs_ask(repo->run, node, &request);
 
 	json_decref(request.repositories);
 	return facts;
@@ -29,7 +29,7 @@ describe(struct catalog *catalog)
 	const struct backup *last = &catalog->backups[catalog->count - 1];
 	char text[ERRMSG_MAX], warning[ERRMSG_MAX];
 
-	warnings_summary(catalog->engine.run, warning);
+	warnings_summary(catalog->repo.run, warning);
 	if (last->damaged)
 		corruption_describe(catalog, last, text);
 	else
@@ -42,13 +42,13 @@ describe(struct catalog *catalog)
 }
 
 json_t *
-verb_backup(struct run *run)
+verb_backup(struct backup_run *run)
 {
 	static struct catalog catalog;
 	const char *source = run->request.source;
 	const char *primary = run_primary(run);
-	struct engine_backup how = { run->request.full, false, NULL, NULL };
-	struct engine *engine = &catalog.engine;
+	struct pgbackrest_backup_options how = { run->request.full, false, NULL, NULL };
+	struct pgbackrest *repo = &catalog.repo;
 	static json_t *servers[2];
 	const struct backup *last;
 
@@ -58,21 +58,21 @@ verb_backup(struct run *run)
 	last = catalog.count > 0 ? &catalog.backups[catalog.count - 1] : NULL;
 	how.delta = last != NULL && (last->damaged ||
 	    strcmp(last->node, source) != 0);
-	how.primary = servers[0] = ask_server(engine, primary, VERB_PREPARE);
+	how.primary = servers[0] = ask_server(repo, primary, VERB_PREPARE);
 	if (how.primary == NULL)
 		return NULL;
 	if (strcmp(source, primary) != 0 && (how.standby = servers[1] =
-	    ask_server(engine, source, VERB_FACTS)) == NULL)
+	    ask_server(repo, source, VERB_FACTS)) == NULL)
 		return NULL;
-	if (engine_backup(engine, &how) != 0 || catalog_read(&catalog) != 0)
+	if (pgbackrest_backup(repo, &how) != 0 || catalog_read(&catalog) != 0)
 		return NULL;
 	if (catalog.count == 0) {
 		fail(run->errmsg, "the backup is not in the repository");
 		return NULL;
 	}
 	/* Taking the backup again would not help. */
-	if (corruption_allows_expiry(&catalog) && engine_expire(engine) != 0) {
-		run_blame(run, "could not delete expired backups");
+	if (corruption_allows_expiry(&catalog) && pgbackrest_expire(repo) != 0) {
+		run_prefix_error(run, "could not delete expired backups");
 		warnings_add(run, run->errmsg);
 	}
 	return describe(&catalog);
@@ -82,12 +82,12 @@ verb_backup(struct run *run)
 
 /* One that does not answer is somebody else's to report. */
 static int
-compare_versions(struct run *run)
+compare_versions(struct backup_run *run)
 {
 	char own[VERSION_SIZE];
 	json_t *member, *facts;
 	const char *node;
-	int result = engine_version(run, own);
+	int result = pgbackrest_version(run, own);
 
 	json_object_foreach(json_object_get(run->cluster, "members"), node,
 	    member) {
@@ -107,22 +107,22 @@ compare_versions(struct run *run)
 }
 
 json_t *
-verb_walk(struct run *run)
+verb_walk(struct backup_run *run)
 {
 	static struct catalog catalog;
-	static struct era era;
-	struct stretch stretch = { 0 };
+	static struct timeline_branch branch;
+	struct recovery_window window = { 0 };
 	char name[WAL_NAME_MAX], text[ERRMSG_MAX];
 	int found;
 
 	if (compare_versions(run) != 0 || catalog_open(run, (size_t)run->request.number, &catalog) != 0 ||
-	    (found = era_first(&catalog, &era)) < 0)
+	    (found = branch_current(&catalog, &branch)) < 0)
 		return NULL;
-	if (found == 0 || !era_next_stretch(&era, &stretch))
+	if (found == 0 || !branch_next_window(&branch, &window))
 		return backup_result_json(&(struct backup_result){
 		    .needs_backup = { true, true },
 		    .text = "no backup can be restored; one is taken" });
-	if (!era_ends_in_gap(&era, &stretch, name))
+	if (!branch_ends_in_gap(&branch, &window, name))
 		return corruption_survey(&catalog, run->request.known_damage);
 	snprintf(text, sizeof(text),
 	    "WAL file "

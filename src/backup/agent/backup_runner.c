@@ -1,0 +1,120 @@
+/*
+ * backup_runner.c - runs the program for as long as the state asks for that work,
+ * and repeats what came of it until the state has it.
+ */
+#include "backups_internal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/json_text.h"
+#include "lib/log.h"
+
+#define RESEND_MS	1000
+
+static void
+send_report(struct backup_runner *runner)
+{
+	runner->sent_at = runner->backups->local->now;
+	backups_send_report(runner->backups, runner->report);
+}
+
+/* Only a restore has somebody who watches. */
+static void
+progress(void *arg, const char *text)
+{
+	struct backup_runner *runner = arg;
+	json_t *report;
+
+	log_info("backup", "%s", text);
+	if (runner != &runner->backups->restore)
+		return;
+	report = backup_report_json(&(struct backup_report){
+	    .restore_change = RESTORE_SAY,
+	    .timeline = { true, (json_int_t)strtoul(runner->key, NULL, 10) },
+	    .text = text });
+	backups_send_report(runner->backups, report);
+	json_decref(report);
+}
+
+static void
+done(void *arg, const struct backup_reply *reply)
+{
+	struct backup_runner *runner = arg;
+	struct local *local = runner->backups->local;
+	const json_t *warning;
+	size_t i;
+
+	local->now = local_clock(local);
+	json_array_foreach(reply->warnings, i, warning)
+		if (json_is_string(warning))
+			(void)backups_announce(runner->backups,
+			    json_string_value(warning));
+	if (reply->error != NULL)
+		log_warning("backup", "%s", reply->error);
+	runner->process = NULL;
+	runner->ended = true;
+	json_decref(runner->report);
+	runner->report = runner->on_result(runner, reply);
+	if (runner->report != NULL)
+		send_report(runner);
+	local_ask_turn(local, TURN_STEP);
+}
+
+/* That of the feed stays for an epoch: its news has arrived when it is there. */
+static bool
+is_known(const struct backup_runner *runner)
+{
+	const struct backups *backups = runner->backups;
+	const struct repository *second = &backups->local->state.repositories[1];
+
+	return runner == &backups->feed &&
+	    position_compare(second->fed, backups->fed) == 0;
+}
+
+bool
+runner_is_due(struct backup_runner *runner, const char *key)
+{
+	const monotime_t now = runner->backups->local->now;
+
+	if (strcmp(runner->key, key) != 0) {
+		backup_process_kill(runner->process);
+		json_decref(runner->report);
+		*runner = (struct backup_runner){ .backups = runner->backups,
+		    .number = runner->number };
+		snprintf(runner->key, sizeof(runner->key), "%s", key);
+	}
+	if (runner->report != NULL && !is_known(runner) &&
+	    monotime_diff_ms(now, runner->sent_at) >= RESEND_MS)
+		send_report(runner);
+	return key[0] != '\0' && runner->process == NULL && !runner->ended &&
+	    !runner->backups->writing &&
+	    !monotime_before(now, runner->not_before);
+}
+
+void
+runner_start(struct backup_runner *runner, struct backup_request *request,
+    json_t *(*on_result)(struct backup_runner *, const struct backup_reply *))
+{
+	static const struct backup_process_callbacks callbacks = { progress, done };
+	char errmsg[ERRMSG_MAX];
+
+	runner->on_result = on_result;
+	runner->verb = request->verb;
+	/* What needs them says so if they are not there. */
+	request->repositories = backups_repositories(runner->backups->local,
+	    errmsg);
+	runner->process = backup_process_start(runner->backups, request, &callbacks, runner,
+	    errmsg);
+	json_decref(request->repositories);
+	if (runner->process == NULL)
+		done(runner, &(struct backup_reply){ .error = errmsg });
+}
+
+void
+runner_repeat(struct backup_runner *runner, int64_t in_ms)
+{
+	runner->ended = false;
+	runner->not_before = monotime_add_ms(runner->backups->local->now, in_ms);
+}

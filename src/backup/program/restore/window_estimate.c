@@ -1,0 +1,69 @@
+/*
+ * window_estimate.c - the times that can be restored, on a node without a database.
+ *
+ * Such a node cannot read WAL.  It takes the time at which the last WAL file was
+ * archived for the time of the last commit, and `backup list` says so.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "copy.h"
+#include "new_cluster.h"
+
+bool
+branch_can_measure(const struct backup_run *run)
+{
+	char path[PATH_SIZE];
+
+	return run->conf.has_postgresql && access(copy_path(path,
+	    run->conf.data_dir, "global/pg_control"), R_OK) == 0;
+}
+
+static int
+find_archive_time(struct catalog *catalog, const char *wal, int64_t *at_us)
+{
+	char filter[WAL_NAME_MAX + 16], dir[PATH_SIZE], *output = NULL;
+	const char *const argv[] = { PGBACKREST, catalog->repo.config, "repo-ls",
+		"--output=json", filter, dir, NULL }, *name;
+	json_t *files = NULL, *file;
+	int status;
+
+	snprintf(filter, sizeof(filter), "--filter=^%s-", wal);
+	snprintf(dir, sizeof(dir), "archive/%s/%s/%.16s",
+	    catalog->repo.spec.stanza, catalog->directory, wal);
+	status = program_run(catalog->repo.run, argv, &output);
+	if (status == 0)
+		files = json_loads(output, 0, NULL);
+	json_object_foreach(files, name, file)
+		if (json_number_of(file, "time") * SECOND_US > *at_us)
+			*at_us = json_number_of(file, "time") * SECOND_US;
+	json_decref(files);
+	free(output);
+	return status == 0 ? 0 : -1;
+}
+
+int
+branch_measure_or_estimate(const struct timeline_branch *branch, struct recovery_window *window)
+{
+	const uint32_t bytes = branch->catalog->segments.segment_bytes;
+	const int64_t begin_us = branch->lineage.turn.at_us;
+	const lsn_t last = { window->reach.value - bytes };
+	char name[WAL_NAME_MAX];
+
+	if (branch_can_measure(branch->catalog->repo.run))
+		return branch_measure(branch, window);
+	window->from_us = window->first->ready_us > begin_us ?
+	    window->first->ready_us : begin_us;
+	window->to_us = window->from_us;
+	if (find_archive_time(branch->catalog, wal_name(lineage_file(&branch->lineage,
+	    last, bytes), bytes, name), &window->to_us) != 0)
+		return -1;
+	/* An accepted restore has ended the era, after all WAL was archived. */
+	if (lsn_is_known(branch->end.left_end) && window->reach.value >=
+	    wal_segment_begin(branch->end.left_end, bytes).value)
+		window->to_us = branch->end.at_us;
+	else if (window->to_us == begin_us)
+		window->to_us = 0;
+	return 0;
+}
