@@ -1,9 +1,9 @@
 /*
  * backups.h - this node's part in backups and restores.
  *
- * All that takes time is done by failover-backup, which this starts when the
- * agreed state has work for this node, when a command asks, or when the program
- * of another node calls.
+ * The program failover-backup does everything that takes time.  The agent
+ * starts it when the replicated state has work for this node, when a command
+ * needs it, or when failover-backup on another node connects.
  */
 #ifndef FAILOVERD_BACKUPS_H
 #define FAILOVERD_BACKUPS_H
@@ -18,24 +18,31 @@
 
 struct backups;
 
-/* NULL: out of memory.  All three must outlive it. */
+/* Returns NULL if out of memory.  The arguments must outlive the result. */
 struct backups *backups_new(struct server *server,
 	    const struct node_asker *asker, const char *program);
 void	backups_turn(struct backups *backups);
-/* A connection of another node's program, as peers_hand_streams() gives it. */
+/*
+ * Serves a connection from failover-backup on another node, as passed by
+ * peers_hand_streams().  Returns NULL, or the reason for a refusal.
+ */
 const char *backups_serve(void *arg, const char *node,
 	    const uint8_t key_hash[KEY_HASH_LEN], int fd);
 
 /*
- * What `backup list` found when it ran last, and runs it again if that is old:
- * {"time","error","repositories":[{"windows","backups":COUNT,"error"}...]}.  null
- * until it has.  The caller owns it.
+ * Returns the cached result of `backup list`, and starts a new listing if the
+ * result is stale.  The caller owns the result, which is JSON null before the
+ * first listing has finished, and otherwise
+ * {"time","error","repositories":[{"windows","backups":COUNT,"error"}...]}.
  */
 json_t	*backups_restorable(struct backups *backups);
 
-/* ---- errands ---- */
+/* ---- running failover-backup ---- */
 
-/* A line for whoever waits; and once its end, {"data"} or {"error"}, borrowed. */
+/*
+ * progress is called for each line of progress, and done once at the end.  The
+ * reply is valid only during the call.
+ */
 struct backup_process_callbacks {
 	void (*progress)(void *arg, const char *text);
 	void (*done)(void *arg, const struct backup_reply *reply);
@@ -43,46 +50,60 @@ struct backup_process_callbacks {
 
 struct backup_process;
 
-/* Takes order.  NULL with errmsg; else it is freed after done. */
+/*
+ * Starts failover-backup with a request.  Returns NULL and sets errmsg on
+ * failure.  The process is freed after its done callback has returned.
+ */
 struct backup_process *backup_process_start(struct backups *backups,
 	    const struct backup_request *request,
 	    const struct backup_process_callbacks *callbacks, void *arg, char *errmsg);
-/* Ends it now; nothing is called any more.  NULL is legal. */
+/* Kills the process without calling any callback.  NULL is allowed. */
 void	backup_process_kill(struct backup_process *process);
 /*
- * Has a worker update what the program reads in RUN_DIR/backup.  Returns false
- * while the worker is busy; a turn follows when it is done.
+ * Has a worker update the files that failover-backup reads in RUN_DIR/backup.
+ * Returns false while the worker is busy; the main loop runs again when it has
+ * finished.
  */
 bool	backups_files_follow(struct backups *backups);
-/* The program's first arguments.  -1 with errmsg if its files are not there. */
+/*
+ * Sets the first two arguments for running failover-backup.  Returns -1 and
+ * sets errmsg if the files in RUN_DIR/backup are not written yet.
+ */
 int	backups_prepare(struct backups *backups, const char *argv[2],
 	    char *errmsg);
 
 /* ---- secrets ---- */
 
 /*
- * Mark 0 is "".  With errmsg, -1 if this node does not have the secret, and
- * -ETIMEDOUT if its disk does not answer.
+ * Reads the secret with the given mark; mark 0 stands for the empty secret.
+ * Sets errmsg and returns -1 if this node does not have the secret, or
+ * -ETIMEDOUT if the disk does not respond.
  */
 int	backups_read_secret(const struct conf *conf, uint64_t mark,
 	    char secret[REPOSITORY_SECRET_MAX], char *errmsg);
 /*
- * Has a worker store a secret.  done is called once, possibly from within;
- * error is NULL if the secret is on the disk.
+ * Has a worker store a secret.  done is called once, possibly before this
+ * function returns; its error is NULL if the secret is on disk.
  */
 typedef void backups_kept_fn(void *arg, uint64_t mark, const char *error);
 void	backups_keep_secret(struct backups *backups, const char *secret,
 	    backups_kept_fn *done, void *arg);
-/* For an order: the repositories with their secrets.  NULL with errmsg. */
+/*
+ * Returns the repositories with their secrets, for a request to
+ * failover-backup.  Returns NULL and sets errmsg on failure.
+ */
 json_t	*backups_repositories(const struct local *local, char *errmsg);
 
-/* ---- news ---- */
+/* ---- results ---- */
 
-/* On the coordinator: proposes what the program of some node has found. */
+/* On the coordinator: proposes a log entry for a node's backup_report. */
 void	backups_propose_report(struct local *local, const json_t *report);
-/* Makes a warning of pgBackRest an event.  False if that was done lately. */
+/*
+ * Records a pgBackRest warning as an event.  Returns false if the event is
+ * suppressed because of recent warnings.
+ */
 bool	backups_announce(struct backups *backups, const char *warning);
-/* Is a restored copy on this node, or what is left of one? */
+/* Returns true if this node has a restored copy, even an incomplete one. */
 bool	backups_has_copy(const struct backups *backups);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * kept_repositories.h - what the last survivor of a cluster keeps of the backup
- * repositories when it forgets that cluster.  It may have the only copy of a key.
+ * kept_repositories.h - saves the repositories' settings and secrets when the
+ * last surviving node leaves its cluster.  That node may have the only copy of
+ * an encryption key.
  */
 #ifndef FAILOVERD_KEPT_REPOSITORIES_H
 #define FAILOVERD_KEPT_REPOSITORIES_H
@@ -10,16 +11,20 @@
 #include "core/state.h"
 #include "lib/conf.h"
 
-/* In STATE_DIR.  Neither a new cluster nor a purge removes this directory. */
+/*
+ * This directory is in STATE_DIR.  It survives both a purge and the creation of
+ * a new cluster.
+ */
 #define KEPT_DIRECTORY	"former-backups"
 #define KEPT_LIST	"repositories.json"
 
-/* The repositories that are set, as repository_spec_json() has them. */
+/* Returns the configured repositories in the form of repository_spec_json(). */
 json_t	*kept_repositories_list(const struct state *state, bool with_marks);
 /*
- * Writes the list, which must have marks, and a file for each key and each set
- * of credentials.  Adds "key_file" and "credentials_file" to the repositories
- * that have them.  0, or -1 with errmsg.  [worker]
+ * Writes the list of repositories, which must include their marks, and a file
+ * for each key and each set of credentials.  Adds "key_file" and
+ * "credentials_file" to the repositories that have them.  Returns 0, or -1 with
+ * errmsg set.  [worker]
  */
 int	kept_repositories_write(const struct conf *conf, json_t *list,
 	    uint64_t system_identifier, char *errmsg);

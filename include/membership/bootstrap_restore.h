@@ -1,8 +1,9 @@
 /*
- * bootstrap_restore.h - an `init --from-repository`, as its clients follow it.
+ * bootstrap_restore.h - the state of `init --from-repository`, for the clients
+ * that follow it.
  *
- * A restore takes hours and goes on when its client is gone, so its progress
- * and its outcome are kept here for whoever runs the command again.
+ * A restore takes hours and continues after its client disconnects, so its
+ * progress and outcome are kept for a client that runs the command again.
  */
 #ifndef FAILOVERD_BOOTSTRAP_RESTORE_H
 #define FAILOVERD_BOOTSTRAP_RESTORE_H
@@ -13,12 +14,14 @@
 
 struct bootstrap_restore {
 	pthread_mutex_t lock;	/* protects lines */
-	json_t *lines;		/* of progress; the worker appends */
-	json_t *result;		/* of failover-backup; the worker's until the
-				 * outcome is set */
-	/* Only the loop uses these. */
-	json_t *args;		/* of the request that began the restore */
-	json_t *outcome;	/* {"exit", "text", "hint"}; NULL while it runs */
+	json_t *lines;		/* progress lines, appended by the worker */
+	/* The restore_summary; the worker owns it until outcome is set. */
+	json_t *result;
+	/* Only the main loop uses the remaining members. */
+	/* arguments of the request that started the restore */
+	json_t *args;
+	/* {"exit", "text", "hint"}; NULL while the restore runs */
+	json_t *outcome;
 	bool reported;		/* a client has been given the outcome */
 };
 

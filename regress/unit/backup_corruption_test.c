@@ -1,6 +1,6 @@
 /*
- * backup_corruption_test.c - what expires after a damaged backup, and how often
- * another one is tried.
+ * backup_corruption_test.c - tests which backups expire after a damaged backup,
+ * and how often a replacement is attempted.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/backup/program/corruption.c"
@@ -11,7 +11,10 @@
 
 const char *mutant;
 
-/* Oldest first: "s" is sound, "d" damaged today, and "D" damaged before. */
+/*
+ * Builds a catalog with one backup per letter, oldest first: "s" is intact, "d"
+ * was damaged today, and "D" was damaged earlier.
+ */
 static const struct catalog *
 catalog_of(const char *kinds)
 {

@@ -1,6 +1,6 @@
 /*
- * backup_place_test.c - neither a restored copy nor a backup goes where it would
- * mix with other data.
+ * backup_place_test.c - tests that neither a restored copy nor a backup is put
+ * where it would mix with other data.
  */
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/backup/program/restore/copy_directory.c"
@@ -42,7 +42,10 @@ make_node(void)
 	    symlink("../wal", "data/pg_wal") == 0 && symlink("data", "alias") == 0;
 }
 
-/* refusal NULL: it is taken. */
+/*
+ * Checks a directory for a copy.  If refusal is NULL, the directory must be
+ * accepted.
+ */
 static void
 copy_in(const char *name, int64_t bytes, const char *refusal)
 {

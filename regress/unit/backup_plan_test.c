@@ -1,11 +1,11 @@
 /*
- * backup_plan_test.c - a restore to a time brings what clients saw then, or is
- * refused.
+ * backup_plan_test.c - tests that a restore to a time either gives the data
+ * that clients saw at that time, or is refused.
  *
- * Each seed simulates the life of a database: commits, backups, failovers that
- * give WAL and backups up, restores that are accepted, a file that the archive
- * loses.  Every moment of it is asked for, and the plan is carried out by a model
- * of recovery that shares no code with lineage.c.
+ * Each seed simulates the history of a database: commits, backups, failovers
+ * that abandon WAL and backups, accepted restores, and a file lost from the
+ * archive.  A restore is planned for every moment of that history, and carried
+ * out by a model of recovery that shares no code with lineage.c.
  */
 #define pgbackrest_read	test_pgbackrest_read
 #define wal_events_read	test_wal_events_read
@@ -30,7 +30,7 @@ const char *mutant;
 
 struct timeline {
 	uint32_t parent;
-	uint64_t begin, archived;	/* its files end there */
+	uint64_t begin, archived;	/* start, and end of the archived WAL */
 	char history[4096];
 };
 
@@ -46,11 +46,14 @@ static struct life {
 	uint32_t timeline;
 	struct timeline timelines[MOST];
 	struct commit commits[MOST];
-	int commit_count, newest;	/* the last that clients see */
-	int seen[STEPS];		/* ... after each step */
+	/* newest is the last commit that clients see */
+	int commit_count, newest;
+	/* the value of newest after each step */
+	int seen[STEPS];
 	struct backup backups[MOST];
 	struct wal_range ranges[3 * MOST];
-	uint64_t lost;			/* no timeline has this segment; 0 */
+	/* segment missing on all timelines, or 0 */
+	uint64_t lost;
 } life;
 static struct catalog repository;
 static struct backup_run test_run;
@@ -62,7 +65,10 @@ draw(uint64_t below)
 	return (life.random >> 33) % below;
 }
 
-/* Does the WAL of `line` have what `timeline` wrote before that byte? */
+/*
+ * Returns true if the history of timeline `line` includes the WAL that
+ * `timeline` wrote before `end`.
+ */
 static bool
 leads_to(uint32_t line, uint32_t timeline, uint64_t end)
 {
@@ -74,7 +80,7 @@ leads_to(uint32_t line, uint32_t timeline, uint64_t end)
 	return line == timeline && end <= fork;
 }
 
-/* ---- the life of a database ---- */
+/* ---- simulating a database's history ---- */
 
 static void
 write_wal(void)
@@ -120,7 +126,7 @@ fork_timeline(uint32_t parent, uint64_t fork, const char *mark)
 	write_wal();
 }
 
-/* The old primary has written on, and may have finished a backup. */
+/* The old primary keeps writing after the fork, and may finish a backup. */
 static void
 fail_over(void)
 {
@@ -132,8 +138,9 @@ fail_over(void)
 }
 
 /*
- * The primary ends its file, which is archived, before its last checkpoint.  The
- * parent is the timeline that recovery was to follow, not the one it stopped on.
+ * The primary switches and archives its WAL file before its last checkpoint.
+ * The new timeline's parent is the recovery target timeline, not the timeline
+ * on which recovery stopped.
  */
 static void
 accept_restore(void)
@@ -202,9 +209,12 @@ live(uint64_t seed)
 	fill_archive();
 }
 
-/* ---- what the engine and recovery would do ---- */
+/* ---- a model of pgBackRest and of recovery ---- */
 
-/* The last commit of a line that is neither later nor further; -1: none. */
+/*
+ * Returns the last commit in a timeline's history that is not after the given
+ * time and LSN, or -1.
+ */
 static int
 last_commit(uint32_t line, int64_t at_us, uint64_t lsn)
 {
@@ -225,7 +235,10 @@ test_pgbackrest_read(struct pgbackrest *repo, const char *directory, const char 
 	return strdup(life.timelines[strtoul(name, NULL, 16)].history);
 }
 
-/* If set, the WAL is this list instead of the commits of a life. */
+/*
+ * If script is set, it replaces the simulated commits as the contents of the
+ * WAL.
+ */
 static const struct wal_event *script;
 static size_t script_len;
 static int segments_read;
@@ -254,7 +267,7 @@ test_wal_events_read(const struct wal_span *span, struct wal_events *events)
 	return 0;
 }
 
-/* The last commit that the copy has; -1: recovery fails. */
+/* Returns the last commit in the restored copy, or -1 if recovery fails. */
 static int
 recover(const json_t *plan)
 {
@@ -273,7 +286,7 @@ recover(const json_t *plan)
 	return last_commit(line, INT64_MAX, end.value);
 }
 
-/* What the weekly test restores. */
+/* Tests the target "latest", which the weekly restore test uses. */
 static void
 test_latest(void)
 {
@@ -294,7 +307,10 @@ test_latest(void)
 	is_int(wrong, 0, "the latest is from the last backup, with no commit since");
 }
 
-/* Lives that lose their very last file are left out: nothing shows that loss. */
+/*
+ * Histories that lose their very last WAL file are skipped, because that loss
+ * cannot be detected.
+ */
 static void
 test_latest_with_gap(void)
 {
@@ -359,7 +375,7 @@ fall_back(json_t *plan)
 	    plan_fall_back(plan, failed, &branch, true);
 }
 
-/* For every moment of a life, one backup after the other proves unreadable. */
+/* For every moment of a history, makes one backup after another unreadable. */
 static void
 test_unreadable(void)
 {
@@ -408,7 +424,10 @@ use_script(const struct wal_event *events, size_t count)
 	add_backup(1);
 }
 
-/* expected: "SEGMENT-SKIPPED", where recovery stops and what it leaves out. */
+/*
+ * expected has the form "SEGMENT-SKIPPED": the segment where recovery stops,
+ * and the number of commits left out.
+ */
 static void
 stops(const char *xid, int second, const char *expected, const char *name)
 {

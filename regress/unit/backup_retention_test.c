@@ -1,6 +1,6 @@
 /*
- * backup_retention_test.c - what the next full backup deletes is known before
- * it is taken.
+ * backup_retention_test.c - tests the prediction of what the next full backup
+ * deletes.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/backup/program/retention.c"
@@ -11,7 +11,7 @@
 
 const char *mutant;
 
-/* Monthly full backups; A is from before a stanza-upgrade. */
+/* The full backups are monthly; backup A was taken before a stanza-upgrade. */
 static const struct {
 	const char *label, *type, *prior, *first_wal;
 	int database, age_days;
@@ -23,7 +23,10 @@ static const struct {
 	{ "E", "full", "", "5", 2, 10 },
 };
 
-/* deleted: the labels, then "ARCHIVE<BACKUP" for the WAL. */
+/*
+ * "deleted" lists the labels of expired backups, then "ARCHIVE<BACKUP" for
+ * expired WAL.
+ */
 static const struct {
 	uint32_t keep_days;
 	const char *options, *deleted, *warning;

@@ -1,6 +1,6 @@
 /*
- * backup_settings_test.c - a restored copy has the settings of its backup, and
- * none that could harm the cluster.
+ * backup_settings_test.c - tests that a restored copy has the settings of its
+ * backup, except those that could harm the cluster.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/backup/program/restore/copy_settings.c"

@@ -1,5 +1,5 @@
 /*
- * point_test.c - what people type after --to.
+ * point_test.c - tests the parsing of the argument of --to.
  */
 #include "../../src/cli/point.h"
 

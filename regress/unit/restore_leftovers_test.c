@@ -1,6 +1,6 @@
 /*
- * restore_leftovers_test.c - a repeated `init --from-repository` takes a data
- * directory for its own only if an earlier attempt has made it.
+ * restore_leftovers_test.c - tests that a repeated `init --from-repository`
+ * reuses or removes a data directory only if an earlier attempt created it.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/membership/bootstrap_repository.c"

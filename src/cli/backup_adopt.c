@@ -1,6 +1,6 @@
 /*
- * backup_adopt.c - backup setup --adopt: reads the configuration, and prints what
- * becomes of each option.
+ * backup_adopt.c - backup setup --adopt: reads a pgBackRest configuration and
+ * prints how each option is handled.
  */
 #include "backup_adopt.h"
 

@@ -6,19 +6,22 @@
 
 #include "backup_cli.h"
 
-/* All NULL without --adopt. */
+/* All members are NULL without --adopt. */
 struct backup_adoption {
 	json_t *report;		/* see pgbackrest_adopt.h */
-	json_t *spec;		/* as the files alone give it */
-	const char *taken;	/* the cluster's other repository, or "" */
+	json_t *spec;		/* the setup according to the files alone */
+	const char *taken;	/* location of the other repository, or "" */
 };
 
-/* Fills spec.  place is the command's argument, or NULL.  -1 with the answer. */
+/*
+ * Fills spec from the configuration files.  place is the command's argument, or
+ * NULL.  Returns -1 and sets the answer on failure.
+ */
 int	backup_adopt_read(struct backup_adoption *adoption, struct cli *cli,
 	    const char *place, const char *taken, json_t *spec,
 	    struct answer *answer);
 /*
- * Completes the report when spec is final.  before is the present setup of the
+ * Completes the report once spec is final.  before is the current setup of the
  * same repository, or NULL.
  */
 void	backup_adopt_finish(struct backup_adoption *adoption,

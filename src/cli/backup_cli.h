@@ -1,7 +1,7 @@
 /*
- * backup_cli.h - what the commands about backups share.
+ * backup_cli.h - functions shared by the backup and restore commands.
  *
- * Whatever returns -1 or NULL has set the answer.
+ * A function that returns -1 or NULL has set the answer.
  */
 #ifndef FAILOVERCTL_BACKUP_CLI_H
 #define FAILOVERCTL_BACKUP_CLI_H
@@ -14,35 +14,55 @@
 #define BACKUP_POLL_MS	100
 
 /* ---- cmd_backup.c ---- */
-/* The repositories and the restored copy, as node (NULL = this one) knows them. */
+/*
+ * Returns the state of the repositories and of the restored copy, as known to
+ * the given node, or to the local node if node is NULL.
+ */
 json_t	*backup_state(struct cli *cli, const char *node, struct answer *answer);
-/* Has failover-backup find something out; takes args, returns its data. */
+/*
+ * Has the agent run a request in failover-backup, and returns the reply's data.
+ */
 json_t	*backup_work(struct cli *cli, const struct backup_request *request,
 	    struct answer *answer);
-/* Between two looks at work that goes on without us. */
+/*
+ * Sleeps between two polls of background work.  Fails when the timeout is
+ * reached.
+ */
 int	backup_pause(struct cli *cli, struct answer *answer);
-/* Until a "backup" or a "test" that began after the answer agreed has ended. */
+/*
+ * Waits for the end of a "backup" or "test" that started after the change in
+ * answer was committed.
+ */
 int	backup_await(struct cli *cli, const char *what, unsigned number,
 	    struct answer *answer);
-/* Waits a while for the result of the first restore test, if one is due. */
+/*
+ * Waits a limited time for the result of the first restore test, if one is due.
+ */
 void	backup_await_first_test(struct cli *cli, unsigned number);
-/* Each ends the command.  previews, unless NULL, is added to the JSON. */
+/*
+ * Each of these finishes the command and returns its exit status.  previews,
+ * unless NULL, is added to the JSON output.
+ */
 int	backup_list(struct cli *cli, json_t *previews);
 int	backup_setup(struct cli *cli);
 int	backup_off(struct cli *cli);
 
 /* ---- backup_options.c ---- */
-/* Adds what --option, --credentials, --key-file and --stanza say to spec. */
+/*
+ * Adds the values of --option, --credentials, --key-file and --stanza to spec.
+ */
 int	backup_read_access(struct cli *cli, json_t *spec, struct answer *answer);
-/* Its object of that name, which is made if it has none. */
+/* Returns the object with the given name in spec, creating it if necessary. */
 json_t	*backup_part(json_t *spec, const char *name);
 
 /* ---- cmd_restore_find.c ---- */
-/* Ends the command. */
+/* Runs `restore --find` and returns its exit status. */
 int	restore_find(struct cli *cli);
 
 /* ---- table_backup.c ---- */
-/* One of backup_state()'s repositories, with what "list" has added. */
+/*
+ * Prints one repository of backup_state(), merged with its repository_contents.
+ */
 void	table_backups(FILE *out, const json_t *repository,
 	    const struct table_style *style);
 

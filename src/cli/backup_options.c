@@ -1,5 +1,6 @@
 /*
- * backup_options.c - how a repository is reached: options, credentials, the key.
+ * backup_options.c - reads the options, credentials and encryption key that
+ * give access to a repository.
  *
  * Secrets come from files or from the terminal, never from the command line.
  */
@@ -33,7 +34,10 @@ backup_part(json_t *spec, const char *name)
 	return json_object_get(spec, name);
 }
 
-/* "repo1-S3_Key = x" is "s3-key" and " x"; NULL: it sets nothing. */
+/*
+ * Splits "repo1-S3_Key = x" into the name "s3-key" and the returned value "x".
+ * Returns NULL if the line is not an assignment.
+ */
 static const char *
 split(const char *line, char name[NAME_SIZE])
 {
@@ -79,9 +83,10 @@ wanted_profile(void)
 }
 
 /*
- * The keys of another provider must not be tried on Amazon, so a new repository
- * takes the file's endpoint, and the region with it.  A region alone is only
- * the account's default, and the bucket may be elsewhere.
+ * Another provider's keys must not be sent to Amazon, so a new repository uses
+ * the endpoint in the credentials file, and the region along with it.  A region
+ * without an endpoint is ignored: it is only the account's default, and the
+ * bucket may be elsewhere.
  */
 static void
 use_s3_settings(const json_t *found, json_t *spec)
@@ -171,7 +176,10 @@ read_credentials(const char *path, json_t *spec, struct answer *answer)
 	return 0;
 }
 
-/* Repositories are encrypted with the whole line, so nothing may be cut off. */
+/*
+ * Reads a key file.  Existing repositories are encrypted with the whole line,
+ * so no part of the line may be stripped.
+ */
 static int
 read_key(const char *path, json_t *secrets, struct answer *answer)
 {
@@ -248,7 +256,10 @@ need_credentials(struct cli *cli, json_t *spec, struct answer *answer)
 
 /* ---- options ---- */
 
-/* "endpoint" and "region" are those of the store. */
+/*
+ * Reads one --option.  "endpoint" and "region" get the prefix of the object
+ * store, such as "s3-".
+ */
 static void
 read_option(const char *text, const char *place, json_t *given)
 {
@@ -268,7 +279,7 @@ read_option(const char *text, const char *place, json_t *given)
 	repository_add_option(given, whole, value);
 }
 
-/* pgBackRest ignores these options without a warning. */
+/* Warns of options that pgBackRest would silently ignore. */
 static void
 warn_if_ignored(const char *name, const json_t *spec)
 {
@@ -295,7 +306,10 @@ warn_if_ignored(const char *name, const json_t *spec)
 		    bundles ? "with" : "without");
 }
 
-/* "NAME=" removes an option, which may be stored under a deprecated name. */
+/*
+ * Applies all --option values.  "NAME=" removes an option, even if it is stored
+ * under a deprecated name.
+ */
 static int
 read_options(const struct cli *cli, json_t *spec, struct answer *answer)
 {
@@ -339,7 +353,10 @@ backup_read_access(struct cli *cli, json_t *spec, struct answer *answer)
 		    control_text(cli_value(cli, "--stanza")));
 	if (read_options(cli, spec, answer) != 0)
 		return -1;
-	/* With --encrypt a new key goes there. */
+	/*
+	 * With --encrypt, a key file that does not exist will receive a new
+	 * key.
+	 */
 	if (key_file != NULL && (!cli_has(cli, "--encrypt") ||
 	    access(key_file, F_OK) == 0) && read_key(key_file, secrets, answer) != 0)
 		return -1;

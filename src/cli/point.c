@@ -1,8 +1,8 @@
 /*
- * point.c - what `--to` takes.
+ * point.c - parses the argument of `--to`.
  *
- * Must never take what was meant as a time for the name of a restore point or
- * for a transaction id without saying so.
+ * Input that was meant as a time must never be silently read as the name of a
+ * restore point or as a transaction ID.
  */
 #include "point.h"
 
@@ -25,7 +25,7 @@
 #define DIGITS		"0123456789"
 #define TEXT_SIZE	256
 
-/* Passes that word and the blanks behind it. */
+/* If the text starts with word, skips it and the following spaces. */
 static bool
 skip_word(const char **text, const char *word)
 {
@@ -43,7 +43,10 @@ is_number(const char *text)
 	return text[0] != '\0' && text[strspn(text, DIGITS)] == '\0';
 }
 
-/* pgBackRest's "20261226-213207F" or "20261226-213207F_20261227-010000I". */
+/*
+ * A pgBackRest label is "20261226-213207F" or
+ * "20261226-213207F_20261227-010000I".
+ */
 static bool
 is_label(const char *text)
 {
@@ -51,7 +54,10 @@ is_label(const char *text)
 	    strspn(text + 9, DIGITS) == 6 && text[15] == 'F';
 }
 
-/* Whether a number could be meant as a time, and how that time is written. */
+/*
+ * Returns true if a number could be meant as a time, and then writes that time
+ * to out.
+ */
 static bool
 resembles_time(const char *number, int64_t now_us, char out[POINT_TEXT_MAX])
 {
@@ -76,7 +82,10 @@ resembles_time(const char *number, int64_t now_us, char out[POINT_TEXT_MAX])
 	return when_read(out, WHEN_SINCE, now_us, &at_us, errmsg) == 0;
 }
 
-/* Times are rarely written with three digits, a new database's ids always. */
+/*
+ * A three-digit number is read as a transaction ID: times are rarely written
+ * that way, but the IDs of a new database always have three digits.
+ */
 static json_t *
 read_number(const char *number, int64_t now_us, char *errmsg)
 {
@@ -89,7 +98,9 @@ read_number(const char *number, int64_t now_us, char *errmsg)
 	return NULL;
 }
 
-/* A word such as "friday" is no complete time, and may be a restore point. */
+/*
+ * A word such as "friday" is not a complete time, and may name a restore point.
+ */
 static json_t *
 read_time_or_name(const char *text, int64_t now_us, char *errmsg)
 {
@@ -123,7 +134,10 @@ point_read(const char *text, int64_t now_us, char *errmsg)
 		return json_object();
 	if (skip_word(&rest, "name:"))
 		return json_pack("{s:o}", "name", control_text(rest));
-	/* Without the name, an older node would take a label for "latest". */
+	/*
+	 * The label is also sent as a name, because an older node would ignore
+	 * it and restore to "latest".
+	 */
 	if (is_label(bare))
 		return json_pack("{s:o,s:o}", "label", control_text(bare), "name",
 		    control_text(bare));

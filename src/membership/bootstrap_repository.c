@@ -1,10 +1,10 @@
 /*
  * bootstrap_repository.c - has failover-backup restore the first node of a new
- * cluster, and takes over the settings that it has found.
+ * cluster, and applies the cluster settings found in the backup.
  *
- * A record in the state directory says that a restore has begun, and later that
- * it is complete, so that the same command can be run again after any
- * interruption.  Must never remove data that such a restore has not made.
+ * A record in the state directory says that a restore has started, and later
+ * that it is complete, so that the command can be repeated after any
+ * interruption.  Only data that such a restore created may ever be removed.
  */
 #include "bootstrap_repository.h"
 
@@ -25,7 +25,9 @@
 #include "net/password.h"
 #include "postgres/child.h"
 
-/* found_forget() leaves a file whose name begins with a dot. */
+/*
+ * The name starts with a dot so that found_forget() does not remove the file.
+ */
 #define RECORD		".restoring"
 #define STOP_MS		3600000
 
@@ -59,7 +61,10 @@ on_line(void *arg, const char *line, bool is_error)
 		fputs(line, output->answer);
 }
 
-/* Returns the answer's data, which the caller releases. */
+/*
+ * Runs failover-backup and returns the data of its reply, which the caller
+ * releases.
+ */
 static json_t *
 run(const struct found_source *source, enum backup_verb verb, bool dry_run,
     char *errmsg, char *hint)
@@ -146,8 +151,9 @@ found_repository_end(const struct conf *conf, char *errmsg)
 }
 
 /*
- * postmaster.opts has the command line of the last start.  A server of the
- * restore has a file of the scratch directory in it.
+ * Returns true if the server was last started by anything but the restore.
+ * postmaster.opts has the last command line, in which the restore's servers
+ * name a file in the scratch directory.
  */
 static bool
 was_started_by_others(const struct postgres *pg)
@@ -165,7 +171,10 @@ was_started_by_others(const struct postgres *pg)
 	return others;
 }
 
-/* After a reboot, Debian tries in vain to start a half-recovered directory. */
+/*
+ * A failed start of a half-recovered directory does not change its ownership,
+ * because Debian attempts such a start after a reboot.
+ */
 bool
 found_repository_owns_data(const struct postgres *pg)
 {
@@ -200,7 +209,10 @@ found_repository_look(const struct found_source *source,
 	return 0;
 }
 
-/* Tablespaces are found by the version, and PG_VERSION may not be there yet. */
+/*
+ * The major version comes from the plan, because it is needed to find the
+ * tablespaces and PG_VERSION may not have been restored yet.
+ */
 static int
 remove_restored(const struct postgres *pg, const json_t *plan, char *errmsg)
 {
@@ -214,7 +226,10 @@ remove_restored(const struct postgres *pg, const json_t *plan, char *errmsg)
 	return remove_record(pg->state_dir, errmsg);
 }
 
-/* Sets *result if the earlier attempt has completed the same plan. */
+/*
+ * Sets *result if an earlier attempt completed the same plan.  Otherwise
+ * removes the data of that attempt.
+ */
 static int
 take_earlier_attempt(const struct found_source *source,
     const struct postgres *pg, json_t **result, char *errmsg)
@@ -262,7 +277,10 @@ restore(const struct found_source *source, const struct postgres *pg,
 	return NULL;
 }
 
-/* `backup setup` finds the key and the credentials by their mark. */
+/*
+ * Stores the key and the credentials under their mark, where `backup setup`
+ * will find them.
+ */
 static int
 keep_secret(const struct found_source *source, const struct postgres *pg,
     char *errmsg)

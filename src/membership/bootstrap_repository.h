@@ -1,8 +1,9 @@
 /*
- * bootstrap_repository.h - the data directory and the settings of a new cluster,
- * restored from the repository of a lost one.
+ * bootstrap_repository.h - restores the data directory and the settings of a
+ * new cluster from the repository of a lost cluster.
  *
- * Everything blocks.  -1 comes with errmsg; text and hint have ERRMSG_MAX bytes.
+ * All functions block, and set errmsg when they return -1.  The buffers text
+ * and hint have ERRMSG_MAX bytes.
  */
 #ifndef FAILOVERD_BOOTSTRAP_REPOSITORY_H
 #define FAILOVERD_BOOTSTRAP_REPOSITORY_H
@@ -11,24 +12,34 @@
 
 #include "membership/bootstrap.h"
 
-/* Has a restore begun on this host without leading to a cluster? */
+/*
+ * Returns true if a restore was started on this host but no cluster was
+ * created.
+ */
 bool	found_repository_was_begun(const struct conf *conf);
-/* Does the data directory hold only what such a restore has left? */
+/*
+ * Returns true if the data directory holds only the files of an unfinished
+ * restore.
+ */
 bool	found_repository_owns_data(const struct postgres *pg);
 
-/* Changes nothing, and says in text what would be restored. */
+/* Plans the restore and describes it in text, without changing anything. */
 int	found_repository_look(const struct found_source *source,
 	    const struct postgres *pg, char *text, char *errmsg, char *hint);
 /*
- * Needs found_repository_look() first.  Leaves the data directory recovered and
- * shut down.  settings become those of the backup, except for those that the
- * order names.  A restore that fails is removed.  If only the configuration
- * keeps PostgreSQL from starting, the data stay for the next call.
+ * Runs the restore that found_repository_look() has planned, and leaves the
+ * data directory recovered and shut down.  settings receives the backup's
+ * cluster settings, except those given in the request.  The data of a failed
+ * restore are removed, but are kept for the next call if only the configuration
+ * prevents PostgreSQL from starting.
  */
 int	found_repository(const struct found_source *source,
 	    const struct postgres *pg, struct settings *settings, char *errmsg,
 	    char *hint);
-/* From now on the data directory is no longer that of an unfinished restore. */
+/*
+ * Removes the record of the restore, so that the data directory no longer
+ * counts as an unfinished restore.
+ */
 int	found_repository_end(const struct conf *conf, char *errmsg);
 
 #endif

@@ -1,9 +1,10 @@
 /*
- * backup_process.c - one run of failover-backup: for an order, or for a connection from
- * another node.
+ * backup_process.c - runs failover-backup as a child process, for a request or
+ * for a connection from another node.
  *
- * The order is a line on its stdin, which stays open: it ends when that does.  It
- * prints lines of progress, which begin with "+", and then one JSON object.
+ * The request is one line on the child's stdin.  The pipe stays open, and the
+ * child exits when it is closed.  The child prints lines of progress, which
+ * start with "+", and then one JSON object.
  */
 #include "backups_internal.h"
 
@@ -17,7 +18,7 @@
 #include "lib/log.h"
 #include "postgres/child.h"
 
-#define STREAMS_MAX	64U	/* at a time */
+#define STREAMS_MAX	64U	/* concurrent connections */
 
 struct backup_process {
 	struct backups *backups;
@@ -100,7 +101,7 @@ backup_process_start(struct backups *backups, const struct backup_request *reque
 	return process;
 }
 
-/* ---- for another node ---- */
+/* ---- connections from other nodes ---- */
 
 static void
 on_served(void *arg, const struct child_result *ended)
@@ -136,7 +137,10 @@ start_serving(struct backups *backups, int fd)
 	return "failover-backup could not be started";
 }
 
-/* Members ask also before there are backups: "backup setup" begins so. */
+/*
+ * Members may connect before any repository is configured, because "backup
+ * setup" starts by checking every node.
+ */
 const char *
 backups_serve(void *arg, const char *node,
     const uint8_t key_hash[KEY_HASH_LEN], int fd)

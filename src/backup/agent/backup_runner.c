@@ -1,6 +1,6 @@
 /*
- * backup_runner.c - runs the program for as long as the state asks for that work,
- * and repeats what came of it until the state has it.
+ * backup_runner.c - runs failover-backup for as long as the replicated state
+ * asks for a piece of work, and resends the result until the state contains it.
  */
 #include "backups_internal.h"
 
@@ -20,7 +20,10 @@ send_report(struct backup_runner *runner)
 	backups_send_report(runner->backups, runner->report);
 }
 
-/* Only a restore has somebody who watches. */
+/*
+ * Logs a line of progress.  The progress of a restore is also sent to the
+ * coordinator, because failoverctl displays it.
+ */
 static void
 progress(void *arg, const char *text)
 {
@@ -62,7 +65,11 @@ done(void *arg, const struct backup_reply *reply)
 	local_ask_turn(local, TURN_STEP);
 }
 
-/* That of the feed stays for an epoch: its news has arrived when it is there. */
+/*
+ * Returns true if the replicated state already has the last result of copying
+ * WAL to the second repository.  Other runners learn this from a change of
+ * their key, but this runner keeps its key for a whole epoch.
+ */
 static bool
 is_known(const struct backup_runner *runner)
 {
@@ -102,7 +109,10 @@ runner_start(struct backup_runner *runner, struct backup_request *request,
 
 	runner->on_result = on_result;
 	runner->verb = request->verb;
-	/* What needs them says so if they are not there. */
+	/*
+	 * If a secret is missing, no repositories are sent, and failover-backup
+	 * reports the error if it needs them.
+	 */
 	request->repositories = backups_repositories(runner->backups->local,
 	    errmsg);
 	runner->process = backup_process_start(runner->backups, request, &callbacks, runner,

@@ -1,9 +1,10 @@
 /*
- * backups.c - from the agreed state to the work of this node: a chore on either
- * repository, the restored copy, the WAL for the second repository.
+ * backups.c - starts the work that the replicated state assigns to this node:
+ * backup jobs, the restored copy, and copying WAL to the second repository.
  *
- * Remembers no step: an agent that starts finds its work waiting.  Must never act
- * upon a state that may be older than what an earlier life of it has seen.
+ * No progress is stored locally: after a restart, the agent finds its work in
+ * the replicated state again.  The agent must never act on a state that may be
+ * older than one it saw before the restart.
  */
 #include "backups_internal.h"
 
@@ -52,7 +53,7 @@ or_empty(const char *text)
 	return text[0] != '\0' ? text : "";
 }
 
-/* Its words, or those of its data. */
+/* Returns the error of a reply, or else the text of its result. */
 static const char *
 reply_text(const struct backup_reply *reply)
 {
@@ -60,7 +61,7 @@ reply_text(const struct backup_reply *reply)
 	    or_empty(backup_result_read(reply->data).text);
 }
 
-/* ---- chores ---- */
+/* ---- backup jobs ---- */
 
 static json_t *
 job_ended(struct backup_runner *runner, const struct backup_reply *reply)
@@ -81,7 +82,10 @@ job_ended(struct backup_runner *runner, const struct backup_reply *reply)
 	    .text = reply_text(reply) });
 }
 
-/* A backup that has lost its primary would hang for a minute. */
+/*
+ * Starts or stops this node's job on one repository.  A backup is stopped as
+ * soon as the primary changes, because it would otherwise hang for a minute.
+ */
 static void
 advance_job(struct backup_runner *runner)
 {
@@ -96,7 +100,7 @@ advance_job(struct backup_runner *runner)
 	    (run->chore == CHORE_TEST || (state_phase(state) == REIGN_OPEN &&
 	    run->epoch == state_reign(state)->epoch)))
 		snprintf(key, sizeof(key), "%" PRIu32, run->id);
-	/* A test that is interrupted leaves its copy behind. */
+	/* An interrupted restore test leaves its copy behind. */
 	if (strcmp(key, runner->key) != 0)
 		runner->backups->markers_checked = false;
 	if (!runner_is_due(runner, key))
@@ -125,7 +129,10 @@ restore_ended(struct backup_runner *runner, const struct backup_reply *reply)
 
 	runner->backups->markers_checked = false;
 	if (verb == VERB_CLOSE) {
-		/* The job gives up, and the copy is opened again. */
+		/*
+		 * The switchover job is abandoned, and the copy's server is
+		 * started again.
+		 */
 		if (reply->error != NULL || job == NULL)
 			return NULL;
 		change = RESTORE_CLOSE;
@@ -166,7 +173,10 @@ is_testing(const struct backups *backups)
 	return false;
 }
 
-/* The coordinator interrupts a test here, and a restore may need its room. */
+/*
+ * A restore may need the disk space of a restore test on this node, so it waits
+ * until the coordinator has interrupted the test and its copy is removed.
+ */
 static bool
 waits_for_test(const struct backups *backups)
 {
@@ -189,7 +199,7 @@ advance_restore(struct backups *backups)
 		snprintf(key, sizeof(key), "%" PRIu32 " %d %" PRIu32,
 		    restore->timeline, (int)request.verb,
 		    job != NULL ? job->id : 0);
-	/* Also one that is called off may have left something. */
+	/* Even a cancelled restore may have left files behind. */
 	if (strcmp(key, backups->restore.key) != 0)
 		backups->markers_checked = false;
 	if (!runner_is_due(&backups->restore, key) || waits_for_test(backups))
@@ -199,9 +209,9 @@ advance_restore(struct backups *backups)
 	json_decref(request.plan);
 }
 
-/* ---- what is left of one ---- */
+/* ---- removing leftover copies ---- */
 
-/* 1 or 0, or -1 if the disk cannot tell. */
+/* Returns 1 if the marker file exists, 0 if not, or -1 on a disk error. */
 static int
 has_marker(const struct conf *conf, const char *name)
 {
@@ -224,7 +234,7 @@ advance_cleanup(struct backups *backups)
 {
 	const char *marker = "";
 
-	/* The markers of work that is under way here do not matter yet. */
+	/* The marker of a restore or test that is still running is ignored. */
 	if (!backups->markers_checked) {
 		int copy = is_restoring_here(backups) ?
 		    0 :
@@ -253,7 +263,7 @@ backups_has_copy(const struct backups *backups)
 	return has_marker(&backups->local->conf, RESTORED_COPY) == 1;
 }
 
-/* ---- the second repository ---- */
+/* ---- copying WAL to the second repository ---- */
 
 static json_t *
 feed_ended(struct backup_runner *runner, const struct backup_reply *reply)
@@ -275,7 +285,10 @@ feed_ended(struct backup_runner *runner, const struct backup_reply *reply)
 	    .text = reply_text(reply) });
 }
 
-/* Under the lease, as the gate has it: no other WAL is the cluster's. */
+/*
+ * Like the archiver, this copies WAL only while the node holds the lease.  WAL
+ * written without the lease may not belong to the cluster's history.
+ */
 static void
 advance_feed(struct backups *backups)
 {
@@ -313,17 +326,23 @@ backups_turn(struct backups *backups)
 
 	if (local_self(local) == 0)
 		return;
-	/* Another node may connect before any repository is set. */
+	/* Another node may connect before any repository is configured. */
 	(void)backups_files_follow(backups);
 	if (local->state.level < LEVEL_BACKUP || local_is_behind(local))
 		return;
-	/* Work for which a secret is lacking waits for it. */
+	/*
+	 * Backup jobs wait until the repositories' secrets have been fetched.
+	 */
 	if (backups_files_are_complete(backups))
 		for (i = 0; i < REPOSITORIES_MAX; i++)
 			advance_job(&backups->jobs[i]);
 	if (!local->conf.has_postgresql)
 		return;
-	/* A restore waits for a removal, and a cancelled one needs a removal. */
+	/*
+	 * Leftover copies are checked before a restore, which must wait for
+	 * their removal, and again afterwards, because a cancelled restore
+	 * leaves one.
+	 */
 	if (local->state.restore.step == RESTORE_MAKING)
 		advance_cleanup(backups);
 	advance_restore(backups);

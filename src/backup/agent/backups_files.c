@@ -1,9 +1,9 @@
 /*
- * backups_files.c - RUN_DIR/backup: what failover-backup and pgBackRest have to
- * know of this node and of the cluster.
+ * backups_files.c - maintains the files in RUN_DIR/backup, which describe this
+ * node and the cluster to failover-backup and pgBackRest.
  *
- * A worker writes the files when they change, without an fsync.  Whoever is no
- * member in cluster.json is not let in.
+ * A worker rewrites the files when they change, without fsync.  failover-backup
+ * accepts connections only from the members listed in cluster.json.
  */
 #include "backups_internal.h"
 
@@ -105,9 +105,9 @@ cluster_json(const struct state *state)
 	    kept_repositories_list(state, false));
 }
 
-/* ---- in the worker ---- */
+/* ---- in the worker thread ---- */
 
-/* A text that is NULL is not written. */
+/* One update of the files.  A file whose text is NULL is left unchanged. */
 struct files_update {
 	uv_work_t work;
 	struct backups *backups;
@@ -131,7 +131,10 @@ show(const struct backups *backups, const char *name, const char *text,
 	    postgres_file_show(path, text, 0600, errmsg);
 }
 
-/* The configuration as it is in force: its file may be wrong by now. */
+/*
+ * Creates RUN_DIR/backup with a copy of the configuration in effect, because
+ * failoverd.conf may have been edited since the agent read it.
+ */
 static int
 make_directory(
     const struct backups *backups, const struct conf *conf, char *errmsg)
@@ -172,7 +175,7 @@ update_run(uv_work_t *work)
 	}
 }
 
-/* ---- in the loop ---- */
+/* ---- in the main loop ---- */
 
 static void
 update_free(struct files_update *u)
@@ -189,7 +192,10 @@ update_free(struct files_update *u)
 	free(u);
 }
 
-/* errmsg is NULL while a secret is being fetched, which is no error. */
+/*
+ * Schedules another attempt.  errmsg is NULL if a secret is still being
+ * fetched, which is not an error.
+ */
 static void
 try_later(struct backups *backups, const char *errmsg)
 {
@@ -250,7 +256,10 @@ is_alike(const struct repository_spec *a, const struct repository_spec *b)
 	    strcmp(a->options, b->options) == 0 && a->keep_days == b->keep_days;
 }
 
-/* The file of a repository.  NULL: it is tried again later. */
+/*
+ * Returns the pgBackRest configuration of a repository, or NULL after
+ * scheduling another attempt.
+ */
 static char *
 repository_text(struct backups *backups, const struct repository_spec *spec)
 {
@@ -274,7 +283,7 @@ repository_text(struct backups *backups, const struct repository_spec *spec)
 	return text;
 }
 
-/* Gives u the texts that differ from the files.  Returns false if none does. */
+/* Stores the new texts of the files in u.  Returns false if no file changes. */
 static bool
 find_changes(struct backups *backups, struct files_update *u)
 {
@@ -289,7 +298,10 @@ find_changes(struct backups *backups, struct files_update *u)
 	else if (backups->cluster == NULL ||
 	    strcmp(u->cluster, backups->cluster) != 0)
 		changed = true;
-	/* An old state must not bring back a repository or remove a secret. */
+	/*
+	 * An outdated state must not bring back a repository or remove a
+	 * secret.
+	 */
 	if (state->level < LEVEL_BACKUP || local_is_behind(backups->local))
 		return changed;
 	for (i = 0; i < REPOSITORIES_MAX; i++) {

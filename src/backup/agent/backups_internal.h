@@ -1,5 +1,5 @@
 /*
- * backups_internal.h - what the files of src/repository share.
+ * backups_internal.h - declarations shared by the files of src/backup/agent.
  */
 #ifndef FAILOVERD_BACKUPS_INTERNAL_H
 #define FAILOVERD_BACKUPS_INTERNAL_H
@@ -9,34 +9,41 @@
 #define RUNNER_KEY_MAX	48
 #define ANNOUNCEMENTS_MAX 8
 
-/* One kind of work that the agreed state may have for this node. */
+/*
+ * Runs failover-backup for one kind of work that the replicated state can
+ * assign to this node.
+ */
 struct backup_runner {
 	struct backups *backups;
-	char key[RUNNER_KEY_MAX];	/* what it is for; "" = nothing */
+	char key[RUNNER_KEY_MAX];	/* identifies the work; "" = no work */
 	struct backup_process *process;
 	enum backup_verb verb;		/* of the last request */
 	bool ended;
-	monotime_t not_before;		/* it is begun again then */
-	/* What the coordinator is to hear of that; NULL = nothing. */
+	monotime_t not_before;		/* earliest time of the next start */
+	/*
+	 * Returns the backup_report for the coordinator, or NULL to send none.
+	 */
 	json_t *(*on_result)(struct backup_runner *runner, const struct backup_reply *reply);
-	json_t *report;			/* told until the key is another */
+	/* report that is resent until the key changes */
+	json_t *report;
 	monotime_t sent_at;
-	unsigned number;		/* of the repository */
+	unsigned number;		/* index of the repository */
 };
 
-/* Of backups_restorable(). */
+/* The cache of backups_restorable(). */
 struct restorable_cache {
 	struct backup_process *process;
 	monotime_t begun, again;
-	int64_t set_us;			/* these two: another, and it is old */
+	/* The result is stale when either of the next two values changes. */
+	int64_t set_us;
 	uint64_t runs;
 	json_t *result;
 };
 
-/* A kind of warning that has become an event. */
+/* A kind of pgBackRest warning that was recently recorded as an event. */
 struct announcement {
 	uint32_t kind;
-	monotime_t until;		/* it is not repeated before */
+	monotime_t until;		/* repeats are suppressed until then */
 };
 
 struct backups {
@@ -45,31 +52,37 @@ struct backups {
 	const struct node_asker *asker;
 	const char *program;
 	char dir[CONF_PATH_MAX + 16];	/* RUN_DIR/backup */
-	unsigned streams;		/* being served */
+	unsigned streams;		/* open connections from other nodes */
 
-	uint64_t applied;		/* the files are as of this entry */
-	monotime_t files_again;		/* after they could not be made */
-	bool prepared;			/* the directory is there */
+	uint64_t applied;		/* log entry that the files reflect */
+	monotime_t files_again;		/* next attempt to write the files */
+	bool prepared;			/* the directory exists */
 	bool writing;			/* a worker is writing the files */
-	char files_error[ERRMSG_MAX];	/* why it failed last; "" = it did not */
+	/* error of the last attempt to write the files, or "" */
+	char files_error[ERRMSG_MAX];
 	char *cluster;			/* text of cluster.json */
 	struct repository_spec written[REPOSITORIES_MAX];
-	unsigned asks;			/* whom to ask for a secret next */
+	/* selects the next member to ask for a secret */
+	unsigned asks;
 	bool keeping;			/* a fetched secret is being stored */
 
 	struct backup_runner jobs[REPOSITORIES_MAX], restore, cleanup, feed;
-	bool markers_checked, has_copy, has_test;	/* by their markers */
+	/* Whether the marker files have been checked, and which ones exist. */
+	bool markers_checked, has_copy, has_test;
 	struct restorable_cache listing;
-	struct position fed;		/* by this agent */
+	/* end of the WAL copied to the second repository */
+	struct position fed;
 	struct announcement announced[ANNOUNCEMENTS_MAX];
 };
 
 /* ---- backups_files.c ---- */
-/* False while a file could not be written or a secret is being fetched. */
+/*
+ * Returns false while a file could not be written or a secret is being fetched.
+ */
 bool	backups_files_are_complete(const struct backups *backups);
 
 /* ---- backups_secret.c ---- */
-/* Asks one member after the other. */
+/* Asks one member for a secret; each call asks the next member. */
 void	backups_fetch_secret(struct backups *backups, uint64_t mark);
 void	backups_forget_secret(struct backups *backups, uint64_t mark);
 
@@ -78,14 +91,14 @@ void	backups_send_report(struct backups *backups, json_t *report);
 
 /* ---- backup_runner.c ---- */
 /*
- * The shift is for key now; whatever it was for before is ended.  True: it is to
- * be begun, by shift_begin().
+ * Assigns the runner to the work named by key, and stops any other work that it
+ * was doing.  Returns true if the caller should start the work now.
  */
 bool	runner_is_due(struct backup_runner *runner, const char *key);
-/* Takes order, which gets the repositories. */
+/* Adds the repositories to the request and starts failover-backup. */
 void	runner_start(struct backup_runner *runner, struct backup_request *request,
 	    json_t *(*on_result)(struct backup_runner *, const struct backup_reply *));
-/* From judge: the same once more, after that time. */
+/* Called by the result callback to repeat the same work after a delay. */
 void	runner_repeat(struct backup_runner *runner, int64_t in_ms);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * backups_report.c - what the program of a node has found gets to the coordinator,
- * and becomes a command there.
+ * backups_report.c - sends the results of failover-backup to the coordinator,
+ * which proposes them as log entries.
  *
- * To hear the same twice is harmless: each names the run or the copy it is of.
+ * Receiving a report twice is harmless, because each report names the run or
+ * the restored copy that it belongs to.
  */
 #include "backups_internal.h"
 
@@ -46,7 +47,7 @@ describe_job(const struct state *state, struct command *command)
 	    update->text);
 }
 
-/* A test that could not run does not make up for one that has failed. */
+/* A skipped restore test must not hide the failure of an earlier test. */
 static void
 keep_test_failure(const struct state *state, struct chore_news *update)
 {
@@ -130,7 +131,10 @@ backups_propose_report(struct local *local, const json_t *update)
 	command.time_us = local_wall_us(local);
 	if (!raftio_may_decide(local->raftio))
 		return;
-	/* A user's own archive_command has warnings at any level. */
+	/*
+	 * Events are accepted at any format level, because a user's own
+	 * archive_command can cause pgBackRest warnings too.
+	 */
 	if (read_event(&report, &command) || (local->state.level >= LEVEL_BACKUP &&
 	    (read_job(&local->state, &report, &command) ||
 	    read_restore(&local->state, &report, &command))))
@@ -145,7 +149,10 @@ backups_propose_report(struct local *local, const json_t *update)
  */
 #define QUIET_MS	3600000
 
-/* Numbers and the names of WAL files do not make another kind. */
+/*
+ * Hashes only the lowercase letters, so that warnings that differ in numbers or
+ * WAL file names count as one kind.
+ */
 static uint32_t
 kind_of(const char *text)
 {

@@ -1,15 +1,15 @@
 /*
- * backups_restorable.c - the times that can be restored, for whoever shows them.
+ * backups_restorable.c - caches the periods that can be restored, for display.
  *
- * Finding them out reads the repositories, and anybody who reaches the HTTP port
- * may ask: so it is done rarely, however often that is.
+ * Computing the periods reads the repositories, and any client of the HTTP port
+ * may ask for them.  So they are recomputed rarely, however often clients ask.
  */
 #include "backups_internal.h"
 
 #include "lib/json_text.h"
 
 #define CACHE_MS		600000
-#define MIN_INTERVAL_MS	10000	/* between two listings, whatever has changed */
+#define MIN_INTERVAL_MS	10000	/* minimum time between two listings */
 #define RETRY_MS	60000
 #define TIMEOUT_MS	1800000
 

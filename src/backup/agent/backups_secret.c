@@ -1,8 +1,10 @@
 /*
- * backups_secret.c - the key and the credentials of a repository: a file in
- * STATE_DIR/secrets that is named after its mark, and fetched from who has it.
+ * backups_secret.c - stores the key and the credentials of a repository, and
+ * fetches them from other members.
  *
- * They travel only inside a link to a member, and on the program's stdin.
+ * Each secret is a file in STATE_DIR/secrets, named after its mark (a hash).
+ * Secrets are sent only over links between members and to failover-backup's
+ * stdin.
  */
 #include "backups_internal.h"
 
@@ -49,7 +51,7 @@ backups_read_secret(const struct conf *conf, uint64_t mark,
 	    "repository yet", conf->node);
 }
 
-/* Writes the file of a secret, or removes it if secret is "". */
+/* A worker's task: write the file of a secret, or remove it if secret is "". */
 struct secret_file {
 	uv_work_t work;
 	char path[PATH_SIZE], secret[REPOSITORY_SECRET_MAX];
@@ -143,7 +145,10 @@ fetched_is_kept(void *arg, uint64_t mark, const char *error)
 	local_ask_turn(backups->local, TURN_STEP);
 }
 
-/* Only what was agreed upon, whoever sends it. */
+/*
+ * Accepts a secret from any sender, but only if the replicated state has its
+ * mark.
+ */
 static void
 fetched(void *arg, json_t *line)
 {

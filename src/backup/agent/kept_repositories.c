@@ -1,8 +1,9 @@
 /*
- * kept_repositories.c - keeps the repositories' settings, keys and credentials,
- * in the forms that --key-file and --credentials read.
+ * kept_repositories.c - saves the repositories' settings, keys and credentials
+ * in the formats that --key-file and --credentials read.
  *
- * Must never overwrite a key with another: the name of each file has its mark.
+ * Each file name contains the mark of its secret, so a key is never overwritten
+ * by another key.
  */
 #include "backup/kept_repositories.h"
 
@@ -60,7 +61,7 @@ write_secrets(const struct conf *conf, const char *dir, json_t *repository,
 	const char *name, *value;
 	int result;
 
-	/* A node that never got the secret has nothing to keep. */
+	/* A node that never received the secret has nothing to save. */
 	if (backups_read_secret(conf, strtoull(json_text(repository, "mark"), NULL,
 	    16), secret, errmsg) != 0)
 		return 0;

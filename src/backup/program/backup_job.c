@@ -1,6 +1,6 @@
 /*
- * backup_job.c - a backup, and the walk that finds out whether the last one still leads
- * to the present.
+ * backup_job.c - takes a backup, and verifies that the archive has all WAL
+ * since the last backup.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -54,7 +54,10 @@ verb_backup(struct backup_run *run)
 
 	if (primary == NULL || catalog_open(run, (size_t)run->request.number, &catalog) != 0)
 		return NULL;
-	/* The times of one node's files say nothing of another's. */
+	/*
+	 * File timestamps cannot be compared between nodes, so a backup from a
+	 * different node compares checksums.
+	 */
 	last = catalog.count > 0 ? &catalog.backups[catalog.count - 1] : NULL;
 	how.delta = last != NULL && (last->damaged ||
 	    strcmp(last->node, source) != 0);
@@ -70,7 +73,10 @@ verb_backup(struct backup_run *run)
 		fail(run->errmsg, "the backup is not in the repository");
 		return NULL;
 	}
-	/* Taking the backup again would not help. */
+	/*
+	 * A failed expiry is only a warning: repeating the backup would not
+	 * help.
+	 */
 	if (corruption_allows_expiry(&catalog) && pgbackrest_expire(repo) != 0) {
 		run_prefix_error(run, "could not delete expired backups");
 		warnings_add(run, run->errmsg);
@@ -78,9 +84,12 @@ verb_backup(struct backup_run *run)
 	return describe(&catalog);
 }
 
-/* ---- the walk ---- */
+/* ---- verification ---- */
 
-/* One that does not answer is somebody else's to report. */
+/*
+ * Checks that all data nodes have the same pgBackRest version.  Unreachable
+ * nodes are skipped, because the agent reports them elsewhere.
+ */
 static int
 compare_versions(struct backup_run *run)
 {

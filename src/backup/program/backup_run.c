@@ -1,6 +1,6 @@
 /*
- * backup_run.c - what a run knows of its node and its cluster, where it keeps files, and
- * how it speaks.
+ * backup_run.c - the context of one run of failover-backup: its node and
+ * cluster, its messages, its scratch directory and its database sessions.
  */
 #include "backup_run.h"
 
@@ -21,7 +21,10 @@
 #include "lib/file.h"
 #include "postgres/postgres_way_in.h"
 
-/* They would beat the files that we write. */
+/*
+ * Removes all PG* variables, which would override the configuration files that
+ * failover-backup writes.
+ */
 static void
 clean_environment(void)
 {
@@ -37,7 +40,10 @@ clean_environment(void)
 	}
 }
 
-/* Whatever the user has set for everybody: a backup is a long, idle session. */
+/*
+ * Disables any session timeouts that the user has configured, because a backup
+ * holds a long, idle session.
+ */
 static void
 disable_timeouts(unsigned major)
 {
@@ -80,7 +86,7 @@ run_init(struct backup_run *run, const char *dir)
 	return 0;
 }
 
-/* ---- words ---- */
+/* ---- progress and errors ---- */
 
 void
 run_progress(struct backup_run *run, const char *format, ...)
@@ -134,7 +140,10 @@ remove_tree(const char *path)
 		(void)rmdir(path);
 }
 
-/* Those of runs that were killed, and one that had our pid. */
+/*
+ * Removes the scratch directories of killed runs, including an earlier run that
+ * had this process's PID.
+ */
 static void
 sweep(const char *parent)
 {

@@ -1,8 +1,9 @@
 /*
- * backup_run.h - one run of failover-backup: what it knows, its programs, its verbs.
+ * backup_run.h - the context of one run of failover-backup, and the functions
+ * that carry out its requests.
  *
- * Everything blocks.  Whatever fails returns -1 or NULL, with run->errmsg set.
- * Memory that lasts as long as the run is not given back.
+ * All functions block.  On failure they return -1 or NULL and set run->errmsg.
+ * Memory that is needed until the program exits is not freed.
  */
 #ifndef FAILOVER_BACKUP_RUN_H
 #define FAILOVER_BACKUP_RUN_H
@@ -19,7 +20,10 @@
 #define PATH_SIZE	((size_t)2 * CONF_PATH_MAX)
 #define WARNINGS_SIZE	16384
 #define SECOND_US	INT64_C(1000000)
-/* In the primary's data directory: what a backup would lack otherwise. */
+/*
+ * This directory in the primary's data directory holds the configuration files
+ * that a backup would otherwise miss.
+ */
 #define SAVED_DIRECTORY	"failoverd.saved"
 
 struct channel;
@@ -27,15 +31,21 @@ struct channel;
 struct backup_run {
 	char dir[CONF_PATH_MAX];	/* RUN_DIR/backup */
 	struct conf conf;
-	struct postgres pg;		/* of a data node */
+	struct postgres pg;		/* set only on a data node */
 	json_t *cluster;		/* cluster.json */
 	struct backup_request request;
-	struct channel *caller;		/* NULL: the agent */
-	char scratch[CONF_PATH_MAX];	/* "" until it is needed */
+	/* calling node, or NULL if the agent sent the request */
+	struct channel *caller;
+	/* scratch directory; "" until first use */
+	char scratch[CONF_PATH_MAX];
 
 	char errmsg[ERRMSG_MAX], hint[ERRMSG_MAX];
-	int64_t nearest_us;		/* a time that would have worked */
-	/* pgBackRest's warnings so far, one a line, without "WARN: ". */
+	/* nearest restorable time, after a refusal */
+	int64_t nearest_us;
+	/*
+	 * pgBackRest's warnings so far, one per line, without the prefix "WARN:
+	 * ".
+	 */
 	char warnings[WARNINGS_SIZE];
 };
 
@@ -43,66 +53,86 @@ struct backup_run {
 int	run_init(struct backup_run *run, const char *dir);
 /* Removes the scratch directory. */
 void	run_end(struct backup_run *run);
-/* A line of progress. */
+/* Sends a line of progress to the caller. */
 void	run_progress(struct backup_run *run, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
-/* fail(), with a hint. */
+/* Works like fail(), and also sets run->hint. */
 int	run_fail_hint(struct backup_run *run, const char *hint, const char *format, ...)
 	    __attribute__((format(printf, 3, 4)));
-/* Puts words and a colon before the error.  Returns -1. */
+/* Prefixes run->errmsg with the given words and a colon.  Returns -1. */
 int	run_prefix_error(struct backup_run *run, const char *words);
-/* The path of a file in the scratch directory, which only this run has. */
+/* Builds the path of a file in this run's private scratch directory. */
 int	run_scratch(struct backup_run *run, const char *name, char path[CONF_PATH_MAX]);
 json_t	*run_member(const struct backup_run *run, const char *node);
 bool	run_has_data(const struct backup_run *run, const char *node);
-/* NULL: there is none just now. */
+/* Returns the name of the primary, or NULL if there is currently none. */
 const char *run_primary(struct backup_run *run);
-/* The directory itself, or the nearest above it that exists. */
+/* Finds the path itself if it exists, or else its nearest existing ancestor. */
 void	nearest_directory(const char *path, char found[CONF_PATH_MAX]);
-/* On the disk that it is or would be on; -1 = not known. */
+/*
+ * Returns the free space on the file system that holds or would hold path, or
+ * -1 if unknown.
+ */
 int64_t	free_bytes(const char *path);
 
-/* Without the timeouts that the agent's own sessions have. */
+/*
+ * Connects to this node's PostgreSQL, without the timeouts that the agent's own
+ * sessions have.
+ */
 PGconn	*run_connect(struct backup_run *run);
-/* The caller clears it. */
+/* Runs a query and returns its result, which the caller clears. */
 PGresult *run_query(struct backup_run *run, PGconn *conn, const char *sql);
-/* The first value, if text is not NULL. */
+/*
+ * Runs a query.  If text is not NULL, copies the first value of the result to
+ * it.
+ */
 int	run_execute(struct backup_run *run, PGconn *conn, const char *sql, char *text,
 	    size_t size);
 
 /* ---- program.c ---- */
 /*
- * Runs argv[0], which is looked for in PATH.  Returns its exit status, or -1;
- * unless it is 0, errmsg has its complaint.  *output, if asked for, is what it has
- * printed, to be freed, whenever it has run.  Whatever the status, the
- * warnings of pgBackRest are added to run->warnings.
+ * Runs argv[0], searching PATH for it.  Returns its exit status, or -1.  Unless
+ * the status is 0, errmsg has the program's error message.  If output is not
+ * NULL and the program ran, *output is its stdout, which the caller frees.
+ * pgBackRest's warnings are always added to run->warnings.
  */
 int	program_run(struct backup_run *run, const char *const *argv, char **output);
 /*
- * In a session of its own, with all output in log; before, unless it is NULL,
- * is called there first.  Its pid, or -1.
+ * Starts a program in a new session, with its output in the file log.  Unless
+ * it is NULL, before() is called in the child first.  Returns the PID, or -1.
  */
 pid_t	program_launch(struct backup_run *run, const char *const *argv, const char *log,
 	    int (*before)(const void *arg), const void *arg);
-/* With that socket as stdin and stdout. */
+/* Starts a program with the socket fd as its stdin and stdout. */
 pid_t	program_attach(struct backup_run *run, const char *const *argv, int fd);
 
-/* Logs a warning of one line, and adds it to run->warnings. */
+/* Logs a one-line warning and adds it to run->warnings. */
 void	warnings_add(struct backup_run *run, const char *text);
-/* The same for each warning in pgBackRest's log that is not harmless. */
+/*
+ * Calls warnings_add() for each warning in pgBackRest's log, except harmless
+ * ones.
+ */
 void	warnings_collect(struct backup_run *run, const char *log);
 json_t	*warnings_json(const struct backup_run *run);
-/* "pgBackRest warns: " and the first warning, or "".  Returns text. */
+/*
+ * Sets text to "pgBackRest warns: " and the first warning, or to "" if there is
+ * none.  Returns text.
+ */
 const char *warnings_summary(const struct backup_run *run, char text[ERRMSG_MAX]);
 
 /* ---- verbs.c ---- */
-/* Carries out run->order: {"data"} or {"error", "hint", "nearest_us"}. */
+/* Carries out run->request and returns a backup_reply. */
 json_t	*verbs_answer(struct backup_run *run);
-/* The same on a member, this one too.  Takes order; returns its data. */
+/*
+ * Has a member, which may be this node, carry out a request.  Returns the data
+ * of the reply.
+ */
 json_t	*verbs_ask(struct backup_run *run, const char *node,
 	    const struct backup_request *request);
 
-/* Each returns its data. */
+/*
+ * Each function carries out one kind of request and returns the reply's data.
+ */
 json_t	*verb_backup(struct backup_run *run);
 json_t	*verb_close(struct backup_run *run);
 json_t	*verb_create(struct backup_run *run);
@@ -123,23 +153,35 @@ json_t	*verb_probe(struct backup_run *run);
 json_t	*verb_room(struct backup_run *run);
 json_t	*verb_test(struct backup_run *run);
 json_t	*verb_walk(struct backup_run *run);
-/* Only an older failoverctl asks for this, during an upgrade. */
+/* Only an older failoverctl sends this request, during an upgrade. */
 json_t	*verb_weigh(struct backup_run *run);
 
 /* ---- restore_plan.c ---- */
-/* Has the primary archive its newest WAL, or says that it could not. */
+/*
+ * Has the primary archive its current WAL file.  A failure is only reported as
+ * a line of progress.
+ */
 void	archive_current_wal(struct backup_run *run);
 
 /* ---- saved.c ---- */
 /* Fills SAVED_DIRECTORY of this node. */
 int	saved_write(struct backup_run *run);
-/* The files in that of pg become its configuration.  Appends to notes. */
+/*
+ * Installs the files in the restored SAVED_DIRECTORY as the configuration of
+ * pg.  Appends remarks for the user to notes.
+ */
 int	saved_install(struct backup_run *run, const struct postgres *pg, json_t *notes);
 
 /* ---- remote.c ---- */
-/* As the engine's ssh, and at the other end.  Each returns the exit status. */
+/*
+ * remote_call() stands in for ssh when pgBackRest connects to another node, and
+ * remote_serve() is the other end.  Both return 0 on success.
+ */
 int	remote_call(struct backup_run *run, const char *host, const char *command);
-/* checked: the agent has verified the caller, and stdin carries plain text. */
+/*
+ * If checked is true, the agent has verified the caller and handles TLS, so
+ * stdin carries plain text.
+ */
 int	remote_serve(struct backup_run *run, bool checked);
 
 #endif

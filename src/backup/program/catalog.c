@@ -1,8 +1,8 @@
 /*
- * catalog.c - the backups of a repository, and the walk through its archive.
+ * catalog.c - lists the backups and the archived WAL of a repository.
  *
- * Believes only the names of the files that are there: the engine's own summary
- * says nothing of a hole.
+ * The WAL is taken from the actual file names, because pgBackRest's own summary
+ * does not show gaps.
  */
 #include "catalog.h"
 
@@ -19,7 +19,10 @@ below(const json_t *object, const char *key)
 	return json_object_get(object, key);
 }
 
-/* The size at which the names of all backups' first files fit their places. */
+/*
+ * Guesses the WAL segment size: for every backup, the name of the first WAL
+ * file must match the start LSN.
+ */
 static uint32_t
 guess_segment_bytes(const json_t *backups)
 {
@@ -44,7 +47,7 @@ guess_segment_bytes(const json_t *backups)
 	return USUAL_SEGMENT_BYTES;
 }
 
-/* False: it was made without a server, and has no WAL. */
+/* Returns false for an offline backup, which has no WAL. */
 static bool
 read_backup(const json_t *one, uint32_t segment_bytes, struct backup *backup)
 {
@@ -62,7 +65,7 @@ read_backup(const json_t *one, uint32_t segment_bytes, struct backup *backup)
 	    json_text(below(one, "annotation"), "node"));
 	backup->begun_us = json_number_of(below(one, "timestamp"), "start") *
 	    SECOND_US;
-	/* The engine drops the fraction. */
+	/* pgBackRest truncates the time to whole seconds. */
 	backup->ready_us = (json_number_of(below(one, "timestamp"), "stop") + 1) *
 	    SECOND_US;
 	backup->bytes = json_number_of(info, "size");
@@ -75,7 +78,10 @@ read_backup(const json_t *one, uint32_t segment_bytes, struct backup *backup)
 	return true;
 }
 
-/* Only those of the last database: an upgrade makes another. */
+/*
+ * Reads the backups of the stanza's newest database only; each stanza-upgrade
+ * adds a database.
+ */
 static int
 read_stanza(struct catalog *catalog, const json_t *stanza)
 {
@@ -109,7 +115,10 @@ read_stanza(struct catalog *catalog, const json_t *stanza)
 
 /* ---- the archive ---- */
 
-/* "0000000100000000/000000010000000000000002-CHECKSUM.zst", "00000002.history" */
+/*
+ * Parses an archived file's name, such as "00000002.history" or
+ * "0000000100000000/000000010000000000000002-CHECKSUM.zst".
+ */
 static bool
 read_name(char *path, uint32_t segment_bytes, struct wal_range *file)
 {

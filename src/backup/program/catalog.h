@@ -1,8 +1,10 @@
 /*
- * catalog.h - what a repository really has, and to which times that leads back.
+ * catalog.h - the contents of a repository, and the times that can be restored
+ * from it.
  *
- * An era is the time between two restores that were accepted.  It has one line of
- * timelines, and on that one stretch of WAL for each gap and one more.
+ * A timeline branch is the history between two accepted restores: a timeline
+ * and its ancestors.  Gaps in the archived WAL divide a branch into recovery
+ * windows.
  */
 #ifndef FAILOVER_BACKUP_CATALOG_H
 #define FAILOVER_BACKUP_CATALOG_H
@@ -18,33 +20,38 @@
 struct backup {
 	char label[LABEL_SIZE], kind[8], node[NAME_MAX_LEN + 1];
 	int64_t begun_us;
-	int64_t ready_us;	/* it leads to no earlier time */
+	int64_t ready_us;	/* earliest time that this backup can restore */
 	int64_t bytes, stored_bytes;
 	uint32_t timeline;
 	lsn_t start, stop;
-	bool damaged;		/* it has corrupt pages */
+	bool damaged;		/* the backup has corrupt pages */
 };
 
 struct catalog {
 	struct pgbackrest repo;
-	bool exists;			/* the stanza */
-	char directory[32];		/* of its archive: "15-1" */
+	bool exists;			/* the stanza exists */
+	char directory[32];		/* archive directory, such as "15-1" */
 	uint64_t system_identifier;
 	unsigned major;
 	size_t count;
 	struct backup *backups;		/* oldest first */
-	struct wal_stock segments;		/* history files too */
-	uint32_t newest;		/* timeline; 0 = none */
+	/* archived WAL and history files */
+	struct wal_stock segments;
+	uint32_t newest;		/* newest archived timeline, or 0 */
 };
 
 struct timeline_branch {
 	struct catalog *catalog;
-	uint32_t timeline;		/* its last */
-	struct lineage lineage;		/* turn: how it began */
-	struct lineage_turn end;	/* at_us 0: it is the present one */
+	uint32_t timeline;		/* last timeline of the branch */
+	/* lineage.turn is the restore that started the branch. */
+	struct lineage lineage;
+	/*
+	 * The restore that ended the branch; at_us is 0 for the current branch.
+	 */
+	struct lineage_turn end;
 };
 
-/* A commit or its like; time 0 = it has none. */
+/* A WAL record such as a commit; at_us is 0 if it has no timestamp. */
 struct wal_record {
 	lsn_t lsn;
 	int64_t at_us;
@@ -52,50 +59,70 @@ struct wal_record {
 
 struct recovery_window {
 	const struct backup *first;
-	lsn_t reach;			/* where its WAL ends */
-	/* era_measure(): */
-	struct wal_record last;		/* lsn 0: none since the first backup */
-	int64_t from_us, to_us;		/* to_us 0: no time of this era */
+	lsn_t reach;			/* end of the window's WAL */
+	/* The remaining members are set by branch_measure(). */
+	/* The last commit; its lsn is 0 if none followed the first backup. */
+	struct wal_record last;
+	/* The restorable times; to_us is 0 if none belongs to this branch. */
+	int64_t from_us, to_us;
 };
 
 /* ---- catalog.c ---- */
-/* Of catalog->engine, which is open. */
+/* Reads the catalog from catalog->repo, which must be open. */
 int	catalog_read(struct catalog *catalog);
-/* Opens that of the order, too; the stanza has to be there. */
+/*
+ * Opens a repository of the request and reads its catalog.  Fails if the stanza
+ * does not exist.
+ */
 int	catalog_open(struct backup_run *run, size_t number, struct catalog *catalog);
 
 /* ---- timeline_branch.c ---- */
-/* 1 when *era is the present one, or the one before it; 0: there is none. */
+/*
+ * These set *branch to the current branch and to the previous branch.  They
+ * return 1 on success, or 0 if there is no such branch.
+ */
 int	branch_current(struct catalog *catalog, struct timeline_branch *branch);
 int	branch_previous(struct timeline_branch *branch);
-/* The one that ends with that timeline, of era->catalog. */
+/* Reads the branch that ends with the given timeline from branch->catalog. */
 int	branch_read(struct timeline_branch *branch, uint32_t timeline);
-/* Is it of this line, and has the WAL that it needs itself? */
+/*
+ * Returns true if the backup belongs to the branch, and the archive has the WAL
+ * that makes the backup consistent.
+ */
 bool	branch_can_use(const struct timeline_branch *branch, const struct backup *backup);
-/* Newest first; stretch->first NULL = begin.  False behind the oldest. */
+/*
+ * Iterates over the windows of a branch, newest first.  Set window->first to
+ * NULL to start.  Returns false after the oldest window.
+ */
 bool	branch_next_window(const struct timeline_branch *branch, struct recovery_window *window);
 /*
- * Returns true if the stretch ends at a missing WAL file although the archive has
- * later ones, and then sets name to the name of the missing file.
+ * Returns true if the window ends at a missing WAL file although the archive
+ * has later files, and then sets name to the name of the missing file.
  */
 bool	branch_ends_in_gap(const struct timeline_branch *branch, const struct recovery_window *window,
 	    char name[WAL_NAME_MAX]);
-/* Reads WAL to find its times. */
+/* Reads WAL to find the window's first and last restorable time. */
 int	branch_measure(const struct timeline_branch *branch, struct recovery_window *window);
 
 /* ---- wal_scan.c ---- */
-/* The locations of the tablespaces that it creates, as keys of an object. */
+/*
+ * Returns an object whose keys are the locations of the tablespaces that the
+ * window's WAL creates.
+ */
 json_t	*wal_tablespaces(const struct timeline_branch *branch, const struct recovery_window *window);
 
 /* ---- plan.c ---- */
 /*
- * How to get to {"time_us"|"lsn"|"xid"|"name"|"label"}, or without any to the
- * end.  blind: there is no pg_control here, without which pgBackRest fetches no
- * WAL.  "commit_us" in the plan is the time of the last commit that is restored.
- * "missing_wal" names the file at which a plan to the end has to stop early.
+ * Returns a restore_plan for the target {"time_us"|"lsn"|"xid"|"name"|"label"},
+ * or for the end of the archive if the target is empty.  blind means that WAL
+ * cannot be read, because pgBackRest fetches none on a host without a
+ * pg_control file.
  */
 json_t	*plan_restore(struct catalog *catalog, const json_t *to, bool blind);
-/* Gives a blind plan its exact target, once its backup has been restored. */
+/*
+ * Gives a plan that was made without reading WAL its exact target, after the
+ * plan's backup has been restored.
+ */
 int	plan_complete(const struct pgbackrest *repo, json_t *plan);
 
 /* ---- plan_fallback.c ---- */
@@ -105,14 +132,15 @@ const struct backup *catalog_find(const struct catalog *catalog,
 /*
  * Makes a plan that starts from the backup "from" start from "to" instead, with
  * the same target.  Returns false, and changes nothing, if "to" and the WAL of
- * its era do not lead to that target.
+ * its branch cannot reach that target.
  */
 bool	plan_change_backup(json_t *plan, const struct backup *from,
 	    const struct timeline_branch *branch, const struct backup *to);
 /*
- * The plan's backup could not be read.  Changes the plan to the best backup of
- * the era that has not been tried, or returns false.  same_repository says
- * whether the era is of the repository that has the failed backup.
+ * Called when the plan's backup could not be read.  Changes the plan to the
+ * best backup of the branch that has not been tried, or returns false.
+ * same_repository says whether the branch is in the repository of the failed
+ * backup.
  */
 bool	plan_fall_back(json_t *plan, const struct backup *failed,
 	    const struct timeline_branch *branch, bool same_repository);

@@ -1,7 +1,7 @@
 /*
- * channel.c - connects to the program of another member, or is called by it.
+ * channel.c - connections between the failover-backup processes of two members.
  *
- * Must never take or give a byte before the other side has shown the key that the
+ * No data may be sent or accepted before the peer has presented a key that the
  * cluster has pinned for a member.
  */
 #include "channel.h"
@@ -23,13 +23,13 @@
 #include "net/tls.h"
 
 #define GREETING_S	10
-#define SILENT_MS	60000	/* a host that has vanished */
+#define SILENT_MS	60000	/* detects a vanished host */
 #define LINE_MAX_BYTES	((size_t)16 * 1024 * 1024)
 #define RELAY_BYTES	65536
 
 struct channel {
 	int fd;
-	SSL *ssl;	/* NULL: the agent decrypts and encrypts */
+	SSL *ssl;	/* NULL if the agent handles TLS */
 };
 
 void
@@ -42,9 +42,9 @@ channel_close(struct channel *channel)
 	free(channel);
 }
 
-/* ---- the greeting ---- */
+/* ---- the handshake ---- */
 
-/* Of each call that blocks; 0 = none. */
+/* Sets the timeout of each blocking read or write; 0 means no timeout. */
 static void
 set_deadline(int fd, int seconds)
 {
@@ -90,7 +90,7 @@ new_session(struct backup_run *run)
 	return ssl;
 }
 
-/* node NULL: any member. */
+/* Checks that the peer is the given member, or any member if node is NULL. */
 static int
 check_member(struct backup_run *run, SSL *ssl, const char *node)
 {
@@ -111,7 +111,7 @@ check_member(struct backup_run *run, SSL *ssl, const char *node)
 	return 0;
 }
 
-/* Takes fd. */
+/* Does the TLS handshake and checks the peer.  Takes ownership of fd. */
 static struct channel *
 secure(struct backup_run *run, int fd, const char *node)
 {
@@ -169,7 +169,7 @@ connect_to(struct backup_run *run, const char *address)
 	return fd;
 }
 
-/* The byte that comes back says that the other side is ready for TLS. */
+/* The peer answers the first byte with one byte when it is ready for TLS. */
 struct channel *
 channel_dial(struct backup_run *run, const char *node)
 {
@@ -199,7 +199,9 @@ channel_accept(struct backup_run *run)
 	const char byte = PEER_STREAM;
 	struct channel *channel = NULL;
 
-	/* Also for one who sends a byte every few seconds. */
+	/*
+	 * The alarm also stops a client that sends one byte every few seconds.
+	 */
 	(void)alarm(GREETING_S);
 	tune(STDIN_FILENO);
 	if (write(STDIN_FILENO, &byte, 1) == 1)
@@ -221,9 +223,12 @@ channel_from_agent(struct backup_run *run)
 	return channel;
 }
 
-/* ---- what it carries ---- */
+/* ---- sending and receiving ---- */
 
-/* The number of bytes; 0: none yet; -1: the channel has ended. */
+/*
+ * Returns the number of bytes read, 0 if none is available yet, or -1 if the
+ * connection is closed.
+ */
 static int
 receive_bytes(struct channel *channel, char *bytes, int size)
 {
@@ -263,7 +268,10 @@ channel_send(struct channel *channel, json_t *value)
 	return result;
 }
 
-/* Byte by byte: what follows the line is not ours. */
+/*
+ * Reads one byte at a time, because the data after the line belong to
+ * pgBackRest.
+ */
 json_t *
 channel_receive(struct channel *channel)
 {
@@ -281,7 +289,10 @@ channel_receive(struct channel *channel)
 	return value;
 }
 
-/* The engine asks and is answered in turn, so a write may block. */
+/*
+ * A blocking write cannot deadlock, because pgBackRest's protocol alternates
+ * between request and response.
+ */
 void
 channel_relay(struct channel *channel, int in, int out)
 {

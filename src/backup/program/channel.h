@@ -1,8 +1,9 @@
 /*
- * channel.h - a connection between the programs of two members, through the port
- * of the agents and with their certificates.
+ * channel.h - a connection between the failover-backup processes of two
+ * members, using the agents' port and certificates.
  *
- * It begins with lines of JSON; after those it may carry the engine's bytes.
+ * A connection starts with lines of JSON, and may then carry pgBackRest's own
+ * protocol.
  */
 #ifndef FAILOVER_BACKUP_CHANNEL_H
 #define FAILOVER_BACKUP_CHANNEL_H
@@ -10,20 +11,23 @@
 #include "backup_run.h"
 
 struct channel *channel_dial(struct backup_run *run, const char *node);
-/* On stdin, from an agent that has checked the caller and does the TLS. */
+/*
+ * Opens a channel on stdin.  The agent has verified the caller and handles TLS.
+ */
 struct channel *channel_from_agent(struct backup_run *run);
 /*
- * On stdin, from an older agent, which runs on after its package was upgraded and
- * passes the bare socket.  NULL with an empty errmsg: the caller is a stranger.
+ * Opens a channel on a bare socket on stdin, as passed by an older agent that
+ * is still running after a package upgrade.  Returns NULL with an empty errmsg
+ * if the caller fails the TLS handshake.
  */
 struct channel *channel_accept(struct backup_run *run);
 void	channel_close(struct channel *channel);
 
-/* Takes value. */
+/* Sends value as one line, and releases it. */
 int	channel_send(struct channel *channel, json_t *value);
-/* NULL: it has ended. */
+/* Returns the next line's value, or NULL if the connection is closed. */
 json_t	*channel_receive(struct channel *channel);
-/* Both ways, until either side ends. */
+/* Copies data in both directions until either side closes. */
 void	channel_relay(struct channel *channel, int in, int out);
 
 #endif

@@ -1,7 +1,8 @@
 /*
- * corruption.c - what follows when pgBackRest has copied corrupt pages.
+ * corruption.c - handles backups in which pgBackRest found corrupt pages.
  *
- * Must never let the last sound backup expire, nor ask for backups without end.
+ * The last intact backup must never expire, and replacement backups must not be
+ * requested endlessly.
  */
 #include "corruption.h"
 
@@ -13,7 +14,7 @@
 #include "lib/clock.h"
 
 #define DAY_US		(86400 * SECOND_US)
-#define FILES_MAX	200	/* of one backup that the nodes verify */
+#define FILES_MAX	200	/* files per backup that the nodes verify */
 
 static const char *
 first_file(const json_t *files)
@@ -59,7 +60,10 @@ corruption_allows_expiry(const struct catalog *catalog)
 	return true;
 }
 
-/* Whatever the nodes say, a day has one attempt for each of them. */
+/*
+ * Allows at most one damaged backup per node per day, whatever the nodes report
+ * about their pages.
+ */
 static bool
 may_try_again(const struct catalog *catalog, size_t nodes)
 {
@@ -72,7 +76,10 @@ may_try_again(const struct catalog *catalog, size_t nodes)
 	return newest_is_damaged(catalog) && catalog->count - i < nodes;
 }
 
-/* The corrupt files of each node's last damaged backup, as keys; or NULL. */
+/*
+ * Returns an object whose keys are the corrupt files in each node's last
+ * damaged backup, or NULL on failure.
+ */
 static json_t *
 suspect_files(struct catalog *catalog)
 {
@@ -99,7 +106,10 @@ suspect_files(struct catalog *catalog)
 	return all;
 }
 
-/* The damaged backup may have expired, while the node still has the page. */
+/*
+ * Adds the file named by the previous verification.  The damaged backup may
+ * have expired while the node still has the corrupt page.
+ */
 static void
 add_known_file(json_t *files, const char *known)
 {
@@ -116,7 +126,10 @@ struct page_survey {
 	char names[ERRMSG_MAX], file[CONF_PATH_MAX];
 };
 
-/* A node that cannot answer stays what it was known to be. */
+/*
+ * Has one node verify the files.  A node that does not answer keeps its
+ * previous status.
+ */
 static void
 survey_node(struct backup_run *run, const char *node, json_t *files, bool was_corrupt,
     struct page_survey *survey)

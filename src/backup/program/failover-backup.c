@@ -1,9 +1,9 @@
 /*
- * failover-backup.c - the program that does for an agent whatever takes long in a
- * backup or a restore; see failover-backup(8).
+ * failover-backup.c - the program that does the slow parts of backups and
+ * restores for the agent; see failover-backup(8).
  *
- * Must never outlive the agent that waits for it: another may have its work by
- * then.
+ * The program must never outlive its agent, because the work may by then have
+ * been assigned to another node.
  */
 #include <pthread.h>
 #include <signal.h>
@@ -58,14 +58,17 @@ serve_agent(struct backup_run *run, const char *dir)
 		MESSAGE_SET(backup_reply, answer, warnings, warnings);
 	json_decref(warnings);
 	run_end(run);
-	/* Indented: the agent cuts long lines. */
+	/* The reply is indented because the agent truncates long lines. */
 	(void)json_dumpf(answer, stdout, JSON_INDENT(1));
 	putchar('\n');
 	json_decref(answer);
 	return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-/* The agent is spared when memory runs out; a restored copy is not to be. */
+/*
+ * The agent is protected from the OOM killer, but the server of a restored copy
+ * must not inherit that protection.
+ */
 static void
 reset_oom_score(void)
 {

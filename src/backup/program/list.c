@@ -1,12 +1,15 @@
 /*
- * list.c - `backup list`: the backups of each repository, and the times that can
- * be restored.
+ * list.c - finds the backups and the restorable periods of each repository, for
+ * `backup list`.
  */
 #include <stdlib.h>
 
 #include "restore/new_cluster.h"
 
-/* Newest first; one that ends where the last begins is a part of that. */
+/*
+ * Windows arrive newest first.  A window that reaches the start of the next
+ * later one is merged with it.
+ */
 static void
 add_window(json_t *windows, const struct recovery_window *window)
 {
@@ -21,7 +24,10 @@ add_window(json_t *windows, const struct recovery_window *window)
 		    (json_int_t)window->to_us));
 }
 
-/* Those whose WAL leads from one backup to the next, or to the present. */
+/*
+ * Returns the epochs whose WAL lies between a backup and the next backup, or
+ * the present.
+ */
 static json_t *
 epochs_json(const struct backup_run *run, const struct backup *backup, bool is_last)
 {

@@ -1,9 +1,9 @@
 /*
- * pages.c - verifies the page checksums of some files of this node's database.
+ * pages.c - verifies the page checksums of given files in this node's database.
  *
- * pgBackRest finds corrupt pages only on the node that it copies.  This tells
- * which other nodes have them, and when a node has been repaired.  The checksum
- * is the one that PostgreSQL describes in storage/checksum_impl.h.
+ * pgBackRest finds corrupt pages only on the node that it copies.  This check
+ * shows which other nodes have them, and when a node has been repaired.  The
+ * algorithm is described in PostgreSQL's storage/checksum_impl.h.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -40,7 +40,7 @@ page_checksum(const uint8_t *page, size_t bytes, uint32_t block)
 	uint32_t sum = block;
 	size_t at;
 
-	/* Two rounds of zeroes follow the page. */
+	/* The algorithm adds two rounds of zeroes after the page. */
 	for (at = 0; at < bytes + 2 * sizeof(lanes); at += sizeof(lanes[0])) {
 		uint32_t *lane = &lanes[at / sizeof(lanes[0]) % LANES], word = 0;
 
@@ -67,7 +67,10 @@ page_is_sound(const uint8_t *page, size_t bytes, uint32_t block)
 	    (page[0] == 0 && memcmp(page, page + 1, bytes - 1) == 0);
 }
 
-/* A page that has changed when it is read again was just being written. */
+/*
+ * A page with a bad checksum is read twice.  If it has changed, PostgreSQL was
+ * just writing it, and it does not count as corrupt.
+ */
 static bool
 has_corrupt_page(int fd, size_t bytes, uint32_t block)
 {
@@ -87,7 +90,10 @@ has_corrupt_page(int fd, size_t bytes, uint32_t block)
 	return got < 0;
 }
 
-/* name is like "base/5/16384.2".  Returns 1 if it is corrupt, else 0 or -1. */
+/*
+ * Verifies a file such as "base/5/16384.2".  Returns 1 if the file is corrupt,
+ * 0 if not, or -1 on error.
+ */
 static int
 verify_file(struct backup_run *run, const char *name, struct geometry geometry)
 {
@@ -133,7 +139,7 @@ read_geometry(struct backup_run *run, struct geometry *geometry)
 	return result;
 }
 
-/* Returns {"corrupt": the first of the order's "files" that is, or ""}. */
+/* Returns a page_check that names the first corrupt file of the request. */
 json_t *
 verb_pages(struct backup_run *run)
 {

@@ -1,5 +1,6 @@
 /*
- * pgbackrest.c - the command lines of pgBackRest.
+ * pgbackrest.c - builds pgBackRest's command lines, runs them and reads the
+ * output.
  */
 #include "pgbackrest.h"
 
@@ -20,7 +21,8 @@
 #define WORDS_MAX	32
 #define IO_TIMEOUT_S	10
 #define DAY_S		86400
-#define STATUS_UNREADABLE	99	/* of `info` */
+/* status code in the output of `info` */
+#define STATUS_UNREADABLE	99
 
 struct command_line {
 	size_t count;
@@ -72,9 +74,12 @@ output_of(struct pgbackrest *repo, const struct command_line *words)
 	return NULL;
 }
 
-/* ---- its configuration ---- */
+/* ---- configuration ---- */
 
-/* Before there is a cluster, a host is no member. */
+/*
+ * Before a cluster exists there are no members, so a repository host is reached
+ * by SSH.
+ */
 int
 pgbackrest_configure(struct pgbackrest *repo)
 {
@@ -112,7 +117,7 @@ pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo)
 	return pgbackrest_configure(repo);
 }
 
-/* ---- its version ---- */
+/* ---- version ---- */
 
 int
 pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE])
@@ -140,9 +145,12 @@ pgbackrest_required_version(const char *version, unsigned major)
 	return strverscmp(version, needed) >= 0 ? NULL : needed;
 }
 
-/* ---- reading ---- */
+/* ---- reading the repository ---- */
 
-/* "[Kind] unable to load ...:", and on the next line why. */
+/*
+ * pgBackRest's message is "[Kind] unable to load ...:", with the cause on the
+ * next line.
+ */
 static void
 explain_unreadable(struct pgbackrest *repo, const char *message)
 {
@@ -172,13 +180,16 @@ pgbackrest_info(struct pgbackrest *repo)
 
 	begin(&words, repo, "info");
 	add(&words, "--output=json");
-	/* It would go on trying for a minute, whatever is wrong. */
+	/* By default pgBackRest retries for a minute, whatever the error is. */
 	if (strstr(repo->spec.options, "io-timeout=") == NULL)
 		add(&words, "--io-timeout=%d", IO_TIMEOUT_S);
 	output = output_of(repo, &words);
 	if (output == NULL)
 		return NULL;
-	/* It quotes what a wrong key has made of a file. */
+	/*
+	 * With a wrong key, the output quotes the garbage that decryption
+	 * produced.
+	 */
 	for (byte = output; *byte != '\0'; byte++)
 		if ((unsigned char)*byte < ' ' || (unsigned char)*byte > '~')
 			*byte = ' ';
@@ -217,7 +228,10 @@ pgbackrest_read(struct pgbackrest *repo, const char *directory, const char *name
 	return output_of(repo, &words);
 }
 
-/* Old versions list them only in the text form of `info`. */
+/*
+ * Old versions of pgBackRest list corrupt files only in the text form of
+ * `info`.
+ */
 json_t *
 pgbackrest_corrupt_files(struct pgbackrest *repo, const char *label)
 {
@@ -279,7 +293,10 @@ pgbackrest_get(struct pgbackrest *repo, const char *name, const char *path)
 	return status == 0 || status == 1 ? status : -1;
 }
 
-/* PostgreSQL takes a status up to 125 for "there is no such file". */
+/*
+ * PostgreSQL reads an exit status up to 125 as "file not found", so real errors
+ * are mapped to 126.
+ */
 int
 pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
     char *command, size_t size)
@@ -315,7 +332,10 @@ add_server(struct command_line *words, const struct backup_run *run, int number,
 		add(words, "--pg%d-host=%s", number, facts.node);
 }
 
-/* The seconds by which the label that an error names is ahead of UTC, or 0. */
+/*
+ * Returns how many seconds the backup label in pgBackRest's error message is
+ * ahead of UTC, or 0.
+ */
 static int
 label_lead_s(const char *error)
 {
@@ -325,7 +345,9 @@ label_lead_s(const char *error)
 	time_t latest = 0;
 	int64_t lead_s;
 
-	/* "20260301-020000F", or "20260301-020000F_20260302-020000I" */
+	/*
+	 * A label is "20260301-020000F" or "20260301-020000F_20260302-020000I".
+	 */
 	for (at = at != NULL ? at + strlen(mark) : "";
 	    (at = strptime(at, "%Y%m%d-%H%M%S", &tm)) != NULL;
 	    at += strspn(at, "F_"))
@@ -336,10 +358,10 @@ label_lead_s(const char *error)
 }
 
 /*
- * Labels are in local time and must increase, so every node uses UTC.  If the
- * last label was made east of UTC, a zone just far enough ahead is used until
- * UTC has caught up.  Only pgBackRest's refusal tells that label for sure,
- * because expired and unfinished backups count too.
+ * Backup labels are in local time and must increase, so every node uses UTC.
+ * If the last label was made east of UTC, a zone just far enough ahead is used
+ * until UTC has caught up.  Only pgBackRest's error message reliably gives that
+ * label, because expired and unfinished backups count too.
  */
 static int
 run_backup(struct pgbackrest *repo, const struct command_line *words)
@@ -393,7 +415,7 @@ pgbackrest_expire(struct pgbackrest *repo)
 
 /* ---- restoring ---- */
 
-/* Where the last block of recovery settings begins, or -1. */
+/* Returns the offset of pgBackRest's last block of recovery settings, or -1. */
 static long
 find_recovery_settings(FILE *file)
 {
@@ -409,7 +431,10 @@ find_recovery_settings(FILE *file)
 	return found;
 }
 
-/* The caller decides how the copy is recovered. */
+/*
+ * Removes pgBackRest's recovery settings, because failover-backup writes its
+ * own.
+ */
 static int
 remove_recovery_settings(const char *data_dir, char *errmsg)
 {
@@ -438,7 +463,7 @@ remove_recovery_settings(const char *data_dir, char *errmsg)
 	return result;
 }
 
-/* The numbers are from src/build/error/error.yaml of pgBackRest. */
+/* The exit codes are from pgBackRest's src/build/error/error.yaml. */
 static bool
 means_damage(int status)
 {
@@ -449,9 +474,10 @@ means_damage(int status)
 }
 
 /*
- * From 2.55 every type but "immediate" is refused unless the backup leads to
- * the newest timeline.  A restore empties the spool directory, and from 2.56
- * it locks the stanza, so each one gets directories of its own.
+ * Since 2.55, pgBackRest refuses every restore type but "immediate" unless the
+ * backup is an ancestor of the newest timeline.  A restore empties the spool
+ * directory, and since 2.56 it locks the stanza, so each restore gets its own
+ * spool and lock directories.
  */
 int
 pgbackrest_restore(struct pgbackrest *repo, const char *label, const char *data_dir,
@@ -487,7 +513,7 @@ pgbackrest_restore(struct pgbackrest *repo, const char *label, const char *data_
  * anything.
  */
 
-/* Exit statuses of pgBackRest. */
+/* These are exit statuses of pgBackRest. */
 #define STATUS_STOPPED		62
 #define STATUS_WRONG_HOST	72
 
@@ -497,7 +523,7 @@ pgbackrest_restore(struct pgbackrest *repo, const char *label, const char *data_
 			"--option sftp-host-key-hash-type=sha256; see " \
 			"failover-backup(7)."
 
-/* Returns the exit status, or -1. */
+/* Returns pgBackRest's exit status, or -1. */
 static int
 run_stopped_backup(struct pgbackrest *repo)
 {
@@ -555,7 +581,7 @@ pgbackrest_check_options(struct pgbackrest *repo)
 	if (unknown != NULL)
 		return refuse_unknown(run, version,
 		    unknown + strlen(UNKNOWN_OPTION));
-	/* The other warnings are about a backup that is not taken. */
+	/* Any other warnings concern the dummy backup, and are dropped. */
 	run->warnings[0] = '\0';
 	if (status == STATUS_STOPPED || status == STATUS_WRONG_HOST)
 		return 0;

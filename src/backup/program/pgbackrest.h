@@ -1,6 +1,6 @@
 /*
- * pgbackrest.h - pgBackRest, on one repository.  Nothing else knows its options or
- * what it prints.
+ * pgbackrest.h - runs pgBackRest on one repository.  Knowledge of pgBackRest's
+ * options and output belongs in this module.
  */
 #ifndef FAILOVER_BACKUP_ENGINE_H
 #define FAILOVER_BACKUP_ENGINE_H
@@ -15,51 +15,70 @@ struct pgbackrest {
 	struct backup_run *run;
 	struct repository_spec spec;
 	struct place place;
-	const json_t *given;		/* in the order */
+	/* the repository's entry in the request */
+	const json_t *given;
 	char config[PATH_SIZE];		/* "--config=FILE" */
 };
 
-/* Of the order's repositories. */
+/* Opens the request's repository with the given index. */
 int	pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo);
-/* The same again, after spec.stanza was changed. */
+/* Writes the configuration file again, after spec.stanza has changed. */
 int	pgbackrest_configure(struct pgbackrest *repo);
 
-/* "2.45", of this host. */
+/* Gets the version of pgBackRest on this host, such as "2.45". */
 int	pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE]);
-/* NULL if that will do for that PostgreSQL; else the first that does. */
+/*
+ * Returns NULL if this pgBackRest version supports the PostgreSQL major
+ * version, or else the first version that does.
+ */
 const char *pgbackrest_required_version(const char *version, unsigned major);
-/* Contacts neither the repository nor PostgreSQL.  -1 with errmsg and hint. */
+/*
+ * Checks that the installed pgBackRest accepts the repository's options,
+ * without contacting the repository or PostgreSQL.  Returns -1 and sets errmsg
+ * and hint if it does not.
+ */
 int	pgbackrest_check_options(struct pgbackrest *repo);
 
-/* What `info` says of the stanza, or without one of all: an array. */
+/*
+ * Returns the array that `info` prints for the stanza, or for all stanzas if
+ * none is set.
+ */
 json_t	*pgbackrest_info(struct pgbackrest *repo);
-/* The names below a directory of the stanza's archive, one a line. */
+/* Returns the file names below a directory of the archive, one per line. */
 char	*pgbackrest_list(struct pgbackrest *repo, const char *directory);
 char	*pgbackrest_read(struct pgbackrest *repo, const char *directory,
 	    const char *name);
-/* The files of a backup that have corrupt pages: an array of paths. */
+/* Returns an array of the paths in a backup that have corrupt pages. */
 json_t	*pgbackrest_corrupt_files(struct pgbackrest *repo, const char *label);
 
 int	pgbackrest_create(struct pgbackrest *repo);
 int	pgbackrest_push(struct pgbackrest *repo, const char *path);
-/* 1: the archive does not have it. */
+/* Fetches a WAL file.  Returns 1 if the archive does not have the file. */
 int	pgbackrest_get(struct pgbackrest *repo, const char *name, const char *path);
-/* The same as a restore_command; an error is no end of the WAL. */
+/*
+ * Builds a restore_command with which PostgreSQL does not mistake an error for
+ * the end of the WAL.
+ */
 int	pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
 	    char *command, size_t size);
 
 struct pgbackrest_backup_options {
 	bool full, delta;
-	/* as verb_facts() has them; standby NULL = the primary is copied */
+	/*
+	 * These are backup_facts.  If standby is NULL, the primary is copied.
+	 */
 	const json_t *primary, *standby;
 };
-/* Changes the time zone of this process.  Lets no backup expire. */
+/*
+ * Takes a backup without expiring old ones.  Changes this process's time zone.
+ */
 int	pgbackrest_backup(struct pgbackrest *repo, const struct pgbackrest_backup_options *how);
-/* Deletes the backups and the WAL that the retention does not keep. */
+/* Deletes the backups and the WAL that the retention policy does not keep. */
 int	pgbackrest_expire(struct pgbackrest *repo);
 /*
- * If tablespaces is NULL, each tablespace goes to its former path.  Returns 1,
- * with errmsg, if a file of the backup is missing or damaged in the repository.
+ * Restores a backup.  If tablespaces is NULL, each tablespace goes to its
+ * original path.  Returns 1 and sets errmsg if a file of the backup is missing
+ * or damaged in the repository.
  */
 int	pgbackrest_restore(struct pgbackrest *repo, const char *label,
 	    const char *data_dir, const char *tablespaces);

@@ -1,6 +1,7 @@
 /*
- * primary.c - what only the primary can do: get ready for a backup, archive the
- * present, and feed the second repository.
+ * primary.c - the requests that only the primary can carry out: preparing for a
+ * backup, archiving the current WAL file, and copying WAL to the second
+ * repository.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,7 +15,7 @@
 
 #define MARK_POLLS	1000
 #define MARK_POLL_US	10000
-#define FEED_FILES	64	/* then the cluster hears of it */
+#define FEED_FILES	64	/* files copied before progress is reported */
 
 static const char *
 wal_path(const struct backup_run *run, const char *name, char path[PATH_SIZE])
@@ -23,7 +24,7 @@ wal_path(const struct backup_run *run, const char *name, char path[PATH_SIZE])
 	return path;
 }
 
-/* The statement, and then the timeline; on a standby that is an error. */
+/* Runs a statement and then gets the current timeline.  Fails on a standby. */
 static int
 ask_timeline(struct backup_run *run, const char *sql, uint32_t *timeline)
 {
@@ -47,7 +48,10 @@ history_path(const struct backup_run *run, uint32_t timeline, char path[PATH_SIZ
 	return wal_path(run, name, path);
 }
 
-/* Its timeline may be older than the repository. */
+/*
+ * Archives the timeline's history file, which the repository does not have if
+ * the timeline started before backups were set up.
+ */
 static int
 push_history(struct pgbackrest *repo, uint32_t timeline)
 {
@@ -57,7 +61,10 @@ push_history(struct pgbackrest *repo, uint32_t timeline)
 	    pgbackrest_push(repo, path);
 }
 
-/* Until its first checkpoint a new primary seems to be on the old timeline. */
+/*
+ * Forces a checkpoint, because until its first one a newly promoted primary
+ * appears to be on the old timeline.
+ */
 json_t *
 verb_prepare(struct backup_run *run)
 {
@@ -72,7 +79,10 @@ verb_prepare(struct backup_run *run)
 	return verb_facts(run);
 }
 
-/* Recovery knows that it has passed a time only by a later commit. */
+/*
+ * Commits a transaction before switching WAL files, because recovery can tell
+ * that it has passed a target time only from a later commit.
+ */
 json_t *
 verb_mark(struct backup_run *run)
 {
@@ -96,11 +106,13 @@ verb_mark(struct backup_run *run)
 	return NULL;
 }
 
-/* ---- the second repository ---- */
+/* ---- copying WAL to the second repository ---- */
 
 /*
- * From pg_wal if it is still there after it was copied, for then it has not been
- * used again; else from the first repository.  What neither has is left out.
+ * Copies one WAL file to the second repository.  The file in pg_wal is used if
+ * it still exists after being copied, which proves that it was not recycled.
+ * Otherwise the file comes from the first repository, and is skipped if it is
+ * missing there too.
  */
 static int
 feed_file(struct pgbackrest repos[REPOSITORIES_MAX], const char *name)

@@ -1,8 +1,9 @@
 /*
- * program.c - the programs that a run starts.
+ * program.c - runs child programs, and collects pgBackRest's warnings.
  *
- * Unlike those of child.h they stay in its process group, so that they end with
- * it, and what they print is kept apart from what they complain of.
+ * Unlike the children of child.h, these stay in the parent's process group, so
+ * that they are killed with it, and their stdout is kept apart from their
+ * stderr.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,7 +21,7 @@
 #include "core/backup_outcome.h"
 #include "core/shorten.h"
 
-/* fds: its 0, 1 and 2; -1 = /dev/null. */
+/* fds are the child's stdin, stdout and stderr; -1 stands for /dev/null. */
 static pid_t
 start(struct backup_run *run, const char *const *argv, const int fds[3])
 {
@@ -50,7 +51,7 @@ start(struct backup_run *run, const char *const *argv, const int fds[3])
 	    argv[0], strerror(error));
 }
 
-/* All of the file, which is closed. */
+/* Returns the whole contents of the file, and closes fd. */
 static char *
 take_text(int fd)
 {
@@ -65,7 +66,10 @@ take_text(int fd)
 	return text;
 }
 
-/* From its error on, without the engine's number, on one line. */
+/*
+ * Sets errmsg to the program's error message, on one line and without
+ * pgBackRest's error number.
+ */
 static void
 set_error_from_output(struct backup_run *run, const char *name, const char *message, int status)
 {
@@ -87,8 +91,9 @@ set_error_from_output(struct backup_run *run, const char *name, const char *mess
 }
 
 /*
- * Until a new pgBackRest has read its options it logs to stdout, whatever they
- * say.  Those messages are taken out of its output.
+ * Newer versions of pgBackRest log to stdout until they have read their
+ * options.  This removes those messages from the output and collects their
+ * warnings.
  */
 static void
 take_early_warnings(struct backup_run *run, char *printed)
@@ -179,7 +184,7 @@ warnings_add(struct backup_run *run, const char *text)
 
 	if (strstr(run->warnings, text) != NULL)
 		return;
-	/* The agent logs our stderr. */
+	/* The agent copies this program's stderr to its log. */
 	fprintf(stderr, OUTCOME_WARNING "%s\n", text);
 	if (strstr(run->warnings, more) != NULL)
 		return;

@@ -1,9 +1,9 @@
 /*
- * remote.c - the engine on one member talks to the engine on another, as it would
- * over SSH; and the other end of every channel.
+ * remote.c - connects pgBackRest on one member to pgBackRest on another, in
+ * place of SSH, and serves incoming channels.
  *
- * Must never run anything for a caller but this host's engine as a remote, and
- * never through a shell.
+ * The only program that a caller may start is this host's pgBackRest in its
+ * remote role, and never through a shell.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,7 +44,10 @@ remote_call(struct backup_run *run, const char *host, const char *command)
 	return result;
 }
 
-/* The engine puts a value that has a blank in double quotes.  In place. */
+/*
+ * Splits off the next word of a command, modifying the text.  pgBackRest puts
+ * double quotes around values that contain spaces.
+ */
 static char *
 next_word(char **text)
 {
@@ -70,9 +73,10 @@ begins(const char *word, const char *with)
 }
 
 /*
- * The caller's paths of configuration and locks mean nothing here.  By default all
- * remotes of a host share a lock in /tmp, and of two pushes at once one would fail;
- * the caller holds what has to be exclusive.
+ * Starts pgBackRest as a remote, without the caller's configuration and lock
+ * paths, which do not apply to this host.  By default all remotes on a host
+ * share a lock in /tmp, so one of two concurrent pushes would fail.  The caller
+ * already holds the locks that matter.
  */
 static pid_t
 start_remote(struct backup_run *run, char *command, int fd)
@@ -82,7 +86,10 @@ start_remote(struct backup_run *run, char *command, int fd)
 	char lock[CONF_PATH_MAX];
 	size_t count = 2;
 
-	/* As an option it would be refused by commands that take no lock. */
+	/*
+	 * The lock path goes in the environment, because commands that take no
+	 * lock would reject it as an option.
+	 */
 	if (run_scratch(run, "lock", lock) != 0 ||
 	    setenv("PGBACKREST_LOCK_PATH", lock, 1) != 0)
 		return -1;
@@ -118,7 +125,10 @@ serve_remote(struct backup_run *run)
 	if (channel_send(run->caller, json_object()) == 0)
 		channel_relay(run->caller, pair[0], pair[0]);
 	(void)close(pair[0]);
-	/* One that waits for PostgreSQL would keep its lock: the group ends. */
+	/*
+	 * A remote that is waiting for PostgreSQL would keep its lock, so the
+	 * alarm ends this process, and with it the process group.
+	 */
 	(void)alarm(2);
 	(void)waitpid(pid, NULL, 0);
 	run_end(run);

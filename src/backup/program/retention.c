@@ -1,8 +1,8 @@
 /*
- * retention.c - what the retention of a repository will delete.
+ * retention.c - predicts what a repository's retention policy will delete.
  *
- * Follows the rules of pgBackRest's src/command/expire/expire.c.  Its "expire
- * --dry-run" cannot be asked, because the backup that causes the expiry does not
+ * The rules follow pgBackRest's src/command/expire/expire.c.  "expire
+ * --dry-run" cannot be used, because the backup that causes the expiry does not
  * exist yet.  Unlike the catalog, the rules count every backup of the stanza,
  * including offline backups and those from before a stanza-upgrade.
  */
@@ -18,10 +18,12 @@
 
 #define DAY_S	86400LL
 
-/* A count of one type includes the types before it. */
+/*
+ * When backups of one type are counted, the types listed before it count too.
+ */
 enum backup_type { TYPE_FULL, TYPE_DIFF, TYPE_INCR };
 
-/* The retention-* options; 0 = not set. */
+/* The values of the retention-* options; 0 means that an option is not set. */
 struct retention_policy {
 	bool automatic;
 	long long full_count, full_days, diff_count, archive_count;
@@ -83,7 +85,10 @@ read_policy(const struct repository_spec *spec)
 
 /* ---- backups ---- */
 
-/* The index of the nth newest backup of a type; -1 if there are fewer. */
+/*
+ * Returns the index of the nth newest backup of a type, or -1 if there are
+ * fewer.
+ */
 static long
 nth_newest(const json_t *backups, enum backup_type type, long long n)
 {
@@ -93,7 +98,9 @@ nth_newest(const json_t *backups, enum backup_type type, long long n)
 	return -1;
 }
 
-/* The index of the oldest full backup that the policy requires, or -1. */
+/*
+ * Returns the index of the oldest full backup that the policy requires, or -1.
+ */
 static long
 oldest_required(const json_t *backups, const struct retention_policy *policy,
     int64_t now_s)
@@ -109,7 +116,10 @@ oldest_required(const json_t *backups, const struct retention_policy *policy,
 	return found;
 }
 
-/* Adds the labels of the deleted backups to labels; returns the other backups. */
+/*
+ * Adds the labels of expired backups to labels, and returns the remaining
+ * backups.
+ */
 static json_t *
 expire_backups(const json_t *backups, long first_full, long first_diff,
     json_t *labels)
@@ -135,8 +145,9 @@ expire_backups(const json_t *backups, long first_full, long first_diff,
 /* ---- WAL ---- */
 
 /*
- * An archive keeps its WAL from its first backup at or after the index first,
- * or else from its last backup.  Returns NULL if the archive loses nothing.
+ * Returns a wal_expiry for an archive, or NULL if it loses no WAL.  WAL is kept
+ * from the archive's oldest backup whose index is at least "first", or else
+ * from its last backup.
  */
 static json_t *
 expire_archive(const json_t *archive, const json_t *kept,
@@ -156,7 +167,7 @@ expire_archive(const json_t *archive, const json_t *kept,
 	}
 	if (oldest[0] == '\0')
 		return NULL;
-	/* The coming backup has no label yet. */
+	/* The future backup has no label yet. */
 	if (json_object_get(from, "label") == NULL)
 		return wal_expiry_json(&(struct wal_expiry){
 		    .archive = json_text(archive, "id") });
@@ -189,7 +200,10 @@ expire(const struct retention_policy *policy, const json_t *stanza, int64_t now_
 	    expiry->backups);
 	first_wal = nth_newest(kept, policy->archive_type,
 	    policy->archive_count);
-	/* pgBackRest 2.55 does this even when no backup expires by time. */
+	/*
+	 * pgBackRest 2.55 expires WAL even when time-based retention deletes no
+	 * backup.
+	 */
 	if (policy->archive_count == 0 && policy->archive_type == TYPE_FULL &&
 	    first_full >= 0)
 		first_wal = 0;
@@ -203,7 +217,7 @@ expire(const struct retention_policy *policy, const json_t *stanza, int64_t now_
 	json_decref(backups);
 }
 
-/* ---- the rule in words ---- */
+/* ---- describing the policy ---- */
 
 static const char *
 plural(long long count)
@@ -267,7 +281,10 @@ warn_of_short_archive(const struct retention_policy *policy)
 	    "full or incremental" : "full", plural(policy->archive_count));
 }
 
-/* A count that was meant for monthly backups covers less with weekly ones. */
+/*
+ * Warns if the new schedule is more frequent: the same number of full backups
+ * covers less time when they are taken weekly instead of monthly.
+ */
 static json_t *
 warn_of_schedule(const struct retention_policy *policy, int fulls_a_week,
     const json_t *backups)

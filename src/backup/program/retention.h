@@ -1,5 +1,5 @@
 /*
- * retention.h - what the retention of a repository will delete.
+ * retention.h - predicts what a repository's retention policy will delete.
  */
 #ifndef FAILOVER_BACKUP_RETENTION_H
 #define FAILOVER_BACKUP_RETENTION_H

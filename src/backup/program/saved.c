@@ -1,8 +1,9 @@
 /*
- * saved.c - what a data directory lacks for a new beginning, kept in a folder of
- * it: the configuration of PostgreSQL and of the agent, settings and ledger.
+ * saved.c - saves in the data directory what a restore on a new host needs: the
+ * configuration of PostgreSQL and of the agent, the cluster settings and the
+ * epoch history.  Also installs the saved files after such a restore.
  *
- * Must never take a secret of the agent's along.
+ * The agent's secrets must never be saved.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -25,7 +26,7 @@
 #define KEPT_SUFFIX	".before-restore"
 #define WHOLE_SUFFIX	".whole"	/* a file with its references expanded */
 
-/* One that is not there is no error. */
+/* Copies a file into a directory.  A missing source file is not an error. */
 static int
 copy_file(struct backup_run *run, const char *from, const char *directory,
     const char *name)
@@ -41,8 +42,9 @@ copy_file(struct backup_run *run, const char *from, const char *directory,
 /* ---- included files ---- */
 
 /*
- * If line is an include directive of the user's in a file of directory dir, sets
- * target to what it includes, and name to the saved file with those settings.
+ * Returns true if line is one of the user's include directives, in a file of
+ * directory dir.  Then sets target to the included path, and name to the name
+ * under which the included settings are saved.
  */
 static bool
 read_include(const char *line, const char *dir, char target[2 * PATH_SIZE],
@@ -76,7 +78,10 @@ put_setting(void *out, const char *name, const char *value)
 	fputs("'\n", out);
 }
 
-/* The saved file first includes the target, so that all nesting is followed. */
+/*
+ * Saves all settings that target provides.  The saved file first holds just an
+ * include of target, so that reading it follows nested includes.
+ */
 static int
 save_included(struct backup_run *run, const char *target, const char *name)
 {
@@ -104,7 +109,9 @@ save_included(struct backup_run *run, const char *target, const char *name)
 	return result;
 }
 
-/* Saves a configuration file, and the settings of whatever it includes. */
+/*
+ * Saves a configuration file, and the settings of the files that it includes.
+ */
 static int
 save_config(struct backup_run *run, const char *from, const char *directory,
     const char *name, json_t *unused)
@@ -124,8 +131,8 @@ save_config(struct backup_run *run, const char *from, const char *directory,
 }
 
 /*
- * Returns the rules of a pg_hba.conf or pg_ident.conf at path, with the contents
- * of the files that they refer to, or NULL.  The caller frees them.
+ * Returns the rules of the pg_hba.conf or pg_ident.conf at path, with
+ * referenced files expanded, or NULL.  The caller frees the result.
  */
 static char *
 whole_rules(const struct postgres *pg, const char *path, const char *raw)
@@ -195,7 +202,10 @@ copy_parts(struct backup_run *run, const char *from, const char *to, json_t *not
 	return result;
 }
 
-/* Commands may have a password in them, and are of those hosts. */
+/*
+ * Saves cluster.json without the command settings, which may contain passwords
+ * and are specific to the current hosts.
+ */
 static int
 save_cluster(struct backup_run *run, const char *saved)
 {
@@ -256,7 +266,10 @@ is_of_host(const char *name)
 	return false;
 }
 
-/* Either the lines that say where things are on its host, or all the others. */
+/*
+ * Writes either the lines that set host-specific paths or all other lines,
+ * depending on of_host.  failoverd's own include lines are left out.
+ */
 static void
 put_lines(FILE *out, char *text, bool of_host)
 {
@@ -273,7 +286,10 @@ put_lines(FILE *out, char *text, bool of_host)
 	}
 }
 
-/* What the new host has outside of the data directory is kept beside it. */
+/*
+ * Writes a configuration file.  An existing file outside the data directory is
+ * first copied to a name with KEPT_SUFFIX.
+ */
 static int
 install(struct backup_run *run, const struct postgres *pg, const char *path,
     const char *text)
@@ -289,7 +305,10 @@ install(struct backup_run *run, const struct postgres *pg, const char *path,
 	return postgres_file_write(path, text, 0600, NULL, run->errmsg);
 }
 
-/* The saved file, or for a backup from before failoverd its own; else NULL. */
+/*
+ * Returns the text of a saved file, or NULL.  A backup taken without failoverd
+ * has no saved files, so the file in the data directory is used instead.
+ */
 static char *
 read_saved(const struct postgres *pg, const char *name)
 {
@@ -303,7 +322,10 @@ read_saved(const struct postgres *pg, const char *name)
 	return postgres_file_read(path, &text, errmsg) == 0 ? text : NULL;
 }
 
-/* An include that this host lacks is replaced by the settings that it had. */
+/*
+ * Writes a configuration file.  If an included file is missing on this host,
+ * its saved settings replace the include directive.
+ */
 static void
 put_config(const struct postgres *pg, FILE *out, char *text, const char *dir,
     json_t *notes)
@@ -407,7 +429,10 @@ read_replacement(const struct postgres *pg, const char *name, const char *path,
 	return whole;
 }
 
-/* Older and adopted backups can lack the file, or the files that it refers to. */
+/*
+ * Adds a note if the backup does not have a rules file, or the files that it
+ * refers to.  This happens with older and adopted backups.
+ */
 static void
 note_unsaved_rules(const struct postgres *pg, const char *name, const char *path,
     const char *text, json_t *notes)
@@ -456,7 +481,10 @@ note_node_value(void *notes, const char *name, const char *value)
 	    KEPT_SUFFIX " in the data directory.", name));
 }
 
-/* The values of `config set --node` were meant for a host that is lost. */
+/*
+ * Disables the values of `config set --node`, which were meant for the lost
+ * host.
+ */
 static int
 set_node_values_aside(struct backup_run *run, const struct postgres *pg, json_t *notes)
 {
@@ -473,7 +501,10 @@ set_node_values_aside(struct backup_run *run, const struct postgres *pg, json_t 
 	    "could not rename \"%s\": %s", path, strerror(errno));
 }
 
-/* The lost cluster had replaced this command with its repository. */
+/*
+ * Warns of the user's own archive_command, which the lost cluster had
+ * overridden with its repository.
+ */
 static void
 note_archive_command(const struct postgres *pg, json_t *notes)
 {
@@ -494,7 +525,10 @@ saved_install(struct backup_run *run, const struct postgres *pg, json_t *notes)
 	char saved[CONF_PATH_MAX], beside[CONF_PATH_MAX];
 
 	file_directory_of(pg->config_file, beside, sizeof(beside));
-	/* The other two are where the first one says. */
+	/*
+	 * postgresql.conf goes first, because it locates pg_hba.conf and
+	 * pg_ident.conf.
+	 */
 	if (postgres_path(saved, pg->data_dir, SAVED_DIRECTORY, run->errmsg) != 0 ||
 	    copy_parts(run, saved, beside, notes, install_part) != 0 ||
 	    set_node_values_aside(run, pg, notes) != 0 ||

@@ -1,8 +1,10 @@
 /*
- * setup.c - before a repository is set: can every node use it, whose is what is in
- * it, and what is to be expected.
+ * setup.c - the checks of `backup setup`: whether every node can use the
+ * repository, which database its contents belong to, and what the retention
+ * policy will delete.
  *
- * Looking changes nothing.  Must never let two databases write into one stanza.
+ * The checks change nothing.  Two databases must never write to the same
+ * stanza.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -26,7 +28,10 @@
 
 /* ---- on each node: its pgBackRest and PostgreSQL ---- */
 
-/* How the engine gets in: as the agent does. */
+/*
+ * Returns the connection parameters for pgBackRest, which are those of the
+ * agent's own sessions.
+ */
 static json_t *
 server_json(struct backup_run *run)
 {
@@ -47,7 +52,7 @@ server_json(struct backup_run *run)
 	return server;
 }
 
-/* With "server": PostgreSQL has to answer, too. */
+/* If the request sets needs_server, PostgreSQL must accept a connection too. */
 json_t *
 verb_facts(struct backup_run *run)
 {
@@ -64,7 +69,7 @@ verb_facts(struct backup_run *run)
 	return data;
 }
 
-/* ---- before a repository is set ---- */
+/* ---- on each node: can it use the repository?  ---- */
 
 static bool
 runs_pgbackrest(char *text)
@@ -77,7 +82,10 @@ runs_pgbackrest(char *text)
 	return false;
 }
 
-/* As far as this user may read them. */
+/*
+ * Lists the cron jobs and systemd units that run pgBackRest, as far as this
+ * user can read them.
+ */
 static json_t *
 schedules_json(struct backup_run *run)
 {
@@ -125,7 +133,10 @@ add_database(struct backup_run *run, json_t *data)
 	return result;
 }
 
-/* With "witness": a file that another node has put there must be seen here. */
+/*
+ * Checks a repository directory.  If the request names a shared_file, which
+ * another node has created there, that file must be visible on this node.
+ */
 static int
 check_directory(struct backup_run *run, const char *path, json_t *data)
 {
@@ -189,7 +200,10 @@ stores_repository(const struct pgbackrest *repo, const char *node)
 	    strcmp(repo->place.host, node) == 0;
 }
 
-/* Every node's answer, by name. */
+/*
+ * Probes every node that will use the repository, and stores the answers in
+ * nodes by name.
+ */
 static int
 probe_all(struct pgbackrest *repo, const char *shared_file, bool read, json_t *nodes)
 {
@@ -236,7 +250,10 @@ check_versions(struct backup_run *run, json_t *nodes)
 	return 0;
 }
 
-/* Engines of different versions cannot even say so: that is looked at first. */
+/*
+ * Versions are compared before the repository is read, because different
+ * versions of pgBackRest cannot even report the mismatch to each other.
+ */
 static int
 check_nodes(struct pgbackrest *repo, json_t *nodes)
 {
@@ -292,7 +309,10 @@ check_owner(struct backup_run *run, const struct catalog *catalog)
 	return 0;
 }
 
-/* Few databases shrink to less than a tenth. */
+/*
+ * Checks the free space for a first backup, assuming compression to a tenth at
+ * best.
+ */
 static int
 check_space(struct backup_run *run, const struct catalog *catalog, json_t *nodes)
 {

@@ -1,5 +1,5 @@
 /*
- * verbs.c - the table of what a run can be ordered to do, and where that is done.
+ * verbs.c - dispatches each kind of request, on this node or on another member.
  */
 #include <string.h>
 
@@ -7,9 +7,9 @@
 #include "restore/new_cluster.h"
 
 enum {
-	MEMBERS = 1,	/* another member may ask for it */
-	DATA = 2,	/* needs PostgreSQL */
-	ANYWHERE = 4	/* a witness hands it to a data node */
+	MEMBERS = 1,	/* another member may send the request */
+	DATA = 2,	/* the request needs PostgreSQL */
+	ANYWHERE = 4	/* a witness forwards it to a data node */
 };
 
 static const struct verb {
@@ -70,7 +70,10 @@ ask_over(struct backup_run *run, struct channel *channel, const char *node,
 	return data;
 }
 
-/* For a witness: the first data node that answers, or else as best it can. */
+/*
+ * On a witness: forwards the request to the first reachable data node.  If
+ * there is none, the witness carries out the request itself if it can.
+ */
 static json_t *
 forward_request(struct backup_run *run, const struct verb *verb)
 {

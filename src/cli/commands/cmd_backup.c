@@ -1,7 +1,9 @@
 /*
- * cmd_backup.c - failoverctl backup: one now, a test now, and the list.
+ * cmd_backup.c - failoverctl backup: takes a backup, runs a restore test, or
+ * lists the backups.
  *
- * Only asks and waits: what has been agreed goes on without it.
+ * The command only requests the work and waits; the cluster continues the work
+ * if the command is interrupted.
  */
 #include <string.h>
 
@@ -11,9 +13,9 @@
 #include "core/typed.h"
 #include "lib/clock.h"
 
-#define TRIES		3	/* of a backup; each by another node */
-#define IDLE_POLLS	30	/* after so many, no test is going to begin */
-#define FIRST_TEST_MS	30000	/* backup setup waits no longer for it */
+#define TRIES		3	/* backup attempts, each on another node */
+#define IDLE_POLLS	30	/* idle polls before giving up on a test */
+#define FIRST_TEST_MS	30000	/* how long setup waits for the first test */
 
 static json_t *
 take_data(struct answer *answer)
@@ -44,7 +46,7 @@ backup_work(struct cli *cli, const struct backup_request *request,
 	char text[POINT_TEXT_MAX];
 	json_int_t nearest_us;
 
-	/* An archive may be long, and far away. */
+	/* Reading a large or remote archive can take very long. */
 	if (!cli_has(cli, "--timeout"))
 		cli->timeout_ms = 86400 * 1000;
 	cli_call(cli, "backup-work", backup_request_json(request), NULL, answer);
@@ -67,15 +69,18 @@ backup_pause(struct cli *cli, struct answer *answer)
 	return -1;
 }
 
-/* What is remembered between two looks at a backup or a test. */
+/* The state that is kept between two polls of a backup or restore test. */
 struct job_wait {
-	json_int_t last_run;	/* before ours */
-	json_int_t failures;	/* before ours; -1 = not known yet */
-	unsigned idle_polls;	/* in a row, with nothing running */
+	json_int_t last_run;	/* last run ID before the request */
+	json_int_t failures;	/* failures before the request; -1 = unknown */
+	unsigned idle_polls;	/* consecutive polls with nothing running */
 	char printed[REPOSITORIES_MAX][ERRMSG_MAX];
 };
 
-/* Of both repositories, because one may have to wait for the other. */
+/*
+ * Prints the running jobs of both repositories, because one job may have to
+ * wait for the other.
+ */
 static void
 note_running(const json_t *all, unsigned number, struct job_wait *waiting)
 {
@@ -98,7 +103,9 @@ note_running(const json_t *all, unsigned number, struct job_wait *waiting)
 	}
 }
 
-/* True: it is over, and the answer says how. */
+/*
+ * Returns true and sets the answer if the job has succeeded or finally failed.
+ */
 static bool
 has_finished(json_t *outcome, const char *what, struct job_wait *waiting,
     struct answer *answer)
@@ -161,7 +168,10 @@ awaits_first_test(const json_t *repository)
 	    json_object_get(repository, "setup"), "test"), "off") != 0;
 }
 
-/* A script's --timeout was chosen for the backup, so it is not used up here. */
+/*
+ * Does not wait if --timeout is given, because scripts chose that timeout for
+ * the backup alone.
+ */
 void
 backup_await_first_test(struct cli *cli, unsigned number)
 {
@@ -247,7 +257,9 @@ backup_list(struct cli *cli, json_t *previews)
 	return status;
 }
 
-/* `backup --full` is what many will type. */
+/*
+ * Returns the subcommand.  Many users type `backup --full`, so that works too.
+ */
 static const char *
 action_of(const struct cli *cli)
 {

@@ -1,9 +1,10 @@
 /*
- * cmd_backup_setup.c - failoverctl backup setup, and off.
+ * cmd_backup_setup.c - failoverctl backup setup and backup off.
  *
- * Changes nothing before every node has been looked at and the operator has been
- * asked.  Wherever it breaks off, the same command goes on from there.  Must never
- * encrypt with a key that nobody has been given.
+ * Nothing is changed until every node has been checked and the operator has
+ * agreed.  After an interruption, the same command continues where it stopped.
+ * A repository must never be encrypted with a key that the operator has not
+ * received.
  */
 #include <ctype.h>
 #include <stdlib.h>
@@ -19,7 +20,7 @@
 #include "net/tls.h"
 
 #define DAY_MS		INT64_C(86400000)
-#define BYTES_A_MS	50000	/* what is expected of a first backup */
+#define BYTES_A_MS	50000	/* assumed speed of a first backup */
 #define KEY_TRIES	3
 
 struct backup_setup {
@@ -27,13 +28,14 @@ struct backup_setup {
 	unsigned number;
 	json_t *spec, *look;
 	struct backup_preview preview;	/* read from look */
-	json_t *before;		/* the repository of that number, or NULL */
-	bool same;		/* ... and it stays the same */
-	const char *other;	/* the place of the other repository, or "" */
+	/* current repository with this number, or NULL */
+	json_t *before;
+	bool same;		/* location and stanza are unchanged */
+	const char *other;	/* location of the other repository, or "" */
 	struct backup_adoption adoption;
-	bool resumed;		/* a lost cluster has used the repository */
+	bool resumed;		/* a lost cluster used this repository */
 	bool restart;
-	char key[44];		/* a new one; "" = none */
+	char key[44];		/* newly generated key, or "" */
 	struct answer answer;
 };
 
@@ -46,7 +48,10 @@ usage_error(struct backup_setup *s, const char *text)
 
 /* ---- the lost cluster's setup, in a restored cluster ---- */
 
-/* A directory may be on a member with another name now. */
+/*
+ * Only the paths are compared, because the member that holds the directory may
+ * have a different name now.
+ */
 static bool
 is_same_repository(const json_t *spec, const json_t *former)
 {
@@ -73,7 +78,10 @@ take_former(struct cli *cli, unsigned number, json_t *spec)
 	bool found = false;
 	size_t i;
 
-	/* An older agent refuses this request, and has no such record. */
+	/*
+	 * A failure is ignored: an older agent refuses the request, and has no
+	 * record of a lost cluster anyway.
+	 */
 	answer_clear(&answer);
 	json_array_foreach(repository_list_read(data).repositories, i, one) {
 		found = json_object_get(spec, "place") == NULL ? i == number :
@@ -92,9 +100,12 @@ take_former(struct cli *cli, unsigned number, json_t *spec)
 	return found;
 }
 
-/* ---- what is asked for ---- */
+/* ---- reading the arguments ---- */
 
-/* "14", "14d", "2 weeks"; -1: none of that, or less than a day. */
+/*
+ * Parses a period such as "14", "14d" or "2 weeks".  Returns -1 if the text is
+ * invalid or the period is shorter than a day.
+ */
 static int
 read_days(const char *text, int64_t *ms)
 {
@@ -143,7 +154,7 @@ read_schedule(struct backup_setup *s)
 	return 0;
 }
 
-/* "W1:/srv/backups/" is w1:/srv/backups. */
+/* Normalizes a location: "W1:/srv/backups/" becomes "w1:/srv/backups". */
 static json_t *
 normalize_location(const char *text)
 {
@@ -160,7 +171,10 @@ normalize_location(const char *text)
 	return control_text(place);
 }
 
-/* What is not said of a repository that is set stays as it is. */
+/*
+ * Settings that the command does not give are taken from the repository's
+ * current setup, or from that of a lost cluster.
+ */
 static void
 find_before(struct backup_setup *s)
 {
@@ -177,7 +191,9 @@ find_before(struct backup_setup *s)
 		s->resumed = take_former(s->cli, s->number, s->spec);
 }
 
-/* NULL if the repository is new to the cluster. */
+/*
+ * Returns the current setup, or NULL if the repository is new to the cluster.
+ */
 static const json_t *
 current_setup(const struct backup_setup *s)
 {
@@ -309,7 +325,10 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 		return "";
 	if (json_array_size(expiry.backups) > 0)
 		return "Old backups are deleted. ";
-	/* Then --keep deletes only WAL that no backup can use. */
+	/*
+	 * With unchanged options, --keep deletes only WAL that no backup can
+	 * use.
+	 */
 	if (same_options)
 		return "";
 	if (json_array_size(expiry.wal) > 0)
@@ -319,7 +338,7 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 	return "";
 }
 
-/* ---- what is found ---- */
+/* ---- checking the nodes and asking the operator ---- */
 
 static void
 print_nodes(struct backup_setup *s, FILE *out)
@@ -360,7 +379,10 @@ print_warnings(const json_t *warnings)
 		cli_note("warning: %s", json_string_value(warning));
 }
 
-/* Returns what has to be confirmed: "", or sentences with a blank behind each. */
+/*
+ * Prints the preview and returns the consequences that need confirmation:
+ * sentences that each end with a space, or "".
+ */
 static const char *
 print_preview(struct backup_setup *s, FILE *out, char question[ERRMSG_MAX])
 {
@@ -387,7 +409,10 @@ print_preview(struct backup_setup *s, FILE *out, char question[ERRMSG_MAX])
 	return question;
 }
 
-/* An operator is asked about changes that delete nothing yet; a script is not. */
+/*
+ * An interactive operator is also asked about changes that delete nothing yet;
+ * a script is not.
+ */
 static bool
 deserves_question(const struct backup_setup *s)
 {
@@ -435,7 +460,7 @@ check_and_confirm(struct backup_setup *s)
 	return -1;
 }
 
-/* ---- what is done ---- */
+/* ---- making the change ---- */
 
 static int
 hand_over_key(struct backup_setup *s)
@@ -496,7 +521,10 @@ apply_setup(struct backup_setup *s)
 	return backup_await(s->cli, "backup", s->number, &s->answer);
 }
 
-/* A dry run of two repositories goes on to the second; returns true if so. */
+/*
+ * Returns true if a dry run with two repositories should continue with the
+ * second.
+ */
 static bool
 continue_dry_run(struct backup_setup *s, json_t *previews)
 {
@@ -515,8 +543,8 @@ continue_dry_run(struct backup_setup *s, json_t *previews)
 }
 
 /*
- * Adds what a dry run would show to previews.  Returns 0, or else the command
- * ends with *status.
+ * Sets up one repository, and appends its preview to previews.  Returns 0, or
+ * -1 if the command is finished and should exit with *status.
  */
 static int
 set_up(struct cli *cli, unsigned number, const char *place, json_t *previews,
@@ -577,7 +605,10 @@ backup_setup(struct cli *cli)
 	return status;
 }
 
-/* 0 to go on, or -1 with the answer set.  repository is NULL if it is unset. */
+/*
+ * Returns 0 to continue, or -1 with the answer set.  repository is NULL if it
+ * is not configured.
+ */
 static int
 confirm_off(struct cli *cli, const json_t *repository, bool last,
     struct answer *answer)

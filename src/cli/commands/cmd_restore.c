@@ -1,6 +1,6 @@
 /*
- * cmd_restore.c - failoverctl restore: a copy to look at, and then --accept or
- * --cancel.
+ * cmd_restore.c - failoverctl restore: makes a copy of the database for
+ * inspection, and then accepts or cancels it.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -24,7 +24,7 @@ is_at(const json_t *restore, const char *step)
 	    step) == 0;
 }
 
-/* "as of TIME" */
+/* Describes the plan's target with a phrase such as "as of TIME". */
 static const char *
 point_of(const json_t *plan, char text[ERRMSG_MAX])
 {
@@ -62,7 +62,7 @@ print_last_commit(const json_t *plan)
 		    "out with it: %lld", planned.skipped);
 }
 
-/* As libpq reads it. */
+/* Builds the libpq connection string of the restored copy. */
 static void
 conninfo_of(const json_t *plan, char text[ERRMSG_MAX])
 {
@@ -124,7 +124,10 @@ show(struct cli *cli, json_t *restore)
 
 /* ---- waiting ---- */
 
-/* The restore, once it is no more at that step; of the answer that was agreed. */
+/*
+ * Waits until the change in answer is applied and the restore has left the
+ * given step, or has ended if step is NULL.  Returns the state of the restore.
+ */
 static json_t *
 await(struct cli *cli, const char *step, struct answer *answer)
 {
@@ -155,7 +158,10 @@ await(struct cli *cli, const char *step, struct answer *answer)
 	return NULL;
 }
 
-/* So that the next one finds its directory empty.  A node may be away. */
+/*
+ * Waits until the copy is removed, so that the next restore finds the directory
+ * empty.  Errors are ignored, because the node may be down.
+ */
 static void
 await_removal(struct cli *cli, const json_t *restore)
 {
@@ -173,7 +179,7 @@ await_removal(struct cli *cli, const json_t *restore)
 	answer_clear(&answer);
 }
 
-/* ---- the three things that it does ---- */
+/* ---- making, cancelling and accepting a copy ---- */
 
 static bool
 is_utf8(const char *text)
@@ -295,7 +301,10 @@ accept_copy(struct cli *cli, const json_t *before)
 	answer_set(&answer, json_is_true(json_object_get(restore, "failed")) ?
 	    EXIT_BEGUN_FAILED : EXIT_DONE, NULL, "%s", json_text(restore, "text"));
 	json_object_set_new(answer.object, "data", restore);
-	/* Cut to what the number is sure to hold. */
+	/*
+	 * The time is a floating-point number, so it is truncated to
+	 * milliseconds.
+	 */
 	point_text((int64_t)(json_number_value(json_object_get(restore,
 	    "accepted")) * 1e3) * 1000, time);
 	json_object_set_new(restore, "before", json_string(time));

@@ -1,5 +1,6 @@
 /*
- * cmd_restore_find.c - failoverctl restore --find: when was it dropped?
+ * cmd_restore_find.c - failoverctl restore --find: lists the commits that
+ * dropped or truncated objects.
  */
 #include <string.h>
 
@@ -11,7 +12,7 @@
 
 #define NAME_SIZE	256
 
-/* Prints a name as SQL writes it, without control characters. */
+/* Prints a name as an SQL identifier, without control characters. */
 static void
 print_name(const char *name, json_int_t oid)
 {
@@ -51,7 +52,10 @@ print_object(const json_t *object)
 	    " (unlogged: backups do not have its rows)" : "");
 }
 
-/* The time is rounded down, so that --to with it leaves the commit out. */
+/*
+ * The commit time is rounded down, so that restoring to the printed time
+ * excludes the commit.
+ */
 static void
 print_commit(const json_t *commit)
 {

@@ -1,5 +1,5 @@
 /*
- * table_backup.c - `backup list` for people.
+ * table_backup.c - prints the output of `backup list`.
  */
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #include "core/backup_outcome.h"
 #include "table_internal.h"
 
-/* Why the times that the archive covers are not called restorable, or NULL. */
+/* Returns a caveat if restoring the archived period may not work, or NULL. */
 static const char *
 doubt_about(const json_t *repository)
 {

@@ -1,7 +1,8 @@
 /*
- * control_backup.c - the commands about repositories and the work on them.
+ * control_backup.c - the control commands for repositories and backup jobs.
  *
- * Each is one step that can be repeated; failoverctl puts them together.
+ * Each command is a single step that can safely be repeated; failoverctl
+ * combines the steps.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -66,7 +67,10 @@ control_backup_news(struct request *r)
 
 /* ---- secrets ---- */
 
-/* The one that "mark" names, with the "secrets" that are given. */
+/*
+ * Reads the secret that the object's "mark" names, and merges the object's
+ * "secrets" into it.
+ */
 static int
 merge_secret(const struct request *r, const json_t *object,
     char secret[REPOSITORY_SECRET_MAX], char *errmsg)
@@ -77,7 +81,9 @@ merge_secret(const struct request *r, const json_t *object,
 
 	if (result == -ETIMEDOUT)
 		return -1;
-	/* All nodes may have lost it: then it is given anew. */
+	/*
+	 * If all nodes have lost the secret, the operator can supply it again.
+	 */
 	if (result != 0) {
 		secret[0] = '\0';
 		if (json_object_size(values) == 0)
@@ -102,7 +108,7 @@ secret_is_kept(void *arg, uint64_t mark, const char *error)
 		    r, EXIT_DONE, "", NULL, json_pack("{s:s}", "mark", text));
 }
 
-/* A member gets one; a client can only give one. */
+/* A member may fetch a secret; a client may only store one. */
 void
 control_backup_secret(struct request *r)
 {
@@ -141,7 +147,7 @@ request_repository(struct request *r, json_t *given)
 	return repository;
 }
 
-/* ---- what the program finds out ---- */
+/* ---- requests for failover-backup ---- */
 
 static void
 work_progress(void *arg, const char *text)
@@ -164,7 +170,10 @@ work_done(void *arg, const struct backup_reply *reply)
 		    reply->nearest_us != 0 ? backup_reply_json(&nearest) : NULL);
 }
 
-/* NULL: the request has its answer. */
+/*
+ * Returns the repositories that the work needs, or NULL after answering the
+ * request with an error.
+ */
 static json_t *
 repositories_for(struct request *r, const struct backup_request *work)
 {
@@ -213,7 +222,10 @@ control_backup_work(struct request *r)
 	if (work.repositories == NULL)
 		return;
 	work.spec = NULL;
-	/* Each host that is lost would cost a witness a connection timeout. */
+	/*
+	 * Tells a witness not to try the data nodes if none is connected,
+	 * because each lost host would cost a connection timeout.
+	 */
 	work.no_data_node = (struct optional_flag){ true,
 		status_linked_data_node(r->local) == NULL };
 	if (backup_process_start(r->parts->backups, &work, &callbacks, r, errmsg) == NULL)
@@ -223,7 +235,7 @@ control_backup_work(struct request *r)
 	json_decref(work.repositories);
 }
 
-/* ---- what the coordinator agrees to ---- */
+/* ---- changes of the replicated state ---- */
 
 static void
 agreed(void *arg, bool effect, const char *why)

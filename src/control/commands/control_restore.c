@@ -1,6 +1,6 @@
 /*
- * control_restore.c - the command `restore`: a copy is ordered, removed, or
- * accepted.  What follows from that is decide_restore.c's.
+ * control_restore.c - the control command `restore`, which requests, removes or
+ * accepts a restored copy.  decide_restore.c takes the subsequent steps.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,7 +61,9 @@ cancel(struct request *r)
 	request_agree(r, &command);
 }
 
-/* NULL, or why its node cannot become primary. */
+/*
+ * Returns why the node with the copy cannot become primary, or NULL if it can.
+ */
 static const char *
 why_not_promotable(const struct request *r, const struct member *member)
 {
@@ -79,7 +81,10 @@ why_not_promotable(const struct request *r, const struct member *member)
 	return NULL;
 }
 
-/* Without a primary that could archive what it has. */
+/*
+ * Accepts the copy without a switchover, and so without first archiving the
+ * primary's last commits.
+ */
 static void
 take_at_once(struct request *r)
 {

@@ -1,5 +1,6 @@
 /*
- * backup_outcome.c - reads the marks in the outcome of a backup, test or walk.
+ * backup_outcome.c - recognizes the fixed words in the outcome of a backup,
+ * restore test or verification.
  */
 #include "core/backup_outcome.h"
 

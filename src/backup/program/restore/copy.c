@@ -1,8 +1,8 @@
 /*
- * copy.c - the life of a restored copy: made, opened, closed, removed.
+ * copy.c - creates, starts, stops and removes a restored copy.
  *
- * Each verb may be repeated from wherever it broke off; a copy that is not whole
- * is made anew.
+ * Each request can be repeated after an interruption.  An incomplete copy is
+ * restored again from the start.
  */
 #include "copy.h"
 
@@ -68,7 +68,7 @@ copy_restore(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 		copy_note(copy, MISSING_WAL_FORMAT, restore_plan_read(plan).missing_wal);
 	if (warnings_summary(run, warning)[0] != '\0')
 		copy_note(copy, "%s", warning);
-	/* Only now is it known which PostgreSQL it needs. */
+	/* Only the restored files show which PostgreSQL version is needed. */
 	if (!copy->beside && postgres_locate(&copy->place.pg, &run->conf,
 	    run->errmsg) != 0)
 		return -1;
@@ -132,7 +132,10 @@ verb_open(struct backup_run *run)
 	    json_object() : NULL;
 }
 
-/* One that has crashed is recovered first: it must end with a checkpoint. */
+/*
+ * A crashed copy is started first, because it must end with a shutdown
+ * checkpoint.
+ */
 json_t *
 verb_close(struct backup_run *run)
 {

@@ -1,8 +1,8 @@
 /*
- * copy_directory.c - where a restored copy may be made.
+ * copy_directory.c - chooses and checks the directory of a restored copy.
  *
- * Must never accept a directory with anything in it, nor one inside the node's
- * database or a tablespace of it.
+ * The directory must be empty, and must not be inside the node's data directory
+ * or one of its tablespaces.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -20,7 +20,8 @@
 #include "lib/file.h"
 
 #define MB		(INT64_C(1024) * 1024)
-#define SPARE_BYTES	(128 * MB)	/* for WAL, and a tenth of the data */
+/* Space for WAL, needed in addition to the data size plus a tenth. */
+#define SPARE_BYTES	(128 * MB)
 #define OPEN_FILES	16
 #define ELSEWHERE	"Name an empty directory with --data-dir DIR, or " \
 	"another node with --node."
@@ -42,7 +43,7 @@ copy_choose_directory(struct backup_run *run, const char *given, const char *suf
 	    dir);
 }
 
-/* Both exist. */
+/* Returns true if path is the directory or is inside it.  Both must exist. */
 static bool
 is_inside(const char *path, const char *directory)
 {
@@ -56,7 +57,11 @@ is_inside(const char *path, const char *directory)
 	    (real[0][len] == '/' || real[0][len] == '\0');
 }
 
-/* True as well if a directory of that name has anything in it. */
+/*
+ * Returns true if an entry of the directory contains the path "around",
+ * following links.  If around is NULL, returns true if the directory has any
+ * entry or cannot be read.
+ */
 static bool
 has_entry(const char *directory, const char *around)
 {
@@ -86,7 +91,7 @@ is_in_use(const struct backup_run *run, const char *path)
 	    has_entry(run->conf.data_dir, path) || has_entry(links, path);
 }
 
-/* nftw() passes no argument to its callback. */
+/* This is global because nftw() passes no argument to its callback. */
 static int64_t used_bytes;
 
 static int
@@ -99,7 +104,10 @@ count_blocks(const char *path, const struct stat *st, int type, struct FTW *ftw)
 	return 0;
 }
 
-/* What a restore test uses on the disk of dir.  It gives way to a restore. */
+/*
+ * Returns the space that a restore test uses on the file system of dir.  That
+ * space counts as free, because a restore interrupts the test.
+ */
 static int64_t
 bytes_of_test(struct backup_run *run, const char *dir)
 {

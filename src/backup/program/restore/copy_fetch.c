@@ -1,8 +1,8 @@
 /*
- * copy_fetch.c - fills a copy's directory from the planned backup, or from another
- * backup if the planned one is damaged in the repository.
+ * copy_fetch.c - fills a copy's directory from the planned backup, or from
+ * another backup if the planned one is damaged in the repository.
  *
- * Must never let a restore test pass with another backup.
+ * A restore test must never pass by using another backup.
  */
 #include "../catalog.h"
 #include "copy.h"
@@ -20,7 +20,10 @@ open_branch(struct backup_run *run, size_t number, const json_t *plan, struct ti
 	    branch_read(branch, (uint32_t)planned.timeline) == 1;
 }
 
-/* Looks among the older backups first, and then in the second repository. */
+/*
+ * Changes the plan to another backup: an older one if possible, or else one in
+ * the second repository.
+ */
 static bool
 choose_another(struct catalog *catalog, json_t *plan)
 {
@@ -44,7 +47,10 @@ choose_another(struct catalog *catalog, json_t *plan)
 	return true;
 }
 
-/* Tablespaces are found by the version, and PG_VERSION may not be there yet. */
+/*
+ * The major version is passed in, because it is needed to find the tablespaces
+ * and PG_VERSION may not have been restored yet.
+ */
 static int
 remove_attempt(struct restored_copy *copy, unsigned major)
 {
@@ -61,7 +67,10 @@ fall_back(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 	struct backup_run *run = copy->run;
 	char why[ERRMSG_MAX];
 
-	/* The remedy comes last, because a long message loses its middle. */
+	/*
+	 * The advice comes last, because a long message is shortened in the
+	 * middle.
+	 */
 	shorten_format(why, sizeof(why), "backup %s is damaged in the repository"
 	    ": %s%s", restore_plan_read(plan).label, run->errmsg, copy->is_test ?
 	    "; replace it with failoverctl backup full" : "");

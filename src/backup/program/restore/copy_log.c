@@ -1,6 +1,6 @@
 /*
- * copy_log.c - what the log of a restored copy's server tells: how far recovery
- * has come, why the server has ended, and whether that can be put right.
+ * copy_log.c - reads the server log of a restored copy to find out how far
+ * recovery has got, why the server exited, and whether the cause can be fixed.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -16,7 +16,7 @@
 #define TAIL_SIZE	16384
 #define FULL_BYTES	(INT64_C(1024) * 1024)
 
-/* Reads the end of the log; "" if there is none. */
+/* Returns the end of the server log, or "" if there is no log. */
 static char *
 read_tail(const struct restored_copy *copy, char tail[TAIL_SIZE])
 {
@@ -25,7 +25,10 @@ read_tail(const struct restored_copy *copy, char tail[TAIL_SIZE])
 	size_t len = 0;
 
 	if (log != NULL) {
-		/* This fails for a short log, which is then read whole. */
+		/*
+		 * The seek fails for a short log, which is then read from the
+		 * start.
+		 */
 		(void)fseek(log, 1 - TAIL_SIZE, SEEK_END);
 		len = fread(tail, 1, TAIL_SIZE - 1, log);
 		(void)fclose(log);
@@ -34,7 +37,7 @@ read_tail(const struct restored_copy *copy, char tail[TAIL_SIZE])
 	return tail;
 }
 
-/* The text after the last occurrence of words, or NULL. */
+/* Returns the text after the last occurrence of words in log, or NULL. */
 static const char *
 after_last(const char *log, const char *words)
 {
@@ -53,7 +56,7 @@ copy_quoted(const char *text, char name[CONF_PATH_MAX])
 	return name;
 }
 
-/* ---- how far recovery has come ---- */
+/* ---- the progress of recovery ---- */
 
 lsn_t
 copy_log_position(const struct restored_copy *copy, uint64_t segment_bytes)
@@ -68,7 +71,10 @@ copy_log_position(const struct restored_copy *copy, uint64_t segment_bytes)
 	return file.from;
 }
 
-/* PostgreSQL writes "2026-03-01 02:30:07.25+05:30", whatever DateStyle is. */
+/*
+ * PostgreSQL logs the time as "2026-03-01 02:30:07.25+05:30", regardless of
+ * DateStyle.
+ */
 int64_t
 copy_log_last_commit_us(const struct restored_copy *copy)
 {
@@ -88,11 +94,12 @@ copy_log_last_commit_us(const struct restored_copy *copy)
 	return (timegm(&tm) - zone.tm_gmtoff) * SECOND_US + fraction_us;
 }
 
-/* ---- why the server has ended ---- */
+/* ---- why the server exited ---- */
 
 /*
- * The rest of the first line that has this word.  If the line ends with a colon,
- * pgBackRest gives its reason on the next line, which is joined to it.
+ * Returns the rest of the first log line that contains word.  If that line ends
+ * with a colon, the next line is joined to it, because pgBackRest gives the
+ * cause there.
  */
 static const char *
 find_message(char *log, const char *word, int *len)
@@ -127,7 +134,10 @@ copy_log_explain_exit(struct restored_copy *copy)
 	copy->blocked = strstr(read_tail(copy, log), "Tablespace/CREATE: ") != NULL;
 	for (i = 0; i < 3 && message == NULL; i++)
 		message = find_message(log, words[i], &len);
-	/* The log is on the same disk, and may lack the message. */
+	/*
+	 * The log is on the same disk, so a full disk may have prevented the
+	 * message.
+	 */
 	if (strstr(log, strerror(ENOSPC)) != NULL || (room >= 0 && room < FULL_BYTES))
 		return fail(copy->run->errmsg, "the disk of \"%s\" is full; make "
 		    "room, or name another place with --data-dir", copy->place.dir);
@@ -135,11 +145,11 @@ copy_log_explain_exit(struct restored_copy *copy)
 	    i == 1 ? "[" : "", len, message != NULL ? message : "");
 }
 
-/* ---- whether that can be put right ---- */
+/* ---- fixing the cause ---- */
 
 /*
- * A backup may carry a typing mistake that no restart has met yet, or a locale
- * that this host lacks.
+ * Removes the settings that PostgreSQL rejected.  A backup may contain a typo
+ * that no restart has revealed yet, or a locale that is missing on this host.
  */
 static bool
 drop_refused_parameters(struct restored_copy *copy, const char *log)
@@ -161,7 +171,10 @@ drop_refused_parameters(struct restored_copy *copy, const char *log)
 	return dropped;
 }
 
-/* Recovery stops by itself if the WAL has records of such a library. */
+/*
+ * Removes a preloaded library that cannot be loaded.  This is safe, because
+ * recovery stops if the WAL has records that need the library.
+ */
 static bool
 drop_missing_library(struct restored_copy *copy, const char *log)
 {
@@ -177,7 +190,9 @@ drop_missing_library(struct restored_copy *copy, const char *log)
 	return true;
 }
 
-/* On a new host, a tablespace that the WAL creates goes to its former path. */
+/*
+ * On a new host, a tablespace that the WAL creates goes to its original path.
+ */
 static bool
 make_tablespace_directory(struct restored_copy *copy, const char *log)
 {

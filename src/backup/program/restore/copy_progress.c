@@ -1,5 +1,5 @@
 /*
- * copy_progress.c - says every few seconds how far a restore has come.
+ * copy_progress.c - reports the progress of a restore every few seconds.
  *
  * pgBackRest reports nothing while it copies, so a thread measures the files.
  */
@@ -24,10 +24,13 @@ struct progress_watch {
 	sem_t ended;
 };
 
-/* nftw() passes no argument to its callback. */
+/* This is global because nftw() passes no argument to its callback. */
 static int64_t counted_bytes;
 
-/* A restore of hours is not to fill the terminal and the replicated log. */
+/*
+ * The pauses grow, so that a long restore does not flood the terminal and the
+ * replicated log.
+ */
 static int64_t
 next_pause_ms(int64_t last_ms)
 {

@@ -1,7 +1,9 @@
 /*
- * copy_server.c - starts, recovers and stops the PostgreSQL of a restored copy.
+ * copy_server.c - starts, recovers and stops the PostgreSQL server of a
+ * restored copy.
  *
- * That server must never make a link to a tablespace of the node's own database.
+ * That server must never create a link to a tablespace of the node's own
+ * database.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -22,7 +24,10 @@
 #define STOP_MS		3600000
 #define AUTO_CONF_ASIDE	COPY_AUTO_CONF ".restored"
 
-/* Neither starting nor recovering, as the last line of postmaster.pid says. */
+/*
+ * Returns true if postmaster.pid says that the server has finished startup and
+ * recovery.
+ */
 bool
 copy_server_is_ready(const struct postgres *pg, pid_t pid)
 {
@@ -43,7 +48,7 @@ copy_start(struct restored_copy *copy)
 
 	if (postgres_is_running(pg, &pid) && copy_server_is_ready(pg, pid))
 		return 0;
-	/* It was being stopped, or started, for a run that has been ended. */
+	/* A killed run may have left the server starting or stopping. */
 	if (postgres_stop_alone(pg, STOP_MS, copy->run->errmsg) != 0 ||
 	    postgres_free_pidfile(pg, copy->run->errmsg) != 0)
 		return -1;
@@ -84,8 +89,9 @@ copy_stop(struct restored_copy *copy)
 /* ---- recovery ---- */
 
 /*
- * PostgreSQL takes the first timeline after its target that has no history file.
- * What stands in them does not matter to that, and they go again.
+ * Creates or removes dummy history files, to make PostgreSQL choose the planned
+ * timeline.  PostgreSQL uses the first timeline after its target that has no
+ * history file, and ignores the contents of the files.
  */
 static int
 set_dummy_histories(struct restored_copy *copy, uint32_t from, bool planted)
@@ -105,7 +111,10 @@ set_dummy_histories(struct restored_copy *copy, uint32_t from, bool planted)
 	return 0;
 }
 
-/* Each new attempt goes on from the last restartpoint. */
+/*
+ * Starts recovery, and retries after fixable errors.  Each attempt continues
+ * from the last restartpoint.
+ */
 static int
 start_recovery(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)
 {
@@ -152,10 +161,15 @@ prepare_recovery(struct restored_copy *copy, const json_t *plan)
 	    .segment_bytes = control.segment_bytes, .reported_at = monotime_now() };
 	(void)lsn_parse(restore_plan_read(plan).value, &copy->replay.to);
 	copy_settings_read(copy, &control);
-	/* The limits may have been raised since the backup. */
+	/*
+	 * Limits such as max_connections may have been raised since the backup.
+	 */
 	if (postgres_read_control(&copy->run->pg, &control, errmsg) == 0)
 		(void)copy_settings_raise(copy, &control);
-	/* This file would override the settings that make the copy harmless. */
+	/*
+	 * postgresql.auto.conf would override the settings that isolate the
+	 * copy.
+	 */
 	if (rename(copy_path(path, data_dir, COPY_AUTO_CONF),
 	    copy_path(aside, data_dir, AUTO_CONF_ASIDE)) != 0 && errno != ENOENT)
 		return fail(errmsg, "could not rename \"%s\": %s", path,
@@ -168,8 +182,8 @@ prepare_recovery(struct restored_copy *copy, const json_t *plan)
 }
 
 /*
- * At first the server cannot make a link to a tablespace, so it ends if the WAL
- * creates one.
+ * The first attempt runs with pg_tblspc read-only, so the server exits if the
+ * WAL creates a tablespace.  Recovery then continues in a mount namespace.
  */
 int
 copy_recover(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)

@@ -1,5 +1,5 @@
 /*
- * copy_session.c - our own sessions in a restored copy.
+ * copy_session.c - failover-backup's database sessions in a restored copy.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,8 +9,8 @@
 #include "postgres/postgres_way_in.h"
 
 /*
- * Options at the start of a session override the settings of a database or
- * role.  pg_amcheck inherits them.
+ * Sets PGOPTIONS, because startup options override the settings of a database
+ * or role.  pg_amcheck inherits the variable.
  */
 static void
 override_database_settings(const struct restored_copy *copy)
@@ -43,7 +43,10 @@ connect_to(struct restored_copy *copy, const char *user, const char *database)
 	return NULL;
 }
 
-/* Either of the two standard databases may have been dropped or closed. */
+/*
+ * Falls back on template1, because the database postgres may have been dropped
+ * or may not allow connections.
+ */
 static PGconn *
 connect_as(struct restored_copy *copy, const char *user, const char *database)
 {

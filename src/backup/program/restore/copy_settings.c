@@ -1,10 +1,10 @@
 /*
  * copy_settings.c - the settings that a restored copy runs with.
  *
- * The copy gets the settings that its backup carries, so that whatever works on
- * the database works on the copy.  The table "exceptions" makes it harmless: it
- * must never be found by the cluster's clients, write to the archive, take rows
- * from subscriptions, or touch the files of the node's own server.
+ * The copy gets the settings of its backup, so that whatever works on the
+ * database also works on the copy.  The table "exceptions" isolates the copy:
+ * it must never be reached by the cluster's clients, write to the archive,
+ * consume rows from subscriptions, or touch the files of the node's own server.
  */
 #include <ctype.h>
 #include <fnmatch.h>
@@ -27,41 +27,52 @@
 #define DEFAULT_SLOTS		10
 #define SLOTS_MAX		262143	/* PostgreSQL's MAX_BACKENDS */
 
-/* A value of NULL leaves the parameter at its default, or to put_own(). */
+/*
+ * The parameters that are not taken from the backup.  If the value is NULL, the
+ * parameter keeps its default or is set by put_own().
+ */
 static const struct exception {
 	const char *pattern, *value;
 } exceptions[] = {
-	/* No client of the cluster may find the copy. */
+	/* The cluster's clients must not be able to reach the copy. */
 	{ "listen_addresses", "" }, { "port", NULL }, { "unix_socket_*", NULL },
 	{ "bonjour*", NULL }, { "ssl*", NULL },
 	/* These files belong to the node's own server. */
 	{ "data_directory", NULL }, { "config_file", NULL },
 	{ "hba_file", NULL }, { "ident_file", "/dev/null" },
 	{ "external_pid_file", NULL }, { "stats_temp_directory", NULL },
-	/* The copy archives nothing, follows nobody and has no standbys. */
+	/* The copy does not archive, has no primary and has no standbys. */
 	{ "archive_*", NULL }, { "restore_command", NULL },
 	{ "recovery_*", NULL }, { "primary_*", NULL },
 	{ "promote_trigger_file", NULL }, { "hot_standby", "off" },
 	{ "synchronous_standby_names", NULL },
 	{ "synchronized_standby_slots", NULL },
 	{ "sync_replication_slots", NULL }, { "wal_keep_size", NULL },
-	/* Nothing changes the copy or the outside world by itself. */
+	/*
+	 * No background process may change the copy or contact other systems.
+	 */
 	{ "max_worker_processes", "0" }, { "autovacuum", "off" },
 	{ "max_logical_replication_workers", "0" },
 	/* The huge pages are reserved for the node's own server. */
 	{ "huge_pages", "off" },
-	/* We read its log. */
+	/* copy_log.c has to be able to parse the server log. */
 	{ "logging_collector", NULL }, { "log_destination", NULL },
 	{ "log_min_messages", NULL }, { "log_line_prefix", NULL },
 	{ "log_error_verbosity", NULL }, { "lc_messages", "C" },
-	/* An accepted copy becomes a member, which pg_rewind may work on. */
+	/* An accepted copy becomes a member, which may later need pg_rewind. */
 	{ "wal_log_hints", "on" },
-	/* Accepting it waits for its shutdown, which begins a new WAL file. */
+	/*
+	 * Accepting the copy waits for its shutdown, which starts a new WAL
+	 * file; not zeroing that file saves time.
+	 */
 	{ "wal_init_zero", "off" },
 };
 #define EXCEPTION_COUNT	(sizeof(exceptions) / sizeof(exceptions[0]))
 
-/* These limit the number of subscriptions; the second exists from 18 on. */
+/*
+ * These parameters limit the number of subscriptions; the second is new in
+ * PostgreSQL 18.
+ */
 static const char *const origin_limits[] = { "max_replication_slots",
 	"max_active_replication_origins" };
 
@@ -87,7 +98,10 @@ get_number(const json_t *settings, const char *name, long long unset)
 	return value[0] != '\0' ? strtoll(value, NULL, 0) : unset;
 }
 
-/* A number without a unit counts in plain_bytes.  0 if it is not set. */
+/*
+ * Returns a size in bytes, or 0 if the parameter is not set.  plain_bytes is
+ * the unit of a plain number.
+ */
 static int64_t
 get_bytes(const json_t *settings, const char *name, int64_t plain_bytes)
 {
@@ -118,7 +132,10 @@ collect(void *settings, const char *name, const char *value)
 	set_text(settings, lower, value);
 }
 
-/* Returns whether the data directory has that file. */
+/*
+ * Adds the settings of a file in the data directory.  Returns true if the file
+ * exists.
+ */
 static bool
 collect_file(json_t *settings, const struct postgres *pg, const char *name)
 {
@@ -233,7 +250,10 @@ add_node_libraries(json_t *settings, const json_t *node)
 	json_decref(all);
 }
 
-/* PostgreSQL names the library as in the list, or by its whole path. */
+/*
+ * PostgreSQL's error names a library either as it is listed or by its full
+ * path.
+ */
 static bool
 is_same_library(const char *a, const char *b)
 {
@@ -294,8 +314,9 @@ copy_settings_allow_more_origins(struct restored_copy *copy)
 }
 
 /*
- * The copy shares memory and disk with the node's own server.  PostgreSQL
- * demands two WAL segments at least, which its defaults may not reach.
+ * Limits memory and WAL size, because the copy shares the host with the node's
+ * own server.  The WAL sizes must be at least two segments, which the defaults
+ * may not be.
  */
 static void
 bound_sizes(const struct restored_copy *copy, int64_t segment_bytes)
@@ -325,7 +346,10 @@ copy_settings_read(struct restored_copy *copy, const struct postgres_control *co
 	json_t *node = read_node_settings(&copy->run->pg);
 	json_t *settings = copy->settings = json_object();
 
-	/* An older or adopted backup may lack some of the files, or all. */
+	/*
+	 * An older or adopted backup may be missing some or all of the saved
+	 * files.
+	 */
 	if (!collect_file(settings, restored, SAVED_SETTINGS)) {
 		json_object_update(settings, node);
 		(void)collect_file(settings, restored, "postgresql.conf");
@@ -333,7 +357,10 @@ copy_settings_read(struct restored_copy *copy, const struct postgres_control *co
 		    SAVED_DIRECTORY "/postgresql.conf");
 	}
 	(void)collect_file(settings, restored, COPY_AUTO_CONF);
-	/* The agent has overridden this value, or there would be no backup. */
+	/*
+	 * The agent must have overridden wal_level=minimal, or no backup could
+	 * have been taken.
+	 */
 	if (strcasecmp(json_text(settings, "wal_level"), "minimal") == 0)
 		json_object_del(settings, "wal_level");
 	if (copy->beside)

@@ -1,9 +1,10 @@
 /*
- * copy_tablespaces.c - tablespaces that were made after the backup.
+ * copy_tablespaces.c - handles tablespaces that were created after the backup.
  *
- * Recovery makes them at the path that stands in the WAL, where the node's own
- * database has them.  So it runs in a mount namespace in which a directory of the
- * copy covers each such path, and afterwards the links are bent to those.
+ * Recovery creates them at the path recorded in the WAL, which the node's own
+ * database is using.  So recovery runs in a mount namespace in which a
+ * directory of the copy is mounted over each such path.  Afterwards the links
+ * in pg_tblspc are changed to point to those directories.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -26,7 +27,10 @@ cover_of(const struct restored_copy *copy, size_t number, char path[PATH_SIZE])
 	return path;
 }
 
-/* A tablespace may have been dropped since, and its directory removed. */
+/*
+ * Creates missing mount points: a tablespace may since have been dropped and
+ * its directory removed.
+ */
 static void
 make_mount_points(json_t *locations)
 {
@@ -88,7 +92,10 @@ write_own(const char *path, const char *text)
 	return result;
 }
 
-/* One that is not there is none of the node's; recovery says so if it needs it. */
+/*
+ * A location that does not exist is skipped, because the node's database cannot
+ * be using it.  Recovery reports an error if it needs the location.
+ */
 int
 copy_cover_tablespaces(const void *arg)
 {

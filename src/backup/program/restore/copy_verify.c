@@ -1,7 +1,8 @@
 /*
  * copy_verify.c - reads all data of a restored copy, to find damage.
  *
- * It changes the copy, so it must never be used on one that may be accepted.
+ * The check modifies the copy, so it must never run on a copy that may be
+ * accepted.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,13 +11,16 @@
 #include "copy.h"
 #include "postgres/postgres_way_in.h"
 
-/* The rows of each of the following queries are statements. */
+/* Each of the following queries returns SQL statements to be executed. */
 
-/* A prepared transaction would hold its locks for ever. */
+/* A prepared transaction would hold its locks forever. */
 #define END_PREPARED	"SELECT format('ROLLBACK PREPARED %L', gid) " \
 	"FROM pg_prepared_xacts WHERE database = current_database()"
 
-/* An event trigger may forbid DDL, and pg_upgrade leaves an old amcheck. */
+/*
+ * Event triggers are disabled because they may forbid DDL.  amcheck is updated
+ * because pg_upgrade leaves the old version installed.
+ */
 #define INSTALL_AMCHECK	"SELECT statement FROM (SELECT 1, " \
 	"format('ALTER EVENT TRIGGER %I DISABLE', evtname) " \
 	"FROM pg_event_trigger UNION ALL VALUES " \
@@ -24,7 +28,10 @@
 	"(3, 'ALTER EXTENSION amcheck UPDATE')) AS list (step, statement) " \
 	"ORDER BY step"
 
-/* pg_dump would need a lock on every partition at once. */
+/*
+ * Tables are read one by one, because pg_dump would lock all partitions at
+ * once.
+ */
 #define READ_TABLES	"SELECT format('COPY (TABLE ONLY %s) TO " \
 	"''/dev/null''', oid::regclass) FROM pg_class WHERE relkind IN " \
 	"('r', 'm') AND relpersistence = 'p' AND relispopulated " \

@@ -1,9 +1,10 @@
 /*
- * former_backups.c - how a lost cluster took its backups, so that `backup setup`
- * continues in the same way in the restored cluster.
+ * former_backups.c - records a lost cluster's backup setup, so that `backup
+ * setup` can continue it in the restored cluster.
  *
- * The backup has the schedule and retention of its own time.  A witness that has
- * survived knows of later changes.  The file has no secret, only the mark of one.
+ * A backup contains the schedule and retention as they were when it was taken;
+ * a surviving witness knows of later changes.  The record contains no secrets,
+ * only their marks.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,10 +18,14 @@
 #include "net/password.h"
 #include "new_cluster.h"
 
-/* In the data directory, so that every clone has it. */
+/* The file is in the data directory, so that every clone has it. */
 #define FORMER_FILE	"failoverd.former-backups"
 
-/* A new host may reach the repository by another name, or have a copy of it. */
+/*
+ * Returns the index of the repository that best matches the one restored from.
+ * The new host may reach the repository under another name, or have a copy of
+ * it.
+ */
 static size_t
 find_restored(const json_t *list, const struct pgbackrest *repo)
 {
@@ -44,7 +49,10 @@ find_restored(const json_t *list, const struct pgbackrest *repo)
 	return best;
 }
 
-/* add-witness calls the host user@w1.example.org w1. */
+/*
+ * Returns the location to use in `backup setup`.  A host such as
+ * user@w1.example.org becomes w1, the name that add-witness gives it.
+ */
 static json_t *
 place_for_setup(const struct pgbackrest *repo, const char *former)
 {
@@ -67,7 +75,7 @@ describe_restored(json_t *one, const struct pgbackrest *repo)
 {
 	json_t *options = json_deep_copy(json_object_get(repo->given, "options"));
 
-	/* These served only the restore. */
+	/* These options were needed only for the restore. */
 	json_object_del(options, "cmd-ssh");
 	json_object_del(options, "host-port");
 	json_object_del(options, "host-user");

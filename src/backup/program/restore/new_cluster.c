@@ -1,6 +1,7 @@
 /*
- * new_cluster.c - `init --from-repository`: the data directory of a new cluster's first
- * node, with the configuration and the settings of the one that is lost.
+ * new_cluster.c - `init --from-repository`: restores the data directory of a
+ * new cluster's first node, with the configuration and settings of the lost
+ * cluster.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -14,10 +15,13 @@
 #include "lib/clock.h"
 #include "new_cluster.h"
 
-/* Nodes of the old cluster may have had timelines that they never archived. */
+/*
+ * This many timeline numbers are skipped, because nodes of the lost cluster may
+ * have had timelines that they never archived.
+ */
 #define TIMELINES_SKIPPED	16
 
-/* The one that has the cluster's name, or the only one. */
+/* Chooses the stanza that is named after the cluster, or the only stanza. */
 static int
 choose_stanza(struct backup_run *run, struct pgbackrest *repo)
 {
@@ -47,7 +51,10 @@ choose_stanza(struct backup_run *run, struct pgbackrest *repo)
 	    "several databases: %s", repo->spec.place, names);
 }
 
-/* The agent there lets nobody in but the members of the cluster that is lost. */
+/*
+ * Sets a hint for a repository on another host.  The agent there accepts only
+ * members of the lost cluster, so a new host needs SSH.
+ */
 static json_t *
 explain_host(struct backup_run *run, const struct place *place)
 {
@@ -117,7 +124,10 @@ raise_limit(struct backup_run *run, const char *name, const char *builtin,
 	return result;
 }
 
-/* These limits may have been raised after the backup saved the settings. */
+/*
+ * Raises the limits that the restored data exceed; they may have been raised
+ * after the backup saved the settings.
+ */
 static int
 raise_limits(struct backup_run *run, json_t *notes)
 {
@@ -132,7 +142,10 @@ raise_limits(struct backup_run *run, json_t *notes)
 	    restored_count_origins(&run->pg), notes);
 }
 
-/* The turn in its history lets the new cluster use the same repository. */
+/*
+ * The restore is recorded in the timeline history, which lets the new cluster
+ * keep using the same repository.
+ */
 static int
 restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
     json_t *result)
@@ -200,7 +213,10 @@ kill_group(int number)
 	(void)kill(0, SIGKILL);
 }
 
-/* pgBackRest must not go on writing when the next agent starts another restore. */
+/*
+ * Kills the process group when the agent dies, so that pgBackRest is not still
+ * writing when the next agent starts another restore.
+ */
 static void
 end_with_agent(void)
 {
@@ -208,7 +224,10 @@ end_with_agent(void)
 		(void)prctl(PR_SET_PDEATHSIG, SIGTERM);
 }
 
-/* Two equal plans give the same database, so the plan names the archive's end. */
+/*
+ * Completes the plan for a dry run.  The plan includes the end of the archive,
+ * so that equal plans always restore the same data.
+ */
 static json_t *
 preview(struct backup_run *run, struct catalog *catalog, json_t *plan)
 {
@@ -216,7 +235,10 @@ preview(struct backup_run *run, struct catalog *catalog, json_t *plan)
 
 	if (new_cluster_check_tablespaces(&catalog->repo, restore_plan_read(plan).label) != 0)
 		return NULL;
-	/* The data of an earlier attempt take up the room until they are removed. */
+	/*
+	 * The space check is skipped while the data of an earlier attempt still
+	 * occupy the disk.
+	 */
 	if (!run->request.is_retry && copy_check_space(
 	    run, run->conf.data_dir, restore_plan_read(plan).bytes) != 0)
 		return NULL;

@@ -1,5 +1,6 @@
 /*
- * new_cluster.h - the work of failover-backup when all data nodes are lost.
+ * new_cluster.h - the parts of failover-backup that are used when all data
+ * nodes are lost.
  */
 #ifndef FAILOVER_BACKUP_FOUND_H
 #define FAILOVER_BACKUP_FOUND_H
@@ -14,19 +15,26 @@ json_t	*verb_try_start(struct backup_run *run);
 
 /* ---- former_backups.c ---- */
 /*
- * Records the lost cluster's repositories in the data directory, the one of
- * engine first, and returns their list.  saved is the backup's cluster.json, or
- * NULL.
+ * Records the lost cluster's repositories in the data directory, with repo
+ * first, and returns their list.  saved is the backup's cluster.json, or NULL.
  */
 json_t	*former_backups_write(const struct pgbackrest *repo, const json_t *saved,
 	    int64_t saved_us);
-/* {"repositories"} for `backup setup`; {} unless this cluster was restored. */
+/*
+ * Returns the lost cluster's repository_list for `backup setup`, or {} if this
+ * cluster was not restored.
+ */
 json_t	*verb_former(struct backup_run *run);
-/* What this node knew of the repositories when it left its former cluster. */
+/*
+ * Returns the repositories that this node saved when it left its former
+ * cluster.
+ */
 json_t	*verb_kept(struct backup_run *run);
 
 /* ---- window_estimate.c ---- */
-/* era_measure(), or an estimate on a node that cannot read WAL. */
+/*
+ * Calls branch_measure(), or makes an estimate on a node that cannot read WAL.
+ */
 int	branch_measure_or_estimate(const struct timeline_branch *branch, struct recovery_window *window);
 bool	branch_can_measure(const struct backup_run *run);
 

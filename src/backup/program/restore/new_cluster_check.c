@@ -1,9 +1,10 @@
 /*
- * new_cluster_check.c - can this host run the database of a lost cluster?
+ * new_cluster_check.c - checks that this host can run the database of a lost
+ * cluster.
  *
- * What can be known before the restore is checked before it, because a restore
- * may take hours.  The configuration is tried by PostgreSQL itself afterwards;
- * that server must never be reached by a client, archive WAL or run a job.
+ * As much as possible is checked before the restore, which may take hours.
+ * Afterwards PostgreSQL is started once to test the configuration.  That server
+ * must never accept a client, archive WAL or run a background job.
  */
 #include <pwd.h>
 #include <stdio.h>
@@ -63,7 +64,10 @@ new_cluster_check_version(struct backup_run *run, unsigned major)
 	    "is a directory of PostgreSQL %lu", major, dir, named);
 }
 
-/* The manifest has a line pg_tblspc/OID={"path":...} for each tablespace. */
+/*
+ * Adds a tablespace's path to paths if it is not writable.  The backup manifest
+ * has a line pg_tblspc/OID={"path":...} for each tablespace.
+ */
 static void
 note_unwritable(const char *line, char paths[ERRMSG_MAX / 2])
 {
@@ -77,7 +81,10 @@ note_unwritable(const char *line, char paths[ERRMSG_MAX / 2])
 	path = json_text(target, "path");
 	nearest_directory(path, there);
 	typed_quote(path, quoted, sizeof(quoted) - 2);
-	/* The paths that do not fit are named by the next attempt. */
+	/*
+	 * Paths that do not fit in the message are reported on the next
+	 * attempt.
+	 */
 	if (path[0] == '/' && access(there, W_OK | X_OK) != 0 &&
 	    strlen(paths) + strlen(quoted) + 2 <= ERRMSG_MAX / 2)
 		(void)stpcpy(stpcpy(paths + strlen(paths), " "), quoted);
@@ -94,7 +101,10 @@ new_cluster_check_tablespaces(struct pgbackrest *repo, const char *label)
 
 	snprintf(file, sizeof(file), "backup/%s/%s/backup.manifest",
 	    repo->spec.stanza, label);
-	/* If this file is damaged, the restore can still use its second copy. */
+	/*
+	 * A damaged manifest is not an error, because the restore can use its
+	 * second copy.
+	 */
 	if (program_run(repo->run, argv, &manifest) == 0)
 		for (rest = manifest; rest != NULL;)
 			note_unwritable(strsep(&rest, "\n"), paths);
@@ -109,7 +119,10 @@ new_cluster_check_tablespaces(struct pgbackrest *repo, const char *label)
 
 /* ---- after the restore ---- */
 
-/* Of an invalid setting, the first line of the log says more than FATAL does. */
+/*
+ * For an invalid setting, the first LOG line is more informative than the FATAL
+ * line.
+ */
 static int
 explain_failed_start(struct backup_run *run, const char *log)
 {

@@ -1,14 +1,14 @@
 /*
- * plan.c - from the point that somebody asks for to a backup, a timeline and the
- * target of a recovery.
+ * plan.c - chooses the backup, timeline and recovery target for a requested
+ * point.
  *
- * Must never leave the choice of a backup to the engine, which would take one of
- * a line that was given up; nor plan a recovery that ends wherever the WAL does,
- * when it can know better.
+ * pgBackRest must never choose the backup, because it might pick one from an
+ * abandoned timeline.  Recovery is given an exact target whenever one can be
+ * determined, instead of running to the end of the WAL.
  *
- * A time or a transaction becomes the LSN of the last commit before it.  With
- * recovery_target_time or _xid, PostgreSQL would replay everything up to the next
- * commit, and DROP DATABASE destroys its database before it commits.
+ * A time or a transaction is converted to the LSN of the last commit before it.
+ * With recovery_target_time or _xid, PostgreSQL would replay everything up to
+ * the next commit, and DROP DATABASE destroys its database before it commits.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -28,13 +28,17 @@ struct plan_search {
 	bool blind;
 	struct timeline_branch branch;
 	struct recovery_window window;
-	int64_t time_us;		/* asked for; 0 = another kind of point */
-	int64_t earlier_us, later_us;	/* the nearest that work */
+	/* requested time, or 0 for other targets */
+	int64_t time_us;
+	int64_t earlier_us, later_us;	/* nearest restorable times */
 	char missing[WAL_NAME_MAX];	/* the first WAL file of a gap, or "" */
 	json_t *plan;
 };
 
-/* An older backup leads to the same point, with more WAL to replay. */
+/*
+ * Replaces a damaged backup with an older intact one, which reaches the same
+ * point by replaying more WAL.
+ */
 static const struct backup *
 prefer_sound(const struct plan_search *s, const struct backup *chosen)
 {
@@ -52,7 +56,10 @@ span_of(const struct plan_search *s, lsn_t from, lsn_t to)
 	return (struct wal_span){ &s->branch, from, to, s->window.reach };
 }
 
-/* The last backup of the stretch that was over at that time and place. */
+/*
+ * Returns the window's newest usable backup that ended before the given time
+ * and LSN.
+ */
 static const struct backup *
 choose_backup(const struct plan_search *s, int64_t time_us, lsn_t lsn)
 {
@@ -67,7 +74,10 @@ choose_backup(const struct plan_search *s, int64_t time_us, lsn_t lsn)
 	return prefer_sound(s, backup);
 }
 
-/* kind: of recovery_target.  Returns 1. */
+/*
+ * Creates s->plan; kind says which recovery_target parameter applies.  Returns
+ * 1.
+ */
 static int
 make_plan(struct plan_search *s, const struct backup *backup, const char *kind,
     const char *value, int64_t at_us)
@@ -99,7 +109,7 @@ plan_to_record(struct plan_search *s, struct wal_record record, const char *kind
 	    lsn_format(record.lsn, text), record.at_us);
 }
 
-/* Plans for the last commit before limit; see wal_find_stop(). */
+/* Plans a restore to the last commit before limit; see wal_find_stop(). */
 static int
 plan_before(struct plan_search *s, lsn_t limit, uint32_t dropper, int64_t at_us)
 {
@@ -142,7 +152,10 @@ plan_to_time(struct plan_search *s)
 	    next.detail != 0 ? next.xid : 0, s->time_us);
 }
 
-/* plan_complete() does the rest. */
+/*
+ * Plans a restore to a time without reading WAL.  plan_complete() determines
+ * the exact target later.
+ */
 static int
 plan_without_wal(struct plan_search *s)
 {
@@ -159,7 +172,7 @@ plan_without_wal(struct plan_search *s)
 	    text, s->time_us);
 }
 
-/* ---- is it in this stretch?  1, 0 or -1 ---- */
+/* ---- trying one window: 1 = planned, 0 = not in it, -1 = error ---- */
 
 static int
 try_time(struct plan_search *s)
@@ -200,7 +213,10 @@ try_lsn(struct plan_search *s, lsn_t lsn)
 	return plan_to_record(s, (struct wal_record){ lsn, 0 }, "before");
 }
 
-/* A backup with no commit since has the same, and it is the one to be tested. */
+/*
+ * If no commit follows the newest backup, that backup is still chosen, so that
+ * a restore test checks it.
+ */
 static int
 try_latest(struct plan_search *s)
 {
@@ -269,7 +285,7 @@ try_window(struct plan_search *s)
 	return found != 1 ? found : plan_to_record(s, record, "through");
 }
 
-/* ---- it is in none ---- */
+/* ---- refusing a target that is in no window ---- */
 
 static void
 refuse_time(struct plan_search *s)
@@ -346,7 +362,10 @@ plan_restore(struct catalog *catalog, const json_t *to, bool blind)
 	return s.plan;
 }
 
-/* A blind plan could not know that the WAL ends before its time. */
+/*
+ * Handles a target time after the end of the WAL, which a plan made without
+ * reading WAL could not detect.
+ */
 static int
 accept_early_end(struct plan_search *s)
 {

@@ -1,7 +1,8 @@
 /*
- * plan_fallback.c - chooses another backup for a plan whose backup is unreadable.
+ * plan_fallback.c - chooses another backup for a plan whose backup is
+ * unreadable.
  *
- * Must never change the point to which the plan restores.
+ * The point to which the plan restores must never change.
  */
 #include <string.h>
 
@@ -32,12 +33,14 @@ plan_change_backup(json_t *plan, const struct backup *from,
 	char text[LSN_TEXT_MAX];
 	lsn_t target;
 
-	/* Without an LSN, recovery has to get to the end of the other backup. */
+	/*
+	 * If the plan has no LSN, the target is the end of the original backup.
+	 */
 	if (lsn_parse(restore_plan_read(plan).value, &target) != 0)
 		target = from->stop;
 	if (!leads_to_target(branch, to, target))
 		return false;
-	/* "immediate" would now mean the end of an earlier backup. */
+	/* With the new backup, "immediate" would stop at an earlier point. */
 	if (strcmp(restore_plan_read(plan).kind, "immediate") == 0 &&
 	    !RULE_OFF("fallback-same-point")) {
 		MESSAGE_SET(restore_plan, plan, kind, "before");
@@ -53,9 +56,10 @@ plan_change_backup(json_t *plan, const struct backup *from,
 }
 
 /*
- * The incremental backups of one full backup share most of their files, and each
- * attempt can take hours.  So only one of them is tried, and then the full backup.
- * Their labels consist of its label, an underscore and their own time.
+ * The incremental backups of one full backup share most of their files, and
+ * each attempt can take hours.  So only one of them is tried, and then the full
+ * backup.  An incremental backup's label is the full backup's label, an
+ * underscore and a time.
  */
 static bool
 is_worth_trying(const struct backup *backup, const struct backup *failed)

@@ -1,8 +1,9 @@
 /*
- * restore_find.c - `restore --find`: which part of the archive is read, the
- * names of databases and schemas, and which commits are listed.
+ * restore_find.c - `restore --find`: chooses which WAL to read and which
+ * commits to list, and looks up the names of databases and schemas.
  *
- * Must always say how far back it has looked, and how much it has left out.
+ * The result must always say how far back the search went and how much was left
+ * out.
  */
 #include <fnmatch.h>
 #include <stdio.h>
@@ -14,10 +15,11 @@
 #include "postgres/postgres_way_in.h"
 
 #define FIRST_LOOK_BYTES	(UINT64_C(2) << 30U)
-#define FIRST_LOOK_FILES	16	/* at least */
+/* minimum WAL files in the first pass */
+#define FIRST_LOOK_FILES	16
 #define COMMITS_MAX		100
-#define OBJECTS_MAX		10	/* of a commit */
-#define ANSWER_BYTES		200000	/* the control socket takes 256 kB */
+#define OBJECTS_MAX		10	/* objects listed per commit */
+#define ANSWER_BYTES		200000	/* the control socket allows 256 kB */
 #define PUBLIC_SCHEMA		2200
 #define KEY_SIZE		48
 #define TEXT_SIZE		1024
@@ -27,10 +29,11 @@ struct drop_finder {
 	struct timeline_branch branch;
 	char pattern[TEXT_SIZE];
 	int64_t since_us, until_us;	/* 0 = not given */
-	json_t *names;		/* "0/DATABASE" and "DATABASE/SCHEMA", by OID */
+	/* Names by OID, under the keys "0/DATABASE" and "DATABASE/SCHEMA". */
+	json_t *names;
 	json_t *commits;	/* newest first */
-	size_t losses;		/* the commits among them that are no rewrites */
-	int64_t from_us, to_us;	/* what has been searched */
+	size_t losses;		/* number of commits that drop or truncate */
+	int64_t from_us, to_us;	/* the period that was searched */
 	bool has_older;
 	int window_count, gaps;
 };
@@ -44,7 +47,10 @@ name_key(json_int_t database, json_int_t oid, char key[KEY_SIZE])
 	return key;
 }
 
-/* Closes conn.  Without a server, only the names from the WAL are known. */
+/*
+ * Reads the names of databases or schemas, and closes conn.  If the server is
+ * down, only names found in the WAL are known.
+ */
 static void
 ask_names(struct drop_finder *f, PGconn *conn, json_int_t database)
 {
@@ -71,7 +77,10 @@ name_of(const struct drop_finder *f, json_int_t database, json_int_t oid)
 	    oid == PUBLIC_SCHEMA ? json_string("public") : json_null();
 }
 
-/* False if the database has been asked for its schemas, or is gone. */
+/*
+ * Returns true once for each database, if its schemas still have to be looked
+ * up.
+ */
 static bool
 first_visit(struct drop_finder *f, json_int_t database)
 {
@@ -81,7 +90,10 @@ first_visit(struct drop_finder *f, json_int_t database)
 	    json_object_set_new(f->names, key, json_null()) == 0;
 }
 
-/* Commits come newest first, so a drop supplies the name for earlier ones. */
+/*
+ * Adds database and schema names to a commit.  Commits come newest first, so a
+ * drop supplies the name for earlier commits.
+ */
 static void
 add_names(struct drop_finder *f, json_t *commit)
 {
@@ -127,7 +139,10 @@ remove_quotes(char *text)
 	return text;
 }
 
-/* An object without a name, or without a schema's, may be the one sought. */
+/*
+ * Matches an object against the pattern.  An unknown object name or schema name
+ * counts as a match, because it may be the one the user wants.
+ */
 static bool
 matches(const struct drop_finder *f, const json_t *commit, const json_t *object)
 {
@@ -142,7 +157,10 @@ matches(const struct drop_finder *f, const json_t *commit, const json_t *object)
 	snprintf(full, sizeof(full), "%s.%s.%s\n%s.%s", database,
 	    json_text(object, "schema"), name, database, name);
 	snprintf(glob, sizeof(glob), "*%s*", f->pattern);
-	/* "post" is not meant to find everything in the database postgres. */
+	/*
+	 * Databases and schemas must match exactly: "post" should not find
+	 * everything in the database postgres.
+	 */
 	if (dot == NULL) {
 		if (strcasecmp(f->pattern, database) == 0 ||
 		    strcasecmp(f->pattern, json_text(object, "schema")) == 0)
@@ -165,7 +183,10 @@ is_loss(const json_t *commit)
 	return false;
 }
 
-/* Puts the objects that match first, and shortens the list.  False: none does. */
+/*
+ * Moves the matching objects to the front and shortens the list.  Returns false
+ * if no object matches.
+ */
 static bool
 choose_objects(const struct drop_finder *f, json_t *commit)
 {
@@ -228,7 +249,10 @@ search_span(struct drop_finder *f, const struct wal_span *span, lsn_t floor)
 	return result;
 }
 
-/* Moves *edge to the first commit after the time, or to the span's end. */
+/*
+ * Sets *edge to the first commit after the given time, or to the end of the
+ * span.
+ */
 static int
 cut_at(const struct wal_span *span, int64_t time_us, lsn_t *edge)
 {
@@ -245,7 +269,7 @@ has_enough(const struct drop_finder *f)
 	return f->since_us == 0 ? f->losses > 0 : f->losses >= COMMITS_MAX;
 }
 
-/* Searches backwards in parts that double in size. */
+/* Searches a window backwards, in parts that double in size. */
 static int
 search_window(struct drop_finder *f, const struct recovery_window *window)
 {
@@ -309,7 +333,10 @@ search_repository(struct drop_finder *f, size_t number)
 	    catalog.repo.spec.place);
 }
 
-/* Rewrites get only the room that drops and truncations leave. */
+/*
+ * Builds the result.  Rewrites are listed only as far as drops and truncations
+ * leave space.
+ */
 static json_t *
 answer_of(const struct drop_finder *f)
 {

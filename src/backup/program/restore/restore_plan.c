@@ -1,6 +1,6 @@
 /*
- * restore_plan.c - before a restore: from which repository, on which node, into
- * which directory; and before it is accepted, what that costs.
+ * restore_plan.c - chooses the repository, the node and the directory for a
+ * restore, and lists the logical slots that accepting it would remove.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -12,7 +12,7 @@
 #include "copy.h"
 #include "lib/clock.h"
 
-/* ---- where ---- */
+/* ---- choosing the node ---- */
 
 json_t *
 verb_room(struct backup_run *run)
@@ -38,7 +38,10 @@ try_node(struct backup_run *run, const char *node, json_t *plan)
 	return room != NULL && json_object_update_new(plan, room) == 0;
 }
 
-/* Here, where the operator is, if it fits; else on a standby. */
+/*
+ * Prefers the node where the command was run, and otherwise a standby with
+ * enough space.
+ */
 static int
 choose_node(struct backup_run *run, json_t *plan)
 {
@@ -62,7 +65,7 @@ choose_node(struct backup_run *run, json_t *plan)
 	return run_fail_hint(run, hint, "%s", errmsg);
 }
 
-/* ---- from where ---- */
+/* ---- choosing the repository ---- */
 
 void
 archive_current_wal(struct backup_run *run)
@@ -80,7 +83,10 @@ archive_current_wal(struct backup_run *run)
 	json_decref(done);
 }
 
-/* A time of long ago needs nothing of the primary. */
+/*
+ * Plans a restore from one repository.  The primary is asked to archive its
+ * current WAL file only if the archive does not yet cover the target.
+ */
 static json_t *
 plan_from(struct backup_run *run, size_t number, bool *marked)
 {
@@ -102,8 +108,9 @@ plan_from(struct backup_run *run, size_t number, bool *marked)
 }
 
 /*
- * *plan stops at a WAL file that the first repository lacks.  Replaces *plan and
- * returns true if the second repository leads to a later commit.
+ * Called when *plan stops at a WAL file that is missing from the first
+ * repository.  Replaces *plan and returns true if the second repository reaches
+ * a later commit.
  */
 static bool
 second_goes_further(struct backup_run *run, json_t **plan)
@@ -159,9 +166,9 @@ verb_plan(struct backup_run *run)
 	return NULL;
 }
 
-/* ---- what accepting costs ---- */
+/* ---- the consequences of accepting a copy ---- */
 
-/* Without a primary nobody knows. */
+/* Lists the logical replication slots, which only the primary knows. */
 json_t *
 verb_weigh(struct backup_run *run)
 {

@@ -1,6 +1,6 @@
 /*
- * test_restore.c - the test of a restore: the last backup is restored, recovered to the
- * end of the archive, read through and removed.
+ * test_restore.c - the restore test: restores the last backup, recovers it to
+ * the end of the archive, reads all its data and removes it.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 
 #define TEST_PORT	"15433"
 #define NICEST		19
-#define IO_LOWEST	(2 << 13 | 7)	/* best effort, last */
+#define IO_LOWEST	(2 << 13 | 7)	/* best-effort class, lowest priority */
 
 static int
 ask_query(struct restored_copy *copy, const struct repository_spec *spec)
@@ -42,7 +42,9 @@ examine(struct restored_copy *copy, const struct repository_spec *spec, const ch
 	return spec->query[0] != '\0' ? ask_query(copy, spec) : 0;
 }
 
-/* What an interrupted test has left does not count as used room. */
+/*
+ * Checks the free space, after removing any leftovers of an interrupted test.
+ */
 static int
 check_space(struct backup_run *run, const char *dir, const json_t *plan)
 {
@@ -57,8 +59,9 @@ check_space(struct backup_run *run, const char *dir, const json_t *plan)
 }
 
 /*
- * Fails the test if the WAL file that was missing at its start is still missing.
- * We look twice because, after a failover, a file can be archived a little late.
+ * Fails the test if the WAL file that was missing at its start is still
+ * missing.  The archive is checked twice because a file can be archived late
+ * after a failover.
  */
 static int
 check_gap(struct catalog *catalog, const json_t *plan)
@@ -91,7 +94,9 @@ verb_test(struct backup_run *run)
 
 	(void)setpriority(PRIO_PROCESS, 0, NICEST);
 	(void)syscall(SYS_ioprio_set, 1, 0, IO_LOWEST);
-	/* Only a later WAL file shows that the newest ones are missing. */
+	/*
+	 * A missing WAL file can be detected only if a later file is archived.
+	 */
 	archive_current_wal(run);
 	if (catalog_open(run, (size_t)run->request.number,
 	    &catalog) != 0 || (plan = plan_restore(&catalog, NULL, false)) == NULL)
@@ -108,7 +113,7 @@ verb_test(struct backup_run *run)
 		data = backup_result_json(&(struct backup_result){
 		    .text = text });
 	}
-	/* If that fails the agent tries again, and says why. */
+	/* If the removal fails, the agent retries it and logs the error. */
 	(void)restored_discard(&run->pg, RESTORED_TEST, errmsg);
 	json_decref(plan);
 	return data;

@@ -1,8 +1,9 @@
 /*
- * timeline_branch.c - the times to which the backups and the WAL of a repository lead.
+ * timeline_branch.c - finds the times that a repository's backups and WAL can
+ * restore.
  *
- * Must never offer a time beyond the last commit that it has seen, unless the
- * database is known to have ended there.
+ * A time after the last archived commit must never be offered, unless the
+ * branch is known to have had no later commits.
  */
 #include <stdlib.h>
 
@@ -120,7 +121,7 @@ branch_measure(const struct timeline_branch *branch, struct recovery_window *win
 	    wal_segment_begin(branch->end.left_end, segments->segment_bytes).value &&
 	    branch->end.at_us > window->to_us)
 		window->to_us = branch->end.at_us;
-	/* All of it lies before the restore with which the era began. */
+	/* The whole window lies before the restore that started this branch. */
 	else if (window->to_us == begin_us)
 		window->to_us = 0;
 	return 0;

@@ -1,8 +1,9 @@
 /*
- * window_estimate.c - the times that can be restored, on a node without a database.
+ * window_estimate.c - estimates the restorable times on a node without a
+ * database.
  *
- * Such a node cannot read WAL.  It takes the time at which the last WAL file was
- * archived for the time of the last commit, and `backup list` says so.
+ * Such a node cannot read WAL.  It uses the time at which the last WAL file was
+ * archived in place of the last commit time, and `backup list` says so.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,7 +60,9 @@ branch_measure_or_estimate(const struct timeline_branch *branch, struct recovery
 	if (find_archive_time(branch->catalog, wal_name(lineage_file(&branch->lineage,
 	    last, bytes), bytes, name), &window->to_us) != 0)
 		return -1;
-	/* An accepted restore has ended the era, after all WAL was archived. */
+	/*
+	 * An accepted restore ended this branch after all its WAL was archived.
+	 */
 	if (lsn_is_known(branch->end.left_end) && window->reach.value >=
 	    wal_segment_begin(branch->end.left_end, bytes).value)
 		window->to_us = branch->end.at_us;

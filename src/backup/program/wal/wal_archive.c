@@ -1,7 +1,7 @@
 /*
  * wal_archive.c - fetches segments from the archive and reads their records.
  *
- * Must never take damaged WAL for WAL without commits.
+ * Damaged WAL must never be mistaken for WAL without commits.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -14,9 +14,12 @@
 
 #define CACHE_FILES	4
 #define CACHE_BYTES	(UINT32_C(64) * 1024 * 1024)
-#define PROGRESS_EVERY	64	/* files */
+#define PROGRESS_EVERY	64	/* files between progress lines */
 
-/* The files are unlinked already.  A free slot has timeline 0. */
+/*
+ * The cached WAL files are open but already unlinked.  A free slot has timeline
+ * 0.
+ */
 static struct cached_segment {
 	struct wal_range file;
 	int fd;
@@ -55,7 +58,9 @@ distance(const struct cached_segment *slot, struct wal_range file)
 	    llabs((long long)(slot->file.from.value - file.from.value));
 }
 
-/* Returns a descriptor that belongs to the cache, or -1. */
+/*
+ * Fetches a WAL file.  Returns a descriptor that belongs to the cache, or -1.
+ */
 static int
 fetch(struct catalog *catalog, struct wal_range file)
 {
@@ -163,7 +168,10 @@ read_segment(struct archive_reader *r, lsn_t begin)
 		valid = pread(fd, page, first.page_bytes, at) ==
 		    (ssize_t)first.page_bytes &&
 		    wal_walk_page(&r->walk, page, begin.value + at, &first);
-	/* Only in the last segment may the WAL simply end. */
+	/*
+	 * An invalid page is the normal end of the WAL only in the last
+	 * segment.
+	 */
 	if (!valid && file.to.value < r->span->reach.value)
 		r->error = "it is damaged";
 	return r->error == NULL ? 0 : fail(catalog->repo.run->errmsg, "could "

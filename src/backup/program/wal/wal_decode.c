@@ -1,7 +1,8 @@
 /*
  * wal_decode.c - splits a WAL record into its blocks and its main data.
  *
- * Must never trust a length: all bytes are read through a slice.
+ * Lengths in the WAL are never trusted: all bytes are read through a
+ * bounds-checked slice.
  */
 #include "wal_decode.h"
 
@@ -131,7 +132,7 @@ read_image_header(struct slice *body, unsigned major,
 		(void)slice_take(body, 2);
 }
 
-/* Returns the number of bytes that the block has after all headers. */
+/* Returns the size of the block's payload, which follows all the headers. */
 static size_t
 read_block_header(struct slice *body, struct decoded_record *record)
 {
@@ -208,7 +209,10 @@ take_array(struct slice *from, size_t item_bytes)
 	return slice_take(from, count * item_bytes);
 }
 
-/* Follows ParseCommitRecord(); an abort record has a subset of the parts. */
+/*
+ * Follows PostgreSQL's ParseCommitRecord(); an abort record has a subset of the
+ * same parts.
+ */
 bool
 wal_decode_end(const struct decoded_record *record, struct transaction_end *end)
 {

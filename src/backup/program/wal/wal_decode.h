@@ -1,9 +1,9 @@
 /*
- * wal_decode.h - the parts of a WAL record of PostgreSQL 13 to 18.
+ * wal_decode.h - decodes WAL records of PostgreSQL 13 to 18.
  *
  * The layouts are those of xlogrecord.h, xact.h, bufpage.h and htup_details.h,
- * in this host's byte order.  pg_waldump cannot serve instead: it prints no
- * catalog rows, and its text differs between versions.
+ * in this host's byte order.  pg_waldump cannot be used instead: it prints no
+ * catalog rows, and its output differs between versions.
  */
 #ifndef FAILOVER_BACKUP_WAL_DECODE_H
 #define FAILOVER_BACKUP_WAL_DECODE_H
@@ -17,7 +17,7 @@
 #define WAL_BLOCKS_MAX		33
 #define HEAP_PAGE_MAX		32768
 #define GLOBAL_TABLESPACE	1664
-#define ROW_COLUMNS_MASK	0x07ffU	/* of t_infomask2 */
+#define ROW_COLUMNS_MASK	0x07ffU	/* applies to t_infomask2 */
 
 enum record_type {
 	RECORD_OTHER,
@@ -40,7 +40,10 @@ enum record_type {
 	RECORD_INPLACE
 };
 
-/* Bytes that belong to somebody else.  data is NULL after an overrun. */
+/*
+ * A view of bytes that are owned elsewhere.  data is NULL after a read past the
+ * end.
+ */
 struct slice {
 	const uint8_t *data;
 	size_t len;
@@ -70,9 +73,13 @@ struct transaction_end {
 	int64_t at_us;			/* Unix time */
 	uint32_t xid, database;
 	struct slice subtransactions;	/* 4 bytes each */
-	struct slice files;		/* removed ones, 12 bytes each */
+	struct slice files;		/* removed files, 12 bytes each */
 	bool changes_catalog;
-	bool changes_directories;	/* of a database or tablespace */
+	/*
+	 * The transaction created or removed a database or tablespace
+	 * directory.
+	 */
+	bool changes_directories;
 };
 
 struct heap_page {
@@ -83,25 +90,40 @@ struct heap_page {
 
 /* Removes len bytes from the front of *from and returns them. */
 struct slice slice_take(struct slice *from, size_t len);
-/* The number of 1, 2 or 4 bytes at this offset; 0 if the slice ends before. */
+/*
+ * Reads a number of 1, 2 or 4 bytes at an offset.  Returns 0 if the slice is
+ * too short.
+ */
 uint32_t slice_number(struct slice slice, size_t offset, size_t width);
 uint64_t slice_number64(struct slice slice, size_t offset);
 uint32_t slice_take_number(struct slice *from, size_t width);
 
-/* The caller has set lsn and major.  False if the record is malformed. */
+/*
+ * Decodes a record, whose lsn and major the caller has set.  Returns false if
+ * the record is malformed.
+ */
 bool	wal_decode(struct slice header, struct slice body,
 	    struct decoded_record *record);
-/* False unless the record commits, aborts or prepares a transaction. */
+/*
+ * Decodes a record that commits, aborts or prepares a transaction.  Returns
+ * false for any other record.
+ */
 bool	wal_decode_end(const struct decoded_record *record,
 	    struct transaction_end *end);
-/* The Unix time of the TimestampTz at this offset. */
+/* Returns the TimestampTz at an offset as Unix time, in microseconds. */
 int64_t	wal_decode_time(struct slice slice, size_t offset);
 
 /* ---- wal_image.c ---- */
-/* False unless the block has the image of a table's page that can be read. */
+/*
+ * Expands a block's full-page image.  Returns false unless it is a readable
+ * heap page.
+ */
 bool	wal_image_read(const struct record_block *block,
 	    struct heap_page *page);
-/* The column data of a row, counted from 1; empty if there is no such row. */
+/*
+ * Returns the column data of a row, or an empty slice if there is no such row.
+ * Rows are numbered from 1.
+ */
 struct slice wal_image_row(const struct heap_page *page, uint32_t number,
 	    uint32_t *columns);
 

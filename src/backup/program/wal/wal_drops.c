@@ -1,10 +1,10 @@
 /*
- * wal_drops.c - tells from the changes of the catalogs what a commit has
- * dropped, truncated or rewritten.
+ * wal_drops.c - works out from catalog changes what a commit dropped, truncated
+ * or rewrote.
  *
  * TRUNCATE and a rewrite both give a table a new file, but only a rewrite fills
- * a transient table first.  Must never leave out a commit that removed files
- * just because their names are unknown.
+ * a transient table first.  A commit that removed files must be listed even if
+ * the names of its objects are unknown.
  */
 #include "wal_drops.h"
 
@@ -18,11 +18,11 @@
 #define TOAST_SCHEMA	99
 #define KEY_SIZE	32
 
-/* What a transaction has done to an object is counted under these names. */
+/* A transaction's changes to an object are counted under these keys. */
 static const char *const counters[] = { "created", "dropped", "new_files",
 	"rewrites" };
 
-/* In the order in which a commit lists its objects. */
+/* The object types, in the order in which a commit's objects are listed. */
 static const struct {
 	enum row_catalog catalog;
 	const char *kinds, *type;
@@ -42,7 +42,10 @@ key_of(enum row_catalog catalog, uint32_t number, char key[KEY_SIZE])
 	return key;
 }
 
-/* The member of this name, which is made if it is missing. */
+/*
+ * Returns the member with the given key, creating an empty object if it is
+ * missing.
+ */
 static json_t *
 member(json_t *object, const char *key)
 {
@@ -76,7 +79,9 @@ object_of(json_t *changes, enum row_catalog catalog, uint32_t oid)
 	return member(member(changes, "objects"), key_of(catalog, oid, key));
 }
 
-/* NULL for the objects of PostgreSQL itself, such as TOAST tables. */
+/*
+ * Returns the object's type, or NULL for internal objects such as TOAST tables.
+ */
 static const char *
 type_name(const struct catalog_row *row)
 {
@@ -133,9 +138,9 @@ note_rows(struct wal_drops *drops, const struct decoded_record *record)
 	}
 }
 
-/* ---- when it ends ---- */
+/* ---- when a transaction ends ---- */
 
-/* Moves the changes of a transaction or subtransaction into all. */
+/* Merges the pending changes of a transaction or subtransaction into "all". */
 static void
 collect(struct wal_drops *drops, uint32_t xid, json_t *all)
 {
@@ -158,7 +163,10 @@ collect(struct wal_drops *drops, uint32_t xid, json_t *all)
 	json_object_del(drops->pending, key);
 }
 
-/* NULL if the object has lost nothing that it had before the transaction. */
+/*
+ * Returns "drop", "truncate" or "rewrite", or NULL if the object lost nothing
+ * that it had before the transaction.
+ */
 static const char *
 action_of(const json_t *object, const char *type)
 {
@@ -167,7 +175,9 @@ action_of(const json_t *object, const char *type)
 
 	if (json_number_of(object, "created") > 0)
 		return NULL;
-	/* REINDEX CONCURRENTLY drops the old index under such a name. */
+	/*
+	 * REINDEX CONCURRENTLY renames the old index to "*_ccold" and drops it.
+	 */
 	if (json_number_of(object, "dropped") > 0)
 		return is_index && strstr(name, "_ccold") != NULL ? "rewrite" :
 		    "drop";
@@ -177,7 +187,9 @@ action_of(const json_t *object, const char *type)
 	    json_number_of(object, "rewrites") ? "rewrite" : "truncate";
 }
 
-/* ALTER TABLE drops and creates an index whose column gets another type. */
+/*
+ * ALTER TABLE drops and recreates an index when the type of its column changes.
+ */
 static bool
 is_created_again(json_t *objects, const json_t *index)
 {
@@ -193,7 +205,10 @@ is_created_again(json_t *objects, const json_t *index)
 	return false;
 }
 
-/* Indexes share the fate of their tables, and are listed only without any. */
+/*
+ * Indexes are dropped and rewritten with their tables, so they are listed only
+ * if the commit lists no table.
+ */
 static void
 list_objects(json_t *objects, json_t *list)
 {
@@ -222,7 +237,11 @@ list_objects(json_t *objects, json_t *list)
 	}
 }
 
-/* The files of some system catalogs are named in a map, not in pg_class. */
+/*
+ * Counts the removed files that no catalog change explains.  A commit that
+ * changes the relation map is skipped, because mapped catalogs have no file
+ * number in pg_class.
+ */
 static void
 list_unexplained(const json_t *all, struct slice files, json_t *list)
 {

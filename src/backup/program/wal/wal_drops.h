@@ -1,6 +1,6 @@
 /*
- * wal_drops.h - what the commits in a sequence of WAL records have dropped,
- * truncated or rewritten.  Reads no file and asks no server.
+ * wal_drops.h - finds what the commits in a sequence of WAL records dropped,
+ * truncated or rewrote.  Reads no files and queries no server.
  */
 #ifndef FAILOVER_BACKUP_WAL_DROPS_H
 #define FAILOVER_BACKUP_WAL_DROPS_H
@@ -17,9 +17,9 @@ struct catalog_row {
 	enum row_catalog catalog;
 	uint32_t oid;
 	char name[64];
-	/* Only of pg_class: */
+	/* The remaining members are set only for pg_class. */
 	uint32_t schema, file, tablespace;
-	uint32_t rewrites;	/* the table for which this one is transient */
+	uint32_t rewrites;	/* relrewrite: the table being rewritten */
 	char persistence, kind;
 };
 
@@ -28,7 +28,10 @@ struct wal_rows {
 	bool out_of_memory;
 };
 
-/* Learns from a record, and tells which catalog row it removes and adds. */
+/*
+ * Updates the known rows from a record, and returns the catalog rows that the
+ * record removes and adds.
+ */
 void	wal_rows_follow(struct wal_rows *rows,
 	    const struct decoded_record *record, struct catalog_row *removed,
 	    struct catalog_row *added);
@@ -39,15 +42,19 @@ struct wal_drops {
 	struct wal_rows rows;
 	json_t *pending;	/* the changes of each open transaction */
 	/*
-	 * Oldest first: {"time_us", "xid", "lsn", "database_oid", "objects":
-	 * [{"action", "type", "oid", "name", "schema_oid"}]}.  Removed files that
-	 * no catalog row explains are {"action": "unknown", "files"}.
+	 * The commits, oldest first: {"time_us", "xid", "lsn", "database_oid",
+	 * "objects": [{"action", "type", "oid", "name", "schema_oid"}]}.
+	 * Removed files that no catalog row explains are {"action": "unknown",
+	 * "files"}.
 	 */
 	json_t *commits;
 };
 
 void	wal_drops_begin(struct wal_drops *drops);
-/* For wal_archive_read().  All names are known from a redo point on. */
+/*
+ * A callback for wal_archive_read().  All names are known if reading starts at
+ * a redo point.
+ */
 bool	wal_drops_note(void *arg, const struct decoded_record *record);
 void	wal_drops_free(struct wal_drops *drops);
 

@@ -5,8 +5,10 @@
 
 #include "wal_scan.h"
 
-#define INVALID_DATABASE	((uint32_t)-2)	/* as datconnlimit */
-#define RUNNING_NEXT_XID	12		/* in xl_running_xacts */
+/* datconnlimit of an invalid database */
+#define INVALID_DATABASE	((uint32_t)-2)
+/* offsets in xl_running_xacts */
+#define RUNNING_NEXT_XID	12
 #define RUNNING_XIDS		24
 
 static bool
@@ -53,7 +55,10 @@ add_snapshot(struct wal_events *events, const struct decoded_record *record)
 	return append(events, event);
 }
 
-/* The result is greater than any transaction id. */
+/*
+ * Identifies a row by its position.  The result is greater than any transaction
+ * ID.
+ */
 static uint64_t
 row_identity(const struct decoded_record *record, size_t offset_field)
 {
@@ -63,9 +68,9 @@ row_identity(const struct decoded_record *record, size_t offset_field)
 }
 
 /*
- * DROP DATABASE first marks the database as invalid, in place, and usually
- * before it has a transaction id.  pg_database is the only shared catalog that
- * is updated in place.
+ * DROP DATABASE first marks the database as invalid with an in-place update,
+ * usually before it has a transaction ID.  pg_database is the only shared
+ * catalog that is updated in place.
  */
 static bool
 invalidates_database(const struct decoded_record *record)
@@ -95,7 +100,10 @@ note_record(void *events, const struct decoded_record *record)
 	switch (record->type) {
 	case RECORD_DROP_DATABASE:
 	case RECORD_DROP_TABLESPACE:
-		/* SET TABLESPACE removes the old files after its commit. */
+		/*
+		 * ALTER DATABASE SET TABLESPACE removes the old files after its
+		 * commit.
+		 */
 		return add(events, record, record->xid == 0 ? WAL_CLEANUP :
 		    WAL_REMOVAL, 0);
 	case RECORD_INPLACE:

@@ -1,8 +1,8 @@
 /*
- * wal_image.c - the rows in a full-page image, whatever wal_compression is.
+ * wal_image.c - reads the rows in a full-page image, for any wal_compression.
  *
- * liblz4 and libzstd are loaded when they are first needed.  A host whose
- * PostgreSQL writes such images has them, and no other host needs them.
+ * liblz4 and libzstd are loaded on first use.  A host whose PostgreSQL writes
+ * such images has these libraries, and other hosts do not need them.
  */
 #include <dlfcn.h>
 #include <string.h>
@@ -18,8 +18,9 @@
 #define ITEM_NORMAL	1
 
 /*
- * Each bit of a control byte announces a literal byte, or a match of 4 bits
- * of length and 12 bits of distance.  The longest length has one byte more.
+ * Decompresses pglz.  Each bit of a control byte announces either a literal
+ * byte or a match with 4 bits of length and 12 bits of distance.  The maximum
+ * length is followed by an extra length byte.
  */
 static size_t
 expand_pglz(struct slice in, uint8_t *out)
@@ -48,7 +49,7 @@ expand_pglz(struct slice in, uint8_t *out)
 	return len;
 }
 
-/* Stores the function's address, or NULL, in the pointer at *function. */
+/* Loads a library function, and stores its address or NULL in *function. */
 static void
 load(const char *library, const char *name, void *function)
 {
@@ -58,7 +59,10 @@ load(const char *library, const char *name, void *function)
 	memcpy(function, (const void *)&symbol, sizeof(symbol));
 }
 
-/* Returns the length, which after an error is 0 or more than a page. */
+/*
+ * Decompresses a page image and returns its length.  After an error, the length
+ * is 0 or more than a page.
+ */
 static size_t
 expand(const struct record_block *block, uint8_t *out)
 {

@@ -2,10 +2,11 @@
  * wal_rows.c - follows the rows of pg_class, pg_namespace, pg_database and
  * pg_tablespace through the WAL.
  *
- * The record of a deletion has only the row's position.  But the first change
- * of a page after a checkpoint logs the whole page, and each later row is logged
- * when it is added, so the row has been seen before.  A catalog is recognized by
- * the shape of its rows, because VACUUM FULL gives it another file.
+ * A delete record contains only the row's position.  But the first change to a
+ * page after a checkpoint logs the whole page, and each later row is logged
+ * when it is added, so the deleted row has been seen before.  A catalog is
+ * recognized by the shape of its rows, because VACUUM FULL changes its file
+ * number.
  */
 #include <search.h>
 #include <stdlib.h>
@@ -18,7 +19,10 @@
 #define UPDATE_KEEPS_PREFIX	0x20U
 #define UPDATE_KEEPS_SUFFIX	0x40U
 
-/* In pg_class.  PostgreSQL 18 has 4 bytes more before relpersistence. */
+/*
+ * These are offsets in a pg_class row.  PostgreSQL 18 has 4 more bytes before
+ * relpersistence.
+ */
 enum { CLASS_SCHEMA = 68, CLASS_FILE = 88, CLASS_TABLESPACE = 92,
 	CLASS_PERSISTENCE = 114, CLASS_KIND = 115, CLASS_REWRITE = 128 };
 
@@ -59,13 +63,16 @@ catalog_of(bool shared, uint32_t columns, size_t len, unsigned major)
 	if (shared)
 		return columns >= 14 ? ROW_DATABASE : columns == 5 ?
 		    ROW_TABLESPACE : ROW_UNKNOWN;
-	/* pg_am has four columns, too, in 73 bytes. */
+	/* Rows of pg_am also have four columns, but are 73 bytes long. */
 	if (columns == 4 && len != 73)
 		return ROW_SCHEMA;
 	return columns == (major < 18 ? 33U : 34U) ? ROW_CLASS : ROW_UNKNOWN;
 }
 
-/* A value of type name is padded with zeros. */
+/*
+ * Returns false unless the data look like a catalog row, whose name column is
+ * padded with zeros.
+ */
 static bool
 read_row(struct slice data, unsigned major, struct catalog_row *row)
 {
@@ -140,7 +147,10 @@ learn_image(struct wal_rows *rows, const struct record_block *block,
 	}
 }
 
-/* An update within a page leaves out the bytes that both rows have. */
+/*
+ * Remembers an inserted or updated row.  For an update within a page, the WAL
+ * omits the prefix and suffix that the old and new rows share.
+ */
 static void
 learn_logged(struct wal_rows *rows, const struct decoded_record *record,
     uint32_t number, const struct known_row *old)

@@ -13,16 +13,21 @@
 
 #include "core/mutant.h"
 
-/* So far back is an open transaction examined for being a DROP DATABASE. */
+/*
+ * This much WAL is searched backwards to see whether an open transaction is a
+ * DROP DATABASE.
+ */
 #define LOOK_BACK_BYTES	(UINT64_C(256) * 1024 * 1024)
 
 enum verdict { GO_ON, FOUND, ABSENT };
 
 struct wal_search {
 	const struct wal_span *span;
-	uint64_t bytes, first, end;	/* the size and numbers of segments */
-	struct wal_events events;	/* of the segment that was read last */
-	int64_t time_us;		/* sought; 0 = xid is sought */
+	/* segment size; range of segment numbers */
+	uint64_t bytes, first, end;
+	struct wal_events events;	/* events of the last segment read */
+	/* target time, or 0 to search for xid */
+	int64_t time_us;
 	uint32_t xid;
 	struct wal_event found;
 };
@@ -66,7 +71,10 @@ read_events(struct wal_search *scan, uint64_t segment)
 	return wal_events_read(&part, &scan->events);
 }
 
-/* Shows each event to judge, from the start of a segment in one direction. */
+/*
+ * Calls judge for each event, going forward or backward from the start of a
+ * segment, until it reaches a verdict.
+ */
 static int
 walk(struct wal_search *scan, uint64_t segment, bool forward,
     enum verdict (*judge)(const struct wal_search *, const struct wal_event *))
@@ -102,8 +110,9 @@ is_late(const struct wal_search *scan, const struct wal_event *event)
 }
 
 /*
- * Moves *segment on to the first one before end that shows how late it is.  An
- * unreadable segment counts as late: it does not hinder an earlier target.
+ * Advances *segment to the first segment before end that shows whether it is
+ * before (ABSENT) or after (FOUND) the target.  An unreadable segment counts as
+ * after the target, so that it does not block a restore to an earlier point.
  */
 static enum verdict
 probe(struct wal_search *scan, uint64_t *segment, uint64_t end)
@@ -127,8 +136,9 @@ probe(struct wal_search *scan, uint64_t *segment, uint64_t end)
 }
 
 /*
- * Finds the first segment with a late event.  The steps grow from the end,
- * because most targets are recent, and because transaction ids wrap around.
+ * Finds the first segment with an event after the target.  The search starts at
+ * the end with growing steps, because most targets are recent and because
+ * transaction IDs wrap around.
  */
 static uint64_t
 bisect(struct wal_search *scan)
@@ -199,7 +209,10 @@ judge_until_begun(const struct wal_search *scan, const struct wal_event *event)
 	    GO_ON;
 }
 
-/* Transactions commit out of order, so bisection only tells where to begin. */
+/*
+ * Transactions commit out of order, so bisection only finds where to start
+ * searching.
+ */
 int
 wal_find_commit(const struct wal_span *span, uint32_t xid,
     struct wal_event *found)
@@ -256,7 +269,7 @@ wal_find_checkpoint(const struct wal_span *span, struct wal_event *found)
 	    found);
 }
 
-/* Copies the string that the main data has from this offset on. */
+/* Copies the string at an offset in the record's main data. */
 static const char *
 string_of(const struct decoded_record *record, size_t offset,
     char text[PATH_SIZE])
@@ -335,12 +348,18 @@ wal_tablespaces(const struct timeline_branch *branch, const struct recovery_wind
 
 struct stop_search {
 	struct wal_stop *stop;
-	uint32_t dropper;	/* 0 once the search is back before its start */
-	/* Transactions that end by stop->commit, and the rows they deleted. */
+	/*
+	 * A possible DROP transaction; 0 once the search has passed its start.
+	 */
+	uint32_t dropper;
+	/*
+	 * The transactions that end by stop->commit, and the rows that they
+	 * deleted.
+	 */
 	uint64_t *ended;
 	size_t count;
 	int64_t commits;
-	bool certain;		/* no open transaction began further back */
+	bool certain;		/* no open transaction started earlier */
 };
 
 static bool
@@ -361,7 +380,10 @@ have_all_ended(const struct stop_search *s, const struct wal_event *snapshot)
 	return true;
 }
 
-/* Returns false if nothing before this event can matter. */
+/*
+ * Processes one event, going backwards.  Returns false if no earlier event can
+ * matter.
+ */
 static bool
 step_back(struct stop_search *s, const struct wal_event *event)
 {
@@ -411,7 +433,9 @@ step_back(struct stop_search *s, const struct wal_event *event)
 	return true;
 }
 
-/* Returns 1 if the segment before this one has to be read too, 0 or -1. */
+/*
+ * Returns 1 if the previous segment must be read too, 0 if not, or -1 on error.
+ */
 static int
 search_segment(struct stop_search *s, struct wal_search *scan, uint64_t segment)
 {
@@ -428,7 +452,9 @@ search_segment(struct stop_search *s, struct wal_search *scan, uint64_t segment)
 	for (size_t i = scan->events.count; i > 0; i--)
 		if (!step_back(s, &scan->events.list[i - 1]))
 			return 0;
-	/* While no commit is chosen, its LSN is 0. */
+	/*
+	 * Until a commit is chosen, commit.lsn is 0 and the search continues.
+	 */
 	return !s->certain && (s->dropper != 0 || s->stop->commit.lsn.value <
 	    segment * scan->bytes + LOOK_BACK_BYTES);
 }
