@@ -246,14 +246,15 @@ backups_prepare(struct backups *backups, const char *argv[2], char *errmsg)
 	return 0;
 }
 
-struct errand *
-errand_start(struct backups *backups, json_t *order,
-    const struct errand_callbacks *callbacks, void *arg, char *errmsg)
+struct backup_process *
+backup_process_start(struct backups *backups,
+    const struct backup_request *request,
+    const struct backup_process_callbacks *callbacks, void *arg, char *errmsg)
 {
 	(void)backups;
 	(void)callbacks;
 	(void)arg;
-	json_decref(order);
+	json_decref(backup_request_json(request));
 	snprintf(errmsg, ERRMSG_MAX, "no program is run here");
 	return NULL;
 }

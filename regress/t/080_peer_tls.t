@@ -446,9 +446,9 @@ subtest 'a stream' => sub {
 	is(stream($n1, $order), '', 'is closed without a certificate');
 	is(stream($n1, $order, @outsider), '', '... for a name that is no member');
 	is(stream($n1, $order, @impostor), '', '... and for a key not pinned');
-	like(log_of($n1), qr/refused a backup stream from n2 .*not with the key/,
+	like(log_of($n1), qr/refused a backup stream from n2 .*wrong key/,
 	    'the log says why');
-	like(stream($n1, $order, own($n2)), qr/n1 knows no order/,
+	like(stream($n1, $order, own($n2)), qr/n1 does not recognize the request/,
 	    'of a member reaches failover-backup');
 };
 

@@ -47,11 +47,11 @@ foreign_repository
 }
 
 subtest 'what is refused before anything is changed' => sub {
-	$t->refused('no repository', qr/no repository for backups/, @$_)
+	$t->refused('no repository', qr/no backup repository/, @$_)
 	    for ['backup'], ['backup', 'list'], ['restore', '--to', 'latest'];
 	$t->refused($_->[0], $_->[1], @setup, @$_[2 .. $#$_]) for
 	    ['a relative path', qr/write NODE:/, 'backups'],
-	    ['a stranger', qr/w7 is no member/, 'w7:/srv/backups'],
+	    ['a stranger', qr/w7 is not a member/, 'w7:/srv/backups'],
 	    ['no right to write', qr{could not write.*install -d .* '/usr/my backups'},
 	    '/usr/my backups'],
 	    ['in the data', qr/inside the data directory/,
@@ -59,7 +59,7 @@ subtest 'what is refused before anything is changed' => sub {
 	    ['a schedule', qr/--full takes a time/, $place, '--full', 'often'],
 	    ['pushing past the gate', qr/not a supported option/, $place, '--option',
 	    'archive-async=y'],
-	    ['a retention that would not count', qr/said by --keep/, $place,
+	    ['a retention that would not count', qr/with --keep/, $place,
 	    '--option', 'retention-full=2'],
 	    ['a secret on the command line', qr/is a secret/, $place, '--option',
 	    'cipher-pass=x'],
@@ -95,11 +95,11 @@ subtest 'tests of a restore' => sub {
 	    'after a failed test, the list does not say "restorable"');
 	my ($exit, $out, $err) = $t->ctl('backup', 'test');
 
-	like("$exit $err", qr/^4 .*the test query returns 0/s, 'the query fails');
+	like("$exit $err", qr/^4 .*the test query returned 0/s, 'the query fails');
 	like(($t->ctl('status'))[1], qr/last restore test/, '... and status says so');
 	insert(1);
 	wait_archived($place, switch());
-	like($t->done('it passes', 'backup', 'test'), qr/restored on n\d and read/,
+	like($t->done('it passes', 'backup', 'test'), qr/restored on n\d and checked/,
 	    '... on a node');
 	is_deeply([glob $t->dir . '/n*/data.restore*'], [], '... and is removed');
 };
@@ -131,12 +131,12 @@ subtest 'what a restore refuses' => sub {
 	$t->refused($_->[0], $_->[1], 'restore', '--to', @$_[2 .. $#$_]) for
 	    ['the future', qr/in the future.*nearest/,
 	    strftime('%F %T+00', gmtime time + 3600)],
-	    ['too early', qr/no backup leads back.*nearest/, '3 d ago'],
+	    ['too early', qr/no backup is old enough.*nearest/, '3 d ago'],
 	    ['no such day', qr/there is no 2026-02-30/, '2026-02-30 10:00'],
 	    ['no such name', qr/no restore point/, 'lunch'],
-	    ['a witness', qr/w1 is no member with/, 'latest', '--node', 'w1'],
+	    ['a witness', qr/w1 is not a data node/, 'latest', '--node', 'w1'],
 	    ['the database', qr/in use by/, 'latest', '--data-dir', "$data/x"],
-	    ['what is not empty', qr/no empty directory/, 'latest', '--data-dir',
+	    ['what is not empty', qr/not an empty directory/, 'latest', '--data-dir',
 	    $place];
 	$t->refused('nothing to accept', qr/no restored copy/, qw(restore --accept));
 };
@@ -150,11 +150,11 @@ subtest 'a gap' => sub {
 	unlink archived($place, $name) or die "$name: $!\n";
 	my ($exit, $out, $err) = $t->ctl(qw(backup test));
 	is($exit, 4, 'a restore test fails, even for the newest file');
-	like($err, qr/lacks WAL file $name/, '... and names the file');
+	like($err, qr/WAL file $name is missing/, '... and names the file');
 	insert(5);
 	wait_archived($second, switch());
 	like($t->done('a copy of the latest state', qw(restore --to latest)),
-	    qr/lacks WAL file $name/, '... names it too');
+	    qr/WAL file $name is missing/, '... names it too');
 	is($t->in_copy, present(), '... and has all rows, from the second repository');
 	$t->cancel;
 	$t->done('a backup', 'backup');

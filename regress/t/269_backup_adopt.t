@@ -65,7 +65,7 @@ my $old = labels();
 
 subtest 'pgBackRest checks the options first' => sub {
 	$t->refused($_->[0], $_->[1], @adopt, '--yes', '--option', $_->[0]) for
-	    ['retention-ful=2', qr/does not know the option "retention-ful"/],
+	    ['retention-ful=2', qr/does not recognize the option "retention-ful"/],
 	    ['retention-diff=two', qr/'two' is not valid/],
 	    ['compress-level=99', qr/'99' is out of range/],
 	    ['type=s3', qr/can only be cifs or posix/];
@@ -74,11 +74,11 @@ subtest 'pgBackRest checks the options first' => sub {
 };
 
 subtest 'the preview' => sub {
-	my $said = $t->refused('without consent', qr/Old backups are deleted/,
+	my $said = $t->refused('without consent', qr/Old backups will be deleted/,
 	    @adopt);
 	my $data = preview(@adopt);
 
-	like($said, qr/deletes $old->[0]/, 'the backup is named');
+	like($said, qr/will delete $old->[0]/, 'the backup is named');
 	like($said, qr/not kept repo1-retention-full=9/, 'so is a lost option');
 	like($said, qr/--also --adopt \S+ --stanza shop \Q$second\E/,
 	    'and the way to keep repo2');
@@ -106,7 +106,7 @@ subtest 'later changes' => sub {
 	$t->done('the same retention needs no consent', @setup,
 	    qw(--incremental off));
 	$t->done('nor does a longer one', @setup, qw(--keep 30d));
-	$t->refused('less WAL', qr/Old WAL is deleted/, @setup,
+	$t->refused('less WAL', qr/Old WAL will be deleted/, @setup,
 	    qw(--option retention-archive=1));
 	$t->refused('a count that --keep overrides', qr/--keep/, @setup,
 	    qw(--option repo1-retention-full=2));

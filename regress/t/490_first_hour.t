@@ -262,7 +262,7 @@ my %night = (
 	    [ sub { }, 0, qr/n3: member \d.*its agent reported/s ],
 	# t/507 has a repository.
 	'Somebody has dropped a table' =>
-	    [ sub { }, 3, qr/no repository for backups is set.*backup setup/s ],
+	    [ sub { }, 3, qr/no backup repository.*backup setup/s ],
 	'The host of the primary has to be rebooted' =>
 	    [ sub { }, 0, qr/would perform a switchover from n\d to n\d/ ],
 	'Network maintenance is planned: no failover now' =>

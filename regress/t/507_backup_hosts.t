@@ -90,7 +90,7 @@ like(clerk_at('n2'), qr/^0: clerk/, 'the standby has the file that pg_hba.conf n
 subtest 'his repository is adopted' => sub {
 	my $setup = 'failoverctl backup setup --adopt /etc/pgbackrest.conf --yes';
 
-	like(said($n1, $setup), qr/^3: .*n2 has no pgbackrest.*Install/, 'no engine');
+	like(said($n1, $setup), qr/^3: .*could not run pgbackrest on n2.*Install/, 'no engine');
 	$n2->root_ok('install -d -o postgres /var/lib/pgbackrest');
 	install_engine($n2, "#!/bin/sh\necho pgBackRest 2.33\n");
 	like(said($n1, $setup), qr/^3: .*n2 has pgBackRest 2.33; .* needs/, 'an old one');
@@ -98,7 +98,7 @@ subtest 'his repository is adopted' => sub {
 	like(said($n1, $setup), qr/^3: .*not the same directory.*NODE:DIRECTORY/,
 	    'a directory that only one node has');
 	like(said($n1, "$setup n1:/var/lib/pgbackrest"),
-	    qr{^0: .*kept as its options say.*run on n1 by /etc/cron.d/backup},
+	    qr{^0: .*kept according to its options.*run on n1 by /etc/cron.d/backup},
 	    'kept by that node');
 	like(said($n2, "failoverctl restore --to '$long_ago'"), qr/^0: /,
 	    'a time before failoverd');
@@ -112,10 +112,10 @@ subtest 'a second repository, on the witness, encrypted' => sub {
 	my $setup = 'failoverctl backup setup --also w1:/srv/backups --encrypt';
 
 	install_engine($w1);
-	my ($mend) = said($n1, $setup) =~ /^3: .*As root on w1: (.*) $/;
+	my ($mend) = said($n1, $setup) =~ /^3: .*as root on w1: (.*) $/;
 	$w1->root_ok($mend // 'false');
 	like(said($n1, $setup, terminal => 1, stdin => "a\nb\nc\n"),
-	    qr/^3: .*shown only now: \S{43} .*that is not the key/,
+	    qr/^3: .*shown only once: \S{43} .*the key does not match/,
 	    'the key is asked back');
 	like(said($n1, "$setup --key-file key"), qr{^0: .*w1:/srv/backups: full},
 	    'or goes into a file');
@@ -149,7 +149,7 @@ subtest 'a tablespace that is newer than the backup' => sub {
 	is(primary()->postgres_ok('cat /srv/fast/*/*/* | grep -ac now'), "1\n",
 	    'the real one is not written to');
 	like(said($n1, 'failoverctl restore --accept', terminal => 1, stdin => "y\n"),
-	    qr/^0: .*is given up.*n1 is primary/, 'accepted');
+	    qr/^0: .*will be discarded.*n1 is primary/, 'accepted');
 	$lan->healthy($n1);
 	is(shop($_, 'SELECT word, pg_tablespace_location(oid) FROM hot, pg_tablespace '
 	    . "WHERE spcname = 'fast'"), 'then|/srv/fast', $_->name . ' has it there')
@@ -229,7 +229,7 @@ subtest 'the database is restored' => sub {
 	like(said($n1, $init), qr/^3: .*"ssh \S+ true" must work/, 'not without SSH');
 	($word{PUBLIC_KEY}) = type_through(qr/^cat/) =~ /(ssh-ed25519 \S+)/;
 	type_through(qr/^ssh /);
-	my ($mend) = said($n1, $init) =~ m{^3: .*tablespaces.*As root: (.*/srv/fast)};
+	my ($mend) = said($n1, $init) =~ m{^3: .*tablespaces.*as root: (.*/srv/fast)};
 	$_->root_ok($mend // 'false') for $n1, $n2;
 
 	$n1->postgres_ok("$init >first 2>&1 &");
@@ -242,7 +242,7 @@ subtest 'the database is restored' => sub {
 	    'after a power cut it is restored, and a missing file is named');
 	$_->postgres_ok('cp /etc/ssl/certs/ssl-cert-snakeoil.pem ca.pem') for $n1, $n2;
 	my $seen = type_through(qr/init/);
-	like($seen, qr/restored already/, 'the data are not restored twice');
+	like($seen, qr/already restored/, 'the data are not restored twice');
 	my ($reached) = $seen =~ /restored up to ([^,]+),/;
 	is($n1->sql("SELECT '$reached'::timestamptz BETWEEN '$earlier' AND '$last'"),
 	    't', 'the time that was reached');

@@ -70,7 +70,7 @@ test_directories(void)
 	copy_in("space", 0, "in use");
 	copy_in("space/copy", 0, "in use");
 	copy_in("wal", 0, "in use");
-	copy_in("full", 0, "no empty directory");
+	copy_in("full", 0, "not an empty directory");
 	copy_in("free", INT64_MAX / 2, "MB free");
 }
 

@@ -57,14 +57,15 @@ warn_of_other_repos(const struct backup_adoption *adoption,
 		    strcmp(place, strchrnul(adoption->taken, '/')) == 0))
 			continue;
 		if (adoption->taken[0] != '\0')
-			json_array_append_new(warnings, json_sprintf("%s (%s) "
-			    "gets no more WAL or backups; a cluster has at most "
-			    "two repositories", name, place));
+			json_array_append_new(warnings, json_sprintf(
+			    "%s (%s) will receive no more WAL or backups; a "
+			    "cluster has at most two repositories",
+			    name, place));
 		else
-			json_array_append_new(warnings, json_sprintf("%s gets "
-			    "no more WAL or backups unless you then run: "
-			    "failoverctl backup setup --also --adopt %s "
-			    "--stanza %s %s", name, file,
+			json_array_append_new(warnings, json_sprintf(
+			    "%s will receive no more WAL or backups unless you "
+			    "then run: failoverctl backup setup --also --adopt "
+			    "%s --stanza %s %s", name, file,
 			    json_text(adoption->spec, "stanza"),
 			    typed_quote(place, quoted, sizeof(quoted))));
 	}
@@ -84,8 +85,8 @@ backup_adopt_finish(struct backup_adoption *adoption, const struct cli *cli,
 	warn_of_other_repos(adoption, cli, warnings);
 	json_object_foreach(json_object_get(before, "options"), name, value)
 		if (!json_equal(value, json_object_get(options, name)))
-			json_array_append_new(warnings, json_sprintf("the "
-			    "option %s of the present setup is %s", name,
+			json_array_append_new(warnings, json_sprintf(
+			    "option %s of the current setup will be %s", name,
 			    json_object_get(options, name) != NULL ?
 			    "changed" : "removed"));
 }

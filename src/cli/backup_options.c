@@ -107,12 +107,14 @@ use_s3_settings(const json_t *found, json_t *spec)
 			continue;
 		if (use) {
 			repository_add_option(options, names[i][1], value);
-			cli_note("using the %s %s of the credentials file", name,
+			cli_note("using the %s %s from the credentials file",
+			    name,
 			    value);
 		} else
-			cli_note("warning: the %s of the credentials file is "
-			    "not used; if the bucket is there, add --option "
-			    "%s=%s", name, name, typed_quote(value, quoted,
+			cli_note("warning: the %s in the credentials file is "
+			    "not used; if it applies to the bucket, add "
+			    "--option %s=%s",
+			    name, name, typed_quote(value, quoted,
 			    sizeof(quoted)));
 	}
 }
@@ -132,7 +134,7 @@ use_credentials(const json_t *found, const char *path, json_t *spec)
 		    "need access to the bucket");
 	if (json_text(given, "s3-token")[0] != '\0')
 		cli_note("warning: the credentials have a session token; "
-		    "backups and WAL archiving fail when it expires");
+		    "backups and WAL archiving will fail when it expires");
 	if (key != NULL &&
 	    !json_equal(key, json_object_get(secrets, REPOSITORY_KEY)))
 		cli_note("the encryption key is the " REPOSITORY_KEY " in "
@@ -194,15 +196,17 @@ read_key(const char *path, json_t *secrets, struct answer *answer)
 			json_object_set(secrets, REPOSITORY_KEY, line);
 	json_decref(lines);
 	if (count != 1)
-		return refuse(answer, path, count == 0 ? "has no key in it" :
-		    "has several lines; it must have the key on one line, and "
-		    "no comments");
+		return refuse(answer, path, count == 0 ? "does not contain a "
+		    "key" :
+		    "has several lines; it must contain only the key, on one "
+		    "line, without comments");
 	key = json_text(secrets, REPOSITORY_KEY);
 	if (strchr("\"'#", key[0]) != NULL || !isascii(key[0]) ||
 	    !isascii(key[strlen(key) - 1]) || strcasestr(key, "cipher") != NULL ||
 	    key[text_lines_comment_offset(key)] != '\0')
-		cli_note("warning: the whole line in \"%s\" is the key, with "
-		    "any option name, quotes, comment or invisible character",
+		cli_note("warning: the whole line in \"%s\" is used as the "
+		    "key, including any option name, quotes, comment or "
+		    "invisible character",
 		    path);
 	return 0;
 }
@@ -239,7 +243,8 @@ need_credentials(struct cli *cli, json_t *spec, struct answer *answer)
 	if (has_id != (json_object_get(secrets, "s3-key-secret") != NULL) &&
 	    !has_type) {
 		answer_set(answer, EXIT_USAGE_ERROR, NULL, "the credentials "
-		    "lack %s", has_id ? "aws_secret_access_key (s3-key-secret)" :
+		    "are missing %s",
+		    has_id ? "aws_secret_access_key (s3-key-secret)" :
 		    "aws_access_key_id (s3-key)");
 		return -1;
 	}
@@ -248,9 +253,10 @@ need_credentials(struct cli *cli, json_t *spec, struct answer *answer)
 	    ask_secret("Access key: ", "s3-key", secrets) &&
 	    ask_secret("Secret key: ", "s3-key-secret", secrets)))
 		return 0;
-	answer_set(answer, EXIT_USAGE_ERROR, "Give --credentials FILE, or --option "
-	    "s3-key-type=auto for the role of the hosts.", "the store needs "
-	    "credentials");
+	answer_set(answer, EXIT_USAGE_ERROR, "Use --credentials FILE, or "
+	    "--option s3-key-type=auto to use the hosts' IAM role.",
+	    "the object store "
+	    "needs credentials");
 	return -1;
 }
 
@@ -336,9 +342,9 @@ read_options(const struct cli *cli, json_t *spec, struct answer *answer)
 		warn_if_ignored(name, spec);
 	json_decref(given);
 	if (overridden)
-		answer_set(answer, EXIT_USAGE_ERROR, NULL, "how long full "
-		    "backups are kept is said by --keep, such as --keep 30d, "
-		    "not by --option");
+		answer_set(answer, EXIT_USAGE_ERROR, NULL, "set the retention "
+		    "of full backups with --keep, such as --keep 30d, not with "
+		    "--option");
 	return overridden ? -1 : 0;
 }
 

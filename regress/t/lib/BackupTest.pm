@@ -195,7 +195,7 @@ story
 	}
 	my ($name) = grep { /away/ } @names;
 	$self->copy_has($name, $rows{$name}, $time{$name});
-	$self->refused('a second copy', qr/there is a copy .* already/, 'restore',
+	$self->refused('a second copy', qr/a copy .* already exists/, 'restore',
 	    '--to', 'latest');
 	$ledger->stop;
 	$self->accept_copy($rows{$name});
@@ -266,7 +266,7 @@ lose_all
 		$self->run({}, 'rm', '-rf', $node->data_dir, $node->state_dir);
 	}
 	my ($exit, $said) = $self->found($new, @repository, '--to', '2001-02-03 04:05');
-	ok($exit == 3 && $said =~ /no backup leads back/ && !-e $new->conf &&
+	ok($exit == 3 && $said =~ /no backup is old enough/ && !-e $new->conf &&
 	    !-e $new->data_dir, 'a time before all backups leaves nothing')
 	    or diag($said);
 	($exit, $said) = $self->found($new, @repository);

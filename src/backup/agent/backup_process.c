@@ -65,7 +65,7 @@ on_done(void *arg, const struct child_result *ended)
 
 	if (result == NULL)
 		reply.error = ended->ok ?
-		    "failover-backup has given no answer" : ended->error;
+		    "failover-backup returned no result" : ended->error;
 	process->callbacks->done(process->arg, &reply);
 	json_decref(result);
 	backup_process_kill(process);
@@ -134,7 +134,7 @@ start_serving(struct backups *backups, int fd)
 	}
 	log_warning("backup", "%s", errmsg);
 	backup_process_kill(process);
-	return "failover-backup could not be started";
+	return "could not start failover-backup";
 }
 
 /*
@@ -152,7 +152,7 @@ backups_serve(void *arg, const char *node,
 	if (member == NULL ||
 	    (memcmp(key_hash, member->key_hash, KEY_HASH_LEN) != 0 &&
 	    memcmp(key_hash, member->next_key, KEY_HASH_LEN) != 0))
-		return "it is no member, or not with the key that it has shown";
+		return "the node is not a member, or presented the wrong key";
 	if (backups->streams >= STREAMS_MAX)
 		return "too many streams are open";
 	return start_serving(backups, fd);

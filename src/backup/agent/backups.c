@@ -106,7 +106,7 @@ advance_job(struct backup_runner *runner)
 	if (!runner_is_due(runner, key))
 		return;
 	if (run->chore != CHORE_WALK)
-		log_info("backup", "the %s begins", chore_name(run->chore));
+		log_info("backup", "starting the %s", chore_name(run->chore));
 	runner_start(runner, &(struct backup_request){
 	    .verb = verbs[run->chore],
 	    .number = runner->number,

@@ -151,7 +151,8 @@ make_directory(
 		return -1;
 	(void)unlink(fresh);
 	if (symlink(backups->program, fresh) != 0 || rename(fresh, path) != 0)
-		return fail(errmsg, "could not make the link \"%s\": %s", path,
+		return fail(errmsg, "could not create symbolic link \"%s\": %s",
+		    path,
 		    strerror(errno));
 	return 0;
 }
@@ -231,7 +232,8 @@ update_done(uv_work_t *work, int status)
 	local_ask_turn(backups->local, TURN_STEP);
 	if (status != 0 || u->result != 0) {
 		try_later(backups,
-		    status != 0 ? "no worker could be started" : u->errmsg);
+		    status != 0 ? "could not start a worker thread"
+		    : u->errmsg);
 		update_free(u);
 		return;
 	}
@@ -382,5 +384,6 @@ backups_prepare(struct backups *backups, const char *argv[2], char *errmsg)
 	if (backups->files_error[0] != '\0')
 		return fail(errmsg, "%s", backups->files_error);
 	return fail(
-	    errmsg, "the files in \"%s\" are not written yet", backups->dir);
+	    errmsg, "the files in \"%s\" have not been written yet",
+	    backups->dir);
 }

@@ -105,8 +105,7 @@ read_restore(const struct state *state, const struct backup_report *report,
 		    "ready on %s", state_name(state->restore.member_id, state));
 	else if (change == RESTORE_FAIL)
 		shorten_format(command->why, sizeof(command->why),
-		    "the restore has "
-		    "failed: %s", restore->text);
+		    "the restore failed: %s", restore->text);
 	return change != RESTORE_CLOSE ||
 	    restore->closed_for != state->restore.closed_for;
 }

@@ -93,7 +93,7 @@ backups_restorable(struct backups *backups)
 		return json_null();
 	if (listing->process != NULL && age_ms > TIMEOUT_MS) {
 		backup_process_kill(listing->process);
-		keep(backups, json_array(), "the repository does not answer");
+		keep(backups, json_array(), "the repository is not responding");
 	} else if (listing->process == NULL && (!monotime_before(backups->local->now,
 	    listing->again) || (runs != listing->runs && age_ms >= MIN_INTERVAL_MS))) {
 		listing->runs = runs;

@@ -47,8 +47,8 @@ backups_read_secret(const struct conf *conf, uint64_t mark,
 		return -ETIMEDOUT;
 	if (secrets_mark(secret) == mark)
 		return 0;
-	return fail(errmsg, "%s has not got the key and the credentials of the "
-	    "repository yet", conf->node);
+	return fail(errmsg, "%s has not yet received the repository's key and "
+	    "credentials", conf->node);
 }
 
 /* A worker's task: write the file of a secret, or remove it if secret is "". */
@@ -80,7 +80,8 @@ file_done(uv_work_t *work, int status)
 	struct secret_file *file = work->data;
 
 	if (status != 0)
-		file->result = fail(file->errmsg, "no worker could be started");
+		file->result = fail(file->errmsg, "could not start a worker "
+		    "thread");
 	if (file->done != NULL)
 		file->done(file->arg, file->mark,
 		    file->result != 0 ? file->errmsg : NULL);

@@ -70,7 +70,8 @@ verb_backup(struct backup_run *run)
 	if (pgbackrest_backup(repo, &how) != 0 || catalog_read(&catalog) != 0)
 		return NULL;
 	if (catalog.count == 0) {
-		fail(run->errmsg, "the backup is not in the repository");
+		fail(run->errmsg, "the new backup was not found in the "
+		    "repository");
 		return NULL;
 	}
 	/*
@@ -108,8 +109,9 @@ compare_versions(struct backup_run *run)
 		if (facts == NULL && run->hint[0] != '\0')
 			result = -1;
 		if (facts != NULL && strcmp(backup_facts_read(facts).version, own) != 0)
-			result = fail(run->errmsg, "%s has pgBackRest %s, and %s has "
-			    "%s: they must be the same", node, backup_facts_read(facts).version, run->conf.node, own);
+			result = fail(run->errmsg, "%s has pgBackRest %s, but "
+			    "%s has %s; the versions must match",
+			    node, backup_facts_read(facts).version, run->conf.node, own);
 		json_decref(facts);
 	}
 	return result;
@@ -130,12 +132,11 @@ verb_walk(struct backup_run *run)
 	if (found == 0 || !branch_next_window(&branch, &window))
 		return backup_result_json(&(struct backup_result){
 		    .needs_backup = { true, true },
-		    .text = "no backup can be restored; one is taken" });
+		    .text = "no backup can be restored; taking a new backup" });
 	if (!branch_ends_in_gap(&branch, &window, name))
 		return corruption_survey(&catalog, run->request.known_damage);
 	snprintf(text, sizeof(text),
-	    "WAL file "
-	    "%s is missing; a backup is taken", name);
+	    "WAL file %s is missing; taking a new backup", name);
 	return backup_result_json(&(struct backup_result){
 	    .needs_backup = { true, true }, .text = text });
 }

@@ -236,7 +236,7 @@ run_primary(struct backup_run *run)
 
 	if (primary[0] != '\0')
 		return primary;
-	fail(run->errmsg, "the cluster has no primary just now");
+	fail(run->errmsg, "the cluster currently has no primary");
 	return NULL;
 }
 

@@ -195,7 +195,8 @@ catalog_open(struct backup_run *run, size_t number, struct catalog *catalog)
 	if (pgbackrest_open(run, number, &catalog->repo) != 0 ||
 	    catalog_read(catalog) != 0)
 		return -1;
-	return catalog->exists ? 0 : run_fail_hint(run, "Is its disk mounted? If it "
-	    "was emptied, run failoverctl backup setup again.", "%s has no stanza "
+	return catalog->exists ? 0 : run_fail_hint(run, "Check that the "
+	    "repository's disk is mounted. If it was emptied, run failoverctl "
+	    "backup setup again.", "%s has no stanza "
 	    "\"%s\"", catalog->repo.spec.place, catalog->repo.spec.stanza);
 }

@@ -14,8 +14,8 @@
 
 #define LABEL_SIZE	64
 
-#define MISSING_WAL_FORMAT	"the archive lacks WAL file %s, so the commits " \
-	"in that file and in all later ones cannot be restored"
+#define MISSING_WAL_FORMAT	"WAL file %s is missing from the archive, so " \
+	"the commits in it and in all later files cannot be restored"
 
 struct backup {
 	char label[LABEL_SIZE], kind[8], node[NAME_MAX_LEN + 1];

@@ -103,11 +103,12 @@ check_member(struct backup_run *run, SSL *ssl, const char *node)
 	tls_hash_format(hash, key);
 	member = run_member(run, name);
 	if (node != NULL && strcmp(name, node) != 0)
-		return fail(run->errmsg, "%s answers at its address", name);
+		return fail(run->errmsg, "a different node, %s, answers at its "
+		    "address", name);
 	if (strcmp(key, json_text(member, "key")) != 0 &&
 	    strcmp(key, json_text(member, "next_key")) != 0)
-		return fail(run->errmsg, "%s is no member, or not with the key "
-		    "that it has shown", name);
+		return fail(run->errmsg, "%s is not a member, or presented the "
+		    "wrong key", name);
 	return 0;
 }
 
@@ -176,14 +177,15 @@ channel_dial(struct backup_run *run, const char *node)
 	const json_t *member = run_member(run, node);
 	struct channel *channel = NULL;
 	char byte = PEER_STREAM, words[ERRMSG_MAX];
-	const int fd = member == NULL ? fail(run->errmsg, "it is no member") :
+	const int fd = member == NULL ? fail(run->errmsg, "it is not a member")
+	    :
 	    connect_to(run, json_text(member, "address"));
 
 	if (fd != -1 && write(fd, &byte, 1) == 1 && read(fd, &byte, 1) == 1)
 		channel = secure(run, fd, node);
 	else if (fd != -1) {
-		fail(run->errmsg, "its agent does not answer, is too busy, or is "
-		    "of an older version");
+		fail(run->errmsg, "its agent is not responding, is too busy, "
+		    "or runs an older version");
 		(void)close(fd);
 	}
 	if (channel == NULL) {

@@ -179,12 +179,12 @@ corruption_survey(struct catalog *catalog, const char *known)
 	again = survey.sound > 0 && may_try_again(catalog, survey.nodes);
 	if (survey.names[0] == '\0')
 		snprintf(text, sizeof(text), "%s", again ?
-		    "the last backup is damaged; another one is taken" : "");
+		    "the last backup is damaged; taking a new backup" : "");
 	else
 		snprintf(text, sizeof(text),
 		    OUTCOME_CORRUPT "%s: %s%s", survey.names, survey.file, again ?
-	    "; a backup is taken from another node" : survey.sound == 0 ?
-	    "; no node is known to have a sound copy" : "");
+	    "; taking a backup from another node" : survey.sound == 0 ?
+	    "; no node is known to have an intact copy" : "");
 	return backup_result_json(&(struct backup_result){
 	    .needs_backup = { true, again }, .text = text });
 }

@@ -134,7 +134,7 @@ read_geometry(struct backup_run *run, struct geometry *geometry)
 	geometry->segment_pages = (uint32_t)strtoul(rest, NULL, 10);
 	if (result == 0 && (geometry->page_bytes == 0 ||
 	    geometry->page_bytes > PAGE_BYTES_MAX))
-		return fail(run->errmsg, "%s has no data checksums",
+		return fail(run->errmsg, "data checksums are not enabled on %s",
 		    run->conf.node);
 	return result;
 }

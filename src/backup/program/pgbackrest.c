@@ -108,8 +108,8 @@ pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo)
 	repo->run = run;
 	repo->given = json_array_get(run->request.repositories, number);
 	if (repo->given == NULL)
-		return fail(run->errmsg, "%s does not know the repository, or has "
-		    "not got its key", run->conf.node);
+		return fail(run->errmsg, "%s does not know the repository, or "
+		    "does not have its key", run->conf.node);
 	if (repository_spec_read(repo->given, &repo->spec, run->errmsg) != 0 ||
 	    repository_read_place(repo->spec.place, &repo->place,
 	    run->errmsg) != 0)
@@ -128,9 +128,9 @@ pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE])
 	    sscanf(output, "%*s %31s", version) == 1;
 
 	free(output);
-	return known ? 0 : run_fail_hint(run, "Install the package pgbackrest on "
-	    "every data node, and on a member that keeps backups.",
-	    "%s has no " PGBACKREST " that can be run", run->conf.node);
+	return known ? 0 : run_fail_hint(run, "Install the pgbackrest package "
+	    "on every data node, and on any member that stores backups.",
+	    "could not run " PGBACKREST " on %s", run->conf.node);
 }
 
 const char *
@@ -161,12 +161,13 @@ explain_unreadable(struct pgbackrest *repo, const char *message)
 	if ((strstr(message, "CryptoError") != NULL || strstr(message,
 	    "FormatError") != NULL) && strstr(message, "certificate") == NULL &&
 	    strstr(message, "TLS") == NULL)
-		run_fail_hint(repo->run, "Give the key that it was made with by "
-		    "--key-file FILE, and none if it is not encrypted.", "%s "
-		    "cannot be read: the key is wrong, or missing",
+		run_fail_hint(repo->run, "Pass the repository's encryption key "
+		    "with --key-file FILE, or omit that option if it is not "
+		    "encrypted.",
+		    "could not read %s: the key is wrong or missing",
 		    repo->spec.place);
 	else
-		fail(repo->run->errmsg, "%s cannot be read: %.*s",
+		fail(repo->run->errmsg, "could not read %s: %.*s",
 		    repo->spec.place, (int)strcspn(line, "\n"), line);
 }
 
@@ -198,7 +199,8 @@ pgbackrest_info(struct pgbackrest *repo)
 	status = json_object_get(json_array_get(json_object_get(
 	    json_array_get(info, 0), "repo"), 0), "status");
 	if (!json_is_array(info))
-		fail(repo->run->errmsg, PGBACKREST " info has printed no list");
+		fail(repo->run->errmsg, PGBACKREST " info did not print a JSON "
+		    "array");
 	else if (json_number_of(status, "code") == STATUS_UNREADABLE)
 		explain_unreadable(repo, json_text(status, "message"));
 	else
@@ -309,8 +311,8 @@ pgbackrest_restore_command(struct pgbackrest *repo, const char *data_dir,
 	    typed_quote(repo->config, quoted[0], sizeof(quoted[0])),
 	    typed_quote(data_dir, quoted[1], sizeof(quoted[1])),
 	    repo->spec.stanza) >= size)
-		return fail(repo->run->errmsg, "a path has a \"%%\", or is too "
-		    "long for a restore_command");
+		return fail(repo->run->errmsg, "a path contains \"%%\" or is "
+		    "too long for restore_command");
 	return 0;
 }
 
@@ -520,7 +522,7 @@ pgbackrest_restore(struct pgbackrest *repo, const char *label, const char *data_
 #define FIRST_WITH_SFTP	"2.46"
 #define UNKNOWN_OPTION	"contains invalid option '"
 #define SFTP_HINT	"SFTP needs --option sftp-private-key-file=FILE and " \
-			"--option sftp-host-key-hash-type=sha256; see " \
+			"--option sftp-host-key-hash-type=sha256; see "	\
 			"failover-backup(7)."
 
 /* Returns pgBackRest's exit status, or -1. */
@@ -553,11 +555,12 @@ refuse_unknown(struct backup_run *run, const char *version, const char *name)
 	if (strncmp(name, "repo1-", strlen("repo1-")) == 0)
 		name += strlen("repo1-");
 	len = (int)strcspn(name, "'");
-	snprintf(hint, sizeof(hint), "Correct its spelling, or install a newer "
-	    "pgBackRest. To drop a stored or adopted option, add --option %.*s=",
+	snprintf(hint, sizeof(hint), "Check the spelling, or install a newer "
+	    "pgBackRest. To remove a stored or adopted option, add --option "
+	    "%.*s=",
 	    len < 200 ? len : 200, name);
-	return run_fail_hint(run, hint, "pgBackRest %s does not know the option "
-	    "\"%.*s\"", version, len, name);
+	return run_fail_hint(run, hint, "pgBackRest %s does not recognize the "
+	    "option \"%.*s\"", version, len, name);
 }
 
 int
@@ -574,7 +577,7 @@ pgbackrest_check_options(struct pgbackrest *repo)
 	if (sftp && strverscmp(version, FIRST_WITH_SFTP) < 0)
 		return run_fail_hint(run, "The packages of postgresql.org have the "
 		    "newest. " SFTP_HINT, "sftp:// needs pgBackRest "
-		    FIRST_WITH_SFTP " or later, and %s has %s", run->conf.node,
+		    FIRST_WITH_SFTP " or later, but %s has %s", run->conf.node,
 		    version);
 	status = run_stopped_backup(repo);
 	unknown = strstr(run->warnings, UNKNOWN_OPTION);
@@ -590,5 +593,5 @@ pgbackrest_check_options(struct pgbackrest *repo)
 	memcpy(cause, run->errmsg, sizeof(cause));
 	return run_fail_hint(run, sftp ? SFTP_HINT : "Set an option with --option "
 	    "NAME=VALUE, or remove it with --option NAME=", "pgBackRest %s "
-	    "refuses the options: %s", version, cause);
+	    "rejects the options: %s", version, cause);
 }

@@ -102,7 +102,7 @@ verb_mark(struct backup_run *run)
 		(void)usleep(MARK_POLL_US);
 	if (polls < MARK_POLLS)
 		return json_object();
-	fail(run->errmsg, "%s has not reached the archive", name);
+	fail(run->errmsg, "WAL file %s has not been archived yet", name);
 	return NULL;
 }
 
@@ -169,7 +169,7 @@ verb_feed(struct backup_run *run)
 
 	if (lsn_parse(run->request.from_lsn, &at) != 0 ||
 	    lsn_parse(run->request.to_lsn, &to) != 0) {
-		fail(run->errmsg, "the order names no WAL");
+		fail(run->errmsg, "the request has no valid WAL range");
 		return NULL;
 	}
 	result = feed(run, &at, to);

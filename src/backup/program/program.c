@@ -85,7 +85,7 @@ set_error_from_output(struct backup_run *run, const char *name, const char *mess
 			run->errmsg[len++] = ' ';
 	run->errmsg[len] = '\0';
 	if (len == 0)
-		fail(run->errmsg, "%s has ended with %s %d", name,
+		fail(run->errmsg, "%s terminated with %s %d", name,
 		    WIFEXITED(status) ? "exit status" : "signal",
 		    WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
 }
@@ -121,7 +121,7 @@ program_run(struct backup_run *run, const char *const *argv, char **output)
 	printed = take_text(fds[1]);
 	message = take_text(fds[2]);
 	if (printed == NULL || message == NULL)
-		fail(run->errmsg, "could not read what %s has printed", argv[0]);
+		fail(run->errmsg, "could not read the output of %s", argv[0]);
 	else if (pid != -1) {
 		take_early_warnings(run, printed);
 		warnings_collect(run, message);
@@ -158,7 +158,8 @@ program_launch(struct backup_run *run, const char *const *argv, const char *log,
 		_exit(EXIT_FAILURE);
 	}
 	if (pid == -1)
-		fail(run->errmsg, "could not start a server with \"%s\": %s", log,
+		fail(run->errmsg, "could not start a server with log file "
+		    "\"%s\": %s", log,
 		    strerror(errno));
 	if (fd != -1)
 		(void)close(fd);
@@ -178,7 +179,7 @@ program_attach(struct backup_run *run, const char *const *argv, int fd)
 void
 warnings_add(struct backup_run *run, const char *text)
 {
-	static const char more[] = "there are more warnings than are kept\n";
+	static const char more[] = "further warnings were omitted\n";
 	const size_t len = strlen(run->warnings);
 	const size_t room = sizeof(run->warnings) - len;
 
@@ -229,7 +230,8 @@ warnings_summary(const struct backup_run *run, char text[ERRMSG_MAX])
 	if (len > 0)
 		shorten_format(text, ERRMSG_MAX, OUTCOME_WARNING "%.*s%s%s",
 		    hint != NULL ? (int)(hint - run->warnings) : (int)len,
-		    run->warnings, more ? "; there is more in the log of " : "",
+		    run->warnings, more ? "; more warnings are in the log of "
+		    : "",
 		    more ? run->conf.node : "");
 	return text;
 }

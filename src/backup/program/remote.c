@@ -36,7 +36,7 @@ remote_call(struct backup_run *run, const char *host, const char *command)
 	if (answer == NULL || error != NULL)
 		result = fail(run->errmsg, "%s: %s", at != NULL ? at + 1 : host,
 		    answer != NULL ? error :
-		    "it does not take this node for a member");
+		    "this node was not accepted as a member");
 	else
 		channel_relay(channel, STDIN_FILENO, STDOUT_FILENO);
 	json_decref(answer);
@@ -101,7 +101,8 @@ start_remote(struct backup_run *run, char *command, int fd)
 	name = strchr(argv[count - 1], ':');
 	if (word != NULL || argv[count - 1][0] == '-' || name == NULL ||
 	    strcmp(name, ":remote") != 0)
-		return fail(run->errmsg, "that is no call of a remote engine");
+		return fail(run->errmsg, "the command is not a pgBackRest "
+		    "remote call");
 	return program_attach(run, argv, fd);
 }
 
@@ -112,7 +113,7 @@ serve_remote(struct backup_run *run)
 	int pair[2] = { -1, -1 };
 	pid_t pid = -1;
 
-	fail(run->errmsg, "out of memory or of files");
+	fail(run->errmsg, "out of memory or file descriptors");
 	if (command != NULL && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0,
 	    pair) == 0) {
 		pid = start_remote(run, command, pair[1]);

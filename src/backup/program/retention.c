@@ -238,8 +238,8 @@ describe(const struct retention_policy *policy, int fulls_a_week)
 	if (fulls_a_week == 0)
 		return json_sprintf("the repository keeps %lld full backup%s",
 		    count, plural(count));
-	return json_sprintf("the repository keeps %lld full backup%s; at %d a "
-	    "week, a restore can go back about %lld to %lld days", count,
+	return json_sprintf("the repository keeps %lld full backup%s; at %d "
+	    "per week, a restore can go back about %lld to %lld days", count,
 	    plural(count), fulls_a_week, (count - 1) * 7 / fulls_a_week,
 	    count * 7 / fulls_a_week);
 }
@@ -260,8 +260,8 @@ warn_of_growth(const struct retention_policy *policy, int fulls_a_week)
 		    "retention-archive, so WAL is never deleted");
 	if (policy->archive_type != TYPE_INCR && policy->full_count > 0 &&
 	    policy->archive_count > policy->full_count)
-		return json_string("retention-archive counts more backups than "
-		    "retention-full keeps, so WAL is never deleted");
+		return json_string("retention-archive is greater than "
+		    "retention-full, so WAL is never deleted");
 	if (fulls_a_week == 0)
 		return json_string("no full backups are scheduled, so the "
 		    "repository grows until you take one");
@@ -305,8 +305,8 @@ warn_of_schedule(const struct retention_policy *policy, int fulls_a_week,
 	if ((days - 1) * fulls_a_week < 7)
 		return NULL;
 	return json_sprintf("full backups were taken about every %lld days, so "
-	    "retention-full=%lld covered up to %lld days; with the new schedule "
-	    "it covers only %lld, unless you give --keep", days,
+	    "retention-full=%lld covered up to %lld days; with the new "
+	    "schedule it covers only %lld, unless you use --keep", days,
 	    policy->full_count, days * policy->full_count,
 	    policy->full_count * 7 / fulls_a_week);
 }

@@ -347,10 +347,12 @@ put_config(const struct postgres *pg, FILE *out, char *text, const char *dir,
 		}
 		fprintf(out, "# not on this host: %s\n", line);
 		put_lines(out, included, false);
-		snprintf(note, sizeof(note), "The configuration included \"%s\", "
-		    "which this host lacks. %s", target, included != NULL ?
-		    "Its settings now stand in place of the include line." :
-		    "The backup does not have it, so its settings are NOT restored.");
+		snprintf(note, sizeof(note), "The configuration included "
+		    "\"%s\", which is missing on this host. %s",
+		    target, included != NULL ?
+		    "Its settings have replaced the include line." :
+		    "The backup does not contain it, so its settings are NOT "
+		    "restored.");
 		json_array_append_new(notes, control_text(note));
 		free(included);
 	}
@@ -446,9 +448,10 @@ note_unsaved_rules(const struct postgres *pg, const char *name, const char *path
 		    "that file is NOT restored. Check that your applications can "
 		    "log in.", name));
 	else if (whole == NULL && postgres_access_lacks_file(path, pg->major, text))
-		json_array_append_new(notes, json_sprintf("%s refers to a file that "
-		    "neither this host nor the backup has, so its contents are NOT "
-		    "restored. Check that your applications can log in.", name));
+		json_array_append_new(notes, json_sprintf("%s refers to a file "
+		    "that is neither on this host nor in the backup, so its "
+		    "contents are NOT restored. Check that your applications "
+		    "can log in.", name));
 	free(whole);
 }
 
@@ -463,9 +466,10 @@ install_rules(struct backup_run *run, const struct postgres *pg, const char *nam
 	    install(run, pg, path, rules != NULL ? rules : "");
 
 	if (whole != NULL)
-		json_array_append_new(notes, json_sprintf("%s referred to files that "
-		    "are missing or different on this host. The restored file has "
-		    "their contents from the backup instead of the references.", name));
+		json_array_append_new(notes, json_sprintf("%s referred to "
+		    "files that are missing or different on this host. The "
+		    "references were replaced with the contents from the "
+		    "backup.", name));
 	note_unsaved_rules(pg, name, path, text, notes);
 	free(whole);
 	free(text);
@@ -515,8 +519,8 @@ note_archive_command(const struct postgres *pg, json_t *notes)
 	if (strcasecmp(mode, "off") != 0 && command[0] != '\0')
 		json_array_append_new(notes, json_string("The restored "
 		    "configuration has an archive_command, which runs until "
-		    "\"backup setup\" replaces it. If the old cluster lives on, "
-		    "the two must not archive to the same place."));
+		    "\"backup setup\" replaces it. If the old cluster is still "
+		    "running, the two must not archive to the same location."));
 }
 
 int

@@ -24,7 +24,8 @@
 #include "retention.h"
 
 #define MB		(INT64_C(1024) * 1024)
-#define OTHER_STANZA	"Name another place, or another stanza with --stanza."
+#define OTHER_STANZA	"Choose another location, or another stanza with " \
+	    "--stanza."
 
 /* ---- on each node: its pgBackRest and PostgreSQL ---- */
 
@@ -96,7 +97,8 @@ schedules_json(struct backup_run *run)
 	size_t i;
 
 	if (program_run(run, crontab, &text) == 0 && runs_pgbackrest(text))
-		json_array_append_new(list, json_string("the crontab of its user"));
+		json_array_append_new(list, json_string("the crontab of "
+		    "PostgreSQL's user"));
 	free(text);
 	(void)glob("/etc/{crontab,cron.*/*,systemd/system/*.service}", GLOB_BRACE,
 	    NULL, &found);
@@ -146,7 +148,8 @@ check_directory(struct backup_run *run, const char *path, json_t *data)
 	char there[CONF_PATH_MAX], hint[ERRMSG_MAX];
 
 	nearest_directory(path, there);
-	snprintf(hint, sizeof(hint), "As root on %s: install -d -o %s -m 750 %s",
+	snprintf(hint, sizeof(hint), "Run as root on %s: install -d -o %s -m "
+	    "750 %s",
 	    run->conf.node, user != NULL ? user->pw_name : "postgres",
 	    typed_quote(path, quoted, sizeof(quoted)));
 	if (access(there, R_OK | W_OK | X_OK) != 0)
@@ -157,8 +160,9 @@ check_directory(struct backup_run *run, const char *path, json_t *data)
 	    path[strlen(run->conf.data_dir)]) != NULL)
 		return fail(run->errmsg, "\"%s\" is inside the data directory", path);
 	if (shared_file[0] != '\0' && access(shared_file, F_OK) != 0)
-		return run_fail_hint(run, "Mount it on every data node, or have one "
-		    "member keep the backups: NODE:DIRECTORY.", "\"%s\" is not the "
+		return run_fail_hint(run, "Mount the directory on every data "
+		    "node, or store the backups on one member with "
+		    "NODE:DIRECTORY.", "\"%s\" is not the "
 		    "same directory as on the other nodes", path);
 	MESSAGE_SET(backup_facts, data, free_bytes, { true, free_bytes(path) });
 	return 0;
@@ -238,13 +242,16 @@ check_versions(struct backup_run *run, json_t *nodes)
 	json_object_foreach(nodes, node, facts) {
 		version = backup_facts_read(facts).version;
 		if (pgbackrest_required_version(version, major) != NULL)
-			return run_fail_hint(run, "The packages of postgresql.org have "
-			    "the newest.", "%s has pgBackRest %s; PostgreSQL %u "
+			return run_fail_hint(run, "Install the latest version "
+			    "from postgresql.org.",
+			    "%s has pgBackRest %s; PostgreSQL %u "
 			    "needs %s or later", node, version, major,
 			    pgbackrest_required_version(version, major));
 		if (strcmp(version, own) != 0)
-			return run_fail_hint(run, "Install the same version on all.",
-			    "%s has pgBackRest %s, and %s has %s", node, version,
+			return run_fail_hint(run, "Install the same version on "
+			    "all nodes.",
+			    "%s has pgBackRest %s, but %s has %s",
+			    node, version,
 			    run->conf.node, own);
 	}
 	return 0;
@@ -263,10 +270,11 @@ check_nodes(struct pgbackrest *repo, json_t *nodes)
 
 	if (repo->place.kind == PLACE_HOST &&
 	    run_member(run, repo->place.host) == NULL)
-		return run_fail_hint(run, "Make that host a witness with failoverctl "
-		    "add-witness, or mount its directory on every data node. If "
-		    "it is a member under another name, give NODE:DIRECTORY.",
-		    "%s is no member of the cluster", repo->place.host);
+		return run_fail_hint(run, "Make that host a witness with "
+		    "failoverctl add-witness, or mount its directory on every "
+		    "data node. If it is a member under another name, use that "
+		    "name in NODE:DIRECTORY.",
+		    "%s is not a member of the cluster", repo->place.host);
 	if (probe_all(repo, "", false, nodes) != 0 ||
 	    check_versions(run, nodes) != 0 || pgbackrest_check_options(repo) != 0)
 		return -1;
@@ -297,14 +305,16 @@ check_owner(struct backup_run *run, const struct catalog *catalog)
 		return 0;
 	if (catalog->system_identifier != strtoull(json_text(run->cluster,
 	    "system_identifier"), NULL, 10))
-		return run_fail_hint(run, OTHER_STANZA, "stanza \"%s\" in %s has the "
-		    "backups of another database (system identifier %" PRIu64 ")",
+		return run_fail_hint(run, OTHER_STANZA, "stanza \"%s\" in %s "
+		    "contains backups of another database (system identifier %"
+		    PRIu64 ")",
 		    spec->stanza, spec->place, catalog->system_identifier);
 	if (catalog->newest > json_number_of(json_array_get(ledger,
 	    json_array_size(ledger) - 1), "timeline"))
-		return run_fail_hint(run, OTHER_STANZA, "stanza \"%s\" in %s has "
-		    "timeline %" PRIu32 ", which this cluster never had: another "
-		    "copy of the database writes there", spec->stanza, spec->place,
+		return run_fail_hint(run, OTHER_STANZA, "stanza \"%s\" in %s "
+		    "has timeline %" PRIu32 ", which this cluster never had: "
+		    "another copy of the database is archiving there",
+		    spec->stanza, spec->place,
 		    catalog->newest);
 	return 0;
 }
@@ -325,8 +335,10 @@ check_space(struct backup_run *run, const struct catalog *catalog, json_t *nodes
 	json_object_foreach(nodes, node, facts) {
 		room = backup_facts_read(facts).free_bytes;
 		if (catalog->count == 0 && room.present && room.value >= 0 && room.value < bytes / 10 + 16 * MB)
-			return run_fail_hint(run, "Make room, or name another place.",
-			    "%s has %lld MB free, and the database has %lld MB",
+			return run_fail_hint(run, "Free some disk space, or "
+			    "choose another location.",
+			    "%s has only %lld MB free for a database of %lld "
+			    "MB",
 			    catalog->repo.spec.place, room.value / MB,
 			    bytes / MB);
 	}

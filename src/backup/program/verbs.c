@@ -61,7 +61,7 @@ ask_over(struct backup_run *run, struct channel *channel, const char *node,
 	channel_close(channel);
 	data = json_incref(reply.data);
 	if (answer == NULL)
-		fail(run->errmsg, "%s has not answered", node);
+		fail(run->errmsg, "%s did not answer", node);
 	else if (data == NULL)
 		run_fail_hint(run, reply.hint, "%s",
 		    reply.error != NULL ? reply.error : "");
@@ -89,7 +89,7 @@ forward_request(struct backup_run *run, const struct verb *verb)
 	if ((verb->flags & DATA) == 0)
 		return verb->run(run);
 	run_fail_hint(run, "If all data nodes are lost, see failover-backup(7).",
-	    "%s is a witness, and no data node answers", run->conf.node);
+	    "%s is a witness, and no data node is reachable", run->conf.node);
 	return NULL;
 }
 
@@ -100,12 +100,14 @@ carry_out(struct backup_run *run, bool for_member)
 	const struct verb *verb = &verbs[run->request.verb];
 
 	if (verb->run == NULL || (for_member && (verb->flags & MEMBERS) == 0))
-		fail(run->errmsg, "%s knows no order \"%.40s\"", run->conf.node,
+		fail(run->errmsg, "%s does not recognize the request \"%.40s\"",
+		    run->conf.node,
 		    name);
 	else if (verb->run == verb_plan && run->conf.has_postgresql &&
 	    !branch_can_measure(run))
-		run_fail_hint(run, "Run this on a node that has data. If none has, "
-		    "follow ALL DATA NODES ARE LOST in failover-backup(7).",
+		run_fail_hint(run, "Run this command on a node that has data. "
+		    "If there is none, see ALL DATA NODES ARE LOST in "
+		    "failover-backup(7).",
 		    "%s has lost its data directory", run->conf.node);
 	else if (run->conf.has_postgresql)
 		return postgres_locate(&run->pg, &run->conf, run->errmsg) == 0 ?
@@ -115,7 +117,7 @@ carry_out(struct backup_run *run, bool for_member)
 	else if ((verb->flags & DATA) == 0)
 		return verb->run(run);
 	else
-		fail(run->errmsg, "%s has no PostgreSQL", run->conf.node);
+		fail(run->errmsg, "%s does not run PostgreSQL", run->conf.node);
 	return NULL;
 }
 

@@ -53,8 +53,8 @@ backup_work(struct cli *cli, const struct backup_request *request,
 	cli->timeout_ms = timeout_ms;
 	nearest_us = backup_reply_read(answer_data(answer)).nearest_us;
 	if (nearest_us != 0)
-		json_object_set_new(answer->object, "hint", json_sprintf("The "
-		    "nearest that can be restored is --to \"%s\".",
+		json_object_set_new(answer->object, "hint", json_sprintf(
+		    "The nearest restorable time is --to \"%s\".",
 		    point_text(nearest_us, text)));
 	return take_data(answer);
 }
@@ -64,8 +64,9 @@ backup_pause(struct cli *cli, struct answer *answer)
 {
 	if (cli_look_again(cli, BACKUP_POLL_MS))
 		return 0;
-	answer_set(answer, EXIT_BEGUN_FAILED, "Run failoverctl events.", "it is not "
-	    "done yet, and goes on");
+	answer_set(answer, EXIT_BEGUN_FAILED, "Run failoverctl events to "
+	    "follow it.",
+	    "the operation has not finished yet and continues in the background");
 	return -1;
 }
 
@@ -120,12 +121,14 @@ has_finished(json_t *outcome, const char *what, struct job_wait *waiting,
 		answer_set(answer, EXIT_DONE, NULL, "%s done: %s", what, text);
 		json_object_set(answer->object, "data", outcome);
 	} else if (now - waiting->failures >= (is_test ? 1 : TRIES))
-		answer_set(answer, EXIT_BEGUN_FAILED, is_test ? NULL : "It is "
-		    "tried again by itself; run failoverctl status.", "the %s has "
-		    "failed: %s", what, text);
+		answer_set(answer, EXIT_BEGUN_FAILED, is_test ? NULL :
+		    "The backup will be retried automatically; run failoverctl "
+		    "status.",
+		    "the %s failed: %s", what, text);
 	else if (outcome_had_no_room(text) && waiting->idle_polls > IDLE_POLLS)
-		answer_set(answer, EXIT_BEGUN_FAILED, "Make room for a second "
-		    "copy of the database on one data node.", "%s", text);
+		answer_set(answer, EXIT_BEGUN_FAILED, "Free enough disk space "
+		    "for a second copy of the database on one data node.",
+		    "%s", text);
 	return answer->object != NULL;
 }
 
@@ -145,8 +148,8 @@ backup_await(struct cli *cli, const char *what, unsigned number,
 		repository = json_array_get(all, number);
 		if (json_number_of(state, "applied") >= applied) {
 			if (repository == NULL)
-				answer_set(answer, EXIT_BEGUN_FAILED, NULL, "the "
-				    "repository is not set any more");
+				answer_set(answer, EXIT_BEGUN_FAILED, NULL,
+				    "the repository is no longer configured");
 			over = repository == NULL || has_finished(json_object_get(
 			    repository, what), what, &waiting, answer);
 		}
@@ -202,8 +205,9 @@ report_damage(struct answer *answer)
 	if (!outcome_is_corrupt(json_text(answer_data(answer), "text")))
 		return;
 	outcome = take_data(answer);
-	answer_set(answer, EXIT_DEGRADED, "Another backup follows if a node has "
-	    "sound pages. Run failoverctl status.", "the backup is damaged: %s",
+	answer_set(answer, EXIT_DEGRADED, "Another backup will be taken if a "
+	    "node has intact pages. Run failoverctl status.",
+	    "the backup is damaged: %s",
 	    json_text(outcome, "text"));
 	json_object_set_new(answer->object, "data", outcome);
 }
@@ -287,8 +291,9 @@ cmd_backup(struct cli *cli)
 		for_setup = for_setup || (time != NULL && time[0] != '\0');
 	}
 	if (for_setup)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "a repository, its "
-		    "options and its schedule are given to \"backup setup\"");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "a repository, "
+		    "its options and its schedule can be set only with "
+		    "\"backup setup\"");
 	if (typed_is(action, "list"))
 		return backup_list(cli, NULL);
 	if (typed_is(action, "off"))
@@ -296,8 +301,9 @@ cmd_backup(struct cli *cli)
 	for (i = 0; i < 3; i++)
 		if (typed_is(action, actions[i]))
 			return request_job(cli, actions[i]);
-	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "backup is followed by setup, "
-	    "list, full, incremental, test or off; not by \"%.100s\"", action);
+	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "unknown backup command "
+	    "\"%.100s\"; use setup, list, full, incremental, test or off",
+	    action);
 }
 
 static void
@@ -341,7 +347,7 @@ static const struct option_rule backup_options[] = {
 	    .help = "take over the repository of this pgbackrest.conf" },
 	{ "--dry-run", .only = "setup|off",
 	    .help = "only check, and show what would be done" },
-	{ "--also", .help = "all but list: act on the second repository" },
+	{ "--also", .help = "act on the second repository (not with list)" },
 	{ 0 }
 };
 
@@ -349,13 +355,13 @@ const struct command command_backup = {
 	.name = "backup",
 	.run = cmd_backup,
 	.usage = "[full|test|list|off] | setup REPOSITORY [options]",
-	.help = "take one now, list them, or say where they are kept",
-	.about = "REPOSITORY is NODE:/directory, a /directory that every "
-	    "data node has mounted, or s3://bucket/path (also azure, gcs, "
-	    "sftp). setup looks at every node, asks before a restart, and "
-	    "takes the first backup; from then on backups run and are tested "
-	    "by themselves. Given again, it changes what is named. See "
-	    "failover-backup(7).",
+	.help = "take or list backups, or set up their location",
+	.about = "REPOSITORY is NODE:/directory, a /directory that every data "
+	    "node has mounted, or s3://bucket/path (also azure, gcs, sftp). "
+	    "setup checks every node, asks before a restart, and takes the "
+	    "first backup; from then on backups are taken and tested "
+	    "automatically. Running setup again changes only the options you "
+	    "give. See failover-backup(7).",
 	.options = backup_options,
 	.args_max = 3,
 	.first = "setup|list|full|incremental|test|off",

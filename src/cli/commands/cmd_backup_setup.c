@@ -90,8 +90,8 @@ take_former(struct cli *cli, unsigned number, json_t *spec)
 			continue;
 		cli_note("continuing the lost cluster's backups in %s, %s",
 		    json_text(one, "place"), json_object_get(one, "full") != NULL ?
-		    "with its schedule and retention" : "whose schedule and "
-		    "retention are not known: the defaults apply");
+		    "with its schedule and retention" : "with the default "
+		    "schedule and retention, because its own are unknown");
 		json_object_del(one, "given_place");
 		json_object_update_missing(spec, one);
 		break;
@@ -146,7 +146,8 @@ read_schedule(struct backup_setup *s)
 	}
 	if (cli_has(cli, "--keep") &&
 	    read_days(cli_value(cli, "--keep"), &ms) != 0)
-		return usage_error(s, "--keep takes days or weeks, at least one: 14d, 2w");
+		return usage_error(s, "--keep needs a number of days or weeks, "
+		    "at least one day, such as 14d or 2w");
 	if (cli_has(cli, "--keep") || (!cli_has(cli, "--adopt") &&
 	    json_object_get(s->spec, "keep_days") == NULL))
 		json_object_set_new(s->spec, "keep_days",
@@ -233,8 +234,8 @@ read_spec(struct backup_setup *s, const char *place)
 		    place : json_text(s->spec, "place")));
 	find_before(s);
 	if (json_object_get(s->spec, "place") == NULL)
-		return usage_error(s, "say where backups are to be kept: NODE:/directory, "
-		    "/directory or s3://bucket/path");
+		return usage_error(s, "specify where to store backups: "
+		    "NODE:/directory, /directory or s3://bucket/path");
 	/* --keep would have no effect with an adopted expire-auto=n. */
 	if (cli_has(cli, "--keep"))
 		json_object_del(backup_part(s->spec, "options"), "expire-auto");
@@ -252,8 +253,8 @@ read_spec(struct backup_setup *s, const char *place)
 	}
 	if (json_is_true(json_object_get(s->adoption.report, "encrypted")) &&
 	    !s->same && json_object_get(secrets, REPOSITORY_KEY) == NULL)
-		return usage_error(s, "the configuration sets cipher-type but no "
-		    "cipher-pass; give the key with --key-file");
+		return usage_error(s, "the configuration sets cipher-type but "
+		    "no cipher-pass; pass the key with --key-file");
 	if (cli_has(cli, "--adopt"))
 		backup_adopt_finish(&s->adoption, cli, s->spec, current_setup(s));
 	return name_stanza(s);
@@ -281,18 +282,19 @@ print_deletions(const struct backup_expiry *expiry, const char *subject)
 	size_t i;
 
 	json_array_foreach(expiry->backups, i, one)
-		cli_note("%s deletes %s", subject, json_string_value(one));
+		cli_note("%s will delete %s", subject, json_string_value(one));
 	json_array_foreach(expiry->wal, i, one) {
 		const struct wal_expiry wal = wal_expiry_read(one);
 
 		if (wal.before_backup != NULL)
-			cli_note("%s deletes the WAL in archive %s from before "
-			    "backup %s, which ends point-in-time recovery to "
-			    "earlier times", subject, wal.archive,
+			cli_note("%s will delete the WAL in archive %s from "
+			    "before backup %s, so earlier times can no longer "
+			    "be restored", subject, wal.archive,
 			    wal.before_backup);
 		else
-			cli_note("%s deletes the WAL that is now in archive %s, "
-			    "which ends point-in-time recovery to those times",
+			cli_note("%s will delete all WAL that is now in "
+			    "archive %s, so those times can no longer be "
+			    "restored",
 			    subject, wal.archive);
 	}
 }
@@ -324,7 +326,7 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 	if (unchanged)
 		return "";
 	if (json_array_size(expiry.backups) > 0)
-		return "Old backups are deleted. ";
+		return "Old backups will be deleted. ";
 	/*
 	 * With unchanged options, --keep deletes only WAL that no backup can
 	 * use.
@@ -332,7 +334,7 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 	if (same_options)
 		return "";
 	if (json_array_size(expiry.wal) > 0)
-		return "Old WAL is deleted. ";
+		return "Old WAL will be deleted. ";
 	if (!predicted && has_options && backup_preview_read(look).backups > 0)
 		return "The retention options may delete old backups. ";
 	return "";
@@ -359,14 +361,16 @@ print_nodes(struct backup_setup *s, FILE *out)
 		if (facts.free_bytes.present)
 			room = facts.free_bytes.value;
 		json_array_foreach(facts.schedules, i, file)
-			fprintf(out, "pgBackRest is run on %s by %s, too: take that "
-			    "out if it is for this database\n", node,
+			fprintf(out, "pgBackRest is also run on %s by %s; "
+			    "remove that job if it is for this database\n",
+			    node,
 			    json_string_value(file));
 	}
-	fprintf(out, "the database has %s; at 50 MB/s a full backup takes %s%s%s%s\n",
+	fprintf(out, "the database size is %s; at 50 MB/s a full backup takes "
+	    "%s%s%s%s\n",
 	    text_bytes(text[0], bytes), text_duration(text[1], 1000 + bytes /
 	    BYTES_A_MS), room >= 0 ? "; " : "", room >= 0 ? text_bytes(text[2],
-	    room) : "", room >= 0 ? " are free" : "");
+	    room) : "", room >= 0 ? " free in the repository" : "");
 }
 
 static void
@@ -400,12 +404,14 @@ print_preview(struct backup_setup *s, FILE *out, char question[ERRMSG_MAX])
 	print_warnings(json_object_get(s->adoption.report, "warnings"));
 	print_warnings(backup_expiry_read(s->look).warnings);
 	if (replaces)
-		fprintf(out, "archive_command is now: %s\n", s->preview.archive_command);
-	snprintf(question, ERRMSG_MAX, "%s%s%s%s", s->restart ? "archive_mode needs "
-	    "a rolling restart, the primary last. " : "", replaces ? "The "
-	    "archive_command is not run any more. " : "", deletion,
-	    s->before != NULL && !s->same ? "The repository of before gets "
-	    "nothing more, and is left as it is. " : "");
+		fprintf(out, "the current archive_command is: %s\n",
+		    s->preview.archive_command);
+	snprintf(question, ERRMSG_MAX, "%s%s%s%s", s->restart ? "Enabling "
+	    "archive_mode needs a rolling restart, with the primary last. "
+	    : "", replaces ?
+	    "The current archive_command will no longer run. " : "", deletion,
+	    s->before != NULL && !s->same ? "The previous repository is kept, "
+	    "but receives no more backups or WAL. " : "");
 	return question;
 }
 
@@ -440,8 +446,8 @@ check_and_confirm(struct backup_setup *s)
 		    "this database; check its location and the stanza"));
 	if (cli_has(s->cli, "--encrypt") &&
 	    !s->preview.encrypted) {
-		answer_set(&s->answer, EXIT_REFUSED, "Name another place.", "a "
-		    "repository that is in use cannot be encrypted afterwards");
+		answer_set(&s->answer, EXIT_REFUSED, "Choose another location.",
+		    "encryption cannot be enabled for a repository that is already in use");
 		return -1;
 	}
 	snprintf(whole, sizeof(whole), "%sGo on?", print_preview(s, stderr, question));
@@ -473,17 +479,18 @@ hand_over_key(struct backup_setup *s)
 
 	if (path != NULL && file_write(path, &how, errmsg) != 0)
 		return usage_error(s, errmsg);
-	cli_note("Without the key no backup can be read. Keep it away from these "
-	    "hosts; it is %s\n  %s", path != NULL ? "in" : "shown only now:",
+	cli_note("No backup can be read without the key. Store it away from "
+	    "these hosts. It is %s\n"
+	    "  %s", path != NULL ? "in" : "shown only once:",
 	    path != NULL ? path : s->key);
 	if (path != NULL || !cli_is_asking(s->cli))
 		return 0;
-	for (tries = 0; tries < KEY_TRIES && cli_ask("The key, from where you "
-	    "have put it: ", line, sizeof(line)) == 0; tries++)
+	for (tries = 0; tries < KEY_TRIES && cli_ask("Enter the key from your "
+	    "saved copy: ", line, sizeof(line)) == 0; tries++)
 		if (strcmp(typed_bare(line), s->key) == 0)
 			return 0;
-	answer_set(&s->answer, EXIT_REFUSED, NULL, "that is not the key; nothing "
-	    "was changed");
+	answer_set(&s->answer, EXIT_REFUSED, NULL, "the key does not match; "
+	    "nothing was changed");
 	return -1;
 }
 
@@ -560,8 +567,8 @@ set_up(struct cli *cli, unsigned number, const char *place, json_t *previews,
 	    "setup"), "place");
 	if (result == 0 && json_array_size(all) < number &&
 	    json_array_size(previews) == 0)
-		result = usage_error(&s, "--also is for a second repository, and there "
-		    "is no first one yet");
+		result = usage_error(&s, "--also sets up a second repository, "
+		    "but there is no first one yet");
 	if (result != 0 || read_spec(&s, place) != 0 || check_and_confirm(&s) != 0 ||
 	    (s.key[0] != '\0' && hand_over_key(&s) != 0) || apply_setup(&s) != 0)
 		result = continue_dry_run(&s, previews) ? 0 : -1;
@@ -590,9 +597,9 @@ backup_setup(struct cli *cli)
 	json_t *previews;
 
 	if (second != NULL && !also)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "\"%.100s\" is one "
-		    "argument too many; a schedule needs quotes, a second "
-		    "repository --also", second);
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "unexpected "
+		    "argument \"%.100s\"; put a schedule in quotes, and use "
+		    "--also for a second repository", second);
 	previews = json_array();
 	if (set_up(cli, also && second == NULL, first, previews, &status) == 0 &&
 	    (second == NULL || set_up(cli, 1, second, previews, &status) == 0)) {
@@ -625,10 +632,10 @@ confirm_off(struct cli *cli, const json_t *repository, bool last,
 	}
 	if (last && primary_change_preview_restart(cli, answer) != 0)
 		return -1;
-	snprintf(text, sizeof(text), "%s gets no backups and no WAL any more; "
-	    "what it has stays.%s %s", json_text(json_object_get(repository,
-	    "setup"), "place"), last ? " archive_mode is taken back by a "
-	    "rolling restart, the primary last." : "",
+	snprintf(text, sizeof(text), "%s will receive no more backups or WAL; "
+	    "its contents are kept.%s %s", json_text(json_object_get(repository,
+	    "setup"), "place"), last ? " Resetting archive_mode needs a "
+	    "rolling restart, with the primary last." : "",
 	    dry_run ? "Nothing was changed." : "Go on?");
 	if (!dry_run)
 		return cli_confirm(cli, text, answer);
@@ -651,8 +658,9 @@ backup_off(struct cli *cli)
 	    "backup list", &answer) == EXIT_DONE) {
 		answer_clear(&answer);
 		if (!last || primary_change_restart(cli, &answer) == 0)
-			answer_set(&answer, EXIT_DONE, NULL, "%s", last ? "no backups "
-			    "are taken any more" : "one repository is left");
+			answer_set(&answer, EXIT_DONE, NULL, "%s", last ?
+			    "backups are turned off"
+			    : "one repository remains");
 	}
 	json_decref(state);
 	return cli_finish(cli, &answer);

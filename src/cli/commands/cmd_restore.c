@@ -35,12 +35,13 @@ point_of(const json_t *plan, char text[ERRMSG_MAX])
 	if (planned.at_us == 0)
 		snprintf(text, ERRMSG_MAX, "as of %s", planned.value);
 	else if (planned.xid != 0)
-		snprintf(text, ERRMSG_MAX, "as before the commit of %s "
+		snprintf(text, ERRMSG_MAX, "as of just before the commit at %s "
 		    "(transaction %lld)", point_text(planned.at_us,
 		    time), planned.xid);
 	else
-		snprintf(text, ERRMSG_MAX, "as %s %s", before ? "before the commit "
-		    "of" : "of", point_text(planned.at_us, time));
+		snprintf(text, ERRMSG_MAX, "as %s %s", before ? "of just "
+		    "before the commit at"
+		    : "of", point_text(planned.at_us, time));
 	return text;
 }
 
@@ -57,9 +58,9 @@ print_last_commit(const json_t *plan)
 		cli_note("the last commit in the copy is older than backup %s",
 		    planned.label);
 	if (planned.skipped != 0)
-		cli_note("the copy ends before a DROP DATABASE or DROP TABLESPACE "
-		    "that was under way; commits of other sessions that are left "
-		    "out with it: %lld", planned.skipped);
+		cli_note("the copy ends before a DROP DATABASE or DROP "
+		    "TABLESPACE that was in progress; commits of other "
+		    "sessions left out as a result: %lld", planned.skipped);
 }
 
 /* Builds the libpq connection string of the restored copy. */
@@ -113,11 +114,15 @@ show(struct cli *cli, json_t *restore)
 	print_last_commit(plan);
 	print_copy_notes(restore);
 	if (!cli->json && is_at(restore, "ready"))
-		printf("Look at it on %s, as the user of PostgreSQL:\n  psql %s\n"
-		    "Then take what you need with pg_dump and remove it:\n"
-		    "  failoverctl%s restore --cancel\nOr give up all that was "
-		    "committed since, and go on from it:\n  failoverctl%s restore "
-		    "--accept\n", node, typed_quote(conninfo, quoted,
+		printf("Inspect it on %s, as PostgreSQL's operating system "
+		    "user:\n"
+		    "  psql %s\n"
+		    "Then extract what you need with pg_dump and remove the "
+		    "copy:\n"
+		    "  failoverctl%s restore --cancel\n"
+		    "Or discard all later commits and continue from the copy:\n"
+		    "  failoverctl%s restore --accept\n",
+		    node, typed_quote(conninfo, quoted,
 		    sizeof(quoted)), cli->paste, cli->paste);
 	return EXIT_DONE;
 }
@@ -236,8 +241,9 @@ make(struct cli *cli)
 	restore = await(cli, "making", &answer);
 	if (restore != NULL && is_at(restore, "none")) {
 		await_removal(cli, restore);
-		answer_set(&answer, EXIT_BEGUN_FAILED, NULL, "no copy was made, and "
-		    "the database is what it was: %s", json_text(restore, "text"));
+		answer_set(&answer, EXIT_BEGUN_FAILED, NULL, "no copy was "
+		    "made, and the database is unchanged: %s",
+		    json_text(restore, "text"));
 	} else if (restore != NULL)
 		(void)show(cli, restore);
 	json_decref(restore);
@@ -255,7 +261,8 @@ cancel(struct cli *cli)
 	restore = await(cli, "ready", &answer);
 	if (restore != NULL) {
 		await_removal(cli, restore);
-		answer_set(&answer, EXIT_DONE, NULL, "the copy on %s is removed",
+		answer_set(&answer, EXIT_DONE, NULL, "the copy on %s was "
+		    "removed",
 		    json_text(restore, "node"));
 	}
 	json_decref(restore);
@@ -271,9 +278,9 @@ confirm(struct cli *cli, const json_t *restore, struct answer *answer)
 		return -1;
 	print_last_commit(json_object_get(restore, "plan"));
 	print_copy_notes(restore);
-	snprintf(question, sizeof(question), "%s becomes primary, with the database "
-	    "%s; all that was committed since is given up, and the other nodes are "
-	    "copied from it. Go on?", json_text(restore, "node"),
+	snprintf(question, sizeof(question), "%s will become primary, with the "
+	    "database %s; all later commits will be discarded, and the other "
+	    "nodes will be cloned from it. Go on?", json_text(restore, "node"),
 	    point_of(json_object_get(restore, "plan"), point));
 	if (!cli_has(cli, "--dry-run"))
 		return cli_confirm(cli, question, answer);
@@ -311,7 +318,7 @@ accept_copy(struct cli *cli, const json_t *before)
 	if (cli_finish(cli, &answer) != EXIT_DONE)
 		return EXIT_BEGUN_FAILED;
 	if (!cli->json)
-		printf("The database of before can be restored, too:\n"
+		printf("The previous database can still be restored:\n"
 		    "  failoverctl%s restore --to \"%s\"\n", cli->paste, time);
 	return EXIT_DONE;
 }
@@ -331,8 +338,9 @@ act(struct cli *cli, json_t *restore)
 		    "restored copy") : show(cli, restore);
 	if (is_at(restore, "none") || cli_has(cli, "--dry-run"))
 		return make(cli);
-	return cli_fail(cli, EXIT_REFUSED, DECIDE, "there is a copy of the database "
-	    "%s on %s already", point_of(json_object_get(restore, "plan"), point),
+	return cli_fail(cli, EXIT_REFUSED, DECIDE, "a copy of the database %s "
+	    "already exists on %s",
+	    point_of(json_object_get(restore, "plan"), point),
 	    json_text(restore, "node"));
 }
 
@@ -347,19 +355,21 @@ cmd_restore(struct cli *cli)
 		return !cli_has_any(cli, "--to", "--accept", "--cancel", "--node",
 		    "--data-dir", "--dry-run", "--accept-data-loss", NULL) ?
 		    restore_find(cli) : cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "--find takes only a name, --since and --until");
+		    "--find accepts only a name, --since and --until");
 	if (cli_has_any(cli, "--since", "--until", NULL))
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--since and --until "
-		    "go with --find");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--since and "
+		    "--until require --find");
 	if (cli_has(cli, "--to") + cli_has(cli, "--accept") +
 	    cli_has(cli, "--cancel") > 1)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "first --to, then look, "
-		    "then --accept or --cancel: one at a time");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--to, --accept "
+		    "and --cancel cannot be combined; run --to first and "
+		    "inspect the copy");
 	if ((!cli_has(cli, "--to") && cli_has_any(cli, "--node",
 	    "--data-dir", NULL)) || (cli_has(cli, "--cancel") &&
 	    cli_has(cli, "--dry-run")))
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--node and --data-dir "
-		    "go with --to, and --dry-run not with --cancel");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--node and "
+		    "--data-dir require --to, and --dry-run cannot be used "
+		    "with --cancel");
 	state = backup_state(cli, NULL, &answer);
 	if (state == NULL)
 		return cli_finish(cli, &answer);
@@ -384,8 +394,8 @@ static const struct option_rule restore_options[] = {
 	    .help = "with --to: an empty directory for the copy" },
 	{ "--accept", .help = "replace the cluster's database with the copy" },
 	{ "--accept-data-loss",
-	    .help = "with --accept: give up the WAL that an unhealthy "
-	    "primary has not archived" },
+	    .help = "with --accept: discard the WAL that an unhealthy primary "
+	    "has not archived" },
 	{ "--cancel", .kind = VALUE_IGNORED, .help = "remove the copy" },
 	{ "--dry-run",
 	    .help = "with --to or --accept: only show what would be done" },
@@ -396,11 +406,11 @@ const struct command command_restore = {
 	.name = "restore",
 	.run = cmd_restore,
 	.usage = "--find [NAME] | --to POINT | --accept | --cancel",
-	.help = "a copy of the database as it was; look, then decide",
-	.about = "--to takes \"2026-03-01 02:30:07\", 02:30, \"10 min ago\", "
-	    "latest, an LSN or xid:735 (the copy ends just before those), "
-	    "a backup's label or a restore point. "
-	    "The cluster is not touched before "
-	    "--accept, which asks first. Without options: shows the copy.",
+	.help = "restore a copy of the database as it was earlier",
+	.about = "--to accepts \"2026-03-01 02:30:07\", 02:30, \"10 min ago\", "
+	    "latest, an LSN or xid:735 (the copy ends just before those), a "
+	    "backup label or a restore point. The cluster is not changed until "
+	    "--accept, which asks first. Without options, the command shows "
+	    "the current copy.",
 	.options = restore_options,
 };

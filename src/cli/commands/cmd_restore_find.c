@@ -49,7 +49,7 @@ print_object(const json_t *object)
 	}
 	print_name(json_text(object, "name"), json_number_of(object, "oid"));
 	puts(json_is_true(json_object_get(object, "unlogged")) ?
-	    " (unlogged: backups do not have its rows)" : "");
+	    " (unlogged: backups do not contain its rows)" : "");
 }
 
 /*
@@ -74,7 +74,8 @@ print_commit(const json_t *commit)
 		print_object(object);
 	if (json_number_of(commit, "more_objects") > 0)
 		printf("  and %lld more\n", json_number_of(commit, "more_objects"));
-	printf("  A copy from just before:  %s\n\n", json_text(commit, "command"));
+	printf("  To restore to just before:  %s\n\n",
+	    json_text(commit, "command"));
 }
 
 static void
@@ -93,8 +94,8 @@ print_found(const json_t *data, bool has_name)
 		    "DELETE, UPDATE and dropped columns are not listed.\n",
 		    has_name ? " of that name" : "");
 	if (found.more_commits > 0)
-		printf("Rewrites and older commits that are not shown: %lld. Give "
-		    "a name, or --until.\n", found.more_commits);
+		printf("Rewrites and older commits not shown: %lld. Give a "
+		    "name, or use --until.\n", found.more_commits);
 	if (from_us <= to_us)
 		printf("Searched the archive from %s to %s.\n",
 		    when_text(from_us, from), when_text(to_us, to));

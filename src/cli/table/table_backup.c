@@ -60,7 +60,7 @@ print_test(FILE *out, const json_t *repository, const struct table_style *style)
 	char when[WHEN_TEXT_MAX], took[TEXT_NUMBER_MAX];
 
 	if (json_number_of(test, "failures") > 0)
-		table_say(out, style, TONE_ALARM, 2, "the last test has failed: %s",
+		table_say(out, style, TONE_ALARM, 2, "the last test failed: %s",
 		    json_text(test, "text"));
 	else if (time > 0)
 		table_say(out, style, TONE_NONE, 2, "tested %s, %s",
@@ -101,8 +101,8 @@ print_warnings(FILE *out, const json_t *repository,
 	size_t i;
 
 	if (last != NULL)
-		table_say(out, style, TONE_CARE, 2, "the last backup is done, but "
-		    "%s", last);
+		table_say(out, style, TONE_CARE, 2, "the last backup "
+		    "succeeded, but %s", last);
 	json_array_foreach(repository_contents_read(repository).warnings, i, one)
 		if (json_is_string(one))
 			table_say(out, style, TONE_CARE, 2, OUTCOME_WARNING "%s",
@@ -133,7 +133,7 @@ fill_row(struct cell *row, const json_t *backup)
 		    json_integer_value(json_array_get(epochs, 0)),
 		    json_integer_value(json_array_get(epochs, count - 1)));
 	if (!json_is_true(json_object_get(backup, "restorable")))
-		row[6] = (struct cell){ "lacks its WAL", TONE_ALARM };
+		row[6] = (struct cell){ "WAL missing", TONE_ALARM };
 	else if (json_is_true(json_object_get(backup, "damaged")))
 		row[6] = (struct cell){ "damaged", TONE_ALARM };
 }
@@ -147,7 +147,7 @@ table_backups(FILE *out, const json_t *repository, const struct table_style *sty
 		{ .title = "Epochs" }, { .title = "" } };
 	const json_t *backups = repository_contents_read(repository).backups, *backup;
 	const json_t *setup = json_object_get(repository, "setup");
-	char kept[48] = "as its options say";
+	char kept[48] = "according to its options";
 	struct grid grid;
 	size_t i;
 

@@ -35,8 +35,9 @@ request_lacks_repository(struct request *r)
 	if (state_reign(&r->local->state) == NULL)
 		request_not_member(r);
 	else
-		request_result(r, EXIT_REFUSED, "no repository for backups is "
-		    "set", "Run failoverctl backup setup REPOSITORY; see "
+		request_result(r, EXIT_REFUSED, "no backup repository is "
+		    "configured",
+		    "Run failoverctl backup setup REPOSITORY; see "
 		    "failover-backup(7).", NULL);
 	return true;
 }
@@ -189,7 +190,8 @@ repositories_for(struct request *r, const struct backup_request *work)
 	}
 	if (verb != VERB_LIST && verb != VERB_PLAN &&
 	    verb != VERB_FIND && verb != VERB_WEIGH) {
-		request_result(r, EXIT_USAGE_ERROR, "there is no such work",
+		request_result(r, EXIT_USAGE_ERROR, "unknown kind of backup "
+		    "request",
 		    NULL, NULL);
 		return NULL;
 	}
@@ -279,9 +281,9 @@ control_backup_set(struct request *r)
 	}
 	if (request_awaits_level(r, LEVEL_BACKUP))
 		return;
-	snprintf(command.why, sizeof(command.why), "backups go to %.200s%s",
-	    given != NULL ? spec->place : state->repositories[number].spec.place,
-	    given != NULL ? "" : " no more");
+	snprintf(command.why, sizeof(command.why), "backups %s to %.200s",
+	    given != NULL ? "go" : "no longer go",
+	    given != NULL ? spec->place : state->repositories[number].spec.place);
 	request_agree(r, &command);
 }
 
@@ -304,7 +306,7 @@ control_backup(struct request *r)
 		update->run.chore = CHORE_TEST;
 	if (update->run.chore == CHORE_TEST &&
 	    r->local->state.repositories[update->number].backup.good_us == 0)
-		refuse(r, "there is no backup to be tested yet");
+		refuse(r, "there is no backup to test yet");
 	else
 		request_agree(r, &command);
 }

@@ -253,10 +253,13 @@ read_source(struct request *r, struct found_source *source)
 	repository = request_repository(r, given);
 	if (repository == NULL)
 		return false;
-	source->order = json_pack("{s:b,s:[o],s:O?,s:O?}",
-	    "alone", 1, "repositories", repository, "to",
-	    json_object_get(r->args, "to"), "settings",
-	    json_object_get(r->args, "settings"));
+	repository = json_pack("[o]", repository);
+	source->order = backup_request_json(&(struct backup_request){
+	    .stdin_closes = true,
+	    .repositories = repository,
+	    .target = json_object_get(r->args, "to"),
+	    .settings = json_object_get(r->args, "settings") });
+	json_decref(repository);
 	return true;
 }
 

@@ -37,15 +37,16 @@ begin(struct request *r)
 	if (request_lacks_repository(r))
 		return;
 	if (member == NULL || len == 0 || len > PLAN_MAX_LEN) {
-		request_result(r, EXIT_REFUSED, member == NULL ? "that node is "
-		    "no member" : "the paths of the restore are too long", NULL,
+		request_result(r, EXIT_REFUSED, member == NULL ?
+		    "that node is not a member"
+		    : "the paths of the restore are too long", NULL,
 		    NULL);
 		return;
 	}
 	restore->member_id = member->id;
 	restore->timeline = (uint32_t)restore_plan_read(plan).newest_timeline;
-	snprintf(command.why, sizeof(command.why), "%s restores a copy of the "
-	    "database, by order of the operator", member->name);
+	snprintf(command.why, sizeof(command.why), "%s is restoring a copy of "
+	    "the database, as requested by the operator", member->name);
 	request_agree(r, &command);
 }
 
@@ -56,7 +57,7 @@ cancel(struct request *r)
 	struct restore *restore = new_command(r, &command, RESTORE_CANCEL);
 
 	snprintf(command.why, sizeof(command.why), "the restored copy is "
-	    "removed, by order of the operator");
+	    "removed, as requested by the operator");
 	memcpy(restore->text, command.why, sizeof(restore->text));
 	request_agree(r, &command);
 }
@@ -70,14 +71,14 @@ why_not_promotable(const struct request *r, const struct member *member)
 	const struct state *state = &r->local->state;
 
 	if (state->restore.step != RESTORE_READY)
-		return "is not ready with the copy";
+		return "has not finished restoring the copy";
 	if (member == NULL || liveness_of(state, &r->coordinator->view,
 	    member->id, r->local->now) != LIVENESS_FRESH)
-		return "has the copy, and is not heard";
+		return "has the copy, but is not reporting";
 	if (member->no_failover || member->apply_delay_ms != 0)
-		return "has the copy, and is tagged no_failover or apply_delay";
+		return "has the copy, but is tagged no_failover or apply_delay";
 	if (member->maintenance_us != 0 || member->leaving)
-		return "has the copy, and is in maintenance or leaving";
+		return "has the copy, but is in maintenance or leaving";
 	return NULL;
 }
 
@@ -91,17 +92,20 @@ take_at_once(struct request *r)
 	struct command command;
 
 	if (!request_flag_arg(r, "accept_data_loss")) {
-		request_result(r, EXIT_REFUSED, "the primary is not well, so its "
-		    "last commits cannot be archived before the database is "
-		    "given up", "Add --accept-data-loss to go on without them.",
+		request_result(r, EXIT_REFUSED, "the primary is not healthy, "
+		    "so its last commits cannot be archived before the "
+		    "database is replaced",
+		    "Add --accept-data-loss to continue without "
+		    "those commits.",
 		    NULL);
 		return;
 	}
 	(void)new_command(r, &command, RESTORE_TAKE);
 	command.u.restore.stop_ms = MS_UNKNOWN;
 	command.u.restore.lost_bytes = BYTES_UNKNOWN;
-	snprintf(command.why, sizeof(command.why), "the cluster goes on from the "
-	    "restored copy, by order of the operator; data loss accepted");
+	snprintf(command.why, sizeof(command.why), "the cluster continues from "
+	    "the restored copy, as requested by the operator; data loss "
+	    "accepted");
 	request_agree(r, &command);
 }
 
@@ -129,10 +133,10 @@ accept_copy(struct request *r)
 	request_new_command(&command, CMD_JOB_START);
 	command.u.job = (struct job){ .kind = JOB_SWITCHOVER,
 	    .step = JOB_STEP_PREPARE, .member_id = member->id,
-	    .args = RESTORE_JOB, .text = "the copy is closed, the primary makes "
-	    "a checkpoint" };
-	snprintf(command.why, sizeof(command.why), "the restored copy on %s is "
-	    "to be accepted", member->name);
+	    .args = RESTORE_JOB, .text = "stopping the copy and running a "
+	    "checkpoint on the primary" };
+	snprintf(command.why, sizeof(command.why), "accepting the restored "
+	    "copy on %s", member->name);
 	request_start_job(r, &command);
 }
 
@@ -151,6 +155,6 @@ control_restore(struct request *r)
 	else if (strcmp(what, "cancel") == 0)
 		cancel(r);
 	else
-		request_result(r, EXIT_USAGE_ERROR, "a restore is begun, "
-		    "accepted or cancelled", NULL, NULL);
+		request_result(r, EXIT_USAGE_ERROR, "the restore action must "
+		    "be begin, accept or cancel", NULL, NULL);
 }

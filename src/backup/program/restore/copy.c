@@ -62,8 +62,9 @@ copy_restore(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 	if (copy_fetch(copy, repo, plan) != 0)
 		return -1;
 	if (restore_plan_read(plan).damaged)
-		copy_note(copy, "backup %s has corrupt pages, and no sound backup "
-		    "leads to this point", restore_plan_read(plan).label);
+		copy_note(copy, "backup %s has corrupt pages, and no intact "
+		    "backup can reach this point",
+		    restore_plan_read(plan).label);
 	if (restore_plan_read(plan).missing_wal[0] != '\0')
 		copy_note(copy, MISSING_WAL_FORMAT, restore_plan_read(plan).missing_wal);
 	if (warnings_summary(run, warning)[0] != '\0')
@@ -74,7 +75,7 @@ copy_restore(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan)
 		return -1;
 	if (plan_complete(repo, plan) != 0)
 		return -1;
-	run_progress(run, "replaying the WAL since then");
+	run_progress(run, "replaying the WAL written since the backup");
 	return copy_recover(copy, repo, plan);
 }
 
@@ -119,7 +120,8 @@ find_copy(struct backup_run *run, struct restored_copy *copy)
 	found = restored_find(&run->pg, RESTORED_COPY, &copy->place, run->errmsg);
 	if (found == 1 && copy->place.timeline == run->request.timeline)
 		return 0;
-	return found < 0 ? -1 : fail(run->errmsg, "the copy is not on %s any more",
+	return found < 0 ? -1 : fail(run->errmsg, "the copy no longer exists "
+	    "on %s",
 	    run->conf.node);
 }
 

@@ -23,7 +23,7 @@
 /* Space for WAL, needed in addition to the data size plus a tenth. */
 #define SPARE_BYTES	(128 * MB)
 #define OPEN_FILES	16
-#define ELSEWHERE	"Name an empty directory with --data-dir DIR, or " \
+#define ELSEWHERE	"Choose an empty directory with --data-dir DIR, or " \
 	"another node with --node."
 
 int
@@ -39,7 +39,8 @@ copy_choose_directory(struct backup_run *run, const char *given, const char *suf
 	if (snprintf(dir, CONF_PATH_MAX, "%s%s", given[0] != '\0' ? given :
 	    run->conf.data_dir, given[0] != '\0' ? "" : suffix) >= CONF_PATH_MAX / 2)
 		return fail(run->errmsg, "the path of the copy is too long");
-	return dir[0] == '/' ? 0 : fail(run->errmsg, "\"%s\" is no absolute path",
+	return dir[0] == '/' ? 0 : fail(run->errmsg, "\"%s\" is not an "
+	    "absolute path",
 	    dir);
 }
 
@@ -136,8 +137,9 @@ copy_check_space(struct backup_run *run, const char *dir, int64_t bytes)
 	if (room < 0 || room >= needed ||
 	    bytes_of_test(run, dir) + free_bytes(dir) >= needed)
 		return 0;
-	return run_fail_hint(run, "Make room, or name another place.", "%s has %"
-	    PRId64 " MB free for \"%s\", and the restore needs %" PRId64 " MB",
+	return run_fail_hint(run, "Free some disk space, or choose another "
+	    "location.",
+	    "%s has %" PRId64 " MB free for \"%s\", but the restore needs %" PRId64 " MB",
 	    run->conf.node, room / MB, dir, needed / MB);
 }
 
@@ -151,8 +153,8 @@ copy_check_directory(struct backup_run *run, const char *dir, int64_t bytes)
 		return run_fail_hint(run, ELSEWHERE, "\"%s\" is in use by the database "
 		    "of %s", dir, run->conf.node);
 	if (has_entry(dir, NULL) && !RULE_OFF("backup-into-empty"))
-		return run_fail_hint(run, ELSEWHERE, "\"%s\" on %s is no empty "
-		    "directory", dir, run->conf.node);
+		return run_fail_hint(run, ELSEWHERE, "\"%s\" on %s is not an "
+		    "empty directory", dir, run->conf.node);
 	if (access(there, W_OK | X_OK) != 0)
 		return run_fail_hint(run, ELSEWHERE, "%s cannot write to \"%s\": %s",
 		    run->conf.node, there, strerror(errno));

@@ -139,9 +139,10 @@ copy_log_explain_exit(struct restored_copy *copy)
 	 * message.
 	 */
 	if (strstr(log, strerror(ENOSPC)) != NULL || (room >= 0 && room < FULL_BYTES))
-		return fail(copy->run->errmsg, "the disk of \"%s\" is full; make "
-		    "room, or name another place with --data-dir", copy->place.dir);
-	return fail(copy->run->errmsg, "the server of the copy has ended: %s%.*s",
+		return fail(copy->run->errmsg, "the disk of \"%s\" is full; "
+		    "free some space, or choose another location with "
+		    "--data-dir", copy->place.dir);
+	return fail(copy->run->errmsg, "the copy's server exited: %s%.*s",
 	    i == 1 ? "[" : "", len, message != NULL ? message : "");
 }
 

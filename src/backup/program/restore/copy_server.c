@@ -137,13 +137,15 @@ start_recovery(struct restored_copy *copy, struct pgbackrest *repo, const json_t
 static int
 recover_covered(struct restored_copy *copy, struct pgbackrest *repo, const json_t *plan)
 {
-	run_progress(copy->run, "a tablespace was made since the backup; looking for more");
+	run_progress(copy->run, "a tablespace was created after the backup; "
+	    "searching the WAL for others");
 	if (copy_find_tablespaces(copy, repo, plan) != 0)
 		return -1;
 	if (start_recovery(copy, repo, plan) != 0)
 		return copy->blocked || strstr(copy->run->errmsg, "could not run") !=
-		    NULL ? run_prefix_error(copy->run, "a new tablespace needs its "
-		    "directory and user namespaces") : -1;
+		    NULL ? run_prefix_error(copy->run, "restoring a tablespace "
+		    "created after the backup needs its directory and user "
+		    "namespaces") : -1;
 	return copy_stop(copy) == 0 && copy_redirect_links(copy) == 0 ?
 	    copy_start(copy) : -1;
 }
@@ -197,7 +199,8 @@ copy_recover(struct restored_copy *copy, struct pgbackrest *repo, const json_t *
 	    set_dummy_histories(copy, line, true) != 0)
 		goto out;
 	if (copy->beside && chmod(links, 0500) != 0) {
-		fail(copy->run->errmsg, "could not protect \"%s\": %s", links,
+		fail(copy->run->errmsg, "could not make \"%s\" read-only: %s",
+		    links,
 		    strerror(errno));
 		goto out;
 	}

@@ -82,7 +82,7 @@ copy_inspect(struct restored_copy *copy)
 	} findings[] = {
 		{ "SELECT string_agg(datname, ', ') FROM pg_catalog.pg_database "
 		  "WHERE datconnlimit = -2",
-		  "invalid, because DROP DATABASE had begun" },
+		  "databases that are invalid because DROP DATABASE had started" },
 		{ "SELECT nullif(count(*), 0) FROM pg_catalog.pg_prepared_xacts",
 		  "prepared transactions that still hold their locks" },
 		{ "SELECT nullif(count(*), 0) FROM pg_catalog.pg_subscription "
@@ -101,8 +101,8 @@ copy_inspect(struct restored_copy *copy)
 			copy_note(copy, "%s: %s", findings[i].note, found);
 	}
 	if (result == 0 && strcmp(PQdb(conn), "postgres") != 0)
-		copy_note(copy, "database postgres takes no connections, so name "
-		    "another dbname");
+		copy_note(copy, "database postgres does not accept "
+		    "connections, so use another dbname");
 	PQfinish(conn);
 	return result;
 }

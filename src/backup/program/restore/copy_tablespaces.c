@@ -73,7 +73,8 @@ copy_find_tablespaces(struct restored_copy *copy, struct pgbackrest *repo, const
 		if (strcmp(catalog.backups[i].label, planned.label) == 0)
 			window.first = &catalog.backups[i];
 	if (window.first == NULL)
-		return fail(copy->run->errmsg, "the backup has just expired");
+		return fail(copy->run->errmsg, "the backup expired during the "
+		    "restore");
 	window.reach = lineage_reach(&branch.lineage, &catalog.segments,
 	    window.first->start);
 	copy->covered = wal_tablespaces(&branch, &window);

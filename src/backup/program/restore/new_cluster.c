@@ -47,8 +47,8 @@ choose_stanza(struct backup_run *run, struct pgbackrest *repo)
 	if (names[0] == '\0')
 		return fail(run->errmsg, "there are no backups in %s",
 		    repo->spec.place);
-	return run_fail_hint(run, "Name one with --stanza.", "%s has the backups of "
-	    "several databases: %s", repo->spec.place, names);
+	return run_fail_hint(run, "Choose one with --stanza.", "%s contains "
+	    "backups of several databases: %s", repo->spec.place, names);
 }
 
 /*
@@ -61,14 +61,15 @@ explain_host(struct backup_run *run, const struct place *place)
 	if (place->kind != PLACE_HOST || run->hint[0] != '\0')
 		return NULL;
 	if (access(place->path, R_OK) == 0)
-		snprintf(run->hint, sizeof(run->hint), "This host has that "
-		    "directory, too: --from-repository %s", place->path);
+		snprintf(run->hint, sizeof(run->hint), "That directory also "
+		    "exists on this host; try --from-repository %s",
+		    place->path);
 	else
-		snprintf(run->hint, sizeof(run->hint), "A new host gets there by "
-		    "SSH: \"ssh %s true\" must work for this user, without a "
-		    "question, and both hosts need the same version of "
-		    "pgBackRest. Or mount or copy the directory; see "
-		    "failover-backup(7).", place->host);
+		snprintf(run->hint, sizeof(run->hint), "A new host reaches the "
+		    "repository by SSH: \"ssh %s true\" must work for this "
+		    "user without a prompt, and both hosts need the same "
+		    "version of pgBackRest. Alternatively, mount or copy the "
+		    "directory; see failover-backup(7).", place->host);
 	return NULL;
 }
 
@@ -80,7 +81,8 @@ make_plan(struct backup_run *run, struct catalog *catalog)
 	char version[VERSION_SIZE];
 
 	if (json_number_of(to, "time_us") > clock_wall_us()) {
-		run_fail_hint(run, "Leave --to out to get all that there is.",
+		run_fail_hint(run, "Omit --to to restore up to the end of the "
+		    "archive.",
 		    "that time is in the future");
 		return NULL;
 	}
@@ -119,8 +121,9 @@ raise_limit(struct backup_run *run, const char *name, const char *builtin,
 		return fail(run->errmsg, "out of memory");
 	result = postgres_file_write(path, after, 0600, NULL, run->errmsg);
 	free(after);
-	json_array_append_new(notes, json_sprintf("%s is raised to %lu in "
-	    COPY_AUTO_CONF ", because the restored data need that", name, needed));
+	json_array_append_new(notes, json_sprintf("%s was raised to %lu in "
+	    COPY_AUTO_CONF ", because the restored data require it",
+	    name, needed));
 	return result;
 }
 

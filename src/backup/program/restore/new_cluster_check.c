@@ -111,7 +111,7 @@ new_cluster_check_tablespaces(struct pgbackrest *repo, const char *label)
 	free(manifest);
 	if (paths[0] == '\0')
 		return 0;
-	snprintf(hint, sizeof(hint), "As root: install -d -o %s -m 700%s",
+	snprintf(hint, sizeof(hint), "Run as root: install -d -o %s -m 700%s",
 	    user != NULL ? user->pw_name : "postgres", paths);
 	return run_fail_hint(repo->run, hint, "the database has tablespaces in "
 	    "directories that this user cannot create or write to:%s", paths);

@@ -123,8 +123,8 @@ plan_before(struct plan_search *s, lsn_t limit, uint32_t dropper, int64_t at_us)
 		    INT64_MAX, stop.limit);
 		if (backup->stop.value > stop.limit.value)
 			return run_fail_hint(s->run, SEE_LIST, "a database or "
-			    "tablespace was being dropped at that point, and no "
-			    "backup had ended before the drop began");
+			    "tablespace was being dropped at that point, and "
+			    "no backup finished before the drop started");
 		span = span_of(s, s->window.first->start, limit);
 		if (wal_find_stop(&span, backup->start, dropper, &stop) != 0)
 			return -1;
@@ -277,8 +277,8 @@ try_window(struct plan_search *s)
 	if (xid[0] == '\0' && name[0] == '\0')
 		return try_latest(s);
 	if (s->blind)
-		return fail(s->run->errmsg, "a new cluster is restored to a time, "
-		    "an LSN, a backup's label or \"latest\"");
+		return fail(s->run->errmsg, "a new cluster can be restored "
+		    "only to a time, an LSN, a backup label or \"latest\"");
 	if (xid[0] != '\0')
 		return try_xid(s, &span, (uint32_t)strtoull(xid, NULL, 10));
 	found = wal_find_name(&span, name, &record);
@@ -298,16 +298,17 @@ refuse_time(struct plan_search *s)
 	if (s->time_us > clock_wall_us())
 		run_fail_hint(run, SEE_LIST, "that time is in the future");
 	else if (s->earlier_us == 0)
-		run_fail_hint(run, SEE_LIST, "no backup leads back to that time");
+		run_fail_hint(run, SEE_LIST, "no backup is old enough to "
+		    "restore that time");
 	else if (s->missing[0] != '\0')
-		run_fail_hint(run, SEE_LIST, "that time is in a gap: the archive "
-		    "lacks WAL file %s", s->missing);
+		run_fail_hint(run, SEE_LIST, "that time is in a gap: WAL file "
+		    "%s is missing from the archive", s->missing);
 	else if (s->later_us == 0 && s->branch.end.at_us == 0)
-		run_fail_hint(run, SEE_LIST, "that time is after the last commit "
-		    "that is archived");
+		run_fail_hint(run, SEE_LIST, "that time is after the last "
+		    "archived commit");
 	else
-		run_fail_hint(run, SEE_LIST, "that time is in a gap: the archive "
-		    "lacks its WAL");
+		run_fail_hint(run, SEE_LIST, "that time is in a gap: its WAL "
+		    "is missing from the archive");
 }
 
 static void
@@ -324,12 +325,12 @@ refuse(struct plan_search *s)
 		run_fail_hint(s->run, SEE_LIST, "the archive has no commit of "
 		    "transaction %.30s", xid);
 	else if (name[0] != '\0')
-		run_fail_hint(s->run, "A time is written \"2026-03-01 02:30\", "
-		    "\"02:30\" or \"10 min ago\".", "\"%.100s\" is no time, and "
-		    "the archive has no restore point of that name", name);
+		run_fail_hint(s->run, "Write a time as \"2026-03-01 02:30\", "
+		    "\"02:30\" or \"10 min ago\".", "\"%.100s\" is not a time, "
+		    "and the archive has no restore point of that name", name);
 	else
-		run_fail_hint(s->run, SEE_LIST, "no backup with its WAL leads to "
-		    "that point");
+		run_fail_hint(s->run, SEE_LIST, "that point cannot be reached "
+		    "from any backup with the archived WAL");
 }
 
 json_t *
@@ -372,10 +373,10 @@ accept_early_end(struct plan_search *s)
 	if (branch_ends_in_gap(&s->branch, &s->window, s->missing)) {
 		s->run->nearest_us = s->window.to_us;
 		return run_fail_hint(s->run, "Choose an earlier time, or one after "
-		    "the next backup.", "that time is in a gap: the archive lacks "
-		    "WAL file %s", s->missing);
+		    "the next backup.", "that time is in a gap: WAL file %s is "
+		    "missing from the archive", s->missing);
 	}
-	run_progress(s->run, "the archive ends before the time that was asked for; "
+	run_progress(s->run, "the archive ends before the requested time; "
 	    "restoring up to its last commit");
 	if (plan_to_time(s) != 1)
 		return -1;
@@ -404,8 +405,8 @@ plan_complete(const struct pgbackrest *repo, json_t *plan)
 	    s.window.first->ready_us > s.time_us)
 		continue;
 	if (s.window.first == NULL)
-		return found < 0 ? -1 : fail(s.run->errmsg, "the backup has just "
-		    "expired");
+		return found < 0 ? -1 : fail(s.run->errmsg, "the backup "
+		    "expired during the restore");
 	found = try_time(&s);
 	if (found == 0)
 		found = accept_early_end(&s);
@@ -418,7 +419,6 @@ plan_complete(const struct pgbackrest *repo, json_t *plan)
 	    plan_change_backup(s.plan, best, &s.branch, restored)))
 		return json_object_update_new(plan, s.plan);
 	json_decref(s.plan);
-	return run_fail_hint(s.run, "Choose a time before the drop began.", "a "
-	    "database or tablespace was being dropped at that time, and backup %s "
-	    "does not have it", restore_plan_read(plan).label);
+	return run_fail_hint(s.run, "Choose a time before the drop started.",
+	    "a database or tablespace was being dropped at that time, and backup %s does not contain it", restore_plan_read(plan).label);
 }

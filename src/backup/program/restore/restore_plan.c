@@ -51,7 +51,7 @@ choose_node(struct backup_run *run, json_t *plan)
 
 	if (node[0] != '\0' && !run_has_data(run, node))
 		return run_fail_hint(run, "Run failoverctl status to see the names.",
-		    "%s is no member with PostgreSQL", node);
+		    "%s is not a data node of this cluster", node);
 	if (try_node(run, node[0] != '\0' ? node : run->conf.node, plan))
 		return 0;
 	if (node[0] != '\0' || run->request.dir[0] != '\0')
@@ -74,7 +74,8 @@ archive_current_wal(struct backup_run *run)
 	json_t *done = NULL;
 
 	if (primary != NULL) {
-		run_progress(run, "%s archives its newest WAL", primary);
+		run_progress(run, "asking %s to archive its newest WAL",
+		    primary);
 		done = verbs_ask(run, primary,
 		    &(struct backup_request){ .verb = VERB_MARK });
 	}
@@ -123,8 +124,8 @@ second_goes_further(struct backup_run *run, json_t **plan)
 		json_decref(other);
 		return false;
 	}
-	run_progress(run, "the first repository lacks WAL file %s; using the second "
-	    "repository, which can be behind the primary",
+	run_progress(run, "WAL file %s is missing from the first repository; "
+	    "using the second repository, which may lag behind the primary",
 	    restore_plan_read(*plan).missing_wal);
 	json_decref(*plan);
 	*plan = other;
@@ -157,8 +158,8 @@ verb_plan(struct backup_run *run)
 		return NULL;
 	MESSAGE_SET(restore_plan, plan, number, (json_int_t)number);
 	if (restore_plan_read(plan).damaged)
-		run_progress(run, "only a damaged backup leads to this point; run "
-		    "failoverctl backup list to see its corrupt files");
+		run_progress(run, "only a damaged backup can reach this point; "
+		    "run failoverctl backup list to see its corrupt files");
 	if (choose_node(run, plan) == 0)
 		return plan;
 	run->nearest_us = 0;

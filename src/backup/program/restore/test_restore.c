@@ -27,9 +27,9 @@ ask_query(struct restored_copy *copy, const struct repository_spec *spec)
 
 	PQfinish(conn);
 	if (result != 0)
-		return run_prefix_error(copy->run, "the test query");
+		return run_prefix_error(copy->run, "the test query failed");
 	if (value[0] == '\0' || strcmp(value, "f") == 0 || strcmp(value, "0") == 0)
-		return fail(copy->run->errmsg, "the test query returns %s",
+		return fail(copy->run->errmsg, "the test query returned %s",
 		    value[0] == '\0' ? "nothing" : value[0] == 'f' ? "false" : "0");
 	return 0;
 }
@@ -107,8 +107,8 @@ verb_test(struct backup_run *run)
 	    examine(&copy, &catalog.repo.spec, &how) == 0 &&
 	    check_gap(&catalog, plan) == 0) {
 		snprintf(text, sizeof(text),
-		    "%s restored on %s "
-		    "and read by %s%s", restore_plan_read(plan).label, run->conf.node,
+		    "%s restored on %s and checked with %s%s",
+		    restore_plan_read(plan).label, run->conf.node,
 		    how, copy.notes);
 		data = backup_result_json(&(struct backup_result){
 		    .text = text });

@@ -87,8 +87,8 @@ fetch(struct catalog *catalog, struct wal_range file)
 		return -1;
 	result = pgbackrest_get(&catalog->repo, name, path);
 	if (result != 0)
-		return result != 1 ? -1 : fail(run->errmsg, "%s has just left "
-		    "the archive", name);
+		return result != 1 ? -1 : fail(run->errmsg, "WAL file %s was "
+		    "just removed from the archive", name);
 	slot->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (slot->fd == -1)
 		return fail(run->errmsg, "could not open file \"%s\": %s", path,
