@@ -1,5 +1,5 @@
 /*
- * archive_command.h - reading and writing an archive_command.  Pure.
+ * archive_command.h - parses and builds archive_command strings.  Pure.
  */
 #ifndef FAILOVERD_ARCHIVE_COMMAND_H
 #define FAILOVERD_ARCHIVE_COMMAND_H
@@ -7,27 +7,40 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* In the cluster's commands: each node puts RUN_DIR/backup there. */
+/*
+ * Shell variable that the cluster's commands use for a node's own
+ * RUN_DIR/backup.
+ */
 #define REPOSITORY_VARIABLE	"FAILOVERD_BACKUP"
 #define REPOSITORY_DIRECTORY	"backup"
 
 /*
- * The program that a shell runs for that command, to look whether it is there.
- * False where the words alone do not tell, or where the shell does it itself.
+ * Finds the program that a shell would run for the command, so that the caller
+ * can check that it exists.  Returns false if the text alone does not determine
+ * the program, or if the first word is a shell builtin or keyword.
  */
 bool	archive_program(const char *command, char *program, size_t size);
 
-/* PATH of "test ! -f PATH && ..."; false if it does not begin so. */
+/*
+ * Extracts PATH from a command that begins with "test ! -f PATH && ".  Returns
+ * false for any other command.
+ */
 bool	archive_tested_path(const char *command, char *path, size_t size);
 
-/* These are false when the result does not fit. */
-/* With path for %p and name for %f. */
+/* The functions below return false if the result does not fit. */
+/* Copies the command, replacing %p with path and %f with name. */
 bool	archive_fill_in(const char *command, const char *path, const char *name,
 	    char *filled, size_t size);
-/* With REPOSITORY_VARIABLE set in front of it, if it has a use for that. */
+/*
+ * Copies the command, preceded by an assignment to REPOSITORY_VARIABLE if the
+ * command uses that variable.
+ */
 bool	archive_with_run_dir(const char *command, const char *run_dir,
 	    char *line, size_t size);
-/* What PostgreSQL is to run, so that program asks at that socket first. */
+/*
+ * Builds the archive_command that PostgreSQL runs: a call of program, which
+ * asks the agent at socket_path for permission and then runs command.
+ */
 bool	archive_behind_gate(const char *program, const char *socket_path,
 	    const char *command, char *line, size_t size);
 

@@ -1,6 +1,7 @@
 /*
- * archive_gate.h - what becomes of a file that PostgreSQL wants archived, and
- * how much WAL a node keeps for an archive that is away.  Pure.
+ * archive_gate.h - decides whether a file that PostgreSQL wants to archive is
+ * pushed, and how much WAL a node keeps while the archive is unavailable.
+ * Pure.
  */
 #ifndef FAILOVERD_ARCHIVE_GATE_H
 #define FAILOVERD_ARCHIVE_GATE_H
@@ -12,31 +13,37 @@
 #include "core/wal_file.h"
 
 enum archive_verdict {
-	ARCHIVE_PUSH,	/* the command runs */
-	ARCHIVE_PASS,	/* it does not, and PostgreSQL is told that it has */
-	ARCHIVE_WAIT	/* it does not, and PostgreSQL asks again */
+	ARCHIVE_PUSH,	/* run archive_command */
+	ARCHIVE_PASS,	/* skip the file and report success to PostgreSQL */
+	ARCHIVE_WAIT	/* report failure, so that PostgreSQL retries */
 };
 
 struct archive_ask {
 	enum wal_kind kind;
 	struct wal_range file;
-	bool leads;		/* read-write, under a lease renewed lately */
-	bool follows;		/* a standby under no seal */
-	bool pushed;		/* from here; the cluster has yet to hear */
+	/* the node is read-write and has renewed its lease recently */
+	bool leads;
+	bool follows;		/* the node is a standby and is not sealed */
+	/*
+	 * this node has pushed the file, but the cluster has not recorded that
+	 * yet
+	 */
+	bool pushed;
 };
 
 /*
- * Passing a file loses nothing: what the archive lacks of the line is kept by a
- * slot, and pushed when it is overdue.  Refusing one that is never to be pushed
- * would hold up all behind it.
+ * Decides what to do with a file that PostgreSQL wants to archive.  Skipping a
+ * file loses nothing: a replication slot keeps the WAL that is missing from the
+ * archive, and an agent pushes it once it is overdue.  Refusing a file that
+ * must never be pushed would block all later files.
  */
 enum archive_verdict archive_judge(const struct state *state,
 	    const struct archive_ask *ask);
 
 /*
- * A node keeps its WAL from kept to end for the archive.  From where on is it
- * to keep it, with that much room?  Later only when the database would stop
- * else.
+ * A node keeps the WAL from kept to end for the archive.  Returns the LSN from
+ * which the node should keep WAL now.  The result is later than kept only if
+ * the disk would otherwise fill up and stop the database.
  */
 lsn_t	archive_keep_from(const struct space *wal, lsn_t kept, lsn_t end,
 	    uint32_t segment_bytes);

@@ -1,12 +1,12 @@
 /*
- * archived.h - what the cluster knows its archive to have, and so what it
- * lacks.
+ * archived.h - which WAL files the cluster knows to be archived, and which are
+ * missing.
  *
- * The line is the WAL that leads to the present primary: of each segment the
- * file of the newest timeline that has a part of it, and the history files.
- * The primary's archiver pushes its own timeline in order.  What it will not
- * come to any more is overdue, and is pushed by the agent of a node that has
- * it.
+ * The "line" is the WAL that leads to the current primary: the history files
+ * and, for each segment, the file of the newest timeline that contains part of
+ * the segment.  The primary's archiver pushes its own timeline in order.  A
+ * file that this archiver will never reach is overdue, and is pushed by the
+ * agent of a node that has the file.
  */
 #ifndef FAILOVERD_ARCHIVED_H
 #define FAILOVERD_ARCHIVED_H
@@ -19,18 +19,20 @@
 
 struct state;
 
-/* What came of pushing one file twice. */
+/* Result of testing whether archive_command accepts the same file twice. */
 enum archive_trial { TRIAL_NOT_YET, TRIAL_PASSED, TRIAL_REFUSED };
 
 /*
- * Files that were pushed.  Without any: the archiver has got as far as there.
+ * A range of files that were pushed.  An empty range reports only the position
+ * that the archiver has reached.
  */
 struct archive_note {
 	struct wal_range wal;
-	bool lost;		/* they never will be */
+	/* the files were not pushed, and never will be */
+	bool lost;
 };
 
-/* What a node has to tell, and the command that makes it known. */
+/* A node's report on archived files; also the body of CMD_ARCHIVED. */
 struct archive_notes {
 	uint32_t segment_bytes;	/* 0 = not known */
 	uint32_t count;
@@ -40,58 +42,83 @@ struct archive_notes {
 
 struct archived_range {
 	struct wal_range wal;
-	int64_t lost_us;	/* given up then, unix time; 0 = it is there */
+	/*
+	 * unix time at which the range was declared lost; 0 = the range is
+	 * archived
+	 */
+	int64_t lost_us;
 };
 
-/* A part of the agreed state; all 0 while there is no archive_command. */
+/* The archive's part of the replicated state; all 0 without archive_command. */
 struct archived {
 	uint32_t segment_bytes;
-	lsn_t from;		/* nothing before it is asked for; 0 = nothing
-				 * has been offered to the archive yet */
+	/*
+	 * WAL before this LSN is not tracked; 0 = nothing has been offered to
+	 * the archive yet
+	 */
+	lsn_t from;
 	uint32_t count;
 	struct archived_range ranges[ARCHIVED_MAX];
 	int64_t noted_us;	/* unix time of the last addition */
-	uint64_t lost_files;	/* in all */
-	uint32_t pusher_id;	/* is to push what is overdue; 0 = nobody */
-	int64_t pusher_us;	/* since */
-	uint8_t trial;		/* enum archive_trial, of the present command */
+	uint64_t lost_files;	/* total number of files declared lost */
+	uint32_t pusher_id;	/* member that pushes overdue files; 0 = none */
+	int64_t pusher_us;	/* unix time when pusher_id was set */
+	/* enum archive_trial, for the current archive_command */
+	uint8_t trial;
 };
 
-/* Files of the line that the archive lacks, oldest first. */
+/* The files that recovery needs and the archive does not have, oldest first. */
 struct archive_lacks {
 	uint32_t segment_bytes;
 	uint32_t count;
 	struct archive_lack {
 		struct wal_range wal;
-		lsn_t begin;	/* of that timeline; 0 = it is the first */
-		bool exact;	/* else only the segment of begin is certain */
+		/* start of the range's timeline; 0 for the first timeline */
+		lsn_t begin;
+		bool exact;	/* false: begin is accurate only to a segment */
 	} list[ARCHIVE_LACKS_MAX];
 };
 
-/* Is there a command, and do all members know what to do about it? */
+/*
+ * Returns true if archive_command is set and all members can track the archive.
+ */
 bool	archived_is_kept(const struct state *state);
-/* The same for the same archive_command, and never 0. */
+/* Returns a hash of archive_command, never 0. */
 uint64_t archived_command_mark(const struct state *state);
-/* Would that note add nothing? */
+/* Returns true if the whole range is already recorded as archived or lost. */
 bool	archived_knows(const struct archived *archived, struct wal_range wal);
 bool	archived_is_noted(const struct archive_notes *notes,
 	    struct wal_range file);
-/* The next segment for the primary's archiver; 0 = not known. */
+/*
+ * Returns the start of the next segment that the primary's archiver will push,
+ * or 0 if that is not known.
+ */
 lsn_t	archived_due(const struct state *state);
 
-/* Both find nothing while a promotion is under way. */
+/*
+ * Lists the overdue files.  During a promotion the list is empty, as is the
+ * list from archived_lacking().
+ */
 void	archived_overdue(const struct state *state,
 	    struct archive_lacks *lacks);
-/* With what is not due yet, written or not. */
+/*
+ * Lists all unarchived files, including those not yet due or not yet written.
+ */
 void	archived_lacking(const struct state *state,
 	    struct archive_lacks *lacks);
-/* The same for the same files, and never 0. */
+/* Returns a hash of the list of files, never 0. */
 uint64_t archived_mark(const struct archive_lacks *lacks);
 uint64_t archived_file_count(const struct archive_lacks *lacks);
 
-/* Of one file.  Timelines from before the cluster are taken to be. */
+/*
+ * Returns true if the file is part of the WAL that leads to the current
+ * primary.  Timelines older than the cluster are assumed to be part of it.
+ */
 bool	archived_is_on_line(const struct state *state, struct wal_range file);
-/* Is it among those that somebody answers for, archived or not? */
+/*
+ * Returns true if the cluster is responsible for archiving the file, whether or
+ * not the file has been archived yet.
+ */
 bool	archived_is_tracked(const struct state *state, struct wal_range file);
 
 #endif

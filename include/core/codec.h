@@ -1,14 +1,14 @@
 /*
- * codec.h - one description of a format, for writing and for reading.
+ * codec.h - uses one description of a format for writing and reading.
  *
  * A format is a function that names its fields in order:
  *
  *	codec_u32(codec, &member->id);
  *	codec_string(codec, member->name, sizeof(member->name));
  *
- * A codec that writes takes each field from the value and never changes it.
- * One that reads stores each field, in a value that was cleared before.  Both
- * fail as buf.h does: the caller checks once, at the end.
+ * A writing codec takes each field from the value and never changes the value.
+ * A reading codec stores each field into a value that was cleared beforehand.
+ * As in buf.h, errors are remembered, so the caller checks once, at the end.
  */
 #ifndef FAILOVERD_CODEC_H
 #define FAILOVERD_CODEC_H
@@ -16,7 +16,7 @@
 #include "core/buf.h"
 #include "core/lsn.h"
 
-/* Exactly one of the two is set. */
+/* A codec either writes to buf or reads from reader; the other is NULL. */
 struct codec {
 	struct buf *buf;
 	struct reader *reader;
@@ -27,35 +27,39 @@ typedef void codec_format_fn(struct codec *codec, void *value);
 void	codec_write(struct buf *buf, codec_format_fn *format,
 	    const void *value);
 /*
- * Reads a value of size bytes from all that is left in the reader.  0; or -1
- * and a cleared value when the reader failed or bytes are left over.
+ * Decodes all remaining bytes of the reader into a value of size bytes.
+ * Returns 0 on success.  Clears the value and returns -1 if reading failed or
+ * bytes are left over.
  */
 int	codec_read(struct reader *reader, codec_format_fn *format, void *value,
 	    size_t size);
-/* A constant as the argument of a format, for a codec that writes. */
+/*
+ * Casts const away, so that a constant can be passed to a format for writing.
+ */
 void	*codec_source(const void *value);
 
 void	codec_fail(struct codec *codec);
 bool	codec_has_failed(const struct codec *codec);
-/* What is read must satisfy this; what is written is the caller's matter. */
+/* Makes reading fail unless the condition holds.  Has no effect on writing. */
 void	codec_expect(struct codec *codec, bool condition);
 
-/* A u8; reading fails on any other number. */
+/* Encodes a version as one byte; reading fails on any other version. */
 void	codec_version(struct codec *codec, uint8_t version);
 /*
- * How many elements follow, as a number of width bytes (1, 2 or 4).  More than
- * max fails in both directions.  Returns how many to visit: 0 after a failure.
+ * Encodes an element count as a number of width bytes (1, 2 or 4).  A count
+ * above max makes both reading and writing fail.  Returns the number of
+ * elements to process, which is 0 after a failure.
  */
 uint32_t codec_count(struct codec *codec, uint32_t *count, size_t width,
 	    uint32_t max);
 uint32_t codec_count8(struct codec *codec, uint8_t *count, uint8_t max);
-/* size includes the NUL. */
+/* Encodes a string; size is the size of its buffer, including the NUL. */
 void	codec_string(struct codec *codec, char *text, size_t size);
 void	codec_bytes(struct codec *codec, void *bytes, size_t len);
 /* After reading, *bytes points into the reader's memory. */
 void	codec_blob(struct codec *codec, const uint8_t **bytes, size_t *len);
 
-/* Numbers are most of every format: they cost no call of their own. */
+/* Most fields are numbers, so the functions that encode numbers are inline. */
 #define CODEC_NUMBER(name, type, wire, wire_type)			\
 	static inline void						\
 	codec_##name(struct codec *codec, type field[static 1])		\
@@ -73,7 +77,9 @@ CODEC_NUMBER(i32, int32_t, u32, uint32_t)	/* codec_i32() */
 CODEC_NUMBER(i64, int64_t, u64, uint64_t)	/* codec_i64() */
 #undef CODEC_NUMBER
 
-/* A u8; reading fails on a number above max, and stores 0. */
+/*
+ * Encodes an enum as one byte.  Reading a value above max fails and stores 0.
+ */
 static inline void
 codec_enum(struct codec *codec, uint8_t *field, unsigned max)
 {
@@ -84,7 +90,9 @@ codec_enum(struct codec *codec, uint8_t *field, unsigned max)
 	}
 }
 
-/* A u8 that is 0 or 1: any other number is damage, not "true". */
+/*
+ * Encodes a bool as one byte.  A byte other than 0 or 1 is treated as corrupt.
+ */
 static inline void
 codec_bool(struct codec *codec, bool *field)
 {

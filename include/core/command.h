@@ -1,8 +1,9 @@
 /*
- * command.h - one change of the agreed state, and its bytes in the log.
+ * command.h - the commands that change the replicated state, and their encoding
+ * in the consensus log.
  *
- * The coordinator proposes a command; state_apply() gives it its effect on
- * every member, once it is committed.
+ * The coordinator proposes a command.  Once the command is committed,
+ * state_apply() applies it on every member.
  */
 #ifndef FAILOVERD_COMMAND_H
 #define FAILOVERD_COMMAND_H
@@ -24,7 +25,7 @@
 #include "core/state_secret.h"
 #include "core/state_watch.h"
 
-/* One replicated command. */
+/* The types of replicated commands, with their names for the log. */
 #define COMMAND_LIST(X)							\
 	X(CMD_BOOTSTRAP, "bootstrap")					\
 	X(CMD_MEMBER_ADD, "add member")					\
@@ -74,16 +75,20 @@ enum command_type {
 	CMD_COUNT
 };
 
-/* What the coordinator notes of a member. */
+/* The marks that the coordinator can set on a member. */
 enum mark { MARK_DIRECT = 1, MARK_LAGGING };
 
 struct command {
 	uint8_t type;
-	uint64_t based_on;	/* state.version the decision rests on;
-				 * checked for seal, promote, opened, sync,
-				 * cover; 0 = not a decision */
+	/*
+	 * the state.version on which the decision is based; checked for seal,
+	 * promote, opened, sync and cover commands; 0 = the command is not a
+	 * decision
+	 */
+	uint64_t based_on;
 	int64_t time_us;	/* unix time at the proposer, for events */
-	char why[TEXT_MAX_LEN + 1];	/* the event text */
+	/* text of the event that the command records */
+	char why[TEXT_MAX_LEN + 1];
 	union {
 		struct {
 			uint8_t cluster_id[16];
@@ -93,8 +98,11 @@ struct command {
 			struct member first;
 			struct settings settings;
 		} bootstrap;
-		struct member member;		/* ADD: id, incarnation are
-						 * given by apply */
+		/*
+		 * CMD_MEMBER_ADD; state_apply() assigns the id and the
+		 * incarnation
+		 */
+		struct member member;
 		struct {
 			uint32_t id;
 			uint8_t phase;
@@ -105,30 +113,37 @@ struct command {
 			char address[ADDRESS_MAX_LEN + 1];
 			char pg_address[ADDRESS_MAX_LEN + 1];
 		} address;
-		uint32_t member_id;		/* REMOVE, PUSHER */
+		/* CMD_MEMBER_REMOVE, CMD_PUSHER */
+		uint32_t member_id;
 		struct {
-			uint32_t member_id;	/* the old one */
-			uint64_t agent_start;	/* run that has no state */
+			uint32_t member_id;	/* the member's previous id */
+			/*
+			 * start time of the agent process that lost its state
+			 */
+			uint64_t agent_start;
 		} renew;
 		struct {
 			char name[32];
 			int64_t value;
-			char line[SETTING_LINE_MAX + 1];	/* instead, of
-						 * those that are a line */
+			/* replaces value for settings whose value is text */
+			char line[SETTING_LINE_MAX + 1];
 		} setting;
 		struct {
-			uint64_t epoch;		/* sealed for */
-			uint8_t cause;		/* record.h, as below */
+			uint64_t epoch;		/* the new epoch */
+			uint8_t cause;		/* enum cause, see record.h */
 			uint32_t detect_ms;
 			char trace[512];
 		} seal;
 		struct {
 			uint64_t epoch;
 			uint32_t primary_id, primary_incarnation;
-			uint32_t timeline;	/* expected */
+			uint32_t timeline;	/* expected new timeline */
 			bool lossy;
-			/* of the promoted node: it holds every commit that
-			 * was acknowledged in its epoch and before */
+			/*
+			 * Position of the promoted node.  The node has every
+			 * commit that was acknowledged in the position's epoch
+			 * or earlier.
+			 */
 			struct position position;
 			uint32_t seal_ms;
 			uint64_t lost_bytes;
@@ -144,15 +159,21 @@ struct command {
 		struct {
 			uint64_t epoch;
 			struct sync_list list;
-			bool lost;	/* another list was in force: until
-					 * this one is, K = 0 */
+			/*
+			 * synchronous_standby_names was changed outside
+			 * failoverd; the cover has K = 0 until the new list is
+			 * in effect
+			 */
+			bool lost;
 		} sync_begin;
 		struct {
 			uint64_t epoch, version;
 		} sync_done;
 		struct {
-			uint64_t epoch;		/* this and older */
-			uint32_t commit_ms;	/* of the newest epoch */
+			/* drop the covers of this epoch and of older ones */
+			uint64_t epoch;
+			/* time to the first commit of the newest epoch */
+			uint32_t commit_ms;
 		} cover_drop;
 		struct {
 			uint64_t epoch;
@@ -160,26 +181,34 @@ struct command {
 		} followed;
 		struct {
 			uint32_t id;
-			uint32_t done;	/* the copy of this incarnation is
-					 * made; 0 = one is wanted */
+			/*
+			 * incarnation whose clone is complete; 0 = request a
+			 * new clone
+			 */
+			uint32_t done;
 		} reclone;
 		struct {
 			uint32_t id;
 			uint8_t slot;
 			int64_t away_us;
 		} away;
-		struct job job;			/* START: id given by apply */
+		/* CMD_JOB_START; state_apply() assigns the id */
+		struct job job;
 		struct {
 			uint32_t id;
-			uint8_t step;		/* STEP; 0 = unchanged */
-			uint8_t status;		/* END */
-			uint32_t member_id;	/* 0 = unchanged */
+			/* new step, for CMD_JOB_STEP; 0 = unchanged */
+			uint8_t step;
+			/* final status, for CMD_JOB_END */
+			uint8_t status;
+			/* new target of the job; 0 = unchanged */
+			uint32_t member_id;
 			char text[JOB_TEXT_MAX + 1];
 		} job_step;
 		int64_t paused_until_us;
 		struct {
-			uint64_t generation;	/* the new one */
-			uint32_t survivor_id;	/* all others are gone */
+			uint64_t generation;	/* the new generation */
+			/* the only member that remains */
+			uint32_t survivor_id;
 		} generation;
 		uint32_t level;
 		struct {
@@ -187,7 +216,7 @@ struct command {
 			uint64_t generation;
 		} member_store;
 		struct {
-			uint64_t epoch;		/* of the seal */
+			uint64_t epoch;		/* epoch of the current seal */
 			uint32_t target_id, source_id;
 			struct position position;
 		} fetch;
@@ -204,17 +233,24 @@ struct command {
 		struct {
 			uint32_t id;
 			uint8_t change;		/* enum key_change */
-			uint8_t hash[32];	/* OFFER, TAKE */
+			/* hash of the key, for KEY_OFFER and KEY_TAKE */
+			uint8_t hash[32];
 		} key;
 		struct {
 			uint32_t id;
-			int64_t until_us;	/* unix time, 0 = it is over */
+			/*
+			 * unix time at which maintenance ends; 0 = end it now
+			 */
+			int64_t until_us;
 		} maintenance;
 		struct invitation invitation;
 		struct {
 			uint32_t id;
 			uint8_t mark;		/* enum mark */
-			uint8_t value;		/* enum direct; 0 or 1 */
+			/*
+			 * enum direct for MARK_DIRECT; 0 or 1 for MARK_LAGGING
+			 */
+			uint8_t value;
 		} mark;
 		struct archive_notes archived;
 		struct {
@@ -230,10 +266,10 @@ struct command {
 };
 
 /*
- * The first byte of a command is the level that it was written at.  The forms
- * with a level are for a program, or a test of one, of that level.  Of the
- * others, command_encode() writes the lowest level that has such a command, and
- * command_decode() reads levels up to LEVEL_NEWEST (state.h).
+ * The first byte of a command is its format level.  command_encode() writes the
+ * lowest level that has the command, and command_decode() reads levels up to
+ * LEVEL_NEWEST (state.h).  The _at variants behave like a program of the given
+ * level, for example in tests.
  */
 void	command_encode(const struct command *command, struct buf *buf);
 void	command_encode_at(const struct command *command, uint32_t level,

@@ -1,8 +1,9 @@
 /*
- * copies.h - which data directories hold what was acknowledged, and whose may
- * be overwritten now.
+ * copies.h - which data directories hold all acknowledged commits, and which
+ * may be overwritten now.
  *
- * By what the coordinator has heard lately, so for it alone.  Pure.
+ * The answers rest on recent reports, so only the coordinator can use them.
+ * Pure.
  */
 #ifndef FAILOVERD_COPIES_H
 #define FAILOVERD_COPIES_H
@@ -11,28 +12,30 @@
 #include "core/view.h"
 
 /*
- * Does that standby keep up with the primary of the present epoch?  Then what
- * is acknowledged is on its disk, or a moment away.
+ * Returns true if the standby keeps up with the primary of the current epoch,
+ * so that every acknowledged commit is on its disk or about to arrive.
  */
 bool	copies_is_current(const struct state *state, const struct view *view,
 	    const struct member *member, monotime_t now);
 
 /*
- * How many data directories could be started now, alone, with all that was
- * acknowledged?  -1: there is no primary that says what that is.
+ * Counts the data directories that could be started alone now with all
+ * acknowledged commits.  Returns -1 if there is no reporting primary to compare
+ * them with.
  */
 int	copies_count(const struct state *state, const struct view *view,
 	    monotime_t now);
 
-/* Why somebody waits with a rewind, or with a copy over old data. */
+/* Buffer size for the reason why a rewind or a re-clone has to wait. */
 #define COPIES_TEXT_MAX	(2 * NAME_MAX_LEN + 96)
 
 /*
- * Must the data of that member not be rewound, or copied over, for now?  So it
- * is where too few others keep up with the primary, and another one's data are
- * being overwritten, or are to be rewound first because they hold less.  One
- * clause that says so, or "".  Nobody waits for one that is silent; and an
- * agent that says of what use its copy is rewinds without ever being without.
+ * These return the reason why the member must not be rewound, or cloned over,
+ * for now, or "" if there is none.  A member waits if too few other standbys
+ * keep up with the primary, and another member is being overwritten or has less
+ * WAL and is to be rewound first.  No member waits for a member that is not
+ * reporting.  A rewind does not wait if the agent reports that its data stay
+ * usable throughout.
  */
 const char *copies_hold_rewind(const struct state *state,
 	    const struct view *view, const struct member *member,

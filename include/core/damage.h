@@ -1,11 +1,12 @@
 /*
- * damage.h - whether files that PostgreSQL needs are missing on this node.
+ * damage.h - detects that files which PostgreSQL needs are missing on this
+ * node.
  *
  * A running server does not notice that files were removed or that a disk was
- * unmounted, so data_files.c looks at the data directory every few seconds.
- * This module decides when such findings are certain: DROP DATABASE removes
- * files too.  Damage is found only while PostgreSQL runs, and is remembered
- * while PostgreSQL is stopped until the files are back.
+ * unmounted, so data_files.c checks the data directory every few seconds.  This
+ * module decides when a finding is certain, because DROP DATABASE removes files
+ * too.  Damage is detected only while PostgreSQL runs.  While PostgreSQL is
+ * stopped, known damage is remembered until the files are back.
  */
 #ifndef FAILOVERD_DAMAGE_H
 #define FAILOVERD_DAMAGE_H
@@ -13,20 +14,25 @@
 #include "core/monotime.h"
 #include "core/report.h"
 
-/* By this time every other node has looked at its own files as well. */
+/*
+ * A finding must last this long, so that all other nodes check their files too.
+ */
 #define DAMAGE_CERTAIN_MS	3000
 
 struct damage_finding {
 	uint8_t kind;		/* enum damage_kind, never DAMAGE_SUSPECTED */
-	bool bars_sessions;	/* new sessions need the file */
-	bool from_catalog;	/* only the catalog says that it should exist */
+	bool bars_sessions;	/* new sessions fail without the missing file */
+	/* the file is expected only because the catalog lists it */
+	bool from_catalog;
 	char text[TEXT_MAX_LEN + 1];
 };
 
-/* One look at the files. */
+/* The result of one check of the data directory. */
 struct damage_look {
-	bool running;		/* PostgreSQL ran when the look began */
-	monotime_t catalog_read;	/* never = no catalog was known */
+	/* PostgreSQL was running when the check began */
+	bool running;
+	/* time the catalog was read; never = no catalog was available */
+	monotime_t catalog_read;
 	struct damage_finding finding;
 };
 
@@ -35,20 +41,23 @@ struct damage {			/* all zero: nothing is missing */
 	monotime_t suspected_since;
 };
 
-/* Takes a look that has just ended.  True: damage->certain has changed. */
+/*
+ * Records the result of a check.  Returns true if damage->certain has changed.
+ */
 bool	damage_note(struct damage *damage, const struct damage_look *look,
 	    monotime_t now);
 void	damage_fill_report(const struct damage *damage,
 	    struct report_health *health);
 
-/* Is it certain that files are missing on the node that sent the report? */
+/* Returns true if files are certainly missing on the reporting node. */
 bool	damage_is_reported(const struct report *report);
 
 /*
- * Must PostgreSQL stay stopped?  Recovery would create the missing files anew,
- * on an empty mount point for example, and the real files would never get those
- * changes.  A server with removed files is still started for a failover, which
- * may need its WAL.  follows: the node is to be a standby of another node.
+ * Returns true if PostgreSQL must stay stopped because of damage.  Recovery
+ * would create the missing files again, on an empty mount point for example,
+ * and the real files would never get those changes.  A server with removed
+ * files is still started for a failover, which may need its WAL.  follows is
+ * true if the node is to be a standby of another node.
  */
 bool	damage_prevents_start(const struct damage *damage, bool follows);
 

@@ -1,11 +1,12 @@
 /*
- * duty.h - what a PostgreSQL that runs in its role is owed next.
+ * duty.h - chooses the next task for a running primary or standby.
  *
- * The steps "stream" and "primary" of step.h each have a table of their own,
- * most urgent first.  Every turn it is read top down and the first row whose
- * condition holds names the duty.  Most duties end the turn.  Some are only
- * tried, because it takes a look to know whether there is anything to do: when
- * they begin nothing, reading goes on below their row, with what they found.
+ * The steps "stream" and "primary" of step.h each have a table of duties, most
+ * urgent first.  In every main loop iteration the table is read from the top,
+ * and the first row whose condition holds names the duty.  Most duties end the
+ * iteration.  A "tried" duty must first check whether there is anything to do.
+ * If it starts nothing, reading continues with the next row, using the facts
+ * that the duty found.
  */
 #ifndef FAILOVERD_DUTY_H
 #define FAILOVERD_DUTY_H
@@ -14,7 +15,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Name; whether it is only tried; text. */
+/*
+ * Columns: the duty's name, whether it is a "tried" duty, and its description.
+ */
 #define DUTY_TABLE(X)							\
 	X(DUTY_NONE, false, "nothing more")				\
 	X(DUTY_DONE, false, "the order is carried out")			\
@@ -59,83 +62,117 @@ enum duty {
 
 enum duty_role { DUTY_OF_STANDBY, DUTY_OF_PRIMARY, DUTY_ROLE_COUNT };
 
-/* What was written into the files is in force long before. */
+/* Settings written to the files take effect well within this time. */
 #define DUTY_TAKEN_MS		5000
-/* A standby has WAL of its new timeline by then. */
+/* Time within which a standby is expected to have WAL of its new timeline. */
 #define DUTY_SETTLED_MS		10000
-/* So long a switchover waits for the copies of logical slots: one that nobody
- * reads from never gets all it needs. */
+/*
+ * The longest that a switchover waits for logical slots to be synchronized.  A
+ * slot that no consumer reads from never finishes synchronizing.
+ */
 #define DUTY_COPIES_MS		10000
-/* Clients of a new primary wait for its first standby, and both for the disk:
- * what else needs the disk comes after the first commit, or after so long. */
+/*
+ * The clients of a new primary wait for its first standby, and both need the
+ * disk.  Other disk work is therefore put off until the first commit, but no
+ * longer than this.
+ */
 #define DUTY_FIRST_COMMIT_MS	1000
 
-/* Where a duty is named, it is that one which finds the fact out. */
+/*
+ * Inputs of the duty tables.  A duty named beside a fact determines that fact.
+ */
 struct duty_facts {
-	/* the order */
+	/* facts about the order */
 	int64_t order_age_ms;
-	bool done, failed;	/* its result so far */
-	bool checkpoint_ordered;	/* ahead of a switchover; ... */
-	bool checkpoint_made;	/* ... for this very order */
-	bool checkpoint_broke;	/* ... or it ended with an error */
+	bool done, failed;	/* result of the order so far */
+	/* a checkpoint is ordered ahead of a switchover */
+	bool checkpoint_ordered;
+	bool checkpoint_made;	/* the checkpoint for this order is complete */
+	bool checkpoint_broke;	/* the checkpoint for this order failed */
 
-	/* the files and the slots */
-	bool commands_changed;	/* archive_command or restore_command; of a
-				 * standby: DUTY_WATCH_ARCHIVE */
-	bool gate_closed;	/* see gate.h; DUTY_WATCH_GATE may open it */
+	/* facts about the configuration files and replication slots */
+	/*
+	 * archive_command or restore_command must be rewritten; on a standby,
+	 * set by DUTY_WATCH_ARCHIVE
+	 */
+	bool commands_changed;
+	/* the restart gate (gate.h) is closed; DUTY_WATCH_GATE may open it */
+	bool gate_closed;
 	bool gate_written;	/* pg_hba.conf keeps clients out */
-	bool slots_changed;	/* one is missing, or is nobody's */
-	bool slots_behind;	/* and it is time to advance them */
+	bool slots_changed;	/* a slot is missing, or belongs to no member */
+	bool slots_behind;	/* it is time to advance the unused slots */
 
-	/* a standby */
+	/* facts about a standby */
 	bool streaming;
-	bool paused;		/* its replay */
-	bool halted;		/* ... until a restart: DUTY_WATCH_PAUSE */
-	bool fed;		/* from the archive: DUTY_WATCH_ARCHIVE */
-	bool stuck;		/* let in, yet no WAL: DUTY_WATCH_PROGRESS */
-	bool password_changed;	/* the passfile has another */
-	bool list_differs;	/* a session shows another than the files */
-	bool new_timeline;	/* the files are set for a change of primary */
-	int64_t written_age_ms;	/* of the files */
-	bool copies_slots;	/* its PostgreSQL can copy logical slots */
+	bool paused;		/* WAL replay is paused */
+	/* replay cannot continue without a restart; set by DUTY_WATCH_PAUSE */
+	bool halted;
+	/* the standby gets WAL from the archive; set by DUTY_WATCH_ARCHIVE */
+	bool fed;
+	/*
+	 * the standby connects but receives no WAL; set by DUTY_WATCH_PROGRESS
+	 */
+	bool stuck;
+	bool password_changed;	/* the passfile has an outdated password */
+	/* synchronous_standby_names in a session differs from the files */
+	bool list_differs;
+	/* the configuration files are set up for a change of primary */
+	bool new_timeline;
+	int64_t written_age_ms;	/* time since the files were written */
+	/* this PostgreSQL can synchronize logical slots */
+	bool copies_slots;
 
-	/* a primary */
-	bool list_known;	/* which synchronous list is in force */
-	bool list_confirmed;	/* it is that of the order */
-	bool addresses_changed;	/* of those whom pg_hba.conf lets in */
-	bool roles_stale;	/* missing, or with another password ... */
-	bool roles_resting;	/* ... and the last try has just failed */
-	bool password_agreed;	/* the cluster has changed it at some time */
-	bool promoted;		/* by this agent, for the order's epoch */
+	/* facts about a primary */
+	/* the agent knows which synchronous_standby_names is in effect */
+	bool list_known;
+	/* the ordered synchronous_standby_names is confirmed to be in effect */
+	bool list_confirmed;
+	/* the addresses that pg_hba.conf must admit have changed */
+	bool addresses_changed;
+	/* failoverd's roles are missing or have an outdated password */
+	bool roles_stale;
+	/* an attempt to create the roles has just failed */
+	bool roles_resting;
+	/* the cluster has changed the replication password at least once */
+	bool password_agreed;
+	/* this agent promoted the server for the order's epoch */
+	bool promoted;
 	bool committed;		/* the epoch has seen its first commit */
-	bool checkpointed;	/* since the epoch was opened ... */
-	bool checkpoint_resting;	/* ... or the last one has just failed */
+	/* a checkpoint has completed since the epoch was opened */
+	bool checkpointed;
+	bool checkpoint_resting;	/* a checkpoint has just failed */
 };
 
 struct duty_row {
 	const char *condition;
 	bool (*holds)(const struct duty_facts *facts);
 	enum duty duty;
-	const char *why;	/* for the log; of DUTY_WAIT and DUTY_FAIL for
-				 * status as well, through duty_why() */
+	/*
+	 * reason for the log; for DUTY_WAIT and DUTY_FAIL, status also shows it
+	 * through duty_why()
+	 */
+	const char *why;
 };
 
 /*
- * The first row below `after` (NULL: from the top) whose condition holds.  A
- * table ends with a row that always holds and is not only tried, so there is
- * one as long as `after` is a row that is.
+ * Returns the first row after `after` (or from the top, if `after` is NULL)
+ * whose condition holds.  `after` must be the row of a "tried" duty.  A row is
+ * always found, because each table ends with an unconditional row that is not
+ * "tried".
  */
 const struct duty_row *duty_next(enum duty_role role,
 	    const struct duty_facts *facts, const struct duty_row *after);
 
-/* The row's why, with that name for the word UPSTREAM; cut to size. */
+/*
+ * Copies the row's reason to text, replacing UPSTREAM with the upstream's name.
+ */
 void	duty_why(const struct duty_row *row, const char *upstream, char *text,
 	    size_t size);
 
 bool	duty_is_tried(enum duty duty);
 const char *duty_name(enum duty duty);
 
-/* The tables themselves, for `failoverd -D rules`; NULL beyond the end. */
+/* Returns a row for `failoverd -D rules`, or NULL past the end of the table. */
 const struct duty_row *duty_row(enum duty_role role, uint32_t number);
 const char *duty_role_name(enum duty_role role);
 

@@ -1,8 +1,10 @@
 /*
- * handover.h - may a watched member be adopted now, or one be given back?
+ * handover.h - decides whether an observed member may be adopted now, or a
+ * managed member handed back.
  *
- * Two managers must never both promote.  Pure: by what is agreed and heard; the
- * node itself looks again before it stops anything.
+ * Two managers must never both be able to promote.  These functions are pure
+ * and use only the replicated state and the reports; the node checks again
+ * before it stops anything.
  */
 #ifndef FAILOVERD_HANDOVER_H
 #define FAILOVERD_HANDOVER_H
@@ -10,24 +12,28 @@
 #include "core/decide.h"
 
 struct hindrance {
-	bool passes;		/* by itself, soon: ask again */
+	bool passes;		/* the obstacle should go away soon, so retry */
 	char text[TEXT_MAX_LEN + 1];
 	char hint[TEXT_MAX_LEN + 1];
 };
 
 /*
- * True: it may, and *command is the entry for it, but for its time.
- * managers_end: as if the processes of other managers had ended.
+ * Returns true if the member may be adopted, and fills *command except for its
+ * time.  With managers_end, assumes that other cluster managers have been
+ * stopped.
  */
 bool	handover_may_take(const struct decide_input *input,
 	    const struct member *member, bool managers_end,
 	    struct command *command, struct hindrance *hindrance);
-/* force: also where its former manager believes in another primary. */
+/*
+ * Returns true if the member may be handed back.  force allows this even if its
+ * former manager believes that another node is the primary.
+ */
 bool	handover_may_give(const struct decide_input *input,
 	    const struct member *member, bool force, struct command *command,
 	    struct hindrance *hindrance);
 
-/* Its agent has just said so. */
+/* Returns true if the member has just reported that it runs read-write. */
 bool	handover_is_read_write(const struct decide_input *input,
 	    const struct member *member);
 

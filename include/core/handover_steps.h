@@ -1,10 +1,10 @@
 /*
- * handover_steps.h - whose is the PostgreSQL of this node, and what is the next
- * step of making it ours or of giving it back?
+ * handover_steps.h - decides whether failoverd manages this node's PostgreSQL,
+ * and chooses the next step of adopting it or handing it back.
  *
- * Read before the table of step.h, which is reached by HAND_PASS alone.  Two
- * markers on the node's own disk say where it stands, because a restarted agent
- * goes through orders that are long over.  Pure.
+ * This table is read first; the table of step.h is reached only through
+ * HAND_PASS.  Two marker files on the node record its progress, because a
+ * restarted agent replays orders that are long obsolete.  Pure.
  */
 #ifndef FAILOVERD_HANDOVER_STEPS_H
 #define FAILOVERD_HANDOVER_STEPS_H
@@ -14,27 +14,39 @@
 #include "core/order.h"
 
 enum hand_step {
-	HAND_PASS,	/* it is ours: the order's own table */
-	HAND_LOOK,	/* it is not: touch nothing */
+	/* failoverd manages the server: use the table of step.h */
+	HAND_PASS,
+	HAND_LOOK,	/* the server is only observed: change nothing */
 	HAND_WAIT,
-	HAND_TAKE,	/* stop it, and make its files ours */
-	HAND_KEEP,	/* the adoption is over */
-	HAND_STOP,	/* under its guard, to be given back */
-	HAND_GIVE	/* its files as they were, and a plain start */
+	HAND_TAKE,	/* stop the server and take over its files */
+	HAND_KEEP,	/* the adoption is complete */
+	HAND_STOP,	/* stop the guarded server to hand it back */
+	/* restore the files and start the server without failoverd */
+	HAND_GIVE
 };
 
 struct hand_facts {
 	struct order order;
-	bool watched;		/* marker: its files are not ours */
-	bool moving;		/* marker: a handover has stopped it, or will */
-	bool log_applied;	/* as in step.h */
+	/*
+	 * a marker file says that failoverd does not manage the server's files
+	 */
+	bool watched;
+	/*
+	 * a marker file says that a handover has stopped the server or is about
+	 * to
+	 */
+	bool moving;
+	bool log_applied;	/* the agent has applied its log; see step.h */
 	bool guarded;
-	bool may_write;		/* holds the lease of the order's epoch */
-	bool failed;		/* this adoption cannot come to its end */
-	bool at_rest;		/* the order is carried out */
+	/* the node holds the lease of the order's epoch */
+	bool may_write;
+	bool failed;		/* the adoption cannot be completed */
+	bool at_rest;		/* the order has been carried out */
 };
 
-/* *why is for log and status. */
+/*
+ * Returns the next step, and sets *why to a reason for the log and for status.
+ */
 enum hand_step hand_next(const struct hand_facts *facts, const char **why);
 
 #endif

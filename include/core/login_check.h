@@ -1,10 +1,11 @@
 /*
- * login_check.h - what the agent concludes from logging in as a client does.
+ * login_check.h - draws conclusions from test logins to PostgreSQL.
  *
- * In each round the agent opens one session to each of a few databases.  Only
- * errors that a fault of the host can cause count as refusals.  Some of them
- * can also come from a replicated setting, so the coordinator hands over only
- * when a standby that has replayed as far lets clients in.
+ * In each round the agent opens one session to each of a few databases, as a
+ * client would.  Only errors that a fault of the host can cause count as
+ * refusals.  A replicated setting can cause some of them too, so the
+ * coordinator replaces the primary only if a standby that has replayed as far
+ * accepts clients.
  */
 #ifndef FAILOVERD_LOGIN_CHECK_H
 #define FAILOVERD_LOGIN_CHECK_H
@@ -12,47 +13,68 @@
 #include "core/monotime.h"
 #include "core/report.h"
 
-#define LOGIN_ROUND_MS		20000	/* between rounds while all is well */
-#define LOGIN_LASTING_MS	10000	/* shorter refusals change no primary */
-/* A shortage so soon after a promotion has come along with the clients. */
+/* interval between rounds while logins succeed */
+#define LOGIN_ROUND_MS		20000
+/* refusals must last this long before the primary is replaced */
+#define LOGIN_LASTING_MS	10000
+/*
+ * A resource shortage this soon after a promotion is blamed on the client load.
+ */
 #define LOGIN_SETTLED_MS	120000
 
 enum login_result {
 	LOGIN_ADMITTED,
 	LOGIN_BROKEN,		/* a file, library or locale is missing */
-	LOGIN_SHORTAGE,		/* of processes, memory or file descriptors */
-	LOGIN_OTHER,		/* a limit, a rule, a shutdown: says nothing */
+	/* out of processes, memory or file descriptors */
+	LOGIN_SHORTAGE,
+	/*
+	 * a connection limit, a pg_hba.conf rule or a shutdown; not a fault of
+	 * the host
+	 */
+	LOGIN_OTHER,
 	LOGIN_RESULTS
 };
 
 /*
- * error: "SQLSTATE: message" of a session that could not be opened; the message
- * may be translated and is not read.  connected: the server had accepted the
- * connection.
+ * Classifies a failed login.  error has the form "SQLSTATE: message"; the
+ * message is ignored because it may be translated.  connected is true if the
+ * server had accepted the connection.
  */
 enum login_result login_classify(const char *error, bool connected);
 
 struct login_round {
 	uint8_t role;		/* enum pg_role when the round began */
-	lsn_t lsn;		/* flushed (primary) or replayed (standby) then */
+	/*
+	 * LSN flushed (on a primary) or replayed (on a standby) when the round
+	 * began
+	 */
+	lsn_t lsn;
 	unsigned count[LOGIN_RESULTS];
 };
 
 struct login_check {		/* all zero: nothing is known */
 	uint8_t answer;		/* enum client_answer, never CLIENTS_NO_SOCKET */
-	uint8_t role;		/* in the last round */
-	monotime_t refused_since;	/* never = the last round had none */
-	monotime_t settled_at;	/* a shortage before then is excused */
-	bool excused;		/* the present refusals are */
+	uint8_t role;		/* enum pg_role in the last round */
+	/*
+	 * start of the current refusals; never = no refusal in the last round
+	 */
+	monotime_t refused_since;
+	/* until this time, a resource shortage is blamed on the client load */
+	monotime_t settled_at;
+	/* the current refusals are blamed on the client load */
+	bool excused;
 	bool lasting, barred;
 	lsn_t refused_lsn, admitted_lsn;	/* see struct report_health */
 };
 
 void	login_note(struct login_check *check, const struct login_round *round,
 	    monotime_t now);
-/* The time from the beginning of one round to the next. */
+/* Returns the time from the start of one round of logins to the next. */
 int64_t	login_pause_ms(const struct login_check *check);
-/* The server has ended.  Its last answer is kept, but proves nothing more. */
+/*
+ * Called when the server has exited.  The last answer is kept for display, but
+ * no longer counts as evidence.
+ */
 void	login_forget(struct login_check *check);
 void	login_fill_report(const struct login_check *check,
 	    struct report_health *health);

@@ -1,8 +1,8 @@
 /*
- * news.h - what in a member's report is worth an event.
+ * report_events.h - turns changes in a member's report into events.
  *
- * The coordinator reads the table for every report, before that is taken into
- * its view.  Every row whose fact holds yields one event.
+ * The coordinator checks every report against a table before it stores the
+ * report in its view.  Each row whose condition holds yields one event.
  */
 #ifndef FAILOVERD_NEWS_H
 #define FAILOVERD_NEWS_H
@@ -13,12 +13,14 @@
 #include "core/state.h"
 #include "core/view.h"
 
-#define NEWS_MAX	12	/* one for each row */
+#define NEWS_MAX	12	/* at least the number of rows in the table */
 
-/* A kill that was told longer ago than this is taken for another one. */
+/* An event older than this is assumed to be about an earlier incident. */
 #define NEWS_TOLD_US	60000000
 
-/* An event may be dated this much before its cause, since two clocks differ. */
+/*
+ * Allowance for clock skew: an event may be dated this long before its cause.
+ */
 #define NEWS_CLOCKS_APART_US	1000000
 
 struct news {
@@ -26,11 +28,13 @@ struct news {
 	char texts[NEWS_MAX][TEXT_MAX_LEN + 1];	/* "NODE: what happened" */
 };
 
-/* wall_us: unix time on the coordinator, as events have it. */
+/* Collects the events for a report.  wall_us is the coordinator's unix time. */
 void	news_of_report(const struct state *state, const struct view *view,
 	    const struct report *report, int64_t wall_us, struct news *news);
 
-/* The table itself, for `failoverd -D rules`; NULL beyond the end. */
+/*
+ * Returns a row's description for `failoverd -D rules`, or NULL past the end.
+ */
 const char *news_row(uint32_t number);
 
 #endif

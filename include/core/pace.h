@@ -1,11 +1,11 @@
 /*
- * pace.h - how long is this agent to wait for somebody who is silent?
+ * pace.h - adapts the failure detection timeouts to the delays actually seen.
  *
- * Remembers the longest gaps between signs of life of the last minutes, of the
- * primary as this agent hears it, and of its own turns: where they are short a
- * longer one means something.  What the operator has set is never touched; only
- * where `detect` or `hang` are what they are by themselves, is less waited for,
- * and never more.  Pure.
+ * The agent remembers the longest recent gaps between the primary's heartbeats
+ * and between its own main loop iterations.  Where gaps are normally short, a
+ * failure can be suspected sooner.  A value that the operator has set is never
+ * changed.  `detect` and `hang` are adapted only while they have their default
+ * values, and are only ever shortened.  Pure.
  */
 #ifndef FAILOVERD_PACE_H
 #define FAILOVERD_PACE_H
@@ -15,29 +15,33 @@
 #include "core/monotime.h"
 #include "core/settings.h"
 
-#define PACE_MINUTES	10	/* that a gap is remembered */
-#define PACE_LEARN_MS	10000	/* nothing is concluded from less */
+#define PACE_MINUTES	10	/* how long a gap is remembered */
+/* minimum time of measuring before a timeout is adapted */
+#define PACE_LEARN_MS	10000
 
 struct pace {			/* all zero: nothing is known */
-	monotime_t since;	/* the first gap */
-	uint64_t whom;		/* the last sign was of, and came ... */
+	monotime_t since;	/* time when the first gap was recorded */
+	uint64_t whom;		/* sender of the last heartbeat */
 	monotime_t heard;
-	monotime_t minute;	/* began */
-	int64_t longest_ms[PACE_MINUTES];	/* the present one first */
+	monotime_t minute;	/* start of the current minute */
+	/* longest gap in each minute, the current minute first */
+	int64_t longest_ms[PACE_MINUTES];
 };
 
-/* Somebody was silent for so long, and is there. */
+/* Records a gap of gap_ms that ended with a sign of life. */
 void	pace_note(struct pace *pace, int64_t gap_ms, monotime_t now);
 /*
- * A sign of life that comes with every beat.  whom: any number that changes
- * whenever a gap is nobody's fault, as with another primary.
+ * Records a heartbeat.  whom identifies the sender; when it changes, as with a
+ * new primary, the gap before the heartbeat is not counted.
  */
 void	pace_hear(struct pace *pace, uint64_t whom, monotime_t now);
 
-/* Silence after which a primary is suspected. */
+/* Returns how long a primary may be silent before it is suspected. */
 int64_t	pace_detect_ms(const struct pace *pace,
 	    const struct settings *settings, monotime_t now);
-/* No answer at all from a living PostgreSQL before it is fenced. */
+/*
+ * Returns how long a running PostgreSQL may fail to answer before it is fenced.
+ */
 int64_t	pace_hang_ms(const struct pace *pace,
 	    const struct settings *settings, monotime_t now);
 

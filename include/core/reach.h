@@ -1,14 +1,14 @@
 /*
- * reach.h - can clients reach a PostgreSQL?
+ * reach.h - determines whether clients can reach a node's PostgreSQL.
  *
- * Its own agent cannot know: it asks from within.  So every agent now and then
- * looks at the PostgreSQL of another node, at the address that clients use, and
- * the coordinator puts together what they say.  What nobody knows counts for
- * nothing, nor does what an agent says that reaches nobody at all.
+ * The local agent cannot tell, because it connects from the same host.  Every
+ * agent therefore periodically probes the PostgreSQL of another node at the
+ * address that clients use, and the coordinator combines the results.  Unknown
+ * results are ignored, as are those of an agent that reaches no node at all.
  *
- * An answer counts at any time, silence only while there is a primary that is
- * heard.  So under a seal, and while a failover is due, everything is as it was
- * before.
+ * An answer always counts.  A failed probe counts only while there is a primary
+ * that reports.  Under a seal, or while a failover is due, failed probes
+ * therefore change nothing.
  */
 #ifndef FAILOVERD_REACH_H
 #define FAILOVERD_REACH_H
@@ -16,95 +16,109 @@
 #include "core/state.h"
 #include "core/view.h"
 
-/* An agent looks at one of the others each time: for all together, that is
- * about so often for each PostgreSQL, however many there are.  Each look costs
- * the server a process. */
-#define REACH_CALM_MS	6000	/* while all answer */
-#define REACH_LOOK_MS	2000	/* until each has been looked at */
-#define REACH_DOUBT_MS	500	/* ... while one has just not answered */
-#define REACH_FADES_MS	40000	/* an answer; where many are looked at others
-				 * have had newer ones */
-#define REACH_VAIN	2	/* looks in a row that one must not answer */
+/*
+ * Intervals between an agent's probes.  Each probe goes to one other node, so
+ * every PostgreSQL is probed at about this interval in a cluster of any size.
+ * Each probe costs the server a process.
+ */
+#define REACH_CALM_MS	6000	/* while all nodes answer */
+#define REACH_LOOK_MS	2000	/* until every node has been probed once */
+#define REACH_DOUBT_MS	500	/* just after a node has failed to answer */
+/*
+ * An answer expires after this time; in a large cluster other agents have newer
+ * answers by then.
+ */
+#define REACH_FADES_MS	40000
+/* consecutive failed probes that make a node unreachable */
+#define REACH_VAIN	2
 
-/* ---- of one agent ---- */
+/* ---- on each agent ---- */
 
 struct reach_look {
-	uint32_t member_id;	/* 0 = free */
-	uint8_t reach;		/* enum reach, as it is told */
-	uint8_t vain;		/* looks in a row without an answer */
-	bool suspect;		/* others have a doubt: it is next */
+	uint32_t member_id;	/* the probed member; 0 = unused entry */
+	uint8_t reach;		/* enum reach, as reported */
+	uint8_t vain;		/* consecutive probes without an answer */
+	/*
+	 * other agents doubt that the member is reachable, so it is probed next
+	 */
+	bool suspect;
 	monotime_t vain_since;
-	monotime_t at;		/* the last one */
+	monotime_t at;		/* time of the last probe */
 };
 
 struct reach_log {
-	monotime_t answered;	/* the last time that any did */
+	monotime_t answered;	/* last time that any node answered */
 	struct reach_look looks[MEMBERS_MAX];
 };
 
 /*
- * Whose port had better be looked at now, by what the coordinator hears?  One
- * that another agent does not reach, or the primary when no stream from it goes
- * on.  0: nobody's.  Its turn is next then.
+ * Finds a member that the coordinator's agent should probe at once: one that
+ * another agent cannot reach, or the primary if all streams from it have
+ * stopped.  Schedules that member next and returns its id, or returns 0.
  */
 uint32_t reach_suspect(struct reach_log *log, const struct state *state,
 	    const struct view *view, monotime_t now);
-/* How long after the last look is the next one due? */
+/* Returns the time from the last probe until the next probe is due. */
 int64_t	reach_pause_ms(const struct reach_log *log);
 /*
- * Whose turn is it?  One that has just not answered is asked once more as soon
- * as another one has.  0: there is nobody.  Forgets who is no member.
+ * Returns the member to probe next, or 0 if there is none.  A member that has
+ * just failed to answer is probed again as soon as another member has answered.
+ * Also forgets nodes that are no longer members.
  */
 uint32_t reach_next(struct reach_log *log, const struct state *state,
 	    uint32_t self);
 /*
- * answer: enum port_answer.  calm: there is a primary, and it is heard.
- * True: that changes what is told.
+ * Records the result of a probe (enum port_answer).  calm is true if there is a
+ * primary and it reports.  Returns true if the agent's report changes.
  */
 bool	reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
 	    bool calm, monotime_t now);
 void	reach_tell(const struct reach_log *log, monotime_t now,
 	    struct report_more *more);
 
-/* ---- of the coordinator ---- */
+/* ---- on the coordinator ---- */
 
 /*
- * Do clients get to that member's PostgreSQL?  False only when it refuses them,
- * or when no agent that is heard has an answer from it and one has that reaches
- * others.
+ * Returns true if clients can reach the member's PostgreSQL.  Returns false
+ * only if the server refuses clients, or if no reporting agent gets an answer
+ * from it while at least one of those that tried reaches other nodes.
  */
 bool	reach_is_given(const struct state *state, const struct view *view,
 	    uint32_t member_id, monotime_t now);
-/* Only the port: WAL can be sent from where it answers. */
+/*
+ * Like reach_is_given(), but considers only the port, which suffices for WAL.
+ */
 bool	reach_port_answers(const struct state *state, const struct view *view,
 	    uint32_t member_id, monotime_t now);
 /*
- * The same as reach_is_given() for a plan in calm times: a PostgreSQL that has
- * just been started may not have been looked at since.
+ * Like reach_is_given(), for planned operations.  A PostgreSQL that has just
+ * started counts as reachable, because it may not have been probed since.
  */
 bool	reach_is_settled(const struct state *state, const struct view *view,
 	    uint32_t member_id, monotime_t now);
 /*
- * Is that port shut for everybody, and has been open?  Two nodes at least must
- * find it so: an agent that looked in vain and reaches others, and another one
- * that did or, of the primary, whose stream from it has stopped.  None that is
- * heard may have an answer.
+ * Returns true if the port of a server that has been running for a while is
+ * unreachable from everywhere.  At least two nodes must agree.  One is an agent
+ * whose probes failed and that reaches other nodes.  The other is a second
+ * agent whose probes failed or, for the primary's port, a standby whose stream
+ * has stopped.  No reporting agent may have an answer.
  */
 bool	reach_is_shut(const struct state *state, const struct view *view,
 	    uint32_t member_id, monotime_t now);
 /*
- * Have all streams from the primary stopped a moment ago, to standbys that are
- * well themselves and whose agents hear it?  It may be its port; until that is
- * known, commits had better wait for them: what it would acknowledge alone nobody
- * could take over.
+ * Returns true if all streams from the primary have just stopped, although the
+ * standbys are healthy and their agents are in contact with the primary's
+ * agent.  The primary's port may be blocked.  Until that is known, commits
+ * should keep waiting for the standbys, because no standby could take over
+ * commits that the primary acknowledged alone.
  */
 bool	reach_is_in_doubt(const struct state *state, const struct view *view,
 	    monotime_t now);
-/* Does an agent that gets no answer from lost_id get one from member_id? */
+/* Returns true if an agent that cannot reach lost_id can reach member_id. */
 bool	reach_is_seen_instead(const struct state *state,
 	    const struct view *view, uint32_t lost_id, uint32_t member_id,
 	    monotime_t now);
-/* Why not; "" when it is given. */
+/* Returns the reason why clients cannot reach the member, or "" if they can. */
 const char *reach_problem(const struct state *state, const struct view *view,
 	    uint32_t member_id, monotime_t now,
 	    char text[TEXT_MAX_LEN + 1]);

@@ -1,10 +1,11 @@
 /*
- * refusal.h - a synchronous list that the primary does not take.
+ * refusal.h - handles a primary that does not apply a new
+ * synchronous_standby_names.
  *
- * With a slip in its configuration PostgreSQL refuses every change of any
- * setting, and goes on with the list that it has: commits then wait for
- * standbys that the cluster has given up.  Says when to ask what is the matter,
- * and what is to be done about it.  Pure.
+ * If its configuration files contain an error, PostgreSQL ignores every changed
+ * setting and keeps its old list.  Commits then wait for standbys that the
+ * cluster has already dropped.  This module decides when to ask the server
+ * about such an error, and what to do about it.  Pure.
  */
 #ifndef FAILOVERD_REFUSAL_H
 #define FAILOVERD_REFUSAL_H
@@ -14,35 +15,51 @@
 
 #include "core/monotime.h"
 
-/* All 0: nothing is the matter. */
+/* State of the check; all 0 while there is no problem. */
 struct refusal {
-	uint64_t version;	/* of the list that is not in force ... */
-	monotime_t since;	/* ... since then */
+	/* version of the list that is not yet in effect */
+	uint64_t version;
+	monotime_t since;	/* time since which the list has been pending */
 	monotime_t asked;
-	bool refused;		/* so it was when asked last */
-	uint64_t waiter;	/* transaction that waits since ... */
+	/* at the last check, the server rejected its configuration */
+	bool refused;
+	/* the transaction that has been waiting for a standby since `waits` */
+	uint64_t waiter;
 	monotime_t waits;
-	monotime_t tried;	/* the way round */
+	monotime_t tried;	/* time of the last workaround */
 };
 
-/* What the server says when it is asked. */
+/* The result of asking the server about its configuration. */
 struct refusal_answer {
-	bool refused;		/* it takes nothing of its files */
-	bool shown;		/* the list that was written is in force */
-	uint64_t waiter;	/* mark of the transaction that has waited
-				 * longest for a standby; 0 = none waits */
-	bool enough;		/* as many as the new list asks for stream */
+	bool refused;		/* the server rejects its configuration files */
+	bool shown;		/* the newly written list is in effect */
+	/*
+	 * identifies the transaction that has waited longest for a standby; 0 =
+	 * none is waiting
+	 */
+	uint64_t waiter;
+	/* enough standbys stream to satisfy the new list */
+	bool enough;
 };
 
 enum refusal_verdict {
 	REFUSAL_WAIT,		/* nothing is to be done */
-	REFUSAL_OVER,		/* it takes its files now, but has not read
-				 * them since: to be told to */
-	REFUSAL_GO_ROUND	/* commits wait for nothing else: have it run
-				 * with the configuration of before */
+	/*
+	 * the configuration files are valid again, and the server needs a
+	 * reload
+	 */
+	REFUSAL_OVER,
+	/*
+	 * only the rejected configuration blocks commits, so run the server
+	 * with its previous configuration
+	 */
+	REFUSAL_GO_ROUND
 };
 
-/* This version of the list is not in force yet: is the server to be asked? */
+/*
+ * Called while the given version of the list is not in effect.  Returns true if
+ * it is time to ask the server why.
+ */
 bool	refusal_is_due(struct refusal *refusal, uint64_t version,
 	    monotime_t now);
 enum refusal_verdict refusal_judge(struct refusal *refusal,

@@ -1,9 +1,8 @@
 /*
- * repository.h - what the cluster agreed about the places that keep its backups,
- * and about the work on them.
+ * repository.h - replicated state of the backup repositories and their jobs.
  *
- * The first repository is the archive of archived.h.  The second is fed beside
- * it, and holds back nothing.
+ * The first repository is the WAL archive of archived.h.  WAL is also copied to
+ * the second repository, but is never kept back for it.
  */
 #ifndef FAILOVERD_REPOSITORY_H
 #define FAILOVERD_REPOSITORY_H
@@ -16,16 +15,21 @@
 #include "core/lsn.h"
 #include "core/schedule.h"
 
-/* What `backup setup` says. */
+/* A repository's configuration, as given to `backup setup`. */
 struct repository_spec {
-	char place[PLACE_MAX_LEN + 1];		/* "" = there is none */
+	/* location; "" = no repository */
+	char place[PLACE_MAX_LEN + 1];
 	char stanza[STANZA_MAX_LEN + 1];
-	char options[OPTIONS_MAX_LEN + 1];	/* "s3-region=eu\n" */
-	uint64_t secret;	/* mark of its key and credentials; 0 = none */
-	uint32_t keep_days;	/* 0 = as its options say */
+	/* pgBackRest options, one per line: "s3-region=eu\n" */
+	char options[OPTIONS_MAX_LEN + 1];
+	/* identifies the repository's key and credentials; 0 = none */
+	uint64_t secret;
+	uint32_t keep_days;	/* retention; 0 = set by the options */
 	struct schedule full, incremental, test;
-	char query[QUERY_MAX_LEN + 1];		/* for a test, and ... */
-	char database[STANZA_MAX_LEN + 1];	/* ... where; "" = postgres */
+	/* query that a restore test runs */
+	char query[QUERY_MAX_LEN + 1];
+	/* database for that query; "" = postgres */
+	char database[STANZA_MAX_LEN + 1];
 };
 
 enum place_kind {
@@ -36,8 +40,8 @@ enum place_kind {
 
 struct place {
 	enum place_kind kind;
-	char type[8];			/* of a store */
-	char host[PLACE_MAX_LEN + 1];	/* or bucket */
+	char type[8];			/* kind of store, such as "s3" */
+	char host[PLACE_MAX_LEN + 1];	/* host, or bucket of a store */
 	char path[PLACE_MAX_LEN + 1];
 };
 
@@ -45,39 +49,42 @@ enum chore {
 	CHORE_NONE,
 	CHORE_FULL,
 	CHORE_INCREMENTAL,
-	CHORE_TEST,		/* of a restore */
-	CHORE_WALK,		/* is all WAL since the last backup there? */
+	CHORE_TEST,		/* a restore test */
+	/* verifies the repository, including all WAL since the last backup */
+	CHORE_WALK,
 	CHORE_COUNT
 };
 
-/* One of them, under way. */
+/* A backup job that is running. */
 struct chore_run {
 	uint32_t id;
-	uint8_t chore;		/* CHORE_NONE: nothing is */
-	uint32_t runner_id;	/* its agent starts the program */
-	uint32_t source_id;	/* its data are copied */
+	uint8_t chore;		/* kind of job; "none" if no job is running */
+	uint32_t runner_id;	/* member whose agent runs the job */
+	uint32_t source_id;	/* member whose data are copied */
 	uint64_t epoch;
-	int64_t begun_us;	/* unix time, as all below */
+	int64_t begun_us;	/* unix time, like all times below */
 };
 
 struct chore_outcome {
-	uint32_t good_id;	/* the last run that went well ... */
-	int64_t good_us;	/* ... began then ... */
+	uint32_t good_id;	/* id of the last successful run */
+	int64_t good_us;	/* start of the last successful run */
 	uint32_t took_s;
-	int64_t ended_us;	/* the last one, well or not */
-	uint32_t failures;	/* in a row */
+	int64_t ended_us;	/* end of the last run, successful or not */
+	uint32_t failures;	/* consecutive failures */
 	char text[OUTCOME_MAX_LEN + 1];
 };
 
 struct repository {
 	struct repository_spec spec;
 	int64_t set_us;
-	uint8_t wanted;		/* 1 << enum chore, beside the schedule */
+	/* jobs requested outside the schedule, one bit for each kind of job */
+	uint8_t wanted;
 	struct chore_run run;
 	struct chore_outcome backup, test, walk;
 	int64_t full_us;
-	/* the second one */
-	struct position fed;	/* it has the segments before; lsn 0 = none */
+	/* The remaining members are used only for the second repository. */
+	/* the repository has all segments before this position; lsn 0 = none */
+	struct position fed;
 	char feed_error[OUTCOME_MAX_LEN + 1];
 };
 
@@ -86,16 +93,24 @@ enum chore_change {
 	CHORE_BEGIN,
 	CHORE_DONE,
 	CHORE_FAILED,
-	CHORE_BROKEN,		/* a walk has found that a backup is needed */
-	CHORE_INTERRUPTED,	/* by a failover: it is begun again */
+	/* a verification found that a new backup is needed */
+	CHORE_BROKEN,
+	/*
+	 * the job was interrupted, for example by a failover, and will be
+	 * restarted
+	 */
+	CHORE_INTERRUPTED,
 	CHORE_FED
 };
 
-/* CMD_CHORE */
+/* Body of the command that requests, starts or ends a backup job. */
 struct chore_news {
-	uint8_t number;		/* of the repository */
+	uint8_t number;		/* index of the repository */
 	uint8_t change;		/* enum chore_change */
-	struct chore_run run;	/* DONE: chore is what it has become */
+	/*
+	 * the job; on completion, its kind is the kind of backup actually taken
+	 */
+	struct chore_run run;
 	struct position fed;
 	char text[OUTCOME_MAX_LEN + 1];
 };
@@ -103,17 +118,27 @@ struct chore_news {
 struct member;
 struct state;
 
-/* -1 with errmsg: it is none. */
+/*
+ * Parses a repository location.  Returns 0, or -1 with errmsg if it is invalid.
+ */
 int	repository_read_place(const char *text, struct place *place,
 	    char *errmsg);
 bool	repository_is_stanza(const char *name);
 bool	repository_is_set(const struct state *state, unsigned number);
-/* The member on whose disk it is; NULL: it is elsewhere, or that is gone. */
+/*
+ * Returns the member that stores the repository on its disk, or NULL if the
+ * repository is elsewhere or that member has left.
+ */
 const struct member *repository_keeper(const struct state *state,
 	    unsigned number);
-/* Where the next segment for the second one begins; 0 = not known yet. */
+/*
+ * Returns the start of the next segment to copy to the second repository, or 0
+ * if that is not known yet.
+ */
 lsn_t	repository_to_feed(const struct state *state, struct position fed);
-/* "full backup" */
+/*
+ * Returns the name of a kind of backup job for messages, such as "full backup".
+ */
 const char *chore_name(unsigned chore);
 
 #endif

@@ -12,17 +12,20 @@
 
 struct schedule {
 	uint8_t days;		/* bit 0 is Sunday; 0 = never */
-	uint16_t minute;	/* of the day */
+	uint16_t minute;	/* minutes since midnight */
 };
 
-/* "02:00", "Sun 2:00", "mon,thursday 23:30", "daily 02:00", "off".  0 or -1. */
+/*
+ * Parses a schedule such as "02:00", "Sun 2:00", "mon,thursday 23:30", "daily
+ * 02:00" or "off".  Returns 0, or -1 if the text is invalid.
+ */
 int	schedule_parse(const char *text, struct schedule *schedule);
-/* What schedule_parse() reads again.  Returns text. */
+/* Formats a schedule so that schedule_parse() can read it.  Returns text. */
 char	*schedule_format(struct schedule schedule,
 	    char text[SCHEDULE_TEXT_MAX]);
 /*
- * When it came last, at or before now; 0 = never.  Unix times; zone_s is how far
- * the local clock is ahead of Greenwich.
+ * Returns the last scheduled time at or before now_us, or 0 if there is none.
+ * Both are unix times.  zone_s is the local time zone's offset east of UTC.
  */
 int64_t	schedule_last_us(struct schedule schedule, int64_t now_us,
 	    int32_t zone_s);

@@ -2,8 +2,8 @@
  * settings.h - the settings of a cluster: names, defaults, ranges and the rules
  * between them.
  *
- * They are a part of the agreed state (state.h), the same on every member.
- * What differs from host to host is in conf.h.
+ * The settings are part of the replicated state (state.h), and so are the same
+ * on every member.  Settings that differ between hosts are in conf.h.
  */
 #ifndef FAILOVERD_SETTINGS_H
 #define FAILOVERD_SETTINGS_H
@@ -13,7 +13,7 @@
 
 #include "core/limits.h"
 
-/* name, default, min, max, unit, help */
+/* Columns: struct member, name, default, minimum, maximum, unit, help text. */
 #define SETTING_LIST(X)							\
 	X(heartbeat_ms, "heartbeat", 200, 20, 5000, "ms",		\
 	    "how often agents report and the primary renews its lease")	\
@@ -62,10 +62,12 @@
 	    "lag in time that causes an event; 0 turns it off")
 
 /*
- * The commands of backup tools: name, what may follow a "%" (NULL: words that
- * are run without a shell), help.  Unset they are "".
+ * Settings that hold the command of a backup tool; "" if unset.  Columns:
+ * struct member, name, the letters allowed after "%" (NULL if the command runs
+ * without a shell), help text.
  */
-#define SETTING_LINE_MAX	263	/* they fit into one entry together */
+/* all these settings together must fit into one log entry */
+#define SETTING_LINE_MAX	263
 #define SETTING_LINE_LIST(X)						\
 	X(archive_command, "archive_command", "pf",			\
 	    "archives each finished WAL file")				\
@@ -103,74 +105,96 @@ enum reclone { RECLONE_AUTOMATIC, RECLONE_ASK };
 enum on_crash { ON_CRASH_AUTO, ON_CRASH_RESTART, ON_CRASH_FAILOVER };
 enum failover_wait { FAILOVER_WAIT_SEAL, FAILOVER_WAIT_LEASE };
 
-/* Settings by name.  value text is "500ms", "2s", "1min", "preferred", "3". */
+/*
+ * Parses the value of the named setting: "500ms", "1min", "preferred" or "3".
+ */
 int	settings_parse(const char *name, const char *text, int64_t *value,
 	    char *errmsg);
 int	settings_set(struct settings *settings, const char *name,
 	    int64_t value, char *errmsg);
 void	settings_init(struct settings *settings);
-/* The row of one setting, by number from 0 on; false: there are no more. */
+/*
+ * Describes a numeric setting.  settings_info() numbers these settings from 0
+ * and returns false past the last one.
+ */
 struct setting_info {
 	const char *name, *unit, *help;
 	int64_t def, min, max;
 };
 bool	settings_info(unsigned number, struct setting_info *info);
 int64_t	settings_value(const struct settings *settings, unsigned number);
-/* "1500ms", "16MB", "preferred": what settings_parse() reads again. */
+/*
+ * settings_format() writes a value as settings_parse() reads it, e.g. "16MB".
+ */
 #define SETTING_TEXT_MAX 32
 const char *settings_format(const char *name, int64_t value,
 	    char text[SETTING_TEXT_MAX]);
 /*
- * From settings that are right to others that are, one at a time, so that
- * each step is right as well: the next change, 1; 0 when they are equal; -1
- * when there is no such step.
+ * Finds the next single change that leads from `now` towards `wanted` and keeps
+ * the settings valid.  Returns 1 and sets *name and *value; returns 0 if both
+ * are already equal, or -1 if no valid change exists.
  */
 int	settings_next_change(const struct settings *now,
 	    const struct settings *wanted, const char **name, int64_t *value);
 /*
- * The times of a profile: "lan", which are the defaults, or "cloud", for
- * virtual machines that are stunned for seconds.  -1: there is none of that
- * name.
+ * Applies the timeouts of a profile: "lan" (the defaults) or "cloud" (for
+ * virtual machines that may freeze for seconds).  Returns -1 for an unknown
+ * profile.
  */
 int	settings_set_profile(struct settings *settings, const char *name,
 	    char *errmsg);
-/* Ranges, and the rules between the times; -1 says which is broken. */
+/*
+ * Checks the ranges and the rules between the timeouts.  Returns -1 with errmsg
+ * if a setting is invalid.
+ */
 int	settings_check(const struct settings *settings, char *errmsg);
 const char *durability_name(int64_t durability);
-/* "2s", "16MB", "7" of a unit of that table, "ms", "bytes" or ""; -1: not. */
+/*
+ * Parses a value such as "2s", "16MB" or "7" for the unit "ms", "bytes" or "".
+ * Returns -1 if the text is invalid.
+ */
 int	settings_parse_unit(const char *unit, const char *text,
 	    int64_t *value);
 const char *settings_format_unit(const char *unit, int64_t value,
 	    char text[SETTING_TEXT_MAX]);
 
-/* Those that are a line of text, by number from 0 on; false: no more. */
+/*
+ * Describes a text setting.  settings_line() numbers these settings from 0 and
+ * returns false past the last one.
+ */
 struct setting_line {
 	const char *name, *help, *value, *def;
 };
 bool	settings_line(const struct settings *settings, unsigned number,
 	    struct setting_line *line);
-/* NULL: no line has that name. */
+/* Returns the value of a text setting, or NULL if none has that name. */
 const char *settings_line_named(const struct settings *settings,
 	    const char *name);
-/* "" unsets it.  -1: it cannot be that, and nothing was changed. */
+/*
+ * Sets a text setting; "" unsets it.  Returns -1 and changes nothing if the
+ * value is invalid.
+ */
 int	settings_set_line(struct settings *settings, const char *name,
 	    const char *value, char *errmsg);
-/* Could each of them be what it is?  Part of settings_check(). */
+/* Validates all text settings.  Called by settings_check(). */
 int	settings_check_lines(const struct settings *settings, char *errmsg);
-/* Of either kind, from what was typed. */
+/* Sets a numeric or text setting from the text that the user typed. */
 int	settings_set_text(struct settings *settings, const char *name,
 	    const char *text, char *errmsg);
 
 /* ---- settings_tls.c ---- */
 const char *sslmode_name(unsigned mode);
-/* "" sets the default.  -1: the value is invalid, and nothing was changed. */
+/*
+ * These set one TLS setting; "" sets the default.  They return -1 and change
+ * nothing if the value is invalid.
+ */
 int	replication_tls_set_mode(struct replication_tls *tls, const char *text,
 	    char *errmsg);
 int	replication_tls_set_rootcert(struct replication_tls *tls,
 	    const char *path, char *errmsg);
-/* Whether either setting differs from its default. */
+/* Returns true if either TLS setting differs from its default. */
 bool	replication_tls_is_set(const struct replication_tls *tls);
-/* Whether a connection that works now could fail with the wanted settings. */
+/* Returns true if a connection that works now could fail with `wanted`. */
 bool	replication_tls_asks_more(const struct replication_tls *now,
 	    const struct replication_tls *wanted);
 

@@ -12,9 +12,12 @@
 #include <stdarg.h>
 #include <stddef.h>
 
-/* size counts the NUL, and is at least 1.  No argument may overlap the buffer. */
+/*
+ * Copies text, shortening it if necessary.  size includes the NUL and must be
+ * at least 1.  No argument may overlap the buffer.
+ */
 void	shorten_copy(char *buffer, size_t size, const char *text);
-/* The same with the first line of the text alone. */
+/* Like shorten_copy(), but copies only the first line of the text. */
 void	shorten_line(char *buffer, size_t size, const char *text);
 void	shorten_format(char *buffer, size_t size, const char *format, ...)
 	    __attribute__((format(printf, 3, 4)));

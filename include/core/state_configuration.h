@@ -1,9 +1,9 @@
 /*
- * state_configuration.h - which PostgreSQL configuration the cluster agreed on.
+ * state_configuration.h - identifies the cluster-wide PostgreSQL configuration.
  *
  * The configuration is too large for a log entry and may hold passwords.  So
  * the replicated state has only its digest, and a majority of the voters stores
- * the text before the digest is agreed.  See configuration_store.h.
+ * the text before the digest is committed.  See configuration_store.h.
  */
 #ifndef FAILOVERD_STATE_CONFIGURATION_H
 #define FAILOVERD_STATE_CONFIGURATION_H
@@ -14,14 +14,17 @@
 #include "core/limits.h"
 
 #define CONFIGURATION_DIGEST_LEN	32	/* SHA-256 */
-#define CONFIGURATION_EVENTS_MAX	7	/* that one entry records */
+/* events that one log entry can record */
+#define CONFIGURATION_EVENTS_MAX	7
 
 struct configuration_id {
-	uint64_t version;	/* rises with each change; 0 = there is none */
+	/* incremented by each change; 0 = no cluster-wide configuration */
+	uint64_t version;
 	uint8_t digest[CONFIGURATION_DIGEST_LEN];
 	/*
-	 * The text is that of the previous version, but its settings that
-	 * waited for a restart have their former values again.
+	 * The configuration text is the same as in the previous version, but
+	 * the settings that were waiting for a restart are reverted to their
+	 * former values.
 	 */
 	bool taken_back;
 };

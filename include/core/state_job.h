@@ -1,8 +1,8 @@
 /*
- * state_job.h - work of many steps that outlives a coordinator: clone,
- * switchover, failover, restart.
+ * state_job.h - jobs: operations of several steps that survive a change of
+ * coordinator, namely clone, switchover, failover and restart.
  *
- * Finding a job in the state is in state.h.
+ * The functions that look up a job are in state.h.
  */
 #ifndef FAILOVERD_STATE_JOB_H
 #define FAILOVERD_STATE_JOB_H
@@ -20,29 +20,42 @@ enum job_status { JOB_RUNNING = 1, JOB_DONE, JOB_FAILED };
 
 /* Steps of jobs, in order. */
 enum job_step {
-	JOB_STEP_SSH = 1,	/* CLONE: worker brings the agent there */
-	JOB_STEP_JOIN,		/*	  its agent connects */
-	JOB_STEP_COPY,		/*	  base backup */
-	JOB_STEP_STREAM,	/*	  streams within the deadline */
-	JOB_STEP_UNDO,		/*	  taking back what was done */
-	JOB_STEP_AT,		/* SWITCHOVER: waits for its time */
-	JOB_STEP_PREPARE,	/* SWITCHOVER: checkpoints, target in S */
-	JOB_STEP_PAUSE,		/*	  poolers hold their clients back */
-	JOB_STEP_STOP,		/*	  primary stops under its lease */
-	JOB_STEP_SEAL,		/* from here on it is carried through */
+	/* clone: a worker installs the agent on the new host */
+	JOB_STEP_SSH = 1,
+	JOB_STEP_JOIN,		/* the new node's agent connects */
+	JOB_STEP_COPY,		/* the new node takes a base backup */
+	/* the new node must start streaming within clone_timeout */
+	JOB_STEP_STREAM,
+	JOB_STEP_UNDO,		/* a failed clone is undone */
+	JOB_STEP_AT,		/* switchover: waits for its scheduled time */
+	/*
+	 * switchover: run checkpoints, and make the target a synchronous
+	 * standby
+	 */
+	JOB_STEP_PREPARE,
+	JOB_STEP_PAUSE,		/* connection poolers are paused */
+	JOB_STEP_STOP,		/* the primary stops while it holds its lease */
+	/* from this step on, the job cannot be cancelled */
+	JOB_STEP_SEAL,
 	JOB_STEP_PROMOTE,
-	JOB_STEP_NEXT,		/* RESTART: who is the next one? */
-	JOB_STEP_LEAVE,		/*	  a standby leaves the list */
-	JOB_STEP_DOWN,		/*	  and stops */
-	JOB_STEP_BACK,		/*	  it starts, streams, is in the list */
-	JOB_STEP_HAND_OVER,	/*	  a switchover from the primary; or, in
-				 *	  place, PREPARE, PAUSE and STOP */
+	JOB_STEP_NEXT,		/* restart: choose the next node */
+	/* the standby leaves the synchronous standbys */
+	JOB_STEP_LEAVE,
+	JOB_STEP_DOWN,		/* the standby stops */
+	/* the standby starts, streams and becomes synchronous again */
+	JOB_STEP_BACK,
+	/*
+	 * The primary is restarted by a switchover.  A restart in place uses
+	 * the steps PREPARE, PAUSE and STOP instead.
+	 */
+	JOB_STEP_HAND_OVER,
 	JOB_STEP_END
 };
 
 /*
- * What a restart may do to the primary.  STUCK: nothing; and it is of a standby
- * that cannot replay, as long as that is so, and by nobody's order.
+ * How a restart job treats the primary.  RESTART_STUCK leaves the primary
+ * alone: the coordinator starts such a job by itself for a standby that cannot
+ * replay, and ends it when the standby replays again.
  */
 enum restart_primary { RESTART_NONE, RESTART_HAND_OVER, RESTART_IN_PLACE,
 	RESTART_IN_PLACE_FIRST, RESTART_STUCK };
@@ -50,31 +63,43 @@ enum restart_primary { RESTART_NONE, RESTART_HAND_OVER, RESTART_IN_PLACE,
 struct job {
 	uint32_t id;
 	uint8_t kind, status, step;
-	uint32_t member_id;	/* CLONE: the new member, 0 until named;
-				 * SWITCHOVER, FAILOVER: target, 0 = best;
-				 * RESTART: the one under way */
-	uint64_t epoch;		/* it was begun in */
+	/*
+	 * clone: the new member, 0 until it is added; switchover and failover:
+	 * the target, 0 = the best candidate; restart: the node being restarted
+	 */
+	uint32_t member_id;
+	uint64_t epoch;		/* epoch in which the job started */
 	bool accept_data_loss;
-	bool witness;		/* CLONE: it gets an agent and no data */
-	uint64_t step_index;	/* entry of the last step */
-	int64_t at_us;		/* unix time to begin at; 0 = at once */
-	uint8_t primary;	/* RESTART: enum restart_primary */
-	bool alone;		/*	    also where too few others would
-				 *	    acknowledge: commits wait;
-				 * SWITCHOVER: also where clients do not reach
-				 * the target */
-	uint8_t left_count;	/*	    who is yet to be restarted, the one
-				 *	    under way included */
+	bool witness;		/* clone: the new node is a witness */
+	uint64_t step_index;	/* log index of the job's last step */
+	int64_t at_us;		/* scheduled start, unix time; 0 = at once */
+	uint8_t primary;	/* restart: enum restart_primary */
+	/*
+	 * restart: proceed even if too few other standbys acknowledge, so that
+	 * commits wait; switchover: proceed even if clients cannot reach the
+	 * target
+	 */
+	bool alone;
+	/*
+	 * restart: number of nodes in left[] still to be restarted, including
+	 * the current node
+	 */
+	uint8_t left_count;
 	uint32_t left[MEMBERS_MAX];
-	char name[NAME_MAX_LEN + 1];	/* CLONE: wanted node name; RESTART:
-					 * the only one, SWITCHOVER: the target
-					 * that was asked for, or "" */
-	char text[JOB_TEXT_MAX + 1];	/* one sentence: where it stands; a
-				 * hint may follow in a second line */
-	char args[JOB_ARGS_MAX + 1];	/* CLONE: request, JSON */
+	/*
+	 * clone: the requested node name; restart: the only node to restart;
+	 * switchover: the requested target; otherwise ""
+	 */
+	char name[NAME_MAX_LEN + 1];
+	/*
+	 * one sentence on the job's progress; a hint may follow on a second
+	 * line
+	 */
+	char text[JOB_TEXT_MAX + 1];
+	char args[JOB_ARGS_MAX + 1];	/* clone: the request, as JSON */
 };
 
-/* Ends the args of a clone whose new member is only to be watched. */
+/* A clone job's args end with this text if the new member is only observed. */
 #define JOB_OBSERVES	"\"observe\":true}"
 bool	job_observes(const struct job *job);
 

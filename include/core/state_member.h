@@ -1,7 +1,7 @@
 /*
- * state_member.h - what the cluster agreed about one member.
+ * state_member.h - the replicated state of one member.
  *
- * Finding a member in the state is in state.h.
+ * The functions that look up a member are in state.h.
  */
 #ifndef FAILOVERD_STATE_MEMBER_H
 #define FAILOVERD_STATE_MEMBER_H
@@ -11,81 +11,118 @@
 
 #include "core/limits.h"
 
-/* What holds WAL for a member on the others. */
+/*
+ * State of the replication slots that keep WAL for a member on the other nodes.
+ */
 enum member_slot {
 	SLOT_KEPT,
-	SLOT_DROPPED,		/* it was away for too long */
-	SLOT_REMADE		/* it is back and has yet to stream */
+	SLOT_DROPPED,		/* the member was absent for too long */
+	/* the member is back but is not streaming yet */
+	SLOT_REMADE
 };
 
 enum member_phase {
-	MEMBER_JOINING = 1,	/* named; its agent is not connected yet */
-	MEMBER_CLONING,		/* agent is there; data is being copied */
+	MEMBER_JOINING = 1,	/* added, but its agent has not connected yet */
+	MEMBER_CLONING,		/* agent connected; data is being copied */
 	MEMBER_READY,		/* has streamed, or needs no data (witness) */
-	MEMBER_WATCHED		/* votes; its PostgreSQL is somebody else's */
+	/*
+	 * observed: the member votes, but failoverd does not manage its
+	 * PostgreSQL
+	 */
+	MEMBER_WATCHED
 };
 
-/* Between MEMBER_WATCHED and MEMBER_READY. */
+/* Progress of a member's transition between MEMBER_WATCHED and MEMBER_READY. */
 enum handover {
 	HANDOVER_NONE,
-	HANDOVER_TAKE,		/* watched, and being adopted */
-	HANDOVER_LEAVE,		/* ready, until no commit rests on it */
-	HANDOVER_GIVE		/* watched, and being given back */
+	HANDOVER_TAKE,		/* the member is observed and being adopted */
+	/* the member is to be handed back as soon as no commit depends on it */
+	HANDOVER_LEAVE,
+	/* the member is observed again and being handed back */
+	HANDOVER_GIVE
 };
 
 struct member {
-	uint32_t id;			/* never used twice */
-	uint32_t incarnation;		/* of its data directory */
+	uint32_t id;			/* member id; never reused */
+	/* incarnation of the member's data directory */
+	uint32_t incarnation;
 	uint8_t phase;
-	bool voter;			/* as the consensus has it */
-	bool has_data;			/* false: witness */
-	/* tags, see tags.h */
+	/* the member votes in the current consensus configuration */
+	bool voter;
+	bool has_data;			/* false for a witness */
+	/* tags set by the operator, see tags.h */
 	bool no_failover;
 	bool no_sync;
 	int32_t priority;
-	uint32_t upstream_id;		/* 0 = the primary, whoever that is */
+	/* member to stream from; 0 = the current primary */
+	uint32_t upstream_id;
 	uint32_t apply_delay_ms;
-	/* marks of the coordinator */
+	/* marks set by the coordinator */
 	uint8_t direct;			/* enum direct */
-	int64_t direct_us;		/* unix time of its last change */
+	/* unix time when `direct` last changed */
+	int64_t direct_us;
 	bool lagging;
 	int64_t lagging_us;
 	char name[NAME_MAX_LEN + 1];
-	char address[ADDRESS_MAX_LEN + 1];	/* agent */
-	char pg_address[ADDRESS_MAX_LEN + 1];	/* "" for a witness */
-	uint8_t key_hash[32];		/* pinned public key */
-	uint64_t ready_index;		/* entry that made it READY */
-	bool leaving;			/* to be removed as soon as it neither
-					 * votes nor is counted on */
-	uint64_t renewed_for;		/* run of its agent (start time) that
-					 * got this id for a lost state */
-	uint64_t store_generation;	/* its store had come this far when it
-				 * was last noted: a lower one is another
-				 * disk, or one that went back in time */
-	uint32_t reclone;		/* its data directory is to be a copy
-					 * made under this incarnation; 0 = it
-					 * is what it is */
-	uint32_t reclone_tries;		/* since commits waited for it, within
-					 * the hour before ... */
-	int64_t reclone_us;		/* ... the last one, unix time */
-	uint64_t key_ordered;		/* entry that wants a new key of it;
-					 * 0 = none is wanted */
-	uint8_t next_key[32];		/* accepted as well; 0 = none is */
+	char address[ADDRESS_MAX_LEN + 1];	/* address of the agent */
+	/* address of PostgreSQL; "" for a witness */
+	char pg_address[ADDRESS_MAX_LEN + 1];
+	uint8_t key_hash[32];		/* hash of the pinned public key */
+	/* index of the log entry that made the member ready */
+	uint64_t ready_index;
+	/*
+	 * the member will be removed as soon as it neither votes nor is part of
+	 * a cover
+	 */
+	bool leaving;
+	/*
+	 * start time of the agent process that was given this id after losing
+	 * its state
+	 */
+	uint64_t renewed_for;
+	/*
+	 * last recorded generation of the member's state files; a lower
+	 * generation means that the disk was replaced or reverted
+	 */
+	uint64_t store_generation;
+	/*
+	 * incarnation under which the data directory is to be cloned again; 0 =
+	 * no clone is requested
+	 */
+	uint32_t reclone;
+	/*
+	 * number of re-clones in the hour before reclone_us, counted since the
+	 * member was last synchronous
+	 */
+	uint32_t reclone_tries;
+	int64_t reclone_us;		/* unix time of the last re-clone */
+	/*
+	 * index of the log entry that ordered a new key; 0 = no new key is
+	 * ordered
+	 */
+	uint64_t key_ordered;
+	/* hash of a new key that is also accepted; all 0 = none */
+	uint8_t next_key[32];
 	uint8_t slot;			/* enum member_slot */
-	int64_t away_us;		/* its agent is silent, or its slot
-					 * remade, since; 0 = it is there */
-	int64_t maintenance_us;		/* somebody works on it until then, unix
-					 * time; 0 = nobody does */
+	/*
+	 * unix time when the agent stopped reporting or the slot was recreated;
+	 * 0 = the member is present
+	 */
+	int64_t away_us;
+	/* unix time at which maintenance ends; 0 = not in maintenance */
+	int64_t maintenance_us;
 	uint8_t handover;		/* enum handover */
-	uint64_t handover_index;	/* entry of its last step */
+	/* log index of the last handover step */
+	uint64_t handover_index;
 };
 
 /* Why a member with an upstream streams from the primary for now. */
 enum direct {
-	DIRECT_NOT,		/* it streams from its upstream */
-	DIRECT_UPSTREAM,	/* that is not well, or there is a new epoch */
-	DIRECT_NEEDED,		/* it has to acknowledge commits */
-	DIRECT_FAILED		/* it could not stream from there */
+	DIRECT_NOT,		/* the member streams from its upstream */
+	/* the upstream is unhealthy, or a new epoch has started */
+	DIRECT_UPSTREAM,
+	DIRECT_NEEDED,		/* the member must acknowledge commits */
+	DIRECT_FAILED		/* streaming from the upstream failed */
 };
 
 #endif

@@ -1,10 +1,11 @@
 /*
- * state_restore.h - what the cluster agreed about a copy of the database as it
- * once was, and about going on from it.
+ * state_restore.h - replicated state of a restored copy of the database, and of
+ * switching the cluster to that copy.
  *
- * The copy has a timeline that no failover takes; that number is its name.  To
- * go on from it is an epoch of its own, which only its node can prove to hold,
- * and a seal for the next one: from there on it is an ordinary promotion.
+ * The copy gets a timeline that no failover will use, and is identified by that
+ * number.  Accepting the copy adds an epoch that only the copy's node can prove
+ * to hold, and a seal for the next epoch.  From there on it is an ordinary
+ * promotion.
  */
 #ifndef FAILOVERD_STATE_RESTORE_H
 #define FAILOVERD_STATE_RESTORE_H
@@ -15,57 +16,65 @@
 #include "core/limits.h"
 #include "core/lsn.h"
 
-/* The args of the switchover that stops the primary for it. */
+/* The args of the switchover job that stops the primary to accept a restore. */
 #define RESTORE_JOB	"restore"
 
 enum restore_step {
 	RESTORE_NONE,
 	RESTORE_MAKING,
-	RESTORE_READY,		/* people may look */
-	RESTORE_TAKEN		/* it is carried through */
+	RESTORE_READY,		/* the copy is open for inspection */
+	/* the copy is accepted; this cannot be undone */
+	RESTORE_TAKEN
 };
 
 struct restore {
 	uint8_t step;
-	bool failed;		/* the last one, now that there is none */
+	bool failed;		/* with RESTORE_NONE: the last restore failed */
 	uint32_t member_id;
 	uint32_t timeline;
-	uint32_t parent;	/* READY: the timeline that it has left ... */
-	lsn_t fork;		/* ... there */
-	uint32_t closed_for;	/* job for which its server has been stopped */
-	/* TAKEN: */
+	/* timeline from which the copy branched; set from RESTORE_READY on */
+	uint32_t parent;
+	lsn_t fork;		/* LSN at which the copy branched */
+	/* id of the job for which the copy's server was stopped */
+	uint32_t closed_for;
+	/* The members from epoch to left_end are set from RESTORE_TAKEN on. */
 	uint64_t epoch;
-	int64_t taken_us;	/* unix time */
-	uint32_t left_timeline;	/* of the database that is given up ... */
-	lsn_t left_end;		/* ... whose commits are archived up to there; 0
-				 * = nobody knows, and its primary may live */
+	int64_t taken_us;	/* unix time when the copy was accepted */
+	uint32_t left_timeline;	/* timeline of the previous database */
+	/*
+	 * the previous database's commits are archived up to this LSN; 0 =
+	 * unknown, and its primary may still be running
+	 */
+	lsn_t left_end;
 	char plan[PLAN_MAX_LEN + 1];	/* JSON, for failover-backup */
-	char text[TEXT_MAX_LEN + 1];	/* where it stands */
+	char text[TEXT_MAX_LEN + 1];	/* progress message */
 };
 
 enum restore_change {
-	RESTORE_BEGIN = 1,	/* timeline: the newest in the repository */
+	/* the command's timeline is the newest one in the repository */
+	RESTORE_BEGIN = 1,
 	RESTORE_SAY,
 	RESTORE_MADE,
 	RESTORE_FAIL,
 	RESTORE_CLOSE,
 	RESTORE_CANCEL,
-	RESTORE_TAKE,		/* rests on a version */
+	RESTORE_TAKE,		/* applies only if state.version is unchanged */
 	RESTORE_END
 };
 
-/* CMD_RESTORE */
+/* Body of CMD_RESTORE. */
 struct restore_news {
 	uint8_t change;		/* enum restore_change */
-	uint32_t stop_ms;	/* TAKE: what stopping the primary took */
-	uint64_t lost_bytes;	/* TAKE */
-	struct restore restore;	/* those fields that change */
+	/* RESTORE_TAKE: time taken to stop the primary */
+	uint32_t stop_ms;
+	uint64_t lost_bytes;	/* RESTORE_TAKE: amount of WAL discarded */
+	struct restore restore;	/* only the fields that change are set */
 };
 
 struct job;
 struct state;
 
-/* The running switchover if it is for a restore; else NULL. */
+/* Returns the running switchover job if it accepts a restore, or else NULL. */
 const struct job *state_restore_job(const struct state *state);
 
 #endif

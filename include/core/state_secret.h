@@ -1,7 +1,7 @@
 /*
- * state_secret.h - what the cluster agreed about secrets, keys and invitations.
+ * state_secret.h - replicated state of secrets, keys and invitations.
  *
- * The state never holds a secret, only hashes; the files are in secrets.h.
+ * The state holds only hashes, never a secret.  See secrets.h for the files.
  */
 #ifndef FAILOVERD_STATE_SECRET_H
 #define FAILOVERD_STATE_SECRET_H
@@ -12,9 +12,9 @@
 #include "core/limits.h"
 
 /*
- * Secrets that every member holds.  The state knows each by a mark alone, a
- * part of its hash, so that everybody can say which one he has.
- * symbol, as rotate(1) calls it, in a sentence
+ * The secrets that every member holds.  The state identifies a secret only by
+ * its mark, a part of its hash, so that each member can report which version it
+ * has.  Columns: symbol, name for `failoverctl rotate`, name in messages.
  */
 #define SECRET_LIST(X)							\
 	X(SECRET_PASSWORD, "replication-password",			\
@@ -30,26 +30,34 @@ enum secret_kind {
 };
 
 struct secret {
-	uint64_t mark;		/* of the one in force; 0 = of the founding */
-	uint64_t next;		/* of the one that all are to have first; 0 =
-				 * none is handed out */
-	bool fading;		/* CA: certificates of the one before are
-				 * still out, and good */
-	uint64_t index;		/* entry that changed this */
+	/*
+	 * mark of the secret in effect; 0 = the secret from the cluster's
+	 * creation
+	 */
+	uint64_t mark;
+	/* mark of a new secret that is being distributed; 0 = none */
+	uint64_t next;
+	/* certificates of the previous CA are still in use and accepted */
+	bool fading;
+	uint64_t index;		/* log index of the last change */
 };
 
-/* Whoever shows the key that is made from a token's secret may join once. */
+/*
+ * An invitation lets a host join once, if the host presents the key derived
+ * from the token's secret.
+ */
 struct invitation {
-	char name[NAME_MAX_LEN + 1];	/* "" = free */
+	/* name of the invited node; "" = unused entry */
+	char name[NAME_MAX_LEN + 1];
 	uint8_t key_hash[32];
 	bool witness;
-	int64_t until_us;		/* unix time */
+	int64_t until_us;		/* expiry, unix time */
 };
 
 enum secret_change { SECRET_OFFER = 1, SECRET_TAKE, SECRET_SETTLE };
 enum key_change { KEY_ORDER = 1, KEY_OFFER, KEY_TAKE };
 
-/* Its name for rotate, and in a sentence. */
+/* These return a secret's name for `failoverctl rotate` and for messages. */
 const char *secret_name(unsigned kind);
 const char *secret_text(unsigned kind);
 

@@ -1,6 +1,6 @@
 /*
- * state_watch.h - what is agreed about servers that something else manages:
- * the outages that were seen, and the way of a member to us and back.
+ * state_watch.h - replicated state of servers that failoverd only observes: the
+ * outages seen, and the progress of adopting a member or handing it back.
  */
 #ifndef FAILOVERD_STATE_WATCH_H
 #define FAILOVERD_STATE_WATCH_H
@@ -10,39 +10,52 @@
 
 #include "core/limits.h"
 
-/* The primary was missed, or another one was seen. */
+/*
+ * An observed outage: the primary disappeared, or another node became primary.
+ */
 struct outage {
-	int64_t begun_us;	/* unix time of its last sign of life */
+	/* unix time of the primary's last sign of life */
+	int64_t begun_us;
 	uint8_t cause;		/* enum cause */
-	uint32_t gone_ms;	/* until a primary was seen; MS_UNKNOWN */
-	uint32_t detect_ms;	/* until a failover of ours would have begun;
-				 * MS_UNKNOWN: nobody missed it */
-	uint64_t risk_bytes;	/* of that failover */
+	/* time until a primary was seen again, or MS_UNKNOWN */
+	uint32_t gone_ms;
+	/*
+	 * time until failoverd would have started a failover; MS_UNKNOWN if the
+	 * outage was not detected
+	 */
+	uint32_t detect_ms;
+	uint64_t risk_bytes;	/* WAL that such a failover would have risked */
 	char from[NAME_MAX_LEN + 1];
-	char to[NAME_MAX_LEN + 1];	/* "" = there is none yet */
-	char would[NAME_MAX_LEN + 1];	/* our choice; "" = nobody */
+	char to[NAME_MAX_LEN + 1];	/* the next primary; "" = none yet */
+	/* node that failoverd would have promoted; "" = none */
+	char would[NAME_MAX_LEN + 1];
 };
 
 struct watch {
-	bool on;		/* the primary is not ours: nothing is promoted */
-	uint64_t epoch;		/* of the ledger, that is only seen; 0 = none */
+	/* failoverd only observes the primary, and promotes no node */
+	bool on;
+	/* the entry of the epoch history that was only observed; 0 = none */
+	uint64_t epoch;
 	uint32_t count;
 	struct outage outages[OUTAGES_MAX];	/* oldest first */
-	bool failed;		/* the last handover has come to nothing */
-	char outcome[TEXT_MAX_LEN + 1];	/* of it */
+	bool failed;		/* the last handover failed */
+	char outcome[TEXT_MAX_LEN + 1];	/* result of the last handover */
 };
 
-/* CMD_SEEN */
+/* Body of CMD_SEEN. */
 struct seen_news {
-	bool missed;		/* the primary is; else member_id is the one */
-	uint32_t member_id;	/* missed: who would be promoted, 0 = nobody */
+	/* true: the primary is gone; false: member_id is the primary */
+	bool missed;
+	/* if missed, the node that would be promoted, or 0 */
+	uint32_t member_id;
 	uint32_t timeline;
-	uint8_t cause;		/* missed: as in struct outage */
+	/* set if missed, like the next two members; see struct outage */
+	uint8_t cause;
 	uint32_t detect_ms;
 	uint64_t risk_bytes;
 };
 
-/* CMD_HANDOVER: a member's next step; state_watch.c has their order. */
+/* The steps of CMD_HANDOVER.  A diagram in state_watch.c shows their order. */
 enum handover_change {
 	CHANGE_TAKE,
 	CHANGE_TAKEN,
@@ -55,15 +68,16 @@ enum handover_change {
 struct handover_news {
 	uint32_t member_id;
 	uint8_t change;		/* enum handover_change */
-	uint32_t timeline;	/* CHANGE_TAKE of the primary */
+	/* the primary's timeline, when the primary is adopted */
+	uint32_t timeline;
 };
 
 struct member;
 struct state;
 
-/* The outage that has no end yet, or NULL. */
+/* Returns the outage that is still going on, or NULL. */
 const struct outage *state_open_outage(const struct state *state);
-/* Who is being adopted or given back: one at a time.  NULL: nobody. */
+/* Returns the one member that is being adopted or handed back, or NULL. */
 const struct member *state_handed_over(const struct state *state);
 uint32_t state_watched_members(const struct state *state);
 

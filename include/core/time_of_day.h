@@ -1,6 +1,6 @@
 /*
- * time_of_day.h - clock times and weekdays as people type them, for schedules
- * and for points in time alike.
+ * time_of_day.h - parses clock times and weekdays as users type them, both in
+ * schedules and in points in time.
  */
 #ifndef FAILOVERD_TIME_OF_DAY_H
 #define FAILOVERD_TIME_OF_DAY_H
@@ -19,10 +19,12 @@ struct time_of_day {
  * range: "25:61" is read as written.
  */
 size_t	time_of_day_read(const char *text, struct time_of_day *time);
-/* Reads ".25" or ",25".  Returns the length, or 0. */
+/* Reads a fraction of a second, ".25" or ",25".  Returns its length, or 0. */
 size_t	time_of_day_fraction(const char *text, int *microsecond);
 
-/* 0 for "Sun" or "Sunday", up to 6; -1 for any other word. */
+/*
+ * Returns 0 for "Sun" or "Sunday", up to 6 for Saturday, or -1 for other words.
+ */
 int	weekday_read(const char *word, size_t len);
 
 #endif

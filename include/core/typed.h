@@ -1,10 +1,10 @@
 /*
- * typed.h - values as people type them: sizes, times, yes and no, names.
+ * typed.h - parses values as users type them: sizes, times, Booleans and names.
  *
- * The one reader of each, for failoverd.conf, the command line, the settings,
- * the tags and the queries of health checks: what one of them takes, all take.
- * Letter case never matters, nor do blanks around a value and before its unit.
- * Whatever has two meanings is refused: 1,5 and 1M of a time are none.
+ * failoverd.conf, the command line, settings, tags and health check queries all
+ * use these parsers, and so accept the same forms.  Letter case is ignored, as
+ * are blanks around a value and before its unit.  Ambiguous input is refused,
+ * such as "1,5", or "1M" as a time.
  */
 #ifndef FAILOVERD_TYPED_H
 #define FAILOVERD_TYPED_H
@@ -16,51 +16,55 @@
 #include "core/limits.h"
 
 /*
- * Bytes of "16MB", "1.5 g", "512k": units of 1024, as PostgreSQL's.  plain is
- * what a number without a unit counts.  0, or -1 with *bytes 0.
+ * Parses a size such as "16MB", "1.5 g" or "512k", with factors of 1024 as in
+ * PostgreSQL.  A number without a unit is multiplied by plain.  Returns 0, or
+ * -1 with *bytes set to 0.
  */
 int	typed_size(const char *text, int64_t plain, int64_t *bytes);
 
 /*
- * Milliseconds of "500ms", "30 min", "1.5h", "2h 30min", "1d".  plain as
- * above, 0 = a number needs its unit; 0 itself never does.
+ * Parses a time such as "500ms", "30 min", "1.5h" or "2h 30min" into
+ * milliseconds.  A number without a unit is multiplied by plain; if plain is 0,
+ * every number except 0 needs a unit.
  */
 int	typed_time(const char *text, int64_t plain, int64_t *ms);
 
-/* "7", "-7". */
+/* Parses an integer such as "7" or "-7". */
 int	typed_number(const char *text, int64_t *number);
 
-/* on, off, yes, no, true, false, 1, 0. */
+/* Parses a Boolean: on, off, yes, no, true, false, 1 or 0. */
 int	typed_flag(const char *text, bool *on);
 
 /*
- * The name of a node or a cluster, which has no capitals: "N1" is n1.  0, or
- * -1 with name "": it cannot be one.
+ * Parses a node or cluster name and converts it to lower case.  Returns 0, or
+ * -1 with an empty name if the text is not a valid name.
  */
 int	typed_name(const char *text, char name[NAME_MAX_LEN + 1]);
 
-/* One of a few words, "ZSTD" for zstd: as typed_key(), but "-" stays. */
+/*
+ * Normalizes a keyword ("ZSTD" becomes zstd) like typed_key(), but keeps "-".
+ */
 char	*typed_word(const char *text, char *out, size_t size);
 
 /*
- * The name of a key, a setting or a tag: "Lag-Warn" is lag_warn.  Cut where
- * out is too small, which no name of ours is.  Returns out.
+ * Normalizes the name of a key, setting or tag: "Lag-Warn" becomes lag_warn.
+ * Truncates the result if out is too small, which never happens to a valid
+ * name.  Returns out.
  */
 char	*typed_key(const char *text, char *out, size_t size);
 
-/* Is the text this word, however it is written? */
+/* Returns true if text equals word, ignoring case and surrounding blanks. */
 bool	typed_is(const char *text, const char *word);
 
 /*
- * Takes away blanks around the text, and the quotes around all of it that a
- * shell has left: "'*'" is *.  In place; returns text.
+ * Strips surrounding blanks from text, and a pair of enclosing quotes that the
+ * shell has left in place.  Modifies text and returns it.
  */
 char	*typed_bare(char *text);
 
 /*
- * The other way round: the text as a word of a command that can be pasted,
- * in quotes where a shell would take it apart.  "..." where it does not fit.
- * Returns out.
+ * Quotes text, if necessary, so that it can be pasted into a shell command as
+ * one word.  Writes "..." if the result does not fit.  Returns out.
  */
 char	*typed_quote(const char *text, char *out, size_t size);
 

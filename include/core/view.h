@@ -1,8 +1,8 @@
 /*
- * view.h - what the coordinator has heard lately.
+ * view.h - the coordinator's view: the latest reports of the members.
  *
- * It is not replicated, and empty after an election: "not heard yet" is
- * unknown, never down.
+ * The view is not replicated, and is empty after an election.  A member that
+ * has not reported yet counts as unknown, never as down.
  */
 #ifndef FAILOVERD_VIEW_H
 #define FAILOVERD_VIEW_H
@@ -18,36 +18,56 @@
 struct job;
 struct state;
 
-/* Of one member. */
+/*
+ * The latest report of one member, and facts derived from its earlier reports.
+ */
 struct hearing {
-	uint32_t member_id;	/* 0 = free */
+	uint32_t member_id;	/* 0 = unused entry */
 	monotime_t at;
-	monotime_t healthy_since;	/* as a synchronous standby */
+	/* time since which the member is fit to be a synchronous standby */
+	monotime_t healthy_since;
 	monotime_t unhealthy_since;
-	/* The primary sees it flush nothing of what there is, or does not see
-	 * it; never = it flushes. */
+	/*
+	 * Time since which the primary has seen this standby flush none of the
+	 * available WAL, or has not seen it at all; never = the standby is
+	 * flushing.
+	 */
 	monotime_t stalled_since;
-	lsn_t flushed;		/* as the primary saw it last */
-	lsn_t end;		/* of its WAL, by its own report ... */
-	monotime_t end_since;	/* ... since then */
-	/* A standby lost its stream and has got no WAL since then: a moment of
-	 * streaming at every attempt is none.  never = it has. */
+	lsn_t flushed;		/* flush LSN last seen by the primary */
+	lsn_t end;		/* end of WAL that the member reports */
+	monotime_t end_since;	/* time when `end` last changed */
+	/*
+	 * Time when the standby lost its stream, if it has received no WAL
+	 * since; otherwise never.  A reconnection that brings no WAL does not
+	 * reset this time.
+	 */
 	monotime_t parched_since;
-	/* Replay went on then, or there was nothing to replay. */
+	/* Last time that replay advanced or had nothing left to replay. */
 	monotime_t replay_moved;
 	lsn_t replayed;
-	monotime_t advanced;	/* its replay was further than before */
-	/* It has had a lease under the same order, and no PostgreSQL, since;
-	 * never = it has one, or no lease. */
+	monotime_t advanced;	/* last time that the replay LSN increased */
+	/*
+	 * Time since which the member has held a lease under the same order
+	 * without a running PostgreSQL; never = PostgreSQL runs, or the member
+	 * has no lease.
+	 */
 	monotime_t idle_since;
-	/* What it has had of the primary, never = nothing: WAL by the stream,
-	 * of that member; an answer of its port, while its agent is silent. */
+	/*
+	 * The member's last signs of life from the primary, or never: when WAL
+	 * last arrived from member wal_from, and when the primary's port last
+	 * answered while its agent was silent.
+	 */
 	monotime_t wal_came, port_answered;
 	uint32_t wal_from;
-	monotime_t serving_since;	/* it runs read-write; never = not */
-	monotime_t running_since;	/* it runs; never = not */
-	/* It last said then that it is to be rewound, and where its WAL ends;
-	 * never = it has not, or has had another plan since. */
+	/* time since which PostgreSQL is read-write, or never */
+	monotime_t serving_since;
+	/* time since which PostgreSQL is running, or never */
+	monotime_t running_since;
+	/*
+	 * When the member last reported that it needs a rewind, and where its
+	 * WAL ended.  `at` is never if there was no such report, or if its plan
+	 * has changed since.
+	 */
 	struct {
 		monotime_t at;
 		uint32_t timeline;
@@ -56,34 +76,40 @@ struct hearing {
 	struct report report;
 };
 
-/* The step of a running job, and how long this coordinator has known it. */
+/* The current step of a running job, and when this coordinator first saw it. */
 struct step_seen {
-	uint64_t index;		/* its entry; 0 = free */
+	uint64_t index;		/* log index of the step; 0 = unused entry */
 	monotime_t since;
 };
 
 struct view {
-	monotime_t since;	/* empty since then */
-	monotime_t seen;	/* the primary's last look at its standbys */
-	monotime_t judged;	/* ... and when it was last told of it */
-	int64_t detect_ms;	/* silence after which a primary is suspected
-				 * (pace.h); 0 = the setting */
+	monotime_t since;	/* time when the view was last reset */
+	/* time when the primary last checked its standbys */
+	monotime_t seen;
+	monotime_t judged;	/* time when that check was last reported */
+	/*
+	 * how long a primary may be silent before it is suspected (pace.h); 0 =
+	 * use the setting
+	 */
+	int64_t detect_ms;
 	struct hearing hearings[MEMBERS_MAX];
 	struct step_seen steps[JOBS_MAX];
 };
 
 void	view_reset(struct view *view, monotime_t now);
-/* Forgets whoever is no member: their slots are for others. */
+/* Drops the entries of nodes that are no longer members, to make room. */
 void	view_keep_members(struct view *view, const struct state *state);
 void	state_hear(struct view *view, const struct report *report,
 	    monotime_t now);
-/* What follows a report; true: it tells something new. */
+/* Stores the additional part of a report.  Returns true if it has changed. */
 bool	state_hear_more(struct view *view, uint32_t member_id,
 	    const struct report_more *more);
-/* To be called after every entry: notes the steps that are new. */
+/*
+ * Records the time of new job steps.  Call this after applying each log entry.
+ */
 void	view_see_steps(struct view *view, const struct state *state,
 	    monotime_t now);
-/* When this coordinator first saw the job's present step; never = not yet. */
+/* Returns when this coordinator first saw the job's current step, or never. */
 monotime_t view_step_since(const struct view *view, const struct job *job);
 const struct hearing *view_of(const struct view *view, uint32_t member_id);
 

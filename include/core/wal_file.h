@@ -1,5 +1,5 @@
 /*
- * wal_file.h - the files that PostgreSQL archives: names, and runs of them.
+ * wal_file.h - names and ranges of the files that PostgreSQL archives.
  */
 #ifndef FAILOVERD_WAL_FILE_H
 #define FAILOVERD_WAL_FILE_H
@@ -9,11 +9,13 @@
 
 #include "core/lsn.h"
 
-#define WAL_NAME_MAX	32	/* of a segment or a history, with the NUL */
+/* size of a segment or history file name, including the NUL */
+#define WAL_NAME_MAX	32
 
 /*
- * Whole segments of one timeline; to is not among them.  No segment begins at
- * 0, so from 0 to 1 stands for the history file, which comes before them.
+ * A range of whole segments of one timeline; `to` is exclusive.  No segment
+ * starts at LSN 0, so the range from 0 to 1 stands for the timeline's history
+ * file, which sorts before its segments.
  */
 struct wal_range {
 	uint32_t timeline;
@@ -23,16 +25,20 @@ struct wal_range {
 enum wal_kind {
 	WAL_SEGMENT,
 	WAL_HISTORY,
-	WAL_PARTIAL,	/* the end of a timeline: the next one has it too */
-	WAL_OTHER	/* the label of a backup */
+	/* the last part of a timeline; the next timeline has the same WAL */
+	WAL_PARTIAL,
+	WAL_OTHER	/* a backup label, or any other file */
 };
 
-/* Could segments have that size? */
+/* Returns true if bytes is a possible size of a WAL segment. */
 bool	wal_is_segment_size(uint64_t bytes);
-/* *file is set for a segment, whose size must be right, and for a history. */
+/*
+ * Classifies a file name, and sets *file for a segment or a history file.
+ * segment_bytes must be correct for a segment.
+ */
 enum wal_kind wal_parse_name(const char *name, uint64_t segment_bytes,
 	    struct wal_range *file);
-/* Of its first file; returns name. */
+/* Writes the name of the range's first file to name, and returns name. */
 char	*wal_name(struct wal_range range, uint32_t segment_bytes,
 	    char name[WAL_NAME_MAX]);
 
@@ -41,13 +47,13 @@ bool	wal_is_history(struct wal_range range);
 struct wal_range wal_first_file(struct wal_range range, uint32_t segment_bytes);
 struct wal_range wal_last_file(struct wal_range range, uint32_t segment_bytes);
 uint64_t wal_file_count(struct wal_range range, uint32_t segment_bytes);
-/* Where the segment begins that has this byte. */
+/* Returns the start of the segment that contains lsn. */
 lsn_t	wal_segment_begin(lsn_t lsn, uint32_t segment_bytes);
 
-/* By their first files, in the order in which recovery reads them. */
+/* Returns true if recovery reads the first file of a before that of b. */
 bool	wal_is_before(struct wal_range a, struct wal_range b);
 bool	wal_range_has(struct wal_range range, struct wal_range part);
-/* Adds more to *range if the two overlap or touch. */
+/* Extends *range by `more` if the two ranges overlap or are adjacent. */
 bool	wal_range_join(struct wal_range *range, struct wal_range more);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * agent_world.c - the world of a simulated agent: the table of world.h.
+ * agent_world.c - implements the operations of world.h for a simulated agent.
  *
- * Its clock is the node's, its alarms are events; disk and peers are those of
- * store_model.c and peers_model.c.  A dead agent gets nothing from it.
+ * The agent uses its node's clock, and its alarms are simulator events.
+ * store_model.c provides the disk and peers_model.c the peers.  A dead agent
+ * receives no callbacks.
  */
 #include "sim.h"
 
@@ -49,7 +50,7 @@ ring(struct sim_event *event)
 static void
 drop_alarm(struct world *world, struct alarm *alarm)
 {
-	/* The events of a dead agent are void, and may be gone. */
+	/* The events of a dead agent are void, and may already be freed. */
 	if (alarm->handle != NULL && world_node(world)->agent_up)
 		sim_cancel(alarm->handle);
 	alarm->handle = NULL;
@@ -93,7 +94,7 @@ task_ends(struct sim_event *event)
 {
 	struct task *task = event->data;
 
-	event->data = NULL;	/* done has it now */
+	event->data = NULL;	/* the done callback owns the task now */
 	(void)perform(&event->node->world, task);
 	task->done(task);
 }

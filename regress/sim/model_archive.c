@@ -1,8 +1,9 @@
 /*
- * model_archive.c - WAL in files, PostgreSQL's archiver, and the archive.
+ * model_archive.c - simulates WAL files, PostgreSQL's archiver and the archive.
  *
- * A file is named by its timeline and place, and holds the record that ends
- * last in it.  Believes nothing that the cluster says of the archive.
+ * A file is identified by its timeline and LSN, and its content is the last
+ * record that ends in it.  The model never trusts the cluster's own record of
+ * what is archived.
  */
 #include "model_archive.h"
 
@@ -11,7 +12,8 @@
 #define TICK		(20 * MS)
 #define FILES_MAX	16384U
 #define ASIDE_MAX	2048U
-#define KEPT_BYTES	((uint64_t)8 * MODEL_SEGMENT)	/* for its own sake */
+/* WAL that a server keeps without any slot */
+#define KEPT_BYTES	((uint64_t)8 * MODEL_SEGMENT)
 #define FRESH_BYTES	((uint64_t)4 * MODEL_SEGMENT)
 
 struct file {
@@ -20,14 +22,18 @@ struct file {
 };
 
 struct host {
-	uint64_t wal_from;	/* older files are gone */
-	uint64_t slot;		/* 0 = none */
-	bool gated;		/* its archive_command is the gate */
-	uint32_t timeline;	/* its archiver is at these: */
+	uint64_t wal_from;	/* WAL files before this LSN are removed */
+	/* LSN of the slot that keeps unarchived WAL; 0 = no slot */
+	uint64_t slot;
+	bool gated;		/* archive_command asks the agent first */
+	/* this member and the next two are the archiver's position */
+	uint32_t timeline;
 	bool history_ready;
 	uint64_t ready;
-	struct file offered;	/* the command is running for it ... */
-	uint64_t offered_life;	/* ... in this PostgreSQL */
+	/* the file for which archive_command is running */
+	struct file offered;
+	/* the run of PostgreSQL that called archive_command */
+	uint64_t offered_life;
 	uint32_t aside_count;
 	struct file aside[ASIDE_MAX];
 	struct {
@@ -57,7 +63,7 @@ segment_of(uint64_t lsn)
 	return lsn - lsn % MODEL_SEGMENT;
 }
 
-/* The segment that begins there, of the WAL on that disk. */
+/* Returns the disk's WAL segment that starts at from. */
 static struct file
 file_at(const struct pg_disk *disk, uint64_t from)
 {
@@ -87,7 +93,9 @@ find(const struct file *files, uint32_t count, struct wal_range name)
 	return NULL;
 }
 
-/* Content 0: pg_wal has no such file, or not all of it. */
+/*
+ * Returns a file from pg_wal; its content is 0 if it is missing or incomplete.
+ */
 static struct file
 in_wal(const struct node *node, const struct archive_lack *lack,
     struct wal_range name)
@@ -228,7 +236,7 @@ tick(struct sim_event *event)
 			continue;
 		if (node->pg.run == PG_OPEN)
 			run_archiver(node, &hosts[i]);
-		/* As by wal_keep_size, until there can be slots. */
+		/* Like wal_keep_size, keep all WAL until slots can exist. */
 		if (lsn_is_known(sim.truth->archived.from))
 			remove_old_wal(node, &hosts[i]);
 	}
@@ -308,7 +316,10 @@ model_archive_move_slot(const struct node *node, const char *to)
 
 /* ---- the agent's tasks ---- */
 
-/* The file of that run after name; timeline 0 begins, and ends. */
+/*
+ * Returns the next file of the range after name.  A name with timeline 0 starts
+ * the iteration, and a result with timeline 0 ends it.
+ */
 static struct wal_range
 next_in(struct wal_range run, struct wal_range name, uint64_t end)
 {
@@ -446,7 +457,7 @@ model_archive_stop(const struct node *node, const struct child *child)
 	return true;
 }
 
-/* ---- the verdict ---- */
+/* ---- checking the archive ---- */
 
 static bool
 is_given_up(struct wal_range name)

@@ -1,10 +1,10 @@
 /*
- * model_copy.c - clone and rewind, done to the model: the tasks before and after
- * them, and the children that fetch.
+ * model_copy.c - simulates clone and rewind: the child processes that fetch
+ * data, and the tasks before and after them.
  *
- * A data directory is broken from its first overwritten byte until the last task
- * has made it whole; what is fetched into node->stage leaves it alone until all
- * of that is there.
+ * A data directory is broken from its first overwritten byte until the last
+ * task has completed.  Data fetched into node->stage do not affect the data
+ * directory until all of them have arrived.
  */
 #include <stdio.h>
 #include <string.h>
@@ -26,7 +26,9 @@ is_readable(const struct node *source, const struct node *node)
 	    !net_is_cut(node, source);
 }
 
-/* Not even the end of a connection comes from there. */
+/*
+ * Returns true if nothing arrives from the source, not even a connection reset.
+ */
 static bool
 is_silent(const struct node *source, const struct node *node)
 {
@@ -175,7 +177,7 @@ plan(struct node *node, int64_t in, void (*run)(struct sim_event *))
 	    model_host(node)->child.number;
 }
 
-/* NULL: it has been stopped since. */
+/* Returns the event's child process, or NULL if the child has been stopped. */
 static struct model_child *
 child_of(const struct sim_event *event)
 {
@@ -184,7 +186,7 @@ child_of(const struct sim_event *event)
 	return child->number == event->a ? child : NULL;
 }
 
-/* error NULL: it has done its work. */
+/* Reports a child's exit to the agent.  error is NULL on success. */
 static void
 end_child(struct model_child *child, int exit_status, const char *error)
 {
@@ -197,7 +199,7 @@ end_child(struct model_child *child, int exit_status, const char *error)
 	child->spawn.done(child->spawn.arg, &result);
 }
 
-/* All of it, the source's WAL included, up to where that is by now. */
+/* Copies the source's data, including its WAL up to the current end. */
 static void
 take_from(struct pg_disk *disk, const struct pg_disk *source)
 {

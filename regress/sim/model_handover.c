@@ -1,5 +1,6 @@
 /*
- * model_handover.c - a watched PostgreSQL becomes ours and is given back, in the model.
+ * model_handover.c - simulates adopting an observed PostgreSQL and handing it
+ * back.
  */
 #include "model_handover.h"
 
@@ -49,7 +50,10 @@ take(struct node *node, const struct take_work *work, char *errmsg)
 	return 0;
 }
 
-/* Its own files name the primary, no standbys, and nothing that we know it by. */
+/*
+ * Restores the server's original configuration, which names the primary but has
+ * no synchronous standbys and no name that failoverd recognizes.
+ */
 static int
 give_back(struct node *node, const struct give_work *work)
 {

@@ -1,6 +1,6 @@
 /*
- * model_restore.c - the copy is a disk of its own, until it takes the place of the
- * node's.
+ * model_restore.c - simulates a restored copy as a separate disk, which later
+ * replaces the node's disk.
  */
 #include "model_restore.h"
 

@@ -1,9 +1,10 @@
 /*
- * model_sql.c - the statements of orders, answered by the model of PostgreSQL
- * in rows of text.
+ * model_sql.c - answers the agent's SQL statements from the model of
+ * PostgreSQL, as rows of text.
  *
- * A statement looks at the server when its time is over.  The model has no
- * roles, slots or readers: what concerns them succeeds and finds nothing amiss.
+ * A statement sees the server as it is when the statement finishes.  The model
+ * has no roles, slots or readers, so statements about them succeed and find no
+ * problem.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -17,7 +18,8 @@
 #define WRONG_ROLE	"55000: not possible in this state of recovery"
 
 #define CELLS_MAX	(NODES_MAX * 7)
-#define FLUSH_NS	(21 * MS)	/* a commit is on the disk by then */
+/* time within which a commit is flushed */
+#define FLUSH_NS	(21 * MS)
 #define WAITER_EVERY	(5 * MS)
 
 struct answer {
@@ -25,12 +27,13 @@ struct answer {
 	int column_count, cell_count;
 	const char *cells[CELLS_MAX];
 	char texts[CELLS_MAX][32];
-	char list[SYNC_TEXT_MAX];	/* as the session shows it */
+	/* synchronous_standby_names as the session shows it */
+	char list[SYNC_TEXT_MAX];
 };
 
 /* ---- cells ---- */
 
-/* NULL is SQL's. */
+/* Adds a cell to the result.  A NULL text is an SQL NULL. */
 static void
 add(struct answer *answer, const char *text)
 {
@@ -56,7 +59,7 @@ add_bool(struct answer *answer, bool value)
 	add(answer, value ? "t" : "f");
 }
 
-/* NULL for 0. */
+/* Adds a number, or an SQL NULL for 0. */
 static void
 add_known(struct answer *answer, uint32_t number)
 {
@@ -66,7 +69,7 @@ add_known(struct answer *answer, uint32_t number)
 		add_format(answer, "%u", number);
 }
 
-/* Where that record ends; NULL for 0. */
+/* Adds the LSN at which the record ends, or an SQL NULL for record 0. */
 static void
 add_lsn(struct answer *answer, uint32_t record)
 {
@@ -89,7 +92,7 @@ add_list(struct answer *answer, struct node *node)
 
 #define QUOTED_MAX	(NAME_MAX_LEN + 16)
 
-/* NULL is nobody. */
+/* Quotes a standby's name.  A NULL node gives a name that no standby has. */
 static void
 quote_name(const struct node *node, uint32_t incarnation, char name[QUOTED_MAX])
 {
@@ -124,7 +127,10 @@ model_sync_text(struct node *node, const struct ssn *ssn, char *text,
 		snprintf(text + len, size - len, ")");
 }
 
-/* Of its application_name in an array, from 1 on; 0 = not in it. */
+/*
+ * Returns the position of the sender's application_name in the array, counting
+ * from 1, or 0 if the name is not there.
+ */
 static uint32_t
 place_in(const char *array, const struct sender *sender)
 {
@@ -141,7 +147,7 @@ place_in(const char *array, const struct sender *sender)
 	return place;
 }
 
-/* ---- a standby ---- */
+/* ---- statements on a standby ---- */
 
 static void
 read_place(struct node *node, bool resumes, struct answer *answer)
@@ -176,7 +182,7 @@ read_is_open(const struct node *node, struct answer *answer)
 	add_lsn(answer, open ? node->pgdisk.flushed : 0);
 }
 
-/* ---- a primary ---- */
+/* ---- statements on a primary ---- */
 
 static void
 add_sender(struct node *node, const struct sender *sender, const char *names,
@@ -246,7 +252,7 @@ read_flushed(const struct node *node, const char *wanted, struct answer *answer)
 	add_lsn(answer, flush);
 }
 
-/* A commit that waits for nobody. */
+/* Writes a commit that does not wait for any standby. */
 static void
 mark_wal(struct node *node, struct answer *answer)
 {
@@ -269,7 +275,7 @@ reset_setting(struct node *node, const char *text)
 		node->pgdisk.altered.has_upstream = false;
 }
 
-/* ---- all kinds ---- */
+/* ---- running a statement ---- */
 
 static bool
 needs_primary(enum statement_kind kind)
@@ -405,7 +411,10 @@ is_pending(const struct node *node, const struct model_statement *statement)
 	    statement->agent_life == node->agent_life;
 }
 
-/* Two have their effect at the beginning.  Returns how long it takes. */
+/*
+ * Starts a statement and returns its duration.  A commit and a checkpoint take
+ * effect at their start.
+ */
 static int64_t
 begin(struct node *node, enum statement_kind kind)
 {

@@ -1,6 +1,6 @@
 /*
- * model_tasks.c - the tasks and looks of orders, done to the model: files,
- * the start, the archive, what /proc would show.
+ * model_tasks.c - simulates the agent's tasks and checks: configuration files,
+ * starting PostgreSQL, the archive, and the contents of /proc.
  */
 #include "model.h"
 
@@ -54,9 +54,9 @@ model_check_stopped(const struct node *node, char *errmsg)
 /* ---- the archive ---- */
 
 /*
- * It holds whatever its last primary wrote, also what no standby ever had.  The
- * startup process takes all of it at once, as restore_command would bring it
- * file by file.
+ * Restores WAL from the archive, which holds everything that the last primary
+ * wrote, even WAL that no standby received.  The model restores all of it at
+ * once, whereas restore_command would fetch it file by file.
  */
 static void
 restore(struct sim_event *event)
@@ -94,7 +94,7 @@ begin_restoring(struct node *node)
 
 /* ---- files ---- */
 
-/* Who is no member any more stands in the text as nobody. */
+/* Returns the list as written, in which a former member has a dummy name. */
 static struct ssn
 as_written(const struct files *files)
 {
@@ -114,8 +114,9 @@ as_written(const struct files *files)
 }
 
 /*
- * One that the agent has found in force, it writes back by its text alone.  A
- * session may have shown it when the files said another one already.
+ * Finds the list that matches the text in the files.  When the agent writes
+ * back a list that it found in effect, it passes only the text, and the files
+ * may have had another list by then.
  */
 static struct ssn
 list_of(struct node *node, const struct files *files)
@@ -170,7 +171,9 @@ rewrite(struct node *node, struct files_work *work, char *errmsg)
 {
 	const struct files *files = &work->files;
 
-	/* Under a seal only the next primary is followed by a slot. */
+	/*
+	 * Under a seal, a standby uses a slot only to follow the next primary.
+	 */
 	if (files->new_timeline && files->upstream_id != 0 &&
 	    files->slot[0] != '\0')
 		check_joins(node, node_of(files->upstream_id));
@@ -183,7 +186,7 @@ prepare_promotion(struct node *node, const struct promotion_work *promotion,
     char *errmsg)
 {
 	model_write_files(node, &promotion->files);
-	/* PostgreSQL would step over a timeline that has a history. */
+	/* PostgreSQL would skip a timeline for which a history file exists. */
 	if (promotion->expected != 0 && pg_has_history(&node->pgdisk,
 	    promotion->expected))
 		return fail(errmsg, "timeline %u has a history already",
@@ -210,9 +213,11 @@ read_history(const struct node *node, struct history_work *history,
 	return 0;
 }
 
-/* ---- the start, and a server that no start of ours has made ---- */
+/* ---- starting PostgreSQL, and servers started by others ---- */
 
-/* The page was filled when the task began: its lease may be over by now. */
+/*
+ * The guard's page was filled when the task began; the lease may have expired.
+ */
 static int
 start(struct node *node, struct start_work *work, char *errmsg)
 {
@@ -257,7 +262,7 @@ find_stray(const struct node *node, struct stray_work *stray)
 	return 0;
 }
 
-/* ---- looks ---- */
+/* ---- checks ---- */
 
 static int
 read_markers(const struct node *node, struct markers_look *found)
@@ -296,17 +301,19 @@ ask_postmaster(struct node *node, struct postmaster_look *ask)
 		ask->unsettled = node->pg.startup_reloads > 0;
 		break;
 	case TASK_HAS_ACTED:
-		/* The model's passes a signal on at once. */
+		/* The simulated postmaster forwards signals at once. */
 		ask->acted = true;
 		break;
 	default:
-		/* Its processes have no titles: nothing is known. */
+		/*
+		 * Simulated processes have no titles, so the result is unknown.
+		 */
 		break;
 	}
 	return 0;
 }
 
-/* ---- all kinds ---- */
+/* ---- running a task ---- */
 
 int64_t
 model_task_ns(struct node *node, const struct task *task)
@@ -354,7 +361,7 @@ carry_out(struct node *node, struct task *task)
 	case TASK_PREPARE_PROMOTION:
 		return prepare_promotion(node, work, errmsg);
 	case TASK_TRY_HBA:
-		/* Nobody edits the user's file. */
+		/* The simulator never edits the user's pg_hba.conf. */
 		return 1;
 	case TASK_KEEP_HBA:
 	case TASK_RELOAD:
@@ -393,7 +400,7 @@ carry_out(struct node *node, struct task *task)
 	case TASK_READ_NEEDS:
 	case TASK_MAKE_VERIFIER:
 	case TASK_LOCATE:
-		/* What they find is only ever part of a text. */
+		/* The results of these tasks are used only as text. */
 		return 0;
 	default:
 		return model_copy_task(node, task);

@@ -1,12 +1,13 @@
 /*
- * peers_model.c - connections between agents, as peer.h promises them.
+ * peers_model.c - simulates the connections between agents; see peer.h.
  *
  *	caller: NET_DIAL       FRAME_HELLO                    up
  *	called:      NET_ANSWER           up, FRAME_HELLO; or FRAME_REFUSED
  *
- * Every message names its connection in `a`, a frame its type in `b`; whoever
- * does not know the connection answers NET_RESET.  The times are those of
- * src/net.  Who may talk is decided by peer_judge_cluster() and by the agent.
+ * Every message has its connection number in `a`, and a frame has its type in
+ * `b`.  A node that does not know the connection answers NET_RESET.  The
+ * timeouts match src/net.  peer_judge_cluster() and the agent decide which
+ * peers are accepted.
  */
 #include "sim.h"
 
@@ -17,8 +18,10 @@
 #define CONNECT		(2 * SECOND)
 #define BACKOFF_MIN	(100 * MS)
 #define BACKOFF_MAX	(2 * SECOND)
-#define STEADY		(2 * SECOND)	/* a link this old was a success */
-#define COLLISION	(2 * SECOND)	/* two links this close crossed */
+/* a link that lasts this long counts as successful */
+#define STEADY		(2 * SECOND)
+/* two links made within this time are simultaneous */
+#define COLLISION	(2 * SECOND)
 #define USER_TIMEOUT	(10 * SECOND)
 #define WATCH		(500 * MS)
 
@@ -46,7 +49,7 @@ plan(int64_t in, void (*run)(struct sim_event *), struct node *node,
 	event->a = connection;
 }
 
-/* ---- calling ---- */
+/* ---- connecting ---- */
 
 static void	dial_later(struct node *node, struct node *other);
 
@@ -150,7 +153,7 @@ peers_model_set_targets(struct world *world, const struct peer_target *targets,
 	}
 }
 
-/* ---- the end of a link ---- */
+/* ---- closing a link ---- */
 
 static void
 tell_down(struct node *node, const struct node *other)
@@ -169,7 +172,9 @@ is_closed(struct sim_event *event)
 	tell_down(event->node, event->subject);
 }
 
-/* Of the link that is up, or of the call; the other side is not told. */
+/*
+ * Drops an established link or a connection attempt without telling the peer.
+ */
 static void
 forget(struct node *node, struct node *other, uint64_t connection,
     const char *reason)
@@ -213,7 +218,7 @@ refuse(struct node *node, struct node *other, uint64_t connection,
 	forget(node, other, connection, refusal->text);
 }
 
-/* The node of that name, if a link to it is up. */
+/* Returns the named node if a link to it is up, or NULL. */
 static struct node *
 linked(struct node *node, const char *name)
 {
@@ -245,8 +250,8 @@ peers_model_drop(struct world *world, const char *name, uint8_t code,
 }
 
 /*
- * What the kernel does: it gives up a connection that has carried nothing for
- * long, and repeats until it learns that the other side has none.
+ * Simulates TCP timeouts: the kernel drops a connection that has been silent
+ * for long, and otherwise retransmits until the peer resets the connection.
  */
 static void
 watch(struct sim_event *event)
@@ -274,7 +279,7 @@ watch(struct sim_event *event)
 	}
 }
 
-/* ---- the beginning of a link ---- */
+/* ---- establishing a link ---- */
 
 static void
 greet(struct node *node, struct node *other, uint64_t connection, bool calls)
@@ -288,7 +293,9 @@ greet(struct node *node, struct node *other, uint64_t connection, bool calls)
 	    FRAME_HELLO, calls, 0);
 }
 
-/* Of two that crossed, the one stays that the smaller name called. */
+/*
+ * Of two simultaneous links, the one dialled by the smaller node name is kept.
+ */
 static bool
 keeps_older(struct node *node, const struct node *other, bool dialled,
     const struct peer_hello *hello)
@@ -356,7 +363,7 @@ take_hello(struct node *node, struct node *other, const struct net_message *m)
 	}
 }
 
-/* ---- what comes in ---- */
+/* ---- receiving ---- */
 
 static void
 take_refusal(struct node *node, struct node *other, const struct net_message *m)
@@ -374,7 +381,7 @@ take_refusal(struct node *node, struct node *other, const struct net_message *m)
 	forget(node, other, m->a, refusal.text);
 }
 
-/* The first m->d bytes are the parts that were sent before a report. */
+/* Delivers frames.  The first m->d bytes are the parts sent before a report. */
 static void
 tell_frames(struct node *node, const struct node *other,
     const struct net_message *m)
@@ -427,11 +434,12 @@ peers_model_message(struct node *node, const struct net_message *m)
 	}
 }
 
-/* ---- what the agent asks for ---- */
+/* ---- operations called by the agent ---- */
 
 /*
- * This network loses and reorders frames, which TCP does not.  A report relies
- * on its parts coming just before it, so the two travel as one message.
+ * The simulated network loses and reorders frames, which TCP does not.  A
+ * report relies on its parts arriving just before it, so they travel in one
+ * message.
  */
 static void
 send_with_parts(struct node *node, struct node *other, uint8_t type,
@@ -484,7 +492,7 @@ peers_model_stop(struct node *node)
 {
 	uint32_t i;
 
-	/* The kernel closes them, if it is still there. */
+	/* If the host is still up, its kernel closes the connections. */
 	for (i = 0; i < sim.node_count && node->host_up; i++)
 		if (node->peers.ends[i].up != 0)
 			send_on(node, sim.nodes[i], node->peers.ends[i].up,

@@ -1,6 +1,6 @@
 /*
- * scenario_archive.c - the archive is away while primaries come and go, and has
- * no hole afterwards.
+ * scenario_archive.c - the archive is unavailable while the primary changes,
+ * and must have no gap afterwards.
  */
 #include "scenario.h"
 
@@ -62,7 +62,7 @@ ends_whole(void)
 	end_well();
 }
 
-/* What it had not archived, the standbys have kept. */
+/* The standbys keep the WAL that a lost primary had not archived. */
 void
 scenario_archive_primary_lost(void)
 {
@@ -117,13 +117,13 @@ is_tidy(void)
 	return model_archive_aside(old) + model_archive_aside(other) == 0;
 }
 
-/* The standby is the last to have them when it is copied over. */
+/* The only standby that has the unarchived files is cloned again. */
 void
 scenario_archive_copied_over(void)
 {
 	archiving_world(3, 1);
 	fall_behind();
-	/* What is written before its backup begins, a copy never gets. */
+	/* A clone never gets the WAL written before its base backup began. */
 	sim.clients_rest = true;
 	run_ms(100);
 	copy_again(standby(0));
@@ -135,7 +135,7 @@ scenario_archive_copied_over(void)
 	ends_whole();
 }
 
-/* The new primary is a fresh copy, and has none of the older files. */
+/* Fails over to a fresh clone, which has none of the older WAL files. */
 static void
 fail_over_to_a_copy(void)
 {
@@ -165,7 +165,7 @@ scenario_archive_rewound(void)
 	ends_whole();
 }
 
-/* Nothing is given up while the one that has it is away. */
+/* No file is declared lost while the node that has it is down. */
 void
 scenario_archive_awaits_node(void)
 {
@@ -197,7 +197,10 @@ scenario_archive_hole(void)
 	end_well();
 }
 
-/* It goes on writing under its lease, and its archive is in reach. */
+/*
+ * A primary that is cut off keeps writing under its lease, and can still
+ * archive.
+ */
 void
 scenario_archive_cut_off(void)
 {

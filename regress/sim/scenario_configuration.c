@@ -1,12 +1,14 @@
 /*
  * scenario_configuration.c - changes of the cluster's PostgreSQL configuration.
  *
- * The simulator has no files, so these scenarios cover the agreement on a
- * digest.  t/461 and t/462 cover the text.
+ * The simulator has no files, so these scenarios cover only committing the
+ * digest.  t/461 and t/462 cover the configuration text.
  */
 #include "scenario.h"
 
-/* The first byte of the digest tells the changes apart. */
+/*
+ * Proposes a configuration change; mark becomes the first byte of its digest.
+ */
 static void
 change(uint64_t version, uint8_t mark, uint32_t holder_count)
 {
@@ -46,7 +48,7 @@ scenario_configuration_on_minority(void)
 	end_well();
 }
 
-/* Two operators start from one version, and ask different coordinators. */
+/* Two operators change the same version through different coordinators. */
 void
 scenario_configuration_changed_twice(void)
 {
@@ -64,7 +66,10 @@ scenario_configuration_changed_twice(void)
 	end_well();
 }
 
-/* Both standbys have all WAL.  If both differ, one is promoted all the same. */
+/*
+ * Fails over between two standbys that have all WAL.  Even if both differ from
+ * the primary in their configuration, one of them is promoted.
+ */
 static void
 fail_over_with_differences(uint32_t both)
 {

@@ -1,6 +1,6 @@
 /*
- * scenario_damage.c - a primary that lacks files or refuses new sessions is
- * replaced, but only by a standby that is better off.
+ * scenario_damage.c - a primary that is missing files or refuses new sessions
+ * is replaced, but only by a standby without that fault.
  */
 #include "scenario.h"
 
@@ -57,7 +57,7 @@ scenario_files_removed(void)
 	sweep(6, files_removed_at);
 }
 
-/* The standbys notice a moment later than the primary. */
+/* Files are removed on all nodes, and the standbys notice after the primary. */
 void
 scenario_files_removed_everywhere(void)
 {
@@ -73,7 +73,7 @@ scenario_files_removed_everywhere(void)
 	end_well();
 }
 
-/* Only the lost primary has the files, so the cluster waits for it. */
+/* Only the lost primary still has all files, so the cluster waits for it. */
 void
 scenario_files_removed_on_standbys(void)
 {

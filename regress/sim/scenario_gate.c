@@ -1,6 +1,6 @@
 /*
- * scenario_gate.c - what nobody was told of and a start makes visible: no
- * client reads it before it is settled that it stays.
+ * scenario_gate.c - a restart makes unacknowledged commits visible.  No client
+ * may read them until it is certain that they will be kept.
  */
 #include "scenario.h"
 
@@ -32,9 +32,9 @@ has_its_port(void)
 }
 
 /*
- * The pair of it, cut off with commits that wait, loses its power and comes
- * back when the other one leads alone: that one waits for nobody, which says
- * nothing of what is here.
+ * The primary of a pair is cut off with waiting commits and loses power.  It
+ * returns when the other node is primary without a synchronous standby, which
+ * proves nothing about the returning node's commits.
  */
 static void
 come_back_with_more(int durability)
@@ -62,7 +62,7 @@ scenario_shown_by_a_return(void)
 	come_back_with_more(DURABILITY_PREFERRED);
 }
 
-/* It recovers while it is cut off, and is then asked for what it has. */
+/* A node recovers while it is cut off, and its WAL is needed afterwards. */
 void
 scenario_portless_is_needed(void)
 {

@@ -1,6 +1,6 @@
 /*
- * scenario_reach.c - a PostgreSQL that clients cannot reach leads nobody while
- * another one can, and loses nothing for it.
+ * scenario_reach.c - a PostgreSQL that clients cannot reach is not made primary
+ * while another node can take over, and no commit is lost because of that.
  */
 #include "scenario.h"
 
@@ -24,7 +24,7 @@ two_standbys(void)
 	world_with(5, 2, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
 	coordinate_from_witness();
 	old = primary();
-	/* The one that would be taken otherwise. */
+	/* Hide the standby that would otherwise be promoted. */
 	hidden = standby(0);
 	seen = standby(1);
 	tag(hidden, TAG_PRIORITY, 100);
@@ -37,7 +37,9 @@ port_is_shut_at(uint32_t point)
 	hidden->port_shut = true;
 	until(is_alone_in_list, 30000, "the other one acknowledges alone");
 	run_ms(100 + point * 7);
-	/* What comes now waits for the other one, and is not missed. */
+	/*
+	 * Commits from now on wait for the reachable standby, so none is lost.
+	 */
 	if (point % 2 == 1) {
 		cut_link(old, seen);
 		run_ms(60);
@@ -55,7 +57,7 @@ scenario_port_shut(void)
 	sweep(12, port_is_shut_at);
 }
 
-/* What is acknowledged from now on, that one has alone. */
+/* Makes the unreachable standby the only one that has the latest commits. */
 static void
 hidden_has_more(void)
 {
@@ -89,7 +91,9 @@ scenario_clients_barred(void)
 	sweep(12, clients_are_barred_at);
 }
 
-/* Nobody gets from it what it has alone: it leads all the same. */
+/*
+ * An unreachable standby is promoted if no node can fetch the WAL only it has.
+ */
 void
 scenario_port_shut_needed(void)
 {
@@ -103,7 +107,7 @@ scenario_port_shut_needed(void)
 	end_well();
 }
 
-/* One standby gets to no port any more, and takes the other one for gone. */
+/* One standby can reach no PostgreSQL port, and believes the other is gone. */
 void
 scenario_observer_blind(void)
 {
@@ -122,7 +126,9 @@ scenario_observer_blind(void)
 	end_well();
 }
 
-/* Nobody new gets to the primary; who is there goes on, its standbys too. */
+/*
+ * The primary gets no new connections, but existing ones and streams continue.
+ */
 static void
 primary_is_shut_at(uint32_t point)
 {
@@ -145,7 +151,7 @@ scenario_primary_port_shut(void)
 	sweep(6, primary_is_shut_at);
 }
 
-/* The same, and the standbys hear no more of it either. */
+/* The primary's port is blocked, and its standbys' streams stop as well. */
 static void
 primary_is_cut_at(uint32_t point)
 {
@@ -176,7 +182,7 @@ pause_until_us(int64_t until_us)
 	propose(&c);
 }
 
-/* Whoever took over would be reached no better by now. */
+/* All ports are blocked, so a new primary would be just as unreachable. */
 void
 scenario_all_ports_shut(void)
 {
@@ -186,7 +192,7 @@ scenario_all_ports_shut(void)
 	primary()->port_shut = true;
 	run_ms(12000);
 	standby(0)->port_shut = standby(1)->port_shut = true;
-	/* Each has had its turn, twice. */
+	/* Wait until every node has been probed twice. */
 	run_ms(3 * REACH_CALM_MS + 4 * REACH_LOOK_MS);
 	pause_until_us(0);
 	run_ms(20000);

@@ -1,6 +1,7 @@
 /*
- * scenario_restore.c - a restored copy is accepted, and something dies meanwhile:
- * in the end all nodes have either its data or, with every commit, those of before.
+ * scenario_restore.c - something crashes while a restored copy is being
+ * accepted.  In the end, all nodes have either the restored database or the
+ * previous database with every commit.
  */
 #include "scenario.h"
 
@@ -9,7 +10,7 @@
 #include "model_archive.h"
 #include "model_restore.h"
 
-#define ACCEPT_POINTS	64	/* four victims, every 120 ms */
+#define ACCEPT_POINTS	64	/* four victims, at intervals of 120 ms */
 
 static struct node *old, *holder;
 
@@ -62,7 +63,7 @@ say(enum restore_change change, struct restore news)
 	propose(&c);
 }
 
-/* Of the database as it was two seconds ago. */
+/* Restores a copy of the database as it was two seconds ago. */
 static void
 make_copy(bool on_primary)
 {
@@ -158,7 +159,7 @@ scenario_restore_interrupted(void)
 	sweep(ACCEPT_POINTS, interrupted);
 }
 
-/* The last commits would be gone for good. */
+/* A restore is not accepted while the last commits cannot be archived. */
 void
 scenario_restore_archive_away(void)
 {

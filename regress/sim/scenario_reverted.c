@@ -1,6 +1,6 @@
 /*
- * scenario_reverted.c - data directories that are older, or other, than the
- * cluster believes.
+ * scenario_reverted.c - data directories that were reverted or replaced without
+ * the cluster's knowledge.
  */
 #include "scenario.h"
 
@@ -53,7 +53,7 @@ subject_has_more(void)
 	return acknowledged_without(subject) > 0;
 }
 
-/* Waits for a commit that the node does not have. */
+/* Waits for a commit that the given node does not have. */
 static void
 commit_without(struct node *node)
 {
@@ -70,7 +70,9 @@ subject_is_kept(void)
 	    pg_upstream(&subject->pgdisk) == 0;
 }
 
-/* The node is readable and left alone, until the operator has it cloned. */
+/*
+ * Expects the node to stay readable and unchanged, and then orders a re-clone.
+ */
 static void
 expect_kept(struct node *node)
 {
@@ -93,7 +95,10 @@ expect_kept(struct node *node)
 
 /* ---- the primary ---- */
 
-/* Who boots first, a second before the next; data or machine; durability. */
+/*
+ * Reverts the primary.  point selects the boot order, whether the data or the
+ * whole machine is reverted, and the durability.
+ */
 static void
 primary_reverted(uint32_t point)
 {
@@ -125,7 +130,9 @@ scenario_primary_reverted(void)
 	sweep(12, primary_reverted);
 }
 
-/* No agent has stored the last commits yet, but the standbys have them. */
+/*
+ * The primary loses commits that the standbys have but no agent has recorded.
+ */
 void
 scenario_primary_reverted_a_little(void)
 {
@@ -150,7 +157,7 @@ scenario_primary_reverted_a_little(void)
 	end_well();
 }
 
-/* Only the witness can tell, as long as the standby is off. */
+/* While the standby is off, only the witness knows the primary was reverted. */
 void
 scenario_witness_remembers(void)
 {
@@ -171,7 +178,10 @@ scenario_witness_remembers(void)
 	end_well();
 }
 
-/* With async the standbys take over as well, if they have all that is known. */
+/*
+ * With async durability too, a standby takes over from a reverted primary if it
+ * has all WAL that the agents know of.
+ */
 void
 scenario_async_primary_reverted(void)
 {
@@ -201,7 +211,9 @@ promote_by_hand(struct pg_disk *disk)
 	disk->min_recovery = disk->flushed;
 }
 
-/* Adds records, at least one, until the WAL of that disk ends beyond lsn. */
+/*
+ * Appends at least one record, and more until the disk's WAL ends beyond lsn.
+ */
 static void
 write_by_hand(struct pg_disk *disk, uint64_t lsn)
 {
@@ -214,8 +226,9 @@ write_by_hand(struct pg_disk *disk, uint64_t lsn)
 }
 
 /*
- * A backup was restored and run by hand.  It has more WAL than any standby, on the
- * cluster's timeline or on one of its own; or it has just one record of its own.
+ * A backup was restored on the primary and run by hand.  It has more WAL than
+ * any standby, on the cluster's timeline or on a new one; or it has just one
+ * record of its own.
  */
 static void
 primary_replaced(uint32_t point)
@@ -249,9 +262,9 @@ scenario_primary_replaced(void)
 }
 
 /*
- * The primary can no longer start read-write: its epoch is sealed, or it has given
- * its lease up.  Then it is reverted and run by hand until it has the most WAL.  It
- * boots before one standby, with it, or after it.
+ * The primary can no longer start read-write, because its epoch is sealed or it
+ * has released its lease.  It is then reverted and run by hand until it has the
+ * most WAL.  It boots before, with or after one standby.
  */
 static void
 deposed_replaced(uint32_t point)
@@ -298,7 +311,9 @@ scenario_deposed_replaced(void)
 	sweep(6, deposed_replaced);
 }
 
-/* The standby is off, so only the timeline shows that the data are others. */
+/*
+ * The standby is off, so only the timeline shows that the data were replaced.
+ */
 void
 scenario_primary_on_another_timeline(void)
 {
@@ -322,7 +337,7 @@ scenario_primary_on_another_timeline(void)
 	end_well();
 }
 
-/* A snapshot with the machine's memory: PostgreSQL runs, and is not started. */
+/* The snapshot includes memory, so PostgreSQL resumes without being started. */
 void
 scenario_running_primary_reverted(void)
 {
@@ -352,7 +367,10 @@ scenario_running_primary_reverted(void)
 
 /* ---- a synchronous standby ---- */
 
-/* The other standby has all that anybody has stored, but not the last commit. */
+/*
+ * A synchronous standby is reverted.  The other standby has reached every
+ * stored position, but is missing the last commit.
+ */
 void
 scenario_standby_reverted(void)
 {
@@ -373,7 +391,9 @@ scenario_standby_reverted(void)
 	end_well();
 }
 
-/* Its old data are not shown to readers before it streams again. */
+/*
+ * A reverted standby does not show its old data to readers before it streams.
+ */
 void
 scenario_reverted_standby_is_closed(void)
 {
@@ -399,7 +419,10 @@ scenario_reverted_standby_is_closed(void)
 	end_well();
 }
 
-/* It gets back as much as it remembers, which is less than it acknowledged. */
+/*
+ * A reverted standby recovers the WAL up to its stored position, which is less
+ * than it had acknowledged.
+ */
 void
 scenario_standby_half_restored(void)
 {
@@ -434,7 +457,10 @@ scenario_standby_half_restored(void)
 	end_well();
 }
 
-/* It remembers nothing itself, but the agent of the other standby does. */
+/*
+ * A standby's whole machine is reverted, and only the other standby's agent
+ * remembers the acknowledged position.
+ */
 void
 scenario_standby_machine_reverted(void)
 {
@@ -454,9 +480,9 @@ scenario_standby_machine_reverted(void)
 	end_well();
 }
 
-/* ---- more than one ---- */
+/* ---- several nodes ---- */
 
-/* Every data disk goes back: only the operator can say that this is wanted. */
+/* All data disks are reverted, and only the operator can accept the loss. */
 void
 scenario_all_reverted(void)
 {
@@ -486,8 +512,8 @@ has_next_epoch(void)
 }
 
 /*
- * The machines of the primary and of one standby go back together, so nobody who
- * is there can tell.  The other standby comes later, with the commits.
+ * The machines of the primary and of one standby are reverted together, so no
+ * running node notices.  The other standby returns later with the lost commits.
  */
 static void
 late_standby(uint32_t way)

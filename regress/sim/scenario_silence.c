@@ -1,6 +1,6 @@
 /*
- * scenario_silence.c - nodes that are silent or merely slow: who is counted,
- * who is awaited, and what the operator is told about a loss.
+ * scenario_silence.c - nodes that are silent or merely slow: which nodes count,
+ * which are waited for, and what the operator is told about a loss of data.
  */
 #include "scenario.h"
 
@@ -45,7 +45,7 @@ is_second_epoch(void)
 	return is_serving() && epoch_now() == 2;
 }
 
-/* The target's disk needs several times `detect` to store its promise. */
+/* Starts a switchover whose target takes several times `detect` to seal. */
 static void
 begin_switchover(void)
 {
@@ -91,7 +91,7 @@ reached_by(const struct node *node)
 	return count;
 }
 
-/* Three of five are lost, and no connection is closed. */
+/* Three of five nodes are lost without any connection being closed. */
 void
 scenario_silent_links(void)
 {
@@ -119,7 +119,7 @@ drop_pings(struct net_message *m)
 	return m->kind != NET_FRAME || m->b != FRAME_PING;
 }
 
-/* Agents that know no pings are not taken for lost. */
+/* Older agents, which do not support pings, are not mistaken for lost. */
 void
 scenario_links_of_older_agents(void)
 {
@@ -152,8 +152,8 @@ has_event(const char *words)
 }
 
 /*
- * The standbys have all that the voters heard of, and the primary acknowledges
- * more after it has been cut off.
+ * The standbys have all WAL that the voters know of, but the primary
+ * acknowledges more commits after it is cut off.
  */
 void
 scenario_loss_after_last_heard(void)

@@ -1,6 +1,6 @@
 /*
- * scenario_watch.c - a cluster that something else manages is watched, adopted and
- * given back.
+ * scenario_watch.c - a cluster managed by another tool is observed, adopted and
+ * handed back.
  */
 #include "scenario.h"
 
@@ -32,7 +32,9 @@ static bool is_missed(void) { return state_open_outage(sim.truth) != NULL; }
 static bool is_seen(void) { return !is_missed() && primary() == subject; }
 static bool has_moved_on(void) { return primary() != subject && is_serving(); }
 
-/* As the operator; false: it is refused. */
+/*
+ * Orders an adoption or a hand-back as an operator.  Returns false if refused.
+ */
 static bool
 order(struct node *node, bool take)
 {
@@ -52,7 +54,7 @@ order(struct node *node, bool take)
 	return true;
 }
 
-/* Until it is agreed, as failoverctl does. */
+/* Repeats the order until it is committed, as failoverctl does. */
 static void
 insist(struct node *node, bool take)
 {
@@ -119,7 +121,7 @@ adopt_all(void)
 	hand_over(standby(1), true);
 }
 
-/* Then nothing that was acknowledged is lost with the primary. */
+/* Ends a scenario with a failover, which must lose no acknowledged commit. */
 static void
 end_with_failover(void)
 {
@@ -131,7 +133,7 @@ end_with_failover(void)
 	end_well();
 }
 
-/* Every agent goes again through orders that are long over. */
+/* The agents are restarted, and replay orders that are long obsolete. */
 void
 scenario_watch_agents_die(void)
 {
@@ -203,7 +205,7 @@ knows_order(void)
 	return state_handed_over(subject->state) != NULL;
 }
 
-/* It could not be started again. */
+/* Adoption must not stop the primary without a majority to start it again. */
 void
 scenario_take_without_majority(void)
 {
@@ -219,7 +221,7 @@ scenario_take_without_majority(void)
 	end_well();
 }
 
-/* The old manager was not seen in time. */
+/* The old manager promotes another node while the primary is being adopted. */
 void
 scenario_take_meets_rival(void)
 {
@@ -253,7 +255,7 @@ strike(uint32_t point)
 	run_ms(300);
 	node_boot_host(victim);
 	node_start_agent(victim);
-	/* Its unit, or its owner. */
+	/* A systemd unit or an administrator would start this server. */
 	if (victim->pg.run == PG_OFF && model_host(victim)->given &&
 	    !model_host(victim)->moving_marker)
 		model_start_plain(victim);

@@ -9,8 +9,9 @@ static struct snapshot {
 	struct pg_disk data;
 	char wal_position[WAL_MEMORY_TEXT_MAX];
 	uint32_t incarnation;
-	bool planned;		/* by snapshot_strike() */
-	uint64_t lost_lsn;	/* where its WAL ended before; 0 = not reverted */
+	bool planned;		/* snapshot_strike() has scheduled a revert */
+	/* end of the WAL before the revert; 0 = not reverted */
+	uint64_t lost_lsn;
 } snapshots[NODES_MAX];
 
 void
@@ -86,7 +87,10 @@ is_plain_copy(const struct node *node)
 	    !node->clone_marker && !node->stage.exists;
 }
 
-/* A listed standby that is gone may have been the only other holder. */
+/*
+ * Returns true if all synchronous standbys are still members.  A standby that
+ * has left may have had the only other copy of a commit.
+ */
 static bool
 are_listed_members(void)
 {
@@ -100,8 +104,9 @@ are_listed_members(void)
 }
 
 /*
- * What failover(7) promises: another node has the acknowledged commits, and the
- * snapshot is older than the position in the node's state directory.
+ * Returns true if failover(7) promises that this revert is survived: another
+ * node has the acknowledged commits, and the snapshot is older than the
+ * position in the node's state directory.
  */
 static bool
 may_revert(const struct node *node)

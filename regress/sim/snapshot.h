@@ -6,17 +6,22 @@
 
 #include "sim.h"
 
-/* A snapshot of a running node is what a power cut would have left. */
+/*
+ * Takes a snapshot.  That of a running node looks like a disk after a power
+ * cut.
+ */
 void	snapshot_take(struct node *node);
-/* Both are for a host that is off.  The second includes the state directory. */
+/* These revert a host that is off, without or with its state directory. */
 void	snapshot_revert_data(struct node *node);
 void	snapshot_revert_machine(struct node *node);
 
-/* A fault of the random runs: a snapshot now, and the return to it later. */
+/*
+ * Injects a fault for random runs: takes a snapshot, and reverts to it later.
+ */
 void	snapshot_strike(struct node *node);
-/* True while a node has not got back all that was taken from it that way. */
+/* Returns true while a reverted node has not recovered all the WAL it lost. */
 bool	snapshot_is_felt(void);
-/* Before every run. */
+/* Discards all snapshots before each run. */
 void	snapshot_reset(void);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * store_model.c - the disk under an agent's store: slow, full, wiped, set back.
+ * store_model.c - simulates the disk of an agent's state files, which can be
+ * slow, full, wiped or reverted.
  *
- * A write is durable only when it has ended; one that a crash cuts short may
- * or may not have reached the disk.
+ * A write is durable only when it has completed.  A write interrupted by a
+ * crash may or may not have reached the disk.
  */
 #include "sim.h"
 
@@ -38,7 +39,7 @@ store_model_save(struct node *node, const struct store_save_task *write)
 	node->store_lost = false;
 }
 
-/* ---- beside the loop ---- */
+/* ---- background writes ---- */
 
 static void
 written(struct sim_event *event)
@@ -87,7 +88,7 @@ store_model_cut_short(struct node *node)
 	node->writing = NULL;
 }
 
-/* ---- at once ---- */
+/* ---- synchronous tasks ---- */
 
 static int
 load(const struct node *node, struct store_load_task *read)
@@ -122,7 +123,7 @@ store_model_perform(struct node *node, struct task *task)
 	return 0;
 }
 
-/* ---- what befalls it ---- */
+/* ---- disk faults ---- */
 
 void
 store_model_wipe(struct node *node, bool noticed)

@@ -1,5 +1,5 @@
 /*
- * archive_command_test.c - reading and writing an archive_command.
+ * archive_command_test.c - parsing and building archive_command strings.
  */
 #include "core/archive_command.h"
 
@@ -11,7 +11,8 @@ static void
 test_program(void)
 {
 	static const struct {
-		const char *command, *program;	/* NULL: not told */
+		/* program is NULL if it cannot be determined */
+		const char *command, *program;
 	} cases[] = {
 		{ "cp %p /archive/%f", "cp" },
 		{ "  /usr/bin/pgbackrest --stanza=x archive-push %p",
@@ -48,7 +49,8 @@ static void
 test_tested_path(void)
 {
 	static const struct {
-		const char *command, *path;	/* "": there is none */
+		/* path is "" if the command tests none */
+		const char *command, *path;
 	} cases[] = {
 		{ "test ! -f /a/1 && cp pg_wal/1 /a/1", "/a/1" },
 		{ " [ ! -e \"/my archive/1\" ] && cp x y", "/my archive/1" },

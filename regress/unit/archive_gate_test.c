@@ -1,6 +1,6 @@
 /*
- * archive_gate_test.c - which files PostgreSQL's archiver pushes, and which a
- * node lets go.
+ * archive_gate_test.c - which files PostgreSQL's archiver pushes, and when a
+ * node stops keeping unarchived WAL.
  */
 #include "core/archive_gate.h"
 
@@ -59,7 +59,7 @@ test_verdicts(void)
 	is_int(verdict(next, leads), ARCHIVE_WAIT, "nothing under a seal");
 }
 
-/* Of so many gigabytes kept, how many are let go? */
+/* Returns how many of the kept gigabytes of WAL the node releases. */
 static uint64_t
 let_go(uint64_t kept, uint64_t free_bytes, uint8_t level, uint64_t rate)
 {

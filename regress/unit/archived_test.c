@@ -1,12 +1,14 @@
 /*
- * archived_test.c - what the archive lacks, by what was noted and by the
- * ledger.
+ * archived_test.c - finding the files missing from the archive, from the
+ * recorded files and the epoch history.
  */
 #include "core/archived.h"
 
 #include "archive_cluster.h"
 
-/* "1:5-8 2:h": timeline, then segments or the history. */
+/*
+ * Formats the missing files as "1:5-8 2:h": timeline, then segments or history.
+ */
 static const char *
 text_of(void (*find)(const struct state *, struct archive_lacks *))
 {
@@ -135,7 +137,7 @@ test_forgetting(void)
 	ok(w.state.archived.from.value > AT(ARCHIVED_MAX), "it is left behind");
 }
 
-/* Against a plain list of files. */
+/* Records files in any order, and compares the result with a simple list. */
 static void
 test_any_order(void)
 {

@@ -23,7 +23,7 @@ struct sample {
 	size_t len;
 };
 
-/* In read-only memory: a store into it while it is written ends the test. */
+/* This sample is in read-only memory, so a codec that modifies it crashes. */
 static const struct sample constant = {
 	.kind = KIND_MAX, .flag = true, .id_count = 2, .ids = { 5, 0x607 },
 	.priority = -2, .position = { 8, { 9 } }, .name = "abc"

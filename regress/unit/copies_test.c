@@ -1,17 +1,18 @@
 /*
- * copies_test.c - whose data may be overwritten while others are.
+ * copies_test.c - which data directories may be overwritten at the same time.
  *
- * n1 led epoch 1 and n2 epoch 2, both are back with WAL of their own, and n3
- * leads epoch 3 alone.
+ * n1 was primary in epoch 1 and n2 in epoch 2.  Both are back with diverged
+ * WAL, and n3 is primary of epoch 3 without a standby.
  */
 #include "cluster.h"
 
 #include "core/copies.h"
 #include "core/rejoin.h"
 
-#define OWN	(HERE + 0x1000000u)	/* beyond where the next epoch began */
+/* an LSN after the start of the next epoch */
+#define OWN	(HERE + 0x1000000u)
 
-/* It waits to be rewound, as programs of before say it. */
+/* Makes the node report that it needs a rewind, as an older agent would. */
 static void
 come_back(uint32_t id, uint32_t timeline)
 {
@@ -28,7 +29,9 @@ come_back(uint32_t id, uint32_t timeline)
 	say(id);
 }
 
-/* That node leads the next epoch, from where the one before was. */
+/*
+ * Makes the node primary of the next epoch, from the end of the previous one.
+ */
 static void
 lead(uint64_t epoch, uint32_t id, uint32_t standby)
 {
@@ -59,7 +62,7 @@ both_come_back(void)
 	new_phase();
 }
 
-/* Its agent says that its copy stays one while it is rewound. */
+/* Makes the node report that its data stay usable during a rewind. */
 static void
 say_whole(uint32_t id)
 {
@@ -67,7 +70,7 @@ say_whole(uint32_t id)
 	say(id);
 }
 
-/* The entry that allows it; whose turn is it? */
+/* Returns the member whose rewind the coordinator allows next. */
 static uint32_t
 allowed(void)
 {
@@ -182,7 +185,7 @@ hold_copy(uint32_t id)
 	    text);
 }
 
-/* Its disk has no room: its agent waits, and has touched nothing. */
+/* A re-clone cannot start for lack of disk space, and has changed nothing. */
 static void
 test_copy_stuck(void)
 {
@@ -229,7 +232,7 @@ test_copy(void)
 	    "not when it has yet to catch up");
 }
 
-/* n1, which has to be rewound first, is sealed when n3 is promoted. */
+/* n1, which needs a rewind, is sealed when n3 is promoted. */
 static void
 test_unlisted(void)
 {
@@ -277,7 +280,7 @@ test_count(void)
 	is_int(count(), -1, "nobody says what everything is");
 }
 
-/* The source is lost while both wait to be rewound. */
+/* The primary is lost while n1 and n2 wait to be rewound. */
 static void
 test_loss(void)
 {
@@ -299,7 +302,7 @@ test_loss(void)
 	    "which says what is lost");
 }
 
-/* ... while both are copied anew, n2 beside its old data. */
+/* The primary is lost while n1 and n2 are re-cloned, n2 beside its old data. */
 static void
 test_copied(void)
 {

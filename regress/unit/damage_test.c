@@ -22,7 +22,7 @@ static const struct damage_finding no_disk = { DAMAGE_INACCESSIBLE, false, true,
 static struct damage damage;
 static struct report_health health;
 
-/* A look at that time, with a catalog of that time; returns what is reported. */
+/* Records a check with the given times, and returns the damage reported. */
 static uint8_t
 look(const struct damage_finding *finding, bool running, int64_t catalog_s,
     int64_t now_s)

@@ -1,6 +1,6 @@
 /*
- * decide_archive_test.c - what the coordinator notes of the archive, whom it
- * lets push, and what it gives up.
+ * decide_archive_test.c - how the coordinator records archived files, chooses
+ * the node that pushes, and declares files lost.
  */
 #include "archive_cluster.h"
 
@@ -12,7 +12,7 @@ archive_of(uint32_t id)
 	return &report_of(id)->more.archive;
 }
 
-/* It has looked for what is overdue now; first 0: it has none of that. */
+/* Makes the node report the first overdue segment that it has; 0 = none. */
 static void
 has_from(uint32_t id, uint64_t first)
 {
@@ -25,7 +25,7 @@ has_from(uint32_t id, uint64_t first)
 	say(id);
 }
 
-/* 5 to 8 are overdue. */
+/* Sets up a cluster in which segments 5 to 8 are overdue. */
 static void
 begin(void)
 {

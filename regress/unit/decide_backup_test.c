@@ -1,5 +1,5 @@
 /*
- * decide_backup_test.c - the schedule, and who takes a backup when.
+ * decide_backup_test.c - when backups are due, and which node takes them.
  */
 #include <stdlib.h>
 
@@ -62,7 +62,9 @@ end(enum chore_change change)
 	return end_with(change, "");
 }
 
-/* What is begun at that time; walks are done at once. */
+/*
+ * Returns the job started at the given time, finishing verifications at once.
+ */
 static unsigned
 begun_at(int64_t time_us)
 {
@@ -73,7 +75,7 @@ begun_at(int64_t time_us)
 	return run()->chore;
 }
 
-/* On Saturday at noon. */
+/* Configures a repository on a Saturday at noon. */
 static void
 set_repository(const char *place)
 {

@@ -1,6 +1,6 @@
 /*
- * decide_damage_test.c - when a primary that lacks files or refuses sessions is
- * replaced, and by whom.
+ * decide_damage_test.c - when a primary that is missing files or refuses
+ * sessions is replaced, and by which standby.
  */
 #include "cluster.h"
 #include "core/primary_health.h"

@@ -1,5 +1,5 @@
 /*
- * decide_level_test.c - which levels rise without being asked for.
+ * decide_level_test.c - which format levels are activated automatically.
  */
 #include "cluster.h"
 

@@ -1,5 +1,5 @@
 /*
- * decide_restore_test.c - from a restored copy to the cluster that goes on from it.
+ * decide_restore_test.c - the steps of switching a cluster to a restored copy.
  */
 #include "archive_cluster.h"
 
@@ -18,7 +18,7 @@ say_of_copy(enum restore_change change, struct restore news)
 	return apply(&c);
 }
 
-/* On n3; the archive has segments 1 to 3. */
+/* Restores a copy on n3.  The archive has segments 1 to 3. */
 static void
 make_copy(void)
 {
@@ -158,7 +158,9 @@ test_taken(void)
 	    w.decision.command.u.promote.timeline > 7, "n3 is, on a new timeline");
 }
 
-/* --accept-data-loss: nobody has stopped it. */
+/*
+ * With --accept-data-loss, the copy is accepted without stopping the primary.
+ */
 static void
 test_beside_primary(void)
 {

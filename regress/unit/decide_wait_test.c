@@ -1,10 +1,10 @@
 /*
- * decide_wait_test.c - whom the coordinator counts on before a seal, and how
- * long it waits for a named node under one.
+ * decide_wait_test.c - which nodes the coordinator counts before a seal, and
+ * how long it waits for a requested node during a seal.
  */
 #include "cluster.h"
 
-/* n1 and n3 of five are cut off; n3 was heard that much later than n1. */
+/* Cuts off n1 and n3 of five nodes; n3 last reports later_ms after n1. */
 static void
 vanish_together(int64_t later_ms)
 {
@@ -51,7 +51,7 @@ test_last_round(void)
 	    "does not count either");
 }
 
-/* The operator does not wait until the primary is suspected. */
+/* The operator orders a failover before the primary is suspected. */
 static void
 test_ordered_early(void)
 {
@@ -68,7 +68,9 @@ test_ordered_early(void)
 	    "... but a standby that has been heard since");
 }
 
-/* n3 is named; n1 and n2 are sealed, and `detect` has passed. */
+/*
+ * The operator has requested n3; n1 and n2 are sealed, and `detect` has passed.
+ */
 static void
 named_is_slow(void)
 {

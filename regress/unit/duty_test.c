@@ -1,9 +1,9 @@
 /*
- * duty_test.c - the tables of a running standby and of a running primary.
+ * duty_test.c - the duty tables of a running standby and of a running primary.
  *
- * Priorities are tested by ladders: everything is due at once, and one cause
- * after the other is taken away.  What must never happen is asked of every
- * combination of the facts of a role.
+ * To test priorities, all duties are made due at once and their causes are
+ * removed one by one.  Safety rules are checked for every combination of a
+ * role's facts.
  */
 #include "core/duty.h"
 
@@ -15,10 +15,10 @@
 
 static struct duty_facts f;
 
-/* A turn in which no try begins anything. */
+/* The result of reading a table when no "tried" duty starts anything. */
 struct outcome {
 	const struct duty_row *row;
-	uint32_t tried;		/* BIT() of each */
+	uint32_t tried;		/* BIT() of each duty that was tried */
 };
 
 static bool reached[DUTY_ROLE_COUNT][ROWS_MAX];

@@ -1,5 +1,6 @@
 /*
- * handover_steps_test.c - what a node that is watched, adopted or given back does next.
+ * handover_steps_test.c - the next step of a node that is observed, being
+ * adopted or being handed back.
  */
 #include <stdlib.h>
 
@@ -56,7 +57,10 @@ static const struct {
 	    "... not by an order that may be over" },
 };
 
-/* With these facts, whatever the order and the others are. */
+/*
+ * Returns true if any order changes the server while the facts in `must` hold
+ * and those in `must_not` do not.
+ */
 static bool
 touches(unsigned must, unsigned must_not, int only_kind)
 {

@@ -1,6 +1,6 @@
 /*
- * handover_test.c - a cluster that is watched: what is noted, who may be adopted or
- * given back, and in which steps.
+ * handover_test.c - an observed cluster: what is recorded, which members may be
+ * adopted or handed back, and in which steps.
  */
 #include "cluster.h"
 #include "core/handover.h"

@@ -15,7 +15,7 @@ static struct login_check check;
 static monotime_t now = { 1 };
 static uint64_t position = 100;
 
-/* Rounds over two databases, one each second. */
+/* Runs count rounds of logins to two databases, one round per second. */
 static void
 rounds(int count, enum pg_role role, enum login_result first,
     enum login_result second)

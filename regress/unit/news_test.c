@@ -1,5 +1,5 @@
 /*
- * news_test.c - which reports become events, and with which words.
+ * report_events_test.c - which reports become events, and the events' texts.
  */
 #include "core/news.h"
 
@@ -17,7 +17,7 @@ static struct view view;
 static struct report report;
 static struct news news;
 
-/* A coordinator that has heard nothing yet. */
+/* Sets up a coordinator that has received no report yet. */
 static void
 begin(void)
 {
@@ -37,7 +37,7 @@ hear(void)
 	state_hear(&view, &report, (monotime_t){ 1 });
 }
 
-/* want: the only event, or "" for none. */
+/* Expects the report to yield only the event `want`, or no event for "". */
 static void
 expect(const char *want, const char *name)
 {
@@ -95,7 +95,7 @@ test_taken_back(void)
 	expect("", "a new coordinator never repeats it for an older agent");
 }
 
-/* The member reports that it happened five seconds ago. */
+/* Makes the member report an incident that happened five seconds ago. */
 static void
 begin_counted(int which)
 {

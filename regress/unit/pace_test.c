@@ -1,5 +1,5 @@
 /*
- * pace_test.c - how long is this agent to wait for somebody who is silent?
+ * pace_test.c - adapting the failure detection timeouts to the delays seen.
  */
 #include "core/pace.h"
 
@@ -15,7 +15,7 @@ static struct pace pace;
 static struct settings settings;
 static monotime_t now;
 
-/* So many gaps, one after the other. */
+/* Records count consecutive gaps of gap_ms each. */
 static void
 hear(int count, int64_t gap_ms)
 {

@@ -1,5 +1,5 @@
 /*
- * primary_health_test.c - when the primary is well, and why it is not.
+ * primary_health_test.c - when the primary is healthy, and if not, why.
  */
 #include "core/primary_health.h"
 

@@ -1,16 +1,18 @@
 /*
- * reach_test.c - who can be reached by clients, what one agent makes of its
- * looks, what the coordinator makes of what they say, and what follows.
+ * reach_test.c - whether clients can reach a node: one agent's probes, how the
+ * coordinator combines them, and the resulting decisions.
  */
 #include "core/reach.h"
 
 #include "cluster.h"
 
-/* ---- of one agent ---- */
+/* ---- on each agent ---- */
 
 static struct reach_log reach;
 
-/* One turn: whoever is due gets that answer.  How many are told of now. */
+/*
+ * Probes the next node with the given answer; returns the number reported on.
+ */
 static uint32_t
 look(uint8_t answer_2, uint8_t answer_3, bool calm)
 {
@@ -86,12 +88,12 @@ test_looks(void)
 	is_int(told(2), REACH_UNKNOWN, "but not for ever");
 	looks(2, PORT_ANSWERS, PORT_ANSWERS, true);
 	remove_member(3);
-	w.state.member_count = 2;	/* as if it had left by now */
+	w.state.member_count = 2;	/* as if n3 had already left */
 	looks(2, PORT_ANSWERS, PORT_ANSWERS, true);
 	is_int(told(3), REACH_UNKNOWN, "who is no member is forgotten");
 }
 
-/* ---- of the coordinator ---- */
+/* ---- on the coordinator ---- */
 
 static void
 sees(uint32_t who, uint32_t whom, uint8_t how)
@@ -174,7 +176,7 @@ test_suspect(void)
 	    "  once, and not without end");
 }
 
-/* ---- what follows ---- */
+/* ---- the resulting decisions ---- */
 
 static void
 hide(uint32_t id)
@@ -184,7 +186,7 @@ hide(uint32_t id)
 	sees(id, 5 - id, REACH_ANSWERS);
 }
 
-/* n1 is gone, both standbys are sealed and n2 has that much more. */
+/* Loses n1 and seals both standbys; n2 has `more` bytes more WAL than n3. */
 static void
 fail(uint64_t more)
 {
@@ -235,7 +237,7 @@ test_ranks(void)
 	is_int(w.decision.command.u.promote.primary_id, 2, "is taken");
 }
 
-/* n2 alone may have what was acknowledged last. */
+/* Only n2 may have the last acknowledged commits. */
 static void
 test_fetched(void)
 {
@@ -248,7 +250,7 @@ test_fetched(void)
 	ok(strstr(w.trace.text, "n2 holds more WAL and clients cannot reach it "
 	    "-> n3 fetches the rest from it first\n") != NULL, "why");
 	apply(&w.decision.command);
-	/* n3 has withdrawn its answer, and is at it. */
+	/* n3 has withdrawn its position while it fetches WAL. */
 	report_of(3)->has_position = false;
 	report_of(3)->order_index = w.state.fetch.index;
 	report_of(3)->order_result = ORDER_RUNNING;
@@ -337,7 +339,7 @@ test_calm_times(void)
 
 /* ---- the primary ---- */
 
-/* It has run for a while, and n2 and n3 see this of its port. */
+/* Sets up an established primary, and what n2 and n3 report about its port. */
 static void
 primary_is_seen(uint8_t by_2, uint8_t by_3)
 {
@@ -350,7 +352,7 @@ primary_is_seen(uint8_t by_2, uint8_t by_3)
 	sees(3, 1, by_3);
 }
 
-/* Nothing of it has got to the standbys for so long, and some has been written. */
+/* Makes the primary write WAL that does not reach the standbys for ms. */
 static void
 streams_stop(int64_t ms)
 {
@@ -392,7 +394,7 @@ test_primary(void)
 	pause_until(w.input.time_us + 1000000);
 	is_int(wanted(), CMD_NONE, "failover is paused");
 
-	/* It has just taken over from another. */
+	/* The primary has just taken over from another node. */
 	primary_is_seen(REACH_NOT, REACH_NOT);
 	w.state.reigns[0].record.cause = CAUSE_SILENCE;
 	w.input.phase_since = monotime_add_ms(w.now, -14000);

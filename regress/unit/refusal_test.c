@@ -1,7 +1,8 @@
 /*
- * refusal_test.c - a list that the primary does not take.
+ * refusal_test.c - a primary that does not apply a new
+ * synchronous_standby_names.
  *
- * As `obj/mutants/refusal_test` it is what notices a rule that is switched off.
+ * Built as `obj/mutants/refusal_test`, this test must detect a disabled rule.
  */
 #include "core/refusal.h"
 

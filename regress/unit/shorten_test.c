@@ -13,7 +13,9 @@ ends_with(const char *text, const char *end)
 	    strcmp(text + strlen(text) - strlen(end), end) == 0;
 }
 
-/* The text is made of dots and of euro signs, which have three bytes. */
+/*
+ * Returns true if text consists only of dots and whole three-byte euro signs.
+ */
 static bool
 has_whole_characters(const char *text)
 {

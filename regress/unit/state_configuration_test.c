@@ -1,5 +1,5 @@
 /*
- * state_configuration_test.c - which changes of the configuration are agreed.
+ * state_configuration_test.c - which configuration changes are accepted.
  */
 #include "cluster.h"
 

@@ -1,5 +1,5 @@
 /*
- * typed_test.c - sizes, times, yes and no, names, as people type them.
+ * typed_test.c - parsing sizes, times, Booleans and names as users type them.
  */
 #include "core/typed.h"
 

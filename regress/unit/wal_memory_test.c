@@ -1,7 +1,9 @@
 /*
- * wal_memory_test.c - data directories that went back, and who may be promoted then.
+ * wal_memory_test.c - reverted data directories, and which node may then be
+ * promoted.
  *
- * As `obj/mutants/wal_memory_test` it is what notices a rule that is switched off.
+ * Built as `obj/mutants/wal_memory_test`, this test must detect a disabled
+ * rule.
  */
 #include "core/wal_memory.h"
 
@@ -28,7 +30,9 @@ hear(uint64_t epoch, uint64_t lsn)
 	wal_memory_hear(&memory, (struct acknowledged){ AT(epoch, lsn), true, 0 });
 }
 
-/* The acknowledged LSN after a probe of n1 that shows these flush positions. */
+/*
+ * Returns the acknowledged LSN after a probe of n1 with these flush positions.
+ */
 static uint64_t
 measured(uint64_t own, uint64_t second, uint64_t third)
 {
@@ -97,7 +101,7 @@ test_went_back(void)
 	    "nothing is kept of another cluster");
 }
 
-/* Epoch 2 is opened by that member at EARLY. */
+/* Makes the given member open epoch 2 at the LSN EARLY. */
 static void
 fork_early(uint32_t id, bool lossy)
 {

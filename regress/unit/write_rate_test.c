@@ -8,7 +8,7 @@
 static struct write_rate rate;
 static struct position at;
 
-/* The primary is heard every 100 ms, each time that much further. */
+/* Records a position every 100 ms, each `bytes` beyond the previous one. */
 static void
 write_for(int64_t ms, uint64_t bytes)
 {
@@ -54,7 +54,10 @@ test_rate(void)
 	    "the rate of one epoch says nothing about the next");
 }
 
-/* n1 commits alone and vanishes; n2 and n3 have all that was heard of. */
+/*
+ * n1 commits alone and vanishes; n2 and n3 have all WAL that the voters know
+ * of.
+ */
 static void
 test_accepted_loss(void)
 {

@@ -1,12 +1,12 @@
 /*
- * archive_command.c - the words of an archive_command, as PostgreSQL and a
- * shell read them.
+ * archive_command.c - parses and builds archive_command strings, following the
+ * quoting rules of PostgreSQL and the shell.
  */
 #include "core/archive_command.h"
 
 #include <string.h>
 
-/* Words that a shell knows by itself, of those that may stand first. */
+/* Returns true for a shell builtin or keyword that may begin a command. */
 static bool
 is_shell_word(const char *word)
 {
@@ -23,7 +23,7 @@ is_shell_word(const char *word)
 	return false;
 }
 
-/* The first word, without its quotes; *rest is what follows. */
+/* Copies the command's first word without quotes, and points *rest after it. */
 static bool
 read_word(const char *command, char *word, size_t size, const char **rest)
 {
@@ -39,7 +39,7 @@ read_word(const char *command, char *word, size_t size, const char **rest)
 			quote = *command;
 		else if (quote == '\0' && strchr(" \t;&|<>", *command) != NULL)
 			break;
-		/* What these mean only the shell can tell. */
+		/* Only the shell can expand these characters. */
 		else if ((quote != '\'' && strchr("$`\\", *command) != NULL) ||
 		    (quote == '\0' && strchr("=*?[]()~#\n", *command) != NULL &&
 		    (*command != '[' || len > 0)))
@@ -59,7 +59,9 @@ archive_program(const char *command, char *program, size_t size)
 	    !is_shell_word(program);
 }
 
-/* Passes that word, if it is the next. */
+/*
+ * Skips the given word if it comes next in *command; otherwise returns false.
+ */
 static bool
 skip_word(const char **command, const char *word)
 {
@@ -86,7 +88,7 @@ archive_tested_path(const char *command, char *path, size_t size)
 	return strncmp(command + strspn(command, " \t"), "&&", 2) == 0;
 }
 
-/* Text that is being put together; len goes on counting when it is full. */
+/* A string under construction.  len keeps counting when the buffer is full. */
 struct text {
 	char *bytes;
 	size_t len, size;
@@ -123,7 +125,10 @@ archive_fill_in(const char *command, const char *path, const char *name,
 	return text.len < size;
 }
 
-/* One word for a shell; unless it is a command, PostgreSQL leaves it alone. */
+/*
+ * Appends a word quoted for the shell.  Doubles each "%" so that PostgreSQL
+ * does not expand it, unless the word is the user's command.
+ */
 static void
 put_word(struct text *text, const char *word, bool is_command)
 {

@@ -1,8 +1,9 @@
 /*
- * codec.c - one description of a format, for writing and for reading.
+ * codec.c - uses one description of a format for both writing and reading.
  *
- * Chooses the direction for each field; buf.c checks the lengths.  It must
- * never store into a value that is being written: that may be a constant.
+ * Each function reads or writes one field; buf.c checks the lengths.  A codec
+ * must never store into a value that it is writing, because the value may be a
+ * constant.
  */
 #include "core/codec.h"
 

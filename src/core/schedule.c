@@ -1,5 +1,5 @@
 /*
- * schedule.c - reads a schedule as people type it, and says when it came last.
+ * schedule.c - parses and formats schedules, and finds their last due time.
  */
 #include "core/schedule.h"
 
@@ -12,7 +12,7 @@
 
 #define WEEK_DAYS	7U
 #define DAY_S		86400
-#define THURSDAY	4	/* 1 January 1970 */
+#define THURSDAY	4	/* weekday of 1 January 1970 */
 
 static const char *const day_names[WEEK_DAYS] = { "sun", "mon", "tue", "wed",
 	"thu", "fri", "sat" };
@@ -23,7 +23,9 @@ is_word(const char *text, size_t len, const char *word)
 	return len == strlen(word) && strncmp(text, word, len) == 0;
 }
 
-/* The days of "daily", "mon" or "mon-fri"; 0 for any other word. */
+/*
+ * Returns the day bits for "daily", "mon" or "mon-fri"; 0 for any other word.
+ */
 static unsigned
 days_of(const char *word, size_t len)
 {
@@ -70,7 +72,7 @@ schedule_parse(const char *text, struct schedule *schedule)
 		    !is_word(at, len, "every"))
 			return -1;
 		days |= days_of(at, len);
-		/* "every 02:00" would be an interval. */
+		/* Refuse "every 02:00", which reads like an interval. */
 		if (is_word(at, len, "every") && time_of_day_read(at + len +
 		    strspn(at + len, " \t"), &time) > 0)
 			return -1;

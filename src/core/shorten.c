@@ -9,7 +9,8 @@
 
 #define GAP		"..."
 #define GAP_LEN		(sizeof(GAP) - 1)
-#define WHOLE_MAX	8192	/* of a formatted message before it is shortened */
+/* maximum size of a formatted message before shortening */
+#define WHOLE_MAX	8192
 
 static bool
 is_continuation(char byte)
@@ -17,7 +18,10 @@ is_continuation(char byte)
 	return ((unsigned char)byte & 0xc0) == 0x80;
 }
 
-/* The beginning gets a quarter of the room, and the end the rest. */
+/*
+ * Shortens text to a quarter from its beginning and three quarters from its
+ * end.
+ */
 static void
 fit(char *buffer, size_t size, const char *text, size_t len)
 {

@@ -8,7 +8,7 @@
 
 #define DIGITS	"0123456789"
 
-/* The length of the word if text begins with it and no letter follows. */
+/* Returns the length of word if text begins with that whole word, or else 0. */
 static size_t
 match(const char *text, const char *word)
 {
@@ -44,7 +44,10 @@ time_of_day_fraction(const char *text, int *microsecond)
 	return digits > 0 ? digits + 1 : 0;
 }
 
-/* "21:32 PM" is clear; "21:32 AM" and "0:32 PM" contradict themselves. */
+/*
+ * Reads an AM or PM suffix.  Accepts "21:32 PM", but not the contradictory
+ * "21:32 AM" or "0:32 PM".
+ */
 static size_t
 read_am_pm(const char *text, struct time_of_day *time)
 {

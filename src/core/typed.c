@@ -1,5 +1,5 @@
 /*
- * typed.c - values as people type them: sizes, times, yes and no, names.
+ * typed.c - parses values as users type them: sizes, times, Booleans and names.
  */
 #include "core/typed.h"
 
@@ -7,7 +7,8 @@
 #include <strings.h>
 
 #define BLANKS	" \t\r\n"
-#define FRACTION_MAX	1000000		/* of a unit; finer is cut */
+/* fractions of a unit are truncated to millionths */
+#define FRACTION_MAX	1000000
 
 struct unit {
 	const char *name;
@@ -57,7 +58,7 @@ skip_blanks(const char *text)
 	return text + strspn(text, BLANKS);
 }
 
-/* The length without the blanks at the end. */
+/* Returns the length of text without trailing blanks. */
 static size_t
 trimmed(const char *text)
 {
@@ -68,7 +69,7 @@ trimmed(const char *text)
 	return len;
 }
 
-/* The factor of the unit at *text, which is skipped; 0 = there is no such. */
+/* Skips the unit at *text and returns its factor, or 0 for an unknown unit. */
 static int64_t
 read_unit(const struct unit *units, const char **text, int64_t plain)
 {
@@ -81,7 +82,7 @@ read_unit(const struct unit *units, const char **text, int64_t plain)
 	len = (size_t)(end - start);
 	if (len == 0)
 		return plain;
-	/* A month to some, a minute to others. */
+	/* Refuse "M" as a time unit: it could mean months or minutes. */
 	if (units == times && len == 1 && start[0] == 'M')
 		return 0;
 	for (; units->name != NULL; units++)
@@ -91,7 +92,7 @@ read_unit(const struct unit *units, const char **text, int64_t plain)
 	return 0;
 }
 
-/* "12", "1.5": the whole part, and the fraction in parts of FRACTION_MAX. */
+/* Parses "12" or "1.5" into a whole part and a fraction in millionths. */
 static int
 read_digits(const char **text, int64_t *whole, int64_t *fraction)
 {
@@ -116,7 +117,7 @@ read_digits(const char **text, int64_t *whole, int64_t *fraction)
 	return 0;
 }
 
-/* One number with its unit, from *text on, added to *sum. */
+/* Parses one number with its unit at *text, and adds its value to *sum. */
 static int
 read_part(const struct unit *units, const char **text, int64_t plain,
     int64_t *sum, int64_t *factor)
@@ -129,7 +130,7 @@ read_part(const struct unit *units, const char **text, int64_t plain,
 	if (whole == 0 && fraction == 0 && plain == 0)
 		plain = 1;
 	*factor = read_unit(units, text, plain);
-	/* There is no half of a byte, nor of a millisecond. */
+	/* Fractions of a byte or of a millisecond are refused. */
 	if (*factor == 0 || (*factor == 1 && fraction != 0) ||
 	    whole > (INT64_MAX - *sum) / *factor - 1)
 		return -1;
@@ -164,7 +165,7 @@ typed_time(const char *text, int64_t plain, int64_t *ms)
 		if (read_part(times, &text, plain, &sum, &factor) != 0 ||
 		    factor >= before)
 			return -1;
-		/* "2h 30" is no time: 30 of what? */
+		/* Later parts need a unit, because "2h 30" is ambiguous. */
 		plain = 0;
 		before = factor;
 	} while (*text != '\0');

@@ -1,5 +1,5 @@
 /*
- * wal_file.c - names of WAL files, as in xlog_internal.h, and runs of them.
+ * wal_file.c - WAL file names, as in xlog_internal.h, and ranges of WAL files.
  */
 #include "core/wal_file.h"
 
@@ -15,7 +15,7 @@ wal_is_segment_size(uint64_t bytes)
 	return bytes > 1 && bytes <= SEGMENT_MAX && (bytes & (bytes - 1)) == 0;
 }
 
-/* Eight digits, which are there. */
+/* Converts eight hexadecimal digits, which the caller has already validated. */
 static uint32_t
 hex_word(const char *text)
 {

@@ -1,10 +1,10 @@
 /*
- * copies.c - whose data may be overwritten now.
+ * copies.c - decides which data directories may be overwritten now.
  *
- * A former primary has what it acknowledged, and can prove it, until it is
- * rewound.  So as long as too few standbys keep up with the present primary,
- * one is rewound or copied over after the other, and the loss of the source
- * leaves somebody who can go on.
+ * Until a former primary is rewound, it has the commits that it acknowledged
+ * and can prove so.  While too few standbys keep up with the current primary,
+ * nodes are therefore rewound or cloned one at a time.  If the source is lost
+ * meanwhile, a node remains that can take over.
  */
 #include "core/copies.h"
 
@@ -56,7 +56,9 @@ copies_is_current(const struct state *state, const struct view *view,
 		    (monotime_is_never(hearing->stalled_since) ||
 		    monotime_diff_ms(now, hearing->stalled_since) <
 		    state->settings.sync_leave_ms);
-	/* The primary does not see who streams from another standby. */
+	/*
+	 * The primary does not see cascading standbys, so ask their upstream.
+	 */
 	ws = walsender_of(view_of(view, hearing->report.upstream_id), member);
 	return ws != NULL && ws->streaming;
 }
@@ -81,7 +83,7 @@ copies_count(const struct state *state, const struct view *view,
 	return count;
 }
 
-/* Could it be started, also while it is rewound? */
+/* Returns true if the node's data could still be started during a rewind. */
 static bool
 stays_whole(const struct report *report)
 {
@@ -90,9 +92,10 @@ stays_whole(const struct report *report)
 }
 
 /*
- * From the entry that allows it until it runs again, or its copy streams.  Its
- * failure frees the place, and so does a copy that does not begin, as where a
- * disk has no room for it.
+ * Returns true if the member's data are being overwritten: from the log entry
+ * that allows it until the rewound server runs or the new clone streams.  A
+ * failure lets the next member proceed, as does a clone that never starts, for
+ * example for lack of disk space.
  */
 static bool
 is_overwritten(const struct state *state, const struct member *member,
@@ -112,7 +115,10 @@ is_overwritten(const struct state *state, const struct member *member,
 	    !state_counts_on(state, member->id, member->incarnation);
 }
 
-/* Would the loss of the primary and of one more be survived without it? */
+/*
+ * Returns true if enough other standbys are current to survive the loss of the
+ * primary without this member.
+ */
 static bool
 can_be_spared(const struct state *state, const struct view *view,
     const struct member *member, monotime_t now)
@@ -127,8 +133,9 @@ can_be_spared(const struct state *state, const struct view *view,
 }
 
 /*
- * Its WAL has left the chain, and nobody has allowed yet to take it back.  It
- * may be stopping for that, and say nothing of its WAL meanwhile.
+ * Returns true if the member's WAL has diverged and its rewind has not been
+ * allowed yet.  While the member stops for the rewind, it does not report on
+ * its WAL.
  */
 static bool
 is_to_be_rewound(const struct state *state, const struct member *member,
@@ -144,7 +151,7 @@ is_to_be_rewound(const struct state *state, const struct member *member,
 	    state_counts_on(state, member->id, member->incarnation);
 }
 
-/* Where its WAL ends, in the cluster's epochs. */
+/* Returns the end of a diverged member's WAL as an epoch and an LSN. */
 static struct position
 end_of(const struct state *state, const struct hearing *hearing)
 {
@@ -156,7 +163,10 @@ end_of(const struct state *state, const struct hearing *hearing)
 	return end;
 }
 
-/* Both are to be rewound: whoever holds more could take over meanwhile. */
+/*
+ * Returns true if `other` is to be rewound first.  The node with less WAL goes
+ * first, because the node with more could take over meanwhile.
+ */
 static bool
 comes_first(const struct state *state, const struct hearing *other,
     const struct hearing *hearing)
@@ -169,7 +179,10 @@ comes_first(const struct state *state, const struct hearing *other,
 	    !RULE_OFF("least-rewound-first");
 }
 
-/* Whoever lives is heard within `detect` of an election. */
+/*
+ * Returns true if a new coordinator may still get the member's first report.
+ * Every running member reports within `detect` of an election.
+ */
 static bool
 may_be_heard_yet(const struct state *state, const struct view *view,
     const struct member *member, monotime_t now)
@@ -179,7 +192,7 @@ may_be_heard_yet(const struct state *state, const struct view *view,
 	    view->since) < state->settings.detect_ms;
 }
 
-/* What the data of that member wait for; false: for nothing of this one's. */
+/* Returns true, with the reason in text, if member has to wait for other. */
 static bool
 waits_for(const struct state *state, const struct view *view,
     const struct member *member, const struct member *other, monotime_t now,
@@ -250,7 +263,7 @@ copies_hold_copy(const struct state *state, const struct view *view,
 	const struct hearing *hearing = view_of(view, member->id);
 
 	text[0] = '\0';
-	/* Where there is nothing, nothing can be lost. */
+	/* A node without usable data has nothing to lose, and need not wait. */
 	return hearing != NULL && (hearing->report.system_identifier == 0 ||
 	    hearing->report.more.copy == COPY_BROKEN) ? text :
 	    hold(state, view, member, now, text);

@@ -1,9 +1,10 @@
 /*
- * decide_archive.c - what is noted of the archive, who pushes what is overdue,
- * and when that is given up.
+ * decide_archive.c - records archived files, chooses the node that pushes
+ * overdue files, and declares files lost.
  *
- * One node pushes at a time: the commands of users need not bear two at once.
- * Must never give up a file while a node that may have it has not looked.
+ * Only one node pushes at a time, because a user's archive_command may not
+ * support concurrent calls.  A file must never be declared lost until every
+ * node that might have it has searched for it.
  */
 #include "decide_internal.h"
 
@@ -11,8 +12,10 @@
 
 #include "core/mutant.h"
 
-#define NOTE_EVERY_US	INT64_C(1000000)	/* each is a write everywhere */
-#define TRY_OTHER_US	INT64_C(15000000)	/* after pushes that fail */
+/* limits log entries, each of which is a write on every member */
+#define NOTE_EVERY_US	INT64_C(1000000)
+/* another node is tried after pushes have failed for this long */
+#define TRY_OTHER_US	INT64_C(15000000)
 
 static bool
 has_passed(const struct facts *f, int64_t since_us, int64_t for_us)
@@ -20,7 +23,9 @@ has_passed(const struct facts *f, int64_t since_us, int64_t for_us)
 	return f->in->time_us < since_us || f->in->time_us - since_us >= for_us;
 }
 
-/* NULL: it is not heard. */
+/*
+ * Returns the archive part of the member's report, or NULL if it is not fresh.
+ */
 static const struct report_archive *
 heard_of(const struct facts *f, const struct member *member)
 {
@@ -31,7 +36,7 @@ heard_of(const struct facts *f, const struct member *member)
 	    &hearing->report.more.archive : NULL;
 }
 
-/* ---- notes ---- */
+/* ---- recording archived files ---- */
 
 static void
 add_news(const struct state *state, const struct report_archive *heard,
@@ -54,7 +59,10 @@ add_news(const struct state *state, const struct report_archive *heard,
 		news->trial = notes->trial;
 }
 
-/* The primary last: a busy one always has some, and would leave no room. */
+/*
+ * Collects the files that members have newly archived.  The primary comes last,
+ * because a busy primary always has new files and would fill the command.
+ */
 static bool
 find_news(const struct facts *f, struct archive_notes *news)
 {
@@ -93,7 +101,7 @@ want_noted(const struct facts *f, struct decision *d,
 	return true;
 }
 
-/* ---- who pushes ---- */
+/* ---- choosing the node that pushes ---- */
 
 static bool
 offers(const struct report_archive *heard, const struct archived *archived)
@@ -102,7 +110,10 @@ offers(const struct report_archive *heard, const struct archived *archived)
 	    !archived_knows(archived, heard->offer);
 }
 
-/* The primary has nothing that is not the cluster's; then oldest first. */
+/*
+ * Prefers the primary, whose WAL has certainly not diverged; otherwise chooses
+ * the node that has the oldest overdue file.
+ */
 static uint32_t
 best_pusher(const struct facts *f)
 {
@@ -125,7 +136,10 @@ best_pusher(const struct facts *f)
 	return id;
 }
 
-/* The archive may be out of reach of that one alone. */
+/*
+ * Returns the next node that has overdue files, because the archive may be
+ * unreachable only from the current pusher.
+ */
 static uint32_t
 pusher_after(const struct facts *f, const struct member *pusher)
 {
@@ -159,9 +173,12 @@ choose_pusher(const struct facts *f, uint64_t mark)
 	    pusher->id;
 }
 
-/* ---- what nobody has ---- */
+/* ---- files that no node has ---- */
 
-/* Of the oldest overdue files; from = to: somebody may have the first. */
+/*
+ * Returns the leading part of the oldest overdue range that no node has.  The
+ * result is empty if some node may have the first file.
+ */
 static struct wal_range
 find_lost(const struct facts *f, const struct archive_lacks *overdue)
 {

@@ -1,9 +1,9 @@
 /*
- * decide_backup.c - when a backup, a test or a walk is due, who does it, and when
- * it is given up.
+ * decide_backup.c - decides when a backup, restore test or verification is due,
+ * which node runs it, and when it is interrupted.
  *
- * The wall clock decides nothing but when.  Spares the primary, and the standby
- * that would take its place, wherever there is another.
+ * The wall clock is used only for scheduling.  The primary and its likely
+ * successor are spared whenever another node can do the work.
  */
 #include "core/backup_outcome.h"
 #include "core/damage.h"
@@ -13,7 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RETRY_US	INT64_C(2000000)	/* four times as long each time */
+/* first retry delay; quadrupled after each failure */
+#define RETRY_US	INT64_C(2000000)
 #define RETRY_STEPS	5U
 #define WALK_US		INT64_C(3600000000)
 
@@ -31,7 +32,7 @@ is_heard(const struct facts *f, uint32_t member_id)
 	    LIVENESS_FRESH;
 }
 
-/* ---- who does it ---- */
+/* ---- choosing the node ---- */
 
 static bool
 is_fit(const struct facts *f, const struct member *member)
@@ -48,7 +49,10 @@ is_fit(const struct facts *f, const struct member *member)
 	    hearing->report.replay_paused == REPLAY_GOES_ON;
 }
 
-/* Fills ids with the nodes that can do it, best first; returns how many. */
+/*
+ * Fills ids with the nodes that can be backed up, best first; returns the
+ * count.
+ */
 static uint32_t
 list_sources(const struct facts *f, uint32_t ids[MEMBERS_MAX + 1])
 {
@@ -64,7 +68,9 @@ list_sources(const struct facts *f, uint32_t ids[MEMBERS_MAX + 1])
 	}
 	if (successor_fits)
 		ids[count++] = successor;
-	/* A backup that lacks files would make a complete one expire. */
+	/*
+	 * Skip a damaged primary: its backup would make a complete one expire.
+	 */
 	if (!damage_is_reported(&f->primary->report))
 		ids[count++] = f->reign->primary_id;
 	return count;
@@ -91,8 +97,9 @@ pages_of(const struct state *state, uint32_t member_id)
 }
 
 /*
- * After every failure it is the turn of the next one.  Nodes with corrupt pages
- * come last, except for a test, which does not read their data.
+ * Chooses the node to back up, moving on to the next node after each failure.
+ * Nodes with corrupt pages come last, except for a restore test, which does not
+ * read their data.
  */
 static uint32_t
 choose_source(const struct facts *f, const struct repository *repository,
@@ -113,7 +120,7 @@ choose_source(const struct facts *f, const struct repository *repository,
 	return 0;
 }
 
-/* ---- what is due ---- */
+/* ---- which job is due ---- */
 
 static bool
 has_come(const struct facts *f, struct schedule schedule, int64_t last_us)
@@ -122,7 +129,10 @@ has_come(const struct facts *f, struct schedule schedule, int64_t last_us)
 	    last_us;
 }
 
-/* No older backup can be recovered past one. */
+/*
+ * Returns true if WAL was lost from the archive after the last backup.  That
+ * backup cannot be recovered past the gap.
+ */
 static bool
 has_new_hole(const struct archived *archived, int64_t backup_us)
 {
@@ -147,7 +157,10 @@ due_backup(const struct facts *f, const struct repository *repository)
 	const uint32_t steps = last->failures < RETRY_STEPS + 1 ?
 	    last->failures - 1 : RETRY_STEPS;
 
-	/* Without its WAL it is none. */
+	/*
+	 * A backup is useless without its WAL, so wait until archiving was
+	 * tested.
+	 */
 	if (f->state->archived.trial == TRIAL_NOT_YET && last->good_us == 0)
 		return CHORE_NONE;
 	if (last->failures > 0 && !is_over(f->in->time_us, last->ended_us,
@@ -179,7 +192,10 @@ is_running(const struct state *state, enum chore chore)
 	return false;
 }
 
-/* False while the clock is set back, or the work would be repeated forever. */
+/*
+ * Returns true if a backup has succeeded since the given outcome.  Returns
+ * false while the clock is set back, because the job would be repeated forever.
+ */
 static bool
 has_backup_since(const struct facts *f, const struct repository *repository,
     const struct chore_outcome *outcome)
@@ -189,7 +205,7 @@ has_backup_since(const struct facts *f, const struct repository *repository,
 	    f->in->time_us >= repository->backup.ended_us;
 }
 
-/* All tests on a node use one directory, so only one runs at a time. */
+/* All restore tests on a node use one directory, so only one runs at a time. */
 static bool
 test_is_due(const struct facts *f, const struct repository *repository)
 {
@@ -203,7 +219,7 @@ test_is_due(const struct facts *f, const struct repository *repository)
 	if (wants(repository, CHORE_TEST) || has_come(f, repository->spec.test,
 	    later(test->ended_us, repository->set_us)))
 		return true;
-	/* Each of the other nodes is tried once. */
+	/* After a test has run out of disk space, try each other node once. */
 	if (no_room && (count = list_sources(f, ids)) > 0 &&
 	    test->failures % count != 0)
 		return true;
@@ -222,7 +238,7 @@ due_chore(const struct facts *f, const struct repository *repository)
 		return CHORE_NONE;
 	if (backup != CHORE_NONE || repository->backup.good_us == 0)
 		return backup;
-	/* The walk finds out which nodes have the corrupt pages. */
+	/* A verification finds out which nodes have the corrupt pages. */
 	if (outcome_corruption(repository) != NULL &&
 	    has_backup_since(f, repository, &repository->walk))
 		return CHORE_WALK;
@@ -262,7 +278,7 @@ begin_chore(const struct facts *f, struct decision *d, unsigned number,
 	return true;
 }
 
-/* ---- giving it up ---- */
+/* ---- interrupting a job ---- */
 
 static bool
 is_gone(const struct facts *f, uint32_t member_id)
@@ -273,7 +289,10 @@ is_gone(const struct facts *f, uint32_t member_id)
 	    f->in->leader_since) > f->state->settings.hang_ms;
 }
 
-/* A test may take hours.  What a user asks for does not wait for it. */
+/*
+ * Returns the reason to interrupt a running restore test, or NULL.  A test may
+ * take hours, and an operator's request must not wait for it.
+ */
 static const char *
 displaces_test(const struct facts *f, const struct repository *repository)
 {

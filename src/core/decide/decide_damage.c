@@ -1,16 +1,18 @@
 /*
- * decide_damage.c - replaces a primary that runs, but lacks files or refuses new
- * sessions for a fault of its own.
+ * decide_damage.c - replaces a running primary that is missing files, or that
+ * refuses new sessions because of a local fault.
  *
- * Must never stop the primary unless a standby without that fault can take
- * over, and never act on a cause that is replicated.
+ * The primary must never be stopped unless a standby without that fault can
+ * take over, and never for a cause that is replicated to the standbys.
  */
 #include "core/damage.h"
 #include "core/mutant.h"
 #include "core/reach.h"
 #include "decide_internal.h"
 
-/* The report of a standby that is heard and runs; otherwise NULL. */
+/*
+ * Returns the member's report if it is a running, reporting standby, or NULL.
+ */
 static const struct report *
 standby_report(const struct facts *f, uint32_t member_id)
 {
@@ -26,8 +28,10 @@ standby_report(const struct facts *f, uint32_t member_id)
 }
 
 /*
- * ALTER DATABASE ... SET can name a missing library, for example.  The cause is
- * not in the WAL if a standby lets clients in after it has replayed as far.
+ * Returns true if the primary refuses sessions for a reason that is not
+ * replicated, which is proven by a standby that has replayed as far and accepts
+ * clients.  A replicated reason would be ALTER DATABASE ... SET naming a
+ * missing library.
  */
 static bool
 refusal_is_local(const struct facts *f)
@@ -45,7 +49,10 @@ refusal_is_local(const struct facts *f)
 	return RULE_OFF("refusal-is-local");
 }
 
-/* The command that removed the primary's files may have run on every host. */
+/*
+ * Returns true if files may be missing on a standby too: the command that
+ * removed the primary's files may have run on every host.
+ */
 static bool
 standby_is_suspected(const struct facts *f)
 {
@@ -60,7 +67,7 @@ standby_is_suspected(const struct facts *f)
 	return false;
 }
 
-/* Why nothing is done now; NULL: the primary may be replaced. */
+/* Returns the reason to wait, or NULL if the primary may be replaced now. */
 static const char *
 why_wait(const struct facts *f, bool damaged)
 {
@@ -86,9 +93,9 @@ can_serve(const struct facts *f, uint32_t member_id)
 }
 
 /*
- * The checkpoints of a switchover are likely to fail where files are missing, so
- * a switchover is tried there only if a failover could lose commits.  A
- * switchover that has failed is followed by a failover.
+ * Replaces the primary.  The checkpoints of a switchover are likely to fail if
+ * files are missing, so in that case a switchover is tried only if a failover
+ * could lose commits.  A failed switchover is followed by a failover.
  */
 static bool
 hand_over(const struct facts *f, struct decision *d, const char *problem,

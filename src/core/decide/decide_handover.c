@@ -1,8 +1,10 @@
 /*
- * decide_handover.c - the next step of a member that is adopted or given back.
+ * decide_handover.c - chooses the next step for a member that is being adopted
+ * or handed back.
  *
- * Between the stop of its PostgreSQL and the start none is needed: a
- * coordinator that is lost then does not prolong the interruption.
+ * No decision is needed between stopping the member's PostgreSQL and starting
+ * it again, so losing the coordinator at that moment does not prolong the
+ * outage.
  */
 #include <stdio.h>
 
@@ -18,7 +20,9 @@ change(struct decision *d, const struct member *member, uint8_t next)
 	return true;
 }
 
-/* What it says of the order that it has now; NULL: nothing. */
+/*
+ * Returns the member's report if it refers to the current order, or else NULL.
+ */
 static const struct report *
 answer_of(const struct facts *f, const struct member *member)
 {
@@ -31,7 +35,9 @@ answer_of(const struct facts *f, const struct member *member)
 	    &hearing->report : NULL;
 }
 
-/* Somebody has promoted another one since the adoption was ordered. */
+/*
+ * Returns another member that was promoted since the adoption began, or NULL.
+ */
 static const struct member *
 find_rival(const struct facts *f, const struct member *member)
 {
@@ -44,7 +50,10 @@ find_rival(const struct facts *f, const struct member *member)
 	return NULL;
 }
 
-/* One that is delayed streams only when it has replayed what it has. */
+/*
+ * Returns true if the adopted server runs under its guard.  A delayed standby
+ * need not stream yet, because it first replays the WAL that it has.
+ */
 static bool
 serves(const struct member *member, const struct report *report)
 {

@@ -1,9 +1,9 @@
 /*
- * decide_loss.c - what a promotion with --accept-data-loss would cost, in
- * words.
+ * decide_loss.c - describes what a promotion with --accept-data-loss would
+ * lose.
  *
- * Says what is known, and that the rest is not: nobody may take "at least" for
- * "at most".
+ * The text states what is known and that the rest is unknown, so that an
+ * operator cannot mistake a lower bound for an upper bound.
  */
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "core/mutant.h"
 #include "decide_internal.h"
 
-/* "epoch 2 on n2": who has led since, elsewhere. */
+/* Lists the epochs opened after the candidate's position: "epoch 2 on n2". */
 static void
 list_later(const struct state *state, struct position best, char *text,
     size_t size)
@@ -40,16 +40,21 @@ decide_lost_bytes(const struct facts *f, bool likely,
 	uint32_t count = decide_collect_sealed(f, likely, q);
 	uint64_t behind;
 
-	/* The covers prove that nothing is lost; so does the primary's WAL. */
+	/*
+	 * Nothing is lost if the covers are met or the primary's WAL is
+	 * available.
+	 */
 	if (decide_has_last_open_primary(f, q, count) || (!overridden &&
 	    f->state->settings.durability != DURABILITY_ASYNC))
 		return 0;
-	/* The primary may have committed more after it was last heard. */
+	/* The primary may have committed more after its last report. */
 	behind = decide_bytes_behind(f, best->position);
 	return behind != 0 || RULE_OFF("loss-unknown") ? behind : BYTES_UNKNOWN;
 }
 
-/* As measured by the voter that heard the primary last. */
+/*
+ * Returns the write rate measured by the last voter to hear from the primary.
+ */
 static struct report_writing
 last_writing(const struct view *view)
 {

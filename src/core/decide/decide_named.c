@@ -1,14 +1,17 @@
 /*
- * decide_named.c - how long a promotion waits for the node that was named.
+ * decide_named.c - decides how long a promotion waits for the requested node.
  *
- * Nobody writes meanwhile, so the wait is long only for a node that answers
- * and is still working on its seal, and it always ends.
+ * The cluster accepts no writes meanwhile, so the wait is always limited, and
+ * is long only for a node that reports and is still sealing.
  */
 #include "decide_internal.h"
 
 #include "core/mutant.h"
 
-/* A seal stores a promise, syncs files and may restart PostgreSQL. */
+/*
+ * Returns true if the requested node is still sealing.  That takes time,
+ * because a seal stores a promise, syncs files and may restart PostgreSQL.
+ */
 static bool
 is_being_sealed(const struct facts *f)
 {
@@ -41,7 +44,9 @@ decide_awaits_named(const struct facts *f)
 		return waited_ms < settings->promote_timeout_ms;
 	if (waited_ms < settings->detect_ms)
 		return true;
-	/* After a failed promotion the named node has had its turn. */
+	/*
+	 * After a failed promotion, do not wait for the requested node again.
+	 */
 	return f->state->sealing.cause != CAUSE_BURNT &&
 	    waited_ms < settings->promote_timeout_ms && is_being_sealed(f) &&
 	    !RULE_OFF("named-awaited");

@@ -1,23 +1,25 @@
 /*
- * decide_reach.c - a primary that is well, and that no client can reach.
+ * decide_reach.c - replaces a healthy primary that no client can reach.
  *
- * Never acts on what one node sees, nor where the others are reached no better;
- * and never gives up what was acknowledged: where nothing can be sent to a
- * standby any more, the rule of every failover decides.
+ * The coordinator never acts on the probes of a single node, nor if the
+ * standbys are just as unreachable.  Acknowledged commits are never given up:
+ * if WAL no longer reaches a standby, the ordinary promotion rule decides.
  */
 #include "decide_internal.h"
 
 #include "core/mutant.h"
 #include "core/reach.h"
 
-/* So long a primary leads before it is replaced for this: nobody is sent back
- * and forth by a network that fails here and there. */
+/*
+ * A new primary is not replaced as unreachable within this time, so that an
+ * unreliable network cannot move the primary back and forth.
+ */
 #define REST_MS		15000
 
-/* WAL that a standby has not confirmed for so long does not get there. */
+/* A standby that confirms no WAL for this long is taken not to receive any. */
 #define STREAM_MS	500
 
-/* The primary's last WAL would get to it. */
+/* Returns true if the primary's last WAL would reach the member. */
 static bool
 streams_on(const struct facts *f, uint32_t member_id)
 {
@@ -28,7 +30,10 @@ streams_on(const struct facts *f, uint32_t member_id)
 	    f->in->now, hearing->stalled_since) < STREAM_MS);
 }
 
-/* One is enough: it may fail for a reason that will be there again. */
+/*
+ * Returns true if a switchover has failed in this epoch.  A second attempt
+ * would probably fail for the same reason.
+ */
 static bool
 has_failed(const struct facts *f)
 {
@@ -49,7 +54,10 @@ decide_may_switch_over(const struct facts *f, uint32_t target)
 	return streams_on(f, target) && !has_failed(f);
 }
 
-/* Others may have an answer and not have been heard yet. */
+/*
+ * Returns true if the primary or the coordinator is too new to judge: agents
+ * that reach the primary may not have reported yet.
+ */
 bool
 decide_has_just_begun(const struct facts *f)
 {

@@ -2,8 +2,8 @@
  * decide_restore.c - the steps from "restore --accept" to the seal, and the end
  * of a restore.
  *
- * Must never give up the present database before the archive has all of its
- * commits.  Until then any failure ends with the primary started again.
+ * The current database must never be abandoned before the archive has all of
+ * its commits.  Until then, any failure ends with the primary being restarted.
  */
 #include "decide_internal.h"
 
@@ -70,7 +70,11 @@ prepare(const struct facts *f, struct decision *d)
 	    "the checkpoint of the primary did not end");
 }
 
-/* A server that archives ends its file before its last checkpoint. */
+/*
+ * Returns true if all commits of the stopped primary are archived.  The segment
+ * with the shutdown checkpoint is not needed, because a server that archives
+ * switches segments before that checkpoint.
+ */
 static bool
 is_archived(const struct state *state, lsn_t end)
 {

@@ -1,9 +1,10 @@
 /*
- * decide_watch.c - a cluster that something else manages: its primary is missed
- * by the evidence of a failover of ours, and the next one is seen.
+ * decide_watch.c - records the outages of a cluster that failoverd only
+ * observes.  The loss of the primary is detected by the same evidence as for a
+ * failover.
  *
- * Only notes.  Must never want anything done, nor call a primary gone of which
- * only the agent is.
+ * These decisions only record.  They must never order an action, nor declare a
+ * primary gone if only its agent is gone.
  */
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +12,7 @@
 #include "core/handover.h"
 #include "decide_internal.h"
 
-/* Each standby in the list that it would be in by now. */
+/* Makes every standby synchronous that would be so under failoverd. */
 static void
 imagine_list(struct state *state, const struct view *view)
 {
@@ -70,9 +71,9 @@ handover_is_read_write(const struct decide_input *in,
 	    hearing->report.pg_role == PG_ROLE_PRIMARY;
 }
 
-/* ---- the primary is missed ---- */
+/* ---- the primary is gone ---- */
 
-/* CAUSE_UNKNOWN: it is not. */
+/* Returns why the primary counts as gone, or CAUSE_UNKNOWN if it does not. */
 static uint8_t
 why_missed(const struct facts *f, uint32_t *detect_ms)
 {
@@ -89,7 +90,7 @@ why_missed(const struct facts *f, uint32_t *detect_ms)
 	*detect_ms = decide_ended_ms(f);
 	if (report->pg_state == PG_HUNG)
 		return CAUSE_HANG;
-	/* It may have been started again between two looks. */
+	/* PostgreSQL may have been restarted between two probes. */
 	if (report->pg_state == PG_STOPPED || (report->pg_state == PG_STARTING &&
 	    report->ended_ms != MS_UNKNOWN) || report->pg_role == PG_ROLE_STANDBY)
 		return report->postmaster_died ? CAUSE_CRASH : CAUSE_STOPPED;
@@ -134,7 +135,11 @@ decide_missed(const struct facts *f, struct decision *d, struct trace *trace)
 
 /* ---- a primary is seen ---- */
 
-/* One on an older timeline is left over from before, whatever it believes. */
+/*
+ * Returns the read-write member with the newest timeline, or NULL.  A
+ * read-write server on an older timeline is a stale former primary, and is
+ * ignored.
+ */
 static const struct hearing *
 find_primary(const struct facts *f)
 {
@@ -158,7 +163,10 @@ find_primary(const struct facts *f)
 	return best;
 }
 
-/* Its agent says nothing; but it answers, and a standby streams from it. */
+/*
+ * Returns true if the primary is back although its agent does not report: its
+ * port answers, and a standby streams from it.
+ */
 static bool
 is_back_unheard(const struct facts *f)
 {

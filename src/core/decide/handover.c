@@ -1,8 +1,8 @@
 /*
- * handover.c - what stands in the way of an adoption, and of its way back.
+ * handover.c - finds the obstacles to adopting a member or handing it back.
  *
- * Must never let a primary be adopted beside a manager that runs, or beside a
- * node that is read-write, has been so later, or cannot be asked.
+ * A primary must never be adopted while another cluster manager runs, or while
+ * another node is read-write, is on a later timeline, or is not reporting.
  */
 #include "core/handover.h"
 
@@ -15,7 +15,7 @@
 #include "core/primary_health.h"
 #include "core/shorten.h"
 
-/* False.  The hint names that node wherever it has a %s. */
+/* Fills in the obstacle and returns false.  node replaces a %s in the hint. */
 __attribute__((format(printf, 5, 6)))
 static bool
 hinder(struct hindrance *h, bool passes, const char *hint, const char *node,
@@ -36,7 +36,9 @@ hinder(struct hindrance *h, bool passes, const char *hint, const char *node,
 	return false;
 }
 
-/* The entry, if the agreed state would take it. */
+/*
+ * Builds the handover command.  Returns false if state_apply() would reject it.
+ */
 static bool
 make_entry(const struct state *state, const struct member *member,
     uint8_t change, struct command *command, struct hindrance *h)
@@ -77,9 +79,12 @@ is_free(const struct state *state, const struct member *member,
 	return true;
 }
 
-/* ---- to us ---- */
+/* ---- adopting ---- */
 
-/* Of any node with data, the one to be adopted included. */
+/*
+ * Checks that `other` reports and runs no other cluster manager.  Called for
+ * every node with data, including the node to be adopted.
+ */
 static bool
 lets_take(const struct decide_input *in, const struct member *other,
     bool managers_end, struct hindrance *h)
@@ -183,9 +188,12 @@ handover_may_take(const struct decide_input *in, const struct member *member,
 	return true;
 }
 
-/* ---- and back ---- */
+/* ---- handing back ---- */
 
-/* Whoever was primary when the cluster became ours, as far as is remembered. */
+/*
+ * Returns the name of the primary at the time of adoption, or the oldest
+ * primary in the epoch history.
+ */
 static const char *
 first_primary(const struct state *state)
 {
@@ -196,7 +204,10 @@ first_primary(const struct state *state)
 	return state->reigns[i].name;
 }
 
-/* Only Patroni goes by the roles that it finds. */
+/*
+ * Returns true if the former manager will know which node is the primary.  Only
+ * Patroni detects a change of primary by itself.
+ */
 static bool
 roles_are_known(const struct decide_input *in, const struct member *member)
 {

@@ -1,17 +1,19 @@
 /*
- * news.c - the table of events that come from reports.
+ * report_events.c - the table of events that are derived from reports.
  *
- * News is a difference to the member's last report.  A new coordinator has
- * none to compare with: it must not tell again what the events say already,
- * and must add what happened while there was no coordinator.  Older agents do
- * not report when a thing happened, so for them it can only guess.
+ * An event arises from a difference to the member's previous report.  A new
+ * coordinator has no previous report.  It must not repeat events that are
+ * already recorded, but must add what happened while there was no coordinator.
+ * Older agents do not report when something happened, so for them it can only
+ * guess.
  */
 #include "core/news.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define WHAT_MAX	200	/* of an event, behind the name of the node */
+/* length of an event's text after the node name */
+#define WHAT_MAX	200
 
 #define STRAY_KILLED	"a PostgreSQL without a guard, started outside " \
 	"failoverd or left over, was killed"
@@ -25,7 +27,8 @@
 struct heard {
 	const struct state *state;
 	const struct report *report;
-	const struct report *before;	/* NULL = this is its first */
+	/* the member's previous report; NULL if there is none */
+	const struct report *before;
 	int64_t wall_us;
 };
 
@@ -67,7 +70,10 @@ is_missing(const struct heard *h, const char *what, int64_t at_us)
 	return !is_told(h, what, since_us);
 }
 
-/* A restarted agent counts from 0, so its count is new even if it is equal. */
+/*
+ * Returns true if a counter in the report has changed.  A restarted agent
+ * counts from 0, so its count is new even if it equals the previous one.
+ */
 static bool
 has_risen(const struct heard *h, uint32_t before, uint32_t now)
 {
@@ -75,7 +81,7 @@ has_risen(const struct heard *h, uint32_t before, uint32_t now)
 	    h->before->agent_start_ns != h->report->agent_start_ns;
 }
 
-/* ---- facts: true, and what is to be said in WHAT_MAX + 1 bytes ---- */
+/* ---- conditions; each writes its event's text to what[WHAT_MAX + 1] ---- */
 
 static bool
 say(char *what, const char *words)
@@ -98,8 +104,10 @@ stray_killed(const struct heard *h, char *what)
 	    !is_told(h, what, h->wall_us - NEWS_TOLD_US);
 }
 
-/* Found before a start, it may have been taken back before anybody heard of
- * this agent. */
+/*
+ * A setting can be reverted before PostgreSQL starts, and so before the agent's
+ * first report.
+ */
 static bool
 taken_back(const struct heard *h, char *what)
 {
@@ -161,7 +169,10 @@ hba_changed(const struct heard *h, char *what)
 	    "pg_hba.conf is right again, and in force");
 }
 
-/* Every time that it gets worse, and when it is over; once for a disk. */
+/*
+ * Yields an event whenever a disk's space level gets worse, and when it is back
+ * to normal.  Directories on the same disk share one event.
+ */
 static bool
 disk_changed(const struct heard *h, enum space_kind kind, char *what)
 {

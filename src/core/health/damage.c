@@ -1,8 +1,8 @@
 /*
  * damage.c - decides whether files that PostgreSQL needs are missing.
  *
- * Must never take a database or tablespace that is being dropped or moved for
- * damage.
+ * A database or tablespace that is being dropped or moved must never be
+ * mistaken for damage.
  */
 #include "core/damage.h"
 
@@ -16,7 +16,10 @@ is_same(const struct damage_finding *a, const struct damage_finding *b)
 	return a->kind == b->kind && strcmp(a->text, b->text) == 0;
 }
 
-/* A catalog that was read before the file went may list a dropped database. */
+/*
+ * Returns true if the finding is certain.  A catalog that was read before the
+ * file disappeared proves nothing, because it may list a dropped database.
+ */
 static bool
 is_confirmed(const struct damage *damage, const struct damage_look *look,
     monotime_t now)
@@ -38,7 +41,9 @@ note_running(struct damage *damage, const struct damage_look *look,
 		damage->certain = look->finding;
 }
 
-/* A stopped server cannot confirm a new finding by its catalog. */
+/*
+ * Records a check of a stopped server, whose catalog cannot confirm new damage.
+ */
 static void
 note_stopped(struct damage *damage, const struct damage_look *look)
 {

@@ -1,8 +1,8 @@
 /*
- * pace.c - how long is this agent to wait for somebody who is silent?
+ * pace.c - adapts the failure detection timeouts to the delays actually seen.
  *
- * Must never wait longer than is set, nor shorter than a link needs that loses
- * a packet now and then.
+ * A timeout must never exceed its setting, and must stay long enough for a link
+ * that loses an occasional packet.
  */
 #include "core/pace.h"
 
@@ -21,7 +21,7 @@ pace_note(struct pace *pace, int64_t gap_ms, monotime_t now)
 		memmove(&pace->longest_ms[1], &pace->longest_ms[0],
 		    sizeof(pace->longest_ms) - sizeof(pace->longest_ms[0]));
 		pace->longest_ms[0] = 0;
-		/* After an hour without a sign all is forgotten. */
+		/* After a long pause, skip ahead: all gaps have expired. */
 		pace->minute = monotime_diff_ms(now, pace->minute) >=
 		    (PACE_MINUTES + 1) * MINUTE_MS ? monotime_add_ms(now,
 		    -PACE_MINUTES * MINUTE_MS) : monotime_add_ms(pace->minute,
@@ -52,14 +52,14 @@ default_of(const char *name)
 	return 0;
 }
 
-/* Where two beats are lost on the way the third one is still awaited. */
+/* Returns the shortest timeout, which still tolerates two lost heartbeats. */
 static int64_t
 least_ms(const struct settings *settings)
 {
 	return settings->heartbeat_ms * 7 / 2;
 }
 
-/* Three gaps, less the beat that would have come in any case. */
+/* Returns three times the longest recent gap, less one heartbeat interval. */
 static int64_t
 learned_ms(const struct pace *pace, const struct settings *settings,
     int64_t most_ms, monotime_t now)
@@ -88,7 +88,9 @@ pace_detect_ms(const struct pace *pace, const struct settings *settings,
 	return learned_ms(pace, settings, settings->detect_ms, now);
 }
 
-/* By the same measure: the calmer it is here, the less can be an accident. */
+/*
+ * Scales `hang` like `detect`: on a steady host, a long delay is no accident.
+ */
 int64_t
 pace_hang_ms(const struct pace *pace, const struct settings *settings,
     monotime_t now)
@@ -98,7 +100,7 @@ pace_hang_ms(const struct pace *pace, const struct settings *settings,
 
 	if (settings->hang_ms != default_of("hang") || ms >= most)
 		return settings->hang_ms;
-	/* From two fifths of it to all of it. */
+	/* The result lies between two fifths of `hang` and all of it. */
 	return settings->hang_ms * 2 / 5 + settings->hang_ms * 3 / 5 *
 	    (ms - least) / (most - least);
 }

@@ -1,5 +1,5 @@
 /*
- * primary_health.c - is the primary well?
+ * primary_health.c - decides whether the primary is healthy.
  */
 #include "core/primary_health.h"
 
@@ -17,8 +17,9 @@ primary_health_reported(const struct report *report, uint64_t epoch)
 }
 
 /*
- * Late is not lost; but where a majority misses the primary sooner than
- * `detect`, an automatic failover begins, and nobody is told that all is well.
+ * Returns true if the primary is not reporting.  A report that is merely late
+ * counts too if a majority already misses the primary, because an automatic
+ * failover then starts and status must not show a healthy primary.
  */
 static bool
 is_unheard(const struct state *state, const struct view *view, monotime_t now)

@@ -1,5 +1,5 @@
 /*
- * reach.c - can clients reach a PostgreSQL?
+ * reach.c - determines whether clients can reach a node's PostgreSQL.
  */
 #include "core/reach.h"
 
@@ -11,7 +11,7 @@
 #include "core/mutant.h"
 #include "core/shorten.h"
 
-/* ---- of one agent ---- */
+/* ---- on each agent ---- */
 
 static struct reach_look *
 look_of(struct reach_log *log, uint32_t member_id)
@@ -127,7 +127,9 @@ reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
 		look->vain++;
 	if (look->vain < REACH_VAIN || look->reach == REACH_NOT)
 		return false;
-	/* Whoever answered since then was another one. */
+	/*
+	 * The failure counts only if another node has answered in the meantime.
+	 */
 	look->reach = monotime_before(look->vain_since, log->answered) ||
 	    RULE_OFF("reach-blind") ? REACH_NOT : REACH_BLIND;
 	return before != look->reach;
@@ -153,7 +155,7 @@ reach_tell(const struct reach_log *log, monotime_t now,
 	}
 }
 
-/* ---- of the coordinator ---- */
+/* ---- on the coordinator ---- */
 
 static uint8_t
 reach_from(const struct report *report, uint32_t member_id)
@@ -166,7 +168,10 @@ reach_from(const struct report *report, uint32_t member_id)
 	return REACH_UNKNOWN;
 }
 
-/* Who says so, "n1, n3"; and how many do.  Only those that are heard now. */
+/*
+ * Counts the reporting agents whose probes of the member have the given result,
+ * and lists them in names: "n1, n3".
+ */
 static uint32_t
 say_so(const struct state *state, const struct view *view, monotime_t now,
     uint32_t member_id, uint8_t reach, char *names, size_t size)
@@ -219,7 +224,9 @@ reach_is_given(const struct state *state, const struct view *view,
 	    reach_port_answers(state, view, member_id, now);
 }
 
-/* Every agent has had its turn by then, in clusters of the usual size. */
+/*
+ * In a cluster of usual size, all agents probe a new server within this time.
+ */
 #define SETTLED_MS	(5 * (int64_t)REACH_LOOK_MS)
 
 bool
@@ -236,7 +243,7 @@ reach_is_settled(const struct state *state, const struct view *view,
 	    reach_port_answers(state, view, member_id, now);
 }
 
-/* Since when does nothing come to that standby, or nothing from it? */
+/* Returns when the standby stopped receiving or confirming WAL, or never. */
 static monotime_t
 stopped_since(const struct hearing *standby)
 {
@@ -245,8 +252,9 @@ stopped_since(const struct hearing *standby)
 }
 
 /*
- * Is it a standby that is well, whose agent hears the primary's?  Where agents
- * are silent it may be the link, or the host.
+ * Returns true if the member is a running standby whose agent is in contact
+ * with the primary's agent.  Without that contact, the fault may be the link or
+ * the host rather than the port.
  */
 static bool
 hears_primary(const struct state *state, const struct view *view,
@@ -262,11 +270,14 @@ hears_primary(const struct state *state, const struct view *view,
 	    (uint64_t)(3 * state->settings.heartbeat_ms);
 }
 
-/* Not for a moment only; nor for so long that its agent has looked since. */
+/*
+ * A stream counts as lost from STOPPED_MS after it stops until LOOKED_MS, by
+ * which time the standby's agent has probed the primary itself.
+ */
 #define STOPPED_MS	500
 #define LOOKED_MS	20000
 
-/* Has its stream from the primary stopped lately? */
+/* Returns true if the member's stream from the primary has stopped recently. */
 static bool
 has_lost_stream(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now)
@@ -302,7 +313,7 @@ reach_is_shut(const struct state *state, const struct view *view,
 		reach = reach_from(&view_of(view, id)->report, member_id);
 		if (reach == REACH_NOT)
 			not++;
-		/* An answer may be older than that. */
+		/* A lost stream outweighs an answer, which may be older. */
 		else if (reach == REACH_BLIND || (leads &&
 		    has_lost_stream(state, view, id, now)))
 			others++;
@@ -353,8 +364,11 @@ reach_suspect(struct reach_log *log, const struct state *state,
 	return 0;
 }
 
-/* Two looks of the coordinator's agent; and, once it is known to be shut, until
- * another one may lead. */
+/*
+ * How long commits wait after all streams have stopped: for two probes by the
+ * coordinator's agent or, if the port is known to be unreachable, until another
+ * node can take over.
+ */
 #define DOUBT_MS	10000
 #define SHUT_MS		60000
 

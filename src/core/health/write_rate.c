@@ -1,8 +1,8 @@
 /*
- * write_rate.c - how fast the primary wrote WAL, and what may have been lost.
+ * write_rate.c - measures the primary's WAL rate, to estimate a loss of data.
  *
- * A primary that is cut off goes on committing for a while, and nobody hears of
- * that.  So the words here must never suggest that little or nothing is lost.
+ * A primary that is cut off keeps committing for a while without any other node
+ * knowing.  So these texts must never suggest that little or nothing is lost.
  */
 #include "core/write_rate.h"
 
@@ -67,7 +67,7 @@ describe_rate(struct report_writing writing, char *text, size_t size)
 		snprintf(text, size, "the primary was idle when last heard");
 		return;
 	}
-	/* Rounded up, so that a trickle is not shown as 0. */
+	/* Round up, so that a very low rate is not shown as 0. */
 	rate = writing.bytes > UINT64_MAX / 1000 ? UINT64_MAX :
 	    (writing.bytes * 1000 - 1) / writing.during_ms + 1;
 	if (rate >= 10 * MB) {

@@ -1,18 +1,21 @@
 /*
- * archive_gate.c - which files PostgreSQL's archiver may push, and which a node
- * lets go.
+ * archive_gate.c - decides which files PostgreSQL's archiver may push, and when
+ * a node stops keeping unarchived WAL.
  *
- * Must never let a file be pushed that is not on the line, nor any by a node
- * that may have been replaced.
+ * Only WAL that leads to the current primary may be pushed, and never by a
+ * primary that may have been replaced.
  */
 #include "core/archive_gate.h"
 
 #include "core/mutant.h"
 
-#define FULL_SOON_S	300	/* a checkpoint must fit in, to make the room */
-#define ROOM_BYTES	(UINT64_C(20) << 30U)	/* is enough on any disk */
+/* leaves time for the checkpoint that frees the space */
+#define FULL_SOON_S	300
+/* this much free space is enough on any disk */
+#define ROOM_BYTES	(UINT64_C(20) << 30U)
 #define KEPT_PER_FREE	3U
-#define KEPT_LEAST	4U	/* segments: to let fewer go is of no help */
+/* releasing fewer segments than this would not help */
+#define KEPT_LEAST	4U
 
 enum archive_verdict
 archive_judge(const struct state *state, const struct archive_ask *ask)
@@ -28,8 +31,9 @@ archive_judge(const struct state *state, const struct archive_ask *ask)
 	    !archived_is_on_line(state, ask->file))
 		return ARCHIVE_PASS;
 	/*
-	 * Left from an earlier epoch of this node: another may be at it.  Not
-	 * if a restored copy wrote it, whose WAL no slot has kept.
+	 * Skip a file from an earlier epoch of this node, because another node
+	 * may be pushing it.  A file written by a restored copy is pushed,
+	 * because no slot has kept that WAL.
 	 */
 	if (ask->file.timeline != state_reign(state)->timeline &&
 	    ask->file.timeline != state->restore.timeline &&
@@ -38,7 +42,10 @@ archive_judge(const struct state *state, const struct archive_ask *ask)
 	return ARCHIVE_PUSH;
 }
 
-/* A disk that is full of other things is not saved by a hole. */
+/*
+ * Returns true if WAL kept for the archive threatens to fill the disk.  If
+ * other files fill the disk, a gap in the archive would not help.
+ */
 static bool
 is_pressing(const struct space *wal, uint64_t kept_bytes)
 {

@@ -1,9 +1,10 @@
 /*
- * duty.c - the tables of a running standby and of a running primary.
+ * duty.c - the duty tables of a running standby and of a running primary.
  *
- * A checkpoint ahead of a switchover excludes all else.  A standby opens its
- * restart gate only while it streams; a primary does nothing before it knows
- * its synchronous list, and is never done before that of the order is in force.
+ * A checkpoint ahead of a switchover excludes all other duties.  A standby
+ * opens its restart gate only while it streams.  A primary does nothing before
+ * it knows its synchronous_standby_names, and is never done before the ordered
+ * list is in effect.
  */
 #include "core/duty.h"
 
@@ -17,7 +18,7 @@ typedef const struct duty_facts F;
 
 #define UPSTREAM	"UPSTREAM"
 
-/* ---- conditions of both ---- */
+/* ---- conditions for both roles ---- */
 
 static bool always(F *f) { (void)f; return true; }
 static bool commands_changed(F *f) { return f->commands_changed; }
@@ -26,13 +27,13 @@ static bool switch_failed(F *f) { return switching(f) && f->failed; }
 static bool switch_flushed(F *f) { return switching(f) && f->checkpoint_made; }
 static bool switch_broke(F *f) { return switching(f) && f->checkpoint_broke; }
 
-/* ---- of a standby ---- */
+/* ---- conditions for a standby ---- */
 
 static bool switch_ready(F *f) { return switch_flushed(f) && f->done; }
 
 /*
- * PostgreSQL 17 drops, when it is promoted, every copy of a logical slot that
- * has yet to get all it needs; a former primary begins its copies anew.
+ * On promotion, PostgreSQL 17 drops every logical slot that has not finished
+ * synchronizing.  A former primary starts synchronizing its slots from scratch.
  */
 static bool
 switch_copying(F *f)
@@ -78,7 +79,7 @@ static bool halted(F *f) { return f->halted; }
 static bool paused(F *f) { return f->paused; }
 static bool fed(F *f) { return f->fed; }
 
-/* ---- of a primary ---- */
+/* ---- conditions for a primary ---- */
 
 static bool list_unknown(F *f) { return !f->list_known; }
 static bool list_changed(F *f) { return !f->list_confirmed; }
@@ -106,8 +107,8 @@ just_promoted(F *f)
 }
 
 /*
- * A promoted standby has the roles by replication; but a password that was
- * changed at the last moment may not have got that far.
+ * A promoted standby already has the roles through replication, but a password
+ * that was changed at the last moment may not have reached it.
  */
 static bool
 roles_due(F *f)

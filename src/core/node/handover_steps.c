@@ -1,8 +1,10 @@
 /*
- * handover_steps.c - the table of a node that is watched, adopted or given back.
+ * handover_steps.c - the step table of a node that is observed, being adopted
+ * or being handed back.
  *
- * Read top down.  Must never touch a watched server by an order that may be
- * over, nor stop a primary that could not be started again at once.
+ * The first matching row applies.  An observed server must never be touched on
+ * an order that may be obsolete, and a primary must never be stopped unless it
+ * can be restarted at once.
  */
 #include "core/handover_steps.h"
 
@@ -17,7 +19,7 @@ static bool always(F *f) { (void)f; return true; }
 static bool to_watch(F *f) { return f->order.kind == ORDER_WATCH; }
 static bool taking(F *f) { return f->order.handover == HANDOVER_TAKE; }
 
-/* The cluster counts it as its own, or is about to. */
+/* Returns true if the cluster manages this server or is about to. */
 static bool
 to_manage(F *f)
 {

@@ -1,9 +1,9 @@
 /*
- * login_check.c - decides whether PostgreSQL refuses clients for a fault of its
- * host.
+ * login_check.c - decides whether a fault of the host makes PostgreSQL refuse
+ * clients.
  *
- * Must never count a connection limit, an authentication failure or a closed
- * database: a standby would answer the same.
+ * A connection limit, an authentication failure or a closed database must never
+ * count, because a standby would give the same answer.
  */
 #include "core/login_check.h"
 
@@ -11,8 +11,10 @@
 
 #include "core/mutant.h"
 
-#define DOUBT_MS	1000	/* between rounds after the first refusal */
-#define REFUSED_MS	5000	/* between rounds while the refusals last */
+/* interval between rounds after the first refusal */
+#define DOUBT_MS	1000
+/* interval between rounds while refusals persist */
+#define REFUSED_MS	5000
 
 static bool
 begins(const char *error, const char *code)
@@ -20,7 +22,9 @@ begins(const char *error, const char *code)
 	return strncmp(error, code, strlen(code)) == 0;
 }
 
-/* The codes are those of "PostgreSQL Error Codes" in its documentation. */
+/*
+ * The SQLSTATEs are listed under "PostgreSQL Error Codes" in its documentation.
+ */
 enum login_result
 login_classify(const char *error, bool connected)
 {
@@ -29,7 +33,7 @@ login_classify(const char *error, bool connected)
 	if (begins(error, "53000") || begins(error, "53100") ||
 	    begins(error, "53200"))
 		return LOGIN_SHORTAGE;
-	/* A postmaster that cannot fork sends a message without any code. */
+	/* A postmaster that cannot fork sends a message without a SQLSTATE. */
 	return connected && begins(error, "08006") ? LOGIN_SHORTAGE :
 	    LOGIN_OTHER;
 }
@@ -44,7 +48,7 @@ login_forget(struct login_check *check)
 
 /*
  * Too many clients can exhaust one host after the other.  A new primary must
- * therefore get through LOGIN_SETTLED_MS without a shortage before a shortage
+ * therefore run for LOGIN_SETTLED_MS without a shortage before a shortage
  * counts as its own fault.
  */
 static void
@@ -74,7 +78,7 @@ note_refusal(struct login_check *check, const struct login_round *round,
 	if (check->excused || !check->lasting || round->role == PG_ROLE_STANDBY)
 		check->refused_lsn = (lsn_t){ 0 };
 	else if (!lsn_is_known(check->refused_lsn))
-		/* A server that refuses the agent too has told no position. */
+		/* The LSN is unknown if the server refuses the agent too. */
 		check->refused_lsn = lsn_max(round->lsn, (lsn_t){ 1 });
 }
 

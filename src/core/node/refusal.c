@@ -1,16 +1,18 @@
 /*
- * refusal.c - a synchronous list that the primary does not take.
+ * refusal.c - handles a primary that does not apply a new
+ * synchronous_standby_names.
  *
- * The way round costs every client its session, so it is gone only for a
- * commit that has waited in vain, and not again and again.
+ * The workaround disconnects every client, so it is used only when a commit is
+ * stuck, and at most once in AGAIN_MS.
  */
 #include "core/refusal.h"
 
 #include "core/mutant.h"
 
-#define PATIENCE_MS	500	/* a reload takes a moment */
+#define PATIENCE_MS	500	/* time allowed for a reload */
 #define ASK_MS		200
-#define STUCK_MS	1000	/* no standby that is there takes so long */
+/* a connected standby acknowledges a commit sooner */
+#define STUCK_MS	1000
 #define AGAIN_MS	10000
 
 bool
@@ -18,7 +20,10 @@ refusal_is_due(struct refusal *refusal, uint64_t version, monotime_t now)
 {
 	if (refusal->version != version) {
 		refusal->version = version;
-		/* Known to refuse: that goes for this list as well. */
+		/*
+		 * A server that rejected the last list will reject this one
+		 * too.
+		 */
 		if (!refusal->refused)
 			refusal->since = now;
 	}

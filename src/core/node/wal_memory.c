@@ -1,8 +1,8 @@
 /*
- * wal_memory.c - the rules that recognize a data directory as older than it was.
+ * wal_memory.c - detects a data directory that was reverted to an older state.
  *
- * A false alarm keeps a good node from serving, so no rule here may rest on a
- * position that a crash could take back.
+ * A false alarm keeps a good node from serving, so no rule here may rely on a
+ * position that could be lost in a crash.
  */
 #include "core/wal_memory.h"
 
@@ -33,7 +33,9 @@ wal_memory_belongs_to(struct wal_memory *memory, const uint8_t cluster_id[16],
 		memcpy(memory->cluster_id, cluster_id,
 		    sizeof(memory->cluster_id));
 	}
-	/* An agent that has not applied its whole log sees a lower one. */
+	/*
+	 * An agent that is still replaying its log sees an older incarnation.
+	 */
 	if (incarnation > memory->incarnation) {
 		wal_memory_forget_own(memory);
 		memory->incarnation = incarnation;
@@ -43,8 +45,9 @@ wal_memory_belongs_to(struct wal_memory *memory, const uint8_t cluster_id[16],
 /* ---- the acknowledged position ---- */
 
 /*
- * WAL is flushed and sent up to the end of a record or of a page.  The end of a
- * page may be in the middle of a record, which recovery would discard.
+ * Returns flushed if it is certainly the end of a record, or else 0.  WAL is
+ * flushed and sent up to the end of a record or of a page, and a page may end
+ * in the middle of a record, which recovery would discard.
  */
 static lsn_t
 if_record_end(lsn_t flushed)
@@ -53,7 +56,7 @@ if_record_end(lsn_t flushed)
 	    RULE_OFF("whole-records") ? flushed : (lsn_t){ 0 };
 }
 
-/* How far that synchronous standby has flushed complete records. */
+/* Returns the LSN up to which a standby has flushed complete records, or 0. */
 static lsn_t
 flushed_by(const struct report *primary, uint32_t member_id,
     uint32_t incarnation)
@@ -66,7 +69,7 @@ flushed_by(const struct report *primary, uint32_t member_id,
 		if (sender->member_id != member_id ||
 		    sender->incarnation != incarnation || !sender->streaming)
 			continue;
-		/* The primary's own position was read a moment earlier. */
+		/* The primary's LSN was read earlier, so it may be lower. */
 		if (sender->flush.value > primary->flush_lsn.value)
 			return if_record_end(primary->flush_lsn);
 		return lsn_max(if_record_end(sender->flush),
@@ -76,7 +79,7 @@ flushed_by(const struct report *primary, uint32_t member_id,
 	return (lsn_t){ 0 };
 }
 
-/* The greatest position that k standbys of the list have flushed. */
+/* Returns the greatest LSN that k of the synchronous standbys have flushed. */
 static lsn_t
 flushed_by_quorum(const struct sync_list *list, const struct report *primary)
 {
@@ -125,7 +128,10 @@ wal_memory_measure(struct wal_memory *memory, const struct state *state,
 	lacks = known->position.epoch == reign->epoch &&
 	    primary->flush_lsn.value < known->position.lsn.value &&
 	    !RULE_OFF("position-lowered");
-	/* A position that nobody will reach would prevent every promotion. */
+	/*
+	 * Lower the position: one that no node can reach would block
+	 * promotions.
+	 */
 	if (lacks) {
 		known->position.lsn = reign->begin_lsn;
 		known->revision++;
@@ -138,7 +144,9 @@ wal_memory_measure(struct wal_memory *memory, const struct state *state,
 	now.promised = state->settings.durability != DURABILITY_ASYNC;
 	now.revision = known->position.epoch == reign->epoch ?
 	    known->revision : 0;
-	/* A standby that has no more than this is still in the last epoch. */
+	/*
+	 * An LSN up to the start of this epoch belongs to the previous epoch.
+	 */
 	if (now.position.lsn.value > reign->begin_lsn.value)
 		wal_memory_hear(memory, now);
 	return lacks;
@@ -169,9 +177,11 @@ wal_memory_note_own(struct wal_memory *memory, const struct state *state,
 		memory->own = own;
 }
 
-/* ---- what is demanded of a node ---- */
+/* ---- positions that a node must have reached ---- */
 
-/* An operator who accepts the loss of data gives up what came before. */
+/*
+ * Returns position, or 0 if the operator accepted data loss in a later epoch.
+ */
 static struct position
 unless_given_up(const struct state *state, struct position position)
 {
@@ -191,7 +201,10 @@ wal_memory_required(const struct wal_memory *memory, const struct state *state)
 
 	while (i > 0 && !state->reigns[i - 1].opened)
 		i--;
-	/* What the epochs before the last open one lacked is lost already. */
+	/*
+	 * Only a position in the last open epoch counts; WAL missing from
+	 * earlier epochs is already lost.
+	 */
 	if (i == 0 || state->reigns[i - 1].epoch !=
 	    memory->cluster.position.epoch || memory->cluster.position.lsn.value <=
 	    state->reigns[i - 1].begin_lsn.value)
@@ -226,12 +239,12 @@ wal_memory_may_send(const struct wal_memory *memory, const struct state *state,
 	    !wal_memory_went_back(memory, state, end));
 }
 
-/* ---- what must not be rewound ---- */
+/* ---- WAL that must not be rewound ---- */
 
 /*
- * True if the primary of that epoch went on from the fork itself.  A standby
- * gets only flushed WAL, so it can have records beyond such a fork only if the
- * primary had lost them.
+ * Returns true if the parent epoch's own primary started the next epoch at the
+ * fork.  A standby receives only flushed WAL, so it can have records beyond
+ * such a fork only if the primary had lost them.
  */
 static bool
 primary_forked_at(const struct state *state, const struct reign *parent,
@@ -276,7 +289,7 @@ wal_memory_forbids_rewind(const struct wal_memory *memory,
 	    !RULE_OFF("beyond-primary-kept");
 }
 
-/* ---- a standby's last record and the primary's WAL ---- */
+/* ---- comparing a standby's last record with the primary's WAL ---- */
 
 bool
 wal_must_be_compared(const struct state *state, uint32_t self_id,

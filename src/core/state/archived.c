@@ -1,8 +1,10 @@
 /*
- * archived.c - the line of WAL by the ledger, and what the archive lacks of it.
+ * archived.c - derives from the epoch history which WAL leads to the current
+ * primary, and which of its files are missing from the archive.
  *
- * Must never ask for a file of a timeline from where the next one has taken
- * over: recovery does not read it, and it may hold WAL that was given up.
+ * A timeline's files beyond the point where the next timeline branched must
+ * never be requested: recovery does not read them, and they may hold discarded
+ * WAL.
  */
 #include "core/archived.h"
 
@@ -13,11 +15,11 @@
 
 #define PRIME	UINT64_C(1099511628211)
 
-/* One timeline of the line. */
+/* The part of one timeline that leads to the current primary. */
 struct stretch {
 	uint32_t timeline;
 	bool exact;
-	lsn_t begin, end;	/* begin 0: it is the first */
+	lsn_t begin, end;	/* begin is 0 for the first timeline */
 };
 
 struct line {
@@ -25,7 +27,10 @@ struct line {
 	struct stretch stretches[LEDGER_MAX];	/* newest first */
 };
 
-/* Back to the timeline that has the byte at from. */
+/*
+ * Lists the timelines that lead to the primary, back to the one containing
+ * from.
+ */
 static void
 find_line(const struct state *state, lsn_t from, struct line *line)
 {
@@ -41,7 +46,10 @@ find_line(const struct state *state, lsn_t from, struct line *line)
 		if (parent != NULL && parent->timeline == reign->timeline)
 			continue;
 		begin = reign->begin_lsn;
-		/* A restore went back to before it, though by its history. */
+		/*
+		 * Skip a timeline that began after the point to which a restore
+		 * went back, although it is in the restore's history.
+		 */
 		if (parent != NULL && reign->opened && !reign->begin_moved &&
 		    begin.value > end.value)
 			continue;
@@ -95,7 +103,9 @@ archived_command_mark(const struct state *state)
 	return mark != 0 ? mark : 1;
 }
 
-/* The first run of wal that no range has; from = to: there is none. */
+/*
+ * Returns the first unrecorded part of wal, or an empty range if there is none.
+ */
 static struct wal_range
 first_gap(const struct archived *archived, struct wal_range wal)
 {
@@ -142,7 +152,7 @@ archived_is_noted(const struct archive_notes *notes, struct wal_range file)
 	return false;
 }
 
-/* Where the newest segment of that timeline ends that was pushed; or 0. */
+/* Returns the end of the timeline's newest pushed segment, or 0. */
 static lsn_t
 pushed_up_to(const struct archived *archived, uint32_t timeline)
 {
@@ -262,7 +272,9 @@ archived_file_count(const struct archive_lacks *lacks)
 	return count;
 }
 
-/* Of the line as far back as from. */
+/*
+ * Returns true if the file belongs to the listed timelines, at or after from.
+ */
 static bool
 is_on(const struct line *line, lsn_t from, struct wal_range file)
 {

@@ -1,6 +1,6 @@
 /*
- * repository.c - the place of a repository as it is written, and what the agreed
- * state says about one.  Changes nothing.
+ * repository.c - parses repository locations and looks up repositories in the
+ * replicated state.  Nothing here changes the state.
  */
 #include "core/repository.h"
 
@@ -19,7 +19,7 @@ refuse(const char *text, const char *why, char *errmsg)
 	return -1;
 }
 
-/* The engine puts it between quotes, and escapes nothing. */
+/* pgBackRest puts the location between quotes without escaping anything. */
 static bool
 is_plain(const char *text)
 {
@@ -48,7 +48,7 @@ read_type(const char *text, size_t len, struct place *place)
 	return false;
 }
 
-/* One slash between its parts, and none at its end. */
+/* Copies a path, removing repeated and trailing slashes. */
 static void
 copy_path(const char *from, char *path)
 {
@@ -127,7 +127,9 @@ repository_keeper(const struct state *state, unsigned number)
 	return state_member_named(state, place.host);
 }
 
-/* A later epoch may have begun before what was fed. */
+/*
+ * Copying resumes earlier if a later epoch branched before the copied position.
+ */
 lsn_t
 repository_to_feed(const struct state *state, struct position fed)
 {

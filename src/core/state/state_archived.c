@@ -1,9 +1,9 @@
 /*
- * state_archived.c - the commands that say what the archive has, and who is to
- * push what it lacks.
+ * state_archived.c - applies the commands that record archived files and choose
+ * the node that pushes missing ones.
  *
- * Keeps the ranges in order, which archived.c relies on.  When there is no room
- * for another, the oldest is forgotten together with all that came before it.
+ * The ranges are kept sorted, which archived.c relies on.  When the array is
+ * full, the oldest range is forgotten, and earlier WAL is no longer tracked.
  */
 #include "state_internal.h"
 
@@ -19,7 +19,10 @@ remove_range(struct archived *archived, uint32_t number)
 	    sizeof(archived->ranges[0]));
 }
 
-/* A history goes with the segments behind it, or it would be lacking. */
+/*
+ * Forgets the oldest range.  A history file is forgotten together with the
+ * segments that follow it, because it would otherwise appear to be missing.
+ */
 static void
 forget_oldest(struct archived *archived)
 {
@@ -154,7 +157,7 @@ state_apply_pusher(struct state *state, const struct command *command,
 	return true;
 }
 
-/* Another command goes on where that one has stopped. */
+/* A new archive_command continues where the previous command stopped. */
 void
 state_archive_command_changed(struct state *state)
 {

@@ -1,6 +1,6 @@
 /*
- * state_codec_backup.c - repositories and the restored copy as bytes, in the
- * state and in commands.
+ * state_codec_backup.c - encodes repositories and the restored copy, for the
+ * state and for commands.
  */
 #include "state_codec.h"
 

@@ -1,6 +1,6 @@
 /*
- * state_codec_watch.c - what LEVEL_WATCH adds to the state and its commands, as
- * bytes.
+ * state_codec_watch.c - encodes the parts of the state and the commands that
+ * LEVEL_WATCH adds.
  */
 #include "state_codec.h"
 

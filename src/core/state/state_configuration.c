@@ -1,8 +1,10 @@
 /*
- * state_configuration.c - a change of the cluster's PostgreSQL configuration.
+ * state_configuration.c - applies a change of the cluster-wide PostgreSQL
+ * configuration.
  *
- * A change must never undo another one that its author has not seen, and must
- * never name a text that could be lost with a minority of the voters.
+ * A change must never overwrite another change that its author has not seen,
+ * and must never refer to a text that is stored on only a minority of the
+ * voters.
  */
 #include "core/state_configuration.h"
 

@@ -1,8 +1,9 @@
 /*
- * state_repository.c - the commands that name a repository, and that begin and
- * end the work on one.
+ * state_repository.c - applies the commands that configure a repository and
+ * that start and end backup jobs.
  *
- * While there is one, archive_command and restore_command are the first one's.
+ * While a repository is configured, archive_command and restore_command point
+ * to the first repository.
  */
 #include "state_internal.h"
 
@@ -37,7 +38,10 @@ is_same(const struct repository_spec *a, const struct repository_spec *b)
 	    strcmp(a->stanza, b->stanza) == 0;
 }
 
-/* The second one may lack the last WAL that the first one got. */
+/*
+ * Removes a repository.  If the second repository becomes the first, a backup
+ * is requested, because that repository may be missing the latest WAL.
+ */
 static void
 remove_repository(struct state *state, unsigned number)
 {
@@ -97,7 +101,7 @@ state_apply_repository(struct state *state, const struct command *command,
 	return true;
 }
 
-/* ---- chores ---- */
+/* ---- backup jobs ---- */
 
 static bool
 is_backup(unsigned chore)
@@ -136,7 +140,7 @@ end_run(struct repository *repository, const struct chore_news *news,
 	    time_us - (uint64_t)run.begun_us) / 1000000) : 0;
 	if (news->run.chore == CHORE_FULL)
 		repository->full_us = run.begun_us;
-	/* What that one had found is looked for again. */
+	/* After a backup, repeat a verification that had found a problem. */
 	if (is_backup(run.chore) && repository->walk.failures > 0)
 		repository->wanted |= 1U << CHORE_WALK;
 }

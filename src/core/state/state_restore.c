@@ -1,9 +1,9 @@
 /*
- * state_restore.c - the commands about a restored copy: made, given up, or
- * taken for the cluster's database.
+ * state_restore.c - applies the commands that create, discard or accept a
+ * restored copy.
  *
- * Must never hand out a timeline twice, nor leave a cover behind by which a node
- * with the old data could be promoted unasked.
+ * A timeline must never be assigned twice, and no cover may remain that would
+ * allow a node with the previous database to be promoted automatically.
  */
 #include "state_internal.h"
 
@@ -48,7 +48,7 @@ begin(struct state *state, const struct restore *wanted, char *why)
 	return true;
 }
 
-/* ---- going on from it ---- */
+/* ---- accepting the copy ---- */
 
 static void
 add_reign(struct state *state, const struct restore_news *news,
@@ -71,7 +71,10 @@ add_reign(struct state *state, const struct restore_news *news,
 	reign->record.lost_bytes = news->lost_bytes;
 }
 
-/* Nothing that anybody has or has acknowledged counts any more. */
+/*
+ * Gives every data node a new incarnation, so that its old WAL no longer
+ * counts.
+ */
 static void
 renew_members(struct state *state)
 {
@@ -108,7 +111,9 @@ seal_for_copy(struct state *state, const struct command *command,
 	state->evidence[0] = state->last_decision[0] = '\0';
 }
 
-/* The line of the archive begins anew at the fork. */
+/*
+ * Restarts the tracking of archived WAL at the point where the copy branched.
+ */
 static void
 restart_archive(struct state *state)
 {
@@ -137,7 +142,7 @@ take(struct state *state, const struct command *command, uint64_t index,
 		return state_ignored(why, "the cluster has changed meanwhile");
 	if (member == NULL || member->leaving)
 		return state_ignored(why, "the node of the copy is no member");
-	/* Else the primary may have been started again. */
+	/* If the job has ended, the primary may have been restarted. */
 	if (lsn_is_known(news->restore.left_end) &&
 	    state_restore_job(state) == NULL && !RULE_OFF("restore-job-runs"))
 		return state_ignored(why, "its job has ended");

@@ -1,13 +1,13 @@
 /*
- * state_watch.c - watched members as agreed: who was seen to be primary, and
- * the steps of an adoption and of its way back.
+ * state_watch.c - applies the commands about observed members: which node was
+ * seen to be primary, and the steps of adopting a member or handing it back.
  *
  *	watched --TAKE--> being adopted --TAKEN--> ready --LEAVE--> leaving
  *	   ^                    | GIVE               | GIVE           | GIVE
- *	   +------GIVEN---- being given back <-------+----------------+
+ *	   +------GIVEN---- being handed back <------+----------------+
  *
- * The primary is the first to be ours and the last to go.  Must never give back
- * a member that a cover names.
+ * The primary is adopted first and handed back last.  A member that is part of
+ * a cover must never be handed back.
  */
 #include "state_internal.h"
 
@@ -49,8 +49,8 @@ state_watched_members(const struct state *state)
 }
 
 /*
- * As at a founding: what was before it the ledger does not know.  An epoch that
- * was only seen makes room for it.
+ * Starts an epoch without a parent, as when a cluster is created.  The new
+ * epoch replaces a preceding epoch that was only observed.
  */
 static void
 begin_epoch(struct state *state, const struct member *primary,
@@ -82,7 +82,7 @@ begin_epoch(struct state *state, const struct member *primary,
 	state->cover_count = 1;
 }
 
-/* ---- what was seen ---- */
+/* ---- observed outages ---- */
 
 static struct outage *
 add_outage(struct state *state, int64_t time_us)
@@ -116,7 +116,10 @@ miss_primary(struct state *state, const struct command *command)
 		memcpy(outage->would, would->name, sizeof(outage->would));
 }
 
-/* By the clocks of two coordinators, perhaps: it is for people alone. */
+/*
+ * Ends the open outage.  Its start and end may come from the clocks of two
+ * coordinators, which is acceptable because the duration is only displayed.
+ */
 static void
 end_outage(struct state *state, const struct member *primary, int64_t time_us)
 {
@@ -159,7 +162,7 @@ state_apply_seen(struct state *state, const struct command *command,
 	return true;
 }
 
-/* ---- to us, and back ---- */
+/* ---- adopting and handing back ---- */
 
 static bool
 is_in_cover(const struct state *state, const struct member *member)
@@ -173,7 +176,10 @@ is_in_cover(const struct state *state, const struct member *member)
 	return false;
 }
 
-/* Those that are being cloned as well: they would be left without a source. */
+/*
+ * Returns true if failoverd manages a standby.  A standby that is being cloned
+ * counts, because it would lose its source.
+ */
 static bool
 has_managed_standby(const struct state *state, const struct member *primary)
 {
@@ -248,7 +254,9 @@ change_member(struct state *state, struct member *member,
 	switch (command->u.handover.change) {
 	case CHANGE_TAKE:
 		member->handover = HANDOVER_TAKE;
-		/* Others may have rewound or replaced its data. */
+		/*
+		 * Another tool may have rewound or replaced the data directory.
+		 */
 		member->incarnation = state->next_incarnation++;
 		member->slot = SLOT_KEPT;
 		if (!leads)
@@ -256,7 +264,10 @@ change_member(struct state *state, struct member *member,
 		end_outage(state, member, command->time_us);
 		begin_epoch(state, member, command->u.handover.timeline, command,
 		    index);
-		/* What was archived meanwhile, nobody here has noted. */
+		/*
+		 * The cluster has no record of files archived while it only
+		 * observed.
+		 */
 		memset(&state->archived, 0, sizeof(state->archived));
 		return;
 	case CHANGE_TAKEN:
@@ -302,7 +313,7 @@ state_apply_handover(struct state *state, const struct command *command,
 	cannot = state_cannot_hand_over(state, member, news->change);
 	if (cannot != NULL)
 		return state_ignored(why, "%s %s", member->name, cannot);
-	/* Why an adoption is taken back stands until the next handover. */
+	/* Keep the reason for a failed adoption until the next handover. */
 	if (news->change != CHANGE_GIVEN || !watch->failed) {
 		watch->failed = news->change == CHANGE_STAY ||
 		    (news->change == CHANGE_GIVE &&
