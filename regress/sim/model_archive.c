@@ -16,12 +16,12 @@
 #define KEPT_BYTES	((uint64_t)8 * MODEL_SEGMENT)
 #define FRESH_BYTES	((uint64_t)4 * MODEL_SEGMENT)
 
-struct file {
+struct model_file {
 	struct wal_range name;
 	uint32_t content;
 };
 
-struct host {
+struct archive_host {
 	uint64_t wal_from;	/* WAL files before this LSN are removed */
 	/* LSN of the slot that keeps unarchived WAL; 0 = no slot */
 	uint64_t slot;
@@ -31,21 +31,21 @@ struct host {
 	bool history_ready;
 	uint64_t ready;
 	/* the file for which archive_command is running */
-	struct file offered;
+	struct model_file offered;
 	/* the run of PostgreSQL that called archive_command */
 	uint64_t offered_life;
 	uint32_t aside_count;
-	struct file aside[ASIDE_MAX];
+	struct model_file aside[ASIDE_MAX];
 	struct {
 		uint64_t number;
 		struct spawn spawn;
-		struct file file;
+		struct model_file file;
 	} push;
 };
 
 struct model_archive model_archive;
-static struct host hosts[NODES_MAX];
-static struct file stored[FILES_MAX];
+static struct archive_host hosts[NODES_MAX];
+static struct model_file stored[FILES_MAX];
 
 void
 model_archive_reset(void)
@@ -64,7 +64,7 @@ segment_of(uint64_t lsn)
 }
 
 /* Returns the disk's WAL segment that starts at from. */
-static struct file
+static struct model_file
 file_at(const struct pg_disk *disk, uint64_t from)
 {
 	const uint64_t to = from + MODEL_SEGMENT;
@@ -73,19 +73,19 @@ file_at(const struct pg_disk *disk, uint64_t from)
 
 	while ((begin = pg_begin_of(disk, timeline)) >= to)
 		timeline = wal_get(wal_at(disk->flushed, begin))->timeline;
-	return (struct file){ { timeline, { from }, { to } },
+	return (struct model_file){ { timeline, { from }, { to } },
 	    wal_at(disk->flushed, to) };
 }
 
-static struct file
+static struct model_file
 history_of(const struct pg_disk *disk, uint32_t timeline)
 {
-	return (struct file){ wal_history(timeline),
+	return (struct model_file){ wal_history(timeline),
 	    (uint32_t)pg_begin_of(disk, timeline) };
 }
 
-static const struct file *
-find(const struct file *files, uint32_t count, struct wal_range name)
+static const struct model_file *
+find(const struct model_file *files, uint32_t count, struct wal_range name)
 {
 	while (count-- > 0)
 		if (wal_range_has(files[count].name, name))
@@ -96,13 +96,13 @@ find(const struct file *files, uint32_t count, struct wal_range name)
 /*
  * Returns a file from pg_wal; its content is 0 if it is missing or incomplete.
  */
-static struct file
+static struct model_file
 in_wal(const struct node *node, const struct archive_lack *lack,
     struct wal_range name)
 {
 	const struct pg_disk *disk = &node->pgdisk;
-	const struct file none = { name, 0 };
-	struct file file;
+	const struct model_file none = { name, 0 };
+	struct model_file file;
 
 	if (!disk->exists || disk->broken || (lack != NULL && lack->exact &&
 	    lsn_is_known(lack->begin) &&
@@ -118,9 +118,9 @@ in_wal(const struct node *node, const struct archive_lack *lack,
 }
 
 static bool
-store(const struct node *node, struct file file)
+store(const struct node *node, struct model_file file)
 {
-	const struct file *there = find(stored, model_archive.pushes,
+	const struct model_file *there = find(stored, model_archive.pushes,
 	    file.name);
 
 	if (model_archive.away || file.content == 0)
@@ -141,7 +141,7 @@ store(const struct node *node, struct file file)
 /* ---- PostgreSQL ---- */
 
 static void
-remove_old_wal(const struct node *node, struct host *host)
+remove_old_wal(const struct node *node, struct archive_host *host)
 {
 	uint64_t keep = segment_of(wal_lsn(node->pgdisk.flushed)) - KEPT_BYTES;
 
@@ -154,7 +154,7 @@ remove_old_wal(const struct node *node, struct host *host)
 }
 
 static void
-is_done(struct host *host)
+is_done(struct archive_host *host)
 {
 	if (host->history_ready)
 		host->history_ready = false;
@@ -163,7 +163,7 @@ is_done(struct host *host)
 }
 
 static void
-end_command(const struct node *node, struct host *host)
+end_command(const struct node *node, struct archive_host *host)
 {
 	const bool stored_it = store(node, host->offered);
 	char name[WAL_NAME_MAX];
@@ -178,12 +178,12 @@ end_command(const struct node *node, struct host *host)
 }
 
 static void
-offer(const struct node *node, struct host *host)
+offer(const struct node *node, struct archive_host *host)
 {
 	const struct pg_disk *disk = &node->pgdisk;
 	char name[WAL_NAME_MAX];
 	enum archive_verdict verdict;
-	struct file file;
+	struct model_file file;
 	bool twice;
 
 	if (!host->gated || !node_agent_runs(node) || (!host->history_ready &&
@@ -205,7 +205,7 @@ offer(const struct node *node, struct host *host)
 }
 
 static void
-run_archiver(const struct node *node, struct host *host)
+run_archiver(const struct node *node, struct archive_host *host)
 {
 	const uint32_t timeline = wal_get(node->pgdisk.flushed)->timeline;
 	const uint64_t begin = pg_begin_of(&node->pgdisk, timeline);
@@ -260,7 +260,7 @@ model_archive_files(const struct node *node, const struct files *files)
 void
 model_archive_replaced(const struct node *node)
 {
-	struct host *host = &hosts[node->index];
+	struct archive_host *host = &hosts[node->index];
 
 	if (!model_archive.on)
 		return;
@@ -280,7 +280,7 @@ model_archive_restored(const struct node *node)
 void
 model_archive_drain(const struct node *node)
 {
-	struct host *host = &hosts[node->index];
+	struct archive_host *host = &hosts[node->index];
 
 	if (!model_archive.on || state_restore_job(sim.truth) == NULL)
 		return;
@@ -292,7 +292,7 @@ model_archive_drain(const struct node *node)
 void
 model_archive_make_slot(const struct node *node, bool wanted)
 {
-	struct host *host = &hosts[node->index];
+	struct archive_host *host = &hosts[node->index];
 	const uint64_t redo = wal_lsn(node->pgdisk.flushed) - KEPT_BYTES;
 
 	if (model_archive.on && (!wanted || host->slot == 0))
@@ -303,7 +303,7 @@ model_archive_make_slot(const struct node *node, bool wanted)
 bool
 model_archive_move_slot(const struct node *node, const char *to)
 {
-	struct host *host = &hosts[node->index];
+	struct archive_host *host = &hosts[node->index];
 	const uint64_t end = wal_lsn(node->pgdisk.flushed);
 	lsn_t lsn;
 
@@ -333,10 +333,10 @@ next_in(struct wal_range run, struct wal_range name, uint64_t end)
 void
 model_archive_keep(const struct node *node, struct unarchived_keep *keep)
 {
-	struct host *host = &hosts[node->index];
+	struct archive_host *host = &hosts[node->index];
 	const struct archive_lack *lack = keep->lacking.list;
 	struct wal_range name = { 0 };
-	struct file file;
+	struct model_file file;
 
 	while (node->pgdisk.exists &&
 	    lack < keep->lacking.list + keep->lacking.count) {
@@ -355,7 +355,7 @@ model_archive_keep(const struct node *node, struct unarchived_keep *keep)
 }
 
 static void
-tidy(struct host *host, const struct archive_lacks *lacking)
+tidy(struct archive_host *host, const struct archive_lacks *lacking)
 {
 	uint32_t i, j, kept = 0;
 	bool wanted;
@@ -375,7 +375,7 @@ static void
 consider(const struct node *node, const struct archive_lack *lack,
     struct wal_range name, struct unarchived_search *search)
 {
-	const struct host *host = &hosts[node->index];
+	const struct archive_host *host = &hosts[node->index];
 	const bool here = in_wal(node, lack, name).content != 0;
 
 	if (archived_is_noted(&search->pushed, name))
@@ -415,7 +415,7 @@ model_archive_search(const struct node *node, struct unarchived_work *work)
 static void
 push_ends(struct sim_event *event)
 {
-	struct host *host = &hosts[event->node->index];
+	struct archive_host *host = &hosts[event->node->index];
 	struct child_result result = { .last_line = "it is away" };
 
 	if (host->push.number != event->a)
@@ -428,8 +428,8 @@ push_ends(struct sim_event *event)
 struct child *
 model_archive_spawn(struct node *node, const struct spawn *spawn)
 {
-	struct host *host = &hosts[node->index];
-	const struct file *aside;
+	struct archive_host *host = &hosts[node->index];
+	const struct model_file *aside;
 	struct wal_range name;
 
 	(void)wal_parse_name(spawn->wal_name, MODEL_SEGMENT, &name);
@@ -449,7 +449,7 @@ model_archive_spawn(struct node *node, const struct spawn *spawn)
 bool
 model_archive_stop(const struct node *node, const struct child *child)
 {
-	struct host *host = &hosts[node->index];
+	struct archive_host *host = &hosts[node->index];
 
 	if (child != (const struct child *)&host->push)
 		return false;
@@ -473,9 +473,9 @@ is_given_up(struct wal_range name)
 }
 
 static bool
-is_lacking(struct file file, bool holes)
+is_lacking(struct model_file file, bool holes)
 {
-	const struct file *there = find(stored, model_archive.pushes,
+	const struct model_file *there = find(stored, model_archive.pushes,
 	    file.name);
 
 	if (there != NULL && there->content == file.content)

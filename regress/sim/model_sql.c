@@ -22,7 +22,7 @@
 #define FLUSH_NS	(21 * MS)
 #define WAITER_EVERY	(5 * MS)
 
-struct answer {
+struct sql_answer {
 	const char *error;
 	int column_count, cell_count;
 	const char *cells[CELLS_MAX];
@@ -35,14 +35,14 @@ struct answer {
 
 /* Adds a cell to the result.  A NULL text is an SQL NULL. */
 static void
-add(struct answer *answer, const char *text)
+add(struct sql_answer *answer, const char *text)
 {
 	answer->cells[answer->cell_count++] = text;
 }
 
 __attribute__((format(printf, 2, 3)))
 static void
-add_format(struct answer *answer, const char *format, ...)
+add_format(struct sql_answer *answer, const char *format, ...)
 {
 	char *text = answer->texts[answer->cell_count];
 	va_list ap;
@@ -54,14 +54,14 @@ add_format(struct answer *answer, const char *format, ...)
 }
 
 static void
-add_bool(struct answer *answer, bool value)
+add_bool(struct sql_answer *answer, bool value)
 {
 	add(answer, value ? "t" : "f");
 }
 
 /* Adds a number, or an SQL NULL for 0. */
 static void
-add_known(struct answer *answer, uint32_t number)
+add_known(struct sql_answer *answer, uint32_t number)
 {
 	if (number == 0)
 		add(answer, NULL);
@@ -71,7 +71,7 @@ add_known(struct answer *answer, uint32_t number)
 
 /* Adds the LSN at which the record ends, or an SQL NULL for record 0. */
 static void
-add_lsn(struct answer *answer, uint32_t record)
+add_lsn(struct sql_answer *answer, uint32_t record)
 {
 	if (record == 0)
 		add(answer, NULL);
@@ -81,7 +81,7 @@ add_lsn(struct answer *answer, uint32_t record)
 }
 
 static void
-add_list(struct answer *answer, struct node *node)
+add_list(struct sql_answer *answer, struct node *node)
 {
 	model_sync_text(node, &node->pg.session_ssn, answer->list,
 	    sizeof(answer->list));
@@ -150,7 +150,7 @@ place_in(const char *array, const struct sender *sender)
 /* ---- statements on a standby ---- */
 
 static void
-read_place(struct node *node, bool resumes, struct answer *answer)
+read_place(struct node *node, bool resumes, struct sql_answer *answer)
 {
 	const struct pg_disk *disk = &node->pgdisk;
 
@@ -169,7 +169,7 @@ read_place(struct node *node, bool resumes, struct answer *answer)
 }
 
 static void
-read_is_open(const struct node *node, struct answer *answer)
+read_is_open(const struct node *node, struct sql_answer *answer)
 {
 	bool open = node->pg.run == PG_OPEN;
 
@@ -186,7 +186,7 @@ read_is_open(const struct node *node, struct answer *answer)
 
 static void
 add_sender(struct node *node, const struct sender *sender, const char *names,
-    struct answer *answer)
+    struct sql_answer *answer)
 {
 	add_list(answer, node);
 	add_lsn(answer, node->pgdisk.flushed);
@@ -203,7 +203,7 @@ add_sender(struct node *node, const struct sender *sender, const char *names,
 }
 
 static void
-read_senders(struct node *node, const char *names, struct answer *answer)
+read_senders(struct node *node, const char *names, struct sql_answer *answer)
 {
 	uint32_t i;
 
@@ -216,7 +216,7 @@ read_senders(struct node *node, const char *names, struct answer *answer)
 }
 
 static void
-read_refusal(struct node *node, const char *names, struct answer *answer)
+read_refusal(struct node *node, const char *names, struct sql_answer *answer)
 {
 	const struct pg *pg = &node->pg;
 	uint32_t i, oldest = 0, streaming = 0;
@@ -236,7 +236,7 @@ read_refusal(struct node *node, const char *names, struct answer *answer)
 }
 
 static void
-read_flushed(const struct node *node, const char *wanted, struct answer *answer)
+read_flushed(const struct node *node, const char *wanted, struct sql_answer *answer)
 {
 	char quoted[SYNC_TEXT_MAX + 2];
 	uint32_t i, flush = 0;
@@ -254,7 +254,7 @@ read_flushed(const struct node *node, const char *wanted, struct answer *answer)
 
 /* Writes a commit that does not wait for any standby. */
 static void
-mark_wal(struct node *node, struct answer *answer)
+mark_wal(struct node *node, struct sql_answer *answer)
 {
 	struct pg *pg = &node->pg;
 
@@ -287,7 +287,7 @@ needs_primary(enum statement_kind kind)
 
 static void
 carry_out(struct node *node, const struct model_statement *statement,
-    struct answer *answer)
+    struct sql_answer *answer)
 {
 	switch (statement->kind) {
 	case SQL_COUNT_SOURCES:
@@ -356,7 +356,7 @@ carry_out(struct node *node, const struct model_statement *statement,
 }
 
 static void
-reply(struct model_statement *statement, const struct answer *answer)
+reply(struct model_statement *statement, const struct sql_answer *answer)
 {
 	int columns = answer->column_count != 0 ? answer->column_count :
 	    answer->cell_count;
@@ -376,7 +376,7 @@ ends(struct sim_event *event)
 	struct node *node = event->node;
 	struct model_statement *statement =
 	    &model_host(node)->statements[event->a];
-	struct answer answer = { 0 };
+	struct sql_answer answer = { 0 };
 
 	if (statement->number != event->b)
 		return;
@@ -458,7 +458,7 @@ void
 model_cancel(struct node *node)
 {
 	struct model_host *host = model_host(node);
-	const struct answer answer = { .error = GIVEN_UP };
+	const struct sql_answer answer = { .error = GIVEN_UP };
 	uint64_t last = host->numbers;
 	uint32_t i;
 

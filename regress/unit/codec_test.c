@@ -11,7 +11,7 @@
 #define IDS_MAX		2
 #define KIND_MAX	3
 
-struct sample {
+struct codec_sample {
 	uint8_t kind;
 	bool flag;
 	uint32_t id_count;
@@ -24,7 +24,7 @@ struct sample {
 };
 
 /* This sample is in read-only memory, so a codec that modifies it crashes. */
-static const struct sample constant = {
+static const struct codec_sample constant = {
 	.kind = KIND_MAX, .flag = true, .id_count = 2, .ids = { 5, 0x607 },
 	.priority = -2, .position = { 8, { 9 } }, .name = "abc"
 };
@@ -37,7 +37,7 @@ static const uint8_t encoded[] = {
 static void
 format_sample(struct codec *codec, void *value)
 {
-	struct sample *sample = value;
+	struct codec_sample *sample = value;
 	uint32_t i, count;
 
 	codec_version(codec, 7);
@@ -54,7 +54,7 @@ format_sample(struct codec *codec, void *value)
 }
 
 static int
-read_sample(const uint8_t *bytes, size_t len, struct sample *sample)
+read_sample(const uint8_t *bytes, size_t len, struct codec_sample *sample)
 {
 	struct reader reader;
 
@@ -66,7 +66,7 @@ read_sample(const uint8_t *bytes, size_t len, struct sample *sample)
 static bool
 is_refused(const uint8_t *bytes, size_t len)
 {
-	struct sample sample;
+	struct codec_sample sample;
 
 	return read_sample(bytes, len, &sample) == -1 && sample.kind == 0 &&
 	    sample.id_count == 0 && sample.ids[0] == 0 && sample.data == NULL;
@@ -76,7 +76,7 @@ static void
 test_both_directions(void)
 {
 	uint8_t memory[sizeof(encoded)];
-	struct sample sample;
+	struct codec_sample sample;
 	struct buf buf;
 
 	buf_init(&buf, memory, sizeof(memory));

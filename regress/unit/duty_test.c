@@ -16,17 +16,17 @@
 static struct duty_facts f;
 
 /* The result of reading a table when no "tried" duty starts anything. */
-struct outcome {
+struct duty_outcome {
 	const struct duty_row *row;
 	uint32_t tried;		/* BIT() of each duty that was tried */
 };
 
 static bool reached[DUTY_ROLE_COUNT][ROWS_MAX];
 
-static struct outcome
+static struct duty_outcome
 turn(enum duty_role role)
 {
-	struct outcome out = { NULL, 0 };
+	struct duty_outcome out = { NULL, 0 };
 
 	for (;;) {
 		out.row = duty_next(role, &f, out.row);
@@ -40,7 +40,7 @@ turn(enum duty_role role)
 static void
 expect(enum duty_role role, enum duty duty, uint32_t tried, const char *name)
 {
-	struct outcome out = turn(role);
+	struct duty_outcome out = turn(role);
 
 	if (!ok(out.row->duty == duty && out.tried == tried, "%s: %s",
 	    duty_role_name(role), name))
@@ -214,7 +214,7 @@ is_done(enum duty duty)
 }
 
 static bool
-is_safe(enum duty_role role, struct outcome out)
+is_safe(enum duty_role role, struct duty_outcome out)
 {
 	enum duty duty = out.row->duty;
 

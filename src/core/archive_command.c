@@ -89,13 +89,13 @@ archive_tested_path(const char *command, char *path, size_t size)
 }
 
 /* A string under construction.  len keeps counting when the buffer is full. */
-struct text {
+struct command_text {
 	char *bytes;
 	size_t len, size;
 };
 
 static void
-put(struct text *text, const char *bytes, size_t len)
+put(struct command_text *text, const char *bytes, size_t len)
 {
 	if (text->len + len < text->size) {
 		memcpy(text->bytes + text->len, bytes, len);
@@ -108,7 +108,7 @@ bool
 archive_fill_in(const char *command, const char *path, const char *name,
     char *filled, size_t size)
 {
-	struct text text = { filled, 0, size };
+	struct command_text text = { filled, 0, size };
 
 	filled[0] = '\0';
 	for (; *command != '\0'; command++) {
@@ -130,7 +130,7 @@ archive_fill_in(const char *command, const char *path, const char *name,
  * does not expand it, unless the word is the user's command.
  */
 static void
-put_word(struct text *text, const char *word, bool is_command)
+put_word(struct command_text *text, const char *word, bool is_command)
 {
 	put(text, "'", 1);
 	for (; *word != '\0'; word++) {
@@ -149,7 +149,7 @@ archive_with_run_dir(const char *command, const char *run_dir, char *line,
 {
 	static const char before[] = REPOSITORY_VARIABLE "=";
 	static const char after[] = "/" REPOSITORY_DIRECTORY "; ";
-	struct text text = { line, 0, size };
+	struct command_text text = { line, 0, size };
 
 	line[0] = '\0';
 	if (strstr(command, "$" REPOSITORY_VARIABLE) != NULL) {
@@ -166,7 +166,7 @@ archive_behind_gate(const char *program, const char *socket_path,
     const char *command, char *line, size_t size)
 {
 	static const char arguments[] = " -g %p %f ";
-	struct text text = { line, 0, size };
+	struct command_text text = { line, 0, size };
 
 	line[0] = '\0';
 	put_word(&text, program, false);

@@ -10,12 +10,12 @@
 /* fractions of a unit are truncated to millionths */
 #define FRACTION_MAX	1000000
 
-struct unit {
+struct typed_unit {
 	const char *name;
 	int64_t factor;
 };
 
-static const struct unit sizes[] = {
+static const struct typed_unit sizes[] = {
 	{ "b", 1 }, { "byte", 1 }, { "bytes", 1 },
 	{ "k", INT64_C(1) << 10 }, { "kb", INT64_C(1) << 10 },
 	{ "kib", INT64_C(1) << 10 },
@@ -27,7 +27,7 @@ static const struct unit sizes[] = {
 	{ "tib", INT64_C(1) << 40 }, { NULL, 0 }
 };
 
-static const struct unit times[] = {
+static const struct typed_unit times[] = {
 	{ "ms", 1 }, { "msec", 1 }, { "millisecond", 1 },
 	{ "milliseconds", 1 },
 	{ "s", 1000 }, { "sec", 1000 }, { "secs", 1000 },
@@ -71,7 +71,7 @@ trimmed(const char *text)
 
 /* Skips the unit at *text and returns its factor, or 0 for an unknown unit. */
 static int64_t
-read_unit(const struct unit *units, const char **text, int64_t plain)
+read_unit(const struct typed_unit *units, const char **text, int64_t plain)
 {
 	const char *start = *text, *end = start;
 	size_t len;
@@ -119,7 +119,7 @@ read_digits(const char **text, int64_t *whole, int64_t *fraction)
 
 /* Parses one number with its unit at *text, and adds its value to *sum. */
 static int
-read_part(const struct unit *units, const char **text, int64_t plain,
+read_part(const struct typed_unit *units, const char **text, int64_t plain,
     int64_t *sum, int64_t *factor)
 {
 	int64_t whole, fraction;

@@ -85,7 +85,7 @@ copies_count(const struct state *state, const struct view *view,
 
 /* Returns true if the node's data could still be started during a rewind. */
 static bool
-stays_whole(const struct report *report)
+stays_usable(const struct report *report)
 {
 	return (report->more.copy == COPY_WHOLE ||
 	    report->more.copy == COPY_KEPT) && !RULE_OFF("rewound-whole");
@@ -111,7 +111,7 @@ is_overwritten(const struct state *state, const struct member *member,
 		    hearing->unhealthy_since) <
 		    state->settings.clone_timeout_ms);
 	return report->plan == REJOIN_REWIND &&
-	    report->pg_state != PG_RUNNING && !stays_whole(report) &&
+	    report->pg_state != PG_RUNNING && !stays_usable(report) &&
 	    !state_counts_on(state, member->id, member->incarnation);
 }
 
@@ -184,7 +184,7 @@ comes_first(const struct state *state, const struct hearing *other,
  * Every running member reports within `detect` of an election.
  */
 static bool
-may_be_heard_yet(const struct state *state, const struct view *view,
+may_still_report(const struct state *state, const struct view *view,
     const struct member *member, monotime_t now)
 {
 	return member->has_data && member->phase == MEMBER_READY &&
@@ -201,7 +201,7 @@ waits_for(const struct state *state, const struct view *view,
 	const struct hearing *hearing = view_of(view, member->id);
 	const struct hearing *others = view_of(view, other->id);
 
-	if (may_be_heard_yet(state, view, other, now)) {
+	if (may_still_report(state, view, other, now)) {
 		snprintf(text, COPIES_TEXT_MAX, "%s has yet to be heard",
 		    other->name);
 		return true;
@@ -252,7 +252,7 @@ copies_hold_rewind(const struct state *state, const struct view *view,
 	const struct hearing *hearing = view_of(view, member->id);
 
 	text[0] = '\0';
-	return hearing != NULL && stays_whole(&hearing->report) ? text :
+	return hearing != NULL && stays_usable(&hearing->report) ? text :
 	    hold(state, view, member, now, text);
 }
 

@@ -27,7 +27,7 @@ has_passed(const struct facts *f, int64_t since_us, int64_t for_us)
  * Returns the archive part of the member's report, or NULL if it is not fresh.
  */
 static const struct report_archive *
-heard_of(const struct facts *f, const struct member *member)
+archive_report_of(const struct facts *f, const struct member *member)
 {
 	const struct hearing *hearing = view_of(f->in->view, member->id);
 
@@ -39,24 +39,24 @@ heard_of(const struct facts *f, const struct member *member)
 /* ---- recording archived files ---- */
 
 static void
-add_news(const struct state *state, const struct report_archive *heard,
-    struct archive_notes *news)
+add_notes(const struct state *state, const struct report_archive *reported,
+    struct archive_notes *fresh)
 {
-	const struct archive_notes *notes = &heard->notes;
+	const struct archive_notes *notes = &reported->notes;
 	uint32_t i;
 
-	for (i = 0; i < notes->count && news->count < ARCHIVE_NOTES_MAX; i++) {
+	for (i = 0; i < notes->count && fresh->count < ARCHIVE_NOTES_MAX; i++) {
 		if (!state_takes_note(&state->archived, notes->segment_bytes,
 		    notes->list[i].wal))
 			continue;
-		news->list[news->count++] = notes->list[i];
+		fresh->list[fresh->count++] = notes->list[i];
 		if (!wal_is_history(notes->list[i].wal))
-			news->segment_bytes = notes->segment_bytes;
+			fresh->segment_bytes = notes->segment_bytes;
 	}
 	if (state->archived.trial == TRIAL_NOT_YET &&
 	    notes->trial != TRIAL_NOT_YET &&
-	    heard->command == archived_command_mark(state))
-		news->trial = notes->trial;
+	    reported->command == archived_command_mark(state))
+		fresh->trial = notes->trial;
 }
 
 /*
@@ -64,50 +64,50 @@ add_news(const struct state *state, const struct report_archive *heard,
  * because a busy primary always has new files and would fill the command.
  */
 static bool
-find_news(const struct facts *f, struct archive_notes *news)
+collect_notes(const struct facts *f, struct archive_notes *fresh)
 {
-	const struct report_archive *heard, *primary = NULL;
+	const struct report_archive *reported, *primary = NULL;
 	uint32_t i;
 
-	memset(news, 0, sizeof(*news));
+	memset(fresh, 0, sizeof(*fresh));
 	for (i = 0; i < f->state->member_count; i++) {
-		heard = heard_of(f, &f->state->members[i]);
+		reported = archive_report_of(f, &f->state->members[i]);
 		if (f->state->members[i].id == f->reign->primary_id)
-			primary = heard;
-		else if (heard != NULL)
-			add_news(f->state, heard, news);
+			primary = reported;
+		else if (reported != NULL)
+			add_notes(f->state, reported, fresh);
 	}
 	if (primary != NULL)
-		add_news(f->state, primary, news);
-	return news->count > 0 || news->trial != TRIAL_NOT_YET;
+		add_notes(f->state, primary, fresh);
+	return fresh->count > 0 || fresh->trial != TRIAL_NOT_YET;
 }
 
 static bool
 want_noted(const struct facts *f, struct decision *d,
-    const struct archive_notes *news)
+    const struct archive_notes *fresh)
 {
 	char name[WAL_NAME_MAX];
 	uint32_t i;
 
 	decide_command(f, d, CMD_ARCHIVED, "%s", "");
-	for (i = 0; i < news->count; i++)
-		if (news->list[i].lost)
+	for (i = 0; i < fresh->count; i++)
+		if (fresh->list[i].lost)
 			decide_command(f, d, CMD_ARCHIVED, "archive_command "
 			    "refuses %s, and is not asked again: see whether "
 			    "the archive has it already", wal_name(
-			    news->list[i].wal, news->segment_bytes, name));
+			    fresh->list[i].wal, fresh->segment_bytes, name));
 	d->command.based_on = 0;
-	d->command.u.archived = *news;
+	d->command.u.archived = *fresh;
 	return true;
 }
 
 /* ---- choosing the node that pushes ---- */
 
 static bool
-offers(const struct report_archive *heard, const struct archived *archived)
+offers(const struct report_archive *reported, const struct archived *archived)
 {
-	return heard != NULL && heard->offer.timeline != 0 &&
-	    !archived_knows(archived, heard->offer);
+	return reported != NULL && reported->offer.timeline != 0 &&
+	    !archived_knows(archived, reported->offer);
 }
 
 /*
@@ -117,19 +117,19 @@ offers(const struct report_archive *heard, const struct archived *archived)
 static uint32_t
 best_pusher(const struct facts *f)
 {
-	const struct report_archive *heard, *best = NULL;
+	const struct report_archive *reported, *best = NULL;
 	const struct member *member;
 	uint32_t i, id = 0;
 
 	for (i = 0; i < f->state->member_count; i++) {
 		member = &f->state->members[i];
-		heard = heard_of(f, member);
-		if (!offers(heard, &f->state->archived))
+		reported = archive_report_of(f, member);
+		if (!offers(reported, &f->state->archived))
 			continue;
 		if (member->id == f->reign->primary_id)
 			return member->id;
-		if (best == NULL || wal_is_before(heard->offer, best->offer)) {
-			best = heard;
+		if (best == NULL || wal_is_before(reported->offer, best->offer)) {
+			best = reported;
 			id = member->id;
 		}
 	}
@@ -150,7 +150,7 @@ pusher_after(const struct facts *f, const struct member *pusher)
 
 	for (i = 1; i < state->member_count; i++) {
 		member = &state->members[(first + i) % state->member_count];
-		if (offers(heard_of(f, member), &state->archived))
+		if (offers(archive_report_of(f, member), &state->archived))
 			return member->id;
 	}
 	return pusher->id;
@@ -162,13 +162,13 @@ choose_pusher(const struct facts *f, uint64_t mark)
 	const struct archived *archived = &f->state->archived;
 	const struct member *pusher = state_member(f->state,
 	    archived->pusher_id);
-	const struct report_archive *heard = pusher != NULL ?
-	    heard_of(f, pusher) : NULL;
+	const struct report_archive *reported = pusher != NULL ?
+	    archive_report_of(f, pusher) : NULL;
 
-	if (heard == NULL ||
-	    (heard->looked_for == mark && !offers(heard, archived)))
+	if (reported == NULL ||
+	    (reported->looked_for == mark && !offers(reported, archived)))
 		return best_pusher(f);
-	return heard->push_error[0] != '\0' && has_passed(f,
+	return reported->push_error[0] != '\0' && has_passed(f,
 	    archived->pusher_us, TRY_OTHER_US) ? pusher_after(f, pusher) :
 	    pusher->id;
 }
@@ -184,7 +184,7 @@ find_lost(const struct facts *f, const struct archive_lacks *overdue)
 {
 	const uint64_t mark = archived_mark(overdue);
 	struct wal_range lost = overdue->list[0].wal;
-	const struct report_archive *heard;
+	const struct report_archive *reported;
 	const struct member *member;
 	uint32_t i;
 
@@ -192,13 +192,13 @@ find_lost(const struct facts *f, const struct archive_lacks *overdue)
 		member = &f->state->members[i];
 		if (!member->has_data || member->phase != MEMBER_READY)
 			continue;
-		heard = heard_of(f, member);
-		if (heard == NULL && RULE_OFF("archive-lost-to-all"))
+		reported = archive_report_of(f, member);
+		if (reported == NULL && RULE_OFF("archive-lost-to-all"))
 			continue;
-		if (heard == NULL || heard->looked_for != mark)
+		if (reported == NULL || reported->looked_for != mark)
 			lost.to = lost.from;
-		else if (wal_range_has(lost, heard->offer))
-			lost.to = heard->offer.from;
+		else if (wal_range_has(lost, reported->offer))
+			lost.to = reported->offer.from;
 	}
 	return lost;
 }
@@ -232,16 +232,16 @@ decide_archive(const struct facts *f, struct decision *d, struct trace *trace)
 {
 	const struct state *state = f->state;
 	struct archive_lacks overdue;
-	struct archive_notes news;
+	struct archive_notes fresh;
 	struct wal_range lost;
 	uint32_t id;
 
 	if (!archived_is_kept(state))
 		return false;
-	if (find_news(f, &news))
+	if (collect_notes(f, &fresh))
 		return (has_passed(f, state->archived.noted_us, NOTE_EVERY_US) ||
 		    state_restore_job(state) != NULL) &&
-		    want_noted(f, d, &news);
+		    want_noted(f, d, &fresh);
 	archived_overdue(state, &overdue);
 	if (overdue.count == 0)
 		return false;

@@ -16,7 +16,7 @@
 /* first retry delay; quadrupled after each failure */
 #define RETRY_US	INT64_C(2000000)
 #define RETRY_STEPS	5U
-#define WALK_US		INT64_C(3600000000)
+#define VERIFY_US		INT64_C(3600000000)
 
 static bool
 is_over(int64_t now_us, int64_t since_us, int64_t for_us)
@@ -26,7 +26,7 @@ is_over(int64_t now_us, int64_t since_us, int64_t for_us)
 }
 
 static bool
-is_heard(const struct facts *f, uint32_t member_id)
+is_reporting(const struct facts *f, uint32_t member_id)
 {
 	return liveness_of(f->state, f->in->view, member_id, f->in->now) ==
 	    LIVENESS_FRESH;
@@ -43,7 +43,7 @@ is_fit(const struct facts *f, const struct member *member)
 	    !member->leaving && member->maintenance_us == 0 &&
 	    member->apply_delay_ms == 0 && member->reclone == 0 &&
 	    !member->lagging && member->id != f->reign->primary_id &&
-	    is_heard(f, member->id) && hearing->report.receiver_streaming &&
+	    is_reporting(f, member->id) && hearing->report.receiver_streaming &&
 	    !damage_is_reported(&hearing->report) &&
 	    hearing->report.timeline == f->reign->timeline &&
 	    hearing->report.replay_paused == REPLAY_GOES_ON;
@@ -123,7 +123,7 @@ choose_source(const struct facts *f, const struct repository *repository,
 /* ---- which job is due ---- */
 
 static bool
-has_come(const struct facts *f, struct schedule schedule, int64_t last_us)
+is_due_since(const struct facts *f, struct schedule schedule, int64_t last_us)
 {
 	return schedule_last_us(schedule, f->in->time_us, f->in->zone_s) >
 	    last_us;
@@ -167,10 +167,10 @@ due_backup(const struct facts *f, const struct repository *repository)
 	    RETRY_US * (int64_t)(1U << 2 * steps)))
 		return CHORE_NONE;
 	if (wants(repository, CHORE_FULL) || repository->full_us == 0 ||
-	    has_come(f, repository->spec.full, repository->full_us))
+	    is_due_since(f, repository->spec.full, repository->full_us))
 		return CHORE_FULL;
 	return wants(repository, CHORE_INCREMENTAL) ||
-	    has_come(f, repository->spec.incremental, last->good_us) ||
+	    is_due_since(f, repository->spec.incremental, last->good_us) ||
 	    has_new_hole(&f->state->archived, last->good_us) ?
 	    CHORE_INCREMENTAL : CHORE_NONE;
 }
@@ -216,7 +216,7 @@ test_is_due(const struct facts *f, const struct repository *repository)
 	if (is_running(f->state, CHORE_TEST) ||
 	    f->state->restore.step == RESTORE_MAKING)
 		return false;
-	if (wants(repository, CHORE_TEST) || has_come(f, repository->spec.test,
+	if (wants(repository, CHORE_TEST) || is_due_since(f, repository->spec.test,
 	    later(test->ended_us, repository->set_us)))
 		return true;
 	/* After a test has run out of disk space, try each other node once. */
@@ -228,7 +228,7 @@ test_is_due(const struct facts *f, const struct repository *repository)
 }
 
 static enum chore
-due_chore(const struct facts *f, const struct repository *repository)
+due_job(const struct facts *f, const struct repository *repository)
 {
 	const enum chore backup = due_backup(f, repository);
 
@@ -245,24 +245,24 @@ due_chore(const struct facts *f, const struct repository *repository)
 	if (test_is_due(f, repository))
 		return CHORE_TEST;
 	return wants(repository, CHORE_WALK) || is_over(f->in->time_us,
-	    later(repository->walk.ended_us, repository->set_us), WALK_US) ?
+	    later(repository->walk.ended_us, repository->set_us), VERIFY_US) ?
 	    CHORE_WALK : CHORE_NONE;
 }
 
 static bool
-begin_chore(const struct facts *f, struct decision *d, unsigned number,
+start_job(const struct facts *f, struct decision *d, unsigned number,
     struct trace *trace)
 {
 	const struct repository *repository = &f->state->repositories[number];
 	const enum chore chore = decide_primary_serves(f) ?
-	    due_chore(f, repository) : CHORE_NONE;
+	    due_job(f, repository) : CHORE_NONE;
 	const struct member *keeper;
 	struct chore_run run = { .chore = (uint8_t)chore };
 
 	if (chore == CHORE_NONE)
 		return false;
 	keeper = repository_keeper(f->state, number);
-	if (keeper != NULL && !is_heard(f, keeper->id))
+	if (keeper != NULL && !is_reporting(f, keeper->id))
 		return false;
 	run.source_id = choose_source(f, repository, chore);
 	if (run.source_id == 0)
@@ -310,7 +310,7 @@ displaces_test(const struct facts *f, const struct repository *repository)
 }
 
 static bool
-watch_chore(const struct facts *f, struct decision *d, unsigned number)
+check_running_job(const struct facts *f, struct decision *d, unsigned number)
 {
 	const struct chore_run *run = &f->state->repositories[number].run;
 	const uint32_t gone = is_gone(f, run->runner_id) ? run->runner_id :
@@ -337,10 +337,10 @@ decide_backup(const struct facts *f, struct decision *d, struct trace *trace)
 
 	for (i = 0; repository_is_set(f->state, i); i++) {
 		if (f->state->repositories[i].run.chore != CHORE_NONE) {
-			if (watch_chore(f, d, i))
+			if (check_running_job(f, d, i))
 				return true;
 		} else if (f->restart == NULL && (f->job == NULL ||
-		    f->job->kind == JOB_CLONE) && begin_chore(f, d, i, trace))
+		    f->job->kind == JOB_CLONE) && start_job(f, d, i, trace))
 			return true;
 	}
 	return false;

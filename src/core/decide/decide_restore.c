@@ -17,13 +17,13 @@ static struct restore_news *
 propose(const struct facts *f, struct decision *d, enum restore_change change,
     const char *text)
 {
-	struct restore_news *news = &d->command.u.restore;
+	struct restore_news *update = &d->command.u.restore;
 
 	decide_command(f, d, CMD_RESTORE, "%s", text);
-	news->change = (uint8_t)change;
-	news->restore.timeline = f->state->restore.timeline;
-	shorten_copy(news->restore.text, sizeof(news->restore.text), text);
-	return news;
+	update->change = (uint8_t)change;
+	update->restore.timeline = f->state->restore.timeline;
+	shorten_copy(update->restore.text, sizeof(update->restore.text), text);
+	return update;
 }
 
 static bool
@@ -92,7 +92,7 @@ stop(const struct facts *f, struct decision *d, struct trace *trace)
 	const struct restore *restore = &f->state->restore;
 	const uint8_t result = decide_step_result(f, f->job,
 	    f->reign->primary_id);
-	struct restore_news *news;
+	struct restore_news *update;
 	lsn_t end;
 
 	if (result == ORDER_FAILED)
@@ -109,11 +109,11 @@ stop(const struct facts *f, struct decision *d, struct trace *trace)
 		return give_up(f, d, "the node of the copy is not heard");
 	trace_add(trace, "the primary has stopped, the archive has all its "
 	    "commits -> the copy takes the place of the database");
-	news = propose(f, d, RESTORE_TAKE, "the cluster goes on from the "
+	update = propose(f, d, RESTORE_TAKE, "the cluster goes on from the "
 	    "restored copy, by order of the operator");
-	news->restore.left_end = end;
-	news->stop_ms = decide_stopping_ms(f);
-	news->lost_bytes = end.value > restore->fork.value ?
+	update->restore.left_end = end;
+	update->stop_ms = decide_stopping_ms(f);
+	update->lost_bytes = end.value > restore->fork.value ?
 	    end.value - restore->fork.value : BYTES_UNKNOWN;
 	return true;
 }

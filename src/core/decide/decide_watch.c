@@ -14,7 +14,7 @@
 
 /* Makes every standby synchronous that would be so under failoverd. */
 static void
-imagine_list(struct state *state, const struct view *view)
+assume_sync_list(struct state *state, const struct view *view)
 {
 	const struct reign *reign = state_reign(state);
 	struct sync_list *list = &state->sync;
@@ -53,7 +53,7 @@ decide_as_if_adopted(const struct decide_input *input, struct trace *trace)
 	for (i = 0; i < state.member_count; i++)
 		if (state.members[i].phase == MEMBER_WATCHED)
 			state.members[i].phase = MEMBER_READY;
-	imagine_list(&state, input->view);
+	assume_sync_list(&state, input->view);
 	imagined.state = &state;
 	trace_add(trace, "as if every node were adopted:");
 	return decide_dry_run(&imagined, 0, false, trace);
@@ -168,7 +168,7 @@ find_primary(const struct facts *f)
  * port answers, and a standby streams from it.
  */
 static bool
-is_back_unheard(const struct facts *f)
+is_back_without_agent(const struct facts *f)
 {
 	const struct hearing *hearing;
 	uint32_t i;
@@ -190,23 +190,23 @@ decide_seen(const struct facts *f, struct decision *d, struct trace *trace)
 {
 	const struct hearing *found = find_primary(f);
 	bool missed = state_open_outage(f->state) != NULL;
-	struct seen_news news = { .member_id = f->reign->primary_id,
+	struct seen_news seen = { .member_id = f->reign->primary_id,
 		.timeline = f->reign->timeline };
 
 	if (state_handed_over(f->state) != NULL ||
-	    (found == NULL && !(missed && is_back_unheard(f))))
+	    (found == NULL && !(missed && is_back_without_agent(f))))
 		return false;
 	if (found != NULL) {
-		news.member_id = found->member_id;
-		news.timeline = found->report.timeline;
+		seen.member_id = found->member_id;
+		seen.timeline = found->report.timeline;
 	}
-	if (!missed && news.member_id == f->reign->primary_id &&
-	    news.timeline == f->reign->timeline)
+	if (!missed && seen.member_id == f->reign->primary_id &&
+	    seen.timeline == f->reign->timeline)
 		return false;
 	trace_add(trace, "%s is read-write on timeline %u -> noted",
-	    state_name(news.member_id, f->state), news.timeline);
+	    state_name(seen.member_id, f->state), seen.timeline);
 	decide_command(f, d, CMD_SEEN, "observed: %s is primary, on timeline %u",
-	    state_name(news.member_id, f->state), news.timeline);
-	d->command.u.seen = news;
+	    state_name(seen.member_id, f->state), seen.timeline);
+	d->command.u.seen = seen;
 	return true;
 }

@@ -86,7 +86,7 @@ is_free(const struct state *state, const struct member *member,
  * every node with data, including the node to be adopted.
  */
 static bool
-lets_take(const struct decide_input *in, const struct member *other,
+permits_adoption(const struct decide_input *in, const struct member *other,
     bool managers_end, struct hindrance *h)
 {
 	const struct hearing *hearing = view_of(in->view, other->id);
@@ -177,7 +177,7 @@ handover_may_take(const struct decide_input *in, const struct member *member,
 		    reign->name, "%s is not the primary, which is adopted before "
 		    "its standbys", member->name);
 	for (i = 0; i < state->member_count; i++)
-		if (state->members[i].has_data && !lets_take(in,
+		if (state->members[i].has_data && !permits_adoption(in,
 		    &state->members[i], managers_end, h))
 			return false;
 	if (!(leads ? is_the_primary(in, member, h) : is_a_standby(in, member,

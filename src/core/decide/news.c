@@ -24,7 +24,7 @@
 #define WAL_CONFLICTS	"its WAL conflicts with the cluster's and may hold " \
 	"acknowledged commits; its data directory is left as it is"
 
-struct heard {
+struct report_context {
 	const struct state *state;
 	const struct report *report;
 	/* the member's previous report; NULL if there is none */
@@ -33,14 +33,14 @@ struct heard {
 };
 
 static void
-name_node(const struct heard *h, const char *what, char *text, size_t size)
+name_node(const struct report_context *h, const char *what, char *text, size_t size)
 {
 	snprintf(text, size, "%s: %.*s", state_name(h->report->member_id,
 	    h->state), WHAT_MAX, what);
 }
 
 static bool
-is_told(const struct heard *h, const char *what, int64_t since_us)
+is_recorded(const struct report_context *h, const char *what, int64_t since_us)
 {
 	char text[TEXT_MAX_LEN + 1];
 	uint32_t i;
@@ -58,7 +58,7 @@ is_told(const struct heard *h, const char *what, int64_t since_us)
  * the events of that time have already been discarded, assumes that one did.
  */
 static bool
-is_missing(const struct heard *h, const char *what, int64_t at_us)
+is_missing(const struct report_context *h, const char *what, int64_t at_us)
 {
 	const struct state *state = h->state;
 	const int64_t since_us = at_us < INT64_MIN + NEWS_CLOCKS_APART_US ?
@@ -67,7 +67,7 @@ is_missing(const struct heard *h, const char *what, int64_t at_us)
 	if (state->event_count == EVENTS_MAX &&
 	    state->events[state->event_first].time_us > since_us)
 		return false;
-	return !is_told(h, what, since_us);
+	return !is_recorded(h, what, since_us);
 }
 
 /*
@@ -75,7 +75,7 @@ is_missing(const struct heard *h, const char *what, int64_t at_us)
  * counts from 0, so its count is new even if it equals the previous one.
  */
 static bool
-has_risen(const struct heard *h, uint32_t before, uint32_t now)
+has_risen(const struct report_context *h, uint32_t before, uint32_t now)
 {
 	return before != now ||
 	    h->before->agent_start_ns != h->report->agent_start_ns;
@@ -84,24 +84,24 @@ has_risen(const struct heard *h, uint32_t before, uint32_t now)
 /* ---- conditions; each writes its event's text to what[WHAT_MAX + 1] ---- */
 
 static bool
-say(char *what, const char *words)
+set_text(char *what, const char *words)
 {
 	snprintf(what, WHAT_MAX + 1, "%.*s", WHAT_MAX, words);
 	return true;
 }
 
 static bool
-stray_killed(const struct heard *h, char *what)
+stray_killed(const struct report_context *h, char *what)
 {
 	const int64_t at_us = h->report->more.counted.strays_us;
 
 	if (h->report->strays == 0)
 		return false;
-	say(what, STRAY_KILLED);
+	set_text(what, STRAY_KILLED);
 	if (h->before != NULL)
 		return has_risen(h, h->before->strays, h->report->strays);
 	return at_us != 0 ? is_missing(h, what, at_us) :
-	    !is_told(h, what, h->wall_us - NEWS_TOLD_US);
+	    !is_recorded(h, what, h->wall_us - NEWS_TOLD_US);
 }
 
 /*
@@ -109,22 +109,22 @@ stray_killed(const struct heard *h, char *what)
  * first report.
  */
 static bool
-taken_back(const struct heard *h, char *what)
+taken_back(const struct report_context *h, char *what)
 {
 	const int64_t at_us = h->report->more.counted.taken_back_us;
 
 	if (h->report->taken_back == 0)
 		return false;
-	say(what, TAKEN_BACK);
+	set_text(what, TAKEN_BACK);
 	if (h->before != NULL)
 		return has_risen(h, h->before->taken_back,
 		    h->report->taken_back);
 	return at_us != 0 ? is_missing(h, what, at_us) :
-	    !is_told(h, what, INT64_MIN);
+	    !is_recorded(h, what, INT64_MIN);
 }
 
 static bool
-diverged(const struct heard *h, char *what)
+diverged(const struct report_context *h, char *what)
 {
 	const struct report *report = h->report;
 	const int64_t at_us = report->more.counted.divergences_us;
@@ -145,27 +145,27 @@ diverged(const struct heard *h, char *what)
 }
 
 static bool
-wal_fault_found(const struct heard *h, char *what)
+wal_fault_found(const struct report_context *h, char *what)
 {
 	const uint8_t fault = h->report->more.wal_state.fault;
 	const char *words = fault == WAL_FAULT_CONFLICT ? WAL_CONFLICTS :
 	    WAL_WENT_BACK;
 
 	if (fault == WAL_FAULT_NONE || (h->before == NULL ?
-	    is_told(h, words, h->wall_us - NEWS_TOLD_US) :
+	    is_recorded(h, words, h->wall_us - NEWS_TOLD_US) :
 	    h->before->more.wal_state.fault == fault))
 		return false;
-	return say(what, words);
+	return set_text(what, words);
 }
 
 static bool
-hba_changed(const struct heard *h, char *what)
+hba_changed(const struct report_context *h, char *what)
 {
 	const char *error = h->report->hba_error;
 
 	if (h->before == NULL || strcmp(error, h->before->hba_error) == 0)
 		return false;
-	return say(what, error[0] != '\0' ? error :
+	return set_text(what, error[0] != '\0' ? error :
 	    "pg_hba.conf is right again, and in force");
 }
 
@@ -174,7 +174,7 @@ hba_changed(const struct heard *h, char *what)
  * to normal.  Directories on the same disk share one event.
  */
 static bool
-disk_changed(const struct heard *h, enum space_kind kind, char *what)
+disk_changed(const struct report_context *h, enum space_kind kind, char *what)
 {
 	const struct space *space = &h->report->space[kind];
 	uint8_t was;
@@ -192,7 +192,7 @@ disk_changed(const struct heard *h, enum space_kind kind, char *what)
 
 #define X(symbol, name, words)						\
 	static bool							\
-	disk_##symbol(const struct heard *h, char *what)		\
+	disk_##symbol(const struct report_context *h, char *what)		\
 	{								\
 		return disk_changed(h, symbol, what);			\
 	}
@@ -202,7 +202,7 @@ SPACE_LIST(X)
 /* ---- the table ---- */
 
 static const struct {
-	bool (*holds)(const struct heard *h, char *what);
+	bool (*holds)(const struct report_context *h, char *what);
 	const char *fact;
 } rows[] = {
 	{ stray_killed, "it has killed a PostgreSQL that had no guard" },
@@ -223,7 +223,7 @@ news_of_report(const struct state *state, const struct view *view,
     const struct report *report, int64_t wall_us, struct news *news)
 {
 	const struct hearing *hearing = view_of(view, report->member_id);
-	const struct heard heard = { .state = state, .report = report,
+	const struct report_context context = { .state = state, .report = report,
 	    .before = hearing != NULL ? &hearing->report : NULL,
 	    .wall_us = wall_us };
 	char what[WHAT_MAX + 1];
@@ -231,8 +231,8 @@ news_of_report(const struct state *state, const struct view *view,
 
 	news->count = 0;
 	for (i = 0; i < ROW_COUNT; i++)
-		if (rows[i].holds(&heard, what))
-			name_node(&heard, what, news->texts[news->count++],
+		if (rows[i].holds(&context, what))
+			name_node(&context, what, news->texts[news->count++],
 			    sizeof(news->texts[0]));
 }
 

@@ -22,7 +22,7 @@ primary_health_reported(const struct report *report, uint64_t epoch)
  * failover then starts and status must not show a healthy primary.
  */
 static bool
-is_unheard(const struct state *state, const struct view *view, monotime_t now)
+is_not_reporting(const struct state *state, const struct view *view, monotime_t now)
 {
 	enum liveness liveness = liveness_of(state, view,
 	    state_reign(state)->primary_id, now);
@@ -46,7 +46,7 @@ primary_health(const struct state *state, const struct view *view,
 		return PRIMARY_NONE;
 	if (state_phase(state) == REIGN_PROMOTING)
 		return PRIMARY_PROMOTING;
-	if (is_unheard(state, view, now))
+	if (is_not_reporting(state, view, now))
 		return PRIMARY_UNHEARD;
 	report = &view_of(view, reign->primary_id)->report;
 	health = primary_health_reported(report, reign->epoch);

@@ -14,7 +14,7 @@
 /* ---- on each agent ---- */
 
 static struct reach_look *
-look_of(struct reach_log *log, uint32_t member_id)
+probe_of(struct reach_log *log, uint32_t member_id)
 {
 	uint32_t i;
 
@@ -25,11 +25,11 @@ look_of(struct reach_log *log, uint32_t member_id)
 }
 
 static struct reach_look *
-begin_look(struct reach_log *log, uint32_t member_id)
+add_probe(struct reach_log *log, uint32_t member_id)
 {
-	struct reach_look *look = look_of(log, member_id);
+	struct reach_look *look = probe_of(log, member_id);
 
-	if (look != NULL || (look = look_of(log, 0)) == NULL)
+	if (look != NULL || (look = probe_of(log, 0)) == NULL)
 		return look;
 	memset(look, 0, sizeof(*look));
 	look->member_id = member_id;
@@ -94,7 +94,7 @@ reach_next(struct reach_log *log, const struct state *state, uint32_t self)
 		    member->phase != MEMBER_READY ||
 		    member->pg_address[0] == '\0')
 			continue;
-		look = begin_look(log, member->id);
+		look = add_probe(log, member->id);
 		if (look != NULL && (best == NULL || is_sooner(log, look, best)))
 			best = look;
 	}
@@ -105,7 +105,7 @@ bool
 reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
     bool calm, monotime_t now)
 {
-	struct reach_look *look = look_of(log, member_id);
+	struct reach_look *look = probe_of(log, member_id);
 	uint8_t before;
 
 	if (look == NULL || member_id == 0)
@@ -173,7 +173,7 @@ reach_from(const struct report *report, uint32_t member_id)
  * and lists them in names: "n1, n3".
  */
 static uint32_t
-say_so(const struct state *state, const struct view *view, monotime_t now,
+count_results(const struct state *state, const struct view *view, monotime_t now,
     uint32_t member_id, uint8_t reach, char *names, size_t size)
 {
 	const struct hearing *hearing;
@@ -203,8 +203,8 @@ bool
 reach_port_answers(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now)
 {
-	return say_so(state, view, now, member_id, REACH_ANSWERS, NULL, 0) >
-	    0 || say_so(state, view, now, member_id, REACH_NOT, NULL, 0) == 0;
+	return count_results(state, view, now, member_id, REACH_ANSWERS, NULL, 0) >
+	    0 || count_results(state, view, now, member_id, REACH_NOT, NULL, 0) == 0;
 }
 
 static bool
@@ -327,19 +327,19 @@ static bool
 is_suspect(const struct state *state, const struct view *view,
     uint32_t member_id, monotime_t now)
 {
-	uint32_t i, well = 0, lost = 0;
+	uint32_t i, healthy = 0, lost = 0;
 
-	if (say_so(state, view, now, member_id, REACH_NOT, NULL, 0) > 0)
+	if (count_results(state, view, now, member_id, REACH_NOT, NULL, 0) > 0)
 		return true;
 	if (member_id != state_reign(state)->primary_id)
 		return false;
 	for (i = 0; i < state->member_count; i++) {
 		uint32_t id = state->members[i].id;
 
-		well += hears_primary(state, view, id, now);
+		healthy += hears_primary(state, view, id, now);
 		lost += has_lost_stream(state, view, id, now);
 	}
-	return lost > 0 && lost == well;
+	return lost > 0 && lost == healthy;
 }
 
 uint32_t
@@ -446,7 +446,7 @@ reach_problem(const struct state *state, const struct view *view,
 		    "client in: %s", hearing->report.more.clients_error);
 	else if (member != NULL && (!reach_port_answers(state, view,
 	    member_id, now) || reach_is_shut(state, view, member_id, now))) {
-		(void)say_so(state, view, now, member_id, REACH_NOT, names,
+		(void)count_results(state, view, now, member_id, REACH_NOT, names,
 		    sizeof(names));
 		snprintf(text, TEXT_MAX_LEN + 1, "its PostgreSQL does not "
 		    "answer at %.80s, for %s", member->pg_address, names);

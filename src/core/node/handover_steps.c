@@ -27,16 +27,16 @@ to_manage(F *f)
 	    f->order.kind == ORDER_SEAL;
 }
 
-static bool ours(F *f) { return !f->watched && !f->moving && !to_watch(f); }
+static bool managed(F *f) { return !f->watched && !f->moving && !to_watch(f); }
 
 static bool
-theirs_unapplied(F *f)
+observed_unapplied(F *f)
 {
 	return f->watched && !f->log_applied && !RULE_OFF("watched-applied");
 }
 
 static bool
-theirs(F *f)
+observed(F *f)
 {
 	return f->watched && !f->moving && (!to_manage(f) || f->failed);
 }
@@ -72,9 +72,9 @@ static const struct {
 	enum hand_step step;
 	const char *why;
 } rows[] = {
-	{ ours, HAND_PASS, "" },
-	{ theirs_unapplied, HAND_WAIT, "" },
-	{ theirs, HAND_LOOK, "" },
+	{ managed, HAND_PASS, "" },
+	{ observed_unapplied, HAND_WAIT, "" },
+	{ observed, HAND_LOOK, "" },
 	{ unapplied, HAND_WAIT, "the agent has not applied its own log yet" },
 	{ to_give_runs, HAND_STOP, "stopping PostgreSQL, to give it back" },
 	{ to_give, HAND_GIVE, "" },

@@ -16,15 +16,15 @@
 #define PRIME	UINT64_C(1099511628211)
 
 /* The part of one timeline that leads to the current primary. */
-struct stretch {
+struct timeline_span {
 	uint32_t timeline;
 	bool exact;
 	lsn_t begin, end;	/* begin is 0 for the first timeline */
 };
 
-struct line {
+struct wal_line {
 	uint32_t count;
-	struct stretch stretches[LEDGER_MAX];	/* newest first */
+	struct timeline_span spans[LEDGER_MAX];	/* newest first */
 };
 
 /*
@@ -32,7 +32,7 @@ struct line {
  * from.
  */
 static void
-find_line(const struct state *state, lsn_t from, struct line *line)
+find_line(const struct state *state, lsn_t from, struct wal_line *line)
 {
 	const struct reign *reign = state_reign(state), *parent;
 	lsn_t begin, end = { UINT64_MAX };
@@ -57,7 +57,7 @@ find_line(const struct state *state, lsn_t from, struct line *line)
 			begin.value = 0;
 		else if (!lsn_is_known(begin) || begin.value > end.value)
 			begin = end;
-		line->stretches[line->count++] = (struct stretch){
+		line->spans[line->count++] = (struct timeline_span){
 		    reign->timeline, reign->opened && !reign->begin_moved,
 		    begin, end };
 		if (begin.value < from.value)
@@ -67,22 +67,22 @@ find_line(const struct state *state, lsn_t from, struct line *line)
 }
 
 static struct wal_range
-segments_of(const struct stretch *stretch, uint32_t segment_bytes)
+segments_of(const struct timeline_span *span, uint32_t segment_bytes)
 {
-	struct wal_range wal = { stretch->timeline,
-	    wal_segment_begin(stretch->begin, segment_bytes),
-	    wal_segment_begin(stretch->end, segment_bytes) };
+	struct wal_range wal = { span->timeline,
+	    wal_segment_begin(span->begin, segment_bytes),
+	    wal_segment_begin(span->end, segment_bytes) };
 
-	if (RULE_OFF("archive-line-ends") && stretch->end.value != UINT64_MAX)
+	if (RULE_OFF("archive-line-ends") && span->end.value != UINT64_MAX)
 		wal.to.value += segment_bytes;
 	return wal;
 }
 
 static bool
-has_history(const struct stretch *stretch, lsn_t from)
+has_history(const struct timeline_span *span, lsn_t from)
 {
-	return lsn_is_known(stretch->begin) &&
-	    stretch->begin.value >= from.value;
+	return lsn_is_known(span->begin) &&
+	    span->begin.value >= from.value;
 }
 
 bool
@@ -169,7 +169,7 @@ pushed_up_to(const struct archived *archived, uint32_t timeline)
 }
 
 static lsn_t
-due_of(const struct archived *archived, const struct stretch *newest)
+due_of(const struct archived *archived, const struct timeline_span *newest)
 {
 	return lsn_max(lsn_max(archived->from, pushed_up_to(archived,
 	    newest->timeline)), wal_segment_begin(newest->begin,
@@ -179,16 +179,16 @@ due_of(const struct archived *archived, const struct stretch *newest)
 lsn_t
 archived_due(const struct state *state)
 {
-	struct line line;
+	struct wal_line line;
 
 	find_line(state, (lsn_t){ UINT64_MAX }, &line);
 	if (line.count == 0 || !lsn_is_known(state->archived.from))
 		return (lsn_t){ 0 };
-	return due_of(&state->archived, &line.stretches[0]);
+	return due_of(&state->archived, &line.spans[0]);
 }
 
 static void
-add_gaps(const struct archived *archived, const struct stretch *stretch,
+add_gaps(const struct archived *archived, const struct timeline_span *span,
     struct wal_range wal, struct archive_lacks *lacks)
 {
 	struct wal_range gap;
@@ -198,7 +198,7 @@ add_gaps(const struct archived *archived, const struct stretch *stretch,
 		gap = first_gap(archived, wal);
 		if (gap.from.value < gap.to.value)
 			lacks->list[lacks->count++] = (struct archive_lack){
-			    gap, stretch->begin, stretch->exact };
+			    gap, span->begin, span->exact };
 		wal.from = gap.to;
 	}
 }
@@ -207,9 +207,9 @@ static void
 find_lacks(const struct state *state, bool overdue, struct archive_lacks *lacks)
 {
 	const struct archived *archived = &state->archived;
-	const struct stretch *stretch;
+	const struct timeline_span *span;
 	struct wal_range wal;
-	struct line line;
+	struct wal_line line;
 	bool archivers;
 
 	memset(lacks, 0, sizeof(*lacks));
@@ -218,17 +218,17 @@ find_lacks(const struct state *state, bool overdue, struct archive_lacks *lacks)
 	lacks->segment_bytes = archived->segment_bytes;
 	find_line(state, archived->from, &line);
 	while (line.count > 0) {
-		stretch = &line.stretches[--line.count];
+		span = &line.spans[--line.count];
 		archivers = overdue && line.count == 0;
-		wal = segments_of(stretch, archived->segment_bytes);
+		wal = segments_of(span, archived->segment_bytes);
 		wal.from = lsn_max(wal.from, archived->from);
 		if (archivers)
-			wal.to = due_of(archived, stretch);
-		if (has_history(stretch, archived->from) && (!archivers ||
+			wal.to = due_of(archived, span);
+		if (has_history(span, archived->from) && (!archivers ||
 		    lsn_is_known(pushed_up_to(archived, wal.timeline))))
-			add_gaps(archived, stretch, wal_history(wal.timeline),
+			add_gaps(archived, span, wal_history(wal.timeline),
 			    lacks);
-		add_gaps(archived, stretch, wal, lacks);
+		add_gaps(archived, span, wal, lacks);
 	}
 }
 
@@ -276,21 +276,21 @@ archived_file_count(const struct archive_lacks *lacks)
  * Returns true if the file belongs to the listed timelines, at or after from.
  */
 static bool
-is_on(const struct line *line, lsn_t from, struct wal_range file)
+is_on(const struct wal_line *line, lsn_t from, struct wal_range file)
 {
 	const uint32_t bytes = (uint32_t)(file.to.value - file.from.value);
-	const struct stretch *stretch;
+	const struct timeline_span *span;
 	uint32_t i;
 
 	for (i = 0; i < line->count; i++) {
-		stretch = &line->stretches[i];
-		if (stretch->timeline != file.timeline)
+		span = &line->spans[i];
+		if (span->timeline != file.timeline)
 			continue;
 		if (wal_is_history(file))
 			return !lsn_is_known(from) ||
-			    has_history(stretch, from);
+			    has_history(span, from);
 		return file.from.value >= from.value &&
-		    wal_range_has(segments_of(stretch, bytes), file);
+		    wal_range_has(segments_of(span, bytes), file);
 	}
 	return false;
 }
@@ -299,18 +299,18 @@ bool
 archived_is_on_line(const struct state *state, struct wal_range file)
 {
 	const lsn_t all = { 0 };
-	struct line line;
+	struct wal_line line;
 
 	find_line(state, all, &line);
 	return line.count > 0 && (is_on(&line, all, file) ||
-	    file.timeline < line.stretches[line.count - 1].timeline);
+	    file.timeline < line.spans[line.count - 1].timeline);
 }
 
 bool
 archived_is_tracked(const struct state *state, struct wal_range file)
 {
 	const lsn_t from = state->archived.from;
-	struct line line;
+	struct wal_line line;
 
 	if (!lsn_is_known(from))
 		return false;

@@ -52,13 +52,13 @@ format_outcome(struct codec *codec, struct chore_outcome *outcome)
 }
 
 void
-format_chore_news(struct codec *codec, struct chore_news *news)
+format_chore_news(struct codec *codec, struct chore_news *update)
 {
-	codec_enum(codec, &news->number, REPOSITORIES_MAX - 1);
-	codec_enum(codec, &news->change, CHORE_FED);
-	format_run(codec, &news->run);
-	codec_position(codec, &news->fed);
-	TEXT(codec, news->text);
+	codec_enum(codec, &update->number, REPOSITORIES_MAX - 1);
+	codec_enum(codec, &update->change, CHORE_FED);
+	format_run(codec, &update->run);
+	codec_position(codec, &update->fed);
+	TEXT(codec, update->text);
 }
 
 static void
@@ -80,12 +80,12 @@ format_restore(struct codec *codec, struct restore *restore)
 }
 
 void
-format_restore_news(struct codec *codec, struct restore_news *news)
+format_restore_news(struct codec *codec, struct restore_news *update)
 {
-	codec_enum(codec, &news->change, RESTORE_END);
-	codec_u32(codec, &news->stop_ms);
-	codec_u64(codec, &news->lost_bytes);
-	format_restore(codec, &news->restore);
+	codec_enum(codec, &update->change, RESTORE_END);
+	codec_u32(codec, &update->stop_ms);
+	codec_u64(codec, &update->lost_bytes);
+	format_restore(codec, &update->restore);
 }
 
 void

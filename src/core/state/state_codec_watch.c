@@ -5,22 +5,22 @@
 #include "state_codec.h"
 
 void
-format_seen_news(struct codec *codec, struct seen_news *news)
+format_seen_news(struct codec *codec, struct seen_news *update)
 {
-	codec_bool(codec, &news->missed);
-	codec_u32(codec, &news->member_id);
-	codec_u32(codec, &news->timeline);
-	codec_u8(codec, &news->cause);
-	codec_u32(codec, &news->detect_ms);
-	codec_u64(codec, &news->risk_bytes);
+	codec_bool(codec, &update->missed);
+	codec_u32(codec, &update->member_id);
+	codec_u32(codec, &update->timeline);
+	codec_u8(codec, &update->cause);
+	codec_u32(codec, &update->detect_ms);
+	codec_u64(codec, &update->risk_bytes);
 }
 
 void
-format_handover_news(struct codec *codec, struct handover_news *news)
+format_handover_news(struct codec *codec, struct handover_news *update)
 {
-	codec_u32(codec, &news->member_id);
-	codec_enum(codec, &news->change, CHANGE_GIVEN);
-	codec_u32(codec, &news->timeline);
+	codec_u32(codec, &update->member_id);
+	codec_enum(codec, &update->change, CHANGE_GIVEN);
+	codec_u32(codec, &update->timeline);
 }
 
 static void

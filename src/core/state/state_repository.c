@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ENGINE	"pgbackrest --config=\"$" REPOSITORY_VARIABLE			\
+#define PGBACKREST	"pgbackrest --config=\"$" REPOSITORY_VARIABLE			\
 	"/repository1.conf\" --stanza=%s "
 
 static void
@@ -23,9 +23,9 @@ set_commands(struct state *state)
 	memset(settings->restore_command, 0, sizeof(settings->restore_command));
 	if (repository_is_set(state, 0)) {
 		snprintf(settings->archive_command, SETTING_LINE_MAX + 1,
-		    ENGINE "archive-push %%p", stanza);
+		    PGBACKREST "archive-push %%p", stanza);
 		snprintf(settings->restore_command, SETTING_LINE_MAX + 1,
-		    ENGINE "archive-get %%f \"%%p\"", stanza);
+		    PGBACKREST "archive-get %%f \"%%p\"", stanza);
 	}
 	state_archive_command_changed(state);
 	state->version++;
@@ -110,7 +110,7 @@ is_backup(unsigned chore)
 }
 
 static void
-end_run(struct repository *repository, const struct chore_news *news,
+end_run(struct repository *repository, const struct chore_news *update,
     int64_t time_us)
 {
 	const struct chore_run run = repository->run;
@@ -120,16 +120,16 @@ end_run(struct repository *repository, const struct chore_news *news,
 		outcome = run.chore == CHORE_TEST ? &repository->test :
 		    &repository->walk;
 	repository->run = (struct chore_run){ 0 };
-	if (news->change == CHORE_BROKEN)
+	if (update->change == CHORE_BROKEN)
 		repository->wanted |= 1U << CHORE_INCREMENTAL;
-	else if (news->change == CHORE_INTERRUPTED ||
-	    (news->change == CHORE_FAILED && is_backup(run.chore)))
+	else if (update->change == CHORE_INTERRUPTED ||
+	    (update->change == CHORE_FAILED && is_backup(run.chore)))
 		repository->wanted |= (uint8_t)(1U << run.chore);
-	if (news->change == CHORE_INTERRUPTED)
+	if (update->change == CHORE_INTERRUPTED)
 		return;
 	outcome->ended_us = time_us;
-	memcpy(outcome->text, news->text, sizeof(outcome->text));
-	if (news->change != CHORE_DONE) {
+	memcpy(outcome->text, update->text, sizeof(outcome->text));
+	if (update->change != CHORE_DONE) {
 		outcome->failures++;
 		return;
 	}
@@ -138,7 +138,7 @@ end_run(struct repository *repository, const struct chore_news *news,
 	outcome->good_us = run.begun_us;
 	outcome->took_s = time_us > run.begun_us ? (uint32_t)(((uint64_t)
 	    time_us - (uint64_t)run.begun_us) / 1000000) : 0;
-	if (news->run.chore == CHORE_FULL)
+	if (update->run.chore == CHORE_FULL)
 		repository->full_us = run.begun_us;
 	/* After a backup, repeat a verification that had found a problem. */
 	if (is_backup(run.chore) && repository->walk.failures > 0)
@@ -169,31 +169,31 @@ bool
 state_apply_chore(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
-	const struct chore_news *news = &command->u.chore;
-	struct repository *repository = &state->repositories[news->number];
+	const struct chore_news *update = &command->u.chore;
+	struct repository *repository = &state->repositories[update->number];
 
 	(void)index;
-	if (!repository_is_set(state, news->number) || state->reign_count == 0)
+	if (!repository_is_set(state, update->number) || state->reign_count == 0)
 		return state_ignored(why, "there is no repository");
-	switch (news->change) {
+	switch (update->change) {
 	case CHORE_WANT:
-		repository->wanted |= (uint8_t)(1U << news->run.chore);
-		if (is_backup(news->run.chore))
+		repository->wanted |= (uint8_t)(1U << update->run.chore);
+		if (is_backup(update->run.chore))
 			repository->backup.failures = 0;
 		return true;
 	case CHORE_BEGIN:
 		return begin_run(state, repository, command, why);
 	case CHORE_FED:
-		if (news->number == 0 || news->fed.epoch < repository->fed.epoch)
+		if (update->number == 0 || update->fed.epoch < repository->fed.epoch)
 			return state_ignored(why, "that is of an older epoch");
-		repository->fed = news->fed;
-		memcpy(repository->feed_error, news->text, sizeof(news->text));
+		repository->fed = update->fed;
+		memcpy(repository->feed_error, update->text, sizeof(update->text));
 		return true;
 	default:
 		if (repository->run.chore == CHORE_NONE ||
-		    repository->run.id != news->run.id)
+		    repository->run.id != update->run.id)
 			return state_ignored(why, "that run is over");
-		end_run(repository, news, command->time_us);
+		end_run(repository, update, command->time_us);
 		return true;
 	}
 }

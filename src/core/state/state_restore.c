@@ -51,7 +51,7 @@ begin(struct state *state, const struct restore *wanted, char *why)
 /* ---- accepting the copy ---- */
 
 static void
-add_reign(struct state *state, const struct restore_news *news,
+add_reign(struct state *state, const struct restore_news *update,
     const struct member *member)
 {
 	struct restore *restore = &state->restore;
@@ -68,7 +68,7 @@ add_reign(struct state *state, const struct restore_news *news,
 	    .begin_lsn = restore->fork, .opened = true, .lossy = true,
 	    .record = state->sealing };
 	memcpy(reign->name, member->name, sizeof(reign->name));
-	reign->record.lost_bytes = news->lost_bytes;
+	reign->record.lost_bytes = update->lost_bytes;
 }
 
 /*
@@ -133,7 +133,7 @@ static bool
 take(struct state *state, const struct command *command, uint64_t index,
     char *why)
 {
-	const struct restore_news *news = &command->u.restore;
+	const struct restore_news *update = &command->u.restore;
 	struct restore *restore = &state->restore;
 	const struct member *member = state_member(state, restore->member_id);
 	uint32_t i;
@@ -143,18 +143,18 @@ take(struct state *state, const struct command *command, uint64_t index,
 	if (member == NULL || member->leaving)
 		return state_ignored(why, "the node of the copy is no member");
 	/* If the job has ended, the primary may have been restarted. */
-	if (lsn_is_known(news->restore.left_end) &&
+	if (lsn_is_known(update->restore.left_end) &&
 	    state_restore_job(state) == NULL && !RULE_OFF("restore-job-runs"))
 		return state_ignored(why, "its job has ended");
 	restore->step = RESTORE_TAKEN;
 	restore->taken_us = command->time_us;
-	restore->left_end = news->restore.left_end;
+	restore->left_end = update->restore.left_end;
 	for (i = 0; i < state->reign_count; i++)
 		if (state->reigns[i].opened)
 			restore->left_timeline = state->reigns[i].timeline;
-	state_record_begin(state, command, CAUSE_RESTORE, news->stop_ms);
+	state_record_begin(state, command, CAUSE_RESTORE, update->stop_ms);
 	renew_members(state);
-	add_reign(state, news, member);
+	add_reign(state, update, member);
 	seal_for_copy(state, command, index);
 	restart_archive(state);
 	state->version++;
@@ -187,33 +187,33 @@ state_apply_restore(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
 	const unsigned change = command->u.restore.change;
-	const struct restore *news = &command->u.restore.restore;
+	const struct restore *update = &command->u.restore.restore;
 	struct restore *restore = &state->restore;
 
 	if (state->level < LEVEL_BACKUP || state->reign_count == 0)
 		return state_ignored(why, "there is no repository");
 	if (change == RESTORE_BEGIN)
-		return begin(state, news, why);
-	if (news->timeline != restore->timeline || !fits_step(restore, change))
+		return begin(state, update, why);
+	if (update->timeline != restore->timeline || !fits_step(restore, change))
 		return state_ignored(why, restore->step == RESTORE_TAKEN ?
 		    "the cluster goes on from that copy already" :
 		    "there is no such copy any more");
 	if (change == RESTORE_TAKE)
 		return take(state, command, index, why);
 	if (change == RESTORE_CLOSE) {
-		restore->closed_for = news->closed_for;
+		restore->closed_for = update->closed_for;
 		return true;
 	}
 	if (change == RESTORE_MADE) {
-		if (!lsn_is_known(news->fork))
+		if (!lsn_is_known(update->fork))
 			return state_ignored(why, "its timeline has no begin");
 		restore->step = RESTORE_READY;
-		restore->parent = news->parent;
-		restore->fork = news->fork;
+		restore->parent = update->parent;
+		restore->fork = update->fork;
 	} else if (change != RESTORE_SAY) {
 		restore->step = RESTORE_NONE;
-		restore->failed = change != RESTORE_END || news->failed;
+		restore->failed = change != RESTORE_END || update->failed;
 	}
-	memcpy(restore->text, news->text, sizeof(restore->text));
+	memcpy(restore->text, update->text, sizeof(restore->text));
 	return true;
 }

@@ -103,15 +103,15 @@ add_outage(struct state *state, int64_t time_us)
 static void
 miss_primary(struct state *state, const struct command *command)
 {
-	const struct seen_news *news = &command->u.seen;
-	const struct member *would = state_member(state, news->member_id);
+	const struct seen_news *update = &command->u.seen;
+	const struct member *would = state_member(state, update->member_id);
 	struct outage *outage = add_outage(state, command->time_us);
 
-	outage->cause = news->cause;
-	outage->detect_ms = news->detect_ms;
-	outage->risk_bytes = news->risk_bytes;
-	if (news->detect_ms != MS_UNKNOWN)
-		outage->begun_us -= (int64_t)news->detect_ms * 1000;
+	outage->cause = update->cause;
+	outage->detect_ms = update->detect_ms;
+	outage->risk_bytes = update->risk_bytes;
+	if (update->detect_ms != MS_UNKNOWN)
+		outage->begun_us -= (int64_t)update->detect_ms * 1000;
 	if (would != NULL)
 		memcpy(outage->would, would->name, sizeof(outage->would));
 }
@@ -139,18 +139,18 @@ bool
 state_apply_seen(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
-	const struct seen_news *news = &command->u.seen;
-	const struct member *member = state_member(state, news->member_id);
+	const struct seen_news *update = &command->u.seen;
+	const struct member *member = state_member(state, update->member_id);
 	const struct reign *reign = state_reign(state);
 
 	if (!state->watch.on || state_handed_over(state) != NULL)
 		return state_ignored(why, "the cluster is not merely observed");
-	if (news->missed && state_open_outage(state) != NULL)
+	if (update->missed && state_open_outage(state) != NULL)
 		return state_ignored(why, "the primary is missed already");
-	if (!news->missed && (member == NULL || member->phase != MEMBER_WATCHED))
+	if (!update->missed && (member == NULL || member->phase != MEMBER_WATCHED))
 		return state_ignored(why, "that node is not observed");
 	state->version++;
-	if (news->missed) {
+	if (update->missed) {
 		miss_primary(state, command);
 		return true;
 	}
@@ -158,7 +158,7 @@ state_apply_seen(struct state *state, const struct command *command,
 	    strcmp(member->name, reign->name) != 0)
 		(void)add_outage(state, command->time_us);
 	end_outage(state, member, command->time_us);
-	begin_epoch(state, member, news->timeline, command, index);
+	begin_epoch(state, member, update->timeline, command, index);
 	return true;
 }
 
@@ -301,22 +301,22 @@ bool
 state_apply_handover(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
-	const struct handover_news *news = &command->u.handover;
-	struct member *member = state_member_by_id(state, news->member_id);
+	const struct handover_news *update = &command->u.handover;
+	struct member *member = state_member_by_id(state, update->member_id);
 	struct watch *watch = &state->watch;
 	const char *cannot;
 
 	if (member == NULL || state->level < LEVEL_WATCH ||
 	    state->reign_count == 0)
 		return state_ignored(why, "no member that could be observed has "
-		    "id %u", news->member_id);
-	cannot = state_cannot_hand_over(state, member, news->change);
+		    "id %u", update->member_id);
+	cannot = state_cannot_hand_over(state, member, update->change);
 	if (cannot != NULL)
 		return state_ignored(why, "%s %s", member->name, cannot);
 	/* Keep the reason for a failed adoption until the next handover. */
-	if (news->change != CHANGE_GIVEN || !watch->failed) {
-		watch->failed = news->change == CHANGE_STAY ||
-		    (news->change == CHANGE_GIVE &&
+	if (update->change != CHANGE_GIVEN || !watch->failed) {
+		watch->failed = update->change == CHANGE_STAY ||
+		    (update->change == CHANGE_GIVE &&
 		    member->handover == HANDOVER_TAKE);
 		shorten_copy(watch->outcome, sizeof(watch->outcome),
 		    command->why);
