@@ -14,16 +14,16 @@
 
 /* The node with the position of rule 3 has all once the covers are met. */
 #define CANDIDATE_RULE_LIST(X)						\
-	X(1, "may be promoted: a running standby with a position, not "	\
-	    "tagged no_failover, nor apply_delay unless it is named, with " \
-	    "room for WAL, whose last order has not failed")		\
+	X(1, "eligible: a running standby with a position, not tagged "	\
+	    "no_failover, nor apply_delay unless requested, with free space " \
+	    "for WAL, whose last order has not failed")			\
 	X(2, "clients can reach it, as far as is known")		\
 	X(3, "greatest position: epoch, then LSN")			\
-	X(4, "named by the operator")					\
+	X(4, "requested by the operator")				\
 	X(5, "least WAL still to replay")				\
 	X(6, "higher priority")						\
 	X(7, "configured like the last primary, as far as is known")	\
-	X(8, "smaller member id: who joined first")
+	X(8, "lower member id: the node that joined first")
 
 struct candidate {
 	uint32_t member_id;

@@ -23,12 +23,11 @@
 
 #define HANG_LIST(X)							\
 	X(HANG_NOT, "it answers")					\
-	X(HANG_SILENT, "no session and no new connection has been "	\
-	    "answered for `hang`")					\
-	X(HANG_DOOR, "no new connection has been answered for `hang`, and " \
-	    "its postmaster has not moved")				\
-	X(HANG_WAL, "sessions have been waiting for WAL that has not "	\
-	    "become durable for `hang`")
+	X(HANG_SILENT, "it has answered no session and no new connection for " \
+	    "`hang`")							\
+	X(HANG_DOOR, "it has answered no new connection for `hang`, and its " \
+	    "postmaster has been inactive")				\
+	X(HANG_WAL, "sessions have been waiting for a WAL flush for `hang`")
 
 enum hang_why {
 #define X(name, text) name,

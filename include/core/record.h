@@ -21,19 +21,20 @@
 /* name for programs, words for people */
 #define CAUSE_LIST(X)							\
 	X(CAUSE_UNKNOWN, "unknown", "unknown")				\
-	X(CAUSE_FOUNDED, "founded", "the cluster was founded")		\
-	X(CAUSE_CRASH, "crash", "its PostgreSQL ended by itself")	\
+	X(CAUSE_FOUNDED, "founded", "the cluster was created")		\
+	X(CAUSE_CRASH, "crash", "its PostgreSQL exited unexpectedly")	\
 	X(CAUSE_HANG, "hang", "its PostgreSQL did not answer and was killed") \
 	X(CAUSE_STOPPED, "stopped", "its PostgreSQL was stopped by its agent") \
-	X(CAUSE_SILENCE, "silence", "its agent, host or network was silent")	\
+	X(CAUSE_SILENCE, "silence", "its agent, host or network did not " \
+	    "respond")							\
 	X(CAUSE_SWITCHOVER, "switchover", "switchover, by order of the operator") \
 	X(CAUSE_OPERATOR, "operator", "failover, by order of the operator") \
 	X(CAUSE_LOST_STATE, "lost state", "its agent had lost its state") \
-	X(CAUSE_BURNT, "burnt", "the promotion before came to nothing")	\
+	X(CAUSE_BURNT, "burnt", "the previous promotion failed")	\
 	X(CAUSE_FORCED, "forced", "force-quorum, by order of the operator") \
 	X(CAUSE_NOT_STARTED, "not started", "its agent could not start its " \
 	    "PostgreSQL")						\
-	X(CAUSE_RESTORE, "restore", "a restore, by order of the operator")
+	X(CAUSE_RESTORE, "restore", "restore, by order of the operator")
 
 enum cause {
 #define X(name, code, words) name,

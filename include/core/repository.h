@@ -136,9 +136,9 @@ const struct member *repository_keeper(const struct state *state,
  * if that is not known yet.
  */
 lsn_t	repository_to_feed(const struct state *state, struct position fed);
-/*
- * Returns the name of a kind of backup job for messages, such as "full backup".
- */
+/* Returns the name of a kind of backup job in JSON, which must not change. */
 const char *chore_name(unsigned chore);
+/* Returns the name of a kind of backup job in messages: "restore test". */
+const char *chore_text(unsigned chore);
 
 #endif

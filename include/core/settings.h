@@ -20,46 +20,46 @@
 	X(election_ms, "election", 1000, 100, 60000, "ms",		\
 	    "shortest election timeout; the longest is twice that")	\
 	X(lease_ms, "lease", 5000, 2000, 120000, "ms",			\
-	    "how long the primary may continue without a majority")	\
+	    "how long the primary may run without a majority")		\
 	X(detect_ms, "detect", 1500, 200, 60000, "ms",			\
-	    "silence after which a primary is suspected")		\
+	    "how long a primary may be silent before it is suspected")	\
 	X(hang_ms, "hang", 5000, 1000, 120000, "ms",			\
-	    "silence after which a running PostgreSQL is fenced")	\
+	    "how long PostgreSQL may fail to answer before it is fenced") \
 	X(promote_timeout_ms, "promote_timeout", 30000, 1000, 3600000, "ms",\
 	    "how long a promotion may take before another is tried")	\
 	X(sync_leave_ms, "sync_leave", 2000, 100, 600000, "ms",		\
-	    "silence after which a standby leaves the synchronous set")	\
+	    "how long a synchronous standby may be silent")		\
 	X(sync_join_ms, "sync_join", 5000, 100, 600000, "ms",		\
 	    "how long a standby must be healthy to become synchronous")	\
 	X(clone_timeout_ms, "clone_timeout", 60000, 5000, 3600000, "ms",\
-	    "time within which a cloned standby must be streaming")	\
+	    "time allowed for a cloned standby to start streaming")	\
 	X(clone_command_timeout_ms, "clone_command_timeout", 21600000,	\
 	    1000, 604800000, "ms",				\
 	    "how long clone_command may take")				\
 	X(sync_standbys, "sync_standbys", 1, 1, SYNC_MAX, "",		\
-	    "standbys that must acknowledge a commit")			\
+	    "number of standbys that must acknowledge a commit")	\
 	X(pause_wait_ms, "pause_wait", 5000, 0, 600000, "ms",		\
 	    "how long a switchover waits for poolers to be paused")	\
 	X(on_crash, "on_crash", 0, 0, 2, "",				\
-	    "auto, restart or failover, when the primary crashes")	\
+	    "auto, restart or failover: action on a crash of the primary") \
 	X(durability, "durability", 1, 0, 2, "",			\
 	    "required, preferred or async")				\
 	X(failover_wait, "failover_wait", 0, 0, 1, "",			\
-	    "seal, or lease: wait for the old lease to end as well")	\
+	    "seal or lease: lease also waits for the old lease to expire") \
 	X(clones, "clones", 2, 1, CLONES_MAX, "",			\
-	    "new nodes that may be brought up at the same time")	\
+	    "number of new nodes that can be set up at the same time")	\
 	X(reclone, "reclone", 0, 0, 1, "",				\
-	    "automatic or ask: re-cloning of a standby that cannot rejoin") \
+	    "automatic or ask: re-clone a standby that cannot rejoin")	\
 	X(slot_ttl_ms, "slot_ttl", 86400000, 1000, INT64_C(31536000000), "ms", \
 	    "how long WAL is kept for an absent member")		\
 	X(disk_warn_ms, "disk_warn", 14400000, 0, INT64_C(31536000000), "ms",\
 	    "warn if a disk will be full within this time")		\
 	X(max_lag_bytes, "max_lag_bytes", 1048576, 0, INT64_MAX, "bytes",\
-	    "async: the most a promoted standby may be behind")		\
+	    "with async, the maximum lag of a standby to be promoted")	\
 	X(lag_warn_bytes, "lag_warn", 67108864, 0, INT64_MAX, "bytes",	\
-	    "lag in bytes that causes an event; 0 turns it off")	\
+	    "lag in bytes that raises an event; 0 turns it off")	\
 	X(lag_warn_ms, "lag_warn_time", 30000, 0, 86400000, "ms",	\
-	    "lag in time that causes an event; 0 turns it off")
+	    "lag in time that raises an event; 0 turns it off")
 
 /*
  * Settings that hold the command of a backup tool; "" if unset.  Columns:

@@ -21,15 +21,15 @@ struct state;
 /* name, what it takes, help */
 #define TAG_LIST(X)							\
 	X(TAG_PRIORITY, "priority", "NUMBER",				\
-	    "of two equally good candidates the higher one wins")	\
+	    "the higher value wins between equally good candidates")	\
 	X(TAG_NO_FAILOVER, "no_failover", "on|off",			\
-	    "it never becomes primary")					\
+	    "the node is never promoted")				\
 	X(TAG_NO_SYNC, "no_sync", "on|off",				\
-	    "no commit waits for it")					\
+	    "commits never wait for the node")				\
 	X(TAG_UPSTREAM, "upstream", "NODE|primary",			\
-	    "the node that it streams from")				\
+	    "the node to stream from")					\
 	X(TAG_APPLY_DELAY, "apply_delay", "TIME",			\
-	    "it replays that much later")
+	    "how long the node delays WAL replay")
 
 enum tag {
 #define X(name, text, takes, help) name,

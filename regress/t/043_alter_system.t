@@ -70,7 +70,7 @@ subtest 'the synchronous list of the primary' => sub {
 	    30, 'it is repaired'), 'it is repaired') or
 	    diag(show('n1', 'synchronous_standby_names'));
 	ok($t->wait_until(sub { events() =~
-		/n1 had a synchronous_standby_names that is not ours/ }, 20,
+		/synchronous_standby_names on n1 was changed outside/ }, 20,
 	    'an event'), 'an event says that no failover was safe');
 	like(events(), qr/n1: what was set by ALTER SYSTEM/,
 	    'and one that it was taken back');

@@ -324,7 +324,7 @@ $t->survives('a standby that is away for longer than slot_ttl' => sub {
 		    // 1) == 0 }, 60, 'the slot to be dropped'),
 		    $node->name . ' keeps no WAL for it any more');
 	}
-	like(events(), qr/$away->{name} has been away for \d+ s \(slot_ttl\)/,
+	like(events(), qr/$away->{name} has been absent for \d+ s \(slot_ttl\)/,
 	    'an event says so');
 	$away->start;
 	ok($t->wait_whole, 'it comes back');
@@ -391,7 +391,7 @@ $t->survives('the same timeline with another beginning' => sub {
 	$standby->boot;
 	ok($t->wait_until(sub { incarnation($standby) != $was }, 60,
 	    'another incarnation'), 'it is cloned again');
-	like(events(), qr/has the number of one in the cluster/,
+	like(events(), qr/has the same number as one in the epoch/,
 	    'an event says why');
 });
 

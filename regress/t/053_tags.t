@@ -38,7 +38,7 @@ is_refused
 
 my ($exit, $out, $err) = $t->ctl('set', 'n3', 'upstream=n2');
 is($exit, 0, 'n3 is to stream from n2') or diag($out, $err);
-is_refused(qr/circle/, 'n2', 'upstream=n3');
+is_refused(qr/cycle/, 'n2', 'upstream=n3');
 is_refused(qr/stream from itself/, 'n2', 'upstream=n2');
 is_refused(qr/"n9" is not a member/, 'n2', 'upstream=n9');
 upstream_is('n3', 'n2');
@@ -51,7 +51,7 @@ $t->kill9('n2', 'host');
 upstream_is('n3', 'n1');
 ok($t->wait_sync('n3'), 'and acknowledges, since nobody else does');
 like(($t->ctl('events'))[1] =~ s/\s+/ /gr,
-    qr/n3 streams from the primary, not from n2/, 'an event says so');
+    qr/n3 now streams from the primary instead of n2/, 'an event says so');
 $t->start('n2');
 upstream_is('n3', 'n2');
 ok($ledger->wait_more(10, 60), 'the client goes on');

@@ -79,7 +79,7 @@ subtest 'standbys come along' => sub {
 	ok($t->wait_sync(qw(n2 n3)), 'commits wait for both again');
 	my ($exit, $out, $err) = $t->ctl('events');
 	if (pauses($t)) {
-		like($out, qr/$_ is restarted, because its\s+primary has\s+more/,
+		like($out, qr/restarting $_:\s+a\s+setting\s+is\s+higher/,
 		    "an event says why $_ was") for qw(n2 n3);
 		unlike($out, qr/synchronous standbys: none/, 'there was always '
 		    . 'one to acknowledge');

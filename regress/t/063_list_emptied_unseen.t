@@ -25,7 +25,7 @@ ok($t->wait_until(sub { $list->() eq '' }, 20, 'the reload'),
     'commits wait for nobody');
 $n1->start;
 ok($t->wait_until(sub { ($t->ctl('events'))[1] =~
-    /n1 had a synchronous_standby_names that is not ours/ }, 30, 'an event'),
+    /synchronous_standby_names on n1 was changed outside/ }, 30, 'an event'),
     'the cluster learns that no failover was safe');
 like(slurp($n1->state_dir . '/failoverd.log'),
     qr/found a synchronous_standby_names .*: empty/, 'at the first look');

@@ -89,9 +89,9 @@ $t->survives('a standby is cut off' => sub {
 	ok($ledger->wait_more(10, 60, 'beside'), 'the client beside writes');
 	$t->is_same_reign($before);
 	my $why = $t->explained($before->{primary});
-	like($why, qr/no candidate: ${\$standby->name}: its agent is silent/,
+	like($why, qr/not a candidate: ${\$standby->name}: its agent is not reporting/,
 	    'explain says why it could not be promoted');
-	like($why, qr/no candidate: $before->{primary}: it is the primary/,
+	like($why, qr/not a candidate: $before->{primary}: it is the primary/,
 	    '... and why not the primary');
 	like($why, qr/candidate 1: ${\($t->standbys($before))[1]->name} /,
 	    '... and who would be');

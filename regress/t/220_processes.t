@@ -326,7 +326,7 @@ $t->survives('the primary is told to end, the coordinator is cut off' => sub {
 
 	$old->stop('agent');
 	ok($t->wait_until(sub { slurp($old->state_dir . '/failoverd.log') =~
-	    /.*event: switchover from \S+ to \S+ begun/s }, 30,
+	    /.*event: switchover from \S+ to \S+ started/s }, 30,
 	    'the hand-over to begin'), 'it begins to hand over');
 	$lost->cut;
 	ok($t->wait_until(sub { !$old->pids('agent') }, 60,

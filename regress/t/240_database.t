@@ -121,7 +121,7 @@ $t->survives('pg_hba.conf of the user is edited, badly and well' => sub {
 	ok($t->wait_until(sub { $rules->() eq '1' }, 60, 'the new rule'),
 	    'what is right is taken over');
 	ok($t->wait_until(sub { ($t->ctl('events'))[1] =~
-	    /pg_hba.conf\s+is\s+right\s+again/ }, 60, 'the event'),
+	    /pg_hba.conf\s+is\s+valid\s+again/ }, 60, 'the event'),
 	    'an event says so');
 	$put->($text);
 	ok($t->wait_until(sub { $rules->() eq '0' }, 60, 'the old rules'),

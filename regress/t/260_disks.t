@@ -15,7 +15,7 @@ use FaultTest;
 my $t = FaultTest->new(nodes => 3, disks => { data => 400, state => 24,
     wal => 320 })->up;
 
-# A disk of its own for WAL, as administrators have it.
+# A disk for its own for WAL, as administrators have it.
 sub
 move_wal
 {
@@ -132,22 +132,22 @@ $t->survives('every WAL disk is full' => sub {
 
 	$_->fill_disk('wal') for $first, $second;
 	ok($t->wait_status(sub { 2 == grep { $_->{text} =~
-	    /disk of its WAL is nearly full/ && $_->{command} =~
+	    /disk for its WAL is nearly full/ && $_->{command} =~
 	    /failoverctl check/ } @{ $_[0]{warnings} } }, 60,
 	    'two warnings'), 'status says whose');
-	like(($t->ctl('events'))[1], qr/disk of its\s+WAL\s+is\s+nearly\s+full/,
+	like(($t->ctl('events'))[1], qr/disk for its\s+WAL\s+is\s+nearly\s+full/,
 	    'so do the events');
 	$old->fill_disk('wal');
 	# Disks are measured every few seconds; until then it seems to have room.
 	$t->wait_status(sub { 3 == grep { $_->{text} =~
-	    /disk of its WAL is nearly full/ } @{ $_[0]{warnings} } }, 60,
+	    /disk for its WAL is nearly full/ } @{ $_[0]{warnings} } }, 60,
 	    'the third warning');
 	ok($t->wait_until(sub {
 		write_much($old);
 		return !-e "/proc/$postmaster";
 	}, 60, 'PostgreSQL to give up'), 'PostgreSQL gives up');
 	ok($t->wait_until(sub { ($t->ctl('explain'))[1] =~
-	    /its\s+disk\s+has\s+no\s+room\s+for\s+WAL/ }, 60, 'the reason'),
+	    /its\s+disk\s+has\s+no\s+free\s+space\s+for\s+WAL/ }, 60, 'the reason'),
 	    'nobody is promoted, and explain says why');
 	is($t->agreed->{epoch}, $before->{epoch}, 'no epoch is burnt');
 	$second->free_disk('wal');

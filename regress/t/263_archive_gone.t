@@ -80,7 +80,7 @@ $t->survives('the archive stays away' => sub {
 	} @files ], \@lost, '... and names what is missing');
 	is($t->metric($primary, 'archive_lost_files_total'), scalar @lost,
 	    'a metric counts it');
-	like(($t->ctl('events'))[1] =~ s/\s+/ /gr, qr/no node has $lost[0] /,
+	like(($t->ctl('events'))[1] =~ s/\s+/ /gr, qr/no node still has $lost[0] /,
 	    'an event says so');
 });
 

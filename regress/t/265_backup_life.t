@@ -50,7 +50,7 @@ subtest 'what is refused before anything is changed' => sub {
 	$t->refused('no repository', qr/no backup repository/, @$_)
 	    for ['backup'], ['backup', 'list'], ['restore', '--to', 'latest'];
 	$t->refused($_->[0], $_->[1], @setup, @$_[2 .. $#$_]) for
-	    ['a relative path', qr/write NODE:/, 'backups'],
+	    ['a relative path', qr/use NODE:/, 'backups'],
 	    ['a stranger', qr/w7 is not a member/, 'w7:/srv/backups'],
 	    ['no right to write', qr{could not write.*install -d .* '/usr/my backups'},
 	    '/usr/my backups'],

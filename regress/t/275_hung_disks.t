@@ -114,7 +114,7 @@ $t->survives('the state disk of the primary hangs, then its WAL disk' => sub {
 
 	hang($primary, 'state');
 	commands_work($standby);
-	warns($_, qr/$name: the disk of its agent's state does not answer/)
+	warns($_, qr/$name: the disk for its agent's state does not respond/)
 	    for $standby, $primary;
 	ok($ledger->wait_more(3, 20), 'the clients write');
 	heal;
@@ -133,7 +133,7 @@ $t->survives('the data disk of a standby hangs' => sub {
 	my $name = $standby->name;
 
 	hang($standby, 'data');
-	warns($primary, qr/$name: the disk of its data directory does not answer/);
+	warns($primary, qr/$name: the disk for its data directory does not respond/);
 	$standby->kill9('guard');
 	ok($t->wait_until(sub { !$standby->pids('postmaster') }, 20, 'the kill'),
 	    'its agent kills a PostgreSQL that has lost its guard');

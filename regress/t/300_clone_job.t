@@ -78,7 +78,7 @@ subtest 'called off half way, beside another' => sub {
 	my ($refused, undef, $why) = $t->ctl('clone-standby',
 	    $n2->ssh_target, '--name', 'n4', $n2->place);
 	is($refused, 3, 'two at a time');
-	like($why, qr/as many new nodes .* "clones" allows/, '... it says');
+	like($why, qr/"clones" allows no more new nodes/, '... it says');
 
 	ok($t->wait_status(sub { 2 == grep { $_->{text} =~
 	    /^job \d+ is running: n[23]: copying/ } @{$_[0]{warnings}} }, 30,

@@ -61,7 +61,7 @@ subtest 'cut off for good' => sub {
 	$n2->heal;
 	my $end = $t->job_end($job, 90) or return;
 	is($end->{state}, 'failed', 'it has failed');
-	like($end->{text}, qr/nothing has been heard of n2 for 25 s/,
+	like($end->{text}, qr/no report from n2 for 25 s/,
 	    '... and says why');
 	$t->is_as_before($n2, $files, undef, 'n1');
 };

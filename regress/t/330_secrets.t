@@ -110,7 +110,7 @@ for my $kind (sort keys %files) {
 	is(secret($n2, $_), secret($n1, $_), 'n2 the same')
 	    for @{$files{$kind}};
 }
-is(scalar(grep { /trusted no more/ } events()), 0,
+is(scalar(grep { /CA is no longer trusted/ } events()), 0,
     'the old CA is trusted, for the sake of n3');
 
 # --- It is back -----------------------------------------------------------
@@ -121,7 +121,7 @@ ok($t->wait_until(sub {
 	!grep { secret($n3, $_) ne secret($n1, $_) } map { @$_ } values %files
 }, 60, 'the secrets of n3'), 'it has got every new secret');
 is(let_in($n3), $new_key, 'and its sshd lets the new key in');
-ok($t->wait_until(sub { grep { /trusted no more/ } events() }, 60,
+ok($t->wait_until(sub { grep { /CA is no longer trusted/ } events() }, 60,
     'the end of the old CA'), 'and a certificate: the old CA is over');
 for my $node ($n1, $n2, $n3) {
 	my ($exit, $out, $err) = $t->run({}, qw(openssl verify -CAfile),

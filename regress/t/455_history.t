@@ -87,7 +87,7 @@ like($out, qr/-> \Q$switch->{to}\E +$switch->{epoch} +switchover/,
 is((grep { length > 80 } split /\n/, $out), 0, '... within 80 columns');
 ($exit, $out) = $t->ctl('history', $crash->{epoch});
 is($exit, 0, 'one epoch');
-like($out, qr/^Cause: its PostgreSQL ended by itself$/m, '... its cause');
+like($out, qr/^Cause: its PostgreSQL exited unexpectedly$/m, '... its cause');
 like($out, qr/failover to \Q$crash->{to}\E took /, '... and its events');
 ($exit) = $t->ctl('history', 99);
 is($exit, 3, 'an epoch that is not remembered');

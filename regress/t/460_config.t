@@ -57,7 +57,7 @@ is($t->agreed->{epoch}, $before->{epoch},
 for my $case (
     [ [qw(set detect=1ms)], qr/"detect" must be between 200 and/ ],
     [ [qw(set detect=6s)], qr/lease \(5000 ms\) must not be shorter than/ ],
-    [ [qw(set durability=some)], qr/it takes required, preferred or async/ ],
+    [ [qw(set durability=some)], qr/expected required, preferred or async/ ],
     [ [qw(set nonsense=1)], qr/there is no setting "nonsense"/ ],
     [ [qw(unset nonsense)], qr/there is no setting "nonsense"/ ],
 ) {

@@ -46,7 +46,7 @@ subtest 'a setting that does not start' => sub {
 	    log_directory=/proc/none work_mem=5MB));
 	my ($exit, $out, $err) = $t->ctl(@rolling);
 	is($exit, 4, 'the rolling restart fails');
-	like($err, qr/did not start .* taken back: .*could not open log file/,
+	like($err, qr/did not start .* reverted: .*could not open log file/,
 	    '... with the reason');
 	unlike($t->succeeds(qw(config export)), qr/logging_collector/,
 	    'the setting is taken back');

@@ -67,9 +67,9 @@ my ($next, $other) = ($asked->{node}, $status->{primary});
 isnt($other, $next, "$next is best, but refuses: $other is promoted");
 isnt($other, $primary, 'one that was a standby');
 cmp_ok($status->{epoch}, '>=', $before->{epoch} + 2, 'an epoch is burnt');
-my ($text) = grep { /burnt/ } map { $_->{text} }
+my ($text) = grep { /promotion of \S+ failed/ } map { $_->{text} }
     @{$t->ctl_json('events')->{data}{events}};
-like($text // '', qr/promotion of \Q$next\E burnt: .*50-no.*for reports/,
+like($text // '', qr/promotion of \Q$next\E failed: .*50-no.*for reports/,
     'the events say who refused and why');
 ok($ledger->wait_more(20, 30), 'the client goes on');
 ok($t->wait_until(sub { (told('after-promote', $other))[0] }, 30,

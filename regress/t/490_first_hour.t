@@ -255,7 +255,7 @@ my %night = (
 	'What happened?' =>
 	    [ sub { }, 0, qr/n\d is primary of epoch 3/ ],
 	'Why was there a failover, and how long did it take?' =>
-	    [ sub { }, 0, qr{Cause: its agent, host or network was silent} ],
+	    [ sub { }, 0, qr{Cause: its agent, host or network did not respond} ],
 	'Who would be next, how soon, and would anything be lost?' =>
 	    [ sub { }, 0, qr/\AIf n\d died now: n\d in about .*, 0 bytes at\s+risk\./ ],
 	'Why is it not n3?' =>

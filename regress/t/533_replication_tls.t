@@ -67,7 +67,7 @@ certify('other', 'DNS:other');
 $t->succeeds(qw(config set profile=cloud on_crash=failover durability=async));
 
 subtest 'settings that would not work are refused' => sub {
-	$t->refuses(qr/takes prefer, require/, qw(config set replication_sslmode=on));
+	$t->refuses(qr/expected prefer, require/, qw(config set replication_sslmode=on));
 	$t->refuses(qr/on n1, ssl is off/, qw(config set replication_sslmode=require));
 	$n1->answer($_) for "ALTER SYSTEM SET ssl_cert_file = '$dir/n1.crt'",
 	    "ALTER SYSTEM SET ssl_key_file = '$dir/db.key'",

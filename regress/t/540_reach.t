@@ -52,16 +52,16 @@ next_is('n2', 6, 'all is well');
 $net->rules('n2', [ 'tcp dport ' . $n2->pg_port . ' drop' ], []);
 next_is('n3', 2, 'no client gets to n2');
 my $said = $t->explained('n1') =~ s/\s+/ /gr;
-like($said, qr/before the next by rule 2: clients can reach it/,
+like($said, qr/above the next by rule 2: clients can reach it/,
     'explain says by which rule');
 my $address = $n2->address . ':' . $n2->pg_port;
-like($said, qr/its PostgreSQL does not answer at \Q$address\E, for n/,
+like($said, qr/its PostgreSQL at \Q$address\E is unreachable from n/,
     '... and what was seen');
 ok($t->wait_sync('n3'), 'commits wait for the other one alone');
 
 my ($exit, $out, $err) = $t->node('n1')->ctl('--yes', 'switchover', 'n2');
 is($exit, 3, 'a switchover to it is refused');
-like("$out$err" =~ s/\s+/ /gr, qr/clients cannot reach n2: its PostgreSQL does/,
+like("$out$err" =~ s/\s+/ /gr, qr/clients cannot reach n2: its PostgreSQL at/,
     '... with the reason');
 is(($t->node('n1')->ctl('switchover', 'n2', '--force', '--dry-run'))[0], 0,
     '... unless it is insisted on');

@@ -31,9 +31,9 @@ defined $t->psql('n3', $_) or diag($t->{psql_error}) for
     'SELECT pg_reload_conf()';
 ok($t->wait_until(sub { !defined $t->psql('n3', 'SELECT 1') }, 30,
     'sessions to be refused'), 'n3 lets nobody in');
-ok($t->wait_until(sub { said() =~ /its PostgreSQL lets no client in: \S.*nosuch/ },
+ok($t->wait_until(sub { said() =~ /its PostgreSQL refuses all clients: \S.*nosuch/ },
     60, 'that to be known'), 'explain says so, and why');
-like(said(), qr/before the next by rule 2: clients can reach it/,
+like(said(), qr/above the next by rule 2: clients can reach it/,
     '... and by which rule others go first');
 ok($t->wait_sync('n2'), 'commits wait for n2 alone');
 
@@ -52,7 +52,7 @@ close $out or die;
 kill HUP => $n3->pids('postmaster');
 ok($t->wait_until(sub { ($t->psql('n3', 'SELECT 1') // '') eq '1' }, 30,
     'n3 to let clients in'), 'n3 lets clients in again');
-ok($t->wait_until(sub { said() !~ /lets no client in/ }, 60,
+ok($t->wait_until(sub { said() !~ /refuses all clients/ }, 60,
     'that to be known'), 'which is seen');
 $t->start('n1');
 ok($t->wait_healthy, 'and all is well');

@@ -114,7 +114,7 @@ role=$(journalctl -u failoverd -o cat -g '^raft: (leads|follows)' -n 1)
 journalctl -u failoverd -f -n 0 -o cat | while read -r line; do
 	case $line in
 	'raft: leads'* | 'raft: follows'* | 'start: '*) role=$line ;;
-	'event: '*' is adopted'* | 'event: '*' is to be adopted'*)
+	'event: '*' was adopted'* | 'event: '*' will be adopted'*)
 		[ "${role#raft: leads}" != "$role" ] || continue
 		grep -qsxF "${line%%,*}" /tmp/killed && continue
 		pid=$(systemctl show -P MainPID failoverd)
@@ -143,11 +143,11 @@ subtest 'adopted, while coordinators are killed' => sub {
 	});
 	my $kills;
 	$lan->wait_until(sub {
-		($kills = join '', map { $_->read('/tmp/killed') } @nodes) =~ /n3 is adopted/;
+		($kills = join '', map { $_->read('/tmp/killed') } @nodes) =~ /n3 was adopted/;
 	}, 10, 'the last kill');
 	$_->root_ok('systemctl stop killer') for @nodes;
 	like($kills, qr/$_ adopted/, "killed when $_ adopted")
-	    for map { ("$_ is to be", "$_ is") } qw(n2 n1 n3);
+	    for map { ("$_ will be", "$_ was") } qw(n2 n1 n3);
 	my $status = $lan->healthy($n3);
 	$writer->goes_on('under failoverd');
 	cmp_ok($writer->longest_gap($mark), '<', 2, 'seconds without a commit');
@@ -184,7 +184,7 @@ subtest 'back to Patroni, with another primary' => sub {
 	$n2->postgres_ok('kill -9 $(head -n 1 ' . "$dir/postmaster.pid)");
 	$page->says('n3', qr/^0: sales: healthy. Primary n1/, 'we have failed over');
 	like(said('n1', 'failoverctl --yes adopt --undo n1'),
-	    qr/^3: .*after its standbys.*adopt --undo n\d first/, 'not the primary first');
+	    qr/^3: .*standbys must be handed back first.*adopt --undo n\d first/, 'not the primary first');
 	$page->type('Back to Patroni');
 	$page->says('n3', qr/^0: sales: observed, run by Patroni. Primary n1/, 'observed');
 	Managed::streaming($lan, $n1, 2);

@@ -64,7 +64,7 @@ subtest 'refused' => sub {
 
 	$n3->root_ok('systemctl stop failoverd');
 	$page->says('n1', qr/n3: its agent/, 'an agent is missed');
-	like(said('n1', $adopt), qr/^3: .*n3 is not heard.*Start its agent/, 'unheard');
+	like(said('n1', $adopt), qr/^3: .*n3 is not reporting.*Start its agent/, 'unheard');
 	$n3->root_ok('systemctl start failoverd');
 	is(since(), $since, 'nothing was restarted');
 };
@@ -74,7 +74,7 @@ subtest 'one that fails is taken back' => sub {
 
 	$page->says('n1', qr/^0: /, 'all is well');
 	$n1->root_ok("mv $guard $guard.away");
-	like(said('n1', $adopt), qr/^4: .*n1 is not adopted: .*guard/, 'no guard');
+	like(said('n1', $adopt), qr/^4: .*could not adopt n1: .*guard/, 'no guard');
 	$n1->root_ok("mv $guard.away $guard");
 	as_before();
 };

@@ -38,15 +38,16 @@ main(void)
 	    "</usr/bin/pgbackrest><--stanza=x><restore>");
 	splits("  /a   b  ", "</a><b>");
 	splits("/a \"b c\" d\"e f\"g \"\"", "</a><b c><de fg><>");
-	splits("/a \"q \\\" \\\\ \\n\" \\\"", "a \" in it has no other half");
+	splits("/a \"q \\\" \\\\ \\n\" \\\"", "it has an unmatched double "
+	    "quote");
 	splits("/a \"q \\\" \\\\ \\n\" \\", "</a><q \" \\ \\n><\\>");
 	splits("/a $HOME ; rm * > b", "</a><$HOME><;><rm><*><>><b>");
 	ok(words.argv[words.count] == NULL, "the end is marked");
-	splits("/a \"b", "a \" in it has no other half");
-	splits("pgbackrest restore", "it begins with no absolute path of a "
-	    "program: no shell looks for it");
-	splits("", "it begins with no absolute path of a program: no shell "
-	    "looks for it");
+	splits("/a \"b", "it has an unmatched double quote");
+	splits("pgbackrest restore", "it must start with the absolute path of "
+	    "a program, because no shell is used");
+	splits("", "it must start with the absolute path of a program, because "
+	    "no shell is used");
 	for (i = 0; i < WORDS_MAX - 1; i++)
 		strcat(many, " b");
 	is_int(words_split(many, &words, errmsg), 0, "so many words");

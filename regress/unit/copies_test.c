@@ -91,8 +91,9 @@ test_rewind(void)
 	both_come_back();
 	is_int(allowed(), 1, "both are to be rewound: the one with less first");
 	is_int(allowed(), 0, "the other one is not, for now");
-	ok(strstr(w.trace.text, "n2 waits to be rewound: n1 is being rewound, "
-	    "and too few others keep up with the primary\n") != NULL, "why");
+	ok(strstr(w.trace.text, "n2 is waiting to be rewound: n1 is being "
+	    "rewound, and too few other standbys are up to date\n")
+	    != NULL, "why");
 	report_of(1)->pg_state = PG_STOPPED;
 	say(1);
 	is_int(allowed(), 0, "nor while it is under way");
@@ -169,7 +170,7 @@ test_unheard(void)
 	say(2);
 	say(3);
 	is_int(allowed(), 0, "a new coordinator has yet to hear n1");
-	ok(strstr(w.trace.text, "n1 has yet to be heard\n") != NULL, "why");
+	ok(strstr(w.trace.text, "n1 has not reported yet\n") != NULL, "why");
 	pass_ms(1500);
 	say(2);
 	say(3);
@@ -297,8 +298,8 @@ test_loss(void)
 	    "itself, where the source acknowledged alone");
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2, "but by order");
-	ok(strstr(w.trace.text, "n2 was not there in epoch 3 on n3: what was "
-	    "committed then is lost, at least 4096 bytes of WAL (") != NULL,
+	ok(strstr(w.trace.text, "n2 missed epoch 3 on n3: the commits made "
+	    "there will be lost, at least 4096 bytes of WAL (") != NULL,
 	    "which says what is lost");
 }
 

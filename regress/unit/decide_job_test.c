@@ -64,8 +64,9 @@ test_full_target(void)
 	report_of(3)->wal_needed = 10;
 	say(3);
 	ok(ends(JOB_FAILED), "a target without room for WAL: given up");
-	ok(strstr(w.decision.command.why, "no room for WAL") != NULL ||
-	    strstr(w.decision.command.u.job_step.text, "no room for WAL") !=
+	ok(strstr(w.decision.command.why, "no free space for WAL") != NULL ||
+	    strstr(w.decision.command.u.job_step.text, "no free space for WAL")
+	    !=
 	    NULL, "which it says");
 }
 
@@ -87,13 +88,14 @@ test_poolers(void)
 	report_of(2)->paused_step = job()->step_index;
 	say(2);
 	is_int(wanted(), CMD_NONE, "one has");
-	is_trace("switchover: 1 agents have yet to pause their poolers\n",
+	is_trace("switchover: 1 agents have not paused their poolers yet\n",
 	    "why it waits");
 	strcpy(report_of(3)->more.waits_for, "a transaction of app");
 	say(3);
 	is_int(wanted(), CMD_JOB_STEP, "the other's clients are in the way");
-	is_text(w.decision.command.u.job_step.text, "waits up to 5000 ms for "
-	    "a transaction of app, then it is ended; other clients go on",
+	is_text(w.decision.command.u.job_step.text, "waits up to 5000 ms for a "
+	    "transaction of app before terminating it; other clients can "
+	    "continue",
 	    "which the job says");
 	ok(apply(&w.decision.command), "said");
 	see_step();
@@ -174,7 +176,7 @@ test_scheduled(void)
 	    "moment");
 	start_job(JOB_SWITCHOVER, JOB_STEP_PREPARE, 2, false);
 	ok(!apply(&w.decision.command), "it does not");
-	is_text(w.why, "job 2 has begun meanwhile", "as it says");
+	is_text(w.why, "job 2 has started in the meantime", "as it says");
 	set_maintenance(1, w.input.time_us + 1000000);
 	ok(ends(JOB_FAILED) && apply(&w.decision.command), "it is over");
 	ok(member_of(1)->maintenance_us != 0, "which calls off nothing that "
@@ -242,7 +244,7 @@ test_out_of_reach(void)
 		}
 		ok(ends(JOB_FAILED), "no client gets into the target");
 		is_text(w.decision.command.u.job_step.text, "clients cannot "
-		    "reach n3: its PostgreSQL lets no client in: no entry",
+		    "reach n3: its PostgreSQL refuses all clients: no entry",
 		    "in words");
 	}
 }
@@ -252,8 +254,8 @@ test_switchover(void)
 {
 	begin_switchover();
 	is_int(wanted(), CMD_NONE, "prepare: checkpoints first");
-	is_trace("switchover to n3: checkpoints at n1 running, at n3 "
-	    "running\n", "prepare: why it waits");
+	is_trace("switchover to n3: checkpoint on n1 running, on n3 running\n",
+	    "prepare: why it waits");
 	report_of(1)->order_result = report_of(3)->order_result = ORDER_DONE;
 	report_of(1)->order_index = job()->step_index - 1;
 	report_of(3)->order_index = job()->step_index - 1;
@@ -264,15 +266,15 @@ test_switchover(void)
 	say(3);
 	result_of(1, ORDER_DONE);
 	is_int(wanted(), CMD_NONE, "one checkpoint is not two");
-	is_trace("switchover to n3: checkpoints at n1 done, at n3 running\n",
+	is_trace("switchover to n3: checkpoint on n1 done, on n3 running\n",
 	    "prepare: which one is missing");
 	result_of(3, ORDER_DONE);
 	is_int(wanted(), CMD_JOB_STEP, "both: stop");
-	is_trace("switchover to n3: checkpoints at n1 done, at n3 done\n",
+	is_trace("switchover to n3: checkpoint on n1 done, on n3 done\n",
 	    "stop: why");
 	is_int(w.decision.command.u.job_step.step, JOB_STEP_STOP, "stop");
 	is_text(w.decision.command.u.job_step.text,
-	    "stopping n1 under its lease", "in words");
+	    "stopping primary n1", "in words");
 	ok(apply(&w.decision.command), "stopping");
 	see_step();
 	is_int(wanted(), CMD_NONE, "not stopped yet: wait");
@@ -301,14 +303,14 @@ test_switchover(void)
 	    "last WAL\n"
 	    "voters sealed 3 of 3 -> majority\n"
 	    "candidate 1: n3 at epoch 1, 0/3000080, 128 bytes to replay, "
-	    "named\n"
-	    "  before the next by rule 4: named by the operator\n"
+	    "requested\n"
+	    "  ranks above the next by rule 4: requested by the operator\n"
 	    "candidate 2: n2 at epoch 1, 0/3000080, 0 bytes to replay\n"
-	    "  before the next by rule 1: may be promoted\n"
+	    "  ranks above the next by rule 1: eligible\n"
 	    "candidate 3: n1 at epoch 1, 0/3000080, 0 bytes to replay, not "
 	    "eligible: PostgreSQL is not running\n"
-	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2,n3}, 2 of 2 "
-	    "needed -> met: its stopped primary is sealed\n"
+	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2,n3}, 2 of 2 needed "
+	    "-> met: its stopped primary is sealed\n"
 	    "-> promote n3, epoch 2\n", "why n3");
 	apply(&w.decision.command);
 	new_phase();
@@ -332,16 +334,17 @@ test_switchover_fails(void)
 	begin_switchover();
 	result_of(3, ORDER_FAILED);
 	ok(ends(JOB_FAILED), "prepare: a checkpoint failed: given up");
-	is_text(w.decision.command.u.job_step.text, "switchover to n3 given "
-	    "up: the checkpoints before it did not end; nothing was changed",
+	is_text(w.decision.command.u.job_step.text, "switchover to n3 "
+	    "abandoned: the preparatory checkpoints did not finish; nothing "
+	    "was changed",
 	    "in words");
 	snprintf(report_of(3)->message, sizeof(report_of(3)->message),
 	    "before-promote: \"10-no\" refused the promotion: at noon");
 	result_of(3, ORDER_FAILED);
 	ok(ends(JOB_FAILED), "prepare: the target refuses: given up");
-	is_text(w.decision.command.u.job_step.text, "switchover to n3 given "
-	    "up: before-promote: \"10-no\" refused the promotion: at noon; "
-	    "nothing was changed", "in its words");
+	is_text(w.decision.command.u.job_step.text, "switchover to n3 "
+	    "abandoned: before-promote: \"10-no\" refused the promotion: at "
+	    "noon; nothing was changed", "in its words");
 	begin_switchover();
 	pass_ms(30000);
 	say_all();
@@ -423,7 +426,7 @@ test_target_must_answer(void)
 	ok(!ends(JOB_FAILED), "clients write on");
 	pass_ms(1);
 	say_all();
-	ok(gives_up_for("it does not stream; nothing was changed"),
+	ok(gives_up_for("it is not streaming; nothing was changed"),
 	    "no longer than `hang`");
 
 	begin_switchover();
@@ -468,7 +471,7 @@ test_target_gone_in_pause(void)
 	is_int(wanted(), CMD_NONE, "they are, but the target does not stream");
 	pass_ms(1500);
 	say_all();
-	ok(gives_up_for("it does not stream; nothing was changed"),
+	ok(gives_up_for("it is not streaming; nothing was changed"),
 	    "given up, and clients go on");
 }
 
@@ -486,7 +489,7 @@ test_another_goes_on(void)
 	is_int(wanted(), CMD_JOB_STEP, "it has had time to say it has it");
 	is_int(w.decision.command.u.job_step.member_id, 2, "n2 has it");
 	is_text(w.decision.command.why, "n2 takes over from n1 instead of n3: "
-	    "the last WAL has not reached it", "in the events");
+	    "it has not received the last WAL", "in the events");
 	ok(apply(&w.decision.command), "agreed");
 	is_int(job()->step, JOB_STEP_STOP, "n1 stays stopped for it");
 	is_int(wanted(), CMD_SEAL, "and is sealed");
@@ -508,8 +511,8 @@ test_another_goes_on(void)
 	say_all();
 	pass_ms(1001);
 	say_all();
-	ok(gives_up_for("switchover to n3 given up: the last WAL has not "
-	    "reached it; n1 is started again"), "one that may not lead does "
+	ok(gives_up_for("switchover to n3 abandoned: it has not received the "
+	    "last WAL; restarting n1"), "one that may not lead does "
 	    "not");
 
 	begin_stop();
@@ -517,7 +520,7 @@ test_another_goes_on(void)
 	report_of(1)->guard_present = false;
 	say(1);
 	fall_silent(3, 1001);
-	ok(gives_up_for("its agent is not heard; n1 is started again"),
+	ok(gives_up_for("its agent is not reporting; restarting n1"),
 	    "nobody has the last WAL: the old primary goes on");
 }
 
@@ -669,7 +672,7 @@ test_clone(void)
 	report_of(id)->timeline = 1;
 	say(id);
 	is_int(wanted(), CMD_MEMBER_PHASE, "streams: a member");
-	is_trace("clone: n9 streams on timeline 1\n", "why");
+	is_trace("clone: n9 is streaming on timeline 1\n", "why");
 	is_int(w.decision.command.u.phase.phase, MEMBER_READY, "ready");
 	apply(&w.decision.command);
 	ok(ends(JOB_DONE), "done");
@@ -698,8 +701,8 @@ test_clone_fails(void)
 	for (i = 1; i <= 3; i++)
 		say(i);
 	ok(steps_to(JOB_STEP_UNDO) && strstr(
-	    w.decision.command.u.job_step.text, "nothing has been heard of n9 "
-	    "for 300 s") != NULL, "it is down for good: undo");
+	    w.decision.command.u.job_step.text, "no report from n9 for 300 s")
+	    != NULL, "it is down for good: undo");
 	result_of(id, ORDER_FAILED);
 	ok(steps_to(JOB_STEP_UNDO), "the copy failed: undo");
 	is_text(w.decision.command.u.job_step.text, "disk full",
@@ -711,8 +714,8 @@ test_clone_fails(void)
 	pass_ms(60001);
 	say_all();
 	ok(steps_to(JOB_STEP_UNDO), "it never streams: undo");
-	is_text(w.decision.command.u.job_step.text, "n9 does not stream "
-	    "within clone_timeout (60000 ms): disk full", "in words");
+	is_text(w.decision.command.u.job_step.text, "n9 did not start "
+	    "streaming within clone_timeout (60000 ms): disk full", "in words");
 	remove_member(id);
 	ok(ends(JOB_FAILED), "undone: failed");
 	id = begin_clone();
@@ -814,8 +817,8 @@ test_witness(void)
 	pass_ms(60001);
 	say_all();
 	ok(steps_to(JOB_STEP_UNDO), "its agent never came: undo");
-	is_text(w.decision.command.u.job_step.text, "the agent of n9 does "
-	    "not connect to the cluster", "in words");
+	is_text(w.decision.command.u.job_step.text, "the agent of n9 did not "
+	    "connect to the cluster", "in words");
 }
 
 int

@@ -96,7 +96,7 @@ test_primary(void)
 {
 	begin_on_primary();
 	is_int(wanted(), CMD_JOB_START, "a primary hands over first");
-	is_trace("n1 is to be worked on -> switchover to n2\n", "to whom");
+	is_trace("n1 is entering maintenance -> switchover to n2\n", "to whom");
 	is_int(w.decision.command.u.job.kind, JOB_SWITCHOVER, "by switchover");
 	ok(apply(&w.decision.command), "begun");
 	is_int(wanted(), CMD_NONE, "once");

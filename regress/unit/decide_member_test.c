@@ -45,7 +45,8 @@ test_growing(void)
 	pass_ms(1);
 	say_all();
 	ok(acts(DECIDE_PROMOTE_VOTER, 2), "then the second becomes a voter");
-	is_trace("1 voters of 3 members that can vote -> n2 becomes voter\n",
+	is_trace("1 voters among 3 members that can vote -> n2 becomes a "
+	    "voter\n",
 	    "why");
 	change_voters(2);
 	ok(acts(DECIDE_PROMOTE_VOTER, 3), "and the third at once: of two "
@@ -277,7 +278,7 @@ test_removing(void)
 	remove_member(4);
 	w.input.config_since = w.now;
 	ok(acts(DECIDE_REMOVE_SERVER, 4), "a removed learner goes at once");
-	is_trace("server 4 is no member -> removed\n", "why");
+	is_trace("server 4 is not a member -> removed\n", "why");
 	remove_member(3);
 	ok(member_of(3)->leaving, "a voter is marked first");
 	w.config = before;
@@ -347,8 +348,8 @@ test_unheard(void)
 	is_int(decides(), DECIDE_NOTHING, "the primary is late: stays");
 	fall_silent(1, 1);
 	ok(acts(DECIDE_TRANSFER, 3), "silent here, heard by n3: moves there");
-	is_trace("this coordinator does not hear primary n1, and n3 does -> "
-	    "moves there\n", "why");
+	is_trace("this coordinator has no contact with primary n1, but n3 has "
+	    "-> transfer its role there\n", "why");
 	report_of(3)->primary_silence_ms = 1500;
 	say(3);
 	is_int(decides(), DECIDE_NOTHING, "not to one that does not hear it "
@@ -372,7 +373,8 @@ test_transfer(void)
 	    "stays");
 	w.input.self = 1;
 	ok(acts(DECIDE_TRANSFER, 2), "on the primary's node: moves");
-	is_trace("coordinator lives on the primary's node -> moves to n2\n",
+	is_trace("the coordinator is on the primary's node -> transfer its "
+	    "role to n2\n",
 	    "why");
 	w.state.reigns[0].record.cause = CAUSE_CRASH;
 	w.input.phase_since = w.now;
@@ -413,8 +415,8 @@ test_renewal(void)
 	say(3);
 	is_int(wanted(), CMD_MEMBER_PHASE, "a standby that waits to be "
 	    "rewound: a new incarnation");
-	is_trace("n3 is to be rewound, incarnation 3 is still counted on -> a "
-	    "new one\n", "why");
+	is_trace("n3 needs a rewind, but commits still depend on incarnation 3 "
+	    "-> new incarnation\n", "why");
 	ok(apply(&w.decision.command), "agreed");
 	is_int(state_member(&w.state, 3)->incarnation, 4, "another one");
 	is_int(state_member(&w.state, 3)->phase, MEMBER_READY, "a member as "
@@ -665,12 +667,12 @@ test_late(void)
 	w.input.late = true;
 	is_int(decides(), DECIDE_NOTHING, "a turn that comes far too late "
 	    "decides nothing");
-	is_trace("this coordinator's turn came far too late: what it has "
-	    "heard is old -> nothing for two heartbeats\n", "why");
+	is_trace("this coordinator was stalled, so its reports are stale -> no "
+	    "action for two heartbeats\n", "why");
 	w.input.often_late = true;
 	ok(acts(DECIDE_TRANSFER, 3), "late again and again: hands over, not to "
 	    "the primary's node");
-	is_trace("this coordinator's turns come late again and again -> moves "
+	is_trace("this coordinator is repeatedly stalled -> transfer its role "
 	    "to n3\n", "why");
 	w.input.late = false;
 	ok(acts(DECIDE_TRANSFER, 3), "also in a turn that is in time");

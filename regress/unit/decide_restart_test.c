@@ -143,7 +143,7 @@ test_keeps_k(void)
 	fall_silent(3, 60000);
 	carry_out(CMD_MEMBER_AWAY);
 	is_int(wanted(), CMD_NONE, "but n3 is away: it has to wait");
-	is_trace("restart of n2: 0 other synchronous standbys, 1 are needed -> "
+	is_trace("restart of n2: 0 other synchronous standbys, 1 needed -> "
 	    "waiting\n", "and why");
 	is_int(w.state.sync.k, 1, "as long as it is there commits are on two "
 	    "nodes");
@@ -179,8 +179,9 @@ test_fails(void)
 	pass_ms(60001);
 	say_all();
 	is_int(wanted(), CMD_JOB_END, "it does not come back: no other goes");
-	is_text(w.decision.command.u.job_step.text, "n2 is not back within "
-	    "clone_timeout (60000 ms); not restarted: n1, n3", "who is left");
+	is_text(w.decision.command.u.job_step.text, "n2 did not come back "
+	    "within clone_timeout (60000 ms); not restarted: n1, n3",
+	    "who is left");
 
 	cluster_start(3);
 	begin(RESTART_HAND_OVER, 1, 0, 0);
@@ -299,11 +300,11 @@ test_stuck(void)
 	steps(JOB_STEP_LEAVE, 2, "once more");
 	fall_silent(3, 1600);
 	is_int(wanted(), CMD_JOB_END, "n3 is lost: the job waits for nobody");
-	is_text(w.decision.command.u.job_step.text, "n2 is restarted later: "
-	    "too few others acknowledge commits", "in words");
+	is_text(w.decision.command.u.job_step.text, "n2 will be restarted "
+	    "later: too few other standbys acknowledge commits", "in words");
 	be_well_all();
 	is_int(wanted(), CMD_JOB_END, "or it has been restarted by a seal");
-	is_text(w.decision.command.u.job_step.text, "n2 replays again",
+	is_text(w.decision.command.u.job_step.text, "n2 is replaying again",
 	    "which is as good");
 
 	cluster_start(3);
@@ -312,8 +313,8 @@ test_stuck(void)
 	fall_silent(3, 1600);
 	is_int(wanted(), CMD_NONE, "the other is away: no job stands in the "
 	    "way of others");
-	is_trace("n2 needs a restart to replay on -> waiting for others to "
-	    "acknowledge commits\n", "and why");
+	is_trace("n2 needs a restart to continue replay -> waiting for other "
+	    "standbys to acknowledge commits\n", "and why");
 
 	cluster_start(2);
 	get_stuck(2);

@@ -68,8 +68,8 @@ test_password(void)
 	report_of(3)->pg_state = PG_RUNNING;
 	say_all();
 	ok(takes(SECRET_PASSWORD, FIRST), "all have it: in force");
-	is_trace("all but 0 members have the new replication password -> in "
-	    "force\n", "why");
+	is_trace("all but 0 members have the new replication password -> "
+	    "activate it\n", "why");
 	ok(apply(&w.decision.command) &&
 	    w.state.secrets[SECRET_PASSWORD].mark == FIRST &&
 	    w.state.secrets[SECRET_PASSWORD].next == 0, "it is");
@@ -88,7 +88,7 @@ test_away(void)
 	say(1);
 	say(2);
 	ok(takes(SECRET_PASSWORD, FIRST), "nobody waits for one that is away");
-	ok(strstr(w.decision.command.why, "1 of the members get") != NULL,
+	ok(strstr(w.decision.command.why, "1 of the members will get") != NULL,
 	    "which the event says: %s", w.decision.command.why);
 	ok(change(SECRET_PASSWORD, SECRET_OFFER, SECOND), "ordered again");
 	ok(!change(SECRET_PASSWORD, SECRET_TAKE, FIRST),

@@ -30,15 +30,15 @@ test_ttl(void)
 	w.input.time_us += 60000000;
 	fall_silent(3, 1000);
 	ok(carry_out(CMD_MEMBER_AWAY), "a minute: noted");
-	is_trace("n3 is away -> noted\n", "noted: why");
+	is_trace("n3 is absent -> recorded\n", "noted: why");
 	ok(event()[0] == '\0', "without an event");
 	hours(3, 23);
 	is_int(wanted(), CMD_NONE, "23 hours: its slots are kept");
 	hours(3, 1);
 	ok(carry_out(CMD_MEMBER_AWAY), "a day: they are dropped");
 	is_int(member_of(3)->slot, SLOT_DROPPED, "on all nodes");
-	ok(strcmp(event(), "n3 has been away for 24 h (slot_ttl): no WAL is "
-	    "kept for it any more") == 0, "%s", event());
+	ok(strcmp(event(), "n3 has been absent for 24 h (slot_ttl): WAL is no "
+	    "longer kept for it") == 0, "%s", event());
 	hours(3, 100);
 	is_int(wanted(), CMD_NONE, "once");
 
@@ -110,8 +110,8 @@ test_full_disk(void)
 	carry_out(CMD_MEMBER_AWAY);
 	ok(carry_out(CMD_MEMBER_AWAY) && member_of(3)->slot == SLOT_DROPPED,
 	    "before the disk of the primary is full they go at once");
-	ok(strcmp(event(), "n3 is away, and the disk of the WAL on n1 is "
-	    "nearly full: no WAL is kept for n3 any more") == 0, "%s",
+	ok(strcmp(event(), "n3 is absent, and the WAL disk on n1 is nearly "
+	    "full: WAL is no longer kept for n3") == 0, "%s",
 	    event());
 }
 

@@ -269,8 +269,8 @@ test_durability(void)
 
 	set_setting("durability", DURABILITY_REQUIRED);
 	is_int(wanted(), CMD_SYNC_BEGIN, "required, nobody left: change");
-	is_trace("synchronous standbys: nobody is there to acknowledge: "
-	    "commits wait -> change\n", "required: commits wait");
+	is_trace("synchronous standbys: no standby can acknowledge: commits "
+	    "wait -> change\n", "required: commits wait");
 	ok(wanted_list()->k == 1 && wanted_list()->count == 0, "the dummy "
 	    "alone");
 
@@ -312,9 +312,9 @@ test_lost(void)
 	ok(w.decision.command.u.sync_begin.lost && memcmp(wanted_list(),
 	    &before, sizeof(before)) == 0, "the same list is wanted, and "
 	    "nobody is counted on");
-	is_trace("a synchronous_standby_names that is not ours was in force "
-	    "on n1 -> only it has what was acknowledged, until any 1 of n2, "
-	    "n3\n", "why");
+	is_trace("synchronous_standby_names on n1 was changed outside "
+	    "failoverd -> only that node is known to have all acknowledged "
+	    "commits until this is in effect: any 1 of n2, n3\n", "why");
 	ok(apply(&w.decision.command), "committed");
 	ok(w.state.covers[0].k == 0 && w.state.covers[0].count == 2 &&
 	    w.state.sync.k == 1 && !w.state.sync_settled, "K = 0");
@@ -481,8 +481,8 @@ test_cover_drop(void)
 	set_flush(HERE + 1);
 	is_int(wanted(), CMD_COVER_DROP, "it holds the switch: the older "
 	    "cover goes");
-	is_trace("epoch 2 stands on 1 synchronous standbys of its own, 1 "
-	    "needed -> covers of older epochs are dropped\n",
+	is_trace("epoch 2 has 1 synchronous standbys of its own, 1 needed -> "
+	    "covers of older epochs are dropped\n",
 	    "dropping: why");
 	report_of(2)->walsenders[1].streaming = false;
 	say(2);

@@ -6,18 +6,19 @@
  */
 #include "cluster.h"
 
-#define DIED "PostgreSQL of primary n1 has ended, no process is left, its " \
-	"lease is released\n"
+#define DIED "PostgreSQL on primary n1 has exited, no process is left, and " \
+	"its lease is released\n"
 #define CANDIDATE(n, name) "candidate " #n ": " name " at epoch 1, " \
 	"0/3000000, 0 bytes to replay\n"
-#define RULE_1 "may be promoted"
+#define RULE_1 "eligible"
 #define RULE_2 "clients can reach it, as far as is known"
 #define RULE_3 "greatest position"
-#define RULE_4 "named by the operator"
+#define RULE_4 "requested by the operator"
 #define RULE_5 "least WAL still to replay"
 #define RULE_6 "higher priority"
-#define RULE_8 "smaller member id"
-#define BEFORE(rule) "  before the next by rule " #rule ": " RULE_##rule "\n"
+#define RULE_8 "lower member id"
+#define BEFORE(rule) "  ranks above the next by rule "			\
+	    #rule ": " RULE_##rule "\n"
 #define ALONE "no standby had to acknowledge"
 
 /* ---- the main roads, word by word ---- */
@@ -48,13 +49,13 @@ test_failover(void)
 	ok(apply(c), "sealed");
 	new_phase();
 	is_int(wanted(), CMD_NONE, "nobody has sealed: nobody is promoted");
-	is_trace("epoch 2 is sealed: failover begins: " DIED
-	    "voters sealed 0 of 3 -> not yet\n", "failover: why it waits");
+	is_trace("epoch 2 is sealed: failover started: " DIED "voters sealed 0 "
+	    "of 3 -> not yet\n", "failover: why it waits");
 	keep_seal(2, 1, HERE);
 	keep_seal(3, 1, HERE + 0x100);
 	is_int(wanted(), CMD_PROMOTE, "a majority has: promote");
-	is_trace("epoch 2 is sealed: failover begins: " DIED
-	    "voters sealed 2 of 3 -> majority\n"
+	is_trace("epoch 2 is sealed: failover started: " DIED "voters sealed 2 "
+	    "of 3 -> majority\n"
 	    "candidate 1: n3 at epoch 1, 0/3000100, 0 bytes to replay\n"
 	    BEFORE(3) CANDIDATE(2, "n2")
 	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2,n3}, 2 of 2 "
@@ -91,17 +92,17 @@ test_refusal(void)
 	sync_done();
 	primary_vanishes(2000, PORT_SILENT);
 	is_int(wanted(), CMD_NONE, "degraded: no failover by itself");
-	is_trace("primary n1: 2 of 2 agents heard nothing for 1500 ms; its "
-	    "PostgreSQL port answers 0, dead at 2\n"
-	    "primary n1 is silent to a majority and its PostgreSQL does not "
-	    "answer\n"
+	is_trace("primary n1: 2 of 2 agents have had no contact for 1500 ms; 0 "
+	    "can reach its PostgreSQL port and 2 cannot\n"
+	    "a majority has lost contact with primary n1, and its PostgreSQL "
+	    "does not answer\n"
 	    CANDIDATE(1, "n2") BEFORE(8) CANDIDATE(2, "n3")
-	    "cover of epoch 1: " ALONE ", commits may be on n1 alone -> not "
-	    "met: it is not sealed with its WAL\n"
-	    "a seal could not be followed by a promotion -> not sealed, epoch "
-	    "1 stays open\n"
-	    "this coordinator does not hear everybody -> moves to n3, which "
-	    "may\n", "refusal: why not");
+	    "cover of epoch 1: " ALONE ", so commits may exist only on n1 -> "
+	    "not met: that node is not sealed with its WAL\n"
+	    "no node could be promoted after a seal -> not sealed, epoch 1 "
+	    "stays open\n"
+	    "this coordinator cannot reach all nodes -> transfer its role to "
+	    "n3, which might\n", "refusal: why not");
 	be_well_all();
 	primary_dies();
 	ok(carry_out(CMD_SEAL), "its own death is another matter");
@@ -127,10 +128,10 @@ test_silent(void)
 	cluster_start(3);
 	primary_vanishes(2000, PORT_SILENT);
 	is_int(wanted(), CMD_SEAL, "the primary vanished: seal");
-	is_trace("primary n1: 2 of 2 agents heard nothing for 1500 ms; its "
-	    "PostgreSQL port answers 0, dead at 2\n"
-	    "primary n1 is silent to a majority and its PostgreSQL does not "
-	    "answer\n"
+	is_trace("primary n1: 2 of 2 agents have had no contact for 1500 ms; 0 "
+	    "can reach its PostgreSQL port and 2 cannot\n"
+	    "a majority has lost contact with primary n1, and its PostgreSQL "
+	    "does not answer\n"
 	    CANDIDATE(1, "n2") BEFORE(8) CANDIDATE(2, "n3")
 	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2,n3}, 2 of 2 "
 	    "needed -> met: enough\n"
@@ -141,9 +142,10 @@ test_silent(void)
 	report_of(3)->primary_port = PORT_ANSWERS;
 	say(3);
 	is_int(wanted(), CMD_NONE, "its port answers one agent: wait");
-	is_trace("primary n1: 2 of 2 agents heard nothing for 1500 ms; its "
-	    "PostgreSQL port answers 1, dead at 1\n"
-	    "-> waiting: its PostgreSQL answers\n", "an answering port: why");
+	is_trace("primary n1: 2 of 2 agents have had no contact for 1500 ms; 1 "
+	    "can reach its PostgreSQL port and 1 cannot\n"
+	    "-> waiting: its PostgreSQL still answers\n",
+	    "an answering port: why");
 	report_of(2)->clear = report_of(3)->clear = true;
 	say(2);
 	is_int(wanted(), CMD_NONE, "clear at one voter: wait");
@@ -154,9 +156,9 @@ test_silent(void)
 	cluster_start(3);
 	primary_vanishes(2000, PORT_NOT_TRIED);
 	is_int(wanted(), CMD_NONE, "nobody has tried its port: wait");
-	is_trace("primary n1: 2 of 2 agents heard nothing for 1500 ms; its "
-	    "PostgreSQL port answers 0, dead at 0\n"
-	    "-> waiting for an answer about its port\n",
+	is_trace("primary n1: 2 of 2 agents have had no contact for 1500 ms; 0 "
+	    "can reach its PostgreSQL port and 0 cannot\n"
+	    "-> waiting for a probe of its port\n",
 	    "a port not tried: why");
 
 	cluster_start(3);
@@ -186,8 +188,8 @@ test_renewed(void)
 	    "while paused");
 	pause_until(0);
 	is_int(wanted(), CMD_SEAL, "else seal at once, its lease may run on");
-	ok(strstr(w.trace.text, "the primary of epoch 1 has lost the state of "
-	    "its agent and is another member now\n") == w.trace.text,
+	ok(strstr(w.trace.text, "the agent on the primary of epoch 1 has lost "
+	    "its state and now counts as a new member\n") == w.trace.text,
 	    "and says so");
 	cluster_start(3);
 	c = command_of(CMD_MEMBER_RENEW);
@@ -223,7 +225,8 @@ test_paused(void)
 	pause_until(w.input.time_us + 1);
 	primary_dies();
 	is_int(wanted(), CMD_NONE, "paused: no failover");
-	is_trace("n1 died, automatic failover is paused\n", "paused: why");
+	is_trace("n1 is down, but automatic failover is paused\n",
+	    "paused: why");
 	start_job(JOB_CLONE, JOB_STEP_SSH, 0, false);
 	is_int(wanted(), CMD_NONE, "paused: a clone under way changes "
 	    "nothing");
@@ -234,9 +237,9 @@ test_paused(void)
 	pause_until(w.input.time_us + 1);
 	primary_vanishes(2000, PORT_SILENT);
 	is_int(wanted(), CMD_NONE, "paused: silence neither");
-	is_trace("primary n1: 2 of 2 agents heard nothing for 1500 ms; its "
-	    "PostgreSQL port answers 0, dead at 2\n"
-	    "-> nothing: automatic failover is paused\n",
+	is_trace("primary n1: 2 of 2 agents have had no contact for 1500 ms; 0 "
+	    "can reach its PostgreSQL port and 2 cannot\n"
+	    "-> no action: automatic failover is paused\n",
 	    "paused and silent: why");
 	w.input.time_us++;
 	is_int(wanted(), CMD_SEAL, "a pause expires");
@@ -283,8 +286,8 @@ test_single_node(void)
 	new_phase();
 	keep_seal(1, 1, HERE);
 	ok(carry_out(CMD_PROMOTE), "one node: it is promoted again");
-	is_trace("epoch 2 is sealed: failover begins: " DIED
-	    "voters sealed 1 of 1 -> majority\n"
+	is_trace("epoch 2 is sealed: failover started: " DIED "voters sealed 1 "
+	    "of 1 -> majority\n"
 	    CANDIDATE(1, "n1")
 	    "cover of epoch 1: " ALONE " -> met: its stopped primary is "
 	    "sealed\n"
@@ -321,8 +324,8 @@ test_two_nodes(void)
 	report_of(1)->promise = 2;
 	say(1);
 	ok(carry_out(CMD_PROMOTE), "two nodes: with it n2 is promoted");
-	is_trace("epoch 2 is sealed: failover begins: " DIED
-	    "voters sealed 1 of 1 -> majority\n"
+	is_trace("epoch 2 is sealed: failover started: " DIED "voters sealed 1 "
+	    "of 1 -> majority\n"
 	    CANDIDATE(1, "n2")
 	    "cover of epoch 1: any 1 of {n2}; sealed {n2}, 1 of 1 needed -> "
 	    "met: enough\n"
@@ -362,7 +365,8 @@ test_no_room(void)
 	keep_seal(3, 1, HERE + 8);
 	is_int(wanted(), CMD_FETCH, "who has more WAL and no room gives it to "
 	    "the other");
-	ok(strstr(w.trace.text, "not eligible: its disk has no room for WAL")
+	ok(strstr(w.trace.text, "not eligible: its disk has no free space for "
+	    "WAL")
 	    != NULL, "no room: why not");
 	report_of(2)->space[SPACE_WAL] = *wal;
 	keep_seal(2, 1, HERE);
@@ -400,11 +404,11 @@ test_burnt(void)
 	snprintf(r->message, sizeof(r->message), "pg_promote: no space");
 	say(3);
 	is_int(wanted(), CMD_SEAL, "a promotion that failed is burnt");
-	is_trace("promotion of n3 burnt: pg_promote: no space\n"
+	is_trace("promotion of n3 failed: pg_promote: no space\n"
 	    "candidate 1: n3 at epoch 1, 0/3000008, 0 bytes to replay\n"
 	    BEFORE(3) CANDIDATE(2, "n2")
-	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2,n3}, 2 of 2 "
-	    "needed -> met: a sealed node holds the epoch that followed\n"
+	    "cover of epoch 1: any 1 of {n2,n3}; sealed {n2,n3}, 2 of 2 needed "
+	    "-> met: a sealed node has WAL of the following epoch\n"
 	    "cover of epoch 2: any 1 of {n2}; sealed {n2}, 1 of 1 needed -> "
 	    "met: its stopped primary is sealed\n"
 	    "-> seal epoch 3\n", "burnt: why the next is sealed");
@@ -434,8 +438,8 @@ test_burnt_and_gone(void)
 	keep_seal(2, 1, HERE);
 	ok(carry_out(CMD_PROMOTE), "the old primary, stopped and sealed, is "
 	    "an ordinary candidate");
-	is_trace("epoch 3 is sealed: failover begins: promotion of n3 burnt: "
-	    "it is silent to a majority\n"
+	is_trace("epoch 3 is sealed: failover started: promotion of n3 failed: "
+	    "a majority has lost contact with it\n"
 	    "voters sealed 2 of 3 -> majority\n"
 	    "candidate 1: n1 at epoch 1, 0/3000008, 0 bytes to replay\n"
 	    BEFORE(3) CANDIDATE(2, "n2")
@@ -579,8 +583,8 @@ test_old_cover(void)
 	say(2);
 	is_int(wanted(), CMD_SEAL, "met by a member that reaches the begin "
 	    "of the next epoch");
-	ok(strstr(w.trace.text, "-> met: a sealed node holds the epoch that "
-	    "followed") != NULL, "  and says so");
+	ok(strstr(w.trace.text, "-> met: a sealed node has WAL of the "
+	    "following epoch") != NULL, "  and says so");
 }
 
 static void
@@ -606,8 +610,9 @@ test_dummy_epoch(void)
 	keep_seal(3, 1, HERE);
 	is_int(wanted(), CMD_PROMOTE, "an epoch of dummies alone hinders "
 	    "nobody");
-	ok(strstr(w.trace.text, "cover of epoch 2: too few were listed to "
-	    "acknowledge anything, commits waited -> met") != NULL, "  and says so");
+	ok(strstr(w.trace.text, "cover of epoch 2: too few standbys were "
+	    "listed to acknowledge any commit, so commits waited -> met")
+	    != NULL, "  and says so");
 }
 
 static void
@@ -621,8 +626,8 @@ test_greatest_position(void)
 	say(3);
 	is_int(wanted(), CMD_NONE, "never one that holds less than another "
 	    "of Q");
-	ok(strstr(w.trace.text, "n3 holds more WAL than n2 but cannot be "
-	    "promoted, nor can the rest be fetched from it -> refused") !=
+	ok(strstr(w.trace.text, "n3 has more WAL than n2 but cannot be "
+	    "promoted, and the rest cannot be fetched from it -> refused") !=
 	    NULL, "  and says who");
 	keep_seal(2, 1, HERE + 1);
 	is_int(wanted(), CMD_PROMOTE, "as much as the other: promoted");
@@ -664,8 +669,9 @@ test_fetch(void)
 	keep_seal(2, 1, HERE);
 	keep_seal(3, 1, HERE + 0x100);
 	is_int(wanted(), CMD_FETCH, "another one has more: it is fetched");
-	ok(strstr(w.trace.text, "n3 holds more WAL and cannot be promoted -> "
-	    "n2 fetches the rest from it first\n-> n2 fetches from n3") !=
+	ok(strstr(w.trace.text, "n3 has more WAL but cannot be promoted -> n2 "
+	    "fetches the rest from it first\n"
+	    "-> n2 fetches WAL from n3") !=
 	    NULL, "  and says so");
 	ok(c->u.fetch.epoch == 2 && c->u.fetch.target_id == 2 &&
 	    c->u.fetch.source_id == 3 && c->u.fetch.position.epoch == 1 &&
@@ -677,7 +683,7 @@ test_fetch(void)
 	ok(w.state.fetch.index == w.state.applied &&
 	    w.state.version == before + 1, "what was decided before is over");
 	is_int(wanted(), CMD_NONE, "not heard of yet: wait");
-	ok(strstr(w.trace.text, "waiting: n2 fetches from n3") != NULL,
+	ok(strstr(w.trace.text, "waiting: n2 is fetching WAL from n3") != NULL,
 	    "  and says so");
 	report_of(2)->order_index = w.state.fetch.index;
 	report_of(2)->order_result = ORDER_RUNNING;
@@ -784,8 +790,8 @@ test_clear(void)
 			keep_seal(id, 1, HERE);
 		is_int(wanted(), CMD_NONE, mode == 0 ? "wait for the lease: "
 		    "sealed is not enough" : "async: sealed is not enough");
-		ok(strstr(w.trace.text, "voters sealed 3 of 5, old lease "
-		    "has run out at too few -> not yet") != NULL, "  and says so");
+		ok(strstr(w.trace.text, "voters sealed 3 of 5, old lease has "
+		    "expired on too few -> not yet") != NULL, "  and says so");
 		report_of(3)->clear = report_of(4)->clear = true;
 		report_of(5)->clear = true;	/* but has not promised */
 		for (id = 3; id <= 5; id++)
@@ -796,7 +802,8 @@ test_clear(void)
 		say(2);
 		is_int(wanted(), CMD_PROMOTE, "sealed and clear at a "
 		    "majority: promoted");
-		ok(strstr(w.trace.text, "old lease has run out at a majority") != NULL,
+		ok(strstr(w.trace.text, "old lease has expired on a majority")
+		    != NULL,
 		    "  and says so");
 	}
 	sealed_cluster(3);
@@ -828,16 +835,17 @@ test_async(void)
 {
 	async_cluster(1, HERE + 100);
 	is_int(wanted(), CMD_SEAL, "async: within max_lag_bytes");
-	ok(strstr(w.trace.text, "async: 100 bytes behind the primary as last "
-	    "heard, max_lag_bytes 100 -> allowed") != NULL, "  and says so");
+	ok(strstr(w.trace.text, "async: 100 bytes behind the primary's last "
+	    "known position, max_lag_bytes 100 -> allowed")
+	    != NULL, "  and says so");
 	async_cluster(1, HERE + 101);
 	is_int(wanted(), CMD_NONE, "async: one byte more: refused");
 	ok(strstr(w.trace.text, "-> too far") != NULL, "  and says so");
 	async_cluster(0, 0);
 	is_int(wanted(), CMD_NONE, "async: a position nobody heard is "
 	    "unknown, not zero");
-	ok(strstr(w.trace.text, "async: 0 of 3 voters have heard how far "
-	    "epoch 1 was -> too far") != NULL, "  and says so");
+	ok(strstr(w.trace.text, "async: only 0 of 3 voters know how far epoch "
+	    "1 got -> too far behind") != NULL, "  and says so");
 	async_cluster(1, HERE);
 	report_of(3)->primary_heard.epoch = 0;
 	report_of(3)->primary_heard.lsn = LSN(0);
@@ -1005,8 +1013,8 @@ test_idle(void)
 	pass_ms(1);
 	say_all();
 	is_int(wanted(), CMD_SEAL, "or is not, for as long as one may hang");
-	ok(strstr(w.trace.text, "primary n1 has its lease and no PostgreSQL "
-	    "that runs: the data directory of the primary is gone\n") != NULL,
+	ok(strstr(w.trace.text, "primary n1 holds its lease, but PostgreSQL is "
+	    "not running: the data directory of the primary is gone\n") != NULL,
 	    "  and why");
 	report_of(1)->order_index++;
 	say_all();
@@ -1058,7 +1066,8 @@ test_ordered(void)
 	is_int(c->u.promote.primary_id, 3, "the one named, among equals");
 	keep_seal(2, 1, HERE + 1);
 	is_int(wanted(), CMD_NONE, "another holds more: a moment's wait");
-	ok(strstr(w.trace.text, "-> waiting for n3, named by the operator") !=
+	ok(strstr(w.trace.text, "-> waiting for n3, requested by the operator")
+	    !=
 	    NULL, "  for the one named");
 	pass_ms(1500);
 	say_all();
@@ -1080,7 +1089,7 @@ static void
 wait_for_lease(void)
 {
 	is_int(wanted(), CMD_NONE, "the old primary may go on alone: wait");
-	ok(strstr(w.trace.text, "old lease has run out at too few -> not yet")
+	ok(strstr(w.trace.text, "old lease has expired on too few -> not yet")
 	    != NULL, "  for its lease, whatever the settings");
 	report_of(2)->clear = report_of(4)->clear = report_of(5)->clear = true;
 	say(2);
@@ -1161,10 +1170,10 @@ test_no_candidates(void)
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0,
 	    "dry run: no candidate");
-	ok(said("no candidate: n2: it is not a full member yet\n"),
+	ok(said("not a candidate: n2: it is not a full member yet\n"),
 	    "  a newcomer");
-	ok(said("no candidate: n3: a witness has no data\n"), "  a witness");
-	ok(said("no candidate: n4: PostgreSQL is not running\n"),
+	ok(said("not a candidate: n3: a witness has no data\n"), "  a witness");
+	ok(said("not a candidate: n4: PostgreSQL is not running\n"),
 	    "  one that is down");
 
 	cluster_start(3);
@@ -1178,15 +1187,17 @@ test_no_candidates(void)
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0,
 	    "under a seal: no candidate");
-	ok(said("no candidate: n1: it has not sealed yet\n"), "  not sealed");
-	ok(said("no candidate: n2: it has sealed, but does not know yet where "
-	    "its WAL ends\n"), "  no position");
-	ok(said("no candidate: n3: its promise is not on its disk yet\n"),
+	ok(said("not a candidate: n1: it has not sealed yet\n"),
+	    "  not sealed");
+	ok(said("not a candidate: n2: it has sealed, but does not yet know "
+	    "where its WAL ends\n"), "  no position");
+	ok(said("not a candidate: n3: its seal is not stored on its disk "
+	    "yet\n"),
 	    "  no promise");
 	w.view.hearings[2].report.incarnation++;
 	trace_reset(&w.trace);
 	(void)decide_dry_run(&w.input, 0, false, &w.trace);
-	ok(said("no candidate: n3: its new incarnation has not been heard "
+	ok(said("not a candidate: n3: its new incarnation has not reported "
 	    "yet\n"), "  another life");
 }
 
@@ -1197,7 +1208,7 @@ test_dry_run(void)
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 2,
 	    "dry run: the best");
-	ok(said("no candidate: n1: it is the primary\n") &&
+	ok(said("not a candidate: n1: it is the primary\n") &&
 	    !said("no candidate: n2"), "  and why not the primary");
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 3, false, &w.trace), 3,
@@ -1208,7 +1219,7 @@ test_dry_run(void)
 	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0,
 	    "dry run: nobody");
 	ok(said("-> not met"), "  and why");
-	ok(said("no candidate: n3: its agent is silent\n"),
+	ok(said("not a candidate: n3: its agent is not reporting\n"),
 	    "  and why not the silent one");
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, true, &w.trace), 2,
@@ -1237,8 +1248,9 @@ test_waits_for_standbys(void)
 	say(3);
 	is_int(wanted(), CMD_NONE, "a standby about to be sealed: a moment's "
 	    "wait");
-	ok(strstr(w.trace.text, "-> waiting a moment: 0 of 1 synchronous "
-	    "standbys are sealed, 1 more run") != NULL, "  and says so");
+	ok(strstr(w.trace.text, "-> waiting briefly: 0 of 1 synchronous "
+	    "standbys are sealed, 1 more are running")
+	    != NULL, "  and says so");
 	keep_seal(3, 1, HERE);
 	is_int(wanted(), CMD_PROMOTE, "it is sealed: promoted");
 	is_int(w.decision.command.u.promote.sync.k, 1, "with it in the list");

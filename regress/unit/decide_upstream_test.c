@@ -75,7 +75,7 @@ test_there(void)
 	is_int(wanted(), CMD_SYNC_DONE, "it is");
 	apply(&w.decision.command);
 	ok(is_marked(MARK_DIRECT, DIRECT_NOT), "then it may go");
-	is_text(w.decision.command.why, "n3 streams from its upstream n2",
+	is_text(w.decision.command.why, "n3 now streams from its upstream n2",
 	    "with an event");
 	apply(&w.decision.command);
 	is_int(upstream_of(3), 2, "to its upstream");
@@ -167,8 +167,8 @@ test_lag(void)
 	is_int(judge(2), LAG_GREAT, "a second later it is");
 	is_int(lag.replay.ms, 1200, "the time since replay went on");
 	ok(is_marked(MARK_LAGGING, 1), "and an event");
-	is_text(w.decision.command.why, "n2 lags: 97657 kB, 1.2 s behind the "
-	    "primary", "  in numbers");
+	is_text(w.decision.command.why, "n2 is lagging: 97657 kB, 1.2 s behind "
+	    "the primary", "  in numbers");
 	w.input.time_us = 1700000000000000;
 	w.decision.command.time_us = w.input.time_us;
 	apply(&w.decision.command);

@@ -41,8 +41,8 @@ test_last_round(void)
 	trace_reset(&w.trace);
 	is_int(decide_dry_run(&w.input, 0, false, &w.trace), 0,
 	    "a dry run promotes nobody");
-	ok(strstr(w.trace.text, "n3: its agent has not been heard since the "
-	    "primary fell silent") != NULL, "... and says why");
+	ok(strstr(w.trace.text, "n3: its agent has not reported since contact "
+	    "with the primary was lost") != NULL, "... and says why");
 	say(3);
 	is_int(wanted(), CMD_SEAL, "the seal begins once the standby is heard");
 

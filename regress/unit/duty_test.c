@@ -96,8 +96,8 @@ test_standby_ladder(void)
 	f.slots_behind = false;
 	expect(role, DUTY_WAIT, tried | OF_STREAMING,
 	    "one that is stuck is not done");
-	expect_why("it gets none of the WAL of n1, though it is let in, and "
-	    "no start has helped");
+	expect_why("connected to n1 but receiving no WAL; restarting did not "
+	    "help");
 	f.stuck = false;
 	expect(role, DUTY_DONE_HALTED, tried | OF_STREAMING,
 	    "one that streams is, whatever its replay does");
@@ -105,10 +105,11 @@ test_standby_ladder(void)
 	tried |= BIT(DUTY_TAKE_HBA);
 	expect(role, DUTY_WAIT_HALTED, tried, "else it waits for a restart");
 	f.halted = false;
-	expect_why("replay is paused, and n1 is followed only when it goes "
-	    "on: SELECT pg_wal_replay_resume()");
+	expect_why("replay is paused, and must be resumed to follow n1: run "
+	    "SELECT pg_wal_replay_resume()");
 	f.paused = false;
-	expect_why("takes WAL from the archive until it can stream from n1");
+	expect_why("restoring WAL from the archive until it can stream from "
+	    "n1");
 	f.fed = false;
 	expect_why("waiting to stream from n1");
 	f.streaming = true;

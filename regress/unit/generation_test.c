@@ -50,7 +50,7 @@ test_refusals(void)
 	    "the same generation");
 	refused(generation_command(3, 2), "the cluster is at generation 1",
 	    "one further than the next");
-	refused(generation_command(2, 9), "this node is no member any more",
+	refused(generation_command(2, 9), "this node is no longer a member",
 	    "a stranger");
 	w.state.members[2].has_data = false;
 	refused(generation_command(2, 3),
@@ -202,7 +202,7 @@ test_level_entries(void)
 	applied = w.state.applied;
 	ok(!apply_known(&event, 2, 1) && w.unknown,
 	    "an entry of level 2 is unknown to a program of level 1");
-	ok(strstr(w.why, "needs a failoverd of level 2") != NULL,
+	ok(strstr(w.why, "needs a failoverd of format level 2") != NULL,
 	    "  which says what is needed: %s", w.why);
 	is_int((long long)w.state.applied, (long long)applied,
 	    "  and does not go past it");
@@ -224,7 +224,7 @@ test_level_entries(void)
 	state_encode(&w.state, &buf);
 	reader_init(&reader, buf.data, buf.len);
 	ok(state_decode_at(&back, 1, &reader, errmsg) != 0 &&
-	    strstr(errmsg, "of level 2") != NULL,
+	    strstr(errmsg, "has format level 2") != NULL,
 	    "a snapshot of level 2 is refused by level 1: %s", errmsg);
 	reader_init(&reader, buf.data, buf.len);
 	ok(state_decode_at(&back, 2, &reader, errmsg) == 0 &&

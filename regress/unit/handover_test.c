@@ -125,7 +125,8 @@ test_refusals(void)
 	ok(refused(2, "not the primary") && !change(2, CHANGE_TAKE), "no standby first");
 	report_of(3)->more.manager = (struct report_manager){ .kind = MANAGER_PATRONI,
 	    .runs = true, .paused = true };
-	ok(refused(1, "Patroni runs on n3"), "a manager anywhere, paused or not");
+	ok(refused(1, "Patroni is running on n3"),
+	    "a manager anywhere, paused or not");
 	be_well_all();
 	report_of(2)->pg_role = PG_ROLE_PRIMARY;
 	ok(refused(1, "both read-write"), "a second one that is read-write");
@@ -138,7 +139,8 @@ test_refusals(void)
 	be_well_all();
 	fall_silent(3, 10000);
 	ok(!handover_may_take(&w.input, member_of(1), false, &c, &hindrance) &&
-	    strstr(hindrance.text, "n3 is not heard") != NULL, "a node that is not heard");
+	    strstr(hindrance.text, "n3 is not reporting")
+	    != NULL, "a node that is not heard");
 }
 
 static void
@@ -197,7 +199,8 @@ static void
 test_back_refused(void)
 {
 	start_ours();
-	ok(stays(1, "after its standbys"), "not the primary first");
+	ok(stays(1, "standbys must be handed back first"),
+	    "not the primary first");
 	set_setting("durability", DURABILITY_REQUIRED);
 	ok(!stays(3, ""), "a standby may go while another acknowledges");
 	set_setting("sync_standbys", 2);

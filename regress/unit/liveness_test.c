@@ -47,7 +47,7 @@ test_sooner(void)
 	ok(evidence.majority_silent && evidence.unheard, "enough for it");
 	is_int(liveness(1), LIVENESS_LATE, "the others keep their time");
 	is_int(wanted(), CMD_SEAL, "a failover begins");
-	ok(strstr(w.trace.text, "heard nothing for 600 ms") != NULL,
+	ok(strstr(w.trace.text, "no contact for 600 ms") != NULL,
 	    "  and says after how long");
 
 	cluster_start(3);
@@ -238,7 +238,7 @@ main(void)
 	test_who_counts();
 	test_of_which_primary();
 	test_hearing();
-	is_text(liveness_name(LIVENESS_UNKNOWN), "not heard yet",
+	is_text(liveness_name(LIVENESS_UNKNOWN), "no report yet",
 	    "unknown is not called down");
 	return done_testing();
 }

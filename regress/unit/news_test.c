@@ -160,7 +160,7 @@ test_divergence_and_hba(void)
 	snprintf(report.hba_error, sizeof(report.hba_error), "line 4");
 	expect("n2: line 4", "another error in pg_hba.conf");
 	report.hba_error[0] = '\0';
-	expect("n2: pg_hba.conf is right again, and in force", "none");
+	expect("n2: pg_hba.conf is valid again and in effect", "none");
 	memset(report.hba_error, 'x', TEXT_MAX_LEN);
 	hear();
 	is_int(
@@ -176,16 +176,17 @@ test_disks(void)
 	begin();
 	hear();
 	wal->level = SPACE_STUCK;
-	expect("n2: the disk of its WAL does not answer", "a disk gets worse");
+	expect("n2: the disk for its WAL does not respond",
+	    "a disk gets worse");
 	wal->level = SPACE_LOW;
 	expect("", "better, but not well");
 	wal->level = SPACE_ENOUGH;
 	hear();
-	ok(news.count == 1 && strstr(news.texts[0], "WAL is well again") !=
+	ok(news.count == 1 && strstr(news.texts[0], "WAL has recovered") !=
 	    NULL, "well again");
 	data->total_bytes = wal->total_bytes = 1000;
 	data->level = wal->level = SPACE_STUCK;
-	expect("n2: the disk of its data directory does not answer",
+	expect("n2: the disk for its data directory does not respond",
 	    "one disk for both is told once");
 }
 

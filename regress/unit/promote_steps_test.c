@@ -158,7 +158,7 @@ test_failures(void)
 	    "but it is used, and that is said");
 	go(PROMOTE_FORK);
 	obeys(TABLE, run_promote_take_fork(&run, (lsn_t){ 0 }),
-	    PROMOTE_FORK, PROMOTE_ERROR, PROMOTE_FAILED, 0, "beginning",
+	    PROMOTE_FORK, PROMOTE_ERROR, PROMOTE_FAILED, 0, "timeline begins",
 	    "no history file of its own");
 }
 
@@ -183,8 +183,10 @@ test_veto(void)
 	memset(&run, 0, sizeof(run));
 	row = run_promote_take_veto(&run, EPOCH, now);
 	obeys(TABLE, row, PROMOTE_NONE, PROMOTE_VETOED, PROMOTE_FAILED, 0,
-	    "a before-promote hook has refused it", "a hook has refused it");
-	is_text(run.why, "a before-promote hook has refused it", "it says so");
+	    "a before-promote hook refused the promotion",
+	    "a hook has refused it");
+	is_text(run.why, "a before-promote hook refused the promotion",
+	    "it says so");
 	is_int(next(true), PROMOTE_FAILED, "and it stays so in this epoch");
 	ok(run_promote_take_veto(&run, EPOCH, now) == &run_over,
 	    "it is refused once");

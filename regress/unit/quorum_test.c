@@ -384,10 +384,11 @@ test_trace(void)
 	quorum_cover_is_met(&cover, q, 0, &trace, name_of, NULL);
 	cover.k = 0;
 	quorum_cover_is_met(&cover, q, 0, &trace, name_of, NULL);
-	is_text(trace.text, "cover of epoch 3: too few were listed to "
-	    "acknowledge anything, commits waited -> met\n"
-	    "cover of epoch 3: no standby had to acknowledge, commits may be "
-	    "on n16 alone -> not met: it is not sealed with its WAL\n",
+	is_text(trace.text, "cover of epoch 3: too few standbys were listed to "
+	    "acknowledge any commit, so commits waited -> met\n"
+	    "cover of epoch 3: no standby had to acknowledge, so commits may "
+	    "exist only on n16 -> not met: that node is not sealed with its "
+	    "WAL\n",
 	    "in words where numbers say little");
 }
 

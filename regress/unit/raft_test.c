@@ -176,7 +176,7 @@ test_stickiness(void)
 	hand(&m);
 	ok(!is_granted() && raft_of(1)->role == RAFT_LEADER,
 	    "the leader itself stays");
-	ok(strstr(raft_of(1)->trace.text, "this server leads") != NULL,
+	ok(strstr(raft_of(1)->trace.text, "this server is the leader") != NULL,
 	    "and says why");
 
 	cut_off(1, true);

@@ -138,8 +138,8 @@ test_verdict(void)
 	ok(given(2), "those that reach nobody say nothing");
 	sees(3, 2, REACH_NOT);
 	ok(!given(2), "one that reaches others does");
-	is_text(reach_problem(&w.state, &w.view, 2, w.now, text), "its "
-	    "PostgreSQL does not answer at 10.0.0.1:5432, for n3", "why");
+	is_text(reach_problem(&w.state, &w.view, 2, w.now, text),
+	    "its PostgreSQL at 10.0.0.1:5432 is unreachable from n3", "why");
 	sees(2, 2, REACH_ANSWERS);
 	ok(!given(2), "its own word is none");
 	sees(1, 2, REACH_ANSWERS);
@@ -150,8 +150,9 @@ test_verdict(void)
 	ok(!given(2), "but not of one that is silent by now");
 	refuse_clients(3);
 	ok(!given(3), "one that lets no client in");
-	is_text(reach_problem(&w.state, &w.view, 3, w.now, text), "its "
-	    "PostgreSQL lets no client in: 58P01: no such library", "why");
+	is_text(reach_problem(&w.state, &w.view, 3, w.now, text),
+	    "its PostgreSQL refuses all clients: 58P01: no such library",
+	    "why");
 	ok(reach_port_answers(&w.state, &w.view, 3, w.now),
 	    "has a port all the same");
 }
@@ -206,10 +207,10 @@ test_ranks(void)
 	is_int(wanted(), CMD_PROMOTE, "two that have all");
 	is_int(w.decision.command.u.promote.primary_id, 3,
 	    "the one that clients can reach");
-	ok(strstr(w.trace.text, "before the next by rule 2: clients can reach "
+	ok(strstr(w.trace.text, "above the next by rule 2: clients can reach "
 	    "it, as far as is known\n") != NULL, "  by rule 2");
-	ok(strstr(w.trace.text, "  its PostgreSQL does not answer at "
-	    "10.0.0.1:5432, for n1, n3\n") != NULL, "  with the reason");
+	ok(strstr(w.trace.text, "  its PostgreSQL at 10.0.0.1:5432 is "
+	    "unreachable from n1, n3\n") != NULL, "  with the reason");
 
 	cluster_start(3);
 	sees(1, 2, REACH_BLIND);
@@ -247,7 +248,7 @@ test_fetched(void)
 	is_int(wanted(), CMD_FETCH, "it has more, and sends it");
 	is_int(w.decision.command.u.fetch.target_id, 3, "to n3");
 	is_int(w.decision.command.u.fetch.source_id, 2, "from n2");
-	ok(strstr(w.trace.text, "n2 holds more WAL and clients cannot reach it "
+	ok(strstr(w.trace.text, "n2 has more WAL but clients cannot reach it "
 	    "-> n3 fetches the rest from it first\n") != NULL, "why");
 	apply(&w.decision.command);
 	/* n3 has withdrawn its position while it fetches WAL. */
@@ -295,8 +296,8 @@ test_not_fetched(void)
 	ok(w.state.covers[0].count == 1, "where n3 alone acknowledged");
 	is_int(wanted(), CMD_PROMOTE, "  what n2 has more was not");
 	is_int(w.decision.command.u.promote.primary_id, 3, "  so it is n3");
-	ok(strstr(w.trace.text, "n2 holds more WAL, but clients cannot reach "
-	    "it, and the rule is met without it\n") != NULL, "  why");
+	ok(strstr(w.trace.text, "n2 has more WAL, but clients cannot reach it, "
+	    "and the rule is met without it\n") != NULL, "  why");
 }
 
 static void
@@ -381,14 +382,15 @@ test_primary(void)
 	is_int(wanted(), CMD_JOB_START, "nobody reaches it but one another");
 	is_int(w.decision.command.u.job.kind, JOB_SWITCHOVER, "a switchover");
 	ok(strstr(w.trace.text, "clients cannot reach primary n1: its "
-	    "PostgreSQL does not answer at ") != NULL &&
-	    strstr(w.trace.text, ", for n2, n3\n") != NULL, "  and why");
+	    "PostgreSQL at ") != NULL &&
+	    strstr(w.trace.text, " is unreachable from n2, n3\n")
+	    != NULL, "  and why");
 
 	sees(2, 3, REACH_NOT);
 	sees(3, 2, REACH_NOT);
 	is_int(wanted(), CMD_NONE, "nobody reaches anybody");
-	ok(strstr(w.trace.text, "-> nothing: nobody who can be reached may "
-	    "take over\n") != NULL, "  and that is said");
+	ok(strstr(w.trace.text, "-> no action: no reachable standby can take "
+	    "over\n") != NULL, "  and that is said");
 
 	primary_is_seen(REACH_NOT, REACH_NOT);
 	pause_until(w.input.time_us + 1000000);
@@ -416,8 +418,9 @@ test_primary_cut(void)
 	streams_stop(4000);
 	is_int(wanted(), CMD_SEAL, "one finds it shut, and the other has lost "
 	    "its stream");
-	ok(strstr(w.trace.text, "its PostgreSQL does not answer at ") != NULL &&
-	    strstr(w.trace.text, ", for n2\n") != NULL, "  and why");
+	ok(strstr(w.trace.text, "its PostgreSQL at ") != NULL &&
+	    strstr(w.trace.text, " is unreachable from n2\n")
+	    != NULL, "  and why");
 	primary_is_seen(REACH_ANSWERS, REACH_ANSWERS);
 	streams_stop(11000);
 	is_int(wanted(), CMD_SYNC_BEGIN, "it is not: commits go on alone");

@@ -77,10 +77,10 @@ static void
 test_refusals(void)
 {
 	static const char *const cases[][2] = {
-		{ "{\"place\":\"/\"}", "a directory of its own" },
-		{ "{\"place\":\"-o:/x\"}", "no name" },
+		{ "{\"place\":\"/\"}", "root directory" },
+		{ "{\"place\":\"-o:/x\"}", "name is not valid" },
 		{ "{\"place\":\"/a\\nb\"}", "control character" },
-		{ "{\"place\":\"ftp://a/b\"}", "the stores are" },
+		{ "{\"place\":\"ftp://a/b\"}", "storage types are" },
 		{ "{\"place\":\"/a\",\"stanza\":\"a;b\"}", "invalid stanza name" },
 		{ "{\"place\":\"/a\",\"options\":{\"archive-async\":\"y\"}}", "not a supported option" },
 		{ "{\"place\":\"/a\",\"options\":{\"bundle\":\"y\\nx=1\"}}", "single line" },

@@ -223,7 +223,7 @@ test_deadline(void)
 	is_int(next(), SEAL_KILL, "then the guard");
 	passed(TABLE, SEAL_END_RECEIVERS, SEAL_LATE);
 	is_int(next(), SEAL_KILL, "until it is gone");
-	ok(strstr(run.why, "begun") != NULL, "says why: %s", run.why);
+	ok(strstr(run.why, "start") != NULL, "says why: %s", run.why);
 
 	start();
 	(void)run_seal_take_ended(&run, false, 3, now);
@@ -346,7 +346,7 @@ test_fetch(void)
 	ask_to_fetch(1000);
 	(void)next();
 	obeys(TABLE, run_seal_take_written(&run, false, now), SEAL_FETCH,
-	    SEAL_ERROR, SEAL_NONE, 0, "nothing is fetched", "files that "
+	    SEAL_ERROR, SEAL_NONE, 0, "no WAL is fetched", "files that "
 	    "cannot be written");
 	is_int(next(), SEAL_END_RECEIVERS, "sealed again in any case");
 

@@ -53,28 +53,27 @@ test_parse(void)
 	parses("lag_warn_time", "0", 0);
 	parses("durability", "Async", DURABILITY_ASYNC);
 	refuses("leas", "2s", "there is no setting \"leas\"");
-	refuses("lease", "", "setting \"lease\" cannot be \"\"; "
-	    "it takes a time such as 500ms or 2s");
-	refuses("lease", "2", "setting \"lease\" cannot be \"2\"; "
-	    "it takes a time such as 500ms or 2s");
-	refuses("lease", "-2s", "setting \"lease\" cannot be \"-2s\"; "
-	    "it takes a time such as 500ms or 2s");
-	refuses("lease", "2sx", "setting \"lease\" cannot be \"2sx\"; "
-	    "it takes a time such as 500ms or 2s");
+	refuses("lease", "", "setting \"lease\" cannot be \"\"; expected a "
+	    "time such as 500ms or 2s");
+	refuses("lease", "2", "setting \"lease\" cannot be \"2\"; expected a "
+	    "time such as 500ms or 2s");
+	refuses("lease", "-2s", "setting \"lease\" cannot be \"-2s\"; expected "
+	    "a time such as 500ms or 2s");
+	refuses("lease", "2sx", "setting \"lease\" cannot be \"2sx\"; expected "
+	    "a time such as 500ms or 2s");
 	refuses("max_lag_bytes", "99999999999999999999", "setting "
-	    "\"max_lag_bytes\" cannot be \"99999999999999999999\"; it takes "
-	    "a size such as 16MB");
-	refuses("max_lag_bytes", "99999999999GB", "setting "
-	    "\"max_lag_bytes\" cannot be \"99999999999GB\"; it takes a size "
-	    "such as 16MB");
+	    "\"max_lag_bytes\" cannot be \"99999999999999999999\"; expected a "
+	    "size such as 16MB");
+	refuses("max_lag_bytes", "99999999999GB", "setting \"max_lag_bytes\" "
+	    "cannot be \"99999999999GB\"; expected a size such as 16MB");
 	refuses("durability", "1", "setting \"durability\" cannot be \"1\"; "
-	    "it takes required, preferred or async");
-	refuses("failover_wait", "soon", "setting \"failover_wait\" cannot "
-	    "be \"soon\"; it takes seal or lease");
+	    "expected required, preferred or async");
+	refuses("failover_wait", "soon", "setting \"failover_wait\" cannot be "
+	    "\"soon\"; expected seal or lease");
 	refuses("on_crash", "seal", "setting \"on_crash\" cannot be \"seal\"; "
-	    "it takes auto, restart or failover");
+	    "expected auto, restart or failover");
 	refuses("sync_standbys", "2s", "setting \"sync_standbys\" cannot be "
-	    "\"2s\"; it takes a whole number");
+	    "\"2s\"; expected a whole number");
 }
 
 static void
@@ -268,11 +267,11 @@ test_lines(void)
 	s.restore_command[0] = '\t';
 	is_int(settings_check(&s, errmsg), -1, "and checked as a whole");
 	refuses_line("archive_command", "cp %p /a/%r", "setting "
-	    "\"archive_command\" has \"%r\", which PostgreSQL does not know "
-	    "there; a \"%\" itself is written \"%%\"");
+	    "\"archive_command\" contains \"%r\", which is not a valid "
+	    "placeholder; write \"%\" as \"%%\"");
 	refuses_line("archive_command", "cp %p 100%", "setting "
-	    "\"archive_command\" has \"%\", which PostgreSQL does not know "
-	    "there; a \"%\" itself is written \"%%\"");
+	    "\"archive_command\" contains \"%\", which is not a valid "
+	    "placeholder; write \"%\" as \"%%\"");
 	refuses_line("archive_command", "a\nb", "setting \"archive_command\" "
 	    "must be one line, without control characters");
 	memset(long_one, 'a', sizeof(long_one) - 1);
@@ -281,8 +280,8 @@ test_lines(void)
 	    "\"archive_command\" must not be longer than 263 bytes; put the "
 	    "command into a script");
 	refuses_line("clone_command", "pgbackrest restore", "setting "
-	    "\"clone_command\" is no command: it begins with no absolute path "
-	    "of a program: no shell looks for it");
+	    "\"clone_command\" is not a valid command: it must start with the "
+	    "absolute path of a program, because no shell is used");
 	is_int(settings_set_line(&s, "clone_command", "/bin/pgbackrest %",
 	    errmsg), 0, "what no shell runs may have any \"%%\"");
 	refuses_line("colour", "red", "there is no setting \"colour\"");

@@ -127,17 +127,17 @@ test_words(void)
 {
 	struct space spaces[SPACE_COUNT] = { { 0, 0, 0, 0 } };
 
-	says(120 * MB, 0, SPACE_OUT, "the disk of its WAL is nearly full: "
-	    "120 MB left");
-	says(9 * GB, 50 * MB, SPACE_LOW, "the disk of its WAL is filling up: "
+	says(120 * MB, 0, SPACE_OUT, "the disk for its WAL is nearly full: 120 "
+	    "MB left");
+	says(9 * GB, 50 * MB, SPACE_LOW, "the disk for its WAL is filling up: "
 	    "9216 MB left, full in 3 min");
-	says(50 * GB, 1 * MB, SPACE_LOW, "the disk of its WAL is filling up: "
+	says(50 * GB, 1 * MB, SPACE_LOW, "the disk for its WAL is filling up: "
 	    "50 GB left, full in 14 h");
-	says(50 * GB, MB / 16, SPACE_LOW, "the disk of its WAL is filling up: "
+	says(50 * GB, MB / 16, SPACE_LOW, "the disk for its WAL is filling up: "
 	    "50 GB left, full in 9 days");
-	says(50 * GB, MB, SPACE_ENOUGH, "the disk of its WAL is well again: "
+	says(50 * GB, MB, SPACE_ENOUGH, "the disk for its WAL has recovered: "
 	    "50 GB left");
-	says(0, 0, SPACE_STUCK, "the disk of its WAL does not answer");
+	says(0, 0, SPACE_STUCK, "the disk for its WAL does not respond");
 
 	spaces[SPACE_DATA] = spaces[SPACE_WAL] = disk(GB, 100 * GB, 0);
 	ok(!space_is_repeated(spaces, SPACE_DATA) &&

@@ -120,7 +120,7 @@ test_old_version(void)
 		c.based_on = 0;
 		ok(!apply(&c), "a decision that rests on nothing has no "
 		    "effect");
-		is_text(w.why, "decided upon version 0, now 3",
+		is_text(w.why, "decision was based on state version 0, now 3",
 		    "  and says so");
 	}
 }
@@ -162,12 +162,12 @@ test_seal(void)
 	struct command c;
 
 	state_init(&w.state);
-	is_ignored(seal(1), "epoch 1 is not the one to seal next",
+	is_ignored(seal(1), "epoch 1 is not the next one to seal",
 	    "a seal without a cluster");
 	cluster_start(3);
-	is_ignored(seal(1), "epoch 1 is not the one to seal next",
+	is_ignored(seal(1), "epoch 1 is not the next one to seal",
 	    "a seal of the present epoch");
-	is_ignored(seal(3), "epoch 3 is not the one to seal next",
+	is_ignored(seal(3), "epoch 3 is not the next one to seal",
 	    "a seal that leaves one out");
 	is_int(state_phase(&w.state), REIGN_OPEN, "open so far");
 	ok(seal(2), "a seal of the next has effect");
@@ -175,26 +175,26 @@ test_seal(void)
 	is_text(w.state.seal_why, "sealed by a test", "with its reason");
 	is_int((long long)w.state.seal_index, (long long)w.state.applied,
 	    "and entry");
-	is_ignored(seal(2), "epoch 2 is not the one to seal next",
+	is_ignored(seal(2), "epoch 2 is not the next one to seal",
 	    "the same seal again");
-	is_ignored(seal(3), "epoch 3 is not the one to seal next",
+	is_ignored(seal(3), "epoch 3 is not the next one to seal",
 	    "the next before somebody was promoted");
 	c = promotion(3, 2, 1, 3, 0);
-	is_ignored(apply(&c), "epoch 3 is not sealed for",
+	is_ignored(apply(&c), "there is no seal for epoch 3",
 	    "a promotion of another epoch");
 	ok(promote(2, 2, 1, 3, 0), "a promotion of the sealed one");
 	is_int(state_phase(&w.state), REIGN_PROMOTING, "is under way");
-	is_ignored(promote(2, 3, 1, 2, 0), "epoch 2 is not sealed for",
+	is_ignored(promote(2, 3, 1, 2, 0), "there is no seal for epoch 2",
 	    "a second promotion in one epoch");
 	is_ignored(opened(1, 5), "epoch 1 is not the newest",
 	    "an opening of another epoch");
 	ok(seal(3), "a burnt promotion: the next is sealed");
-	is_ignored(opened(2, 5), "no promotion is waiting",
+	is_ignored(opened(2, 5), "no promotion is in progress",
 	    "an opening behind the next seal");
 	ok(!state_reign(&w.state)->opened, "the burnt epoch never opened");
 	ok(promote(3, 3, 1, 2, 0) && opened(3, HERE), "the next one does");
 	is_int(state_phase(&w.state), REIGN_OPEN, "open");
-	is_ignored(opened(3, 5), "no promotion is waiting", "once is once");
+	is_ignored(opened(3, 5), "no promotion is in progress", "once is once");
 }
 
 static void
@@ -207,18 +207,18 @@ test_promote_whom(void)
 	seal(2);
 	c = promotion(2, 2, 0, 0, 0);
 	c.u.promote.primary_incarnation++;
-	is_ignored(apply(&c), "the node to promote is not what it was",
+	is_ignored(apply(&c), "the node to promote has changed in the meantime",
 	    "a stale incarnation is never promoted");
 	c = promotion(2, 3, 0, 0, 0);
-	is_ignored(apply(&c), "the node to promote is not what it was",
+	is_ignored(apply(&c), "the node to promote has changed in the meantime",
 	    "nor a witness");
 	id = add_member("n7", true);
 	c = promotion(2, id, 0, 0, 0);
 	remove_member(id);
-	is_ignored(apply(&c), "decided upon version 4, now 5",
+	is_ignored(apply(&c), "decision was based on state version 4, now 5",
 	    "nor a member that was removed meanwhile");
 	c.based_on = w.state.version;
-	is_ignored(apply(&c), "the node to promote is not what it was",
+	is_ignored(apply(&c), "the node to promote has changed in the meantime",
 	    "whatever was decided");
 	ok(promote(2, 2, 0, 0, 0), "a data node as it was is");
 }
@@ -246,7 +246,7 @@ test_cover(void)
 	c = command_of(CMD_SYNC_DONE);
 	c.u.sync_done.epoch = 1;
 	c.u.sync_done.version = w.state.sync_version - 1;
-	is_ignored(apply(&c), "the list has changed again",
+	is_ignored(apply(&c), "the synchronous standbys have changed again",
 	    "a confirmation of the list before");
 	is_cover(newest(), 1, 2, "so it stays wide");
 	ok(sync_begin(1, 3, 0), "a third list before the second is in force");
@@ -475,7 +475,7 @@ test_members(void)
 	ok(!remove_member(1), "the primary cannot be removed");
 	is_text(w.why, "\"n1\" is the primary", "  because it is");
 	ok(add_member("n2", true) == 0, "a name is taken once");
-	is_text(w.why, "\"n2\" is a member already", "  and says so");
+	is_text(w.why, "\"n2\" is already a member", "  and says so");
 	id = add_member("n4", true);
 	is_int(id, 4, "a new id");
 	is_int(state_member(&w.state, id)->phase, MEMBER_JOINING, "joining");
@@ -493,7 +493,8 @@ test_members(void)
 	ok(remove_member(2) && state_member(&w.state, 2)->leaving,
 	    "who votes, or is counted on, is only marked");
 	ok(!remove_member(2), "and stays so long");
-	is_text(w.why, "\"n2\" still votes or is counted on", "  because");
+	is_text(w.why, "\"n2\" still votes or is needed for acknowledged "
+	    "commits", "  because");
 	member_of(2)->voter = false;
 	ok(!remove_member(2), "also while only a cover needs it");
 	w.state.covers[0].names[0] = w.state.covers[0].names[1];
@@ -560,7 +561,8 @@ test_renew(void)
 	ok(!cover_has(newest(), member->id, member->incarnation),
 	    "it never counts in the old U");
 	is_cover(newest(), 1, 2, "which is what it was");
-	is_ignored(apply(&decided), "decided upon version 3, now 4",
+	is_ignored(apply(&decided), "decision was based on state version 3, "
+	    "now 4",
 	    "what was decided with the old one in mind");
 	is_ignored(apply(&c), "no member has id 3", "nobody twice");
 
@@ -570,8 +572,8 @@ test_renew(void)
 	ok(apply(&c), "the primary has lost its state");
 	c = command_of(CMD_MEMBER_REMOVE);
 	c.u.member_id = state_member_named(&w.state, "n1")->id;
-	is_ignored(apply(&c), "\"n1\" may be the only one with all of the "
-	    "data until there is a primary again (failoverctl explain)",
+	is_ignored(apply(&c), "\"n1\" may be the only node with all the data "
+	    "until there is a primary again (see failoverctl explain)",
 	    "it is not removed under its new id");
 
 	cluster_start(3);
@@ -620,8 +622,8 @@ test_settings(void)
 	ok(set_line("restore_command", "cp /a/%f %p"), "a line");
 	is_text(w.state.settings.restore_command, "cp /a/%f %p", "is set");
 	is_ignored(set_line("restore_command", "cp /a/%d %p"), "setting "
-	    "\"restore_command\" has \"%d\", which PostgreSQL does not know "
-	    "there; a \"%\" itself is written \"%%\"", "one that "
+	    "\"restore_command\" contains \"%d\", which is not a valid "
+	    "placeholder; write \"%\" as \"%%\"", "one that "
 	    "PostgreSQL would not take");
 	is_ignored(set_setting("colour", 1), "there is no setting \"colour\"",
 	    "one there is not");
@@ -697,9 +699,9 @@ test_clones(void)
 
 	cluster_start(3);
 	ok(start_clone("n4") && start_clone("n5"), "two clones at a time");
-	is_ignored(start_clone("n6"), "n6: as many new nodes are being brought "
-	    "up as the setting \"clones\" allows: wait for one of them, or "
-	    "raise it", "a third is too many");
+	is_ignored(start_clone("n6"), "n6: the setting \"clones\" allows no "
+	    "more new nodes at once; wait for one to finish, or raise the "
+	    "setting", "a third is too many");
 	is_ignored(start_clone("n5"), "job 2 is running: ", "not one twice");
 	set_setting("clones", 4);
 	ok(start_clone("n6"), "more when more are allowed");
@@ -855,7 +857,7 @@ test_bootstrap(void)
 
 	cluster_start(3);
 	c = command_of(CMD_BOOTSTRAP);
-	is_ignored(apply(&c), "the cluster exists already",
+	is_ignored(apply(&c), "the cluster already exists",
 	    "founding a cluster twice");
 	memset(&w.state, 0, sizeof(w.state));
 	state_init(&w.state);
@@ -1436,8 +1438,8 @@ test_state_bytes(void)
 	ok(back.member_count == 0, "and nothing half read is left");
 	copy[0] = 6;
 	ok(decode_state(copy, len, errmsg) != 0, "another format is refused");
-	is_text(errmsg, "the state is of level 6, this failoverd understands "
-	    "levels up to 5", "  with both numbers");
+	is_text(errmsg, "the state has format level 6, but this failoverd "
+	    "supports levels up to 5", "  with both numbers");
 }
 
 /* The ring may begin anywhere; what was applied is what is read back. */

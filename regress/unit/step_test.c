@@ -839,7 +839,7 @@ test_primary(void)
 	f.shut_down = false;
 	f.armed = f.given_up = f.just_gone = true;
 	f.end_known = false;
-	is_step(f, STEP_WAIT, "given up", "a primary that has just crashed");
+	is_step(f, STEP_WAIT, "released", "a primary that has just crashed");
 	f.just_gone = false;
 	is_step(f, STEP_START_ALONE, "serving reads", "still nobody is named a "
 	    "second later");
@@ -957,7 +957,7 @@ test_seal(void)
 	is_step(f, STEP_RELEASE, "", "the primary, when it is gone");
 	f = primary(ORDER_SEAL);
 	f.armed_epoch = f.order.seal_epoch = EPOCH + 1;
-	is_step(f, STEP_WAIT, "has not seen", "its own promotion is not "
+	is_step(f, STEP_WAIT, "has not replayed", "its own promotion is not "
 	    "known again yet");
 	f = ordinary(ORDER_SEAL);
 	f.order.seal_epoch = EPOCH + 1;
@@ -972,7 +972,7 @@ test_seal(void)
 	f = ordinary(ORDER_SEAL);
 	f.shut_down = f.end_known = false;
 	f.just_gone = f.others_hold = true;
-	is_step(f, STEP_WAIT, "others may go on", "a primary that has just "
+	is_step(f, STEP_WAIT, "may continue", "a primary that has just "
 	    "crashed");
 	f.others_hold = false;
 	is_step(f, STEP_START_ALONE, "", "nobody else has what it "
@@ -1020,7 +1020,7 @@ test_others(void)
 	is_step(f, STEP_FAIL, "cleanly", "the same, crashed");
 
 	f = running(ORDER_RESTART);
-	is_step(f, STEP_STOP, "started again", "a standby to be restarted");
+	is_step(f, STEP_STOP, "restarted", "a standby to be restarted");
 	f.promise = EPOCH + 1;
 	is_step(f, STEP_WAIT, "later epoch", "not once it has sealed");
 	f = ordinary(ORDER_RESTART);
@@ -1035,7 +1035,8 @@ test_others(void)
 	f.failed = true;
 	is_step(f, STEP_FAIL, "", "a clone that failed");
 	f = running(ORDER_CLONE);
-	is_step(f, STEP_FAIL, "running here", "a server where the copy is "
+	is_step(f, STEP_FAIL, "running on this node",
+	    "a server where the copy is "
 	    "to go");
 	f = ordinary(ORDER_NOTHING);
 	is_step(f, STEP_IDLE, "", "no order");
@@ -1054,7 +1055,7 @@ test_others(void)
 	is_step(f, STEP_DONE, "kept", "a member that was removed, its copy's "
 	    "marker forgotten");
 	f.newcomer = true;
-	is_step(f, STEP_UNDO_CLONE, "called off", "a clone that was "
+	is_step(f, STEP_UNDO_CLONE, "cancelled", "a clone that was "
 	    "cancelled");
 
 	f = primary(ORDER_RETIRE);

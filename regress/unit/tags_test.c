@@ -83,14 +83,14 @@ test_upstreams(void)
 	refused(3, TAG_UPSTREAM, 9, "a former member is not a member");
 	refused(3, TAG_UPSTREAM, witness, "w1 is a witness: it has no data to "
 	    "stream");
-	refused(witness, TAG_UPSTREAM, 2, "w1 is a witness: without data it "
-	    "has no tags");
+	refused(witness, TAG_UPSTREAM, 2, "w1 is a witness, and witnesses have "
+	    "no tags");
 	ok(set_tag(3, TAG_UPSTREAM, 2), "n3 streams from n2");
-	refused(2, TAG_UPSTREAM, 3, "n3 streams from n2 itself, directly or "
-	    "by way of others: they would make a circle");
+	refused(2, TAG_UPSTREAM, 3, "n3 already streams from n2, directly or "
+	    "indirectly, so this would create a cycle");
 	ok(set_tag(4, TAG_UPSTREAM, 3), "n4 from n3");
-	refused(2, TAG_UPSTREAM, 4, "n4 streams from n2 itself, directly or "
-	    "by way of others: they would make a circle");
+	refused(2, TAG_UPSTREAM, 4, "n4 already streams from n2, directly or "
+	    "indirectly, so this would create a cycle");
 
 	n3 = state_member(&w.state, 3);
 	is_int(tag_upstream_of(&w.state, n3), 1, "at first from the primary");

@@ -49,14 +49,14 @@ words_split(const char *line, struct words *words, char *errmsg)
 		}
 		words->argv[words->count++] = out;
 		if (!take_word(&line, &out)) {
-			snprintf(errmsg, ERRMSG_MAX, "a \" in it has no other "
-			    "half");
+			snprintf(errmsg, ERRMSG_MAX, "it has an unmatched "
+			    "double quote");
 			return -1;
 		}
 	}
 	if (words->count > 0 && words->argv[0][0] == '/')
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "it begins with no absolute path of a "
-	    "program: no shell looks for it");
+	snprintf(errmsg, ERRMSG_MAX, "it must start with the absolute path of "
+	    "a program, because no shell is used");
 	return -1;
 }

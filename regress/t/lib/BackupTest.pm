@@ -220,7 +220,7 @@ accept_copy
 	    for $self->data_nodes;
 	$self->wait_backup($backup, 'a backup is taken by itself');
 	unlike(($self->ctl('events'))[1] =~ s/\s+/ /gr,
-	    qr/has a hole|backup failed/, 'nobody is alarmed');
+	    qr/has a hole|has a gap|backup failed/, 'nobody is alarmed');
 	$self->copy_has('the database of before', $given_up, $before);
 	$self->cancel;
 	$self->copy_has('the latest', $present, 'latest');

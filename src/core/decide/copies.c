@@ -202,7 +202,7 @@ waits_for(const struct state *state, const struct view *view,
 	const struct hearing *others = view_of(view, other->id);
 
 	if (may_still_report(state, view, other, now)) {
-		snprintf(text, COPIES_TEXT_MAX, "%s has yet to be heard",
+		snprintf(text, COPIES_TEXT_MAX, "%s has not reported yet",
 		    other->name);
 		return true;
 	}
@@ -210,13 +210,13 @@ waits_for(const struct state *state, const struct view *view,
 		return false;
 	if (is_overwritten(state, other, others, now))
 		snprintf(text, COPIES_TEXT_MAX, "%s is being %s, and too few "
-		    "others keep up with the primary", other->name,
+		    "other standbys are up to date", other->name,
 		    other->reclone != 0 ? "cloned again" : "rewound");
 	else if (hearing != NULL &&
 	    is_to_be_rewound(state, member, hearing, now) &&
 	    is_to_be_rewound(state, other, others, now) &&
 	    comes_first(state, others, hearing))
-		snprintf(text, COPIES_TEXT_MAX, "%s, which holds less, is to be "
+		snprintf(text, COPIES_TEXT_MAX, "%s has less WAL and will be "
 		    "rewound first", other->name);
 	else
 		return false;

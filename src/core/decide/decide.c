@@ -182,14 +182,14 @@ decide_seal(const struct facts *f, struct decision *d, struct trace *trace,
 	trace_add(trace, "%s", reason);
 	if (decide_rule(f, true, &ruling, trace) == RULING_REFUSED &&
 	    !RULE_OFF("last-round")) {
-		trace_add(trace, "a seal could not be followed by a promotion"
-		    " -> not sealed, epoch %llu stays open",
+		trace_add(trace, "no node could be promoted after a seal -> "
+		    "not sealed, epoch %llu stays open",
 		    (unsigned long long)f->reign->epoch);
 		return false;
 	}
 	trace_add(trace, "-> seal epoch %llu",
 	    (unsigned long long)state_next_epoch(f->state));
-	decide_command(f, d, CMD_SEAL, "failover begins: %s", reason);
+	decide_command(f, d, CMD_SEAL, "failover started: %s", reason);
 	d->command.u.seal.epoch = state_next_epoch(f->state);
 	d->command.u.seal.cause = cause;
 	d->command.u.seal.detect_ms = cause == CAUSE_BURNT ?
@@ -210,18 +210,18 @@ row_primary_died(const struct facts *f, struct decision *d,
 	if (!f->died)
 		return false;
 	if (f->paused && (f->job == NULL || f->job->kind == JOB_CLONE)) {
-		trace_add(trace, "%s died, automatic failover is paused",
+		trace_add(trace, "%s is down, but automatic failover is paused",
 		    state_name(f->reign->primary_id, f->state));
 		return false;
 	}
 	if (f->primary->report.more.wal_state.fault != WAL_FAULT_NONE)
 		return decide_seal(f, d, trace, CAUSE_NOT_STARTED,
-		    "the data directory of primary %s lacks WAL that the "
-		    "primary had written, so it has released its lease",
+		    "the data directory of primary %s is missing WAL that it "
+		    "had written, so it has released its lease",
 		    state_name(f->reign->primary_id, f->state));
 	return decide_seal(f, d, trace, decide_death_cause(f),
-	    "PostgreSQL of primary %s has ended, "
-	    "no process is left, its lease is released",
+	    "PostgreSQL on primary %s has exited, no process is left, and its "
+	    "lease is released",
 	    state_name(f->reign->primary_id, f->state));
 }
 
@@ -237,13 +237,13 @@ row_primary_renewed(const struct facts *f, struct decision *d,
 	if (!f->renewed)
 		return false;
 	if (f->paused && (f->job == NULL || f->job->kind == JOB_CLONE)) {
-		trace_add(trace, "the primary has lost the state of its "
-		    "agent, automatic failover is paused");
+		trace_add(trace, "the primary's agent has lost its state, but "
+		    "automatic failover is paused");
 		return false;
 	}
 	return decide_seal(f, d, trace, CAUSE_LOST_STATE,
-	    "the primary of epoch %llu has lost the "
-	    "state of its agent and is another member now",
+	    "the agent on the primary of epoch %llu has lost its state and now "
+	    "counts as a new member",
 	    (unsigned long long)f->reign->epoch);
 }
 
@@ -255,26 +255,26 @@ row_primary_silent(const struct facts *f, struct decision *d,
 
 	if (!f->silent)
 		return false;
-	trace_add(trace, "primary %s: %u of %u agents heard nothing for "
-	    "%lld ms; its PostgreSQL port answers %u, dead at %u", name,
+	trace_add(trace, "primary %s: %u of %u agents have had no contact for "
+	    "%lld ms; %u can reach its PostgreSQL port and %u cannot", name,
 	    f->evidence.silent, f->evidence.asked,
 	    (long long)liveness_detect_ms(f->state, f->in->view),
 	    f->evidence.port_answers, f->evidence.port_dead);
 	if (f->evidence.port_answers > 0 && !f->evidence.majority_clear) {
-		trace_add(trace, "-> waiting: its PostgreSQL answers");
+		trace_add(trace, "-> waiting: its PostgreSQL still answers");
 		return false;
 	}
 	if (f->evidence.port_dead == 0 && !f->evidence.majority_clear) {
-		trace_add(trace, "-> waiting for an answer about its port");
+		trace_add(trace, "-> waiting for a probe of its port");
 		return false;
 	}
 	if (f->paused) {
-		trace_add(trace, "-> nothing: automatic failover is paused");
+		trace_add(trace, "-> no action: automatic failover is paused");
 		return false;
 	}
 	return decide_seal(f, d, trace, CAUSE_SILENCE,
-	    "primary %s is silent to a majority and its "
-	    "PostgreSQL does not answer", name);
+	    "a majority has lost contact with primary %s, and its PostgreSQL "
+	    "does not answer", name);
 }
 
 static bool
@@ -286,12 +286,12 @@ row_primary_idle(const struct facts *f, struct decision *d,
 	if (!f->idle)
 		return false;
 	if (f->paused) {
-		trace_add(trace, "%s cannot start its PostgreSQL, automatic "
-		    "failover is paused", name);
+		trace_add(trace, "%s cannot start its PostgreSQL, but "
+		    "automatic failover is paused", name);
 		return false;
 	}
-	return decide_seal(f, d, trace, CAUSE_NOT_STARTED, "primary %s has its "
-	    "lease and no PostgreSQL that runs: %s", name,
+	return decide_seal(f, d, trace, CAUSE_NOT_STARTED, "primary %s holds "
+	    "its lease, but PostgreSQL is not running: %s", name,
 	    f->primary->report.message[0] != '\0' ?
 	    f->primary->report.message : "its agent could not start it");
 }
@@ -307,13 +307,13 @@ row_failover_ordered(const struct facts *f, struct decision *d,
 	    "failover ordered by the operator"))
 		return true;
 	decide_command(f, d, CMD_JOB_END, "failover refused: the promotion "
-	    "rule would not be met (failoverctl explain)");
+	    "rule would not be met (see failoverctl explain)");
 	d->command.based_on = 0;
 	d->command.u.job_step.id = f->job->id;
 	d->command.u.job_step.status = JOB_FAILED;
 	snprintf(d->command.u.job_step.text,
-	    sizeof(d->command.u.job_step.text), "refused: the nodes that "
-	    "answer do not prove that every acknowledged commit is kept");
+	    sizeof(d->command.u.job_step.text), "refused: the reachable nodes "
+	    "cannot prove that they have every acknowledged commit");
 	return true;
 }
 
@@ -391,8 +391,8 @@ wait_for_standbys(const struct facts *f, uint32_t winner,
 	}
 	if (coming == 0 || sealed >= state->settings.sync_standbys)
 		return false;
-	trace_add(trace, "-> waiting a moment: %u of %lld synchronous "
-	    "standbys are sealed, %u more run", sealed,
+	trace_add(trace, "-> waiting briefly: %u of %lld synchronous standbys "
+	    "are sealed, %u more are running", sealed,
 	    (long long)state->settings.sync_standbys, coming);
 	return true;
 }
@@ -435,9 +435,9 @@ want_fetch(const struct facts *f, struct decision *d,
 	const char *name = state_name(ruling->best.member_id, state);
 	const char *source = state_name(ruling->source_id, state);
 
-	trace_add(trace, "-> %s fetches from %s", name, source);
-	decide_command(f, d, CMD_FETCH, "%s fetches from %s what it lacks to "
-	    "be primary of epoch %llu", name, source,
+	trace_add(trace, "-> %s fetches WAL from %s", name, source);
+	decide_command(f, d, CMD_FETCH, "%s fetches missing WAL from %s to "
+	    "become primary of epoch %llu", name, source,
 	    (unsigned long long)state->seal);
 	/* Said once, however often it takes. */
 	if (state->fetch.target_id == ruling->best.member_id &&
@@ -458,7 +458,7 @@ fill_promote(const struct facts *f, struct decision *d,
 	uint64_t lost = decide_lost_bytes(f, false, best, ruling->overridden);
 	char risk[WRITE_RISK_MAX];
 
-	decide_command(f, d, CMD_PROMOTE, "%s is to be primary of epoch "
+	decide_command(f, d, CMD_PROMOTE, "promoting %s to primary of epoch "
 	    "%llu%s%s%s", state_name(best->member_id, f->state),
 	    (unsigned long long)f->state->seal,
 	    ruling->overridden ? " (data loss accepted)" : "",
@@ -491,7 +491,7 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 	kind = decide_rule(f, false, &ruling, trace);
 	if ((kind != RULING_MET || !ruling.best.reached) &&
 	    decide_is_fetching(f)) {
-		trace_add(trace, "-> waiting: %s fetches from %s",
+		trace_add(trace, "-> waiting: %s is fetching WAL from %s",
 		    state_name(f->state->fetch.target_id, f->state),
 		    state_name(f->state->fetch.source_id, f->state));
 		return false;
@@ -516,8 +516,8 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 	    decide_awaits_named(f)) {
 		trace_add(trace, "-> waiting for %s, %s",
 		    state_name(f->named_id, f->state), f->crashed ?
-		    "which is to be restarted (on_crash)" :
-		    "named by the operator");
+		    "which will be restarted (on_crash)" :
+		    "requested by the operator");
 		return false;
 	}
 	if (wait_for_standbys(f, ruling.best.member_id, trace))
@@ -581,17 +581,17 @@ promotion_failure(const struct facts *f)
 	const struct report *report;
 
 	if (f->died)
-		return "its PostgreSQL ended";
+		return "its PostgreSQL exited";
 	if (f->renewed)
 		return "its agent has lost its state";
 	if (f->silent && f->evidence.port_answers == 0)
-		return "it is silent to a majority";
+		return "a majority has lost contact with it";
 	if (f->primary != NULL) {
 		report = &f->primary->report;
 		if (report->order_index == f->state->promote_index &&
 		    report->order_result == ORDER_FAILED)
 			return report->message[0] != '\0' ? report->message :
-			    "its agent gave up";
+			    "its agent reported a failure";
 	}
 	return promotion_is_late(f) ? "it took longer than promote_timeout" :
 	    NULL;
@@ -605,7 +605,8 @@ row_promotion_failed(const struct facts *f, struct decision *d,
 
 	if (failure == NULL || RULE_OFF("burnt-once"))
 		return false;
-	return decide_seal(f, d, trace, CAUSE_BURNT, "promotion of %s burnt: %s",
+	return decide_seal(f, d, trace, CAUSE_BURNT, "promotion of %s failed: "
+	    "%s",
 	    state_name(f->reign->primary_id, f->state), failure);
 }
 
@@ -639,7 +640,7 @@ static const struct {
 	{ IN(REIGN_OPEN), decide_switchover,
 	    "switchover in progress -> next step" },
 	{ IN(REIGN_OPEN), decide_scheduled,
-	    "scheduled switchover is due -> begin" },
+	    "scheduled switchover is due -> start it" },
 	{ CALM | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
 	    decide_clone, "clone in progress -> next step" },
 	{ IN(REIGN_OPEN), decide_sync,
@@ -660,7 +661,7 @@ static const struct {
 	    "no eligible candidate, a node unreachable -> transfer the "
 	    "coordinator" },
 	{ CALM, decide_level,
-	    "all members upgraded -> raise the level" },
+	    "all members upgraded -> raise the format level" },
 	{ CALM, decide_store,
 	    "state files advanced -> record their numbers" },
 	{ IN(REIGN_OPEN), decide_followed,
@@ -684,14 +685,14 @@ static const struct {
 	{ IN(REIGN_OPEN), decide_unreached,
 	    "clients cannot reach the primary -> hand over" },
 	{ IN(REIGN_OPEN), decide_archive,
-	    "WAL archived or overdue -> record it, or choose who pushes it" },
+	    "WAL archived or overdue -> record it, or have a node push it" },
 	{ IN(REIGN_OPEN), decide_backup,
-	    "backup or test is due -> choose who does it" },
+	    "backup or test is due -> choose a node to run it" },
 	{ CALM, decide_handover,
-	    "member is being adopted or given back -> next step" },
-	{ IN(REIGN_WATCHED), decide_seen, "a primary is seen -> record it" },
+	    "member is being adopted or handed back -> next step" },
+	{ IN(REIGN_WATCHED), decide_seen, "a primary is observed -> record it" },
 	{ IN(REIGN_WATCHED), decide_missed,
-	    "the primary is missed -> record what would be done" },
+	    "observed primary is gone -> record what would be done" },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
 

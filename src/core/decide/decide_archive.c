@@ -93,8 +93,9 @@ want_noted(const struct facts *f, struct decision *d,
 	for (i = 0; i < fresh->count; i++)
 		if (fresh->list[i].lost)
 			decide_command(f, d, CMD_ARCHIVED, "archive_command "
-			    "refuses %s, and is not asked again: see whether "
-			    "the archive has it already", wal_name(
+			    "rejected %s and will not be retried; check "
+			    "whether the archive already has this file",
+			    wal_name(
 			    fresh->list[i].wal, fresh->segment_bytes, name));
 	d->command.based_on = 0;
 	d->command.u.archived = *fresh;
@@ -212,14 +213,15 @@ want_lost(const struct facts *f, struct decision *d, struct wal_range lost,
 
 	wal_name(lost, bytes, first);
 	wal_name(wal_last_file(lost, bytes), bytes, last);
-	trace_add(trace, "the archive lacks %s, and no node has it -> given up",
+	trace_add(trace, "%s is missing from the archive and no node has it -> "
+	    "declared lost",
 	    first);
 	if (wal_file_count(lost, bytes) == 1)
-		decide_command(f, d, CMD_ARCHIVED, "the archive has a hole: no "
-		    "node has %s any more; take a new base backup", first);
+		decide_command(f, d, CMD_ARCHIVED, "the archive has a gap: no "
+		    "node still has %s; take a new base backup", first);
 	else
-		decide_command(f, d, CMD_ARCHIVED, "the archive has a hole: no "
-		    "node has %s to %s any more; take a new base backup", first,
+		decide_command(f, d, CMD_ARCHIVED, "the archive has a gap: no "
+		    "node still has %s to %s; take a new base backup", first,
 		    last);
 	d->command.based_on = 0;
 	d->command.u.archived = (struct archive_notes){ .segment_bytes = bytes,
@@ -251,7 +253,8 @@ decide_archive(const struct facts *f, struct decision *d, struct trace *trace)
 	id = choose_pusher(f, archived_mark(&overdue));
 	if (id == 0 || id == state->archived.pusher_id)
 		return false;
-	trace_add(trace, "%s has WAL that the archive lacks -> it pushes that",
+	trace_add(trace, "%s has WAL that is missing from the archive -> it "
+	    "will archive that WAL",
 	    state_name(id, state));
 	decide_command(f, d, CMD_PUSHER, "%s", "");
 	d->command.based_on = 0;

@@ -269,7 +269,7 @@ start_job(const struct facts *f, struct decision *d, unsigned number,
 		return false;
 	run.runner_id = keeper != NULL && chore != CHORE_TEST ? keeper->id :
 	    run.source_id;
-	trace_add(trace, "%s is due -> %s does it", chore_name(chore),
+	trace_add(trace, "%s is due -> run it on %s", chore_text(chore),
 	    state_name(run.source_id, f->state));
 	decide_command(f, d, CMD_CHORE, "%s", "");
 	d->command.based_on = 0;
@@ -302,11 +302,12 @@ displaces_test(const struct facts *f, const struct repository *repository)
 		return NULL;
 	if (state_restore_job(f->state) != NULL || (restore->step ==
 	    RESTORE_MAKING && restore->member_id == repository->run.runner_id))
-		return "a restore comes first";
+		return "a restore takes priority";
 	if (repository->backup.failures == 0 && (wants(repository, CHORE_FULL) ||
 	    wants(repository, CHORE_INCREMENTAL)))
-		return "a backup comes first";
-	return wants(repository, CHORE_TEST) ? "a new test was asked for" : NULL;
+		return "a backup takes priority";
+	return wants(repository, CHORE_TEST) ? "a new test was requested"
+	    : NULL;
 }
 
 static bool
@@ -318,12 +319,12 @@ check_running_job(const struct facts *f, struct decision *d, unsigned number)
 	const char *why = displaces_test(f, &f->state->repositories[number]);
 
 	if (run->epoch != f->reign->epoch && run->chore != CHORE_TEST)
-		why = "there is another primary";
+		why = "the primary has changed";
 	if (why == NULL && !is_gone(f, gone))
 		return false;
-	decide_command(f, d, CMD_CHORE, "the %s is begun again: %s%s",
-	    chore_name(run->chore), why != NULL ? why :
-	    state_name(gone, f->state), why != NULL ? "" : " is not heard");
+	decide_command(f, d, CMD_CHORE, "the %s will be restarted: %s%s",
+	    chore_text(run->chore), why != NULL ? why :
+	    state_name(gone, f->state), why != NULL ? "" : " is not reporting");
 	d->command.based_on = 0;
 	d->command.u.chore = (struct chore_news){ .number = (uint8_t)number,
 	    .change = CHORE_INTERRUPTED, .run = *run };

@@ -72,16 +72,16 @@ static const char *
 why_wait(const struct facts *f, bool damaged)
 {
 	if (f->paused)
-		return "nothing: automatic failover is paused";
+		return "no action: automatic failover is paused";
 	if ((f->job != NULL && f->job->kind != JOB_CLONE) || f->restart != NULL)
-		return "waiting for the job that is running";
+		return "waiting for the running job";
 	if (decide_has_just_begun(f))
 		return "waiting: the primary or the coordinator is new";
 	if (standby_is_suspected(f))
 		return "waiting: files may be missing on a standby too";
 	if (!damaged && !refusal_is_local(f))
 		return "waiting for a standby that has replayed as far and "
-		    "lets clients in";
+		    "accepts clients";
 	return NULL;
 }
 
@@ -118,7 +118,8 @@ hand_over(const struct facts *f, struct decision *d, const char *problem,
 		return decide_begin_switchover(f, d, target, problem);
 	}
 	if (!may_seal) {
-		trace_add(trace, "-> nothing: no healthy standby may take over");
+		trace_add(trace, "-> no action: no healthy standby can take "
+		    "over");
 		return false;
 	}
 	return decide_seal(f, d, trace, CAUSE_STOPPED, "primary %s: %.180s",

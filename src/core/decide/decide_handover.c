@@ -70,9 +70,10 @@ taken(const struct facts *f, struct decision *d, const struct member *member,
 
 	if (ms != 0)
 		snprintf(words, sizeof(words), ", %s interrupted for %u.%u s",
-		    f->state->watch.on ? "writes were" : "reading there was",
+		    f->state->watch.on ? "writes were" : "its reads were",
 		    (ms + 50) / 1000, (ms + 50) % 1000 / 100);
-	decide_command(f, d, CMD_HANDOVER, "%s is adopted%s", member->name, words);
+	decide_command(f, d, CMD_HANDOVER, "%s was adopted%s",
+	    member->name, words);
 	return change(d, member, CHANGE_TAKEN);
 }
 
@@ -84,13 +85,13 @@ go_on_taking(const struct facts *f, struct decision *d,
 	const struct member *rival = find_rival(f, member);
 
 	if (rival != NULL)
-		decide_command(f, d, CMD_HANDOVER, "the adoption of %s is taken "
-		    "back: %s is read-write", member->name, rival->name);
+		decide_command(f, d, CMD_HANDOVER, "adoption of %s cancelled: "
+		    "%s is read-write", member->name, rival->name);
 	else if (f->state->watch.on && f->renewed)
-		decide_command(f, d, CMD_HANDOVER, "the adoption of %s is taken "
-		    "back: its agent has lost its state", member->name);
+		decide_command(f, d, CMD_HANDOVER, "adoption of %s cancelled: "
+		    "its agent has lost its state", member->name);
 	else if (report != NULL && report->order_result == ORDER_FAILED)
-		decide_command(f, d, CMD_HANDOVER, "%s is not adopted: %s",
+		decide_command(f, d, CMD_HANDOVER, "could not adopt %s: %s",
 		    member->name, report->message);
 	else
 		return report != NULL && serves(member, report) && taken(f, d, member,
@@ -113,13 +114,13 @@ decide_handover(const struct facts *f, struct decision *d, struct trace *trace)
 		report = answer_of(f, member);
 		if (report == NULL || report->order_result != ORDER_DONE)
 			return false;
-		decide_command(f, d, CMD_HANDOVER, "%s is given back, and only "
-		    "observed from now on", member->name);
+		decide_command(f, d, CMD_HANDOVER, "%s was handed back and is "
+		    "now only observed", member->name);
 		return change(d, member, CHANGE_GIVEN);
 	}
 	if (member->id == f->reign->primary_id) {
-		decide_command(f, d, CMD_HANDOVER, "%s is not given back: it has "
-		    "become the primary", member->name);
+		decide_command(f, d, CMD_HANDOVER, "%s was not handed back: it "
+		    "has become the primary", member->name);
 		return change(d, member, CHANGE_STAY);
 	}
 	if (state_cannot_hand_over(f->state, member, CHANGE_GIVE) != NULL)

@@ -103,14 +103,14 @@ target_flaw(const struct facts *f, const struct job *job)
 
 	if (there == NULL || liveness_of(f->state, f->in->view,
 	    job->member_id, f->in->now) != LIVENESS_FRESH)
-		return "its agent is not heard";
+		return "its agent is not reporting";
 	if (there->report.pg_state != PG_RUNNING ||
 	    there->report.sample_age_ms > f->state->settings.detect_ms)
 		return "its PostgreSQL does not answer";
 	if (damage_is_reported(&there->report))
-		return "files of its data directory are missing";
+		return "files are missing from its data directory";
 	if (!there->report.receiver_streaming)
-		return "it does not stream";
+		return "it is not streaming";
 	return NULL;
 }
 
@@ -139,7 +139,7 @@ static bool
 stop_primary(const struct facts *f, struct decision *d)
 {
 	return decide_job_step(f, d, f->job, JOB_STEP_STOP, "",
-	    "stopping %s under its lease",
+	    "stopping primary %s",
 	    state_name(f->reign->primary_id, f->state));
 }
 
@@ -173,13 +173,13 @@ switchover_pause(const struct facts *f, struct decision *d,
 	const char *waits_for = find_transaction(f);
 	const char *flaw = target_flaw(f, f->job);
 
-	trace_add(trace, "switchover: %u agents have yet to pause their "
-	    "poolers", left);
+	trace_add(trace, "switchover: %u agents have not paused their poolers "
+	    "yet", left);
 	if (flaw != NULL)
 		return (target_is_down(f, f->job, settings->detect_ms) ||
 		    target_is_lost(f, f->job, settings->detect_ms)) &&
 		    decide_job_end(f, d, f->job, JOB_FAILED, "switchover to %s "
-		    "given up: %s; nothing was changed",
+		    "abandoned: %s; nothing was changed",
 		    state_name(f->job->member_id, f->state), flaw);
 	if (left == 0 || decide_step_is_late(f, f->job,
 	    settings->pause_wait_ms))
@@ -189,7 +189,8 @@ switchover_pause(const struct facts *f, struct decision *d,
 	    strlen(WAITS)) == 0)
 		return false;
 	return decide_job_step(f, d, f->job, JOB_STEP_PAUSE, "",
-	    WAITS "%lld ms for %s, then it is ended; other clients go on",
+	    WAITS "%lld ms for %s before terminating it; other clients can "
+	    "continue",
 	    (long long)settings->pause_wait_ms, waits_for);
 }
 
@@ -217,16 +218,17 @@ decide_scheduled(const struct facts *f, struct decision *d,
 
 	if (job == NULL || f->in->time_us < job->at_us)
 		return false;
-	trace_add(trace, "the time of job %u has come", job->id);
+	trace_add(trace, "job %u is due", job->id);
 	if (state_member(f->state, job->member_id) == NULL)
 		return decide_job_end(f, d, job, JOB_FAILED,
-		    "its target is no member any more");
+		    "the target is no longer a member");
 	if (job->member_id == f->reign->primary_id)
-		return decide_job_end(f, d, job, JOB_DONE, "%s is primary "
-		    "already", state_name(job->member_id, f->state));
+		return decide_job_end(f, d, job, JOB_DONE, "%s is already the "
+		    "primary", state_name(job->member_id, f->state));
 	if (f->job != NULL || f->restart != NULL)
 		return decide_job_end(f, d, job, JOB_FAILED, "job %u was "
-		    "running when its time came", f->job != NULL ? f->job->id :
+		    "running at the scheduled time",
+		    f->job != NULL ? f->job->id :
 		    f->restart->id);
 	if (is_out_of_reach(f, job))
 		return decide_job_end(f, d, job, JOB_FAILED, "clients cannot "
@@ -234,7 +236,7 @@ decide_scheduled(const struct facts *f, struct decision *d,
 		    reach_problem(f->state, f->in->view, job->member_id,
 		    f->in->now, problem));
 	return decide_job_step(f, d, job, JOB_STEP_PREPARE, "",
-	    "checkpoints on %s and %s", state_name(f->reign->primary_id,
+	    "running checkpoints on %s and %s", state_name(f->reign->primary_id,
 	    f->state), state_name(job->member_id, f->state));
 }
 
@@ -256,7 +258,7 @@ why_not_prepared(const struct facts *f, const struct job *job)
 			return hearing->report.message;
 	}
 	return target_flaw(f, job) != NULL ? target_flaw(f, job) :
-	    "the checkpoints before it did not end";
+	    "the preparatory checkpoints did not finish";
 }
 
 static bool
@@ -272,19 +274,19 @@ switchover_prepare(const struct facts *f, struct decision *d,
 	bool ready = at_primary == ORDER_DONE && at_target == ORDER_DONE &&
 	    target_flaw(f, job) == NULL;
 
-	trace_add(trace, "switchover to %s: checkpoints at %s %s, at %s %s",
+	trace_add(trace, "switchover to %s: checkpoint on %s %s, on %s %s",
 	    target, state_name(f->reign->primary_id, f->state),
 	    at_primary == ORDER_DONE ? "done" : "running", target,
 	    at_target == ORDER_DONE ? "done" : "running");
 	if (there != NULL && !space_takes_wal(&there->report.space[SPACE_WAL],
 	    there->report.wal_needed))
 		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
-		    "given up: its disk has no room for WAL; nothing was "
-		    "changed", target);
+		    "abandoned: its disk has no free space for WAL; nothing "
+		    "was changed", target);
 	if (ready && decide_poolers_left(f, job) > 0 &&
 	    f->state->settings.pause_wait_ms > 0)
 		return decide_job_step(f, d, job, JOB_STEP_PAUSE, "",
-		    "pausing the poolers of clients");
+		    "pausing the connection poolers");
 	if (ready)
 		return stop_primary(f, d);
 	if (at_primary == ORDER_FAILED || at_target == ORDER_FAILED ||
@@ -293,7 +295,7 @@ switchover_prepare(const struct facts *f, struct decision *d,
 	    target_is_down(f, job, hang_ms) ||
 	    decide_step_is_late(f, job, f->state->settings.promote_timeout_ms))
 		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
-		    "given up: %s; nothing was changed", target,
+		    "abandoned: %s; nothing was changed", target,
 		    why_not_prepared(f, job));
 	return false;
 }
@@ -328,13 +330,14 @@ go_on_without_it(const struct facts *f, struct decision *d,
 	char why[TEXT_MAX_LEN + 1], event[TEXT_MAX_LEN + 1];
 
 	/* Nobody streams from a primary that is down. */
-	if (flaw == NULL || strcmp(flaw, "it does not stream") == 0)
-		flaw = "the last WAL has not reached it";
+	if (flaw == NULL || strcmp(flaw, "it is not streaming") == 0)
+		flaw = "it has not received the last WAL";
 	trace_add(trace, "-> no longer waiting for %s: %s", target, flaw);
 	if (other == 0)
-		return decide_job_end(f, d, job, JOB_FAILED, "switchover to "
-		    "%s given up: %s; %s is started again", target, flaw, old);
-	snprintf(why, sizeof(why), "when %s had stopped, of %s: %s", old,
+		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
+		    "abandoned: %s; restarting %s", target, flaw, old);
+	snprintf(why, sizeof(why), "after %s had stopped, %s could not take "
+	    "over: %s", old,
 	    target, flaw);
 	snprintf(event, sizeof(event), "%s takes over from %s instead of %s: "
 	    "%s", state_name(other, f->state), old, target, flaw);
@@ -367,10 +370,10 @@ stop_failed(const struct facts *f, struct decision *d)
 
 	if (old->pg_state == PG_RUNNING)
 		return decide_job_end(f, d, f->job, JOB_FAILED, "switchover to "
-		    "%s given up: %s; nothing was changed", target,
+		    "%s abandoned: %s; nothing was changed", target,
 		    old->message);
 	return decide_job_end(f, d, f->job, JOB_FAILED, "switchover to %s "
-	    "given up: %s did not stop cleanly; it is started again", target,
+	    "abandoned: %s did not stop cleanly; restarting it", target,
 	    state_name(f->reign->primary_id, f->state));
 }
 
@@ -402,9 +405,9 @@ switchover_stop(const struct facts *f, struct decision *d,
 			return go_on_without_it(f, d, trace);
 	}
 	if (decide_step_is_late(f, job, f->state->settings.promote_timeout_ms))
-		return decide_job_end(f, d, job, JOB_FAILED, "switchover to "
-		    "%s given up: %s did not stop in time; it is started "
-		    "again", target, old);
+		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
+		    "abandoned: %s did not stop in time; restarting it",
+		    target, old);
 	return false;
 }
 
@@ -443,7 +446,7 @@ decide_switchover(const struct facts *f, struct decision *d,
 	target = state_member(f->state, job->member_id);
 	if (target == NULL || target->leaving)
 		return decide_job_end(f, d, job, JOB_FAILED,
-		    "its target is no member any more");
+		    "the target is no longer a member");
 	/* After the seal the old primary would take its place. */
 	if (target->maintenance_us != 0 || target->no_failover)
 		return decide_job_end(f, d, job, JOB_FAILED, "%s is %s",
@@ -479,8 +482,8 @@ clone_copy(const struct facts *f, struct decision *d, const struct job *job)
 
 	if (is_gone(f, job))
 		return decide_job_step(f, d, job, JOB_STEP_UNDO, "",
-		    "nothing has been heard of %s for %lld s, in the middle "
-		    "of its copy", job->name, (long long)(CLONE_SILENCES *
+		    "no report from %s for %lld s while it was being cloned",
+		    job->name, (long long)(CLONE_SILENCES *
 		    f->state->settings.clone_timeout_ms / 1000));
 	switch (decide_step_result(f, job, job->member_id)) {
 	case ORDER_DONE:
@@ -522,14 +525,16 @@ clone_stream(const struct facts *f, struct decision *d,
 
 	if (hearing != NULL && hearing->report.receiver_streaming &&
 	    hearing->report.timeline == f->reign->timeline) {
-		trace_add(trace, "clone: %s streams on timeline %u", job->name,
+		trace_add(trace, "clone: %s is streaming on timeline %u",
+		    job->name,
 		    f->reign->timeline);
 		return clone_ready(f, d, job, "is a streaming standby");
 	}
 	if (decide_step_is_late(f, job, f->state->settings.clone_timeout_ms) &&
 	    !is_getting_on(f, hearing))
 		return decide_job_step(f, d, job, JOB_STEP_UNDO, "",
-		    "%s does not stream within clone_timeout (%lld ms)%s%s",
+		    "%s did not start streaming within clone_timeout (%lld "
+		    "ms)%s%s",
 		    job->name,
 		    (long long)f->state->settings.clone_timeout_ms,
 		    hearing != NULL && hearing->report.message[0] ? ": " : "",
@@ -557,8 +562,8 @@ clone_join(const struct facts *f, struct decision *d, const struct job *job,
 	if (liveness_of(f->state, f->in->view, job->member_id, f->in->now) ==
 	    LIVENESS_FRESH && !hearing->report.secrets_missing) {
 		if (!member->has_data) {
-			trace_add(trace, "clone: the agent of witness %s "
-			    "answers", job->name);
+			trace_add(trace, "clone: the agent of witness %s is "
+			    "reporting", job->name);
 			return clone_ready(f, d, job, "is a witness");
 		}
 		if (job_observes(job)) {
@@ -572,7 +577,7 @@ clone_join(const struct facts *f, struct decision *d, const struct job *job,
 	}
 	if (decide_step_is_late(f, job, f->state->settings.clone_timeout_ms))
 		return decide_job_step(f, d, job, JOB_STEP_UNDO, "",
-		    "the agent of %s does not connect to the cluster",
+		    "the agent of %s did not connect to the cluster",
 		    job->name);
 	return false;
 }
@@ -589,8 +594,9 @@ clone_next(const struct facts *f, struct decision *d, const struct job *job,
 	if (member == NULL)
 		return decide_job_end(f, d, job, JOB_FAILED, "%s", job->text);
 	if (member->phase == MEMBER_WATCHED)
-		return has_looked(f, job) && decide_job_end(f, d, job, JOB_DONE, "%s "
-		    "is observed; nothing of its PostgreSQL was changed", job->name);
+		return has_looked(f, job) && decide_job_end(f, d, job, JOB_DONE,
+		    "%s is observed; its PostgreSQL was not changed",
+		    job->name);
 	if (member->phase == MEMBER_READY)
 		return decide_job_end(f, d, job, JOB_DONE, member->has_data ?
 		    "%s is a streaming standby" : "%s is a witness",

@@ -87,8 +87,8 @@ decide_next_level(const struct state *state, const struct view *view,
 	command->type = CMD_LEVEL;
 	command->u.level = level;
 	snprintf(command->why, sizeof(command->why),
-	    "the cluster is at level "
-	    "%u from here on: an older failoverd takes no part any more",
+	    "the cluster is now at format level %u: older versions of "
+	    "failoverd can no longer take part",
 	    level);
 	return true;
 }
@@ -101,8 +101,8 @@ decide_level(const struct facts *f, struct decision *d, struct trace *trace)
 
 	if (!decide_next_level(state, f->in->view, &state->settings, &rise))
 		return false;
-	trace_add(trace, "all %u members understand level %u -> raised from "
-	    "%u", state->member_count, rise.u.level, state->level);
+	trace_add(trace, "all %u members support format level %u -> raised "
+	    "from %u", state->member_count, rise.u.level, state->level);
 	decide_command(f, d, CMD_LEVEL, "%s", rise.why);
 	d->command.u.level = rise.u.level;
 	return true;
@@ -127,7 +127,8 @@ decide_store(const struct facts *f, struct decision *d, struct trace *trace)
 		d->command.u.member_store.id = member->id;
 		d->command.u.member_store.generation =
 		    hearing->report.store_generation - STORE_SLACK;
-		trace_add(trace, "the store of %s has come to %llu -> noted",
+		trace_add(trace, "the state files of %s have reached "
+		    "generation %llu -> recorded",
 		    member->name, (unsigned long long)
 		    hearing->report.store_generation);
 		return true;

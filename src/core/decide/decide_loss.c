@@ -93,11 +93,11 @@ decide_tell_loss(const struct facts *f, const struct candidate *best,
 	decide_risk(f, best, risk);
 	list_later(f->state, best->position, later, sizeof(later));
 	if (later[0] != '\0')
-		trace_add(trace, "%s was not there in %s: what was committed "
-		    "then is lost, %s", name, later, risk);
+		trace_add(trace, "%s missed %s: the commits made there will be "
+		    "lost, %s", name, later, risk);
 	else
-		trace_add(trace, "%s may lack the last commits of epoch %llu, "
-		    "and what the primary committed after it was last heard "
-		    "cannot be known; at risk: %s", name,
+		trace_add(trace, "%s may be missing the last commits of epoch "
+		    "%llu, and what the primary committed after its last "
+		    "report is unknown; at risk: %s", name,
 		    (unsigned long long)best->position.epoch, risk);
 }

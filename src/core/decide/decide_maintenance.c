@@ -96,14 +96,14 @@ decide_begin_switchover(const struct facts *f, struct decision *d,
 	const char *from = state_name(f->reign->primary_id, f->state);
 	const char *to = state_name(target, f->state);
 
-	decide_command(f, d, CMD_JOB_START, "switchover from %s to %s begun: "
+	decide_command(f, d, CMD_JOB_START, "switchover from %s to %s started: "
 	    "%s", from, to, what_for);
 	d->command.based_on = 0;
 	d->command.u.job.kind = JOB_SWITCHOVER;
 	d->command.u.job.step = JOB_STEP_PREPARE;
 	d->command.u.job.member_id = target;
 	snprintf(d->command.u.job.text, sizeof(d->command.u.job.text),
-	    "checkpoints on %s and %s", from, to);
+	    "running checkpoints on %s and %s", from, to);
 	return true;
 }
 
@@ -111,8 +111,8 @@ static bool
 end_maintenance(const struct facts *f, struct decision *d,
     const struct member *member, const char *why)
 {
-	decide_command(f, d, CMD_MEMBER_MAINTENANCE, "maintenance of %s is "
-	    "over: %s", member->name, why);
+	decide_command(f, d, CMD_MEMBER_MAINTENANCE, "maintenance of %s ended: "
+	    "%s", member->name, why);
 	d->command.u.maintenance.id = member->id;
 	return true;
 }
@@ -130,15 +130,16 @@ free_primary(const struct facts *f, struct decision *d,
 	if (f->job != NULL || f->restart != NULL)
 		return false;
 	if (target != 0) {
-		trace_add(trace, "%s is to be worked on -> switchover to %s",
+		trace_add(trace, "%s is entering maintenance -> switchover to "
+		    "%s",
 		    member->name, state_name(target, f->state));
 		return decide_begin_switchover(f, d, target, "maintenance");
 	}
 	if (monotime_diff_ms(f->in->now, f->in->leader_since) <
 	    f->state->settings.hang_ms)
 		return false;
-	trace_add(trace, "%s is to be worked on, and nobody can take over -> "
-	    "called off", member->name);
+	trace_add(trace, "%s is entering maintenance, but no standby can take "
+	    "over -> cancelled", member->name);
 	return end_maintenance(f, d, member, "it is the primary, and no "
 	    "standby can take over");
 }
@@ -156,9 +157,10 @@ decide_maintenance(const struct facts *f, struct decision *d,
 		if (member->maintenance_us == 0)
 			continue;
 		if (f->in->time_us >= member->maintenance_us) {
-			trace_add(trace, "maintenance of %s: its time is up",
+			trace_add(trace, "maintenance of %s has expired",
 			    member->name);
-			return end_maintenance(f, d, member, "its time is up");
+			return end_maintenance(f, d, member, "the time limit "
+			    "was reached");
 		}
 		if (f->phase == REIGN_OPEN &&
 		    member->id == f->reign->primary_id &&

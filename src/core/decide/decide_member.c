@@ -69,7 +69,7 @@ remove_strangers(const struct facts *f, struct decision *d, bool may_vote,
 	for (i = 0; i < config->count; i++)
 		if (state_member(state, config->servers[i].id) == NULL &&
 		    (may_vote || !config->servers[i].voter)) {
-			trace_add(trace, "server %u is no member -> removed",
+			trace_add(trace, "server %u is not a member -> removed",
 			    config->servers[i].id);
 			return server_action(d, config->servers[i].voter &&
 			    raft_voters(config) > 1 ? DECIDE_DEMOTE_VOTER :
@@ -141,7 +141,8 @@ make_way(const struct facts *f, struct decision *d, struct trace *trace)
 	}
 	if (to == NULL)
 		return false;
-	trace_add(trace, "the coordinator is to vote no more -> moves to %s",
+	trace_add(trace, "the coordinator will lose its vote -> transfer its "
+	    "role to %s",
 	    to->name);
 	return server_action(d, DECIDE_TRANSFER, to->id);
 }
@@ -183,8 +184,8 @@ vote_no_more(const struct facts *f, struct decision *d,
 	uint32_t id = member == NULL ? f->in->self : member->id;
 
 	if (!others_suffice(f, id)) {
-		trace_add(trace, "-> waiting: too few of the other voters "
-		    "answer");
+		trace_add(trace, "-> waiting: too few of the other voters are "
+		    "reporting");
 		return false;
 	}
 	if (id == f->in->self)
@@ -213,8 +214,8 @@ remove_leaving(const struct facts *f, struct decision *d,
 				break;
 		if (j < state->cover_count)
 			continue;
-		trace_add(trace, "%s neither votes nor is counted on -> "
-		    "removed", member->name);
+		trace_add(trace, "%s has no vote and no commit depends on it "
+		    "-> removed", member->name);
 		decide_command(f, d, CMD_MEMBER_REMOVE, "%s has left",
 		    member->name);
 		d->command.based_on = 0;
@@ -295,21 +296,21 @@ decide_membership(const struct facts *f, struct decision *d,
 	wanted = possible - (possible % 2 == 0 && possible > 0 ? 1 : 0);
 	primary = primary_to_vote(f, voters, wanted);
 	if (primary != NULL) {
-		trace_add(trace, "the only vote is not the primary's -> %s "
-		    "becomes voter", primary->name);
+		trace_add(trace, "the only voter is not the primary -> %s "
+		    "becomes a voter", primary->name);
 		return server_action(d, DECIDE_PROMOTE_VOTER, primary->id);
 	}
 	if (voters < wanted && next != NULL &&
 	    raft_voters(f->in->config) < VOTERS_MAX) {
-		trace_add(trace, "%u voters of %u members that can vote -> "
-		    "%s becomes voter", voters, possible, next->name);
+		trace_add(trace, "%u voters among %u members that can vote -> "
+		    "%s becomes a voter", voters, possible, next->name);
 		return server_action(d, DECIDE_PROMOTE_VOTER, next->id);
 	}
 	if (!may_vote)
 		return false;
 	gone = leaving_voter(f);
 	if (gone != NULL && voters > 0) {
-		trace_add(trace, "%s is leaving -> votes no more",
+		trace_add(trace, "%s is leaving -> loses its vote",
 		    gone->name);
 		return vote_no_more(f, d, gone, trace);
 	}
@@ -317,7 +318,8 @@ decide_membership(const struct facts *f, struct decision *d,
 	if (gone != NULL || voters <= wanted)
 		return false;
 	next = spare_voter(f);
-	trace_add(trace, "%u voters are an even number -> %s votes no more",
+	trace_add(trace, "the number of voters (%u) is even -> %s loses its "
+	    "vote",
 	    voters, next != NULL ? next->name : "the coordinator");
 	return vote_no_more(f, d, next, trace);
 }
@@ -368,7 +370,7 @@ is_held(const struct facts *f, const struct member *member,
 	if (copies_hold_rewind(f->state, f->in->view, member, f->in->now,
 	    text)[0] == '\0' || has_waited(f, member))
 		return false;
-	trace_add(trace, "%s waits to be rewound: %s", member->name, text);
+	trace_add(trace, "%s is waiting to be rewound: %s", member->name, text);
 	return true;
 }
 
@@ -391,11 +393,11 @@ decide_renewal(const struct facts *f, struct decision *d,
 
 		if (!waits_for_rewind(f, member) || is_held(f, member, trace))
 			continue;
-		trace_add(trace, "%s is to be rewound, incarnation %u is "
-		    "still counted on -> a new one", member->name,
+		trace_add(trace, "%s needs a rewind, but commits still depend "
+		    "on incarnation %u -> new incarnation", member->name,
 		    member->incarnation);
-		decide_command(f, d, CMD_MEMBER_PHASE, "%s is to be rewound, "
-		    "under a new incarnation", member->name);
+		decide_command(f, d, CMD_MEMBER_PHASE, "%s is to be "
+		    "rewound under a new incarnation", member->name);
 		d->command.u.phase.id = member->id;
 		d->command.u.phase.phase = MEMBER_READY;
 		d->command.u.phase.new_incarnation = true;
@@ -428,8 +430,9 @@ word_reclone(char event[TEXT_MAX_LEN + 1], const char *why)
 {
 	const char *end = strstr(why, "; it has to be cloned again");
 
-	shorten_format(event, TEXT_MAX_LEN + 1, "is cloned again, under a new "
-	    "incarnation: %.*s", end != NULL ? (int)(end - why) : TEXT_MAX_LEN,
+	shorten_format(event, TEXT_MAX_LEN + 1, "is cloned again, under a "
+	    "new incarnation: %.*s",
+	    end != NULL ? (int)(end - why) : TEXT_MAX_LEN,
 	    why);
 }
 
@@ -470,28 +473,28 @@ reclone_member(const struct facts *f, struct decision *d,
 		    !report->receiver_streaming ||
 		    report->timeline != f->reign->timeline)
 			return false;
-		trace_add(trace, "%s streams, from the copy that was wanted "
-		    "-> done", member->name);
+		trace_add(trace, "%s is streaming from its new clone -> done",
+		    member->name);
 		return want_reclone(f, d, member, report->cloned,
-		    "was cloned again and streams");
+		    "was cloned again and is streaming");
 	}
 	if ((report->plan != REJOIN_RECLONE && lacks == NULL) ||
 	    f->state->settings.reclone != RECLONE_AUTOMATIC || f->paused)
 		return false;
 	if (!reclone_is_due(f, member)) {
-		trace_add(trace, "%s cannot come back by itself, the last copy "
-		    "was wanted %lld s ago -> not yet cloned again",
+		trace_add(trace, "%s cannot rejoin by itself, but its last "
+		    "clone was ordered %lld s ago -> not yet cloned again",
 		    member->name, (long long)(f->in->time_us -
 		    member->reclone_us) / 1000000);
 		return false;
 	}
 	if (copies_hold_copy(f->state, f->in->view, member, f->in->now,
 	    hold)[0] != '\0') {
-		trace_add(trace, "%s cannot come back by itself -> not yet "
-		    "cloned again: %s", member->name, hold);
+		trace_add(trace, "%s cannot rejoin by itself -> not yet cloned "
+		    "again: %s", member->name, hold);
 		return false;
 	}
-	trace_add(trace, "%s cannot come back by itself -> cloned again",
+	trace_add(trace, "%s cannot rejoin by itself -> clone it again",
 	    member->name);
 	word_reclone(event, damage_is_reported(report) ?
 	    report->more.health.damage_text :
@@ -581,14 +584,14 @@ decide_late(const struct facts *f, struct decision *d, struct trace *trace)
 	const struct member *next;
 
 	if (f->in->often_late && (next = next_coordinator(f, false)) != NULL) {
-		trace_add(trace, "this coordinator's turns come late again "
-		    "and again -> moves to %s", next->name);
+		trace_add(trace, "this coordinator is repeatedly stalled -> "
+		    "transfer its role to %s", next->name);
 		return server_action(d, DECIDE_TRANSFER, next->id);
 	}
 	if (!f->in->late || RULE_OFF("late-decides-nothing"))
 		return false;
-	trace_add(trace, "this coordinator's turn came far too late: what it "
-	    "has heard is old -> nothing for two heartbeats");
+	trace_add(trace, "this coordinator was stalled, so its reports are "
+	    "stale -> no action for two heartbeats");
 	return true;
 }
 
@@ -615,16 +618,16 @@ decide_transfer(const struct facts *f, struct decision *d,
 	const struct member *best;
 
 	if (is_unheard(f) && (best = next_coordinator(f, true)) != NULL) {
-		trace_add(trace, "this coordinator does not hear primary %s, "
-		    "and %s does -> moves there",
+		trace_add(trace, "this coordinator has no contact with primary "
+		    "%s, but %s has -> transfer its role there",
 		    state_name(f->reign->primary_id, f->state), best->name);
 		return server_action(d, DECIDE_TRANSFER, best->id);
 	}
 	if (f->in->self != f->reign->primary_id || f->job != NULL ||
 	    is_beginning(f) || (best = next_coordinator(f, false)) == NULL)
 		return false;
-	trace_add(trace, "coordinator lives on the primary's node -> "
-	    "moves to %s", best->name);
+	trace_add(trace, "the coordinator is on the primary's node -> transfer "
+	    "its role to %s", best->name);
 	return server_action(d, DECIDE_TRANSFER, best->id);
 }
 
@@ -689,7 +692,7 @@ decide_pass_on(const struct facts *f, struct decision *d, struct trace *trace)
 	    (sealing && f->state->fetch.target_id != 0) ||
 	    (next = next_in_turn(f)) == NULL)
 		return false;
-	trace_add(trace, "this coordinator does not hear everybody -> moves to "
-	    "%s, which may", next->name);
+	trace_add(trace, "this coordinator cannot reach all nodes -> transfer "
+	    "its role to %s, which might", next->name);
 	return server_action(d, DECIDE_TRANSFER, next->id);
 }

@@ -91,12 +91,12 @@ hand_over(const struct facts *f, struct decision *d, struct trace *trace)
 	trace_reset(&unsaid);
 	if (decide_rule(f, true, &ruling, &unsaid) == RULING_REFUSED ||
 	    !is_better_off(f, ruling.best.member_id)) {
-		trace_add(trace, "-> nothing: nobody who can be reached may "
-		    "take over");
+		trace_add(trace, "-> no action: no reachable standby can take "
+		    "over");
 		return false;
 	}
 	return decide_seal(f, d, trace, CAUSE_SILENCE, "clients cannot reach "
-	    "primary %s, nor does its WAL get to a standby",
+	    "primary %s, and no standby receives its WAL",
 	    state_name(f->reign->primary_id, f->state));
 }
 
@@ -116,15 +116,16 @@ decide_unreached(const struct facts *f, struct decision *d,
 	    state_name(id, f->state), reach_problem(f->state, f->in->view, id,
 	    f->in->now, problem));
 	if (f->paused) {
-		trace_add(trace, "-> nothing: automatic failover is paused");
+		trace_add(trace, "-> no action: automatic failover is paused");
 		return false;
 	}
 	if (f->job != NULL || f->restart != NULL) {
-		trace_add(trace, "-> waiting for the job that is running");
+		trace_add(trace, "-> waiting for the running job");
 		return false;
 	}
 	if (decide_has_just_begun(f)) {
-		trace_add(trace, "-> waiting: it has led for a moment only");
+		trace_add(trace, "-> waiting: the primary or the coordinator "
+		    "is new");
 		return false;
 	}
 	return hand_over(f, d, trace);

@@ -136,8 +136,9 @@ decide_followed(const struct facts *f, struct decision *d,
 	if (f->reign->record.cause == CAUSE_FOUNDED || ms == MS_UNKNOWN ||
 	    f->reign->record.followers_ms != MS_UNKNOWN || !all_follow(f))
 		return false;
-	trace_add(trace, "all the others stream in epoch %llu, %u ms after "
-	    "it opened -> noted", (unsigned long long)f->reign->epoch, ms);
+	trace_add(trace, "all standbys are streaming in epoch %llu, %u ms "
+	    "after it opened -> recorded",
+	    (unsigned long long)f->reign->epoch, ms);
 	decide_command(f, d, CMD_FOLLOWED, "%s", "");
 	d->command.based_on = 0;
 	d->command.u.followed.epoch = f->reign->epoch;

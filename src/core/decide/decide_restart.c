@@ -88,19 +88,20 @@ next_node(const struct facts *f, struct decision *d, const struct job *job,
 	if (primary_left && (job->primary == RESTART_IN_PLACE_FIRST ||
 	    (job->primary == RESTART_IN_PLACE && standby == NULL)))
 		return go_on(f, d, job, JOB_STEP_PREPARE, primary,
-		    "checkpoint on ", ", which is restarted in place");
+		    "running a checkpoint on ",
+		    " before restarting it in place");
 	if (standby != NULL)
 		return go_on(f, d, job, JOB_STEP_LEAVE, standby->id,
-		    "", " leaves the synchronous standbys, to be restarted");
+		    "", " is leaving the synchronous standbys for its restart");
 	if (primary_left && job->primary == RESTART_STUCK)
 		return decide_job_end(f, d, job, JOB_DONE, "%s has become the "
 		    "primary", job->name);
 	if (primary_left && job->primary == RESTART_HAND_OVER)
 		return go_on(f, d, job, JOB_STEP_HAND_OVER, primary,
-		    "a standby takes over from ", ", which is restarted");
+		    "switching over from ", " to restart it");
 	if (primary_left)
-		return decide_job_end(f, d, job, JOB_FAILED, "%s has become "
-		    "the primary meanwhile, and was not restarted",
+		return decide_job_end(f, d, job, JOB_FAILED, "%s became the "
+		    "primary in the meantime and was not restarted",
 		    state_name(primary, f->state));
 	return decide_job_end(f, d, job, JOB_DONE, job->name[0] != '\0' ?
 	    "%s was restarted" : "%severy node was restarted", job->name);
@@ -196,17 +197,18 @@ restart_leave(const struct facts *f, struct decision *d,
 		return next_node(f, d, job, 0);
 	if (is_called_off(f, job, others))
 		return decide_job_end(f, d, job, JOB_DONE, is_stuck(f,
-		    job->member_id) ? "%s is restarted later: too few others "
-		    "acknowledge commits" : "%s replays again", job->name);
+		    job->member_id) ? "%s will be restarted later: too few "
+		    "other standbys acknowledge commits"
+		    : "%s is replaying again", job->name);
 	if (liveness_of(f->state, f->in->view, job->member_id, f->in->now) >
 	    LIVENESS_LATE)
 		return decide_step_is_late(f, job, s->clone_timeout_ms) &&
-		    give_up(f, d, job, "the agent of %s is not heard",
+		    give_up(f, d, job, "the agent of %s is not reporting",
 		    state_name(job->member_id, f->state));
 	if (s->durability != DURABILITY_ASYNC && !job->alone &&
 	    others < s->sync_standbys && !RULE_OFF("restart-keeps-k")) {
 		trace_add(trace, "restart of %s: %u other synchronous "
-		    "standbys, %lld are needed -> waiting",
+		    "standbys, %lld needed -> waiting",
 		    state_name(job->member_id, f->state), others,
 		    (long long)s->sync_standbys);
 		return decide_step_is_late(f, job, s->clone_timeout_ms) &&
@@ -222,7 +224,7 @@ restart_leave(const struct facts *f, struct decision *d,
 	if (awaits_lowered_setting(f, job))
 		return false;
 	return go_on(f, d, job, JOB_STEP_DOWN, job->member_id, "stopping ",
-	    ", to be started again");
+	    " for its restart");
 }
 
 static bool
@@ -306,8 +308,8 @@ end_after_failed_start(const struct facts *f, struct decision *d,
 	if (suspected && found->suspect_version == agreed->version &&
 	    !agreed->taken_back) {
 		decide_command(f, d, CMD_CONFIGURATION, "the settings that "
-		    "waited for a restart are taken back, because %s did not "
-		    "start with them", name);
+		    "needed a restart were reverted, because %s did not start "
+		    "with them", name);
 		*id = *agreed;
 		id->version++;
 		id->taken_back = true;
@@ -315,7 +317,7 @@ end_after_failed_start(const struct facts *f, struct decision *d,
 	}
 	return give_up(f, d, job, "%s did not start with the new settings, %s: "
 	    "%s", name, suspected && agreed->taken_back ?
-	    "which are taken back" : "and uses the previous ones",
+	    "so they were reverted" : "and uses the previous ones",
 	    found->start_error);
 }
 
@@ -331,7 +333,7 @@ restart_back(const struct facts *f, struct decision *d,
 		return next_node(f, d, job, job->member_id);
 	if (!is_back(f, member))
 		return decide_step_is_late(f, job, limit_ms) && give_up(f, d,
-		    job, "%s is not back within clone_timeout (%lld ms)",
+		    job, "%s did not come back within clone_timeout (%lld ms)",
 		    member->name, (long long)limit_ms);
 	found = &view_of(f->in->view, member->id)->report.more.configuration;
 	/* A mistake in the files of a single node is only warned of. */
@@ -355,13 +357,13 @@ restart_hand_over(const struct facts *f, struct decision *d,
 
 	if (job->member_id != f->reign->primary_id)
 		return go_on(f, d, job, JOB_STEP_BACK, job->member_id,
-		    "", " comes back as a standby");
+		    "", " is rejoining as a standby");
 	if (f->job != NULL)
 		return false;
 	target = decide_successor(f->in);
 	if (target != 0 && decide_sync_stands(f)) {
-		trace_add(trace, "all standbys are restarted -> switchover to "
-		    "%s", state_name(target, f->state));
+		trace_add(trace, "all standbys have been restarted -> "
+		    "switchover to %s", state_name(target, f->state));
 		return decide_begin_switchover(f, d, target,
 		    "rolling restart");
 	}
@@ -384,11 +386,11 @@ restart_in_place(const struct facts *f, struct decision *d,
 	/* Whoever was replaced has ended, and leads or follows as another. */
 	if (job->epoch != f->reign->epoch)
 		return go_on(f, d, job, JOB_STEP_BACK, job->member_id,
-		    "", " has ended meanwhile and comes back");
+		    "", " stopped in the meantime and is rejoining");
 	if (result == ORDER_FAILED || (late && job->step != JOB_STEP_PAUSE))
 		return give_up(f, d, job, job->step == JOB_STEP_PREPARE ?
-		    "the checkpoint on %s did not end; nothing was changed" :
-		    "%s did not stop cleanly; it is started again", name);
+		    "the checkpoint on %s did not finish; nothing was changed" :
+		    "%s did not stop cleanly; restarting it", name);
 	if (job->step == JOB_STEP_STOP)
 		return result == ORDER_DONE &&
 		    f->primary->report.stopped_clean && go_on(f, d, job,
@@ -397,12 +399,12 @@ restart_in_place(const struct facts *f, struct decision *d,
 		return false;
 	if (job->step == JOB_STEP_PREPARE && pause)
 		return go_on(f, d, job, JOB_STEP_PAUSE, job->member_id,
-		    "pausing the poolers of clients of ", "");
+		    "pausing the connection poolers for ", "");
 	if (job->step == JOB_STEP_PAUSE && pause &&
 	    !decide_step_is_late(f, job, s->pause_wait_ms))
 		return false;
 	return go_on(f, d, job, JOB_STEP_STOP, job->member_id,
-	    "stopping ", " under its lease");
+	    "stopping primary ", "");
 }
 
 /* ---- the one that nobody has to order ---- */
@@ -455,12 +457,14 @@ decide_stuck(const struct facts *f, struct decision *d, struct trace *trace)
 		return false;
 	if (!decide_sync_stands(f) || (s->durability != DURABILITY_ASYNC &&
 	    !alone && others_there(f, member->id) < s->sync_standbys)) {
-		trace_add(trace, "%s needs a restart to replay on -> waiting "
-		    "for others to acknowledge commits", member->name);
+		trace_add(trace, "%s needs a restart to continue replay -> "
+		    "waiting for other standbys to acknowledge commits",
+		    member->name);
 		return false;
 	}
-	decide_command(f, d, CMD_JOB_START, "%s is restarted, because its "
-	    "primary has more of a setting: its replay stands still until then",
+	decide_command(f, d, CMD_JOB_START, "restarting %s: a setting is "
+	    "higher on its primary, and replay cannot continue without a "
+	    "restart",
 	    member->name);
 	d->command.based_on = 0;
 	d->command.u.job.kind = JOB_RESTART;
@@ -471,7 +475,7 @@ decide_stuck(const struct facts *f, struct decision *d, struct trace *trace)
 	memcpy(d->command.u.job.name, member->name,
 	    sizeof(d->command.u.job.name));
 	snprintf(d->command.u.job.text, sizeof(d->command.u.job.text),
-	    "%s is to be restarted", member->name);
+	    "%s will be restarted", member->name);
 	return true;
 }
 

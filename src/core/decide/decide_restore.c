@@ -29,8 +29,8 @@ propose(const struct facts *f, struct decision *d, enum restore_change change,
 static bool
 give_up(const struct facts *f, struct decision *d, const char *why)
 {
-	return decide_job_end(f, d, f->job, JOB_FAILED, "the copy is not "
-	    "accepted, and the database is what it was: %s", why);
+	return decide_job_end(f, d, f->job, JOB_FAILED, "the copy was not "
+	    "accepted, and the database is unchanged: %s", why);
 }
 
 static bool
@@ -43,8 +43,8 @@ is_late(const struct facts *f)
 static bool
 stop_primary(const struct facts *f, struct decision *d)
 {
-	return decide_job_step(f, d, f->job, JOB_STEP_STOP, "", "stopping %s, "
-	    "which archives its last WAL", state_name(f->reign->primary_id,
+	return decide_job_step(f, d, f->job, JOB_STEP_STOP, "", "stopping %s "
+	    "and archiving its last WAL", state_name(f->reign->primary_id,
 	    f->state));
 }
 
@@ -61,13 +61,14 @@ prepare(const struct facts *f, struct decision *d)
 		return decide_poolers_left(f, f->job) == 0 ||
 		    f->state->settings.pause_wait_ms == 0 ? stop_primary(f, d) :
 		    decide_job_step(f, d, f->job, JOB_STEP_PAUSE, "",
-		    "pausing the poolers of clients");
+		    "pausing the connection poolers");
 	if (result != ORDER_FAILED && !is_late(f))
 		return false;
 	if (!closed)
-		return give_up(f, d, "the server of the copy has not stopped");
-	return give_up(f, d, overdue.count > 0 ? "the archive lacks WAL" :
-	    "the checkpoint of the primary did not end");
+		return give_up(f, d, "the copy's server did not stop");
+	return give_up(f, d, overdue.count > 0 ? "WAL is missing from the "
+	    "archive" :
+	    "the checkpoint on the primary did not finish");
 }
 
 /*
@@ -103,13 +104,14 @@ stop(const struct facts *f, struct decision *d, struct trace *trace)
 	if (!is_archived(f->state, end))
 		return (is_late(f) ||
 		    f->primary->report.more.archive.error[0] != '\0') &&
-		    give_up(f, d, "its last WAL did not reach the archive");
+		    give_up(f, d, "the primary's last WAL did not reach the "
+		    "archive");
 	if (liveness_of(f->state, f->in->view, restore->member_id, f->in->now) >
 	    LIVENESS_LATE && !RULE_OFF("restore-node-heard"))
-		return give_up(f, d, "the node of the copy is not heard");
-	trace_add(trace, "the primary has stopped, the archive has all its "
-	    "commits -> the copy takes the place of the database");
-	update = propose(f, d, RESTORE_TAKE, "the cluster goes on from the "
+		return give_up(f, d, "the node with the copy is not reporting");
+	trace_add(trace, "the primary has stopped and all its commits are "
+	    "archived -> the copy replaces the database");
+	update = propose(f, d, RESTORE_TAKE, "switching the cluster to the "
 	    "restored copy, by order of the operator");
 	update->restore.left_end = end;
 	update->stop_ms = decide_stopping_ms(f);
@@ -132,8 +134,8 @@ end_restore(const struct facts *f, struct decision *d)
 		    state_reign_of(f->state, reign->parent) : NULL;
 	taken = reign != NULL && reign->epoch == restore->epoch;
 	snprintf(text, sizeof(text), taken ? "%s is primary, with the restored "
-	    "database" : "%s is primary, with the database of before: the copy "
-	    "was given up", primary);
+	    "database" : "%s is primary, with the previous database: the copy "
+	    "was abandoned", primary);
 	if (state_restore_job(f->state) != NULL)
 		return decide_job_end(f, d, f->job, taken ? JOB_DONE :
 		    JOB_FAILED, "%s", text);
@@ -150,17 +152,17 @@ decide_restore(const struct facts *f, struct decision *d, struct trace *trace)
 		return end_restore(f, d);
 	if (restore->step != RESTORE_NONE &&
 	    state_member(f->state, restore->member_id) == NULL) {
-		propose(f, d, RESTORE_FAIL, "the node of the restored copy is "
-		    "no member any more");
+		propose(f, d, RESTORE_FAIL, "the node with the restored copy "
+		    "is no longer a member");
 		return true;
 	}
 	if (state_restore_job(f->state) == NULL)
 		return false;
 	if (restore->step != RESTORE_READY ||
 	    restore->member_id != f->job->member_id)
-		return give_up(f, d, "it has been removed");
+		return give_up(f, d, "the copy has been removed");
 	if (f->job->epoch != f->reign->epoch)
-		return give_up(f, d, "a failover came between");
+		return give_up(f, d, "a failover occurred in the meantime");
 	if (f->job->step == JOB_STEP_PREPARE)
 		return prepare(f, d);
 	if (f->job->step == JOB_STEP_STOP)

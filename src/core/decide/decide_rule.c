@@ -130,7 +130,7 @@ why_not_sealed(const struct facts *f, bool likely,
 	/* What an earlier life of it said is not its own. */
 	if (r->incarnation != member->incarnation &&
 	    !RULE_OFF("report-incarnation"))
-		return "its new incarnation has not been heard yet";
+		return "its new incarnation has not reported yet";
 	/* Its position says nothing about the WAL that the others have. */
 	if (r->more.wal_state.fault == WAL_FAULT_CONFLICT &&
 	    state_data_members(f->state) > 1 && !RULE_OFF("conflict-uncounted"))
@@ -144,11 +144,11 @@ why_not_sealed(const struct facts *f, bool likely,
 	    !RULE_OFF("sealed-for-this"))
 		return "it has not sealed yet";
 	if (!has_position(r))
-		return "it has sealed, but does not know yet where its WAL "
+		return "it has sealed, but does not yet know where its WAL "
 		    "ends";
 	/* What is not on its disk a restart takes back. */
 	if (r->promise < f->state->seal && !RULE_OFF("sealed-promised"))
-		return "its promise is not on its disk yet";
+		return "its seal is not stored on its disk yet";
 	return NULL;
 }
 
@@ -181,14 +181,15 @@ why_not_counted(const struct facts *f, bool likely,
 	if (member->phase != MEMBER_READY)
 		return "it is not a full member yet";
 	if (hearing == NULL)
-		return "its agent has not been heard by this coordinator";
+		return "its agent has not reported to this coordinator";
 	if (liveness_of(f->state, f->in->view, member->id, f->in->now) >
 	    LIVENESS_LATE)
-		return "its agent is silent";
+		return "its agent is not reporting";
 	if (likely && misses_last_round(f, member->id))
 		return member->id == f->reign->primary_id ?
-		    "its agent is silent" :
-		    "its agent has not been heard since the primary fell silent";
+		    "its agent is not reporting" :
+		    "its agent has not reported since contact with the primary "
+		    "was lost";
 	return why_not_sealed(f, likely, member, &hearing->report);
 }
 
@@ -249,7 +250,7 @@ decide_narrate_others(const struct facts *f, bool likely, struct trace *trace)
 	for (i = 0; i < f->state->member_count; i++) {
 		why = why_not_counted(f, likely, &f->state->members[i]);
 		if (why != NULL)
-			trace_add(trace, "no candidate: %s: %s",
+			trace_add(trace, "not a candidate: %s: %s",
 			    f->state->members[i].name, why);
 	}
 }
@@ -314,17 +315,17 @@ lag_allowed(const struct facts *f, bool likely, struct position best,
 	heard = voters_that_heard(f, likely, last_open);
 	if (known.epoch < last_open || (heard < quorum_majority(voters) &&
 	    !RULE_OFF("heard-by-majority"))) {
-		trace_add(trace, "async: %u of %u voters have heard how far "
-		    "epoch %llu was -> too far", heard, voters,
+		trace_add(trace, "async: only %u of %u voters know how far "
+		    "epoch %llu got -> too far behind", heard, voters,
 		    (unsigned long long)last_open);
 		return false;
 	}
 	behind = rejoin_bytes_behind(state, best, known);
-	trace_add(trace, "async: %llu bytes behind the primary as last heard, "
-	    "max_lag_bytes %lld -> %s", (unsigned long long)behind,
+	trace_add(trace, "async: %llu bytes behind the primary's last known "
+	    "position, max_lag_bytes %lld -> %s", (unsigned long long)behind,
 	    (long long)state->settings.max_lag_bytes,
 	    behind <= (uint64_t)state->settings.max_lag_bytes ? "allowed" :
-	    "too far");
+	    "too far behind");
 	return behind <= (uint64_t)state->settings.max_lag_bytes;
 }
 
@@ -343,10 +344,11 @@ why_not_candidate(const struct facts *f, bool likely,
 	/* A rewind would then remove those files from the other nodes too. */
 	if (damage_is_reported(report) && !is_last_primary(state, member) &&
 	    !RULE_OFF("damaged-not-promoted"))
-		return "files of its data directory are missing";
+		return "files are missing from its data directory";
 	if (member->apply_delay_ms != 0 && member->id != f->named_id &&
 	    !RULE_OFF("delayed-if-named"))
-		return "its replay is delayed, and nobody has named it";
+		return "its replay is delayed, and the operator did not "
+		    "request it";
 	if (f->crashed && member->id == f->reign->primary_id &&
 	    state->settings.on_crash == ON_CRASH_FAILOVER)
 		return "it has crashed, and on_crash is failover";
@@ -355,7 +357,7 @@ why_not_candidate(const struct facts *f, bool likely,
 	if (report->pg_role != PG_ROLE_STANDBY && !waits)
 		return "not a standby";
 	if (!space_takes_wal(&report->space[SPACE_WAL], report->wal_needed))
-		return "its disk has no room for WAL";
+		return "its disk has no free space for WAL";
 	/* An order of before the seal is over, whatever became of it. */
 	if (state->seal > f->reign->epoch &&
 	    report->order_index >= state->seal_index &&
@@ -408,7 +410,7 @@ rank_candidates(const struct facts *f, bool likely,
 		    (unsigned long long)ranked[i].position.epoch,
 		    lsn_format(ranked[i].position.lsn, lsn),
 		    (unsigned long long)ranked[i].backlog_bytes,
-		    ranked[i].named ? ", named" : "",
+		    ranked[i].named ? ", requested" : "",
 		    ranked[i].why_not != NULL ? ", not eligible: " : "",
 		    ranked[i].why_not != NULL ? ranked[i].why_not : "");
 		if (!ranked[i].reached)
@@ -416,7 +418,8 @@ rank_candidates(const struct facts *f, bool likely,
 			    f->in->view, ranked[i].member_id, f->in->now,
 			    problem));
 		if (i + 1 < count)
-			trace_add(trace, "  before the next by rule %d: %.*s",
+			trace_add(trace, "  ranks above the next by rule %d: "
+			    "%.*s",
 			    rule, (int)strcspn(candidate_rule(rule), ":"),
 			    candidate_rule(rule));
 	}
@@ -525,7 +528,8 @@ tell_went_back(const struct facts *f, const struct sealed_set *q,
 		if (!q->nodes[i].went_back)
 			continue;
 		trace_add(trace, "the data directory of %s is older than it "
-		    "was, so it proves nothing", state_name(id, f->state));
+		    "was, so it proves nothing",
+		    state_name(id, f->state));
 		primary = primary || is_last_primary(f->state,
 		    state_member(f->state, id));
 	}
@@ -622,15 +626,16 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 		return RULING_MET;
 	if (best->reached && !greatest->reached &&
 	    is_durable_without_unreached(f, q)) {
-		trace_add(trace, "%s holds more WAL, but clients cannot reach "
+		trace_add(trace, "%s has more WAL, but clients cannot reach "
 		    "it, and the rule is met without it",
 		    state_name(greatest->member_id, state));
 		return RULING_MET;
 	}
 	if (is_better_than_none(f, greatest)) {
 		ruling->best = *greatest;
-		trace_add(trace, "only %s holds all, and nobody can fetch the "
-		    "rest from it", state_name(greatest->member_id, state));
+		trace_add(trace, "only %s has all the WAL, and no other node "
+		    "can fetch it from there",
+		    state_name(greatest->member_id, state));
 		return RULING_MET;
 	}
 	fetcher = can_send(f, greatest) && !RULE_OFF("rest-fetched") ?
@@ -638,16 +643,16 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 	if (fetcher != NULL) {
 		ruling->best = *fetcher;
 		ruling->source_id = greatest->member_id;
-		trace_add(trace, "%s holds more WAL and %s -> "
-		    "%s fetches the rest from it first",
+		trace_add(trace, "%s has more WAL but %s -> %s fetches the "
+		    "rest from it first",
 		    state_name(greatest->member_id, state),
 		    greatest->eligible ? "clients cannot reach it" :
 		    "cannot be promoted",
 		    state_name(fetcher->member_id, state));
 		return RULING_FETCH;
 	}
-	trace_add(trace, "%s holds more WAL than %s but cannot be promoted, "
-	    "nor can the rest be fetched from it -> refused",
+	trace_add(trace, "%s has more WAL than %s but cannot be promoted, and "
+	    "the rest cannot be fetched from it -> refused",
 	    state_name(greatest->member_id, state),
 	    state_name(best->member_id, state));
 	return RULING_REFUSED;
@@ -748,7 +753,7 @@ decide_voters_sealed(const struct facts *f, bool wait_clear,
 	    RULE_OFF("voters-sealed")) && (!wait_clear ||
 	    clear >= quorum_majority(voters) || RULE_OFF("lease-clear"));
 	trace_add(trace, "voters sealed %u of %u%s%s -> %s", sealed, voters,
-	    wait_clear ? ", old lease has run out at " : "",
+	    wait_clear ? ", old lease has expired on " : "",
 	    !wait_clear ? "" : clear >= quorum_majority(voters) ?
 	    "a majority" : "too few", good ? "majority" : "not yet");
 	return good;

@@ -95,21 +95,21 @@ decide_secret(const struct facts *f, struct decision *d, struct trace *trace)
 	for (kind = 0; kind < SECRET_COUNT; kind++) {
 		secret = &f->state->secrets[kind];
 		if (secret->fading && all_have_new_certificates(f)) {
-			trace_add(trace, "every member has a certificate of "
-			    "the new CA -> the old one is not trusted");
-			decide_command(f, d, CMD_SECRET, "the CA before this "
-			    "one is trusted no more");
+			trace_add(trace, "every member has a certificate from "
+			    "the new CA -> stop trusting the old CA");
+			decide_command(f, d, CMD_SECRET, "the previous CA is "
+			    "no longer trusted");
 			return change_secret(d, kind, SECRET_SETTLE,
 			    secret->mark);
 		}
 		if (secret->next == 0 || (away = count_away(f, kind)) < 0)
 			continue;
-		trace_add(trace, "all but %d members have the new %s -> in "
-		    "force", away, secret_text(kind));
+		trace_add(trace, "all but %d members have the new %s -> "
+		    "activate it", away, secret_text(kind));
 		if (away > 0)
 			snprintf(later, sizeof(later), "; %d of the members "
-			    "get it when they are back", away);
-		decide_command(f, d, CMD_SECRET, "the new %s is in force%s",
+			    "will get it when they return", away);
+		decide_command(f, d, CMD_SECRET, "the new %s is in effect%s",
 		    secret_text(kind), later);
 		return change_secret(d, kind, SECRET_TAKE, secret->next);
 	}
@@ -131,10 +131,10 @@ decide_key(const struct facts *f, struct decision *d, struct trace *trace)
 		    !hearing->report.new_key || liveness_of(state, f->in->view,
 		    member->id, f->in->now) != LIVENESS_FRESH)
 			continue;
-		trace_add(trace, "%s shows its new key alone -> the old one "
-		    "counts no more", member->name);
+		trace_add(trace, "%s uses only its new key -> revoke the old "
+		    "key", member->name);
 		decide_command(f, d, CMD_MEMBER_KEY, "%s has a new key; its "
-		    "old one is accepted no more", member->name);
+		    "old key is no longer accepted", member->name);
 		d->command.based_on = 0;
 		d->command.u.key.id = member->id;
 		d->command.u.key.change = KEY_TAKE;

@@ -40,7 +40,7 @@ came_back(const struct facts *f, struct decision *d,
     struct trace *trace)
 {
 	if (member->slot == SLOT_DROPPED) {
-		trace_add(trace, "%s is back -> a replication slot for it",
+		trace_add(trace, "%s is back -> recreate its replication slots",
 		    member->name);
 		return want(f, d, member, SLOT_REMADE, f->in->time_us,
 		    "%s is back: WAL is kept for it again", member->name);
@@ -48,7 +48,7 @@ came_back(const struct facts *f, struct decision *d,
 	if (member->away_us == 0 || (member->slot == SLOT_REMADE &&
 	    !report->receiver_streaming))
 		return false;
-	trace_add(trace, "%s is there -> noted", member->name);
+	trace_add(trace, "%s is present -> recorded", member->name);
 	return want(f, d, member, SLOT_KEPT, 0, "%s", "");
 }
 
@@ -65,27 +65,27 @@ is_away(const struct facts *f, struct decision *d,
 		if (silent_ms < (settings->slot_ttl_ms < NOTED_MS ?
 		    settings->slot_ttl_ms : NOTED_MS))
 			return false;
-		trace_add(trace, "%s is away -> noted", member->name);
+		trace_add(trace, "%s is absent -> recorded", member->name);
 		return want(f, d, member, SLOT_KEPT, f->in->time_us -
 		    silent_ms * 1000, "%s", "");
 	}
 	if (away_ms >= settings->slot_ttl_ms) {
-		trace_add(trace, "%s is away for `slot_ttl` -> its slots are "
-		    "dropped", member->name);
+		trace_add(trace, "%s has been absent for `slot_ttl` -> its "
+		    "slots are dropped", member->name);
 		return want(f, d, member, SLOT_DROPPED, member->away_us,
-		    "%s has been away for %lld %s (slot_ttl): no WAL is kept "
-		    "for it any more", member->name, (long long)(away_ms /
+		    "%s has been absent for %lld %s (slot_ttl): WAL is no "
+		    "longer kept for it", member->name, (long long)(away_ms /
 		    (away_ms < 7200000 ? 1000 : 3600000)), away_ms < 7200000 ?
 		    "s" : "h");
 	}
 	if (f->primary == NULL ||
 	    f->primary->report.space[SPACE_WAL].level != SPACE_OUT)
 		return false;
-	trace_add(trace, "%s is away, and the disk of the primary's WAL is "
-	    "nearly full -> its slots are dropped", member->name);
-	return want(f, d, member, SLOT_DROPPED, member->away_us, "%s is away, "
-	    "and the disk of the WAL on %s is nearly full: no WAL is kept for "
-	    "%s any more", member->name, state_name(f->reign->primary_id,
+	trace_add(trace, "%s is absent, and the primary's WAL disk is nearly "
+	    "full -> its slots are dropped", member->name);
+	return want(f, d, member, SLOT_DROPPED, member->away_us,
+	    "%s is absent, and the WAL disk on %s is nearly full: WAL is no "
+	    "longer kept for %s", member->name, state_name(f->reign->primary_id,
 	    f->state), member->name);
 }
 

@@ -286,8 +286,8 @@ describe(const struct facts *f, const struct sync_list *list, char *text,
 		return;
 	}
 	if (list->count == 0) {
-		snprintf(text, size, "nobody is there to acknowledge: "
-		    "commits wait");
+		snprintf(text, size, "no standby can acknowledge: commits "
+		    "wait");
 		return;
 	}
 	len = (size_t)snprintf(text, size, "any %u of ", list->k);
@@ -366,15 +366,16 @@ decide_sync(const struct facts *f, struct decision *d, struct trace *trace)
 	wanted_list(f, &want);
 	describe(f, &want, text, sizeof(text));
 	if (is_lost(f)) {
-		trace_add(trace, "a synchronous_standby_names that is not ours "
-		    "was in force on %s -> only it has what was acknowledged, "
-		    "until %s", state_name(f->reign->primary_id, f->state),
+		trace_add(trace, "synchronous_standby_names on %s was changed "
+		    "outside failoverd -> only that node is known to have all "
+		    "acknowledged commits until this is in effect: %s",
+		    state_name(f->reign->primary_id, f->state),
 		    text);
 		(void)begin_list(f, d, &want, text);
 		d->command.u.sync_begin.lost = true;
 		snprintf(d->command.why, sizeof(d->command.why),
-		    "%s had a synchronous_standby_names that is not ours: no "
-		    "failover is safe until it is repaired",
+		    "synchronous_standby_names on %s was changed outside "
+		    "failoverd: no failover is safe until it is repaired",
 		    state_name(f->reign->primary_id, f->state));
 		return true;
 	}
@@ -442,8 +443,8 @@ decide_cover_drop(const struct facts *f, struct decision *d,
 	}
 	if (hold < state->sync.k && !RULE_OFF("cover-drop"))
 		return false;
-	trace_add(trace, "epoch %llu stands on %u synchronous standbys of "
-	    "its own, %u needed -> covers of older epochs are dropped",
+	trace_add(trace, "epoch %llu has %u synchronous standbys of its own, "
+	    "%u needed -> covers of older epochs are dropped",
 	    (unsigned long long)f->reign->epoch, hold, state->sync.k);
 	decide_command(f, d, CMD_COVER_DROP, "%s", "");
 	d->command.u.cover_drop.epoch = f->reign->epoch - 1;

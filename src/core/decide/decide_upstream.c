@@ -140,14 +140,15 @@ mark_direct(const struct facts *f, struct decision *d,
 	const char *upstream = state_name(member->upstream_id, f->state);
 
 	if (direct == DIRECT_NOT)
-		decide_command(f, d, CMD_MEMBER_MARK, "%s streams from its "
+		decide_command(f, d, CMD_MEMBER_MARK, "%s now streams from its "
 		    "upstream %s", member->name, upstream);
 	else
-		decide_command(f, d, CMD_MEMBER_MARK, "%s streams from the "
-		    "primary, not from %s: %s", member->name, upstream,
-		    direct == DIRECT_UPSTREAM ? "that is not well" :
-		    direct == DIRECT_NEEDED ? "it has to acknowledge commits" :
-		    "it could not");
+		decide_command(f, d, CMD_MEMBER_MARK, "%s now streams from the "
+		    "primary instead of %s: %s", member->name, upstream,
+		    direct == DIRECT_UPSTREAM ? "the upstream is not healthy" :
+		    direct == DIRECT_NEEDED ? "it is needed to acknowledge "
+		    "commits" :
+		    "streaming from the upstream failed");
 	trace_add(trace, "-> %s", d->command.why);
 	d->command.u.mark.id = member->id;
 	d->command.u.mark.mark = MARK_DIRECT;
@@ -200,17 +201,17 @@ mark_lagging(const struct facts *f, struct decision *d,
 	    &lag->flush : &lag->replay;
 
 	trace_add(trace, "%s is %llu bytes behind -> %s", member->name,
-	    (unsigned long long)part->bytes, lagging ? "it lags" :
+	    (unsigned long long)part->bytes, lagging ? "it is lagging" :
 	    "it has caught up");
 	if (lagging)
-		decide_command(f, d, CMD_MEMBER_MARK, "%s lags: %llu kB, "
+		decide_command(f, d, CMD_MEMBER_MARK, "%s is lagging: %llu kB, "
 		    "%llu.%llu s behind the primary", member->name,
 		    (unsigned long long)(part->bytes + 1023) / 1024,
 		    (unsigned long long)(part->ms == MS_UNKNOWN ? 0 :
 		    part->ms) / 1000, (unsigned long long)(part->ms ==
 		    MS_UNKNOWN ? 0 : part->ms) % 1000 / 100);
 	else
-		decide_command(f, d, CMD_MEMBER_MARK, "%s lags no more",
+		decide_command(f, d, CMD_MEMBER_MARK, "%s is no longer lagging",
 		    member->name);
 	d->command.u.mark.id = member->id;
 	d->command.u.mark.mark = MARK_LAGGING;

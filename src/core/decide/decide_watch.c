@@ -55,7 +55,7 @@ decide_as_if_adopted(const struct decide_input *input, struct trace *trace)
 			state.members[i].phase = MEMBER_READY;
 	assume_sync_list(&state, input->view);
 	imagined.state = &state;
-	trace_add(trace, "as if every node were adopted:");
+	trace_add(trace, "assuming that every node were adopted:");
 	return decide_dry_run(&imagined, 0, false, trace);
 }
 
@@ -121,11 +121,11 @@ decide_missed(const struct facts *f, struct decision *d, struct trace *trace)
 	    state_handed_over(f->state) != NULL)
 		return false;
 	best = decide_as_if_adopted(f->in, trace);
-	trace_add(trace, "primary %s is missed (%s) -> noted, nothing is done",
+	trace_add(trace, "primary %s is gone (%s) -> recorded, no action",
 	    f->reign->name, record_cause(cause));
 	decide_command(f, d, CMD_SEEN, "observed: primary %s is gone (%s); "
 	    "failoverd would %s%s", f->reign->name, record_cause(cause), best != 0 ?
-	    "begin to promote " : "wait for it", best != 0 ? state_name(best,
+	    "promote " : "wait for it", best != 0 ? state_name(best,
 	    f->state) : "");
 	d->command.u.seen = (struct seen_news){ .missed = true,
 		.member_id = best, .cause = cause, .detect_ms = detect_ms,
@@ -203,9 +203,9 @@ decide_seen(const struct facts *f, struct decision *d, struct trace *trace)
 	if (!missed && seen.member_id == f->reign->primary_id &&
 	    seen.timeline == f->reign->timeline)
 		return false;
-	trace_add(trace, "%s is read-write on timeline %u -> noted",
+	trace_add(trace, "%s is read-write on timeline %u -> recorded",
 	    state_name(seen.member_id, f->state), seen.timeline);
-	decide_command(f, d, CMD_SEEN, "observed: %s is primary, on timeline %u",
+	decide_command(f, d, CMD_SEEN, "observed: %s is primary on timeline %u",
 	    state_name(seen.member_id, f->state), seen.timeline);
 	d->command.u.seen = seen;
 	return true;

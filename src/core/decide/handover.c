@@ -46,16 +46,17 @@ make_entry(const struct state *state, const struct member *member,
 	const char *cannot = state_cannot_hand_over(state, member, change);
 
 	if (cannot != NULL)
-		return hinder(h, false, "Run failoverctl status to see how it is.",
+		return hinder(h, false, "Run failoverctl status to see its "
+		    "state.",
 		    "", "%s %s", member->name, cannot);
 	memset(command, 0, sizeof(*command));
 	command->type = CMD_HANDOVER;
 	command->based_on = state->version;
 	command->u.handover.member_id = member->id;
 	command->u.handover.change = change;
-	snprintf(command->why, sizeof(command->why), "%s is %s, by order of the "
-	    "operator", member->name, change == CHANGE_TAKE ? "to be adopted" :
-	    change == CHANGE_STAY ? "not given back" : "to be given back");
+	snprintf(command->why, sizeof(command->why), "%s will %s, by order of "
+	    "the operator", member->name, change == CHANGE_TAKE ? "be adopted" :
+	    change == CHANGE_STAY ? "not be handed back" : "be handed back");
 	return true;
 }
 
@@ -67,15 +68,18 @@ is_free(const struct state *state, const struct member *member,
 	const struct job *job = state_running_job(state, 0);
 
 	if (!member->has_data)
-		return hinder(h, false, "It needs neither.", "", "%s is a witness: "
-		    "there is nothing to adopt or to give back", member->name);
+		return hinder(h, false, "No action is needed for a witness.",
+		    "", "%s is a witness: there is nothing to adopt or to "
+		    "hand back", member->name);
 	if (moving != NULL && moving != member)
-		return hinder(h, true, "Run this again when that is over.", "",
+		return hinder(h, true, "Run this command again when that has "
+		    "finished.", "",
 		    "%s is being %s", moving->name, moving->handover ==
-		    HANDOVER_TAKE ? "adopted" : "given back");
+		    HANDOVER_TAKE ? "adopted" : "handed back");
 	if (job != NULL)
-		return hinder(h, false, "Run this again when failoverctl jobs "
-		    "shows that it has ended.", "", "job %u is running", job->id);
+		return hinder(h, false, "Run this command again when "
+		    "failoverctl jobs shows that the job has finished.",
+		    "", "job %u is running", job->id);
 	return true;
 }
 
@@ -95,13 +99,15 @@ permits_adoption(const struct decide_input *in, const struct member *other,
 	if (liveness_of(in->state, in->view, other->id, in->now) !=
 	    LIVENESS_FRESH || hearing->report.pg_state == PG_UNKNOWN)
 		return !in->state->watch.on || RULE_OFF("taken-all-heard") ||
-		    hinder(h, true, "Start its agent; if its host is gone for "
-		    "good, run failoverctl remove %s.", other->name, "%s is not "
-		    "heard: something may promote it", other->name);
+		    hinder(h, true, "Start its agent. If its host is "
+		    "permanently gone, run failoverctl remove %s.", other->name,
+		    "%s is not reporting, so another tool might promote it",
+		    other->name);
 	manager = &hearing->report.more.manager;
 	if (manager->runs && !managers_end && !RULE_OFF("taken-unmanaged"))
-		return hinder(h, true, "End it there; failoverctl adopt %s "
-		    "--dry-run says how.", other->name, "%s runs on %s",
+		return hinder(h, true, "Stop it on that node; failoverctl "
+		    "adopt %s --dry-run shows how.",
+		    other->name, "%s is running on %s",
 		    manager_name(manager->kind), other->name);
 	return true;
 }
@@ -122,19 +128,22 @@ is_the_primary(const struct decide_input *in, const struct member *member,
 		if (other == member || hearing == NULL || RULE_OFF("taken-alone"))
 			continue;
 		if (hearing->report.pg_role == PG_ROLE_PRIMARY)
-			return hinder(h, false, "Stop the one that must not be, "
-			    "and make it a standby again.", "", "%s and %s are "
+			return hinder(h, false, "Stop the node that should not "
+			    "be the primary, and make it a standby again.",
+			    "", "%s and %s are "
 			    "both read-write", member->name, other->name);
 		if (own->timeline != 0 && hearing->report.timeline > own->timeline)
-			return hinder(h, false, "Find out which has the commits "
-			    "that count, and start that one.", "", "%s is on "
-			    "timeline %u, %s only on %u", other->name,
+			return hinder(h, false, "Find out which node has the "
+			    "commits that you need, and start that node.", "",
+			    "%s is on timeline %u, but %s is only on timeline "
+			    "%u", other->name,
 			    hearing->report.timeline, member->name, own->timeline);
 	}
 	if (own->timeline != 0 && (handover_is_read_write(in, member) ||
 	    (own->pg_state == PG_STOPPED && lsn_is_known(own->shutdown_lsn))))
 		return true;
-	return hinder(h, true, "Start it, or let its manager do so.", "",
+	return hinder(h, true, "Start PostgreSQL there, or let its cluster "
+	    "manager start it.", "",
 	    "PostgreSQL on %s is neither read-write nor cleanly stopped",
 	    member->name);
 }
@@ -146,16 +155,17 @@ is_a_standby(const struct decide_input *in, const struct member *member,
 	const struct reign *reign = state_reign(in->state);
 
 	if (handover_is_read_write(in, member))
-		return hinder(h, false, "Stop it, and replace its data by "
-		    "failoverctl remove and clone-standby.", "", "%s and %s are "
+		return hinder(h, false, "Stop that node, and replace its data "
+		    "using failoverctl remove and clone-standby.",
+		    "", "%s and %s are "
 		    "both read-write", reign->name, member->name);
 	if (!primary_is_well(in->state, in->view, in->now))
 		return hinder(h, true, "Run failoverctl status to see why.", "",
-		    "there is no primary that takes writes");
+		    "there is no primary that accepts writes");
 	if (liveness_of(in->state, in->view, member->id, in->now) !=
 	    LIVENESS_FRESH)
 		return hinder(h, true, "Start failoverd on %s.", member->name,
-		    "the agent of %s is not heard", member->name);
+		    "the agent of %s is not reporting", member->name);
 	return true;
 }
 
@@ -174,8 +184,8 @@ handover_may_take(const struct decide_input *in, const struct member *member,
 		return make_entry(state, member, CHANGE_STAY, command, h);
 	if (state->watch.on && !leads)
 		return hinder(h, false, "Run failoverctl adopt %s first.",
-		    reign->name, "%s is not the primary, which is adopted before "
-		    "its standbys", member->name);
+		    reign->name, "%s is not the primary; the primary must be "
+		    "adopted before its standbys", member->name);
 	for (i = 0; i < state->member_count; i++)
 		if (state->members[i].has_data && !permits_adoption(in,
 		    &state->members[i], managers_end, h))
@@ -252,19 +262,21 @@ handover_may_give(const struct decide_input *in, const struct member *member,
 		return make_entry(state, member, CHANGE_GIVE, command, h);
 	if (liveness_of(state, in->view, member->id, in->now) != LIVENESS_FRESH)
 		return hinder(h, true, "Start failoverd on %s.", member->name,
-		    "the agent of %s is not heard", member->name);
+		    "the agent of %s is not reporting", member->name);
 	if (leads && standby != NULL)
 		return hinder(h, false, "Run failoverctl adopt --undo %s first.",
-		    standby->name, "%s is the primary, which is given back after "
-		    "its standbys", member->name);
+		    standby->name, "%s is the primary; its standbys must be "
+		    "handed back first", member->name);
 	if (repository_is_set(state, 0))
 		return hinder(h, false, "Run failoverctl backup off first.", "",
-		    "backups and the archive would end unnoticed");
+		    "backups and WAL archiving would stop without notice");
 	if (!force && !roles_are_known(in, member))
-		return hinder(h, false, "Run failoverctl switchover %s first; or add "
-		    "--force, and tell the standbys whom to follow.",
-		    first_primary(state), "the nodes' own files name %s as the "
-		    "primary, and it is %s now", first_primary(state),
+		return hinder(h, false, "Run failoverctl switchover %s first, "
+		    "or add --force and point the standbys at the current "
+		    "primary yourself.",
+		    first_primary(state), "the nodes' original configuration "
+		    "names %s as the primary, but the primary is now %s",
+		    first_primary(state),
 		    state_reign(state)->name);
 	if (!leads && state->settings.durability == DURABILITY_REQUIRED &&
 	    others < state->settings.sync_standbys)

@@ -46,18 +46,18 @@ deny_reason(const struct lease_voter *voter,
 		return "sealed";
 	if (named_epoch != request->epoch)
 		return request->epoch < named_epoch ?
-		    "epoch is over" : "no such promotion committed here";
+		    "the epoch is over" : "no such promotion committed here";
 	if (named_id != request->holder_id && !RULE_OFF("lease-named"))
-		return "another node is named";
+		return "another node is the primary";
 	if (request->config_index != config_index && !RULE_OFF("lease-voters"))
-		return "other voters";
+		return "the voters differ";
 	if (request->lease_ms > longest_ms && !RULE_OFF("lease-agreed"))
-		return "a longer lease than is agreed on here";
+		return "the lease is longer than the setting here";
 	/* A late copy would make the release of that run count again. */
 	if (request->epoch == voter->granted_epoch &&
 	    request->holder_start_ns < voter->granted_start_ns &&
 	    monotime_before(now, voter->granted_until))
-		return "an older run of the agent";
+		return "the request is from an older agent process";
 	return NULL;
 }
 

@@ -166,7 +166,7 @@ hba_changed(const struct report_context *h, char *what)
 	if (h->before == NULL || strcmp(error, h->before->hba_error) == 0)
 		return false;
 	return set_text(what, error[0] != '\0' ? error :
-	    "pg_hba.conf is right again, and in force");
+	    "pg_hba.conf is valid again and in effect");
 }
 
 /*
@@ -205,18 +205,20 @@ static const struct {
 	bool (*holds)(const struct report_context *h, char *what);
 	const char *fact;
 } rows[] = {
-	{ stray_killed, "it has killed a PostgreSQL that had no guard" },
-	{ taken_back, "it has reverted an ALTER SYSTEM setting" },
-	{ diverged, "it rewinds WAL that the new primary never had" },
-	{ wal_fault_found, "its data directory went back, or its WAL conflicts" },
-	{ hba_changed, "its pg_hba.conf has a new error, or is correct again" },
+	{ stray_killed, "the member killed a PostgreSQL that had no guard" },
+	{ taken_back, "the member reverted an ALTER SYSTEM setting" },
+	{ diverged, "the member rewinds WAL that the new primary never had" },
+	{ wal_fault_found, "its data directory was reverted, or its WAL "
+	    "conflicts" },
+	{ hba_changed, "its pg_hba.conf has a new error, or is valid again" },
 #define X(symbol, name, words) { disk_##symbol,				\
-	    "the disk of its " words " fills up, or has recovered" },
+	    "the disk for its " words " is filling up, or has recovered" },
 	SPACE_LIST(X)
 #undef X
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
-_Static_assert(ROW_COUNT <= NEWS_MAX, "every row may hold at once");
+_Static_assert(ROW_COUNT <= NEWS_MAX, "there must be room for an event from "
+	    "every row");
 
 void
 news_of_report(const struct state *state, const struct view *view,

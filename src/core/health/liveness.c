@@ -20,7 +20,7 @@ liveness_name(enum liveness liveness)
 	case LIVENESS_UNKNOWN:
 		break;
 	}
-	return "not heard yet";
+	return "no report yet";
 }
 
 enum liveness

@@ -442,14 +442,14 @@ reach_problem(const struct state *state, const struct view *view,
 		snprintf(text, TEXT_MAX_LEN + 1, "%s",
 		    hearing->report.more.health.damage_text);
 	else if (refuses_clients(view, member_id))
-		shorten_format(text, TEXT_MAX_LEN + 1, "its PostgreSQL lets no "
-		    "client in: %s", hearing->report.more.clients_error);
+		shorten_format(text, TEXT_MAX_LEN + 1, "its PostgreSQL refuses "
+		    "all clients: %s", hearing->report.more.clients_error);
 	else if (member != NULL && (!reach_port_answers(state, view,
 	    member_id, now) || reach_is_shut(state, view, member_id, now))) {
 		(void)count_results(state, view, now, member_id, REACH_NOT, names,
 		    sizeof(names));
-		snprintf(text, TEXT_MAX_LEN + 1, "its PostgreSQL does not "
-		    "answer at %.80s, for %s", member->pg_address, names);
+		snprintf(text, TEXT_MAX_LEN + 1, "its PostgreSQL at %.80s is "
+		    "unreachable from %s", member->pg_address, names);
 	}
 	return text;
 }

@@ -64,7 +64,7 @@ describe_rate(struct report_writing writing, char *text, size_t size)
 		return;
 	}
 	if (writing.bytes == 0) {
-		snprintf(text, size, "the primary was idle when last heard");
+		snprintf(text, size, "the primary was idle at its last report");
 		return;
 	}
 	/* Round up, so that a very low rate is not shown as 0. */

@@ -35,7 +35,7 @@ event_text(unsigned event)
 	return event < PROMOTE_EVENT_COUNT ? names[event] : "unknown";
 }
 
-#define RAN_OUT "the lease of the epoch ran out during the promotion"
+#define RAN_OUT "the lease expired during the promotion"
 
 static const struct run_row rows[] = {
 	{ PROMOTE_NONE, PROMOTE_UNSEALED, PROMOTE_FAILED, 0,
@@ -51,7 +51,7 @@ static const struct run_row rows[] = {
 
 	{ PROMOTE_FILES, PROMOTE_DONE, PROMOTE_LIST, 0, "" },
 	{ PROMOTE_FILES, PROMOTE_ERROR, PROMOTE_FAILED, 0,
-	    "the files of the promotion could not be written" },
+	    "could not write the files for the promotion" },
 
 	{ PROMOTE_LIST, PROMOTE_DONE, PROMOTE_CALL, 0, "" },
 	{ PROMOTE_LIST, PROMOTE_NOT_YET, PROMOTE_LIST, 2, "" },
@@ -65,16 +65,16 @@ static const struct run_row rows[] = {
 	{ PROMOTE_POLL, PROMOTE_NOT_YET, PROMOTE_POLL, 2, "" },
 	{ PROMOTE_POLL, PROMOTE_EXPECTED, PROMOTE_FORK, 0, "" },
 	{ PROMOTE_POLL, PROMOTE_UNEXPECTED, PROMOTE_KILL, 0,
-	    "it opened on an unexpected timeline" },
+	    "the server was promoted to an unexpected timeline" },
 	{ PROMOTE_POLL, PROMOTE_LOST, PROMOTE_KILL, 0, RAN_OUT },
 
 	{ PROMOTE_FORK, PROMOTE_DONE, PROMOTE_OPEN, 0, "" },
 	{ PROMOTE_FORK, PROMOTE_ERROR, PROMOTE_FAILED, 0,
-	    "the beginning of the new timeline could not be read" },
+	    "could not read where the new timeline begins" },
 	{ PROMOTE_FORK, PROMOTE_LOST, PROMOTE_KILL, 0, RAN_OUT },
 
 	{ PROMOTE_NONE, PROMOTE_VETOED, PROMOTE_FAILED, 0,
-	    "a before-promote hook has refused it" },
+	    "a before-promote hook refused the promotion" },
 };
 
 const struct run_table run_promote_table = {

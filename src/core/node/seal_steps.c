@@ -41,31 +41,31 @@ static const struct run_row rows[] = {
 	{ SEAL_END_RECEIVERS, SEAL_ENDED, SEAL_CUT, 0, "" },
 	{ SEAL_END_RECEIVERS, SEAL_STANDS, SEAL_SETTINGS, 0, "" },
 	{ SEAL_END_RECEIVERS, SEAL_LATE, SEAL_KILL, 0,
-	    "the seal could not be begun in time" },
+	    "could not start sealing in time" },
 
 	{ SEAL_CUT, SEAL_WRITTEN, SEAL_SETTINGS, 0, "" },
 	{ SEAL_CUT, SEAL_ERROR, SEAL_CUT, 50,
-	    "the files could not be written; retrying" },
+	    "could not write the configuration files; retrying" },
 	{ SEAL_CUT, SEAL_LATE, SEAL_KILL, 0,
-	    "the files of the seal could not be written in time" },
+	    "could not write the files for the seal in time" },
 
 	{ SEAL_SETTINGS, SEAL_EMPTY, SEAL_QUIET, 0, "" },
 	{ SEAL_SETTINGS, SEAL_NOT_EMPTY, SEAL_SETTINGS, 2, "" },
 	{ SEAL_SETTINGS, SEAL_ERROR, SEAL_SETTINGS, 10, "" },
 	{ SEAL_SETTINGS, SEAL_LATE, SEAL_KILL, 0,
-	    "the seal could not be verified: the settings are not confirmed "
-	    "empty" },
+	    "could not verify the seal: the upstream settings are not "
+	    "confirmed empty" },
 
 	{ SEAL_QUIET, SEAL_FOUND, SEAL_QUIET, 2, "" },
 	{ SEAL_QUIET, SEAL_FREE, SEAL_STILL, SEAL_QUIET_MS, "" },
 	{ SEAL_QUIET, SEAL_LATE, SEAL_KILL, 0,
-	    "the seal could not be verified: a walreceiver or a pending reload "
+	    "could not verify the seal: a walreceiver or a pending reload "
 	    "remains" },
 
 	{ SEAL_STILL, SEAL_FOUND, SEAL_QUIET, 2, "" },
 	{ SEAL_STILL, SEAL_FREE, SEAL_POSITION, 0, "" },
 	{ SEAL_STILL, SEAL_LATE, SEAL_KILL, 0,
-	    "the seal could not be verified: a walreceiver or a pending reload "
+	    "could not verify the seal: a walreceiver or a pending reload "
 	    "remains" },
 
 	{ SEAL_POSITION, SEAL_ERROR, SEAL_POSITION, 10, "" },
@@ -74,27 +74,29 @@ static const struct run_row rows[] = {
 
 	{ SEAL_WATCH, SEAL_FREE, SEAL_WATCH, 0, "" },
 	{ SEAL_WATCH, SEAL_FOUND, SEAL_NONE, 0,
-	    "a walreceiver came back; the answer is withdrawn" },
+	    "a walreceiver reappeared; the reported position is withdrawn" },
 	{ SEAL_WATCH, SEAL_REST, SEAL_FETCH, 0,
-	    "another sealed member has more WAL; the answer is withdrawn" },
+	    "another sealed member has more WAL; the reported position is "
+	    "withdrawn" },
 
 	{ SEAL_WATCH, SEAL_NAMED, SEAL_JOIN, 0,
-	    "the next primary is named and followed at once" },
+	    "the next primary is chosen; following it at once" },
 
 	{ SEAL_FETCH, SEAL_WRITTEN, SEAL_RECEIVE, 0, "" },
 	{ SEAL_FETCH, SEAL_ERROR, SEAL_NONE, 0,
-	    "the files could not be written: nothing is fetched" },
+	    "could not write the configuration files; no WAL is fetched" },
 
 	{ SEAL_RECEIVE, SEAL_COMING, SEAL_RECEIVE, 10, "" },
 	{ SEAL_RECEIVE, SEAL_ERROR, SEAL_RECEIVE, 10, "" },
 	{ SEAL_RECEIVE, SEAL_HERE, SEAL_NONE, 0,
 	    "the rest of the WAL has been fetched" },
 	{ SEAL_RECEIVE, SEAL_STOPS, SEAL_NONE, 0,
-	    "the rest of the WAL could not be fetched" },
+	    "could not fetch the rest of the WAL" },
 
 	{ SEAL_JOIN, SEAL_WRITTEN, SEAL_JOINED, 0, "" },
 	{ SEAL_JOIN, SEAL_ERROR, SEAL_NONE, 0,
-	    "the files could not be written; following the primary later" },
+	    "could not write the configuration files; will follow the primary "
+	    "later" },
 };
 
 const struct run_table run_seal_table = {

@@ -36,39 +36,42 @@ event_text(unsigned event)
 
 static const struct run_row rows[] = {
 	{ LIST_NONE, LIST_FOREIGN, LIST_REPAIR, 0,
-	    "the list was changed outside failoverd; reverting it" },
+	    "synchronous_standby_names was changed outside failoverd; "
+	    "reverting it" },
 	{ LIST_NONE, LIST_UNSEEN, LIST_DUMMY, 0,
-	    "no commit was seen to wait yet; testing with a list that nobody "
-	    "acknowledges" },
+	    "no commit has been seen waiting yet; testing with a list that no "
+	    "standby matches" },
 	{ LIST_NONE, LIST_RISES, LIST_RISE, 0,
-	    "a greater k can be verified only with FIRST" },
+	    "a higher number of required standbys can be verified only with "
+	    "FIRST" },
 	{ LIST_NONE, LIST_DIFFERS, LIST_WRITE, 0, "" },
 	{ LIST_NONE, LIST_STANDS, LIST_CONFIRM, 0, "" },
 
 	{ LIST_REPAIR, LIST_WRITTEN, LIST_NONE, 0, "" },
 	{ LIST_REPAIR, LIST_ERROR, LIST_REPAIR, 1000,
-	    "the outside change could not be reverted; retrying" },
+	    "could not revert the outside change; retrying" },
 
 	{ LIST_DUMMY, LIST_WRITTEN, LIST_WAITER, 0, "" },
 	{ LIST_DUMMY, LIST_ERROR, LIST_NONE, 50,
-	    "the list could not be written; retrying" },
+	    "could not write synchronous_standby_names; retrying" },
 
 	{ LIST_WAITER, LIST_UNSEEN, LIST_WAITER, 5, "" },
 	{ LIST_WAITER, LIST_RISES, LIST_RISE, 0,
-	    "a greater k can be verified only with FIRST" },
+	    "a higher number of required standbys can be verified only with "
+	    "FIRST" },
 	{ LIST_WAITER, LIST_DIFFERS, LIST_WRITE, 0, "" },
 	{ LIST_WAITER, LIST_STANDS, LIST_CONFIRM, 0, "" },
 
 	{ LIST_RISE, LIST_WRITTEN, LIST_RISEN, 0, "" },
 	{ LIST_RISE, LIST_ERROR, LIST_NONE, 50,
-	    "the list could not be written; retrying" },
+	    "could not write synchronous_standby_names; retrying" },
 	{ LIST_RISEN, LIST_ERROR, LIST_RISEN, 20, "" },
 	{ LIST_RISEN, LIST_NOT_TAKEN, LIST_RISEN, 10, "" },
 	{ LIST_RISEN, LIST_TAKEN, LIST_WRITE, 0, "" },
 
 	{ LIST_WRITE, LIST_WRITTEN, LIST_CONFIRM, 0, "" },
 	{ LIST_WRITE, LIST_ERROR, LIST_NONE, 50,
-	    "the list could not be written; retrying" },
+	    "could not write synchronous_standby_names; retrying" },
 
 	{ LIST_CONFIRM, LIST_ERROR, LIST_CONFIRM, 20, "" },
 	{ LIST_CONFIRM, LIST_NOT_TAKEN, LIST_CONFIRM, 10, "" },

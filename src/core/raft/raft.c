@@ -32,21 +32,22 @@ raft_strerror(int code)
 	case RAFT_E_NOT_LEADER:
 		return "this node is not the coordinator";
 	case RAFT_E_FULL:
-		return "log of uncommitted entries is full";
+		return "too many uncommitted log entries";
 	case RAFT_E_BUSY:
-		return "another change or a transfer is under way";
+		return "another membership change or a leadership transfer is "
+		    "in progress";
 	case RAFT_E_TOO_LARGE:
-		return "too many bytes";
+		return "the entry is too large";
 	case RAFT_E_UNKNOWN_SERVER:
-		return "no such member, or not one that can do this";
+		return "that member does not exist or is not eligible";
 	case RAFT_E_NOT_CAUGHT_UP:
 		return "that member has not caught up";
 	case RAFT_E_LAST_VOTER:
 		return "that member is the last voter";
 	case RAFT_E_NO_CHANGE:
-		return "that member is that already";
+		return "that member already has this role";
 	case RAFT_E_TOO_MANY:
-		return "no more members or voters are possible";
+		return "the maximum number of members or voters is reached";
 	default:
 		return "unknown result";
 	}
@@ -339,10 +340,11 @@ raft_become_follower(struct raft *raft, struct raft_effects *effects,
 {
 	assert(term >= raft->term);
 	if (raft->role == RAFT_LEADER)
-		trace_add(&raft->trace, "led term %llu, now term %llu -> "
-		    "follower", ull(raft->term), ull(term));
+		trace_add(&raft->trace, "was leader in term %llu, now in term "
+		    "%llu -> follower", ull(raft->term), ull(term));
 	else if (leader != RAFT_NOBODY)
-		trace_add(&raft->trace, "%u leads term %llu -> followed",
+		trace_add(&raft->trace, "%u is leader of term %llu -> "
+		    "following it",
 		    leader, ull(term));
 	if (term > raft->term) {
 		raft->term = term;
@@ -432,8 +434,8 @@ void
 raft_campaign(struct raft *raft, struct raft_effects *effects, bool transfer)
 {
 	if (!may_campaign(raft)) {
-		trace_add(&raft->trace, "not a voter, or no room in the log "
-		    "-> no election here");
+		trace_add(&raft->trace, "not a voter, or the log is full -> "
+		    "not starting an election");
 		raft_become_follower(raft, effects, raft->term, RAFT_NOBODY);
 		return;
 	}
@@ -442,7 +444,7 @@ raft_campaign(struct raft *raft, struct raft_effects *effects, bool transfer)
 	raft->voted_for = raft->self;
 	effects->persist = true;
 	trace_add(&raft->trace, "candidate with log up to %llu/%llu%s -> "
-	    "asks for votes in term %llu", ull(raft_last_term(raft)),
+	    "requesting votes in term %llu", ull(raft_last_term(raft)),
 	    ull(raft_last_index(raft)), transfer ? ", by transfer" : "",
 	    ull(raft->term));
 	ask_for_votes(raft, effects, false, transfer);
@@ -463,8 +465,9 @@ start_election(struct raft *raft, struct raft_effects *effects)
 		raft_campaign(raft, effects, false);
 		return;
 	}
-	trace_add(&raft->trace, "no leader heard in term %llu -> asks who "
-	    "would vote in term %llu", ull(raft->term), ull(raft->term + 1));
+	trace_add(&raft->trace, "no contact with a leader in term %llu -> "
+	    "requesting pre-votes for term %llu",
+	    ull(raft->term), ull(raft->term + 1));
 	raft->role = RAFT_PRE_CANDIDATE;
 	ask_for_votes(raft, effects, true, false);
 }
@@ -510,13 +513,14 @@ bound_by(const struct raft *raft, const struct raft_message *m)
 	if (m->transfer)
 		return NULL;
 	if (raft->role == RAFT_LEADER)
-		return "this server leads";
+		return "this server is the leader";
 	if (monotime_before(raft->now, raft->silent_until) &&
 	    !RULE_OFF("silence-after-start"))
 		return "this server started less than an election timeout ago";
 	if (monotime_before(raft->now, raft->bound_until) &&
 	    !RULE_OFF("stickiness"))
-		return "a leader was heard less than an election timeout ago";
+		return "a leader was in contact less than an election timeout "
+		    "ago";
 	return NULL;
 }
 
@@ -534,13 +538,13 @@ static const char *
 refusal(const struct raft *raft, const struct raft_message *m)
 {
 	if (m->term < raft->term || (m->pre && m->term == raft->term))
-		return "the term is not a new one";
+		return "the term is not new";
 	if (!is_up_to_date(raft, m) && !RULE_OFF("up-to-date"))
-		return "its log lacks entries of ours";
+		return "its log is behind ours";
 	if (!m->pre && raft->voted_for != RAFT_NOBODY &&
 	    raft->voted_for != m->from && !RULE_OFF("one-vote") &&
 	    !(m->transfer && RULE_OFF("one-vote-transfer")))
-		return "the vote of this term is given";
+		return "already voted in this term";
 	return NULL;
 }
 
@@ -567,7 +571,7 @@ on_vote(struct raft *raft, struct raft_effects *effects,
 			    RAFT_NOBODY);
 		raft_reset_election(raft);
 	}
-	trace_add(&raft->trace, "%u asks for our %svote in term %llu%s, its "
+	trace_add(&raft->trace, "%u requests our %svote in term %llu%s, its "
 	    "log %llu/%llu, ours %llu/%llu -> %s%s", m->from,
 	    m->pre ? "pre-" : "", ull(m->term),
 	    m->transfer ? " by transfer" : "", ull(m->prev_term),
@@ -641,8 +645,8 @@ on_message(struct raft *raft, struct raft_effects *effects,
 		return;
 	}
 	if (is_reply && raft_find_server(&raft->config, m->from) == NULL) {
-		trace_add(&raft->trace, "%u answers but is no member -> "
-		    "ignored", m->from);
+		trace_add(&raft->trace, "reply from %u, which is not a member "
+		    "-> ignored", m->from);
 		return;
 	}
 	switch (m->type) {
@@ -700,8 +704,8 @@ on_propose(struct raft *raft, struct raft_effects *effects, const void *data,
 static void
 on_disk_failed(struct raft *raft, struct raft_effects *effects)
 {
-	trace_add(&raft->trace, "consensus state could not be stored -> "
-	    "silent until it can");
+	trace_add(&raft->trace, "could not store the consensus state -> "
+	    "sending nothing until it is stored");
 	raft->unsaved = true;
 	raft->commit = raft->step_commit;
 	raft->applied = raft->step_applied;
@@ -760,8 +764,8 @@ finish_leader(struct raft *raft, struct raft_effects *effects)
 	if (raft->config.index <= raft->commit &&
 	    !raft_is_voter(&raft->config, raft->self) &&
 	    !RULE_OFF("removed-leader")) {
-		trace_add(&raft->trace, "entry %llu takes our vote away and "
-		    "is committed -> no longer leader",
+		trace_add(&raft->trace, "committed entry %llu removes our vote "
+		    "-> no longer leader",
 		    ull(raft->config.index));
 		raft_become_follower(raft, effects, raft->term, RAFT_NOBODY);
 	}

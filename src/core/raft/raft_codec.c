@@ -121,12 +121,12 @@ read_head(struct raft *raft, struct reader *reader, char *errmsg)
 	version = reader_get_u8(reader);
 	if (reader->failed || magic != IMAGE_MAGIC) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "consensus state does not begin with its mark");
+		    "consensus state has an invalid header");
 		return -1;
 	}
 	if (version != IMAGE_VERSION) {
 		snprintf(errmsg, ERRMSG_MAX, "consensus state has format "
-		    "version %u, this program reads version %u",
+		    "version %u, but this program reads version %u",
 		    (unsigned int)version, (unsigned int)IMAGE_VERSION);
 		return -1;
 	}
@@ -137,12 +137,12 @@ read_head(struct raft *raft, struct reader *reader, char *errmsg)
 	raft->commit = reader_get_u64(reader);
 	if (reader->failed) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "consensus state ends before its term and vote");
+		    "consensus state is truncated before its term and vote");
 		return -1;
 	}
 	if (self == RAFT_NOBODY || raft->term > RAFT_NUMBER_MAX) {
-		snprintf(errmsg, ERRMSG_MAX, "consensus state of member %u in "
-		    "term %llu cannot be", self,
+		snprintf(errmsg, ERRMSG_MAX, "consensus state has an invalid "
+		    "member id (%u) or term (%llu)", self,
 		    (unsigned long long)raft->term);
 		return -1;
 	}
@@ -159,14 +159,14 @@ read_snapshot(struct raft *raft, struct reader *reader, char *errmsg)
 	raft->snapshot_term = reader_get_u64(reader);
 	if (raft_config_decode(&raft->snapshot_config, reader) != 0) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "members in the snapshot of the consensus state are "
+		    "member list in the snapshot of the consensus state is "
 		    "damaged");
 		return -1;
 	}
 	data = reader_get_blob(reader, &raft->snapshot_len);
 	if (reader->failed || raft->snapshot_len > SNAPSHOT_MAX) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "snapshot in the consensus state is cut short or longer "
+		    "snapshot in the consensus state is truncated or longer "
 		    "than %d bytes", SNAPSHOT_MAX);
 		raft->snapshot_len = 0;
 		return -1;
@@ -220,19 +220,19 @@ read_log(struct raft *raft, struct reader *reader, char *errmsg)
 	while (raft->log_count < count)
 		if (!read_entry(raft, reader)) {
 			snprintf(errmsg, ERRMSG_MAX, "entry %llu of the "
-			    "consensus state is damaged or cut short",
+			    "consensus state is damaged or truncated",
 			    (unsigned long long)(raft_last_index(raft) + 1));
 			return -1;
 		}
 	if (reader_get_u32(reader) != IMAGE_END) {
 		snprintf(errmsg, ERRMSG_MAX,
-		    "consensus state does not end with its mark");
+		    "consensus state has no end marker");
 		return -1;
 	}
 	if (raft->commit < raft->snapshot_index ||
 	    raft->commit > raft_last_index(raft)) {
 		snprintf(errmsg, ERRMSG_MAX, "consensus state is committed up "
-		    "to entry %llu but holds %llu to %llu",
+		    "to entry %llu but contains entries %llu to %llu",
 		    (unsigned long long)raft->commit,
 		    (unsigned long long)raft->snapshot_index,
 		    (unsigned long long)raft_last_index(raft));

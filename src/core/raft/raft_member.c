@@ -224,8 +224,8 @@ raft_on_transfer(struct raft *raft, struct raft_effects *effects,
 	raft->transfer_to = target;
 	raft->transfer_sent = false;
 	raft->transfer_due = monotime_add_ms(raft->now, raft->election_ms);
-	trace_add(&raft->trace, "leadership is to go to %u -> nothing is "
-	    "decided or proposed here meanwhile", target);
+	trace_add(&raft->trace, "transferring leadership to %u -> no decisions "
+	    "or proposals until then", target);
 	raft_append_to_all(raft);
 	raft_continue_transfer(raft, effects);
 	return 0;
@@ -243,7 +243,7 @@ raft_continue_transfer(struct raft *raft, struct raft_effects *effects)
 		return;
 	raft->transfer_sent = true;
 	raft_send(raft, effects, RAFT_MSG_TIMEOUT_NOW, raft->transfer_to);
-	trace_add(&raft->trace, "%u has all up to entry %llu -> told to take "
+	trace_add(&raft->trace, "%u has all entries up to %llu -> told to take "
 	    "over", raft->transfer_to,
 	    (unsigned long long)raft_last_index(raft));
 }
@@ -253,12 +253,12 @@ raft_abandon_transfer(struct raft *raft, struct raft_effects *effects)
 {
 	if (!raft->transfer_sent || RULE_OFF("transfer-ends-term")) {
 		trace_add(&raft->trace, "%u did not catch up in time -> "
-		    "transfer given up", raft->transfer_to);
+		    "transfer abandoned", raft->transfer_to);
 		raft->transfer_to = RAFT_NOBODY;
 		return;
 	}
-	trace_add(&raft->trace, "%u was told to take over and did not -> "
-	    "this term is spent, asking for the next", raft->transfer_to);
+	trace_add(&raft->trace, "%u was told to take over but did not -> "
+	    "starting an election for the next term", raft->transfer_to);
 	raft_campaign(raft, effects, true);
 }
 
@@ -269,12 +269,12 @@ raft_on_timeout_now(struct raft *raft, struct raft_effects *effects,
 	if (m->term != raft->term || raft->role != RAFT_FOLLOWER ||
 	    (raft->leader != RAFT_NOBODY && raft->leader != m->from)) {
 		trace_add(&raft->trace, "%u asks us to take over from term "
-		    "%llu, we are in term %llu -> ignored", m->from,
+		    "%llu, but we are in term %llu -> ignored", m->from,
 		    (unsigned long long)m->term,
 		    (unsigned long long)raft->term);
 		return;
 	}
-	trace_add(&raft->trace, "%u hands leadership over -> asking for "
+	trace_add(&raft->trace, "%u transfers leadership to us -> requesting "
 	    "votes", m->from);
 	raft_campaign(raft, effects, true);
 }

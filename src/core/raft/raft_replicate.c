@@ -70,16 +70,16 @@ accept_leader(struct raft *raft, struct raft_effects *effects,
     const struct raft_message *m)
 {
 	if (m->term < raft->term) {
-		trace_add(&raft->trace, "append of %u from term %llu, we are "
-		    "in term %llu -> refused", m->from, ull(m->term),
+		trace_add(&raft->trace, "append from %u has term %llu, but we "
+		    "are in term %llu -> refused", m->from, ull(m->term),
 		    ull(raft->term));
 		reply(raft, effects, m, false, 0);
 		return false;
 	}
 	if (m->term == raft->term && (raft->role == RAFT_LEADER ||
 	    (raft->leader != RAFT_NOBODY && raft->leader != m->from))) {
-		trace_add(&raft->trace, "%u says it leads term %llu, but %u "
-		    "does -> ignored, that cannot be", m->from, ull(m->term),
+		trace_add(&raft->trace, "%u claims to be leader of term %llu, "
+		    "but %u is -> ignored as impossible", m->from, ull(m->term),
 		    raft->leader);
 		return false;
 	}
@@ -130,19 +130,19 @@ take_entries(struct raft *raft, struct raft_effects *effects,
 			continue;
 		if (index <= raft->commit) {
 			trace_add(&raft->trace, "entry %llu of term %llu from "
-			    "%u contradicts a committed one -> refused",
+			    "%u conflicts with a committed entry -> refused",
 			    ull(index), ull(entry->term), m->from);
 			return -1;
 		}
 		if (index <= raft_last_index(raft)) {
-			trace_add(&raft->trace, "entry %llu of %u is of term "
-			    "%llu, ours is not -> ours dropped from there on",
+			trace_add(&raft->trace, "entry %llu from %u has term "
+			    "%llu, unlike ours -> our log is truncated there",
 			    ull(index), m->from, ull(entry->term));
 			raft_log_truncate(raft, effects, index);
 		}
 		if (raft->log_count == RAFT_LOG_MAX) {
 			trace_add(&raft->trace, "log full at entry %llu -> "
-			    "took %u of %u entries", ull(index - 1), i,
+			    "accepted %u of %u entries", ull(index - 1), i,
 			    m->entry_count);
 			break;
 		}
@@ -166,7 +166,7 @@ raft_on_append(struct raft *raft, struct raft_effects *effects,
 	int64_t taken;
 
 	if (!append_is_sound(m)) {
-		trace_add(&raft->trace, "append of %u after entry %llu is "
+		trace_add(&raft->trace, "append from %u after entry %llu is "
 		    "malformed -> ignored", m->from, ull(m->prev_index));
 		return;
 	}
@@ -177,8 +177,8 @@ raft_on_append(struct raft *raft, struct raft_effects *effects,
 	if (m->prev_index >= raft->snapshot_index &&
 	    !raft_log_has(raft, m->prev_index, m->prev_term)) {
 		match = match_hint(raft, m->prev_index);
-		trace_add(&raft->trace, "append of %u needs entry %llu of "
-		    "term %llu, ours do not have it -> refused, try after "
+		trace_add(&raft->trace, "append from %u needs entry %llu of "
+		    "term %llu, which we do not have -> refused, try after "
 		    "%llu", m->from, ull(m->prev_index), ull(m->prev_term),
 		    ull(match));
 		reply(raft, effects, m, false, match);
@@ -213,15 +213,15 @@ raft_on_snapshot(struct raft *raft, struct raft_effects *effects,
 	    (m->snapshot_len > 0 && m->snapshot == NULL) || config == NULL ||
 	    config->count == 0 || config->count > MEMBERS_MAX ||
 	    !raft_config_is_sound(config) || config->index > m->prev_index) {
-		trace_add(&raft->trace, "snapshot of %u at entry %llu is "
+		trace_add(&raft->trace, "snapshot from %u at entry %llu is "
 		    "malformed -> ignored", m->from, ull(m->prev_index));
 		return;
 	}
 	if (!accept_leader(raft, effects, m))
 		return;
 	if (m->prev_index > raft->commit) {
-		trace_add(&raft->trace, "snapshot of %u at entry %llu, ours "
-		    "are committed up to %llu -> installed", m->from,
+		trace_add(&raft->trace, "snapshot from %u at entry %llu, our "
+		    "log is committed up to %llu -> installed", m->from,
 		    ull(m->prev_index), ull(raft->commit));
 		raft_log_install(raft, effects, m);
 	}
@@ -354,8 +354,8 @@ on_refusal(struct raft *raft, struct raft_progress *progress,
 	if (m->prev_index != progress->next - 1)
 		return;
 	if (m->prev_index <= progress->match) {
-		trace_add(&raft->trace, "%u refuses entry %llu that it had "
-		    "acknowledged -> ignored; has it lost its disk?",
+		trace_add(&raft->trace, "%u rejects entry %llu, which it had "
+		    "acknowledged -> ignored; it may have lost its disk",
 		    progress->id, ull(m->prev_index));
 		return;
 	}
@@ -394,8 +394,8 @@ raft_on_append_reply(struct raft *raft, struct raft_effects *effects,
 		return;
 	}
 	if (m->match > raft_last_index(raft)) {
-		trace_add(&raft->trace, "%u acknowledges entry %llu, our last "
-		    "is %llu -> ignored, that cannot be", m->from,
+		trace_add(&raft->trace, "%u acknowledges entry %llu, but our "
+		    "last is %llu -> ignored as impossible", m->from,
 		    ull(m->match), ull(raft_last_index(raft)));
 		return;
 	}

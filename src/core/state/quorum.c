@@ -173,8 +173,9 @@ explain(const struct cover *cover, const char *members, const char *present,
 	unsigned long long epoch = cover->epoch;
 
 	if (is_dummy(cover))
-		trace_add(trace, "cover of epoch %llu: too few were listed to "
-		    "acknowledge anything, commits waited -> met", epoch);
+		trace_add(trace, "cover of epoch %llu: too few standbys were "
+		    "listed to acknowledge any commit, so commits waited -> "
+		    "met", epoch);
 	else if (cover->k > 0)
 		trace_add(trace, "cover of epoch %llu: any %u of {%s}; sealed "
 		    "{%s}, %u of %u needed -> %s%s%s", epoch, cover->k,
@@ -186,8 +187,8 @@ explain(const struct cover *cover, const char *members, const char *present,
 		    "acknowledge -> met: %s", epoch, proof);
 	else
 		trace_add(trace, "cover of epoch %llu: no standby had to "
-		    "acknowledge, commits may be on %s alone -> not met: it "
-		    "is not sealed with its WAL", epoch,
+		    "acknowledge, so commits may exist only on %s -> not met: "
+		    "that node is not sealed with its WAL", epoch,
 		    cover->primary_id != 0 ? name(cover->primary_id, arg) :
 		    "its primary");
 }
@@ -216,7 +217,7 @@ quorum_cover_is_met(const struct cover *cover,
 		    sealed[i].member_id == cover->primary_id)
 			proof = "its stopped primary is sealed";
 		else if (is_proven_by(cover, sealed[i].position))
-			proof = "a sealed node holds the epoch that followed";
+			proof = "a sealed node has WAL of the following epoch";
 	}
 	/*
 	 * K = 0 asks for more than there are: only the primary will do.  K

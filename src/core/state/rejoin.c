@@ -43,15 +43,15 @@ at_fork(lsn_t begin, lsn_t end, struct rejoin_found *found)
 {
 	found->fork = begin;
 	if (begin.value == 0) {
-		found->why = "where the next epoch began is not known";
+		found->why = "the start of the next epoch is not known";
 		return REJOIN_WAIT;
 	}
 	if (end.value > begin.value && !RULE_OFF("fork-compared")) {
-		found->why = "its WAL goes on beyond where the next epoch "
-		    "began";
+		found->why = "its WAL extends beyond the start of the next "
+		    "epoch";
 		return REJOIN_REWIND;
 	}
-	found->why = "its WAL ends before the next epoch began";
+	found->why = "its WAL ends before the start of the next epoch";
 	return REJOIN_ATTACH;
 }
 
@@ -60,8 +60,10 @@ off_chain(const struct state *state, uint32_t timeline,
     struct rejoin_found *found)
 {
 	found->why = state_epoch_of_timeline(state, timeline) != 0 ?
-	    "its timeline has the number of one in the cluster's ledger and "
-	    "began elsewhere" : "its timeline is not in the cluster's ledger";
+	    "its timeline has the same number as one in the epoch history, but "
+	    "a different starting point"
+	    : "its timeline is not in the cluster's epoch "
+	    "history";
 	return REJOIN_RECLONE;
 }
 
@@ -94,8 +96,8 @@ follow_chain(const struct state *state, const struct rejoin_wal *wal,
 		child = parent;
 	}
 	/* Its own epoch is on the chain, or lies beside it. */
-	found->why = child->epoch == epoch ? "its timeline is the cluster's" :
-	    "the cluster has stepped over the epoch of its timeline";
+	found->why = child->epoch == epoch ? "it is on the cluster's timeline" :
+	    "the cluster has skipped the epoch of its timeline";
 	return child->epoch == epoch ? REJOIN_ATTACH : REJOIN_REWIND;
 }
 
@@ -227,7 +229,8 @@ rejoin_lacks_wal(const struct state *state, const struct view *view,
 	    is_slot_lost(state, &primary->report, member, time_us))
 		return archived ? "its replication slot was lost, and the "
 		    "archive does not have the WAL that it needs" :
-		    "its replication slot was lost, with WAL that it needs";
+		    "its replication slot was lost, along with WAL that it "
+		    "needs";
 	if (tag_upstream_of(state, member) == reign->primary_id &&
 	    is_wal_gone(&primary->report, standby, now))
 		return archived ? "neither the primary nor the archive has the "

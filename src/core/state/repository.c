@@ -14,7 +14,7 @@
 static int
 refuse(const char *text, const char *why, char *errmsg)
 {
-	snprintf(errmsg, ERRMSG_MAX, "\"%.300s\" is no repository: %s", text,
+	snprintf(errmsg, ERRMSG_MAX, "invalid repository \"%.300s\": %s", text,
 	    why);
 	return -1;
 }
@@ -71,17 +71,17 @@ repository_read_place(const char *text, struct place *place, char *errmsg)
 
 	memset(place, 0, sizeof(*place));
 	if (strlen(text) > PLACE_MAX_LEN || !is_plain(text))
-		return refuse(text, "it is too long, or has a double quote, a "
-		    "backslash or a control character", errmsg);
+		return refuse(text, "it is too long, or contains a double "
+		    "quote, a backslash or a control character", errmsg);
 	if (*path != '/' || (before > 0 && text[host_len] != ':'))
-		return refuse(text, "write NODE:/directory, /directory or "
+		return refuse(text, "use NODE:/directory, /directory or "
 		    "s3://bucket/path", errmsg);
 	place->kind = before == 0 ? PLACE_MOUNTED : PLACE_HOST;
 	if (before > 0 && path[1] == '/') {
 		if (!read_type(text, host_len, place))
-			return refuse(text, "the stores are s3, azure, gcs and "
-			    "sftp; the address of one is given by --option "
-			    "s3-endpoint=HOST", errmsg);
+			return refuse(text, "the supported storage types are "
+			    "s3, azure, gcs and sftp; set an endpoint with "
+			    "--option s3-endpoint=HOST", errmsg);
 		place->kind = PLACE_STORE;
 		host = path + 2;
 		host_len = strcspn(host, "/");
@@ -90,11 +90,12 @@ repository_read_place(const char *text, struct place *place, char *errmsg)
 	memcpy(place->host, host, host_len);
 	if (place->kind != PLACE_MOUNTED && (host_len == 0 || host[0] == '-' ||
 	    strspn(place->host, LETTERS "-_.@") != host_len))
-		return refuse(text, "what stands before its path is no name",
+		return refuse(text, "the host or bucket name is not valid",
 		    errmsg);
 	copy_path(path, place->path);
 	if (place->kind != PLACE_STORE && place->path[1] == '\0')
-		return refuse(text, "it needs a directory of its own", errmsg);
+		return refuse(text, "the root directory cannot be used",
+		    errmsg);
 	return 0;
 }
 
@@ -156,4 +157,13 @@ chore_name(unsigned chore)
 		"walk through the repository" };
 
 	return names[chore < CHORE_COUNT ? chore : CHORE_NONE];
+}
+
+const char *
+chore_text(unsigned chore)
+{
+	if (chore == CHORE_TEST)
+		return "restore test";
+	return chore == CHORE_WALK ? "repository verification" :
+	    chore_name(chore);
 }

@@ -142,8 +142,8 @@ settings_set_profile(struct settings *settings, const char *name,
 		settings->hang_ms = profiles[i].hang_ms;
 		return 0;
 	}
-	snprintf(errmsg, ERRMSG_MAX, "there is no profile \"%.64s\"; there "
-	    "are lan and cloud", name);
+	snprintf(errmsg, ERRMSG_MAX, "there is no profile \"%.64s\"; the "
+	    "profiles are lan and cloud", name);
 	return -1;
 }
 
@@ -181,7 +181,7 @@ settings_parse(const char *name, const char *text, int64_t *value,
 	if (word < 0 || settings_parse_unit(row->unit, text, value) != 0) {
 		list_words(name, taken, sizeof(taken));
 		snprintf(errmsg, ERRMSG_MAX,
-		    "setting \"%s\" cannot be \"%.64s\"; it takes %s",
+		    "setting \"%s\" cannot be \"%.64s\"; expected %s",
 		    name, text, word < 0 ? taken :
 		    strcmp(row->unit, "ms") == 0 ? "a time such as 500ms or 2s" :
 		    strcmp(row->unit, "bytes") == 0 ? "a size such as 16MB" :

@@ -46,7 +46,7 @@ settings_line(const struct settings *settings, unsigned number,
 			sslmode_name(SSLMODE_PREFER) };
 	else if (number == ROW_COUNT + 1)
 		*line = (struct setting_line){ SETTING_SSLROOTCERT,
-			"file of the root certificates for replication_sslmode",
+			"root certificate file for replication_sslmode",
 			settings->tls.rootcert, "" };
 	else
 		return false;
@@ -73,9 +73,9 @@ check_escapes(const struct line_row *row, const char *value, char *errmsg)
 	for (p = strchr(value, '%'); p != NULL; p = strchr(p + 2, '%'))
 		if (p[1] == '\0' || (p[1] != '%' &&
 		    strchr(row->escapes, p[1]) == NULL)) {
-			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" has "
-			    "\"%%%.1s\", which PostgreSQL does not know there; "
-			    "a \"%%\" itself is written \"%%%%\"", row->name,
+			snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" contains "
+			    "\"%%%.1s\", which is not a valid placeholder; "
+			    "write \"%%\" as \"%%%%\"", row->name,
 			    p + 1);
 			return -1;
 		}
@@ -90,7 +90,8 @@ check_words(const struct line_row *row, const char *value, char *errmsg)
 
 	if (value[0] == '\0' || words_split(value, &words, why) == 0)
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" is no command: %.200s",
+	snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" is not a valid command: "
+	    "%.200s",
 	    row->name, why);
 	return -1;
 }

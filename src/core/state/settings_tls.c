@@ -32,8 +32,8 @@ replication_tls_set_mode(struct replication_tls *tls, const char *text,
 			return 0;
 		}
 	snprintf(errmsg, ERRMSG_MAX,
-	    "setting \"" SETTING_SSLMODE "\" cannot be "
-	    "\"%.64s\"; it takes prefer, require, verify-ca or verify-full",
+	    "setting \"" SETTING_SSLMODE "\" cannot be \"%.64s\"; expected "
+	    "prefer, require, verify-ca or verify-full",
 	    text);
 	return -1;
 }

@@ -183,7 +183,7 @@ space_sentence(enum space_kind kind, const struct space *space, char *text,
 	char left[32], soon[32], when[48] = "";
 
 	if (space->level == SPACE_STUCK) {
-		snprintf(text, size, "the disk of its %s does not answer",
+		snprintf(text, size, "the disk for its %s does not respond",
 		    space_words(kind));
 		return;
 	}
@@ -192,8 +192,8 @@ space_sentence(enum space_kind kind, const struct space *space, char *text,
 		put_time(full_in_s, soon);
 		snprintf(when, sizeof(when), ", full in %s", soon);
 	}
-	snprintf(text, size, "the disk of its %s %s: %s left%s",
+	snprintf(text, size, "the disk for its %s %s: %s left%s",
 	    space_words(kind), space->level == SPACE_ENOUGH ?
-	    "is well again" : space->level == SPACE_OUT ? "is nearly full" :
+	    "has recovered" : space->level == SPACE_OUT ? "is nearly full" :
 	    "is filling up", left, when);
 }

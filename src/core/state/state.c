@@ -79,7 +79,7 @@ apply_bootstrap(struct state *state, const struct command *command,
 	struct member *first;
 
 	if (state->reign_count > 0)
-		return state_ignored(why, "the cluster exists already");
+		return state_ignored(why, "the cluster already exists");
 	if (settings_check(&command->u.bootstrap.settings, errmsg) != 0)
 		return state_ignored(why, "%s", errmsg);
 	memcpy(state->cluster_id, command->u.bootstrap.cluster_id,
@@ -134,7 +134,8 @@ apply_level(struct state *state, const struct command *command,
 {
 	(void)index;
 	if (command->u.level <= state->level)
-		return state_ignored(why, "the cluster is at level %u already",
+		return state_ignored(why, "the cluster is already at format "
+		    "level %u",
 		    state->level);
 	state->level = command->u.level;
 	return true;
@@ -168,15 +169,17 @@ apply_setting(struct state *state, const struct command *command,
 	/* A snapshot of a lower level would lose the setting. */
 	if (replication_tls_is_set(&settings.tls) &&
 	    state->level < LEVEL_CONFIGURATION)
-		return state_ignored(why, "the cluster is not at level %u",
+		return state_ignored(why, "the cluster is not at format level "
+		    "%u",
 		    LEVEL_CONFIGURATION);
 	archives_alike = strcmp(settings.archive_command,
 	    state->settings.archive_command) == 0;
 	if (repository_is_set(state, 0) && (!archives_alike ||
 	    strcmp(settings.restore_command,
 	    state->settings.restore_command) != 0))
-		return state_ignored(why, "%s belongs to the repository until "
-		    "\"failoverctl backup off\"", command->u.setting.name);
+		return state_ignored(why, "%s is set by the backup repository; "
+		    "run \"failoverctl backup off\" first",
+		    command->u.setting.name);
 	state->settings = settings;
 	if (!archives_alike)
 		state_archive_command_changed(state);
@@ -265,7 +268,7 @@ too_old(char *why, bool *unknown, uint64_t index, uint32_t needed,
 	*unknown = !RULE_OFF("unknown-stops");
 	if (needed > known)
 		return state_ignored(why, "entry %llu needs a failoverd of "
-		    "level %u, this one understands levels up to %u",
+		    "format level %u, but this one supports levels up to %u",
 		    (unsigned long long)index, needed, known);
 	return state_ignored(why, "entry %llu needs a newer failoverd, or is "
 	    "damaged", (unsigned long long)index);
@@ -287,7 +290,8 @@ apply_command(struct state *state, const struct raft_entry *entry,
 		return too_old(why, unknown, index, command.u.level, known);
 	if (commands[command.type].is_decision &&
 	    command.based_on != state->version && !RULE_OFF("version-checked"))
-		return state_ignored(why, "decided upon version %llu, now %llu",
+		return state_ignored(why, "decision was based on state version "
+		    "%llu, now %llu",
 		    (unsigned long long)command.based_on,
 		    (unsigned long long)state->version);
 	if (!commands[command.type].apply(state, &command, index, why))

@@ -126,7 +126,7 @@ state_apply_archived(struct state *state, const struct command *command,
 
 	(void)index;
 	if (!archived_is_kept(state))
-		return state_ignored(why, "there is no archive");
+		return state_ignored(why, "archiving is not configured");
 	for (i = 0; i < notes->count; i++) {
 		if (!state_takes_note(archived, notes->segment_bytes,
 		    notes->list[i].wal))
@@ -140,7 +140,8 @@ state_apply_archived(struct state *state, const struct command *command,
 		effect = true;
 	}
 	if (!effect)
-		return state_ignored(why, "that is known of the archive");
+		return state_ignored(why, "these archived files are already "
+		    "recorded");
 	archived->noted_us = command->time_us;
 	return true;
 }
@@ -151,7 +152,7 @@ state_apply_pusher(struct state *state, const struct command *command,
 {
 	(void)index;
 	if (!archived_is_kept(state))
-		return state_ignored(why, "there is no archive");
+		return state_ignored(why, "archiving is not configured");
 	state->archived.pusher_id = command->u.member_id;
 	state->archived.pusher_us = command->time_us;
 	return true;

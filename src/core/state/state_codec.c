@@ -405,8 +405,9 @@ state_decode_at(struct state *state, uint32_t known, struct reader *reader,
 	uint32_t level = reader_get_u8(reader);
 
 	if (level < LEVEL_FIRST || level > known) {
-		snprintf(errmsg, ERRMSG_MAX, "the state is of level %u, this "
-		    "failoverd understands levels up to %u", level, known);
+		snprintf(errmsg, ERRMSG_MAX, "the state has format level %u, "
+		    "but this failoverd supports levels up to %u",
+		    level, known);
 		memset(state, 0, sizeof(*state));
 		state->level = LEVEL_FIRST;
 		return -1;

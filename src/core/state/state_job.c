@@ -87,23 +87,23 @@ cannot_start(const struct state *state, const struct job *job)
 
 	if (job->kind == JOB_CLONE && state_member_named(state, job->name) !=
 	    NULL)
-		return "it is a member already";
+		return "the node is already a member";
 	if (job->kind == JOB_CLONE && clones_running(state) >=
 	    state->settings.clones)
-		return "as many new nodes are being brought up as the setting "
-		    "\"clones\" allows: wait for one of them, or raise it";
+		return "the setting \"clones\" allows no more new nodes at "
+		    "once; wait for one to finish, or raise the setting";
 	if (state->watch.on && job->kind != JOB_CLONE)
 		return "the cluster is only observed";
 	if (job->kind != JOB_SWITCHOVER && job->kind != JOB_RESTART)
 		return NULL;
 	if (state_phase(state) != REIGN_OPEN)
-		return "nobody is primary at the moment";
+		return "there is no primary at the moment";
 	if (job->kind == JOB_RESTART)
-		return job->left_count > 0 ? NULL : "no node is to be "
-		    "restarted";
+		return job->left_count > 0 ? NULL : "there is no node to "
+		    "restart";
 	if (job->member_id != 0 && (member == NULL || !member->has_data ||
 	    member->phase != MEMBER_READY))
-		return "its target is no member with data";
+		return "the target is not a member with data";
 	return NULL;
 }
 
@@ -148,7 +148,7 @@ state_apply_job_start(struct state *state, const struct command *command,
 		other->step = JOB_STEP_END;
 		other->step_index = index;
 		snprintf(other->text, sizeof(other->text),
-		    "given up for the failover that was ordered");
+		    "cancelled because a failover was ordered");
 	}
 	job = state_free_job(state);
 	if (job == NULL)
@@ -205,7 +205,7 @@ state_apply_job_step(struct state *state, const struct command *command,
 		    command->u.job_step.id);
 	other = state_running_job(state, 0);
 	if (job->step == JOB_STEP_AT && other != NULL)
-		return state_ignored(why, "job %u has begun meanwhile",
+		return state_ignored(why, "job %u has started in the meantime",
 		    other->id);
 	member = state_member_by_id(state, job->member_id);
 	if (job->kind == JOB_CLONE && command->u.job_step.step != 0) {
@@ -214,8 +214,8 @@ state_apply_job_step(struct state *state, const struct command *command,
 			    job->id);
 		if (command->u.job_step.step == JOB_STEP_UNDO &&
 		    member != NULL && member->phase >= MEMBER_READY)
-			return state_ignored(why, "%s is a full member "
-			    "already", member->name);
+			return state_ignored(why, "%s is already a full member",
+			    member->name);
 	}
 	if (command->u.job_step.step != 0) {
 		/* Whoever waited for its time begins in the reign of then. */
@@ -303,8 +303,8 @@ end_all_jobs(struct state *state, uint64_t index)
 		job->step = JOB_STEP_END;
 		job->step_index = index;
 		job->args[0] = '\0';
-		snprintf(job->text, sizeof(job->text), "given up: the "
-		    "cluster has a new generation");
+		snprintf(job->text, sizeof(job->text), "cancelled: the cluster "
+		    "has a new generation");
 	}
 }
 
@@ -376,7 +376,7 @@ state_apply_generation(struct state *state, const struct command *command,
 		return state_ignored(why, "the cluster is at generation %llu",
 		    (unsigned long long)state->generation);
 	if (found == NULL)
-		return state_ignored(why, "this node is no member any more");
+		return state_ignored(why, "this node is no longer a member");
 	if (!found->has_data)
 		return state_ignored(why, "%s is a witness and holds no data",
 		    found->name);

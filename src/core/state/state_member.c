@@ -35,10 +35,11 @@ state_apply_member_add(struct state *state, const struct command *command,
 
 	(void)index;
 	if (state_member_named(state, command->u.member.name) != NULL)
-		return state_ignored(why, "\"%s\" is a member already",
+		return state_ignored(why, "\"%s\" is already a member",
 		    command->u.member.name);
 	if (state->member_count == MEMBERS_MAX)
-		return state_ignored(why, "a cluster has at most %d members",
+		return state_ignored(why, "a cluster can have at most %d "
+		    "members",
 		    MEMBERS_MAX);
 	member = &state->members[state->member_count++];
 	*member = command->u.member;
@@ -80,7 +81,7 @@ state_apply_member_phase(struct state *state, const struct command *command,
 		return state_ignored(why, "no member has id %u",
 		    command->u.phase.id);
 	if (member->phase != MEMBER_READY && is_taken_back(state, member->id))
-		return state_ignored(why, "%s is being taken back",
+		return state_ignored(why, "the clone of %s is being undone",
 		    member->name);
 	member->phase = command->u.phase.phase;
 	/* What was decided with its earlier life in mind is over. */
@@ -168,13 +169,13 @@ state_apply_member_remove(struct state *state, const struct command *command,
 	    member->phase == MEMBER_READY &&
 	    state_member(state, reign->primary_id) == NULL &&
 	    !RULE_OFF("only-copy-stays"))
-		return state_ignored(why, "\"%s\" may be the only one with "
-		    "all of the data until there is a primary again "
-		    "(failoverctl explain)", member->name);
+		return state_ignored(why, "\"%s\" may be the only node with "
+		    "all the data until there is a primary again (see "
+		    "failoverctl explain)", member->name);
 	if (is_needed(state, member)) {
 		if (member->leaving)
 			return state_ignored(why, "\"%s\" still votes or is "
-			    "counted on", member->name);
+			    "needed for acknowledged commits", member->name);
 		member->leaving = true;
 		return true;
 	}
@@ -222,7 +223,7 @@ state_apply_member_renew(struct state *state, const struct command *command,
 	/* A coordinator that came later heard of the same loss. */
 	if (member->renewed_for == command->u.renew.agent_start &&
 	    command->u.renew.agent_start != 0)
-		return state_ignored(why, "\"%s\" has its new identity already",
+		return state_ignored(why, "\"%s\" already has its new identity",
 		    member->name);
 	member->renewed_for = command->u.renew.agent_start;
 	member->id = state->next_member_id++;
@@ -251,8 +252,8 @@ state_apply_member_store(struct state *state, const struct command *command,
 		return state_ignored(why, "no member has id %u",
 		    command->u.member_store.id);
 	if (command->u.member_store.generation <= member->store_generation)
-		return state_ignored(why, "the store of %s was noted at %llu "
-		    "already", member->name,
+		return state_ignored(why, "the state files of %s were already "
+		    "recorded at generation %llu", member->name,
 		    (unsigned long long)member->store_generation);
 	member->store_generation = command->u.member_store.generation;
 	return true;
@@ -276,8 +277,8 @@ state_apply_maintenance(struct state *state, const struct command *command,
 		    member->name);
 	/* Its time was up; meanwhile it may have been given more. */
 	if (command->based_on != 0 && command->based_on != state->version)
-		return state_ignored(why, "decided upon version %llu, now "
-		    "%llu", (unsigned long long)command->based_on,
+		return state_ignored(why, "decision was based on state version "
+		    "%llu, now %llu", (unsigned long long)command->based_on,
 		    (unsigned long long)state->version);
 	member->maintenance_us = command->u.maintenance.until_us;
 	state->version++;
@@ -313,19 +314,19 @@ state_apply_member_reclone(struct state *state,
 		    command->u.reclone.id);
 	if (command->u.reclone.done != 0) {
 		if (member->reclone != command->u.reclone.done)
-			return state_ignored(why, "no copy of incarnation %u "
-			    "is wanted", command->u.reclone.done);
+			return state_ignored(why, "no clone of incarnation %u "
+			    "was requested", command->u.reclone.done);
 		member->reclone = 0;
 		return true;
 	}
 	if (!member->has_data || member->phase != MEMBER_READY ||
 	    member->leaving)
-		return state_ignored(why, "%s is no full member with data",
+		return state_ignored(why, "%s is not a full member with data",
 		    member->name);
 	if (state_phase(state) != REIGN_OPEN ||
 	    reign->primary_id == member->id)
-		return state_ignored(why, "there is no primary but %s to copy "
-		    "from", member->name);
+		return state_ignored(why, "there is no primary other than %s "
+		    "to clone from", member->name);
 	if (!RULE_OFF("reclone-renewed"))
 		member->incarnation = state->next_incarnation++;
 	member->reclone = member->incarnation;

@@ -46,8 +46,8 @@ state_apply_seal(struct state *state, const struct command *command,
 	if (reign == NULL || command->u.seal.epoch !=
 	    state_next_epoch(state) ||
 	    command->u.seal.epoch <= state->seal)
-		return state_ignored(why, "epoch %llu is not the one to seal "
-		    "next",
+		return state_ignored(why, "epoch %llu is not the next one to "
+		    "seal",
 		    (unsigned long long)command->u.seal.epoch);
 	state->seal = command->u.seal.epoch;
 	state->seal_index = index;
@@ -78,11 +78,12 @@ state_apply_fetch(struct state *state, const struct command *command,
 
 	if (state_phase(state) != REIGN_SEALING ||
 	    command->u.fetch.epoch != state->seal)
-		return state_ignored(why, "epoch %llu is not sealed for",
+		return state_ignored(why, "there is no seal for epoch %llu",
 		    (unsigned long long)command->u.fetch.epoch);
 	if (target == NULL || source == NULL || target == source ||
 	    !target->has_data || !source->has_data)
-		return state_ignored(why, "the nodes are not what they were");
+		return state_ignored(why, "the nodes have changed in the "
+		    "meantime");
 	state->fetch.target_id = target->id;
 	state->fetch.source_id = source->id;
 	state->fetch.position = command->u.fetch.position;
@@ -113,13 +114,13 @@ state_apply_promote(struct state *state, const struct command *command,
 
 	if (last == NULL || command->u.promote.epoch != state->seal ||
 	    command->u.promote.epoch <= last->epoch)
-		return state_ignored(why, "epoch %llu is not sealed for",
+		return state_ignored(why, "there is no seal for epoch %llu",
 		    (unsigned long long)command->u.promote.epoch);
 	/* Whatever was decided: never somebody who is not there. */
 	if (member == NULL || !member->has_data || member->incarnation !=
 	    command->u.promote.primary_incarnation)
-		return state_ignored(why, "the node to promote is not what "
-		    "it was");
+		return state_ignored(why, "the node to promote has changed in "
+		    "the meantime");
 	/* Covers that were judged, or overridden, hinder no later epoch. */
 	if (command->u.promote.lossy)
 		state->cover_count = 0;
@@ -188,7 +189,7 @@ state_apply_opened(struct state *state, const struct command *command,
 	uint32_t i;
 
 	if (state->reign_count == 0 || state_phase(state) != REIGN_PROMOTING)
-		return state_ignored(why, "no promotion is waiting");
+		return state_ignored(why, "no promotion is in progress");
 	reign = &state->reigns[state->reign_count - 1];
 	if (reign->epoch != command->u.opened.epoch)
 		return state_ignored(why, "epoch %llu is not the newest",
@@ -285,7 +286,8 @@ state_apply_sync_done(struct state *state, const struct command *command,
 		    (unsigned long long)command->u.sync_done.epoch);
 	if (command->u.sync_done.version != state->sync_version &&
 	    !RULE_OFF("list-version"))
-		return state_ignored(why, "the list has changed again");
+		return state_ignored(why, "the synchronous standbys have "
+		    "changed again");
 	cover = newest_cover(state, reign->epoch);
 	if (cover == NULL)
 		return state_ignored(why, "epoch %llu has no cover",
@@ -339,12 +341,12 @@ state_apply_followed(struct state *state, const struct command *command,
 
 	(void)index;
 	if (state_phase(state) != REIGN_OPEN)
-		return state_ignored(why, "nobody is primary at the moment");
+		return state_ignored(why, "there is no primary at the moment");
 	reign = &state->reigns[state->reign_count - 1];
 	if (reign->epoch != command->u.followed.epoch ||
 	    reign->record.followers_ms != MS_UNKNOWN)
-		return state_ignored(why, "epoch %llu is over, or noted "
-		    "already",
+		return state_ignored(why, "epoch %llu is over, or already "
+		    "recorded",
 		    (unsigned long long)command->u.followed.epoch);
 	reign->record.followers_ms = command->u.followed.followers_ms;
 	count_phase(state, &reign->record, PHASE_FOLLOWERS);

@@ -70,9 +70,10 @@ state_apply_repository(struct state *state, const struct command *command,
 
 	(void)index;
 	if (state->level < LEVEL_BACKUP || state->reign_count == 0)
-		return state_ignored(why, "not every member knows of backups");
+		return state_ignored(why, "some members do not support "
+		    "backups");
 	if (state->restore.step == RESTORE_MAKING)
-		return state_ignored(why, "a restore is under way");
+		return state_ignored(why, "a restore is in progress");
 	if (spec->place[0] == '\0') {
 		if (!repository_is_set(state, number))
 			return state_ignored(why, "there is no repository");
@@ -81,11 +82,13 @@ state_apply_repository(struct state *state, const struct command *command,
 	}
 	if (repository_read_place(spec->place, &place, errmsg) != 0 ||
 	    !repository_is_stanza(spec->stanza))
-		return state_ignored(why, "that is no repository");
+		return state_ignored(why, "invalid repository location or "
+		    "stanza");
 	if (number > 0 && !repository_is_set(state, 0))
 		return state_ignored(why, "there is no first repository yet");
 	if (is_same(spec, &state->repositories[1 - number].spec))
-		return state_ignored(why, "that is the other repository");
+		return state_ignored(why, "the other repository already uses "
+		    "this location");
 	if (is_same(spec, &repository->spec)) {
 		repository->spec = *spec;
 		repository->backup.failures = 0;
@@ -153,8 +156,8 @@ begin_run(struct state *state, struct repository *repository,
 	unsigned met = 1U << run.chore;
 
 	if (repository->run.chore != CHORE_NONE || run.chore == CHORE_NONE)
-		return state_ignored(why, "the %s is under way",
-		    chore_name(repository->run.chore));
+		return state_ignored(why, "the %s is in progress",
+		    chore_text(repository->run.chore));
 	run.id = ++state->last_run_id;
 	run.epoch = state_reign(state)->epoch;
 	run.begun_us = command->time_us;
@@ -185,14 +188,16 @@ state_apply_chore(struct state *state, const struct command *command,
 		return begin_run(state, repository, command, why);
 	case CHORE_FED:
 		if (update->number == 0 || update->fed.epoch < repository->fed.epoch)
-			return state_ignored(why, "that is of an older epoch");
+			return state_ignored(why, "the position belongs to an "
+			    "older epoch");
 		repository->fed = update->fed;
 		memcpy(repository->feed_error, update->text, sizeof(update->text));
 		return true;
 	default:
 		if (repository->run.chore == CHORE_NONE ||
 		    repository->run.id != update->run.id)
-			return state_ignored(why, "that run is over");
+			return state_ignored(why, "the backup job has already "
+			    "ended");
 		end_run(repository, update, command->time_us);
 		return true;
 	}

@@ -28,11 +28,12 @@ begin(struct state *state, const struct restore *wanted, char *why)
 	uint32_t i, newest = wanted->timeline;
 
 	if (restore->step != RESTORE_NONE)
-		return state_ignored(why, "there is a restored copy on %s "
-		    "already", state_name(restore->member_id, state));
+		return state_ignored(why, "there is already a restored copy on "
+		    "%s", state_name(restore->member_id, state));
 	if (member == NULL || !member->has_data ||
 	    member->phase != MEMBER_READY)
-		return state_ignored(why, "that node is no member with data");
+		return state_ignored(why, "that node is not a member with "
+		    "data");
 	for (i = 0; i < state->reign_count; i++)
 		if (state->reigns[i].timeline > newest)
 			newest = state->reigns[i].timeline;
@@ -139,13 +140,15 @@ take(struct state *state, const struct command *command, uint64_t index,
 	uint32_t i;
 
 	if (command->based_on != state->version)
-		return state_ignored(why, "the cluster has changed meanwhile");
+		return state_ignored(why, "the cluster has changed in the "
+		    "meantime");
 	if (member == NULL || member->leaving)
-		return state_ignored(why, "the node of the copy is no member");
+		return state_ignored(why, "the node with the copy is not a "
+		    "member");
 	/* If the job has ended, the primary may have been restarted. */
 	if (lsn_is_known(update->restore.left_end) &&
 	    state_restore_job(state) == NULL && !RULE_OFF("restore-job-runs"))
-		return state_ignored(why, "its job has ended");
+		return state_ignored(why, "the restore job has ended");
 	restore->step = RESTORE_TAKEN;
 	restore->taken_us = command->time_us;
 	restore->left_end = update->restore.left_end;
@@ -196,8 +199,8 @@ state_apply_restore(struct state *state, const struct command *command,
 		return begin(state, update, why);
 	if (update->timeline != restore->timeline || !fits_step(restore, change))
 		return state_ignored(why, restore->step == RESTORE_TAKEN ?
-		    "the cluster goes on from that copy already" :
-		    "there is no such copy any more");
+		    "that copy has already been accepted" :
+		    "that copy no longer exists");
 	if (change == RESTORE_TAKE)
 		return take(state, command, index, why);
 	if (change == RESTORE_CLOSE) {
@@ -206,7 +209,8 @@ state_apply_restore(struct state *state, const struct command *command,
 	}
 	if (change == RESTORE_MADE) {
 		if (!lsn_is_known(update->fork))
-			return state_ignored(why, "its timeline has no begin");
+			return state_ignored(why, "the start of the copy's "
+			    "timeline is not known");
 		restore->step = RESTORE_READY;
 		restore->parent = update->parent;
 		restore->fork = update->fork;

@@ -47,28 +47,28 @@ state_apply_secret(struct state *state, const struct command *command,
 	case SECRET_OFFER:
 		if (secret->fading)
 			return state_ignored(why, "some members still have a "
-			    "certificate of the %s before this one",
+			    "certificate from the previous %s",
 			    secret_text(kind));
 		/* Whoever had the one before alone may never come back. */
 		secret->next = mark;
 		break;
 	case SECRET_TAKE:
 		if (mark == 0 || mark != secret->next)
-			return state_ignored(why, "another %s is handed out "
-			    "by now", secret_text(kind));
+			return state_ignored(why, "another %s is now being "
+			    "distributed", secret_text(kind));
 		secret->mark = mark;
 		secret->next = 0;
 		secret->fading = kind == SECRET_CA;
 		break;
 	case SECRET_SETTLE:
 		if (!secret->fading || mark != secret->mark)
-			return state_ignored(why, "another %s is in force",
+			return state_ignored(why, "another %s is in effect",
 			    secret_text(kind));
 		secret->fading = false;
 		break;
 	default:
-		return state_ignored(why, "a change of the %s that is not "
-		    "known", secret_text(kind));
+		return state_ignored(why, "unknown change of the %s",
+		    secret_text(kind));
 	}
 	secret->index = index;
 	return true;
@@ -145,21 +145,22 @@ state_apply_member_key(struct state *state, const struct command *command,
 	switch (command->u.key.change) {
 	case KEY_ORDER:
 		if (member->key_ordered != 0)
-			return state_ignored(why, "%s is about to get a new "
-			    "key already", member->name);
+			return state_ignored(why, "a new key has already been "
+			    "ordered for %s", member->name);
 		member->key_ordered = index;
 		return true;
 	case KEY_OFFER:
 		if (member->key_ordered == 0 || is_zero(hash))
-			return state_ignored(why, "no new key is wanted of %s",
+			return state_ignored(why, "no new key was ordered for "
+			    "%s",
 			    member->name);
 		memcpy(member->next_key, hash, sizeof(member->next_key));
 		return true;
 	case KEY_TAKE:
 		if (is_zero(hash) || memcmp(member->next_key, hash,
 		    sizeof(member->next_key)) != 0)
-			return state_ignored(why, "another key of %s is to "
-			    "come", member->name);
+			return state_ignored(why, "a different key is expected "
+			    "for %s", member->name);
 		revoke(state, member->key_hash);
 		state_pardon_key(state, hash);
 		memcpy(member->key_hash, hash, sizeof(member->key_hash));
@@ -167,8 +168,7 @@ state_apply_member_key(struct state *state, const struct command *command,
 		member->key_ordered = 0;
 		return true;
 	default:
-		return state_ignored(why, "a change of keys that is not "
-		    "known");
+		return state_ignored(why, "unknown change of a key");
 	}
 }
 
@@ -213,7 +213,7 @@ state_apply_invite(struct state *state, const struct command *command,
 	(void)index;
 	if (wanted->name[0] == '\0' ||
 	    state_member_named(state, wanted->name) != NULL)
-		return state_ignored(why, "\"%s\" is a member already",
+		return state_ignored(why, "\"%s\" is already a member",
 		    wanted->name);
 	state_end_invitation(state, wanted->name);
 	for (i = 0; i < INVITATIONS_MAX; i++)
@@ -221,8 +221,8 @@ state_apply_invite(struct state *state, const struct command *command,
 		    state->invitations[i].until_us <= command->time_us)
 			room = &state->invitations[i];
 	if (room == NULL)
-		return state_ignored(why, "%d hosts are invited already; the "
-		    "first of these tokens runs out within the hour",
+		return state_ignored(why, "%d hosts are already invited; the "
+		    "first of these tokens expires within an hour",
 		    INVITATIONS_MAX);
 	*room = *wanted;
 	return true;

@@ -40,8 +40,8 @@ mark_direct(struct member *member, const struct command *command, char *why)
 {
 	if (command->u.mark.value > DIRECT_FAILED || member->upstream_id == 0 ||
 	    member->direct == command->u.mark.value)
-		return state_ignored(why, "%s streams from where it should "
-		    "already", member->name);
+		return state_ignored(why, "%s already streams from the right "
+		    "node", member->name);
 	member->direct = command->u.mark.value;
 	member->direct_us = command->time_us;
 	return true;
@@ -52,7 +52,7 @@ mark_lagging(struct member *member, const struct command *command, char *why)
 {
 	if (command->u.mark.value > 1 ||
 	    member->lagging == (command->u.mark.value != 0))
-		return state_ignored(why, "that of %s is noted already",
+		return state_ignored(why, "the lag of %s is already recorded",
 		    member->name);
 	member->lagging = command->u.mark.value != 0;
 	member->lagging_us = command->time_us;
@@ -113,8 +113,8 @@ state_follow_directly(struct state *state, const struct command *command)
 		if (member->id == primary_id ||
 		    member->upstream_id == primary_id)
 			continue;
-		snprintf(text, sizeof(text), "%s follows the new primary "
-		    "itself until its upstream %s does", member->name,
+		snprintf(text, sizeof(text), "%s streams directly from the new "
+		    "primary until its upstream %s does", member->name,
 		    state_name(member->upstream_id, state));
 		state_add_event(state, command->time_us, text);
 	}

@@ -144,9 +144,11 @@ state_apply_seen(struct state *state, const struct command *command,
 	const struct reign *reign = state_reign(state);
 
 	if (!state->watch.on || state_handed_over(state) != NULL)
-		return state_ignored(why, "the cluster is not merely observed");
+		return state_ignored(why, "the cluster is not in observed "
+		    "mode");
 	if (update->missed && state_open_outage(state) != NULL)
-		return state_ignored(why, "the primary is missed already");
+		return state_ignored(why, "the loss of the primary is already "
+		    "recorded");
 	if (!update->missed && (member == NULL || member->phase != MEMBER_WATCHED))
 		return state_ignored(why, "that node is not observed");
 	state->version++;
@@ -198,13 +200,14 @@ cannot_give(const struct state *state, const struct member *member, bool leads)
 	if (member->handover == HANDOVER_TAKE)
 		return NULL;
 	if (member->phase != MEMBER_READY || state_phase(state) != REIGN_OPEN)
-		return "is no standby or primary of failoverd's";
+		return "is not a standby or primary managed by failoverd";
 	if (leads)
 		return has_managed_standby(state, member) &&
-		    !RULE_OFF("given-last") ? "has standbys of failoverd's" : NULL;
+		    !RULE_OFF("given-last") ? "still has standbys managed by "
+		    "failoverd" : NULL;
 	if (member->handover != HANDOVER_LEAVE ||
 	    (is_in_cover(state, member) && !RULE_OFF("given-uncovered")))
-		return "is still counted on";
+		return "is still needed for acknowledged commits";
 	return NULL;
 }
 
@@ -216,29 +219,30 @@ state_cannot_hand_over(const struct state *state, const struct member *member,
 	bool leads = member->id == state_reign(state)->primary_id;
 
 	if (!member->has_data || (moving != NULL && moving != member))
-		return "has no data, or another node is being handed over";
+		return "has no data, or another node is being adopted or "
+		    "handed back";
 	switch (change) {
 	case CHANGE_TAKE:
 		if (member->phase != MEMBER_WATCHED || moving != NULL ||
 		    member->leaving)
-			return "is not merely observed";
+			return "is not in observed mode";
 		return (state->watch.on ? leads || RULE_OFF("taken-first") :
 		    state_phase(state) == REIGN_OPEN) ? NULL :
-		    "has no primary of failoverd's to follow";
+		    "cannot be adopted without a primary managed by failoverd";
 	case CHANGE_TAKEN:
 		return member->handover == HANDOVER_TAKE &&
 		    leads == state->watch.on ? NULL : "is not being adopted";
 	case CHANGE_LEAVE:
 		return member->phase == MEMBER_READY && !leads ? NULL :
-		    "is no standby of failoverd's";
+		    "is not a standby managed by failoverd";
 	case CHANGE_STAY:
 		return member->handover == HANDOVER_LEAVE ? NULL :
-		    "is not to be given back";
+		    "is not waiting to be handed back";
 	case CHANGE_GIVE:
 		return cannot_give(state, member, leads);
 	default:
 		return member->handover == HANDOVER_GIVE ? NULL :
-		    "is not being given back";
+		    "is not being handed back";
 	}
 }
 
@@ -308,8 +312,8 @@ state_apply_handover(struct state *state, const struct command *command,
 
 	if (member == NULL || state->level < LEVEL_WATCH ||
 	    state->reign_count == 0)
-		return state_ignored(why, "no member that could be observed has "
-		    "id %u", update->member_id);
+		return state_ignored(why, "no observable member has id %u",
+		    update->member_id);
 	cannot = state_cannot_hand_over(state, member, update->change);
 	if (cannot != NULL)
 		return state_ignored(why, "%s %s", member->name, cannot);

@@ -129,8 +129,8 @@ tag_parse(const struct state *state, unsigned tag, const char *text,
 	}
 	if (good)
 		return 0;
-	snprintf(errmsg, ERRMSG_MAX, "tag \"%s\" cannot be \"%.64s\"; it "
-	    "takes %s", tag_name(tag), text, tag == TAG_PRIORITY ?
+	snprintf(errmsg, ERRMSG_MAX, "tag \"%s\" cannot be \"%.64s\"; expected "
+	    "%s", tag_name(tag), text, tag == TAG_PRIORITY ?
 	    "a whole number" : tag == TAG_APPLY_DELAY ?
 	    "a time such as 30min or 1h, or 0" : "on or off");
 	return -1;
@@ -202,9 +202,9 @@ check_upstream(const struct state *state, const struct member *member,
 	/* An older program may have made a circle further up: bounded. */
 	for (i = 0; above != NULL && i < MEMBERS_MAX; i++) {
 		if (above == member) {
-			snprintf(errmsg, ERRMSG_MAX, "%s streams from %s "
-			    "itself, directly or by way of others: they would "
-			    "make a circle", upstream->name, member->name);
+			snprintf(errmsg, ERRMSG_MAX, "%s already streams from "
+			    "%s, directly or indirectly, so this would create "
+			    "a cycle", upstream->name, member->name);
 			return -1;
 		}
 		above = state_member(state, above->upstream_id);
@@ -255,8 +255,8 @@ tag_check(const struct state *state, uint32_t member_id, unsigned tag,
 		return refuse(errmsg, state_name(member_id, state),
 		    "is not a member");
 	if (!member->has_data)
-		return refuse(errmsg, member->name, "is a witness: without "
-		    "data it has no tags");
+		return refuse(errmsg, member->name, "is a witness, and "
+		    "witnesses have no tags");
 	switch (tag) {
 	case TAG_PRIORITY:
 		if (value >= -TAG_PRIORITY_MAX && value <= TAG_PRIORITY_MAX)
