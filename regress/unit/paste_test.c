@@ -1,12 +1,15 @@
 /*
- * paste_test.c - commands that are suggested reach the agent that was asked.
+ * paste_test.c - tests that suggested commands address the same agent as the
+ * command that the user ran.
  */
 #include "../../src/cli/paste.h"
 
 #include "../../src/cli/cli.h"
 #include "tap.h"
 
-/* The table of the program, which is not linked here. */
+/*
+ * A stub for failoverctl's command table, which is not linked into this test.
+ */
 const struct command *
 cli_command(unsigned number)
 {

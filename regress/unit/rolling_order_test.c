@@ -1,13 +1,16 @@
 /*
- * rolling_order_test.c - the primary's agent is restarted last, also while
- * status does not call it the primary yet.
+ * rolling_order_test.c - tests that a rolling restart restarts the primary's
+ * agent last, even if status does not show that node as the primary yet.
  */
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/cli/commands/cmd_agent.c"
 
 #include "tap.h"
 
-/* n1 is primary or about to be, n2 coordinates, n4 is a witness. */
+/*
+ * Checks the restart order in a cluster where n1 is the primary or is being
+ * promoted, n2 is the coordinator and n4 is a witness.
+ */
 static void
 order_is(const char *primary, const char *want, const char *name)
 {

@@ -1,5 +1,5 @@
 /*
- * when_test.c - points in time as people type them.
+ * when_test.c - tests the parsing of points in time typed by the user.
  */
 #include "../../src/cli/when.h"
 
@@ -76,7 +76,10 @@ test_calendar(void)
 	is_none("2026-03-01 25:61", "there is no time of day 25:61:00");
 }
 
-/* Berlin: forward on 2026-03-29 at 02:00, back on 2026-10-25 at 03:00. */
+/*
+ * In Berlin, clocks go forward on 2026-03-29 at 02:00 and back on 2026-10-25 at
+ * 03:00.
+ */
 static void
 test_clock_changes(void)
 {

@@ -1,9 +1,10 @@
 /*
- * adopt_tls.c - keeps the TLS that adopted servers require for replication.
+ * adopt_tls.c - preserves the TLS that adopted servers require for replication.
  *
- * The cluster gets the strongest settings that are in use and that work on every
- * data node.  An adoption must never lower the cluster's settings, nor leave a
- * node with less than it had without saying so first.
+ * The cluster gets the strongest TLS settings that are already in use and that
+ * work on every data node.  An adoption must never weaken the cluster's
+ * settings, and must warn the user before it leaves a node less protected than
+ * before.
  */
 #include "adopt_tls.h"
 
@@ -54,7 +55,10 @@ is_stronger(const struct replication_tls *a, const struct replication_tls *b)
 	return replication_tls_strength(a) > replication_tls_strength(b);
 }
 
-/* Raises the plan as close to tls as the members allow; why says what stops it. */
+/*
+ * Strengthens the planned TLS settings towards tls, as far as all members
+ * support.  If a stronger level is refused, the reason is stored in why.
+ */
 static void
 raise_plan(struct cli *cli, struct tls_plan *plan, struct replication_tls tls,
     char why[ERRMSG_MAX])
@@ -73,7 +77,10 @@ raise_plan(struct cli *cli, struct tls_plan *plan, struct replication_tls tls,
 	answer_clear(&answer);
 }
 
-/* An invalid value is refused later, with the other values of --set. */
+/*
+ * Overrides tls with the values given with --set.  An invalid value is ignored
+ * here and is rejected later, when all --set values are checked.
+ */
 static void
 take_typed(struct replication_tls *tls, const json_t *typed)
 {
@@ -176,7 +183,10 @@ adopt_tls_apply(struct cli *cli, const struct tls_plan *plan,
 	return !plan->raises || set_tls(cli, &plan->tls, false, answer);
 }
 
-/* The coordinator checks one host at a time. */
+/*
+ * Checks the new host with a dry run of clone-standby.  The coordinator checks
+ * only one host at a time, so the request is repeated while it is busy.
+ */
 static void
 check_host(struct cli *cli, json_t *args, struct answer *answer)
 {

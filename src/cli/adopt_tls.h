@@ -1,5 +1,5 @@
 /*
- * adopt_tls.h - keeps the TLS that adopted servers require for replication.
+ * adopt_tls.h - preserves the TLS that adopted servers require for replication.
  */
 #ifndef FAILOVERD_ADOPT_TLS_H
 #define FAILOVERD_ADOPT_TLS_H
@@ -7,32 +7,40 @@
 #include "cli.h"
 #include "core/settings.h"
 
-/* Starts out as all zero. */
+/* The TLS settings planned for an adoption.  Initialize this struct to zero. */
 struct tls_plan {
-	struct replication_tls tls;	/* what the cluster is to have */
-	bool raises;			/* that is more than it has now */
-	bool loses;			/* some protection is not kept */
+	struct replication_tls tls;	/* settings that the cluster will get */
+	/* the planned settings are stronger than the cluster's current ones */
+	bool raises;
+	/* some node loses TLS protection that it has now */
+	bool loses;
 };
 
 /*
- * Prints what becomes of one node's protection, and adds it to the plan.  look
- * is the answer to "tls-look", and gets the printed lines as "notes".  typed has
- * the values of --set, and may be NULL.
+ * Prints whether one node's TLS settings will be preserved, and updates the
+ * plan.  report is the node's answer to "tls-look"; the printed lines are added
+ * to it as "notes".  typed holds the values of --set and may be NULL.
  */
 void	adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
 	    json_t *look, const json_t *typed);
 /*
- * The same for an observed node, and with all for every other key of looks too.
- * Each of looks gets a member "tls".  False: answer says why that node cannot be
- * adopted.
+ * Calls adopt_tls_plan() for an observed node or, if all is true, for every
+ * node in previews, and stores each node's TLS report in its preview as "tls".
+ * Returns false, with the reason in answer, if the node cannot be adopted.
  */
 bool	adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
 	    const char *node, bool all, json_t *looks, const json_t *typed,
 	    struct answer *answer);
-/* Changes the cluster's settings.  False: answer says why it could not. */
+/*
+ * Applies the planned TLS settings to the cluster.  Returns false, with the
+ * reason in answer, on failure.
+ */
 bool	adopt_tls_apply(struct cli *cli, const struct tls_plan *plan,
 	    struct answer *answer);
-/* Makes the request of "clone-standby --adopt"; returns its exit status. */
+/*
+ * Runs "clone-standby --adopt", including its TLS check and confirmation, and
+ * returns the exit status.
+ */
 int	adopt_tls_clone(struct cli *cli, json_t *args, struct answer *answer);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * cli_command.c - the commands of failoverctl, in the order of the help.
+ * cli_command.c - the list of failoverctl's commands, in the order in which the
+ * help shows them.
  */
 #include "cli_command.h"
 

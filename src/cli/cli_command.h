@@ -1,9 +1,9 @@
 /*
- * cli_command.h - how a command of failoverctl describes itself.
+ * cli_command.h - the structures that define a failoverctl command.
  *
- * Each command defines a "const struct command command_NAME" in its own file
- * and has one line in cli_command.c.  The parser, the help, shell completion and
- * the check of the manual all work from that definition.
+ * Each command defines a "const struct cli_command command_NAME" in its own
+ * file and has one line in cli_command.c.  The parser, the help, shell
+ * completion and the check of the manual page all use that definition.
  */
 #ifndef FAILOVERCTL_CLI_COMMAND_H
 #define FAILOVERCTL_CLI_COMMAND_H
@@ -14,61 +14,85 @@
 
 struct cli;
 
-/* The kinds of value that the parser treats specially. */
+/* The kinds of option value that the command-line parser distinguishes. */
 enum option_kind {
-	VALUE_TEXT,	/* taken as typed */
+	VALUE_TEXT,	/* text that is used exactly as typed */
 	VALUE_WORD,	/* a name or keyword, folded to lower case */
 	VALUE_PAIR,	/* must have the form KEY=VALUE */
-	VALUE_DURATION,	/* "30 min" needs no quotes */
-	VALUE_DATE,	/* "2026-03-01 02:30" needs no quotes */
+	VALUE_DURATION,	/* a duration; "30 min" needs no quotes */
+	/* a date and time; "2026-03-01 02:30" needs no quotes */
+	VALUE_DATE,
 	VALUE_PHRASE,	/* all words up to the next option */
-	VALUE_OPTIONAL,	/* "" if an option or nothing follows */
-	VALUE_IGNORED	/* a switch to which released scripts may give a value */
+	VALUE_OPTIONAL,	/* an optional value, which is "" if omitted */
+	/* a flag whose value, which older scripts may pass, is ignored */
+	VALUE_IGNORED
 };
 
 /*
- * One option.  Completion offers files if the argument is called FILE, DIR or
- * SOCKET, nodes if it is called NODE, and the keywords of a list like "a|b".
+ * The definition of one command-line option.  Shell completion offers file
+ * names if the argument is called FILE, DIR or SOCKET, node names if it is
+ * called NODE, and the listed keywords if it has the form "a|b".
  */
 struct option_rule {
 	const char *name;	/* "--node", or "-c" if it has no long name */
-	const char *argument;	/* what help calls the value; NULL: a switch */
+	/*
+	 * name of the value in the help text, or NULL if the option takes no
+	 * value
+	 */
+	const char *argument;
 	const char *help;
-	const char *letter;	/* a short spelling, such as "-v" */
-	const char *only;	/* "set|unset": other subcommands refuse it */
+	const char *letter;	/* short form of the option, such as "-v" */
+	/*
+	 * subcommands that accept the option, such as "set|unset"; NULL for all
+	 */
+	const char *only;
 	enum option_kind kind;
 	bool repeatable;
-	void (*complete)(struct cli *cli);	/* prints values, one a line */
+	/* Prints the possible values for shell completion, one per line. */
+	void (*complete)(struct cli *cli);
 };
 
-/* A command of patronictl, and what to type after "failoverctl" instead. */
+/* A patronictl command and the failoverctl command to suggest in its place. */
 struct synonym {
 	const char *theirs, *ours;
 };
 
-/* Both tables end with a row of zeros, and may be NULL. */
+/*
+ * The definition of one failoverctl command.  The options and synonyms arrays
+ * may be NULL; otherwise each ends with an all-zero element.
+ */
 struct command {
 	const char *name;
-	int (*run)(struct cli *cli);	/* returns the exit status */
-	const char *usage;	/* what stands after the name */
-	const char *help;	/* one line */
-	const char *about;	/* what --help says besides; may be NULL */
+	/* Runs the command and returns its exit status. */
+	int (*run)(struct cli *cli);
+	const char *usage;	/* synopsis of the command's arguments */
+	const char *help;	/* one-line summary of the command */
+	const char *about;	/* longer description for --help; may be NULL */
 	const struct option_rule *options;
 	const struct synonym *synonyms;
 	unsigned args_min, args_max;
-	/* Completion of the first argument: "show|set", "NODE" or "FILE". */
+	/*
+	 * Shell completions for the first argument: "show|set", "NODE" or
+	 * "FILE".
+	 */
 	const char *first;
 	/*
-	 * Completion of all other arguments.  It prints one word a line, or
-	 * calls complete_choices(); cli_argument() has the words typed so far.
+	 * Completes the arguments after the first.  The function prints one
+	 * candidate per line or calls complete_choices(); it can read the words
+	 * typed so far with cli_argument().
 	 */
 	void (*complete)(struct cli *cli);
 };
 
-/* The commands in the order of the help, from 0 on; NULL after the last. */
+/*
+ * Returns the command at this zero-based position in the help, or NULL if
+ * number is past the last command.
+ */
 const struct command *cli_command(unsigned number);
 
-/* The command of this name in any letter case, or NULL. */
+/*
+ * Returns the command with this name, ignoring case, or NULL if there is none.
+ */
 const struct command *command_find(const char *name);
 
 #endif

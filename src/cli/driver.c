@@ -1,9 +1,10 @@
 /*
- * driver.c - connection strings in the syntax of each PostgreSQL driver.
+ * driver.c - prints connection strings in the syntax of each PostgreSQL driver.
  *
- * No string may limit how long a query runs, so a lost host is detected by TCP
- * and never by a read timeout.  Indented lines of advice are code to be pasted;
- * the tests run that code as it is printed.
+ * A connection string must not limit how long a query may run, so a failed host
+ * is detected by TCP and never by a read timeout.  Indented lines in the advice
+ * are code for the user to paste; the tests run that code exactly as it is
+ * printed.
  */
 #include "driver.h"
 
@@ -17,7 +18,7 @@
 #define UNRESERVED	"abcdefghijklmnopqrstuvwxyz" \
 			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~"
 
-/* ---- Parts of strings ---- */
+/* ---- Parts of connection strings ---- */
 
 static const char *
 server_host(const struct client_target *target, size_t i)
@@ -50,7 +51,10 @@ is_unreserved(const char *text)
 	return text[strspn(text, UNRESERVED)] == '\0';
 }
 
-/* Percent-encodes all but the unreserved characters and those in keep. */
+/*
+ * Prints text percent-encoded, except for unreserved characters and the
+ * characters in keep.
+ */
 static void
 put_escaped(const char *text, const char *keep)
 {
@@ -62,7 +66,10 @@ put_escaped(const char *text, const char *keep)
 			printf("%%%02X", (unsigned char)*text);
 }
 
-/* Prints "a:5432,[::1]:5432".  Not every driver decodes the % of a zone. */
+/*
+ * Prints the server list, as in "a:5432,[::1]:5432".  The % of an IPv6 zone is
+ * encoded only if escape_zone is true, because not every driver decodes it.
+ */
 static void
 put_servers(const struct client_target *target, bool escape_zone)
 {
@@ -77,7 +84,9 @@ put_servers(const struct client_target *target, bool escape_zone)
 	}
 }
 
-/* Prints "?host=a,::1&port=5432,5432". */
+/*
+ * Prints the server list as URI parameters, as in "?host=a,::1&port=5432,5432".
+ */
 static void
 put_servers_as_query(const struct client_target *target)
 {
@@ -110,7 +119,10 @@ put_uri(const struct client_target *target)
 	put_escaped(target->dbname, "");
 }
 
-/* libpq has prefer-standby from version 14 on; older ones report an error. */
+/*
+ * Prints target_session_attrs and connect_timeout.  prefer-standby needs libpq
+ * 14 or later; older versions report an error.
+ */
 static void
 put_search(const struct client_target *target, char separator)
 {
@@ -130,7 +142,10 @@ put_keepalives(const struct client_target *target)
 
 /* ---- Advice that several drivers share ---- */
 
-/* Linux applies TCP_USER_TIMEOUT to a closed receive window as well. */
+/*
+ * Warns that a large COPY may time out, because Linux also applies
+ * TCP_USER_TIMEOUT while the server's receive window is closed.
+ */
 static void
 advise_bulk(const struct client_target *target)
 {
@@ -141,7 +156,10 @@ advise_bulk(const struct client_target *target)
 		    "--bulk\".\n", target->unacknowledged_ms / 1000.0);
 }
 
-/* For drivers that cannot set these options on their own sockets. */
+/*
+ * Prints sysctl settings for drivers that cannot set keepalive or timeout
+ * options on their own sockets.
+ */
 static void
 advise_kernel(const struct client_target *target, bool keepalives)
 {
@@ -155,7 +173,10 @@ advise_kernel(const struct client_target *target, bool keepalives)
 		    "    net.ipv4.tcp_keepalive_intvl = %d\n"
 		    "    net.ipv4.tcp_keepalive_probes = %d\n", target->probe_s,
 		    target->probe_s, KEEPALIVE_COUNT);
-	/* Linux waits 200 ms at first, and twice as long after each retry. */
+	/*
+	 * Linux retransmits after 200 ms at first, and doubles the delay with
+	 * each retry.
+	 */
 	while (200 * ((2 << retries) - 1) < target->unacknowledged_ms)
 		retries++;
 	if (target->unacknowledged_ms > 0)
@@ -176,8 +197,8 @@ print_libpq(const struct client_target *target)
 }
 
 /*
- * connectTimeout covers only the TCP handshake, so it can be shorter than the
- * limit of other drivers, which includes the login.
+ * JDBC's connectTimeout covers only the TCP handshake, so it can be shorter
+ * than the timeout of other drivers, which includes authentication.
  */
 static void
 print_jdbc(const struct client_target *target)
@@ -203,7 +224,10 @@ advise_jdbc(const struct client_target *target)
 	advise_kernel(target, true);
 }
 
-/* ADO.NET takes a value in double quotes, with its own quotes doubled. */
+/*
+ * Prints one key=value pair for ADO.NET.  A value with special characters is
+ * enclosed in double quotes, and any quotes inside it are doubled.
+ */
 static void
 put_ado_pair(const char *key, const char *value)
 {
@@ -218,7 +242,7 @@ put_ado_pair(const char *key, const char *value)
 	fputs(quote, stdout);
 }
 
-/* Npgsql refuses Target Session Attributes with a single host. */
+/* Npgsql rejects Target Session Attributes if there is only one host. */
 static void
 print_npgsql(const struct client_target *target)
 {
@@ -245,8 +269,9 @@ advise_npgsql(const struct client_target *target)
 }
 
 /*
- * pgx would send libpq's keepalive options to the server as settings.  Go's URL
- * parser does not take every list that has an IPv6 address in it.
+ * The string for pgx omits libpq's keepalive options, because pgx would send
+ * them to the server as settings.  IPv6 hosts go into the query part, because
+ * Go's URL parser rejects some host lists that contain them.
  */
 static void
 print_pgx(const struct client_target *target)
@@ -282,7 +307,10 @@ advise_pgx(const struct client_target *target)
 	advise_bulk(target);
 }
 
-/* asyncpg has no option for keepalives, and no public way to its socket. */
+/*
+ * asyncpg has no keepalive option and no public API for its socket, so the
+ * advice uses a private attribute.
+ */
 static void
 advise_asyncpg(const struct client_target *target)
 {
@@ -297,7 +325,10 @@ advise_asyncpg(const struct client_target *target)
 	    target->probe_s, target->probe_s, target->connect_s);
 }
 
-/* SQLAlchemy 1.4 and 2.0 decode the query of a URL, but not its path. */
+/*
+ * SQLAlchemy 1.4 and 2.0 percent-decode the query of a URL but not its path, so
+ * a database name with special characters goes into the query.
+ */
 static void
 print_sqlalchemy(const struct client_target *target)
 {
@@ -323,9 +354,10 @@ advise_sqlalchemy(const struct client_target *target)
 }
 
 /*
- * node-pg reads the path with decodeURI(), which leaves reserved characters
- * encoded.  Some versions keep the brackets of an IPv6 address, but all prefer
- * a host in the query.
+ * node-pg decodes the path with decodeURI(), which leaves reserved characters
+ * encoded, so those are printed as they are.  Some versions fail to strip the
+ * brackets of an IPv6 address, but all versions prefer a host given in the
+ * query.
  */
 static void
 print_node_pg(const struct client_target *target)

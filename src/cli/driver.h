@@ -9,36 +9,52 @@
 #include <jansson.h>
 
 enum client_route {
-	ROUTE_NODES,		/* the driver searches a list of nodes */
+	ROUTE_NODES,		/* the driver tries each node in a list */
 	ROUTE_VIRTUAL_IP,
-	ROUTE_PROXY		/* any other address that leads to the primary */
+	/* a proxy or load balancer that forwards to the primary */
+	ROUTE_PROXY
 };
 
 struct client_target {
 	enum client_route route;
-	json_t *servers;	/* [{"host", "port"}], at least one */
+	json_t *servers;	/* non-empty array of {"host", "port"} */
 	const char *dbname;
-	const char *user;	/* may be NULL */
+	const char *user;	/* role to connect as; may be NULL */
 	bool read_only;
-	int connect_s;		/* the limit for connecting to one server */
-	int probe_s;		/* the time between two TCP keepalives */
-	int unacknowledged_ms;	/* TCP_USER_TIMEOUT; 0 means none */
+	int connect_s;		/* timeout for connecting to one server */
+	int probe_s;		/* interval between TCP keepalives */
+	int unacknowledged_ms;	/* TCP_USER_TIMEOUT, or 0 for no timeout */
 };
 
 struct driver {
 	const char *name;
-	const char *spellings;	/* letters and digits, between blanks */
-	const char *one_host;	/* why a list of nodes will not do, or NULL */
-	const char *not_in_dbname;	/* cannot be quoted; may be NULL */
-	/* Prints the string on stdout, without a newline. */
+	/*
+	 * accepted names of the driver, in letters and digits, each surrounded
+	 * by spaces
+	 */
+	const char *spellings;
+	/* why the driver cannot use a list of nodes, or NULL if it can */
+	const char *one_host;
+	/*
+	 * characters that the driver cannot read in a database name; may be
+	 * NULL
+	 */
+	const char *not_in_dbname;
+	/* Prints the connection string on stdout, without a newline. */
 	void (*print)(const struct client_target *target);
-	/* Prints on stderr what the string cannot carry. */
+	/*
+	 * Prints advice on stderr about options that the connection string
+	 * cannot express.
+	 */
 	void (*advise)(const struct client_target *target);
 };
 
 #define DRIVER_NAMES	"libpq|jdbc|npgsql|pgx|asyncpg|sqlalchemy|node-pg"
 
-/* Ignores letter case and punctuation.  Returns NULL for an unknown name. */
+/*
+ * Looks up a driver by name, ignoring case and punctuation.  Returns NULL for
+ * an unknown name.
+ */
 const struct driver *driver_find(const char *name);
 
 #endif

@@ -1,7 +1,9 @@
 /*
- * haproxy_file.c - the configuration file that `failoverctl haproxy` prints.
+ * haproxy_file.c - generates the configuration file that "failoverctl haproxy"
+ * prints.
  *
- * The times suit the default of the setting detect, and grow with that setting.
+ * The timeouts are chosen for the default value of the setting "detect", and
+ * are scaled up if that setting is higher.
  */
 #include "haproxy_file.h"
 
@@ -9,9 +11,13 @@
 
 #define DETECT_LAN_MS	1500
 #define DETECT_CLOUD_MS	4000
-#define HOLD_MS		30000	/* that a new connection waits for a primary */
+/* how long HAProxy lets a new connection wait for a primary */
+#define HOLD_MS		30000
 
-/* A time that decides how long an agent may be silent. */
+/*
+ * Scales a timeout for an unresponsive agent in proportion to the setting
+ * "detect".  lan_ms is the timeout for the default setting.
+ */
 static long long
 patience_ms(const struct haproxy_file *file, long long lan_ms)
 {
@@ -19,7 +25,10 @@ patience_ms(const struct haproxy_file *file, long long lan_ms)
 	    lan_ms * file->detect_ms / DETECT_LAN_MS : lan_ms;
 }
 
-/* A time that covers a round trip.  Clients wait for it, so it has a limit. */
+/*
+ * Scales a timeout that covers one network round trip.  Clients have to wait
+ * for such a timeout, so the scaling is capped.
+ */
 static long long
 round_trip_ms(const struct haproxy_file *file, long long lan_ms)
 {
@@ -62,7 +71,10 @@ print_defaults(FILE *out, const struct haproxy_file *file)
 	    patience_ms(file, 300));
 }
 
-/* At most up_max servers of the section can pass their checks at one time. */
+/*
+ * Prints the start of a "listen" section.  up_max is the largest number of
+ * servers in the section that can pass their health checks at the same time.
+ */
 static void
 print_listener(FILE *out, const struct haproxy_file *file, const char *section,
     long port, unsigned up_max)
@@ -100,7 +112,10 @@ print_servers(FILE *out, const struct haproxy_file *file, const char *path)
 		const struct haproxy_server *server = &file->servers[i];
 		const char *http = server->http.host;
 
-		/* HAProxy takes what follows the last colon for the port. */
+		/*
+		 * IPv6 addresses need no brackets here: HAProxy reads the text
+		 * after the last colon as the port.
+		 */
 		(void)fprintf(out, "\tserver %s %s:%ld check port %ld",
 		    server->name, server->postgres.host, server->postgres.port,
 		    server->http.port);
@@ -117,7 +132,10 @@ haproxy_file_print(FILE *out, const struct haproxy_file *file)
 	print_defaults(out, file);
 	print_listener(out, file, "primary", file->listen.port, 1);
 	print_servers(out, file, "/primary?");
-	/* No node can have this name, because names are in lower case. */
+	/*
+	 * The server name HOLD cannot clash with a node name, because node
+	 * names are in lower case.
+	 */
 	(void)fputs("\t# Without a primary, clients wait while this closed port "
 	    "is retried.\n\tserver HOLD 127.0.0.1:1 backup\n", out);
 	print_listener(out, file, "standbys", file->listen.port + 1,

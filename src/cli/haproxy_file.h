@@ -1,5 +1,6 @@
 /*
- * haproxy_file.h - the configuration file that `failoverctl haproxy` prints.
+ * haproxy_file.h - generates the configuration file that "failoverctl haproxy"
+ * prints.
  */
 #ifndef FAILOVERCTL_HAPROXY_FILE_H
 #define FAILOVERCTL_HAPROXY_FILE_H
@@ -12,7 +13,7 @@
 #define HAPROXY_NETWORKS_MAX	64
 #define HAPROXY_NETWORK_SIZE	64
 
-/* IPv6 addresses have no brackets here. */
+/* A host and port.  An IPv6 address is stored without brackets. */
 struct haproxy_endpoint {
 	char host[ADDRESS_MAX_LEN + 1];
 	long port;
@@ -21,14 +22,22 @@ struct haproxy_endpoint {
 struct haproxy_server {
 	const char *name;
 	struct haproxy_endpoint postgres;
-	struct haproxy_endpoint http;	/* host "": the same as postgres */
+	/* the agent's HTTP address; an empty host means PostgreSQL's host */
+	struct haproxy_endpoint http;
 };
 
-/* The caller has checked every text: none needs quotes in the file. */
+/*
+ * The contents of an HAProxy configuration.  The caller must have validated all
+ * strings, because they are written to the file without quoting.
+ */
 struct haproxy_file {
 	const char *cluster;
 	int64_t detect_ms;
-	struct haproxy_endpoint listen;	/* standbys get the next port */
+	/*
+	 * address on which clients reach the primary; standbys use the next
+	 * port
+	 */
+	struct haproxy_endpoint listen;
 	unsigned network_count, server_count;
 	char networks[HAPROXY_NETWORKS_MAX][HAPROXY_NETWORK_SIZE];
 	struct haproxy_server servers[MEMBERS_MAX];

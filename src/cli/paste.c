@@ -1,8 +1,9 @@
 /*
- * paste.c - commands in a text, so that they can be pasted.
+ * paste.c - makes the failoverctl commands suggested in messages safe to paste.
  *
- * A host may run the agents of two clusters.  Who asked one of them by -c or -S
- * would hit the other with a command that lacks it.
+ * A host may run the agents of two clusters.  If the user selected one of them
+ * with -c or -S, a suggested command without that option would act on the other
+ * cluster.
  */
 #include "paste.h"
 

@@ -1,6 +1,6 @@
 /*
- * primary_change.c - shows what a command loses before it replaces or restarts
- * the primary.
+ * primary_change.c - warns about the replication slots and unlogged data that
+ * would be lost when a command replaces or restarts the primary.
  */
 #include "primary_change.h"
 
@@ -32,7 +32,10 @@ primary_change_args(const struct cli *cli, json_t *args)
 	return args;
 }
 
-/* A failed preview stops nothing: the request itself is judged later. */
+/*
+ * Finishes a preview of the losses.  A failed preview only prints a warning,
+ * because the real request is validated later.
+ */
 static int
 end_preview(const struct cli *cli, const char *change, struct answer *answer)
 {
@@ -56,7 +59,10 @@ primary_change_preview_restore(struct cli *cli, struct answer *answer)
 	return end_preview(cli, "restore", answer);
 }
 
-/* A rolling restart needs a standby, so the only data node is named. */
+/*
+ * Builds the arguments for restarting all nodes.  A rolling restart needs a
+ * standby, so if there is only one data node, the request names that node.
+ */
 static json_t *
 restart_all_args(struct cli *cli)
 {

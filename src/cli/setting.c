@@ -1,5 +1,6 @@
 /*
- * setting.c - the value of a setting of the cluster, as it is sent.
+ * setting.c - normalizes the value of a cluster setting before it is sent to
+ * the coordinator.
  */
 #include "setting.h"
 

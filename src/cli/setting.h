@@ -1,5 +1,6 @@
 /*
- * setting.h - the value of a setting of the cluster, as it is sent.
+ * setting.h - normalizes the value of a cluster setting before it is sent to
+ * the coordinator.
  */
 #ifndef FAILOVERCTL_SETTING_H
 #define FAILOVERCTL_SETTING_H
@@ -7,9 +8,10 @@
 #define SETTING_PLAIN_MAX	32
 
 /*
- * "32 m" of a size as "32MB", which every coordinator reads, also one of an
- * older version.  What is no value, or a line of text, stays as it is: the
- * coordinator says why.
+ * Converts a value to the canonical form that coordinators of all versions
+ * accept, for example the size "32 m" to "32MB".  Free-text values are returned
+ * unchanged, and so are invalid values, for which the coordinator reports the
+ * error.
  */
 const char *setting_plain(const char *name, const char *value,
 	    char out[SETTING_PLAIN_MAX]);

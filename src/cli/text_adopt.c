@@ -1,5 +1,6 @@
 /*
- * text_adopt.c - what `adopt` says before it does anything.
+ * text_adopt.c - prints the preview that "failoverctl adopt" shows before it
+ * changes anything.
  */
 #include "text_adopt.h"
 
@@ -64,7 +65,10 @@ print_line(FILE *out, const char *indent, char *line)
 	fprintf(out, "%s%s\n", indent, line);
 }
 
-/* whose: stands before each, with a blank; or "". */
+/*
+ * Appends words to a comma-separated line.  Unless prefix is empty, each word
+ * is preceded by prefix and a space.
+ */
 static void
 join(char *line, const char *whose, const json_t *words)
 {
@@ -112,7 +116,11 @@ contains(const json_t *list, const json_t *wanted)
 	return false;
 }
 
-/* Of another node than own, prints only the further keys that are not kept. */
+/*
+ * Prints how the previous manager's configuration on one node will be
+ * translated.  For a node other than the one being adopted (own), prints only
+ * the additional keys that will not be kept.
+ */
 static void
 print_account(FILE *out, const char *node, const json_t *look, const json_t *own)
 {
@@ -122,7 +130,10 @@ print_account(FILE *out, const char *node, const json_t *look, const json_t *own
 	json_t *entry, *lines, *line;
 	size_t i, j;
 
-	/* An older agent sends only this list. */
+	/*
+	 * An older agent sends only the "not_kept" list, without
+	 * "configuration".
+	 */
 	snprintf(title, sizeof(title), "  not kept on %s: ", node);
 	if (account == NULL)
 		print_list(out, title, json_object_get(look, "not_kept"));
@@ -198,7 +209,10 @@ text_adopt_preview(FILE *out, const char *node, json_t *looks, bool primary,
 			print_account(out, name, look, own);
 	print_lines(out, "  changes ", json_text(own, "changes"));
 	print_lines(out, "  ", json_text(own, "findings"));
-	/* What will be in the way there is better known before this one is taken. */
+	/*
+	 * Show the failed checks of the other nodes too, so that the user
+	 * learns of them before adopting this node.
+	 */
 	json_object_foreach(looks, name, look) {
 		snprintf(title, sizeof(title), "  %s: ", name);
 		if (look != own && json_number_of(look, "failed") > 0)

@@ -1,7 +1,9 @@
 /*
- * text_adopt.h - what `adopt` says before it does anything.
+ * text_adopt.h - prints the preview that "failoverctl adopt" shows before it
+ * changes anything.
  *
- * Pure.  looks: {node: the data of adopt-look}, the primary last.
+ * In these functions, previews maps each node name to that node's answer to
+ * "adopt-look", with the primary last.
  */
 #ifndef FAILOVERCTL_TEXT_ADOPT_H
 #define FAILOVERCTL_TEXT_ADOPT_H
@@ -12,9 +14,15 @@
 
 void	text_adopt_preview(FILE *out, const char *node, json_t *looks, bool primary,
 	    bool undo);
-/* A node whose Patroni has not been paused, or NULL. */
+/*
+ * Returns the name of a node whose Patroni is not paused, or NULL if there is
+ * none.
+ */
 const char *text_adopt_unpaused(json_t *looks);
-/* Does a manager run anywhere?  Then text says where, and how it is ended. */
+/*
+ * Returns true if the previous manager is still running on any node.  In that
+ * case text names those nodes and says how to stop the manager.
+ */
 bool	text_adopt_running(json_t *looks, char *text, size_t size);
 
 #endif

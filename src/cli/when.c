@@ -1,10 +1,12 @@
 /*
- * when.c - a point in time as people type it.
+ * when.c - parses a point in time typed by the user.
  *
- * Must never guess: what mktime() would make of 31 November, or of half past
- * two in the night in which the clock is put forward, is not what was meant.
+ * The parser must never guess.  mktime() would silently adjust 31 November, or
+ * a time that is skipped when daylight saving time starts, to something that
+ * the user did not mean.
  *
- * A "shown" time is what the clock shows, counted as if it stood in Greenwich.
+ * A "wall" time in this file is a local wall-clock reading, stored in a time_t
+ * as if it were UTC.
  */
 #include "when.h"
 
@@ -18,10 +20,12 @@
 
 #define SECOND_US	INT64_C(1000000)
 #define DIGITS		"0123456789"
-#define THURSDAY	4	/* 1 January 1970 */
+#define THURSDAY	4	/* weekday of 1 January 1970 */
 #define DURATION_MAX_MS	(INT64_C(1000) * 365 * DAY_S * 1000)
 
-/* How far the clock here is from Greenwich at that time. */
+/*
+ * Returns the local time zone's offset from UTC at the given time, in seconds.
+ */
 static long
 offset_at(time_t at)
 {
@@ -56,7 +60,10 @@ shown_text(time_t shown, char out[WHEN_TEXT_MAX])
 	return out;
 }
 
-/* One reading of an ambiguous text, with the zone in which it was typed. */
+/*
+ * Formats one possible interpretation of an ambiguous time, with the time zone
+ * that the user typed.
+ */
 static const char *
 reading(const struct written *w, time_t shown, char out[WHEN_INPUT_MAX])
 {
@@ -81,9 +88,12 @@ refuse_both(const struct written *w, const char *why, time_t one, time_t other,
 	    reading(w, one, text[0]), reading(w, other, text[1]));
 }
 
-/* ---- the calendar ---- */
+/* ---- resolving the date and time ---- */
 
-/* Returns the seconds since midnight, or -1. */
+/*
+ * Returns the parsed time of day in seconds since midnight, or -1 if it is
+ * invalid.
+ */
 static int
 find_clock(const struct written *w, char *errmsg)
 {
@@ -102,7 +112,11 @@ find_clock(const struct written *w, char *errmsg)
 	return hour * 3600 + t->minute * 60 + t->second;
 }
 
-/* A date up to a month on the wrong side is a mistake, not a year away. */
+/*
+ * Chooses the year for a date that was typed without one.  If a future date is
+ * expected, a date up to a month in the past is assumed to be a mistake rather
+ * than to mean next year, and likewise if a past date is expected.
+ */
 static int
 find_year(const struct written *w, int month, int day, int sign, time_t now)
 {
@@ -142,7 +156,10 @@ find_date(const struct written *w, int sign, time_t now, int clock,
 	    errmsg);
 }
 
-/* The day of a time that has no date.  All times here are shown times. */
+/*
+ * Chooses the day for a time that was typed without a date.  Both now and the
+ * result are wall-clock times.
+ */
 static time_t
 find_day(const struct written *w, enum when_side side, time_t now, int clock)
 {
@@ -163,7 +180,10 @@ find_day(const struct written *w, enum when_side side, time_t now, int clock)
 		return shown;
 	if (w->direction < 0 && clock >= DAY_S / 2)
 		return shown - DAY_S;
-	/* A few hours ahead is more often another zone than yesterday. */
+	/*
+	 * If a past time is expected, a time up to 12 hours ahead was more
+	 * likely typed in another time zone than meant as yesterday.
+	 */
 	if (side == WHEN_PAST && w->part == PART_NONE &&
 	    shown - now <= DAY_S / 2)
 		return shown;
@@ -171,8 +191,10 @@ find_day(const struct written *w, enum when_side side, time_t now, int clock)
 }
 
 /*
- * The offset is that of the day before or of the day after.  Where they differ,
- * both fit when the clock is put back, and neither when it is put forward.
+ * Converts a local wall-clock time to Unix time, trying the UTC offsets of the
+ * previous and the next day.  Around a daylight saving change the two differ:
+ * both fit a time that occurs twice, and neither fits a time that is skipped.
+ * Both cases are errors.
  */
 static int
 from_local(const struct written *w, time_t shown, time_t *at, char *errmsg)
@@ -231,7 +253,10 @@ resolve(const struct written *w, enum when_side side, time_t now, time_t *at,
 	return w->has_offset ? 0 : from_local(w, shown, at, errmsg);
 }
 
-/* The C library knows one zone at a time. */
+/*
+ * Resolves a time in a named time zone.  The C library supports only one zone
+ * at a time, so TZ is changed temporarily.
+ */
 static int
 resolve_in_zone(const struct written *w, enum when_side side, time_t now,
     time_t *at, char *errmsg)
@@ -252,9 +277,12 @@ resolve_in_zone(const struct written *w, enum when_side side, time_t now,
 	return result;
 }
 
-/* ---- the text ---- */
+/* ---- parsing the input ---- */
 
-/* Text from a browser or a chat has typographic spaces, dashes and quotes. */
+/*
+ * Replaces typographic dashes with "-", and typographic spaces and quotes with
+ * spaces.  Text pasted from a browser or a chat often contains them.
+ */
 static void
 make_plain(const char *text, char plain[WHEN_INPUT_MAX])
 {
@@ -278,7 +306,10 @@ make_plain(const char *text, char plain[WHEN_INPUT_MAX])
 	(void)typed_bare(plain);
 }
 
-/* "@1798326600.25".  Without the "@": seconds, milliseconds or microseconds. */
+/*
+ * Parses a Unix time such as "@1798326600.25".  The "@" is optional, and the
+ * number of digits decides between seconds, milliseconds and microseconds.
+ */
 static bool
 read_unix_time(const char *text, int64_t *at_us)
 {
@@ -349,7 +380,10 @@ when_read(const char *text, enum when_side side, int64_t now_us, int64_t *at_us,
 			return WHEN_REFUSED;
 		*at_us = at * SECOND_US + w.time.microsecond;
 	}
-	/* To the callers, 0 means that no time was given. */
+	/*
+	 * The result must be positive, because callers use 0 to mean that no
+	 * time was given.
+	 */
 	if (*at_us > 0)
 		return 0;
 	*at_us = 0;

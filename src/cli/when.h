@@ -1,6 +1,7 @@
 /*
- * when.h - a point in time as people type it.  Every option that takes one
- * reads it here; failoverctl(1) lists the forms under TIME FORMATS.
+ * when.h - parses a point in time typed by the user.  All options that take a
+ * time use this parser; failoverctl(1) lists the accepted forms under TIME
+ * FORMATS.
  */
 #ifndef FAILOVERCTL_WHEN_H
 #define FAILOVERCTL_WHEN_H
@@ -8,26 +9,39 @@
 #include <stdint.h>
 #include <time.h>
 
-/* Decides what "02:30", "Friday 02:30" and "2h" mean. */
+/*
+ * Whether inputs such as "02:30", "Friday 02:30" and "2h" refer to the future
+ * or the past.
+ */
 enum when_side {
 	WHEN_FUTURE,
 	WHEN_PAST,
-	WHEN_SINCE	/* the past, and a day alone means its beginning */
+	/*
+	 * like WHEN_PAST, but a date without a time means the start of that day
+	 */
+	WHEN_SINCE
 };
 
 enum {
-	WHEN_REFUSED = -1,	/* impossible, incomplete or ambiguous */
-	WHEN_NO_TIME = -2	/* the text is not written like a time */
+	/* the time is impossible, incomplete or ambiguous */
+	WHEN_REFUSED = -1,
+	WHEN_NO_TIME = -2	/* the text does not look like a time at all */
 };
 
-/* Sets *at_us to Unix time.  Returns 0, or one of the above with errmsg. */
+/*
+ * Parses text and stores the Unix time, in microseconds, in *at_us.  Returns 0,
+ * or WHEN_REFUSED or WHEN_NO_TIME with a message in errmsg.
+ */
 int	when_read(const char *text, enum when_side side, int64_t now_us,
 	    int64_t *at_us, char *errmsg);
 
-/* Tells the user on standard error how the value of an option was read. */
+/* Prints on standard error how the time given for an option was interpreted. */
 void	when_explain(const char *option, int64_t at_us, int64_t now_us);
 
-/* "2026-03-01 02:30", local, with the offset if it needs one.  Returns out. */
+/*
+ * when_text() formats a local time as "2026-03-01 02:30", adding the UTC offset
+ * if the time is ambiguous without it.  It returns out.
+ */
 #define WHEN_TEXT_MAX	40
 char	*when_text(int64_t at_us, char out[WHEN_TEXT_MAX]);
 

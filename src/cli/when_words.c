@@ -1,8 +1,9 @@
 /*
  * when_words.c - splits a typed time into its date, time of day and zone.
  *
- * The parts may stand in any order, which covers the formats of most programs.
- * Must never skip a word that could change the meaning, nor take a part twice.
+ * The parts may appear in any order, which covers the output formats of most
+ * programs.  The parser must never skip a word that could change the meaning,
+ * or accept the same part twice.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -16,7 +17,10 @@
 #define DIGITS	"0123456789"
 #define LETTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-/* The position of the word in a list such as "a b c", or UNSET. */
+/*
+ * Returns the index of a word in a space-separated list such as "a b c", or
+ * UNSET if it is not in the list.
+ */
 static int
 position(const char *word, size_t len, const char *list)
 {
@@ -30,7 +34,10 @@ position(const char *word, size_t len, const char *list)
 	return UNSET;
 }
 
-/* The caller knows that there are so many digits, and at most nine. */
+/*
+ * Reads count digits as a number and advances *text.  The caller must ensure
+ * that the digits are present and that count is at most nine.
+ */
 static int
 take_digits(const char **text, size_t count)
 {
@@ -67,9 +74,9 @@ set_days(struct written *w, int days)
 	return was_unset;
 }
 
-/* ---- each reader returns where its part ends, or NULL ---- */
+/* ---- parsers for one part; each returns the part's end, or NULL ---- */
 
-/* "+01:00", "-0330", "+2" */
+/* Parses a UTC offset such as "+01:00", "-0330" or "+2". */
 static const char *
 read_offset(const char *p, struct written *w)
 {
@@ -88,14 +95,20 @@ read_offset(const char *p, struct written *w)
 	w->zone[0] = '\0';
 	w->has_offset = true;
 	w->offset_s = sign * (hours * 3600 + minutes * 60);
-	/* Mail headers and JavaScript add the zone's name as a comment. */
+	/*
+	 * Skip the zone name that mail headers and JavaScript append in
+	 * parentheses.
+	 */
 	if (strncmp(p, " (", 2) == 0 && strchr(p, ')') != NULL)
 		p = strchr(p, ')');
 	return hours <= 14 && minutes < 60 && !isdigit((unsigned char)*p) ? p :
 	    NULL;
 }
 
-/* "2132" or "213207", after a complete date */
+/*
+ * Parses a time without colons, such as "2132" or "213207", which may only
+ * follow a complete date.
+ */
 static const char *
 read_compact_time(const char *p, struct written *w)
 {
@@ -108,7 +121,10 @@ read_compact_time(const char *p, struct written *w)
 	return p + time_of_day_fraction(p, &w->time.microsecond);
 }
 
-/* "2026-12-26", "26.12.2026", "26.12.", "12/26/2026", "12/26" */
+/*
+ * Parses a date such as "2026-12-26", "26.12.2026", "26.12.", "12/26/2026" or
+ * "12/26".
+ */
 static const char *
 read_numeric_date(const char *p, struct written *w)
 {
@@ -234,7 +250,10 @@ read_part(const char *p, struct written *w)
 		return read_word(p, w);
 	if (w->has_time && (*p == '+' || *p == '-'))
 		return read_offset(p, w);
-	/* As in "26/Dec/2026:21:32:07" and "20261226-213207". */
+	/*
+	 * Skip a separator within or after a date, as in "26/Dec/2026:21:32:07"
+	 * and "20261226-213207".
+	 */
 	if (!w->has_time && (w->day != UNSET || w->year != UNSET) &&
 	    strchr("-/:_", *p) != NULL)
 		return p + 1;
@@ -285,7 +304,10 @@ cut_suffix(char *text, const char *suffix)
 	return true;
 }
 
-/* "an hour and ten minutes" becomes "1 hour 10 minutes". */
+/*
+ * Replaces number words with digits: "an hour and ten minutes" becomes "1 hour
+ * 10 minutes".
+ */
 static void
 spell_numbers(char *text, char *out, size_t size)
 {

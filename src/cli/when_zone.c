@@ -1,8 +1,8 @@
 /*
- * when_zone.c - the names and abbreviations of time zones.
+ * when_zone.c - resolves time zone names and abbreviations.
  *
- * Must never pass an unchecked name to the C library, which takes every name
- * that it does not know for UTC.
+ * An unchecked name must never be passed to the C library, which silently
+ * treats any unknown zone as UTC.
  */
 #include <dirent.h>
 #include <stdio.h>
@@ -53,7 +53,11 @@ when_offset_text(long offset_s, char text[16])
 	return text;
 }
 
-/* This host's own abbreviations, of any season, come first. */
+/*
+ * Looks up the UTC offset of a time zone abbreviation.  The abbreviations of
+ * this host's own zone, in summer or winter, take precedence over the built-in
+ * table.
+ */
 static bool
 find_abbreviation(const char *name, time_t now, int *offset_s)
 {
@@ -74,7 +78,10 @@ find_abbreviation(const char *name, time_t now, int *offset_s)
 	return false;
 }
 
-/* Gives the first len letters of name the case of a file in the directory. */
+/*
+ * Changes the letter case of the first len characters of name to match a file
+ * in the directory.
+ */
 static void
 correct_case(const char *directory, char *name, size_t len)
 {
@@ -131,7 +138,10 @@ when_find_zone(struct written *w, time_t now, char *errmsg)
 		if (strcasecmp(w->zone, ambiguous[i].name) == 0)
 			readings = ambiguous[i].readings;
 	if (find_abbreviation(w->zone, now, &offset_s)) {
-		/* In "+0100 CET" the offset counts. */
+		/*
+		 * If both an offset and an abbreviation are given, as in "+0100
+		 * CET", the offset takes precedence.
+		 */
 		w->offset_s = w->has_offset ? w->offset_s : offset_s;
 		w->has_offset = true;
 	} else if (readings != NULL && !w->has_offset)

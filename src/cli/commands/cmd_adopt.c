@@ -1,9 +1,11 @@
 /*
- * cmd_adopt.c - failoverctl adopt: an observed node becomes failoverd's, or is
- * given back.
+ * cmd_adopt.c - failoverctl adopt: takes over an observed node, or hands it
+ * back.
  *
- * Looks, says, asks, waits for the other manager to end, and then gives one order.
- * Must never give it a second time once it has been agreed upon.
+ * The command inspects the nodes, prints a preview, asks for confirmation,
+ * waits for the previous manager (such as Patroni) to stop, and then sends one
+ * request.  It must never repeat that request once the cluster has committed
+ * it.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,16 +22,19 @@
 
 #define LOOK_MS		50
 #define MANAGER_LOOK_MS	100
-#define MANAGER_MS	600000	/* without --timeout */
-#define PASSES_MS	5000	/* of what passes by itself */
-#define UNHEARD_MS	60000	/* without an agent or a coordinator */
+/* how long to wait for the previous manager to stop, without --timeout */
+#define MANAGER_MS	600000
+/* how long to retry after a temporary refusal */
+#define PASSES_MS	5000
+/* how long to wait while no agent or coordinator answers */
+#define UNHEARD_MS	60000
 
 struct adoption {
 	struct cli *cli;
 	const char *node;
 	bool undo;
-	json_t *state;		/* adopt-state, before */
-	json_t *looks;		/* {node: adopt-look} */
+	json_t *state;		/* answer to "adopt-state" before any change */
+	json_t *looks;		/* answers to "adopt-look", by node name */
 	struct answer answer;
 };
 
@@ -39,7 +44,10 @@ flag(const json_t *object, const char *key)
 	return json_is_true(json_object_get(object, key));
 }
 
-/* Its data, to be released; NULL: a->answer says why not. */
+/*
+ * Sends a request and returns the data of the answer, which the caller must
+ * release.  Returns NULL on failure, with the reason in a->answer.
+ */
 static json_t *
 ask(struct adoption *a, const char *cmd, json_t *args)
 {
@@ -68,7 +76,11 @@ order(struct adoption *a, bool dry_run)
 	    "dry_run", dry_run), dry_run ? NULL : "status", &a->answer);
 }
 
-/* An agent that has just begun, or a report that is on its way. */
+/*
+ * Returns true if the request was refused for a temporary reason, such as an
+ * agent that has just started or a report that has not arrived yet, and there
+ * is still time to retry.
+ */
 static bool
 passes(const struct adoption *a, int64_t since_ms)
 {
@@ -76,7 +88,7 @@ passes(const struct adoption *a, int64_t since_ms)
 	    "passes") && clock_now_ms() - since_ms < PASSES_MS;
 }
 
-/* ---- before ---- */
+/* ---- checks before the adoption ---- */
 
 static bool
 is_allowed(struct adoption *a)
@@ -90,7 +102,11 @@ is_allowed(struct adoption *a)
 	return true;
 }
 
-/* Whoever must be heard, the coordinator has said. */
+/*
+ * Fetches the adoption preview of every node.  Other nodes that do not answer
+ * are skipped, because the coordinator has already checked that all required
+ * nodes are reporting.
+ */
 static bool
 look_at_nodes(struct adoption *a, bool whole)
 {
@@ -137,7 +153,11 @@ is_unhindered(struct adoption *a, bool dry_run)
 	return false;
 }
 
-/* The commands of the server, then what was typed. */
+/*
+ * Copies the adopted server's command settings, such as archive_command, into
+ * the cluster's settings, and then applies the values of --set, which take
+ * precedence.
+ */
 static bool
 take_settings(struct adoption *a, json_t *typed, bool dry_run)
 {
@@ -185,7 +205,7 @@ await_managers(struct adoption *a)
 	return is_unhindered(a, false);
 }
 
-/* ---- the order, and its end ---- */
+/* ---- sending the request and waiting for the result ---- */
 
 static void
 tell_end(struct adoption *a, const json_t *state)
@@ -207,7 +227,9 @@ tell_end(struct adoption *a, const json_t *state)
 	    hint : NULL, "%s", json_text(state, "outcome"));
 }
 
-/* What it is at is what was asked for. */
+/*
+ * Returns true if the requested adoption or hand-back is already in progress.
+ */
 static bool
 is_under_way(const struct adoption *a, const json_t *state)
 {
@@ -216,8 +238,10 @@ is_under_way(const struct adoption *a, const json_t *state)
 }
 
 /*
- * Until it is agreed upon; false: a->answer says why not.  Of an answer that was
- * lost with a coordinator, the state tells.
+ * Sends the adoption request until the cluster has committed it.  If the answer
+ * is lost because the coordinator failed, the cluster state shows whether the
+ * request was committed.  Returns false on failure, with the reason in
+ * a->answer.
  */
 static bool
 give_order(struct adoption *a)
@@ -230,7 +254,10 @@ give_order(struct adoption *a)
 		if (a->answer.exit == EXIT_BEGUN_FAILED ||
 		    a->answer.exit == EXIT_CANNOT_TELL)
 			since = clock_now_ms();
-		/* After a lost answer the order itself may be in the way. */
+		/*
+		 * If an answer was lost, a retry may be refused only because
+		 * the first request succeeded, so keep checking for a while.
+		 */
 		else if (since == begun ? !passes(a, since) :
 		    clock_now_ms() - since > PASSES_MS)
 			return false;
@@ -247,7 +274,10 @@ give_order(struct adoption *a)
 	return true;
 }
 
-/* Agents and coordinators may come and go meanwhile. */
+/*
+ * Waits until the adoption or hand-back has finished.  Agents may restart and
+ * the coordinator may change during the wait.
+ */
 static void
 await_end(struct adoption *a)
 {

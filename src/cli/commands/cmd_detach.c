@@ -1,6 +1,6 @@
 /*
- * cmd_detach.c - failoverctl detach: this node leaves failoverd, or leaves a
- * cluster that is lost.
+ * cmd_detach.c - failoverctl detach: stops managing this node with failoverd,
+ * or takes the node out of a cluster that has been lost.
  */
 #include <string.h>
 
@@ -19,7 +19,10 @@ print_option(const char *option, const char *value)
 		    sizeof(quoted)));
 }
 
-/* An option that is repeated has an array of values. */
+/*
+ * Prints an object store option as --option NAME=VALUE.  If values is an array,
+ * the option is printed once for each element.
+ */
 static void
 print_store_option(const char *name, const json_t *values)
 {

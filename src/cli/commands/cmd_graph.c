@@ -1,7 +1,8 @@
 /*
- * cmd_graph.c - failoverctl graph: lag and outages of the last day.
+ * cmd_graph.c - failoverctl graph: shows the lag and outages of the last 24
+ * hours.
  *
- * Read only.  Prints what the agent of this node keeps.
+ * The command changes nothing; it prints the samples stored by the local agent.
  */
 #include "../cli.h"
 #include "net/control.h"

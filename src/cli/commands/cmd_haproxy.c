@@ -1,8 +1,10 @@
 /*
- * cmd_haproxy.c - haproxy: a configuration file that gives clients one address.
+ * cmd_haproxy.c - failoverctl haproxy: prints an HAProxy configuration that
+ * gives clients a single address for the cluster.
  *
  * PostgreSQL sees HAProxy's address instead of the client's.  This command must
- * never print a file through which other hosts get in without a password.
+ * therefore never print a configuration that would let other hosts connect
+ * without a password.
  */
 #include <arpa/inet.h>
 #include <netdb.h>
@@ -15,7 +17,10 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-/* The address must have the form that inet_ntop() gives it. */
+/*
+ * Returns true for a loopback address, which must be formatted as by
+ * inet_ntop().
+ */
 static bool
 is_loopback(const char *address)
 {
@@ -24,8 +29,8 @@ is_loopback(const char *address)
 }
 
 /*
- * The numeric address of a host: not loopback if it has another, and otherwise
- * IPv4 if it has both kinds.  Returns false if the host has no address.
+ * Resolves a host name to one numeric address, preferring non-loopback
+ * addresses and then IPv4.  Returns false if the host has no address.
  */
 static bool
 resolve(const char *host, int flags, char address[ADDRESS_MAX_LEN + 1])
@@ -53,7 +58,7 @@ resolve(const char *host, int flags, char address[ADDRESS_MAX_LEN + 1])
 	return best > 0;
 }
 
-/* ---- options; these functions return an exit status ---- */
+/* ---- parsing the options; the read functions return an exit status ---- */
 
 static bool
 is_network(const char *text)
@@ -111,7 +116,10 @@ read_listen(struct cli *cli, const char *typed, struct haproxy_endpoint *listen)
 		    "the host that runs HAProxy.",
 		    "--listen: could not resolve \"%s\"", host);
 	listen->port = strtol(port, NULL, 10);
-	/* The file relies on port 1 being closed. */
+	/*
+	 * The generated configuration needs port 1 to be closed, and uses the
+	 * port after this one for the standbys.
+	 */
 	if (listen->port == 1 || listen->port == UINT16_MAX)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "The next port is used "
 		    "for the standbys.",
@@ -143,7 +151,7 @@ read_options(struct cli *cli, struct haproxy_file *file)
 	return EXIT_DONE;
 }
 
-/* ---- nodes; these functions return an exit status too ---- */
+/* ---- checking the nodes; these functions return an exit status ---- */
 
 static int
 find_postgres(struct cli *cli, const char *host, bool shared,
@@ -157,8 +165,10 @@ find_postgres(struct cli *cli, const char *host, bool shared,
 	if (!is_loopback(address))
 		return EXIT_DONE;
 	/*
-	 * Debian resolves a host's own name to 127.0.1.1.  The application's
-	 * host knows better, and its own clients gain nothing by loopback.
+	 * Debian resolves a host's own name to 127.0.1.1.  In that case, write
+	 * the name into the configuration and let the application's host
+	 * resolve it.  This is safe because HAProxy serves only local clients
+	 * there, which gain no extra access through a loopback address.
 	 */
 	if (!shared && strcasecmp(host, "localhost") != 0 &&
 	    !resolve(host, AI_NUMERICHOST, address)) {
@@ -279,7 +289,10 @@ cmd_haproxy(struct cli *cli)
 	if (json_array_size(nodes) == 0)
 		return cli_finish(cli, &answer);
 	file.cluster = json_text(answer_data(&answer), "cluster");
-	/* The faults of all nodes are reported in one run. */
+	/*
+	 * Continue after an error, so that the problems of all nodes are
+	 * reported at once.
+	 */
 	json_array_foreach(nodes, i, node)
 		if (i < MEMBERS_MAX &&
 		    strcmp(json_text(node, "role"), "witness") != 0) {

@@ -22,11 +22,12 @@
 struct hba_command {
 	struct config_change change;
 	bool ident;
-	char *list;		/* as it is now, and ... */
-	struct hba_rules rules;	/* ... its rules */
-	char *line;		/* the arguments, and ... */
-	struct hba_rules given;	/* ... their one rule */
-	char draft[PATH_MAX];	/* the file of the editor, or "" */
+	char *list;		/* text of the rule list, as edited so far */
+	struct hba_rules rules;	/* parsed rules of the list before editing */
+	char *line;		/* command-line arguments joined into a line */
+	struct hba_rules given;	/* the one rule parsed from the arguments */
+	/* path of the temporary file for the editor, or "" */
+	char draft[PATH_MAX];
 };
 
 static int
@@ -36,7 +37,10 @@ refuse(struct hba_command *hba, const char *errmsg)
 	return -1;
 }
 
-/* A rule may be one argument, or one argument for each field. */
+/*
+ * Parses the rule given on the command line, either as a single argument or as
+ * one argument per field.
+ */
 static int
 read_given(struct hba_command *hba, bool is_new)
 {
@@ -76,7 +80,10 @@ numbered(struct hba_command *hba, const char *text)
 	return NULL;
 }
 
-/* Replaces the lines from first to just before end with that line, or "". */
+/*
+ * Replaces the lines from first up to, but not including, end with the given
+ * line.  An empty line deletes them.
+ */
 static int
 splice_lines(struct hba_command *hba, unsigned first, unsigned end,
     const char *line)
@@ -92,7 +99,10 @@ splice_lines(struct hba_command *hba, unsigned first, unsigned end,
 	return 0;
 }
 
-/* A rule that is there already is moved up if --before asks for that. */
+/*
+ * Adds a rule to the list.  A rule that already exists is not duplicated, but
+ * is moved up if --before requires it.
+ */
 static int
 add_rule(struct hba_command *hba)
 {
@@ -112,7 +122,10 @@ add_rule(struct hba_command *hba)
 	return splice_lines(hba, place, place, hba->line);
 }
 
-/* A repetition of the rule goes too; it would go on letting clients in. */
+/*
+ * Removes a rule and all later duplicates of it, which would otherwise still
+ * admit clients.
+ */
 static int
 remove_rule(struct hba_command *hba)
 {
@@ -140,9 +153,12 @@ remove_rule(struct hba_command *hba)
 	return 0;
 }
 
-/* ---- edit ---- */
+/* ---- hba edit ---- */
 
-/* By convention $EDITOR is a shell command; the file is only its argument. */
+/*
+ * Runs the user's editor on a file.  By convention $EDITOR is a shell command,
+ * so the shell evaluates it; the path is passed only as an argument.
+ */
 static bool
 run_editor(char *path)
 {
@@ -188,7 +204,10 @@ edit_rules(struct hba_command *hba)
 	if (!run_editor(hba->draft))
 		return config_refuse(&hba->change, "Set EDITOR to choose the "
 		    "editor.", "the editor failed, so nothing was changed");
-	/* The editor may have been open for a long time. */
+	/*
+	 * Read the cluster's rules again, because they may have changed while
+	 * the editor was open.
+	 */
 	config_close(&hba->change);
 	if (config_open(&hba->change, cli, true) != 0 ||
 	    config_check_same_rules(&hba->change, hba->ident) != 0)
@@ -207,7 +226,7 @@ edit_rules(struct hba_command *hba)
 	return config_tidy_rules(&hba->change, hba->ident, text);
 }
 
-/* ---- list ---- */
+/* ---- hba list ---- */
 
 static void
 add_own_rules(const struct hba_command *hba, json_t *rows)

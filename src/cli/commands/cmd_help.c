@@ -1,5 +1,6 @@
 /*
- * cmd_help.c - help: the list of commands, and each command's own page.
+ * cmd_help.c - failoverctl help: prints the list of commands, or the help for
+ * one command.
  */
 #include <stdio.h>
 #include <string.h>
@@ -10,9 +11,12 @@
 #include "net/control.h"
 
 #define HELP_WIDTH	79
-#define HELP_COLUMN	26	/* where the text of an option begins */
+#define HELP_COLUMN	26	/* column at which option descriptions start */
 
-/* Prints the words from the given column on, and returns the column reached. */
+/*
+ * Prints text with word wrapping, starting at the given column.  Returns the
+ * column at which the output ends.
+ */
 static int
 print_words(FILE *out, int column, const char *text)
 {
@@ -90,8 +94,9 @@ help_command(const struct command *command)
 }
 
 /*
- * Patroni's words are suggested and never run, because their arguments differ:
- * "reinit" names the cluster where "reclone" names the node.
+ * Returns the failoverctl equivalent of a patronictl command, or NULL.  The
+ * equivalent is only suggested and never run, because the arguments differ:
+ * "reinit" takes a cluster name where "reclone" takes a node name.
  */
 static const char *
 find_synonym(const char *name)

@@ -1,8 +1,8 @@
 /*
- * cmd_uri.c - uri: the connection string by which clients reach the cluster.
+ * cmd_uri.c - failoverctl uri: prints a connection string for the cluster.
  *
- * This file chooses the servers and the timeouts; driver.c has the syntax.
- * Standard output gets the string and nothing else.
+ * This file chooses the servers and the timeouts; driver.c formats them for
+ * each driver.  Only the connection string is written to standard output.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +16,10 @@
 #include "lib/fail.h"
 #include "net/control.h"
 
-/* Clients wait at least as long as a cluster with the default "detect". */
+/*
+ * Client timeouts are never based on less than the default of the setting
+ * "detect".
+ */
 #define DETECT_MIN_MS	1500
 /* HAProxy holds a new connection for 30 s while there is no primary. */
 #define PROXY_CONNECT_S	35
@@ -29,7 +32,10 @@ member_is(const json_t *object, const char *key, const char *word)
 	return text != NULL && strcmp(text, word) == 0;
 }
 
-/* A cluster that is only observed has no settings, and gets the minimum. */
+/*
+ * Returns the cluster's "detect" setting in milliseconds, but at least
+ * DETECT_MIN_MS.  An observed cluster has no settings and gets that minimum.
+ */
 static int
 ask_detect_ms(struct cli *cli)
 {
@@ -60,9 +66,10 @@ choose_times(struct cli *cli, struct client_target *target)
 		target->connect_s = PROXY_CONNECT_S;
 	target->probe_s = (detect_ms + 3999) / 4000;
 	/*
-	 * The limit must span two keepalives, or one lost packet would end a
-	 * session.  With one address no limit is needed, because the proxy or
-	 * the next holder of the address resets the connection.
+	 * tcp_user_timeout must span two keepalives, or a single lost packet
+	 * would terminate a session.  Clients that use a proxy or a virtual IP
+	 * need no such timeout, because the proxy or the next holder of the
+	 * address resets the connection.
 	 */
 	if (target->route == ROUTE_NODES && !cli_has(cli, "--bulk"))
 		target->unacknowledged_ms = detect_ms + 1000;
@@ -152,7 +159,10 @@ print_string(struct cli *cli, const struct driver *driver,
 	choose_times(cli, target);
 	driver->print(target);
 	putchar('\n');
-	/* psql "$(failoverctl uri)" in a script prints nothing of ours. */
+	/*
+	 * Print no advice when a script captures the output, as in psql
+	 * "$(failoverctl uri)", unless --for was given.
+	 */
 	if (cli_has(cli, "--for") || isatty(STDOUT_FILENO)) {
 		fflush(stdout);
 		driver->advise(target);

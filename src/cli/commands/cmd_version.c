@@ -1,5 +1,6 @@
 /*
- * cmd_version.c - version: of failoverctl, and of the agent on this host.
+ * cmd_version.c - failoverctl version: prints the versions of failoverctl and
+ * of the local agent.
  */
 #include <stdio.h>
 
@@ -8,7 +9,10 @@
 
 #define PING_MS	2000
 
-/* The agent's part is an extra: no agent is no failure here. */
+/*
+ * The agent's version is optional, so the command succeeds even if no agent is
+ * running.
+ */
 static int
 cmd_version(struct cli *cli)
 {

@@ -1,6 +1,7 @@
 /*
- * config_apply.c - config export and config apply: the whole configuration as
- * one file.  Applying what was just exported changes nothing.
+ * config_apply.c - config export and config apply, which write and read the
+ * whole configuration as one file.  Applying a file that was just exported
+ * changes nothing.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +12,10 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-/* While backups are set up, these two commands belong to the repository. */
+/*
+ * Returns true for archive_command and restore_command while backups are set
+ * up, because the backup setup then controls these two settings.
+ */
 static bool
 belongs_to_backups(const struct config_change *change, const char *name)
 {
@@ -20,7 +24,10 @@ belongs_to_backups(const struct config_change *change, const char *name)
 	    strcmp(name, "restore_command") == 0);
 }
 
-/* failoverd's settings that are not at their defaults, or NULL. */
+/*
+ * Returns those of failoverd's own settings that differ from their defaults, or
+ * NULL if the request fails.
+ */
 static json_t *
 own_settings(struct config_change *change)
 {
@@ -42,7 +49,7 @@ own_settings(struct config_change *change)
 
 /* ---- export ---- */
 
-/* Takes over the text. */
+/* Prints one section of the exported file, and frees text. */
 static void
 print_section(const char *title, const char *node, char *text)
 {
@@ -89,7 +96,10 @@ config_export(struct cli *cli)
 
 /* ---- apply ---- */
 
-/* A section is complete, so a value that it lacks is unset. */
+/*
+ * Marks every setting that is present but not wanted as to be unset.  A section
+ * of the file is a complete list, so omitting a setting unsets it.
+ */
 static void
 unset_others(json_t *wanted, json_t *present)
 {
@@ -133,7 +143,10 @@ apply_settings(struct config_change *change, json_t *scopes)
 	json_t *values;
 
 	json_object_foreach(scopes, scope, values) {
-		/* The values of a removed node may stay for its successor. */
+		/*
+		 * A removed node's settings may be kept for its replacement, so
+		 * only a node without settings has to be a member.
+		 */
 		if (strcmp(scope, CONFIGURATION_ALL) != 0 &&
 		    configuration_scope(change->next, "settings", scope) == NULL &&
 		    config_check_node(change, scope, false) != 0)
@@ -194,7 +207,11 @@ config_apply(struct cli *cli)
 
 /* ---- failoverd's own settings ---- */
 
-/* The agent unsets after it has set, which would undo a profile. */
+/*
+ * Returns true if the profile in values changes the named setting.  Such a
+ * setting must not be unset: the agent applies unsets after sets, which would
+ * undo the profile.
+ */
 static bool
 is_set_by_profile(const json_t *values, const char *name)
 {

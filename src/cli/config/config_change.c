@@ -1,6 +1,6 @@
 /*
- * config_change.c - collects the agreed configuration and what each node's files
- * say, as the starting point of a command.
+ * config_change.c - fetches the cluster-wide configuration and the contents of
+ * each node's configuration files, on which the config and hba commands work.
  */
 #include "config_change.h"
 
@@ -13,8 +13,10 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-#define REQUEST_MS	75000	/* longer than any deadline of the agent */
-#define NAMES_AT_ONCE	12	/* so that the longest values fit a frame */
+/* request timeout, longer than any of the agent's own deadlines */
+#define REQUEST_MS	75000
+/* parameters per request, so that even the longest values fit in one frame */
+#define NAMES_AT_ONCE	12
 
 int
 config_refuse(struct config_change *change, const char *hint,
@@ -159,9 +161,12 @@ config_stamp(const struct config_change *change)
 	    "next_member", json_number_of(change->state, "next_member"));
 }
 
-/* ---- opening ---- */
+/* ---- loading the current configuration ---- */
 
-/* A node that does not answer counts as away from here on. */
+/*
+ * Reads one node's configuration into change->facts.  A node that does not
+ * answer is treated as unreachable for the rest of the command.
+ */
 static int
 read_facts(struct config_change *change, json_t *member, bool with_rules)
 {
@@ -180,7 +185,10 @@ read_facts(struct config_change *change, json_t *member, bool with_rules)
 		    "does not manage its PostgreSQL configuration", name);
 	if (!json_is_true(json_object_get(member, "running")))
 		return 0;
-	/* The node may still be busy with the previous command. */
+	/*
+	 * Wait until the node has installed the current configuration version;
+	 * it may still be applying the previous command.
+	 */
 	if (config_ask(change, name, "config-install", json_pack("{s:I}",
 	    "version", version)) == 0 || change->answer.exit != EXIT_CANNOT_TELL)
 		text = config_read_text(change, name, "config-read",
@@ -213,8 +221,9 @@ patroni_set_everywhere(const struct config_change *change, const char *name,
 }
 
 /*
- * Without an agreed document, the cluster's values are those that a backup has
- * brought or that Patroni had set.
+ * Builds a configuration document from the nodes' files, for a cluster that has
+ * no committed document.  The values come from a restored backup or from the
+ * parameters that Patroni had set.
  */
 static json_t *
 document_from_files(struct config_change *change)
@@ -243,7 +252,11 @@ document_from_files(struct config_change *change)
 	return document;
 }
 
-/* The text may only be missing for good if every member says that it is. */
+/*
+ * Fetches the committed configuration document from any node that has it.  The
+ * document is considered lost only if every member confirms that it has no
+ * copy.
+ */
 static int
 read_agreed(struct config_change *change)
 {
@@ -296,7 +309,10 @@ config_open(struct config_change *change, struct cli *cli, bool with_rules)
 		return -1;
 	if (change->next == NULL)
 		change->next = document_from_files(change);
-	/* The time keeps the texts of two equal commands apart. */
+	/*
+	 * The timestamp ensures that two identical commands produce different
+	 * documents.
+	 */
 	json_object_update_new(change->next, json_pack("{s:i,s:I,s:I}",
 	    "format", CONFIGURATION_FORMAT, "time", (json_int_t)clock_wall_us(),
 	    "version", json_number_of(json_object_get(change->state, "id"),

@@ -1,10 +1,10 @@
 /*
- * config_change.h - one command that reads or changes the cluster's PostgreSQL
- * configuration.
+ * config_change.h - the state of one command that reads or changes the
+ * cluster's PostgreSQL configuration.
  *
- * A command calls config_open(), edits the next document, and ends with
- * config_finish().  A function that returns -1 has set change->answer, which
- * config_finish() then reports.
+ * A command calls config_open(), edits the configuration document in
+ * change->next, and then calls config_finish().  A function that returns -1 has
+ * stored the error in change->answer, which config_finish() reports.
  */
 #ifndef FAILOVERCTL_CONFIG_CHANGE_H
 #define FAILOVERCTL_CONFIG_CHANGE_H
@@ -14,104 +14,177 @@
 
 struct config_change {
 	struct cli *cli;
-	struct answer answer;	/* of the last request, or why it has failed */
-	json_t *state;		/* the answer to "config-state" */
-	json_t *facts;		/* configuration_node_facts() of each node whose
-				 * PostgreSQL runs */
-	const char *reference;	/* one of those, if possible the primary; or "" */
-	json_t *next;		/* the document, as it is being edited */
-	json_t *own;		/* arguments of "config-set"; may be NULL */
+	struct answer answer;	/* result of the last request, or the error */
+	json_t *state;		/* the cluster's answer to "config-state" */
 	/*
-	 * [{"name", "from", "to", "node", "kind"}] without passwords.  The kind
-	 * is "parameter" or "rule"; a setting of failoverd has none.
+	 * result of configuration_node_facts() for each node on which
+	 * PostgreSQL is running
+	 */
+	json_t *facts;
+	/*
+	 * running node that the others are compared with, preferably the
+	 * primary; "" if there is none
+	 */
+	const char *reference;
+	json_t *next;		/* new configuration document being edited */
+	/*
+	 * "config-set" arguments that change failoverd's own settings; may be
+	 * NULL
+	 */
+	json_t *own;
+	/*
+	 * The list of changes, as [{"name", "from", "to", "node", "kind"}] with
+	 * passwords masked.  "kind" is "parameter" or "rule", and is absent for
+	 * failoverd's own settings.
 	 */
 	json_t *changes;
-	json_t *notes;		/* sentences to be printed after the changes */
-	json_t *holders;	/* {node: configuration_node_check() there} */
-	bool confirm;		/* the user is asked before the commit */
-	bool text_lost;		/* no node has the agreed document */
+	/* sentences to print after the list of changes */
+	json_t *notes;
+	/*
+	 * nodes that have stored the new document, each with its result of
+	 * configuration_node_check()
+	 */
+	json_t *holders;
+	bool confirm;		/* ask the user before committing the change */
+	/* no node has a copy of the committed configuration document */
+	bool text_lost;
 };
 
 /* ---- config_change.c ---- */
 int	config_open(struct config_change *change, struct cli *cli,
 	    bool with_rules);
 void	config_close(struct config_change *change);
-/* Sets the answer to a refusal, and returns -1. */
+/*
+ * Stores a refusal with this hint and message in change->answer, and returns
+ * -1.
+ */
 int	config_refuse(struct config_change *change, const char *hint,
 	    const char *format, ...) __attribute__((format(printf, 3, 4)));
 void	config_note(struct config_change *change, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
-/* A request to that node, or with NULL to the cluster; args is taken over. */
+/*
+ * Sends a request to the given node, or to the cluster if node is NULL.  Takes
+ * ownership of args.
+ */
 int	config_ask(struct config_change *change, const char *node,
 	    const char *cmd, json_t *args);
-/* The same for a text that comes in pieces; to be freed, or NULL. */
+/*
+ * Like config_ask(), but fetches a text that is sent in several pieces.
+ * Returns the text, which the caller must free, or NULL on failure.
+ */
 char	*config_read_text(struct config_change *change, const char *node,
 	    const char *cmd, json_t *args);
-/* The document with that id, or NULL.  The node may be NULL, for this one. */
+/*
+ * Fetches the configuration document with this id from the given node, or from
+ * the local node if node is NULL.  Returns NULL if it is not available.
+ */
 json_t	*config_read_document(struct config_change *change, const char *node,
 	    const json_t *id);
-/* "config-parameters" for the keys of names; NULL if the node does not answer. */
+/*
+ * Asks a node for the current state of the PostgreSQL parameters that are the
+ * keys of names.  Returns NULL if the node does not answer.
+ */
 json_t	*config_ask_parameters(struct config_change *change, const char *node,
 	    json_t *names);
-/* Refuses a name that is not that of a data node, or not of a running one. */
+/*
+ * Checks that node names a data node and, if running is true, that PostgreSQL
+ * is running on it.
+ */
 int	config_check_node(struct config_change *change, const char *node,
 	    bool running);
-/* {"version", "next_member"}: when a change was made, and for which nodes. */
+/*
+ * Returns {"version", "next_member"}, which records the configuration version
+ * in which a change is made and which members existed at that time.
+ */
 json_t	*config_stamp(const struct config_change *change);
 
 /* ---- config_commit.c ---- */
 /*
- * With a result of 0, has the change checked, agreed and put in force.  Reports
- * the outcome, closes the change, and returns the exit status.
+ * Finishes a command.  If result is 0, validates the change, commits it and
+ * waits until it takes effect.  Then reports the outcome, closes the change and
+ * returns the exit status.
  */
 int	config_finish(struct config_change *change, int result);
-/* Only has the next document agreed; the agents install it by themselves. */
+/*
+ * Commits change->next without waiting for the agents, which install the new
+ * document on their own.
+ */
 int	config_agree(struct config_change *change);
 
 /* ---- config_tls.c ---- */
-/* Refuses a parameter that would break required TLS; value NULL unsets it. */
+/*
+ * Rejects a parameter change that would break replication while the cluster
+ * requires TLS.  A NULL value means that the parameter is being unset.
+ */
 int	config_check_tls(struct config_change *change, const char *scope,
 	    const char *name, const char *value);
 
 /* ---- config_report.c ---- */
-/* Sets the document's "changes", and returns them packed into a few events. */
+/*
+ * Records the list of changes in the new document, and returns a limited number
+ * of event texts that summarize them.
+ */
 json_t	*config_record_changes(struct config_change *change);
-/* A line for each change and note; in_force is NULL before the commit. */
+/*
+ * Prints one line for each change and each note.  in_force lists the nodes on
+ * which the change has taken effect, and is NULL before the commit.
+ */
 void	config_print_changes(const struct config_change *change,
 	    const json_t *in_force, FILE *out);
-/* The same on stdout, or as JSON. */
+/* Prints the changes and notes on stdout, as text or as JSON. */
 void	config_report(const struct config_change *change, json_t *in_force);
 
 /* ---- config_parameters.c ---- */
 bool	config_is_own_setting(const char *name);
-/* NULL, or what to do instead of setting that parameter to that value. */
+/*
+ * If failoverd forbids setting this parameter to this value, returns a hint on
+ * what to do instead.  Otherwise returns NULL.
+ */
 const char *config_reserved(const struct config_change *change,
 	    const char *name, const char *value);
-/* The value without passwords, as JSON that the caller owns; null of NULL. */
+/*
+ * Returns a parameter value as a new JSON string with passwords masked, or JSON
+ * null if value is NULL.
+ */
 json_t	*config_shown_value(const char *name, const char *value);
-/* values: {name: value, or null to unset it}. */
+/*
+ * Changes PostgreSQL parameters in the new document.  values maps each
+ * parameter name to its new value, or to null to unset it.
+ */
 int	config_set_parameters(struct config_change *change, const char *scope,
 	    json_t *values);
 
 /* ---- config_rules.c ---- */
-/* That node's list, to be freed. */
+/*
+ * Returns the text of a node's pg_hba.conf or pg_ident.conf rules, which the
+ * caller must free.
+ */
 char	*config_rules_of(const struct config_change *change, const char *node,
 	    bool ident);
-/* Refuses unless all running nodes have the same rules. */
+/*
+ * Checks that all running nodes have the same pg_hba.conf or pg_ident.conf
+ * rules.
+ */
 int	config_check_same_rules(struct config_change *change, bool ident);
-/* Corrects the letter case of keywords in place, and refuses what is unclear. */
+/*
+ * Converts keywords in the rules to lower case in place.  Rejects ambiguous
+ * capitalization and typographic characters.
+ */
 int	config_tidy_rules(struct config_change *change, bool ident, char *text);
-/* Makes the text the list of all nodes. */
+/* Puts text into the new document as the rule list for all nodes. */
 int	config_set_rules(struct config_change *change, bool ident,
 	    const char *text);
-/* After init --from-repository: shares rules that are too long for a clone. */
+/*
+ * After init --from-repository, commits any rule list that is too long to be
+ * sent along with a clone, so that new standbys can get it from the cluster.
+ */
 void	config_share_restored(struct cli *cli);
 
 /* ---- config_apply.c ---- */
-/* As config_set_parameters(), for failoverd's own settings. */
+/* Like config_set_parameters(), but for failoverd's own settings. */
 int	config_set_own(struct config_change *change, json_t *values);
 
-/* ---- the subcommands of config that have files of their own ---- */
+/* ---- subcommands of "failoverctl config" ---- */
 int	config_show(struct cli *cli, bool changed_only);
 int	config_export(struct cli *cli);
 int	config_apply(struct cli *cli);

@@ -1,8 +1,10 @@
 /*
- * config_commit.c - has a new configuration checked, agreed and put in force.
+ * config_commit.c - validates a new configuration, commits it and waits until
+ * it takes effect.
  *
- * Nothing changes on any node before the commit.  After it the agents complete
- * the change by themselves, and this program only waits and looks.
+ * Nothing changes on any node before the commit.  After the commit the agents
+ * complete the change on their own, and failoverctl only waits and checks the
+ * result.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -79,7 +81,10 @@ store_everywhere(struct config_change *change, json_t *id, const char *text)
 	return 0;
 }
 
-/* Adds what would change of failoverd's own settings. */
+/*
+ * Validates the changes to failoverd's own settings with a dry run, and adds
+ * them to the list of changes.
+ */
 static int
 check_own(struct config_change *change)
 {
@@ -110,7 +115,10 @@ confirm(struct config_change *change)
 
 /* ---- the commit ---- */
 
-/* The same request can safely be put to the next coordinator. */
+/*
+ * Asks the coordinator to commit the new configuration.  The request is
+ * idempotent, so it can safely be repeated if the coordinator changes.
+ */
 static int
 commit(struct config_change *change, json_t *args)
 {
@@ -169,7 +177,10 @@ is_our_file(const char *path)
 	    strcmp(name + 1, POSTGRES_NODE_CONF) == 0);
 }
 
-/* Adds to a change of a parameter what PostgreSQL on that node now says. */
+/*
+ * Records in a parameter change whether the new value is in effect on this
+ * node, needs a restart, or is overridden by another file.
+ */
 static void
 note_outcome(struct config_change *change, json_t *one, const char *node,
     const json_t *parameter)
@@ -213,7 +224,10 @@ look_at_parameters(struct config_change *change, const char *node)
 	return 0;
 }
 
-/* A node keeps a file that was edited after the change was checked. */
+/*
+ * Verifies that a node has installed the new rules.  A node does not overwrite
+ * a rules file that was edited by hand after the change was validated.
+ */
 static int
 look_at_rules(struct config_change *change, const char *node)
 {
@@ -241,7 +255,10 @@ look_at_rules(struct config_change *change, const char *node)
 	return result;
 }
 
-/* Returns -1 if the node answers, and yet the change is not in force there. */
+/*
+ * Waits for one node to apply the change.  Returns -1 if the node is reachable
+ * but the change has not taken effect there.
+ */
 static int
 await_node(struct config_change *change, const char *node, json_t *in_force)
 {
@@ -263,7 +280,10 @@ await_node(struct config_change *change, const char *node, json_t *in_force)
 	return 0;
 }
 
-/* The primary comes first: it shows best whether a restart is needed. */
+/*
+ * Waits for all data nodes to apply the change.  The primary is checked first,
+ * because it shows most reliably whether a restart is needed.
+ */
 static int
 await_nodes(struct config_change *change, json_t *in_force)
 {

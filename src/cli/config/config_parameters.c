@@ -1,6 +1,7 @@
 /*
- * config_parameters.c - sets and unsets PostgreSQL parameters in the next
- * document, and refuses those that failoverd's guarantees rest on.
+ * config_parameters.c - sets and unsets PostgreSQL parameters in the new
+ * configuration document, and rejects changes that would break failoverd's
+ * guarantees.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +22,10 @@
 #define RISKS_DATA	"A power cut could then damage the database. For " \
 	"faster commits, set durability=async."
 
-/* A name that ends in "*" is a prefix.  Without values, every value is refused. */
+/*
+ * PostgreSQL parameters that users must not set.  A name that ends in "*" is a
+ * prefix.  values lists the forbidden values; NULL forbids all values.
+ */
 static const struct {
 	const char *name, *values, *instead;
 } reserved[] = {
@@ -72,7 +76,10 @@ config_is_own_setting(const char *name)
 	    strcmp(name, "profile") == 0;
 }
 
-/* PostgreSQL takes any unambiguous prefix of a Boolean value. */
+/*
+ * Returns true if value means "off".  PostgreSQL accepts any unambiguous prefix
+ * of a Boolean value.
+ */
 static bool
 is_off(const char *value)
 {
@@ -112,7 +119,10 @@ config_shown_value(const char *name, const char *value)
 	    control_text(drift_shown_value(name, value));
 }
 
-/* PostgreSQL refuses "64mb", though it can only mean 64MB. */
+/*
+ * Corrects the letter case of a value's unit.  PostgreSQL rejects "64mb",
+ * although it can only mean 64MB.
+ */
 static const char *
 with_exact_unit(const char *value, char *exact, size_t size)
 {
@@ -131,13 +141,17 @@ with_exact_unit(const char *value, char *exact, size_t size)
 	return value;
 }
 
-/* ---- one parameter ---- */
+/* ---- changing one parameter ---- */
 
 struct parameter_edit {
 	const char *scope, *name;
-	const char *value;	/* NULL: it is unset */
-	const json_t *known;	/* its row of "config-parameters", or NULL */
-	const char *altered;	/* a value of ALTER SYSTEM that is removed */
+	const char *value;	/* new value, or NULL to unset the parameter */
+	/*
+	 * the parameter's entry in the answer to "config-parameters", or NULL
+	 */
+	const json_t *known;
+	/* value set with ALTER SYSTEM that this change removes, or NULL */
+	const char *altered;
 };
 
 static json_t *
@@ -171,7 +185,10 @@ reset_hiding_values(struct config_change *change, struct parameter_edit *edit)
 	}
 }
 
-/* Notes the value to go back to if PostgreSQL does not start with the new one. */
+/*
+ * Saves a parameter's previous value, which is restored if PostgreSQL fails to
+ * start with the new value.
+ */
 static void
 remember_former(struct config_change *change, const struct parameter_edit *edit)
 {
@@ -239,7 +256,10 @@ edit_parameter(struct config_change *change, struct parameter_edit *edit)
 		    edit->name);
 }
 
-/* These values name objects in the catalogs, so only a session can check them. */
+/*
+ * Validates parameters whose values name catalog objects, such as
+ * default_tablespace.  Only a database session can check these.
+ */
 static int
 check_in_session(struct config_change *change, const struct parameter_edit *edit)
 {
@@ -289,9 +309,12 @@ check_parameter(struct config_change *change, const struct parameter_edit *edit)
 	return check_in_session(change, edit);
 }
 
-/* ---- several ---- */
+/* ---- changing several parameters ---- */
 
-/* Asks the node that a scope stands for, or else any other. */
+/*
+ * Fetches the current state of the named parameters, from the node that scope
+ * names if possible, and otherwise from any running node.
+ */
 static json_t *
 ask_for_scope(struct config_change *change, const char *scope, json_t *names)
 {
@@ -306,7 +329,11 @@ ask_for_scope(struct config_change *change, const char *scope, json_t *names)
 	return found;
 }
 
-/* A value with which PostgreSQL has started is not taken back later. */
+/*
+ * Discards the saved previous values of parameters that no longer wait for a
+ * restart.  PostgreSQL has started with the new values, so they must not be
+ * rolled back later.
+ */
 static void
 forget_restarted(struct config_change *change)
 {

@@ -1,6 +1,6 @@
 /*
- * config_report.c - the changes of a command in words, for the user and for the
- * cluster's events.
+ * config_report.c - describes configuration changes, both for the user and for
+ * the cluster's event log.
  */
 #include <pwd.h>
 #include <stdlib.h>
@@ -13,7 +13,8 @@
 
 #define LINE_SIZE	4096
 #define NAMES_SIZE	(MEMBERS_MAX * (NAME_MAX_LEN + 2) + 1)
-#define LOGGED_MAX	1000	/* changes of one command in the agents' logs */
+/* maximum number of changes per command that the agents log */
+#define LOGGED_MAX	1000
 
 static const char *
 value_text(const json_t *one, const char *key)
@@ -23,7 +24,10 @@ value_text(const json_t *one, const char *key)
 	return text == NULL ? "unset" : text[0] == '\0' ? "''" : text;
 }
 
-/* "work_mem on n3: 4MB -> 1GB", or "pg_hba.conf: + host ...". */
+/*
+ * Formats one change, as in "work_mem on n3: 4MB -> 1GB" or "pg_hba.conf: +
+ * host ...".
+ */
 static void
 describe(const json_t *one, char *text, size_t size)
 {
@@ -82,7 +86,9 @@ config_record_changes(struct config_change *change)
 	return events;
 }
 
-/* "n1, n2", in the order of the members. */
+/*
+ * Formats a list of node names such as "n1, n2", in the cluster's member order.
+ */
 static const char *
 join_nodes(const struct config_change *change, const json_t *nodes,
     char text[NAMES_SIZE])

@@ -1,6 +1,6 @@
 /*
  * config_rules.c - puts a list of pg_hba.conf or pg_ident.conf rules into the
- * next document, and says what that changes on each node.
+ * new configuration document, and reports what will change on each node.
  */
 #include <ctype.h>
 #include <stdlib.h>
@@ -13,8 +13,13 @@
 #include "lib/conf_text.h"
 #include "lib/json_text.h"
 
-#define REPLACES_MAX	1000	/* versions of the list that are recognized */
-#define EXAMINED_MAX	50	/* new rules that get warnings */
+/*
+ * number of configuration versions for which the digest of a replaced rule list
+ * is remembered
+ */
+#define REPLACES_MAX	1000
+/* maximum number of new rules that are checked for warnings */
+#define EXAMINED_MAX	50
 
 static const char *
 digest_on(const struct config_change *change, const char *node, bool ident)
@@ -56,7 +61,7 @@ config_check_same_rules(struct config_change *change, bool ident)
 	return 0;
 }
 
-/* ---- rules as people type them ---- */
+/* ---- normalizing rules typed by the user ---- */
 
 static bool
 is_among(const char *word, size_t len, const char *words)
@@ -80,9 +85,10 @@ lower_word(char *word, size_t len)
 }
 
 /*
- * PostgreSQL refuses a connection type or method in capitals, but takes ALL for
- * the name of a database or role.  That is a keyword for certain only on a line
- * whose connection type has capitals too.
+ * Converts the keywords of one pg_hba.conf line to lower case.  PostgreSQL
+ * rejects an upper-case connection type or method, but reads ALL as the name of
+ * a database or role.  ALL is therefore treated as a keyword only if the line's
+ * connection type is capitalized too, and is rejected otherwise.
  */
 static int
 tidy_line(struct config_change *change, char *at)
@@ -116,7 +122,10 @@ tidy_line(struct config_change *change, char *at)
 	}
 }
 
-/* PostgreSQL would take pasted typography as a part of a name. */
+/*
+ * Rejects typographic spaces, dashes and quotes in a pasted rule, because
+ * PostgreSQL would read them as part of a name.
+ */
 static int
 check_characters(struct config_change *change, const char *line, unsigned number)
 {
@@ -140,7 +149,10 @@ config_tidy_rules(struct config_change *change, bool ident, char *text)
 	if (strstr(text, HBA_OWN_BEGIN) != NULL)
 		result = config_refuse(change, "Put them into that node's file.",
 		    "a node's own rules cannot be part of the cluster's list");
-	/* Rules that are in use stay as they are. */
+	/*
+	 * If the text starts with the existing rules, leave those unchanged and
+	 * check only the lines after them.
+	 */
 	if (present != NULL && strncmp(text, present, strlen(present)) == 0)
 		for (line = present; *line != '\0'; line++)
 			number += *text++ == '\n';
@@ -154,7 +166,7 @@ config_tidy_rules(struct config_change *change, bool ident, char *text)
 	return result;
 }
 
-/* ---- what changes ---- */
+/* ---- listing the changes ---- */
 
 static void
 add_change(struct config_change *change, bool ident, const char *node,
@@ -199,7 +211,10 @@ warn_if_without_tls(struct config_change *change)
 	json_decref(names);
 }
 
-/* The node is named only where the nodes' rules differ. */
+/*
+ * Lists the differences between the present and the new rules.  node is NULL
+ * unless the nodes currently have different rules.
+ */
 static int
 list_changes(struct config_change *change, bool ident, const char *present,
     const char *node, const struct hba_rules *next)
@@ -268,9 +283,13 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
 	return result;
 }
 
-/* ---- the document ---- */
+/* ---- updating the configuration document ---- */
 
-/* A node replaces its file only if it finds the digest of its rules here. */
+/*
+ * Stores the rule list in the new document, with the digests of the lists that
+ * it replaces.  A node overwrites its file only if the digest of its current
+ * rules is among them.
+ */
 static void
 put_list(struct config_change *change, bool ident, const char *text)
 {
@@ -322,8 +341,10 @@ config_set_rules(struct config_change *change, bool ident, const char *text)
 }
 
 /*
- * clone_facts.c leaves a long list of rules to the cluster's document, which a
- * restored cluster lacks.  That limit counts a byte up to four times.
+ * clone_facts.c does not send a long rule list to a new standby, and expects
+ * the list to be in the cluster's configuration document.  A restored cluster
+ * has no such document yet, so this function commits one.  The threshold is low
+ * because clone_facts.c may count each byte up to four times.
  */
 void
 config_share_restored(struct cli *cli)

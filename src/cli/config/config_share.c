@@ -1,5 +1,6 @@
 /*
- * config_share.c - makes what was changed by hand on one node the cluster's.
+ * config_share.c - config share: applies one node's manual configuration
+ * changes to the whole cluster.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +10,10 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-/* The "settings" of that node's summary, or NULL. */
+/*
+ * Returns the "settings" object of a node's configuration summary, or NULL on
+ * failure.
+ */
 static json_t *
 settings_of(struct config_change *change, const char *node)
 {
@@ -65,7 +69,10 @@ share_settings(struct config_change *change, const char *source)
 	}
 	if (result == 0)
 		result = config_set_parameters(change, CONFIGURATION_ALL, values);
-	/* The old value that matters here is that of the other nodes. */
+	/*
+	 * Report the other nodes' value as the old value, since the source node
+	 * already has the new one.
+	 */
 	json_array_foreach(change->changes, i, one) {
 		name = json_text(one, "name");
 		json_object_set_new(one, "from", config_shown_value(name,

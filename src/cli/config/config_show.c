@@ -12,7 +12,10 @@
 
 #define LINE_SIZE	4096
 
-/* Leaves the settings that were asked for, and takes them out of names. */
+/*
+ * Filters failoverd's own settings in data down to the requested ones, and
+ * removes their names from names.
+ */
 static void
 choose_own(json_t *data, json_t *names, bool changed_only)
 {
@@ -28,7 +31,7 @@ choose_own(json_t *data, json_t *names, bool changed_only)
 	json_object_set_new(data, "settings", chosen);
 }
 
-/* The values of the document. */
+/* Appends a row for each PostgreSQL parameter in the configuration document. */
 static void
 list_agreed(const json_t *document, json_t *rows)
 {
@@ -53,7 +56,10 @@ row_in_force(const char *node, const char *name, const json_t *found)
 	    "file", json_text(found, "file"), "needs_restart", pending);
 }
 
-/* The values of the named parameters on each running node. */
+/*
+ * Appends a row for the current value of each named parameter on each running
+ * node.
+ */
 static void
 list_in_force(struct config_change *change, json_t *names, json_t *rows)
 {
@@ -104,7 +110,10 @@ print_all(const struct cli *cli, const json_t *data)
 		print_parameter(row);
 }
 
-/* This node alone is asked, so that the command works without a coordinator. */
+/*
+ * Adds the cluster-wide PostgreSQL parameters to rows.  Only the local node is
+ * asked, so that the command works without a coordinator.
+ */
 static void
 add_agreed(struct cli *cli, json_t *data, json_t *rows)
 {
@@ -119,7 +128,10 @@ add_agreed(struct cli *cli, json_t *data, json_t *rows)
 	config_close(&change);
 }
 
-/* Replaces the answer with an error unless all names are found. */
+/*
+ * Adds the named PostgreSQL parameters to rows.  If any name is not found,
+ * replaces the answer with an error.
+ */
 static void
 add_named(struct cli *cli, json_t *names, json_t *rows, struct answer *answer)
 {

@@ -1,5 +1,5 @@
 /*
- * config_tls.c - refuses values of ssl and ssl_cert_file that would cut
+ * config_tls.c - rejects values of ssl and ssl_cert_file that would break
  * replication while the cluster requires TLS.
  */
 #include <string.h>

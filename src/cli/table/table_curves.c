@@ -1,8 +1,9 @@
 /*
- * table_curves.c - the curves of the last day in a terminal.
+ * table_curves.c - draws the graphs of the last 24 hours in a terminal.
  *
- * Pure.  A column has the highest of its minutes, and whatever is above zero is
- * drawn above zero.  A blank is what nobody knows.
+ * Each column shows the maximum of the minutes that it covers, and any value
+ * above zero is drawn visibly above zero.  A blank column means that there is
+ * no data.
  */
 #include "table_internal.h"
 
@@ -21,7 +22,10 @@ static const struct {
 	{ "unacknowledged_bytes", "WAL not acknowledged", text_bytes },
 };
 
-/* Of so many values from first on; -1 = none is known. */
+/*
+ * Returns the maximum of count values starting at index first, and stores its
+ * index in *at.  Returns -1 if none of the values is known.
+ */
 static int64_t
 highest(const json_t *values, size_t first, size_t count, size_t *at)
 {

@@ -1,8 +1,9 @@
 /*
- * table_observed.c - the outages that were seen while another manager ran the
- * cluster, and what failoverd would have done.
+ * table_observed.c - prints the outages that failoverd observed while another
+ * manager ran the cluster, and what failoverd would have done about them.
  *
- * Pure.  Only the detection was measured, so only that is claimed.
+ * Only the detection time was measured, so the table makes no claim about how
+ * long a failover would have taken.
  */
 #include "table_internal.h"
 
