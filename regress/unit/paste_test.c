@@ -10,10 +10,10 @@
 /*
  * A stub for failoverctl's command table, which is not linked into this test.
  */
-const struct command *
+const struct cli_command *
 cli_command(unsigned number)
 {
-	static const struct command commands[] = { { .name = "status" },
+	static const struct cli_command commands[] = { { .name = "status" },
 		{ .name = "restart" } };
 
 	return number < 2 ? &commands[number] : NULL;

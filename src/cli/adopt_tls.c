@@ -21,7 +21,7 @@
 
 __attribute__((format(printf, 3, 4)))
 static void
-say(const struct cli *cli, json_t *look, const char *format, ...)
+add_note(const struct cli *cli, json_t *report, const char *format, ...)
 {
 	char text[2 * ERRMSG_MAX];
 	va_list ap;
@@ -32,7 +32,7 @@ say(const struct cli *cli, json_t *look, const char *format, ...)
 	cli_say(
 	    cli_has(cli, "--dry-run") && !cli->json ? stdout : stderr, text);
 	json_array_append_new(
-	    json_object_get(look, "notes"), control_text(text));
+	    json_object_get(report, "notes"), control_text(text));
 }
 
 static bool
@@ -82,7 +82,7 @@ raise_plan(struct cli *cli, struct tls_plan *plan, struct replication_tls tls,
  * here and is rejected later, when all --set values are checked.
  */
 static void
-take_typed(struct replication_tls *tls, const json_t *typed)
+apply_set_options(struct replication_tls *tls, const json_t *typed)
 {
 	char errmsg[ERRMSG_MAX];
 
@@ -96,9 +96,9 @@ take_typed(struct replication_tls *tls, const json_t *typed)
 
 void
 adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
-    json_t *look, const json_t *typed)
+    json_t *report, const json_t *typed)
 {
-	const json_t *use = json_object_get(look, "in_use"), *line;
+	const json_t *use = json_object_get(report, "in_use"), *line;
 	const json_t *possible = json_object_get(use, "possible");
 	const struct replication_tls used = replication_tls_from_json(use);
 	struct replication_tls wanted = possible != NULL ?
@@ -106,26 +106,26 @@ adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
 	char why[ERRMSG_MAX] = "that was given with --set";
 	size_t i;
 
-	json_object_set_new(look, "notes", json_array());
+	json_object_set_new(report, "notes", json_array());
 	if (!plan->raises)
-		plan->tls = replication_tls_from_json(json_object_get(look,
+		plan->tls = replication_tls_from_json(json_object_get(report,
 		    "cluster"));
 	if (json_object_get(use, "why") != NULL)
 		shorten_format(why, sizeof(why), "on %s, %s", node,
 		    json_text(use, "why"));
-	take_typed(&wanted, typed);
+	apply_set_options(&wanted, typed);
 	if (used.mode != SSLMODE_PREFER)
 		raise_plan(cli, plan, wanted, why);
-	take_typed(&plan->tls, typed);
+	apply_set_options(&plan->tls, typed);
 	if (is_stronger(&used, &plan->tls)) {
 		plan->loses = true;
-		say(cli, look,
+		add_note(cli, report,
 		    "warn: %s %s, which is not kept; members will use "
 		    "sslmode=%s, because %s. " TLS_HINT_PAGE,
 		    node, json_text(use, "evidence"),
 		    sslmode_name(plan->tls.mode), why);
 	} else if (used.mode != SSLMODE_PREFER)
-		say(cli, look,
+		add_note(cli, report,
 		    "note: %s %s, which is kept by " SETTING_SSLMODE "=%s%s%s",
 		    node, json_text(use, "evidence"),
 		    sslmode_name(plan->tls.mode),
@@ -134,20 +134,20 @@ adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
 		    plan->tls.rootcert);
 	json_array_foreach(json_object_get(use, "not_kept"), i, line) {
 		plan->loses = true;
-		say(cli, look, "warn: on %s, %s", node,
+		add_note(cli, report, "warn: on %s, %s", node,
 		    json_string_value(line));
 	}
 }
 
 bool
 adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
-    const char *node, bool all, json_t *looks, const json_t *typed,
+    const char *node, bool all, json_t *previews, const json_t *typed,
     struct answer *answer)
 {
-	json_t *preview, *look;
+	json_t *preview, *report;
 	const char *name;
 
-	json_object_foreach(looks, name, preview) {
+	json_object_foreach(previews, name, preview) {
 		if (!all && strcmp(name, node) != 0)
 			continue;
 		answer_clear(answer);
@@ -158,21 +158,21 @@ adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
 			adopt_tls_plan(
 			    cli, plan, name, answer_data(answer), typed);
 		} else
-			say(cli, NULL,
+			add_note(cli, NULL,
 			    "warn: any sslmode that %s requires is not "
 			    "kept, because its agent could not tell: %s",
 			    name, answer_text(answer));
 	}
 	answer_clear(answer);
-	look = json_object_get(json_object_get(looks, node), "tls");
-	if (json_text(look, "problem")[0] == '\0' || plan->raises ||
+	report = json_object_get(json_object_get(previews, node), "tls");
+	if (json_text(report, "problem")[0] == '\0' || plan->raises ||
 	    json_object_get(typed, SETTING_SSLMODE) != NULL ||
 	    json_object_get(typed, SETTING_SSLROOTCERT) != NULL)
 		return true;
 	answer_set(answer, EXIT_REFUSED, TLS_HINT_PAGE,
 	    SETTING_SSLMODE "=%s would "
 			    "not work on %s: %s",
-	    sslmode_name(plan->tls.mode), node, json_text(look, "problem"));
+	    sslmode_name(plan->tls.mode), node, json_text(report, "problem"));
 	return false;
 }
 
@@ -209,17 +209,17 @@ adopt_tls_clone(struct cli *cli, json_t *args, struct answer *answer)
 {
 	const char *node = json_text(args, "name");
 	struct tls_plan plan = { 0 };
-	json_t *look, *line;
+	json_t *report, *line;
 	size_t i;
 
 	check_host(cli, args, answer);
 	if (answer->exit != EXIT_DONE)
 		return answer->exit;
-	look = json_object_get(answer_data(answer), "tls");
-	if (json_is_object(look))
-		adopt_tls_plan(cli, &plan, node, look, NULL);
+	report = json_object_get(answer_data(answer), "tls");
+	if (json_is_object(report))
+		adopt_tls_plan(cli, &plan, node, report, NULL);
 	else
-		say(cli, NULL,
+		add_note(cli, NULL,
 		    "warn: any sslmode that %s requires is not kept, "
 		    "because the coordinator or that host could not tell",
 		    node);
@@ -227,7 +227,7 @@ adopt_tls_clone(struct cli *cli, json_t *args, struct answer *answer)
 		return answer->exit;
 	json_array_foreach(json_object_get(answer_data(answer), "not_kept"), i,
 	    line)
-		say(cli, NULL, "warn: %s", json_string_value(line));
+		add_note(cli, NULL, "warn: %s", json_string_value(line));
 	answer_clear(answer);
 	if (((plan.loses || i > 0) && cli_is_asking(cli) && cli_confirm(cli,
 	    plan.loses ? "Replication will be less protected than it is now. Go "

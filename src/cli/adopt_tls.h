@@ -22,14 +22,14 @@ struct tls_plan {
  * to it as "notes".  typed holds the values of --set and may be NULL.
  */
 void	adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
-	    json_t *look, const json_t *typed);
+	    json_t *report, const json_t *typed);
 /*
  * Calls adopt_tls_plan() for an observed node or, if all is true, for every
  * node in previews, and stores each node's TLS report in its preview as "tls".
  * Returns false, with the reason in answer, if the node cannot be adopted.
  */
 bool	adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
-	    const char *node, bool all, json_t *looks, const json_t *typed,
+	    const char *node, bool all, json_t *previews, const json_t *typed,
 	    struct answer *answer);
 /*
  * Applies the planned TLS settings to the cluster.  Returns false, with the

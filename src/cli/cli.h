@@ -20,7 +20,7 @@
 #endif
 
 struct cli {
-	const struct command *command;
+	const struct cli_command *command;
 	struct options options;
 	bool json;
 	bool yes;
@@ -150,7 +150,7 @@ int	cli_cancel(struct cli *cli);
 
 /* ---- cmd_help.c ---- */
 void	help_overview(FILE *out);
-void	help_command(const struct command *command);
+void	help_command(const struct cli_command *command);
 /* Reports an unknown command with a suggestion; returns the exit status. */
 int	help_unknown(struct cli *cli, const char *name);
 

@@ -48,23 +48,23 @@
 	X(version) \
 	X(help)
 
-#define DECLARE(name)	extern const struct command command_##name;
+#define DECLARE(name)	extern const struct cli_command command_##name;
 #define ADDRESS(name)	&command_##name,
 
 COMMANDS(DECLARE)
 
-static const struct command *const commands[] = { COMMANDS(ADDRESS) NULL };
+static const struct cli_command *const commands[] = { COMMANDS(ADDRESS) NULL };
 
-const struct command *
+const struct cli_command *
 cli_command(unsigned number)
 {
 	return commands[number];
 }
 
-const struct command *
+const struct cli_command *
 command_find(const char *name)
 {
-	const struct command *const *command = commands;
+	const struct cli_command *const *command = commands;
 
 	while (*command != NULL && !typed_is(name, (*command)->name))
 		command++;

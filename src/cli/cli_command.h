@@ -54,14 +54,14 @@ struct option_rule {
 
 /* A patronictl command and the failoverctl command to suggest in its place. */
 struct synonym {
-	const char *theirs, *ours;
+	const char *patronictl, *failoverctl;
 };
 
 /*
  * The definition of one failoverctl command.  The options and synonyms arrays
  * may be NULL; otherwise each ends with an all-zero element.
  */
-struct command {
+struct cli_command {
 	const char *name;
 	/* Runs the command and returns its exit status. */
 	int (*run)(struct cli *cli);
@@ -88,11 +88,11 @@ struct command {
  * Returns the command at this zero-based position in the help, or NULL if
  * number is past the last command.
  */
-const struct command *cli_command(unsigned number);
+const struct cli_command *cli_command(unsigned number);
 
 /*
  * Returns the command with this name, ignoring case, or NULL if there is none.
  */
-const struct command *command_find(const char *name);
+const struct cli_command *command_find(const char *name);
 
 #endif

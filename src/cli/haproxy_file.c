@@ -19,7 +19,7 @@
  * "detect".  lan_ms is the timeout for the default setting.
  */
 static long long
-patience_ms(const struct haproxy_file *file, long long lan_ms)
+scaled_timeout_ms(const struct haproxy_file *file, long long lan_ms)
 {
 	return file->detect_ms > DETECT_LAN_MS ?
 	    lan_ms * file->detect_ms / DETECT_LAN_MS : lan_ms;
@@ -33,7 +33,7 @@ static long long
 round_trip_ms(const struct haproxy_file *file, long long lan_ms)
 {
 	return file->detect_ms > DETECT_CLOUD_MS ?
-	    lan_ms * DETECT_CLOUD_MS / DETECT_LAN_MS : patience_ms(file, lan_ms);
+	    lan_ms * DETECT_CLOUD_MS / DETECT_LAN_MS : scaled_timeout_ms(file, lan_ms);
 }
 
 static void
@@ -66,9 +66,9 @@ print_defaults(FILE *out, const struct haproxy_file *file)
 	    "\tdefault-server inter %lldms fastinter %lldms downinter 100ms "
 	    "fall 4 rise 1\n"
 	    "\tdefault-server on-marked-down shutdown-sessions\n",
-	    file->cluster, connect_ms, patience_ms(file, 500),
+	    file->cluster, connect_ms, scaled_timeout_ms(file, 500),
 	    HOLD_MS / connect_ms, round_trip_ms(file, 200),
-	    patience_ms(file, 300));
+	    scaled_timeout_ms(file, 300));
 }
 
 /*

@@ -58,7 +58,7 @@ find_in(const struct option_rule *rule, const char *name)
 }
 
 const struct option_rule *
-options_find(const struct command *command, const char *name)
+options_find(const struct cli_command *command, const char *name)
 {
 	const struct option_rule *rule = command != NULL ?
 	    find_in(command->options, name) : NULL;
@@ -67,7 +67,8 @@ options_find(const struct command *command, const char *name)
 }
 
 static void
-explain_unknown(const struct command *command, const char *name, char *errmsg)
+explain_unknown(const struct cli_command *command, const char *name,
+    char *errmsg)
 {
 	const struct option_rule *rule, *tables[] = {
 		command != NULL ? command->options : NULL, options_global };
@@ -242,7 +243,7 @@ read_letters(struct parser *p, const char *word)
 
 /* Reads all words with the options of this command, which may be NULL. */
 static int
-read_as(struct parser p, const struct command *command)
+read_as(struct parser p, const struct cli_command *command)
 {
 	struct options *options = p.options;
 	bool ended = false;
@@ -278,7 +279,7 @@ options_read(struct options *options, const char *const *words,
     unsigned count, char *errmsg)
 {
 	const struct parser p = { options, words, words + count, errmsg };
-	const struct command *command, *tried = NULL;
+	const struct cli_command *command, *tried = NULL;
 	unsigned i;
 	int result;
 
@@ -330,7 +331,7 @@ options_allow(const struct options *options, const struct option_rule *rule)
 int
 options_check(const struct options *options, char *errmsg)
 {
-	const struct command *command = options->command;
+	const struct cli_command *command = options->command;
 	const unsigned count = options->count - 1;
 	const struct option_rule *rule;
 

@@ -13,7 +13,7 @@
 #include "cli_command.h"
 
 struct options {
-	const struct command *command;	/* NULL if missing or unknown */
+	const struct cli_command *command;	/* NULL if missing or unknown */
 	json_t *values;			/* {"--name": [each value given]} */
 	const char *foreign;		/* an option of another command */
 	unsigned count;			/* arguments, the command first */
@@ -36,7 +36,7 @@ void	options_free(struct options *options);
 int	options_check(const struct options *options, char *errmsg);
 
 /* The global or own option with this spelling, or NULL; command may be NULL. */
-const struct option_rule *options_find(const struct command *command,
+const struct option_rule *options_find(const struct cli_command *command,
 	    const char *name);
 
 /* Whether the subcommand that was given, if any, takes this option. */

@@ -19,7 +19,7 @@
 static bool
 is_command(const char *text)
 {
-	const struct command *command;
+	const struct cli_command *command;
 	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz-");
 	unsigned i;
 

@@ -14,14 +14,14 @@
 #define LINE_SIZE	2048
 
 const char *
-text_adopt_unpaused(json_t *looks)
+text_adopt_unpaused(json_t *previews)
 {
 	const char *node;
-	json_t *look;
+	json_t *preview;
 
-	json_object_foreach(looks, node, look)
-		if (strcmp(json_text(look, "manager"), "Patroni") == 0 &&
-		    !json_is_true(json_object_get(look, "paused")))
+	json_object_foreach(previews, node, preview)
+		if (strcmp(json_text(preview, "manager"), "Patroni") == 0 &&
+		    !json_is_true(json_object_get(preview, "paused")))
 			return node;
 	return NULL;
 }
@@ -35,20 +35,20 @@ append(char *line, size_t size, const char *first, const char *second)
 }
 
 bool
-text_adopt_running(json_t *looks, char *text, size_t size)
+text_adopt_running(json_t *previews, char *text, size_t size)
 {
 	const json_t *first = NULL;
 	const char *node;
-	json_t *look;
+	json_t *preview;
 
-	json_object_foreach(looks, node, look) {
-		if (!json_is_true(json_object_get(look, "runs")))
+	json_object_foreach(previews, node, preview) {
+		if (!json_is_true(json_object_get(preview, "runs")))
 			continue;
 		if (first == NULL) {
-			first = look;
-			snprintf(text, size, "%s to end on", json_text(look, "manager"));
+			first = preview;
+			snprintf(text, size, "%s to end on", json_text(preview, "manager"));
 		}
-		append(text, size, first == look ? " " : ", ", node);
+		append(text, size, first == preview ? " " : ", ", node);
 	}
 	if (first == NULL)
 		return false;
@@ -70,13 +70,13 @@ print_line(FILE *out, const char *indent, char *line)
  * is preceded by prefix and a space.
  */
 static void
-join(char *line, const char *whose, const json_t *words)
+join(char *line, const char *prefix, const json_t *words)
 {
 	size_t i;
 
 	for (i = 0; i < json_array_size(words); i++) {
-		append(line, LINE_SIZE, line[0] != '\0' ? ", " : "", whose);
-		append(line, LINE_SIZE, whose[0] != '\0' ? " " : "",
+		append(line, LINE_SIZE, line[0] != '\0' ? ", " : "", prefix);
+		append(line, LINE_SIZE, prefix[0] != '\0' ? " " : "",
 		    json_is_string(json_array_get(words, i)) ?
 		    json_string_value(json_array_get(words, i)) : "?");
 	}
@@ -122,10 +122,10 @@ contains(const json_t *list, const json_t *wanted)
  * the additional keys that will not be kept.
  */
 static void
-print_account(FILE *out, const char *node, const json_t *look, const json_t *own)
+print_account(FILE *out, const char *node, const json_t *preview, const json_t *own)
 {
-	const json_t *account = json_object_get(look, "configuration");
-	const char *source = json_text(look, "configuration_source");
+	const json_t *account = json_object_get(preview, "configuration");
+	const char *source = json_text(preview, "configuration_source");
 	char title[LINE_SIZE];
 	json_t *entry, *lines, *line;
 	size_t i, j;
@@ -136,12 +136,12 @@ print_account(FILE *out, const char *node, const json_t *look, const json_t *own
 	 */
 	snprintf(title, sizeof(title), "  not kept on %s: ", node);
 	if (account == NULL)
-		print_list(out, title, json_object_get(look, "not_kept"));
+		print_list(out, title, json_object_get(preview, "not_kept"));
 	snprintf(title, sizeof(title), "%sconfiguration of %s on %s%s%s:",
-	    look == own ? "" : "also in the ", json_text(look, "manager"), node,
+	    preview == own ? "" : "also in the ", json_text(preview, "manager"), node,
 	    source[0] != '\0' ? ", from " : "", source);
 	json_array_foreach(account, i, entry) {
-		if (look != own && (strcmp(json_text(entry, "fate"),
+		if (preview != own && (strcmp(json_text(entry, "fate"),
 		    "not kept") != 0 ||
 		    contains(json_object_get(own, "configuration"), entry)))
 			continue;
@@ -156,31 +156,31 @@ print_account(FILE *out, const char *node, const json_t *look, const json_t *own
 }
 
 static void
-print_head(FILE *out, const char *node, json_t *looks)
+print_head(FILE *out, const char *node, json_t *previews)
 {
-	const json_t *own = json_object_get(looks, node);
+	const json_t *own = json_object_get(previews, node);
 	char line[LINE_SIZE], running[ERRMSG_MAX];
 
 	snprintf(line, sizeof(line), "%s: %s", node, json_text(own, "manager")[0] !=
 	    '\0' ? json_text(own, "manager") : "no manager was found");
 	if (json_text(own, "version")[0] != '\0')
 		append(line, sizeof(line), " ", json_text(own, "version"));
-	if (text_adopt_unpaused(looks) != NULL)
+	if (text_adopt_unpaused(previews) != NULL)
 		append(line, sizeof(line), "; to do first: ", "patronictl pause --wait");
-	else if (text_adopt_running(looks, running, sizeof(running)))
+	else if (text_adopt_running(previews, running, sizeof(running)))
 		append(line, sizeof(line), "; this waits for ", running);
 	print_line(out, "", line);
 }
 
 void
-text_adopt_preview(FILE *out, const char *node, json_t *looks, bool primary,
+text_adopt_preview(FILE *out, const char *node, json_t *previews, bool primary,
     bool undo)
 {
-	const json_t *own = json_object_get(looks, node);
+	const json_t *own = json_object_get(previews, node);
 	long long sessions = json_number_of(own, "sessions");
 	char tags[LINE_SIZE] = "", title[NAME_MAX_LEN + 8];
 	const char *name;
-	json_t *look;
+	json_t *preview;
 
 	if (undo) {
 		fprintf(out, "%s: %sits files become what they were, and PostgreSQL is "
@@ -191,31 +191,31 @@ text_adopt_preview(FILE *out, const char *node, json_t *looks, bool primary,
 		    "postgresql.auto.conf, and logged\n", out);
 		return;
 	}
-	print_head(out, node, looks);
+	print_head(out, node, previews);
 	if (json_number_of(own, "interrupt_ms") > 0)
 		fprintf(out, "  interrupts %s for about %.1f s, ends %lld session%s\n",
 		    primary ? "writes" : "reading there", (double)json_number_of(own,
 		    "interrupt_ms") / 1000, sessions, sessions == 1 ? "" : "s");
 	print_list(out, "  kept: ", json_object_get(own, "kept"));
-	json_object_foreach(looks, name, look)
-		if (primary || look == own)
-			join(tags, name, json_object_get(look, "tags"));
+	json_object_foreach(previews, name, preview)
+		if (primary || preview == own)
+			join(tags, name, json_object_get(preview, "tags"));
 	if (tags[0] != '\0')
 		print_line(out, "  kept as tags: ", tags);
 	print_list(out, "  differs: ", json_object_get(own, "differs"));
 	print_account(out, node, own, own);
-	json_object_foreach(looks, name, look)
-		if (look != own)
-			print_account(out, name, look, own);
+	json_object_foreach(previews, name, preview)
+		if (preview != own)
+			print_account(out, name, preview, own);
 	print_lines(out, "  changes ", json_text(own, "changes"));
 	print_lines(out, "  ", json_text(own, "findings"));
 	/*
 	 * Show the failed checks of the other nodes too, so that the user
 	 * learns of them before adopting this node.
 	 */
-	json_object_foreach(looks, name, look) {
+	json_object_foreach(previews, name, preview) {
 		snprintf(title, sizeof(title), "  %s: ", name);
-		if (look != own && json_number_of(look, "failed") > 0)
-			print_lines(out, title, json_text(look, "findings"));
+		if (preview != own && json_number_of(preview, "failed") > 0)
+			print_lines(out, title, json_text(preview, "findings"));
 	}
 }

@@ -44,17 +44,17 @@ day_begin(int year, int month, int day)
 }
 
 static int
-weekday_of(time_t shown)
+weekday_of(time_t wall)
 {
-	return (int)((shown / DAY_S % 7 + 7 + THURSDAY) % 7);
+	return (int)((wall / DAY_S % 7 + 7 + THURSDAY) % 7);
 }
 
 static char *
-shown_text(time_t shown, char out[WHEN_TEXT_MAX])
+wall_text(time_t wall, char out[WHEN_TEXT_MAX])
 {
 	struct tm tm;
 
-	if (gmtime_r(&shown, &tm) == NULL || strftime(out, WHEN_TEXT_MAX,
+	if (gmtime_r(&wall, &tm) == NULL || strftime(out, WHEN_TEXT_MAX,
 	    tm.tm_sec != 0 ? "%Y-%m-%d %H:%M:%S" : "%Y-%m-%d %H:%M", &tm) == 0)
 		snprintf(out, WHEN_TEXT_MAX, "then");
 	return out;
@@ -65,21 +65,21 @@ shown_text(time_t shown, char out[WHEN_TEXT_MAX])
  * that the user typed.
  */
 static const char *
-reading(const struct written *w, time_t shown, char out[WHEN_INPUT_MAX])
+reading(const struct parsed_time *w, time_t wall, char out[WHEN_INPUT_MAX])
 {
 	char time[WHEN_TEXT_MAX], fraction[16] = "", offset[16];
 
 	if (w->time.microsecond != 0)
 		snprintf(fraction, sizeof(fraction), "%s.%06d",
-		    shown % 60 == 0 ? ":00" : "", w->time.microsecond);
-	snprintf(out, WHEN_INPUT_MAX, "%s%s%s%.100s", shown_text(shown, time),
+		    wall % 60 == 0 ? ":00" : "", w->time.microsecond);
+	snprintf(out, WHEN_INPUT_MAX, "%s%s%s%.100s", wall_text(wall, time),
 	    fraction, !w->has_offset && w->zone[0] != '\0' ? " " : "",
 	    w->has_offset ? when_offset_text(w->offset_s, offset) : w->zone);
 	return out;
 }
 
 static int
-refuse_both(const struct written *w, const char *why, time_t one, time_t other,
+refuse_both(const struct parsed_time *w, const char *why, time_t one, time_t other,
     char *errmsg)
 {
 	char text[2][WHEN_INPUT_MAX];
@@ -95,7 +95,7 @@ refuse_both(const struct written *w, const char *why, time_t one, time_t other,
  * invalid.
  */
 static int
-find_clock(const struct written *w, char *errmsg)
+find_clock(const struct parsed_time *w, char *errmsg)
 {
 	const struct time_of_day *t = &w->time;
 	int hour = t->hour;
@@ -118,7 +118,7 @@ find_clock(const struct written *w, char *errmsg)
  * than to mean next year, and likewise if a past date is expected.
  */
 static int
-find_year(const struct written *w, int month, int day, int sign, time_t now)
+find_year(const struct parsed_time *w, int month, int day, int sign, time_t now)
 {
 	const time_t edge = now - sign * 31L * DAY_S;
 	struct tm tm = { 0 };
@@ -133,8 +133,8 @@ find_year(const struct written *w, int month, int day, int sign, time_t now)
 }
 
 static int
-find_date(const struct written *w, int sign, time_t now, int clock,
-    time_t *shown, char *errmsg)
+find_date(const struct parsed_time *w, int sign, time_t now, int clock,
+    time_t *wall, char *errmsg)
 {
 	const int year = find_year(w, w->month, w->day, sign, now);
 	const long days = (long)(day_begin(year, w->month + 1, 1) -
@@ -147,11 +147,11 @@ find_date(const struct written *w, int sign, time_t now, int clock,
 	if (w->day < 1 || w->day > days)
 		return fail(errmsg, "there is no %04d-%02d-%02d: that month "
 		    "has %ld days", year, w->month, w->day, days);
-	*shown = day_begin(year, w->month, w->day) + clock;
+	*wall = day_begin(year, w->month, w->day) + clock;
 	if (!w->either_order)
 		return 0;
 	return refuse_both(w, "the date is ambiguous, because either the month "
-	    "or the day may come first", *shown, day_begin(find_year(w,
+	    "or the day may come first", *wall, day_begin(find_year(w,
 	    other_month, other_day, sign, now), other_month, other_day) + clock,
 	    errmsg);
 }
@@ -161,33 +161,33 @@ find_date(const struct written *w, int sign, time_t now, int clock,
  * result are wall-clock times.
  */
 static time_t
-find_day(const struct written *w, enum when_side side, time_t now, int clock)
+find_day(const struct parsed_time *w, enum when_side side, time_t now, int clock)
 {
 	const long usual = side == WHEN_FUTURE ? 1 : -1;
 	const long sign = w->direction != 0 ? w->direction : usual;
-	time_t shown = now - now % DAY_S + clock;
+	time_t wall = now - now % DAY_S + clock;
 
 	if (w->has_days)
-		return shown + (long)w->days * DAY_S;
+		return wall + (long)w->days * DAY_S;
 	if (w->weekday != UNSET) {
-		if (w->direction != 0 || (shown - now) * sign < 0)
-			shown += sign * DAY_S;
-		while (weekday_of(shown) != w->weekday)
-			shown += sign * DAY_S;
-		return shown;
+		if (w->direction != 0 || (wall - now) * sign < 0)
+			wall += sign * DAY_S;
+		while (weekday_of(wall) != w->weekday)
+			wall += sign * DAY_S;
+		return wall;
 	}
 	if (w->part == PART_MORNING || w->part == PART_EVENING)
-		return shown;
+		return wall;
 	if (w->direction < 0 && clock >= DAY_S / 2)
-		return shown - DAY_S;
+		return wall - DAY_S;
 	/*
 	 * If a past time is expected, a time up to 12 hours ahead was more
 	 * likely typed in another time zone than meant as yesterday.
 	 */
 	if (side == WHEN_PAST && w->part == PART_NONE &&
-	    shown - now <= DAY_S / 2)
-		return shown;
-	return (shown - now) * sign < 0 ? shown + sign * DAY_S : shown;
+	    wall - now <= DAY_S / 2)
+		return wall;
+	return (wall - now) * sign < 0 ? wall + sign * DAY_S : wall;
 }
 
 /*
@@ -197,60 +197,60 @@ find_day(const struct written *w, enum when_side side, time_t now, int clock)
  * Both cases are errors.
  */
 static int
-from_local(const struct written *w, time_t shown, time_t *at, char *errmsg)
+from_local(const struct parsed_time *w, time_t wall, time_t *at, char *errmsg)
 {
-	const long before = offset_at(shown - DAY_S);
-	const long after = offset_at(shown + DAY_S);
-	const bool first = offset_at(shown - before) == before;
-	const bool second = offset_at(shown - after) == after;
-	struct written both[2] = { *w, *w };
+	const long before = offset_at(wall - DAY_S);
+	const long after = offset_at(wall + DAY_S);
+	const bool first = offset_at(wall - before) == before;
+	const bool second = offset_at(wall - after) == after;
+	struct parsed_time both[2] = { *w, *w };
 	char text[2][WHEN_INPUT_MAX];
 
-	*at = shown - (first ? before : after);
+	*at = wall - (first ? before : after);
 	if (before == after || first != second)
 		return 0;
 	if (!first)
 		return refuse_both(w, "the clock is put forward in that night "
-		    "and leaves this time out", shown - (after - before),
-		    shown + (after - before), errmsg);
+		    "and leaves this time out", wall - (after - before),
+		    wall + (after - before), errmsg);
 	both[0].has_offset = both[1].has_offset = true;
 	both[0].offset_s = (int)before;
 	both[1].offset_s = (int)after;
 	return fail(errmsg, "the clock is put back in that night and shows "
 	    "this time twice; write \"%s\" for the first or \"%s\" for the "
-	    "second", reading(&both[0], shown, text[0]),
-	    reading(&both[1], shown, text[1]));
+	    "second", reading(&both[0], wall, text[0]),
+	    reading(&both[1], wall, text[1]));
 }
 
 static int
-resolve(const struct written *w, enum when_side side, time_t now, time_t *at,
+resolve(const struct parsed_time *w, enum when_side side, time_t now, time_t *at,
     char *errmsg)
 {
 	const int clock = find_clock(w, errmsg);
 	char text[WHEN_TEXT_MAX];
-	time_t shown = 0;
+	time_t wall = 0;
 
 	if (clock < 0)
 		return -1;
 	now += w->has_offset ? w->offset_s : offset_at(now);
 	if (w->day == UNSET)
-		shown = find_day(w, side, now, clock);
-	else if (find_date(w, side == WHEN_FUTURE ? 1 : -1, now, clock, &shown,
+		wall = find_day(w, side, now, clock);
+	else if (find_date(w, side == WHEN_FUTURE ? 1 : -1, now, clock, &wall,
 	    errmsg) != 0)
 		return -1;
 	if (!w->has_time && side != WHEN_SINCE)
 		return fail(errmsg, "\"%.10s\" has no time of day; write "
-		    "\"%.10s 02:30\"", shown_text(shown, text), text);
-	if (w->weekday != UNSET && w->weekday != weekday_of(shown))
+		    "\"%.10s 02:30\"", wall_text(wall, text), text);
+	if (w->weekday != UNSET && w->weekday != weekday_of(wall))
 		return refuse_both(w, "the weekday does not match the date",
-		    shown, shown + ((w->weekday - weekday_of(shown) + 10L) % 7 -
+		    wall, wall + ((w->weekday - weekday_of(wall) + 10L) % 7 -
 		    3) * DAY_S, errmsg);
 	if ((w->is_midnight || (w->part == PART_NIGHT && clock < DAY_S / 2)) &&
 	    (w->day != UNSET || w->weekday != UNSET || w->has_days))
 		return refuse_both(w, "the time is ambiguous, because a day "
-		    "both begins and ends at night", shown, shown + DAY_S, errmsg);
-	*at = shown - w->offset_s;
-	return w->has_offset ? 0 : from_local(w, shown, at, errmsg);
+		    "both begins and ends at night", wall, wall + DAY_S, errmsg);
+	*at = wall - w->offset_s;
+	return w->has_offset ? 0 : from_local(w, wall, at, errmsg);
 }
 
 /*
@@ -258,7 +258,7 @@ resolve(const struct written *w, enum when_side side, time_t now, time_t *at,
  * at a time, so TZ is changed temporarily.
  */
 static int
-resolve_in_zone(const struct written *w, enum when_side side, time_t now,
+resolve_in_zone(const struct parsed_time *w, enum when_side side, time_t now,
     time_t *at, char *errmsg)
 {
 	const char *own = getenv("TZ");
@@ -359,7 +359,7 @@ when_read(const char *text, enum when_side side, int64_t now_us, int64_t *at_us,
 	const time_t now = (time_t)(now_us / SECOND_US);
 	int sign = side == WHEN_FUTURE ? 1 : -1;
 	char plain[WHEN_INPUT_MAX];
-	struct written w;
+	struct parsed_time w;
 	const char *rest;
 	time_t at = 0;
 	int64_t ms;
@@ -422,10 +422,10 @@ when_text(int64_t at_us, char out[WHEN_TEXT_MAX])
 {
 	time_t at = (time_t)(at_us / SECOND_US);
 	const long offset_s = offset_at(at);
-	const size_t len = strlen(shown_text(at + offset_s, out));
+	const size_t len = strlen(wall_text(at + offset_s, out));
 	char errmsg[ERRMSG_MAX], offset[16];
 
-	if (from_local(&(struct written){ 0 }, at + offset_s, &at, errmsg) != 0)
+	if (from_local(&(struct parsed_time){ 0 }, at + offset_s, &at, errmsg) != 0)
 		snprintf(out + len, WHEN_TEXT_MAX - len, "%s",
 		    when_offset_text(offset_s, offset));
 	return out;

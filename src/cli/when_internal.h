@@ -20,7 +20,7 @@ enum day_part { PART_NONE, PART_MORNING, PART_EVENING, PART_NIGHT };
  * The parts of a typed time, before they are resolved to an actual point in
  * time.
  */
-struct written {
+struct parsed_time {
 	/* parts of the date; each may be UNSET */
 	int year, month, day, weekday;
 	/* day and month could be swapped, as in 03/04/2026 */
@@ -42,7 +42,7 @@ struct written {
  * Splits text into date, time of day and zone.  Returns NULL on success, or a
  * pointer to the part of text that could not be parsed.
  */
-const char *when_read_words(const char *text, struct written *w);
+const char *when_read_words(const char *text, struct parsed_time *w);
 /*
  * Parses a relative time such as "an hour ago" or "in 2h".  *sign is changed
  * only if the text says whether the time is in the past or the future.
@@ -55,7 +55,7 @@ bool	when_read_duration(const char *text, int *sign, int64_t *ms);
  * the case of a zone name for use in TZ.  Returns 0, or -1 with a message in
  * errmsg.
  */
-int	when_find_zone(struct written *w, time_t now, char *errmsg);
+int	when_find_zone(struct parsed_time *w, time_t now, char *errmsg);
 /* Formats a UTC offset as "+01:00", and returns text. */
 const char *when_offset_text(long offset_s, char text[16]);
 

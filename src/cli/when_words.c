@@ -58,14 +58,14 @@ set_once(int *field, int value)
 }
 
 static bool
-set_date(struct written *w, int year, int month, int day)
+set_date(struct parsed_time *w, int year, int month, int day)
 {
 	return (year == UNSET || set_once(&w->year, year)) &&
 	    set_once(&w->month, month) && set_once(&w->day, day);
 }
 
 static bool
-set_days(struct written *w, int days)
+set_days(struct parsed_time *w, int days)
 {
 	const bool was_unset = !w->has_days;
 
@@ -78,7 +78,7 @@ set_days(struct written *w, int days)
 
 /* Parses a UTC offset such as "+01:00", "-0330" or "+2". */
 static const char *
-read_offset(const char *p, struct written *w)
+read_offset(const char *p, struct parsed_time *w)
 {
 	const int sign = *p++ == '-' ? -1 : 1;
 	const size_t digits = strspn(p, DIGITS);
@@ -110,7 +110,7 @@ read_offset(const char *p, struct written *w)
  * follow a complete date.
  */
 static const char *
-read_compact_time(const char *p, struct written *w)
+read_compact_time(const char *p, struct parsed_time *w)
 {
 	w->has_time = true;
 	w->time.hour = take_digits(&p, 2);
@@ -126,7 +126,7 @@ read_compact_time(const char *p, struct written *w)
  * "12/26".
  */
 static const char *
-read_numeric_date(const char *p, struct written *w)
+read_numeric_date(const char *p, struct parsed_time *w)
 {
 	const char separator = p[strspn(p, DIGITS)];
 	int n[3] = { UNSET, UNSET, UNSET };
@@ -154,7 +154,7 @@ read_numeric_date(const char *p, struct written *w)
 }
 
 static const char *
-read_number(const char *p, struct written *w)
+read_number(const char *p, struct parsed_time *w)
 {
 	const size_t digits = strspn(p, DIGITS);
 	int number;
@@ -194,7 +194,7 @@ month_of(const char *word, size_t len)
 }
 
 static const char *
-read_zone(const char *p, size_t len, struct written *w)
+read_zone(const char *p, size_t len, struct parsed_time *w)
 {
 	if (w->zone[0] != '\0' || !w->has_time ||
 	    position(p, len, "am pm ago") != UNSET)
@@ -206,7 +206,7 @@ read_zone(const char *p, size_t len, struct written *w)
 }
 
 static const char *
-read_word(const char *p, struct written *w)
+read_word(const char *p, struct parsed_time *w)
 {
 	static const enum day_part parts[] = { PART_MORNING, PART_EVENING,
 		PART_EVENING, PART_NIGHT, PART_NIGHT };
@@ -233,7 +233,7 @@ read_word(const char *p, struct written *w)
 }
 
 static const char *
-read_part(const char *p, struct written *w)
+read_part(const char *p, struct parsed_time *w)
 {
 	struct time_of_day time;
 	const size_t len = time_of_day_read(p, &time);
@@ -261,11 +261,11 @@ read_part(const char *p, struct written *w)
 }
 
 const char *
-when_read_words(const char *text, struct written *w)
+when_read_words(const char *text, struct parsed_time *w)
 {
 	const char *next;
 
-	*w = (struct written){ .year = UNSET, .month = UNSET, .day = UNSET,
+	*w = (struct parsed_time){ .year = UNSET, .month = UNSET, .day = UNSET,
 		.weekday = UNSET };
 	for (const char *p = text; *p != '\0'; p = next) {
 		next = read_part(p, w);

@@ -127,7 +127,7 @@ find_name(char *name)
 }
 
 int
-when_find_zone(struct written *w, time_t now, char *errmsg)
+when_find_zone(struct parsed_time *w, time_t now, char *errmsg)
 {
 	const char *readings = NULL;
 	int offset_s;

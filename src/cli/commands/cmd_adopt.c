@@ -20,21 +20,21 @@
 #include "lib/json_text.h"
 #include "net/control.h"
 
-#define LOOK_MS		50
-#define MANAGER_LOOK_MS	100
+#define POLL_MS		50
+#define MANAGER_POLL_MS	100
 /* how long to wait for the previous manager to stop, without --timeout */
 #define MANAGER_MS	600000
 /* how long to retry after a temporary refusal */
-#define PASSES_MS	5000
+#define RETRY_MS	5000
 /* how long to wait while no agent or coordinator answers */
-#define UNHEARD_MS	60000
+#define NO_ANSWER_MS	60000
 
-struct adoption {
+struct adopt_command {
 	struct cli *cli;
 	const char *node;
 	bool undo;
 	json_t *state;		/* answer to "adopt-state" before any change */
-	json_t *looks;		/* answers to "adopt-look", by node name */
+	json_t *previews;		/* answers to "adopt-look", by node name */
 	struct answer answer;
 };
 
@@ -49,7 +49,7 @@ flag(const json_t *object, const char *key)
  * release.  Returns NULL on failure, with the reason in a->answer.
  */
 static json_t *
-ask(struct adoption *a, const char *cmd, json_t *args)
+ask(struct adopt_command *a, const char *cmd, json_t *args)
 {
 	json_t *data;
 
@@ -62,13 +62,13 @@ ask(struct adoption *a, const char *cmd, json_t *args)
 }
 
 static json_t *
-ask_state(struct adoption *a)
+ask_state(struct adopt_command *a)
 {
 	return ask(a, "adopt-state", json_pack("{s:s}", "node", a->node));
 }
 
 static int
-order(struct adoption *a, bool dry_run)
+send_request(struct adopt_command *a, bool dry_run)
 {
 	answer_clear(&a->answer);
 	return cli_call(a->cli, "adopt", json_pack("{s:s,s:b,s:b,s:b}", "node",
@@ -82,21 +82,21 @@ order(struct adoption *a, bool dry_run)
  * is still time to retry.
  */
 static bool
-passes(const struct adoption *a, int64_t since_ms)
+should_retry(const struct adopt_command *a, int64_t since_ms)
 {
 	return a->answer.exit == EXIT_REFUSED && flag(answer_data(&a->answer),
-	    "passes") && clock_now_ms() - since_ms < PASSES_MS;
+	    "passes") && clock_now_ms() - since_ms < RETRY_MS;
 }
 
 /* ---- checks before the adoption ---- */
 
 static bool
-is_allowed(struct adoption *a)
+is_allowed(struct adopt_command *a)
 {
 	int64_t begun = clock_now_ms();
 
-	while (order(a, true) != EXIT_DONE)
-		if (!passes(a, begun) || !cli_look_again(a->cli, MANAGER_LOOK_MS))
+	while (send_request(a, true) != EXIT_DONE)
+		if (!should_retry(a, begun) || !cli_look_again(a->cli, MANAGER_POLL_MS))
 			return false;
 	answer_clear(&a->answer);
 	return true;
@@ -108,9 +108,9 @@ is_allowed(struct adoption *a)
  * nodes are reporting.
  */
 static bool
-look_at_nodes(struct adoption *a, bool whole)
+fetch_previews(struct adopt_command *a, bool whole)
 {
-	json_t *name, *look;
+	json_t *name, *preview;
 	const char *node;
 	size_t i;
 	bool own;
@@ -118,32 +118,32 @@ look_at_nodes(struct adoption *a, bool whole)
 	json_array_foreach(json_object_get(a->state, "nodes"), i, name) {
 		node = json_string_value(name);
 		own = strcmp(node, a->node) == 0;
-		look = ask(a, "adopt-look", json_pack("{s:s,s:b,s:b}", "node", node,
+		preview = ask(a, "adopt-look", json_pack("{s:s,s:b,s:b}", "node", node,
 		    "whole", whole && (own || flag(a->state, "primary")),
 		    "dry_run", 1));
-		if (look == NULL && (own || a->answer.exit == ANSWER_INTERRUPTED))
+		if (preview == NULL && (own || a->answer.exit == ANSWER_INTERRUPTED))
 			return false;
-		if (look != NULL && json_object_get(a->looks, node) == NULL)
-			json_object_set(a->looks, node, look);
-		else if (look != NULL)
-			json_object_update(json_object_get(a->looks, node), look);
-		json_decref(look);
+		if (preview != NULL && json_object_get(a->previews, node) == NULL)
+			json_object_set(a->previews, node, preview);
+		else if (preview != NULL)
+			json_object_update(json_object_get(a->previews, node), preview);
+		json_decref(preview);
 	}
 	answer_clear(&a->answer);
 	return true;
 }
 
 static bool
-is_unhindered(struct adoption *a, bool dry_run)
+has_no_blockers(struct adopt_command *a, bool dry_run)
 {
-	const json_t *own = json_object_get(a->looks, a->node);
-	const char *unpaused = text_adopt_unpaused(a->looks);
+	const json_t *own = json_object_get(a->previews, a->node);
+	const char *unpaused = text_adopt_unpaused(a->previews);
 
 	if (json_number_of(own, "failed") > 0)
 		answer_set(&a->answer, EXIT_REFUSED, json_text(own, "hint"), "%s: %s",
 		    a->node, json_text(own, "first"));
 	else if (unpaused != NULL && !dry_run)
-		answer_set(&a->answer, EXIT_REFUSED, flag(json_object_get(a->looks,
+		answer_set(&a->answer, EXIT_REFUSED, flag(json_object_get(a->previews,
 		    unpaused), "runs") ? "Run \"patronictl pause --wait\" first." :
 		    "Start it there, and run \"patronictl pause --wait\".",
 		    "Patroni on %s is not paused: it would promote another node, and "
@@ -159,12 +159,12 @@ is_unhindered(struct adoption *a, bool dry_run)
  * precedence.
  */
 static bool
-take_settings(struct adoption *a, json_t *typed, bool dry_run)
+apply_settings(struct adopt_command *a, json_t *typed, bool dry_run)
 {
 	const char *name;
 	json_t *value, *done;
 
-	json_object_foreach(json_object_get(json_object_get(a->looks, a->node),
+	json_object_foreach(json_object_get(json_object_get(a->previews, a->node),
 	    "settings"), name, value) {
 		done = json_object_get(typed, name) != NULL ? json_null() : ask(a,
 		    "config-set", json_pack("{s:{s:O},s:b}", "set", name, value,
@@ -184,36 +184,36 @@ take_settings(struct adoption *a, json_t *typed, bool dry_run)
 }
 
 static bool
-await_managers(struct adoption *a)
+await_managers(struct adopt_command *a)
 {
-	char text[ERRMSG_MAX], said[ERRMSG_MAX] = "";
+	char text[ERRMSG_MAX], printed[ERRMSG_MAX] = "";
 	int64_t begun = clock_now_ms();
 
-	while (text_adopt_running(a->looks, text, sizeof(text))) {
-		if (a->cli->wait && strcmp(text, said) != 0)
+	while (text_adopt_running(a->previews, text, sizeof(text))) {
+		if (a->cli->wait && strcmp(text, printed) != 0)
 			cli_note("waiting for %s", text);
-		memcpy(said, text, sizeof(said));
-		if (!a->cli->wait || !cli_look_again(a->cli, MANAGER_LOOK_MS) ||
+		memcpy(printed, text, sizeof(printed));
+		if (!a->cli->wait || !cli_look_again(a->cli, MANAGER_POLL_MS) ||
 		    (a->cli->until_ms == 0 && clock_now_ms() - begun > MANAGER_MS)) {
 			answer_set(&a->answer, EXIT_REFUSED, "Run this again then.",
 			    "nothing is adopted before that: %s", text);
 			return false;
 		}
-		if (!look_at_nodes(a, false) && a->answer.exit != EXIT_CANNOT_TELL)
+		if (!fetch_previews(a, false) && a->answer.exit != EXIT_CANNOT_TELL)
 			return false;
 	}
-	return is_unhindered(a, false);
+	return has_no_blockers(a, false);
 }
 
 /* ---- sending the request and waiting for the result ---- */
 
 static void
-tell_end(struct adoption *a, const json_t *state)
+report_outcome(struct adopt_command *a, const json_t *state)
 {
-	bool well = flag(state, "observed") == a->undo;
+	bool succeeded = flag(state, "observed") == a->undo;
 	char hint[256] = "";
 
-	if (!well)
+	if (!succeeded)
 		snprintf(hint, sizeof(hint), "Run failoverctl status to see how it "
 		    "is; its agent's log has more.");
 	else if (a->undo && flag(state, "primary"))
@@ -223,7 +223,7 @@ tell_end(struct adoption *a, const json_t *state)
 		snprintf(hint, sizeof(hint), "Next: failoverctl adopt %s",
 		    json_text(state, "next"));
 	answer_clear(&a->answer);
-	answer_set(&a->answer, well ? EXIT_DONE : EXIT_BEGUN_FAILED, hint[0] != '\0' ?
+	answer_set(&a->answer, succeeded ? EXIT_DONE : EXIT_BEGUN_FAILED, hint[0] != '\0' ?
 	    hint : NULL, "%s", json_text(state, "outcome"));
 }
 
@@ -231,7 +231,7 @@ tell_end(struct adoption *a, const json_t *state)
  * Returns true if the requested adoption or hand-back is already in progress.
  */
 static bool
-is_under_way(const struct adoption *a, const json_t *state)
+is_in_progress(const struct adopt_command *a, const json_t *state)
 {
 	return strcmp(json_text(state, "being"), a->undo ? "given back" :
 	    "adopted") == 0;
@@ -244,13 +244,13 @@ is_under_way(const struct adoption *a, const json_t *state)
  * a->answer.
  */
 static bool
-give_order(struct adoption *a)
+send_until_committed(struct adopt_command *a)
 {
 	int64_t begun = clock_now_ms(), since = begun;
 	json_t *state;
-	bool agreed;
+	bool committed;
 
-	while (order(a, false) != EXIT_DONE) {
+	while (send_request(a, false) != EXIT_DONE) {
 		if (a->answer.exit == EXIT_BEGUN_FAILED ||
 		    a->answer.exit == EXIT_CANNOT_TELL)
 			since = clock_now_ms();
@@ -258,17 +258,17 @@ give_order(struct adoption *a)
 		 * If an answer was lost, a retry may be refused only because
 		 * the first request succeeded, so keep checking for a while.
 		 */
-		else if (since == begun ? !passes(a, since) :
-		    clock_now_ms() - since > PASSES_MS)
+		else if (since == begun ? !should_retry(a, since) :
+		    clock_now_ms() - since > RETRY_MS)
 			return false;
-		if (clock_now_ms() - begun > UNHEARD_MS ||
-		    !cli_look_again(a->cli, LOOK_MS))
+		if (clock_now_ms() - begun > NO_ANSWER_MS ||
+		    !cli_look_again(a->cli, POLL_MS))
 			return false;
 		state = ask_state(a);
-		agreed = json_number_of(state, "index") > json_number_of(a->state,
+		committed = json_number_of(state, "index") > json_number_of(a->state,
 		    "index");
 		json_decref(state);
-		if (agreed)
+		if (committed)
 			break;
 	}
 	return true;
@@ -279,21 +279,21 @@ give_order(struct adoption *a)
  * the coordinator may change during the wait.
  */
 static void
-await_end(struct adoption *a)
+await_result(struct adopt_command *a)
 {
-	int64_t heard = clock_now_ms();
+	int64_t last_answer_ms = clock_now_ms();
 	json_t *state;
 	bool over = false;
 
-	while (!over && a->cli->wait && clock_now_ms() - heard < UNHEARD_MS &&
-	    cli_look_again(a->cli, LOOK_MS)) {
+	while (!over && a->cli->wait && clock_now_ms() - last_answer_ms < NO_ANSWER_MS &&
+	    cli_look_again(a->cli, POLL_MS)) {
 		state = ask_state(a);
 		if (state != NULL)
-			heard = clock_now_ms();
+			last_answer_ms = clock_now_ms();
 		over = json_number_of(state, "index") > json_number_of(a->state,
 		    "index") && json_text(state, "being")[0] == '\0';
 		if (over)
-			tell_end(a, state);
+			report_outcome(a, state);
 		json_decref(state);
 	}
 	if (over)
@@ -305,24 +305,24 @@ await_end(struct adoption *a)
 }
 
 static bool
-prepare(struct adoption *a, json_t *settings, bool dry_run)
+prepare(struct adopt_command *a, json_t *settings, bool dry_run)
 {
 	struct cli *cli = a->cli;
 	struct tls_plan tls = { 0 };
 	char question[200];
 
-	if (!is_allowed(a) || !look_at_nodes(a, !a->undo))
+	if (!is_allowed(a) || !fetch_previews(a, !a->undo))
 		return false;
 	if (!cli->json)
-		text_adopt_preview(dry_run ? stdout : stderr, a->node, a->looks,
+		text_adopt_preview(dry_run ? stdout : stderr, a->node, a->previews,
 		    flag(a->state, "primary"), a->undo);
-	if (!a->undo && (!is_unhindered(a, dry_run) ||
+	if (!a->undo && (!has_no_blockers(a, dry_run) ||
 	    !adopt_tls_plan_observed(cli, &tls, a->node, flag(a->state, "primary"),
-	    a->looks, settings, &a->answer) || !take_settings(a, settings, true)))
+	    a->previews, settings, &a->answer) || !apply_settings(a, settings, true)))
 		return false;
 	if (dry_run) {
 		answer_set(&a->answer, EXIT_DONE, NULL, "nothing was changed");
-		json_object_set(a->answer.object, "data", a->looks);
+		json_object_set(a->answer.object, "data", a->previews);
 		return false;
 	}
 	snprintf(question, sizeof(question), "PostgreSQL on %s is restarted once to "
@@ -331,11 +331,11 @@ prepare(struct adoption *a, json_t *settings, bool dry_run)
 		return false;
 	interrupt_begin();
 	return a->undo || (adopt_tls_apply(cli, &tls, &a->answer) &&
-	    take_settings(a, settings, false) && await_managers(a));
+	    apply_settings(a, settings, false) && await_managers(a));
 }
 
 static void
-run(struct adoption *a, json_t *settings)
+run(struct adopt_command *a, json_t *settings)
 {
 	bool dry_run = cli_has(a->cli, "--dry-run");
 
@@ -346,18 +346,18 @@ run(struct adoption *a, json_t *settings)
 	    flag(a->state, "observed") == a->undo)
 		answer_set(&a->answer, EXIT_DONE, NULL, "%s is %s already", a->node,
 		    a->undo ? "only observed" : "failoverd's");
-	else if (is_under_way(a, a->state) && dry_run)
+	else if (is_in_progress(a, a->state) && dry_run)
 		answer_set(&a->answer, EXIT_DONE, NULL, "%s is being %s already",
 		    a->node, json_text(a->state, "being"));
-	else if (is_under_way(a, a->state) || (prepare(a, settings, dry_run) &&
-	    give_order(a)))
-		await_end(a);
+	else if (is_in_progress(a, a->state) || (prepare(a, settings, dry_run) &&
+	    send_until_committed(a)))
+		await_result(a);
 }
 
 static int
 cmd_adopt(struct cli *cli)
 {
-	struct adoption a = { .cli = cli, .undo = cli_has(cli, "--undo") };
+	struct adopt_command a = { .cli = cli, .undo = cli_has(cli, "--undo") };
 	char errmsg[ERRMSG_MAX];
 	json_t *settings;
 
@@ -369,10 +369,10 @@ cmd_adopt(struct cli *cli)
 	settings = argument_object(cli, "--set", errmsg);
 	if (settings == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
-	a.looks = json_object();
+	a.previews = json_object();
 	run(&a, settings);
 	json_decref(settings);
-	json_decref(a.looks);
+	json_decref(a.previews);
 	json_decref(a.state);
 	return cli_finish(cli, &a.answer);
 }
@@ -388,7 +388,7 @@ static const struct option_rule adopt_options[] = {
 	{ 0 }
 };
 
-const struct command command_adopt = {
+const struct cli_command command_adopt = {
 	.name = "adopt",
 	.run = cmd_adopt,
 	.usage = "NODE [--dry-run] [--undo]",

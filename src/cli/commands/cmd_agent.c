@@ -331,7 +331,7 @@ static const struct option_rule agent_restart_options[] = {
 	{ 0 }
 };
 
-const struct command command_agent_restart = {
+const struct cli_command command_agent_restart = {
 	.name = "agent-restart",
 	.run = cmd_agent_restart,
 	.usage = "[NODE | --rolling]",
@@ -345,7 +345,7 @@ const struct command command_agent_restart = {
 	.first = "NODE",
 };
 
-const struct command command_set = {
+const struct cli_command command_set = {
 	.name = "set",
 	.run = cmd_set,
 	.usage = "[NODE] KEY=VALUE",

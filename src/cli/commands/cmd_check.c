@@ -64,7 +64,7 @@ static const struct option_rule check_options[] = {
 	{ 0 }
 };
 
-const struct command command_check = {
+const struct cli_command command_check = {
 	.name = "check",
 	.run = cmd_check,
 	.usage = "[--nagios] [--verbose] [NODE]",

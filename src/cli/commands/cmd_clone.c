@@ -486,7 +486,7 @@ static const struct option_rule clone_standby_options[] = {
 	{ 0 }
 };
 
-const struct command command_clone_standby = {
+const struct cli_command command_clone_standby = {
 	.name = "clone-standby",
 	.run = cmd_clone_standby,
 	.usage = "[USER@]HOST[:PORT] [--name NAME] [options]",
@@ -516,7 +516,7 @@ static const struct option_rule add_witness_options[] = {
 	{ 0 }
 };
 
-const struct command command_add_witness = {
+const struct cli_command command_add_witness = {
 	.name = "add-witness",
 	.run = cmd_add_witness,
 	.usage = "[USER@]HOST[:PORT] [--name NAME] [options]",

@@ -112,7 +112,7 @@ put_options(const struct cli *cli, const struct option_rule *rule)
 static void
 put_next(struct cli *cli, const char *last)
 {
-	const struct command *command = cli->options.command;
+	const struct cli_command *command = cli->options.command;
 	const struct option_rule *rule = options_find(command, last);
 
 	if (rule != NULL && rule->argument != NULL) {
@@ -174,7 +174,7 @@ cmd_completion(struct cli *cli)
 	return EXIT_DONE;
 }
 
-const struct command command_completion = {
+const struct cli_command command_completion = {
 	.name = "completion",
 	.run = cmd_completion,
 	.usage = "bash|zsh",

@@ -209,7 +209,7 @@ static const struct option_rule config_options[] = {
 	{ 0 }
 };
 
-const struct command command_config = {
+const struct cli_command command_config = {
 	.name = "config",
 	.run = cmd_config,
 	.usage = "show|diff|set|unset|export|apply|share [ARGUMENT...]",

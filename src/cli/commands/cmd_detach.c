@@ -137,7 +137,7 @@ static const struct option_rule detach_options[] = {
 	{ 0 }
 };
 
-const struct command command_detach = {
+const struct cli_command command_detach = {
 	.name = "detach",
 	.run = cmd_detach,
 	.usage = "[--cluster-lost] [--dry-run]",

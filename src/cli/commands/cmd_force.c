@@ -51,7 +51,7 @@ static const struct option_rule force_quorum_options[] = {
 	{ 0 }
 };
 
-const struct command command_force_quorum = {
+const struct cli_command command_force_quorum = {
 	.name = "force-quorum",
 	.run = cmd_force_quorum,
 	.usage = "[--cluster NAME] [--dry-run]",

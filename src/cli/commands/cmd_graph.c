@@ -21,7 +21,7 @@ cmd_graph(struct cli *cli)
 	return EXIT_DONE;
 }
 
-const struct command command_graph = {
+const struct cli_command command_graph = {
 	.name = "graph",
 	.run = cmd_graph,
 	.usage = "",

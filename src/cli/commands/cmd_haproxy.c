@@ -256,7 +256,7 @@ add_server(struct cli *cli, const json_t *node, struct haproxy_file *file)
 }
 
 static void
-say_how_to_connect(const struct haproxy_endpoint *listen)
+print_connection_hint(const struct haproxy_endpoint *listen)
 {
 	if (is_loopback(listen->host))
 		cli_note("Run this with HAProxy on each application host. "
@@ -302,7 +302,7 @@ cmd_haproxy(struct cli *cli)
 		}
 	if (status == EXIT_DONE) {
 		haproxy_file_print(stdout, &file);
-		say_how_to_connect(&file.listen);
+		print_connection_hint(&file.listen);
 	}
 	answer_clear(&answer);
 	return status;
@@ -316,7 +316,7 @@ static const struct option_rule haproxy_options[] = {
 	{ 0 }
 };
 
-const struct command command_haproxy = {
+const struct cli_command command_haproxy = {
 	.name = "haproxy",
 	.run = cmd_haproxy,
 	.usage = "[--listen ADDRESS] [--allow NETWORK]",

@@ -352,7 +352,7 @@ static const struct option_rule hba_options[] = {
 	{ 0 }
 };
 
-const struct command command_hba = {
+const struct cli_command command_hba = {
 	.name = "hba",
 	.run = cmd_hba,
 	.usage = "list | add RULE | remove RULE|NUMBER | edit",

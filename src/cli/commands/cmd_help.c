@@ -76,7 +76,7 @@ help_overview(FILE *out)
 }
 
 void
-help_command(const struct command *command)
+help_command(const struct cli_command *command)
 {
 	printf("failoverctl %s: %s\n\nUsage: failoverctl %s%s%s\n",
 	    command->name, command->help, command->name,
@@ -106,9 +106,9 @@ find_synonym(const char *name)
 
 	for (i = 0; cli_command(i) != NULL; i++)
 		for (word = cli_command(i)->synonyms;
-		    word != NULL && word->theirs != NULL; word++)
-			if (typed_is(name, word->theirs))
-				return word->ours;
+		    word != NULL && word->patronictl != NULL; word++)
+			if (typed_is(name, word->patronictl))
+				return word->failoverctl;
 	return NULL;
 }
 
@@ -143,7 +143,7 @@ static int
 cmd_help(struct cli *cli)
 {
 	const char *name = cli_argument(cli, 1);
-	const struct command *command;
+	const struct cli_command *command;
 
 	if (name == NULL) {
 		help_overview(stdout);
@@ -156,7 +156,7 @@ cmd_help(struct cli *cli)
 	return EXIT_DONE;
 }
 
-const struct command command_help = {
+const struct cli_command command_help = {
 	.name = "help",
 	.run = cmd_help,
 	.usage = "[COMMAND]",

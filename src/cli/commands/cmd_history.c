@@ -45,7 +45,7 @@ cmd_history(struct cli *cli)
 	return EXIT_DONE;
 }
 
-const struct command command_history = {
+const struct cli_command command_history = {
 	.name = "history",
 	.run = cmd_history,
 	.usage = "[EPOCH]",

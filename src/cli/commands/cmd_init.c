@@ -759,7 +759,7 @@ static const struct option_rule init_options[] = {
 	{ 0 }
 };
 
-const struct command command_init = {
+const struct cli_command command_init = {
 	.name = "init",
 	.run = cmd_init,
 	.usage = "--cluster NAME --node NAME --advertise HOST [options]",

@@ -298,7 +298,7 @@ static const struct option_rule invite_options[] = {
 	{ 0 }
 };
 
-const struct command command_invite = {
+const struct cli_command command_invite = {
 	.name = "invite",
 	.run = cmd_invite,
 	.usage = "[NAME] [--witness]",
@@ -318,7 +318,7 @@ static const struct option_rule pause_options[] = {
 	{ 0 }
 };
 
-const struct command command_pause = {
+const struct cli_command command_pause = {
 	.name = "pause",
 	.run = cmd_pause,
 	.usage = "[--for TIME]",
@@ -328,7 +328,7 @@ const struct command command_pause = {
 	.options = pause_options,
 };
 
-const struct command command_resume = {
+const struct cli_command command_resume = {
 	.name = "resume",
 	.run = cmd_pause,
 	.usage = "",
@@ -344,7 +344,7 @@ static const struct option_rule maintenance_options[] = {
 	{ 0 }
 };
 
-const struct command command_maintenance = {
+const struct cli_command command_maintenance = {
 	.name = "maintenance",
 	.run = cmd_maintenance,
 	.usage = "NODE on|off [--for TIME]",
@@ -370,7 +370,7 @@ static const struct option_rule restart_options[] = {
 	{ 0 }
 };
 
-const struct command command_restart = {
+const struct cli_command command_restart = {
 	.name = "restart",
 	.run = cmd_restart,
 	.usage = "NODE | --rolling [--pending]",
@@ -387,7 +387,7 @@ const struct command command_restart = {
 	.first = "NODE",
 };
 
-const struct command command_remove = {
+const struct cli_command command_remove = {
 	.name = "remove",
 	.run = cmd_remove,
 	.usage = "NODE",
@@ -407,7 +407,7 @@ static const struct option_rule rotate_options[] = {
 	{ 0 }
 };
 
-const struct command command_rotate = {
+const struct cli_command command_rotate = {
 	.name = "rotate",
 	.run = cmd_rotate,
 	.usage = "certificate|ca|replication-password|ssh-key [NODE]",

@@ -87,7 +87,7 @@ static const struct option_rule promote_options[] = {
 	{ 0 }
 };
 
-const struct command command_promote = {
+const struct cli_command command_promote = {
 	.name = "promote",
 	.run = cmd_promote,
 	.usage = "[NODE] [options]",
@@ -109,7 +109,7 @@ static const struct option_rule switchover_options[] = {
 	{ 0 }
 };
 
-const struct command command_switchover = {
+const struct cli_command command_switchover = {
 	.name = "switchover",
 	.run = cmd_promote,
 	.usage = "[NODE] [options]",
@@ -129,7 +129,7 @@ static const struct option_rule failover_options[] = {
 	{ 0 }
 };
 
-const struct command command_failover = {
+const struct cli_command command_failover = {
 	.name = "failover",
 	.run = cmd_promote,
 	.usage = "[NODE] [options]",

@@ -50,7 +50,7 @@ static const struct option_rule rejoin_options[] = {
 	{ 0 }
 };
 
-const struct command command_rejoin = {
+const struct cli_command command_rejoin = {
 	.name = "rejoin",
 	.run = cmd_rejoin,
 	.usage = "NODE [--dry-run]",
@@ -65,7 +65,7 @@ const struct command command_rejoin = {
 	.first = "NODE",
 };
 
-const struct command command_reclone = {
+const struct cli_command command_reclone = {
 	.name = "reclone",
 	.run = cmd_reclone,
 	.usage = "NODE",

@@ -122,7 +122,7 @@ cmd_reload(struct cli *cli)
 	return cli_finish(cli, &answer);
 }
 
-const struct command command_reload = {
+const struct cli_command command_reload = {
 	.name = "reload",
 	.run = cmd_reload,
 	.usage = "[NODE]",

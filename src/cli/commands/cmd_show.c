@@ -147,7 +147,7 @@ cmd_jobs(struct cli *cli)
 	return EXIT_DONE;
 }
 
-const struct command command_explain = {
+const struct cli_command command_explain = {
 	.name = "explain",
 	.run = cmd_explain,
 	.usage = "[NODE]",
@@ -163,7 +163,7 @@ static const struct option_rule events_options[] = {
 	{ 0 }
 };
 
-const struct command command_events = {
+const struct cli_command command_events = {
 	.name = "events",
 	.run = cmd_events,
 	.usage = "[--after ID] [--follow]",
@@ -178,7 +178,7 @@ static const struct option_rule jobs_options[] = {
 	{ 0 }
 };
 
-const struct command command_jobs = {
+const struct cli_command command_jobs = {
 	.name = "jobs",
 	.run = cmd_jobs,
 	.usage = "[--cancel JOB]",

@@ -190,7 +190,7 @@ static const struct option_rule status_options[] = {
 	{ 0 }
 };
 
-const struct command command_status = {
+const struct cli_command command_status = {
 	.name = "status",
 	.run = cmd_status,
 	.usage = "[--watch] [--verbose]",

@@ -345,7 +345,7 @@ static const struct option_rule support_bundle_options[] = {
 	{ 0 }
 };
 
-const struct command command_support_bundle = {
+const struct cli_command command_support_bundle = {
 	.name = "support-bundle",
 	.run = cmd_support_bundle,
 	.usage = "[--output FILE]",

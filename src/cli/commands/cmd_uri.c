@@ -225,7 +225,7 @@ static const struct option_rule uri_options[] = {
 	{ 0 }
 };
 
-const struct command command_uri = {
+const struct cli_command command_uri = {
 	.name = "uri",
 	.run = cmd_uri,
 	.usage = "[--for DRIVER] [--dbname NAME] [OPTION]...",

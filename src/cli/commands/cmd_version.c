@@ -46,7 +46,7 @@ cmd_version(struct cli *cli)
 	return EXIT_DONE;
 }
 
-const struct command command_version = {
+const struct cli_command command_version = {
 	.name = "version",
 	.run = cmd_version,
 	.usage = "",

@@ -258,7 +258,7 @@ document_from_files(struct config_change *change)
  * copy.
  */
 static int
-read_agreed(struct config_change *change)
+read_committed_document(struct config_change *change)
 {
 	const json_t *id = json_object_get(change->state, "id"), *member;
 	bool all_asked = true;
@@ -305,7 +305,7 @@ config_open(struct config_change *change, struct cli *cli, bool with_rules)
 	json_array_foreach(json_object_get(change->state, "nodes"), i, member)
 		if (read_facts(change, member, with_rules) != 0)
 			return -1;
-	if (read_agreed(change) != 0)
+	if (read_committed_document(change) != 0)
 		return -1;
 	if (change->next == NULL)
 		change->next = document_from_files(change);

@@ -109,7 +109,7 @@ int	config_finish(struct config_change *change, int result);
  * Commits change->next without waiting for the agents, which install the new
  * document on their own.
  */
-int	config_agree(struct config_change *change);
+int	config_commit_document(struct config_change *change);
 
 /* ---- config_tls.c ---- */
 /*

@@ -143,7 +143,7 @@ commit(struct config_change *change, json_t *args)
 }
 
 int
-config_agree(struct config_change *change)
+config_commit_document(struct config_change *change)
 {
 	json_t *args = json_pack("{s:o,s:O,s:b}", "events",
 	    config_record_changes(change), "holders", change->holders, "dry_run",
@@ -169,7 +169,7 @@ config_agree(struct config_change *change)
 /* ---- after the commit ---- */
 
 static bool
-is_our_file(const char *path)
+is_managed_file(const char *path)
 {
 	const char *name = strrchr(path, '/');
 
@@ -193,7 +193,7 @@ note_outcome(struct config_change *change, json_t *one, const char *node,
 		return;
 	if (json_is_true(json_object_get(parameter, "pending")))
 		json_object_set_new(one, "needs_restart", json_true());
-	else if (!is_set || is_our_file(json_text(parameter, "file")))
+	else if (!is_set || is_managed_file(json_text(parameter, "file")))
 		json_array_append_new(json_object_get(one, "in_force"),
 		    json_string(node));
 	else if (!json_is_true(json_object_get(one, "needs_restart")))
@@ -203,7 +203,7 @@ note_outcome(struct config_change *change, json_t *one, const char *node,
 }
 
 static int
-look_at_parameters(struct config_change *change, const char *node)
+verify_parameters(struct config_change *change, const char *node)
 {
 	json_t *names = json_object(), *found, *one;
 	size_t i;
@@ -229,7 +229,7 @@ look_at_parameters(struct config_change *change, const char *node)
  * a rules file that was edited by hand after the change was validated.
  */
 static int
-look_at_rules(struct config_change *change, const char *node)
+verify_rules(struct config_change *change, const char *node)
 {
 	json_t *digests = json_object_get(change->holders, node), *facts, *digest;
 	const char *file;
@@ -267,8 +267,8 @@ await_node(struct config_change *change, const char *node, json_t *in_force)
 	if (runs && config_ask(change, node, "config-install", json_pack(
 	    "{s:I}", "version", json_number_of(change->next, "version"))) == 0 &&
 	    config_ask(change, node, "reload", json_object()) == 0 &&
-	    look_at_rules(change, node) == 0 &&
-	    look_at_parameters(change, node) == 0)
+	    verify_rules(change, node) == 0 &&
+	    verify_parameters(change, node) == 0)
 		return json_array_append_new(in_force, json_string(node));
 	if (runs && change->answer.exit == EXIT_BEGUN_FAILED) {
 		config_note(change, "WARNING: the change is not in force on %s: "
@@ -333,7 +333,7 @@ config_finish(struct config_change *change, int result)
 	int status = EXIT_DONE;
 
 	if (result != 0 || check_own(change) != 0 ||
-	    (changed && config_agree(change) != 0)) {
+	    (changed && config_commit_document(change) != 0)) {
 		status = cli_finish(change->cli, &change->answer);
 		config_close(change);
 		return status;

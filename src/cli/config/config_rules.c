@@ -363,7 +363,7 @@ config_share_restored(struct cli *cli)
 		}
 		free(list);
 	}
-	if (shares && config_agree(&change) != 0)
+	if (shares && config_commit_document(&change) != 0)
 		cli_note("WARNING: could not share the rules of pg_hba.conf, so make "
 		    "a change with \"failoverctl hba\" before you clone a standby: "
 		    "%s", answer_text(&change.answer));

@@ -33,7 +33,7 @@ choose_own(json_t *data, json_t *names, bool changed_only)
 
 /* Appends a row for each PostgreSQL parameter in the configuration document. */
 static void
-list_agreed(const json_t *document, json_t *rows)
+list_committed(const json_t *document, json_t *rows)
 {
 	const char *scope, *name;
 	json_t *values, *value;
@@ -115,7 +115,7 @@ print_all(const struct cli *cli, const json_t *data)
  * asked, so that the command works without a coordinator.
  */
 static void
-add_agreed(struct cli *cli, json_t *data, json_t *rows)
+add_committed(struct cli *cli, json_t *data, json_t *rows)
 {
 	const json_t *id = json_object_get(data, "configuration");
 	struct config_change change = { .cli = cli };
@@ -124,7 +124,7 @@ add_agreed(struct cli *cli, json_t *data, json_t *rows)
 	if (change.next == NULL && json_number_of(id, "version") > 0)
 		cli_note("WARNING: this node lacks the cluster's PostgreSQL "
 		    "configuration; ask another node.");
-	list_agreed(change.next, rows);
+	list_committed(change.next, rows);
 	config_close(&change);
 }
 
@@ -170,7 +170,7 @@ config_show(struct cli *cli, bool changed_only)
 	json_object_set(data, "parameters", rows);
 	choose_own(data, names, changed_only);
 	if (i == 2)
-		add_agreed(cli, data, rows);
+		add_committed(cli, data, rows);
 	else if (json_object_size(names) > 0)
 		add_named(cli, names, rows, &answer);
 	json_decref(names);
