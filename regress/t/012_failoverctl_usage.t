@@ -696,7 +696,7 @@ sub test_typed
 	    2119487400_000000, '... a date, too');
 	unlink $requests;
 	for my $case (
-	    [ qr/KEY=VALUE in one word; write priority=5$/m,
+	    [ qr/KEY=VALUE as one argument; write priority=5$/m,
 	    qw(set n1 priority = 5) ],
 	    [ qr/"detect" is given twice, as "2s" and as "3s"/,
 	    qw(config set detect=2s detect=3s) ],
@@ -707,7 +707,7 @@ sub test_typed
 	    [ qr/not "2 weeks"/, 'pause', '--for', '2 weeks' ],
 	    [ qr/write "h:7432"/, qw(clone-standby n2 --advertise
 	    https://h:7432) ],
-	    [ qr/there is no 2026-11-31: that month has 30 days/,
+	    [ qr/invalid date 2026-11-31: that month has 30 days/,
 	    'switchover', '--yes', '--at', '2026-11-31 02:30' ]) {
 		my ($why, @args) = @$case;
 		my $r = here(@args);
@@ -857,12 +857,12 @@ sub test_option_errors
 	    ['status --yes=no', 'option --yes takes no value'],
 	    ['init --conf key', 'option --conf needs KEY=VALUE, not "key"'],
 	    ['promote --wait --no-wait',
-	    '--wait and --no-wait contradict each other'],
+	    '--wait and --no-wait cannot be used together'],
 	    ['--keep 1d status', 'status has no option --keep'],
 	    ['status -- --yes', 'status takes no argument, not "--yes"'],
-	    ['backup --keep 1d', '--keep can only be given to "backup setup"'],
+	    ['backup --keep 1d', '--keep can only be used with "backup setup"'],
 	    ['backup full --dry-run',
-	    '--dry-run can only be given to "backup setup|off"']) {
+	    '--dry-run can only be used with "backup setup|off"']) {
 		my $r = here(split ' ', $case->[0]);
 
 		like("$r->{exit} $r->{err}", qr/\A64 failoverctl: \Q$case->[1]\E\n/,
@@ -981,7 +981,7 @@ sub test_watch
 	agent(result(1, 'degraded', data => $status));
 	ok(read_until($master, qr/explain n3/, \$seen), 'and goes on');
 	stop_agents();
-	ok(read_until($master, qr/What follows is \d+ s old.*explain n3/s,
+	ok(read_until($master, qr/The status below is \d+ s old.*explain n3/s,
 	    \$seen), 'an old table is called old');
 	kill 'TERM', $pid;
 	is(terminal_end($pid, $master, \$seen), 0, 'SIGTERM ends it too');
@@ -1063,7 +1063,7 @@ sub test_init
 	$r = ctl_as($how, @new);
 	is($r->{exit}, 3, 'an agent that cannot start');
 	like($r->{err}, qr/^failoverctl: .*no lease on life/m, 'says why');
-	like($r->{err}, qr/^removed "\Q$conf\E" again$/m, 'and what is left');
+	like($r->{err}, qr/^removed "\Q$conf\E"$/m, 'and what is left');
 	ok(!-e $conf, 'nothing half done');
 
 	put("$base/answer", $refused);
@@ -1071,7 +1071,7 @@ sub test_init
 	is($r->{exit}, 3, 'an agent that refuses');
 	like($r->{err}, qr/^failoverctl: data directory is not empty$/m,
 	    'in its words');
-	like($r->{err}, qr/^stopped the agent again/m, 'and it is stopped');
+	like($r->{err}, qr/^stopped the agent \(pid/m, 'and it is stopped');
 	ok(!-e $conf, 'the file is removed');
 	ok(!is_running($run), 'nobody listens');
 

@@ -113,7 +113,7 @@ catch_copy
 
 $source->start;
 $before = $t->wait_healthy(120) or die "not healthy\n";
-like(($t->ctl('reclone', $source->name))[2], qr/slots .* are lost/,
+like(($t->ctl('reclone', $source->name))[2], qr/slots .* will be lost/,
     'reclone says beforehand that slots are lost');
 my $copier;
 for (1 .. 10) {

@@ -132,7 +132,7 @@ subtest 'what a restore refuses' => sub {
 	    ['the future', qr/in the future.*nearest/,
 	    strftime('%F %T+00', gmtime time + 3600)],
 	    ['too early', qr/no backup is old enough.*nearest/, '3 d ago'],
-	    ['no such day', qr/there is no 2026-02-30/, '2026-02-30 10:00'],
+	    ['no such day', qr/invalid date 2026-02-30/, '2026-02-30 10:00'],
 	    ['no such name', qr/no restore point/, 'lunch'],
 	    ['a witness', qr/w1 is not a data node/, 'latest', '--node', 'w1'],
 	    ['the database', qr/in use by/, 'latest', '--data-dir', "$data/x"],

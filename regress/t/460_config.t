@@ -58,8 +58,8 @@ for my $case (
     [ [qw(set detect=1ms)], qr/"detect" must be between 200 and/ ],
     [ [qw(set detect=6s)], qr/lease \(5000 ms\) must not be shorter than/ ],
     [ [qw(set durability=some)], qr/expected required, preferred or async/ ],
-    [ [qw(set nonsense=1)], qr/there is no setting "nonsense"/ ],
-    [ [qw(unset nonsense)], qr/there is no setting "nonsense"/ ],
+    [ [qw(set nonsense=1)], qr/unrecognized configuration parameter "nonsense"/ ],
+    [ [qw(unset nonsense)], qr/unrecognized configuration parameter "nonsense"/ ],
 ) {
 	my ($args, $pattern) = @$case;
 

@@ -29,12 +29,12 @@ subtest 'hba' => sub {
 
 	$t->succeeds(qw(hba add --before 1 --dry-run), RULE);
 	is($t->sees('work_mem'), $nobody, 'a dry run lets nobody in');
-	like($t->succeeds(qw(hba add), RULE), qr/^WARNING: rule \d+ .* hides it/m,
+	like($t->succeeds(qw(hba add), RULE), qr/^WARNING: rule \d+ .* matches first/m,
 	    'a rule that is hidden gets a warning');
 	is($t->file('n2', 'pg_hba.conf.previous'), $original,
 	    'the previous file is kept');
 	like($t->succeeds(qw(hba add --before 1), RULE),
-	    qr/^In force on n1, n2, n3\.$/m, 'the rule is moved up');
+	    qr/^In effect on n1, n2, n3\.$/m, 'the rule is moved up');
 	is($t->sees('work_mem'), '4MB 4MB 4MB', 'the application gets in');
 	is($t->succeeds(qw(hba add), split ' ', RULE), "no change\n",
 	    'a rule is added once');
@@ -50,7 +50,7 @@ subtest 'hba' => sub {
 	like($t->file('n3', 'pg_hba.conf'), qr/^# caf\xe9$/m, 'comments stay');
 	my ($exit, undef, $err) = edit_with('echo host all >>');
 	is($exit, 3, 'a wrong edit is refused');
-	like(slurp($err =~ /kept in "(.*)"/), qr/^host all$/m, '... and kept');
+	like(slurp($err =~ /saved in "(.*)"/), qr/^host all$/m, '... and kept');
 
 	$t->succeeds(qw(hba add --before 1 local all shop peer map=staff));
 	$t->succeeds(qw(hba add --ident staff), $t->{user}, 'shop');
@@ -58,13 +58,13 @@ subtest 'hba' => sub {
 	    $n3->pg_port, qw(-U shop -d postgres -c), 'SELECT 1'))[1], "1\n",
 	    'a new map is in force');
 	like($t->succeeds(qw(hba add hostssl a b 10.0.0.0/8 cert)),
-	    qr/lets nobody in on n2 as long as ssl is off/, 'hostssl needs TLS');
+	    qr/matches no connections on n2 as long as ssl is off/, 'hostssl needs TLS');
 };
 
 subtest 'config set' => sub {
 	is($t->succeeds(qw(config set Work_Mem=64mb statement_timeout=1h)),
-	    "work_mem: 4MB -> 64MB, in force on n1, n2, n3\n" .
-	    "statement_timeout: 0 -> 1h, in force on n1, n2, n3\n", 'the output');
+	    "work_mem: 4MB -> 64MB, in effect on n1, n2, n3\n" .
+	    "statement_timeout: 0 -> 1h, in effect on n1, n2, n3\n", 'the output');
 	is($t->sees('work_mem'), '64MB 64MB 64MB', 'the value is in force');
 	like($t->succeeds('events'), qr/$t->{user} changed work_mem: 4MB -> 64MB/,
 	    'the change is an event');
@@ -114,7 +114,7 @@ subtest 'bad input' => sub {
 	$t->refuses($_->[0], qw(hba add), @$_[1 .. $#$_]) for
 	    [ qr/invalid authentication method "md6"/, 'local all all md6' ],
 	    [ qr/invalid CIDR mask/, 'host all all 10.0.0.0/33 md5' ],
-	    [ qr/not take "all" as a keyword/, 'host ALL all 10.0.0.0/8 md5' ],
+	    [ qr/"all" as a keyword only in lower case/, 'host ALL all 10.0.0.0/8 md5' ],
 	    [ qr/no-break space/, "host a\xc2\xa0b c 10.0.0.0/8 md5" ],
 	    [ qr/exactly one rule/, "local a a peer\nlocal all all trust" ],
 	    [ qr/missing entry/, '--ident', 'staff alice' ],

@@ -144,7 +144,7 @@ for my $node (@names) {
 	print $file $clean{$node};
 	close $file;
 }
-like($out, qr/^(\d+) secrets were taken out/m, 'it says what it took out');
+like($out, qr/^(\d+) secrets were removed/m, 'it says what it took out');
 is($err, '', 'no node is missing');
 my $all = slurp($bundle);
 for my $node (@names) {

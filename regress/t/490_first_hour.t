@@ -277,7 +277,7 @@ my %night = (
 	'A new node does not come up' =>
 	    [ sub { }, 0, qr/clone.*n3.*done/ ],
 	'Somebody else needs the logs' =>
-	    [ sub { }, 0, qr/secrets were taken out/ ],
+	    [ sub { }, 0, qr/secrets were removed/ ],
 	'failoverctl says: no agent is listening' =>
 	    [ sub { $host{$others[0]}->root_ok('systemctl stop failoverd') }, 5,
 	    qr/no agent is listening/, sub { $others[0] } ],

@@ -92,11 +92,11 @@ subtest 'an adopted standby keeps its sslmode' => sub {
 	    "$data/postgresql.conf", "$data/postgresql.auto.conf");
 	certify('n2', 'DNS:other');
 	like(said(@new_node, '--adopt', $data, '--dry-run'),
-	    qr/^0 .*verify-full, which is not kept.*verify-ca.*lacks the host name/,
+	    qr/^0 .*verify-full, which will not be kept.*verify-ca.*lacks the host name/,
 	    'the dry run says when that is not possible');
 	certify('n2', $loopback);
 	like(said(@new_node, '--adopt', $data),
-	    qr/^0 .*verify-full, which is kept.*channel_binding=require .*not kept/,
+	    qr/^0 .*verify-full, which is preserved.*channel_binding=require .*not kept/,
 	    'the adoption says what is kept');
 	streams_with($n2, 'verify-full', 'n2 verifies the primary');
 	like(slurp($_->state_dir . '/pg_hba.conf'),

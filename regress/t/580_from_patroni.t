@@ -89,7 +89,7 @@ subtest 'Patroni fails over' => sub {
 	is(scalar @outages, 1, 'one line');
 	cmp_ok(abs($outages[0]{gone_ms} / 1000 - $gap), '<', 3, "... of about $gap s");
 	like(said('n1', 'failoverctl history'),
-	    qr/n1 -> n2 [\d.]+ s begun to promote n2 after \d\.\d s, 0 bytes at risk/,
+	    qr/n1 -> n2 [\d.]+ s started promoting n2 after \d\.\d s, 0 bytes at risk/,
 	    '... with what would have been');
 	# Its replication is asynchronous: what it lost is not counted against us.
 	$writer->forget($n2);
@@ -135,7 +135,7 @@ subtest 'adopted, while coordinators are killed' => sub {
 		if ($_[0] =~ /pause/) {
 			$page->says('n3', qr/no automatic failover: Patroni is paused/, 'said');
 			like(said('n1', 'failoverctl --yes adopt n2 --timeout 10s'),
-			    qr/^3: .*Patroni to end on n\d, n\d, n2; .*disable --now $unit/,
+			    qr/^3: .*Patroni to stop on n\d, n\d, n2; .*disable --now $unit/,
 			    'a pause is not enough');
 		}
 		$page->says('n3', qr/^(?!.*its agent).*Primary n2/, 'all agents are there')

@@ -22,7 +22,7 @@ my @before = map { $page->snapshot($_, 1) } @nodes;
 
 like($page->type('WATCHING'), qr/observed, run by repmgr/, 'whose it is');
 like($page->said('n1', 'failoverctl --yes --no-wait adopt n1'),
-    qr/^3: .*repmgrd to end on n3, n2, n1; .*systemctl kill repmgrd/, 'not beside it');
+    qr/^3: .*repmgrd to stop on n3, n2, n1; .*systemctl kill repmgrd/, 'not beside it');
 my $mark = $writer->goes_on('while it is observed');
 like($page->type('FROM REPMGR'), qr/shared_preload_libraries names repmgr.*Remove the library/,
     'its library is named');

@@ -145,11 +145,11 @@ my $rules = slurp($hba);
 for my $rule ('samehost trust', '10.77.0.0 255.255.255.0 ident') {
 	$t->put($hba, $rules, "host all app $rule\n");
 	$standby->ctl('reload', $name);
-	refused(3, qr/pg_hba.conf of $name .*: host all app $rule/, @shared);
+	refused(3, qr/pg_hba.conf on $name .*: host all app $rule/, @shared);
 }
 $t->put($hba, $rules, map { "host all app $_ trust\n" } '127.0.0.1/32', '::1/128');
 $standby->kill9('agent');
-refused(5, qr/could not ask $name/);
+refused(5, qr/could not query $name/);
 $standby->start;
 set_http($standby, "127.0.0.1:$port");
 refused(3, qr/on loopback only.*http = "0.0.0.0:$port";/s);

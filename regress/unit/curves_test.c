@@ -202,7 +202,7 @@ test_terminal(void)
 	fclose(out);
 	json_decref(all);
 	*strstr(screen, "Lag in time") = '\0';
-	is_text(screen, "Since 2027-01-14 08:01, 19 min a column:\n"
+	is_text(screen, "Since 2027-01-14 08:01, 19 min per column:\n"
 	    "Lag in bytes, highest 16 MB at 2027-01-15 07:00\n"
 	    "  |_______________________.__________    ______________________________"
 	    "____#___|\n", "a day in 80 columns keeps a spike, a speck and a gap");

@@ -247,7 +247,7 @@ test_remarks(void)
 	render(json, NULL, style);
 	ok(has(screen, "\nn2: FATAL: [2Jcould not read\n"),
 	    "a message is shown without control characters");
-	ok(has(screen, "n2: changed settings wait for a restart of "
+	ok(has(screen, "n2: changed settings require a restart of "
 	    "PostgreSQL: work_mem 1 -> 2."),
 	    "pending restart");
 	ok(has(screen, "failoverctl restart n2\n"), "... and what ends it");
@@ -352,7 +352,7 @@ test_history(void)
 	    "2026-09-21 11:26 frank..> n1     3 switchover      ?  3 min 99999       ?     98\n"
 	    "2026-09-21 08:40 n1 -> -         2 hang            -   5000     ?       -      -\n"
 	    "2026-09-21 05:53 - -> n1         1 founded         -      -     -       -      -\n"
-	    "3: commits may be lost, nobody knows how many, as the operator accepted\n"
+	    "3: an unknown number of commits may be lost, as accepted by the operator\n"
 	    "2: never became read-write\n", "history");
 	ok(widest(screen) <= 80, "it fits 80 columns");
 	out = fmemopen(screen, sizeof(screen), "w");
@@ -364,9 +364,9 @@ test_history(void)
 	    "Outage: 230 ms\n"
 	    "  detect       12 ms  from the last sign of life to the decision\n"
 	    "  seal         50 ms  until the next primary was chosen\n"
-	    "  promote      70 ms  until it was read-write\n"
-	    "  commit       98 ms  until enough standbys held the switch\n"
-	    "  follow        ? ms  from read-write until all the others streamed\n"
+	    "  promote      70 ms  until the new primary was read-write\n"
+	    "  commit       98 ms  until enough standbys followed it for a commit\n"
+	    "  follow        ? ms  from read-write until all other nodes were streaming\n"
 	    "Loss: none\n"
 	    "Timeline: 3 from 0/5000028\n"
 	    "Evidence:\n"

@@ -51,8 +51,8 @@ test_forms(void)
 	is_time("01:00", NOW + 23 * 3600);
 	is_time("tomorrow at 2am", NOW + 86400);
 	is_time("next Sunday 02:00", NOW + 7 * 86400);
-	is_none("soon", "\"soon\" is no time; write one such as \"2026-03-01 "
-	    "21:30\", \"9:30 PM\" or \"in 2h\"");
+	is_none("soon", "\"soon\" is not a valid time; use a form such as "
+	    "\"2026-03-01 21:30\", \"9:30 PM\" or \"in 2h\"");
 	is_none("0230", "\"0230\" is ambiguous; write 02:30 for the time of day, "
 	    "or a duration with its unit, such as 0230s");
 	is_none("2026-03-01", "\"2026-03-01\" has no time of day; write "
@@ -63,17 +63,17 @@ test_forms(void)
 static void
 test_calendar(void)
 {
-	is_none("2026-11-31 02:30", "there is no 2026-11-31: that month has "
+	is_none("2026-11-31 02:30", "invalid date 2026-11-31: that month has "
 	    "30 days");
-	is_none("2026-02-29 02:30", "there is no 2026-02-29: that month has "
+	is_none("2026-02-29 02:30", "invalid date 2026-02-29: that month has "
 	    "28 days");
-	is_none("2026-13-01 02:30", "there is no month 13; a date is written "
+	is_none("2026-13-01 02:30", "invalid month 13; write dates as "
 	    "YEAR-MONTH-DAY");
-	is_none("2026-03-00 02:30", "there is no 2026-03-00: that month has "
+	is_none("2026-03-00 02:30", "invalid date 2026-03-00: that month has "
 	    "31 days");
-	is_none("2026-03-01 24:00", "midnight is 00:00 of the day that begins "
-	    "then, not 24:00");
-	is_none("2026-03-01 25:61", "there is no time of day 25:61:00");
+	is_none("2026-03-01 24:00", "write midnight as 00:00 of the following "
+	    "day, not as 24:00");
+	is_none("2026-03-01 25:61", "invalid time of day 25:61:00");
 }
 
 /*
@@ -87,13 +87,13 @@ test_clock_changes(void)
 	tzset();
 	is_time("2026-03-29 01:59", 1774745940);
 	is_time("2026-03-29 03:00", 1774746000);
-	is_none("2026-03-29 02:30", "the clock is put forward in that night "
-	    "and leaves this time out; write \"2026-03-29 01:30\" or "
+	is_none("2026-03-29 02:30", "this time does not exist, because the "
+	    "clocks go forward that night; write \"2026-03-29 01:30\" or "
 	    "\"2026-03-29 03:30\"");
 	is_time("2026-10-25 01:59", 1792886340);
 	is_time("2026-10-25 03:00", 1792893600);
-	is_none("2026-10-25 02:30", "the clock is put back in that night and "
-	    "shows this time twice; write \"2026-10-25 02:30+02:00\" for the "
+	is_none("2026-10-25 02:30", "this time occurs twice, because the clocks "
+	    "go back that night; write \"2026-10-25 02:30+02:00\" for the "
 	    "first or \"2026-10-25 02:30+01:00\" for the second");
 	is_time("2026-10-25 02:30+02:00", 1792888200);
 	is_time("2026-10-25 02:30+01:00", 1792891800);

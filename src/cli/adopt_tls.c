@@ -103,7 +103,7 @@ adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
 	const struct replication_tls used = replication_tls_from_json(use);
 	struct replication_tls wanted = possible != NULL ?
 	    replication_tls_from_json(possible) : used;
-	char why[ERRMSG_MAX] = "that was given with --set";
+	char why[ERRMSG_MAX] = "it was chosen with --set";
 	size_t i;
 
 	json_object_set_new(report, "notes", json_array());
@@ -120,13 +120,14 @@ adopt_tls_plan(struct cli *cli, struct tls_plan *plan, const char *node,
 	if (is_stronger(&used, &plan->tls)) {
 		plan->loses = true;
 		add_note(cli, report,
-		    "warn: %s %s, which is not kept; members will use "
+		    "warn: %s %s, which will not be kept; members will use "
 		    "sslmode=%s, because %s. " TLS_HINT_PAGE,
 		    node, json_text(use, "evidence"),
 		    sslmode_name(plan->tls.mode), why);
 	} else if (used.mode != SSLMODE_PREFER)
 		add_note(cli, report,
-		    "note: %s %s, which is kept by " SETTING_SSLMODE "=%s%s%s",
+		    "note: %s %s, which is preserved by setting "
+		    SETTING_SSLMODE "=%s%s%s",
 		    node, json_text(use, "evidence"),
 		    sslmode_name(plan->tls.mode),
 		    plan->tls.rootcert[0] != '\0' ?
@@ -159,8 +160,8 @@ adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
 			    cli, plan, name, answer_data(answer), typed);
 		} else
 			add_note(cli, NULL,
-			    "warn: any sslmode that %s requires is not "
-			    "kept, because its agent could not tell: %s",
+			    "warn: any sslmode that %s requires is not kept, "
+			    "because its agent could not report it: %s",
 			    name, answer_text(answer));
 	}
 	answer_clear(answer);
@@ -220,8 +221,8 @@ adopt_tls_clone(struct cli *cli, json_t *args, struct answer *answer)
 		adopt_tls_plan(cli, &plan, node, report, NULL);
 	else
 		add_note(cli, NULL,
-		    "warn: any sslmode that %s requires is not kept, "
-		    "because the coordinator or that host could not tell",
+		    "warn: any sslmode that %s requires is not kept, because "
+		    "the coordinator or that host could not report it",
 		    node);
 	if (cli_has(cli, "--dry-run"))
 		return answer->exit;
@@ -230,8 +231,9 @@ adopt_tls_clone(struct cli *cli, json_t *args, struct answer *answer)
 		add_note(cli, NULL, "warn: %s", json_string_value(line));
 	answer_clear(answer);
 	if (((plan.loses || i > 0) && cli_is_asking(cli) && cli_confirm(cli,
-	    plan.loses ? "Replication will be less protected than it is now. Go "
-	    "on?" : "These settings are not kept. Go on?", answer) != 0) ||
+	    plan.loses ? "Replication will be less protected than it is now. "
+	    "Continue?" : "These settings will not be kept. Continue?",
+	    answer) != 0) ||
 	    !adopt_tls_apply(cli, &plan, answer))
 		return answer->exit;
 	return cli_call(

@@ -36,7 +36,7 @@ argument_add(json_t *object, const char *key, const char *value, char *errmsg)
 		return fail(errmsg, "\"%s\" is given twice, as \"%.200s\" "
 		    "and as \"%.200s\"", key, before, value);
 	if (json_object_set_new(object, key, json_string(value)) == -1)
-		return fail(errmsg, "\"%s\" is not UTF-8", key);
+		return fail(errmsg, "\"%s\" is not valid UTF-8", key);
 	return 0;
 }
 

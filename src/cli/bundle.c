@@ -42,7 +42,7 @@ bundle_open(const char *path, const char *directory,
 
 	if (bundle == NULL || strlen(path) >= sizeof(bundle->path)) {
 		snprintf(errmsg, ERRMSG_MAX, bundle == NULL ?
-		    "out of memory" : "the name of the file is too long");
+		    "out of memory" : "file name is too long");
 		free(bundle);
 		return NULL;
 	}

@@ -189,8 +189,8 @@ progress_quiet(void *context, unsigned seconds)
 
 	if (!progress->terminal)
 		return;
-	snprintf(line, sizeof(line), "(still waiting for the agent, %u s; "
-	    "^C stops the waiting only)", seconds);
+	snprintf(line, sizeof(line), "(still waiting for the agent, %u s; ^C "
+	    "only stops waiting)", seconds);
 	progress_line(progress, line);
 }
 
@@ -250,15 +250,17 @@ cli_find_socket(struct cli *cli, struct answer *answer)
 			    "%s/control.sock", conf.run_dir);
 			return 0;
 		}
-		snprintf(hint, sizeof(hint), "Run \"sudo -u postgres %s\", "
-		    "or as whom the agent runs, or give the socket with -S.",
+		snprintf(hint, sizeof(hint), "Run \"sudo -u postgres %s\", run "
+		    "the command as the agent's user, or specify the socket "
+		    "with -S.",
 		    cli->line);
 		answer_set(answer, EXIT_NOT_PERMITTED, hint, "%s", errmsg);
 		return -1;
 	}
 	answer_set(answer, EXIT_BAD_CONFIG, access(path, F_OK) == 0 ?
-	    "Run \"failoverd -T\" to check the file, or give the control "
-	    "socket with -S." : "Give the file with -c, if it is elsewhere.",
+	    "Run \"failoverd -T\" to check the file, or specify the control "
+	    "socket with -S." : "If the configuration file is elsewhere, "
+	    "specify it with -c.",
 	    "%s", errmsg);
 	return -1;
 }
@@ -326,7 +328,7 @@ print_answer(const struct cli *cli, const struct answer *answer)
 		cli_say(out, text);
 	else if (out == stderr)
 		fprintf(out, "failoverctl: %s\n", line[0] != '\0' ? line :
-		    "the agent refused without a reason");
+		    "the agent refused without giving a reason");
 	if (out == stderr && text[len] == '\n')
 		cli_say(out, text + len + 1);
 	if (!cli->json) {
@@ -386,12 +388,15 @@ cli_preview(struct cli *cli, const char *cmd, json_t *args,
 	json_object_set_new(args, "dry_run", json_true());
 	if (cli_call(cli, cmd, args, NULL, answer) != EXIT_DONE)
 		return -1;
-	/* It is about to be. */
+	/* Drop a final "nothing was changed": a change may follow. */
 	text = strdup(answer_text(answer));
 	end = text != NULL ? strstr(text, last) : NULL;
-	if (end != NULL && end > text && end[-1] == '\n' &&
-	    end[sizeof(last) - 1] == '\0')
-		end[-1] = '\0';
+	if (end != NULL && end[sizeof(last) - 1] == '\0') {
+		if (end > text && end[-1] == '\n')
+			end[-1] = '\0';
+		else if (end > text + 1 && end[-2] == ';')
+			end[-2] = '\0';
+	}
 	if (text != NULL && text[0] != '\0')
 		cli_say(stderr, text);
 	free(text);
@@ -431,9 +436,9 @@ cli_node(struct cli *cli, unsigned number, const char **node)
 	if (text == NULL)
 		return true;
 	if (typed_name(text, cli->node) != 0) {
-		cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl status\" "
-		    "to see the names.", "\"%.100s\" is not a name of a "
-		    "node", text);
+		cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl status\" to "
+		    "list the nodes.", "\"%.100s\" is not a valid node name",
+		    text);
 		return false;
 	}
 	*node = cli->node;
@@ -493,15 +498,15 @@ cli_confirm(struct cli *cli, const char *what, struct answer *answer)
 	if (cli->yes)
 		return 0;
 	if (!cli_is_asking(cli)) {
-		if (len > 7 && strcmp(what + len - 7, " Go on?") == 0)
-			len -= 7;
-		answer_set(answer, EXIT_USAGE_ERROR, "Add --yes to do it, or "
-		    "--dry-run to see what would be done.", "\"%s\" has to be "
-		    "confirmed, and there is no terminal to ask on%s%.*s",
+		if (len > 10 && strcmp(what + len - 10, " Continue?") == 0)
+			len -= 10;
+		answer_set(answer, EXIT_USAGE_ERROR, "Add --yes to confirm, or "
+		    "--dry-run to see what would be done.", "\"%s\" needs "
+		    "confirmation, but there is no terminal to ask on%s%.*s",
 		    cli->command->name, len > 0 ? ": " : "", len, what);
 		if (options_find(cli->command, "--dry-run") == NULL)
 			json_object_set_new(answer->object, "hint",
-			    json_string("Add --yes to do it."));
+			    json_string("Add --yes to confirm."));
 		return -1;
 	}
 	if (ask(what) == 0)

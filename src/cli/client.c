@@ -118,11 +118,11 @@ give_up(struct conversation *conv, const char *format, ...)
 		    reason);
 		return;
 	}
-	snprintf(hint, sizeof(hint), "Run \"failoverctl %s\" to see what "
-	    "became of it.", request->look != NULL ? request->look :
+	snprintf(hint, sizeof(hint), "Run \"failoverctl %s\" to check the "
+	    "outcome.", request->look != NULL ? request->look :
 	    "status");
-	answer_set(conv->answer, EXIT_BEGUN_FAILED, hint, "%s; the outcome "
-	    "of \"%s\" is unknown, the agent may go on with it", reason,
+	answer_set(conv->answer, EXIT_BEGUN_FAILED, hint, "%s; the outcome of "
+	    "\"%s\" is unknown, and the agent may still carry it out", reason,
 	    request->cmd);
 }
 
@@ -206,16 +206,17 @@ explain_connect(struct conversation *conv, int error)
 	switch (error) {
 	case EACCES:
 	case EPERM:
-		snprintf(hint, sizeof(hint), "Run \"sudo -u postgres %.1024s\", "
-		    "or as root, as the user of the agent or as a member of "
-		    "control_group.", conv->request->line);
+		snprintf(hint, sizeof(hint), "Run \"sudo -u postgres "
+		    "%.1024s\", or run the command as root, as the agent's "
+		    "user or as a member of control_group.",
+		    conv->request->line);
 		answer_set(conv->answer, EXIT_NOT_PERMITTED, hint,
 		    "not permitted to connect to \"%s\"", path);
 		break;
 	case ENOENT:
 	case ECONNREFUSED:
 		snprintf(hint, sizeof(hint), "Start failoverd (\"systemctl "
-		    "start %s\"), or see in its log why it ended "
+		    "start %s\"), or check its log to see why it stopped "
 		    "(\"journalctl -u %s\").", unit, unit);
 		answer_set(conv->answer, EXIT_CANNOT_TELL, hint,
 		    "no agent is listening on \"%s\"", path);
@@ -278,7 +279,7 @@ send_request(struct conversation *conv)
 
 	if (text == NULL || strlen(text) > CONTROL_LINE_MAX) {
 		answer_set(conv->answer, EXIT_USAGE_ERROR, NULL,
-		    text == NULL ? "an argument is not UTF-8" :
+		    text == NULL ? "an argument is not valid UTF-8" :
 		    "the arguments are too long");
 		goto out;
 	}
@@ -338,8 +339,8 @@ take_result(struct conversation *conv, json_t *line)
 
 	if (!json_is_integer(status) ||
 	    !is_known_exit(json_integer_value(status))) {
-		give_up(conv, "the agent's result has no exit status that "
-		    "this failoverctl knows");
+		give_up(conv, "the agent's result has a missing or unknown "
+		    "exit status");
 		return;
 	}
 	answer_clear(conv->answer);
@@ -370,7 +371,7 @@ take_line(struct conversation *conv, const char *text, size_t len)
 	bool over = false;
 
 	if (type == NULL) {
-		give_up(conv, "the agent's answer is not understood%s%s",
+		give_up(conv, "could not parse the agent's answer%s%s",
 		    line == NULL ? ": " : "", line == NULL ? error.text : "");
 		over = true;
 	} else if (strcmp(type, "result") == 0) {

@@ -150,10 +150,11 @@ static void
 advise_bulk(const struct client_target *target)
 {
 	if (target->unacknowledged_ms > 0)
-		fprintf(stderr, "Queries may run for any time, but a large "
-		    "COPY FROM fails if the server reads\nnothing for %.1f s. "
-		    "For loads and restores, use the string of \"uri "
-		    "--bulk\".\n", target->unacknowledged_ms / 1000.0);
+		fprintf(stderr, "Query duration is not limited, but a large "
+		    "COPY FROM fails if the server reads\n"
+		    "nothing for %.1f s. For loads and restores, use the "
+		    "string from \"uri --bulk\".\n",
+		    target->unacknowledged_ms / 1000.0);
 }
 
 /*
@@ -165,8 +166,8 @@ advise_kernel(const struct client_target *target, bool keepalives)
 {
 	int retries = 3;
 
-	cli_say(stderr, "This driver notices a lost host only when the kernel "
-	    "does. On the application's host, put this into "
+	cli_say(stderr, "This driver relies on the kernel to detect a failed "
+	    "host. On the application's host, put these lines into "
 	    "/etc/sysctl.d/60-postgresql.conf and run \"sysctl --system\":");
 	if (keepalives)
 		fprintf(stderr, "    net.ipv4.tcp_keepalive_time = %d\n"
@@ -181,9 +182,9 @@ advise_kernel(const struct client_target *target, bool keepalives)
 		retries++;
 	if (target->unacknowledged_ms > 0)
 		fprintf(stderr, "    net.ipv4.tcp_retries2 = %d\n", retries);
-	cli_say(stderr, "That makes other connections of the host or container "
-	    "give up within seconds too. With HAProxy on the application's "
-	    "host it is not needed; see failover-clients(7).");
+	cli_say(stderr, "These settings also make other connections from that "
+	    "host or container time out within seconds. They are not needed "
+	    "with HAProxy on the application's host; see failover-clients(7).");
 }
 
 /* ---- The drivers ---- */
@@ -262,8 +263,8 @@ print_npgsql(const struct client_target *target)
 static void
 advise_npgsql(const struct client_target *target)
 {
-	cli_say(stderr, "Timeout also limits the wait for a free connection "
-	    "of a full pool.");
+	cli_say(stderr, "Timeout also limits how long to wait for a free "
+	    "connection when the pool is full.");
 	if (target->unacknowledged_ms > 0)
 		advise_kernel(target, false);
 }
@@ -291,7 +292,7 @@ print_pgx(const struct client_target *target)
 static void
 advise_pgx(const struct client_target *target)
 {
-	fprintf(stderr, "To notice a lost host, set this after "
+	fprintf(stderr, "To detect a failed host, set this after "
 	    "pgxpool.ParseConfig(url):\n"
 	    "    config.ConnConfig.DialFunc = (&net.Dialer{KeepAlive: -1,\n"
 	    "      Control: func(_, _ string, c syscall.RawConn) error {\n"
@@ -314,7 +315,7 @@ advise_pgx(const struct client_target *target)
 static void
 advise_asyncpg(const struct client_target *target)
 {
-	fprintf(stderr, "To notice a lost host, create the pool like this:\n"
+	fprintf(stderr, "To detect a failed host, create the pool like this:\n"
 	    "    async def keepalive(connection):\n"
 	    "        s = connection._transport.get_extra_info('socket')\n"
 	    "        s.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)\n"
@@ -373,7 +374,7 @@ print_node_pg(const struct client_target *target)
 static void
 advise_node_pg(const struct client_target *target)
 {
-	fprintf(stderr, "To notice a lost host, and to survive the end of an "
+	fprintf(stderr, "To detect a failed host, and to survive the end of an "
 	    "idle session, create the\npool like this:\n"
 	    "    const pool = new pg.Pool({ connectionString: url,\n"
 	    "      keepAlive: true, keepAliveInitialDelayMillis: %d });\n"
@@ -391,12 +392,13 @@ static const struct driver drivers[] = {
 	{ "pgx", " pgx pgxv5 pgxpool go golang ",
 	    .print = print_pgx, .advise = advise_pgx },
 	{ "asyncpg", " asyncpg ",
-	    .one_host = "spends its whole timeout on a lost host of a list",
+	    .one_host = "can spend its whole timeout on one failed host in a "
+	    "list",
 	    .print = put_uri, .advise = advise_asyncpg },
 	{ "SQLAlchemy", " sqlalchemy ",
 	    .print = print_sqlalchemy, .advise = advise_sqlalchemy },
 	{ "node-pg", " nodepg nodepostgres node nodejs pg ",
-	    .one_host = "takes only one host", .not_in_dbname = "?#",
+	    .one_host = "accepts only one host", .not_in_dbname = "?#",
 	    .print = print_node_pg, .advise = advise_node_pg },
 };
 

@@ -31,7 +31,7 @@ take_globals(struct cli *cli, char *errmsg)
 		cli->json = true;
 	else if (format != NULL && strcmp(format, "table") != 0 &&
 	    strcmp(format, "text") != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "--format is \"table\" or "
+		snprintf(errmsg, ERRMSG_MAX, "--format must be \"table\" or "
 		    "\"json\", not \"%.100s\"", format);
 		return -1;
 	}
@@ -79,7 +79,7 @@ run(struct cli *cli, int argc, char **argv)
 	if (name == NULL) {
 		if (cli->json)
 			return cli_fail(cli, EXIT_USAGE_ERROR, hint,
-			    "no command is given");
+			    "no command specified");
 		help_overview(stderr);
 		return EXIT_USAGE_ERROR;
 	}

@@ -19,18 +19,19 @@
 #define PHRASE_SIZE	128
 
 const struct option_rule options_global[] = {
-	{ "-c", "FILE", .help = "configuration file (else $FAILOVERD_CONFIG)" },
+	{ "-c", "FILE", .help = "configuration file (default: "
+	    "$FAILOVERD_CONFIG)" },
 	{ "-S", "SOCKET",
-	    .help = "control socket (else control.sock in run_dir)" },
+	    .help = "control socket (default: control.sock in run_dir)" },
 	{ "--format", "table|json", .kind = VALUE_WORD,
-	    .help = "text for people (default) or one JSON object" },
+	    .help = "human-readable text (default) or one JSON object" },
 	{ "--yes", .help = "do not ask for confirmation" },
 	{ "--wait", .help = "wait until the work is done (default)" },
 	{ "--no-wait", .help = "return as soon as the job is accepted" },
 	{ "--timeout", "TIME",
-	    .help = "give up waiting after this time, in seconds or 2min" },
+	    .help = "maximum time to wait, in seconds or as in 2min" },
 	{ "--help", .letter = "-h",
-	    .help = "this help; after a command, help for it" },
+	    .help = "show this help, or the help for a command" },
 	{ "--version", .letter = "-V", .help = "print the version" },
 	{ 0 }
 };
@@ -266,7 +267,7 @@ read_as(struct parser p, const struct cli_command *command)
 	if (json_object_get(options->values, "--wait") != NULL &&
 	    json_object_get(options->values, "--no-wait") != NULL)
 		return fail(p.errmsg,
-		    "--wait and --no-wait contradict each other");
+		    "--wait and --no-wait cannot be used together");
 	return 0;
 }
 
@@ -344,12 +345,13 @@ options_check(const struct options *options, char *errmsg)
 	if (count > command->args_max)
 		return fail(errmsg, command->args_max == 0 ?
 		    "%s takes no argument, not \"%.100s\"" :
-		    "%s takes no more arguments, but has \"%.100s\"",
+		    "too many arguments for %s (first extra is \"%.100s\")",
 		    command->name, options->argument[command->args_max + 1]);
 	for (rule = command->options; rule != NULL && rule->name != NULL; rule++)
 		if (json_object_get(options->values, rule->name) != NULL &&
 		    !options_allow(options, rule))
-			return fail(errmsg, "%s can only be given to \"%s %s\"",
+			return fail(errmsg, "%s can only be used with \"%s "
+			    "%s\"",
 			    rule->name, command->name, rule->only);
 	return 0;
 }

@@ -42,11 +42,11 @@ end_preview(const struct cli *cli, const char *change, struct answer *answer)
 	if (answer->exit == ANSWER_INTERRUPTED)
 		return -1;
 	if (cli->losses == NULL)
-		cli_note("WARNING: could not check whether the %s loses "
+		cli_note("WARNING: could not check whether the %s would lose "
 		    "logical replication slots or unlogged tables: %s",
 		    change, answer->exit == EXIT_DONE ||
 		    answer->exit == EXIT_USAGE_ERROR ?
-		    "an agent is an older version" : answer_text(answer));
+		    "an agent runs an older version" : answer_text(answer));
 	answer_clear(answer);
 	return 0;
 }

@@ -46,14 +46,16 @@ text_adopt_running(json_t *previews, char *text, size_t size)
 			continue;
 		if (first == NULL) {
 			first = preview;
-			snprintf(text, size, "%s to end on", json_text(preview, "manager"));
+			snprintf(text, size, "%s to stop on",
+			    json_text(preview, "manager"));
 		}
 		append(text, size, first == preview ? " " : ", ", node);
 	}
 	if (first == NULL)
 		return false;
 	append(text, size, strncmp(json_text(first, "end"), "systemctl", 9) == 0 ?
-	    "; as root there: " : "; there: ", json_text(first, "end"));
+	    "; run there as root: "
+	    : "; to stop it: ", json_text(first, "end"));
 	text_clean(text);
 	return true;
 }
@@ -166,9 +168,11 @@ print_head(FILE *out, const char *node, json_t *previews)
 	if (json_text(own, "version")[0] != '\0')
 		append(line, sizeof(line), " ", json_text(own, "version"));
 	if (text_adopt_unpaused(previews) != NULL)
-		append(line, sizeof(line), "; to do first: ", "patronictl pause --wait");
+		append(line, sizeof(line), "; first run: ",
+		    "patronictl pause --wait");
 	else if (text_adopt_running(previews, running, sizeof(running)))
-		append(line, sizeof(line), "; this waits for ", running);
+		append(line, sizeof(line), "; adoption will wait for ",
+		    running);
 	print_line(out, "", line);
 }
 
@@ -183,18 +187,22 @@ text_adopt_preview(FILE *out, const char *node, json_t *previews, bool primary,
 	json_t *preview;
 
 	if (undo) {
-		fprintf(out, "%s: %sits files become what they were, and PostgreSQL is "
-		    "restarted without a guard, which interrupts %s; its agent "
-		    "goes on observing\n", node, primary ? "" : "it leaves the "
-		    "synchronous standbys, ", primary ? "writes" : "reading there");
-		fputs("  a setting that PostgreSQL now needs to start is added to "
-		    "postgresql.auto.conf, and logged\n", out);
+		fprintf(out, "%s: %sits original files are restored, and "
+		    "PostgreSQL is restarted without a guard, which interrupts "
+		    "%s; its agent keeps observing\n",
+		    node, primary ? "" : "it stops "
+		    "being a synchronous standby, ", primary ? "writes" :
+		    "reads on that node");
+		fputs("  any setting that PostgreSQL now needs to start is "
+		    "added to postgresql.auto.conf and logged\n", out);
 		return;
 	}
 	print_head(out, node, previews);
 	if (json_number_of(own, "interrupt_ms") > 0)
-		fprintf(out, "  interrupts %s for about %.1f s, ends %lld session%s\n",
-		    primary ? "writes" : "reading there", (double)json_number_of(own,
+		fprintf(out, "  interrupts %s for about %.1f s, terminates "
+		    "%lld session%s\n",
+		    primary ? "writes" : "reads on that node",
+		    (double)json_number_of(own,
 		    "interrupt_ms") / 1000, sessions, sessions == 1 ? "" : "s");
 	print_list(out, "  kept: ", json_object_get(own, "kept"));
 	json_object_foreach(previews, name, preview)

@@ -101,10 +101,10 @@ find_clock(const struct parsed_time *w, char *errmsg)
 	int hour = t->hour;
 
 	if (hour == 24 && t->minute == 0 && t->second == 0)
-		return fail(errmsg, "midnight is 00:00 of the day that begins "
-		    "then, not 24:00");
+		return fail(errmsg, "write midnight as 00:00 of the following "
+		    "day, not as 24:00");
 	if (hour > 23 || t->minute > 59 || t->second > 59)
-		return fail(errmsg, "there is no time of day %02d:%02d:%02d",
+		return fail(errmsg, "invalid time of day %02d:%02d:%02d",
 		    hour, t->minute, t->second);
 	if (!t->has_am_pm && ((w->part == PART_EVENING && hour < 12) ||
 	    (w->part == PART_NIGHT && hour >= 7 && hour <= 12)))
@@ -142,10 +142,10 @@ find_date(const struct parsed_time *w, int sign, time_t now, int clock,
 	const int other_month = w->day, other_day = w->month;
 
 	if (w->month < 1 || w->month > 12)
-		return fail(errmsg, "there is no month %02d; a date is "
-		    "written YEAR-MONTH-DAY", w->month);
+		return fail(errmsg, "invalid month %02d; write dates as "
+		    "YEAR-MONTH-DAY", w->month);
 	if (w->day < 1 || w->day > days)
-		return fail(errmsg, "there is no %04d-%02d-%02d: that month "
+		return fail(errmsg, "invalid date %04d-%02d-%02d: that month "
 		    "has %ld days", year, w->month, w->day, days);
 	*wall = day_begin(year, w->month, w->day) + clock;
 	if (!w->either_order)
@@ -210,14 +210,14 @@ from_local(const struct parsed_time *w, time_t wall, time_t *at, char *errmsg)
 	if (before == after || first != second)
 		return 0;
 	if (!first)
-		return refuse_both(w, "the clock is put forward in that night "
-		    "and leaves this time out", wall - (after - before),
+		return refuse_both(w, "this time does not exist, because the "
+		    "clocks go forward that night", wall - (after - before),
 		    wall + (after - before), errmsg);
 	both[0].has_offset = both[1].has_offset = true;
 	both[0].offset_s = (int)before;
 	both[1].offset_s = (int)after;
-	return fail(errmsg, "the clock is put back in that night and shows "
-	    "this time twice; write \"%s\" for the first or \"%s\" for the "
+	return fail(errmsg, "this time occurs twice, because the clocks go "
+	    "back that night; write \"%s\" for the first or \"%s\" for the "
 	    "second", reading(&both[0], wall, text[0]),
 	    reading(&both[1], wall, text[1]));
 }
@@ -247,8 +247,9 @@ resolve(const struct parsed_time *w, enum when_side side, time_t now, time_t *at
 		    3) * DAY_S, errmsg);
 	if ((w->is_midnight || (w->part == PART_NIGHT && clock < DAY_S / 2)) &&
 	    (w->day != UNSET || w->weekday != UNSET || w->has_days))
-		return refuse_both(w, "the time is ambiguous, because a day "
-		    "both begins and ends at night", wall, wall + DAY_S, errmsg);
+		return refuse_both(w, "the time is ambiguous, because it could "
+		    "be at the start or the end of that day",
+		    wall, wall + DAY_S, errmsg);
 	*at = wall - w->offset_s;
 	return w->has_offset ? 0 : from_local(w, wall, at, errmsg);
 }
@@ -346,8 +347,9 @@ refuse_text(const char *text, const char *rest, enum when_side side,
 	}
 	if (rest != text)
 		snprintf(detail, sizeof(detail), " (at \"%.40s\")", rest);
-	fail(errmsg, "\"%.100s\" is no time%s; write one such as \"2026-03-01 "
-	    "21:30\", \"9:30 PM\" or \"%s\"", text, detail, side == WHEN_FUTURE ?
+	fail(errmsg, "\"%.100s\" is not a valid time%s; use a form such as "
+	    "\"2026-03-01 21:30\", \"9:30 PM\" or \"%s\"",
+	    text, detail, side == WHEN_FUTURE ?
 	    "in 2h" : "10 min ago");
 	return WHEN_NO_TIME;
 }

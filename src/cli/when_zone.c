@@ -148,9 +148,9 @@ when_find_zone(struct parsed_time *w, time_t now, char *errmsg)
 		return fail(errmsg, "time zone \"%s\" is ambiguous; write %s",
 		    w->zone, readings);
 	else if (readings == NULL && !find_name(w->zone))
-		return fail(errmsg, "\"%.40s\" is no time zone that this host "
-		    "knows; write an offset such as +01:00, a name such as "
-		    "Europe/Berlin, or nothing for local time", w->zone);
+		return fail(errmsg, "time zone \"%.40s\" is not known on this "
+		    "host; use an offset such as +01:00 or a name such as "
+		    "Europe/Berlin, or omit it for local time", w->zone);
 	if (w->has_offset)
 		w->zone[0] = '\0';
 	return 0;

@@ -208,7 +208,7 @@ accept_copy
 	my $given_up = $self->sql('primary', $rows);
 	my $backup = $self->last_backup;
 
-	$self->refused('accepting unasked', qr/has to be confirmed/, 'restore',
+	$self->refused('accepting unasked', qr/needs confirmation/, 'restore',
 	    '--accept');
 	my ($before) = $self->done('accepted', 'restore', '--accept', '--yes') =~
 	    /restore --to "([^"]+)"/;

@@ -145,9 +145,10 @@ has_no_blockers(struct adopt_command *a, bool dry_run)
 	else if (unpaused != NULL && !dry_run)
 		answer_set(&a->answer, EXIT_REFUSED, flag(json_object_get(a->previews,
 		    unpaused), "runs") ? "Run \"patronictl pause --wait\" first." :
-		    "Start it there, and run \"patronictl pause --wait\".",
-		    "Patroni on %s is not paused: it would promote another node, and "
-		    "stop PostgreSQL when it ends", unpaused);
+		    "Start Patroni on that node, then run \"patronictl pause "
+		    "--wait\".",
+		    "Patroni on %s is not paused: it would promote another "
+		    "node, and would stop PostgreSQL when it exits", unpaused);
 	else
 		return true;
 	return false;
@@ -170,7 +171,8 @@ apply_settings(struct adopt_command *a, json_t *typed, bool dry_run)
 		    "config-set", json_pack("{s:{s:O},s:b}", "set", name, value,
 		    "dry_run", dry_run));
 		if (done == NULL && dry_run)
-			cli_note("%s is not made a setting of the cluster: %s", name,
+			cli_note("could not make %s a cluster setting: %s",
+			    name,
 			    answer_text(&a->answer));
 		json_decref(done);
 	}
@@ -195,8 +197,9 @@ await_managers(struct adopt_command *a)
 		memcpy(printed, text, sizeof(printed));
 		if (!a->cli->wait || !cli_look_again(a->cli, MANAGER_POLL_MS) ||
 		    (a->cli->until_ms == 0 && clock_now_ms() - begun > MANAGER_MS)) {
-			answer_set(&a->answer, EXIT_REFUSED, "Run this again then.",
-			    "nothing is adopted before that: %s", text);
+			answer_set(&a->answer, EXIT_REFUSED, "Run this command "
+			    "again once the previous manager has stopped.",
+			    "cannot adopt yet, still waiting for %s", text);
 			return false;
 		}
 		if (!fetch_previews(a, false) && a->answer.exit != EXIT_CANNOT_TELL)
@@ -214,11 +217,12 @@ report_outcome(struct adopt_command *a, const json_t *state)
 	char hint[256] = "";
 
 	if (!succeeded)
-		snprintf(hint, sizeof(hint), "Run failoverctl status to see how it "
-		    "is; its agent's log has more.");
+		snprintf(hint, sizeof(hint), "Run failoverctl status to check "
+		    "the node, and see its agent's log for details.");
 	else if (a->undo && flag(state, "primary"))
-		snprintf(hint, sizeof(hint), "Nothing fails over until its manager "
-		    "runs again; failover-takeover(7) has the steps.");
+		snprintf(hint, sizeof(hint), "There is no automatic failover "
+		    "until the previous manager is running again; see "
+		    "failover-takeover(7).");
 	else if (!a->undo && json_text(state, "next")[0] != '\0')
 		snprintf(hint, sizeof(hint), "Next: failoverctl adopt %s",
 		    json_text(state, "next"));
@@ -299,9 +303,10 @@ await_result(struct adopt_command *a)
 	if (over)
 		return;
 	answer_clear(&a->answer);
-	answer_set(&a->answer, a->cli->wait ? EXIT_BEGUN_FAILED : EXIT_DONE, "Run "
-	    "failoverctl status to see how far it is.", "%s is being %s", a->node,
-	    a->undo ? "given back" : "adopted");
+	answer_set(&a->answer, a->cli->wait ? EXIT_BEGUN_FAILED : EXIT_DONE,
+	    "Run failoverctl status to see the progress.",
+	    "%s is being %s", a->node,
+	    a->undo ? "handed back" : "adopted");
 }
 
 static bool
@@ -325,8 +330,9 @@ prepare(struct adopt_command *a, json_t *settings, bool dry_run)
 		json_object_set(a->answer.object, "data", a->previews);
 		return false;
 	}
-	snprintf(question, sizeof(question), "PostgreSQL on %s is restarted once to "
-	    "%s. Go on?", a->node, a->undo ? "give it back" : "adopt it");
+	snprintf(question, sizeof(question), "PostgreSQL on %s will be "
+	    "restarted once to %s. Continue?",
+	    a->node, a->undo ? "hand it back" : "adopt it");
 	if (cli_confirm(cli, question, &a->answer) != 0)
 		return false;
 	interrupt_begin();
@@ -344,11 +350,13 @@ run(struct adopt_command *a, json_t *settings)
 		return;
 	if (json_text(a->state, "being")[0] == '\0' &&
 	    flag(a->state, "observed") == a->undo)
-		answer_set(&a->answer, EXIT_DONE, NULL, "%s is %s already", a->node,
-		    a->undo ? "only observed" : "failoverd's");
+		answer_set(&a->answer, EXIT_DONE, NULL, "%s is already %s",
+		    a->node,
+		    a->undo ? "in observed mode" : "managed by failoverd");
 	else if (is_in_progress(a, a->state) && dry_run)
-		answer_set(&a->answer, EXIT_DONE, NULL, "%s is being %s already",
-		    a->node, json_text(a->state, "being"));
+		answer_set(&a->answer, EXIT_DONE, NULL, "%s is already being "
+		    "%s",
+		    a->node, a->undo ? "handed back" : "adopted");
 	else if (is_in_progress(a, a->state) || (prepare(a, settings, dry_run) &&
 	    send_until_committed(a)))
 		await_result(a);
@@ -364,8 +372,8 @@ cmd_adopt(struct cli *cli)
 	if (!cli_node(cli, 1, &a.node))
 		return EXIT_USAGE_ERROR;
 	if (cli_has(cli, a.undo ? "--set" : "--force"))
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--force goes with "
-		    "--undo alone, and --set without it");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--force requires "
+		    "--undo, and --set cannot be used with --undo");
 	settings = argument_object(cli, "--set", errmsg);
 	if (settings == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
@@ -379,11 +387,11 @@ cmd_adopt(struct cli *cli)
 
 static const struct option_rule adopt_options[] = {
 	{ "--set", "SETTING=VALUE", .kind = VALUE_PAIR, .repeatable = true,
-	    .help = "a setting of the cluster, not with --undo" },
-	{ "--undo", .help = "give the node back, so that it is only observed" },
+	    .help = "change a cluster setting; not with --undo" },
+	{ "--undo", .help = "hand the node back, so that it is only observed" },
 	{ "--force",
-	    .help = "with --undo: go on although another node is the primary "
-	    "now" },
+	    .help = "with --undo: continue even if another node is now the "
+	    "primary" },
 	{ "--dry-run", .help = "only show what would be done" },
 	{ 0 }
 };
@@ -392,11 +400,12 @@ const struct cli_command command_adopt = {
 	.name = "adopt",
 	.run = cmd_adopt,
 	.usage = "NODE [--dry-run] [--undo]",
-	.help = "take over a node that is observed, or give it back",
-	.about = "The primary first, then each standby; --undo goes the "
-	    "other way. Says what is kept and what is not, asks, waits until "
-	    "the other manager has ended everywhere, and restarts PostgreSQL "
-	    "once. See failover-takeover(7).",
+	.help = "take over an observed node, or hand it back",
+	.about = "Adopt the primary first, then each standby; use the reverse "
+	    "order with --undo. The command shows which settings are kept, "
+	    "asks for confirmation, waits until the previous manager has "
+	    "stopped on all nodes, and restarts PostgreSQL once. See "
+	    "failover-takeover(7).",
 	.options = adopt_options,
 	.args_min = 1,
 	.args_max = 1,

@@ -63,8 +63,9 @@ look_at(struct cli *cli, const struct restart *restart,
 
 		snprintf(text, sizeof(text), "%s", failure);
 		answer_clear(answer);
-		answer_set(answer, EXIT_BEGUN_FAILED, "It goes on as it was; "
-		    "nothing of PostgreSQL was touched.", "the agent of %s "
+		answer_set(answer, EXIT_BEGUN_FAILED, "The agent keeps running "
+		    "as before, and PostgreSQL was not affected.",
+		    "the agent of %s "
 		    "was not restarted: %s", restart->node, text);
 		return -1;
 	}
@@ -89,9 +90,9 @@ await_back(struct cli *cli, const struct restart *restart,
 		if (interrupt_signal() != 0)
 			break;
 	}
-	answer_set(answer, EXIT_BEGUN_FAILED, "Look at the log of that agent "
-	    "and run failoverctl status.", "the agent of %s was asked to "
-	    "restart and is not back", restart->node);
+	answer_set(answer, EXIT_BEGUN_FAILED, "Check that agent's log, and run "
+	    "failoverctl status.", "the agent of %s was asked to "
+	    "restart but has not come back", restart->node);
 	return -1;
 }
 
@@ -115,7 +116,7 @@ restart_one(struct cli *cli, const char *node, struct answer *answer)
 		return -1;
 	answer_clear(answer);
 	if (!cli->wait) {
-		cli_note("%s: asked", restart.node);
+		cli_note("%s: restart requested", restart.node);
 		return 0;
 	}
 	if (await_back(cli, &restart, answer) == -1)
@@ -157,9 +158,10 @@ await_complete(struct cli *cli, struct answer *answer)
 		if (interrupt_signal() != 0)
 			break;
 	}
-	answer_set(answer, EXIT_REFUSED, "Run failoverctl status to see who "
-	    "is missing.", "not every agent is heard by a coordinator, so "
-	    "none is restarted now");
+	answer_set(answer, EXIT_REFUSED, "Run failoverctl status to see which "
+	    "node is missing.",
+	    "not every agent is reporting to a coordinator, so "
+	    "the rolling restart cannot proceed");
 	return -1;
 }
 
@@ -238,18 +240,20 @@ cmd_agent_restart(struct cli *cli)
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
 	if (node != NULL && rolling)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--rolling is "
-		    "for all nodes, not for \"%s\"", node);
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--rolling "
+		    "restarts all nodes and cannot be used with node \"%s\"",
+		    node);
 	if (rolling && !cli->wait)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--rolling has "
-		    "to wait for one agent after the other");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--rolling must "
+		    "wait for each agent, so it cannot be used with --no-wait");
 	interrupt_begin();
 	result = rolling ? restart_all(cli, &answer) :
 	    restart_one(cli, node, &answer);
 	interrupt_end();
 	if (result == 0)
 		answer_set(&answer, EXIT_DONE, NULL, "%s", !cli->wait ?
-		    "asked" : rolling ? "every agent was restarted" : "done");
+		    "requested" : rolling ? "every agent was restarted" :
+		    "done");
 	return cli_finish(cli, &answer);
 }
 
@@ -269,8 +273,9 @@ refuse_words(struct cli *cli)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl set "
 		    "--help\".", "set needs [NODE] KEY=VALUE");
 	snprintf(form, sizeof(form), "%.60s=%.180s", key, value);
-	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "set needs KEY=VALUE in "
-	    "one word; write %s", typed_quote(form, pasted, sizeof(pasted)));
+	return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "set needs KEY=VALUE as "
+	    "one argument; write %s",
+	    typed_quote(form, pasted, sizeof(pasted)));
 }
 
 static int
@@ -335,11 +340,12 @@ const struct cli_command command_agent_restart = {
 	.name = "agent-restart",
 	.run = cmd_agent_restart,
 	.usage = "[NODE | --rolling]",
-	.help = "execute the installed failoverd in place",
-	.about = "Of this node, of NODE, or of all. PostgreSQL, its clients "
-	    "and the lease are not touched; this is what an upgrade of the "
-	    "package needs. With --rolling the next agent is restarted when "
-	    "the one before is back, the primary's last.",
+	.help = "restart an agent without restarting PostgreSQL",
+	.about = "Restarts the agent on this node, on NODE, or on all nodes. "
+	    "PostgreSQL, its clients and the lease are not affected; use this "
+	    "after upgrading the package. With --rolling, each agent is "
+	    "restarted once the previous one is back, and the primary's agent "
+	    "is last.",
 	.options = agent_restart_options,
 	.args_max = 1,
 	.first = "NODE",
@@ -349,14 +355,15 @@ const struct cli_command command_set = {
 	.name = "set",
 	.run = cmd_set,
 	.usage = "[NODE] KEY=VALUE",
-	.help = "what a node may be used for, and how much its agent logs",
-	.about = "Tags of a node, which the cluster remembers: "
-	    "priority=NUMBER, of two equally good candidates the higher one "
-	    "wins; no_failover=on|off, it never becomes primary; "
-	    "no_sync=on|off, no commit waits for it; upstream=NODE|primary, "
-	    "whom it streams from; apply_delay=TIME, it replays that much "
-	    "later. And log_level=error|warning|info|debug, until its agent "
-	    "is restarted or reads its configuration again (SIGHUP).",
+	.help = "set a node's tags or its agent's log level",
+	.about = "Tags are stored in the cluster. priority=NUMBER decides "
+	    "between equally good candidates; the higher number wins. "
+	    "no_failover=on|off prevents the node from becoming primary. "
+	    "no_sync=on|off keeps commits from waiting for the node. "
+	    "upstream=NODE|primary chooses the node to stream from. "
+	    "apply_delay=TIME delays WAL replay. "
+	    "log_level=error|warning|info|debug lasts until the agent is "
+	    "restarted or reloads its configuration (SIGHUP).",
 	.args_min = 1,
 	.args_max = 4,
 	.complete = complete_set,

@@ -351,7 +351,7 @@ static const struct option_rule backup_options[] = {
 	{ 0 }
 };
 
-const struct command command_backup = {
+const struct cli_command command_backup = {
 	.name = "backup",
 	.run = cmd_backup,
 	.usage = "[full|test|list|off] | setup REPOSITORY [options]",

@@ -450,7 +450,7 @@ check_and_confirm(struct backup_setup *s)
 		    "encryption cannot be enabled for a repository that is already in use");
 		return -1;
 	}
-	snprintf(whole, sizeof(whole), "%sGo on?", print_preview(s, stderr, question));
+	snprintf(whole, sizeof(whole), "%sContinue?", print_preview(s, stderr, question));
 	if (s->restart && primary_change_preview_restart(s->cli, &s->answer) != 0)
 		return -1;
 	if (cli_has(s->cli, "--dry-run")) {
@@ -636,7 +636,7 @@ confirm_off(struct cli *cli, const json_t *repository, bool last,
 	    "its contents are kept.%s %s", json_text(json_object_get(repository,
 	    "setup"), "place"), last ? " Resetting archive_mode needs a "
 	    "rolling restart, with the primary last." : "",
-	    dry_run ? "Nothing was changed." : "Go on?");
+	    dry_run ? "Nothing was changed." : "Continue?");
 	if (!dry_run)
 		return cli_confirm(cli, text, answer);
 	answer_set(answer, EXIT_DONE, NULL, "%s", text);

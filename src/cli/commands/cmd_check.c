@@ -33,7 +33,7 @@ cmd_check(struct cli *cli)
 
 	if (nagios && cli->json)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "--nagios has a form of its own, not JSON");
+		    "--nagios cannot be used with --format json");
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
 	args = json_object();
@@ -58,7 +58,7 @@ cmd_check(struct cli *cli)
 
 static const struct option_rule check_options[] = {
 	{ "--nagios",
-	    .help = "print one line and exit as a Nagios plugin does" },
+	    .help = "print one line and exit like a Nagios plugin" },
 	{ "--verbose", .letter = "-v",
 	    .help = "also list the checks that passed" },
 	{ 0 }
@@ -68,12 +68,12 @@ const struct cli_command command_check = {
 	.name = "check",
 	.run = cmd_check,
 	.usage = "[--nagios] [--verbose] [NODE]",
-	.help = "what replication and failover need, and which node lacks it",
-	.about = "Every agent looks at its settings, pg_hba.conf, passwords, "
-	    "disks, certificates and clock, and tries the ports of the "
-	    "others. What is wrong comes first, each with its fix; --verbose "
-	    "shows what passed, too. Exit status: 0 all passed, 1 warnings, "
-	    "2 something failed; with --nagios also 3, cannot tell.",
+	.help = "check that every node is ready for replication and failover",
+	.about = "Every agent checks its settings, pg_hba.conf, passwords, "
+	    "disks, certificates and clock, and tries to connect to the other "
+	    "nodes' ports. Problems are listed first, each with its fix; "
+	    "--verbose also lists the checks that passed. Exit status: 0 all "
+	    "passed, 1 warnings, 2 failures; with --nagios also 3, unknown.",
 	.options = check_options,
 	.args_max = 1,
 	.first = "NODE",

@@ -68,9 +68,10 @@ choose_name(const struct cli *cli, const struct target *target,
 	name[0] = '\0';
 	if (given != NULL) {
 		if (typed_name(given, name) != 0) {
-			snprintf(errmsg, ERRMSG_MAX, "\"%.200s\" cannot be "
-			    "the name of a node: a lower case letter, then "
-			    "at most 30 of a-z, 0-9 and \"-\"", given);
+			snprintf(errmsg, ERRMSG_MAX, "\"%.200s\" is not a "
+			    "valid node name: it must be a lower case letter "
+			    "followed by at most 30 of a-z, 0-9 and \"-\"",
+			    given);
 			return -1;
 		}
 		return 0;
@@ -79,7 +80,7 @@ choose_name(const struct cli *cli, const struct target *target,
 	if (typed_name(label, name) == 0)
 		return 0;
 	snprintf(errmsg, ERRMSG_MAX,
-	    "no name for the new node follows from \"%.200s\"",
+	    "could not derive a name for the new node from \"%.200s\"",
 	    target->host);
 	return -1;
 }
@@ -121,8 +122,9 @@ check_keys(const struct cli *cli, json_t *conf, bool witness, char *errmsg)
 				return -1;
 			}
 		if (witness && strncmp(key, "postgresql.", 11) == 0) {
-			snprintf(errmsg, ERRMSG_MAX, "a witness runs no "
-			    "PostgreSQL and has no key \"%.100s\"", key);
+			snprintf(errmsg, ERRMSG_MAX, "key \"%.100s\" does not "
+			    "apply to a witness, which runs no PostgreSQL",
+			    key);
 			return -1;
 		}
 		if (conf_set(&scratch, key, json_string_value(value),
@@ -312,7 +314,8 @@ ask_for_key(struct cli *cli, const struct target *target, json_t *args,
 	    (int)strcspn(key, "\" "), key);
 	type += strlen("it shows the ");
 	snprintf(question, sizeof(question), "The host \"%.200s\" is not known "
-	    "yet. It shows the %.*s key %s. Is that its own?", target->host,
+	    "yet. Its %.*s key fingerprint is %s. Accept this host key?",
+	    target->host,
 	    (int)strcspn(type, " "), type, fingerprint);
 	answer_clear(answer);
 	if (cli_confirm(cli, question, answer) != 0)
@@ -391,17 +394,20 @@ ask_for_node(struct cli *cli, bool witness)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"ssh-keygen -lf "
 		    "/etc/ssh/ssh_host_ed25519_key.pub\" on the new host to "
 		    "see it.", "--accept-host-key needs a fingerprint that "
-		    "begins with \"SHA256:\"");
+		    "starts with \"SHA256:\"");
 	if (cli_has(cli, "--adopt") && cli_has_any(cli, NO_COPY, NULL))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--adopt copies "
-		    "nothing: no option of a copy goes with it");
+		    "nothing, so it cannot be used with options that control "
+		    "the copy");
 	if (cli_has(cli, "--observe") && cli_has_any(cli, NO_COPY,
 	    "--adopt", NULL))
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--observe leaves the "
-		    "data as they are: no other option about them goes with it");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--observe leaves "
+		    "the data untouched, so it cannot be used with --adopt or "
+		    "with options that control the copy");
 	if (cli_has(cli, "--observe") && is_too_old_to_observe(cli))
-		return cli_fail(cli, EXIT_REFUSED, "Run failoverctl status --verbose to "
-		    "see which.", "not every member runs this version of failoverd");
+		return cli_fail(cli, EXIT_REFUSED, "Run failoverctl status "
+		    "--verbose to see each member's version.",
+		    "not every member runs this version of failoverd");
 	conf = make_conf(cli, witness, errmsg);
 	if (conf == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
@@ -419,7 +425,7 @@ ask_for_node(struct cli *cli, bool witness)
 	    cli->wait);
 	if (args == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "the user name is not UTF-8");
+		    "the user name is not valid UTF-8");
 	if (cli_has(cli, "--adopt"))
 		json_object_set_new(args, "adopt", json_true());
 	if (cli_has(cli, "--observe"))
@@ -450,12 +456,13 @@ static const struct option_rule clone_standby_options[] = {
 	{ "--advertise", "HOST[:PORT]",
 	    .help = "where other agents reach the standby (port 7432)" },
 	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
-	    .help = "a key of the standby's failoverd.conf" },
+	    .help = "set a key in the standby's failoverd.conf" },
 	{ "--replace-node",
 	    .help = "replace a permanently lost member of the same name" },
 	{ "--cancel", "JOB",
 	    .help = "cancel the job that adds a standby, and undo its work" },
-	{ "--dry-run", .help = "only check the host for a standby" },
+	{ "--dry-run",
+	    .help = "only check whether the host can run a standby" },
 	{ "--pg-advertise", "HOST[:PORT]",
 	    .help = "where standbys and clients reach the new PostgreSQL "
 	    "(port 5432)" },
@@ -464,20 +471,20 @@ static const struct option_rule clone_standby_options[] = {
 	    .help = "copy nothing, and take over the standby in this "
 	    "directory" },
 	{ "--observe", "DIR",
-	    .help = "copy nothing, and only watch the standby in this "
+	    .help = "copy nothing, and only observe the standby in this "
 	    "directory" },
 	{ "--replace",
-	    .help = "set an existing, stopped data directory aside" },
+	    .help = "move an existing, stopped data directory aside" },
 	{ "--wal-dir", "DIR",
 	    .help = "keep the standby's WAL in this directory" },
 	{ "--tablespace-mapping", "OLD=NEW", .kind = VALUE_PAIR,
 	    .repeatable = true,
-	    .help = "put the tablespace in directory OLD into NEW" },
+	    .help = "relocate the tablespace in directory OLD to NEW" },
 	{ "--source", "auto|NODE|command", .kind = VALUE_WORD,
 	    .help = "where to copy from (default: a standby close to the "
 	    "primary, or else the primary)" },
 	{ "--max-rate", "RATE",
-	    .help = "copy at most this much per second: 32M, 512k" },
+	    .help = "maximum transfer rate per second, such as 32M or 512k" },
 	{ "--compress", "zstd|gzip|none", .kind = VALUE_WORD,
 	    .help = "compress the copy in transit (default: none)" },
 	{ "--via", "direct|ssh", .kind = VALUE_WORD,
@@ -490,11 +497,11 @@ const struct cli_command command_clone_standby = {
 	.name = "clone-standby",
 	.run = cmd_clone_standby,
 	.usage = "[USER@]HOST[:PORT] [--name NAME] [options]",
-	.help = "bring up a standby on a new host, over SSH",
-	.about = "The host needs PostgreSQL, failoverd and the line in "
-	    "authorized_keys that \"init\" printed. ^C stops only the "
-	    "waiting; \"failoverctl jobs\" shows how far it is. A failure "
-	    "before the new standby streams undoes everything.",
+	.help = "set up a standby on a new host, over SSH",
+	.about = "The host needs PostgreSQL, failoverd and the authorized_keys "
+	    "line that \"init\" printed. ^C only stops waiting; \"failoverctl "
+	    "jobs\" shows the progress. If the job fails before the new "
+	    "standby is streaming, all changes are undone.",
 	.options = clone_standby_options,
 	.args_max = 1,
 };
@@ -507,12 +514,13 @@ static const struct option_rule add_witness_options[] = {
 	{ "--advertise", "HOST[:PORT]",
 	    .help = "where other agents reach the witness (port 7432)" },
 	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
-	    .help = "a key of the witness's failoverd.conf" },
+	    .help = "set a key in the witness's failoverd.conf" },
 	{ "--replace-node",
 	    .help = "replace a permanently lost member of the same name" },
 	{ "--cancel", "JOB",
 	    .help = "cancel the job that adds a witness, and undo its work" },
-	{ "--dry-run", .help = "only check the host for a witness" },
+	{ "--dry-run",
+	    .help = "only check whether the host can run a witness" },
 	{ 0 }
 };
 
@@ -520,11 +528,12 @@ const struct cli_command command_add_witness = {
 	.name = "add-witness",
 	.run = cmd_add_witness,
 	.usage = "[USER@]HOST[:PORT] [--name NAME] [options]",
-	.help = "bring up an agent that only votes, over SSH",
-	.about = "With two data nodes and a witness every single failure is "
-	    "survived. The host needs failoverd and the line in "
-	    "authorized_keys that \"init\" printed, but no PostgreSQL. A "
-	    "failure before its agent has joined undoes everything.",
+	.help = "set up a witness, an agent without PostgreSQL, over SSH",
+	.about = "With two data nodes and a witness, the cluster survives the "
+	    "failure of any one node. The host needs failoverd and the "
+	    "authorized_keys line that \"init\" printed, but not PostgreSQL. "
+	    "If the job fails before the witness has joined, all changes are "
+	    "undone.",
 	.options = add_witness_options,
 	.args_max = 1,
 };

@@ -169,7 +169,7 @@ cmd_completion(struct cli *cli)
 		    cli->options.count - 2);
 	else
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "there is completion for bash and zsh, not for "
+		    "completion is available for bash and zsh, not for "
 		    "\"%.100s\"", what);
 	return EXIT_DONE;
 }
@@ -178,7 +178,7 @@ const struct cli_command command_completion = {
 	.name = "completion",
 	.run = cmd_completion,
 	.usage = "bash|zsh",
-	.help = "a script that completes commands in that shell",
+	.help = "print a shell completion script",
 	.about = "For bash: failoverctl completion bash > "
 	    "/etc/bash_completion.d/failoverctl. For zsh: failoverctl "
 	    "completion zsh > _failoverctl in a directory of $fpath.",

@@ -62,7 +62,7 @@ add_parameter(json_t *values, const char *name, const char *value, char *errmsg)
 
 	free(bare);
 	if (json_object_set_new(values, name, text) != 0)
-		return fail(errmsg, "\"%s\" is not UTF-8", name);
+		return fail(errmsg, "\"%s\" is not valid UTF-8", name);
 	return twice ? fail(errmsg, "\"%s\" is given twice, with different "
 	    "values", name) : 0;
 }
@@ -90,8 +90,8 @@ read_changes(const struct cli *cli, bool set, json_t *own, json_t *parameters,
 			return fail(errmsg, "\"%.100s\" is not the name of a "
 			    "setting", word);
 		if (is_own && cli_has(cli, "--node"))
-			return fail(errmsg, "%s is a setting of the whole "
-			    "cluster, and cannot be used with --node", name);
+			return fail(errmsg, "%s is a cluster-wide setting and "
+			    "cannot be used with --node", name);
 		if (set && (is_own ? argument_add(own, name, setting_plain(name,
 		    value, text), errmsg) :
 		    add_parameter(parameters, name, value, errmsg)) != 0)
@@ -166,7 +166,7 @@ cmd_config(struct cli *cli)
 		if (count == 0 || !config_is_own_setting(typed_key(
 		    cli_argument(cli, 2), name, sizeof(name))))
 			return config_show(cli, true);
-		needs = "takes only names of PostgreSQL's parameters";
+		needs = "accepts only names of PostgreSQL parameters";
 	} else if (strcmp(verb, "set") == 0 || strcmp(verb, "unset") == 0) {
 		if (count > 0)
 			return change(cli, strcmp(verb, "set") == 0);
@@ -186,7 +186,8 @@ cmd_config(struct cli *cli)
 	}
 	return needs != NULL ?
 	    cli_fail(cli, EXIT_USAGE_ERROR, NULL, "config %s %s", verb, needs) :
-	    cli_fail(cli, EXIT_USAGE_ERROR, NULL, "there is no \"config %s\"",
+	    cli_fail(cli, EXIT_USAGE_ERROR, NULL, "unknown subcommand \"config "
+	    "%s\"",
 	    verb);
 }
 
@@ -203,7 +204,7 @@ complete_config(struct cli *cli)
 
 static const struct option_rule config_options[] = {
 	{ "--node", "NODE", .kind = VALUE_WORD, .only = "set|unset",
-	    .help = "give PostgreSQL on that node a value of its own" },
+	    .help = "change a PostgreSQL parameter on that node only" },
 	{ "--dry-run", .only = "set|unset|apply|share",
 	    .help = "only show what would change" },
 	{ 0 }
@@ -213,14 +214,14 @@ const struct cli_command command_config = {
 	.name = "config",
 	.run = cmd_config,
 	.usage = "show|diff|set|unset|export|apply|share [ARGUMENT...]",
-	.help = "the settings of failoverd and PostgreSQL on all nodes",
-	.about = "set NAME=VALUE and unset NAME change failoverd's settings and "
-	    "PostgreSQL's parameters, several at once. show lists the settings, "
-	    "or the named ones; diff lists those that have been changed. export "
-	    "prints the configuration as a file, and apply FILE puts such a "
-	    "file in force. share NODE gives all nodes the values and rules "
-	    "that were changed by hand on that node. See "
-	    "failover-configuration(7) and failover-settings(7).",
+	.help = "show or change failoverd and PostgreSQL settings",
+	.about = "set NAME=VALUE and unset NAME change one or more failoverd "
+	    "settings or PostgreSQL parameters. show lists all settings, or "
+	    "the named ones; diff lists those that have been changed. export "
+	    "prints the configuration as a file, and apply FILE applies such a "
+	    "file. share NODE copies the values and rules that were changed by "
+	    "hand on that node to all nodes. See failover-configuration(7) and "
+	    "failover-settings(7).",
 	.options = config_options,
 	.synonyms = (const struct synonym[]){
 		{ "edit-config", "config set NAME=VALUE" },

@@ -79,15 +79,18 @@ print_repositories(const json_t *data, bool lost)
 		if (lost)
 			print_init_command(data, one);
 		if (json_text(one, "key_file")[0] != '\0')
-			printf("A restore from %s needs a copy of its key:\n  %s\n",
+			printf("Restoring from %s requires a copy of its key:\n"
+			    "  %s\n",
 			    json_text(one, "place"), json_text(one, "key_file"));
 		if (json_text(one, "credentials_file")[0] != '\0')
-			printf("A restore from %s needs a copy of its credentials:"
-			    "\n  %s\n", json_text(one, "place"),
+			printf("Restoring from %s requires a copy of its "
+			    "credentials:\n"
+			    "  %s\n", json_text(one, "place"),
 			    json_text(one, "credentials_file"));
 	}
 	if (lost)
-		puts("\nThe steps are under ALL DATA NODES ARE LOST in "
+		puts("\n"
+		    "For the full procedure, see ALL DATA NODES ARE LOST in "
 		    "failover-backup(7).");
 }
 
@@ -95,16 +98,17 @@ static int
 confirm(struct cli *cli, json_t *args, struct answer *answer)
 {
 	if (!cli_has(cli, "--cluster-lost"))
-		return cli_confirm(cli, "failoverd leaves this node for good, and "
-		    "stops PostgreSQL unless it only observes it. A setting that "
-		    "PostgreSQL needs to start without failoverd is added to "
-		    "postgresql.auto.conf and printed. Go on?", answer);
+		return cli_confirm(cli, "failoverd will stop managing this "
+		    "node permanently, and will stop PostgreSQL unless the "
+		    "node is only observed. Any setting that PostgreSQL needs "
+		    "to start without failoverd will be added to "
+		    "postgresql.auto.conf and printed. Continue?", answer);
 	if (cli_is_asking(cli) &&
 	    cli_preview(cli, "detach", json_copy(args), answer) != 0)
 		return -1;
-	return cli_confirm(cli, "This node forgets its cluster for good. If other "
-	    "members come back, they will lack its vote. Backups and data are "
-	    "kept. Go on?", answer);
+	return cli_confirm(cli, "This node will leave its cluster permanently. "
+	    "If other members come back, they will not have its vote. Backups "
+	    "and data are kept. Continue?", answer);
 }
 
 static int
@@ -141,12 +145,12 @@ const struct cli_command command_detach = {
 	.name = "detach",
 	.run = cmd_detach,
 	.usage = "[--cluster-lost] [--dry-run]",
-	.help = "the way back: this node's PostgreSQL without failoverd",
-	.about = "For a node that was removed, the last one of a cluster, or with "
-	    "--cluster-lost a survivor that is to join a restored cluster. "
-	    "Stops PostgreSQL, takes failoverd's line out of its "
-	    "configuration, restores start.conf, and ends the agent for "
-	    "good. Data and backups stay. Asks on a terminal, needs --yes "
-	    "elsewhere.",
+	.help = "stop using failoverd on this node, and keep its data",
+	.about = "Use this on a node that was removed, on the last node of a "
+	    "cluster, or, with --cluster-lost, on a surviving node that is to "
+	    "join a restored cluster. It stops PostgreSQL, removes failoverd's "
+	    "line from PostgreSQL's configuration, restores start.conf, and "
+	    "stops the agent permanently. Data and backups are kept. Asks for "
+	    "confirmation; without a terminal, --yes is required.",
 	.options = detach_options,
 };

@@ -26,15 +26,16 @@ cmd_force_quorum(struct cli *cli)
 	}
 	if (!cli_is_asking(cli) && (!cli->yes || name == NULL))
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Add --yes --cluster "
-		    "NAME to do it, or --dry-run to see what would be given "
-		    "up.", "\"%s\" gives up members for ever and there is no "
-		    "terminal to ask on", cmd);
+		    "NAME to confirm, or --dry-run to see which members would "
+		    "be abandoned.",
+		    "\"%s\" abandons members permanently and needs "
+		    "confirmation, but there is no terminal to ask on", cmd);
 	if (cli_is_asking(cli)) {
 		if (cli_preview(cli, cmd, json_object(), &answer) == -1)
 			return cli_finish(cli, &answer);
-		if (cli_ask("Data may be lost, and a node that still runs "
-		    "would be a second cluster. Type the name of the cluster "
-		    "to go on:", typed, sizeof(typed)) != 0)
+		if (cli_ask("Data may be lost, and any node that is still "
+		    "running would form a second cluster. Type the name of the "
+		    "cluster to continue:", typed, sizeof(typed)) != 0)
 			return cli_fail(cli, EXIT_REFUSED, NULL,
 			    "not confirmed, nothing was changed");
 		name = typed_word(typed, word, sizeof(word));
@@ -47,7 +48,7 @@ cmd_force_quorum(struct cli *cli)
 static const struct option_rule force_quorum_options[] = {
 	{ "--cluster", "NAME", .kind = VALUE_WORD,
 	    .help = "the cluster's name, as confirmation" },
-	{ "--dry-run", .help = "only show what would be given up" },
+	{ "--dry-run", .help = "only show which members would be abandoned" },
 	{ 0 }
 };
 
@@ -55,11 +56,11 @@ const struct cli_command command_force_quorum = {
 	.name = "force-quorum",
 	.run = cmd_force_quorum,
 	.usage = "[--cluster NAME] [--dry-run]",
-	.help = "go on with this node alone, after a disaster",
-	.about = "For the survivor of a disaster that took a majority of the "
-	    "agents. Shows what is given up and asks for the name of the "
-	    "cluster; needs --yes and --cluster where there is no terminal. "
-	    "Acknowledged commits may be lost, and a member that was given "
-	    "up can come back only by clone-standby.",
+	.help = "continue with this node alone, after a disaster",
+	.about = "Run this on a surviving node after a majority of the agents "
+	    "has been lost. It shows which members will be abandoned and asks "
+	    "for the name of the cluster; without a terminal, --yes and "
+	    "--cluster are required. Acknowledged commits may be lost, and an "
+	    "abandoned member can only be added back with clone-standby.",
 	.options = force_quorum_options,
 };

@@ -25,8 +25,8 @@ const struct cli_command command_graph = {
 	.name = "graph",
 	.run = cmd_graph,
 	.usage = "",
-	.help = "lag and outages of the last day, as curves",
-	.about = "Each column has the highest value of its minutes; a blank "
-	    "is not known. The page /ui on the agent's HTTP port has the "
-	    "same.",
+	.help = "show graphs of lag and outages over the last 24 hours",
+	.about = "Each column shows the maximum for the minutes that it "
+	    "covers; a blank column means no data. The web UI, at /ui on the "
+	    "agent's HTTP port, shows the same graphs.",
 };

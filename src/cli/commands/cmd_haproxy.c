@@ -86,14 +86,15 @@ read_networks(struct cli *cli, const char *list, struct haproxy_file *file)
 		char *network;
 
 		if (file->network_count == HAPROXY_NETWORKS_MAX)
-			return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--allow "
-			    "takes at most %d networks", HAPROXY_NETWORKS_MAX);
+			return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+			    "--allow accepts at most %d networks",
+			    HAPROXY_NETWORKS_MAX);
 		network = file->networks[file->network_count++];
 		shorten_format(network, HAPROXY_NETWORK_SIZE, "%.*s", (int)len,
 		    list);
 		if (len >= HAPROXY_NETWORK_SIZE || !is_network(network))
-			return cli_fail(cli, EXIT_USAGE_ERROR, "Write it like "
-			    "10.0.1.0/24, 10.0.1.7 or fd00:1::/64.",
+			return cli_fail(cli, EXIT_USAGE_ERROR, "Use a form "
+			    "such as 10.0.1.0/24, 10.0.1.7 or fd00:1::/64.",
 			    "--allow: \"%s\" is not a network", network);
 		list += len + strspn(list + len, ", \t");
 	} while (*list != '\0');
@@ -123,7 +124,7 @@ read_listen(struct cli *cli, const char *typed, struct haproxy_endpoint *listen)
 	if (listen->port == 1 || listen->port == UINT16_MAX)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "The next port is used "
 		    "for the standbys.",
-		    "--listen: the port must be from 2 to 65534");
+		    "--listen: the port must be between 2 and 65534");
 	return EXIT_DONE;
 }
 
@@ -141,8 +142,8 @@ read_options(struct cli *cli, struct haproxy_file *file)
 	if (status != EXIT_DONE)
 		return status;
 	if (!is_loopback(file->listen.host) && file->network_count == 0)
-		return cli_fail(cli, EXIT_USAGE_ERROR, "Name the clients, as in "
-		    "--allow 10.0.1.0/24, or change only the port, as in "
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Specify the clients, "
+		    "as in --allow 10.0.1.0/24, or change only the port, as in "
 		    "--listen 127.0.0.1:6000.", "--listen needs --allow, "
 		    "because pg_hba.conf will see only the address of HAProxy");
 	if (is_loopback(file->listen.host) && file->network_count > 0)
@@ -175,8 +176,8 @@ find_postgres(struct cli *cli, const char *host, bool shared,
 		shorten_copy(address, sizeof(server->postgres.host), host);
 		return EXIT_DONE;
 	}
-	return cli_fail(cli, EXIT_REFUSED, "pg_hba.conf would take every client "
-	    "for a local one. Correct postgresql.advertise in that node's "
+	return cli_fail(cli, EXIT_REFUSED, "pg_hba.conf would treat every "
+	    "client as local. Correct postgresql.advertise in that node's "
 	    "failoverd.conf, or the name in /etc/hosts.", "the address of %s, "
 	    "\"%s\", is a loopback address", server->name, host);
 }
@@ -194,8 +195,9 @@ find_http(struct cli *cli, const json_t *facts, struct haproxy_server *server)
 		shorten_copy(port, sizeof(port), "8008");
 		fault = "is turned off";
 	} else if (bound[0] == '\0')
-		return cli_fail(cli, EXIT_REFUSED, "The log of its agent says "
-		    "why.", "HAProxy could not check %s: its agent is not "
+		return cli_fail(cli, EXIT_REFUSED, "See that agent's log for "
+		    "the reason.",
+		    "HAProxy could not check %s: its agent is not "
 		    "listening on \"%s\"", server->name, http);
 	else if (is_loopback(bound))
 		fault = "listens on loopback only";
@@ -203,8 +205,9 @@ find_http(struct cli *cli, const json_t *facts, struct haproxy_server *server)
 		fault = "listens on IPv4 only";
 	if (fault != NULL) {
 		shorten_format(hint, sizeof(hint), "Put the line http = "
-		    "\"%s:%s\"; into failoverd.conf on %s, in place of any other "
-		    "for http, and run failoverctl agent-restart there.",
+		    "\"%s:%s\"; into failoverd.conf on %s, replacing any "
+		    "existing http line, and run failoverctl agent-restart "
+		    "there.",
 		    ipv6 ? "[::]" : "0.0.0.0", port, server->name);
 		return cli_fail(cli, EXIT_REFUSED, hint, "HAProxy could not "
 		    "check %s: its HTTP server %s", server->name, fault);
@@ -229,7 +232,8 @@ add_server(struct cli *cli, const json_t *node, struct haproxy_file *file)
 	    "port"));
 	if (json_is_true(json_object_get(node, "observed")))
 		return cli_fail(cli, EXIT_REFUSED, "Run failoverctl adopt first.",
-		    "%s is only observed, so its agent answers no health checks",
+		    "%s is only observed, so its agent does not answer health "
+		    "checks",
 		    server->name);
 	status = find_postgres(cli, json_text(node, "host"), shared, server);
 	if (status != EXIT_DONE)
@@ -240,13 +244,13 @@ add_server(struct cli *cli, const json_t *node, struct haproxy_file *file)
 	if (status != EXIT_DONE)
 		status = cli_fail(cli, EXIT_CANNOT_TELL, "Every data node must "
 		    "be up and run this version of failoverd. Run failoverctl "
-		    "status --verbose.", "could not ask %s: %s", server->name,
+		    "status --verbose.", "could not query %s: %s", server->name,
 		    answer_text(&answer));
 	else if (json_text(facts, "trusting_rule")[0] != '\0')
-		status = cli_fail(cli, EXIT_REFUSED, "Change its method to "
-		    "scram-sha-256, or run HAProxy on each application host "
-		    "without --listen.", "this rule in pg_hba.conf of %s could "
-		    "let every client of HAProxy in without a password: %s",
+		status = cli_fail(cli, EXIT_REFUSED, "Change the rule's method "
+		    "to scram-sha-256, or run HAProxy on each application host "
+		    "without --listen.", "this rule in pg_hba.conf on %s could "
+		    "let any client of HAProxy connect without a password: %s",
 		    server->name, json_text(facts, "trusting_rule"));
 	else
 		status = find_http(cli, facts, server);
@@ -259,14 +263,16 @@ static void
 print_connection_hint(const struct haproxy_endpoint *listen)
 {
 	if (is_loopback(listen->host))
-		cli_note("Run this with HAProxy on each application host. "
-		    "Connect to %s:%ld,\nor to port %ld for a standby.",
+		cli_note("Run HAProxy with this file on each application host. "
+		    "Connect to %s:%ld,\n"
+		    "or to port %ld for a standby.",
 		    strcmp(listen->host, "::1") == 0 ? "[::1]" : listen->host,
 		    listen->port, listen->port + 1);
 	else
-		cli_note("Run this with HAProxy, and admit its host in "
-		    "pg_hba.conf. Connect to port %ld\nof that host, or to port "
-		    "%ld for a standby.", listen->port, listen->port + 1);
+		cli_note("Run HAProxy with this file, and allow its host in "
+		    "pg_hba.conf. Connect to port %ld\n"
+		    "of that host, or to port %ld for a standby.",
+		    listen->port, listen->port + 1);
 }
 
 static int
@@ -280,7 +286,7 @@ cmd_haproxy(struct cli *cli)
 
 	if (cli->json)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "haproxy has no JSON form");
+		    "haproxy does not support --format json");
 	status = read_options(cli, &file);
 	if (status != EXIT_DONE)
 		return status;
@@ -320,9 +326,10 @@ const struct cli_command command_haproxy = {
 	.name = "haproxy",
 	.run = cmd_haproxy,
 	.usage = "[--listen ADDRESS] [--allow NETWORK]",
-	.help = "a configuration for HAProxy that follows the primary",
+	.help = "print an HAProxy configuration that follows the primary",
 	.about = "Save the output as /etc/haproxy/haproxy.cfg on each "
-	    "application host. Port 5432 there leads to the primary, and the "
-	    "next port to a standby. Run the command again after adding a node.",
+	    "application host. HAProxy then forwards port 5432 to the primary, "
+	    "and the next port to a standby. Run the command again after "
+	    "adding a node.",
 	.options = haproxy_options,
 };

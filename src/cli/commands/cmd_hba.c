@@ -62,8 +62,8 @@ read_given(struct hba_command *hba, bool is_new)
 		return refuse(hba, errmsg);
 	if (size == 0 || hba->given.count != 1 || hba->line[size - 1] == '\\' ||
 	    strpbrk(hba->line, "\r\n") != NULL)
-		return refuse(hba, "give exactly one rule, on one line; "
-		    "\"hba edit\" changes several at once");
+		return refuse(hba, "expected exactly one rule, on one line; "
+		    "use \"hba edit\" to change several at once");
 	return 0;
 }
 
@@ -216,8 +216,8 @@ edit_rules(struct hba_command *hba)
 	same = text != NULL && strcmp(text, hba->list) == 0;
 	free(text);
 	if (!same)
-		return refuse(hba, "somebody else has changed the rules while "
-		    "the editor was open");
+		return refuse(hba, "the rules were changed by someone else "
+		    "while the editor was open");
 	text = configuration_file_read(hba->draft, errmsg);
 	if (text == NULL)
 		return refuse(hba, errmsg);
@@ -319,7 +319,7 @@ cmd_hba(struct cli *cli)
 
 	if (edit == NULL && !typed_is(verb, "list"))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "there is no \"hba %.100s\"", verb);
+		    "unknown subcommand \"hba %.100s\"", verb);
 	if (needs_rule != (cli_argument(cli, 2) != NULL))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "hba %s %s", verb,
 		    needs_rule ? "needs a rule" : "takes no argument");
@@ -331,7 +331,7 @@ cmd_hba(struct cli *cli)
 	    config_finish(&hba.change, result);
 	if (hba.draft[0] != '\0' && (status != EXIT_DONE ||
 	    cli_has(cli, "--dry-run")))
-		cli_note("Your text is kept in \"%s\".", hba.draft);
+		cli_note("Your edits are saved in \"%s\".", hba.draft);
 	else if (hba.draft[0] != '\0')
 		(void)unlink(hba.draft);
 	hba_rules_free(&hba.rules);
@@ -356,11 +356,11 @@ const struct cli_command command_hba = {
 	.name = "hba",
 	.run = cmd_hba,
 	.usage = "list | add RULE | remove RULE|NUMBER | edit",
-	.help = "who may connect: pg_hba.conf on all nodes",
+	.help = "list or change the pg_hba.conf rules on all nodes",
 	.about = "For example: failoverctl hba add 'hostssl shop shop "
-	    "10.0.0.0/24 scram-sha-256'. PostgreSQL checks the rules on each "
-	    "node first, and the command returns when they are in force. edit "
-	    "opens the list in $EDITOR. See failover-configuration(7).",
+	    "10.0.0.0/24 scram-sha-256'. PostgreSQL first checks the rules on "
+	    "each node, and the command returns once they are in effect. edit "
+	    "opens the rules in $EDITOR. See failover-configuration(7).",
 	.options = hba_options,
 	.args_min = 1,
 	.args_max = 32,

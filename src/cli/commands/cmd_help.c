@@ -62,17 +62,21 @@ help_overview(FILE *out)
 {
 	unsigned i;
 
-	fprintf(out, "failoverctl: replication and failover of a PostgreSQL "
-	    "cluster\n\nUsage: failoverctl [options] COMMAND [arguments]\n\n");
+	fprintf(out, "failoverctl: manage replication and failover of a "
+	    "PostgreSQL cluster\n\n"
+	    "Usage: failoverctl [options] COMMAND [arguments]\n\n");
 	for (i = 0; cli_command(i) != NULL; i++)
 		fprintf(out, "  %-14s  %s\n", cli_command(i)->name,
 		    cli_command(i)->help);
 	fprintf(out, "\nOptions, before or after the command:\n");
 	print_options(out, options_global);
-	fprintf(out, "\nExit status: 0 done or healthy, 1 degraded, 2 no "
-	    "primary, 3 refused,\n4 begun and failed or outcome unknown, "
-	    "5 cannot tell, 64 usage,\n77 not permitted, 78 bad "
-	    "configuration.  Manual: failoverctl(1), failover(7).\n");
+	fprintf(out, "\n"
+	    "Exit status: 0 done or healthy, 1 degraded, 2 no primary, 3 "
+	    "refused,\n"
+	    "4 failed after starting or outcome unknown, 5 state unknown, 64 "
+	    "usage error,\n"
+	    "77 not permitted, 78 bad configuration.  Manual: failoverctl(1), "
+	    "failover(7).\n");
 }
 
 void
@@ -89,7 +93,8 @@ help_command(const struct cli_command *command)
 		printf("\nOptions:\n");
 		print_options(stdout, command->options);
 	}
-	printf("\nOptions of every command:\n");
+	printf("\n"
+	    "Options for all commands:\n");
 	print_options(stdout, options_global);
 }
 
@@ -134,7 +139,7 @@ help_unknown(struct cli *cli, const char *name)
 		    "%s\"?", best);
 	else
 		snprintf(hint, sizeof(hint),
-		    "Run \"failoverctl help\" for the list.");
+		    "Run \"failoverctl help\" for a list of commands.");
 	return cli_fail(cli, EXIT_USAGE_ERROR, hint,
 	    "unknown command \"%.100s\"", name);
 }
@@ -160,7 +165,7 @@ const struct cli_command command_help = {
 	.name = "help",
 	.run = cmd_help,
 	.usage = "[COMMAND]",
-	.help = "this list, or more about a command",
+	.help = "list the commands, or show the help for one command",
 	.args_max = 1,
 	.first = "COMMAND",
 };

@@ -20,8 +20,8 @@ cmd_history(struct cli *cli)
 		if (typed_number(text, &epoch) != 0 || epoch < 1) {
 			json_decref(args);
 			return cli_fail(cli, EXIT_USAGE_ERROR, "Run "
-			    "\"failoverctl history\" to see them.",
-			    "\"%.100s\" is not the number of an epoch", text);
+			    "\"failoverctl history\" to list the epochs.",
+			    "\"%.100s\" is not a valid epoch number", text);
 		}
 		json_object_set_new(args, "epoch", json_integer(epoch));
 	}
@@ -37,7 +37,8 @@ cmd_history(struct cli *cli)
 	else {
 		table_history(stdout, history, &style);
 		if (json_array_size(observed) > 0) {
-			fputs("\nWhile it was only observed:\n", stdout);
+			fputs("\n"
+			    "While the cluster was only observed:\n", stdout);
 			table_observed(stdout, observed, &style);
 		}
 	}
@@ -49,8 +50,8 @@ const struct cli_command command_history = {
 	.name = "history",
 	.run = cmd_history,
 	.usage = "[EPOCH]",
-	.help = "failovers and switchovers: why, and how long each took",
-	.about = "Newest first, times in milliseconds; \"?\" was not "
-	    "measured. With EPOCH: all that is known of that one.",
+	.help = "list failovers and switchovers, with cause and duration",
+	.about = "Lists the newest first. Times are in milliseconds, and \"?\" "
+	    "means not measured. With EPOCH, shows all details of that epoch.",
 	.args_max = 1,
 };

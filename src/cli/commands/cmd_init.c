@@ -116,8 +116,8 @@ compare_key(struct init *init, const char *key, const char *value)
 	if (memcmp(&changed, &init->conf, sizeof(changed)) == 0)
 		return 0;
 	value_in_file(init, key, have, sizeof(have));
-	snprintf(text, sizeof(text), "\"%s\" exists and says %s for \"%s\", "
-	    "the command line says \"%.400s\"", init->path, have, key,
+	snprintf(text, sizeof(text), "\"%s\" exists and has %s for \"%s\", but "
+	    "the command line specifies \"%.400s\"", init->path, have, key,
 	    value);
 	return fail(init, EXIT_USAGE_ERROR, "Leave the option out, or change "
 	    "the file.", text);
@@ -261,11 +261,11 @@ resolve(struct init *init, const char *address)
 		freeaddrinfo(found);
 		return 0;
 	}
-	snprintf(errmsg, sizeof(errmsg), "could not find the address of "
-	    "\"%.300s\", by which others are to reach this node: %s", host,
+	snprintf(errmsg, sizeof(errmsg), "could not resolve \"%.300s\", the "
+	    "address at which other nodes are to reach this node: %s", host,
 	    gai_strerror(error));
-	return fail(init, EXIT_REFUSED, "Give a name that all hosts know, or "
-	    "an address.", errmsg);
+	return fail(init, EXIT_REFUSED, "Use a host name that all hosts can "
+	    "resolve, or an IP address.", errmsg);
 }
 
 /* A new configuration from the options. */
@@ -288,10 +288,10 @@ build_conf(struct init *init)
 		snprintf(data_dir, sizeof(data_dir), "%s", directory_given(init));
 	else if (!layout_find_data("", 0, data_dir) &&
 	    !cli_has(init->cli, "--conf"))
-		return fail(init, EXIT_USAGE_ERROR, "Name the data directory "
-		    "with --data-dir, or install PostgreSQL.",
-		    "could not find PostgreSQL below \"/usr/lib/postgresql\", "
-		    "nor where RPM packages have it");
+		return fail(init, EXIT_USAGE_ERROR, "Specify the data "
+		    "directory with --data-dir, or install PostgreSQL.",
+		    "could not find PostgreSQL under \"/usr/lib/postgresql\" "
+		    "or in the locations used by RPM packages");
 	if (conf_set(&init->conf, "cluster", cli_value(cli, "--cluster"),
 	    errmsg) == -1 || conf_set(&init->conf, "node",
 	    cli_value(cli, "--node"), errmsg) == -1 ||
@@ -336,13 +336,14 @@ settle_conf(struct init *init)
 	snprintf(init->cli->socket, sizeof(init->cli->socket),
 	    "%s/control.sock", init->conf.run_dir);
 	if (client_agent_pid(init->cli->socket) != -1)
-		return fail(init, EXIT_REFUSED, "Give its configuration file "
-		    "with -c, or another run_dir with --conf run_dir=DIR.",
-		    "another agent is listening in run_dir already");
+		return fail(init, EXIT_REFUSED, "Specify that agent's "
+		    "configuration file with -c, or use another run_dir with "
+		    "--conf run_dir=DIR.",
+		    "another agent is already listening in run_dir");
 	if (conf_write(&init->conf, init->path, errmsg) == -1)
-		return fail(init, EXIT_REFUSED, "The directory must exist "
-		    "and be writable for this user; the package makes it, -c "
-		    "FILE names another.", errmsg);
+		return fail(init, EXIT_REFUSED, "The directory must exist and "
+		    "be writable by this user. The package creates it; use -c "
+		    "FILE for another location.", errmsg);
 	init->wrote = true;
 	cli_note("wrote \"%s\"", init->path);
 	return 0;
@@ -364,9 +365,10 @@ ensure_agent(struct init *init)
 			return 0;
 		/* What we wrote goes again, so there is nothing to start. */
 		launch_unit(init->path, unit);
-		snprintf(hint, sizeof(hint), init->wrote ? "As root: "
-		    "\"systemctl enable --now %s.path\"; then run this again." :
-		    "As root: \"systemctl start %s\".", unit);
+		snprintf(hint, sizeof(hint), init->wrote ? "Run \"systemctl "
+		    "enable --now %s.path\" as root, then run this command "
+		    "again." :
+		    "Run \"systemctl start %s\" as root.", unit);
 		return fail(init, EXIT_CANNOT_TELL, hint, errmsg);
 	}
 	init->started = true;
@@ -374,8 +376,8 @@ ensure_agent(struct init *init)
 		return 0;
 	return fail(init, EXIT_REFUSED, access(init->conf.state_dir,
 	    W_OK | X_OK) == 0 ? NULL : "state_dir must exist and belong to "
-	    "this user; the package makes it, --conf state_dir=DIR names "
-	    "another.", errmsg);
+	    "this user. The package creates it; use --conf state_dir=DIR for "
+	    "another location.", errmsg);
 }
 
 /* SIGTERM to whoever listens, and wait until it is gone. */
@@ -392,7 +394,7 @@ stop_agent(struct init *init)
 		return;
 	if (kill((pid_t)pid, SIGTERM) == 0 &&
 	    poll(&ended, 1, STOP_MS) == 1)
-		cli_note("stopped the agent again (pid %ld)", pid);
+		cli_note("stopped the agent (pid %ld)", pid);
 	else
 		cli_note("could not stop the agent (pid %ld)", pid);
 	close(ended.fd);
@@ -404,7 +406,7 @@ undo(struct init *init)
 {
 	/* The file first: a service manager would start the agent again. */
 	if (init->wrote && unlink(init->path) == 0)
-		cli_note("removed \"%s\" again", init->path);
+		cli_note("removed \"%s\"", init->path);
 	else if (init->wrote)
 		cli_note("could not remove file \"%s\": %s", init->path,
 		    strerror(errno));
@@ -447,19 +449,20 @@ look_after(struct init *init)
 	if (init->answer.exit != EXIT_BEGUN_FAILED ||
 	    client_agent_pid(init->cli->socket) != -1)
 		return;
-	cli_note("the agent has ended; starting it again");
+	cli_note("the agent has exited; starting it again");
 	answer_clear(&init->answer);
 	if (ensure_agent(init) == -1)
 		return;
 	(void)cli_call(init->cli, "status", NULL, NULL, &now);
 	if (json_is_object(answer_data(&now)))
 		answer_set(&init->answer, EXIT_BEGUN_FAILED, "Run failoverctl "
-		    "status.", "the agent ended while the cluster was founded, "
-		    "and goes on with it");
+		    "status.", "the agent exited while the cluster was being "
+		    "created; it was restarted and is resuming the work");
 	else
-		answer_set(&init->answer, EXIT_REFUSED, "See its log; then run "
-		    "the same command again.", "the agent ended before the "
-		    "cluster was founded, and everything is as it was");
+		answer_set(&init->answer, EXIT_REFUSED, "Check the agent's "
+		    "log, then run the same command again.",
+		    "the agent exited before the "
+		    "cluster was created, so nothing was changed");
 	answer_clear(&now);
 }
 
@@ -475,17 +478,18 @@ ask_agent(struct init *init, json_t *settings)
 		if (!cli->json && cli_preview(cli, "init",
 		    request_args(init, settings), &init->answer) == -1)
 			return;
-		if (cli_confirm(cli, "PostgreSQL is restarted once to adopt "
-		    "it. Go on?", &init->answer) == -1)
+		if (cli_confirm(cli, "PostgreSQL will be restarted once to "
+		    "adopt it. Continue?", &init->answer) == -1)
 			return;
 	}
 	cli_call(cli, "init", request_args(init, settings),
 	    dry_run ? NULL : "status", &init->answer);
 	if (init->repository != NULL && init->answer.exit == EXIT_BEGUN_FAILED &&
 	    !cli_has(cli, "--external-ca"))
-		json_object_set_new(init->answer.object, "hint", json_string("Run "
-		    "the same command again: it follows a restore that is still "
-		    "running, and repeats one that was stopped."));
+		json_object_set_new(init->answer.object, "hint", json_string(
+		    "Run the same command again: it waits for a restore that "
+		    "is still running, or repeats a restore that was "
+		    "stopped."));
 	else if (!dry_run)
 		look_after(init);
 	if (init->repository != NULL && init->answer.exit == EXIT_DONE && !dry_run)
@@ -589,13 +593,17 @@ print_steps_to_backups(struct cli *cli, const json_t *restored)
 	json_object_foreach(json_object_get(restored, "witnesses"), name, one)
 		if (json_is_string(one) && argument_host_port(json_string_value(one),
 		    PORT_AGENT, host, sizeof(host), port, sizeof(port), errmsg) == 0)
-			printf("\nIf the witness %s has survived, run there the two "
-			    "lines for a new host and,\nunless you have done so, "
-			    "\"failoverctl detach --cluster-lost\". Then, here:\n"
+			printf("\n"
+			    "If the witness %s has survived, run the two "
+			    "commands for a new host there and,\n"
+			    "if not done yet, \"failoverctl detach "
+			    "--cluster-lost\". Then, here:\n"
 			    "  failoverctl%s add-witness %s --name %s\n", name,
 			    cli->paste, typed_quote(host, quoted, sizeof(quoted)), name);
-	puts("\nThis cluster takes no backups yet. If the old cluster is off for "
-	    "good,\ncontinue its backups, here:");
+	puts("\n"
+	    "This cluster takes no backups yet. If the old cluster is "
+	    "permanently shut down,\n"
+	    "resume its backups by running this here:");
 	json_array_foreach(json_object_get(restored, "repositories"), i, one)
 		printf("  failoverctl%s backup setup %s%s\n", cli->paste, i > 0 ?
 		    "--also " : "", typed_quote(json_text(one, "place"), quoted,
@@ -612,11 +620,11 @@ read_repository(struct init *init)
 		return !cli_has_any(cli, "--to", "--key-file",
 		    "--credentials", "--option",
 		    "--stanza", NULL) ? 0 : fail(init, EXIT_USAGE_ERROR, NULL,
-		    "--to and the options of a repository need "
+		    "--to and the repository options require "
 		    "--from-repository");
 	if (cli_has_any(cli, "--adopt", "--from-backup", NULL))
 		return fail(init, EXIT_USAGE_ERROR, NULL, "--from-repository "
-		    "goes neither with --adopt nor with --from-backup");
+		    "cannot be used with --adopt or --from-backup");
 	if (cli_has(cli, "--to") && (init->to =
 	    point_read_aloud(cli_value(cli, "--to"),
 	    clock_wall_us(), errmsg)) == NULL)
@@ -641,18 +649,19 @@ check_options(struct init *init)
 		return fail(init, EXIT_USAGE_ERROR, NULL,
 		    "--adopt and --data-dir name different directories");
 	if (cli_has(cli, "--adopt") && cli_has(cli, "--from-backup"))
-		return fail(init, EXIT_USAGE_ERROR, NULL, "--adopt takes what "
-		    "is there, --from-backup an empty directory: only one of "
-		    "them");
+		return fail(init, EXIT_USAGE_ERROR, NULL, "--adopt and "
+		    "--from-backup cannot be used together: --adopt needs "
+		    "existing data, --from-backup an empty directory");
 	if (cli_has(cli, "--observe") && cli_has_any(cli, "--adopt",
 	    "--data-dir", "--from-backup",
 	    "--from-repository", NULL))
-		return fail(init, EXIT_USAGE_ERROR, NULL, "--observe leaves the data "
-		    "as they are: no other option about them goes with it");
+		return fail(init, EXIT_USAGE_ERROR, NULL, "--observe leaves "
+		    "the data untouched, so it cannot be used with --adopt, "
+		    "--data-dir, --from-backup or --from-repository");
 	if (geteuid() == 0)
 		return fail(init, EXIT_NOT_PERMITTED, "Run \"runuser -u "
 		    "postgres -- failoverctl init ...\".", "init must run as "
-		    "the user of PostgreSQL, not as root");
+		    "the PostgreSQL user, not as root");
 	if (cli_has(cli, "--adopt") && !cli->yes &&
 	    !cli_has(cli, "--dry-run") && !cli_is_asking(cli))
 		return cli_confirm(cli, "", &init->answer);
@@ -708,8 +717,8 @@ cmd_init(struct cli *cli)
 
 		print_restored(restored);
 		if (used)
-			printf("the cluster that was there is used: nobody "
-			    "had made anything in it\n");
+			printf("using the existing PostgreSQL cluster, which "
+			    "contains no user objects\n");
 		printf("%s\n", answer_text(&init.answer));
 		print_next_steps(&init);
 		print_steps_to_backups(cli, restored);
@@ -731,11 +740,11 @@ static const struct option_rule init_options[] = {
 	{ "--adopt", "DIR",
 	    .help = "take over the primary that runs in this directory" },
 	{ "--observe", "DIR",
-	    .help = "only watch the primary that runs in this directory" },
+	    .help = "only observe the primary that runs in this directory" },
 	{ "--conf", "KEY=VALUE", .kind = VALUE_PAIR, .repeatable = true,
-	    .help = "a key of this node's failoverd.conf" },
+	    .help = "set a key in this node's failoverd.conf" },
 	{ "--set", "SETTING=VALUE", .kind = VALUE_PAIR, .repeatable = true,
-	    .help = "a setting of the cluster" },
+	    .help = "set a cluster setting" },
 	{ "--external-ca", .help = "use certificates from your own CA" },
 	{ "--from-backup", "end|immediate|TIME",
 	    .help = "restore with clone_command, and recover to this point" },
@@ -764,10 +773,11 @@ const struct cli_command command_init = {
 	.run = cmd_init,
 	.usage = "--cluster NAME --node NAME --advertise HOST [options]",
 	.help = "create a cluster with this host as its first node",
-	.about = "Writes failoverd.conf if there is none, starts the agent "
-	    "where no service manager does, and creates a new PostgreSQL or, "
-	    "with --adopt, takes over a running primary (one restart, asks "
-	    "first); with --observe it only watches one. Run it as the user "
-	    "of PostgreSQL. When it cannot be done, nothing is left behind.",
+	.about = "Writes failoverd.conf if it does not exist, starts the agent "
+	    "unless a service manager does, and creates a new PostgreSQL "
+	    "instance. With --adopt, it takes over a running primary instead, "
+	    "which needs one restart and asks for confirmation; with "
+	    "--observe, it only observes the primary. Run it as the PostgreSQL "
+	    "user. If the command fails, its changes are undone.",
 	.options = init_options,
 };

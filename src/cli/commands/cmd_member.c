@@ -24,7 +24,8 @@ cmd_remove(struct cli *cli)
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
 	snprintf(question, sizeof(question), "Remove %s from the cluster? Its "
-	    "key is no longer accepted; its data are kept. Go on?", node);
+	    "key will no longer be accepted; its data is kept. Continue?",
+	    node);
 	if (cli_confirm(cli, question, &answer) == 0)
 		cli_call(cli, "remove", json_pack("{s:s,s:b}", "node",
 		    node, "wait", cli->wait),
@@ -89,7 +90,7 @@ confirm_work(struct cli *cli, json_t *args, struct answer *answer)
 	asks = json_is_true(json_object_get(answer_data(answer), "asks"));
 	/* The first line is the plan, and the others are the losses. */
 	text = answer_text(answer);
-	snprintf(question, sizeof(question), "%.*s. Go on?",
+	snprintf(question, sizeof(question), "%.*s. Continue?",
 	    (int)strcspn(text, "\n"), text);
 	if (cli->yes && cli->losses != NULL)
 		cli_say(stderr, text);
@@ -109,14 +110,15 @@ cmd_maintenance(struct cli *cli)
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
 	if (typed_flag(cli_argument(cli, 2), &on) != 0)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "maintenance is "
-		    "\"on\" or \"off\", not \"%.100s\"",
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "maintenance must "
+		    "be \"on\" or \"off\", not \"%.100s\"",
 		    cli_argument(cli, 2));
 	if (seconds_given(cli) < 0)
 		return wrong_time(cli);
 	if (cli_has(cli, "--dry-run") && !on)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--dry-run goes with "
-		    "\"on\"; ending maintenance interrupts nothing");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--dry-run can "
+		    "only be used with \"on\"; ending maintenance causes no "
+		    "interruption");
 	if (cli_has(cli, "--dry-run"))
 		cli_call(cli, "maintenance", maintenance_args(cli, node, true,
 		    true), NULL, &answer);
@@ -151,11 +153,12 @@ cmd_restart(struct cli *cli)
 		return EXIT_USAGE_ERROR;
 	if ((node != NULL) == cli_has(cli, "--rolling"))
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
-		    "status\" to see the names.", "restart needs either the "
-		    "name of a node or --rolling");
+		    "status\" to list the nodes.",
+		    "restart needs either a node "
+		    "name or --rolling");
 	if (node != NULL && cli_has(cli, "--switchover"))
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--switchover goes "
-		    "with --rolling");
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--switchover "
+		    "requires --rolling");
 	if (cli_has(cli, "--dry-run"))
 		cli_call(cli, "restart", restart_args(cli, node, true), NULL,
 		    &answer);
@@ -183,7 +186,7 @@ read_certificate(const char *path, char *errmsg)
 		fail(errmsg, "could not read file \"%.300s\": %s", path,
 		    strerror(errno));
 	else if (begin == NULL || len == PEM_MAX - 1)
-		fail(errmsg, "file \"%.300s\" is no certificate in PEM "
+		fail(errmsg, "file \"%.300s\" is not a certificate in PEM "
 		    "format", path);
 	else {
 		fclose(file);
@@ -202,7 +205,8 @@ print_request(struct answer *answer, const char *request, const char *node)
 	/* Alone on stdout, so that it can go into a file. */
 	printf("%s", request);
 	fflush(stdout);
-	cli_note("%s, as TLS client and server. Then run", answer_text(answer));
+	cli_note("%s, for use as both TLS client and server. Then run:",
+	    answer_text(answer));
 	cli_note("  failoverctl rotate certificate %s --certificate FILE",
 	    node);
 	answer_clear(answer);
@@ -224,7 +228,7 @@ cmd_rotate(struct cli *cli)
 		return EXIT_USAGE_ERROR;
 	if (file != NULL && (node == NULL || strcmp(what, "certificate") != 0))
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--certificate "
-		    "belongs to \"rotate certificate NODE\"");
+		    "can only be used with \"rotate certificate NODE\"");
 	if (file != NULL &&
 	    (certificate = read_certificate(file, errmsg)) == NULL)
 		return cli_fail(cli, EXIT_REFUSED, NULL, "%s", errmsg);
@@ -243,9 +247,11 @@ cmd_rotate(struct cli *cli)
 	    "authorized_keys"));
 	if (line == NULL || cli->json)
 		return cli_finish(cli, &answer);
-	printf("%s\n\nEvery member puts it in the place of the old one in "
-	    "~/.ssh/authorized_keys.\nA host that is yet to join needs this "
-	    "line there:\n  %s\n", answer_text(&answer), line);
+	printf("%s\n\n"
+	    "Every member replaces the old key in ~/.ssh/authorized_keys with "
+	    "the new one.\n"
+	    "A host that has not joined yet needs this line in that file:\n"
+	    "  %s\n", answer_text(&answer), line);
 	answer_clear(&answer);
 	return EXIT_DONE;
 }
@@ -268,12 +274,12 @@ cmd_invite(struct cli *cli)
 	/* The token alone on stdout, so that it can go into a file. */
 	printf("%s\n", token);
 	fflush(stdout);
-	cli_note("%s: put the line above into FILE there and run, as the user "
-	    "of PostgreSQL,", answer_text(&answer));
+	cli_note("%s. Save the token above as FILE on the new host, and run "
+	    "this there as the PostgreSQL user:", answer_text(&answer));
 	cli_note("  failover-provision --target --token-file FILE");
 	if (!json_is_true(json_object_get(answer_data(&answer), "witness")))
-		cli_note("and behind that what clone-standby would be told of "
-		    "the copy: --max-rate, --source ...");
+		cli_note("You can append the copy options of clone-standby, "
+		    "such as --max-rate and --source.");
 	answer_clear(&answer);
 	return EXIT_DONE;
 }
@@ -294,7 +300,7 @@ complete_rotate(struct cli *cli)
 
 static const struct option_rule invite_options[] = {
 	{ "--witness",
-	    .help = "the new node only votes, and has no PostgreSQL" },
+	    .help = "add a witness, which votes but has no PostgreSQL" },
 	{ 0 }
 };
 
@@ -302,12 +308,12 @@ const struct cli_command command_invite = {
 	.name = "invite",
 	.run = cmd_invite,
 	.usage = "[NAME] [--witness]",
-	.help = "a token with which a new host joins by itself, without SSH",
-	.about = "It is good once, for an hour. On the new host, as the user "
-	    "of PostgreSQL, put it into a file and run failover-provision "
-	    "--target --token-file FILE; it takes the options of "
-	    "clone-standby for the copy, --adopt and --observe. The ports "
-	    "7432 and 5432 must be open in both directions.",
+	.help = "print a token that lets a new host join without SSH",
+	.about = "The token can be used once, within an hour. On the new host, "
+	    "as the PostgreSQL user, save it in a file and run "
+	    "failover-provision --target --token-file FILE. That program "
+	    "accepts the copy options of clone-standby, as well as --adopt and "
+	    "--observe. Ports 7432 and 5432 must be open in both directions.",
 	.options = invite_options,
 	.args_max = 1,
 };
@@ -322,9 +328,10 @@ const struct cli_command command_pause = {
 	.name = "pause",
 	.run = cmd_pause,
 	.usage = "[--for TIME]",
-	.help = "no automatic failover until resume",
-	.about = "Everything that keeps data safe goes on. Ends by itself "
-	    "after two hours, or after the time given, 30 days at most.",
+	.help = "suspend automatic failover",
+	.about = "Everything that protects the data keeps working. The pause "
+	    "ends with \"failoverctl resume\", or automatically after two "
+	    "hours or the given time (at most 30 days).",
 	.options = pause_options,
 };
 
@@ -332,8 +339,8 @@ const struct cli_command command_resume = {
 	.name = "resume",
 	.run = cmd_pause,
 	.usage = "",
-	.help = "automatic failover again",
-	.about = "Ends a pause.",
+	.help = "resume automatic failover",
+	.about = "Ends a pause that was started with \"failoverctl pause\".",
 };
 
 static const struct option_rule maintenance_options[] = {
@@ -348,11 +355,12 @@ const struct cli_command command_maintenance = {
 	.name = "maintenance",
 	.run = cmd_maintenance,
 	.usage = "NODE on|off [--for TIME]",
-	.help = "a node may be stopped and rebooted without alarm",
-	.about = "It is no candidate, and commits do not wait for it; a "
-	    "primary hands over first, which is asked before. Returns when "
-	    "the node may be stopped. Ends by itself after two hours, or "
-	    "after the time given, 30 days at most.",
+	.help = "let a node be stopped or rebooted without an alarm",
+	.about = "A node in maintenance is not a candidate for promotion, and "
+	    "commits do not wait for it. If the node is the primary, a "
+	    "switchover is done first, after confirmation. The command returns "
+	    "once the node can be stopped. Maintenance ends automatically "
+	    "after two hours or the given time (at most 30 days).",
 	.options = maintenance_options,
 	.args_min = 2,
 	.args_max = 2,
@@ -374,14 +382,14 @@ const struct cli_command command_restart = {
 	.name = "restart",
 	.run = cmd_restart,
 	.usage = "NODE | --rolling [--pending]",
-	.help = "restart PostgreSQL on a node, or on one after the other",
-	.about = "With --rolling the standbys come first, each when the one "
-	    "before streams and acknowledges commits again; then a "
-	    "switchover, by which the old primary is restarted. The primary "
-	    "is restarted in place if it is named, or if a switchover would "
-	    "lose replication slots or unlogged data. What interrupts service is "
-	    "asked before. It is a job, which goes on without failoverctl; "
-	    "see jobs.",
+	.help = "restart PostgreSQL on one node, or on all nodes in turn",
+	.about = "With --rolling, the standbys are restarted first, each once "
+	    "the previous one is streaming and acknowledging commits again. A "
+	    "switchover then restarts the old primary. The primary is "
+	    "restarted in place if it is given as NODE, or if a switchover "
+	    "would lose replication slots or unlogged data. Any interruption "
+	    "of service needs confirmation. The restart runs as a job, which "
+	    "continues if failoverctl exits; see \"failoverctl jobs\".",
 	.options = restart_options,
 	.args_max = 1,
 	.first = "NODE",
@@ -391,10 +399,11 @@ const struct cli_command command_remove = {
 	.name = "remove",
 	.run = cmd_remove,
 	.usage = "NODE",
-	.help = "take a node out of the cluster",
-	.about = "Asks on a terminal, needs --yes elsewhere. Returns when "
-	    "the node is no member any more: it votes no more, and nothing "
-	    "that it acknowledged is counted on. Its data are kept.",
+	.help = "remove a node from the cluster",
+	.about = "Asks for confirmation; without a terminal, --yes is "
+	    "required. Returns once the node is no longer a member: it has no "
+	    "vote, and the cluster no longer relies on its acknowledgements. "
+	    "The node's data is kept.",
 	.args_min = 1,
 	.args_max = 1,
 	.first = "NODE",
@@ -411,13 +420,14 @@ const struct cli_command command_rotate = {
 	.name = "rotate",
 	.run = cmd_rotate,
 	.usage = "certificate|ca|replication-password|ssh-key [NODE]",
-	.help = "new secrets and keys, without an interruption",
-	.about = "Every node that answers has the new one before it is in "
-	    "force; one that is away gets it when it is back. certificate: a "
-	    "new key and certificate, for NODE or for all. Certificates are "
-	    "renewed by themselves at two thirds of their life. With a CA of "
-	    "your own, \"rotate certificate NODE\" prints what that has to "
-	    "sign, and --certificate brings what it has signed.",
+	.help = "replace certificates, keys or passwords without downtime",
+	.about = "Every reachable node receives the new secret before it takes "
+	    "effect; an unreachable node gets it when it is back. \"rotate "
+	    "certificate\" creates a new key and certificate for NODE or for "
+	    "all nodes. Certificates are also renewed automatically after two "
+	    "thirds of their lifetime. With your own CA, \"rotate certificate "
+	    "NODE\" prints a signing request, and --certificate installs the "
+	    "signed certificate.",
 	.options = rotate_options,
 	.args_min = 1,
 	.args_max = 2,

@@ -64,10 +64,10 @@ cmd_promote(struct cli *cli)
 		return cli_finish(cli, &answer);
 	snprintf(question, sizeof(question), "%s%s: make %s the primary%s%s%s?",
 	    cli_has(cli, "--accept-data-loss") ?
-	    "Commits may be lost for ever. " : "", cmd,
+	    "Commits may be lost permanently. " : "", cmd,
 	    node != NULL ? node : "the best candidate",
 	    strcmp(cmd, "switchover") == 0 ?
-	    ", interrupting writes for a moment" : "",
+	    ", briefly interrupting writes" : "",
 	    at_us != 0 ? ", at " : "", at_us != 0 ? when_text(at_us, when) :
 	    "");
 	if (cli_confirm(cli, question, &answer) == 0)
@@ -91,10 +91,10 @@ const struct cli_command command_promote = {
 	.name = "promote",
 	.run = cmd_promote,
 	.usage = "[NODE] [options]",
-	.help = "switchover or failover, whichever fits; says which",
-	.about = "Asks on a terminal, needs --yes elsewhere. Without NODE "
-	    "the best candidate becomes primary. With --at it is a "
-	    "switchover that waits for its time; see jobs.",
+	.help = "change the primary, by switchover or failover as needed",
+	.about = "Asks for confirmation; without a terminal, --yes is "
+	    "required. Without NODE, the best candidate becomes the primary. "
+	    "--at schedules a switchover for later; see \"failoverctl jobs\".",
 	.options = promote_options,
 	.args_max = 1,
 	.first = "NODE",
@@ -113,10 +113,10 @@ const struct cli_command command_switchover = {
 	.name = "switchover",
 	.run = cmd_promote,
 	.usage = "[NODE] [options]",
-	.help = "hand over from a primary that is well",
-	.about = "Refused unless the primary is well. Asks on a terminal, "
-	    "needs --yes elsewhere. With --at it waits for its time; see "
-	    "jobs.",
+	.help = "switch over from a healthy primary to a standby",
+	.about = "Refused unless the primary is healthy. Asks for "
+	    "confirmation; without a terminal, --yes is required. --at "
+	    "schedules the switchover for later; see \"failoverctl jobs\".",
 	.options = switchover_options,
 	.args_max = 1,
 	.first = "NODE",
@@ -133,9 +133,9 @@ const struct cli_command command_failover = {
 	.name = "failover",
 	.run = cmd_promote,
 	.usage = "[NODE] [options]",
-	.help = "replace a primary that is not well",
-	.about = "Refused while the primary is well. Asks on a terminal, "
-	    "needs --yes elsewhere.",
+	.help = "replace a primary that is not healthy",
+	.about = "Refused while the primary is healthy. Asks for confirmation; "
+	    "without a terminal, --yes is required.",
 	.options = failover_options,
 	.args_max = 1,
 	.first = "NODE",

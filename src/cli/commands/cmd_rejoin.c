@@ -37,8 +37,8 @@ cmd_reclone(struct cli *cli)
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
 	snprintf(question, sizeof(question), "Stop %s and replace its data "
-	    "directory by a new copy of the primary? Replication slots that "
-	    "you have created on it are lost. Go on?", node);
+	    "directory with a new copy of the primary? Replication slots that "
+	    "you have created on it will be lost. Continue?", node);
 	if (cli_confirm(cli, question, &answer) == 0)
 		cli_call(cli, "reclone", json_pack("{s:s}", "node", node),
 		    "status", &answer);
@@ -54,11 +54,12 @@ const struct cli_command command_rejoin = {
 	.name = "rejoin",
 	.run = cmd_rejoin,
 	.usage = "NODE [--dry-run]",
-	.help = "how a node gets back to the primary, and why",
-	.about = "Prints the plan, attach, rewind, re-clone, wait or refuse, "
-	    "with where the node's WAL ends and what the cluster's ledger "
-	    "knows. All but a re-clone happens by itself; that too where the "
-	    "setting reclone is automatic. Without --dry-run it is ordered.",
+	.help = "show how a node will rejoin the primary, and why",
+	.about = "Prints the plan (attach, rewind, re-clone, wait or refuse), "
+	    "the end of the node's WAL, and the cluster's epoch history. Plans "
+	    "are carried out automatically, except for a re-clone when the "
+	    "setting reclone is not \"automatic\". This command then starts "
+	    "the re-clone, unless --dry-run is given.",
 	.options = rejoin_options,
 	.args_min = 1,
 	.args_max = 1,
@@ -69,10 +70,11 @@ const struct cli_command command_reclone = {
 	.name = "reclone",
 	.run = cmd_reclone,
 	.usage = "NODE",
-	.help = "replace a standby's data directory by a new copy",
-	.about = "Asks on a terminal, needs --yes elsewhere. Returns when it "
-	    "is agreed upon; the node gets a new incarnation. What it held "
-	    "is kept once, where there is room.",
+	.help = "replace a standby's data directory with a new copy",
+	.about = "Asks for confirmation; without a terminal, --yes is "
+	    "required. Returns once the cluster has committed the request; the "
+	    "node gets a new incarnation. One copy of the old data is kept if "
+	    "there is enough free space.",
 	.synonyms = (const struct synonym[]){
 		{ "reinit", "reclone NODE" },
 		{ 0 }

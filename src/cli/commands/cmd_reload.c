@@ -112,9 +112,11 @@ cmd_reload(struct cli *cli)
 	if (failed == 0)
 		answer_set(&answer, EXIT_DONE, NULL, "done");
 	else
-		answer_set(&answer, EXIT_BEGUN_FAILED, "What is wrong is not "
-		    "in force; correct it and run this again.",
-		    "%u of %zu nodes did not take all of their configuration",
+		answer_set(&answer, EXIT_BEGUN_FAILED, "The invalid settings "
+		    "are not in effect. Correct them and run this command "
+		    "again.",
+		    "%u of %zu nodes could not apply all of their "
+		    "configuration",
 		    failed, json_array_size(names));
 	json_object_set_new(answer.object, "data", json_pack("{s:o}", "nodes",
 	    nodes));
@@ -126,11 +128,11 @@ const struct cli_command command_reload = {
 	.name = "reload",
 	.run = cmd_reload,
 	.usage = "[NODE]",
-	.help = "PostgreSQL reads its configuration again",
-	.about = "On every node, or on one. What is wrong in postgresql.conf "
-	    "or pg_hba.conf is shown with its file and line, and then the "
-	    "exit status is 4. A change of pg_hba.conf is taken over by "
-	    "itself; this says at once whether it is right.",
+	.help = "make PostgreSQL reload its configuration",
+	.about = "Reloads on all nodes, or on NODE. Errors in postgresql.conf "
+	    "or pg_hba.conf are shown with their file and line, and the exit "
+	    "status is then 4. Changes to pg_hba.conf also take effect without "
+	    "this command, but it shows immediately whether they are valid.",
 	.args_max = 1,
 	.first = "NODE",
 };

@@ -280,12 +280,12 @@ confirm(struct cli *cli, const json_t *restore, struct answer *answer)
 	print_copy_notes(restore);
 	snprintf(question, sizeof(question), "%s will become primary, with the "
 	    "database %s; all later commits will be discarded, and the other "
-	    "nodes will be cloned from it. Go on?", json_text(restore, "node"),
+	    "nodes will be cloned from it. Continue?", json_text(restore, "node"),
 	    point_of(json_object_get(restore, "plan"), point));
 	if (!cli_has(cli, "--dry-run"))
 		return cli_confirm(cli, question, answer);
 	answer_set(answer, EXIT_DONE, NULL, "%.*s Nothing was changed.",
-	    (int)(strlen(question) - strlen(" Go on?")), question);
+	    (int)(strlen(question) - strlen(" Continue?")), question);
 	return -1;
 }
 
@@ -402,7 +402,7 @@ static const struct option_rule restore_options[] = {
 	{ 0 }
 };
 
-const struct command command_restore = {
+const struct cli_command command_restore = {
 	.name = "restore",
 	.run = cmd_restore,
 	.usage = "--find [NAME] | --to POINT | --accept | --cancel",

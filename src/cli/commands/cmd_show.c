@@ -95,13 +95,13 @@ cmd_events(struct cli *cli)
 	json_int_t after;
 
 	if (text != NULL && (typed_number(text, &first) != 0 || first < 0))
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--after needs "
-		    "the number of an event, not \"%s\"", text);
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--after needs an "
+		    "event id, not \"%s\"", text);
 	after = first;
 	if (cli->json && cli_has(cli, "--follow"))
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
-		    "events --after ID --format json\" as often as you need "
-		    "it.", "--follow has no JSON form");
+		    "events --after ID --format json\" repeatedly instead.",
+		    "--follow cannot be used with --format json");
 	if (cli_call(cli, "events", json_pack("{s:I}", "after", after), NULL,
 	    &answer) != EXIT_DONE || cli->json)
 		return cli_finish(cli, &answer);
@@ -124,8 +124,9 @@ cli_cancel(struct cli *cli)
 
 	if (typed_number(text, &job) != 0 || job < 1)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
-		    "jobs\" to see them.", "--cancel needs the number of a "
-		    "job, not \"%.100s\"", text);
+		    "jobs\" to list the jobs.",
+		    "--cancel needs a job number, not "
+		    "\"%.100s\"", text);
 	cli_call(cli, "cancel", json_pack("{s:I,s:b}", "job",
 	    (json_int_t)job, "wait", cli->wait), "jobs", &answer);
 	return cli_finish(cli, &answer);
@@ -151,8 +152,9 @@ const struct cli_command command_explain = {
 	.name = "explain",
 	.run = cmd_explain,
 	.usage = "[NODE]",
-	.help = "why the coordinator does what it does, or does nothing",
-	.about = "With NODE: why this node is or is not a candidate.",
+	.help = "explain what the coordinator is doing or waiting for",
+	.about = "With NODE, explains why that node is or is not a candidate "
+	    "for promotion.",
 	.args_max = 1,
 	.first = "NODE",
 };
@@ -167,8 +169,9 @@ const struct cli_command command_events = {
 	.name = "events",
 	.run = cmd_events,
 	.usage = "[--after ID] [--follow]",
-	.help = "what happened, and when",
-	.about = "The last events that the cluster remembers, oldest first.",
+	.help = "list recent cluster events",
+	.about = "Lists the most recent events stored in the cluster, oldest "
+	    "first.",
 	.options = events_options,
 };
 
@@ -182,11 +185,11 @@ const struct cli_command command_jobs = {
 	.name = "jobs",
 	.run = cmd_jobs,
 	.usage = "[--cancel JOB]",
-	.help = "clones, restarts and switchovers, running and ended",
-	.about = "A job goes on when the failoverctl that began it is gone. "
-	    "--cancel takes back all that a clone has done so far, and "
-	    "returns when its host is as it was; or calls off a switchover "
-	    "that waits for its time; or ends a restart, where it is.",
+	.help = "list running and finished clones, restarts and switchovers",
+	.about = "A job continues even if the failoverctl that started it "
+	    "exits. For a clone, --cancel undoes all work so far and returns "
+	    "once the host is cleaned up. It also cancels a scheduled "
+	    "switchover, or stops a restart at its current step.",
 	.options = jobs_options,
 	.synonyms = (const struct synonym[]){
 		{ "flush", "jobs --cancel JOB" },

@@ -136,7 +136,8 @@ watch_once(struct cli *cli, bool terminal, char **last, time_t *last_at)
 			fprintf(out, "failoverctl: %s\n",
 			    answer_text(&answer));
 			if (*last != NULL)
-				fprintf(out, "What follows is %lld s old:\n",
+				fprintf(out, "The status below is %lld s "
+				    "old:\n",
 				    (long long)(now - *last_at));
 		}
 		fputs(*last != NULL ? *last : "", out);
@@ -157,8 +158,8 @@ status_watch(struct cli *cli)
 
 	if (cli->json)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
-		    "status --format json\" as often as you need it.",
-		    "--watch has no JSON form");
+		    "status --format json\" repeatedly instead.",
+		    "--watch cannot be used with --format json");
 	if (cli_find_socket(cli, &answer) == -1)
 		return cli_finish(cli, &answer);
 	interrupt_begin();
@@ -186,7 +187,7 @@ cmd_status(struct cli *cli)
 static const struct option_rule status_options[] = {
 	{ "--watch", .help = "redraw every second until interrupted" },
 	{ "--verbose", .letter = "-v",
-	    .help = "show more about each node, and which would take over" },
+	    .help = "show details of each node, and which would take over" },
 	{ 0 }
 };
 
@@ -194,11 +195,11 @@ const struct cli_command command_status = {
 	.name = "status",
 	.run = cmd_status,
 	.usage = "[--watch] [--verbose]",
-	.help = "how the cluster is, and each node of it",
-	.about = "A line for the cluster, a table of the nodes, a line for "
-	    "each warning with the command that helps. \"?\" means unknown. "
-	    "See failover(7) on how to read it. Exit status: 0 healthy, 1 "
-	    "degraded, 2 no primary, 5 cannot tell.",
+	.help = "show the state of the cluster and of each node",
+	.about = "Prints a summary line, a table of the nodes, and any "
+	    "warnings, each with a suggested command. \"?\" means unknown. See "
+	    "failover(7) for how to read the output. Exit status: 0 healthy, 1 "
+	    "degraded, 2 no primary, 5 state unknown.",
 	.options = status_options,
 	.synonyms = (const struct synonym[]){
 		{ "list", "status" },

@@ -40,7 +40,7 @@ add(struct support *s, const char *name, const char *text, size_t len,
 		hidden += (unsigned)found;
 	fprintf(s->contents, "%s: %zu bytes", name, len);
 	if (hidden > 0)
-		fprintf(s->contents, ", %u secrets taken out", hidden);
+		fprintf(s->contents, ", %u secrets removed", hidden);
 	fputc('\n', s->contents);
 	s->hidden += hidden;
 }
@@ -118,7 +118,7 @@ add_node_log(struct support *s, const char *node)
 		return false;
 	if (more) {
 		fprintf(s->contents, "%s: %s, %s\n", node, from == 0 ?
-		    "MISSING" : "its log is cut", answer_text(&answer));
+		    "MISSING" : "log is incomplete", answer_text(&answer));
 		answer_clear(&answer);
 	}
 	snprintf(name, sizeof(name), "%s/recent.log", node);
@@ -289,12 +289,13 @@ report(struct support *s, const char *file)
 		    "hidden", (int)s->hidden));
 		return cli_finish(s->cli, &answer);
 	}
-	printf("%s\n%u secrets were taken out; read it before you give it "
-	    "away\n", file, s->hidden);
+	printf("%s\n"
+	    "%u secrets were removed; review the archive before you share it\n",
+	    file, s->hidden);
 	fflush(stdout);
 	json_array_foreach(s->missing, i, name)
 		cli_note("%s is missing: its agent does not answer; run "
-		    "support-bundle there, too", json_string_value(name));
+		    "support-bundle on that node too", json_string_value(name));
 	return EXIT_DONE;
 }
 
@@ -310,8 +311,9 @@ cmd_support_bundle(struct cli *cli)
 
 	if (conf_read(&s.conf, conf_default_path(
 	    cli_value(cli, "-c")), errmsg) != 0)
-		return cli_fail(cli, EXIT_BAD_CONFIG, "It tells where the "
-		    "secrets are that must be left out; name it with -c.",
+		return cli_fail(cli, EXIT_BAD_CONFIG, "The configuration file "
+		    "is needed to find the secrets that must be removed. "
+		    "Specify it with -c.",
 		    "%s", errmsg);
 	if (file == NULL) {
 		default_name(&s, name, sizeof(name));
@@ -319,8 +321,8 @@ cmd_support_bundle(struct cli *cli)
 	}
 	secrets = secrets_learn(&s.conf, errmsg);
 	if (secrets == NULL)
-		return cli_fail(cli, EXIT_REFUSED, "Run it as root or as the "
-		    "user of the agent.", "%s", errmsg);
+		return cli_fail(cli, EXIT_REFUSED, "Run this command as root "
+		    "or as the agent's user.", "%s", errmsg);
 	s.bundle = bundle_open(file, "failoverd-support", secrets, errmsg);
 	if (s.bundle != NULL) {
 		s.missing = json_array();
@@ -335,7 +337,7 @@ cmd_support_bundle(struct cli *cli)
 	}
 	secrets_free(secrets);
 	return result == EXIT_DONE ? EXIT_DONE : cli_fail(cli, EXIT_REFUSED,
-	    "Name another file with --output.", "%s", errmsg);
+	    "Specify another file with --output.", "%s", errmsg);
 }
 
 static const struct option_rule support_bundle_options[] = {
@@ -349,10 +351,10 @@ const struct cli_command command_support_bundle = {
 	.name = "support-bundle",
 	.run = cmd_support_bundle,
 	.usage = "[--output FILE]",
-	.help = "what somebody else needs to help, without secrets",
-	.about = "A tar archive with what the agents say of the cluster, and "
-	    "the configuration and last log lines of every node that "
-	    "answers. The secrets of each node are searched for and taken "
-	    "out.",
+	.help = "collect logs and configuration, without secrets",
+	.about = "Writes a tar archive with the state of the cluster as the "
+	    "agents report it, and the configuration and recent log lines of "
+	    "every reachable node. Each node's secrets are searched for and "
+	    "removed.",
 	.options = support_bundle_options,
 };

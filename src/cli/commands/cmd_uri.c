@@ -126,15 +126,16 @@ static int
 refuse_list(struct cli *cli, const struct driver *driver)
 {
 	const char *hint = "If the data nodes share a subnet, run \"systemctl "
-	    "enable --now failoverd-ip@ADDRESS\" on each, with a free address. "
-	    "Otherwise run \"failoverctl haproxy\", and add --host 127.0.0.1 "
-	    "to this command. See failover-clients(7).";
+	    "enable --now failoverd-ip@ADDRESS\" on each, with an unused "
+	    "address. Otherwise run \"failoverctl haproxy\", and add --host "
+	    "127.0.0.1 to this command. See failover-clients(7).";
 
 	if (cli_has(cli, "--all-nodes"))
 		hint = "Leave out --all-nodes.";
 	else if (cli_has(cli, "--read-only"))
-		hint = "HAProxy has an address for standbys. Run \"failoverctl "
-		    "haproxy\", and add --host 127.0.0.1:5433 to this command.";
+		hint = "HAProxy provides an address for standbys. Run "
+		    "\"failoverctl haproxy\", and add --host 127.0.0.1:5433 to "
+		    "this command.";
 	return cli_fail(cli, EXIT_REFUSED, hint, "%s %s, so it needs one "
 	    "address for the cluster", driver->name, driver->one_host);
 }
@@ -185,18 +186,20 @@ cmd_uri(struct cli *cli)
 	int status;
 
 	if (cli->json)
-		return cli_fail(cli, EXIT_USAGE_ERROR, "Hosts and ports are "
-		    "in \"failoverctl status --format json\".",
-		    "uri has no JSON form");
+		return cli_fail(cli, EXIT_USAGE_ERROR, "Run \"failoverctl "
+		    "status --format json\" to get the hosts and ports.",
+		    "uri does not support --format json");
 	if (driver == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Use one of "
-		    DRIVER_NAMES ". Psycopg and the drivers of Ruby, PHP and "
-		    "Perl use libpq.", "unknown driver \"%.100s\"", name);
+		    DRIVER_NAMES ". Psycopg and the Ruby, PHP and Perl drivers "
+		    "use libpq.", "unknown driver \"%.100s\"", name);
 	if (driver->not_in_dbname != NULL &&
 	    strpbrk(target.dbname, driver->not_in_dbname) != NULL)
-		return cli_fail(cli, EXIT_REFUSED, "Give the driver host, port "
-		    "and database as separate options.", "%s cannot read a "
-		    "database name with any of \"%s\" from a URL", driver->name,
+		return cli_fail(cli, EXIT_REFUSED, "Pass the host, port and "
+		    "database to the driver as separate options.",
+		    "%s cannot read a "
+		    "database name from a URL if the name contains any of "
+		    "\"%s\"", driver->name,
 		    driver->not_in_dbname);
 	target.servers = json_array();
 	status = print_string(cli, driver, &target);
@@ -221,7 +224,7 @@ static const struct option_rule uri_options[] = {
 	{ "--all-nodes", .help = "list the nodes instead of the virtual IP" },
 	{ "--host", "HOST[:PORT]",
 	    .help = "the address of HAProxy, PgBouncer or a load balancer" },
-	{ "--bulk", .help = "for loads and restores: no tcp_user_timeout" },
+	{ "--bulk", .help = "omit tcp_user_timeout, for bulk loads and restores" },
 	{ 0 }
 };
 
@@ -229,10 +232,11 @@ const struct cli_command command_uri = {
 	.name = "uri",
 	.run = cmd_uri,
 	.usage = "[--for DRIVER] [--dbname NAME] [OPTION]...",
-	.help = "a connection string that follows the primary",
-	.about = "The string names the virtual IP if there is one, and "
-	    "otherwise all data nodes. Options that it cannot carry are "
-	    "printed on standard error. See failover-clients(7).",
+	.help = "print a connection string that follows the primary",
+	.about = "The string contains the virtual IP if there is one, and "
+	    "otherwise all data nodes. Driver options that cannot be set in "
+	    "the string are printed on standard error. See "
+	    "failover-clients(7).",
 	.options = uri_options,
 	.synonyms = (const struct synonym[]){
 		{ "dsn", "uri" },

@@ -50,5 +50,5 @@ const struct cli_command command_version = {
 	.name = "version",
 	.run = cmd_version,
 	.usage = "",
-	.help = "the version of failoverctl and of the agent here",
+	.help = "show the versions of failoverctl and the local agent",
 };

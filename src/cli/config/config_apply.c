@@ -68,7 +68,8 @@ config_export(struct cli *cli)
 
 	if (cli->json)
 		return cli_fail(cli, EXIT_USAGE_ERROR, "Use \"failoverctl config "
-		    "show --format json\".", "config export has no JSON form");
+		    "show --format json\".", "config export does not support "
+		    "--format json");
 	if (config_open(&change, cli, true) == 0 &&
 	    config_check_same_rules(&change, false) == 0 &&
 	    config_check_same_rules(&change, true) == 0)
@@ -240,8 +241,9 @@ config_set_own(struct config_change *change, json_t *values)
 		change->own = json_pack("{s:{},s:[]}", "set", "unset");
 	json_object_foreach(values, name, value) {
 		if (belongs_to_backups(change, name))
-			return config_refuse(change, NULL, "%s belongs to the "
-			    "repository until \"failoverctl backup off\"", name);
+			return config_refuse(change, NULL, "%s is controlled "
+			    "by the backup setup until you run \"failoverctl "
+			    "backup off\"", name);
 		if (json_is_string(value))
 			json_object_set(json_object_get(change->own, "set"), name,
 			    value);

@@ -146,8 +146,8 @@ config_check_node(struct config_change *change, const char *node, bool running)
 			return config_refuse(change, hint, "%s is a witness and "
 			    "runs no PostgreSQL", node);
 		if (running && json_object_get(change->facts, node) == NULL)
-			return config_refuse(change, hint, "PostgreSQL on %s is "
-			    "not running, or not reachable", node);
+			return config_refuse(change, hint, "PostgreSQL on %s "
+			    "is not running or not reachable", node);
 		return 0;
 	}
 	return config_refuse(change, hint, "\"%s\" is not a member", node);
@@ -239,8 +239,8 @@ document_from_files(struct config_change *change)
 			configuration_set(document, CONFIGURATION_ALL, name,
 			    json_string_value(value));
 	if (json_object_size(document) > 0)
-		config_note(change, "The parameters that Patroni had set count "
-		    "as the cluster's values; failoverctl config export lists "
+		config_note(change, "The parameters that Patroni had set are "
+		    "now the cluster's values; failoverctl config export lists "
 		    "them.");
 	json_object_foreach(json_object_get(facts, "cluster"), name, value)
 		configuration_set(document, CONFIGURATION_ALL, name,
@@ -276,11 +276,11 @@ read_committed_document(struct config_change *change)
 		return 0;
 	if (!all_asked || change->reference[0] == '\0')
 		return config_refuse(change, "Bring the missing nodes back, or "
-		    "remove them.", "no reachable node has the text of the "
+		    "remove them.", "no reachable node has a copy of the "
 		    "cluster's configuration");
 	change->text_lost = true;
-	config_note(change, "WARNING: no node has the last version of the "
-	    "configuration, so the values on %s take its place.",
+	config_note(change, "WARNING: no node has the latest version of the "
+	    "configuration, so the values on %s are used instead.",
 	    change->reference);
 	return 0;
 }
@@ -297,7 +297,7 @@ config_open(struct config_change *change, struct cli *cli, bool with_rules)
 	if (config_ask(change, NULL, "config-state", NULL) != 0)
 		return change->answer.exit != EXIT_USAGE_ERROR ? -1 :
 		    config_refuse(change, "Upgrade failoverd on every node "
-		    "first.", "an older agent is running, which knows only "
+		    "first.", "an older agent is running, which supports only "
 		    "failoverd's own settings");
 	if (cli->timeout_ms == 0)
 		cli->timeout_ms = REQUEST_MS;

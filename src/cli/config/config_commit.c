@@ -77,7 +77,8 @@ store_everywhere(struct config_change *change, json_t *id, const char *text)
 	}
 	if (first == NULL && change->reference[0] != '\0')
 		return config_refuse(change, "Run failoverctl status to see "
-		    "why.", "no node has answered to check the change");
+		    "why.", "could not validate the change, because no node "
+		    "answered");
 	return 0;
 }
 
@@ -109,8 +110,8 @@ confirm(struct config_change *change)
 		return 0;
 	config_print_changes(change, NULL, stderr);
 	answer_clear(&change->answer);
-	return cli_confirm(change->cli, "All nodes get these values and rules. "
-	    "Go on?", &change->answer);
+	return cli_confirm(change->cli, "These values and rules will be "
+	    "applied to all nodes. Continue?", &change->answer);
 }
 
 /* ---- the commit ---- */
@@ -133,9 +134,10 @@ commit(struct config_change *change, json_t *args)
 		    answer->exit == EXIT_REFUSED))
 			return -1;
 	}
-	config_refuse(change, "The change reaches all nodes or none. Run the "
-	    "command again once failoverctl status names a coordinator.",
-	    "it is not known whether the change was agreed: %s",
+	config_refuse(change, "The change is applied to all nodes or to none. "
+	    "Run the command again once failoverctl status shows a "
+	    "coordinator.",
+	    "it is not known whether the change was committed: %s",
 	    answer_text(answer));
 	answer->exit = EXIT_BEGUN_FAILED;
 	json_object_set_new(answer->object, "exit", json_integer(answer->exit));
@@ -197,8 +199,8 @@ note_outcome(struct config_change *change, json_t *one, const char *node,
 		json_array_append_new(json_object_get(one, "in_force"),
 		    json_string(node));
 	else if (!json_is_true(json_object_get(one, "needs_restart")))
-		config_note(change, "WARNING: on %s, %s is overridden in \"%s\"; "
-		    "failoverctl check says why.", node, name,
+		config_note(change, "WARNING: on %s, %s is overridden in "
+		    "\"%s\"; run failoverctl check for details.", node, name,
 		    json_text(parameter, "file"));
 }
 
@@ -246,8 +248,9 @@ verify_rules(struct config_change *change, const char *node)
 	json_object_foreach(digests, file, digest)
 		if (!json_equal(digest, configuration_scope(facts, file,
 		    "digest"))) {
-			result = config_refuse(change, NULL, "its %s was edited "
-			    "meanwhile, and was not overwritten", file);
+			result = config_refuse(change, NULL, "its %s was "
+			    "edited in the meantime and was not overwritten",
+			    file);
 			change->answer.exit = EXIT_BEGUN_FAILED;
 		}
 	json_decref(facts);
@@ -271,12 +274,12 @@ await_node(struct config_change *change, const char *node, json_t *in_force)
 	    verify_parameters(change, node) == 0)
 		return json_array_append_new(in_force, json_string(node));
 	if (runs && change->answer.exit == EXIT_BEGUN_FAILED) {
-		config_note(change, "WARNING: the change is not in force on %s: "
-		    "%s", node, answer_text(&change->answer));
+		config_note(change, "WARNING: the change is not in effect on "
+		    "%s: %s", node, answer_text(&change->answer));
 		return -1;
 	}
-	config_note(change, "%s is down or not reachable, and gets the change "
-	    "when it is back.", node);
+	config_note(change, "%s is down or not reachable, and will get the "
+	    "change when it is back.", node);
 	return 0;
 }
 

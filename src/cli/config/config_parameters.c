@@ -15,12 +15,13 @@
 
 #define USE_DURABILITY	"Use failoverd's settings durability and sync_standbys."
 #define USE_BACKUP	"Use failoverctl backup setup, or set archive_command."
-#define IS_MANAGED	"failoverd sets it on each node, as replication and " \
-	"failover need it."
-#define IS_PATH		"It belongs to one host; see failoverd.conf(5)."
-#define IS_SESSION	"It can only be set in a session."
-#define RISKS_DATA	"A power cut could then damage the database. For " \
-	"faster commits, set durability=async."
+#define IS_MANAGED	"failoverd sets this parameter on each node, as " \
+	"required for replication and failover."
+#define IS_PATH		"This path is specific to each host; see "	\
+	    "failoverd.conf(5)."
+#define IS_SESSION	"This parameter can only be set in a session."
+#define RISKS_DATA	"A power failure could then corrupt the database. " \
+	"For faster commits, set durability=async."
 
 /*
  * PostgreSQL parameters that users must not set.  A name that ends in "*" is a
@@ -33,7 +34,8 @@ static const struct {
 	{ "synchronous_commit", " off local remote_write ", USE_DURABILITY },
 	{ "fsync", " off ", RISKS_DATA },
 	{ "full_page_writes", " off ", RISKS_DATA },
-	{ "wal_level", " minimal ", "Standbys need replica or logical." },
+	{ "wal_level", " minimal ", "Standbys require wal_level replica or "
+	    "logical." },
 	{ "archive_library", NULL, USE_BACKUP },
 	{ "archive_command", NULL, USE_BACKUP },
 	{ "restore_command", NULL, USE_BACKUP },
@@ -178,8 +180,8 @@ reset_hiding_values(struct config_change *change, struct parameter_edit *edit)
 		if (edit->altered == NULL || strcmp(node, change->reference) == 0)
 			edit->altered = altered;
 		shown = config_shown_value(edit->name, altered);
-		config_note(change, "This removes %s = '%s', which was set with "
-		    "ALTER SYSTEM on %s and would hide the new value.",
+		config_note(change, "This removes %s = '%s', which was set "
+		    "with ALTER SYSTEM on %s and would override the new value.",
 		    edit->name, json_string_value(shown), node);
 		json_decref(shown);
 	}
@@ -294,17 +296,19 @@ check_parameter(struct config_change *change, const struct parameter_edit *edit)
 	    edit->value : "", errmsg) != 0)
 		return config_refuse(change, NULL, "%s", errmsg);
 	if (instead != NULL)
-		return config_refuse(change, instead, "%s cannot be set like "
-		    "this, because failoverd depends on it", edit->name);
+		return config_refuse(change, instead, "%s cannot be set to "
+		    "this value, because failoverd depends on it", edit->name);
 	if (change->reference[0] == '\0')
 		return config_refuse(change, "Run failoverctl status to see "
-		    "why.", "no PostgreSQL is running that could check \"%s\"",
+		    "why.", "could not check \"%s\", because PostgreSQL is not "
+		    "running on any reachable node",
 		    edit->name);
 	if (json_text(edit->known, "context")[0] == '\0' &&
 	    strchr(edit->name, '.') == NULL)
-		return config_refuse(change, "Run failoverctl config show for "
-		    "failoverd's settings.", "there is no setting \"%s\": it is "
-		    "an unrecognized configuration parameter for PostgreSQL too",
+		return config_refuse(change, "Run failoverctl config show to "
+		    "list failoverd's settings.", "unrecognized configuration "
+		    "parameter \"%s\": neither failoverd nor PostgreSQL has "
+		    "such a setting",
 		    edit->name);
 	return check_in_session(change, edit);
 }

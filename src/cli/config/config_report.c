@@ -124,7 +124,7 @@ print_change(const struct config_change *change, const json_t *one, bool done,
 		    change->cli->paste);
 	else
 		shorten_format(line, sizeof(line), "%s%s%s", what,
-		    names[0] != '\0' ? ", in force on " : "", names);
+		    names[0] != '\0' ? ", in effect on " : "", names);
 	cli_say(out, line);
 }
 
@@ -142,7 +142,7 @@ config_print_changes(const struct config_change *change, const json_t *in_force,
 		has_rules |= strcmp(json_text(one, "kind"), "rule") == 0;
 	}
 	if (has_rules && json_array_size(in_force) > 0)
-		fprintf(out, "In force on %s.\n",
+		fprintf(out, "In effect on %s.\n",
 		    join_nodes(change, in_force, names));
 	json_array_foreach(change->notes, i, one)
 		cli_say(out, json_string_value(one));

@@ -52,7 +52,7 @@ config_check_same_rules(struct config_change *change, bool ident)
 		    digest_on(change, change->reference, ident)) == 0)
 			continue;
 		snprintf(hint, sizeof(hint), "Choose the node whose rules are "
-		    "right. Run: failoverctl%s config share %s",
+		    "correct. Run: failoverctl%s config share %s",
 		    change->cli->paste, change->reference);
 		return config_refuse(change, hint, "the rules in %s differ "
 		    "between %s and %s", RULES_FILE(ident), change->reference,
@@ -113,10 +113,11 @@ tidy_line(struct config_change *change, char *at)
 		    lower_word(at, len)) {
 			capitals |= field == 0;
 			if (field < 3 && !capitals)
-				return config_refuse(change, "Write the keyword "
-				    "in lower case, or a name in double quotes.",
-				    "PostgreSQL would not take \"%.*s\" as a "
-				    "keyword when it has capitals", (int)len, at);
+				return config_refuse(change, "Write a keyword "
+				    "in lower case, or put a name in double "
+				    "quotes.",
+				    "PostgreSQL recognizes \"%.*s\" as a "
+				    "keyword only in lower case", (int)len, at);
 		}
 		field += at[len] != ',';
 	}
@@ -134,8 +135,9 @@ check_characters(struct config_change *change, const char *line, unsigned number
 	for (; strchr("\n#\"=", *line) == NULL; line++)
 		if (strncmp(line, "\xc2\xa0", 2) == 0 ||
 		    strncmp(line, "\xe2\x80", 2) == 0)
-			return config_refuse(change, NULL, "line %u of the rules "
-			    "has %s", number, conf_text_character(line, character));
+			return config_refuse(change, NULL, "line %u of the "
+			    "rules contains %s",
+			    number, conf_text_character(line, character));
 	return 0;
 }
 
@@ -147,8 +149,10 @@ config_tidy_rules(struct config_change *change, bool ident, char *text)
 	int result = 0;
 
 	if (strstr(text, HBA_OWN_BEGIN) != NULL)
-		result = config_refuse(change, "Put them into that node's file.",
-		    "a node's own rules cannot be part of the cluster's list");
+		result = config_refuse(change, "Put node-specific rules "
+		    "directly into that node's file.",
+		    "node-specific rules cannot be part of the cluster-wide "
+		    "rules");
 	/*
 	 * If the text starts with the existing rules, leave those unchanged and
 	 * check only the lines after them.
@@ -186,8 +190,9 @@ warn_if_hidden(struct config_change *change, const struct hba_rules *rules,
 	for (i = 0; i < index; i++)
 		if (hba_rule_hides(&rules->rules[i], &rules->rules[index])) {
 			config_note(change, "WARNING: rule %zu (%s) has no "
-			    "effect, because rule %zu (%s) hides it. Change "
-			    "their order with failoverctl hba edit.", index + 1,
+			    "effect, because rule %zu (%s) matches first. "
+			    "Change their order with failoverctl hba edit.",
+			    index + 1,
 			    rules->rules[index].shown, i + 1,
 			    rules->rules[i].shown);
 			return;
@@ -204,8 +209,9 @@ warn_if_without_tls(struct config_change *change)
 		found = config_ask_parameters(change, node, names);
 		if (strcmp(json_text(json_object_get(found, "ssl"), "value"),
 		    "off") == 0)
-			config_note(change, "WARNING: a hostssl rule lets nobody "
-			    "in on %s as long as ssl is off there.", node);
+			config_note(change, "WARNING: a hostssl rule matches "
+			    "no connections on %s as long as ssl is off there.",
+			    node);
 		json_decref(found);
 	}
 	json_decref(names);
@@ -248,8 +254,8 @@ list_changes(struct config_change *change, bool ident, const char *present,
 		warn_if_without_tls(change);
 	if (json_array_size(change->changes) == before)
 		add_change(change, ident, node, "text", moved ?
-		    "the order of the rules changes" :
-		    "comments or spacing change");
+		    "rules reordered" :
+		    "only comments or spacing changed");
 	hba_rules_free(&old);
 	return 0;
 }
@@ -274,8 +280,9 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
 			result = list_changes(change, ident, present, node, next);
 		else if (same && changes && strcmp(present, first) != 0 &&
 		    strcmp(present, list) != 0)
-			config_note(change, "%s has other comments than %s; they "
-			    "remain in %s" CONFIGURATION_PREVIOUS ".", node,
+			config_note(change, "The comments on %s differ from "
+			    "those on %s; they are saved in %s"
+			    CONFIGURATION_PREVIOUS ".", node,
 			    change->reference, RULES_FILE(ident));
 		free(present);
 	}
@@ -364,8 +371,8 @@ config_share_restored(struct cli *cli)
 		free(list);
 	}
 	if (shares && config_commit_document(&change) != 0)
-		cli_note("WARNING: could not share the rules of pg_hba.conf, so make "
-		    "a change with \"failoverctl hba\" before you clone a standby: "
-		    "%s", answer_text(&change.answer));
+		cli_note("WARNING: could not share the pg_hba.conf rules; make "
+		    "a change with \"failoverctl hba\" before you clone a "
+		    "standby: %s", answer_text(&change.answer));
 	config_close(&change);
 }

@@ -88,7 +88,7 @@ print_parameter(const json_t *row)
 	    node[0] != '\0' ? node : "all nodes",
 	    file[0] != '\0' ? ", set in " : "", file,
 	    json_is_true(json_object_get(row, "needs_restart")) ?
-	    "; a new value waits for a restart" : "");
+	    "; a new value is pending a restart" : "");
 	cli_say(stdout, line);
 }
 
@@ -101,7 +101,7 @@ print_all(const struct cli *cli, const json_t *data)
 	size_t i;
 
 	if (json_array_size(settings) + json_array_size(rows) == 0)
-		puts("Every setting has its default.");
+		puts("All settings have their default values.");
 	if (json_array_size(settings) > 0)
 		table_settings(stdout, settings, &style);
 	if (json_array_size(settings) > 0 && json_array_size(rows) > 0)
@@ -122,8 +122,9 @@ add_committed(struct cli *cli, json_t *data, json_t *rows)
 
 	change.next = config_read_document(&change, NULL, id);
 	if (change.next == NULL && json_number_of(id, "version") > 0)
-		cli_note("WARNING: this node lacks the cluster's PostgreSQL "
-		    "configuration; ask another node.");
+		cli_note("WARNING: this node does not have the cluster's "
+		    "PostgreSQL configuration; run the command on another "
+		    "node.");
 	list_committed(change.next, rows);
 	config_close(&change);
 }
@@ -142,7 +143,8 @@ add_named(struct cli *cli, json_t *names, json_t *rows, struct answer *answer)
 	if (json_object_size(names) > 0) {
 		answer_clear(answer);
 		answer_set(answer, EXIT_USAGE_ERROR, "Run \"failoverctl config "
-		    "show\" for all of them.", "\"%.100s\" is not the name of a "
+		    "show\" to list the settings.",
+		    "\"%.100s\" is not the name of a "
 		    "setting%s%s", json_string_value(json_object_iter_value(
 		    json_object_iter(names))), change.answer.exit != EXIT_DONE ?
 		    " of failoverd, and PostgreSQL could not be asked: " : "",

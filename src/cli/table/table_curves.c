@@ -89,7 +89,7 @@ table_curves(FILE *out, const json_t *all, const struct table_style *style)
 		return;
 	columns = columns < COLUMNS_MAX ? columns : COLUMNS_MAX;
 	step = (count + columns - 1) / columns;
-	table_say(out, style, TONE_BOLD, 2, "Since %s, %zu min a column:",
+	table_say(out, style, TONE_BOLD, 2, "Since %s, %zu min per column:",
 	    minute_text(all, 0, time), step);
 	for (i = 0; i < sizeof(curves) / sizeof(curves[0]); i++) {
 		values = json_object_get(all, curves[i].key);

@@ -86,8 +86,8 @@ loss_of(const json_t *item, char *text, size_t size)
 	if (!json_is_true(json_object_get(item, "opened")))
 		return NULL;
 	if (!table_number(item, "lost_bytes", &lost)) {
-		snprintf(text, size, "commits may be lost, nobody knows how "
-		    "many");
+		snprintf(text, size, "an unknown number of commits may be "
+		    "lost");
 		return text;
 	}
 	if (lost == 0)
@@ -120,7 +120,7 @@ table_history(FILE *out, const json_t *history,
 			table_say(out, style, TONE_ALARM, 2, "%s: %s%s", epoch,
 			    text,
 			    json_is_true(json_object_get(item, "lossy")) ?
-			    ", as the operator accepted" : "");
+			    ", as accepted by the operator" : "");
 		if (!json_is_true(json_object_get(item, "opened")))
 			table_say(out, style, TONE_CARE, 2, "%s: never became "
 			    "read-write", epoch);
@@ -134,11 +134,12 @@ print_phases(FILE *out, const json_t *item)
 		{ "detect_ms", "detect", "from the last sign of life to the "
 		    "decision" },
 		{ "seal_ms", "seal", "until the next primary was chosen" },
-		{ "promote_ms", "promote", "until it was read-write" },
-		{ "first_commit_ms", "commit", "until enough standbys held "
-		    "the switch" },
-		{ "followers_ms", "follow", "from read-write until all the "
-		    "others streamed" },
+		{ "promote_ms", "promote", "until the new primary was "
+		    "read-write" },
+		{ "first_commit_ms", "commit", "until enough standbys followed "
+		    "it for a commit" },
+		{ "followers_ms", "follow", "from read-write until all other "
+		    "nodes were streaming" },
 	};
 	const json_t *phases = json_object_get(item, "phases");
 	const char *cause = table_text(item, "cause");
@@ -150,8 +151,8 @@ print_phases(FILE *out, const json_t *item)
 		table_value(phases, rows[i].key, "?", number, sizeof(number));
 		fprintf(out, "  %-8s %6s ms  %s\n",
 		    i == 0 && ordered ? "stop" : rows[i].name, number,
-		    i == 0 && ordered ? "from the order to stop until it had "
-		    "stopped" : rows[i].words);
+		    i == 0 && ordered ? "from the stop order until the old "
+		    "primary had stopped" : rows[i].words);
 	}
 }
 
@@ -178,8 +179,8 @@ table_epoch(FILE *out, const json_t *item, const struct table_style *style)
 	size_t i;
 
 	table_value(item, "epoch", "?", epoch, sizeof(epoch));
-	table_value(item, "from", "nobody", from, sizeof(from));
-	table_value(item, "to", "nobody", to, sizeof(to));
+	table_value(item, "from", "no node", from, sizeof(from));
+	table_value(item, "to", "no node", to, sizeof(to));
 	table_value(item, "why", "?", why, sizeof(why));
 	table_stamp(item, stamp, sizeof(stamp));
 	table_say(out, style, TONE_BOLD, 2, "Epoch %s: from %s to %s, %s",
@@ -192,8 +193,8 @@ table_epoch(FILE *out, const json_t *item, const struct table_style *style)
 			table_say(out, style, TONE_NONE, 2, "Outage: %s ms",
 			    number);
 		else
-			table_say(out, style, TONE_ALARM, 2, "Outage: it never "
-			    "became read-write");
+			table_say(out, style, TONE_ALARM, 2, "Outage: the new "
+			    "primary never became read-write");
 		print_phases(out, item);
 		if (opened)
 			table_say(out, style,

@@ -14,7 +14,7 @@
 
 static const struct column columns[] = {
 	{ .title = "Began" }, { .title = "From -> to", .shrink_to = 10, .cut = 1 },
-	{ .title = "Gone", .right = true }, { .title = "failoverd would have" },
+	{ .title = "Down", .right = true }, { .title = "failoverd would have" },
 };
 
 static void
@@ -30,14 +30,15 @@ fill_verdict(struct cell *cell, const json_t *item)
 	if (table_number(item, "risk_bytes", &value))
 		snprintf(risk, sizeof(risk), ", %" PRId64 " bytes at risk", value);
 	if (cause == NULL || strcmp(cause, "unknown") == 0)
-		snprintf(cell->text, CELL_MAX, "? (no agent saw it go)");
+		snprintf(cell->text, CELL_MAX, "? (no agent saw the failure)");
 	else if (strcmp(cause, "stopped") == 0)
-		snprintf(cell->text, CELL_MAX, "- (it was stopped on purpose)");
+		snprintf(cell->text, CELL_MAX, "- (stopped on purpose)");
 	else if (would[0] == '\0')
-		snprintf(cell->text, CELL_MAX, "waited: no standby was sure to have "
-		    "every commit");
+		snprintf(cell->text, CELL_MAX, "waited: no standby was known "
+		    "to have every commit");
 	else
-		snprintf(cell->text, CELL_MAX, "begun to promote %s%s%s", would, after,
+		snprintf(cell->text, CELL_MAX, "started promoting %s%s%s",
+		    would, after,
 		    risk);
 }
 
@@ -51,7 +52,7 @@ table_observed(FILE *out, const json_t *outages, const struct table_style *style
 	size_t i;
 
 	if (json_array_size(outages) == 0) {
-		fputs("No outage and no failover has been observed yet.\n", out);
+		fputs("No outage or failover has been observed yet.\n", out);
 		return;
 	}
 	if (grid_init(&grid, columns, sizeof(columns) / sizeof(*columns),
@@ -68,7 +69,7 @@ table_observed(FILE *out, const json_t *outages, const struct table_style *style
 			    (double)ms / 1000);
 		else
 			snprintf(grid.cell[i][2].text, CELL_MAX, "%s",
-			    table_text(item, "to") == NULL ? "still" : "?");
+			    table_text(item, "to") == NULL ? "ongoing" : "?");
 		fill_verdict(&grid.cell[i][3], item);
 	}
 	grid_print(out, &grid);

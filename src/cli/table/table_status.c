@@ -373,7 +373,8 @@ print_condition(FILE *out, const json_t *data, const char *text,
 	if (json_is_true(json_object_get(data, "stale")))
 		table_say(out, style, TONE_ALARM, 2, "STALE: %s",
 		    text != NULL && text[0] != '\0' ? text :
-		    "no coordinator answers; this is what this node knows.");
+		    "no coordinator answers; showing this node's last known "
+		    "state.");
 	if (table_number(quorum, "voters", &voters) &&
 	    table_number(quorum, "reachable", &reachable) &&
 	    table_number(quorum, "needed", &needed) &&
@@ -419,12 +420,13 @@ print_pending(FILE *out, const struct table_style *style, const char *name,
 		pending_direction(pending, &raises, &lowers);
 	if (lowers) {
 		table_say(out, style, TONE_CARE, 2, "%s: a restart of "
-		    "PostgreSQL would lower settings: %s. To keep them, ALTER "
-		    "SYSTEM SET them there; else run: failoverctl restart %s",
+		    "PostgreSQL would lower settings: %s. To keep them, use "
+		    "ALTER SYSTEM SET on that node; otherwise run: failoverctl "
+		    "restart %s",
 		    name, pending, name);
 		return;
 	}
-	table_say(out, style, TONE_CARE, 2, "%s: changed settings wait for a "
+	table_say(out, style, TONE_CARE, 2, "%s: changed settings require a "
 	    "restart of PostgreSQL%s%s. Run: failoverctl restart %s", name,
 	    pending != NULL ? ": " : "", pending != NULL ? pending : "", name);
 }
@@ -546,7 +548,7 @@ print_details(FILE *out, const json_t *nodes,
 			snprintf(line + len, sizeof(line) - (size_t)len,
 			    "%s guard with %s", line[len - 1] == ':' ? "" :
 			    ",", value[0] != '\0' ? value :
-			    "nothing of what it asked for");
+			    "none of the requested protections");
 		table_say(out, style, TONE_NONE, 4, "%s", line);
 	}
 }
