@@ -33,7 +33,7 @@ enum turn_cause {
 	 */
 	TURN_ROUTINE,
 	TURN_STEP,	/* iterate as soon as the loop is idle */
-	TURN_NEWS,	/* also iterate frequently for a while */
+	TURN_CHANGE,	/* also iterate frequently for a while */
 	TURN_REPORT,	/* also report to the coordinator at once */
 };
 
@@ -186,16 +186,16 @@ const char *local_member_name(const struct local *local, uint32_t id);
 int	local_send(struct local *local, uint32_t member_id, uint8_t type,
 	    const void *data, size_t len);
 /* Returns the end of WAL that a member last reported; 0 = unknown. */
-lsn_t	local_heard_wal(const struct local *local, uint32_t member_id);
+lsn_t	local_reported_wal(const struct local *local, uint32_t member_id);
 /* Returns the highest store generation that a member reported; 0 = none. */
-uint64_t local_heard_generation(const struct local *local, uint32_t member_id);
+uint64_t local_reported_generation(const struct local *local, uint32_t member_id);
 
 /*
  * Returns true once every other member is connected or has had time to connect.
  * By then, any member that knows that the cluster has continued without this
  * node has had a chance to report it.
  */
-bool	local_has_looked_around(const struct local *local);
+bool	local_has_met_peers(const struct local *local);
 /*
  * Returns true until all entries that were in the local log at startup are
  * applied.  Until then, orders may be older than the promises and votes that

@@ -23,13 +23,13 @@ enum statement_kind {
 	 * checkpoint and of the minimum recovery point, the last WAL file, and
 	 * 't'.
 	 */
-	SQL_PLACE,
+	SQL_POSITION,
 	/*
-	 * Resumes paused replay and returns the same columns as SQL_PLACE,
+	 * Resumes paused replay and returns the same columns as SQL_POSITION,
 	 * except that the last one tells whether replay has reached the end of
 	 * the WAL.
 	 */
-	SQL_PLACE_PARKED,
+	SQL_POSITION_PARKED,
 	/* terminates the queries that block replay; returns a row for each */
 	SQL_END_BLOCKERS,
 
@@ -82,7 +82,7 @@ enum statement_kind {
 	 * returns a description of the too low settings for which replay is
 	 * paused, or NULL
 	 */
-	SQL_SETTINGS_LACK,
+	SQL_SETTINGS_TOO_LOW,
 
 	/* Statements for roles and replication slots. */
 	SQL_CHANGE_ROLE,	/* runs CREATE ROLE, ALTER ROLE or GRANT */

@@ -110,7 +110,7 @@ struct world {
 	void	(*look)(struct world *world, struct probe *probe,
 		    pid_t postmaster, uint32_t timeout_ms);
 	/* Checks whether a PostgreSQL answers at address, like probe_port(). */
-	int	(*knock)(struct world *world, const char *address,
+	int	(*probe_port)(struct world *world, const char *address,
 		    uint32_t timeout_ms, void (*done)(void *arg, int answer),
 		    void *arg);
 	/*

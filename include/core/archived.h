@@ -68,15 +68,15 @@ struct archived {
 };
 
 /* The files that recovery needs and the archive does not have, oldest first. */
-struct archive_lacks {
+struct archive_gaps {
 	uint32_t segment_bytes;
 	uint32_t count;
-	struct archive_lack {
+	struct archive_gap {
 		struct wal_range wal;
 		/* start of the range's timeline; 0 for the first timeline */
 		lsn_t begin;
 		bool exact;	/* false: begin is accurate only to a segment */
-	} list[ARCHIVE_LACKS_MAX];
+	} list[ARCHIVE_GAPS_MAX];
 };
 
 /*
@@ -97,18 +97,18 @@ lsn_t	archived_due(const struct state *state);
 
 /*
  * Lists the overdue files.  During a promotion the list is empty, as is the
- * list from archived_lacking().
+ * list from archived_missing().
  */
 void	archived_overdue(const struct state *state,
-	    struct archive_lacks *lacks);
+	    struct archive_gaps *lacks);
 /*
  * Lists all unarchived files, including those not yet due or not yet written.
  */
-void	archived_lacking(const struct state *state,
-	    struct archive_lacks *lacks);
+void	archived_missing(const struct state *state,
+	    struct archive_gaps *lacks);
 /* Returns a hash of the list of files, never 0. */
-uint64_t archived_mark(const struct archive_lacks *lacks);
-uint64_t archived_file_count(const struct archive_lacks *lacks);
+uint64_t archived_mark(const struct archive_gaps *lacks);
+uint64_t archived_file_count(const struct archive_gaps *lacks);
 
 /*
  * Returns true if the file is part of the WAL that leads to the current

@@ -24,7 +24,7 @@ bool	outcome_is_corrupt(const char *text);
 bool	outcome_is_corrupt_on(const char *text, const char *node);
 bool	outcome_had_no_room(const char *text);
 /* Returns true if the last restore test ran and failed. */
-bool	outcome_test_failed(const struct chore_outcome *test);
+bool	outcome_test_failed(const struct backup_job_outcome *test);
 /* Returns the newest outcome that reports corrupt pages on a node, or NULL. */
 const char *outcome_corruption(const struct repository *repository);
 

@@ -61,7 +61,7 @@
 	X(CMD_ARCHIVED, "archived")					\
 	X(CMD_PUSHER, "pusher")						\
 	X(CMD_REPOSITORY, "repository")					\
-	X(CMD_CHORE, "work on a repository")				\
+	X(CMD_BACKUP_JOB, "work on a repository")				\
 	X(CMD_RESTORE, "restore")					\
 	X(CMD_SEEN, "seen while watching")				\
 	X(CMD_HANDOVER, "handover")					\
@@ -257,10 +257,10 @@ struct command {
 			uint8_t number;
 			struct repository_spec spec;
 		} repository;
-		struct chore_news chore;
-		struct restore_news restore;
-		struct seen_news seen;
-		struct handover_news handover;
+		struct backup_job_update backup_job;
+		struct restore_update restore;
+		struct seen_update seen;
+		struct handover_update handover;
 		struct configuration_change configuration;
 	} u;
 };

@@ -28,7 +28,7 @@ struct damage_finding {
 };
 
 /* The result of one check of the data directory. */
-struct damage_look {
+struct damage_check {
 	/* PostgreSQL was running when the check began */
 	bool running;
 	/* time the catalog was read; never = no catalog was available */
@@ -44,7 +44,7 @@ struct damage {			/* all zero: nothing is missing */
 /*
  * Records the result of a check.  Returns true if damage->certain has changed.
  */
-bool	damage_note(struct damage *damage, const struct damage_look *look,
+bool	damage_note(struct damage *damage, const struct damage_check *look,
 	    monotime_t now);
 void	damage_fill_report(const struct damage *damage,
 	    struct report_health *health);

@@ -16,7 +16,7 @@
 enum hand_step {
 	/* failoverd manages the server: use the table of step.h */
 	HAND_PASS,
-	HAND_LOOK,	/* the server is only observed: change nothing */
+	HAND_OBSERVE,	/* the server is only observed: change nothing */
 	HAND_WAIT,
 	HAND_TAKE,	/* stop the server and take over its files */
 	HAND_KEEP,	/* the adoption is complete */

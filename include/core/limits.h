@@ -42,7 +42,7 @@
 #define LOST_SLOTS_MAX		8	/* lost slots in one report */
 #define ARCHIVED_MAX		32	/* runs of archived files remembered */
 #define ARCHIVE_NOTES_MAX	8	/* of them, in one report */
-#define ARCHIVE_LACKS_MAX	16	/* runs of missing ones looked for */
+#define ARCHIVE_GAPS_MAX	16	/* runs of missing ones looked for */
 #define ARCHIVE_ERROR_MAX	159	/* last words of archive_command; cut */
 #define REPOSITORIES_MAX	2	/* places that keep backups */
 #define PLACE_MAX_LEN		255	/* "s3://bucket/path" */

@@ -34,7 +34,7 @@ void	pace_note(struct pace *pace, int64_t gap_ms, monotime_t now);
  * Records a heartbeat.  whom identifies the sender; when it changes, as with a
  * new primary, the gap before the heartbeat is not counted.
  */
-void	pace_hear(struct pace *pace, uint64_t whom, monotime_t now);
+void	pace_heartbeat(struct pace *pace, uint64_t whom, monotime_t now);
 
 /* Returns how long a primary may be silent before it is suspected. */
 int64_t	pace_detect_ms(const struct pace *pace,

@@ -22,7 +22,7 @@
  * Each probe costs the server a process.
  */
 #define REACH_CALM_MS	6000	/* while all nodes answer */
-#define REACH_LOOK_MS	2000	/* until every node has been probed once */
+#define REACH_PROBE_MS	2000	/* until every node has been probed once */
 #define REACH_DOUBT_MS	500	/* just after a node has failed to answer */
 /*
  * An answer expires after this time; in a large cluster other agents have newer
@@ -30,11 +30,11 @@
  */
 #define REACH_FADES_MS	40000
 /* consecutive failed probes that make a node unreachable */
-#define REACH_VAIN	2
+#define REACH_FAILURES	2
 
 /* ---- on each agent ---- */
 
-struct reach_look {
+struct reach_probe {
 	uint32_t member_id;	/* the probed member; 0 = unused entry */
 	uint8_t reach;		/* enum reach, as reported */
 	uint8_t vain;		/* consecutive probes without an answer */
@@ -48,7 +48,7 @@ struct reach_look {
 
 struct reach_log {
 	monotime_t answered;	/* last time that any node answered */
-	struct reach_look looks[MEMBERS_MAX];
+	struct reach_probe looks[MEMBERS_MAX];
 };
 
 /*
@@ -73,7 +73,7 @@ uint32_t reach_next(struct reach_log *log, const struct state *state,
  */
 bool	reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
 	    bool calm, monotime_t now);
-void	reach_tell(const struct reach_log *log, monotime_t now,
+void	reach_fill_report(const struct reach_log *log, monotime_t now,
 	    struct report_more *more);
 
 /* ---- on the coordinator ---- */

@@ -53,7 +53,7 @@ enum refusal_verdict {
 	 * only the rejected configuration blocks commits, so run the server
 	 * with its previous configuration
 	 */
-	REFUSAL_GO_ROUND
+	REFUSAL_WORK_AROUND
 };
 
 /*

@@ -32,40 +32,40 @@ struct repository_spec {
 	char database[STANZA_MAX_LEN + 1];
 };
 
-enum place_kind {
-	PLACE_MOUNTED,		/* /mnt/backups */
-	PLACE_HOST,		/* w1:/srv/backups */
-	PLACE_STORE		/* s3://bucket/path */
+enum location_kind {
+	LOCATION_MOUNTED,		/* /mnt/backups */
+	LOCATION_HOST,		/* w1:/srv/backups */
+	LOCATION_STORE		/* s3://bucket/path */
 };
 
-struct place {
-	enum place_kind kind;
+struct repository_location {
+	enum location_kind kind;
 	char type[8];			/* kind of store, such as "s3" */
 	char host[PLACE_MAX_LEN + 1];	/* host, or bucket of a store */
 	char path[PLACE_MAX_LEN + 1];
 };
 
-enum chore {
-	CHORE_NONE,
-	CHORE_FULL,
-	CHORE_INCREMENTAL,
-	CHORE_TEST,		/* a restore test */
+enum backup_job {
+	BACKUP_JOB_NONE,
+	BACKUP_JOB_FULL,
+	BACKUP_JOB_INCREMENTAL,
+	BACKUP_JOB_TEST,		/* a restore test */
 	/* verifies the repository, including all WAL since the last backup */
-	CHORE_WALK,
-	CHORE_COUNT
+	BACKUP_JOB_VERIFY,
+	BACKUP_JOB_COUNT
 };
 
 /* A backup job that is running. */
-struct chore_run {
+struct backup_job_run {
 	uint32_t id;
-	uint8_t chore;		/* kind of job; "none" if no job is running */
+	uint8_t backup_job;		/* kind of job; "none" if no job is running */
 	uint32_t runner_id;	/* member whose agent runs the job */
 	uint32_t source_id;	/* member whose data are copied */
 	uint64_t epoch;
 	int64_t begun_us;	/* unix time, like all times below */
 };
 
-struct chore_outcome {
+struct backup_job_outcome {
 	uint32_t good_id;	/* id of the last successful run */
 	int64_t good_us;	/* start of the last successful run */
 	uint32_t took_s;
@@ -79,8 +79,8 @@ struct repository {
 	int64_t set_us;
 	/* jobs requested outside the schedule, one bit for each kind of job */
 	uint8_t wanted;
-	struct chore_run run;
-	struct chore_outcome backup, test, walk;
+	struct backup_job_run run;
+	struct backup_job_outcome backup, test, walk;
 	int64_t full_us;
 	/* The remaining members are used only for the second repository. */
 	/* the repository has all segments before this position; lsn 0 = none */
@@ -88,29 +88,29 @@ struct repository {
 	char feed_error[OUTCOME_MAX_LEN + 1];
 };
 
-enum chore_change {
-	CHORE_WANT = 1,
-	CHORE_BEGIN,
-	CHORE_DONE,
-	CHORE_FAILED,
+enum backup_job_change {
+	BACKUP_JOB_WANT = 1,
+	BACKUP_JOB_BEGIN,
+	BACKUP_JOB_DONE,
+	BACKUP_JOB_FAILED,
 	/* a verification found that a new backup is needed */
-	CHORE_BROKEN,
+	BACKUP_JOB_BROKEN,
 	/*
 	 * the job was interrupted, for example by a failover, and will be
 	 * restarted
 	 */
-	CHORE_INTERRUPTED,
-	CHORE_FED
+	BACKUP_JOB_INTERRUPTED,
+	BACKUP_JOB_FED
 };
 
 /* Body of the command that requests, starts or ends a backup job. */
-struct chore_news {
+struct backup_job_update {
 	uint8_t number;		/* index of the repository */
-	uint8_t change;		/* enum chore_change */
+	uint8_t change;		/* enum backup_job_change */
 	/*
 	 * the job; on completion, its kind is the kind of backup actually taken
 	 */
-	struct chore_run run;
+	struct backup_job_run run;
 	struct position fed;
 	char text[OUTCOME_MAX_LEN + 1];
 };
@@ -121,7 +121,7 @@ struct state;
 /*
  * Parses a repository location.  Returns 0, or -1 with errmsg if it is invalid.
  */
-int	repository_read_place(const char *text, struct place *place,
+int	repository_parse_location(const char *text, struct repository_location *place,
 	    char *errmsg);
 bool	repository_is_stanza(const char *name);
 bool	repository_is_set(const struct state *state, unsigned number);
@@ -129,7 +129,7 @@ bool	repository_is_set(const struct state *state, unsigned number);
  * Returns the member that stores the repository on its disk, or NULL if the
  * repository is elsewhere or that member has left.
  */
-const struct member *repository_keeper(const struct state *state,
+const struct member *repository_host(const struct state *state,
 	    unsigned number);
 /*
  * Returns the start of the next segment to copy to the second repository, or 0
@@ -137,8 +137,8 @@ const struct member *repository_keeper(const struct state *state,
  */
 lsn_t	repository_to_feed(const struct state *state, struct position fed);
 /* Returns the name of a kind of backup job in JSON, which must not change. */
-const char *chore_name(unsigned chore);
+const char *backup_job_name(unsigned backup_job);
 /* Returns the name of a kind of backup job in messages: "restore test". */
-const char *chore_text(unsigned chore);
+const char *backup_job_text(unsigned backup_job);
 
 #endif

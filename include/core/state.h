@@ -122,7 +122,7 @@ struct state {
 
 	struct archived archived;
 	struct repository repositories[REPOSITORIES_MAX];
-	uint32_t last_run_id;		/* of a chore on either */
+	uint32_t last_run_id;		/* of a backup_job on either */
 	struct restore restore;
 	struct watch watch;
 	struct configuration_id configuration;

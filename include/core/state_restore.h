@@ -53,7 +53,7 @@ struct restore {
 enum restore_change {
 	/* the command's timeline is the newest one in the repository */
 	RESTORE_BEGIN = 1,
-	RESTORE_SAY,
+	RESTORE_PROGRESS,
 	RESTORE_MADE,
 	RESTORE_FAIL,
 	RESTORE_CLOSE,
@@ -63,7 +63,7 @@ enum restore_change {
 };
 
 /* Body of CMD_RESTORE. */
-struct restore_news {
+struct restore_update {
 	uint8_t change;		/* enum restore_change */
 	/* RESTORE_TAKE: time taken to stop the primary */
 	uint32_t stop_ms;

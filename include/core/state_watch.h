@@ -43,7 +43,7 @@ struct watch {
 };
 
 /* Body of CMD_SEEN. */
-struct seen_news {
+struct seen_update {
 	/* true: the primary is gone; false: member_id is the primary */
 	bool missed;
 	/* if missed, the node that would be promoted, or 0 */
@@ -65,7 +65,7 @@ enum handover_change {
 	CHANGE_GIVEN
 };
 
-struct handover_news {
+struct handover_update {
 	uint32_t member_id;
 	uint8_t change;		/* enum handover_change */
 	/* the primary's timeline, when the primary is adopted */

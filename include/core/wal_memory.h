@@ -98,7 +98,7 @@ int	acknowledged_compare(struct acknowledged a, struct acknowledged b);
 bool	wal_memory_measure(struct wal_memory *memory, const struct state *state,
 	    const struct report *primary);
 /* Stores an announced position if it is later than the stored position. */
-void	wal_memory_hear(struct wal_memory *memory, struct acknowledged heard);
+void	wal_memory_receive(struct wal_memory *memory, struct acknowledged heard);
 /*
  * Records how much of the acknowledged WAL this node has: all of it if the node
  * is that epoch's primary, and otherwise as much as the probe shows.

@@ -36,7 +36,7 @@ void	archiver_tell(struct execute *ex, const char *name, uint64_t bytes,
  * Returns the WAL files that this node knows to be overdue.  Sets *still_ms to
  * the time for which that set has not changed.
  */
-const struct archive_lacks *archiver_overdue(const struct execute *ex,
+const struct archive_gaps *archiver_overdue(const struct execute *ex,
 	    int64_t *still_ms);
 /*
  * Returns the error message from PostgreSQL's last run of archive_command, or

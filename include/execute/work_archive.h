@@ -15,7 +15,7 @@ struct unarchived_work {
 	struct work work;
 	uint64_t mark;			/* archived_mark() of the overdue
 					 * files */
-	struct archive_lacks lacking;
+	struct archive_gaps lacking;
 	bool crowded;			/* the agent's disk is nearly full */
 	struct unarchived_search search;
 };

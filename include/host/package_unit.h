@@ -22,16 +22,16 @@
 enum package_unit_state {
 	/* no such unit, or its data directory cannot be determined */
 	PACKAGE_UNIT_UNKNOWN,
-	PACKAGE_UNIT_ELSEWHERE,	/* the unit starts a different data directory */
+	PACKAGE_UNIT_OTHER_DATA,	/* the unit starts a different data directory */
 	/*
 	 * cannot be disabled: the drop-in is missing, or the agent may not
 	 * write the record
 	 */
-	PACKAGE_UNIT_DEAF,
+	PACKAGE_UNIT_UNCONTROLLED,
 	/*
 	 * the unit could start the server, and the agent can disable the unit
 	 */
-	PACKAGE_UNIT_FREE,
+	PACKAGE_UNIT_STARTABLE,
 	PACKAGE_UNIT_DISABLED
 };
 
@@ -62,7 +62,7 @@ int	package_unit_disable(const char *root, const char *unit,
  * since been changed or removed.  Returns 1 and stores the name of the unit, 0
  * if no such file is left, or -1 with errmsg set.
  */
-int	package_unit_give_back(const char *root, const char *data_dir,
+int	package_unit_hand_back(const char *root, const char *data_dir,
 	    char unit[PACKAGE_UNIT_MAX], char *errmsg);
 
 #endif

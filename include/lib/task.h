@@ -17,7 +17,7 @@ enum task_kind {
 	TASK_LOAD_STORE,	/* struct store_load_task */
 	TASK_SAVE_STORE,	/* struct store_save_task */
 	/* struct store_save_task, without identity and body */
-	TASK_GIVE_UP_STORE,
+	TASK_DISCARD_STORE,
 
 	/* Tasks for the PostgreSQL server and its guard. */
 	TASK_READ_CONTROL,	/* see server_tasks.h */

@@ -65,21 +65,21 @@ void found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
  * and what state PostgreSQL is in.  Returns false if no adoption is in
  * progress.
  */
-typedef void found_ended_fn(void *arg, const char *text);
-bool found_watch(struct bootstrap *bootstrap, found_ended_fn *ended, void *arg);
+typedef void bootstrap_ended_fn(void *arg, const char *text);
+bool bootstrap_monitor(struct bootstrap *bootstrap, bootstrap_ended_fn *ended, void *arg);
 /*
  * Called at agent startup.  Completes or undoes an adoption that was
  * interrupted when the previous agent died.
  */
-void	found_resume(struct bootstrap *bootstrap);
+void	bootstrap_resume(struct bootstrap *bootstrap);
 
 /*
  * Marks the state directory as belonging to a cluster that no longer exists, at
- * least for this node.  found_forget() later removes everything but the logs,
+ * least for this node.  bootstrap_forget() later removes everything but the logs,
  * before a new cluster is created or joined.  Returns 0, or -1 with errmsg set.
  * May block, so call it in a worker thread.
  */
-int	found_give_up(const struct conf *conf, char *errmsg);
-void	found_forget(const struct conf *conf);
+int	bootstrap_abandon(const struct conf *conf, char *errmsg);
+void	bootstrap_forget(const struct conf *conf);
 
 #endif

@@ -50,7 +50,7 @@ void	former_fill_report(const struct former_manager *former,
  * the result of adopt_preview(), which is NULL if memory is exhausted.
  */
 typedef void former_done_fn(void *arg, json_t *preview);
-void	former_look(struct former_manager *former, bool whole,
+void	former_inspect(struct former_manager *former, bool whole,
 	    former_done_fn *done, void *arg);
 
 #endif

@@ -14,7 +14,7 @@
 /* Sends the pings that are due.  Called on every heartbeat. */
 void	link_ping_beat(struct local *local);
 /* Records that a frame of any type has arrived on the link. */
-void	link_ping_heard(const struct local *local, struct agent_link *link);
+void	link_ping_received(const struct local *local, struct agent_link *link);
 /* Handles a FRAME_PING.  A ping request is answered immediately. */
 void	link_ping_frame(struct local *local, struct agent_link *link,
 	    const uint8_t *data, size_t len);

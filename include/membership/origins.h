@@ -45,7 +45,7 @@ void	origins_turn(struct origins *origins);
  * Records the address from which another member reports that it connects to
  * this node.
  */
-void	origins_heard(struct origins *origins, const char *node,
+void	origins_reported(struct origins *origins, const char *node,
 	    const char *number);
 
 #endif

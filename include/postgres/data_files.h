@@ -50,7 +50,7 @@ struct data_files_look {
 	bool wanted;
 	uint32_t generation;
 	struct data_catalog catalog;
-	struct damage_look seen;
+	struct damage_check seen;
 };
 
 /* Records the server's state and a copy of its catalog after every probe. */

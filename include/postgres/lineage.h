@@ -16,7 +16,7 @@
 #define LINEAGE_MAX		4096	/* newest timelines that are kept */
 #define LINEAGE_MARK_MAX	128
 
-struct lineage_turn {
+struct lineage_restore {
 	int64_t at_us;		/* unix time; 0 = there was no restore */
 	uint32_t left;		/* the timeline that the restore abandoned */
 	/* that timeline has no later commit; 0 = unknown */
@@ -29,11 +29,11 @@ struct lineage {
 		uint32_t timeline;
 		lsn_t begin;	/* 0 for the first timeline */
 	} list[LINEAGE_MAX];	/* oldest first */
-	struct lineage_turn turn;	/* the most recent restore */
+	struct lineage_restore turn;	/* the most recent restore */
 };
 
 /* The WAL segments in an archive, sorted by wal_is_before(). */
-struct wal_stock {
+struct archived_segments {
 	uint32_t segment_bytes;
 	size_t count;
 	struct wal_range *ranges;
@@ -46,7 +46,7 @@ void	lineage_read(const char *history, uint32_t timeline,
  * Formats the history file comment for a restore, with a newline.  Returns
  * text.
  */
-char	*lineage_mark(const struct lineage_turn *turn,
+char	*lineage_mark(const struct lineage_restore *turn,
 	    char text[LINEAGE_MARK_MAX]);
 
 /* Returns true if the lineage includes the timeline's WAL up to end. */
@@ -59,11 +59,11 @@ struct wal_range lineage_file(const struct lineage *lineage, lsn_t at,
  * searching forward from the file that contains `from`.
  */
 lsn_t	lineage_reach(const struct lineage *lineage,
-	    const struct wal_stock *archived, lsn_t from);
+	    const struct archived_segments *archived, lsn_t from);
 /*
  * Returns the end of the lineage's last archived WAL file, or 0 if none exists.
  */
 lsn_t	lineage_end(const struct lineage *lineage,
-	    const struct wal_stock *archived);
+	    const struct archived_segments *archived);
 
 #endif

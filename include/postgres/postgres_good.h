@@ -68,7 +68,7 @@ int	postgres_shield_conf(const struct postgres *pg, struct postgres *started,
  * server was already started that way so that a reload is enough, or -1 if no
  * fallback is available.
  */
-int	postgres_go_back(const struct postgres *pg, const char *config_file,
+int	postgres_fall_back_conf(const struct postgres *pg, const char *config_file,
 	    char *errmsg);
 
 /*

@@ -18,7 +18,7 @@
  * fsck recreates it when needed.  A directory that cannot be removed is left
  * alone.  [worker]
  */
-void	postgres_tidy(const struct postgres *pg);
+void	postgres_remove_lost_found(const struct postgres *pg);
 
 /*
  * Returns true for a directory that would make a rewind fail, or whose contents
@@ -34,7 +34,7 @@ bool	postgres_is_foreign_dir(const char *name, const struct stat *st,
  */
 int	postgres_check_removable(const struct postgres *pg, char *errmsg);
 /* Computes the path to which postgres_set_aside() moves the data directory. */
-int	postgres_beside(const struct postgres *pg, const char *suffix,
+int	postgres_aside_path(const struct postgres *pg, const char *suffix,
 	    char aside[CONF_PATH_MAX], char *errmsg);
 
 #endif

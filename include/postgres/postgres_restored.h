@@ -49,8 +49,8 @@ unsigned long restored_count_origins(const struct postgres *pg);
 /*
  * Records the restore in the copy's timeline history file, unless already done.
  */
-int	restored_note_turn(const struct restored *copy,
-	    const struct lineage_turn *turn, char *errmsg);
+int	restored_note_history(const struct restored *copy,
+	    const struct lineage_restore *turn, char *errmsg);
 /*
  * These two steps make the copy the data directory of pg, which must be
  * stopped.  Each step can be repeated after an interruption, and the first
@@ -58,7 +58,7 @@ int	restored_note_turn(const struct restored *copy,
  * data_rule.h.
  */
 int	restored_prepare(const struct postgres *pg, const struct restored *copy,
-	    const struct lineage_turn *turn, char *errmsg);
+	    const struct lineage_restore *turn, char *errmsg);
 int	restored_put_in_place(const struct postgres *pg,
 	    const struct restored *copy, char *errmsg);
 

@@ -22,6 +22,6 @@ bool	postgres_sender_blocks_stop(const char *title, lsn_t sent, lsn_t *own);
  * Sends SIGTERM to every walsender that delays the shutdown.  Returns their
  * number, or -1 on error.  [worker]
  */
-int	postgres_end_holders(pid_t postmaster);
+int	postgres_end_blocking_senders(pid_t postmaster);
 
 #endif

@@ -17,7 +17,7 @@
  */
 struct unarchived_search {
 	uint64_t system_identifier;
-	struct archive_lacks wanted;
+	struct archive_gaps wanted;
 	struct archive_notes pushed;	/* files to skip as already archived */
 	struct wal_range after;
 	/* The search fills in the remaining members. */
@@ -40,7 +40,7 @@ int	postgres_find_unarchived(const struct postgres *pg,
 
 struct unarchived_keep {
 	uint64_t system_identifier;
-	struct archive_lacks lacking;
+	struct archive_gaps lacking;
 	/* postgres_keep_unarchived() fills in the remaining members. */
 	uint32_t kept;
 	/* why some files were not kept, or "" */
@@ -61,7 +61,7 @@ void	postgres_keep_unarchived(const struct postgres *pg,
  * was found.
  */
 bool	postgres_tidy_unarchived(const struct postgres *pg,
-	    const struct archive_lacks *lacking, bool crowded);
+	    const struct archive_gaps *lacking, bool crowded);
 
 /* Marks the segments before end as archived.  Returns 0, or -1 with errmsg. */
 int	postgres_give_up_archiving(const struct postgres *pg, lsn_t end,

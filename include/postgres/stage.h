@@ -68,7 +68,7 @@ int	stage_end(struct stage_journal *journal, char *errmsg);
 void	stage_close(struct stage_journal *journal);
 
 /* Returns 1 if a complete journal exists, 0 if not, or -1. */
-int	stage_is_whole(const char *data_dir, char *errmsg);
+int	stage_is_complete(const char *data_dir, char *errmsg);
 /*
  * Applies the staged changes and removes the staging area.  go_on, if not NULL,
  * is called before every step.  If it returns false, this function fails and

@@ -43,7 +43,7 @@ void	former_slots_drop(const struct postgres *pg,
  * Recreates, on the primary, the slot that the standby's own configuration
  * names.  Call this after the configuration has been handed back.
  */
-void	former_slots_remake(const struct postgres *pg,
+void	former_slots_recreate(const struct postgres *pg,
 	    const struct former_servers *servers);
 
 #endif

@@ -35,7 +35,7 @@ void	look_at_adoption(const struct postgres *pg, const struct look_for *what,
  * Checks whether the server can be observed: it must be running and accept the
  * agent's connections.
  */
-void	look_at_watching(const struct postgres *pg, struct findings *look);
+void	look_at_observing(const struct postgres *pg, struct findings *look);
 /* Checks whether a new data directory can be created in pg->data_dir. */
 void	look_at_new(const struct postgres *pg, struct findings *look);
 

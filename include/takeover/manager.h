@@ -54,7 +54,7 @@ bool	manager_environment(pid_t pid, const char *name, char *value,
  * Writes the command with which root stops the manager permanently, or an
  * instruction in words if the manager has no systemd unit.
  */
-void	manager_how_to_end(const struct report_manager *manager, char *text,
+void	manager_how_to_stop(const struct report_manager *manager, char *text,
 	    size_t size);
 /*
  * Adds the findings that block an adoption only while the manager is running or

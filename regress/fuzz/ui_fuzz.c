@@ -54,7 +54,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(text != NULL);
 	if (size > 0)
 		memcpy(text, data, size);
-	if (ui_host_is_ours(text, "own", &conf, &state) && text[0] != '[')
+	if (ui_host_is_allowed(text, "own", &conf, &state) && text[0] != '[')
 		assert(strlen(text) < 5 || strcmp(text + strlen(text) - 4, ".com") != 0);
 	check_line(text, size);
 	check_curves(text, size);

@@ -215,7 +215,7 @@ agent_world_init(struct node *node)
 		.set_targets = peers_model_set_targets,
 
 		.look = look,
-		.knock = knock,
+		.probe_port = knock,
 		.is_stuck = is_stuck,
 		.sql = sql,
 		.cancel_sql = cancel_sql,

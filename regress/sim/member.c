@@ -92,7 +92,7 @@ member_is_remembered(const struct node *node)
 
 		if (i != node->index && member_of_node(sim.nodes[i]) != NULL &&
 		    (links_find(local, node->name) == NULL ||
-		    local_heard_generation(local, node->id) !=
+		    local_reported_generation(local, node->id) !=
 		    node->disk.generation))
 			return false;
 	}

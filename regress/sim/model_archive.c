@@ -97,7 +97,7 @@ find(const struct model_file *files, uint32_t count, struct wal_range name)
  * Returns a file from pg_wal; its content is 0 if it is missing or incomplete.
  */
 static struct model_file
-in_wal(const struct node *node, const struct archive_lack *lack,
+in_wal(const struct node *node, const struct archive_gap *lack,
     struct wal_range name)
 {
 	const struct pg_disk *disk = &node->pgdisk;
@@ -334,7 +334,7 @@ void
 model_archive_keep(const struct node *node, struct unarchived_keep *keep)
 {
 	struct archive_host *host = &hosts[node->index];
-	const struct archive_lack *lack = keep->lacking.list;
+	const struct archive_gap *lack = keep->lacking.list;
 	struct wal_range name = { 0 };
 	struct model_file file;
 
@@ -355,13 +355,13 @@ model_archive_keep(const struct node *node, struct unarchived_keep *keep)
 }
 
 static void
-tidy(struct archive_host *host, const struct archive_lacks *lacking)
+tidy(struct archive_host *host, const struct archive_gaps *lacking)
 {
 	uint32_t i, j, kept = 0;
 	bool wanted;
 
 	for (i = 0; i < host->aside_count; i++) {
-		wanted = lacking->count == ARCHIVE_LACKS_MAX;
+		wanted = lacking->count == ARCHIVE_GAPS_MAX;
 		for (j = 0; j < lacking->count; j++)
 			wanted |= wal_range_has(lacking->list[j].wal,
 			    host->aside[i].name);
@@ -372,7 +372,7 @@ tidy(struct archive_host *host, const struct archive_lacks *lacking)
 }
 
 static void
-consider(const struct node *node, const struct archive_lack *lack,
+consider(const struct node *node, const struct archive_gap *lack,
     struct wal_range name, struct unarchived_search *search)
 {
 	const struct archive_host *host = &hosts[node->index];
@@ -396,7 +396,7 @@ int
 model_archive_search(const struct node *node, struct unarchived_work *work)
 {
 	struct unarchived_search *search = &work->search;
-	const struct archive_lack *lack = search->wanted.list;
+	const struct archive_gap *lack = search->wanted.list;
 	struct wal_range name = { 0 };
 
 	tidy(&hosts[node->index], &work->lacking);

@@ -124,7 +124,7 @@ take_sample(struct node *node, struct probe *probe)
 static void
 look_at_files(const struct node *node, struct server *server)
 {
-	struct damage_look look = { .running = guarded_is_running(server),
+	struct damage_check look = { .running = guarded_is_running(server),
 		.finding = { .kind = node->damage, .bars_sessions = true,
 		    .text = "a file is missing" } };
 

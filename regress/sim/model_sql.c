@@ -294,9 +294,9 @@ carry_out(struct node *node, const struct model_statement *statement,
 		add_format(answer, "%d", (node->pg.session_upstream != 0) +
 		    model_host(node)->restores);
 		break;
-	case SQL_PLACE:
-	case SQL_PLACE_PARKED:
-		read_place(node, statement->kind == SQL_PLACE_PARKED, answer);
+	case SQL_POSITION:
+	case SQL_POSITION_PARKED:
+		read_place(node, statement->kind == SQL_POSITION_PARKED, answer);
 		break;
 	case SQL_PROMOTE:
 		pg_promote(node, node->guard.epoch);
@@ -332,7 +332,7 @@ carry_out(struct node *node, const struct model_statement *statement,
 	case SQL_HBA_ERRORS:
 		answer->column_count = 3;
 		break;
-	case SQL_SETTINGS_LACK:
+	case SQL_SETTINGS_TOO_LOW:
 		add(answer, node->pg.stuck ? "max_connections is less here" :
 		    NULL);
 		break;

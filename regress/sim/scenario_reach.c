@@ -193,7 +193,7 @@ scenario_all_ports_shut(void)
 	run_ms(12000);
 	standby(0)->port_shut = standby(1)->port_shut = true;
 	/* Wait until every node has been probed twice. */
-	run_ms(3 * REACH_CALM_MS + 4 * REACH_LOOK_MS);
+	run_ms(3 * REACH_CALM_MS + 4 * REACH_PROBE_MS);
 	pause_until_us(0);
 	run_ms(20000);
 	expect(epoch_now() == 1, "the primary stays");

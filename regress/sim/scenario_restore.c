@@ -58,7 +58,7 @@ say(enum restore_change change, struct restore news)
 	    .time_us = 1 };
 
 	news.timeline = sim.truth->restore.timeline;
-	c.u.restore = (struct restore_news){ .change = (uint8_t)change,
+	c.u.restore = (struct restore_update){ .change = (uint8_t)change,
 	    .restore = news };
 	propose(&c);
 }

@@ -119,7 +119,7 @@ store_model_perform(struct node *node, struct task *task)
 	if (node->disk_full)
 		return fail(task->errmsg, "its disk refuses a write");
 	store_model_save(node, (struct store_save_task *)task);
-	node->store_lost = task->kind == TASK_GIVE_UP_STORE;
+	node->store_lost = task->kind == TASK_DISCARD_STORE;
 	return 0;
 }
 

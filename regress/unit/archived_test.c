@@ -10,10 +10,10 @@
  * Formats the missing files as "1:5-8 2:h": timeline, then segments or history.
  */
 static const char *
-text_of(void (*find)(const struct state *, struct archive_lacks *))
+text_of(void (*find)(const struct state *, struct archive_gaps *))
 {
 	static char text[1024];
-	struct archive_lacks lacks;
+	struct archive_gaps lacks;
 	struct wal_range wal;
 	size_t len = 0;
 	uint32_t i;
@@ -45,10 +45,10 @@ test_one_timeline(void)
 	set_line("archive_command", "push %p");
 	ok(!note(segments(1, 3, 4), false), "nothing is noted at level 1");
 	archive_start();
-	is_text(text_of(archived_lacking), "", "nothing before the first file");
+	is_text(text_of(archived_missing), "", "nothing before the first file");
 	ok(note(segments(1, 3, 3), false), "the archiver has come to one");
 	is_text(
-	    text_of(archived_lacking), "1:3-", "from there on all is wanted");
+	    text_of(archived_missing), "1:3-", "from there on all is wanted");
 	OVERDUE("", "... of the archiver");
 	ok(note(segments(1, 3, 5), false) && note(segments(1, 5, 6), false) &&
 	    w.state.archived.count == 1, "runs that touch are one");
@@ -77,7 +77,7 @@ test_forks(void)
 	fork_from(1, AT(8) + 100);
 	OVERDUE("1:5-8", "the file of the fork is the new timeline's");
 	is_text(
-	    text_of(archived_lacking), "1:5-8 2:h 2:8-", "as is its history");
+	    text_of(archived_missing), "1:5-8 2:h 2:8-", "as is its history");
 	note(segments(2, 8, 9), false);
 	OVERDUE("1:5-8 2:h", "which is overdue once the archiver is past it");
 	fork_from(2, AT(9) + 50);
@@ -114,7 +114,7 @@ test_restored(void)
 	fork_from(1, AT(8) + 100);
 	fork_from(2, AT(9) + 50);
 	fork_from(3, AT(6) + 7);
-	is_text(text_of(archived_lacking), "1:5-6 4:h 4:6-",
+	is_text(text_of(archived_missing), "1:5-6 4:h 4:6-",
 	    "timelines that begin after the point of a restore are not asked for");
 }
 
@@ -141,9 +141,9 @@ test_forgetting(void)
 static void
 test_any_order(void)
 {
-	enum { FILES = 2 * ARCHIVE_LACKS_MAX - 2, ROUNDS = 200 };
+	enum { FILES = 2 * ARCHIVE_GAPS_MAX - 2, ROUNDS = 200 };
 	uint32_t random = 18, round, i, from, wrong = 0;
-	struct archive_lacks lacks;
+	struct archive_gaps lacks;
 	bool there[FILES + 4];
 	uint64_t missing;
 

@@ -145,7 +145,7 @@ fail_over(void)
 static void
 accept_restore(void)
 {
-	const struct lineage_turn turn = { life.now_us, life.timeline,
+	const struct lineage_restore turn = { life.now_us, life.timeline,
 		{ life.timelines[life.timeline].archived + 160 } };
 	char mark[LINEAGE_MARK_MAX];
 	const struct commit *last;

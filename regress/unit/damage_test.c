@@ -27,7 +27,7 @@ static uint8_t
 look(const struct damage_finding *finding, bool running, int64_t catalog_s,
     int64_t now_s)
 {
-	const struct damage_look seen = { running,
+	const struct damage_check seen = { running,
 		monotime_from_ms(catalog_s * 1000), *finding };
 
 	(void)damage_note(&damage, &seen, monotime_from_ms(now_s * 1000));

@@ -16,7 +16,7 @@ archive_of(uint32_t id)
 static void
 has_from(uint32_t id, uint64_t first)
 {
-	struct archive_lacks overdue;
+	struct archive_gaps overdue;
 
 	archived_overdue(&w.state, &overdue);
 	archive_of(id)->looked_for = archived_mark(&overdue);

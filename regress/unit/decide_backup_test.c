@@ -39,25 +39,25 @@ test_schedule(void)
 	    SUNDAY_US + HOUR_US, "by the local clock");
 }
 
-static const struct chore_run *
+static const struct backup_job_run *
 run(void)
 {
 	return &w.state.repositories[0].run;
 }
 
 static bool
-end_with(enum chore_change change, const char *text)
+end_with(enum backup_job_change change, const char *text)
 {
-	struct command c = command_of(CMD_CHORE);
+	struct command c = command_of(CMD_BACKUP_JOB);
 
 	c.time_us = w.input.time_us;
-	c.u.chore = (struct chore_news){ .change = (uint8_t)change, .run = *run() };
-	snprintf(c.u.chore.text, sizeof(c.u.chore.text), "%s", text);
+	c.u.backup_job = (struct backup_job_update){ .change = (uint8_t)change, .run = *run() };
+	snprintf(c.u.backup_job.text, sizeof(c.u.backup_job.text), "%s", text);
 	return apply(&c);
 }
 
 static bool
-end(enum chore_change change)
+end(enum backup_job_change change)
 {
 	return end_with(change, "");
 }
@@ -70,9 +70,9 @@ begun_at(int64_t time_us)
 {
 	w.input.time_us = time_us;
 	say_all();
-	while (carry_out(CMD_CHORE) && run()->chore == CHORE_WALK)
-		end(CHORE_DONE);
-	return run()->chore;
+	while (carry_out(CMD_BACKUP_JOB) && run()->backup_job == BACKUP_JOB_VERIFY)
+		end(BACKUP_JOB_DONE);
+	return run()->backup_job;
 }
 
 /* Configures a repository on a Saturday at noon. */
@@ -92,9 +92,9 @@ set_repository(const char *place)
 	    .incremental = { SCHEDULE_DAILY, 120 }, .test = { 1, 300 } };
 	snprintf(spec->place, sizeof(spec->place), "%s", place);
 	apply(&c);
-	is_int(begun_at(c.time_us), CHORE_NONE, "none before WAL is archived");
+	is_int(begun_at(c.time_us), BACKUP_JOB_NONE, "none before WAL is archived");
 	w.state.archived.trial = TRIAL_PASSED;
-	is_int(begun_at(c.time_us), CHORE_FULL, "the first is a full one");
+	is_int(begun_at(c.time_us), BACKUP_JOB_FULL, "the first is a full one");
 }
 
 static void
@@ -106,23 +106,23 @@ test_week(void)
 	ok(run()->source_id != 1 && run()->source_id != decide_successor(&w.input) &&
 	    run()->runner_id == run()->source_id,
 	    "by the standby that is not the next primary");
-	end(CHORE_DONE);
-	is_int(begun_at(w.input.time_us), CHORE_TEST, "it is tested at once");
-	end(CHORE_DONE);
-	is_int(begun_at(SUNDAY_US + HOUR_US), CHORE_NONE, "nothing before its time");
-	is_int(begun_at(SUNDAY_US + 2 * HOUR_US), CHORE_FULL, "Sunday: a full one");
-	end(CHORE_DONE);
-	is_int(begun_at(SUNDAY_US + 3 * HOUR_US), CHORE_NONE, "... and no other");
-	is_int(begun_at(SUNDAY_US + 5 * HOUR_US), CHORE_TEST, "then the test");
-	end(CHORE_DONE);
-	is_int(begun_at(SUNDAY_US + 60 * HOUR_US), CHORE_INCREMENTAL,
+	end(BACKUP_JOB_DONE);
+	is_int(begun_at(w.input.time_us), BACKUP_JOB_TEST, "it is tested at once");
+	end(BACKUP_JOB_DONE);
+	is_int(begun_at(SUNDAY_US + HOUR_US), BACKUP_JOB_NONE, "nothing before its time");
+	is_int(begun_at(SUNDAY_US + 2 * HOUR_US), BACKUP_JOB_FULL, "Sunday: a full one");
+	end(BACKUP_JOB_DONE);
+	is_int(begun_at(SUNDAY_US + 3 * HOUR_US), BACKUP_JOB_NONE, "... and no other");
+	is_int(begun_at(SUNDAY_US + 5 * HOUR_US), BACKUP_JOB_TEST, "then the test");
+	end(BACKUP_JOB_DONE);
+	is_int(begun_at(SUNDAY_US + 60 * HOUR_US), BACKUP_JOB_INCREMENTAL,
 	    "one that was missed is made up for");
-	end(CHORE_DONE);
-	is_int(begun_at(SUNDAY_US + 61 * HOUR_US), CHORE_NONE, "... once");
+	end(BACKUP_JOB_DONE);
+	is_int(begun_at(SUNDAY_US + 61 * HOUR_US), BACKUP_JOB_NONE, "... once");
 	w.input.time_us += HOUR_US;
-	ok(carry_out(CMD_CHORE) && run()->chore == CHORE_WALK, "a walk every hour");
-	end(CHORE_BROKEN);
-	is_int(begun_at(w.input.time_us), CHORE_INCREMENTAL, "a gap is closed");
+	ok(carry_out(CMD_BACKUP_JOB) && run()->backup_job == BACKUP_JOB_VERIFY, "a walk every hour");
+	end(BACKUP_JOB_BROKEN);
+	is_int(begun_at(w.input.time_us), BACKUP_JOB_INCREMENTAL, "a gap is closed");
 }
 
 static void
@@ -133,26 +133,26 @@ test_failures(void)
 	set_repository("n1:/srv/backups");
 	is_int(run()->runner_id, 1, "the engine runs where the repository is");
 	first = run()->source_id;
-	end(CHORE_FAILED);
-	is_int(begun_at(w.input.time_us), CHORE_NONE, "a pause after a failure");
-	ok(begun_at(w.input.time_us + MINUTE_US) == CHORE_FULL &&
+	end(BACKUP_JOB_FAILED);
+	is_int(begun_at(w.input.time_us), BACKUP_JOB_NONE, "a pause after a failure");
+	ok(begun_at(w.input.time_us + MINUTE_US) == BACKUP_JOB_FULL &&
 	    run()->source_id != first && run()->source_id != 1, "then another");
-	end(CHORE_FAILED);
+	end(BACKUP_JOB_FAILED);
 	begun_at(w.input.time_us + MINUTE_US);
 	is_int(run()->source_id, 1, "the primary last");
 	fork_from(1, HERE);
 	be_well_all();
-	while (wanted() != CMD_NONE && wanted() != CMD_CHORE &&
+	while (wanted() != CMD_NONE && wanted() != CMD_BACKUP_JOB &&
 	    apply(&w.decision.command))
 		be_well_all();
-	is_int(w.decision.command.u.chore.change, CHORE_INTERRUPTED,
+	is_int(w.decision.command.u.backup_job.change, BACKUP_JOB_INTERRUPTED,
 	    "a failover ends it");
 }
 
 static void
-want(enum chore chore)
+want(enum backup_job backup_job)
 {
-	w.state.repositories[0].wanted |= (uint8_t)(1U << chore);
+	w.state.repositories[0].wanted |= (uint8_t)(1U << backup_job);
 }
 
 static unsigned
@@ -160,8 +160,8 @@ begun_next(void)
 {
 	w.input.time_us += MINUTE_US;
 	say_all();
-	(void)carry_out(CMD_CHORE);
-	return run()->chore;
+	(void)carry_out(CMD_BACKUP_JOB);
+	return run()->backup_job;
 }
 
 static void
@@ -170,42 +170,42 @@ test_first_test(void)
 	unsigned tried = 0, count = 0;
 
 	set_repository("/mnt/backups");
-	end(CHORE_DONE);
+	end(BACKUP_JOB_DONE);
 	w.state.repositories[0].spec.test.days = 0;
-	is_int(begun_next(), CHORE_NONE, "no first test with --test off");
+	is_int(begun_next(), BACKUP_JOB_NONE, "no first test with --test off");
 	w.state.repositories[0].spec.test.days = 1;
-	for (; count < 9 && begun_next() == CHORE_TEST; count++) {
+	for (; count < 9 && begun_next() == BACKUP_JOB_TEST; count++) {
 		tried |= 1U << run()->runner_id;
-		end_with(CHORE_FAILED, OUTCOME_NO_ROOM "1 MB");
+		end_with(BACKUP_JOB_FAILED, OUTCOME_NO_ROOM "1 MB");
 	}
 	ok(count == 3 && tried == 0xe, "without room, each node is tried once");
 	ok(!outcome_test_failed(&w.state.repositories[0].test),
 	    "... and no test has failed");
-	want(CHORE_INCREMENTAL);
+	want(BACKUP_JOB_INCREMENTAL);
 	begun_next();
-	end(CHORE_DONE);
-	is_int(begun_next(), CHORE_TEST, "it is tried again after a backup");
-	end(CHORE_FAILED);
-	is_int(begun_next(), CHORE_NONE, "a failed test is not repeated");
+	end(BACKUP_JOB_DONE);
+	is_int(begun_next(), BACKUP_JOB_TEST, "it is tried again after a backup");
+	end(BACKUP_JOB_FAILED);
+	is_int(begun_next(), BACKUP_JOB_NONE, "a failed test is not repeated");
 }
 
 static void
 test_giving_way(void)
 {
 	set_repository("/mnt/backups");
-	end(CHORE_DONE);
+	end(BACKUP_JOB_DONE);
 	begun_next();
-	want(CHORE_FULL);
-	ok(begun_next() == CHORE_NONE && begun_next() == CHORE_FULL,
+	want(BACKUP_JOB_FULL);
+	ok(begun_next() == BACKUP_JOB_NONE && begun_next() == BACKUP_JOB_FULL,
 	    "a backup that is asked for interrupts a test");
-	end(CHORE_DONE);
-	is_int(begun_next(), CHORE_TEST, "... which then starts again");
+	end(BACKUP_JOB_DONE);
+	is_int(begun_next(), BACKUP_JOB_TEST, "... which then starts again");
 	w.state.restore.step = RESTORE_MAKING;
 	w.state.restore.member_id = run()->runner_id;
-	is_int(begun_next(), CHORE_NONE, "so does a restore on its node");
-	is_int(begun_next(), CHORE_NONE, "... until the copy is ready");
+	is_int(begun_next(), BACKUP_JOB_NONE, "so does a restore on its node");
+	is_int(begun_next(), BACKUP_JOB_NONE, "... until the copy is ready");
 	w.state.restore.step = RESTORE_READY;
-	is_int(begun_next(), CHORE_TEST, "... and no longer");
+	is_int(begun_next(), BACKUP_JOB_TEST, "... and no longer");
 }
 
 static void
@@ -217,14 +217,14 @@ test_two_repositories(void)
 	second->spec = w.state.repositories[0].spec;
 	second->set_us = w.input.time_us;
 	begun_next();
-	is_int(second->run.chore, CHORE_NONE, "one backup at a time");
-	end(CHORE_DONE);
+	is_int(second->run.backup_job, BACKUP_JOB_NONE, "one backup at a time");
+	end(BACKUP_JOB_DONE);
 	begun_next();
 	begun_next();
-	is_int(second->run.chore, CHORE_FULL, "the second follows the first");
-	second->run.chore = CHORE_NONE;
+	is_int(second->run.backup_job, BACKUP_JOB_FULL, "the second follows the first");
+	second->run.backup_job = BACKUP_JOB_NONE;
 	second->full_us = second->backup.good_us = w.input.time_us;
-	ok(begun_next() == CHORE_TEST && second->run.chore == CHORE_NONE,
+	ok(begun_next() == BACKUP_JOB_TEST && second->run.backup_job == BACKUP_JOB_NONE,
 	    "one test at a time");
 }
 
@@ -237,16 +237,16 @@ test_corrupt_pages(void)
 	    !outcome_is_corrupt_on(standbys, "n"), "whole names are compared");
 	set_repository("/mnt/backups");
 	w.state.repositories[0].spec.test.days = 0;
-	end_with(CHORE_DONE, OUTCOME_CORRUPT "n3: base/5/1");
-	is_int(begun_next(), CHORE_WALK, "after corrupt pages the nodes are read");
-	end_with(CHORE_BROKEN, standbys);
-	ok(begun_next() == CHORE_INCREMENTAL && run()->source_id == 1,
+	end_with(BACKUP_JOB_DONE, OUTCOME_CORRUPT "n3: base/5/1");
+	is_int(begun_next(), BACKUP_JOB_VERIFY, "after corrupt pages the nodes are read");
+	end_with(BACKUP_JOB_BROKEN, standbys);
+	ok(begun_next() == BACKUP_JOB_INCREMENTAL && run()->source_id == 1,
 	    "the next backup comes from the node that is sound");
-	end_with(CHORE_DONE, OUTCOME_CORRUPT "n1: base/5/2");
+	end_with(BACKUP_JOB_DONE, OUTCOME_CORRUPT "n1: base/5/2");
 	begun_next();
-	end_with(CHORE_DONE, OUTCOME_CORRUPT "n1, n2, n3: base/5/1");
-	is_int(begun_next(), CHORE_NONE, "none follows if no node is sound");
-	is_int(begun_at(SUNDAY_US + 2 * HOUR_US), CHORE_FULL,
+	end_with(BACKUP_JOB_DONE, OUTCOME_CORRUPT "n1, n2, n3: base/5/1");
+	is_int(begun_next(), BACKUP_JOB_NONE, "none follows if no node is sound");
+	is_int(begun_at(SUNDAY_US + 2 * HOUR_US), BACKUP_JOB_FULL,
 	    "... but the schedule goes on");
 }
 

@@ -13,7 +13,7 @@ say_of_copy(enum restore_change change, struct restore news)
 
 	if (change != RESTORE_BEGIN)
 		news.timeline = w.state.restore.timeline;
-	c.u.restore = (struct restore_news){ .change = (uint8_t)change,
+	c.u.restore = (struct restore_update){ .change = (uint8_t)change,
 	    .restore = news };
 	return apply(&c);
 }

@@ -36,8 +36,8 @@ static const struct {
 	const char *name;
 } cases[] = {
 	{ ORDER_FOLLOW, HANDOVER_NONE, GUARDED, HAND_PASS, "one of ours" },
-	{ ORDER_WATCH, HANDOVER_NONE, WATCHED | APPLIED, HAND_LOOK, "one of theirs" },
-	{ ORDER_LEAVE, HANDOVER_NONE, WATCHED | APPLIED, HAND_LOOK,
+	{ ORDER_WATCH, HANDOVER_NONE, WATCHED | APPLIED, HAND_OBSERVE, "one of theirs" },
+	{ ORDER_LEAVE, HANDOVER_NONE, WATCHED | APPLIED, HAND_OBSERVE,
 	    "... is not stopped when it is removed" },
 	{ ORDER_PRIMARY, HANDOVER_TAKE, WATCHED | APPLIED, HAND_WAIT,
 	    "a primary is not stopped without a lease" },
@@ -72,7 +72,7 @@ touches(unsigned must, unsigned must_not, int only_kind)
 			for (is = 0; is <= ALL; is++) {
 				step = step_of(kind, handover, (is | must) & ~must_not);
 				if ((only_kind < 0 || kind == (unsigned)only_kind) &&
-				    step != HAND_LOOK && step != HAND_WAIT)
+				    step != HAND_OBSERVE && step != HAND_WAIT)
 					return true;
 			}
 	return false;

@@ -12,7 +12,7 @@ change(uint32_t id, uint8_t next)
 {
 	struct command c = command_of(CMD_HANDOVER);
 
-	c.u.handover = (struct handover_news){ id, next, 1 };
+	c.u.handover = (struct handover_update){ id, next, 1 };
 	return apply(&c);
 }
 
@@ -108,7 +108,7 @@ test_ring(void)
 	reigns = w.state.reign_count;
 	for (i = 0; i < 3 * OUTAGES_MAX; i++) {
 		c = command_of(CMD_SEEN);
-		c.u.seen = (struct seen_news){ .member_id = 2 + i % 2, .timeline = 2 + i };
+		c.u.seen = (struct seen_update){ .member_id = 2 + i % 2, .timeline = 2 + i };
 		apply(&c);
 	}
 	is_int(w.state.watch.count, OUTAGES_MAX, "the last outages are kept");

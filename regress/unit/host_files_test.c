@@ -185,7 +185,7 @@ reclone_over(void)
 static int
 restore(void)
 {
-	const struct lineage_turn turn = { 1, 1, { 0x3000000 } };
+	const struct lineage_restore turn = { 1, 1, { 0x3000000 } };
 	static struct restored copy;
 	char directory[CONF_PATH_MAX];
 

@@ -20,7 +20,7 @@ static struct lineage lineage;
 static uint64_t
 reach(struct wal_range *ranges, size_t count, uint64_t from)
 {
-	const struct wal_stock stock = { SEGMENT, count, ranges };
+	const struct archived_segments stock = { SEGMENT, count, ranges };
 
 	return lineage_reach(&lineage, &stock, AT(from)).value / SEGMENT;
 }
@@ -49,7 +49,7 @@ test_reach(void)
 {
 	struct wal_range all[] = { { 1, AT(2), AT(8) }, { 2, AT(7), AT(20) },
 		{ 3, AT(5), AT(9) }, { 5, AT(9), AT(12) } };
-	const struct wal_stock stock = { SEGMENT, 4, all };
+	const struct archived_segments stock = { SEGMENT, 4, all };
 
 	lineage_read(history, 5, &lineage);
 	is_int(reach(all, 4, 2), 12, "across two forks");

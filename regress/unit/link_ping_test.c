@@ -46,7 +46,7 @@ hear_ping(bool is_answer)
 {
 	const uint8_t frame[] = { 1, is_answer };
 
-	link_ping_heard(&local, n2);
+	link_ping_received(&local, n2);
 	link_ping_frame(&local, n2, frame, sizeof(frame));
 }
 
@@ -81,7 +81,7 @@ test_silence(void)
 	local.state.settings.election_ms = 2 * local.state.settings.detect_ms;
 	ok(link_ping_reaches(&local, "n2"), "... unless `election` is longer");
 	pass_ms(local.state.settings.election_ms);
-	link_ping_heard(&local, n2);
+	link_ping_received(&local, n2);
 	ok(link_ping_reaches(&local, "n2"), "any frame ends the silence");
 }
 

@@ -59,7 +59,7 @@ test_tidy(void)
 	make("data/mine/lost+found", 0700);
 	ok(symlink("../../disk", at("data/pg_tblspc/16401")) == 0,
 	    "a tablespace");
-	postgres_tidy(&pg);
+	postgres_remove_lost_found(&pg);
 	ok(!is_there("data/lost+found"), "an empty lost+found is removed");
 	ok(!is_there("data/pg_wal/lost+found"), "... where the WAL is");
 	ok(!is_there("disk/lost+found"), "... and in a tablespace");

@@ -89,14 +89,14 @@ main(void)
 	hear(5 * 60 * 11, 200);
 	is_int(detect(), 700, "like another");
 
-	pace_hear(&pace, 1, now);
+	pace_heartbeat(&pace, 1, now);
 	now = monotime_add_ms(now, 200);
-	pace_hear(&pace, 1, now);
+	pace_heartbeat(&pace, 1, now);
 	now = monotime_add_ms(now, 800);
-	pace_hear(&pace, 2, now);
+	pace_heartbeat(&pace, 2, now);
 	is_int(detect(), 700, "until another one is heard is no gap");
 	now = monotime_add_ms(now, 400);
-	pace_hear(&pace, 2, now);
+	pace_heartbeat(&pace, 2, now);
 	is_int(detect(), 1000, "of the same one it is");
 
 	settings.detect_ms = 1000;

@@ -111,7 +111,7 @@ test_broken(void)
 	put("user.conf", "WRONG\n");
 	is_text(pick(), pg.config_file, "nothing was kept: PostgreSQL says "
 	    "what is wrong");
-	is_int(postgres_go_back(&pg, pg.config_file, errmsg), -1,
+	is_int(postgres_fall_back_conf(&pg, pg.config_file, errmsg), -1,
 	    "... and no start would help one that runs");
 	put("user.conf", "work_mem = '8MB'\ninclude 'more.conf'\n");
 	keep((time(NULL) - 60) * INT64_C(1000000));
@@ -129,9 +129,9 @@ test_broken(void)
 	    has("state/started.conf", "owned.conf'"), "what was kept is, and "
 	    "ours behind it");
 	ok(strstr(words, "syntax error in file") == words, "why: %s", words);
-	is_int(postgres_go_back(&pg, pg.config_file, errmsg), 1,
+	is_int(postgres_fall_back_conf(&pg, pg.config_file, errmsg), 1,
 	    "one that runs with them has to be started again for that");
-	is_int(postgres_go_back(&pg, at("state/started.conf"), errmsg), 0,
+	is_int(postgres_fall_back_conf(&pg, at("state/started.conf"), errmsg), 0,
 	    "... but for one that was before");
 	is_int(postgres_return_conf(&pg, words, sizeof(words), errmsg), 1,
 	    "they are not right yet");

@@ -136,7 +136,7 @@ test_overwritten_record(void)
 }
 
 static struct unarchived_search
-search(const struct archive_lacks *wanted, struct wal_range after)
+search(const struct archive_gaps *wanted, struct wal_range after)
 {
 	struct unarchived_search found = { .system_identifier = SYSTEM,
 	    .wanted = *wanted, .after = after };
@@ -192,7 +192,7 @@ test_another_timeline(void)
 	static const char history[] =
 	    "1\t0/1010\tno recovery target specified\n";
 	const struct wal_range none = { 0 };
-	struct archive_lacks wanted = { SEGMENT, 2, {
+	struct archive_gaps wanted = { SEGMENT, 2, {
 	    { wal_history(2), { 0x1010 }, true },
 	    { segment(2, 1), { 0x1010 }, true } } };
 

@@ -15,7 +15,7 @@ static void
 test_report(void)
 {
 	cluster_start(3);
-	is_int(health(), PRIMARY_WELL, "heard, read-write and leased: well");
+	is_int(health(), PRIMARY_HEALTHY, "heard, read-write and leased: well");
 	report_of(1)->gated = true;
 	say(1);
 	is_int(health(), PRIMARY_GATED, "not behind the restart gate");
@@ -35,23 +35,23 @@ test_silence(void)
 {
 	cluster_start(3);
 	fall_silent(1, w.state.settings.detect_ms - 1);
-	is_int(health(), PRIMARY_WELL, "late is not lost");
+	is_int(health(), PRIMARY_HEALTHY, "late is not lost");
 	pass_ms(1);
-	is_int(health(), PRIMARY_UNHEARD, "silent for `detect` is");
+	is_int(health(), PRIMARY_NOT_REPORTING, "silent for `detect` is");
 
 	cluster_start(3);
 	fall_silent(1, 800);
 	w.view.detect_ms = 800;
-	is_int(health(), PRIMARY_WELL, "sooner not by the coordinator alone");
+	is_int(health(), PRIMARY_HEALTHY, "sooner not by the coordinator alone");
 	report_of(2)->primary_silence_ms = 800;
 	report_of(3)->primary_silence_ms = 800;
 	fall_silent(1, 0);
 	ok(liveness_of(&w.state, &w.view, 1, w.now) == LIVENESS_LATE &&
-	    health() == PRIMARY_UNHEARD, "but when a majority misses it");
+	    health() == PRIMARY_NOT_REPORTING, "but when a majority misses it");
 
 	cluster_start(3);
 	view_reset(&w.view, w.now);
-	is_int(health(), PRIMARY_UNHEARD, "never heard is not well");
+	is_int(health(), PRIMARY_NOT_REPORTING, "never heard is not well");
 }
 
 static void
@@ -64,7 +64,7 @@ test_phases(void)
 	be_well_all();
 	is_int(health(), PRIMARY_PROMOTING, "the next is none when chosen");
 	opened(2, HERE);
-	is_int(health(), PRIMARY_WELL, "but when its epoch is open");
+	is_int(health(), PRIMARY_HEALTHY, "but when its epoch is open");
 	state_init(&w.state);
 	is_int(health(), PRIMARY_NONE, "before init there is none");
 }

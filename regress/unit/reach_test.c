@@ -19,10 +19,10 @@ look(uint8_t answer_2, uint8_t answer_3, bool calm)
 	struct report_more more = { 0 };
 	uint32_t id = reach_next(&reach, &w.state, 1);
 
-	pass_ms(REACH_LOOK_MS);
+	pass_ms(REACH_PROBE_MS);
 	(void)reach_note(&reach, id, id == 2 ? answer_2 : answer_3, calm,
 	    w.now);
-	reach_tell(&reach, w.now, &more);
+	reach_fill_report(&reach, w.now, &more);
 	return more.sight_count;
 }
 
@@ -32,7 +32,7 @@ told(uint32_t id)
 	struct report_more more = { 0 };
 	uint32_t i;
 
-	reach_tell(&reach, w.now, &more);
+	reach_fill_report(&reach, w.now, &more);
 	for (i = 0; i < more.sight_count; i++)
 		if (more.sights[i].member_id == id)
 			return more.sights[i].reach;
@@ -163,7 +163,7 @@ test_suspect(void)
 	cluster_start(3);
 	memset(&reach, 0, sizeof(reach));
 	looks(2, PORT_ANSWERS, PORT_ANSWERS, true);
-	pass_ms(REACH_LOOK_MS);
+	pass_ms(REACH_PROBE_MS);
 	say_all();
 	is_int(reach_suspect(&reach, &w.state, &w.view, w.now), 0,
 	    "nobody has a doubt");

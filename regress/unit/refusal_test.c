@@ -81,11 +81,11 @@ test_round(void)
 	ok(judge(true, 8, true, 900) == REFUSAL_WAIT, "not for long yet");
 	ok(judge(true, 8, false, 200) == REFUSAL_WAIT,
 	    "it would wait with the new list as well");
-	ok(judge(true, 8, true, 200) == REFUSAL_GO_ROUND,
+	ok(judge(true, 8, true, 200) == REFUSAL_WORK_AROUND,
 	    "it waits for what the cluster has given up");
 	ok(judge(true, 8, true, 2000) == REFUSAL_WAIT,
 	    "that did not help: not at once again");
-	ok(judge(true, 8, true, 9000) == REFUSAL_GO_ROUND, "later");
+	ok(judge(true, 8, true, 9000) == REFUSAL_WORK_AROUND, "later");
 }
 
 int

@@ -141,7 +141,7 @@ test_not_whole(void)
 	make_old();
 	is_int(stage_forget(dir, errmsg), 0, "there is none to forget");
 	make_stage(false);
-	is_int(stage_is_whole(dir, errmsg), 0, "one without its end");
+	is_int(stage_is_complete(dir, errmsg), 0, "one without its end");
 	ok(stage_put_in_place(dir, NULL, NULL, errmsg) != 0, "is not used");
 	ok(is_old(), "nothing was changed");
 	make_stage(false);
@@ -162,7 +162,7 @@ test_broken_off(void)
 		if (stage_put_in_place(dir, has_steps, &left, errmsg) == 0)
 			break;
 		broken++;
-		if (stage_is_whole(dir, errmsg) != 1 ||
+		if (stage_is_complete(dir, errmsg) != 1 ||
 		    stage_forget(dir, errmsg) == 0 ||
 		    stage_put_in_place(dir, NULL, NULL, errmsg) != 0 ||
 		    !is_new())

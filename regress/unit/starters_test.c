@@ -85,31 +85,31 @@ test_directory_of_a_unit(void)
 	put(SHIPPED PGDG, "[Service]\n# Environment=PGDATA=/srv/comment\n"
 	    "Environment=PGDATA=" DATA "/\nEnvironment=OLDPGDATA=/srv/old\n"
 	    "ExecStart=/usr/pgsql-16/bin/postgres -D ${PGDATA}\n");
-	is_int(judge(DATA), PACKAGE_UNIT_DEAF, "without our drop-in");
+	is_int(judge(DATA), PACKAGE_UNIT_UNCONTROLLED, "without our drop-in");
 	put(SHIPPED "postgresql-.service.d/failoverd.conf", HEED);
-	is_int(judge(DATA), PACKAGE_UNIT_DEAF, "without a place for records");
+	is_int(judge(DATA), PACKAGE_UNIT_UNCONTROLLED, "without a place for records");
 	put(RECORDS "/failoverd.conf", "");
-	is_int(judge(DATA), PACKAGE_UNIT_FREE, "with both");
-	is_int(judge("/srv/comment"), PACKAGE_UNIT_ELSEWHERE, "a comment");
+	is_int(judge(DATA), PACKAGE_UNIT_STARTABLE, "with both");
+	is_int(judge("/srv/comment"), PACKAGE_UNIT_OTHER_DATA, "a comment");
 
 	put(UNITS PGDG ".d/b.conf", "Environment=A=1 \"PGDATA=/srv/b\"\n");
 	put(SHIPPED PGDG ".d/a.conf", "Environment=PGDATA=/srv/a\n");
 	put(SHIPPED PGDG ".d/b.conf", "Environment=PGDATA=/srv/hidden\n");
-	is_int(judge("/srv/b"), PACKAGE_UNIT_FREE, "the last drop-in counts");
-	is_int(judge(DATA), PACKAGE_UNIT_ELSEWHERE, "and the default no more");
+	is_int(judge("/srv/b"), PACKAGE_UNIT_STARTABLE, "the last drop-in counts");
+	is_int(judge(DATA), PACKAGE_UNIT_OTHER_DATA, "and the default no more");
 	put(UNITS PGDG ".d/b.conf", "EnvironmentFile=-/etc/pg\n");
 	put("etc/pg", "PGDATA='/srv/file'\n#PGDATA=/srv/comment\n");
-	is_int(judge("/srv/file"), PACKAGE_UNIT_FREE, "a file of variables");
+	is_int(judge("/srv/file"), PACKAGE_UNIT_STARTABLE, "a file of variables");
 	put(UNITS PGDG ".d/b.conf", "ExecStart=\nExecStart=/p -D /srv/d\n");
-	is_int(judge("/srv/d"), PACKAGE_UNIT_FREE, "a command of its own");
-	is_int(judge("/srv/a"), PACKAGE_UNIT_ELSEWHERE, "needs no PGDATA");
+	is_int(judge("/srv/d"), PACKAGE_UNIT_STARTABLE, "a command of its own");
+	is_int(judge("/srv/a"), PACKAGE_UNIT_OTHER_DATA, "needs no PGDATA");
 	put(UNITS PGDG ".d/b.conf", "ExecStart=\nExecStart=/opt/start\n");
 	is_int(
 	    judge("/srv/a"), PACKAGE_UNIT_UNKNOWN, "a script may do anything");
 	drop(SHIPPED PGDG ".d/a.conf");
 	put(UNITS PGDG ".d/b.conf", "");
 	put(UNITS PGDG ".d/z.conf", "[Unit]\nConditionPathExists=\n");
-	is_int(judge(DATA), PACKAGE_UNIT_DEAF, "our condition is taken back");
+	is_int(judge(DATA), PACKAGE_UNIT_UNCONTROLLED, "our condition is taken back");
 	drop(UNITS PGDG ".d/z.conf");
 }
 
@@ -120,21 +120,21 @@ test_record(void)
 
 	put(WANTS PGDG, "");
 	is_text(find(DATA), PGDG, "an enabled unit is a starter");
-	ok(package_unit_next(root, DATA, PACKAGE_UNIT_FREE, unit), "is found");
+	ok(package_unit_next(root, DATA, PACKAGE_UNIT_STARTABLE, unit), "is found");
 	is_int(package_unit_disable(root, unit, DATA, errmsg), 0, "disabled");
 	is_int(judge(DATA), PACKAGE_UNIT_DISABLED, "which is seen");
 	is_text(find(DATA), "", "and it is no starter");
-	ok(!package_unit_next(root, DATA, PACKAGE_UNIT_FREE, unit), "no other");
+	ok(!package_unit_next(root, DATA, PACKAGE_UNIT_STARTABLE, unit), "no other");
 	put(UNITS "postgresql-.service.d/failoverd.conf", "");
 	is_text(find(DATA), PGDG, "a record that is not heeded counts nothing");
 
-	is_int(package_unit_give_back(root, "/srv/b", unit, errmsg), 0,
+	is_int(package_unit_hand_back(root, "/srv/b", unit, errmsg), 0,
 	    "another cluster gives nothing back");
 	drop(SHIPPED PGDG);
-	is_int(package_unit_give_back(root, DATA "/", unit, errmsg), 1,
+	is_int(package_unit_hand_back(root, DATA "/", unit, errmsg), 1,
 	    "its own does, even when the unit is gone");
 	is_text(unit, PGDG, "by its name");
-	is_int(package_unit_give_back(root, DATA, unit, errmsg), 0, "once");
+	is_int(package_unit_hand_back(root, DATA, unit, errmsg), 0, "once");
 }
 
 static void

@@ -92,10 +92,10 @@ test_hosts(void)
 	strcpy(state.members[0].address, "n2.example.org:7432");
 	strcpy(state.members[0].pg_address, "pg2.example.org:5432");
 	for (i = 0; i < sizeof(ours) / sizeof(ours[0]); i++)
-		ok(ui_host_is_ours(ours[i], "own.example.org", &conf, &state),
+		ok(ui_host_is_allowed(ours[i], "own.example.org", &conf, &state),
 		    "ours: %s", ours[i]);
 	for (i = 0; i < sizeof(foreign) / sizeof(foreign[0]); i++)
-		ok(!ui_host_is_ours(foreign[i], "own.example.org", &conf, &state),
+		ok(!ui_host_is_allowed(foreign[i], "own.example.org", &conf, &state),
 		    "not ours: %s", foreign[i]);
 	ok(conf_set(&conf, "http_names", "*", errmsg) != 0 &&
 	    strstr(errmsg, "*.example.org") != NULL, "not every name at once");

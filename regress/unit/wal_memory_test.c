@@ -27,7 +27,7 @@ start(uint32_t self)
 static void
 hear(uint64_t epoch, uint64_t lsn)
 {
-	wal_memory_hear(&memory, (struct acknowledged){ AT(epoch, lsn), true, 0 });
+	wal_memory_receive(&memory, (struct acknowledged){ AT(epoch, lsn), true, 0 });
 }
 
 /*

@@ -197,7 +197,7 @@ ask_turn(void *arg, enum turn_cause cause)
 	}
 	if (cause >= TURN_REPORT)
 		agent->say_at_once = true;
-	if (cause >= TURN_NEWS)
+	if (cause >= TURN_CHANGE)
 		agent->lively_until =
 		    monotime_add_ms(local_clock(local), LIVELY_MS);
 	if (agent->waking || local->stopping)

@@ -79,7 +79,7 @@ agent_frame(void *arg, const char *node, uint8_t type, const uint8_t *data,
 	if (link == NULL && type != FRAME_CONTROL)
 		return;
 	if (link != NULL)
-		link_ping_heard(local, link);
+		link_ping_received(local, link);
 	switch (type) {
 	case FRAME_RAFT:
 		raftio_receive(local->raftio,

@@ -35,7 +35,7 @@ proposed(void *arg, bool effect, const char *why)
 		if (agent->vain < VAIN_MOST)
 			agent->vain++;
 	}
-	local_ask_turn(&agent->local, TURN_NEWS);
+	local_ask_turn(&agent->local, TURN_CHANGE);
 }
 
 static bool

@@ -291,7 +291,7 @@ run(const struct conf *conf, char **argv)
 		end_without_workers();
 	services_stop(&services);
 	leave_execute(services.leave);
-	found_forget(conf);		/* what it was detached from */
+	bootstrap_forget(conf);		/* what it was detached from */
 	log_info("stop", "stopped");
 	return services.exit_status;
 }

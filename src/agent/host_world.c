@@ -143,7 +143,7 @@ host_perform(struct world *world, struct task *task)
 	const struct file_watcher *watcher = file_watch(NULL);
 
 	(void)world;
-	if (task->kind != TASK_SAVE_STORE && task->kind != TASK_GIVE_UP_STORE &&
+	if (task->kind != TASK_SAVE_STORE && task->kind != TASK_DISCARD_STORE &&
 	    task->kind != TASK_LOCATE)
 		(void)file_watch(watcher);
 	task->result = task->run(task);
@@ -196,7 +196,7 @@ workers_for(enum task_kind kind)
 	switch (kind) {
 	case TASK_LOAD_STORE:
 	case TASK_SAVE_STORE:
-	case TASK_GIVE_UP_STORE:
+	case TASK_DISCARD_STORE:
 		return WORKERS_STORE;
 	case TASK_KILL_ALL:
 	case TASK_KILL_STRAY:
@@ -396,7 +396,7 @@ host_world_init(struct host_world *host, uv_loop_t *loop)
 		.set_targets = host_set_targets,
 
 		.look = host_look,
-		.knock = host_probe_port,
+		.probe_port = host_probe_port,
 		.is_stuck = host_is_stuck,
 		.sql = host_sql,
 		.cancel_sql = host_cancel_sql,

@@ -10,7 +10,7 @@
 
 #include "lib/log.h"
 
-#define PATIENCE_MS	(REACH_LOOK_MS * 3 / 4)
+#define PATIENCE_MS	(REACH_PROBE_MS * 3 / 4)
 
 /* Returns true if there is a primary and it appears healthy from this node. */
 static bool
@@ -63,7 +63,7 @@ peer_reachability_beat(struct peer_reachability *watch)
 	member = state_member(&watch->local->state, reach_next(watch->log,
 	    &watch->local->state, local_self(watch->local)));
 	if (member != NULL &&
-	    watch->local->world->knock(watch->local->world, member->pg_address,
+	    watch->local->world->probe_port(watch->local->world, member->pg_address,
 		PATIENCE_MS, answered, watch) == 0)
 		watch->asked_id = member->id;
 }

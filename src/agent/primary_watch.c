@@ -74,7 +74,7 @@ look_at_port(struct primary_watch *watch, int64_t silence_ms)
 	if (watch->asking || primary == NULL ||
 	    primary->id == local_self(watch->local))
 		return;
-	if (watch->local->world->knock(watch->local->world, primary->pg_address,
+	if (watch->local->world->probe_port(watch->local->world, primary->pg_address,
 		port_patience_ms(silence_ms, detect_ms(watch)), port_answered,
 		watch) == 0)
 		watch->asking = true;

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/news.h"
+#include "core/report_events.h"
 #include "net/wire.h"
 
 /*
@@ -19,14 +19,14 @@ propose_events(struct coordinator *coordinator, const struct report *report)
 {
 	struct local *local = coordinator->local;
 	struct command command;
-	struct news news;
+	struct report_events news;
 	int64_t wall_us;
 	uint32_t i;
 
 	if (!raftio_is_leader(local->raftio))
 		return;
 	wall_us = local_wall_us(local);
-	news_of_report(&local->state, &coordinator->view, report, wall_us,
+	report_events_find(&local->state, &coordinator->view, report, wall_us,
 	    &news);
 	for (i = 0; i < news.count; i++) {
 		memset(&command, 0, sizeof(command));

@@ -119,7 +119,7 @@ say_report(struct agent *agent, struct report *report)
 		shorten_copy(report->message, sizeof(report->message),
 		    raftio_halted(local->raftio));
 	disks_fill_report(&agent->server.disks, report);
-	reach_tell(&agent->server.reach, local->now, &report->more);
+	reach_fill_report(&agent->server.reach, local->now, &report->more);
 	report->more.stall.lease_ran_out = report->postmaster_died &&
 	    agent->server.status.reason == GUARD_REASON_DEADLINE;
 	agent->services->fill_report(agent->services, report);

@@ -383,10 +383,10 @@ services_start(struct services *services, const struct conf *conf,
 	if (conf->has_postgresql &&
 	    (data_disk_hangs = location_find(&agent->server, errmsg)) < 0)
 		return -1;
-	found_forget(conf);
+	bootstrap_forget(conf);
 	if (agent_open(agent, errmsg) != 0)
 		return -1;
-	found_resume(&services->membership.bootstrap);
+	bootstrap_resume(&services->membership.bootstrap);
 	services->control = control_start(&services->parts, errmsg);
 	if (services->control == NULL)
 		return -1;

@@ -553,7 +553,7 @@ ask_ports(struct look *look, bool often)
 	uint32_t i;
 
 	if (often)
-		reach_tell(&look->server->reach, look->local->now, &more);
+		reach_fill_report(&look->server->reach, look->local->now, &more);
 
 	/* Two of each member, and our own HTTP. */
 	for (i = 0; i < state->member_count && look->facts.port_count + 3 <=

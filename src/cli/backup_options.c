@@ -295,10 +295,10 @@ warn_if_ignored(const char *name, const json_t *spec)
 	const bool bundles = bundle[0] != '\0' ? bundle[0] == 'y' :
 	    json_object_get(options, "hardlink") == NULL;
 	char errmsg[ERRMSG_MAX];
-	struct place place;
+	struct repository_location place;
 
 	if (json_object_get(options, name) == NULL ||
-	    repository_read_place(json_text(spec, "place"), &place, errmsg) != 0)
+	    repository_parse_location(json_text(spec, "place"), &place, errmsg) != 0)
 		return;
 	for (size_t i = 0; i < sizeof(stores) / sizeof(stores[0]); i++)
 		if (strstr(name, stores[i]) == name &&

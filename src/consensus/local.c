@@ -89,7 +89,7 @@ local_is_behind(const struct local *local)
 }
 
 bool
-local_has_looked_around(const struct local *local)
+local_has_met_peers(const struct local *local)
 {
 	return RULE_OFF("looked-around") ||
 	    local->link_count + 1 >= local->state.member_count ||
@@ -98,7 +98,7 @@ local_has_looked_around(const struct local *local)
 }
 
 lsn_t
-local_heard_wal(const struct local *local, uint32_t member_id)
+local_reported_wal(const struct local *local, uint32_t member_id)
 {
 	unsigned i;
 
@@ -109,7 +109,7 @@ local_heard_wal(const struct local *local, uint32_t member_id)
 }
 
 uint64_t
-local_heard_generation(const struct local *local, uint32_t member_id)
+local_reported_generation(const struct local *local, uint32_t member_id)
 {
 	unsigned i;
 

@@ -91,7 +91,7 @@ static uint64_t
 store_loss(struct local *local, uint64_t generation)
 {
 	struct store_save_task write = {
-		.task = { .kind = TASK_GIVE_UP_STORE, .run = give_up },
+		.task = { .kind = TASK_DISCARD_STORE, .run = give_up },
 		.state_dir = local->conf.state_dir, .generation = generation + 1
 	};
 

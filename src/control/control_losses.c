@@ -140,7 +140,7 @@ control_inventory(struct request *r)
 static bool
 is_primary_healthy(const struct request *r)
 {
-	return primary_is_well(&r->local->state, &r->coordinator->view,
+	return primary_is_healthy(&r->local->state, &r->coordinator->view,
 	    r->local->now);
 }
 

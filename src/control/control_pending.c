@@ -126,7 +126,7 @@ node_answered(void *arg, json_t *line)
 		json_object_set(json_object_get(r->args, ANSWERS), node,
 		    json_object_get(data, "told"));
 	if (!request_release(r))
-		local_ask_turn(r->local, TURN_NEWS);
+		local_ask_turn(r->local, TURN_CHANGE);
 }
 
 static void
@@ -139,7 +139,7 @@ self_answered(void *arg, const char *error, int row_count, int column_count,
 		json_object_set_new(json_object_get(r->args, ANSWERS),
 		    r->local->conf.node, answer_json(rows));
 	if (!request_release(r))
-		local_ask_turn(r->local, TURN_NEWS);
+		local_ask_turn(r->local, TURN_CHANGE);
 }
 
 void

@@ -14,7 +14,7 @@
 #include "core/candidate.h"
 #include "core/decide.h"
 #include "core/duty.h"
-#include "core/news.h"
+#include "core/report_events.h"
 #include "core/run.h"
 #include "core/step.h"
 #include "execute/hooks.h"
@@ -74,8 +74,8 @@ print_news(FILE *out)
 	uint32_t i;
 
 	fprintf(out, "# news\trow\tfact\n");
-	for (i = 0; news_row(i) != NULL; i++)
-		fprintf(out, "news\t%" PRIu32 "\t%s\n", i + 1, news_row(i));
+	for (i = 0; report_events_row(i) != NULL; i++)
+		fprintf(out, "news\t%" PRIu32 "\t%s\n", i + 1, report_events_row(i));
 }
 
 static void

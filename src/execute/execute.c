@@ -86,7 +86,7 @@ gather(struct execute *ex, struct step_facts *f)
 	    ex->order.index <= server->released_index;
 	f->may_write = fence_may_write(ex->lease, ex->order.epoch);
 	f->log_applied = !local_is_behind(ex->local);
-	f->unmet = !local_has_looked_around(ex->local);
+	f->unmet = !local_has_met_peers(ex->local);
 	f->promise = raftio_kept_promise(ex->local->raftio);
 	if (ex->local->conf.has_postgresql)
 		gather_standby(ex, f);

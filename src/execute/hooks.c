@@ -232,7 +232,7 @@ asked(struct hooks *hooks, struct hook_run *run)
 		log_warning("hook", "epoch %llu: %s",
 		    (unsigned long long)run->epoch, run->veto);
 	}
-	local_ask_turn(hooks->local, TURN_NEWS);
+	local_ask_turn(hooks->local, TURN_CHANGE);
 }
 
 static void

@@ -224,15 +224,15 @@ package_unit_judge(const char *root, const char *unit, const char *data_dir)
 	if (!find_directory(&parsed, directory))
 		return PACKAGE_UNIT_UNKNOWN;
 	if (!file_is_same(directory, data_dir))
-		return PACKAGE_UNIT_ELSEWHERE;
+		return PACKAGE_UNIT_OTHER_DATA;
 	if (!parsed.has_drop_in)
-		return PACKAGE_UNIT_DEAF;
+		return PACKAGE_UNIT_UNCONTROLLED;
 	record_path(root, unit, path);
 	if (access(path, F_OK) == 0)
 		return PACKAGE_UNIT_DISABLED;
 	*strrchr(path, '/') = '\0';
-	return access(path, W_OK | X_OK) == 0 ? PACKAGE_UNIT_FREE :
-	    PACKAGE_UNIT_DEAF;
+	return access(path, W_OK | X_OK) == 0 ? PACKAGE_UNIT_STARTABLE :
+	    PACKAGE_UNIT_UNCONTROLLED;
 }
 
 bool
@@ -284,7 +284,7 @@ is_record_of(const char *path, const char *data_dir)
 }
 
 int
-package_unit_give_back(const char *root, const char *data_dir,
+package_unit_hand_back(const char *root, const char *data_dir,
     char unit[PACKAGE_UNIT_MAX], char *errmsg)
 {
 	glob_t records = { 0 };

@@ -224,7 +224,7 @@ adopt_preview(const struct preview *p, bool whole)
 	char end[128];
 
 	json_decref(find_tags(p->pg, p->description, words));
-	manager_how_to_end(is, end, sizeof(end));
+	manager_how_to_stop(is, end, sizeof(end));
 	preview = json_pack("{s:s,s:o,s:b,s:b,s:o,s:o}", "manager",
 	    manager_name(is->kind), "version", control_text(json_text(p->description,
 	    "version")), "runs", is->runs, "paused", is->paused, "end",

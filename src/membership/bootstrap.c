@@ -298,7 +298,7 @@ look(struct found *f)
 	if (postgres_locate(&f->pg, &f->conf, errmsg) != 0)
 		finding_fail(&f->look, NULL, "%s", errmsg);
 	else if (f->source.observe)
-		look_at_watching(&f->pg, &f->look);
+		look_at_observing(&f->pg, &f->look);
 	else
 		look_at_data(f);
 	if (f->look.failed == 0)
@@ -553,7 +553,7 @@ answer(struct found *f)
 	else
 		f->done(f->arg, f->asked ? 4 : 3, f->text[0] != '\0' ?
 		    f->text : f->errmsg, f->hint);
-	local_ask_turn(f->bootstrap->local, TURN_NEWS);
+	local_ask_turn(f->bootstrap->local, TURN_CHANGE);
 	json_decref(f->source.order);
 	free(f);
 }
@@ -624,7 +624,7 @@ found_done(uv_work_t *req, int status)
 			return;
 	}
 	/* Until it serves its clients it may still be given back. */
-	if (f->result != 0 || f->dry_run || !found_watch(f->bootstrap,
+	if (f->result != 0 || f->dry_run || !bootstrap_monitor(f->bootstrap,
 	    adoption_ended, f))
 		answer(f);
 }

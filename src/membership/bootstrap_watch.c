@@ -36,7 +36,7 @@
 #define EXIT_DELAY_MS	500
 #define ABANDONED_FILE	"given-up"
 
-struct found_watch {
+struct bootstrap_monitor {
 	struct bootstrap *bootstrap;
 	struct postgres pg;
 	uv_timer_t timer;
@@ -46,7 +46,7 @@ struct found_watch {
 	unsigned exits;
 	bool stops;
 	char why[ERRMSG_MAX / 2], outcome[ERRMSG_MAX];
-	found_ended_fn *ended;
+	bootstrap_ended_fn *ended;
 	void *arg;
 };
 
@@ -57,17 +57,17 @@ closed(uv_handle_t *handle)
 }
 
 static void
-end(struct found_watch *watch, const char *text)
+end(struct bootstrap_monitor *watch, const char *text)
 {
 	watch->ended(watch->arg, text);
-	local_ask_turn(watch->bootstrap->local, TURN_NEWS);
+	local_ask_turn(watch->bootstrap->local, TURN_CHANGE);
 	uv_close((uv_handle_t *)&watch->timer, closed);
 }
 
 static void
 keep_run(uv_work_t *req)
 {
-	struct found_watch *watch = req->data;
+	struct bootstrap_monitor *watch = req->data;
 	char errmsg[ERRMSG_MAX];
 
 	if (adopt_keep(&watch->pg, errmsg) != 0)
@@ -84,18 +84,18 @@ kept(uv_work_t *req, int status)
 static void
 undo_run(uv_work_t *req)
 {
-	struct found_watch *watch = req->data;
+	struct bootstrap_monitor *watch = req->data;
 	char errmsg[ERRMSG_MAX];
 
 	(void)adopt_undo(&watch->pg, watch->outcome);
-	if (found_give_up(&watch->bootstrap->local->conf, errmsg) != 0)
+	if (bootstrap_abandon(&watch->bootstrap->local->conf, errmsg) != 0)
 		log_error("init", "%s", errmsg);
 }
 
 static void
 undone(uv_work_t *req, int status)
 {
-	struct found_watch *watch = req->data;
+	struct bootstrap_monitor *watch = req->data;
 	struct bootstrap *bootstrap = watch->bootstrap;
 	char text[2 * ERRMSG_MAX];
 
@@ -111,7 +111,7 @@ undone(uv_work_t *req, int status)
 
 /* Returns the reason for abandoning the adoption, or NULL to keep waiting. */
 static const char *
-failure_reason(struct found_watch *watch, const struct report *report)
+failure_reason(struct bootstrap_monitor *watch, const struct report *report)
 {
 	bool running = guarded_is_running(watch->bootstrap->server);
 	monotime_t now = monotime_now();
@@ -130,7 +130,7 @@ failure_reason(struct found_watch *watch, const struct report *report)
 
 /* Checks whether the adoption has succeeded or must be undone. */
 static void
-check_progress(struct found_watch *watch)
+check_progress(struct bootstrap_monitor *watch)
 {
 	struct bootstrap *bootstrap = watch->bootstrap;
 	struct report report;
@@ -156,7 +156,7 @@ check_progress(struct found_watch *watch)
 static void
 on_timer(uv_timer_t *timer)
 {
-	struct found_watch *watch = timer->data;
+	struct bootstrap_monitor *watch = timer->data;
 
 	if (!watch->stops)
 		check_progress(watch);
@@ -169,9 +169,9 @@ on_timer(uv_timer_t *timer)
 }
 
 bool
-found_watch(struct bootstrap *bootstrap, found_ended_fn *ended, void *arg)
+bootstrap_monitor(struct bootstrap *bootstrap, bootstrap_ended_fn *ended, void *arg)
 {
-	struct found_watch *watch;
+	struct bootstrap_monitor *watch;
 
 	if (!adopt_is_under_way(&bootstrap->server->pg))
 		return false;
@@ -203,7 +203,7 @@ ignore_result(void *arg, const char *text)
 static void	forget_keys(const struct conf *conf);
 
 void
-found_resume(struct bootstrap *bootstrap)
+bootstrap_resume(struct bootstrap *bootstrap)
 {
 	char outcome[ERRMSG_MAX], errmsg[ERRMSG_MAX];
 
@@ -219,7 +219,7 @@ found_resume(struct bootstrap *bootstrap)
 	if (!adopt_is_under_way(&bootstrap->server->pg))
 		return;
 	if (local_self(bootstrap->local) != 0) {
-		(void)found_watch(bootstrap, ignore_result, NULL);
+		(void)bootstrap_monitor(bootstrap, ignore_result, NULL);
 		return;
 	}
 	log_warning("init", "the previous agent exited while it was adopting "
@@ -229,15 +229,15 @@ found_resume(struct bootstrap *bootstrap)
 	 * Remove the files that the previous agent made for a cluster that was
 	 * never created.
 	 */
-	if (found_give_up(&bootstrap->local->conf, errmsg) != 0)
+	if (bootstrap_abandon(&bootstrap->local->conf, errmsg) != 0)
 		log_error("init", "%s", errmsg);
-	found_forget(&bootstrap->local->conf);
+	bootstrap_forget(&bootstrap->local->conf);
 }
 
 /* ---- removing the state of an abandoned cluster ---- */
 
 int
-found_give_up(const struct conf *conf, char *errmsg)
+bootstrap_abandon(const struct conf *conf, char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 
@@ -314,7 +314,7 @@ forget_keys(const struct conf *conf)
 }
 
 void
-found_forget(const struct conf *conf)
+bootstrap_forget(const struct conf *conf)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	const struct dirent *entry;

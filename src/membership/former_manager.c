@@ -190,7 +190,7 @@ begin(struct former_run *run)
 }
 
 void
-former_look(struct former_manager *former, bool whole, former_done_fn *done,
+former_inspect(struct former_manager *former, bool whole, former_done_fn *done,
     void *arg)
 {
 	struct former_run *run = new_run(former);

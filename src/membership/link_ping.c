@@ -76,7 +76,7 @@ link_ping_beat(struct local *local)
 }
 
 void
-link_ping_heard(const struct local *local, struct agent_link *link)
+link_ping_received(const struct local *local, struct agent_link *link)
 {
 	link->last_frame = local->now;
 	link->unanswered_since = monotime_never();

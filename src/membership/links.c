@@ -284,7 +284,7 @@ on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 	if (refusal->code == REFUSED_WENT_BACK &&
 	    state_member_named(state, node) != NULL) {
 		links->went_back = true;
-		local_ask_turn(local, TURN_NEWS);
+		local_ask_turn(local, TURN_CHANGE);
 	}
 	if ((refusal->code != REFUSED_NOT_A_MEMBER &&
 	    refusal->code != REFUSED_ANOTHER_MEMBER) || local->removed)
@@ -305,7 +305,7 @@ on_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 	local->removed = true;
 	log_error("link", "this node was removed from cluster \"%s\": its "
 	    "PostgreSQL is stopped and its data is kept", state->cluster);
-	local_ask_turn(local, TURN_NEWS);
+	local_ask_turn(local, TURN_CHANGE);
 }
 
 /*
@@ -324,7 +324,7 @@ on_generation(void *arg, const struct peer_hello *hello,
 	if (member == NULL || !state_key_is_known(member, key_hash))
 		return;
 	raftio_supersede(local->raftio, hello->generation);
-	local_ask_turn(local, TURN_NEWS);
+	local_ask_turn(local, TURN_CHANGE);
 }
 
 static void
@@ -339,7 +339,7 @@ on_down(void *arg, const char *node, const char *reason)
 		*link = local->links[--local->link_count];
 	if (links->callbacks != NULL)
 		links->callbacks->down(links->arg, node);
-	local_ask_turn(local, TURN_NEWS);
+	local_ask_turn(local, TURN_CHANGE);
 }
 
 static void

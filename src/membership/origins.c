@@ -224,7 +224,7 @@ tell_all(struct origins *origins)
 }
 
 void
-origins_heard(struct origins *origins, const char *node, const char *number)
+origins_reported(struct origins *origins, const char *node, const char *number)
 {
 	if (origins->begun)
 		note(origins, node, number, ORIGIN_AGENT);

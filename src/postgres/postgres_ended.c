@@ -22,7 +22,7 @@
 #include "host/postgres_file.h"
 #include "lib/fail.h"
 #include "postgres/tablespaces.h"
-#include "postgres_words.h"
+#include "postgres_last_error.h"
 
 #define LOG_TAIL	16384
 

@@ -82,7 +82,7 @@ read_title(pid_t pid, char *title, size_t size)
 }
 
 int
-postgres_end_holders(pid_t postmaster)
+postgres_end_blocking_senders(pid_t postmaster)
 {
 	const struct timespec moment = { 0, STILL_MS * 1000000L };
 	struct children list = { .count = 0 }, *children = &list;

@@ -140,7 +140,7 @@ give_back_units(const struct job *job, struct problem *problem)
 	if (check_count_entries(job->conf.data_dir) > 0)
 		return 0;
 	do
-		result = package_unit_give_back("", job->conf.data_dir, unit,
+		result = package_unit_hand_back("", job->conf.data_dir, unit,
 		    errmsg);
 	while (result > 0);
 	return result == 0 ? 0 : problem_set(problem, "%s", errmsg);

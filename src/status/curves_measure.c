@@ -185,15 +185,15 @@ curves_measure(struct curve_meter *meter, const struct state *state,
 	if (state->watch.on && state_open_outage(state) != NULL)
 		health = PRIMARY_NONE;
 	else if (state->watch.on && health == PRIMARY_NO_LEASE)
-		health = PRIMARY_WELL;
+		health = PRIMARY_HEALTHY;
 	else if (state->watch.on)
 		return;
-	if (health == PRIMARY_WELL) {
+	if (health == PRIMARY_HEALTHY) {
 		measure_lag(state, view, now, values);
 		limit_lag(meter, now, values);
 		*stalled = wait_for_standbys(stall, state, view_of(view,
 		    state_reign(state)->primary_id));
-	} else if (health == PRIMARY_UNHEARD)
+	} else if (health == PRIMARY_NOT_REPORTING)
 		*stalled = wait_for_unheard(stall, state, view, now);
 	/* its agent may have just started */
 	else if (health != PRIMARY_NO_LEASE)

@@ -151,10 +151,10 @@ explain_member(const struct coordinator *coordinator,
 		trace_add(trace, "  it holds the lease of epoch %llu, with %u "
 		    "ms left", (unsigned long long)r->lease_epoch,
 		    r->lease_left_ms);
-	if (local_heard_generation(local, member->id) != 0)
+	if (local_reported_generation(local, member->id) != 0)
 		trace_add(trace, "  its agent last reported state file "
 		    "generation %llu",
-		    (unsigned long long)local_heard_generation(local,
+		    (unsigned long long)local_reported_generation(local,
 		    member->id));
 	if (r->promise != 0)
 		trace_add(trace, "  it has promised to take no part in epochs "

@@ -116,7 +116,7 @@ put_health(struct status *s, json_t *data, int *exit_status)
 		health = "unknown";
 		*exit_status = EXIT_CANNOT_TELL;
 	} else if (s->state->watch.on ? state_open_outage(s->state) != NULL :
-	    !primary_is_well(s->state, s->view, s->local->now)) {
+	    !primary_is_healthy(s->state, s->view, s->local->now)) {
 		health = "no-primary";
 		*exit_status = EXIT_NO_PRIMARY;
 	} else if (s->degraded) {

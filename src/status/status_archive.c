@@ -37,7 +37,7 @@ absent_member(const struct status *s)
 }
 
 static void
-warn_of_overdue(struct status *s, const struct archive_lacks *overdue)
+warn_of_overdue(struct status *s, const struct archive_gaps *overdue)
 {
 	const uint32_t pusher_id = s->state->archived.pusher_id;
 	const struct hearing *pusher = view_of(s->view, pusher_id);
@@ -104,11 +104,11 @@ holes_json(struct status *s)
 static json_t *
 complete_json(const struct state *state)
 {
-	struct archive_lacks lacking;
+	struct archive_gaps lacking;
 	char lsn[LSN_TEXT_MAX];
 	uint32_t i;
 
-	archived_lacking(state, &lacking);
+	archived_missing(state, &lacking);
 	for (i = 0; i < lacking.count; i++)
 		if (!wal_is_history(lacking.list[i].wal))
 			return json_string(lsn_format(lacking.list[i].wal.from,
@@ -119,7 +119,7 @@ complete_json(const struct state *state)
 json_t *
 status_archive_json(struct status *s)
 {
-	const struct archive_lacks *overdue;
+	const struct archive_gaps *overdue;
 	int64_t still_ms;
 
 	if (s->state->settings.archive_command[0] == '\0')

@@ -26,7 +26,7 @@ time_json(int64_t at_us)
 }
 
 static json_t *
-outcome_json(const struct chore_outcome *outcome)
+outcome_json(const struct backup_job_outcome *outcome)
 {
 	return json_pack("{s:I,s:o,s:I,s:o,s:I,s:o}", "run",
 	    (json_int_t)outcome->good_id, "time", time_json(outcome->good_us),
@@ -40,7 +40,7 @@ outcome_json(const struct chore_outcome *outcome)
  * lack of free space does not count as a failure.
  */
 static json_t *
-test_json(const struct chore_outcome *test)
+test_json(const struct backup_job_outcome *test)
 {
 	json_t *object = outcome_json(test);
 
@@ -54,15 +54,15 @@ test_json(const struct chore_outcome *test)
 static json_t *
 repository_json(const struct state *state, const struct repository *repository)
 {
-	const struct chore_run *run = &repository->run;
+	const struct backup_job_run *run = &repository->run;
 
 	return json_pack("{s:o,s:o,s:o,s:o,s:o}", "setup",
 	    repository_spec_json(&repository->spec), "backup",
 	    outcome_json(&repository->backup), "test",
 	    test_json(&repository->test), "walk",
-	    outcome_json(&repository->walk), "running", run->chore ==
-	    CHORE_NONE ? json_null() : json_pack("{s:s,s:s,s:o}", "what",
-	    chore_name(run->chore), "node", state_name(run->source_id, state),
+	    outcome_json(&repository->walk), "running", run->backup_job ==
+	    BACKUP_JOB_NONE ? json_null() : json_pack("{s:s,s:s,s:o}", "what",
+	    backup_job_name(run->backup_job), "node", state_name(run->source_id, state),
 	    "since", time_json(run->begun_us)));
 }
 
@@ -101,13 +101,13 @@ bool
 status_backup_is_late(const struct state *state, unsigned number)
 {
 	const struct repository *repository = &state->repositories[number];
-	const unsigned other = state->repositories[1 - number].run.chore;
-	const int64_t then_us = clock_wall_us() - (other == CHORE_FULL ||
-	    other == CHORE_INCREMENTAL ? QUEUED_US : LATE_US);
+	const unsigned other = state->repositories[1 - number].run.backup_job;
+	const int64_t then_us = clock_wall_us() - (other == BACKUP_JOB_FULL ||
+	    other == BACKUP_JOB_INCREMENTAL ? QUEUED_US : LATE_US);
 	const int32_t zone_s = clock_zone_s(then_us);
 	const int64_t last_us = repository->backup.good_us;
 
-	if (repository->run.chore != CHORE_NONE)
+	if (repository->run.backup_job != BACKUP_JOB_NONE)
 		return false;
 	if (last_us == 0)
 		return repository->set_us < then_us;
@@ -119,9 +119,9 @@ status_backup_is_late(const struct state *state, unsigned number)
 static void
 warn_of_test(struct status *s, const struct repository *repository)
 {
-	const struct chore_outcome *test = &repository->test;
+	const struct backup_job_outcome *test = &repository->test;
 	const char *place = repository->spec.place;
-	const bool running = repository->run.chore == CHORE_TEST;
+	const bool running = repository->run.backup_job == BACKUP_JOB_TEST;
 
 	if (outcome_test_failed(test))
 		status_warn(s, false, "failoverctl backup test",

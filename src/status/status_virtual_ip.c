@@ -164,7 +164,7 @@ primary_is_settled(const struct status *s)
 	const struct hearing *primary = view_of(s->view, s->reign->primary_id);
 
 	return primary != NULL &&
-	    primary_is_well(s->state, s->view, s->local->now) &&
+	    primary_is_healthy(s->state, s->view, s->local->now) &&
 	    monotime_diff_ms(s->local->now, primary->serving_since) >= TAKE_MS;
 }
 

@@ -142,12 +142,12 @@ warn_of_primary(struct status *s)
 	enum primary_health health = primary_health(s->state, s->view,
 	    s->local->now);
 
-	if (health == PRIMARY_UNHEARD && liveness_of(s->state, s->view,
+	if (health == PRIMARY_NOT_REPORTING && liveness_of(s->state, s->view,
 	    s->reign->primary_id, s->local->now) == LIVENESS_LATE)
 		status_warn(s, true, "failoverctl explain", "a majority of the "
 		    "voters has lost contact with %s", name);
 	/* The primary's last report may explain why it stopped reporting. */
-	if (health == PRIMARY_UNHEARD && primary != NULL)
+	if (health == PRIMARY_NOT_REPORTING && primary != NULL)
 		health = primary_health_reported(&primary->report, epoch);
 	if (health == PRIMARY_PROMOTING)
 		status_warn(s, true, "failoverctl explain", "%s is being "

@@ -58,7 +58,7 @@ status_warn_of_manager(struct status *s, const struct member *member,
 	const char *name = manager_name(manager->kind);
 	char command[128];
 
-	manager_how_to_end(manager, command, sizeof(command));
+	manager_how_to_stop(manager, command, sizeof(command));
 	if (manager->runs)
 		status_warn(s, true, manager->unit[0] != '\0' ? command : NULL,
 		    "%s: %s is running there although the node has been "

@@ -15,7 +15,7 @@
 #define SEE	"; see failover-takeover(7)."
 
 void
-manager_how_to_end(const struct report_manager *manager, char *text, size_t size)
+manager_how_to_stop(const struct report_manager *manager, char *text, size_t size)
 {
 	/*
 	 * repmgrd's unit wraps an init script, so "disable --now" does not stop
@@ -64,7 +64,7 @@ manager_judge_now(const char *data_dir, const struct manager *manager,
 
 	if (manager->is.runs) {
 		describe_doubt(data_dir, manager, doubt, sizeof(doubt));
-		manager_how_to_end(&manager->is, how, sizeof(how));
+		manager_how_to_stop(&manager->is, how, sizeof(how));
 		snprintf(hint, sizeof(hint), "%s on every node, the primary "
 		    "last, as root: %s" SEE, patroni ? "Run \"patronictl pause "
 		    "--wait\", then stop Patroni" : "Stop it", how);

@@ -210,7 +210,7 @@ static void
 put_archive(FILE *out, const struct control_parts *parts)
 {
 	const struct state *state = &parts->local->state;
-	const struct archive_lacks *overdue;
+	const struct archive_gaps *overdue;
 	int64_t still_ms, age_us = clock_wall_us() - state->archived.noted_us;
 	uint32_t waiting;
 

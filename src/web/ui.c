@@ -193,7 +193,7 @@ ui_answer(struct ui *ui, const struct ui_request *request)
 	char own_name[HOST_NAME_MAX + 1] = "";
 
 	(void)gethostname(own_name, sizeof(own_name) - 1);
-	if (!ui_host_is_ours(MHD_lookup_connection_value(request->connection,
+	if (!ui_host_is_allowed(MHD_lookup_connection_value(request->connection,
 	    MHD_HEADER_KIND, "Host"), own_name, &local->conf, &local->state))
 		return respond(request, MHD_HTTP_FORBIDDEN, "text/plain", NULL,
 		    UNKNOWN_HOST);

@@ -57,7 +57,7 @@ is_listed(const char *host, const char *names)
 }
 
 bool
-ui_host_is_ours(const char *header, const char *own_name,
+ui_host_is_allowed(const char *header, const char *own_name,
     const struct conf *conf, const struct state *state)
 {
 	char host[ADDRESS_MAX_LEN + 1];

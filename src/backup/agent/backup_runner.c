@@ -34,7 +34,7 @@ progress(void *arg, const char *text)
 	if (runner != &runner->backups->restore)
 		return;
 	report = backup_report_json(&(struct backup_report){
-	    .restore_change = RESTORE_SAY,
+	    .restore_change = RESTORE_PROGRESS,
 	    .timeline = { true, (json_int_t)strtoul(runner->key, NULL, 10) },
 	    .text = text });
 	backups_send_report(runner->backups, report);

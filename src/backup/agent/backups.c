@@ -66,19 +66,19 @@ reply_text(const struct backup_reply *reply)
 static json_t *
 job_ended(struct backup_runner *runner, const struct backup_reply *reply)
 {
-	const struct chore_run *run =
+	const struct backup_job_run *run =
 	    &runner->backups->local->state.repositories[runner->number].run;
 	const struct backup_result result = backup_result_read(reply->data);
-	int change = reply->error != NULL ? CHORE_FAILED : CHORE_DONE;
+	int change = reply->error != NULL ? BACKUP_JOB_FAILED : BACKUP_JOB_DONE;
 
 	if (result.needs_backup.value)
-		change = CHORE_BROKEN;
+		change = BACKUP_JOB_BROKEN;
 	runner->backups->markers_checked = false;
 	return backup_report_json(&(struct backup_report){
 	    .job_change = change,
 	    .number = { true, runner->number },
 	    .run = { true, (json_int_t)strtoul(runner->key, NULL, 10) },
-	    .job_kind = { true, result.full.value ? CHORE_FULL : run->chore },
+	    .job_kind = { true, result.full.value ? BACKUP_JOB_FULL : run->backup_job },
 	    .text = reply_text(reply) });
 }
 
@@ -89,15 +89,15 @@ job_ended(struct backup_runner *runner, const struct backup_reply *reply)
 static void
 advance_job(struct backup_runner *runner)
 {
-	static const enum backup_verb verbs[CHORE_COUNT] = { VERB_UNKNOWN,
+	static const enum backup_verb verbs[BACKUP_JOB_COUNT] = { VERB_UNKNOWN,
 		VERB_BACKUP, VERB_BACKUP, VERB_TEST, VERB_WALK };
 	const struct local *local = runner->backups->local;
 	const struct state *state = &local->state;
-	const struct chore_run *run = &state->repositories[runner->number].run;
+	const struct backup_job_run *run = &state->repositories[runner->number].run;
 	char key[RUNNER_KEY_MAX] = "";
 
-	if (run->chore != CHORE_NONE && run->runner_id == local_self(local) &&
-	    (run->chore == CHORE_TEST || (state_phase(state) == REIGN_OPEN &&
+	if (run->backup_job != BACKUP_JOB_NONE && run->runner_id == local_self(local) &&
+	    (run->backup_job == BACKUP_JOB_TEST || (state_phase(state) == REIGN_OPEN &&
 	    run->epoch == state_reign(state)->epoch)))
 		snprintf(key, sizeof(key), "%" PRIu32, run->id);
 	/* An interrupted restore test leaves its copy behind. */
@@ -105,12 +105,12 @@ advance_job(struct backup_runner *runner)
 		runner->backups->markers_checked = false;
 	if (!runner_is_due(runner, key))
 		return;
-	if (run->chore != CHORE_WALK)
-		log_info("backup", "starting the %s", chore_name(run->chore));
+	if (run->backup_job != BACKUP_JOB_VERIFY)
+		log_info("backup", "starting the %s", backup_job_text(run->backup_job));
 	runner_start(runner, &(struct backup_request){
-	    .verb = verbs[run->chore],
+	    .verb = verbs[run->backup_job],
 	    .number = runner->number,
-	    .full = run->chore == CHORE_FULL,
+	    .full = run->backup_job == BACKUP_JOB_FULL,
 	    .source = state_name(run->source_id, state),
 	    .known_damage = state->repositories[runner->number].walk.text },
 	    job_ended);
@@ -161,12 +161,12 @@ is_restoring_here(const struct backups *backups)
 static bool
 is_testing(const struct backups *backups)
 {
-	const struct chore_run *run;
+	const struct backup_job_run *run;
 	unsigned i;
 
 	for (i = 0; i < REPOSITORIES_MAX; i++) {
 		run = &backups->local->state.repositories[i].run;
-		if (run->chore == CHORE_TEST &&
+		if (run->backup_job == BACKUP_JOB_TEST &&
 		    run->runner_id == local_self(backups->local))
 			return true;
 	}
@@ -278,7 +278,7 @@ feed_ended(struct backup_runner *runner, const struct backup_reply *reply)
 	runner_repeat(runner, reply_text(reply)[0] != '\0' ? FEED_AGAIN_MS :
 	    FEED_EVERY_MS);
 	return backup_report_json(&(struct backup_report){
-	    .job_change = CHORE_FED,
+	    .job_change = BACKUP_JOB_FED,
 	    .number = { true, 1 },
 	    .epoch = { true, (json_int_t)backups->fed.epoch },
 	    .lsn = lsn_format(backups->fed.lsn, text),

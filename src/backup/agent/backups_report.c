@@ -30,29 +30,29 @@ backups_send_report(struct backups *backups, json_t *update)
 static void
 describe_job(const struct state *state, struct command *command)
 {
-	const struct chore_news *update = &command->u.chore;
+	const struct backup_job_update *update = &command->u.backup_job;
 	const struct repository *repository = &state->repositories[update->number];
-	const char *result = update->change == CHORE_DONE ? "done" : "failed";
+	const char *result = update->change == BACKUP_JOB_DONE ? "done" : "failed";
 
 	if (outcome_is_corrupt(update->text) &&
 	    strcmp(update->text, repository->walk.text) != 0)
 		result = "found damage";
 	else if (outcome_had_no_room(update->text))
 		result = "skipped";
-	else if (update->change == CHORE_FED ||
-	    (update->change == CHORE_DONE && update->run.chore == CHORE_WALK))
+	else if (update->change == BACKUP_JOB_FED ||
+	    (update->change == BACKUP_JOB_DONE && update->run.backup_job == BACKUP_JOB_VERIFY))
 		return;
 	shorten_format(command->why, sizeof(command->why), "%.40s: %s %s: %s",
-	    repository->spec.place, chore_name(update->run.chore), result,
+	    repository->spec.place, backup_job_text(update->run.backup_job), result,
 	    update->text);
 }
 
 /* A skipped restore test must not hide the failure of an earlier test. */
 static void
-keep_test_failure(const struct state *state, struct chore_news *update)
+keep_test_failure(const struct state *state, struct backup_job_update *update)
 {
 	static const char note[] = " (a later test found no room)";
-	const struct chore_outcome *test = &state->repositories[update->number].test;
+	const struct backup_job_outcome *test = &state->repositories[update->number].test;
 
 	if (outcome_had_no_room(update->text) && outcome_test_failed(test))
 		shorten_format(update->text, sizeof(update->text), "%s%s", test->text,
@@ -64,17 +64,17 @@ read_job(const struct state *state, const struct backup_report *report,
     struct command *command)
 {
 	const json_int_t change = report->job_change;
-	const json_int_t chore = report->job_kind.value;
-	struct chore_news *update = &command->u.chore;
+	const json_int_t backup_job = report->job_kind.value;
+	struct backup_job_update *update = &command->u.backup_job;
 
-	if (change < CHORE_DONE || change > CHORE_FED || chore < 0 ||
-	    chore >= CHORE_COUNT)
+	if (change < BACKUP_JOB_DONE || change > BACKUP_JOB_FED || backup_job < 0 ||
+	    backup_job >= BACKUP_JOB_COUNT)
 		return false;
-	command->type = CMD_CHORE;
+	command->type = CMD_BACKUP_JOB;
 	update->change = (uint8_t)change;
 	update->number = report->number.value != 0;
 	update->run.id = (uint32_t)report->run.value;
-	update->run.chore = (uint8_t)chore;
+	update->run.backup_job = (uint8_t)backup_job;
 	update->fed.epoch = (uint64_t)report->epoch.value;
 	(void)lsn_parse(report->lsn, &update->fed.lsn);
 	shorten_copy(update->text, sizeof(update->text), report->text);
@@ -90,7 +90,7 @@ read_restore(const struct state *state, const struct backup_report *report,
 	const json_int_t change = report->restore_change;
 	struct restore *restore = &command->u.restore.restore;
 
-	if (change < RESTORE_SAY || change > RESTORE_CLOSE)
+	if (change < RESTORE_PROGRESS || change > RESTORE_CLOSE)
 		return false;
 	command->type = CMD_RESTORE;
 	command->u.restore.change = (uint8_t)change;

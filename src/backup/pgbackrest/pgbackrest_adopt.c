@@ -146,13 +146,13 @@ static int
 compare_locations(const char *one, const char *other)
 {
 	char errmsg[ERRMSG_MAX];
-	struct place a, b;
+	struct repository_location a, b;
 
-	if (repository_read_place(one, &a, errmsg) != 0 ||
-	    repository_read_place(other, &b, errmsg) != 0 ||
+	if (repository_parse_location(one, &a, errmsg) != 0 ||
+	    repository_parse_location(other, &b, errmsg) != 0 ||
 	    !equals(a.type, b.type) || !equals(a.path, b.path))
 		return 0;
-	return strcasecmp(a.host, b.host) == 0 ? 2 : a.kind != PLACE_STORE;
+	return strcasecmp(a.host, b.host) == 0 ? 2 : a.kind != LOCATION_STORE;
 }
 
 /*

@@ -245,10 +245,10 @@ append_option(char text[OPTIONS_MAX_LEN + 1], const char *name,
 }
 
 static int
-check_type(const char *type, const struct place *place, char *errmsg)
+check_type(const char *type, const struct repository_location *place, char *errmsg)
 {
 	if (type[0] == '\0' || strcmp(type, place->type) == 0 ||
-	    (place->kind != PLACE_STORE && (strcmp(type, "cifs") == 0 ||
+	    (place->kind != LOCATION_STORE && (strcmp(type, "cifs") == 0 ||
 	    strcmp(type, "posix") == 0)))
 		return 0;
 	return fail(errmsg, "option type can only be cifs or posix, for a "
@@ -281,10 +281,10 @@ repository_spec_read(const json_t *object, struct repository_spec *spec,
     char *errmsg)
 {
 	const json_int_t days = json_number_of(object, "keep_days");
-	struct place place;
+	struct repository_location place;
 
 	memset(spec, 0, sizeof(*spec));
-	if (repository_read_place(json_text(object, "place"), &place,
+	if (repository_parse_location(json_text(object, "place"), &place,
 	    errmsg) != 0)
 		return -1;
 	snprintf(spec->place, sizeof(spec->place), "%s",
@@ -352,18 +352,18 @@ add_host(json_t *options, const char *host_name, const char *user_name,
 }
 
 static void
-add_place(json_t *options, const struct place *place, const char *node)
+add_place(json_t *options, const struct repository_location *place, const char *node)
 {
 	char name[32];
 
 	by_default(options, "path", place->path);
-	if (place->kind == PLACE_HOST && strcmp(place->host, node) != 0)
+	if (place->kind == LOCATION_HOST && strcmp(place->host, node) != 0)
 		add_host(options, "host", "host-user", place->host);
 	else {
 		json_object_del(options, "host-user");
 		json_object_del(options, "host-port");
 	}
-	if (place->kind != PLACE_STORE)
+	if (place->kind != LOCATION_STORE)
 		return;
 	by_default(options, "type", place->type);
 	snprintf(name, sizeof(name), "%s-%s", place->type,
@@ -458,12 +458,12 @@ repository_conf_text(const struct repository_spec *spec, const char *secret,
     const struct conf *conf, bool by_ssh, char *errmsg)
 {
 	char channel[CONF_PATH_MAX + 32], *text = NULL;
-	struct place place;
+	struct repository_location place;
 	json_t *options;
 	size_t size = 0;
 	FILE *out;
 
-	if (repository_read_place(spec->place, &place, errmsg) != 0)
+	if (repository_parse_location(spec->place, &place, errmsg) != 0)
 		return NULL;
 	out = open_memstream(&text, &size);
 	if (out == NULL) {

@@ -145,7 +145,7 @@ compare_files(const void *a, const void *b)
 static int
 read_segments(struct catalog *catalog, char *names)
 {
-	struct wal_stock *segments = &catalog->segments;
+	struct archived_segments *segments = &catalog->segments;
 	size_t count = 0, room = 1, i;
 	char *line;
 

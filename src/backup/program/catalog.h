@@ -36,7 +36,7 @@ struct catalog {
 	size_t count;
 	struct backup *backups;		/* oldest first */
 	/* archived WAL and history files */
-	struct wal_stock segments;
+	struct archived_segments segments;
 	uint32_t newest;		/* newest archived timeline, or 0 */
 };
 
@@ -48,7 +48,7 @@ struct timeline_branch {
 	/*
 	 * The restore that ended the branch; at_us is 0 for the current branch.
 	 */
-	struct lineage_turn end;
+	struct lineage_restore end;
 };
 
 /* A WAL record such as a commit; at_us is 0 if it has no timestamp. */

@@ -111,7 +111,7 @@ pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo)
 		return fail(run->errmsg, "%s does not know the repository, or "
 		    "does not have its key", run->conf.node);
 	if (repository_spec_read(repo->given, &repo->spec, run->errmsg) != 0 ||
-	    repository_read_place(repo->spec.place, &repo->place,
+	    repository_parse_location(repo->spec.place, &repo->place,
 	    run->errmsg) != 0)
 		return -1;
 	return pgbackrest_configure(repo);

@@ -14,7 +14,7 @@
 struct pgbackrest {
 	struct backup_run *run;
 	struct repository_spec spec;
-	struct place place;
+	struct repository_location place;
 	/* the repository's entry in the request */
 	const json_t *given;
 	char config[PATH_SIZE];		/* "--config=FILE" */

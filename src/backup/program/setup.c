@@ -173,7 +173,7 @@ verb_probe(struct backup_run *run)
 {
 	json_t *data = verb_facts(run), *info = NULL, *schedules;
 	struct pgbackrest repo;
-	const struct place *place = &repo.place;
+	const struct repository_location *place = &repo.place;
 
 	if (data == NULL)
 		return NULL;
@@ -181,7 +181,7 @@ verb_probe(struct backup_run *run)
 	MESSAGE_SET(backup_facts, data, schedules, schedules);
 	json_decref(schedules);
 	if (pgbackrest_open(run, 0, &repo) != 0 ||
-	    ((place->kind == PLACE_MOUNTED || (place->kind == PLACE_HOST &&
+	    ((place->kind == LOCATION_MOUNTED || (place->kind == LOCATION_HOST &&
 	    strcmp(place->host, run->conf.node) == 0)) &&
 	    check_directory(run, place->path, data) != 0) ||
 	    (run->request.reads_repository &&
@@ -200,7 +200,7 @@ verb_probe(struct backup_run *run)
 static bool
 stores_repository(const struct pgbackrest *repo, const char *node)
 {
-	return repo->place.kind == PLACE_HOST &&
+	return repo->place.kind == LOCATION_HOST &&
 	    strcmp(repo->place.host, node) == 0;
 }
 
@@ -268,7 +268,7 @@ check_nodes(struct pgbackrest *repo, json_t *nodes)
 	char shared_file[PATH_SIZE] = "", there[CONF_PATH_MAX];
 	int fd, result;
 
-	if (repo->place.kind == PLACE_HOST &&
+	if (repo->place.kind == LOCATION_HOST &&
 	    run_member(run, repo->place.host) == NULL)
 		return run_fail_hint(run, "Make that host a witness with "
 		    "failoverctl add-witness, or mount its directory on every "
@@ -278,7 +278,7 @@ check_nodes(struct pgbackrest *repo, json_t *nodes)
 	if (probe_all(repo, "", false, nodes) != 0 ||
 	    check_versions(run, nodes) != 0 || pgbackrest_check_options(repo) != 0)
 		return -1;
-	if (repo->place.kind == PLACE_MOUNTED) {
+	if (repo->place.kind == LOCATION_MOUNTED) {
 		nearest_directory(repo->place.path, there);
 		snprintf(shared_file, sizeof(shared_file), "%s/.failoverd-%" PRId64, there,
 		    clock_wall_us());

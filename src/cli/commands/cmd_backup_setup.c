@@ -429,7 +429,7 @@ deserves_question(const struct backup_setup *s)
 static int
 check_and_confirm(struct backup_setup *s)
 {
-	char question[ERRMSG_MAX], whole[ERRMSG_MAX + 8];
+	char question[ERRMSG_MAX], whole[ERRMSG_MAX + 16];
 
 	s->look = backup_work(s->cli, &(struct backup_request){
 	    .verb = VERB_LOOK, .spec = s->spec },

@@ -41,17 +41,17 @@ print_init_command(const json_t *data, const json_t *repository)
 {
 	const char *place = json_text(repository, "place"), *name;
 	char text[2 * CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	struct place parts;
+	struct repository_location parts;
 	json_t *value;
 	bool here;
 
-	(void)repository_read_place(place, &parts, errmsg);
+	(void)repository_parse_location(place, &parts, errmsg);
 	here = strcmp(parts.host, json_text(data, "node")) == 0;
 	printf("\nTo restore from %s%s, run on a new host:\n"
 	    "  failoverctl init --cluster %s --node NAME --advertise HOST", place,
-	    parts.kind == PLACE_HOST && !here ? ", if it has survived" : "",
+	    parts.kind == LOCATION_HOST && !here ? ", if it has survived" : "",
 	    json_text(data, "cluster"));
-	if (parts.kind == PLACE_HOST && here) {
+	if (parts.kind == LOCATION_HOST && here) {
 		snprintf(text, sizeof(text), "%s:%s", json_text(data, "login"),
 		    parts.path);
 		place = text;
@@ -59,7 +59,7 @@ print_init_command(const json_t *data, const json_t *repository)
 	print_option("--from-repository", place);
 	if (strcmp(json_text(repository, "stanza"), json_text(data, "cluster")) != 0)
 		print_option("--stanza", json_text(repository, "stanza"));
-	if (parts.kind == PLACE_STORE)
+	if (parts.kind == LOCATION_STORE)
 		json_object_foreach(json_object_get(repository, "options"), name,
 		    value)
 			print_store_option(name, value);

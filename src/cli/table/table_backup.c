@@ -68,7 +68,7 @@ print_test(FILE *out, const json_t *repository, const struct table_style *style)
 		    (json_number_of(test, "seconds") + 1) * 1000));
 	else
 		table_say(out, style, TONE_CARE, 2, "never tested");
-	if (strcmp(json_text(running, "what"), chore_name(CHORE_TEST)) == 0)
+	if (strcmp(json_text(running, "what"), backup_job_name(BACKUP_JOB_TEST)) == 0)
 		table_say(out, style, TONE_NONE, 2, "a test is running on %s",
 		    json_text(running, "node"));
 	else if (outcome_had_no_room(json_text(test, "text")))

@@ -103,7 +103,7 @@ control_adopt_look(struct request *r)
 		return;
 	}
 	r->pending++;
-	former_look(&r->membership->former, request_flag_arg(r, "whole") &&
+	former_inspect(&r->membership->former, request_flag_arg(r, "whole") &&
 	    r->server->watched.on, inspection_done, r);
 }
 

@@ -292,19 +292,19 @@ control_backup(struct request *r)
 {
 	const char *what = request_text_arg(r, "what");
 	struct command command;
-	struct chore_news *update = &command.u.chore;
+	struct backup_job_update *update = &command.u.backup_job;
 
 	if (request_lacks_repository(r))
 		return;
-	request_new_command(&command, CMD_CHORE);
+	request_new_command(&command, CMD_BACKUP_JOB);
 	update->number = (uint8_t)number_arg(r);
-	update->change = CHORE_WANT;
-	update->run.chore = CHORE_INCREMENTAL;
+	update->change = BACKUP_JOB_WANT;
+	update->run.backup_job = BACKUP_JOB_INCREMENTAL;
 	if (strcmp(what, "full") == 0)
-		update->run.chore = CHORE_FULL;
+		update->run.backup_job = BACKUP_JOB_FULL;
 	else if (strcmp(what, "test") == 0)
-		update->run.chore = CHORE_TEST;
-	if (update->run.chore == CHORE_TEST &&
+		update->run.backup_job = BACKUP_JOB_TEST;
+	if (update->run.backup_job == BACKUP_JOB_TEST &&
 	    r->local->state.repositories[update->number].backup.good_us == 0)
 		refuse(r, "there is no backup to test yet");
 	else

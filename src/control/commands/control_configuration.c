@@ -310,5 +310,5 @@ control_config_install(struct request *r)
 	configuration_keeper_recheck(r->parts->configuration);
 	r->waiting = await_install;
 	r->waiting_since = r->local->now;
-	local_ask_turn(r->local, TURN_NEWS);
+	local_ask_turn(r->local, TURN_CHANGE);
 }

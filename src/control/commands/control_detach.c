@@ -107,7 +107,7 @@ give_back_run(uv_work_t *req)
 		g->result = configuration_store_clear(g->conf.state_dir,
 		    g->errmsg);
 	if (g->result == 0)
-		g->result = found_give_up(&g->conf, g->errmsg);
+		g->result = bootstrap_abandon(&g->conf, g->errmsg);
 }
 
 /* How it is started from now on. */

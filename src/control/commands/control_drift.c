@@ -164,7 +164,7 @@ request_names_differences(struct request *r, void (*again)(struct request *))
 	const struct state *state = &r->local->state;
 
 	if (r->comparing.then != NULL || state_phase(state) != REIGN_OPEN ||
-	    !primary_is_well(state, &r->coordinator->view, r->local->now)) {
+	    !primary_is_healthy(state, &r->coordinator->view, r->local->now)) {
 		send_differences(r);
 		return false;
 	}

@@ -235,7 +235,7 @@ force(struct request *r)
 	links_drop_all(r->local,
 	    "this node continues alone after failoverctl force-quorum");
 	r->waiting = watch_survivor;
-	local_ask_turn(r->local, TURN_NEWS);
+	local_ask_turn(r->local, TURN_CHANGE);
 }
 
 /* Goes on once every link has answered its ping or is known to be silent. */

@@ -74,7 +74,7 @@ control_origin(struct request *r)
 		    "member", NULL, NULL);
 		return;
 	}
-	origins_heard(&r->membership->origins, r->remote_node, number);
+	origins_reported(&r->membership->origins, r->remote_node, number);
 	request_result(r, EXIT_DONE, "", NULL, NULL);
 }
 

@@ -146,5 +146,5 @@ control_reload(struct request *r)
 	execute_reload(r->server->execute);
 	r->waiting = await_reload;
 	r->waiting_since = r->local->now;
-	local_ask_turn(r->local, TURN_NEWS);
+	local_ask_turn(r->local, TURN_CHANGE);
 }

@@ -102,7 +102,7 @@ archive_may_need(const struct request *r, const struct member *member,
 {
 	const struct state *state = &r->local->state;
 	const struct report_archive *own = archive_report_of(r, member), *other;
-	struct archive_lacks overdue;
+	struct archive_gaps overdue;
 	uint32_t i;
 
 	archived_overdue(state, &overdue);
@@ -183,8 +183,8 @@ control_remove(struct request *r)
 		    "switchover first.", NULL);
 		return;
 	}
-	if (member == repository_keeper(state, 0) ||
-	    member == repository_keeper(state, 1)) {
+	if (member == repository_host(state, 0) ||
+	    member == repository_host(state, 1)) {
 		snprintf(text, sizeof(text), "%s stores the backups",
 		    member->name);
 		request_result(r, EXIT_REFUSED, text, "First run failoverctl "

@@ -353,5 +353,5 @@ control_restart(struct request *r)
 	pending_ask(r);
 	r->waiting = restart_told;
 	r->waiting_since = r->local->now;
-	local_ask_turn(r->local, TURN_NEWS);
+	local_ask_turn(r->local, TURN_CHANGE);
 }

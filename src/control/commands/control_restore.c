@@ -126,7 +126,7 @@ accept_copy(struct request *r)
 		return;
 	}
 	if (request_flag_arg(r, "accept_data_loss") ||
-	    !primary_is_well(state, &r->coordinator->view, r->local->now)) {
+	    !primary_is_healthy(state, &r->coordinator->view, r->local->now)) {
 		take_at_once(r);
 		return;
 	}

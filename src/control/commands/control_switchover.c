@@ -25,7 +25,7 @@
 static bool
 is_primary_healthy(const struct request *r)
 {
-	return primary_is_well(&r->local->state, &r->coordinator->view,
+	return primary_is_healthy(&r->local->state, &r->coordinator->view,
 	    r->local->now);
 }
 

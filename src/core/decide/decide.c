@@ -750,6 +750,6 @@ decide_dry_run(const struct decide_input *input, uint32_t named_id,
 		return 0;
 	if (ruling.overridden || (accept_data_loss && decide_lost_bytes(&facts,
 	    facts.phase != REIGN_SEALING, &ruling.best, false) != 0))
-		decide_tell_loss(&facts, &ruling.best, trace);
+		decide_explain_loss(&facts, &ruling.best, trace);
 	return ruling.best.member_id;
 }

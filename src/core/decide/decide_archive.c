@@ -181,7 +181,7 @@ choose_pusher(const struct facts *f, uint64_t mark)
  * result is empty if some node may have the first file.
  */
 static struct wal_range
-find_lost(const struct facts *f, const struct archive_lacks *overdue)
+find_lost(const struct facts *f, const struct archive_gaps *overdue)
 {
 	const uint64_t mark = archived_mark(overdue);
 	struct wal_range lost = overdue->list[0].wal;
@@ -233,7 +233,7 @@ bool
 decide_archive(const struct facts *f, struct decision *d, struct trace *trace)
 {
 	const struct state *state = f->state;
-	struct archive_lacks overdue;
+	struct archive_gaps overdue;
 	struct archive_notes fresh;
 	struct wal_range lost;
 	uint32_t id;

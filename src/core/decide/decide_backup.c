@@ -103,14 +103,14 @@ pages_of(const struct state *state, uint32_t member_id)
  */
 static uint32_t
 choose_source(const struct facts *f, const struct repository *repository,
-    enum chore chore)
+    enum backup_job backup_job)
 {
 	uint32_t ids[MEMBERS_MAX + 1], turn, pages, i;
 	const uint32_t count = list_sources(f, ids);
 
 	if (count == 0)
 		return 0;
-	if (chore == CHORE_TEST)
+	if (backup_job == BACKUP_JOB_TEST)
 		return ids[repository->test.failures % count];
 	turn = repository->backup.failures % count;
 	for (pages = PAGES_SOUND; pages <= PAGES_ARE_CORRUPT; pages++)
@@ -145,15 +145,15 @@ has_new_hole(const struct archived *archived, int64_t backup_us)
 }
 
 static bool
-wants(const struct repository *repository, enum chore chore)
+wants(const struct repository *repository, enum backup_job backup_job)
 {
-	return (repository->wanted & 1U << chore) != 0;
+	return (repository->wanted & 1U << backup_job) != 0;
 }
 
-static enum chore
+static enum backup_job
 due_backup(const struct facts *f, const struct repository *repository)
 {
-	const struct chore_outcome *last = &repository->backup;
+	const struct backup_job_outcome *last = &repository->backup;
 	const uint32_t steps = last->failures < RETRY_STEPS + 1 ?
 	    last->failures - 1 : RETRY_STEPS;
 
@@ -162,17 +162,17 @@ due_backup(const struct facts *f, const struct repository *repository)
 	 * tested.
 	 */
 	if (f->state->archived.trial == TRIAL_NOT_YET && last->good_us == 0)
-		return CHORE_NONE;
+		return BACKUP_JOB_NONE;
 	if (last->failures > 0 && !is_over(f->in->time_us, last->ended_us,
 	    RETRY_US * (int64_t)(1U << 2 * steps)))
-		return CHORE_NONE;
-	if (wants(repository, CHORE_FULL) || repository->full_us == 0 ||
+		return BACKUP_JOB_NONE;
+	if (wants(repository, BACKUP_JOB_FULL) || repository->full_us == 0 ||
 	    is_due_since(f, repository->spec.full, repository->full_us))
-		return CHORE_FULL;
-	return wants(repository, CHORE_INCREMENTAL) ||
+		return BACKUP_JOB_FULL;
+	return wants(repository, BACKUP_JOB_INCREMENTAL) ||
 	    is_due_since(f, repository->spec.incremental, last->good_us) ||
 	    has_new_hole(&f->state->archived, last->good_us) ?
-	    CHORE_INCREMENTAL : CHORE_NONE;
+	    BACKUP_JOB_INCREMENTAL : BACKUP_JOB_NONE;
 }
 
 static int64_t
@@ -182,12 +182,12 @@ later(int64_t a_us, int64_t b_us)
 }
 
 static bool
-is_running(const struct state *state, enum chore chore)
+is_running(const struct state *state, enum backup_job backup_job)
 {
 	unsigned i;
 
 	for (i = 0; repository_is_set(state, i); i++)
-		if (state->repositories[i].run.chore == chore)
+		if (state->repositories[i].run.backup_job == backup_job)
 			return true;
 	return false;
 }
@@ -198,7 +198,7 @@ is_running(const struct state *state, enum chore chore)
  */
 static bool
 has_backup_since(const struct facts *f, const struct repository *repository,
-    const struct chore_outcome *outcome)
+    const struct backup_job_outcome *outcome)
 {
 	return repository->backup.failures == 0 &&
 	    outcome->ended_us < repository->backup.ended_us &&
@@ -209,14 +209,14 @@ has_backup_since(const struct facts *f, const struct repository *repository,
 static bool
 test_is_due(const struct facts *f, const struct repository *repository)
 {
-	const struct chore_outcome *test = &repository->test;
+	const struct backup_job_outcome *test = &repository->test;
 	const bool no_room = outcome_had_no_room(test->text);
 	uint32_t ids[MEMBERS_MAX + 1], count;
 
-	if (is_running(f->state, CHORE_TEST) ||
+	if (is_running(f->state, BACKUP_JOB_TEST) ||
 	    f->state->restore.step == RESTORE_MAKING)
 		return false;
-	if (wants(repository, CHORE_TEST) || is_due_since(f, repository->spec.test,
+	if (wants(repository, BACKUP_JOB_TEST) || is_due_since(f, repository->spec.test,
 	    later(test->ended_us, repository->set_us)))
 		return true;
 	/* After a test has run out of disk space, try each other node once. */
@@ -227,26 +227,26 @@ test_is_due(const struct facts *f, const struct repository *repository)
 	    (no_room && has_backup_since(f, repository, test)));
 }
 
-static enum chore
+static enum backup_job
 due_job(const struct facts *f, const struct repository *repository)
 {
-	const enum chore backup = due_backup(f, repository);
+	const enum backup_job backup = due_backup(f, repository);
 
 	/* pgBackRest before 2.53 takes one lock for all repositories. */
-	if (backup != CHORE_NONE && (is_running(f->state, CHORE_FULL) ||
-	    is_running(f->state, CHORE_INCREMENTAL)))
-		return CHORE_NONE;
-	if (backup != CHORE_NONE || repository->backup.good_us == 0)
+	if (backup != BACKUP_JOB_NONE && (is_running(f->state, BACKUP_JOB_FULL) ||
+	    is_running(f->state, BACKUP_JOB_INCREMENTAL)))
+		return BACKUP_JOB_NONE;
+	if (backup != BACKUP_JOB_NONE || repository->backup.good_us == 0)
 		return backup;
 	/* A verification finds out which nodes have the corrupt pages. */
 	if (outcome_corruption(repository) != NULL &&
 	    has_backup_since(f, repository, &repository->walk))
-		return CHORE_WALK;
+		return BACKUP_JOB_VERIFY;
 	if (test_is_due(f, repository))
-		return CHORE_TEST;
-	return wants(repository, CHORE_WALK) || is_over(f->in->time_us,
+		return BACKUP_JOB_TEST;
+	return wants(repository, BACKUP_JOB_VERIFY) || is_over(f->in->time_us,
 	    later(repository->walk.ended_us, repository->set_us), VERIFY_US) ?
-	    CHORE_WALK : CHORE_NONE;
+	    BACKUP_JOB_VERIFY : BACKUP_JOB_NONE;
 }
 
 static bool
@@ -254,27 +254,27 @@ start_job(const struct facts *f, struct decision *d, unsigned number,
     struct trace *trace)
 {
 	const struct repository *repository = &f->state->repositories[number];
-	const enum chore chore = decide_primary_serves(f) ?
-	    due_job(f, repository) : CHORE_NONE;
+	const enum backup_job backup_job = decide_primary_serves(f) ?
+	    due_job(f, repository) : BACKUP_JOB_NONE;
 	const struct member *keeper;
-	struct chore_run run = { .chore = (uint8_t)chore };
+	struct backup_job_run run = { .backup_job = (uint8_t)backup_job };
 
-	if (chore == CHORE_NONE)
+	if (backup_job == BACKUP_JOB_NONE)
 		return false;
-	keeper = repository_keeper(f->state, number);
+	keeper = repository_host(f->state, number);
 	if (keeper != NULL && !is_reporting(f, keeper->id))
 		return false;
-	run.source_id = choose_source(f, repository, chore);
+	run.source_id = choose_source(f, repository, backup_job);
 	if (run.source_id == 0)
 		return false;
-	run.runner_id = keeper != NULL && chore != CHORE_TEST ? keeper->id :
+	run.runner_id = keeper != NULL && backup_job != BACKUP_JOB_TEST ? keeper->id :
 	    run.source_id;
-	trace_add(trace, "%s is due -> run it on %s", chore_text(chore),
+	trace_add(trace, "%s is due -> run it on %s", backup_job_text(backup_job),
 	    state_name(run.source_id, f->state));
-	decide_command(f, d, CMD_CHORE, "%s", "");
+	decide_command(f, d, CMD_BACKUP_JOB, "%s", "");
 	d->command.based_on = 0;
-	d->command.u.chore = (struct chore_news){ .number = (uint8_t)number,
-	    .change = CHORE_BEGIN, .run = run };
+	d->command.u.backup_job = (struct backup_job_update){ .number = (uint8_t)number,
+	    .change = BACKUP_JOB_BEGIN, .run = run };
 	return true;
 }
 
@@ -298,36 +298,36 @@ displaces_test(const struct facts *f, const struct repository *repository)
 {
 	const struct restore *restore = &f->state->restore;
 
-	if (repository->run.chore != CHORE_TEST)
+	if (repository->run.backup_job != BACKUP_JOB_TEST)
 		return NULL;
 	if (state_restore_job(f->state) != NULL || (restore->step ==
 	    RESTORE_MAKING && restore->member_id == repository->run.runner_id))
 		return "a restore takes priority";
-	if (repository->backup.failures == 0 && (wants(repository, CHORE_FULL) ||
-	    wants(repository, CHORE_INCREMENTAL)))
+	if (repository->backup.failures == 0 && (wants(repository, BACKUP_JOB_FULL) ||
+	    wants(repository, BACKUP_JOB_INCREMENTAL)))
 		return "a backup takes priority";
-	return wants(repository, CHORE_TEST) ? "a new test was requested"
+	return wants(repository, BACKUP_JOB_TEST) ? "a new test was requested"
 	    : NULL;
 }
 
 static bool
 check_running_job(const struct facts *f, struct decision *d, unsigned number)
 {
-	const struct chore_run *run = &f->state->repositories[number].run;
+	const struct backup_job_run *run = &f->state->repositories[number].run;
 	const uint32_t gone = is_gone(f, run->runner_id) ? run->runner_id :
 	    run->source_id;
 	const char *why = displaces_test(f, &f->state->repositories[number]);
 
-	if (run->epoch != f->reign->epoch && run->chore != CHORE_TEST)
+	if (run->epoch != f->reign->epoch && run->backup_job != BACKUP_JOB_TEST)
 		why = "the primary has changed";
 	if (why == NULL && !is_gone(f, gone))
 		return false;
-	decide_command(f, d, CMD_CHORE, "the %s will be restarted: %s%s",
-	    chore_text(run->chore), why != NULL ? why :
+	decide_command(f, d, CMD_BACKUP_JOB, "the %s will be restarted: %s%s",
+	    backup_job_text(run->backup_job), why != NULL ? why :
 	    state_name(gone, f->state), why != NULL ? "" : " is not reporting");
 	d->command.based_on = 0;
-	d->command.u.chore = (struct chore_news){ .number = (uint8_t)number,
-	    .change = CHORE_INTERRUPTED, .run = *run };
+	d->command.u.backup_job = (struct backup_job_update){ .number = (uint8_t)number,
+	    .change = BACKUP_JOB_INTERRUPTED, .run = *run };
 	return true;
 }
 
@@ -337,7 +337,7 @@ decide_backup(const struct facts *f, struct decision *d, struct trace *trace)
 	unsigned i;
 
 	for (i = 0; repository_is_set(f->state, i); i++) {
-		if (f->state->repositories[i].run.chore != CHORE_NONE) {
+		if (f->state->repositories[i].run.backup_job != BACKUP_JOB_NONE) {
 			if (check_running_job(f, d, i))
 				return true;
 		} else if (f->restart == NULL && (f->job == NULL ||

@@ -112,7 +112,7 @@ uint64_t decide_lost_bytes(const struct facts *f, bool likely,
 const char *decide_risk(const struct facts *f, const struct candidate *best,
 	    char text[WRITE_RISK_MAX]);
 /* Its last line says what is lost if that one is promoted all the same. */
-void	decide_tell_loss(const struct facts *f, const struct candidate *best,
+void	decide_explain_loss(const struct facts *f, const struct candidate *best,
 	    struct trace *trace);
 
 /* ---- decide_job.c: of any job ---- */

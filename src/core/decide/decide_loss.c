@@ -84,7 +84,7 @@ decide_risk(const struct facts *f, const struct candidate *best,
 }
 
 void
-decide_tell_loss(const struct facts *f, const struct candidate *best,
+decide_explain_loss(const struct facts *f, const struct candidate *best,
     struct trace *trace)
 {
 	const char *name = state_name(best->member_id, f->state);

@@ -62,7 +62,7 @@ bool
 decide_has_just_begun(const struct facts *f)
 {
 	return monotime_diff_ms(f->in->now, f->in->leader_since) <
-	    REACH_LOOK_MS || (f->reign->record.cause != CAUSE_FOUNDED &&
+	    REACH_PROBE_MS || (f->reign->record.cause != CAUSE_FOUNDED &&
 	    monotime_diff_ms(f->in->now, f->in->phase_since) < REST_MS &&
 	    !RULE_OFF("handover-rests"));
 }

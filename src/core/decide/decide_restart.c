@@ -270,7 +270,7 @@ is_back(const struct facts *f, const struct member *member)
 	report = &hearing->report;
 	if (member->id == f->reign->primary_id)
 		return primary_health_reported(report, f->reign->epoch) ==
-		    PRIMARY_WELL;
+		    PRIMARY_HEALTHY;
 	/* First it replays what it has, as late as its tag says. */
 	if (member->apply_delay_ms != 0)
 		return report->pg_state == PG_RUNNING &&

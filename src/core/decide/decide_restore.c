@@ -13,11 +13,11 @@
 #include "core/mutant.h"
 #include "core/shorten.h"
 
-static struct restore_news *
+static struct restore_update *
 propose(const struct facts *f, struct decision *d, enum restore_change change,
     const char *text)
 {
-	struct restore_news *update = &d->command.u.restore;
+	struct restore_update *update = &d->command.u.restore;
 
 	decide_command(f, d, CMD_RESTORE, "%s", text);
 	update->change = (uint8_t)change;
@@ -54,7 +54,7 @@ prepare(const struct facts *f, struct decision *d)
 	const uint8_t result = decide_step_result(f, f->job,
 	    f->reign->primary_id);
 	const bool closed = f->state->restore.closed_for == f->job->id;
-	struct archive_lacks overdue;
+	struct archive_gaps overdue;
 
 	archived_overdue(f->state, &overdue);
 	if (result == ORDER_DONE && closed && overdue.count == 0)
@@ -79,7 +79,7 @@ prepare(const struct facts *f, struct decision *d)
 static bool
 is_archived(const struct state *state, lsn_t end)
 {
-	struct archive_lacks overdue;
+	struct archive_gaps overdue;
 
 	archived_overdue(state, &overdue);
 	return RULE_OFF("restore-old-archived") || (overdue.count == 0 &&
@@ -93,7 +93,7 @@ stop(const struct facts *f, struct decision *d, struct trace *trace)
 	const struct restore *restore = &f->state->restore;
 	const uint8_t result = decide_step_result(f, f->job,
 	    f->reign->primary_id);
-	struct restore_news *update;
+	struct restore_update *update;
 	lsn_t end;
 
 	if (result == ORDER_FAILED)

@@ -127,7 +127,7 @@ decide_missed(const struct facts *f, struct decision *d, struct trace *trace)
 	    "failoverd would %s%s", f->reign->name, record_cause(cause), best != 0 ?
 	    "promote " : "wait for it", best != 0 ? state_name(best,
 	    f->state) : "");
-	d->command.u.seen = (struct seen_news){ .missed = true,
+	d->command.u.seen = (struct seen_update){ .missed = true,
 		.member_id = best, .cause = cause, .detect_ms = detect_ms,
 		.risk_bytes = risk_of(f, best) };
 	return true;
@@ -190,7 +190,7 @@ decide_seen(const struct facts *f, struct decision *d, struct trace *trace)
 {
 	const struct hearing *found = find_primary(f);
 	bool missed = state_open_outage(f->state) != NULL;
-	struct seen_news seen = { .member_id = f->reign->primary_id,
+	struct seen_update seen = { .member_id = f->reign->primary_id,
 		.timeline = f->reign->timeline };
 
 	if (state_handed_over(f->state) != NULL ||

@@ -159,7 +159,7 @@ is_a_standby(const struct decide_input *in, const struct member *member,
 		    "using failoverctl remove and clone-standby.",
 		    "", "%s and %s are "
 		    "both read-write", reign->name, member->name);
-	if (!primary_is_well(in->state, in->view, in->now))
+	if (!primary_is_healthy(in->state, in->view, in->now))
 		return hinder(h, true, "Run failoverctl status to see why.", "",
 		    "there is no primary that accepts writes");
 	if (liveness_of(in->state, in->view, member->id, in->now) !=

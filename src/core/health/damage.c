@@ -21,7 +21,7 @@ is_same(const struct damage_finding *a, const struct damage_finding *b)
  * file disappeared proves nothing, because it may list a dropped database.
  */
 static bool
-is_confirmed(const struct damage *damage, const struct damage_look *look,
+is_confirmed(const struct damage *damage, const struct damage_check *look,
     monotime_t now)
 {
 	if (monotime_diff_ms(now, damage->suspected_since) < DAMAGE_CERTAIN_MS)
@@ -31,7 +31,7 @@ is_confirmed(const struct damage *damage, const struct damage_look *look,
 }
 
 static void
-note_running(struct damage *damage, const struct damage_look *look,
+note_running(struct damage *damage, const struct damage_check *look,
     monotime_t now)
 {
 	if (!is_same(&damage->suspected, &look->finding)) {
@@ -45,7 +45,7 @@ note_running(struct damage *damage, const struct damage_look *look,
  * Records a check of a stopped server, whose catalog cannot confirm new damage.
  */
 static void
-note_stopped(struct damage *damage, const struct damage_look *look)
+note_stopped(struct damage *damage, const struct damage_check *look)
 {
 	memset(&damage->suspected, 0, sizeof(damage->suspected));
 	if (damage->certain.kind == DAMAGE_NONE ||
@@ -58,7 +58,7 @@ note_stopped(struct damage *damage, const struct damage_look *look)
 }
 
 bool
-damage_note(struct damage *damage, const struct damage_look *look,
+damage_note(struct damage *damage, const struct damage_check *look,
     monotime_t now)
 {
 	const struct damage_finding before = damage->certain;

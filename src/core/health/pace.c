@@ -32,7 +32,7 @@ pace_note(struct pace *pace, int64_t gap_ms, monotime_t now)
 }
 
 void
-pace_hear(struct pace *pace, uint64_t whom, monotime_t now)
+pace_heartbeat(struct pace *pace, uint64_t whom, monotime_t now)
 {
 	if (pace->whom == whom && !monotime_is_never(pace->heard))
 		pace_note(pace, monotime_diff_ms(now, pace->heard), now);

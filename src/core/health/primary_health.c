@@ -13,7 +13,7 @@ primary_health_reported(const struct report *report, uint64_t epoch)
 		return PRIMARY_NOT_WRITING;
 	if (report->lease_epoch != epoch)
 		return PRIMARY_NO_LEASE;
-	return report->gated ? PRIMARY_GATED : PRIMARY_WELL;
+	return report->gated ? PRIMARY_GATED : PRIMARY_HEALTHY;
 }
 
 /*
@@ -47,16 +47,16 @@ primary_health(const struct state *state, const struct view *view,
 	if (state_phase(state) == REIGN_PROMOTING)
 		return PRIMARY_PROMOTING;
 	if (is_not_reporting(state, view, now))
-		return PRIMARY_UNHEARD;
+		return PRIMARY_NOT_REPORTING;
 	report = &view_of(view, reign->primary_id)->report;
 	health = primary_health_reported(report, reign->epoch);
-	return health == PRIMARY_WELL && report->more.health.barred ?
+	return health == PRIMARY_HEALTHY && report->more.health.barred ?
 	    PRIMARY_BARRED : health;
 }
 
 bool
-primary_is_well(const struct state *state, const struct view *view,
+primary_is_healthy(const struct state *state, const struct view *view,
     monotime_t now)
 {
-	return primary_health(state, view, now) == PRIMARY_WELL;
+	return primary_health(state, view, now) == PRIMARY_HEALTHY;
 }

@@ -13,7 +13,7 @@
 
 /* ---- on each agent ---- */
 
-static struct reach_look *
+static struct reach_probe *
 probe_of(struct reach_log *log, uint32_t member_id)
 {
 	uint32_t i;
@@ -24,10 +24,10 @@ probe_of(struct reach_log *log, uint32_t member_id)
 	return NULL;
 }
 
-static struct reach_look *
+static struct reach_probe *
 add_probe(struct reach_log *log, uint32_t member_id)
 {
-	struct reach_look *look = probe_of(log, member_id);
+	struct reach_probe *look = probe_of(log, member_id);
 
 	if (look != NULL || (look = probe_of(log, 0)) == NULL)
 		return look;
@@ -38,9 +38,9 @@ add_probe(struct reach_log *log, uint32_t member_id)
 }
 
 static bool
-is_doubtful(const struct reach_look *look)
+is_doubtful(const struct reach_probe *look)
 {
-	return look->vain > 0 && look->vain < REACH_VAIN;
+	return look->vain > 0 && look->vain < REACH_FAILURES;
 }
 
 int64_t
@@ -50,19 +50,19 @@ reach_pause_ms(const struct reach_log *log)
 	uint32_t i;
 
 	for (i = 0; i < MEMBERS_MAX; i++) {
-		const struct reach_look *look = &log->looks[i];
+		const struct reach_probe *look = &log->looks[i];
 
 		if (is_doubtful(look) || look->suspect)
 			return REACH_DOUBT_MS;
 		if (look->member_id != 0 && look->reach == REACH_UNKNOWN)
-			pause_ms = REACH_LOOK_MS;
+			pause_ms = REACH_PROBE_MS;
 	}
 	return pause_ms;
 }
 
 static bool
-is_sooner(const struct reach_log *log, const struct reach_look *a,
-    const struct reach_look *b)
+is_sooner(const struct reach_log *log, const struct reach_probe *a,
+    const struct reach_probe *b)
 {
 	bool a_now = is_doubtful(a) && monotime_before(a->vain_since,
 	    log->answered);
@@ -80,7 +80,7 @@ is_sooner(const struct reach_log *log, const struct reach_look *a,
 uint32_t
 reach_next(struct reach_log *log, const struct state *state, uint32_t self)
 {
-	const struct reach_look *best = NULL, *look;
+	const struct reach_probe *best = NULL, *look;
 	const struct member *member;
 	uint32_t i;
 
@@ -105,7 +105,7 @@ bool
 reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
     bool calm, monotime_t now)
 {
-	struct reach_look *look = probe_of(log, member_id);
+	struct reach_probe *look = probe_of(log, member_id);
 	uint8_t before;
 
 	if (look == NULL || member_id == 0)
@@ -123,9 +123,9 @@ reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
 		return false;
 	if (look->vain == 0)
 		look->vain_since = now;
-	if (look->vain < REACH_VAIN)
+	if (look->vain < REACH_FAILURES)
 		look->vain++;
-	if (look->vain < REACH_VAIN || look->reach == REACH_NOT)
+	if (look->vain < REACH_FAILURES || look->reach == REACH_NOT)
 		return false;
 	/*
 	 * The failure counts only if another node has answered in the meantime.
@@ -136,7 +136,7 @@ reach_note(struct reach_log *log, uint32_t member_id, uint8_t answer,
 }
 
 void
-reach_tell(const struct reach_log *log, monotime_t now,
+reach_fill_report(const struct reach_log *log, monotime_t now,
     struct report_more *more)
 {
 	uint32_t i;
@@ -227,7 +227,7 @@ reach_is_given(const struct state *state, const struct view *view,
 /*
  * In a cluster of usual size, all agents probe a new server within this time.
  */
-#define SETTLED_MS	(5 * (int64_t)REACH_LOOK_MS)
+#define SETTLED_MS	(5 * (int64_t)REACH_PROBE_MS)
 
 bool
 reach_is_settled(const struct state *state, const struct view *view,
@@ -346,7 +346,7 @@ uint32_t
 reach_suspect(struct reach_log *log, const struct state *state,
     const struct view *view, monotime_t now)
 {
-	struct reach_look *look;
+	struct reach_probe *look;
 	uint32_t i;
 
 	if (state_reign(state) == NULL)
@@ -355,7 +355,7 @@ reach_suspect(struct reach_log *log, const struct state *state,
 		look = &log->looks[i];
 		if (look->member_id == 0 || look->reach != REACH_ANSWERS ||
 		    look->suspect || monotime_diff_ms(now, look->at) <
-		    REACH_LOOK_MS || !is_suspect(state, view, look->member_id,
+		    REACH_PROBE_MS || !is_suspect(state, view, look->member_id,
 		    now))
 			continue;
 		look->suspect = true;

@@ -74,7 +74,7 @@ static const struct {
 } rows[] = {
 	{ managed, HAND_PASS, "" },
 	{ observed_unapplied, HAND_WAIT, "" },
-	{ observed, HAND_LOOK, "" },
+	{ observed, HAND_OBSERVE, "" },
 	{ unapplied, HAND_WAIT, "the agent has not applied its own log yet" },
 	{ to_give_runs, HAND_STOP, "stopping PostgreSQL to hand it back" },
 	{ to_give, HAND_GIVE, "" },

@@ -55,5 +55,5 @@ refusal_judge(struct refusal *refusal, const struct refusal_answer *answer,
 	    RULE_OFF("refusal-round"))
 		return REFUSAL_WAIT;
 	refusal->tried = now;
-	return REFUSAL_GO_ROUND;
+	return REFUSAL_WORK_AROUND;
 }

@@ -107,7 +107,7 @@ acknowledged_compare(struct acknowledged a, struct acknowledged b)
 }
 
 void
-wal_memory_hear(struct wal_memory *memory, struct acknowledged heard)
+wal_memory_receive(struct wal_memory *memory, struct acknowledged heard)
 {
 	if (acknowledged_compare(heard, memory->cluster) > 0)
 		memory->cluster = heard;
@@ -148,7 +148,7 @@ wal_memory_measure(struct wal_memory *memory, const struct state *state,
 	 * An LSN up to the start of this epoch belongs to the previous epoch.
 	 */
 	if (now.position.lsn.value > reign->begin_lsn.value)
-		wal_memory_hear(memory, now);
+		wal_memory_receive(memory, now);
 	return lacks;
 }
 

@@ -189,22 +189,22 @@ archived_due(const struct state *state)
 
 static void
 add_gaps(const struct archived *archived, const struct timeline_span *span,
-    struct wal_range wal, struct archive_lacks *lacks)
+    struct wal_range wal, struct archive_gaps *lacks)
 {
 	struct wal_range gap;
 
 	while (wal.from.value < wal.to.value &&
-	    lacks->count < ARCHIVE_LACKS_MAX) {
+	    lacks->count < ARCHIVE_GAPS_MAX) {
 		gap = first_gap(archived, wal);
 		if (gap.from.value < gap.to.value)
-			lacks->list[lacks->count++] = (struct archive_lack){
+			lacks->list[lacks->count++] = (struct archive_gap){
 			    gap, span->begin, span->exact };
 		wal.from = gap.to;
 	}
 }
 
 static void
-find_lacks(const struct state *state, bool overdue, struct archive_lacks *lacks)
+find_lacks(const struct state *state, bool overdue, struct archive_gaps *lacks)
 {
 	const struct archived *archived = &state->archived;
 	const struct timeline_span *span;
@@ -233,19 +233,19 @@ find_lacks(const struct state *state, bool overdue, struct archive_lacks *lacks)
 }
 
 void
-archived_overdue(const struct state *state, struct archive_lacks *lacks)
+archived_overdue(const struct state *state, struct archive_gaps *lacks)
 {
 	find_lacks(state, true, lacks);
 }
 
 void
-archived_lacking(const struct state *state, struct archive_lacks *lacks)
+archived_missing(const struct state *state, struct archive_gaps *lacks)
 {
 	find_lacks(state, false, lacks);
 }
 
 uint64_t
-archived_mark(const struct archive_lacks *lacks)
+archived_mark(const struct archive_gaps *lacks)
 {
 	const struct wal_range *wal;
 	uint64_t mark = 0;
@@ -261,7 +261,7 @@ archived_mark(const struct archive_lacks *lacks)
 }
 
 uint64_t
-archived_file_count(const struct archive_lacks *lacks)
+archived_file_count(const struct archive_gaps *lacks)
 {
 	uint64_t count = 0;
 	uint32_t i;

@@ -35,7 +35,7 @@ outcome_had_no_room(const char *text)
 }
 
 bool
-outcome_test_failed(const struct chore_outcome *test)
+outcome_test_failed(const struct backup_job_outcome *test)
 {
 	return test->failures > 0 && !outcome_had_no_room(test->text);
 }
@@ -43,8 +43,8 @@ outcome_test_failed(const struct chore_outcome *test)
 const char *
 outcome_corruption(const struct repository *repository)
 {
-	const struct chore_outcome *backup = &repository->backup;
-	const struct chore_outcome *walk = &repository->walk;
+	const struct backup_job_outcome *backup = &repository->backup;
+	const struct backup_job_outcome *walk = &repository->walk;
 
 	if (outcome_is_corrupt(backup->text) && (!outcome_is_corrupt(walk->text) ||
 	    walk->ended_us < backup->ended_us))

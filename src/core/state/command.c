@@ -80,7 +80,7 @@ format_about_member(struct codec *codec, struct command *command)
 		codec_i64(codec, &command->u.maintenance.until_us);
 		return true;
 	case CMD_HANDOVER:
-		format_handover_news(codec, &command->u.handover);
+		format_handover_update(codec, &command->u.handover);
 		return true;
 	case CMD_MEMBER_MARK:
 		codec_u32(codec, &command->u.mark.id);
@@ -142,7 +142,7 @@ format_about_epoch(struct codec *codec, struct command *command)
 		codec_u64(codec, &command->u.sync_done.version);
 		return true;
 	case CMD_SEEN:
-		format_seen_news(codec, &command->u.seen);
+		format_seen_update(codec, &command->u.seen);
 		return true;
 	case CMD_COVER_DROP:
 		codec_u64(codec, &command->u.cover_drop.epoch);
@@ -211,11 +211,11 @@ format_about_cluster(struct codec *codec, struct command *command)
 		    REPOSITORIES_MAX - 1);
 		format_spec(codec, &command->u.repository.spec);
 		return true;
-	case CMD_CHORE:
-		format_chore_news(codec, &command->u.chore);
+	case CMD_BACKUP_JOB:
+		format_backup_job_update(codec, &command->u.backup_job);
 		return true;
 	case CMD_RESTORE:
-		format_restore_news(codec, &command->u.restore);
+		format_restore_update(codec, &command->u.restore);
 		return true;
 	case CMD_CONFIGURATION:
 		format_configuration_change(codec, &command->u.configuration);

@@ -30,7 +30,7 @@ is_plain(const char *text)
 }
 
 static bool
-read_type(const char *text, size_t len, struct place *place)
+read_type(const char *text, size_t len, struct repository_location *place)
 {
 	static const char *const types[] = { "s3", "azure", "gcs", "sftp" };
 	size_t i;
@@ -63,7 +63,7 @@ copy_path(const char *from, char *path)
 }
 
 int
-repository_read_place(const char *text, struct place *place, char *errmsg)
+repository_parse_location(const char *text, struct repository_location *place, char *errmsg)
 {
 	const size_t before = strcspn(text, "/");
 	const char *host = text, *path = text + before;
@@ -76,24 +76,24 @@ repository_read_place(const char *text, struct place *place, char *errmsg)
 	if (*path != '/' || (before > 0 && text[host_len] != ':'))
 		return refuse(text, "use NODE:/directory, /directory or "
 		    "s3://bucket/path", errmsg);
-	place->kind = before == 0 ? PLACE_MOUNTED : PLACE_HOST;
+	place->kind = before == 0 ? LOCATION_MOUNTED : LOCATION_HOST;
 	if (before > 0 && path[1] == '/') {
 		if (!read_type(text, host_len, place))
 			return refuse(text, "the supported storage types are "
 			    "s3, azure, gcs and sftp; set an endpoint with "
 			    "--option s3-endpoint=HOST", errmsg);
-		place->kind = PLACE_STORE;
+		place->kind = LOCATION_STORE;
 		host = path + 2;
 		host_len = strcspn(host, "/");
 		path = host + host_len;
 	}
 	memcpy(place->host, host, host_len);
-	if (place->kind != PLACE_MOUNTED && (host_len == 0 || host[0] == '-' ||
+	if (place->kind != LOCATION_MOUNTED && (host_len == 0 || host[0] == '-' ||
 	    strspn(place->host, LETTERS "-_.@") != host_len))
 		return refuse(text, "the host or bucket name is not valid",
 		    errmsg);
 	copy_path(path, place->path);
-	if (place->kind != PLACE_STORE && place->path[1] == '\0')
+	if (place->kind != LOCATION_STORE && place->path[1] == '\0')
 		return refuse(text, "the root directory cannot be used",
 		    errmsg);
 	return 0;
@@ -116,14 +116,14 @@ repository_is_set(const struct state *state, unsigned number)
 }
 
 const struct member *
-repository_keeper(const struct state *state, unsigned number)
+repository_host(const struct state *state, unsigned number)
 {
 	char errmsg[ERRMSG_MAX];
-	struct place place;
+	struct repository_location place;
 
-	if (!repository_is_set(state, number) || repository_read_place(
+	if (!repository_is_set(state, number) || repository_parse_location(
 	    state->repositories[number].spec.place, &place, errmsg) != 0 ||
-	    place.kind != PLACE_HOST)
+	    place.kind != LOCATION_HOST)
 		return NULL;
 	return state_member_named(state, place.host);
 }
@@ -150,20 +150,20 @@ repository_to_feed(const struct state *state, struct position fed)
 }
 
 const char *
-chore_name(unsigned chore)
+backup_job_name(unsigned backup_job)
 {
-	static const char *const names[CHORE_COUNT] = { "nothing",
+	static const char *const names[BACKUP_JOB_COUNT] = { "nothing",
 		"full backup", "incremental backup", "test of a restore",
 		"walk through the repository" };
 
-	return names[chore < CHORE_COUNT ? chore : CHORE_NONE];
+	return names[backup_job < BACKUP_JOB_COUNT ? backup_job : BACKUP_JOB_NONE];
 }
 
 const char *
-chore_text(unsigned chore)
+backup_job_text(unsigned backup_job)
 {
-	if (chore == CHORE_TEST)
+	if (backup_job == BACKUP_JOB_TEST)
 		return "restore test";
-	return chore == CHORE_WALK ? "repository verification" :
-	    chore_name(chore);
+	return backup_job == BACKUP_JOB_VERIFY ? "repository verification" :
+	    backup_job_name(backup_job);
 }

@@ -254,7 +254,7 @@ static const struct {
 	[CMD_ARCHIVED] = { state_apply_archived, false },
 	[CMD_PUSHER] = { state_apply_pusher, false },
 	[CMD_REPOSITORY] = { state_apply_repository, false },
-	[CMD_CHORE] = { state_apply_chore, false },
+	[CMD_BACKUP_JOB] = { state_apply_backup_job, false },
 	[CMD_RESTORE] = { state_apply_restore, false },
 	[CMD_SEEN] = { state_apply_seen, true },
 	[CMD_HANDOVER] = { state_apply_handover, true },

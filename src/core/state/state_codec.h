@@ -21,13 +21,13 @@ void	format_invitation(struct codec *codec,
 	    struct invitation *invitation);
 /* state_codec_backup.c */
 void	format_spec(struct codec *codec, struct repository_spec *spec);
-void	format_chore_news(struct codec *codec, struct chore_news *news);
-void	format_restore_news(struct codec *codec, struct restore_news *news);
+void	format_backup_job_update(struct codec *codec, struct backup_job_update *news);
+void	format_restore_update(struct codec *codec, struct restore_update *news);
 void	format_backups(struct codec *codec, struct state *state);
 
 /* ---- state_codec_watch.c ---- */
-void	format_seen_news(struct codec *codec, struct seen_news *news);
-void	format_handover_news(struct codec *codec, struct handover_news *news);
+void	format_seen_update(struct codec *codec, struct seen_update *news);
+void	format_handover_update(struct codec *codec, struct handover_update *news);
 void	format_watch(struct codec *codec, struct state *state);
 
 /* ---- state_configuration.c ---- */

@@ -30,10 +30,10 @@ format_spec(struct codec *codec, struct repository_spec *spec)
 }
 
 static void
-format_run(struct codec *codec, struct chore_run *run)
+format_run(struct codec *codec, struct backup_job_run *run)
 {
 	codec_u32(codec, &run->id);
-	codec_enum(codec, &run->chore, CHORE_COUNT - 1);
+	codec_enum(codec, &run->backup_job, BACKUP_JOB_COUNT - 1);
 	codec_u32(codec, &run->runner_id);
 	codec_u32(codec, &run->source_id);
 	codec_u64(codec, &run->epoch);
@@ -41,7 +41,7 @@ format_run(struct codec *codec, struct chore_run *run)
 }
 
 static void
-format_outcome(struct codec *codec, struct chore_outcome *outcome)
+format_outcome(struct codec *codec, struct backup_job_outcome *outcome)
 {
 	codec_u32(codec, &outcome->good_id);
 	codec_i64(codec, &outcome->good_us);
@@ -52,10 +52,10 @@ format_outcome(struct codec *codec, struct chore_outcome *outcome)
 }
 
 void
-format_chore_news(struct codec *codec, struct chore_news *update)
+format_backup_job_update(struct codec *codec, struct backup_job_update *update)
 {
 	codec_enum(codec, &update->number, REPOSITORIES_MAX - 1);
-	codec_enum(codec, &update->change, CHORE_FED);
+	codec_enum(codec, &update->change, BACKUP_JOB_FED);
 	format_run(codec, &update->run);
 	codec_position(codec, &update->fed);
 	TEXT(codec, update->text);
@@ -80,7 +80,7 @@ format_restore(struct codec *codec, struct restore *restore)
 }
 
 void
-format_restore_news(struct codec *codec, struct restore_news *update)
+format_restore_update(struct codec *codec, struct restore_update *update)
 {
 	codec_enum(codec, &update->change, RESTORE_END);
 	codec_u32(codec, &update->stop_ms);

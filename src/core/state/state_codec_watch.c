@@ -5,7 +5,7 @@
 #include "state_codec.h"
 
 void
-format_seen_news(struct codec *codec, struct seen_news *update)
+format_seen_update(struct codec *codec, struct seen_update *update)
 {
 	codec_bool(codec, &update->missed);
 	codec_u32(codec, &update->member_id);
@@ -16,7 +16,7 @@ format_seen_news(struct codec *codec, struct seen_news *update)
 }
 
 void
-format_handover_news(struct codec *codec, struct handover_news *update)
+format_handover_update(struct codec *codec, struct handover_update *update)
 {
 	codec_u32(codec, &update->member_id);
 	codec_enum(codec, &update->change, CHANGE_GIVEN);

@@ -50,8 +50,8 @@ remove_repository(struct state *state, unsigned number)
 	if (number == 0) {
 		all[0] = all[1];
 		if (repository_is_set(state, 0))
-			all[0].wanted |= 1U << CHORE_INCREMENTAL;
-		all[0].run = (struct chore_run){ 0 };
+			all[0].wanted |= 1U << BACKUP_JOB_INCREMENTAL;
+		all[0].run = (struct backup_job_run){ 0 };
 		memset(all[0].feed_error, 0, sizeof(all[0].feed_error));
 		set_commands(state);
 	}
@@ -66,7 +66,7 @@ state_apply_repository(struct state *state, const struct command *command,
 	const unsigned number = command->u.repository.number;
 	struct repository *repository = &state->repositories[number];
 	char errmsg[ERRMSG_MAX];
-	struct place place;
+	struct repository_location place;
 
 	(void)index;
 	if (state->level < LEVEL_BACKUP || state->reign_count == 0)
@@ -80,7 +80,7 @@ state_apply_repository(struct state *state, const struct command *command,
 		remove_repository(state, number);
 		return true;
 	}
-	if (repository_read_place(spec->place, &place, errmsg) != 0 ||
+	if (repository_parse_location(spec->place, &place, errmsg) != 0 ||
 	    !repository_is_stanza(spec->stanza))
 		return state_ignored(why, "invalid repository location or "
 		    "stanza");
@@ -107,32 +107,32 @@ state_apply_repository(struct state *state, const struct command *command,
 /* ---- backup jobs ---- */
 
 static bool
-is_backup(unsigned chore)
+is_backup(unsigned backup_job)
 {
-	return chore == CHORE_FULL || chore == CHORE_INCREMENTAL;
+	return backup_job == BACKUP_JOB_FULL || backup_job == BACKUP_JOB_INCREMENTAL;
 }
 
 static void
-end_run(struct repository *repository, const struct chore_news *update,
+end_run(struct repository *repository, const struct backup_job_update *update,
     int64_t time_us)
 {
-	const struct chore_run run = repository->run;
-	struct chore_outcome *outcome = &repository->backup;
+	const struct backup_job_run run = repository->run;
+	struct backup_job_outcome *outcome = &repository->backup;
 
-	if (!is_backup(run.chore))
-		outcome = run.chore == CHORE_TEST ? &repository->test :
+	if (!is_backup(run.backup_job))
+		outcome = run.backup_job == BACKUP_JOB_TEST ? &repository->test :
 		    &repository->walk;
-	repository->run = (struct chore_run){ 0 };
-	if (update->change == CHORE_BROKEN)
-		repository->wanted |= 1U << CHORE_INCREMENTAL;
-	else if (update->change == CHORE_INTERRUPTED ||
-	    (update->change == CHORE_FAILED && is_backup(run.chore)))
-		repository->wanted |= (uint8_t)(1U << run.chore);
-	if (update->change == CHORE_INTERRUPTED)
+	repository->run = (struct backup_job_run){ 0 };
+	if (update->change == BACKUP_JOB_BROKEN)
+		repository->wanted |= 1U << BACKUP_JOB_INCREMENTAL;
+	else if (update->change == BACKUP_JOB_INTERRUPTED ||
+	    (update->change == BACKUP_JOB_FAILED && is_backup(run.backup_job)))
+		repository->wanted |= (uint8_t)(1U << run.backup_job);
+	if (update->change == BACKUP_JOB_INTERRUPTED)
 		return;
 	outcome->ended_us = time_us;
 	memcpy(outcome->text, update->text, sizeof(outcome->text));
-	if (update->change != CHORE_DONE) {
+	if (update->change != BACKUP_JOB_DONE) {
 		outcome->failures++;
 		return;
 	}
@@ -141,52 +141,52 @@ end_run(struct repository *repository, const struct chore_news *update,
 	outcome->good_us = run.begun_us;
 	outcome->took_s = time_us > run.begun_us ? (uint32_t)(((uint64_t)
 	    time_us - (uint64_t)run.begun_us) / 1000000) : 0;
-	if (update->run.chore == CHORE_FULL)
+	if (update->run.backup_job == BACKUP_JOB_FULL)
 		repository->full_us = run.begun_us;
 	/* After a backup, repeat a verification that had found a problem. */
-	if (is_backup(run.chore) && repository->walk.failures > 0)
-		repository->wanted |= 1U << CHORE_WALK;
+	if (is_backup(run.backup_job) && repository->walk.failures > 0)
+		repository->wanted |= 1U << BACKUP_JOB_VERIFY;
 }
 
 static bool
 begin_run(struct state *state, struct repository *repository,
     const struct command *command, char *why)
 {
-	struct chore_run run = command->u.chore.run;
-	unsigned met = 1U << run.chore;
+	struct backup_job_run run = command->u.backup_job.run;
+	unsigned met = 1U << run.backup_job;
 
-	if (repository->run.chore != CHORE_NONE || run.chore == CHORE_NONE)
+	if (repository->run.backup_job != BACKUP_JOB_NONE || run.backup_job == BACKUP_JOB_NONE)
 		return state_ignored(why, "the %s is in progress",
-		    chore_text(repository->run.chore));
+		    backup_job_text(repository->run.backup_job));
 	run.id = ++state->last_run_id;
 	run.epoch = state_reign(state)->epoch;
 	run.begun_us = command->time_us;
 	repository->run = run;
-	if (run.chore == CHORE_FULL)
-		met |= 1U << CHORE_INCREMENTAL;
+	if (run.backup_job == BACKUP_JOB_FULL)
+		met |= 1U << BACKUP_JOB_INCREMENTAL;
 	repository->wanted &= (uint8_t)~met;
 	return true;
 }
 
 bool
-state_apply_chore(struct state *state, const struct command *command,
+state_apply_backup_job(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
-	const struct chore_news *update = &command->u.chore;
+	const struct backup_job_update *update = &command->u.backup_job;
 	struct repository *repository = &state->repositories[update->number];
 
 	(void)index;
 	if (!repository_is_set(state, update->number) || state->reign_count == 0)
 		return state_ignored(why, "there is no repository");
 	switch (update->change) {
-	case CHORE_WANT:
-		repository->wanted |= (uint8_t)(1U << update->run.chore);
-		if (is_backup(update->run.chore))
+	case BACKUP_JOB_WANT:
+		repository->wanted |= (uint8_t)(1U << update->run.backup_job);
+		if (is_backup(update->run.backup_job))
 			repository->backup.failures = 0;
 		return true;
-	case CHORE_BEGIN:
+	case BACKUP_JOB_BEGIN:
 		return begin_run(state, repository, command, why);
-	case CHORE_FED:
+	case BACKUP_JOB_FED:
 		if (update->number == 0 || update->fed.epoch < repository->fed.epoch)
 			return state_ignored(why, "the position belongs to an "
 			    "older epoch");
@@ -194,7 +194,7 @@ state_apply_chore(struct state *state, const struct command *command,
 		memcpy(repository->feed_error, update->text, sizeof(update->text));
 		return true;
 	default:
-		if (repository->run.chore == CHORE_NONE ||
+		if (repository->run.backup_job == BACKUP_JOB_NONE ||
 		    repository->run.id != update->run.id)
 			return state_ignored(why, "the backup job has already "
 			    "ended");

@@ -52,7 +52,7 @@ begin(struct state *state, const struct restore *wanted, char *why)
 /* ---- accepting the copy ---- */
 
 static void
-add_reign(struct state *state, const struct restore_news *update,
+add_reign(struct state *state, const struct restore_update *update,
     const struct member *member)
 {
 	struct restore *restore = &state->restore;
@@ -127,14 +127,14 @@ restart_archive(struct state *state)
 		archived->from = wal_segment_begin(state->restore.fork,
 		    archived->segment_bytes);
 	for (i = 0; repository_is_set(state, i); i++)
-		state->repositories[i].wanted |= 1U << CHORE_INCREMENTAL;
+		state->repositories[i].wanted |= 1U << BACKUP_JOB_INCREMENTAL;
 }
 
 static bool
 take(struct state *state, const struct command *command, uint64_t index,
     char *why)
 {
-	const struct restore_news *update = &command->u.restore;
+	const struct restore_update *update = &command->u.restore;
 	struct restore *restore = &state->restore;
 	const struct member *member = state_member(state, restore->member_id);
 	uint32_t i;
@@ -170,7 +170,7 @@ static bool
 fits_step(const struct restore *restore, unsigned change)
 {
 	switch (change) {
-	case RESTORE_SAY:
+	case RESTORE_PROGRESS:
 	case RESTORE_MADE:
 		return restore->step == RESTORE_MAKING;
 	case RESTORE_FAIL:
@@ -214,7 +214,7 @@ state_apply_restore(struct state *state, const struct command *command,
 		restore->step = RESTORE_READY;
 		restore->parent = update->parent;
 		restore->fork = update->fork;
-	} else if (change != RESTORE_SAY) {
+	} else if (change != RESTORE_PROGRESS) {
 		restore->step = RESTORE_NONE;
 		restore->failed = change != RESTORE_END || update->failed;
 	}

@@ -103,7 +103,7 @@ add_outage(struct state *state, int64_t time_us)
 static void
 miss_primary(struct state *state, const struct command *command)
 {
-	const struct seen_news *update = &command->u.seen;
+	const struct seen_update *update = &command->u.seen;
 	const struct member *would = state_member(state, update->member_id);
 	struct outage *outage = add_outage(state, command->time_us);
 
@@ -139,7 +139,7 @@ bool
 state_apply_seen(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
-	const struct seen_news *update = &command->u.seen;
+	const struct seen_update *update = &command->u.seen;
 	const struct member *member = state_member(state, update->member_id);
 	const struct reign *reign = state_reign(state);
 
@@ -305,7 +305,7 @@ bool
 state_apply_handover(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {
-	const struct handover_news *update = &command->u.handover;
+	const struct handover_update *update = &command->u.handover;
 	struct member *member = state_member_by_id(state, update->member_id);
 	struct watch *watch = &state->watch;
 	const char *cannot;

@@ -11,7 +11,7 @@ struct archiver {
 	struct report_archive report;
 	uint64_t applied;		/* log index that overdue and due
 					 * reflect */
-	struct archive_lacks overdue;
+	struct archive_gaps overdue;
 	uint64_t mark;			/* hash of the overdue files */
 	monotime_t marked;		/* when that hash last changed */
 	lsn_t due;

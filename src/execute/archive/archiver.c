@@ -105,7 +105,7 @@ archiver_end(struct execute *ex)
 	part->archiver.push.child = NULL;
 }
 
-const struct archive_lacks *
+const struct archive_gaps *
 archiver_overdue(const struct execute *ex, int64_t *still_ms)
 {
 	const struct archive_part *part = ex->archive;

@@ -92,7 +92,7 @@ search(struct execute *ex)
 	if (work == NULL)
 		return;
 	work->mark = archiver->mark;
-	archived_lacking(state, &work->lacking);
+	archived_missing(state, &work->lacking);
 	work->crowded = ex->server->disks.space[SPACE_STATE].level == SPACE_OUT;
 	work->search.system_identifier = state->system_identifier;
 	work->search.wanted = archiver->overdue;
@@ -241,7 +241,7 @@ archiver_fill_keep(const struct execute *ex, struct unarchived_keep *keep)
 {
 	keep->system_identifier = ex->local->state.system_identifier;
 	if (!RULE_OFF("unarchived-set-aside"))
-		archived_lacking(&ex->local->state, &keep->lacking);
+		archived_missing(&ex->local->state, &keep->lacking);
 }
 
 void

@@ -213,7 +213,7 @@ wal_hash(const struct execute *ex)
 
 	for (i = 0; i < state->member_count; i++)
 		if (is_moved_on(ex, &state->members[i]))
-			hash = hash * 1000003 + local_heard_wal(ex->local,
+			hash = hash * 1000003 + local_reported_wal(ex->local,
 			    state->members[i].id).value;
 	return hash;
 }
@@ -290,7 +290,7 @@ advance(struct execute *ex)
 	ex->archive->slots.wal_hash = wal_hash(ex);
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
-		lsn_t wal = local_heard_wal(ex->local, member->id);
+		lsn_t wal = local_reported_wal(ex->local, member->id);
 
 		if (!is_moved_on(ex, member) || !lsn_is_known(wal))
 			continue;

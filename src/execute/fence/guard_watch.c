@@ -457,7 +457,7 @@ stop_run(struct task *task)
 	if (work->checkpointed && work->end)
 		work->ended = postgres_end_walsenders(work->postmaster);
 	else if (!work->checkpointed && work->end_holders)
-		work->holders = postgres_end_holders(work->postmaster);
+		work->holders = postgres_end_blocking_senders(work->postmaster);
 	return 0;
 }
 

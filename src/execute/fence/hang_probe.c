@@ -71,7 +71,7 @@ knock(struct server *server)
 
 	for (; pulse->way < DOOR_WAYS; pulse->way++)
 		if (find_door(server, pulse->way, address, sizeof(address)) &&
-		    server->local->world->knock(server->local->world, address,
+		    server->local->world->probe_port(server->local->world, address,
 			(uint32_t)server->local->state.settings.detect_ms,
 			door_answered, server) == 0) {
 			pulse->way++;

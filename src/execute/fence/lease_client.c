@@ -148,7 +148,7 @@ voter_requested(struct lease_client *lease, const struct lease_message *request)
 	if (reign != NULL && request->epoch == reign->epoch &&
 	    request->holder_id == reign->primary_id) {
 		/* Who has not voted until now has not been asked. */
-		pace_hear(&lease->pace, request->holder_start_ns +
+		pace_heartbeat(&lease->pace, request->holder_start_ns +
 		    request->epoch + request->config_index, lease->local->now);
 		lease->primary_heard = lease->local->now;
 		write_rate_note(&lease->write_rate, (struct position){
@@ -213,7 +213,7 @@ bool
 fence_may_write(const struct lease_client *lease, uint64_t epoch)
 {
 	return lease->holder.epoch == epoch &&
-	    (lease->server->armed || local_has_looked_around(lease->local)) &&
+	    (lease->server->armed || local_has_met_peers(lease->local)) &&
 	    lease_holder_is_valid(&lease->holder, local_clock(lease->local));
 }
 

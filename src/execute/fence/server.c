@@ -46,7 +46,7 @@ server_looked(void *arg)
 		server->look_is_news = false;
 		local_ask_turn(server->local, TURN_REPORT);
 	} else if (!monotime_is_never(probe_silent_since(server->probe)))
-		local_ask_turn(server->local, TURN_NEWS);
+		local_ask_turn(server->local, TURN_CHANGE);
 	else
 		local_ask_turn(server->local, news ? TURN_STEP : TURN_ROUTINE);
 }

@@ -173,7 +173,7 @@ wal_announce_frame(struct server *server, struct agent_link *link,
 		return;
 	link->wal.understands = true;
 	if (!RULE_OFF("position-announced"))
-		wal_memory_hear(&local->wal_memory, message.acknowledged);
+		wal_memory_receive(&local->wal_memory, message.acknowledged);
 	if (position_compare(message.flush, server->wal.primary_flush) > 0)
 		server->wal.primary_flush = message.flush;
 	if (message.type != WAL_ANNOUNCEMENT)

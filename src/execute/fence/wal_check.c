@@ -167,7 +167,7 @@ judge_comparisons(struct server *server, const struct order *order)
 	if (!lsn_is_known(lacking))
 		return;
 	/* The standby may have acknowledged all the WAL that it has. */
-	wal_memory_hear(&local->wal_memory, (struct acknowledged){
+	wal_memory_receive(&local->wal_memory, (struct acknowledged){
 	    { order->epoch, lacking },
 	    local->state.settings.durability != DURABILITY_ASYNC,
 	    local->wal_memory.cluster.revision });
@@ -316,7 +316,7 @@ wal_check_start(struct server *server, const struct order *order, bool primary,
 		return START_ALLOWED;
 	/* The comparison needs other agents, so wait until a majority is up. */
 	if (last_primary && (raftio_raft(server->local->raftio)->leader == 0 ||
-	    !local_has_looked_around(server->local)))
+	    !local_has_met_peers(server->local)))
 		return START_WAITS_FOR_MAJORITY;
 	if (!is_current(server, order, primary)) {
 		/* A primary that still holds its lease skips the comparison. */

@@ -252,7 +252,7 @@ handover_turn(struct execute *ex)
 	if (step == HAND_PASS || ex->busy != NULL)
 		return step != HAND_PASS && step != HAND_KEEP;
 	switch (step) {
-	case HAND_LOOK:
+	case HAND_OBSERVE:
 		look_on(ex);
 		break;
 	case HAND_TAKE:

@@ -66,7 +66,7 @@ needs_read(struct work *work)
 	    control->max_connections, control->max_worker_processes,
 	    control->max_wal_senders, control->max_prepared_transactions,
 	    control->max_locks_per_transaction);
-	execute_sql(work->ex, "paused replay", SQL_SETTINGS_LACK, sql, 0, NULL,
+	execute_sql(work->ex, "paused replay", SQL_SETTINGS_TOO_LOW, sql, 0, NULL,
 	    2000, compared);
 }
 

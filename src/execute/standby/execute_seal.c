@@ -282,7 +282,7 @@ read_position(struct execute *ex)
 
 	if (!parked)
 		seal_end_blockers(ex, ex->server->seal.begun);
-	execute_sql(ex, "seal: position", parked ? SQL_PLACE : SQL_PLACE_PARKED,
+	execute_sql(ex, "seal: position", parked ? SQL_POSITION : SQL_POSITION_PARKED,
 	    parked ? PLACE_SQL "true" : PLACE_SQL PARKED_SQL, 0, NULL,
 	    SEAL_DEADLINE_MS, position_read);
 }
@@ -383,7 +383,7 @@ seal_turn(struct execute *ex)
 		break;
 	case SEAL_RECEIVE:
 		execute_sql(ex, "seal: fetch WAL",
-		    SQL_PLACE, PLACE_SQL "true", 0,
+		    SQL_POSITION, PLACE_SQL "true", 0,
 		    NULL, SEAL_DEADLINE_MS, received_read);
 		break;
 	case SEAL_JOIN:

@@ -106,7 +106,7 @@ relapse_turn(struct execute *ex, const struct report *report)
 	const struct relapse_look look = {
 		.streams = report->receiver_streaming,
 		.end = lsn_max(report->receive_lsn, report->replay_lsn),
-		.there = local_heard_wal(ex->local, ex->order.upstream_id),
+		.there = local_reported_wal(ex->local, ex->order.upstream_id),
 		.limit_ms = ex->local->state.settings.clone_timeout_ms
 	};
 

@@ -103,7 +103,7 @@ answered(struct execute *ex, const char *error, int row_count,
 		if (execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0)
 			log_error("sync", "%s", reload.look.task.errmsg);
 		break;
-	case REFUSAL_GO_ROUND:
+	case REFUSAL_WORK_AROUND:
 		go_back(ex, rows[3]);
 		break;
 	default:

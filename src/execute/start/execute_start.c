@@ -371,7 +371,7 @@ rewrite_done(struct work *work)
 		work->ex->start->rewrite_failed = work->ex->local->now;
 		log_error("act", "%s", work->task.errmsg);
 	}
-	local_ask_turn(work->ex->local, TURN_NEWS);
+	local_ask_turn(work->ex->local, TURN_CHANGE);
 }
 
 void

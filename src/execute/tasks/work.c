@@ -32,7 +32,7 @@ read_history(const struct postgres *pg, struct history_work *history,
 static int
 go_back(const struct postgres *pg, struct go_back_work *back, char *errmsg)
 {
-	int result = postgres_go_back(pg, back->config_file, errmsg);
+	int result = postgres_fall_back_conf(pg, back->config_file, errmsg);
 
 	if (result < 0)
 		return -1;

@@ -76,7 +76,7 @@ write_marker(const struct postgres *pg, const char *first, const char *suffix,
 static int
 place_stage(const struct postgres *pg, char *errmsg)
 {
-	int whole = stage_is_whole(pg->data_dir, errmsg);
+	int whole = stage_is_complete(pg->data_dir, errmsg);
 
 	if (whole == 1 && stage_put_in_place(pg->data_dir, NULL, NULL,
 	    errmsg) != 0)
@@ -297,7 +297,7 @@ work_prepare_clone(const struct postgres *pg, struct clone_work *clone,
 	    write_marker(pg, HALF_LINE, clone->suffix, errmsg) != 0 ||
 	    host_files_take(pg, true, errmsg) != 0)
 		return -1;
-	postgres_tidy(pg);
+	postgres_remove_lost_found(pg);
 	/* clone_command expects an empty directory to exist. */
 	if (mkdir(pg->data_dir, 0700) != 0 && errno != EEXIST)
 		return fail(errmsg, "could not create directory \"%s\": %s",

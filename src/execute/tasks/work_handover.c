@@ -173,7 +173,7 @@ give_files(const struct postgres *pg, const struct give_work *give, char *errmsg
 		return -1;
 	log_info("adopt", "handed back: %s", plain.changes);
 	if (!give->leads)
-		former_slots_remake(pg, &give->servers);
+		former_slots_recreate(pg, &give->servers);
 	return forget_files(pg, errmsg);
 }
 

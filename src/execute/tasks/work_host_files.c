@@ -112,7 +112,7 @@ choose_place(const struct postgres *pg, uint64_t bytes,
 	struct stat data, there;
 	struct statvfs fs;
 
-	if (postgres_beside(pg, MARKER_HOST_FILES, place, errmsg) != 0)
+	if (postgres_aside_path(pg, MARKER_HOST_FILES, place, errmsg) != 0)
 		return -1;
 	file_directory_of(place, parent, sizeof(parent));
 	if (stat(pg->data_dir, &data) != 0)
@@ -151,7 +151,7 @@ host_files_note(const struct postgres *pg, const char *suffix, char *errmsg)
 		return -1;
 	if (suffix == NULL)
 		memcpy(record.home, pg->data_dir, sizeof(record.home));
-	else if (postgres_beside(pg, suffix, record.home, errmsg) != 0)
+	else if (postgres_aside_path(pg, suffix, record.home, errmsg) != 0)
 		return -1;
 	else if (access(record.home, F_OK) == 0)
 		return fail(errmsg, "an earlier data directory already exists "

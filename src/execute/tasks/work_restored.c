@@ -44,7 +44,7 @@ work_take_restored(const struct postgres *pg, const struct restored_work *work,
     char *errmsg)
 {
 	const struct restore *restore = &work->restore;
-	const struct lineage_turn turn = { restore->taken_us,
+	const struct lineage_restore turn = { restore->taken_us,
 	    restore->left_timeline, restore->left_end };
 	struct restored copy;
 	char text[16];

@@ -49,7 +49,7 @@ work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
 		return -1;
 	if (rewind->early)
 		return 0;
-	postgres_tidy(pg);
+	postgres_remove_lost_found(pg);
 	if (postgres_look_of(pg, look, rewind->foreign, errmsg) != 0)
 		return -1;
 	if (rewind->foreign[0] != '\0')
@@ -101,7 +101,7 @@ work_place_stage(const struct postgres *pg, struct stage_work *stage,
 	if (postgres_end_copiers(pg, errmsg) != 0 || marker_read(pg,
 	    MARKER_REWIND, text, sizeof(text), errmsg) != 0)
 		return -1;
-	whole = stage_is_whole(pg->data_dir, errmsg);
+	whole = stage_is_complete(pg->data_dir, errmsg);
 	if (whole < 0)
 		return -1;
 	stage->whole = whole == 1;

@@ -328,7 +328,7 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	 */
 	if (postgres_check_stopped(pg, errmsg) != 0)
 		return -1;
-	postgres_tidy(pg);
+	postgres_remove_lost_found(pg);
 	if (start->suspected && postgres_judge_end(pg, start->log_from,
 	    &start->blamed, start->words, sizeof(start->words), errmsg) != 0)
 		return -1;

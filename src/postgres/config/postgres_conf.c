@@ -357,7 +357,7 @@ take_units(const struct postgres *pg, struct changes *changes)
 {
 	char unit[PACKAGE_UNIT_MAX] = "", errmsg[ERRMSG_MAX];
 
-	while (package_unit_next("", pg->data_dir, PACKAGE_UNIT_FREE, unit)) {
+	while (package_unit_next("", pg->data_dir, PACKAGE_UNIT_STARTABLE, unit)) {
 		if (changes->dry_run || package_unit_disable("", unit,
 		    pg->data_dir, errmsg) == 0)
 			changes_add(changes, "%s: disabled, so that only "
@@ -375,7 +375,7 @@ give_back_units(const struct postgres *pg, struct changes *changes,
 	char unit[PACKAGE_UNIT_MAX];
 	int result;
 
-	while ((result = package_unit_give_back("", pg->data_dir, unit,
+	while ((result = package_unit_hand_back("", pg->data_dir, unit,
 	    errmsg)) > 0)
 		changes_add(changes, "%s: restored", unit);
 	return result;

@@ -542,7 +542,7 @@ postgres_pick_conf(const struct postgres *pg, int64_t log_from,
 }
 
 int
-postgres_go_back(const struct postgres *pg, const char *config_file,
+postgres_fall_back_conf(const struct postgres *pg, const char *config_file,
     char *errmsg)
 {
 	char kept[CONF_PATH_MAX], path[CONF_PATH_MAX];

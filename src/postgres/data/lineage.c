@@ -16,7 +16,7 @@
 #define MARK	"# failoverd: restored, in the place of timeline "
 
 char *
-lineage_mark(const struct lineage_turn *turn, char text[LINEAGE_MARK_MAX])
+lineage_mark(const struct lineage_restore *turn, char text[LINEAGE_MARK_MAX])
 {
 	char lsn[LSN_TEXT_MAX];
 
@@ -65,13 +65,13 @@ add(struct lineage *lineage, uint32_t timeline, lsn_t begin)
 void
 lineage_read(const char *history, uint32_t timeline, struct lineage *lineage)
 {
-	struct lineage_turn turn;
+	struct lineage_restore turn;
 	lsn_t begin = { 0 }, end;
 	const char *rest;
 	uint32_t parent;
 
 	lineage->count = 0;
-	lineage->turn = (struct lineage_turn){ 0 };
+	lineage->turn = (struct lineage_restore){ 0 };
 	for (; *history != '\0'; history += strcspn(history, "\n")) {
 		history += strspn(history, " \t\n");
 		if (read_pair(history, &parent, &end) != NULL) {
@@ -134,7 +134,7 @@ lineage_file(const struct lineage *lineage, lsn_t at, uint32_t segment_bytes)
 }
 
 lsn_t
-lineage_reach(const struct lineage *lineage, const struct wal_stock *archived,
+lineage_reach(const struct lineage *lineage, const struct archived_segments *archived,
     lsn_t from)
 {
 	lsn_t at = wal_segment_begin(from, archived->segment_bytes);
@@ -157,7 +157,7 @@ lineage_reach(const struct lineage *lineage, const struct wal_stock *archived,
 }
 
 lsn_t
-lineage_end(const struct lineage *lineage, const struct wal_stock *archived)
+lineage_end(const struct lineage *lineage, const struct archived_segments *archived)
 {
 	const struct wal_range *range;
 	struct wal_range files;

@@ -197,7 +197,7 @@ postgres_initdb(const struct postgres *pg, char *errmsg)
 	if (!postgres_is_empty(pg->data_dir))
 		return fail(errmsg, "directory \"%.300s\" is not "
 		    "empty", pg->data_dir);
-	postgres_tidy(pg);
+	postgres_remove_lost_found(pg);
 	if (run_initdb(pg, "C.UTF-8", errmsg) == 0)
 		return 0;
 	/* Older systems do not know that one; initdb cleaned up. */
@@ -594,7 +594,7 @@ aside_paths(const struct postgres *pg, const char *suffix,
 }
 
 int
-postgres_beside(const struct postgres *pg, const char *suffix,
+postgres_aside_path(const struct postgres *pg, const char *suffix,
     char aside[CONF_PATH_MAX], char *errmsg)
 {
 	char path[PATH_MAX];
@@ -759,7 +759,7 @@ postgres_check_removable(const struct postgres *pg, char *errmsg)
 		return fail(errmsg, "\"%.300s\" does not look like a "
 		    "data directory; remove its contents by hand",
 		    pg->data_dir);
-	postgres_tidy(pg);
+	postgres_remove_lost_found(pg);
 	return check_removable(pg, errmsg);
 }
 

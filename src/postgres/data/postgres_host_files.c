@@ -244,7 +244,7 @@ host_files_remove_database(const struct data_rule *rule,
 
 	if (postgres_check_stopped(pg, errmsg) != 0)
 		return -1;
-	postgres_tidy(pg);
+	postgres_remove_lost_found(pg);
 	/*
 	 * Empty the tablespaces and pg_wal before removing the links to them.
 	 */

@@ -55,7 +55,7 @@ tidy_below(const char *directory)
 }
 
 void
-postgres_tidy(const struct postgres *pg)
+postgres_remove_lost_found(const struct postgres *pg)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 

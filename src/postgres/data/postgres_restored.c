@@ -99,7 +99,7 @@ restored_discard(const struct postgres *pg, const char *marker, char *errmsg)
 }
 
 int
-restored_note_turn(const struct restored *copy, const struct lineage_turn *turn,
+restored_note_history(const struct restored *copy, const struct lineage_restore *turn,
     char *errmsg)
 {
 	char path[CONF_PATH_MAX], name[32], mark[LINEAGE_MARK_MAX];

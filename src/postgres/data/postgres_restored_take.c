@@ -37,14 +37,14 @@
  */
 int
 restored_prepare(const struct postgres *pg, const struct restored *copy,
-    const struct lineage_turn *turn, char *errmsg)
+    const struct lineage_restore *turn, char *errmsg)
 {
 	char path[CONF_PATH_MAX];
 	struct data_rule rule;
 
 	if (!entry_exists(copy->dir, CLEARED) &&
 	    (postgres_stop_alone(&copy->pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
-	    restored_note_turn(copy, turn, errmsg) != 0))
+	    restored_note_history(copy, turn, errmsg) != 0))
 		return -1;
 	if (entry_exists(copy->dir, RULE))
 		return 0;
@@ -188,7 +188,7 @@ clear(const struct postgres *pg, const struct restored *copy,
 	snprintf(suffix, sizeof(suffix), "before-restore-%" PRIu32,
 	    copy->timeline);
 	(void)mkdir(pg->data_dir, 0700);
-	if (postgres_beside(pg, suffix, aside, errmsg) != 0)
+	if (postgres_aside_path(pg, suffix, aside, errmsg) != 0)
 		return -1;
 	if (!has_places && access(aside, F_OK) != 0 && may_set_aside(pg)) {
 		if (mark(copy, SET_ASIDE, errmsg) != 0)

@@ -48,8 +48,8 @@ find_dirs(const struct postgres *pg, uint64_t system_identifier,
 	    errmsg);
 }
 
-static const struct archive_lack *
-lack_of(const struct archive_lacks *lacks, struct wal_range file)
+static const struct archive_gap *
+lack_of(const struct archive_gaps *lacks, struct wal_range file)
 {
 	uint32_t i;
 
@@ -97,7 +97,7 @@ add_file(struct wal_listing *listing, struct wal_range file)
  * directory counts as empty.  The caller frees listing->files, even on failure.
  */
 static int
-list_lacking(const char *directory, const struct archive_lacks *lacks,
+list_lacking(const char *directory, const struct archive_gaps *lacks,
     struct wal_listing *listing, char *errmsg)
 {
 	DIR *dir = opendir(directory);
@@ -133,10 +133,10 @@ list_lacking(const char *directory, const struct archive_lacks *lacks,
  * history, 0 if not, or -1 with errmsg.
  */
 static int
-is_good(const struct wal_dirs *dirs, const struct archive_lacks *lacks,
+is_good(const struct wal_dirs *dirs, const struct archive_gaps *lacks,
     struct wal_range file, char *errmsg)
 {
-	const struct archive_lack *lack = lack_of(lacks, file);
+	const struct archive_gap *lack = lack_of(lacks, file);
 	const uint32_t blur = lack->exact ? 1 : lacks->segment_bytes;
 	uint32_t parent;
 	lsn_t begin;
@@ -244,7 +244,7 @@ check_room(const char *directory, uint64_t bytes, char *errmsg)
  * incomplete or not the cluster's, or -1 with errmsg.
  */
 static int
-keep_file(const struct wal_dirs *dirs, const struct archive_lacks *lacks,
+keep_file(const struct wal_dirs *dirs, const struct archive_gaps *lacks,
     struct wal_range file, char *errmsg)
 {
 	char from[CONF_PATH_MAX], to[CONF_PATH_MAX], part[CONF_PATH_MAX];
@@ -312,16 +312,16 @@ postgres_keep_unarchived(const struct postgres *pg,
  * been truncated, so any file after its last entry counts as missing.
  */
 static bool
-may_be_lacking(const struct archive_lacks *lacking, struct wal_range file)
+may_be_lacking(const struct archive_gaps *lacking, struct wal_range file)
 {
 	return lack_of(lacking, file) != NULL ||
-	    (lacking->count == ARCHIVE_LACKS_MAX &&
+	    (lacking->count == ARCHIVE_GAPS_MAX &&
 	    wal_is_before(lacking->list[lacking->count - 1].wal, file));
 }
 
 bool
 postgres_tidy_unarchived(const struct postgres *pg,
-    const struct archive_lacks *lacking, bool crowded)
+    const struct archive_gaps *lacking, bool crowded)
 {
 	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX], name[WAL_NAME_MAX];
 	struct wal_range file, newest = { 0 };

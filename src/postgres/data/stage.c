@@ -410,7 +410,7 @@ sync_places(const char *data_dir, FILE *in, char *errmsg)
 }
 
 int
-stage_is_whole(const char *data_dir, char *errmsg)
+stage_is_complete(const char *data_dir, char *errmsg)
 {
 	char path[2 * CONF_PATH_MAX];
 
@@ -456,7 +456,7 @@ int
 stage_forget(const char *data_dir, char *errmsg)
 {
 	char path[2 * CONF_PATH_MAX];
-	int whole = stage_is_whole(data_dir, errmsg);
+	int whole = stage_is_complete(data_dir, errmsg);
 
 	if (whole != 0)
 		return whole < 0 ? -1 : fail(errmsg, "the changes staged in "

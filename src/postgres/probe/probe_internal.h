@@ -10,8 +10,8 @@
 #include "postgres/probe.h"
 #include "probe_ask.h"
 #include "probe_clients.h"
-#include "probe_door.h"
 #include "probe_lane.h"
+#include "probe_role_check.h"
 #include "probe_session.h"
 
 enum look { LOOK_NONE, LOOK_UNDER_WAY, LOOK_TO_TELL };

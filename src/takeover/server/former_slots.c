@@ -150,7 +150,7 @@ former_slots_drop(const struct postgres *pg, const struct former_servers *server
 }
 
 void
-former_slots_remake(const struct postgres *pg,
+former_slots_recreate(const struct postgres *pg,
     const struct former_servers *servers)
 {
 	char slot[SLOT_MAX], command[160], errmsg[ERRMSG_MAX];

@@ -253,7 +253,7 @@ look_at_starters(const struct postgres *pg, struct findings *look)
 
 	starter_find("", pg->data_dir, name, sizeof(name));
 	if (name[0] == '\0' || package_unit_judge("", name, pg->data_dir) ==
-	    PACKAGE_UNIT_FREE)
+	    PACKAGE_UNIT_STARTABLE)
 		return;
 	if (strstr(name, ".service") != NULL)
 		snprintf(hint, sizeof(hint), "As root, run \"systemctl disable "
@@ -289,7 +289,7 @@ is_data_directory(const struct postgres *pg, struct findings *look)
 }
 
 void
-look_at_watching(const struct postgres *pg, struct findings *look)
+look_at_observing(const struct postgres *pg, struct findings *look)
 {
 	struct manager manager = { 0 };
 	char errmsg[ERRMSG_MAX];

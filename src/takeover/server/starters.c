@@ -91,7 +91,7 @@ unit_names(const char *root, const char *wants, const char *unit,
 	char path[PLACE_MAX + 600], name[256];
 
 	if (state != PACKAGE_UNIT_UNKNOWN)
-		return state == PACKAGE_UNIT_DEAF || state == PACKAGE_UNIT_FREE;
+		return state == PACKAGE_UNIT_UNCONTROLLED || state == PACKAGE_UNIT_STARTABLE;
 	snprintf(path, sizeof(path), "%s/%s", wants, unit);
 	if (file_names(path, data_dir))
 		return true;

@@ -31,13 +31,13 @@ find_restored(const json_t *list, const struct pgbackrest *repo)
 {
 	size_t i, best = 0, score, best_score = 0;
 	char errmsg[ERRMSG_MAX];
-	struct place place;
+	struct repository_location place;
 	const json_t *one;
 
 	json_array_foreach(list, i, one) {
-		(void)repository_read_place(json_text(one, "place"), &place, errmsg);
-		score = (size_t)((place.kind == PLACE_STORE) ==
-		    (repo->place.kind == PLACE_STORE)) +
+		(void)repository_parse_location(json_text(one, "place"), &place, errmsg);
+		score = (size_t)((place.kind == LOCATION_STORE) ==
+		    (repo->place.kind == LOCATION_STORE)) +
 		    (strcmp(place.path, repo->place.path) == 0) +
 		    (strcmp(place.host, repo->place.host) == 0) +
 		    (strstr(repo->place.host, place.host) != NULL);
@@ -59,12 +59,12 @@ place_for_setup(const struct pgbackrest *repo, const char *former)
 	const char *at = strchr(repo->place.host, '@');
 	const char *host = at != NULL ? at + 1 : repo->place.host;
 	char errmsg[ERRMSG_MAX];
-	struct place place;
+	struct repository_location place;
 
-	if (repo->place.kind != PLACE_STORE && repository_read_place(former,
-	    &place, errmsg) == 0 && place.kind == PLACE_HOST)
+	if (repo->place.kind != LOCATION_STORE && repository_parse_location(former,
+	    &place, errmsg) == 0 && place.kind == LOCATION_HOST)
 		return json_string(former);
-	if (repo->place.kind != PLACE_HOST)
+	if (repo->place.kind != LOCATION_HOST)
 		return control_text(repo->spec.place);
 	return json_sprintf("%.*s:%s", (int)strcspn(host, "."), host,
 	    repo->place.path);

@@ -56,9 +56,9 @@ choose_stanza(struct backup_run *run, struct pgbackrest *repo)
  * members of the lost cluster, so a new host needs SSH.
  */
 static json_t *
-explain_host(struct backup_run *run, const struct place *place)
+explain_host(struct backup_run *run, const struct repository_location *place)
 {
-	if (place->kind != PLACE_HOST || run->hint[0] != '\0')
+	if (place->kind != LOCATION_HOST || run->hint[0] != '\0')
 		return NULL;
 	if (access(place->path, R_OK) == 0)
 		snprintf(run->hint, sizeof(run->hint), "That directory also "
@@ -153,7 +153,7 @@ static int
 restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
     json_t *result)
 {
-	const struct lineage_turn turn = { clock_wall_us(), catalog->newest, { 0 } };
+	const struct lineage_restore turn = { clock_wall_us(), catalog->newest, { 0 } };
 	struct restored_copy copy = { .run = run, .port = RESTORED_PORT };
 	json_t *notes = restore_summary_read(result).notes;
 
@@ -169,7 +169,7 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 		return -1;
 	}
 	if (copy_stop(&copy) != 0 ||
-	    restored_note_turn(&copy.place, &turn, run->errmsg) != 0)
+	    restored_note_history(&copy.place, &turn, run->errmsg) != 0)
 		return -1;
 	MESSAGE_SET(restore_summary, result, label,
 	    restore_plan_read(plan).label);
@@ -234,7 +234,7 @@ end_with_agent(void)
 static json_t *
 preview(struct backup_run *run, struct catalog *catalog, json_t *plan)
 {
-	const struct wal_stock *segments = &catalog->segments;
+	const struct archived_segments *segments = &catalog->segments;
 
 	if (new_cluster_check_tablespaces(&catalog->repo, restore_plan_read(plan).label) != 0)
 		return NULL;

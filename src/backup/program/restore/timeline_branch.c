@@ -43,7 +43,7 @@ int
 branch_current(struct catalog *catalog, struct timeline_branch *branch)
 {
 	branch->catalog = catalog;
-	branch->end = (struct lineage_turn){ 0 };
+	branch->end = (struct lineage_restore){ 0 };
 	return catalog->newest == 0 ? 0 : branch_read(branch, catalog->newest);
 }
 
@@ -93,7 +93,7 @@ bool
 branch_ends_in_gap(const struct timeline_branch *branch, const struct recovery_window *window,
     char name[WAL_NAME_MAX])
 {
-	const struct wal_stock *segments = &branch->catalog->segments;
+	const struct archived_segments *segments = &branch->catalog->segments;
 
 	if (window->reach.value >= lineage_end(&branch->lineage, segments).value ||
 	    RULE_OFF("backup-names-gap"))
@@ -106,7 +106,7 @@ branch_ends_in_gap(const struct timeline_branch *branch, const struct recovery_w
 int
 branch_measure(const struct timeline_branch *branch, struct recovery_window *window)
 {
-	const struct wal_stock *segments = &branch->catalog->segments;
+	const struct archived_segments *segments = &branch->catalog->segments;
 	const int64_t begin_us = branch->lineage.turn.at_us;
 	const struct wal_span span = { branch, window->first->stop,
 		window->reach, window->reach };

@@ -1,8 +1,8 @@
 /*
- * postgres_words.h - finds the error with which PostgreSQL exited in its log.
+ * postgres_last_error.h - finds the error with which PostgreSQL exited in its log.
  */
-#ifndef FAILOVERD_POSTGRES_WORDS_H
-#define FAILOVERD_POSTGRES_WORDS_H
+#ifndef FAILOVERD_POSTGRES_LAST_ERROR_H
+#define FAILOVERD_POSTGRES_LAST_ERROR_H
 
 #include <stdbool.h>
 

@@ -1,8 +1,8 @@
 /*
- * probe_door.c - tracks whether the agent can log in as its own role, and
+ * probe_role_check.c - tracks whether the agent can log in as its own role, and
  * updates pg_hba.conf to match.
  */
-#include "probe_door.h"
+#include "probe_role_check.h"
 
 #include <stdlib.h>
 #include <string.h>

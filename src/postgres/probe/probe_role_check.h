@@ -1,11 +1,11 @@
 /*
- * probe_door.h - tracks whether the agent can log in as its own role.
+ * probe_role_check.h - tracks whether the agent can log in as its own role.
  *
  * This header is private to the probe, which calls it after every answer from
  * the server.
  */
-#ifndef FAILOVERD_PROBE_DOOR_H
-#define FAILOVERD_PROBE_DOOR_H
+#ifndef FAILOVERD_PROBE_ROLE_CHECK_H
+#define FAILOVERD_PROBE_ROLE_CHECK_H
 
 #include "core/monotime.h"
 #include "postgres/postgres.h"

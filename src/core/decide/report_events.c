@@ -7,7 +7,7 @@
  * Older agents do not report when something happened, so for them it can only
  * guess.
  */
-#include "core/news.h"
+#include "core/report_events.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -61,8 +61,8 @@ static bool
 is_missing(const struct report_context *h, const char *what, int64_t at_us)
 {
 	const struct state *state = h->state;
-	const int64_t since_us = at_us < INT64_MIN + NEWS_CLOCKS_APART_US ?
-	    INT64_MIN : at_us - NEWS_CLOCKS_APART_US;
+	const int64_t since_us = at_us < INT64_MIN + EVENT_CLOCK_SKEW_US ?
+	    INT64_MIN : at_us - EVENT_CLOCK_SKEW_US;
 
 	if (state->event_count == EVENTS_MAX &&
 	    state->events[state->event_first].time_us > since_us)
@@ -101,7 +101,7 @@ stray_killed(const struct report_context *h, char *what)
 	if (h->before != NULL)
 		return has_risen(h, h->before->strays, h->report->strays);
 	return at_us != 0 ? is_missing(h, what, at_us) :
-	    !is_recorded(h, what, h->wall_us - NEWS_TOLD_US);
+	    !is_recorded(h, what, h->wall_us - EVENT_REPEAT_US);
 }
 
 /*
@@ -152,7 +152,7 @@ wal_fault_found(const struct report_context *h, char *what)
 	    WAL_WENT_BACK;
 
 	if (fault == WAL_FAULT_NONE || (h->before == NULL ?
-	    is_recorded(h, words, h->wall_us - NEWS_TOLD_US) :
+	    is_recorded(h, words, h->wall_us - EVENT_REPEAT_US) :
 	    h->before->more.wal_state.fault == fault))
 		return false;
 	return set_text(what, words);
@@ -217,12 +217,12 @@ static const struct {
 #undef X
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
-_Static_assert(ROW_COUNT <= NEWS_MAX, "there must be room for an event from "
+_Static_assert(ROW_COUNT <= REPORT_EVENTS_MAX, "there must be room for an event from "
 	    "every row");
 
 void
-news_of_report(const struct state *state, const struct view *view,
-    const struct report *report, int64_t wall_us, struct news *news)
+report_events_find(const struct state *state, const struct view *view,
+    const struct report *report, int64_t wall_us, struct report_events *news)
 {
 	const struct hearing *hearing = view_of(view, report->member_id);
 	const struct report_context context = { .state = state, .report = report,
@@ -239,7 +239,7 @@ news_of_report(const struct state *state, const struct view *view,
 }
 
 const char *
-news_row(uint32_t number)
+report_events_row(uint32_t number)
 {
 	return number < ROW_COUNT ? rows[number].fact : NULL;
 }

@@ -1,9 +1,9 @@
 /*
- * postgres_words_test.c - tests which log message explains a server's exit, and
+ * postgres_last_error_test.c - tests which log message explains a server's exit, and
  * whether the data or the host is the cause.  The log lines are real PostgreSQL
  * output.
  */
-#include "../../src/postgres/postgres_words.h"
+#include "../../src/postgres/postgres_last_error.h"
 
 #include "tap.h"
 

@@ -1,7 +1,7 @@
 /*
  * report_events_test.c - which reports become events, and the events' texts.
  */
-#include "core/news.h"
+#include "core/report_events.h"
 
 #include "tap.h"
 
@@ -15,7 +15,7 @@
 static struct state state;
 static struct view view;
 static struct report report;
-static struct news news;
+static struct report_events news;
 
 /* Sets up a coordinator that has received no report yet. */
 static void
@@ -33,7 +33,7 @@ begin(void)
 static void
 hear(void)
 {
-	news_of_report(&state, &view, &report, NOW_US, &news);
+	report_events_find(&state, &view, &report, NOW_US, &news);
 	state_hear(&view, &report, (monotime_t){ 1 });
 }
 
@@ -69,11 +69,11 @@ test_strays(void)
 
 	begin();
 	report.strays = 1;
-	told(KILLED, NEWS_TOLD_US - 1);
+	told(KILLED, EVENT_REPEAT_US - 1);
 	expect("", "a new coordinator does not repeat it");
 	begin();
 	report.strays = 1;
-	told(KILLED, NEWS_TOLD_US);
+	told(KILLED, EVENT_REPEAT_US);
 	expect(KILLED, "... unless that was long ago");
 }
 
@@ -91,7 +91,7 @@ test_taken_back(void)
 
 	begin();
 	report.taken_back = 1;
-	told(TAKEN, 1000 * (int64_t)NEWS_TOLD_US);
+	told(TAKEN, 1000 * (int64_t)EVENT_REPEAT_US);
 	expect("", "a new coordinator never repeats it for an older agent");
 }
 
@@ -128,7 +128,7 @@ test_without_coordinator(int which, const char *text)
 	told(text, 4000000);
 	expect("", "a new coordinator does not repeat an event");
 	begin_counted(which);
-	told(text, 5000000 + NEWS_CLOCKS_APART_US - 1);
+	told(text, 5000000 + EVENT_CLOCK_SKEW_US - 1);
 	expect("", "... even if the node's clock is ahead");
 
 	begin_counted(which);
@@ -203,8 +203,8 @@ test_all_at_once(void)
 	for (i = 0; i < SPACE_COUNT; i++)
 		report.space[i].level = SPACE_STUCK;
 	hear();
-	ok(news.count > 0 && news_row(news.count - 1) != NULL &&
-	    news_row(news.count) == NULL, "every row may hold at once");
+	ok(news.count > 0 && report_events_row(news.count - 1) != NULL &&
+	    report_events_row(news.count) == NULL, "every row may hold at once");
 	is_text(news.texts[0], KILLED, "in the order of the table");
 }
 

@@ -1,10 +1,10 @@
 /*
- * postgres_words.c - finds the error with which PostgreSQL exited in its log.
+ * postgres_last_error.c - finds the error with which PostgreSQL exited in its log.
  *
  * This file only parses text.  Messages may be in any language and are passed
  * on unchanged; errors are classified by their SQLSTATE.
  */
-#include "postgres_words.h"
+#include "postgres_last_error.h"
 
 #include <ctype.h>
 #include <stdio.h>

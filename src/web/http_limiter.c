@@ -1,7 +1,7 @@
 /*
- * http_crowd.c - chooses which HTTP connection to close in favor of a new one.
+ * http_limiter.c - chooses which HTTP connection to close in favor of a new one.
  */
-#include "http_crowd.h"
+#include "http_limiter.h"
 
 #include <stdbool.h>
 #include <string.h>

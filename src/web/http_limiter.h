@@ -1,5 +1,5 @@
 /*
- * http_crowd.h - limits HTTP connections by closing an old one when a new one
+ * http_limiter.h - limits HTTP connections by closing an old one when a new one
  * arrives.
  *
  * A client can avoid the idle timeout by sending a byte now and then.  If new
