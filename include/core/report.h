@@ -435,7 +435,6 @@ bool	report_tells_news(const struct report *report,
 enum order_result { ORDER_IDLE, ORDER_RUNNING, ORDER_DONE, ORDER_FAILED };
 
 const char *pg_state_name(unsigned state);
-const char *probe_layer_name(unsigned layer);
 const char *manager_name(unsigned kind);
 const char *port_answer_name(unsigned answer);
 

@@ -41,7 +41,6 @@ enum tag {
 /* TAG_COUNT: there is no tag of that name. */
 unsigned tag_find(const char *name);
 const char *tag_name(unsigned tag);
-const char *tag_takes(unsigned tag);
 const char *tag_help(unsigned tag);
 
 /* What stands for it in an entry; 0 is the tag's absence. */

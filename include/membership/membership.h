@@ -17,7 +17,7 @@
 struct membership {
 	struct node_asker asker;
 	char provision_program[CONF_PATH_MAX];
-	struct guests guests;
+	struct guest_links guests;
 	struct certificate certificate;
 	struct held_secrets secrets;
 	struct own_address address;

@@ -75,7 +75,6 @@ void	child_close_input(struct child *child);
 
 /* Ends it as the deadline does; done will be called. */
 void	child_stop(struct child *child);
-pid_t	child_pid(const struct child *child);
 
 /* Kills the group at once if it runs; no callback comes any more.  The loop
  * must run on for the memory to be given back.  NULL is legal. */

@@ -147,8 +147,6 @@ void	probe_take_altered(struct probe *probe,
 
 /* wal receiver of the last answered look: "" when there is none (or when it
  * is still connecting, which PostgreSQL hides). */
-const char *probe_receiver_host(const struct probe *probe);
-const char *probe_receiver_port(const struct probe *probe);
 const char *probe_receiver_slot(const struct probe *probe);
 
 /*
@@ -181,8 +179,6 @@ void	probe_command(struct probe *probe, const char *sql, int param_count,
 void	probe_command_on(struct probe *probe, enum probe_lane lane,
 	    const char *sql, int param_count, const char *const *params,
 	    uint32_t timeout_ms, probe_result_fn *done, void *arg);
-/* Opens the session of a lane ahead of its first command. */
-void	probe_warm_up(struct probe *probe, enum probe_lane lane);
 /* Gives up everything queued on all lanes; each callback gets an error, from
  * within this call. */
 void	probe_cancel_commands(struct probe *probe);

@@ -48,7 +48,7 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 }
 
 const struct invitation *
-guests_invitation(struct guests *guests, const char *node)
+guests_invitation(struct guest_links *guests, const char *node)
 {
 	(void)guests;
 	(void)node;

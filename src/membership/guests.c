@@ -14,7 +14,7 @@
 
 
 struct guest *
-guests_find(struct guests *guests, const char *node)
+guests_find(struct guest_links *guests, const char *node)
 {
 	unsigned i;
 
@@ -26,7 +26,7 @@ guests_find(struct guests *guests, const char *node)
 }
 
 bool
-guests_accept(const struct guests *guests, const struct peer_hello *hello,
+guests_accept(const struct guest_links *guests, const struct peer_hello *hello,
     char *errmsg)
 {
 	if (state_invitation(&guests->local->state, hello->node,
@@ -38,7 +38,7 @@ guests_accept(const struct guests *guests, const struct peer_hello *hello,
 }
 
 void
-guests_up(struct guests *guests, const struct peer_hello *hello)
+guests_up(struct guest_links *guests, const struct peer_hello *hello)
 {
 	struct guest *guest = guests_find(guests, hello->node);
 	unsigned i;
@@ -62,7 +62,7 @@ guests_up(struct guests *guests, const struct peer_hello *hello)
 }
 
 void
-guests_follow(struct guests *guests)
+guests_follow(struct guest_links *guests)
 {
 	uint8_t keys[GUESTS_MAX][KEY_HASH_LEN];
 	int64_t now_us = local_wall_us(guests->local);
@@ -83,7 +83,7 @@ guests_follow(struct guests *guests)
 }
 
 void
-guests_down(struct guests *guests, const char *node)
+guests_down(struct guest_links *guests, const char *node)
 {
 	struct guest *guest = guests_find(guests, node);
 
@@ -92,7 +92,7 @@ guests_down(struct guests *guests, const char *node)
 }
 
 const struct invitation *
-guests_invitation(struct guests *guests, const char *node)
+guests_invitation(struct guest_links *guests, const char *node)
 {
 	const struct guest *guest = guests_find(guests, node);
 

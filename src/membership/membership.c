@@ -9,7 +9,7 @@ membership_init(struct membership *m, struct server *server,
 {
 	struct local *local = server->local;
 
-	m->guests = (struct guests){ .local = local };
+	m->guests = (struct guest_links){ .local = local };
 	m->certificate = (struct certificate){ .local = local,
 		.coordinator = coordinator, .guests = &m->guests,
 		.asker = &m->asker };

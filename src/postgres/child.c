@@ -456,12 +456,6 @@ child_stop(struct child *child)
 	uv_timer_start(&child->timer, on_timer, CHILD_GRACE_MS, 0);
 }
 
-pid_t
-child_pid(const struct child *child)
-{
-	return child->exited ? 0 : child->process.pid;
-}
-
 void
 child_free(struct child *child)
 {

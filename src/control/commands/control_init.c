@@ -62,7 +62,7 @@ watch_init(struct request *r)
 	if (execute_order(r->server->execute)->kind == ORDER_PRIMARY &&
 	    report.order_result == ORDER_DONE) {
 		r->waiting = NULL;
-		snprintf(text, sizeof(text), "the cluster is founded and its "
+		snprintf(text, sizeof(text), "the cluster is created and its "
 		    "primary accepts writes");
 		if (!monotime_is_never(r->membership->bootstrap.adopt_stopped))
 			snprintf(text + strlen(text), sizeof(text) -

@@ -21,18 +21,6 @@ pg_state_name(unsigned state)
 }
 
 const char *
-probe_layer_name(unsigned layer)
-{
-	static const char *const names[] = {
-#define X(name, text) text,
-		PROBE_LAYER_LIST(X)
-#undef X
-	};
-
-	return layer < PROBE_LAYER_COUNT ? names[layer] : "unknown";
-}
-
-const char *
 manager_name(unsigned kind)
 {
 	static const char *const names[] = {

@@ -36,12 +36,6 @@ tag_name(unsigned tag)
 }
 
 const char *
-tag_takes(unsigned tag)
-{
-	return tag < TAG_COUNT ? tags[tag].takes : "";
-}
-
-const char *
 tag_help(unsigned tag)
 {
 	return tag < TAG_COUNT ? tags[tag].help : "";

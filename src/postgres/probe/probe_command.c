@@ -186,7 +186,6 @@ on_session(void *arg, struct session *session, int layer,
 	struct lane *lane = arg;
 
 	(void)session;
-	lane->warm_up = false;
 	if (layer == PROBE_OK || layer == PROBE_REFUSED ||
 	    layer == PROBE_QUERY)
 		probe_note_answer(lane->probe);
@@ -245,7 +244,7 @@ lane_init(struct lane *lane, struct probe *probe, uv_loop_t *loop,
 void
 lane_kick(struct lane *lane)
 {
-	if (lane->running != NULL || lane->warm_up)
+	if (lane->running != NULL)
 		go_on(lane);
 	else if (lane->head != NULL)
 		take_turn(lane);
@@ -329,18 +328,6 @@ probe_command(struct probe *probe, const char *sql, int param_count,
 {
 	probe_command_on(probe, PROBE_QUICK, sql, param_count, params,
 	    timeout_ms, done, arg);
-}
-
-void
-probe_warm_up(struct probe *probe, enum probe_lane which)
-{
-	struct lane *lane = probe_lane(probe, which);
-
-	if (!probe_is_running(probe) || lane->running != NULL ||
-	    lane->session.state != SESSION_CLOSED)
-		return;
-	lane->warm_up = true;
-	go_on(lane);
 }
 
 void

@@ -161,18 +161,6 @@ probe_forget_parked(struct probe *probe)
 	probe->ask.parked = 0;
 }
 
-const char *
-probe_receiver_host(const struct probe *probe)
-{
-	return probe->ask.sample.receiver_host;
-}
-
-const char *
-probe_receiver_port(const struct probe *probe)
-{
-	return probe->ask.sample.receiver_port;
-}
-
 int64_t
 probe_loaded_us(const struct probe *probe)
 {
